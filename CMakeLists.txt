@@ -85,12 +85,21 @@ if(SSI_SANITIZE)
   endif()
 endif()
 
-# ssi_library(<name> SOURCES a.cc b.cc DEPS ssi::x ... [ALONE b.cc]): one folder,
-# one library. ALONE: each an object of its own, for which the linker can take
-# another one (the tests' other releases).
+# Code for which no call and no move waits is compiled in two thirds of the time.
+function(ssi_cold target)
+  target_compile_options(${target} PRIVATE
+    $<$<AND:$<COMPILE_LANGUAGE:CXX>,$<CONFIG:Release,RelWithDebInfo>>:-O1>)
+endfunction()
+
+# ssi_library(<name> [COLD] SOURCES a.cc b.cc DEPS ssi::x ... [ALONE b.cc]): one
+# folder, one library. ALONE: each an object of its own, for which the linker can
+# take another one (the tests' other releases).
 function(ssi_library name)
-  cmake_parse_arguments(PARSE_ARGV 1 arg "" "" "SOURCES;DEPS;ALONE")
+  cmake_parse_arguments(PARSE_ARGV 1 arg "COLD" "" "SOURCES;DEPS;ALONE")
   add_library(ssi_${name} STATIC ${arg_SOURCES})
+  if(arg_COLD)
+    ssi_cold(ssi_${name})
+  endif()
   set_source_files_properties(${arg_ALONE} PROPERTIES
                               SKIP_UNITY_BUILD_INCLUSION ON)
   add_library(ssi::${name} ALIAS ssi_${name})

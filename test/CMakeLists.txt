@@ -3,6 +3,7 @@ include(Catch)
 
 add_library(ssi_test_main OBJECT support/main.cc)
 target_link_libraries(ssi_test_main PUBLIC Catch2::Catch2 ssi_sanitize)
+ssi_cold(ssi_test_main)
 
 # Where tests find programs, guests and sources: test/support/places.h.
 function(ssi_test_places target)
@@ -11,6 +12,9 @@ function(ssi_test_places target)
     SSI_BUILT_BIN_DIR="${PROJECT_BINARY_DIR}/bin"
     SSI_BUILT_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
   target_include_directories(${target} PRIVATE ${PROJECT_SOURCE_DIR}/test)
+  # Most of their code runs once; to optimize it takes longer than that.
+  target_compile_options(${target} PRIVATE
+    $<$<CONFIG:Release,RelWithDebInfo>:-O0>)
   # A precompiled header is the first that a compiler reads, so places.h comes
   # with it.
   if(NOT SSI_PCH)

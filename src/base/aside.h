@@ -36,7 +36,7 @@ class Aside {
     Start([&loop = loop_, alive = alive_, work = std::move(work),
            then = std::move(then)] {
       auto result = std::make_shared<T>(work());
-      asio::post(loop, [alive, result, then] {
+      loop.Post([alive, result, then] {
         if (*alive) {
           then(std::move(*result));
         }

@@ -18,6 +18,10 @@
 #include <spdlog/spdlog-inl.h>
 
 namespace fmt::detail {
+#if FMT_VERSION < 100000
+template void vformat_to<char>(buffer<char>&, string_view, format_args,
+                               locale_ref);
+#endif
 template auto dragonbox::to_decimal(float) noexcept
     -> dragonbox::decimal_fp<float>;
 template auto dragonbox::to_decimal(double) noexcept

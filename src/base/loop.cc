@@ -5,9 +5,63 @@
 #include <array>
 #include <cerrno>
 
+#include "base/asio.h"
 #include "base/check.h"
 
 namespace ssi {
+
+Loop::Work::Work(Loop& loop) : context_(loop.context()) {
+  context_.get_executor().on_work_started();
+}
+
+Loop::Work::~Work() {
+  context_.get_executor().on_work_finished();
+}
+
+// 1: the number of threads that run it.
+Loop::Loop() : context_(std::make_unique<asio::io_context>(1)) {}
+
+Loop::~Loop() = default;
+
+void Loop::Post(std::move_only_function<void()> action) {
+  asio::post(*context_, std::move(action));
+}
+
+std::size_t Loop::run() {
+  return context_->run();
+}
+
+std::size_t Loop::run_one() {
+  return context_->run_one();
+}
+
+std::size_t Loop::run_for(Nanos limit) {
+  return context_->run_for(limit);
+}
+
+std::size_t Loop::run_one_for(Nanos limit) {
+  return context_->run_one_for(limit);
+}
+
+std::size_t Loop::poll() {
+  return context_->poll();
+}
+
+std::size_t Loop::poll_one() {
+  return context_->poll_one();
+}
+
+void Loop::stop() {
+  context_->stop();
+}
+
+bool Loop::stopped() const {
+  return context_->stopped();
+}
+
+void Loop::restart() {
+  context_->restart();
+}
 
 void Loop::RunEagerly() {
   while (!stopped()) {
@@ -21,7 +75,7 @@ void Loop::RunEagerly() {
 
 struct ReadWatch::State {
   State(Loop& loop, int fd, std::function<void()> callback)
-      : descriptor(loop, fd), on_ready(std::move(callback)) {}
+      : descriptor(loop.context(), fd), on_ready(std::move(callback)) {}
   asio::posix::stream_descriptor descriptor;
   std::function<void()> on_ready;
   bool stopped = false;
@@ -67,14 +121,20 @@ void ReadWatch::OnceWritable(std::function<void()> on_writable) {
       });
 }
 
+struct Timer::Alarm : asio::steady_timer {
+  using asio::steady_timer::steady_timer;
+};
+
+Timer::Timer(Loop& loop) : alarm_(std::make_unique<Alarm>(loop.context())) {}
+
 void Timer::Start(std::chrono::nanoseconds delay,
                   std::function<void()> action) {
   Stop();
   running_ = std::make_shared<bool>(true);
-  timer_.expires_after(
+  alarm_->expires_after(
       std::chrono::duration_cast<asio::steady_timer::duration>(delay));
-  timer_.async_wait([running = running_, action = std::move(action)](
-                        const boost::system::error_code& error) {
+  alarm_->async_wait([running = running_, action = std::move(action)](
+                         const boost::system::error_code& error) {
     if (!error && *running) {
       *running = false;
       action();
@@ -83,7 +143,7 @@ void Timer::Start(std::chrono::nanoseconds delay,
 }
 
 // One that has expired and waits for its turn in the loop is not cancelled by
-// the end of timer_.
+// the end of alarm_.
 Timer::~Timer() {
   Stop();
 }
@@ -91,12 +151,12 @@ Timer::~Timer() {
 void Timer::Stop() {
   if (running_ && *running_) {
     *running_ = false;
-    timer_.cancel();
+    alarm_->cancel();
   }
 }
 
 void Later::Call(std::function<void()> action) {
-  asio::post(loop_, [alive = alive_, action = std::move(action)] {
+  loop_.Post([alive = alive_, action = std::move(action)] {
     if (*alive) {
       action();
     }

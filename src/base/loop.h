@@ -11,17 +11,56 @@
 #include <initializer_list>
 #include <memory>
 
-#include "base/asio.h"
 #include "base/busy_poll.h"
 #include "base/clock.h"
 #include "base/result.h"
 #include "base/unique_fd.h"
 
+namespace boost::asio {
+class io_context;  // NOLINT: Asio's name
+}
+
 namespace ssi {
 
-class Loop : public asio::io_context {
+// Asio's headers stay behind it: they cost each file that reads them seconds.
+class Loop {
  public:
-  Loop() : asio::io_context(1) {}  // the number of threads that run it
+  // While there is one, the loop does not end for want of work.
+  class Work {
+   public:
+    explicit Work(Loop& loop);
+    ~Work();
+    Work(const Work&) = delete;
+    Work& operator=(const Work&) = delete;
+    Work(Work&&) = delete;
+    Work& operator=(Work&&) = delete;
+
+   private:
+    boost::asio::io_context& context_;
+  };
+
+  Loop();
+  ~Loop();
+  Loop(const Loop&) = delete;
+  Loop& operator=(const Loop&) = delete;
+  Loop(Loop&&) = delete;
+  Loop& operator=(Loop&&) = delete;
+
+  // Calls `action` from the loop, soon. Any thread may ask for that.
+  void Post(std::move_only_function<void()> action);
+
+  // As those of io_context.
+  std::size_t run();
+  std::size_t run_one();
+  std::size_t run_for(Nanos limit);
+  std::size_t run_one_for(Nanos limit);
+  std::size_t poll();
+  std::size_t poll_one();
+  void stop();
+  [[nodiscard]] bool stopped() const;
+  void restart();
+  // For Asio's own objects (base/asio.h).
+  boost::asio::io_context& context() { return *context_; }
 
   // Something that may come soon is awaited from now on, and has come.
   void Expect() { polling_.Begin(clock_.Monotonic()); }
@@ -31,6 +70,7 @@ class Loop : public asio::io_context {
   void RunEagerly();
 
  private:
+  std::unique_ptr<boost::asio::io_context> context_;
   SystemClock clock_;
   BusyPoll polling_;
 };
@@ -62,7 +102,7 @@ class ReadWatch {
 // Calls `action` once after `delay`, unless destroyed or restarted first.
 class Timer {
  public:
-  explicit Timer(Loop& loop) : timer_(loop) {}
+  explicit Timer(Loop& loop);
   ~Timer();
   Timer(const Timer&) = delete;
   Timer& operator=(const Timer&) = delete;
@@ -73,7 +113,8 @@ class Timer {
   [[nodiscard]] bool running() const { return running_ && *running_; }
 
  private:
-  asio::steady_timer timer_;
+  struct Alarm;
+  std::unique_ptr<Alarm> alarm_;
   std::shared_ptr<bool> running_;  // false once stopped or fired
 };
 

@@ -46,8 +46,8 @@ PasswordLine ReadPasswordLine(const std::string& line) {
 
 Result<std::vector<std::string>> AddressesOfHost(const std::string& name) {
   SSI_ASSIGN(auto answer, AskProgram({"getent", "ahosts", name}));
-  constexpr int kNotFound = 127;
-  if (answer.exit_status == kNotFound) {
+  constexpr int kNoSuchKey = 127;
+  if (answer.exit_status == kNoSuchKey) {
     return Fail(ErrorCode::kUnsupported,
                 "host \"{}\": there is no getent here to look up names; write "
                 "its address in numbers",

@@ -1,4 +1,4 @@
-ssi_library(batch
+ssi_library(batch COLD
   SOURCES batch.cc failed_lines.cc line_source.cc output.cc printing.cc queue.cc
           running_jobs.cc script.cc
           slots.cc spool.cc start_job.cc status_line.cc

@@ -57,7 +57,7 @@ void Printed::Release(std::vector<UniqueFd>& pipes) const {
 }
 
 Output::Target::Target(Loop& loop, int number)
-    : fd(number), descriptor(loop), terminal(::isatty(number) == 1) {
+    : fd(number), descriptor(loop.context()), terminal(::isatty(number) == 1) {
   if (WasStreamOpen(fd)) {
     descriptor.assign(fd);
   }
@@ -111,7 +111,7 @@ Output::Target* Output::NextTarget(Printed& job) {
 void Output::Await(Target& target) {
   state_ = State::kAwaits;
   if (!target.waits || target.lost) {
-    asio::post(loop_, [this, &target, alive = alive_] {
+    loop_.Post([this, &target, alive = alive_] {
       if (*alive) {
         WriteSome(target);
       }

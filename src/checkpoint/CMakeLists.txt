@@ -17,6 +17,7 @@ set_target_properties(hidden_areas PROPERTIES
 # Generated protobuf code: a target of its own, without our warnings.
 add_library(ssi_checkpoint_messages STATIC)
 add_library(ssi::checkpoint_messages ALIAS ssi_checkpoint_messages)
+ssi_cold(ssi_checkpoint_messages)
 target_link_libraries(ssi_checkpoint_messages
                       PUBLIC protobuf::libprotobuf ssi_sanitize)
 target_include_directories(ssi_checkpoint_messages
@@ -29,7 +30,7 @@ protobuf_generate(TARGET ssi_checkpoint_messages LANGUAGE cpp
          ${CMAKE_CURRENT_SOURCE_DIR}/manifest.proto
   PROTOC_OUT_DIR ${PROJECT_BINARY_DIR}/src/checkpoint)
 
-ssi_library(checkpoint
+ssi_library(checkpoint COLD
   SOURCES
     adopted_strays.cc
     checkpoint.cc

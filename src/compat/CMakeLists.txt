@@ -1,1 +1,1 @@
-ssi_library(compat SOURCES mosix.cc mosrun.cc DEPS ssi::base)
+ssi_library(compat COLD SOURCES mosix.cc mosrun.cc DEPS ssi::base)

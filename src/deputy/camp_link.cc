@@ -69,7 +69,7 @@ void CampLink::Open(const wire::OpenSession& request) {
   // Never on this stack: who asks for the camp joins it first.
   places_.ask(request, [&loop = places_.loop,
                         weak = weak_from_this()](const auto& where) {
-    asio::post(loop, [weak, where] {
+    loop.Post([weak, where] {
       if (auto link = weak.lock()) {
         link->OnAsked(where);
       }

@@ -97,7 +97,7 @@ void PostedWriter::WhenIdle() {
 }
 
 void PostedWriter::State::Tell(std::function<void()> what) {
-  asio::post(loop, [still = alive, what = std::move(what)] {
+  loop.Post([still = alive, what = std::move(what)] {
     if (*still) {
       what();
     }

@@ -1,6 +1,7 @@
 # Generated protobuf code: a target of its own, without our warnings.
 add_library(ssi_fs_messages STATIC)
 add_library(ssi::fs_messages ALIAS ssi_fs_messages)
+ssi_cold(ssi_fs_messages)
 target_link_libraries(ssi_fs_messages PUBLIC protobuf::libprotobuf ssi_sanitize)
 target_include_directories(ssi_fs_messages
                            SYSTEM PUBLIC ${PROJECT_BINARY_DIR}/src)

@@ -1,4 +1,4 @@
-ssi_library(job
+ssi_library(job COLD
   SOURCES checkpoint_options.cc explain_report.cc explainer.cc file_fate.cc folder_shape.cc
           front.cc front_log.cc front_signals.cc front_stops.cc front_witness.cc
           gathering.cc halt.cc handover.cc

@@ -97,7 +97,7 @@ int RunHomeSupervisor(JobOptions options, UniqueFd front,
   if (!launch) {
     return job.FailStart(launch.error().message, kOwnFailure);
   }
-  auto work = asio::make_work_guard(loop);
+  const Loop::Work work(loop);
   if (auto failed = job.Start(*std::move(launch))) {
     return *failed;
   }

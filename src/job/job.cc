@@ -293,7 +293,7 @@ Deputy& Job::DeputyOf(pid_t pid) {
     };
     // A process that is no longer traced may have been stopped meanwhile.
     hooks.changed = [this] {
-      asio::post(loop_, [this] { PollChildren(); });
+      loop_.Post([this] { PollChildren(); });
     };
     hooks.moved = [this, pid](const Hop& hop) {
       if (link_) {
@@ -436,7 +436,7 @@ void Job::Retire(pid_t pid) {
   // Destroyed later: this may run inside one of its callbacks.
   retired_.push_back(std::move(found->second));
   deputies_.erase(found);
-  asio::post(loop_, [this] { retired_.clear(); });
+  loop_.Post([this] { retired_.clear(); });
 }
 
 // The one place where processes of the job are reaped.

@@ -178,7 +178,7 @@ void Job::EndIfEmpty() {
       errno == ECHILD;
   if (main_status_ && woken && alone) {
     // After what was just said to the front.
-    asio::post(loop_, [this] { loop_.stop(); });
+    loop_.Post([this] { loop_.stop(); });
   } else if (main_status_ && !alone && !front_gone_ && !left_timer_.running()) {
     left_timer_.Start(
         kJustEnding, [this] { TellFront(FrontMessage::Kind::kOthersLive, 0); });

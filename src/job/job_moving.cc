@@ -142,7 +142,7 @@ void Job::Depart(const wire::Request& request) {
     done.set_bytes(moved->bytes);
     Respond(request, std::move(response));
     // What is here of the job is stopped, and dies with its space.
-    asio::post(loop_, [] { ::_exit(0); });
+    loop_.Post([] { ::_exit(0); });
   });
 }
 

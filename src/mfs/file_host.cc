@@ -76,7 +76,7 @@ class FileHost {
     std::shared_ptr<proto::BulkStream> stream = std::move(made);
     Aside::Start([this, stream] {
       Serve(*stream);
-      asio::post(loop_, [this] {
+      loop_.Post([this] {
         --connections_;
         EndIfIdle();
       });

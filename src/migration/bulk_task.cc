@@ -10,10 +10,9 @@ BulkTask::BulkTask(Loop& loop, const std::function<void()>& work,
                    std::function<void()> done)
     : alive_(std::make_shared<bool>(true)) {
   // The loop must not run out of work while this one is under way.
-  auto keep = std::make_shared<asio::executor_work_guard<Loop::executor_type>>(
-      loop.get_executor());
+  auto keep = std::make_shared<Loop::Work>(loop);
   auto finish = [&loop, keep, alive = alive_, done = std::move(done)] {
-    asio::post(loop, [keep, alive, done] {
+    loop.Post([keep, alive, done] {
       if (*alive) {
         done();
       }
@@ -28,7 +27,7 @@ BulkTask::BulkTask(Loop& loop, const std::function<void()>& work,
     ::pthread_setname_np(thread_.native_handle(), "ssi-bulk");
   } else {
     // No memory or number for a thread: the loop waits for the work then.
-    asio::post(loop, [keep, alive = alive_, work, finish] {
+    loop.Post([keep, alive = alive_, work, finish] {
       if (*alive) {
         work();
         finish();

@@ -1,4 +1,4 @@
-ssi_library(node
+ssi_library(node COLD
   SOURCES balancing.cc batch_list.cc busy_cpus.cc check.cc check_child.cc check_report.cc
           check_table.cc cluster_requests.cc control_client.cc control_server.cc control_sockets.cc
           daemon.cc daemon_requests.cc daemon_sessions.cc decisions.cc discovery.cc

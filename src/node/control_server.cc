@@ -132,7 +132,7 @@ void ControlServer::OnClosed(const std::shared_ptr<Client>& client) {
     hooks_.on_job_ended(client->job);
   }
   // Not from inside its own callback.
-  asio::post(loop_, [client] {});
+  loop_.Post([client] {});
 }
 
 std::string ControlServer::JobOf(pid_t pid) const {

@@ -276,7 +276,7 @@ void Daemon::StartSteering() {
     peers_->SayGoodbye();
     spdlog::info("left the cluster");
     // After what was just sent.
-    asio::post(loop_, [this] { loop_.stop(); });
+    loop_.Post([this] { loop_.stop(); });
   };
   steering_ = std::make_unique<Steering>(
       loop_, std::move(hooks),

@@ -33,7 +33,7 @@ void Daemon::OnConnection(UniqueFd socket) {
       [this, weak = std::weak_ptr(greeting)](Result<proto::Greeted> greeted) {
         if (auto strong = weak.lock()) {
           std::erase(greetings_, strong);
-          asio::post(loop_, [strong] {});
+          loop_.Post([strong] {});
         }
         if (greeted) {
           OnGreeted(*std::move(greeted));

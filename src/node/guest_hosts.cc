@@ -222,7 +222,7 @@ void GuestHosts::OnList(Host& host, wire::ProcessesResponse processes) {
 // gets another one.
 void GuestHosts::Retire(std::shared_ptr<Host> host) {
   std::erase(hosts_, host);
-  asio::post(loop_, [host = std::move(host)] { host->socket.reset(); });
+  loop_.Post([host = std::move(host)] { host->socket.reset(); });
 }
 
 void GuestHosts::OnNodeDown(const std::string& node) {

@@ -184,7 +184,7 @@ void Links::OnLost(const LinkPointer& link, const Error& error) {
     spdlog::warn("connection from {}: {}", link->host, error.message);
   }
   // Not from inside its own callback.
-  asio::post(loop_, [link] {});
+  loop_.Post([link] {});
   for (auto& action : std::exchange(link->actions, {})) {
     action(std::unexpected(error));
   }

@@ -75,7 +75,7 @@ Status Serve(DaemonOptions options, const UniqueFd& background) {
   ::prctl(PR_SET_DUMPABLE, 0);
   PinTo(0, options.cpus);  // and all guests
   Loop loop;
-  auto work = asio::make_work_guard(loop);
+  const Loop::Work work(loop);
   int ready_fd = options.ready_fd;
   std::string name = options.name;
   std::string log_path = RuntimeDir() + "/ssid.log";

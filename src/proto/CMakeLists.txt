@@ -1,6 +1,7 @@
 # Generated protobuf code: a target of its own, without our warnings.
 add_library(ssi_wire STATIC)
 add_library(ssi::wire ALIAS ssi_wire)
+ssi_cold(ssi_wire)
 target_link_libraries(ssi_wire PUBLIC protobuf::libprotobuf ssi_sanitize)
 target_include_directories(ssi_wire SYSTEM PUBLIC ${PROJECT_BINARY_DIR}/src)
 # "proto/wire.pb.h"; .proto files import each other by bare name.

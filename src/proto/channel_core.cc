@@ -34,7 +34,7 @@ void Channel::Core::Start(const TlsContext& context, TlsRole role) {
     return;
   }
   // The first flight leaves from the loop, so that a failure is told there.
-  asio::post(loop_, Weakly(&Core::ContinueHandshake));
+  loop_.Post(Weakly(&Core::ContinueHandshake));
 }
 
 Status Channel::Core::TryStart(const TlsContext& context, TlsRole role) {
@@ -163,7 +163,7 @@ void Channel::Core::Drain() {
   while (state_ == State::kOpen) {
     if (drained >= kDrainBudget) {
       // Not by the watch: the rest may be in TLS's buffer already.
-      asio::post(loop_, Weakly(&Core::OnReadable));
+      loop_.Post(Weakly(&Core::OnReadable));
       break;
     }
     auto got = tls_->Read(reader_.Space());
@@ -242,7 +242,7 @@ void Channel::Core::AfterWrite() {
 // Boost 1.74), and then each wait for reading would end at once by "writable".
 Status Channel::Core::WatchWrites() {
   SSI_ASSIGN(UniqueFd duplicate, Duplicate(wire_.fd()));
-  asio::posix::stream_descriptor watch(loop_);
+  asio::posix::stream_descriptor watch(loop_.context());
   boost::system::error_code error;
   watch.assign(duplicate.get(), error);
   if (error) {
@@ -284,7 +284,7 @@ void Channel::Core::OnWritable() {
 void Channel::Core::Break(Error error) {
   if (!broken_) {
     broken_ = std::move(error);
-    asio::post(loop_, Weakly(&Core::OnBroken));
+    loop_.Post(Weakly(&Core::OnBroken));
   }
 }
 

@@ -5,6 +5,7 @@
 #include <memory>
 #include <optional>
 
+#include "base/asio.h"
 #include "proto/channel.h"
 #include "proto/delivery.h"
 #include "proto/frame_reader.h"

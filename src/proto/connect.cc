@@ -6,6 +6,7 @@
 #include <optional>
 #include <vector>
 
+#include "base/asio.h"
 #include "proto/address.h"
 #include "proto/socket.h"
 
@@ -29,7 +30,7 @@ class Connector::State : public std::enable_shared_from_this<State> {
                            InSeconds(limit)));
       }
     });
-    asio::post(loop_, [weak = weak_from_this()] {
+    loop_.Post([weak = weak_from_this()] {
       if (auto state = weak.lock()) {
         state->Begin();
       }
@@ -79,7 +80,7 @@ class Connector::State : public std::enable_shared_from_this<State> {
       return std::unexpected(
           ConnectionError(errno, "connect to " + FormatAddress(address)));
     }
-    attempt_.emplace(loop_);
+    attempt_.emplace(loop_.context());
     boost::system::error_code error;
     attempt_->assign(socket.get(), error);
     if (error) {

@@ -43,7 +43,7 @@ class Greeting::State : public std::enable_shared_from_this<State> {
   void Start(Nanos limit) {
     Status begun = Begin();
     if (!begun) {
-      asio::post(loop_, [weak = weak_from_this(), error = begun.error()] {
+      loop_.Post([weak = weak_from_this(), error = begun.error()] {
         if (auto state = weak.lock()) {
           state->Finish(std::unexpected(error));
         }

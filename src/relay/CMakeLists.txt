@@ -1,4 +1,4 @@
-ssi_library(relay
+ssi_library(relay COLD
   SOURCES home_end.cc home_end_requests.cc host_streams.cc job_folder.cc
           job_host.cc job_host_home.cc job_host_link.cc lives.cc memory_giver.cc relay.cc restarted_job.cc
           restarted_streams.cc

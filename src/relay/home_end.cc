@@ -315,7 +315,7 @@ int RunHomeEnd(AwayJob job, UniqueFd relay) {
   if (auto started = end.Start(std::move(streams)); !started) {
     end.SayToRelay(Kind::kFailed, kOwnFailure, started.error().message);
   } else {
-    auto work = asio::make_work_guard(loop);
+    const Loop::Work work(loop);
     loop.run();
   }
   ::_exit(0);

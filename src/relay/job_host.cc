@@ -401,7 +401,7 @@ int RunJobHost(int daemon) {
   Loop loop;
   {
     JobHost host(loop, UniqueFd(daemon));
-    auto work = asio::make_work_guard(loop);
+    const Loop::Work work(loop);
     loop.run();
   }
   ::_exit(0);

@@ -24,7 +24,7 @@ bool WouldWait(int error) {
 
 std::shared_ptr<TetheredStreams::Descriptor> TetheredStreams::Own(UniqueFd fd) {
   (void)::fcntl(fd.get(), F_SETFL, ::fcntl(fd.get(), F_GETFL) | O_NONBLOCK);
-  return std::make_shared<Descriptor>(loop_, fd.Release());
+  return std::make_shared<Descriptor>(loop_.context(), fd.Release());
 }
 
 void TetheredStreams::Read(std::uint64_t stream, UniqueFd from) {

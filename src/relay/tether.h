@@ -12,6 +12,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/asio.h"
 #include "base/loop.h"
 #include "base/unique_fd.h"
 #include "proto/frame.h"

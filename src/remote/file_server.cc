@@ -282,16 +282,16 @@ Status FileServer::Session::Start(UniqueFd device) {
 
 void FileServer::Session::Post(fuse_ino_t file,
                                std::function<void(const Hooks&)> what) {
-  asio::post(loop_, [this, alive = std::weak_ptr(alive_), file,
-                     what = std::move(what)] {
-    std::shared_ptr<const Hooks> hooks;
-    if (alive.lock()) {
-      With(file, [&](File& there) { hooks = there.hooks(); });
-    }
-    if (hooks) {
-      what(*hooks);
-    }
-  });
+  loop_.Post(
+      [this, alive = std::weak_ptr(alive_), file, what = std::move(what)] {
+        std::shared_ptr<const Hooks> hooks;
+        if (alive.lock()) {
+          With(file, [&](File& there) { hooks = there.hooks(); });
+        }
+        if (hooks) {
+          what(*hooks);
+        }
+      });
 }
 
 // ---- its files --------------------------------------------------------------

@@ -321,7 +321,7 @@ int RunGuestSupervisor(int daemon) {
     spdlog::error("{}", status.error().message);
     return 1;
   }
-  auto work = asio::make_work_guard(loop);
+  const Loop::Work work(loop);
   loop.RunEagerly();
   return 0;
 }

@@ -1,4 +1,4 @@
-ssi_library(up
+ssi_library(up COLD
   SOURCES allocation.cc batch_job.cc cluster_down.cc cluster_up.cc far_node.cc
           far_words.cc home.cc host_list.cc host_range.cc kept_cluster.cc
           key_check.cc leave_all.cc node_choice.cc node_script.cc programs.cc

@@ -9,6 +9,7 @@
 #include <deque>
 #include <optional>
 
+#include "base/asio.h"
 #include "base/spawn.h"
 #include "base/unique_fd.h"
 
@@ -114,7 +115,7 @@ struct SshSession::State : std::enable_shared_from_this<SshSession::State> {
       if (!copy) {
         return;  // no descriptor is left: the limit of the visit ends it
       }
-      room.emplace(loop, copy->Release());
+      room.emplace(loop.context(), copy->Release());
     }
     room->async_wait(asio::posix::descriptor_base::wait_write,
                      [weak = weak_from_this()](const auto& error) {
@@ -181,7 +182,7 @@ SshSession::~SshSession() {
 void SshSession::Send(std::shared_ptr<const std::string> bytes) {
   state_->queue.push_back(std::move(bytes));
   // Not before the caller is ready for what comes back.
-  asio::post(state_->loop, [weak = std::weak_ptr(state_)] {
+  state_->loop.Post([weak = std::weak_ptr(state_)] {
     auto strong = weak.lock();
     if (strong && !strong->over) {
       strong->Flush();

@@ -2,7 +2,7 @@
 file(GLOB page_files CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/page/*)
 
 # Boost.Beast keeps to the one file that includes it: it compiles slowly.
-ssi_library(web
+ssi_library(web COLD
   SOURCES access.cc actions.cc assets.cc connections.cc metrics.cc
           metrics_writer.cc origin.cc page_blob.S past.cc picture.cc server.cc
   ALONE connections.cc

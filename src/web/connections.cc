@@ -7,6 +7,8 @@
 #include <boost/beast/core.hpp>
 #include <boost/beast/http.hpp>
 
+#include "base/asio.h"
+
 namespace ssi::web {
 
 namespace {
@@ -89,7 +91,7 @@ class Connections::Connection
     : public std::enable_shared_from_this<Connections::Connection> {
  public:
   Connection(Loop& loop, UniqueFd socket, const std::shared_ptr<State>& state)
-      : stream_(loop),
+      : stream_(loop.context()),
         buffer_(kMostHeader + kMostBody),
         patience_(state->patience),
         state_(state) {

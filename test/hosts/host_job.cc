@@ -65,8 +65,8 @@ HostJob::HostJob(const Hosts& hosts, std::string host, std::string folder,
 }
 
 bool HostJob::MoveTo(const std::string& node) const {
-  hosts_.Must(host_, fmt::format("ssictl migrate $(cat {}/pid) {}", folder_,
-                                 node));
+  hosts_.Must(host_,
+              fmt::format("ssictl migrate $(cat {}/pid) {}", folder_, node));
   return node == host_ || hosts_.IsOn(node, name_);
 }
 

@@ -1,5 +1,6 @@
 #include <fcntl.h>
 #include <sys/resource.h>
+#include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -249,7 +250,7 @@ TEST_CASE("a loop that expects something serves all else meanwhile", "[base]") {
     order += "b";
     loop.stop();
   });
-  auto work = asio::make_work_guard(loop);
+  const Loop::Work work(loop);
   loop.RunEagerly();
   CHECK(order == "ab");
 }

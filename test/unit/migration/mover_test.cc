@@ -212,7 +212,7 @@ TEST_CASE("a timer gets the time that its place gives it", "[migration]") {
   Departure move;
   move.source.hangs = true;
   move.Begin();
-  auto work = asio::make_work_guard(move.loop);
+  const Loop::Work work(move.loop);
   while (!move.here.finished) {
     move.loop.run_one();
   }

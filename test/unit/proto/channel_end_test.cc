@@ -145,7 +145,7 @@ struct Cut {
   }
   void Open(Parties& both) const {
     REQUIRE(RunUntil(both.loop, [&] {
-      asio::post(both.loop, [] {});  // so that the loop comes back
+      both.loop.Post([] {});  // so that the loop comes back
       ToServer(TakeFromClient());
       Bytes answer = Take(server_side);
       REQUIRE(WriteAll(client_side.get(), answer.data(), answer.size()));

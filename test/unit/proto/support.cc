@@ -71,7 +71,7 @@ bool RunUntil(Loop& loop, const std::function<bool()>& done,
     if (loop.stopped()) {
       loop.restart();
     }
-    if (loop.run_one_until(end) == 0 &&
+    if (loop.run_one_for(end - std::chrono::steady_clock::now()) == 0 &&
         std::chrono::steady_clock::now() >= end) {
       return false;
     }
