@@ -1,10 +1,20 @@
 cmake_minimum_required(VERSION 3.25)
-project(ssi VERSION 0.1.0 LANGUAGES CXX C ASM)
+project(ssi VERSION 0.1.0 LANGUAGES C)
 
 if(NOT CMAKE_SYSTEM_NAME STREQUAL "Linux"
    OR NOT CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
   message(FATAL_ERROR "ssi runs on Linux x86_64 only")
 endif()
+
+include(GNUInstallDirs)
+
+# As a part of another project (FetchContent): ssi::ssi, which needs nothing.
+if(NOT PROJECT_IS_TOP_LEVEL)
+  add_subdirectory(src/libssi)
+  return()
+endif()
+
+enable_language(CXX ASM)
 
 option(SSI_WERROR "Treat warnings as errors (CI and dev presets)" OFF)
 option(SSI_CLANG_TIDY "Run clang-tidy while compiling" OFF)
@@ -18,7 +28,6 @@ if(SSI_CLANG_TIDY)
   find_program(SSI_CLANG_TIDY_PROGRAM NAMES clang-tidy-22 REQUIRED)
 endif()
 
-include(GNUInstallDirs)
 include(CTest)
 
 set(CMAKE_CXX_STANDARD 23)
@@ -27,6 +36,18 @@ set(CMAKE_CXX_EXTENSIONS OFF)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 set(CMAKE_COMPILE_WARNING_AS_ERROR ${SSI_WERROR})
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/bin)
+
+include(CheckCXXSourceCompiles)
+check_cxx_source_compiles("#include <expected>
+  #include <functional>
+  std::expected<std::move_only_function<void()>, int> both;
+  int main() {}" SSI_COMPILER_CAN)
+if(NOT SSI_COMPILER_CAN)
+  unset(SSI_COMPILER_CAN CACHE)
+  # With a blank before it, CMake leaves it one line.
+  message(FATAL_ERROR " ${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION} "
+    "cannot build ssi: name g++ 12 or clang 19, or a newer one, in CXX")
+endif()
 
 # The programs need no library of the machine that they run on: one build serves
 # every distribution, and none waits for the dynamic loader when it starts.

@@ -1,18 +1,44 @@
 # What a user links to his own programs: C, and nothing of ours behind it.
+# ssi::ssi is the static library, ssi::shared the other one.
 add_library(ssi_c OBJECT ssi.c)
-target_link_libraries(ssi_c PRIVATE ssi_flags ssi_sanitize)
+target_include_directories(ssi_c PRIVATE ${PROJECT_SOURCE_DIR}/src)
+target_compile_definitions(ssi_c PRIVATE _GNU_SOURCE)
 set_target_properties(ssi_c PROPERTIES
   C_STANDARD 11 C_VISIBILITY_PRESET hidden POSITION_INDEPENDENT_CODE ON)
 
 foreach(kind STATIC SHARED)
   string(TOLOWER ssi_${kind} target)
   add_library(${target} ${kind} $<TARGET_OBJECTS:ssi_c>)
-  target_link_libraries(${target} PRIVATE ssi_sanitize)
-  target_include_directories(${target} INTERFACE ${CMAKE_CURRENT_SOURCE_DIR})
+  target_include_directories(${target} INTERFACE
+    $<BUILD_INTERFACE:${CMAKE_CURRENT_SOURCE_DIR}>
+    $<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}>)
   set_target_properties(${target} PROPERTIES
     LINKER_LANGUAGE C OUTPUT_NAME ssi VERSION ${PROJECT_VERSION} SOVERSION 0)
-  install(TARGETS ${target} DESTINATION ${CMAKE_INSTALL_LIBDIR})
 endforeach()
+set_target_properties(ssi_static PROPERTIES EXPORT_NAME ssi)
+set_target_properties(ssi_shared PROPERTIES EXPORT_NAME shared)
+add_library(ssi::ssi ALIAS ssi_static)
+add_library(ssi::shared ALIAS ssi_shared)
+
+if(NOT PROJECT_IS_TOP_LEVEL)
+  return()
+endif()
+
+target_link_libraries(ssi_c PRIVATE ssi_flags ssi_sanitize)
+target_link_options(ssi_shared PRIVATE
+  $<TARGET_PROPERTY:ssi_sanitize,INTERFACE_LINK_OPTIONS>)
+
+# For find_package(ssi).
+set(cmake_folder ${CMAKE_INSTALL_LIBDIR}/cmake/ssi)
+install(TARGETS ssi_static ssi_shared EXPORT ssi
+        DESTINATION ${CMAKE_INSTALL_LIBDIR})
+install(EXPORT ssi NAMESPACE ssi:: FILE ssi-config.cmake
+        DESTINATION ${cmake_folder})
+include(CMakePackageConfigHelpers)
+write_basic_package_version_file(ssi-config-version.cmake
+                                 COMPATIBILITY AnyNewerVersion)
+install(FILES ${CMAKE_CURRENT_BINARY_DIR}/ssi-config-version.cmake
+        DESTINATION ${cmake_folder})
 
 # The folder may be another one than was configured, or be moved.
 file(RELATIVE_PATH SSI_PREFIX
