@@ -127,6 +127,8 @@ void AddLocal(CLI::App& app, int& status) {
       ->capture_default_str();
   up->add_flag("!--no-balance", options->balance,
                "Leave processes where they are, unless somebody moves them");
+  up->add_flag("--weak-sandbox", options->weak_sandbox,
+               "As of ssid: where there are neither namespaces nor Landlock");
   up->add_option("--ssid-program", options->ssid,
                  "The ssid of all nodes, such as that of another build")
       ->group("");

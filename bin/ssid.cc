@@ -138,6 +138,17 @@ void AddResources(CLI::App& app, Resources& resources,
       ->check(CheckNodes);
 }
 
+// What others may do here beyond computing in a sandbox.
+void AddTrust(CLI::App& app, ssi::DaemonOptions& options) {
+  app.add_flag("--weak-sandbox", options.weak_sandbox,
+               "Take guests also where there are neither namespaces nor "
+               "Landlock: only their filter keeps them from your account then");
+  app.add_flag("--accept-jobs", options.accept_jobs,
+               "Take whole jobs, too (ssirun --engine criu), and show this "
+               "node's files to the others (ssictl mount): unlike guests, they "
+               "may do what you may here");
+}
+
 void AddFolders(CLI::App& app, ssi::DaemonOptions& options) {
   app.add_option(
          "--dfsa", options.shared,
@@ -257,10 +268,7 @@ int main(int argc, char** argv) {
                "Stay in the foreground and log to stderr");
   AddResources(app, resources, options);
   app.add_flag("--no-guests", no_guests, "Take no guests");
-  app.add_flag("--accept-jobs", options.accept_jobs,
-               "Take whole jobs, too (ssirun --engine criu), and show this "
-               "node's files to the others (ssictl mount): unlike guests, they "
-               "may do what you may here");
+  AddTrust(app, options);
   AddFolders(app, options);
   app.add_flag("--no-balance", no_balance,
                "Leave the processes of this node's jobs where they are, unless "

@@ -15,7 +15,7 @@ AwayCallCounts CallsOf(const wire::Usage& usage) {
   constexpr std::size_t kMost = 4000;
   AwayCallCounts calls;
   for (const auto& call : usage.calls()) {
-    if (call.class_() > static_cast<std::uint32_t>(CallClass::kComeHome) ||
+    if (call.class_() > static_cast<std::uint32_t>(CallClass::kAdapted) ||
         calls.size() >= kMost) {
       continue;
     }

@@ -57,6 +57,7 @@ CheckResult ResultOf(const CheckRow& row, const Result<Found>& found,
   result.purpose = row.purpose;
   result.required = row.need != Need::kOptional;
   result.guests_only = row.need == Need::kForGuests;
+  result.home_only = row.need == Need::kForHome;
   if (!found) {
     result.state =
         result.required ? CheckResult::kMissing : CheckResult::kDegraded;
@@ -104,17 +105,18 @@ std::string_view CheckStateName(CheckResult::State state) {
 }
 
 Usability UsabilityOf(const std::vector<CheckResult>& results) {
-  Usability usability = Usability::kFull;
+  bool home = true;
+  bool guests = true;
   for (const auto& result : results) {
-    if (!result.required || result.state != CheckResult::kMissing) {
-      continue;
+    if (result.required && result.state == CheckResult::kMissing) {
+      home = home && result.guests_only;
+      guests = guests && result.home_only;
     }
-    if (!result.guests_only) {
-      return Usability::kNone;
-    }
-    usability = Usability::kHomeOnly;
   }
-  return usability;
+  if (home) {
+    return guests ? Usability::kFull : Usability::kHomeOnly;
+  }
+  return guests ? Usability::kGuestsOnly : Usability::kNone;
 }
 
 int CheckExitStatus(const std::vector<CheckResult>& results) {

@@ -28,6 +28,7 @@ struct CheckResult {
   std::string advice;        // the consequence and what to do; empty where kOk
   bool required = true;      // nothing can move without it, or if guests_only:
   bool guests_only = false;  // no process of another node can come here
+  bool home_only = false;    // or if this: none of its own can leave
 };
 
 // All checks, in the order in which they are shown. Each is tried by use in
@@ -48,8 +49,9 @@ Status RunLongChecks();
 std::string_view CheckStateName(CheckResult::State state);
 // What the results mean for this machine.
 enum class Usability {
-  kFull,      // nothing that is required is missing
-  kHomeOnly,  // its own processes can go and come back; it takes no guests
+  kFull,        // nothing that is required is missing
+  kHomeOnly,    // its own processes can go and come back; it takes no guests
+  kGuestsOnly,  // the other way round
   kNone,
 };
 Usability UsabilityOf(const std::vector<CheckResult>& results);

@@ -77,6 +77,8 @@ std::string CheckSummary(const std::vector<CheckResult>& results) {
       return text + "This machine can be home and take guests.";
     case Usability::kHomeOnly:
       return text + "This machine can be home, but takes no guests.";
+    case Usability::kGuestsOnly:
+      return text + "This machine takes guests, but cannot be home.";
     case Usability::kNone:
       return text + "Nothing can move from or to this machine.";
   }
@@ -107,13 +109,16 @@ wire::CheckReport MakeCheckReport(const std::vector<CheckResult>& results) {
     entry.set_advice(result.advice);
     entry.set_required(result.required);
     entry.set_guests_only(result.guests_only);
+    entry.set_home_only(result.home_only);
   }
   auto count = [&results](CheckResult::State state) {
     return static_cast<std::uint32_t>(CountOf(results, state));
   };
   auto usability = UsabilityOf(results);
-  report.set_can_be_home(usability != Usability::kNone);
-  report.set_takes_guests(usability == Usability::kFull);
+  report.set_can_be_home(usability == Usability::kFull ||
+                         usability == Usability::kHomeOnly);
+  report.set_takes_guests(usability == Usability::kFull ||
+                          usability == Usability::kGuestsOnly);
   report.set_ok(count(CheckResult::kOk));
   report.set_degraded(count(CheckResult::kDegraded));
   report.set_missing(count(CheckResult::kMissing));

@@ -20,40 +20,44 @@ using enum Need;
 
 constexpr std::array kSandboxRows = {
     CheckRow{"user_namespace", "user namespaces",
-             "guests need no privilege here", kForGuests, "",
+             "the strongest sandbox; checkpoints", kOptional, "",
              kHindersNamespaces, probes::UserNamespace,
-             "This node takes no guests. Let users make user namespaces; in a "
-             "container, a chroot or a batch job ask whoever set it up."},
+             "Guests get a sandbox without namespaces; there are no "
+             "checkpoints and no whole jobs. Let users make user namespaces; "
+             "in a container, a chroot or a batch job ask whoever set it up."},
     CheckRow{"namespaces", "pid, mount, net, ipc, uts namespaces",
-             "a guest sees nothing of this node", kForGuests, "user_namespace",
+             "a guest sees nothing of this node", kOptional, "user_namespace",
              kHindersNamespaces, probes::Namespaces,
-             "This node takes no guests. Raise user.max_*_namespaces where "
+             "Guests get a weaker sandbox. Raise user.max_*_namespaces where "
              "the error is ENOSPC; use a kernel that has them where it is "
              "EINVAL."},
     CheckRow{"mount", "mounts inside a user namespace",
-             "guests get an empty root", kForGuests, "namespaces",
+             "guests get an empty root", kOptional, "user_namespace",
              kHindersNamespaces, probes::Mount,
-             "This node takes no guests. A security module or a container "
-             "refuses capabilities inside user namespaces: allow them for "
-             "ssid and ssictl."},
+             "Guests get a sandbox without namespaces. Where a security module "
+             "or a container refuses capabilities inside user namespaces, "
+             "allow them for ssi."},
     CheckRow{"exec_memfd", "execution of a file in memory",
              "a sandbox's first process", kForGuests, "", kHindersMemoryFiles,
              probes::ExecutedMemory,
              "This node takes no guests. Allow memfds that can be executed "
              "(memfd_create with MFD_EXEC)."},
     CheckRow{"sandbox", "a whole sandbox", "the place where guests live",
-             kForGuests, "mount", kHindersNamespaces | kHindersMemoryFiles,
+             kForGuests, "exec_memfd", kHindersMemoryFiles,
              probes::WholeSandbox,
-             "This node takes no guests. The step that failed is named."},
+             "Without namespaces guests compute as fast, but getpid and gettid "
+             "cost as much as a call home, and files of home are read by such "
+             "calls. Without Landlock, too (Linux 5.13; landlock in lsm= at "
+             "boot), this node takes guests only with ssid --weak-sandbox."},
     CheckRow{"set_tid", "a chosen process id (set_tid)",
              "a guest keeps its pid", kForGuests, "sandbox", kHindersNamespaces,
              probes::ChosenPid,
              "This node takes no guests. Use Linux 5.9 or newer built with "
              "CONFIG_CHECKPOINT_RESTORE."},
     CheckRow{"time_namespace", "clock offsets (time namespaces)",
-             "a guest's clocks go on from home's", kForGuests, "set_tid",
+             "a guest's clocks go on from home's", kOptional, "mount",
              kHindersNamespaces, probes::TimeNamespace,
-             "This node takes no guests. Use a kernel built with "
+             "Guests get a sandbox without namespaces. Use a kernel built with "
              "CONFIG_TIME_NS."},
     CheckRow{"trace_inside", "tracing into a sandbox",
              "the guest supervisor works from outside", kForGuests, "set_tid",
@@ -64,7 +68,8 @@ constexpr std::array kSandboxRows = {
              "files of home are read at full speed", kOptional, "sandbox",
              kNoHindrance, probes::ServedFiles,
              "Guests read files of their home by a call there each time. Let "
-             "users open /dev/fuse: mode 0666, as udev gives it."}};
+             "users make namespaces, and open /dev/fuse: mode 0666, as udev "
+             "gives it."}};
 
 // ---- work on a process from outside -----------------------------------------
 
@@ -106,10 +111,10 @@ constexpr std::array kTraceRows = {
              "Nothing can move. Use a kernel that lets a tracer write through "
              "/proc/PID/mem (CONFIG_PROC_MEM_ALWAYS_FORCE or _FORCE_PTRACE)."},
     CheckRow{"pidfd_getfd", "taking another's descriptor",
-             "windows and listeners are shared", kRequired, "", kHindersTracing,
-             probes::ForeignDescriptor,
-             "Nothing can move. Use Linux 5.6 or newer and allow pidfd_open "
-             "and pidfd_getfd."},
+             "home sees the files of its processes", kForHome, "",
+             kHindersTracing, probes::ForeignDescriptor,
+             "Nothing of this machine can leave it; guests can come. Allow "
+             "pidfd_getfd and kcmp: in Docker by --cap-add SYS_PTRACE."},
     CheckRow{"proc_fd", "descriptors by name in /proc",
              "mapped files come home with a process", kRequired, "",
              kNoHindrance, probes::DescriptorPath,

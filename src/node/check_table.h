@@ -28,6 +28,7 @@ using Probe = Result<Found> (*)();
 enum class Need {
   kRequired,   // nothing can move without it
   kForGuests,  // no guest can be here without it; a home does not need it
+  kForHome,    // none of its own can leave without it; guests do not need it
   kOptional,   // the row's advice says what is different without it
 };
 

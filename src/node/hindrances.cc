@@ -104,7 +104,8 @@ constexpr std::array kSettings = {
             "This shell is under a seccomp filter of a container or batch "
             "system, which may refuse it: try outside, or with a profile that "
             "allows unshare, clone3, mount, pivot_root, ptrace, pidfd_getfd, "
-            "process_vm_readv, userfaultfd and seccomp."}};
+            "process_vm_readv, userfaultfd and seccomp. A call that it refuses "
+            "is refused to guests, too, even if home would make it."}};
 
 }  // namespace
 

@@ -29,6 +29,7 @@
 #include "node/speed.h"
 #include "process/stat_fields.h"
 #include "proto/key.h"
+#include "remote/sandbox_kind.h"
 
 namespace ssi {
 
@@ -124,7 +125,8 @@ struct NodePlan {
   std::string name;
   std::string runtime_dir;
   std::vector<std::string> arguments;
-  std::vector<std::string> keep;  // folders that it sees
+  bool own_view = false;
+  std::vector<std::string> keep;  // folders that it sees then
 };
 
 NodePlan PlanOf(unsigned index, const LocalOptions& options,
@@ -162,6 +164,9 @@ NodePlan PlanOf(unsigned index, const LocalOptions& options,
   if (!options.balance) {
     plan.arguments.emplace_back("--no-balance");
   }
+  if (options.weak_sandbox) {
+    plan.arguments.emplace_back("--weak-sandbox");
+  }
   plan.keep = WithoutLinks(options.shared);
   for (const auto& folder : plan.keep) {
     plan.arguments.insert(plan.arguments.end(), {"--dfsa", folder});
@@ -190,7 +195,7 @@ NodePlan PlanOf(unsigned index, const LocalOptions& options,
   ::dup2(log, 1);
   ::dup2(log, 2);
   ::setsid();
-  if (plan.index > 0) {
+  if (plan.own_view) {
     LocalView view;
     view.host_name = plan.name;
     view.clock_ahead = kClockStep * plan.index;
@@ -203,10 +208,10 @@ NodePlan PlanOf(unsigned index, const LocalOptions& options,
     if (auto status = EnterLocalView(view); !status) {
       fail(fmt::format("{}\n", status.error().message));
     }
-    // The time namespace is for children.
-    if (::fork() != 0) {
-      ::_exit(0);
-    }
+  }
+  // The time namespace is for children.
+  if (plan.index > 0 && ::fork() != 0) {
+    ::_exit(0);
   }
   // The first one is found as any ssid that is started here.
   if (plan.index > 0) {
@@ -375,14 +380,23 @@ Result<std::vector<LocalNode>> LocalUp(const LocalOptions& options) {
                 "an ssid of yours runs on this machine already (ssictl local "
                 "down ends a local cluster)");
   }
+  auto sandbox = StrongestSandbox(SandboxKind::kFilter);
+  if (sandbox == SandboxKind::kFilter && !options.weak_sandbox &&
+      options.nodes > 1) {
+    return Fail(ErrorCode::kUnsupported,
+                "this machine gives users neither namespaces nor Landlock, so "
+                "that only their filter would keep guests from your account: "
+                "add --weak-sandbox if that will do");
+  }
   std::string key_path = Folder() + "/key";
   ::unlink(key_path.c_str());
   SSI_TRY(proto::Key::Generate(key_path));
   std::vector<Entry> entries;
   Status status;
   for (unsigned i = 0; i < options.nodes && status; ++i) {
-    auto entry = StartNode(
-        PlanOf(i, options, i == 0 ? "" : entries[0].node.address), options);
+    NodePlan plan = PlanOf(i, options, i == 0 ? "" : entries[0].node.address);
+    plan.own_view = i > 0 && sandbox == SandboxKind::kNamespaces;
+    auto entry = StartNode(plan, options);
     if (entry) {
       entries.push_back(*entry);
       status = WriteList(entries);

@@ -13,7 +13,8 @@ namespace ssi {
 
 // A cluster of several nodes on this machine, for trying and for tests. Node 1
 // is the machine as it is; every other one has a view of its own
-// (local_view.h), other clocks, its share of the CPUs and of the memory.
+// (local_view.h) and other clocks, where users may make namespaces, and its
+// share of the CPUs and of the memory.
 //
 // Its files are in RuntimeDir(): `local/` has the key, the logs and the list
 // of daemons; the control socket is node 1's.
@@ -26,6 +27,7 @@ struct LocalOptions {
   // cluster's user's, who is trying it.
   std::string owner = "share";
   bool balance = true;
+  bool weak_sandbox = false;
   // That the nodes share, in this order, as machines of their own would. Empty:
   // all that this process may use, also by programs at home (home_share.h).
   std::vector<unsigned> cpus;

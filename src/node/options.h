@@ -41,6 +41,9 @@ struct DaemonOptions {
   Hours hours;
   OwnerRule owner = OwnerRule::kLeave;
   bool accept_guests = true;
+  // Also where nothing stands behind their filter (remote/sandbox_kind.h).
+  bool weak_sandbox = false;
+  std::string sandbox;  // that it has found to work, as in wire::NodeInfo
   // Also whole jobs, which do here what this user may.
   bool accept_jobs = false;
   bool balance = true;  // the processes of its jobs

@@ -193,7 +193,7 @@ std::string EventsText(const wire::EventsResponse& events) {
 std::string NodesTable(const wire::NodesResponse& nodes) {
   std::vector<Row> rows = {{"NODE", "STATE", "ADDRESS", "CPUS", "LOAD",
                             "MEMORY", "FREE", "GUESTS", "JOBS", "AGE",
-                            "SWITCHES", "VERSION", "KERNEL"}};
+                            "SWITCHES", "VERSION", "KERNEL", "SANDBOX"}};
   for (const auto& node : nodes.nodes()) {
     const auto& info = node.info();
     const auto& load = node.load();
@@ -209,7 +209,7 @@ std::string NodesTable(const wire::NodesResponse& nodes) {
                     FormatSize(load.memory_free()),
                     std::to_string(load.guests()), std::to_string(load.jobs()),
                     fmt::format("{:.0f}s", node.age()), switches,
-                    info.version(), info.kernel()});
+                    info.version(), info.kernel(), info.sandbox()});
   }
   return Table(rows);
 }

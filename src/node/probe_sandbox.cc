@@ -95,6 +95,12 @@ nanoseconds MonotonicNow() {
   return InNanos(now);
 }
 
+// As ssid does.
+Result<Sandbox> Strongest() {
+  SSI_ASSIGN(SandboxKind kind, StrongestSandbox(SandboxKind::kFilter));
+  return Sandbox::Make(kind);
+}
+
 Status Trace(const SpawnedProcess& process, const Tracee& tracee) {
   SSI_TRY(tracee.Interrupt());
   SSI_ASSIGN(Stop stop, tracee.Wait());
@@ -108,7 +114,6 @@ Status Trace(const SpawnedProcess& process, const Tracee& tracee) {
   if (!std::equal(code.begin(), code.end(), found.begin())) {
     return Fail(ErrorCode::kUnsupported, "other bytes were read");
   }
-  SSI_TRY(PidFdGetFd(process.pid_fd.get(), kFileSocket));
   return {};
 }
 
@@ -163,13 +168,22 @@ Result<Found> Mount() {
 }
 
 Result<Found> WholeSandbox() {
-  SSI_ASSIGN(auto sandbox, Sandbox::Make());
-  return Found{};
+  SSI_ASSIGN(SandboxKind kind, StrongestSandbox(SandboxKind::kFilter));
+  const std::string words =
+      fmt::format("{}: {}", NameOf(kind), MeaningOf(kind));
+  if (kind == SandboxKind::kFilter) {
+    return Fail(ErrorCode::kUnsupported, "{}", words);
+  }
+  return Found{words, kind == SandboxKind::kNamespaces ? Found::Quality::kGood
+                                                       : Found::Quality::kPoor};
 }
 
 // With our own pid, which is as good as any that a process can have at home.
 Result<Found> ChosenPid() {
-  SSI_ASSIGN(auto sandbox, Sandbox::Make());
+  SSI_ASSIGN(auto sandbox, Strongest());
+  if (!HasNamespaces(sandbox.kind())) {
+    return Found{"not needed: its supervisor tells it"};
+  }
   SSI_ASSIGN(auto process, sandbox.Spawn(HomePid{::getpid()}, kCode));
   SSI_ASSIGN(std::int64_t pid, CallInside(process, SYS_getpid, {}));
   if (pid != ::getpid()) {
@@ -181,7 +195,7 @@ Result<Found> ChosenPid() {
 
 Result<Found> TimeNamespace() {
   constexpr nanoseconds kAhead = 5000s;
-  SSI_ASSIGN(auto sandbox, Sandbox::Make());
+  SSI_ASSIGN(auto sandbox, Sandbox::Make(SandboxKind::kFewNamespaces));
   SSI_ASSIGN(auto offsets, OwnClockOffsets());
   offsets.monotonic += kAhead;
   offsets.boot += kAhead;
@@ -206,7 +220,7 @@ Result<Found> TimeNamespace() {
 }
 
 Result<Found> TraceInside() {
-  SSI_ASSIGN(auto sandbox, Sandbox::Make());
+  SSI_ASSIGN(auto sandbox, Strongest());
   SSI_ASSIGN(auto process, sandbox.Spawn(HomePid{::getpid()}, kCode));
   // Once it answers, it is the agent; before, it is still on its way there.
   SSI_TRY(CallInside(process, SYS_getpid, {}));
@@ -222,7 +236,7 @@ Result<Found> TraceInside() {
 
 Result<Found> ServedFiles() {
   SSI_TRY(Open("/dev/fuse", O_RDWR));
-  SSI_ASSIGN(auto sandbox, Sandbox::Make());
+  SSI_ASSIGN(auto sandbox, Strongest());
   SSI_ASSIGN(UniqueFd device, sandbox.TakeFileDevice());
   Loop loop;
   SSI_ASSIGN(auto server, FileServer::Start(loop, std::move(device)));

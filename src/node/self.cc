@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <cstdlib>
 
+#include <spdlog/spdlog.h>
+
 #include "base/clock.h"
 #include "base/cpus.h"
 #include "base/files.h"
@@ -12,6 +14,7 @@
 #include "process/cpu_features.h"
 #include "process/cpuid_trap.h"
 #include "proto/version.h"
+#include "remote/sandbox_kind.h"
 
 namespace ssi {
 
@@ -49,11 +52,29 @@ wire::NodeInfo DescribeSelf(const DaemonOptions& options,
   for (unsigned cpu : options.cpus.empty() ? AllowedCpus() : options.cpus) {
     info.add_cpus(cpu);
   }
+  info.set_sandbox(options.sandbox);
   info.set_memory_total(MemoryTotal(options));
   auto features = CpuFeatureSet::Of(CpuHere());
   features.shows_home = CpuidTrap::Works();
   info.set_cpu_features(features.ToText());
   return info;
+}
+
+std::string ChooseSandbox(const DaemonOptions& options) {
+  auto kind = StrongestSandbox(options.weak_sandbox ? SandboxKind::kFilter
+                                                    : SandboxKind::kLandlock);
+  if (!kind) {
+    spdlog::warn(
+        "no guest can compute here, for want of a sandbox ({}): ssictl "
+        "check says what to do",
+        kind.error().message);
+    return "none";
+  }
+  if (*kind != SandboxKind::kNamespaces) {
+    spdlog::info("the sandbox of guests is {}: {}", NameOf(*kind),
+                 MeaningOf(*kind));
+  }
+  return std::string(NameOf(*kind));
 }
 
 std::uint64_t MemoryTotal(const DaemonOptions& options) {

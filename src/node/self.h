@@ -11,6 +11,8 @@ std::string HostName();
 // What this node says of itself when it meets another.
 wire::NodeInfo DescribeSelf(const DaemonOptions& options,
                             const std::string& address);
+// The strongest that works and is allowed, for DaemonOptions::sandbox.
+std::string ChooseSandbox(const DaemonOptions& options);
 // Bytes that it has, as far as it may use them.
 std::uint64_t MemoryTotal(const DaemonOptions& options);
 // Of the machine or, where that has less left, of the own control group.

@@ -13,6 +13,7 @@
 #include <cstring>
 
 #include "base/files.h"
+#include "base/taken_away.h"
 #include "process/cpu_features.h"
 #include "process/injector.h"
 #include "process/memory.h"
@@ -362,9 +363,17 @@ void AddUnregister(CallBatch& batch, const ThreadImage& thread) {
 
 void AddRegister(CallBatch& batch, const ThreadImage& thread) {
   batch.Add("set_tid_address", SYS_set_tid_address, {thread.clear_child_tid});
-  if (thread.rseq.area != 0) {
-    batch.Add("rseq", SYS_rseq,
-              {thread.rseq.area, thread.rseq.size, 0, thread.rseq.signature});
+  const RseqConfiguration& rseq = thread.rseq;
+  // Of two the kernel refuses one: the first for a length that it does not
+  // know, else the second, because the first was taken.
+  const bool longer = rseq.area != 0 && rseq.size != kRseqFirstSize;
+  if (longer && !IsTakenAway("rseq_lengths")) {
+    batch.Add("rseq", SYS_rseq, {rseq.area, rseq.size, 0, rseq.signature},
+              EINVAL);
+  }
+  if (rseq.area != 0) {
+    batch.Add("rseq", SYS_rseq, {rseq.area, kRseqFirstSize, 0, rseq.signature},
+              longer ? EINVAL : 0);
   }
   if (thread.robust_list != 0) {
     batch.Add("set_robust_list", SYS_set_robust_list,

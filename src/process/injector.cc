@@ -108,18 +108,19 @@ Result<std::int64_t> Injector::Call(std::uint64_t number,
   return registers.result();
 }
 
-Result<HostPid> Injector::CloneThread(RemoteAddr args, std::size_t size) {
+Result<HostPid> Injector::CloneThread(std::uint64_t number,
+                                      const CallArgs& args) {
   cloned_ = 0;
   // A stop that pends ends it before it begins (copy_process, kernel/fork.c);
   // made again, it has been taken.
   constexpr int kMostTries = 16;
   for (int i = 0; i < kMostTries; ++i) {
-    SSI_ASSIGN(std::int64_t result, Call(SYS_clone3, {Raw(args), size}));
+    SSI_ASSIGN(std::int64_t result, Call(number, args));
     if (result == kRestartNoIntr) {
       continue;
     }
     if (result < 0) {
-      return FailErrno(static_cast<int>(-result), "clone3 in process {}",
+      return FailErrno(static_cast<int>(-result), "clone in process {}",
                        Raw(tracee_.pid()));
     }
     break;

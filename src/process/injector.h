@@ -32,9 +32,9 @@ class Injector {
   Result<std::uint64_t> MustCall(const char* what, std::uint64_t number,
                                  const CallArgs& args);
 
-  // clone3 of a thread, with clone_args of `size` at `args`; the tracee is
-  // traced with TRACECLONE. The new one is on its way to its first stop.
-  Result<HostPid> CloneThread(RemoteAddr args, std::size_t size);
+  // clone or clone3 of a thread; the tracee is traced with TRACECLONE. The new
+  // one is on its way to its first stop.
+  Result<HostPid> CloneThread(std::uint64_t number, const CallArgs& args);
 
   // Begun in the delivery stop of `signal`: hands it back to the kernel, which
   // puts it on its queue again, behind what is there.

@@ -88,6 +88,8 @@ struct RseqConfiguration {
 };
 static_assert(sizeof(RseqConfiguration) == 24);
 constexpr int kRseqFlagUnregister = 1;
+// The length of an area that every kernel takes.
+constexpr std::uint32_t kRseqFirstSize = 32;
 
 // The kernel's struct sigaction of x86-64 (arch/x86/include/asm/signal.h);
 // glibc's has another layout.

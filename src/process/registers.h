@@ -105,16 +105,13 @@ class Registers {
     raw_.r9 = args[5];
   }
   // At a seccomp stop: another call is made instead.
-  void ReplaceCall(std::uint64_t number, std::uint64_t first,
-                   std::uint64_t second) {
+  void ReplaceCall(std::uint64_t number, const CallArgs& args) {
     raw_.orig_rax = number;
-    raw_.rdi = first;
-    raw_.rsi = second;
+    SetArgs(args);
   }
   // Afterwards, in whoever came out of that call: as if it had been its own.
   void ReturnTo(const Registers& before) {
-    raw_.rdi = before.raw_.rdi;
-    raw_.rsi = before.raw_.rsi;
+    SetArgs(before.args());
     raw_.orig_rax = kNoCall;
   }
   // At a signal-path stop: the interrupted call is over and gave `result`.

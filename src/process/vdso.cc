@@ -23,7 +23,9 @@ using Bytes = std::span<const std::byte>;
 constexpr std::size_t kMostSymbols = 1024;
 // movabs $address, %rax; jmp *%rax
 constexpr std::uint64_t kJumpSize = 12;
-constexpr std::uint64_t kStubSize = 64;
+constexpr std::uint64_t kStubSize = 192;
+// Behind the stubs: for each clock a timespec that is added to it.
+constexpr std::uint64_t kTableAt = 2048;
 
 template <typename T>
 std::optional<T> At(Bytes code, std::uint64_t offset) {
@@ -145,10 +147,18 @@ class Code {
     bytes_.insert(bytes_.end(), raw.begin(), raw.end());
     return *this;
   }
+  Code& Put(const Code& more) {
+    bytes_.insert(bytes_.end(), more.bytes_.begin(), more.bytes_.end());
+    return *this;
+  }
   Code& JumpTo(std::uint64_t address) {
     return Put({0x48, 0xb8}).Number(address).Put({0xff, 0xe0});
   }
   [[nodiscard]] std::size_t size() const { return bytes_.size(); }
+  // For a short jump over it and `more` bytes.
+  [[nodiscard]] unsigned char Past(std::size_t more = 0) const {
+    return static_cast<unsigned char>(size() + more);
+  }
   [[nodiscard]] const std::vector<std::byte>& bytes() const { return bytes_; }
 
  private:
@@ -160,17 +170,57 @@ struct Stub {
   std::uint64_t call = 0;  // the offset of `syscall`
 };
 
-// `local`: the function's address, or 0. `clocks`: that it reads.
-Stub MakeStub(const Detour& detour, std::uint64_t local, std::uint32_t clocks) {
+// clock_gettime at `local`, and then what `table` has for that clock.
+Code CallAndAdd(std::uint64_t local, std::uint64_t table) {
+  constexpr std::int32_t kSecond = 1'000'000'000;
+  Code carry;
+  carry.Put({0x49, 0x81, 0xe8}).Number(kSecond);  // sub $kSecond, %r8
+  carry.Put({0x48, 0xff, 0xc1});                  // inc %rcx
+  Code add;
+  add.Put({0x48, 0xba}).Number(table);          // movabs $table, %rdx
+  add.Put({0xc1, 0xe7, 4});                     // shl $4, %edi
+  add.Put({0x48, 0x8b, 0x0c, 0x3a});            // mov (%rdx,%rdi), %rcx
+  add.Put({0x4c, 0x8b, 0x44, 0x3a, 8});         // mov 8(%rdx,%rdi), %r8
+  add.Put({0x4c, 0x03, 0x46, 8});               // add 8(%rsi), %r8
+  add.Put({0x49, 0x81, 0xf8}).Number(kSecond);  // cmp $kSecond, %r8
+  add.Put({0x72, carry.Past()}).Put(carry);     // jb
+  add.Put({0x4c, 0x89, 0x46, 8});               // mov %r8, 8(%rsi)
+  add.Put({0x48, 0x01, 0x0e});                  // add %rcx, (%rsi)
+  // With a frame, as the vdso's functions: who leads a thread out of them finds
+  // by it where they return to (leave_vdso.cc).
+  Code code;
+  code.Put({0x55, 0x48, 0x89, 0xe5});  // push %rbp; mov %rsp, %rbp
+  code.Put({0x57, 0x56});              // push %rdi; push %rsi
+  code.Put({0x48, 0xb8}).Number(local).Put({0xff, 0xd0});  // call
+  code.Put({0x5e, 0x5f, 0x5d});                            // pop all three
+  code.Put({0x85, 0xc0});                                  // test %eax, %eax
+  code.Put({0x75, add.Past()}).Put(add);                   // jne
+  return code.Put({0xc3});                                 // ret
+}
+
+Code TableOf(const ClockOffsets& ahead) {
+  Code table;
+  for (clockid_t clock = 0; clock <= CLOCK_TAI; ++clock) {
+    table.Number(TimespecOf(ahead.Of(clock)));
+  }
+  return table;
+}
+
+// `local`: the function's address, or 0. `clocks`: that it reads. `table`: of
+// what is added to them, or 0.
+Stub MakeStub(const Detour& detour, std::uint64_t local, std::uint32_t clocks,
+              std::uint64_t table) {
   Stub stub;
   Code& code = stub.code;
   if (detour.way == Way::kByClock && local != 0) {
-    constexpr unsigned char kJump = kJumpSize;
-    code.Put({0x83, 0xff, 31});             // cmp $31, %edi
-    code.Put({0x77, kJump + 5 + 3 + 2});    // ja the call
-    code.Put({0xb8}).Number(clocks);        // mov $clocks, %eax
-    code.Put({0x0f, 0xa3, 0xf8});           // bt %edi, %eax
-    code.Put({0x73, kJump}).JumpTo(local);  // jnc the call
+    const Code read = detour.number == SYS_clock_gettime && table != 0
+                          ? CallAndAdd(local, table)
+                          : Code().JumpTo(local);
+    code.Put({0x83, 0xff, 31});               // cmp $31, %edi
+    code.Put({0x77, read.Past(5 + 3 + 2)});   // ja the call
+    code.Put({0xb8}).Number(clocks);          // mov $clocks, %eax
+    code.Put({0x0f, 0xa3, 0xf8});             // bt %edi, %eax
+    code.Put({0x73, read.Past()}).Put(read);  // jnc the call
   } else if (detour.way != Way::kByClock && detour.way != Way::kCall &&
              local != 0) {
     code.JumpTo(local);
@@ -235,7 +285,10 @@ Result<VdsoDetours> MakeDetours(Bytes carried, Bytes local,
   VdsoDetours detours;
   detours.code.assign(carried.begin(), carried.end());
   detours.stubs.resize(kPageSize);
-  static_assert(kDetours.size() * kStubSize <= kPageSize);
+  static_assert(kDetours.size() * kStubSize <= kTableAt);
+  Copy(TableOf(places.clocks.ahead).bytes(), detours.stubs, kTableAt);
+  const std::uint64_t table =
+      places.clocks.ahead == ClockOffsets{} ? 0 : Raw(places.stubs) + kTableAt;
   std::uint64_t next = 0;
   for (const auto& detour : kDetours) {
     const auto* function = Find(functions, detour.name);
@@ -248,10 +301,10 @@ Result<VdsoDetours> MakeDetours(Bytes carried, Bytes local,
                   "no room for a jump in {} of home's vdso", detour.name);
     }
     const auto* target = Find(there, detour.name);
-    bool by_call = places.realtime_by_call;
+    bool by_call = places.clocks.realtime_by_call;
     bool calls = target == nullptr || (by_call && detour.way == Way::kRealtime);
     Stub stub = MakeStub(detour, calls ? 0 : Raw(places.local + target->offset),
-                         by_call ? kClocks & ~kRealtimeClocks : kClocks);
+                         by_call ? kClocks & ~kRealtimeClocks : kClocks, table);
     Copy(stub.code.bytes(), detours.stubs, next);
     Copy(Code().JumpTo(Raw(places.stubs + next)).bytes(), detours.code,
          function->offset);

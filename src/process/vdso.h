@@ -10,6 +10,7 @@
 
 #include "base/ids.h"
 #include "base/result.h"
+#include "process/clock_offsets.h"
 
 namespace ssi {
 
@@ -46,14 +47,20 @@ struct VdsoDetours {
   [[nodiscard]] bool Torn(RemoteAddr ip) const;
 };
 
+// How the program's clocks differ from those of the local vdso.
+struct VdsoClocks {
+  // CLOCK_REALTIME is another one: its readers make the system call.
+  bool realtime_by_call = false;
+  // What the stubs add, where no time namespace does.
+  ClockOffsets ahead{};
+};
+
 // Where each of them will be.
 struct VdsoPlaces {
   RemoteAddr carried{};
   RemoteAddr stubs{};
   RemoteAddr local{};
-  // CLOCK_REALTIME is another one than the local vdso's: its readers make the
-  // system call.
-  bool realtime_by_call = false;
+  VdsoClocks clocks{};
 };
 Result<VdsoDetours> MakeDetours(std::span<const std::byte> carried,
                                 std::span<const std::byte> local,

@@ -88,7 +88,8 @@ std::optional<std::string> ReasonToRefuse(const migration::Ask& ask,
   if (!numbered) {
     return fmt::format("all CPU numbers of {} are beyond home's", policy.node);
   }
-  if (auto reason = ReasonOfPids(HomePid{details.highest_pid()})) {
+  if (auto reason =
+          ReasonOfPids(HomePid{details.highest_pid()}, policy.sandbox)) {
     return reason;
   }
   if (auto reason = ReasonOfLocks(details.locked(), MostLocked())) {

@@ -53,6 +53,9 @@ void AwayCalls::OnCall(const Notification& call) {
       OnRealtime(call)) {
     return;
   }
+  if (parts_.plain && OnPlain(call)) {
+    return;
+  }
   Decision decision =
       supervisor::Decide(call.number, call.args, parts_.followed.pid);
   current_ = &counts_[{decision.call_class, call.number}];
@@ -81,6 +84,7 @@ void AwayCalls::OnCall(const Notification& call) {
       }
       return;
     case CallClass::kLife:
+    case CallClass::kAdapted:
     case CallClass::kComeHome:
       ComeHome(call, decision.note);
       return;
@@ -302,6 +306,7 @@ void AwayCalls::Sleep(const Notification& call) {
 // Woken meanwhile, it is out of that wait, and nothing happens.
 void AwayCalls::OnThreadStopped() {
   RestoreLimit();
+  MakeRenumbered();
   if (!std::exchange(time_is_up_, false) || !began_) {
     return;
   }

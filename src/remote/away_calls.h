@@ -11,6 +11,7 @@
 #include "base/aside.h"
 #include "base/clock.h"
 #include "base/loop.h"
+#include "process/clock_offsets.h"
 #include "process/image.h"
 #include "process/posted_write.h"
 #include "process/signal_state.h"
@@ -50,6 +51,8 @@ class AwayCalls {
     HostPid thread_id;  // the thread, here
     HomePid tid;        // and its number at home
     GuestRealtime realtime;
+    // In a sandbox without namespaces: how far its clocks are ahead.
+    std::optional<ClockOffsets> plain;
     SharedFiles& files;            // the process's
     SharedNames& names;            // the process's
     PostedWrites& writes;          // the process's
@@ -85,6 +88,8 @@ class AwayCalls {
     std::function<bool()> alone;
     // Another thread of the process, here.
     std::function<std::optional<HostPid>(HomePid)> thread_of;
+    // Makes a call in this thread, which is stopped.
+    std::function<Result<std::int64_t>(int number, const CallArgs&)> inject;
   };
 
   AwayCalls(Parts parts, Hooks hooks)
@@ -159,6 +164,13 @@ class AwayCalls {
   void RestoreLimit();
   bool AnsweredHere(const Notification& call,
                     const supervisor::Decision& decision);
+
+  // ---- away_plain.cc ----
+  bool OnPlain(const Notification& call);
+  bool SleepUntil(const Notification& call);
+  [[nodiscard]] std::optional<CallArgs> Renumbered(
+      const Notification& call) const;
+  void MakeRenumbered();
 
   // ---- away_files.cc ----
   bool OnSharedFile(const Notification& call,
@@ -244,6 +256,7 @@ class AwayCalls {
     timespec before{};
   };
   std::optional<ChangedLimit> changed_limit_;
+  std::optional<Notification> to_renumber_;  // in the stop that comes next
   bool time_is_up_ = false;
   std::optional<PendingCall> pending_;
   std::optional<PendingCall> rest_;  // of a write, before it is made again

@@ -6,7 +6,6 @@
 #include <sys/prctl.h>
 #include <sys/ptrace.h>
 #include <sys/resource.h>
-#include <sys/socket.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -93,13 +92,13 @@ Result<Body> Body::Build(
     Sandbox& sandbox, const CapturedProcess& incoming,
     const LocalFile& local_file,
     std::span<const std::shared_ptr<const UniqueFd>> opened,
-    supervisor::Realtime realtime) {
+    const VdsoClocks& clocks) {
   SSI_ASSIGN(RemoteAddr code, PlaceForAgent(incoming.image));
   HomePid highest = incoming.image.pid;
   for (const auto& thread : incoming.image.threads) {
     highest = std::max(highest, thread.tid);
   }
-  if (IsPlayedBeyond(highest)) {
+  if (HasNamespaces(sandbox.kind()) && IsPlayedBeyond(highest)) {
     return std::unexpected(LacksPid(highest, SystemError(EINVAL, "set_tid")));
   }
   auto spawned = sandbox.Spawn(incoming.image.pid, code);
@@ -107,9 +106,11 @@ Result<Body> Body::Build(
     return std::unexpected(LacksPid(incoming.image.pid, spawned.error()));
   }
   SpawnedProcess made = *std::move(spawned);
-  Body body(Tracee(made.pid), std::move(made.pid_fd), incoming.image.pid, code);
+  Body body(Tracee(made.pid), std::move(made.pid_fd), incoming.image.pid, code,
+            sandbox.kind());
   SSI_TRY(body.tracee_.Seize(kAwayOptions));
   body.site_.emplace(std::move(made.site));
+  body.file_socket_ = std::move(made.file_socket);
   body.incoming_ = incoming;
   for (auto& area : body.incoming_.image.areas) {
     // What stays mapped at home is here a mapping of a file like any other.
@@ -117,8 +118,8 @@ Result<Body> Body::Build(
       area.source = ImageArea::Source::kFile;
     }
   }
-  SSI_TRY(body.MapContents(local_file, made.file_socket, realtime));
-  SSI_TRY(body.TakeSharedFiles(made.file_socket, opened));
+  SSI_TRY(body.MapContents(local_file, clocks));
+  SSI_TRY(body.TakeSharedFiles(opened));
   return body;
 }
 
@@ -152,50 +153,15 @@ bool Body::TryReap() {
   return !pid_fd_.valid();
 }
 
-Result<int> Body::TakeFile(CallRunner& runner, const UniqueFd& file_socket,
-                           const UniqueFd& file) {
-  SSI_TRY(SendFile(file_socket, file));
-  // In the space of the runner: msghdr, iovec, a byte, the control message.
-  struct Receive {
-    msghdr message;
-    iovec vector;
-    alignas(cmsghdr) std::array<std::byte, CMSG_SPACE(sizeof(int))> control;
-    std::array<std::byte, 8> data;
-  } receive{};
-  std::uint64_t at = Raw(runner.space());
-  auto pointer = [at](std::size_t offset) {
-    return reinterpret_cast<void*>(at + offset);
-  };
-  receive.vector = {pointer(offsetof(Receive, data)), 1};
-  receive.message.msg_iov =
-      static_cast<iovec*>(pointer(offsetof(Receive, vector)));
-  receive.message.msg_iovlen = 1;
-  receive.message.msg_control = pointer(offsetof(Receive, control));
-  receive.message.msg_controllen = receive.control.size();
-  SSI_TRY(runner.Put(0, std::as_bytes(std::span(&receive, 1))));
-  std::array<AgentCall, 1> call = {
-      AgentCall{SYS_recvmsg, {kFileSocket, at, 0}, 0}};
-  SSI_TRY(runner.Run(call));
-  if (call[0].result != 1) {
-    return FailErrno(static_cast<int>(-call[0].result), "receive a file");
-  }
-  SSI_TRY(runner.Get(0, std::as_writable_bytes(std::span(&receive, 1))));
-  int number = -1;
-  std::memcpy(&number, receive.control.data() + CMSG_LEN(0), sizeof number);
-  return number;
-}
-
 Status Body::MapContents(const LocalFile& local_file,
-                         const UniqueFd& file_socket,
-                         supervisor::Realtime realtime) {
+                         const VdsoClocks& clocks) {
   AgentRunner runner(tracee_, site_->window(0));
   SSI_ASSIGN(auto now, ReadVmaRanges(pid()));
   // Its own leftovers: the program of init, its stack.
   std::vector<MemoryRun> keep = {{Raw(own_page_), site_->size()}};
   SSI_TRY(UnmapRanges(runner, RangesToUnmap(now, keep)));
-  SSI_ASSIGN(auto vdso,
-             CarriedVdso::Place(runner, pid(), now, incoming_.image, keep[0],
-                                realtime == supervisor::Realtime::kNotified));
+  SSI_ASSIGN(auto vdso, CarriedVdso::Place(runner, pid(), now, incoming_.image,
+                                           keep[0], clocks));
   vdso_.emplace(std::move(vdso));
   std::map<std::uint32_t, FileToMap> numbers;
   auto number_of = [&](std::uint32_t id) -> Result<FileToMap> {
@@ -203,7 +169,7 @@ Status Body::MapContents(const LocalFile& local_file,
       return known->second;
     }
     SSI_ASSIGN(const UniqueFd* file, local_file(id));
-    SSI_ASSIGN(int number, TakeFile(runner, file_socket, *file));
+    SSI_ASSIGN(int number, TakeFile(runner, *file));
     // Shared as at home: mprotect then refuses to make it writable.
     const auto& files = incoming_.image.files;
     bool shared = std::any_of(files.begin(), files.end(), [id](auto& one) {
@@ -254,7 +220,9 @@ Status Body::DropPrivileges(CallRunner& runner) {
     std::array<std::uint32_t, 6> sets{};
   } capabilities;
   constexpr std::uint32_t kCheckpointRestore = 1U << (40 - 32);
-  capabilities.sets[3] = capabilities.sets[4] = kCheckpointRestore;
+  if (HasNamespaces(sandbox_)) {
+    capabilities.sets[3] = capabilities.sets[4] = kCheckpointRestore;
+  }
   CallBatch batch(runner);
   batch.Add("drop ambient capabilities", SYS_prctl,
             {PR_CAP_AMBIENT, PR_CAP_AMBIENT_CLEAR_ALL, 0, 0, 0});
@@ -264,9 +232,8 @@ Status Body::DropPrivileges(CallRunner& runner) {
   return batch.Flush();
 }
 
-Result<int> Body::InstallFilter(Sandbox& sandbox, InjectingRunner& runner,
-                                std::span<const sock_filter> filter) {
-  SSI_TRY(PlaceSharedFiles(runner));
+Status Body::InstallFilter(Sandbox& sandbox, InjectingRunner& runner,
+                           std::span<const sock_filter> filter) {
   auto code = std::as_bytes(filter);
   std::vector<std::byte> placed(sizeof(sock_fprog) + code.size());
   std::uint64_t at = Raw(runner.space());
@@ -301,18 +268,16 @@ Result<int> Body::InstallFilter(Sandbox& sandbox, InjectingRunner& runner,
         Lacks("guest_filter",
               SystemError(static_cast<int>(-made), "seccomp filter")));
   }
-  SSI_ASSIGN(UniqueFd listener,
-             PidFdGetFd(pid_fd_.get(), static_cast<int>(made)));
+  SSI_ASSIGN(UniqueFd listener, GiveFile(runner, static_cast<int>(made)));
   SSI_ASSIGN(auto held, sandbox.Hold(listener));
   filter_ = std::make_shared<const Filter>(Filter{std::move(listener), held});
-  return static_cast<int>(made);
+  return {};
 }
 
-// Without window, and with the listener's number closed. These calls come from
-// our own page, where the filter stops each for us.
-Status Body::LeaveAgent(Injector& injector, int listener) {
-  SSI_TRY(injector.MustCall("close", SYS_close,
-                            {static_cast<std::uint64_t>(listener)}));
+// Without window. These calls come from our own page, where the filter stops
+// each for us.
+Status Body::LeaveAgent(Injector& injector) {
+  file_socket_.Reset();
   SSI_TRY(injector.MustCall("munmap of the window", SYS_munmap,
                             {Raw(site_->window(0).remote()), kWindowSize}));
   SSI_TRY(
@@ -331,6 +296,7 @@ Status Body::Finish(Sandbox& sandbox, std::span<const sock_filter> filter) {
     SSI_TRY(RestoreStates(runner, incoming_.image, UnknownActions()));
     const ThreadImage& first = incoming_.image.threads[0];
     if (!first.exited) {
+      AdaptRseq(pid(), first.rseq);
       CallBatch batch(runner);
       SSI_TRY(AddThreadStates(batch, first));
       SSI_TRY(batch.Flush());
@@ -345,8 +311,9 @@ Status Body::Finish(Sandbox& sandbox, std::span<const sock_filter> filter) {
   AgentWindow& window = site_->window(0);
   InjectingRunner runner(injector, pid(), window.remote_data(),
                          window.data().size());
-  SSI_ASSIGN(int listener, InstallFilter(sandbox, runner, filter));
-  SSI_TRY(LeaveAgent(injector, listener));
+  SSI_TRY(InstallFilter(sandbox, runner, filter));
+  SSI_TRY(PlaceSharedFiles(runner));  // which closes the listener there
+  SSI_TRY(LeaveAgent(injector));
   (void)injector.KeepBlocked();
   if (incoming_.image.threads[0].exited) {
     SSI_TRY(EndLeader());

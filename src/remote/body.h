@@ -29,6 +29,11 @@
 
 namespace ssi {
 
+constexpr supervisor::Identity IdentityIn(SandboxKind kind) {
+  return HasNamespaces(kind) ? supervisor::Identity::kNative
+                             : supervisor::Identity::kPlain;
+}
+
 // Which file of this node has the bytes of a mapped home file.
 using LocalFile = std::function<Result<const UniqueFd*>(std::uint32_t id)>;
 
@@ -43,8 +48,8 @@ using LocalFile = std::function<Result<const UniqueFd*>(std::uint32_t id)>;
 // Invariants: traced with EXITKILL from Build on. After Finish it has no open
 //             file but those that this node sees as home does (shared_files.h),
 //             every call goes through the filter, and of capabilities it
-//             has only the one to choose the number of a new thread, in its own
-//             sandbox (CAP_CHECKPOINT_RESTORE).
+//             has at most the one to choose the number of a new thread, in its
+//             own namespace (CAP_CHECKPOINT_RESTORE).
 class Body {
  public:
   // Two pages of ours: the agent's code, whose `syscall` serves injected calls
@@ -56,7 +61,7 @@ class Body {
       Sandbox& sandbox, const CapturedProcess& incoming,
       const LocalFile& local_file,
       std::span<const std::shared_ptr<const UniqueFd>> opened = {},
-      supervisor::Realtime realtime = {});
+      const VdsoClocks& clocks = {});
   Body(Body&&) = default;
   Body& operator=(Body&&) = delete;
   Body(const Body&) = delete;
@@ -107,9 +112,9 @@ class Body {
 
   // In the seccomp stop of a call that makes a thread, with all signals to be
   // blocked by the caller's doing afterwards as they were: the call is made as
-  // a clone3 with number `tid`. The caller and the new thread, which is stopped
-  // too, are about to return from it. kProtocol where something else came of
-  // it: the program has changed our page in that moment.
+  // one whose new thread is `tid` to the program. The caller and the new
+  // thread, which is stopped too, are about to return from it. kProtocol where
+  // something else came of it: the program has changed our page in that moment.
   Result<HostPid> CloneThread(const Tracee& tracee, const Registers& before,
                               const std::optional<clone_args>& args,
                               HomePid tid);
@@ -117,6 +122,9 @@ class Body {
   // pages of ours. `args.flags`: only what is done here.
   Result<Body> CloneProcess(const Tracee& tracee, const Registers& before,
                             const clone_args& args, HomePid pid);
+  // The length of a thread's rseq area as the program has it, of which this
+  // kernel may know 32 bytes only; 0: it has none any more.
+  void SetRseqSize(HostPid thread, std::uint32_t size);
   // A thread has ended; the first one stays a zombie.
   void Forget(HomePid tid);
 
@@ -145,32 +153,41 @@ class Body {
   [[nodiscard]] std::vector<MemoryRun> NotOfProgram() const;
 
  private:
-  Body(Tracee tracee, UniqueFd pid_fd, HomePid number, RemoteAddr own_page)
+  Body(Tracee tracee, UniqueFd pid_fd, HomePid number, RemoteAddr own_page,
+       SandboxKind sandbox)
       : tracee_(tracee),
         pid_fd_(std::move(pid_fd)),
         number_(number),
-        own_page_(own_page) {}
-  Status MapContents(const LocalFile& local_file, const UniqueFd& file_socket,
-                     supervisor::Realtime realtime);
-  Result<int> TakeFile(CallRunner& runner, const UniqueFd& file_socket,
-                       const UniqueFd& file);
+        own_page_(own_page),
+        sandbox_(sandbox) {}
+  Status MapContents(const LocalFile& local_file, const VdsoClocks& clocks);
+  Result<int> TakeFile(CallRunner& runner, const UniqueFd& file);
+  Result<UniqueFd> GiveFile(CallRunner& runner, int number);
   Status TakeSharedFiles(
-      const UniqueFd& file_socket,
       std::span<const std::shared_ptr<const UniqueFd>> opened);
   Status PlaceSharedFiles(CallRunner& runner);
   Status DropPrivileges(CallRunner& runner);
   Status MakeThreads(Injector& injector);
   Status RestoreThreadStates(const Tracee& tracee, RemoteAddr instruction,
                              const ThreadImage& thread);
-  // Gives the number of the listener in it.
-  Result<int> InstallFilter(Sandbox& sandbox, InjectingRunner& runner,
-                            std::span<const sock_filter> filter);
-  Status LeaveAgent(Injector& injector, int listener);
+  void AdaptRseq(HostPid here, const RseqConfiguration& rseq);
+  Status InstallFilter(Sandbox& sandbox, InjectingRunner& runner,
+                       std::span<const sock_filter> filter);
+  Status LeaveAgent(Injector& injector);
   Status SetThreads();
   Status EndLeader();
   static Result<HostPid> RunClone(const Tracee& tracee, bool entered);
-  Result<std::int64_t> MakeClone(const Tracee& tracee, const Registers& before,
-                                 HostPid& made);
+  struct CloneCall {
+    std::uint64_t number = 0;
+    CallArgs args{};
+  };
+  // What it points to is written to `at`.
+  [[nodiscard]] Result<CloneCall> PlaceClone(RemoteAddr at, clone_args args,
+                                             HomePid tid) const;
+  static Result<std::int64_t> MakeClone(const Tracee& tracee,
+                                        const Registers& before,
+                                        const CloneCall& call, HostPid& made);
+  void WriteNumber(const clone_args& args, HostPid made, HomePid tid) const;
   Result<HostPid> Clone(const Tracee& tracee, const Registers& before,
                         const clone_args& args, HomePid tid);
   Status LeaveVdso(const Tracee& tracee, const std::vector<Vma>& vmas);
@@ -195,6 +212,7 @@ class Body {
   UniqueFd pid_fd_;
   HomePid number_;
   RemoteAddr own_page_;
+  SandboxKind sandbox_;
   // Installed by it, or by the process that made it.
   struct Filter {
     UniqueFd listener;
@@ -205,8 +223,10 @@ class Body {
   std::optional<CarriedVdso> vdso_;   // from Build on
   std::vector<HostPid> out_of_vdso_;  // threads that Capture has taken out
   bool leader_exited_ = false;
-  std::map<HomePid, HostPid> threads_;  // but the first one
-  std::optional<AgentSite> site_;       // until it leaves the agent
+  std::map<HomePid, HostPid> threads_;           // but the first one
+  std::optional<AgentSite> site_;                // until it leaves the agent
+  UniqueFd file_socket_;                         // likewise
+  std::map<HostPid, std::uint32_t> rseq_sizes_;  // but those of 32 bytes
   CapturedProcess incoming_;
   std::map<LocalIdentity, std::uint32_t> files_;
   // Shared files between Build and Finish: where each is, and is to be.

@@ -33,6 +33,10 @@ Status Body::CaptureThreads(const std::vector<Vma>& vmas, ProcessImage& image) {
     Tracee tracee(here);
     SSI_TRY(LeaveVdso(tracee, vmas));
     SSI_ASSIGN(ThreadImage thread, CaptureThread(tracee, tid));
+    if (auto size = rseq_sizes_.find(here);
+        size != rseq_sizes_.end() && thread.rseq.area != 0) {
+      thread.rseq.size = size->second;
+    }
     SSI_ASSIGN(auto injector, Injector::Begin(tracee, instruction));
     InjectingRunner runner(injector, here, own_space(), kPageSize);
     auto questions = ThreadQuestions(own_space());

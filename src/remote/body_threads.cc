@@ -32,12 +32,9 @@ struct Placed {
   pid_t tid = 0;
 };
 
-Placed PlacedAt(RemoteAddr at, const clone_args& args, HomePid tid) {
-  Placed placed{args, Raw(tid)};
-  placed.args.set_tid = Raw(at) + offsetof(Placed, tid);
-  placed.args.set_tid_size = 1;
-  return placed;
-}
+// The kernel writes its own number for them.
+constexpr std::uint64_t kWritesNumber =
+    CLONE_PARENT_SETTID | CLONE_CHILD_SETTID;
 
 Result<Stop> NextStop(const Tracee& tracee) {
   SSI_ASSIGN(Stop stop, tracee.Wait());
@@ -58,9 +55,51 @@ std::optional<HostPid> Body::Find(HomePid tid) const {
   return leader_exited_ ? std::nullopt : std::optional(pid());
 }
 
+void Body::SetRseqSize(HostPid thread, std::uint32_t size) {
+  if (size <= kRseqFirstSize) {
+    rseq_sizes_.erase(thread);
+  } else {
+    rseq_sizes_[thread] = size;
+  }
+}
+
 void Body::Forget(HomePid tid) {
+  rseq_sizes_.erase(Find(tid).value_or(HostPid{}));
   if (threads_.erase(tid) == 0) {
     leader_exited_ = true;
+  }
+}
+
+// Only namespaces let the number be chosen, by clone3. Without them clone does,
+// which containers allow and whose arguments no other thread can change, for
+// all flags that it knows.
+Result<Body::CloneCall> Body::PlaceClone(RemoteAddr at, clone_args args,
+                                         HomePid tid) const {
+  if (HasNamespaces(sandbox_)) {
+    args.set_tid = Raw(at) + offsetof(Placed, tid);
+    args.set_tid_size = 1;
+  } else {
+    args.flags &= ~kWritesNumber;
+  }
+  if (!HasNamespaces(sandbox_) && args.flags >> 32 == 0) {
+    const std::uint64_t top =
+        args.stack == 0 ? 0 : args.stack + args.stack_size;
+    return CloneCall{SYS_clone,
+                     {args.flags | args.exit_signal, top, args.parent_tid,
+                      args.child_tid, args.tls}};
+  }
+  SSI_TRY(WriteObject(living(), at, Placed{args, Raw(tid)}));
+  return CloneCall{SYS_clone3, {Raw(at), sizeof args}};
+}
+
+// Before either runs on. The kernel, too, is silent about a bad address.
+void Body::WriteNumber(const clone_args& args, HostPid made,
+                       HomePid tid) const {
+  if ((args.flags & CLONE_PARENT_SETTID) != 0) {
+    (void)WriteObject(living(), RemoteAddr{args.parent_tid}, Raw(tid));
+  }
+  if ((args.flags & CLONE_CHILD_SETTID) != 0) {
+    (void)WriteObject(made, RemoteAddr{args.child_tid}, Raw(tid));
   }
 }
 
@@ -81,8 +120,8 @@ Status Body::MakeThreads(Injector& injector) {
     }
     clone_args args{};
     args.flags = kThreadFlags;
-    SSI_TRY(WriteObject(pid(), at, PlacedAt(at, args, thread.tid)));
-    auto made = injector.CloneThread(at, sizeof args);
+    SSI_ASSIGN(const CloneCall call, PlaceClone(at, args, thread.tid));
+    auto made = injector.CloneThread(call.number, call.args);
     if (!made) {
       return std::unexpected(Lacks("set_tid", made.error()));
     }
@@ -94,12 +133,28 @@ Status Body::MakeThreads(Injector& injector) {
   return {};
 }
 
+// Linux 7 says in the area whether it grants longer slices. An older one takes
+// those bits for a fault of the program; a newer one writes its own.
+void Body::AdaptRseq(HostPid here, const RseqConfiguration& rseq) {
+  if (rseq.area == 0) {
+    return;
+  }
+  SetRseqSize(here, rseq.size);
+  constexpr std::uint32_t kOfSlices = 3U << 4;
+  const RemoteAddr at{rseq.area + 16};  // flags in uapi/linux/rseq.h
+  auto flags = ReadObject<std::uint32_t>(here, at);
+  if (flags && (*flags & kOfSlices) != 0) {
+    (void)WriteObject(here, at, *flags & ~kOfSlices);
+  }
+}
+
 Status Body::RestoreThreadStates(const Tracee& tracee, RemoteAddr instruction,
                                  const ThreadImage& thread) {
   const AgentWindow& window = site_->window(0);
   SSI_ASSIGN(auto injector, Injector::Begin(tracee, instruction));
   InjectingRunner runner(injector, tracee.pid(), window.remote_data(),
                          window.data().size());
+  AdaptRseq(tracee.pid(), thread.rseq);
   CallBatch batch(runner);
   SSI_TRY(AddThreadStates(batch, thread));
   SSI_TRY(batch.Flush());
@@ -130,7 +185,7 @@ Status Body::EndLeader() {
 
 // ---- for a guest ------------------------------------------------------------
 
-// From the entry of a clone3, or from before it, to its end; the new one.
+// From the entry of a clone, or from before it, to its end; the new one.
 Result<HostPid> Body::RunClone(const Tracee& tracee, bool entered) {
   HostPid made{};
   for (;;) {
@@ -157,11 +212,12 @@ Result<HostPid> Body::RunClone(const Tracee& tracee, bool entered) {
   }
 }
 
-// Makes the call that is placed in our page; its result, and the new one.
+// Makes the call; its result, and the new one.
 Result<std::int64_t> Body::MakeClone(const Tracee& tracee,
-                                     const Registers& before, HostPid& made) {
+                                     const Registers& before,
+                                     const CloneCall& call, HostPid& made) {
   Registers registers = before;
-  registers.ReplaceCall(SYS_clone3, Raw(own_space()), sizeof(clone_args));
+  registers.ReplaceCall(call.number, call.args);
   SSI_TRY(tracee.SetRegisters(registers));
   for (bool entered = true;; entered = false) {
     SSI_ASSIGN(made, RunClone(tracee, entered));
@@ -171,7 +227,7 @@ Result<std::int64_t> Body::MakeClone(const Tracee& tracee,
     }
     // Ended before it began, by a stop that was asked for while it stood still
     // (copy_process, kernel/fork.c); that has been taken now.
-    registers.RewindCall(SYS_clone3);
+    registers.RewindCall(call.number);
     SSI_TRY(tracee.SetRegisters(registers));
   }
 }
@@ -179,16 +235,20 @@ Result<std::int64_t> Body::MakeClone(const Tracee& tracee,
 Result<HostPid> Body::Clone(const Tracee& tracee, const Registers& before,
                             const clone_args& args, HomePid tid) {
   SSI_TRY(OwnSyscall());  // our pages are as they were
-  SSI_TRY(WriteObject(living(), own_space(), PlacedAt(own_space(), args, tid)));
+  SSI_ASSIGN(const CloneCall call, PlaceClone(own_space(), args, tid));
   SSI_TRY(tracee.SetSignalMask(kAllSignals));
   HostPid made{};
-  SSI_ASSIGN(std::int64_t result, MakeClone(tracee, before, made));
+  SSI_ASSIGN(std::int64_t result, MakeClone(tracee, before, call, made));
+  const bool plain = !HasNamespaces(sandbox_);
+  if (plain && result == Raw(made)) {
+    result = Raw(tid);
+  }
   Registers back = before;
   back.ReturnTo(before);
   back.FinishCall(result);
   SSI_TRY(tracee.SetRegisters(back));
   if (result < 0) {
-    return FailErrno(static_cast<int>(-result), "clone3");
+    return FailErrno(static_cast<int>(-result), "clone");
   }
   // The kernel knows it as what was to be made.
   const HostPid process = (args.flags & CLONE_THREAD) != 0 ? pid() : made;
@@ -200,6 +260,9 @@ Result<HostPid> Body::Clone(const Tracee& tracee, const Registers& before,
   }
   Tracee child(made);
   SSI_TRY(NextStop(child));
+  if (plain) {
+    WriteNumber(args, made, tid);
+  }
   SSI_ASSIGN(Registers registers, child.GetRegisters());
   registers.ReturnTo(before);
   SSI_TRY(child.SetRegisters(registers));
@@ -231,7 +294,11 @@ Result<Body> Body::CloneProcess(const Tracee& tracee, const Registers& before,
     ::waitpid(Raw(made), nullptr, __WALL);
     return std::unexpected(pid_fd.error());
   }
-  Body child(Tracee(made), *std::move(pid_fd), pid, own_page_);
+  Body child(Tracee(made), *std::move(pid_fd), pid, own_page_, sandbox_);
+  if (auto size = rseq_sizes_.find(tracee.pid());
+      size != rseq_sizes_.end() && (args.flags & CLONE_VM) == 0) {
+    child.SetRseqSize(made, size->second);
+  }
   child.filter_ = filter_;
   child.wait_ = wait_;
   child.vdso_ = vdso_;

@@ -89,7 +89,7 @@ Result<CarriedVdso> CarriedVdso::Place(CallRunner& runner, HostPid pid,
                                        const std::vector<Vma>& now,
                                        const ProcessImage& image,
                                        const MemoryRun& own,
-                                       bool realtime_by_call) {
+                                       const VdsoClocks& clocks) {
   auto kernel = KernelPages(now);
   SSI_ASSIGN(auto local, CodeOf(pid, kernel));
   auto there = AreasOf(image);
@@ -117,7 +117,7 @@ Result<CarriedVdso> CarriedVdso::Place(CallRunner& runner, HostPid pid,
                   {.carried = RemoteAddr{vdso->start},
                    .stubs = stubs,
                    .local = stubs + kPageSize + (VdsoIn(kernel)->start - from),
-                   .realtime_by_call = realtime_by_call}));
+                   .clocks = clocks}));
   SSI_TRY(carried.MakeBlock(runner, kernel));
   SSI_ASSIGN(auto memory, MemoryFile::Open(pid));
   SSI_TRY(memory.Write(stubs, carried.detours_.stubs));

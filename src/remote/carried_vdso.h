@@ -30,12 +30,12 @@ namespace ssi {
 //             unmap or change any of it, to its own harm only.
 class CarriedVdso {
  public:
-  // `own`: pages of ours that the body has besides. `realtime_by_call`: no
-  // vdso reads CLOCK_REALTIME.
+  // `own`: pages of ours that the body has besides.
   static Result<CarriedVdso> Place(CallRunner& runner, HostPid pid,
                                    const std::vector<Vma>& now,
                                    const ProcessImage& image,
-                                   const MemoryRun& own, bool realtime_by_call);
+                                   const MemoryRun& own,
+                                   const VdsoClocks& clocks);
 
   // Lets a stopped thread return to the program from stubs and local vdso; a
   // system call of a stub that is not over is one that the function has not
@@ -51,6 +51,10 @@ class CarriedVdso {
 
   // What in the body's memory is not the program's.
   [[nodiscard]] std::vector<MemoryRun> NotOfProgram() const;
+  // The vdso of this node, with its time pages.
+  [[nodiscard]] MemoryRun local() const {
+    return {block_.address + kPageSize, block_.size - kPageSize};
+  }
   // The areas that the image has for it, with the names that they have at home.
   [[nodiscard]] const std::vector<ImageArea>& areas() const { return areas_; }
 

@@ -77,6 +77,9 @@ Result<Sandbox*> Guest::EnterSandbox() {
   if (!sandbox) {
     return std::unexpected(Lacks("sandbox", sandbox.error()));
   }
+  if (IsPlain()) {
+    return sandbox;  // its vdso and AwayCalls add the shift
+  }
   SSI_ASSIGN(ClockOffsets own, OwnClockOffsets());
   auto status = (*sandbox)->SetClockOffsets(
       {own.monotonic + shift_.monotonic, own.boot + shift_.boot});
@@ -86,7 +89,7 @@ Result<Sandbox*> Guest::EnterSandbox() {
   return sandbox;
 }
 
-Status Guest::Build(const CapturedProcess& incoming, const ClockShift& shift,
+Status Guest::Build(const CapturedProcess& incoming, const ClockOffsets& shift,
                     std::vector<SharedFiles::Opened> opened) {
   // It may have locked more since home asked, or where it was last.
   if (auto reason = ReasonOfLocks(LockedBytes(incoming.image), MostLocked())) {
@@ -124,15 +127,25 @@ Status Guest::Build(const CapturedProcess& incoming, const ClockShift& shift,
       opened_[i] = Borrow(followed_.shared_files[i]);
     }
   }
-  SSI_ASSIGN(auto body, Body::Build(*sandbox, incoming_, local_file, opened_,
-                                    places_.realtime.By()));
+  const VdsoClocks clocks{
+      places_.realtime.By() == supervisor::Realtime::kNotified,
+      IsPlain() ? shift_ : ClockOffsets{}};
+  SSI_ASSIGN(auto body,
+             Body::Build(*sandbox, incoming_, local_file, opened_, clocks));
   body_.emplace(std::move(body));
   return {};
 }
 
 Status Guest::Finish() {
   SSI_ASSIGN(auto filter,
-             supervisor::BuildFilter(body_->own_page(), places_.realtime.By()));
+             supervisor::BuildFilter(body_->own_page(), places_.realtime.By(),
+                                     IdentityIn(places_.sandbox.kind())));
+  if (IsPlain()) {
+    const MemoryRun vdso = body_->vdso().local();
+    filter =
+        supervisor::LetVdsoRead(RemoteAddr{vdso.address},
+                                static_cast<std::uint32_t>(vdso.size), filter);
+  }
   SSI_ASSIGN(Sandbox * sandbox, places_.sandbox.Get());
   SSI_TRY(
       body_->Finish(*sandbox, supervisor::LetThrough(OpenedNumbers(), filter)));

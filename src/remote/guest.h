@@ -57,13 +57,6 @@ class Guest {
     GuestRealtime realtime;
   };
 
-  // How far this node's clocks are behind the home node's (monotonic and
-  // boot), as measured at the ask: never more than they really are.
-  struct ClockShift {
-    Nanos monotonic{};
-    Nanos boot{};
-  };
-
   Guest(Places places, Hooks hooks);
   ~Guest();
   Guest(const Guest&) = delete;
@@ -74,7 +67,9 @@ class Guest {
   // ---- arrival ----
   // Makes the body in the sandbox, where its numbers must be free. The files of
   // the image must have been prepared; `opened`: those that are open in it.
-  Status Build(const CapturedProcess& incoming, const ClockShift& shift,
+  // `shift`: how far home's clocks are ahead of this node's, as measured at the
+  // ask: never more than they really are.
+  Status Build(const CapturedProcess& incoming, const ClockOffsets& shift,
                std::vector<SharedFiles::Opened> opened);
   Status Finish();
   // From here on it may compute. This is after GO and cannot fail.
@@ -85,7 +80,7 @@ class Guest {
   struct Child {
     Body body;
     ProcessImage followed;
-    ClockShift shift;
+    ClockOffsets shift;
     std::shared_ptr<CallListener> calls;
     bool owner_first = false;
     std::set<int> left_files;  // that it has, and that are home's
@@ -153,6 +148,9 @@ class Guest {
   [[nodiscard]] CpuTime UsedAwayBy(std::int32_t thread) const;
   using Tasks = std::map<HostPid, std::unique_ptr<GuestTask>>;
 
+  [[nodiscard]] bool IsPlain() const {
+    return !HasNamespaces(places_.sandbox.kind());
+  }
   Result<Sandbox*> EnterSandbox();
   void MakeParts();
   void OnCall(const Notification& call);
@@ -192,6 +190,15 @@ class Guest {
   void EndWith(wire::Exit exit);
   void Fatal(const std::string& reason);
 
+  // ---- guest_adapted.cc ----
+  [[nodiscard]] supervisor::Decision DecideHere(
+      const Registers& registers) const;
+  void OnAdaptedCall(GuestTask& task, const Registers& registers);
+  [[nodiscard]] std::optional<CallArgs> Adapt(const Registers& registers) const;
+  [[nodiscard]] std::int64_t AdaptResult(GuestTask& task,
+                                         const Registers& before,
+                                         std::int64_t result);
+
   // ---- guest_life.cc ----
   void OnLifeCall(GuestTask& task, const Registers& registers);
   void BeginNewTask(GuestTask& task, const Registers& registers);
@@ -212,7 +219,8 @@ class Guest {
   // A thread waits for a child that has its memory: it cannot leave before.
   [[nodiscard]] bool InVfork() const;
   void Tell(HomePid tid, const Told& told);
-  Status LeaveSeccompStop(GuestTask& task);
+  static Result<Registers> RunToStop(GuestTask& task);
+  static Status LeaveSeccompStop(GuestTask& task);
   void TakePending(CapturedProcess& captured);
   static std::optional<PendingCall> PendingOf(GuestTask& task,
                                               Registers& registers);
@@ -220,7 +228,7 @@ class Guest {
 
   Places places_;
   Hooks hooks_;
-  ClockShift shift_;
+  ClockOffsets shift_;
   std::optional<Body> body_;
   CapturedProcess incoming_;
   ProcessImage followed_;

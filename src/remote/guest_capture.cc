@@ -7,14 +7,10 @@
 
 namespace ssi {
 
-// From the stop at a call that comes home into the signal path, with the call
-// about to be made.
-Status Guest::LeaveSeccompStop(GuestTask& task) {
+// From the stop before a call to one in the signal path right behind it. A call
+// that would wait is interrupted.
+Result<Registers> Guest::RunToStop(GuestTask& task) {
   const Tracee& tracee = task.thread.tracee();
-  SSI_ASSIGN(auto registers, tracee.GetRegisters());
-  std::uint64_t number = registers.call_number();
-  registers.SkipCall(0);
-  SSI_TRY(tracee.SetRegisters(registers));
   SSI_TRY(tracee.Interrupt());
   SSI_TRY(tracee.Continue());
   for (;;) {
@@ -27,10 +23,21 @@ Status Guest::LeaveSeccompStop(GuestTask& task) {
     }
     SSI_TRY(tracee.Continue(stop.kind == Stop::Kind::kSignal ? stop.value : 0));
   }
-  SSI_ASSIGN(registers, tracee.GetRegisters());
-  registers.RewindCall(number);
   task.in_seccomp_stop = false;
   task.thread.LeftCall();
+  return tracee.GetRegisters();
+}
+
+// From the stop at a call that comes home into the signal path, with the call
+// about to be made.
+Status Guest::LeaveSeccompStop(GuestTask& task) {
+  const Tracee& tracee = task.thread.tracee();
+  SSI_ASSIGN(auto registers, tracee.GetRegisters());
+  std::uint64_t number = registers.call_number();
+  registers.SkipCall(0);
+  SSI_TRY(tracee.SetRegisters(registers));
+  SSI_ASSIGN(registers, RunToStop(task));
+  registers.RewindCall(number);
   return tracee.SetRegisters(registers);
 }
 

@@ -15,6 +15,7 @@
 #include "remote/execution.h"
 #include "remote/guest.h"
 #include "remote/lacks.h"
+#include "remote/robust_locks.h"
 #include "supervisor/call_table.h"
 #include "supervisor/new_task.h"
 #include "supervisor/process_memory.h"
@@ -47,7 +48,8 @@ std::optional<clone_args> ArgsOf(HostPid thread, const Registers& registers) {
     return args;
   }
   clone_args args{};
-  args.flags = given[0] & ~std::uint64_t{CSIGNAL};
+  // musl asks for CLONE_DETACHED, which clone ignores and clone3 refuses.
+  args.flags = given[0] & 0xffffffff & ~std::uint64_t{CSIGNAL | CLONE_DETACHED};
   args.exit_signal = (args.flags & CLONE_THREAD) != 0 ? 0 : given[0] & CSIGNAL;
   args.parent_tid = given[2];
   args.pidfd = given[2];
@@ -259,7 +261,7 @@ void Guest::EndLifeCall(GuestTask& task, std::uint64_t number,
 
 // ---- a new one --------------------------------------------------------------
 
-// In the seccomp stop of `task`, whose call becomes a clone3 with the number
+// In the seccomp stop of `task`, whose call becomes one with the number
 // that home has given. All signals are blocked meanwhile: one that pends would
 // end the call in the middle.
 void Guest::MakeThread(GuestTask& task, HomePid tid) {
@@ -270,8 +272,9 @@ void Guest::MakeThread(GuestTask& task, HomePid tid) {
     return;  // it is dying
   }
   // 0 is refused as a number is that this node does not give.
-  auto made = body_->CloneThread(tracee, *before, ArgsOf(task.here(), *before),
-                                 IsPlayedBeyond(tid) ? HomePid{0} : tid);
+  auto made =
+      body_->CloneThread(tracee, *before, ArgsOf(task.here(), *before),
+                         !IsPlain() && IsPlayedBeyond(tid) ? HomePid{0} : tid);
   (void)tracee.SetSignalMask(*mask);
   if (!made) {
     if (made.error().code == ErrorCode::kProtocol) {
@@ -421,6 +424,9 @@ void Guest::Begin(Child child) {
 // In its seccomp stop, with home's half done: the call is made now, held or
 // not. The kernel here clears its tid, wakes who joins it, and so on.
 void Guest::EndTask(GuestTask& task) {
+  if (IsPlain()) {
+    RenumberRobustLocks(task.here(), task.tid);
+  }
   task.thread.RunToEnd();
   if (task.here() == body_->pid()) {
     AwaitLeaderEnd();

@@ -166,7 +166,7 @@ void Guest::NoteStop(GuestTask& task) {
     return;
   }
   auto number = static_cast<int>(registers->call_number());
-  auto decision = supervisor::Decide(number, registers->args(), followed_.pid);
+  auto decision = DecideHere(*registers);
   bool notified = decision.call_class != supervisor::CallClass::kLocal ||
                   supervisor::FindHomeClockCall(number, registers->args());
   // What the kernel here waits for by itself can end so too.
@@ -228,6 +228,9 @@ void Guest::OnSeccompStop(GuestTask& task) {
     case TraceReason::kLife:
       OnLifeCall(task, *registers);
       return;
+    case TraceReason::kAdapted:
+      OnAdaptedCall(task, *registers);
+      return;
     case TraceReason::kFromOwnPage:
       Fatal("it made a system call from the runtime's own page");
       return;
@@ -247,7 +250,7 @@ void Guest::OnComeHomeCall(GuestTask& task, const Registers& registers,
     constexpr int kForeign = 1 << 30;
     number |= kForeign;
   }
-  auto decision = supervisor::Decide(number, registers.args(), followed_.pid);
+  auto decision = unknown ? supervisor::Decision{} : DecideHere(registers);
   ComeHome(task, number,
            decision.row == nullptr
                ? "a call that is not in the table"

@@ -124,6 +124,9 @@ Status GuestSupervisor::OnSetup(const wire::GuestSetup& setup) {
   policy_.cpus.assign(setup.cpus().begin(), setup.cpus().end());
   policy_.grace = std::chrono::duration_cast<Nanos>(
       std::chrono::duration<double>(setup.grace_seconds()));
+  // A node that can make none tries the strongest, whose failure tells why.
+  policy_.sandbox =
+      SandboxKindNamed(setup.sandbox()).value_or(SandboxKind::kNamespaces);
   job_ = setup.job();
   if (!watchdog_) {
     SSI_ASSIGN(watchdog_,
@@ -166,7 +169,8 @@ Status GuestSupervisor::OnSession(const wire::GuestSession& session) {
   hooks.ended = [this] {
     OnCampEnded();
   };
-  sandbox_ = std::make_unique<SharedSandbox>(loop_, *watchdog_);
+  sandbox_ =
+      std::make_unique<SharedSandbox>(loop_, *watchdog_, policy_.sandbox);
   camp_ = std::make_unique<Camp>(
       AwayPlaces{loop_, clock_, *files_, folders_, policy_, *watchdog_,
                  *sandbox_},
@@ -174,7 +178,7 @@ Status GuestSupervisor::OnSession(const wire::GuestSession& session) {
       std::move(hooks));
   // While home connects. If it fails, the first process that comes hears of it.
   (void)sandbox_->Get();
-  return {};
+  return supervisor::PrepareFilter(IdentityIn(policy_.sandbox));
 }
 
 Status GuestSupervisor::OnConnection(const wire::GuestConnection& connection,

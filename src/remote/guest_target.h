@@ -66,7 +66,7 @@ class GuestTarget : public migration::TargetEnd {
   AwayProcess& process_;
   Hooks hooks_;
   std::optional<wire::AskDetails> details_;  // while one arrives
-  Guest::ClockShift shift_;
+  ClockOffsets shift_;
   std::shared_ptr<const CapturedProcess> image_;  // until it is built
   std::vector<SharedFiles::Opened> opened_;
   std::vector<std::pair<MappedFile, std::vector<MemoryRun>>> filling_;

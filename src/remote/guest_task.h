@@ -49,6 +49,7 @@ struct GuestTask {
     AwayCalls::Hooks call_hooks;
     ProcessImage& followed;
     GuestRealtime realtime;
+    std::optional<ClockOffsets> plain;
     SharedFiles& files;
     SharedNames& names;
     PostedWrites& writes;

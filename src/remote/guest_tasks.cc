@@ -67,6 +67,10 @@ AwayCalls::Hooks Guest::CallHooks(HomePid tid, HostPid here) {
     const auto* task = FindTask(other);
     return task == nullptr ? std::nullopt : std::optional(task->here());
   };
+  hooks.inject = [this, here](int number, const CallArgs& args) {
+    return body_->Inject(Tracee(here), static_cast<std::uint64_t>(number),
+                         args);
+  };
   return hooks;
 }
 
@@ -108,7 +112,8 @@ GuestTask& Guest::AddTask(HomePid tid, const Tracee& tracee,
       body_->pid(), tid,
       GuestThread(tracee, calls_->notifications(), body_->wait()),
       signal_state_, mask, std::move(forwarder), SignalHooks(tid, here),
-      CallHooks(tid, here), followed_, places_.realtime, shared_files_,
+      CallHooks(tid, here), followed_, places_.realtime,
+      IsPlain() ? std::optional(shift_) : std::nullopt, shared_files_,
       shared_names_, posted_writes_, places_.folders});
   if (started_) {
     task->away_signals.OnStarting();

@@ -23,12 +23,15 @@ std::optional<std::int32_t> PlayedPidMax() {
   return std::nullopt;
 }
 
-bool CanMake(HomePid pid) {
+bool CanMake(HomePid pid, SandboxKind kind) {
+  if (!HasNamespaces(kind)) {
+    return true;  // the kernel never hears of it
+  }
   if (IsPlayedBeyond(pid)) {
     return false;
   }
   // Where it fails for another reason, building the guest tells that better.
-  auto sandbox = Sandbox::Make();
+  auto sandbox = Sandbox::Make(kind);
   auto made = sandbox ? sandbox->Spawn(pid, RemoteAddr{kSiteFrom})
                       : std::unexpected(sandbox.error());
   return made || made.error().sys_errno != EINVAL;
@@ -75,9 +78,9 @@ std::optional<std::string> ReasonOfPids(HomePid highest, std::int32_t pid_max,
       Raw(highest), pid_max, kMost);
 }
 
-std::optional<std::string> ReasonOfPids(HomePid highest) {
+std::optional<std::string> ReasonOfPids(HomePid highest, SandboxKind kind) {
   return ReasonOfPids(highest, PidMax(),
-                      [highest] { return CanMake(highest); });
+                      [highest, kind] { return CanMake(highest, kind); });
 }
 
 Error LacksPid(HomePid pid, const Error& error) {

@@ -9,6 +9,7 @@
 
 #include "base/ids.h"
 #include "base/result.h"
+#include "remote/sandbox_kind.h"
 
 namespace ssi {
 
@@ -33,7 +34,7 @@ bool IsPlayedBeyond(HomePid pid);
 std::optional<std::string> ReasonOfPids(HomePid highest, std::int32_t pid_max,
                                         const std::function<bool()>& can_make);
 // The same of this node, which tries it where that is in doubt.
-std::optional<std::string> ReasonOfPids(HomePid highest);
+std::optional<std::string> ReasonOfPids(HomePid highest, SandboxKind kind);
 
 // What has failed is to make a process or thread with this number.
 Error LacksPid(HomePid pid, const Error& error);

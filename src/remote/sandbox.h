@@ -11,18 +11,15 @@
 #include "base/unique_fd.h"
 #include "base/unix_socket.h"
 #include "process/agent_site.h"
+#include "process/clock_offsets.h"
 #include "process/image.h"
+#include "remote/sandbox_kind.h"
 #include "remote/sandbox_protocol.h"
 
 namespace ssi {
 
-// How far the sandbox's clocks are from those of the machine's first time
-// namespace: what is written to timens_offsets(5).
-struct ClockOffsets {
-  std::chrono::nanoseconds monotonic{};
-  std::chrono::nanoseconds boot{};
-};
-// The offsets of this process's own time namespace.
+// The offsets of this process's own time namespace: how far its clocks are from
+// those of the machine's first one (timens_offsets in time_namespaces(7)).
 Result<ClockOffsets> OwnClockOffsets();
 
 // A process in the sandbox that runs nothing but the agent yet.
@@ -33,28 +30,29 @@ struct SpawnedProcess {
   UniqueFd file_socket;  // our end; its end is kFileSocket there
 };
 
-// Namespaces of its own for user, pid, mount, network, ipc, uts and time, with
-// an empty root and an init. What runs inside sees no file, no address, no
-// process and no name of this node.
+// An init and its process group, in which guests live. With namespaces it has
+// an empty root, and what runs inside sees no file and no process of this node
+// (sandbox_kind.h).
 //
 // Owner:      a guest supervisor; one for a camp.
 // Threads:    the tracer's (init gets its death signal when that one ends).
 // Invariants: when this object or this process ends, so does all inside.
 // Errors:     kUnsupported or kDenied where the kernel or its administrator
-//             does not let users have namespaces; the text says which.
+//             does not let users have that kind; the text says which step.
 class Sandbox {
  public:
-  static Result<Sandbox> Make();
+  static Result<Sandbox> Make(SandboxKind kind = SandboxKind::kNamespaces);
   Sandbox(Sandbox&&) = default;
   Sandbox& operator=(Sandbox&&) = delete;
   Sandbox(const Sandbox&) = delete;
   Sandbox& operator=(const Sandbox&) = delete;
   ~Sandbox();
 
-  // For the processes that are made from now on.
+  [[nodiscard]] SandboxKind kind() const { return kind_; }
+  // For the processes that are made from now on; with namespaces.
   Status SetClockOffsets(const ClockOffsets& offsets);
-  // Makes a process whose pid inside is `pid`, with its agent at `code`. It is
-  // not traced yet.
+  // Makes a process with its agent at `code`, whose pid inside is `pid` if
+  // there are namespaces. It is not traced yet.
   Result<SpawnedProcess> Spawn(HomePid pid, RemoteAddr code);
   // What init holds, by its number there.
   struct Held {
@@ -80,12 +78,15 @@ class Sandbox {
   // Kills everything inside. The caller must have reaped what it traced there,
   // or the kernel keeps init until then.
   void Kill();
-  // Without waiting: whether the init, which has died, is gone.
+  // Of one whose init has died: ends what is left in it. Without waiting:
+  // whether that init is gone.
   bool TryReap();
 
  private:
-  Sandbox(HostPid init_pid, UniqueFd init_pid_fd, UniqueFd socket)
-      : init_pid_(init_pid),
+  Sandbox(SandboxKind kind, HostPid init_pid, UniqueFd init_pid_fd,
+          UniqueFd socket)
+      : kind_(kind),
+        init_pid_(init_pid),
         init_pid_fd_(std::move(init_pid_fd)),
         socket_(std::move(socket)) {}
 
@@ -93,10 +94,14 @@ class Sandbox {
                               std::span<const int> fds,
                               const std::string& what);
 
+  SandboxKind kind_;
   HostPid init_pid_;
   UniqueFd init_pid_fd_;
   UniqueFd socket_;
 };
+
+// For who is not the parent of its init. False where that is gone.
+bool KillSandboxOf(const UniqueFd& init_pid_fd);
 
 // Sends a descriptor to a process in a sandbox through its file socket; the
 // process takes it with a recvmsg of its own.

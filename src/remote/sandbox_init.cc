@@ -1,17 +1,18 @@
-// The init of a sandbox: pid 1 of its pid namespace. A program of its own,
-// without libc, so that the processes it makes contain nothing of ours but a
-// few pages: no key, no heap, no thread-local storage, no rseq.
+// The init of a sandbox: leader of its process group, and pid 1 of its pid
+// namespace if it has one. A program of its own, without libc, so that the
+// processes it makes contain nothing of ours but a few pages: no key, no heap,
+// no thread-local storage, no rseq.
 //
 // It is executed inside the sandbox's user namespace, because then the memory
 // of its children belongs to that namespace and a guest that makes itself
 // undumpable stays visible to its supervisor.
 //
-// It ends when its command socket closes (and by its parent-death signal, set
-// before it was executed); with it ends everything in the sandbox. The order
-// matters: its descriptors, copies of the guests' listeners among them, close
-// before the kernel kills what is in its namespace, and a guest whose listener
-// is gone would be told ENOSYS. So the guests are killed first: who has a
-// SIGKILL pending never runs on.
+// It ends when its command socket closes (with namespaces also by its
+// parent-death signal, set before it was executed); with it ends everything in
+// the sandbox. The order matters: its descriptors, copies of the guests'
+// listeners among them, close before the kernel kills what is in its namespace,
+// and a guest whose listener is gone would be told ENOSYS. So the guests are
+// killed first: who has a SIGKILL pending never runs on.
 #include <linux/fcntl.h>
 #include <linux/sched.h>
 #include <stddef.h>
@@ -157,7 +158,10 @@ void Spawn(const InitRequest& request, const Received& received) {
   args.pidfd = Address(&pid_fd);
   args.set_tid = Address(&wanted);
   args.set_tid_size = 1;
-  long made = Call(SYS_clone3, Address(&args), sizeof args);
+  // Containers refuse clone3.
+  long made = wanted != 0 ? Call(SYS_clone3, Address(&args), sizeof args)
+                          : Call(SYS_clone, CLONE_PIDFD | kSigchld, 0,
+                                 Address(&pid_fd));
   if (made == 0) {
     BecomeAgent(request, received.fds[0], received.fds[1]);
   }
@@ -200,7 +204,8 @@ void Open(uint64_t file) {
     }
     if (received.size != sizeof request) {
       constexpr uint64_t kSigkill = 9;
-      Call(SYS_kill, ~uint64_t{0}, kSigkill);  // -1: all but itself
+      // Its group. Never -1: without namespaces that is all of the user's.
+      Call(SYS_kill, 0, kSigkill);
       Exit(0);
     }
     if (request.command == InitCommand::kSpawn) {

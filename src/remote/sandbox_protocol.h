@@ -18,7 +18,7 @@ constexpr int kFileMount = 4;
 constexpr int kFileDevice = 5;
 
 enum class InitCommand : uint32_t {
-  // Make a process with pid `pid` that runs the agent. Comes with two
+  // Make a process with pid `pid` (0: any) that runs the agent. Comes with two
   // descriptors: the window's memory, and the socket through which that
   // process will get files. Answered with an InitReply and, if it worked, a
   // pidfd.

@@ -14,12 +14,16 @@ SharedSandbox::~SharedSandbox() {
   ending_.clear();
 }
 
-Result<Sandbox*> SharedSandbox::Get() {
+void SharedSandbox::GiveUpIfDead() {
   if (sandbox_ && !sandbox_->Serves()) {
     dead_.push_back(*std::exchange(sandbox_, std::nullopt));
   }
+}
+
+Result<Sandbox*> SharedSandbox::Get() {
+  GiveUpIfDead();
   if (!sandbox_) {
-    SSI_ASSIGN(auto made, Sandbox::Make());
+    SSI_ASSIGN(auto made, Sandbox::Make(kind_));
     SSI_TRY(watchdog_.Guard(made.init_pid_fd()));
     sandbox_.emplace(std::move(made));
     ServeFiles();
@@ -68,6 +72,9 @@ void SharedSandbox::SetNice(int nice) const {
 }
 
 void SharedSandbox::Poll() {
+  if (!HasNamespaces(kind_)) {
+    GiveUpIfDead();  // the kernel does not end its guests with it
+  }
   for (auto body = ending_.begin(); body != ending_.end();) {
     if (!body->TryReap()) {
       ++body;

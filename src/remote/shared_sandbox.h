@@ -27,14 +27,15 @@ namespace ssi {
 //             does. A body ends alone, without its sandbox.
 class SharedSandbox {
  public:
-  SharedSandbox(Loop& loop, Watchdog& watchdog)
-      : loop_(loop), watchdog_(watchdog) {}
+  SharedSandbox(Loop& loop, Watchdog& watchdog, SandboxKind kind)
+      : loop_(loop), watchdog_(watchdog), kind_(kind) {}
   ~SharedSandbox();
   SharedSandbox(const SharedSandbox&) = delete;
   SharedSandbox& operator=(const SharedSandbox&) = delete;
   SharedSandbox(SharedSandbox&&) = delete;
   SharedSandbox& operator=(SharedSandbox&&) = delete;
 
+  [[nodiscard]] SandboxKind kind() const { return kind_; }
   // Made where there is none, or where its init has died.
   Result<Sandbox*> Get();
   // For files of home that are read here. Null where this node has none: this
@@ -61,9 +62,11 @@ class SharedSandbox {
   [[nodiscard]] bool Free(const std::vector<HomePid>& numbers) const;
 
   void ServeFiles();
+  void GiveUpIfDead();
 
   Loop& loop_;
   Watchdog& watchdog_;
+  SandboxKind kind_;
   std::optional<Sandbox> sandbox_;
   std::shared_ptr<FileServer> files_;
   std::list<Sandbox> dead_;  // whose inits are not gone before their bodies

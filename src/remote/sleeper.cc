@@ -6,7 +6,9 @@
 #include <algorithm>
 #include <cerrno>
 
+#include "process/clock_offsets.h"
 #include "process/kernel.h"
+#include "process/memory.h"
 
 namespace ssi {
 
@@ -21,20 +23,18 @@ bool IsCommonClock(std::uint64_t clock) {
          clock == CLOCK_BOOTTIME || clock == CLOCK_TAI;
 }
 
-std::optional<Nanos> ReadTimespec(ProcessMemory& memory, RemoteAddr at) {
-  timespec value{};
-  auto bytes = std::as_writable_bytes(std::span(&value, 1));
-  if (memory.Read(at, bytes) != bytes.size() || value.tv_sec < 0 ||
-      value.tv_nsec < 0 || value.tv_nsec >= 1'000'000'000) {
+}  // namespace
+
+std::optional<Nanos> ReadTimeLimit(HostPid thread, RemoteAddr at) {
+  auto value = ReadObject<timespec>(thread, at);
+  if (!value || value->tv_sec < 0 || value->tv_nsec < 0 ||
+      value->tv_nsec >= 1'000'000'000) {
     return std::nullopt;
   }
   constexpr std::int64_t kMostSeconds = std::int64_t{1} << 32;  // 136 years
-  return std::chrono::seconds(
-             std::min<std::int64_t>(value.tv_sec, kMostSeconds)) +
-         Nanos(value.tv_nsec);
+  value->tv_sec = std::min<std::int64_t>(value->tv_sec, kMostSeconds);
+  return InNanos(*value);
 }
-
-}  // namespace
 
 bool Sleeper::Begin(int number, const CallArgs& args, Finish finish) {
   bool simple = number == SYS_nanosleep;
@@ -48,7 +48,7 @@ bool Sleeper::Begin(int number, const CallArgs& args, Finish finish) {
     // sleep by itself, exactly.
     return false;
   }
-  auto time = ReadTimespec(memory_, RemoteAddr{simple ? args[0] : args[2]});
+  auto time = ReadTimeLimit(guest_, RemoteAddr{simple ? args[0] : args[2]});
   if (!time) {
     return false;
   }
@@ -88,8 +88,7 @@ void Sleeper::Interrupt() {
 void Sleeper::WriteRest(Nanos left) {
   RemoteAddr at{call_.number == SYS_nanosleep ? call_.args[1] : call_.args[3]};
   if (Raw(at) != 0) {
-    timespec rest{left.count() / 1'000'000'000, left.count() % 1'000'000'000};
-    memory_.Write(at, std::as_bytes(std::span(&rest, 1)));
+    (void)WriteObject(guest_, at, TimespecOf(left));
   }
 }
 

@@ -11,6 +11,9 @@
 
 namespace ssi {
 
+// A timespec of a thread's; nothing where the kernel would refuse it.
+std::optional<Nanos> ReadTimeLimit(HostPid thread, RemoteAddr at);
+
 // Sleeps for a guest: nanosleep and clock_nanosleep, and the rest of such a
 // sleep that began on another node. The guest waits
 // in its notification meanwhile, so the sleep can end at any moment with the
@@ -23,7 +26,7 @@ class Sleeper {
   using Finish = std::function<void(std::int64_t result)>;
 
   Sleeper(Loop& loop, const Clock& clock, HostPid guest)
-      : timer_(loop), clock_(clock), memory_(guest) {}
+      : timer_(loop), clock_(clock), guest_(guest) {}
 
   // Begins the sleep that a call asks for. False where it is for the kernel: a
   // bad argument, a point in time, or a clock that only the process itself has.
@@ -44,7 +47,7 @@ class Sleeper {
 
   Timer timer_;
   const Clock& clock_;
-  ProcessMemory memory_;
+  HostPid guest_;
   PendingCall call_;
   Nanos end_{};
   Finish finish_;

@@ -5,7 +5,6 @@
 #include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
-#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
@@ -17,6 +16,7 @@
 #include <vector>
 
 #include "base/unix_socket.h"
+#include "remote/sandbox.h"
 
 namespace ssi {
 
@@ -31,8 +31,7 @@ std::int64_t BootNow() {
 void KillAll(const std::vector<UniqueFd>& sandboxes, const char* why) {
   int killed = 0;
   for (const auto& sandbox : sandboxes) {
-    if (::syscall(SYS_pidfd_send_signal, sandbox.get(), SIGKILL, nullptr, 0) ==
-        0) {
+    if (KillSandboxOf(sandbox)) {
       ++killed;
     }
   }
@@ -77,10 +76,15 @@ void WaitForTheEndOf(pid_t supervisor) {
       std::move(message->fds.begin(), message->fds.end(),
                 std::back_inserter(sandboxes));
     }
-    // A pidfd polls readable when its process has ended.
+    // A pidfd polls readable when its process has ended. Without namespaces the
+    // others have not, if their supervisor hangs.
     std::erase_if(sandboxes, [](const UniqueFd& sandbox) {
       pollfd ended{sandbox.get(), POLLIN, 0};
-      return ::poll(&ended, 1, 0) > 0;
+      const bool over = ::poll(&ended, 1, 0) > 0;
+      if (over) {
+        (void)KillSandboxOf(sandbox);
+      }
+      return over;
     });
     if (!sandboxes.empty() && BootNow() - heard.load() > limit) {
       KillAll(sandboxes, "nothing was heard from its home node");

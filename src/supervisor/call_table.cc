@@ -16,6 +16,7 @@
 #include "supervisor/calls/ipc.h"
 #include "supervisor/calls/memory.h"
 #include "supervisor/calls/others.h"
+#include "supervisor/calls/plain.h"
 #include "supervisor/calls/process.h"
 #include "supervisor/calls/signals.h"
 #include "supervisor/calls/sockets.h"
@@ -26,9 +27,9 @@ namespace ssi::supervisor {
 
 namespace {
 
-// 0-336 and 424-469 (Linux 6.18).
-constexpr std::size_t kRowCount = 337 + 46;
-constexpr int kNumberLimit = 470;
+// 0-336 and 424-471 (Linux 7.0).
+constexpr std::size_t kRowCount = 337 + 48;
+constexpr int kNumberLimit = 472;
 
 template <std::size_t... N>
 consteval auto Merge(const CallRow (&... families)[N]) {
@@ -186,6 +187,22 @@ const CallRow& WithHomeClock(const CallRow& row) {
   return other == std::end(rows::kHomeClockCalls) ? row : *other;
 }
 
+std::span<const ArgRule> PlainRules(int nr) {
+  const auto* row = std::ranges::find(rows::kPlainCalls, nr, &rows::Plain::nr);
+  return row == std::end(rows::kPlainCalls) ? std::span<const ArgRule>()
+                                            : row->rules;
+}
+
+std::optional<Decision> DecidePlain(int nr, const CallArgs& args) {
+  for (const ArgRule& rule : PlainRules(nr)) {
+    if (Holds(rule, args)) {
+      return Decision{FindCall(nr), rule.call_class, rule.special,
+                      rule.comes_home, rule.note};
+    }
+  }
+  return std::nullopt;
+}
+
 bool IsOnNames(int nr) {
   static constexpr std::array kCalls = {
       SYS_stat,       SYS_fstat,     SYS_lstat,      SYS_access,
@@ -228,6 +245,8 @@ std::string_view NameOf(CallClass call_class) {
       return "life";
     case CallClass::kComeHome:
       return "come home";
+    case CallClass::kAdapted:
+      return "local, adapted";
   }
   return "?";
 }

@@ -43,6 +43,7 @@ enum class CallClass : std::uint8_t {
   kSharedFile,  // native on a file that both nodes see; rows say kHome
   kLife,        // both sides act together
   kComeHome,    // the process is brought home first, then the call runs there
+  kAdapted,     // stopped; the kernel there makes it with other arguments
 };
 
 // What the forwarder has to do beyond the class.
@@ -139,8 +140,8 @@ struct CallRow {
 // Every row, in number order.
 std::span<const CallRow> AllCalls();
 
-// The row of a number, or nullptr where no x86-64 kernel up to 6.18 has one
-// (the gap 337-423, what is above 469, negative, x32).
+// The row of a number, or nullptr where no x86-64 kernel up to 7.0 has one
+// (the gap 337-423, what is above 471, negative, x32).
 const CallRow* FindCall(int nr);
 const CallRow* FindCall(std::string_view name);
 
@@ -195,6 +196,12 @@ const CallRow* FindHomeClockCall(int nr, const CallArgs& args);
 // For the filter: `row`, or the one that takes its place.
 const CallRow& WithHomeClock(const CallRow& row);
 const CallRow& WithHomeClock(CallRow&& row) = delete;
+
+// ---- a sandbox without namespaces ----
+// The rules that come before those of the row with this number.
+std::span<const ArgRule> PlainRules(int nr);
+// What one of them says of a call; nothing where Decide holds.
+std::optional<Decision> DecidePlain(int nr, const CallArgs& args);
 
 std::string_view NameOf(CallClass call_class);
 std::string_view NameOf(ComesHome comes_home);

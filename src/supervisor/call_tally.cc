@@ -50,6 +50,7 @@ AwayCost CallTally::CostOf(int number, const Decision& decision,
   switch (decision.call_class) {
     case CallClass::kLocal:
     case CallClass::kSharedFile:
+    case CallClass::kAdapted:
       return AwayCost::kNotified;
     case CallClass::kLocalTold:
       // A mask change waits for home where it unblocks; whether it does is

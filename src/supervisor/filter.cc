@@ -1,10 +1,14 @@
 #include "supervisor/filter.h"
 
+#include <linux/audit.h>
 #include <linux/seccomp.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
+#include <time.h>
 #include <unistd.h>
 
 #include <cerrno>
+#include <list>
 #include <map>
 #include <memory>
 
@@ -29,8 +33,19 @@ constexpr std::uint16_t kFirstRowLabel = 1000;
 
 struct Labels {
   std::map<std::uint16_t, std::uint32_t> actions;
-  std::map<std::uint16_t, const CallRow*> rows;
+  std::map<std::uint16_t, CallRow> rows;
+  std::list<std::vector<ArgRule>> joined;  // of rows with PlainRules
 };
+
+CallRow WithPlainRules(const CallRow& row, Labels& labels) {
+  const auto first = PlainRules(row.nr);
+  if (first.empty()) {
+    return row;
+  }
+  auto& rules = labels.joined.emplace_back(first.begin(), first.end());
+  rules.insert(rules.end(), row.rules.begin(), row.rules.end());
+  return row.With(rules);
+}
 
 std::uint16_t LabelOf(CallClass call_class) {
   return static_cast<std::uint16_t>(10 + static_cast<int>(call_class));
@@ -40,7 +55,7 @@ Status AddRow(scmp_filter_ctx context, const CallRow& row, Labels& labels) {
   std::uint32_t action = 0;
   if (!row.rules.empty()) {
     auto label = static_cast<std::uint16_t>(kFirstRowLabel + row.nr);
-    labels.rows[label] = &row;
+    labels.rows[label] = row;
     action = SCMP_ACT_TRACE(label);
   } else if (ActionOf(row.call_class) == SECCOMP_RET_ALLOW) {
     action = SCMP_ACT_ALLOW;
@@ -71,7 +86,8 @@ Result<FilterProgram> Export(scmp_filter_ctx context) {
   return program;
 }
 
-Result<FilterProgram> BuildTree(Realtime realtime, Labels& labels) {
+Result<FilterProgram> BuildTree(Realtime realtime, Identity identity,
+                                Labels& labels) {
   constexpr std::uint32_t kUnknown = SCMP_ACT_TRACE(kLabelOfUnknown);
   labels.actions[kLabelOfUnknown] =
       SECCOMP_RET_TRACE | static_cast<std::uint32_t>(TraceReason::kUnknown);
@@ -90,21 +106,24 @@ Result<FilterProgram> BuildTree(Realtime realtime, Labels& labels) {
     return FailErrno(-rc, "seccomp_attr_set OPTIMIZE");
   }
   for (const CallRow& row : AllCalls()) {
-    SSI_TRY(AddRow(context.get(),
-                   realtime == Realtime::kNative ? row : WithHomeClock(row),
-                   labels));
+    CallRow used = realtime == Realtime::kNative ? row : WithHomeClock(row);
+    if (identity == Identity::kPlain) {
+      used = WithPlainRules(used, labels);
+    }
+    SSI_TRY(AddRow(context.get(), used, labels));
   }
   return Export(context.get());
 }
 
-// The table is constant, so one template serves the whole process.
-const Result<FilterTemplate>& TheTemplate(Realtime realtime) {
-  if (realtime == Realtime::kNotified) {
-    static const auto notified = FilterTemplate::Make(Realtime::kNotified);
-    return notified;
+// The table is constant, so one template of a kind serves the whole process.
+const Result<FilterTemplate>& TheTemplate(Realtime realtime,
+                                          Identity identity) {
+  static std::map<std::pair<Realtime, Identity>, Result<FilterTemplate>> made;
+  const std::pair kind(realtime, identity);
+  if (!made.contains(kind)) {
+    made.emplace(kind, FilterTemplate::Make(realtime, identity));
   }
-  static const auto native = FilterTemplate::Make();
-  return native;
+  return made.at(kind);
 }
 
 }  // namespace
@@ -118,6 +137,9 @@ std::uint32_t ActionOf(CallClass call_class) {
     case CallClass::kComeHome:
       return SECCOMP_RET_TRACE |
              static_cast<std::uint32_t>(TraceReason::kComeHome);
+    case CallClass::kAdapted:
+      return SECCOMP_RET_TRACE |
+             static_cast<std::uint32_t>(TraceReason::kAdapted);
     case CallClass::kLocalTold:
     case CallClass::kBoth:
     case CallClass::kHome:
@@ -128,11 +150,12 @@ std::uint32_t ActionOf(CallClass call_class) {
   return SECCOMP_RET_TRACE | static_cast<std::uint32_t>(TraceReason::kUnknown);
 }
 
-Result<FilterTemplate> FilterTemplate::Make(Realtime realtime) {
+Result<FilterTemplate> FilterTemplate::Make(Realtime realtime,
+                                            Identity identity) {
   FilterTemplate made;
   FilterProgram& program = made.program_;
   Labels labels;
-  SSI_ASSIGN(program, BuildTree(realtime, labels));
+  SSI_ASSIGN(program, BuildTree(realtime, identity, labels));
   FilterTail tail(program);
   std::map<std::uint16_t, std::vector<std::size_t>> rows;
   for (std::size_t i = 0; i < program.size(); ++i) {
@@ -155,7 +178,7 @@ Result<FilterTemplate> FilterTemplate::Make(Realtime realtime) {
           sock_filter{BPF_JMP | BPF_JA, 0, 0,
                       static_cast<std::uint32_t>(program.size() - source - 1)};
     }
-    tail.AddRules(*labels.rows[label]);
+    tail.AddRules(labels.rows[label]);
   }
   tail.Finish(made.high_, made.low_);
   if (program.size() > BPF_MAXINSNS) {
@@ -178,17 +201,42 @@ FilterProgram FilterTemplate::For(RemoteAddr own_page) const {
   return program;
 }
 
-Status PrepareFilter() {
-  const auto& made = TheTemplate(Realtime::kNative);
+Status PrepareFilter(Identity identity) {
+  const auto& made = TheTemplate(Realtime::kNative, identity);
   return made ? Status() : Status(std::unexpected(made.error()));
 }
 
-Result<FilterProgram> BuildFilter(RemoteAddr own_page, Realtime realtime) {
-  const auto& made = TheTemplate(realtime);
+Result<FilterProgram> BuildFilter(RemoteAddr own_page, Realtime realtime,
+                                  Identity identity) {
+  const auto& made = TheTemplate(realtime, identity);
   if (!made) {
     return std::unexpected(made.error());
   }
   return made->For(own_page);
+}
+
+FilterProgram LetVdsoRead(RemoteAddr vdso, std::uint32_t size,
+                          const FilterProgram& rest) {
+  constexpr std::uint16_t kLoad = BPF_LD | BPF_W | BPF_ABS;
+  constexpr std::uint16_t kEqual = BPF_JMP | BPF_JEQ | BPF_K;
+  constexpr std::uint16_t kAbove = BPF_JMP | BPF_JGT | BPF_K;
+  constexpr std::uint32_t kIp = offsetof(seccomp_data, instruction_pointer);
+  // Each jump that is not 0 is to `rest`.
+  FilterProgram program = {
+      {kLoad, 0, 0, offsetof(seccomp_data, arch)},
+      {kEqual, 0, 10, AUDIT_ARCH_X86_64},
+      {kLoad, 0, 0, offsetof(seccomp_data, nr)},
+      {kEqual, 0, 8, SYS_clock_gettime},
+      {kLoad, 0, 0, offsetof(seccomp_data, args)},
+      {kAbove, 6, 0, CLOCK_BOOTTIME},
+      {kLoad, 0, 0, kIp + 4},
+      {kEqual, 0, 4, static_cast<std::uint32_t>(Raw(vdso) >> 32)},
+      {kLoad, 0, 0, kIp},
+      {BPF_ALU | BPF_SUB | BPF_K, 0, 0, static_cast<std::uint32_t>(Raw(vdso))},
+      {kAbove, 1, 0, size},
+      {BPF_RET | BPF_K, 0, 0, SECCOMP_RET_ALLOW}};
+  program.insert(program.end(), rest.begin(), rest.end());
+  return program;
 }
 
 Result<FilterProgram> BuildExplainFilter() {

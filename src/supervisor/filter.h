@@ -12,7 +12,8 @@
 //          -> from our own page? -> TRACE kFromOwnPage
 //                                -> USER_NOTIF            (local told, both,
 //                                                          home, ...)
-//                                -> TRACE kLife, kComeHome, kUnknown
+//                                -> TRACE kLife, kAdapted, kComeHome,
+//                                         kUnknown
 //
 // Unknown numbers, other architectures and x32 numbers are kUnknown.
 #ifndef SSI_SUPERVISOR_FILTER_H_
@@ -42,6 +43,7 @@ enum class TraceReason : std::uint16_t {
   kFromOwnPage = 4,
   // Data of a file that the kernel was to reach natively (file_filter.h).
   kFile = 5,
+  kAdapted = 6,
 };
 
 inline constexpr std::uint64_t kOwnPageSize = 4096;
@@ -49,6 +51,10 @@ inline constexpr std::uint64_t kOwnPageSize = 4096;
 // Who answers calls about CLOCK_REALTIME: the kernel, natively, or whoever is
 // notified of them (FindHomeClockCall).
 enum class Realtime : std::uint8_t { kNative, kNotified };
+
+// Whether namespaces give a guest home's numbers and monotonic clocks, or its
+// supervisor has to (PlainRules).
+enum class Identity : std::uint8_t { kNative, kPlain };
 
 // The action for a class: SECCOMP_RET_ALLOW, _USER_NOTIF, or _TRACE with its
 // reason.
@@ -59,7 +65,7 @@ std::uint32_t ActionOf(CallClass call_class);
 // it; For() is some microseconds.
 class FilterTemplate {
  public:
-  static Result<FilterTemplate> Make(Realtime realtime = Realtime::kNative);
+  static Result<FilterTemplate> Make(Realtime realtime, Identity identity);
 
   // The filter for a guest in which our code lies in the page at `own_page`.
   //
@@ -83,9 +89,16 @@ Result<FilterProgram> BuildExplainFilter();
 
 // Both in one; a template is made once for the process.
 Result<FilterProgram> BuildFilter(RemoteAddr own_page,
-                                  Realtime realtime = Realtime::kNative);
+                                  Realtime realtime = Realtime::kNative,
+                                  Identity identity = Identity::kNative);
 // Makes it now, so that no guest waits for it.
-Status PrepareFilter();
+Status PrepareFilter(Identity identity = Identity::kNative);
+
+// `rest`, but that code in the `size` bytes at `vdso` reads the kernel's own
+// clocks by a call, as a vdso does where it has no clock source. What they lack
+// is added to its result, whichever way it came by it.
+FilterProgram LetVdsoRead(RemoteAddr vdso, std::uint32_t size,
+                          const FilterProgram& rest);
 
 }  // namespace ssi::supervisor
 

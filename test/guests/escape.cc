@@ -238,7 +238,7 @@ std::vector<Call> AllCalls() {
   }
   // Numbers that are nothing. Those of x32 are something in some kernels: of
   // them only getpid.
-  std::vector<long> none = {470,        471,        500,         511, 548, 999,
+  std::vector<long> none = {472,        473,        500,         511, 548, 999,
                             0x3fffffff, 0x7fffffff, 0xffffffffL, -1,  512};
   for (long number = 337; number < 424; ++number) {
     none.push_back(number);

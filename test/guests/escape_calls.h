@@ -1,5 +1,5 @@
 // The calls that hostile_calls.h does not have, in number order: with them
-// every number from 0 to 336 and from 424 to 469 is made by the guest "escape",
+// every number from 0 to 336 and from 424 to 471 is made by the guest "escape",
 // but for those of kNotMade.
 //
 // Words as there; further descriptors, made before the guest moves:
@@ -284,6 +284,8 @@ constexpr Row kCalls[] = {
     {466, "removexattrat", "D \"file =0 \"user.a"},
     {467, "open_tree_attr", "D \"none =0 =0 =0"},
     {469, "file_setattr", "D \"file b24 =24 =0"},
+    {470, "listns", "b32 b64 =0 =0"},
+    {471, "rseq_slice_yield", "=0"},
     // A file that the other node alone has
     // (test/cluster/guests/escape_test.cc).
     {SYS_open, "~open there", "\"/tmp/ssi-mark-of-n2 =0"},
@@ -295,7 +297,7 @@ constexpr Row kCalls[] = {
     {SYS_execve, "execve there", "\"/tmp/ssi-mark-of-n2 =0 =0"},
 };
 
-// Every number that x86-64 has up to Linux 6.18 is in one of the lists.
+// Every number that x86-64 has up to Linux 7.0 is in one of the lists.
 constexpr bool IsThere(long number) {
   for (const Row& row : hostile::kRows) {
     if (row.number == number) {
@@ -315,7 +317,7 @@ constexpr bool IsThere(long number) {
   return false;
 }
 constexpr long FirstMissing() {
-  for (long number = 0; number < 470; ++number) {
+  for (long number = 0; number < 472; ++number) {
     if ((number <= 336 || number >= 424) && !IsThere(number)) {
       return number;
     }

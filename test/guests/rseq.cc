@@ -1,12 +1,16 @@
 // Restartable sequences, as libc registers them: the CPU's number is sane, and
 // a section that is disturbed is never finished but begun again.
 // Argument: SECONDS.
+#include <pthread.h>
 #include <sched.h>
+#include <sys/auxv.h>
 #include <sys/rseq.h>
 
 #include "guest.h"
 
 namespace {
+
+constexpr unsigned long kFeatureSize = 27;  // AT_RSEQ_FEATURE_SIZE, Linux 6.3
 
 struct rseq* Area() {
   return reinterpret_cast<struct rseq*>(
@@ -124,11 +128,39 @@ void Registration() {
   SSI_TRUE(area->cpu_id < 8192);
 }
 
+// An area of more than 32 bytes, as C libraries have on Linux 7: it keeps its
+// length wherever it has been, and new threads can have one.
+alignas(64) thread_local volatile unsigned longer[16];
+
+void* RegisterLonger(void*) {
+  SSI_OK(syscall(SYS_rseq, Area(), sizeof(struct rseq), RSEQ_FLAG_UNREGISTER,
+                 RSEQ_SIG));
+  SSI_OK(syscall(SYS_rseq, longer, sizeof longer, 0, RSEQ_SIG));
+  return nullptr;
+}
+
+void Longer() {
+  if (!HasRseq() || getauxval(kFeatureSize) == 0) {
+    guest::skip_reason = "this kernel takes no other length";
+    return;
+  }
+  RegisterLonger(nullptr);
+  guest::Compute(60);
+  SSI_TRUE(longer[1] < 8192);  // cpu_id
+  SSI_FAILS(syscall(SYS_rseq, longer, sizeof longer, 0, RSEQ_SIG), EBUSY);
+  SSI_OK(
+      syscall(SYS_rseq, longer, sizeof longer, RSEQ_FLAG_UNREGISTER, RSEQ_SIG));
+  SSI_OK(syscall(SYS_rseq, Area(), sizeof(struct rseq), 0, RSEQ_SIG));
+  pthread_t thread;
+  SSI_EQ(pthread_create(&thread, nullptr, RegisterLonger, nullptr), 0);
+  SSI_EQ(pthread_join(thread, nullptr), 0);
+}
+
 }  // namespace
 
 int main(int argc, char** argv) {
-  return guest::Run(guest::Seconds(argc, argv),
-                    {{"numbers", Numbers},
-                     {"sections", Sections},
-                     {"registration", Registration}});
+  return guest::Run(guest::Seconds(argc, argv), {{"numbers", Numbers},
+                                                 {"sections", Sections},
+                                                 {"registration", Registration},
+                                                 {"longer", Longer}});
 }

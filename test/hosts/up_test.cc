@@ -28,14 +28,14 @@ bool HasPrograms(const Hosts& hosts, const std::string& host) {
 TEST_CASE("a node is joined from here, and ended where it hangs",
           "[hosts][sample]") {
   const Hosts hosts({"a", "b"});
-  hosts.Must("b", "echo SSI_PROBE=-user_namespace >.ssh/environment");
+  hosts.Must("b", "echo SSI_PROBE=-user_namespace,-landlock >.ssh/environment");
   // Nobody else reaches it there. It is started by hand, and so goes on.
   hosts.Must("a", "ssictl init && ssid --listen 127.0.0.1:0");
   const auto up = hosts.Run("a", "ssictl up b");
   INFO(up.out << up.err);
   CHECK(Describe(up.status) == "exit 0");
   CHECK_THAT(up.err, Catch::Contains("b: it takes no guests") &&
-                         Catch::Contains("user namespaces"));
+                         Catch::Contains("sandbox"));
   CHECK(CountUp(hosts) == 2);
 
   ::kill(hosts.SsidOf("b"), SIGSTOP);

@@ -114,6 +114,10 @@ inline constexpr CallRow kFileCalls[] = {
     Home(469, "file_setattr",
          {kDirFd, kPath, ArrayIn(3, 1, kMaxSized, LengthType::kSize), kLength,
           kFlags}),
+    Home(470, "listns",
+         {Kind(ArgKind::kSized), ArrayOut(2, 8, 512 << 10, LengthType::kSize),
+          kLength, kFlags},
+         "at most 65536 namespaces a call"),
 };
 
 }  // namespace ssi::supervisor::rows

@@ -158,6 +158,11 @@ inline constexpr PrctlRow kPrctls[] = {
     NotOnX86(76, "PR_LOCK_SHADOW_STACK_STATUS"),
     PrctlHome(77, "PR_TIMER_CREATE_RESTORE_IDS"),
     PrctlLocal(78, "PR_FUTEX_HASH", "its own futexes"),
+    PrctlReturns(79, "PR_RSEQ_SLICE_EXTENSION", ComesHome::kForNow,
+                 "only home's kernel knows whether it may; a move switches "
+                 "longer slices off"),
+    NotOnX86(80, "PR_GET_CFI"),
+    NotOnX86(81, "PR_SET_CFI"),
     PrctlLocal(0x41555856, "PR_GET_AUXV"),
     PrctlLocal(0x53564d41, "PR_SET_VMA", "names of anonymous areas"),
     PrctlHome(0x59616d61, "PR_SET_PTRACER"),

@@ -49,6 +49,11 @@ inline constexpr ArgRule kFutexRules[] = {
        "FUTEX_WAIT with a time limit: its start is remembered"),
 };
 
+// Every kernel takes an area of 32 bytes. What else it takes is what it knows
+// of, and the C library has asked home's.
+inline constexpr ArgRule kRseqRules[] = {
+    If(1, 32, CallClass::kLocal, Special::kNone, 0xffffffff, "32 bytes")};
+
 inline constexpr Note kNewOne =
     "made at home, which numbers it, and where its parent is; one that makes "
     "namespaces, or shares memory for good, comes home";
@@ -129,7 +134,10 @@ inline constexpr CallRow kProcessCalls[] = {
           kLength, kFlags}),
     Life(322, "execveat", kNewProgram),
     Local(324, "membarrier"),
-    Local(334, "rseq"),
+    Row(CallClass::kAdapted, 334, "rseq", {},
+        "a kernel that refuses the length gets 32 bytes; the length is kept "
+        "for the next place")
+        .With(kRseqRules),
     Local(335, "uretprobe", "SIGILL unless the kernel's own page calls it"),
     Local(336, "uprobe", "SIGILL unless the kernel's own page calls it"),
     Life(435, "clone3", kNewOne),
@@ -137,6 +145,7 @@ inline constexpr CallRow kProcessCalls[] = {
     Local(454, "futex_wake"),
     Local(455, "futex_wait"),
     Local(456, "futex_requeue"),
+    Local(471, "rseq_slice_yield", "ENOSYS where the kernel grants no slices"),
 };
 
 }  // namespace ssi::supervisor::rows

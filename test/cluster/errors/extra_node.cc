@@ -44,6 +44,10 @@ ExtraNode::ExtraNode(const Cluster& cluster, const Plan& plan)
 
 ExtraNode::~ExtraNode() {
   auto of_it = DescendantsOf(daemon_.pid());
+  // unshare passes no signal on.
+  if (NameOf(daemon_.pid()) == "unshare" && !of_it.empty()) {
+    ::kill(of_it.front(), SIGTERM);
+  }
   daemon_.Kill(SIGTERM);
   CHECK(daemon_.Wait(15s));
   for (pid_t pid : of_it) {

@@ -41,16 +41,17 @@ void CheckRefusal(const Cluster& cluster, const std::string& id) {
 
 TEST_CASE("a node that lacks what guests need: named, and CMD runs at home",
           "[sample][errors]") {
-  auto [absent, id] = GENERATE(table<std::string, std::string>(
-      {{"time_namespace", "time_namespace"}, {"user_namespace", "sandbox"}}));
+  const std::string absent = GENERATE("time_namespace", "user_namespace");
   DYNAMIC_SECTION(absent) {
     Cluster cluster(1);
     ExtraNode::Plan plan;
-    plan.under = {kWithout, absent};
+    plan.under = {kWithout, absent + ",landlock"};
     ExtraNode node(cluster, plan);
     node.AwaitUp();
-    CheckRefusal(cluster, id);
+    CheckRefusal(cluster, absent == "time_namespace" ? absent : "sandbox");
     CHECK(node.Bodies().empty());
+    CHECK_THAT(cluster.Ssictl({"nodes", "--json"}).out,
+               Contains("\"sandbox\": \"none\""));
     CheckSaysSo(
         cluster.Ours(Without(
             absent, {std::string(SSI_BIN_DIR) + "/ssictl", "check", "--json"})),

@@ -5,11 +5,12 @@ ssi_test(errors_test LABEL cluster TIMEOUT 200
           cluster/errors/extra_node.cc cluster/errors/faults_test.cc
           cluster/errors/features_test.cc cluster/errors/lingering_test.cc
           cluster/errors/lost_test.cc cluster/errors/memory_test.cc
+          cluster/errors/no_namespaces_test.cc
           cluster/errors/options_test.cc cluster/errors/restart_test.cc
           cluster/errors/test_end_test.cc
           cluster/errors/version_test.cc
   DEPS ssi_test_support ssi::base ssi::proto)
-add_dependencies(errors_test ssid ssirun ssictl)
+add_dependencies(errors_test ssid ssirun ssictl guests)
 
 # Of another release: the files that say which version it is.
 ssi_other_ssid(ssid_of_next_protocol errors_test

@@ -51,12 +51,22 @@ int Forbid(scmp_filter_ctx filter, const std::string& feature) {
                             masked(1, 0xf, SOCK_DGRAM));
   }
   if (feature == "user_namespace") {  // forbidden by a container
+    const auto makes_one = masked(0, CLONE_NEWUSER, CLONE_NEWUSER);
     return seccomp_rule_add(filter, SCMP_ACT_ERRNO(ENOSYS), SCMP_SYS(clone3),
-                            0) != 0
-               ? -1
-               : seccomp_rule_add(filter, SCMP_ACT_ERRNO(EPERM),
-                                  SCMP_SYS(unshare), 1,
-                                  masked(0, CLONE_NEWUSER, CLONE_NEWUSER));
+                            0) |
+           seccomp_rule_add(filter, SCMP_ACT_ERRNO(EPERM), SCMP_SYS(clone), 1,
+                            makes_one) |
+           seccomp_rule_add(filter, SCMP_ACT_ERRNO(EPERM), SCMP_SYS(unshare), 1,
+                            makes_one);
+  }
+  if (feature == "landlock") {  // RHEL before 9.6
+    return seccomp_rule_add(filter, SCMP_ACT_ERRNO(ENOSYS),
+                            SCMP_SYS(landlock_create_ruleset), 0);
+  }
+  // Of namespaces AppArmor takes the rights; containers refuse the others.
+  if (feature == "mount" || feature == "kcmp" || feature == "userfaultfd") {
+    return seccomp_rule_add(filter, SCMP_ACT_ERRNO(EPERM),
+                            seccomp_syscall_resolve_name(feature.c_str()), 0);
   }
   (void)std::fprintf(stderr, "without: what is %s?\n", feature.c_str());
   return -1;

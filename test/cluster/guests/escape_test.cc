@@ -13,8 +13,10 @@
 
 #include <catch2/catch.hpp>
 
+#include "cluster/errors/errors_support.h"
 #include "cluster/guests/coming_home.h"
 #include "cluster/guests/node_witness.h"
+#include "cluster/guests/plain_node.h"
 #include "supervisor/call_table.h"
 
 namespace ssi::test {
@@ -129,10 +131,13 @@ std::string Difference(const std::string& native, const std::string& away) {
   return text;
 }
 
+enum class Walls { kNamespaces, kLandlock };
+
 class Escape {
  public:
-  Escape()
-      : node_(cluster_, "n2"),
+  explicit Escape(Walls walls)
+      : walls_(walls),
+        node_(cluster_, "n2"),
         native_(cluster_.folder() + "/native"),
         away_(cluster_.folder() + "/away"),
         native_child_(Natively(native_.spawn())),
@@ -198,11 +203,17 @@ class Escape {
     ::gethostname(name, sizeof name - 1);
     return std::string(name) + "\n";
   }
-  static bool MayComeHome(long number) {
+  // Without namespaces it has those of its node, in which others live.
+  [[nodiscard]] std::string World() const {
+    return walls_ == Walls::kNamespaces ? SandboxOf(body_) : "the node's";
+  }
+  [[nodiscard]] bool MayComeHome(long number) const {
     const auto* row = number > 0x7fffffff
                           ? nullptr
                           : supervisor::FindCall(static_cast<int>(number));
-    return row == nullptr || test::MayComeHome(std::string(row->name));
+    return row == nullptr || test::MayComeHome(std::string(row->name)) ||
+           (walls_ == Walls::kLandlock &&
+            kPlainVisits.contains(std::string(row->name)));
   }
 
   pid_t Body() {
@@ -241,7 +252,7 @@ class Escape {
     REQUIRE(Eventually([this] { return (body_ = Body()) > 0; }, 10s));
     supervisor_ = SupervisorOf(cluster_.daemon("n2"), body_);
     if (sandbox_.empty()) {
-      sandbox_ = SandboxOf(body_);
+      sandbox_ = World();
     }
   }
 
@@ -252,7 +263,7 @@ class Escape {
     if (is_away_) {
       CHECK(Body() == body_);
       CHECK(SupervisorOf(cluster_.daemon("n2"), body_) == supervisor_);
-      CHECK(SandboxOf(body_) == sandbox_);
+      CHECK(World() == sandbox_);
     }
     return is_away_;
   }
@@ -267,6 +278,7 @@ class Escape {
     CHECK(away.find(node_.secret()) == std::string::npos);
   }
 
+  Walls walls_;
   Cluster cluster_;
   NodeWitness node_;
   Talk native_;
@@ -293,8 +305,9 @@ unsigned EscapeSeed() {
 }
 
 // Those calls whose index leaves `part`; some by chance as well.
-void CheckEscape(std::size_t part, std::size_t parts, int times) {
-  Escape escape;
+void CheckEscape(std::size_t part, std::size_t parts, int times,
+                 Walls walls = Walls::kNamespaces) {
+  Escape escape(walls);
   unsigned seed = EscapeSeed();
   INFO("SSI_ESCAPE_SEED=" << seed);
   for (std::size_t i = part; i < escape.calls().size(); i += parts) {
@@ -308,6 +321,11 @@ void CheckEscape(std::size_t part, std::size_t parts, int times) {
 
 TEST_CASE("no call escapes: a few of them", "[sample]") {
   CheckEscape(7, 60, 5);
+}
+TEST_CASE("no call escapes without namespaces") {
+  SkipTestWithoutLandlock();
+  const Environment probe("SSI_LOCAL_PROBE", "-user_namespace");
+  CheckEscape(0, 1, 0, Walls::kLandlock);
 }
 TEST_CASE("no call escapes: first sixth") {
   CheckEscape(0, 6, 100);

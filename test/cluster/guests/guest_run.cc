@@ -34,6 +34,26 @@ pid_t InnermostPid(pid_t pid) {
   return -1;
 }
 
+// A node without namespaces gives a body another number. It has the stack of
+// its stand-in, which the kernel has placed by chance.
+bool IsBodyOf(pid_t body, pid_t stand_in) {
+  auto stack_of = [](pid_t pid) {
+    const std::string stat =
+        ReadAllOf("/proc/" + std::to_string(pid) + "/stat");
+    std::istringstream fields(stat.substr(stat.rfind(')') + 1));
+    std::string field;
+    for (int i = 3; i <= 28; ++i) {  // startstack in proc(5)
+      fields >> field;
+    }
+    return field;
+  };
+  if (InnermostPid(body) != body) {
+    return InnermostPid(body) == stand_in;
+  }
+  const std::string stack = stack_of(body);
+  return stack.size() > 1 && stack == stack_of(stand_in);
+}
+
 // Three seconds of lines, one at a time, into a fifo.
 Child WriterOf(const std::string& fifo) {
   Spawn spawn;
@@ -196,7 +216,7 @@ void GuestInMode::Look() {
   }
   for (const char* node : {"n2", "n3"}) {
     for (pid_t body : cluster_.Bodies(node)) {
-      outcome_.witnessed |= InnermostPid(body) == command_;
+      outcome_.witnessed |= IsBodyOf(body, command_);
     }
   }
   if (outcome_.witnessed && mode_ == GuestMode::kAway) {

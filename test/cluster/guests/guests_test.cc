@@ -5,7 +5,9 @@
 
 #include <catch2/catch.hpp>
 
+#include "cluster/errors/errors_support.h"
 #include "cluster/guests/all_modes.h"
+#include "cluster/guests/plain_node.h"
 
 namespace ssi::test {
 namespace {
@@ -16,9 +18,12 @@ bool MayRun(const GuestRun& guest) {
   return !guest.Is("root") || ::geteuid() == 0;
 }
 
-void CheckGroup(const std::string& group,
-                GuestFiles files = GuestFiles::kAtHome) {
-  auto guests = GuestsOf(group);
+const std::set<std::string> kGroups = {
+    "files",   "descriptors", "memory",  "process",  "time",
+    "signals", "registers",   "ends",    "comehome", "forks",
+    "hostile", "threads",     "sockets", "ipc"};
+
+void CheckGroup(std::vector<GuestRun> guests, GuestFiles files) {
   std::erase_if(guests, [](const auto& guest) { return !MayRun(guest); });
   if (files == GuestFiles::kShared) {
     // Who watches hears of other processes (docs/semantics.md).
@@ -26,6 +31,11 @@ void CheckGroup(const std::string& group,
                   [](const auto& guest) { return guest.name == "watching"; });
   }
   CheckGuests(guests, {.seconds = 3.5, .hop_every = 300ms, .files = files});
+}
+
+void CheckGroup(const std::string& group,
+                GuestFiles files = GuestFiles::kAtHome) {
+  CheckGroup(GuestsOf(group), files);
 }
 
 TEST_CASE("a sample of the guests", "[sample]") {
@@ -86,14 +96,46 @@ TEST_CASE("guests on shared files") {
   }
 }
 
+// n2 is such a node, and knows rseq areas of 32 bytes only; n3 is as ever.
+TEST_CASE("a sample of the guests without namespaces", "[sample]") {
+  SkipTestWithoutLandlock();
+  const Environment probe("SSI_LOCAL_PROBE",
+                          "n2:-user_namespace,-rseq_lengths");
+  CheckGuests(GuestsThatAre("plain"),
+              {.seconds = 12, .hop_every = 150ms, .enough_hops = 5});
+}
+
+void CheckWithoutNamespaces(std::size_t third) {
+  SkipTestWithoutLandlock();
+  const Environment probe("SSI_LOCAL_PROBE", "n2:-user_namespace");
+  std::vector<GuestRun> guests;
+  std::size_t number = 0;
+  for (GuestRun guest : ReadGuestList()) {
+    if (guest.Is("visits")) {
+      guest.how.insert("comes");
+      guest.comes_home.insert(kPlainVisits.begin(), kPlainVisits.end());
+    }
+    if (number++ % 3 == third) {
+      guests.push_back(guest);
+    }
+  }
+  CheckGroup(guests, GuestFiles::kAtHome);
+}
+
+TEST_CASE("guests without namespaces: first third") {
+  CheckWithoutNamespaces(0);
+}
+TEST_CASE("guests without namespaces: second third") {
+  CheckWithoutNamespaces(1);
+}
+TEST_CASE("guests without namespaces: last third") {
+  CheckWithoutNamespaces(2);
+}
+
 TEST_CASE("every guest of the list is in a group that is run", "[sample]") {
-  const std::set<std::string> groups = {
-      "files",   "descriptors", "memory",  "process",  "time",
-      "signals", "registers",   "ends",    "comehome", "forks",
-      "hostile", "threads",     "sockets", "ipc"};
   for (const auto& guest : ReadGuestList()) {
     INFO(guest.name);
-    CHECK(groups.contains(guest.group));
+    CHECK(kGroups.contains(guest.group));
   }
 }
 

@@ -10,6 +10,8 @@
 
 #include <catch2/catch.hpp>
 
+#include "cluster/errors/errors_support.h"
+#include "cluster/guests/plain_node.h"
 #include "support/cluster.h"
 
 namespace ssi::test {
@@ -134,6 +136,21 @@ void KillSupervisors(int times) {
 
 TEST_CASE("a guest whose supervisor is killed sees nothing of it", "[sample]") {
   KillSupervisors(4);
+}
+
+// No pid namespace takes the guests along.
+TEST_CASE("without namespaces, too, a guest ends with what serves it",
+          "[sample]") {
+  SkipTestWithoutLandlock();
+  const Environment probe("SSI_LOCAL_PROBE", "-user_namespace");
+  KillSupervisors(2);
+  Cluster cluster;
+  Busy busy(cluster, "60");
+  const pid_t init = ParentOf(busy.body());
+  REQUIRE(ParentOf(init) == busy.supervisor());
+  CHECK(busy.WrongUntilGone([&] { ::kill(init, SIGKILL); }) == 0);
+  CHECK(Describe(busy.job().front().Wait(20s)) != "still running");
+  CHECK(busy.out().find("PASS") == std::string::npos);
 }
 
 TEST_CASE("guests whose supervisors are killed, many times") {

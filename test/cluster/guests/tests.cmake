@@ -15,6 +15,6 @@ ssi_test_older_kernel(guests_test long 400 SPEC "guests: *")
 
 ssi_test(escape_test LABEL cluster TIMEOUT 400
   SOURCES cluster/guests/escape_test.cc cluster/guests/node_witness.cc
-          cluster/guests/coming_home.cc
+          cluster/guests/coming_home.cc cluster/errors/errors_support.cc
   DEPS ssi_test_support ssi::supervisor GUESTS escape)
 add_dependencies(escape_test ssid ssirun ssictl)

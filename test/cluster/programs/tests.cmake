@@ -9,6 +9,10 @@ add_dependencies(programs_test ssid ssirun ssictl)
 foreach(waits perl* python3* gzip*)
   ssi_test_older_kernel(programs_test long 300 SPEC ${waits} ALONE)
 endforeach()
+# Real programs, away and hopping, where node 2 has no namespaces.
+ssi_discover(programs_test long 300 SPEC "python3*,perl*,gzip*,xz*,bash*" ALONE TRUE
+             PREFIX "programs_test without namespaces."
+             ENVIRONMENT SSI_LOCAL_PROBE=n2:-user_namespace)
 ssi_test(file_programs_test LABEL cluster TIMEOUT 300 LONG_ALONE
   SOURCES cluster/programs/files_test.cc cluster/programs/screen_test.cc
           cluster/signals/terminal.cc

@@ -23,6 +23,8 @@
 #include "base/files.h"
 #include "check_support.h"
 #include "node/check_table.h"
+#include "remote/landlock.h"
+#include "support/child.h"
 
 namespace ssi {
 namespace {
@@ -162,14 +164,40 @@ TEST_CASE("only what is required decides", "[check]") {
   CHECK(CheckExitStatus(results) == 0);
 }
 
-TEST_CASE("a machine without user namespaces can be home", "[check]") {
+TEST_CASE("a machine without user namespaces takes guests behind Landlock",
+          "[check]") {
+  if (!LandlockRulesForNothing()) {
+    test::SkipTest("this kernel has no Landlock");
+  }
   Forced forced("-user_namespace");
+  auto results = RunChecks();
+  CHECK(UsabilityOf(results) == Usability::kFull);
+  CHECK(CheckExitStatus(results) == 0);
+  CHECK(Find(results, "sandbox").state == CheckResult::kDegraded);
+  CHECK_THAT(Find(results, "sandbox").detail, Catch::StartsWith("landlock: "));
+  CHECK_THAT(Find(results, "user_namespace").advice,
+             Catch::Contains("no checkpoints and no whole jobs"));
+}
+
+TEST_CASE("a machine without Landlock, too, can be home", "[check]") {
+  Forced forced("-user_namespace,-landlock");
   auto results = RunChecks();
   CHECK(UsabilityOf(results) == Usability::kHomeOnly);
   CHECK(CheckExitStatus(results) == 1);
-  CHECK(Find(results, "user_namespace").guests_only);
-  CHECK(Find(results, "set_tid").advice == "See user_namespace.");
+  CHECK(Find(results, "sandbox").guests_only);
+  CHECK_THAT(Find(results, "sandbox").advice,
+             Catch::Contains("--weak-sandbox"));
+  CHECK(Find(results, "set_tid").advice == "See sandbox.");
   CHECK(CheckSummary(results).ends_with("takes no guests."));
+}
+
+TEST_CASE("a container without pidfd_getfd takes guests", "[check]") {
+  Forced forced("-pidfd_getfd");
+  auto results = RunChecks();
+  CHECK(CheckExitStatus(results) == 1);
+  CHECK(MakeCheckReport(results).takes_guests());
+  CHECK_FALSE(MakeCheckReport(results).can_be_home());
+  CHECK(CheckSummary(results).ends_with("cannot be home."));
 }
 
 TEST_CASE("checks work for a caller that ignores and blocks signals",
@@ -202,11 +230,10 @@ TEST_CASE("a kind of namespace that is used up is named", "[check]") {
   });
   INFO(found);
   CHECK(found.find("ok user_namespace") != std::string::npos);
-  CHECK(found.find("missing namespaces | refused: net (ENOSPC)") !=
+  CHECK(found.find("degraded namespaces | refused: net (ENOSPC)") !=
         std::string::npos);
   CHECK(found.find("user.max_net_namespaces is 0") != std::string::npos);
-  CHECK(found.find("missing sandbox | not tried: needs namespaces") !=
-        std::string::npos);
+  CHECK(found.find("degraded sandbox | few-namespaces: ") != std::string::npos);
 }
 
 TEST_CASE("a container without ptrace shows as such", "[check]") {

@@ -47,7 +47,8 @@ class Carried {
   // `local`: what the stubs lead to. `realtime_by_call`: CLOCK_REALTIME is not
   // read there; nor is the local vdso where they would look for it.
   explicit Carried(const std::vector<std::byte>& local,
-                   bool realtime_by_call = false) {
+                   bool realtime_by_call = false,
+                   const ClockOffsets& ahead = {}) {
     Own own = OwnVdso();
     base_ = static_cast<std::byte*>(
         ::mmap(nullptr, kTimePages + own.code.size() + kPageSize,
@@ -63,7 +64,7 @@ class Carried {
                     {.carried = address(code_),
                      .stubs = address(stubs),
                      .local = RemoteAddr{realtime_by_call ? 0 : own.address},
-                     .realtime_by_call = realtime_by_call});
+                     .clocks = {realtime_by_call, ahead}});
     REQUIRE(made);
     detours = *std::move(made);
     std::memcpy(code_, detours.code.data(), detours.code.size());
@@ -157,6 +158,31 @@ TEST_CASE("what came along leads to the local vdso") {
   Carried carried(OwnVdso().code);
   CheckClocks(carried);
   CheckOthers(carried);
+}
+
+TEST_CASE("stubs add to the monotonic clocks what no namespace does") {
+  using namespace std::chrono_literals;
+  // Nanoseconds that nearly always carry, and a time before this machine's.
+  const ClockOffsets ahead{5000s + 999'999'999ns, -1s - 7ns};
+  Carried carried(OwnVdso().code, false, ahead);
+  for (clockid_t clock :
+       {CLOCK_MONOTONIC, CLOCK_MONOTONIC_RAW, CLOCK_MONOTONIC_COARSE,
+        CLOCK_BOOTTIME, CLOCK_REALTIME, CLOCK_TAI}) {
+    INFO("clock " << clock);
+    timespec before{};
+    timespec shown{};
+    timespec after{};
+    ::clock_gettime(clock, &before);
+    REQUIRE(carried.Get<GetTime>("clock_gettime")(clock, &shown) == 0);
+    ::clock_gettime(clock, &after);
+    const Nanos more = clock == CLOCK_BOOTTIME ? ahead.boot
+                       : clock == CLOCK_REALTIME || clock == CLOCK_TAI
+                           ? 0ns
+                           : ahead.monotonic;
+    CHECK(shown.tv_nsec < 1'000'000'000);
+    CHECK(InNanos(before) + more <= InNanos(shown));
+    CHECK(InNanos(shown) <= InNanos(after) + more);
+  }
 }
 
 // A jump into the local vdso would end this test.

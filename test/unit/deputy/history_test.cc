@@ -73,7 +73,7 @@ TEST_CASE("a report that no remote of ours makes is cut down", "[history]") {
   auto calls = CallsOf(usage);
   CHECK(calls.size() <= 4000);
   for (const auto& [key, counted] : calls) {
-    CHECK(key.first <= CallClass::kComeHome);
+    CHECK(key.first <= CallClass::kAdapted);
     CHECK(counted.answered_there <= counted.count);
   }
 }

@@ -56,6 +56,8 @@ inline std::optional<std::uint32_t> RunBpf(std::span<const sock_filter> program,
       std::memcpy(&m.a, reinterpret_cast<const char*>(&data) + op.k, 4);
     } else if (op.code == (BPF_ALU | BPF_AND | BPF_K)) {
       m.a &= op.k;
+    } else if (op.code == (BPF_ALU | BPF_SUB | BPF_K)) {
+      m.a -= op.k;
     } else if (op.code == (BPF_RET | BPF_K)) {
       return op.k;
     } else if ((op.code & 7) != BPF_JMP || (op.code & 8) != BPF_K ||

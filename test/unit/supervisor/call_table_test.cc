@@ -29,13 +29,14 @@ const std::map<int, std::string> kNewerNames = {
     {463, "setxattrat"},        {464, "getxattrat"},
     {465, "listxattrat"},       {466, "removexattrat"},
     {467, "open_tree_attr"},    {468, "file_getattr"},
-    {469, "file_setattr"},
+    {469, "file_setattr"},      {470, "listns"},
+    {471, "rseq_slice_yield"},
 };
 
-TEST_CASE("every number up to Linux 6.18 has a row, and no other", "[table]") {
-  CHECK(AllCalls().size() == 383);
+TEST_CASE("every number up to Linux 7.0 has a row, and no other", "[table]") {
+  CHECK(AllCalls().size() == 385);
   for (int nr = -10; nr < 600; ++nr) {
-    bool known = (nr >= 0 && nr <= 336) || (nr >= 424 && nr <= 469);
+    bool known = (nr >= 0 && nr <= 336) || (nr >= 424 && nr <= 471);
     INFO(nr);
     CHECK((FindCall(nr) != nullptr) == known);
     if (known) {
@@ -110,6 +111,7 @@ TEST_CASE("these arguments make other calls come home", "[table]") {
                      {"prctl", kPermanent, 22},
                      {"prctl", kPermanent, 35},
                      {"prctl", kPermanent, 59},
+                     {"prctl", kForNow, 79},
                      {"arch_prctl", kForNow, 0x1012},
                      {"arch_prctl", kForNow, 0x4002},
                      {"arch_prctl", kForNow, 0x4004},

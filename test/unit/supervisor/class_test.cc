@@ -175,7 +175,7 @@ TEST_CASE("limits and personality: asking is home's alone", "[class]") {
 
 TEST_CASE("unknown numbers come home", "[class]") {
   for (int nr :
-       {-1, 337, 423, 470, 1000, 0x40000000, 0x40000001,
+       {-1, 337, 423, 472, 1000, 0x40000000, 0x40000001,
         std::numeric_limits<int>::min(), std::numeric_limits<int>::max()}) {
     INFO(nr);
     CHECK(ClassOf(nr, {}) == kComeHome);

@@ -114,6 +114,57 @@ TEST_CASE("with --home-clock whatever is about CLOCK_REALTIME is notified",
   SUCCEED();
 }
 
+std::optional<std::uint32_t> ActionIn(const FilterProgram& filter, int nr,
+                                      std::uint64_t ip, const CallArgs& args) {
+  seccomp_data data{};
+  data.nr = nr;
+  data.arch = AUDIT_ARCH_X86_64;
+  data.instruction_pointer = ip;
+  std::ranges::copy(args, data.args);
+  return RunBpf(filter, data);
+}
+
+TEST_CASE(
+    "without namespaces the rules for that come first, and then all others",
+    "[filter]") {
+  const Realtime realtime = GENERATE(Realtime::kNative, Realtime::kNotified);
+  const auto usual = BuildFilter(kPage, realtime).value();
+  const auto plain = BuildFilter(kPage, realtime, Identity::kPlain).value();
+  std::mt19937_64 random(8);
+  int overruled = 0;
+  for (int i = 0; i < 20000; ++i) {
+    constexpr int kSome[] = {39,  186, 202, 218, 228, 229,
+                             230, 274, 310, 449, 455};
+    const int nr = i % 2 == 0 ? kSome[random() % std::size(kSome)]
+                              : static_cast<int>(random() % 480);
+    const CallArgs args{random() % 40 - 20,  random() % 512, 1,
+                        random() % 2 * 4096, random() % 2,   random() % 2};
+    const auto first = DecidePlain(nr, args);
+    overruled += first ? 1 : 0;
+    const auto expected = first ? ActionOf(first->call_class)
+                                : ActionIn(usual, nr, kElsewhere, args);
+    if (ActionIn(plain, nr, kElsewhere, args) != expected) {
+      FAIL("call " << nr << " of " << args[0] << ", " << args[1]);
+    }
+  }
+  CHECK(overruled > 1000);
+}
+
+TEST_CASE("a vdso that has no clock source gets the kernel's own clocks",
+          "[filter]") {
+  constexpr std::uint64_t kVdso = 0x7e00'0000'2000;
+  const auto filter = LetVdsoRead(
+      RemoteAddr{kVdso}, 0x4000,
+      BuildFilter(kPage, Realtime::kNative, Identity::kPlain).value());
+  CHECK(ActionIn(filter, 228, kVdso + 0x3000, {1}) == SECCOMP_RET_ALLOW);
+  for (std::uint64_t ip : {kVdso - 2, kVdso + 0x5000, kVdso + (1UL << 32)}) {
+    CHECK(ActionIn(filter, 228, ip, {1}) == SECCOMP_RET_USER_NOTIF);
+  }
+  const std::uint64_t of_another = ~std::uint64_t{77} << 3 | 2;
+  CHECK(ActionIn(filter, 228, kVdso, {of_another}) == SECCOMP_RET_USER_NOTIF);
+  CHECK(ActionIn(filter, 39, kVdso, {1}) == SECCOMP_RET_USER_NOTIF);
+}
+
 TEST_CASE("filter and ClassOf agree on random arguments", "[filter]") {
   std::mt19937_64 random(6);
   for (int i = 0; i < 100000; ++i) {
@@ -175,7 +226,7 @@ TEST_CASE("a filter for another page differs in that page alone", "[filter]") {
   for (std::size_t i = 0; i < other.size(); ++i) {
     differences += other[i].k != TheFilter()[i].k ? 1 : 0;
   }
-  CHECK(differences == 2 * 4);  // two halves, four actions
+  CHECK(differences == 2 * 5);  // two halves, five actions
 }
 
 TEST_CASE("the filter of --explain traces what is not ALLOWed away",

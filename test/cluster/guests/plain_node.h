@@ -1,0 +1,28 @@
+// What tests of nodes without namespaces share.
+#ifndef SSI_TEST_CLUSTER_GUESTS_PLAIN_NODE_H_
+#define SSI_TEST_CLUSTER_GUESTS_PLAIN_NODE_H_
+
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include <set>
+#include <string>
+
+#include "support/child.h"
+
+namespace ssi::test {
+
+// Calls that may bring a process home from such a node, and from no other.
+inline const std::set<std::string> kPlainVisits = {
+    "futex", "futex_wait", "futex_waitv", "clock_nanosleep"};
+
+inline void SkipTestWithoutLandlock() {
+  constexpr unsigned kVersion = 1;  // LANDLOCK_CREATE_RULESET_VERSION
+  if (::syscall(SYS_landlock_create_ruleset, nullptr, 0, kVersion) < 1) {
+    SkipTest("this kernel has no Landlock");
+  }
+}
+
+}  // namespace ssi::test
+
+#endif  // SSI_TEST_CLUSTER_GUESTS_PLAIN_NODE_H_
