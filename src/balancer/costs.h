@@ -32,6 +32,9 @@ struct Costs {
 // What a node has found out of the ways to the others: by questions that they
 // answer at once, all the time, and by the moves that there were.
 //
+// With what a program asks of home, which is seen away and inferred at home
+// (habits.h), that brings back what waits for home.
+//
 // Owner:   the daemon, for the ways from its node.
 // Threads: none of its own; a plain value.
 class CostBook {

@@ -11,6 +11,11 @@ namespace ssi::balancer {
 // The newest events of the cluster, in an order that is the same on all nodes:
 // whatever way and however often they come, the same ones make the same
 // history.
+//
+// An event ("n3 is down: does not answer") is the same one wherever it is seen
+// if node, incarnation, round and state are the same. Each has a number above
+// that of all events that its teller knew (Lamport), and of several tellers the
+// one with the least number is believed.
 class History {
  public:
   static constexpr std::size_t kMost = 1000;

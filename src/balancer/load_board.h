@@ -38,6 +38,10 @@ struct AgedLoad {
 // maintaining a distributed bulletin board with guaranteed age properties",
 // 2009). What comes in is so many loads a second in a cluster of any size, so
 // that a large one is known by its newest part, which changes all the time.
+//
+// A datagram has the sender's own load and the seven newest that it knows, each
+// with its age. A node keeps the newest 128, and the policy looks among the
+// newest 32, which are seconds old.
 class LoadBoard {
  public:
   // Loads that a datagram takes, the sender's own included: a cluster of ten

@@ -67,6 +67,32 @@ struct Actions {
 // datagrams, each a number of times that grows with the logarithm of the
 // cluster; what all have missed is found by digests and made good by streams.
 //
+// Datagrams and the time come in, datagrams and changes go out; sockets and
+// names are src/node's.
+//
+// - Asking. Without an answer after 0.3 s a node is asked again, and three
+//   others to ask it; after 1 s it is suspected, which is told to all. Who
+//   suspects it asks four times a second and gives it up after 4 s of silence;
+//   nobody else does. So a daemon may stand still for 2 s, and a crash is
+//   noticed 5 s after the first question, which comes after 1.6 s on average,
+//   in a cluster of any size.
+// - Protest. What is wrongly believed of a node is told to it with each
+//   question, and it protests with its next round. Of two words about a node
+//   the later (incarnation, round) holds.
+// - Own slowness. A node whose timers are half a second late was standing still
+//   itself: it forgets whom it was waiting for, and waits twice as long for a
+//   while. So a machine that slept takes nobody for dead.
+// - Digests. Each datagram has one of all that its sender knows; where they
+//   differ and no news is under way, two nodes exchange everything on a stream.
+//   That is also how one joins, and how the sides of a partition, which ask a
+//   lost node now and then, find together. What the other side took for dead
+//   and this one did not is suspected, not dead, until it does not answer here
+//   either.
+//
+// It is held by random schedules of loss, delay, crashes, pauses and partitions
+// (test/unit/balancer/schedules_test.cc), and measured by bench/simulate.cc on
+// thousands of virtual nodes.
+//
 // Owner:      the daemon, or the simulator.
 // Threads:    none of its own; a plain value.
 // Invariants: a node's version never goes back, and only the node itself raises

@@ -25,6 +25,13 @@ namespace ssi {
 // connection for calls (lifeline.h), and connections for memory that wait for
 // the next move.
 //
+// A camp stays for 10 s after the last process has left. Who comes meanwhile
+// finds all of it there: home announces the stay on the connection for calls,
+// on which stays take turns (proto/turns.h), the guest supervisor asks its own
+// daemon whether the node takes one more, and a connection for memory that an
+// earlier move has left is used again. Those are not resumed when they break:
+// they are made anew for the next moves.
+//
 // Owner:   CampLinks, and each session there.
 // Threads: the loop's.
 class CampLink : public std::enable_shared_from_this<CampLink> {

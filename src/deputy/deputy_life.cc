@@ -1,5 +1,15 @@
 // Calls that make or end a thread, or execute a program: the stand-in makes
 // them first.
+//
+// A child of the stand-in stops before its first instruction and gets an agent
+// of its own (stand_in/stand_in_fork.cc). Away it has its parent's memory by
+// copy-on-write, its filter and its clocks. Of a vfork the child has the memory
+// itself, and the thread stands still until the child executes a program or
+// ends; until then its process cannot leave. What a child has used away is
+// added to what home's kernel tells its parent, if that asks from away
+// (home_calls/child_usage.h).
+//
+// During an execve signals wait on their queues at home.
 #include <signal.h>
 
 #include <cerrno>

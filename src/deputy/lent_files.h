@@ -30,6 +30,12 @@ namespace ssi {
 // (fcntl(2)): a lease only tells whether somebody has the file open to write,
 // and is given back at once.
 //
+// There the file is opened on a FUSE mount of the camp's sandbox, which only
+// the sandbox's init can reach (remote/file_server.h, remote/borrowed_files.h).
+// By inotify home hears who else opens or changes it. Before anything that home
+// says later reaches the program, its threads have stopped, and the number is
+// home's.
+//
 // Owner:   the deputy.
 // Threads: the loop's; what may wait for a disk is done aside.
 class LentFiles {

@@ -18,6 +18,22 @@ namespace ssi {
 // Makes the connections of a channel from home to another node: the first one,
 // and another when it breaks, until the grace period is over.
 //
+// It tries at once, and then with 50 ms to 2 s between attempts. A side that
+// has nothing to say sends an empty frame after a second; a connection on which
+// nothing came for a quarter of the grace period is broken
+// (migration/limits.h). So is one of which TCP says that what is sent does not
+// arrive (proto/delivery.h), after 3 s if the other side is heard meanwhile.
+// The greeting of each is larger than any packet, both ways (proto/dial.h).
+//
+// Times are BOOTTIME, so that a machine that slept knows it; what a guest
+// supervisor reads after it was stopped counts as of before. Home need not wait
+// where it learns more: the node answers and does not know the session, or
+// nobody has listened at its port for a second.
+//
+// A goodbye is not a break: who closes a camp says so, in TLS. And a home
+// supervisor that has died cannot make connections: its ssid sees that and
+// tells the others, which end what they have of the job.
+//
 // Owner:   who has the channel, which is made with Callbacks().
 // Threads: the loop's.
 class Lifeline {

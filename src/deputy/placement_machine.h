@@ -161,6 +161,13 @@ using Actions = std::vector<Action>;
 // Where one process of the job is to be, and what is done for that: the life
 // around its moves. A move itself is migration/home_machine.h.
 //
+// It is at home, away, on the way between, at home for one call, or led to the
+// entry point of a program that is to begin elsewhere. One that comes home for
+// a call goes back to where it belongs. A program begins where its process
+// belongs; a process that was born away belongs there, and its programs at
+// home. The tests lead it through random lives in which everything fails at
+// times.
+//
 // Owner:      the deputy, as long as the process is known.
 // Threads:    none of its own; a plain value.
 // Invariants: one move, traced run or wait at a time. What it needs of home is

@@ -33,6 +33,13 @@ struct GroupStop {
 // answered. Accepted: the signal is taken away here, and the call that the
 // thread is in ends. Refused: it goes back to the queue that it came from.
 //
+// What goes back comes in front of those of its number that were sent later; so
+// does one that was accepted and comes home undelivered. Not where one of them
+// is a timer's, or does not fit the limit of queued signals any more: then they
+// keep the order that they have got. An accepted one that is to stop the
+// process by the time it is delivered goes home with it. A process that dies of
+// a signal away dies of the same one here.
+//
 // Owner:      the deputy, while its process is away. Borrows the thread.
 // Threads:    the tracer's.
 // Invariants: at most one signal is offered at a time.

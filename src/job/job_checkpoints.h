@@ -24,6 +24,19 @@ namespace ssi {
 // Takes the checkpoints of a job: at intervals and when asked. The job stands
 // still only while its memory and files are copied.
 //
+// In the order of events: programs are kept; processes that are away come home,
+// and criu is started in the space (ForkInto), with numbers far from the job's;
+// all are stopped (Halt); the relay says when what they have written has
+// reached the user, and what they have not read yet; memory and files are
+// copied into a draft (checkpoint/checkpoint.cc); the job goes on, its
+// processes go back, and the draft is packed, synced and renamed.
+//
+// criu does not see large areas (checkpoint/hidden_areas.h): they are written
+// from copies that share their pages with the job (checkpoint/keeper.h). It
+// gives TCP sockets back unconnected; connections within the job are ours
+// (checkpoint/tcp_save.h, tcp_join.h). Standard streams that are regular files
+// it is told of as files from outside (checkpoint/streams.h).
+//
 // Owner:      the job, while CMD runs.
 // Threads:    the loop's; programs are kept before, and what was copied is
 //             packed and written afterwards, in a thread beside it.

@@ -28,6 +28,8 @@ std::optional<pid_t> EndedChild();
 // The numbers that the node has for processes which this one knows by those of
 // its own pid namespace.
 //
+// All that leaves a job's space, to ssid and to --stats, has the node's.
+//
 // Owner:   the job.
 // Threads: the loop's.
 class NodePids {

@@ -23,6 +23,11 @@ struct SmallJob {
 // this process goes on as ssi-job, which has all that a home supervisor can do
 // (RunHomeSupervisor) and costs more than a short CMD takes.
 //
+// A start costs what a program touches, so the small ssirun does only --home
+// and this by itself; with any other option it executes ssi-job, which is
+// beside it. Here that is after a tenth of a second at the latest, with the
+// children and connections that there are (handover.h).
+//
 // `front`: the socket to the front; `mask`: the signal mask of ssirun's caller.
 // SIGCHLD is blocked, and not ignored.
 int RunSmallSupervisor(const SmallJob& job, UniqueFd front,

@@ -34,6 +34,30 @@ struct Move {
 // The role of a move that decides: asks, freezes, commits, and says how it
 // ended. See messages.h for the protocol.
 //
+// A move whose connection breaks before GO is given up at once, and the process
+// goes on at the source; ABORT waits for the next connection. After GO it
+// stands: home has written down the new place, and waits for RUNNING on the
+// next connection; only then is a stand-in emptied. A return takes its last
+// steps, which cannot be taken back (the stand-in is given the signals that
+// were accepted away), only once HELD has come, and says GO in the same breath.
+//
+// From one node away to another it goes directly:
+//
+//             home: deputy, stand-in
+//              |  stay         |  stay
+//    calls,    |               |    ASK, READY, GO,
+//    FREEZE,   |               |    from GO on calls
+//    HELD      v               v
+//             B ===== image ===> C
+//
+// Home announces a stay at C, and hands B the address and a key that is good
+// for this one image. B connects while the process still runs (outbound.h).
+// From the freeze to GO every signal waits at home and no call is begun or
+// answered; then the deputy's threads serve C instead of B. GO is said once C
+// has been offered what can be delivered, so that a signal that a call has
+// raised on B is handled on C before the next instruction. B's copy is
+// destroyed after RUNNING. If B cannot reach C, or C refuses, it goes on at B.
+//
 // Owner:      the deputy, one for each move, until Finished.
 // Threads:    none of its own; a plain value.
 // Invariants: GO is said at most once, after READY and HELD with the same

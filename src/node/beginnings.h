@@ -18,6 +18,18 @@ namespace ssi {
 // has that begin where there is room. So programs that end soon are spread,
 // too.
 //
+// Every 50 ms:
+//
+// - In /proc (job_trees.h), only if a number was given to a new process since,
+//   and only at the children of those that start some. It may take a hundredth
+//   of a CPU.
+// - From look to look balancer/job_tree.h knows who starts others, and
+//   balancer/program_book.h what the job's programs have used: so long the next
+//   ones will run.
+// - The policy names several moves (balancer/several.h). What was sent, and
+//   what of it has ended, corrects the loads that are known of other nodes
+//   (balancer/departures.h).
+//
 // Owner:   who balances.
 // Threads: the loop's.
 class Beginnings {

@@ -13,6 +13,12 @@ namespace ssi {
 // What people ask on one node of another one, or of all: the cluster is one
 // system to them, wherever they are logged in.
 //
+// A request may name the node that is to answer (Request.at): that daemon
+// answers as if it had been asked there. Or it means all that are up: what
+// comes within two seconds is put together, and a process that its home and its
+// host both know is told as its home knows it. What only makes sense at a node
+// itself, such as joining a cluster, is refused from others.
+//
 // Owner:   the daemon.
 // Threads: the loop's.
 class ClusterRequests {

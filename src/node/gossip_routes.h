@@ -22,6 +22,11 @@ namespace ssi {
 // Carries the datagrams of the membership: by UDP, sealed, and where no answer
 // comes that way, on a connection too.
 //
+// Questions, answers, news and loads are datagrams of at most 1200 bytes
+// (gossip_wire.h). Their key is derived for each start of a daemon, and a
+// window of counters drops what comes twice (proto/datagram.h). The answer to a
+// question that came on a connection goes on one, too.
+//
 // Owner:   Peers.
 // Threads: the loop's.
 class GossipRoutes {

@@ -20,6 +20,9 @@ namespace ssi {
 // What this node is to the others: measures its load twice a second, has guests
 // keep to its limits, and puts its owner before them.
 //
+// The load: threads that compute or wait for a CPU, those of them that are the
+// owner's, memory, and what control groups leave.
+//
 // Owner:   the daemon.
 // Threads: the loop's.
 class Hosting {

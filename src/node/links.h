@@ -27,6 +27,9 @@ namespace ssi {
 // Who has made a connection and needs it no more says so, and uses it no more;
 // the other one closes it when all has been answered. So no request is lost.
 //
+// They are TLS, carry requests and the full state of the membership, both ways,
+// and are closed a minute after their last use.
+//
 // Owner:   Peers.
 // Threads: the loop's.
 class Links {

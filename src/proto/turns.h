@@ -28,6 +28,9 @@ struct TurnLimits {
 // keeps its order; stays take turns, a part each, so that one that has much to
 // say holds up nobody. Stay 0, the connection's own, goes before all.
 //
+// Large frames go in parts of 64 KiB, and each stay has a limit of its own for
+// what is under way.
+//
 // Owner:      a SharedChannel (or a test).
 // Invariants: between two parts of a frame no other frame of its stay comes.
 class Turns {

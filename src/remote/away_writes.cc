@@ -1,4 +1,8 @@
 // Writes to files of home that the program does not wait for.
+//
+// Home says which descriptors are of files that take all bytes at once. Writes
+// to those go home as frames without an answer; a thread there makes them, and
+// what the process says next waits for that (deputy/deputy_writes.cc).
 #include <sys/syscall.h>
 
 #include <cstdint>

@@ -23,6 +23,9 @@ namespace ssi {
 // that are here or on their way. When the connection for calls is lost, all is
 // kept for the next one that home makes; the guests compute on meanwhile.
 //
+// A camp that has no sandbox yet makes one when it has accepted a stay, while
+// home freezes the process.
+//
 // Owner:      the guest supervisor, until `ended`.
 // Threads:    the tracer's.
 // Invariants: guests whose camp has heard nothing of home for long enough

@@ -24,6 +24,11 @@ namespace ssi {
 // thread is taken out of them before a handler of a signal begins, and before
 // it moves.
 //
+// CLOCK_REALTIME is the one clock that no namespace can continue from home's.
+// With --home-clock the stubs of its readers make the system call, the filter
+// notifies those calls, and home answers (FindHomeClockCall in
+// supervisor/call_table.h, away_realtime.cc).
+//
 // Owner:      the body.
 // Threads:    the tracer's.
 // Invariants: after Place the body has no other kernel pages. The program can

@@ -23,6 +23,9 @@ namespace ssi {
 // more then. Only a signal that somebody else on this node sends it by hand can
 // then make a call be made twice.
 //
+// WAIT_KILLABLE_RECV is relied on from Linux 6.18 on, and on an older kernel
+// from 5.19 on that `ssictl check --long` has cleared.
+//
 // Owner:      the guest.
 // Threads:    the tracer's.
 // Errors:     of ptrace are swallowed where the thread is dead: its end is

@@ -19,6 +19,10 @@ namespace ssi {
 // Fetches pages of home's files, on a connection that home makes. What is asked
 // for while there is none waits for the next one.
 //
+// They come between two threads, this one's and deputy/page_giver.h: the guest
+// supervisor's loop reads the memory of its guests, so it can itself be who
+// waits for a page.
+//
 // Owner:   the camp.
 // Threads: Ask and Connected in any, also while the loop waits for such a page;
 //          all else in the loop's.

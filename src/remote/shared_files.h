@@ -22,6 +22,18 @@ namespace ssi {
 // the kernel here makes its calls on their data. Home has each open, too, and
 // makes all other calls; the position is here.
 //
+// The guest supervisor opens such a file by name (fs/shared_folders.h) and puts
+// it into the body's table. Numbers that have one when the filter is made pass
+// it for reads, writes and seeks (supervisor/file_filter.h); on one that is
+// opened later the kernel makes the notified call, and after many of them the
+// process goes home and back for a new filter. Before such a number can come to
+// mean something else, or the file gets a second holder, a further filter stops
+// those calls again, and home is told the position (away_files.cc,
+// guest_files.cc).
+//
+// The positions of all travel with an image (SharedFile in process/image.h);
+// deputy/shared_files.h finds which files of a process can be so.
+//
 // Owner:   the guest.
 // Threads: the loop's. What may wait for a file server (Open, OpenAll) any.
 class SharedFiles {

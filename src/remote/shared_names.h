@@ -30,6 +30,9 @@ struct SeenFileSystem {
 // home does: its working folder, those that it has open, and its umask. Home
 // says all of that once it is asked; then calls on such names can be made here.
 //
+// Home's side is deputy/process_names.h; name_calls.h makes the calls, below
+// the folder and never out of it (fs/beneath.h).
+//
 // Owner:      the guest. Its children begin with a copy.
 // Threads:    the loop's.
 // Invariants: finds nothing that could be wrong by now.

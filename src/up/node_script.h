@@ -23,6 +23,17 @@ namespace ssi::up {
 //
 // It prints lines, which ParseNodeLine finds among all else that a login
 // prints: first `hello`, last `up`, `ended` or `failed`.
+//
+// The first says which programs the host has, its kernel, and by which
+// addresses the two machines reach each other. The parcel is ssictl with the
+// others packed behind it, so the host needs neither tar nor a way to unpack;
+// they get a folder named by what they are, by renaming. `ssictl node start`
+// (far_node.h) then starts ssid, and says `up` once that sees the home node.
+// Where it does not, home joins it from its side.
+//
+// `ssictl down` asks the nodes to leave, through home's ssid; only those that
+// do not answer are visited again (tour.h). What ran, and where, is in a small
+// file (kept_cluster.h).
 struct NodeScript {
   enum class Task {
     kStart,  // ssid goes into the background once it serves
