@@ -1,4 +1,4 @@
-# cmake --build build/release --target bench, then bench/run (docs/benchmarks.md).
+# cmake --build build/release --target bench, then bench/run (README.md).
 # Nothing here is built by default.
 function(ssi_bench_guest name)
   add_executable(bench_${name} EXCLUDE_FROM_ALL ${name}.cc)

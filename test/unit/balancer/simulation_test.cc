@@ -1,4 +1,4 @@
-// Small runs of bench/simulate: the limits that docs/benchmarks.md tells of.
+// Small runs of bench/simulate: the limits that bench/README.md tells of.
 #include <cmath>
 
 #include <catch2/catch.hpp>

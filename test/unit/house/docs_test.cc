@@ -22,8 +22,8 @@ std::string TextOf(const fs::path& path) {
 
 std::vector<fs::path> Documents() {
   fs::path root = SSI_SOURCE_DIR;
-  std::vector<fs::path> documents = {root / "README.md",
-                                     root / "CONTRIBUTING.md"};
+  std::vector<fs::path> documents = {
+      root / "README.md", root / "CONTRIBUTING.md", root / "bench/README.md"};
   for (const auto& entry : fs::directory_iterator(root / "docs")) {
     if (entry.path().extension() == ".md") {
       documents.push_back(entry.path());
