@@ -47,6 +47,12 @@ add_dependencies(ssirun ssi-job)   # which it executes
 ssi_program(ssictl
   SOURCES ssictl_ask.cc ssictl_ends_soon.cc ssictl_jobs.cc ssictl_kill.cc
           ssictl_mount.cc ssictl_steering.cc ssictl_up.cc ssictl_web.cc
+          ssictl_get_criu.cc ssictl_get_criu_blob.S
   DEPS ssi::node ssi::mfs ssi::up)
+set(scripts ${PROJECT_SOURCE_DIR}/scripts)
+set_source_files_properties(ssictl_get_criu_blob.S PROPERTIES
+  COMPILE_DEFINITIONS
+    "SSI_PACKAGES=\"${scripts}/packages\";SSI_GET_CRIU=\"${scripts}/get-criu\""
+  OBJECT_DEPENDS "${scripts}/packages;${scripts}/get-criu")
 ssi_program(ssimon DEPS ssi::monitor ssi::node)
 ssi_program(ssi-compat DEPS ssi::compat ssi::node)

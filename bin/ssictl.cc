@@ -3,7 +3,6 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <cerrno>
 #include <cstdio>
 #include <functional>
 #include <string>
@@ -22,6 +21,7 @@
 #include "proto/key.h"
 #include "ssictl_ask.h"
 #include "ssictl_ends_soon.h"
+#include "ssictl_get_criu.h"
 #include "ssictl_jobs.h"
 #include "ssictl_kill.h"
 #include "ssictl_mount.h"
@@ -67,13 +67,6 @@ int Init(const std::string& path) {
       "{}: the key of a new cluster. Copy it to every node (mode 0600) and "
       "start ssid there.\n",
       where));
-}
-
-// It lies beside the programs: bin/ssictl, lib/ssi/get-criu.
-int GetCriu(bool where) {
-  const std::string script = ssi::ProgramFolder() + "/../lib/ssi/get-criu";
-  ::execl(script.c_str(), "get-criu", where ? "--where" : nullptr, nullptr);
-  return Complain(ssi::SystemError(errno, "execute " + script));
 }
 
 int PrintLocal(const std::vector<ssi::LocalNode>& nodes) {
@@ -233,11 +226,6 @@ void AddChecks(CLI::App& app, int& status) {
                           : ssi::FormatChecks(results));
     status = ssi::CheckExitStatus(results);
   });
-  auto* criu = app.add_subcommand(
-      "get-criu", "Build CRIU, with which checkpoints are made, for this user");
-  auto where = std::make_shared<bool>(false);
-  criu->add_flag("--where", *where, "Only say where it is");
-  criu->callback([where, &status] { status = GetCriu(*where); });
 }
 
 int Events(bool follow, bool json) {
@@ -325,6 +313,7 @@ int main(int argc, char** argv) {
   AddNodes(app, status);
   AddProcessList(app, status);
   AddChecks(app, status);
+  ssi::AddGetCriu(app, status);
   AddWhy(app, status);
   AddCluster(app, status);
   ssi::AddUp(app, status);

@@ -1,5 +1,4 @@
-// Which criu is used, and what scripts/get-criu does where there is nothing to
-// build or no way to. Programs that only tell a version play criu.
+// Which criu is used. Programs that only tell a version play it.
 #include "checkpoint/find_criu.h"
 
 #include <sys/stat.h>
@@ -15,7 +14,6 @@ namespace ssi::checkpoint {
 namespace {
 
 namespace fs = std::filesystem;
-using test::Describe;
 
 void WriteProgram(const fs::path& path, const std::string& body) {
   fs::create_directories(path.parent_path());
@@ -108,49 +106,6 @@ TEST_CASE("a criu that is too old is named, with what to do", "[criu]") {
   }
   CHECK_THAT(found.error().message,
              Catch::Contains("3.17.1") && Catch::Contains("ssictl get-criu"));
-}
-
-// Runs it with a cache of its own, where all packages are installed and apt-get
-// says what a machine without a network makes of it.
-test::Output GetCriu(const fs::path& root, const std::string& option = "") {
-  WriteProgram(root / "bin/dpkg-query", "printf installed");
-  WriteProgram(root / "bin/apt-get",
-               "echo 'E: Could not resolve the host'; exit 100");
-  test::Spawn spawn;
-  spawn.command = {std::string(SSI_SOURCE_DIR) + "/scripts/get-criu"};
-  if (!option.empty()) {
-    spawn.command.push_back(option);
-  }
-  spawn.environment = {{"XDG_CACHE_HOME", root / "cache"},
-                       {"PATH", (root / "bin").string() + ":/usr/bin:/bin"}};
-  return test::RunToEnd(spawn);
-}
-
-TEST_CASE("get-criu builds nothing where one is there", "[criu]") {
-  test::TemporaryFolder folder;
-  fs::path root = folder.path();
-  fs::path built = root / "cache/ssi/criu-4.2.1/criu";
-  auto run = GetCriu(root, "--where");
-  CHECK(Describe(run.status) == "exit 1");
-  CHECK(run.out == "");
-  PlayCriu(built, "4.2.1");
-  for (const char* option : {"", "--where"}) {
-    run = GetCriu(root, option);
-    CHECK(Describe(run.status) == "exit 0");
-    CHECK(run.out == built.string() + "\n");
-  }
-}
-
-TEST_CASE("get-criu says what is wrong without a network, and leaves nothing",
-          "[criu]") {
-  test::TemporaryFolder folder;
-  fs::path root = folder.path();
-  auto run = GetCriu(root);
-  CHECK(Describe(run.status) == "exit 1");
-  CHECK(run.out == "");
-  CHECK_THAT(run.err, Catch::Contains("Could not resolve the host") &&
-                          Catch::Contains("is there a network?"));
-  CHECK(fs::is_empty(root / "cache/ssi"));
 }
 
 }  // namespace

@@ -1,0 +1,11 @@
+// scripts/packages and scripts/get-criu as one script in bytes of ours: the
+// programs are often copied without anything beside them.
+        .section .rodata
+        .globl  ssi_get_criu
+        .globl  ssi_get_criu_end
+ssi_get_criu:
+        .incbin SSI_PACKAGES
+        .ascii  "\n"
+        .incbin SSI_GET_CRIU
+ssi_get_criu_end:
+        .section .note.GNU-stack,"",@progbits
