@@ -105,6 +105,7 @@ ssi_library(checkpoint COLD
     tcp_socket.cc
     terminal.cc
     timed_waits.cc
+    trial.cc
   DEPS ssi::base ssi::checkpoint_messages ssi::fs ssi::process PkgConfig::libzstd)
 set_source_files_properties(job_init_blob.S PROPERTIES
   COMPILE_DEFINITIONS "SSI_JOB_INIT=\"${CMAKE_CURRENT_BINARY_DIR}/job_init\""

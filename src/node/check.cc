@@ -69,7 +69,9 @@ CheckResult ResultOf(const CheckRow& row, const Result<Found>& found,
     result.detail = found->detail;
   }
   if (result.state != CheckResult::kOk) {
-    result.advice = Advice(row, absent);
+    std::string its =
+        !found && row.advise != nullptr ? row.advise(found.error()) : "";
+    result.advice = its.empty() ? Advice(row, absent) : its;
   }
   return result;
 }

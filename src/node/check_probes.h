@@ -13,7 +13,6 @@ Result<Found> OpenFiles();
 Result<Found> Processes();
 Result<Found> ClockSource();
 Result<Found> HiddenCpu();
-Result<Found> Criu();
 
 // probe_sandbox.cc
 Result<Found> UserNamespace();

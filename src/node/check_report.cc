@@ -27,13 +27,15 @@ std::string_view ShownState(CheckResult::State state) {
   return state == CheckResult::kMissing ? "MISSING" : CheckStateName(state);
 }
 
-// "label" and `text` behind it, broken between words, as whole lines.
+// "label" and `text` behind it, broken between words, as whole lines. What
+// follows a line's end in `text` is a command to be copied, and stays as it is.
 std::string Paragraph(std::string_view label, const std::string& text) {
   std::string lines;
   std::string line =
       fmt::format("{:{}}{:<{}}", "", kIndent, label, kLabelWidth);
   const std::size_t start = line.size();
-  std::istringstream words(text);
+  const std::size_t end = text.find('\n');
+  std::istringstream words(text.substr(0, end));
   for (std::string word; words >> word;) {
     if (line.size() > start && line.size() + 1 + word.size() > kLineWidth) {
       lines += line + "\n";
@@ -41,7 +43,8 @@ std::string Paragraph(std::string_view label, const std::string& text) {
     }
     line += (line.size() > start ? " " : "") + word;
   }
-  return lines + line + "\n";
+  return lines + line + (end == std::string::npos ? "" : text.substr(end)) +
+         "\n";
 }
 
 std::string FormatCheck(const CheckResult& result, std::size_t id_width) {

@@ -5,6 +5,7 @@
 
 #include "node/check_probes.h"
 #include "node/hindrances.h"
+#include "node/probe_criu.h"
 
 namespace ssi {
 
@@ -237,9 +238,12 @@ constexpr std::array kMachineRows = {
         "Nothing is wrong where all nodes have equal CPUs. Else what a job "
         "loads here may use instructions that an older home lacks, and fail "
         "there."},
-    CheckRow{"criu", "criu 4.2 or newer", "checkpoints of whole jobs",
-             kOptional, "", kNoHindrance, probes::Criu,
-             "Jobs cannot be saved until there is one; all else works."},
+    CheckRow{"criu", "saving and restoring a process (CRIU)",
+             "checkpoints, whole jobs", kOptional, "", kNoHindrance,
+             probes::Criu,
+             "Until that is mended jobs can neither be saved nor move as a "
+             "whole; all else works.",
+             probes::AdviseOnCriu},
     CheckRow{"kernel", "Linux 6.7 or newer", "what the lines above rest on",
              kOptional, "", kNoHindrance, probes::KernelVersion,
              "What counts is the lines above; this one alone stops nothing. "

@@ -43,6 +43,8 @@ struct CheckRow {
   Probe probe;
   // Where it is not there: the consequence, then what to do.
   std::string_view advice;
+  // Where that depends on how the probe has failed; "": `advice` holds.
+  std::string (*advise)(const Error& error) = nullptr;
 };
 
 std::span<const CheckRow> CheckTable();

@@ -57,7 +57,7 @@ constexpr std::array kSettings = {
     Setting{kHindersNamespaces,
             "/proc/sys/kernel/apparmor_restrict_unprivileged_userns", IsOne,
             "kernel.apparmor_restrict_unprivileged_userns is 1: as root, give "
-            "ssid and ssictl an AppArmor profile with the rule \"userns,\", or "
+            "ssi an AppArmor profile with the rule \"userns,\", or "
             "sysctl kernel.apparmor_restrict_unprivileged_userns=0."},
     // RHEL 7's way of forbidding them; also in hardening guides.
     Setting{kHindersNamespaces, "/proc/sys/user/max_user_namespaces", IsZero,

@@ -21,7 +21,6 @@
 
 #include "base/files.h"
 #include "base/unique_fd.h"
-#include "checkpoint/find_criu.h"
 #include "node/check_probes.h"
 #include "node/probe_helper.h"
 #include "process/agent_window.h"
@@ -198,12 +197,6 @@ Result<Found> HiddenCpu() {
                 "cannot");
   }
   return Found{};
-}
-
-Result<Found> Criu() {
-  SSI_ASSIGN(auto criu, checkpoint::FindCriu());
-  return Found{
-      fmt::format("{} is {}", criu.path, checkpoint::ToText(criu.version))};
 }
 
 }  // namespace ssi::probes

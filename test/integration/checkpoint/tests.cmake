@@ -8,6 +8,9 @@ ssi_test(get_criu_test LABEL integration TIMEOUT 120
   SOURCES integration/checkpoint/get_criu_test.cc
   DEPS ssi_test_support)
 add_dependencies(get_criu_test ssictl)
+ssi_test(criu_check_test LABEL integration
+  SOURCES integration/checkpoint/criu_check_test.cc
+  DEPS ssi::node ssi_test_support)
 ssi_test(job_space_test LABEL integration
   SOURCES integration/checkpoint/job_space_test.cc
   DEPS ssi::checkpoint ssi_test_support)

@@ -1,0 +1,187 @@
+#include "checkpoint/trial.h"
+
+#include <fcntl.h>
+#include <poll.h>
+#include <sys/prctl.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <functional>
+#include <optional>
+#include <string_view>
+#include <vector>
+
+#include "base/unique_fd.h"
+#include "checkpoint/checkpoint.h"
+#include "checkpoint/job_space.h"
+#include "checkpoint/kept_answers.h"
+#include "checkpoint/restart.h"
+#include "checkpoint/scratch_folder.h"
+#include "checkpoint/space_place.h"
+#include "checkpoint/still_job.h"
+
+namespace ssi::checkpoint {
+
+namespace {
+
+using TrialEnd = std::chrono::steady_clock::time_point;
+
+// Its answer has both its memory of before and its input of afterwards.
+constexpr const char* kTrialScript =
+    R"(old=$((6 * 7)); echo ready; read new; echo "$old $new")";
+constexpr std::string_view kTrialReady = "ready\n";
+constexpr std::string_view kTrialInput = "again\n";
+constexpr std::string_view kTrialAnswer = "42 again\n";
+
+// The standard streams of the shell: input, and both outputs.
+struct TrialStreams {
+  static Result<TrialStreams> Make() {
+    SSI_ASSIGN(Pipe input, MakePipe());
+    SSI_ASSIGN(Pipe output, MakePipe());
+    return TrialStreams{std::move(input), std::move(output)};
+  }
+  // Once the shell has its ends.
+  Status Expect(std::string_view text) {
+    output.in.Reset();
+    std::string said(text.size(), '\0');
+    return ReadAll(output.out.get(), said.data(), said.size()) && said == text
+               ? Status()
+               : Fail(ErrorCode::kUnsupported, "/bin/sh does not answer");
+  }
+  Pipe input;
+  Pipe output;
+};
+
+Result<HostPid> StartTrialShell(const TrialStreams& streams) {
+  const pid_t child = ::fork();
+  if (child < 0) {
+    return FailErrno(errno, "fork");
+  }
+  if (child == 0) {
+    ::setsid();
+    if (::chdir("/") == 0 &&
+        ::dup2(streams.input.out.get(), STDIN_FILENO) >= 0 &&
+        ::dup2(streams.output.in.get(), STDOUT_FILENO) >= 0 &&
+        ::dup2(STDOUT_FILENO, STDERR_FILENO) >= 0) {
+      ::close_range(STDERR_FILENO + 1, ~0U, 0);
+      const std::array<const char*, 1> environment = {nullptr};
+      ::execle("/bin/sh", "sh", "-c", kTrialScript, nullptr,
+               environment.data());
+    }
+    ::_exit(1);
+  }
+  return HostPid{child};
+}
+
+Status SaveTrial(const std::string& criu, Store& store) {
+  SSI_ASSIGN(auto streams, TrialStreams::Make());
+  SSI_ASSIGN(HostPid root, StartTrialShell(streams));
+  SSI_TRY(streams.Expect(kTrialReady));
+  SpacePlace place(criu);
+  Manifest unused;
+  SSI_TRY(PrepareCheckpoint(store, root, unused));
+  SSI_ASSIGN(auto begun, BeginCheckpoint(store, place, root));
+  SSI_TRY(begun.dump->AwaitReady());
+  SSI_ASSIGN(auto still, StillJob::Stop(root, std::chrono::seconds(1)));
+  SSI_ASSIGN(auto taken,
+             TakeCheckpoint(store, std::move(begun), root, {}, {}, {}));
+  return FinishCheckpoint(store, std::move(taken), 1);
+}
+
+Status RestoreTrial(const std::string& criu, Store& store, unsigned number,
+                    const Manifest& manifest) {
+  SSI_ASSIGN(auto reasons, CheckRestart(store, number, manifest));
+  if (!reasons.empty()) {
+    return Fail(ErrorCode::kUnsupported, "{}", reasons.front());
+  }
+  SSI_ASSIGN(auto streams, TrialStreams::Make());
+  std::vector<InheritedStream> given;
+  for (const auto& stream : manifest.streams()) {
+    // Each pipe once: standard error is that of the output.
+    if (stream.fd() == STDIN_FILENO) {
+      given.push_back({stream.key(), streams.input.out.get()});
+    } else if (stream.fd() == STDOUT_FILENO) {
+      given.push_back({stream.key(), streams.output.in.get()});
+    }
+  }
+  SpacePlace place(criu);
+  SSI_ASSIGN(HostPid root, RestoreJob(store, number, manifest, place, given));
+  LetGoOn(root);
+  SSI_TRY(
+      WriteAll(streams.input.in.get(), kTrialInput.data(), kTrialInput.size()));
+  return streams.Expect(kTrialAnswer);
+}
+
+// The first process of a new space does it, as a home supervisor would; then
+// all in the space is killed. It says one byte, and behind it why it failed.
+Status InTrialSpace(std::optional<ClockTimes> clocks, TrialEnd end,
+                    const std::function<Status()>& does) {
+  SSI_ASSIGN(auto space, JobSpace::Make(clocks));
+  SSI_ASSIGN(Pipe report, MakePipe());
+  constexpr std::size_t kLongest = 4096;  // PIPE_BUF: it comes as a whole
+  SSI_TRY(space.Fork(Numbers::kNext, [&] {
+    ::prctl(PR_SET_CHILD_SUBREAPER, 1);
+    const Status done = does();
+    const std::string text = done ? "+" : "-" + done.error().message;
+    return WriteAll(report.in.get(), text.data(),
+                    std::min(text.size(), kLongest))
+               ? 0
+               : 1;
+  }));
+  report.in.Reset();
+  const auto left = std::chrono::ceil<std::chrono::milliseconds>(
+      end - std::chrono::steady_clock::now());
+  pollfd ready{report.out.get(), POLLIN, 0};
+  if (left.count() <= 0 ||
+      ::poll(&ready, 1, static_cast<int>(left.count())) <= 0) {
+    return Fail(ErrorCode::kRetry,
+                "it was not over in time; is this machine very busy?");
+  }
+  std::array<char, kLongest> said{};
+  const ssize_t size = ::read(report.out.get(), said.data(), said.size());
+  if (size <= 0) {
+    return Fail(ErrorCode::kGone, "what tried it was killed");
+  }
+  const std::string_view text(said.data(), static_cast<std::size_t>(size));
+  return text == "+" ? Status()
+                     : Fail(ErrorCode::kUnsupported, "{}", text.substr(1));
+}
+
+// criu's log goes with the folder of the trial: its name is of no use.
+std::unexpected<Error> TrialFailed(const char* what, const Error& error) {
+  return Fail(error.code, "a process cannot be {}: {}", what,
+              error.message.substr(0, error.message.find("; criu's log is")));
+}
+
+Status SaveAndRestore(const std::string& criu, TrialEnd end) {
+  SSI_ASSIGN(auto folder, ScratchFolder::Make());
+  SSI_ASSIGN(auto store, Store::OpenToWrite(folder.path()));
+  if (auto saved = InTrialSpace(std::nullopt, end,
+                                [&] { return SaveTrial(criu, store); });
+      !saved) {
+    return TrialFailed("saved", saved.error());
+  }
+  constexpr unsigned kFirst = 1;
+  SSI_ASSIGN(auto manifest, store.Read(kFirst));
+  const ClockTimes clocks{Nanos(manifest.clocks().monotonic()),
+                          Nanos(manifest.clocks().boottime())};
+  if (auto restored = InTrialSpace(
+          clocks, end,
+          [&] { return RestoreTrial(criu, store, kFirst, manifest); });
+      !restored) {
+    return TrialFailed("restored", restored.error());
+  }
+  return {};
+}
+
+}  // namespace
+
+Status TryCheckpoint(const std::string& criu, std::chrono::milliseconds limit) {
+  Status tried = SaveAndRestore(criu, std::chrono::steady_clock::now() + limit);
+  KeptAnswers::Forget();
+  return tried;
+}
+
+}  // namespace ssi::checkpoint
