@@ -197,13 +197,9 @@ install(DIRECTORY docs DESTINATION ${CMAKE_INSTALL_DOCDIR})
 install(FILES share/examples/ssi.sbatch share/examples/ssi.pbs
         DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples)
 
-# What `ssictl get-criu` runs: beside the programs in the build folder, too.
-install(PROGRAMS scripts/get-criu DESTINATION lib/ssi)
-install(FILES scripts/packages DESTINATION lib/ssi)
-file(MAKE_DIRECTORY ${PROJECT_BINARY_DIR}/lib/ssi)
-file(RELATIVE_PATH get_criu ${PROJECT_BINARY_DIR}/lib/ssi
-     ${PROJECT_SOURCE_DIR}/scripts/get-criu)
-file(CREATE_LINK ${get_criu} ${PROJECT_BINARY_DIR}/lib/ssi/get-criu SYMBOLIC)
+# For machines whose AppArmor takes the rights in users' namespaces.
+install(FILES share/apparmor/ssi
+        DESTINATION ${CMAKE_INSTALL_DATADIR}/ssi/apparmor)
 
 # The commands of MOSIX under their own names, in a folder for who wants them:
 # others have programs of these names, too.
