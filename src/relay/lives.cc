@@ -138,7 +138,10 @@ Status Lives::Run(JobOptions options, const UniqueFd& front,
   Lives lives(std::move(options), front, mask, criu.path);
   SSI_TRY(lives.Prepare());
   SSI_ASSIGN(Life first, lives.BeginHere());
-  SSI_TRY(Go(first));  // one that starts CMD does so anyway
+  // One that starts CMD does not wait for it, and may have ended by now.
+  if (lives.restarted_) {
+    SSI_TRY(Go(first));
+  }
   std::optional<Life> life(std::move(first));
   while (life) {
     Life now = *std::exchange(life, std::nullopt);
