@@ -202,14 +202,13 @@ std::string NodesTable(const wire::NodesResponse& nodes) {
       state += " (" + node.reason() + ")";
     }
     std::string switches = fmt::format("{}", fmt::join(node.switches(), ","));
-    rows.push_back({info.name(), state, info.address(),
-                    FormatCpuList({info.cpus().begin(), info.cpus().end()}),
-                    fmt::format("{:.2f}", load.runnable()),
-                    FormatSize(info.memory_total()),
-                    FormatSize(load.memory_free()),
-                    std::to_string(load.guests()), std::to_string(load.jobs()),
-                    fmt::format("{:.0f}s", node.age()), switches,
-                    info.version(), info.kernel(), info.sandbox()});
+    rows.push_back(
+        {info.name(), state, info.address(), std::to_string(info.cpus_size()),
+         fmt::format("{:.2f}", load.runnable()),
+         FormatSize(info.memory_total()), FormatSize(load.memory_free()),
+         std::to_string(load.guests()), std::to_string(load.jobs()),
+         fmt::format("{:.0f}s", node.age()), switches, info.version(),
+         info.kernel(), info.sandbox()});
   }
   return Table(rows);
 }
