@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <array>
 #include <cstdlib>
+#include <set>
 
 #include "base/cpus.h"
 #include "base/files.h"
@@ -37,10 +38,50 @@ Result<std::pair<unsigned, unsigned>> ParseRepeated(std::string_view part) {
   return std::pair(*value, *times);
 }
 
+// What Slurm tells of each component of a job.
+constexpr std::array kOfComponent = {"SLURM_JOB_NODELIST",
+                                     "SLURM_JOB_CPUS_PER_NODE",
+                                     "SLURM_MEM_PER_NODE", "SLURM_MEM_PER_CPU"};
+constexpr std::string_view kForStep = "SSI_";
+
+// What follows those names, for each component. A plain job is one.
+std::vector<std::string> ComponentsOf(const Surroundings& around) {
+  std::vector<std::string> suffixes;
+  for (;;) {
+    auto suffix = fmt::format("_HET_GROUP_{}", suffixes.size());
+    if (around.variable("SLURM_JOB_NODELIST" + suffix).empty()) {
+      return suffixes.empty() ? std::vector<std::string>{""} : suffixes;
+    }
+    suffixes.push_back(std::move(suffix));
+  }
+}
+
 // In megabytes.
-std::uint64_t MemoryIn(const Surroundings& around, const char* name) {
+std::uint64_t MemoryIn(const Surroundings& around, const std::string& name) {
   return ParseNumber<std::uint64_t>(around.variable(name)).value_or(0) *
          kMegabyte;
+}
+
+Result<std::vector<AllocatedNode>> ReadComponent(const Surroundings& around,
+                                                 const std::string& suffix) {
+  SSI_ASSIGN(auto hosts,
+             ParseHosts(around.variable("SLURM_JOB_NODELIST" + suffix)));
+  SSI_ASSIGN(auto cpus,
+             ParsePerNode(around.variable("SLURM_JOB_CPUS_PER_NODE" + suffix)));
+  if (cpus.size() != hosts.size()) {
+    return Fail(ErrorCode::kInvalid,
+                "SLURM_JOB_CPUS_PER_NODE{} is for {} nodes, and there are {}",
+                suffix, cpus.size(), hosts.size());
+  }
+  const std::uint64_t of_node = MemoryIn(around, "SLURM_MEM_PER_NODE" + suffix);
+  const std::uint64_t of_cpu = MemoryIn(around, "SLURM_MEM_PER_CPU" + suffix);
+  std::vector<AllocatedNode> nodes;
+  nodes.reserve(hosts.size());
+  for (std::size_t i = 0; i < hosts.size(); ++i) {
+    nodes.push_back(
+        {hosts[i].name, cpus[i], of_node != 0 ? of_node : of_cpu * cpus[i]});
+  }
+  return nodes;
 }
 
 Result<Allocation> ReadSlurm(const Surroundings& around) {
@@ -48,19 +89,18 @@ Result<Allocation> ReadSlurm(const Surroundings& around) {
   found.system = System::kSlurm;
   found.job = around.variable("SLURM_JOB_ID");
   found.here = around.variable("SLURMD_NODENAME");
-  SSI_ASSIGN(auto hosts, ParseHosts(around.variable("SLURM_JOB_NODELIST")));
-  SSI_ASSIGN(auto cpus,
-             ParsePerNode(around.variable("SLURM_JOB_CPUS_PER_NODE")));
-  if (cpus.size() != hosts.size()) {
-    return Fail(ErrorCode::kInvalid,
-                "SLURM_JOB_CPUS_PER_NODE is for {} nodes, and there are {}",
-                cpus.size(), hosts.size());
-  }
-  const std::uint64_t of_node = MemoryIn(around, "SLURM_MEM_PER_NODE");
-  const std::uint64_t of_cpu = MemoryIn(around, "SLURM_MEM_PER_CPU");
-  for (std::size_t i = 0; i < hosts.size(); ++i) {
-    found.nodes.push_back(
-        {hosts[i].name, cpus[i], of_node != 0 ? of_node : of_cpu * cpus[i]});
+  const auto components = ComponentsOf(around);
+  found.has_components = !components[0].empty();
+  std::set<std::string> names;
+  for (unsigned i = 0; i < components.size(); ++i) {
+    SSI_ASSIGN(auto nodes, ReadComponent(around, components[i]));
+    for (auto& node : nodes) {
+      node.component = i;
+      // A machine is one node, and a step has of it what one component has.
+      if (names.insert(node.name).second) {
+        found.nodes.push_back(std::move(node));
+      }
+    }
   }
   return found;
 }
@@ -139,7 +179,8 @@ Surroundings OfThisProcess() {
 
 Result<std::optional<Allocation>> FindAllocation(const Surroundings& around) {
   auto found = [&]() -> Result<std::optional<Allocation>> {
-    if (!around.variable("SLURM_JOB_NODELIST").empty()) {
+    const std::string first = ComponentsOf(around)[0];
+    if (!around.variable("SLURM_JOB_NODELIST" + first).empty()) {
       return ReadSlurm(around);
     }
     if (auto path = around.variable("PBS_NODEFILE"); !path.empty()) {
@@ -157,6 +198,32 @@ Result<std::optional<Allocation>> FindAllocation(const Surroundings& around) {
                 NameOf((*found)->system));
   }
   return found;
+}
+
+std::vector<std::string> JobForStep(const Surroundings& around) {
+  std::vector<std::string> entries;
+  auto add = [&](const std::string& name) {
+    entries.push_back(
+        fmt::format("{}{}={}", kForStep, name, around.variable(name)));
+  };
+  add("SLURM_JOB_ID");
+  for (const auto& suffix : ComponentsOf(around)) {
+    for (const char* name : kOfComponent) {
+      add(name + suffix);
+    }
+  }
+  return entries;
+}
+
+Surroundings JobOfStep(Surroundings around) {
+  const std::string prefix(kForStep);
+  if (!around.variable(prefix + "SLURM_JOB_ID").empty()) {
+    around.variable = [prefix,
+                       of_step = around.variable](const std::string& name) {
+      return of_step(name.starts_with("SLURM_") ? prefix + name : name);
+    };
+  }
+  return around;
 }
 
 bool SameMachine(std::string_view one, std::string_view other) {
@@ -219,7 +286,7 @@ std::vector<std::string> SsidOptions(const Allocation& allocation,
 }
 
 Result<std::vector<std::string>> SsidOptionsHere() {
-  SSI_ASSIGN(auto allocation, FindAllocation(OfThisProcess()));
+  SSI_ASSIGN(auto allocation, FindAllocation(JobOfStep(OfThisProcess())));
   if (!allocation || allocation->system != System::kSlurm) {
     return std::vector<std::string>();
   }

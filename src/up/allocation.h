@@ -17,6 +17,7 @@ struct AllocatedNode {
   std::string name;
   unsigned cpus = 0;         // 0: not said
   std::uint64_t memory = 0;  // bytes; 0: all, or not said
+  unsigned component = 0;    // of a job of Slurm that has several
   friend bool operator==(const AllocatedNode&, const AllocatedNode&) = default;
 };
 
@@ -29,6 +30,7 @@ struct Allocation {
   // The name of the machine where this runs. Slurm's salloc leaves its user on
   // the machine where he was: that one is not among the nodes.
   std::string here;
+  bool has_components = false;  // Slurm calls such a job heterogeneous
 
   // Nothing where it is none of them.
   [[nodiscard]] const AllocatedNode* Find(const std::string& name) const;
@@ -49,6 +51,12 @@ Surroundings OfThisProcess();
 
 // Nothing outside of a job; an error where one says what cannot be.
 Result<std::optional<Allocation>> FindAllocation(const Surroundings& around);
+
+// For the environment of a step of Slurm, as "NAME=VALUE": what its job has,
+// under names of ours. srun writes into Slurm's own what the step has.
+std::vector<std::string> JobForStep(const Surroundings& around);
+// In such a step: the surroundings of the job, but for the name of the machine.
+Surroundings JobOfStep(Surroundings around);
 
 // Whether two names are those of one machine: "n1" and "n1.cluster.org" are.
 bool SameMachine(std::string_view one, std::string_view other);

@@ -15,8 +15,8 @@ namespace ssi::up {
 namespace {
 
 constexpr std::string_view kMark = "ssi-node ";
-// Goes up when the options of `ssictl node` change.
-constexpr int kNodeVersion = 1;
+// Goes up when what `ssictl node` is told, or says, changes.
+constexpr int kNodeVersion = 2;
 
 constexpr std::array<std::pair<NodeLine::Word, std::string_view>, 5> kWords = {{
     {NodeLine::Word::kHello, "hello"},

@@ -51,22 +51,29 @@ class SlurmRise {
     }
     SSI_ASSIGN(home_, NeedHome(key_, options_.port, report_));
     SSI_ASSIGN(auto missing, Missing());
-    return missing.empty() || StartNodes(missing);
+    bool all = true;
+    for (const auto& [component, nodes] : missing) {
+      all = StartNodes(nodes) && all;
+    }
+    return all;
   }
 
  private:
-  Result<std::vector<std::string>> Missing() const {
+  // By their components: a step is of one.
+  using Components = std::map<unsigned, std::vector<std::string>>;
+
+  Result<Components> Missing() const {
     wire::Request request;
     request.mutable_nodes();
     SSI_ASSIGN(auto answer, AskDaemon(ControlSocketPaths(), request));
-    std::vector<std::string> missing;
+    Components missing;
     for (const auto& node : allocation_.nodes) {
       bool is_up =
           std::ranges::any_of(answer.nodes().nodes(), [&](const auto& known) {
             return known.info().name() == node.name && known.state() == "up";
           });
       if (!is_up) {
-        missing.push_back(node.name);
+        missing[node.component].push_back(node.name);
       }
     }
     return missing;
@@ -74,8 +81,13 @@ class SlurmRise {
 
   Result<SrunStep> StartStep(const std::vector<std::string>& nodes,
                              NodeScript::Task task) const {
-    return SrunStep::Start(nodes, ScriptText({task, programs_->name()}),
-                           RuntimeDir() + "/srun.log", !home_);
+    StepPlace place{.nodes = nodes, .is_home = !home_};
+    const AllocatedNode* first = allocation_.Find(nodes.front());
+    if (allocation_.has_components && first != nullptr) {
+      place.component = first->component;
+    }
+    return SrunStep::Start(place, ScriptText({task, programs_->name()}),
+                           RuntimeDir() + "/srun.log");
   }
 
   // Until `word` has come from all, or a failure, which is told. What is left

@@ -11,34 +11,40 @@
 #include <cerrno>
 
 #include "base/spawn.h"
+#include "up/allocation.h"
 
 namespace ssi::up {
 
 namespace {
 
-// What the job's own steps are to be like. It would make ours smaller than the
-// job, or not fit to one task on each machine.
-constexpr std::array<std::string_view, 12> kOfOtherSteps = {
-    "SLURM_CPUS_PER_TASK",     "SRUN_CPUS_PER_TASK",     "SLURM_EXACT",
-    "SLURM_EXCLUSIVE",         "SLURM_THREADS_PER_CORE", "SLURM_DISTRIBUTION",
-    "SLURM_HOSTFILE",          "SLURM_NTASKS_PER_CORE",  "SLURM_NTASKS_PER_GPU",
-    "SLURM_NTASKS_PER_SOCKET", "SLURM_STDINMODE",        "SLURM_STDOUTMODE"};
+// srun takes most of its options from variables, too, each release more of
+// them, and a job has many that say what its own steps are to be like: they
+// would make ours smaller than the job, or not fit to one task on each machine.
+// So of Slurm's only those stay that begin like these: which job it is, its
+// nodes, and how its cluster is reached.
+constexpr std::array<std::string_view, 13> kOfTheJob = {
+    "SLURM_JOB_ID",   "SLURM_JOBID",           "SLURM_JOB_NODELIST",
+    "SLURM_NODELIST", "SLURM_NODE_ALIASES",    "SLURM_HET_SIZE",
+    "SLURM_CONF",     "SLURM_CLUSTER_NAME",    "SLURM_CLUSTERS",
+    "SLURM_JWT",      "SLURM_WORKING_CLUSTER", "SLURM_STEPMGR",
+    "SLURM_SACK_"};
 constexpr std::array<std::string_view, 2> kOfHome = {"SSI_RUNTIME_DIR",
                                                      "SSI_CONTROL"};
+// One guest that is killed for memory is not to end the step. As a variable:
+// before Slurm 24.11, which never does that, --oom-kill-step is an error.
+constexpr const char* kOutlivesGuests = "SLURM_OOM_KILL_STEP=0";
 
-std::vector<char*> EnvironmentOfStep(bool is_home) {
-  std::vector<char*> kept;
+std::vector<std::string> EnvironmentOfStep(bool is_home) {
+  std::vector<std::string> kept = JobForStep(OfThisProcess());
+  kept.emplace_back(kOutlivesGuests);
   for (char** at = environ; *at != nullptr; ++at) {
     const std::string_view entry = *at;
     auto name = entry.substr(0, entry.find('='));
-    bool is_other =
-        std::ranges::find(kOfOtherSteps, name) != kOfOtherSteps.end();
-    if (!is_other &&
+    if (IsForStep(name) &&
         (is_home || std::ranges::find(kOfHome, name) == kOfHome.end())) {
-      kept.push_back(*at);
+      kept.emplace_back(entry);
     }
   }
-  kept.push_back(nullptr);
   return kept;
 }
 
@@ -46,43 +52,59 @@ std::vector<char*> EnvironmentOfStep(bool is_home) {
 // is not for the cluster.
 Result<pid_t> SpawnApart(const std::vector<std::string>& words, int input,
                          int output, bool is_home) {
+  const auto environment = EnvironmentOfStep(is_home);
   return Spawn(words, {.streams = {input, output, output},
                        .own_session = true,
-                       .environment = EnvironmentOfStep(is_home).data()});
+                       .environment = ArgumentsOf(environment).data()});
 }
 
 }  // namespace
 
-std::vector<std::string> SrunCommand(const std::vector<std::string>& nodes,
-                                     const std::string& script) {
-  return {"srun",
-          "--job-name=ssi",
-          "--overlap",
-          fmt::format("--nodes={}", nodes.size()),
-          fmt::format("--ntasks={}", nodes.size()),
-          "--ntasks-per-node=1",
-          fmt::format("--nodelist={}", fmt::join(nodes, ",")),
-          "--cpu-bind=none",
-          "--mem=0",
-          "--mpi=none",
-          "--export=ALL",
-          "--kill-on-bad-exit=0",
-          "--wait=0",
-          "sh",
-          "-c",
-          script};
+bool IsForStep(std::string_view name) {
+  // The last are those that JobForStep has made for a job before this one.
+  const bool is_slurms = name.starts_with("SLURM_") ||
+                         name.starts_with("SRUN_") ||
+                         name.starts_with("SSI_SLURM_");
+  return !is_slurms || std::ranges::any_of(kOfTheJob, [&](auto begin) {
+    return name.starts_with(begin);
+  });
 }
 
-Result<SrunStep> SrunStep::Start(const std::vector<std::string>& nodes,
+std::vector<std::string> SrunCommand(const StepPlace& place,
+                                     const std::string& script) {
+  std::vector<std::string> words = {
+      "srun",
+      "--job-name=ssi",
+      "--overlap",
+      fmt::format("--nodes={}", place.nodes.size()),
+      fmt::format("--ntasks={}", place.nodes.size()),
+      "--ntasks-per-node=1",
+      fmt::format("--nodelist={}", fmt::join(place.nodes, ",")),
+      "--cpu-bind=none",
+      "--mem=0",
+      "--gres=none",  // a guest uses the devices of its home
+      "--mpi=none",
+      "--export=ALL",
+      "--no-kill",
+      "--kill-on-bad-exit=0",
+      "--wait=0"};
+  if (place.component) {
+    words.push_back(fmt::format("--het-group={}", *place.component));
+  }
+  words.insert(words.end(), {"sh", "-c", script});
+  return words;
+}
+
+Result<SrunStep> SrunStep::Start(const StepPlace& place,
                                  const std::string& script,
-                                 const std::string& log_path, bool is_home) {
+                                 const std::string& log_path) {
   SSI_ASSIGN(UniqueFd to_log,
              Open(log_path, O_WRONLY | O_CREAT | O_APPEND, 0600));
   SSI_ASSIGN(UniqueFd log, Open(log_path, O_RDONLY));
   ::lseek(log.get(), 0, SEEK_END);
   SSI_ASSIGN(Pipe input, MakePipe());
-  SSI_ASSIGN(pid_t pid, SpawnApart(SrunCommand(nodes, script), input.out.get(),
-                                   to_log.get(), is_home));
+  SSI_ASSIGN(pid_t pid, SpawnApart(SrunCommand(place, script), input.out.get(),
+                                   to_log.get(), place.is_home));
   return SrunStep(pid, std::move(input.in), std::move(log));
 }
 

@@ -15,11 +15,22 @@
 
 namespace ssi::up {
 
-// srun with a script (node_script.h) on each of these machines of the job of
-// Slurm in which it is called: with all that the job has of them, beside its
-// other steps, and each for itself: one that ends does not end the others.
-std::vector<std::string> SrunCommand(const std::vector<std::string>& nodes,
+// Machines of the job of Slurm in which this runs.
+struct StepPlace {
+  std::vector<std::string> nodes{};
+  std::optional<unsigned> component{};  // theirs, where the job has several
+  // The machine where this runs, whose ssid is to be where this user's
+  // $SSI_RUNTIME_DIR says; others have their own.
+  bool is_home = false;
+};
+
+// srun with a script (node_script.h) on each of them: with all CPUs and memory
+// that the job has there, beside its other steps, and each for itself: one that
+// ends, or is lost, does not end the others.
+std::vector<std::string> SrunCommand(const StepPlace& place,
                                      const std::string& script);
+// Whether that srun gets this variable of the job's environment.
+bool IsForStep(std::string_view name);
 
 // One run of it. What the scripts, and ssid after them, print goes to a log.
 //
@@ -28,11 +39,9 @@ std::vector<std::string> SrunCommand(const std::vector<std::string>& nodes,
 // Threads: one.
 class SrunStep {
  public:
-  // `is_home`: the machine where this runs, whose ssid is to be where this
-  // user's $SSI_RUNTIME_DIR says; others have their own.
-  static Result<SrunStep> Start(const std::vector<std::string>& nodes,
+  static Result<SrunStep> Start(const StepPlace& place,
                                 const std::string& script,
-                                const std::string& log_path, bool is_home);
+                                const std::string& log_path);
 
   // To each of the scripts.
   Status Send(std::string_view bytes);

@@ -31,7 +31,7 @@ JobAcctGatherType=jobacct_gather/none
 MpiDefault=none
 SelectType=select/cons_tres
 SelectTypeParameters=CR_CPU
-SchedulerParameters=sched_interval=1,sched_min_interval=0
+SchedulerParameters=sched_interval=1,sched_min_interval=0,bf_interval=1
 ReturnToService=2
 KillWait=5
 PartitionName=all Nodes=ALL Default=YES MaxTime=INFINITE State=UP
@@ -109,7 +109,7 @@ Slurm::Needs::Needs() {
   }
 }
 
-Slurm::Slurm(const std::map<std::string, std::string>& environment)
+Slurm::Slurm(const std::map<std::string, std::string>& environment, Nodes nodes)
     : work_(folder_.path() + "/work") {
   for (const char* name : {"work", "home", "state", "spool.n1", "spool.n2"}) {
     fs::create_directory(folder_.path() + "/" + name);
@@ -127,7 +127,7 @@ Slurm::Slurm(const std::map<std::string, std::string>& environment)
     environment_[name] = value;
   }
   WriteKey(folder_.path() + "/munge.key");
-  WriteConfiguration();
+  WriteConfiguration(nodes);
   const std::string munge = folder_.path() + "/munge";
   Start("munged",
         {"munged", "--foreground",
@@ -167,7 +167,7 @@ Slurm::~Slurm() {
   }
 }
 
-void Slurm::WriteConfiguration() const {
+void Slurm::WriteConfiguration(Nodes nodes) const {
   const auto ports = FreePorts();
   const std::string host = HostName();
   const std::string& folder = folder_.path();
@@ -185,10 +185,17 @@ void Slurm::WriteConfiguration() const {
        << "SlurmdSpoolDir=" << folder << "/spool.%n\n"
        << "SlurmctldPidFile=" << folder << "/slurmctld.pid\n"
        << "SlurmdPidFile=" << folder << "/slurmd.%n.pid\n";
+  const char* has = "CPUs=1";
+  if (nodes == Nodes::kWithGpus) {
+    // Any device will do for Slurm.
+    std::ofstream(folder + "/gres.conf") << "Name=gpu File=/dev/tty[1-2]\n";
+    file << "GresTypes=gpu\nSlurmdParameters=config_overrides\n";
+    has = "CPUs=2 Gres=gpu:2";
+  }
   for (int i : {1, 2}) {
     file << "NodeName=n" << i << " NodeHostname=" << host
-         << " NodeAddr=127.0.0.1 CPUs=1 RealMemory=500 Port="
-         << ports[static_cast<std::size_t>(i)] << "\n";
+         << " NodeAddr=127.0.0.1 RealMemory=500 " << has
+         << " Port=" << ports[static_cast<std::size_t>(i)] << "\n";
   }
 }
 

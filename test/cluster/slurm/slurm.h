@@ -2,6 +2,7 @@
 #define SSI_TEST_CLUSTER_SLURM_SLURM_H_
 
 #include <chrono>
+#include <cstdint>
 #include <list>
 #include <map>
 #include <string>
@@ -12,12 +13,16 @@
 namespace ssi::test {
 
 // A Slurm of its own with the nodes n1 and n2, both of them this machine, each
-// with one CPU: slurmctld, two slurmd and munged, with all their files in one
-// folder. Skips the test where that cannot be: slurmd needs root.
+// with one CPU, or with two CPUs and two GPUs: slurmctld, two slurmd and
+// munged, with all their files in one folder. Skips the test where that cannot
+// be: slurmd needs root.
 class Slurm {
  public:
+  enum class Nodes : std::uint8_t { kSmall, kWithGpus };
+
   // `environment`: for what is run in it.
-  explicit Slurm(const std::map<std::string, std::string>& environment = {});
+  explicit Slurm(const std::map<std::string, std::string>& environment = {},
+                 Nodes nodes = Nodes::kSmall);
   // Ends its jobs first, and fails the test if anything of them is left.
   ~Slurm();
   Slurm(const Slurm&) = delete;
@@ -48,7 +53,7 @@ class Slurm {
   struct Needs {
     Needs();
   };
-  void WriteConfiguration() const;
+  void WriteConfiguration(Nodes nodes) const;
   // What it says goes to NAME.log.
   void Start(const std::string& name, std::vector<std::string> command);
 

@@ -5,6 +5,8 @@
 
 #include <catch2/catch.hpp>
 
+#include "up/srun_step.h"
+
 namespace ssi::up {
 namespace {
 
@@ -68,6 +70,64 @@ TEST_CASE("Slurm: memory for each node, and a shell of salloc") {
   CHECK((*found)->here.empty());
   CHECK((*found)->nodes ==
         std::vector<AllocatedNode>{{"n7", 4, 16384 * kMegabyte}});
+}
+
+Variables TwoComponents() {
+  return {{"SLURM_JOB_ID", "11"},
+          {"SLURMD_NODENAME", "n1"},
+          {"SLURM_JOB_NODELIST", "n1"},
+          {"SLURM_JOB_CPUS_PER_NODE", "2"},
+          {"SLURM_MEM_PER_NODE", "100"},
+          {"SLURM_JOB_NODELIST_HET_GROUP_0", "n1"},
+          {"SLURM_JOB_CPUS_PER_NODE_HET_GROUP_0", "2"},
+          {"SLURM_MEM_PER_NODE_HET_GROUP_0", "100"},
+          {"SLURM_JOB_NODELIST_HET_GROUP_1", "n[1-3]"},
+          {"SLURM_JOB_CPUS_PER_NODE_HET_GROUP_1", "4(x3)"},
+          {"SLURM_MEM_PER_CPU_HET_GROUP_1", "10"}};
+}
+
+TEST_CASE("Slurm: the machines of all components, each once") {
+  auto found = FindAllocation(With(TwoComponents()));
+  REQUIRE(found);
+  REQUIRE(*found);
+  CHECK((*found)->has_components);
+  CHECK((*found)->nodes ==
+        std::vector<AllocatedNode>{{"n1", 2, 100 * kMegabyte, 0},
+                                   {"n2", 4, 40 * kMegabyte, 1},
+                                   {"n3", 4, 40 * kMegabyte, 1}});
+}
+
+TEST_CASE("Slurm: a step knows its job, whatever srun says of the step") {
+  Variables of_step = {{"SLURM_JOB_ID", "12"},
+                       {"SLURMD_NODENAME", "n3"},
+                       {"SLURM_JOB_NODELIST", "n3"},
+                       {"SLURM_MEM_PER_NODE", "0"}};
+  for (const auto& entry : JobForStep(With(TwoComponents()))) {
+    const auto equals = entry.find('=');
+    of_step[entry.substr(0, equals)] = entry.substr(equals + 1);
+  }
+  auto found = FindAllocation(JobOfStep(With(of_step)));
+  REQUIRE(found);
+  REQUIRE(*found);
+  CHECK((*found)->here == "n3");
+  CHECK((*found)->nodes == (*FindAllocation(With(TwoComponents())))->nodes);
+}
+
+TEST_CASE("Slurm: nothing that shapes the steps of a job shapes ours") {
+  for (const char* name :
+       {"SLURM_CPUS_PER_TASK", "SRUN_CPUS_PER_TASK", "SLURM_TRES_PER_TASK",
+        "SLURM_GPUS_PER_TASK", "SLURM_NTASKS_PER_TRES", "SLURM_MEM_PER_GPU",
+        "SLURM_NTASKS_HET_GROUP_1", "SLURM_JOB_NUM_NODES", "SLURM_LABELIO",
+        "SLURM_OOM_KILL_STEP", "SLURM_OF_A_LATER_RELEASE"}) {
+    INFO(name);
+    CHECK_FALSE(IsForStep(name));
+  }
+  for (const char* name :
+       {"PATH", "SLURM_JOB_ID", "SLURM_JOB_ID_HET_GROUP_1", "SLURM_CONF",
+        "SLURM_CONF_SERVER", "SLURM_JOB_NODELIST", "SLURM_WORKING_CLUSTER"}) {
+    INFO(name);
+    CHECK(IsForStep(name));
+  }
 }
 
 TEST_CASE("what cannot be is an error that names it") {
