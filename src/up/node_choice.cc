@@ -18,10 +18,11 @@ std::string InBrackets(const std::string& address) {
 }  // namespace
 
 LoginWay WayOf(const NodeLine& hello) {
-  if (hello.rest.size() <= kTo) {
-    return {};
-  }
-  return {InBrackets(hello.rest[kFrom]), InBrackets(hello.rest[kTo])};
+  // srun tells only where it comes from.
+  auto at = [&hello](std::size_t i) {
+    return i < hello.rest.size() ? InBrackets(hello.rest[i]) : "";
+  };
+  return {at(kFrom), at(kTo)};
 }
 
 std::string ChooseNodeName(const NodeLine& hello, const Host& host,
