@@ -3,15 +3,35 @@
 #include <algorithm>
 #include <array>
 
+#include "base/ask_program.h"
+
 namespace ssi::up {
 
 namespace {
 
 using Cure = SshTrouble::Cure;
 
-// For connecting alone; a user's own value is in his configuration for what he
-// does by hand.
-constexpr const char* kConnectLimit = "ConnectTimeout=15";
+// Against what ~/.ssh/config may have for work by hand.
+constexpr std::array kOwnOptions = {
+    "ConnectTimeout=15",
+    "ClearAllForwardings=yes",  // two at once would fail
+    "RemoteCommand=none",       // ssh refuses it beside a command
+    "PermitLocalCommand=no",    // it would share the input, with the key
+    // A connection that is there is used. One of ours that others came to use
+    // would lack their forwardings, and be ended with them in it.
+    "ControlMaster=no"};
+// The same, of which an ssh before OpenSSH 8.7 knows none, and refuses each.
+// IgnoreUnknown would take the place of the user's own.
+constexpr std::array kRecentOptions = {
+    "StdinNull=no", "ForkAfterAuthentication=no", "SessionType=default"};
+
+template <std::size_t N>
+void AddOptions(const std::array<const char*, N>& options,
+                std::vector<std::string>& words) {
+  for (const char* option : options) {
+    words.insert(words.end(), {"-o", option});
+  }
+}
 
 struct KnownTrouble {
   std::string_view says;
@@ -90,12 +110,22 @@ std::string LastWords(std::string_view errors) {
 
 }  // namespace
 
+bool IsSshRecent() {
+  std::vector<std::string> words = {"ssh"};
+  AddOptions(kRecentOptions, words);
+  words.emplace_back("-V");
+  const auto answer = AskProgram(words);
+  return answer && answer->exit_status == 0;
+}
+
 std::vector<std::string> SshCommand(const Host& host,
-                                    const std::string& command, bool asks) {
-  // No forwarding that is meant for work by hand: two at once would fail.
-  std::vector<std::string> words = {
-      "ssh", "-T", "-x", "-o", "ClearAllForwardings=yes", "-o", kConnectLimit};
-  if (!asks) {
+                                    const std::string& command, SshUse use) {
+  std::vector<std::string> words = {"ssh", "-T", "-x"};
+  AddOptions(kOwnOptions, words);
+  if (use.is_recent) {
+    AddOptions(kRecentOptions, words);
+  }
+  if (!use.asks) {
     words.insert(words.end(), {"-o", "BatchMode=yes"});
   }
   if (host.port != 0) {

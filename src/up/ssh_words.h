@@ -9,10 +9,18 @@
 
 namespace ssi::up {
 
-// The command line of ssh that runs `command` on `host`. `asks`: it may ask its
-// user for a password and the like, on the terminal.
+// Whether the ssh in PATH is OpenSSH 8.7 or later, by what options it takes.
+bool IsSshRecent();
+
+struct SshUse {
+  // It may ask its user for a password and the like, on the terminal.
+  bool asks = false;
+  bool is_recent = true;
+};
+// The command line of ssh that runs `command` on `host`, whatever its user's
+// configuration has for his work by hand.
 std::vector<std::string> SshCommand(const Host& host,
-                                    const std::string& command, bool asks);
+                                    const std::string& command, SshUse use);
 
 // As a person would type it: "ssh -p 2222 me@b".
 std::string SshByHand(const Host& host);

@@ -23,6 +23,7 @@ Tour::Tour(Loop& loop, const std::vector<Host>& hosts, Errand errand,
     : loop_(loop),
       errand_(std::move(errand)),
       can_ask_(can_ask),
+      is_ssh_recent_(!hosts.empty() && IsSshRecent()),
       hooks_(std::move(hooks)),
       later_(loop) {
   for (const auto& host : hosts) {
@@ -54,7 +55,8 @@ void Tour::Begin() {
 void Tour::Go(Stop& stop) {
   ++stop.tries;
   stop.visit = std::make_unique<Visit>(
-      loop_, stop.host, errand_, stop.asks, [this, &stop](Outcome outcome) {
+      loop_, stop.host, errand_, SshUse{stop.asks, is_ssh_recent_},
+      [this, &stop](Outcome outcome) {
         // The visit is on the stack.
         later_.Call([this, &stop, outcome = std::move(outcome)] {
           OnDone(stop, outcome);

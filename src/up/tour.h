@@ -52,6 +52,7 @@ class Tour {
   Loop& loop_;
   Errand errand_;
   bool can_ask_;
+  bool is_ssh_recent_;
   Hooks hooks_;
   std::deque<Stop> stops_;
   std::deque<Stop*> waiting_;  // for their first try

@@ -14,7 +14,7 @@ constexpr auto kFarewell = 2s;
 
 }  // namespace
 
-Visit::Visit(Loop& loop, const Host& host, const Errand& errand, bool asks,
+Visit::Visit(Loop& loop, const Host& host, const Errand& errand, SshUse use,
              Done done)
     : host_(host), errand_(errand), done_(std::move(done)), limit_(loop) {
   SshSession::Hooks hooks;
@@ -28,7 +28,7 @@ Visit::Visit(Loop& loop, const Host& host, const Errand& errand, bool asks,
     OnEnd(errors);
   };
   auto ssh = SshSession::Start(
-      loop, SshCommand(host_, ScriptCommand(errand_.script), asks),
+      loop, SshCommand(host_, ScriptCommand(errand_.script), use),
       std::move(hooks));
   if (!ssh) {
     limit_.Start(0s, [this, text = ssh.error().message] {
@@ -37,7 +37,7 @@ Visit::Visit(Loop& loop, const Host& host, const Errand& errand, bool asks,
     return;
   }
   ssh_ = *std::move(ssh);
-  if (!asks) {
+  if (!use.asks) {
     Await(errand_.patience);
   }
 }

@@ -44,8 +44,8 @@ class Visit {
  public:
   using Done = std::function<void(Outcome)>;
 
-  // `asks`: ssh may ask its user, who has all the time that he needs.
-  Visit(Loop& loop, const Host& host, const Errand& errand, bool asks,
+  // A user whom ssh may ask has all the time that he needs.
+  Visit(Loop& loop, const Host& host, const Errand& errand, SshUse use,
         Done done);
   // What it is at, for people: "connecting", "copying 40 %".
   [[nodiscard]] std::string Step() const;

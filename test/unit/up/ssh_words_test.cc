@@ -45,8 +45,7 @@ TEST_CASE("what ssh says is told with what to do", "[up]") {
 }
 
 TEST_CASE("ssh is asked for a host as its user named it", "[up]") {
-  auto words =
-      SshCommand({.user = "me", .name = "b", .port = 2222}, "x", false);
+  auto words = SshCommand({.user = "me", .name = "b", .port = 2222}, "x", {});
   CHECK(words.front() == "ssh");
   CHECK(words.back() == "x");
   CHECK(words[words.size() - 2] == "b");
@@ -56,7 +55,9 @@ TEST_CASE("ssh is asked for a host as its user named it", "[up]") {
   CHECK(has("BatchMode=yes"));
   CHECK(has("2222"));
   CHECK(has("me"));
-  words = SshCommand({.name = "b"}, "x", true);
+  CHECK(has("StdinNull=no"));
+  words = SshCommand({.name = "b"}, "x", {.asks = true, .is_recent = false});
+  CHECK_FALSE(has("StdinNull=no"));
   CHECK_FALSE(has("BatchMode=yes"));
   CHECK_FALSE(has("-p"));
   CHECK_FALSE(has("-l"));

@@ -1,0 +1,52 @@
+// `ssictl up` with ssh, and with logins, as people and administrators have set
+// them up.
+#include <catch2/catch.hpp>
+
+#include "hosts/hosts.h"
+
+namespace ssi::test {
+namespace {
+
+using Catch::Contains;
+
+void WriteOn(const Hosts& hosts, const std::string& host,
+             const std::string& path, const std::string& text) {
+  hosts.Must(host, "cat >" + path + " <<'END'\n" + text + "END");
+}
+
+TEST_CASE("what ~/.ssh/config has for work by hand is not in the way",
+          "[hosts][sample]") {
+  const Hosts hosts({"a", "b", "c"});
+  WriteOn(hosts, "a", ".ssh/config", R"(
+IgnoreUnknown UseKeychain
+UseKeychain yes
+Host b
+  RemoteCommand tmux attach
+  RequestTTY force
+  StdinNull yes
+  PermitLocalCommand yes
+  LocalCommand touch ~/local-command
+Host c
+  SessionType none
+  ForkAfterAuthentication yes
+Host *
+  ControlMaster auto
+  ControlPath ~/.ssh/master-%h
+  ControlPersist 600
+)");
+  hosts.Must("a", "ssictl up --timeout 20 b c");
+  CHECK(hosts.SsidOf("b") != 0);
+  CHECK(hosts.SsidOf("c") != 0);
+  CHECK_THAT(hosts.Must("a", "ls . .ssh"),
+             !Contains("master-") && !Contains("local-command"));
+
+  // A connection that its user keeps is the only way in now, and stays.
+  hosts.Must("a", "ssh c </dev/null >/dev/null 2>&1");
+  hosts.Must("c", "rm .ssh/authorized_keys");
+  CHECK_THAT(hosts.Must("a", "ssictl down --purge"),
+             Contains("c: the programs are removed"));
+  hosts.Must("a", "ssh -O exit c");
+}
+
+}  // namespace
+}  // namespace ssi::test
