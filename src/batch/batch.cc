@@ -186,12 +186,7 @@ Status Batch::Start() {
     failed = options_.file + ".failed";
   }
   if (!failed.empty()) {
-    auto opened = FailedLines::Open(failed, options_.file);
-    if (!opened) {
-      return std::unexpected(opened.error().WithContext(
-          "a file for the lines that fail (--failed FILE names another one)"));
-    }
-    failed_ = *std::move(opened);
+    SSI_ASSIGN(failed_, OpenForUser(failed, options_.file));
   }
   source_->Begin({[this](std::string line) { OnLine(std::move(line)); },
                   [this] {

@@ -7,6 +7,8 @@
 
 #include <cerrno>
 
+#include "base/no_locks.h"
+
 namespace ssi::batch {
 
 namespace {
@@ -15,31 +17,35 @@ bool AreSame(const struct stat& one, const struct stat& other) {
   return one.st_dev == other.st_dev && one.st_ino == other.st_ino;
 }
 
+}  // namespace
+
 // Nobody else's: two that run the same lines would take each other's out.
-Result<UniqueFd> OpenAlone(const std::string& path) {
+Status FailedLines::OpenAlone() {
   for (;;) {
-    SSI_ASSIGN(UniqueFd file, Open(path, O_WRONLY | O_CREAT | O_APPEND, 0666));
+    SSI_ASSIGN(UniqueFd file,
+               ssi::Open(path_, O_WRONLY | O_CREAT | O_APPEND, 0666));
     struct stat of_file {};
     struct stat of_path {};
     if (::fstat(file.get(), &of_file) != 0 || !S_ISREG(of_file.st_mode)) {
-      return file;
+      file_ = std::move(file);
+      return {};
     }
-    // Some file systems have no locks.
-    if (::flock(file.get(), LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK) {
+    const int error = ::flock(file.get(), LOCK_EX | LOCK_NB) == 0 ? 0 : errno;
+    if (error == EWOULDBLOCK) {
       return Fail(ErrorCode::kDenied,
                   "another ssirun keeps its lines in {}: do they run already?",
-                  path);
+                  path_);
     }
-    if (::stat(path.c_str(), &of_path) == 0 && AreSame(of_file, of_path)) {
+    lacks_lock_ = MeansNoLocks(error);
+    if (::stat(path_.c_str(), &of_path) == 0 && AreSame(of_file, of_path)) {
       if (::ftruncate(file.get(), 0) != 0) {
-        return FailErrno(errno, "{}", path);
+        return FailErrno(errno, "{}", path_);
       }
-      return file;
+      file_ = std::move(file);
+      return {};
     }  // else the other one has just removed it
   }
 }
-
-}  // namespace
 
 Result<FailedLines> FailedLines::Open(const std::string& path,
                                       const std::string& source) {
@@ -55,7 +61,7 @@ Result<FailedLines> FailedLines::Open(const std::string& path,
   }
   FailedLines lines;
   lines.path_ = path;
-  SSI_ASSIGN(lines.file_, OpenAlone(path));
+  SSI_TRY(lines.OpenAlone());
   return lines;
 }
 
@@ -82,6 +88,22 @@ Status FailedLines::Add(const std::string& line) {
     (void)!::ftruncate(file_.get(), end);
   }
   return written;
+}
+
+Result<FailedLines> OpenForUser(const std::string& path,
+                                const std::string& source) {
+  auto opened = FailedLines::Open(path, source);
+  if (!opened) {
+    return std::unexpected(opened.error().WithContext(
+        "a file for the lines that fail (--failed FILE names another one)"));
+  }
+  if (opened->lacks_lock()) {
+    const std::string text =
+        "ssirun: the file system of " + path +
+        " has no locks: do not run these lines twice at a time\n";
+    (void)WriteAll(STDERR_FILENO, text.data(), text.size());
+  }
+  return opened;
 }
 
 }  // namespace ssi::batch

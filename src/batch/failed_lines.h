@@ -32,11 +32,21 @@ class FailedLines {
   void Close();
   // Empty where it keeps nothing.
   [[nodiscard]] const std::string& path() const { return path_; }
+  // Its file system has no locks: another batch may have it, too.
+  [[nodiscard]] bool lacks_lock() const { return lacks_lock_; }
 
  private:
+  Status OpenAlone();
+
   std::string path_;
   UniqueFd file_;
+  bool lacks_lock_ = false;
 };
+
+// FailedLines::Open, with an error that says what to do. Where the file has no
+// lock, that is said on standard error.
+Result<FailedLines> OpenForUser(const std::string& path,
+                                const std::string& source);
 
 }  // namespace ssi::batch
 

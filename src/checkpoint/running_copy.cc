@@ -1,6 +1,7 @@
 #include "checkpoint/running_copy.h"
 
 #include <fcntl.h>
+#include <signal.h>
 #include <sys/file.h>
 #include <unistd.h>
 
@@ -12,6 +13,8 @@
 #include <fmt/chrono.h>
 
 #include "base/files.h"
+#include "base/no_locks.h"
+#include "base/shell_word.h"
 
 namespace ssi::checkpoint {
 
@@ -72,7 +75,8 @@ Result<RunningCopy> RunningCopy::Lock(const std::string& folder,
                                       const Runner& runner) {
   std::string path = folder + "/lock";
   SSI_ASSIGN(UniqueFd file, Open(path, O_RDWR | O_CREAT, 0600));
-  if (!LockSoon(file.get())) {
+  const bool is_locked = LockSoon(file.get());
+  if (!is_locked && !MeansNoLocks(errno)) {
     if (errno != EWOULDBLOCK) {
       return FailErrno(errno, "lock {}", path);
     }
@@ -80,13 +84,20 @@ Result<RunningCopy> RunningCopy::Lock(const std::string& folder,
                 Describe(ReadRunner(file.get())));
   }
   auto before = ReadRunner(file.get());
+  if (!is_locked && before && before->node == runner.node && before->pid > 0 &&
+      before->pid != runner.pid && ::kill(before->pid, 0) == 0) {
+    return Fail(ErrorCode::kDenied,
+                "the job of {} runs already, {}; if that process is another "
+                "program by now: `rm {}`",
+                folder, Describe(before), ShellWord(path));
+  }
   std::string text =
       fmt::format("{} {} {}\n", runner.node, runner.pid, runner.started_at);
   if (::ftruncate(file.get(), 0) != 0) {
     return FailErrno(errno, "write {}", path);
   }
   SSI_TRY(WriteAll(file.get(), text.data(), text.size()));
-  return RunningCopy(std::move(file), std::move(before));
+  return RunningCopy(std::move(file), std::move(before), is_locked);
 }
 
 RunningCopy::~RunningCopy() {

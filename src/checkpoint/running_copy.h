@@ -26,7 +26,8 @@ struct Runner {
 // Invariants: DIR/lock is locked (flock(2)) and names the runner. Its text is
 //             emptied in the end; one that is left is of a runner that died, or
 //             of one on a node whose locks are not seen here.
-// Errors:     kDenied with the runner's name where it is locked.
+// Errors:     kDenied with the runner's name where it is locked, or, on a file
+//             system without locks, where that process of this node is alive.
 class RunningCopy {
  public:
   static Result<RunningCopy> Lock(const std::string& folder,
@@ -40,13 +41,18 @@ class RunningCopy {
   // Who has not emptied it. On another node it may run still: that one must be
   // asked.
   [[nodiscard]] const std::optional<Runner>& before() const { return before_; }
+  // False on a file system without locks.
+  [[nodiscard]] bool is_locked() const { return is_locked_; }
 
  private:
-  RunningCopy(UniqueFd file, std::optional<Runner> before)
-      : file_(std::move(file)), before_(std::move(before)) {}
+  RunningCopy(UniqueFd file, std::optional<Runner> before, bool is_locked)
+      : file_(std::move(file)),
+        before_(std::move(before)),
+        is_locked_(is_locked) {}
 
   UniqueFd file_;
   std::optional<Runner> before_;
+  bool is_locked_;
 };
 
 // "n1 4711 1790000000"; nothing for what is otherwise.

@@ -9,6 +9,7 @@
 #include <cerrno>
 #include <filesystem>
 
+#include "base/no_locks.h"
 #include "base/paths.h"
 #include "checkpoint/folders.h"
 
@@ -26,15 +27,20 @@ std::string Place() {
   return fmt::format("{}/ssi-scratch-{}", parent, ::geteuid());
 }
 
+// Whose a folder is on a file system without locks.
+enum class Unlockable : std::uint8_t { kOurs, kOthers };
+
 // Nothing where somebody has it, or it is gone.
-UniqueFd LockOf(const std::string& path) {
+UniqueFd LockOf(const std::string& path, Unlockable unlockable) {
   struct stat locked {};
   struct stat named {};
   auto lock = Open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW);
-  const bool ours = lock && ::flock(lock->get(), LOCK_EX | LOCK_NB) == 0 &&
-                    ::fstat(lock->get(), &locked) == 0 &&
-                    ::lstat(path.c_str(), &named) == 0 &&
-                    locked.st_ino == named.st_ino;
+  const bool ours =
+      lock &&
+      (::flock(lock->get(), LOCK_EX | LOCK_NB) == 0 ||
+       (unlockable == Unlockable::kOurs && MeansNoLocks(errno))) &&
+      ::fstat(lock->get(), &locked) == 0 &&
+      ::lstat(path.c_str(), &named) == 0 && locked.st_ino == named.st_ino;
   return ours ? *std::move(lock) : UniqueFd();
 }
 
@@ -44,7 +50,7 @@ void ScratchFolder::RemoveLeft() {
   std::error_code error;
   for (fs::directory_iterator at(Place(), error), end; !error && at != end;
        at.increment(error)) {
-    if (LockOf(at->path()).valid()) {
+    if (LockOf(at->path(), Unlockable::kOthers).valid()) {
       (void)RemoveFolder(at->path());
     }
   }
@@ -67,7 +73,7 @@ Result<ScratchFolder> ScratchFolder::Make() {
     if (!made) {
       return FailErrno(errno, "make {}", path);
     }
-    if (UniqueFd lock = LockOf(path); lock.valid()) {
+    if (UniqueFd lock = LockOf(path, Unlockable::kOurs); lock.valid()) {
       return ScratchFolder(std::move(path), std::move(lock));
     }
   }

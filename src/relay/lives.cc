@@ -59,6 +59,24 @@ Result<std::optional<checkpoint::RunningCopy>> LockCheckpoints(
   return std::optional(std::move(copy));
 }
 
+// What the lock does not rule out.
+void TellOfLock(const checkpoint::RunningCopy& copy, const std::string& folder,
+                const UniqueFd& front) {
+  if (!copy.is_locked()) {
+    SayByFront(front,
+               fmt::format("ssirun: the file system of {} has no locks: see to "
+                           "it that this job runs on no other machine\n",
+                           folder));
+  }
+  if (copy.before() && copy.before()->node != NodeName()) {
+    SayByFront(front,
+               fmt::format("ssirun: the job ran last on {}, which has "
+                           "not said that it ended there{}\n",
+                           copy.before()->node,
+                           copy.is_locked() ? "; its lock is free" : ""));
+  }
+}
+
 std::string WithoutName(std::string_view line) {
   constexpr std::string_view kProgram = "ssirun: ";
   line = line.substr(0, line.find('\n'));
@@ -129,11 +147,8 @@ Status Lives::Run(JobOptions options, const UniqueFd& front,
   SSI_ASSIGN(UniqueFd proc, Open("/proc", O_RDONLY | O_DIRECTORY));
   options.node_proc = proc.get();
   SSI_ASSIGN(auto copy, LockCheckpoints(options.checkpoints));
-  if (copy && copy->before() && copy->before()->node != NodeName()) {
-    SayByFront(front,
-               fmt::format("ssirun: the job ran last on {}, which has not "
-                           "said that it ended there; its lock is free\n",
-                           copy->before()->node));
+  if (copy) {
+    TellOfLock(*copy, options.checkpoints.folder, front);
   }
   Lives lives(std::move(options), front, mask, criu.path);
   SSI_TRY(lives.Prepare());

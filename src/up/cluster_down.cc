@@ -189,9 +189,7 @@ void Forget(const std::vector<Host>& hosts, const std::vector<Host>& failed,
 }  // namespace
 
 Result<bool> BringDown(const DownOptions& options, Report& report) {
-  SSI_ASSIGN(UniqueFd lock, LockCluster([&report] {
-               report.Line("waiting for another ssictl up or down");
-             }));
+  SSI_ASSIGN(UniqueFd lock, LockCluster(report));
   SSI_ASSIGN(KeptCluster cluster, LoadCluster());
   SSI_ASSIGN(auto ssid, FindSsid());
   std::string home;

@@ -201,9 +201,7 @@ Result<KeptCluster> ClusterFor(const UpOptions& options) {
 }  // namespace
 
 Result<bool> BringUp(const UpOptions& options, Report& report) {
-  SSI_ASSIGN(UniqueFd lock, LockCluster([&report] {
-               report.Line("waiting for another ssictl up or down");
-             }));
+  SSI_ASSIGN(UniqueFd lock, LockCluster(report));
   SSI_ASSIGN(KeptCluster cluster, ClusterFor(options));
   SSI_ASSIGN(proto::Key key, NeedKey(report));
   SSI_ASSIGN(Home home, NeedHome(key, cluster.port, report));

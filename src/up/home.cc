@@ -24,7 +24,11 @@ Result<proto::Key> NeedKey(Report& report) {
 
 Result<Home> NeedHome(const proto::Key& key, std::uint16_t port,
                       Report& report) {
-  SSI_ASSIGN(UniqueFd lock, LockStart());
+  TurnHooks hooks;
+  hooks.on_no_locks = [&report](const std::string& path) {
+    report.NoLocks(path);
+  };
+  SSI_ASSIGN(UniqueFd lock, LockStart(hooks));
   SSI_ASSIGN(auto ssid, FindSsid());
   const bool was_there = ssid.has_value();
   if (!was_there) {

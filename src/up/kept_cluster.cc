@@ -1,7 +1,5 @@
 #include "up/kept_cluster.h"
 
-#include <fcntl.h>
-#include <sys/file.h>
 #include <sys/utsname.h>
 
 #include <algorithm>
@@ -12,6 +10,7 @@
 #include "base/files.h"
 #include "base/paths.h"
 #include "up/allocation.h"
+#include "up/turn.h"
 
 namespace ssi::up {
 
@@ -181,20 +180,17 @@ Status SaveCluster(const KeptCluster& cluster) {
   return WriteFileAtomically(path, FormatCluster(cluster), 0600);
 }
 
-Result<UniqueFd> LockCluster(const std::function<void()>& on_wait) {
+Result<UniqueFd> LockCluster(Report& report) {
   SSI_ASSIGN(std::string path, ClusterPath());
   SSI_TRY(MakeMissingFolders(path.substr(0, path.rfind('/'))));
-  SSI_ASSIGN(UniqueFd lock, Open(path + ".lock", O_RDWR | O_CREAT, 0600));
-  if (::flock(lock.get(), LOCK_EX | LOCK_NB) == 0) {
-    return lock;
-  }
-  on_wait();
-  while (::flock(lock.get(), LOCK_EX) != 0) {
-    if (errno != EINTR) {
-      return FailErrno(errno, "lock {}.lock", path);
-    }
-  }
-  return lock;
+  TurnHooks hooks;
+  hooks.on_wait = [&report] {
+    report.Line("waiting for another ssictl up or down");
+  };
+  hooks.on_no_locks = [&report](const std::string& lock) {
+    report.NoLocks(lock);
+  };
+  return TakeTurn(path + ".lock", hooks);
 }
 
 }  // namespace ssi::up

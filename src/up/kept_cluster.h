@@ -2,7 +2,6 @@
 #define SSI_UP_KEPT_CLUSTER_H_
 
 #include <cstdint>
-#include <functional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -10,6 +9,7 @@
 #include "base/result.h"
 #include "base/unique_fd.h"
 #include "up/host_list.h"
+#include "up/report.h"
 
 namespace ssi::up {
 
@@ -57,8 +57,8 @@ Result<KeptCluster> LoadCluster();
 // False where there is nothing to be made up again.
 bool KeepsHosts();
 Status SaveCluster(const KeptCluster& cluster);
-// One command at a time changes it; the others wait, after `on_wait`.
-Result<UniqueFd> LockCluster(const std::function<void()>& on_wait);
+// One command at a time changes it; the others wait, and say so.
+Result<UniqueFd> LockCluster(Report& report);
 
 }  // namespace ssi::up
 

@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "base/unique_fd.h"
 
@@ -25,6 +26,13 @@ void Report::Line(const std::string& text) {
 void Report::Failure(const std::string& text) {
   Progress("");
   WriteTo(STDERR_FILENO, "ssictl: " + text + "\n");
+}
+
+void Report::NoLocks(const std::string& path) {
+  if (!std::exchange(told_no_locks_, true)) {
+    Failure("the file system of " + path +
+            " has no locks: run one ssictl up or down at a time");
+  }
 }
 
 void Report::Progress(const std::string& text) {

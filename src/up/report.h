@@ -27,11 +27,14 @@ class Report {
   void Line(const std::string& text);
   // On standard error: what has not worked.
   void Failure(const std::string& text);
+  // That the file system of `path` has no locks; only the first time.
+  void NoLocks(const std::string& path);
   // In place of the last one; empty: nothing is shown.
   void Progress(const std::string& text);
 
  private:
   bool shows_progress_;
+  bool told_no_locks_ = false;
   std::string shown_;
 };
 

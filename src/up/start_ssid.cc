@@ -2,7 +2,6 @@
 
 #include <fcntl.h>
 #include <poll.h>
-#include <sys/file.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -77,16 +76,9 @@ Result<wire::NodeInfo> AskWhoItIs(const RunningSsid& ssid) {
   return answer->status().info();
 }
 
-Result<UniqueFd> LockStart() {
+Result<UniqueFd> LockStart(const TurnHooks& hooks) {
   SSI_TRY(MakePrivateDir(RuntimeDir()));
-  SSI_ASSIGN(UniqueFd lock,
-             Open(RuntimeDir() + "/start.lock", O_RDWR | O_CREAT, 0600));
-  while (::flock(lock.get(), LOCK_EX) != 0) {
-    if (errno != EINTR) {
-      return FailErrno(errno, "lock {}/start.lock", RuntimeDir());
-    }
-  }
-  return lock;
+  return TakeTurn(RuntimeDir() + "/start.lock", hooks);
 }
 
 Status StartSsid(const proto::Key& key,

@@ -11,6 +11,7 @@
 #include "base/unique_fd.h"
 #include "proto/control.pb.h"
 #include "proto/key.h"
+#include "up/turn.h"
 
 namespace ssi::up {
 
@@ -30,7 +31,7 @@ Result<wire::NodeInfo> AskWhoItIs(const RunningSsid& ssid);
 
 // While this is held, nobody else starts an ssid by these functions: two logins
 // at once, to one machine under two names, make one node.
-Result<UniqueFd> LockStart();
+Result<UniqueFd> LockStart(const TurnHooks& hooks = {});
 
 // Starts the ssid beside this program and waits until it serves, in the
 // background. An error is what it says itself. The key goes to its standard

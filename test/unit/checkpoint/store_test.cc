@@ -13,7 +13,9 @@
 #include "checkpoint/copy_file.h"
 #include "checkpoint/packing.h"
 #include "checkpoint/running_copy.h"
+#include "checkpoint/scratch_folder.h"
 #include "support/child.h"
+#include "support/without_locks.h"
 #include "unit/checkpoint/in_own_mounts.h"
 
 namespace ssi::checkpoint {
@@ -252,6 +254,16 @@ TEST_CASE("a runner that was killed is known to the next one") {
   auto running = RunningCopy::Lock(folder.path(), {"n1", 12, 1'790'000'009});
   REQUIRE(running);
   CHECK(running->before() == first);
+}
+
+TEST_CASE("without locks there are scratch folders, and none is taken away") {
+  test::WithoutLocks(ENOLCK, [] {
+    const auto first = ScratchFolder::Make();
+    const auto second = ScratchFolder::Make();
+    REQUIRE(first);
+    REQUIRE(second);
+    CHECK(::access(first->path().c_str(), F_OK) == 0);
+  });
 }
 
 }  // namespace

@@ -1,0 +1,33 @@
+#include "up/turn.h"
+
+#include <fcntl.h>
+#include <sys/file.h>
+
+#include <cerrno>
+
+#include "base/no_locks.h"
+
+namespace ssi::up {
+
+Result<UniqueFd> TakeTurn(const std::string& path, const TurnHooks& hooks) {
+  SSI_ASSIGN(UniqueFd lock, Open(path, O_RDWR | O_CREAT, 0600));
+  for (int how = LOCK_EX | LOCK_NB; ::flock(lock.get(), how) != 0;
+       how = LOCK_EX) {
+    const int error = errno;
+    if (MeansNoLocks(error)) {
+      if (hooks.on_no_locks) {
+        hooks.on_no_locks(path);
+      }
+      break;
+    }
+    if (error != EWOULDBLOCK && error != EINTR) {
+      return FailErrno(error, "lock {}", path);
+    }
+    if (error == EWOULDBLOCK && hooks.on_wait) {
+      hooks.on_wait();
+    }
+  }
+  return lock;
+}
+
+}  // namespace ssi::up

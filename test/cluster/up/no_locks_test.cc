@@ -1,0 +1,79 @@
+// Home folders on file systems without flock(2), like Lustre and NFS 3: played.
+#include <cerrno>
+#include <filesystem>
+#include <fstream>
+
+#include <catch2/catch.hpp>
+
+#include "support/cluster.h"
+#include "support/criu.h"
+#include "support/without_locks.h"
+
+namespace ssi::test {
+namespace {
+
+using namespace std::chrono_literals;
+using Catch::Contains;
+
+// It has worked, and has said once what it lacks.
+void CheckGoesOn(const Output& run) {
+  INFO(run.out << run.err);
+  CHECK(Describe(run.status) == "exit 0");
+  const auto first = run.err.find("has no locks");
+  CHECK(first != std::string::npos);
+  CHECK(run.err.rfind("has no locks") == first);
+}
+
+TEST_CASE("up and down go on without locks", "[up][sample]") {
+  const TemporaryFolder folder;
+  std::ofstream(folder.path() + "/nodes")
+      << ReadAllOf("/proc/sys/kernel/hostname");
+  Spawn spawn;
+  // A job that has this machine alone needs no ssh.
+  spawn.environment = {{"PBS_JOBID", "7"},
+                       {"PBS_NODEFILE", folder.path() + "/nodes"},
+                       {"SSI_RUNTIME_DIR", folder.path() + "/run"},
+                       {"SSI_KEY", folder.path() + "/key"}};
+  for (const char* command : {"up", "up", "down"}) {
+    spawn.command = {std::string(SSI_BIN_DIR) + "/ssictl", command};
+    CheckGoesOn(WithoutLocks(ENOSYS, [&] { return RunToEnd(spawn); }));
+  }
+  CHECK_FALSE(std::filesystem::exists(folder.path() + "/run/control"));
+}
+
+TEST_CASE("a batch goes on without locks", "[up][sample]") {
+  const Cluster cluster(1);
+  const std::string lines = cluster.folder() + "/lines";
+  std::ofstream(lines) << "true\ntrue\n";
+  CheckGoesOn(WithoutLocks(ENOLCK, [&] {
+    return RunToEnd(
+        cluster.Ours({std::string(SSI_BIN_DIR) + "/ssirun", "-q", lines}));
+  }));
+}
+
+// The filter that plays it keeps a job from being saved.
+TEST_CASE("a job with checkpoints goes on without locks, but not twice",
+          "[up][sample]") {
+  (void)CriuOrSkip();
+  const Cluster cluster(1);
+  auto without_locks = [&](std::vector<std::string> words) {
+    words.insert(words.begin(), std::string(SSI_BIN_DIR) + "/ssirun");
+    return WithoutLocks(ENOSYS, [&] { return RunToEnd(cluster.Ours(words)); });
+  };
+  const std::string saved = cluster.folder() + "/saved";
+  CheckGoesOn(without_locks({"--checkpoint", saved, "--every", "0", "true"}));
+
+  Job job(cluster, {"--checkpoint", saved, "--every", "0"},
+          {"mawk", "BEGIN {for (;;) s += 1}"});
+  const std::string pid = std::to_string(job.front().pid());
+  REQUIRE(Eventually(
+      [&] {
+        return cluster.Ssictl({"checkpoint", pid}).status == 0;
+      },
+      20s));
+  CHECK_THAT(without_locks({"--restart", saved}).err,
+             Contains("runs already") && Contains("as process " + pid));
+}
+
+}  // namespace
+}  // namespace ssi::test
