@@ -32,8 +32,8 @@ struct NamedHosts {
     command.add_option("HOST", words, help)->type_name("");
     command
         .add_option("--hosts", files,
-                    "File with a host on each line; also those of MPI, PBS and "
-                    "SGE")
+                    "File with a host on each line; also those of MPI, PBS, "
+                    "SGE and GNU parallel")
         ->allow_extra_args(false)
         ->type_name("FILE");
   }

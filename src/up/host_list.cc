@@ -3,12 +3,8 @@
 #include <arpa/inet.h>
 
 #include <algorithm>
-#include <array>
-#include <map>
-#include <sstream>
 
 #include "base/files.h"
-#include "base/text_lines.h"
 
 namespace ssi::up {
 
@@ -17,20 +13,6 @@ namespace {
 // From here on a number after a colon is a port: no machine has so many CPUs,
 // and no user's server listens below it.
 constexpr unsigned kFirstPort = 1024;
-
-// What MPI's host files say with "KEY=VALUE" beside the slots: where on the
-// machine programs run, which is the balancer's matter here.
-constexpr std::array kSlotKeys = {"slots", "cpu", "cpus", "count"};
-constexpr std::array kMostKeys = {"max_slots", "max-slots", "slots_max",
-                                  "slots-max", "cpu_max",   "count_max"};
-constexpr std::array kUserKeys = {"user", "username", "user-name", "user_name"};
-constexpr std::array kOtherKeys = {"binding", "map",    "ifhn", "ifaddr",
-                                   "sockets", "boards", "cores"};
-
-template <std::size_t N>
-bool IsOneOf(const std::array<const char*, N>& keys, std::string_view key) {
-  return std::ranges::find(keys, key) != keys.end();
-}
 
 bool IsV6Address(std::string_view text) {
   in6_addr ignored{};
@@ -101,6 +83,11 @@ Status ParseItem(std::string_view item, std::vector<Host>& hosts) {
   if (auto at = item.rfind('@'); at != std::string_view::npos) {
     host.user = item.substr(0, at);
     item.remove_prefix(at + 1);
+    if (host.user.find(':') != std::string::npos) {
+      return Fail(ErrorCode::kInvalid,
+                  "leave the password out of USER:PASSWORD@HOST: it is asked "
+                  "for on the terminal");
+    }
     if (host.user.empty() || host.user.front() == '-') {
       return Fail(ErrorCode::kInvalid, "\"{}\" is no name of a user",
                   host.user);
@@ -117,107 +104,6 @@ Status ParseItem(std::string_view item, std::vector<Host>& hosts) {
     hosts.push_back(host);
   }
   return {};
-}
-
-// ---- files ------------------------------------------------------------------
-
-// Without a comment, and with one blank between words and none around "=" and
-// before a comma's next word.
-std::vector<std::string> WordsOf(std::string line) {
-  line = line.substr(0, line.find('#'));
-  // A blank that came with a text from a page of the web.
-  constexpr std::string_view kHardBlank = "\xC2\xA0";
-  for (auto at = line.find(kHardBlank); at != std::string::npos;
-       at = line.find(kHardBlank, at)) {
-    line.replace(at, kHardBlank.size(), " ");
-  }
-  std::vector<std::string> words;
-  std::istringstream stream(line);
-  for (std::string word; stream >> word;) {
-    bool goes_on =
-        !words.empty() &&
-        (words.back().ends_with('=') || words.back().ends_with(',') ||
-         word.starts_with('=') || word.starts_with(','));
-    if (goes_on) {
-      words.back() += word;
-    } else {
-      words.push_back(word);
-    }
-  }
-  return words;
-}
-
-struct Extras {
-  unsigned slots = 0;
-  unsigned most = 0;
-  std::string user{};
-  std::uint16_t port = 0;
-};
-
-Status TakePair(std::string_view word, Extras& extras) {
-  auto equals = word.find('=');
-  if (equals == std::string_view::npos) {
-    return Fail(ErrorCode::kInvalid,
-                "\"{}\" after the host is not known: write one host a line, or "
-                "commas between them",
-                word);
-  }
-  auto key = word.substr(0, equals);
-  auto value = word.substr(equals + 1);
-  if (IsOneOf(kOtherKeys, key)) {
-    return {};
-  }
-  if (IsOneOf(kUserKeys, key)) {
-    extras.user = value;
-    return {};
-  }
-  auto number = ParseNumber<std::uint16_t>(value);
-  bool is_slots = IsOneOf(kSlotKeys, key);
-  if (!is_slots && !IsOneOf(kMostKeys, key) && key != "port") {
-    return Fail(ErrorCode::kInvalid,
-                "\"{}\" is not known (but slots=, max_slots=, user=, port=)",
-                word);
-  }
-  if (!number || *number == 0) {
-    return Fail(ErrorCode::kInvalid,
-                "\"{}\": that is no number from 1 to 65535", word);
-  }
-  if (key == "port") {
-    extras.port = *number;
-  } else {
-    (is_slots ? extras.slots : extras.most) = *number;
-  }
-  return {};
-}
-
-Result<Extras> ParseExtras(const std::vector<std::string>& words) {
-  Extras extras;
-  if (words.size() < 2) {
-    return extras;
-  }
-  // SGE: "n1 4 all.q@n1 <NULL>".
-  auto number = ParseNumber<std::uint16_t>(words[1]);
-  if (number && *number > 0 &&
-      (words.size() == 2 || words[2].find('@') != std::string::npos)) {
-    extras.slots = *number;
-    return extras;
-  }
-  for (std::size_t i = 1; i < words.size(); ++i) {
-    SSI_TRY(TakePair(words[i], extras));
-  }
-  return extras;
-}
-
-Result<std::vector<Host>> ParseLine(const std::vector<std::string>& words) {
-  SSI_ASSIGN(auto hosts, ParseHosts(words[0]));
-  SSI_ASSIGN(Extras extras, ParseExtras(words));
-  for (auto& host : hosts) {
-    unsigned slots = extras.slots != 0 ? extras.slots : extras.most;
-    host.slots = slots != 0 ? slots : host.slots;
-    host.user = extras.user.empty() ? host.user : extras.user;
-    host.port = extras.port != 0 ? extras.port : host.port;
-  }
-  return hosts;
 }
 
 }  // namespace
@@ -248,37 +134,6 @@ Result<std::vector<Host>> ParseHosts(std::string_view word) {
         SSI_TRY(ParseItem(word.substr(begin, i - begin), hosts));
       }
       begin = i + 1;
-    }
-  }
-  return hosts;
-}
-
-Result<std::vector<Host>> ParseHostFile(std::string_view bytes) {
-  SSI_ASSIGN(std::string text, CleanText(bytes));
-  std::vector<Host> hosts;
-  std::map<std::string, std::size_t> places;
-  std::istringstream lines(text);
-  int number = 0;
-  for (std::string line; std::getline(lines, line);) {
-    ++number;
-    auto words = WordsOf(line);
-    if (words.empty()) {
-      continue;
-    }
-    auto found = ParseLine(words);
-    if (!found) {
-      return std::unexpected(
-          found.error().WithContext(fmt::format("line {}", number)));
-    }
-    for (const auto& host : *found) {
-      auto [at, is_new] = places.try_emplace(FormatHost(host), hosts.size());
-      if (is_new) {
-        hosts.push_back(host);
-        continue;
-      }
-      // Named once for each slot, as PBS does.
-      Host& known = hosts[at->second];
-      known.slots = std::max(known.slots, 1U) + std::max(host.slots, 1U);
     }
   }
   return hosts;

@@ -36,8 +36,11 @@ Result<std::vector<std::string>> ExpandHostRange(std::string_view text);
 //   NAME:NUMBER      below 1024 the slots, as MPI has it; else the port
 Result<std::vector<Host>> ParseHosts(std::string_view word);
 
-// A file with a host on each line, as MPI, PBS, SGE and people write it:
+// A file with a host on each line, as MPI, PBS, SGE, GNU parallel and people
+// write it:
 //   NAME slots=4 max_slots=8
+//   ^NAME, which is left out
+//   @GROUP/4/ssh -p 2222 NAME
 //   NAME 4 queue@NAME <NULL>
 //   NAME, so many times as it has slots
 // Each machine comes once, in the order of the file. Errors name the line.

@@ -85,6 +85,19 @@ TEST_CASE("host files of other programs are read", "[up]") {
                 "# mine\nn1 slots=4\nn2 slots = 2 max_slots=8 # x\n",
                 "n1*4 n2*2"},
            {"Open MPI, limits only", "n1 max-slots=3\nn2\n", "n1*3 n2"},
+           {"Open MPI 5",
+            "// mine\nn1 slots=4 // fast\n/* n2\nn3 */ n4 /* x */ max-cpu=2\n"
+            "# of /etc/*\nn5 cores_per_socket=8 username=me port=22\n",
+            "n1*4 n4*2 me@n5:22"},
+           {"Open MPI, one left out", "^n2\nn[1-3]\n", "n1 n3"},
+           {"GNU parallel",
+            ":\n2/:\n8/n1\nme@n2\n@fast\n@fast+big/4/me@n3\n@fast/n4\n",
+            "n1*8 me@n2 me@n3*4 n4"},
+           {"GNU parallel, with ssh",
+            "ssh -p 2222 n1\n2//usr/bin/ssh -lme n2 -p22\nssh://n3\n",
+            "n1:2222 me@n2:22*2 n3"},
+           {"addresses", "10.0.0.1 slots=2\n10.0.0.2 4\n",
+            "10.0.0.1*2 10.0.0.2*4"},
            {"MPICH", "n1:4 binding=user:0,1\nn2:2 user=me\n", "n1*4 me@n2*2"},
            {"PBS", "n1\nn1\nn1\nn2\nn2\nn3\n", "n1*3 n2*2 n3"},
            {"SGE", "n1.x 4 all.q@n1.x <NULL>\nn2.x 8 all.q@n2.x UNDEFINED\n",
@@ -109,6 +122,31 @@ TEST_CASE("what a host file has wrong is told with its line", "[up]") {
     INFO(line);
     REQUIRE_FALSE(hosts);
     CHECK_THAT(hosts.error().message, Catch::StartsWith("line 3: "));
+  }
+}
+
+TEST_CASE("files that do not say which hosts are refused with what to do",
+          "[up]") {
+  struct Case {
+    const char* text;
+    const char* advice;
+  };
+  for (const auto& [text, advice] : {
+           Case{"127.0.0.1\tlocalhost\n10.0.0.1 n1.org n1\n", "/etc/hosts |"},
+           {"::1 ip6-localhost ip6-loopback\n", "/etc/hosts |"},
+           {"+n0 slots=2\n", "needs no file"},
+           {"rank 0=n1 slot=0\n", "name its host file"},
+           {"..\n", "~/.parallel/sshloginfile"},
+           {"ssh -i key n1\n", "~/.ssh/config"},
+           {"ssh n1 -p\n", "~/.ssh/config"},
+           {"2//usr/local/bin/myssh n1\n", "~/.ssh/config"},
+           {"me:secret@n1\n", "leave the password out"},
+           {"n1 /* n2\n", "no */"},
+       }) {
+    INFO(text);
+    CHECK_THAT(Describe(ParseHostFile(text)), Catch::StartsWith("error: ") &&
+                                                  Catch::Contains(advice) &&
+                                                  !Catch::Contains("secret"));
   }
 }
 

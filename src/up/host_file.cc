@@ -1,0 +1,325 @@
+// Files of hosts as other programs have them.
+#include <arpa/inet.h>
+
+#include <algorithm>
+#include <array>
+#include <cctype>
+#include <map>
+#include <sstream>
+
+#include "base/files.h"
+#include "base/text_lines.h"
+#include "up/host_list.h"
+
+namespace ssi::up {
+
+namespace {
+
+using LineWords = std::vector<std::string>;
+
+// What MPI's host files say with "KEY=VALUE" beside the slots: where on the
+// machine programs run, which is the balancer's matter here.
+constexpr std::array kSlotKeys = {"slots", "cpu", "cpus", "count"};
+constexpr std::array kMostKeys = {"max_slots", "max-slots", "slots_max",
+                                  "slots-max", "cpu_max",   "cpu-max",
+                                  "max_cpu",   "max-cpu",   "count_max",
+                                  "count-max", "max_count", "max-count"};
+constexpr std::array kUserKeys = {"user", "username", "user-name", "user_name"};
+constexpr std::array kOtherKeys = {"binding",
+                                   "map",
+                                   "ifhn",
+                                   "ifaddr",
+                                   "sockets",
+                                   "boards",
+                                   "cores",
+                                   "sockets_per_board",
+                                   "sockets-per-board",
+                                   "cores_per_socket",
+                                   "cores-per-socket"};
+
+template <std::size_t N>
+bool IsOneOf(const std::array<const char*, N>& keys, std::string_view key) {
+  return std::ranges::find(keys, key) != keys.end();
+}
+
+// Open MPI has those of C++ besides "#". They begin where a word does: slashes
+// within one are of a link or a path.
+std::string WithoutComments(std::string_view line, bool& in_comment) {
+  std::string kept;
+  while (!line.empty()) {
+    const bool at_word =
+        kept.empty() ||
+        std::isspace(static_cast<unsigned char>(kept.back())) != 0;
+    if (in_comment ? line.starts_with("*/")
+                   : at_word && line.starts_with("/*")) {
+      in_comment = !in_comment;
+      line.remove_prefix(2);
+      continue;
+    }
+    if (!in_comment) {
+      if (line.starts_with('#') || (at_word && line.starts_with("//"))) {
+        break;
+      }
+      kept += line.front();
+    }
+    line.remove_prefix(1);
+  }
+  return kept;
+}
+
+// With none of the blanks around "=" and before a comma's next word.
+LineWords WordsOf(std::string line) {
+  // A blank that came with a text from a page of the web.
+  constexpr std::string_view kHardBlank = "\xC2\xA0";
+  for (auto at = line.find(kHardBlank); at != std::string::npos;
+       at = line.find(kHardBlank, at)) {
+    line.replace(at, kHardBlank.size(), " ");
+  }
+  LineWords words;
+  std::istringstream stream(line);
+  for (std::string word; stream >> word;) {
+    bool goes_on =
+        !words.empty() &&
+        (words.back().ends_with('=') || words.back().ends_with(',') ||
+         word.starts_with('=') || word.starts_with(','));
+    if (goes_on) {
+      words.back() += word;
+    } else {
+      words.push_back(word);
+    }
+  }
+  return words;
+}
+
+struct Extras {
+  unsigned slots = 0;
+  unsigned most = 0;
+  std::string user{};
+  std::uint16_t port = 0;
+};
+
+Status TakePair(std::string_view word, Extras& extras) {
+  auto equals = word.find('=');
+  if (equals == std::string_view::npos) {
+    return Fail(ErrorCode::kInvalid,
+                "\"{}\" after the host is not known: write one host a line, or "
+                "commas between them",
+                word);
+  }
+  auto key = word.substr(0, equals);
+  auto value = word.substr(equals + 1);
+  if (IsOneOf(kOtherKeys, key)) {
+    return {};
+  }
+  if (IsOneOf(kUserKeys, key)) {
+    extras.user = value;
+    return {};
+  }
+  auto number = ParseNumber<std::uint16_t>(value);
+  bool is_slots = IsOneOf(kSlotKeys, key);
+  if (!is_slots && !IsOneOf(kMostKeys, key) && key != "port") {
+    return Fail(ErrorCode::kInvalid,
+                "\"{}\" is not known (but slots=, max_slots=, user=, port=)",
+                word);
+  }
+  if (!number || *number == 0) {
+    return Fail(ErrorCode::kInvalid,
+                "\"{}\": that is no number from 1 to 65535", word);
+  }
+  if (key == "port") {
+    extras.port = *number;
+  } else {
+    (is_slots ? extras.slots : extras.most) = *number;
+  }
+  return {};
+}
+
+Result<Extras> ParseExtras(const LineWords& words) {
+  Extras extras;
+  if (words.size() < 2) {
+    return extras;
+  }
+  // SGE: "n1 4 all.q@n1 <NULL>".
+  auto number = ParseNumber<std::uint16_t>(words[1]);
+  if (number && *number > 0 &&
+      (words.size() == 2 || words[2].find('@') != std::string::npos)) {
+    extras.slots = *number;
+    return extras;
+  }
+  for (std::size_t i = 1; i < words.size(); ++i) {
+    SSI_TRY(TakePair(words[i], extras));
+  }
+  return extras;
+}
+
+bool IsAddress(const std::string& text) {
+  in6_addr ignored{};
+  return ::inet_pton(AF_INET, text.c_str(), &ignored) == 1 ||
+         ::inet_pton(AF_INET6, text.c_str(), &ignored) == 1;
+}
+
+// Lines that other programs understand, and that do not say which hosts.
+Status CheckNamesHosts(const LineWords& words) {
+  const bool has_name = words.size() > 1 &&
+                        words[1].find('=') == std::string::npos &&
+                        !ParseNumber<unsigned>(words[1]);
+  const char* trouble = nullptr;
+  if (has_name && IsAddress(words[0])) {
+    trouble =
+        "this is a line of /etc/hosts, which has other machines, too: take "
+        "those that you mean, like `awk '/node/ {print $2}' /etc/hosts | "
+        "ssictl "
+        "up --hosts -`";
+  } else if (words[0].starts_with('+')) {
+    trouble =
+        "+n and +e of Open MPI count the machines of a job: there `ssictl up` "
+        "needs no file, and elsewhere it needs their names";
+  } else if (words[0] == "rank" && words.size() > 1 &&
+             words[1].find('=') != std::string::npos) {
+    trouble =
+        "this is a rank file of Open MPI: name its host file, or write one "
+        "host a line";
+  } else if (words[0] == "..") {
+    trouble =
+        "for \"..\" of GNU parallel name that file, too: --hosts "
+        "~/.parallel/sshloginfile";
+  }
+  return trouble == nullptr ? Status()
+                            : Fail(ErrorCode::kInvalid, "{}", trouble);
+}
+
+// GNU parallel: "@GROUP/CPUS/" before a login, each if it likes. Cuts them off,
+// and returns the CPUs.
+unsigned CutGroupAndCpus(std::string& word) {
+  if (word.starts_with('@')) {
+    const auto slash = word.find('/');
+    word.erase(0, slash == std::string::npos ? slash : slash + 1);
+  }
+  const auto slash = word.find('/');
+  const auto cpus =
+      ParseNumber<unsigned>(std::string_view(word).substr(0, slash));
+  if (slash == std::string::npos || !cpus) {
+    return 0;
+  }
+  word.erase(0, slash + 1);
+  return *cpus;
+}
+
+// GNU parallel: "ssh -p 2222 me@n1", as "me@n1 port=2222". Other lines stay.
+Result<LineWords> WithoutSsh(LineWords words) {
+  const bool is_ssh = words[0] == "ssh" || words[0].ends_with("/ssh");
+  if (words.size() < 2 ||
+      !(is_ssh || words[0].starts_with('/') || words[1].starts_with('-'))) {
+    return words;
+  }
+  LineWords plain = {""};
+  for (std::size_t i = 1; i < words.size(); ++i) {
+    const std::string& word = words[i];
+    const bool is_known = word.starts_with("-p") || word.starts_with("-l");
+    if (is_ssh && is_known && (word.size() > 2 || i + 1 < words.size())) {
+      plain.push_back((word[1] == 'p' ? "port=" : "user=") +
+                      (word.size() > 2 ? word.substr(2) : words[++i]));
+    } else if (is_ssh && plain[0].empty() && !word.starts_with('-')) {
+      plain[0] = word;
+    } else {
+      plain[0].clear();
+      break;
+    }
+  }
+  if (plain[0].empty()) {
+    return Fail(ErrorCode::kInvalid,
+                "of a command that logs in only `ssh -p PORT -l USER HOST` is "
+                "read: write the host alone, and the rest into ~/.ssh/config");
+  }
+  return plain;
+}
+
+Result<std::vector<Host>> ParseLine(LineWords line) {
+  const unsigned cpus = CutGroupAndCpus(line[0]);
+  // A group's name, and this machine, which is of the cluster anyway.
+  if (line.size() == 1 && (line[0].empty() || line[0] == ":")) {
+    return std::vector<Host>();
+  }
+  SSI_TRY(CheckNamesHosts(line));
+  SSI_ASSIGN(LineWords words, WithoutSsh(std::move(line)));
+  SSI_ASSIGN(auto hosts, ParseHosts(words[0]));
+  SSI_ASSIGN(Extras extras, ParseExtras(words));
+  for (auto& host : hosts) {
+    for (unsigned slots : {cpus, extras.most, extras.slots}) {
+      host.slots = slots != 0 ? slots : host.slots;
+    }
+    host.user = extras.user.empty() ? host.user : extras.user;
+    host.port = extras.port != 0 ? extras.port : host.port;
+  }
+  return hosts;
+}
+
+// What the lines of a file add up to.
+class HostsOfFile {
+ public:
+  Status Take(LineWords words) {
+    if (words.empty()) {
+      return {};
+    }
+    // Open MPI: "^n1" is not to be used, wherever else it stands.
+    const bool is_left_out = words[0].starts_with('^');
+    words[0].erase(0, is_left_out ? 1 : 0);
+    SSI_ASSIGN(auto found, ParseLine(std::move(words)));
+    for (const auto& host : found) {
+      if (is_left_out) {
+        left_out_.push_back(host.name);
+      } else {
+        Add(host);
+      }
+    }
+    return {};
+  }
+
+  [[nodiscard]] std::vector<Host> All() const {
+    std::vector<Host> all = hosts_;
+    std::erase_if(all, [this](const Host& host) {
+      return std::ranges::find(left_out_, host.name) != left_out_.end();
+    });
+    return all;
+  }
+
+ private:
+  void Add(const Host& host) {
+    auto [at, is_new] = places_.try_emplace(FormatHost(host), hosts_.size());
+    if (is_new) {
+      hosts_.push_back(host);
+      return;
+    }
+    // Named once for each slot, as PBS does.
+    Host& known = hosts_[at->second];
+    known.slots = std::max(known.slots, 1U) + std::max(host.slots, 1U);
+  }
+
+  std::vector<Host> hosts_;
+  std::map<std::string, std::size_t> places_;  // in hosts_
+  std::vector<std::string> left_out_;
+};
+
+}  // namespace
+
+Result<std::vector<Host>> ParseHostFile(std::string_view bytes) {
+  SSI_ASSIGN(std::string text, CleanText(bytes));
+  HostsOfFile hosts;
+  std::istringstream lines(text);
+  int number = 0;
+  bool in_comment = false;
+  for (std::string line; std::getline(lines, line);) {
+    ++number;
+    auto words = WordsOf(WithoutComments(line, in_comment));
+    if (auto taken = hosts.Take(std::move(words)); !taken) {
+      return std::unexpected(
+          taken.error().WithContext(fmt::format("line {}", number)));
+    }
+  }
+  if (in_comment) {
+    return Fail(ErrorCode::kInvalid, "a comment has /* and no */");
+  }
+  return hosts.All();
+}
+
+}  // namespace ssi::up
