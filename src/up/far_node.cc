@@ -232,7 +232,11 @@ int RunNodeStart(NodeStart start) {
   if (start.foreground) {
     return StartInFront(start, *key, *lock);
   }
-  if (auto started = StartSsid(*key, start.ssid); !started) {
+  const Logout logout = AskWhatLogoutDoes();
+  if (logout == Logout::kEndsAll) {
+    return SayFailed("logout", "KillUserProcesses");  // in a moment
+  }
+  if (auto started = StartSsid(*key, start.ssid, logout); !started) {
     return SayFailed("start", started.error().message);
   }
   lock->Reset();

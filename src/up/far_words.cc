@@ -24,6 +24,9 @@ constexpr std::array kTroubles = {
     FarTrouble{"run",
                "the programs do not run there ({}): if the disk is mounted "
                "noexec, set XDG_CACHE_HOME there to a folder on another one"},
+    FarTrouble{"logout",
+               "it ends what you started when you log out ({} of systemd): "
+               "say `loginctl enable-linger` there, once"},
     FarTrouble{"start", "ssid does not start there: {}"},
     FarTrouble{
         "cluster",

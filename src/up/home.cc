@@ -32,7 +32,15 @@ Result<Home> NeedHome(const proto::Key& key, std::uint16_t port,
   SSI_ASSIGN(auto ssid, FindSsid());
   const bool was_there = ssid.has_value();
   if (!was_there) {
-    SSI_TRY(StartSsid(key, {"--listen", fmt::format("0.0.0.0:{}", port)}));
+    const Logout logout = AskWhatLogoutDoes();
+    SSI_TRY(
+        StartSsid(key, {"--listen", fmt::format("0.0.0.0:{}", port)}, logout));
+    if (logout == Logout::kEndsAll) {
+      report.Line(
+          "this machine: its ssid will end with your last login here "
+          "(KillUserProcesses of systemd), unless you say `loginctl "
+          "enable-linger`");
+    }
     SSI_ASSIGN(ssid, FindSsid());
   }
   if (!ssid) {

@@ -8,6 +8,7 @@
 
 #include <cerrno>
 #include <csignal>
+#include <utility>
 
 #include "base/files.h"
 #include "base/paths.h"
@@ -81,12 +82,17 @@ Result<UniqueFd> LockStart(const TurnHooks& hooks) {
   return TakeTurn(RuntimeDir() + "/start.lock", hooks);
 }
 
-Status StartSsid(const proto::Key& key,
-                 const std::vector<std::string>& options) {
+Status StartSsid(const proto::Key& key, const std::vector<std::string>& options,
+                 Logout logout) {
   SSI_ASSIGN(UniqueFd input, PipeWith(key));
   SSI_ASSIGN(UniqueFd said, MakeMemFd("ssid"));
-  const std::string program = ProgramFolder() + "/ssid";
-  std::vector<std::string> words = {"ssid", "--key", "-"};
+  std::string program = ProgramFolder() + "/ssid";
+  std::vector<std::string> words = {"ssid"};
+  if (logout != Logout::kLeavesAll) {
+    words = ApartFromLogin();
+    words.push_back(std::exchange(program, words[0]));
+  }
+  words.insert(words.end(), {"--key", "-"});
   words.insert(words.end(), options.begin(), options.end());
   SSI_ASSIGN(pid_t child,
              Spawn(words, {.streams = {input.get(), said.get(), said.get()},

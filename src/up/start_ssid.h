@@ -11,6 +11,7 @@
 #include "base/unique_fd.h"
 #include "proto/control.pb.h"
 #include "proto/key.h"
+#include "up/logout.h"
 #include "up/turn.h"
 
 namespace ssi::up {
@@ -35,9 +36,9 @@ Result<UniqueFd> LockStart(const TurnHooks& hooks = {});
 
 // Starts the ssid beside this program and waits until it serves, in the
 // background. An error is what it says itself. The key goes to its standard
-// input.
-Status StartSsid(const proto::Key& key,
-                 const std::vector<std::string>& options);
+// input. It is no part of this login where that would be its end.
+Status StartSsid(const proto::Key& key, const std::vector<std::string>& options,
+                 Logout logout);
 // The same in place of this program: returns only an error. `told` gets the
 // line of --ready-fd.
 Error BecomeSsid(const proto::Key& key, const std::vector<std::string>& options,

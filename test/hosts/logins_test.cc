@@ -48,5 +48,37 @@ Host *
   hosts.Must("a", "ssh -O exit c");
 }
 
+// Played: programs that answer as those of systemd do.
+TEST_CASE("where a logout ends all, ssid is no part of the login",
+          "[hosts][sample]") {
+  const Hosts hosts({"a", "b"});
+  WriteOn(hosts, "b", "systemd", R"(#!/bin/sh
+case "${0##*/} $*" in
+  busctl*KillUserProcesses*) printf 'b true\nas 0\nas 0\n' ;;
+  loginctl*Name*) id -un ;;
+  loginctl*Linger*) cat ~/lingers ;;
+  'systemd-run --user --scope '*)
+    until [ "$1" = -- ]; do shift; done
+    shift
+    echo "$1" >~/in-scope
+    exec "$@" ;;
+esac
+)");
+  hosts.Must("b", R"(chmod +x systemd && echo no >lingers && mkdir bin &&
+      for name in busctl loginctl systemd-run; do ln systemd bin/$name; done &&
+      printf '%s\n' XDG_SESSION_ID=7 PATH=$HOME/bin:/usr/bin >.ssh/environment)");
+  const auto refused = hosts.Run("a", "ssictl up b");
+  CHECK(Describe(refused.status) == "exit 1");
+  CHECK_THAT(refused.err, Contains("`loginctl enable-linger` there"));
+  CHECK(hosts.SsidOf("b") == 0);
+
+  hosts.Must("b", "echo yes >lingers");
+  hosts.Must("a", "ssictl up b");
+  CHECK(hosts.SsidOf("b") != 0);
+  CHECK_THAT(hosts.Read("b", "/home/user/in-scope"),
+             Catch::EndsWith("/ssid\n"));
+  CHECK_THAT(hosts.Must("a", "ssictl down"), Contains("node b has left"));
+}
+
 }  // namespace
 }  // namespace ssi::test

@@ -1,0 +1,78 @@
+#include "up/logout.h"
+
+#include <unistd.h>
+
+#include <cstdlib>
+#include <sstream>
+
+#include <fmt/format.h>
+
+#include "base/ask_program.h"
+
+namespace ssi::up {
+
+namespace {
+
+// Empty where it is missing or fails.
+std::string OutputOf(const std::vector<std::string>& words) {
+  auto answer = AskProgram(words);
+  return answer && answer->exit_status == 0 ? answer->text : "";
+}
+
+std::string OfThisUser(const char* property) {
+  std::string text = OutputOf({"loginctl", "show-user", "--value", "--property",
+                               property, std::to_string(::getuid())});
+  return text.substr(0, text.find('\n'));
+}
+
+}  // namespace
+
+bool KillsProcessesOf(std::string_view user, const std::string& settings) {
+  std::istringstream lines(settings);
+  std::string kills;
+  std::string only;
+  std::string excluded;
+  if (!std::getline(lines, kills) || !std::getline(lines, only) ||
+      !std::getline(lines, excluded)) {
+    return false;
+  }
+  constexpr std::string_view kNobody = "as 0";
+  const std::string quoted = fmt::format("\"{}\"", user);
+  if (excluded == kNobody ? user == "root"
+                          : excluded.find(quoted) != std::string::npos) {
+    return false;
+  }
+  return only == kNobody ? kills == "b true"
+                         : only.find(quoted) != std::string::npos;
+}
+
+Logout AskWhatLogoutDoes() {
+  // pam_systemd(8) sets it in the logins that logind knows.
+  if (std::getenv("XDG_SESSION_ID") == nullptr) {
+    return Logout::kLeavesAll;
+  }
+  const std::string settings = OutputOf(
+      {"busctl", "--timeout=5", "get-property", "org.freedesktop.login1",
+       "/org/freedesktop/login1", "org.freedesktop.login1.Manager",
+       "KillUserProcesses", "KillOnlyUsers", "KillExcludeUsers"});
+  if (settings.empty() || !KillsProcessesOf(OfThisUser("Name"), settings)) {
+    return Logout::kLeavesAll;
+  }
+  return OfThisUser("Linger") == "yes" ? Logout::kEndsLogin : Logout::kEndsAll;
+}
+
+std::vector<std::string> ApartFromLogin() {
+  // From systemd 253 on a scope is ended when one of its processes is killed
+  // for memory, unless it is delegated; older ones refuse OOMPolicy for a
+  // scope.
+  return {"systemd-run",
+          "--user",
+          "--scope",
+          "--quiet",
+          "--collect",
+          "--description=Node of an ssi cluster",
+          "--property=Delegate=yes",
+          "--"};
+}
+
+}  // namespace ssi::up
