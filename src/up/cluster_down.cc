@@ -5,6 +5,7 @@
 #include <optional>
 #include <set>
 
+#include "node/local_cluster.h"
 #include "up/far_words.h"
 #include "up/kept_cluster.h"
 #include "up/leave_all.h"
@@ -153,6 +154,13 @@ Result<std::vector<KeptCluster::Node>> NodesToEnd(const DownOptions& options,
   return nodes;
 }
 
+// Whether a node of `ssictl local up` runs.
+bool IsLocalUp() {
+  const auto nodes = LocalStatus();
+  return nodes && std::ranges::any_of(
+                      *nodes, [](const auto& node) { return node.pid > 0; });
+}
+
 Status EndHome(const RunningSsid& ssid, double limit_seconds, Report& report) {
   if (!IsStartedHere(ssid)) {
     report.Line(
@@ -208,6 +216,9 @@ Result<bool> BringDown(const DownOptions& options, Report& report) {
     }
   } else {
     report.Line("no cluster of ssictl up is up here");
+  }
+  if (options.hosts.empty() && IsLocalUp()) {
+    report.Line("a local cluster is up: `ssictl local down` ends that");
   }
   if (options.purge) {
     std::vector<Host> hosts;

@@ -7,6 +7,7 @@
 #include <catch2/catch.hpp>
 
 #include "cluster/up/servers.h"
+#include "support/cluster.h"
 
 namespace ssi::test {
 namespace {
@@ -92,6 +93,19 @@ TEST_CASE("an ssid of another cluster is left alone", "[up][sample]") {
   CHECK(hosts.SsidOf("b") == other);
   there(bin + "/ssictl leave");
   CHECK(Eventually([&] { return hosts.SsidOf("b") == 0; }, 10s));
+}
+
+TEST_CASE("down names what ends a local cluster", "[up][sample]") {
+  const Cluster cluster(1);
+  Spawn spawn = cluster.Ours({std::string(SSI_BIN_DIR) + "/ssictl", "down"});
+  spawn.environment["XDG_STATE_HOME"] = cluster.folder();
+  const auto down = RunToEnd(spawn);
+  CHECK(Describe(down.status) == "exit 0");
+  CHECK_THAT(down.out, Catch::Contains("`ssictl local down`"));
+  CHECK(Describe(cluster.Ssictl({"nodes"}).status) == "exit 0");
+
+  spawn.environment["SSI_RUNTIME_DIR"] = cluster.folder() + "/none";
+  CHECK_THAT(RunToEnd(spawn).out, !Catch::Contains("local"));
 }
 
 }  // namespace
