@@ -88,6 +88,7 @@ class Rise {
                   std::move(hooks));
     Show();
     loop_.run();
+    TellPlaces();
     return failed_;
   }
 
@@ -150,11 +151,22 @@ class Rise {
     }
     report_.Line(fmt::format("{}: node {} {}", FormatHost(host), name, what));
     if (const auto lack = outcome.line->Rest(3); !lack.empty()) {
-      report_.Failure(
-          fmt::format("{}: it takes no guests, for lack of this: {}; `ssictl "
-                      "check` there says "
-                      "what to do",
-                      FormatHost(host), lack));
+      report_.Failure(fmt::format(
+          "{}: it takes no guests, for lack of this: {}; `{} check` there says "
+          "what to do",
+          FormatHost(host), lack, outcome.ssictl));
+    }
+    if (how == "started" && outcome.ssictl != Outcome().ssictl) {
+      places_[outcome.ssictl].push_back(host);
+    }
+  }
+
+  void TellPlaces() {
+    for (const auto& [place, hosts] : places_) {
+      report_.Line(fmt::format(
+          "on {}{} ssictl is {}", FormatHost(hosts.front()),
+          hosts.size() > 1 ? fmt::format(" and {} more", hosts.size() - 1) : "",
+          place));
     }
   }
 
@@ -171,6 +183,7 @@ class Rise {
   Report& report_;
   std::set<std::string> taken_;
   std::map<std::string, std::string> hosts_of_;  // by the names of their nodes
+  std::map<std::string, std::vector<Host>> places_;  // of ssictl, outside PATH
   std::optional<Programs> programs_;
   std::size_t failed_ = 0;
   Loop loop_;

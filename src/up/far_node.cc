@@ -17,6 +17,7 @@
 #include "up/allocation.h"
 #include "up/key_check.h"
 #include "up/node_script.h"
+#include "up/programs.h"
 #include "up/start_ssid.h"
 
 namespace ssi::up {
@@ -211,6 +212,9 @@ int RunNodeStart(NodeStart start) {
   auto key = proto::ReadKeyLine(STDIN_FILENO, "standard input");
   if (!key) {
     return SayFailed("start", key.error().message);
+  }
+  if (auto folder = NameForPeople(ProgramFolder())) {
+    Say(NodeLine::Word::kPlace, {*folder + "/ssictl"});
   }
   auto options = SsidOptionsHere();
   if (!options) {

@@ -7,37 +7,37 @@ namespace ssi::up {
 
 namespace {
 
-// By the first word after `failed`; {} is the rest of the line.
+// By the first word after `failed`; {0} is the rest of the line, {1} ssictl
+// there.
 struct FarTrouble {
   std::string_view kind;
   std::string_view text;
 };
 constexpr std::array kTroubles = {
-    FarTrouble{"machine", "it is {}, and ssi is for Linux x86_64"},
+    FarTrouble{"machine", "it is {0}, and ssi is for Linux x86_64"},
     FarTrouble{"folder",
-               "the programs have no place there ({}): make your home folder "
+               "the programs have no place there ({0}): make your home folder "
                "writable, or set XDG_CACHE_HOME there"},
     FarTrouble{
         "write",
-        "the programs could not be written there ({}): make room, or set "
+        "the programs could not be written there ({0}): make room, or set "
         "XDG_CACHE_HOME there to a folder on another disk"},
     FarTrouble{"run",
-               "the programs do not run there ({}): if the disk is mounted "
+               "the programs do not run there ({0}): if the disk is mounted "
                "noexec, set XDG_CACHE_HOME there to a folder on another one"},
     FarTrouble{"logout",
-               "it ends what you started when you log out ({} of systemd): "
+               "it ends what you started when you log out ({0} of systemd): "
                "say `loginctl enable-linger` there, once"},
-    FarTrouble{"start", "ssid does not start there: {}"},
-    FarTrouble{
-        "cluster",
-        "{}: end it there first (`ssictl leave`, or `ssictl local down`)"},
+    FarTrouble{"start", "ssid does not start there: {0}"},
+    FarTrouble{"cluster",
+               "{0}: end it there first (`{1} leave`, or `{1} local down`)"},
     FarTrouble{
         "join",
         "ssid ran there, but it and this machine do not reach each other "
-        "({}): open a port for TCP and UDP between all hosts, and name it: "
+        "({0}): open a port for TCP and UDP between all hosts, and name it: "
         "--port N"},
-    FarTrouble{"end", "its ssid could not be ended: {}"},
-    FarTrouble{"purge", "the programs could not be removed: {}"},
+    FarTrouble{"end", "its ssid could not be ended: {0}"},
+    FarTrouble{"purge", "the programs could not be removed: {0}"},
 };
 
 }  // namespace
@@ -55,7 +55,8 @@ std::string ExplainFailure(const Outcome& outcome) {
   }
   const std::string words = outcome.line->Rest(1);
   return fmt::format(fmt::runtime(known->text),
-                     words.empty() ? "no reason is given" : words);
+                     words.empty() ? "no reason is given" : words,
+                     outcome.ssictl);
 }
 
 }  // namespace ssi::up

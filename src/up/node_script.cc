@@ -18,8 +18,9 @@ constexpr std::string_view kMark = "ssi-node ";
 // Goes up when what `ssictl node` is told, or says, changes.
 constexpr int kNodeVersion = 2;
 
-constexpr std::array<std::pair<NodeLine::Word, std::string_view>, 5> kWords = {{
+constexpr std::array<std::pair<NodeLine::Word, std::string_view>, 6> kWords = {{
     {NodeLine::Word::kHello, "hello"},
+    {NodeLine::Word::kPlace, "place"},
     {NodeLine::Word::kSeen, "seen"},
     {NodeLine::Word::kUp, "up"},
     {NodeLine::Word::kEnded, "ended"},

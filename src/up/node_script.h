@@ -66,6 +66,7 @@ struct NodeLine {
   enum class Word {
     kHello,   // ready|missing KERNEL, and what there is of the address from
               // which this was started, or $SSH_CONNECTION
+    kPlace,   // PATH of ssictl, where it is not found by its name
     kSeen,    // NAME ADDRESS: ssid serves, and does not see the home yet
     kUp,      // NAME ADDRESS started|running|by-hand LACK...: the last two were
               // there before, and only of the first two `ssictl node` ends any;

@@ -238,4 +238,21 @@ Status UnpackPrograms(const std::string& from, const std::string& to) {
   return {};
 }
 
+std::optional<std::string> NameForPeople(const std::string& folder) {
+  const fs::path name = fs::path(folder).filename();
+  const fs::path all = fs::path(folder).parent_path();
+  if (all.filename() != "programs" ||
+      name.native().size() != HashOf({}).size()) {
+    return std::nullopt;
+  }
+  // Hosts that share a home folder do the same at the same time.
+  const fs::path link = all / "bin";
+  std::error_code failed;
+  if (fs::read_symlink(link, failed) != name) {
+    fs::remove(link, failed);
+    fs::create_symlink(name, link, failed);
+  }
+  return !failed || failed == std::errc::file_exists ? link.native() : folder;
+}
+
 }  // namespace ssi::up

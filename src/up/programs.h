@@ -2,6 +2,7 @@
 #define SSI_UP_PROGRAMS_H_
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -38,6 +39,11 @@ class Programs {
 // all programs there, and renames the folder to `to`. Where somebody else has
 // been faster, his are as good.
 Status UnpackPrograms(const std::string& from, const std::string& to);
+
+// Where `folder` is one that UnpackPrograms has made: lets the link `bin`
+// beside it lead there, a name that people can keep in PATH, and returns that.
+// Nothing for programs that are installed.
+std::optional<std::string> NameForPeople(const std::string& folder);
 
 }  // namespace ssi::up
 

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/shell_word.h"
+
 namespace ssi::up {
 
 namespace {
@@ -56,6 +58,9 @@ void Visit::OnLine(const std::string& text) {
   switch (line->word) {
     case NodeLine::Word::kHello:
       OnHello(*line);
+      return;
+    case NodeLine::Word::kPlace:
+      place_ = line->Rest(0);
       return;
     case NodeLine::Word::kSeen:
       if (errand_.on_seen && hello_) {
@@ -128,6 +133,9 @@ std::string Visit::Step() const {
 void Visit::End(Outcome outcome) {
   limit_.Stop();
   ssh_.reset();
+  if (!place_.empty()) {
+    outcome.ssictl = ShellWord(place_);
+  }
   if (auto done = std::exchange(done_, nullptr)) {
     done(std::move(outcome));
   }

@@ -33,6 +33,7 @@ struct Outcome {
   std::optional<NodeLine> line{};
   bool began = false;  // the script has read its line: something may run there
   SshTrouble trouble{};
+  std::string ssictl = "ssictl";  // as its user has to type it there
 };
 
 // One run of the script on a host, by ssh.
@@ -66,6 +67,7 @@ class Visit {
   std::optional<NodeLine> hello_;
   std::optional<NodeLine> last_;  // up, ended or failed
   std::string strange_;           // the last line that is not the script's
+  std::string place_;             // of ssictl, if it was told
   std::size_t to_send_ = 0;
 };
 

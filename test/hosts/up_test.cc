@@ -37,6 +37,11 @@ TEST_CASE("a node is joined from here, and ended where it hangs",
   CHECK_THAT(up.err, Catch::Contains("b: it takes no guests") &&
                          Catch::Contains("sandbox"));
   CHECK(CountUp(hosts) == 2);
+  // It is not in PATH there.
+  const std::string ssictl = "/home/user/.cache/ssi/programs/bin/ssictl";
+  CHECK_THAT(up.err, Catch::Contains("`" + ssictl + " check` there"));
+  CHECK_THAT(up.out, Catch::Contains("on b ssictl is " + ssictl + "\n"));
+  CHECK_THAT(hosts.Must("b", ssictl + " nodes"), Catch::Contains("\na "));
 
   ::kill(hosts.SsidOf("b"), SIGSTOP);
   hosts.Must("a", "ssictl down --limit 1");

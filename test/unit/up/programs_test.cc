@@ -81,5 +81,19 @@ TEST_CASE("programs that were cut or changed on their way are refused",
         std::string(5000, 'x') + "ssirun");
 }
 
+TEST_CASE("the programs that were started last have a name for people",
+          "[up]") {
+  test::TemporaryFolder folder;
+  const std::string all = folder.path() + "/programs/";
+  for (char digit : {'1', '1', '2'}) {
+    const std::string copy = all + std::string(32, digit);
+    Write(copy + "/ssictl", std::string(1, digit));
+    CHECK(NameForPeople(copy) == all + "bin");
+    CHECK(test::ReadAllOf(all + "bin/ssictl") == std::string(1, digit));
+  }
+  CHECK_FALSE(NameForPeople(all + "ssi"));
+  CHECK_FALSE(NameForPeople("/usr/bin"));
+}
+
 }  // namespace
 }  // namespace ssi::up
