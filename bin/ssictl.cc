@@ -28,6 +28,7 @@
 #include "ssictl_steering.h"
 #include "ssictl_up.h"
 #include "ssictl_web.h"
+#include "up/ask_pass.h"
 
 namespace {
 
@@ -300,6 +301,9 @@ int main(int argc, char** argv) {
   ssi::HoldClosedStreams();
   // Where the caller ignores it, how children end would be lost.
   (void)::signal(SIGCHLD, SIG_DFL);
+  if (auto answered = ssi::up::AnswerForSsh(argc, argv)) {
+    return *answered;
+  }
   CLI::App app("ssictl: look at an ssi cluster and steer it.", "ssictl");
   app.require_subcommand(1);
   app.set_version_flag("--version", std::string("ssictl ") + SSI_VERSION);

@@ -86,11 +86,14 @@ class Fall {
       report_.Failure(
           fmt::format("{}: {}", FormatHost(host), ExplainFailure(outcome)));
     };
+    hooks.on_ask = [this] {
+      report_.Progress("");
+    };
     hooks.on_end = [this] {
       loop_.stop();
     };
-    Tour tour(loop_, hosts, std::move(errand), options_.can_ask,
-              std::move(hooks));
+    Tour tour(loop_, hosts, std::move(errand),
+              options_.can_ask ? &passwords_ : nullptr, std::move(hooks));
     Run([&tour] { return tour.Progress(); });
     return failed;
   }
@@ -123,6 +126,7 @@ class Fall {
   const DownOptions& options_;
   Report& report_;
   bool all_went_home_ = true;
+  Passwords passwords_;
   Loop loop_;
   Timer show_;
 };

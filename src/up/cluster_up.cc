@@ -81,11 +81,14 @@ class Rise {
     hooks.on_done = [this](const Host& host, const Outcome& outcome) {
       OnDone(host, outcome);
     };
+    hooks.on_ask = [this] {
+      report_.Progress("");
+    };
     hooks.on_end = [this] {
       loop_.stop();
     };
-    tour_.emplace(loop_, cluster_.hosts(), std::move(errand), options_.can_ask,
-                  std::move(hooks));
+    tour_.emplace(loop_, cluster_.hosts(), std::move(errand),
+                  options_.can_ask ? &passwords_ : nullptr, std::move(hooks));
     Show();
     loop_.run();
     TellPlaces();
@@ -186,6 +189,7 @@ class Rise {
   std::map<std::string, std::vector<Host>> places_;  // of ssictl, outside PATH
   std::optional<Programs> programs_;
   std::size_t failed_ = 0;
+  Passwords passwords_;
   Loop loop_;
   proto::ControlLink link_;
   Timer show_;

@@ -3,6 +3,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <csignal>
@@ -18,6 +19,19 @@ namespace ssi::up {
 namespace {
 
 constexpr std::size_t kMostErrors = 16384;  // a banner, and what matters last
+
+std::vector<std::string> EnvironmentWith(const std::vector<std::string>& more) {
+  std::vector<std::string> all = more;
+  for (char** at = environ; *at != nullptr; ++at) {
+    const std::string_view entry = *at;
+    const auto name = entry.substr(0, entry.find('=') + 1);
+    if (std::ranges::none_of(
+            more, [&](const auto& one) { return one.starts_with(name); })) {
+      all.emplace_back(entry);
+    }
+  }
+  return all;
+}
 
 }  // namespace
 
@@ -146,7 +160,8 @@ struct SshSession::State : std::enable_shared_from_this<SshSession::State> {
 };
 
 Result<std::unique_ptr<SshSession>> SshSession::Start(
-    Loop& loop, const std::vector<std::string>& words, Hooks hooks) {
+    Loop& loop, const std::vector<std::string>& words,
+    const std::vector<std::string>& variables, Hooks hooks) {
   auto state = std::make_shared<State>(loop, std::move(hooks));
   SSI_ASSIGN(Pipe in, MakePipe());
   SSI_ASSIGN(Pipe out, MakePipe());
@@ -157,9 +172,11 @@ Result<std::unique_ptr<SshSession>> SshSession::Start(
   for (const auto* fd : {&state->in, &state->out, &state->err}) {
     SSI_TRY(SetNonBlocking(fd->get(), true));
   }
+  const auto environment = EnvironmentWith(variables);
   SSI_ASSIGN(
       state->pid,
-      Spawn(words, {.streams = {in.out.get(), out.in.get(), err.in.get()}}));
+      Spawn(words, {.streams = {in.out.get(), out.in.get(), err.in.get()},
+                    .environment = ArgumentsOf(environment).data()}));
   SSI_ASSIGN(state->process, PidFdOpen(state->pid));
   state->Watch();
   return std::unique_ptr<SshSession>(new SshSession(std::move(state)));

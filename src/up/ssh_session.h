@@ -27,8 +27,10 @@ class SshSession {
     std::function<void(const std::string& errors)> on_end;
   };
 
+  // `variables`: "NAME=VALUE", in place of those of this program.
   static Result<std::unique_ptr<SshSession>> Start(
-      Loop& loop, const std::vector<std::string>& words, Hooks hooks);
+      Loop& loop, const std::vector<std::string>& words,
+      const std::vector<std::string>& variables, Hooks hooks);
   ~SshSession();
   SshSession(const SshSession&) = delete;
   SshSession& operator=(const SshSession&) = delete;

@@ -119,7 +119,8 @@ bool IsSshRecent() {
 }
 
 std::vector<std::string> SshCommand(const Host& host,
-                                    const std::string& command, SshUse use) {
+                                    const std::string& command,
+                                    const SshUse& use) {
   std::vector<std::string> words = {"ssh", "-T", "-x"};
   AddOptions(kOwnOptions, words);
   if (use.is_recent) {

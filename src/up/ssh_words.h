@@ -16,11 +16,13 @@ struct SshUse {
   // It may ask its user for a password and the like, on the terminal.
   bool asks = false;
   bool is_recent = true;
+  std::vector<std::string> variables{};  // for its environment
 };
 // The command line of ssh that runs `command` on `host`, whatever its user's
 // configuration has for his work by hand.
 std::vector<std::string> SshCommand(const Host& host,
-                                    const std::string& command, SshUse use);
+                                    const std::string& command,
+                                    const SshUse& use);
 
 // As a person would type it: "ssh -p 2222 me@b".
 std::string SshByHand(const Host& host);

@@ -1,5 +1,7 @@
 #include "up/tour.h"
 
+#include <algorithm>
+#include <cstdlib>
 #include <utility>
 
 namespace ssi::up {
@@ -19,15 +21,22 @@ constexpr std::size_t kMostShown = 4;
 }  // namespace
 
 Tour::Tour(Loop& loop, const std::vector<Host>& hosts, Errand errand,
-           bool can_ask, Hooks hooks)
+           Passwords* passwords, Hooks hooks)
     : loop_(loop),
       errand_(std::move(errand)),
-      can_ask_(can_ask),
+      passwords_(passwords),
       is_ssh_recent_(!hosts.empty() && IsSshRecent()),
       hooks_(std::move(hooks)),
       later_(loop) {
   for (const auto& host : hosts) {
     waiting_.push_back(&stops_.emplace_back(loop, host));
+  }
+  // Who has a program of his own for passwords keeps it.
+  if (passwords_ != nullptr && is_ssh_recent_ &&
+      std::getenv("SSH_ASKPASS_REQUIRE") == nullptr) {
+    if (auto started = AskPass::Start(loop, *passwords_, hooks_.on_ask)) {
+      ask_pass_ = *std::move(started);
+    }
   }
   later_.Call([this] { Begin(); });
 }
@@ -42,21 +51,43 @@ void Tour::Begin() {
     return;
   }
   if (!asking_.empty()) {
-    Stop& stop = *asking_.front();
-    asking_.pop_front();
-    ++under_way_;
-    stop.asks = true;
-    Go(stop);
+    BeginAsking();
     return;
   }
   hooks_.on_end();
 }
 
+void Tour::BeginAsking() {
+  if (!std::exchange(is_asking_, true)) {
+    // In the order in which the user has named them.
+    std::vector<std::string> hosts;
+    std::deque<Stop*> ordered;
+    for (auto& stop : stops_) {
+      if (std::ranges::find(asking_, &stop) != asking_.end()) {
+        hosts.push_back(FormatHost(stop.host));
+        ordered.push_back(&stop);
+      }
+    }
+    asking_ = std::move(ordered);
+    passwords_->Expect(std::move(hosts));
+  }
+  Stop& stop = *asking_.front();
+  asking_.pop_front();
+  ++under_way_;
+  stop.asks = true;
+  hooks_.on_ask();
+  Go(stop);
+}
+
 void Tour::Go(Stop& stop) {
   ++stop.tries;
+  SshUse use{.asks = stop.asks, .is_recent = is_ssh_recent_};
+  if (ask_pass_) {
+    // Also where it is not to ask: the ssh of a jump host does not know that.
+    use.variables = ask_pass_->VariablesFor(FormatHost(stop.host));
+  }
   stop.visit = std::make_unique<Visit>(
-      loop_, stop.host, errand_, SshUse{stop.asks, is_ssh_recent_},
-      [this, &stop](Outcome outcome) {
+      loop_, stop.host, errand_, use, [this, &stop](Outcome outcome) {
         // The visit is on the stack.
         later_.Call([this, &stop, outcome = std::move(outcome)] {
           OnDone(stop, outcome);
@@ -73,7 +104,7 @@ void Tour::OnDone(Stop& stop, const Outcome& outcome) {
     return;
   }
   --under_way_;
-  if (cure == SshTrouble::Cure::kAsk && can_ask_ && !stop.asks) {
+  if (cure == SshTrouble::Cure::kAsk && passwords_ != nullptr && !stop.asks) {
     asking_.push_back(&stop);
   } else {
     ++done_;
@@ -89,7 +120,8 @@ std::string Tour::Progress() const {
     if (!stop.visit) {
       continue;
     }
-    if (stop.asks) {
+    if (ask_pass_ ? ask_pass_->is_asking()
+                  : stop.asks && !stop.visit->is_logged_in()) {
       return "";
     }
     if (++shown <= kMostShown) {

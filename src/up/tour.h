@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "base/loop.h"
+#include "up/ask_pass.h"
 #include "up/host_list.h"
 #include "up/visit.h"
 
@@ -23,12 +24,14 @@ class Tour {
  public:
   struct Hooks {
     std::function<void(const Host&, const Outcome&)> on_done;
+    std::function<void()> on_ask;  // the terminal is wanted for a question
     std::function<void()> on_end;  // of all; may destroy the tour
   };
 
-  // `can_ask`: there is a terminal and somebody at it.
-  Tour(Loop& loop, const std::vector<Host>& hosts, Errand errand, bool can_ask,
-       Hooks hooks);
+  // `passwords`: null unless there is a terminal and somebody at it; it
+  // outlives the tour.
+  Tour(Loop& loop, const std::vector<Host>& hosts, Errand errand,
+       Passwords* passwords, Hooks hooks);
 
   // "3 of 8 done; b: logging in, c: starting". Empty while ssh asks: the
   // terminal is its own then.
@@ -46,17 +49,20 @@ class Tour {
   };
 
   void Begin();
+  void BeginAsking();
   void Go(Stop& stop);
   void OnDone(Stop& stop, const Outcome& outcome);
 
   Loop& loop_;
   Errand errand_;
-  bool can_ask_;
+  Passwords* passwords_;
   bool is_ssh_recent_;
   Hooks hooks_;
+  std::unique_ptr<AskPass> ask_pass_;  // null: each ssh asks by itself
   std::deque<Stop> stops_;
   std::deque<Stop*> waiting_;  // for their first try
   std::deque<Stop*> asking_;   // for their user
+  bool is_asking_ = false;     // their turn has come
   std::size_t under_way_ = 0;
   std::size_t done_ = 0;
   Later later_;

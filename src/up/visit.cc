@@ -16,8 +16,8 @@ constexpr auto kFarewell = 2s;
 
 }  // namespace
 
-Visit::Visit(Loop& loop, const Host& host, const Errand& errand, SshUse use,
-             Done done)
+Visit::Visit(Loop& loop, const Host& host, const Errand& errand,
+             const SshUse& use, Done done)
     : host_(host), errand_(errand), done_(std::move(done)), limit_(loop) {
   SshSession::Hooks hooks;
   hooks.on_line = [this](const std::string& line) {
@@ -31,7 +31,7 @@ Visit::Visit(Loop& loop, const Host& host, const Errand& errand, SshUse use,
   };
   auto ssh = SshSession::Start(
       loop, SshCommand(host_, ScriptCommand(errand_.script), use),
-      std::move(hooks));
+      use.variables, std::move(hooks));
   if (!ssh) {
     limit_.Start(0s, [this, text = ssh.error().message] {
       End({std::nullopt, false, {text}});

@@ -46,10 +46,11 @@ class Visit {
   using Done = std::function<void(Outcome)>;
 
   // A user whom ssh may ask has all the time that he needs.
-  Visit(Loop& loop, const Host& host, const Errand& errand, SshUse use,
+  Visit(Loop& loop, const Host& host, const Errand& errand, const SshUse& use,
         Done done);
   // What it is at, for people: "connecting", "copying 40 %".
   [[nodiscard]] std::string Step() const;
+  [[nodiscard]] bool is_logged_in() const { return hello_.has_value(); }
 
  private:
   void OnLine(const std::string& text);

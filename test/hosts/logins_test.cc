@@ -48,6 +48,61 @@ Host *
   hosts.Must("a", "ssh -O exit c");
 }
 
+// Runs its arguments on a terminal, types the password at each prompt, and
+// prints all that the terminal shows.
+constexpr const char* kAtTerminal = R"(
+import os, pty, re, sys
+child, terminal = pty.fork()
+if child == 0:
+    os.execvp(sys.argv[1], sys.argv[1:])
+shown = b""
+try:
+    while part := os.read(terminal, 4096):
+        shown += part
+        if re.search(rb"assword[^\n]*: $", shown):
+            os.write(terminal, b"open sesame\n")
+except OSError:
+    pass
+sys.stdout.buffer.write(shown)
+sys.exit(os.waitstatus_to_exitcode(os.wait()[1]))
+)";
+
+std::size_t CountOf(const std::string& part, const std::string& text) {
+  std::size_t count = 0;
+  for (auto at = text.find(part); at != std::string::npos;
+       at = text.find(part, at + 1)) {
+    ++count;
+  }
+  return count;
+}
+
+TEST_CASE("a password is asked for once", "[hosts][sample]") {
+  SkipTestWithout("python3");
+  const Hosts hosts({"a", "b", "c"});
+  for (const std::string host : {"b", "c"}) {
+    hosts.Must("root@" + host, R"(
+        rm ~user/.ssh/authorized_keys &&
+        echo 'user:open sesame' | chpasswd -c SHA256 &&
+        sed -i '/^PasswordAuthentication/d' /etc/ssh/sshd_config &&
+        kill -HUP $(pgrep -o -x sshd) &&
+        until [ $(grep -c 'listening on 0' /run/sshd.log) = 2 ]; do :; done)");
+  }
+  WriteOn(hosts, "a", "at-terminal", kAtTerminal);
+  auto shown = hosts.Must("a", "python3 at-terminal ssictl up b c");
+  INFO(shown);
+  CHECK(CountOf("assword", shown) == 1);
+  CHECK_THAT(shown, Contains("Password for b, c ") && !Contains("sesame"));
+  CHECK(hosts.SsidOf("c") != 0);
+
+  // Two logins there: to end it, and to remove it.
+  hosts.Must("c", "pkill -KILL -x ssid");
+  shown =
+      hosts.Must("a", "python3 at-terminal ssictl down --limit 1 --purge c");
+  INFO(shown);
+  CHECK(CountOf("assword", shown) == 1);
+  CHECK_THAT(shown, Contains("ended by ssh") && Contains("are removed"));
+}
+
 // Played: programs that answer as those of systemd do.
 TEST_CASE("where a logout ends all, ssid is no part of the login",
           "[hosts][sample]") {
