@@ -71,7 +71,11 @@ class Rise {
       return AnswerTo(host, hello);
     };
     errand.parcel = [this] {
-      return programs_->Parcel();
+      auto parcel = programs_->Parcel();
+      if (parcel) {
+        report_.Copying((*parcel)->size());
+      }
+      return parcel;
     };
     errand.on_seen = [this](const Host&, const NodeLine& hello,
                             const NodeLine& seen) {

@@ -34,12 +34,13 @@ constexpr std::size_t kLargest = std::size_t{1}
 constexpr int kLevel = 3;
 
 // What a parcel ends with. The packed part is a line "NAME SIZE" and the bytes
-// of each program but the first.
+// of each program but the first, to which it refers for the code that they
+// share.
 struct Trailer {
   std::uint64_t first_size = 0;
   std::uint64_t packed_size = 0;
   std::uint64_t whole_size = 0;  // of the packed part, unpacked
-  std::array<char, 8> mark = {'s', 's', 'i', 'p', 'a', 'c', 'k', '1'};
+  std::array<char, 8> mark = {'s', 's', 'i', 'p', 'a', 'c', 'k', '2'};
 };
 
 // Not against forgers: who can put programs there can run his own anyway.
@@ -79,10 +80,14 @@ Result<Trailer> ReadTrailer(std::string_view parcel) {
   return trailer;
 }
 
-Result<std::string> Unpack(std::string_view packed, std::size_t size) {
+Result<std::string> Unpack(std::string_view first, std::string_view packed,
+                           std::size_t size) {
+  std::unique_ptr<ZSTD_DCtx, decltype(&ZSTD_freeDCtx)> context(
+      ZSTD_createDCtx(), &ZSTD_freeDCtx);
+  ZSTD_DCtx_refPrefix(context.get(), first.data(), first.size());
   std::string whole(size, '\0');
-  std::size_t got =
-      ZSTD_decompress(whole.data(), size, packed.data(), packed.size());
+  std::size_t got = ZSTD_decompressDCtx(context.get(), whole.data(), size,
+                                        packed.data(), packed.size());
   if (ZSTD_isError(got) != 0 || got != size) {
     return Fail(ErrorCode::kProtocol, "the programs were damaged on their way");
   }
@@ -186,6 +191,8 @@ Result<std::shared_ptr<const std::string>> Programs::Parcel() {
   ZSTD_CCtx_setParameter(context.get(), ZSTD_c_checksumFlag, 1);
   // They share much of their code, which is further apart than usual.
   ZSTD_CCtx_setParameter(context.get(), ZSTD_c_enableLongDistanceMatching, 1);
+  ZSTD_CCtx_refPrefix(context.get(), all_[0].bytes.data(),
+                      all_[0].bytes.size());
   std::string packed(ZSTD_compressBound(whole.size()), '\0');
   std::size_t size = ZSTD_compress2(context.get(), packed.data(), packed.size(),
                                     whole.data(), whole.size());
@@ -210,7 +217,8 @@ Status UnpackPrograms(const std::string& from, const std::string& to) {
   SSI_ASSIGN(std::string parcel, ReadFile(first, kLargest));
   SSI_ASSIGN(Trailer trailer, ReadTrailer(parcel));
   SSI_ASSIGN(std::string whole,
-             Unpack(std::string_view(parcel).substr(trailer.first_size,
+             Unpack(std::string_view(parcel).substr(0, trailer.first_size),
+                    std::string_view(parcel).substr(trailer.first_size,
                                                     trailer.packed_size),
                     trailer.whole_size));
   std::string_view rest = whole;

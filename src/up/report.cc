@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/files.h"
 #include "base/unique_fd.h"
 
 namespace ssi::up {
@@ -26,6 +27,13 @@ void Report::Line(const std::string& text) {
 void Report::Failure(const std::string& text) {
   Progress("");
   WriteTo(STDERR_FILENO, "ssictl: " + text + "\n");
+}
+
+void Report::Copying(std::size_t size) {
+  if (!std::exchange(told_copying_, true)) {
+    Line("copying the programs to where they are missing: " + FormatSize(size) +
+         " each");
+  }
 }
 
 void Report::NoLocks(const std::string& path) {

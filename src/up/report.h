@@ -2,6 +2,7 @@
 #define SSI_UP_REPORT_H_
 
 #include <chrono>
+#include <cstddef>
 #include <string>
 
 namespace ssi::up {
@@ -27,6 +28,8 @@ class Report {
   void Line(const std::string& text);
   // On standard error: what has not worked.
   void Failure(const std::string& text);
+  // That the programs are copied now, of so many bytes; only the first time.
+  void Copying(std::size_t size);
   // That the file system of `path` has no locks; only the first time.
   void NoLocks(const std::string& path);
   // In place of the last one; empty: nothing is shown.
@@ -34,6 +37,7 @@ class Report {
 
  private:
   bool shows_progress_;
+  bool told_copying_ = false;
   bool told_no_locks_ = false;
   std::string shown_;
 };

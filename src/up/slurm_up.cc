@@ -167,6 +167,18 @@ class SlurmRise {
     return step;
   }
 
+  // What fails, is told there.
+  void Copy(std::string_view bytes, SrunStep& step) {
+    constexpr std::size_t kPart = std::size_t{1} << 18;
+    report_.Copying(bytes.size());
+    for (std::size_t sent = 0;
+         sent < bytes.size() && step.Send(bytes.substr(sent, kPart));
+         sent += kPart) {
+      report_.Progress(fmt::format("copying the programs ({} %)",
+                                   100 * sent / bytes.size()));
+    }
+  }
+
   bool Install() {
     auto parcel = programs_->Parcel();
     auto step = StartStep(missing_, NodeScript::Task::kInstall);
@@ -175,7 +187,7 @@ class SlurmRise {
               parcel ? step.error().message : parcel.error().message);
       return false;
     }
-    (void)step->Send(FirstLine({}) + **parcel);  // what fails, is told there
+    Copy(FirstLine({}) + **parcel, *step);
     step->EndInput();
     Waiting open(missing_.begin(), missing_.end());
     Await(*step, open, Word::kEnded, kInstallLimit, [](const auto&) {});

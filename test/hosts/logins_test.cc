@@ -87,11 +87,14 @@ TEST_CASE("a password is asked for once", "[hosts][sample]") {
         kill -HUP $(pgrep -o -x sshd) &&
         until [ $(grep -c 'listening on 0' /run/sshd.log) = 2 ]; do :; done)");
   }
+  hosts.Do({"cable", "b", "rate=100"});  // long enough for progress
   WriteOn(hosts, "a", "at-terminal", kAtTerminal);
   auto shown = hosts.Must("a", "python3 at-terminal ssictl up b c");
   INFO(shown);
   CHECK(CountOf("assword", shown) == 1);
   CHECK_THAT(shown, Contains("Password for b, c ") && !Contains("sesame"));
+  CHECK(CountOf("MiB each", shown) == 1);
+  CHECK_THAT(shown, Contains("b: copying the programs ("));
   CHECK(hosts.SsidOf("c") != 0);
 
   // Two logins there: to end it, and to remove it.
