@@ -27,7 +27,8 @@ constexpr std::array kTroubles = {
                "noexec, set XDG_CACHE_HOME there to a folder on another one"},
     FarTrouble{"logout",
                "it ends what you started when you log out ({0} of systemd): "
-               "say `loginctl enable-linger` there, once"},
+               "say `loginctl enable-linger` there, once, or ask its "
+               "administrator to"},
     FarTrouble{"start", "ssid does not start there: {0}"},
     FarTrouble{"cluster",
                "{0}: end it there first (`{1} leave`, or `{1} local down`)"},
