@@ -1,4 +1,8 @@
-find_package(Catch2 2.13 REQUIRED)   # Debian 12: version 2, own main below
+find_package(Catch2 REQUIRED)   # Debian 12: version 2, own main below
+if(Catch2_VERSION VERSION_GREATER_EQUAL 3)
+  target_include_directories(Catch2::Catch2 SYSTEM INTERFACE
+                             ${CMAKE_CURRENT_SOURCE_DIR}/support/catch3)
+endif()
 include(Catch)
 
 add_library(ssi_test_main OBJECT support/main.cc)

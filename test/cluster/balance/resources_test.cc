@@ -11,7 +11,7 @@ namespace ssi::test {
 namespace {
 
 using namespace std::chrono_literals;
-using Catch::Matchers::Contains;
+using Catch::Contains;
 
 // A program of the owner of node 2.
 Child OwnersLoop() {
