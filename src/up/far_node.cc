@@ -11,6 +11,7 @@
 #include "base/clock.h"
 #include "base/paths.h"
 #include "node/check.h"
+#include "node/check_table.h"
 #include "node/control_client.h"
 #include "node/self.h"
 #include "proto/key_line.h"
@@ -119,11 +120,18 @@ int SayUp(const wire::NodeInfo& self, const char* how,
 }
 
 // The first thing without which no guest can come here; empty: none is missing.
-std::string LackForGuests() {
-  const auto results = RunChecks();
-  const auto lack = std::ranges::find_if(results, [](const auto& result) {
-    return result.required && result.state == CheckResult::kMissing;
-  });
+std::string LackForGuests(const wire::NodeInfo& self) {
+  // Its ssid knows whether a weak sandbox will do.
+  const bool has_sandbox = self.sandbox() != "none";
+  std::vector<CheckRow> rows;
+  std::ranges::copy_if(
+      CheckTable(), std::back_inserter(rows), [has_sandbox](const auto& row) {
+        return (row.need == Need::kRequired || row.need == Need::kForGuests) &&
+               !(has_sandbox && row.id == "sandbox");
+      });
+  const auto results = RunChecks(rows);
+  const auto lack =
+      std::ranges::find(results, CheckResult::kMissing, &CheckResult::state);
   return lack == results.end() ? "" : lack->what;
 }
 
@@ -142,7 +150,7 @@ int ComeUp(const NodeStart& start) {
     (void)EndSsid(**ssid, 1);  // nobody would know of it
     return SayFailed("join", sight.trouble);
   }
-  return SayUp(*self, "started", LackForGuests());
+  return SayUp(*self, "started", LackForGuests(*self));
 }
 
 int TakeRunning(const NodeStart& start, const RunningSsid& ssid,
