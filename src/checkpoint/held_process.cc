@@ -60,25 +60,13 @@ Result<std::unique_ptr<HeldProcess>> HeldProcess::HoldThread(HostPid thread) {
     stop = Fail(stop->Dead() ? ErrorCode::kGone : ErrorCode::kSystem,
                 "process {} is not stopped: {}", Raw(thread), stop->Describe());
   }
-  const Sequence sequence = stop ? SequenceOf(tracee) : Sequence{};
   auto injector = stop ? Injector::Begin(tracee, instruction)
                        : std::unexpected(stop.error());
   if (!injector) {
     (void)tracee.Detach();
     return std::unexpected(injector.error());
   }
-  return std::unique_ptr<HeldProcess>(
-      new HeldProcess(tracee, *injector, sequence));
-}
-
-HeldProcess::Sequence HeldProcess::SequenceOf(const Tracee& tracee) {
-  constexpr std::uint64_t kToldAt = 8;  // rseq_cs in uapi/linux/rseq.h
-  auto rseq = tracee.GetRseq();
-  if (!rseq || rseq->area == 0) {
-    return {};
-  }
-  const RemoteAddr at{rseq->area + kToldAt};
-  return {at, ReadObject<std::uint64_t>(tracee.pid(), at).value_or(0)};
+  return std::unique_ptr<HeldProcess>(new HeldProcess(tracee, *injector));
 }
 
 HeldProcess::~HeldProcess() {
@@ -91,10 +79,6 @@ HeldProcess::~HeldProcess() {
     (void)tracee_.SetSignalMask(injector_.saved_mask());
   } else {
     (void)injector_.End();
-  }
-  // Our calls were outside of the sequence, and so the kernel has forgotten it.
-  if (sequence_.told != 0) {
-    (void)WriteObject(tracee_.pid(), sequence_.told_at, sequence_.told);
   }
   if (after_) {
     (void)tracee_.SetRegisters(*after_);

@@ -68,21 +68,12 @@ class HeldProcess {
                                    std::uint64_t number, const CallArgs& args);
 
  private:
-  // Where a thread tells the kernel that it is in a sequence of instructions
-  // which must begin anew if it is interrupted (rseq(2)), and what it told.
-  struct Sequence {
-    RemoteAddr told_at{};
-    std::uint64_t told = 0;
-  };
-  HeldProcess(const Tracee& tracee, const Injector& injector,
-              const Sequence& sequence)
-      : tracee_(tracee), injector_(injector), sequence_(sequence) {}
-  static Sequence SequenceOf(const Tracee& tracee);
+  HeldProcess(const Tracee& tracee, const Injector& injector)
+      : tracee_(tracee), injector_(injector) {}
   Result<RemoteAddr> PlaceText(const std::string& text);
 
   Tracee tracee_;
   Injector injector_;
-  Sequence sequence_;
   RemoteAddr space_{};              // a page for arguments; 0: not made yet
   std::optional<Registers> after_;  // in the place of those that it had
   bool goes_on_ = false;

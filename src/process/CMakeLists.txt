@@ -9,5 +9,5 @@ ssi_library(process
           sched_time.cc signal_order.cc signal_queues.cc signal_state.cc socket_state.cc
           stat_fields.cc status_text.cc stop_again.cc stop_storm.cc
           thread_call.cc threads.cc tracee.cc trap_action.cc vdso.cc vmas.cc
-          wait_status.cc write_tracker.cc
+          wait_status.cc write_tracker.cc abort_sequence.cc
   DEPS ssi::base)

@@ -14,6 +14,7 @@
 
 #include "base/files.h"
 #include "base/taken_away.h"
+#include "process/abort_sequence.h"
 #include "process/cpu_features.h"
 #include "process/injector.h"
 #include "process/memory.h"
@@ -35,36 +36,6 @@ constexpr std::uint64_t kArchGetCpuid = 0x1011;
 // The private expedited kinds: plain, with SYNC_CORE, with RSEQ.
 constexpr std::int64_t kAllPrivateBarriers = 1 << 4 | 1 << 6 | 1 << 8;
 
-// struct rseq (uapi/linux/rseq.h): rseq_cs is at 8.
-constexpr std::uint64_t kRseqCsOffset = 8;
-struct RseqCriticalSection {
-  std::uint32_t version;
-  std::uint32_t flags;
-  std::uint64_t start_ip;
-  std::uint64_t post_commit_offset;
-  std::uint64_t abort_ip;
-};
-static_assert(sizeof(RseqCriticalSection) == 32);
-
-Status AbortCriticalSection(const Tracee& tracee, ThreadImage& thread) {
-  RemoteAddr pointer = RemoteAddr{thread.rseq.area + kRseqCsOffset};
-  SSI_ASSIGN(auto section_at, ReadObject<std::uint64_t>(tracee.pid(), pointer));
-  if (section_at == 0) {
-    return {};
-  }
-  auto section =
-      ReadObject<RseqCriticalSection>(tracee.pid(), RemoteAddr{section_at});
-  if (!section) {
-    return {};  // the kernel would kill it with SIGSEGV; that is its own affair
-  }
-  if (Raw(thread.registers.ip()) - section->start_ip <
-      section->post_commit_offset) {
-    thread.registers.set_ip(RemoteAddr{section->abort_ip});
-    SSI_TRY(tracee.SetRegisters(thread.registers));
-  }
-  return WriteObject<std::uint64_t>(tracee.pid(), pointer, 0);
-}
-
 Status CaptureRseq(const Tracee& tracee, ThreadImage& thread) {
   auto rseq = tracee.GetRseq();
   if (!rseq && rseq.error().code == ErrorCode::kUnsupported) {
@@ -74,8 +45,7 @@ Status CaptureRseq(const Tracee& tracee, ThreadImage& thread) {
     return std::unexpected(rseq.error());
   }
   thread.rseq = *rseq;
-  return thread.rseq.area == 0 ? Status()
-                               : AbortCriticalSection(tracee, thread);
+  return AbortSequence(tracee, thread.rseq, thread.registers);
 }
 
 Status CaptureRobustList(HostPid pid, ThreadImage& thread) {

@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "process/abort_sequence.h"
 #include "process/memory.h"
 #include "process/signal_queues.h"
 #include "process/stop_again.h"
@@ -66,6 +67,11 @@ Status RunToResult(const Tracee& tracee, bool& stop_pending,
 Result<Injector> Injector::Begin(const Tracee& tracee,
                                  RemoteAddr syscall_instruction) {
   SSI_ASSIGN(auto saved, tracee.GetRegisters());
+  // No sequence has a system call in it.
+  if (!saved.InCall()) {
+    (void)AbortSequence(tracee, tracee.GetRseq().value_or(RseqConfiguration{}),
+                        saved);
+  }
   SSI_ASSIGN(auto mask, tracee.GetSignalMask());
   // Without a mask a SIGWINCH makes the stop after a step a delivery stop.
   SSI_TRY(tracee.SetSignalMask(MaskForCalls(tracee)));
