@@ -49,7 +49,7 @@ void AwaitWitness(pid_t front) {
   REQUIRE(Eventually(
       [front] {
         return std::ranges::any_of(ChildrenOf(front), [](pid_t pid) {
-          return NameOf(pid) == "signal-witness";
+          return NameOf(pid) == "ssi-signals";
         });
       },
       30s));
@@ -57,7 +57,10 @@ void AwaitWitness(pid_t front) {
 
 // As psutil and htop do it.
 void ToTree(pid_t root, int signal, bool root_first) {
-  auto tree = DescendantsOf(root);
+  auto tree = ChildrenOf(root);  // the witness, too
+  for (std::size_t i = 0; i < tree.size(); ++i) {
+    std::ranges::copy(ChildrenOf(tree[i]), std::back_inserter(tree));
+  }
   tree.insert(root_first ? tree.begin() : tree.end(), root);
   for (pid_t pid : tree) {
     ::kill(pid, signal);
@@ -104,7 +107,7 @@ TEST_CASE("a signal that a script sends to its own group") {
              " >out & "
              "until grep -q ready out; do sleep 0.01; done 2>/dev/null; "
              "until cat $(sed 's,[0-9][0-9]*,/proc/&/comm,g' "
-             "/proc/$!/task/$!/children) /dev/null | grep -q witness; do "
+             "/proc/$!/task/$!/children) /dev/null | grep -q signals; do "
              "sleep 0.01; done; "
              "kill -TERM 0; kill -INT 0; kill -USR1 $!; wait $!; exit $?"});
     spawn.folder = cluster.folder();
