@@ -68,6 +68,25 @@ std::vector<HostPid> AllProcesses() {
   return all;
 }
 
+// Those in which a program was started with this TMPDIR, but for our own.
+std::set<std::string> NamespacesWith(const std::string& temporary,
+                                     const std::vector<HostPid>& all) {
+  const std::string own = NamespaceOf(HostPid{::getpid()});
+  const std::string entry = '\0' + ("TMPDIR=" + temporary) + '\0';
+  std::set<std::string> found;
+  for (HostPid pid : all) {
+    std::string its = NamespaceOf(pid);
+    if (its.empty() || its == own || found.contains(its)) {
+      continue;
+    }
+    auto variables = ReadFile(fmt::format("/proc/{}/environ", Raw(pid)));
+    if (variables && ('\0' + *variables).contains(entry)) {
+      found.insert(std::move(its));
+    }
+  }
+  return found;
+}
+
 bool IsBelowThisProcess(HostPid process) {
   while (Raw(process) > 1 && Raw(process) != ::getpid()) {
     process = HostPid{ParentOf(process)};
@@ -118,12 +137,23 @@ void OtherWriters::LookAtProcess(HostPid process, bool is_caller) {
   }
 }
 
-void OtherWriters::Look(HostPid job) {
+void OtherWriters::Look(const std::string& temporary, HostPid job) {
   const std::set<pid_t> callers = Callers();
-  const std::string jobs = Raw(job) > 0 ? NamespaceOf(job) : "";
-  for (HostPid pid : AllProcesses()) {
-    if (jobs.empty() || NamespaceOf(pid) != jobs) {
-      LookAtProcess(pid, callers.contains(Raw(pid)));
+  const std::vector<HostPid> all = AllProcesses();
+  const std::set<std::string> jobs = Raw(job) > 0
+                                         ? std::set{NamespaceOf(job)}
+                                         : NamespacesWith(temporary, all);
+  // Its streams are held by who has made its space, and by its home end.
+  std::set<pid_t> of_job;
+  for (HostPid pid : jobs.empty() ? std::vector<HostPid>() : all) {
+    if (jobs.contains(NamespaceOf(pid))) {
+      of_job.insert({Raw(pid), ParentOf(pid)});
+    }
+  }
+  for (HostPid pid : all) {
+    const bool is_caller = callers.contains(Raw(pid));
+    if (is_caller || (!of_job.contains(Raw(pid)) && !IsBelowThisProcess(pid))) {
+      LookAtProcess(pid, is_caller);
     }
   }
   for (const auto& name : NamesOfSockets()) {

@@ -20,8 +20,9 @@ class OtherWriters {
  public:
   // Adds what they have open now: files, also as memory, named pipes and
   // sockets, and the folders that they work in. `job`: a process in its
-  // namespaces; 0: nothing of it runs.
-  void Look(HostPid job = {});
+  // namespaces; 0: it is not here. It may be on another node of this machine
+  // then, or end there: it is known by `temporary`, its TMPDIR.
+  void Look(const std::string& temporary, HostPid job = {});
 
   [[nodiscard]] bool Have(const std::string& path) const;
   // The same without who has started this process and waits for it, as a shell

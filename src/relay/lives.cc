@@ -200,7 +200,7 @@ Status Lives::PrepareNext() {
 }
 
 Status Lives::SettleFiles(const TellUser& tell) {
-  others_.Look();
+  others_.Look(temporary_->path());
   SSI_TRY(
       restarted_->SettleFiles(*options_.checkpoints.restart, tell, others_));
   if (!went_back_) {
@@ -401,7 +401,8 @@ Result<std::optional<Lives::Life>> Lives::RunOne(Life life) {
   };
   relay.on_saved = [this, &life] {
     if (options_.saving.goes_back()) {
-      others_.Look(life.space ? life.space->init() : HostPid{});
+      others_.Look(temporary_->path(),
+                   life.space ? life.space->init() : HostPid{});
     }
   };
   relay.Run();
