@@ -366,7 +366,9 @@ std::string ResultOf(const Call& call, const std::array<long, 6>& arguments,
   if (call.row.name[0] == '~') {
     return "ok";
   }
-  if (number == SYS_getppid && result == parent) {
+  constexpr long kGetppidOf32Bits = 64;
+  if ((number == SYS_getppid || number == kGetppidOf32Bits) &&
+      result == parent) {
     return "parent";  // which may lead the group, or not
   }
   if (result == self || result == group || result == parent) {
