@@ -107,9 +107,15 @@ if(SSI_SANITIZE)
 endif()
 
 # Code for which no call and no move waits is compiled in two thirds of the time.
+set(SSI_COLD -O1)
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU"
+   AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 13)
+  # As with -O2: else it does not take the precompiled header.
+  list(APPEND SSI_COLD -munroll-only-small-loops -mvzeroupper)
+endif()
 function(ssi_cold target)
   target_compile_options(${target} PRIVATE
-    $<$<AND:$<COMPILE_LANGUAGE:CXX>,$<CONFIG:Release,RelWithDebInfo>>:-O1>)
+    "$<$<AND:$<COMPILE_LANGUAGE:CXX>,$<CONFIG:Release,RelWithDebInfo>>:${SSI_COLD}>")
 endfunction()
 
 # ssi_library(<name> [COLD] SOURCES a.cc b.cc DEPS ssi::x ... [ALONE b.cc]): one

@@ -6,5 +6,5 @@ ssi_library(base
   DEPS Threads::Threads Boost::headers)
 # Both are compiled in log_impl.cc.
 set_source_files_properties(log_impl.cc PROPERTIES
-  COMPILE_OPTIONS $<$<CONFIG:Release,RelWithDebInfo>:-O1>)
+  COMPILE_OPTIONS "$<$<CONFIG:Release,RelWithDebInfo>:${SSI_COLD}>")
 target_compile_definitions(ssi_base PUBLIC SPDLOG_FMT_EXTERNAL SPDLOG_COMPILED_LIB)

@@ -18,7 +18,7 @@
 #include <spdlog/spdlog-inl.h>
 
 namespace fmt::detail {
-#if FMT_VERSION < 100000
+#if FMT_VERSION < 110000  // from then on it is no template
 template void vformat_to<char>(buffer<char>&, string_view, format_args,
                                locale_ref);
 #endif
