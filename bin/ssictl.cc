@@ -267,7 +267,8 @@ void AddCluster(CLI::App& app, int& status) {
   auto address = std::make_shared<std::string>();
   auto* join = app.add_subcommand(
       "join", "Let the ssid of this node join a cluster, by any member");
-  join->add_option("HOST:PORT", *address, "Where a member listens")->required();
+  join->add_option("ADDRESS", *address, "HOST:PORT where a member listens")
+      ->required();
   join->callback([address, &status] {
     Request request;
     request.mutable_join()->set_address(*address);
