@@ -1,5 +1,6 @@
-// Computes, and counts the signals that reach it, until SIGUSR1: then it says
-// how many of each have come.
+// Computes, and counts the signals that reach it, until SIGPROF: then it says
+// how many of each have come. Of signals that are pending together the lowest
+// number comes first, so that one overtakes none of the others.
 #include <signal.h>
 
 #include "guest.h"
@@ -15,7 +16,7 @@ void Count(int signal) {
 }  // namespace
 
 int main() {
-  for (int signal : {SIGHUP, SIGINT, SIGQUIT, SIGTERM, SIGALRM, SIGUSR1}) {
+  for (int signal : {SIGHUP, SIGINT, SIGQUIT, SIGTERM, SIGALRM, SIGPROF}) {
     struct sigaction action {};
     action.sa_handler = Count;
     action.sa_flags = SA_RESTART;
@@ -23,7 +24,7 @@ int main() {
   }
   puts("ready");
   fflush(stdout);
-  while (counts[SIGUSR1] == 0) {
+  while (counts[SIGPROF] == 0) {
   }
   printf("HUP %d INT %d QUIT %d TERM %d ALRM %d\n", counts[SIGHUP],
          counts[SIGINT], counts[SIGQUIT], counts[SIGTERM], counts[SIGALRM]);

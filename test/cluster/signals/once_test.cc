@@ -35,7 +35,7 @@ struct Counted {
   [[nodiscard]] std::string Said() const { return ReadAllOf(out); }
   // Also what is still on its way through ssirun comes before this.
   std::string End() {
-    child.Kill(SIGUSR1);
+    child.Kill(SIGPROF);
     INFO(Said());
     CHECK(Describe(child.Wait(30s)) == "exit 0");
     return Said();
@@ -109,7 +109,7 @@ TEST_CASE("a signal that a script sends to its own group") {
              "until cat $(sed 's,[0-9][0-9]*,/proc/&/comm,g' "
              "/proc/$!/task/$!/children) /dev/null | grep -q signals; do "
              "sleep 0.01; done; "
-             "kill -TERM 0; kill -INT 0; kill -USR1 $!; wait $!; exit $?"});
+             "kill -TERM 0; kill -INT 0; kill -PROF $!; wait $!; exit $?"});
     spawn.folder = cluster.folder();
     spawn.new_session = true;
     Child script(spawn);
@@ -139,7 +139,7 @@ TEST_CASE("keys of a terminal, with a shell and without", "[sample]") {
     REQUIRE(terminal.Await("^C"));
     terminal.Type("\x1c");  // not before: each empties what is not read yet
     REQUIRE(terminal.Await("^\\"));
-    ::kill(front, SIGUSR1);
+    ::kill(front, SIGPROF);
     CHECK(terminal.Await("INT 1 QUIT 1 TERM 0"));
   }
 }
