@@ -107,8 +107,10 @@ void HomeMachine::OnMoveRequested(const MoveRequested& request, Actions& out) {
   Ask ask = request.ask;
   ask.move = move_.id;
   state_ = State::kAsking;
-  timer_.Start(TimerKind::kAsk, kAskLimit, out);
+  // In this order: what home reads to describe the process is not the target's
+  // time.
   out.push_back(Send{Role::kTarget, std::move(ask)});
+  timer_.Start(TimerKind::kAsk, kAskLimit, out);
 }
 
 void HomeMachine::OnSecondRequest(const MoveRequested& request, Actions& out) {

@@ -156,7 +156,7 @@ void MappedFiles::LearnHash(std::uint32_t id, HashCache& hashes,
                             std::uint64_t limit) {
   auto entry = entries_.find(id);
   if (entry == entries_.end() || entry->second.file.inode == 0 ||
-      !entry->second.file.sha256.empty()) {
+      entry->second.file.shared || !entry->second.file.sha256.empty()) {
     return;
   }
   if (auto hash = hashes.HashOf(entry->second.fd->get(), limit)) {

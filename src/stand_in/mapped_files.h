@@ -42,6 +42,7 @@ class MappedFiles {
   // What a move compares; of a larger file the part that is mapped is sent.
   static constexpr std::uint64_t kMostHashed = std::uint64_t{256} << 20;
   // Fills in its SHA-256, if it can be had and it is not larger than `limit`.
+  // Not of what is mapped shared: no other file can stand for that.
   void LearnHash(std::uint32_t id, HashCache& hashes, std::uint64_t limit);
   [[nodiscard]] const MappedFile* Get(std::uint32_t id) const;
   // Those that are not kept in the stand-in.

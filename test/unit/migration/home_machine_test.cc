@@ -31,8 +31,8 @@ HomeMachine Onward() {
 TEST_CASE("home: a departure from the request to the end", "[migration]") {
   HomeMachine home = Departure();
   CHECK(Play(home, {kRequest}) ==
-        Lines{"start timer ask",
-              "send ASK 6000000 bytes (load of A is 300) to target"});
+        Lines{"send ASK 6000000 bytes (load of A is 300) to target",
+              "start timer ask"});
   CHECK(Play(home, {kAccept}) ==
         Lines{"stop timer ask", "start timer commit", "send FREEZE to source"});
   CHECK(Play(home, {kHeld}).empty());
