@@ -17,12 +17,25 @@
 #include <exception>
 #include <filesystem>
 #include <fstream>
+#include <mutex>
+#include <set>
 #include <sstream>
 #include <utility>
 
 namespace ssi::test {
 
 namespace {
+
+// Those of all TemporaryFolders: a test that is skipped does not unwind.
+struct Folders {
+  std::mutex mutex;
+  std::set<std::string> paths;
+};
+
+Folders& LivingFolders() {
+  static Folders folders;
+  return folders;
+}
 
 void Redirect(const std::string& path, int fd, int flags) {
   if (!path.empty()) {
@@ -158,6 +171,11 @@ std::string ReadAllOf(const std::string& path) {
 void SkipTest(const std::string& why) {
   constexpr int kSkipped = 77;  // test/CMakeLists.txt
   (void)std::fprintf(stderr, "skipped: %s\n", why.c_str());
+  const std::lock_guard lock(LivingFolders().mutex);
+  for (const auto& path : LivingFolders().paths) {
+    std::error_code ignored;
+    std::filesystem::remove_all(path, ignored);
+  }
   std::_Exit(kSkipped);
 }
 
@@ -171,6 +189,8 @@ void SkipTestWithout(const std::string& program) {
 TemporaryFolder::TemporaryFolder() : exceptions_(std::uncaught_exceptions()) {
   std::string name = TemporaryName("ssi-test");
   path_ = ::mkdtemp(name.data()) == nullptr ? "" : name;
+  const std::lock_guard lock(LivingFolders().mutex);
+  LivingFolders().paths.insert(path_);
 }
 
 TemporaryFolder::~TemporaryFolder() {
@@ -181,6 +201,8 @@ TemporaryFolder::~TemporaryFolder() {
   } else {
     (void)std::fprintf(stderr, "kept for you: %s\n", path_.c_str());
   }
+  const std::lock_guard lock(LivingFolders().mutex);
+  LivingFolders().paths.erase(path_);
 }
 
 std::vector<pid_t> ChildrenOf(pid_t pid) {
