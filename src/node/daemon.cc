@@ -33,7 +33,6 @@ Daemon::Daemon(Loop& loop, DaemonOptions options, proto::Key key)
 Daemon::~Daemon() = default;
 
 Status Daemon::Start() {
-  options_.sandbox = ChooseSandbox(options_);
   SSI_ASSIGN(signals_,
              SignalSource::Make(
                  loop_, {SIGCHLD, SIGTERM, SIGINT, SIGHUP, SIGUSR1, SIGUSR2},

@@ -15,6 +15,7 @@
 #include "base/log.h"
 #include "base/paths.h"
 #include "node/daemon.h"
+#include "node/self.h"
 #include "proto/key_line.h"
 
 namespace ssi {
@@ -70,6 +71,10 @@ Result<proto::Key> ReadKey(const std::string& path) {
 }
 
 Status Serve(DaemonOptions options, const UniqueFd& background) {
+  // Tried first: a child of what is not dumpable may not write its own uid_map
+  // (proc(5)), unless it is root's.
+  const auto sandbox = StrongestSandbox(
+      options.weak_sandbox ? SandboxKind::kFilter : SandboxKind::kLandlock);
   SSI_ASSIGN(proto::Key key, ReadKey(options.key_path));
   // Nobody reads the key out of its memory.
   ::prctl(PR_SET_DUMPABLE, 0);
@@ -83,6 +88,7 @@ Status Serve(DaemonOptions options, const UniqueFd& background) {
   if (background.valid()) {
     SSI_ASSIGN(terminal, DetachStdio(log_path));
   }
+  options.sandbox = AnnounceSandbox(sandbox);
   Daemon daemon(loop, std::move(options), std::move(key));
   if (auto started = daemon.Start(); !started) {
     if (terminal.valid()) {

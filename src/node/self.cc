@@ -60,9 +60,7 @@ wire::NodeInfo DescribeSelf(const DaemonOptions& options,
   return info;
 }
 
-std::string ChooseSandbox(const DaemonOptions& options) {
-  auto kind = StrongestSandbox(options.weak_sandbox ? SandboxKind::kFilter
-                                                    : SandboxKind::kLandlock);
+std::string AnnounceSandbox(const Result<SandboxKind>& kind) {
   if (!kind) {
     spdlog::warn(
         "no guest can compute here, for want of a sandbox ({}): ssictl "

@@ -3,6 +3,7 @@
 
 #include "node/options.h"
 #include "proto/control.pb.h"
+#include "remote/sandbox_kind.h"
 
 namespace ssi {
 
@@ -11,8 +12,8 @@ std::string HostName();
 // What this node says of itself when it meets another.
 wire::NodeInfo DescribeSelf(const DaemonOptions& options,
                             const std::string& address);
-// The strongest that works and is allowed, for DaemonOptions::sandbox.
-std::string ChooseSandbox(const DaemonOptions& options);
+// Tells the log what is weak or missing. Gives the word for wire::NodeInfo.
+std::string AnnounceSandbox(const Result<SandboxKind>& kind);
 // Bytes that it has, as far as it may use them.
 std::uint64_t MemoryTotal(const DaemonOptions& options);
 // Of the machine or, where that has less left, of the own control group.
