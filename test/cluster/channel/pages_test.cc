@@ -86,6 +86,9 @@ class MappedByUs {
 
 TEST_CASE("a program away sees what others write to a file by a mapping",
           "[sample][channel]") {
+  if (::access("/dev/fuse", R_OK | W_OK) != 0) {
+    SkipTest("this user may not open /dev/fuse");
+  }
   Cluster cluster;
   const std::string file = cluster.folder() + "/file";
   MappedByUs ours(file);
