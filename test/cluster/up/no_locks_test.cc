@@ -1,5 +1,6 @@
 // Home folders on file systems without flock(2), like Lustre and NFS 3: played.
 #include <cerrno>
+#include <csignal>
 #include <filesystem>
 #include <fstream>
 
@@ -73,6 +74,9 @@ TEST_CASE("a job with checkpoints goes on without locks, but not twice",
       20s));
   CHECK_THAT(without_locks({"--restart", saved}).err,
              Contains("runs already") && Contains("as process " + pid));
+  // One that is killed leaves its TMPDIR for a restart.
+  job.front().Kill(SIGTERM);
+  CHECK(job.front().Wait(20s));
 }
 
 }  // namespace
