@@ -40,6 +40,7 @@ struct PostedWriter::State {
   std::deque<Job> jobs;  // guarded by mutex, with the one that is being made
   bool asked = false;    // guarded by mutex: who waits is to be told
   bool over = false;     // guarded by mutex
+  unsigned untold = 0;   // guarded by mutex: failures on their way to the loop
   std::map<int, int> failed;  // guarded by mutex: numbers, and with what
 };
 
@@ -84,7 +85,7 @@ void PostedWriter::Forgive(int number) {
 
 bool PostedWriter::Idle() const {
   const std::scoped_lock lock(state_->mutex);
-  return state_->jobs.empty();
+  return state_->jobs.empty() && state_->untold == 0;
 }
 
 void PostedWriter::WhenIdle() {
@@ -131,7 +132,12 @@ void PostedWriter::State::MakeNext(std::unique_lock<std::mutex>& lock) {
   }
   if (error != 0) {
     failed[job.number] = error;
+    ++untold;
     Tell([this, number = job.number, error, left] {
+      {
+        const std::scoped_lock told(mutex);
+        --untold;
+      }
       hooks.failed(number, error, left);
     });
   }

@@ -39,6 +39,7 @@ class PostedWriter {
   void Write(UniqueFd file, int number, std::optional<std::uint64_t> offset,
              std::span<const std::byte> data);
   void Forgive(int number);
+  // All have been made, and the loop has heard of each that has failed.
   [[nodiscard]] bool Idle() const;
   void WhenIdle();
 
