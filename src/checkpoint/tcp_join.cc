@@ -159,17 +159,26 @@ Status Join::All(const Manifest& manifest) {
     }
   }
   for (const auto& [saved, listener] : listeners_) {
+    listener.Prefer(std::nullopt);
     listener.Set(kReusePort, saved->reuses_port() ? 1 : 0);
   }
   return {};
 }
 
-// What is bound next may have their ports.
+// What is bound next may have their ports. The same job may listen there still,
+// before it leaves this machine: were a connection offered to that one, and it
+// went on after all, it would have it twice.
 Status Join::TakeListeners(const Manifest& manifest) {
   for (const auto& saved : manifest.listeners()) {
     SSI_ASSIGN(TcpSocket listener,
                TcpSocket::Take(HostPid{saved.pid()}, saved.fd()));
     listener.Set(kReusePort, 1);
+    const auto all = std::ranges::count_if(lines_, [&](const TcpLine& line) {
+      return line.state == TCP_LISTEN && line.own == AddressOf(saved);
+    });
+    if (all > 1) {
+      listener.Prefer(static_cast<unsigned>(all - 1));
+    }
     listeners_.emplace_back(&saved, std::move(listener));
   }
   return {};

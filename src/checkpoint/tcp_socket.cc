@@ -1,5 +1,6 @@
 #include "checkpoint/tcp_socket.h"
 
+#include <linux/filter.h>
 #include <linux/sockios.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
@@ -145,6 +146,17 @@ int TcpSocket::Get(SocketOption option) const {
 
 void TcpSocket::Set(SocketOption option, int value) const {
   ::setsockopt(fd(), option.level, option.name, &value, sizeof value);
+}
+
+void TcpSocket::Prefer(std::optional<unsigned> after) const {
+  if (!after) {
+    Set({SOL_SOCKET, SO_DETACH_REUSEPORT_BPF}, 0);
+    return;
+  }
+  sock_filter answer{BPF_RET | BPF_K, 0, 0, *after};
+  const sock_fprog program{1, &answer};
+  ::setsockopt(fd(), SOL_SOCKET, SO_ATTACH_REUSEPORT_CBPF, &program,
+               sizeof program);
 }
 
 std::string TcpSocket::Congestion() const {

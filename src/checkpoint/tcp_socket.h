@@ -4,6 +4,7 @@
 #include <sys/socket.h>
 
 #include <cstddef>
+#include <optional>
 #include <string>
 
 #include "base/ids.h"
@@ -56,6 +57,11 @@ class TcpSocket {
   [[nodiscard]] Result<std::string> Peek() const;
   // Lets `size` bytes come that nobody reads.
   void MakeRoom(std::size_t size) const;
+
+  // Of a listener that shares its port (SO_REUSEPORT): new connections come to
+  // the one that has begun to listen there after so many others. Nothing: to
+  // any.
+  void Prefer(std::optional<unsigned> after) const;
 
   // As if it were new, but bound.
   void Forget() const;

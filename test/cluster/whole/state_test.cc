@@ -133,6 +133,24 @@ TEST_CASE("ends that nobody has waited for move along", "[sample]") {
   CheckSameMoved({{"perl", "-e", kChildren}, "perl"});
 }
 
+// The nodes are on one machine, where the job that leaves listens still.
+constexpr const char* kNotAccepted = R"(
+use IO::Socket::INET;
+my $listener = IO::Socket::INET->new(LocalAddr => '127.0.0.1', Listen => 50);
+my @clients = map { IO::Socket::INET->new('127.0.0.1:' . $listener->sockport) } 1 .. 12;
+print { $clients[$_] } "client $_\n" for 0 .. $#clients;
+close(open(my $ready, '>', 'ready'));
+select undef, undef, undef, 0.02 until -e 'go';
+$listener->blocking(0);
+while (my $accepted = $listener->accept) {
+  print scalar <$accepted>;
+})";
+
+TEST_CASE("connections that nobody has accepted move along, each once",
+          "[sample]") {
+  CheckSameMoved({{"perl", "-e", kNotAccepted}, "perl"});
+}
+
 // Threads write to memory all the time, and check it.
 TEST_CASE("threads and their memory move whole, again and again", "[sample]") {
   const std::string guest = std::string(SSI_GUEST_DIR) + "/moving_areas";
