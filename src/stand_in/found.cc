@@ -10,14 +10,16 @@ namespace ssi {
 
 namespace {
 
+// Nothing of it is changed while it waits: it can go on without its tracer.
 // Its process ends as one that is away does. Only where it is alone: others of
 // it run untraced, and would end unseen.
-void LetEndForItsParent(const Tracee& thread) {
+void TraceForWait(const Tracee& thread) {
   const HostPid tid = thread.pid();
   auto threads = ThreadsOf(ProcessOf(tid));
-  if (threads && threads->size() == 1) {
-    (void)thread.SetOptions(kHomeOptions | kStopBeforeEnd);
-  }
+  const bool alone = threads && threads->size() == 1;
+  (void)thread.SetOptions(
+      (kHomeOptions & ~static_cast<unsigned long>(PTRACE_O_EXITKILL)) |
+      (alone ? kStopBeforeEnd : 0));
 }
 
 }  // namespace
@@ -28,7 +30,7 @@ bool Found::Hold(const Tracee& thread, const std::optional<WaitLeft>& wait,
   HostPid tid = thread.pid();
   if (wait && wait->IsMadeAgain(registers)) {
     running.insert(tid);
-    LetEndForItsParent(thread);
+    TraceForWait(thread);
     (void)waits.emplace(tid, *wait).first->second.Begin(thread);
     return true;
   }
@@ -59,7 +61,7 @@ bool Found::HoldFromStart(HostPid process, const Tracee& thread, int number,
   Nanos limit = LimitNotKept(process, tid, number, args).value_or(kForEver);
   PendingCall call{static_cast<std::uint64_t>(number), args, limit};
   running.insert(tid);
-  LetEndForItsParent(thread);
+  TraceForWait(thread);
   (void)waits.emplace(tid, WaitLeft{call, now + limit})
       .first->second.Begin(thread);
   return true;

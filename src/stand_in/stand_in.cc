@@ -82,6 +82,8 @@ Status StandIn::Plant(std::vector<Vma> vmas) {
              FindSyscallInstruction(living(), vdso->start, vdso->end));
   syscall_instruction_ = Raw(instruction);
   for (const auto& thread : threads_) {
+    // One that was traced for a wait could outlive us, until now.
+    SSI_TRY(thread->tracee.SetOptions(kHomeOptions));
     // Elsewhere a coarse clock, which has no system call to fall back on, would
     // find zeros for its time pages.
     SSI_TRY(LeaveVdso(thread->tracee, vmas_));
