@@ -25,6 +25,7 @@
 #include "command_line.h"
 #include "execute.h"
 #include "fs/without_links.h"
+#include "job/adopting.h"
 #include "job/explain_report.h"
 #include "job/front.h"
 #include "job/handover.h"
@@ -48,6 +49,8 @@ struct CommandLine {
   bool io_bound = false;
   bool home = false;
   bool explain = false;
+  pid_t adopt = 0;
+  bool beside = false;
   ssi::CheckpointLine checkpoints;
   ssi::batch::Options batch;
   std::set<const CLI::Option*> of_batch;
@@ -108,6 +111,25 @@ void AddBatchOptions(CLI::App& app, CommandLine& line) {
                    "is no terminal")};
 }
 
+// After all others: it goes with none that is for the start of a CMD.
+void AddAdopting(CLI::App& app, CommandLine& line) {
+  auto* adopt =
+      app.add_option("--adopt", line.adopt,
+                     "Without CMD, as `exec ssirun --adopt PID` in the shell "
+                     "that has started PID: makes a job of it where ssictl "
+                     "migrate may not (Yama). A new shell follows")
+          ->type_name("PID")
+          ->check(CLI::PositiveNumber);
+  for (const char* other :
+       {"--on", "--home", "--best", "--explain", "--stats", "--checkpoint",
+        "--restart", "--engine", "--jobs", "--queue"}) {
+    adopt->excludes(other);
+  }
+  app.add_flag("--beside", line.beside, "As ssid starts it")
+      ->needs(adopt)
+      ->group("");
+}
+
 void AddOptions(CLI::App& app, CommandLine& line) {
   app.add_option("-r,--on", line.job.on,
                  "Move CMD to NODE at its entry point; calls that need home "
@@ -150,6 +172,7 @@ void AddOptions(CLI::App& app, CommandLine& line) {
                "Say on stderr what is moved, when and why");
   app.add_flag("--debug", line.job.debug, "Say everything")->group("");
   AddBatchOptions(app, line);
+  AddAdopting(app, line);
   app.add_option("CMD", line.job.command, "Command and its arguments")
       ->required();
   app.prefix_command(false);
@@ -198,9 +221,11 @@ bool NextIsValue(const CLI::App& app, const std::string& word) {
   return false;
 }
 
-bool Restarts(const std::vector<std::string>& words) {
+// It is that of a checkpoint, or runs already.
+bool NeedsNoCommand(const std::vector<std::string>& words) {
   return std::any_of(words.begin(), words.end(), [](const auto& word) {
-    return word == "--restart" || word.starts_with("--restart=");
+    const std::string name = word.substr(0, word.find('='));
+    return name == "--restart" || name == "--adopt";
   });
 }
 
@@ -220,8 +245,8 @@ std::optional<int> Parse(CLI::App& app, CommandLine& line, int argc,
   if (command_at < argc) {
     own.emplace_back(argv[command_at]);  // satisfies the required positional
   }
-  if (command_at >= argc && Restarts(own)) {
-    own.emplace_back("");  // CMD is that of the checkpoint
+  if (command_at >= argc && NeedsNoCommand(own)) {
+    own.emplace_back("");
   }
   std::reverse(own.begin(), own.end());  // CLI11 takes them from the back
   auto ends = ssi::ParseCommandLine(
@@ -279,6 +304,9 @@ std::optional<int> SettleSaving(CommandLine& line) {
 std::optional<int> Settle(CommandLine& line) {
   if (line.home && !line.job.on.empty()) {
     return Complain("--home and --on exclude each other");
+  }
+  if (line.adopt > 0 && !line.job.command.empty()) {
+    return Complain("--adopt takes no CMD: it is for one that runs");
   }
   line.job.bound = line.cpu_bound ? "cpu" : line.io_bound ? "io" : "";
   std::istringstream nodes(line.near);
@@ -394,6 +422,13 @@ int main(int argc, char** argv) {
   }
   if (auto ends = Settle(line)) {
     return *ends;
+  }
+  if (line.adopt > 0) {
+    return line.beside ? ssi::SuperviseBeside(line.job, line.adopt)
+                       : ssi::SuperviseFromAbove(line.job, line.adopt);
+  }
+  if (line.home) {
+    ssi::MarkAsKeptHome();
   }
   if (line.is_batch) {
     line.batch.job_options = OptionsOfJobs(app, line);

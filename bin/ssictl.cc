@@ -198,8 +198,7 @@ void AddWhy(CLI::App& app, int& status) {
   ssi::AddProcess(*why, *process)->required();
   why->add_flag("--json", *json, "As JSON");
   why->callback([json, process, &status] {
-    Request request;
-    request.set_at(process->node);
+    Request request = ssi::RequestAbout(*process);
     request.mutable_why()->set_pid(process->pid);
     status = Ask(request, [&](const Response& response) {
       return PrintText(*json ? ssi::AsJson(response.why())

@@ -14,7 +14,7 @@ namespace ssi {
 namespace {
 
 constexpr const char* kProcessHelp =
-    "Of a process in ssictl ps; PID@NODE: of another node's job; self: the one "
+    "Of any process of yours; PID@NODE: of another node's job; self: the one "
     "that runs ssictl";
 
 NamedProcess ReadProcess(const std::string& text) {
@@ -47,6 +47,13 @@ int Ask(const wire::Request& request,
         std::chrono::milliseconds limit) {
   auto response = AskDaemon(ControlSocketPaths(), request, limit);
   return response ? print(*response) : Complain(response.error().message);
+}
+
+wire::Request RequestAbout(const NamedProcess& process) {
+  wire::Request request;
+  request.set_at(process.node);
+  request.set_any_process(true);
+  return request;
 }
 
 std::string NameOf(const NamedProcess& process) {

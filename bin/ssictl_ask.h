@@ -25,13 +25,15 @@ int Ask(const wire::Request& request,
         const std::function<int(const wire::Response&)>& print,
         std::chrono::milliseconds limit = std::chrono::seconds(10));
 
-// A process of a job whose home is `node`; empty: this node.
+// A process whose home is `node`; empty: this node.
 struct NamedProcess {
   std::int32_t pid = 0;
   std::string node{};
 };
 // Its name among those of all nodes, as AddProcess takes it.
 std::string NameOf(const NamedProcess& process);
+// For the node that has it, without saying yet what is asked.
+wire::Request RequestAbout(const NamedProcess& process);
 // An option PID, which also takes PID@NODE, and "self": the process that runs
 // ssictl.
 CLI::Option* AddProcess(CLI::App& command, NamedProcess& process);

@@ -38,8 +38,7 @@ std::optional<int> ReadSignal(std::string text) {
 int Kill(const std::vector<NamedProcess>& processes, int signal) {
   int worst = 0;
   for (const auto& process : processes) {
-    wire::Request request;
-    request.set_at(process.node);
+    wire::Request request = RequestAbout(process);
     request.mutable_signal()->set_pid(process.pid);
     request.mutable_signal()->set_signal(signal);
     worst =

@@ -17,6 +17,7 @@
 #include "base/paths.h"
 #include "node/control_client.h"
 #include "ssictl_ask.h"
+#include "stand_in/yama.h"
 #include "up/start_ssid.h"
 
 namespace ssi {
@@ -48,8 +49,7 @@ class Journey {
  private:
   void Follow(const NamedProcess& process) {
     constexpr std::chrono::seconds kPeriod{5};
-    wire::Request request;
-    request.set_at(process.node);
+    wire::Request request = RequestAbout(process);
     request.mutable_why()->set_pid(process.pid);
     std::unique_lock lock(mutex_);
     while (!changed_.wait_for(lock, kPeriod, [this] { return over_; })) {
@@ -70,8 +70,7 @@ class Journey {
 
 // To `node`; empty: home.
 int Move(const NamedProcess& process, const std::string& node) {
-  wire::Request request;
-  request.set_at(process.node);
+  wire::Request request = RequestAbout(process);
   request.mutable_move()->set_pid(process.pid);
   request.mutable_move()->set_node(node);
   request.mutable_move()->set_wait(true);
@@ -97,8 +96,8 @@ int Move(const NamedProcess& process, const std::string& node) {
 void AddMoves(CLI::App& app, int& status) {
   auto process = std::make_shared<NamedProcess>();
   auto node = std::make_shared<std::string>();
-  auto* migrate =
-      app.add_subcommand("migrate", "Move a process to a node, and wait");
+  auto* migrate = app.add_subcommand(
+      "migrate", "Move any process of yours to a node, and wait");
   AddProcess(*migrate, *process)->required();
   migrate->add_option("NODE", *node, "Of a node in ssictl nodes")->required();
   // It always waits. Scripts that say so are right.
@@ -118,13 +117,13 @@ void AddLocks(CLI::App& app, int& status) {
     auto process = std::make_shared<NamedProcess>();
     auto* lock = app.add_subcommand(
         locked ? "lock" : "unlock",
-        locked ? "Let a process stay where it is, whatever the loads"
-               : "Let the balancer move a process again, also one that was "
-                 "locked, or moved by hand");
+        locked
+            ? "Let a process stay where it is, whatever the loads"
+            : "Let the balancer move a process: one that was locked, moved by "
+              "hand, or not started by ssirun");
     AddProcess(*lock, *process)->required();
     lock->callback([process, locked, &status] {
-      wire::Request request;
-      request.set_at(process->node);
+      wire::Request request = RequestAbout(*process);
       request.mutable_steer()->set_pid(process->pid);
       request.mutable_steer()->set_locked(locked);
       status = Ask(request, [](const wire::Response&) { return 0; });
@@ -138,8 +137,9 @@ void AddWhere(CLI::App& app, int& status) {
       app.add_subcommand("where", "The node on which a process computes");
   AddProcess(*where, *process);
   where->callback([process, &status] {
-    wire::Request request;
-    request.set_at(process->node);
+    wire::Request request = RequestAbout(*process);
+    // By that a script knows whether it is in a job.
+    request.set_any_process(process->pid != ::getppid());
     request.mutable_where()->set_pid(process->pid);
     status = Ask(request, [](const wire::Response& response) {
       return PrintLine(response.processes().processes(0).where());
@@ -156,7 +156,7 @@ void AddSwitches(CLI::App& app, int& status) {
     balancer::Switch bit;
     const char* help;
   };
-  constexpr std::array<Entry, 8> kEntries = {{
+  constexpr std::array<Entry, 10> kEntries = {{
       {"stay", true, balancer::kStay,
        "From now on no process is moved away from this node by itself"},
       {"nostay", false, balancer::kStay, "End that"},
@@ -168,6 +168,10 @@ void AddSwitches(CLI::App& app, int& status) {
       {"noquiet", false, balancer::kQuiet, "End that"},
       {"block", true, balancer::kNoGuests, "Take no more guests"},
       {"noblock", false, balancer::kNoGuests, "Take guests again"},
+      {"adopt", true, balancer::kAdopt,
+       "Balance all your programs here that have computed for 10 s, also those "
+       "that ssirun did not start"},
+      {"noadopt", false, balancer::kAdopt, "End that"},
   }};
   for (const auto& entry : kEntries) {
     app.add_subcommand(entry.name, entry.help)->callback([entry, &status] {
@@ -175,6 +179,11 @@ void AddSwitches(CLI::App& app, int& status) {
       auto& switches = *request.mutable_switches();
       entry.on ? switches.set_on(entry.bit) : switches.set_off(entry.bit);
       status = Ask(request, [](const wire::Response&) { return 0; });
+      if (status == 0 && switches.on() == balancer::kAdopt) {
+        if (const std::string why = WhyNothingIsAdopted(); !why.empty()) {
+          status = Complain(why);
+        }
+      }
     });
   }
 }

@@ -273,6 +273,9 @@ int main(int argc, char** argv) {
   app.add_flag("--no-balance", no_balance,
                "Leave the processes of this node's jobs where they are, unless "
                "somebody moves them");
+  app.add_flag("--adopt", options.adopt,
+               "Balance all your programs that have computed for 10 s, also "
+               "those that ssirun did not start");
   app.add_option("--grace", grace,
                  "Seconds that a process away may be out of reach before it is "
                  "ended; 5 to 86400")

@@ -22,6 +22,7 @@
 #include "execute.h"
 #include "job/front.h"
 #include "job/outer_job.h"
+#include "job/processes.h"
 #include "job/small_supervisor.h"
 #include "libssi/ssi.h"
 #include "proto/find_daemon.h"
@@ -75,6 +76,7 @@ int main(int argc, char** argv) {
       if (ssi::IsInJob()) {
         (void)::ssi_lock(0);
       }
+      ssi::MarkAsKeptHome();
       return ssi::ExecuteHere(command);
     }
   }

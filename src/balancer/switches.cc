@@ -12,7 +12,7 @@ struct Entry {
   const char* why_closed;  // nullptr: guests may come
 };
 
-constexpr std::array<Entry, 9> kSwitches = {{
+constexpr std::array<Entry, 10> kSwitches = {{
     {kLeaving, "leaving", "it leaves the cluster"},
     {kNoGuests, "block", "it takes no guests"},
     {kOwner, "owner", "its owner needs it"},
@@ -22,6 +22,7 @@ constexpr std::array<Entry, 9> kSwitches = {{
     {kStay, "stay", nullptr},
     {kLocalStay, "lstay", nullptr},
     {kNoBalance, "no-balance", nullptr},
+    {kAdopt, "adopt", nullptr},
 }};
 
 }  // namespace

@@ -22,6 +22,8 @@ enum Switch : std::uint16_t {
   kNoBalance = 1 << 8,  // it moves no processes by itself
   // For the other nodes, not for people: it has jobs, and looks at the loads.
   kLooks = 1 << 9,
+  // Set by a person: its balancer looks after all of his programs that compute.
+  kAdopt = 1 << 10,
 };
 
 // In words, of the first that is set: "its owner needs it"; empty: none is.

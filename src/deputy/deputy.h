@@ -97,6 +97,8 @@ class Deputy {
 
   [[nodiscard]] bool Away() const { return process_.Away(); }
   [[nodiscard]] bool Moving() const { return move_ != nullptr; }
+  // Somebody waits for a move of it, which may not have begun yet.
+  [[nodiscard]] bool IsAsked() const { return moved_ != nullptr; }
   // How much of it is there, while it moves.
   [[nodiscard]] std::string HowFar() const {
     return move_ ? move_->HowFar() : "";

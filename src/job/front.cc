@@ -97,13 +97,17 @@ void LeaveGroup(pid_t front_parent) {
 }
 
 StandardError StandardError::Now() {
-  StandardError now;
   struct stat info {};
-  if (::fstat(STDERR_FILENO, &info) == 0) {
-    now.device_ = info.st_dev;
-    now.file_ = info.st_ino;
-  }
-  return now;
+  return ::fstat(STDERR_FILENO, &info) == 0
+             ? StandardError(info.st_dev, info.st_ino)
+             : StandardError();
+}
+
+StandardError StandardError::Of(pid_t pid) {
+  struct stat info {};
+  return ::stat(fmt::format("/proc/{}/fd/2", pid).c_str(), &info) == 0
+             ? StandardError(info.st_dev, info.st_ino)
+             : StandardError();
 }
 
 void StandardError::Write(pid_t pid, std::string_view text) const {
@@ -126,13 +130,9 @@ void StandardError::Write(pid_t pid, std::string_view text) const {
 
 void KillDescendants() {
   for (;;) {
-    std::vector<pid_t> found = ChildrenOf(::getpid());
     // A process that is killed gives its children to us: they are found in the
     // next round at the latest.
-    for (std::size_t i = 0; i < found.size(); ++i) {
-      auto more = ChildrenOf(found[i]);
-      found.insert(found.end(), more.begin(), more.end());
-    }
+    const auto found = WithDescendants(ChildrenOf(::getpid()));
     for (pid_t pid : found) {
       ::kill(pid, SIGKILL);
     }

@@ -156,12 +156,15 @@ class StandardError {
   StandardError() = default;
   // As it is now.
   static StandardError Now();
+  static StandardError Of(pid_t pid);
 
   // Writes through that of `pid`, if it is still the same file and takes the
   // text at once.
   void Write(pid_t pid, std::string_view text) const;
 
  private:
+  StandardError(dev_t device, ino_t file) : device_(device), file_(file) {}
+
   dev_t device_ = 0;
   ino_t file_ = 0;  // 0: it was closed
 };

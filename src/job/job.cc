@@ -43,15 +43,16 @@ Job::Job(Loop& loop, JobOptions options, UniqueFd front)
       pids_(options_.node_proc),
       id_(fmt::format("{:016x}",
                       options_.begun ? options_.begun->job : RandomId())),
-      front_(
-          loop, std::move(front),
-          [this](std::span<const std::byte> data,
-                 const std::vector<UniqueFd>& fds) {
-            OnFrontMessage(data, fds);
-          },
-          [this] { OnFrontGone(); }),
       front_stops_(loop, StopHooks()),
-      left_timer_(loop) {}
+      left_timer_(loop) {
+  if (front.valid()) {
+    front_ = std::make_unique<MessageSocket>(
+        loop, std::move(front),
+        [this](std::span<const std::byte> data,
+               const std::vector<UniqueFd>& fds) { OnFrontMessage(data, fds); },
+        [this] { OnFrontGone(); });
+  }
+}
 
 Job::~Job() {
   retired_.clear();
@@ -64,7 +65,8 @@ wire::RegisterJob Job::Registration() {
   wire::RegisterJob job;
   job.set_job(id_);
   job.set_supervisor(pids_.ToNode(::getpid()));
-  job.set_front(options_.front);
+  job.set_front(options_.NamedBy());
+  job.set_adopted(options_.adopted.has_value());
   job.mutable_near()->Add(options_.near.begin(), options_.near.end());
   job.set_memory(options_.memory);
   job.set_bound(options_.bound);
@@ -140,9 +142,10 @@ std::optional<int> Job::Start(Launch launch) {
   // Not this process: where all CPUs of a share are busy with threads that
   // sleep and wake, Linux 6.18 lets those of other sessions wait for 0.4 s
   // (group scheduling; seen with OpenMP), and so would each of its moves.
-  PinTo(launch.pid(), std::span<const unsigned>(
-                          registered_.cpus().data(),
-                          static_cast<std::size_t>(registered_.cpus().size())));
+  if (front_) {
+    PinTo(launch.pid(), std::vector<unsigned>(registered_.cpus().begin(),
+                                              registered_.cpus().end()));
+  }
   auto waiter = Waiter::Make(loop_, [this] {
     for (auto& [pid, deputy] : deputies_) {
       deputy->OnAlarm();
@@ -150,7 +153,7 @@ std::optional<int> Job::Start(Launch launch) {
   });
   auto signals = SignalSource::Make(loop_, {SIGCHLD},
                                     [this](const auto&) { OnChildSignal(); });
-  if (!waiter || !signals) {
+  if (!waiter || !signals || (!front_ && !BeginTenure())) {
     return FailStart("no descriptors left", kOwnFailure);
   }
   waiter_ = *std::move(waiter);
@@ -196,10 +199,12 @@ std::optional<int> Job::Execute(Launch& launch) {
     OnCommandState(signal != 0 ? CLD_STOPPED : CLD_CONTINUED, signal);
   };
   // A parent outside this process's pid namespace has no number here.
-  auto started =
-      launch.Go(options_.InOwnSpace() ? 0 : options_.front, on_state);
+  auto started = launch.Go(
+      options_.InOwnSpace() || !front_ ? 0 : options_.front, on_state);
   if (!started) {
-    KillDescendants();  // it may be stopped before its exec
+    if (front_) {
+      KillDescendants();  // it may be stopped before its exec
+    }
     return FailStart(started.error().message, kOwnFailure);
   }
   int error = started->exec_error;
@@ -271,7 +276,7 @@ Deputy& Job::DeputyOf(pid_t pid) {
   auto& deputy = deputies_[pid];
   if (!deputy) {
     Deputy::Hooks hooks;
-    bool main = pid == main_;
+    bool main = pid == main_ && front_;
     hooks.stopped = [this, main](int signal) {
       if (main) {
         front_stops_.OnStopped(signal);
@@ -361,7 +366,7 @@ void Job::PollChildren() {
   }
   auto found = deputies_.find(main_);
   bool traced = found != deputies_.end() && found->second->Traced();
-  if (main_ > 0 && !main_status_ && !traced && !IsHeld()) {
+  if (front_ && main_ > 0 && !main_status_ && !traced && !IsHeld()) {
     siginfo_t info{};
     while (::waitid(P_PID, static_cast<id_t>(main_), &info,
                     WSTOPPED | WCONTINUED | WNOHANG) == 0 &&
@@ -457,12 +462,8 @@ void Job::Reap(pid_t pid) {
 }
 
 std::vector<pid_t> Job::Members() const {
-  std::vector<pid_t> found = ChildrenOf(::getpid());
-  for (std::size_t i = 0; i < found.size(); ++i) {
-    auto more = ChildrenOf(found[i]);
-    found.insert(found.end(), more.begin(), more.end());
-  }
-  return found;
+  return options_.adopted ? AdoptedMembers()
+                          : WithDescendants(ChildrenOf(::getpid()));
 }
 
 }  // namespace ssi

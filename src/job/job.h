@@ -29,6 +29,7 @@
 #include "job/job_link.h"
 #include "job/launch.h"
 #include "job/processes.h"
+#include "job/tenure.h"
 #include "proto/control.pb.h"
 #include "supervisor/call_tally.h"
 
@@ -37,6 +38,13 @@ namespace ssi {
 struct JobOptions {
   pid_t front = -1;               // of ssirun, which the user sees
   std::optional<Handover> begun;  // by a small supervisor
+  // The job is this one, somebody else's child, with all below it. There is no
+  // CMD then, and no front.
+  std::optional<OneProcess> adopted;
+  // The number by which people know the job.
+  [[nodiscard]] pid_t NamedBy() const {
+    return adopted ? adopted->pid() : front;
+  }
   std::vector<std::string> command;
   std::string on;     // node where programs are placed; empty: none
   bool best = false;  // CMD is placed where the balancer says
@@ -77,6 +85,7 @@ struct JobOptions {
 // Threads: the loop's, which is the tracer.
 class Job {
  public:
+  // Without `front` what it says goes to its own standard error.
   Job(Loop& loop, JobOptions options, UniqueFd front);
   ~Job();
   Job(const Job&) = delete;
@@ -89,6 +98,8 @@ class Job {
   void SendLog(std::string_view text);
   // There is no CMD to start: says why; the exit status of ssirun.
   int FailStart(const std::string& reason, int status);
+  // As a shell shows it; of a CMD that has not ended, that of SIGTERM.
+  [[nodiscard]] int ExitStatus() const;
 
  private:
   void OnFrontMessage(std::span<const std::byte> data,
@@ -98,6 +109,16 @@ class Job {
   void TellFront(FrontMessage::Kind kind, int value);
   void SendText(FrontMessage::Kind kind, std::string_view text);
   FrontStops::Hooks StopHooks();
+  void OnOthersLive();
+
+  // ---- job_adopted.cc: without a front ----
+  Status BeginTenure();
+  // False where the request is not to be looked at further.
+  bool TakeWhileAdopted(const wire::Request& request);
+  [[nodiscard]] bool IsHomeToStay(const Deputy& deputy) const;
+  [[nodiscard]] std::vector<pid_t> AdoptedMembers() const;
+  void BringAllHome();
+  void Part();
 
   // Gets ready to be saved and to move.
   Status BeginInSpace();
@@ -195,7 +216,8 @@ class Job {
   SystemClock clock_;
   std::string id_;
   std::unique_ptr<SignalSource> signals_;
-  MessageSocket front_;
+  std::unique_ptr<MessageSocket> front_;  // null: there never was one
+  std::unique_ptr<Tenure> tenure_;        // in its place
   bool front_gone_ = false;
   FrontStops front_stops_;
   OnSettled on_settled_;

@@ -36,7 +36,9 @@ bool HasComeToUs(int signal) {
 
 void Job::TellFront(FrontMessage::Kind kind, int value) {
   FrontMessage message{kind, value};
-  (void)front_.Send(std::as_bytes(std::span(&message, 1)));
+  if (front_) {
+    (void)front_->Send(std::as_bytes(std::span(&message, 1)));
+  }
 }
 
 void Job::SendText(FrontMessage::Kind kind, std::string_view text) {
@@ -44,10 +46,14 @@ void Job::SendText(FrontMessage::Kind kind, std::string_view text) {
   std::vector<std::byte> bytes(sizeof head + text.size());
   std::memcpy(bytes.data(), &head, sizeof head);
   std::memcpy(bytes.data() + sizeof head, text.data(), text.size());
-  (void)front_.Send(bytes);
+  (void)front_->Send(bytes);
 }
 
 void Job::SendLog(std::string_view text) {
+  if (!front_) {
+    (void)WriteAll(STDERR_FILENO, text.data(), text.size());
+    return;
+  }
   for (; text.size() > kMostLog; text.remove_prefix(kMostLog)) {
     SendText(FrontMessage::Kind::kLog, text.substr(0, kMostLog));
   }
@@ -148,6 +154,9 @@ void Job::OnLost(pid_t pid, const std::string& loss) {
   const std::string reason =
       loss + HowToGoOn(options_.checkpoints.folder,
                        checkpoints_ ? checkpoints_->Last() : 0);
+  if (options_.adopted) {
+    options_.standard_error.Write(pid, fmt::format("ssi: {}\n", reason));
+  }
   if (front_gone_) {
     // CMD had left it behind: nobody else is there to say it.
     options_.standard_error.Write(pid, fmt::format("ssirun: {}\n", reason));
@@ -180,9 +189,26 @@ void Job::EndIfEmpty() {
     // After what was just said to the front.
     loop_.Post([this] { loop_.stop(); });
   } else if (main_status_ && !alone && !front_gone_ && !left_timer_.running()) {
-    left_timer_.Start(
-        kJustEnding, [this] { TellFront(FrontMessage::Kind::kOthersLive, 0); });
+    left_timer_.Start(kJustEnding, [this] { OnOthersLive(); });
   }
+}
+
+void Job::OnOthersLive() {
+  TellFront(FrontMessage::Kind::kOthersLive, 0);
+  if (!front_) {
+    spdlog::warn(
+        "stays until what was started here has ended; the terminal may be "
+        "closed. Ctrl-C brings all home, where it goes on");
+    front_gone_ = true;  // nobody waits to hear more
+  }
+}
+
+int Job::ExitStatus() const {
+  constexpr int kBySignal = 128;
+  const int status = main_status_.value_or(SIGTERM);
+  return lost_                 ? kOwnFailure
+         : WIFSIGNALED(status) ? kBySignal + WTERMSIG(status)
+                               : WEXITSTATUS(status);
 }
 
 void Job::KillJob(const std::string& reason) {

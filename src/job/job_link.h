@@ -51,6 +51,9 @@ class JobLink {
   JobLink& operator=(JobLink&&) = delete;
   ~JobLink() = default;
 
+  // Whether a daemon knows the job just now.
+  [[nodiscard]] bool registered() const { return registered_; }
+
   using OnResponse = std::function<void(Result<wire::Response>)>;
   // kGone while there is no daemon.
   void Ask(wire::Request request, OnResponse on_response);

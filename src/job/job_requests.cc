@@ -1,6 +1,4 @@
 // What ssictl asks of a job, through the daemon.
-#include <unistd.h>
-
 #include <algorithm>
 #include <cerrno>
 
@@ -12,7 +10,6 @@
 #include "job/processes.h"
 #include "job/stats.h"
 #include "process/private_memory.h"
-#include "process/stat_fields.h"
 #include "process/threads.h"
 #include "process/vmas.h"
 #include "stand_in/movable.h"
@@ -67,6 +64,9 @@ std::optional<std::string> WhyNotMovable(const Deputy& deputy, pid_t pid) {
 // ---- requests ---------------------------------------------------------------
 
 void Job::OnRequest(const wire::Request& request) {
+  if (tenure_ && !TakeWhileAdopted(request)) {
+    return;
+  }
   switch (request.what_case()) {
     case wire::Request::kMove:
       OnMoveRequest(request);
@@ -161,13 +161,14 @@ void Job::OnMoveRequest(const wire::Request& request, int tries) {
   }
   // A shell that is away comes home to start ssictl, and is on its way back
   // when that says where it is to go. A job that is being saved is at home. And
-  // a person need not know that the balancer moves it just now.
+  // a person need not know that the balancer, or somebody else, moves it just
+  // now.
   constexpr int kMostTries = 500;
   constexpr std::chrono::milliseconds kPause{20};
   const bool by_person = request.move().asker() == wire::MoveRequest::PERSON;
   const Deputy& deputy = DeputyOf(pid);
-  const bool busy =
-      deputy.OnItsWay() || IsHeld() || (by_person && deputy.Moving());
+  const bool busy = deputy.OnItsWay() || IsHeld() ||
+                    (by_person && (deputy.Moving() || deputy.IsAsked()));
   if (busy && tries < kMostTries) {
     After(loop_, kPause,
           [this, request, tries] { OnMoveRequest(request, tries + 1); });
@@ -316,11 +317,7 @@ void Job::OnWhyRequest(const wire::Request& request) {
     *why.mutable_history() = options_.history.lines();
   }
   Deputy& deputy = DeputyOf(pid);
-  for (const auto& line : deputy.history().lines()) {
-    auto& entry = *why.add_history();
-    entry.set_time(InSeconds(line.at));
-    entry.set_text(line.text);
-  }
+  AddHistory(deputy.history(), why);
   if (const std::string far = deputy.HowFar(); !far.empty()) {
     auto& entry = *why.add_history();
     entry.set_time(InSeconds(clock_.Real()));
@@ -365,21 +362,11 @@ void Job::LookForPlaces(const wire::NodesResponse& nodes, pid_t pid,
 }
 
 wire::ProcessStatus Job::StatusOf(pid_t pid) {
-  wire::ProcessStatus status;
+  wire::ProcessStatus status = StatusAtHome(pid, places_->node);
   status.set_pid(pids_.ToNode(pid));
-  status.set_command(CommandOf(pid));
   status.set_job(id_);
-  status.set_home(places_->node);
-  status.set_where(places_->node);
-  status.set_state("home");
   status.set_steered(steered_.contains(pid));
-  status.set_memory(PrivateMemoryOf(HostPid{pid}));
-  auto stat = StatFields::Read(HostPid{pid});
-  if (stat) {
-    auto ticks = static_cast<double>(stat->Number(14).value_or(0) +
-                                     stat->Number(15).value_or(0));
-    status.set_cpu_home(ticks / static_cast<double>(::sysconf(_SC_CLK_TCK)));
-  }
+  status.set_adopted(options_.adopted.has_value());
   auto found = deputies_.find(pid);
   if (found != deputies_.end()) {
     const Deputy& deputy = *found->second;

@@ -217,7 +217,7 @@ void Job::OnJobsRequest(const wire::Request& request) {
   wire::Response response;
   wire::JobStatus& job = *response.mutable_jobs()->add_jobs();
   job.set_job(id_);
-  job.set_pid(options_.front);
+  job.set_pid(options_.NamedBy());
   job.set_command(OneLine(Joined(options_.command)));
   const bool is_away = !options_.away_from.empty();
   job.set_home(is_away ? options_.away_from : places_->node);

@@ -1,8 +1,5 @@
-#include <sys/wait.h>
-
 #include <spdlog/fmt/fmt.h>
 
-#include "base/exit_status.h"
 #include "job/explain_report.h"
 #include "job/job.h"
 #include "job/processes.h"
@@ -49,11 +46,7 @@ void Job::TellStats() {
   stats.set_command(Joined(options_.command));
   stats.set_home(options_.away_from.empty() ? places_->node
                                             : options_.away_from);
-  int status = *main_status_;
-  constexpr int kBySignal = 128;
-  stats.set_exit_status(lost_                 ? kOwnFailure
-                        : WIFSIGNALED(status) ? kBySignal + WTERMSIG(status)
-                                              : WEXITSTATUS(status));
+  stats.set_exit_status(ExitStatus());
   stats.set_seconds(InSeconds(clock_.Monotonic() - started_));
   if (options_.moves_whole) {
     *stats.add_processes() = StatsOfWhole();

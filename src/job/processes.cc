@@ -34,6 +34,22 @@ std::string ReadBelow(int proc, const std::string& path) {
   return text;
 }
 
+// Of /proc/PID/coredump_filter (core(5)): private pages of persistent memory,
+// which hardly any program has.
+constexpr unsigned kKeptHome = 1U << 7;
+
+unsigned CoreFilterOf(pid_t pid) {
+  constexpr std::size_t kDigits = 8;
+  const std::string text =
+      ReadBelow(AT_FDCWD, fmt::format("/proc/{}/coredump_filter", pid));
+  return ParseNumber<unsigned>(text.substr(0, kDigits), 16).value_or(0);
+}
+
+std::optional<Nanos> BeginOf(pid_t pid) {
+  auto stat = StatFields::ReadThread(HostPid{pid});
+  return stat ? stat->started() : std::nullopt;
+}
+
 }  // namespace
 
 std::vector<pid_t> ChildrenOf(pid_t pid) {
@@ -49,6 +65,45 @@ std::vector<pid_t> ChildrenOf(pid_t pid) {
     }
   }
   return children;
+}
+
+std::vector<pid_t> WithDescendants(std::vector<pid_t> found,
+                                   const std::function<bool(pid_t)>& leave) {
+  for (std::size_t i = 0; i < found.size(); ++i) {
+    for (pid_t child : ChildrenOf(found[i])) {
+      if (!leave || !leave(child)) {
+        found.push_back(child);
+      }
+    }
+  }
+  return found;
+}
+
+bool IsOurName(std::string_view name) {
+  return name.starts_with("ssi-") || name == kFrontName || name == "ssid" ||
+         name == "ssictl" || name == "ssimon";
+}
+
+bool IsOurs(pid_t pid) {
+  auto stat = StatFields::ReadThread(HostPid{pid});
+  return stat && IsOurName(stat->name());
+}
+
+void MarkAsKeptHome() {
+  (void)WriteProcFile(
+      "/proc/self/coredump_filter",
+      fmt::format("{:#x}", CoreFilterOf(::getpid()) | kKeptHome));
+}
+
+bool IsKeptHome(pid_t pid) {
+  return (CoreFilterOf(pid) & kKeptHome) != 0;
+}
+
+OneProcess::OneProcess(pid_t pid) : pid_(pid), started_(BeginOf(pid)) {}
+
+bool OneProcess::Lives() const {
+  return started_ && BeginOf(pid_) == started_ &&
+         !HasExited(LivingThread(HostPid{pid_}));
 }
 
 std::string OneLine(std::string command) {

@@ -4,10 +4,14 @@
 
 #include <sys/types.h>
 
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
+
+#include "base/clock.h"
 
 namespace ssi {
 
@@ -18,12 +22,36 @@ inline constexpr const char* kFrontName = "ssirun";
 
 // Empty where the process is gone.
 std::vector<pid_t> ChildrenOf(pid_t pid);
+// `found` and all below them, parents first; without those that `leave` names,
+// and what is below these.
+std::vector<pid_t> WithDescendants(
+    std::vector<pid_t> found, const std::function<bool(pid_t)>& leave = {});
+// By its name: one of our programs, or a process of theirs.
+bool IsOurName(std::string_view name);
+bool IsOurs(pid_t pid);
 // A command line as one line of bounded length.
 std::string OneLine(std::string command);
 // The same of a process; its name where it has none.
 std::string CommandOf(pid_t pid);
 // A child of ours that has ended and waits to be reaped.
 std::optional<pid_t> EndedChild();
+
+// Of `ssirun --home`, which leaves nothing of ours around CMD: a mark that this
+// process keeps over exec, and hands on to its children.
+void MarkAsKeptHome();
+bool IsKeptHome(pid_t pid);
+
+// A process, and no later one that gets its number.
+class OneProcess {
+ public:
+  explicit OneProcess(pid_t pid);
+  [[nodiscard]] pid_t pid() const { return pid_; }
+  [[nodiscard]] bool Lives() const;
+
+ private:
+  pid_t pid_;
+  std::optional<Nanos> started_;  // nothing: it was gone
+};
 
 // The numbers that the node has for processes which this one knows by those of
 // its own pid namespace.

@@ -44,7 +44,7 @@ constexpr unsigned kError = 3;
 constexpr int kDaemonLimitMs = 500;
 // ssi-job costs less than a tenth of this to load.
 constexpr int kPatienceMs = 100;
-constexpr int kLookEveryMs = 50;
+constexpr int kLookForStopMs = 50;
 
 // ---- the daemon -------------------------------------------------------------
 
@@ -137,7 +137,7 @@ pid_t StartCommand(Start& start, const UniqueFd& front) {
                                  pollfd{front.get(), 0, 0}};
   siginfo_t info{};
   while (child > 0 && info.si_pid == 0 &&
-         ::poll(ready.data(), ready.size(), kLookEveryMs) == 0) {
+         ::poll(ready.data(), ready.size(), kLookForStopMs) == 0) {
     ::waitid(P_PID, static_cast<id_t>(child), &info,
              WSTOPPED | WNOHANG | WNOWAIT);
   }

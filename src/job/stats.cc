@@ -1,10 +1,15 @@
 #include "job/stats.h"
 
+#include <unistd.h>
+
 #include <fmt/format.h>
 #include <google/protobuf/util/json_util.h>
 
 #include "base/unique_fd.h"
+#include "job/processes.h"
 #include "process/cpu_time.h"
+#include "process/private_memory.h"
+#include "process/stat_fields.h"
 #include "supervisor/call_table.h"
 
 namespace ssi {
@@ -80,6 +85,30 @@ wire::HopStats StatsOf(const Hop& hop) {
   stats.set_frozen_ms(Milliseconds(hop.frozen));
   stats.set_bytes(hop.bytes);
   return stats;
+}
+
+wire::ProcessStatus StatusAtHome(pid_t pid, const std::string& home) {
+  wire::ProcessStatus status;
+  status.set_pid(pid);
+  status.set_command(CommandOf(pid));
+  status.set_home(home);
+  status.set_where(home);
+  status.set_state("home");
+  status.set_memory(PrivateMemoryOf(HostPid{pid}));
+  if (auto stat = StatFields::Read(HostPid{pid})) {
+    auto ticks = static_cast<double>(stat->Number(14).value_or(0) +
+                                     stat->Number(15).value_or(0));
+    status.set_cpu_home(ticks / static_cast<double>(::sysconf(_SC_CLK_TCK)));
+  }
+  return status;
+}
+
+void AddHistory(const History& history, wire::WhyResponse& why) {
+  for (const auto& line : history.lines()) {
+    auto& entry = *why.add_history();
+    entry.set_time(InSeconds(line.at));
+    entry.set_text(line.text);
+  }
 }
 
 void DescribeAtHome(pid_t pid, const std::string& command,

@@ -22,6 +22,11 @@ void DescribeMoved(const Deputy& deputy, const std::string& home,
 void DescribeMoved(const Deputy& deputy, const std::string& home,
                    const CpuTime& at_home, wire::ProcessStats& stats);
 
+// Its line in `ssictl ps`, as far as /proc knows it.
+wire::ProcessStatus StatusAtHome(pid_t pid, const std::string& home);
+
+void AddHistory(const History& history, wire::WhyResponse& why);
+
 wire::HopStats StatsOf(const Hop& hop);
 
 // A command line as people read it.

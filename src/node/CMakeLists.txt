@@ -12,7 +12,7 @@ ssi_library(node COLD
           probe_trace.cc process_meter.cc program.cc reach.cc replica_sender.cc
           replica_store.cc replicas.cc run_daemon.cc self.cc
           session_hosts.cc sessions.cc speed.cc steering.cc way_meter.cc beginnings.cc
-          probe_criu.cc
+          probe_criu.cc adopted_past.cc adopters.cc adoptions.cc employer.cc strangers.cc
   ALONE links.cc self.cc
   DEPS ssi::balancer ssi::base ssi::checkpoint ssi::fs ssi::migration ssi::process ssi::proto
        ssi::supervisor ssi::remote ssi::job ssi::web)

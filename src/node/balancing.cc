@@ -71,7 +71,7 @@ Beginnings::Hooks Balancing::BeginningHooks() {
   hooks.nodes = [this] {
     return ViewOpenNodes({});
   };
-  hooks.jobs = hooks_.supervisors;
+  hooks.jobs = hooks_.heads;
   hooks.job = hooks_.job;
   hooks.is_free = [this](std::int32_t pid) {
     auto known = known_.find(pid);

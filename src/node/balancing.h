@@ -45,8 +45,8 @@ class Balancing {
         greet;
     // What a job said of itself; nullptr: it has ended.
     std::function<const wire::RegisterJob*(const std::string& job)> job;
-    // The home supervisors of those whose processes move one by one.
-    std::function<JobTrees::Jobs()> supervisors;
+    // Of those whose processes move one by one.
+    std::function<JobTrees::Jobs()> heads;
     std::vector<std::string> shared;  // folders that all nodes see
   };
 

@@ -79,11 +79,12 @@ constexpr std::array kTraceRows = {
              "a process is stopped to be moved", kRequired, "", kHindersTracing,
              probes::TraceChild,
              "Nothing can move. Allow ptrace of own children."},
-    CheckRow{"trace_other", "ptrace of processes that are no child",
-             "debuggers; ssi does without", kOptional, "trace_child",
-             kHindersTracing | kHindersStrangers, probes::TraceStranger,
-             "Nothing is lost: ssi moves only processes below its own ssirun. "
-             "Debuggers cannot attach to them from elsewhere."},
+    CheckRow{
+        "trace_other", "ptrace of processes that are no child",
+        "moving what ssirun did not start", kOptional, "trace_child",
+        kHindersTracing | kHindersStrangers, probes::TraceStranger,
+        "Only what ssirun has started can move. For another program, "
+        "type `exec ssirun --adopt PID` in the shell that has started it."},
     CheckRow{"signal_mask", "setting another's signal mask",
              "no signal disturbs an injected call", kRequired, "trace_child",
              kHindersTracing, probes::SignalMask,

@@ -4,12 +4,16 @@
 #include <unistd.h>
 
 #include <cerrno>
+#include <optional>
 #include <ranges>
+#include <utility>
 
 #include <spdlog/spdlog.h>
 
+#include "base/files.h"
 #include "base/unix_socket.h"
 #include "process/stat_fields.h"
+#include "process/status_text.h"
 #include "proto/message.h"
 
 namespace ssi {
@@ -135,9 +139,29 @@ void ControlServer::OnClosed(const std::shared_ptr<Client>& client) {
   loop_.Post([client] {});
 }
 
+const ControlServer::Client* ControlServer::AdopterOf(pid_t pid) const {
+  std::optional<std::uint64_t> tracer;
+  for (const auto& client : clients_) {
+    if (client->job.empty() || !client->registration.adopted()) {
+      continue;
+    }
+    if (!tracer) {
+      const auto status = ReadFile(fmt::format("/proc/{}/status", pid));
+      tracer = StatusNumber(status.value_or(""), "TracerPid").value_or(0);
+    }
+    if (std::cmp_equal(*tracer, client->registration.supervisor())) {
+      return client.get();
+    }
+  }
+  return nullptr;
+}
+
 std::string ControlServer::JobOf(pid_t pid) const {
   constexpr int kDeepest = 1000;
   for (int i = 0; i < kDeepest && pid > 1; ++i) {
+    if (const Client* found = AdopterOf(pid)) {
+      return found->job;
+    }
     if (const Client* found = SupervisorFor(pid)) {
       return found->job;
     }

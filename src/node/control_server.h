@@ -47,7 +47,8 @@ class ControlServer {
   ControlServer(ControlServer&&) = delete;
   ControlServer& operator=(ControlServer&&) = delete;
 
-  // The job whose home supervisor is an ancestor of `pid`; empty: none.
+  // The job whose home supervisor is an ancestor of `pid`, or has adopted one;
+  // empty: none.
   [[nodiscard]] std::string JobOf(pid_t pid) const;
   [[nodiscard]] std::vector<std::string> jobs() const;
   // To all who have asked to follow the events.
@@ -78,6 +79,8 @@ class ControlServer {
   // While a job moves as a whole it has two supervisors: the one that came last
   // is to be asked. Null: there is none.
   [[nodiscard]] const Client* SupervisorFor(pid_t front) const;
+  // Of adopted ones: that which traces `pid`, whoever is its parent by now.
+  [[nodiscard]] const Client* AdopterOf(pid_t pid) const;
   static void Send(Client& client, const wire::JobMessage& message);
 
   Loop& loop_;

@@ -87,8 +87,11 @@ Status Daemon::Start() {
   SSI_TRY(MakePrivateDir(RuntimeDir()));
   SSI_ASSIGN(control_, ControlServer::Listen(loop_, ControlSocketPath(),
                                              std::move(control_hooks)));
-  requests_ = std::make_unique<JobRequests>(loop_, clock_, *control_, *guests_,
-                                            *job_hosts_);
+  adoptions_ = std::make_unique<Adoptions>(
+      loop_, clock_, options_.name, *control_,
+      [this] { return (steering_->switches() & balancer::kAdopt) != 0; });
+  requests_ = std::make_unique<JobRequests>(loop_, clock_, *control_,
+                                            *adoptions_, *guests_, *job_hosts_);
   replicas_ = std::make_unique<Replicas>(loop_, options_.name, *peers_);
   cluster_ = std::make_unique<ClusterRequests>(
       loop_, *peers_, options_.name,
@@ -173,6 +176,10 @@ wire::NodesResponse Daemon::Nodes() {
   return nodes;
 }
 
+bool Daemon::HasJobs() const {
+  return adoptions_->Cares() || !control_->jobs().empty();
+}
+
 void Daemon::StartHosting() {
   Hosting::Hooks hooks;
   hooks.wanted = [this] {
@@ -183,11 +190,15 @@ void Daemon::StartHosting() {
                     (node.load().switches() & balancer::kLooks) != 0;
            });
   };
-  hooks.supervisors = [this] {
-    return control_->supervisors();
+  hooks.heads = [this] {
+    auto heads = control_->supervisors();
+    for (const auto& [family, head] : adoptions_->heads()) {
+      heads.push_back(head);
+    }
+    return heads;
   };
   hooks.switches = [this] {
-    bool looks = options_.balance && !control_->jobs().empty();
+    bool looks = options_.balance && HasJobs();
     return steering_->switches() |
            (looks ? std::uint32_t{balancer::kLooks} : 0U);
   };
@@ -217,8 +228,7 @@ void Daemon::StartBalancing() {
     return Nodes();
   };
   hooks.has_jobs = [this] {
-    return !steering_->leaving() && peers_->AnyUp() &&
-           !control_->jobs().empty();
+    return !steering_->leaving() && peers_->AnyUp() && HasJobs();
   };
   hooks.greet = [this](const std::string& node,
                        std::function<void()> answered) {
@@ -235,12 +245,16 @@ void Daemon::StartBalancing() {
   hooks.job = [this](const std::string& job) {
     return control_->RegistrationOf(job);
   };
-  hooks.supervisors = [this] {
+  hooks.heads = [this] {
     JobTrees::Jobs jobs;
     for (const auto& job : control_->jobs()) {
-      if (const auto* about = control_->RegistrationOf(job); !about->whole()) {
-        jobs[job] = about->supervisor();
+      const auto* about = control_->RegistrationOf(job);
+      if (!about->whole() && !about->adopted()) {
+        jobs[job] = {about->supervisor()};
       }
+    }
+    for (const auto& [family, head] : adoptions_->heads()) {
+      jobs[family] = {head, true};
     }
     return jobs;
   };
@@ -280,7 +294,8 @@ void Daemon::StartSteering() {
   };
   steering_ = std::make_unique<Steering>(
       loop_, std::move(hooks),
-      options_.accept_guests ? 0U : std::uint32_t{balancer::kNoGuests});
+      (options_.accept_guests ? 0U : std::uint32_t{balancer::kNoGuests}) |
+          (options_.adopt ? std::uint32_t{balancer::kAdopt} : 0U));
 }
 
 void Daemon::StartEndingSoon() {

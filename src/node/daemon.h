@@ -12,6 +12,7 @@
 #include "base/clock.h"
 #include "base/loop.h"
 #include "base/result.h"
+#include "node/adoptions.h"
 #include "node/balancing.h"
 #include "node/batch_list.h"
 #include "node/cluster_requests.h"
@@ -64,8 +65,7 @@ class Daemon {
   void OnListRequest(const wire::Request& request, Respond respond);
   void OnProcessRequest(const wire::Request& request, Respond respond);
   void OnNodeRequest(const wire::Request& request, Respond respond);
-  [[nodiscard]] wire::Response SendSignal(
-      const wire::SignalRequest& request) const;
+  [[nodiscard]] wire::Response SendSignal(const wire::Request& request) const;
   void OnMoveMade(const wire::MoveMade& made);
   void OnPeerRequest(const wire::Request& request, const Respond& respond);
   wire::Registered OnRegister(const wire::RegisterJob& job);
@@ -81,6 +81,8 @@ class Daemon {
   [[nodiscard]] wire::NodeLoad Load() const;
   [[nodiscard]] wire::NodeLoad ToldLoad() const;
   wire::NodesResponse Nodes();
+  // Whether its balancer has processes to look after.
+  [[nodiscard]] bool HasJobs() const;
   Status StartDiscovery();
   Status StartWeb();
   void StartHosting();
@@ -107,6 +109,7 @@ class Daemon {
   std::unique_ptr<Peers> peers_;
   std::unique_ptr<Discovery> discovery_;
   std::unique_ptr<ControlServer> control_;
+  std::unique_ptr<Adoptions> adoptions_;
   std::unique_ptr<JobRequests> requests_;
   std::unique_ptr<Steering> steering_;
   std::unique_ptr<EndingSoon> ending_soon_;

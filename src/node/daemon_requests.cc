@@ -47,6 +47,9 @@ wire::Registered Daemon::OnRegister(const wire::RegisterJob& job) {
                                        node, peers_->Names()));
     }
   }
+  if (job.adopted()) {
+    registered.set_error(adoptions_->OnRegister(job));
+  }
   if (job.best() && balancing_) {
     balancer::ProcessView process;
     process.work = 1;
@@ -90,7 +93,7 @@ void Daemon::OnProcessRequest(const wire::Request& request, Respond respond) {
       requests_->Ask(request.checkpoint().pid(), request, std::move(respond));
       return;
     case wire::Request::kSignal:
-      respond(SendSignal(request.signal()));
+      respond(SendSignal(request));
       return;
     default:
       return;
@@ -98,15 +101,16 @@ void Daemon::OnProcessRequest(const wire::Request& request, Respond respond) {
 }
 
 // Whoever may ask this could send it himself: it is the same user.
-wire::Response Daemon::SendSignal(const wire::SignalRequest& request) const {
-  if (control_->JobOf(request.pid()).empty()) {
-    return NoSuchProcess(request.pid());
+wire::Response Daemon::SendSignal(const wire::Request& request) const {
+  const wire::SignalRequest& sent = request.signal();
+  if (auto refused = adoptions_->Refuse(sent.pid(), request)) {
+    return *refused;
   }
-  if (::kill(request.pid(), request.signal()) != 0) {
+  if (::kill(sent.pid(), sent.signal()) != 0) {
     const int error = errno;
     return ErrorResponse(
-        fmt::format("signal {} to process {}: {}", request.signal(),
-                    request.pid(), std::strerror(error)),
+        fmt::format("signal {} to process {}: {}", sent.signal(), sent.pid(),
+                    std::strerror(error)),
         error);
   }
   return {};
@@ -222,6 +226,10 @@ void Daemon::OnRequest(const wire::Request& request, Respond respond) {
       balancing_->OnEnded(request.process_ended());
       respond(wire::Response());
       return;
+    case wire::Request::kParting:
+      adoptions_->OnParting(request.parting());
+      respond(wire::Response());
+      return;
     case wire::Request::kBatch:
       respond(AsResponse(batches_.Hear(request.batch())));
       return;
@@ -266,6 +274,8 @@ void Daemon::OnPeerRequest(const wire::Request& request,
   } else if (ClusterRequests::MayComeFromPeers(request)) {
     wire::Request here = request;
     here.set_at(options_.name);
+    // Else another node could have the memory of each program here sent to it.
+    here.set_any_process(request.any_process() && options_.accept_jobs);
     OnRequest(here, respond);
   } else {
     respond(ErrorResponse("not a request between nodes"));

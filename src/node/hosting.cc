@@ -27,13 +27,13 @@ constexpr Nanos kAskAgain = 2s;
 // home is to see it coming earlier (balancer/policy.h).
 constexpr double kLeastFree = 0.05;
 
-std::uint64_t MemoryBelow(pid_t supervisor) {
+std::uint64_t MemoryOf(const std::vector<pid_t>& heads) {
+  auto is_head = [&heads](pid_t pid) {
+    return std::ranges::count(heads, pid) > 0;
+  };
   std::uint64_t sum = 0;
-  auto found = ChildrenOf(supervisor);
-  for (std::size_t i = 0; i < found.size(); ++i) {
-    sum += PrivateMemoryOf(HostPid{found[i]});
-    auto more = ChildrenOf(found[i]);
-    found.insert(found.end(), more.begin(), more.end());
+  for (pid_t pid : WithDescendants(heads, is_head)) {
+    sum += is_head(pid) && IsOurs(pid) ? 0 : PrivateMemoryOf(HostPid{pid});
   }
   return sum;
 }
@@ -71,7 +71,7 @@ Hosting::Hosting(Loop& loop, const Clock& clock, const DaemonOptions& options,
 void Hosting::Later() {
   timer_.Start(kEvery, [this] {
     bool owner = options_.owner != OwnerRule::kShare && guests_.guests() > 0;
-    meter_.Look(clock_.Boot(), hooks_.wanted() || owner, hooks_.supervisors());
+    meter_.Look(clock_.Boot(), hooks_.wanted() || owner, hooks_.heads());
     Look();
     Later();
   });
@@ -84,10 +84,7 @@ void Hosting::ReadMemory() {
     return;
   }
   // Of a node that is a part of a machine, what its own processes use counts.
-  std::uint64_t used = guests_.memory();
-  for (pid_t supervisor : hooks_.supervisors()) {
-    used += MemoryBelow(supervisor);
-  }
+  const std::uint64_t used = guests_.memory() + MemoryOf(hooks_.heads());
   memory_free_ = memory_total_ - std::min(used, memory_total_);
 }
 

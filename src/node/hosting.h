@@ -31,8 +31,8 @@ class Hosting {
     // Whether anybody balances by this node's load: looking at each thread of
     // the machine costs.
     std::function<bool()> wanted;
-    // The home supervisors of this node's jobs.
-    std::function<std::vector<pid_t>()> supervisors;
+    // Of this node's jobs: home supervisors, and what was adopted.
+    std::function<std::vector<pid_t>()> heads;
     // What persons let the balancers do: bits of balancer/switches.h.
     std::function<std::uint32_t()> switches;
     // Memory that this node's own jobs will need here yet.

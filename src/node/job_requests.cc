@@ -62,7 +62,11 @@ void JobRequests::List(const wire::ProcessesRequest& wanted, Respond respond) {
   // All in one message; half of it is for what every process has.
   request.mutable_processes()->set_most_bytes(
       proto::kMaxFrame / 2 / std::max<std::size_t>(1, jobs_.jobs().size()));
-  AskAll(request, std::move(guests), std::move(respond));
+  AskAll(request, std::move(guests),
+         [this, wanted, respond = std::move(respond)](wire::Response response) {
+           adoptions_.Complete(wanted, *response.mutable_processes());
+           respond(std::move(response));
+         });
 }
 
 void JobRequests::ListJobs(Respond respond) {
@@ -74,26 +78,37 @@ void JobRequests::ListJobs(Respond respond) {
 }
 
 // An ssirun that was just started (`ssirun CMD & ssictl migrate $! n2`) may
-// still have to say that it is there.
+// still have to say that it is there, or even to be executed. Another program
+// that has got as far as to wait or to compute will not become one.
 bool JobRequests::IsNew(std::int32_t pid) const {
   using namespace std::chrono_literals;
   auto stat = StatFields::Read(HostPid{pid});
   auto started = stat ? stat->started() : std::nullopt;
-  return started && clock_.Boot() - *started < 1s;
+  if (!started || clock_.Boot() - *started >= 1s) {
+    return false;
+  }
+  constexpr std::size_t kFlags = 9;  // proc_pid_stat(5)
+  constexpr std::size_t kUserTicks = 14;
+  constexpr std::int64_t kNotExecuted = 0x40;  // PF_FORKNOEXEC
+  constexpr std::int64_t kTicksOfStart = 5;
+  return IsOurName(stat->name()) ||
+         (stat->Number(kFlags).value_or(0) & kNotExecuted) != 0 ||
+         (stat->state() != 'S' && stat->Number(kUserTicks) < kTicksOfStart);
 }
 
 void JobRequests::Ask(std::int32_t pid, const wire::Request& request,
                       Respond respond) {
   std::string job = jobs_.JobOf(pid);
-  if (job.empty() && IsNew(pid)) {
+  const bool by_person = request.move().asker() == wire::MoveRequest::PERSON;
+  if (job.empty() && by_person && IsNew(pid)) {
     constexpr std::chrono::milliseconds kPause{20};
     After(loop_, kPause, [this, pid, request, respond = std::move(respond)] {
       Ask(pid, request, respond);
     });
     return;
   }
-  if (job.empty()) {
-    respond(NoSuchProcess(pid));
+  if (job.empty() || jobs_.RegistrationOf(job)->adopted()) {
+    adoptions_.Ask(pid, request, std::move(respond));
     return;
   }
   jobs_.AskJob(job, request,

@@ -7,6 +7,7 @@
 
 #include "base/clock.h"
 #include "base/loop.h"
+#include "node/adoptions.h"
 #include "node/control_server.h"
 #include "node/guest_hosts.h"
 #include "node/job_hosts.h"
@@ -29,10 +30,11 @@ class JobRequests {
   using Respond = std::function<void(wire::Response)>;
 
   JobRequests(Loop& loop, const Clock& clock, ControlServer& jobs,
-              GuestHosts& guests, JobHosts& hosts)
+              Adoptions& adoptions, GuestHosts& guests, JobHosts& hosts)
       : loop_(loop),
         clock_(clock),
         jobs_(jobs),
+        adoptions_(adoptions),
         guests_(guests),
         hosts_(hosts) {}
 
@@ -40,7 +42,7 @@ class JobRequests {
   void List(const wire::ProcessesRequest& wanted, Respond respond);
   void ListJobs(Respond respond);
   // Passes a request on to the job of a process; an ssirun is of its job, too.
-  // ESRCH where there is none.
+  // Where there is none it is for adoptions.h.
   void Ask(std::int32_t pid, const wire::Request& request, Respond respond);
 
  private:
@@ -52,6 +54,7 @@ class JobRequests {
   Loop& loop_;
   const Clock& clock_;
   ControlServer& jobs_;
+  Adoptions& adoptions_;
   GuestHosts& guests_;
   JobHosts& hosts_;
 };

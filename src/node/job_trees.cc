@@ -33,16 +33,26 @@ balancer::Sighting SightingOf(pid_t pid, pid_t parent, Nanos now) {
   return seen;
 }
 
+bool IsOfAnother(pid_t pid, const JobTrees::Jobs& jobs) {
+  return IsOurs(pid) || std::ranges::any_of(jobs, [pid](const auto& job) {
+           return job.second.pid == pid;
+         });
+}
+
 }  // namespace
 
-std::vector<balancer::Sighting> JobTrees::See(pid_t supervisor,
+std::vector<balancer::Sighting> JobTrees::See(const Head& head,
+                                              const Jobs& jobs,
                                               const balancer::JobTree& tree,
                                               bool closely) const {
   Nanos now = clock_.Boot();
   std::vector<balancer::Sighting> all;
   std::map<pid_t, std::uint64_t> execs;
-  auto add = [&](pid_t parent) {
-    for (pid_t pid : ChildrenOf(parent)) {
+  auto add = [&](pid_t parent, const std::vector<pid_t>& children) {
+    for (pid_t pid : children) {
+      if (head.adopted && pid != head.pid && IsOfAnother(pid, jobs)) {
+        continue;
+      }
       const auto* known = tree.Find(pid);
       if (known != nullptr && !known->where.empty()) {
         all.push_back({.pid = pid, .parent = parent});
@@ -56,12 +66,16 @@ std::vector<balancer::Sighting> JobTrees::See(pid_t supervisor,
       all.push_back(std::move(seen));
     }
   };
-  add(supervisor);
+  if (head.adopted) {
+    add(0, {head.pid});
+  } else {
+    add(head.pid, ChildrenOf(head.pid));
+  }
   for (std::size_t i = 0; i < all.size(); ++i) {
     pid_t pid = all[i].pid;
     const auto* known = tree.Find(pid);
     if (closely || known == nullptr || tree.HasChildren(*known)) {
-      add(pid);
+      add(pid, ChildrenOf(pid));
     }
   }
   return all;
@@ -81,9 +95,9 @@ bool JobTrees::Look(const Jobs& jobs) {
   std::erase_if(trees_, [&jobs](const auto& entry) {
     return !jobs.contains(entry.first);
   });
-  for (const auto& [job, supervisor] : jobs) {
+  for (const auto& [job, head] : jobs) {
     auto& tree = trees_[job];
-    tree.Look(See(supervisor, tree, closely), clock_.Boot());
+    tree.Look(See(head, jobs, tree, closely), clock_.Boot());
   }
   return true;
 }

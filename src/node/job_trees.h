@@ -21,8 +21,13 @@ namespace ssi {
 // Threads: the loop's.
 class JobTrees {
  public:
-  // The home supervisors by the ids of their jobs.
-  using Jobs = std::map<std::string, pid_t>;
+  // Where a job begins: at its home supervisor, or at one of its own processes
+  // that was adopted.
+  struct Head {
+    pid_t pid = 0;
+    bool adopted = false;
+  };
+  using Jobs = std::map<std::string, Head>;  // by their ids
 
   explicit JobTrees(const Clock& clock) : clock_(clock) {}
 
@@ -43,7 +48,8 @@ class JobTrees {
 
  private:
   [[nodiscard]] std::vector<balancer::Sighting> See(
-      pid_t supervisor, const balancer::JobTree& tree, bool closely) const;
+      const Head& head, const Jobs& jobs, const balancer::JobTree& tree,
+      bool closely) const;
 
   const Clock& clock_;
   std::map<std::string, balancer::JobTree> trees_;

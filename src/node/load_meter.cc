@@ -8,7 +8,7 @@
 
 #include <fmt/format.h>
 
-#include "job/processes.h"
+#include "node/employer.h"
 #include "process/proc_numbers.h"
 #include "process/sched_time.h"
 #include "process/stat_fields.h"
@@ -19,30 +19,6 @@ namespace {
 
 double Part(Nanos time, Nanos of) {
   return static_cast<double>(time.count()) / static_cast<double>(of.count());
-}
-
-// Who a process works for.
-struct Employer {
-  enum class Kind : std::uint8_t { kOwner, kSsi, kJob } kind = Kind::kOwner;
-  pid_t supervisor = 0;  // of the job, at its home
-};
-
-// The kernel's own threads count as ssi's, because they work for whoever it is.
-Employer EmployerOf(pid_t pid) {
-  using Kind = Employer::Kind;
-  constexpr pid_t kKernel = 2;
-  constexpr int kDeepest = 1000;
-  for (int i = 0; i < kDeepest && pid > 1; ++i) {
-    auto stat = StatFields::ReadThread(HostPid{pid});
-    if (stat && stat->name() == kSupervisorName) {
-      return {Kind::kJob, pid};
-    }
-    if (!stat || pid == kKernel || stat->name().starts_with("ssi")) {
-      return {Kind::kSsi};  // what has ended bothers nobody
-    }
-    pid = stat->parent();
-  }
-  return {};
 }
 
 }  // namespace
@@ -58,7 +34,7 @@ bool LoadMeter::IsHere(pid_t thread) const {
 }
 
 LoadMeter::Busy LoadMeter::Count(Nanos passed, bool first,
-                                 const std::vector<pid_t>& supervisors) {
+                                 const std::vector<pid_t>& heads) {
   // What does less is noise, and would cost a walk to its ancestors.
   constexpr double kLeast = 0.02;
   Busy busy;
@@ -77,12 +53,12 @@ LoadMeter::Busy LoadMeter::Count(Nanos passed, bool first,
       return;
     }
     double part = Part(std::min(more, passed), passed);
-    Employer employer =
-        part >= kLeast ? EmployerOf(process) : Employer{Employer::Kind::kSsi};
+    Employer employer = part >= kLeast ? EmployerOf(process, heads)
+                                       : Employer{Employer::Kind::kSsi};
     // The jobs of a node that is a part of the machine may use all of it, and
     // are its load alone.
     bool here = employer.kind == Employer::Kind::kJob && !cpus_.empty()
-                    ? std::ranges::count(supervisors, employer.supervisor) > 0
+                    ? std::ranges::count(heads, employer.head) > 0
                     : IsHere(thread);
     busy.all += here ? part : 0;
     busy.owner += here && employer.kind == Employer::Kind::kOwner ? part : 0;
@@ -98,8 +74,7 @@ LoadMeter::Busy LoadMeter::Count(Nanos passed, bool first,
   return busy;
 }
 
-void LoadMeter::Look(Nanos now, bool closely,
-                     const std::vector<pid_t>& supervisors) {
+void LoadMeter::Look(Nanos now, bool closely, const std::vector<pid_t>& heads) {
   Nanos passed = now - std::exchange(looked_, now);
   Busy latest{.all = busy_.Look()};
   bool counted = false;
@@ -109,7 +84,7 @@ void LoadMeter::Look(Nanos now, bool closely,
   } else {
     bool first = seen_.empty();
     ++looks_;
-    Busy threads = Count(passed, first, supervisors);
+    Busy threads = Count(passed, first, heads);
     std::erase_if(seen_, [this](const auto& entry) {
       return entry.second.look != looks_;
     });

@@ -26,9 +26,9 @@ class LoadMeter {
       : cpus_(cpus.begin(), cpus.end()), busy_(cpus_) {}
 
   // To be called about twice a second. `closely`: at each thread; the owner's
-  // load is known only then. `supervisors`: of the jobs whose home is this
-  // node.
-  void Look(Nanos now, bool closely, const std::vector<pid_t>& supervisors);
+  // load is known only then. `heads`: of the jobs whose home is this node
+  // (employer.h).
+  void Look(Nanos now, bool closely, const std::vector<pid_t>& heads);
   [[nodiscard]] double runnable() const { return runnable_; }
   // Of these, over the last two seconds, the ones that ssi has nothing to do
   // with: neither its own processes, nor jobs, nor guests.
@@ -44,7 +44,7 @@ class LoadMeter {
     double owner = 0;
   };
   [[nodiscard]] bool IsHere(pid_t thread) const;
-  Busy Count(Nanos passed, bool first, const std::vector<pid_t>& supervisors);
+  Busy Count(Nanos passed, bool first, const std::vector<pid_t>& heads);
 
   std::set<unsigned> cpus_;
   BusyCpus busy_;

@@ -47,6 +47,7 @@ struct DaemonOptions {
   // Also whole jobs, which do here what this user may.
   bool accept_jobs = false;
   bool balance = true;  // the processes of its jobs
+  bool adopt = false;   // and all others of this user that compute
   // Nodes that end together with this one, as one job of a batch system.
   std::vector<std::string> ends_with;
   // Folders that all nodes see, each at once with what another one writes.

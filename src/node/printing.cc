@@ -377,6 +377,10 @@ std::string WhyText(const wire::WhyResponse& why) {
     text +=
         "stays where somebody has put it (ssictl unlock lets the balancer "
         "move it)\n";
+  } else if (!why.unattended().empty()) {
+    text += fmt::format(
+        "the balancer leaves it alone: {} (ssictl unlock changes that)\n",
+        why.unattended());
   }
   text += why.cantmove().empty()
               ? std::string("can move now\n")

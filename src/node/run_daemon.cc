@@ -17,6 +17,7 @@
 #include "node/daemon.h"
 #include "node/self.h"
 #include "proto/key_line.h"
+#include "stand_in/yama.h"
 
 namespace ssi {
 
@@ -89,6 +90,9 @@ Status Serve(DaemonOptions options, const UniqueFd& background) {
     SSI_ASSIGN(terminal, DetachStdio(log_path));
   }
   options.sandbox = AnnounceSandbox(sandbox);
+  if (const auto why = WhyNothingIsAdopted(); options.adopt && !why.empty()) {
+    spdlog::warn("{}", why);
+  }
   Daemon daemon(loop, std::move(options), std::move(key));
   if (auto started = daemon.Start(); !started) {
     if (terminal.valid()) {

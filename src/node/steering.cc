@@ -22,7 +22,8 @@ constexpr int kLooksToAskAgain = 10;
 constexpr int kLongestPause = 600;
 // The others are told by options, or by what the node does.
 constexpr std::uint32_t kOfPeople = balancer::kStay | balancer::kLocalStay |
-                                    balancer::kQuiet | balancer::kNoGuests;
+                                    balancer::kQuiet | balancer::kNoGuests |
+                                    balancer::kAdopt;
 
 }  // namespace
 

@@ -15,6 +15,7 @@
 #include "process/kernel.h"
 #include "process/status_text.h"
 #include "process/threads.h"
+#include "stand_in/yama.h"
 
 namespace ssi {
 
@@ -244,6 +245,9 @@ std::optional<std::string> WhyNotMovable(HostPid pid, const Baseline& baseline,
       info.st_uid != ::geteuid()) {
     return "it is not dumpable, so its memory is closed to ssi "
            "(PR_SET_DUMPABLE, or a program that cannot be read)";
+  }
+  if (auto why = traced_by_us ? std::nullopt : WhyYamaForbids(living)) {
+    return why;
   }
   return WhyDescriptorsForbid(living);
 }

@@ -1,6 +1,7 @@
 // A job that computes on another node, controlled from an interactive shell on
 // a terminal. Each script of keys runs with the program itself first, then
-// with `ssirun --on n2` before it: the shell must see the same.
+// with `ssirun --on n2` before it, and some with `ssictl migrate` after it: the
+// shell must see the same.
 #include <signal.h>
 
 #include <cstdlib>
@@ -21,11 +22,14 @@ constexpr const char* kEndOfFile = "\x04";
 constexpr const char* kSuspend = "\x1a";
 constexpr const char* kQuit = "\x1c";
 
+enum class Way : bool { kSsirun, kAdopted };
+
 class Shell {
  public:
-  explicit Shell(const Cluster* cluster)
+  explicit Shell(const Cluster* cluster, Way way = Way::kSsirun)
       : cluster_(cluster),
-        run_(cluster == nullptr ? "" : "ssirun --on n2 "),
+        run_(cluster == nullptr || way == Way::kAdopted ? ""
+                                                        : "ssirun --on n2 "),
         terminal_({"/bin/bash", "--norc", "--noprofile", "--noediting", "-i"},
                   Environment(cluster, folder_.path()), folder_.path()) {
     Do("PS1='ready> '");
@@ -71,8 +75,12 @@ class Shell {
   }
   // It is on n2; natively, it has been executed.
   void Away() {
-    if (cluster_ == nullptr) {
+    if (run_.empty()) {
       REQUIRE(Eventually([this] { return NameOf(Program()) != "bash"; }, 15s));
+    }
+    if (run_.empty() && cluster_ != nullptr) {
+      CHECK(cluster_->Ssictl({"migrate", std::to_string(Program()), "n2"})
+                .err.empty());
     }
     if (cluster_ != nullptr) {
       bool away = cluster_->WaitForBodies("n2", 1, 15s);
@@ -128,18 +136,25 @@ class Shell {
   Terminal terminal_;
 };
 
-void Check(const std::function<void(Shell&)>& script) {
+void Check(const std::function<void(Shell&)>& script, Way way = Way::kSsirun) {
   {
     INFO("natively");
     Shell shell(nullptr);
     script(shell);
     shell.NothingLeft();
   }
-  INFO("--on n2");
+  INFO((way == Way::kSsirun ? "--on n2" : "adopted"));
   Cluster cluster;
-  Shell shell(&cluster);
+  Shell shell(&cluster, way);
   script(shell);
   shell.NothingLeft();
+}
+
+// For scripts whose program runs, and is not stopped, when they wait for it to
+// be away.
+void CheckBothWays(const std::function<void(Shell&)>& script) {
+  Check(script, Way::kSsirun);
+  Check(script, Way::kAdopted);
 }
 
 // By job control, also while it is traced.
@@ -154,7 +169,7 @@ void CatEchoes(Shell& shell, const std::string& word) {
 }
 
 TEST_CASE("interrupt from the terminal", "[sample]") {
-  Check([](Shell& shell) {
+  CheckBothWays([](Shell& shell) {
     shell.Run("cat");
     CatEchoes(shell, "one");
     shell.Away();
@@ -175,7 +190,7 @@ TEST_CASE("interrupt from the terminal", "[sample]") {
 }
 
 TEST_CASE("interrupt of a program that computes", "[sample]") {
-  Check([](Shell& shell) {
+  CheckBothWays([](Shell& shell) {
     shell.Run("mawk 'BEGIN {print \"be\" \"gun\"; fflush(); while (1) i++}'");
     shell.Sees("begun\r\n");
     shell.Away();
@@ -186,7 +201,7 @@ TEST_CASE("interrupt of a program that computes", "[sample]") {
 }
 
 TEST_CASE("suspend, jobs, fg", "[sample]") {
-  Check([](Shell& shell) {
+  CheckBothWays([](Shell& shell) {
     shell.Run("cat");
     CatEchoes(shell, "one");
     shell.Away();
@@ -217,7 +232,7 @@ TEST_CASE("suspend, jobs, fg", "[sample]") {
 
 TEST_CASE("a suspended program does not compute, and goes on in the background",
           "[sample]") {
-  Check([](Shell& shell) {
+  CheckBothWays([](Shell& shell) {
     shell.Run(
         "mawk 'BEGIN {print \"be\" \"gun\"; fflush(); "
         "while ((getline line < \"go\") < 0) i++; print \"en\" \"ded\"}'");
@@ -272,7 +287,7 @@ TEST_CASE("writing in the background stops it where the terminal says so") {
 }
 
 TEST_CASE("the shell's kill reaches a job", "[sample]") {
-  Check([](Shell& shell) {
+  CheckBothWays([](Shell& shell) {
     const std::pair<std::string, int> kSignals[] = {
         {"TERM", 15}, {"HUP", 1}, {"USR1", 10}, {"KILL", 9}, {"ALRM", 14}};
     for (const auto& [name, number] : kSignals) {
@@ -287,7 +302,7 @@ TEST_CASE("the shell's kill reaches a job", "[sample]") {
 }
 
 TEST_CASE("a stopped job is killed") {
-  Check([](Shell& shell) {
+  CheckBothWays([](Shell& shell) {
     for (std::string how : {"-9", "-TERM"}) {
       shell.Run("cat");
       CatEchoes(shell, "one");
@@ -302,7 +317,7 @@ TEST_CASE("a stopped job is killed") {
 }
 
 TEST_CASE("stop and continue sent to the job", "[sample]") {
-  Check([](Shell& shell) {
+  CheckBothWays([](Shell& shell) {
     shell.Run("sleep 100", " &");
     shell.Sees("ready> ");
     shell.Away();
@@ -331,7 +346,7 @@ TEST_CASE("a pipe that is closed early", "[sample]") {
 }
 
 TEST_CASE("a pipeline is suspended and interrupted as one") {
-  Check([](Shell& shell) {
+  CheckBothWays([](Shell& shell) {
     shell.Run("cat | cat");
     CatEchoes(shell, "one");
     shell.Away();
@@ -348,7 +363,7 @@ TEST_CASE("a pipeline is suspended and interrupted as one") {
 }
 
 TEST_CASE("the size of the window changes", "[sample]") {
-  Check([](Shell& shell) {
+  CheckBothWays([](Shell& shell) {
     shell.Run(
         "perl -e '$| = 1; sub size {require \"sys/ioctl.ph\" if 0; my $b = "
         "\"\\0\" x 8; ioctl(STDIN, 0x5413, $b) or die $!; my @s = unpack "
@@ -367,7 +382,7 @@ TEST_CASE("the size of the window changes", "[sample]") {
 }
 
 TEST_CASE("a program with its own handlers for the terminal's signals") {
-  Check([](Shell& shell) {
+  CheckBothWays([](Shell& shell) {
     shell.Run(
         "perl -e '$| = 1; $SIG{INT} = sub {print \"in\", \"t\\n\"}; $SIG{QUIT} "
         "= sub {print \"qu\", \"it\\n\"; $q = 1}; $SIG{TSTP} = sub {print "

@@ -1,5 +1,6 @@
 ssi_test(balancer_test LABEL unit
   SOURCES unit/balancer/costs_test.cc unit/balancer/departures_test.cc
+          unit/balancer/diligence_test.cc
           unit/balancer/habits_test.cc unit/balancer/history_test.cc
           unit/balancer/hosting_test.cc unit/balancer/job_tree_test.cc
           unit/balancer/load_board_test.cc unit/balancer/membership_test.cc

@@ -87,7 +87,7 @@ class HomeNode {
     hooks.job = [](const std::string&) {
       return nullptr;
     };
-    hooks.supervisors = [this] {
+    hooks.heads = [this] {
       ++looks_at_trees;
       return JobTrees::Jobs();
     };

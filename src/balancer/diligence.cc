@@ -1,0 +1,63 @@
+#include "balancer/diligence.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace ssi::balancer {
+
+namespace {
+
+Nanos Credited(Nanos credit, Nanos busy, Nanos passed) {
+  busy = std::clamp(busy, Nanos(0), std::max(Nanos(0), passed));
+  return std::clamp(credit + busy - (passed - busy), Nanos(0),
+                    Diligence::kMost);
+}
+
+}  // namespace
+
+Nanos Diligence::CreditAfter(const Sample& sample, Nanos now) const {
+  auto known = accounts_.find(sample.pid);
+  if (known != accounts_.end() &&
+      known->second.last.started == sample.started) {
+    return Credited(known->second.credit, sample.busy - known->second.last.busy,
+                    now - *looked_);
+  }
+  // All of its life counts, unless it was there to be seen and did nothing. The
+  // kernel tells its start to a tick.
+  constexpr Nanos kTick = std::chrono::milliseconds(10);
+  const bool has_rested = looked_ && sample.started + kTick < *looked_;
+  return has_rested ? Nanos(0)
+                    : Credited(Nanos(0), sample.busy, now - sample.started);
+}
+
+void Diligence::Look(const std::vector<Sample>& samples, Nanos now) {
+  std::map<std::int32_t, Account> next;
+  for (const auto& sample : samples) {
+    next[sample.pid] = {sample, CreditAfter(sample, now)};
+  }
+  for (const auto& [pid, account] : accounts_) {
+    const Nanos left = Credited(account.credit, Nanos(0), now - *looked_);
+    if (left > Nanos(0)) {
+      next.try_emplace(pid, Account{account.last, left});
+    }
+  }
+  accounts_ = std::move(next);
+  looked_ = now;
+}
+
+Nanos Diligence::CreditOf(std::int32_t pid) const {
+  auto known = accounts_.find(pid);
+  return known == accounts_.end() ? Nanos(0) : known->second.credit;
+}
+
+std::vector<std::int32_t> Diligence::With(Nanos credit) const {
+  std::vector<std::int32_t> pids;
+  for (const auto& [pid, account] : accounts_) {
+    if (account.credit >= credit) {
+      pids.push_back(pid);
+    }
+  }
+  return pids;
+}
+
+}  // namespace ssi::balancer

@@ -1,0 +1,89 @@
+#include "cluster/adopt/stranger.h"
+
+#include <filesystem>
+#include <fstream>
+#include <sstream>
+#include <utility>
+
+#include <catch2/catch.hpp>
+
+namespace ssi::test {
+
+namespace {
+
+Spawn InFolder(const Cluster& cluster, std::vector<std::string> command,
+               const std::string& folder) {
+  Spawn spawn = cluster.Ours(std::move(command));
+  spawn.folder = folder;
+  spawn.out = folder + "/out";
+  spawn.err = folder + "/err";
+  return spawn;
+}
+
+}  // namespace
+
+Stranger::Stranger(const Cluster& cluster, std::vector<std::string> command)
+    : cluster_(cluster),
+      child_(InFolder(cluster, std::move(command), folder_.path())) {}
+
+Output Stranger::Ssictl(const std::string& command,
+                        const std::string& more) const {
+  std::vector<std::string> words = {command, std::to_string(pid())};
+  if (!more.empty()) {
+    words.push_back(more);
+  }
+  return cluster_.Ssictl(words);
+}
+
+bool Stranger::GoesTo(const std::string& node) const {
+  const Output moved = Ssictl("migrate", node);
+  UNSCOPED_INFO(moved.out << moved.err);
+  return moved.status == 0 && cluster_.SeenComputing(node);
+}
+
+std::string Stranger::End() {
+  std::ofstream(folder_.path() + "/soon") << "now\n";
+  std::filesystem::rename(folder_.path() + "/soon", folder_.path() + "/go");
+  const std::string status = Describe(child_.Wait(std::chrono::seconds(30)));
+  return status + "\n" + ReadAllOf(folder_.path() + "/out") +
+         ReadAllOf(folder_.path() + "/err");
+}
+
+std::string NativeEnd(const Cluster& cluster) {
+  Stranger native(cluster);
+  REQUIRE(Eventually([&] { return UserTicks(native.pid()) > 1; },
+                     std::chrono::seconds(20)));
+  std::string end = native.End();
+  REQUIRE(end == "exit 7\n299995 now\n");
+  return end;
+}
+
+std::vector<pid_t> AdoptersOf(const Cluster& cluster) {
+  auto found = ChildrenOf(cluster.daemon("n1"));
+  std::erase_if(found, [](pid_t pid) { return NameOf(pid) != "ssi-home"; });
+  return found;
+}
+
+pid_t TracerOf(pid_t pid) {
+  std::istringstream words(
+      ReadAllOf("/proc/" + std::to_string(pid) + "/status"));
+  std::string word;
+  while (words >> word && word != "TracerPid:") {
+  }
+  pid_t tracer = -1;
+  words >> tracer;
+  return tracer;
+}
+
+int RowsOf(const Cluster& cluster, pid_t pid) {
+  std::istringstream lines(cluster.Ssictl({"ps"}).out);
+  int rows = 0;
+  for (std::string line; std::getline(lines, line);) {
+    pid_t first = 0;
+    std::istringstream(line) >> first;
+    rows += first == pid ? 1 : 0;
+  }
+  return rows;
+}
+
+}  // namespace ssi::test

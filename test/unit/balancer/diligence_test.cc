@@ -1,0 +1,79 @@
+#include "balancer/diligence.h"
+
+#include <catch2/catch.hpp>
+
+namespace ssi::balancer {
+namespace {
+
+using namespace std::chrono_literals;
+
+// One process that begins at the first look, and a look each second.
+struct Watched {
+  Diligence diligence;
+  Nanos now = 1h;
+  Diligence::Sample sample{7, now, Nanos(0)};
+
+  Watched() { diligence.Look({}, now); }
+  void Live(int seconds, Nanos busy_in_each) {
+    for (int i = 0; i < seconds; ++i) {
+      now += 1s;
+      sample.busy += busy_in_each;
+      diligence.Look(busy_in_each > 0s ? std::vector{sample}
+                                       : std::vector<Diligence::Sample>(),
+                     now);
+    }
+  }
+  [[nodiscard]] bool HasEnough() const {
+    return !diligence.With(Diligence::kEnough).empty();
+  }
+};
+
+TEST_CASE("who computes has enough after ten seconds, however many threads") {
+  const Nanos busy = GENERATE(1s, 8s);
+  Watched watched;
+  watched.Live(9, busy);
+  CHECK_FALSE(watched.HasEnough());
+  watched.Live(1, busy);
+  CHECK(watched.HasEnough());
+}
+
+TEST_CASE("who mostly rests never has, however long he lives") {
+  Watched watched;
+  for (int i = 0; i < 1000; ++i) {
+    watched.Live(8, 1s);
+    watched.Live(20, 100ms);
+    REQUIRE_FALSE(watched.HasEnough());
+  }
+}
+
+TEST_CASE("short rests are forgiven, and a long one ends the credit") {
+  Watched watched;
+  for (int i = 0; i < 5; ++i) {
+    watched.Live(4, 1s);
+    watched.Live(1, 0s);
+  }
+  CHECK(watched.HasEnough());
+  watched.Live(3600, 1s);
+  watched.Live(60, 0s);
+  CHECK(watched.diligence.CreditOf(7) == 0s);
+  // Its past does not count when it wakes.
+  watched.Live(2, 1s);
+  CHECK(watched.diligence.CreditOf(7) == 1s);
+}
+
+TEST_CASE("at the first look all of a life counts") {
+  Diligence diligence;
+  diligence.Look({{1, 0s, 71h}, {2, 0s, 1h}}, 72h);
+  CHECK(diligence.With(Diligence::kEnough) == std::vector<std::int32_t>{1});
+}
+
+TEST_CASE("who gets a number does not get its credit") {
+  Watched watched;
+  watched.Live(30, 1s);
+  watched.sample = {7, watched.now, Nanos(0)};
+  watched.Live(1, 1s);
+  CHECK(watched.diligence.CreditOf(7) == 1s);
+}
+
+}  // namespace
+}  // namespace ssi::balancer
