@@ -66,6 +66,20 @@ bool IsPathBelow(std::string_view path) {
 Status RemoveFolder(const std::string& folder) {
   std::error_code error;
   fs::remove_all(folder, error);
+  if (error == std::errc::permission_denied) {
+    std::vector<fs::path> closed = {folder};
+    for (std::size_t i = 0; i < closed.size(); ++i) {
+      fs::permissions(closed[i], fs::perms::owner_all, fs::perm_options::add,
+                      error);
+      for (fs::directory_iterator at(closed[i], error), end;
+           !error && at != end; at.increment(error)) {
+        if (fs::is_directory(at->symlink_status(error))) {
+          closed.push_back(at->path());
+        }
+      }
+    }
+    fs::remove_all(folder, error);
+  }
   return error ? FailErrno(error.value(), "remove {}", folder) : Status();
 }
 

@@ -18,7 +18,8 @@ Status SyncFolders(const std::string& folder);
 Result<std::vector<std::string>> FilesBelow(const std::string& folder);
 // Whether a name that another node has sent stays below the folder for it.
 bool IsPathBelow(std::string_view path);
-// With all that is in it; nothing where it is not there.
+// With all that is in it, also folders that their owner has closed; nothing
+// where it is not there.
 Status RemoveFolder(const std::string& folder);
 
 }  // namespace ssi::checkpoint

@@ -12,6 +12,7 @@
 #include <string_view>
 
 #include "base/paths.h"
+#include "checkpoint/folders.h"
 
 namespace ssi {
 
@@ -28,8 +29,7 @@ void RemoveUnlocked(const std::string& folder) {
   if (lock && ::fstat(lock->get(), &info) == 0 && info.st_uid == ::geteuid() &&
       ::time(nullptr) - info.st_ctime > kOldEnough &&
       ::flock(lock->get(), LOCK_EX | LOCK_NB) == 0) {
-    std::error_code ignored;
-    std::filesystem::remove_all(folder, ignored);
+    (void)checkpoint::RemoveFolder(folder);
   }
 }
 
@@ -82,9 +82,8 @@ Result<JobFolder> JobFolder::MakeAgain(const std::string& path) {
 }
 
 JobFolder::~JobFolder() {
-  std::error_code ignored;
   if (!path_.empty() && is_ours()) {
-    std::filesystem::remove_all(path_, ignored);
+    (void)checkpoint::RemoveFolder(path_);
   }
 }
 

@@ -25,6 +25,9 @@ TEST_CASE("a job's folder goes with it, and comes again for a restart") {
     JobFolder moved = *std::move(made);
     CHECK(moved.path() == path);
     CHECK(fs::exists(path + "/file"));
+    // As Go and conda leave theirs.
+    fs::create_directories(path + "/closed/below");
+    fs::permissions(path + "/closed", fs::perms::none);
   }
   CHECK_FALSE(fs::exists(path));
 
