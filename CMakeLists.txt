@@ -19,6 +19,7 @@ enable_language(CXX ASM)
 option(SSI_WERROR "Treat warnings as errors (CI and dev presets)" OFF)
 option(SSI_CLANG_TIDY "Run clang-tidy while compiling" OFF)
 option(SSI_FUZZ "Build the libFuzzer targets (clang only)" OFF)
+option(SSI_WHOLE_FOLDERS "In a unity build, compile each library at once" OFF)
 option(SSI_PCH "Use precompiled headers" ON)
 set(SSI_SANITIZE "" CACHE STRING "address,undefined | thread | (empty)")
 set_property(CACHE SSI_SANITIZE PROPERTY STRINGS "" "address,undefined" "thread")
@@ -106,6 +107,11 @@ if(SSI_SANITIZE)
   endif()
 endif()
 
+# g++ collects its garbage from 600 MB on, not 128: an eighth of its time.
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND NOT SSI_CLANG_TIDY)
+  add_compile_options($<$<COMPILE_LANGUAGE:CXX>:--param=ggc-min-heapsize=600000>)
+endif()
+
 # Code for which no call and no move waits is compiled in two thirds of the time.
 set(SSI_COLD -O1)
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU"
@@ -129,6 +135,9 @@ function(ssi_library name)
   endif()
   set_source_files_properties(${arg_ALONE} PROPERTIES
                               SKIP_UNITY_BUILD_INCLUSION ON)
+  if(SSI_WHOLE_FOLDERS)
+    set_target_properties(ssi_${name} PROPERTIES UNITY_BUILD_BATCH_SIZE 0)
+  endif()
   add_library(ssi::${name} ALIAS ssi_${name})
   target_link_libraries(ssi_${name} PUBLIC ${arg_DEPS} ssi_sanitize
                         PRIVATE ssi_flags)

@@ -16,6 +16,10 @@ namespace ssi {
 
 using Nanos = std::chrono::nanoseconds;
 
+constexpr timespec InTimespec(Nanos time) {
+  const auto seconds = std::chrono::floor<std::chrono::seconds>(time);
+  return {seconds.count(), (time - seconds).count()};
+}
 constexpr Nanos InNanos(const timespec& value) {
   return std::chrono::seconds(value.tv_sec) + Nanos(value.tv_nsec);
 }

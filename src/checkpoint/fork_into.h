@@ -13,6 +13,8 @@
 
 namespace ssi::checkpoint {
 
+inline constexpr HostPid kInit{1};  // of the space, to all who live in it
+
 // The numbers that processes get in a space.
 enum class Numbers : std::uint8_t {
   kNext,  // as the kernel gives them

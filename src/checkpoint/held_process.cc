@@ -24,7 +24,7 @@ constexpr std::uint64_t kSpaceSize = 4096;
 // Longer than the kernel takes; somebody else may have sent a SIGCONT.
 constexpr std::chrono::seconds kStopsAgain{1};
 // Who yields instead, on a machine with much to do, waits for others.
-constexpr std::chrono::microseconds kBetweenLooks{20};
+constexpr std::chrono::microseconds kBetweenHeldLooks{20};
 
 Result<RemoteAddr> SyscallInstructionOf(HostPid pid) {
   SSI_ASSIGN(auto areas, ReadVmaRanges(pid));
@@ -90,7 +90,7 @@ HeldProcess::~HeldProcess() {
   auto end = std::chrono::steady_clock::now() + kStopsAgain;
   while (!goes_on_ && !IsStill(tracee_.pid()) &&
          std::chrono::steady_clock::now() < end) {
-    std::this_thread::sleep_for(kBetweenLooks);
+    std::this_thread::sleep_for(kBetweenHeldLooks);
   }
 }
 

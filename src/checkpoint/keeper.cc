@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "base/files.h"
+#include "checkpoint/fork_into.h"
 #include "checkpoint/held_process.h"
 #include "process/kernel.h"
 #include "process/page_scan.h"
@@ -26,8 +27,6 @@ extern const std::byte ssi_keeper_code_end[];  // NOLINT
 namespace ssi::checkpoint {
 
 namespace {
-
-constexpr HostPid kInit{1};  // of the space, to all who live in it
 
 // At the end of the code.
 struct Report {

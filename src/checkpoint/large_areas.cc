@@ -10,7 +10,7 @@ namespace ssi::checkpoint {
 
 namespace {
 
-constexpr std::uint64_t kLarge = std::uint64_t{1} << 20;
+constexpr std::uint64_t kLargeArea = std::uint64_t{1} << 20;
 
 bool IsPlain(const Vma& area) {
   return area.kind == Vma::Kind::kAnonymous && area.inode == 0 &&
@@ -33,7 +33,7 @@ std::vector<Vma> LargeAreas(const std::vector<Vma>& areas) {
            end->start == std::prev(end)->end) {
       ++end;
     }
-    if (std::prev(end)->end - at->start >= kLarge) {
+    if (std::prev(end)->end - at->start >= kLargeArea) {
       large.insert(large.end(), at, end);
     }
     at = end;

@@ -19,7 +19,7 @@ namespace ssi::checkpoint {
 
 namespace {
 
-constexpr std::uint64_t kPiece = std::uint64_t{1} << 20;
+constexpr std::uint64_t kLatePiece = std::uint64_t{1} << 20;
 
 // Large areas that a keeper has with their contents: a fork can leave them out,
 // or empty them.
@@ -60,10 +60,10 @@ std::vector<Part> InOrder(const std::vector<MemoryRun>& written,
 
 Status Pack(const std::vector<Part>& parts, int written, const Keeper& keeper,
             Compressor& packed) {
-  std::vector<std::byte> buffer(kPiece);
+  std::vector<std::byte> buffer(kLatePiece);
   for (const auto& [run, kept] : parts) {
-    for (std::uint64_t at = 0; at < run.size; at += kPiece) {
-      auto data = std::span(buffer).first(std::min(kPiece, run.size - at));
+    for (std::uint64_t at = 0; at < run.size; at += kLatePiece) {
+      auto data = std::span(buffer).first(std::min(kLatePiece, run.size - at));
       SSI_TRY(kept ? keeper.Read(run.address + at, data)
                    : ReadAll(written, data.data(), data.size()));
       SSI_TRY(packed.Add(data));

@@ -74,8 +74,8 @@ std::vector<std::string> WhyNotHere(const Manifest& then, const Manifest& now) {
   auto features = CpuFeatureSet::From(then.machine().cpu_features());
   auto here = CpuFeatureSet::From(now.machine().cpu_features());
   if (features && here && !features->Beyond(*here).empty()) {
-    reasons.push_back(
-        fmt::format("the CPU here lacks {}", InWords(features->Beyond(*here))));
+    reasons.push_back(fmt::format("the CPU here lacks {}",
+                                  ssi::InWords(features->Beyond(*here))));
   }
   return reasons;
 }

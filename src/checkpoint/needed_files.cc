@@ -35,9 +35,9 @@ FileNeed Same(unsigned access) {
   return {AskedFile::SAME, access};
 }
 
-class Search {
+class FileSearch {
  public:
-  explicit Search(const std::vector<std::string>& left_out)
+  explicit FileSearch(const std::vector<std::string>& left_out)
       : left_out_(left_out) {}
 
   // Nothing of a process that has ended.
@@ -267,7 +267,7 @@ Result<NeededFiles> NeededFiles::Ask(std::span<const HostPid> processes,
   const std::vector<HostPid> pids(processes.begin(), processes.end());
   SSI_ASSIGN(Uses uses, GetWithin<Uses>(limit, [pids, left_out](LookedAt& at) {
                auto look = [&] {
-                 Search search(left_out);
+                 FileSearch search(left_out);
                  for (HostPid pid : pids) {
                    at.Set(fmt::format("what process {} has open", Raw(pid)));
                    search.Add(pid);

@@ -145,16 +145,16 @@ Status GiveOutput(const UniqueFd& slave, const std::string& text) {
 
 constexpr unsigned kSlaveMajor = 136;
 
-struct Descriptor {
+struct TerminalEnd {
   HostPid pid{};
   int fd = -1;
 };
 
 // The terminals of the namespaces in which this process lives.
 struct Terminals {
-  std::map<int, Descriptor> masters;   // by their numbers
-  std::set<int> slaves;                // that somebody has open
-  std::vector<Descriptor> by_session;  // what is open as /dev/tty
+  std::map<int, TerminalEnd> masters;   // by their numbers
+  std::set<int> slaves;                 // that somebody has open
+  std::vector<TerminalEnd> by_session;  // what is open as /dev/tty
 };
 
 Terminals FindTerminals(std::span<const HostPid> processes) {
@@ -186,7 +186,7 @@ Terminals FindTerminals(std::span<const HostPid> processes) {
         found.slaves.insert(static_cast<int>(::minor(file.device)));
       } else if (own && file.device == master_device) {
         if (auto master = Master::Of(pid, file.fd)) {
-          found.masters.try_emplace(master->Index(), Descriptor{pid, file.fd});
+          found.masters.try_emplace(master->Index(), TerminalEnd{pid, file.fd});
         }
       } else if (file.device == session_device) {
         found.by_session.push_back({pid, file.fd});
@@ -210,7 +210,7 @@ std::map<pid_t, std::string> SessionsOf(const Terminals& terminals) {
 }
 
 // Puts what is open under `name` in the place of a descriptor.
-Status OpenInstead(const Descriptor& at, const std::string& name) {
+Status OpenInstead(const TerminalEnd& at, const std::string& name) {
   SSI_ASSIGN(std::string info,
              ReadFile(fmt::format("/proc/{}/fdinfo/{}", Raw(at.pid), at.fd)));
   const auto flags =

@@ -28,7 +28,7 @@ bool IsA(int fd, mode_t type) {
 
 // The same pipe with a mode of our own: it takes what it has room for, and does
 // not wait.
-UniqueFd WithoutWaiting(UniqueFd fd) {
+UniqueFd NonBlocking(UniqueFd fd) {
   if (IsA(fd.get(), S_IFIFO)) {
     if (auto again = Open(fmt::format("/proc/self/fd/{}", fd.get()),
                           O_WRONLY | O_NONBLOCK)) {
@@ -48,7 +48,7 @@ std::size_t MostAtOnce(int fd) {
 
 Pump::Pump(UniqueFd from, UniqueFd to)
     : from_(std::move(from)),
-      to_(WithoutWaiting(std::move(to))),
+      to_(NonBlocking(std::move(to))),
       most_(MostAtOnce(to_.get())) {}
 
 void Pump::AddTo(std::vector<pollfd>& waits, bool reads) const {

@@ -22,8 +22,6 @@ namespace ssi::checkpoint {
 
 namespace {
 
-constexpr HostPid kInit{1};  // of the space, to all who live in it
-
 // Runs to the end: the numbers that criu and its helpers use are taken for that
 // long.
 int RunCriu(const std::string& program, HostPid guardian,

@@ -21,7 +21,7 @@ namespace ssi::checkpoint {
 namespace {
 
 // Nothing tells that somebody else's child has stopped.
-constexpr std::chrono::microseconds kBetweenLooks{200};
+constexpr std::chrono::microseconds kBetweenStopLooks{200};
 
 bool ThreadIsStill(HostPid thread) {
   auto stat = StatFields::ReadThread(thread);
@@ -80,7 +80,7 @@ Status AwaitStill(HostPid process) {
     if (std::chrono::steady_clock::now() > end) {
       return Fail(ErrorCode::kRetry, "process {} does not stop", Raw(process));
     }
-    std::this_thread::sleep_for(kBetweenLooks);
+    std::this_thread::sleep_for(kBetweenStopLooks);
   }
   return {};
 }
@@ -122,7 +122,7 @@ Result<StillJob> StillJob::Stop(HostPid root, std::chrono::seconds limit) {
                   "a process of the job waits in the kernel and cannot be "
                   "stopped");
     }
-    std::this_thread::sleep_for(kBetweenLooks);
+    std::this_thread::sleep_for(kBetweenStopLooks);
   }
   return job;
 }

@@ -31,10 +31,10 @@ constexpr std::int64_t kLeast = 64 << 10;
 constexpr std::size_t kBegin = 32 << 10;
 constexpr std::size_t kMostBytes = 1 << 20;
 // Each takes one of our descriptors.
-constexpr std::size_t kMostFiles = 256;
+constexpr std::size_t kMostLent = 256;
 // Where there are so many, it is looked which of them are still open: not with
 // each file that is opened then.
-constexpr int kLookEvery = 1024;
+constexpr int kLookEveryReads = 1024;
 
 // Whether nobody has it open to write. Of other users' files that cannot be
 // seen: those must have been left alone for a while.
@@ -101,8 +101,8 @@ std::optional<SharedFile> LentFiles::Find(HostPid pid, int number) {
 }
 
 bool LentFiles::Lend(HostPid pid, SharedFile& file) {
-  if (files_.size() >= kMostFiles) {
-    if (refused_++ % kLookEvery != 0) {
+  if (files_.size() >= kMostLent) {
+    if (refused_++ % kLookEveryReads != 0) {
       return false;
     }
     const std::size_t before = files_.size();
@@ -115,7 +115,7 @@ bool LentFiles::Lend(HostPid pid, SharedFile& file) {
   auto own = Open(fmt::format("/proc/{}/fd/{}", Raw(pid), file.numbers[0]),
                   O_RDONLY | O_NONBLOCK | O_NOCTTY);
   struct stat info {};
-  if (!own || ::fstat(own->get(), &info) != 0 || files_.size() >= kMostFiles) {
+  if (!own || ::fstat(own->get(), &info) != 0 || files_.size() >= kMostLent) {
     return false;
   }
   file.lent_size = static_cast<std::uint64_t>(info.st_size);

@@ -11,6 +11,7 @@
 
 #include "home_calls/call_descriptor.h"
 #include "process/descriptions.h"
+#include "process/kernel.h"
 #include "process/memory.h"
 #include "supervisor/call_table.h"
 #include "supervisor/timed_calls.h"
@@ -20,8 +21,6 @@ namespace ssi {
 using supervisor::CallReply;
 
 namespace {
-
-constexpr std::uint64_t kSigsetSize = 8;
 
 // The signal mask that a call has for as long as it waits, from its buffers.
 std::optional<std::uint64_t> MaskOf(const supervisor::LaidOutCall& call,

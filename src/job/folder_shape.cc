@@ -11,6 +11,7 @@
 #include <map>
 #include <utility>
 
+#include "base/clock.h"
 #include "base/files.h"
 #include "checkpoint/folders.h"
 #include "proto/whole.pb.h"
@@ -20,17 +21,6 @@ namespace ssi {
 namespace {
 
 namespace fs = std::filesystem;
-
-constexpr std::int64_t kSecond = 1'000'000'000;  // ns
-constexpr std::uint32_t kModes = 07777;
-
-std::int64_t InNanoseconds(const timespec& time) {
-  return time.tv_sec * kSecond + time.tv_nsec;
-}
-
-timespec InTimespec(std::int64_t time) {
-  return {time / kSecond, time % kSecond};
-}
 
 // In one step: nobody finds the name without a file.
 Status MakeSameFile(const std::string& first, const std::string& name) {
@@ -59,14 +49,14 @@ Status GiveModeAndTimes(const wire::FolderEntry& entry,
                ? Status()  // criu makes it
                : FailErrno(errno, "{}", name);
   }
-  const bool same_mode = (now.st_mode & kModes) == (entry.mode() & kModes);
+  const bool same_mode = (now.st_mode & ALLPERMS) == (entry.mode() & ALLPERMS);
   if (!S_ISLNK(entry.mode()) && !same_mode &&
-      ::chmod(name.c_str(), entry.mode() & kModes) != 0) {
+      ::chmod(name.c_str(), entry.mode() & ALLPERMS) != 0) {
     return FailErrno(errno, "rights of {}", name);
   }
-  const std::array times = {InTimespec(entry.read_at()),
-                            InTimespec(entry.written_at())};
-  if (InNanoseconds(now.st_mtim) != entry.written_at() &&
+  const std::array times = {InTimespec(Nanos(entry.read_at())),
+                            InTimespec(Nanos(entry.written_at()))};
+  if (InNanos(now.st_mtim).count() != entry.written_at() &&
       ::utimensat(AT_FDCWD, name.c_str(), times.data(), AT_SYMLINK_NOFOLLOW) !=
           0) {
     return FailErrno(errno, "times of {}", name);
@@ -106,8 +96,8 @@ Status NoteShape(const std::string& folder, const std::string& file) {
     wire::FolderEntry& entry = *shape.add_entries();
     entry.set_path(at->path().lexically_relative(folder));
     entry.set_mode(info.st_mode);
-    entry.set_read_at(InNanoseconds(info.st_atim));
-    entry.set_written_at(InNanoseconds(info.st_mtim));
+    entry.set_read_at(InNanos(info.st_atim).count());
+    entry.set_written_at(InNanos(info.st_mtim).count());
     if (S_ISREG(info.st_mode) && info.st_nlink > 1) {
       auto [known, is_first] =
           first_names.try_emplace({info.st_dev, info.st_ino}, entry.path());

@@ -13,6 +13,7 @@
 #include <span>
 #include <utility>
 
+#include "base/clock.h"
 #include "base/unique_fd.h"
 #include "checkpoint/folders.h"
 #include "proto/whole.pb.h"
@@ -22,8 +23,6 @@ namespace ssi {
 namespace {
 
 constexpr std::size_t kPart = std::size_t{1} << 20;
-constexpr std::int64_t kSecond = 1'000'000'000;  // ns
-constexpr std::uint32_t kModes = 07777;
 static_assert(std::endian::native == std::endian::little);
 
 // Makes the folders that its path names.
@@ -38,14 +37,6 @@ Result<UniqueFd> Create(const std::string& folder, const std::string& path) {
     return FailErrno(failed.value(), "make the folder of {}", whole.native());
   }
   return Open(whole, O_WRONLY | O_CREAT | O_EXCL, 0600);
-}
-
-timespec InTimespec(std::int64_t time) {
-  return {time / kSecond, time % kSecond};
-}
-
-std::int64_t InNanoseconds(const timespec& time) {
-  return time.tv_sec * kSecond + time.tv_nsec;
 }
 
 // What is no hole from `at` to `end`.
@@ -77,9 +68,9 @@ Result<std::uint64_t> SendFile(proto::BulkStream& stream,
   wire::ImagePart head;
   head.set_path(path);
   head.set_size(static_cast<std::uint64_t>(info.st_size));
-  head.set_mode(info.st_mode & kModes);
-  head.set_read_at(InNanoseconds(info.st_atim));
-  head.set_written_at(InNanoseconds(info.st_mtim));
+  head.set_mode(info.st_mode & ALLPERMS);
+  head.set_read_at(InNanos(info.st_atim).count());
+  head.set_written_at(InNanos(info.st_mtim).count());
   SSI_TRY(SendMessage(stream, head));
   std::uint64_t sent = 0;
   for (off_t at = 0; (at = ::lseek(file.get(), at, SEEK_DATA)) >= 0;) {
@@ -116,9 +107,9 @@ class Arriving {
   }
   // criu refuses an open file that has another mode than it had.
   [[nodiscard]] Status Finish() const {
-    const std::array times = {InTimespec(head_.read_at()),
-                              InTimespec(head_.written_at())};
-    if (::fchmod(file_.get(), head_.mode() & kModes) != 0 ||
+    const std::array times = {InTimespec(Nanos(head_.read_at())),
+                              InTimespec(Nanos(head_.written_at()))};
+    if (::fchmod(file_.get(), head_.mode() & ALLPERMS) != 0 ||
         ::futimens(file_.get(), times.data()) != 0) {
       return FailErrno(errno, "mode and times of {}", head_.path());
     }

@@ -19,9 +19,9 @@ using Ids = std::set<std::string, std::less<>>;
 // which is the one to do something about.
 using Absent = std::map<std::string, std::string, std::less<>>;
 
-Result<Found> Try(const CheckRow& row, const Ids& forced, Absent& absent,
-                  std::chrono::milliseconds limit) {
-  Result<Found> found;
+Result<Probed> Try(const CheckRow& row, const Ids& forced, Absent& absent,
+                   std::chrono::milliseconds limit) {
+  Result<Probed> found;
   std::string root(row.id);
   if (auto below = absent.find(row.needs); below != absent.end()) {
     root = below->second;
@@ -49,7 +49,7 @@ std::string Advice(const CheckRow& row, const Absent& absent) {
   return settings.empty() ? advice : advice + " " + settings;
 }
 
-CheckResult ResultOf(const CheckRow& row, const Result<Found>& found,
+CheckResult ResultOf(const CheckRow& row, const Result<Probed>& found,
                      const Absent& absent) {
   CheckResult result;
   result.id = row.id;
@@ -63,7 +63,7 @@ CheckResult ResultOf(const CheckRow& row, const Result<Found>& found,
         result.required ? CheckResult::kMissing : CheckResult::kDegraded;
     result.detail = found.error().message;
   } else {
-    result.state = found->quality == Found::Quality::kGood
+    result.state = found->quality == Probed::Quality::kGood
                        ? CheckResult::kOk
                        : CheckResult::kDegraded;
     result.detail = found->detail;

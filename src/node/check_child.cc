@@ -31,7 +31,7 @@ constexpr milliseconds kReapLimit{1000};
 // How much later than the probe's limit the caller stops waiting for a guard.
 constexpr milliseconds kGuardSlack{2000};
 
-// A Result<Found> on its way through a pipe, in one write.
+// A Result<Probed> on its way through a pipe, in one write.
 struct Answer {
   enum class Kind : std::uint32_t { kGood, kPoor, kError };
   Kind kind = Kind::kError;
@@ -48,7 +48,7 @@ struct Answer {
 static_assert(std::is_trivially_copyable_v<Answer>);
 static_assert(sizeof(Answer) < 4096, "PIPE_BUF: written as a whole");
 
-Answer Encode(const Result<Found>& found) {
+Answer Encode(const Result<Probed>& found) {
   Answer answer;
   if (!found) {
     answer.code = found.error().code;
@@ -56,22 +56,22 @@ Answer Encode(const Result<Found>& found) {
     answer.SetText(found.error().message);
     return answer;
   }
-  answer.kind = found->quality == Found::Quality::kGood ? Answer::Kind::kGood
-                                                        : Answer::Kind::kPoor;
+  answer.kind = found->quality == Probed::Quality::kGood ? Answer::Kind::kGood
+                                                         : Answer::Kind::kPoor;
   answer.SetText(found->detail);
   return answer;
 }
 
-Result<Found> Decode(const Answer& answer) {
+Result<Probed> Decode(const Answer& answer) {
   std::string text(answer.text.data(),
                    std::min<std::size_t>(answer.size, answer.text.size()));
   if (answer.kind == Answer::Kind::kError) {
     return std::unexpected(
         Error{answer.code, std::move(text), answer.sys_errno});
   }
-  return Found{std::move(text), answer.kind == Answer::Kind::kGood
-                                    ? Found::Quality::kGood
-                                    : Found::Quality::kPoor};
+  return Probed{std::move(text), answer.kind == Answer::Kind::kGood
+                                     ? Probed::Quality::kGood
+                                     : Probed::Quality::kPoor};
 }
 
 std::optional<Answer> TakeAnswer(const UniqueFd& pipe) {
@@ -210,7 +210,7 @@ void ReapGuard(pid_t guard) {
 
 }  // namespace
 
-Result<Found> RunBounded(Probe probe, milliseconds limit) {
+Result<Probed> RunBounded(Probe probe, milliseconds limit) {
   SSI_ASSIGN(Pipe pipe, MakePipe(O_NONBLOCK));
   pid_t guard = ::fork();
   if (guard < 0) {

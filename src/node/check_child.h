@@ -16,7 +16,7 @@ namespace ssi {
 // The guard waits for the probe, kills the group and reaps all that is left,
 // then hands over what the probe found. Should the caller be killed, each dies
 // with its parent.
-Result<Found> RunBounded(Probe probe, std::chrono::milliseconds limit);
+Result<Probed> RunBounded(Probe probe, std::chrono::milliseconds limit);
 
 }  // namespace ssi
 

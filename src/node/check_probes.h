@@ -7,59 +7,59 @@
 namespace ssi::probes {
 
 // probe_machine.cc
-Result<Found> KernelVersion();
-Result<Found> Memory();
-Result<Found> OpenFiles();
-Result<Found> Processes();
-Result<Found> ClockSource();
-Result<Found> HiddenCpu();
+Result<Probed> KernelVersion();
+Result<Probed> Memory();
+Result<Probed> OpenFiles();
+Result<Probed> Processes();
+Result<Probed> ClockSource();
+Result<Probed> HiddenCpu();
 
 // probe_sandbox.cc
-Result<Found> UserNamespace();
-Result<Found> Namespaces();
-Result<Found> Mount();
-Result<Found> WholeSandbox();
-Result<Found> ChosenPid();
-Result<Found> TimeNamespace();
-Result<Found> TraceInside();
-Result<Found> ServedFiles();
+Result<Probed> UserNamespace();
+Result<Probed> Namespaces();
+Result<Probed> Mount();
+Result<Probed> WholeSandbox();
+Result<Probed> ChosenPid();
+Result<Probed> TimeNamespace();
+Result<Probed> TraceInside();
+Result<Probed> ServedFiles();
 
 // probe_trace.cc
-Result<Found> TraceChild();
-Result<Found> TraceStranger();
-Result<Found> SignalMask();
-Result<Found> ExtendedState();
-Result<Found> RestartableSequences();
-Result<Found> InjectedCall();
-Result<Found> ForeignMemory();
-Result<Found> CodeWrite();
-Result<Found> ForeignDescriptor();
-Result<Found> DescriptorPath();
+Result<Probed> TraceChild();
+Result<Probed> TraceStranger();
+Result<Probed> SignalMask();
+Result<Probed> ExtendedState();
+Result<Probed> RestartableSequences();
+Result<Probed> InjectedCall();
+Result<Probed> ForeignMemory();
+Result<Probed> CodeWrite();
+Result<Probed> ForeignDescriptor();
+Result<Probed> DescriptorPath();
 
 // probe_memory.cc
-Result<Found> PageTable();
-Result<Found> PageTableScan();
-Result<Found> DirtyTracking();
-Result<Found> MemoryLayout();
-Result<Found> MovedVdso();
-Result<Found> ExecutedMemory();
+Result<Probed> PageTable();
+Result<Probed> PageTableScan();
+Result<Probed> DirtyTracking();
+Result<Probed> MemoryLayout();
+Result<Probed> MovedVdso();
+Result<Probed> ExecutedMemory();
 
 // probe_filter.cc
-Result<Found> NotifiedCall();
-Result<Found> ContinuedCall();
-Result<Found> GivenDescriptor();
-Result<Found> KillableWait();
-Result<Found> TracedCall();
-Result<Found> GuestFilter();
+Result<Probed> NotifiedCall();
+Result<Probed> ContinuedCall();
+Result<Probed> GivenDescriptor();
+Result<Probed> KillableWait();
+Result<Probed> TracedCall();
+Result<Probed> GuestFilter();
 
 // probe_family.cc
-Result<Found> Subreaper();
-Result<Found> ChildrenFile();
-Result<Found> ManyFutexes();
-Result<Found> PassedDescriptor();
+Result<Probed> Subreaper();
+Result<Probed> ChildrenFile();
+Result<Probed> ManyFutexes();
+Result<Probed> PassedDescriptor();
 
 // probe_tls.cc
-Result<Found> SharedKeyTls();
+Result<Probed> SharedKeyTls();
 
 }  // namespace ssi::probes
 

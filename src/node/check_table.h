@@ -15,7 +15,7 @@
 namespace ssi {
 
 // What a probe found, when it did not fail.
-struct Found {
+struct Probed {
   enum class Quality { kGood, kPoor };
   std::string detail;  // may be empty
   Quality quality = Quality::kGood;
@@ -23,7 +23,7 @@ struct Found {
 
 // Tries one feature by using it. Runs in a process of its own (check_child.h),
 // so it need not clean up; an Error means that the feature is not there.
-using Probe = Result<Found> (*)();
+using Probe = Result<Probed> (*)();
 
 enum class Need {
   kRequired,   // nothing can move without it

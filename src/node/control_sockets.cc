@@ -16,7 +16,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr auto kLookEvery = 1s;
+constexpr auto kLookAtSockets = 1s;
 constexpr int kPause = 5;
 
 // Makes it where it is missing, but not what it is in: that of a login session
@@ -88,7 +88,7 @@ void ControlSockets::Look() {
                    place.path);
     }
   }
-  look_.Start(kLookEvery, [this] { Look(); });
+  look_.Start(kLookAtSockets, [this] { Look(); });
 }
 
 }  // namespace ssi

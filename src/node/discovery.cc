@@ -15,11 +15,11 @@ using namespace std::chrono_literals;
 // Of the block for one's own site (RFC 2365); no router passes it on, because
 // its TTL is 1. The port is not one at which an ssid listens.
 constexpr const char* kGroup = "239.255.74.21:7420";
-constexpr Nanos kEvery = 1s;
+constexpr Nanos kCallEvery = 1s;
 // Who is alone and has said nothing for so long has ended, or is alone no more.
 // To hear old words again is no harm: they lead to a connection, on which both
 // sides prove who they are.
-constexpr Nanos kSilence = 5 * kEvery;
+constexpr Nanos kSilence = 5 * kCallEvery;
 // Of many members that hear a newcomer the first lets it in, and the others
 // have heard of that when it is their turn.
 constexpr std::int64_t kMostDelay = Nanos(500ms).count();
@@ -54,7 +54,7 @@ Discovery::Discovery(Loop& loop, const Clock& clock, const proto::Key& key,
       join_(loop) {}
 
 void Discovery::Tick() {
-  tick_.Start(kEvery, [this] { Tick(); });
+  tick_.Start(kCallEvery, [this] { Tick(); });
   if (!hooks_.is_alone()) {
     return;
   }

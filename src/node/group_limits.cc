@@ -94,7 +94,7 @@ void EachLevel(const std::string& root, std::string path,
   }
 }
 
-bool Names(const std::string& controllers, const std::string& one) {
+bool HasController(const std::string& controllers, const std::string& one) {
   return ("," + controllers + ",").find("," + one + ",") != std::string::npos;
 }
 
@@ -113,10 +113,10 @@ GroupLimits LimitsOfGroups(const std::string& groups, const std::string& root) {
     std::string path = line.substr(second + 1);
     if (controllers.empty()) {
       EachLevel(root, path, [&](const auto& at) { ReadVersion2(at, limits); });
-    } else if (Names(controllers, "cpu")) {
+    } else if (HasController(controllers, "cpu")) {
       EachLevel(root + "/cpu", path,
                 [&](const auto& at) { ReadCpuVersion1(at, limits); });
-    } else if (Names(controllers, "memory")) {
+    } else if (HasController(controllers, "memory")) {
       EachLevel(root + "/memory", path,
                 [&](const auto& at) { ReadMemoryVersion1(at, limits); });
     }

@@ -72,7 +72,7 @@ std::string AllowingCommand(const std::string& programs,
 
 }  // namespace
 
-Result<Found> Criu() {
+Result<Probed> Criu() {
   SSI_TRY(TryJobSpace());
   SSI_ASSIGN(auto criu, checkpoint::FindCriu());
   const std::string which =
@@ -87,7 +87,7 @@ Result<Found> Criu() {
     std::ranges::replace(why, '\n', ' ');
     return Fail(ErrorCode::kUnsupported, "{}, but {}", which, why);
   }
-  return Found{which};
+  return Probed{which};
 }
 
 std::string AdviseOnCriu(const Error& error) {

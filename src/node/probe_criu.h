@@ -10,7 +10,7 @@ namespace ssi::probes {
 
 // Saves and restores a process. kDenied only where a job gets no namespaces of
 // its own, which is tried first: no criu would help then.
-Result<Found> Criu();
+Result<Probed> Criu();
 // What to do about that error; "" for all others.
 std::string AdviseOnCriu(const Error& error);
 

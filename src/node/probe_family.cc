@@ -23,7 +23,7 @@ namespace ssi::probes {
 
 // A child makes a child of its own and ends: the orphan must become ours. (The
 // guard above would take it otherwise.)
-Result<Found> Subreaper() {
+Result<Probed> Subreaper() {
   if (::prctl(PR_SET_CHILD_SUBREAPER, 1) != 0) {
     return FailErrno(errno, "PR_SET_CHILD_SUBREAPER");
   }
@@ -52,17 +52,17 @@ Result<Found> Subreaper() {
     return Fail(ErrorCode::kUnsupported, "an orphan went to process {}",
                 parent);
   }
-  return Found{};
+  return Probed{};
 }
 
-Result<Found> ChildrenFile() {
+Result<Probed> ChildrenFile() {
   SSI_ASSIGN(auto child, Helper::StartIdle());
   SSI_ASSIGN(std::string text,
              ReadFile(fmt::format("/proc/{0}/task/{0}/children", ::getpid())));
   std::istringstream stream(text);
   for (pid_t pid = 0; stream >> pid;) {
     if (pid == Raw(child.pid())) {
-      return Found{};
+      return Probed{};
     }
   }
   return Fail(ErrorCode::kUnsupported,
@@ -70,7 +70,7 @@ Result<Found> ChildrenFile() {
 }
 
 // Sleeps on two words at once, one of which another process changes.
-Result<Found> ManyFutexes() {
+Result<Probed> ManyFutexes() {
   using Words = std::array<std::atomic<std::uint32_t>, 2>;
   void* memory = ::mmap(nullptr, sizeof(Words), PROT_READ | PROT_WRITE,
                         MAP_SHARED | MAP_ANONYMOUS, -1, 0);
@@ -98,10 +98,10 @@ Result<Found> ManyFutexes() {
       return FailErrno(errno, "futex_waitv");
     }
   } while (words[1].load() == 0);
-  return Found{};
+  return Probed{};
 }
 
-Result<Found> PassedDescriptor() {
+Result<Probed> PassedDescriptor() {
   SSI_ASSIGN(auto helper, Helper::Start([](int socket) -> int {
                UniqueFd made(::eventfd(kToken, EFD_CLOEXEC));
                std::array data{std::byte{0}};
@@ -117,7 +117,7 @@ Result<Found> PassedDescriptor() {
   if (value != kToken) {
     return Fail(ErrorCode::kUnsupported, "another descriptor arrived");
   }
-  return Found{};
+  return Probed{};
 }
 
 }  // namespace ssi::probes

@@ -110,12 +110,12 @@ struct Notified {
     }
     return Fail(ErrorCode::kUnsupported, "no notification of the call");
   }
-  Result<Found> Finish() {
+  Result<Probed> Finish() {
     SSI_ASSIGN(int code, helper.ExitCode());
     if (code != 0) {
       return Fail(ErrorCode::kUnsupported, "the call gave another result");
     }
-    return Found{};
+    return Probed{};
   }
 };
 
@@ -149,7 +149,7 @@ bool MakeNumberedCalls(std::uint64_t count) {
 }
 
 // What there is to say of a kernel that has the flag.
-Found JudgeKernel() {
+Probed JudgeKernel() {
   using supervisor::KillableWait;
   std::string release = supervisor::KernelBuild::Running().release;
   switch (supervisor::KillableWaitHere()) {
@@ -162,19 +162,19 @@ Found JudgeKernel() {
           fmt::format("Linux {} has made a call twice in the long check, so "
                       "signals break them",
                       release),
-          Found::Quality::kPoor};
+          Probed::Quality::kPoor};
     case KillableWait::kUntried:
       break;
   }
   return {fmt::format("Linux {} may make a call twice (`ssictl check --long` "
                       "finds out), so signals break them",
                       release),
-          Found::Quality::kPoor};
+          Probed::Quality::kPoor};
 }
 
 }  // namespace
 
-Result<Found> NotifiedCall() {
+Result<Probed> NotifiedCall() {
   SSI_ASSIGN(auto notified,
              Notified::Make(0, [] { return Getppid() == kToken; }));
   SSI_ASSIGN(auto notification, notified.Receive());
@@ -182,7 +182,7 @@ Result<Found> NotifiedCall() {
   return notified.Finish();
 }
 
-Result<Found> ContinuedCall() {
+Result<Probed> ContinuedCall() {
   pid_t own = ::getpid();
   SSI_ASSIGN(auto notified,
              Notified::Make(0, [own] { return Getppid() == own; }));
@@ -191,7 +191,7 @@ Result<Found> ContinuedCall() {
   return notified.Finish();
 }
 
-Result<Found> GivenDescriptor() {
+Result<Probed> GivenDescriptor() {
   constexpr int kNumber = 200;
   SSI_ASSIGN(auto notified, Notified::Make(0, [] {
                std::uint64_t value = 0;
@@ -208,7 +208,7 @@ Result<Found> GivenDescriptor() {
 
 // A signal during a received call: the handler must run after the answer, not
 // instead of it.
-Result<Found> KillableWait() {
+Result<Probed> KillableWait() {
   SSI_ASSIGN(auto notified,
              Notified::Make(SECCOMP_FILTER_FLAG_WAIT_KILLABLE_RECV, [] {
                SeeSignals(SIGUSR1, 0);
@@ -226,7 +226,7 @@ Result<Found> KillableWait() {
   return JudgeKernel();
 }
 
-Result<Found> TracedCall() {
+Result<Probed> TracedCall() {
   SSI_ASSIGN(auto helper, Helper::Start([](int socket) -> int {
                int error = TrapGetppid(SECCOMP_RET_TRACE | kTraceData, 0) == 0
                                ? 0
@@ -260,12 +260,12 @@ Result<Found> TracedCall() {
   if (code != 0) {
     return Fail(ErrorCode::kUnsupported, "the call gave another result");
   }
-  return Found{};
+  return Probed{};
 }
 
 // The filter that guests get. Nothing but memory works for the child once it
 // has it, so it tells through memory and spins until it is killed.
-Result<Found> GuestFilter() {
+Result<Probed> GuestFilter() {
   SSI_ASSIGN(auto code, supervisor::BuildFilter(RemoteAddr{kSiteFrom}));
   using Word = std::atomic<int>;
   void* memory = ::mmap(nullptr, sizeof(Word), PROT_READ | PROT_WRITE,
@@ -289,13 +289,13 @@ Result<Found> GuestFilter() {
   if (word != kInstalled) {
     return FailErrno(word.load(), "seccomp filter");
   }
-  return Found{fmt::format("{} instructions", code.size())};
+  return Probed{fmt::format("{} instructions", code.size())};
 }
 
 namespace {
 
 // Poor where a call comes again that has been answered.
-Result<Found> QuickAnswers() {
+Result<Probed> QuickAnswers() {
   constexpr std::uint64_t kCalls = 100'000;
   SSI_ASSIGN(auto notified,
              Notified::Make(SECCOMP_FILTER_FLAG_WAIT_KILLABLE_RECV,
@@ -303,8 +303,8 @@ Result<Found> QuickAnswers() {
   for (std::uint64_t next = 1; next <= kCalls; ++next) {
     SSI_ASSIGN(auto notification, notified.Receive());
     if (notification.args[0] != next) {
-      return Found{fmt::format("call {} came again", notification.args[0]),
-                   Found::Quality::kPoor};
+      return Probed{fmt::format("call {} came again", notification.args[0]),
+                    Probed::Quality::kPoor};
     }
     SSI_TRY(notified.notifications().Answer(notification.id, kToken));
   }
@@ -312,7 +312,7 @@ Result<Found> QuickAnswers() {
   pollfd more{notified.listener.get(), POLLIN, 0};
   (void)::poll(&more, 1, -1);
   if ((more.revents & POLLIN) != 0) {
-    return Found{"the last call came again", Found::Quality::kPoor};
+    return Probed{"the last call came again", Probed::Quality::kPoor};
   }
   return notified.Finish();
 }
@@ -335,7 +335,7 @@ Status RunLongChecks() {
                ? Status()
                : std::unexpected(std::move(found).error());
   }
-  return supervisor::KeepTrial(found->quality == Found::Quality::kPoor);
+  return supervisor::KeepTrial(found->quality == Probed::Quality::kPoor);
 }
 
 }  // namespace ssi

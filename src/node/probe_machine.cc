@@ -106,7 +106,7 @@ Status UseMemoryFile() {
 
 }  // namespace
 
-Result<Found> KernelVersion() {
+Result<Probed> KernelVersion() {
   utsname name{};
   int major = 0;
   int minor = 0;
@@ -117,15 +117,15 @@ Result<Found> KernelVersion() {
   std::string text = name.release;
   auto version = std::pair(major, minor);
   if (version >= kPromised) {
-    return Found{text};
+    return Probed{text};
   }
-  return Found{text + (version >= kBestEffort
-                           ? ": best effort; 6.7 and newer are promised"
-                           : ": older than 5.14, not supported"),
-               Found::Quality::kPoor};
+  return Probed{text + (version >= kBestEffort
+                            ? ": best effort; 6.7 and newer are promised"
+                            : ": older than 5.14, not supported"),
+                Probed::Quality::kPoor};
 }
 
-Result<Found> Memory() {
+Result<Probed> Memory() {
   SSI_TRY(UseMemoryFile());
   SSI_ASSIGN(std::string text, ReadFile("/proc/meminfo"));
   auto available = KilobytesOf(text, "MemAvailable");
@@ -138,21 +138,22 @@ Result<Found> Memory() {
     left = *in_group;
     detail = FormatSize(left) + " left in this control group";
   }
-  return Found{std::move(detail), left < kLittleMemory ? Found::Quality::kPoor
-                                                       : Found::Quality::kGood};
+  return Probed{std::move(detail), left < kLittleMemory
+                                       ? Probed::Quality::kPoor
+                                       : Probed::Quality::kGood};
 }
 
-Result<Found> OpenFiles() {
+Result<Probed> OpenFiles() {
   rlimit limit{};
   if (::getrlimit(RLIMIT_NOFILE, &limit) != 0) {
     return FailErrno(errno, "RLIMIT_NOFILE");
   }
-  return Found{fmt::format("{}, at most {}", limit.rlim_cur, limit.rlim_max),
-               limit.rlim_cur < kFewFiles ? Found::Quality::kPoor
-                                          : Found::Quality::kGood};
+  return Probed{fmt::format("{}, at most {}", limit.rlim_cur, limit.rlim_max),
+                limit.rlim_cur < kFewFiles ? Probed::Quality::kPoor
+                                           : Probed::Quality::kGood};
 }
 
-Result<Found> Processes() {
+Result<Probed> Processes() {
   std::vector<Helper> helpers;
   for (int i = 0; i < kManyProcesses; ++i) {
     auto helper = Helper::StartIdle();
@@ -162,12 +163,12 @@ Result<Found> Processes() {
     }
     helpers.push_back(*std::move(helper));
   }
-  return Found{};
+  return Probed{};
 }
 
 // Reads the clock where the system call for it is forbidden: what works then
 // works without one.
-Result<Found> ClockSource() {
+Result<Probed> ClockSource() {
   auto name = ReadFile(
       "/sys/devices/system/clocksource/clocksource0/current_clocksource");
   std::string source =
@@ -184,19 +185,19 @@ Result<Found> ClockSource() {
   }
   timespec now{};
   if (::clock_gettime(CLOCK_MONOTONIC, &now) != 0) {
-    return Found{source + " is read by a system call each time",
-                 Found::Quality::kPoor};
+    return Probed{source + " is read by a system call each time",
+                  Probed::Quality::kPoor};
   }
-  return Found{std::move(source)};
+  return Probed{std::move(source)};
 }
 
-Result<Found> HiddenCpu() {
+Result<Probed> HiddenCpu() {
   if (!CpuidTrap::Works()) {
     return Fail(ErrorCode::kUnsupported,
                 "arch_prctl(ARCH_SET_CPUID): this CPU, or the virtual machine, "
                 "cannot");
   }
-  return Found{};
+  return Probed{};
 }
 
 }  // namespace ssi::probes

@@ -158,7 +158,7 @@ std::vector<Vma> KernelPages(const std::vector<Vma>& vmas) {
 
 }  // namespace
 
-Result<Found> PageTable() {
+Result<Probed> PageTable() {
   SSI_ASSIGN(std::byte * pages, MapPages());
   SSI_ASSIGN(auto scanner,
              PageScanner::Open(HostPid{::getpid()},
@@ -173,20 +173,20 @@ Result<Found> PageTable() {
                   found.contents[0].address + found.contents[0].size)) {
     return Fail(ErrorCode::kUnsupported, "it does not show a page in use");
   }
-  return Found{};
+  return Probed{};
 }
 
-Result<Found> PageTableScan() {
+Result<Probed> PageTableScan() {
   SSI_ASSIGN(std::byte * pages, MapPages());
   SSI_ASSIGN(auto found, ScanPages(pages, kPageIsPresent, 0));
   if (found.first != 1 ||
       !IsUsedPage(pages, found.second.start, found.second.end)) {
     return Fail(ErrorCode::kUnsupported, "it does not show a page in use");
   }
-  return Found{};
+  return Probed{};
 }
 
-Result<Found> DirtyTracking() {
+Result<Probed> DirtyTracking() {
   SSI_ASSIGN(std::byte * pages, MapPages());
   SSI_ASSIGN(UniqueFd uffd, TrackWrites(pages));
   SSI_TRY(
@@ -198,11 +198,11 @@ Result<Found> DirtyTracking() {
       !IsUsedPage(pages, after.second.start, after.second.end)) {
     return Fail(ErrorCode::kUnsupported, "it does not show what was written");
   }
-  return Found{};
+  return Probed{};
 }
 
 // Sets the addresses that this process has.
-Result<Found> MemoryLayout() {
+Result<Probed> MemoryLayout() {
   SSI_ASSIGN(auto stat, StatFields::Read(HostPid{::getpid()}));
   auto field = [&stat](std::size_t number) {
     return stat.Unsigned(number).value_or(0);
@@ -224,12 +224,12 @@ Result<Found> MemoryLayout() {
   if (::prctl(PR_SET_MM, PR_SET_MM_MAP, &map, sizeof map, 0) != 0) {
     return FailErrno(errno, "PR_SET_MM_MAP");
   }
-  return Found{};
+  return Probed{};
 }
 
 // A child moves its own; we look where it is then. The child's C library would
 // find nothing where the vdso was, so it makes system calls only.
-Result<Found> MovedVdso() {
+Result<Probed> MovedVdso() {
   SSI_ASSIGN(auto vmas, ReadVmas(HostPid{::getpid()}));
   auto areas = KernelPages(vmas);
   if (areas.empty()) {
@@ -264,10 +264,10 @@ Result<Found> MovedVdso() {
   if (there.size() != areas.size() || there.front().start != *free) {
     return Fail(ErrorCode::kUnsupported, "it is not where it was moved to");
   }
-  return Found{};
+  return Probed{};
 }
 
-Result<Found> ExecutedMemory() {
+Result<Probed> ExecutedMemory() {
   auto file = MakeMemFd("ssi-check", MFD_EXEC);
   if (!file && file.error().sys_errno == EINVAL) {
     file = MakeMemFd("ssi-check");  // before 6.3 all are executable
@@ -289,7 +289,7 @@ Result<Found> ExecutedMemory() {
   if (code != kExitCode) {
     return FailErrno(code, "execveat of a memfd");
   }
-  return Found{};
+  return Probed{};
 }
 
 }  // namespace ssi::probes

@@ -119,7 +119,7 @@ Status Trace(const SpawnedProcess& process, const Tracee& tracee) {
 
 }  // namespace
 
-Result<Found> UserNamespace() {
+Result<Probed> UserNamespace() {
   SSI_TRY(Unshare(0));
   __user_cap_header_struct header{_LINUX_CAPABILITY_VERSION_3, 0};
   std::array<__user_cap_data_struct, 2> data{};
@@ -129,10 +129,10 @@ Result<Found> UserNamespace() {
   if ((data[0].effective & 1U << CAP_SYS_ADMIN) == 0) {
     return Fail(ErrorCode::kDenied, "it gives no capabilities");
   }
-  return Found{};
+  return Probed{};
 }
 
-Result<Found> Namespaces() {
+Result<Probed> Namespaces() {
   int all = 0;
   for (const auto& kind : kKinds) {
     all |= kind.flag;
@@ -148,11 +148,11 @@ Result<Found> Namespaces() {
   if (pid != 1) {
     return Fail(ErrorCode::kUnsupported, "its first process has pid {}", pid);
   }
-  return Found{};
+  return Probed{};
 }
 
 // As the sandbox does it.
-Result<Found> Mount() {
+Result<Probed> Mount() {
   SSI_TRY(Unshare(CLONE_NEWNS));
   if (::mount("none", "/", nullptr, MS_REC | MS_PRIVATE, nullptr) != 0) {
     return FailErrno(errno, "make mounts private");
@@ -164,25 +164,26 @@ Result<Found> Mount() {
   if (::chdir("/proc") != 0 || ::syscall(SYS_pivot_root, ".", ".") != 0) {
     return FailErrno(errno, "pivot_root");
   }
-  return Found{};
+  return Probed{};
 }
 
-Result<Found> WholeSandbox() {
+Result<Probed> WholeSandbox() {
   SSI_ASSIGN(SandboxKind kind, StrongestSandbox(SandboxKind::kFilter));
   const std::string words =
       fmt::format("{}: {}", NameOf(kind), MeaningOf(kind));
   if (kind == SandboxKind::kFilter) {
     return Fail(ErrorCode::kUnsupported, "{}", words);
   }
-  return Found{words, kind == SandboxKind::kNamespaces ? Found::Quality::kGood
-                                                       : Found::Quality::kPoor};
+  return Probed{words, kind == SandboxKind::kNamespaces
+                           ? Probed::Quality::kGood
+                           : Probed::Quality::kPoor};
 }
 
 // With our own pid, which is as good as any that a process can have at home.
-Result<Found> ChosenPid() {
+Result<Probed> ChosenPid() {
   SSI_ASSIGN(auto sandbox, Strongest());
   if (!HasNamespaces(sandbox.kind())) {
-    return Found{"not needed: its supervisor tells it"};
+    return Probed{"not needed: its supervisor tells it"};
   }
   SSI_ASSIGN(auto process, sandbox.Spawn(HomePid{::getpid()}, kCode));
   SSI_ASSIGN(std::int64_t pid, CallInside(process, SYS_getpid, {}));
@@ -190,10 +191,10 @@ Result<Found> ChosenPid() {
     return Fail(ErrorCode::kUnsupported, "asked for pid {}, got {}", ::getpid(),
                 pid);
   }
-  return Found{};
+  return Probed{};
 }
 
-Result<Found> TimeNamespace() {
+Result<Probed> TimeNamespace() {
   constexpr nanoseconds kAhead = 5000s;
   SSI_ASSIGN(auto sandbox, Sandbox::Make(SandboxKind::kFewNamespaces));
   SSI_ASSIGN(auto offsets, OwnClockOffsets());
@@ -216,10 +217,10 @@ Result<Found> TimeNamespace() {
   if (there < before + kAhead || there > after + kAhead) {
     return Fail(ErrorCode::kUnsupported, "the offset does not show inside");
   }
-  return Found{};
+  return Probed{};
 }
 
-Result<Found> TraceInside() {
+Result<Probed> TraceInside() {
   SSI_ASSIGN(auto sandbox, Strongest());
   SSI_ASSIGN(auto process, sandbox.Spawn(HomePid{::getpid()}, kCode));
   // Once it answers, it is the agent; before, it is still on its way there.
@@ -231,10 +232,10 @@ Result<Found> TraceInside() {
   ::kill(Raw(process.pid), SIGKILL);
   ::waitpid(Raw(process.pid), nullptr, __WALL);
   SSI_TRY(status);
-  return Found{};
+  return Probed{};
 }
 
-Result<Found> ServedFiles() {
+Result<Probed> ServedFiles() {
   SSI_TRY(Open("/dev/fuse", O_RDWR));
   SSI_ASSIGN(auto sandbox, Strongest());
   SSI_ASSIGN(UniqueFd device, sandbox.TakeFileDevice());
@@ -248,7 +249,7 @@ Result<Found> ServedFiles() {
       found.data() != bytes) {
     return Fail(ErrorCode::kUnsupported, "other bytes were read");
   }
-  return Found{};
+  return Probed{};
 }
 
 }  // namespace ssi::probes

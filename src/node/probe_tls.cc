@@ -60,7 +60,7 @@ Status Handshake(proto::TlsSession& client, proto::TlsSession& server) {
 
 }  // namespace
 
-Result<Found> SharedKeyTls() {
+Result<Probed> SharedKeyTls() {
   SSI_ASSIGN(auto key, proto::Key::Random());
   SSI_ASSIGN(auto context, proto::TlsContext::Make(key, "ssi-check"));
   Bytes up;
@@ -82,7 +82,7 @@ Result<Found> SharedKeyTls() {
       !std::equal(kSent.begin(), kSent.end(), got.begin())) {
     return Fail(ErrorCode::kUnsupported, "other bytes arrived");
   }
-  return Found{OpenSSL_version(OPENSSL_VERSION_STRING)};
+  return Probed{OpenSSL_version(OPENSSL_VERSION_STRING)};
 }
 
 }  // namespace ssi::probes

@@ -61,15 +61,15 @@ RemoteAddr PlaceOf(const void* object) {
 
 }  // namespace
 
-Result<Found> TraceChild() {
+Result<Probed> TraceChild() {
   SSI_ASSIGN(auto stopped, Stopped::Make());
   SSI_TRY(stopped.tracee.GetRegisters());
   SSI_TRY(stopped.tracee.Detach());
-  return Found{};
+  return Probed{};
 }
 
 // Two children of ours, of which one traces the other.
-Result<Found> TraceStranger() {
+Result<Probed> TraceStranger() {
   SSI_ASSIGN(auto target, Helper::StartIdle());
   HostPid pid = target.pid();
   SSI_ASSIGN(auto tracer, Helper::Start([pid](int) -> int {
@@ -80,10 +80,10 @@ Result<Found> TraceStranger() {
   if (code != 0) {
     return FailErrno(code, "PTRACE_SEIZE of a sibling");
   }
-  return Found{};
+  return Probed{};
 }
 
-Result<Found> SignalMask() {
+Result<Probed> SignalMask() {
   SSI_ASSIGN(auto stopped, Stopped::Make());
   const std::uint64_t mask = SignalBit(SIGUSR1) | SignalBit(SIGWINCH);
   SSI_TRY(stopped.tracee.SetSignalMask(mask));
@@ -91,10 +91,10 @@ Result<Found> SignalMask() {
   if (read != mask) {
     return Fail(ErrorCode::kUnsupported, "set {:#x}, read {:#x}", mask, read);
   }
-  return Found{};
+  return Probed{};
 }
 
-Result<Found> ExtendedState() {
+Result<Probed> ExtendedState() {
   SSI_ASSIGN(auto stopped, Stopped::Make());
   SSI_ASSIGN(auto state, stopped.tracee.GetExtendedState());
   SSI_TRY(stopped.tracee.SetExtendedState(state));
@@ -102,23 +102,23 @@ Result<Found> ExtendedState() {
   if (again != state) {
     return Fail(ErrorCode::kUnsupported, "the state read is not what was set");
   }
-  return Found{fmt::format("{} bytes", state.size())};
+  return Probed{fmt::format("{} bytes", state.size())};
 }
 
-Result<Found> RestartableSequences() {
+Result<Probed> RestartableSequences() {
   SSI_ASSIGN(auto stopped, Stopped::Make());
   auto rseq = stopped.tracee.GetRseq();
   if (rseq) {
-    return Found{};
+    return Probed{};
   }
   // A kernel without the call has no areas that would have to be known.
   if (::syscall(SYS_rseq, nullptr, 0, 0, 0) != 0 && errno == ENOSYS) {
-    return Found{"this kernel has none"};
+    return Probed{"this kernel has none"};
   }
   return std::unexpected(rseq.error());
 }
 
-Result<Found> InjectedCall() {
+Result<Probed> InjectedCall() {
   SSI_ASSIGN(auto stopped, Stopped::Make());
   SSI_ASSIGN(RemoteAddr instruction, SyscallInstruction(stopped.helper.pid()));
   SSI_ASSIGN(auto injector, Injector::Begin(stopped.tracee, instruction));
@@ -128,11 +128,11 @@ Result<Found> InjectedCall() {
     return Fail(ErrorCode::kUnsupported, "getpid gave {} in process {}", result,
                 Raw(stopped.helper.pid()));
   }
-  return Found{};
+  return Probed{};
 }
 
 // Not traced: the bytes of a forwarded call are read while the guest runs.
-Result<Found> ForeignMemory() {
+Result<Probed> ForeignMemory() {
   std::uint64_t object = kWord;
   SSI_ASSIGN(auto helper, Helper::StartIdle());
   RemoteAddr at = PlaceOf(&object);
@@ -145,10 +145,10 @@ Result<Found> ForeignMemory() {
   if (read != ~kWord) {
     return Fail(ErrorCode::kUnsupported, "other bytes were written");
   }
-  return Found{};
+  return Probed{};
 }
 
-Result<Found> CodeWrite() {
+Result<Probed> CodeWrite() {
   void* page = ::mmap(nullptr, kPageSize, PROT_READ | PROT_EXEC,
                       MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
   if (page == MAP_FAILED) {
@@ -162,11 +162,11 @@ Result<Found> CodeWrite() {
   if (read != kWord) {
     return Fail(ErrorCode::kUnsupported, "the page did not change");
   }
-  return Found{};
+  return Probed{};
 }
 
 // The child makes it, so that we cannot have it by inheritance.
-Result<Found> ForeignDescriptor() {
+Result<Probed> ForeignDescriptor() {
   SSI_ASSIGN(auto helper, Helper::Start([](int socket) -> int {
                int made = ::eventfd(1, EFD_CLOEXEC);
                (void)SendNumber(socket, made);
@@ -181,12 +181,12 @@ Result<Found> ForeignDescriptor() {
   if (value != 1) {
     return Fail(ErrorCode::kUnsupported, "another descriptor came");
   }
-  return Found{};
+  return Probed{};
 }
 
 // A stand-in opens the files that were mapped away through the descriptors of
 // its supervisor.
-Result<Found> DescriptorPath() {
+Result<Probed> DescriptorPath() {
   SSI_ASSIGN(auto memory, MakeMemFd("ssi-check"));
   std::string path = fmt::format("/proc/{}/fd/{}", ::getpid(), memory.get());
   SSI_ASSIGN(auto helper, Helper::Start([&path](int) -> int {
@@ -197,7 +197,7 @@ Result<Found> DescriptorPath() {
   if (code != 0) {
     return FailErrno(code, "open /proc/PID/fd/N");
   }
-  return Found{};
+  return Probed{};
 }
 
 }  // namespace ssi::probes

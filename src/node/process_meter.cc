@@ -25,9 +25,10 @@ constexpr Nanos kLongestVisit = 3s;
 constexpr double kNewPart = 0.6;
 
 double ThreadsOf(std::int32_t pid) {
-  constexpr std::size_t kThreads = 20;
+  constexpr std::size_t kThreadsField = 20;
   auto stat = StatFields::Read(HostPid{pid});
-  return stat ? static_cast<double>(stat->Number(kThreads).value_or(1)) : 1;
+  return stat ? static_cast<double>(stat->Number(kThreadsField).value_or(1))
+              : 1;
 }
 
 // On CLOCK_BOOTTIME; now, where it is gone.

@@ -19,7 +19,7 @@ namespace ssi {
 
 namespace {
 
-constexpr std::size_t kPart = std::size_t{1} << 20;
+constexpr std::size_t kReplicaPart = std::size_t{1} << 20;
 
 // For people, and the same for each checkpoint of this folder.
 std::string NameFor(const std::string& home, const std::string& folder) {
@@ -169,7 +169,7 @@ void ReplicaSender::NextPart(const Shared& transfer) {
     transfer->file = *std::move(file);
     transfer->offset = 0;
   }
-  std::string data(kPart, '\0');
+  std::string data(kReplicaPart, '\0');
   ssize_t size = ::pread(transfer->file.get(), data.data(), data.size(),
                          static_cast<off_t>(transfer->offset));
   if (size < 0) {
@@ -183,7 +183,7 @@ void ReplicaSender::NextPart(const Shared& transfer) {
   request.mutable_part()->set_offset(transfer->offset);
   *request.mutable_part()->mutable_data() = std::move(data);
   transfer->offset += static_cast<std::uint64_t>(size);
-  if (static_cast<std::size_t>(size) < kPart) {
+  if (static_cast<std::size_t>(size) < kReplicaPart) {
     transfer->file.Reset();
     transfer->files.pop_back();
   }

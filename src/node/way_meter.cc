@@ -9,7 +9,7 @@ namespace {
 using namespace std::chrono_literals;
 
 // A node that does not answer for so long is passed over.
-constexpr Nanos kNoAnswer = 1s;
+constexpr Nanos kGreetingLost = 1s;
 // Between two questions, once all have been asked.
 constexpr Nanos kOften = 1s;
 constexpr Nanos kSeldom = 10s;
@@ -19,7 +19,7 @@ constexpr Nanos kSeldom = 10s;
 void WayMeter::Look(bool needed) {
   Nanos now = clock_.Boot();
   Nanos pause = needed ? kOften : kSeldom;
-  if ((waits_since_ && now - *waits_since_ < kNoAnswer) ||
+  if ((waits_since_ && now - *waits_since_ < kGreetingLost) ||
       (knew_all_ && now - *knew_all_ < pause)) {
     return;
   }

@@ -17,6 +17,7 @@
 #include "process/abort_sequence.h"
 #include "process/cpu_features.h"
 #include "process/injector.h"
+#include "process/kernel.h"
 #include "process/memory.h"
 #include "process/stat_fields.h"
 
@@ -30,8 +31,7 @@ namespace ssi {
 namespace {
 
 constexpr std::uint64_t kMembarrierGetRegistrations = 1U << 9;  // Linux 6.3
-constexpr std::size_t kSigsetSize = 8;
-constexpr std::uint64_t kArchGetXcompPerm = 0x1022;  // Linux 5.16
+constexpr std::uint64_t kArchGetXcompPerm = 0x1022;             // Linux 5.16
 constexpr std::uint64_t kArchGetCpuid = 0x1011;
 // The private expedited kinds: plain, with SYNC_CORE, with RSEQ.
 constexpr std::int64_t kAllPrivateBarriers = 1 << 4 | 1 << 6 | 1 << 8;

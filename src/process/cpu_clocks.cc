@@ -18,45 +18,46 @@ namespace ssi {
 
 namespace {
 
-using Bytes = std::span<std::byte>;
+using PageBytes = std::span<std::byte>;
 
 // What we put at the end of the vdso, into the zeros that fill its last page:
 // the code of cpu_clocks_code.S, and its table.
 constexpr std::size_t kBlockSize = 768;
-constexpr std::size_t kTableAt = 192;
+constexpr std::size_t kClockTableAt = 192;
 struct Entry {
   std::int32_t clock = 0;  // 0: the end of the table
   std::uint32_t nanoseconds = 0;
   std::int64_t seconds = 0;
 };
 constexpr std::size_t kMostEntries =
-    (kBlockSize - kTableAt) / sizeof(Entry) - 1;
+    (kBlockSize - kClockTableAt) / sizeof(Entry) - 1;
 
 // mov $SYS_clock_gettime, %eax; syscall
-constexpr std::array kCall = {std::byte{0xb8}, std::byte{0xe4}, std::byte{0},
-                              std::byte{0},    std::byte{0},    std::byte{0x0f},
-                              std::byte{0x05}};
+constexpr std::array kClockCall = {
+    std::byte{0xb8}, std::byte{0xe4}, std::byte{0},   std::byte{0},
+    std::byte{0},    std::byte{0x0f}, std::byte{0x05}};
 constexpr std::byte kJump{0xe9};  // with 32 bits of distance, as long as `mov`
 
-std::span<const std::byte> Code() {
+std::span<const std::byte> ClockCode() {
   return {static_cast<const std::byte*>(ssi_cpu_clocks),
           static_cast<std::size_t>(ssi_cpu_clocks_back - ssi_cpu_clocks)};
 }
 
 bool IsChanged(std::span<const std::byte> vdso) {
   return vdso.size() > kBlockSize &&
-         std::ranges::equal(Code(), vdso.last(kBlockSize).first(Code().size()));
+         std::ranges::equal(ClockCode(),
+                            vdso.last(kBlockSize).first(ClockCode().size()));
 }
 
 // `at`: where the distance stands, which counts from behind it.
-void PutDistance(Bytes vdso, std::size_t at, std::size_t to) {
+void PutDistance(PageBytes vdso, std::size_t at, std::size_t to) {
   auto distance = static_cast<std::int32_t>(static_cast<std::int64_t>(to) -
                                             static_cast<std::int64_t>(at + 4));
   std::memcpy(&vdso[at], &distance, sizeof distance);
 }
 
 // The `syscall` stays where it is: a handler may return to it.
-Status Change(Bytes vdso) {
+Status Change(PageBytes vdso) {
   // The ELF file, of which we see no end, may end with some zeros of its own.
   constexpr std::size_t kOfFile = 64;
   if (vdso.size() < kBlockSize + kOfFile ||
@@ -64,17 +65,17 @@ Status Change(Bytes vdso) {
                           [](std::byte byte) { return byte != std::byte{}; })) {
     return Fail(ErrorCode::kUnsupported, "no room in the vdso");
   }
-  auto call = std::ranges::search(vdso, kCall);
-  if (call.empty() ||
-      !std::ranges::search(call.end(), vdso.end(), kCall.begin(), kCall.end())
-           .empty()) {
+  auto call = std::ranges::search(vdso, kClockCall);
+  if (call.empty() || !std::ranges::search(call.end(), vdso.end(),
+                                           kClockCall.begin(), kClockCall.end())
+                           .empty()) {
     return Fail(ErrorCode::kUnsupported,
                 "not one call of clock_gettime in the vdso");
   }
   auto at = static_cast<std::size_t>(call.begin() - vdso.begin());
   std::size_t block = vdso.size() - kBlockSize;
-  std::ranges::copy(Code(), vdso.last(kBlockSize).begin());
-  PutDistance(vdso, block + Code().size(), at + kCall.size());
+  std::ranges::copy(ClockCode(), vdso.last(kBlockSize).begin());
+  PutDistance(vdso, block + ClockCode().size(), at + kClockCall.size());
   vdso[at] = kJump;
   PutDistance(vdso, at + 1, block);
   return {};
@@ -94,7 +95,7 @@ Entry EntryOf(HomePid id, bool thread, const CpuTime& used) {
 
 }  // namespace
 
-Status AddToCpuClocks(Bytes vdso, const ProcessImage& image) {
+Status AddToCpuClocks(PageBytes vdso, const ProcessImage& image) {
   if (!IsChanged(vdso)) {
     SSI_TRY(Change(vdso));
   }
@@ -109,7 +110,7 @@ Status AddToCpuClocks(Bytes vdso, const ProcessImage& image) {
   table.resize(std::min(table.size(), kMostEntries));
   AddNothingToCpuClocks(vdso);
   std::ranges::copy(std::as_bytes(std::span(table)),
-                    vdso.last(kBlockSize - kTableAt).begin());
+                    vdso.last(kBlockSize - kClockTableAt).begin());
   return {};
 }
 
@@ -117,9 +118,9 @@ bool IsInCpuClocks(std::span<const std::byte> vdso, std::size_t at) {
   return IsChanged(vdso) && at < vdso.size() && vdso.size() - at <= kBlockSize;
 }
 
-void AddNothingToCpuClocks(Bytes vdso) {
+void AddNothingToCpuClocks(PageBytes vdso) {
   if (IsChanged(vdso)) {
-    std::ranges::fill(vdso.last(kBlockSize - kTableAt), std::byte{});
+    std::ranges::fill(vdso.last(kBlockSize - kClockTableAt), std::byte{});
   }
 }
 

@@ -97,10 +97,6 @@ timeval InTimeval(nanoseconds value) {
   auto micros = std::chrono::ceil<microseconds>(value).count();
   return {micros / 1'000'000, micros % 1'000'000};
 }
-timespec InTimespec(nanoseconds value) {
-  return {value.count() / 1'000'000'000, value.count() % 1'000'000'000};
-}
-
 Result<std::optional<CpuTimer>> CpuTimerOf(const TimerLine& line,
                                            HostPid process, HostPid maker) {
   std::optional<CpuTimer> none;

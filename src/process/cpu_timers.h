@@ -15,6 +15,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/clock.h"
 #include "base/ids.h"
 #include "base/result.h"
 #include "process/call_runner.h"
@@ -64,7 +65,6 @@ Result<std::optional<CpuTimer>> CpuTimerOf(const TimerLine& line,
 
 // Up to the next microsecond: 0 would stop a timer.
 timeval InTimeval(std::chrono::nanoseconds value);
-timespec InTimespec(std::chrono::nanoseconds value);
 
 // The signal of a POSIX timer, when it is not the kernel that sends it. It is
 // marked where a program does not look (si_sys_private of the kernel's

@@ -12,6 +12,9 @@
 
 namespace ssi {
 
+// What its calls want as the size of a set of signals.
+constexpr std::uint64_t kSigsetSize = 8;
+
 constexpr std::uint64_t kPageSize = 4096;
 constexpr std::uint64_t PageDown(std::uint64_t address) {
   return address & ~(kPageSize - 1);

@@ -12,6 +12,7 @@
 
 #include "process/agent_site.h"
 #include "process/capture.h"
+#include "process/kernel.h"
 
 // Newer than Debian 12's headers.
 #ifndef PR_SET_MDWE
@@ -26,7 +27,6 @@ constexpr std::uint64_t kSysMseal = 462;         // Linux 6.10
 constexpr std::uint64_t kMapDroppable = 8;       // Linux 6.11
 constexpr std::uint64_t kPrSetVma = 0x53564d41;  // Linux 5.17
 constexpr std::uint64_t kPrSetVmaAnonName = 0;
-constexpr std::uint64_t kSigsetSize = 8;
 constexpr std::uint64_t kNoFile = ~std::uint64_t{0};
 // From this size on, filling huge pages pays: 11 GB/s into them were measured,
 // against 2.6 into small ones.

@@ -9,7 +9,7 @@ namespace ssi {
 namespace {
 
 // The next word of the line, which it takes away.
-std::string_view Word(std::string_view& line) {
+std::string_view TakeWord(std::string_view& line) {
   auto size = std::min(line.find(' '), line.size());
   auto word = line.substr(0, size);
   line.remove_prefix(std::min(size + 1, line.size()));
@@ -17,7 +17,7 @@ std::string_view Word(std::string_view& line) {
 }
 
 std::optional<std::uint64_t> Hexadecimal(std::string_view& line) {
-  auto word = Word(line);
+  auto word = TakeWord(line);
   constexpr int kBase = 16;
   return word.starts_with("0x")
              ? ParseNumber<std::uint64_t>(word.substr(2), kBase)
@@ -41,7 +41,7 @@ std::optional<ThreadCall> ParseThreadCall(std::string_view line) {
     call.running = true;
     return call;
   }
-  auto first = Word(line);
+  auto first = TakeWord(line);
   if (first != "-1") {
     call.number = ParseNumber<std::uint64_t>(first);
     if (!call.number) {

@@ -4,6 +4,7 @@
 #include <sys/syscall.h>
 
 #include "process/injector.h"
+#include "process/kernel.h"
 #include "process/memory.h"
 #include "process/signal_queues.h"
 
@@ -11,7 +12,6 @@ namespace ssi {
 
 namespace {
 constexpr std::uint64_t kRedZone = 128;  // x86-64 psABI, 3.2.2
-constexpr std::uint64_t kSigsetSize = 8;
 }  // namespace
 
 Result<TrapAction> TrapAction::Read(const Tracee& tracee,

@@ -9,6 +9,7 @@
 #include <cstdio>
 #include <cstring>
 
+#include "process/kernel.h"
 #include "process/memory.h"
 #include "process/signal_frame.h"
 #include "process/thread_call.h"
@@ -180,7 +181,6 @@ void AwayCalls::LocalTold(const Notification& call, const Decision& decision) {
 void AwayCalls::SignalMask(const Notification& call) {
   auto set =
       ReadObject<std::uint64_t>(parts_.thread_id, RemoteAddr{call.args[1]});
-  constexpr std::uint64_t kSigsetSize = 8;
   auto after = set && call.args[3] == kSigsetSize
                    ? MaskAfter(parts_.signal_state.mask,
                                static_cast<int>(call.args[0]), *set)
@@ -251,7 +251,6 @@ void AwayCalls::SignalReturn() {
 void AwayCalls::SignalAction(const Notification& call) {
   auto action =
       ReadObject<KernelSigaction>(parts_.thread_id, RemoteAddr{call.args[1]});
-  constexpr std::uint64_t kSigsetSize = 8;
   auto signal = static_cast<int>(call.args[0]);
   SignalState& known = parts_.signal_state.process;
   const SignalActions before = known.actions();

@@ -108,9 +108,9 @@ std::span<Byte> LimitOf(const LaidOutCall& laid_out, const TimedCall& call,
 
 std::optional<Nanos> Read(const TimedCall& call, const CallArgs& args,
                           std::span<const std::byte> limit) {
-  constexpr int kClockNanosleep = 230;
+  constexpr int kClockNanosleepCall = 230;
   constexpr std::uint64_t kAbsolute = 1;  // TIMER_ABSTIME
-  if (call.nr == kClockNanosleep && (args[1] & kAbsolute) != 0) {
+  if (call.nr == kClockNanosleepCall && (args[1] & kAbsolute) != 0) {
     return std::nullopt;  // a point in time: the same when made again
   }
   if (call.unit == TimeUnit::kMillis) {

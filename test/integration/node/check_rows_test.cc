@@ -28,20 +28,20 @@ using namespace std::chrono_literals;
 using SteadyClock = std::chrono::steady_clock;
 using test::Children;
 
-Result<Found> Works() {
-  return Found{"as it should"};
+Result<Probed> Works() {
+  return Probed{"as it should"};
 }
-Result<Found> WorksPoorly() {
-  return Found{"a bit", Found::Quality::kPoor};
+Result<Probed> WorksPoorly() {
+  return Probed{"a bit", Probed::Quality::kPoor};
 }
-Result<Found> Fails() {
+Result<Probed> Fails() {
   return FailErrno(ENOSYS, "try it");
 }
-Result<Found> Crashes() {
+Result<Probed> Crashes() {
   std::abort();
 }
 // Hangs, deaf to what a person would try, with a child that is as well.
-Result<Found> Hangs() {
+Result<Probed> Hangs() {
   [[maybe_unused]] auto helper = Helper::Start([](int) -> int {
     (void)::signal(SIGTERM, SIG_IGN);
     for (;;) {
@@ -54,7 +54,7 @@ Result<Found> Hangs() {
   }
 }
 // Ends well and leaves an orphan and a child behind.
-Result<Found> Litters() {
+Result<Probed> Litters() {
   if (::fork() == 0) {
     if (::fork() == 0) {
       for (;;) {
@@ -65,11 +65,11 @@ Result<Found> Litters() {
       ::pause();
     }
   }
-  return Found{};
+  return Probed{};
 }
 // A process of the mark's name shows whether anything survives.
 constexpr const char* kMark = "ssi-test-mark";
-Result<Found> LittersMarked() {
+Result<Probed> LittersMarked() {
   if (::fork() == 0) {
     ::prctl(PR_SET_NAME, kMark);
     for (;;) {
@@ -81,7 +81,7 @@ Result<Found> LittersMarked() {
     for (pid_t pid : Children()) {
       auto name = ReadFile(fmt::format("/proc/{}/comm", pid));
       if (name && name->starts_with(kMark)) {
-        return Found{};
+        return Probed{};
       }
     }
   }
