@@ -192,9 +192,9 @@ if(SSI_FUZZ)
   add_subdirectory(test/fuzz)
 endif()
 
-# All that is installed; scripts/build builds it.
-add_custom_target(installed DEPENDS ssid ssirun ssi-job ssictl ssimon
-                                    ssi-compat ssi_static ssi_shared)
+# What scripts/demo shows, and all that is installed; scripts/build builds them.
+add_custom_target(first DEPENDS ssid ssirun ssi-job ssictl)
+add_custom_target(installed DEPENDS first ssimon ssi-compat ssi_static ssi_shared)
 
 install(FILES man/ssid.1 man/ssirun.1 man/ssictl.1 man/ssimon.1
         DESTINATION ${CMAKE_INSTALL_MANDIR}/man1)
