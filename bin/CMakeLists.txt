@@ -23,7 +23,7 @@ function(ssi_program name)
                      ${PROJECT_SOURCE_DIR}/src/base/unwind_table.cc)
       target_link_options(${name} PRIVATE
         LINKER:--eh-frame-hdr,--wrap=__register_frame_info
-        LINKER:--wrap=__deregister_frame_info)
+        LINKER:--wrap=__deregister_frame_info,--wrap=dlopen)
     endif()
     ssi_compile_settings(${name})
     ssi_cold(${name})

@@ -6,7 +6,9 @@
 
 extern "C" {
 
-void* dlopen(const char* /*file*/, int /*mode*/) noexcept {
+// By --wrap: of any use of the name itself the linker warns.
+// NOLINTNEXTLINE(bugprone-reserved-identifier, readability-identifier-naming)
+void* __wrap_dlopen(const char* /*file*/, int /*mode*/) noexcept {
   return nullptr;
 }
 void* dlsym(void* /*handle*/, const char* /*name*/) noexcept {

@@ -20,7 +20,7 @@ TEST_CASE("in /proc the programs of a job are found, and who started them") {
   test::Child child(shell);
   SystemClock clock;
   JobTrees trees(clock);
-  const JobTrees::Jobs jobs = {{"j", ::getpid()}};
+  const JobTrees::Jobs jobs = {{"j", {::getpid()}}};
   std::vector<std::int32_t> loops;
   CHECK(test::Eventually(
       [&] {
