@@ -325,6 +325,21 @@ std::optional<wire::Request> Press(Model& model, Key key, std::size_t page) {
   return std::nullopt;
 }
 
+std::optional<wire::Request> Click(Model& model, Spot spot) {
+  model.message.clear();
+  if (spot.kind == Spot::Kind::kNode && model.mode == Mode::kMove) {
+    model.chosen_node =
+        model.nodes.nodes(static_cast<int>(spot.index)).info().name();
+    return PressInMove(model, {Key::Kind::kEnter}, 1);
+  }
+  model.mode = Mode::kProcesses;
+  if (spot.kind != Spot::Kind::kProcess) {
+    return std::nullopt;
+  }
+  model.chosen = IdOf(*Listed(model).at(spot.index));
+  return Steer(model, 'm');
+}
+
 std::string Told(const wire::Request& request, const wire::Response& response) {
   switch (request.what_case()) {
     case wire::Request::kMove:

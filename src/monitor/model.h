@@ -25,9 +25,18 @@ struct Key {
     kEscape,
     kErase,
     kTab,
+    kClick,  // of the mouse
   };
   Kind kind = Kind::kCharacter;
   char character = 0;
+  std::size_t line = 0;  // of the screen, for kClick
+};
+
+// What a line of the screen shows.
+struct Spot {
+  enum class Kind : std::uint8_t { kNothing, kNode, kProcess };
+  Kind kind = Kind::kNothing;
+  std::size_t index = 0;  // among the nodes, or the Listed
 };
 
 enum class Mode : std::uint8_t {
@@ -68,6 +77,8 @@ std::vector<const wire::ProcessStatus*> Listed(const Model& model);
 void Settle(Model& model);
 // `page`: how far kPageUp and kPageDown go. What the daemon is to be asked.
 std::optional<wire::Request> Press(Model& model, Key key, std::size_t page);
+// One on a process and then one on a node move it there.
+std::optional<wire::Request> Click(Model& model, Spot spot);
 // What has come of it.
 std::string Told(const wire::Request& request, const wire::Response& response);
 

@@ -53,7 +53,11 @@ class Monitor {
 
   void OnKeys() {
     while (auto key = terminal_.NextKey()) {
-      auto request = Press(model_, *key, PageOf(model_, terminal_.height()));
+      const std::size_t height = terminal_.height();
+      auto request = key->kind == Key::Kind::kClick
+                         ? Click(model_, SpotAt(model_, terminal_.width(),
+                                                height, key->line))
+                         : Press(model_, *key, PageOf(model_, height));
       if (request) {
         feed_.Request(*request);
       }

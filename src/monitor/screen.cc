@@ -1,6 +1,7 @@
 #include "monitor/screen.h"
 
 #include <algorithm>
+#include <utility>
 
 #include <fmt/format.h>
 
@@ -85,10 +86,15 @@ Line BottomLine(const Model& model, std::size_t width) {
   return {{Fit(Printable(text), width), style}};
 }
 
+// Of the page with `room` lines that has number `at`.
+std::size_t FirstOfPage(std::size_t at, std::size_t room) {
+  return room == 0 ? 0 : at / room * room;
+}
+
 // The page of `lines` that has number `at`.
 void AddPage(std::vector<Line>& screen, std::vector<Line> lines, std::size_t at,
              std::size_t room) {
-  std::size_t first = room == 0 ? 0 : at / room * room;
+  const std::size_t first = FirstOfPage(at, room);
   for (std::size_t i = first; i < first + room; ++i) {
     screen.push_back(i < lines.size() ? std::move(lines[i]) : Line());
   }
@@ -102,6 +108,7 @@ std::vector<Line> Help(std::size_t width, std::size_t height) {
            "  arrows, PgUp, PgDn, Home, End   choose a process",
            "  Tab      choose among the nodes, and back",
            "  m        move the process: choose a node, Enter",
+           "  mouse    the same: click on the process, then on the node",
            "  h        bring it home",
            "  b        bring all home; they stay until ssictl nolstay",
            "  l  u     lock it where it is; let the balancer move it again",
@@ -150,6 +157,32 @@ std::vector<Line> Render(const Model& model, std::size_t width,
   screen.resize(std::max<std::size_t>(height, 1) - 1);
   screen.push_back(BottomLine(model, width));
   return screen;
+}
+
+Spot SpotAt(const Model& model, std::size_t width, std::size_t height,
+            std::size_t line) {
+  constexpr std::size_t kFirstNode = 2;  // below title and heading
+  const Layout layout = Divide(model, height);
+  const std::size_t first_process = kFirstNode + layout.nodes + 1;
+  if (model.mode == Mode::kHelp) {
+    return {};
+  }
+  if (line >= kFirstNode && line < kFirstNode + layout.nodes) {
+    const std::size_t index =
+        FirstOfPage(NodesTable(model, width).chosen, layout.nodes) + line -
+        kFirstNode;
+    return std::cmp_less(index, model.nodes.nodes_size())
+               ? Spot{Spot::Kind::kNode, index}
+               : Spot();
+  }
+  if (line >= first_process && line < first_process + layout.processes) {
+    const std::size_t index =
+        FirstOfPage(ProcessesTable(model, width).chosen, layout.processes) +
+        line - first_process;
+    return index < Listed(model).size() ? Spot{Spot::Kind::kProcess, index}
+                                        : Spot();
+  }
+  return {};
 }
 
 std::string RenderAll(const Model& model, std::size_t width) {

@@ -14,6 +14,9 @@ namespace ssi::monitor {
 // `height` lines, each no wider than `width`.
 std::vector<Line> Render(const Model& model, std::size_t width,
                          std::size_t height);
+// What Render has put into `line`.
+Spot SpotAt(const Model& model, std::size_t width, std::size_t height,
+            std::size_t line);
 // How many processes fit on it.
 std::size_t PageOf(const Model& model, std::size_t height);
 // Everything, however long, for ssimon --once.

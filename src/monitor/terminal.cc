@@ -79,6 +79,15 @@ std::optional<Key> KeyOf(int code) {
       return Key{Kind::kErase};
     case '\t':
       return Key{Kind::kTab};
+    case KEY_MOUSE: {
+      MEVENT event{};
+      const bool pressed = ::getmouse(&event) == OK &&
+                           (event.bstate & BUTTON1_PRESSED) != 0 &&
+                           event.y >= 0;
+      return pressed ? std::optional(Key{Kind::kClick, 0,
+                                         static_cast<std::size_t>(event.y)})
+                     : std::nullopt;
+    }
     default:
       break;
   }
@@ -114,6 +123,8 @@ Result<std::unique_ptr<Terminal>> Terminal::Open() {
   ::nonl();
   ::keypad(stdscr, true);
   ::nodelay(stdscr, true);
+  ::mousemask(BUTTON1_PRESSED | BUTTON1_RELEASED, nullptr);
+  ::mouseinterval(0);            // it does not wait for a second click
   constexpr int kEscapeMs = 25;  // after it, no more of a key's sequence comes
   ::set_escdelay(kEscapeMs);
   (void)::curs_set(0);

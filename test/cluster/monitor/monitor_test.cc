@@ -53,6 +53,30 @@ TEST_CASE("keys move a process, and the terminal is as it was", "[sample]") {
   CHECK(terminal.printed().find("\x1b[?1049l") != std::string::npos);
 }
 
+TEST_CASE("the mouse moves a process that ssirun did not start", "[sample]") {
+  Cluster cluster;
+  const Child program(cluster.Ours({"mawk", "BEGIN {for (;;) i++}"}));
+  REQUIRE(cluster.Ssictl({"unlock", std::to_string(program.pid())}).status ==
+          0);
+  Terminal terminal({"ssimon", "--interval", "0.2"}, OnTerminal(cluster),
+                    cluster.folder());
+  // As xterm tells it; its lines begin at 1.
+  auto click = [&terminal](int line) {
+    const std::string place = "\x1b[<0;5;" + std::to_string(line);
+    terminal.Type(place + "M" + place + "m");
+  };
+  REQUIRE(terminal.Await("2 of 2 nodes up"));
+  REQUIRE(terminal.Await("mawk"));
+  click(6);  // title, heading, two nodes, heading
+  REQUIRE(terminal.Await("Enter moves"));
+  click(4);
+  CHECK(cluster.SeenComputing("n2"));
+  click(6);
+  REQUIRE(terminal.Await("Enter moves"));
+  click(3);
+  CHECK(cluster.WaitForBodies("n2", 0));
+}
+
 TEST_CASE("it waits for a daemon that goes away, and says so") {
   Cluster cluster;
   TemporaryFolder folder;

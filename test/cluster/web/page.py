@@ -109,6 +109,18 @@ def check_steering(browser: Browser) -> None:
         assert "stays where it is" in browser.text("dialog")
         browser.press("Escape")
     browser.wait_for("return !document.querySelector(arguments[0])", chip)
+
+    # One that ssirun did not start.
+    with subprocess.Popen(["mawk", "BEGIN { while (1) i++ }"]) as plain:
+        try:
+            ssictl("unlock", str(plain.pid))
+            chip = f"[data-process='n1/{plain.pid}']"
+            browser.wait_for(there, chip, "n1")
+            browser.drag(chip, "[data-node=n2] .chart")
+            browser.wait_for(there, chip, "n2")
+            wait_until_computes(lambda: below(daemon))
+        finally:
+            plain.terminate()
     assert browser.errors() == []
 
 
