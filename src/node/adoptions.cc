@@ -227,9 +227,8 @@ void Adoptions::Ask(pid_t pid, const wire::Request& request, Respond respond,
     return;
   }
   const bool unlocks = request.has_steer() && !request.steer().locked();
-  if (auto why = unlocks && jobs_.JobOf(pid).empty()
-                     ? WhyYamaForbids(HostPid{pid})
-                     : std::nullopt) {
+  if (auto why = unlocks && HeadOf(pid) == 0 ? WhyYamaForbids(HostPid{pid})
+                                             : std::nullopt) {
     respond(ErrorResponse(fmt::format("process {}: {}", pid, *why), EPERM));
     return;
   }

@@ -6,6 +6,7 @@
 
 #include <spdlog/spdlog.h>
 
+#include "balancer/switches.h"
 #include "node/daemon.h"
 #include "node/job_hints.h"
 
@@ -276,6 +277,10 @@ void Daemon::OnPeerRequest(const wire::Request& request,
     here.set_at(options_.name);
     // Else another node could have the memory of each program here sent to it.
     here.set_any_process(request.any_process() && options_.accept_jobs);
+    if (request.has_switches() && !options_.accept_jobs) {
+      here.mutable_switches()->set_on(request.switches().on() &
+                                      ~std::uint32_t{balancer::kAdopt});
+    }
     OnRequest(here, respond);
   } else {
     respond(ErrorResponse("not a request between nodes"));
