@@ -123,7 +123,7 @@ Result<std::unique_ptr<Terminal>> Terminal::Open() {
   ::nonl();
   ::keypad(stdscr, true);
   ::nodelay(stdscr, true);
-  ::mousemask(BUTTON1_PRESSED | BUTTON1_RELEASED, nullptr);
+  ::mousemask(BUTTON1_PRESSED, nullptr);
   ::mouseinterval(0);            // it does not wait for a second click
   constexpr int kEscapeMs = 25;  // after it, no more of a key's sequence comes
   ::set_escdelay(kEscapeMs);

@@ -41,13 +41,13 @@ const Edges kAllowed = {
       "checkpoint"}},
     {"node",
      {"base", "process", "proto", "fs", "supervisor", "migration", "job",
-      "remote", "balancer", "checkpoint", "web"}},
+      "remote", "balancer", "checkpoint", "web", "stand_in"}},
     {"up", {"base", "proto", "node"}},
     {"mfs", {"base", "proto", "node"}},
-    {"bin",
-     {"base", "process", "proto", "fs", "supervisor", "migration", "job",
-      "remote", "balancer", "batch", "compat", "monitor", "checkpoint", "web",
-      "node", "relay", "up", "mfs", "libssi"}},
+    {"bin", {"base",      "process", "proto",      "fs",       "supervisor",
+             "migration", "job",     "remote",     "balancer", "batch",
+             "compat",    "monitor", "checkpoint", "web",      "node",
+             "relay",     "up",      "mfs",        "libssi",   "stand_in"}},
 };
 
 // The folder named in `#include "folder/file.h"`, or "".
