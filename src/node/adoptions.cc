@@ -220,8 +220,8 @@ wire::Response Adoptions::AnswerAtHome(pid_t pid,
   return response;
 }
 
-void Adoptions::Ask(pid_t pid, const wire::Request& request, Respond respond,
-                    int tries) {
+void Adoptions::Ask(pid_t pid, const wire::Request& request,
+                    const Respond& respond, int tries) {
   if (auto refused = Refuse(pid, request)) {
     respond(*std::move(refused));
     return;

@@ -41,7 +41,7 @@ class Adoptions {
   // Of a process that no ssirun has: the answer, where it may not be asked for.
   [[nodiscard]] std::optional<wire::Response> Refuse(
       pid_t pid, const wire::Request& request) const;
-  void Ask(pid_t pid, const wire::Request& request, Respond respond,
+  void Ask(pid_t pid, const wire::Request& request, const Respond& respond,
            int tries = 0);
   // Makes of what the jobs have listed a list with each family once.
   void Complete(const wire::ProcessesRequest& wanted,

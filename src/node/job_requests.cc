@@ -108,7 +108,7 @@ void JobRequests::Ask(std::int32_t pid, const wire::Request& request,
     return;
   }
   if (job.empty() || jobs_.RegistrationOf(job)->adopted()) {
-    adoptions_.Ask(pid, request, std::move(respond));
+    adoptions_.Ask(pid, request, respond);
     return;
   }
   jobs_.AskJob(job, request,
