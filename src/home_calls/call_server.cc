@@ -100,7 +100,7 @@ void CallServer::Reply(std::uint64_t id, const CallReply& reply) {
     hooks_.reply(id, reply);
     return;
   }
-  Kept& kept = kept_.emplace();
+  Kept& kept = kept_.emplace(Kept{});
   kept.id = id;
   kept.reply = reply;
   // The parts lie in the window, or in what is used again.

@@ -65,12 +65,13 @@ Stop DecodeWaitStatus(int status) {
 }
 
 std::string Stop::Describe() const {
-  static constexpr std::array kNames = {
+  static constexpr std::array kKindNames = {
       "exited",     "killed",  "signal",  "group stop", "interrupted",
       "syscall",    "seccomp", "exec",    "fork",       "vfork",
       "vfork done", "clone",   "exiting", "continued",  "other"};
-  return fmt::format("{} {} ({:#x})", kNames.at(static_cast<std::size_t>(kind)),
-                     value, static_cast<unsigned>(raw));
+  return fmt::format("{} {} ({:#x})",
+                     kKindNames.at(static_cast<std::size_t>(kind)), value,
+                     static_cast<unsigned>(raw));
 }
 
 }  // namespace ssi
