@@ -97,8 +97,10 @@ class Deputy {
 
   [[nodiscard]] bool Away() const { return process_.Away(); }
   [[nodiscard]] bool Moving() const { return move_ != nullptr; }
-  // Somebody waits for a move of it, which may not have begun yet.
-  [[nodiscard]] bool IsAsked() const { return moved_ != nullptr; }
+  // A move of it is asked for or under way, or it is OnItsWay.
+  [[nodiscard]] bool Unsettled() const {
+    return moved_ || Moving() || OnItsWay();
+  }
   // How much of it is there, while it moves.
   [[nodiscard]] std::string HowFar() const {
     return move_ ? move_->HowFar() : "";

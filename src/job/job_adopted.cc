@@ -62,8 +62,8 @@ bool Job::TakeWhileAdopted(const wire::Request& request) {
 }
 
 bool Job::IsHomeToStay(const Deputy& deputy) const {
-  return !deputy.Traced() && !deputy.Moving() && !deputy.IsAsked() &&
-         !deputy.OnItsWay() && deputy.Place() == places_->node;
+  return !deputy.Traced() && !deputy.Unsettled() &&
+         deputy.Place() == places_->node;
 }
 
 // One whose parent has ended is below somebody else: it is of the job until it
@@ -85,7 +85,7 @@ std::vector<pid_t> Job::AdoptedMembers() const {
 
 void Job::BringAllHome() {
   for (auto& [pid, deputy] : deputies_) {
-    if (deputy->Moving() || deputy->IsAsked() || deputy->OnItsWay()) {
+    if (deputy->Unsettled()) {
       continue;
     }
     if (deputy->Place() != places_->node) {

@@ -169,17 +169,14 @@ void Job::PlaceWhole() {
 CpuTime Job::UsedByAll() const {
   // proc_pid_stat(5): user and system time, its own and that of its children.
   constexpr std::array<std::size_t, 2> kTimes = {14, 16};
-  const auto ticks = static_cast<double>(::sysconf(_SC_CLK_TCK));
   rusage ended{};
   ::getrusage(RUSAGE_CHILDREN, &ended);
   CpuTime used{InNanos(ended.ru_utime), InNanos(ended.ru_stime)};
   for (pid_t pid : Members()) {
     auto stat = StatFields::Read(HostPid{pid});
     for (std::size_t field : kTimes) {
-      auto user = stat ? stat->Number(field).value_or(0) : 0;
-      auto system = stat ? stat->Number(field + 1).value_or(0) : 0;
-      used.user += InNanos(static_cast<double>(user) / ticks);
-      used.system += InNanos(static_cast<double>(system) / ticks);
+      used.user += stat ? stat->Time(field) : Nanos(0);
+      used.system += stat ? stat->Time(field + 1) : Nanos(0);
     }
   }
   return used;

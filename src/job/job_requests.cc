@@ -167,8 +167,8 @@ void Job::OnMoveRequest(const wire::Request& request, int tries) {
   constexpr std::chrono::milliseconds kPause{20};
   const bool by_person = request.move().asker() == wire::MoveRequest::PERSON;
   const Deputy& deputy = DeputyOf(pid);
-  const bool busy = deputy.OnItsWay() || IsHeld() ||
-                    (by_person && (deputy.Moving() || deputy.IsAsked()));
+  const bool busy =
+      IsHeld() || (by_person ? deputy.Unsettled() : deputy.OnItsWay());
   if (busy && tries < kMostTries) {
     After(loop_, kPause,
           [this, request, tries] { OnMoveRequest(request, tries + 1); });

@@ -1,7 +1,5 @@
 #include "job/stats.h"
 
-#include <unistd.h>
-
 #include <fmt/format.h>
 #include <google/protobuf/util/json_util.h>
 
@@ -96,9 +94,7 @@ wire::ProcessStatus StatusAtHome(pid_t pid, const std::string& home) {
   status.set_state("home");
   status.set_memory(PrivateMemoryOf(HostPid{pid}));
   if (auto stat = StatFields::Read(HostPid{pid})) {
-    auto ticks = static_cast<double>(stat->Number(14).value_or(0) +
-                                     stat->Number(15).value_or(0));
-    status.set_cpu_home(ticks / static_cast<double>(::sysconf(_SC_CLK_TCK)));
+    status.set_cpu_home(InSeconds(stat->user_time() + stat->system_time()));
   }
   return status;
 }

@@ -14,7 +14,6 @@
 #include "job/stats.h"
 #include "node/employer.h"
 #include "node/job_requests.h"
-#include "process/stat_fields.h"
 #include "process/threads.h"
 #include "stand_in/movable.h"
 #include "stand_in/yama.h"
@@ -63,11 +62,13 @@ void Adoptions::Look() {
                 [](const auto& one) { return !one.second.process.Lives(); });
   std::erase_if(families_, [this, adopts](const auto& one) {
     const auto& [pid, family] = one;
-    // What is away does nothing here.
-    const bool rests =
-        diligence_.CreditOf(pid) == Nanos(0) && jobs_.JobOf(pid).empty();
-    return !family.head.Lives() ||
-           (family.by == By::kRule && (!adopts || rests));
+    if (!family.head.Lives()) {
+      return true;
+    }
+    // It rests; but what is away does nothing here.
+    return family.by == By::kRule &&
+           (!adopts ||
+            (diligence_.CreditOf(pid) == Nanos(0) && jobs_.JobOf(pid).empty()));
   });
   timer_.Start(AdoptByRule(), [this] { Look(); });
 }

@@ -21,8 +21,6 @@ namespace {
 // Of /proc/PID/stat, proc(5).
 constexpr std::size_t kFaults = 10;
 constexpr std::size_t kChildFaults = 11;
-constexpr std::size_t kUserTime = 14;
-constexpr std::size_t kSystemTime = 15;
 constexpr std::size_t kThreads = 20;
 
 // The smallest programs have as many page faults.
@@ -100,15 +98,11 @@ HomeCounters HomeCounters::Read(pid_t pid,
   if (!stat) {
     return made;
   }
-  static const auto kTicks = static_cast<double>(::sysconf(_SC_CLK_TCK));
   auto number = [&stat](std::size_t field) {
     return stat->Unsigned(field).value_or(0);
   };
-  auto time = [&number](std::size_t field) {
-    return InNanos(static_cast<double>(number(field)) / kTicks);
-  };
-  made.system = time(kSystemTime);
-  made.cpu = time(kUserTime) + made.system;
+  made.system = stat->system_time();
+  made.cpu = stat->user_time() + made.system;
   made.faults = number(kFaults);
   made.child_faults = number(kChildFaults);
   made.waits = number(kThreads) == 1 ? WaitsOf(pid) : 0;

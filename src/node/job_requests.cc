@@ -87,13 +87,10 @@ bool JobRequests::IsNew(std::int32_t pid) const {
   if (!started || clock_.Boot() - *started >= 1s) {
     return false;
   }
-  constexpr std::size_t kFlags = 9;  // proc_pid_stat(5)
-  constexpr std::size_t kUserTicks = 14;
-  constexpr std::int64_t kNotExecuted = 0x40;  // PF_FORKNOEXEC
-  constexpr std::int64_t kTicksOfStart = 5;
-  return IsOurName(stat->name()) ||
-         (stat->Number(kFlags).value_or(0) & kNotExecuted) != 0 ||
-         (stat->state() != 'S' && stat->Number(kUserTicks) < kTicksOfStart);
+  constexpr std::uint64_t kNotExecuted = 0x40;  // PF_FORKNOEXEC
+  constexpr Nanos kTimeOfStart = 50ms;
+  return IsOurName(stat->name()) || stat->HasFlag(kNotExecuted) ||
+         (stat->state() != 'S' && stat->user_time() < kTimeOfStart);
 }
 
 void JobRequests::Ask(std::int32_t pid, const wire::Request& request,

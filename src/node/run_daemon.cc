@@ -90,7 +90,8 @@ Status Serve(DaemonOptions options, const UniqueFd& background) {
     SSI_ASSIGN(terminal, DetachStdio(log_path));
   }
   options.sandbox = AnnounceSandbox(sandbox);
-  if (const auto why = WhyNothingIsAdopted(); options.adopt && !why.empty()) {
+  if (const auto why = options.adopt ? WhyNothingIsAdopted() : "";
+      !why.empty()) {
     spdlog::warn("{}", why);
   }
   Daemon daemon(loop, std::move(options), std::move(key));

@@ -27,8 +27,6 @@ namespace {
 constexpr std::size_t kStatGroup = 5;
 constexpr std::size_t kStatTerminal = 7;
 constexpr std::size_t kStatForeground = 8;
-constexpr std::size_t kStatUser = 14;
-constexpr std::size_t kStatSystem = 15;
 constexpr std::size_t kStatIgnored = 33;
 
 int OpenProcFolder(const std::string& path) {
@@ -75,10 +73,9 @@ bool MakesTerminals(pid_t pid) {
 }  // namespace
 
 std::vector<balancer::Diligence::Sample> ActiveProcesses::Look() {
-  const Nanos tick = Nanos(std::chrono::seconds(1)) / ::sysconf(_SC_CLK_TCK);
   const uid_t me = ::geteuid();
   std::vector<balancer::Diligence::Sample> samples;
-  auto before = std::exchange(ticks_, {});
+  auto before = std::exchange(used_, {});
   EachNumber(OpenProcFolder("/proc"), [&](int proc, pid_t pid) {
     struct stat info {};
     if (::fstatat(proc, std::to_string(pid).c_str(), &info, 0) != 0 ||
@@ -89,13 +86,12 @@ std::vector<balancer::Diligence::Sample> ActiveProcesses::Look() {
     if (!stat) {
       return;
     }
-    const auto ticks = stat->Number(kStatUser).value_or(0) +
-                       stat->Number(kStatSystem).value_or(0);
-    ticks_[pid] = ticks;
-    if (ticks != before[pid] || stat->state() == 'R') {
-      // Threads that have ended are in the ticks alone.
+    const Nanos used = stat->user_time() + stat->system_time();
+    used_[pid] = used;
+    if (used != before[pid] || stat->state() == 'R') {
+      // Threads that have ended count only in the time used.
       samples.push_back({pid, stat->started().value_or(Nanos(0)),
-                         std::max(BusyTimeOf(HostPid{pid}), ticks * tick)});
+                         std::max(BusyTimeOf(HostPid{pid}), used)});
     }
   });
   return samples;

@@ -4,7 +4,6 @@
 
 #include <sys/types.h>
 
-#include <cstdint>
 #include <map>
 #include <optional>
 #include <string>
@@ -25,7 +24,7 @@ class ActiveProcesses {
   std::vector<balancer::Diligence::Sample> Look();
 
  private:
-  std::map<pid_t, std::int64_t> ticks_;
+  std::map<pid_t, Nanos> used_;
 };
 
 // Why a program is not moved unless a person says so: somebody sits before it,

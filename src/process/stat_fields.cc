@@ -60,16 +60,30 @@ std::optional<std::uint64_t> StatFields::Unsigned(std::size_t field) const {
   return ParseNumber<std::uint64_t>(Field(field));
 }
 
+Nanos StatFields::Time(std::size_t field) const {
+  return Nanos(Number(field).value_or(0) *
+               (1'000'000'000 / ::sysconf(_SC_CLK_TCK)));
+}
+
+Nanos StatFields::user_time() const {
+  return Time(14);
+}
+
+Nanos StatFields::system_time() const {
+  return Time(15);
+}
+
+bool StatFields::HasFlag(std::uint64_t flag) const {
+  return (Unsigned(9).value_or(0) & flag) != 0;
+}
+
 pid_t StatFields::parent() const {
   return static_cast<pid_t>(Number(4).value_or(0));
 }
 
 std::optional<Nanos> StatFields::started() const {
   constexpr std::size_t kStartTime = 22;
-  auto ticks = Number(kStartTime);
-  std::int64_t a_second = ::sysconf(_SC_CLK_TCK);
-  return ticks ? std::optional(Nanos(*ticks * (1'000'000'000 / a_second)))
-               : std::nullopt;
+  return Number(kStartTime) ? std::optional(Time(kStartTime)) : std::nullopt;
 }
 
 pid_t ParentOf(HostPid pid) {

@@ -23,6 +23,13 @@ class StatFields {
 
   [[nodiscard]] std::optional<std::int64_t> Number(std::size_t field) const;
   [[nodiscard]] std::optional<std::uint64_t> Unsigned(std::size_t field) const;
+  // Of one that counts ticks of the clock; 0 where there is none.
+  [[nodiscard]] Nanos Time(std::size_t field) const;
+  // Fields 14 and 15.
+  [[nodiscard]] Nanos user_time() const;
+  [[nodiscard]] Nanos system_time() const;
+  // Field 9: the kernel's PF_ bits (include/linux/sched.h).
+  [[nodiscard]] bool HasFlag(std::uint64_t flag) const;
   // Field 3: R, S, D, T, t, Z, X.
   [[nodiscard]] char state() const;
   // Field 4.

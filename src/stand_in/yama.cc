@@ -20,19 +20,6 @@ int YamaScope() {
   return ParseNumber<int>(text.value_or("0").substr(0, 1)).value_or(0);
 }
 
-}  // namespace
-
-std::string WhyNothingIsAdopted() {
-  const int scope = YamaScope();
-  return scope == 0 || ::geteuid() == 0
-             ? ""
-             : fmt::format(
-                   "nothing can be adopted while kernel.yama.ptrace_scope is "
-                   "{}. Start your shell by `exec ssirun \"$SHELL\"`, or, as "
-                   "root: sysctl kernel.yama.ptrace_scope=0",
-                   scope);
-}
-
 std::string YamaWords(HostPid pid, int scope) {
   if (scope > 1) {
     return fmt::format(
@@ -46,6 +33,19 @@ std::string YamaWords(HostPid pid, int scope) {
       "started it, type: exec ssirun --adopt {}\n"
       "Or, as root: sysctl kernel.yama.ptrace_scope=0",
       Raw(pid));
+}
+
+}  // namespace
+
+std::string WhyNothingIsAdopted() {
+  const int scope = YamaScope();
+  return scope == 0 || ::geteuid() == 0
+             ? ""
+             : fmt::format(
+                   "nothing can be adopted while kernel.yama.ptrace_scope is "
+                   "{}. Start your shell by `exec ssirun \"$SHELL\"`, or, as "
+                   "root: sysctl kernel.yama.ptrace_scope=0",
+                   scope);
 }
 
 // To open its memory needs the same right as to trace it (ptrace(2),

@@ -13,10 +13,8 @@ namespace ssi {
 // For who wants all his programs balanced; empty: Yama allows it.
 std::string WhyNothingIsAdopted();
 
-// With the cure, for who may not trace `pid` under that scope.
-std::string YamaWords(HostPid pid, int scope);
-
-// Those, where Yama keeps this process from it. It is not disturbed.
+// With the cure, where Yama keeps this process from tracing `pid`, which is not
+// disturbed.
 std::optional<std::string> WhyYamaForbids(HostPid pid);
 
 }  // namespace ssi

@@ -205,6 +205,17 @@ TemporaryFolder::~TemporaryFolder() {
   LivingFolders().paths.erase(path_);
 }
 
+pid_t TracerOf(pid_t pid) {
+  std::istringstream words(
+      ReadAllOf("/proc/" + std::to_string(pid) + "/status"));
+  std::string word;
+  while (words >> word && word != "TracerPid:") {
+  }
+  pid_t tracer = -1;
+  words >> tracer;
+  return tracer;
+}
+
 std::vector<pid_t> ChildrenOf(pid_t pid) {
   std::vector<pid_t> children;
   std::string number = std::to_string(pid);

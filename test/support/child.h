@@ -108,6 +108,7 @@ unsigned long UserTicks(pid_t pid);
 unsigned long CpuTicks(pid_t pid);
 char StateOf(pid_t pid);    // '-' where it is gone
 pid_t ParentOf(pid_t pid);  // 0 where it is gone
+pid_t TracerOf(pid_t pid);  // 0: none; -1 where it is gone
 
 void PauseBriefly();
 

@@ -64,17 +64,6 @@ std::vector<pid_t> AdoptersOf(const Cluster& cluster) {
   return found;
 }
 
-pid_t TracerOf(pid_t pid) {
-  std::istringstream words(
-      ReadAllOf("/proc/" + std::to_string(pid) + "/status"));
-  std::string word;
-  while (words >> word && word != "TracerPid:") {
-  }
-  pid_t tracer = -1;
-  words >> tracer;
-  return tracer;
-}
-
 int RowsOf(const Cluster& cluster, pid_t pid) {
   std::istringstream lines(cluster.Ssictl({"ps"}).out);
   int rows = 0;

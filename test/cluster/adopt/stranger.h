@@ -42,7 +42,6 @@ std::string NativeEnd(const Cluster& cluster);
 
 // The home supervisors that n1 has started.
 std::vector<pid_t> AdoptersOf(const Cluster& cluster);
-pid_t TracerOf(pid_t pid);
 // How many lines of `ssictl ps` are of it.
 int RowsOf(const Cluster& cluster, pid_t pid);
 

@@ -29,14 +29,6 @@ const CommandLine kSpawning = {
     "while not os.path.exists('over'): time.sleep(0.01)\n"
     "print('over', flush=True)\n"};
 
-std::string TracerOf(pid_t pid) {
-  auto status = ReadAllOf("/proc/" + std::to_string(pid) + "/status");
-  auto at = status.find("TracerPid:\t");
-  return at == std::string::npos
-             ? "none"
-             : status.substr(at, status.find('\n', at) - at);
-}
-
 class Spawner {
  public:
   Spawner() {
@@ -62,7 +54,7 @@ class Spawner {
     REQUIRE(writer.get() >= 0);
   }
   bool IsLetGo() {
-    return Eventually([&] { return TracerOf(pid_) == "TracerPid:\t0"; }, 10s);
+    return Eventually([&] { return TracerOf(pid_) == 0; }, 10s);
   }
   bool HasWritten(const std::string& text) {
     return Eventually([&] { return ReadAllOf(InFolder("out")) == text; }, 10s);

@@ -6,7 +6,6 @@
 #include <unistd.h>
 
 #include <fstream>
-#include <regex>
 
 #include <catch2/catch.hpp>
 
@@ -22,14 +21,6 @@ std::string Ps(pid_t pid, const std::string& columns) {
   Spawn spawn;
   spawn.command = {"ps", "-o", columns, "-p", std::to_string(pid)};
   return RunToEnd(spawn).out;
-}
-
-std::string TracerOf(pid_t pid) {
-  std::string status = ReadAllOf("/proc/" + std::to_string(pid) + "/status");
-  std::smatch found;
-  return std::regex_search(status, found, std::regex("TracerPid:\\t(\\d+)"))
-             ? found[1].str()
-             : "gone";
 }
 
 std::map<std::string, std::string> OnTerminal(const Cluster& cluster) {
@@ -62,7 +53,7 @@ TEST_CASE("ps and kill see the same process away as at home", "[sample]") {
   std::string before = Ps(pid, kColumns);
   std::string environ = ReadAllOf(proc + "/environ");
   std::string cmdline = ReadAllOf(proc + "/cmdline");
-  CHECK(TracerOf(pid) == "0");
+  CHECK(TracerOf(pid) == 0);
   for (int round = 0; round < 2; ++round) {
     auto moved = cluster.Ssictl({"migrate", std::to_string(pid), "n2"});
     INFO(moved.err);
@@ -80,7 +71,7 @@ TEST_CASE("ps and kill see the same process away as at home", "[sample]") {
     // The copy ends when n2 has heard that it is not needed.
     CHECK(cluster.WaitForBodies("n2", 0));
     CHECK(Ps(pid, kColumns) == before);
-    CHECK(TracerOf(pid) == "0");
+    CHECK(TracerOf(pid) == 0);
   }
   terminal.Type("kill -0 %1 && echo al''ive; kill %1; wait %1; echo st$?\n");
   CHECK(terminal.Await("alive"));
@@ -108,7 +99,7 @@ TEST_CASE("after it has come home strace attaches to it", "[sample]") {
       },
       15s));
   INFO(ReadAllOf(folder.path() + "/err"));
-  CHECK(TracerOf(subject.pid()) == std::to_string(strace.pid()));
+  CHECK(TracerOf(subject.pid()) == strace.pid());
   strace.Kill(SIGINT);
   CHECK(strace.Wait(10s));
   // And it can leave again.
@@ -157,7 +148,7 @@ TEST_CASE("with --home nothing of ours is around it", "[sample]") {
   pid_t pid = job.front().pid();
   CHECK(Eventually([&] { return NameOf(pid) == "sleep"; }, 10s));
   CHECK(ChildrenOf(pid).empty());
-  CHECK(TracerOf(pid) == "0");
+  CHECK(TracerOf(pid) == 0);
   job.front().Kill(SIGTERM);
   CHECK(Describe(job.front().Wait(10s)) == "signal 15");
 }
@@ -167,7 +158,7 @@ TEST_CASE("by default a program at home is nobody's tracee", "[sample]") {
   Job job(cluster, {}, {"sleep", "1000"});
   pid_t pid = job.CommandPid();
   CHECK(NameOf(pid) == "sleep");
-  CHECK(TracerOf(pid) == "0");
+  CHECK(TracerOf(pid) == 0);
   job.front().Kill(SIGTERM);  // relayed
   CHECK(Describe(job.front().Wait(10s)) == "signal 15");
   CHECK(StateOf(pid) == '-');
