@@ -9,6 +9,7 @@
 #include <fmt/format.h>
 
 #include "base/cpus.h"
+#include "base/files.h"
 #include "process/cpu_features.h"
 
 namespace ssi::checkpoint {
@@ -32,6 +33,10 @@ void NoteChosenCpus(Manifest& manifest) {
 }
 
 }  // namespace
+
+std::string BootId() {
+  return ReadFile("/proc/sys/kernel/random/boot_id").value_or("");
+}
 
 void ChooseCpusAgain(const Manifest& manifest) {
   for (const auto& chosen : manifest.chosen_cpus()) {

@@ -58,6 +58,9 @@ struct FrontMessage {
     kMoved = 20,
     kStays = 21,
     kLeft = 22,
+    // Before kLeft, where JobMoved.yields: the job here is to end. It has.
+    kYield = 28,
+    kYielded = 29,
     // CMD has been made again, and waits for kGo.
     kRestored = 23,
     kGo = 24,

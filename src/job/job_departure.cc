@@ -1,5 +1,6 @@
 #include "job/job_departure.h"
 
+#include <poll.h>
 #include <signal.h>
 #include <sys/stat.h>
 
@@ -17,6 +18,7 @@
 #include "checkpoint/machine.h"
 #include "checkpoint/memory_sender.h"
 #include "checkpoint/needed_files.h"
+#include "checkpoint/process_facts.h"
 #include "checkpoint/process_tree.h"
 #include "checkpoint/still_job.h"
 #include "checkpoint/tcp_ports.h"
@@ -77,6 +79,18 @@ Status CheckNoneIsConnected(HostPid root) {
                     "it is connected from outside, which would not come along: "
                     "{}",
                     fmt::join(clients, ", "));
+}
+
+// A descriptor's link in /proc has the rights with which it was opened.
+bool WritesNamedFile(HostPid pid) {
+  auto files = checkpoint::ReadOpenFiles(pid);
+  return files && std::ranges::any_of(*files, [pid](const auto& file) {
+           const auto path = fmt::format("/proc/{}/fd/{}", Raw(pid), file.fd);
+           struct stat link {};
+           return S_ISREG(file.mode) && !file.deleted &&
+                  ::lstat(path.c_str(), &link) == 0 &&
+                  (link.st_mode & S_IWUSR) != 0;
+         });
 }
 
 // `relayed`: standard streams that the node does not see.
@@ -427,6 +441,8 @@ void JobDeparture::Send() {
         *moved.mutable_history() = history;
         moved.mutable_files()->Add(image_->own_files.begin(),
                                    image_->own_files.end());
+        moved.set_yields(image_->answer.boot() == checkpoint::BootId() &&
+                         std::ranges::any_of(LivingOf(root_), WritesNamedFile));
         arrived_(moved);
       });
 }
@@ -447,6 +463,19 @@ void JobDeparture::GiveUp(const Error& error) {
 void JobDeparture::OnStays(const std::string& reason) {
   if (state_ == State::kDeciding) {
     GiveUp(Error{ErrorCode::kDenied, reason, 0});
+  }
+}
+
+void JobDeparture::Yield() const {
+  constexpr int kLimitMs = 10'000;
+  std::vector<UniqueFd> processes;
+  for (HostPid pid : LivingOf(root_)) {
+    processes.push_back(PidFdOpen(Raw(pid)).value_or(UniqueFd()));
+    ::kill(Raw(pid), SIGKILL);
+  }
+  for (const auto& process : processes) {
+    pollfd ended{process.get(), POLLIN, 0};
+    ::poll(&ended, 1, process.valid() ? kLimitMs : 0);
   }
 }
 

@@ -28,9 +28,8 @@ namespace ssi {
 //
 // Owner:      the job, in its space.
 // Threads:    the loop's, and one beside it for what lasts.
-// Invariants: one move at a time. Until OnLeft() every failure, also that of
-// the
-//             other node, lets the job go on here.
+// Invariants: one move at a time. Until the relay has decided, every failure,
+//             also that of the other node, lets the job go on here.
 // Errors:     in words, to who has asked for it.
 class JobDeparture {
  public:
@@ -68,6 +67,8 @@ class JobDeparture {
   void Begin(Destination to, OnEnd end);
   // The relay's decisions.
   void OnStays(const std::string& reason);
+  // Returns when the job here has ended; OnLeft() follows.
+  void Yield() const;
   void OnLeft();
   [[nodiscard]] bool busy() const { return state_ != State::kFree; }
 

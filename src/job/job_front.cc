@@ -81,6 +81,10 @@ void Job::OnFrontMessage(std::span<const std::byte> data,
     OnHomeRequest(text);
   } else if (message.kind == FrontMessage::Kind::kStays && departure_) {
     departure_->OnStays(std::string(text));
+  } else if (message.kind == FrontMessage::Kind::kYield && departure_) {
+    ending_ = true;  // these ends are not the job's
+    departure_->Yield();
+    SendText(FrontMessage::Kind::kYielded, {});
   } else if (message.kind == FrontMessage::Kind::kLeft && departure_) {
     departure_->OnLeft();
   } else if (message.kind == FrontMessage::Kind::kSignal ||

@@ -118,6 +118,7 @@ struct JobHost::Arrival {
       return Fail(ErrorCode::kProtocol, "the offer of a job makes no sense");
     }
     wire::JobAnswer answer;
+    answer.set_boot(checkpoint::BootId());
     if (auto files = AnswerFileQuestion(question, kFilesLimit)) {
       answer.set_files(files->SerializeAsString());
     } else {

@@ -43,6 +43,7 @@ constexpr Nanos kConnectLimit = 15s;
 // For who has left to answer who has asked for it.
 constexpr Nanos kLeaveLimit = 2s;
 constexpr Nanos kKnownLimit = 2s;
+constexpr Nanos kYieldLimit = 10s;  // the kernel frees a job's memory
 
 int Milliseconds(Nanos time) {
   return static_cast<int>(
@@ -410,8 +411,12 @@ Result<std::optional<Lives::Life>> Lives::RunOne(Life life) {
   while (relay.moved() && !next) {
     relay.LendStreams();
     auto there = Follow(*relay.moved());
+    const bool yields = there && relay.moved()->yields();
+    if (yields) {
+      relay.Yield(kYieldLimit);
+    }
     if (auto gone = there ? Go(*there) : std::unexpected(there.error());
-        !gone) {
+        !gone && !yields) {
       relay.Stay(gone.error().message);
       relay.Run();
     } else {

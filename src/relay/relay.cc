@@ -49,9 +49,10 @@ std::string_view BytesOf(const FrontMessage& message) {
   return {reinterpret_cast<const char*>(&message), sizeof message};
 }
 
-bool IsReadable(int fd) {
+bool IsReadable(int fd, Nanos within = {}) {
   pollfd wait{fd, POLLIN, 0};
-  return ::poll(&wait, 1, 0) > 0;
+  return ::poll(&wait, 1,
+                static_cast<int>(within / std::chrono::milliseconds(1))) > 0;
 }
 
 UniqueFd HearSignals() {
@@ -346,13 +347,19 @@ void Relay::Stay(const std::string& reason) {
   Say(supervisor_, std::string(BytesOf({FrontKind::kStays, 0})) + reason);
 }
 
+void Relay::Yield(Nanos limit) {
+  Say(supervisor_, BytesOf({FrontKind::kYield, 0}));
+  while (supervisor_.valid() && IsReadable(supervisor_.get(), limit)) {
+    auto bytes = Hear(supervisor_);
+    if (!bytes || bytes->starts_with(BytesOf({FrontKind::kYielded, 0}))) {
+      return;
+    }
+  }
+}
+
 void Relay::Leave(Nanos limit) {
   Say(supervisor_, BytesOf({FrontKind::kLeft, 0}));
-  pollfd wait{process_, POLLIN, 0};
-  ::poll(&wait, 1,
-         static_cast<int>(
-             std::chrono::duration_cast<std::chrono::milliseconds>(limit)
-                 .count()));
+  (void)IsReadable(process_, limit);
 }
 
 void Relay::Finish() {

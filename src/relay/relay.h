@@ -60,6 +60,8 @@ class Relay {
   void LendStreams();
   // It goes on here: Run().
   void Stay(const std::string& reason);
+  // Before Leave(): returns when the job has ended here, or after `limit`.
+  void Yield(Nanos limit);
   // Returns when the supervisor has told who asked for it, or after `limit`.
   void Leave(Nanos limit);
   // The supervisor has no front any more.

@@ -151,6 +151,23 @@ TEST_CASE("connections that nobody has accepted move along, each once",
   CheckSameMoved({{"perl", "-e", kNotAccepted}, "perl"});
 }
 
+// As a linker and the next line of a Makefile. On one machine the job that
+// leaves has the file open, too.
+constexpr const char* kWritesPrograms = R"(
+close(open(my $ready, '>', 'ready'));
+until (-e 'go') {
+  open(my $program, '>', 'program');
+  print $program "#!/bin/sh\n";
+  chmod 0755, $program;
+  1 for 1 .. 200_000;
+  close $program;
+  system('./program') == 0 or print "$!\n";
+})";
+
+TEST_CASE("a program that a job wrote as it moved can be started", "[sample]") {
+  CheckSameMoved({{"perl", "-e", kWritesPrograms}, "perl"});
+}
+
 // Threads write to memory all the time, and check it.
 TEST_CASE("threads and their memory move whole, again and again", "[sample]") {
   const std::string guest = std::string(SSI_GUEST_DIR) + "/moving_areas";
