@@ -60,6 +60,9 @@ void Adoptions::Look() {
   }
   std::erase_if(known_,
                 [](const auto& one) { return !one.second.process.Lives(); });
+  std::erase_if(asked_why_, [this](pid_t pid) {
+    return !adopters_.IsStarting(pid) && jobs_.JobOf(pid).empty();
+  });
   std::erase_if(families_, [this, adopts](const auto& one) {
     const auto& [pid, family] = one;
     if (!family.head.Lives()) {
@@ -159,7 +162,9 @@ void Adoptions::OnParting(const wire::Parting& parting) {
 
 std::optional<wire::Response> Adoptions::Refuse(
     pid_t pid, const wire::Request& request) const {
-  if (!jobs_.JobOf(pid).empty() || HeadOf(pid) != 0 ||
+  const auto* job = jobs_.RegistrationOf(jobs_.JobOf(pid));
+  if ((job != nullptr && !asked_why_.contains(job->front())) ||
+      HeadOf(pid) != 0 ||
       (known_.contains(pid) && known_.at(pid).process.Lives())) {
     return std::nullopt;
   }
@@ -251,7 +256,11 @@ void Adoptions::Ask(pid_t pid, const wire::Request& request,
                       last ? "each one has ended" : last.error().message)));
     }
   };
-  if (const std::string job = jobs_.JobOf(pid); !job.empty()) {
+  const std::string job = jobs_.JobOf(pid);
+  if (const auto* its = jobs_.RegistrationOf(job); its && GoesAway(request)) {
+    asked_why_.erase(its->front());
+  }
+  if (!job.empty()) {
     jobs_.AskJob(
         job, request,
         [this, pid, request, respond, again](Result<wire::Response> response) {
@@ -265,6 +274,9 @@ void Adoptions::Ask(pid_t pid, const wire::Request& request,
   } else if (GoesAway(request) || request.has_why() ||
              request.has_checkpoint()) {
     const pid_t head = HeadOf(pid);
+    if (head == 0 && !GoesAway(request)) {
+      asked_why_.insert(pid);
+    }
     adopters_.Start(head != 0 ? head : pid, again);
   } else {
     respond(AnswerAtHome(pid, request));

@@ -7,6 +7,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -91,6 +92,8 @@ class Adoptions {
   Adopters adopters_;
   std::map<pid_t, Family> families_;  // by their heads
   std::map<pid_t, Known> known_;
+  // They have a supervisor for a question alone, and are not adopted by that.
+  std::set<pid_t> asked_why_;
   ActiveProcesses active_;
   balancer::Diligence diligence_;
   std::map<pid_t, Nanos> passed_over_;  // until then
