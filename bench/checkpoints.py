@@ -68,7 +68,8 @@ class Job:
             node.words("ssirun", "--checkpoint", node.checkpoints, "--every",
                        "0", node.guest("resident"), megabytes),
             env=node.env, cwd=node.work, stdin=subprocess.DEVNULL,
-            stdout=subprocess.PIPE)
+            # Not ours, which may be a file that criu by hand cannot save.
+            stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
         self.inside = int(float(self.process.stdout.readline()))
         self.pid = next(filter(is_resident, descendants(self.process.pid)))
 
