@@ -124,13 +124,25 @@ TEST_CASE("a program that goes on with a file that it has opened away",
   const std::string folder = shared.folder.path();
   const std::string text(1'300'000, 'x');
   std::ofstream(folder + "/in") << text;
-  auto run = shared.cluster.Ours({std::string(SSI_BIN_DIR) + "/ssirun", "--on",
-                                  "n2", "--stats", folder + "/stats", "dd",
-                                  "if=in", "of=out", "bs=64", "status=none"});
-  run.folder = folder;
-  const auto result = RunToEnd(run);
-  CHECK(Describe(result.status) == "exit 0");
-  CHECK(result.err.empty());
+  // It would be done in the moment that it is at home.
+  constexpr const char* kCopy = R"(
+    open IN, '<', 'in'; open OUT, '>', 'out';
+    syswrite OUT, $_ while sysread IN, $_, 64;
+    close(open(my $done, '>', 'done'));
+    select undef, undef, undef, 0.05 until -e 'go')";
+  Spawn spawn;
+  spawn.folder = folder;
+  Job job(shared.cluster, {"--on", "n2", "--stats", folder + "/stats"},
+          {"perl", "-e", kCopy}, spawn);
+  const std::string pid = std::to_string(job.CommandPid());
+  REQUIRE(Eventually(
+      [&] {
+        return std::filesystem::exists(folder + "/done") &&
+               shared.cluster.Ssictl({"where", pid}).out == "n2\n";
+      },
+      60s));
+  std::ofstream(folder + "/go") << "\n";
+  CHECK(Describe(job.front().Wait(60s)) == "exit 0");
   CHECK(ReadAllOf(folder + "/out") == text);
   // It came home once for that, and most of 40,000 calls were not notified.
   const auto process = StatsOf(folder + "/stats");

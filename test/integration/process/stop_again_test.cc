@@ -157,11 +157,13 @@ TEST_CASE("a thread that is parked keeps a SIGTRAP that waits") {
 
 TEST_CASE("single steps leave a SIGTRAP that waits alone") {
   WithTrap child(WithTrap::Does::kBlocks, WithTrap::Compute);
-  auto registers = child.tracee().GetRegisters();
-  REQUIRE(registers);
   int steps = 0;
-  REQUIRE(
-      StepWhile(child.tracee(), [&steps](RemoteAddr) { return ++steps <= 4; }));
+  // In a loop it is asked of return addresses, too, to which none ever comes.
+  REQUIRE(StepWhile(child.tracee(), [&](RemoteAddr address) {
+    auto registers = child.tracee().GetRegisters();
+    REQUIRE(registers);
+    return address != registers->ip() || ++steps <= 4;
+  }));
   CHECK(steps > 4);
   CHECK(child.Queues().Pends(SIGTRAP));
   CHECK(child.Queues().blocked == SignalBit(SIGTRAP));
