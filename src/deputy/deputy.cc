@@ -16,23 +16,37 @@ Deputy::Deputy(HomePlaces& places, HostPid pid, std::string command,
       end_timer_(places.loop),
       wait_timer_(places.loop),
       later_(places.loop),
-      aside_(places.loop),
       usage_(places, process_, [this] { return AskForCpu(); }) {
   process_.pid = pid;
   process_.command = std::move(command);
-  if (places.watch) {
-    process_.lent = std::make_unique<LentFiles>(
-        places.loop, *places.watch,
-        [this](const LentPart& part, std::span<const std::byte> bytes) {
-          SendToRemote(proto::session::kLentPart, 0,
-                       {std::as_bytes(std::span(&part, 1)), bytes});
-        });
-  }
+  process_.open_files = std::make_unique<HomeFiles>(HomeFiles::Parts{
+      places.loop, pid,
+      fmt::format("process {} ({})", Raw(pid), process_.command), places.front,
+      places.folders->folders(), places.watch.get(), places.posts_writes,
+      process_.files, places.hashes,
+      [this](auto type, auto id, auto parts) { SendToRemote(type, id, parts); },
+      [this](int call) {
+        process_.history.CountHomeCalls({{call, 1}});
+      }});
 }
 
 Deputy::~Deputy() {
   run_.reset();
   move_.reset();
+}
+
+// Who hears of anything that happened here also hears of the files that were
+// changed before it.
+void Deputy::HearOfFiles() {
+  if (places_.watch) {
+    places_.watch->Look();
+  }
+}
+
+void Deputy::ReportUntold(const std::string& what) const {
+  if (!what.empty()) {
+    hooks_.spoiled(what);
+  }
 }
 
 void Deputy::Note(std::string text) {

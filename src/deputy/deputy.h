@@ -12,12 +12,10 @@
 #include <string>
 #include <vector>
 
-#include "base/aside.h"
 #include "deputy/away_usage.h"
 #include "deputy/home_move.h"
 #include "deputy/home_process.h"
 #include "deputy/placement_machine.h"
-#include "deputy/posted_writer.h"
 #include "proto/session.pb.h"
 #include "stand_in/traced_run.h"
 
@@ -233,32 +231,9 @@ class Deputy {
   void WatchEnd();
   void ReapUnknown();
   Status OnComeHome(std::span<const std::byte> payload);
-  Status OnFileFrame(const proto::FrameHeader& header,
-                     std::span<const std::byte> payload);
-  // ---- deputy_writes.cc ----
-  [[nodiscard]] bool IsSeenThere(int number) const;
-  void OnAskToPost(int number);
-  void SayOfWrites(proto::FrameType type, int number);
-  Status OnPostedWrite(std::span<const std::byte> payload);
-  void OnLostWrite(int number, int error, std::size_t lost);
-  [[nodiscard]] bool MustWaitForWrites() const;
-  void AfterWrites(std::function<void()> what);
-  void GoOnAfterWrites();
-  enum class Told : std::uint8_t { kYes, kNo };
-  void ForgetLostWrites(int first, int last, Told told);
-  // What it was not told, or did not look for, its job is.
-  void ReportLostWrites();
-  bool TellOfLostWrite(std::uint64_t id, std::span<const std::byte> payload);
-
-  // ---- deputy_files.cc ----
-  void OnDescriptorMade(int call, int descriptor);
-  void OnAskNames(std::uint64_t question);
   void HearOfFiles();
-  void TellOfFilesThere();
-  void ForgetFilesThere();
-  Status OnMapFile(std::span<const std::byte> payload);
-  wire::MapFileReply DescribeFile(const wire::MapFileRequest& request);
-  wire::MapFileReply ReadFileBytes(const wire::MapFileRequest& request);
+  // `what` a process does not know, if anything, its job is told.
+  void ReportUntold(const std::string& what) const;
   bool AskForCpu();
   void SettleUsage();
   void OnOtherFrame(const proto::FrameHeader& header,
@@ -290,21 +265,6 @@ class Deputy {
   HomeMove::Plan next_;  // the move that is being prepared
   JobFolders::Asker folders_asked_;
 
-  std::unique_ptr<PostedWriter> writer_;  // once one was allowed
-  std::deque<std::function<void()>> after_writes_;
-  std::uint64_t posted_ = 0;  // bytes, since it was looked for room
-  struct LostWrite {
-    int error = 0;
-    std::string what;  // for people
-  };
-  std::map<int, LostWrite> lost_writes_;  // by descriptors
-  std::string untold_;                    // the first that was never told
-  struct ToldByClose {
-    std::uint64_t call = 0;
-    int error = 0;
-  };
-  ToldByClose told_by_close_;
-
   HostPid next_by_{};  // the thread that executes the program to come
   // The thread whose execve the stand-in makes.
   std::optional<HostPid> executing_;
@@ -319,7 +279,6 @@ class Deputy {
   Timer end_timer_;
   Timer wait_timer_;
   Later later_;
-  Aside aside_;
   int end_looks_ = 0;  // that are left
   AwayUsage usage_;
 };

@@ -35,7 +35,7 @@ Status Deputy::OnExit(std::span<const std::byte> payload) {
     ReportLoss(why);
   }
   if (!exit.killed() && exit.code() == 0) {
-    ReportLostWrites();
+    ReportUntold(process_.open_files->writes().TakeUntold());
   }
   EndLike(exit);
   return {};

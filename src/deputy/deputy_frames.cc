@@ -57,9 +57,10 @@ void Deputy::Transmit(proto::FrameType type,
 
 void Deputy::OnFrame(const proto::FrameHeader& header,
                      std::span<const std::byte> payload) {
-  const bool is_write = header.type == session::kWrite;
-  if (!after_writes_.empty() || (!is_write && MustWaitForWrites())) {
-    AfterWrites(
+  LateWrites& writes = process_.open_files->writes();
+  if (header.type == session::kWrite ? writes.HasWaiting()
+                                     : writes.IsBehind()) {
+    writes.After(
         [this, header, copy = std::vector(payload.begin(), payload.end())] {
           TakeFrame(header, copy);
         });
@@ -101,7 +102,12 @@ void Deputy::OnOtherFrame(const proto::FrameHeader& header,
 
 Status Deputy::OnCall(HomeThread& thread, const proto::FrameHeader& header,
                       std::span<const std::byte> payload) {
-  if (TellOfLostWrite(header.id, payload)) {
+  if (const int error =
+          process_.open_files->writes().ErrorFor(header.id, payload);
+      error != 0) {
+    supervisor::CallReply reply;
+    reply.head.result = -error;
+    CallHooks().reply(header.id, reply);
     return {};
   }
   const bool following = (header.flags & session::kFollowing) != 0;
@@ -177,7 +183,9 @@ Status Deputy::HandleFrame(const proto::FrameHeader& header,
     }
     return {};
   }
-  return OnFileFrame(header, payload);
+  return process_.Away() || HomeFiles::TakesLate(header.type)
+             ? process_.open_files->OnFrame(header, payload)
+             : Status();  // kEnded, and what comes late
 }
 
 bool Deputy::AskForCpu() {

@@ -238,7 +238,7 @@ void Deputy::OnExecuted() {
   process_.stand_in.reset();
   process_.files = {};
   process_.session.reset();
-  ForgetFilesThere();
+  ReportUntold(process_.open_files->OnBack());
   (void)Tracee(process_.pid).SetSignalMask(mask);
   if (stop_later) {
     StopAgain(process_.pid);

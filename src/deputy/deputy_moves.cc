@@ -98,7 +98,7 @@ void Deputy::GiveUpOnward(const std::string& reason,
 void Deputy::SwitchSessions() {
   SettleUsage();
   std::swap(process_.session, process_.other_session);
-  TellOfFilesThere();
+  process_.open_files->OnArrived();
   usage_.Arrive();
   Feed(placement::Switched{});
 }
@@ -134,7 +134,7 @@ void Deputy::BecomeAway() {
   for (const auto& thread : process_.stand_in->threads()) {
     AddThread(*thread);
   }
-  TellOfFilesThere();
+  process_.open_files->OnArrived();
   usage_.Begin();
 }
 
@@ -176,7 +176,7 @@ void Deputy::OnMoveFinished(const migration::Finished& finished) {
 void Deputy::AfterMove(Direction direction) {
   if (direction == Direction::kReturn) {
     process_.session.reset();
-    ForgetFilesThere();
+    ReportUntold(process_.open_files->OnBack());
   }
   if (direction != Direction::kOnward) {
     return;

@@ -75,8 +75,9 @@ Session::Hooks Deputy::HooksOf(const std::string& node,
   hooks.closed = [this, node](const Error& error) {
     if (IsOther(node)) {
       OnOtherClosed(error);
-    } else if (MustWaitForWrites()) {
-      AfterWrites([this, error] { OnSessionClosed(error); });
+    } else if (auto& writes = process_.open_files->writes();
+               writes.IsBehind()) {
+      writes.After([this, error] { OnSessionClosed(error); });
     } else {
       OnSessionClosed(error);
     }

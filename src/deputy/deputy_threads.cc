@@ -44,9 +44,11 @@ CallServer::Hooks Deputy::CallHooks() {
   CallServer::Hooks hooks;
   hooks.reply = [this](std::uint64_t id, const supervisor::CallReply& reply) {
     HearOfFiles();
-    if (id == told_by_close_.call && reply.head.result == 0) {
+    if (const auto result =
+            process_.open_files->writes().Amend(id, reply.head.result);
+        result != reply.head.result) {
       supervisor::CallReply told = reply;
-      told.head.result = -std::exchange(told_by_close_, {}).error;
+      told.head.result = result;
       SendReply(id, told);
       return;
     }
@@ -115,7 +117,10 @@ void Deputy::AddThread(const StandInThread& thread) {
     return process_.cpu_timers ? &*process_.cpu_timers : nullptr;
   };
   call_hooks.made_descriptor = [this](int call, int descriptor) {
-    OnDescriptorMade(call, descriptor);
+    if (process_.session) {
+      process_.open_files->OnDescriptorMade(call, descriptor,
+                                            process_.NodeForFiles());
+    }
   };
   for (const auto& info : thread.queued) {
     process_.threads.origins().Note({process_.pid, thread.tid()}, info);

@@ -12,11 +12,11 @@
 #include "base/clock.h"
 #include "base/loop.h"
 #include "deputy/camp_links.h"
-#include "deputy/file_watch.h"
 #include "deputy/history.h"
-#include "deputy/job_folders.h"
-#include "deputy/lent_files.h"
 #include "deputy/session.h"
+#include "files/home/file_watch.h"
+#include "files/home/home_files.h"
+#include "files/home/job_folders.h"
 #include "fs/hash_cache.h"
 #include "home_calls/child_usage.h"
 #include "home_calls/cpu_timer_watch.h"
@@ -60,8 +60,7 @@ struct HomeProcess {
   // goes to, and from GO on with the one that it leaves.
   std::unique_ptr<Session> other_session;
 
-  // Null where none is lent.
-  std::unique_ptr<LentFiles> lent;
+  std::unique_ptr<HomeFiles> open_files;
 
   // What its threads have used away, as the last one to come home has told.
   std::map<HostPid, CpuTime> thread_cpu;
@@ -81,6 +80,10 @@ struct HomeProcess {
   GroupStop group_stop;
 
   [[nodiscard]] bool Away() const { return !threads.empty(); }
+  // Of that of its session.
+  [[nodiscard]] HomeFiles::Node NodeForFiles() const {
+    return {session->KnowsFolders(), session->Borrows()};
+  }
   [[nodiscard]] bool Lingers() const {
     return found.stopped || !found.running.empty();
   }

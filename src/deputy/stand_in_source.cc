@@ -3,13 +3,11 @@
 #include <signal.h>
 
 #include <memory>
-#include <set>
 #include <utility>
 
 #include <spdlog/spdlog.h>
 
 #include "base/fault.h"
-#include "deputy/shared_files.h"
 #include "migration/image_stream.h"
 #include "process/threads.h"
 #include "stand_in/movable.h"
@@ -66,32 +64,6 @@ void StandInSource::Settle() {
   hooks_.tell(migration::HomeCallsSettled{});
 }
 
-// Those that it uses where it goes.
-std::vector<SharedFile> StandInSource::FilesToTake(const ProcessImage& image) {
-  // The kernel there would not know of a limit of their size.
-  const bool shares = process_.session->KnowsFolders() &&
-                      image.limits[RLIMIT_FSIZE].soft == RLIM_INFINITY;
-  LentFiles* lent = process_.session->Borrows() ? process_.lent.get() : nullptr;
-  std::set<int> to_lend;
-  auto look = [&](int number) {
-    auto file = shares ? LookAtSharedFile(process_.pid, number,
-                                          places_.folders->folders())
-                       : std::nullopt;
-    if (!file && lent != nullptr) {
-      file = LentFiles::Find(process_.pid, number);
-      to_lend.insert(number);
-    }
-    return file;
-  };
-  std::vector<SharedFile> files;
-  for (auto& file : FindOwnFiles(process_.pid, places_.front, look)) {
-    if (!to_lend.contains(file.numbers[0]) || lent->Lend(process_.pid, file)) {
-      files.push_back(std::move(file));
-    }
-  }
-  return files;
-}
-
 // What the stand-in does not know of itself.
 void StandInSource::Complete(CapturedProcess& captured) {
   ProcessImage& image = captured.image;
@@ -99,7 +71,10 @@ void StandInSource::Complete(CapturedProcess& captured) {
     process_.files.LearnHash(file.id, places_.hashes, MappedFiles::kMostHashed);
     file = *process_.files.Get(file.id);
   }
-  image.shared_files = FilesToTake(image);
+  HomeFiles::Node node = process_.NodeForFiles();
+  // The kernel there would not know of a limit of their size.
+  node.knows_folders &= image.limits[RLIMIT_FSIZE].soft == RLIM_INFINITY;
+  image.shared_files = process_.open_files->ToTakeAlong(node);
   image.cpu_elsewhere = process_.history.CpuAway();
   for (auto& thread : image.threads) {
     auto used = process_.thread_cpu.find(HostPid{Raw(thread.tid)});

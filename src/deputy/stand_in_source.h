@@ -41,7 +41,6 @@ class StandInSource : public migration::SourceEnd {
   // After it stands still: what forbids the move all the same.
   Status Prepare();
   void Complete(CapturedProcess& captured);
-  std::vector<SharedFile> FilesToTake(const ProcessImage& image);
 
   HomePlaces& places_;
   HomeProcess& process_;

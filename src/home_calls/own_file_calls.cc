@@ -1,6 +1,5 @@
 #include "home_calls/own_file_calls.h"
 
-#include <fcntl.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
@@ -14,24 +13,12 @@
 
 namespace ssi {
 
+using supervisor::FileUse;
+
 namespace {
 
 // status has a few KiB, most of them for the nodes of memory.
 constexpr std::uint64_t kMostText = 64 << 10;
-
-enum class Transfer : std::uint8_t { kNone, kReads, kWrites };
-
-Transfer TransferOf(const supervisor::CallRow& row) {
-  const supervisor::Arg& data = row.args[1];
-  bool is = row.args[0].kind == supervisor::ArgKind::kFd &&
-            (data.kind == supervisor::ArgKind::kData ||
-             data.kind == supervisor::ArgKind::kVector);
-  if (!is) {
-    return Transfer::kNone;
-  }
-  return supervisor::ComesOut(data.direction) ? Transfer::kReads
-                                              : Transfer::kWrites;
-}
 
 // What home's kernel says of a byte at position 0 that could be reached if the
 // process were there, for files that have none there.
@@ -76,9 +63,9 @@ std::size_t OwnFileCalls::Prepare(HostPid process, HostPid thread,
                                   AgentWindow& window,
                                   std::optional<AskedOwnFile>& asked) {
   asked.reset();
-  auto transfer = TransferOf(*call.row);
-  bool seeks = call.nr == SYS_lseek;
-  if (transfer == Transfer::kNone && !seeks) {
+  const FileUse use = call.row->files;
+  const bool seeks = use == FileUse::kSeeks;
+  if (use != FileUse::kReads && use != FileUse::kWrites && !seeks) {
     return 1;
   }
   auto found = Find(process, thread, call.args[0]);
@@ -108,8 +95,7 @@ std::size_t OwnFileCalls::Prepare(HostPid process, HostPid thread,
   if (found.file == OwnFile::kPagemap) {
     size = sizeof(std::uint64_t);  // takes no less
   }
-  std::uint64_t same =
-      transfer == Transfer::kReads ? SYS_pread64 : SYS_pwrite64;
+  std::uint64_t same = use == FileUse::kReads ? SYS_pread64 : SYS_pwrite64;
   calls[0] = {SYS_lseek, {call.args[0], 0, SEEK_CUR}, 0};
   calls[1] = {same, {call.args[0], at, size, 0}, kRestartNoIntr};
   return 2;
@@ -141,11 +127,10 @@ std::size_t OwnFileCalls::TextSize(const AgentWindow& window,
 
 void OwnFileCalls::Learn(const supervisor::LaidOutCall& call,
                          std::int64_t result) {
-  auto command = static_cast<int>(call.args[1]);
-  bool makes = call.row->Has(supervisor::kMakesFd) ||
-               (call.nr == SYS_fcntl &&
-                (command == F_DUPFD || command == F_DUPFD_CLOEXEC));
-  if (call.nr == SYS_recvmsg || call.nr == SYS_recvmmsg) {
+  const FileUse use = supervisor::FileCallOf(call.row->nr, call.args).use;
+  const bool makes =
+      call.row->Has(supervisor::kMakesFd) || use == FileUse::kCopies;
+  if (use == FileUse::kReceives) {
     Forget();  // may have received any
   } else if (makes && result >= 0 &&
              static_cast<std::uint64_t>(result) < plain_.size()) {

@@ -85,7 +85,7 @@ void Explainer::OnCall(const Tracee& tracee) {
     if (supervisor::MovesData(number)) {
       data =
           FateOfData(tracee.pid(), number, static_cast<int>(args[0]), folders_);
-    } else if (supervisor::IsOnNames(number)) {
+    } else if (supervisor::IsOnNames(supervisor::FileCallOf(number).use)) {
       data = FateOfName(tracee.pid(), number, args, folders_);
     }
     auto& row = tally_.Add(number, args, process, flags, data);
@@ -124,7 +124,8 @@ void Explainer::OnSignal(const Tracee& tracee, int signal) {
   again_.erase(thread);
   if (registers && registers->InCall()) {
     bool ignored = Ignores(tracee.pid(), signal);
-    if (ignored && (CutShort(*registers) || IsRestart(registers->result()))) {
+    if (ignored && (CutShort(tracee.pid(), *registers) ||
+                    IsRestart(registers->result()))) {
       again_.insert(thread);
       (void)MendCutShort(tracee);
     }

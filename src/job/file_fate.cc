@@ -1,15 +1,14 @@
 #include "job/file_fate.h"
 
 #include <fcntl.h>
-#include <sys/syscall.h>
 
 #include <algorithm>
 
 #include <fmt/format.h>
 
-#include "deputy/lent_files.h"
-#include "deputy/shared_files.h"
-#include "deputy/takes_bytes.h"
+#include "files/home/lent_files.h"
+#include "files/home/open_files.h"
+#include "files/home/takes_bytes.h"
 #include "fs/look_at_file.h"
 #include "process/memory.h"
 #include "supervisor/call_table.h"
@@ -69,10 +68,12 @@ DataFate FateOfData(HostPid process, int call, int descriptor,
     return DataFate::kAsTable;
   }
   if (MayBeShared(Seen(folders), open->file.path) ||
-      LentFiles::Find(process, descriptor)) {
+      LentFiles::Find(process, descriptor) ||
+      LookAtDevice(process, descriptor)) {
     return DataFate::kThere;
   }
-  const bool writes = call == SYS_write || call == SYS_pwrite64;
+  const auto does = supervisor::FileCallOf(call);
+  const bool writes = does.use == supervisor::FileUse::kWrites && does.is_plain;
   return writes && TakesBytes(process, descriptor) ? DataFate::kPosted
                                                    : DataFate::kAsTable;
 }

@@ -9,7 +9,7 @@ namespace ssi::mfs {
 //
 // That ssid starts it, and it makes each call of the mount. The FUSE file
 // system of `ssictl mount` has nothing to do with the one of a sandbox
-// (remote/file_server.h).
+// (files/away/file_server.h).
 int RunFileHost(int socket);
 
 }  // namespace ssi::mfs

@@ -337,6 +337,7 @@ void SharedFileToWire(const SharedFile& file, wire::SharedFile& out) {
   out.set_lent(file.lent);
   out.set_lent_size(file.lent_size);
   out.set_awaited(file.awaited);
+  out.set_device(static_cast<std::uint32_t>(file.device));
 }
 
 Result<SharedFile> SharedFileFromWire(const wire::SharedFile& in) {
@@ -355,6 +356,7 @@ Result<SharedFile> SharedFileFromWire(const wire::SharedFile& in) {
   file.lent = in.lent();
   file.lent_size = in.lent_size();
   file.awaited = in.awaited();
+  file.device = DeviceWith(in.device());
   if (file.numbers.empty() || !file.path.starts_with('/') ||
       file.path.find('\0') != std::string::npos || file.position < 0) {
     return Fail(ErrorCode::kProtocol, "a bad open file");

@@ -28,9 +28,9 @@
 #include "node/probe_helper.h"
 #include "process/agent_site.h"
 #include "process/tracee.h"
-#include "remote/notifications.h"
 #include "supervisor/filter.h"
 #include "supervisor/killable_wait.h"
+#include "supervisor/notifications.h"
 
 #ifndef SECCOMP_FILTER_FLAG_WAIT_KILLABLE_RECV
 #define SECCOMP_FILTER_FLAG_WAIT_KILLABLE_RECV (1UL << 5)  // NOLINT: 5.19

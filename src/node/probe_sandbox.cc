@@ -19,12 +19,12 @@
 
 #include "base/clock.h"
 #include "base/files.h"
+#include "files/away/file_server.h"
 #include "node/check_probes.h"
 #include "node/probe_helper.h"
 #include "process/agent_site.h"
 #include "process/memory.h"
 #include "process/tracee.h"
-#include "remote/file_server.h"
 #include "remote/sandbox.h"
 
 namespace ssi::probes {

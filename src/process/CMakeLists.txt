@@ -2,7 +2,8 @@ ssi_library(process
   SOURCES added_cpu_time.cc agent_code.S agent_site.cc agent_window.cc
           auxiliary_vector.cc call_runner.cc capture.cc cpu_clocks.cc
           cpu_clocks_code.S cpu_features.cc cpu_table.cc cpu_time.cc
-          cpu_timers.cc cpuid_trap.cc descriptions.cc extended_state.cc file_kind.cc file_rights.cc
+          cpu_timers.cc cpuid_trap.cc descriptions.cc devices.cc
+          extended_state.cc file_kind.cc file_rights.cc
           foreign_state.cc injector.cc leave_vdso.cc memory.cc memory_runs.cc
           memory_text.cc own_file.cc page_reader.cc page_scan.cc page_writer.cc
           pidfd_target.cc private_memory.cc rebuild.cc registers.cc

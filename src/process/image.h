@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "base/ids.h"
+#include "process/devices.h"
 #include "process/extended_state.h"
 #include "process/kernel.h"
 #include "process/memory.h"
@@ -51,8 +52,9 @@ struct MappedFile {
 };
 
 // A regular file that the process has open, alone, and that other nodes see
-// under the same name, or that home lends it to read. Home has it open as long
-// as it is away; its data and position are where the process is.
+// under the same name, or that home lends it to read; or a device that each
+// node has. Home has it open as long as it is away; its data and position are
+// where the process is.
 struct SharedFile {
   std::vector<std::int32_t> numbers;  // of descriptors that share a position
   std::string path;
@@ -64,6 +66,7 @@ struct SharedFile {
   // By others, too, who wait for the process to end: home must know the
   // position then.
   bool awaited = false;
+  Device device = Device::kNone;
 
   bool operator==(const SharedFile&) const = default;
 };

@@ -14,20 +14,20 @@ set_target_properties(sandbox_init PROPERTIES
 
 ssi_library(remote
   SOURCES accepted_signals.cc admission.cc away_calls.cc away_cpu_time.cc
-          away_files.cc away_names.cc away_own.cc away_plain.cc away_process.cc away_realtime.cc away_signals.cc away_writes.cc body.cc
-          body_capture.cc body_files.cc body_threads.cc borrowed_files.cc call_listener.cc camp.cc
-          carried_vdso.cc cpu_share.cc execution.cc file_mapper.cc file_server.cc
-          file_uses.cc forwarder.cc
-          guest.cc guest_adapted.cc guest_capture.cc guest_files.cc guest_life.cc guest_source.cc guest_stops.cc
-          guest_supervisor.cc guest_names.cc guest_target.cc guest_task.cc guest_tasks.cc guest_thread.cc
-          guest_usage.cc hidden_faults.cc lacks.cc landlock.cc local_files.cc
-          memory_links.cc name_actions.cc name_calls.cc notifications.cc own_files.cc page_source.cc read_window.cc remote.cc
-          robust_locks.cc sandbox.cc sandbox_kind.cc sandbox_start.cc
-          sandbox_blob.S served_file.cc served_maps.cc shared_files.cc shared_names.cc shared_sandbox.cc sleeper.cc
-          traced_guest.cc watchdog.cc
-  ALONE guest_supervisor.cc name_actions.cc name_calls.cc
+          away_own.cc away_plain.cc away_process.cc away_realtime.cc
+          away_signals.cc
+          away_waits.cc body.cc body_capture.cc body_files.cc body_threads.cc
+          call_listener.cc camp.cc carried_vdso.cc cpu_share.cc execution.cc
+          file_mapper.cc forwarder.cc guest.cc guest_adapted.cc guest_capture.cc
+          guest_files.cc guest_life.cc guest_source.cc guest_stops.cc
+          guest_supervisor.cc guest_target.cc guest_task.cc guest_tasks.cc
+          guest_thread.cc guest_usage.cc hidden_faults.cc lacks.cc landlock.cc
+          memory_links.cc own_files.cc remote.cc robust_locks.cc sandbox.cc
+          sandbox_blob.S sandbox_kind.cc sandbox_start.cc served_maps.cc
+          shared_sandbox.cc sleeper.cc traced_guest.cc watchdog.cc
+  ALONE guest_supervisor.cc
   DEPS ssi::base ssi::process ssi::proto ssi::fs ssi::supervisor
-       ssi::migration PkgConfig::fuse3)
+       ssi::migration ssi::files_away)
 set_source_files_properties(sandbox_blob.S PROPERTIES
   COMPILE_DEFINITIONS
     "SSI_SANDBOX_INIT=\"${CMAKE_CURRENT_BINARY_DIR}/sandbox_init\""

@@ -5,27 +5,20 @@
 #include <functional>
 #include <map>
 #include <optional>
-#include <span>
 #include <utility>
 
-#include "base/aside.h"
 #include "base/clock.h"
 #include "base/loop.h"
+#include "files/away/file_calls.h"
 #include "process/clock_offsets.h"
 #include "process/image.h"
-#include "process/posted_write.h"
 #include "process/signal_state.h"
 #include "process/told.h"
 #include "remote/away_signals.h"
-#include "remote/file_uses.h"
 #include "remote/forwarder.h"
 #include "remote/guest_realtime.h"
 #include "remote/guest_thread.h"
 #include "remote/known_ids.h"
-#include "remote/name_calls.h"
-#include "remote/posted_writes.h"
-#include "remote/shared_files.h"
-#include "remote/shared_names.h"
 #include "remote/sleeper.h"
 #include "supervisor/call_table.h"
 
@@ -36,7 +29,7 @@ namespace ssi {
 // Owner:      the remote. Borrows everything it is made from.
 // Threads:    the tracer's.
 // Invariants: every notified call is answered exactly once.
-class AwayCalls {
+class AwayCalls final : private FileCaller {
  public:
   struct Parts {
     GuestThread& thread;
@@ -53,10 +46,7 @@ class AwayCalls {
     GuestRealtime realtime;
     // In a sandbox without namespaces: how far its clocks are ahead.
     std::optional<ClockOffsets> plain;
-    SharedFiles& files;            // the process's
-    SharedNames& names;            // the process's
-    PostedWrites& writes;          // the process's
-    const SharedFolders& folders;  // that this node sees as home does
+    AwayFiles& files;  // the process's
   };
   struct Hooks {
     std::function<void(const Told&)> tell;
@@ -71,21 +61,8 @@ class AwayCalls {
     std::function<void(RemoteAddr slot)> before_return;
     // What was used here, before home is asked about timers on CPU time.
     std::function<void()> tell_cpu_time;
-    // All shared files are to be home's from now on, or that with this number;
-    // then goes on.
-    std::function<void(std::optional<int> number, std::function<void()> then)>
-        leave_files;
-    // Opens one that home lends; null where that fails.
-    std::function<SharedFiles::Opened(const SharedFile&)> borrow;
-    // Where the process's names lead.
-    std::function<void(std::uint64_t question)> ask_for_names;
-    // Whether home need not be waited for by writes to this descriptor.
-    std::function<void(int number)> ask_to_post;
-    std::function<void(const PostedWrite&, std::span<const std::byte>)> post;
     // LocalFiles::misses.
     std::function<std::uint64_t()> missed_pages;
-    // The process has no other thread.
-    std::function<bool()> alone;
     // Another thread of the process, here.
     std::function<std::optional<HostPid>(HomePid)> thread_of;
     // Makes a call in this thread, which is stopped.
@@ -96,12 +73,8 @@ class AwayCalls {
       : parts_(parts),
         hooks_(std::move(hooks)),
         limit_timer_(parts.loop),
-        aside_(parts.loop) {}
-  ~AwayCalls() {
-    if (changes_names_) {
-      parts_.names.EndChange();
-    }
-  }
+        files_(parts.loop, parts.files, *this) {}
+  ~AwayCalls() = default;
   AwayCalls(const AwayCalls&) = delete;
   AwayCalls& operator=(const AwayCalls&) = delete;
   AwayCalls(AwayCalls&&) = delete;
@@ -110,7 +83,7 @@ class AwayCalls {
   void OnCall(const Notification& call);
   // The notified call is for home alone: the thread stops, and the process is
   // asked to be brought home.
-  void ComeHome(const Notification& call, std::string_view reason);
+  void ComeHome(const Notification& call, std::string_view reason) override;
   // Ends whatever the thread waits for here, not at home.
   void InterruptLocal() { parts_.sleeper.Interrupt(); }
 
@@ -172,57 +145,32 @@ class AwayCalls {
       const Notification& call) const;
   void MakeRenumbered();
 
-  // ---- away_files.cc ----
-  bool OnSharedFile(const Notification& call,
-                    const supervisor::Decision& decision);
-  [[nodiscard]] bool MayChangeFiles(const Notification& call,
-                                    const FileUse& used) const;
-  [[nodiscard]] bool IsWorthAVisit(int number) const;
-  bool LeavesLent(const Notification& call);
-  void MakeHere(const Notification& call);
-  void Ask(const Notification& call, const supervisor::Decision& decision,
-           Forwarder::Finish finish);
-  void TellPosition(int number);
-  void TellLooker(const Notification& call);
-  void TellAwaited(int first, int last);
-  void SetSharedFlags(const Notification& call,
-                      const supervisor::Decision& decision, int number);
-  bool MovesShared(const Notification& call,
-                   const supervisor::Decision& decision, int first, int second);
-  void LearnPosition(int number, std::int64_t result);
-  [[nodiscard]] bool ClosesWithoutHome(const Notification& call,
-                                       int number) const;
-  void CloseShared(const Notification& call,
-                   const supervisor::Decision& decision, int first, int last);
-  bool DuplicatesShared(const Notification& call,
-                        const supervisor::Decision& decision, int number,
-                        int copy);
-  [[nodiscard]] bool SizeIsLimited() const;
-  bool OpensShared(std::int64_t result);
-  void TakeOpened(const SharedFile& file, const SharedFiles::Opened& opened);
-
-  // ---- away_names.cc ----
-  void FollowNames(const Notification& call);
-  void ForgetNames(const FileUse& used);
-  bool MakeNamed(const Notification& call,
-                 const supervisor::Decision& decision);
-  bool TakeMade(const Notification& call, RemoteAddr to,
-                const std::optional<NameCall::Made>& made);
-
-  // ---- away_writes.cc ----
-  void ForgetPosted(const FileUse& used);
-  bool PostWrite(const Notification& call);
+  // ---- for its files ----
+  void Answer(std::int64_t result) override;
+  void AnswerByKernel() override;
+  void SendHome(const Notification& call) override;
+  bool Ask(int number, const CallArgs& args, Finish finish) override;
+  void Tell(const Told& told) override { hooks_.tell(told); }
+  Status AddFd(int fd, int at) override { return parts_.thread.AddFd(fd, at); }
+  [[nodiscard]] bool IsTorn() const override { return parts_.thread.Torn(); }
+  [[nodiscard]] bool GoesOnWriting() const override {
+    return rest_.has_value();
+  }
+  void Count(const Notification& call, Made made) override;
 
   void SignalMask(const Notification& call);
   void SignalAction(const Notification& call);
   void SignalReturn();
   void ChangeMask(std::uint64_t mask, const std::function<void()>& before);
+
+  // ---- away_waits.cc ----
   void Sleep(const Notification& call);
   void Restart(const Notification& call);
   std::optional<PendingCall> TakePending(const CallArgs& args);
   // A wait that was interrupted elsewhere, and can only be made at home.
   void GoOnAtHome(const PendingCall& pending);
   bool FinishRest(Registers& registers) const;
+
   void CpuClock(const Notification& call, const supervisor::Decision& decision);
   void Dumpable(const Notification& call);
   void AfterBoth(const Notification& call, supervisor::Special special,
@@ -231,7 +179,6 @@ class AwayCalls {
   void ApplyPriority(const Notification& call);
 
   void ByKernel();
-  void Answer(std::int64_t result);
   [[nodiscard]] CpuTime UsedByThread(HomePid tid, HostPid here) const;
   [[nodiscard]] std::optional<HomePid> ThreadOfClock(
       const Notification& call) const;
@@ -245,10 +192,9 @@ class AwayCalls {
     Nanos at{};
   };
   std::optional<Began> began_;
-  Timer limit_timer_;           // of one that began elsewhere
-  Aside aside_;                 // opens files
-  bool changes_names_ = false;  // the last call does, or did
-  std::uint64_t missed_ = 0;    // pages, when the call in hand began
+  Timer limit_timer_;  // of one that began elsewhere
+  FileCalls files_;
+  std::uint64_t missed_ = 0;  // pages, when the call in hand began
   // Of a futex, by home's clock: what stood where the kernel reads it by this
   // node's.
   struct ChangedLimit {

@@ -46,7 +46,7 @@ using LocalFile = std::function<Result<const UniqueFd*>(std::uint32_t id)>;
 // Threads:    the tracer's; contents may be written by the bulk thread between
 //             Build and Finish.
 // Invariants: traced with EXITKILL from Build on. After Finish it has no open
-//             file but those that this node sees as home does (shared_files.h),
+//             file but those that are here (files/file_table.h),
 //             every call goes through the filter, and of capabilities it
 //             has at most the one to choose the number of a new thread, in its
 //             own namespace (CAP_CHECKPOINT_RESTORE).

@@ -5,7 +5,7 @@
 #include <map>
 
 #include "base/loop.h"
-#include "remote/notifications.h"
+#include "supervisor/notifications.h"
 
 namespace ssi {
 

@@ -5,13 +5,13 @@
 #include <deque>
 #include <functional>
 
+#include "files/away/local_files.h"
+#include "files/file_table.h"
 #include "process/image.h"
 #include "proto/session.pb.h"
 #include "proto/shared_channel.h"
 #include "remote/body.h"
 #include "remote/guest_thread.h"
-#include "remote/local_files.h"
-#include "remote/shared_files.h"
 
 namespace ssi {
 
@@ -28,7 +28,7 @@ class FileMapper {
     proto::StayChannel& channel;
     Body& body;
     LocalFiles& files;
-    SharedFiles& shared;
+    FileTable& shared;
     ProcessImage& followed;
   };
   // `come_home`: the mapping cannot be made here.

@@ -62,10 +62,9 @@ std::uint64_t LockedBytes(const ProcessImage& image) {
 Guest::Guest(Places places, Hooks hooks)
     : places_(places),
       hooks_(std::move(hooks)),
-      borrowed_files_(places.sandbox, places.channel),
+      files_(places.loop, *this, places.folders),
       leader_timer_(places.loop),
-      later_(places.loop),
-      aside_(places.loop) {}
+      later_(places.loop) {}
 
 Guest::~Guest() {
   Destroy();
@@ -90,7 +89,7 @@ Result<Sandbox*> Guest::EnterSandbox() {
 }
 
 Status Guest::Build(const CapturedProcess& incoming, const ClockOffsets& shift,
-                    std::vector<SharedFiles::Opened> opened) {
+                    std::vector<FileTable::Opened> opened) {
   // It may have locked more since home asked, or where it was last.
   if (auto reason = ReasonOfLocks(LockedBytes(incoming.image), MostLocked())) {
     return std::unexpected(Error{ErrorCode::kUnsupported, *reason, 0});
@@ -121,17 +120,13 @@ Status Guest::Build(const CapturedProcess& incoming, const ClockOffsets& shift,
     }
     return Fail(ErrorCode::kProtocol, "image: unknown file {}", id);
   };
-  opened_ = std::move(opened);
-  for (std::size_t i = 0; i < opened_.size(); ++i) {
-    if (followed_.shared_files[i].lent != 0) {
-      opened_[i] = Borrow(followed_.shared_files[i]);
-    }
-  }
+  const auto files = files_.Arrive(std::exchange(followed_.shared_files, {}),
+                                   std::move(opened));
   const VdsoClocks clocks{
       places_.realtime.By() == supervisor::Realtime::kNotified,
       IsPlain() ? shift_ : ClockOffsets{}};
   SSI_ASSIGN(auto body,
-             Body::Build(*sandbox, incoming_, local_file, opened_, clocks));
+             Body::Build(*sandbox, incoming_, local_file, files, clocks));
   body_.emplace(std::move(body));
   return {};
 }
@@ -147,8 +142,8 @@ Status Guest::Finish() {
                                 static_cast<std::uint32_t>(vdso.size), filter);
   }
   SSI_ASSIGN(Sandbox * sandbox, places_.sandbox.Get());
-  SSI_TRY(
-      body_->Finish(*sandbox, supervisor::LetThrough(OpenedNumbers(), filter)));
+  SSI_TRY(body_->Finish(*sandbox,
+                        supervisor::LetThrough(files_.ToLetThrough(), filter)));
   SSI_TRY(ApplyLimits(body_->pid(), followed_));
   MakeParts();
   return StopFileCalls(*tasks_.begin()->second);
@@ -156,13 +151,13 @@ Status Guest::Finish() {
 
 void Guest::MakeParts() {
   signal_state_ = SignalState(followed_.actions);
-  TakeSharedFiles();
+  files_.OnPlaced(body_->placed_files());
   if (!calls_) {
     calls_ =
         std::make_shared<CallListener>(places_.loop, body_->listener().get());
   }
   mapper_.emplace(FileMapper::Parts{places_.channel, *body_, places_.files,
-                                    shared_files_, followed_},
+                                    files_.table(), followed_},
                   [this](const Notification& call, std::string_view reason) {
                     FindTask(call.thread)->calls.ComeHome(call, reason);
                   });
@@ -193,7 +188,7 @@ void Guest::Start() {
   });
   incoming_ = {};
   started_ = true;
-  TellPositions(std::exchange(followed_.shared_files, {}));
+  files_.OnStarted();
   for (auto& [here, task] : tasks_) {
     task->away_signals.OnStarting();
   }
@@ -237,7 +232,7 @@ void Guest::Settle() {
 }
 
 void Guest::CheckFrozen() {
-  CheckStill();
+  files_.OnThreadStill();
   if (!freezing_ || tasks_.empty()) {
     return;
   }
@@ -268,9 +263,7 @@ bool Guest::InVfork() const {
 void Guest::Resume() {
   freezing_ = false;
   settling_ = false;
-  for (std::uint32_t lent : std::exchange(give_back_, {})) {
-    GiveBack(lent);
-  }
+  files_.OnResumed();
   for (auto& [here, task] : tasks_) {
     if (task->in_seccomp_stop) {
       (void)LeaveSeccompStop(*task);  // it asks to come home again

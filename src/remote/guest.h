@@ -9,21 +9,18 @@
 #include <optional>
 #include <string>
 
-#include "base/aside.h"
 #include "base/clock.h"
 #include "base/loop.h"
+#include "files/away/away_files.h"
+#include "files/away/local_files.h"
 #include "process/image.h"
 #include "proto/session.pb.h"
 #include "proto/shared_channel.h"
 #include "remote/body.h"
-#include "remote/borrowed_files.h"
 #include "remote/call_listener.h"
 #include "remote/file_mapper.h"
 #include "remote/guest_task.h"
-#include "remote/local_files.h"
 #include "remote/own_files.h"
-#include "remote/shared_files.h"
-#include "remote/shared_names.h"
 #include "remote/shared_sandbox.h"
 
 namespace ssi {
@@ -37,7 +34,7 @@ namespace ssi {
 //             into pid().
 // Invariants: it computes only between Start and Freeze, or after Resume.
 // Errors:     of Build and Finish leave nothing that could run.
-class Guest {
+class Guest final : private FileHolder {
  public:
   struct Hooks {
     // It has ended, or wants to: nothing of it runs any more.
@@ -70,7 +67,7 @@ class Guest {
   // `shift`: how far home's clocks are ahead of this node's, as measured at the
   // ask: never more than they really are.
   Status Build(const CapturedProcess& incoming, const ClockOffsets& shift,
-               std::vector<SharedFiles::Opened> opened);
+               std::vector<FileTable::Opened> opened);
   Status Finish();
   // From here on it may compute. This is after GO and cannot fail.
   void Start();
@@ -83,8 +80,7 @@ class Guest {
     ClockOffsets shift;
     std::shared_ptr<CallListener> calls;
     bool owner_first = false;
-    std::set<int> left_files;  // that it has, and that are home's
-    SharedNames names;
+    AwayFiles::Inherited files;
     // Its parent waits until it executes a program or ends.
     std::function<void()> over;
   };
@@ -105,15 +101,7 @@ class Guest {
   void Destroy();
 
   // ---- from home ----
-  // It has opened this one for the call whose reply comes next.
-  void OnSharedFile(SharedFile file) { shared_files_.Offer(std::move(file)); }
-  void OnOpenFolder(const wire::OpenFolder& folder);
-  void OnNames(std::uint64_t question, const wire::Names& names);
-  void OnLentPart(const LentPart& part, std::span<const std::byte> bytes);
-  // Whether writes to this descriptor need not wait for home.
-  void OnWrites(int number, bool may_post) {
-    may_post ? posted_writes_.OnMay(number) : posted_writes_.OnMustWait(number);
-  }
+  [[nodiscard]] AwayFiles& files() { return files_; }
   Status OnReply(std::uint64_t id, std::span<const std::byte> payload);
   Status OnMapReply(const wire::MapFileReply& reply);
   Status OnLifeReply(const wire::LifeReply& reply);
@@ -130,7 +118,7 @@ class Guest {
   void PollStops();
 
   // Through which all of it can be looked at.
-  [[nodiscard]] HostPid pid() const { return body_->living(); }
+  [[nodiscard]] HostPid pid() const override { return body_->living(); }
   [[nodiscard]] bool Running() const { return started_ && !over_; }
   // What is to stop lacks nothing but a CPU to do it on.
   [[nodiscard]] bool WaitsForCpu() const;
@@ -164,16 +152,19 @@ class Guest {
   void Drop(GuestThread::Hold hold);
 
   // ---- guest_files.cc ----
-  [[nodiscard]] std::vector<int> OpenedNumbers() const;
-  void TakeSharedFiles();
-  void TellPositions(std::span<const SharedFile> files);
-  SharedFiles::Opened Borrow(const SharedFile& file);
-  void GiveBack(std::uint32_t lent);
-  void LeaveSharedFiles(HostPid here, std::optional<int> number,
-                        std::function<void()> then);
-  void CheckStill();
+  [[nodiscard]] bool HasThread(HostPid thread) const override;
+  [[nodiscard]] bool HasOneThread() const override;
+  [[nodiscard]] bool IsSizeLimited() const override;
+  [[nodiscard]] bool IsFreezing() const override { return freezing_; }
+  void Send(proto::FrameType type, std::uint64_t id,
+            std::initializer_list<std::span<const std::byte>> parts) override;
+  void TellHome(const Told& told) override;
+  void HoldThreads(HostPid spared) override;
+  [[nodiscard]] bool IsStill() const override;
+  void ReleaseThreads() override;
+  std::shared_ptr<FileServer> Server() override;
+  Result<UniqueFd> OpenServed(std::uint64_t name) override;
   Status StopFileCalls(GuestTask& task);
-  void StopFileCallsWhileStill();
   void CloseLeftFiles(const GuestTask& task);
   void OnFileCall(GuestTask& task, const Registers& registers);
 
@@ -239,18 +230,7 @@ class Guest {
   std::deque<Notification> waiting_calls_;  // for room in the channel
   std::optional<FileMapper> mapper_;
   std::optional<OwnFiles> own_files_;
-  BorrowedFiles borrowed_files_;
-  SharedFiles shared_files_;
-  SharedNames shared_names_;
-  PostedWrites posted_writes_;
-  std::vector<SharedFiles::Opened> opened_;  // of the image, until it is built
-  struct AwaitsStillness {
-    HostPid here{};
-    std::optional<int> number;  // of one file; else all
-    std::function<void()> then;
-  };
-  std::vector<AwaitsStillness> await_stillness_;
-  std::vector<std::uint32_t> give_back_;  // while it is about to leave
+  AwayFiles files_;
   Tasks tasks_;
   std::uint64_t life_requests_ = 0;
   AwayCalls::Counts counts_of_ended_;  // threads
@@ -261,7 +241,6 @@ class Guest {
   bool freezing_ = false;
   bool frozen_told_ = false;
   Later later_;
-  Aside aside_;
   bool settling_ = false;
   bool job_stopped_ = false;
   bool owner_first_ = false;

@@ -50,7 +50,7 @@ Result<CapturedProcess> Guest::Capture() {
   ProcessImage known = followed_;
   known.areas.clear();
   known.actions = signal_state_.actions();  // as set here
-  known.shared_files = shared_files_.Describe();
+  known.shared_files = files_.Describe();
   SSI_ASSIGN(CpuTime here, CpuTimeOf(body_->pid()));
   SSI_ASSIGN(auto captured, body_->Capture(std::move(known)));
   captured.image.cpu_elsewhere = followed_.cpu_elsewhere + here;

@@ -138,10 +138,10 @@ void Guest::BeginNewTask(GuestTask& task, const Registers& registers) {
   const auto number = static_cast<int>(registers.call_number());
   auto args = ArgsOf(task.here(), registers);
   const NewTask kind = KindOf(args);
-  // Of a file that others hold, too, home has the position.
-  const bool shares_files =
-      kind == NewTask::kThread && (args->flags & CLONE_FILES) != 0;
-  if (!shares_files && !shared_files_.MayChange(0, kLastNumber)) {
+  const auto in_the_way = kind == NewTask::kAtHome
+                              ? std::nullopt
+                              : AwayFiles::InTheWayOf(args->flags);
+  if (in_the_way && !files_.table().MayChange(*in_the_way)) {
     // Out of the call, which it makes again then.
     auto status = LeaveSeccompStop(task);
     if (status) {
@@ -154,10 +154,11 @@ void Guest::BeginNewTask(GuestTask& task, const Registers& registers) {
     }
     return;
   }
-  if (!shares_files && shared_files_.AnyHere()) {
-    LeaveSharedFiles(task.here(), {}, [this, here = task.here(), registers] {
-      BeginNewTask(*FindTask(here), registers);
-    });
+  if (in_the_way && !files_.table().NumbersOf(*in_the_way).empty()) {
+    files_.Leave(*in_the_way, task.here(),
+                 [this, here = task.here(), registers] {
+                   BeginNewTask(*FindTask(here), registers);
+                 });
     return;
   }
   const bool there =
@@ -203,7 +204,7 @@ void Guest::BeginExecution(GuestTask& task, const Registers& registers) {
   }
   task.calls.CountStop(supervisor::CallClass::kLife,
                        static_cast<int>(registers.call_number()));
-  TellPositions(shared_files_.Describe());
+  files_.TellPositions();
   wire::LifeRequest request;
   request.set_thread(Raw(task.tid));
   *request.mutable_execute() = *std::move(call);
@@ -348,21 +349,14 @@ Result<Guest::Child> Guest::MakeChild(const wire::Born& born) {
     const int number = born.pid_fd();
     (void)WriteObject(task.here(), RemoteAddr{args->pidfd}, number);
   }
-  if ((args->flags & (CLONE_FS | CLONE_FILES)) != 0) {
-    shared_names_.LeaveToHome();
-  }
   Child child{*std::move(body),
               ImageOfChild(followed_, signal_state_.actions(), pid,
                            task.signals.mask, args->flags),
               shift_,
               calls_,
               owner_first_,
-              shared_files_.left(),
-              shared_names_.ForChild(),
+              files_.ForChild(args->flags),
               nullptr};
-  if ((args->flags & (CLONE_FS | CLONE_FILES)) != 0) {
-    child.names.LeaveToHome();
-  }
   places_.files.ShareKept(child.followed.files);
   if ((args->flags & CLONE_VFORK) != 0) {
     child.over = AwaitChild(task);
@@ -407,8 +401,7 @@ void Guest::Begin(Child child) {
   followed_ = std::move(child.followed);
   calls_ = std::move(child.calls);
   owner_first_ = child.owner_first;
-  shared_files_.SetLeft(std::move(child.left_files));
-  shared_names_ = std::move(child.names);
+  files_.Inherit(std::move(child.files));
   over_for_parent_ = std::move(child.over);
   body_.emplace(std::move(child.body));
   started_ = true;

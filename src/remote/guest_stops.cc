@@ -189,7 +189,7 @@ void Guest::OnInterrupted(GuestTask& task) {
   }
   const Tracee& tracee = task.thread.tracee();
   auto registers = tracee.GetRegisters();
-  if (registers && registers->RandomCutShort()) {
+  if (registers && FillIsCutShort(tracee.pid(), *registers)) {
     registers->RewindCall(registers->call_number());
     (void)tracee.SetRegisters(*registers);
   }
@@ -274,8 +274,10 @@ void Guest::ComeHome(GuestTask& task, int number, std::string_view reason) {
 
 void Guest::EndWith(wire::Exit exit) {
   over_ = true;
-  for (const SharedFile& file : shared_files_.DescribeAwaited()) {
-    migration::SharedFileToWire(file, *exit.add_files());
+  for (const SharedFile& file : files_.Describe()) {
+    if (file.awaited) {
+      migration::SharedFileToWire(file, *exit.add_files());
+    }
   }
   if (!exit.killed() && over_for_parent_) {
     std::exchange(over_for_parent_, nullptr)();  // it stands still for good

@@ -8,6 +8,7 @@
 
 #include <spdlog/spdlog.h>
 
+#include "files/away/open_here.h"
 #include "migration/image_wire.h"
 #include "remote/admission.h"
 
@@ -106,7 +107,7 @@ void GuestTarget::ReadImage() {
         arrived->image = migration::ReadImage(bulk);
         if (arrived->image) {
           arrived->opened =
-              SharedFiles::OpenAll(folders, arrived->image->image.shared_files);
+              OpenAllHere(folders, arrived->image->image.shared_files);
         }
       },
       [this, arrived] { OnImage(std::move(*arrived)); });

@@ -53,7 +53,7 @@ class GuestTarget : public migration::TargetEnd {
   void ReadImage();
   struct Arrived {
     Result<CapturedProcess> image;
-    std::vector<SharedFiles::Opened> opened;  // of its shared files
+    std::vector<FileTable::Opened> opened;  // of its shared files
   };
   void OnImage(Arrived arrived);
   Status Build(const CapturedProcess& image,
@@ -68,7 +68,7 @@ class GuestTarget : public migration::TargetEnd {
   std::optional<wire::AskDetails> details_;  // while one arrives
   ClockOffsets shift_;
   std::shared_ptr<const CapturedProcess> image_;  // until it is built
-  std::vector<SharedFiles::Opened> opened_;
+  std::vector<FileTable::Opened> opened_;
   std::vector<std::pair<MappedFile, std::vector<MemoryRun>>> filling_;
   migration::Checksum checksum_{};
   Later later_;

@@ -50,10 +50,7 @@ struct GuestTask {
     ProcessImage& followed;
     GuestRealtime realtime;
     std::optional<ClockOffsets> plain;
-    SharedFiles& files;
-    SharedNames& names;
-    PostedWrites& writes;
-    const SharedFolders& folders;
+    AwayFiles& files;
   };
   explicit GuestTask(Parts parts);
 

@@ -36,32 +36,8 @@ AwayCalls::Hooks Guest::CallHooks(HomePid tid, HostPid here) {
       places_.channel.Send(proto::session::kUsage, 0, 0, *bytes);
     }
   };
-  hooks.leave_files = [this, here](std::optional<int> number,
-                                   std::function<void()> then) {
-    LeaveSharedFiles(here, number, std::move(then));
-  };
-  hooks.borrow = [this](const SharedFile& file) {
-    return Borrow(file);
-  };
-  hooks.ask_for_names = [this](std::uint64_t question) {
-    places_.channel.Send(proto::session::kAskNames, 0, question,
-                         std::span<const std::byte>());
-  };
-  hooks.ask_to_post = [this](int number) {
-    places_.channel.Send(proto::session::kAskToPost, 0,
-                         static_cast<std::uint64_t>(number),
-                         std::span<const std::byte>());
-  };
-  hooks.post = [this](const PostedWrite& write,
-                      std::span<const std::byte> data) {
-    places_.channel.Send(proto::session::kWrite, 0, 0,
-                         {std::as_bytes(std::span(&write, 1)), data});
-  };
   hooks.missed_pages = [this] {
     return places_.files.misses();
-  };
-  hooks.alone = [this] {
-    return tasks_.size() == 1;
   };
   hooks.thread_of = [this](HomePid other) {
     const auto* task = FindTask(other);
@@ -113,8 +89,7 @@ GuestTask& Guest::AddTask(HomePid tid, const Tracee& tracee,
       GuestThread(tracee, calls_->notifications(), body_->wait()),
       signal_state_, mask, std::move(forwarder), SignalHooks(tid, here),
       CallHooks(tid, here), followed_, places_.realtime,
-      IsPlain() ? std::optional(shift_) : std::nullopt, shared_files_,
-      shared_names_, posted_writes_, places_.folders});
+      IsPlain() ? std::optional(shift_) : std::nullopt, files_});
   if (started_) {
     task->away_signals.OnStarting();
   }

@@ -7,7 +7,7 @@
 #include "base/result.h"
 #include "process/registers.h"
 #include "process/tracee.h"
-#include "remote/notifications.h"
+#include "supervisor/notifications.h"
 
 namespace ssi {
 

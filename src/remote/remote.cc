@@ -138,30 +138,8 @@ Status Remote::HandleFrame(const proto::FrameHeader& header,
   }
   if (header.type == session::kAskCpu) {
     process_.Transmit(session::kUsage, process_.guest->CpuUsage());
-  } else if (header.type == session::kSharedFile) {
-    wire::SharedFile file;
-    SSI_TRY(proto::DecodeMessage(payload, file));
-    SSI_ASSIGN(auto opened, migration::SharedFileFromWire(file));
-    process_.guest->OnSharedFile(std::move(opened));
-  } else if (header.type == session::kOpenFolder) {
-    wire::OpenFolder folder;
-    SSI_TRY(proto::DecodeMessage(payload, folder));
-    process_.guest->OnOpenFolder(folder);
-  } else if (header.type == session::kNames) {
-    wire::Names names;
-    SSI_TRY(proto::DecodeMessage(payload, names));
-    process_.guest->OnNames(header.id, names);
-  } else if (header.type == session::kLentPart) {
-    LentPart part;
-    if (payload.size() < sizeof part) {
-      return Fail(ErrorCode::kProtocol, "a short part of a file");
-    }
-    std::memcpy(&part, payload.data(), sizeof part);
-    process_.guest->OnLentPart(part, payload.subspan(sizeof part));
-  } else if (header.type == session::kMayPost ||
-             header.type == session::kMustWait) {
-    process_.guest->OnWrites(static_cast<int>(header.id),
-                             header.type == session::kMayPost);
+  } else if (AwayFiles::Takes(header.type)) {
+    return process_.guest->files().OnFrame(header, payload);
   } else if (header.type == session::kStop) {
     process_.guest->OnStop();
   } else if (header.type == session::kContinue) {

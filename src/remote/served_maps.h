@@ -10,11 +10,11 @@
 
 #include "base/result.h"
 #include "base/unique_fd.h"
+#include "files/away/file_server.h"
+#include "files/away/local_files.h"
+#include "files/away/page_source.h"
 #include "migration/bulk_link.h"
 #include "process/image.h"
-#include "remote/file_server.h"
-#include "remote/local_files.h"
-#include "remote/page_source.h"
 #include "remote/shared_sandbox.h"
 
 namespace ssi {

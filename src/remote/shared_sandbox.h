@@ -10,8 +10,8 @@
 #include "base/ids.h"
 #include "base/loop.h"
 #include "base/result.h"
+#include "files/away/file_server.h"
 #include "remote/body.h"
-#include "remote/file_server.h"
 #include "remote/sandbox.h"
 #include "remote/watchdog.h"
 

@@ -2,6 +2,7 @@
 
 #include <cerrno>
 
+#include "process/devices.h"
 #include "process/file_kind.h"
 #include "process/kernel.h"
 #include "process/socket_state.h"
@@ -11,20 +12,20 @@
 
 namespace ssi {
 
-bool CutShort(const Registers& registers) {
+bool CutShort(HostPid thread, const Registers& registers) {
   if (!registers.InCall()) {
     return false;
   }
   const auto* row =
       supervisor::FindCall(static_cast<int>(registers.call_number()));
-  return registers.RandomCutShort() ||
+  return FillIsCutShort(thread, registers) ||
          (registers.result() == -EINTR && row != nullptr &&
           row->Has(supervisor::kEintrAtFreeze));
 }
 
 Status MendCutShort(const Tracee& tracee) {
   SSI_ASSIGN(auto registers, tracee.GetRegisters());
-  if (!CutShort(registers)) {
+  if (!CutShort(tracee.pid(), registers)) {
     return {};
   }
   registers.SetInterrupted(registers.call_number(), kRestartNoHand);

@@ -13,7 +13,7 @@
 namespace ssi {
 
 // At a stop with no deliverable signal.
-bool CutShort(const Registers& registers);
+bool CutShort(HostPid thread, const Registers& registers);
 // Sets a call that was cut short to be made again as soon as it goes on.
 Status MendCutShort(const Tracee& tracee);
 

@@ -88,7 +88,8 @@ std::optional<int> HeldWait::OnResult(const Tracee& tracee, Nanos now) {
   in_call_ = false;
   auto registers = tracee.GetRegisters();
   auto queues = ReadSignalQueues(tracee.pid());
-  if (!registers || !queues || !CutShort(*registers) || queues->AnyNative()) {
+  if (!registers || !queues || !CutShort(tracee.pid(), *registers) ||
+      queues->AnyNative()) {
     return 0;
   }
   if (left_.end > now) {

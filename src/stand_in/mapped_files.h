@@ -69,7 +69,7 @@ class MappedFiles {
   std::map<Identity, std::uint32_t> by_identity_;
   std::map<std::uint32_t, Entry> entries_;
   // One for all processes of the job: a node tells their kept mappings apart by
-  // it (remote/local_files.h).
+  // it (files/away/local_files.h).
   inline static std::uint32_t next_id_ = 1;
 };
 

@@ -43,7 +43,7 @@ Status StandInThread::Capture() {
   SSI_ASSIGN(image, CaptureThread(tracee, HomePid{Raw(tid())}));
   SSI_ASSIGN(queued, PeekOwnQueue(tid()));
   BackFromRestart(image.registers, restart_place);
-  if (CutShort(image.registers)) {
+  if (CutShort(tid(), image.registers)) {
     image.registers.SetInterrupted(image.registers.call_number(),
                                    kRestartNoHand);
   }

@@ -1,7 +1,5 @@
 #include "supervisor/call_table.h"
 
-#include <sys/syscall.h>
-
 #include <algorithm>
 #include <array>
 #include <cstddef>
@@ -201,19 +199,6 @@ std::optional<Decision> DecidePlain(int nr, const CallArgs& args) {
     }
   }
   return std::nullopt;
-}
-
-bool IsOnNames(int nr) {
-  static constexpr std::array kCalls = {
-      SYS_stat,       SYS_fstat,     SYS_lstat,      SYS_access,
-      SYS_ftruncate,  SYS_rename,    SYS_mkdir,      SYS_rmdir,
-      SYS_unlink,     SYS_symlink,   SYS_readlink,   SYS_chmod,
-      SYS_fchmod,     SYS_chown,     SYS_fchown,     SYS_lchown,
-      SYS_mkdirat,    SYS_fchownat,  SYS_newfstatat, SYS_unlinkat,
-      SYS_renameat,   SYS_symlinkat, SYS_readlinkat, SYS_fchmodat,
-      SYS_faccessat,  SYS_utimensat, SYS_renameat2,  SYS_statx,
-      SYS_faccessat2, SYS_getxattr,  SYS_lgetxattr,  SYS_fgetxattr};
-  return std::ranges::find(kCalls, nr) != kCalls.end();
 }
 
 bool IsForwarded(const Decision& decision) {

@@ -10,7 +10,8 @@
 //      marshal_in.cc, checked and placed in lay_out.cc.
 //   3. ioctl requests, prctl options, fcntl and quota commands have tables of
 //      their own (ioctl_table.cc, prctl_table.cc, option_args.cc).
-//   4. A time limit: its line in timed_calls.cc.
+//   4. A time limit: its line in timed_calls.cc. A descriptor or a path: what
+//      it does with files (file_use.h).
 //   5. Row count and the come-home lists in test/unit/supervisor/
 //      call_table_test.cc; a round trip against the kernel in
 //      round_trip_*_test.cc beside it.
@@ -30,6 +31,7 @@
 
 #include "base/ids.h"
 #include "supervisor/arg.h"
+#include "supervisor/file_use.h"
 
 namespace ssi::supervisor {
 
@@ -115,6 +117,7 @@ struct CallRow {
   ComesHome comes_home = ComesHome::kNot;
   std::uint32_t flags = kNoFlags;
   std::span<const ArgRule> rules{};
+  FileUse files = FileUse::kNone;
 
   // For rows to be written in one line each.
   [[nodiscard]] constexpr CallRow With(Special value) const {
@@ -130,6 +133,11 @@ struct CallRow {
   [[nodiscard]] constexpr CallRow With(std::span<const ArgRule> value) const {
     CallRow row = *this;
     row.rules = value;
+    return row;
+  }
+  [[nodiscard]] constexpr CallRow With(FileUse value) const {
+    CallRow row = *this;
+    row.files = value;
     return row;
   }
   [[nodiscard]] constexpr bool Has(RowFlags flag) const {
@@ -169,10 +177,6 @@ std::optional<std::uint32_t> UnknownOption(const Decision& decision,
 // Why such a call comes home, in words, with the number that no row names.
 std::string ReasonOf(std::string_view note,
                      std::optional<std::uint32_t> unknown_option);
-
-// Whether such a call is on a name, or on what is said of an open file, and is
-// made where the process computes if both nodes see that file.
-bool IsOnNames(int nr);
 
 // Whether home executes such a call from a CallRequest. The home side refuses
 // all others, whatever a peer sends.

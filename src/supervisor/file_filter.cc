@@ -2,18 +2,25 @@
 
 #include <linux/audit.h>
 #include <linux/seccomp.h>
-#include <sys/syscall.h>
 
-#include <array>
+#include <vector>
 
 #include "base/check.h"
+#include "supervisor/call_table.h"
 
 namespace ssi::supervisor {
 
 namespace {
 
-constexpr std::array kDataCalls = {SYS_read, SYS_write, SYS_lseek, SYS_pread64,
-                                   SYS_pwrite64};
+std::vector<std::uint32_t> PlainDataCalls() {
+  std::vector<std::uint32_t> calls;
+  for (const CallRow& row : AllCalls()) {
+    if (FileCallOf(row.nr).is_plain) {
+      calls.push_back(static_cast<std::uint32_t>(row.nr));
+    }
+  }
+  return calls;
+}
 
 sock_filter Load(std::size_t offset) {
   return {BPF_LD | BPF_W | BPF_ABS, 0, 0, static_cast<std::uint32_t>(offset)};
@@ -32,15 +39,15 @@ FilterProgram Head(std::span<const int> numbers, std::uint32_t action) {
   SSI_CHECK(numbers.size() <= kMostLetThrough);
   constexpr std::size_t kArgument = offsetof(seccomp_data, args);
   FilterProgram head;
-  const std::size_t calls = kDataCalls.size();
+  const auto data_calls = PlainDataCalls();
+  const std::size_t calls = data_calls.size();
   const std::size_t after = numbers.size() + 1;  // the numbers, the action
   head.push_back(Load(offsetof(seccomp_data, arch)));
   head.push_back(IfEqual(AUDIT_ARCH_X86_64, 0, 1 + calls + 3 + after));
   head.push_back(Load(offsetof(seccomp_data, nr)));
   for (std::size_t i = 0; i < calls; ++i) {
     const bool last = i + 1 == calls;
-    head.push_back(IfEqual(static_cast<std::uint32_t>(kDataCalls[i]),
-                           calls - 1 - i, last ? 3 + after : 0));
+    head.push_back(IfEqual(data_calls[i], calls - 1 - i, last ? 3 + after : 0));
   }
   head.push_back(Load(kArgument + sizeof(std::uint32_t)));
   head.push_back(IfEqual(0, 0, 1 + after));

@@ -83,11 +83,12 @@ std::string OptionTable(std::string_view title,
 
 std::string RenderTable() {
   std::string text =
-      "| number | name | class | what differs away |\n|---|---|---|---|\n";
+      "| number | name | class | files | what differs away |\n"
+      "|---|---|---|---|---|\n";
   for (const CallRow& row : AllCalls()) {
-    text +=
-        fmt::format("| {} | {} | {} | {} |\n", row.nr, row.name,
-                    ClassText(row.call_class, row.comes_home), Difference(row));
+    text += fmt::format("| {} | {} | {} | {} | {} |\n", row.nr, row.name,
+                        ClassText(row.call_class, row.comes_home),
+                        NameOf(row.files), Difference(row));
   }
   text += OptionTable("ioctl requests", KnownIoctls());
   text += OptionTable("prctl options", KnownPrctls());

@@ -20,7 +20,7 @@ long CpuMillis() {
 }  // namespace
 
 int main() {
-  int zero = open("/dev/zero", O_RDONLY | O_CLOEXEC);
+  int of_home = open("/proc/version", O_RDONLY | O_CLOEXEC);
   char buffer[64];
   sigset_t set;
   sigemptyset(&set);
@@ -33,7 +33,7 @@ int main() {
       _exit(0);
     }
     for (int i = 0; i < 100; ++i) {
-      read(zero, buffer, sizeof buffer);
+      read(of_home, buffer, sizeof buffer);
     }
     for (int i = 0; i < 50; ++i) {
       syscall(SYS_getppid);

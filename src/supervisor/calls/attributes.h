@@ -24,26 +24,36 @@ inline constexpr More kValueOut{.count_at = 8,
                                 .limit = kXattrMost + 16};
 
 inline constexpr CallRow kAttributeCalls[] = {
-    Home(188, "setxattr", {kPath, kXattrName, kXattrIn, kLength, kFlags}),
-    Home(189, "lsetxattr", {kPath, kXattrName, kXattrIn, kLength, kFlags}),
-    Home(190, "fsetxattr", {kFd, kXattrName, kXattrIn, kLength, kFlags}),
-    Home(191, "getxattr", {kPath, kXattrName, XattrOut(3), kLength}),
-    Home(192, "lgetxattr", {kPath, kXattrName, XattrOut(3), kLength}),
-    Home(193, "fgetxattr", {kFd, kXattrName, XattrOut(3), kLength}),
-    Home(194, "listxattr", {kPath, XattrOut(2), kLength}),
-    Home(195, "llistxattr", {kPath, XattrOut(2), kLength}),
-    Home(196, "flistxattr", {kFd, XattrOut(2), kLength}),
-    Home(197, "removexattr", {kPath, kXattrName}),
-    Home(198, "lremovexattr", {kPath, kXattrName}),
-    Home(199, "fremovexattr", {kFd, kXattrName}),
+    Home(188, "setxattr", {kPath, kXattrName, kXattrIn, kLength, kFlags})
+        .With(Does::kAtHome),
+    Home(189, "lsetxattr", {kPath, kXattrName, kXattrIn, kLength, kFlags})
+        .With(Does::kAtHome),
+    Home(190, "fsetxattr", {kFd, kXattrName, kXattrIn, kLength, kFlags})
+        .With(Does::kAtHome),
+    Home(191, "getxattr", {kPath, kXattrName, XattrOut(3), kLength})
+        .With(Does::kLooks),
+    Home(192, "lgetxattr", {kPath, kXattrName, XattrOut(3), kLength})
+        .With(Does::kLooks),
+    Home(193, "fgetxattr", {kFd, kXattrName, XattrOut(3), kLength})
+        .With(Does::kLooks),
+    Home(194, "listxattr", {kPath, XattrOut(2), kLength}).With(Does::kAtHome),
+    Home(195, "llistxattr", {kPath, XattrOut(2), kLength}).With(Does::kAtHome),
+    Home(196, "flistxattr", {kFd, XattrOut(2), kLength}).With(Does::kAtHome),
+    Home(197, "removexattr", {kPath, kXattrName}).With(Does::kAtHome),
+    Home(198, "lremovexattr", {kPath, kXattrName}).With(Does::kAtHome),
+    Home(199, "fremovexattr", {kFd, kXattrName}).With(Does::kAtHome),
     Home(463, "setxattrat",
          {kDirFd, kPath, kFlags, kXattrName,
-          Pointing(kXattrArgsSize, kValueIn, Direction::kIn, 5), kLength}),
+          Pointing(kXattrArgsSize, kValueIn, Direction::kIn, 5), kLength})
+        .With(Does::kAtHome),
     Home(464, "getxattrat",
          {kDirFd, kPath, kFlags, kXattrName,
-          Pointing(kXattrArgsSize, kValueOut, Direction::kIn, 5), kLength}),
-    Home(465, "listxattrat", {kDirFd, kPath, kFlags, XattrOut(4), kLength}),
-    Home(466, "removexattrat", {kDirFd, kPath, kFlags, kXattrName}),
+          Pointing(kXattrArgsSize, kValueOut, Direction::kIn, 5), kLength})
+        .With(Does::kAtHome),
+    Home(465, "listxattrat", {kDirFd, kPath, kFlags, XattrOut(4), kLength})
+        .With(Does::kAtHome),
+    Home(466, "removexattrat", {kDirFd, kPath, kFlags, kXattrName})
+        .With(Does::kAtHome),
 };
 
 }  // namespace ssi::supervisor::rows

@@ -27,54 +27,66 @@ inline constexpr Arg kEpollEvents = ArrayOut(2, 12, kMaxBulk, LengthType::kInt);
 inline constexpr CallRow kDescriptorCalls[] = {
     Home(0, "read", {kFd, DataOut(2), kLength}, kInPieces)
         .With(kConsumes)
-        .With(kEintrAtFreeze),
-    Home(1, "write", {kFd, DataIn(2), kLength}, kInPieces).With(kEintrAtFreeze),
-    Home(3, "close", {kFd}),
-    Home(5, "fstat", {kFd, Out(kStatSize)}),
+        .With(kEintrAtFreeze)
+        .With(Does::kReads),
+    Home(1, "write", {kFd, DataIn(2), kLength}, kInPieces)
+        .With(kEintrAtFreeze)
+        .With(Does::kWrites),
+    Home(3, "close", {kFd}).With(Does::kCloses),
+    Home(5, "fstat", {kFd, Out(kStatSize)}).With(Does::kLooks),
     Home(7, "poll",
          {ArrayInOut(1, 8, kMaxBulk, LengthType::kUint, OutRule::kRevents),
           kLength, kInt},
          kManyFds),
-    Home(8, "lseek", {kFd, kInt, kFlags}),
+    Home(8, "lseek", {kFd, kInt, kFlags}).With(Does::kSeeks),
     Else(ForNow(16, "ioctl", {kFd, kInt, Kind(ArgKind::kIoctl)},
                 "unknown request"))
-        .With(kIoctlRules),
+        .With(kIoctlRules)
+        .With(Does::kControls),
     Home(17, "pread64", {kFd, DataOut(2), kLength, kInt}, kInPieces)
-        .With(kPositioned),
+        .With(kPositioned)
+        .With(Does::kReads),
     Home(18, "pwrite64", {kFd, DataIn(2), kLength, kInt}, kInPieces)
-        .With(kPositioned),
+        .With(kPositioned)
+        .With(Does::kWrites),
     Home(19, "readv", {kFd, VectorOut(2), kLength}, kOneVector)
         .With(kConsumes)
-        .With(kEintrAtFreeze),
+        .With(kEintrAtFreeze)
+        .With(Does::kReads),
     Home(20, "writev", {kFd, VectorIn(2), kLength}, kOneVector)
-        .With(kEintrAtFreeze),
+        .With(kEintrAtFreeze)
+        .With(Does::kWrites),
     Home(22, "pipe", {Out(8)}).With(kMakesFdPair),
     Home(23, "select", {kLength, FdSet(0), FdSet(0), FdSet(0), TimeLimit()}),
-    Home(32, "dup", {kFd}).With(kMakesFd),
-    Home(33, "dup2", {kFd, kFd}).With(kMakesFd),
+    Home(32, "dup", {kFd}).With(kMakesFd).With(Does::kCopies),
+    Home(33, "dup2", {kFd, kFd}).With(kMakesFd).With(Does::kCopies),
     // The position is written back whatever the result.
     Home(40, "sendfile", {kFd, kFd, InOut(8, OutRule::kAlways), kInt},
          kMovesSome)
-        .With(kEintrAtFreeze),
-    Home(72, "fcntl", {kFd, kInt, Kind(ArgKind::kFcntl)}),
-    Home(73, "flock", {kFd, kFlags}),
-    Home(74, "fsync", {kFd}),
-    Home(75, "fdatasync", {kFd}),
-    Home(77, "ftruncate", {kFd, kInt}),
+        .With(kEintrAtFreeze)
+        .With(Does::kMoves),
+    Home(72, "fcntl", {kFd, kInt, Kind(ArgKind::kFcntl)}).With(Does::kControls),
+    Home(73, "flock", {kFd, kFlags}).With(Does::kAtHome),
+    Home(74, "fsync", {kFd}).With(Does::kSyncs),
+    Home(75, "fdatasync", {kFd}).With(Does::kSyncs),
+    Home(77, "ftruncate", {kFd, kInt}).With(Does::kResizes),
     Home(78, "getdents",
-         {kFd, BytesOut(2, kMaxBulk, LengthType::kInt), kLength}),
-    Home(81, "fchdir", {kFd}),
-    Home(91, "fchmod", {kFd, kFlags}),
-    Home(93, "fchown", {kFd, kInt, kInt}),
-    Home(138, "fstatfs", {kFd, Out(kStatfsSize)}),
-    Home(187, "readahead", {kFd, kInt, kInt}),
+         {kFd, BytesOut(2, kMaxBulk, LengthType::kInt), kLength})
+        .With(Does::kAtHome),
+    Home(81, "fchdir", {kFd}).With(Does::kSteers),
+    Home(91, "fchmod", {kFd, kFlags}).With(Does::kChanges),
+    Home(93, "fchown", {kFd, kInt, kInt}).With(Does::kChanges),
+    Home(138, "fstatfs", {kFd, Out(kStatfsSize)}).With(Does::kAtHome),
+    Home(187, "readahead", {kFd, kInt, kInt}).With(Does::kAdvises),
     Home(213, "epoll_create", {kInt}).With(kMakesFd),
     Home(217, "getdents64",
-         {kFd, BytesOut(2, kMaxBulk, LengthType::kInt), kLength}),
-    Home(221, "fadvise64", {kFd, kInt, kInt, kFlags}),
+         {kFd, BytesOut(2, kMaxBulk, LengthType::kInt), kLength})
+        .With(Does::kAtHome),
+    Home(221, "fadvise64", {kFd, kInt, kInt, kFlags}).With(Does::kAdvises),
     Home(232, "epoll_wait", {kFd, kEpollEvents, kLength, kInt})
-        .With(kEintrAtFreeze),
-    Home(233, "epoll_ctl", {kFd, kInt, kFd, In(12)}),
+        .With(kEintrAtFreeze)
+        .With(Does::kAtHome),
+    Home(233, "epoll_ctl", {kFd, kInt, kFd, In(12)}).With(Does::kAtHome),
     Home(270, "pselect6",
          {kLength, FdSet(0), FdSet(0), FdSet(0), TimeLimit(),
           Kind(ArgKind::kSigsetPair)})
@@ -86,56 +98,71 @@ inline constexpr CallRow kDescriptorCalls[] = {
         .With(kTemporaryMask),
     Home(275, "splice", {kFd, InOut(8), kFd, InOut(8), kInt, kFlags},
          kMovesSome)
-        .With(kEintrAtFreeze),
-    Home(276, "tee", {kFd, kFd, kInt, kFlags}, kMovesSome),
-    Home(277, "sync_file_range", {kFd, kInt, kInt, kFlags}),
+        .With(kEintrAtFreeze)
+        .With(Does::kMoves),
+    Home(276, "tee", {kFd, kFd, kInt, kFlags}, kMovesSome).With(Does::kAtHome),
+    Home(277, "sync_file_range", {kFd, kInt, kInt, kFlags})
+        .With(Does::kAdvises),
     Home(278, "vmsplice", {kFd, VectorEither(2, kMaxCallData), kLength, kFlags},
          "the pipe has the bytes of that moment, not the program's pages; at "
-         "most 1 MiB a call"),
+         "most 1 MiB a call")
+        .With(Does::kAtHome),
     Home(281, "epoll_pwait",
          {kFd, kEpollEvents, kLength, kInt, Sigset(5), kLength})
         .With(kEintrAtFreeze)
-        .With(kTemporaryMask),
-    Home(282, "signalfd", {kFd, Sigset(2), kLength}).With(kMakesFd),
+        .With(kTemporaryMask)
+        .With(Does::kAtHome),
+    Home(282, "signalfd", {kFd, Sigset(2), kLength})
+        .With(kMakesFd)
+        .With(Does::kAtHome),
     Home(283, "timerfd_create", {kInt, kFlags}).With(kMakesFd),
     Home(284, "eventfd", {kInt}).With(kMakesFd),
-    Home(285, "fallocate", {kFd, kFlags, kInt, kInt}),
-    Home(286, "timerfd_settime", {kFd, kFlags, In(32), Out(32)}),
-    Home(287, "timerfd_gettime", {kFd, Out(32)}),
-    Home(289, "signalfd4", {kFd, Sigset(2), kLength, kFlags}).With(kMakesFd),
+    Home(285, "fallocate", {kFd, kFlags, kInt, kInt}).With(Does::kAtHome),
+    Home(286, "timerfd_settime", {kFd, kFlags, In(32), Out(32)})
+        .With(Does::kAtHome),
+    Home(287, "timerfd_gettime", {kFd, Out(32)}).With(Does::kAtHome),
+    Home(289, "signalfd4", {kFd, Sigset(2), kLength, kFlags})
+        .With(kMakesFd)
+        .With(Does::kAtHome),
     Home(290, "eventfd2", {kInt, kFlags}).With(kMakesFd),
     Home(291, "epoll_create1", {kFlags}).With(kMakesFd),
-    Home(292, "dup3", {kFd, kFd, kFlags}).With(kMakesFd),
+    Home(292, "dup3", {kFd, kFd, kFlags}).With(kMakesFd).With(Does::kCopies),
     Home(293, "pipe2", {Out(8), kFlags}).With(kMakesFdPair),
     Home(295, "preadv", {kFd, VectorOut(2), kLength, kInt, kInt}, kOneVector)
-        .With(kPositioned),
+        .With(kPositioned)
+        .With(Does::kReads),
     Home(296, "pwritev", {kFd, VectorIn(2), kLength, kInt, kInt}, kOneVector)
-        .With(kPositioned),
-    Home(306, "syncfs", {kFd}),
+        .With(kPositioned)
+        .With(Does::kWrites),
+    Home(306, "syncfs", {kFd}).With(Does::kAtHome),
     Home(319, "memfd_create", {String(250), kFlags},
          "mapping it shared comes home")
         .With(kMakesFd),
     Home(326, "copy_file_range",
          {kFd, InOut(8, OutRule::kPositive), kFd, InOut(8, OutRule::kPositive),
           kInt, kFlags},
-         kMovesSome),
+         kMovesSome)
+        .With(Does::kMoves),
     Home(327, "preadv2", {kFd, VectorOut(2), kLength, kInt, kInt, kFlags},
          kOneVector)
         .With(kPositioned)
         .With(kConsumes)
-        .With(kPositionMinusOne),
+        .With(kPositionMinusOne)
+        .With(Does::kReads),
     Home(328, "pwritev2", {kFd, VectorIn(2), kLength, kInt, kInt, kFlags},
          kOneVector)
         .With(kPositioned)
-        .With(kPositionMinusOne),
-    Home(436, "close_range", {kInt, kInt, kFlags}),
+        .With(kPositionMinusOne)
+        .With(Does::kWrites),
+    Home(436, "close_range", {kInt, kInt, kFlags}).With(Does::kCloses),
     Home(441, "epoll_pwait2",
          {kFd, kEpollEvents, kLength, In(16), Sigset(5), kLength})
         .With(kEintrAtFreeze)
-        .With(kTemporaryMask),
+        .With(kTemporaryMask)
+        .With(Does::kAtHome),
     Home(447, "memfd_secret", {kFlags}, "mapping it shared comes home")
         .With(kMakesFd),
-    Home(451, "cachestat", {kFd, In(16), Out(40), kFlags}),
+    Home(451, "cachestat", {kFd, In(16), Out(40), kFlags}).With(Does::kAtHome),
 };
 
 }  // namespace ssi::supervisor::rows

@@ -11,29 +11,31 @@ inline constexpr Special kCreds = Special::kCredentials;
 inline constexpr std::uint32_t kMaxGroups = 65536 * 4;
 
 inline constexpr CallRow kIdentityCalls[] = {
-    Both(95, "umask", {kFlags}, Special::kUmask),
+    Both(95, "umask", {kFlags}, Special::kUmask).With(Does::kSteers),
     Known(102, "getuid", {}),
     Known(104, "getgid", {}),
-    Both(105, "setuid", {kInt}, kCreds),
-    Both(106, "setgid", {kInt}, kCreds),
+    Both(105, "setuid", {kInt}, kCreds).With(Does::kSteers),
+    Both(106, "setgid", {kInt}, kCreds).With(Does::kSteers),
     Known(107, "geteuid", {}),
     Known(108, "getegid", {}),
-    Both(113, "setreuid", {kInt, kInt}, kCreds),
-    Both(114, "setregid", {kInt, kInt}, kCreds),
+    Both(113, "setreuid", {kInt, kInt}, kCreds).With(Does::kSteers),
+    Both(114, "setregid", {kInt, kInt}, kCreds).With(Does::kSteers),
     Home(115, "getgroups",
          {kLength, ArrayOut(0, 4, kMaxGroups, LengthType::kInt)}),
     Both(116, "setgroups",
-         {kLength, ArrayIn(0, 4, kMaxGroups, LengthType::kInt)}, kCreds),
-    Both(117, "setresuid", {kInt, kInt, kInt}, kCreds),
+         {kLength, ArrayIn(0, 4, kMaxGroups, LengthType::kInt)}, kCreds)
+        .With(Does::kSteers),
+    Both(117, "setresuid", {kInt, kInt, kInt}, kCreds).With(Does::kSteers),
     Known(118, "getresuid", {Out(4), Out(4), Out(4)}),
-    Both(119, "setresgid", {kInt, kInt, kInt}, kCreds),
+    Both(119, "setresgid", {kInt, kInt, kInt}, kCreds).With(Does::kSteers),
     Known(120, "getresgid", {Out(4), Out(4), Out(4)}),
-    Both(122, "setfsuid", {kInt}, kCreds),
-    Both(123, "setfsgid", {kInt}, kCreds),
+    Both(122, "setfsuid", {kInt}, kCreds).With(Does::kSteers),
+    Both(123, "setfsgid", {kInt}, kCreds).With(Does::kSteers),
     // The header comes back with the kernel's version where the caller's is
     // not known; the data then is not touched.
     Home(125, "capget", {Maybe(8), Maybe(24)}),
-    Both(126, "capset", {Maybe(8), Kind(ArgKind::kCapData)}, kCreds),
+    Both(126, "capset", {Maybe(8), Kind(ArgKind::kCapData)}, kCreds)
+        .With(Does::kSteers),
     Home(459, "lsm_get_self_attr",
          {kInt,
           Kind(ArgKind::kCounted, Direction::kInOut, OutRule::kChanged, 2,

@@ -43,17 +43,21 @@ inline constexpr CallRow kIpcCalls[] = {
     Local(210, "io_cancel", kNoContext),
     Home(220, "semtimedop", {kInt, kSemOperations, kLength, In(16)})
         .With(kEintrAtFreeze),
-    Home(240, "mq_open", {kPath, kFlags, kFlags, In(64)}).With(kMakesFd),
-    Home(241, "mq_unlink", {kPath}),
+    Home(240, "mq_open", {kPath, kFlags, kFlags, In(64)})
+        .With(kMakesFd)
+        .With(Does::kAtHome),
+    Home(241, "mq_unlink", {kPath}).With(Does::kAtHome),
     Home(242, "mq_timedsend",
          {kFd, ArrayIn(2, 1, kMaxMessage, LengthType::kSize), kLength, kInt,
           In(16)},
-         "its time limit is by home's CLOCK_REALTIME"),
+         "its time limit is by home's CLOCK_REALTIME")
+        .With(Does::kAtHome),
     Home(243, "mq_timedreceive",
          {kFd, BytesOut(2, kMaxMessage), kLength, Out(4), In(16)},
-         "its time limit is by home's CLOCK_REALTIME"),
-    Home(244, "mq_notify", {kFd, Kind(ArgKind::kSigevent)}),
-    Home(245, "mq_getsetattr", {kFd, In(64), Out(64)}),
+         "its time limit is by home's CLOCK_REALTIME")
+        .With(Does::kAtHome),
+    Home(244, "mq_notify", {kFd, Kind(ArgKind::kSigevent)}).With(Does::kAtHome),
+    Home(245, "mq_getsetattr", {kFd, In(64), Out(64)}).With(Does::kAtHome),
     Home(248, "add_key", {kKeyType, kKeyText, KeyPayload(3), kLength, kInt32}),
     Home(249, "request_key", {kKeyType, kKeyText, kKeyText, kInt32}),
     Home(250, "keyctl",

@@ -40,7 +40,8 @@ inline constexpr ArgRule kIfPidZero[] = {
 
 inline constexpr CallRow kMemoryCalls[] = {
     ForNow(9, "mmap", {}, "shared mappings are not rebuilt away yet")
-        .With(kMmapRules),
+        .With(kMmapRules)
+        .With(Does::kMaps),
     Local(10, "mprotect"),
     Local(11, "munmap"),
     Local(12, "brk"),

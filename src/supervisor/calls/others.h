@@ -27,13 +27,17 @@ inline constexpr CallRow kOtherProcessCalls[] = {
         .With(Special::kOwnMemory)
         .With(kWholePieces),
     Home(312, "kcmp", {kInt, kInt, kInt, kInt, Kind(ArgKind::kKcmp)}),
-    Home(424, "pidfd_send_signal", {kFd, kInt, In(kSiginfoSize), kFlags}),
+    Home(424, "pidfd_send_signal", {kFd, kInt, In(kSiginfoSize), kFlags})
+        .With(Does::kAtHome),
     Home(434, "pidfd_open", {kInt, kFlags}).With(kMakesFd),
-    Home(438, "pidfd_getfd", {kFd, kFd, kFlags}).With(kMakesFd),
+    Home(438, "pidfd_getfd", {kFd, kFd, kFlags})
+        .With(kMakesFd)
+        .With(Does::kTakes),
     Home(440, "process_madvise", {kFd, FarVectors(2), kLength, kInt, kFlags},
          kOwnMemoryHere)
-        .With(Special::kOwnMemory),
-    Home(448, "process_mrelease", {kFd, kFlags}),
+        .With(Special::kOwnMemory)
+        .With(Does::kAtHome),
+    Home(448, "process_mrelease", {kFd, kFlags}).With(Does::kAtHome),
 };
 
 }  // namespace ssi::supervisor::rows

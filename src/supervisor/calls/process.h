@@ -96,9 +96,11 @@ inline constexpr CallRow kProcessCalls[] = {
                 {kInt, Kind(ArgKind::kPrctl), Kind(ArgKind::kPrctl),
                  Kind(ArgKind::kPrctl), Kind(ArgKind::kPrctl)},
                 "unknown option"))
-        .With(kPrctlRules),
+        .With(kPrctlRules)
+        .With(Does::kSteers),
     Local(158, "arch_prctl").With(kArchPrctlRules),
-    Both(160, "setrlimit", {kInt, In(16)}, Special::kLimits),
+    Both(160, "setrlimit", {kInt, In(16)}, Special::kLimits)
+        .With(Does::kLimits),
     Local(186, "gettid"),
     Local(202, "futex").With(kFutexRules),
     Home(203, "sched_setaffinity",
@@ -119,7 +121,8 @@ inline constexpr CallRow kProcessCalls[] = {
         .With(kIfPidZero)
         .With(kOwnPid),
     Both(302, "prlimit64", {kInt, kInt, In(16), Out(16)}, Special::kLimits)
-        .With(kPrlimitRules),
+        .With(kPrlimitRules)
+        .With(Does::kLimits),
     Local(309, "getcpu",
           "the CPU of the node where it computes, as the vdso and rseq say"),
     Both(314, "sched_setattr",

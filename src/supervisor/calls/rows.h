@@ -14,6 +14,7 @@ namespace ssi::supervisor::rows {
 
 using Args = std::array<Arg, 6>;
 using Note = std::string_view;
+using Does = FileUse;
 
 constexpr CallRow Row(CallClass call_class, int nr, std::string_view name,
                       const Args& args, Note note) {

@@ -34,14 +34,18 @@ inline constexpr Arg kName = Value(2, kMaxAddress);
 
 inline constexpr CallRow kSocketCalls[] = {
     Home(41, "socket", {kInt, kInt, kInt}).With(kMakesFd),
-    Home(42, "connect", {kFd, Address(2), kLength}).With(kEintrAtFreeze),
+    Home(42, "connect", {kFd, Address(2), kLength})
+        .With(kEintrAtFreeze)
+        .With(Does::kAtHome),
     Home(43, "accept", {kFd, kName, kValueLength})
         .With(kMakesFd)
-        .With(kEintrAtFreeze),
+        .With(kEintrAtFreeze)
+        .With(Does::kAtHome),
     Home(44, "sendto", {kFd, DataIn(2), kLength, kFlags, Address(5), kLength},
          kLongMessages)
         .With(kSendtoRules)
-        .With(kEintrAtFreeze),
+        .With(kEintrAtFreeze)
+        .With(Does::kAtHome),
     Home(45, "recvfrom",
          {kFd,
           {.kind = ArgKind::kReceived,
@@ -53,39 +57,47 @@ inline constexpr CallRow kSocketCalls[] = {
           kFlags,
           Value(5, kMaxAddress),
           kValueLength})
-        .With(kEintrAtFreeze),
+        .With(kEintrAtFreeze)
+        .With(Does::kAtHome),
     Home(46, "sendmsg", {kFd, Messages(Direction::kIn), kFlags}, kLongMessages)
         .With(kSendmsgRules)
-        .With(kEintrAtFreeze),
+        .With(kEintrAtFreeze)
+        .With(Does::kPasses),
     Home(47, "recvmsg", {kFd, Messages(Direction::kOut), kFlags})
-        .With(kEintrAtFreeze),
-    Home(48, "shutdown", {kFd, kInt}),
-    Home(49, "bind", {kFd, Address(2), kLength}),
-    Home(50, "listen", {kFd, kInt}),
-    Home(51, "getsockname", {kFd, kName, kValueLength}),
-    Home(52, "getpeername", {kFd, kName, kValueLength}),
+        .With(kEintrAtFreeze)
+        .With(Does::kReceives),
+    Home(48, "shutdown", {kFd, kInt}).With(Does::kAtHome),
+    Home(49, "bind", {kFd, Address(2), kLength}).With(Does::kAtHome),
+    Home(50, "listen", {kFd, kInt}).With(Does::kAtHome),
+    Home(51, "getsockname", {kFd, kName, kValueLength}).With(Does::kAtHome),
+    Home(52, "getpeername", {kFd, kName, kValueLength}).With(Does::kAtHome),
     // The kernel writes the descriptors before it looks at the family.
     Home(53, "socketpair", {kInt, kInt, kInt, InOut(8, OutRule::kChanged)})
         .With(kMakesFdPair),
     Home(54, "setsockopt",
          {kFd, kInt, kInt, Kind(ArgKind::kSockOption), kLength},
-         kOptionsWithPointers),
+         kOptionsWithPointers)
+        .With(Does::kAtHome),
     Home(55, "getsockopt",
          {kFd, kInt, kInt, Kind(ArgKind::kSockOption, Direction::kInOut),
           kValueLength},
-         kOptionsWithPointers),
+         kOptionsWithPointers)
+        .With(Does::kAtHome),
     Home(288, "accept4", {kFd, kName, kValueLength, kFlags})
         .With(kMakesFd)
-        .With(kEintrAtFreeze),
+        .With(kEintrAtFreeze)
+        .With(Does::kAtHome),
     Home(299, "recvmmsg",
          {kFd, Messages(Direction::kOut, 2), kLength, kFlags,
           InOut(16, OutRule::kPositive)},
          kManyMessages)
-        .With(kEintrAtFreeze),
+        .With(kEintrAtFreeze)
+        .With(Does::kReceives),
     Home(307, "sendmmsg", {kFd, Messages(Direction::kIn, 2), kLength, kFlags},
          kManyMessages)
         .With(kSendmmsgRules)
-        .With(kEintrAtFreeze),
+        .With(kEintrAtFreeze)
+        .With(Does::kPasses),
 };
 
 }  // namespace ssi::supervisor::rows

@@ -222,6 +222,81 @@ TEST_CASE("a file of home that stays as it is, is read where the program is",
   CHECK(CallsOf(StatsOf(folder + "/other"), "home", "read") >= 1000);
 }
 
+// By a copy that home makes, and by a name in /proc.
+TEST_CASE("where a shared file stands is seen by all ways", "[sample]") {
+  Shared shared;
+  std::ofstream(shared.folder.path() + "/in") << std::string(100, 'x');
+  auto run = shared.cluster.Ours(
+      {std::string(SSI_BIN_DIR) + "/ssirun", "--on", "n2", "perl", "-e", R"(
+open(my $in, '<', 'in') or die;
+sysread($in, $_, 10);
+chdir '/proc/self/fdinfo';
+my ($name, $how) = ('' . fileno($in), pack('QQQ', 0, 0, 0));
+open(my $info, '<&=', syscall(437, -100, $name, $how, 24)) or die;  # openat2
+print scalar <$info>;
+sysread($in, $_, 5);
+my $copy = syscall(438, syscall(434, $$ + 0, 0), fileno($in), 0);  # pidfd_getfd
+sysread($in, $_, 1);
+print syscall(8, $copy, 0, 1);  # lseek
+)"});
+  run.folder = shared.folder.path();
+  const auto result = RunToEnd(run);
+  CHECK(result.err == "");
+  CHECK(result.out == "pos:\t10\n16");
+}
+
+// Opened before it leaves, and there; and in a child.
+TEST_CASE("devices that each node has are used where the program is",
+          "[sample]") {
+  Shared home(Shared::By::kHome);
+  constexpr const char* kUse = R"(
+open(my $zero, '<', '/dev/zero') and open(my $random, '<', '/dev/urandom') and
+  open(my $full, '>', '/dev/full') or die;
+my $child = fork;
+for (1 .. 1000) {
+  sysread($zero, my $zeros, 8) == 8 and sysread($random, my $noise, 8) == 8 or die;
+  $zeros eq "\0" x 8 and $noise ne $zeros or die;
+  !syswrite($full, 'x') and $!{ENOSPC} and syswrite(STDOUT, 'x') == 1 or die;
+}
+open(STDOUT, '>>', 'out') and syswrite(STDOUT, 'written ');
+exit($child && wait && $?))";
+  auto run = home.cluster.Ours({std::string(SSI_BIN_DIR) + "/ssirun", "--on",
+                                "n2", "--stats", "stats", "perl", "-e", kUse});
+  run.folder = home.folder.path();
+  run.out = "/dev/null";
+  run.err = run.folder + "/err";
+  CHECK(Describe(Child(run).Wait(60s)) == "exit 0");
+  CHECK(ReadAllOf(run.err) == "");
+  CHECK(ReadAllOf(run.folder + "/out") == "written written ");
+  wire::JobStats stats;
+  REQUIRE(google::protobuf::util::JsonStringToMessage(
+              ReadAllOf(run.folder + "/stats"), &stats)
+              .ok());
+  REQUIRE(stats.processes_size() == 2);
+  for (const auto& process : stats.processes()) {
+    CHECK(CallsOf(process, "shared file", "read") >= 2000);
+    CHECK(CallsOf(process, "home", "read") < 200);
+    CHECK(CallsOf(process, "home", "write") == 1);
+  }
+}
+
+// The kernel ends such a read at each stop, and only a signal may.
+TEST_CASE("a long read of /dev/zero is whole, though the program moves",
+          "[sample]") {
+  const Shared home(Shared::By::kHome);
+  Spawn spawn;
+  spawn.folder = home.folder.path();
+  Subject subject(&home.cluster, Mode::kHopping, {"perl", "-e", R"(
+open(my $zero, '<', '/dev/zero') or die;
+sysread($zero, $_, 4e6) == 4e6 or die length until -e 'go')"},
+                  spawn);
+  CHECK(Eventually(
+      [&] { return subject.hops() >= 8 || !subject.child().Runs(); }, 60s));
+  std::ofstream(spawn.folder + "/go") << "\n";
+  CHECK(Describe(subject.End()) == "exit 0");
+  CHECK(subject.err() == "");
+}
+
 // The first one is home's after a fork, the second one is read on n2.
 TEST_CASE("a program reads what it has just written, by another descriptor",
           "[sample]") {

@@ -1,4 +1,4 @@
-#include "remote/file_server.h"
+#include "files/away/file_server.h"
 
 #include <fcntl.h>
 #include <sys/stat.h>

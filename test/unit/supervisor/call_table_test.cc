@@ -190,7 +190,7 @@ TEST_CASE("the documentation has one row per call", "[table]") {
     INFO(start);
     CHECK(RowsOf(text, start) == 1);
   }
-  CHECK(text.find("| 323 | userfaultfd | come home (permanent) | ") !=
+  CHECK(text.find("| 323 | userfaultfd | come home (permanent) |  | ") !=
         std::string::npos);
   CHECK(RowsOf(text, " | TCGETS | home |") == 1);
   CHECK(RowsOf(text, " | PR_SET_NAME | both |") == 1);

@@ -5,6 +5,7 @@ ssi_test(supervisor_test LABEL unit
           unit/supervisor/class_test.cc
           unit/supervisor/differential_test.cc
           unit/supervisor/file_filter_test.cc
+          unit/supervisor/file_use_test.cc
           unit/supervisor/filter_test.cc
           unit/supervisor/hostile_parts_test.cc
           unit/supervisor/hostile_ipc_test.cc

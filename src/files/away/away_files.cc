@@ -1,0 +1,283 @@
+#include "files/away/away_files.h"
+
+#include <fcntl.h>
+#include <sched.h>
+
+#include <algorithm>
+#include <cstring>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "base/files.h"
+#include "files/away/open_here.h"
+#include "migration/image_wire.h"
+#include "process/status_text.h"
+#include "proto/message.h"
+#include "proto/session_frames.h"
+#include "supervisor/file_filter.h"
+
+namespace ssi {
+
+namespace session = proto::session;
+
+namespace {
+
+Told ToldPosition(int number, std::int64_t position) {
+  Told told;
+  told.kind = Told::Kind::kPosition;
+  told.descriptor = number;
+  told.position = position;
+  return told;
+}
+
+}  // namespace
+
+// ---- arrival ----------------------------------------------------------------
+
+std::span<const FileTable::Opened> AwayFiles::Arrive(
+    std::vector<SharedFile> files, std::vector<FileTable::Opened> opened) {
+  arriving_ = std::move(files);
+  opened_ = std::move(opened);
+  opened_.resize(arriving_.size());
+  for (std::size_t i = 0; i < arriving_.size(); ++i) {
+    if (arriving_[i].lent != 0) {
+      opened_[i] = Borrow(arriving_[i]);
+    }
+  }
+  return opened_;
+}
+
+std::vector<int> AwayFiles::ToLetThrough() const {
+  std::vector<int> numbers;
+  for (std::size_t i = 0; i < opened_.size(); ++i) {
+    if (opened_[i]) {
+      const auto& more = arriving_[i].numbers;
+      numbers.insert(numbers.end(), more.begin(), more.end());
+    }
+  }
+  std::ranges::sort(numbers);
+  numbers.resize(std::min(numbers.size(), supervisor::kMostLetThrough));
+  return numbers;
+}
+
+void AwayFiles::OnPlaced(const std::set<int>& placed) {
+  table_.LetThrough(ToLetThrough());
+  auto is_placed = [&placed](int number) {
+    return placed.contains(number);
+  };
+  std::vector<SharedFile> homes;
+  for (std::size_t i = 0; i < opened_.size(); ++i) {
+    const SharedFile& file = arriving_[i];
+    if (opened_[i] && std::ranges::all_of(file.numbers, is_placed)) {
+      table_.Add(file, opened_[i]);
+      continue;
+    }
+    for (int number : file.numbers) {
+      (void)table_.MayChange(number, number);
+    }
+    homes.push_back(file);
+  }
+  opened_.clear();
+  arriving_ = std::move(homes);
+}
+
+// They stand at home where the process has left them.
+void AwayFiles::OnStarted() {
+  for (const SharedFile& file : std::exchange(arriving_, {})) {
+    guest_.TellHome(ToldPosition(file.numbers[0], file.position));
+  }
+}
+
+// ---- birth and departure ----------------------------------------------------
+
+// Of a file that others hold, too, home has the position. A device can stay
+// where each has a table here that says so.
+std::optional<FileTable::Some> AwayFiles::InTheWayOf(std::uint64_t flags) {
+  const bool is_thread = (flags & CLONE_THREAD) != 0;
+  const bool one_table = (flags & CLONE_FILES) != 0;
+  if (is_thread && one_table) {
+    return std::nullopt;
+  }
+  return is_thread || one_table ? FileTable::kAll : FileTable::kWithPosition;
+}
+
+AwayFiles::Inherited AwayFiles::ForChild(std::uint64_t flags) {
+  if ((flags & (CLONE_FS | CLONE_FILES)) == 0) {
+    return {table_.ForChild(), names_.ForChild()};
+  }
+  Inherited child{table_.ForChild(), {}};
+  names_.LeaveToHome();
+  child.names.LeaveToHome();
+  return child;
+}
+
+void AwayFiles::Inherit(Inherited inherited) {
+  table_ = std::move(inherited.table);
+  names_ = std::move(inherited.names);
+}
+
+std::vector<SharedFile> AwayFiles::Describe() const {
+  std::vector<SharedFile> files;
+  for (int number : table_.Files()) {
+    SharedFile& file = files.emplace_back(table_.FileOf(number));
+    file.flags = ::fcntl(table_.OpenedOf(number)->get(), F_GETFL);
+    file.position =
+        table_.HasPosition(number) ? PositionOf(number).position : 0;
+  }
+  return files;
+}
+
+// lseek would wait for another thread's read, and that for a file server.
+Told AwayFiles::PositionOf(int number) const {
+  const auto info = ReadFile(
+      fmt::format("/proc/self/fdinfo/{}", table_.OpenedOf(number)->get()));
+  return ToldPosition(number,
+                      static_cast<std::int64_t>(
+                          info ? StatusNumber(*info, "pos").value_or(0) : 0));
+}
+
+void AwayFiles::TellPositions() {
+  for (int number : table_.Files()) {
+    if (table_.HasPosition(number)) {
+      guest_.TellHome(PositionOf(number));
+    }
+  }
+}
+
+void AwayFiles::OnResumed() {
+  for (std::uint32_t lent : std::exchange(give_back_, {})) {
+    GiveBack(lent);
+  }
+}
+
+// ---- what home says ---------------------------------------------------------
+
+bool AwayFiles::Takes(proto::FrameType type) {
+  return type == session::kSharedFile || type == session::kOpenFolder ||
+         type == session::kNames || type == session::kLentPart ||
+         type == session::kMayPost || type == session::kMustWait;
+}
+
+Status AwayFiles::OnFrame(const proto::FrameHeader& header,
+                          std::span<const std::byte> payload) {
+  if (header.type == session::kSharedFile) {
+    wire::SharedFile file;
+    SSI_TRY(proto::DecodeMessage(payload, file));
+    SSI_ASSIGN(offered_, migration::SharedFileFromWire(file));
+  } else if (header.type == session::kOpenFolder) {
+    wire::OpenFolder folder;
+    SSI_TRY(proto::DecodeMessage(payload, folder));
+    OnOpenFolder(folder);
+  } else if (header.type == session::kNames) {
+    wire::Names names;
+    SSI_TRY(proto::DecodeMessage(payload, names));
+    OnNames(header.id, names);
+  } else if (header.type == session::kLentPart) {
+    return OnLentPart(payload);
+  } else if (header.type == session::kMayPost) {
+    table_.OnMayPost(static_cast<int>(header.id));
+  } else {
+    table_.OnMustWait(static_cast<int>(header.id));
+  }
+  return {};
+}
+
+std::optional<SharedFile> AwayFiles::TakeOffer(std::int64_t number) {
+  auto offered = std::exchange(offered_, std::nullopt);
+  return offered && offered->numbers[0] == number ? offered : std::nullopt;
+}
+
+template <typename T>
+void AwayFiles::Open(std::function<T()> open, std::function<void(T)> then) {
+  if (AnyWaits(folders_)) {
+    aside_.Run<T>(std::move(open), std::move(then));
+  } else {
+    then(open());
+  }
+}
+
+void AwayFiles::OnOpenFolder(const wire::OpenFolder& folder) {
+  names_.Await(folder);
+  Open<std::optional<SharedNames::Folder>>(
+      [folders = folders_, folder] {
+        return SharedNames::Open(folders, folder);
+      },
+      [this, folder](auto opened) { names_.Add(folder, std::move(opened)); });
+}
+
+void AwayFiles::OnNames(std::uint64_t question, const wire::Names& names) {
+  Open<std::optional<SharedNames::Opened>>(
+      [folders = folders_, names] { return SharedNames::Open(folders, names); },
+      [this, question](auto opened) {
+        names_.Learn(question, std::move(opened));
+      });
+}
+
+FileTable::Opened AwayFiles::Borrow(const SharedFile& file) {
+  return AtPosition(borrowed_.Open(file), file);
+}
+
+Status AwayFiles::OnLentPart(std::span<const std::byte> payload) {
+  LentPart part;
+  if (payload.size() < sizeof part) {
+    return Fail(ErrorCode::kProtocol, "a short part of a file");
+  }
+  std::memcpy(&part, payload.data(), sizeof part);
+  if (part.kind == LentPart::Kind::kOver) {
+    GiveBack(part.file);
+  } else {
+    borrowed_.OnPart(part, payload.subspan(sizeof part));
+  }
+  return {};
+}
+
+// ---- files become home's ----------------------------------------------------
+
+// What home says after this can be about what is in the file by then: no thread
+// goes on before the file is home's. One that leaves does that at home, or
+// where it goes.
+void AwayFiles::GiveBack(std::uint32_t lent) {
+  if (guest_.IsFreezing()) {
+    give_back_.push_back(lent);
+    return;
+  }
+  if (offered_ && offered_->lent == lent) {
+    offered_.reset();
+  }
+  for (int number : table_.Files()) {
+    if (table_.IsHere(number) && table_.FileOf(number).lent == lent) {
+      Leave(FileTable::File(number), HostPid{}, nullptr);
+    }
+  }
+}
+
+void AwayFiles::Leave(FileTable::Some some, HostPid asker,
+                      std::function<void()> then) {
+  guest_.HoldThreads(table_.MayChange(some) ? asker : HostPid{});
+  leaving_.push_back({some, asker, std::move(then)});
+  OnThreadStill();
+}
+
+void AwayFiles::OnThreadStill() {
+  if (leaving_.empty() || !guest_.IsStill()) {
+    return;
+  }
+  const auto leaving = std::exchange(leaving_, {});
+  TellPositions();
+  for (const Leaving& one : leaving) {
+    for (int number : table_.NumbersOf(one.some)) {
+      table_.Leave(number, number);
+    }
+  }
+  for (const Leaving& one : leaving) {
+    if (guest_.HasThread(one.asker)) {
+      one.then();
+    }
+  }
+  if (leaving_.empty()) {
+    guest_.ReleaseThreads();
+  }
+}
+
+}  // namespace ssi

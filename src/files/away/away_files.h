@@ -1,0 +1,120 @@
+#ifndef SSI_FILES_AWAY_AWAY_FILES_H_
+#define SSI_FILES_AWAY_AWAY_FILES_H_
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <set>
+#include <span>
+#include <vector>
+
+#include "base/aside.h"
+#include "base/loop.h"
+#include "files/away/borrowed_files.h"
+#include "files/away/shared_names.h"
+#include "files/away/ties.h"
+#include "files/file_table.h"
+#include "fs/shared_folders.h"
+#include "process/image.h"
+
+namespace ssi {
+
+// The files of one guest: what becomes of them when it comes, forks and leaves,
+// and what home says of them. The other half is HomeFiles; what its threads do
+// with them is FileCalls.
+//
+// What this node can open is put into the guest under the process's own
+// numbers. The positions travel with an image; home is told one before it needs
+// it.
+//
+// Owner:   the guest.
+// Threads: the loop's.
+class AwayFiles {
+ public:
+  // `folders`: that this node sees as home does.
+  AwayFiles(Loop& loop, FileHolder& guest, const SharedFolders& folders)
+      : guest_(guest), folders_(folders), borrowed_(guest), aside_(loop) {}
+
+  [[nodiscard]] FileTable& table() { return table_; }
+  [[nodiscard]] SharedNames& names() { return names_; }
+  [[nodiscard]] FileHolder& guest() { return guest_; }
+  [[nodiscard]] const SharedFolders& folders() const { return folders_; }
+
+  // ---- arrival, in this order ----
+  // Those of an image, and what OpenAllHere made of them. Returns what the body
+  // is to have, null where that is nothing.
+  std::span<const FileTable::Opened> Arrive(
+      std::vector<SharedFile> files, std::vector<FileTable::Opened> opened);
+  [[nodiscard]] std::vector<int> ToLetThrough() const;
+  // The body has these numbers. The other files are home's.
+  void OnPlaced(const std::set<int>& placed);
+  void OnStarted();
+
+  // ---- birth ----
+  struct Inherited {
+    FileTable table;
+    SharedNames names;
+  };
+  // What has to be home's before a clone(2) with these flags.
+  static std::optional<FileTable::Some> InTheWayOf(std::uint64_t flags);
+  Inherited ForChild(std::uint64_t flags);
+  void Inherit(Inherited inherited);
+
+  // ---- departure ----
+  // With their positions of now.
+  [[nodiscard]] std::vector<SharedFile> Describe() const;
+  // Before home uses them: it executes a program.
+  void TellPositions();
+  // It was about to leave, and stays.
+  void OnResumed();
+
+  // ---- while it computes ----
+  static bool Takes(proto::FrameType type);
+  Status OnFrame(const proto::FrameHeader& header,
+                 std::span<const std::byte> payload);
+  // What home has opened under this number for the call that it has just
+  // answered, if that can be here.
+  std::optional<SharedFile> TakeOffer(std::int64_t number);
+  // Of one that home lends; null where that fails.
+  FileTable::Opened Borrow(const SharedFile& file);
+  // Of one that is here.
+  [[nodiscard]] Told PositionOf(int number) const;
+  // They are home's from now on. A read that another thread has begun moves the
+  // position when it ends, so all stand still first; `then` comes if the thread
+  // `asker`, which waits, is still there.
+  void Leave(FileTable::Some some, HostPid asker, std::function<void()> then);
+  // A thread has stopped, or waits in a call.
+  void OnThreadStill();
+
+ private:
+  struct Leaving {
+    FileTable::Some some;
+    HostPid asker{};
+    std::function<void()> then;
+  };
+
+  void OnOpenFolder(const wire::OpenFolder& folder);
+  void OnNames(std::uint64_t question, const wire::Names& names);
+  Status OnLentPart(std::span<const std::byte> payload);
+  void GiveBack(std::uint32_t lent);
+  // `then` gets what `open` makes: at once where no file server is waited for.
+  template <typename T>
+  void Open(std::function<T()> open, std::function<void(T)> then);
+
+  FileHolder& guest_;
+  const SharedFolders& folders_;
+  FileTable table_;
+  SharedNames names_;
+  BorrowedFiles borrowed_;
+  // Of the image; from OnPlaced on those that are home's.
+  std::vector<SharedFile> arriving_;
+  std::vector<FileTable::Opened> opened_;
+  std::optional<SharedFile> offered_;
+  std::vector<Leaving> leaving_;
+  std::vector<std::uint32_t> give_back_;  // if it stays
+  Aside aside_;
+};
+
+}  // namespace ssi
+
+#endif  // SSI_FILES_AWAY_AWAY_FILES_H_

@@ -1,0 +1,473 @@
+#include "files/away/file_calls.h"
+
+#include <fcntl.h>
+#include <linux/close_range.h>
+#include <sched.h>
+#include <sys/socket.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include <fmt/format.h>
+
+#include "base/files.h"
+#include "files/away/open_here.h"
+#include "process/kernel.h"
+#include "process/memory.h"
+#include "process/posted_write.h"
+#include "process/private_memory.h"
+#include "proto/session_frames.h"
+
+namespace ssi {
+
+using supervisor::FileUse;
+
+namespace {
+
+// Whether one of its messages has control data, which can be descriptors.
+bool HasControl(const Notification& call) {
+  constexpr std::uint64_t kMostMessages = 1024;  // UIO_MAXIOV
+  const std::uint64_t count =
+      call.number == SYS_sendmmsg ? std::min(call.args[2], kMostMessages) : 1;
+  const std::size_t step =
+      call.number == SYS_sendmmsg ? sizeof(mmsghdr) : sizeof(msghdr);
+  for (std::uint64_t i = 0; i < count; ++i) {
+    auto message =
+        ReadObject<msghdr>(call.thread, RemoteAddr{call.args[1] + i * step});
+    if (!message || message->msg_controllen != 0) {
+      return true;
+    }
+  }
+  return false;
+}
+
+}  // namespace
+
+FileCalls::~FileCalls() {
+  if (does_.use == FileUse::kSteers) {
+    files_.names().EndChange();
+  }
+}
+
+// ---- whose call it is -------------------------------------------------------
+
+bool FileCalls::Take(const Notification& call) {
+  Follow(call);
+  const auto some = InTheWay();
+  if (!some) {
+    return Route();
+  }
+  files_.Leave(*some, call_.thread, [this] {
+    if (does_.use == FileUse::kLeases) {
+      table_.CloseLeft();  // open here, too, there would be none
+    }
+    thread_.Answer(kRestartNoIntr);
+  });
+  return true;
+}
+
+// The thread's last call is over, whatever it was. What this one can make wrong
+// is forgotten.
+void FileCalls::Follow(const Notification& call) {
+  SharedNames& names = files_.names();
+  table_.EndCloses(call.thread);
+  if (does_.use == FileUse::kSteers) {
+    names.EndChange();
+  }
+  call_ = call;
+  does_ = supervisor::FileCallOf(call.number, call.args);
+  auto forget = [&](int first, int last) {
+    table_.ForgetWrites(first, last);
+    names.Forget(first, last);
+  };
+  if (does_.use == FileUse::kSteers) {
+    names.BeginChange();
+  } else if (does_.use == FileUse::kCloses && does_.number >= 0) {
+    forget(does_.number, does_.other);
+  } else if (does_.use == FileUse::kCopies && does_.other >= 0) {
+    forget(does_.other, does_.other);
+  } else if (does_.use == FileUse::kSetsFlags) {
+    table_.ForgetWrites(does_.number, does_.number);
+  } else if (does_.use == FileUse::kLimits) {
+    table_.ForgetWrites(0, supervisor::kLastNumber);
+  }
+}
+
+// What has to be home's first; then the call comes again.
+std::optional<FileTable::Some> FileCalls::InTheWay() const {
+  if (table_.StateOf(does_.itself) == FileTable::State::kLent) {
+    return FileTable::File(does_.itself);
+  }
+  if (does_.use == FileUse::kTakes && table_.HasPosition(does_.number)) {
+    return FileTable::File(does_.number);
+  }
+  if (does_.use == FileUse::kLeases && table_.Has(does_.number, does_.number)) {
+    return FileTable::kAll;
+  }
+  if (does_.use == FileUse::kPasses &&
+      !table_.NumbersOf(FileTable::kWithPosition).empty() &&
+      HasControl(call_)) {
+    return FileTable::kWithPosition;
+  }
+  return std::nullopt;
+}
+
+bool FileCalls::Route() {
+  if (supervisor::IsOnData(does_.use)) {
+    return OnData();
+  }
+  if (supervisor::IsOnNames(does_.use)) {
+    return OnName();
+  }
+  switch (does_.use) {
+    case FileUse::kMoves:
+      return OnMove();
+    case FileUse::kSetsFlags:
+      return OnFlags();
+    case FileUse::kCloses:
+      return OnClose();
+    case FileUse::kCopies:
+      return OnCopy();
+    case FileUse::kControls:
+      TellPosition(does_.number);
+      return false;
+    case FileUse::kOpens:
+      TellLooker();
+      return false;
+    default:
+      return false;
+  }
+}
+
+void FileCalls::OnHomeResult(std::int64_t result) {
+  if (does_.use == FileUse::kOpens) {
+    OnOpened(result);
+    return;
+  }
+  if (does_.use == FileUse::kLimits && files_.guest().IsSizeLimited()) {
+    Leave(FileTable::kWithPosition, result);
+    return;
+  }
+  if (does_.use == FileUse::kCopies && result >= 0) {
+    files_.names().Copy(does_.number, static_cast<int>(result));
+  }
+  thread_.Answer(result);
+}
+
+void FileCalls::MakeHere() {
+  thread_.Count(call_, FileCaller::Made::kHere);
+  thread_.AnswerByKernel();
+}
+
+void FileCalls::Ask(Finish finish) {
+  if (!thread_.Ask(call_.number, call_.args, std::move(finish))) {
+    thread_.SendHome(call_);
+  }
+}
+
+// Before the thread has its answer.
+void FileCalls::Leave(FileTable::Some some, std::int64_t result) {
+  if (table_.NumbersOf(some).empty()) {
+    thread_.Answer(result);
+  } else {
+    files_.Leave(some, call_.thread,
+                 [this, result] { thread_.Answer(result); });
+  }
+}
+
+void FileCalls::TellPosition(int number) {
+  if (table_.HasPosition(number)) {
+    thread_.Tell(files_.PositionOf(number));
+  }
+}
+
+// Before it closes one with which others will go on.
+void FileCalls::TellAwaited(int first, int last) {
+  for (int number : table_.Files()) {
+    if (first <= number && number <= last && table_.FileOf(number).awaited) {
+      TellPosition(number);
+    }
+  }
+}
+
+// Before it reads in /proc where a file stands: however the way to fdinfo goes,
+// the name there is the number.
+void FileCalls::TellLooker() {
+  if (table_.NumbersOf(FileTable::kWithPosition).empty()) {
+    return;
+  }
+  const std::string path =
+      ReadPath(call_.thread, RemoteAddr{does_.path}).value_or("");
+  if (auto number = ParseNumber<int>(path.substr(path.rfind('/') + 1))) {
+    TellPosition(*number);
+  }
+}
+
+// ---- data -------------------------------------------------------------------
+
+bool FileCalls::OnData() {
+  if (!table_.IsHere(does_.number)) {
+    return does_.use == FileUse::kWrites && does_.is_plain && PostWrite();
+  }
+  if (IsWorthAVisit()) {
+    thread_.ComeHome(call_,
+                     "it uses files natively that are open when it arrives");
+  } else {
+    MakeHere();
+  }
+  return true;
+}
+
+// A notification costs 15 us, a way home and back some 25 ms and 1.7 ms for
+// each megabyte. Who has paid for three such ways is taken to go on so.
+bool FileCalls::IsWorthAVisit() const {
+  constexpr std::uint64_t kFew = 5000;
+  constexpr std::uint64_t kForMegabyte = 340;
+  const std::uint64_t calls = table_.CountNotified(does_.number);
+  return calls > kFew &&
+         calls > kFew + kForMegabyte *
+                            (PrivateMemoryOf(files_.guest().pid()) >> 20);
+}
+
+// As a frame without an answer (files/home/late_writes.h). False where home has
+// to be waited for.
+bool FileCalls::PostWrite() {
+  constexpr std::uint64_t kMost = 64000;  // goes in one part
+  const bool positioned = call_.number == SYS_pwrite64;
+  const std::uint64_t size = call_.args[2];
+  if (size == 0 || size > kMost || thread_.GoesOnWriting() ||
+      (positioned && static_cast<std::int64_t>(call_.args[3]) < 0)) {
+    return false;
+  }
+  const auto write = table_.OnWrite(does_.number, size);
+  if (write == FileTable::Write::kAsk) {
+    files_.guest().Send(proto::session::kAskToPost,
+                        static_cast<std::uint64_t>(does_.number), {{}});
+  }
+  if (write != FileTable::Write::kPost) {
+    return false;
+  }
+  std::vector<std::byte> data(size);
+  if (!ReadMemory(call_.thread, RemoteAddr{call_.args[1]}, data)) {
+    return false;
+  }
+  PostedWrite head;
+  head.number = does_.number;
+  head.offset = positioned ? call_.args[3] : PostedWrite::kAtPosition;
+  files_.guest().Send(proto::session::kWrite, 0,
+                      {std::as_bytes(std::span(&head, 1)), data});
+  thread_.Count(call_, FileCaller::Made::kPosted);
+  thread_.Answer(static_cast<std::int64_t>(size));
+  return true;
+}
+
+// Where one of two files is home's, home moves the data, and then says where
+// the other one stands.
+bool FileCalls::OnMove() {
+  if (table_.IsHere(does_.number) && table_.IsHere(does_.other)) {
+    MakeHere();
+    return true;
+  }
+  const int number = table_.IsHere(does_.number) ? does_.number : does_.other;
+  if (!table_.HasPosition(number)) {
+    return false;
+  }
+  TellPosition(number);
+  Ask([this, number](std::int64_t result) { LearnPosition(number, result); });
+  return true;
+}
+
+void FileCalls::LearnPosition(int number, std::int64_t result) {
+  const CallArgs where = {static_cast<std::uint64_t>(number), 0, SEEK_CUR};
+  auto learn = [this, number, result](std::int64_t position) {
+    if (position >= 0 && table_.IsHere(number)) {
+      ::lseek(table_.OpenedOf(number)->get(), position, SEEK_SET);
+    }
+    thread_.Answer(result);
+  };
+  if (IsRestart(result) || !thread_.Ask(SYS_lseek, where, learn)) {
+    thread_.Answer(result);
+  }
+}
+
+bool FileCalls::OnFlags() {
+  if (!table_.HasPosition(does_.number)) {
+    return false;
+  }
+  Ask([this](std::int64_t result) {
+    if (result == 0 && table_.IsHere(does_.number)) {
+      ::fcntl(table_.OpenedOf(does_.number)->get(), F_SETFL, call_.args[2]);
+    }
+    thread_.Answer(result);
+  });
+  return true;
+}
+
+// ---- numbers ----------------------------------------------------------------
+
+// The thread stops, and the filter is made stricter; then the call comes again.
+bool FileCalls::WaitsForFilter(int first, int last) {
+  const bool waits = !table_.MayChange(first, last);
+  if (waits) {
+    thread_.Answer(kRestartNoIntr);
+  }
+  return waits;
+}
+
+// Whether home may close it after the process has gone on. Another thread could
+// be given the number before.
+bool FileCalls::ClosesWithoutHome() const {
+  return call_.number == SYS_close && table_.IsHere(does_.number) &&
+         table_.StateOf(does_.number) != FileTable::State::kLent &&
+         !table_.FileOf(does_.number).awaited && !thread_.IsTorn() &&
+         files_.guest().HasOneThread();
+}
+
+bool FileCalls::OnClose() {
+  if (WaitsForFilter(does_.number, does_.other)) {
+    return true;
+  }
+  if (!table_.Has(does_.number, does_.other)) {
+    return false;
+  }
+  if (ClosesWithoutHome()) {
+    Told told;
+    told.kind = Told::Kind::kClose;
+    told.descriptor = does_.number;
+    thread_.Tell(told);
+    table_.Close(does_.number, does_.other, call_.thread);
+    MakeHere();
+    return true;
+  }
+  TellAwaited(does_.number, does_.other);
+  const bool stay_open = call_.number == SYS_close_range &&
+                         (call_.args[2] & CLOSE_RANGE_CLOEXEC) != 0;
+  Ask([this, stay_open](std::int64_t result) {
+    if (result != 0 || stay_open) {
+      thread_.Answer(result);
+    } else if (thread_.IsTorn()) {
+      table_.Leave(does_.number, does_.other);
+      thread_.Answer(0);
+    } else {
+      table_.Close(does_.number, does_.other, call_.thread);
+      thread_.AnswerByKernel();
+    }
+  });
+  return true;
+}
+
+// Home gives the number.
+bool FileCalls::OnCopy() {
+  const int copy = does_.other;
+  if (WaitsForFilter(copy, copy)) {
+    return true;
+  }
+  if (copy == does_.number ||
+      (!table_.IsHere(does_.number) && !table_.IsHere(copy))) {
+    return false;
+  }
+  TellAwaited(copy, copy);
+  Ask([this](std::int64_t result) {
+    if (result < 0) {
+      thread_.Answer(result);
+    } else {
+      OnCopied(static_cast<int>(result));
+    }
+  });
+  return true;
+}
+
+void FileCalls::OnCopied(int copy) {
+  const int number = does_.number;
+  table_.Leave(copy, copy);
+  if (table_.IsHere(number) && Put(table_.OpenedOf(number), copy)) {
+    table_.Copy(number, copy);
+  } else if (table_.HasPosition(number)) {
+    Leave(FileTable::File(number), copy);  // one position cannot be at both
+    return;
+  }
+  thread_.Answer(copy);
+}
+
+// Into the guest, unless another thread is about to close that number.
+bool FileCalls::Put(const FileTable::Opened& opened, int number) {
+  auto is_open = [this, number] {
+    const auto path =
+        fmt::format("/proc/{}/fdinfo/{}", Raw(files_.guest().pid()), number);
+    return ::access(path.c_str(), F_OK) == 0;
+  };
+  return opened && !(table_.IsBeingClosed(number) && is_open()) &&
+         thread_.AddFd(opened->get(), number);
+}
+
+void FileCalls::OnOpened(std::int64_t result) {
+  const auto file = files_.TakeOffer(result);
+  auto take = [this, file, result](const FileTable::Opened& opened) {
+    if (Put(opened, static_cast<int>(result))) {
+      table_.Add(*file, opened);
+    }
+    thread_.Answer(result);
+  };
+  const bool is_shared =
+      file && file->lent == 0 && file->device == Device::kNone;
+  if (!file || (is_shared && files_.guest().IsSizeLimited())) {
+    thread_.Answer(result);
+  } else if (file->lent != 0) {
+    take(files_.Borrow(*file));
+  } else if (!is_shared || !AnyWaits(files_.folders())) {
+    take(OpenHere(files_.folders(), *file));
+  } else {
+    aside_.Run<FileTable::Opened>(
+        [folders = files_.folders(), file] {
+          return OpenAllHere(folders, {&*file, 1})[0];
+        },
+        take);
+  }
+}
+
+// ---- names ------------------------------------------------------------------
+
+// False where home has to make it.
+bool FileCalls::OnName() {
+  if (auto question = files_.names().WantsToAsk(files_.folders())) {
+    files_.guest().Send(proto::session::kAskNames, *question, {{}});
+    return false;
+  }
+  auto found = FindNameCall(call_, files_.names(), table_);
+  if (!found) {
+    return false;
+  }
+  if (!found->waits) {
+    return TakeMade(found->to, found->make());
+  }
+  aside_.Run<std::optional<NameCall::Made>>(
+      [make = found->make] {
+        (void)::unshare(CLONE_FS);  // the umask is the thread's own
+        return make();
+      },
+      [this, to = found->to](const auto& made) {
+        if (!TakeMade(to, made)) {
+          thread_.SendHome(call_);
+        }
+      });
+  return true;
+}
+
+bool FileCalls::TakeMade(RemoteAddr to,
+                         const std::optional<NameCall::Made>& made) {
+  if (!made) {
+    return false;
+  }
+  thread_.Count(call_, FileCaller::Made::kHere);
+  const bool written =
+      made->bytes.empty() || WriteMemory(call_.thread, to, made->bytes);
+  thread_.Answer(written ? made->result : -EFAULT);
+  return true;
+}
+
+}  // namespace ssi

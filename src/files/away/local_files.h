@@ -1,0 +1,113 @@
+#ifndef SSI_FILES_AWAY_LOCAL_FILES_H_
+#define SSI_FILES_AWAY_LOCAL_FILES_H_
+
+#include <cstdint>
+#include <map>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "base/result.h"
+#include "base/unique_fd.h"
+#include "fs/hash_cache.h"
+#include "fs/shared_folders.h"
+#include "process/image.h"
+#include "process/memory.h"
+
+namespace ssi {
+
+// Files of this node that have the bytes of mapped home files: this node's own
+// where size and SHA-256 agree, else memory files that home fills, or large
+// ones that are served as they are touched. Kept for the next hops of the same
+// job, so that bytes travel once.
+//
+// Owner:   the guest supervisor.
+// Threads: the loop's; WriteAt also from a bulk thread.
+class LocalFiles {
+ public:
+  // `folders`: those that this node sees as home does.
+  LocalFiles(HashCache& hashes, const SharedFolders& folders)
+      : hashes_(hashes), folders_(folders) {}
+
+  // What has the bytes of home's large files, each fetched when it is touched.
+  class Source {
+   public:
+    Source() = default;
+    virtual ~Source() = default;
+    Source(const Source&) = delete;
+    Source& operator=(const Source&) = delete;
+    Source(Source&&) = delete;
+    Source& operator=(Source&&) = delete;
+
+    virtual Result<UniqueFd> Serve(const MappedFile& file) = 0;
+    // How often a page could not be fetched for this process, which does not
+    // wait for a connection.
+    [[nodiscard]] virtual std::uint64_t misses() const = 0;
+  };
+  // In place of any before: what that has served is of no use any more.
+  void ServeFrom(Source* source);
+  // Has it grown, what could not be read of a guest's memory may be there
+  // later.
+  [[nodiscard]] std::uint64_t misses() const {
+    return source_ == nullptr ? 0 : source_->misses();
+  }
+
+  // Finds or makes the file for `file`, of which the ranges `needed` (offset
+  // and size) must be readable. True: its bytes are there already.
+  Result<bool> Prepare(const MappedFile& file,
+                       const std::vector<MemoryRun>& needed);
+  // False where a file that was prepared has all its bytes here in any case.
+  [[nodiscard]] bool Partial(const MappedFile& file) const;
+  // Of a file that was prepared.
+  [[nodiscard]] const UniqueFd* Find(const MappedFile& file) const;
+  // The same for a guest to map: what is shared at home cannot be written.
+  [[nodiscard]] const UniqueFd* FindToMap(const MappedFile& file) const;
+  // Bytes of a file that Prepare said are missing.
+  static Status WriteAt(int fd, std::uint64_t offset,
+                        std::span<const std::byte> data);
+  // After all that `needed` named has been written.
+  void Filled(const MappedFile& file, const std::vector<MemoryRun>& needed);
+  // Another guest has them, too: one that theirs has made.
+  void ShareKept(const std::vector<MappedFile>& files);
+  // Their guest is gone: nobody else can use what was kept for it.
+  void ForgetKept(const std::vector<MappedFile>& files);
+
+ private:
+  // What makes two home files the same bytes: not the id, which is new for
+  // each process.
+  struct Identity {
+    std::string path;
+    std::uint64_t device;
+    std::uint64_t inode;
+    std::uint64_t size;
+    std::int64_t mtime_ns;
+    std::int64_t ctime_ns;
+    std::uint32_t kept_id;  // of a kept mapping: its contents are its own
+    // A snapshot has a file of its own here, so that the inode tells which of
+    // two mappings of the same file is shared at home.
+    bool shared;
+    auto operator<=>(const Identity&) const = default;
+  };
+  struct Entry {
+    UniqueFd fd;
+    UniqueFd read_only;  // of one that is shared at home
+    bool whole = false;
+    bool served = false;  // then it is whole, too
+    std::vector<MemoryRun> filled;
+  };
+
+  static Identity IdentityOf(const MappedFile& file);
+  Result<UniqueFd> OpenIdentical(const MappedFile& file);
+
+  Result<UniqueFd> OpenServed(const MappedFile& file);
+
+  Source* source_ = nullptr;
+  HashCache& hashes_;
+  const SharedFolders& folders_;
+  std::map<Identity, Entry> entries_;
+  std::map<std::uint32_t, unsigned> more_users_;  // of kept ones
+};
+
+}  // namespace ssi
+
+#endif  // SSI_FILES_AWAY_LOCAL_FILES_H_

@@ -1,0 +1,42 @@
+// What is done to a name in a folder that both nodes see, with the answers that
+// home would give. Nothing: home has to do it, and nothing has happened.
+//
+// All may wait for a file server. `how`: O_NOFOLLOW, or 0.
+#ifndef SSI_FILES_AWAY_NAME_ACTIONS_H_
+#define SSI_FILES_AWAY_NAME_ACTIONS_H_
+
+#include <sys/types.h>
+#include <time.h>
+
+#include <array>
+#include <cstddef>
+#include <optional>
+#include <string>
+
+#include "files/away/name_calls.h"
+
+namespace ssi::names {
+
+using Made = std::optional<NameCall::Made>;
+using Place = SharedNames::Place;
+using Times = std::optional<std::array<timespec, 2>>;  // nothing: now
+
+Made Look(const Place& place, int how);
+Made LookMore(const Place& place, int how, int flags, unsigned mask);
+Made MayUse(const Place& place, int how, int mode, int flags);
+Made ReadLink(const Place& place, std::size_t most);
+Made GetAttribute(const Place& place, int how, const std::string& name,
+                  std::size_t size);
+Made ChangeMode(const Place& place, mode_t mode);
+Made ChangeOwner(const Place& place, int how, uid_t user, gid_t group);
+Made ChangeTimes(const Place& place, int how, const Times& times);
+// Of an open file, which the place is itself.
+Made ChangeSize(const Place& place, off_t size);
+Made MakeFolder(const Place& place, mode_t mode, mode_t mask);
+Made Remove(const Place& place, int flags);
+Made MakeLink(const Place& place, const std::string& target);
+Made Rename(const Place& from, const Place& to, unsigned flags);
+
+}  // namespace ssi::names
+
+#endif  // SSI_FILES_AWAY_NAME_ACTIONS_H_

@@ -1,0 +1,344 @@
+#include "files/away/name_calls.h"
+
+#include <fcntl.h>
+#include <linux/stat.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include <array>
+#include <string>
+#include <utility>
+
+#include "files/away/name_actions.h"
+#include "process/memory.h"
+
+namespace ssi {
+
+namespace {
+
+using names::Place;
+using names::Times;
+
+int HowOf(std::uint64_t flags) {
+  return (flags & AT_SYMLINK_NOFOLLOW) != 0 ? O_NOFOLLOW : 0;
+}
+
+// The arguments of one call. Nothing is found where home has to make it.
+class Finder {
+ public:
+  Finder(const Notification& call, const SharedNames& names,
+         const FileTable& files)
+      : call_(call), names_(names), files_(files) {}
+
+  std::optional<NameCall> Find() const;
+
+ private:
+  using Found = std::optional<NameCall>;
+
+  [[nodiscard]] std::uint64_t Arg(std::size_t at) const {
+    return call_.args.at(at);
+  }
+  [[nodiscard]] std::optional<std::string> Text(std::size_t at) const {
+    return ReadPath(call_.thread, RemoteAddr{Arg(at)});
+  }
+  [[nodiscard]] std::optional<Place> Name(int folder, std::size_t path) const;
+  // Of an *at call, whose folder stands before the path.
+  [[nodiscard]] std::optional<Place> NameAt(std::size_t folder) const {
+    return Name(static_cast<int>(Arg(folder)), folder + 1);
+  }
+  // Of one that also takes an open file, with no path.
+  [[nodiscard]] std::optional<Place> NameOrFile(std::uint64_t flags) const;
+  [[nodiscard]] std::optional<Place> File(int number) const;
+
+  template <typename Make>
+  static Found Use(std::optional<Place> place, Make make,
+                   std::uint64_t to = 0) {
+    if (!place) {
+      return std::nullopt;
+    }
+    NameCall call;
+    call.waits = place->in.waits;
+    call.to = RemoteAddr{to};
+    call.make = [place = *std::move(place), make = std::move(make)] {
+      return make(place);
+    };
+    return call;
+  }
+  static Found UseStat(std::optional<Place> place, int how, std::uint64_t to) {
+    return Use(
+        std::move(place),
+        [how](const Place& at) { return names::Look(at, how); }, to);
+  }
+  [[nodiscard]] Found FindStatx() const;
+  [[nodiscard]] Found FindAccess(std::optional<Place> place, std::uint64_t mode,
+                                 std::uint64_t flags) const;
+  static Found FindReadLink(std::optional<Place> place, std::uint64_t to,
+                            std::uint64_t size);
+  [[nodiscard]] Found FindAttribute(std::optional<Place> place, int how) const;
+  static Found FindMode(std::optional<Place> place, std::uint64_t mode);
+  static Found FindOwner(std::optional<Place> place, std::uint64_t user,
+                         std::uint64_t group, int how = 0);
+  [[nodiscard]] Found FindTimes() const;
+  [[nodiscard]] Found FindMkdir(std::optional<Place> place,
+                                std::uint64_t mode) const;
+  static Found FindUnlink(std::optional<Place> place, std::uint64_t flags);
+  static Found FindRename(const std::optional<Place>& from,
+                          std::optional<Place> to, std::uint64_t flags);
+  [[nodiscard]] Found FindSymlink(std::optional<Place> place) const;
+  [[nodiscard]] Found FindTruncate() const;
+
+  const Notification& call_;
+  const SharedNames& names_;
+  const FileTable& files_;
+};
+
+std::optional<Place> Finder::Name(int folder, std::size_t path) const {
+  auto text = Text(path);
+  return text ? names_.Find(folder, *std::move(text)) : std::nullopt;
+}
+
+std::optional<Place> Finder::File(int number) const {
+  if (!files_.IsHere(number)) {
+    return names_.FindOpenFolder(number);
+  }
+  return files_.StateOf(number) == FileTable::State::kShared
+             ? names_.FindOpen(files_.FileOf(number).path,
+                               files_.OpenedOf(number))
+             : std::nullopt;
+}
+
+std::optional<Place> Finder::NameOrFile(std::uint64_t flags) const {
+  auto path = Text(1);
+  if (path && path->empty() && (flags & AT_EMPTY_PATH) != 0) {
+    return File(static_cast<int>(Arg(0)));
+  }
+  return path ? names_.Find(static_cast<int>(Arg(0)), *std::move(path))
+              : std::nullopt;
+}
+
+Finder::Found Finder::FindStatx() const {
+  constexpr std::uint64_t kKnown = AT_SYMLINK_NOFOLLOW | AT_NO_AUTOMOUNT |
+                                   AT_EMPTY_PATH | AT_STATX_SYNC_TYPE;
+  const std::uint64_t flags = Arg(2);
+  const auto mask = static_cast<unsigned>(Arg(3));
+  if ((flags & ~kKnown) != 0 || (mask & STATX__RESERVED) != 0) {
+    return std::nullopt;
+  }
+  return Use(
+      NameOrFile(flags),
+      [flags, mask](const Place& place) {
+        return names::LookMore(place, HowOf(flags),
+                               static_cast<int>(flags & AT_STATX_SYNC_TYPE),
+                               mask);
+      },
+      Arg(4));
+}
+
+Finder::Found Finder::FindAccess(std::optional<Place> place, std::uint64_t mode,
+                                 std::uint64_t flags) const {
+  if ((mode & ~std::uint64_t{R_OK | W_OK | X_OK}) != 0 ||
+      (flags & ~std::uint64_t{AT_SYMLINK_NOFOLLOW | AT_EACCESS}) != 0) {
+    return std::nullopt;
+  }
+  return Use(std::move(place), [mode, flags](const Place& at) {
+    return names::MayUse(at, HowOf(flags), static_cast<int>(mode),
+                         static_cast<int>(flags));
+  });
+}
+
+Finder::Found Finder::FindReadLink(std::optional<Place> place, std::uint64_t to,
+                                   std::uint64_t size) {
+  const auto most = static_cast<std::int32_t>(size);
+  if (most <= 0) {
+    return std::nullopt;
+  }
+  return Use(
+      std::move(place),
+      [most](const Place& at) {
+        return names::ReadLink(at, static_cast<std::size_t>(most));
+      },
+      to);
+}
+
+Finder::Found Finder::FindAttribute(std::optional<Place> place, int how) const {
+  auto name = Text(1);
+  if (!name) {
+    return std::nullopt;
+  }
+  return Use(
+      std::move(place),
+      [how, name = *std::move(name), size = Arg(3)](const Place& at) {
+        return names::GetAttribute(at, how, name, size);
+      },
+      Arg(2));
+}
+
+Finder::Found Finder::FindMode(std::optional<Place> place, std::uint64_t mode) {
+  return Use(std::move(place), [mode](const Place& at) {
+    return names::ChangeMode(at, static_cast<mode_t>(mode));
+  });
+}
+
+Finder::Found Finder::FindOwner(std::optional<Place> place, std::uint64_t user,
+                                std::uint64_t group, int how) {
+  return Use(std::move(place), [=](const Place& at) {
+    return names::ChangeOwner(at, how, static_cast<uid_t>(user),
+                              static_cast<gid_t>(group));
+  });
+}
+
+Finder::Found Finder::FindTimes() const {
+  const std::uint64_t flags = Arg(3);
+  Times times;
+  if (Arg(2) != 0) {
+    auto read =
+        ReadObject<std::array<timespec, 2>>(call_.thread, RemoteAddr{Arg(2)});
+    if (!read) {
+      return std::nullopt;
+    }
+    times = *read;
+  }
+  if ((flags & ~std::uint64_t{AT_SYMLINK_NOFOLLOW | AT_EMPTY_PATH}) != 0) {
+    return std::nullopt;
+  }
+  auto place = Arg(1) == 0 && flags == 0 ? File(static_cast<int>(Arg(0)))
+                                         : NameOrFile(flags);
+  return Use(std::move(place), [flags, times](const Place& at) {
+    return names::ChangeTimes(at, HowOf(flags), times);
+  });
+}
+
+Finder::Found Finder::FindMkdir(std::optional<Place> place,
+                                std::uint64_t mode) const {
+  return Use(std::move(place), [mode, mask = names_.umask()](const Place& at) {
+    return names::MakeFolder(at, static_cast<mode_t>(mode), mask);
+  });
+}
+
+Finder::Found Finder::FindUnlink(std::optional<Place> place,
+                                 std::uint64_t flags) {
+  if ((flags & ~std::uint64_t{AT_REMOVEDIR}) != 0) {
+    return std::nullopt;
+  }
+  return Use(std::move(place), [flags](const Place& at) {
+    return names::Remove(at, static_cast<int>(flags));
+  });
+}
+
+Finder::Found Finder::FindRename(const std::optional<Place>& from,
+                                 std::optional<Place> to, std::uint64_t flags) {
+  if (!from) {
+    return std::nullopt;
+  }
+  return Use(std::move(to), [from = *from, flags](const Place& at) {
+    return names::Rename(from, at, static_cast<unsigned>(flags));
+  });
+}
+
+Finder::Found Finder::FindSymlink(std::optional<Place> place) const {
+  auto target = Text(0);
+  if (!target) {
+    return std::nullopt;
+  }
+  return Use(std::move(place), [target = *std::move(target)](const Place& at) {
+    return names::MakeLink(at, target);
+  });
+}
+
+Finder::Found Finder::FindTruncate() const {
+  const int number = static_cast<int>(Arg(0));
+  if (!files_.IsHere(number)) {
+    return std::nullopt;
+  }
+  return Use(File(number), [size = Arg(1)](const Place& at) {
+    return names::ChangeSize(at, static_cast<off_t>(size));
+  });
+}
+
+std::optional<NameCall> Finder::Find() const {
+  constexpr std::uint64_t kOfStat =
+      AT_SYMLINK_NOFOLLOW | AT_NO_AUTOMOUNT | AT_EMPTY_PATH;
+  switch (call_.number) {
+    case SYS_stat:
+      return UseStat(Name(AT_FDCWD, 0), 0, Arg(1));
+    case SYS_lstat:
+      return UseStat(Name(AT_FDCWD, 0), O_NOFOLLOW, Arg(1));
+    case SYS_fstat:
+      return UseStat(File(static_cast<int>(Arg(0))), 0, Arg(1));
+    case SYS_newfstatat:
+      return (Arg(3) & ~kOfStat) != 0
+                 ? std::nullopt
+                 : UseStat(NameOrFile(Arg(3)), HowOf(Arg(3)), Arg(2));
+    case SYS_statx:
+      return FindStatx();
+    case SYS_access:
+      return FindAccess(Name(AT_FDCWD, 0), Arg(1), 0);
+    case SYS_faccessat:
+      return FindAccess(NameAt(0), Arg(2), 0);
+    case SYS_faccessat2:
+      return FindAccess(NameAt(0), Arg(2), Arg(3));
+    case SYS_readlink:
+      return FindReadLink(Name(AT_FDCWD, 0), Arg(1), Arg(2));
+    case SYS_readlinkat:
+      return FindReadLink(NameAt(0), Arg(2), Arg(3));
+    case SYS_getxattr:
+      return FindAttribute(Name(AT_FDCWD, 0), 0);
+    case SYS_lgetxattr:
+      return FindAttribute(Name(AT_FDCWD, 0), O_NOFOLLOW);
+    case SYS_fgetxattr:
+      return FindAttribute(File(static_cast<int>(Arg(0))), 0);
+    case SYS_chmod:
+      return FindMode(Name(AT_FDCWD, 0), Arg(1));
+    case SYS_fchmod:
+      return FindMode(File(static_cast<int>(Arg(0))), Arg(1));
+    case SYS_fchmodat:
+      return FindMode(NameAt(0), Arg(2));
+    case SYS_chown:
+      return FindOwner(Name(AT_FDCWD, 0), Arg(1), Arg(2));
+    case SYS_lchown:
+      return FindOwner(Name(AT_FDCWD, 0), Arg(1), Arg(2), O_NOFOLLOW);
+    case SYS_fchown:
+      return FindOwner(File(static_cast<int>(Arg(0))), Arg(1), Arg(2));
+    case SYS_fchownat:
+      return (Arg(4) & ~std::uint64_t{AT_SYMLINK_NOFOLLOW}) != 0
+                 ? std::nullopt
+                 : FindOwner(NameAt(0), Arg(2), Arg(3), HowOf(Arg(4)));
+    case SYS_utimensat:
+      return FindTimes();
+    case SYS_mkdir:
+      return FindMkdir(Name(AT_FDCWD, 0), Arg(1));
+    case SYS_mkdirat:
+      return FindMkdir(NameAt(0), Arg(2));
+    case SYS_rmdir:
+      return FindUnlink(Name(AT_FDCWD, 0), AT_REMOVEDIR);
+    case SYS_unlink:
+      return FindUnlink(Name(AT_FDCWD, 0), 0);
+    case SYS_unlinkat:
+      return FindUnlink(NameAt(0), Arg(2));
+    case SYS_rename:
+      return FindRename(Name(AT_FDCWD, 0), Name(AT_FDCWD, 1), 0);
+    case SYS_renameat:
+      return FindRename(NameAt(0), NameAt(2), 0);
+    case SYS_renameat2:
+      return FindRename(NameAt(0), NameAt(2), Arg(4));
+    case SYS_symlink:
+      return FindSymlink(Name(AT_FDCWD, 1));
+    case SYS_symlinkat:
+      return FindSymlink(NameAt(1));
+    case SYS_ftruncate:
+      return FindTruncate();
+    default:
+      return std::nullopt;
+  }
+}
+
+}  // namespace
+
+std::optional<NameCall> FindNameCall(const Notification& call,
+                                     const SharedNames& names,
+                                     const FileTable& files) {
+  return Finder(call, names, files).Find();
+}
+
+}  // namespace ssi

@@ -1,0 +1,51 @@
+#include "files/away/open_here.h"
+
+#include <unistd.h>
+
+#include <chrono>
+#include <memory>
+#include <utility>
+
+#include "fs/within.h"
+
+namespace ssi {
+
+FileTable::Opened AtPosition(Result<UniqueFd> opened, const SharedFile& file) {
+  return opened && ::lseek(opened->get(), file.position, SEEK_SET) >= 0
+             ? std::make_shared<const UniqueFd>(*std::move(opened))
+             : nullptr;
+}
+
+FileTable::Opened OpenHere(const SharedFolders& folders,
+                           const SharedFile& file) {
+  if (file.lent != 0) {
+    return nullptr;
+  }
+  return AtPosition(
+      file.device != Device::kNone
+          ? OpenDevice(file.device, file.flags)
+          : OpenShared(folders, file.path, file.inode, file.flags),
+      file);
+}
+
+std::vector<FileTable::Opened> OpenAllHere(const SharedFolders& folders,
+                                           std::span<const SharedFile> files) {
+  constexpr std::chrono::milliseconds kOpenLimit{1000};
+  using All = std::vector<FileTable::Opened>;
+  if (files.empty()) {
+    return {};
+  }
+  auto open = [folders, files = std::vector(files.begin(), files.end())](
+                  LookedAt& at) -> Result<All> {
+    All opened;
+    for (const auto& file : files) {
+      at.Set(file.path);
+      opened.push_back(OpenHere(folders, file));
+    }
+    return opened;
+  };
+  return GetWithin<All>(kOpenLimit, std::move(open))
+      .value_or(All(files.size()));
+}
+
+}  // namespace ssi

@@ -1,0 +1,68 @@
+#ifndef SSI_FILES_AWAY_PAGE_SOURCE_H_
+#define SSI_FILES_AWAY_PAGE_SOURCE_H_
+
+#include <condition_variable>
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <string>
+
+#include "base/result.h"
+#include "migration/bulk_link.h"
+#include "migration/file_pages.h"
+
+namespace ssi {
+
+// Fetches pages of home's files, on a connection that home makes. What is asked
+// for while there is none waits for the next one.
+//
+// They come between two threads, this one's and files/home/page_giver.h: the
+// guest supervisor's loop reads the memory of its guests, so it can itself be
+// who waits for a page.
+//
+// Owner:   the camp.
+// Threads: Ask and Connected in any, also while the loop waits for such a page;
+//          all else in the loop's.
+class PageSource {
+ public:
+  // Called in the thread of the connection, with bytes or the file's error.
+  using Take = std::function<void(Result<std::string>)>;
+  // `broken`: in that thread, too, when the connection is lost.
+  explicit PageSource(std::function<void()> broken);
+  ~PageSource();
+  PageSource(const PageSource&) = delete;
+  PageSource& operator=(const PageSource&) = delete;
+  PageSource(PageSource&&) = delete;
+  PageSource& operator=(PageSource&&) = delete;
+
+  void Ask(const migration::WantedPages& wanted, Take take);
+  [[nodiscard]] bool Connected() const;
+  // In place of any before.
+  void Use(std::shared_ptr<migration::BulkLink> link);
+
+ private:
+  struct Asked {
+    migration::WantedPages wanted;
+    Take take;
+  };
+  void Fetch(proto::BulkStream& stream, std::uint64_t turn);
+  // Nothing: another connection has taken over.
+  std::optional<Asked> Next(std::uint64_t turn);
+  void Stop();
+
+  std::function<void()> broken_;
+  std::shared_ptr<migration::BulkLink> link_;
+
+  mutable std::mutex mutex_;
+  std::condition_variable changed_;
+  std::deque<Asked> asked_;  // guarded by mutex_, as are these
+  std::uint64_t turn_ = 0;   // of the connection that is used
+  bool connected_ = false;
+};
+
+}  // namespace ssi
+
+#endif  // SSI_FILES_AWAY_PAGE_SOURCE_H_

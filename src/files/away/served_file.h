@@ -1,0 +1,92 @@
+#ifndef SSI_FILES_AWAY_SERVED_FILE_H_
+#define SSI_FILES_AWAY_SERVED_FILE_H_
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "files/away/read_window.h"
+
+namespace ssi {
+
+// A regular file whose bytes are elsewhere, and stay as they are: answers the
+// kernel here, and asks for what is missing.
+//
+// Owner:      a FileServer.
+// Threads:    one at a time.
+// Invariants: each request is answered once.
+class ServedFile {
+ public:
+  struct Question {
+    enum class Kind : std::uint8_t { kBytes, kSeek };
+    Kind kind = Kind::kBytes;
+    std::uint64_t id = 0;
+    FileRange range{};  // kSeek: from its offset on
+    int whence = 0;     // SEEK_DATA, SEEK_HOLE
+  };
+  struct Answer {
+    int error = 0;               // errno
+    std::string bytes{};         // fewer: the file has become shorter
+    std::uint64_t position = 0;  // that kSeek has found
+  };
+
+  using Request = std::uint64_t;
+  class Ways {
+   public:
+    Ways() = default;
+    virtual ~Ways() = default;
+    Ways(const Ways&) = delete;
+    Ways& operator=(const Ways&) = delete;
+    Ways(Ways&&) = delete;
+    Ways& operator=(Ways&&) = delete;
+
+    virtual void Ask(const Question& question) = 0;
+    virtual void Give(Request to,
+                      const std::vector<std::string_view>& bytes) = 0;
+    virtual void GivePosition(Request to, std::uint64_t position) = 0;
+    virtual void Fail(Request to, int error) = 0;
+  };
+
+  // `begin`: its first bytes, as far as they are known.
+  ServedFile(Ways& ways, std::uint64_t size, std::string begin);
+
+  // `outsider`: it cannot wait for a connection that is lost.
+  void Read(Request by, const FileRange& range, bool outsider = false);
+  void FailOutsiders(int error);
+  void Seek(Request by, std::uint64_t from, int whence);
+  void Reply(std::uint64_t question, Answer answer);
+  // It has other bytes from now on: what has come before is not given any more.
+  void Change(std::uint64_t size);
+  // Nothing more will come.
+  void End(int error);
+  [[nodiscard]] std::uint64_t size() const { return size_; }
+
+ private:
+  struct Asked {
+    Question question;
+    Request by = 0;  // of kSeek
+    bool old = false;
+  };
+  struct Waiting {
+    Request by = 0;
+    FileRange range;
+    bool outsider = false;
+  };
+
+  void Ask(Question question, Request by);
+  void Serve();
+  void FailThose(const FileRange& range, int error);
+
+  Ways& ways_;
+  std::uint64_t size_;
+  ReadWindow window_;
+  std::vector<Waiting> waiting_;
+  std::map<std::uint64_t, Asked> asked_;
+  std::uint64_t questions_ = 0;
+};
+
+}  // namespace ssi
+
+#endif  // SSI_FILES_AWAY_SERVED_FILE_H_

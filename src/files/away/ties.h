@@ -1,0 +1,89 @@
+// All that the files of a guest need of the guest itself (src/remote).
+#ifndef SSI_FILES_AWAY_TIES_H_
+#define SSI_FILES_AWAY_TIES_H_
+
+#include <cstdint>
+#include <functional>
+#include <initializer_list>
+#include <memory>
+#include <span>
+#include <string_view>
+
+#include "base/ids.h"
+#include "base/result.h"
+#include "base/unique_fd.h"
+#include "process/told.h"
+#include "proto/frame.h"
+#include "supervisor/notifications.h"
+
+namespace ssi {
+
+class FileServer;
+
+// The process.
+class FileHolder {
+ public:
+  [[nodiscard]] virtual HostPid pid() const = 0;
+  [[nodiscard]] virtual bool HasThread(HostPid thread) const = 0;
+  [[nodiscard]] virtual bool HasOneThread() const = 0;
+  // Of files; the kernel here knows nothing of that.
+  [[nodiscard]] virtual bool IsSizeLimited() const = 0;
+  // It is about to leave this node.
+  [[nodiscard]] virtual bool IsFreezing() const = 0;
+
+  virtual void Send(
+      proto::FrameType type, std::uint64_t id,
+      std::initializer_list<std::span<const std::byte>> parts) = 0;
+  // Before the next call of any thread.
+  virtual void TellHome(const Told& told) = 0;
+
+  // Each thread but `spared` stops before it computes again, and makes the
+  // filter stricter then where the table wants it.
+  virtual void HoldThreads(HostPid spared) = 0;
+  [[nodiscard]] virtual bool IsStill() const = 0;
+  virtual void ReleaseThreads() = 0;
+
+  // Of its sandbox; null where this node has none.
+  virtual std::shared_ptr<FileServer> Server() = 0;
+  virtual Result<UniqueFd> OpenServed(std::uint64_t name) = 0;
+
+ protected:
+  FileHolder() = default;
+  ~FileHolder() = default;
+};
+
+// One of its threads, which waits in a notified call. Each call ends by one
+// Answer, AnswerByKernel, SendHome or ComeHome.
+class FileCaller {
+ public:
+  using Finish = std::function<void(std::int64_t result)>;
+
+  virtual void Answer(std::int64_t result) = 0;
+  virtual void AnswerByKernel() = 0;
+  // As all other calls.
+  virtual void SendHome(const Notification& call) = 0;
+  virtual void ComeHome(const Notification& call, std::string_view reason) = 0;
+
+  // Home makes a call for it. False: it cannot be sent.
+  [[nodiscard]] virtual bool Ask(int number, const CallArgs& args,
+                                 Finish finish) = 0;
+  // Before its own next call.
+  virtual void Tell(const Told& told) = 0;
+  virtual Status AddFd(int fd, int at) = 0;
+  // Nothing can be done with the call any more but Answer.
+  [[nodiscard]] virtual bool IsTorn() const = 0;
+  // It is the rest of a write that was cut short elsewhere.
+  [[nodiscard]] virtual bool GoesOnWriting() const = 0;
+
+  // For --stats: it is not one that waits for home.
+  enum class Made : std::uint8_t { kHere, kPosted };
+  virtual void Count(const Notification& call, Made made) = 0;
+
+ protected:
+  FileCaller() = default;
+  ~FileCaller() = default;
+};
+
+}  // namespace ssi
+
+#endif  // SSI_FILES_AWAY_TIES_H_

@@ -1,0 +1,251 @@
+#include "files/file_table.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace ssi {
+
+// ---- who has what -----------------------------------------------------------
+
+FileTable::State FileTable::StateOf(int number) const {
+  const auto found = entries_.find(number);
+  return found == entries_.end() ? State::kHomes : found->second.state;
+}
+
+bool FileTable::IsHere(int number) const {
+  return HasPosition(number) || StateOf(number) == State::kDevice;
+}
+
+bool FileTable::HasPosition(int number) const {
+  const State state = StateOf(number);
+  return state == State::kShared || state == State::kLent;
+}
+
+std::vector<int> FileTable::Between(int first, int last) const {
+  std::vector<int> numbers;
+  for (auto at = entries_.lower_bound(first);
+       at != entries_.end() && at->first <= last; ++at) {
+    numbers.push_back(at->first);
+  }
+  return numbers;
+}
+
+std::vector<int> FileTable::NumbersOf(Some some) const {
+  if (some.kind == Some::Kind::kFile) {
+    return IsHere(some.number) ? FileOf(some.number).numbers
+                               : std::vector<int>();
+  }
+  std::vector<int> numbers;
+  for (const auto& [number, entry] : entries_) {
+    if (entry.here &&
+        (some.kind == Some::Kind::kAll || entry.state != State::kDevice)) {
+      numbers.push_back(number);
+    }
+  }
+  return numbers;
+}
+
+std::vector<int> FileTable::Files() const {
+  auto numbers = NumbersOf(kAll);
+  std::erase_if(numbers, [this](int number) {
+    return FileOf(number).numbers[0] != number;
+  });
+  return numbers;
+}
+
+bool FileTable::Has(int first, int last) const {
+  return std::ranges::any_of(Between(first, last), [this](int number) {
+    return IsHere(number) || entries_.at(number).left != Left::kNothing;
+  });
+}
+
+// ---- what the guest's kernel has --------------------------------------------
+
+// All but what the filter does with it.
+FileTable::Entry& FileTable::Clear(int number) {
+  Entry& entry = entries_[number];
+  if (entry.here) {
+    std::erase(entry.here->file.numbers, number);
+  }
+  return entry = {.filter = entry.filter};
+}
+
+void FileTable::Add(const SharedFile& file, Opened opened) {
+  const auto here = std::make_shared<Here>(Here{file, std::move(opened)});
+  const State state = file.device != Device::kNone ? State::kDevice
+                      : file.lent != 0             ? State::kLent
+                                                   : State::kShared;
+  for (int number : file.numbers) {
+    Entry& entry = Clear(number);
+    entry.state = state;
+    entry.here = here;
+  }
+}
+
+void FileTable::Copy(int number, int copy) {
+  const Entry original = entries_.at(number);
+  Entry& entry = Clear(copy);
+  entry.state = original.state;
+  entry.here = original.here;
+  entry.here->file.numbers.push_back(copy);
+}
+
+void FileTable::Leave(int first, int last) {
+  for (int number : Between(first, last)) {
+    if (IsHere(number)) {
+      Clear(number).left = Left::kUnseen;
+    }
+  }
+}
+
+void FileTable::CloseLeft() {
+  for (auto& [number, entry] : entries_) {
+    entry.left = entry.left == Left::kUnseen ? Left::kToClose : entry.left;
+  }
+}
+
+std::vector<int> FileTable::TakeToClose() {
+  std::vector<int> numbers;
+  for (auto& [number, entry] : entries_) {
+    if (entry.left == Left::kToClose) {
+      entry.left = Left::kNothing;
+      numbers.push_back(number);
+    }
+  }
+  return numbers;
+}
+
+void FileTable::Drop(int number) {
+  if (const auto found = entries_.find(number); found != entries_.end()) {
+    found->second.left = Left::kNothing;
+  }
+}
+
+void FileTable::Close(int first, int last, HostPid closer) {
+  for (int number : Between(first, last)) {
+    if (Clear(number).filter == Filter::kStops) {
+      entries_.erase(number);
+    }
+  }
+  closing_.push_back({first, last, closer});
+}
+
+void FileTable::EndCloses(HostPid closer) {
+  std::erase_if(closing_,
+                [closer](const Closing& one) { return one.closer == closer; });
+}
+
+bool FileTable::IsBeingClosed(int number) const {
+  return std::ranges::any_of(closing_, [number](const Closing& one) {
+    return one.first <= number && number <= one.last;
+  });
+}
+
+FileTable FileTable::ForChild() const {
+  FileTable child;
+  child.stops_ = stops_;
+  for (const auto& [number, entry] : entries_) {
+    child.entries_[number] = {.left = entry.left, .filter = entry.filter};
+  }
+  for (int number : Files()) {
+    child.Add(FileOf(number), OpenedOf(number));
+  }
+  return child;
+}
+
+// ---- the filter -------------------------------------------------------------
+
+void FileTable::LetThrough(std::span<const int> numbers) {
+  for (int number : numbers) {
+    entries_[number].filter = Filter::kLetsThrough;
+  }
+}
+
+// Each filter more costs every call a little: those that are closed one by one
+// do not get many.
+bool FileTable::StopFilter(std::span<const int> numbers) {
+  constexpr std::size_t kMostOneByOne = 4;
+  if (std::ranges::all_of(numbers, [this](int number) {
+        return entries_.at(number).filter == Filter::kStops;
+      })) {
+    return true;
+  }
+  const bool all = ++stops_ > kMostOneByOne;
+  for (auto& [number, entry] : entries_) {
+    if (entry.filter == Filter::kLetsThrough &&
+        (all || std::ranges::find(numbers, number) != numbers.end())) {
+      entry.filter = Filter::kIsToStop;
+    }
+  }
+  return false;
+}
+
+bool FileTable::MayChange(int first, int last) {
+  return StopFilter(Between(first, last));
+}
+
+bool FileTable::MayChange(Some some) {
+  return StopFilter(NumbersOf(some));
+}
+
+std::vector<int> FileTable::TakeStopped() {
+  std::vector<int> numbers;
+  for (auto& [number, entry] : entries_) {
+    if (entry.filter == Filter::kIsToStop) {
+      entry.filter = Filter::kStops;
+      numbers.push_back(number);
+    }
+  }
+  return numbers;
+}
+
+std::uint64_t FileTable::CountNotified(int number) {
+  constexpr std::uint64_t kLookEvery = 1024;
+  if (++entries_.at(number).here->notified % kLookEvery != 0) {
+    return 0;
+  }
+  std::uint64_t all = 0;
+  for (int each : Files()) {
+    all += entries_.at(each).here->notified;
+  }
+  return all;
+}
+
+// ---- writes to what is home's -----------------------------------------------
+
+FileTable::Write FileTable::OnWrite(int number, std::uint64_t size) {
+  constexpr std::uint64_t kMostBehind = std::uint64_t{512} << 10;
+  State& state = entries_[number].state;
+  posted_ += size;
+  if (state == State::kPosted && posted_ <= kMostBehind) {
+    return Write::kPost;
+  }
+  posted_ = 0;
+  if (state != State::kHomes) {
+    return Write::kWait;
+  }
+  state = State::kWaits;
+  return Write::kAsk;
+}
+
+void FileTable::OnMayPost(int number) {
+  if (StateOf(number) == State::kWaits) {
+    entries_.at(number).state = State::kPosted;
+  }
+}
+
+void FileTable::OnMustWait(int number) {
+  if (!IsHere(number)) {
+    entries_[number].state = State::kWaits;
+  }
+}
+
+void FileTable::ForgetWrites(int first, int last) {
+  for (int number : Between(first, last)) {
+    if (!IsHere(number)) {
+      entries_.at(number).state = State::kHomes;
+    }
+  }
+}
+
+}  // namespace ssi

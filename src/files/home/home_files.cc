@@ -1,0 +1,172 @@
+#include "files/home/home_files.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "files/home/map_replies.h"
+#include "files/home/open_files.h"
+#include "files/home/process_names.h"
+#include "migration/image_wire.h"
+#include "proto/message.h"
+#include "proto/session_frames.h"
+#include "supervisor/file_use.h"
+
+namespace ssi {
+
+namespace session = proto::session;
+
+HomeFiles::HomeFiles(Parts parts)
+    : parts_(std::move(parts)),
+      writes_(parts_.loop, parts_.pid, parts_.name,
+              {parts_.made,
+               [this](int number) {
+                 SayOfWrites(session::kMustWait, number);
+               }}),
+      aside_(parts_.loop) {
+  if (parts_.watch != nullptr) {
+    lent_ = std::make_unique<LentFiles>(
+        parts_.loop, *parts_.watch,
+        [this](const LentPart& part, std::span<const std::byte> bytes) {
+          parts_.send(session::kLentPart, 0,
+                      {std::as_bytes(std::span(&part, 1)), bytes});
+        });
+  }
+}
+
+void HomeFiles::Transmit(proto::FrameType type,
+                         const google::protobuf::MessageLite& message,
+                         std::uint64_t id) const {
+  if (auto bytes = proto::EncodeMessage(message)) {
+    parts_.send(type, id, {*bytes});
+  }
+}
+
+void HomeFiles::SayOfWrites(proto::FrameType type, int number) const {
+  parts_.send(type, static_cast<std::uint64_t>(number), {{}});
+}
+
+// ---- moves ------------------------------------------------------------------
+
+std::vector<SharedFile> HomeFiles::ToTakeAlong(Node node) {
+  const HostPid pid = parts_.pid;
+  std::set<int> to_lend;
+  auto look = [&](int number) {
+    auto file = node.knows_folders
+                    ? LookAtSharedFile(pid, number, parts_.folders)
+                    : std::nullopt;
+    if (!file && lent_ && node.borrows) {
+      file = LentFiles::Find(pid, number);
+      to_lend.insert(number);
+    }
+    return file;
+  };
+  std::vector<SharedFile> files = FindDevices(pid);
+  for (auto& file : FindOwnFiles(pid, parts_.front, look)) {
+    if (!to_lend.contains(file.numbers[0]) || lent_->Lend(pid, file)) {
+      files.push_back(std::move(file));
+    }
+  }
+  return files;
+}
+
+void HomeFiles::OnArrived() {
+  if (lent_) {
+    lent_->TellOver();
+  }
+}
+
+std::string HomeFiles::OnBack() {
+  if (lent_) {
+    lent_->TakeBack();
+  }
+  return writes_.TakeUntold();
+}
+
+// ---- while it is away -------------------------------------------------------
+
+void HomeFiles::OnDescriptorMade(int call, int number, Node node) {
+  if (supervisor::FileCallOf(call).use != supervisor::FileUse::kOpens) {
+    return;
+  }
+  if (auto file = Offer(number, node)) {
+    wire::SharedFile out;
+    migration::SharedFileToWire(*file, out);
+    Transmit(session::kSharedFile, out);
+  } else if (auto folder =
+                 node.knows_folders
+                     ? LookAtOpenFolder(parts_.pid, number, parts_.folders)
+                     : std::nullopt) {
+    Transmit(session::kOpenFolder, *folder);
+  }
+}
+
+std::optional<SharedFile> HomeFiles::Offer(int number, Node node) {
+  const HostPid pid = parts_.pid;
+  if (auto shared = node.knows_folders
+                        ? LookAtSharedFile(pid, number, parts_.folders)
+                        : std::nullopt) {
+    return shared;
+  }
+  auto file =
+      lent_ && node.borrows ? LentFiles::Find(pid, number) : std::nullopt;
+  if (file && lent_->Lend(pid, *file)) {
+    lent_->TellBegin(*file);
+    return file;
+  }
+  return LookAtDevice(pid, number);
+}
+
+bool HomeFiles::TakesLate(proto::FrameType type) {
+  return type == session::kWrite || type == session::kReadLent;
+}
+
+Status HomeFiles::OnFrame(const proto::FrameHeader& header,
+                          std::span<const std::byte> payload) {
+  if (header.type == session::kWrite) {
+    return writes_.OnWrite(payload);
+  }
+  if (header.type == session::kMapFile) {
+    wire::MapFileRequest request;
+    SSI_TRY(proto::DecodeMessage(payload, request));
+    Transmit(session::kMapFileReply,
+             ReplyToMap(parts_.pid, request, parts_.mapped, parts_.hashes));
+  } else if (header.type == session::kAskToPost) {
+    const int number = static_cast<int>(header.id);
+    if (parts_.posts_writes && !IsSeenThere(number) && writes_.Allow(number)) {
+      SayOfWrites(session::kMayPost, number);
+    }
+  } else if (header.type == session::kAskNames) {
+    OnAskNames(header.id);
+  } else if (header.type == session::kReadLent && lent_) {
+    wire::ReadLent read;
+    SSI_TRY(proto::DecodeMessage(payload, read));
+    lent_->OnRead(read);
+  }
+  return {};
+}
+
+// Where other nodes see files, too, the process may read there by itself what
+// it has just written by way of home: under another number, and maybe another
+// name.
+bool HomeFiles::IsSeenThere(int number) const {
+  const auto open = LookAtOpenFile(parts_.pid, number);
+  return !open || std::ranges::any_of(parts_.folders,
+                                      [&open](const SharedFolder& folder) {
+                                        return folder.mount == open->mount;
+                                      });
+}
+
+// The node makes calls on the process's names itself, where it has the same
+// folders.
+void HomeFiles::OnAskNames(std::uint64_t question) {
+  aside_.Run<wire::Names>(
+      [pid = parts_.pid, folders = parts_.folders] {
+        return DescribeNames(pid, folders);
+      },
+      [this, question](const wire::Names& names) {
+        Transmit(session::kNames, names, question);
+      });
+}
+
+}  // namespace ssi

@@ -1,0 +1,97 @@
+#ifndef SSI_FILES_HOME_HOME_FILES_H_
+#define SSI_FILES_HOME_HOME_FILES_H_
+
+#include <cstdint>
+#include <functional>
+#include <initializer_list>
+#include <memory>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "base/aside.h"
+#include "base/loop.h"
+#include "files/home/file_watch.h"
+#include "files/home/late_writes.h"
+#include "files/home/lent_files.h"
+#include "fs/hash_cache.h"
+#include "fs/shared_folders.h"
+#include "process/image.h"
+#include "proto/frame.h"
+#include "stand_in/mapped_files.h"
+
+namespace ssi {
+
+// The files of one process at home, for the node where it is: which of them can
+// be there, and the answers to what that node asks. The other half is
+// AwayFiles.
+//
+// Owner:   the deputy.
+// Threads: the loop's.
+class HomeFiles {
+ public:
+  struct Parts {
+    Loop& loop;
+    HostPid pid{};
+    std::string name;              // of the process, for people
+    HostPid front{};               // ssirun
+    const SharedFolders& folders;  // that other nodes may see, too
+    FileWatch* watch = nullptr;    // null: no file is lent
+    bool posts_writes = false;     // it need not wait for all of its writes
+    MappedFiles& mapped;
+    HashCache& hashes;
+    // To that node.
+    std::function<void(proto::FrameType, std::uint64_t id,
+                       std::initializer_list<std::span<const std::byte>>)>
+        send;
+    // One of its calls that no agent makes.
+    std::function<void(int call)> made;
+  };
+  // What a node has said of itself.
+  struct Node {
+    bool knows_folders = false;
+    bool borrows = false;
+  };
+
+  explicit HomeFiles(Parts parts);
+  ~HomeFiles() = default;
+  HomeFiles(const HomeFiles&) = delete;
+  HomeFiles& operator=(const HomeFiles&) = delete;
+  HomeFiles(HomeFiles&&) = delete;
+  HomeFiles& operator=(HomeFiles&&) = delete;
+
+  // Of the process, which stands still: those that it uses where it goes.
+  std::vector<SharedFile> ToTakeAlong(Node node);
+  // The node may not have heard all: the process was on its way there.
+  void OnArrived();
+  // It is home, or has executed a program. Returns LateWrites::TakeUntold.
+  std::string OnBack();
+
+  // A forwarded call has made it: the node hears of that before the reply.
+  void OnDescriptorMade(int call, int number, Node node);
+  // Whether it is taken from a process that is not away any more.
+  static bool TakesLate(proto::FrameType type);
+  // Other frames are ignored.
+  Status OnFrame(const proto::FrameHeader& header,
+                 std::span<const std::byte> payload);
+  [[nodiscard]] LateWrites& writes() { return writes_; }
+
+ private:
+  // One of a descriptor that has just been opened.
+  std::optional<SharedFile> Offer(int number, Node node);
+  [[nodiscard]] bool IsSeenThere(int number) const;
+  void OnAskNames(std::uint64_t question);
+  void Transmit(proto::FrameType type,
+                const google::protobuf::MessageLite& message,
+                std::uint64_t id = 0) const;
+  void SayOfWrites(proto::FrameType type, int number) const;
+
+  Parts parts_;
+  std::unique_ptr<LentFiles> lent_;  // null where none is
+  LateWrites writes_;
+  Aside aside_;
+};
+
+}  // namespace ssi
+
+#endif  // SSI_FILES_HOME_HOME_FILES_H_

@@ -1,0 +1,49 @@
+#ifndef SSI_FILES_HOME_JOB_FOLDERS_H_
+#define SSI_FILES_HOME_JOB_FOLDERS_H_
+
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "base/aside.h"
+#include "base/loop.h"
+#include "fs/shared_folders.h"
+
+namespace ssi {
+
+// The folders of a job's home whose files its processes may use where they are,
+// if that node sees the same.
+//
+// Owner:   the job.
+// Threads: the loop's; what may wait for a file server is done aside.
+class JobFolders {
+ public:
+  // For other nodes, which look while somebody has it.
+  using Question = std::shared_ptr<const FolderQuestion>;
+  // Whoever asks keeps this until the answer comes, or wants none.
+  using Asker = std::shared_ptr<std::function<void(Question)>>;
+
+  // Those that somebody has `declared`, and what is found by itself.
+  JobFolders(Loop& loop, const std::vector<std::string>& declared);
+  // None at all.
+  explicit JobFolders(Loop& loop) : aside_(loop) {}
+
+  // Null where there is nothing to ask about; perhaps at once.
+  Asker Ask(std::function<void(Question)> then);
+  [[nodiscard]] const SharedFolders& folders() const { return folders_; }
+
+ private:
+  void OnQuestion(Result<FolderQuestion> made);
+
+  std::vector<std::string> paths_;
+  SharedFolders folders_;
+  bool told_ = false;  // which of them are missing
+  std::weak_ptr<const FolderQuestion> question_;
+  std::vector<std::weak_ptr<std::function<void(Question)>>> waiting_;
+  Aside aside_;
+};
+
+}  // namespace ssi
+
+#endif  // SSI_FILES_HOME_JOB_FOLDERS_H_

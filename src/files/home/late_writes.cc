@@ -1,0 +1,163 @@
+#include "files/home/late_writes.h"
+
+#include <sys/syscall.h>
+
+#include <cstring>
+#include <utility>
+
+#include <spdlog/spdlog.h>
+
+#include "files/home/open_files.h"
+#include "files/home/takes_bytes.h"
+#include "process/posted_write.h"
+#include "supervisor/call_payload.h"
+#include "supervisor/file_use.h"
+
+namespace ssi {
+
+// ---- the writes -------------------------------------------------------------
+
+bool LateWrites::Allow(int number) {
+  if (!TakesBytes(pid_, number)) {
+    return false;
+  }
+  if (!writer_) {
+    PostedWriter::Hooks hooks;
+    hooks.failed = [this](int file, int error, std::size_t lost) {
+      OnLost(file, error, lost);
+    };
+    hooks.idle = [this] {
+      GoOn();
+    };
+    writer_ = std::make_unique<PostedWriter>(loop_, std::move(hooks));
+  }
+  return true;
+}
+
+Status LateWrites::OnWrite(std::span<const std::byte> payload) {
+  PostedWrite write;
+  if (payload.size() < sizeof write || !writer_) {
+    return Fail(ErrorCode::kProtocol, "a write that nobody allowed");
+  }
+  std::memcpy(&write, payload.data(), sizeof write);
+  const auto data = payload.subspan(sizeof write);
+  auto process = PidFdOpen(Raw(pid_));
+  auto file = process ? PidFdGetFd(process->get(), write.number)
+                      : std::unexpected(process.error());
+  if (!file) {
+    OnLost(write.number, file.error().sys_errno, data.size());
+    return {};
+  }
+  const bool positioned = write.offset != PostedWrite::kAtPosition;
+  hooks_.made(positioned ? SYS_pwrite64 : SYS_write);
+  constexpr std::uint64_t kLookEvery = std::uint64_t{16} << 20;
+  posted_ += data.size();
+  if (posted_ > kLookEvery) {
+    posted_ = 0;
+    if (!TakesBytes(pid_, write.number)) {
+      hooks_.must_wait(write.number);
+    }
+  }
+  writer_->Write(*std::move(file), write.number,
+                 positioned ? std::optional(write.offset) : std::nullopt, data);
+  return {};
+}
+
+// The program hears of it as soon as it asks.
+void LateWrites::OnLost(int number, int error, std::size_t lost) {
+  if (!lost_.contains(number)) {
+    auto open = LookAtOpenFile(pid_, number);
+    Lost first{error, fmt::format("what it wrote to {} is lost: {}",
+                                  open ? open->file.path
+                                       : fmt::format("descriptor {}", number),
+                                  std::strerror(error))};
+    spdlog::warn("{}: {}", name_, first.what);
+    lost_.emplace(number, std::move(first));
+    hooks_.must_wait(number);
+  }
+  spdlog::debug("{}: {} bytes of descriptor {} are lost", name_, lost, number);
+}
+
+// ---- what came after them ---------------------------------------------------
+
+bool LateWrites::IsBehind() const {
+  return HasWaiting() || (writer_ && !writer_->Idle());
+}
+
+void LateWrites::After(std::function<void()> what) {
+  after_.push_back(std::move(what));
+  if (after_.size() == 1) {
+    writer_->WhenIdle();
+  }
+}
+
+void LateWrites::GoOn() {
+  while (!after_.empty() && writer_->Idle()) {
+    auto what = std::move(after_.front());
+    after_.pop_front();
+    what();
+  }
+  if (!after_.empty()) {
+    writer_->WhenIdle();
+  }
+}
+
+// ---- those that were lost ---------------------------------------------------
+
+// Other files may be under these numbers soon.
+void LateWrites::Forget(int first, int last, Told told) {
+  for (auto lost = lost_.lower_bound(first);
+       lost != lost_.end() && lost->first <= last; lost = lost_.erase(lost)) {
+    if (told == Told::kNo && untold_.empty()) {
+      untold_ = lost->second.what;
+    }
+    writer_->Forgive(lost->first);
+  }
+}
+
+std::string LateWrites::TakeUntold() {
+  Forget(0, supervisor::kLastNumber, Told::kNo);
+  const std::string what = std::exchange(untold_, "");
+  return what.empty() ? ""
+                      : fmt::format("{} does not know that {}", name_, what);
+}
+
+int LateWrites::ErrorFor(std::uint64_t id, std::span<const std::byte> payload) {
+  using supervisor::FileUse;
+  auto request = lost_.empty() ? Fail(ErrorCode::kInvalid, "")
+                               : supervisor::DecodeRequest(payload);
+  if (!request) {
+    return 0;
+  }
+  const auto call = supervisor::FileCallOf(static_cast<int>(request->head.nr),
+                                           request->head.args);
+  const auto lost = lost_.find(call.number);
+  const int error = lost == lost_.end() ? 0 : lost->second.error;
+  switch (call.use) {
+    case FileUse::kWrites:
+    case FileUse::kSyncs:
+    case FileUse::kResizes:
+      Forget(call.number, call.number, Told::kYes);
+      return error;
+    case FileUse::kCloses:
+      // Few look at what close says, where a write would have failed.
+      Forget(call.number, call.other, Told::kNo);
+      if (request->head.nr == SYS_close) {
+        told_by_close_ = {id, error};
+      }
+      return 0;
+    case FileUse::kCopies:
+      Forget(call.other, call.other, Told::kNo);
+      return 0;
+    default:
+      return 0;
+  }
+}
+
+std::int64_t LateWrites::Amend(std::uint64_t id, std::int64_t result) {
+  return id == told_by_close_.call && result == 0
+             ? -std::exchange(told_by_close_, {}).error
+             : result;
+}
+
+}  // namespace ssi

@@ -1,0 +1,139 @@
+#include "files/home/map_replies.h"
+
+#include <fcntl.h>
+#include <linux/magic.h>
+#include <sys/stat.h>
+#include <sys/statfs.h>
+#include <sys/sysmacros.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+
+#include <fmt/format.h>
+
+#include "fs/look_at_file.h"
+#include "migration/image_wire.h"
+#include "process/kernel.h"
+
+namespace ssi {
+
+namespace {
+
+// Whether `reply` is complete: what the kernel says of such a descriptor
+// wherever it is asked (mmap(2)), or why only home can map it.
+bool AnswersAtOnce(const UniqueFd& fd, const struct stat& info,
+                   const wire::MapFileRequest& request,
+                   wire::MapFileReply& reply) {
+  bool shared = request.shared();
+  int flags = ::fcntl(fd.get(), F_GETFL);
+  if ((flags & O_PATH) != 0) {
+    reply.set_error(EBADF);
+    return true;
+  }
+  if ((flags & O_ACCMODE) == O_WRONLY) {
+    reply.set_error(EACCES);
+    return true;
+  }
+  if (S_ISDIR(info.st_mode) || S_ISFIFO(info.st_mode) ||
+      S_ISSOCK(info.st_mode)) {
+    reply.set_error(ENODEV);
+    return true;
+  }
+  const dev_t kZero = makedev(1, 5);  // null(4)
+  if (S_ISCHR(info.st_mode) && info.st_rdev == kZero && !shared) {
+    reply.set_zero(true);
+    return true;
+  }
+  if (!S_ISREG(info.st_mode)) {
+    reply.set_come_home("only home can map what is not a regular file");
+    return true;
+  }
+  struct statfs system {};
+  if (::fstatfs(fd.get(), &system) == 0 &&
+      static_cast<std::uint64_t>(system.f_type) == HUGETLBFS_MAGIC) {
+    reply.set_come_home("huge pages that were reserved at home (hugetlbfs)");
+    return true;
+  }
+  if (shared && (flags & O_ACCMODE) != O_RDONLY) {
+    reply.set_come_home("shared mappings are not rebuilt away yet");
+    return true;
+  }
+  // What it adds to the file is to be there when it looks (movable.cc).
+  if ((flags & O_ACCMODE) == O_RDWR &&
+      request.offset() + request.size() >
+          PageUp(static_cast<std::uint64_t>(info.st_size))) {
+    reply.set_come_home(
+        "it maps more of a file than there is, and can write the rest");
+    return true;
+  }
+  return false;
+}
+
+wire::MapFileReply DescribeToMap(HostPid pid,
+                                 const wire::MapFileRequest& request,
+                                 MappedFiles& files, HashCache& hashes) {
+  wire::MapFileReply reply;
+  auto pid_fd = PidFdOpen(Raw(pid));
+  auto fd = pid_fd ? PidFdGetFd(pid_fd->get(), request.fd())
+                   : Result<UniqueFd>(std::unexpected(pid_fd.error()));
+  struct stat info {};
+  if (!fd && fd.error().sys_errno != EBADF) {
+    reply.set_come_home(fd.error().message);  // our trouble, not the program's
+    return reply;
+  }
+  if (!fd || ::fstat(fd->get(), &info) != 0) {
+    reply.set_error(EBADF);
+    return reply;
+  }
+  if (AnswersAtOnce(*fd, info, request, reply)) {
+    return reply;
+  }
+  std::string link = fmt::format("/proc/self/fd/{}", fd->get());
+  const std::string path = TargetOf(link);
+  // Opened anew: the program's own open file would live on with ours, and with
+  // it its locks (flock(2)).
+  if (auto own = Open(link, O_RDONLY | O_NONBLOCK)) {
+    fd = std::move(own);
+  }
+  auto id = files.Add(*std::move(fd), path, request.shared());
+  if (!id) {
+    reply.set_error(ENOMEM);
+    return reply;
+  }
+  constexpr std::uint64_t kMostHashed = std::uint64_t{64} << 20;
+  files.LearnHash(*id, hashes, kMostHashed);
+  migration::FileToWire(*files.Get(*id), *reply.mutable_file());
+  return reply;
+}
+
+wire::MapFileReply ReadToMap(const wire::MapFileRequest& request,
+                             const MappedFiles& files) {
+  wire::MapFileReply reply;
+  constexpr std::uint32_t kMost = 1 << 20;
+  int fd = files.fd(request.file());
+  std::string data(std::min(request.size(), kMost), '\0');
+  ssize_t n = fd < 0 ? -1
+                     : ::pread(fd, data.data(), data.size(),
+                               static_cast<off_t>(request.offset()));
+  if (n < 0) {
+    reply.set_error(EIO);
+    return reply;
+  }
+  data.resize(static_cast<std::size_t>(n));
+  reply.set_data(std::move(data));
+  return reply;
+}
+
+}  // namespace
+
+wire::MapFileReply ReplyToMap(HostPid pid, const wire::MapFileRequest& request,
+                              MappedFiles& files, HashCache& hashes) {
+  wire::MapFileReply reply = request.file() != 0
+                                 ? ReadToMap(request, files)
+                                 : DescribeToMap(pid, request, files, hashes);
+  reply.set_id(request.id());
+  return reply;
+}
+
+}  // namespace ssi

@@ -1,0 +1,217 @@
+#include "files/home/open_files.h"
+
+#include <dirent.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <memory>
+#include <string>
+
+#include <fmt/format.h>
+
+#include "base/files.h"
+#include "process/descriptions.h"
+#include "process/stat_fields.h"
+#include "process/status_text.h"
+#include "process/thread_call.h"
+#include "process/threads.h"
+
+namespace ssi {
+
+namespace {
+
+// One process has at most so many open on other nodes; all others are home's.
+constexpr std::size_t kMostFiles = 512;
+
+using Folder = std::unique_ptr<DIR, int (*)(DIR*)>;
+
+// One of /proc, which may have gone.
+Folder OpenFolder(const std::string& path) {
+  return {::opendir(path.c_str()), &::closedir};
+}
+Folder FolderOfDescriptors(HostPid pid) {
+  return OpenFolder(fmt::format("/proc/{}/fd", Raw(pid)));
+}
+
+// Its entries that are numbers.
+std::vector<int> NumbersIn(const Folder& folder) {
+  std::vector<int> numbers;
+  while (const dirent* entry = folder ? ::readdir(folder.get()) : nullptr) {
+    if (auto number = ParseNumber<int>(entry->d_name)) {
+      numbers.push_back(*number);
+    }
+  }
+  std::ranges::sort(numbers);
+  return numbers;
+}
+
+// What a descriptor is open on. `folder`: AT_FDCWD, or /proc/PID/fd.
+std::string PathOf(int folder, const std::string& descriptor) {
+  std::array<char, PATH_MAX> path{};
+  const ssize_t size =
+      ::readlinkat(folder, descriptor.c_str(), path.data(), path.size());
+  return {path.data(), static_cast<std::size_t>(std::max<ssize_t>(size, 0))};
+}
+std::string PathOf(const Folder& descriptors, int number) {
+  return descriptors
+             ? PathOf(::dirfd(descriptors.get()), std::to_string(number))
+             : "";
+}
+std::string PathOf(HostPid pid, int number) {
+  return PathOf(AT_FDCWD, fmt::format("/proc/{}/fd/{}", Raw(pid), number));
+}
+
+// Descriptors of one description get together.
+void Add(HostPid pid, SharedFile file, std::vector<SharedFile>& files) {
+  auto same = std::ranges::find_if(files, [&](const SharedFile& known) {
+    return known.inode == file.inode && known.path == file.path &&
+           MayShareDescription({pid, known.numbers[0]}, {pid, file.numbers[0]});
+  });
+  if (same != files.end()) {
+    same->numbers.push_back(file.numbers[0]);
+  } else if (files.size() < kMostFiles) {
+    files.push_back(std::move(file));
+  }
+}
+
+// As a shell that has opened a file for the command that it waits for (dash),
+// or a program that was given one for it (timeout).
+bool AwaitsEnd(HostPid other, HostPid pid) {
+  pid_t parent = ParentOf(pid);
+  while (parent > 1 && parent != Raw(other)) {
+    parent = ParentOf(HostPid{parent});
+  }
+  const auto threads = ThreadsOf(other);
+  const auto call = parent == Raw(other) && threads && threads->size() == 1
+                        ? ReadThreadCall(other)
+                        : std::nullopt;
+  return call && (call->number == SYS_wait4 || call->number == SYS_waitid ||
+                  call->number == SYS_rt_sigsuspend);
+}
+
+// Leaves out what `other` has, too, and may use.
+void LeaveOut(HostPid pid, HostPid other, bool is_front,
+              std::vector<SharedFile>& files) {
+  const Folder descriptors = FolderOfDescriptors(other);
+  auto numbers = NumbersIn(descriptors);
+  if (is_front) {
+    std::erase_if(numbers, [](int number) { return number != STDERR_FILENO; });
+  }
+  for (int number : numbers) {
+    const std::string path = PathOf(descriptors, number);
+    auto same = std::ranges::find_if(files, [&](const SharedFile& file) {
+      return file.path == path &&
+             MayShareDescription({pid, file.numbers[0]}, {other, number});
+    });
+    if (same != files.end() && AwaitsEnd(other, pid)) {
+      same->awaited = true;
+    } else if (same != files.end()) {
+      files.erase(same);
+    }
+  }
+}
+
+std::optional<OpenFile> LookAtOpenFile(HostPid pid, int number,
+                                       std::string path) {
+  auto info = ReadFile(fmt::format("/proc/{}/fdinfo/{}", Raw(pid), number));
+  if (!info) {
+    return std::nullopt;
+  }
+  const auto mount = StatusNumber(*info, "mnt_id");
+  const auto inode = StatusNumber(*info, "ino");
+  const auto flags = StatusNumber(*info, "flags", 8);
+  const auto position = StatusNumber(*info, "pos");
+  constexpr std::uint64_t kAtHome = O_PATH | O_DIRECTORY | O_ASYNC;
+  // Opened elsewhere, too, a lease would end.
+  const bool leased = info->find(" LEASE ") != std::string::npos;
+  if (!mount || !inode || !flags || !position || (*flags & kAtHome) != 0 ||
+      leased) {
+    return std::nullopt;
+  }
+  OpenFile open;
+  open.mount = *mount;
+  open.file.path = std::move(path);
+  open.file.numbers = {number};
+  open.file.inode = *inode;
+  open.file.flags =
+      static_cast<std::int32_t>(*flags & ~std::uint64_t{O_CLOEXEC});
+  open.file.position = static_cast<std::int64_t>(*position);
+  return open;
+}
+
+}  // namespace
+
+std::vector<int> DescriptorsOf(HostPid pid) {
+  return NumbersIn(FolderOfDescriptors(pid));
+}
+
+std::optional<OpenFile> LookAtOpenFile(HostPid pid, int number) {
+  return LookAtOpenFile(pid, number, PathOf(pid, number));
+}
+
+std::optional<SharedFile> LookAtSharedFile(HostPid pid, int number,
+                                           const SharedFolders& folders) {
+  std::string path = PathOf(pid, number);
+  if (!MayBeShared(folders, path)) {
+    return std::nullopt;
+  }
+  auto open = LookAtOpenFile(pid, number, std::move(path));
+  const SharedFolder* folder =
+      open ? FindFolder(folders, open->file.path, open->mount) : nullptr;
+  if (folder == nullptr) {
+    return std::nullopt;
+  }
+  const bool reads = (open->file.flags & O_ACCMODE) == O_RDONLY;
+  return folder->shows_late && !reads ? std::nullopt
+                                      : std::optional(std::move(open->file));
+}
+
+std::optional<SharedFile> LookAtDevice(HostPid pid, int number) {
+  const Device device = DeviceOf(pid, number);
+  auto open =
+      device == Device::kNone ? std::nullopt : LookAtOpenFile(pid, number);
+  if (!open ||
+      (device == Device::kNull && (open->file.flags & O_ACCMODE) == O_RDONLY)) {
+    return std::nullopt;
+  }
+  open->file.device = device;
+  return std::move(open->file);
+}
+
+std::vector<SharedFile> FindDevices(HostPid pid) {
+  std::vector<SharedFile> files;
+  for (int number : DescriptorsOf(pid)) {
+    if (auto file = LookAtDevice(pid, number)) {
+      Add(pid, *std::move(file), files);
+    }
+  }
+  return files.empty() || HasOneTable(pid) ? files : std::vector<SharedFile>();
+}
+
+std::vector<SharedFile> FindOwnFiles(
+    HostPid pid, HostPid front,
+    const std::function<std::optional<SharedFile>(int number)>& look) {
+  std::vector<SharedFile> files;
+  for (int number : DescriptorsOf(pid)) {
+    if (auto file = look(number)) {
+      Add(pid, *std::move(file), files);
+    }
+  }
+  if (!files.empty() && !HasOneTable(pid)) {
+    return {};
+  }
+  const auto others =
+      files.empty() ? std::vector<int>() : NumbersIn(OpenFolder("/proc"));
+  for (int other : others) {
+    if (other != Raw(pid)) {
+      LeaveOut(pid, HostPid{other}, other == Raw(front), files);
+    }
+  }
+  return files;
+}
+
+}  // namespace ssi

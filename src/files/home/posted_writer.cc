@@ -1,0 +1,161 @@
+#include "files/home/posted_writer.h"
+
+#include <unistd.h>
+
+#include <cerrno>
+#include <condition_variable>
+#include <deque>
+#include <map>
+#include <mutex>
+#include <utility>
+#include <vector>
+
+#include "base/aside.h"
+
+namespace ssi {
+
+struct PostedWriter::State {
+  struct Job {
+    UniqueFd file;
+    int number = -1;
+    std::optional<std::uint64_t> offset;
+    std::vector<std::byte> data;
+  };
+  State(Loop& its_loop, Hooks its_hooks)
+      : loop(its_loop), hooks(std::move(its_hooks)) {}
+
+  void Work();
+  // `lock` is on the mutex.
+  void MakeNext(std::unique_lock<std::mutex>& lock);
+  // The error; the bytes that are left are lost.
+  static int Make(const Job& job, std::size_t& left);
+  void Tell(std::function<void()> what);
+
+  Loop& loop;
+  const Hooks hooks;
+  std::shared_ptr<bool> alive = std::make_shared<bool>(true);
+
+  std::mutex mutex;
+  std::condition_variable changed;
+  std::deque<Job> jobs;  // guarded by mutex, with the one that is being made
+  bool asked = false;    // guarded by mutex: who waits is to be told
+  bool over = false;     // guarded by mutex
+  unsigned untold = 0;   // guarded by mutex: failures on their way to the loop
+  std::map<int, int> failed;  // guarded by mutex: numbers, and with what
+};
+
+PostedWriter::PostedWriter(Loop& loop, Hooks hooks)
+    : state_(std::make_shared<State>(loop, std::move(hooks))) {}
+
+PostedWriter::~PostedWriter() {
+  *state_->alive = false;
+  {
+    const std::scoped_lock lock(state_->mutex);
+    state_->over = true;
+  }
+  state_->changed.notify_one();
+  if (thread_.joinable()) {
+    thread_.join();
+  }
+}
+
+void PostedWriter::Write(UniqueFd file, int number,
+                         std::optional<std::uint64_t> offset,
+                         std::span<const std::byte> data) {
+  {
+    const std::scoped_lock lock(state_->mutex);
+    state_->jobs.push_back(
+        {std::move(file), number, offset, {data.begin(), data.end()}});
+  }
+  state_->changed.notify_one();
+  if (!thread_.joinable()) {
+    if (auto thread = StartQuietThread([state = state_] { state->Work(); })) {
+      thread_ = *std::move(thread);
+    } else {
+      std::unique_lock lock(state_->mutex);
+      state_->MakeNext(lock);
+    }
+  }
+}
+
+void PostedWriter::Forgive(int number) {
+  const std::scoped_lock lock(state_->mutex);
+  state_->failed.erase(number);
+}
+
+bool PostedWriter::Idle() const {
+  const std::scoped_lock lock(state_->mutex);
+  return state_->jobs.empty() && state_->untold == 0;
+}
+
+void PostedWriter::WhenIdle() {
+  const std::scoped_lock lock(state_->mutex);
+  if (state_->jobs.empty()) {
+    state_->Tell(state_->hooks.idle);
+  } else {
+    state_->asked = true;
+  }
+}
+
+void PostedWriter::State::Tell(std::function<void()> what) {
+  loop.Post([still = alive, what = std::move(what)] {
+    if (*still) {
+      what();
+    }
+  });
+}
+
+int PostedWriter::State::Make(const Job& job, std::size_t& left) {
+  while (left > 0) {
+    const std::size_t done = job.data.size() - left;
+    const ssize_t n =
+        job.offset ? ::pwrite(job.file.get(), job.data.data() + done, left,
+                              static_cast<off_t>(*job.offset + done))
+                   : ::write(job.file.get(), job.data.data() + done, left);
+    if (n < 0 && errno != EINTR) {
+      return errno;
+    }
+    left -= n > 0 ? static_cast<std::size_t>(n) : 0;
+  }
+  return 0;
+}
+
+void PostedWriter::State::MakeNext(std::unique_lock<std::mutex>& lock) {
+  const Job& job = jobs.front();
+  const auto known = failed.find(job.number);
+  int error = known == failed.end() ? 0 : known->second;
+  std::size_t left = job.data.size();
+  if (error == 0) {
+    lock.unlock();
+    error = Make(job, left);
+    lock.lock();
+  }
+  if (error != 0) {
+    failed[job.number] = error;
+    ++untold;
+    Tell([this, number = job.number, error, left] {
+      {
+        const std::scoped_lock told(mutex);
+        --untold;
+      }
+      hooks.failed(number, error, left);
+    });
+  }
+  jobs.pop_front();
+  if (jobs.empty() && std::exchange(asked, false)) {
+    Tell(hooks.idle);
+  }
+}
+
+void PostedWriter::State::Work() {
+  std::unique_lock lock(mutex);
+  for (;;) {
+    changed.wait(lock, [this] { return !jobs.empty() || over; });
+    if (jobs.empty()) {
+      return;
+    }
+    MakeNext(lock);
+  }
+}
+
+}  // namespace ssi

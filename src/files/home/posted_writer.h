@@ -1,0 +1,55 @@
+#ifndef SSI_FILES_HOME_POSTED_WRITER_H_
+#define SSI_FILES_HOME_POSTED_WRITER_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <span>
+#include <thread>
+
+#include "base/loop.h"
+#include "base/unique_fd.h"
+
+namespace ssi {
+
+// Makes writes that nobody waits for, one after the other, in a thread of its
+// own: a disk may take its time.
+//
+// Owner:   LateWrites. Its end waits for all of them.
+// Threads: the loop's.
+class PostedWriter {
+ public:
+  struct Hooks {
+    // From the loop: of a write to this number so many bytes are lost.
+    std::function<void(int number, int error, std::size_t lost)> failed;
+    // All have been made; comes once after WhenIdle.
+    std::function<void()> idle;
+  };
+  PostedWriter(Loop& loop, Hooks hooks);
+  ~PostedWriter();
+  PostedWriter(const PostedWriter&) = delete;
+  PostedWriter& operator=(const PostedWriter&) = delete;
+  PostedWriter(PostedWriter&&) = delete;
+  PostedWriter& operator=(PostedWriter&&) = delete;
+
+  // `number`: as the process has it.
+  // After one that has failed nothing is written to its number until Forgive.
+  void Write(UniqueFd file, int number, std::optional<std::uint64_t> offset,
+             std::span<const std::byte> data);
+  void Forgive(int number);
+  // All have been made, and the loop has heard of each that has failed.
+  [[nodiscard]] bool Idle() const;
+  void WhenIdle();
+
+ private:
+  struct State;
+
+  std::shared_ptr<State> state_;
+  std::thread thread_;
+};
+
+}  // namespace ssi
+
+#endif  // SSI_FILES_HOME_POSTED_WRITER_H_

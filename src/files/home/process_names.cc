@@ -1,0 +1,107 @@
+#include "files/home/process_names.h"
+
+#include <fcntl.h>
+#include <linux/kcmp.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <string>
+
+#include <fmt/format.h>
+
+#include "base/files.h"
+#include "files/home/open_files.h"
+#include "fs/look_at_file.h"
+#include "process/file_rights.h"
+#include "process/stat_fields.h"
+#include "process/status_text.h"
+#include "process/threads.h"
+
+namespace ssi {
+
+namespace {
+
+bool SharesFolderWith(HostPid pid, HostPid other) {
+  return ::syscall(SYS_kcmp, Raw(pid), Raw(other), KCMP_FS, 0, 0) == 0;
+}
+
+// One working folder for all its threads, and for nobody else.
+bool HasOwnFolder(HostPid pid) {
+  const auto threads = ThreadsOf(pid);
+  return threads &&
+         std::ranges::all_of(*threads,
+                             [pid](HostPid thread) {
+                               return thread == pid ||
+                                      SharesFolderWith(pid, thread);
+                             }) &&
+         !SharesFolderWith(pid, HostPid{ParentOf(pid)});
+}
+
+// Names mean to it what they mean to us.
+bool SeesSameFiles(HostPid pid) {
+  const std::string proc = fmt::format("/proc/{}", Raw(pid));
+  const auto its_root = LookAtFile(proc + "/root");
+  const auto root = LookAtFile("/");
+  return its_root && root && its_root->mount == root->mount &&
+         its_root->inode == root->inode &&
+         TargetOf(proc + "/ns/mnt") == TargetOf("/proc/self/ns/mnt");
+}
+
+}  // namespace
+
+std::optional<wire::OpenFolder> LookAtOpenFolder(HostPid pid, int number,
+                                                 const SharedFolders& folders) {
+  const std::string path =
+      TargetOf(fmt::format("/proc/{}/fd/{}", Raw(pid), number));
+  if (!MayBeShared(folders, path)) {
+    return std::nullopt;
+  }
+  auto info = ReadFile(fmt::format("/proc/{}/fdinfo/{}", Raw(pid), number));
+  const auto flags = info ? StatusNumber(*info, "flags", 8) : std::nullopt;
+  const auto inode = info ? StatusNumber(*info, "ino") : std::nullopt;
+  if (!flags || !inode || (*flags & O_DIRECTORY) == 0) {
+    return std::nullopt;
+  }
+  wire::OpenFolder folder;
+  folder.set_number(number);
+  folder.set_path(path);
+  folder.set_inode(*inode);
+  return folder;
+}
+
+wire::Names DescribeNames(HostPid pid, const SharedFolders& folders) {
+  wire::Names names;
+  const std::string proc = fmt::format("/proc/{}", Raw(pid));
+  const auto status = ReadFile(proc + "/status");
+  const auto umask = status ? StatusNumber(*status, "Umask", 8) : std::nullopt;
+  if (!umask || !SeesSameFiles(pid) || !HasOwnFolder(pid)) {
+    return names;
+  }
+  names.set_umask(static_cast<std::uint32_t>(*umask));
+  names.set_rights(FileRightsIn(*status));
+  for (const auto& folder : folders) {
+    auto* root = names.add_roots();
+    root->set_path(folder.path);
+    root->set_device(folder.device);
+    root->set_mount(folder.mount);
+  }
+  const std::string working = TargetOf(proc + "/cwd");
+  if (auto look = MayBeShared(folders, working) ? LookAtFile(proc + "/cwd")
+                                                : std::unexpected(Error())) {
+    auto* folder = names.add_folders();
+    folder->set_number(AT_FDCWD);
+    folder->set_path(working);
+    folder->set_inode(look->inode);
+  } else {
+    names.set_working(working);
+  }
+  for (int number : DescriptorsOf(pid)) {
+    if (auto folder = LookAtOpenFolder(pid, number, folders)) {
+      *names.add_folders() = *std::move(folder);
+    }
+  }
+  return names;
+}
+
+}  // namespace ssi

@@ -1,0 +1,25 @@
+// Where the names lead that a process uses, for a node that has the same
+// folders.
+#ifndef SSI_FILES_HOME_PROCESS_NAMES_H_
+#define SSI_FILES_HOME_PROCESS_NAMES_H_
+
+#include <optional>
+
+#include "base/ids.h"
+#include "fs/shared_folders.h"
+#include "proto/session.pb.h"
+
+namespace ssi {
+
+// One that the process has just opened; nothing where it is no folder, or in
+// none of `folders`. Waits for no file server.
+std::optional<wire::OpenFolder> LookAtOpenFolder(HostPid pid, int number,
+                                                 const SharedFolders& folders);
+
+// With no roots where that depends on more than can be told: the process has a
+// root of its own, or shares its working folder. May wait for a file server.
+wire::Names DescribeNames(HostPid pid, const SharedFolders& folders);
+
+}  // namespace ssi
+
+#endif  // SSI_FILES_HOME_PROCESS_NAMES_H_

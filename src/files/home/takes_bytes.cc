@@ -1,0 +1,56 @@
+#include "files/home/takes_bytes.h"
+
+#include <fcntl.h>
+#include <linux/magic.h>
+#include <sys/resource.h>
+#include <sys/stat.h>
+#include <sys/statfs.h>
+
+#include <cstdint>
+#include <string>
+
+#include <fmt/format.h>
+
+#include "files/home/open_files.h"
+#include "fs/local_file_system.h"
+#include "process/descriptions.h"
+
+namespace ssi {
+
+namespace {
+
+// A disk with less than this, or a limit, may refuse the next write.
+constexpr std::uint64_t kMuchRoom = std::uint64_t{256} << 20;
+
+// File systems on which a write just copies the bytes into memory.
+bool TakesBytesAlways(const struct statfs& system) {
+  const bool known = IsLocal(system) || static_cast<std::uint32_t>(
+                                            system.f_type) == NFS_SUPER_MAGIC;
+  return known && system.f_bavail * static_cast<std::uint64_t>(system.f_bsize) >
+                      kMuchRoom;
+}
+
+bool HasNoSizeLimit(HostPid pid) {
+  rlimit limit{};
+  return ::prlimit(Raw(pid), RLIMIT_FSIZE, nullptr, &limit) == 0 &&
+         limit.rlim_cur == RLIM_INFINITY;
+}
+
+}  // namespace
+
+bool TakesBytes(HostPid pid, int number) {
+  const std::string path = fmt::format("/proc/{}/fd/{}", Raw(pid), number);
+  struct stat info {};
+  struct statfs system {};
+  auto open = LookAtOpenFile(pid, number);
+  if (!open || (open->file.flags & O_ACCMODE) == O_RDONLY ||
+      (open->file.flags & (O_SYNC | O_DSYNC | O_DIRECT)) != 0 ||
+      ::stat(path.c_str(), &info) != 0) {
+    return false;
+  }
+  return S_ISREG(info.st_mode) && info.st_nlink > 0 && HasOneTable(pid) &&
+         HasNoSizeLimit(pid) && ::statfs(path.c_str(), &system) == 0 &&
+         TakesBytesAlways(system);
+}
+
+}  // namespace ssi

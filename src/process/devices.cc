@@ -1,0 +1,97 @@
+#include "process/devices.h"
+
+#include <fcntl.h>
+#include <linux/major.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <sys/sysmacros.h>
+
+#include <algorithm>
+#include <array>
+#include <filesystem>
+#include <string>
+
+#include <fmt/format.h>
+
+namespace ssi {
+
+namespace {
+
+struct NamedDevice {
+  Device device;
+  const char* path;
+};
+constexpr std::array kNamedDevices = {
+    NamedDevice{Device::kNull, "/dev/null"},
+    NamedDevice{Device::kZero, "/dev/zero"},
+    NamedDevice{Device::kFull, "/dev/full"},
+    NamedDevice{Device::kRandom, "/dev/random"},
+    NamedDevice{Device::kUrandom, "/dev/urandom"}};
+
+Device DeviceIn(const struct stat& info) {
+  return S_ISCHR(info.st_mode) && major(info.st_rdev) == MEM_MAJOR
+             ? DeviceWith(minor(info.st_rdev))
+             : Device::kNone;
+}
+
+}  // namespace
+
+Device DeviceWith(std::uint32_t minor) {
+  const auto* found = std::ranges::find_if(kNamedDevices, [minor](auto one) {
+    return static_cast<std::uint32_t>(one.device) == minor;
+  });
+  return found == kNamedDevices.end() ? Device::kNone : found->device;
+}
+
+Device DeviceOf(HostPid thread, int number) {
+  const std::string link = fmt::format("/proc/{}/fd/{}", Raw(thread), number);
+  struct stat info {};
+  std::error_code none;
+  return std::filesystem::read_symlink(link, none)
+                     .native()
+                     .starts_with("/dev/") &&
+                 ::stat(link.c_str(), &info) == 0
+             ? DeviceIn(info)
+             : Device::kNone;
+}
+
+Result<UniqueFd> OpenDevice(Device device, int flags) {
+  const auto* named =
+      std::ranges::find(kNamedDevices, device, &NamedDevice::device);
+  if (named == kNamedDevices.end()) {
+    return Fail(ErrorCode::kInvalid, "no such device");
+  }
+  SSI_ASSIGN(UniqueFd opened,
+             Open(named->path, flags & (O_ACCMODE | O_NONBLOCK | O_APPEND)));
+  struct stat info {};
+  if (::fstat(opened.get(), &info) != 0 || DeviceIn(info) != device) {
+    return Fail(ErrorCode::kUnsupported, "{} is something else here",
+                named->path);
+  }
+  return opened;
+}
+
+bool FillIsCutShort(HostPid thread, const Registers& registers) {
+  if (!registers.InCall() || registers.result() <= 0) {
+    return false;
+  }
+  // Of one call, however much it asks for (read(2), NOTES).
+  constexpr std::uint64_t kMost = 0x7ffff000;
+  auto lacks = [&registers, kMost](std::uint64_t wanted) {
+    return static_cast<std::uint64_t>(registers.result()) <
+           std::min(wanted, kMost);
+  };
+  const CallArgs args = registers.args();
+  switch (registers.call_number()) {
+    case SYS_getrandom:
+      return lacks(args[1]);
+    case SYS_read:
+    case SYS_pread64:
+      return lacks(args[2]) &&
+             DeviceOf(thread, static_cast<int>(args[0])) != Device::kNone;
+    default:
+      return false;
+  }
+}
+
+}  // namespace ssi

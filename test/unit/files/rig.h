@@ -1,0 +1,113 @@
+#ifndef SSI_TEST_UNIT_FILES_RIG_H_
+#define SSI_TEST_UNIT_FILES_RIG_H_
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "files/away/file_calls.h"
+#include "files/home/home_files.h"
+#include "support/child.h"
+
+namespace ssi::test {
+
+// Both halves of src/files, without a guest and a connection. This process is
+// the stand-in, whose descriptors are those from kFirst on; the guest's kernel
+// is a map of duplicates, and its filter a set.
+class FilesRig final : private FileHolder, private FileCaller {
+ public:
+  static constexpr int kFirst = 200;
+  static constexpr int kLast = 211;
+  enum class Folder : std::uint8_t { kSeenByBoth, kHomes };
+
+  explicit FilesRig(Folder folder);
+  ~FilesRig();
+  FilesRig(const FilesRig&) = delete;
+  FilesRig& operator=(const FilesRig&) = delete;
+  FilesRig(FilesRig&&) = delete;
+  FilesRig& operator=(FilesRig&&) = delete;
+
+  [[nodiscard]] const std::string& folder() const { return folder_.path(); }
+  // As the program makes it. `torn`: its wait is, once home has been asked.
+  std::int64_t Call(int number, const CallArgs& args, bool torn = false);
+
+  // `lost`: of the files that go along, one that cannot be opened there.
+  void Leave(std::size_t lost);
+  void GoOnward(std::size_t lost);
+  void ComeBack();
+  // Goes on as the child, or as the parent.
+  void Fork(bool as_child);
+  [[nodiscard]] bool IsAway() const { return away_ != nullptr; }
+  // All writes that were not waited for are made.
+  void AwaitWrites();
+
+  // Calls on data, by who has made them.
+  struct Counts {
+    int let_through = 0;
+    int here = 0;
+    int posted = 0;
+  };
+  [[nodiscard]] const Counts& counts() const { return counts_; }
+
+ private:
+  void Arrive(std::vector<SharedFile> files, std::size_t lost);
+  void NewGuest();
+  void Stop();
+  std::int64_t AtHome(int number, CallArgs args);
+  std::int64_t ByGuestKernel(int number, CallArgs args);
+
+  [[nodiscard]] HostPid pid() const override { return HostPid{::getpid()}; }
+  [[nodiscard]] bool HasThread(HostPid thread) const override {
+    return thread == pid();
+  }
+  [[nodiscard]] bool HasOneThread() const override { return true; }
+  [[nodiscard]] bool IsSizeLimited() const override { return false; }
+  [[nodiscard]] bool IsFreezing() const override { return false; }
+  void Send(proto::FrameType type, std::uint64_t id,
+            std::initializer_list<std::span<const std::byte>> parts) override;
+  void TellHome(const Told& told) override;
+  void HoldThreads(HostPid spared) override { stops_ |= spared != pid(); }
+  [[nodiscard]] bool IsStill() const override { return true; }
+  void ReleaseThreads() override {}
+  std::shared_ptr<FileServer> Server() override { return nullptr; }
+  Result<UniqueFd> OpenServed(std::uint64_t /*name*/) override {
+    return Fail(ErrorCode::kUnsupported, "no server");
+  }
+
+  void Answer(std::int64_t result) override;
+  void AnswerByKernel() override;
+  void SendHome(const Notification& call) override;
+  void ComeHome(const Notification& call, std::string_view reason) override;
+  bool Ask(int number, const CallArgs& args, Finish finish) override;
+  void Tell(const Told& told) override { TellHome(told); }
+  Status AddFd(int fd, int at) override;
+  [[nodiscard]] bool IsTorn() const override { return wait_ == Wait::kTorn; }
+  [[nodiscard]] bool GoesOnWriting() const override { return false; }
+  void Count(const Notification& call, Made made) override;
+
+  enum class Wait : std::uint8_t { kWhole, kToBeTorn, kTorn };
+
+  TemporaryFolder folder_;
+  Loop loop_;
+  SharedFolders folders_;
+  MappedFiles mapped_;
+  HashCache hashes_;
+  std::unique_ptr<HomeFiles> home_;
+  std::unique_ptr<AwayFiles> away_;
+  std::unique_ptr<FileCalls> calls_;
+  std::map<int, UniqueFd> guest_;
+  std::set<int> let_through_;
+  Notification call_;
+  std::optional<std::int64_t> answer_;
+  Wait wait_ = Wait::kWhole;
+  bool stops_ = false;  // behind the call
+  Counts counts_;
+};
+
+}  // namespace ssi::test
+
+#endif  // SSI_TEST_UNIT_FILES_RIG_H_
