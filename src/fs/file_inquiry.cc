@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <cerrno>
 #include <deque>
 #include <set>
 #include <utility>
@@ -269,6 +270,10 @@ Result<std::vector<FileInquiry::Unseen>> FileInquiry::FindUnseen(
         std::vector<Unseen> unseen;
         for (const auto& [file, seen] : doubtful) {
           at.Set(file.path());
+          if (seen.state() == SeenFile::MISSING &&
+              ::access(file.path().c_str(), F_OK) != 0 && errno == ENOENT) {
+            continue;  // removed since the question, as a compiler's are
+          }
           if (seen.state() != SeenFile::HASHED) {
             unseen.push_back({file.path(), seen.state()});
           } else if (!HasContents(file, seen.sha256(), hashes)) {

@@ -11,6 +11,7 @@
 
 #include <catch2/catch.hpp>
 
+#include "fs/answer_question.h"
 #include "integration/fs/two_nodes.h"
 #include "support/child.h"
 
@@ -117,6 +118,19 @@ TEST_CASE("a folder of the same name can be another one") {
   fs::remove(two.other + "/file");
   fs::create_directory(two.other + "/file");
   CHECK(two.Ask({AskedFile::THERE, 0}) == "OTHER " + two.file + "\n");
+}
+
+TEST_CASE("a file that is removed before the answer is not missed") {
+  constexpr std::chrono::seconds kLimit{10};
+  const TwoFolders two;
+  Write(two.file, "text");
+  auto inquiry = FileInquiry::Begin({{two.file, kWritten}}, kLimit);
+  REQUIRE(inquiry);
+  fs::remove(two.file);
+  auto answer = AnswerFileQuestion(inquiry->question(), kLimit);
+  REQUIRE(answer);
+  CHECK(answer->files(0).state() == SeenFile::MISSING);
+  CHECK(inquiry->FindUnseen(*answer, kLimit).value().empty());
 }
 
 // The disks of copied machines: all numbers and times of what is on them are
