@@ -188,9 +188,10 @@ bool CallInFlight(pid_t stand_in) {
          !call.starts_with(std::to_string(SYS_futex) + " ");
 }
 
-void RunHopping(const Program& program, const std::string& folder,
-                const Native& native, const Cluster& cluster,
-                const Timing& timing) {
+// What it has not been through because it ended before; empty: nothing.
+std::string RunHopping(const Program& program, const std::string& folder,
+                       const Native& native, const Cluster& cluster,
+                       const Timing& timing) {
   INFO("mode: hopping");
   Place place(program, folder);
   bool waits = program.kind == Program::Kind::kWaits;
@@ -231,12 +232,13 @@ void RunHopping(const Program& program, const std::string& folder,
   INFO("log of n2:\n" << cluster.log("n2"));
   CHECK(refused == "");
   CheckSame(native.result, place.Result(status, timing.limit));
-  CHECK(hops >= timing.least_hops);
-  CHECK(second.AwaySeconds() > 0);
-  CHECK(third.AwaySeconds() > 0);
-  if (waits) {
-    CHECK(in_flight >= 1);
+  if (hops < timing.least_hops) {
+    return "it has hopped " + std::to_string(hops) + " times";
   }
+  if (second.AwaySeconds() == 0 || third.AwaySeconds() == 0) {
+    return "it was not seen on both other nodes";
+  }
+  return waits && in_flight == 0 ? "it never left in a call" : "";
 }
 
 }  // namespace
@@ -295,9 +297,19 @@ void CheckInAllModes(const Timing& timing, const MakeProgram& make) {
       3, program.shared ? std::vector<std::string>{"--shared", folder.path()}
                         : std::vector<std::string>());
   RunOnOther(program, folder.path() + "/on", native, cluster, timing);
-  if (timing.least_hops > 0) {
-    RunHopping(program, folder.path() + "/hop", native, cluster, timing);
+  if (timing.least_hops == 0) {
+    return;
   }
+  // Each run is compared. One that is over too soon gets more to do.
+  std::string missed =
+      RunHopping(program, folder.path() + "/hop", native, cluster, timing);
+  for (int longer = 1; longer <= 2 && !missed.empty(); ++longer) {
+    const std::string in = folder.path() + "/longer-" + std::to_string(longer);
+    program = make(scale *= 2);
+    native = RunNatively(program, in + "/native", timing);
+    missed = RunHopping(program, in + "/hop", native, cluster, timing);
+  }
+  CHECK(missed == "");
 }
 
 }  // namespace ssi::test
