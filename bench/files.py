@@ -31,6 +31,7 @@ def measure(bench):
         for call in ("read", "write"):
             for block in BLOCKS:
                 measure_block(bench, file, far, call, *block)
+        measure_null(bench)
         names.measure(bench, folder, far)
     finally:
         if far:
@@ -75,6 +76,21 @@ def new_name(far, file):
     name = f"file-{len(os.listdir(file.parent))}"
     os.link(file, file.parent / name)
     return far / name
+
+
+def measure_null(bench):
+    """It is open when the program arrives, as after `>/dev/null`."""
+    transfer = [bench.guest("transfer"), "write", 512, 200_000, 3]
+    stats = bench.folder / "stats"
+    opened = ["sh", "-c", 'exec "$@" 3>/dev/null', "sh"]
+    away = bench.ssirun("--on", "n2", "--stats", stats)
+    for name, found in bench.in_turns({
+            "native": lambda: bench.json([*opened, *transfer], bench.away_cpu),
+            "away": lambda: bench.json([*opened, *away, *transfer])}):
+        bench.sample(f"null {name}", found["ns"])
+    bench.check_away(json.loads(stats.read_text()))
+    bench.row("write to /dev/null, away", bench.median("null away"),
+              bench.median("null native"), "ns", "-", None, "native")
 
 
 def measure_block(bench, file, far, call, size, most, most_of_home):
