@@ -43,7 +43,10 @@ bool AwayCalls::OnRealtime(const Notification& call) {
   current_ = &counts_[{CallClass::kHome, call.number}];
   ++current_->calls;
   if (parts_.realtime.of_home) {
-    Home(call, {.row = row, .call_class = CallClass::kHome});
+    if (!parts_.forwarder.Forward(*row, call.args,
+                                  [this](auto result) { Answer(result); })) {
+      ComeHome(call, row->note);
+    }
   } else if (call.number == SYS_clock_nanosleep) {
     Sleep(call);
   } else {
