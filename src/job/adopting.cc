@@ -15,6 +15,7 @@
 #include "base/paths.h"
 #include "base/reserve.h"
 #include "process/stat_fields.h"
+#include "process/threads.h"
 
 namespace ssi {
 

@@ -24,6 +24,7 @@
 #include "base/unix_socket.h"
 #include "job/processes.h"
 #include "process/stat_fields.h"
+#include "process/threads.h"
 
 namespace ssi {
 

@@ -5,7 +5,6 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <sstream>
 
 #include <spdlog/fmt/fmt.h>
 
@@ -51,21 +50,6 @@ std::optional<Nanos> BeginOf(pid_t pid) {
 }
 
 }  // namespace
-
-std::vector<pid_t> ChildrenOf(pid_t pid) {
-  std::vector<pid_t> children;
-  // Each thread has its own.
-  auto threads = ThreadsOf(HostPid{pid});
-  for (HostPid thread : threads.value_or(std::vector<HostPid>())) {
-    auto text =
-        ReadFile(fmt::format("/proc/{}/task/{}/children", pid, Raw(thread)));
-    std::istringstream stream(text ? *text : "");
-    for (pid_t child = 0; stream >> child;) {
-      children.push_back(child);
-    }
-  }
-  return children;
-}
 
 std::vector<pid_t> WithDescendants(std::vector<pid_t> found,
                                    const std::function<bool(pid_t)>& leave) {

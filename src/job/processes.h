@@ -20,8 +20,6 @@ inline constexpr const char* kSupervisorName = "ssi-home";
 // Of what the user has started.
 inline constexpr const char* kFrontName = "ssirun";
 
-// Empty where the process is gone.
-std::vector<pid_t> ChildrenOf(pid_t pid);
 // `found` and all below them, parents first; without those that `leave` names,
 // and what is below these.
 std::vector<pid_t> WithDescendants(

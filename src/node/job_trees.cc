@@ -9,6 +9,7 @@
 #include "process/cpu_time.h"
 #include "process/sched_time.h"
 #include "process/stat_fields.h"
+#include "process/threads.h"
 
 namespace ssi {
 

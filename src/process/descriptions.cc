@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "base/unique_fd.h"
+#include "process/stat_fields.h"
 #include "process/threads.h"
 
 namespace ssi {
@@ -21,12 +22,16 @@ bool MayShareDescription(HeldDescriptor one, HeldDescriptor other) {
 }
 
 bool HasOneTable(HostPid process) {
-  auto threads = ThreadsOf(process);
-  return threads && std::ranges::all_of(*threads, [process](HostPid thread) {
-           return thread == process ||
-                  ::syscall(SYS_kcmp, Raw(process), Raw(thread), KCMP_FILES, 0,
-                            0) == 0;
-         });
+  auto has_it = [process](pid_t other) {
+    return other == Raw(process) ||
+           ::syscall(SYS_kcmp, Raw(process), other, KCMP_FILES, 0, 0) == 0;
+  };
+  const auto threads = ThreadsOf(process);
+  return threads &&
+         std::ranges::all_of(*threads, has_it,
+                             [](HostPid thread) { return Raw(thread); }) &&
+         !has_it(ParentOf(process)) &&
+         std::ranges::none_of(ChildrenOf(Raw(process)), has_it);
 }
 
 void SetPosition(HeldDescriptor file, std::int64_t position) {

@@ -17,7 +17,8 @@ struct HeldDescriptor {
 // kernel does not say.
 bool MayShareDescription(HeldDescriptor one, HeldDescriptor other);
 
-// Whether all threads of a process have one table of descriptors.
+// Whether all threads of a process have one table of descriptors, which neither
+// its parent nor a child has.
 bool HasOneTable(HostPid process);
 
 // As its own lseek(2) would. Nothing where it has no such file any more.

@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <memory>
+#include <sstream>
 
 #include <fmt/format.h>
 
@@ -41,6 +42,21 @@ Result<std::vector<HostPid>> ThreadsOf(HostPid pid) {
     return (a != pid) != (b != pid) ? a == pid : Raw(a) < Raw(b);
   });
   return found;
+}
+
+std::vector<pid_t> ChildrenOf(pid_t pid) {
+  std::vector<pid_t> children;
+  // Each thread has its own.
+  auto threads = ThreadsOf(HostPid{pid});
+  for (HostPid thread : threads.value_or(std::vector<HostPid>())) {
+    auto text =
+        ReadFile(fmt::format("/proc/{}/task/{}/children", pid, Raw(thread)));
+    std::istringstream stream(text ? *text : "");
+    for (pid_t child = 0; stream >> child;) {
+      children.push_back(child);
+    }
+  }
+  return children;
 }
 
 bool IsProcess(HostPid pid) {

@@ -13,6 +13,9 @@ namespace ssi {
 // while this looks, unless all are stopped.
 Result<std::vector<HostPid>> ThreadsOf(HostPid pid);
 
+// Of all its threads. Empty where the process is gone.
+std::vector<pid_t> ChildrenOf(pid_t pid);
+
 // Whether a number is a process's, not another thread's; also of one that is
 // still to be reaped.
 bool IsProcess(HostPid pid);

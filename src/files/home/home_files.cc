@@ -8,6 +8,7 @@
 #include "files/home/open_files.h"
 #include "files/home/process_names.h"
 #include "migration/image_wire.h"
+#include "process/descriptions.h"
 #include "proto/message.h"
 #include "proto/session_frames.h"
 #include "supervisor/file_use.h"
@@ -114,7 +115,8 @@ std::optional<SharedFile> HomeFiles::Offer(int number, Node node) {
     lent_->TellBegin(*file);
     return file;
   }
-  return LookAtDevice(pid, number);
+  auto device = LookAtDevice(pid, number);
+  return device && HasOneTable(pid) ? device : std::nullopt;
 }
 
 bool HomeFiles::TakesLate(proto::FrameType type) {

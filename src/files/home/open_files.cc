@@ -93,6 +93,18 @@ bool AwaitsEnd(HostPid other, HostPid pid) {
                   call->number == SYS_rt_sigsuspend);
 }
 
+// Descriptors that wait in one of its sockets can be of any of its files.
+bool HasSomeToReceive(HostPid pid) {
+  const Folder descriptors = FolderOfDescriptors(pid);
+  return std::ranges::any_of(NumbersIn(descriptors), [&](int number) {
+    if (!PathOf(descriptors, number).starts_with("socket:")) {
+      return false;
+    }
+    auto info = ReadFile(fmt::format("/proc/{}/fdinfo/{}", Raw(pid), number));
+    return info && StatusNumber(*info, "scm_fds").value_or(0) > 0;
+  });
+}
+
 // Leaves out what `other` has, too, and may use.
 void LeaveOut(HostPid pid, HostPid other, bool is_front,
               std::vector<SharedFile>& files) {
@@ -201,7 +213,7 @@ std::vector<SharedFile> FindOwnFiles(
       Add(pid, *std::move(file), files);
     }
   }
-  if (!files.empty() && !HasOneTable(pid)) {
+  if (!files.empty() && (!HasOneTable(pid) || HasSomeToReceive(pid))) {
     return {};
   }
   const auto others =

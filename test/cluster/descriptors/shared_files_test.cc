@@ -245,6 +245,32 @@ print syscall(8, $copy, 0, 1);  # lseek
   CHECK(result.out == "pos:\t10\n16");
 }
 
+TEST_CASE("a file that a program is sending to itself keeps one position",
+          "[sample]") {
+  SkipTestWithout("/usr/bin/python3");
+  const Shared shared;
+  Spawn spawn;
+  spawn.folder = shared.folder.path();
+  spawn.out = spawn.folder + "/out";
+  std::ofstream(spawn.folder + "/in") << std::string(100, 'x');
+  Job job(shared.cluster, {}, {"/usr/bin/python3", "-c", R"(
+import os, socket, time
+file = os.open('in', os.O_RDONLY)
+one, other = socket.socketpair()
+socket.send_fds(one, [b'x'], [file])
+os.mkdir('ready')
+while not os.path.exists('go'): time.sleep(0.02)
+os.read(socket.recv_fds(other, 1, 1)[1][0], 50)
+print(os.lseek(file, 0, os.SEEK_CUR)))"},
+          spawn);
+  REQUIRE(Eventually(
+      [&] { return std::filesystem::exists(spawn.folder + "/ready"); }, 60s));
+  REQUIRE((job.CommandPid() > 0 && job.MoveTo("n2")));
+  std::ofstream(spawn.folder + "/go") << "\n";
+  CHECK(Describe(job.front().Wait(60s)) == "exit 0");
+  CHECK(ReadAllOf(spawn.out) == "50\n");
+}
+
 // Opened before it leaves, and there; and in a child.
 TEST_CASE("devices that each node has are used where the program is",
           "[sample]") {
@@ -278,6 +304,27 @@ exit($child && wait && $?))";
     CHECK(CallsOf(process, "home", "read") < 200);
     CHECK(CallsOf(process, "home", "write") == 1);
   }
+}
+
+TEST_CASE("a device gives way to what a child puts into their common table",
+          "[sample]") {
+  const Shared home(Shared::By::kHome);
+  auto run = home.cluster.Ours(
+      {std::string(SSI_BIN_DIR) + "/ssirun", "--on", "n2", "perl", "-e", R"(
+open(my $file, '>', 'out') or die;
+pipe(my $from, my $to);
+if (syscall(56, 0x400 | 17, 0, 0, 0, 0) == 0) {  # clone(CLONE_FILES | SIGCHLD)
+  sysread($from, $_, 10);
+  syscall(33, fileno($file), $_ + 0);  # dup2
+  syscall(60, 0);  # exit
+}
+open(my $null, '>', '/dev/null') or die;
+syswrite($to, fileno($null));
+wait;
+syswrite($null, 'kept'))"});
+  run.folder = home.folder.path();
+  CHECK(RunToEnd(run).err == "");
+  CHECK(ReadAllOf(run.folder + "/out") == "kept");
 }
 
 // The kernel ends such a read at each stop, and only a signal may.
