@@ -231,6 +231,8 @@ class Deputy {
   void WatchEnd();
   void ReapUnknown();
   Status OnComeHome(std::span<const std::byte> payload);
+  Status OnFileFrame(const proto::FrameHeader& header,
+                     std::span<const std::byte> payload);
   void HearOfFiles();
   // `what` a process does not know, if anything, its job is told.
   void ReportUntold(const std::string& what) const;

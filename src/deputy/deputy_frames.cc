@@ -183,6 +183,11 @@ Status Deputy::HandleFrame(const proto::FrameHeader& header,
     }
     return {};
   }
+  return OnFileFrame(header, payload);
+}
+
+Status Deputy::OnFileFrame(const proto::FrameHeader& header,
+                           std::span<const std::byte> payload) {
   return process_.Away() || HomeFiles::TakesLate(header.type)
              ? process_.open_files->OnFrame(header, payload)
              : Status();  // kEnded, and what comes late

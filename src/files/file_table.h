@@ -47,7 +47,7 @@ class FileTable {
   // Some of what is here.
   struct Some {
     enum class Kind : std::uint8_t { kFile, kWithPosition, kAll };
-    Kind kind;
+    Kind kind = Kind::kAll;
     int number = -1;  // kFile: one of its numbers
   };
   static constexpr Some kWithPosition{Some::Kind::kWithPosition, -1};

@@ -195,6 +195,12 @@ bool Adoptions::GoesAway(const wire::Request& request) const {
 
 // What a person says of a process outlasts its supervisor.
 void Adoptions::NoteWish(pid_t pid, const wire::Request& request) {
+  const auto* job = jobs_.RegistrationOf(jobs_.JobOf(pid));
+  if (GoesAway(request)) {
+    asked_why_.erase(job != nullptr ? job->front() : pid);
+  } else if (job == nullptr && HeadOf(pid) == 0) {
+    asked_why_.insert(pid);
+  }
   if (request.has_steer()) {
     PastOf(pid).SetLocked(request.steer().locked());
     if (!request.steer().locked()) {
@@ -256,11 +262,7 @@ void Adoptions::Ask(pid_t pid, const wire::Request& request,
                       last ? "each one has ended" : last.error().message)));
     }
   };
-  const std::string job = jobs_.JobOf(pid);
-  if (const auto* its = jobs_.RegistrationOf(job); its && GoesAway(request)) {
-    asked_why_.erase(its->front());
-  }
-  if (!job.empty()) {
+  if (const std::string job = jobs_.JobOf(pid); !job.empty()) {
     jobs_.AskJob(
         job, request,
         [this, pid, request, respond, again](Result<wire::Response> response) {
@@ -274,9 +276,6 @@ void Adoptions::Ask(pid_t pid, const wire::Request& request,
   } else if (GoesAway(request) || request.has_why() ||
              request.has_checkpoint()) {
     const pid_t head = HeadOf(pid);
-    if (head == 0 && !GoesAway(request)) {
-      asked_why_.insert(pid);
-    }
     adopters_.Start(head != 0 ? head : pid, again);
   } else {
     respond(AnswerAtHome(pid, request));
