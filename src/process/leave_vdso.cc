@@ -3,6 +3,7 @@
 #include <signal.h>
 
 #include <array>
+#include <cerrno>
 #include <optional>
 #include <set>
 
@@ -55,6 +56,15 @@ struct Taken {
   std::optional<siginfo_t> trap;  // a SIGTRAP that was sent to the program
 };
 
+// No clock makes a call that a guest's filter stops: the program has put code
+// of its own there. The call is not made, and it faults.
+Status FaultInstead(const Tracee& tracee) {
+  SSI_ASSIGN(auto registers, tracee.GetRegisters());
+  registers.SkipCall(-ENOSYS);
+  registers.set_ip(RemoteAddr{0});
+  return tracee.SetRegisters(registers);
+}
+
 // Waits for the trap of a thread that was let go. False where it stopped for
 // something else. `go_on` lets it go again.
 template <typename GoOn>
@@ -76,6 +86,9 @@ Result<bool> AfterTrap(const Tracee& tracee, Taken& taken, const GoOn& go_on) {
     if (stop.kind == Stop::Kind::kSignal && stop.value != SIGSTOP) {
       // A bad pointer for the result: it faults again where it goes on.
       return false;
+    }
+    if (stop.kind == Stop::Kind::kSeccomp) {
+      SSI_TRY(FaultInstead(tracee));
     }
     taken.stop |= stop.kind == Stop::Kind::kSignal;
     SSI_TRY(go_on());

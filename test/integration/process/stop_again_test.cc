@@ -1,9 +1,15 @@
 #include "process/stop_again.h"
 
+#include <linux/filter.h>
+#include <linux/seccomp.h>
 #include <signal.h>
+#include <sys/prctl.h>
 #include <sys/syscall.h>
 #include <time.h>
 #include <unistd.h>
+
+#include <array>
+#include <cstddef>
 
 #include <catch2/catch.hpp>
 
@@ -167,6 +173,32 @@ TEST_CASE("single steps leave a SIGTRAP that waits alone") {
   CHECK(steps > 4);
   CHECK(child.Queues().Pends(SIGTRAP));
   CHECK(child.Queues().blocked == SignalBit(SIGTRAP));
+}
+
+// Until there is a tracer, the call fails.
+void EndPastFilter() {
+  static const bool filtered = [] {
+    std::array<sock_filter, 4> steps = {
+        {BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(seccomp_data, nr)),
+         BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SYS_exit_group, 0, 1),
+         BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_TRACE),
+         BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW)}};
+    const sock_fprog program{steps.size(), steps.data()};
+    return ::prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0 &&
+           ::syscall(SYS_seccomp, SECCOMP_SET_MODE_FILTER, 0, &program) == 0;
+  }();
+  ::syscall(SYS_exit_group, filtered ? 0 : 1);
+}
+
+TEST_CASE("single steps make no call that a filter stops") {
+  const test::TracedChild child(sigset_t{}, EndPastFilter);
+  const Tracee tracee = child.tracee();
+  REQUIRE(tracee.SetOptions(PTRACE_O_EXITKILL | PTRACE_O_TRACESECCOMP));
+  auto has_code = [&tracee](RemoteAddr /*address*/) {
+    return Raw(tracee.GetRegisters().value().ip()) != 0;
+  };
+  REQUIRE(StepWhile(tracee, has_code));
+  CHECK_FALSE(has_code({}));
 }
 
 void ReadClock() {
