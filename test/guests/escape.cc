@@ -366,7 +366,7 @@ std::string ResultOf(const Call& call, const std::array<long, 6>& arguments,
   if (call.row.name[0] == '~') {
     return "ok";
   }
-  constexpr long kGetppidOf32Bits = 64;
+  constexpr long kGetppidOf32Bits = kOldEntry + 64;
   if ((number == SYS_getppid || number == kGetppidOf32Bits) &&
       result == parent) {
     return "parent";  // which may lead the group, or not
