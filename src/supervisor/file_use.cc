@@ -39,6 +39,8 @@ FileUse UseOfCommand(const CallArgs& args) {
       return FileUse::kSetsFlags;
     case F_SETLEASE:
       return args[2] == F_UNLCK ? FileUse::kAtHome : FileUse::kLeases;
+    case F_NOTIFY:
+      return FileUse::kWatches;
     case F_GETFD:
     case F_SETFD:
     case F_GETFL:
@@ -151,6 +153,8 @@ std::string_view NameOf(FileUse use) {
       return "limits";
     case FileUse::kSteers:
       return "steers";
+    case FileUse::kWatches:
+      return "watches";
   }
   return "?";
 }

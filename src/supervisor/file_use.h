@@ -37,6 +37,7 @@ enum class FileUse : std::uint8_t {
   kReceives,  // descriptors of others, maybe
   kLimits,    // the size of files, maybe
   kSteers,    // how names are found: by which folder, mask and rights
+  kWatches,   // names: it is to hear of what is done to them
 
   // Of no row: what FileCallOf finds in a command.
   kSetsFlags,

@@ -87,6 +87,8 @@ void FileCalls::Follow(const Notification& call) {
   };
   if (does_.use == FileUse::kSteers) {
     names.BeginChange();
+  } else if (does_.use == FileUse::kWatches) {
+    names.LeaveToHome();  // home's kernel tells only of what is done there
   } else if (does_.use == FileUse::kCloses && does_.number >= 0) {
     forget(does_.number, does_.other);
   } else if (does_.use == FileUse::kCopies && does_.other >= 0) {

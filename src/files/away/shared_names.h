@@ -91,7 +91,7 @@ class SharedNames {
   void Copy(int number, int copy);
   // For a process that has the same now, and changes it for itself.
   [[nodiscard]] SharedNames ForChild() const;
-  // Somebody else can change all of it, too: one such change never ends.
+  // For good, as where somebody else can change all of it, too.
   void LeaveToHome() { BeginChange(); }
 
  private:

@@ -38,6 +38,14 @@ bool HasOwnFolder(HostPid pid) {
          !SharesFolderWith(pid, HostPid{ParentOf(pid)});
 }
 
+// Its kernel would not tell it of what it does to names on another node.
+bool WatchesNames(HostPid pid) {
+  return std::ranges::any_of(DescriptorsOf(pid), [pid](int number) {
+    const auto name = TargetOf(fmt::format("/proc/{}/fd/{}", Raw(pid), number));
+    return name == "anon_inode:inotify" || name == "anon_inode:[fanotify]";
+  });
+}
+
 // Names mean to it what they mean to us.
 bool SeesSameFiles(HostPid pid) {
   const std::string proc = fmt::format("/proc/{}", Raw(pid));
@@ -75,7 +83,8 @@ wire::Names DescribeNames(HostPid pid, const SharedFolders& folders) {
   const std::string proc = fmt::format("/proc/{}", Raw(pid));
   const auto status = ReadFile(proc + "/status");
   const auto umask = status ? StatusNumber(*status, "Umask", 8) : std::nullopt;
-  if (!umask || !SeesSameFiles(pid) || !HasOwnFolder(pid)) {
+  if (!umask || !SeesSameFiles(pid) || !HasOwnFolder(pid) ||
+      WatchesNames(pid)) {
     return names;
   }
   names.set_umask(static_cast<std::uint32_t>(*umask));

@@ -59,7 +59,7 @@ inline constexpr CallRow kFileCalls[] = {
         .With(Does::kAtHome),
     Home(235, "utimes", {kPath, In(32)}).With(Does::kAtHome),
     Home(253, "inotify_init", {}).With(kMakesFd),
-    Home(254, "inotify_add_watch", {kFd, kPath, kFlags}).With(Does::kAtHome),
+    Home(254, "inotify_add_watch", {kFd, kPath, kFlags}).With(Does::kWatches),
     Home(255, "inotify_rm_watch", {kFd, kInt}).With(Does::kAtHome),
     Home(257, "openat", {kDirFd, kPath, kFlags, kFlags}, kProcSelf)
         .With(kMakesFd)
@@ -89,7 +89,7 @@ inline constexpr CallRow kFileCalls[] = {
         .With(kMakesFd)
         .With(kFanotifyRules),
     Home(301, "fanotify_mark", {kFd, kFlags, kInt, kDirFd, kPath})
-        .With(Does::kAtHome),
+        .With(Does::kWatches),
     // The mount id is 4 bytes, or 8 with AT_HANDLE_MNT_ID_UNIQUE (6.12).
     Home(303, "name_to_handle_at",
          {kDirFd, kPath,

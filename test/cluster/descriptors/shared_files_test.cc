@@ -222,6 +222,22 @@ TEST_CASE("a file of home that stays as it is, is read where the program is",
   CHECK(CallsOf(StatsOf(folder + "/other"), "home", "read") >= 1000);
 }
 
+TEST_CASE("a program that watches a shared folder changes its names at home",
+          "[sample]") {
+  Shared shared;
+  auto run = shared.cluster.Ours({std::string(SSI_BIN_DIR) + "/ssirun", "--on",
+                                  "n2", "--stats", "stats", "perl", "-e", R"(
+mkdir "there-$_" for 1 .. 1000;
+my $folder = '.';
+syscall(254, syscall(253), $folder, 0x100) > 0 or die;  # inotify, IN_CREATE
+mkdir "home-$_" for 1 .. 2000)"});
+  run.folder = shared.folder.path();
+  CHECK(RunToEnd(run).err == "");
+  const auto process = StatsOf(run.folder + "/stats");
+  CHECK(CallsOf(process, "shared file", "mkdir") > 0);
+  CHECK(CallsOf(process, "home", "mkdir") >= 2000);
+}
+
 // By a copy that home makes, and by a name in /proc.
 TEST_CASE("where a shared file stands is seen by all ways", "[sample]") {
   Shared shared;
