@@ -1,12 +1,14 @@
 """What names cost a process that is away, in a folder that both nodes see."""
 import subprocess
+import sys
 
 from starts import spawn
 
 FILES = 500
 STATS = 10_000
 LOOK = f"""
-import json, os, time
+import json, os, sys, time
+os.chdir(sys.argv[1])
 begin = time.perf_counter_ns()
 for i in range({STATS}):
     os.stat('file')
@@ -17,7 +19,7 @@ print(json.dumps(dict(ns=(time.perf_counter_ns() - begin) / {STATS})))
 def measure(bench, folder, far):
     prepare(folder)
     ssirun = bench.ssirun("--on", "n2", "--dfsa", folder)
-    looks(bench, folder, far, ssirun)
+    looks(bench, folder, far)
     programs(bench, folder, far, ssirun)
 
 
@@ -36,15 +38,14 @@ def prepare(folder):
     (folder / "file").touch()
 
 
-def looks(bench, folder, far, ssirun):
-    look = ["env", "-C", folder, "python3", "-I", "-c", LOOK]
-    ways = {"native": lambda: bench.json(look, bench.away_cpu),
-            "ours": lambda: bench.json([*ssirun, *look]),
-            "by calls": lambda: bench.json(
-                [*bench.ssirun("--on", "n2", "--no-dfsa"), *look])}
+def looks(bench, folder, far):
+    # Not by env: what a program executes away begins at home.
+    look = [sys.executable, "-I", "-c", LOOK]
+    ways = {"native": lambda: bench.json([*look, folder], bench.away_cpu),
+            "ours": lambda: bench.away("--dfsa", folder, *look, folder),
+            "by calls": lambda: bench.away("--no-dfsa", *look, folder)}
     if far:
-        there = ["env", "-C", far, *look[3:]]
-        ways["sshfs"] = lambda: bench.json(there, bench.away_cpu)
+        ways["sshfs"] = lambda: bench.json([*look, far], bench.away_cpu)
     for name, found in bench.in_turns(ways):
         bench.sample(f"stat {name}", found["ns"] / 1e3)
     native = bench.median("stat native")
