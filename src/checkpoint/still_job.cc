@@ -95,7 +95,8 @@ bool IsStill(HostPid process) {
 
 bool StillJob::StopMore(HostPid root) {
   bool found = false;
-  for (HostPid pid : TreeBelow(root)) {
+  const std::vector<HostPid> tree = TreeBelow(root);
+  for (HostPid pid : tree) {
     const bool awaited = IsAwaitedByParent(pid);
     if (!awaited && IsStill(pid)) {
       continue;
@@ -110,7 +111,8 @@ bool StillJob::StopMore(HostPid root) {
       stopped_.push_back(pid);
     }
   }
-  return found;
+  // One may have forked since they were listed, and then stopped.
+  return found || TreeBelow(root) != tree;
 }
 
 Result<StillJob> StillJob::Stop(HostPid root, std::chrono::seconds limit) {
