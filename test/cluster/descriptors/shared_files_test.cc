@@ -10,10 +10,9 @@
 #include <fstream>
 
 #include <catch2/catch.hpp>
-#include <google/protobuf/util/json_util.h>
 
+#include "cluster/descriptors/shared.h"
 #include "cluster/signals/subject.h"
-#include "proto/control.pb.h"
 
 namespace ssi::test {
 namespace {
@@ -21,18 +20,6 @@ namespace {
 using namespace std::chrono_literals;
 
 const std::string kSteps = std::string(SSI_GUEST_DIR) + "/file_steps";
-
-// A cluster, and a folder that all its nodes see, or home alone.
-struct Shared {
-  enum class By : std::uint8_t { kAll, kHome };
-  explicit Shared(By by = By::kAll)
-      : cluster(3, by == By::kAll
-                       ? std::vector<std::string>{"--shared", folder.path()}
-                       : std::vector<std::string>()) {}
-  TemporaryFolder folder;
-  Cluster cluster;
-  bool mostly_reads = false;  // the steps: what is just read, home lends
-};
 
 struct Steps {
   StepLog log;
@@ -94,28 +81,6 @@ TEST_CASE("random steps on files of home, 50000 of them") {
     CheckSteps(home, Mode::kAway, seed, 5000);
     CheckSteps(home, Mode::kHopping, seed, 5000);
   }
-}
-
-// Of a job with one process.
-wire::ProcessStats StatsOf(const std::string& file) {
-  wire::JobStats stats;
-  REQUIRE(google::protobuf::util::JsonStringToMessage(ReadAllOf(file), &stats)
-              .ok());
-  REQUIRE(stats.processes_size() == 1);
-  return stats.processes(0);
-}
-
-// `name`: of one kind; empty: of all.
-std::uint64_t CallsOf(const wire::ProcessStats& process,
-                      const std::string& of_class,
-                      const std::string& name = "") {
-  std::uint64_t count = 0;
-  for (const auto& call : process.calls()) {
-    const bool meant =
-        call.class_() == of_class && (name.empty() || call.name() == name);
-    count += meant ? call.count() : 0;
-  }
-  return count;
 }
 
 TEST_CASE("a program that goes on with a file that it has opened away",
@@ -242,8 +207,8 @@ mkdir "home-$_" for 1 .. 2000)"});
 TEST_CASE("where a shared file stands is seen by all ways", "[sample]") {
   Shared shared;
   std::ofstream(shared.folder.path() + "/in") << std::string(100, 'x');
-  auto run = shared.cluster.Ours(
-      {std::string(SSI_BIN_DIR) + "/ssirun", "--on", "n2", "perl", "-e", R"(
+  auto run = shared.cluster.Ours({std::string(SSI_BIN_DIR) + "/ssirun", "--on",
+                                  "n2", "--stats", "stats", "perl", "-e", R"(
 open(my $in, '<', 'in') or die;
 sysread($in, $_, 10);
 chdir '/proc/self/fdinfo';
@@ -259,6 +224,7 @@ print syscall(8, $copy, 0, 1);  # lseek
   const auto result = RunToEnd(run);
   CHECK(result.err == "");
   CHECK(result.out == "pos:\t10\n16");
+  CHECK(CallsOf(StatsOf(run.folder + "/stats"), "shared file", "read") >= 2);
 }
 
 TEST_CASE("a file that a program is sending to itself keeps one position",
@@ -285,79 +251,6 @@ print(os.lseek(file, 0, os.SEEK_CUR)))"},
   std::ofstream(spawn.folder + "/go") << "\n";
   CHECK(Describe(job.front().Wait(60s)) == "exit 0");
   CHECK(ReadAllOf(spawn.out) == "50\n");
-}
-
-// Opened before it leaves, and there; and in a child.
-TEST_CASE("devices that each node has are used where the program is",
-          "[sample]") {
-  Shared home(Shared::By::kHome);
-  constexpr const char* kUse = R"(
-open(my $zero, '<', '/dev/zero') and open(my $random, '<', '/dev/urandom') and
-  open(my $full, '>', '/dev/full') or die;
-my $child = fork;
-for (1 .. 1000) {
-  sysread($zero, my $zeros, 8) == 8 and sysread($random, my $noise, 8) == 8 or die;
-  $zeros eq "\0" x 8 and $noise ne $zeros or die;
-  !syswrite($full, 'x') and $!{ENOSPC} and syswrite(STDOUT, 'x') == 1 or die;
-}
-open(STDOUT, '>>', 'out') and syswrite(STDOUT, 'written ');
-exit($child && wait && $?))";
-  auto run = home.cluster.Ours({std::string(SSI_BIN_DIR) + "/ssirun", "--on",
-                                "n2", "--stats", "stats", "perl", "-e", kUse});
-  run.folder = home.folder.path();
-  run.out = "/dev/null";
-  run.err = run.folder + "/err";
-  CHECK(Describe(Child(run).Wait(60s)) == "exit 0");
-  CHECK(ReadAllOf(run.err) == "");
-  CHECK(ReadAllOf(run.folder + "/out") == "written written ");
-  wire::JobStats stats;
-  REQUIRE(google::protobuf::util::JsonStringToMessage(
-              ReadAllOf(run.folder + "/stats"), &stats)
-              .ok());
-  REQUIRE(stats.processes_size() == 2);
-  for (const auto& process : stats.processes()) {
-    CHECK(CallsOf(process, "shared file", "read") >= 2000);
-    CHECK(CallsOf(process, "home", "read") < 200);
-    CHECK(CallsOf(process, "home", "write") == 1);
-  }
-}
-
-TEST_CASE("a device gives way to what a child puts into their common table",
-          "[sample]") {
-  const Shared home(Shared::By::kHome);
-  auto run = home.cluster.Ours(
-      {std::string(SSI_BIN_DIR) + "/ssirun", "--on", "n2", "perl", "-e", R"(
-open(my $file, '>', 'out') or die;
-pipe(my $from, my $to);
-if (syscall(56, 0x400 | 17, 0, 0, 0, 0) == 0) {  # clone(CLONE_FILES | SIGCHLD)
-  sysread($from, $_, 10);
-  syscall(33, fileno($file), $_ + 0);  # dup2
-  syscall(60, 0);  # exit
-}
-open(my $null, '>', '/dev/null') or die;
-syswrite($to, fileno($null));
-wait;
-syswrite($null, 'kept'))"});
-  run.folder = home.folder.path();
-  CHECK(RunToEnd(run).err == "");
-  CHECK(ReadAllOf(run.folder + "/out") == "kept");
-}
-
-// The kernel ends such a read at each stop, and only a signal may.
-TEST_CASE("a long read of /dev/zero is whole, though the program moves",
-          "[sample]") {
-  const Shared home(Shared::By::kHome);
-  Spawn spawn;
-  spawn.folder = home.folder.path();
-  Subject subject(&home.cluster, Mode::kHopping, {"perl", "-e", R"(
-open(my $zero, '<', '/dev/zero') or die;
-sysread($zero, $_, 4e6) == 4e6 or die length until -e 'go')"},
-                  spawn);
-  CHECK(Eventually(
-      [&] { return subject.hops() >= 8 || !subject.child().Runs(); }, 60s));
-  std::ofstream(spawn.folder + "/go") << "\n";
-  CHECK(Describe(subject.End()) == "exit 0");
-  CHECK(subject.err() == "");
 }
 
 // The first one is home's after a fork, the second one is read on n2.

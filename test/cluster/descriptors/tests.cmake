@@ -5,7 +5,8 @@ ssi_test(descriptor_steps_test LABEL cluster TIMEOUT 300
 add_dependencies(descriptor_steps_test ssid ssirun ssictl)
 ssi_guest(file_steps)
 ssi_test(shared_files_test LABEL cluster TIMEOUT 300
-  SOURCES cluster/descriptors/shared_files_test.cc cluster/signals/subject.cc
+  SOURCES cluster/descriptors/devices_test.cc
+          cluster/descriptors/shared_files_test.cc cluster/signals/subject.cc
   DEPS ssi_test_support ssi::proto GUESTS file_steps)
 add_dependencies(shared_files_test ssid ssirun ssictl)
 ssi_guest(name_steps)
