@@ -14,7 +14,7 @@
 #include "base/standard_streams.h"
 #include "command_line.h"
 #include "compat/mosix.h"
-#include "node/control_client.h"
+#include "node/control/control_client.h"
 
 namespace {
 

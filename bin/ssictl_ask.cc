@@ -7,7 +7,7 @@
 #include "base/files.h"
 #include "base/paths.h"
 #include "command_line.h"
-#include "node/control_client.h"
+#include "node/control/control_client.h"
 
 namespace ssi {
 

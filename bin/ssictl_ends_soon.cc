@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "base/paths.h"
-#include "node/control_client.h"
+#include "node/control/control_client.h"
 #include "ssictl_ask.h"
 #include "up/allocation.h"
 

@@ -11,8 +11,8 @@
 
 #include "base/paths.h"
 #include "command_line.h"
-#include "node/control_client.h"
-#include "node/printing.h"
+#include "node/control/control_client.h"
+#include "node/control/printing.h"
 #include "ssictl_ask.h"
 
 namespace ssi {

@@ -10,7 +10,7 @@
 #include "base/ask_program.h"
 #include "base/paths.h"
 #include "mfs/mount.h"
-#include "node/control_client.h"
+#include "node/control/control_client.h"
 #include "ssictl_ask.h"
 
 namespace ssi {

@@ -15,7 +15,7 @@
 
 #include "balancer/switches.h"
 #include "base/paths.h"
-#include "node/control_client.h"
+#include "node/control/control_client.h"
 #include "ssictl_ask.h"
 #include "stand_in/yama.h"
 #include "up/start_ssid.h"

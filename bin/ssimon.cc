@@ -13,7 +13,7 @@
 #include "command_line.h"
 #include "monitor/monitor.h"
 #include "monitor/screen.h"
-#include "node/printing.h"
+#include "node/control/printing.h"
 #include "proto/monitor.pb.h"
 
 namespace {

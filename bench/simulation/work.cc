@@ -179,7 +179,7 @@ std::vector<ProcessView> Work::ViewProcesses(Index home) {
 }
 
 void Work::Look(Index home) {
-  constexpr double kNew = 0.6;  // as in src/node/load_meter.cc
+  constexpr double kNew = 0.6;  // as in src/node/hosting/load_meter.cc
   Node& node = nodes_[home];
   node.runnable +=
       (static_cast<double>(node.guests.size()) - node.runnable) * kNew;

@@ -12,7 +12,7 @@ namespace ssi::balancer {
 namespace {
 
 // The loads are averages of which 0.6 is new twice a second
-// (node/load_meter.h): of a change, so much later 1/e is missing. Less
+// (node/hosting/load_meter.h): of a change, so much later 1/e is missing. Less
 // correction sends too much at once, and more sends it back.
 constexpr Nanos kAverage = std::chrono::milliseconds(700);
 // Loads as old as that are of nodes that were not heard of since.

@@ -10,7 +10,7 @@
 namespace ssi::balancer {
 
 // What of a node's CPUs its guests have beside its owner's programs: these go
-// first, but for a tenth (remote/cpu_share.h).
+// first, but for a tenth (remote/sandbox/cpu_share.h).
 double CpusForGuests(double cpus, double owner);
 
 // Owner:   one decision, which keeps what it is given.

@@ -1,12 +1,12 @@
 # The init of a job's space: freestanding, embedded below.
-add_executable(job_init job_init.S)
+add_executable(job_init space/job_init.S)
 target_link_options(job_init PRIVATE
   -nostdlib -static -no-pie -Wl,--build-id=none -Wl,-z,noexecstack -s)
 set_target_properties(job_init PROPERTIES
   RUNTIME_OUTPUT_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR})
 
 # What criu loads, embedded below; it is no part of our programs.
-add_library(hidden_areas MODULE hidden_areas_module.cc)
+add_library(hidden_areas MODULE criu/hidden_areas_module.cc)
 target_link_libraries(hidden_areas PRIVATE ssi_flags)
 target_compile_options(hidden_areas PRIVATE
   -fno-exceptions -fno-rtti -fvisibility=hidden)
@@ -32,85 +32,85 @@ protobuf_generate(TARGET ssi_checkpoint_messages LANGUAGE cpp
 
 ssi_library(checkpoint COLD
   SOURCES
-    adopted_strays.cc
+    processes/adopted_strays.cc
     checkpoint.cc
-    compressor.cc
-    connections.cc
-    conversion_plan.cc
-    conversions.cc
-    copy_file.cc
-    criu_client.cc
-    criu_messages.cc
-    draft.cc
-    early_look.cc
-    find_criu.cc
-    find_files.cc
-    folder_contents.cc
-    folders.cc
-    fork_into.cc
-    held_locks.cc
-    held_process.cc
-    hidden_areas.cc
-    hidden_areas_blob.S
-    hidden_ends.cc
+    store/compressor.cc
+    sockets/connections.cc
+    memory/conversion_plan.cc
+    memory/conversions.cc
+    files/copy_file.cc
+    criu/criu_client.cc
+    criu/criu_messages.cc
+    store/draft.cc
+    files/early_look.cc
+    criu/find_criu.cc
+    files/find_files.cc
+    files/folder_contents.cc
+    store/folders.cc
+    space/fork_into.cc
+    files/held_locks.cc
+    processes/held_process.cc
+    criu/hidden_areas.cc
+    criu/hidden_areas_blob.S
+    processes/hidden_ends.cc
     hindrances.cc
-    job_files.cc
-    job_init_blob.S
-    job_space.cc
-    keeper.cc
-    keeper_code.S
-    kept_answers.cc
-    kept_programs.cc
-    large_areas.cc
-    last_sleep.cc
-    late_pages.cc
-    lent_leases.cc
+    files/job_files.cc
+    space/job_init_blob.S
+    space/job_space.cc
+    memory/keeper.cc
+    memory/keeper_code.S
+    criu/kept_answers.cc
+    files/kept_programs.cc
+    memory/large_areas.cc
+    processes/last_sleep.cc
+    memory/late_pages.cc
+    files/lent_leases.cc
     machine.cc
     manifest.cc
-    memory_frames.cc
-    memory_receiver.cc
-    memory_sender.cc
-    memory_store.cc
-    needed_files.cc
-    other_entries.cc
-    other_writers.cc
-    own_terminals.cc
-    own_variable.cc
-    packing.cc
-    pagemap.cc
-    prepared_dump.cc
-    prepared_restore.cc
-    process_facts.cc
-    process_tree.cc
-    pump.cc
+    memory/memory_frames.cc
+    memory/memory_receiver.cc
+    memory/memory_sender.cc
+    memory/memory_store.cc
+    files/needed_files.cc
+    files/other_entries.cc
+    files/other_writers.cc
+    streams/own_terminals.cc
+    criu/own_variable.cc
+    store/packing.cc
+    criu/pagemap.cc
+    criu/prepared_dump.cc
+    criu/prepared_restore.cc
+    processes/process_facts.cc
+    processes/process_tree.cc
+    streams/pump.cc
     restart.cc
-    roll_back.cc
-    running_copy.cc
-    save_files.cc
-    saved_streams.cc
-    scratch_folder.cc
-    settled_streams.cc
-    shown_programs.cc
-    space_clocks.cc
-    space_place.cc
-    still_job.cc
-    stop_notices.cc
-    store.cc
-    streams.cc
-    tcp_bytes.cc
-    tcp_connect.cc
-    tcp_join.cc
-    tcp_ports.cc
-    tcp_save.cc
-    tcp_socket.cc
-    terminal.cc
-    timed_waits.cc
+    files/roll_back.cc
+    store/running_copy.cc
+    files/save_files.cc
+    streams/saved_streams.cc
+    store/scratch_folder.cc
+    streams/settled_streams.cc
+    files/shown_programs.cc
+    space/space_clocks.cc
+    space/space_place.cc
+    processes/still_job.cc
+    processes/stop_notices.cc
+    store/store.cc
+    streams/streams.cc
+    sockets/tcp_bytes.cc
+    sockets/tcp_connect.cc
+    sockets/tcp_join.cc
+    sockets/tcp_ports.cc
+    sockets/tcp_save.cc
+    sockets/tcp_socket.cc
+    streams/terminal.cc
+    processes/timed_waits.cc
     trial.cc
   DEPS ssi::base ssi::checkpoint_messages ssi::fs ssi::process PkgConfig::libzstd)
-set_source_files_properties(job_init_blob.S PROPERTIES
+set_source_files_properties(space/job_init_blob.S PROPERTIES
   COMPILE_DEFINITIONS "SSI_JOB_INIT=\"${CMAKE_CURRENT_BINARY_DIR}/job_init\""
   OBJECT_DEPENDS ${CMAKE_CURRENT_BINARY_DIR}/job_init)
-set_source_files_properties(hidden_areas_blob.S PROPERTIES
+set_source_files_properties(criu/hidden_areas_blob.S PROPERTIES
   COMPILE_DEFINITIONS
     "SSI_HIDDEN_AREAS=\"${CMAKE_CURRENT_BINARY_DIR}/hidden_areas.so\""
   OBJECT_DEPENDS ${CMAKE_CURRENT_BINARY_DIR}/hidden_areas.so)

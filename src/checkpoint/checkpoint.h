@@ -21,15 +21,15 @@
 
 #include "base/ids.h"
 #include "base/result.h"
-#include "checkpoint/draft.h"
-#include "checkpoint/job_place.h"
-#include "checkpoint/late_pages.h"
+#include "checkpoint/criu/prepared_dump.h"
+#include "checkpoint/files/save_files.h"
 #include "checkpoint/manifest.pb.h"
-#include "checkpoint/memory_sender.h"
-#include "checkpoint/prepared_dump.h"
-#include "checkpoint/save_files.h"
-#include "checkpoint/saved_streams.h"
-#include "checkpoint/store.h"
+#include "checkpoint/memory/late_pages.h"
+#include "checkpoint/memory/memory_sender.h"
+#include "checkpoint/space/job_place.h"
+#include "checkpoint/store/draft.h"
+#include "checkpoint/store/store.h"
+#include "checkpoint/streams/saved_streams.h"
 
 namespace ssi::checkpoint {
 

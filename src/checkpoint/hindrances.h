@@ -7,8 +7,8 @@
 
 #include "base/ids.h"
 #include "base/result.h"
-#include "checkpoint/connections.h"
-#include "checkpoint/process_facts.h"
+#include "checkpoint/processes/process_facts.h"
+#include "checkpoint/sockets/connections.h"
 
 namespace ssi::checkpoint {
 

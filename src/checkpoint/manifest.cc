@@ -3,7 +3,7 @@
 #include <array>
 
 #include "base/files.h"
-#include "checkpoint/hex.h"
+#include "checkpoint/store/hex.h"
 #include "fs/file_hash.h"
 
 namespace ssi::checkpoint {

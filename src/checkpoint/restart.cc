@@ -7,17 +7,17 @@
 #include <filesystem>
 
 #include "base/clock.h"
-#include "checkpoint/conversions.h"
-#include "checkpoint/copy_file.h"
-#include "checkpoint/folders.h"
-#include "checkpoint/lent_leases.h"
+#include "checkpoint/criu/prepared_restore.h"
+#include "checkpoint/files/copy_file.h"
+#include "checkpoint/files/lent_leases.h"
+#include "checkpoint/files/shown_programs.h"
 #include "checkpoint/machine.h"
-#include "checkpoint/own_terminals.h"
-#include "checkpoint/packing.h"
-#include "checkpoint/prepared_restore.h"
-#include "checkpoint/shown_programs.h"
-#include "checkpoint/tcp_join.h"
-#include "checkpoint/timed_waits.h"
+#include "checkpoint/memory/conversions.h"
+#include "checkpoint/processes/timed_waits.h"
+#include "checkpoint/sockets/tcp_join.h"
+#include "checkpoint/store/folders.h"
+#include "checkpoint/store/packing.h"
+#include "checkpoint/streams/own_terminals.h"
 
 namespace ssi::checkpoint {
 

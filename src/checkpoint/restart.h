@@ -14,10 +14,10 @@
 
 #include "base/ids.h"
 #include "base/result.h"
-#include "checkpoint/criu_client.h"
-#include "checkpoint/job_place.h"
+#include "checkpoint/criu/criu_client.h"
 #include "checkpoint/manifest.pb.h"
-#include "checkpoint/store.h"
+#include "checkpoint/space/job_place.h"
+#include "checkpoint/store/store.h"
 
 namespace ssi::checkpoint {
 

@@ -15,12 +15,12 @@
 
 #include "base/unique_fd.h"
 #include "checkpoint/checkpoint.h"
-#include "checkpoint/job_space.h"
-#include "checkpoint/kept_answers.h"
+#include "checkpoint/criu/kept_answers.h"
+#include "checkpoint/processes/still_job.h"
 #include "checkpoint/restart.h"
-#include "checkpoint/scratch_folder.h"
-#include "checkpoint/space_place.h"
-#include "checkpoint/still_job.h"
+#include "checkpoint/space/job_space.h"
+#include "checkpoint/space/space_place.h"
+#include "checkpoint/store/scratch_folder.h"
 
 namespace ssi::checkpoint {
 

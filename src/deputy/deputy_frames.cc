@@ -135,8 +135,8 @@ Status Deputy::HandleFrame(const proto::FrameHeader& header,
       places_.loop.Came();
       return OnCall(*thread, header, payload);
     }
-    if (header.type == session::kTold) {
-      return thread->calls.OnTold(
+    if (header.type == session::kChange) {
+      return thread->calls.OnChange(
           header.id, (header.flags & session::kAnswerWanted) != 0, payload);
     }
     if (header.type == session::kCancel) {

@@ -38,7 +38,7 @@ void Deputy::LetGoOfWaits(std::map<HostPid, WaitLeft>& waits) {
 }
 
 void Deputy::OnHeldStop(const Tracee& tracee, const Stop& stop) {
-  Found& found = process_.found;
+  TracedAtHome& found = process_.found;
   auto wait = found.waits.find(tracee.pid());
   auto over = wait != found.waits.end()
                   ? wait->second.OnStop(tracee, stop, places_.clock.Monotonic())

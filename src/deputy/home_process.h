@@ -70,7 +70,7 @@ struct HomeProcess {
   // Threads that are traced at home otherwise. Those that run are let go at
   // their next stop, unless they are frozen before: a freeze was given up
   // because they did not stop in time, or one of them was traced alone.
-  Found found;
+  TracedAtHome found;
 
   // While it is away.
   std::optional<CpuTimerWatch> cpu_timers;

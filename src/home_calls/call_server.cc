@@ -294,22 +294,23 @@ void CallServer::FinishRestart(std::int64_t result) {
   Reply(call_.id, reply);
 }
 
-Status CallServer::OnTold(std::uint64_t id, bool answer,
-                          std::span<const std::byte> payload) {
-  Told told;
-  if (payload.size() != sizeof told) {
+Status CallServer::OnChange(std::uint64_t id, bool answer,
+                            std::span<const std::byte> payload) {
+  Change change;
+  if (payload.size() != sizeof change) {
     return Fail(ErrorCode::kProtocol, "told {} bytes", payload.size());
   }
-  std::memcpy(&told, payload.data(), sizeof told);
-  if (told.kind == Told::Kind::kPosition) {
+  std::memcpy(&change, payload.data(), sizeof change);
+  if (change.kind == Change::Kind::kPosition) {
     // Not by the agent: other threads' calls may be next.
-    SetPosition({process_, static_cast<int>(told.descriptor)}, told.position);
+    SetPosition({process_, static_cast<int>(change.descriptor)},
+                change.position);
     return {};
   }
-  bool known = told.kind == Told::Kind::kMask ||
-               told.kind == Told::Kind::kClose ||
-               (told.kind == Told::Kind::kAction && told.signal >= 1 &&
-                told.signal <= kSignalCount);
+  bool known = change.kind == Change::Kind::kMask ||
+               change.kind == Change::Kind::kClose ||
+               (change.kind == Change::Kind::kAction && change.signal >= 1 &&
+                change.signal <= kSignalCount);
   if (!known) {
     return Fail(ErrorCode::kProtocol, "told something unknown");
   }
@@ -320,48 +321,48 @@ Status CallServer::OnTold(std::uint64_t id, bool answer,
     Reply(id, later);
     return {};
   }
-  auto job = std::make_unique<ToldJob>(*this, told);
+  auto job = std::make_unique<ChangeJob>(*this, change);
   job->id = id;
   job->answer = answer;
-  ToldJob& submitted = *job;
-  told_.push_back(std::move(job));
+  ChangeJob& submitted = *job;
+  changes_.push_back(std::move(job));
   agent_.Submit(submitted);
   return {};
 }
 
-std::size_t CallServer::ToldJob::Prepare(AgentWindow& window) {
+std::size_t CallServer::ChangeJob::Prepare(AgentWindow& window) {
   auto at = window.remote_data();
-  if (told.kind == Told::Kind::kMask) {
-    server.signals_.mask = told.mask & ~kNeverBlocked;
-    std::memcpy(window.data().data(), &told.mask, sizeof told.mask);
+  if (change.kind == Change::Kind::kMask) {
+    server.signals_.mask = change.mask & ~kNeverBlocked;
+    std::memcpy(window.data().data(), &change.mask, sizeof change.mask);
     window.calls()[0] = {
         SYS_rt_sigprocmask, {SIG_SETMASK, Raw(at), 0, kSigsetSize}, 0};
     return 1;
   }
-  if (told.kind == Told::Kind::kClose) {
+  if (change.kind == Change::Kind::kClose) {
     window.calls()[0] = {
-        SYS_close, {static_cast<std::uint64_t>(told.descriptor)}, 0};
+        SYS_close, {static_cast<std::uint64_t>(change.descriptor)}, 0};
     return 1;
   }
-  if (!server.signals_.process.SetAction(told.signal, told.action)) {
+  if (!server.signals_.process.SetAction(change.signal, change.action)) {
     return 0;
   }
-  std::memcpy(window.data().data(), &told.action, sizeof told.action);
+  std::memcpy(window.data().data(), &change.action, sizeof change.action);
   window.calls()[0] = {
       SYS_rt_sigaction,
-      {static_cast<std::uint64_t>(told.signal), Raw(at), 0, kSigsetSize},
+      {static_cast<std::uint64_t>(change.signal), Raw(at), 0, kSigsetSize},
       0};
   return 1;
 }
 
-void CallServer::ToldJob::Finished(AgentWindow&) {
+void CallServer::ChangeJob::Finished(AgentWindow&) {
   CallServer& owner = server;
   bool awaited = answer;
   if (awaited) {
     CallReply reply;
     owner.Reply(id, reply);
   }
-  std::erase_if(owner.told_,
+  std::erase_if(owner.changes_,
                 [this](const auto& job) { return job.get() == this; });
   if (awaited) {
     owner.hooks_.mask_set();
@@ -369,7 +370,7 @@ void CallServer::ToldJob::Finished(AgentWindow&) {
 }
 
 bool CallServer::SettingMask() const {
-  return std::any_of(told_.begin(), told_.end(),
+  return std::any_of(changes_.begin(), changes_.end(),
                      [](const auto& job) { return job->answer; });
 }
 

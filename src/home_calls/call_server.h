@@ -17,12 +17,12 @@
 #include "home_calls/own_file_calls.h"
 #include "home_calls/sent_signals.h"
 #include "home_calls/timer_calls.h"
+#include "process/change.h"
 #include "process/image.h"
 #include "process/kernel.h"
 #include "process/memory.h"
 #include "process/registers.h"
 #include "process/signal_state.h"
-#include "process/told.h"
 #include "supervisor/args.h"
 
 namespace ssi {
@@ -70,8 +70,8 @@ class CallServer {
   // `following`: carries on what an earlier call began.
   Status OnCall(std::uint64_t id, bool following,
                 std::span<const std::byte> payload);
-  Status OnTold(std::uint64_t id, bool answer,
-                std::span<const std::byte> payload);
+  Status OnChange(std::uint64_t id, bool answer,
+                  std::span<const std::byte> payload);
 
   // The call `id` is in the agent, or waits to be.
   [[nodiscard]] bool HasCall(std::uint64_t id) const {
@@ -141,14 +141,14 @@ class CallServer {
     supervisor::CallReply reply;
     std::vector<std::byte> restart_bytes;
   };
-  struct ToldJob final : AgentJob {
-    ToldJob(CallServer& owner, const Told& change)
-        : server(owner), told(change) {}
+  struct ChangeJob final : AgentJob {
+    ChangeJob(CallServer& owner, const Change& what)
+        : server(owner), change(what) {}
     std::size_t Prepare(AgentWindow& window) override;
     void Finished(AgentWindow& window) override;
 
     CallServer& server;
-    Told told;
+    Change change;
     std::uint64_t id = 0;
     bool answer = false;
   };
@@ -169,7 +169,7 @@ class CallServer {
   ChildUsage& children_;
   Hooks hooks_;
   CallJob call_;
-  std::vector<std::unique_ptr<ToldJob>> told_;
+  std::vector<std::unique_ptr<ChangeJob>> changes_;
   bool held_ = false;
   bool waits_unmade_ = false;  // call_ came while held
   std::optional<std::uint64_t> taken_back_;

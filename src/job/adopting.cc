@@ -14,6 +14,7 @@
 #include "base/log.h"
 #include "base/paths.h"
 #include "base/reserve.h"
+#include "job/home_supervisor.h"
 #include "process/stat_fields.h"
 #include "process/threads.h"
 
@@ -37,7 +38,7 @@ int Supervise(const JobOptions& options, Launch launch,
   RaiseFileLimit();
   KeepReserve();
   Loop loop;
-  Job job(loop, options, UniqueFd());
+  HomeSupervisor job(loop, options, UniqueFd());
   const Loop::Work work(loop);
   if (auto failed = job.Start(std::move(launch))) {
     return *failed;

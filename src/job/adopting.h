@@ -5,7 +5,7 @@
 
 #include <sys/types.h>
 
-#include "job/job.h"
+#include "job/job_options.h"
 
 namespace ssi {
 

@@ -13,7 +13,7 @@
 
 #include "base/clock.h"
 #include "base/files.h"
-#include "checkpoint/folders.h"
+#include "checkpoint/store/folders.h"
 #include "proto/whole.pb.h"
 
 namespace ssi {

@@ -40,7 +40,8 @@ struct FrontMessage {
     // user. Value: a number for the answer.
     kSettle = 15,
     // It has; value: that number. The job's streams follow as text
-    // (checkpoint/settled_streams.h), and as a descriptor what it has not read
+    // (checkpoint/streams/settled_streams.h), and as a descriptor what it has
+    // not read
     // of its input.
     kSettled = 16,
     // For the relay: the job has a new checkpoint, of when it was last settled;

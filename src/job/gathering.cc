@@ -80,7 +80,8 @@ void Gathering::Look() {
 
 void Gathering::Call(Deputy& deputy) {
   const HostPid pid = deputy.pid();
-  // What is traced at home only ends a call there (Found); but a wait may last.
+  // What is traced at home only ends a call there (TracedAtHome); but a wait
+  // may last.
   if (IsHome(deputy)) {
     deputy.LetGoOfWaits(waits_);
     return;

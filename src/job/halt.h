@@ -10,8 +10,8 @@
 #include "base/ids.h"
 #include "base/loop.h"
 #include "base/result.h"
-#include "checkpoint/saved_streams.h"
-#include "checkpoint/still_job.h"
+#include "checkpoint/processes/still_job.h"
+#include "checkpoint/streams/saved_streams.h"
 #include "job/gathering.h"
 
 namespace ssi {

@@ -2,109 +2,371 @@
 
 #include <signal.h>
 #include <sys/prctl.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include <cstring>
-#include <optional>
-#include <span>
+#include <functional>
 
+#include <spdlog/spdlog.h>
+
+#include "base/cpus.h"
 #include "base/exit_status.h"
-#include "base/reserve.h"
-#include "base/unix_socket.h"
-#include "job/front_log.h"
-#include "job/processes.h"
-#include "process/stat_fields.h"
-#include "stand_in/shown_files.h"
+#include "base/paths.h"
+#include "job/exec_error.h"
+#include "migration/limits.h"
+#include "process/tracee.h"
 
 namespace ssi {
 
 namespace {
 
-Result<Launch> Started(const JobOptions& options, const sigset_t& mask) {
-  bool placed = !options.moves_whole && (options.best || !options.on.empty());
-  return Launch::Fork(
-      options.command, mask,
-      options.explain ? Trace::kCalls
-      : placed        ? Trace::kFromExec
-                      : Trace::kNo,
-      options.InOwnSpace() ? CommandSession::kOwn : CommandSession::kCallers);
-}
-
-// Elsewhere it may be there too, just as still: the relay decides.
-Result<Launch> Restored(const JobOptions& options, const UniqueFd& front) {
-  (void)::signal(SIGCHLD, SIG_DFL);  // its ends are waited for
-  SSI_ASSIGN(pid_t pid, options.restore());
-  const FrontMessage restored{FrontMessage::Kind::kRestored, 0};
-  SSI_TRY(SendWithFds(front.get(), std::as_bytes(std::span(&restored, 1)), {}));
-  auto answer = ReceiveWithFds(front.get(), sizeof restored);
-  FrontMessage go;
-  if (!answer || answer->data.size() != sizeof go) {
-    ::_exit(kOwnFailure);
-  }
-  std::memcpy(&go, answer->data.data(), sizeof go);
-  if (go.kind != FrontMessage::Kind::kGo) {
-    ::_exit(kOwnFailure);
-  }
-  return Launch::Adopt(pid);
+Nanos GraceOf(const wire::Registered& registered) {
+  return registered.grace_seconds() > 0
+             ? migration::BoundedGrace(
+                   std::chrono::seconds(registered.grace_seconds()))
+             : migration::kGracePeriod;
 }
 
 }  // namespace
 
-int RunHomeSupervisor(JobOptions options, UniqueFd front,
-                      const sigset_t& mask) {
-  const bool begun = options.begun.has_value();
-  options.standard_error =
-      begun ? options.begun->standard_error : StandardError::Now();
-  // Also of what criu leaves when it has made the job again.
-  ::prctl(PR_SET_CHILD_SUBREAPER, 1);
-  auto launch = begun             ? Launch::Begun(options.begun->command)
-                : options.restore ? Restored(options, front)
-                                  : Started(options, mask);
-  // CMD has the caller's action; ignored here, it would keep the ends of
-  // children from us.
-  (void)::signal(SIGCHLD, SIG_DFL);
-  if (!begun) {
-    LeaveGroup(ParentOf(HostPid{options.front}));
+HomeSupervisor::HomeSupervisor(Loop& loop, JobOptions options, UniqueFd front)
+    : job_(loop, std::move(options)),
+      front_stops_(loop, StopHooks()),
+      left_timer_(loop),
+      members_(job_, [this](pid_t pid) { return HooksOf(pid); }),
+      space_(job_, members_),
+      requests_(job_, members_, space_) {
+  job_.front = std::make_unique<FrontLink>(
+      loop, std::move(front),
+      FrontLink::Hooks{std::bind_front(&HomeSupervisor::OnFrontMessage, this),
+                       [this] {
+                         OnFrontGone();
+                       }});
+}
+
+// ---- starting ---------------------------------------------------------------
+
+wire::RegisterJob HomeSupervisor::Registration() const {
+  wire::RegisterJob job;
+  job.set_job(job_.id);
+  job.set_supervisor(job_.pids.ToNode(::getpid()));
+  job.set_front(job_.options.NamedBy());
+  job.set_adopted(job_.options.adopted.has_value());
+  job.mutable_near()->Add(job_.options.near.begin(), job_.options.near.end());
+  job.set_memory(job_.options.memory);
+  job.set_bound(job_.options.bound);
+  job.set_whole(job_.options.moves_whole);
+  return job;
+}
+
+Status HomeSupervisor::ConnectDaemon() {
+  JobLink::Hooks hooks;
+  hooks.on_request = [this](const wire::Request& request) {
+    if (!tenure_ || TakeWhileAdopted(request)) {
+      requests_.OnRequest(request);
+    }
+  };
+  hooks.on_closed = [this] {
+    spdlog::info("this node's ssid is gone; the job goes on");
+  };
+  hooks.describe = [this] {
+    return Registration();
+  };
+  hooks.on_registered = [this](const wire::Registered& registered) {
+    OnDaemon(registered);
+  };
+  wire::RegisterJob job = Registration();
+  job.set_on(job_.options.on);
+  job.set_best(job_.options.best);
+  auto link = job_.options.begun
+                  ? JobLink::Continue(job_.loop, *job_.options.begun,
+                                      registered_, hooks)
+                  : JobLink::Connect(job_.loop, job, registered_, hooks);
+  if (link) {
+    job_.link = *std::move(link);
+    job_.link->TellArrival(job_.options.front, job_.options.command[0],
+                           job_.options.history, registered_.node());
+    return {};
   }
-  ::prctl(PR_SET_NAME, kSupervisorName);
-  std::vector<int> keep = {front.get()};
-  if (options.stats_fd >= 0) {
-    keep.push_back(options.stats_fd);
+  if (link.error().code == ErrorCode::kGone) {
+    job_.link = JobLink::Await(job_.loop, std::move(hooks));
   }
-  if (options.InOwnSpace()) {
-    keep.push_back(options.node_proc);
+  return std::unexpected(link.error());
+}
+
+// Of a job in its own space others can have the same files open unseen.
+std::unique_ptr<JobFolders> HomeSupervisor::MakeFolders() {
+  if (!job_.options.share_files || job_.options.InOwnSpace()) {
+    return std::make_unique<JobFolders>(job_.loop);
   }
-  if (begun) {
-    keep.push_back(options.begun->daemon);
+  std::vector<std::string> declared = job_.options.shared;
+  declared.insert(declared.end(), registered_.shared().begin(),
+                  registered_.shared().end());
+  return std::make_unique<JobFolders>(job_.loop, declared);
+}
+
+void HomeSupervisor::OnDaemon(const wire::Registered& registered) const {
+  spdlog::info("an ssid runs on this node again, and knows the job");
+  job_.places->grace = GraceOf(registered);
+}
+
+void HomeSupervisor::AskForCamp(const wire::OpenSession& open,
+                                const OnCamp& opened) const {
+  if (!job_.link) {
+    opened(Fail(ErrorCode::kGone, "this node's ssid is gone"));
+    return;
   }
-  if (launch) {
-    auto more = launch->descriptors();
-    keep.insert(keep.end(), more.begin(), more.end());
+  wire::Request request;
+  *request.mutable_open_session() = open;
+  request.mutable_open_session()->set_job(job_.id);
+  request.mutable_open_session()->set_pid(job_.pids.ToNode(open.pid()));
+  job_.link->Ask(std::move(request), [opened](Result<wire::Response> response) {
+    if (!response) {
+      opened(std::unexpected(response.error()));
+    } else if (!response->error().empty()) {
+      opened(Fail(response->refusal() == wire::REFUSAL_ANOTHER
+                      ? ErrorCode::kRetry
+                      : ErrorCode::kDenied,
+                  "{}", response->error()));
+    } else {
+      opened(response->session());
+    }
+  });
+}
+
+int HomeSupervisor::FailStart(const std::string& reason, int status) const {
+  job_.front->SendLog(fmt::format("ssirun: {}\n", reason));
+  job_.front->Tell(FrontMessage::Kind::kFailed, status);
+  return status;
+}
+
+std::optional<int> HomeSupervisor::Start(Launch launch) {
+  // Explained, it stays at home: nobody has to know of it.
+  auto connected = job_.options.explain ? Status() : ConnectDaemon();
+  if (!connected) {
+    bool gone = connected.error().code == ErrorCode::kGone;
+    if (!job_.options.on.empty() || !gone) {
+      return FailStart(connected.error().message, kOwnFailure);
+    }
+    spdlog::warn("{}; {} runs at home", connected.error().message,
+                 job_.options.command[0]);
   }
-  LetGoOfFiles(keep, Stderr::kLetGo);
-  RaiseFileLimit();  // CMD, made before, keeps its own
-  KeepReserve();
-  std::optional<ShownFiles> shown;
-  if (options.InOwnSpace()) {
-    shown.emplace();
+  // Not this process: where all CPUs of a share are busy with threads that
+  // sleep and wake, Linux 6.18 lets those of other sessions wait for 0.4 s
+  // (group scheduling; seen with OpenMP), and so would each of its moves.
+  if (job_.front->Exists()) {
+    PinTo(launch.pid(), std::vector<unsigned>(registered_.cpus().begin(),
+                                              registered_.cpus().end()));
   }
-  Loop loop;
-  Job job(loop, options, std::move(front));
-  LogToFront([&job](std::string_view line) { job.SendLog(line); },
-             options.debug     ? Wordy::kDebug
-             : options.verbose ? Wordy::kVerbose
-                               : Wordy::kNo);
-  if (!launch) {
-    return job.FailStart(launch.error().message, kOwnFailure);
+  auto waiter = Waiter::Make(job_.loop, [this] {
+    for (const auto& [pid, deputy] : members_.deputies()) {
+      deputy->OnAlarm();
+    }
+  });
+  auto signals = SignalSource::Make(job_.loop, {SIGCHLD},
+                                    [this](const auto&) { OnChildSignal(); });
+  if (!waiter || !signals || (!job_.front->Exists() && !BeginTenure())) {
+    return FailStart("no descriptors left", kOwnFailure);
   }
-  const Loop::Work work(loop);
-  if (auto failed = job.Start(*std::move(launch))) {
-    return *failed;
+  waiter_ = *std::move(waiter);
+  signals_ = *std::move(signals);
+  hashes_ = std::make_unique<HashCache>(RuntimeDir() + "/hashes");
+  const Nanos grace = GraceOf(registered_);
+  auto ask = [this](const wire::OpenSession& open, const auto& opened) {
+    AskForCamp(open, opened);
+  };
+  auto describe = [this](wire::Enter& enter) {
+    members_.DescribeTo(enter);
+  };
+  auto watch = job_.options.lend_files && !job_.options.InOwnSpace()
+                   ? std::make_unique<FileWatch>(job_.loop)
+                   : nullptr;
+  job_.places = std::make_unique<HomePlaces>(HomePlaces{
+      job_.loop, job_.clock, *waiter_, *hashes_, BaselineOfThisProcess(),
+      registered_.node().empty() ? "home" : registered_.node(), grace,
+      job_.options.home_clock,
+      std::make_unique<CampLinks>(
+          CampLink::Places{job_.loop, job_.clock, grace, ask, watch.get()},
+          describe),
+      MakeFolders(), HostPid{job_.options.front}, std::move(watch),
+      job_.options.post_writes && !job_.options.InOwnSpace()});
+  if (auto failed = Execute(launch)) {
+    return failed;
   }
-  loop.RunEagerly();
-  // Nothing is left to be said or written: the kernel closes the rest, faster
-  // than we would take it apart.
-  ::_exit(0);
+  ::prctl(PR_SET_TIMERSLACK, 1);
+  job_.front->Tell(FrontMessage::Kind::kStarted, job_.pids.ToNode(job_.main));
+  if (job_.options.InOwnSpace()) {
+    if (auto begun = space_.Begin([this] { OnChildSignal(); }); !begun) {
+      spdlog::warn("the job is not saved, and does not move as a whole: {}",
+                   begun.error().message);
+    }
+    space_.PlaceWhole(registered_.best());
+  }
+  OnChildSignal();
+  return std::nullopt;
+}
+
+std::optional<int> HomeSupervisor::Execute(Launch& launch) {
+  job_.main = launch.pid();
+  auto on_state = [this](int signal) {
+    OnCommandState(signal != 0 ? CLD_STOPPED : CLD_CONTINUED, signal);
+  };
+  // A parent outside this process's pid namespace has no number here.
+  auto started = launch.Go(job_.options.InOwnSpace() || !job_.front->Exists()
+                               ? 0
+                               : job_.options.front,
+                           on_state);
+  if (!started) {
+    if (job_.front->Exists()) {
+      KillDescendants();  // it may be stopped before its exec
+    }
+    return FailStart(started.error().message, kOwnFailure);
+  }
+  int error = started->exec_error;
+  if (error != 0) {
+    return FailStart(WhyNotExecuted(job_.options.command[0], error),
+                     StatusOfExecError(error));
+  }
+  if (started->filter_error != 0) {
+    return FailStart(fmt::format("the kernel refuses the filter of --explain "
+                                 "(see `ssictl check`): {}",
+                                 std::strerror(started->filter_error)),
+                     kOwnFailure);
+  }
+  if (job_.options.explain) {
+    auto folders = job_.options.share_files
+                       ? FoldersToShare(job_.options.shared,
+                                        ReadMounts().value_or(Mounts()))
+                       : std::vector<std::string>();
+    explainer_ =
+        std::make_unique<Explainer>(*job_.options.explain, std::move(folders),
+                                    [this, on_state](pid_t pid, int signal) {
+                                      if (pid == job_.main) {
+                                        on_state(signal);
+                                      }
+                                    });
+    if (started->at_exec) {
+      explainer_->Begin(HostPid{job_.main});
+    }
+    return std::nullopt;
+  }
+  if (started->at_exec && !job_.options.on.empty()) {
+    members_.Steer(job_.main);
+    members_.DeputyOf(job_.main).PlaceAtEntry(job_.options.on);
+  } else if (started->at_exec) {
+    members_.DeputyOf(job_.main).PlaceAtEntry(
+        registered_.best().empty() ? job_.node() : registered_.best());
+  }
+  return std::nullopt;
+}
+
+// ---- children ---------------------------------------------------------------
+
+Deputy::Hooks HomeSupervisor::HooksOf(pid_t pid) {
+  Deputy::Hooks hooks;
+  bool main = pid == job_.main && job_.front->Exists();
+  hooks.stopped = [this, main](int signal) {
+    if (main) {
+      front_stops_.OnStopped(signal);
+    }
+  };
+  hooks.continued = [this, main] {
+    if (main) {
+      front_stops_.OnContinued();
+    }
+  };
+  hooks.lost = [this, pid](const std::string& reason) {
+    if (!GoBack(reason)) {
+      OnLost(pid, reason);
+      ::kill(pid, SIGKILL);
+    }
+  };
+  hooks.spoiled = [this, pid](const std::string& reason) {
+    OnLost(pid, reason);
+  };
+  // A process that is no longer traced may have been stopped meanwhile.
+  hooks.changed = [this] {
+    job_.loop.Post([this] { PollChildren(); });
+  };
+  return hooks;
+}
+
+void HomeSupervisor::OnChildSignal() {
+  if (ending_) {
+    return;
+  }
+  if (explainer_) {
+    PollExplained();
+  } else {
+    PollDeputies();
+    PollChildren();
+  }
+  EndIfEmpty();
+}
+
+// All are traced, so all that they do comes here.
+void HomeSupervisor::PollExplained() {
+  int status = 0;
+  for (pid_t pid = 0; (pid = ::waitpid(-1, &status, __WALL | WNOHANG)) > 0;) {
+    Stop stop = DecodeWaitStatus(status);
+    explainer_->OnStop(HostPid{pid}, stop);
+    if (stop.Dead() && pid == job_.main) {
+      OnMainEnded(status);
+    }
+  }
+}
+
+void HomeSupervisor::PollDeputies() {
+  std::vector<pid_t> traced;
+  for (const auto& [pid, deputy] : members_.deputies()) {
+    if (deputy->Traced()) {
+      traced.push_back(pid);
+    }
+  }
+  for (pid_t pid : traced) {
+    if (members_.DeputyOf(pid).PollStops()) {
+      Reap(pid);
+    }
+  }
+}
+
+void HomeSupervisor::PollChildren() {
+  while (auto ended = EndedChild()) {
+    Reap(*ended);
+  }
+  const Deputy* found = members_.Find(job_.main);
+  bool traced = found != nullptr && found->Traced();
+  if (job_.front->Exists() && job_.main > 0 && !job_.main_status && !traced &&
+      !space_.IsHeld()) {
+    siginfo_t info{};
+    while (::waitid(P_PID, static_cast<id_t>(job_.main), &info,
+                    WSTOPPED | WCONTINUED | WNOHANG) == 0 &&
+           info.si_pid == job_.main) {
+      OnCommandState(info.si_code, info.si_status);
+      info = {};
+    }
+  }
+}
+
+void HomeSupervisor::OnCommandState(int code, int status) {
+  if (code == CLD_STOPPED) {
+    front_stops_.OnStopped(status);
+  } else if (code == CLD_CONTINUED) {
+    front_stops_.OnContinued();
+  }
+}
+
+// The one place where processes of the job are reaped.
+void HomeSupervisor::Reap(pid_t pid) {
+  members_.OnEnded(pid);
+  if (Tracee(HostPid{pid}).Detach()) {
+    return;  // from the stop before its end, which is its parent's
+  }
+  int status = 0;
+  if (::waitpid(pid, &status, __WALL) == pid && pid == job_.main) {
+    OnMainEnded(status);
+  }
 }
 
 }  // namespace ssi

@@ -4,10 +4,10 @@
 
 #include <spdlog/spdlog.h>
 
-#include "checkpoint/early_look.h"
+#include "checkpoint/files/early_look.h"
 #include "checkpoint/hindrances.h"
-#include "checkpoint/process_tree.h"
-#include "checkpoint/timed_waits.h"
+#include "checkpoint/processes/process_tree.h"
+#include "checkpoint/processes/timed_waits.h"
 
 namespace ssi {
 

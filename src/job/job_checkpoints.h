@@ -12,10 +12,10 @@
 #include "base/loop.h"
 #include "base/result.h"
 #include "checkpoint/checkpoint.h"
-#include "checkpoint/save_files.h"
-#include "checkpoint/saved_streams.h"
-#include "checkpoint/space_place.h"
-#include "checkpoint/store.h"
+#include "checkpoint/files/save_files.h"
+#include "checkpoint/space/space_place.h"
+#include "checkpoint/store/store.h"
+#include "checkpoint/streams/saved_streams.h"
 #include "job/halt.h"
 #include "migration/bulk_task.h"
 
@@ -31,11 +31,12 @@ namespace ssi {
 // copied into a draft (checkpoint/checkpoint.cc); the job goes on, its
 // processes go back, and the draft is packed, synced and renamed.
 //
-// criu does not see large areas (checkpoint/hidden_areas.h): they are written
-// from copies that share their pages with the job (checkpoint/keeper.h). It
-// gives TCP sockets back unconnected; connections within the job are ours
-// (checkpoint/tcp_save.h, tcp_join.h). Standard streams that are regular files
-// it is told of as files from outside (checkpoint/streams.h).
+// criu does not see large areas (checkpoint/criu/hidden_areas.h): they are
+// written from copies that share their pages with the job
+// (checkpoint/memory/keeper.h). It gives TCP sockets back unconnected;
+// connections within the job are ours (checkpoint/sockets/tcp_save.h,
+// tcp_join.h). Standard streams that are regular files it is told of as files
+// from outside (checkpoint/streams/streams.h).
 //
 // Owner:      the job, while CMD runs.
 // Threads:    the loop's; programs are kept before, and what was copied is

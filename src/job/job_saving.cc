@@ -6,20 +6,19 @@
 #include <spdlog/spdlog.h>
 
 #include "base/files.h"
-#include "checkpoint/find_criu.h"
-#include "job/job.h"
-#include "job/stats.h"
+#include "checkpoint/criu/find_criu.h"
+#include "job/job_in_space.h"
 
 namespace ssi {
 
-checkpoint::Manifest Job::Describe() const {
+checkpoint::Manifest JobInSpace::About() const {
   checkpoint::Manifest about;
   std::error_code failed;
-  *about.mutable_settings() = options_.saving;
-  about.set_job(id_);
-  about.set_node(places_->node);
+  *about.mutable_settings() = job_.options.saving;
+  about.set_job(job_.id);
+  about.set_node(job_.node());
   about.set_working_folder(std::filesystem::current_path(failed));
-  for (const auto& word : options_.command) {
+  for (const auto& word : job_.options.command) {
     about.add_command(word);
   }
   if (const char* temporary = std::getenv("TMPDIR")) {
@@ -28,17 +27,17 @@ checkpoint::Manifest Job::Describe() const {
   return about;
 }
 
-std::int64_t Job::JobStartedAt() const {
-  const std::int64_t known = options_.checkpoints.job_started_at;
-  return known != 0 ? known : started_real_.count();
+std::int64_t JobInSpace::JobStartedAt() const {
+  const std::int64_t known = job_.options.checkpoints.job_started_at;
+  return known != 0 ? known : job_.started_real.count();
 }
 
-Status Job::BeginInSpace() {
+Status JobInSpace::Begin(std::function<void()> going_on) {
   SSI_ASSIGN(auto criu, checkpoint::FindCriu());
   Halt::Hooks hooks;
   hooks.deputies = [this] {
     std::vector<Deputy*> all;
-    for (auto& [pid, deputy] : deputies_) {
+    for (const auto& [pid, deputy] : members_.deputies()) {
       all.push_back(deputy.get());
     }
     return all;
@@ -46,45 +45,47 @@ Status Job::BeginInSpace() {
   hooks.settle_streams = [this](OnSettled settled) {
     SettleStreams(std::move(settled));
   };
-  hooks.going_on = [this] {
-    TellFront(FrontMessage::Kind::kGoingOn, 0);
-    OnChildSignal();  // of what happened meanwhile
+  hooks.going_on = [this, going_on = std::move(going_on)] {
+    job_.front->Tell(FrontMessage::Kind::kGoingOn, 0);
+    going_on();
   };
-  halt_ = std::make_unique<Halt>(loop_, clock_, places_->node, HostPid{main_},
-                                 std::move(hooks));
-  const checkpoint::Manifest about = Describe();
+  halt_ = std::make_unique<Halt>(job_.loop, job_.clock, job_.node(),
+                                 HostPid{job_.main}, std::move(hooks));
+  const checkpoint::Manifest about = About();
   JobDeparture::Plan plan;
   plan.criu = criu.path;
   plan.about = about;
-  plan.terms.set_job(id_);
-  plan.terms.set_home(options_.away_from.empty() ? places_->node
-                                                 : options_.away_from);
-  plan.terms.mutable_near()->Add(options_.near.begin(), options_.near.end());
-  plan.terms.set_memory(options_.memory);
-  plan.terms.set_bound(options_.bound);
-  plan.terms.set_checkpoints(options_.checkpoints.folder);
-  plan.terms.set_verbose(options_.verbose);
-  plan.terms.set_debug(options_.debug);
-  plan.terms.set_home_clock(options_.home_clock);
+  plan.terms.set_job(job_.id);
+  plan.terms.set_home(job_.options.away_from.empty() ? job_.node()
+                                                     : job_.options.away_from);
+  plan.terms.mutable_near()->Add(job_.options.near.begin(),
+                                 job_.options.near.end());
+  plan.terms.set_memory(job_.options.memory);
+  plan.terms.set_bound(job_.options.bound);
+  plan.terms.set_checkpoints(job_.options.checkpoints.folder);
+  plan.terms.set_verbose(job_.options.verbose);
+  plan.terms.set_debug(job_.options.debug);
+  plan.terms.set_home_clock(job_.options.home_clock);
   plan.job_started_at = JobStartedAt();
   departure_ = std::make_unique<JobDeparture>(
-      loop_, clock_, std::move(plan), HostPid{main_}, *halt_,
+      job_.loop, job_.clock, std::move(plan), HostPid{job_.main}, *halt_,
       [this](const wire::JobMoved& moved) {
-        SendText(FrontMessage::Kind::kMoved, moved.SerializeAsString());
+        job_.front->SendText(FrontMessage::Kind::kMoved,
+                             moved.SerializeAsString());
       });
-  return options_.checkpoints.folder.empty()
+  return job_.options.checkpoints.folder.empty()
              ? Status()
              : BeginCheckpoints(criu.path, about);
 }
 
-Status Job::BeginCheckpoints(const std::string& criu,
-                             const checkpoint::Manifest& about) {
-  const CheckpointOptions& wanted = options_.checkpoints;
-  const checkpoint::Settings& settings = options_.saving;
+Status JobInSpace::BeginCheckpoints(const std::string& criu,
+                                    const checkpoint::Manifest& about) {
+  const CheckpointOptions& wanted = job_.options.checkpoints;
+  const checkpoint::Settings& settings = job_.options.saving;
   JobCheckpoints::Plan plan;
   plan.folder = wanted.folder;
   plan.criu = criu;
-  plan.root = HostPid{main_};
+  plan.root = HostPid{job_.main};
   plan.about = about;
   plan.files.folders = {settings.save().begin(), settings.save().end()};
   plan.files.folders.push_back(about.working_folder());
@@ -94,18 +95,20 @@ Status Job::BeginCheckpoints(const std::string& criu,
   plan.files.left_out = wanted.folder;
   plan.files.job_started_at = JobStartedAt();
   plan.files.limit = settings.save_limit();
-  SSI_ASSIGN(checkpoints_, JobCheckpoints::Begin(
-                               loop_, clock_, std::move(plan), *halt_, [this] {
-                                 TellFront(FrontMessage::Kind::kSaved, 0);
-                                 CopyToOthers();
-                               }));
+  SSI_ASSIGN(checkpoints_,
+             JobCheckpoints::Begin(
+                 job_.loop, job_.clock, std::move(plan), *halt_, [this] {
+                   job_.front->Tell(FrontMessage::Kind::kSaved, 0);
+                   CopyToOthers();
+                 }));
   return {};
 }
 
 // The newest one; those that are made meanwhile are left out.
-void Job::CopyToOthers() {
-  const unsigned last = checkpoints_ ? checkpoints_->Last() : 0;
-  if (options_.saving.replicas() == 0 || !link_ || replicas_.number == last) {
+void JobInSpace::CopyToOthers() {
+  const unsigned last = LastCheckpoint();
+  if (job_.options.saving.replicas() == 0 || !job_.link ||
+      replicas_.number == last) {
     return;
   }
   if (std::exchange(replicas_.under_way, true)) {
@@ -115,9 +118,10 @@ void Job::CopyToOthers() {
   auto& copy = *request.mutable_copy();
   copy.set_folder(checkpoints_->folder());
   copy.set_number(last);
-  copy.set_nodes(options_.saving.replicas());
-  copy.set_keep(options_.saving.keep());
-  link_->Ask(std::move(request), [this, last](Result<wire::Response> response) {
+  copy.set_nodes(job_.options.saving.replicas());
+  copy.set_keep(job_.options.saving.keep());
+  job_.link->Ask(std::move(request), [this,
+                                      last](Result<wire::Response> response) {
     replicas_.under_way = false;
     replicas_.number = last;
     replicas_.nodes.clear();
@@ -138,24 +142,24 @@ void Job::CopyToOthers() {
 }
 
 // A job that was ended may be wanted again: its machine may go down.
-void Job::OnSavedJobEnded(bool well) {
-  if (well && link_ && options_.saving.replicas() > 0) {
+void JobInSpace::OnEnded(bool well) {
+  if (well && job_.link && job_.options.saving.replicas() > 0) {
     wire::Request request;
-    request.mutable_copy()->set_folder(options_.checkpoints.folder);
-    link_->Ask(std::move(request), [](const auto& /*response*/) {});
+    request.mutable_copy()->set_folder(job_.options.checkpoints.folder);
+    job_.link->Ask(std::move(request), [](const auto& /*response*/) {});
   }
   checkpoints_.reset();
   departure_.reset();
   on_settled_ = nullptr;
 }
 
-void Job::SettleStreams(OnSettled on_settled) {
+void JobInSpace::SettleStreams(OnSettled on_settled) {
   on_settled_ = std::move(on_settled);
-  TellFront(FrontMessage::Kind::kSettle, ++settle_number_);
+  job_.front->Tell(FrontMessage::Kind::kSettle, ++settle_number_);
 }
 
-void Job::OnStreamsSettled(std::int32_t number, std::string_view text,
-                           const std::vector<UniqueFd>& fds) {
+void JobInSpace::OnStreamsSettled(std::int32_t number, std::string_view text,
+                                  const std::vector<UniqueFd>& fds) {
   if (number != settle_number_ || !on_settled_) {
     return;  // too late
   }
@@ -174,27 +178,13 @@ void Job::OnStreamsSettled(std::int32_t number, std::string_view text,
   }
 }
 
-bool Job::GoBack(const std::string& reason) {
-  const unsigned last = checkpoints_ ? checkpoints_->Last() : 0;
-  if (!options_.saving.goes_back() || last == 0 || main_status_) {
-    return false;
-  }
-  // None of it makes anything of the loss: the relay kills all, also this
-  // process.
-  ending_ = true;
-  SendText(
-      FrontMessage::Kind::kGoBack,
-      fmt::format("{}; the job goes back to its checkpoint {}", reason, last));
-  return true;
-}
-
-void Job::OnCheckpointRequest(const wire::Request& request) {
+void JobInSpace::OnCheckpointRequest(const wire::Request& request) {
   if (!checkpoints_) {
     wire::Response response;
     response.set_error(
         "the job was started without --checkpoint: it cannot be saved");
     response.set_code(EOPNOTSUPP);
-    Respond(request, std::move(response));
+    job_.Respond(request, std::move(response));
     return;
   }
   checkpoints_->Take(
@@ -209,25 +199,11 @@ void Job::OnCheckpointRequest(const wire::Request& request) {
           response.set_error("no checkpoint: " + taken.error().message);
           response.set_code(EBUSY);
         }
-        Respond(request, std::move(response));
+        job_.Respond(request, std::move(response));
       });
 }
 
-void Job::OnJobsRequest(const wire::Request& request) {
-  wire::Response response;
-  wire::JobStatus& job = *response.mutable_jobs()->add_jobs();
-  job.set_job(id_);
-  job.set_pid(options_.NamedBy());
-  job.set_command(OneLine(Joined(options_.command)));
-  const bool is_away = !options_.away_from.empty();
-  job.set_home(is_away ? options_.away_from : places_->node);
-  job.set_where(is_away ? places_->node : "");
-  job.set_processes(static_cast<std::uint32_t>(Members().size()));
-  for (const auto& [pid, deputy] : deputies_) {
-    job.set_away(job.away() + (deputy->Away() ? 1 : 0));
-  }
-  job.set_started_at(
-      InSeconds(clock_.Real() - (clock_.Monotonic() - started_)));
+void JobInSpace::DescribeCheckpoints(wire::JobStatus& job) const {
   if (checkpoints_) {
     auto& kept = *job.mutable_checkpoints();
     kept.set_folder(checkpoints_->folder());
@@ -237,7 +213,6 @@ void Job::OnJobsRequest(const wire::Request& request) {
     kept.mutable_replicas()->Add(replicas_.nodes.begin(),
                                  replicas_.nodes.end());
   }
-  Respond(request, std::move(response));
 }
 
 }  // namespace ssi

@@ -14,7 +14,7 @@
 
 #include "base/exit_status.h"
 #include "base/spawn.h"
-#include "checkpoint/still_job.h"
+#include "checkpoint/processes/still_job.h"
 #include "job/exec_error.h"
 #include "process/tracee.h"
 #include "stand_in/traced_run.h"

@@ -15,7 +15,7 @@
 
 #include "base/clock.h"
 #include "base/unique_fd.h"
-#include "checkpoint/folders.h"
+#include "checkpoint/store/folders.h"
 #include "proto/whole.pb.h"
 
 namespace ssi {

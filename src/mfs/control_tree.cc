@@ -9,7 +9,7 @@
 #include <fmt/format.h>
 
 #include "base/files.h"
-#include "node/printing.h"
+#include "node/control/printing.h"
 
 namespace ssi::mfs {
 

@@ -1,18 +1,18 @@
 ssi_library(node COLD
-  SOURCES balancing.cc batch_list.cc busy_cpus.cc check.cc check_child.cc check_report.cc
-          check_table.cc cluster_requests.cc control_client.cc control_server.cc control_sockets.cc
-          daemon.cc daemon_requests.cc daemon_sessions.cc decisions.cc discovery.cc
-          ending_soon.cc event_log.cc
-          gossip_routes.cc gossip_wire.cc group_limits.cc guest_hosts.cc
-          hindrances.cc home_counters.cc home_share.cc hosting.cc hours.cc
-          job_hints.cc job_hosts.cc job_requests.cc job_trees.cc links.cc load_meter.cc
-          local_cluster.cc local_view.cc move_lines.cc move_log.cc options.cc peers.cc peers_gossip.cc
-          printing.cc probe_family.cc probe_filter.cc probe_helper.cc
-          probe_machine.cc probe_memory.cc probe_sandbox.cc probe_tls.cc
-          probe_trace.cc process_meter.cc program.cc reach.cc replica_sender.cc
-          replica_store.cc replicas.cc run_daemon.cc self.cc
-          session_hosts.cc sessions.cc speed.cc steering.cc way_meter.cc beginnings.cc
-          probe_criu.cc adopted_past.cc adopters.cc adoptions.cc employer.cc strangers.cc
-  ALONE links.cc self.cc
+  SOURCES balancing/balancing.cc control/batch_list.cc hosting/busy_cpus.cc check/check.cc check/check_child.cc check/check_report.cc
+          check/check_table.cc control/cluster_requests.cc control/control_client.cc control/control_server.cc control/control_sockets.cc
+          daemon.cc daemon_requests.cc daemon_sessions.cc balancing/decisions.cc membership/discovery.cc
+          hosting/ending_soon.cc membership/event_log.cc
+          membership/gossip_routes.cc membership/gossip_wire.cc hosting/group_limits.cc hosting/guest_hosts.cc
+          check/hindrances.cc balancing/home_counters.cc balancing/home_share.cc hosting/hosting.cc hosting/hours.cc
+          balancing/job_hints.cc hosting/job_hosts.cc control/job_requests.cc balancing/job_trees.cc membership/links.cc hosting/load_meter.cc
+          local_cluster.cc local_view.cc balancing/move_lines.cc balancing/move_log.cc options.cc membership/peers.cc membership/peers_gossip.cc
+          control/printing.cc check/probe_family.cc check/probe_filter.cc check/probe_helper.cc
+          check/probe_machine.cc check/probe_memory.cc check/probe_sandbox.cc check/probe_tls.cc
+          check/probe_trace.cc balancing/process_meter.cc balancing/program.cc membership/reach.cc hosting/replica_sender.cc
+          hosting/replica_store.cc hosting/replicas.cc run_daemon.cc membership/self.cc
+          hosting/session_hosts.cc hosting/sessions.cc hosting/speed.cc control/steering.cc membership/way_meter.cc balancing/beginnings.cc
+          check/probe_criu.cc adopting/adopted_past.cc adopting/adopters.cc adopting/adoptions.cc adopting/employer.cc adopting/strangers.cc
+  ALONE membership/links.cc membership/self.cc
   DEPS ssi::balancer ssi::base ssi::checkpoint ssi::fs ssi::migration ssi::process ssi::proto
        ssi::supervisor ssi::remote ssi::job ssi::web)

@@ -10,7 +10,7 @@
 #include "balancer/switches.h"
 #include "base/paths.h"
 #include "fs/shared_folders.h"
-#include "node/self.h"
+#include "node/membership/self.h"
 
 namespace ssi {
 

@@ -7,8 +7,8 @@
 #include <spdlog/spdlog.h>
 
 #include "balancer/switches.h"
+#include "node/balancing/job_hints.h"
 #include "node/daemon.h"
-#include "node/job_hints.h"
 
 namespace ssi {
 

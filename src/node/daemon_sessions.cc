@@ -8,7 +8,7 @@
 #include "balancer/switches.h"
 #include "base/files.h"
 #include "node/daemon.h"
-#include "node/reach.h"
+#include "node/membership/reach.h"
 
 namespace ssi {
 

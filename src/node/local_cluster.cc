@@ -20,16 +20,16 @@
 #include "base/paths.h"
 #include "base/spawn.h"
 #include "base/unique_fd.h"
-#include "checkpoint/find_criu.h"
+#include "checkpoint/criu/find_criu.h"
 #include "fs/without_links.h"
-#include "node/control_client.h"
+#include "node/control/control_client.h"
+#include "node/hosting/speed.h"
 #include "node/local_view.h"
+#include "node/membership/self.h"
 #include "node/options.h"
-#include "node/self.h"
-#include "node/speed.h"
 #include "process/stat_fields.h"
 #include "proto/key.h"
-#include "remote/sandbox_kind.h"
+#include "remote/sandbox/sandbox_kind.h"
 
 namespace ssi {
 

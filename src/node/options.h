@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "base/result.h"
-#include "node/hours.h"
+#include "node/hosting/hours.h"
 
 namespace ssi {
 
@@ -41,7 +41,8 @@ struct DaemonOptions {
   Hours hours;
   OwnerRule owner = OwnerRule::kLeave;
   bool accept_guests = true;
-  // Also where nothing stands behind their filter (remote/sandbox_kind.h).
+  // Also where nothing stands behind their filter
+  // (remote/sandbox/sandbox_kind.h).
   bool weak_sandbox = false;
   std::string sandbox;  // that it has found to work, as in wire::NodeInfo
   // Also whole jobs, which do here what this user may.

@@ -15,7 +15,7 @@
 #include "base/log.h"
 #include "base/paths.h"
 #include "node/daemon.h"
-#include "node/self.h"
+#include "node/membership/self.h"
 #include "proto/key_line.h"
 #include "stand_in/yama.h"
 

@@ -11,12 +11,12 @@ namespace ssi::proto::session {
 
 // H: home sends it, G: the guest supervisor does. The payload is a message of
 // session.proto unless said otherwise.
-inline constexpr FrameType kMove{16};          // H G  Move
-inline constexpr FrameType kCall{17};          // G    call_payload.h; id: call
-inline constexpr FrameType kReply{18};         // H    call_payload.h; id: call
-inline constexpr FrameType kCancel{19};        // G    empty; id: call
-inline constexpr FrameType kTold{20};          // G    process/told.h; id: call
-inline constexpr FrameType kSignal{21};        // H    SignalOffer
+inline constexpr FrameType kMove{16};    // H G  Move
+inline constexpr FrameType kCall{17};    // G    call_payload.h; id: call
+inline constexpr FrameType kReply{18};   // H    call_payload.h; id: call
+inline constexpr FrameType kCancel{19};  // G    empty; id: call
+inline constexpr FrameType kChange{20};  // G    process/change.h; id: call
+inline constexpr FrameType kSignal{21};  // H    SignalOffer
 inline constexpr FrameType kSignalAnswer{22};  // G    SignalAnswer
 inline constexpr FrameType kStop{23};          // H    empty: group-stop
 inline constexpr FrameType kContinue{24};      // H    empty: and its end
@@ -83,7 +83,7 @@ constexpr std::int32_t ThreadOfCall(std::uint64_t id) {
 // while the process is about to come home: the next piece, or an undo.
 inline constexpr std::uint16_t kFollowing = 1;
 
-// Flag of kTold: a kReply with the same id is wanted when it is done.
+// Flag of kChange: a kReply with the same id is wanted when it is done.
 inline constexpr std::uint16_t kAnswerWanted = 1;
 
 // Frames of the connection between two daemons.

@@ -15,9 +15,9 @@
 
 #include "base/exit_status.h"
 #include "base/files.h"
-#include "checkpoint/settled_streams.h"
-#include "checkpoint/store.h"
-#include "checkpoint/streams.h"
+#include "checkpoint/store/store.h"
+#include "checkpoint/streams/settled_streams.h"
+#include "checkpoint/streams/streams.h"
 #include "job/checkpoint_options.h"
 #include "job/front_log.h"
 #include "job/processes.h"

@@ -7,9 +7,9 @@
 #include <algorithm>
 #include <cerrno>
 
-#include "checkpoint/making.h"
-#include "checkpoint/saved_streams.h"
-#include "checkpoint/streams.h"
+#include "checkpoint/space/making.h"
+#include "checkpoint/streams/saved_streams.h"
+#include "checkpoint/streams/streams.h"
 
 namespace ssi {
 

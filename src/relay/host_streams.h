@@ -14,8 +14,8 @@
 #include "base/result.h"
 #include "base/unique_fd.h"
 #include "checkpoint/manifest.pb.h"
-#include "checkpoint/settled_streams.h"
-#include "checkpoint/terminal.h"
+#include "checkpoint/streams/settled_streams.h"
+#include "checkpoint/streams/terminal.h"
 
 namespace ssi {
 

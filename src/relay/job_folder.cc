@@ -12,7 +12,7 @@
 #include <string_view>
 
 #include "base/paths.h"
-#include "checkpoint/folders.h"
+#include "checkpoint/store/folders.h"
 
 namespace ssi {
 

@@ -16,8 +16,8 @@
 #include "base/loop.h"
 #include "base/message_socket.h"
 #include "base/result.h"
-#include "checkpoint/job_space.h"
-#include "checkpoint/scratch_folder.h"
+#include "checkpoint/space/job_space.h"
+#include "checkpoint/store/scratch_folder.h"
 #include "job/front.h"
 #include "migration/bulk_link.h"
 #include "proto/control.pb.h"
@@ -29,7 +29,7 @@
 #include "relay/memory_giver.h"
 #include "relay/restarted_job.h"
 #include "relay/tether.h"
-#include "remote/watchdog.h"
+#include "remote/sandbox/watchdog.h"
 
 namespace ssi {
 

@@ -10,7 +10,7 @@
 
 #include "base/unique_fd.h"
 #include "base/unix_socket.h"
-#include "checkpoint/settled_streams.h"
+#include "checkpoint/streams/settled_streams.h"
 #include "migration/limits.h"
 #include "relay/job_host.h"
 

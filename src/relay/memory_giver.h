@@ -9,7 +9,7 @@
 #include "base/loop.h"
 #include "base/result.h"
 #include "base/unique_fd.h"
-#include "checkpoint/memory_receiver.h"
+#include "checkpoint/memory/memory_receiver.h"
 
 namespace ssi {
 

@@ -14,7 +14,7 @@
 #include "base/clock.h"
 #include "base/result.h"
 #include "base/unique_fd.h"
-#include "checkpoint/streams.h"
+#include "checkpoint/streams/streams.h"
 #include "job/front.h"
 #include "proto/whole.pb.h"
 #include "relay/stream_log.h"

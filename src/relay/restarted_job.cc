@@ -12,12 +12,12 @@
 
 #include "base/files.h"
 #include "base/shell_word.h"
-#include "checkpoint/find_files.h"
-#include "checkpoint/job_files.h"
+#include "checkpoint/files/find_files.h"
+#include "checkpoint/files/job_files.h"
+#include "checkpoint/files/roll_back.h"
 #include "checkpoint/restart.h"
-#include "checkpoint/roll_back.h"
-#include "checkpoint/saved_streams.h"
-#include "checkpoint/space_place.h"
+#include "checkpoint/space/space_place.h"
+#include "checkpoint/streams/saved_streams.h"
 
 namespace ssi {
 

@@ -9,8 +9,8 @@
 #include <filesystem>
 
 #include "base/unique_fd.h"
-#include "checkpoint/roll_back.h"
-#include "checkpoint/saved_streams.h"
+#include "checkpoint/files/roll_back.h"
+#include "checkpoint/streams/saved_streams.h"
 
 namespace ssi {
 

@@ -8,10 +8,10 @@
 #include <string>
 
 #include "base/result.h"
-#include "checkpoint/job_files.h"
+#include "checkpoint/files/job_files.h"
+#include "checkpoint/files/other_writers.h"
 #include "checkpoint/manifest.pb.h"
-#include "checkpoint/other_writers.h"
-#include "checkpoint/streams.h"
+#include "checkpoint/streams/streams.h"
 
 namespace ssi {
 

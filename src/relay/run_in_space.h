@@ -4,7 +4,7 @@
 #include <signal.h>
 
 #include "base/unique_fd.h"
-#include "job/job.h"
+#include "job/job_options.h"
 
 namespace ssi {
 

@@ -1,5 +1,5 @@
 # The init of the sandbox: freestanding, never sanitized, embedded below.
-add_executable(sandbox_init sandbox_init.cc ../process/agent_code.S)
+add_executable(sandbox_init sandbox/sandbox_init.cc ../process/agent_code.S)
 target_include_directories(sandbox_init PRIVATE ${PROJECT_SOURCE_DIR}/src)
 target_compile_options(sandbox_init PRIVATE
   $<$<COMPILE_LANGUAGE:CXX>:-Os;-ffreestanding;-fno-exceptions;-fno-rtti>
@@ -13,22 +13,22 @@ set_target_properties(sandbox_init PROPERTIES
   RUNTIME_OUTPUT_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR} LINK_FLAGS_RELWITHDEBINFO "-s" LINK_FLAGS_RELEASE "-s")
 
 ssi_library(remote
-  SOURCES accepted_signals.cc admission.cc away_calls.cc away_cpu_time.cc
-          away_own.cc away_plain.cc away_process.cc away_realtime.cc
-          away_signals.cc
-          away_waits.cc body.cc body_capture.cc body_files.cc body_threads.cc
-          call_listener.cc camp.cc carried_vdso.cc cpu_share.cc execution.cc
-          file_mapper.cc forwarder.cc guest.cc guest_adapted.cc guest_capture.cc
-          guest_files.cc guest_life.cc guest_source.cc guest_stops.cc
-          guest_supervisor.cc guest_target.cc guest_task.cc guest_tasks.cc
-          guest_thread.cc guest_usage.cc hidden_faults.cc lacks.cc landlock.cc
-          memory_links.cc own_files.cc remote.cc robust_locks.cc sandbox.cc
-          sandbox_blob.S sandbox_kind.cc sandbox_start.cc served_maps.cc
-          shared_sandbox.cc sleeper.cc traced_guest.cc watchdog.cc
+  SOURCES calls/accepted_signals.cc admission.cc calls/away_calls.cc calls/away_cpu_time.cc
+          calls/away_own.cc calls/away_plain.cc away_process.cc calls/away_realtime.cc
+          calls/away_signals.cc
+          calls/away_waits.cc body/body.cc body/body_capture.cc body/body_files.cc body/body_threads.cc
+          guest/call_listener.cc camp.cc body/carried_vdso.cc sandbox/cpu_share.cc guest/execution.cc
+          guest/file_mapper.cc calls/forwarder.cc guest/guest.cc guest/guest_adapted.cc guest/guest_capture.cc
+          guest/guest_files.cc guest/guest_life.cc guest_source.cc guest/guest_stops.cc
+          guest_supervisor.cc guest_target.cc guest/guest_task.cc guest/guest_tasks.cc
+          guest/guest_thread.cc guest/guest_usage.cc body/hidden_faults.cc lacks.cc sandbox/landlock.cc
+          memory_links.cc guest/own_files.cc stay.cc body/robust_locks.cc sandbox/sandbox.cc
+          sandbox/sandbox_blob.S sandbox/sandbox_kind.cc sandbox/sandbox_start.cc served_maps.cc
+          sandbox/shared_sandbox.cc calls/sleeper.cc guest/traced_guest.cc sandbox/watchdog.cc
   ALONE guest_supervisor.cc
   DEPS ssi::base ssi::process ssi::proto ssi::fs ssi::supervisor
        ssi::migration ssi::files_away)
-set_source_files_properties(sandbox_blob.S PROPERTIES
+set_source_files_properties(sandbox/sandbox_blob.S PROPERTIES
   COMPILE_DEFINITIONS
     "SSI_SANDBOX_INIT=\"${CMAKE_CURRENT_BINARY_DIR}/sandbox_init\""
   OBJECT_DEPENDS ${CMAKE_CURRENT_BINARY_DIR}/sandbox_init)

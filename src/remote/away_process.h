@@ -12,10 +12,10 @@
 #include "files/away/local_files.h"
 #include "migration/bulk_link.h"
 #include "proto/shared_channel.h"
-#include "remote/guest.h"
+#include "remote/guest/guest.h"
 #include "remote/policy.h"
-#include "remote/shared_sandbox.h"
-#include "remote/watchdog.h"
+#include "remote/sandbox/shared_sandbox.h"
+#include "remote/sandbox/watchdog.h"
 
 namespace ssi {
 

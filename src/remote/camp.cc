@@ -39,9 +39,9 @@ Camp::Camp(AwayPlaces places, std::string job, proto::Key key, Hooks hooks)
   WatchHome();
 }
 
-void Camp::Tell(const std::function<void(Remote&)>& what) {
-  for (auto& [number, stay] : stays_) {
-    what(*stay.remote);
+void Camp::Tell(const std::function<void(Stay&)>& what) {
+  for (auto& [number, member] : stays_) {
+    what(*member.stay);
   }
 }
 
@@ -61,7 +61,7 @@ proto::SharedChannel::Callbacks Camp::ChannelCallbacks() {
     spdlog::log(stays_.empty() ? spdlog::level::debug : spdlog::level::warn,
                 "job {}: connection to home lost, it may come back: {}", job_,
                 error.message);
-    Tell([&](Remote& remote) { remote.OnLost(error); });
+    Tell([&](Stay& stay) { stay.OnLost(error); });
   };
   callbacks.on_back = [this] {
     spdlog::info("job {}: connected to home again", job_);
@@ -96,7 +96,7 @@ Status Camp::OnImageConnection(std::uint64_t stay, UniqueFd socket,
   }
   SSI_ASSIGN(auto context,
              ContextOf(connection, proto::KeyForImage(key_, stay)));
-  return found->second.remote->TakeImage(std::move(socket), context);
+  return found->second.stay->TakeImage(std::move(socket), context);
 }
 
 // ---- stays ------------------------------------------------------------------
@@ -111,7 +111,7 @@ void Camp::OnFrame(const proto::FrameHeader& header,
   } else if (header.type == proto::session::kLeave) {
     auto found = stays_.find(header.id);
     if (found != stays_.end()) {
-      found->second.remote->Leave();
+      found->second.stay->Leave();
     }
   } else if (header.type == proto::session::kPages) {
     status = OnPages(header.id);
@@ -165,17 +165,17 @@ Status Camp::OnEnter(std::uint64_t number, std::span<const std::byte> payload) {
   }
   // Home sends only a process that it has: what is left here of an earlier
   // stay is of no use to anybody.
-  for (auto& [earlier, stay] : stays_) {
-    if (stay.pid == enter.pid()) {
-      stay.remote->Leave();
+  for (auto& [earlier, member] : stays_) {
+    if (member.pid == enter.pid()) {
+      member.stay->Leave();
     }
   }
   if (enter.gives_pages() && !maps_) {
     ServeMaps();
   }
   AddStay(number, enter.pid(),
-          enter.image_from_other() ? Remote::FirstImage::kOfOther
-                                   : Remote::FirstImage::kOfHome);
+          enter.image_from_other() ? Stay::FirstImage::kOfOther
+                                   : Stay::FirstImage::kOfHome);
   stays_.at(number).known = true;
   wire::GuestArrival arrival;
   arrival.set_stay(number);
@@ -185,17 +185,17 @@ Status Camp::OnEnter(std::uint64_t number, std::span<const std::byte> payload) {
   return {};
 }
 
-Remote& Camp::AddStay(std::uint64_t number, std::int32_t pid,
-                      Remote::FirstImage first) {
-  Stay& stay = stays_[number];
-  stay.pid = pid;
-  stay.remote = std::make_unique<Remote>(
+Stay& Camp::AddStay(std::uint64_t number, std::int32_t pid,
+                    Stay::FirstImage first) {
+  Member& member = stays_[number];
+  member.pid = pid;
+  member.stay = std::make_unique<Stay>(
       places_, fmt::format("job {} process {}", job_, pid),
-      Remote::Ways{channel_, number, memories_, first},
-      Remote::Hooks{hooks_.arrived, [this, number] {
-                      OnStayEnded(number);
-                    }});
-  return *stay.remote;
+      Stay::Ways{channel_, number, memories_, first},
+      Stay::Hooks{hooks_.arrived, [this, number] {
+                    OnStayEnded(number);
+                  }});
+  return *member.stay;
 }
 
 // A node takes what its guests make: it is asked to leave later, if that is too
@@ -209,10 +209,10 @@ Status Camp::OnBorn(std::uint64_t number, std::span<const std::byte> payload) {
   auto parent = stays_.find(born.parent());
   auto child = parent == stays_.end()
                    ? Fail(ErrorCode::kGone, "its parent has left")
-                   : parent->second.remote->MakeChild(born);
+                   : parent->second.stay->MakeChild(born);
   if (child) {
-    AddStay(number, born.node_pid(), Remote::FirstImage::kOfHome)
-        .Begin(*std::move(child), *parent->second.remote);
+    AddStay(number, born.node_pid(), Stay::FirstImage::kOfHome)
+        .Begin(*std::move(child), *parent->second.stay);
   } else if (child.error().code != ErrorCode::kRetry) {
     SayUnborn(number);
   }
@@ -233,7 +233,7 @@ void Camp::SayUnborn(std::uint64_t number) {
 void Camp::Admit(const wire::GuestAdmission& admission) {
   auto found = stays_.find(admission.stay());
   if (found != stays_.end()) {
-    found->second.remote->Enter(admission);
+    found->second.stay->Enter(admission);
   }
 }
 
@@ -287,7 +287,7 @@ void Camp::End(const Error& error) {
     return;
   }
   spdlog::debug("job {}: its camp ends: {}", job_, error.message);
-  Tell([&](Remote& remote) { remote.OnHomeGone(error); });
+  Tell([&](Stay& stay) { stay.OnHomeGone(error); });
   // Not from inside a callback of the channel.
   later_.Call(hooks_.ended);
 }

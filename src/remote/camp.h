@@ -14,8 +14,8 @@
 #include "proto/key.h"
 #include "proto/shared_channel.h"
 #include "remote/memory_links.h"
-#include "remote/remote.h"
 #include "remote/served_maps.h"
+#include "remote/stay.h"
 
 namespace ssi {
 
@@ -40,9 +40,9 @@ class Camp {
     // Once, from the loop: it is over, and this must be destroyed.
     std::function<void()> ended;
   };
-  struct Stay {
+  struct Member {
     std::int32_t pid = 0;  // as its home's node shows it
-    std::unique_ptr<Remote> remote;
+    std::unique_ptr<Stay> stay;
     HostPid here{};  // the guest, once it has been seen
     // It has outgrown what this node gives: it stands still until it is home.
     bool too_large = false;
@@ -60,7 +60,7 @@ class Camp {
   // A greeted connection.
   Status Connect(const wire::GuestConnection& connection, UniqueFd socket);
   void Admit(const wire::GuestAdmission& admission);
-  [[nodiscard]] std::map<std::uint64_t, Stay>& stays() { return stays_; }
+  [[nodiscard]] std::map<std::uint64_t, Member>& stays() { return stays_; }
 
  private:
   proto::SharedChannel::Callbacks ChannelCallbacks();
@@ -72,8 +72,7 @@ class Camp {
   Status OnEnter(std::uint64_t number, std::span<const std::byte> payload);
   Status OnBorn(std::uint64_t number, std::span<const std::byte> payload);
   void SayUnborn(std::uint64_t number);
-  Remote& AddStay(std::uint64_t number, std::int32_t pid,
-                  Remote::FirstImage first);
+  Stay& AddStay(std::uint64_t number, std::int32_t pid, Stay::FirstImage first);
   Status OnImageConnection(std::uint64_t stay, UniqueFd socket,
                            const wire::GuestConnection& connection);
   void OnStayEnded(std::uint64_t number);
@@ -81,7 +80,7 @@ class Camp {
   [[nodiscard]] Nanos SinceHeard() const;
   void WatchHome();
   void End(const Error& error);
-  void Tell(const std::function<void(Remote&)>& what);
+  void Tell(const std::function<void(Stay&)>& what);
 
   AwayPlaces places_;
   std::string job_;
@@ -90,7 +89,7 @@ class Camp {
   proto::SharedChannel channel_;
   MemoryLinks memories_;
   std::unique_ptr<ServedMaps> maps_;  // where home gives pages one by one
-  std::map<std::uint64_t, Stay> stays_;
+  std::map<std::uint64_t, Member> stays_;
   bool over_ = false;
   Nanos heard_at_;       // BOOTTIME: the last that came from home
   Nanos looked_at_;      // whether that is too long ago

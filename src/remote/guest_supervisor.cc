@@ -16,8 +16,8 @@
 #include "proto/key.h"
 #include "proto/message.h"
 #include "proto/tls.h"
-#include "remote/cpu_share.h"
 #include "remote/memory_room.h"
+#include "remote/sandbox/cpu_share.h"
 #include "supervisor/filter.h"
 
 namespace ssi {
@@ -54,7 +54,7 @@ GuestSupervisor::~GuestSupervisor() {
   camp_.reset();
 }
 
-std::map<std::uint64_t, Camp::Stay>& GuestSupervisor::Stays() {
+std::map<std::uint64_t, Camp::Member>& GuestSupervisor::Stays() {
   return camp_ ? camp_->stays() : none_;
 }
 
@@ -97,16 +97,16 @@ void GuestSupervisor::OnMessage(std::span<const std::byte> data,
       }
       break;
     case wire::GuestMessage::kLeave:
-      for (auto& [id, stay] : Stays()) {
-        if (message.leave().pid() == 0 || message.leave().pid() == stay.pid) {
-          stay.remote->AskToLeave(message.leave().reason());
+      for (auto& [id, member] : Stays()) {
+        if (message.leave().pid() == 0 || message.leave().pid() == member.pid) {
+          member.stay->AskToLeave(message.leave().reason());
         }
       }
       Report();  // who is here to leave
       break;
     case wire::GuestMessage::kFreeze:
-      for (auto& [id, stay] : Stays()) {
-        stay.remote->FreezeGuest(message.freeze().frozen() || stay.too_large);
+      for (auto& [id, member] : Stays()) {
+        member.stay->FreezeGuest(message.freeze().frozen() || member.too_large);
       }
       break;
     default:
@@ -206,8 +206,8 @@ void GuestSupervisor::EndIfIdle() {
 }
 
 void GuestSupervisor::OnChildSignal() {
-  for (auto& [id, stay] : Stays()) {
-    stay.remote->PollStops();
+  for (auto& [id, member] : Stays()) {
+    member.stay->PollStops();
   }
   if (sandbox_) {
     sandbox_->Poll();
@@ -217,18 +217,18 @@ void GuestSupervisor::OnChildSignal() {
 // One that leaves is not held up by the small share (Guest::Freeze).
 void GuestSupervisor::KeepShares() {
   const bool leaves = std::ranges::any_of(
-      Stays(), [](const auto& one) { return one.second.remote->Leaves(); });
+      Stays(), [](const auto& one) { return one.second.stay->Leaves(); });
   if (sandbox_ && !leaves) {
     sandbox_->SetNice(kNiceOfGuests);
   }
 }
 
-std::uint64_t GuestSupervisor::MemoryOf(Camp::Stay& stay) {
+std::uint64_t GuestSupervisor::MemoryOf(Camp::Member& member) {
   std::uint64_t memory =
-      stay.here == HostPid{} ? 0 : PrivateMemoryOf(stay.here);
-  if (memory == 0 && stay.remote->HasGuest()) {
-    auto usage = stay.remote->Usage();  // also where its first thread ended
-    stay.here = HostPid{usage.host_pid()};
+      member.here == HostPid{} ? 0 : PrivateMemoryOf(member.here);
+  if (memory == 0 && member.stay->HasGuest()) {
+    auto usage = member.stay->Usage();  // also where its first thread ended
+    member.here = HostPid{usage.host_pid()};
     memory = usage.memory();
   }
   return memory;
@@ -236,15 +236,16 @@ std::uint64_t GuestSupervisor::MemoryOf(Camp::Stay& stay) {
 
 // Stopped at once, before it takes what others need; as nothing is taken from
 // it, it goes on at home as if nothing had been.
-void GuestSupervisor::SendHome(Camp::Stay& stay, std::uint64_t memory) const {
-  stay.too_large = true;
-  stay.remote->FreezeGuest(true);
+void GuestSupervisor::SendHome(Camp::Member& member,
+                               std::uint64_t memory) const {
+  member.too_large = true;
+  member.stay->FreezeGuest(true);
   std::string reason = fmt::format(
       "it has grown to {}, and {} gives a guest {}", FormatSize(memory),
       policy_.node, FormatSize(policy_.memory_limit));
-  spdlog::info("job {} process {} is asked to go home: {}", job_, stay.pid,
+  spdlog::info("job {} process {} is asked to go home: {}", job_, member.pid,
                reason);
-  stay.remote->AskToLeave(reason);
+  member.stay->AskToLeave(reason);
 }
 
 void GuestSupervisor::KeepMemory() {
@@ -252,19 +253,19 @@ void GuestSupervisor::KeepMemory() {
     return;
   }
   Nanos next = kReportPeriod;
-  for (auto& [id, stay] : Stays()) {
-    if (!stay.remote->HasGuest()) {
-      stay.too_large = false;  // of one that was here before
-      stay.here = {};
+  for (auto& [id, member] : Stays()) {
+    if (!member.stay->HasGuest()) {
+      member.too_large = false;  // of one that was here before
+      member.here = {};
       next = std::min(next, kArrivalPeriod);
       continue;
     }
-    if (stay.too_large) {
+    if (member.too_large) {
       continue;
     }
-    std::uint64_t memory = MemoryOf(stay);
+    std::uint64_t memory = MemoryOf(member);
     if (memory > policy_.memory_limit) {
-      SendHome(stay, memory);
+      SendHome(member, memory);
     } else {
       next = std::min(next, UntilMemoryIsFull(memory, policy_.memory_limit));
     }
@@ -281,18 +282,18 @@ void GuestSupervisor::Send(const wire::GuestMessage& message) {
 void GuestSupervisor::Report() {
   wire::GuestMessage message;
   auto* list = message.mutable_processes();
-  for (auto& [id, stay] : Stays()) {
-    const Remote& remote = *stay.remote;
-    if (!remote.HasGuest()) {
+  for (auto& [id, member] : Stays()) {
+    const Stay& stay = *member.stay;
+    if (!stay.HasGuest()) {
       continue;
     }
-    stay.known = true;
-    auto usage = remote.Usage();
+    member.known = true;
+    auto usage = stay.Usage();
     auto& process = *list->add_processes();
-    process.set_pid(stay.pid);
-    process.set_command(remote.command());
+    process.set_pid(member.pid);
+    process.set_command(stay.command());
     process.set_job(job_);
-    process.set_home(remote.home_node());
+    process.set_home(stay.home_node());
     process.set_where(policy_.node);
     process.set_state("away");
     process.set_guest(true);

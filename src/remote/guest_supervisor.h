@@ -15,8 +15,8 @@
 #include "proto/control.pb.h"
 #include "remote/camp.h"
 #include "remote/policy.h"
-#include "remote/shared_sandbox.h"
-#include "remote/watchdog.h"
+#include "remote/sandbox/shared_sandbox.h"
+#include "remote/sandbox/watchdog.h"
 
 namespace ssi {
 
@@ -46,12 +46,12 @@ class GuestSupervisor {
   Status OnConnection(const wire::GuestConnection& connection, UniqueFd socket);
   void OnCampEnded();
   // Of nobody where there is no camp.
-  [[nodiscard]] std::map<std::uint64_t, Camp::Stay>& Stays();
+  [[nodiscard]] std::map<std::uint64_t, Camp::Member>& Stays();
   void OnChildSignal();
   void KeepShares();
   void KeepMemory();
-  [[nodiscard]] static std::uint64_t MemoryOf(Camp::Stay& stay);
-  void SendHome(Camp::Stay& stay, std::uint64_t memory) const;
+  [[nodiscard]] static std::uint64_t MemoryOf(Camp::Member& member);
+  void SendHome(Camp::Member& member, std::uint64_t memory) const;
   void Report();
   void Send(const wire::GuestMessage& message);
   void EndIfIdle();
@@ -69,7 +69,7 @@ class GuestSupervisor {
   std::string session_;  // of the camp
   std::unique_ptr<SharedSandbox> sandbox_;
   std::unique_ptr<Camp> camp_;
-  std::map<std::uint64_t, Camp::Stay> none_;
+  std::map<std::uint64_t, Camp::Member> none_;
   Timer report_timer_;
   Timer memory_timer_;
   Timer idle_timer_;

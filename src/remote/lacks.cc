@@ -6,7 +6,7 @@
 
 #include "base/files.h"
 #include "base/taken_away.h"
-#include "remote/sandbox.h"
+#include "remote/sandbox/sandbox.h"
 
 namespace ssi {
 

@@ -9,7 +9,7 @@
 
 #include "base/ids.h"
 #include "base/result.h"
-#include "remote/sandbox_kind.h"
+#include "remote/sandbox/sandbox_kind.h"
 
 namespace ssi {
 

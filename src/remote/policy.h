@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "migration/limits.h"
-#include "remote/sandbox_kind.h"
+#include "remote/sandbox/sandbox_kind.h"
 
 namespace ssi {
 

@@ -15,7 +15,7 @@
 #include "files/away/page_source.h"
 #include "migration/bulk_link.h"
 #include "process/image.h"
-#include "remote/shared_sandbox.h"
+#include "remote/sandbox/shared_sandbox.h"
 
 namespace ssi {
 

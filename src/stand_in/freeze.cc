@@ -44,7 +44,7 @@ std::string WhatItDoes(HostPid thread) {
 // One freeze under way.
 class Freezer {
  public:
-  Freezer(HostPid pid, Found& found, std::chrono::nanoseconds limit)
+  Freezer(HostPid pid, TracedAtHome& found, std::chrono::nanoseconds limit)
       : pid_(pid), found_(found), limit_(limit) {}
 
   Result<Frozen> Run() {
@@ -236,7 +236,7 @@ class Freezer {
 
   // Who runs cannot be detached: that is done at its next stop.
   void LetGo() {
-    Found left;
+    TracedAtHome left;
     for (const auto& one : threads_) {
       if (!one.frozen) {
         left.TakeRunning(found_, one.tracee.pid());
@@ -249,7 +249,7 @@ class Freezer {
 
   // From its stop. False where it is still traced. A stop by a signal cuts
   // calls short natively, too.
-  bool LetGo(const One& one, Found& left) const {
+  bool LetGo(const One& one, TracedAtHome& left) const {
     if (!stopped_) {
       (void)MendCutShort(one.tracee);
       auto registers = one.tracee.GetRegisters();
@@ -269,7 +269,7 @@ class Freezer {
   }
 
   HostPid pid_;
-  Found& found_;
+  TracedAtHome& found_;
   std::chrono::nanoseconds limit_;
   std::chrono::nanoseconds starved_limit_ = migration::kStarvedLimit;
   std::vector<One> threads_;
@@ -279,7 +279,7 @@ class Freezer {
 
 }  // namespace
 
-Result<Frozen> Freeze(HostPid pid, Found& found,
+Result<Frozen> Freeze(HostPid pid, TracedAtHome& found,
                       std::chrono::nanoseconds limit) {
   return Freezer(pid, found, limit).Run();
 }

@@ -8,8 +8,8 @@
 
 #include "base/ids.h"
 #include "base/result.h"
-#include "stand_in/found.h"
 #include "stand_in/held_wait.h"
+#include "stand_in/traced_at_home.h"
 
 namespace ssi {
 
@@ -36,7 +36,7 @@ struct Frozen {
 // kGone where it has ended.
 //
 // Threads: the tracer's, which serves nothing else meanwhile.
-Result<Frozen> Freeze(HostPid pid, Found& found,
+Result<Frozen> Freeze(HostPid pid, TracedAtHome& found,
                       std::chrono::nanoseconds limit);
 
 }  // namespace ssi

@@ -17,7 +17,7 @@ namespace ssi {
 // stops it. Traced until then. A signal with a handler ends it, as it does
 // natively.
 //
-// Owner:   whoever has its thread in Found::transfers.
+// Owner:   whoever has its thread in TracedAtHome::transfers.
 // Threads: the tracer's.
 class HeldTransfer {
  public:

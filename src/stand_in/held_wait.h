@@ -33,7 +33,7 @@ struct WaitLeft {
 // the call is over, and the wait is ended when its own time is up. Signals are
 // delivered as if nobody looked.
 //
-// Owner:   whoever has its thread in Found::waits.
+// Owner:   whoever has its thread in TracedAtHome::waits.
 // Threads: the tracer's.
 class HeldWait {
  public:

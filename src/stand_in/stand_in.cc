@@ -35,7 +35,7 @@ std::size_t WindowsFor(std::size_t threads) {
 
 }  // namespace
 
-Result<StandIn> StandIn::Freeze(HostPid pid, Found& found,
+Result<StandIn> StandIn::Freeze(HostPid pid, TracedAtHome& found,
                                 std::chrono::nanoseconds limit) {
   SSI_ASSIGN(Frozen frozen, ssi::Freeze(pid, found, limit));
   return StandIn(pid, frozen);

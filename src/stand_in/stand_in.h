@@ -46,7 +46,7 @@ namespace ssi {
 class StandIn {
  public:
   // As ssi::Freeze, whose errors it has.
-  static Result<StandIn> Freeze(HostPid pid, Found& found,
+  static Result<StandIn> Freeze(HostPid pid, TracedAtHome& found,
                                 std::chrono::nanoseconds limit);
 
   [[nodiscard]] HostPid pid() const { return pid_; }
@@ -121,10 +121,10 @@ class StandIn {
   // are `left` traced: who goes on with a wait; and the first that runs may end
   // the process: those that it killed before they were let go are their
   // tracer's to reap.
-  Status Detach(Found& left);
+  Status Detach(TracedAtHome& left);
   // The same for all but one, who stays in its stop; the others run, traced.
   // True where that one goes on with a wait, and so is `left`, too.
-  bool LeaveTraced(HostPid but, Found& left);
+  bool LeaveTraced(HostPid but, TracedAtHome& left);
 
   // Maps the areas of an image that comes home, ready for its contents.
   Status Refill(const CapturedProcess& incoming, const MappedFiles& files);
@@ -167,7 +167,7 @@ class StandIn {
   Status GiveUpKept();
   Status MatchKept();
   Result<int> TakeStop();
-  static bool Hold(const StandInThread& thread, Found& left);
+  static bool Hold(const StandInThread& thread, TracedAtHome& left);
   Status CheckThreads(const ProcessImage& image) const;
   void RequeueUndelivered();
   Status Requeue(StandInThread& thread);

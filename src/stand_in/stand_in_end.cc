@@ -140,11 +140,11 @@ Status StandIn::DieBySignal(int signal) {
   return tracee.Continue(signal);
 }
 
-bool StandIn::Hold(const StandInThread& thread, Found& left) {
+bool StandIn::Hold(const StandInThread& thread, TracedAtHome& left) {
   return left.Hold(thread.tracee, thread.wait, thread.image.registers);
 }
 
-bool StandIn::LeaveTraced(HostPid but, Found& left) {
+bool StandIn::LeaveTraced(HostPid but, TracedAtHome& left) {
   if (std::exchange(stop_pending_, false)) {
     StopAgain(living());
   }
@@ -157,7 +157,7 @@ bool StandIn::LeaveTraced(HostPid but, Found& left) {
   return left.Holds(but);
 }
 
-Status StandIn::Detach(Found& left) {
+Status StandIn::Detach(TracedAtHome& left) {
   int stop = TakeStop().value_or(0);
   Status status;
   for (const auto& thread : threads_) {

@@ -14,8 +14,8 @@ namespace ssi {
 
 // ---- leaving ----------------------------------------------------------------
 
-// Found again where it is when the process comes home; each time it leaves the
-// same mapping gets a new id, with its contents of then.
+// TracedAtHome again where it is when the process comes home; each time it
+// leaves the same mapping gets a new id, with its contents of then.
 Status StandIn::CaptureKept(ImageArea& area, MappedFiles& files,
                             const PageScanner& scanner, ScannedPages& pages) {
   const Vma& vma = area.vma;

@@ -9,7 +9,7 @@
 
 #include "base/cpus.h"
 #include "base/files.h"
-#include "node/group_limits.h"
+#include "node/hosting/group_limits.h"
 #include "up/host_list.h"
 
 namespace ssi::up {

@@ -1,7 +1,7 @@
 #include <set>
 
 #include "base/paths.h"
-#include "node/control_client.h"
+#include "node/control/control_client.h"
 #include "up/leave_all.h"
 #include "up/slurm_up.h"
 #include "up/start_ssid.h"

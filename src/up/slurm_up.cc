@@ -8,8 +8,8 @@
 
 #include "base/clock.h"
 #include "base/paths.h"
-#include "node/control_client.h"
-#include "node/reach.h"
+#include "node/control/control_client.h"
+#include "node/membership/reach.h"
 #include "proto/key_line.h"
 #include "up/far_words.h"
 #include "up/programs.h"

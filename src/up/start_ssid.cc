@@ -14,7 +14,7 @@
 #include "base/paths.h"
 #include "base/spawn.h"
 #include "base/unix_socket.h"
-#include "node/control_client.h"
+#include "node/control/control_client.h"
 #include "proto/find_daemon.h"
 #include "proto/key_line.h"
 

@@ -5,8 +5,8 @@
 #include <span>
 
 #include "base/check.h"
-#include "node/gossip_wire.h"
-#include "node/reach.h"
+#include "node/membership/gossip_wire.h"
+#include "node/membership/reach.h"
 #include "proto/datagram.h"
 #include "proto/message.h"
 
@@ -44,7 +44,7 @@ void Decode(std::span<const std::byte> message) {
     SSI_CHECK(ssi::DecodeGossip(again).has_value(), "what was understood");
   }
   (void)ssi::DecodeState(message);
-  ssi::wire::NodeInfo info;  // as src/node/discovery.cc reads it
+  ssi::wire::NodeInfo info;  // as src/node/membership/discovery.cc reads it
   if (ssi::proto::DecodeMessage(message, info) &&
       ssi::IsNodeName(info.name())) {
     (void)ssi::Reachable(info.address(), ssi::HostOf(info.address()));

@@ -23,12 +23,12 @@ namespace session = proto::session;
 
 namespace {
 
-Told ToldPosition(int number, std::int64_t position) {
-  Told told;
-  told.kind = Told::Kind::kPosition;
-  told.descriptor = number;
-  told.position = position;
-  return told;
+Change NewPosition(int number, std::int64_t position) {
+  Change change;
+  change.kind = Change::Kind::kPosition;
+  change.descriptor = number;
+  change.position = position;
+  return change;
 }
 
 }  // namespace
@@ -85,7 +85,7 @@ void AwayFiles::OnPlaced(const std::set<int>& placed) {
 // They stand at home where the process has left them.
 void AwayFiles::OnStarted() {
   for (const SharedFile& file : std::exchange(arriving_, {})) {
-    guest_.TellHome(ToldPosition(file.numbers[0], file.position));
+    guest_.TellHome(NewPosition(file.numbers[0], file.position));
   }
 }
 
@@ -129,12 +129,12 @@ std::vector<SharedFile> AwayFiles::Describe() const {
 }
 
 // lseek would wait for another thread's read, and that for a file server.
-Told AwayFiles::PositionOf(int number) const {
+Change AwayFiles::PositionOf(int number) const {
   const auto info = ReadFile(
       fmt::format("/proc/self/fdinfo/{}", table_.OpenedOf(number)->get()));
-  return ToldPosition(number,
-                      static_cast<std::int64_t>(
-                          info ? StatusNumber(*info, "pos").value_or(0) : 0));
+  return NewPosition(number,
+                     static_cast<std::int64_t>(
+                         info ? StatusNumber(*info, "pos").value_or(0) : 0));
 }
 
 void AwayFiles::TellPositions() {

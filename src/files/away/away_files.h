@@ -78,7 +78,7 @@ class AwayFiles {
   // Of one that home lends; null where that fails.
   FileTable::Opened Borrow(const SharedFile& file);
   // Of one that is here.
-  [[nodiscard]] Told PositionOf(int number) const;
+  [[nodiscard]] Change PositionOf(int number) const;
   // They are home's from now on. A read that another thread has begun moves the
   // position when it ends, so all stand still first; `then` comes if the thread
   // `asker`, which waits, is still there.

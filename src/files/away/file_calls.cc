@@ -338,10 +338,10 @@ bool FileCalls::OnClose() {
     return false;
   }
   if (ClosesWithoutHome()) {
-    Told told;
-    told.kind = Told::Kind::kClose;
-    told.descriptor = does_.number;
-    thread_.Tell(told);
+    Change change;
+    change.kind = Change::Kind::kClose;
+    change.descriptor = does_.number;
+    thread_.Tell(change);
     table_.Close(does_.number, does_.other, call_.thread);
     MakeHere();
     return true;

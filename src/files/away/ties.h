@@ -12,7 +12,7 @@
 #include "base/ids.h"
 #include "base/result.h"
 #include "base/unique_fd.h"
-#include "process/told.h"
+#include "process/change.h"
 #include "proto/frame.h"
 #include "supervisor/notifications.h"
 
@@ -35,7 +35,7 @@ class FileHolder {
       proto::FrameType type, std::uint64_t id,
       std::initializer_list<std::span<const std::byte>> parts) = 0;
   // Before the next call of any thread.
-  virtual void TellHome(const Told& told) = 0;
+  virtual void TellHome(const Change& change) = 0;
 
   // Each thread but `spared` stops before it computes again, and makes the
   // filter stricter then where the table wants it.
@@ -68,7 +68,7 @@ class FileCaller {
   [[nodiscard]] virtual bool Ask(int number, const CallArgs& args,
                                  Finish finish) = 0;
   // Before its own next call.
-  virtual void Tell(const Told& told) = 0;
+  virtual void Tell(const Change& change) = 0;
   virtual Status AddFd(int fd, int at) = 0;
   // Nothing can be done with the call any more but Answer.
   [[nodiscard]] virtual bool IsTorn() const = 0;

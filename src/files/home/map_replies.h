@@ -8,8 +8,9 @@
 
 namespace ssi {
 
-// Of a file that the process maps while it is away (remote/file_mapper.h): what
-// it is, and it is added to `files`; or bytes of one of those.
+// Of a file that the process maps while it is away
+// (remote/guest/file_mapper.h): what it is, and it is added to `files`; or
+// bytes of one of those.
 wire::MapFileReply ReplyToMap(HostPid pid, const wire::MapFileRequest& request,
                               MappedFiles& files, HashCache& hashes);
 

@@ -1,7 +1,8 @@
 // In a sandbox without namespaces the kernel has other numbers for a guest's
 // threads than the program knows, and other monotonic clocks. These rules come
 // before those of the rows: no call in which that would show is native. Those
-// that name a thread by its number are notified anyway (remote/away_plain.cc).
+// that name a thread by its number are notified anyway
+// (remote/calls/away_plain.cc).
 #ifndef SSI_SUPERVISOR_CALLS_PLAIN_H_
 #define SSI_SUPERVISOR_CALLS_PLAIN_H_
 

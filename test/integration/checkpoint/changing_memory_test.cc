@@ -4,7 +4,7 @@
 
 #include <catch2/catch.hpp>
 
-#include "checkpoint/store.h"
+#include "checkpoint/store/store.h"
 #include "integration/checkpoint/saved_job.h"
 
 namespace ssi::test {

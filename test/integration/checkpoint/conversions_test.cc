@@ -1,5 +1,5 @@
 // Memory that criu refuses or loses, in two processes that go on with it.
-#include "checkpoint/conversions.h"
+#include "checkpoint/memory/conversions.h"
 
 #include <fcntl.h>
 #include <sched.h>

@@ -15,9 +15,9 @@
 #include <catch2/catch.hpp>
 
 #include "base/files.h"
-#include "checkpoint/find_criu.h"
-#include "node/check_table.h"
-#include "node/probe_criu.h"
+#include "checkpoint/criu/find_criu.h"
+#include "node/check/check_table.h"
+#include "node/check/probe_criu.h"
 #include "support/child.h"
 
 namespace ssi::test {

@@ -1,5 +1,5 @@
 // Which criu is used. Programs that only tell a version play it.
-#include "checkpoint/find_criu.h"
+#include "checkpoint/criu/find_criu.h"
 
 #include <sys/stat.h>
 

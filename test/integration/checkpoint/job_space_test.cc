@@ -1,6 +1,6 @@
 // What a program finds in a job's space is what it finds outside, and what criu
 // needs is there.
-#include "checkpoint/job_space.h"
+#include "checkpoint/space/job_space.h"
 
 #include <fcntl.h>
 #include <signal.h>
@@ -15,7 +15,7 @@
 #include <catch2/catch.hpp>
 
 #include "base/files.h"
-#include "checkpoint/find_criu.h"
+#include "checkpoint/criu/find_criu.h"
 #include "support/child.h"
 
 namespace ssi::checkpoint {

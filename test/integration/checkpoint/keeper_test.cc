@@ -1,6 +1,6 @@
 // The memory of a process as it was, while the process goes on and notices
 // nothing.
-#include "checkpoint/keeper.h"
+#include "checkpoint/memory/keeper.h"
 
 #include <signal.h>
 #include <sys/wait.h>
@@ -10,7 +10,7 @@
 
 #include <catch2/catch.hpp>
 
-#include "checkpoint/still_job.h"
+#include "checkpoint/processes/still_job.h"
 #include "integration/checkpoint/kept_process.h"
 #include "support/child.h"
 

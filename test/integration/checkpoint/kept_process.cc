@@ -12,7 +12,7 @@
 
 #include <catch2/catch.hpp>
 
-#include "checkpoint/job_space.h"
+#include "checkpoint/space/job_space.h"
 #include "support/child.h"
 
 namespace ssi::test {

@@ -5,9 +5,9 @@
 #include <catch2/catch.hpp>
 
 #include "checkpoint/checkpoint.h"
-#include "checkpoint/find_criu.h"
-#include "checkpoint/space_place.h"
-#include "checkpoint/still_job.h"
+#include "checkpoint/criu/find_criu.h"
+#include "checkpoint/processes/still_job.h"
+#include "checkpoint/space/space_place.h"
 #include "integration/checkpoint/kept_process.h"
 #include "support/child.h"
 

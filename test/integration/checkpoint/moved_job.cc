@@ -16,15 +16,15 @@
 
 #include <catch2/catch.hpp>
 
-#include "checkpoint/find_criu.h"
-#include "checkpoint/kept_answers.h"
-#include "checkpoint/memory_receiver.h"
-#include "checkpoint/memory_sender.h"
-#include "checkpoint/prepared_dump.h"
-#include "checkpoint/prepared_restore.h"
-#include "checkpoint/process_tree.h"
-#include "checkpoint/space_place.h"
-#include "checkpoint/still_job.h"
+#include "checkpoint/criu/find_criu.h"
+#include "checkpoint/criu/kept_answers.h"
+#include "checkpoint/criu/prepared_dump.h"
+#include "checkpoint/criu/prepared_restore.h"
+#include "checkpoint/memory/memory_receiver.h"
+#include "checkpoint/memory/memory_sender.h"
+#include "checkpoint/processes/process_tree.h"
+#include "checkpoint/processes/still_job.h"
+#include "checkpoint/space/space_place.h"
 #include "process/threads.h"
 
 namespace ssi::test {

@@ -12,7 +12,7 @@
 
 #include "base/result.h"
 #include "base/unique_fd.h"
-#include "checkpoint/job_space.h"
+#include "checkpoint/space/job_space.h"
 #include "support/child.h"
 
 namespace ssi::test {

@@ -1,5 +1,5 @@
 // What running programs need by name, on a node that sees something else.
-#include "checkpoint/needed_files.h"
+#include "checkpoint/files/needed_files.h"
 
 #include <sys/socket.h>
 #include <unistd.h>

@@ -1,11 +1,11 @@
 // criu is started before a job is stopped, and perhaps for nothing.
-#include "checkpoint/prepared_dump.h"
+#include "checkpoint/criu/prepared_dump.h"
 
 #include <catch2/catch.hpp>
 
-#include "checkpoint/find_criu.h"
-#include "checkpoint/kept_answers.h"
-#include "checkpoint/space_place.h"
+#include "checkpoint/criu/find_criu.h"
+#include "checkpoint/criu/kept_answers.h"
+#include "checkpoint/space/space_place.h"
 #include "integration/checkpoint/kept_process.h"
 #include "support/child.h"
 

@@ -17,8 +17,8 @@
 #include <catch2/catch.hpp>
 
 #include "base/cpus.h"
-#include "checkpoint/still_job.h"
-#include "checkpoint/store.h"
+#include "checkpoint/processes/still_job.h"
+#include "checkpoint/store/store.h"
 #include "integration/checkpoint/saved_job.h"
 
 namespace ssi::test {

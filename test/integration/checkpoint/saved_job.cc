@@ -16,15 +16,15 @@
 
 #include "base/clock.h"
 #include "checkpoint/checkpoint.h"
-#include "checkpoint/find_criu.h"
-#include "checkpoint/job_space.h"
-#include "checkpoint/kept_answers.h"
-#include "checkpoint/process_tree.h"
+#include "checkpoint/criu/find_criu.h"
+#include "checkpoint/criu/kept_answers.h"
+#include "checkpoint/files/roll_back.h"
+#include "checkpoint/processes/process_tree.h"
+#include "checkpoint/processes/still_job.h"
+#include "checkpoint/processes/timed_waits.h"
 #include "checkpoint/restart.h"
-#include "checkpoint/roll_back.h"
-#include "checkpoint/space_place.h"
-#include "checkpoint/still_job.h"
-#include "checkpoint/timed_waits.h"
+#include "checkpoint/space/job_space.h"
+#include "checkpoint/space/space_place.h"
 
 namespace ssi::test {
 

@@ -9,8 +9,8 @@
 #include <string>
 
 #include "base/result.h"
-#include "checkpoint/job_place.h"
-#include "checkpoint/store.h"
+#include "checkpoint/space/job_place.h"
+#include "checkpoint/store/store.h"
 #include "support/child.h"
 
 namespace ssi::test {

@@ -1,6 +1,6 @@
 // What a checkpoint has to know of a job's standard streams, and that the job
 // misses nothing by it.
-#include "checkpoint/streams.h"
+#include "checkpoint/streams/streams.h"
 
 #include <fcntl.h>
 #include <signal.h>
@@ -14,7 +14,7 @@
 
 #include <catch2/catch.hpp>
 
-#include "checkpoint/making.h"
+#include "checkpoint/space/making.h"
 #include "support/child.h"
 
 namespace ssi::checkpoint {

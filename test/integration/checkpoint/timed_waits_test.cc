@@ -1,6 +1,6 @@
 // A process that is stopped while it waits, as for a checkpoint, waits no
 // longer for that.
-#include "checkpoint/timed_waits.h"
+#include "checkpoint/processes/timed_waits.h"
 
 #include <fcntl.h>
 #include <linux/futex.h>

@@ -12,7 +12,7 @@
 
 #include <catch2/catch.hpp>
 
-#include "checkpoint/held_process.h"
+#include "checkpoint/processes/held_process.h"
 #include "process/kernel.h"
 #include "process/page_scan.h"
 #include "support/child.h"

@@ -11,7 +11,7 @@
 
 #include <catch2/catch.hpp>
 
-#include "remote/sandbox.h"
+#include "remote/sandbox/sandbox.h"
 #include "support/child.h"
 
 namespace ssi {

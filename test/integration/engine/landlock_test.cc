@@ -1,6 +1,6 @@
 // What stands behind the filter where there are no namespaces: tried by a
 // process of the sandbox that has no filter.
-#include "remote/landlock.h"
+#include "remote/sandbox/landlock.h"
 
 #include <fcntl.h>
 #include <signal.h>
@@ -10,7 +10,7 @@
 #include <catch2/catch.hpp>
 
 #include "base/files.h"
-#include "remote/sandbox.h"
+#include "remote/sandbox/sandbox.h"
 #include "support/child.h"
 
 namespace ssi {

@@ -17,8 +17,8 @@
 #include "base/files.h"
 #include "process/page_reader.h"
 #include "process/page_writer.h"
-#include "remote/body.h"
-#include "remote/sandbox.h"
+#include "remote/body/body.h"
+#include "remote/sandbox/sandbox.h"
 #include "stand_in/stand_in.h"
 
 namespace ssi {
@@ -139,7 +139,7 @@ void BringHome(Away& away, StandIn& stand_in, const MappedFiles& mapped,
   ::kill(Raw(away.body->pid()), SIGKILL);
   ::waitpid(Raw(away.body->pid()), nullptr, __WALL);
   Must(stand_in.Resume());
-  Found left;
+  TracedAtHome left;
   Must(stand_in.Detach(left));
   CHECK(left.running.empty());
 }
@@ -154,13 +154,13 @@ void RoundTrip(const std::string& program) {
   Child child = Run(program, "4000");
   CHECK(child.ReadLine() == "start");
   MappedFiles mapped;
-  Found found;
+  TracedAtHome found;
   auto stand_in = Must(StandIn::Freeze(HostPid{child.pid}, found, 200ms));
   Must(stand_in.Plant(Must(ReadVmas(stand_in.living()))));
   auto captured = Must(stand_in.Capture(mapped));
   // Back without having gone: the abort path. Then for real.
   Must(stand_in.Resume());
-  Found left;
+  TracedAtHome left;
   Must(stand_in.Detach(left));
   CHECK(left.running.empty());
 

@@ -16,10 +16,10 @@
 
 #include "base/files.h"
 #include "check_support.h"
-#include "node/check_table.h"
-#include "node/hindrances.h"
-#include "node/printing.h"
-#include "node/probe_helper.h"
+#include "node/check/check_table.h"
+#include "node/check/hindrances.h"
+#include "node/check/probe_helper.h"
+#include "node/control/printing.h"
 
 namespace ssi {
 namespace {

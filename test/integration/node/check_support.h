@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "node/check.h"
+#include "node/check/check.h"
 
 namespace ssi::test {
 

@@ -1,5 +1,5 @@
 // `ssictl check` on this machine, and on others that are played.
-#include "node/check.h"
+#include "node/check/check.h"
 
 #include <grp.h>
 #include <linux/filter.h>
@@ -22,8 +22,8 @@
 
 #include "base/files.h"
 #include "check_support.h"
-#include "node/check_table.h"
-#include "remote/landlock.h"
+#include "node/check/check_table.h"
+#include "remote/sandbox/landlock.h"
 #include "support/child.h"
 
 namespace ssi {

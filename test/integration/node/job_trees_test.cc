@@ -1,4 +1,4 @@
-#include "node/job_trees.h"
+#include "node/balancing/job_trees.h"
 
 #include <signal.h>
 #include <unistd.h>

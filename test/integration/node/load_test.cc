@@ -9,12 +9,12 @@
 
 #include "base/cpus.h"
 #include "job/processes.h"
-#include "node/group_limits.h"
-#include "node/home_share.h"
-#include "node/hours.h"
-#include "node/load_meter.h"
-#include "node/process_meter.h"
-#include "node/speed.h"
+#include "node/balancing/home_share.h"
+#include "node/balancing/process_meter.h"
+#include "node/hosting/group_limits.h"
+#include "node/hosting/hours.h"
+#include "node/hosting/load_meter.h"
+#include "node/hosting/speed.h"
 #include "support/child.h"
 #include "support/fake_clock.h"
 

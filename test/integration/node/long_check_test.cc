@@ -4,7 +4,7 @@
 #include <catch2/catch.hpp>
 
 #include "check_support.h"
-#include "node/check.h"
+#include "node/check/check.h"
 #include "support/child.h"
 
 namespace ssi {

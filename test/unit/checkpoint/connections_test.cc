@@ -1,4 +1,4 @@
-#include "checkpoint/connections.h"
+#include "checkpoint/sockets/connections.h"
 
 #include <catch2/catch.hpp>
 

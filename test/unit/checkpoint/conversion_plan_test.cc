@@ -1,4 +1,4 @@
-#include "checkpoint/conversion_plan.h"
+#include "checkpoint/memory/conversion_plan.h"
 
 #include <sys/mman.h>
 #include <sys/stat.h>

@@ -1,5 +1,5 @@
 // A look from before a job's stop must find what a whole look finds afterwards.
-#include "checkpoint/early_look.h"
+#include "checkpoint/files/early_look.h"
 
 #include <fcntl.h>
 #include <sys/mman.h>

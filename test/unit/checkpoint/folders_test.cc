@@ -1,4 +1,4 @@
-#include "checkpoint/folders.h"
+#include "checkpoint/store/folders.h"
 
 #include <catch2/catch.hpp>
 

@@ -2,8 +2,8 @@
 // theirs, and every later release reads them.
 #include <catch2/catch.hpp>
 
-#include "checkpoint/packing.h"
-#include "checkpoint/store.h"
+#include "checkpoint/store/packing.h"
+#include "checkpoint/store/store.h"
 #include "support/child.h"
 
 namespace ssi::checkpoint {

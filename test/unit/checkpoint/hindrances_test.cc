@@ -4,7 +4,7 @@
 
 #include <catch2/catch.hpp>
 
-#include "checkpoint/criu_messages.h"
+#include "checkpoint/criu/criu_messages.h"
 #include "checkpoint/machine.h"
 
 namespace ssi::checkpoint {

@@ -1,4 +1,4 @@
-#include "checkpoint/job_files.h"
+#include "checkpoint/files/job_files.h"
 
 #include <catch2/catch.hpp>
 

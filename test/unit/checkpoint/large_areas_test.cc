@@ -1,4 +1,4 @@
-#include "checkpoint/large_areas.h"
+#include "checkpoint/memory/large_areas.h"
 
 #include <catch2/catch.hpp>
 

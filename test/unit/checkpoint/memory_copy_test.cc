@@ -3,8 +3,8 @@
 
 #include <catch2/catch.hpp>
 
-#include "checkpoint/memory_receiver.h"
-#include "checkpoint/memory_sender.h"
+#include "checkpoint/memory/memory_receiver.h"
+#include "checkpoint/memory/memory_sender.h"
 
 namespace ssi::checkpoint {
 namespace {

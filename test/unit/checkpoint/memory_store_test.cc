@@ -1,4 +1,4 @@
-#include "checkpoint/memory_store.h"
+#include "checkpoint/memory/memory_store.h"
 
 #include <algorithm>
 

@@ -1,4 +1,4 @@
-#include "checkpoint/needed_files.h"
+#include "checkpoint/files/needed_files.h"
 
 #include <sys/mman.h>
 #include <sys/stat.h>

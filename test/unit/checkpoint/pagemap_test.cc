@@ -1,4 +1,4 @@
-#include "checkpoint/pagemap.h"
+#include "checkpoint/criu/pagemap.h"
 
 #include <catch2/catch.hpp>
 

@@ -1,4 +1,4 @@
-#include "checkpoint/roll_back.h"
+#include "checkpoint/files/roll_back.h"
 
 #include <fcntl.h>
 #include <sys/mman.h>
@@ -14,7 +14,7 @@
 
 #include "base/clock.h"
 #include "base/unique_fd.h"
-#include "checkpoint/save_files.h"
+#include "checkpoint/files/save_files.h"
 #include "support/child.h"
 
 namespace ssi::checkpoint {

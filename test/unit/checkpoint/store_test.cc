@@ -1,4 +1,4 @@
-#include "checkpoint/store.h"
+#include "checkpoint/store/store.h"
 
 #include <signal.h>
 #include <sys/mount.h>
@@ -10,10 +10,10 @@
 
 #include <catch2/catch.hpp>
 
-#include "checkpoint/copy_file.h"
-#include "checkpoint/packing.h"
-#include "checkpoint/running_copy.h"
-#include "checkpoint/scratch_folder.h"
+#include "checkpoint/files/copy_file.h"
+#include "checkpoint/store/packing.h"
+#include "checkpoint/store/running_copy.h"
+#include "checkpoint/store/scratch_folder.h"
 #include "support/child.h"
 #include "support/without_locks.h"
 #include "unit/checkpoint/in_own_mounts.h"

@@ -1,10 +1,10 @@
-#include "checkpoint/timed_waits.h"
+#include "checkpoint/processes/timed_waits.h"
 
 #include <sys/syscall.h>
 
 #include <catch2/catch.hpp>
 
-#include "checkpoint/last_sleep.h"
+#include "checkpoint/processes/last_sleep.h"
 
 namespace ssi::checkpoint {
 namespace {

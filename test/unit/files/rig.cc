@@ -226,12 +226,12 @@ void FilesRig::Send(proto::FrameType type, std::uint64_t id,
   REQUIRE(home_->OnFrame({.type = type, .id = id}, Joined(parts)));
 }
 
-void FilesRig::TellHome(const Told& told) {
+void FilesRig::TellHome(const Change& change) {
   AwaitWrites();
-  const int number = static_cast<int>(told.descriptor);
-  REQUIRE((told.kind == Told::Kind::kClose
+  const int number = static_cast<int>(change.descriptor);
+  REQUIRE((change.kind == Change::Kind::kClose
                ? ::close(number)
-               : ::lseek(number, told.position, SEEK_SET)) >= 0);
+               : ::lseek(number, change.position, SEEK_SET)) >= 0);
 }
 
 void FilesRig::Answer(std::int64_t result) {

@@ -69,7 +69,7 @@ class FilesRig final : private FileHolder, private FileCaller {
   [[nodiscard]] bool IsFreezing() const override { return false; }
   void Send(proto::FrameType type, std::uint64_t id,
             std::initializer_list<std::span<const std::byte>> parts) override;
-  void TellHome(const Told& told) override;
+  void TellHome(const Change& change) override;
   void HoldThreads(HostPid spared) override { stops_ |= spared != pid(); }
   [[nodiscard]] bool IsStill() const override { return true; }
   void ReleaseThreads() override {}
@@ -83,7 +83,7 @@ class FilesRig final : private FileHolder, private FileCaller {
   void SendHome(const Notification& call) override;
   void ComeHome(const Notification& call, std::string_view reason) override;
   bool Ask(int number, const CallArgs& args, Finish finish) override;
-  void Tell(const Told& told) override { TellHome(told); }
+  void Tell(const Change& change) override { TellHome(change); }
   Status AddFd(int fd, int at) override;
   [[nodiscard]] bool IsTorn() const override { return wait_ == Wait::kTorn; }
   [[nodiscard]] bool GoesOnWriting() const override { return false; }

@@ -15,7 +15,7 @@
 
 #include <catch2/catch.hpp>
 
-#include "process/told.h"
+#include "process/change.h"
 #include "proto/message.h"
 #include "proto/session_frames.h"
 #include "unit/home_calls/fake_line.h"
@@ -160,10 +160,10 @@ class AwayEnd {
   void SetMask(std::uint64_t mask, const std::function<void()>& then) {
     std::uint64_t old = std::exchange(thread_signals_.mask, mask);
     if ((old & ~mask) == 0) {
-      Told told;
-      told.kind = Told::Kind::kMask;
-      told.mask = mask;
-      Tell(told);
+      Change change;
+      change.kind = Change::Kind::kMask;
+      change.mask = mask;
+      Tell(change);
       guest_.mask = mask;
       then();
       return;
@@ -184,9 +184,9 @@ class AwayEnd {
       guest_.Answer();
     });
   }
-  void Tell(const Told& told) {
-    line_.Send(session::kTold, 0, session::CallId(Raw(test::Away::kTid), 0),
-               {std::as_bytes(std::span(&told, 1))});
+  void Tell(const Change& change) {
+    line_.Send(session::kChange, 0, session::CallId(Raw(test::Away::kTid), 0),
+               {std::as_bytes(std::span(&change, 1))});
   }
   void OnFrame(const proto::FrameHeader& header,
                std::span<const std::byte> payload) {
@@ -218,7 +218,7 @@ class AwayEnd {
                                   session::kSignalAnswer, 0, 0,
                                   {proto::EncodeMessage(answer).value()});
                             },
-                        .tell = [this](const Told& told) { Tell(told); },
+                        .tell = [this](const Change& change) { Tell(change); },
                         .interrupt_local = [] {},
                         .before_handler =
                             [] {
@@ -319,8 +319,8 @@ class HomeEnd {
     if (header.type == session::kCall) {
       REQUIRE(home_.calls.OnCall(
           header.id, (header.flags & session::kFollowing) != 0, payload));
-    } else if (header.type == session::kTold) {
-      REQUIRE(home_.calls.OnTold(
+    } else if (header.type == session::kChange) {
+      REQUIRE(home_.calls.OnChange(
           header.id, (header.flags & session::kAnswerWanted) != 0, payload));
     } else if (header.type == session::kCancel) {
       home_.home_signals.OnCancel(header.id);

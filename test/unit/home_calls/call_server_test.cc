@@ -31,11 +31,11 @@ TEST_CASE("calls and what is told are carried out in their order",
           "[call_server]") {
   Home home;
   home.TellMask(0, SignalBit(SIGUSR1), false);
-  ssi::Told action;
-  action.kind = Told::Kind::kAction;
+  ssi::Change action;
+  action.kind = Change::Kind::kAction;
   action.signal = SIGUSR2;
   action.action.handler = 0x1000;
-  home.Told(0, action, false);
+  home.Change(0, action, false);
   REQUIRE(home.calls.OnCall(5, false, Plain()));  // its bytes are gone at once
   CHECK(home.calls.HasCall(5));
   CHECK_FALSE(home.calls.InAgent());
@@ -259,25 +259,25 @@ TEST_CASE("what is queued for one thread is told before it can arrive",
       home.calls.OnCall(5, false,
                         RequestFor(SYS_rt_tgsigqueueinfo,
                                    {12, 13, SIGUSR1, kProgramBuffer}, memory)));
-  using Told = std::vector<std::pair<int, bool>>;
-  CHECK(home.to_threads == Told{{SIGUSR1, true}});
+  using Change = std::vector<std::pair<int, bool>>;
+  CHECK(home.to_threads == Change{{SIGUSR1, true}});
   std::int64_t result = GENERATE(0, -EAGAIN);
   home.Make(result);
   CHECK(home.to_threads == (result == 0
-                                ? Told{{SIGUSR1, true}}
-                                : Told{{SIGUSR1, true}, {SIGUSR1, false}}));
+                                ? Change{{SIGUSR1, true}}
+                                : Change{{SIGUSR1, true}, {SIGUSR1, false}}));
 }
 
 TEST_CASE("what a remote must not send is refused, and not executed",
           "[call_server]") {
   Home home;
-  CHECK(IsProtocol(home.calls.OnTold(0, false, {})));
-  ssi::Told told;
-  auto bytes = std::as_bytes(std::span(&told, 1));
-  CHECK(IsProtocol(home.calls.OnTold(0, false, bytes)));
-  told.kind = Told::Kind::kAction;
-  told.signal = GENERATE(0, -1, 65);
-  CHECK(IsProtocol(home.calls.OnTold(0, false, bytes)));
+  CHECK(IsProtocol(home.calls.OnChange(0, false, {})));
+  ssi::Change change;
+  auto bytes = std::as_bytes(std::span(&change, 1));
+  CHECK(IsProtocol(home.calls.OnChange(0, false, bytes)));
+  change.kind = Change::Kind::kAction;
+  change.signal = GENERATE(0, -1, 65);
+  CHECK(IsProtocol(home.calls.OnChange(0, false, bytes)));
   // Not a call, and one that is never forwarded.
   REQUIRE(home.calls.OnCall(5, false, std::vector<std::byte>(9)));
   CHECK(home.Next().result == -EINVAL);

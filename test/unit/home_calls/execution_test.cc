@@ -1,6 +1,6 @@
 // What a program says to execve, read where it is and laid out for the agent at
 // home: both halves, the window being memory of this process.
-#include "remote/execution.h"
+#include "remote/guest/execution.h"
 
 #include <sys/syscall.h>
 #include <sys/user.h>

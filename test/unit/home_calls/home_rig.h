@@ -43,14 +43,14 @@ struct Said {
 };
 
 struct Home {
-  void Told(std::uint64_t id, const ssi::Told& told, bool answer) {
-    REQUIRE(calls.OnTold(id, answer, std::as_bytes(std::span(&told, 1))));
+  void Change(std::uint64_t id, const ssi::Change& change, bool answer) {
+    REQUIRE(calls.OnChange(id, answer, std::as_bytes(std::span(&change, 1))));
   }
   void TellMask(std::uint64_t id, std::uint64_t mask, bool answer) {
-    ssi::Told told;
-    told.kind = Told::Kind::kMask;
-    told.mask = mask;
-    Told(id, told, answer);
+    ssi::Change change;
+    change.kind = Change::Kind::kMask;
+    change.mask = mask;
+    Change(id, change, answer);
   }
   // Until nothing happens by itself any more.
   void Run() {

@@ -1,5 +1,5 @@
 // The balancer of a daemon, with a cluster of names and numbers.
-#include "node/balancing.h"
+#include "node/balancing/balancing.h"
 
 #include <unistd.h>
 

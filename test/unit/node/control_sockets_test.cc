@@ -1,5 +1,5 @@
 // The daemon's sockets outlive the folders that they are in.
-#include "node/control_sockets.h"
+#include "node/control/control_sockets.h"
 
 #include <sys/stat.h>
 #include <unistd.h>

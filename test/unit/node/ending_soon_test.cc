@@ -1,5 +1,5 @@
 // A node that is warned of its end, with jobs and guests of names and numbers.
-#include "node/ending_soon.h"
+#include "node/hosting/ending_soon.h"
 
 #include <map>
 

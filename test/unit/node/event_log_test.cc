@@ -1,5 +1,5 @@
 // What people read of the membership's history.
-#include "node/event_log.h"
+#include "node/membership/event_log.h"
 
 #include <catch2/catch.hpp>
 

@@ -1,4 +1,4 @@
-#include "node/gossip_wire.h"
+#include "node/membership/gossip_wire.h"
 
 #include <cmath>
 #include <cstring>

@@ -1,5 +1,5 @@
 // What is inferred from the counters of /proc.
-#include "node/home_counters.h"
+#include "node/balancing/home_counters.h"
 
 #include <fcntl.h>
 #include <sys/wait.h>

@@ -1,5 +1,5 @@
 // Several nodes in one process: each with its ports, all in one loop.
-#include "node/peers.h"
+#include "node/membership/peers.h"
 
 #include <optional>
 #include <set>
@@ -9,7 +9,7 @@
 #include <spdlog/sinks/ostream_sink.h>
 #include <spdlog/spdlog.h>
 
-#include "node/reach.h"
+#include "node/membership/reach.h"
 #include "proto/listen.h"
 
 namespace ssi {

@@ -1,4 +1,4 @@
-#include "node/program.h"
+#include "node/balancing/program.h"
 
 #include <unistd.h>
 

@@ -1,4 +1,4 @@
-#include "node/replica_store.h"
+#include "node/hosting/replica_store.h"
 
 #include <filesystem>
 

@@ -1,12 +1,12 @@
 // Bringing processes home, with a cluster of names and numbers.
-#include "node/steering.h"
+#include "node/control/steering.h"
 
 #include <map>
 
 #include <catch2/catch.hpp>
 
 #include "balancer/switches.h"
-#include "node/job_hints.h"
+#include "node/balancing/job_hints.h"
 
 namespace ssi {
 namespace {

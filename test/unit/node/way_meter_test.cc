@@ -1,5 +1,5 @@
 // How the ways to other nodes are measured, with a clock and answers of ours.
-#include "node/way_meter.h"
+#include "node/membership/way_meter.h"
 
 #include <utility>
 #include <vector>

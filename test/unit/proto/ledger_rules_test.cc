@@ -117,7 +117,7 @@ TEST_CASE("what is not acknowledged is bounded, and then nothing is lost",
   auto contents = Pattern(100);
   std::uint64_t sent = 0;
   while (!ledger.Full()) {
-    (void)ledger.Add(session::kTold, 0, ++sent, {contents});
+    (void)ledger.Add(session::kChange, 0, ++sent, {contents});
   }
   CHECK(ledger.kept_bytes() >= 1000);
   CHECK(ledger.kept_bytes() < 1000 + 100 + kFrameHeaderSize);

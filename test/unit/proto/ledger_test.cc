@@ -160,7 +160,7 @@ class Play {
     if (said.type == session::kCall) {
       home.Say({session::kReply, 0, said.id, said.id % 17});
       Between(said.id);
-    } else if (said.type == session::kTold && said.flags != 0) {
+    } else if (said.type == session::kChange && said.flags != 0) {
       home.Say({session::kReply, 0, said.id, 8});
     } else if (said.type == session::kMapFile) {
       home.Say({session::kMapFileReply, 0, said.id, 11});
@@ -210,10 +210,10 @@ class Play {
 
   // One way of calling after the other; all have an answer with their id.
   void Call(std::uint64_t id) {
-    guest.Say({session::kTold, 0, 0, 5});
+    guest.Say({session::kChange, 0, 0, 5});
     switch (id % 8) {
       case 1:
-        guest.Say({session::kTold, session::kAnswerWanted, id, 5});
+        guest.Say({session::kChange, session::kAnswerWanted, id, 5});
         return;
       case 3:
         guest.Say({session::kCancel, 0, id, 0});
@@ -363,7 +363,7 @@ TEST_CASE("the session that is cut has all frames, both ways", "[ledger]") {
     for (const auto& said : *seen) {
       types.insert(static_cast<std::uint16_t>(said.type));
       calls += said.type == session::kCall ||
-                       (said.type == session::kTold && said.flags != 0)
+                       (said.type == session::kChange && said.flags != 0)
                    ? 1U
                    : 0U;
     }

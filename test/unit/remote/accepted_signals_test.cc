@@ -1,4 +1,4 @@
-#include "remote/accepted_signals.h"
+#include "remote/calls/accepted_signals.h"
 
 #include <csignal>
 #include <optional>

@@ -11,8 +11,8 @@
 #include <utility>
 #include <vector>
 
-#include "remote/away_signals.h"
-#include "remote/signalled_guest.h"
+#include "remote/calls/away_signals.h"
+#include "remote/calls/signalled_guest.h"
 
 namespace ssi::test {
 

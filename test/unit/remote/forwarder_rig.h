@@ -13,7 +13,7 @@
 #include <catch2/catch.hpp>
 
 #include "proto/session_frames.h"
-#include "remote/forwarder.h"
+#include "remote/calls/forwarder.h"
 #include "supervisor/call_table.h"
 #include "support/fake_clock.h"
 #include "unit/supervisor/fake_memory.h"

@@ -1,5 +1,5 @@
 // What becomes of a call between the guest that made it and what home answers.
-#include "remote/forwarder.h"
+#include "remote/calls/forwarder.h"
 
 #include <fcntl.h>
 #include <poll.h>
@@ -8,8 +8,8 @@
 
 #include <cerrno>
 
+#include "process/change.h"
 #include "process/kernel.h"
-#include "process/told.h"
 #include "unit/remote/forwarder_rig.h"
 
 namespace ssi {
@@ -298,15 +298,15 @@ TEST_CASE("a mask is told, and waits for its answer", "[forwarder]") {
   std::uint64_t mask = SignalBit(SIGUSR1);
   away.forwarder.ChangeMask(
       mask, [&](std::int64_t result) { away.results.push_back(result); });
-  auto told = away.Next();
-  CHECK(told.type == proto::session::kTold);
-  CHECK(told.flags == proto::session::kAnswerWanted);
-  Told content;
-  REQUIRE(told.payload.size() == sizeof content);
-  std::memcpy(&content, told.payload.data(), sizeof content);
+  auto change = away.Next();
+  CHECK(change.type == proto::session::kChange);
+  CHECK(change.flags == proto::session::kAnswerWanted);
+  Change content;
+  REQUIRE(change.payload.size() == sizeof content);
+  std::memcpy(&content, change.payload.data(), sizeof content);
   CHECK(content.mask == mask);
   CHECK(away.results.empty());
-  REQUIRE(away.Reply(told.id, 0));
+  REQUIRE(away.Reply(change.id, 0));
   CHECK(away.results == std::vector<std::int64_t>{0});
 }
 

@@ -1,5 +1,5 @@
 // A thread of a guest that is interrupted and made to go on, with a real one.
-#include "remote/guest_thread.h"
+#include "remote/guest/guest_thread.h"
 
 #include <sys/syscall.h>
 

@@ -1,4 +1,4 @@
-#include "remote/sleeper.h"
+#include "remote/calls/sleeper.h"
 
 #include <sys/syscall.h>
 #include <time.h>

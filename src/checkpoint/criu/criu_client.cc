@@ -1,0 +1,174 @@
+#include "checkpoint/criu/criu_client.h"
+
+#include <sys/socket.h>
+
+#include <array>
+#include <cerrno>
+
+#include "base/files.h"
+#include "checkpoint/criu/criu_messages.h"
+#include "checkpoint/criu_rpc.pb.h"
+
+namespace ssi::checkpoint {
+
+namespace {
+
+constexpr const char* kDumpLog = "dump.log";
+constexpr const char* kRestoreLog = "restore.log";
+// Files that the job has open and deleted are part of the images.
+constexpr unsigned kGhostLimit = 1U << 30;
+constexpr int kWarnings = 2;  // of criu's log levels
+constexpr int kNoNetworkLock = 3;
+
+Status Send(int socket, const criu::Request& request) {
+  std::string bytes = request.SerializeAsString();
+  if (::send(socket, bytes.data(), bytes.size(), MSG_NOSIGNAL) < 0) {
+    return FailErrno(errno, "ask criu");
+  }
+  return {};
+}
+
+Result<criu::Answer> Receive(int socket) {
+  std::array<char, 65536> buffer;
+  for (;;) {
+    ssize_t n = ::recv(socket, buffer.data(), buffer.size(), 0);
+    if (n < 0 && errno == EINTR) {
+      continue;
+    }
+    if (n < 0 && errno != ECONNRESET) {
+      return FailErrno(errno, "hear from criu");
+    }
+    if (n <= 0) {
+      return Fail(ErrorCode::kGone, "criu ended without an answer");
+    }
+    criu::Answer answer;
+    if (!answer.ParseFromArray(buffer.data(), static_cast<int>(n))) {
+      return Fail(ErrorCode::kProtocol, "criu answered what is no answer");
+    }
+    return answer;
+  }
+}
+
+// What it tells on the way, it wants to have noted before it goes on.
+Status Note(int socket) {
+  criu::Request note;
+  note.set_kind(criu::NOTIFY);
+  note.set_notify_success(true);
+  return Send(socket, note);
+}
+
+Result<criu::Answer> Await(int socket) {
+  for (;;) {
+    SSI_ASSIGN(auto answer, Receive(socket));
+    if (answer.kind() != criu::NOTIFY) {
+      return answer;
+    }
+    SSI_TRY(Note(socket));
+  }
+}
+
+Result<criu::Answer> Ask(int socket, const criu::Request& request) {
+  SSI_TRY(Send(socket, request));
+  return Await(socket);
+}
+
+criu::Request MakeRequest(criu::Kind kind, const std::string& images,
+                          const char* log) {
+  criu::Request request;
+  request.set_kind(kind);
+  criu::Options& options = *request.mutable_options();
+  options.set_images_fd(-1);
+  options.set_images(images);
+  options.set_log_level(kWarnings);
+  options.set_log_file(log);
+  options.set_unprivileged(true);
+  options.set_file_locks(true);
+  options.set_cgroups(0);
+  options.set_network_lock(kNoNetworkLock);
+  options.set_outside_datagrams(true);
+  options.set_ghost_limit(kGhostLimit);
+  // TCP connections are ours (tcp_save.h).
+  options.set_tcp_close(true);
+  options.set_skip_in_flight(true);
+  return request;
+}
+
+// The log has more than the answer: criu tells its first error there, also
+// where that was none.
+Status Judge(const Result<criu::Answer>& answer, const std::string& log) {
+  if (answer && answer->success()) {
+    return {};
+  }
+  auto text = ReadFile(log);
+  std::string error = text ? FirstError(*text) : "";
+  if (error.empty() && answer) {
+    error = answer->error_text();
+  }
+  return error.empty() && !answer
+             ? Status(std::unexpected(answer.error()))
+             : Fail(ErrorCode::kUnsupported, "{}", InPlainWords(error));
+}
+
+}  // namespace
+
+// Who waits for criu to end has a copy of our end: to close it is not enough.
+CriuClient::~CriuClient() {
+  ::shutdown(socket_.get(), SHUT_RDWR);
+}
+
+Status CriuClient::PrepareDump(HostPid root, std::string images,
+                               const std::vector<std::string>& terminals) {
+  images_ = std::move(images);
+  criu::Request request = MakeRequest(criu::DUMP, images_, kDumpLog);
+  request.mutable_options()->set_pid(Raw(root));
+  request.mutable_options()->set_leave_stopped(true);
+  // It tells before it looks at the first process, and waits for the answer.
+  request.mutable_options()->set_notify(true);
+  for (const auto& terminal : terminals) {
+    request.mutable_options()->add_external(terminal);
+  }
+  return Send(socket_.get(), request);
+}
+
+Status CriuClient::AwaitReady() {
+  if (ready_) {
+    return {};
+  }
+  auto answer = Receive(socket_.get());
+  ready_ = answer && answer->kind() == criu::NOTIFY;
+  return ready_ ? Status() : Judge(answer, images_ + "/" + kDumpLog);
+}
+
+Status CriuClient::Dump() {
+  SSI_TRY(AwaitReady());
+  SSI_TRY(Note(socket_.get()));
+  return Judge(Await(socket_.get()), images_ + "/" + kDumpLog);
+}
+
+Result<HostPid> CriuClient::Restore(
+    const std::string& images, const std::vector<InheritedStream>& streams) {
+  criu::Request request = MakeRequest(criu::RESTORE, images, kRestoreLog);
+  for (const auto& stream : streams) {
+    criu::InheritedFd& inherited = *request.mutable_options()->add_inherited();
+    inherited.set_key(stream.key);
+    inherited.set_fd(stream.fd);
+  }
+  auto answer = Ask(socket_.get(), request);
+  SSI_TRY(Judge(answer, images + "/" + kRestoreLog));
+  return HostPid{answer->restored().pid()};
+}
+
+Result<unsigned> CriuClient::Version() {
+  criu::Request request;
+  request.set_kind(criu::VERSION);
+  SSI_ASSIGN(auto answer, Ask(socket_.get(), request));
+  const criu::Release& release = answer.release();
+  if (!answer.success() || release.major_number() <= 0) {
+    return Fail(ErrorCode::kUnsupported, "criu does not tell its version");
+  }
+  return static_cast<unsigned>(release.major_number() * 10'000 +
+                               release.minor_number() * 100 +
+                               release.sublevel());
+}
+
+}  // namespace ssi::checkpoint

@@ -1,0 +1,138 @@
+#include "checkpoint/criu/find_criu.h"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <cstdlib>
+#include <filesystem>
+#include <sstream>
+#include <vector>
+
+#include "base/ask_program.h"
+#include "base/files.h"
+#include "base/paths.h"
+#include "checkpoint/space/making.h"
+
+namespace ssi::checkpoint {
+
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr const char* kHowToGetIt = "run `ssictl get-criu`";
+
+Result<Criu> Look(const std::string& path) {
+  SSI_ASSIGN(auto answer, AskProgram({path, "--version"}));
+  auto version = ParseCriuVersion(answer.text);
+  if (!version) {
+    return Fail(ErrorCode::kUnsupported, "{} does not tell its version", path);
+  }
+  if (*version < kOldestCriu) {
+    return Fail(ErrorCode::kUnsupported,
+                "{} is criu {}, and {} or newer is needed", path,
+                ToText(*version), ToText(kOldestCriu));
+  }
+  return Criu{path, *version};
+}
+
+// Where scripts/get-criu puts them: SSI/criu-VERSION/criu.
+std::vector<std::string> Built() {
+  const char* cache = std::getenv("XDG_CACHE_HOME");
+  fs::path folder = cache != nullptr ? cache : "";
+  if (!folder.is_absolute()) {
+    folder = fs::path(HomeDir().value_or("")) / ".cache";
+  }
+  std::vector<std::string> paths;
+  std::error_code failed;
+  for (fs::directory_iterator at(folder / "ssi", failed), end;
+       !failed && at != end; at.increment(failed)) {
+    if (at->path().filename().string().starts_with("criu-")) {
+      paths.push_back(at->path() / "criu");
+    }
+  }
+  return paths;
+}
+
+// An ordinary user's PATH seldom has the folders of administrators.
+std::vector<std::string> Installed() {
+  const char* path = std::getenv("PATH");
+  std::istringstream folders(std::string(path != nullptr ? path : "") +
+                             ":/usr/local/sbin:/usr/sbin");
+  std::vector<std::string> paths;
+  for (std::string folder; std::getline(folders, folder, ':');) {
+    if (folder.starts_with('/')) {
+      paths.push_back(folder + "/criu");
+    }
+  }
+  return paths;
+}
+
+}  // namespace
+
+std::optional<CriuVersion> ParseCriuVersion(std::string_view text) {
+  constexpr std::string_view kBefore = "Version: ";
+  auto at = text.find(kBefore);
+  if (at == std::string_view::npos) {
+    return std::nullopt;
+  }
+  text.remove_prefix(at + kBefore.size());
+  text = text.substr(0, text.find_first_not_of("0123456789."));
+  CriuVersion version;
+  std::array parts = {&version.major, &version.minor, &version.patch};
+  for (int* part : parts) {
+    auto dot = text.find('.');
+    auto number = ParseNumber<int>(text.substr(0, dot));
+    if (!number) {
+      return std::nullopt;
+    }
+    *part = *number;
+    if (dot == std::string_view::npos) {
+      // At least "4.1".
+      return part == parts[0] ? std::nullopt : std::optional(version);
+    }
+    text.remove_prefix(dot + 1);
+  }
+  return version;
+}
+
+std::string ToText(const CriuVersion& version) {
+  return fmt::format(
+      "{}.{}{}", version.major, version.minor,
+      version.patch != 0 ? fmt::format(".{}", version.patch) : "");
+}
+
+Result<Criu> FindCriu() {
+  if (const char* named = std::getenv("SSI_CRIU");
+      named != nullptr && *named != '\0') {
+    auto criu = Look(named);
+    return criu ? criu
+                : Fail(ErrorCode::kUnsupported, "SSI_CRIU: {}",
+                       criu.error().message);
+  }
+  std::optional<Criu> newest;
+  for (const auto& path : Built()) {
+    auto criu = Look(path);
+    if (criu && (!newest || criu->version > newest->version)) {
+      newest = *criu;
+    }
+  }
+  if (newest) {
+    return *newest;
+  }
+  std::string found = "there is no criu";
+  for (const auto& path : Installed()) {
+    if (::access(path.c_str(), X_OK) != 0) {
+      continue;
+    }
+    auto criu = Look(path);
+    if (criu) {
+      return criu;
+    }
+    found = criu.error().message;
+  }
+  return Fail(ErrorCode::kUnsupported, "{}: {}", found, kHowToGetIt);
+}
+
+}  // namespace ssi::checkpoint

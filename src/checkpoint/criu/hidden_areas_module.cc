@@ -1,0 +1,186 @@
+// Loaded into criu (LD_PRELOAD): what it asks the kernel about the pages of
+// hidden areas is answered here, with none; and what the kernel does not tell
+// the user of AIO contexts, as it would tell root. Uses the C library alone.
+#include <errno.h>
+#include <fcntl.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/ioctl.h>
+#include <sys/mman.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include "checkpoint/criu/hidden_list.h"
+#include "process/kernel.h"
+
+namespace {
+
+using ssi::checkpoint::HiddenList;
+
+const HiddenList* hidden = nullptr;
+
+[[gnu::constructor]] void Begin() {
+  const char* number = getenv(ssi::checkpoint::kHiddenListVariable);
+  if (number == nullptr) {
+    return;
+  }
+  void* list = mmap(nullptr, sizeof(HiddenList), PROT_READ, MAP_SHARED,
+                    static_cast<int>(strtol(number, nullptr, 10)), 0);
+  if (list != MAP_FAILED) {
+    hidden = static_cast<const HiddenList*>(list);
+  }
+}
+
+// Whose file of this name in /proc/PID a descriptor is; 0: of nobody.
+long ProcessOf(int fd, const char* file) {
+  char name[64];
+  (void)snprintf(name, sizeof name, "/proc/self/fd/%d", fd);
+  char path[64];
+  const ssize_t size = readlink(name, path, sizeof path - 1);
+  long process = 0;
+  int end = 0;
+  path[size < 0 ? 0 : size] = '\0';
+  return sscanf(path, "/proc/%ld/%n", &process, &end) == 1 &&
+                 strcmp(path + end, file) == 0
+             ? process
+             : 0;
+}
+
+// The end of what is hidden from `at` on; `at` where that is not.
+std::uint64_t HiddenUntil(long process, std::uint64_t at) {
+  for (std::uint64_t i = 0; i < hidden->count; ++i) {
+    const auto& entry = hidden->entries[i];
+    if (entry.process == process && entry.start <= at && at < entry.end) {
+      return entry.end;
+    }
+  }
+  return at;
+}
+
+// The memory that io_setup(2) shares with the kernel, by the addresses where it
+// begins, of the process that was asked for last, which is stopped.
+struct AioRings {
+  static constexpr size_t kMost = 256;
+  long process;
+  size_t count;
+  std::uint64_t starts[kMost];
+};
+AioRings rings;
+
+void FindRings(long process) {
+  rings.process = process;
+  rings.count = 0;
+  char name[64];
+  (void)snprintf(name, sizeof name, "/proc/%ld/maps", process);
+  FILE* maps = fopen(name, "re");
+  char* line = nullptr;
+  size_t size = 0;
+  while (maps != nullptr && getline(&line, &size, maps) > 0) {
+    if (strstr(line, " /[aio]") != nullptr && rings.count < AioRings::kMost) {
+      rings.starts[rings.count++] = strtoull(line, nullptr, 16);
+    }
+  }
+  free(line);
+  if (maps != nullptr) {
+    (void)fclose(maps);
+  }
+}
+
+// Whether /proc/PID/map_files has such a one under this name. To look at what
+// it is only root may, who finds no file that can be opened, and no type.
+bool IsAioRing(int folder, const char* name) {
+  const long process = ProcessOf(folder, "map_files");
+  if (process == 0) {
+    return false;
+  }
+  if (process != rings.process) {
+    FindRings(process);
+  }
+  const std::uint64_t start = strtoull(name, nullptr, 16);
+  for (size_t i = 0; i < rings.count; ++i) {
+    if (rings.starts[i] == start) {
+      return true;
+    }
+  }
+  return false;
+}
+
+}  // namespace
+
+extern "C" {
+
+[[gnu::visibility("default")]] int openat64(int fd, const char* file, int oflag,
+                                            ...) {
+  va_list arguments;
+  va_start(arguments, oflag);
+  const auto mode = va_arg(arguments, mode_t);
+  va_end(arguments);
+  const auto got = static_cast<int>(syscall(SYS_openat, fd, file, oflag, mode));
+  if (got < 0 && errno == EPERM) {
+    errno = IsAioRing(fd, file) ? ENXIO : EPERM;
+  }
+  return got;
+}
+
+[[gnu::visibility("default")]] int fstatat64(int fd, const char* file,
+                                             struct stat64* buf,
+                                             int flag) noexcept {
+  const auto got =
+      static_cast<int>(syscall(SYS_newfstatat, fd, file, buf, flag));
+  if (got < 0 && errno == EPERM) {
+    if (IsAioRing(fd, file)) {
+      memset(buf, 0, sizeof *buf);
+      return 0;
+    }
+    errno = EPERM;
+  }
+  return got;
+}
+
+// PAGEMAP_SCAN for pages with contents, which criu makes for each area.
+[[gnu::visibility("default")]] int ioctl(int fd, unsigned long request,
+                                         ...) noexcept {
+  va_list arguments;
+  va_start(arguments, request);
+  void* argument = va_arg(arguments, void*);
+  va_end(arguments);
+  if (request == ssi::kPagemapScan && hidden != nullptr) {
+    auto& scan = *static_cast<ssi::PagemapScanArg*>(argument);
+    if ((scan.category_anyof_mask & ssi::kPageIsPresent) != 0 &&
+        HiddenUntil(ProcessOf(fd, "pagemap"), scan.start) >= scan.end) {
+      scan.walk_end = scan.end;
+      return 0;
+    }
+  }
+  return static_cast<int>(syscall(SYS_ioctl, fd, request, argument));
+}
+
+// Before Linux 6.7 it reads a number for each page.
+[[gnu::visibility("default")]] ssize_t pread64(int fd, void* buf, size_t nbytes,
+                                               off64_t offset) {
+  const ssize_t got = syscall(SYS_pread64, fd, buf, nbytes, offset);
+  const long process =
+      hidden != nullptr && got > 0 ? ProcessOf(fd, "pagemap") : 0;
+  if (process == 0) {
+    return got;
+  }
+  constexpr std::uint64_t kEntry = sizeof(std::uint64_t);
+  const auto first = static_cast<std::uint64_t>(offset) / kEntry;
+  const auto last = first + static_cast<std::uint64_t>(got) / kEntry;
+  for (std::uint64_t page = first; page < last;) {
+    std::uint64_t end =
+        HiddenUntil(process, page * ssi::kPageSize) / ssi::kPageSize;
+    end = end < last ? end : last;
+    if (end > page) {
+      memset(static_cast<char*>(buf) + (page - first) * kEntry, 0,
+             (end - page) * kEntry);
+    }
+    page = end > page ? end : page + 1;
+  }
+  return got;
+}
+
+}  // extern "C"

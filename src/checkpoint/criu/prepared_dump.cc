@@ -1,0 +1,51 @@
+#include "checkpoint/criu/prepared_dump.h"
+
+#include <unistd.h>
+
+#include <algorithm>
+
+#include "checkpoint/criu/kept_answers.h"
+#include "checkpoint/processes/adopted_strays.h"
+
+namespace ssi::checkpoint {
+
+Result<std::unique_ptr<PreparedDump>> PreparedDump::Begin(
+    JobPlace& place, HostPid root, std::string images,
+    std::vector<std::string> terminals) {
+  SSI_ASSIGN(HiddenAreas hidden, HiddenAreas::Make());
+  std::unique_ptr<PreparedDump> dump(
+      new PreparedDump(place, root, std::move(images), std::move(hidden)));
+  SSI_TRY(dump->Start(std::move(terminals)));
+  return dump;
+}
+
+Status PreparedDump::Start(std::vector<std::string> terminals) {
+  const KeptAnswers answers;
+  const OwnVariable module("LD_PRELOAD", hidden_.module());
+  const OwnVariable list(kHiddenListVariable, hidden_.list());
+  SSI_ASSIGN(UniqueFd socket, place_.StartCriu(hidden_.descriptors(), {}));
+  criu_.emplace(std::move(socket));
+  terminals_ = std::move(terminals);
+  return criu_->PrepareDump(root_, images_, terminals_);
+}
+
+PreparedDump::~PreparedDump() {
+  criu_.reset();
+  place_.WaitForCriu();
+}
+
+// What has outlived its parent is shown to criu as it was when that started
+// (AdoptedStrays), which is true of a job that was stopped before.
+Status PreparedDump::JobIsStopped(const std::vector<std::string>& terminals) {
+  const bool knows_all =
+      std::ranges::all_of(terminals, [this](const auto& terminal) {
+        return std::ranges::find(terminals_, terminal) != terminals_.end();
+      });
+  if (knows_all && !HasStrays(HostPid{::getpid()}, root_)) {
+    return {};
+  }
+  criu_.reset();  // ends it
+  return Start(terminals);
+}
+
+}  // namespace ssi::checkpoint

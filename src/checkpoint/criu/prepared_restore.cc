@@ -1,0 +1,66 @@
+#include "checkpoint/criu/prepared_restore.h"
+
+#include <algorithm>
+#include <chrono>
+#include <iterator>
+#include <thread>
+
+#include "checkpoint/criu/kept_answers.h"
+#include "checkpoint/processes/process_tree.h"
+#include "checkpoint/processes/still_job.h"
+
+namespace ssi::checkpoint {
+
+namespace {
+
+// criu lets a restored process go with its SIGSTOP still to be delivered.
+// Whoever traced one of its threads now would get that signal, and the others
+// would run: before the job may, and without all of its memory.
+Status AwaitStop(HostPid root) {
+  constexpr std::chrono::microseconds kBetweenLooks{20};
+  constexpr std::chrono::seconds kStopsIn{10};
+  const auto end = std::chrono::steady_clock::now() + kStopsIn;
+  for (HostPid process : TreeBelow(root)) {
+    while (!IsStill(process)) {
+      if (std::chrono::steady_clock::now() > end) {
+        return Fail(ErrorCode::kSystem, "restored process {} is not stopped",
+                    Raw(process));
+      }
+      std::this_thread::sleep_for(kBetweenLooks);
+    }
+  }
+  return {};
+}
+
+}  // namespace
+
+Result<std::unique_ptr<PreparedRestore>> PreparedRestore::Begin(
+    JobPlace& place, std::vector<InheritedStream> streams,
+    const std::vector<pid_t>& taken) {
+  std::vector<int> inherited;
+  std::ranges::transform(streams, std::back_inserter(inherited),
+                         &InheritedStream::fd);
+  std::unique_ptr<PreparedRestore> restore(
+      new PreparedRestore(place, std::move(streams)));
+  const KeptAnswers answers;
+  SSI_ASSIGN(UniqueFd socket, place.StartCriu(inherited, taken));
+  restore->criu_.emplace(std::move(socket));
+  return restore;
+}
+
+PreparedRestore::~PreparedRestore() {
+  criu_.reset();
+  place_.WaitForCriu();
+}
+
+Result<HostPid> PreparedRestore::Restore(const std::string& images) {
+  auto root = criu_->Restore(images, streams_);
+  criu_.reset();
+  place_.WaitForCriu();
+  if (root) {
+    SSI_TRY(AwaitStop(*root));
+  }
+  return root;
+}
+
+}  // namespace ssi::checkpoint

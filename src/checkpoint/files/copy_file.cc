@@ -1,0 +1,123 @@
+#include "checkpoint/files/copy_file.h"
+
+#include <fcntl.h>
+#include <linux/fs.h>
+#include <sys/ioctl.h>
+#include <sys/sendfile.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <array>
+#include <cerrno>
+
+#include "base/unique_fd.h"
+
+namespace ssi::checkpoint {
+
+namespace {
+
+// Between two file systems of different kinds copy_file_range(2) does nothing.
+bool NeedsOtherWay(int error) {
+  return error == EXDEV || error == EINVAL || error == EOPNOTSUPP ||
+         error == ENOSYS;
+}
+
+// Some of the bytes from `at` on, which becomes the place behind them.
+ssize_t CopySome(int from, int to, off_t& at, std::size_t size) {
+  off_t out = at;
+  ssize_t n = ::copy_file_range(from, &at, to, &out, size, 0);
+  if (n < 0 && NeedsOtherWay(errno) && ::lseek(to, at, SEEK_SET) == at) {
+    n = ::sendfile(to, from, &at, size);
+  }
+  return n;
+}
+
+// The bytes from `at` to `end`, which are no hole.
+Status CopyRange(int from, int to, off_t at, off_t end) {
+  while (at < end) {
+    ssize_t n = CopySome(from, to, at, static_cast<std::size_t>(end - at));
+    if (n < 0 && errno != EINTR) {
+      return FailErrno(errno, "copy");
+    }
+    if (n == 0) {
+      return Fail(ErrorCode::kRetry, "the file became shorter");
+    }
+  }
+  return {};
+}
+
+Status CopyData(int from, int to, off_t size) {
+  for (off_t at = 0; at < size;) {
+    at = ::lseek(from, at, SEEK_DATA);
+    if (at < 0 && errno == ENXIO) {
+      break;  // a hole up to the end
+    }
+    off_t hole = at < 0 ? -1 : ::lseek(from, at, SEEK_HOLE);
+    if (hole < 0) {
+      return FailErrno(errno, "seek");
+    }
+    SSI_TRY(CopyRange(from, to, at, std::min(hole, size)));
+    at = hole;
+  }
+  if (::ftruncate(to, size) != 0) {
+    return FailErrno(errno, "set the length");
+  }
+  return {};
+}
+
+Result<CopyWay> CopyContents(int from, int to, off_t size, CopyWay at_most) {
+  if (::ioctl(to, FICLONE, from) == 0) {
+    return CopyWay::kShared;
+  }
+  if (at_most == CopyWay::kShared) {
+    return Fail(ErrorCode::kUnsupported, "the blocks cannot be shared");
+  }
+  SSI_TRY(CopyData(from, to, size));
+  return CopyWay::kCopied;
+}
+
+// `to` is empty.
+Result<CopyWay> CopyAll(const std::string& from, int to, CopyWay at_most) {
+  SSI_ASSIGN(UniqueFd source, Open(from, O_RDONLY | O_NONBLOCK));
+  struct stat info {};
+  if (::fstat(source.get(), &info) != 0) {
+    return FailErrno(errno, "stat");
+  }
+  if (!S_ISREG(info.st_mode)) {
+    return Fail(ErrorCode::kInvalid, "no regular file");
+  }
+  SSI_ASSIGN(CopyWay way,
+             CopyContents(source.get(), to, info.st_size, at_most));
+  const std::array times = {info.st_atim, info.st_mtim};
+  if (::fchmod(to, info.st_mode & 07777) != 0 ||
+      ::futimens(to, times.data()) != 0) {
+    return FailErrno(errno, "set mode and times");
+  }
+  return way;
+}
+
+Error InContext(const Error& error, const std::string& from,
+                const std::string& to) {
+  return error.WithContext(fmt::format("copy {} to {}", from, to));
+}
+
+}  // namespace
+
+Result<CopyWay> CopyFile(const std::string& from, const std::string& to,
+                         CopyWay at_most) {
+  SSI_ASSIGN(UniqueFd copy, Open(to, O_WRONLY | O_CREAT | O_EXCL, 0600));
+  auto way = CopyAll(from, copy.get(), at_most);
+  if (!way) {
+    ::unlink(to.c_str());
+    return std::unexpected(InContext(way.error(), from, to));
+  }
+  return way;
+}
+
+Status CopyOver(const std::string& from, const std::string& to) {
+  SSI_ASSIGN(UniqueFd file, Open(to, O_WRONLY | O_TRUNC));
+  auto way = CopyAll(from, file.get(), CopyWay::kCopied);
+  return way ? Status() : std::unexpected(InContext(way.error(), from, to));
+}
+
+}  // namespace ssi::checkpoint

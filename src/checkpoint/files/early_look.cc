@@ -1,0 +1,150 @@
+#include "checkpoint/files/early_look.h"
+
+#include <sys/inotify.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+
+#include "fs/same_file.h"
+
+namespace ssi::checkpoint {
+
+namespace {
+
+constexpr std::uint32_t kChanges = IN_ATTRIB | IN_CLOSE_WRITE | IN_CREATE |
+                                   IN_DELETE | IN_MODIFY | IN_MOVED_FROM |
+                                   IN_MOVED_TO;
+constexpr std::uint32_t kLost = IN_Q_OVERFLOW | IN_UNMOUNT;
+
+}  // namespace
+
+EarlyLook::EarlyLook(std::vector<std::string> folders, std::string left_out)
+    : folders_(std::move(folders)), left_out_(std::move(left_out)) {
+  if (!Begin()) {
+    inotify_.Reset();
+  }
+}
+
+Status EarlyLook::Begin() {
+  inotify_ = UniqueFd(::inotify_init1(IN_CLOEXEC | IN_NONBLOCK));
+  if (!inotify_.valid()) {
+    return FailErrno(errno, "inotify");
+  }
+  found_ = LookAtFolders();
+  // Each folder is watched first and read then: nothing falls between.
+  const FolderWalk walk(left_out_, [this](int fd, const std::string& path) {
+    return Watch(fd, path);
+  });
+  return walk.AddAll(folders_, contents_);
+}
+
+std::vector<FileLook> EarlyLook::LookAtFolders() const {
+  std::vector<FileLook> looks;
+  for (const auto& folder : folders_) {
+    looks.push_back(LookAtFile(folder).value_or(FileLook()));
+  }
+  return looks;
+}
+
+Status EarlyLook::Watch(int fd, const std::string& path) {
+  const int watch = ::inotify_add_watch(
+      inotify_.get(), fmt::format("/proc/self/fd/{}", fd).c_str(),
+      kChanges | IN_ONLYDIR);
+  if (watch < 0) {
+    return FailErrno(errno, "watch {}", path);
+  }
+  // A folder that is mounted at two places has one watch.
+  if (watched_.try_emplace(watch, path).first->second != path) {
+    return Fail(ErrorCode::kUnsupported, "{} is in two places", path);
+  }
+  return {};
+}
+
+bool EarlyLook::ReadChanges(std::set<std::string>& changed) const {
+  alignas(inotify_event) std::array<char, 65536> buffer;
+  for (;;) {
+    const ssize_t n = ::read(inotify_.get(), buffer.data(), buffer.size());
+    if (n <= 0) {
+      return n < 0 && errno == EAGAIN;
+    }
+    for (const char* at = buffer.data(); at < buffer.data() + n;) {
+      const auto* event = reinterpret_cast<const inotify_event*>(at);
+      at += sizeof(inotify_event) + event->len;
+      if ((event->mask & kLost) != 0) {
+        return false;
+      }
+      if (event->len == 0) {
+        continue;  // of the folder itself: the one above it tells, too
+      }
+      if (auto folder = watched_.find(event->wd); folder != watched_.end()) {
+        changed.insert((folder->second == "/" ? "" : folder->second) + "/" +
+                       event->name);
+      }
+    }
+  }
+}
+
+// Each once. Parents come before what is in them.
+Status EarlyLook::LookAgainAt(const std::set<std::string>& changed) {
+  const FolderWalk walk(left_out_);
+  for (const auto& path : changed) {
+    const std::string folder = FolderOf(path);
+    auto known = contents_.others.find(folder);
+    const bool is_there =
+        std::find(folders_.begin(), folders_.end(), folder) != folders_.end() ||
+        (known != contents_.others.end() && S_ISDIR(known->second.mode()));
+    if (is_there) {
+      SSI_TRY(walk.LookAgain(path, contents_));
+    }
+  }
+  return {};
+}
+
+std::set<std::string> EarlyLook::OtherNamesOf(
+    const std::set<std::string>& changed) const {
+  std::set<std::uint64_t> inodes;
+  for (const auto& path : changed) {
+    auto file = contents_.files.find(path);
+    if (file != contents_.files.end() && file->second.has_other_places) {
+      inodes.insert(file->second.inode);
+    }
+  }
+  std::set<std::string> names;
+  if (!inodes.empty()) {
+    for (const auto& [path, file] : contents_.files) {
+      if (inodes.contains(file.inode) && !changed.contains(path)) {
+        names.insert(path);
+      }
+    }
+  }
+  return names;
+}
+
+Result<FolderContents> EarlyLook::Finish() {
+  std::set<std::string> changed;
+  // The folders above them are not watched.
+  const auto now = LookAtFolders();
+  const bool moved =
+      !std::equal(now.begin(), now.end(), found_.begin(), found_.end(),
+                  [](const FileLook& one, const FileLook& other) {
+                    return one.mount == other.mount && one.inode == other.inode;
+                  });
+  const bool known = inotify_.valid() && !moved && ReadChanges(changed);
+  inotify_.Reset();
+  if (!known) {
+    return LookThrough(folders_, left_out_);
+  }
+  for (const auto& [path, file] : contents_.files) {
+    if (file.has_other_places) {
+      changed.insert(path);
+    }
+  }
+  SSI_TRY(LookAgainAt(changed));
+  SSI_TRY(LookAgainAt(OtherNamesOf(changed)));
+  return std::move(contents_);
+}
+
+}  // namespace ssi::checkpoint

@@ -1,0 +1,95 @@
+#include "checkpoint/files/find_files.h"
+
+#include <fcntl.h>
+#include <linux/magic.h>
+#include <sys/mman.h>
+#include <sys/stat.h>
+#include <sys/statfs.h>
+
+#include <filesystem>
+
+#include "base/files.h"
+#include "process/status_text.h"
+#include "process/vmas.h"
+
+namespace ssi::checkpoint {
+
+namespace fs = std::filesystem;
+
+namespace {
+
+std::int64_t InNanoseconds(const timespec& time) {
+  return std::int64_t{time.tv_sec} * 1'000'000'000 + time.tv_nsec;
+}
+
+// The name of what a descriptor is open on, if it is a regular file that still
+// has one.
+std::optional<std::string> NameOfFile(const fs::path& descriptor) {
+  struct stat info {};
+  std::error_code error;
+  std::string name = fs::read_symlink(descriptor, error);
+  if (error || ::stat(descriptor.c_str(), &info) != 0 ||
+      !S_ISREG(info.st_mode) || info.st_nlink == 0 || !name.starts_with('/')) {
+    return std::nullopt;
+  }
+  return name;
+}
+
+Status AddDescriptors(const std::string& process,
+                      std::set<std::string>& files) {
+  std::error_code error;
+  for (fs::directory_iterator at(process + "/fd", error), end;
+       !error && at != end; at.increment(error)) {
+    auto name = NameOfFile(at->path());
+    if (name && IsForWriting(process, at->path().filename())) {
+      files.insert(*name);
+    }
+  }
+  return error ? FailErrno(error.value(), "{}/fd", process) : Status();
+}
+
+}  // namespace
+
+// By its flags in fdinfo (octal).
+bool IsForWriting(const std::string& process, const std::string& fd) {
+  auto text = ReadFile(fmt::format("{}/fdinfo/{}", process, fd));
+  auto flags = text ? StatusNumber(*text, "flags", 8) : std::nullopt;
+  return flags && (*flags & O_ACCMODE) != O_RDONLY && (*flags & O_PATH) == 0;
+}
+
+bool LiesInMemory(const std::string& path) {
+  struct statfs system {};
+  return ::statfs(fs::path(path).parent_path().c_str(), &system) == 0 &&
+         system.f_type == TMPFS_MAGIC;
+}
+
+std::optional<FoundFile> LookAt(const std::string& path) {
+  struct stat info {};
+  if (::lstat(path.c_str(), &info) != 0 || !S_ISREG(info.st_mode)) {
+    return std::nullopt;
+  }
+  FoundFile file;
+  file.path = path;
+  file.size = static_cast<std::uint64_t>(info.st_size);
+  file.modified_at = InNanoseconds(info.st_mtim);
+  file.changed_at = InNanoseconds(info.st_ctim);
+  file.mode = info.st_mode & 07777;
+  return file;
+}
+
+Result<WritableFiles> FilesOpenForWriting(std::span<const HostPid> processes) {
+  WritableFiles files;
+  for (HostPid pid : processes) {
+    SSI_TRY(AddDescriptors(fmt::format("/proc/{}", Raw(pid)), files.open));
+    SSI_ASSIGN(auto vmas, ReadVmaRanges(pid));
+    for (const auto& vma : vmas) {
+      if (vma.kind == Vma::Kind::kShared && (vma.prot & PROT_WRITE) != 0 &&
+          !vma.Deleted() && LookAt(vma.name)) {
+        files.memory.insert(vma.name);
+      }
+    }
+  }
+  return files;
+}
+
+}  // namespace ssi::checkpoint

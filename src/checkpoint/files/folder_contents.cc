@@ -1,0 +1,186 @@
+#include "checkpoint/files/folder_contents.h"
+
+#include <dirent.h>
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <array>
+#include <cerrno>
+#include <memory>
+#include <optional>
+#include <string_view>
+
+#include <climits>
+
+#include "base/unique_fd.h"
+#include "fs/marks.h"
+#include "fs/same_file.h"
+
+namespace ssi::checkpoint {
+
+namespace {
+
+// Some tenths of a second.
+constexpr std::size_t kMostFiles = 100'000;
+
+std::int64_t InNanoseconds(const statx_timestamp& time) {
+  return time.tv_sec * 1'000'000'000 + time.tv_nsec;
+}
+
+// Nothing where it is gone.
+std::optional<struct statx> LookAtEntry(int folder, const char* name,
+                                        int flags = AT_SYMLINK_NOFOLLOW) {
+  struct statx info {};
+  if (::statx(folder, name, flags | AT_NO_AUTOMOUNT,
+              STATX_BASIC_STATS | STATX_MNT_ID, &info) != 0) {
+    return std::nullopt;
+  }
+  return info;
+}
+
+// `folder`: the one that the entry `name` is in, whose path is `path`.
+void AddEntry(int folder, const char* name, const std::string& path,
+              std::uint64_t mount_of_folder, const struct statx& info,
+              FolderContents& contents) {
+  if (S_ISREG(info.stx_mode)) {
+    FoundFile file;
+    file.path = path;
+    file.size = info.stx_size;
+    file.modified_at = InNanoseconds(info.stx_mtime);
+    file.changed_at = InNanoseconds(info.stx_ctime);
+    file.mode = info.stx_mode & 07777U;
+    file.inode = info.stx_ino;
+    file.has_other_places =
+        info.stx_nlink > 1 || info.stx_mnt_id != mount_of_folder;
+    contents.files.insert_or_assign(path, std::move(file));
+    return;
+  }
+  OtherEntry entry;
+  entry.set_path(path);
+  entry.set_mode(info.stx_mode);
+  std::array<char, PATH_MAX> target{};
+  if (S_ISLNK(info.stx_mode)) {
+    ssize_t n = ::readlinkat(folder, name, target.data(), target.size());
+    entry.set_target(target.data(), static_cast<std::size_t>(n < 0 ? 0 : n));
+  }
+  contents.others.insert_or_assign(path, std::move(entry));
+}
+
+template <typename Entries>
+void RemoveBelow(const std::string& path, Entries& entries) {
+  entries.erase(path);
+  const std::string begin = path + "/";
+  auto at = entries.lower_bound(begin);
+  while (at != entries.end() && at->first.starts_with(begin)) {
+    at = entries.erase(at);
+  }
+}
+
+}  // namespace
+
+bool FolderWalk::LeavesOut(const std::string& path) const {
+  return (!left_out_.empty() && IsInOrBelow(path, left_out_)) ||
+         std::string_view(path)
+             .substr(path.rfind('/') + 1)
+             .starts_with(kMarkName);
+}
+
+Status FolderWalk::AddFolder(const std::string& folder, int flags,
+                             FolderContents& contents,
+                             std::vector<std::string>& below) const {
+  SSI_ASSIGN(UniqueFd fd, Open(folder, O_RDONLY | O_DIRECTORY | flags));
+  if (on_folder_) {
+    SSI_TRY(on_folder_(fd.get(), folder));
+  }
+  auto own = LookAtEntry(fd.get(), "", AT_EMPTY_PATH);
+  std::unique_ptr<DIR, int (*)(DIR*)> entries(::fdopendir(fd.get()),
+                                              &::closedir);
+  if (!own || !entries) {
+    return FailErrno(errno, "{}", folder);
+  }
+  const int at = fd.Release();  // closedir's
+  while (const dirent* entry = ::readdir(entries.get())) {
+    const std::string_view name = entry->d_name;
+    if (name == "." || name == "..") {
+      continue;
+    }
+    std::string path = folder == "/" ? "/" : folder + "/";
+    path += name;
+    auto info = LeavesOut(path) ? std::nullopt : LookAtEntry(at, entry->d_name);
+    if (!info) {
+      continue;
+    }
+    AddEntry(at, entry->d_name, path, own->stx_mnt_id, *info, contents);
+    if (S_ISDIR(info->stx_mode)) {
+      below.push_back(std::move(path));
+    }
+  }
+  return {};
+}
+
+Status FolderWalk::AddBelow(const std::string& folder,
+                            FolderContents& contents) const {
+  std::vector<std::string> below = {folder};
+  while (!below.empty()) {
+    const std::string next = std::move(below.back());
+    below.pop_back();
+    auto added = AddFolder(next, O_NOFOLLOW, contents, below);
+    const int why = added ? 0 : added.error().sys_errno;
+    const bool gone =
+        why == ENOENT || why == ENOTDIR || why == ELOOP || why == EACCES;
+    if (!added && !gone) {
+      return added;
+    }
+    if (contents.files.size() > kMostFiles) {
+      return Fail(ErrorCode::kInvalid,
+                  "more than {} files are below {}: start the job in a folder "
+                  "of its own",
+                  kMostFiles, folder);
+    }
+  }
+  return {};
+}
+
+Status FolderWalk::AddAll(const std::vector<std::string>& folders,
+                          FolderContents& contents) const {
+  for (const auto& folder : folders) {
+    if (contents.others.contains(folder)) {
+      continue;  // below another one
+    }
+    std::vector<std::string> below;
+    auto added = AddFolder(folder, 0, contents, below);
+    if (!added && added.error().sys_errno != EACCES) {
+      return added;
+    }
+    for (const auto& one : below) {
+      SSI_TRY(AddBelow(one, contents));
+    }
+  }
+  return {};
+}
+
+Status FolderWalk::LookAgain(const std::string& path,
+                             FolderContents& contents) const {
+  if (LeavesOut(path)) {
+    return {};
+  }
+  RemoveBelow(path, contents.files);
+  RemoveBelow(path, contents.others);
+  auto info = LookAtEntry(AT_FDCWD, path.c_str());
+  auto folder = LookAtEntry(AT_FDCWD, FolderOf(path).c_str(), 0);
+  if (!info || !folder) {
+    return {};
+  }
+  AddEntry(AT_FDCWD, path.c_str(), path, folder->stx_mnt_id, *info, contents);
+  return S_ISDIR(info->stx_mode) ? AddBelow(path, contents) : Status();
+}
+
+Result<FolderContents> LookThrough(const std::vector<std::string>& folders,
+                                   const std::string& left_out) {
+  FolderContents contents;
+  SSI_TRY(FolderWalk(left_out).AddAll(folders, contents));
+  return contents;
+}
+
+}  // namespace ssi::checkpoint

@@ -1,0 +1,143 @@
+#include "checkpoint/files/held_locks.h"
+
+#include <signal.h>
+
+#include <filesystem>
+#include <thread>
+
+#include <fmt/format.h>
+
+#include "base/files.h"
+#include "checkpoint/processes/still_job.h"
+#include "process/threads.h"
+#include "process/tracee.h"
+
+namespace ssi::checkpoint {
+
+namespace {
+
+namespace fs = std::filesystem;
+
+std::string NameOf(const std::string& proc) {
+  std::string name = ReadFile(proc + "/comm").value_or("?");
+  return name.substr(0, name.find('\n'));
+}
+
+struct Lock {
+  HostPid holder{};
+  std::string info;  // the file that shows it
+};
+
+// proc_pid_fdinfo(5)
+bool IsHeld(const std::string& info, std::string_view kind = "\nlock:") {
+  return ReadFile(info).value_or("").find(kind) != std::string::npos;
+}
+
+std::optional<Lock> FindLock(std::span<const HostPid> processes,
+                             std::string_view kind = "\nlock:") {
+  for (HostPid pid : processes) {
+    std::error_code error;
+    for (fs::directory_iterator
+             at(fmt::format("/proc/{}/fdinfo", Raw(pid)), error),
+         end;
+         !error && at != end; at.increment(error)) {
+      if (IsHeld(at->path(), kind)) {
+        return Lock{pid, at->path()};
+      }
+    }
+  }
+  return std::nullopt;
+}
+
+std::string Describe(const Lock& lock, std::string_view kind = "lock") {
+  const std::string proc = fmt::format("/proc/{}", Raw(lock.holder));
+  std::error_code closed;
+  return fmt::format(
+      "process {} ({}) holds a {} on {}", Raw(lock.holder), NameOf(proc), kind,
+      fs::read_symlink(proc + "/fd/" + fs::path(lock.info).filename().native(),
+                       closed)
+          .native());
+}
+
+using Clock = std::chrono::steady_clock;
+
+// From call to call, and stops it at the end of the one that has let go of the
+// lock: some take it again within microseconds.
+void FollowToFree(const Lock& lock, Clock::time_point end) {
+  const Tracee tracee(lock.holder);
+  if (!tracee.Seize(PTRACE_O_TRACESYSGOOD)) {
+    return;
+  }
+  std::optional<Stop> stop;
+  if (auto first = tracee.Wait()) {
+    stop = *first;
+  }
+  ::kill(Raw(lock.holder), SIGCONT);
+  while (stop && !stop->Dead()) {
+    if (stop->kind == Stop::Kind::kSyscall && !IsHeld(lock.info)) {
+      break;
+    }
+    const bool is_signal = stop->kind == Stop::Kind::kSignal;
+    (void)tracee.StepToSyscall(is_signal ? stop->value : 0);
+    auto next = tracee.WaitFor(end - Clock::now());
+    if (next && !*next) {  // it waits for something
+      (void)tracee.Interrupt();
+      (void)tracee.Wait();
+      break;
+    }
+    stop = next ? *next : std::nullopt;
+  }
+  // Before its next instruction.
+  ::kill(Raw(lock.holder), SIGSTOP);
+  (void)tracee.Detach();
+}
+
+// With several threads it is left to luck.
+void WatchToFree(const Lock& lock, Clock::time_point end) {
+  ::kill(Raw(lock.holder), SIGCONT);
+  while (IsHeld(lock.info) && Clock::now() < end) {
+  }
+  ::kill(Raw(lock.holder), SIGSTOP);
+}
+
+// Not where it waits for a disk or a file server.
+bool StopsSoon(HostPid process) {
+  constexpr std::chrono::seconds kSoon{2};
+  const auto end = Clock::now() + kSoon;
+  while (!IsStill(process)) {
+    if (Clock::now() > end) {
+      return false;
+    }
+    std::this_thread::yield();
+  }
+  return true;
+}
+
+}  // namespace
+
+Status CheckNoneHasLease(std::span<const HostPid> processes) {
+  const auto lease = FindLock(processes, ": LEASE ");
+  return lease ? Fail(ErrorCode::kDenied, "{}", Describe(*lease, "lease"))
+               : Status();
+}
+
+bool IsLockHeld(std::span<const HostPid> processes) {
+  return FindLock(processes).has_value();
+}
+
+std::optional<std::string> WaitForLocks(std::span<const HostPid> processes,
+                                        std::chrono::milliseconds limit) {
+  const auto end = Clock::now() + limit;
+  auto lock = FindLock(processes);
+  while (lock && Clock::now() < end) {
+    auto threads = ThreadsOf(lock->holder);
+    (threads && threads->size() == 1 ? FollowToFree : WatchToFree)(*lock, end);
+    if (!StopsSoon(lock->holder)) {
+      return Describe(*lock);
+    }
+    lock = FindLock(processes);
+  }
+  return lock ? std::optional(Describe(*lock)) : std::nullopt;
+}
+
+}  // namespace ssi::checkpoint

@@ -1,0 +1,114 @@
+#include "checkpoint/files/job_files.h"
+
+#include <algorithm>
+#include <map>
+#include <tuple>
+
+#include <fmt/format.h>
+
+namespace ssi::checkpoint {
+
+namespace {
+
+// The clock of a file server is not ours, and what is saved without need does
+// no harm.
+constexpr std::int64_t kClocksDiffer = 1'000'000'000;
+
+Difference Undoable(Difference::Kind kind, const JobFile& then) {
+  Difference difference;
+  difference.kind = kind;
+  difference.path = then.path();
+  difference.size_then = then.size();
+  difference.mode_then = then.mode();
+  difference.modified_then = then.modified_at();
+  difference.stored = then.stored();
+  difference.can_be_undone = then.copy() == JobFile::SAVED;
+  difference.left_out = then.copy() == JobFile::LEFT_OUT;
+  difference.is_memory = then.is_memory() && difference.can_be_undone;
+  return difference;
+}
+
+}  // namespace
+
+bool CanBeChanged(const FoundFile& file, std::int64_t started_at) {
+  return file.open_for_writing || std::max(file.modified_at, file.changed_at) >=
+                                      started_at - kClocksDiffer;
+}
+
+Choice ChooseWithin(std::vector<FoundFile> files, std::uint64_t limit) {
+  std::sort(files.begin(), files.end(),
+            [](const FoundFile& a, const FoundFile& b) {
+              return std::tuple(!a.open_for_writing, a.size, a.path) <
+                     std::tuple(!b.open_for_writing, b.size, b.path);
+            });
+  Choice choice;
+  for (auto& file : files) {
+    bool fits = file.size <= limit;
+    limit -= fits ? file.size : 0;
+    (fits ? choice.copied : choice.left_out).push_back(std::move(file));
+  }
+  return choice;
+}
+
+std::vector<Difference> FindDifferences(
+    const Manifest& manifest, const std::vector<FoundFile>& now,
+    const std::function<bool(const JobFile&)>& is_equal) {
+  std::map<std::string, const FoundFile*> left;
+  for (const auto& file : now) {
+    left.emplace(file.path, &file);
+  }
+  std::vector<Difference> differences;
+  for (const auto& then : manifest.files()) {
+    auto at = left.find(then.path());
+    if (at == left.end()) {
+      differences.push_back(Undoable(Difference::Kind::kGone, then));
+      continue;
+    }
+    const FoundFile& file = *at->second;
+    left.erase(at);
+    const bool is_saved = then.copy() == JobFile::SAVED;
+    // What is written as memory leaves the time of the file as it was.
+    const bool time_tells = !(is_saved && then.is_memory());
+    const bool is_same =
+        file.size == then.size() &&
+        ((time_tells && file.modified_at == then.modified_at()) ||
+         (is_saved && is_equal(then)));
+    if (!is_same) {
+      differences.push_back(Undoable(Difference::Kind::kChanged, then));
+      differences.back().size_now = file.size;
+    }
+  }
+  for (const auto& [path, file] : left) {
+    Difference difference;
+    difference.kind = Difference::Kind::kNew;
+    difference.path = path;
+    difference.size_now = file->size;
+    difference.can_be_undone = true;
+    differences.push_back(std::move(difference));
+  }
+  return differences;
+}
+
+std::string Describe(const Difference& difference) {
+  std::string text = difference.path;
+  switch (difference.kind) {
+    case Difference::Kind::kNew:
+      text += " is new";
+      break;
+    case Difference::Kind::kGone:
+      text += " is gone";
+      break;
+    case Difference::Kind::kChanged:
+      text += " was changed";
+      if (difference.size_now != difference.size_then) {
+        text += fmt::format(": {} bytes, the checkpoint knew {}",
+                            difference.size_now, difference.size_then);
+      }
+      break;
+  }
+  return difference.can_be_undone
+             ? text
+             : text + " (the checkpoint has no copy of it)";
+}
+
+}  // namespace ssi::checkpoint

@@ -1,0 +1,93 @@
+#include "checkpoint/files/lent_leases.h"
+
+#include <fcntl.h>
+#include <signal.h>
+#include <sys/syscall.h>
+
+#include <cerrno>
+#include <filesystem>
+#include <optional>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "base/files.h"
+#include "checkpoint/processes/held_process.h"
+
+namespace ssi::checkpoint {
+
+namespace {
+
+namespace fs = std::filesystem;
+
+// fcntl(2) of the process; what it answers, or -errno.
+std::int64_t Control(HeldProcess& process, int fd, int command, int argument) {
+  return process.calls()
+      .Call(SYS_fcntl, {static_cast<std::uint64_t>(fd),
+                        static_cast<std::uint64_t>(command),
+                        static_cast<std::uint64_t>(argument)})
+      .value_or(-ESRCH);
+}
+
+// Nothing where it has none.
+std::optional<Lease> GiveUp(HostPid holder, int fd) {
+  auto process = HeldProcess::Hold(holder);
+  if (!process) {
+    return std::nullopt;
+  }
+  const std::int64_t type = Control(**process, fd, F_GETLEASE, 0);
+  const std::int64_t signal = Control(**process, fd, F_GETSIG, 0);
+  if ((type != F_RDLCK && type != F_WRLCK) ||
+      Control(**process, fd, F_SETLEASE, F_UNLCK) != 0) {
+    return std::nullopt;
+  }
+  Lease lease;
+  lease.set_pid(Raw(holder));
+  lease.set_fd(fd);
+  lease.set_type(static_cast<int>(type));
+  lease.set_signal(signal > 0 ? static_cast<int>(signal) : SIGIO);
+  return lease;
+}
+
+}  // namespace
+
+LentLeases::LentLeases(std::span<const HostPid> processes) {
+  // Of those that this process sees (proc_locks(5)). Hardly any job has one.
+  if (ReadFile("/proc/locks").value_or("").find(" LEASE ") ==
+      std::string::npos) {
+    return;
+  }
+  for (HostPid pid : processes) {
+    std::error_code error;
+    for (fs::directory_iterator
+             at(fmt::format("/proc/{}/fdinfo", Raw(pid)), error),
+         end;
+         !error && at != end; at.increment(error)) {
+      // "lock:\t1: LEASE  ACTIVE    WRITE …", proc_pid_fdinfo(5)
+      const auto fd = ParseNumber<int>(at->path().filename().native());
+      if (!fd || ReadFile(at->path()).value_or("").find(": LEASE ") ==
+                     std::string::npos) {
+        continue;
+      }
+      if (auto lease = GiveUp(pid, *fd)) {
+        *leases_.Add() = *std::move(lease);
+      }
+    }
+  }
+}
+
+LentLeases::~LentLeases() {
+  TakeAgain(leases_);
+}
+
+void TakeAgain(const Leases& leases) {
+  for (const auto& lease : leases) {
+    auto process = HeldProcess::Hold(HostPid{lease.pid()});
+    if (process &&
+        Control(**process, lease.fd(), F_SETLEASE, lease.type()) != 0) {
+      ::kill(lease.pid(), lease.signal());
+    }
+  }
+}
+
+}  // namespace ssi::checkpoint

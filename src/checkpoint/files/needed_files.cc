@@ -1,0 +1,318 @@
+#include "checkpoint/files/needed_files.h"
+
+#include <fcntl.h>
+#include <sys/mman.h>
+#include <sys/stat.h>
+#include <sys/sysmacros.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <sstream>
+#include <thread>
+
+#include "base/files.h"
+#include "checkpoint/files/kept_programs.h"
+#include "fs/mounts.h"
+#include "fs/same_file.h"
+#include "fs/within.h"
+#include "process/status_text.h"
+
+namespace ssi::checkpoint {
+
+namespace {
+
+namespace fs = std::filesystem;
+
+// More of them tell a user nothing new.
+constexpr std::size_t kMostLines = 10;
+
+// /dev/null, /dev/zero, /dev/urandom and their like. Terminals are the job's
+// own, and others cannot be saved at all (hindrances.h).
+constexpr unsigned kMemoryDevices = 1;
+
+FileNeed Same(unsigned access) {
+  return {AskedFile::SAME, access};
+}
+
+class FileSearch {
+ public:
+  explicit FileSearch(const std::vector<std::string>& left_out)
+      : left_out_(left_out) {}
+
+  // Nothing of a process that has ended.
+  void Add(HostPid pid) {
+    const std::string process = fmt::format("/proc/{}", Raw(pid));
+    auto status = ReadFile(process + "/status");
+    user_ = {pid, std::string(StatusField(status.value_or(""), "Name")), {}};
+    AddOpenFiles(pid, process);
+    AddAreas(pid);
+    for (const char* name : {"cwd", "root"}) {
+      std::error_code gone;
+      const std::string folder = fs::read_symlink(process + "/" + name, gone);
+      if (!gone) {
+        // The top folder is each node's own, as is all that has a name there.
+        const bool writes =
+            folder != "/" && ::access(folder.c_str(), W_OK) == 0;
+        Add(folder,
+            writes ? Same(W_OK | X_OK) : FileNeed{AskedFile::THERE, X_OK});
+      }
+    }
+  }
+
+  NeededFiles::Uses Take() { return std::move(uses_); }
+
+ private:
+  void Add(const std::string& path, const FileNeed& need,
+           bool only_mapped = false) {
+    const bool travels =
+        !path.starts_with('/') || IsInOrBelow(path, "/proc") ||
+        std::any_of(left_out_.begin(), left_out_.end(),
+                    [&](const auto& folder) {
+                      return !folder.empty() && IsInOrBelow(path, folder);
+                    });
+    if (!travels) {
+      user_.need = need;
+      user_.only_mapped = only_mapped;
+      checkpoint::Add(path, user_, uses_);
+    }
+  }
+
+  void AddOpenFiles(HostPid pid, const std::string& process) {
+    auto files = ReadOpenFiles(pid);
+    if (!files) {
+      return;
+    }
+    std::map<std::uint64_t, std::string> sockets;
+    if (std::any_of(files->begin(), files->end(),
+                    [](const auto& file) { return S_ISSOCK(file.mode); })) {
+      sockets = NamesOfSockets(process);
+    }
+    for (const auto& file : *files) {
+      if (auto socket = sockets.find(file.inode);
+          S_ISSOCK(file.mode) && socket != sockets.end()) {
+        Add(socket->second, Same(0));
+      } else if (file.name.starts_with('/')) {
+        const std::string info =
+            ReadFile(fmt::format("{}/fdinfo/{}", process, file.fd))
+                .value_or("");
+        if (auto need = NeedOf(file, info)) {
+          user_.only_stream = S_ISREG(file.mode) && IsFromOutside(info);
+          Add(file.name, *need);
+          user_.only_stream = false;
+        }
+      }
+    }
+  }
+
+  // A standard stream that is the user's own descriptor: it was opened on a
+  // mount that the job does not have.
+  [[nodiscard]] bool IsFromOutside(std::string_view fdinfo) const {
+    auto mount = StatusNumber(fdinfo, "mnt_id");
+    return mount && !mounts_.empty() && !mounts_.contains(*mount);
+  }
+
+  // Num RefCount Protocol Flags Type St Inode Path
+  static std::map<std::uint64_t, std::string> NamesOfSockets(
+      const std::string& process) {
+    std::map<std::uint64_t, std::string> names;
+    std::error_code gone;
+    const fs::path folder = fs::read_symlink(process + "/cwd", gone);
+    std::istringstream lines(
+        ReadFile(process + "/net/unix").value_or(std::string()));
+    for (std::string line; std::getline(lines, line);) {
+      std::istringstream fields(line);
+      std::string skipped;
+      std::uint64_t inode = 0;
+      for (int i = 0; i < 6; ++i) {
+        fields >> skipped;
+      }
+      std::string name;
+      // '@' begins one that is in no folder.
+      if (fields >> inode && fields.get() == ' ' &&
+          std::getline(fields, name) && !name.starts_with('@')) {
+        names[inode] = folder / name;
+      }
+    }
+    return names;
+  }
+
+  void AddAreas(HostPid pid) {
+    auto areas = ReadVmaRanges(pid);
+    if (!areas) {
+      return;
+    }
+    for (const auto& area : *areas) {
+      if (auto need = NeedOf(area)) {
+        // By the name that it will be saved with.
+        Add(OtherNameOf(area).value_or(area.name), *need, true);
+      }
+    }
+  }
+
+  const std::vector<std::string>& left_out_;
+  const Mounts mounts_ = ReadMounts().value_or(Mounts());
+  NeededFiles::Use user_;  // the process that is looked at
+  NeededFiles::Uses uses_;
+};
+
+bool CanBeCarried(const std::string& path) {
+  auto fd = Open(path, O_RDONLY | O_NONBLOCK | O_NOCTTY);
+  auto identity = fd ? IdentifyFile(fd->get()) : std::unexpected(fd.error());
+  return identity && IsWorthKeeping(fd->get(), identity->size);
+}
+
+// A program that starts has folders and files of its language open for less:
+// they are not what the job needs.
+constexpr std::chrono::milliseconds kMoment{10};
+
+}  // namespace
+
+std::optional<FileNeed> NeedOf(const OpenFile& file, std::string_view fdinfo) {
+  if (!file.name.starts_with('/') || file.deleted) {
+    return std::nullopt;
+  }
+  const auto flags = StatusNumber(fdinfo, "flags", 8).value_or(O_PATH);
+  unsigned access = 0;
+  if ((flags & O_PATH) == 0) {
+    const auto mode = flags & O_ACCMODE;
+    access = (mode != O_WRONLY ? R_OK : 0U) | (mode != O_RDONLY ? W_OK : 0U);
+  }
+  if (S_ISCHR(file.mode) || S_ISBLK(file.mode)) {
+    return ::major(file.device) == kMemoryDevices && S_ISCHR(file.mode)
+               ? std::optional(FileNeed{AskedFile::THERE, access})
+               : std::nullopt;
+  }
+  if (file.name.starts_with("/sys/")) {
+    return FileNeed{AskedFile::THERE, access};
+  }
+  const bool locked = fdinfo.find("\nlock:") != std::string_view::npos;
+  const bool only_read = S_ISREG(file.mode) && (access & W_OK) == 0 && !locked;
+  return FileNeed{only_read ? AskedFile::CONTENTS : AskedFile::SAME, access};
+}
+
+std::optional<FileNeed> NeedOf(const Vma& area) {
+  const bool of_file =
+      area.kind == Vma::Kind::kFile || area.kind == Vma::Kind::kShared;
+  if (!of_file || area.inode == 0 || !area.name.starts_with('/')) {
+    return std::nullopt;
+  }
+  const bool written =
+      area.kind == Vma::Kind::kShared && (area.prot & PROT_WRITE) != 0;
+  return written ? Same(R_OK | W_OK) : FileNeed{AskedFile::CONTENTS, R_OK};
+}
+
+void Add(const std::string& path, const NeededFiles::Use& use,
+         NeededFiles::Uses& uses) {
+  auto [at, is_new] = uses.try_emplace(path, use);
+  if (is_new) {
+    return;
+  }
+  NeededFiles::Use& known = at->second;
+  const unsigned access = known.need.access | use.need.access;
+  // What is carried lies under its name for those who have it open, too.
+  const bool mapped = known.only_mapped || use.only_mapped;
+  const bool only_stream = known.only_stream && use.only_stream;
+  if (use.need.need > known.need.need) {
+    known = use;
+  }
+  known.need.access = access;
+  known.only_mapped = mapped && known.need.need == AskedFile::CONTENTS;
+  known.only_stream = only_stream;
+}
+
+std::string Describe(const FileInquiry::Unseen& unseen,
+                     const NeededFiles::Use& use, const std::string& node) {
+  const std::string what = fmt::format("{} (process {}, {})", unseen.path,
+                                       Raw(use.pid), use.program);
+  std::string line;
+  switch (unseen.state) {
+    case SeenFile::NO_ACCESS:
+      line = fmt::format("{} does not let this user open {}", node, what);
+      break;
+    case SeenFile::NOT_COMPARED:
+      line = fmt::format(
+          "{} has a file of the same size as {}, too large to be compared: "
+          "only files that all nodes see can be open",
+          node, what);
+      break;
+    case SeenFile::UNPROVEN:
+      line = fmt::format(
+          "it cannot be told whether {} sees {}: this user may write nowhere "
+          "on its file system",
+          node, what);
+      break;
+    case SeenFile::OTHER:
+      if (use.need.need == AskedFile::CONTENTS) {
+        line = fmt::format(
+            "{} has another {}: only files that are the same on all nodes can "
+            "be open",
+            node, what);
+        break;
+      }
+      [[fallthrough]];
+    default:
+      line = fmt::format(
+          "{} does not see {}: only files that all nodes see can be open", node,
+          what);
+  }
+  // Names may have any bytes.
+  std::replace(line.begin(), line.end(), '\n', '?');
+  return ValidUtf8(std::move(line));
+}
+
+Result<NeededFiles> NeededFiles::Ask(std::span<const HostPid> processes,
+                                     const std::vector<std::string>& left_out,
+                                     std::chrono::milliseconds limit) {
+  const std::vector<HostPid> pids(processes.begin(), processes.end());
+  SSI_ASSIGN(Uses uses, GetWithin<Uses>(limit, [pids, left_out](LookedAt& at) {
+               auto look = [&] {
+                 FileSearch search(left_out);
+                 for (HostPid pid : pids) {
+                   at.Set(fmt::format("what process {} has open", Raw(pid)));
+                   search.Add(pid);
+                 }
+                 return search.Take();
+               };
+               const Uses before = look();
+               std::this_thread::sleep_for(kMoment);
+               Uses now = look();
+               std::erase_if(now, [&before](const auto& use) {
+                 return !before.contains(use.first);
+               });
+               return Result<Uses>(std::move(now));
+             }));
+  FileInquiry::Needs needs;
+  for (const auto& [path, use] : uses) {
+    needs.emplace(path, use.need);
+  }
+  SSI_ASSIGN(FileInquiry inquiry, FileInquiry::Begin(needs, limit));
+  return NeededFiles(std::move(uses), std::move(inquiry));
+}
+
+Result<NeededFiles::Comparison> NeededFiles::Compare(
+    const FileAnswer& answer, const std::string& node,
+    std::chrono::milliseconds limit) const {
+  SSI_ASSIGN(auto unseen, inquiry_.FindUnseen(answer, limit));
+  Comparison comparison;
+  std::size_t more = 0;
+  for (const auto& file : unseen) {
+    const Use& use = uses_.at(file.path);
+    if (use.only_stream) {
+      comparison.relayed.push_back(file.path);
+    } else if (use.only_mapped && CanBeCarried(file.path)) {
+      comparison.other_programs.push_back(file.path);
+    } else if (comparison.hindrances.size() < kMostLines) {
+      comparison.hindrances.push_back(Describe(file, use, node));
+    } else {
+      ++more;
+    }
+  }
+  if (more > 0) {
+    comparison.hindrances.push_back(
+        fmt::format("{} does not see {} more files of the job", node, more));
+  }
+  return comparison;
+}
+
+}  // namespace ssi::checkpoint

@@ -1,0 +1,34 @@
+// What lies in a job's folders besides regular files: folders, symbolic links,
+// named pipes and sockets. A job that runs a part of its way again must find
+// them as they were: its mkdir(1) fails where there is one already.
+#ifndef SSI_CHECKPOINT_FILES_OTHER_ENTRIES_H_
+#define SSI_CHECKPOINT_FILES_OTHER_ENTRIES_H_
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include "base/result.h"
+#include "checkpoint/files/job_files.h"
+#include "checkpoint/manifest.pb.h"
+
+namespace ssi::checkpoint {
+
+// Those of the watched folders that are gone, or new: not in `now`, or only
+// there. None where the checkpoint did not note any.
+std::vector<Difference> CompareEntries(
+    const Manifest& manifest, const std::map<std::string, OtherEntry>& now);
+
+// Makes those that are gone; the ones of other kinds of differences it passes
+// over. A socket is made by who restores the process that has it.
+Status MakeGoneEntries(const Manifest& manifest,
+                       const std::vector<Difference>& differences);
+// Until then this user may write into the folders that were made.
+Status CloseMadeFolders(const Manifest& manifest,
+                        const std::vector<Difference>& differences);
+// Removes those that are new, folders only if they are empty.
+Status RemoveNewEntries(const std::vector<Difference>& differences);
+
+}  // namespace ssi::checkpoint
+
+#endif  // SSI_CHECKPOINT_FILES_OTHER_ENTRIES_H_

@@ -1,0 +1,189 @@
+#include "checkpoint/files/other_writers.h"
+
+#include <sys/mman.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <set>
+#include <sstream>
+#include <vector>
+
+#include <fmt/format.h>
+
+#include "base/files.h"
+#include "checkpoint/files/find_files.h"
+#include "fs/look_at_file.h"
+#include "process/stat_fields.h"
+#include "process/threads.h"
+#include "process/vmas.h"
+
+namespace ssi::checkpoint {
+
+namespace {
+
+namespace fs = std::filesystem;
+
+// This process and all above it.
+std::set<pid_t> Callers() {
+  std::set<pid_t> callers;
+  for (pid_t pid = ::getpid(); pid > 0 && callers.insert(pid).second;) {
+    pid = ParentOf(HostPid{pid});
+  }
+  return callers;
+}
+
+std::string NamespaceOf(HostPid process) {
+  return TargetOf(fmt::format("/proc/{}/ns/pid", Raw(process)));
+}
+
+// Those that are bound in a folder: the last field of a line.
+std::set<std::string> NamesOfSockets() {
+  std::set<std::string> names;
+  std::istringstream lines(ReadFile("/proc/net/unix").value_or(""));
+  for (std::string line; std::getline(lines, line);) {
+    if (auto at = line.find(" /"); at != std::string::npos) {
+      names.insert(line.substr(at + 1));
+    }
+  }
+  return names;
+}
+
+// Without symbolic links, as /proc tells it.
+std::string RealName(const std::string& path) {
+  std::error_code gone;
+  const fs::path folder = fs::canonical(fs::path(path).parent_path(), gone);
+  return gone ? path : (folder / fs::path(path).filename()).native();
+}
+
+std::vector<HostPid> AllProcesses() {
+  std::vector<HostPid> all;
+  std::error_code gone;
+  for (fs::directory_iterator at("/proc", gone), end; !gone && at != end;
+       at.increment(gone)) {
+    if (auto pid = ParseNumber<pid_t>(at->path().filename().native())) {
+      all.push_back(HostPid{*pid});
+    }
+  }
+  return all;
+}
+
+// Those in which a program was started with this TMPDIR, but for our own.
+std::set<std::string> NamespacesWith(const std::string& temporary,
+                                     const std::vector<HostPid>& all) {
+  const std::string own = NamespaceOf(HostPid{::getpid()});
+  const std::string entry = '\0' + ("TMPDIR=" + temporary) + '\0';
+  std::set<std::string> found;
+  for (HostPid pid : all) {
+    std::string its = NamespaceOf(pid);
+    if (its.empty() || its == own || found.contains(its)) {
+      continue;
+    }
+    auto variables = ReadFile(fmt::format("/proc/{}/environ", Raw(pid)));
+    if (variables && ('\0' + *variables).contains(entry)) {
+      found.insert(std::move(its));
+    }
+  }
+  return found;
+}
+
+bool IsBelowThisProcess(HostPid process) {
+  while (Raw(process) > 1 && Raw(process) != ::getpid()) {
+    process = HostPid{ParentOf(process)};
+  }
+  return Raw(process) == ::getpid();
+}
+
+bool HasOpen(HostPid process, const std::string& path) {
+  std::error_code gone;
+  for (fs::directory_iterator
+           at(fmt::format("/proc/{}/fd", Raw(process)), gone),
+       end;
+       !gone && at != end; at.increment(gone)) {
+    if (TargetOf(at->path()) == path) {
+      return true;
+    }
+  }
+  return false;
+}
+
+}  // namespace
+
+void OtherWriters::Add(std::string name, bool is_caller) {
+  if (name.starts_with('/')) {
+    bool& only_callers =
+        names_.try_emplace(std::move(name), true).first->second;
+    only_callers = only_callers && is_caller;
+  }
+}
+
+// Asks no file system, for one may not answer: links and lists in /proc alone.
+void OtherWriters::LookAtProcess(HostPid process, bool is_caller) {
+  const std::string its = fmt::format("/proc/{}", Raw(process));
+  std::error_code gone;
+  for (fs::directory_iterator at(its + "/fd", gone), end; !gone && at != end;
+       at.increment(gone)) {
+    std::string name = TargetOf(at->path());
+    if (name.starts_with('/') && IsForWriting(its, at->path().filename())) {
+      Add(std::move(name), is_caller);
+    }
+  }
+  Add(TargetOf(its + "/cwd"), is_caller);
+  auto areas = ReadVmaRanges(process);
+  for (auto& area : areas.value_or(std::vector<Vma>())) {
+    if (area.kind == Vma::Kind::kShared && (area.prot & PROT_WRITE) != 0) {
+      Add(std::move(area.name), is_caller);
+    }
+  }
+}
+
+void OtherWriters::Look(const std::string& temporary, HostPid job) {
+  const std::set<pid_t> callers = Callers();
+  const std::vector<HostPid> all = AllProcesses();
+  const std::set<std::string> jobs = Raw(job) > 0
+                                         ? std::set{NamespaceOf(job)}
+                                         : NamespacesWith(temporary, all);
+  // Its streams are held by who has made its space, and by its home end.
+  std::set<pid_t> of_job;
+  for (HostPid pid : jobs.empty() ? std::vector<HostPid>() : all) {
+    if (jobs.contains(NamespaceOf(pid))) {
+      of_job.insert({Raw(pid), ParentOf(pid)});
+    }
+  }
+  for (HostPid pid : all) {
+    const bool is_caller = callers.contains(Raw(pid));
+    if (is_caller || (!of_job.contains(Raw(pid)) && !IsBelowThisProcess(pid))) {
+      LookAtProcess(pid, is_caller);
+    }
+  }
+  for (const auto& name : NamesOfSockets()) {
+    Add(name, false);
+  }
+}
+
+bool OtherWriters::Have(const std::string& path) const {
+  return names_.contains(RealName(path));
+}
+
+bool OtherWriters::HaveBesidesCallers(const std::string& path) const {
+  auto its = names_.find(RealName(path));
+  return its != names_.end() && !its->second;
+}
+
+bool IsOpenElsewhere(const std::string& path) {
+  const std::set<pid_t> callers = Callers();
+  const std::vector<HostPid> all = AllProcesses();
+  // A script that does not wait for this process alone has other children.
+  const auto does_more = [&](HostPid caller) {
+    return std::ranges::any_of(all, [&](HostPid pid) {
+      return ParentOf(pid) == Raw(caller) && !callers.contains(Raw(pid)) &&
+             !HasExited(pid);
+    });
+  };
+  return std::ranges::any_of(all, [&](HostPid pid) {
+    return HasOpen(pid, path) && !IsBelowThisProcess(pid) &&
+           (!callers.contains(Raw(pid)) || does_more(pid));
+  });
+}
+
+}  // namespace ssi::checkpoint

@@ -1,0 +1,123 @@
+#include "checkpoint/files/save_files.h"
+
+#include <fcntl.h>
+
+#include <algorithm>
+#include <set>
+
+#include "checkpoint/files/copy_file.h"
+#include "checkpoint/files/find_files.h"
+#include "checkpoint/files/folder_contents.h"
+#include "checkpoint/files/job_files.h"
+#include "fs/look_at_file.h"
+
+namespace ssi::checkpoint {
+
+namespace {
+
+// An output that only grows needs no copy: its end is cut off at a restart.
+bool OnlyGrows(const std::string& path, const Manifest& manifest) {
+  return std::any_of(manifest.streams().begin(), manifest.streams().end(),
+                     [&path](const Stream& stream) {
+                       return stream.path() == path &&
+                              (stream.flags() & O_APPEND) != 0;
+                     });
+}
+
+// What is in the job's folders, and what it has open besides.
+Result<FolderContents> Collect(const FilesToSave& what,
+                               std::span<const HostPid> processes,
+                               const Manifest& manifest) {
+  SSI_ASSIGN(auto contents, what.early_look
+                                ? what.early_look->Finish()
+                                : LookThrough(what.folders, what.left_out));
+  if (!what.open_ones) {
+    return contents;
+  }
+  SSI_ASSIGN(auto open, FilesOpenForWriting(processes));
+  std::set<std::string> paths = open.open;
+  paths.insert(open.memory.begin(), open.memory.end());
+  for (const auto& path : paths) {
+    if (auto file = LookAt(path); file && !OnlyGrows(path, manifest)) {
+      file->open_for_writing = true;
+      file->is_memory = open.memory.contains(path);
+      contents.files.insert_or_assign(path, *std::move(file));
+    }
+  }
+  return contents;
+}
+
+JobFile& Note(const FoundFile& file, Manifest& manifest) {
+  JobFile& noted = *manifest.add_files();
+  noted.set_path(file.path);
+  noted.set_size(file.size);
+  noted.set_modified_at(file.modified_at);
+  noted.set_mode(file.mode);
+  noted.set_is_memory(file.is_memory);
+  return noted;
+}
+
+// The user's limit is one for files.
+CopyWay WayFor(const FoundFile& file) {
+  return file.is_memory && LiesInMemory(file.path) ? CopyWay::kCopied
+                                                   : CopyWay::kShared;
+}
+
+// Copies files into the draft under numbers: their names may be as long as a
+// path can be.
+class Saver {
+ public:
+  Saver(std::string folder, Manifest& manifest)
+      : folder_(std::move(folder)), manifest_(manifest) {}
+
+  Status Save(const FoundFile& file, CopyWay at_most) {
+    std::string name = std::to_string(count_);
+    SSI_TRY(CopyFile(file.path, folder_ + "/" + name, at_most));
+    ++count_;
+    JobFile& noted = Note(file, manifest_);
+    noted.set_copy(JobFile::SAVED);
+    noted.set_stored(fmt::format("{}/{}", kFilesName, name));
+    return {};
+  }
+
+ private:
+  std::string folder_;
+  Manifest& manifest_;
+  std::size_t count_ = 0;
+};
+
+}  // namespace
+
+Status SaveFiles(const FilesToSave& what, std::span<const HostPid> processes,
+                 const Draft& draft, Manifest& manifest) {
+  for (const auto& folder : what.folders) {
+    manifest.add_watched_folders(folder);
+    auto look = LookAtFile(folder);
+    manifest.add_watched_modes(look ? look->mode : 0);
+  }
+  SSI_ASSIGN(auto contents, Collect(what, processes, manifest));
+  for (auto& [path, entry] : contents.others) {
+    *manifest.add_others() = std::move(entry);
+  }
+  manifest.set_knows_others(true);
+  SSI_ASSIGN(auto folder, draft.Subfolder(kFilesName));
+  Saver saver(folder, manifest);
+  std::vector<FoundFile> to_copy;
+  for (const auto& [path, file] : contents.files) {
+    if (!CanBeChanged(file, what.job_started_at)) {
+      Note(file, manifest);
+    } else if (!saver.Save(file, WayFor(file))) {
+      to_copy.push_back(file);
+    }
+  }
+  Choice choice = ChooseWithin(std::move(to_copy), what.limit);
+  for (const auto& file : choice.copied) {
+    SSI_TRY(saver.Save(file, CopyWay::kCopied));
+  }
+  for (const auto& file : choice.left_out) {
+    Note(file, manifest).set_copy(JobFile::LEFT_OUT);
+  }
+  return {};
+}
+
+}  // namespace ssi::checkpoint

@@ -1,0 +1,329 @@
+#include "checkpoint/memory/conversions.h"
+
+#include <fcntl.h>
+#include <stdlib.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <filesystem>
+#include <functional>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "base/unique_fd.h"
+#include "checkpoint/processes/held_process.h"
+#include "process/memory.h"
+#include "process/page_reader.h"
+#include "process/page_scan.h"
+
+namespace ssi::checkpoint {
+
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr std::size_t kPageSize = 4096;
+constexpr std::size_t kPiece = std::size_t{1} << 20;
+
+// Takes bytes of an area, and where in it they are.
+using TakeBytes =
+    std::function<Status(std::uint64_t, std::span<const std::byte>)>;
+
+// The pages that are not zero: there were perhaps none.
+Status TakeContents(std::uint64_t at, std::span<const std::byte> piece,
+                    const TakeBytes& take) {
+  std::size_t begin = 0;  // of pages with contents
+  for (std::size_t page = 0; page < piece.size(); page += kPageSize) {
+    if (IsZero(piece.subspan(page, kPageSize))) {
+      if (begin < page) {
+        SSI_TRY(take(at + begin, piece.subspan(begin, page - begin)));
+      }
+      begin = page + kPageSize;
+    }
+  }
+  return begin < piece.size() ? take(at + begin, piece.subspan(begin))
+                              : Status();
+}
+
+// Gives all that is not zero. Pages behind the end of a file cannot be read, by
+// nobody: they are left out.
+Status ReadArea(const AreaOfProcess& from, const TakeBytes& take) {
+  SSI_ASSIGN(MemoryFile memory, MemoryFile::Open(from.pid));
+  std::vector<std::byte> buffer(kPiece);
+  for (std::uint64_t at = 0; at < from.area.size();) {
+    std::size_t size = std::min<std::uint64_t>(kPiece, from.area.size() - at);
+    std::span piece(buffer.data(), size);
+    if (!memory.Read(RemoteAddr{from.area.start + at}, piece)) {
+      piece = piece.first(kPageSize);
+      if (!memory.Read(RemoteAddr{from.area.start + at}, piece)) {
+        at += kPageSize;
+        continue;
+      }
+    }
+    SSI_TRY(TakeContents(at, piece, take));
+    at += piece.size();
+  }
+  return {};
+}
+
+// Gives the pages of a private area that the process has written to, zero or
+// not: elsewhere it sees the file.
+Status ReadWritten(const AreaOfProcess& from, const TakeBytes& take) {
+  SSI_ASSIGN(auto scanner, PageScanner::Open(from.pid));
+  ScannedPages pages;
+  SSI_TRY(scanner.Scan(from.area, pages));
+  SSI_ASSIGN(MemoryFile memory, MemoryFile::Open(from.pid));
+  std::vector<std::byte> buffer;
+  for (const auto& run : pages.contents) {
+    for (std::uint64_t done = 0; done < run.size; done += buffer.size()) {
+      buffer.resize(std::min<std::uint64_t>(kPiece, run.size - done));
+      SSI_TRY(memory.Read(RemoteAddr{run.address + done}, buffer));
+      SSI_TRY(take(run.address + done - from.area.start, buffer));
+    }
+  }
+  return {};
+}
+
+using ReadBytes = Status (*)(const AreaOfProcess&, const TakeBytes&);
+
+// Puts a private mapping of `fd`, or of no file, in the place of `one`, with
+// what `read` finds there.
+Status MapOwn(HeldProcess& process, const AreaOfProcess& one, ReadBytes read,
+              int fd) {
+  const bool of_file = fd >= 0;
+  SSI_ASSIGN(RemoteAddr fresh,
+             process.Map(RemoteAddr{0}, one.area.size(), PROT_READ | PROT_WRITE,
+                         MAP_PRIVATE | (of_file ? 0 : MAP_ANONYMOUS), fd,
+                         of_file ? one.area.offset : 0));
+  SSI_TRY(read(
+      one, [&one, fresh](std::uint64_t at, std::span<const std::byte> bytes) {
+        return WriteMemory(one.pid, fresh + at, bytes);
+      }));
+  return process.Replace(fresh, one.area.size(), one.area.prot,
+                         RemoteAddr{one.area.start});
+}
+
+Status MakeOwn(const AreaOfProcess& one, ReadBytes read) {
+  SSI_ASSIGN(auto process, HeldProcess::Hold(one.pid));
+  return MapOwn(*process, one, read, -1);
+}
+
+// The other way round.
+Status ShowFileAgain(const AreaOfProcess& one, const std::string& file) {
+  SSI_ASSIGN(auto process, HeldProcess::Hold(one.pid));
+  SSI_ASSIGN(int fd, process->Open(file, O_RDONLY));
+  SSI_TRY(MapOwn(*process, one, ReadWritten, fd));
+  return process->Close(fd);
+}
+
+bool Covers(const Vma& area, const Vma& other) {
+  return area.offset <= other.offset &&
+         area.offset + area.size() >= other.offset + other.size();
+}
+
+// What the processes map of the file, at its places in another one.
+Status Fill(int fd, const SharedAreas& areas) {
+  std::uint64_t end = 0;
+  for (const auto& one : areas) {
+    end = std::max(end, one.area.offset + one.area.size());
+  }
+  if (::ftruncate(fd, static_cast<off_t>(end)) != 0) {
+    return FailErrno(errno, "set the length of shared memory");
+  }
+  auto write = [fd](std::uint64_t at, std::span<const std::byte> bytes) {
+    return ::pwrite(fd, bytes.data(), bytes.size(), static_cast<off_t>(at)) ==
+                   static_cast<ssize_t>(bytes.size())
+               ? Status()
+               : FailErrno(errno, "fill shared memory");
+  };
+  for (auto one = areas.begin(); one != areas.end(); ++one) {
+    if (std::any_of(areas.begin(), one, [one](const auto& before) {
+          return Covers(before.area, one->area);
+        })) {
+      continue;  // those pages are there
+    }
+    SSI_TRY(ReadArea(*one, [&write, offset = one->area.offset](std::uint64_t at,
+                                                               auto bytes) {
+      return write(offset + at, bytes);
+    }));
+  }
+  return {};
+}
+
+// For this process and for those of the job.
+std::string NameOf(HostPid pid, int fd) {
+  return fmt::format("/proc/{}/fd/{}", Raw(pid), fd);
+}
+
+Status MapOver(HostPid pid, const Vma& area, const std::string& file) {
+  SSI_ASSIGN(auto process, HeldProcess::Hold(pid));
+  // One that was opened to read only can be mapped to write by nobody.
+  auto fd = process->Open(file, O_RDWR);
+  if (!fd && (area.prot & PROT_WRITE) == 0) {
+    fd = process->Open(file, O_RDONLY);
+  }
+  if (!fd) {
+    return std::unexpected(fd.error());
+  }
+  SSI_TRY(process->Map(RemoteAddr{area.start}, area.size(), area.prot,
+                       MAP_SHARED | MAP_FIXED, *fd, area.offset));
+  return process->Close(*fd);
+}
+
+Status MapOverAll(const SharedAreas& areas, const std::string& file) {
+  for (const auto& one : areas) {
+    SSI_TRY(MapOver(one.pid, one.area, file));
+  }
+  return {};
+}
+
+// A memfd of the first process, for as long as the others need to open it.
+Status MakeSharedMemory(const SharedAreas& areas) {
+  HostPid first = areas.front().pid;
+  int fd = -1;
+  {
+    SSI_ASSIGN(auto process, HeldProcess::Hold(first));
+    SSI_ASSIGN(fd, process->MakeMemFd());
+  }
+  auto memory = Open(NameOf(first, fd), O_RDWR);
+  auto done =
+      memory ? Fill(memory->get(), areas) : std::unexpected(memory.error());
+  if (done) {
+    done = MapOverAll(areas, NameOf(first, fd));
+  }
+  SSI_ASSIGN(auto process, HeldProcess::Hold(first));
+  SSI_TRY(process->Close(fd));
+  return done;
+}
+
+// A file with a name for as long as this object exists; in memory, where that
+// can be had.
+class NamedFile {
+ public:
+  static Result<NamedFile> Make() {
+    constexpr const char* kMemory = "/dev/shm";
+    std::string name =
+        (::access(kMemory, W_OK) == 0 ? fs::path(kMemory)
+                                      : fs::temp_directory_path()) /
+        "ssi-XXXXXX";
+    UniqueFd fd(::mkostemp(name.data(), O_CLOEXEC));
+    if (!fd.valid()) {
+      return FailErrno(errno, "make {}", name);
+    }
+    return NamedFile(std::move(name), std::move(fd));
+  }
+  ~NamedFile() {
+    if (fd_.valid()) {
+      ::unlink(name_.c_str());
+    }
+  }
+  NamedFile(NamedFile&& other) noexcept = default;
+  NamedFile& operator=(NamedFile&&) = delete;
+  NamedFile(const NamedFile&) = delete;
+  NamedFile& operator=(const NamedFile&) = delete;
+
+  [[nodiscard]] int fd() const { return fd_.get(); }
+  [[nodiscard]] const std::string& name() const { return name_; }
+
+ private:
+  NamedFile(std::string name, UniqueFd fd)
+      : name_(std::move(name)), fd_(std::move(fd)) {}
+
+  std::string name_;
+  UniqueFd fd_;
+};
+
+// Open in the first process, complete, or not there.
+Status CopyAside(const PutAside& memory) {
+  SSI_ASSIGN(NamedFile file, NamedFile::Make());
+  SSI_TRY(Fill(file.fd(), memory.areas));
+  SSI_ASSIGN(auto process, HeldProcess::Hold(memory.areas.front().pid));
+  SSI_ASSIGN(int fd, process->Open(file.name(), O_RDWR));
+  if (fd != memory.fd) {
+    SSI_TRY(process->Close(fd));
+    return Fail(ErrorCode::kRetry, "a process of the job has opened a file");
+  }
+  return {};
+}
+
+// Its place stays taken.
+Status Unmap(const AreaOfProcess& one) {
+  SSI_ASSIGN(auto process, HeldProcess::Hold(one.pid));
+  SSI_TRY(process->Map(RemoteAddr{one.area.start}, one.area.size(), PROT_NONE,
+                       MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE | MAP_FIXED,
+                       -1, 0));
+  return {};
+}
+
+Status MakeRepair(const Repair& repair) {
+  const std::string file = NameOf(HostPid{repair.fd_pid()}, repair.fd());
+  if (repair.closes() && ::access(file.c_str(), F_OK) != 0) {
+    return {};  // it was not put aside
+  }
+  Vma area;
+  area.start = repair.address();
+  area.end = repair.address() + repair.length();
+  area.offset = repair.offset();
+  area.prot = static_cast<std::uint8_t>(repair.protection());
+  return repair.is_private()
+             ? ShowFileAgain({HostPid{repair.pid()}, area}, file)
+             : MapOver(HostPid{repair.pid()}, area, file);
+}
+
+}  // namespace
+
+Status MapByNames(const std::vector<Renamed>& areas) {
+  for (const auto& [one, name] : areas) {
+    SSI_TRY(MapOver(one.pid, one.area, name));
+  }
+  return {};
+}
+
+Status Convert(const ConversionPlan& plan) {
+  for (const auto& one : plan.own) {
+    SSI_TRY(MakeOwn(one, ReadArea));
+  }
+  for (const auto& one : plan.partly_own) {
+    SSI_TRY(MakeOwn(one, ReadWritten));
+  }
+  for (const auto& areas : plan.shared) {
+    SSI_TRY(MakeSharedMemory(areas));
+  }
+  for (const auto& memory : plan.aside) {
+    if (memory.fd >= 0) {
+      SSI_TRY(CopyAside(memory));
+    }
+    for (const auto& one : memory.areas) {
+      SSI_TRY(Unmap(one));
+    }
+  }
+  return {};
+}
+
+Status MakeRepairs(const Repairs& repairs) {
+  Status status;
+  auto note = [&status](const Status& done) {
+    if (status && !done) {
+      status = done;
+    }
+  };
+  std::set<std::pair<pid_t, int>> unneeded;
+  for (const auto& repair : repairs) {
+    note(MakeRepair(repair));
+    if (repair.closes()) {
+      unneeded.emplace(repair.fd_pid(), repair.fd());
+    }
+  }
+  for (const auto& [pid, fd] : unneeded) {
+    if (::access(NameOf(HostPid{pid}, fd).c_str(), F_OK) == 0) {
+      auto process = HeldProcess::Hold(HostPid{pid});
+      note(process ? (*process)->Close(fd) : std::unexpected(process.error()));
+    }
+  }
+  return status;
+}
+
+}  // namespace ssi::checkpoint

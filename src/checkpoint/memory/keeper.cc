@@ -1,0 +1,164 @@
+#include "checkpoint/memory/keeper.h"
+
+#include <poll.h>
+#include <sched.h>
+#include <signal.h>
+#include <sys/mman.h>
+#include <sys/prctl.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <utility>
+
+#include "base/files.h"
+#include "checkpoint/processes/held_process.h"
+#include "checkpoint/space/fork_into.h"
+#include "process/kernel.h"
+#include "process/page_scan.h"
+#include "process/stat_fields.h"
+
+extern "C" {
+extern const std::byte ssi_keeper_code[];      // NOLINT: assembler names
+extern const std::byte ssi_keeper_report[];    // NOLINT
+extern const std::byte ssi_keeper_code_end[];  // NOLINT
+}
+
+namespace ssi::checkpoint {
+
+namespace {
+
+// At the end of the code.
+struct Report {
+  std::int32_t reader = 0;  // who may look at the memory of the keeper
+  std::int32_t pid = 0;     // of the keeper, or -errno
+  std::int32_t ready = 0;
+};
+
+// Children of who ends go to the init of the space, which forgets them when
+// they end, and not to this process, which would take them for the job's.
+class OrphansForInit {
+ public:
+  OrphansForInit() {
+    ::prctl(PR_GET_CHILD_SUBREAPER, &mine_);
+    ::prctl(PR_SET_CHILD_SUBREAPER, 0);
+  }
+  ~OrphansForInit() { ::prctl(PR_SET_CHILD_SUBREAPER, mine_); }
+  OrphansForInit(const OrphansForInit&) = delete;
+  OrphansForInit& operator=(const OrphansForInit&) = delete;
+  OrphansForInit(OrphansForInit&&) = delete;
+  OrphansForInit& operator=(OrphansForInit&&) = delete;
+
+ private:
+  int mine_ = 0;
+};
+
+// Lets the process execute the code, which is at `code`; the keeper's number.
+Result<HostPid> Fork(HostPid process, HeldProcess& held, RemoteAddr code) {
+  const RemoteAddr report_at =
+      code + static_cast<std::uint64_t>(ssi_keeper_report - ssi_keeper_code);
+  SSI_TRY(WriteMemory(
+      process, code,
+      {static_cast<const std::byte*>(ssi_keeper_code), ssi_keeper_code_end}));
+  SSI_TRY(WriteObject(process, report_at, Report{::getpid()}));
+  const OrphansForInit orphans;
+  // Without a signal for its end the child is none that wait(2) finds.
+  SSI_ASSIGN(std::uint64_t child, held.MustCallAt(code, "clone", SYS_clone,
+                                                  {CLONE_VM | CLONE_VFORK |
+                                                   CLONE_FILES | CLONE_FS}));
+  SSI_TRY(held.calls().MustCall("wait4", SYS_wait4, {child, 0, __WALL}));
+  SSI_ASSIGN(auto report, ReadObject<Report>(process, report_at));
+  if (report.pid < 0) {
+    return FailErrno(-report.pid, "copy process {}", Raw(process));
+  }
+  if (report.ready != 1) {
+    ::kill(report.pid, SIGKILL);
+    return Fail(ErrorCode::kSystem, "the copy of process {} is not ready",
+                Raw(process));
+  }
+  return HostPid{report.pid};
+}
+
+bool HasEnded(const UniqueFd& process, int limit) {
+  pollfd end{process.get(), POLLIN, 0};
+  int found = 0;
+  while ((found = ::poll(&end, 1, limit)) < 0 && errno == EINTR) {
+  }
+  return found == 1;
+}
+
+}  // namespace
+
+Result<Keeper> Keeper::Of(HostPid process) {
+  SSI_ASSIGN(auto held, HeldProcess::Hold(process));
+  SSI_ASSIGN(RemoteAddr code, held->Map(RemoteAddr{0}, kPageSize,
+                                        PROT_READ | PROT_WRITE | PROT_EXEC,
+                                        MAP_SHARED | MAP_ANONYMOUS, -1, 0));
+  auto pid = Fork(process, *held, code);
+  auto unmapped =
+      held->calls().MustCall("munmap", SYS_munmap, {Raw(code), kPageSize});
+  if (!pid) {
+    return std::unexpected(pid.error());
+  }
+  SSI_ASSIGN(UniqueFd pidfd, PidFdOpen(Raw(*pid)));
+  SSI_ASSIGN(MemoryFile memory, MemoryFile::Open(*pid));
+  Keeper keeper(*pid, std::move(pidfd), std::move(memory));
+  SSI_TRY(unmapped);
+  SSI_TRY(
+      WriteProcFile(fmt::format("/proc/{}/oom_score_adj", Raw(*pid)), "1000"));
+  // One of the job can be a reaper of orphans itself.
+  if (ParentOf(*pid) != Raw(kInit)) {
+    return Fail(ErrorCode::kUnsupported,
+                "a process of the job takes the orphans of others");
+  }
+  return keeper;
+}
+
+Keeper::~Keeper() {
+  if (process_.valid()) {
+    (void)::syscall(SYS_pidfd_send_signal, process_.get(), SIGKILL, nullptr, 0);
+    HasEnded(process_, -1);
+  }
+}
+
+Status Keeper::CheckLives() const {
+  return HasEnded(process_, 0)
+             ? Fail(ErrorCode::kRetry,
+                    "memory is short: the copy of a process that the "
+                    "checkpoint was written from was ended")
+             : Status();
+}
+
+Result<std::vector<MemoryRun>> Keeper::ContentsOf(
+    const std::vector<Vma>& areas) const {
+  ScannedPages pages;
+  auto scan = [&]() -> Status {
+    SSI_ASSIGN(auto scanner, PageScanner::Open(pid_));
+    for (const auto& area : areas) {
+      SSI_TRY(scanner.Scan(area, pages));
+    }
+    return {};
+  };
+  const Status scanned = scan();
+  SSI_TRY(CheckLives());
+  SSI_TRY(scanned);
+  return std::move(pages.contents);
+}
+
+bool Keeper::HasContents(std::uint64_t address) const {
+  Vma page;
+  page.start = address;
+  page.end = address + kPageSize;
+  auto contents = ContentsOf({page});
+  return contents && !contents->empty();
+}
+
+// In one piece, if the program could read it so, which is faster by far.
+Status Keeper::Read(std::uint64_t address, std::span<std::byte> out) const {
+  const std::size_t read = ReadMemoryPrefix(pid_, RemoteAddr{address}, out);
+  auto rest = memory_.Read(RemoteAddr{address + read}, out.subspan(read));
+  SSI_TRY(CheckLives());
+  return rest;
+}
+
+}  // namespace ssi::checkpoint

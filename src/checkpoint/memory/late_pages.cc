@@ -1,0 +1,127 @@
+#include "checkpoint/memory/late_pages.h"
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <iterator>
+
+#include "base/unique_fd.h"
+#include "checkpoint/criu/pagemap.h"
+#include "checkpoint/memory/large_areas.h"
+#include "checkpoint/store/compressor.h"
+#include "checkpoint/store/packing.h"
+#include "process/memory_runs.h"
+#include "process/page_scan.h"
+
+namespace ssi::checkpoint {
+
+namespace {
+
+constexpr std::uint64_t kLatePiece = std::uint64_t{1} << 20;
+
+// Large areas that a keeper has with their contents: a fork can leave them out,
+// or empty them.
+Result<std::vector<Vma>> KeptAreas(HostPid process, const Keeper& keeper) {
+  SSI_ASSIGN(auto scanner, PageScanner::Open(process));
+  SSI_ASSIGN(auto areas, keeper.Areas());
+  std::vector<Vma> kept;
+  for (const auto& area : LargeAreas(areas)) {
+    ScannedPages first;
+    SSI_TRY(scanner.Scan(area, first, 1));
+    if (!first.contents.empty() &&
+        keeper.HasContents(first.contents.front().address)) {
+      kept.push_back(area);
+    }
+  }
+  return kept;
+}
+
+// Where the pages of a run come from.
+struct Part {
+  MemoryRun run{};
+  bool kept = false;  // else criu has written them
+};
+
+std::vector<Part> InOrder(const std::vector<MemoryRun>& written,
+                          const std::vector<MemoryRun>& kept) {
+  std::vector<Part> parts;
+  for (const auto& run : written) {
+    parts.push_back({run, false});
+  }
+  for (const auto& run : kept) {
+    parts.push_back({run, true});
+  }
+  std::ranges::sort(parts, {},
+                    [](const Part& part) { return part.run.address; });
+  return parts;
+}
+
+Status Pack(const std::vector<Part>& parts, int written, const Keeper& keeper,
+            Compressor& packed) {
+  std::vector<std::byte> buffer(kLatePiece);
+  for (const auto& [run, kept] : parts) {
+    for (std::uint64_t at = 0; at < run.size; at += kLatePiece) {
+      auto data = std::span(buffer).first(std::min(kLatePiece, run.size - at));
+      SSI_TRY(kept ? keeper.Read(run.address + at, data)
+                   : ReadAll(written, data.data(), data.size()));
+      SSI_TRY(packed.Add(data));
+    }
+  }
+  return packed.Finish();
+}
+
+}  // namespace
+
+Result<LatePages> LatePages::Begin(const std::vector<HostPid>& job,
+                                   PreparedDump& dump) {
+  LatePages pages(dump.images());
+  for (HostPid pid : job) {
+    SSI_ASSIGN(Keeper keeper, Keeper::Of(pid));
+    SSI_ASSIGN(auto kept, KeptAreas(pid, keeper));
+    pages.processes_.push_back({pid, std::move(keeper), std::move(kept)});
+  }
+  // Last: what is hidden criu cannot write any more.
+  for (const auto& process : pages.processes_) {
+    dump.Hide(process.pid, RunsOf(process.kept));
+  }
+  return pages;
+}
+
+// The largest first: what the job changes of it takes memory until then.
+Status LatePages::Write() {
+  processes_.sort([](const auto& a, const auto& b) {
+    return SizeOf(RunsOf(a.kept)) > SizeOf(RunsOf(b.kept));
+  });
+  while (!processes_.empty()) {
+    SSI_TRY(WriteOf(processes_.front()));
+    processes_.pop_front();
+  }
+  return {};
+}
+
+Status LatePages::WriteOf(const Process& process) const {
+  const std::string map_path =
+      fmt::format("{}/pagemap-{}.img", images_, Raw(process.pid));
+  SSI_ASSIGN(Pagemap map, ReadPagemap(map_path));
+  SSI_ASSIGN(auto contents, process.keeper.ContentsOf(process.kept));
+  // What criu has seen after all, it has written.
+  const auto parts = InOrder(map.runs, Without(contents, map.runs));
+  const std::string pages = fmt::format("{}/pages-{}.img", images_, map.number);
+  SSI_ASSIGN(UniqueFd written, Open(pages, O_RDONLY));
+  SSI_ASSIGN(UniqueFd file, Open(fmt::format("{}{}", pages, kPackedEnd),
+                                 O_WRONLY | O_CREAT | O_EXCL, 0600));
+  map.runs.clear();
+  std::ranges::transform(parts, std::back_inserter(map.runs), &Part::run);
+  Compressor packed(file.get(), SizeOf(map.runs));
+  SSI_TRY(Pack(parts, written.get(), process.keeper, packed));
+  if (::unlink(pages.c_str()) != 0) {
+    return FailErrno(errno, "remove {}", pages);
+  }
+  SSI_ASSIGN(UniqueFd new_map, Open(map_path, O_WRONLY | O_TRUNC));
+  const std::string text = FormatPagemap(map);
+  return WriteAll(new_map.get(), text.data(), text.size());
+}
+
+}  // namespace ssi::checkpoint

@@ -1,0 +1,28 @@
+#include "checkpoint/memory/memory_frames.h"
+
+#include "process/kernel.h"
+
+namespace ssi::checkpoint {
+
+Status CheckFrame(const MemoryFrame& frame) {
+  // Of programs, with page tables of five levels.
+  constexpr std::uint64_t kEndOfMemory = std::uint64_t{1} << 56;
+  const bool pieces =
+      frame.word == MemoryWord::kPages || frame.word == MemoryWord::kZeros;
+  const bool known =
+      frame.word >= MemoryWord::kPages && frame.word <= MemoryWord::kEnd;
+  if (known && frame.word == MemoryWord::kEnd) {
+    return {};
+  }
+  if (!known || frame.process <= 0 || frame.size == 0 ||
+      frame.address % kPageSize != 0 || frame.size % kPageSize != 0 ||
+      frame.address >= kEndOfMemory ||
+      frame.size > kEndOfMemory - frame.address ||
+      (pieces && frame.address % kMostInFrame + frame.size > kMostInFrame)) {
+    return Fail(ErrorCode::kProtocol,
+                "the source of the job's memory says what makes no sense");
+  }
+  return {};
+}
+
+}  // namespace ssi::checkpoint

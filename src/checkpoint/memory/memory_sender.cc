@@ -1,0 +1,223 @@
+#include "checkpoint/memory/memory_sender.h"
+
+#include <algorithm>
+#include <cstring>
+#include <utility>
+
+#include "checkpoint/memory/large_areas.h"
+#include "checkpoint/processes/held_process.h"
+#include "checkpoint/space/fork_into.h"
+#include "process/kernel.h"
+#include "process/memory_runs.h"
+#include "process/page_reader.h"
+#include "process/private_memory.h"
+
+namespace ssi::checkpoint {
+
+namespace {
+
+// Less is sent in the time that it takes to stop a process.
+constexpr std::uint64_t kWorthTracking = std::uint64_t{4} << 20;
+constexpr std::size_t kMostRounds = 20;
+
+std::vector<Vma> LargeAreasOf(HostPid pid) {
+  auto areas = ReadVmaRanges(pid);
+  return areas ? LargeAreas(*areas) : std::vector<Vma>();
+}
+
+Status ReadPiece(HostPid pid, std::uint64_t address, std::span<std::byte> out) {
+  const std::size_t read = ReadMemoryPrefix(pid, RemoteAddr{address}, out);
+  if (read == out.size()) {
+    return {};
+  }
+  SSI_ASSIGN(MemoryFile memory, MemoryFile::Open(pid));
+  return memory.Read(RemoteAddr{address + read}, out.subspan(read));
+}
+
+}  // namespace
+
+MemorySender::MemorySender(Write write)
+    : write_(std::move(write)), buffer_(sizeof(MemoryFrame) + kMostInFrame) {}
+
+const MemorySender::Process* MemorySender::Find(HostPid pid) const {
+  auto found = std::ranges::find(processes_, pid, &Process::pid);
+  return found == processes_.end() ? nullptr : &*found;
+}
+
+bool MemorySender::WantsToTrack(const std::vector<HostPid>& processes) const {
+  return std::ranges::any_of(processes, [this](HostPid pid) {
+    return Find(pid) == nullptr && PrivateMemoryOf(pid) >= kWorthTracking;
+  });
+}
+
+Status MemorySender::Track(const std::vector<HostPid>& processes) {
+  for (HostPid pid : processes) {
+    if (Find(pid) == nullptr && PrivateMemoryOf(pid) >= kWorthTracking) {
+      SSI_ASSIGN(auto held, HeldProcess::Hold(pid));
+      SSI_ASSIGN(auto tracker, WriteTracker::Begin(held->calls(), pid));
+      processes_.push_back({pid, std::move(tracker), {}, {}});
+    }
+  }
+  return {};
+}
+
+// ---- while it runs ----------------------------------------------------------
+
+Result<MemorySender::Round> MemorySender::SendRound() {
+  const auto begin = std::chrono::steady_clock::now();
+  Round round;
+  for (auto& process : processes_) {
+    // Where all counts as written, what is sent now would be sent again.
+    if (process.tracker.tracks()) {
+      SSI_TRY(SendWritten(process, round));
+    }
+  }
+  round.took = std::chrono::steady_clock::now() - begin;
+  return round;
+}
+
+Status MemorySender::SendWritten(Process& process, Round& round) {
+  const std::vector<MemoryRun> before = RunsOf(process.areas);
+  process.areas = LargeAreasOf(process.pid);
+  const std::vector<MemoryRun> now = RunsOf(process.areas);
+  // /proc can show a change of areas half done: what seems to be gone may have
+  // its marks still.
+  const std::vector<MemoryRun> gone = Without(before, now);
+  SSI_TRY(SendHeads(MemoryWord::kForget, process.pid, gone));
+  process.owed = Together(process.owed, gone);
+  std::vector<MemoryRun> written;
+  for (const auto& area : process.areas) {
+    if (!process.tracker.Take(area, written)) {
+      process.owed = Together(process.owed, now);  // or it has ended
+      return {};
+    }
+  }
+  written = Together(written, Common(process.owed, now));
+  process.owed = Without(process.owed, now);
+  round.written += SizeOf(written);
+  std::vector<MemoryRun> unread;
+  SSI_TRY(SendPages(process.pid, written, unread));
+  process.owed = Together(process.owed, unread);
+  return {};
+}
+
+bool IsWorthAnother(const std::vector<MemorySender::Round>& rounds) {
+  // What is sent in a moment. The next round finds about as much.
+  constexpr std::uint64_t kLittle = std::uint64_t{4} << 20;
+  if (rounds.empty()) {
+    return true;
+  }
+  const std::uint64_t last = rounds.back().written;
+  if (last <= kLittle || rounds.size() >= kMostRounds) {
+    return false;
+  }
+  // The first one sends all; the next one what was written in that time.
+  return rounds.size() < 3 || last < rounds[rounds.size() - 2].written / 10 * 8;
+}
+
+// ---- while it is stopped ----------------------------------------------------
+
+Status MemorySender::Settle(const std::vector<HostPid>& processes,
+                            PreparedDump& dump) {
+  std::vector<Process> settled;
+  for (HostPid pid : processes) {
+    auto known = std::ranges::find(processes_, pid, &Process::pid);
+    if (known != processes_.end()) {
+      settled.push_back(std::move(*known));
+    } else {
+      settled.push_back({pid, WriteTracker(pid), {}, {}});
+    }
+    SSI_ASSIGN(auto areas, ReadVmaRanges(pid));
+    settled.back().areas = LargeAreas(areas);
+    dump.Hide(pid, RunsOf(settled.back().areas));
+  }
+  processes_ = std::move(settled);
+  return {};
+}
+
+Result<std::uint64_t> MemorySender::SendRest() {
+  std::uint64_t rest = 0;
+  for (const auto& process : processes_) {
+    SSI_TRY(SendRestOf(process, rest));
+  }
+  const MemoryFrame end{MemoryWord::kEnd};
+  SSI_TRY(write_(std::as_bytes(std::span(&end, 1))));
+  return rest;
+}
+
+Status MemorySender::SendRestOf(const Process& process, std::uint64_t& rest) {
+  WriteTracker::Pages pages;
+  for (const auto& area : process.areas) {
+    SSI_TRY(process.tracker.Look(area, pages));
+  }
+  const std::vector<MemoryRun> written =
+      Together(pages.written, Common(pages.contents, process.owed));
+  rest += SizeOf(written);
+  std::vector<MemoryRun> unread;
+  SSI_TRY(SendPages(process.pid, written, unread));
+  if (!unread.empty()) {
+    return Fail(ErrorCode::kSystem, "memory of process {} cannot be read",
+                Raw(process.pid));
+  }
+  return SendHeads(MemoryWord::kContents, process.pid,
+                   Together(pages.contents, {}));
+}
+
+// ---- frames -----------------------------------------------------------------
+
+Status MemorySender::SendHeads(MemoryWord word, HostPid pid,
+                               const std::vector<MemoryRun>& runs) {
+  std::vector<MemoryFrame> frames;
+  frames.reserve(runs.size());
+  for (const auto& run : runs) {
+    frames.push_back({word, Raw(pid), run.address, run.size});
+  }
+  return frames.empty() ? Status() : write_(std::as_bytes(std::span(frames)));
+}
+
+Status MemorySender::SendPages(HostPid pid, const std::vector<MemoryRun>& runs,
+                               std::vector<MemoryRun>& unread) {
+  for (const auto& run : runs) {
+    const std::uint64_t end = run.address + run.size;
+    for (std::uint64_t at = run.address; at < end;) {
+      const std::uint64_t next =
+          std::min(end, at / kMostInFrame * kMostInFrame + kMostInFrame);
+      const std::size_t size = next - at;
+      auto pages = std::span(buffer_).subspan(sizeof(MemoryFrame), size);
+      if (ReadPiece(pid, at, pages)) {
+        SSI_TRY(SendPiece(pid, at, size));
+      } else {
+        unread = Together(unread, {{at, size}});
+      }
+      at = next;
+    }
+  }
+  return {};
+}
+
+// What is in the buffer, behind the room for a head. Where pages of zeros are
+// between others, the next head takes the place of what was sent.
+Status MemorySender::SendPiece(HostPid pid, std::uint64_t address,
+                               std::size_t size) {
+  auto is_zero = [this](std::size_t page) {
+    return IsZero(
+        std::span(buffer_).subspan(sizeof(MemoryFrame) + page, kPageSize));
+  };
+  for (std::size_t begin = 0; begin < size;) {
+    const bool zero = is_zero(begin);
+    std::size_t end = begin + kPageSize;
+    while (end < size && is_zero(end) == zero) {
+      end += kPageSize;
+    }
+    const MemoryFrame head{zero ? MemoryWord::kZeros : MemoryWord::kPages,
+                           Raw(pid), address + begin, end - begin};
+    std::memcpy(buffer_.data() + begin, &head, sizeof head);
+    const std::size_t sent = sizeof head + (zero ? 0 : end - begin);
+    SSI_TRY(write_(std::span(buffer_).subspan(begin, sent)));
+    sent_ += sent;
+    begin = end;
+  }
+  return {};
+}
+
+}  // namespace ssi::checkpoint

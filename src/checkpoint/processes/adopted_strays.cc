@@ -1,0 +1,117 @@
+#include "checkpoint/processes/adopted_strays.h"
+
+#include <stdlib.h>
+#include <sys/mount.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <filesystem>
+#include <utility>
+
+#include "base/files.h"
+#include "base/unique_fd.h"
+#include "checkpoint/processes/hidden_ends.h"
+#include "checkpoint/processes/process_tree.h"
+#include "process/status_text.h"
+#include "process/threads.h"
+
+namespace ssi::checkpoint {
+
+namespace {
+
+// The text of /proc/PID/status with another parent.
+std::string WithParent(std::string status, HostPid parent) {
+  std::string_view old = StatusField(status, "PPid");
+  auto at = static_cast<std::size_t>(old.data() - status.data());
+  return status.replace(at, old.size(), std::to_string(Raw(parent)));
+}
+
+// The text of /proc/PID/stat with another last field.
+std::string WithEnd(const std::string& stat, int end) {
+  return stat.substr(0, stat.rfind(' ') + 1) + std::to_string(end) + "\n";
+}
+
+std::string ChildrenFile(HostPid process) {
+  return fmt::format("/proc/{0}/task/{0}/children", Raw(process));
+}
+
+}  // namespace
+
+// The file that lies over it needs no name any more then.
+Status AdoptedStrays::Cover(const std::string& path, const std::string& text) {
+  std::string name = std::filesystem::temp_directory_path() / "ssi-XXXXXX";
+  UniqueFd file(::mkostemp(name.data(), O_CLOEXEC));
+  if (!file.valid()) {
+    return FailErrno(errno, "make {}", name);
+  }
+  Status done = WriteAll(file.get(), text.data(), text.size());
+  if (done &&
+      ::mount(name.c_str(), path.c_str(), nullptr, MS_BIND, nullptr) != 0) {
+    done = FailErrno(errno, "cover {}", path);
+  }
+  ::unlink(name.c_str());
+  if (done) {
+    covered_.push_back(path);
+  }
+  return done;
+}
+
+// criu compares the parent of each thread. Threads end as long as the job runs:
+// before it is saved criu is started anew (HasStrays).
+Status AdoptedStrays::Adopt(HostPid stray, HostPid root) {
+  for (HostPid thread : ThreadsOf(stray).value_or(std::vector<HostPid>())) {
+    const std::string path = fmt::format("/proc/{}/status", Raw(thread));
+    auto status = ReadFile(path);
+    auto covered = status ? Cover(path, WithParent(*std::move(status), root))
+                          : std::unexpected(status.error());
+    if (!covered && !HasExited(thread)) {
+      return covered;
+    }
+  }
+  return {};
+}
+
+Result<AdoptedStrays> AdoptedStrays::Show(HostPid guardian,
+                                          const std::map<HostPid, int>& ends) {
+  AdoptedStrays adopted;
+  for (const auto& [pid, end] : ends) {
+    const std::string path = fmt::format("/proc/{}/stat", Raw(pid));
+    SSI_ASSIGN(std::string stat, ReadFile(path));
+    SSI_TRY(adopted.Cover(path, WithEnd(stat, end)));
+  }
+  const std::vector<HostPid> trees = JobTreesOf(guardian);
+  if (trees.size() < 2) {
+    return adopted;
+  }
+  const HostPid root = trees.front();
+  const std::string children = ChildrenFile(root);
+  SSI_ASSIGN(std::string all, ReadFile(children));
+  for (auto stray = trees.begin() + 1; stray != trees.end(); ++stray) {
+    SSI_TRY(adopted.Adopt(*stray, root));
+    all += fmt::format("{} ", Raw(*stray));
+  }
+  SSI_TRY(adopted.Cover(children, all));
+  return adopted;
+}
+
+AdoptedStrays::~AdoptedStrays() {
+  for (const auto& path : covered_) {
+    ::umount2(path.c_str(), MNT_DETACH);
+  }
+}
+
+bool HasStrays(HostPid guardian, HostPid root) {
+  struct stat proc {};
+  struct stat children {};
+  const bool covered = ::stat("/proc", &proc) == 0 &&
+                       ::stat(ChildrenFile(root).c_str(), &children) == 0 &&
+                       proc.st_dev != children.st_dev;
+  if (covered || JobTreesOf(guardian).size() > 1) {
+    return true;
+  }
+  auto ends = HiddenEndsOf(guardian);
+  return !ends || !ends->empty();  // criu is not started after an error
+}
+
+}  // namespace ssi::checkpoint

@@ -1,0 +1,203 @@
+#include "checkpoint/processes/held_process.h"
+
+#include <fcntl.h>
+#include <signal.h>
+#include <sys/mman.h>
+#include <sys/syscall.h>
+
+#include <array>
+#include <chrono>
+#include <span>
+#include <thread>
+
+#include "checkpoint/processes/still_job.h"
+#include "process/kernel.h"
+#include "process/memory.h"
+#include "process/threads.h"
+#include "process/vmas.h"
+
+namespace ssi::checkpoint {
+
+namespace {
+
+constexpr std::uint64_t kSpaceSize = 4096;
+// Longer than the kernel takes; somebody else may have sent a SIGCONT.
+constexpr std::chrono::seconds kStopsAgain{1};
+// Who yields instead, on a machine with much to do, waits for others.
+constexpr std::chrono::microseconds kBetweenHeldLooks{20};
+
+Result<RemoteAddr> SyscallInstructionOf(HostPid pid) {
+  SSI_ASSIGN(auto areas, ReadVmaRanges(pid));
+  for (const auto& area : areas) {
+    if (area.kind == Vma::Kind::kVdso) {
+      return FindSyscallInstruction(pid, area.start, area.end);
+    }
+  }
+  return Fail(ErrorCode::kUnsupported, "process {} has no vdso", Raw(pid));
+}
+
+std::uint64_t AsArgument(int value) {
+  return static_cast<std::uint64_t>(value);
+}
+
+}  // namespace
+
+Result<std::unique_ptr<HeldProcess>> HeldProcess::Hold(HostPid pid) {
+  return HoldThread(LivingThread(pid));
+}
+
+Result<std::unique_ptr<HeldProcess>> HeldProcess::HoldThread(HostPid thread) {
+  Tracee tracee(thread);
+  SSI_ASSIGN(RemoteAddr instruction, SyscallInstructionOf(tracee.pid()));
+  SSI_TRY(tracee.Seize(PTRACE_O_TRACESYSGOOD));
+  auto stop = tracee.Wait();
+  // criu lets a restored process go with its SIGSTOP still to be delivered.
+  if (stop && stop->kind == Stop::Kind::kSignal && stop->value == SIGSTOP) {
+    SSI_TRY(tracee.Continue(SIGSTOP));
+    stop = tracee.Wait();
+  }
+  if (stop && stop->kind != Stop::Kind::kGroupStop) {
+    stop = Fail(stop->Dead() ? ErrorCode::kGone : ErrorCode::kSystem,
+                "process {} is not stopped: {}", Raw(thread), stop->Describe());
+  }
+  auto injector = stop ? Injector::Begin(tracee, instruction)
+                       : std::unexpected(stop.error());
+  if (!injector) {
+    (void)tracee.Detach();
+    return std::unexpected(injector.error());
+  }
+  return std::unique_ptr<HeldProcess>(new HeldProcess(tracee, *injector));
+}
+
+HeldProcess::~HeldProcess() {
+  if (Raw(space_) != 0) {
+    (void)injector_.Call(SYS_munmap, {Raw(space_), kSpaceSize});
+  }
+  if (goes_on_) {
+    // A SIGSTOP that had waited, and was kept back, is over.
+    (void)tracee_.SetRegisters(injector_.saved());
+    (void)tracee_.SetSignalMask(injector_.saved_mask());
+  } else {
+    (void)injector_.End();
+  }
+  if (after_) {
+    (void)tracee_.SetRegisters(*after_);
+  }
+  (void)tracee_.Detach();
+  // Back into its stop by itself, before its next instruction
+  // (kernel/ptrace.c, __ptrace_unlink). Who looks at once, as criu does, would
+  // take it for one that runs.
+  auto end = std::chrono::steady_clock::now() + kStopsAgain;
+  while (!goes_on_ && !IsStill(tracee_.pid()) &&
+         std::chrono::steady_clock::now() < end) {
+    std::this_thread::sleep_for(kBetweenHeldLooks);
+  }
+}
+
+Result<RemoteAddr> HeldProcess::Place(std::span<const std::byte> data) {
+  if (data.size() > kSpaceSize) {
+    return Fail(ErrorCode::kInvalid, "{} bytes are too many", data.size());
+  }
+  if (Raw(space_) == 0) {
+    SSI_ASSIGN(space_, Map(RemoteAddr{0}, kSpaceSize, PROT_READ | PROT_WRITE,
+                           MAP_PRIVATE | MAP_ANONYMOUS, -1, 0));
+  }
+  SSI_TRY(WriteMemory(tracee_.pid(), space_, data));
+  return space_;
+}
+
+Result<RemoteAddr> HeldProcess::PlaceText(const std::string& text) {
+  return Place(std::as_bytes(std::span(text.c_str(), text.size() + 1)));
+}
+
+Status HeldProcess::WaitIn(std::uint64_t number, const CallArgs& args) {
+  SSI_ASSIGN(std::int64_t result, injector_.CallAndInterrupt(number, args));
+  after_ = injector_.saved();
+  if (result == kRestartBlock) {
+    after_->SetInterrupted(number, result);
+  } else {
+    after_->FinishCall(result);  // it had not to wait any more
+  }
+  return {};
+}
+
+void HeldProcess::CallAgain(std::uint64_t number, const CallArgs& args) {
+  after_ = injector_.saved();
+  after_->SetArgs(args);
+  after_->RewindCall(number);
+}
+
+// By default the signal does nothing but to end a stop. To set an action that
+// does nothing removes one that waits, and all are blocked here (sigaction(2)).
+Status HeldProcess::GoOn() {
+  struct Action {  // of the kernel
+    std::uint64_t handler, flags, restorer, mask;
+  };
+  constexpr std::uint64_t kMaskSize = sizeof(Action::mask);
+  const std::array<Action, 2> actions{};
+  SSI_ASSIGN(RemoteAddr none, Place(std::as_bytes(std::span(actions))));
+  const RemoteAddr programs = none + sizeof(Action);
+  SSI_TRY(injector_.MustCall("sigaction", SYS_rt_sigaction,
+                             {SIGCONT, Raw(none), Raw(programs), kMaskSize}));
+  ::kill(Raw(ProcessOf(tracee_.pid())), SIGCONT);
+  goes_on_ = true;
+  SSI_TRY(injector_.MustCall("sigaction", SYS_rt_sigaction,
+                             {SIGCONT, Raw(none), 0, kMaskSize}));
+  SSI_TRY(injector_.MustCall("sigaction", SYS_rt_sigaction,
+                             {SIGCONT, Raw(programs), 0, kMaskSize}));
+  return {};
+}
+
+Result<std::uint64_t> HeldProcess::MustCallAt(RemoteAddr instruction,
+                                              const char* what,
+                                              std::uint64_t number,
+                                              const CallArgs& args) {
+  SSI_ASSIGN(auto calls, Injector::Begin(tracee_, instruction));
+  auto result = calls.MustCall(what, number, args);
+  SSI_TRY(calls.End());
+  return result;
+}
+
+Result<int> HeldProcess::Open(const std::string& path, int flags) {
+  SSI_ASSIGN(RemoteAddr name, PlaceText(path));
+  SSI_ASSIGN(std::uint64_t fd,
+             injector_.MustCall("open", SYS_openat,
+                                {AsArgument(AT_FDCWD), Raw(name),
+                                 AsArgument(flags | O_CLOEXEC)}));
+  return static_cast<int>(fd);
+}
+
+Result<int> HeldProcess::MakeMemFd() {
+  SSI_ASSIGN(RemoteAddr name, PlaceText("ssi"));
+  SSI_ASSIGN(std::uint64_t fd,
+             injector_.MustCall("memfd_create", SYS_memfd_create,
+                                {Raw(name), MFD_CLOEXEC}));
+  return static_cast<int>(fd);
+}
+
+Status HeldProcess::Close(int fd) {
+  SSI_TRY(injector_.MustCall("close", SYS_close, {AsArgument(fd)}));
+  return {};
+}
+
+Result<RemoteAddr> HeldProcess::Map(RemoteAddr address, std::uint64_t length,
+                                    int protection, int flags, int fd,
+                                    std::uint64_t offset) {
+  SSI_ASSIGN(std::uint64_t at,
+             injector_.MustCall("mmap", SYS_mmap,
+                                {Raw(address), length, AsArgument(protection),
+                                 AsArgument(flags), AsArgument(fd), offset}));
+  return RemoteAddr{at};
+}
+
+Status HeldProcess::Replace(RemoteAddr from, std::uint64_t length,
+                            int protection, RemoteAddr to) {
+  SSI_TRY(injector_.MustCall("mprotect", SYS_mprotect,
+                             {Raw(from), length, AsArgument(protection)}));
+  SSI_TRY(injector_.MustCall(
+      "mremap", SYS_mremap,
+      {Raw(from), length, length, MREMAP_MAYMOVE | MREMAP_FIXED, Raw(to)}));
+  return {};
+}
+
+}  // namespace ssi::checkpoint

@@ -1,0 +1,68 @@
+#include "checkpoint/processes/hidden_ends.h"
+
+#include <signal.h>
+#include <sys/syscall.h>
+#include <sys/wait.h>
+
+#include <set>
+
+#include "checkpoint/processes/held_process.h"
+#include "checkpoint/processes/process_tree.h"
+#include "checkpoint/processes/still_job.h"
+#include "process/memory.h"
+#include "process/stat_fields.h"
+
+namespace ssi::checkpoint {
+
+namespace {
+
+bool HidesItsEnd(HostPid process) {
+  constexpr std::size_t kExitCode = 52;
+  auto stat = StatFields::Read(process);
+  return stat && stat->state() == 'Z' && stat->Number(kExitCode) == 0;
+}
+
+// As a wait status; 0 also where it has not ended with all of its threads.
+Result<int> AskParentOf(HostPid process) {
+  const HostPid parent{ParentOf(process)};
+  SSI_ASSIGN(auto held, HeldProcess::Hold(parent));
+  const siginfo_t none{};
+  SSI_ASSIGN(RemoteAddr at, held->Place(std::as_bytes(std::span(&none, 1))));
+  SSI_TRY(
+      held->calls().MustCall("waitid", SYS_waitid,
+                             {P_PID, static_cast<std::uint64_t>(Raw(process)),
+                              Raw(at), WEXITED | WNOHANG | WNOWAIT, 0}));
+  SSI_ASSIGN(auto end, ReadObject<siginfo_t>(parent, at));
+  switch (end.si_code) {
+    case CLD_EXITED:
+      return W_EXITCODE(end.si_status, 0);
+    case CLD_KILLED:
+      return end.si_status;
+    case CLD_DUMPED:
+      return end.si_status | WCOREFLAG;
+    default:
+      return 0;
+  }
+}
+
+}  // namespace
+
+Result<std::map<HostPid, int>> HiddenEndsOf(HostPid guardian) {
+  std::map<HostPid, int> ends;
+  std::set<HostPid> seen;
+  for (HostPid root : JobTreesOf(guardian)) {
+    for (HostPid pid : TreeBelow(root)) {
+      if (seen.insert(pid).second && HidesItsEnd(pid) &&
+          HostPid{ParentOf(pid)} != guardian &&
+          IsStill(HostPid{ParentOf(pid)})) {
+        SSI_ASSIGN(const int end, AskParentOf(pid));
+        if (end != 0) {
+          ends.emplace(pid, end);
+        }
+      }
+    }
+  }
+  return ends;
+}
+
+}  // namespace ssi::checkpoint

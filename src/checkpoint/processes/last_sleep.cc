@@ -1,0 +1,81 @@
+#include "checkpoint/processes/last_sleep.h"
+
+#include <sched.h>
+
+#include <algorithm>
+
+#include "base/files.h"
+#include "process/stat_fields.h"
+
+namespace ssi::checkpoint {
+
+namespace {
+
+// "name    :   value" in a line of its own.
+std::string_view FieldOf(std::string_view text, std::string_view name) {
+  const auto at = text.find(name);
+  const auto colon = text.find(':', at == text.npos ? text.size() : at);
+  if (colon == text.npos) {
+    return {};
+  }
+  const auto from =
+      std::min(text.find_first_not_of(' ', colon + 1), text.size());
+  return text.substr(from, text.find('\n', from) - from);
+}
+
+std::optional<Nanos> MeasureAhead(std::int64_t cpu) {
+  cpu_set_t before;
+  cpu_set_t only;
+  CPU_ZERO(&only);
+  CPU_SET(static_cast<std::size_t>(cpu), &only);
+  if (cpu < 0 || cpu >= CPU_SETSIZE ||
+      ::sched_getaffinity(0, sizeof before, &before) != 0 ||
+      ::sched_setaffinity(0, sizeof only, &only) != 0) {
+    return std::nullopt;
+  }
+  ::sched_yield();  // the kernel notes that this thread runs now
+  auto text = ReadFile("/proc/thread-self/sched");
+  const Nanos now = SystemClock().Monotonic();
+  (void)::sched_setaffinity(0, sizeof before, &before);
+  auto sched = text ? ParseSched(*text) : std::nullopt;
+  return sched ? std::optional(now - sched->ran) : std::nullopt;
+}
+
+}  // namespace
+
+std::optional<SchedText> ParseSched(std::string_view text) {
+  // Milliseconds with a fraction of six digits.
+  const auto ran = FieldOf(text, "\nse.exec_start");
+  const auto point = std::min(ran.find('.'), ran.size());
+  auto whole = ParseNumber<std::int64_t>(ran.substr(0, point));
+  auto rest =
+      ParseNumber<std::int64_t>(ran.substr(std::min(point + 1, ran.size())));
+  auto sleeps =
+      ParseNumber<std::uint64_t>(FieldOf(text, "\nnr_voluntary_switches"));
+  if (!whole || !rest || !sleeps) {
+    return std::nullopt;
+  }
+  return SchedText{Nanos(*whole * 1'000'000 + *rest), *sleeps};
+}
+
+std::optional<SchedText> ReadSched(HostPid thread) {
+  auto text = ReadFile(fmt::format("/proc/{}/sched", Raw(thread)));
+  return text ? ParseSched(*text) : std::nullopt;
+}
+
+std::optional<Nanos> SleepTimes::Since(HostPid thread, const SchedText& sched) {
+  constexpr std::size_t kProcessor = 39;
+  auto stat = StatFields::ReadThread(thread);
+  auto cpu = stat ? stat->Number(kProcessor) : std::nullopt;
+  if (!cpu) {
+    return std::nullopt;
+  }
+  auto [ahead, is_new] = ahead_.try_emplace(*cpu);
+  if (is_new) {
+    ahead->second = MeasureAhead(*cpu);
+  }
+  return ahead->second ? std::optional(sched.ran + *ahead->second)
+                       : std::nullopt;
+}
+
+}  // namespace ssi::checkpoint

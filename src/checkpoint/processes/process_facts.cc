@@ -1,0 +1,132 @@
+#include "checkpoint/processes/process_facts.h"
+
+#include <dirent.h>
+#include <sys/sysmacros.h>
+
+#include <filesystem>
+#include <memory>
+#include <optional>
+
+#include "base/files.h"
+#include "process/status_text.h"
+
+namespace ssi::checkpoint {
+
+namespace fs = std::filesystem;
+
+namespace {
+
+// Not once a process has begun to end: then its files are root's.
+bool HasMemory(HostPid pid) {
+  auto status = ReadFile(fmt::format("/proc/{}/status", Raw(pid)));
+  return status && StatusNumber(*status, "VmSize").has_value();
+}
+
+Result<ProcessFacts> ReadFacts(HostPid pid) {
+  ProcessFacts facts;
+  facts.pid = pid;
+  std::string process = fmt::format("/proc/{}", Raw(pid));
+  SSI_ASSIGN(std::string status, ReadFile(process + "/status"));
+  facts.program = StatusField(status, "Name");
+  facts.filters_calls = StatusNumber(status, "Seccomp").value_or(0) != 0;
+  facts.tracer =
+      static_cast<pid_t>(StatusNumber(status, "TracerPid").value_or(0));
+  std::error_code error;
+  facts.user_namespace = fs::read_symlink(process + "/ns/user", error);
+  SSI_ASSIGN(facts.files, ReadOpenFiles(pid));
+  SSI_ASSIGN(facts.areas, ReadVmas(pid));
+  for (const auto& area : facts.areas) {
+    if (auto name = OtherNameOf(area)) {
+      facts.other_names.emplace(area.start, *std::move(name));
+    }
+  }
+  return facts;
+}
+
+}  // namespace
+
+bool IsKernelMemory(const Vma& area) {
+  return area.name.starts_with("/memfd:") ||
+         area.name == "/dev/zero (deleted)" || area.name.starts_with("/SYSV");
+}
+
+bool IsAioRing(const Vma& area) {
+  return area.name.starts_with("/[aio]");
+}
+
+// glibc makes a semaphore under a name of its own, gives it the one that others
+// open it by, in the same folder, and removes the first.
+std::optional<std::string> OtherNameOf(const Vma& area) {
+  if (area.kind != Vma::Kind::kShared || !area.Deleted() ||
+      IsKernelMemory(area) || IsAioRing(area)) {
+    return std::nullopt;
+  }
+  const fs::path folder = fs::path(area.name).parent_path();
+  const std::unique_ptr<DIR, int (*)(DIR*)> entries(::opendir(folder.c_str()),
+                                                    &::closedir);
+  while (const dirent* entry = entries ? ::readdir(entries.get()) : nullptr) {
+    struct stat info {};
+    std::string name = folder / entry->d_name;
+    if (entry->d_ino == area.inode && ::lstat(name.c_str(), &info) == 0 &&
+        info.st_ino == area.inode &&
+        info.st_dev == ::makedev(area.device_major, area.device_minor)) {
+      return name;
+    }
+  }
+  return std::nullopt;
+}
+
+Result<std::vector<OpenFile>> ReadOpenFiles(HostPid pid) {
+  const std::string process = fmt::format("/proc/{}", Raw(pid));
+  std::vector<OpenFile> files;
+  std::error_code error;
+  for (fs::directory_iterator at(process + "/fd", error), end;
+       !error && at != end; at.increment(error)) {
+    struct stat info {};
+    std::error_code gone;
+    OpenFile file;
+    file.fd = ParseNumber<int>(at->path().filename().native()).value_or(-1);
+    file.name = fs::read_symlink(at->path(), gone);
+    if (gone || ::stat(at->path().c_str(), &info) != 0) {
+      continue;  // closed meanwhile
+    }
+    file.mode = info.st_mode;
+    file.device = info.st_rdev;
+    file.file_system = info.st_dev;
+    file.inode = info.st_ino;
+    file.size = static_cast<std::uint64_t>(info.st_size);
+    file.deleted = info.st_nlink == 0;
+    files.push_back(std::move(file));
+  }
+  if (error) {
+    return FailErrno(error.value(), "{}/fd", process);
+  }
+  return files;
+}
+
+Result<ProcessFacts> ReadProcessFacts(HostPid pid) {
+  auto facts = ReadFacts(pid);
+  if (!HasMemory(pid)) {
+    return Fail(ErrorCode::kGone, "process {} has ended", Raw(pid));
+  }
+  return facts;
+}
+
+Result<std::vector<ProcessFacts>> ReadJobFacts(
+    std::span<const HostPid> processes) {
+  std::vector<ProcessFacts> job;
+  for (HostPid pid : processes) {
+    auto facts = ReadProcessFacts(pid);
+    if (facts) {
+      job.push_back(*std::move(facts));
+    } else if (facts.error().code != ErrorCode::kGone) {
+      return std::unexpected(facts.error());
+    }
+  }
+  if (job.empty()) {
+    return Fail(ErrorCode::kGone, "the job has ended");
+  }
+  return job;
+}
+
+}  // namespace ssi::checkpoint

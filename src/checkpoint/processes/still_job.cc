@@ -1,0 +1,152 @@
+#include "checkpoint/processes/still_job.h"
+
+#include <linux/kcmp.h>
+#include <signal.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <thread>
+
+#include "base/files.h"
+#include "checkpoint/processes/held_process.h"
+#include "checkpoint/processes/process_tree.h"
+#include "checkpoint/processes/stop_notices.h"
+#include "process/stat_fields.h"
+#include "process/status_text.h"
+#include "process/threads.h"
+
+namespace ssi::checkpoint {
+
+namespace {
+
+// Nothing tells that somebody else's child has stopped.
+constexpr std::chrono::microseconds kBetweenStopLooks{200};
+
+bool ThreadIsStill(HostPid thread) {
+  auto stat = StatFields::ReadThread(thread);
+  return !stat || stat->state() == 'T' || stat->state() == 'Z' ||
+         stat->state() == 'X';
+}
+
+bool WaitsInKernel(HostPid thread) {
+  auto stat = StatFields::ReadThread(thread);
+  return stat && stat->state() == 'D';
+}
+
+// A child of vfork(2), which posix_spawn(3) and thus compilers use: no signal
+// but SIGKILL reaches its parent until it has executed a program.
+bool IsAwaitedByParent(HostPid process) {
+  const pid_t parent = ParentOf(process);
+  auto threads = ThreadsOf(HostPid{parent});
+  return threads &&
+         std::any_of(threads->begin(), threads->end(), WaitsInKernel) &&
+         ::syscall(SYS_kcmp, parent, Raw(process), KCMP_VM, 0, 0) == 0;
+}
+
+// `set`: a line of /proc/PID/status.
+bool IsIn(std::string_view set, int signal, HostPid process) {
+  auto status = ReadFile(fmt::format("/proc/{}/status", Raw(process)));
+  auto signals = status ? StatusNumber(*status, set, 16) : std::nullopt;
+  return signals && (*signals >> (signal - 1) & 1) != 0;
+}
+
+// A program that hears of it does what it does after a pause: it draws its
+// window anew, or passes it on to others (mpirun).
+void Continue(HostPid process) {
+  if (IsIn("SigCgt", SIGCONT, process)) {
+    auto held = HeldProcess::Hold(process);
+    if (held && (*held)->GoOn()) {
+      return;
+    }
+  }
+  ::kill(Raw(process), SIGCONT);
+}
+
+// `processes`: parents first.
+void ContinueAll(const std::vector<HostPid>& processes) {
+  ReplaceStopNotices(processes);
+  for (auto at = processes.rbegin(); at != processes.rend(); ++at) {
+    Continue(*at);
+  }
+}
+
+// criu has made them all, and some stop a little later, or end: those that had
+// ended before.
+Status AwaitStill(HostPid process) {
+  constexpr std::chrono::seconds kLimit{10};
+  const auto end = std::chrono::steady_clock::now() + kLimit;
+  while (!IsStill(process)) {
+    if (std::chrono::steady_clock::now() > end) {
+      return Fail(ErrorCode::kRetry, "process {} does not stop", Raw(process));
+    }
+    std::this_thread::sleep_for(kBetweenStopLooks);
+  }
+  return {};
+}
+
+}  // namespace
+
+bool IsStill(HostPid process) {
+  auto threads = ThreadsOf(process);
+  return !threads ||
+         std::all_of(threads->begin(), threads->end(), ThreadIsStill);
+}
+
+bool StillJob::StopMore(HostPid root) {
+  bool found = false;
+  const std::vector<HostPid> tree = TreeBelow(root);
+  for (HostPid pid : tree) {
+    const bool awaited = IsAwaitedByParent(pid);
+    if (!awaited && IsStill(pid)) {
+      continue;
+    }
+    found = true;
+    auto stopped = std::find(stopped_.begin(), stopped_.end(), pid);
+    if (awaited && stopped != stopped_.end()) {
+      ::kill(Raw(pid), SIGCONT);
+      stopped_.erase(stopped);
+    } else if (!awaited && stopped == stopped_.end()) {
+      ::kill(Raw(pid), SIGSTOP);
+      stopped_.push_back(pid);
+    }
+  }
+  // One may have forked since they were listed, and then stopped.
+  return found || TreeBelow(root) != tree;
+}
+
+Result<StillJob> StillJob::Stop(HostPid root, std::chrono::seconds limit) {
+  StillJob job;
+  auto end = std::chrono::steady_clock::now() + limit;
+  while (job.StopMore(root)) {
+    if (std::chrono::steady_clock::now() > end) {
+      return Fail(ErrorCode::kRetry,
+                  "a process of the job waits in the kernel and cannot be "
+                  "stopped");
+    }
+    std::this_thread::sleep_for(kBetweenStopLooks);
+  }
+  return job;
+}
+
+StillJob::~StillJob() {
+  ContinueAll(stopped_);
+}
+
+// Of a process that is stopped a second SIGSTOP stays in its queue, where the
+// next SIGCONT, whoever sends it, removes it (signal(7)). criu's is the first.
+Status KeepStopped(HostPid process) {
+  SSI_TRY(AwaitStill(process));
+  ::kill(Raw(process), SIGSTOP);
+  return {};
+}
+
+void LetGoOn(HostPid root) {
+  auto processes = TreeBelow(root);
+  std::erase_if(processes, [](HostPid pid) {
+    return AwaitStill(pid) && IsIn("ShdPnd", SIGSTOP, pid);
+  });
+  ContinueAll(processes);
+}
+
+}  // namespace ssi::checkpoint

@@ -1,0 +1,63 @@
+#include "checkpoint/processes/stop_notices.h"
+
+#include <signal.h>
+#include <sys/syscall.h>
+#include <time.h>
+
+#include <cstddef>
+
+#include "base/files.h"
+#include "checkpoint/processes/held_process.h"
+#include "process/memory.h"
+#include "process/stat_fields.h"
+#include "process/status_text.h"
+
+namespace ssi::checkpoint {
+
+namespace {
+
+constexpr std::uint64_t kChild = std::uint64_t{1} << (SIGCHLD - 1);
+
+bool HasNotice(HostPid process) {
+  auto status = ReadFile(fmt::format("/proc/{}/status", Raw(process)));
+  return status &&
+         (StatusNumber(*status, "ShdPnd", 16).value_or(0) & kChild) != 0;
+}
+
+Status ReplaceNotice(HostPid parent) {
+  struct Arguments {
+    std::uint64_t set = kChild;
+    timespec no_time{};
+    siginfo_t notice{};
+  };
+  SSI_ASSIGN(auto held, HeldProcess::Hold(parent));
+  const Arguments arguments;
+  SSI_ASSIGN(RemoteAddr at,
+             held->Place(std::as_bytes(std::span(&arguments, 1))));
+  const RemoteAddr notice = at + offsetof(Arguments, notice);
+  SSI_TRY(held->calls().MustCall(
+      "sigtimedwait", SYS_rt_sigtimedwait,
+      {Raw(at), Raw(notice), Raw(at + offsetof(Arguments, no_time)),
+       sizeof arguments.set}));
+  SSI_ASSIGN(auto taken, ReadObject<siginfo_t>(parent, notice));
+  if (taken.si_code != CLD_STOPPED) {
+    SSI_TRY(held->calls().MustCall(
+        "sigqueueinfo", SYS_rt_sigqueueinfo,
+        {static_cast<std::uint64_t>(Raw(parent)), SIGCHLD, Raw(notice)}));
+  } else {
+    ::kill(Raw(parent), SIGCHLD);
+  }
+  return {};
+}
+
+}  // namespace
+
+void ReplaceStopNotices(std::span<const HostPid> processes) {
+  for (HostPid pid : processes) {
+    if (HasNotice(pid)) {
+      (void)ReplaceNotice(pid);
+    }
+  }
+}
+
+}  // namespace ssi::checkpoint

@@ -1,0 +1,307 @@
+#include "checkpoint/processes/timed_waits.h"
+
+#include <linux/futex.h>
+#include <sys/syscall.h>
+#include <time.h>
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <optional>
+
+#include "base/files.h"
+#include "checkpoint/processes/held_process.h"
+#include "checkpoint/processes/last_sleep.h"
+#include "checkpoint/processes/still_job.h"
+#include "process/kernel.h"
+#include "process/memory.h"
+#include "process/status_text.h"
+#include "process/thread_call.h"
+#include "process/threads.h"
+
+namespace ssi::checkpoint {
+
+namespace {
+
+constexpr Nanos kForever = Nanos::max();
+
+// The calls with a restart block, those that end with EINTR instead, and which
+// argument has the time.
+struct TimedCall {
+  std::uint64_t number = 0;
+  std::size_t time = 0;
+  std::optional<std::size_t> left;  // where the kernel writes what is left
+  std::int64_t interrupted = kRestartBlock;
+};
+constexpr std::array kTimedCalls = {
+    TimedCall{SYS_nanosleep, 0, 1},
+    TimedCall{SYS_clock_nanosleep, 2, 3},
+    TimedCall{SYS_poll, 2, std::nullopt},
+    TimedCall{SYS_futex, 3, std::nullopt},
+    TimedCall{SYS_epoll_wait, 3, std::nullopt, -EINTR},
+    TimedCall{SYS_epoll_pwait, 3, std::nullopt, -EINTR}};
+
+const TimedCall* FindTimed(std::uint64_t number) {
+  const auto* found = std::find_if(
+      kTimedCalls.begin(), kTimedCalls.end(),
+      [number](const auto& call) { return call.number == number; });
+  return found == kTimedCalls.end() ? nullptr : found;
+}
+
+bool IsUntilTime(const Wait& wait) {
+  constexpr std::uint64_t kOptions = FUTEX_PRIVATE_FLAG | FUTEX_CLOCK_REALTIME;
+  return wait.number() == SYS_futex &&
+         (wait.args(1) & ~kOptions) == FUTEX_WAIT_BITSET;
+}
+
+bool HasMillis(const TimedCall& call) {
+  return call.number == SYS_poll || call.interrupted == -EINTR;
+}
+
+bool IsSameWait(const Wait& a, const Wait& b) {
+  return a.thread() == b.thread() && a.stack() == b.stack() &&
+         std::equal(a.args().begin(), a.args().end(), b.args().begin(),
+                    b.args().end());
+}
+
+const Wait* FindBefore(const Wait& wait, const Manifest& before) {
+  for (const auto& other : before.waits()) {
+    if (IsSameWait(wait, other)) {
+      return &other;
+    }
+  }
+  return nullptr;
+}
+
+Nanos ReadTime(HostPid thread, std::uint64_t address) {
+  auto time = ReadObject<timespec>(thread, RemoteAddr{address});
+  return time ? InNanos(*time) : kForever;
+}
+
+// The whole time of a wait, or what is left where the kernel has told it.
+Nanos LimitOf(const Wait& wait, const TimedCall& call) {
+  const HostPid thread{wait.thread()};
+  auto time = wait.args(static_cast<int>(call.time));
+  if (HasMillis(call)) {
+    auto milliseconds = static_cast<std::int32_t>(time);
+    return milliseconds < 0 ? kForever
+                            : std::chrono::milliseconds(milliseconds);
+  }
+  if (call.left && wait.args(static_cast<int>(*call.left)) != 0) {
+    time = wait.args(static_cast<int>(*call.left));
+  }
+  return ReadTime(thread, time);
+}
+
+bool KernelTellsTime(const Wait& wait, const TimedCall& call) {
+  return call.left && wait.args(static_cast<int>(*call.left)) != 0;
+}
+
+Nanos After(Nanos begin, Nanos limit) {
+  return limit > kForever - begin ? kForever : begin + limit;
+}
+
+// The call that a thread is in. Nothing where it is in none with a time limit.
+std::optional<Wait> ReadWait(HostPid thread) {
+  auto seen = ReadThreadCall(thread);
+  if (!seen || !seen->number ||
+      (*seen->number != SYS_restart_syscall && !FindTimed(*seen->number))) {
+    return std::nullopt;
+  }
+  Wait wait;
+  wait.set_thread(Raw(thread));
+  wait.set_number(*seen->number);
+  wait.set_stack(Raw(seen->sp));
+  wait.mutable_args()->Assign(seen->args.begin(), seen->args.end());
+  return wait;
+}
+
+// The same wait, if the thread has not left it since: its stop was the next
+// sleep.
+const Wait* FindMark(const Wait& wait, const Manifest& marks) {
+  const Wait* mark = FindBefore(wait, marks);
+  if (mark == nullptr || mark->number() != wait.number()) {
+    return nullptr;
+  }
+  auto sched = ReadSched(HostPid{wait.thread()});
+  return sched && sched->sleeps == mark->sleeps() + 1 ? mark : nullptr;
+}
+
+// A signal has a handler, and so ends what the thread waits in. Not to be asked
+// of one that is held: that has all signals blocked.
+bool IsToHandle(HostPid thread) {
+  auto status = ReadFile(fmt::format("/proc/{}/status", Raw(thread)));
+  auto set = [&status](std::string_view name) {
+    return StatusNumber(status.value_or(""), name, 16).value_or(0);
+  };
+  return ((set("SigPnd") | set("ShdPnd")) & ~set("SigBlk") & set("SigCgt")) !=
+         0;
+}
+
+// Nothing where the thread does something else.
+Result<std::optional<Wait>> FindWait(HostPid thread, const Manifest& before,
+                                     const Manifest& marks, Nanos now) {
+  auto wait = ReadWait(thread);
+  if (!wait) {
+    return std::nullopt;
+  }
+  const Wait* mark = FindMark(*wait, marks);
+  // One that was made to go on before has lost its number.
+  const Wait* known = FindBefore(*wait, before);
+  if (wait->number() == SYS_restart_syscall && known != nullptr) {
+    wait->set_number(known->number());
+  }
+  const TimedCall* call = FindTimed(wait->number());
+  if (call == nullptr) {
+    return std::nullopt;
+  }
+  if (call->interrupted == -EINTR && IsToHandle(thread)) {
+    return std::nullopt;
+  }
+  SSI_ASSIGN(auto held, HeldProcess::HoldThread(thread));
+  if (held->registers().result() != call->interrupted) {
+    return std::nullopt;
+  }
+  const Nanos limit = LimitOf(*wait, *call);
+  const Manifest none;
+  if (KernelTellsTime(*wait, *call)) {
+    wait->set_until(EndOfWait(*wait, none, now, limit).count());
+  } else if (mark != nullptr) {
+    wait->set_until(mark->until());
+  } else {
+    wait->set_until(EndOfWait(*wait, before, now, limit).count());
+  }
+  return wait;
+}
+
+// Nothing where it is not stopped.
+std::optional<std::uint64_t> SleepsOfStopped(HostPid process) {
+  auto status = ReadFile(fmt::format("/proc/{}/status", Raw(process)));
+  return status && StatusField(*status, "State").starts_with('T')
+             ? StatusNumber(*status, "voluntary_ctxt_switches")
+             : std::nullopt;
+}
+
+// Where CMD itself is stopped, its user has stopped the job. One who restarts
+// it wants it to go on, as with fg(1).
+void MarkPauses(std::span<const HostPid> processes, Manifest& manifest) {
+  manifest.clear_pauses();
+  if (SleepsOfStopped(processes.front())) {
+    return;
+  }
+  for (HostPid pid : processes) {
+    if (auto sleeps = SleepsOfStopped(pid)) {
+      Pause& pause = *manifest.add_pauses();
+      pause.set_pid(Raw(pid));
+      pause.set_sleeps(*sleeps);
+    }
+  }
+}
+
+// Who has run since is stopped by us.
+void DropEndedPauses(Manifest& manifest) {
+  auto& pauses = *manifest.mutable_pauses();
+  pauses.erase(std::remove_if(pauses.begin(), pauses.end(),
+                              [](const Pause& pause) {
+                                return SleepsOfStopped(HostPid{pause.pid()}) !=
+                                       pause.sleeps();
+                              }),
+               pauses.end());
+}
+
+Status RenewWait(const Wait& wait, Nanos now) {
+  const TimedCall& call = *FindTimed(wait.number());
+  if (call.interrupted == -EINTR && IsToHandle(HostPid{wait.thread()})) {
+    return {};  // it has come since
+  }
+  SSI_ASSIGN(auto held, HeldProcess::HoldThread(HostPid{wait.thread()}));
+  if (Raw(held->registers().sp()) != wait.stack()) {
+    return {};  // a signal has ended it, whose handler begins
+  }
+  CallArgs args{};
+  std::copy(wait.args().begin(), wait.args().end(), args.begin());
+  const Nanos left = std::max(Nanos(1), Nanos(wait.until()) - now);
+  const bool until_then = !IsUntilTime(wait) && Nanos(wait.until()) != kForever;
+  if (until_then && HasMillis(call)) {
+    args[call.time] = static_cast<std::uint64_t>(
+        std::chrono::ceil<std::chrono::milliseconds>(left).count());
+  } else if (until_then) {
+    const auto whole = std::chrono::floor<std::chrono::seconds>(left);
+    const timespec time{whole.count(), (left - whole).count()};
+    SSI_ASSIGN(RemoteAddr at, held->Place(std::as_bytes(std::span(&time, 1))));
+    args[call.time] = Raw(at);
+  }
+  if (call.interrupted == -EINTR) {
+    held->CallAgain(wait.number(), args);
+    return {};
+  }
+  return held->WaitIn(wait.number(), args);
+}
+
+}  // namespace
+
+Nanos EndOfWait(const Wait& wait, const Manifest& before, Nanos now,
+                Nanos limit) {
+  const Wait* known = FindBefore(wait, before);
+  if (known != nullptr && Nanos(known->until()) > now) {
+    return Nanos(known->until());
+  }
+  return After(now, limit);
+}
+
+void MarkWaits(std::span<const HostPid> processes, Manifest& manifest) {
+  MarkPauses(processes, manifest);
+  SleepTimes times;
+  for (HostPid pid : processes) {
+    auto threads = ThreadsOf(pid);
+    for (HostPid thread : threads.value_or(std::vector<HostPid>())) {
+      // Before its call: what it does after that shows in the number of sleeps.
+      auto sched = ReadSched(thread);
+      auto wait = sched ? ReadWait(thread) : std::nullopt;
+      const TimedCall* call = wait ? FindTimed(wait->number()) : nullptr;
+      auto since = call != nullptr ? times.Since(thread, *sched) : std::nullopt;
+      if (since) {
+        wait->set_sleeps(sched->sleeps);
+        wait->set_until(After(*since, LimitOf(*wait, *call)).count());
+        *manifest.add_waits() = *std::move(wait);
+      }
+    }
+  }
+}
+
+Status FindWaits(std::span<const HostPid> processes, const Manifest& before,
+                 Nanos now, Manifest& manifest) {
+  DropEndedPauses(manifest);
+  Manifest marks;
+  marks.mutable_waits()->Swap(manifest.mutable_waits());
+  for (HostPid pid : processes) {
+    if (HasExited(pid)) {
+      continue;
+    }
+    SSI_ASSIGN(auto threads, ThreadsOf(pid));
+    for (HostPid thread : threads) {
+      SSI_ASSIGN(auto wait, FindWait(thread, before, marks, now));
+      if (wait) {
+        *manifest.add_waits() = *std::move(wait);
+      }
+    }
+  }
+  return {};
+}
+
+Status RenewWaits(const Manifest& manifest, Nanos now) {
+  for (const auto& wait : manifest.waits()) {
+    if (FindTimed(wait.number()) == nullptr || wait.args_size() != 6) {
+      return Fail(ErrorCode::kInvalid, "the manifest has a wait that is none");
+    }
+    if (!HasExited(HostPid{wait.thread()})) {
+      SSI_TRY(RenewWait(wait, now));
+    }
+  }
+  for (const auto& pause : manifest.pauses()) {
+    SSI_TRY(KeepStopped(HostPid{pause.pid()}));
+  }
+  return {};
+}
+
+}  // namespace ssi::checkpoint

@@ -1,0 +1,336 @@
+#include "checkpoint/sockets/connections.h"
+
+#include <arpa/inet.h>
+#include <linux/netlink.h>
+#include <linux/rtnetlink.h>
+#include <linux/sock_diag.h>
+#include <linux/unix_diag.h>
+#include <netinet/tcp.h>
+#include <sys/socket.h>
+#include <sys/xattr.h>
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <cstring>
+#include <iterator>
+#include <sstream>
+#include <utility>
+
+#include "base/files.h"
+#include "base/unique_fd.h"
+
+namespace ssi::checkpoint {
+
+namespace {
+
+constexpr std::array<std::uint8_t, 12> kShort = {0, 0, 0, 0, 0,    0,
+                                                 0, 0, 0, 0, 0xff, 0xff};
+
+// "0100007F:1538": words of four bytes as this CPU has them, and the port.
+TcpAddress ParseAddress(const std::string& text) {
+  TcpAddress address;
+  const auto colon = text.find(':');
+  const std::size_t words = colon == std::string::npos ? 0 : colon / 8;
+  if (words != 1 && words != 4) {
+    return address;
+  }
+  std::ranges::copy(kShort, address.host.begin());
+  for (std::size_t i = 0; i < words; ++i) {
+    const auto word =
+        ParseNumber<std::uint32_t>(text.substr(8 * i, 8), 16).value_or(0);
+    std::memcpy(&address.host.at(16 - 4 * (words - i)), &word, sizeof word);
+  }
+  address.port =
+      ParseNumber<std::uint16_t>(text.substr(colon + 1), 16).value_or(0);
+  return address;
+}
+
+bool IsAny(const TcpAddress& address) {
+  std::span<const std::uint8_t> ours = address.host;
+  if (address.IsShort()) {
+    ours = ours.subspan(kShort.size());
+  }
+  return std::ranges::all_of(ours, [](auto byte) { return byte == 0; });
+}
+
+// A listener on :: may take what comes by IPv4, too.
+bool ListensAt(const TcpLine& listener, const TcpAddress& address) {
+  return listener.state == TCP_LISTEN && listener.own.port == address.port &&
+         (IsAny(listener.own) || listener.own.host == address.host);
+}
+
+// unix(7) says nothing of it: sock_diag(7) does.
+struct UnixQuestion {
+  nlmsghdr header;
+  unix_diag_req request;
+};
+
+Status AskForUnixSockets(int netlink) {
+  UnixQuestion question{};
+  question.header.nlmsg_len = sizeof(question);
+  question.header.nlmsg_type = SOCK_DIAG_BY_FAMILY;
+  question.header.nlmsg_flags = NLM_F_REQUEST | NLM_F_DUMP;
+  question.request.sdiag_family = AF_UNIX;
+  question.request.udiag_states = ~0U;
+  question.request.udiag_show = UDIAG_SHOW_PEER;
+  if (::send(netlink, &question, sizeof(question), 0) < 0) {
+    return FailErrno(errno, "ask for the Unix sockets");
+  }
+  return {};
+}
+
+void TakeUnixSocket(const nlmsghdr* header, Connections& connections) {
+  if (header->nlmsg_len < NLMSG_LENGTH(sizeof(unix_diag_msg))) {
+    return;
+  }
+  const auto* socket = static_cast<const unix_diag_msg*>(NLMSG_DATA(header));
+  if (socket->udiag_type == SOCK_DGRAM) {
+    return;  // made again without its peer
+  }
+  const auto* attribute = reinterpret_cast<const rtattr*>(socket + 1);
+  auto left = header->nlmsg_len - NLMSG_LENGTH(sizeof(unix_diag_msg));
+  for (; RTA_OK(attribute, left); attribute = RTA_NEXT(attribute, left)) {
+    if (attribute->rta_type == UNIX_DIAG_PEER) {
+      std::uint32_t peer = 0;
+      std::memcpy(&peer, RTA_DATA(attribute), sizeof(peer));
+      connections.local[socket->udiag_ino] = peer;
+    }
+  }
+}
+
+// True once the last one has come.
+Result<bool> TakeAnswer(const char* data, std::size_t size,
+                        Connections& connections) {
+  const auto* header = reinterpret_cast<const nlmsghdr*>(data);
+  for (; NLMSG_OK(header, size); header = NLMSG_NEXT(header, size)) {
+    if (header->nlmsg_type == NLMSG_DONE) {
+      return true;
+    }
+    if (header->nlmsg_type == NLMSG_ERROR) {
+      return Fail(ErrorCode::kUnsupported, "the kernel tells no Unix sockets");
+    }
+    TakeUnixSocket(header, connections);
+  }
+  return false;
+}
+
+Status ReadUnixSockets(Connections& connections) {
+  UniqueFd netlink(
+      ::socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_SOCK_DIAG));
+  if (!netlink.valid()) {
+    return FailErrno(errno, "socket");
+  }
+  SSI_TRY(AskForUnixSockets(netlink.get()));
+  alignas(nlmsghdr) std::array<char, 32768> buffer;
+  for (bool done = false; !done;) {
+    ssize_t n = ::recv(netlink.get(), buffer.data(), buffer.size(), 0);
+    if (n <= 0) {
+      return FailErrno(errno, "hear of the Unix sockets");
+    }
+    SSI_ASSIGN(done, TakeAnswer(buffer.data(), static_cast<std::size_t>(n),
+                                connections));
+  }
+  return {};
+}
+
+// Of a socket, by its name for people: it is in no table.
+bool IsMultipath(HostPid pid, int fd) {
+  std::array<char, 32> name{};
+  const std::string path = fmt::format("/proc/{}/fd/{}", Raw(pid), fd);
+  return ::getxattr(path.c_str(), "system.sockprotoname", name.data(),
+                    name.size() - 1) > 0 &&
+         std::string_view(name.data()).starts_with("MPTCP");
+}
+
+// No program has accepted it yet; it has not ended it either.
+bool WaitsToBeAccepted(const TcpLine& line) {
+  return line.inode == 0 &&
+         (line.state == TCP_ESTABLISHED || line.state == TCP_SYN_RECV ||
+          line.state == TCP_CLOSE_WAIT);
+}
+
+// Nobody has `other` open. Where its program has ended it, the kernel sends the
+// rest.
+OtherEnd::Kind JudgeOwnerless(const TcpLine& other, bool listens) {
+  if (!WaitsToBeAccepted(other)) {
+    return OtherEnd::Kind::kGone;
+  }
+  return listens ? OtherEnd::Kind::kNotAccepted : OtherEnd::Kind::kOutside;
+}
+
+// Its other end is on another machine, or has gone without a trace.
+OtherEnd::Kind JudgeLonely(const TcpLine& own, bool accepted) {
+  if (own.state == TCP_CLOSE_WAIT || own.state == TCP_LAST_ACK ||
+      own.state == TCP_CLOSING) {
+    return OtherEnd::Kind::kGone;
+  }
+  return accepted ? OtherEnd::Kind::kClient : OtherEnd::Kind::kOutside;
+}
+
+// What is connected with what, and where the job listens.
+class Table {
+ public:
+  Table(std::span<const TcpLine> lines, const std::set<std::uint64_t>& job) {
+    for (const auto& line : lines) {
+      if (line.state != TCP_LISTEN) {
+        by_addresses_.emplace(std::pair(line.own, line.peer), &line);
+      } else if (job.contains(line.inode)) {
+        listeners_.push_back(&line);
+      }
+    }
+  }
+  [[nodiscard]] const TcpLine* Find(const TcpAddress& own,
+                                    const TcpAddress& peer) const {
+    const auto found = by_addresses_.find(std::pair(own, peer));
+    return found == by_addresses_.end() ? nullptr : found->second;
+  }
+  [[nodiscard]] const TcpLine* OtherEndOf(const TcpLine& line) const {
+    return Find(line.peer, line.own);
+  }
+  [[nodiscard]] const TcpLine* ListenerAt(const TcpAddress& address) const {
+    const auto found =
+        std::ranges::find_if(listeners_, [&address](const TcpLine* listener) {
+          return ListensAt(*listener, address);
+        });
+    return found == listeners_.end() ? nullptr : *found;
+  }
+
+ private:
+  std::map<std::pair<TcpAddress, TcpAddress>, const TcpLine*> by_addresses_;
+  std::vector<const TcpLine*> listeners_;
+};
+
+}  // namespace
+
+bool TcpAddress::IsShort() const {
+  return std::equal(kShort.begin(), kShort.end(), host.begin());
+}
+
+std::string InWords(const TcpAddress& address) {
+  std::array<char, INET6_ADDRSTRLEN> out{};
+  const bool is_short = address.IsShort();
+  ::inet_ntop(is_short ? AF_INET : AF_INET6,
+              address.host.data() + (is_short ? kShort.size() : 0), out.data(),
+              out.size());
+  return is_short ? fmt::format("{}:{}", out.data(), address.port)
+                  : fmt::format("[{}]:{}", out.data(), address.port);
+}
+
+// sl local remote state queues timer retransmissions uid timeout inode …
+void ParseTcp(std::string_view text, std::vector<TcpLine>& lines) {
+  std::istringstream all{std::string(text)};
+  std::string line;
+  std::getline(all, line);  // the heads of the columns
+  while (std::getline(all, line)) {
+    std::istringstream fields(line);
+    std::string own;
+    std::string peer;
+    std::string state;
+    std::string skipped;
+    TcpLine parsed;
+    fields >> skipped >> own >> peer >> state;
+    fields >> skipped >> skipped >> skipped >> skipped >> skipped >>
+        parsed.inode;
+    if (auto number = ParseNumber<unsigned>(state, 16); fields && number) {
+      parsed.own = ParseAddress(own);
+      parsed.peer = ParseAddress(peer);
+      parsed.state = *number;
+      lines.push_back(parsed);
+    }
+  }
+}
+
+std::vector<TcpLine> ReadTcp(HostPid pid) {
+  std::vector<TcpLine> lines;
+  for (const char* name : {"tcp", "tcp6"}) {
+    // Where there is no IPv6 there is no such file.
+    if (auto text = ReadFile(fmt::format("/proc/{}/net/{}", Raw(pid), name))) {
+      ParseTcp(*text, lines);
+    }
+  }
+  return lines;
+}
+
+std::vector<TcpLine> LastingOf(std::span<const TcpLine> before,
+                               std::span<const TcpLine> after) {
+  const Table then(before, {});
+  const Table now(after, {});
+  auto inode = [](const TcpLine* line) {
+    return line == nullptr ? 0 : line->inode;
+  };
+  std::vector<TcpLine> lasting;
+  std::ranges::copy_if(
+      after, std::back_inserter(lasting), [&](const TcpLine& line) {
+        return line.state == TCP_LISTEN ||
+               (inode(then.Find(line.own, line.peer)) == line.inode &&
+                inode(then.OtherEndOf(line)) == inode(now.OtherEndOf(line)));
+      });
+  return lasting;
+}
+
+std::map<std::uint64_t, OtherEnd> FindOtherEnds(
+    std::span<const TcpLine> lines, const std::set<std::uint64_t>& job) {
+  const Table table(lines, job);
+  std::map<std::uint64_t, OtherEnd> ends;
+  for (const auto& line : lines) {
+    if (line.state == TCP_LISTEN || line.state == TCP_CLOSE ||
+        !job.contains(line.inode)) {
+      continue;
+    }
+    OtherEnd& end = ends[line.inode];
+    end.own = line;
+    const TcpLine* other = table.OtherEndOf(line);
+    const bool accepted = table.ListenerAt(line.own) != nullptr;
+    if (other == nullptr) {
+      end.kind = JudgeLonely(line, accepted);
+    } else if (other->inode == 0) {
+      end.kind = JudgeOwnerless(*other, table.ListenerAt(line.peer) != nullptr);
+    } else if (other != &line && job.contains(other->inode)) {
+      end.kind = OtherEnd::Kind::kOfJob;
+      end.inode = other->inode;
+    } else if (accepted) {
+      end.kind = OtherEnd::Kind::kClient;
+    }
+  }
+  return ends;
+}
+
+std::map<std::uint64_t, Queue> FindQueues(std::span<const TcpLine> lines,
+                                          const std::set<std::uint64_t>& job) {
+  const Table table(lines, job);
+  std::map<std::uint64_t, Queue> queues;
+  for (const auto& line : lines) {
+    const TcpLine* listener =
+        WaitsToBeAccepted(line) ? table.ListenerAt(line.own) : nullptr;
+    if (listener == nullptr) {
+      continue;
+    }
+    const TcpLine* other = table.OtherEndOf(line);
+    // On this machine nothing is left of what has ended long ago.
+    const bool ended = other == nullptr ? line.state == TCP_CLOSE_WAIT &&
+                                              line.own.host == line.peer.host
+                                        : other->inode == 0;
+    Queue& queue = queues[listener->inode];
+    ++(ended || (other != nullptr && job.contains(other->inode))
+           ? queue.of_job
+           : queue.outside);
+  }
+  return queues;
+}
+
+Result<Connections> ReadConnections(const std::vector<ProcessFacts>& job) {
+  Connections connections;
+  connections.tcp = ReadTcp(job.front().pid);
+  for (const auto& process : job) {
+    for (const auto& file : process.files) {
+      if (S_ISSOCK(file.mode) && IsMultipath(process.pid, file.fd)) {
+        connections.multipath.insert(file.inode);
+      }
+    }
+  }
+  SSI_TRY(ReadUnixSockets(connections));
+  return connections;
+}
+
+}  // namespace ssi::checkpoint

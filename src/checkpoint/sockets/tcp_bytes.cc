@@ -1,0 +1,134 @@
+#include "checkpoint/sockets/tcp_bytes.h"
+
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <sys/socket.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <chrono>
+#include <thread>
+
+namespace ssi::checkpoint {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+// On one machine bytes arrive at once, unless they do not fit.
+constexpr auto kArrival = 1ms;
+constexpr int kTriesToFit = 100;
+constexpr auto kGiveLimit = 10s;
+constexpr std::size_t kMoreRoom = std::size_t{256} << 10;
+
+Status TooMuch() {
+  return Fail(ErrorCode::kRetry,
+              "too much is on its way from a program that has ended its "
+              "connection");
+}
+
+// What waits for more, or to be acknowledged, goes now. How much has not
+// arrived even so: that does not fit.
+std::size_t Settle(const TcpSocket& to, const TcpSocket& from) {
+  constexpr SocketOption kNoDelay{IPPROTO_TCP, TCP_NODELAY};
+  constexpr SocketOption kCork{IPPROTO_TCP, TCP_CORK};
+  const int no_delay = from.Get(kNoDelay);
+  const int cork = from.Get(kCork);
+  from.Set(kNoDelay, 1);
+  if (cork != 0) {
+    from.Set(kCork, 0);
+  }
+  to.Set({IPPROTO_TCP, TCP_QUICKACK}, 1);
+  from.Set(kNoDelay, no_delay);
+  if (cork != 0) {
+    from.Set(kCork, cork);
+  }
+  return from.Unacked();
+}
+
+// It cannot be sent again: all has to fit at the other end.
+Result<std::string> MakeFit(const TcpSocket& to, const TcpSocket& from) {
+  for (int i = 0; i < kTriesToFit; ++i) {
+    to.MakeRoom((to.Unread() + from.Unacked()) *
+                static_cast<std::size_t>(i + 2));
+    if (Settle(to, from) == 0) {
+      return to.Peek();
+    }
+    std::this_thread::sleep_for(kArrival);
+  }
+  return std::unexpected(TooMuch().error());
+}
+
+// Nothing can be given back before all has come, or its order would be another
+// one: so this waits as long as the kernel goes on to send.
+std::string ReceiveAll(const TcpSocket& to, const TcpSocket& from) {
+  std::string data;
+  while (from.State() != TCP_CLOSE &&
+         (Settle(to, from) > 0 || to.Unread() > 0)) {
+    const std::size_t before = data.size();
+    data.resize(before + to.Unread());
+    const ssize_t n = ::recv(to.fd(), data.data() + before,
+                             data.size() - before, MSG_DONTWAIT);
+    data.resize(before + static_cast<std::size_t>(std::max<ssize_t>(n, 0)));
+    if (n <= 0) {
+      std::this_thread::sleep_for(kArrival);
+    }
+  }
+  return data;
+}
+
+}  // namespace
+
+Result<std::string> BytesBetween(const TcpSocket& to, const TcpSocket& from,
+                                 bool ended) {
+  if (Settle(to, from) == 0) {
+    return to.Peek();
+  }
+  if (ended) {
+    return MakeFit(to, from);
+  }
+  // Nobody can read what the sender has still. So all is received, and sent
+  // once more: the same bytes in the same order on the same connection.
+  std::string data = ReceiveAll(to, from);
+  SSI_TRY(Give(to, from, data));
+  return data;
+}
+
+Status Give(const TcpSocket& to, const TcpSocket& from, std::string_view data) {
+  const std::size_t total = data.size();
+  const auto end = std::chrono::steady_clock::now() + kGiveLimit;
+  for (std::size_t tries = 1; !data.empty(); ++tries) {
+    const ssize_t n = ::send(from.fd(), data.data(), data.size(),
+                             MSG_DONTWAIT | MSG_NOSIGNAL);
+    if (n > 0) {
+      data.remove_prefix(static_cast<std::size_t>(n));
+      continue;
+    }
+    if (n < 0 && errno != EAGAIN) {
+      return FailErrno(errno, "send to {}", InWords(to.Own()));
+    }
+    if (std::chrono::steady_clock::now() > end) {
+      return Fail(ErrorCode::kSystem,
+                  "{} of {} bytes that were on their way to {} do not fit",
+                  data.size(), total, InWords(to.Own()));
+    }
+    to.MakeRoom(total + kMoreRoom * tries);
+    std::this_thread::sleep_for(kArrival);
+  }
+  return {};
+}
+
+Status AwaitEnd(const TcpSocket& to) {
+  for (int i = 0; i < kTriesToFit; ++i) {
+    const unsigned state = to.State();
+    if (state == TCP_CLOSE || state == TCP_CLOSE_WAIT ||
+        state == TCP_LAST_ACK || state == TCP_CLOSING) {
+      return {};
+    }
+    to.MakeRoom(to.Unread() * 2 + kMoreRoom * static_cast<std::size_t>(i));
+    std::this_thread::sleep_for(kArrival);
+  }
+  return TooMuch();
+}
+
+}  // namespace ssi::checkpoint

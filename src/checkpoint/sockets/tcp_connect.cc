@@ -1,0 +1,156 @@
+#include "checkpoint/sockets/tcp_connect.h"
+
+#include <fcntl.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <sys/socket.h>
+
+#include <cerrno>
+#include <chrono>
+#include <thread>
+#include <utility>
+
+#include "checkpoint/sockets/tcp_bytes.h"
+
+namespace ssi::checkpoint {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr auto kBetweenStates = 1ms;
+constexpr auto kMeetLimit = 300ms;
+constexpr int kTries = 5;
+
+bool AwaitConnected(const TcpSocket& socket) {
+  const auto end = std::chrono::steady_clock::now() + kMeetLimit;
+  while (socket.State() != TCP_ESTABLISHED) {
+    if (std::chrono::steady_clock::now() > end) {
+      return false;
+    }
+    std::this_thread::sleep_for(kBetweenStates);
+  }
+  return true;
+}
+
+TcpAddress LoopbackOf(const TcpAddress& address) {
+  TcpAddress loopback;
+  loopback.port = address.port;
+  if (address.IsShort()) {
+    loopback.host = {0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff, 127, 0, 0, 1};
+  } else {
+    loopback.host.back() = 1;
+  }
+  return loopback;
+}
+
+// The least time to live that a socket takes from the other end, and what the
+// other end sends with.
+struct Hops {
+  SocketOption least;
+  SocketOption sent;
+};
+
+Hops HopsOf(const TcpAddress& address) {
+  return address.IsShort() ? Hops{{IPPROTO_IP, IP_MINTTL}, {IPPROTO_IP, IP_TTL}}
+                           : Hops{{IPPROTO_IPV6, IPV6_MINHOPCOUNT},
+                                  {IPPROTO_IPV6, IPV6_UNICAST_HOPS}};
+}
+
+}  // namespace
+
+WithoutWaiting::WithoutWaiting(const TcpSocket& socket)
+    : fd_(socket.fd()), flags_(::fcntl(fd_, F_GETFL)) {
+  ::fcntl(fd_, F_SETFL, flags_ | O_NONBLOCK);
+}
+
+WithoutWaiting::~WithoutWaiting() {
+  if (fd_ >= 0) {
+    ::fcntl(fd_, F_SETFL, flags_);
+  }
+}
+
+WithoutWaiting::WithoutWaiting(WithoutWaiting&& other) noexcept
+    : fd_(std::exchange(other.fd_, -1)), flags_(other.flags_) {}
+
+Status BindAgain(const TcpSocket& socket, const TcpAddress& address,
+                 bool keeps_port) {
+  socket.Forget();
+  socket.Set(kReuseAddress, 1);
+  Status bound;
+  for (TcpAddress at : {address, LoopbackOf(address)}) {
+    if (keeps_port) {
+      bound = socket.Bind(at);
+    }
+    if (!keeps_port || !bound) {
+      at.port = 0;
+      bound = socket.Bind(at);
+    }
+    if (bound) {
+      return bound;
+    }
+  }
+  return bound;
+}
+
+// The server asks first. Nobody listens where the client is bound, so that the
+// kernel refuses; the server does not hear of that, for it wants the highest
+// time to live, and goes on to wait. What the client sends then has it, and
+// meets the one that waits, not the listener of that port.
+Status ConnectWithEachOther(const TcpSocket& server, const TcpSocket& client) {
+  constexpr int kHighest = 255;
+  const TcpAddress to_client = client.Own();
+  const TcpAddress to_server = server.Own();
+  const Hops hops = HopsOf(to_server);
+  const int sent = client.Get(hops.sent);
+  server.Set(hops.least, kHighest);
+  client.Set(hops.sent, kHighest);
+  int refused = 0;
+  bool met = false;
+  for (int i = 0; i < kTries && !met; ++i) {
+    if (i > 0) {
+      std::this_thread::sleep_for(kMeetLimit);
+      server.Forget();
+      client.Forget();
+    }
+    refused = server.Connect(to_client);
+    if (refused == EINPROGRESS) {
+      refused = client.Connect(to_server);
+    }
+    met = (refused == 0 || refused == EINPROGRESS) && AwaitConnected(client) &&
+          AwaitConnected(server);
+  }
+  server.Set(hops.least, 0);
+  client.Set(hops.sent, sent);
+  if (!met) {
+    return FailErrno(refused, "connect {} with {} again", InWords(to_client),
+                     InWords(to_server));
+  }
+  // The sockets themselves have not heard of it yet.
+  (void)server.Connect(to_client);
+  (void)client.Connect(to_server);
+  return {};
+}
+
+Status ConnectToListener(const TcpConnection& saved, std::string_view data,
+                         bool keeps_port) {
+  const TcpEnd& one = saved.one();
+  const TcpAddress listener = AddressOf(saved.other());
+  SSI_ASSIGN(TcpSocket client,
+             one.pid() == 0 ? TcpSocket::Make(listener.IsShort())
+                            : TcpSocket::Take(HostPid{one.pid()}, one.fd()));
+  const WithoutWaiting now(client);
+  SSI_TRY(BindAgain(client, AddressOf(one), keeps_port));
+  const int refused = client.Connect(listener);
+  if ((refused != 0 && refused != EINPROGRESS) || !AwaitConnected(client)) {
+    return FailErrno(refused, "connect to {} again", InWords(listener));
+  }
+  (void)client.Connect(listener);
+  SSI_TRY(Give(client, client, data));
+  if (one.sends_no_more()) {
+    ::shutdown(client.fd(), SHUT_WR);
+  }
+  return {};
+}
+
+}  // namespace ssi::checkpoint

@@ -1,0 +1,298 @@
+#include "checkpoint/sockets/tcp_join.h"
+
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <chrono>
+#include <string_view>
+#include <thread>
+#include <utility>
+#include <vector>
+
+#include "base/files.h"
+#include "checkpoint/sockets/connections.h"
+#include "checkpoint/sockets/tcp_bytes.h"
+#include "checkpoint/sockets/tcp_connect.h"
+#include "checkpoint/sockets/tcp_save.h"
+#include "checkpoint/sockets/tcp_socket.h"
+
+namespace ssi::checkpoint {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+// How long the kernel keeps a port for what a program has closed.
+constexpr auto kLeftOverLimit = 65s;
+constexpr auto kBetweenListens = 200ms;
+constexpr std::size_t kMostBytes = std::size_t{4} << 30;
+
+// 0, or the errno of listening there.
+int TryToListen(const TcpAddress& address) {
+  auto socket = TcpSocket::Make(address.IsShort());
+  if (!socket) {
+    return 0;  // the restart will tell
+  }
+  socket->Set(kReuseAddress, 1);
+  socket->Set(kReusePort, 1);
+  const Status bound = socket->Bind(address);
+  if (!bound) {
+    return bound.error().sys_errno;
+  }
+  return ::listen(socket->fd(), 1) == 0 ? 0 : errno;
+}
+
+bool IsUsed(const TcpAddress& address) {
+  const auto lines = ReadTcp(HostPid{::getpid()});
+  return std::ranges::any_of(lines, [&address](const TcpLine& line) {
+    return line.own.port == address.port && line.inode != 0;
+  });
+}
+
+// One of the job, or one of ours in the place of what is gone.
+struct JoinedEnd {
+  TcpSocket socket;
+  const TcpEnd* saved;
+  std::string_view unread;
+  WithoutWaiting now;
+
+  JoinedEnd(TcpSocket its, const TcpEnd& end, std::string_view bytes)
+      : socket(std::move(its)), saved(&end), unread(bytes), now(socket) {}
+  [[nodiscard]] bool IsOfJob() const { return saved->pid() != 0; }
+};
+
+struct JoinedPair {
+  TcpConnection::Kind kind;
+  JoinedEnd server;
+  JoinedEnd client;
+};
+
+void SetOptions(const JoinedEnd& end) {
+  for (const auto& option : end.saved->options()) {
+    const SocketOption which{option.level(), option.name()};
+    if (end.socket.Get(which) != option.value()) {
+      end.socket.Set(which, option.value());
+    }
+  }
+  end.socket.SetCongestion(end.saved->congestion());
+}
+
+// As what had the other end has left it.
+void EndAsBefore(const JoinedEnd& gone, TcpConnection::Kind kind) {
+  if (kind == TcpConnection::RESET) {
+    const linger at_once{1, 0};
+    ::setsockopt(gone.socket.fd(), SOL_SOCKET, SO_LINGER, &at_once,
+                 sizeof at_once);
+  } else {
+    ::shutdown(gone.socket.fd(), SHUT_WR);
+  }
+}
+
+Status Connect(const JoinedPair& pair) {
+  SSI_TRY(ConnectWithEachOther(pair.server.socket, pair.client.socket));
+  SSI_TRY(Give(pair.server.socket, pair.client.socket, pair.server.unread));
+  SSI_TRY(Give(pair.client.socket, pair.server.socket, pair.client.unread));
+  for (const JoinedEnd* end : {&pair.server, &pair.client}) {
+    if (!end->IsOfJob()) {
+      EndAsBefore(*end, pair.kind);
+    }
+  }
+  for (const JoinedEnd* end : {&pair.server, &pair.client}) {
+    if (end->IsOfJob()) {
+      if (end->saved->sends_no_more() && pair.kind != TcpConnection::RESET) {
+        ::shutdown(end->socket.fd(), SHUT_WR);
+      }
+      SetOptions(*end);
+    }
+  }
+  return {};
+}
+
+class Join {
+ public:
+  explicit Join(const std::string& bytes) : left_(bytes) {}
+  Status All(const Manifest& manifest);
+
+ private:
+  Status TakeListeners(const Manifest& manifest);
+  Status Take(const TcpConnection& connection);
+  [[nodiscard]] Status Bind(const JoinedPair& pair) const;
+  Status Offer(const TcpConnection& connection);
+  std::string_view TakeBytes(std::uint64_t size);
+  // Another socket of this machine has this connection.
+  [[nodiscard]] bool IsThere(const TcpAddress& own,
+                             const TcpAddress& peer) const;
+  [[nodiscard]] bool ListensAt(std::uint32_t port) const;
+  // To be accepted there.
+  [[nodiscard]] unsigned WaitingAt(std::uint32_t port) const;
+
+  std::string_view left_;       // of the bytes of all ends, in their order
+  std::vector<TcpLine> lines_;  // what else there is on this machine
+  // Of the job.
+  std::vector<std::pair<const TcpListener*, TcpSocket>> listeners_;
+  std::vector<JoinedPair> pairs_;
+};
+
+Status Join::All(const Manifest& manifest) {
+  lines_ = ReadTcp(HostPid{::getpid()});
+  SSI_TRY(TakeListeners(manifest));
+  for (const auto& connection : manifest.connections()) {
+    if (connection.kind() != TcpConnection::NOT_ACCEPTED) {
+      SSI_TRY(Take(connection));
+    }
+  }
+  // All have their ports before the first is connected: none gets that of
+  // another one.
+  for (const auto& pair : pairs_) {
+    SSI_TRY(Bind(pair));
+  }
+  for (const auto& pair : pairs_) {
+    SSI_TRY(Connect(pair));
+  }
+  for (const auto& connection : manifest.connections()) {
+    if (connection.kind() == TcpConnection::NOT_ACCEPTED) {
+      SSI_TRY(Offer(connection));
+    }
+  }
+  for (const auto& [saved, listener] : listeners_) {
+    listener.Prefer(std::nullopt);
+    listener.Set(kReusePort, saved->reuses_port() ? 1 : 0);
+  }
+  return {};
+}
+
+// What is bound next may have their ports. The same job may listen there still,
+// before it leaves this machine: were a connection offered to that one, and it
+// went on after all, it would have it twice.
+Status Join::TakeListeners(const Manifest& manifest) {
+  for (const auto& saved : manifest.listeners()) {
+    SSI_ASSIGN(TcpSocket listener,
+               TcpSocket::Take(HostPid{saved.pid()}, saved.fd()));
+    listener.Set(kReusePort, 1);
+    const auto all = std::ranges::count_if(lines_, [&](const TcpLine& line) {
+      return line.state == TCP_LISTEN && line.own == AddressOf(saved);
+    });
+    if (all > 1) {
+      listener.Prefer(static_cast<unsigned>(all - 1));
+    }
+    listeners_.emplace_back(&saved, std::move(listener));
+  }
+  return {};
+}
+
+bool Join::IsThere(const TcpAddress& own, const TcpAddress& peer) const {
+  return std::ranges::any_of(lines_, [&](const TcpLine& line) {
+    return line.inode != 0 && line.own == own && line.peer == peer;
+  });
+}
+
+bool Join::ListensAt(std::uint32_t port) const {
+  return std::ranges::any_of(listeners_, [port](const auto& listener) {
+    return listener.first->port() == port;
+  });
+}
+
+unsigned Join::WaitingAt(std::uint32_t port) const {
+  unsigned waiting = 0;
+  for (const auto& [saved, listener] : listeners_) {
+    waiting += saved->port() == port ? listener.Waiting() : 0;
+  }
+  return waiting;
+}
+
+std::string_view Join::TakeBytes(std::uint64_t size) {
+  const std::string_view bytes = left_.substr(0, size);
+  left_.remove_prefix(bytes.size());
+  return bytes;
+}
+
+Status Join::Take(const TcpConnection& connection) {
+  SSI_ASSIGN(TcpSocket one, TcpSocket::Take(HostPid{connection.one().pid()},
+                                            connection.one().fd()));
+  const bool is_whole = connection.kind() == TcpConnection::BOTH;
+  SSI_ASSIGN(TcpSocket other,
+             is_whole ? TcpSocket::Take(HostPid{connection.other().pid()},
+                                        connection.other().fd())
+                      : TcpSocket::Make(one.IsShort()));
+  const std::string_view to_one = TakeBytes(connection.one().unread());
+  const std::string_view to_other = TakeBytes(connection.other().unread());
+  JoinedEnd first(std::move(one), connection.one(), to_one);
+  JoinedEnd second(std::move(other), connection.other(), to_other);
+  if (ListensAt(connection.one().port())) {
+    pairs_.push_back({connection.kind(), std::move(first), std::move(second)});
+  } else {
+    pairs_.push_back({connection.kind(), std::move(second), std::move(first)});
+  }
+  return {};
+}
+
+// The client gets another port where this connection is there already, of the
+// same job that is about to leave this machine; and where the job listens at
+// its port, for what it sends would be taken for a new connection.
+Status Join::Bind(const JoinedPair& pair) const {
+  const TcpAddress server = AddressOf(*pair.server.saved);
+  const TcpAddress client = AddressOf(*pair.client.saved);
+  pair.server.socket.Set(kReusePort, 1);
+  pair.client.socket.Set(kReusePort, 1);
+  SSI_TRY(BindAgain(pair.server.socket, server, true));
+  return BindAgain(pair.client.socket, client,
+                   !IsThere(client, server) && !ListensAt(client.port));
+}
+
+// Where others wait at that port, too, nobody can say who gets it.
+Status Join::Offer(const TcpConnection& connection) {
+  const std::uint32_t port = connection.other().port();
+  const unsigned before = WaitingAt(port);
+  SSI_TRY(ConnectToListener(
+      connection, TakeBytes(connection.one().unread()),
+      !IsThere(AddressOf(connection.one()), AddressOf(connection.other()))));
+  return WaitingAt(port) > before
+             ? Status()
+             : Fail(ErrorCode::kRetry,
+                    "another program listens at port {}, too", port);
+}
+
+}  // namespace
+
+Status CheckListeners(const Manifest& manifest) {
+  const auto end = std::chrono::steady_clock::now() + kLeftOverLimit;
+  for (const auto& listener : manifest.listeners()) {
+    const TcpAddress address = AddressOf(listener);
+    int error = 0;
+    while ((error = TryToListen(address)) == EADDRINUSE && !IsUsed(address) &&
+           std::chrono::steady_clock::now() < end) {
+      std::this_thread::sleep_for(kBetweenListens);
+    }
+    if (error == EADDRINUSE) {
+      return Fail(ErrorCode::kDenied,
+                  "port {}, where process {} ({}) listens, is taken on this "
+                  "machine",
+                  address.port, listener.pid(), listener.program());
+    }
+    if (error == EADDRNOTAVAIL) {
+      return Fail(ErrorCode::kDenied,
+                  "process {} ({}) listens at {}, which is not an address of "
+                  "this machine",
+                  listener.pid(), listener.program(), InWords(address));
+    }
+  }
+  return {};
+}
+
+Status JoinConnections(const Manifest& manifest, const std::string& images) {
+  if (manifest.connections().empty() && manifest.listeners().empty()) {
+    return {};
+  }
+  const std::string file = images + "/" + kTcpBytesName;
+  std::string bytes;
+  if (::access(file.c_str(), F_OK) == 0) {
+    SSI_ASSIGN(bytes, ReadFile(file, kMostBytes));
+  }
+  return Join(bytes).All(manifest);
+}
+
+}  // namespace ssi::checkpoint

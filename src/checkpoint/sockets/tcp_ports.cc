@@ -1,0 +1,21 @@
+#include "checkpoint/sockets/tcp_ports.h"
+
+namespace ssi::checkpoint {
+
+LentPorts::LentPorts(const Manifest& manifest) {
+  for (const auto& saved : manifest.listeners()) {
+    if (auto socket = TcpSocket::Take(HostPid{saved.pid()}, saved.fd())) {
+      const int before = socket->Get(kReusePort);
+      socket->Set(kReusePort, 1);
+      listeners_.emplace_back(*std::move(socket), before);
+    }
+  }
+}
+
+LentPorts::~LentPorts() {
+  for (const auto& [socket, before] : listeners_) {
+    socket.Set(kReusePort, before);
+  }
+}
+
+}  // namespace ssi::checkpoint

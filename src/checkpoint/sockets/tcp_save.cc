@@ -1,0 +1,283 @@
+#include "checkpoint/sockets/tcp_save.h"
+
+#include <fcntl.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <poll.h>
+#include <sys/socket.h>
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <map>
+#include <set>
+#include <vector>
+
+#include "base/files.h"
+#include "checkpoint/processes/process_facts.h"
+#include "checkpoint/sockets/connections.h"
+#include "checkpoint/sockets/tcp_bytes.h"
+#include "checkpoint/sockets/tcp_connect.h"
+#include "checkpoint/sockets/tcp_socket.h"
+
+namespace ssi::checkpoint {
+
+namespace {
+
+constexpr std::array kKeptOptions = {
+    SocketOption{IPPROTO_TCP, TCP_SYNCNT},
+    SocketOption{IPPROTO_TCP, TCP_LINGER2},
+    SocketOption{IPPROTO_TCP, TCP_USER_TIMEOUT},
+    SocketOption{IPPROTO_TCP, TCP_NOTSENT_LOWAT},
+    SocketOption{IPPROTO_IP, IP_MTU_DISCOVER},
+    kReusePort,
+};
+
+struct HeldSocket {
+  HostPid pid{};
+  int fd = -1;
+  TcpSocket socket;
+};
+using HeldSockets = std::map<std::uint64_t, HeldSocket>;  // by inode
+
+Result<HeldSockets> TcpSocketsOf(std::span<const HostPid> processes) {
+  HeldSockets found;
+  std::set<std::uint64_t> seen;
+  for (HostPid pid : processes) {
+    SSI_ASSIGN(auto files, ReadOpenFiles(pid));
+    for (const auto& file : files) {
+      if (!S_ISSOCK(file.mode) || !seen.insert(file.inode).second) {
+        continue;
+      }
+      SSI_ASSIGN(TcpSocket socket, TcpSocket::Take(pid, file.fd));
+      if (socket.IsTcp()) {
+        found.emplace(file.inode, HeldSocket{pid, file.fd, std::move(socket)});
+      }
+    }
+  }
+  return found;
+}
+
+// It has sent its end, or cannot send.
+bool SendsNoMore(unsigned state) {
+  return state == TCP_FIN_WAIT1 || state == TCP_FIN_WAIT2 ||
+         state == TCP_CLOSING || state == TCP_LAST_ACK || state == TCP_CLOSE;
+}
+
+std::string NameOf(HostPid pid) {
+  auto name = ReadFile(fmt::format("/proc/{}/comm", Raw(pid)));
+  return name ? name->substr(0, name->find('\n')) : "";
+}
+
+TcpEnd& Describe(const HeldSocket& held, TcpEnd& end) {
+  end.set_pid(Raw(held.pid));
+  end.set_fd(held.fd);
+  SetAddress(held.socket.Own(), end);
+  end.set_sends_no_more(SendsNoMore(held.socket.State()));
+  for (const auto& option : kKeptOptions) {
+    TcpOption& kept = *end.add_options();
+    kept.set_level(option.level);
+    kept.set_name(option.name);
+    kept.set_value(held.socket.Get(option));
+  }
+  end.set_congestion(held.socket.Congestion());
+  return end;
+}
+
+class Save {
+ public:
+  Save(const HeldSockets& sockets, Manifest& manifest)
+      : sockets_(sockets), manifest_(manifest) {}
+
+  Status All(HostPid root);
+  [[nodiscard]] const std::string& bytes() const { return bytes_; }
+
+ private:
+  void Listener(const HeldSocket& held);
+  Status Connected(std::uint64_t inode, const HeldSocket& held,
+                   const OtherEnd& other);
+  Status OfJob(const HeldSocket& one, const HeldSocket& other);
+  Status Left(const HeldSocket& held, const OtherEnd* other);
+  Status NotAccepted(const HeldSocket& listener);
+  Status Accept(const HeldSocket& listener);
+  void Add(std::string_view unread, TcpEnd& end);
+
+  const HeldSockets& sockets_;
+  Manifest& manifest_;
+  std::string bytes_;
+};
+
+// Listeners come first: with SO_REUSEADDR they do not mind the others.
+Status Save::All(HostPid root) {
+  std::set<std::uint64_t> inodes;
+  for (const auto& [inode, held] : sockets_) {
+    inodes.insert(inode);
+    if (held.socket.State() == TCP_LISTEN) {
+      Listener(held);
+    }
+  }
+  const auto lines = ReadTcp(root);
+  const auto other_ends = FindOtherEnds(lines, inodes);
+  for (const auto& [inode, held] : sockets_) {
+    if (held.socket.State() == TCP_LISTEN) {
+      continue;
+    }
+    held.socket.Set(kReuseAddress, 1);
+    const auto other = other_ends.find(inode);
+    SSI_TRY(other == other_ends.end() ? Left(held, nullptr)
+                                      : Connected(inode, held, other->second));
+  }
+  for (const auto& [inode, queue] : FindQueues(lines, inodes)) {
+    if (queue.of_job > 0 && queue.outside > 0) {
+      return Fail(ErrorCode::kRetry,
+                  "programs outside of the job wait to be accepted by {}, too",
+                  NameOf(sockets_.at(inode).pid));
+    }
+    if (queue.of_job > 0) {
+      SSI_TRY(NotAccepted(sockets_.at(inode)));
+    }
+  }
+  return {};
+}
+
+Status Save::Connected(std::uint64_t inode, const HeldSocket& held,
+                       const OtherEnd& other) {
+  if ((held.socket.Events() & POLLPRI) != 0) {
+    return Fail(ErrorCode::kRetry,
+                "process {} ({}) has urgent data on a connection, which is not "
+                "saved",
+                Raw(held.pid), NameOf(held.pid));
+  }
+  switch (other.kind) {
+    case OtherEnd::Kind::kOfJob:
+      return inode < other.inode ? OfJob(held, sockets_.at(other.inode))
+                                 : Status();  // once
+    case OtherEnd::Kind::kNotAccepted:
+      return {};  // its listener has it
+    case OtherEnd::Kind::kGone:
+    case OtherEnd::Kind::kClient:
+      return Left(held, &other);
+    case OtherEnd::Kind::kOutside:
+      break;
+  }
+  return Fail(ErrorCode::kRetry,
+              "process {} ({}) is connected to {}, which would not come along",
+              Raw(held.pid), NameOf(held.pid), InWords(other.own.peer));
+}
+
+void Save::Listener(const HeldSocket& held) {
+  held.socket.Set(kReuseAddress, 1);
+  TcpListener& listener = *manifest_.add_listeners();
+  listener.set_pid(Raw(held.pid));
+  listener.set_fd(held.fd);
+  SetAddress(held.socket.Own(), listener);
+  listener.set_program(NameOf(held.pid));
+  listener.set_reuses_port(held.socket.Get(kReusePort) != 0);
+}
+
+void Save::Add(std::string_view unread, TcpEnd& end) {
+  end.set_unread(unread.size());
+  bytes_ += unread;
+}
+
+Status Save::OfJob(const HeldSocket& one, const HeldSocket& other) {
+  TcpConnection& saved = *manifest_.add_connections();
+  TcpEnd& first = Describe(one, *saved.mutable_one());
+  TcpEnd& second = Describe(other, *saved.mutable_other());
+  SSI_ASSIGN(std::string to_one,
+             BytesBetween(one.socket, other.socket, second.sends_no_more()));
+  Add(to_one, first);
+  SSI_ASSIGN(std::string to_other,
+             BytesBetween(other.socket, one.socket, first.sends_no_more()));
+  Add(to_other, second);
+  return {};
+}
+
+// Null: both sides have ended it, or there was none.
+Status Save::Left(const HeldSocket& held, const OtherEnd* other) {
+  if (other != nullptr && other->kind == OtherEnd::Kind::kGone) {
+    SSI_TRY(AwaitEnd(held.socket));
+  }
+  const bool reset = (held.socket.Events() & POLLERR) != 0;
+  SSI_ASSIGN(std::string unread, held.socket.Peek());
+  if (other == nullptr && unread.empty() && !reset) {
+    return {};
+  }
+  TcpConnection& saved = *manifest_.add_connections();
+  saved.set_kind(reset ? TcpConnection::RESET : TcpConnection::ENDED);
+  Add(unread, Describe(held, *saved.mutable_one()));
+  TcpAddress peer = held.socket.Own();
+  peer.port = 0;  // whichever, where nobody knows any more
+  SetAddress(other == nullptr ? peer : other->own.peer, *saved.mutable_other());
+  return {};
+}
+
+// Accepts them all, and lets them come again, in the same order: there is no
+// other way to see what they have sent. Also those before one that fails.
+Status Save::NotAccepted(const HeldSocket& listener) {
+  const int first = manifest_.connections_size();
+  const std::size_t bytes = bytes_.size();
+  Status status;
+  while (status && listener.socket.Waiting() > 0) {
+    status = Accept(listener);
+  }
+  std::string_view left = std::string_view(bytes_).substr(bytes);
+  for (int i = first; i < manifest_.connections_size(); ++i) {
+    const TcpConnection& saved = manifest_.connections(i);
+    const Status back =
+        ConnectToListener(saved, left.substr(0, saved.one().unread()), true);
+    status = status ? back : status;
+    left.remove_prefix(saved.one().unread());
+  }
+  return status;
+}
+
+Status Save::Accept(const HeldSocket& listener) {
+  SSI_ASSIGN(TcpSocket accepted, listener.socket.Accept());
+  const TcpAddress from = accepted.Peer();
+  const TcpAddress at = accepted.Own();
+  TcpConnection& saved = *manifest_.add_connections();
+  saved.set_kind(TcpConnection::NOT_ACCEPTED);
+  SetAddress(at, *saved.mutable_other());
+  TcpEnd& client = *saved.mutable_one();
+  const auto of_job = std::ranges::find_if(sockets_, [&](const auto& its) {
+    return its.second.socket.State() != TCP_LISTEN &&
+           its.second.socket.Own() == from && its.second.socket.Peer() == at;
+  });
+  if (of_job == sockets_.end()) {
+    SetAddress(from, client);
+    client.set_sends_no_more(true);
+    if (auto ended = AwaitEnd(accepted); !ended) {
+      manifest_.mutable_connections()->RemoveLast();
+      return ended;
+    }
+    SSI_ASSIGN(std::string unread, accepted.Peek());
+    Add(unread, client);
+    return {};
+  }
+  Describe(of_job->second, client);
+  SSI_ASSIGN(std::string unread, BytesBetween(accepted, of_job->second.socket,
+                                              client.sends_no_more()));
+  Add(unread, client);
+  return {};
+}
+
+}  // namespace
+
+Status SaveConnections(std::span<const HostPid> processes,
+                       const std::string& images, Manifest& manifest) {
+  SSI_ASSIGN(auto sockets, TcpSocketsOf(processes));
+  if (sockets.empty()) {
+    return {};
+  }
+  Save save(sockets, manifest);
+  SSI_TRY(save.All(processes.front()));
+  if (save.bytes().empty()) {
+    return {};
+  }
+  SSI_ASSIGN(UniqueFd file, Open(images + "/" + kTcpBytesName,
+                                 O_WRONLY | O_CREAT | O_TRUNC, 0600));
+  return WriteAll(file.get(), save.bytes().data(), save.bytes().size());
+}
+
+}  // namespace ssi::checkpoint

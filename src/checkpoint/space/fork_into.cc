@@ -1,0 +1,357 @@
+#include "checkpoint/space/fork_into.h"
+
+#include <fcntl.h>
+#include <linux/capability.h>
+#include <linux/sched.h>
+#include <sched.h>
+#include <signal.h>
+#include <sys/prctl.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <filesystem>
+#include <optional>
+
+#include "base/files.h"
+#include "base/unique_fd.h"
+#include "checkpoint/space/making.h"
+
+namespace ssi::checkpoint {
+
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr const char* kLastNumber = "/proc/sys/kernel/ns_last_pid";
+
+// ---- what the new process says to the caller
+// ---------------------------------
+
+enum class Entry : int {
+  kMade,   // the process exists: its pid
+  kReady,  // it begins with `main`
+  kLook,
+  kEnter,
+  kFolder,
+  kMake,
+  kNumbers,
+  kCapabilities,
+};
+constexpr std::array kEntryNames = {
+    "make a process", "begin",          "find its namespaces", "enter it",
+    "working folder", "make a process", "choose a number",     "capabilities"};
+
+// ---- entering
+// ----------------------------------------------------------------
+
+struct Namespace {
+  const char* name;
+  int flag;
+};
+// Each needs what the one before gives; with the last, /proc is the job's.
+constexpr std::array kDoorNames = {
+    Namespace{"user", CLONE_NEWUSER}, Namespace{"pid", CLONE_NEWPID},
+    Namespace{"time", CLONE_NEWTIME}, Namespace{"mnt", CLONE_NEWNS}};
+
+// Those of `init` that are not this process's already: to enter one's own is an
+// error.
+Result<std::vector<std::pair<UniqueFd, int>>> FindDoors(HostPid init) {
+  std::vector<std::pair<UniqueFd, int>> doors;
+  for (const auto& space : kDoorNames) {
+    SSI_ASSIGN(
+        UniqueFd door,
+        Open(fmt::format("/proc/{}/ns/{}", Raw(init), space.name), O_RDONLY));
+    struct stat its {};
+    struct stat ours {};
+    if (::fstat(door.get(), &its) != 0 ||
+        ::stat(fmt::format("/proc/self/ns/{}", space.name).c_str(), &ours) !=
+            0) {
+      return FailErrno(errno, "/proc/self/ns/{}", space.name);
+    }
+    if (its.st_ino != ours.st_ino || its.st_dev != ours.st_dev) {
+      doors.emplace_back(std::move(door), space.flag);
+    }
+  }
+  return doors;
+}
+
+// kReady, if there is no error.
+Report<Entry> Enter(HostPid init) {
+  auto doors = FindDoors(init);
+  if (!doors) {
+    return {Entry::kLook, doors.error().sys_errno};
+  }
+  std::error_code unknown;
+  const fs::path folder = fs::current_path(unknown);
+  bool moved = false;
+  for (const auto& [door, flag] : *doors) {
+    if (::setns(door.get(), flag) != 0) {
+      return {Entry::kEnter, errno};
+    }
+    moved = moved || flag == CLONE_NEWNS;
+  }
+  // With the mounts come their root and no folder.
+  if (moved && !unknown && ::chdir(folder.c_str()) != 0) {
+    return {Entry::kFolder, errno};
+  }
+  return {Entry::kReady};
+}
+
+// ---- numbers
+// -----------------------------------------------------------------
+
+// Of all threads that /proc shows.
+std::vector<pid_t> NumbersInUse() {
+  std::vector<pid_t> numbers;
+  std::error_code failed;
+  for (fs::directory_iterator at("/proc", failed), end; !failed && at != end;
+       at.increment(failed)) {
+    if (!ParseNumber<pid_t>(at->path().filename().string())) {
+      continue;
+    }
+    std::error_code gone;
+    for (fs::directory_iterator thread(at->path() / "task", gone);
+         !gone && thread != end; thread.increment(gone)) {
+      if (auto number =
+              ParseNumber<pid_t>(thread->path().filename().string())) {
+        numbers.push_back(*number);
+      }
+    }
+  }
+  return numbers;
+}
+
+pid_t ChooseNumber(const std::vector<pid_t>& taken) {
+  std::vector<pid_t> all = NumbersInUse();
+  all.insert(all.end(), taken.begin(), taken.end());
+  auto text = ReadFile("/proc/sys/kernel/pid_max").value_or("");
+  constexpr pid_t kUsualLimit = 32768;
+  return NumberApart(std::move(all),
+                     ParseNumber<pid_t>(text.substr(0, text.find('\n')))
+                         .value_or(kUsualLimit));
+}
+
+// The numbers of a namespace, which go on where they were when this one goes.
+class OtherNumbers {
+ public:
+  // Those to come follow that of this process.
+  Status Begin() {
+    SSI_ASSIGN(before_, ReadFile(kLastNumber));
+    return WriteProcFile(kLastNumber, std::to_string(::getpid()));
+  }
+  ~OtherNumbers() {
+    if (!before_.empty()) {
+      (void)WriteProcFile(kLastNumber, before_);
+    }
+  }
+  OtherNumbers() = default;
+  OtherNumbers(const OtherNumbers&) = delete;
+  OtherNumbers& operator=(const OtherNumbers&) = delete;
+  OtherNumbers(OtherNumbers&&) = delete;
+  OtherNumbers& operator=(OtherNumbers&&) = delete;
+
+ private:
+  std::string before_;
+};
+
+// ---- capabilities
+// ------------------------------------------------------------
+
+// With these criu takes itself for more than it is in the space of an ordinary
+// user: it wants to be user 0, raises limits and changes the machine's network.
+bool IsForCriu(int capability) {
+  switch (capability) {
+    case CAP_SETUID:
+    case CAP_SETGID:
+      return ::geteuid() == 0;
+    case CAP_SYS_RESOURCE:
+    case CAP_NET_ADMIN:
+      return false;
+    default:
+      return true;
+  }
+}
+
+// What is executed by a user who is not root has the ambient capabilities
+// alone; by root, all of the bounding set.
+int HandOnCapabilities() {
+  __user_cap_header_struct header{_LINUX_CAPABILITY_VERSION_3, 0};
+  std::array<__user_cap_data_struct, 2> data{};
+  if (::syscall(SYS_capget, &header, data.data()) != 0) {
+    return errno;
+  }
+  data[0].inheritable = data[0].permitted;
+  data[1].inheritable = data[1].permitted;
+  if (::syscall(SYS_capset, &header, data.data()) != 0) {
+    return errno;
+  }
+  for (int capability = 0; ::prctl(PR_CAPBSET_READ, capability, 0, 0, 0) >= 0;
+       ++capability) {
+    int changed =
+        IsForCriu(capability)
+            ? ::prctl(PR_CAP_AMBIENT, PR_CAP_AMBIENT_RAISE, capability, 0, 0)
+            : ::prctl(PR_CAPBSET_DROP, capability, 0, 0, 0);
+    // One that the caller's own bounding set lacks cannot be had.
+    if (changed != 0 && errno != EPERM) {
+      return errno;
+    }
+  }
+  return 0;
+}
+
+// ---- the two processes
+// -------------------------------------------------------
+
+// Apart, `main` runs in a child of this process, which sets the numbers back
+// when that has ended.
+[[noreturn]] void RunInside(Numbers numbers, const std::function<int()>& main,
+                            UniqueFd pipe) {
+  std::optional<OtherNumbers> others;
+  if (numbers == Numbers::kApart) {
+    others.emplace();
+    if (auto begun = others->Begin(); !begun) {
+      GiveUp(pipe, Entry::kNumbers, begun.error().sys_errno);
+    }
+    if (int err = HandOnCapabilities(); err != 0) {
+      GiveUp(pipe, Entry::kCapabilities, err);
+    }
+  }
+  (void)Tell(pipe, Report<Entry>{Entry::kReady});
+  pipe.Reset();
+  if (!others) {
+    ::_exit(main());
+  }
+  pid_t child = ::fork();
+  if (child == 0) {
+    sigset_t none;
+    sigemptyset(&none);
+    ::sigprocmask(SIG_SETMASK, &none, nullptr);
+    ::prctl(PR_SET_PDEATHSIG, SIGKILL);
+    ::_exit(main());
+  }
+  // Who listens at the other end of one shall see when the caller has ended.
+  ::close_range(0, ~0U, 0);
+  int status = child < 0 ? -1 : Reap(child);
+  others.reset();
+  // Shells tell of a signal in the same way.
+  ::_exit(WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status));
+}
+
+// fork(2) with a parent and a number of our choice. The C library keeps the
+// number of its thread where the kernel has been told to clear it at the end.
+pid_t ForkForParent(pid_t number) {
+  std::uint64_t library_tid = 0;
+  if (::prctl(PR_GET_TID_ADDRESS, &library_tid) != 0) {
+    return -1;
+  }
+  clone_args args{};
+  args.flags = CLONE_PARENT | CLONE_CHILD_SETTID | CLONE_CHILD_CLEARTID;
+  args.child_tid = library_tid;
+  args.set_tid = number > 0 ? reinterpret_cast<std::uint64_t>(&number) : 0;
+  args.set_tid_size = number > 0 ? 1 : 0;
+  return static_cast<pid_t>(::syscall(SYS_clone3, &args, sizeof args));
+}
+
+// A process enters a pid namespace only by being born there: this one enters,
+// and leaves the caller a child that was.
+[[noreturn]] void GoBetween(HostPid init, Numbers numbers,
+                            const std::function<int()>& main,
+                            const std::vector<pid_t>& taken, UniqueFd pipe) {
+  if (auto entered = Enter(init); entered.step != Entry::kReady) {
+    GiveUp(pipe, entered.step, entered.err);
+  }
+  pid_t child =
+      ForkForParent(numbers == Numbers::kApart ? ChooseNumber(taken) : 0);
+  if (child == 0) {
+    RunInside(numbers, main, std::move(pipe));
+  }
+  (void)Tell(pipe, child < 0 ? Report<Entry>{Entry::kMake, errno}
+                             : Report<Entry>{Entry::kMade, 0, child});
+  ::_exit(0);
+}
+
+}  // namespace
+
+pid_t NumberApart(std::vector<pid_t> taken, pid_t limit) {
+  constexpr pid_t kFirst =
+      300;  // where the kernel begins again after the limit
+  std::erase_if(taken, [limit](pid_t number) {
+    return number < kFirst || number > limit;
+  });
+  taken.push_back(kFirst);
+  taken.push_back(limit);
+  std::sort(taken.begin(), taken.end());
+  pid_t begin = kFirst;
+  pid_t room = 0;
+  for (std::size_t i = 1; i < taken.size(); ++i) {
+    if (taken[i] - taken[i - 1] > room) {
+      begin = taken[i - 1];
+      room = taken[i] - begin;
+    }
+  }
+  return begin + room / 2;
+}
+
+Result<HostPid> ForkInto(HostPid init, Numbers numbers,
+                         const std::function<int()>& main,
+                         const std::vector<pid_t>& taken) {
+  SSI_ASSIGN(Pipe pipe, MakePipe());
+  pid_t between = ::fork();
+  if (between < 0) {
+    return FailErrno(errno, "fork");
+  }
+  if (between == 0) {
+    pipe.out.Reset();
+    GoBetween(init, numbers, main, taken, std::move(pipe.in));
+  }
+  pipe.in.Reset();
+  pid_t made = -1;
+  std::optional<Report<Entry>> failed;
+  bool ready = false;
+  // The two write in any order.
+  for (Report<Entry> report; ReadAll(pipe.out.get(), &report, sizeof report);) {
+    if (report.step == Entry::kMade) {
+      made = report.pid;
+    } else if (report.step == Entry::kReady) {
+      ready = true;
+    } else {
+      failed = report;
+    }
+  }
+  Reap(between);
+  if (made > 0 && ready) {
+    return HostPid{made};
+  }
+  if (made > 0) {
+    Reap(made);
+  }
+  if (!failed) {
+    return Fail(ErrorCode::kGone, "the job's space has ended");
+  }
+  return FailErrno(failed->err, "the job's space: {}",
+                   kEntryNames.at(static_cast<std::size_t>(failed->step)));
+}
+
+Result<HomePid> NumberInside(HostPid pid) {
+  SSI_ASSIGN(std::string status,
+             ReadFile(fmt::format("/proc/{}/status", Raw(pid))));
+  auto at = status.find("\nNSpid:");
+  if (at == std::string::npos) {
+    return Fail(ErrorCode::kUnsupported, "/proc has no NSpid");
+  }
+  // One for each namespace, the innermost last.
+  auto end = status.find('\n', at + 1);
+  auto last = status.rfind('\t', end) + 1;
+  auto number =
+      ParseNumber<pid_t>(std::string_view(status).substr(last, end - last));
+  if (!number) {
+    return Fail(ErrorCode::kUnsupported, "NSpid of process {}", Raw(pid));
+  }
+  return HomePid{*number};
+}
+
+}  // namespace ssi::checkpoint

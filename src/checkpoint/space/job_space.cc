@@ -1,0 +1,280 @@
+#include "checkpoint/space/job_space.h"
+
+#include <fcntl.h>
+#include <linux/sched.h>
+#include <sched.h>
+#include <signal.h>
+#include <sys/mount.h>
+#include <sys/prctl.h>
+#include <sys/syscall.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <array>
+#include <cerrno>
+#include <sstream>
+#include <utility>
+
+#include "base/files.h"
+#include "checkpoint/space/making.h"
+
+extern "C" {
+// job_init_blob.S
+extern const std::byte ssi_job_init[];      // NOLINT: assembler names
+extern const std::byte ssi_job_init_end[];  // NOLINT
+}
+
+#ifndef MFD_EXEC
+#define MFD_EXEC 0x0010U  // NOLINT: the kernel's name (Linux 6.3)
+#endif
+
+namespace ssi::checkpoint {
+
+namespace {
+
+// What the maker and the new init tell the caller: done, or why not.
+enum class Making : int {
+  kNamespaces,  // the caller maps the users then
+  kInit,        // it exists: `pid`
+  kClocks,
+  kMounts,
+  kProc,
+  kExecute,
+};
+constexpr std::array kMakingNames = {
+    "make namespaces", "make its first process",  "set its clocks",
+    "have mounts",     "have a /proc of its own", "start its init"};
+
+// ---- in the new processes
+// ----------------------------------------------------
+
+struct Plan {
+  std::optional<ClockTimes> clocks;
+  std::string terminal;
+  UniqueFd program;  // of init
+  Pipe reports;
+  Pipe mapped;  // a byte once the caller has mapped the users, or its end
+};
+
+// criu makes the job's own terminals again with their numbers, which others may
+// have outside, and with their owner, who must be one that the job knows. Where
+// the kernel does not allow this, a job that has some cannot be restarted.
+void MountTerminals(const std::string& given) {
+  if (!given.empty()) {
+    // ttyname(3) looks through /dev, too.
+    (void)::mount(given.c_str(), "/dev/console", nullptr, MS_BIND, nullptr);
+  }
+  if (::mount("devpts", "/dev/pts", "devpts", MS_NOSUID | MS_NOEXEC,
+              "newinstance,ptmxmode=0666,mode=0600") == 0) {
+    (void)::mount("/dev/pts/ptmx", "/dev/ptmx", nullptr, MS_BIND, nullptr);
+  }
+}
+
+[[noreturn]] void BecomeInit(const Plan& plan) {
+  const UniqueFd& pipe = plan.reports.in;
+  ::prctl(PR_SET_PDEATHSIG, SIGKILL);
+  ::setsid();
+  if (::mount("proc", "/proc", "proc", MS_NOSUID | MS_NODEV | MS_NOEXEC,
+              nullptr) != 0) {
+    GiveUp(pipe, Making::kProc, errno);
+  }
+  MountTerminals(plan.terminal);
+  if (!Tell(pipe, Report<Making>{Making::kProc})) {
+    ::_exit(1);  // the caller had died before its death would be told
+  }
+  (void)::signal(SIGCHLD, SIG_IGN);
+  // No folder or file is busy because of it.
+  (void)::chdir("/");
+  ::close_range(0, ~0U, CLOSE_RANGE_CLOEXEC);
+  const char* const arguments[] = {"ssi-space", nullptr};
+  const char* const environment[] = {nullptr};
+  ::syscall(SYS_execveat, plan.program.get(), "", arguments, environment,
+            AT_EMPTY_PATH);
+  GiveUp(pipe, Making::kExecute, errno);
+}
+
+Status SetClocks(const ClockTimes& wanted) {
+  constexpr const char* kOffsets = "/proc/self/timens_offsets";
+  SSI_ASSIGN(std::string inherited, ReadFile(kOffsets));
+  SSI_ASSIGN(std::string offsets,
+             OffsetsFor(wanted, ClockTimes::Now(), inherited));
+  return WriteProcFile(kOffsets, offsets);
+}
+
+// Makes the namespaces and leaves the caller an init in them. A time and a pid
+// namespace are for the children of who makes them.
+[[noreturn]] void MakeSpace(const Plan& plan) {
+  const UniqueFd& pipe = plan.reports.in;
+  if (::unshare(CLONE_NEWUSER | CLONE_NEWNS | CLONE_NEWPID | CLONE_NEWTIME) !=
+      0) {
+    GiveUp(pipe, Making::kNamespaces, errno);
+  }
+  (void)Tell(pipe, Report<Making>{Making::kNamespaces});
+  char byte = 0;
+  if (::read(plan.mapped.out.get(), &byte, 1) != 1) {
+    ::_exit(1);
+  }
+  // What is mounted outside later is seen inside, not the other way round.
+  if (::mount("none", "/", nullptr, MS_REC | MS_SLAVE, nullptr) != 0) {
+    GiveUp(pipe, Making::kMounts, errno);
+  }
+  if (plan.clocks) {
+    if (auto set = SetClocks(*plan.clocks); !set) {
+      GiveUp(pipe, Making::kClocks, set.error().sys_errno);
+    }
+  }
+  clone_args args{};
+  args.flags = CLONE_PARENT;
+  long init = ::syscall(SYS_clone3, &args, sizeof args);
+  if (init == 0) {
+    BecomeInit(plan);
+  }
+  (void)Tell(pipe, Report<Making>{Making::kInit, init < 0 ? errno : 0,
+                                  static_cast<pid_t>(init)});
+  ::_exit(0);
+}
+
+// ---- in the caller
+// -----------------------------------------------------------
+
+Result<UniqueFd> InitProgram() {
+  auto made = MakeMemFd("ssi-space", MFD_EXEC);
+  if (!made && made.error().sys_errno == EINVAL) {
+    made = MakeMemFd("ssi-space");  // before 6.3 all are executable
+  }
+  if (made) {
+    SSI_TRY(
+        WriteAll(made->get(), static_cast<const std::byte*>(ssi_job_init),
+                 static_cast<std::size_t>(ssi_job_init_end - ssi_job_init)));
+  }
+  return made;
+}
+
+// The lines of /proc/self/uid_map (user_namespaces(7)), each number as itself.
+std::string WithoutChange(const std::string& map) {
+  std::istringstream numbers(map);
+  std::string lines;
+  std::uint64_t inside = 0;
+  std::uint64_t outside = 0;
+  std::uint64_t count = 0;
+  while (numbers >> inside >> outside >> count) {
+    lines += fmt::format("{0} {0} {1}\n", inside, count);
+  }
+  return lines;
+}
+
+// Root keeps all users and groups, where it may: it works with the files of
+// others. Who is not root can have his own number alone.
+Status MapUsers(pid_t maker) {
+  const std::string proc = fmt::format("/proc/{}/", maker);
+  if (::geteuid() == 0) {
+    SSI_ASSIGN(std::string users, ReadFile("/proc/self/uid_map"));
+    SSI_ASSIGN(std::string groups, ReadFile("/proc/self/gid_map"));
+    if (WriteProcFile(proc + "gid_map", WithoutChange(groups)) &&
+        WriteProcFile(proc + "uid_map", WithoutChange(users))) {
+      return {};
+    }
+  }
+  SSI_TRY(WriteProcFile(proc + "setgroups", "deny"));
+  SSI_TRY(
+      WriteProcFile(proc + "gid_map", fmt::format("{0} {0} 1", ::getegid())));
+  return WriteProcFile(proc + "uid_map", fmt::format("{0} {0} 1", ::geteuid()));
+}
+
+// Serves the maker until all pipes have closed: with init's exec, or its end.
+Result<HostPid> Attend(pid_t maker, Pipe reports, Pipe mapped) {
+  reports.in.Reset();
+  mapped.out.Reset();
+  pid_t init = -1;
+  Status status;
+  for (Report<Making> report;
+       ReadAll(reports.out.get(), &report, sizeof report);) {
+    if (report.err != 0) {
+      status =
+          FailErrno(report.err,
+                    "this machine does not let the job {} (`ssictl check` "
+                    "tells more)",
+                    kMakingNames.at(static_cast<std::size_t>(report.step)));
+    } else if (report.step == Making::kInit) {
+      init = report.pid;
+    } else if (report.step == Making::kNamespaces) {
+      status = MapUsers(maker);
+      char byte = 0;
+      if (status) {
+        status = WriteAll(mapped.in.get(), &byte, 1);
+      }
+      mapped.in.Reset();
+    }
+  }
+  Reap(maker);
+  if (status && init > 0) {
+    return HostPid{init};
+  }
+  if (init > 0) {
+    Reap(init);
+  }
+  SSI_TRY(status);
+  return Fail(ErrorCode::kGone, "what makes the job's space was killed");
+}
+
+void Await(const UniqueFd& process) {
+  siginfo_t unused{};
+  while (::waitid(P_PIDFD, static_cast<id_t>(process.get()), &unused,
+                  WEXITED) != 0 &&
+         errno == EINTR) {
+  }
+}
+
+}  // namespace
+
+Result<JobSpace> JobSpace::Make(std::optional<ClockTimes> clocks,
+                                const Terminal* terminal) {
+  Plan plan;
+  plan.clocks = clocks;
+  std::array<char, 64> name{};
+  if (terminal != nullptr &&
+      ::ttyname_r(terminal->slave().get(), name.data(), name.size()) == 0) {
+    plan.terminal = name.data();
+  }
+  SSI_ASSIGN(plan.program, InitProgram());
+  SSI_ASSIGN(plan.reports, MakePipe());
+  SSI_ASSIGN(plan.mapped, MakePipe());
+  pid_t maker = ::fork();
+  if (maker < 0) {
+    return FailErrno(errno, "fork");
+  }
+  if (maker == 0) {
+    plan.reports.out.Reset();
+    plan.mapped.in.Reset();
+    MakeSpace(plan);
+  }
+  SSI_ASSIGN(HostPid init,
+             Attend(maker, std::move(plan.reports), std::move(plan.mapped)));
+  SSI_ASSIGN(UniqueFd init_fd, PidFdOpen(Raw(init)));
+  return JobSpace(init, std::move(init_fd));
+}
+
+Result<HostPid> JobSpace::Fork(Numbers numbers,
+                               const std::function<int()>& main,
+                               const std::vector<pid_t>& taken) {
+  SSI_ASSIGN(HostPid pid, ForkInto(init_, numbers, main, taken));
+  SSI_ASSIGN(UniqueFd pid_fd, PidFdOpen(Raw(pid)));
+  children_.push_back(std::move(pid_fd));
+  return pid;
+}
+
+// The kernel lets init go only when all that was inside has been reaped.
+void JobSpace::End() {
+  if (!init_fd_.valid()) {
+    return;
+  }
+  ::kill(Raw(init_), SIGKILL);
+  for (const auto& child : children_) {
+    Await(child);
+  }
+  children_.clear();
+  Await(init_fd_);
+  init_fd_.Reset();
+}
+
+}  // namespace ssi::checkpoint

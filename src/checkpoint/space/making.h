@@ -1,0 +1,48 @@
+// What those share who make processes step by step: pipes, and the reports that
+// come through them.
+#ifndef SSI_CHECKPOINT_SPACE_MAKING_H_
+#define SSI_CHECKPOINT_SPACE_MAKING_H_
+
+#include <fcntl.h>
+#include <sys/types.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <cerrno>
+
+#include "base/result.h"
+#include "base/unique_fd.h"
+
+namespace ssi::checkpoint {
+
+// That a step of the enum `Step` is done, or why not.
+template <typename Step>
+struct Report {
+  Step step{};
+  int err = 0;
+  pid_t pid = -1;  // of a process that was made
+};
+
+// Whether somebody is there to read it.
+template <typename Step>
+bool Tell(const UniqueFd& pipe, const Report<Step>& report) {
+  return ::write(pipe.get(), &report, sizeof report) == sizeof report;
+}
+
+template <typename Step>
+[[noreturn]] void GiveUp(const UniqueFd& pipe, Step step, int err) {
+  (void)Tell(pipe, Report<Step>{step, err});
+  ::_exit(1);
+}
+
+// Waits for a child of this process; its wait status.
+inline int Reap(pid_t pid) {
+  int status = 0;
+  while (::waitpid(pid, &status, 0) < 0 && errno == EINTR) {
+  }
+  return status;
+}
+
+}  // namespace ssi::checkpoint
+
+#endif  // SSI_CHECKPOINT_SPACE_MAKING_H_

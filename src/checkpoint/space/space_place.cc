@@ -1,0 +1,105 @@
+#include "checkpoint/space/space_place.h"
+
+#include <fcntl.h>
+#include <signal.h>
+#include <sys/mount.h>
+#include <sys/prctl.h>
+#include <sys/socket.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <array>
+#include <cerrno>
+#include <functional>
+#include <map>
+#include <utility>
+
+#include "checkpoint/processes/adopted_strays.h"
+#include "checkpoint/processes/hidden_ends.h"
+#include "checkpoint/space/fork_into.h"
+
+namespace ssi::checkpoint {
+
+namespace {
+
+// Runs to the end: the numbers that criu and its helpers use are taken for that
+// long.
+int RunCriu(const std::string& program, HostPid guardian,
+            const std::map<HostPid, int>& ends, int socket,
+            std::span<const int> inherited) {
+  auto strays = AdoptedStrays::Show(guardian, ends);
+  if (!strays) {
+    return 1;
+  }
+  pid_t child = ::fork();
+  if (child == 0) {
+    ::setsid();  // the terminal's signals are the job's
+    // Else the job would adopt it.
+    ::prctl(PR_SET_PDEATHSIG, SIGKILL);
+    for (int fd : inherited) {
+      ::fcntl(fd, F_SETFD, 0);
+    }
+    ::fcntl(socket, F_SETFD, 0);
+    ::execl(program.c_str(), "criu", "swrk", std::to_string(socket).c_str(),
+            nullptr);
+    ::_exit(127);
+  }
+  ::close(socket);  // so that its end is seen
+  int status = 0;
+  while (::waitpid(child, &status, 0) < 0 && errno == EINTR) {
+  }
+  return WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
+}
+
+}  // namespace
+
+SpacePlace::~SpacePlace() {
+  WaitForCriu();
+}
+
+void SpacePlace::WaitForCriu() {
+  if (auto criu = std::exchange(running_, std::nullopt)) {
+    while (::waitpid(Raw(*criu), nullptr, 0) < 0 && errno == EINTR) {
+    }
+  }
+}
+
+Result<UniqueFd> SpacePlace::StartCriu(std::span<const int> inherited,
+                                       const std::vector<pid_t>& taken) {
+  WaitForCriu();
+  std::array<int, 2> pair{};
+  if (::socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, pair.data()) !=
+      0) {
+    return FailErrno(errno, "socketpair");
+  }
+  UniqueFd ours(pair[0]);
+  UniqueFd theirs(pair[1]);
+  const HostPid guardian{::getpid()};
+  // Not in that process: only one can ask a parent at a time.
+  SSI_ASSIGN(const auto ends, HiddenEndsOf(guardian));
+  auto run = [&] {
+    ours.Reset();
+    return RunCriu(criu_, guardian, ends, theirs.Release(), inherited);
+  };
+  SSI_ASSIGN(running_, ForkInto(kInit, Numbers::kApart, run, taken));
+  return ours;
+}
+
+Status SpacePlace::Show(const std::string& contents, const std::string& path) {
+  SSI_ASSIGN(HostPid child, ForkInto(kInit, Numbers::kApart, [&] {
+               return ::mount(contents.c_str(), path.c_str(), nullptr, MS_BIND,
+                              nullptr) == 0
+                          ? 0
+                          : errno;
+             }));
+  int status = 0;
+  while (::waitpid(Raw(child), &status, 0) < 0 && errno == EINTR) {
+  }
+  if (status != 0) {
+    return FailErrno(WIFEXITED(status) ? WEXITSTATUS(status) : EINTR,
+                     "show {} as {}", contents, path);
+  }
+  return {};
+}
+
+}  // namespace ssi::checkpoint

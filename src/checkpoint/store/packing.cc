@@ -1,0 +1,183 @@
+#include "checkpoint/store/packing.h"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+#include <zstd.h>
+
+#include <array>
+#include <cerrno>
+#include <memory>
+#include <span>
+#include <vector>
+
+#include "base/unique_fd.h"
+#include "checkpoint/files/copy_file.h"
+#include "checkpoint/store/compressor.h"
+#include "checkpoint/store/draft.h"
+#include "fs/file_hash.h"
+
+namespace ssi::checkpoint {
+
+namespace {
+
+using Decompressor = std::unique_ptr<ZSTD_DCtx, decltype(&ZSTD_freeDCtx)>;
+
+// At most as much as `buffer` holds; 0 at the end of the file.
+Result<std::size_t> ReadSome(int fd, std::span<char> buffer) {
+  for (;;) {
+    ssize_t n = ::read(fd, buffer.data(), buffer.size());
+    if (n >= 0) {
+      return static_cast<std::size_t>(n);
+    }
+    if (errno != EINTR) {
+      return FailErrno(errno, "read");
+    }
+  }
+}
+
+Status Compress(int from, int to, std::uint64_t size) {
+  Compressor compressor(to, size);
+  std::vector<char> in(ZSTD_CStreamInSize());
+  for (;;) {
+    SSI_ASSIGN(std::size_t read, ReadSome(from, in));
+    if (read == 0) {
+      return compressor.Finish();
+    }
+    SSI_TRY(compressor.Add(std::as_bytes(std::span(in).first(read))));
+  }
+}
+
+Status Decompress(int from, int to) {
+  Decompressor context(ZSTD_createDCtx(), &ZSTD_freeDCtx);
+  std::vector<char> in(ZSTD_DStreamInSize());
+  std::vector<char> out(ZSTD_DStreamOutSize());
+  std::size_t left = 0;  // 0: a whole frame has been read
+  for (;;) {
+    SSI_ASSIGN(std::size_t size, ReadSome(from, in));
+    if (size == 0) {
+      break;
+    }
+    ZSTD_inBuffer input{in.data(), size, 0};
+    // The last byte of a frame is taken once all of it has come out.
+    while (input.pos < input.size) {
+      ZSTD_outBuffer output{out.data(), out.size(), 0};
+      left = ZSTD_decompressStream(context.get(), &output, &input);
+      if (ZSTD_isError(left) != 0) {
+        return Fail(ErrorCode::kInvalid, "unpack: {}", ZSTD_getErrorName(left));
+      }
+      SSI_TRY(WriteAll(to, out.data(), output.pos));
+    }
+  }
+  return left == 0 ? Status()
+                   : Fail(ErrorCode::kInvalid, "the file ends too early");
+}
+
+Status Sync(int fd) {
+  if (::fsync(fd) != 0) {
+    return FailErrno(errno, "write to the disk");
+  }
+  return {};
+}
+
+// Of a file that is to stay as it is from now on.
+Result<std::string> HashOfAll(int fd) {
+  SSI_ASSIGN(FileIdentity identity, IdentifyFile(fd));
+  return Sha256OfFile(fd, identity.size);
+}
+
+Result<std::string> PackTo(int from, std::uint64_t size,
+                           const std::string& packed) {
+  SSI_ASSIGN(UniqueFd to, Open(packed, O_RDWR | O_CREAT | O_EXCL, 0600));
+  SSI_TRY(Compress(from, to.get(), size));
+  SSI_TRY(Sync(to.get()));
+  return HashOfAll(to.get());
+}
+
+// Of a packed file, where its size is told: ZSTD_FRAMEHEADERSIZE_MAX, which the
+// library's header has for static linking only.
+constexpr std::size_t kMostOfHead = 18;
+
+// Nobody but criu and us names files there.
+bool IsPackedImage(const std::string& path) {
+  return path.starts_with(fmt::format("{}/", kImagesName)) &&
+         path.ends_with(kPackedEnd);
+}
+
+Result<StoredFile> TakePacked(const std::string& folder,
+                              const std::string& path) {
+  StoredFile file;
+  file.set_path(path.substr(0, path.size() - kPackedEnd.size()));
+  file.set_packing(StoredFile::ZSTD);
+  SSI_ASSIGN(UniqueFd fd, Open(folder + "/" + path, O_RDONLY | O_NOFOLLOW));
+  std::array<char, kMostOfHead> head{};
+  SSI_ASSIGN(std::size_t read, ReadSome(fd.get(), head));
+  file.set_size(ZSTD_getFrameContentSize(head.data(), read));
+  SSI_TRY(Sync(fd.get()));
+  SSI_ASSIGN(*file.mutable_sha256(), HashOfAll(fd.get()));
+  return file;
+}
+
+}  // namespace
+
+std::string NameOf(const StoredFile& file) {
+  return file.packing() == StoredFile::ZSTD
+             ? fmt::format("{}{}", file.path(), kPackedEnd)
+             : file.path();
+}
+
+Result<StoredFile> Pack(const std::string& folder, const std::string& path,
+                        StoredFile::Packing packing) {
+  if (IsPackedImage(path)) {
+    return TakePacked(folder, path);
+  }
+  StoredFile file;
+  file.set_path(path);
+  file.set_packing(packing);
+  std::string whole = folder + "/" + path;
+  SSI_ASSIGN(UniqueFd from, Open(whole, O_RDONLY | O_NOFOLLOW));
+  SSI_ASSIGN(FileIdentity identity, IdentifyFile(from.get()));
+  file.set_size(identity.size);
+  if (packing == StoredFile::PLAIN) {
+    SSI_TRY(Sync(from.get()));
+    SSI_ASSIGN(*file.mutable_sha256(), HashOfAll(from.get()));
+    return file;
+  }
+  auto hash = PackTo(from.get(), identity.size, folder + "/" + NameOf(file));
+  if (!hash) {
+    return std::unexpected(hash.error().WithContext(path));
+  }
+  file.set_sha256(*hash);
+  if (::unlink(whole.c_str()) != 0) {
+    return FailErrno(errno, "remove {}", whole);
+  }
+  return file;
+}
+
+Status Check(const std::string& folder, const StoredFile& file) {
+  std::string name = folder + "/" + NameOf(file);
+  auto fd = Open(name, O_RDONLY | O_NOFOLLOW);
+  if (!fd) {
+    return std::unexpected(fd.error());
+  }
+  SSI_ASSIGN(std::string hash, HashOfAll(fd->get()));
+  return hash == file.sha256()
+             ? Status()
+             : Fail(ErrorCode::kInvalid, "{} is damaged", name);
+}
+
+Status Unpack(const std::string& folder, const StoredFile& file,
+              const std::string& to) {
+  SSI_TRY(Check(folder, file));
+  std::string name = folder + "/" + NameOf(file);
+  if (file.packing() == StoredFile::PLAIN) {
+    SSI_TRY(CopyFile(name, to));
+    return {};
+  }
+  SSI_ASSIGN(UniqueFd from, Open(name, O_RDONLY | O_NOFOLLOW));
+  SSI_ASSIGN(UniqueFd out, Open(to, O_WRONLY | O_CREAT | O_EXCL, 0600));
+  auto done = Decompress(from.get(), out.get());
+  return done ? done : std::unexpected(done.error().WithContext(name));
+}
+
+}  // namespace ssi::checkpoint

@@ -1,0 +1,109 @@
+#include "checkpoint/store/running_copy.h"
+
+#include <fcntl.h>
+#include <signal.h>
+#include <sys/file.h>
+#include <unistd.h>
+
+#include <array>
+#include <cerrno>
+#include <chrono>
+#include <thread>
+
+#include <fmt/chrono.h>
+
+#include "base/files.h"
+#include "base/no_locks.h"
+#include "base/shell_word.h"
+
+namespace ssi::checkpoint {
+
+namespace {
+
+std::optional<Runner> ReadRunner(int fd) {
+  std::array<char, 512> text{};
+  ssize_t n = ::pread(fd, text.data(), text.size(), 0);
+  return n <= 0 ? std::nullopt
+                : ParseRunner({text.data(), static_cast<std::size_t>(n)});
+}
+
+std::string Describe(const std::optional<Runner>& runner) {
+  return runner
+             ? fmt::format("on {} as process {}, since {:%F %T}", runner->node,
+                           runner->pid, fmt::localtime(runner->started_at))
+             : "elsewhere";
+}
+
+// A job that was killed just now has it until all of it is gone.
+constexpr std::chrono::seconds kEndsIn{3};
+
+// flock(2), with its errno.
+bool LockSoon(int fd) {
+  constexpr std::chrono::milliseconds kBetweenTries{20};
+  const auto end = std::chrono::steady_clock::now() + kEndsIn;
+  for (;;) {
+    if (::flock(fd, LOCK_EX | LOCK_NB) == 0) {
+      return true;
+    }
+    if (errno != EWOULDBLOCK || std::chrono::steady_clock::now() > end) {
+      return false;
+    }
+    std::this_thread::sleep_for(kBetweenTries);
+  }
+}
+
+}  // namespace
+
+std::optional<Runner> ParseRunner(std::string_view text) {
+  auto first = text.find(' ');
+  auto last = text.rfind(' ');
+  if (first == std::string_view::npos || first == last ||
+      !text.ends_with('\n')) {
+    return std::nullopt;
+  }
+  auto pid =
+      ParseNumber<std::int32_t>(text.substr(first + 1, last - first - 1));
+  text.remove_suffix(1);
+  auto started_at = ParseNumber<std::int64_t>(text.substr(last + 1));
+  if (!pid || !started_at) {
+    return std::nullopt;
+  }
+  return Runner{std::string(text.substr(0, first)), *pid, *started_at};
+}
+
+Result<RunningCopy> RunningCopy::Lock(const std::string& folder,
+                                      const Runner& runner) {
+  std::string path = folder + "/lock";
+  SSI_ASSIGN(UniqueFd file, Open(path, O_RDWR | O_CREAT, 0600));
+  const bool is_locked = LockSoon(file.get());
+  if (!is_locked && !MeansNoLocks(errno)) {
+    if (errno != EWOULDBLOCK) {
+      return FailErrno(errno, "lock {}", path);
+    }
+    return Fail(ErrorCode::kDenied, "the job of {} runs already, {}", folder,
+                Describe(ReadRunner(file.get())));
+  }
+  auto before = ReadRunner(file.get());
+  if (!is_locked && before && before->node == runner.node && before->pid > 0 &&
+      before->pid != runner.pid && ::kill(before->pid, 0) == 0) {
+    return Fail(ErrorCode::kDenied,
+                "the job of {} runs already, {}; if that process is another "
+                "program by now: `rm {}`",
+                folder, Describe(before), ShellWord(path));
+  }
+  std::string text =
+      fmt::format("{} {} {}\n", runner.node, runner.pid, runner.started_at);
+  if (::ftruncate(file.get(), 0) != 0) {
+    return FailErrno(errno, "write {}", path);
+  }
+  SSI_TRY(WriteAll(file.get(), text.data(), text.size()));
+  return RunningCopy(std::move(file), std::move(before), is_locked);
+}
+
+RunningCopy::~RunningCopy() {
+  if (file_.valid()) {
+    (void)!::ftruncate(file_.get(), 0);
+  }
+}
+
+}  // namespace ssi::checkpoint

@@ -1,0 +1,90 @@
+#include "checkpoint/store/scratch_folder.h"
+
+#include <fcntl.h>
+#include <stdlib.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <filesystem>
+
+#include "base/no_locks.h"
+#include "base/paths.h"
+#include "checkpoint/store/folders.h"
+
+namespace ssi::checkpoint {
+
+namespace {
+
+namespace fs = std::filesystem;
+
+// On a tmpfs where the machine has the usual one, which all may use.
+std::string Place() {
+  constexpr const char* kMemory = "/dev/shm";
+  const std::string parent =
+      ::access(kMemory, W_OK | X_OK) == 0 ? kMemory : RuntimeDir();
+  return fmt::format("{}/ssi-scratch-{}", parent, ::geteuid());
+}
+
+// Whose a folder is on a file system without locks.
+enum class Unlockable : std::uint8_t { kOurs, kOthers };
+
+// Nothing where somebody has it, or it is gone.
+UniqueFd LockOf(const std::string& path, Unlockable unlockable) {
+  struct stat locked {};
+  struct stat named {};
+  auto lock = Open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW);
+  const bool ours =
+      lock &&
+      (::flock(lock->get(), LOCK_EX | LOCK_NB) == 0 ||
+       (unlockable == Unlockable::kOurs && MeansNoLocks(errno))) &&
+      ::fstat(lock->get(), &locked) == 0 &&
+      ::lstat(path.c_str(), &named) == 0 && locked.st_ino == named.st_ino;
+  return ours ? *std::move(lock) : UniqueFd();
+}
+
+}  // namespace
+
+void ScratchFolder::RemoveLeft() {
+  std::error_code error;
+  for (fs::directory_iterator at(Place(), error), end; !error && at != end;
+       at.increment(error)) {
+    if (LockOf(at->path(), Unlockable::kOthers).valid()) {
+      (void)RemoveFolder(at->path());
+    }
+  }
+  ::rmdir(Place().c_str());  // where it is empty
+}
+
+Result<ScratchFolder> ScratchFolder::Make() {
+  RemoveLeft();
+  const std::string place = Place();
+  // One that is not locked yet may be taken for one of a killed process, and an
+  // empty place be removed.
+  constexpr int kMostTries = 10;
+  for (int tries = 0; tries < kMostTries; ++tries) {
+    SSI_TRY(MakePrivateDir(place));
+    std::string path = place + "/XXXXXX";
+    const bool made = ::mkdtemp(path.data()) != nullptr;
+    if (!made && errno == ENOENT) {
+      continue;
+    }
+    if (!made) {
+      return FailErrno(errno, "make {}", path);
+    }
+    if (UniqueFd lock = LockOf(path, Unlockable::kOurs); lock.valid()) {
+      return ScratchFolder(std::move(path), std::move(lock));
+    }
+  }
+  return Fail(ErrorCode::kRetry, "no folder in {} can be locked", place);
+}
+
+ScratchFolder::~ScratchFolder() {
+  if (!path_.empty()) {
+    (void)RemoveFolder(path_);
+    ::rmdir(Place().c_str());
+  }
+}
+
+}  // namespace ssi::checkpoint

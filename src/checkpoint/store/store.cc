@@ -1,0 +1,143 @@
+#include "checkpoint/store/store.h"
+
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstdio>
+#include <filesystem>
+#include <set>
+
+#include "base/files.h"
+#include "base/paths.h"
+#include "checkpoint/manifest.h"
+#include "checkpoint/store/folders.h"
+#include "checkpoint/store/packing.h"
+
+namespace ssi::checkpoint {
+
+namespace {
+
+constexpr const char* kProgramsName = "kept";
+
+Result<std::vector<std::string>> NamesIn(const std::string& folder) {
+  std::vector<std::string> names;
+  std::error_code error;
+  for (std::filesystem::directory_iterator at(folder, error), end;
+       !error && at != end; at.increment(error)) {
+    names.push_back(at->path().filename());
+  }
+  if (error) {
+    return FailErrno(error.value(), "{}", folder);
+  }
+  return names;
+}
+
+// ".13.4711", also ".9.old" of one that was being removed.
+bool IsLeftover(const std::string& name) {
+  auto dot = name.find('.', 1);
+  return name[0] == '.' && dot != std::string::npos &&
+         ParseNumber<unsigned>(name.substr(1, dot - 1));
+}
+
+Status RemoveLeftovers(const std::string& folder) {
+  SSI_ASSIGN(auto names, NamesIn(folder));
+  for (const auto& name : names) {
+    if (IsLeftover(name)) {
+      SSI_TRY(RemoveFolder(folder + "/" + name));
+    }
+  }
+  return {};
+}
+
+}  // namespace
+
+Store::Store(std::string folder)
+    : folder_(std::move(folder)), programs_(folder_ + "/" + kProgramsName) {}
+
+Result<Store> Store::OpenToWrite(const std::string& folder) {
+  SSI_TRY(MakeMissingFolders(folder + "/" + kProgramsName));
+  return Store(folder);
+}
+
+Result<Store> Store::OpenToRead(const std::string& folder) {
+  Store store(folder);
+  SSI_ASSIGN(auto numbers, store.Numbers());
+  if (numbers.empty()) {
+    return Fail(ErrorCode::kInvalid, "no complete checkpoint is in {}", folder);
+  }
+  return store;
+}
+
+Result<std::vector<unsigned>> Store::Numbers() const {
+  SSI_ASSIGN(auto names, NamesIn(folder_));
+  std::vector<unsigned> numbers;
+  for (const auto& name : names) {
+    auto number = ParseNumber<unsigned>(name);
+    if (number && std::to_string(*number) == name) {
+      numbers.push_back(*number);
+    }
+  }
+  std::sort(numbers.begin(), numbers.end());
+  return numbers;
+}
+
+std::string Store::PathOf(unsigned number) const {
+  return fmt::format("{}/{}", folder_, number);
+}
+
+Result<Draft> Store::Begin() const {
+  SSI_TRY(RemoveLeftovers(folder_));
+  SSI_ASSIGN(auto numbers, Numbers());
+  unsigned number = numbers.empty() ? 1 : numbers.back() + 1;
+  return Draft::Begin(fmt::format("{}/.{}.{}", folder_, number, ::getpid()),
+                      PathOf(number));
+}
+
+Result<Manifest> Store::Read(unsigned number) const {
+  std::string path = PathOf(number) + "/" + kManifestName;
+  SSI_ASSIGN(std::string bytes, ReadFile(path));
+  auto manifest = ReadManifest(bytes);
+  return manifest ? manifest
+                  : std::unexpected(manifest.error().WithContext(path));
+}
+
+Status Store::CheckFiles(unsigned number, const Manifest& manifest) const {
+  for (const auto& file : manifest.stored()) {
+    SSI_TRY(Check(PathOf(number), file));
+  }
+  return {};
+}
+
+Status Store::Prune(unsigned keep) {
+  SSI_ASSIGN(auto numbers, Numbers());
+  if (numbers.size() <= keep) {
+    return {};
+  }
+  numbers.resize(numbers.size() - keep);
+  for (unsigned number : numbers) {
+    // Under its number it is there as a whole or not at all.
+    std::string old = fmt::format("{}/.{}.old", folder_, number);
+    if (::rename(PathOf(number).c_str(), old.c_str()) != 0) {
+      return FailErrno(errno, "remove {}", PathOf(number));
+    }
+    SSI_TRY(RemoveFolder(old));
+  }
+  return RemoveUnusedPrograms();
+}
+
+Status Store::RemoveUnusedPrograms() {
+  SSI_ASSIGN(auto numbers, Numbers());
+  std::set<std::string> used;
+  for (unsigned number : numbers) {
+    // One that cannot be read may need any of them.
+    SSI_ASSIGN(Manifest manifest, Read(number));
+    for (const auto& program : manifest.programs()) {
+      used.insert(program.sha256());
+    }
+  }
+  return programs_.RemoveOthers(used);
+}
+
+}  // namespace ssi::checkpoint

@@ -1,0 +1,99 @@
+#include "checkpoint/streams/saved_streams.h"
+
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <map>
+
+#include "base/files.h"
+#include "fs/look_at_file.h"
+#include "fs/mounts.h"
+#include "process/descriptions.h"
+
+namespace ssi::checkpoint {
+
+namespace {
+
+// A file that the job has opened itself lies on one of its mounts, as this
+// process has them, too.
+std::string KeyFromOutside(const std::string& name) {
+  auto file = LookAtFile(name);
+  auto mounts = ReadMounts();
+  return file && mounts && !mounts->contains(file->mount) ? KeyOfFile(name)
+                                                          : "";
+}
+
+}  // namespace
+
+void SaveStreams(HostPid root, const StillStreams& now, Manifest& manifest) {
+  const auto& keys = now.streams.keys;
+  const bool told = std::any_of(keys.begin(), keys.end(),
+                                [](const auto& key) { return !key.empty(); });
+  for (int fd : {STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO}) {
+    const std::string name = fmt::format("/proc/{}/fd/{}", Raw(root), fd);
+    std::string key =
+        told ? keys.at(static_cast<std::size_t>(fd)) : KeyOfStream(name);
+    if (key.empty() && !told) {
+      key = KeyFromOutside(name);
+    }
+    if (key.empty()) {
+      continue;
+    }
+    Stream& stream = *manifest.add_streams();
+    stream.set_fd(fd);
+    stream.set_key(key);
+    for (const auto& file : now.streams.files) {
+      if (file.stream == fd) {
+        stream.set_path(file.path);
+        stream.set_length(file.at);
+        stream.set_size(file.size);
+        stream.set_flags(file.flags);
+      }
+    }
+  }
+  manifest.set_unread_input(now.unread_input);
+  manifest.set_input_ended(now.streams.input_ended);
+}
+
+void FindOpenTwice(std::span<const HostPid> processes, Manifest& manifest) {
+  std::map<std::string, HeldDescriptor> known;
+  for (const auto& stream : manifest.streams()) {
+    if (IsFile(stream)) {
+      known.emplace(stream.key(), HeldDescriptor{});
+    }
+  }
+  for (HostPid pid : known.empty() ? std::span<const HostPid>() : processes) {
+    std::error_code gone;
+    for (std::filesystem::directory_iterator
+             at(fmt::format("/proc/{}/fd", Raw(pid)), gone),
+         end;
+         !gone && at != end; at.increment(gone)) {
+      auto number = ParseNumber<int>(at->path().filename().native());
+      auto its = known.find(KeyOfFile(at->path()));
+      if (!number || its == known.end()) {
+        continue;
+      }
+      const HeldDescriptor held{pid, *number};
+      if (its->second.number < 0) {
+        its->second = held;
+      } else if (!MayShareDescription(its->second, held)) {
+        for (auto& stream : *manifest.mutable_streams()) {
+          stream.set_open_twice(stream.open_twice() ||
+                                stream.key() == its->first);
+        }
+      }
+    }
+  }
+}
+
+bool IsFile(const Stream& stream) {
+  return stream.key().starts_with(kFileKey);
+}
+
+bool IsFromOutside(const Stream& stream) {
+  return IsFile(stream) || stream.key().starts_with(kTerminalKey);
+}
+
+}  // namespace ssi::checkpoint

@@ -1,0 +1,268 @@
+#include "job/job_members.h"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "base/after.h"
+#include "job/stats.h"
+#include "process/cpu_time.h"
+#include "process/threads.h"
+
+namespace ssi {
+
+std::vector<pid_t> JobMembers::All() const {
+  return job_.options.adopted ? AdoptedMembers()
+                              : WithDescendants(ChildrenOf(::getpid()));
+}
+
+bool JobMembers::Has(pid_t pid) const {
+  auto members = All();
+  return std::find(members.begin(), members.end(), pid) != members.end();
+}
+
+// One whose parent has ended is below somebody else: it is of the job until it
+// is home. What they start by ssirun is of a job of its own.
+std::vector<pid_t> JobMembers::AdoptedMembers() const {
+  std::set<pid_t> heads;
+  if (job_.options.adopted->Lives()) {
+    heads.insert(job_.options.adopted->pid());
+  }
+  for (const auto& [pid, deputy] : deputies_) {
+    if (!IsHomeToStay(*deputy)) {
+      heads.insert(pid);
+    }
+  }
+  return WithDescendants({heads.begin(), heads.end()}, [&heads](pid_t pid) {
+    return heads.contains(pid) || IsOurs(pid);
+  });
+}
+
+bool JobMembers::IsHomeToStay(const Deputy& deputy) const {
+  return !deputy.Traced() && !deputy.Unsettled() &&
+         deputy.Place() == job_.node();
+}
+
+const Deputy* JobMembers::Find(pid_t pid) const {
+  const auto found = deputies_.find(pid);
+  return found == deputies_.end() ? nullptr : found->second.get();
+}
+
+Deputy& JobMembers::DeputyOf(pid_t pid) {
+  auto& deputy = deputies_[pid];
+  if (!deputy) {
+    Deputy::Hooks hooks = hooks_of_(pid);
+    hooks.moved = [this, pid](const Hop& hop) {
+      if (job_.link) {
+        job_.link->TellMove(job_.pids.ToNode(pid), CommandOf(pid),
+                            StatsOf(hop));
+      }
+    };
+    hooks.bring_home = [this, pid](HostPid other, std::function<void()> then) {
+      return BringHome(Raw(other), [this, pid, then = std::move(then)] {
+        if (deputies_.contains(pid)) {
+          then();
+        }
+      });
+    };
+    hooks.born = [this](HostPid child) -> Deputy& {
+      return DeputyOf(Raw(child));
+    };
+    deputy = std::make_unique<Deputy>(*job_.places, HostPid{pid},
+                                      CommandOf(pid), std::move(hooks));
+    if (job_.options.stats_fd >= 0) {
+      home_usage_[pid] = std::make_unique<HomeUsage>(
+          job_.loop, HostPid{pid}, [this, pid] { OnEndedAtHome(pid); });
+    }
+  }
+  return *deputy;
+}
+
+bool JobMembers::BringHome(pid_t pid, std::function<void()> then, int tries) {
+  auto found = deputies_.find(pid);
+  if (found == deputies_.end() ||
+      (!found->second->Away() && !found->second->OnItsWay())) {
+    return false;
+  }
+  auto look_again = [this, pid, then = std::move(then), tries] {
+    constexpr int kMostTries = 100;
+    constexpr std::chrono::milliseconds kPause{20};
+    After(job_.loop, tries == 0 ? Nanos(0) : kPause, [this, pid, then, tries] {
+      if (tries >= kMostTries || !BringHome(pid, then, tries + 1)) {
+        then();
+      }
+    });
+  };
+  found->second->Move(
+      job_.node(), "another process looks at its memory",
+      [look_again](const Deputy::MoveResult& /*result*/) { look_again(); });
+  return true;
+}
+
+void JobMembers::DescribeTo(wire::Enter& enter) {
+  auto& load = asked_[enter.pid()].load;
+  if (load) {
+    *enter.mutable_load() = *load;
+    // Those were of the move that the balancer has just asked for.
+    load->clear_memory();
+    load->clear_work();
+  } else {
+    enter.mutable_load()->set_need(job_.options.memory);
+  }
+  enter.set_pid(job_.pids.ToNode(enter.pid()));
+  enter.set_gives_pages(job_.places->watch != nullptr);
+}
+
+// ---- ends -------------------------------------------------------------------
+
+void JobMembers::OnEnded(pid_t pid) {
+  steered_.erase(pid);
+  if (deputies_.contains(pid)) {
+    Retire(pid);
+  } else if (pid == job_.main) {
+    DescribeMain();
+  }
+}
+
+// One that ends at home, untraced, is its parent's to reap: nobody tells us.
+void JobMembers::RetireEnded() {
+  std::vector<pid_t> ended;
+  for (const auto& [pid, deputy] : deputies_) {
+    if (pid != job_.main && !deputy->Traced() &&
+        HasExited(LivingThread(HostPid{pid}))) {
+      ended.push_back(pid);
+    }
+  }
+  for (pid_t pid : ended) {
+    Retire(pid);
+  }
+}
+
+// But for its figures we are told.
+void JobMembers::OnEndedAtHome(pid_t pid) {
+  auto found = deputies_.find(pid);
+  if (pid != job_.main && found != deputies_.end() &&
+      !found->second->Traced()) {
+    Retire(pid);
+  }
+}
+
+void JobMembers::Retire(pid_t pid) {
+  steered_.erase(pid);
+  asked_.erase(pid);
+  auto found = deputies_.find(pid);
+  found->second->OnEnded();
+  // A zombie that somebody asks about (ssictl why) has a new one each time.
+  const bool was_away = !found->second->history().lines().empty() ||
+                        !found->second->CpuByNode().empty();
+  if (WantsStats() && (pid == job_.main || was_away)) {
+    DescribeMember(*found->second, ended_.emplace_back());
+  }
+  TellEnd(*found->second);
+  home_usage_.erase(pid);
+  // Destroyed later: this may run inside one of its callbacks.
+  retired_.push_back(std::move(found->second));
+  deputies_.erase(found);
+  job_.loop.Post([this] { retired_.clear(); });
+}
+
+void JobMembers::TellEnd(const Deputy& deputy) {
+  if (!job_.link || deputy.history().hops() == 0) {
+    return;
+  }
+  wire::ProcessEnded ended;
+  ended.set_pid(job_.pids.ToNode(Raw(deputy.pid())));
+  for (const auto& [node, used] : deputy.CpuByNode()) {
+    ended.set_cpu_away(ended.cpu_away() + InSeconds(used.user + used.system));
+  }
+  CpuTime at_home = UsedAtHome(Raw(deputy.pid()));
+  ended.set_cpu(ended.cpu_away() + InSeconds(at_home.user + at_home.system));
+  for (const auto& [number, count] : deputy.HomeCalls()) {
+    ended.set_home_calls(ended.home_calls() + count);
+  }
+  job_.link->TellEnd(ended);
+}
+
+// ---- what is said of them ---------------------------------------------------
+
+wire::ProcessStatus JobMembers::StatusOf(pid_t pid) const {
+  wire::ProcessStatus status = StatusAtHome(pid, job_.node());
+  status.set_pid(job_.pids.ToNode(pid));
+  status.set_job(job_.id);
+  status.set_steered(steered_.contains(pid));
+  status.set_adopted(job_.options.adopted.has_value());
+  auto found = deputies_.find(pid);
+  if (found != deputies_.end()) {
+    const Deputy& deputy = *found->second;
+    status.set_where(deputy.Where());
+    status.set_state(deputy.Moving() ? "moving"
+                     : deputy.Away() ? "away"
+                                     : "home");
+    if (deputy.Away()) {
+      status.set_memory(deputy.MemoryAway());
+      status.set_busy_away(InSeconds(deputy.BusyAway()));
+    }
+    status.set_hops(deputy.history().hops());
+    for (const auto& [number, count] : deputy.HomeCalls()) {
+      status.set_home_calls(status.home_calls() + count);
+    }
+    for (const auto& [came, count] : deputy.history().came_home()) {
+      status.set_came_home(status.came_home() + count);
+    }
+    auto away = deputy.CpuAway();
+    status.set_cpu_away(InSeconds(away.user + away.system));
+    status.set_cpu_age(InSeconds(deputy.CpuAwayAge()));
+    if (!deputy.history().lines().empty()) {
+      status.set_last(deputy.history().lines().back().text);
+    }
+    if (const std::string far = deputy.HowFar(); !far.empty()) {
+      status.set_last(far);
+    }
+  }
+  return status;
+}
+
+void JobMembers::Describe(pid_t pid, wire::ProcessStats& stats) const {
+  auto found = deputies_.find(pid);
+  if (found != deputies_.end()) {
+    DescribeMoved(*found->second, job_.node(), stats);
+  } else {
+    DescribeAtHome(pid, CommandOf(pid), job_.node(), stats);
+  }
+  stats.set_pid(job_.pids.ToNode(pid));
+}
+
+CpuTime JobMembers::UsedAtHome(pid_t pid) {
+  auto found = home_usage_.find(pid);
+  return found != home_usage_.end()
+             ? found->second->Used()
+             : CpuTimeOf(HostPid{pid}).value_or(CpuTime{});
+}
+
+void JobMembers::DescribeMember(const Deputy& deputy,
+                                wire::ProcessStats& stats) {
+  DescribeMoved(deputy, job_.node(), UsedAtHome(Raw(deputy.pid())), stats);
+  stats.set_pid(job_.pids.ToNode(Raw(deputy.pid())));
+}
+
+// It never moved.
+void JobMembers::DescribeMain() {
+  if (!WantsStats()) {
+    return;
+  }
+  auto& stats = ended_.emplace_back();
+  DescribeAtHome(job_.main, Joined(job_.options.command), job_.node(), stats);
+  stats.set_pid(job_.pids.ToNode(job_.main));
+}
+
+void JobMembers::DescribeAll(wire::JobStats& stats) {
+  for (const auto& process : ended_) {
+    *stats.add_processes() = process;
+  }
+  for (const auto& [pid, deputy] : deputies_) {
+    DescribeMember(*deputy, *stats.add_processes());
+  }
+}
+
+}  // namespace ssi

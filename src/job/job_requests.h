@@ -1,0 +1,50 @@
+#ifndef SSI_JOB_JOB_REQUESTS_H_
+#define SSI_JOB_JOB_REQUESTS_H_
+
+#include <set>
+#include <string>
+#include <string_view>
+
+#include "job/job.h"
+#include "job/job_in_space.h"
+#include "job/job_members.h"
+
+namespace ssi {
+
+// What ssictl and the balancer ask of a job, through the daemon.
+//
+// Owner:   the home supervisor.
+// Threads: the loop's.
+class JobRequests {
+ public:
+  JobRequests(const Job& job, JobMembers& members, JobInSpace& space)
+      : job_(job), members_(members), space_(space) {}
+
+  void OnRequest(const wire::Request& request);
+  // From its home, while all of it is away here.
+  void OnHomeRequest(std::string_view text);
+
+ private:
+  [[nodiscard]] pid_t Meant(pid_t node_pid) const;
+  void OnProcessesRequest(const wire::Request& request);
+  void OnMoveRequest(const wire::Request& request, int tries = 0);
+  void OnNextProgramRequest(const wire::Request& request);
+  [[nodiscard]] int CodeOf(const Deputy::MoveResult& result, pid_t pid,
+                           const std::string& node) const;
+  void OnSteerRequest(const wire::Request& request);
+  void OnWhereRequest(const wire::Request& request);
+  void OnWhyRequest(const wire::Request& request);
+  void LookForPlaces(const wire::NodesResponse& nodes, pid_t pid,
+                     wire::WhyResponse& why);
+  void OnJobsRequest(const wire::Request& request);
+
+  const Job& job_;
+  JobMembers& members_;
+  JobInSpace& space_;
+  // Those that only their next program has made steered.
+  std::set<pid_t> chosen_;
+};
+
+}  // namespace ssi
+
+#endif  // SSI_JOB_JOB_REQUESTS_H_

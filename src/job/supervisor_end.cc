@@ -1,0 +1,239 @@
+// What the front says to the home supervisor, and how the job ends.
+#include <signal.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <cerrno>
+
+#include <spdlog/spdlog.h>
+
+#include "base/exit_status.h"
+#include "job/explain_report.h"
+#include "job/home_supervisor.h"
+#include "job/stats.h"
+
+namespace ssi {
+
+namespace {
+
+// What is just ending when CMD has ended has this long; then the front does not
+// wait for it.
+constexpr Nanos kJustEnding = std::chrono::milliseconds(50);
+
+// It is blocked here.
+bool HasComeToUs(int signal) {
+  sigset_t set;
+  sigemptyset(&set);
+  sigaddset(&set, signal);
+  const timespec now{};
+  return signal != SIGCHLD && ::sigtimedwait(&set, nullptr, &now) == signal;
+}
+
+}  // namespace
+
+void HomeSupervisor::OnFrontMessage(const FrontMessage& message,
+                                    std::string_view text,
+                                    const std::vector<UniqueFd>& fds) {
+  JobDeparture* departure = space_.departure();
+  if (message.kind == FrontMessage::Kind::kSettled) {
+    space_.OnStreamsSettled(message.value, text, fds);
+  } else if (message.kind == FrontMessage::Kind::kRequest) {
+    requests_.OnHomeRequest(text);
+  } else if (message.kind == FrontMessage::Kind::kStays &&
+             departure != nullptr) {
+    departure->OnStays(std::string(text));
+  } else if (message.kind == FrontMessage::Kind::kYield &&
+             departure != nullptr) {
+    ending_ = true;  // these ends are not the job's
+    departure->Yield();
+    job_.front->SendText(FrontMessage::Kind::kYielded, {});
+  } else if (message.kind == FrontMessage::Kind::kLeft &&
+             departure != nullptr) {
+    departure->OnLeft();
+  } else if (message.kind == FrontMessage::Kind::kSignal ||
+             message.kind == FrontMessage::Kind::kGroupSignal) {
+    SignalCommand(message);
+  } else if (message.kind == FrontMessage::Kind::kAwake) {
+    front_stops_.OnAwake();
+  }
+}
+
+// A CMD that leads a session is in an orphaned group, where a terminal's stop
+// signals do nothing (POSIX): there it is stopped by the one that always does.
+void HomeSupervisor::SignalCommand(const FrontMessage& message) {
+  if (job_.main <= 0 || job_.main_status) {
+    return;
+  }
+  int signal = message.value;
+  bool stops = signal == SIGTSTP || signal == SIGTTIN || signal == SIGTTOU;
+  if (stops && space_.IsHeld()) {
+    space_.Postpone([this, message] { SignalCommand(message); });
+    return;
+  }
+  const bool for_group = message.kind == FrontMessage::Kind::kGroupSignal;
+  // What was sent to each process of a tree or control group has come to us,
+  // too, and to CMD.
+  if (HasComeToUs(signal) && for_group) {
+    return;
+  }
+  const bool to_group = for_group || stops || signal == SIGCONT;
+  if (job_.options.InOwnSpace() && to_group) {
+    ::kill(-job_.main, stops ? SIGSTOP : signal);
+  } else {
+    ::kill(job_.main, signal);
+  }
+}
+
+FrontStops::Hooks HomeSupervisor::StopHooks() {
+  FrontStops::Hooks hooks;
+  hooks.tell = [this](FrontMessage::Kind kind, int value) {
+    job_.front->Tell(kind, value);
+  };
+  hooks.send_continue = [this] {
+    if (job_.options.InOwnSpace()) {
+      job_.front->Tell(FrontMessage::Kind::kContinue, 0);
+    } else if (!front_gone_) {
+      ::kill(::getppid(), SIGCONT);
+    }
+  };
+  hooks.settled = [this] {
+    EndIfEmpty();
+  };
+  return hooks;
+}
+
+void HomeSupervisor::OnFrontGone() {
+  front_gone_ = true;
+  if (!job_.main_status) {
+    KillJob("the front of ssirun was killed");
+  } else {
+    EndIfEmpty();
+  }
+}
+
+// ---- the end ----------------------------------------------------------------
+
+bool HomeSupervisor::GoBack(const std::string& reason) {
+  const unsigned last = space_.LastCheckpoint();
+  if (!job_.options.saving.goes_back() || last == 0 || job_.main_status) {
+    return false;
+  }
+  // None of it makes anything of the loss: the relay kills all, also this
+  // process.
+  ending_ = true;
+  job_.front->SendText(
+      FrontMessage::Kind::kGoBack,
+      fmt::format("{}; the job goes back to its checkpoint {}", reason, last));
+  return true;
+}
+
+// Who waits for the process sees it killed, and may make little of that: of a
+// pipeline only the last command counts. So the job has failed, whatever CMD
+// makes of it.
+void HomeSupervisor::OnLost(pid_t pid, const std::string& loss) {
+  lost_ = true;
+  const std::string reason = loss + HowToGoOn(job_.options.checkpoints.folder,
+                                              space_.LastCheckpoint());
+  if (job_.options.adopted) {
+    job_.options.standard_error.Write(pid, fmt::format("ssi: {}\n", reason));
+  }
+  if (front_gone_) {
+    // CMD had left it behind: nobody else is there to say it.
+    job_.options.standard_error.Write(pid, fmt::format("ssirun: {}\n", reason));
+  } else {
+    spdlog::error("{}", reason);
+  }
+}
+
+void HomeSupervisor::OnMainEnded(int wait_status) {
+  job_.main_status = wait_status;
+  space_.OnEnded(wait_status == 0 && !lost_);
+  TellStats();
+  if (lost_) {
+    job_.front->Tell(FrontMessage::Kind::kFailed, kOwnFailure);
+  } else if (WIFSIGNALED(wait_status)) {
+    job_.front->Tell(FrontMessage::Kind::kKilled, WTERMSIG(wait_status));
+  } else {
+    job_.front->Tell(FrontMessage::Kind::kExited, WEXITSTATUS(wait_status));
+  }
+  front_stops_.OnContinued();  // CMD was stopped, maybe, and it as well
+}
+
+void HomeSupervisor::TellStats() {
+  wire::JobStats stats;
+  if (explainer_) {
+    explainer_->Describe(*stats.mutable_explanation());
+  }
+  if (!members_.WantsStats()) {
+    if (explainer_) {
+      job_.front->SendLog(ExplanationText(stats.explanation()));
+    }
+    return;
+  }
+  stats.set_command(Joined(job_.options.command));
+  stats.set_home(job_.options.away_from.empty() ? job_.node()
+                                                : job_.options.away_from);
+  stats.set_exit_status(ExitStatus());
+  stats.set_seconds(InSeconds(job_.clock.Monotonic() - job_.started));
+  if (job_.options.moves_whole) {
+    *stats.add_processes() = space_.StatsOfWhole();
+  }
+  members_.DescribeAll(stats);
+  if (!job_.options.away_from.empty()) {
+    job_.front->SendText(FrontMessage::Kind::kStats, stats.SerializeAsString());
+    return;
+  }
+  if (auto written = WriteStats(stats, job_.options.stats_fd); !written) {
+    job_.front->SendLog(
+        fmt::format("ssirun: --stats: {}\n", written.error().message));
+  }
+}
+
+void HomeSupervisor::EndIfEmpty() {
+  bool woken = front_gone_ || front_stops_.Settled();
+  siginfo_t unused{};
+  bool alone =
+      ::waitid(P_ALL, 0, &unused, WEXITED | WNOHANG | WNOWAIT | __WALL) != 0 &&
+      errno == ECHILD;
+  if (job_.main_status && woken && alone) {
+    // After what was just said to the front.
+    job_.loop.Post([this] { job_.loop.stop(); });
+  } else if (job_.main_status && !alone && !front_gone_ &&
+             !left_timer_.running()) {
+    left_timer_.Start(kJustEnding, [this] { OnOthersLive(); });
+  }
+}
+
+void HomeSupervisor::OnOthersLive() {
+  job_.front->Tell(FrontMessage::Kind::kOthersLive, 0);
+  if (!job_.front->Exists()) {
+    spdlog::warn(
+        "stays until what was started here has ended; the terminal may be "
+        "closed. Ctrl-C brings all home, where it goes on");
+    front_gone_ = true;  // nobody waits to hear more
+  }
+}
+
+int HomeSupervisor::ExitStatus() const {
+  constexpr int kBySignal = 128;
+  const int status = job_.main_status.value_or(SIGTERM);
+  return lost_                 ? kOwnFailure
+         : WIFSIGNALED(status) ? kBySignal + WTERMSIG(status)
+                               : WEXITSTATUS(status);
+}
+
+void HomeSupervisor::KillJob(const std::string& reason) {
+  spdlog::error("the job is ended: {}", reason);
+  ending_ = true;
+  if (!job_.main_status && job_.options.stats_fd >= 0) {
+    job_.main_status = SIGKILL;
+    if (!members_.deputies().contains(job_.main)) {
+      members_.DescribeMain();
+    }
+    TellStats();
+  }
+  KillDescendants();
+  job_.loop.stop();
+}
+
+}  // namespace ssi

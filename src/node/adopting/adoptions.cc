@@ -1,0 +1,355 @@
+#include "node/adopting/adoptions.h"
+
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <set>
+#include <utility>
+
+#include <spdlog/spdlog.h>
+
+#include "job/open_host.h"
+#include "job/stats.h"
+#include "node/adopting/employer.h"
+#include "node/control/job_requests.h"
+#include "process/threads.h"
+#include "stand_in/movable.h"
+#include "stand_in/yama.h"
+
+namespace ssi {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr Nanos kLookForStrangers = 1s;
+constexpr Nanos kLookForAlmost = 200ms;  // while one is about to have enough
+// One that computes and cannot be adopted may change.
+constexpr Nanos kPassOver = 10s;
+
+wire::Response ProcessStays(const std::string& node, const std::string& why) {
+  wire::Response response = StaysWhereItIs(node, why, EBUSY);
+  response.mutable_move()->set_refusal(wire::REFUSAL_OF_PROCESS);
+  return response;
+}
+
+}  // namespace
+
+Adoptions::Adoptions(Loop& loop, const Clock& clock, std::string node,
+                     ControlServer& jobs, std::function<bool()> adopts)
+    : clock_(clock),
+      node_(std::move(node)),
+      jobs_(jobs),
+      adopts_(std::move(adopts)),
+      adopters_(loop),
+      timer_(loop) {
+  timer_.Start(Nanos(0), [this] { Look(); });
+}
+
+// ---- who is adopted ---------------------------------------------------------
+
+void Adoptions::Look() {
+  const bool adopts = adopts_();
+  if (adopts) {
+    diligence_.Look(active_.Look(), clock_.Boot());
+  } else {
+    active_ = {};
+    diligence_ = {};
+  }
+  std::erase_if(known_,
+                [](const auto& one) { return !one.second.process.Lives(); });
+  std::erase_if(asked_why_, [this](pid_t pid) {
+    return !adopters_.IsStarting(pid) && jobs_.JobOf(pid).empty();
+  });
+  std::erase_if(families_, [this, adopts](const auto& one) {
+    const auto& [pid, family] = one;
+    if (!family.head.Lives()) {
+      return true;
+    }
+    // It rests; but what is away does nothing here.
+    return family.by == By::kRule &&
+           (!adopts ||
+            (diligence_.CreditOf(pid) == Nanos(0) && jobs_.JobOf(pid).empty()));
+  });
+  timer_.Start(AdoptByRule(), [this] { Look(); });
+}
+
+Nanos Adoptions::AdoptByRule() {
+  constexpr Nanos kEnough = balancer::Diligence::kEnough;
+  const Nanos now = clock_.Boot();
+  std::erase_if(passed_over_, [now](auto one) { return one.second <= now; });
+  Nanos next = kLookForStrangers;
+  expects_ = false;
+  for (pid_t pid : diligence_.With(kEnough / 2)) {
+    if (passed_over_.contains(pid) || HeadOf(pid) != 0 ||
+        EmployerOf(pid).kind != Employer::Kind::kOwner) {
+      continue;
+    }
+    const Nanos missing = kEnough - diligence_.CreditOf(pid);
+    if (missing > Nanos(0)) {
+      expects_ = true;
+      next = std::clamp(missing, kLookForAlmost, next);
+      continue;
+    }
+    auto why = WhyLeftAlone(pid);
+    why =
+        why ? why : WhyNotMovable(HostPid{pid}, BaselineOfThisProcess(), false);
+    if (why || pid == 1) {
+      spdlog::debug("process {} is not adopted: {}", pid, why.value_or("init"));
+      passed_over_[pid] = now + kPassOver;
+    } else {
+      Adopt(pid, By::kRule);
+    }
+  }
+  return next;
+}
+
+void Adoptions::Adopt(pid_t pid, By by) {
+  const pid_t head = HeadOf(pid);
+  if (head == pid) {
+    families_.at(pid).by = by;
+  } else if (head == 0 || families_.at(head).by == By::kRule) {
+    spdlog::info("process {} ({}) is adopted", pid, CommandOf(pid));
+    families_.emplace(
+        pid, Family{OneProcess(pid), by, fmt::format("{:016x}", RandomId())});
+  }
+}
+
+pid_t Adoptions::HeadOf(pid_t pid) const {
+  if (families_.empty()) {
+    return 0;
+  }
+  std::vector<pid_t> all;
+  for (const auto& [head, family] : families_) {
+    all.push_back(head);
+  }
+  const pid_t head = EmployerOf(pid, all).head;
+  return families_.contains(head) ? head : 0;
+}
+
+std::map<std::string, pid_t> Adoptions::heads() const {
+  std::map<std::string, pid_t> heads;
+  for (const auto& [head, family] : families_) {
+    heads[family.id] = head;
+  }
+  return heads;
+}
+
+std::string Adoptions::OnRegister(const wire::RegisterJob& job) {
+  if (!adopters_.IsStarting(job.front())) {
+    Adopt(job.front(), By::kPerson);  // by a daemon before this one
+    return "";
+  }
+  const auto* other = jobs_.RegistrationOf(jobs_.JobOf(job.front()));
+  return other != nullptr && other->front() == job.front()
+             ? "it has a home supervisor already"
+             : "";
+}
+
+AdoptedPast& Adoptions::PastOf(pid_t pid) {
+  return known_.try_emplace(pid, Known{OneProcess(pid)}).first->second.past;
+}
+
+void Adoptions::OnParting(const wire::Parting& parting) {
+  for (const auto& past : parting.processes()) {
+    PastOf(past.process().pid()).Add(past);
+  }
+}
+
+// ---- requests ---------------------------------------------------------------
+
+std::optional<wire::Response> Adoptions::Refuse(
+    pid_t pid, const wire::Request& request) const {
+  const auto* job = jobs_.RegistrationOf(jobs_.JobOf(pid));
+  if ((job != nullptr && !asked_why_.contains(job->front())) ||
+      HeadOf(pid) != 0 ||
+      (known_.contains(pid) && known_.at(pid).process.Lives())) {
+    return std::nullopt;
+  }
+  struct stat info {};
+  if (!request.any_process() || pid <= 1) {
+    return NoSuchProcess(pid);
+  }
+  if (::stat(fmt::format("/proc/{}", pid).c_str(), &info) != 0 ||
+      !IsProcess(HostPid{pid})) {
+    return ErrorResponse(
+        fmt::format("there is no process {} on {} (see ssictl ps --all)", pid,
+                    node_),
+        ESRCH);
+  }
+  if (info.st_uid != ::geteuid()) {
+    return ErrorResponse(fmt::format("process {} is another user's", pid),
+                         EPERM);
+  }
+  // Ours, a guest, or of another daemon's job.
+  return EmployerOf(pid).kind == Employer::Kind::kOwner
+             ? std::nullopt
+             : std::optional(NoSuchProcess(pid));
+}
+
+bool Adoptions::GoesAway(const wire::Request& request) const {
+  return !request.move().node().empty() && request.move().node() != node_;
+}
+
+// What a person says of a process outlasts its supervisor.
+void Adoptions::NoteWish(pid_t pid, const wire::Request& request) {
+  const auto* job = jobs_.RegistrationOf(jobs_.JobOf(pid));
+  if (GoesAway(request)) {
+    asked_why_.erase(job != nullptr ? job->front() : pid);
+  } else if (job == nullptr && HeadOf(pid) == 0) {
+    asked_why_.insert(pid);
+  }
+  if (request.has_steer()) {
+    PastOf(pid).SetLocked(request.steer().locked());
+    if (!request.steer().locked()) {
+      Adopt(pid, By::kPerson);
+    }
+  } else if (request.has_move() && request.move().next_program_of() == 0 &&
+             request.move().asker() == wire::MoveRequest::PERSON) {
+    PastOf(pid).SetLocked(true);
+  }
+}
+
+std::optional<std::string> Adoptions::WhyBalancerMayNot(pid_t pid) const {
+  const auto family = families_.find(pid);
+  return family != families_.end() && family->second.by == By::kPerson
+             ? std::nullopt
+             : WhyLeftAlone(pid);
+}
+
+wire::Response Adoptions::AnswerAtHome(pid_t pid,
+                                       const wire::Request& request) const {
+  if (request.has_move()) {
+    return StaysWhereItIs(node_, fmt::format("it is on {} already", node_),
+                          EALREADY);
+  }
+  wire::Response response;
+  if (request.has_where()) {
+    *response.mutable_processes()->add_processes() = StatusAtHome(pid, node_);
+  }
+  return response;
+}
+
+void Adoptions::Ask(pid_t pid, const wire::Request& request,
+                    const Respond& respond, int tries) {
+  if (auto refused = Refuse(pid, request)) {
+    respond(*std::move(refused));
+    return;
+  }
+  const bool unlocks = request.has_steer() && !request.steer().locked();
+  if (auto why = unlocks && HeadOf(pid) == 0 ? WhyYamaForbids(HostPid{pid})
+                                             : std::nullopt) {
+    respond(ErrorResponse(fmt::format("process {}: {}", pid, *why), EPERM));
+    return;
+  }
+  NoteWish(pid, request);
+  const bool by_balancer = GoesAway(request) && request.move().asker() ==
+                                                    wire::MoveRequest::BALANCER;
+  if (auto why = by_balancer ? WhyBalancerMayNot(pid) : std::nullopt) {
+    respond(ProcessStays(request.move().node(), *why));
+    return;
+  }
+  // A supervisor may end just when it is asked.
+  auto again = [this, pid, request, respond, tries](const Status& last) {
+    constexpr int kMostTries = 4;
+    if (tries < kMostTries && (last || last.error().code == ErrorCode::kGone)) {
+      Ask(pid, request, respond, tries + 1);
+    } else {
+      respond(ErrorResponse(
+          fmt::format("process {} gets no home supervisor: {}", pid,
+                      last ? "each one has ended" : last.error().message)));
+    }
+  };
+  if (const std::string job = jobs_.JobOf(pid); !job.empty()) {
+    jobs_.AskJob(
+        job, request,
+        [this, pid, request, respond, again](Result<wire::Response> response) {
+          if (!response) {
+            again(std::unexpected(response.error()));
+            return;
+          }
+          OnAnswer(pid, request, *response);
+          respond(*std::move(response));
+        });
+  } else if (GoesAway(request) || request.has_why() ||
+             request.has_checkpoint()) {
+    const pid_t head = HeadOf(pid);
+    adopters_.Start(head != 0 ? head : pid, again);
+  } else {
+    respond(AnswerAtHome(pid, request));
+  }
+}
+
+void Adoptions::OnAnswer(pid_t pid, const wire::Request& request,
+                         wire::Response& response) {
+  if (response.move().outcome() == wire::MoveResponse::MOVED &&
+      request.move().asker() == wire::MoveRequest::PERSON) {
+    Adopt(pid, By::kPerson);
+  }
+  if (!response.has_why()) {
+    return;
+  }
+  auto& why = *response.mutable_why();
+  if (auto known = known_.find(pid); known != known_.end()) {
+    known->second.past.AddTo(why);
+  }
+  if (auto alone = WhyBalancerMayNot(pid)) {
+    why.set_unattended(*alone);
+  } else if (HeadOf(pid) == 0 && why.process().state() == "home") {
+    why.set_unattended(adopts_() ? "it has not computed for 10 s in a row"
+                                 : "ssirun did not start it");
+  }
+}
+
+// ---- lists ------------------------------------------------------------------
+
+void Adoptions::Amend(wire::ProcessStatus& process) const {
+  process.set_adopted(true);
+  if (auto known = known_.find(process.pid()); known != known_.end()) {
+    known->second.past.AddTo(process);
+  }
+}
+
+// A supervisor lists all below its process, also where it was only asked why,
+// and where another one has some of them.
+void Adoptions::Complete(const wire::ProcessesRequest& wanted,
+                         wire::ProcessesResponse& list) const {
+  std::set<pid_t> of_jobs;
+  std::map<pid_t, wire::ProcessStatus> told;
+  auto all = std::exchange(*list.mutable_processes(), {});
+  for (auto& process : all) {
+    if (!process.adopted()) {
+      of_jobs.insert(process.guest() ? 0 : process.pid());
+      *list.add_processes() = std::move(process);
+    } else if (!told.contains(process.pid()) || process.state() != "home") {
+      told[process.pid()] = std::move(process);
+    }
+  }
+  auto is_anothers = [this](pid_t pid) {
+    return families_.contains(pid) || IsOurs(pid);
+  };
+  for (const auto& [head, family] : families_) {
+    if (of_jobs.contains(head) || !family.head.Lives()) {
+      continue;
+    }
+    for (pid_t pid : WithDescendants({head}, is_anothers)) {
+      auto& process = *list.add_processes();
+      auto row = told.extract(pid);
+      process = row ? std::move(row.mapped()) : StatusAtHome(pid, node_);
+      if (!row && wanted.stats()) {
+        DescribeAtHome(pid, process.command(), node_, *process.mutable_stats());
+      }
+      process.set_job(family.id);
+      Amend(process);
+    }
+  }
+  for (auto& [pid, process] : told) {
+    if (process.state() != "home") {
+      Amend(*list.add_processes() = std::move(process));
+    }
+  }
+}
+
+}  // namespace ssi

@@ -1,0 +1,28 @@
+#include "node/adopting/employer.h"
+
+#include <algorithm>
+
+#include "job/processes.h"
+#include "process/stat_fields.h"
+
+namespace ssi {
+
+Employer EmployerOf(pid_t pid, const std::vector<pid_t>& heads) {
+  using Kind = Employer::Kind;
+  constexpr int kDeepest = 1000;
+  constexpr std::uint64_t kKernelThread = 0x0020'0000;  // PF_KTHREAD
+  for (int i = 0; i < kDeepest && pid > 1; ++i) {
+    auto stat = StatFields::ReadThread(HostPid{pid});
+    if (stat && (stat->name() == kSupervisorName ||
+                 std::ranges::count(heads, pid) > 0)) {
+      return {Kind::kJob, pid};
+    }
+    if (!stat || stat->HasFlag(kKernelThread) || IsOurName(stat->name())) {
+      return {Kind::kSsi};  // what has ended bothers nobody
+    }
+    pid = stat->parent();
+  }
+  return {};
+}
+
+}  // namespace ssi

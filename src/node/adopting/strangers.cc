@@ -1,0 +1,120 @@
+#include "node/adopting/strangers.h"
+
+#include <fcntl.h>
+#include <signal.h>
+#include <sys/stat.h>
+#include <termios.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <string_view>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "base/unique_fd.h"
+#include "job/processes.h"
+#include "process/proc_numbers.h"
+#include "process/sched_time.h"
+#include "process/stat_fields.h"
+
+namespace ssi {
+
+namespace {
+
+// Of proc_pid_stat(5).
+constexpr std::size_t kStatGroup = 5;
+constexpr std::size_t kStatTerminal = 7;
+constexpr std::size_t kStatForeground = 8;
+constexpr std::size_t kStatIgnored = 33;
+
+int OpenProcFolder(const std::string& path) {
+  return ::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+}
+
+// As each shell with job control does, to hand its terminal on.
+bool ControlsJobs(pid_t pid, const StatFields& stat) {
+  const auto ignored = stat.Unsigned(kStatIgnored).value_or(0);
+  return stat.Number(kStatTerminal) != 0 && stat.Number(kStatGroup) == pid &&
+         (ignored & (1U << (SIGTTOU - 1))) != 0;
+}
+
+// It has the keyboard, and takes each key as it comes.
+bool TakesKeys(pid_t pid, const StatFields& stat) {
+  const std::string input = fmt::format("/proc/{}/fd/0", pid);
+  struct stat info {};
+  if (stat.Number(kStatGroup) != stat.Number(kStatForeground) ||
+      ::stat(input.c_str(), &info) != 0 || !S_ISCHR(info.st_mode) ||
+      stat.Unsigned(kStatTerminal) != info.st_rdev) {
+    return false;
+  }
+  const auto terminal = Open(input, O_RDONLY | O_NOCTTY | O_NONBLOCK);
+  termios modes{};
+  return terminal && ::tcgetattr(terminal->get(), &modes) == 0 &&
+         (modes.c_lflag & ICANON) == 0;
+}
+
+// As tmux, screen, sshd and the windows of a desktop do. By the names of its
+// files: to look at them could wait for a file server.
+bool MakesTerminals(pid_t pid) {
+  bool found = false;
+  EachNumber(OpenProcFolder(fmt::format("/proc/{}/fd", pid)),
+             [&found](int folder, int number) {
+               std::array<char, 16> name{};
+               (void)!::readlinkat(folder, std::to_string(number).c_str(),
+                                   name.data(), name.size() - 1);
+               const std::string_view file(name.data());
+               found = found || file == "/dev/ptmx" || file == "/dev/pts/ptmx";
+             });
+  return found;
+}
+
+}  // namespace
+
+std::vector<balancer::Diligence::Sample> ActiveProcesses::Look() {
+  const uid_t me = ::geteuid();
+  std::vector<balancer::Diligence::Sample> samples;
+  auto before = std::exchange(used_, {});
+  EachNumber(OpenProcFolder("/proc"), [&](int proc, pid_t pid) {
+    struct stat info {};
+    if (::fstatat(proc, std::to_string(pid).c_str(), &info, 0) != 0 ||
+        info.st_uid != me) {
+      return;
+    }
+    const auto stat = StatFields::Read(HostPid{pid});
+    if (!stat) {
+      return;
+    }
+    const Nanos used = stat->user_time() + stat->system_time();
+    used_[pid] = used;
+    if (used != before[pid] || stat->state() == 'R') {
+      // Threads that have ended count only in the time used.
+      samples.push_back({pid, stat->started().value_or(Nanos(0)),
+                         std::max(BusyTimeOf(HostPid{pid}), used)});
+    }
+  });
+  return samples;
+}
+
+std::optional<std::string> WhyLeftAlone(pid_t pid) {
+  const auto stat = StatFields::ReadThread(HostPid{pid});
+  if (!stat) {
+    return "it has ended";
+  }
+  if (IsKeptHome(pid)) {
+    return "it was started by ssirun --home";
+  }
+  if (ControlsJobs(pid, *stat)) {
+    return "it is an interactive shell";
+  }
+  if (TakesKeys(pid, *stat)) {
+    return "it reads the keys of a terminal";
+  }
+  if (MakesTerminals(pid)) {
+    return "it serves terminals";
+  }
+  return std::nullopt;
+}
+
+}  // namespace ssi

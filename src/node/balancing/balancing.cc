@@ -1,0 +1,498 @@
+#include "node/balancing/balancing.h"
+
+#include <algorithm>
+#include <limits>
+
+#include <spdlog/spdlog.h>
+
+#include "balancer/load_board.h"
+#include "balancer/rater.h"
+#include "balancer/switches.h"
+#include "base/clock.h"
+#include "node/balancing/home_counters.h"
+#include "node/balancing/job_hints.h"
+#include "node/balancing/program.h"
+#include "process/cpu_features.h"
+
+namespace ssi {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr Nanos kTick = 250ms;
+// While something has only begun.
+constexpr Nanos kSoon = 150ms;
+// Looking takes a tenth of a CPU at most.
+constexpr int kPart = 10;
+// What waits for home away is tried to be brought back that often, whatever
+// came of it before.
+constexpr Nanos kInsist = 1s;
+
+std::string WhyNot(const wire::NodeStatus& node) {
+  if (node.state() != "up") {
+    return fmt::format("it is {}", node.state());
+  }
+  return node.has_load() ? balancer::WhyClosed(node.load().switches())
+                         : "its load is not known yet";
+}
+
+// How old what is known of a node may be: in a large cluster only the newest
+// loads count, as in the simulator.
+double OldestAge(const wire::NodesResponse& nodes) {
+  constexpr std::ptrdiff_t kLast = balancer::LoadBoard::kCandidates;
+  std::vector<double> ages;  // this node's, 0, is the first
+  for (const auto& node : nodes.nodes()) {
+    if (node.has_load()) {
+      ages.push_back(node.age());
+    }
+  }
+  if (std::ssize(ages) <= kLast + 1) {
+    return std::numeric_limits<double>::infinity();
+  }
+  std::ranges::nth_element(ages, ages.begin() + kLast);
+  return ages[kLast];
+}
+
+}  // namespace
+
+Balancing::Balancing(Loop& loop, const Clock& clock, Hooks hooks)
+    : clock_(clock),
+      hooks_(std::move(hooks)),
+      tick_(loop),
+      meter_(clock, hooks_.shared),
+      way_meter_(clock, costs_, {hooks_.nodes, hooks_.greet}),
+      random_(RandomId()),
+      beginnings_(loop, clock, BeginningHooks()) {}
+
+Beginnings::Hooks Balancing::BeginningHooks() {
+  Beginnings::Hooks hooks;
+  hooks.shared = hooks_.shared;
+  hooks.nodes = [this] {
+    return ViewOpenNodes({});
+  };
+  hooks.jobs = hooks_.heads;
+  hooks.job = hooks_.job;
+  hooks.is_free = [this](std::int32_t pid) {
+    auto known = known_.find(pid);
+    return !moving_.contains(pid) &&
+           (known == known_.end() ||
+            (!known->second.steered &&
+             clock_.Boot() >= known->second.not_again));
+  };
+  hooks.found = [this](const balancer::Finding& finding,
+                       const balancer::ProcessView& process) {
+    known_[finding.pid].decisions.Add(finding, process, clock_.Real());
+  };
+  hooks.move = [this](const balancer::Choice& choice,
+                      const balancer::ProcessView& process) {
+    Move(choice, process, [](bool) {});
+  };
+  hooks.random = [this](std::size_t below) {
+    return Random(below);
+  };
+  return hooks;
+}
+
+void Balancing::Start() {
+  tick_.Start(kTick, [this] { Tick(); });
+}
+
+void Balancing::Tick() {
+  tick_.Start(kTick, [this] { Tick(); });
+  if (busy_) {
+    return;
+  }
+  bool decides = hooks_.has_jobs();
+  way_meter_.Look(decides);
+  if (!decides) {
+    promised_ = 0;
+    own_work_.clear();
+    return;
+  }
+  beginnings_.Consider();
+  busy_ = true;
+  Nanos begin = clock_.Boot();
+  hooks_.processes([this, begin](wire::Response response) {
+    busy_ = false;
+    bool soon = Look(std::move(*response.mutable_processes()));
+    tick_.Start(std::max(soon ? kSoon : kTick, kPart * (clock_.Boot() - begin)),
+                [this] { Tick(); });
+  });
+}
+
+std::size_t Balancing::Random(std::size_t below) {
+  return std::uniform_int_distribution<std::size_t>(0, below - 1)(random_);
+}
+
+balancer::NodeView Balancing::ViewNode(const wire::NodeStatus& node,
+                                       bool self) const {
+  balancer::NodeView view;
+  view.name = node.info().name();
+  view.age = InNanos(node.age());
+  view.runnable = node.load().runnable();
+  view.owner = node.load().owner();
+  view.guests = std::min<double>(node.load().guests(),
+                                 std::max(0.0, view.runnable - view.owner));
+  view.cpus = std::max(1, node.info().cpus_size());
+  view.speed = node.load().speed() > 0 ? node.load().speed() : 1;
+  view.memory_total = node.info().memory_total();
+  view.memory_free =
+      std::min(node.load().memory_free(), node.info().memory_total());
+  view.memory_pressure = node.load().memory_pressure();
+  view.closed = self ? "" : WhyNot(node);
+  // All that it is asked for here are processes of this node's jobs. Of a quiet
+  // node nothing is known that could speak against it.
+  std::uint32_t stay =
+      balancer::kStay | (self ? balancer::kLocalStay : balancer::kQuiet);
+  view.keeps = (node.load().switches() & stay) != 0;
+  view.costs = CostsOf(node);
+  return view;
+}
+
+balancer::Costs Balancing::CostsOf(const wire::NodeStatus& node) const {
+  return costs_.Of(node.info().name());
+}
+
+std::vector<balancer::NodeView> Balancing::ViewNodes(
+    const std::vector<balancer::ProcessView>& processes) {
+  std::vector<balancer::NodeView> views;
+  auto nodes = hooks_.nodes();
+  const std::string& home_cpu = nodes.nodes(0).info().cpu_features();
+  double oldest = OldestAge(nodes);
+  for (const auto& node : nodes.nodes()) {
+    auto is_there = [&node](const balancer::ProcessView& process) {
+      return process.where == node.info().name();
+    };
+    if (node.age() <= oldest || std::ranges::any_of(processes, is_there)) {
+      views.push_back(ViewNode(node, views.empty()));
+      views.back().more_than_home =
+          !MoreThanHome(home_cpu, node.info().cpu_features()).empty();
+    }
+  }
+  departures_.Count(views, clock_.Boot());
+  for (auto& view : views) {
+    auto own = own_work_.find(view.name);
+    if (own != own_work_.end()) {
+      view.runnable = std::max(view.runnable, own->second);
+    }
+  }
+  return views;
+}
+
+std::vector<balancer::NodeView> Balancing::ViewOpenNodes(
+    const std::vector<balancer::ProcessView>& processes) {
+  auto nodes = ViewNodes(processes);
+  for (auto& node : nodes) {
+    bool other = &node != &nodes.front() && node.closed.empty();
+    if (other && !costs_.FindRoundTrip(node.name).known()) {
+      node.closed = "the way there is not measured yet";
+    }
+  }
+  return nodes;
+}
+
+std::string Balancing::BestNode(const balancer::ProcessView& process) {
+  auto nodes = ViewNodes({});
+  return balancer::Place(nodes, process, nodes.front().name, {},
+                         [this](std::size_t below) { return Random(below); });
+}
+
+void Balancing::Measure(wire::ProcessesResponse& processes) {
+  auto known = hooks_.nodes();
+  std::map<std::string, ProcessMeter::Node> nodes;
+  for (const auto& node : known.nodes()) {
+    double cpus = balancer::CpusForGuests(std::max(1, node.info().cpus_size()),
+                                          node.load().owner());
+    double guests = node.load().runnable() - node.load().owner();
+    nodes[node.info().name()] = {std::max(1.0, guests / cpus), CostsOf(node)};
+  }
+  meter_.Look(processes, [&nodes](const std::string& name) {
+    auto node = nodes.find(name);
+    return node == nodes.end() ? ProcessMeter::Node() : node->second;
+  });
+}
+
+void Balancing::Describe(const wire::ProcessStatus& process,
+                         const ProcessMeter::Rates& rates,
+                         balancer::ProcessView& view) {
+  view.pid = process.pid();
+  view.where = rates.place;
+  view.work = rates.work;
+  view.used = InNanos(rates.used);
+  view.memory = process.memory();
+  view.growth = rates.growth;
+  view.nice = NiceOf(process.pid());
+  view.whole = process.whole() > 0;
+  if (view.whole) {
+    return;
+  }
+  bool away = view.where != process.home();
+  auto asks =
+      away ? rates.habits.Seen(view.used) : rates.habits.Expected(view.used);
+  view.home_calls = asks.calls;
+  view.home_bytes = asks.bytes;
+  view.returns = asks.returns;
+  view.waiting = away ? rates.habits.waiting() : 0;
+}
+
+// Nothing for one that has to stay.
+std::optional<balancer::ProcessView> Balancing::View(
+    const wire::ProcessStatus& process) {
+  const auto* rates = meter_.Find(process);
+  if (process.guest() || process.steered() || rates == nullptr ||
+      moving_.contains(process.pid())) {
+    return std::nullopt;
+  }
+  balancer::ProcessView view;
+  Describe(process, *rates, view);
+  Nanos now = clock_.Boot();
+  const Known& known = known_[process.pid()];
+  bool waits = view.waiting > balancer::Settings().most_waiting;
+  bool paused = now < known.not_again;
+  // What comes home for its calls all the time is mostly on the move.
+  if ((process.state() == "moving" && !waits) ||
+      (paused && known.refused.empty() &&
+       (!waits || now - known.tried < kInsist))) {
+    return std::nullopt;
+  }
+  view.settled = rates->came == Nanos(0) ? Nanos::max() : now - rates->came;
+  if (paused) {
+    view.refused = known.refused;
+  }
+  if (auto expected = ExpectationOf(process); expected.runs() > 0) {
+    view.expected = InNanos(expected.seconds());
+  }
+  if (const auto* job = hooks_.job(process.job())) {
+    ApplyHints(*job, view);
+  }
+  return view;
+}
+
+void Balancing::Count(const wire::ProcessStatus& process,
+                      const ProcessMeter::Rates& rates) {
+  // Away it is told after a second; who went there went to compute.
+  bool sent = !rates.measured && process.where() != process.home();
+  own_work_[process.where()] += sent ? 1 : rates.work;
+  if (const auto* job = hooks_.job(process.job())) {
+    std::uint64_t need = NeedOf(*job, rates.work);
+    known_[process.pid()].need = need;
+    bool here = process.where() == process.home();
+    promised_ += here ? need - std::min(need, process.memory()) : 0;
+  }
+}
+
+void Balancing::CountWhereItIs(const wire::ProcessStatus& process,
+                               const ProcessMeter::Rates& rates) {
+  if (!moving_.contains(process.pid())) {
+    Place(process.pid(), rates.place == process.home() ? "" : rates.place,
+          rates.measured ? rates.work : 1);
+  }
+  // At home all that it stands for are in the list, too.
+  if (process.whole() == 0 || process.where() != process.home()) {
+    Count(process, rates);
+  }
+}
+
+bool Balancing::Look(wire::ProcessesResponse processes) {
+  Measure(processes);
+  bool young = false;
+  std::vector<balancer::ProcessView> views;
+  std::map<std::int32_t, Known> still;
+  promised_ = 0;
+  own_work_.clear();
+  for (const auto& process : processes.processes()) {
+    if (process.guest()) {
+      continue;  // its home decides
+    }
+    known_[process.pid()].steered = process.steered();
+    if (const auto* rates = meter_.Find(process)) {
+      young = young || !rates->measured;
+      CountWhereItIs(process, *rates);
+    }
+    if (auto view = View(process)) {
+      views.push_back(*std::move(view));
+    }
+    if (auto known = known_.extract(process.pid())) {
+      still.insert(std::move(known));
+    }
+  }
+  known_ = std::move(still);
+  auto nodes = ViewOpenNodes(views);
+  return nodes.size() >= 2 && (Decide(nodes, views) || young);
+}
+
+bool Balancing::Decide(const std::vector<balancer::NodeView>& nodes,
+                       const std::vector<balancer::ProcessView>& processes) {
+  auto decision =
+      balancer::Decide(nodes, processes, nodes.front().name, {},
+                       [this](std::size_t below) { return Random(below); });
+  auto find = [&processes](std::int32_t pid) {
+    return std::ranges::find(processes, pid, &balancer::ProcessView::pid);
+  };
+  for (const auto& finding : decision.findings) {
+    known_[finding.pid].decisions.Add(finding, *find(finding.pid),
+                                      clock_.Real());
+  }
+  if (decision.choice) {
+    busy_ = true;
+    Move(*decision.choice, *find(decision.choice->pid), [this](bool again) {
+      busy_ = false;
+      if (again) {
+        Tick();  // there may be more to do
+      }
+    });
+  }
+  return std::ranges::any_of(
+      decision.findings, [](const balancer::Finding& finding) {
+        return finding.kind == balancer::Finding::Kind::kYoung;
+      });
+}
+
+void Balancing::Move(const balancer::Choice& choice,
+                     const balancer::ProcessView& process,
+                     std::function<void(bool again)> then) {
+  wire::MoveRequest move;
+  move.set_pid(choice.pid);
+  move.set_node(choice.to);
+  move.set_reason(choice.why);
+  move.set_asker(wire::MoveRequest::BALANCER);
+  moving_[choice.pid] = process;
+  departures_.Add(choice, process, clock_.Boot());
+  Place(choice.pid, Away(choice.to), process.work);
+  hooks_.move(move, [this, choice,
+                     then = std::move(then)](const wire::Response& response) {
+    bool moved = response.move().outcome() == wire::MoveResponse::MOVED;
+    if (moved) {
+      OnMoved(choice, response);
+    } else {
+      OnStayed(choice, response);
+    }
+    moving_.erase(choice.pid);
+    then(moved || response.move().refusal() == wire::REFUSAL_ANOTHER);
+  });
+}
+
+void Balancing::OnMoved(const balancer::Choice& choice,
+                        const wire::Response& response) {
+  bool returned = Away(choice.to).empty();
+  costs_.AddMove(returned ? choice.from : choice.to,
+                 InNanos(response.move().milliseconds() / 1000),
+                 response.move().bytes());
+  if (returned) {
+    meter_.OnSentHome(choice.pid);
+  }
+  if (auto* tree = beginnings_.trees().Find(choice.pid)) {
+    tree->OnAttempt(choice.pid, true);
+  }
+}
+
+void Balancing::OnStayed(const balancer::Choice& choice,
+                         const wire::Response& response) {
+  departures_.Cancel(choice.pid);
+  Place(choice.pid, Away(choice.from), moving_[choice.pid].work);
+  Known& known = known_[choice.pid];
+  std::string why = response.error() + response.move().reason();
+  auto refusal = response.move().refusal();
+  if (refusal == wire::REFUSAL_ANOTHER) {
+    // What others send there counts too; there may be another place.
+    departures_.Add({0, "", choice.to, ""}, moving_[choice.pid], clock_.Boot());
+  } else {
+    // It cannot, or the node refuses it, and others may take it: less and less
+    // often asked again.
+    bool refused = refusal == wire::REFUSAL_OF_NODE;
+    if (!refused || clock_.Boot() >= known.not_again) {
+      known.refused.clear();
+    }
+    if (refused) {
+      known.refused.push_back(choice.to);
+    }
+    known.tried = clock_.Boot();
+    known.pause = std::clamp<Nanos>(2 * known.pause, 1s, 5min);
+    known.not_again = clock_.Boot() + known.pause;
+  }
+  auto* tree = beginnings_.trees().Find(choice.pid);
+  if (tree != nullptr && refusal == wire::REFUSAL_OF_PROCESS) {
+    tree->OnAttempt(choice.pid, false);
+  }
+  known.decisions.AddRefusal(
+      fmt::format("was not moved to {}: {}", choice.to, why), clock_.Real());
+  spdlog::debug("process {} was not moved to {}: {}", choice.pid, choice.to,
+                why);
+}
+
+std::string Balancing::Away(const std::string& node) const {
+  return node == hooks_.nodes().nodes(0).info().name() ? "" : node;
+}
+
+void Balancing::Place(std::int32_t pid, const std::string& node, double work) {
+  if (auto* tree = beginnings_.trees().Find(pid)) {
+    tree->Place(pid, node, work);
+  }
+}
+
+void Balancing::OnEnded(const wire::ProcessEnded& ended) {
+  auto* tree = beginnings_.trees().Find(ended.pid());
+  if (tree == nullptr) {
+    return;
+  }
+  const auto& member = *tree->Find(ended.pid());
+  if (!member.where.empty()) {
+    departures_.End(ended.pid(), member.where, member.work, clock_.Boot());
+  }
+  tree->OnEnded(ended.pid(), {.used = InNanos(ended.cpu()),
+                              .away = InNanos(ended.cpu_away()),
+                              .calls = ended.home_calls()});
+}
+
+wire::Expectation Balancing::ExpectationOf(
+    const wire::ProcessStatus& process) const {
+  wire::Expectation expectation;
+  const auto* rates = meter_.Find(process);
+  Nanos used = InNanos(
+      rates != nullptr ? rates->used : process.cpu_home() + process.cpu_away());
+  balancer::Expectation expected{used, 0};
+  if (const auto* tree = beginnings_.trees().Find(process.pid())) {
+    const auto& program = tree->Find(process.pid())->program;
+    expected = tree->programs().Expect(program, used);
+    expectation.set_program(ShortProgram(program));
+  }
+  expectation.set_seconds(InSeconds(expected.left));
+  expectation.set_runs(expected.runs);
+  return expectation;
+}
+
+void Balancing::Explain(wire::WhyResponse& why) const {
+  *why.mutable_expectation() = ExpectationOf(why.process());
+  auto known = known_.find(why.process().pid());
+  if (known != known_.end()) {
+    known->second.decisions.List(why);
+  }
+}
+
+std::optional<wire::Decision> Balancing::ReasonOf(std::int32_t pid) const {
+  wire::WhyResponse why;
+  if (moving_.contains(pid)) {
+    why.mutable_process()->set_pid(pid);
+    Explain(why);
+  }
+  if (why.decisions().empty()) {
+    return std::nullopt;
+  }
+  return *why.decisions().rbegin();
+}
+
+void Balancing::Describe(wire::OpenSession& open) const {
+  if (auto moving = moving_.find(open.pid()); moving != moving_.end()) {
+    open.set_memory(moving->second.Needs());
+    open.set_work(moving->second.work);
+  }
+  if (const auto* job = hooks_.job(open.job())) {
+    auto known = known_.find(open.pid());
+    open.set_need(known != known_.end()
+                      ? known->second.need.value_or(job->memory())
+                      : job->memory());
+  }
+}
+
+}  // namespace ssi

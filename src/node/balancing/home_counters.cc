@@ -1,0 +1,145 @@
+#include "node/balancing/home_counters.h"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <cstdlib>
+#include <filesystem>
+#include <sstream>
+#include <system_error>
+
+#include <fmt/format.h>
+
+#include "base/files.h"
+#include "fs/same_file.h"
+#include "process/stat_fields.h"
+
+namespace ssi {
+
+namespace {
+
+// Of /proc/PID/stat, proc(5).
+constexpr std::size_t kFaults = 10;
+constexpr std::size_t kChildFaults = 11;
+constexpr std::size_t kThreads = 20;
+
+// The smallest programs have as many page faults.
+constexpr std::uint64_t kFaultsOfChild = 100;
+
+std::uint64_t More(std::uint64_t before, std::uint64_t now) {
+  return now - std::min(before, now);
+}
+
+void ReadTransfers(pid_t pid, HomeCounters& into) {
+  auto text = ReadFile(fmt::format("/proc/{}/io", pid));
+  std::istringstream stream(text ? *text : "");
+  std::uint64_t value = 0;
+  for (std::string name; stream >> name >> value;) {
+    into.transfers += name == "syscr:" || name == "syscw:" ? value : 0;
+    into.bytes += name == "rchar:" || name == "wchar:" ? value : 0;
+  }
+}
+
+double SharedPartOf(pid_t pid, const std::vector<std::string>& shared) {
+  double all = 0;
+  double there = 0;
+  std::error_code error;
+  for (std::filesystem::directory_iterator
+           at(fmt::format("/proc/{}/fd", pid), error),
+       end;
+       !shared.empty() && !error && at != end; at.increment(error)) {
+    std::error_code gone;
+    const std::string path =
+        std::filesystem::read_symlink(at->path(), gone).native();
+    if (IsInOrBelow(path, "/dev") || path.starts_with("anon_inode:")) {
+      continue;
+    }
+    ++all;
+    there += std::ranges::any_of(shared,
+                                 [&path](const auto& folder) {
+                                   return IsInOrBelow(path, folder);
+                                 })
+                 ? 1
+                 : 0;
+  }
+  return all == 0 ? 0 : there / all;
+}
+
+// It tells of the first thread only.
+std::uint64_t WaitsOf(pid_t pid) {
+  constexpr std::string_view kName = "\nvoluntary_ctxt_switches:";
+  auto text = ReadFile(fmt::format("/proc/{}/status", pid));
+  auto at = text ? text->find(kName) : std::string::npos;
+  return at == std::string::npos
+             ? 0
+             : std::strtoull(text->c_str() + at + kName.size(), nullptr, 10);
+}
+
+}  // namespace
+
+int NiceOf(pid_t pid) {
+  constexpr std::size_t kNice = 19;
+  auto stat = StatFields::Read(HostPid{pid});
+  return stat ? static_cast<int>(stat->Number(kNice).value_or(0)) : 0;
+}
+
+std::uint64_t LastPid() {
+  auto text = ReadFile("/proc/loadavg");
+  auto at = text ? text->rfind(' ') : std::string::npos;
+  return at == std::string::npos
+             ? 0
+             : std::strtoull(text->c_str() + at, nullptr, 10);
+}
+
+HomeCounters HomeCounters::Read(pid_t pid,
+                                const std::vector<std::string>& shared) {
+  HomeCounters made;
+  auto stat = StatFields::Read(HostPid{pid});
+  if (!stat) {
+    return made;
+  }
+  auto number = [&stat](std::size_t field) {
+    return stat->Unsigned(field).value_or(0);
+  };
+  made.system = stat->system_time();
+  made.cpu = stat->user_time() + made.system;
+  made.faults = number(kFaults);
+  made.child_faults = number(kChildFaults);
+  made.waits = number(kThreads) == 1 ? WaitsOf(pid) : 0;
+  made.pids = LastPid();
+  ReadTransfers(pid, made);
+  made.shared = SharedPartOf(pid, shared);
+  return made;
+}
+
+balancer::HomeCounts Since(const HomeCounters& before, const HomeCounters& now,
+                           Nanos time, std::uint64_t children) {
+  balancer::HomeCounts did;
+  did.time = time;
+  did.cpu = std::max(Nanos(0), now.cpu - before.cpu);
+  did.system = std::max(Nanos(0), now.system - before.system);
+  did.waits = More(before.waits, now.waits);
+  did.faults = More(before.faults, now.faults);
+  did.children = children;
+  std::uint64_t of_children = More(before.child_faults, now.child_faults);
+  if (of_children == 0) {
+    const double home = 1 - now.shared;
+    auto part = [home](std::uint64_t count) {
+      return static_cast<std::uint64_t>(home * static_cast<double>(count));
+    };
+    did.transfers = part(More(before.transfers, now.transfers));
+    did.bytes = part(More(before.bytes, now.bytes));
+    return did;
+  }
+  // What was read and written meanwhile was theirs, mostly. A large one has as
+  // many page faults as hundreds, but there were no more than numbers were
+  // given, which begin anew at the highest.
+  std::uint64_t ended = (of_children + kFaultsOfChild - 1) / kFaultsOfChild;
+  if (before.pids != 0 && now.pids >= before.pids) {
+    ended = std::min(ended, std::max<std::uint64_t>(1, now.pids - before.pids));
+  }
+  did.children = std::max(did.children, ended);
+  return did;
+}
+
+}  // namespace ssi

@@ -1,0 +1,27 @@
+#ifndef SSI_NODE_BALANCING_MOVE_LOG_H_
+#define SSI_NODE_BALANCING_MOVE_LOG_H_
+
+#include <deque>
+#include <string>
+
+#include "proto/control.pb.h"
+
+namespace ssi {
+
+// The last moves of processes whose home this node is, and how many there were.
+class MoveLog {
+ public:
+  explicit MoveLog(std::string node) : node_(std::move(node)) {}
+
+  void Add(wire::MoveMade made);
+  [[nodiscard]] wire::MovesResponse Last() const;
+
+ private:
+  std::string node_;
+  std::deque<wire::MoveMade> moves_;
+  wire::MoveTotals totals_;
+};
+
+}  // namespace ssi
+
+#endif  // SSI_NODE_BALANCING_MOVE_LOG_H_

@@ -1,0 +1,253 @@
+#include "node/balancing/process_meter.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/clock.h"
+#include "node/balancing/program.h"
+#include "process/sched_time.h"
+#include "process/stat_fields.h"
+
+namespace ssi {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+// A process is measured over at least this long: the kernel counts in ticks.
+constexpr Nanos kLeastTime = 400ms;
+constexpr Nanos kFirstTime = 100ms;
+// How often it asks home is known sooner.
+constexpr Nanos kAskedTime = 200ms;
+// Who comes home for calls again and again stays up to two seconds each time.
+constexpr Nanos kLongestVisit = 3s;
+// Of an average, the part that is new.
+constexpr double kNewPart = 0.6;
+
+double ThreadsOf(std::int32_t pid) {
+  constexpr std::size_t kThreadsField = 20;
+  auto stat = StatFields::Read(HostPid{pid});
+  return stat ? static_cast<double>(stat->Number(kThreadsField).value_or(1))
+              : 1;
+}
+
+// On CLOCK_BOOTTIME; now, where it is gone.
+Nanos StartOf(std::int32_t pid, Nanos now) {
+  auto stat = StatFields::Read(HostPid{pid});
+  return stat ? stat->started().value_or(now) : now;
+}
+
+// Whether /proc shows here what it does: not of one that stands for all
+// processes of a job.
+bool IsSeen(const wire::ProcessStatus& process) {
+  return process.state() == "home" && process.whole() == 0;
+}
+
+// Of its CPU time, which another node tells once a second.
+Nanos AgeOf(const wire::ProcessStatus& process) {
+  return InNanos(process.cpu_age());
+}
+
+}  // namespace
+
+// The list does not say whether a process is home for a call alone. It was
+// away, then, and has been brought home by one more.
+std::string ProcessMeter::PlaceOf(const wire::ProcessStatus& process, Nanos now,
+                                  Known& known) {
+  const std::string& before = known.rates.place;
+  bool left = !process.guest() && process.where() == process.home() &&
+              !before.empty() && before != process.home();
+  if (!left) {
+    known.left = {};
+    return process.where();
+  }
+  if (process.came_home() > known.asked.returns) {
+    known.left = now;
+  }
+  return known.left != Nanos(0) && now - known.left < kLongestVisit
+             ? before
+             : process.where();
+}
+
+void ProcessMeter::OnSentHome(std::int32_t pid) {
+  for (auto& [key, known] : known_) {
+    if (key.second == pid) {
+      known.rates.place.clear();
+    }
+  }
+}
+
+ProcessMeter::Counted ProcessMeter::Count(const wire::ProcessStatus& process,
+                                          Nanos now) const {
+  bool home = IsSeen(process);
+  Counted counted;
+  counted.at = now - AgeOf(process);
+  counted.cpu = process.cpu_home() + process.cpu_away();
+  counted.busy =
+      home ? BusyTimeOf(HostPid{process.pid()}) : InNanos(process.busy_away());
+  counted.calls = process.home_calls();
+  counted.memory = process.memory();
+  if (home) {
+    counted.home = HomeCounters::Read(process.pid(), shared_);
+  }
+  return counted;
+}
+
+// Seen for the first time, it is measured from its start on.
+void ProcessMeter::Begin(const wire::ProcessStatus& process, Nanos now,
+                         Known& known) const {
+  known.where = process.where();
+  known.state = process.state();
+  known.program = ExecOf(process.pid());
+  known.counted = Count(process, now);
+  Nanos start = StartOf(process.pid(), now);
+  if (start < now) {
+    known.counted = {};
+    known.counted.at = start;
+    known.counted.memory = process.memory();
+  }
+}
+
+void ProcessMeter::Measure(const Counted& before, const Counted& now, bool home,
+                           double crowd, Known& known) {
+  double passed = InSeconds(now.at - before.at);
+  auto mix = [&known](double& average, double latest) {
+    average += (latest - average) * (known.rates.measured ? kNewPart : 1);
+  };
+  double used = std::max(0.0, now.cpu - before.cpu);
+  // Of a whole job it is not known how long it waited: each runnable thread
+  // gets a part of a CPU, so that many make so much of it.
+  double work = now.busy > Nanos(0)
+                    ? InSeconds(std::max(Nanos(0), now.busy - before.busy))
+                    : used * crowd;
+  Rates& rates = known.rates;
+  mix(rates.cpu, used / passed);
+  mix(rates.work, work / passed);
+  mix(rates.calls,
+      static_cast<double>(now.calls - std::min(before.calls, now.calls)) /
+          passed);
+  // It has to grow for a while before it counts: each program does at first.
+  double growth =
+      (static_cast<double>(now.memory) - static_cast<double>(before.memory)) /
+      passed;
+  rates.growth += rates.measured ? (growth - rates.growth) * kNewPart : 0;
+  rates.measured = true;
+  if (home) {
+    rates.habits.AtHome(Since(before.home, now.home, now.at - before.at,
+                              std::exchange(known.children, 0)));
+  }
+}
+
+void ProcessMeter::CountAsked(const wire::ProcessStatus& process, Nanos now,
+                              const balancer::Costs& costs, Known& known) {
+  Asked asked{now, process.home_calls(), process.came_home()};
+  Asked before = known.asked;
+  if (before.at != Nanos(0) && now - before.at < kAskedTime) {
+    return;
+  }
+  known.asked = asked;
+  if (before.at == Nanos(0)) {
+    return;
+  }
+  balancer::AwayCounts did;
+  did.time = now - before.at;
+  did.cpus = known.rates.cpu;
+  did.calls = asked.calls - std::min(before.calls, asked.calls);
+  did.returns = asked.returns - std::min(before.returns, asked.returns);
+  did.way = static_cast<std::int64_t>(did.calls) * costs.call +
+            static_cast<std::int64_t>(2 * did.returns) *
+                costs.MoveOf(process.memory());
+  known.rates.habits.Away(did, InNanos(known.rates.used));
+}
+
+// A process that is in a list for the first time: its parent has started it.
+void ProcessMeter::CountChild(const wire::ProcessStatus& process) {
+  auto found =
+      known_.find(Key(process.job(), ParentOf(HostPid{process.pid()})));
+  if (found != known_.end()) {
+    ++found->second.children;
+  }
+}
+
+bool ProcessMeter::IsNewProgram(const wire::ProcessStatus& process,
+                                Known& known) {
+  auto program = ExecOf(process.pid());
+  return program != 0 && std::exchange(known.program, program) != program;
+}
+
+void ProcessMeter::LookAt(const wire::ProcessStatus& process,
+                          const FindNode& node) {
+  Nanos now = clock_.Boot();
+  bool home = IsSeen(process);
+  auto [entry, is_new] = known_.try_emplace(Key(process.job(), process.pid()));
+  Known& known = entry->second;
+  known.look = looks_;
+  std::string place = PlaceOf(process, now, known);
+  known.rates.place = place;
+  if (is_new && home) {
+    Begin(process, now, known);
+    CountChild(process);
+  }
+  if (!is_new && known.where != place) {
+    known.rates.came = now;
+    known.rates.habits.Arrive();
+    known.asked = {};
+  }
+  if (!process.guest() && place != process.home()) {
+    CountAsked(process, now, node(place).costs, known);
+    if (place != process.where()) {
+      known.where = place;
+      return;  // home for a call: it is measured where it belongs
+    }
+  }
+  bool same = known.where == place && known.state == process.state();
+  known.where = place;
+  if (same && now - AgeOf(process) - known.counted.at <
+                  (known.rates.measured ? kLeastTime : kFirstTime)) {
+    known.rates.used =
+        process.cpu_home() + process.cpu_away() - known.cpu_before;
+    return;
+  }
+  Counted counted = Count(process, now);
+  if (!process.guest() && IsNewProgram(process, known)) {
+    known.cpu_before = is_new ? 0 : counted.cpu;
+    known.rates = {.place = place, .came = known.rates.came};
+    known.children = 0;
+    same = false;
+  }
+  if (same) {
+    // Of a whole job the time that it uses says how many compute.
+    double most = process.guest()       ? 1
+                  : process.whole() > 0 ? known.rates.cpu + 1
+                                        : ThreadsOf(process.pid());
+    Measure(known.counted, counted, home, node(place).crowd, known);
+    known.rates.work = std::min(known.rates.work, std::max(1.0, most));
+  }
+  known.rates.used = counted.cpu - known.cpu_before;
+  known.state = process.state();
+  known.counted = counted;
+}
+
+void ProcessMeter::Look(wire::ProcessesResponse& processes,
+                        const FindNode& node) {
+  ++looks_;
+  for (auto& process : *processes.mutable_processes()) {
+    LookAt(process, node);
+    if (const Rates* rates = Find(process)) {
+      process.set_cpu(rates->cpu);
+      process.set_calls_per_second(process.state() == "home" ? 0
+                                                             : rates->calls);
+    }
+  }
+  std::erase_if(known_, [this](const auto& entry) {
+    return entry.second.look != looks_;
+  });
+}
+
+const ProcessMeter::Rates* ProcessMeter::Find(
+    const wire::ProcessStatus& process) const {
+  auto found = known_.find(Key(process.job(), process.pid()));
+  return found == known_.end() ? nullptr : &found->second.rates;
+}
+
+}  // namespace ssi

@@ -1,0 +1,89 @@
+#include "node/balancing/program.h"
+
+#include <elf.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <bit>
+#include <string_view>
+
+#include <fmt/format.h>
+
+#include "base/files.h"
+#include "process/auxiliary_vector.h"
+
+namespace ssi {
+
+namespace {
+
+// Without the numbers of their versions.
+constexpr std::array<std::string_view, 26> kInterpreters = {
+    "R",          "Rscript",      "awk",   "bash", "busybox", "dash",   "gawk",
+    "guile",      "java",         "julia", "ksh",  "lua",     "mawk",   "node",
+    "octave-cli", "original-awk", "perl",  "php",  "pypy",    "python", "ruby",
+    "sh",         "tclsh",        "wish",  "yash", "zsh"};
+constexpr std::size_t kMostArgument = 200;
+
+std::string_view FileNameOf(std::string_view file) {
+  return file.substr(file.rfind('/') + 1);
+}
+
+bool IsInterpreter(std::string_view file) {
+  std::string_view name = FileNameOf(file);
+  name = name.substr(0, name.find_last_not_of("0123456789.-") + 1);
+  return std::ranges::find(kInterpreters, name) != kInterpreters.end();
+}
+
+std::vector<std::string> WordsOf(pid_t pid) {
+  std::vector<std::string> arguments;
+  auto text = ReadFile(fmt::format("/proc/{}/cmdline", pid));
+  std::string_view rest = text ? std::string_view(*text) : "";
+  while (!rest.empty()) {
+    auto end = std::min(rest.find('\0'), rest.size() - 1);
+    arguments.emplace_back(rest.substr(0, end));
+    rest.remove_prefix(end + 1);
+  }
+  return arguments;
+}
+
+}  // namespace
+
+// The kernel puts the random bytes of a program at another address each time.
+std::uint64_t ExecOf(pid_t pid) {
+  auto vector = AuxiliaryVector::Read(HostPid{pid});
+  std::uint64_t random = vector.Value(AT_RANDOM);
+  // Where nothing is at random, programs begin at least elsewhere.
+  return random == 0 ? 0 : random ^ std::rotl(vector.Value(AT_ENTRY), 1);
+}
+
+std::string ProgramOf(const std::string& file,
+                      const std::vector<std::string>& arguments) {
+  if (arguments.size() < 2 || !IsInterpreter(file)) {
+    return file;
+  }
+  auto first = std::find_if(
+      arguments.begin() + 1, arguments.end(),
+      [](const std::string& argument) { return !argument.starts_with('-'); });
+  return first == arguments.end()
+             ? file
+             : file + ' ' + first->substr(0, kMostArgument);
+}
+
+std::string ProgramOf(pid_t pid) {
+  std::array<char, 4096> file{};
+  ssize_t size = ::readlink(fmt::format("/proc/{}/exe", pid).c_str(),
+                            file.data(), file.size());
+  return size <= 0 ? ""
+                   : ProgramOf(std::string(file.data(),
+                                           static_cast<std::size_t>(size)),
+                               WordsOf(pid));
+}
+
+std::string ShortProgram(const std::string& program) {
+  auto end = program.find(' ');
+  return std::string(FileNameOf(program.substr(0, end))) +
+         (end == std::string::npos ? "" : program.substr(end));
+}
+
+}  // namespace ssi

@@ -1,0 +1,66 @@
+// The probes, by the file of their subject. What each is for: check_table.cc.
+#ifndef SSI_NODE_CHECK_CHECK_PROBES_H_
+#define SSI_NODE_CHECK_CHECK_PROBES_H_
+
+#include "node/check/check_table.h"
+
+namespace ssi::probes {
+
+// probe_machine.cc
+Result<Probed> KernelVersion();
+Result<Probed> Memory();
+Result<Probed> OpenFiles();
+Result<Probed> Processes();
+Result<Probed> ClockSource();
+Result<Probed> HiddenCpu();
+
+// probe_sandbox.cc
+Result<Probed> UserNamespace();
+Result<Probed> Namespaces();
+Result<Probed> Mount();
+Result<Probed> WholeSandbox();
+Result<Probed> ChosenPid();
+Result<Probed> TimeNamespace();
+Result<Probed> TraceInside();
+Result<Probed> ServedFiles();
+
+// probe_trace.cc
+Result<Probed> TraceChild();
+Result<Probed> TraceStranger();
+Result<Probed> SignalMask();
+Result<Probed> ExtendedState();
+Result<Probed> RestartableSequences();
+Result<Probed> InjectedCall();
+Result<Probed> ForeignMemory();
+Result<Probed> CodeWrite();
+Result<Probed> ForeignDescriptor();
+Result<Probed> DescriptorPath();
+
+// probe_memory.cc
+Result<Probed> PageTable();
+Result<Probed> PageTableScan();
+Result<Probed> DirtyTracking();
+Result<Probed> MemoryLayout();
+Result<Probed> MovedVdso();
+Result<Probed> ExecutedMemory();
+
+// probe_filter.cc
+Result<Probed> NotifiedCall();
+Result<Probed> ContinuedCall();
+Result<Probed> GivenDescriptor();
+Result<Probed> KillableWait();
+Result<Probed> TracedCall();
+Result<Probed> GuestFilter();
+
+// probe_family.cc
+Result<Probed> Subreaper();
+Result<Probed> ChildrenFile();
+Result<Probed> ManyFutexes();
+Result<Probed> PassedDescriptor();
+
+// probe_tls.cc
+Result<Probed> SharedKeyTls();
+
+}  // namespace ssi::probes
+
+#endif  // SSI_NODE_CHECK_CHECK_PROBES_H_

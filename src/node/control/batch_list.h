@@ -1,0 +1,34 @@
+#ifndef SSI_NODE_CONTROL_BATCH_LIST_H_
+#define SSI_NODE_CONTROL_BATCH_LIST_H_
+
+#include <map>
+#include <string>
+
+#include "base/result.h"
+#include "base/unique_fd.h"
+#include "proto/control.pb.h"
+
+namespace ssi {
+
+// The batches (ssirun -q) that run on this node, as they tell it themselves.
+class BatchList {
+ public:
+  explicit BatchList(std::string node) : node_(std::move(node)) {}
+
+  Status Hear(wire::BatchStatus status);
+  // Those that have not ended.
+  void AddTo(wire::JobsResponse& jobs);
+
+ private:
+  struct Batch {
+    UniqueFd process;
+    wire::BatchStatus status;
+  };
+
+  std::string node_;
+  std::map<std::int32_t, Batch> batches_;
+};
+
+}  // namespace ssi
+
+#endif  // SSI_NODE_CONTROL_BATCH_LIST_H_

@@ -1,0 +1,209 @@
+#include "node/control/cluster_requests.h"
+
+#include <algorithm>
+#include <cerrno>
+#include <memory>
+#include <set>
+#include <utility>
+
+#include "node/control/job_requests.h"
+
+namespace ssi {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+// Who has not answered by then is named, and the others are shown.
+constexpr Nanos kGatherLimit = 2s;
+
+bool MeansAll(const wire::Request& request) {
+  return request.processes().all() || request.jobs().all() ||
+         request.moves().all();
+}
+
+wire::Request OfOneNode(wire::Request request) {
+  request.clear_at();
+  switch (request.what_case()) {
+    case wire::Request::kProcesses:
+      request.mutable_processes()->set_all(false);
+      break;
+    case wire::Request::kJobs:
+      request.mutable_jobs()->set_all(false);
+      break;
+    case wire::Request::kMoves:
+      request.mutable_moves()->set_all(false);
+      break;
+    default:
+      break;
+  }
+  return request;
+}
+
+wire::Unheard& AddUnheard(const wire::Request& request,
+                          wire::Response& response) {
+  if (request.has_processes()) {
+    return *response.mutable_processes()->add_unheard();
+  }
+  if (request.has_jobs()) {
+    return *response.mutable_jobs()->add_unheard();
+  }
+  return *response.mutable_moves()->add_unheard();
+}
+
+// The same process as its home and as its host tell it: home knows more. One
+// whose home has not answered is shown as its host knows it.
+void DropKnownAtHome(const std::set<std::string>& heard,
+                     wire::ProcessesResponse& processes) {
+  auto& all = *processes.mutable_processes();
+  auto known = std::remove_if(all.begin(), all.end(), [&](const auto& process) {
+    return process.guest() && heard.contains(process.home());
+  });
+  all.erase(known, all.end());
+  std::sort(all.begin(), all.end(), [](const auto& a, const auto& b) {
+    return std::pair(a.home(), a.pid()) < std::pair(b.home(), b.pid());
+  });
+}
+
+// A job, not the copies that others keep of its checkpoints.
+void DropReplicas(const std::set<std::string>& heard,
+                  wire::JobsResponse& jobs) {
+  auto& all = *jobs.mutable_jobs();
+  auto known = std::remove_if(all.begin(), all.end(), [&](const auto& job) {
+    return job.is_replica() && heard.contains(job.home());
+  });
+  all.erase(known, all.end());
+}
+
+}  // namespace
+
+struct ClusterRequests::Gathering {
+  Gathering(Loop& loop, wire::Request asked, Respond then)
+      : request(std::move(asked)), respond(std::move(then)), limit(loop) {}
+
+  wire::Request request;
+  Respond respond;
+  Timer limit;
+  wire::Response response{};
+  std::set<std::string> missing{};
+  std::set<std::string> heard{};
+
+  void Take(const std::string& node, const Result<wire::Response>& answer) {
+    if (missing.erase(node) == 0) {
+      return;  // too late
+    }
+    if (answer && answer->error().empty()) {
+      heard.insert(node);
+      wire::Response part = *answer;
+      part.clear_id();
+      response.MergeFrom(part);
+    } else {
+      auto& unheard = AddUnheard(request, response);
+      unheard.set_node(node);
+      unheard.set_reason(answer ? answer->error() : answer.error().message);
+    }
+    EndIfComplete();
+  }
+
+  void GiveUp() {
+    for (const auto& node : std::exchange(missing, {})) {
+      auto& unheard = AddUnheard(request, response);
+      unheard.set_node(node);
+      unheard.set_reason("does not answer");
+    }
+    EndIfComplete();
+  }
+
+  void EndIfComplete() {
+    if (!missing.empty()) {
+      return;
+    }
+    limit.Stop();
+    if (response.has_processes()) {
+      DropKnownAtHome(heard, *response.mutable_processes());
+    }
+    if (response.has_jobs()) {
+      DropReplicas(heard, *response.mutable_jobs());
+    }
+    if (response.has_moves()) {
+      auto& moves = *response.mutable_moves()->mutable_moves();
+      std::sort(moves.begin(), moves.end(), [](const auto& a, const auto& b) {
+        return a.hop().time() < b.hop().time();
+      });
+    }
+    std::exchange(respond, [](const auto&) {})(std::move(response));
+  }
+};
+
+bool ClusterRequests::Take(const wire::Request& request,
+                           const Respond& respond) {
+  if (!request.at().empty() && request.at() != self_) {
+    Relay(request, respond);
+    return true;
+  }
+  if (request.at().empty() && MeansAll(request)) {
+    Gather(request, respond);
+    return true;
+  }
+  return false;
+}
+
+bool ClusterRequests::MayComeFromPeers(const wire::Request& request) {
+  switch (request.what_case()) {
+    case wire::Request::kProcesses:
+    case wire::Request::kJobs:
+    case wire::Request::kMoves:
+    case wire::Request::kWhy:
+    case wire::Request::kWhere:
+    case wire::Request::kMove:
+    case wire::Request::kSteer:
+    case wire::Request::kSignal:
+    case wire::Request::kCheckpoint:
+    case wire::Request::kSwitches:
+    case wire::Request::kBring:
+    case wire::Request::kExpel:
+    case wire::Request::kLeave:
+    case wire::Request::kEndsSoon:
+    case wire::Request::kFiles:
+      return true;
+    default:
+      return false;
+  }
+}
+
+void ClusterRequests::Relay(const wire::Request& request,
+                            const Respond& respond) {
+  if (!MayComeFromPeers(request)) {
+    respond(ErrorResponse("that can only be asked on the node itself", EINVAL));
+    return;
+  }
+  peers_.Ask(request.at(), OfOneNode(request),
+             [respond](Result<wire::Response> response) {
+               respond(response ? *std::move(response)
+                                : ErrorResponse(response.error().message));
+             });
+}
+
+void ClusterRequests::Gather(const wire::Request& request,
+                             const Respond& respond) {
+  auto gathering = std::make_shared<Gathering>(loop_, request, respond);
+  gathering->missing = peers_.Up();
+  const std::set<std::string> others = gathering->missing;
+  gathering->missing.insert(self_);
+  gathering->limit.Start(kGatherLimit, [weak = std::weak_ptr(gathering)] {
+    if (auto strong = weak.lock()) {
+      strong->GiveUp();
+    }
+  });
+  const wire::Request one = OfOneNode(request);
+  for (const auto& node : others) {
+    peers_.Ask(node, one, [gathering, node](const auto& response) {
+      gathering->Take(node, response);
+    });
+  }
+  answer_(one, [gathering, self = self_](wire::Response response) {
+    gathering->Take(self, std::move(response));
+  });
+}
+
+}  // namespace ssi

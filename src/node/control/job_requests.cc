@@ -1,0 +1,118 @@
+#include "node/control/job_requests.h"
+
+#include <algorithm>
+#include <cerrno>
+#include <memory>
+#include <utility>
+
+#include "base/after.h"
+#include "process/stat_fields.h"
+#include "proto/frame.h"
+
+namespace ssi {
+
+wire::Response ErrorResponse(const std::string& error, int code) {
+  wire::Response response;
+  response.set_error(error);
+  response.set_code(code);
+  return response;
+}
+
+wire::Response NoSuchProcess(std::int32_t pid) {
+  return ErrorResponse(
+      fmt::format(
+          "process {} is not of a job of this node (see ssictl ps --all)", pid),
+      ESRCH);
+}
+
+void JobRequests::AskAll(const wire::Request& request, wire::Response response,
+                         Respond respond) {
+  struct Gathering {
+    wire::Response response;
+    std::size_t missing = 0;
+    Respond respond;
+  };
+  auto jobs = jobs_.jobs();
+  if (jobs.empty()) {
+    respond(std::move(response));
+    return;
+  }
+  auto gathering = std::make_shared<Gathering>(
+      Gathering{std::move(response), jobs.size(), std::move(respond)});
+  for (const auto& job : jobs) {
+    jobs_.AskJob(job, request, [gathering](Result<wire::Response> answer) {
+      // One of an earlier release may not know the request.
+      if (answer && answer->error().empty()) {
+        answer->clear_id();
+        gathering->response.MergeFrom(*answer);
+      }
+      if (--gathering->missing == 0) {
+        gathering->respond(std::move(gathering->response));
+      }
+    });
+  }
+}
+
+void JobRequests::List(const wire::ProcessesRequest& wanted, Respond respond) {
+  wire::Response guests;
+  guests_.List(*guests.mutable_processes());
+  hosts_.List(*guests.mutable_processes());
+  wire::Request request;
+  request.mutable_processes()->set_stats(wanted.stats());
+  // All in one message; half of it is for what every process has.
+  request.mutable_processes()->set_most_bytes(
+      proto::kMaxFrame / 2 / std::max<std::size_t>(1, jobs_.jobs().size()));
+  AskAll(request, std::move(guests),
+         [this, wanted, respond = std::move(respond)](wire::Response response) {
+           adoptions_.Complete(wanted, *response.mutable_processes());
+           respond(std::move(response));
+         });
+}
+
+void JobRequests::ListJobs(Respond respond) {
+  wire::Request request;
+  request.mutable_jobs();
+  wire::Response none;
+  none.mutable_jobs();
+  AskAll(request, std::move(none), std::move(respond));
+}
+
+// An ssirun that was just started (`ssirun CMD & ssictl migrate $! n2`) may
+// still have to say that it is there, or even to be executed. Another program
+// that has got as far as to wait or to compute will not become one.
+bool JobRequests::IsNew(std::int32_t pid) const {
+  using namespace std::chrono_literals;
+  auto stat = StatFields::Read(HostPid{pid});
+  auto started = stat ? stat->started() : std::nullopt;
+  if (!started || clock_.Boot() - *started >= 1s) {
+    return false;
+  }
+  constexpr std::uint64_t kNotExecuted = 0x40;  // PF_FORKNOEXEC
+  constexpr Nanos kTimeOfStart = 50ms;
+  return IsOurName(stat->name()) || stat->HasFlag(kNotExecuted) ||
+         (stat->state() != 'S' && stat->user_time() < kTimeOfStart);
+}
+
+void JobRequests::Ask(std::int32_t pid, const wire::Request& request,
+                      Respond respond) {
+  std::string job = jobs_.JobOf(pid);
+  const bool by_person = request.move().asker() == wire::MoveRequest::PERSON;
+  if (job.empty() && by_person && IsNew(pid)) {
+    constexpr std::chrono::milliseconds kPause{20};
+    After(loop_, kPause, [this, pid, request, respond = std::move(respond)] {
+      Ask(pid, request, respond);
+    });
+    return;
+  }
+  if (job.empty() || jobs_.RegistrationOf(job)->adopted()) {
+    adoptions_.Ask(pid, request, respond);
+    return;
+  }
+  jobs_.AskJob(job, request,
+               [respond = std::move(respond)](Result<wire::Response> response) {
+                 respond(response ? *std::move(response)
+                                  : ErrorResponse(response.error().message));
+               });
+}
+
+}  // namespace ssi

@@ -1,0 +1,139 @@
+#include "node/hosting/ending_soon.h"
+
+#include <algorithm>
+#include <utility>
+
+#include <spdlog/spdlog.h>
+
+namespace ssi {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr Nanos kLookForGuestsEvery = 100ms;
+// One whose image was still on its way here has not heard the first word.
+constexpr int kLooksToAskGuestsAgain = 20;
+// Guests may still come until the node has looked at its switches (hosting.cc).
+constexpr int kLeastLooks = 8;
+
+void LogJob(const wire::JobStatus& job) {
+  const auto& saved = job.checkpoints();
+  if (saved.folder().empty()) {
+    spdlog::warn("job {} ({}) has no checkpoints: it ends with this machine",
+                 job.pid(), job.command());
+  } else if (!saved.failure().empty()) {
+    spdlog::warn("job {} ({}) was not saved: {}", job.pid(), job.command(),
+                 saved.failure());
+  } else {
+    spdlog::info("job {} ({}) is saved in {}/{}", job.pid(), job.command(),
+                 saved.folder(), saved.newest());
+  }
+}
+
+}  // namespace
+
+EndingSoon::EndingSoon(Loop& loop, std::string node,
+                       std::vector<std::string> homes, Hooks hooks, Nanos limit)
+    : node_(std::move(node)),
+      homes_(std::move(homes)),
+      hooks_(std::move(hooks)),
+      most_looks_(static_cast<int>(limit / kLookForGuestsEvery)),
+      timer_(loop) {}
+
+void EndingSoon::Begin(Respond respond) {
+  asked_.push_back(std::move(respond));
+  if (asked_.size() > 1) {
+    return;
+  }
+  spdlog::info(
+      "this machine will soon be taken away: guests go home, jobs are saved");
+  hooks_.take_no_more_guests();
+  looks_ = 0;
+  looks_for_guests_ = true;
+  // One more than there are jobs, until all of them are asked.
+  being_saved_ = 1;
+  Save();
+  LookForGuests();
+}
+
+void EndingSoon::Save() {
+  hooks_.jobs([this](const wire::Response& response) {
+    for (const auto& job : response.jobs().jobs()) {
+      if (job.home() == node_ && !job.checkpoints().folder().empty()) {
+        ++being_saved_;
+        // What came of it is what the job says of itself afterwards.
+        hooks_.save(job.pid(), [this](const auto&) { OnSaved(); });
+      }
+    }
+    OnSaved();
+  });
+}
+
+void EndingSoon::OnSaved() {
+  --being_saved_;
+  EndIfComplete();
+}
+
+bool EndingSoon::IsToGo(const wire::ProcessStatus& process) const {
+  return process.guest() &&
+         std::ranges::find(homes_, process.home()) == homes_.end();
+}
+
+void EndingSoon::LookForGuests() {
+  if (looks_ % kLooksToAskGuestsAgain == 0) {
+    hooks_.ask_guests_to_leave("its node will soon be taken away", homes_);
+  }
+  ++looks_;
+  hooks_.processes([this](const wire::Response& response) {
+    OnProcesses(response.processes());
+  });
+}
+
+void EndingSoon::OnProcesses(const wire::ProcessesResponse& processes) {
+  guests_.clear();
+  std::ranges::copy_if(processes.processes(), std::back_inserter(guests_),
+                       [this](const auto& process) { return IsToGo(process); });
+  bool gone = guests_.empty() && looks_ >= kLeastLooks && hooks_.knows_guests();
+  if (gone || looks_ >= most_looks_) {
+    looks_for_guests_ = false;
+    EndIfComplete();
+    return;
+  }
+  timer_.Start(kLookForGuestsEvery, [this] { LookForGuests(); });
+}
+
+void EndingSoon::EndIfComplete() {
+  if (being_saved_ == 0 && !looks_for_guests_) {
+    hooks_.jobs([this](wire::Response response) {
+      Answer(std::move(*response.mutable_jobs()));
+    });
+  }
+}
+
+void EndingSoon::Answer(wire::JobsResponse jobs) {
+  auto& all = *jobs.mutable_jobs();
+  all.erase(
+      std::remove_if(all.begin(), all.end(),
+                     [this](const auto& job) { return job.home() != node_; }),
+      all.end());
+  std::ranges::for_each(all, LogJob);
+  for (const auto& guest : guests_) {
+    spdlog::warn("process {} ({}) of {} has not gone home", guest.pid(),
+                 guest.command(), guest.home());
+    auto& job = *jobs.add_jobs();
+    job.set_job(guest.job());
+    job.set_pid(guest.pid());
+    job.set_command(guest.command());
+    job.set_home(guest.home());
+    job.set_where(node_);
+    job.set_processes(1);
+  }
+  wire::Response response;
+  *response.mutable_jobs() = std::move(jobs);
+  for (const auto& respond : std::exchange(asked_, {})) {
+    respond(response);
+  }
+}
+
+}  // namespace ssi

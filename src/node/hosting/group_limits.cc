@@ -1,0 +1,157 @@
+#include "node/hosting/group_limits.h"
+
+#include <algorithm>
+#include <functional>
+#include <sstream>
+
+#include "base/files.h"
+
+namespace ssi {
+
+namespace {
+
+// The first number of a file; nothing for "max", for -1 or without the file.
+std::optional<std::uint64_t> FirstNumber(const std::string& path) {
+  auto text = ReadFile(path);
+  return text ? ParseNumber<std::uint64_t>(
+                    text->substr(0, text->find_first_of(" \n")))
+              : std::nullopt;
+}
+
+// A field of a memory.stat.
+std::uint64_t StatIn(const std::string& path, std::string_view wanted) {
+  auto text = ReadFile(path);
+  std::istringstream stream(text ? *text : "");
+  std::uint64_t value = 0;
+  for (std::string name; stream >> name >> value;) {
+    if (name == wanted) {
+      return value;
+    }
+  }
+  return 0;
+}
+
+template <typename T>
+void Tighten(std::optional<T>& limit, T value) {
+  limit = limit ? std::min(*limit, value) : value;
+}
+
+// What the page cache could give back counts as free.
+void TightenMemory(GroupLimits& limits, std::optional<std::uint64_t> most,
+                   std::optional<std::uint64_t> used, std::uint64_t cached) {
+  // Version 1 says "none" by a number that no machine has.
+  constexpr std::uint64_t kNone = std::uint64_t{1} << 60;
+  if (!most || *most >= kNone) {
+    return;
+  }
+  std::uint64_t held = used.value_or(0) - std::min(cached, used.value_or(0));
+  Tighten(limits.memory, *most);
+  Tighten(limits.memory_free, *most - std::min(held, *most));
+}
+
+void ReadVersion2(const std::string& folder, GroupLimits& limits) {
+  auto text = ReadFile(folder + "/cpu.max");
+  std::istringstream stream(text ? *text : "");  // "QUOTA PERIOD"
+  double quota = 0;
+  double period = 0;
+  if (stream >> quota >> period && period > 0) {  // not "max"
+    Tighten(limits.cpus, quota / period);
+  }
+  TightenMemory(limits, FirstNumber(folder + "/memory.max"),
+                FirstNumber(folder + "/memory.current"),
+                StatIn(folder + "/memory.stat", "inactive_file"));
+}
+
+void ReadCpuVersion1(const std::string& folder, GroupLimits& limits) {
+  auto quota = FirstNumber(folder + "/cpu.cfs_quota_us");
+  auto period = FirstNumber(folder + "/cpu.cfs_period_us");
+  if (quota && period && *period > 0) {
+    Tighten(limits.cpus,
+            static_cast<double>(*quota) / static_cast<double>(*period));
+  }
+}
+
+void ReadMemoryVersion1(const std::string& folder, GroupLimits& limits) {
+  TightenMemory(limits, FirstNumber(folder + "/memory.limit_in_bytes"),
+                FirstNumber(folder + "/memory.usage_in_bytes"),
+                StatIn(folder + "/memory.stat", "total_inactive_file"));
+}
+
+// `folder` below `root` and all that it is in.
+void EachLevel(const std::string& root, std::string path,
+               const std::function<void(const std::string&)>& read) {
+  // Seen from inside a namespace, groups outside have names with "..".
+  if (path.find("..") != std::string::npos) {
+    path = "/";
+  }
+  for (;;) {
+    read(root + path);
+    auto slash = path.rfind('/');
+    if (path.size() <= 1 || slash == std::string::npos) {
+      return;
+    }
+    path.resize(std::max<std::size_t>(1, slash));
+  }
+}
+
+bool HasController(const std::string& controllers, const std::string& one) {
+  return ("," + controllers + ",").find("," + one + ",") != std::string::npos;
+}
+
+}  // namespace
+
+GroupLimits LimitsOfGroups(const std::string& groups, const std::string& root) {
+  GroupLimits limits;
+  std::istringstream lines(groups);  // "NUMBER:CONTROLLERS:PATH"
+  for (std::string line; std::getline(lines, line);) {
+    auto first = line.find(':');
+    auto second = line.find(':', first + 1);
+    if (first == std::string::npos || second == std::string::npos) {
+      continue;
+    }
+    std::string controllers = line.substr(first + 1, second - first - 1);
+    std::string path = line.substr(second + 1);
+    if (controllers.empty()) {
+      EachLevel(root, path, [&](const auto& at) { ReadVersion2(at, limits); });
+    } else if (HasController(controllers, "cpu")) {
+      EachLevel(root + "/cpu", path,
+                [&](const auto& at) { ReadCpuVersion1(at, limits); });
+    } else if (HasController(controllers, "memory")) {
+      EachLevel(root + "/memory", path,
+                [&](const auto& at) { ReadMemoryVersion1(at, limits); });
+    }
+  }
+  return limits;
+}
+
+GroupLimits OwnGroupLimits() {
+  auto groups = ReadFile("/proc/self/cgroup");
+  return groups ? LimitsOfGroups(*groups) : GroupLimits();
+}
+
+double ParsePressure(const std::string& text) {
+  constexpr std::string_view kField = "some avg10=";
+  constexpr double kPercent = 100;
+  auto at = text.find(kField);
+  return at == std::string::npos
+             ? 0
+             : std::strtod(text.c_str() + at + kField.size(), nullptr) /
+                   kPercent;
+}
+
+double PressureOf(const std::string& resource) {
+  auto machine = ReadFile("/proc/pressure/" + resource);
+  double pressure = machine ? ParsePressure(*machine) : 0;
+  auto groups = ReadFile("/proc/self/cgroup");
+  auto own = groups ? groups->find("0::") : std::string::npos;
+  if (own != std::string::npos) {
+    std::string path = groups->substr(own + 3);
+    path.resize(std::min(path.find('\n'), path.size()));
+    auto group =
+        ReadFile("/sys/fs/cgroup" + path + "/" + resource + ".pressure");
+    pressure = std::max(pressure, group ? ParsePressure(*group) : 0);
+  }
+  return pressure;
+}
+
+}  // namespace ssi

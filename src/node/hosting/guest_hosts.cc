@@ -1,0 +1,365 @@
+#include "node/hosting/guest_hosts.h"
+
+#include <signal.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+
+#include <spdlog/spdlog.h>
+
+#include "node/hosting/sessions.h"
+#include "proto/message.h"
+
+namespace ssi {
+
+namespace {
+using namespace std::chrono_literals;
+// The next reserve is started when the job that took the last one has come, and
+// no longer needs the CPU for that; or after so long, if none comes.
+constexpr Nanos kReserveDelay = 500ms;
+constexpr Nanos kArrivalTime = 15ms;
+
+// "it is full" of node n2: "n2 is full".
+std::string Sentence(const std::string& node, const std::string& why) {
+  return why.starts_with("it ") ? node + why.substr(2) : node + ": " + why;
+}
+}  // namespace
+
+GuestHosts::GuestHosts(Loop& loop, const Clock& clock,
+                       const DaemonOptions& options, Hooks hooks)
+    : loop_(loop),
+      clock_(clock),
+      options_(options),
+      hooks_(std::move(hooks)),
+      reserve_timer_(loop) {}
+
+GuestHosts::~GuestHosts() {
+  if (reserve_) {
+    hosts_.push_back(std::move(reserve_));
+  }
+  for (auto& host : hosts_) {
+    host->socket.reset();
+    ::kill(host->pid, SIGKILL);
+    while (::waitpid(host->pid, nullptr, 0) < 0 && errno == EINTR) {
+    }
+  }
+}
+
+void GuestHosts::Prepare() {
+  if (!reserve_) {
+    auto host = Start();
+    if (!host) {
+      spdlog::error("no guest supervisor: {}", host.error().message);
+      return;
+    }
+    reserve_ = *std::move(host);
+  }
+}
+
+Result<std::shared_ptr<GuestHosts::Host>> GuestHosts::Start() {
+  SSI_ASSIGN(auto sockets, MakeSocketPair(SOCK_SEQPACKET));
+  SSI_ASSIGN(pid_t pid,
+             StartOwn("guest-supervisor", std::move(sockets.second)));
+  auto host = std::make_shared<Host>();
+  host->pid = pid;
+  host->socket = std::make_unique<MessageSocket>(
+      loop_, std::move(sockets.first),
+      [this, weak = std::weak_ptr(host)](std::span<const std::byte> data,
+                                         const std::vector<UniqueFd>&) {
+        if (auto found = weak.lock()) {
+          OnMessage(found, data);
+        }
+      },
+      [] {});  // its end is seen when it is reaped
+  return host;
+}
+
+void GuestHosts::Send(const Host& host, const wire::GuestMessage& message,
+                      std::vector<UniqueFd> fds) {
+  if (auto bytes = proto::EncodeMessage(message)) {
+    (void)host.socket->Send(*bytes, std::move(fds));
+  }
+}
+
+Result<std::shared_ptr<GuestHosts::Host>> GuestHosts::HostOf(
+    const wire::OpenSession& request) {
+  for (const auto& host : hosts_) {
+    if (host->job == request.job()) {
+      return host;
+    }
+  }
+  Prepare();
+  if (!reserve_) {
+    return Fail(ErrorCode::kSystem, "no guest supervisor can be started");
+  }
+  auto host = std::move(reserve_);
+  hosts_.push_back(host);
+  host->job = request.job();
+  host->home = request.home();
+  host->grace_seconds = GraceFor(options_, request);
+  SetUp(*host);
+  reserve_timer_.Start(kReserveDelay, [this] { Prepare(); });
+  return host;
+}
+
+// Also later, when it is to take no more guests, or again.
+void GuestHosts::SetUp(const Host& host) {
+  wire::GuestMessage message;
+  auto& setup = *message.mutable_setup();
+  setup.set_node(options_.name);
+  setup.set_job(host.job);
+  setup.set_home(host.home);
+  setup.set_memory_limit(options_.memory != 0 ? options_.memory
+                                              : options_.memory_size);
+  setup.set_sandbox(options_.sandbox);
+  setup.set_grace_seconds(host.grace_seconds);
+  if (!limits_.closed.empty()) {
+    setup.set_refuse(Sentence(options_.name, limits_.closed));
+  }
+  for (unsigned cpu : options_.cpus) {
+    setup.add_cpus(cpu);
+  }
+  Send(host, message);
+}
+
+Status GuestHosts::Admit(const balancer::Arrival& arrival) {
+  hooks_.look_at_limits();
+  auto expected = arrivals_.Expect(arrival, guests(), limits_, clock_.Boot());
+  if (!expected) {
+    return Fail(expected.error().code, "{}",
+                Sentence(options_.name, expected.error().message));
+  }
+  return {};
+}
+
+Result<wire::SessionOpened> GuestHosts::Open(const wire::OpenSession& request) {
+  SSI_TRY(Admit({request.job(), request.pid(), request.home(), request.memory(),
+                 request.work()}));
+  SSI_ASSIGN(auto host, HostOf(request));
+  SSI_ASSIGN(auto opened, NewSession());
+  wire::GuestMessage message;
+  auto& session = *message.mutable_session();
+  session.set_session(opened.session());
+  session.set_key(opened.key());
+  Send(*host, message);
+  ++host->camps;
+  sessions_[opened.session()] = host;
+  return opened;
+}
+
+void GuestHosts::OnArrival(Host& host, const wire::GuestArrival& wanted) {
+  const wire::ProcessLoad& load = wanted.load();
+  auto admitted =
+      Admit({host.job, wanted.pid(), host.home, load.memory(), load.work()});
+  wire::GuestMessage message;
+  auto& answer = *message.mutable_admission();
+  answer.set_stay(wanted.stay());
+  if (admitted) {
+    host.needs[wanted.pid()] = load.need();
+  } else {
+    answer.set_error(admitted.error().message);
+    answer.set_refusal(admitted.error().code == ErrorCode::kRetry
+                           ? wire::REFUSAL_ANOTHER
+                           : wire::REFUSAL_OF_NODE);
+  }
+  Send(host, message);
+  if (!reserve_) {
+    reserve_timer_.Start(kArrivalTime, [this] { Prepare(); });
+  }
+}
+
+void GuestHosts::Connect(proto::Greeted greeted) {
+  std::string id = TextOf(greeted.preamble.session);
+  auto found = sessions_.find(id);
+  auto host = found == sessions_.end() ? nullptr : found->second.lock();
+  // What comes after the answer waits in the socket for whom it goes to.
+  auto answered = proto::SendAnswer(
+      greeted.socket.get(),
+      host ? proto::Verdict::kOk : proto::Verdict::kUnknownSession);
+  if (!host || !answered) {
+    return;
+  }
+  const wire::GuestMessage message = ConnectionOf(greeted);
+  std::vector<UniqueFd> fds;
+  fds.push_back(std::move(greeted.socket));
+  Send(*host, message, std::move(fds));
+}
+
+void GuestHosts::OnMessage(const std::shared_ptr<Host>& host,
+                           std::span<const std::byte> data) {
+  wire::GuestMessage message;
+  if (!proto::DecodeMessage(data, message)) {
+    return;
+  }
+  if (message.has_processes()) {
+    OnList(*host, message.processes());
+    host->asked = false;
+  } else if (message.has_arrival()) {
+    OnArrival(*host, message.arrival());
+  } else if (message.has_left()) {
+    arrivals_.Settle(host->job, message.left().pid());
+    host->needs.erase(message.left().pid());
+  } else if (message.has_ended()) {
+    sessions_.erase(message.ended().session());
+    host->needs.clear();
+    // It stays for a while, with the files that it has, if its job comes back.
+    if (--host->camps == 0 && !hooks_.is_up(host->home)) {
+      Retire(host);
+    }
+  }
+}
+
+void GuestHosts::OnList(Host& host, wire::ProcessesResponse processes) {
+  host.processes = std::move(processes);
+  for (const auto& process : host.processes.processes()) {
+    arrivals_.Settle(host.job, process.pid());
+  }
+}
+
+// Nothing of its job is here any more. It ends when its socket is closed, which
+// is after this callback of that socket; a session that is asked for meanwhile
+// gets another one.
+void GuestHosts::Retire(std::shared_ptr<Host> host) {
+  std::erase(hosts_, host);
+  loop_.Post([host = std::move(host)] { host->socket.reset(); });
+}
+
+void GuestHosts::OnNodeDown(const std::string& node) {
+  for (const auto& host : std::vector(hosts_)) {
+    if (host->home == node && host->camps == 0) {
+      Retire(host);
+    }
+  }
+}
+
+void GuestHosts::EndJob(const std::string& job) {
+  for (const auto& host : hosts_) {
+    if (host->job == job) {
+      Retire(host);
+      return;
+    }
+  }
+}
+
+void GuestHosts::Reap() {
+  for (;;) {
+    int status = 0;
+    pid_t pid = ::waitpid(-1, &status, WNOHANG);
+    if (pid <= 0) {
+      return;
+    }
+    if (reserve_ && reserve_->pid == pid) {
+      reserve_.reset();
+    }
+    for (auto host = hosts_.begin(); host != hosts_.end(); ++host) {
+      if ((*host)->pid == pid) {
+        if (!WIFEXITED(status)) {
+          spdlog::error("the guest supervisor of job {} was killed (signal {})",
+                        (*host)->job, WTERMSIG(status));
+        }
+        hosts_.erase(host);
+        break;
+      }
+    }
+    std::erase_if(sessions_,
+                  [](const auto& entry) { return entry.second.expired(); });
+  }
+}
+
+unsigned GuestHosts::guests() const {
+  unsigned count = 0;
+  for (const auto& host : hosts_) {
+    count += static_cast<unsigned>(host->processes.processes_size());
+  }
+  return count;
+}
+
+std::uint64_t GuestHosts::memory() const {
+  std::uint64_t sum = 0;
+  for (const auto& host : hosts_) {
+    for (const auto& process : host->processes.processes()) {
+      sum += process.memory();
+    }
+  }
+  return sum;
+}
+
+std::uint64_t GuestHosts::promised() const {
+  std::uint64_t sum = 0;
+  for (const auto& host : hosts_) {
+    for (const auto& process : host->processes.processes()) {
+      auto need = host->needs.find(process.pid());
+      if (need != host->needs.end()) {
+        sum += need->second - std::min(need->second, process.memory());
+      }
+    }
+  }
+  return sum;
+}
+
+void GuestHosts::List(wire::ProcessesResponse& list) const {
+  for (const auto& host : hosts_) {
+    for (const auto& process : host->processes.processes()) {
+      *list.add_processes() = process;
+    }
+  }
+}
+
+bool GuestHosts::KnowsAsked() const {
+  return std::ranges::none_of(hosts_,
+                              [](const auto& host) { return host->asked; });
+}
+
+void GuestHosts::AskToLeave(const std::string& reason,
+                            const std::vector<std::string>& but_of) {
+  for (const auto& host : hosts_) {
+    if (std::ranges::find(but_of, host->home) != but_of.end()) {
+      continue;
+    }
+    host->asked = true;
+    wire::GuestMessage message;
+    message.mutable_leave()->set_reason(reason);
+    Send(*host, message);
+  }
+}
+
+void GuestHosts::SetLimits(balancer::GuestLimits limits) {
+  bool told = limits.closed == limits_.closed;
+  limits_ = std::move(limits);
+  for (const auto& host : hosts_) {
+    if (!told) {
+      SetUp(*host);
+    }
+  }
+}
+
+void GuestHosts::AskLargestToLeave(const std::string& reason) {
+  std::shared_ptr<Host> its_host;
+  wire::ProcessStatus largest;
+  for (const auto& host : hosts_) {
+    for (const auto& process : host->processes.processes()) {
+      if (process.memory() > largest.memory()) {
+        largest = process;
+        its_host = host;
+      }
+    }
+  }
+  if (its_host) {
+    wire::GuestMessage message;
+    message.mutable_leave()->set_reason(reason);
+    message.mutable_leave()->set_pid(largest.pid());
+    Send(*its_host, message);
+  }
+}
+
+void GuestHosts::Freeze(bool frozen) {
+  wire::GuestMessage message;
+  message.mutable_freeze()->set_frozen(frozen);
+  for (const auto& host : hosts_) {
+    Send(*host, message);
+  }
+}
+
+}  // namespace ssi

@@ -1,0 +1,204 @@
+#include "node/hosting/hosting.h"
+
+#include <unistd.h>
+
+#include <algorithm>
+
+#include <spdlog/spdlog.h>
+
+#include "balancer/switches.h"
+#include "base/cpus.h"
+#include "job/processes.h"
+#include "node/hosting/group_limits.h"
+#include "node/hosting/speed.h"
+#include "node/membership/self.h"
+#include "process/private_memory.h"
+
+namespace ssi {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr Nanos kEvery = 500ms;
+// Guests that were asked to go are asked again, in case that it failed.
+constexpr Nanos kAskAgain = 2s;
+// Of the memory for guests, what must be left: else the largest one goes. Its
+// home is to see it coming earlier (balancer/policy.h).
+constexpr double kLeastFree = 0.05;
+
+std::uint64_t MemoryOf(const std::vector<pid_t>& heads) {
+  auto is_head = [&heads](pid_t pid) {
+    return std::ranges::count(heads, pid) > 0;
+  };
+  std::uint64_t sum = 0;
+  for (pid_t pid : WithDescendants(heads, is_head)) {
+    sum += is_head(pid) && IsOurs(pid) ? 0 : PrivateMemoryOf(HostPid{pid});
+  }
+  return sum;
+}
+
+// Empty: all of the machine, which costs less.
+std::vector<unsigned> CpusToWatch(const DaemonOptions& options) {
+  auto cpus = options.cpus.empty() ? AllowedCpus() : options.cpus;
+  bool all = static_cast<long>(cpus.size()) >= ::sysconf(_SC_NPROCESSORS_ONLN);
+  return all ? std::vector<unsigned>() : cpus;
+}
+
+}  // namespace
+
+Hosting::Hosting(Loop& loop, const Clock& clock, const DaemonOptions& options,
+                 GuestHosts& guests, Hooks hooks)
+    : clock_(clock),
+      options_(options),
+      guests_(guests),
+      hooks_(std::move(hooks)),
+      timer_(loop),
+      meter_(CpusToWatch(options)),
+      speed_(options.speed > 0 ? options.speed : SpeedOfCpu(SpeedPath())),
+      cpus_(static_cast<double>(
+          (options.cpus.empty() ? AllowedCpus() : options.cpus).size())),
+      memory_total_(MemoryTotal(options)) {
+  auto limits = OwnGroupLimits();
+  if (limits.cpus && *limits.cpus < cpus_) {
+    // It has all of its CPUs, but not all the time: they are slower ones.
+    speed_ *= *limits.cpus / cpus_;
+  }
+  Look();
+  Later();
+}
+
+void Hosting::Later() {
+  timer_.Start(kEvery, [this] {
+    bool owner = options_.owner != OwnerRule::kShare && guests_.guests() > 0;
+    meter_.Look(clock_.Boot(), hooks_.wanted() || owner, hooks_.heads());
+    Look();
+    Later();
+  });
+}
+
+void Hosting::ReadMemory() {
+  if (options_.memory_size == 0) {
+    memory_free_ = MemoryFree();
+    memory_pressure_ = PressureOf("memory");
+    return;
+  }
+  // Of a node that is a part of a machine, what its own processes use counts.
+  const std::uint64_t used = guests_.memory() + MemoryOf(hooks_.heads());
+  memory_free_ = memory_total_ - std::min(used, memory_total_);
+}
+
+void Hosting::Look() {
+  ReadMemory();
+  cpu_pressure_ = PressureOf("cpu");
+  balancer::OwnerFirst::Load load;
+  load.owner = meter_.owner();
+  load.owner_now = meter_.owner_now();
+  load.runnable = meter_.runnable();
+  load.cpus = cpus_;
+  load.memory_pressure = memory_pressure_;
+  load.guests = guests_.guests();
+  most_guests_ = options_.max_guests;
+  if (options_.owner != OwnerRule::kShare) {
+    owner_.Look(load, clock_.Boot());
+    unsigned room = balancer::OwnerFirst::Room(load);
+    if (room != 0 && (most_guests_ == 0 || room < most_guests_)) {
+      most_guests_ = room;
+    }
+  }
+  SetLimits();
+  PutOwnerFirst();
+  KeepMemory();
+}
+
+// Free, and not meant for a process that is here and has not got it yet.
+std::uint64_t Hosting::MemoryLeft() const {
+  return memory_free_ -
+         std::min(memory_free_, hooks_.promised() + guests_.promised());
+}
+
+void Hosting::SetLimits() {
+  // Of a full one it is told how many it has.
+  constexpr std::uint32_t kClosed = balancer::kNoGuests | balancer::kOwner |
+                                    balancer::kHours | balancer::kLeaving;
+  balancer::GuestLimits limits;
+  limits.closed = balancer::WhyClosed(Switches() & kClosed);
+  limits.most_guests = most_guests_;
+  limits.memory_left = MemoryLeft();
+  if (std::uint64_t most = options_.guest_memory; most != 0) {
+    most -= most / 10;  // what KeepMemory sends home must not come back at once
+    limits.memory_left =
+        std::min(MemoryLeft(), most - std::min(guests_.memory(), most));
+  }
+  guests_.SetLimits(limits);
+}
+
+void Hosting::PutOwnerFirst() {
+  std::uint32_t now = Switches();
+  bool owner = (now & balancer::kOwner) != 0;
+  bool freeze = owner && options_.owner == OwnerRule::kFreeze;
+  if (freeze || frozen_) {
+    guests_.Freeze(freeze);
+    frozen_ = freeze;
+  }
+  bool leave = (owner && !freeze) || (now & balancer::kHours) != 0;
+  if (leave && guests_.guests() > 0 && clock_.Boot() - asked_ >= kAskAgain) {
+    asked_ = clock_.Boot();
+    std::string why =
+        balancer::WhyClosed(now & (balancer::kOwner | balancer::kHours));
+    spdlog::info("{} guests are asked to go home: {}", guests_.guests(), why);
+    guests_.AskToLeave(fmt::format("{}: {}", options_.name, why));
+  }
+}
+
+void Hosting::KeepMemory() {
+  std::uint64_t guests = guests_.memory();
+  auto most = static_cast<double>(options_.guest_memory);
+  bool full = static_cast<double>(memory_free_) <
+              kLeastFree * static_cast<double>(memory_total_);
+  bool too_much =
+      most > 0 && static_cast<double>(guests) > (1 - kLeastFree) * most;
+  if (guests > 0 && (full || too_much) && clock_.Boot() - asked_ >= kAskAgain) {
+    asked_ = clock_.Boot();
+    guests_.AskLargestToLeave(
+        fmt::format("{} has no memory left for it", options_.name));
+  }
+}
+
+std::uint32_t Hosting::Switches() {
+  std::uint32_t bits = hooks_.switches();
+  if (!options_.balance) {
+    bits |= balancer::kNoBalance;
+  }
+  if (owner_.needs()) {
+    bits |= balancer::kOwner;
+  }
+  if (!Within(options_.hours, clock_.Real())) {
+    bits |= balancer::kHours;
+  }
+  if (most_guests_ != 0 &&
+      guests_.guests() + guests_.arrivals().count(clock_.Boot()) >=
+          most_guests_) {
+    bits |= balancer::kFull;
+  }
+  return bits;
+}
+
+wire::NodeLoad Hosting::Load() {
+  Nanos now = clock_.Boot();
+  wire::NodeLoad load;
+  load.set_load(LoadAverage());
+  auto& arrivals = guests_.arrivals();
+  load.set_runnable(meter_.runnable() + arrivals.work(now));
+  load.set_owner(meter_.owner());
+  load.set_speed(speed_);
+  load.set_cpu_pressure(cpu_pressure_);
+  load.set_memory_pressure(memory_pressure_);
+  std::uint64_t left = MemoryLeft();
+  load.set_memory_free(left - std::min(left, arrivals.memory(now)));
+  load.set_guests(guests_.guests());
+  load.set_switches(Switches());
+  return load;
+}
+
+}  // namespace ssi

@@ -1,0 +1,106 @@
+#include "node/hosting/load_meter.h"
+
+#include <fcntl.h>
+
+#include <algorithm>
+#include <numeric>
+#include <string_view>
+
+#include <fmt/format.h>
+
+#include "node/adopting/employer.h"
+#include "process/proc_numbers.h"
+#include "process/sched_time.h"
+#include "process/stat_fields.h"
+
+namespace ssi {
+
+namespace {
+
+double Part(Nanos time, Nanos of) {
+  return static_cast<double>(time.count()) / static_cast<double>(of.count());
+}
+
+}  // namespace
+
+bool LoadMeter::IsHere(pid_t thread) const {
+  if (cpus_.empty()) {
+    return true;
+  }
+  constexpr std::size_t kProcessor = 39;
+  auto stat = StatFields::ReadThread(HostPid{thread});
+  return stat && cpus_.contains(static_cast<unsigned>(
+                     stat->Number(kProcessor).value_or(-1)));
+}
+
+LoadMeter::Busy LoadMeter::Count(Nanos passed, bool first,
+                                 const std::vector<pid_t>& heads) {
+  // What does less is noise, and would cost a walk to its ancestors.
+  constexpr double kLeast = 0.02;
+  Busy busy;
+  auto look_at = [&](pid_t process, int tasks, pid_t thread) {
+    auto time = BusyTimeOf(tasks, thread);
+    if (!time) {
+      return;
+    }
+    auto [seen, is_new] = seen_.try_emplace(thread);
+    // A new one has all of its time from since the last look, unless its number
+    // was another's, whose time it may not have reached.
+    Nanos more =
+        *time - (*time >= seen->second.busy ? seen->second.busy : Nanos(0));
+    seen->second = {*time, looks_};
+    if (more <= Nanos(0) || first) {
+      return;
+    }
+    double part = Part(std::min(more, passed), passed);
+    Employer employer = part >= kLeast ? EmployerOf(process, heads)
+                                       : Employer{Employer::Kind::kSsi};
+    // The jobs of a node that is a part of the machine may use all of it, and
+    // are its load alone.
+    bool here = employer.kind == Employer::Kind::kJob && !cpus_.empty()
+                    ? std::ranges::count(heads, employer.head) > 0
+                    : IsHere(thread);
+    busy.all += here ? part : 0;
+    busy.owner += here && employer.kind == Employer::Kind::kOwner ? part : 0;
+  };
+  int proc = ::open("/proc", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  EachNumber(proc, [&](int folder, pid_t pid) {
+    std::array<char, 32> path{};
+    *fmt::format_to_n(path.data(), path.size() - 1, "{}/task", pid).out = '\0';
+    EachNumber(
+        ::openat(folder, path.data(), O_RDONLY | O_DIRECTORY | O_CLOEXEC),
+        [&](int tasks, pid_t thread) { look_at(pid, tasks, thread); });
+  });
+  return busy;
+}
+
+void LoadMeter::Look(Nanos now, bool closely, const std::vector<pid_t>& heads) {
+  Nanos passed = now - std::exchange(looked_, now);
+  Busy latest{.all = busy_.Look()};
+  bool counted = false;
+  if (!closely || passed <= Nanos(0)) {
+    seen_.clear();
+    owner_ = {};
+  } else {
+    bool first = seen_.empty();
+    ++looks_;
+    Busy threads = Count(passed, first, heads);
+    std::erase_if(seen_, [this](const auto& entry) {
+      return entry.second.look != looks_;
+    });
+    counted = !first;
+    latest = counted ? threads : latest;
+    owner_[looks_ % owner_.size()] = latest.owner;
+  }
+  // A part of it is what was: one short burst is no load.
+  constexpr double kNew = 0.6;
+  bool as_before = std::exchange(counted_, counted) || !counted;
+  runnable_ += (latest.all - runnable_) * (as_before ? kNew : 1);
+}
+
+double LoadMeter::owner() const {
+  return std::accumulate(owner_.begin(), owner_.end(), 0.0) /
+         static_cast<double>(owner_.size());
+}
+
+}  // namespace ssi

@@ -1,0 +1,203 @@
+#include "node/hosting/replica_sender.h"
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cctype>
+#include <cerrno>
+#include <filesystem>
+#include <utility>
+
+#include "balancer/events.h"
+#include "base/unique_fd.h"
+#include "checkpoint/store/folders.h"
+#include "checkpoint/store/store.h"
+#include "node/control/job_requests.h"
+
+namespace ssi {
+
+namespace {
+
+constexpr std::size_t kReplicaPart = std::size_t{1} << 20;
+
+// For people, and the same for each checkpoint of this folder.
+std::string NameFor(const std::string& home, const std::string& folder) {
+  std::string name = std::filesystem::path(folder).filename();
+  std::replace_if(
+      name.begin(), name.end(),
+      [](unsigned char c) { return std::isalnum(c) == 0; }, '-');
+  return fmt::format("{}-{:016x}", name.substr(0, 40),
+                     Raw(balancer::IdOf(home + ":" + folder)));
+}
+
+}  // namespace
+
+struct ReplicaSender::Transfer {
+  struct File {
+    std::string source;
+    std::string name;  // there
+  };
+  wire::CopyRequest wanted;
+  Respond respond;
+  std::string name;
+  std::vector<std::string> nodes;  // still to be tried, the next one last
+  std::string node;                // that gets it just now
+  std::vector<File> files;         // still to be sent to it, the next one last
+  UniqueFd file;                   // of the last of them
+  std::uint64_t offset = 0;
+  wire::Response response;
+};
+
+void ReplicaSender::Copy(const wire::CopyRequest& wanted, Respond respond) {
+  auto transfer = std::make_shared<Transfer>();
+  transfer->wanted = wanted;
+  transfer->respond = std::move(respond);
+  transfer->name = NameFor(home_, wanted.folder());
+  transfer->nodes = hooks_.nodes(transfer->name);
+  std::reverse(transfer->nodes.begin(), transfer->nodes.end());
+  transfer->response.mutable_copy();
+  if (wanted.number() == 0) {
+    Forget(transfer);
+  } else {
+    NextNode(transfer);
+  }
+}
+
+// Those that are down keep it: a person removes it there.
+void ReplicaSender::Forget(const Shared& transfer) {
+  for (const auto& node : transfer->nodes) {
+    wire::Request request;
+    request.mutable_replica()->set_job(transfer->name);
+    request.mutable_replica()->mutable_forget();
+    hooks_.ask(node, std::move(request), [](const auto& /*response*/) {});
+  }
+  transfer->respond(std::move(transfer->response));
+}
+
+void ReplicaSender::NextNode(const Shared& transfer) {
+  auto& done = *transfer->response.mutable_copy();
+  const auto wanted = static_cast<int>(transfer->wanted.nodes());
+  if (done.nodes_size() >= wanted) {
+    done.clear_failure();
+  } else if (!transfer->nodes.empty()) {
+    transfer->node = std::move(transfer->nodes.back());
+    transfer->nodes.pop_back();
+    Begin(transfer);
+    return;
+  } else if (done.failure().empty()) {
+    done.set_failure(fmt::format("only {} of {} nodes can have it",
+                                 done.nodes_size(), wanted));
+  }
+  transfer->respond(std::move(transfer->response));
+}
+
+void ReplicaSender::Leave(const Shared& transfer, const std::string& failure) {
+  transfer->response.mutable_copy()->set_failure(
+      fmt::format("{}: {}", transfer->node, failure));
+  NextNode(transfer);
+}
+
+void ReplicaSender::Ask(
+    const Shared& transfer, wire::ReplicaRequest request,
+    std::function<void(const wire::ReplicaResponse&)> then) {
+  request.set_job(transfer->name);
+  request.set_number(transfer->wanted.number());
+  wire::Request message;
+  *message.mutable_replica() = std::move(request);
+  hooks_.ask(transfer->node, std::move(message),
+             [this, transfer,
+              then = std::move(then)](const Result<wire::Response>& response) {
+               if (!response) {
+                 Leave(transfer, response.error().message);
+               } else if (!response->error().empty()) {
+                 Leave(transfer, response->error());
+               } else {
+                 then(response->replica());
+               }
+             });
+}
+
+void ReplicaSender::Begin(const Shared& transfer) {
+  const std::string folder = transfer->wanted.folder();
+  auto store = checkpoint::Store::OpenToRead(folder);
+  auto manifest = store ? store->Read(transfer->wanted.number())
+                        : std::unexpected(store.error());
+  auto below =
+      manifest
+          ? checkpoint::FilesBelow(store->PathOf(transfer->wanted.number()))
+          : std::unexpected(manifest.error());
+  if (!below) {
+    Leave(transfer, below.error().message);
+    return;
+  }
+  transfer->files.clear();
+  for (const auto& path : *below) {
+    transfer->files.push_back(
+        {store->PathOf(transfer->wanted.number()) + "/" + path, path});
+  }
+  wire::ReplicaRequest request;
+  for (const auto& program : manifest->programs()) {
+    if (!program.sha256().empty()) {
+      request.mutable_begin()->add_programs(
+          std::filesystem::path(store->programs().PathOf(program)).filename());
+    }
+  }
+  request.mutable_begin();
+  Ask(transfer, std::move(request),
+      [this, transfer, folder](const wire::ReplicaResponse& response) {
+        for (const auto& program : response.missing()) {
+          const std::string name = "kept/" + program;
+          transfer->files.push_back({folder + "/" + name, name});
+        }
+        NextPart(transfer);
+      });
+}
+
+void ReplicaSender::NextPart(const Shared& transfer) {
+  if (transfer->files.empty()) {
+    End(transfer);
+    return;
+  }
+  const Transfer::File& next = transfer->files.back();
+  if (!transfer->file.valid()) {
+    auto file = Open(next.source, O_RDONLY);
+    if (!file) {
+      Leave(transfer, file.error().message);  // pruned meanwhile, maybe
+      return;
+    }
+    transfer->file = *std::move(file);
+    transfer->offset = 0;
+  }
+  std::string data(kReplicaPart, '\0');
+  ssize_t size = ::pread(transfer->file.get(), data.data(), data.size(),
+                         static_cast<off_t>(transfer->offset));
+  if (size < 0) {
+    transfer->file.Reset();
+    Leave(transfer, SystemError(errno, "read " + next.source).message);
+    return;
+  }
+  data.resize(static_cast<std::size_t>(size));
+  wire::ReplicaRequest request;
+  request.mutable_part()->set_path(next.name);
+  request.mutable_part()->set_offset(transfer->offset);
+  *request.mutable_part()->mutable_data() = std::move(data);
+  transfer->offset += static_cast<std::uint64_t>(size);
+  if (static_cast<std::size_t>(size) < kReplicaPart) {
+    transfer->file.Reset();
+    transfer->files.pop_back();
+  }
+  Ask(transfer, std::move(request),
+      [this, transfer](const auto& /*response*/) { NextPart(transfer); });
+}
+
+void ReplicaSender::End(const Shared& transfer) {
+  wire::ReplicaRequest request;
+  request.mutable_end()->set_keep(transfer->wanted.keep());
+  Ask(transfer, std::move(request), [this, transfer](const auto& /*response*/) {
+    transfer->response.mutable_copy()->add_nodes(transfer->node);
+    NextNode(transfer);
+  });
+}
+
+}  // namespace ssi

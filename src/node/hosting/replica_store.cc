@@ -1,0 +1,213 @@
+#include "node/hosting/replica_store.h"
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <filesystem>
+
+#include "base/clock.h"
+#include "base/files.h"
+#include "base/paths.h"
+#include "checkpoint/manifest.h"
+#include "checkpoint/store/folders.h"
+#include "checkpoint/store/hex.h"
+#include "checkpoint/store/packing.h"
+#include "checkpoint/store/store.h"
+#include "fs/file_hash.h"
+#include "job/processes.h"
+#include "node/control/job_requests.h"
+
+namespace ssi {
+
+namespace {
+
+using checkpoint::Manifest;
+using checkpoint::Store;
+
+constexpr std::string_view kPrograms = "kept/";
+
+// Names that the next writer removes if this one is killed
+// (checkpoint/store/store.h).
+std::string ComingOf(const std::string& job, unsigned number) {
+  return fmt::format("{}/.{}.coming", job, number);
+}
+std::string ProgramsComingOf(const std::string& job, unsigned number) {
+  return fmt::format("{}/.{}.programs", job, number);
+}
+
+Result<std::vector<std::string>> Begin(const std::string& job, unsigned number,
+                                       const wire::ReplicaBegin& begin) {
+  SSI_ASSIGN(auto store, Store::OpenToWrite(job));
+  for (const auto& folder :
+       {ComingOf(job, number), ProgramsComingOf(job, number)}) {
+    SSI_TRY(checkpoint::RemoveFolder(folder));
+    SSI_TRY(MakeMissingFolders(folder));
+  }
+  std::vector<std::string> missing;
+  for (const auto& program : begin.programs()) {
+    if (!checkpoint::IsPathBelow(program)) {
+      return Fail(ErrorCode::kProtocol, "a program {}", program);
+    }
+    if (::access(fmt::format("{}/{}{}", job, kPrograms, program).c_str(),
+                 F_OK) != 0) {
+      missing.push_back(program);
+    }
+  }
+  return missing;
+}
+
+Status WritePart(const std::string& job, unsigned number,
+                 const wire::ReplicaPart& part) {
+  if (!checkpoint::IsPathBelow(part.path())) {
+    return Fail(ErrorCode::kProtocol, "a file {}", part.path());
+  }
+  const bool program = part.path().starts_with(kPrograms);
+  const std::string path = program ? ProgramsComingOf(job, number) + "/" +
+                                         part.path().substr(kPrograms.size())
+                                   : ComingOf(job, number) + "/" + part.path();
+  SSI_TRY(MakeMissingFolders(std::filesystem::path(path).parent_path()));
+  SSI_ASSIGN(UniqueFd file, Open(path, O_WRONLY | O_CREAT, 0600));
+  if (::lseek(file.get(), static_cast<off_t>(part.offset()), SEEK_SET) < 0) {
+    return FailErrno(errno, "write {}", path);
+  }
+  return WriteAll(file.get(), part.data().data(), part.data().size());
+}
+
+// What has come under this name is the program that the checkpoint needs.
+Status TakeProgram(Store& store, const checkpoint::KeptProgram& program,
+                   const std::string& coming) {
+  if (program.sha256().empty()) {
+    return {};  // none is kept
+  }
+  const std::string target = store.programs().PathOf(program);
+  if (::access(target.c_str(), F_OK) == 0) {
+    return {};
+  }
+  const std::string path = coming + "/" + checkpoint::ToHex(program.sha256());
+  SSI_ASSIGN(UniqueFd file, Open(path, O_RDONLY));
+  SSI_ASSIGN(std::string hash, Sha256OfFile(file.get(), program.size()));
+  if (hash != program.sha256()) {
+    return Fail(ErrorCode::kInvalid, "{} came damaged", program.path());
+  }
+  if (::rename(path.c_str(), target.c_str()) != 0) {
+    return FailErrno(errno, "rename {}", path);
+  }
+  return {};
+}
+
+Status CheckAndName(const std::string& job, unsigned number, unsigned keep) {
+  SSI_ASSIGN(auto store, Store::OpenToWrite(job));
+  const std::string coming = ComingOf(job, number);
+  SSI_ASSIGN(std::string bytes,
+             ReadFile(coming + "/" + checkpoint::kManifestName));
+  SSI_ASSIGN(Manifest manifest, checkpoint::ReadManifest(bytes));
+  for (const auto& file : manifest.stored()) {
+    SSI_TRY(checkpoint::Check(coming, file));
+  }
+  const std::string programs = ProgramsComingOf(job, number);
+  for (const auto& program : manifest.programs()) {
+    SSI_TRY(TakeProgram(store, program, programs));
+  }
+  SSI_ASSIGN(UniqueFd folder, Open(job, O_RDONLY | O_DIRECTORY));
+  if (::syncfs(folder.get()) != 0) {
+    return FailErrno(errno, "write {} to the disk", job);
+  }
+  SSI_TRY(checkpoint::RemoveFolder(store.PathOf(number)));
+  if (::rename(coming.c_str(), store.PathOf(number).c_str()) != 0) {
+    return FailErrno(errno, "rename {}", coming);
+  }
+  SSI_TRY(checkpoint::RemoveFolder(programs));
+  SSI_TRY(checkpoint::SyncPath(job));
+  return store.Prune(keep);
+}
+
+wire::Response ToResponse(const Status& status) {
+  return status ? wire::Response() : ErrorResponse(status.error().message);
+}
+
+}  // namespace
+
+void ReplicaStore::OnRequest(const wire::ReplicaRequest& request,
+                             const Respond& respond) {
+  const std::string& name = request.job();
+  if (!checkpoint::IsPathBelow(name) || name.find('/') != name.npos ||
+      name[0] == '.' || folder_.empty()) {
+    respond(ErrorResponse("this node keeps no checkpoints under that name"));
+    return;
+  }
+  const std::string job = folder_ + "/" + name;
+  switch (request.step_case()) {
+    case wire::ReplicaRequest::kBegin: {
+      auto missing = Begin(job, request.number(), request.begin());
+      wire::Response response;
+      if (missing) {
+        response.mutable_replica()->mutable_missing()->Add(missing->begin(),
+                                                           missing->end());
+      } else {
+        response = ErrorResponse(missing.error().message);
+      }
+      respond(std::move(response));
+      return;
+    }
+    case wire::ReplicaRequest::kPart:
+      respond(ToResponse(WritePart(job, request.number(), request.part())));
+      return;
+    case wire::ReplicaRequest::kEnd:
+      Complete(job, request.number(), request.end().keep(), respond);
+      return;
+    case wire::ReplicaRequest::kForget:
+      respond(ToResponse(checkpoint::RemoveFolder(job)));
+      return;
+    case wire::ReplicaRequest::STEP_NOT_SET:
+      respond(ErrorResponse("this ssid does not know the request"));
+      return;
+  }
+}
+
+void ReplicaStore::Complete(const std::string& job, unsigned number,
+                            unsigned keep, const Respond& respond) {
+  auto& task = tasks_[job];
+  if (task) {
+    respond(ErrorResponse("the node still checks the one before"));
+    return;
+  }
+  auto status = std::make_shared<Status>();
+  task = std::make_unique<migration::BulkTask>(
+      loop_,
+      [status, job, number, keep] {
+        *status = CheckAndName(job, number, std::max(1U, keep));
+      },
+      [this, job, status, respond] {
+        tasks_.erase(job);
+        respond(ToResponse(*status));
+      });
+}
+
+void ReplicaStore::List(wire::JobsResponse& jobs) const {
+  std::error_code none;
+  for (const auto& entry : std::filesystem::directory_iterator(folder_, none)) {
+    auto store = Store::OpenToRead(entry.path());
+    auto numbers = store ? store->Numbers() : std::unexpected(store.error());
+    auto manifest = numbers ? store->Read(numbers->back())
+                            : std::unexpected(numbers.error());
+    if (!manifest) {
+      continue;
+    }
+    wire::JobStatus& job = *jobs.add_jobs();
+    job.set_is_replica(true);
+    job.set_job(manifest->job());
+    job.set_home(manifest->node());
+    job.set_command(
+        OneLine(fmt::format("{}", fmt::join(manifest->command(), " "))));
+    job.set_started_at(InSeconds(Nanos(manifest->job_started_at())));
+    auto& kept = *job.mutable_checkpoints();
+    kept.set_folder(entry.path());
+    kept.set_newest(numbers->back());
+    kept.set_taken_at(
+        InSeconds(Nanos(static_cast<std::int64_t>(manifest->taken_at()))));
+  }
+}
+
+}  // namespace ssi

@@ -1,0 +1,60 @@
+#include "node/hosting/replicas.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "balancer/events.h"
+#include "base/paths.h"
+
+namespace ssi {
+
+namespace {
+
+// A home that several nodes share has a folder for each of them.
+std::string ReplicaFolderOf(const std::string& node) {
+  auto state = StateDir();
+  return state ? fmt::format("{}/replicas/{}", *state, node) : "";
+}
+
+ReplicaSender::Hooks HooksOf(const std::string& self, Peers& peers) {
+  ReplicaSender::Hooks hooks;
+  hooks.nodes = [self, &peers](const std::string& job) {
+    wire::NodesResponse nodes;
+    peers.List(nodes);
+    std::vector<std::string> up;
+    for (const auto& node : nodes.nodes()) {
+      const std::string& name = node.info().name();
+      if (name != self && peers.IsUp(name)) {
+        up.push_back(name);
+      }
+    }
+    // Always in the same order for one job, in others for other jobs.
+    std::sort(up.begin(), up.end(), [&job](const auto& one, const auto& two) {
+      return balancer::IdOf(job + one) < balancer::IdOf(job + two);
+    });
+    return up;
+  };
+  hooks.ask = [&peers](const std::string& node, wire::Request request,
+                       Links::OnResponse on_response) {
+    peers.Ask(node, std::move(request), std::move(on_response));
+  };
+  return hooks;
+}
+
+}  // namespace
+
+Replicas::Replicas(Loop& loop, const std::string& node, Peers& peers)
+    : peers_(peers),
+      store_(loop, ReplicaFolderOf(node)),
+      sender_(node, HooksOf(node, peers)) {}
+
+void Replicas::AddTo(wire::JobsResponse& jobs) const {
+  const int own = jobs.jobs_size();
+  store_.List(jobs);
+  for (int i = own; i < jobs.jobs_size(); ++i) {
+    jobs.mutable_jobs(i)->set_home_is_up(peers_.IsUp(jobs.jobs(i).home()));
+  }
+}
+
+}  // namespace ssi

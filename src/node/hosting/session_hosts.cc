@@ -1,0 +1,57 @@
+#include "node/hosting/session_hosts.h"
+
+#include <sys/socket.h>
+
+#include <utility>
+
+#include "node/hosting/sessions.h"
+#include "proto/message.h"
+
+namespace ssi {
+
+Result<wire::SessionOpened> SessionHosts::Open(const wire::GuestSetup& setup) {
+  SSI_ASSIGN(auto opened, NewSession());
+  SSI_ASSIGN(auto sockets, MakeSocketPair(SOCK_SEQPACKET));
+  SSI_TRY(StartOwn(role_, std::move(sockets.second)));
+  const std::string id = opened.session();
+  hosts_[id] = std::make_unique<MessageSocket>(
+      loop_, std::move(sockets.first), [](const auto&, const auto&) {},
+      [this, id] {
+        ended_(id);
+        hosts_.erase(id);  // and this function with it
+      });
+  wire::GuestMessage first;
+  *first.mutable_setup() = setup;
+  Send(id, first);
+  wire::GuestMessage session;
+  session.mutable_session()->set_session(opened.session());
+  session.mutable_session()->set_key(opened.key());
+  Send(id, session);
+  return opened;
+}
+
+void SessionHosts::Send(const std::string& session,
+                        const wire::GuestMessage& message,
+                        std::vector<UniqueFd> fds) const {
+  auto host = hosts_.find(session);
+  auto bytes = proto::EncodeMessage(message);
+  if (host != hosts_.end() && bytes) {
+    (void)host->second->Send(*bytes, std::move(fds));
+  }
+}
+
+bool SessionHosts::Has(const proto::Greeted& greeted) const {
+  return hosts_.contains(TextOf(greeted.preamble.session));
+}
+
+void SessionHosts::Connect(proto::Greeted greeted) {
+  if (!proto::SendAnswer(greeted.socket.get(), proto::Verdict::kOk)) {
+    return;
+  }
+  const wire::GuestMessage message = ConnectionOf(greeted);
+  std::vector<UniqueFd> fds;
+  fds.push_back(std::move(greeted.socket));
+  Send(TextOf(greeted.preamble.session), message, std::move(fds));
+}
+
+}  // namespace ssi

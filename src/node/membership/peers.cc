@@ -1,0 +1,286 @@
+#include "node/membership/peers.h"
+
+#include <algorithm>
+
+#include <spdlog/spdlog.h>
+
+#include "node/membership/reach.h"
+
+namespace ssi {
+
+namespace {
+
+using namespace std::chrono_literals;
+using balancer::Member;
+using balancer::State;
+
+constexpr Nanos kLookAfter = 1s;  // connections, and who has not heard
+
+bool IsThere(const Member& member) {
+  return member.state != State::kDown && member.state != State::kNeverUp;
+}
+
+}  // namespace
+
+Peers::Peers(Loop& loop, const Clock& clock, const proto::Key& cluster_key,
+             wire::NodeInfo self, Hooks hooks)
+    : loop_(loop),
+      clock_(clock),
+      self_(std::move(self)),
+      id_(balancer::IdOf(self_.name())),
+      hooks_(std::move(hooks)),
+      membership_(id_, self_.incarnation(), RandomId, Now()),
+      board_(id_),
+      log_([this](balancer::NodeId node) { return InfoOfNode(node); }),
+      routes_(loop, clock, cluster_key,
+              {[this](HeardGossip heard, const std::string& address) {
+                 OnGossip(std::move(heard), address);
+               },
+               [this](balancer::NodeId to, std::span<const std::byte> message) {
+                 SendByLink(to, message);
+               }}),
+      links_(loop, clock, cluster_key, self_,
+             {hooks_.on_request,
+              [this](const wire::NodeInfo& info) { Learn(info, true); },
+              [this](const std::string& node, const proto::FrameHeader& header,
+                     std::span<const std::byte> payload) {
+                OnFrame(node, header, payload);
+              }}),
+      timer_(loop),
+      tick_(loop) {
+  routes_.SpeakAs(id_, self_.incarnation());
+}
+
+Peers::~Peers() = default;
+
+void Peers::Start(const std::string& address,
+                  const std::vector<std::string>& join) {
+  if (auto status = routes_.Listen(address); !status) {
+    spdlog::warn(
+        "{}: the membership goes by TCP, which takes more of the "
+        "network",
+        status.error().message);
+  }
+  if (join.empty()) {
+    BecomeUp();
+  }
+  for (const auto& member : join) {
+    Join(member, [](const Status&) {});
+  }
+  Tick();
+  SetTimer();
+}
+
+void Peers::Tick() {
+  tick_.Start(kLookAfter, [this] { Tick(); });
+  links_.Tick();
+  RepeatEndedJobs();
+  bool alone = !AnyUp();
+  for (const auto& [address, wanted] : std::map(wanted_)) {
+    if (!wanted.trying && (alone || !wanted.reached)) {
+      TryWanted(address, [](const Status&) {});
+    }
+  }
+}
+
+// ---- joining ----------------------------------------------------------------
+
+void Peers::Join(const std::string& address, OnDone done) {
+  wanted_.try_emplace(address);
+  TryWanted(address, std::move(done));
+}
+
+void Peers::TryWanted(const std::string& address, OnDone done) {
+  wanted_[address].trying = true;
+  links_.Open({"", address}, [this, address, done = std::move(done)](
+                                 const Result<std::string>& node) {
+    wanted_[address].trying = false;
+    // One list of members for all nodes names this one, too.
+    if (node || node.error().message == Links::kItself) {
+      wanted_[address].reached = true;
+      wanted_[address].error.clear();
+      repeats_.Forget();  // what fails from now on is news
+    } else {
+      wanted_[address].error = node.error().message;
+      if (repeats_.IsNew(address + node.error().message)) {
+        spdlog::warn("{}: {}", address, node.error().message);
+      }
+    }
+    // Alone or not, it can be used.
+    BecomeUp();
+    if (!node) {
+      done(std::unexpected(node.error()));
+      return;
+    }
+    SendState(*node, true);
+    done({});
+  });
+}
+
+// ---- requests ---------------------------------------------------------------
+
+const Peers::Peer* Peers::FindPeer(const std::string& node) const {
+  auto peer = peers_.find(balancer::IdOf(node));
+  return peer == peers_.end() ? nullptr : &peer->second;
+}
+
+void Peers::Ask(const std::string& node, wire::Request request,
+                OnResponse on_response) {
+  const Peer* peer = FindPeer(node);
+  const Member* member = membership_.Find(balancer::IdOf(node));
+  if (peer == nullptr || member == nullptr) {
+    on_response(Fail(ErrorCode::kInvalid, "no node {} in this cluster ({})",
+                     node, Names()));
+    return;
+  }
+  if (!IsThere(*member)) {
+    on_response(
+        Fail(ErrorCode::kGone, "node {} is down: {}", node, ReasonOf(*member)));
+    return;
+  }
+  links_.Ask({node, peer->info.address()}, std::move(request),
+             [this, node, on_response = std::move(on_response)](
+                 Result<wire::Response> response) {
+               if (response && response->has_session()) {
+                 response->mutable_session()->set_address(AddressOf(node));
+               }
+               on_response(std::move(response));
+             });
+}
+
+void Peers::TellJobEnded(const std::string& node, const std::string& job) {
+  auto id = balancer::IdOf(node);
+  if (auto peer = peers_.find(id); peer != peers_.end()) {
+    peer->second.ended_jobs.insert(job);
+  }
+  wire::Request request;
+  request.mutable_job_ended()->set_job(job);
+  Ask(node, std::move(request),
+      [this, id, job](const Result<wire::Response>& response) {
+        auto peer = peers_.find(id);
+        if (response && peer != peers_.end()) {
+          peer->second.ended_jobs.erase(job);
+        }
+      });
+}
+
+// One that is under way already is told twice: that does no harm.
+void Peers::RepeatEndedJobs() {
+  for (const auto& [id, peer] : peers_) {
+    const Member* member = membership_.Find(id);
+    if (member != nullptr && IsThere(*member)) {
+      for (const auto& job : std::set(peer.ended_jobs)) {
+        TellJobEnded(peer.info.name(), job);
+      }
+    }
+  }
+}
+
+// ---- who is there -----------------------------------------------------------
+
+bool Peers::IsUp(const std::string& node) const {
+  const Member* member = membership_.Find(balancer::IdOf(node));
+  return member != nullptr && IsThere(*member);
+}
+
+bool Peers::AnyUp() const {
+  return std::ranges::any_of(membership_.members(), IsThere);
+}
+
+std::set<std::string> Peers::Up() const {
+  std::set<std::string> names;
+  for (const auto& [id, peer] : peers_) {
+    if (IsUp(peer.info.name())) {
+      names.insert(peer.info.name());
+    }
+  }
+  return names;
+}
+
+bool Peers::Knows(const std::string& node) const {
+  return node == self_.name() || FindPeer(node) != nullptr;
+}
+
+std::string Peers::Names() const {
+  std::vector<std::string> names;
+  names.reserve(peers_.size());
+  for (const auto& [id, peer] : peers_) {
+    names.push_back(peer.info.name());
+  }
+  std::ranges::sort(names);
+  return names.empty()
+             ? self_.name()
+             : fmt::format("{}, {}", self_.name(), fmt::join(names, ", "));
+}
+
+std::string Peers::AddressOf(const std::string& node) const {
+  const Peer* peer = FindPeer(node);
+  return peer == nullptr ? "" : peer->info.address();
+}
+
+// Of a node that is up as it should be there is none.
+std::string Peers::ReasonOf(const Member& member) const {
+  if (member.silent) {
+    return NameOf(balancer::Reason::kNoAnswer);
+  }
+  if (member.state == State::kUp) {
+    return "";
+  }
+  const auto* event =
+      membership_.history().Find(member.node, member.version(), member.state);
+  return event == nullptr ? "" : NameOf(event->reason);
+}
+
+void Peers::List(wire::NodesResponse& nodes) const {
+  auto& self = *nodes.add_nodes();
+  *self.mutable_info() = self_;
+  *self.mutable_load() = hooks_.load();
+  self.set_state(NameOf(membership_.self().state));
+  for (std::size_t i = 0; i < proto::kDatagramFaults; ++i) {
+    if (routes_.dropped()[i] != 0) {
+      (*self.mutable_dropped())[NameOf(static_cast<proto::DatagramFault>(i))] =
+          routes_.dropped()[i];
+    }
+  }
+  std::map<balancer::NodeId, balancer::Load> loads;
+  for (const auto& aged :
+       board_.Newest(balancer::LoadBoard::kPlaces, clock_.Boot())) {
+    loads.emplace(aged.node, aged.load);
+  }
+  std::vector<wire::NodeStatus> others;
+  for (const auto& member : membership_.members()) {
+    auto peer = peers_.find(member.node);
+    if (peer == peers_.end()) {
+      continue;
+    }
+    auto& status = others.emplace_back();
+    *status.mutable_info() = peer->second.info;
+    if (auto load = loads.find(member.node); load != loads.end()) {
+      *status.mutable_load() = FromLoad(load->second);
+    }
+    status.set_state(NameOf(member.state));
+    status.set_reason(ReasonOf(member));
+    status.set_age(InSeconds(clock_.Boot() - peer->second.heard));
+  }
+  std::ranges::sort(others, {}, [](const wire::NodeStatus& status) {
+    return status.info().name();
+  });
+  for (auto& status : others) {
+    *nodes.add_nodes() = std::move(status);
+  }
+  for (const auto& [address, wanted] : wanted_) {
+    if (!wanted.reached && !wanted.error.empty()) {
+      auto& status = *nodes.add_nodes();
+      status.mutable_info()->set_name(address);  // more is not known of it
+      status.mutable_info()->set_address(address);
+      status.set_state(NameOf(State::kNeverUp));
+      status.set_reason(wanted.error);
+    }
+  }
+}
+
+wire::EventsResponse Peers::Events() const {
+  return log_.All(membership_.history());
+}
+
+}  // namespace ssi

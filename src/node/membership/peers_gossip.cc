@@ -1,0 +1,302 @@
+// Peers: the membership and its datagrams.
+#include <algorithm>
+
+#include <spdlog/spdlog.h>
+
+#include "node/membership/peers.h"
+#include "node/membership/reach.h"
+#include "proto/session_frames.h"
+
+namespace ssi {
+
+namespace session = proto::session;
+
+namespace {
+
+using namespace std::chrono_literals;
+using balancer::Actions;
+using balancer::Event;
+using balancer::Member;
+using balancer::NodeId;
+using balancer::State;
+
+// Between two exchanges with nodes that speak to this one and are not known.
+constexpr Nanos kStrangersPause = 1s;
+
+}  // namespace
+
+balancer::Moment Peers::Now() const {
+  return {clock_.Boot(), clock_.Real()};
+}
+
+const wire::NodeInfo* Peers::InfoOfNode(NodeId node) const {
+  if (node == id_) {
+    return &self_;
+  }
+  auto peer = peers_.find(node);
+  return peer == peers_.end() ? nullptr : &peer->second.info;
+}
+
+// ---- what the membership wants ----------------------------------------------
+
+void Peers::SetTimer() {
+  Nanos next = membership_.Next();
+  if (next == Nanos::max()) {
+    timer_.Stop();
+    return;
+  }
+  timer_.Start(std::max(Nanos(0), next - clock_.Boot()), [this] {
+    Actions actions;
+    membership_.Tick(Now(), actions);
+    Do(std::move(actions));
+  });
+}
+
+void Peers::Announce(State state) {
+  Actions actions;
+  membership_.Announce(state, Now(), actions);
+  Do(std::move(actions));
+}
+
+void Peers::BecomeUp() {
+  if (membership_.self().state == State::kComingUp) {
+    Announce(State::kUp);
+  }
+}
+
+void Peers::Do(Actions actions) {
+  // Others knew it by a later one: the clock was put back between two starts.
+  bool renewed = membership_.self().incarnation != self_.incarnation();
+  if (renewed) {
+    self_.set_incarnation(membership_.self().incarnation);
+    routes_.SpeakAs(id_, self_.incarnation());
+  }
+  if (!actions.send.empty()) {
+    board_.SetOwn(ToLoad(hooks_.load(), self_), clock_.Boot());
+  }
+  for (auto& send : actions.send) {
+    send.datagram.loads = board_.Window(send.to, clock_.Boot());
+    routes_.Send(send.to, send.datagram,
+                 [this](NodeId node) { return InfoOfNode(node); });
+  }
+  for (const auto& member : actions.changes) {
+    OnChange(member);
+  }
+  auto news = log_.News(actions.events, membership_.history());
+  if (news.events_size() > 0) {
+    hooks_.events(news);
+  }
+  for (NodeId node : actions.sync) {
+    if (const auto* info = InfoOfNode(node)) {
+      Exchange({info->name(), info->address()});
+    }
+  }
+  SetTimer();
+  if (renewed) {
+    BecomeUp();
+  }
+}
+
+void Peers::OnChange(const Member& member) {
+  auto peer = peers_.find(member.node);
+  if (peer == peers_.end()) {
+    return;
+  }
+  const wire::NodeInfo& info = peer->second.info;
+  if (member.state == State::kUp) {
+    spdlog::info("node {} is up at {}", info.name(), info.address());
+  } else {
+    spdlog::info("node {} is {}{}", info.name(), NameOf(member.state),
+                 member.silent ? ": it does not answer" : "");
+  }
+  if (member.state == State::kDown) {
+    board_.Forget(member.node);
+    hooks_.down(info.name());
+  }
+}
+
+void Peers::SendByLink(NodeId to, std::span<const std::byte> message) {
+  const auto* info = InfoOfNode(to);
+  if (info == nullptr) {
+    return;
+  }
+  links_.Open({info->name(), info->address()},
+              [this, bytes = std::vector(message.begin(), message.end())](
+                  const Result<std::string>& node) {
+                if (node) {
+                  links_.Send(*node, session::kGossip, 0, bytes);
+                }
+              });
+}
+
+// ---- names ------------------------------------------------------------------
+
+void Peers::Learn(const wire::NodeInfo& info, bool from_itself) {
+  NodeId id = balancer::IdOf(info.name());
+  if (id == id_) {
+    if (info.incarnation() > self_.incarnation()) {
+      namesake_address_ = info.address();
+    }
+    return;
+  }
+  auto [found, is_new] = peers_.try_emplace(id);
+  Peer& peer = found->second;
+  if (is_new) {
+    peer.heard = clock_.Boot();
+  }
+  bool newer = info.incarnation() > peer.info.incarnation();
+  bool same = info.incarnation() == peer.info.incarnation();
+  bool more_features =
+      peer.info.cpu_features().empty() && !info.cpu_features().empty();
+  bool fuller = same && !info.version().empty() &&
+                (from_itself || peer.info.version().empty() || more_features);
+  if (!is_new && !newer && !fuller) {
+    return;
+  }
+  if (newer && !is_new) {
+    peer.ended_jobs.clear();  // with the ssid that had guests of them
+    hooks_.down(info.name());
+  }
+  // Who is there knows better where it is than who has heard of it.
+  std::string address = peer.info.address();
+  std::string features = peer.info.cpu_features();
+  peer.info = info;
+  if (same && info.cpu_features().empty()) {
+    peer.info.set_cpu_features(features);  // a datagram may have no room for it
+  }
+  if (!newer && !is_new && !from_itself) {
+    peer.info.set_address(address);
+  }
+  routes_.SetAddress(id, info.name(), peer.info.address());
+}
+
+// Others know this node's name by a later start than this one's. That was this
+// node itself, whose clock has been put back since, and it goes on after it; or
+// it is another one, which has all the attention. Clocks do not tell, but who
+// answers where it was does.
+bool Peers::IsOfNamesake(NodeId node, std::uint64_t incarnation) {
+  if (node != id_ || !joined_ || incarnation <= self_.incarnation() ||
+      incarnation <= own_past_) {
+    return false;
+  }
+  if (incarnation > asked_there_ && !namesake_address_.empty()) {
+    asked_there_ = incarnation;
+    links_.Open({"", namesake_address_},
+                [this, incarnation, address = namesake_address_](
+                    const Result<std::string>& there) {
+                  OnAnswerThere(incarnation, address, there);
+                });
+  }
+  return true;
+}
+
+void Peers::OnAnswerThere(std::uint64_t incarnation, const std::string& address,
+                          const Result<std::string>& there) {
+  std::string why = there ? "" : there.error().message;
+  std::string namesake = Links::TextOfNamesake(self_.name());
+  bool itself = why == Links::kItself;
+  // What has ended makes no later start: then it lives where only the others
+  // reach it.
+  if (why == namesake || (!itself && address == gone_from_)) {
+    spdlog::error("{}: the others do not see this one any more", namesake);
+    return;
+  }
+  own_past_ = std::max(own_past_, incarnation);  // it will be heard of again
+  gone_from_ = itself ? "" : address;
+}
+
+// ---- what comes in ----------------------------------------------------------
+
+void Peers::OnGossip(HeardGossip heard, const std::string& address) {
+  NodeId from = heard.datagram.from;
+  if (from == id_) {
+    return;
+  }
+  for (auto& info : heard.infos) {
+    bool from_itself = balancer::IdOf(info.name()) == from;
+    if (from_itself && address.empty()) {
+      continue;  // it has said hello, and is reached there
+    }
+    if (from_itself) {
+      info.set_address(Reachable(info.address(), HostOf(address)));
+    }
+    Learn(info, from_itself);
+  }
+  std::erase_if(heard.datagram.events, [this](const Event& event) {
+    return InfoOfNode(event.node) == nullptr ||
+           IsOfNamesake(event.node, event.version.incarnation);
+  });
+  Nanos now = clock_.Boot();
+  for (const auto& aged : heard.datagram.loads) {
+    if (auto peer = peers_.find(aged.node); peer != peers_.end()) {
+      peer->second.heard = std::max(peer->second.heard, now - aged.age);
+    }
+  }
+  board_.Merge(heard.datagram.loads, now);
+  Actions actions;
+  membership_.Receive(heard.datagram, Now(), actions);
+  Do(std::move(actions));
+  // Somebody who knows this node, which has been started again since.
+  if (membership_.Find(from) == nullptr && !address.empty() &&
+      now - exchanged_ > kStrangersPause) {
+    exchanged_ = now;
+    Exchange({"", address});
+  }
+}
+
+void Peers::OnFrame(const std::string& node, const proto::FrameHeader& header,
+                    std::span<const std::byte> payload) {
+  if (header.type == session::kGossip) {
+    routes_.OnLinkMessage(balancer::IdOf(node), payload);
+    return;
+  }
+  if (header.type != session::kState) {
+    return;
+  }
+  auto heard = DecodeState(payload);
+  if (!heard) {
+    spdlog::warn("node {} sends a state that this one cannot read", node);
+    return;
+  }
+  for (const auto& info : heard->infos) {
+    if (info.name() != node) {  // as above
+      Learn(info, false);
+    }
+  }
+  std::erase_if(heard->state.members, [this](const Member& member) {
+    return InfoOfNode(member.node) == nullptr ||
+           IsOfNamesake(member.node, member.incarnation);
+  });
+  std::erase_if(heard->state.history, [this](const Event& event) {
+    return IsOfNamesake(event.node, event.version.incarnation);
+  });
+  Actions actions;
+  membership_.Merge(heard->state, Now(), actions);
+  joined_ = true;
+  Do(std::move(actions));
+  if ((header.flags & session::kYoursToo) != 0) {
+    SendState(node, false);
+  }
+}
+
+void Peers::SendState(const std::string& node, bool yours_too) {
+  auto frames = EncodeState(membership_.Everything(), [this](NodeId member) {
+    return InfoOfNode(member);
+  });
+  for (const auto& frame : frames) {
+    bool last = &frame == &frames.back();
+    links_.Send(node, session::kState,
+                last && yours_too ? session::kYoursToo : std::uint16_t{0},
+                frame);
+  }
+}
+
+void Peers::Exchange(const Links::Target& target) {
+  links_.Open(target, [this](const Result<std::string>& node) {
+    if (node) {
+      SendState(*node, true);
+    }
+  });
+}
+
+}  // namespace ssi

@@ -1,0 +1,96 @@
+#include "node/membership/self.h"
+
+#include <sys/utsname.h>
+
+#include <algorithm>
+#include <cstdlib>
+
+#include <spdlog/spdlog.h>
+
+#include "base/clock.h"
+#include "base/cpus.h"
+#include "base/files.h"
+#include "node/hosting/group_limits.h"
+#include "process/cpu_features.h"
+#include "process/cpuid_trap.h"
+#include "proto/version.h"
+#include "remote/sandbox/sandbox_kind.h"
+
+namespace ssi {
+
+namespace {
+
+std::uint64_t MemInfo(std::string_view field) {
+  auto text = ReadFile("/proc/meminfo");
+  auto at = text ? text->find(field) : std::string::npos;
+  if (at == std::string::npos) {
+    return 0;
+  }
+  return std::strtoull(text->c_str() + at + field.size(), nullptr, 10) << 10;
+}
+
+}  // namespace
+
+std::string HostName() {
+  utsname names{};
+  return ::uname(&names) == 0 ? names.nodename : "node";
+}
+
+wire::NodeInfo DescribeSelf(const DaemonOptions& options,
+                            const std::string& address) {
+  wire::NodeInfo info;
+  info.set_name(options.name);
+  info.set_address(address);
+  info.set_version(SSI_VERSION);
+  info.set_protocol(proto::kVersion);
+  utsname names{};
+  if (::uname(&names) == 0) {
+    info.set_kernel(names.release);
+  }
+  info.set_incarnation(
+      static_cast<std::uint64_t>(SystemClock().Real().count()));
+  for (unsigned cpu : options.cpus.empty() ? AllowedCpus() : options.cpus) {
+    info.add_cpus(cpu);
+  }
+  info.set_sandbox(options.sandbox);
+  info.set_memory_total(MemoryTotal(options));
+  auto features = CpuFeatureSet::Of(CpuHere());
+  features.shows_home = CpuidTrap::Works();
+  info.set_cpu_features(features.ToText());
+  return info;
+}
+
+std::string AnnounceSandbox(const Result<SandboxKind>& kind) {
+  if (!kind) {
+    spdlog::warn(
+        "no guest can compute here, for want of a sandbox ({}): ssictl "
+        "check says what to do",
+        kind.error().message);
+    return "none";
+  }
+  if (*kind != SandboxKind::kNamespaces) {
+    spdlog::info("the sandbox of guests is {}: {}", NameOf(*kind),
+                 MeaningOf(*kind));
+  }
+  return std::string(NameOf(*kind));
+}
+
+std::uint64_t MemoryTotal(const DaemonOptions& options) {
+  if (options.memory_size != 0) {
+    return options.memory_size;
+  }
+  std::uint64_t machine = MemInfo("MemTotal:");
+  return std::min(machine, OwnGroupLimits().memory.value_or(machine));
+}
+
+std::uint64_t MemoryFree() {
+  std::uint64_t machine = MemInfo("MemAvailable:");
+  return std::min(machine, OwnGroupLimits().memory_free.value_or(machine));
+}
+
+double LoadAverage() {
+  auto text = ReadFile("/proc/loadavg");
+  return text ? std::strtod(text->c_str(), nullptr) : 0;
+}
+
+}  // namespace ssi

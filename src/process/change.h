@@ -1,0 +1,31 @@
+// What the process changed of itself where it computes, and home must follow.
+#ifndef SSI_PROCESS_CHANGE_H_
+#define SSI_PROCESS_CHANGE_H_
+
+#include <cstdint>
+
+#include "process/kernel.h"
+
+namespace ssi {
+
+// The payload of a kChange frame, as it is in memory. Carried out in the order
+// of arrival, before any later call of the same thread.
+struct Change {
+  enum class Kind : std::uint32_t {
+    kMask = 1,      // the signal mask is `mask`
+    kAction = 2,    // rt_sigaction(signal, action)
+    kPosition = 3,  // lseek(descriptor, position, SEEK_SET)
+    kClose = 4,     // close(descriptor)
+  };
+  Kind kind{};
+  std::int32_t signal = 0;
+  std::uint64_t mask = 0;
+  KernelSigaction action;
+  std::int64_t descriptor = -1;
+  std::int64_t position = 0;
+};
+static_assert(sizeof(Change) == 64);
+
+}  // namespace ssi
+
+#endif  // SSI_PROCESS_CHANGE_H_

@@ -1,0 +1,128 @@
+// The open files of a body: those that this node sees as home does.
+#include <fcntl.h>
+#include <sys/socket.h>
+#include <sys/syscall.h>
+
+#include <algorithm>
+#include <array>
+#include <cstring>
+#include <utility>
+
+#include "process/call_runner.h"
+#include "remote/body/body.h"
+#include "remote/sandbox/sandbox_protocol.h"
+
+namespace ssi {
+
+namespace {
+
+// A message with one descriptor, as it lies in the space of a runner.
+struct FileMessage {
+  msghdr message;
+  iovec vector;
+  alignas(cmsghdr) std::array<std::byte, sizeof(cmsghdr)> control;
+  int number;
+  std::array<std::byte, 4> data;
+};
+static_assert(offsetof(FileMessage, number) - offsetof(FileMessage, control) ==
+              CMSG_LEN(0));
+
+// sendmsg or recvmsg on the file socket; the number that is in it afterwards.
+Result<int> PassFile(CallRunner& runner, std::uint64_t call, int number) {
+  const std::uint64_t at = Raw(runner.space());
+  auto pointer = [at](std::size_t offset) {
+    return reinterpret_cast<void*>(at + offset);
+  };
+  FileMessage one{};
+  one.vector = {pointer(offsetof(FileMessage, data)), 1};
+  one.message.msg_iov =
+      static_cast<iovec*>(pointer(offsetof(FileMessage, vector)));
+  one.message.msg_iovlen = 1;
+  one.message.msg_control = pointer(offsetof(FileMessage, control));
+  one.message.msg_controllen = CMSG_LEN(sizeof number);
+  cmsghdr header{};
+  header.cmsg_len = CMSG_LEN(sizeof number);
+  header.cmsg_level = SOL_SOCKET;
+  header.cmsg_type = SCM_RIGHTS;
+  std::memcpy(one.control.data(), &header, sizeof header);
+  one.number = number;
+  SSI_TRY(runner.Put(0, std::as_bytes(std::span(&one, 1))));
+  std::array<AgentCall, 1> calls = {AgentCall{call, {kFileSocket, at, 0}, 0}};
+  SSI_TRY(runner.Run(calls));
+  if (calls[0].result != 1) {
+    return FailErrno(static_cast<int>(-calls[0].result), "pass a file");
+  }
+  SSI_TRY(runner.Get(0, std::as_writable_bytes(std::span(&one, 1))));
+  return one.number;
+}
+
+}  // namespace
+
+Result<int> Body::TakeFile(CallRunner& runner, const UniqueFd& file) {
+  SSI_TRY(SendFile(file_socket_, file));
+  return PassFile(runner, SYS_recvmsg, -1);
+}
+
+// Not by pidfd_getfd, which containers refuse.
+Result<UniqueFd> Body::GiveFile(CallRunner& runner, int number) {
+  SSI_TRY(PassFile(runner, SYS_sendmsg, number));
+  SSI_ASSIGN(auto message, ReceiveWithFds(file_socket_.get(), 1));
+  if (message.fds.size() != 1) {
+    return Fail(ErrorCode::kGone, "the new process gave no file");
+  }
+  return std::move(message.fds[0]);
+}
+
+// What does not fit is home's.
+Status Body::TakeSharedFiles(
+    std::span<const std::shared_ptr<const UniqueFd>> opened) {
+  AgentRunner runner(tracee_, site_->window(0));
+  const auto& files = incoming_.image.shared_files;
+  for (std::size_t i = 0; i < opened.size(); ++i) {
+    if (opened[i]) {
+      SSI_ASSIGN(int taken, TakeFile(runner, *opened[i]));
+      taken_files_.emplace_back(taken, files[i].numbers);
+    }
+  }
+  return {};
+}
+
+// Under their own numbers, with nothing else in the table.
+Status Body::PlaceSharedFiles(CallRunner& runner) {
+  if (taken_files_.empty()) {
+    std::array<AgentCall, 1> close = {{{SYS_close_range, {0, ~0U, 0}, 0}}};
+    return runner.Run(close);
+  }
+  int above = kFileSocket;
+  for (const auto& [taken, numbers] : taken_files_) {
+    above = std::max({above, taken, *std::ranges::max_element(numbers)});
+  }
+  const auto base = static_cast<std::uint64_t>(above) + 1;
+  std::vector<AgentCall> calls;
+  for (const auto& [taken, numbers] : taken_files_) {
+    calls.push_back(
+        {SYS_fcntl, {static_cast<std::uint64_t>(taken), F_DUPFD, base}, 0});
+  }
+  calls.push_back({SYS_close_range, {0, base - 1, 0}, 0});
+  SSI_TRY(runner.Run(calls));
+  std::vector<AgentCall> places;
+  for (std::size_t i = 0; i < taken_files_.size(); ++i) {
+    for (std::int32_t number : taken_files_[i].second) {
+      places.push_back({SYS_dup2,
+                        {static_cast<std::uint64_t>(calls[i].result),
+                         static_cast<std::uint64_t>(number)},
+                        0});
+    }
+  }
+  places.push_back({SYS_close_range, {base, ~0U, 0}, 0});
+  SSI_TRY(runner.Run(places));
+  for (const auto& call : places) {
+    if (call.number == SYS_dup2 && call.result >= 0) {
+      placed_files_.insert(static_cast<int>(call.result));
+    }
+  }
+  taken_files_.clear();
+  return {};
+}
+
+}  // namespace ssi

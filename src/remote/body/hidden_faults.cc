@@ -1,0 +1,66 @@
+#include "remote/body/hidden_faults.h"
+
+#include <signal.h>
+#include <sys/syscall.h>
+
+#include "process/cpuid_trap.h"
+#include "process/kernel.h"
+#include "process/vmas.h"
+
+namespace ssi {
+
+namespace {
+
+// Where a thread blocks or ignores the signal of its fault, the kernel has
+// taken its mask and action away for it (force_sig_info_to_task,
+// kernel/signal.c).
+void TakeBack(int signal, Body& body, const Tracee& tracee,
+              const ThreadSignals& signals) {
+  bool blocked = (signals.mask & SignalBit(signal)) != 0;
+  if (blocked) {
+    (void)tracee.SetSignalMask(signals.mask);
+  }
+  if (blocked || signals.process.Ignored(signal)) {
+    const auto& action =
+        signals.process.actions()[static_cast<std::size_t>(signal - 1)];
+    (void)body.Inject(
+        tracee, SYS_rt_sigaction,
+        {static_cast<std::uint64_t>(signal), Raw(body.own_space()), 0, 8},
+        std::as_bytes(std::span(&action, 1)));
+  }
+}
+
+}  // namespace
+
+bool AnswersCpuid(Body& body, const Tracee& tracee, const CpuTable& home,
+                  const ThreadSignals& signals) {
+  auto info = tracee.GetSignalInfo();
+  if (!info || info->si_code != SI_KERNEL) {
+    return false;  // the quick way for programs that live with page faults
+  }
+  auto trap = CpuidTrap::For(home);
+  if (!trap || !trap->Answer(tracee).value_or(false)) {
+    return false;
+  }
+  TakeBack(SIGSEGV, body, tracee, signals);
+  return true;
+}
+
+bool MayBeInFile(Body& body, const Tracee& tracee,
+                 const ThreadSignals& signals) {
+  auto info = tracee.GetSignalInfo();
+  if (!info || info->si_code != BUS_ADRERR) {
+    return false;
+  }
+  auto vmas = ReadVmaRanges(tracee.pid());
+  const Vma* vma =
+      vmas ? FindVma(*vmas, reinterpret_cast<std::uint64_t>(info->si_addr))
+           : nullptr;
+  if (vma == nullptr || !body.FileOf(*vma)) {
+    return false;
+  }
+  TakeBack(SIGBUS, body, tracee, signals);
+  return true;
+}
+
+}  // namespace ssi

@@ -1,0 +1,63 @@
+#include "remote/body/robust_locks.h"
+
+#include <linux/futex.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include <cstdint>
+
+#include "process/memory.h"
+
+namespace ssi {
+
+namespace {
+
+// robust_list_head, with addresses of another process.
+struct RobustList {
+  std::uint64_t first;
+  std::uint64_t word_offset;  // from an entry to its lock
+  std::uint64_t pending;      // an entry that is being added or removed
+};
+
+// The lowest bit of a link says that the lock inherits priorities.
+constexpr std::uint64_t EntryOf(std::uint64_t link) {
+  return link & ~std::uint64_t{1};
+}
+
+void Renumber(HostPid here, HomePid tid, RemoteAddr lock) {
+  auto word = ReadObject<std::uint32_t>(here, lock);
+  if (!word ||
+      (*word & FUTEX_TID_MASK) != static_cast<std::uint32_t>(Raw(tid))) {
+    return;
+  }
+  // As if somebody waited: who has begun to since the word was read would never
+  // be woken.
+  const std::uint32_t renumbered = (*word & FUTEX_OWNER_DIED) | FUTEX_WAITERS |
+                                   static_cast<std::uint32_t>(Raw(here));
+  (void)WriteObject(here, lock, renumbered);
+}
+
+}  // namespace
+
+void RenumberRobustLocks(HostPid here, HomePid tid) {
+  std::uint64_t head = 0;
+  std::size_t size = 0;
+  if (::syscall(SYS_get_robust_list, Raw(here), &head, &size) != 0) {
+    return;
+  }
+  auto list = ReadObject<RobustList>(here, RemoteAddr{head});
+  if (!list) {
+    return;
+  }
+  std::uint64_t entry = EntryOf(list->first);
+  for (int i = 0; i < ROBUST_LIST_LIMIT && entry != head && entry != 0; ++i) {
+    Renumber(here, tid, RemoteAddr{entry + list->word_offset});
+    entry =
+        EntryOf(ReadObject<std::uint64_t>(here, RemoteAddr{entry}).value_or(0));
+  }
+  if (list->pending != 0) {
+    Renumber(here, tid, RemoteAddr{EntryOf(list->pending) + list->word_offset});
+  }
+}
+
+}  // namespace ssi

@@ -1,0 +1,80 @@
+#include "remote/calls/accepted_signals.h"
+
+#include <algorithm>
+
+#include "process/signal_order.h"
+
+namespace ssi {
+
+void AcceptedSignals::Add(const QueuedSignal& signal) {
+  int number = signal.info.si_signo;
+  auto& queue = queued_[Queue{number, signal.of_thread}];
+  if (queue.empty() || number >= kFirstRealTime) {
+    queue.push_back(signal.info);
+  }
+}
+
+std::vector<int> AcceptedSignals::SetOut() {
+  bool own = std::any_of(queued_.begin(), queued_.end(), [](const auto& entry) {
+    return entry.first.of_thread;
+  });
+  std::vector<int> carriers;
+  for (const auto& [queue, infos] : queued_) {
+    if (queue.of_thread == own && on_way_.emplace(queue.signal, queue).second) {
+      carriers.push_back(queue.signal);
+    }
+  }
+  return carriers;
+}
+
+std::optional<siginfo_t> AcceptedSignals::Arrive(int signal) {
+  auto carried = on_way_.find(signal);
+  if (carried == on_way_.end()) {
+    return std::nullopt;
+  }
+  auto queue = queued_.find(carried->second);
+  on_way_.erase(carried);
+  siginfo_t info = queue->second.front();
+  queue->second.pop_front();
+  if (queue->second.empty()) {
+    queued_.erase(queue);
+  }
+  return info;
+}
+
+void AcceptedSignals::Ignore(int signal) {
+  auto carried = on_way_.find(signal);
+  for (bool of_thread : {true, false}) {
+    Queue queue{signal, of_thread};
+    if (carried == on_way_.end() || carried->second != queue) {
+      queued_.erase(queue);
+    } else {
+      queued_.at(queue).resize(1);
+    }
+  }
+}
+
+void AcceptedSignals::Lose(int signal) {
+  (void)Arrive(signal);
+}
+
+std::vector<int> AcceptedSignals::OnWay() const {
+  std::vector<int> signals;
+  signals.reserve(on_way_.size());
+  for (const auto& [signal, queue] : on_way_) {
+    signals.push_back(signal);
+  }
+  return signals;
+}
+
+std::vector<QueuedSignal> AcceptedSignals::All() const {
+  std::vector<QueuedSignal> all;
+  for (const auto& [queue, infos] : queued_) {
+    for (const auto& info : infos) {
+      all.push_back({info, queue.of_thread});
+    }
+  }
+  return all;
+}
+
+}  // namespace ssi

@@ -1,0 +1,359 @@
+#include "remote/calls/away_calls.h"
+
+#include <signal.h>
+#include <sys/resource.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <cstdio>
+#include <cstring>
+
+#include "process/kernel.h"
+#include "process/memory.h"
+#include "process/signal_frame.h"
+#include "process/thread_call.h"
+
+namespace ssi {
+
+using supervisor::CallClass;
+using supervisor::Decision;
+using supervisor::Special;
+
+namespace {
+
+bool IsCall(const PendingCall& pending, const Notification& call) {
+  return pending.number == static_cast<std::uint64_t>(call.number) &&
+         pending.args == call.args;
+}
+
+// Whether home's kernel would treat the signal as before. posix_spawn sets each
+// one to what it is, with other flags.
+bool IsSame(const KernelSigaction& before, const KernelSigaction& after) {
+  const bool no_handler = after.handler == kSigDefault;
+  return before == after || (no_handler && before.handler == after.handler);
+}
+
+// The limits that the kernel applies where the memory is; the others are
+// home's business alone.
+bool AppliesWhereItComputes(std::uint64_t resource) {
+  return resource == RLIMIT_AS || resource == RLIMIT_DATA ||
+         resource == RLIMIT_STACK || resource == RLIMIT_MEMLOCK;
+}
+
+}  // namespace
+
+void AwayCalls::OnCall(const Notification& call) {
+  if (parts_.thread.Torn()) {
+    // Before anything is done for it: made again, it must find all as it was.
+    parts_.thread.Answer(kRestartNoIntr);
+    return;
+  }
+  if (parts_.realtime.By() == supervisor::Realtime::kNotified &&
+      OnRealtime(call)) {
+    return;
+  }
+  if (parts_.plain && OnPlain(call)) {
+    return;
+  }
+  Decision decision =
+      supervisor::Decide(call.number, call.args, parts_.followed.pid);
+  current_ = &counts_[{decision.call_class, call.number}];
+  ++current_->calls;
+  missed_ = hooks_.missed_pages();
+  if (files_.Take(call)) {
+    return;
+  }
+  switch (decision.call_class) {
+    case CallClass::kLocal:
+      ByKernel();
+      return;
+    case CallClass::kLocalTold:
+      LocalTold(call, decision);
+      return;
+    case CallClass::kBoth:
+      Both(call, decision);
+      return;
+    case CallClass::kHome:
+    case CallClass::kHomeKnown:
+    case CallClass::kSharedFile:
+      Home(call, decision);
+      return;
+    case CallClass::kLife:
+    case CallClass::kAdapted:
+    case CallClass::kComeHome:
+      ComeHome(call, decision.note);
+      return;
+  }
+}
+
+void AwayCalls::ByKernel() {
+  ++current_->answered_here;
+  parts_.thread.AnswerByKernel();
+}
+
+void AwayCalls::Answer(std::int64_t result) {
+  if (result == -EFAULT && hooks_.missed_pages() != missed_) {
+    result = kRestartNoIntr;
+  }
+  if (result == kRestartNoIntr) {
+    --current_->calls;  // not begun: it comes again
+  }
+  parts_.signals.BeforeAnswer();
+  parts_.thread.Answer(result);
+}
+
+void AwayCalls::AnswerByKernel() {
+  parts_.signals.BeforeAnswer();
+  parts_.thread.AnswerByKernel();
+}
+
+void AwayCalls::Count(const Notification& call, Made made) {
+  if (made == Made::kHere) {
+    --current_->calls;
+    current_ = &counts_[{CallClass::kSharedFile, call.number}];
+    ++current_->calls;
+  }
+  ++current_->answered_here;
+}
+
+bool AwayCalls::Ask(int number, const CallArgs& args, Finish finish) {
+  return parts_.forwarder.Forward(*supervisor::FindCall(number), args,
+                                  std::move(finish));
+}
+
+void AwayCalls::SendHome(const Notification& call) {
+  Home(call, supervisor::Decide(call.number, call.args, parts_.followed.pid));
+}
+
+void AwayCalls::ComeHome(const Notification& call, std::string_view reason) {
+  --current_->calls;
+  CountStop(CallClass::kComeHome, call.number);
+  // Out of the notification with a restart code, into a stop that must pend
+  // before (else the code would leak to the program).
+  parts_.thread.AddHold(GuestThread::kHoldHome);
+  parts_.thread.Answer(kRestartNoIntr);
+  hooks_.come_home(call.number, reason);
+}
+
+void AwayCalls::Home(const Notification& call, const Decision& decision) {
+  if (AnsweredHere(call, decision)) {
+    return;
+  }
+  int number = call.number;
+  Before before;
+  if (auto rest = std::exchange(rest_, std::nullopt);
+      rest && IsCall(*rest, call)) {
+    before.done = rest->done;
+  }
+  bool sent = parts_.forwarder.Forward(
+      *decision.row, call.args,
+      [this, number](std::int64_t result) {
+        if (result == supervisor::kMadeAway) {
+          hooks_.map_file(parts_.thread.notification());
+          return;
+        }
+        known_.Learn(number, result);
+        files_.OnHomeResult(result);
+      },
+      {}, before);
+  if (!sent) {
+    ComeHome(call, decision.note);
+  }
+}
+
+void AwayCalls::LocalTold(const Notification& call, const Decision& decision) {
+  switch (decision.special) {
+    case Special::kSignalMask:
+      SignalMask(call);
+      return;
+    case Special::kSignalAction:
+      SignalAction(call);
+      return;
+    case Special::kSignalReturn:
+      SignalReturn();
+      return;
+    case Special::kSleep:
+      Sleep(call);
+      return;
+    case Special::kRestart:
+      Restart(call);
+      return;
+    case Special::kRemap:
+      hooks_.remap(call);
+      return;
+    default:  // set_tid_address
+      ByKernel();
+      return;
+  }
+}
+
+void AwayCalls::SignalMask(const Notification& call) {
+  auto set =
+      ReadObject<std::uint64_t>(parts_.thread_id, RemoteAddr{call.args[1]});
+  auto after = set && call.args[3] == kSigsetSize
+                   ? MaskAfter(parts_.signal_state.mask,
+                               static_cast<int>(call.args[0]), *set)
+                   : std::nullopt;
+  if (!after) {
+    ByKernel();  // which refuses it
+    return;
+  }
+  ChangeMask(*after, [] {});
+}
+
+// A change that only blocks is made at once and told in order. One that
+// unblocks waits for home, which sends first what becomes deliverable: then it
+// is pending here when the kernel unblocks it, and its handler runs before the
+// call returns, as POSIX wants it. `before`: where the kernel makes the call,
+// and nothing can come in between any more.
+void AwayCalls::ChangeMask(std::uint64_t mask,
+                           const std::function<void()>& before) {
+  std::uint64_t old = std::exchange(parts_.signal_state.mask, mask);
+  if ((old & ~mask) == 0) {
+    if (old != mask) {
+      Change change;
+      change.kind = Change::Kind::kMask;
+      change.mask = mask;
+      hooks_.tell(change);
+    }
+    before();
+    ByKernel();
+    return;
+  }
+  parts_.signals.AwaitMask(mask);
+  parts_.forwarder.ChangeMask(mask, [this, old, before](std::int64_t result) {
+    parts_.signals.MaskArrived();
+    // It is about to go home, or stops before the kernel here knows the mask.
+    if (IsRestart(result) || parts_.thread.Torn()) {
+      parts_.signal_state.mask = old;
+      --current_->calls;
+      parts_.thread.Answer(kRestartNoIntr);
+      return;
+    }
+    before();
+    parts_.thread.AnswerByKernel();
+  });
+}
+
+void AwayCalls::SignalReturn() {
+  auto here = ReadThreadCall(parts_.thread_id);
+  if (here && here->running) {
+    // The receipt of its notification wakes it for a moment. By the kernel
+    // alone, home would never know of the mask. It is made again.
+    --current_->calls;
+    parts_.thread.RequestStop();
+    parts_.thread.Answer(kRestartNoIntr);
+    return;
+  }
+  auto mask = here ? ReadObject<std::uint64_t>(parts_.thread_id,
+                                               here->sp + kContextMask)
+                   : Result<std::uint64_t>(Fail(ErrorCode::kGone, ""));
+  if (!mask) {
+    ByKernel();  // a bad frame: the kernel sends SIGSEGV
+    return;
+  }
+  ChangeMask(*mask & ~kNeverBlocked, [this, slot = here->sp + kContextIp] {
+    hooks_.before_return(slot);
+  });
+}
+
+void AwayCalls::SignalAction(const Notification& call) {
+  auto action =
+      ReadObject<KernelSigaction>(parts_.thread_id, RemoteAddr{call.args[1]});
+  auto signal = static_cast<int>(call.args[0]);
+  SignalState& known = parts_.signal_state.process;
+  const SignalActions before = known.actions();
+  if (action && call.args[3] == kSigsetSize &&
+      known.SetAction(signal, *action)) {
+    const auto at = static_cast<std::size_t>(signal - 1);
+    // One that is ignored again is thrown away where it is blocked and pends.
+    if (known.Ignored(signal) || !IsSame(before[at], known.actions()[at])) {
+      Change change;
+      change.kind = Change::Kind::kAction;
+      change.signal = signal;
+      change.action = known.actions()[at];
+      hooks_.tell(change);
+    }
+  }
+  ByKernel();
+}
+
+void AwayCalls::Both(const Notification& call, const Decision& decision) {
+  if (decision.special == Special::kMapFile) {
+    hooks_.map_file(call);
+    return;
+  }
+  if (decision.special == Special::kCpuTime) {
+    CpuClock(call, decision);
+    return;
+  }
+  Notification made = call;
+  Special special = decision.special;
+  bool sent = parts_.forwarder.Forward(
+      *decision.row, call.args,
+      [this, made, special](auto result) { AfterBoth(made, special, result); });
+  if (!sent) {
+    ComeHome(call, decision.note);
+  }
+}
+
+void AwayCalls::AfterBoth(const Notification& call, Special special,
+                          std::int64_t result) {
+  if (result < 0) {
+    Answer(result);
+    return;
+  }
+  switch (special) {
+    case Special::kCredentials:
+      known_.Forget();
+      break;
+    case Special::kUmask:
+      break;
+    case Special::kLimits:
+      ApplyLimits(call);
+      files_.OnHomeResult(result);
+      return;
+    case Special::kPriority:
+      ApplyPriority(call);
+      break;
+    default:
+      // The name, personality, prctl states: the same call, here.
+      AnswerByKernel();
+      return;
+  }
+  Answer(result);
+}
+
+void AwayCalls::ApplyLimits(const Notification& call) {
+  bool plain = call.number == SYS_setrlimit;
+  std::uint64_t resource = plain ? call.args[0] : call.args[1];
+  RemoteAddr at{plain ? call.args[1] : call.args[2]};
+  auto pid = static_cast<pid_t>(call.args[0]);
+  bool own = plain || pid == 0 || pid == Raw(parts_.followed.pid);
+  auto limit = ReadObject<rlimit>(parts_.thread_id, at);
+  if (!own || !limit || resource >= kLimitCount) {
+    return;
+  }
+  parts_.followed.limits[resource] = {limit->rlim_cur, limit->rlim_max};
+  if (AppliesWhereItComputes(resource)) {
+    (void)::prlimit(Raw(parts_.guest), static_cast<__rlimit_resource>(resource),
+                    &*limit, nullptr);
+  }
+}
+
+// It is of one thread, as the kernel has it (setpriority(2), NOTES).
+void AwayCalls::ApplyPriority(const Notification& call) {
+  if (call.number != SYS_setpriority || call.args[0] != PRIO_PROCESS) {
+    return;
+  }
+  auto who = static_cast<pid_t>(call.args[1]);
+  auto thread = who == 0 ? std::optional(parts_.thread_id)
+                         : hooks_.thread_of(HomePid{who});
+  if (thread) {
+    (void)::setpriority(PRIO_PROCESS, static_cast<id_t>(Raw(*thread)),
+                        static_cast<int>(call.args[2]));
+  }
+}
+
+}  // namespace ssi

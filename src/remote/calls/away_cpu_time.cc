@@ -1,0 +1,97 @@
+// CPU clocks: what home's kernel says of the stand-in, and what was used away.
+#include <sys/resource.h>
+#include <sys/syscall.h>
+#include <time.h>
+
+#include "process/added_cpu_time.h"
+#include "process/cpu_time.h"
+#include "process/cpu_timers.h"
+#include "remote/calls/away_calls.h"
+
+namespace ssi {
+
+using supervisor::Decision;
+
+CpuTime AwayCalls::UsedAway() const {
+  auto here = CpuTimeOf(parts_.guest);
+  return here ? *here + parts_.followed.cpu_elsewhere
+              : parts_.followed.cpu_elsewhere;
+}
+
+CpuTime AwayCalls::UsedByThread() const {
+  return UsedByThread(parts_.tid, parts_.thread_id);
+}
+
+CpuTime AwayCalls::UsedByThread(HomePid tid, HostPid here) const {
+  CpuTime used = CpuTimeOfThread(here).value_or(CpuTime{});
+  for (const auto& thread : parts_.followed.threads) {
+    if (thread.tid == tid) {
+      used = used + thread.cpu_elsewhere;
+    }
+  }
+  return used;
+}
+
+// The thread of whose CPU time this call asks; of all, or of none here.
+std::optional<HomePid> AwayCalls::ThreadOfClock(
+    const Notification& call) const {
+  auto which = static_cast<clockid_t>(call.args[0]);
+  if (call.number == SYS_getrusage && which == RUSAGE_THREAD) {
+    return parts_.tid;
+  }
+  if (call.number != SYS_clock_gettime) {
+    return std::nullopt;
+  }
+  auto clock = CpuClockOf(which);
+  if (!clock || !clock->thread) {
+    return std::nullopt;
+  }
+  return clock->id == 0 ? parts_.tid : HomePid{clock->id};
+}
+
+namespace {
+
+// Adds the CPU time used away to what home's kernel said of the stand-in.
+void AddCpuTime(int number, const CpuTime& more, std::span<std::byte> bytes) {
+  switch (number) {
+    case SYS_times:  // struct tms begins with utime and stime
+      AddToTicks(bytes, more);
+      break;
+    case SYS_getrusage:
+      AddToRusage(bytes, more);
+      break;
+    case SYS_clock_gettime:
+      AddToTimespec(bytes, more.user + more.system);
+      break;
+    default:
+      break;
+  }
+}
+
+}  // namespace
+
+void AwayCalls::CpuClock(const Notification& call, const Decision& decision) {
+  // What its children used elsewhere, home knows (home_calls/child_usage.h).
+  bool own = call.number != SYS_getrusage ||
+             static_cast<int>(call.args[0]) != RUSAGE_CHILDREN;
+  int number = call.number;
+  Forwarder::Adjust adjust;
+  if (auto thread = ThreadOfClock(call)) {
+    auto here = hooks_.thread_of(*thread);
+    if (here) {
+      adjust = [this, number, tid = *thread, here = *here](
+                   std::uint8_t, std::span<std::byte> bytes) {
+        AddCpuTime(number, UsedByThread(tid, here), bytes);
+      };
+    }
+  } else if (own) {
+    adjust = [this, number](std::uint8_t, std::span<std::byte> bytes) {
+      AddCpuTime(number, UsedAway(), bytes);
+    };
+  }
+  (void)parts_.forwarder.Forward(
+      *decision.row, call.args, [this](std::int64_t result) { Answer(result); },
+      std::move(adjust));
+}
+
+}  // namespace ssi

@@ -1,0 +1,56 @@
+// Calls of the class home that are answered here all the same: about what only
+// the process itself can change, and about its own memory.
+#include <sys/prctl.h>
+#include <sys/syscall.h>
+
+#include <cerrno>
+
+#include "remote/calls/away_calls.h"
+
+namespace ssi {
+
+using supervisor::Decision;
+using supervisor::Special;
+
+bool AwayCalls::AnsweredHere(const Notification& call,
+                             const Decision& decision) {
+  switch (decision.special) {
+    case Special::kDumpable:
+      Dumpable(call);
+      return true;
+    case Special::kOwnMemory:
+      // Of process_madvise home knows whom its descriptor means.
+      if (call.number == SYS_process_madvise ||
+          !hooks_.thread_of(HomePid{static_cast<pid_t>(call.args[0])})) {
+        return false;
+      }
+      ByKernel();
+      return true;
+    case Special::kTimer:
+      hooks_.tell_cpu_time();
+      return false;
+    default:
+      break;
+  }
+  auto known = known_.Find(call.number);
+  if (known) {
+    ++current_->answered_here;
+    parts_.thread.Answer(*known);
+  }
+  return known.has_value();
+}
+
+void AwayCalls::Dumpable(const Notification& call) {
+  ++current_->answered_here;
+  std::int64_t& dumpable = parts_.followed.states.dumpable;
+  if (call.args[0] == PR_GET_DUMPABLE) {
+    parts_.thread.Answer(dumpable < 0 ? 1 : dumpable);
+  } else if (call.args[1] > 1) {
+    parts_.thread.Answer(-EINVAL);
+  } else {
+    dumpable = static_cast<std::int64_t>(call.args[1]);
+    parts_.thread.Answer(0);
+  }
+}
+
+}  // namespace ssi

@@ -1,0 +1,328 @@
+#include "remote/calls/away_signals.h"
+
+#include <cstring>
+
+namespace ssi {
+
+namespace {
+
+std::optional<siginfo_t> InfoOf(const wire::SignalOffer& offer) {
+  siginfo_t info{};
+  if (offer.info().size() != sizeof info) {
+    return std::nullopt;
+  }
+  std::memcpy(&info, offer.info().data(), sizeof info);
+  if (info.si_signo < 1 || info.si_signo > kSignalCount) {
+    return std::nullopt;
+  }
+  return info;
+}
+
+}  // namespace
+
+std::optional<std::uint64_t> AwaySignals::MaskNow() const {
+  if (temporary_) {
+    // Others that come in with the signal that a call let in, before or after
+    // the call's mask has been taken back at home.
+    return temporary_->mask & temporary_->old_mask;
+  }
+  if (awaited_mask_) {
+    return awaited_mask_;
+  }
+  if (!started_) {
+    return signals_.mask;
+  }
+  return thread_.Mask();
+}
+
+Status AwaySignals::OnOffer(const wire::SignalOffer& offer) {
+  auto info = InfoOf(offer);
+  if (!info) {
+    return Fail(ErrorCode::kProtocol, "an offer of no signal");
+  }
+  waiting_.push_back({offer.offer(),
+                      {*info, offer.of_thread()},
+                      offer.temporary() ? std::optional(offer.temporary_mask())
+                                        : std::nullopt});
+  JudgeWaiting();
+  return {};
+}
+
+void AwaySignals::OnThreadStopped() {
+  DropLost();
+  if (temporary_ && temporary_->step == Temporary::Step::kWaitStop) {
+    // Back from the call: under the mask that it waited with, so that the
+    // kernel delivers the signal that the call let in.
+    temporary_->step = Temporary::Step::kWaitDelivery;
+    thread_.SetMask(temporary_->mask);
+  }
+  JudgeWaiting();
+  if (temporary_ && temporary_->step == Temporary::Step::kWaitDelivery) {
+    GoToDelivery();
+  }
+}
+
+// Also while it is held: only a frame knows both masks, an image does not.
+void AwaySignals::GoToDelivery() {
+  auto queues = thread_.Queues();
+  if (queues && queues->AnyDeliverable()) {
+    thread_.RunToSignal();
+  } else {
+    thread_.SetMask(temporary_->old_mask);
+    temporary_.reset();
+  }
+}
+
+void AwaySignals::OnCallTaken() {
+  JudgeWaiting();
+}
+
+void AwaySignals::JudgeWaiting() {
+  while (!waiting_.empty() &&
+         !(temporary_ && temporary_->step == Temporary::Step::kWaitFrame)) {
+    if (thread_.place() == GuestThread::Place::kRunning) {
+      thread_.RequestStop();
+      return;  // judged when it is stopped
+    }
+    Offer offer = waiting_.front();
+    waiting_.pop_front();
+    Judge(offer);
+  }
+}
+
+void AwaySignals::Judge(const Offer& offer) {
+  auto mask = MaskNow();
+  if (!mask) {
+    return;  // it is dying
+  }
+  if (offer.temporary_mask && !temporary_) {
+    temporary_ = Temporary{*offer.temporary_mask, *mask};
+    // Now: in the order in which home offers them.
+    SendToThread(offer.signal);
+    Accept(offer);
+    return;
+  }
+  if ((*mask & SignalBit(offer.signal.info.si_signo)) != 0) {
+    Refuse(offer, temporary_ ? temporary_->old_mask : *mask);
+    return;
+  }
+  SendToThread(offer.signal);
+  Accept(offer);
+  if (thread_.place() == GuestThread::Place::kNotified) {
+    hooks_.interrupt_local();
+  }
+  // Its node's owner does not keep it from being ended.
+  if (thread_.StandsBack()) {
+    thread_.RunToSignal();
+  }
+}
+
+void AwaySignals::Accept(const Offer& offer) {
+  wire::SignalAnswer answer;
+  answer.set_offer(offer.id);
+  answer.set_thread(Raw(tid_));
+  answer.set_accepted(true);
+  hooks_.answer(answer);
+}
+
+void AwaySignals::Refuse(const Offer& offer, std::uint64_t mask) {
+  wire::SignalAnswer answer;
+  answer.set_offer(offer.id);
+  answer.set_thread(Raw(tid_));
+  answer.set_mask(mask);
+  hooks_.answer(answer);
+}
+
+void AwaySignals::SendToThread(const QueuedSignal& signal) {
+  DropLost();
+  accepted_.Add(signal);
+  SendNext();
+}
+
+void AwaySignals::SendNext() {
+  for (int signal : accepted_.SetOut()) {
+    thread_.Send(signal);
+  }
+}
+
+bool AwaySignals::OnIgnored(int signal) {
+  accepted_.Ignore(signal);
+  return accepted_.OnWay(signal);
+}
+
+void AwaySignals::DropLost() {
+  auto on_way = accepted_.OnWay();
+  if (on_way.empty()) {
+    return;
+  }
+  auto queues = thread_.Queues();
+  if (!queues) {
+    return;
+  }
+  bool lost = false;
+  for (int signal : on_way) {
+    if (!queues->Pends(signal)) {
+      accepted_.Lose(signal);
+      lost = true;
+    }
+  }
+  if (lost) {
+    TellMask();
+    SendNext();
+  }
+}
+
+// In the delivery stop of a carrier: it gets the siginfo that it stands for,
+// and the next one sets out. False where it carries nothing of home's.
+bool AwaySignals::Unload(int signal) {
+  auto carrier = thread_.Info();
+  if (!carrier || carrier->si_code != SI_TKILL) {
+    return false;  // it is dying; a fault of its own; or sent on this node
+  }
+  auto info = accepted_.Arrive(signal);
+  if (info) {
+    thread_.SetInfo(*info);
+    SendNext();
+  }
+  return info.has_value();
+}
+
+// Some batch systems send these to all processes of a job of theirs before they
+// end it. They are for the node's ssid, which sends guests home.
+bool AwaySignals::IsWarning(int signal) const {
+  if (signal != SIGUSR1 && signal != SIGUSR2) {
+    return false;
+  }
+  auto info = thread_.Info();
+  return info && info->si_code == SI_USER;
+}
+
+void AwaySignals::BeforeAnswer() {
+  if (temporary_ && temporary_->step == Temporary::Step::kWaitStop) {
+    thread_.RequestStop();
+  }
+}
+
+// As home foresees it for what it sent: told so, it does not unblock there for
+// a moment what the next handler blocks.
+std::uint64_t AwaySignals::MaskWhenDelivered() const {
+  SignalState after = signals_.process;
+  std::uint64_t mask = signals_.mask;
+  for (const auto& signal : accepted_.All()) {
+    if (after.HasHandler(signal.info.si_signo)) {
+      mask = after.EnterHandler(signal.info.si_signo, mask);
+    }
+  }
+  return mask;
+}
+
+void AwaySignals::TellMask() {
+  Change mask;
+  mask.kind = Change::Kind::kMask;
+  mask.mask = MaskWhenDelivered();
+  hooks_.tell(mask);
+}
+
+void AwaySignals::EnterHandler(int signal, std::uint64_t under) {
+  KernelSigaction before =
+      signals_.process.actions()[static_cast<std::size_t>(signal - 1)];
+  signals_.mask = signals_.process.EnterHandler(signal, under);
+  TellMask();
+  const KernelSigaction& after =
+      signals_.process.actions()[static_cast<std::size_t>(signal - 1)];
+  if (after != before) {  // SA_RESETHAND
+    Change action;
+    action.kind = Change::Kind::kAction;
+    action.signal = signal;
+    action.action = after;
+    hooks_.tell(action);
+  }
+}
+
+// What it stops for afterwards is still the signal.
+void AwaySignals::BeforeHandler() {
+  auto info = thread_.Info();
+  if (info) {
+    hooks_.before_handler();
+    thread_.SetInfo(*info);
+  }
+}
+
+bool AwaySignals::OnDeliveryStop(int signal) {
+  if (temporary_ && temporary_->step == Temporary::Step::kWaitFrame &&
+      signal == SIGTRAP) {
+    FinishTemporaryStep();
+    JudgeWaiting();
+    return true;
+  }
+  bool of_home = Unload(signal);
+  DropLost();
+  const bool of_node = !of_home && IsWarning(signal);
+  if (!of_node && signals_.process.HasHandler(signal)) {
+    DeliverToHandler(signal);
+  } else if (of_node || signals_.process.Ignored(signal)) {
+    DropIgnored();
+  } else if (of_home && signals_.process.Stops(signal) && KeepForHome()) {
+    return false;
+  } else {
+    // It ends the process, under the mask that let it in: one that is blocked
+    // now is queued again (ptrace_signal, kernel/signal.c). Or somebody on this
+    // node stops it, and continues it here.
+    thread_.LeaveStop(signal);
+  }
+  JudgeWaiting();
+  return true;
+}
+
+// Its handler was taken away when it had been accepted.
+bool AwaySignals::KeepForHome() {
+  auto info = thread_.Info();
+  if (!info) {
+    return false;  // it is dying
+  }
+  stops_.push_back({*info, false});
+  if (temporary_) {
+    thread_.SetMask(temporary_->old_mask);
+    temporary_.reset();
+  }
+  return true;
+}
+
+void AwaySignals::DeliverToHandler(int signal) {
+  BeforeHandler();
+  if (auto under = thread_.Mask()) {
+    EnterHandler(signal, *under);
+  }
+  if (temporary_ && temporary_->step == Temporary::Step::kWaitDelivery) {
+    // One step: the kernel builds the frame and traps at the handler's first
+    // instruction, where the mask that the frame restores can be set.
+    temporary_->step = Temporary::Step::kWaitFrame;
+    thread_.StepInto(signal);
+    return;
+  }
+  thread_.LeaveStop(signal);
+}
+
+void AwaySignals::DropIgnored() {
+  TellMask();
+  if (temporary_ && temporary_->step == Temporary::Step::kWaitDelivery) {
+    GoToDelivery();  // of others that the call let in
+  }
+  if (thread_.place() == GuestThread::Place::kStopped) {
+    thread_.LeaveStop(0);
+  }
+}
+
+void AwaySignals::FinishTemporaryStep() {
+  thread_.SetMaskAfterHandler(temporary_->old_mask);
+  temporary_.reset();
+  thread_.LeaveStop(0);
+}
+
+std::vector<QueuedSignal> AwaySignals::Undelivered() const {
+  auto left = accepted_.All();
+  left.insert(left.end(), stops_.begin(), stops_.end());
+  return left;
+}
+
+}  // namespace ssi

@@ -1,0 +1,175 @@
+// Calls that take their time: what is left of a wait or of a write when the
+// thread is stopped in it, and how it goes on.
+#include <sys/syscall.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <utility>
+
+#include "process/kernel.h"
+#include "remote/calls/away_calls.h"
+#include "supervisor/process_memory.h"
+#include "supervisor/timed_calls.h"
+
+namespace ssi {
+
+void AwayCalls::Sleep(const Notification& call) {
+  auto finish = [this](std::int64_t result) {
+    pending_ = parts_.sleeper.TakePending();
+    Answer(result);
+  };
+  ++current_->answered_here;
+  if (parts_.sleeper.Begin(call.number, call.args, finish)) {
+    return;
+  }
+  // FUTEX_WAIT with a time limit, or a clock of the process's own: the kernel
+  // waits, and what will be left is known from the start.
+  ProcessMemory memory(parts_.thread_id);
+  auto left = supervisor::TimeLeft(call.number, call.args, memory);
+  auto before = TakePending(call.args);
+  began_.reset();
+  time_is_up_ = false;
+  limit_timer_.Stop();
+  if (before && before->left >= Nanos(0)) {
+    // It began elsewhere: the kernel here would wait for the whole of it.
+    left = before->left;
+    limit_timer_.Start(*left, [this] {
+      time_is_up_ = true;
+      parts_.thread.RequestStop();
+    });
+  }
+  if (left) {
+    began_ = Began{
+        PendingCall{static_cast<std::uint64_t>(call.number), call.args, *left},
+        parts_.clock.Boot()};
+  }
+  parts_.thread.AnswerByKernel();
+}
+
+// Woken meanwhile, it is out of that wait, and nothing happens.
+void AwayCalls::OnThreadStopped() {
+  RestoreLimit();
+  MakeRenumbered();
+  if (!std::exchange(time_is_up_, false) || !began_) {
+    return;
+  }
+  auto registers = parts_.thread.tracee().GetRegisters();
+  const PendingCall& call = began_->call;
+  // Restarted, where a stop signal has interrupted it before.
+  bool waits = registers && (registers->InThis(call.number, call.args) ||
+                             registers->InThis(SYS_restart_syscall, call.args));
+  if (waits && registers->result() == kRestartBlock) {
+    registers->FinishCall(-ETIMEDOUT);
+    (void)parts_.thread.tracee().SetRegisters(*registers);
+  }
+}
+
+// The call goes on that was interrupted last, if it is the one with `args`:
+// where a handler ran, the program has its EINTR and makes another one.
+// Arguments stay in their registers when the kernel makes it restart_syscall.
+std::optional<PendingCall> AwayCalls::TakePending(const CallArgs& args) {
+  auto pending = std::exchange(pending_, std::nullopt);
+  if (auto later = parts_.forwarder.TakePending()) {
+    pending = later;
+  }
+  return pending && pending->args == args ? pending : std::nullopt;
+}
+
+void AwayCalls::Restart(const Notification& call) {
+  auto pending = TakePending(call.args);
+  auto finish = [this](std::int64_t result) {
+    pending_ = parts_.forwarder.TakePending();
+    if (!pending_) {
+      pending_ = parts_.sleeper.TakePending();
+    }
+    Answer(result);
+  };
+  if (!pending) {
+    parts_.thread.AnswerByKernel();  // whose own wait goes on, or is none
+    return;
+  }
+  if (pending->left < Nanos(0)) {
+    parts_.forwarder.ForwardRestart(*pending, finish);
+    return;
+  }
+  const auto* row = supervisor::FindCall(static_cast<int>(pending->number));
+  bool sleeps = pending->number == SYS_nanosleep ||
+                pending->number == SYS_clock_nanosleep;
+  bool away =
+      row != nullptr && row->call_class != supervisor::CallClass::kComeHome;
+  if (sleeps) {
+    parts_.sleeper.GoOn(*pending, finish);
+  } else if (!away || !parts_.forwarder.Forward(*row, pending->args, finish, {},
+                                                {.left = pending->left})) {
+    GoOnAtHome(*pending);
+  }
+}
+
+void AwayCalls::GoOnAtHome(const PendingCall& pending) {
+  pending_ = pending;
+  Notification call;
+  call.number = static_cast<int>(pending.number);
+  ComeHome(call, "a wait that began at home");
+}
+
+std::optional<PendingCall> AwayCalls::PendingOf(const Registers& registers) {
+  if (!registers.InCall() || registers.result() != kRestartBlock) {
+    return std::nullopt;
+  }
+  if (auto pending = TakePending(registers.args())) {
+    return pending;
+  }
+  if (began_ && began_->call.args == registers.args()) {
+    PendingCall pending = began_->call;
+    pending.left =
+        std::max(Nanos(0), pending.left - (parts_.clock.Boot() - began_->at));
+    return pending;
+  }
+  return std::nullopt;
+}
+
+std::optional<PendingCall> AwayCalls::CutOf(Registers& registers) {
+  if (rest_ && FinishRest(registers)) {
+    return rest_;
+  }
+  const auto& cut = parts_.forwarder.cut();
+  bool over = cut && registers.InThis(cut->number, cut->args) &&
+              registers.result() == static_cast<std::int64_t>(cut->done);
+  return over ? cut : std::nullopt;
+}
+
+// Before it has begun again, or where that was torn: it is over.
+bool AwayCalls::FinishRest(Registers& registers) const {
+  if (registers.args() != rest_->args) {
+    return false;
+  }
+  auto done = static_cast<std::int64_t>(rest_->done);
+  if (registers.InCall()) {
+    bool torn = registers.call_number() == rest_->number &&
+                IsRestart(registers.result());
+    if (torn) {
+      registers.SetInterrupted(rest_->number, done);
+    }
+    return torn;
+  }
+  bool before = registers.raw().rax == rest_->number;
+  if (before) {
+    registers.BackIntoCall(done);
+  }
+  return before;
+}
+
+void AwayCalls::BeforeSignal() {
+  RestoreLimit();
+  if (!rest_) {
+    return;
+  }
+  const Tracee& tracee = parts_.thread.tracee();
+  auto registers = tracee.GetRegisters();
+  if (registers && FinishRest(*registers)) {
+    (void)tracee.SetRegisters(*registers);
+    rest_.reset();
+  }
+}
+
+}  // namespace ssi

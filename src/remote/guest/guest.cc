@@ -1,0 +1,385 @@
+#include "remote/guest/guest.h"
+
+#include <signal.h>
+#include <sys/resource.h>
+#include <sys/syscall.h>
+#include <time.h>
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+
+#include "process/stat_fields.h"
+#include "proto/message.h"
+#include "proto/session_frames.h"
+#include "remote/lacks.h"
+#include "remote/sandbox/cpu_share.h"
+#include "supervisor/file_filter.h"
+
+namespace ssi {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+// A process's own limits apply where its memory is. The core limit of 1 makes
+// the kernel write no core here, not even to a pipe (core(5)).
+Status ApplyLimits(HostPid pid, const ProcessImage& image) {
+  constexpr std::array kHere = {RLIMIT_STACK, RLIMIT_DATA, RLIMIT_AS,
+                                RLIMIT_MEMLOCK};
+  for (auto resource : kHere) {
+    const auto& limit = image.limits[static_cast<std::size_t>(resource)];
+    rlimit value{limit.soft, limit.hard};
+    // Above this node's hard limit: as much as there is.
+    if (::prlimit(Raw(pid), resource, &value, nullptr) != 0) {
+      rlimit mine{};
+      ::getrlimit(resource, &mine);
+      value.rlim_max = std::min(value.rlim_max, mine.rlim_max);
+      value.rlim_cur = std::min(value.rlim_cur, value.rlim_max);
+      ::prlimit(Raw(pid), resource, &value, nullptr);
+    }
+  }
+  rlimit no_core{1, 1};
+  // Where 1 is above the hard limit: 0, which keeps it from files.
+  rlimit none{0, 0};
+  if (::prlimit(Raw(pid), RLIMIT_CORE, &no_core, nullptr) != 0 &&
+      ::prlimit(Raw(pid), RLIMIT_CORE, &none, nullptr) != 0) {
+    return FailErrno(errno, "limits");
+  }
+  return {};
+}
+
+std::uint64_t LockedBytes(const ProcessImage& image) {
+  std::uint64_t locked = 0;
+  for (const auto& area : image.areas) {
+    locked += area.vma.Has(kVmaLocked) ? area.vma.size() : 0;
+  }
+  return locked;
+}
+
+}  // namespace
+
+Guest::Guest(Places places, Hooks hooks)
+    : places_(places),
+      hooks_(std::move(hooks)),
+      files_(places.loop, *this, places.folders),
+      leader_timer_(places.loop),
+      later_(places.loop) {}
+
+Guest::~Guest() {
+  Destroy();
+}
+
+// With clocks of its own.
+Result<Sandbox*> Guest::EnterSandbox() {
+  auto sandbox = places_.sandbox.Get();
+  if (!sandbox) {
+    return std::unexpected(Lacks("sandbox", sandbox.error()));
+  }
+  if (IsPlain()) {
+    return sandbox;  // its vdso and AwayCalls add the shift
+  }
+  SSI_ASSIGN(ClockOffsets own, OwnClockOffsets());
+  auto status = (*sandbox)->SetClockOffsets(
+      {own.monotonic + shift_.monotonic, own.boot + shift_.boot});
+  if (!status) {
+    return std::unexpected(Lacks("time_namespace", status.error()));
+  }
+  return sandbox;
+}
+
+Status Guest::Build(const CapturedProcess& incoming, const ClockOffsets& shift,
+                    std::vector<FileTable::Opened> opened) {
+  // It may have locked more since home asked, or where it was last.
+  if (auto reason = ReasonOfLocks(LockedBytes(incoming.image), MostLocked())) {
+    return std::unexpected(Error{ErrorCode::kUnsupported, *reason, 0});
+  }
+  shift_ = shift;
+  incoming_ = incoming;
+  for (auto& thread : incoming_.image.threads) {
+    // Waits for a futex where those are who may wake it; when its time is up
+    // AwayCalls ends it.
+    if (thread.pending && thread.pending->number == SYS_futex &&
+        thread.pending->left >= Nanos(0)) {
+      thread.registers.SetInterrupted(SYS_futex, kRestartNoHand);
+    }
+    if (thread.pending && thread.pending->done > 0) {
+      thread.registers.RewindCall(thread.pending->number);
+    }
+  }
+  followed_ = incoming_.image;
+  SSI_ASSIGN(Sandbox * sandbox, EnterSandbox());
+  auto local_file = [this](std::uint32_t id) -> Result<const UniqueFd*> {
+    for (const auto& file : followed_.files) {
+      if (file.id == id) {
+        const UniqueFd* found = places_.files.FindToMap(file);
+        if (found != nullptr) {
+          return found;
+        }
+      }
+    }
+    return Fail(ErrorCode::kProtocol, "image: unknown file {}", id);
+  };
+  const auto files = files_.Arrive(std::exchange(followed_.shared_files, {}),
+                                   std::move(opened));
+  const VdsoClocks clocks{
+      places_.realtime.By() == supervisor::Realtime::kNotified,
+      IsPlain() ? shift_ : ClockOffsets{}};
+  SSI_ASSIGN(auto body,
+             Body::Build(*sandbox, incoming_, local_file, files, clocks));
+  body_.emplace(std::move(body));
+  return {};
+}
+
+Status Guest::Finish() {
+  SSI_ASSIGN(auto filter,
+             supervisor::BuildFilter(body_->own_page(), places_.realtime.By(),
+                                     IdentityIn(places_.sandbox.kind())));
+  if (IsPlain()) {
+    const MemoryRun vdso = body_->vdso().local();
+    filter =
+        supervisor::LetVdsoRead(RemoteAddr{vdso.address},
+                                static_cast<std::uint32_t>(vdso.size), filter);
+  }
+  SSI_ASSIGN(Sandbox * sandbox, places_.sandbox.Get());
+  SSI_TRY(body_->Finish(*sandbox,
+                        supervisor::LetThrough(files_.ToLetThrough(), filter)));
+  SSI_TRY(ApplyLimits(body_->pid(), followed_));
+  MakeParts();
+  return StopFileCalls(*tasks_.begin()->second);
+}
+
+void Guest::MakeParts() {
+  signal_state_ = SignalState(followed_.actions);
+  files_.OnPlaced(body_->placed_files());
+  if (!calls_) {
+    calls_ =
+        std::make_shared<CallListener>(places_.loop, body_->listener().get());
+  }
+  mapper_.emplace(FileMapper::Parts{places_.channel, *body_, places_.files,
+                                    files_.table(), followed_},
+                  [this](const Notification& call, std::string_view reason) {
+                    FindTask(call.thread)->calls.ComeHome(call, reason);
+                  });
+  own_files_.emplace(
+      OwnFiles::Parts{*body_, followed_, [this](std::int32_t thread) {
+                        return UsedAwayBy(thread);
+                      }});
+  for (const auto& thread : followed_.threads) {
+    if (!thread.exited) {
+      auto& task = AddTask(thread.tid, Tracee(*body_->Find(thread.tid)),
+                           thread.signal_mask);
+      if (thread.pending && thread.pending->done > 0) {
+        task.calls.SetRest(*thread.pending);
+      } else {
+        task.calls.SetPending(thread.pending);
+      }
+      task.away_signals.TakeUp(thread.undelivered);
+    }
+  }
+}
+
+// No clock may show less than the process can have read elsewhere. Those of its
+// sandbox were set so; only a coarse one, which goes by ticks, can be behind.
+void Guest::Start() {
+  (void)SleepWhileBehind([this] {
+    Nanos coarse = MonotonicCoarse() + shift_.monotonic;
+    return followed_.coarse_floor - coarse;
+  });
+  incoming_ = {};
+  started_ = true;
+  files_.OnStarted();
+  for (auto& [here, task] : tasks_) {
+    task->away_signals.OnStarting();
+  }
+  Drop(GuestThread::kHoldMove);
+}
+
+void Guest::Freeze() {
+  freezing_ = true;
+  frozen_told_ = false;
+  settling_ = false;
+  // On a busy node each of its stops would wait for its small share.
+  SetNiceOfSession(body_->pid(), 0);
+  Hold(GuestThread::kHoldMove);
+  for (const auto& call : std::exchange(waiting_calls_, {})) {
+    if (auto* task = FindTask(call.thread)) {
+      task->thread.Answer(kRestartNoIntr);  // not begun
+    }
+  }
+  CheckFrozen();
+}
+
+bool Guest::WaitsForCpu() const {
+  return std::all_of(tasks_.begin(), tasks_.end(), [](const auto& entry) {
+    if (entry.second->thread.place() != GuestThread::Place::kRunning) {
+      return true;
+    }
+    auto stat = StatFields::ReadThread(entry.first);
+    return stat && (stat->state() == 'R' || stat->state() == 't');
+  });
+}
+
+void Guest::Settle() {
+  settling_ = true;
+  for (auto& [here, task] : tasks_) {
+    if (task->thread.place() == GuestThread::Place::kNotified) {
+      task->forwarder.Cancel();
+      task->sleeper.Interrupt();
+    }
+  }
+  CheckFrozen();
+}
+
+void Guest::CheckFrozen() {
+  files_.OnThreadStill();
+  if (!freezing_ || tasks_.empty()) {
+    return;
+  }
+  // A thread in a notification does not compute, and will not before it is
+  // answered and stopped.
+  bool still = !InVfork() && std::ranges::all_of(tasks_, [](const auto& entry) {
+    return entry.second->thread.place() != GuestThread::Place::kRunning;
+  });
+  if (still && !frozen_told_) {
+    frozen_told_ = true;
+    later_.Call(hooks_.frozen);
+  }
+  bool settled =
+      settling_ && !InVfork() && !mapper_->Busy() &&
+      std::all_of(tasks_.begin(), tasks_.end(),
+                  [](const auto& entry) { return entry.second->Settled(); });
+  if (settled) {
+    settling_ = false;
+    later_.Call(hooks_.settled);
+  }
+}
+
+bool Guest::InVfork() const {
+  return std::ranges::any_of(
+      tasks_, [](const auto& entry) { return entry.second->vfork != nullptr; });
+}
+
+void Guest::Resume() {
+  freezing_ = false;
+  settling_ = false;
+  files_.OnResumed();
+  for (auto& [here, task] : tasks_) {
+    if (task->in_seccomp_stop) {
+      (void)LeaveSeccompStop(*task);  // it asks to come home again
+    }
+  }
+  body_->Stay();
+  Drop(GuestThread::kHoldHome);
+  Drop(GuestThread::kHoldMove);
+}
+
+void Guest::Destroy() {
+  over_ = true;
+  leader_timer_.Stop();
+  for (const auto& [here, task] : tasks_) {
+    calls_->Leave(here);
+  }
+  tasks_.clear();
+  mapper_.reset();
+  calls_.reset();
+  if (body_) {
+    std::vector<HomePid> number = {body_->number()};
+    places_.sandbox.End(*std::exchange(body_, std::nullopt));
+    if (over_for_parent_) {
+      places_.sandbox.WhenFree(std::move(number),
+                               std::exchange(over_for_parent_, nullptr));
+    }
+  }
+  places_.files.ForgetKept(followed_.files);
+}
+
+Status Guest::OnReply(std::uint64_t id, std::span<const std::byte> payload) {
+  auto* task = FindTask(HomePid{proto::session::ThreadOfCall(id)});
+  if (task == nullptr) {
+    return {};  // it has ended meanwhile
+  }
+  auto status = task->forwarder.OnReply(id, payload);
+  CheckFrozen();
+  return status;
+}
+
+Status Guest::OnMapReply(const wire::MapFileReply& reply) {
+  if (!mapper_) {
+    return Fail(ErrorCode::kProtocol, "a map reply before any request");
+  }
+  auto status = mapper_->OnReply(reply);
+  CheckFrozen();
+  return status;
+}
+
+Status Guest::OnSignal(const wire::SignalOffer& offer) {
+  auto* task = FindTask(HomePid{offer.thread()});
+  if (task == nullptr || over_) {
+    return {};
+  }
+  auto status = task->away_signals.OnOffer(offer);
+  CheckFrozen();
+  return status;
+}
+
+void Guest::OnStop() {
+  job_stopped_ = true;
+  Hold(GuestThread::kHoldJobStop);
+}
+
+void Guest::OnContinue() {
+  job_stopped_ = false;
+  Drop(GuestThread::kHoldJobStop);
+}
+
+void Guest::StandBack(bool still) {
+  if (std::exchange(owner_first_, still) == still) {
+    return;
+  }
+  if (still) {
+    Hold(GuestThread::kHoldOwner);
+  } else {
+    Drop(GuestThread::kHoldOwner);
+  }
+}
+
+void Guest::OnRoom() {
+  while (!waiting_calls_.empty() && !over_ && !places_.channel.Full()) {
+    const Notification call = waiting_calls_.front();
+    waiting_calls_.pop_front();
+    if (auto* task = FindTask(call.thread)) {
+      TakeCall(*task, call);
+    }
+  }
+}
+
+std::string Guest::WhereItIs() const {
+  for (const auto& [here, task] : tasks_) {
+    if (task->vfork) {
+      return fmt::format(
+          "thread {} waits for a child that has its memory "
+          "(vfork)",
+          Raw(task->tid));
+    }
+    if (task->Settled()) {
+      continue;
+    }
+    std::string where = "computes";
+    if (task->thread.place() == GuestThread::Place::kNotified) {
+      const auto* row =
+          supervisor::FindCall(task->thread.notification().number);
+      where = fmt::format("in {}", row == nullptr ? "a call" : row->name);
+    }
+    return fmt::format("thread {} {}", Raw(task->tid), where);
+  }
+  return "not started";
+}
+
+bool Guest::HasOutstandingCall() const {
+  return std::any_of(tasks_.begin(), tasks_.end(), [](const auto& entry) {
+    return entry.second->forwarder.Outstanding();
+  });
+}
+
+}  // namespace ssi

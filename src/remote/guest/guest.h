@@ -1,0 +1,254 @@
+#ifndef SSI_REMOTE_GUEST_GUEST_H_
+#define SSI_REMOTE_GUEST_GUEST_H_
+
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "base/clock.h"
+#include "base/loop.h"
+#include "files/away/away_files.h"
+#include "files/away/local_files.h"
+#include "process/image.h"
+#include "proto/session.pb.h"
+#include "proto/shared_channel.h"
+#include "remote/body/body.h"
+#include "remote/guest/call_listener.h"
+#include "remote/guest/file_mapper.h"
+#include "remote/guest/guest_task.h"
+#include "remote/guest/own_files.h"
+#include "remote/sandbox/shared_sandbox.h"
+
+namespace ssi {
+
+// One process that computes on this node while it lives elsewhere: its body in
+// the sandbox of its camp, and everything that answers for it.
+//
+// Owner:      the remote (remote.h), from the arrival of an image until the
+//             process has left or ended.
+// Threads:    the tracer's. Between Build and Finish the bulk thread may write
+//             into pid().
+// Invariants: it computes only between Start and Freeze, or after Resume.
+// Errors:     of Build and Finish leave nothing that could run.
+class Guest final : private FileHolder {
+ public:
+  struct Hooks {
+    // It has ended, or wants to: nothing of it runs any more.
+    std::function<void(const wire::Exit&)> exited;
+    std::function<void(const wire::ComeHome&)> come_home;
+    std::function<void(const wire::LifeRequest&)> life;
+    std::function<void()> frozen;
+    std::function<void()> settled;
+  };
+  struct Places {
+    Loop& loop;
+    const Clock& clock;
+    proto::StayChannel& channel;
+    LocalFiles& files;
+    SharedSandbox& sandbox;
+    const SharedFolders& folders;  // that this node sees as home does
+    GuestRealtime realtime;
+  };
+
+  Guest(Places places, Hooks hooks);
+  ~Guest();
+  Guest(const Guest&) = delete;
+  Guest& operator=(const Guest&) = delete;
+  Guest(Guest&&) = delete;
+  Guest& operator=(Guest&&) = delete;
+
+  // ---- arrival ----
+  // Makes the body in the sandbox, where its numbers must be free. The files of
+  // the image must have been prepared; `opened`: those that are open in it.
+  // `shift`: how far home's clocks are ahead of this node's, as measured at the
+  // ask: never more than they really are.
+  Status Build(const CapturedProcess& incoming, const ClockOffsets& shift,
+               std::vector<FileTable::Opened> opened);
+  Status Finish();
+  // From here on it may compute. This is after GO and cannot fail.
+  void Start();
+
+  // ---- birth ----
+  // A process that one of its threads has made here, for a guest of its own.
+  struct Child {
+    Body body;
+    ProcessImage followed;
+    ClockOffsets shift;
+    std::shared_ptr<CallListener> calls;
+    bool owner_first = false;
+    AwayFiles::Inherited files;
+    // Its parent waits until it executes a program or ends.
+    std::function<void()> over;
+  };
+  // Home has made it, and numbered it. kRetry: home is asked to end it, and the
+  // call is made again there. Other errors: nobody waits for it any more.
+  Result<Child> MakeChild(const wire::Born& born);
+  // Instead of Build, Finish and Start.
+  void Begin(Child child);
+
+  // ---- departure ----
+  // Stops it: `frozen` comes when nothing of it computes any more, then, after
+  // Settle, `settled` when none of its calls is at home.
+  void Freeze();
+  void Settle();
+  Result<CapturedProcess> Capture();
+  void Resume();
+  // Kills everything. To be called before destruction where it was built.
+  void Destroy();
+
+  // ---- from home ----
+  [[nodiscard]] AwayFiles& files() { return files_; }
+  Status OnReply(std::uint64_t id, std::span<const std::byte> payload);
+  Status OnMapReply(const wire::MapFileReply& reply);
+  Status OnLifeReply(const wire::LifeReply& reply);
+  Status OnSignal(const wire::SignalOffer& offer);
+  void OnStop();
+  void OnContinue();
+  // This node's owner needs its CPUs: it stands still until they are free.
+  void StandBack(bool still);
+
+  // The channel takes more again.
+  void OnRoom();
+
+  // Looks for stops and ends of its threads; called after each SIGCHLD.
+  void PollStops();
+
+  // Through which all of it can be looked at.
+  [[nodiscard]] HostPid pid() const override { return body_->living(); }
+  [[nodiscard]] bool Running() const { return started_ && !over_; }
+  // What is to stop lacks nothing but a CPU to do it on.
+  [[nodiscard]] bool WaitsForCpu() const;
+  // Where a frozen one is, for the message about a freeze that fails.
+  [[nodiscard]] std::string WhereItIs() const;
+  [[nodiscard]] wire::Usage Usage() const;
+  // The same without its memory, which takes time to look at.
+  [[nodiscard]] wire::Usage Counted() const;
+  // CPU times alone, of each thread too.
+  [[nodiscard]] wire::Usage CpuUsage() const;
+  [[nodiscard]] bool HasOutstandingCall() const;
+
+ private:
+  [[nodiscard]] wire::Usage UsedCpu() const;
+  [[nodiscard]] CpuTime UsedAwayBy(std::int32_t thread) const;
+  using Tasks = std::map<HostPid, std::unique_ptr<GuestTask>>;
+
+  [[nodiscard]] bool IsPlain() const {
+    return !HasNamespaces(places_.sandbox.kind());
+  }
+  Result<Sandbox*> EnterSandbox();
+  void MakeParts();
+  void OnCall(const Notification& call);
+  void TakeCall(GuestTask& task, const Notification& call);
+  GuestTask& AddTask(HomePid tid, const Tracee& tracee, std::uint64_t mask);
+  AwayCalls::Hooks CallHooks(HomePid tid, HostPid here);
+  AwaySignals::Hooks SignalHooks(HomePid tid, HostPid here);
+  [[nodiscard]] GuestTask* FindTask(HostPid here) const;
+  [[nodiscard]] GuestTask* FindTask(HomePid tid) const;
+  void Hold(GuestThread::Hold hold);
+  void Drop(GuestThread::Hold hold);
+
+  // ---- guest_files.cc ----
+  [[nodiscard]] bool HasThread(HostPid thread) const override;
+  [[nodiscard]] bool HasOneThread() const override;
+  [[nodiscard]] bool IsSizeLimited() const override;
+  [[nodiscard]] bool IsFreezing() const override { return freezing_; }
+  void Send(proto::FrameType type, std::uint64_t id,
+            std::initializer_list<std::span<const std::byte>> parts) override;
+  void TellHome(const Change& change) override;
+  void HoldThreads(HostPid spared) override;
+  [[nodiscard]] bool IsStill() const override;
+  void ReleaseThreads() override;
+  std::shared_ptr<FileServer> Server() override;
+  Result<UniqueFd> OpenServed(std::uint64_t name) override;
+  Status StopFileCalls(GuestTask& task);
+  void CloseLeftFiles(const GuestTask& task);
+  void OnFileCall(GuestTask& task, const Registers& registers);
+
+  // ---- guest_stops.cc ----
+  void OnStopStatus(GuestTask& task, const Stop& stop);
+  void NoteStop(GuestTask& task);
+  void ComeHomeForSignal(GuestTask& task, const std::string& reason);
+  void OnInterrupted(GuestTask& task);
+  void OnSeccompStop(GuestTask& task);
+  void OnComeHomeCall(GuestTask& task, const Registers& registers,
+                      bool unknown);
+  void ComeHome(GuestTask& task, int number, std::string_view reason);
+  void OnDeath(const Stop& stop);
+  void EndWith(wire::Exit exit);
+  void Fatal(const std::string& reason);
+
+  // ---- guest_adapted.cc ----
+  [[nodiscard]] supervisor::Decision DecideHere(
+      const Registers& registers) const;
+  void OnAdaptedCall(GuestTask& task, const Registers& registers);
+  [[nodiscard]] std::optional<CallArgs> Adapt(const Registers& registers) const;
+  [[nodiscard]] std::int64_t AdaptResult(GuestTask& task,
+                                         const Registers& before,
+                                         std::int64_t result);
+
+  // ---- guest_life.cc ----
+  void OnLifeCall(GuestTask& task, const Registers& registers);
+  void BeginNewTask(GuestTask& task, const Registers& registers);
+  void BeginExecution(GuestTask& task, const Registers& registers);
+  void BeginEndThread(GuestTask& task, std::uint64_t code);
+  void MakeThread(GuestTask& task, HomePid tid);
+  static void EndLifeCall(GuestTask& task, std::uint64_t number,
+                          std::int64_t result);
+  std::function<void()> AwaitChild(GuestTask& task);
+  void UndoChild(GuestTask& task, const LifeCall& life, HomePid pid,
+                 const Error& error);
+  void EndTask(GuestTask& task);
+  void OnTaskEnded(HostPid here);
+  void AskHome(GuestTask& task, LifeCall::Kind kind, wire::LifeRequest request);
+  void AwaitLeaderEnd();
+
+  void CheckFrozen();
+  // A thread waits for a child that has its memory: it cannot leave before.
+  [[nodiscard]] bool InVfork() const;
+  void Tell(HomePid tid, const Change& change);
+  static Result<Registers> RunToStop(GuestTask& task);
+  static Status LeaveSeccompStop(GuestTask& task);
+  void TakePending(CapturedProcess& captured);
+  static std::optional<PendingCall> PendingOf(GuestTask& task,
+                                              Registers& registers);
+  [[nodiscard]] Nanos BehindHome(const ClockFloor& home) const;
+
+  Places places_;
+  Hooks hooks_;
+  ClockOffsets shift_;
+  std::optional<Body> body_;
+  CapturedProcess incoming_;
+  ProcessImage followed_;
+  SignalState signal_state_;
+
+  // Made by MakeParts, when there is a body.
+  std::shared_ptr<CallListener> calls_;
+  std::deque<Notification> waiting_calls_;  // for room in the channel
+  std::optional<FileMapper> mapper_;
+  std::optional<OwnFiles> own_files_;
+  AwayFiles files_;
+  Tasks tasks_;
+  std::uint64_t life_requests_ = 0;
+  AwayCalls::Counts counts_of_ended_;  // threads
+  Timer leader_timer_;
+
+  bool started_ = false;
+  bool over_ = false;
+  bool freezing_ = false;
+  bool frozen_told_ = false;
+  Later later_;
+  bool settling_ = false;
+  bool job_stopped_ = false;
+  bool owner_first_ = false;
+  bool no_more_threads_ = false;   // home's numbers are too high for this node
+  bool no_more_children_ = false;  // this node has made none
+  std::function<void()> over_for_parent_;
+};
+
+}  // namespace ssi
+
+#endif  // SSI_REMOTE_GUEST_GUEST_H_

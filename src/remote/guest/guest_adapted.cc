@@ -1,0 +1,96 @@
+// Calls that the kernel here makes with other arguments than the program has
+// given: it has another number for the thread, another clock, or knows less of
+// rseq. The program finds its registers and its memory as they were.
+#include <sys/syscall.h>
+
+#include <algorithm>
+#include <cerrno>
+
+#include "base/taken_away.h"
+#include "process/kernel.h"
+#include "process/memory.h"
+#include "remote/calls/sleeper.h"
+#include "remote/guest/guest.h"
+
+namespace ssi {
+
+supervisor::Decision Guest::DecideHere(const Registers& registers) const {
+  const auto number = static_cast<int>(registers.call_number());
+  auto plain = IsPlain() ? supervisor::DecidePlain(number, registers.args())
+                         : std::nullopt;
+  return plain ? *plain
+               : supervisor::Decide(number, registers.args(), followed_.pid);
+}
+
+// In its seccomp stop. Afterwards it is as if it had been asked to stop while
+// it made the call.
+void Guest::OnAdaptedCall(GuestTask& task, const Registers& registers) {
+  const auto number = static_cast<int>(registers.call_number());
+  const auto args = Adapt(registers);
+  if (!args) {
+    ComeHome(task, number, "it has changed the runtime's page");
+    return;
+  }
+  task.calls.CountStop(supervisor::CallClass::kAdapted, number);
+  const Tracee& tracee = task.thread.tracee();
+  Registers adapted = registers;
+  adapted.SetArgs(*args);
+  (void)tracee.SetRegisters(adapted);
+  auto after = RunToStop(task);
+  if (!after) {
+    return;  // it is dying
+  }
+  after->SetArgs(registers.args());
+  if (!IsRestart(after->result())) {
+    after->FinishCall(AdaptResult(task, registers, after->result()));
+  }
+  (void)tracee.SetRegisters(*after);
+  OnInterrupted(task);
+}
+
+// Nothing where the program has taken our page.
+std::optional<CallArgs> Guest::Adapt(const Registers& registers) const {
+  CallArgs args = registers.args();
+  if (registers.call_number() == SYS_rseq && IsTakenAway("rseq_lengths")) {
+    args[1] = 0;  // refused as a length is that a kernel does not know
+  }
+  // What cannot be read here the kernel refuses.
+  const auto until = registers.call_number() == SYS_futex
+                         ? ReadTimeLimit(body_->living(), RemoteAddr{args[3]})
+                         : std::nullopt;
+  if (until) {
+    // The kernel has read it before the stop, and goes on by what it remembers.
+    const Nanos limit = std::max(Nanos(0), *until - shift_.monotonic);
+    if (!WriteObject(body_->living(), body_->own_space(), TimespecOf(limit))) {
+      return std::nullopt;
+    }
+    args[3] = Raw(body_->own_space());
+  }
+  return args;
+}
+
+std::int64_t Guest::AdaptResult(GuestTask& task, const Registers& before,
+                                std::int64_t result) {
+  if (before.call_number() == SYS_set_tid_address) {
+    return Raw(task.tid);
+  }
+  if (before.call_number() != SYS_rseq) {
+    return result;
+  }
+  CallArgs args = before.args();
+  const auto size = static_cast<std::uint32_t>(args[1]);
+  const bool ends = (args[2] & kRseqFlagUnregister) != 0;
+  if (result == -EINVAL && size > kRseqFirstSize) {
+    constexpr std::uint64_t kSlicesOn = 2;  // a wish, from Linux 7 on
+    args[1] = kRseqFirstSize;
+    args[2] &= ~kSlicesOn;
+    result =
+        body_->Inject(task.thread.tracee(), SYS_rseq, args).value_or(result);
+  }
+  if (result == 0) {
+    body_->SetRseqSize(task.here(), ends ? 0 : size);
+  }
+  return result;
+}
+
+}  // namespace ssi

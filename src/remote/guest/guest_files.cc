@@ -1,0 +1,121 @@
+// What a guest does for its files (files/away/ties.h), and its filter for them.
+#include <linux/seccomp.h>
+#include <sys/resource.h>
+#include <sys/syscall.h>
+
+#include <algorithm>
+#include <cstring>
+#include <span>
+
+#include "remote/guest/guest.h"
+#include "supervisor/file_filter.h"
+
+namespace ssi {
+
+bool Guest::HasThread(HostPid thread) const {
+  return tasks_.contains(thread);
+}
+
+bool Guest::HasOneThread() const {
+  return tasks_.size() == 1;
+}
+
+bool Guest::IsSizeLimited() const {
+  return followed_.limits[RLIMIT_FSIZE].soft !=
+         static_cast<std::uint64_t>(RLIM_INFINITY);
+}
+
+void Guest::Send(proto::FrameType type, std::uint64_t id,
+                 std::initializer_list<std::span<const std::byte>> parts) {
+  places_.channel.Send(type, 0, id, parts);
+}
+
+void Guest::TellHome(const Change& change) {
+  Tell(tasks_.begin()->second->tid, change);
+}
+
+std::shared_ptr<FileServer> Guest::Server() {
+  return places_.sandbox.Get() ? places_.sandbox.files() : nullptr;
+}
+
+Result<UniqueFd> Guest::OpenServed(std::uint64_t name) {
+  SSI_ASSIGN(Sandbox * sandbox, places_.sandbox.Get());
+  return sandbox->OpenFile(name);
+}
+
+void Guest::HoldThreads(HostPid spared) {
+  for (auto& [here, task] : tasks_) {
+    if (here != spared) {
+      task->thread.AddHold(GuestThread::kHoldFiles);
+    }
+  }
+}
+
+bool Guest::IsStill() const {
+  return std::ranges::all_of(tasks_, [](const auto& entry) {
+    return entry.second->thread.place() != GuestThread::Place::kRunning;
+  });
+}
+
+// Those that are not in a stop are on their way into one, and make the filter
+// stricter there.
+void Guest::ReleaseThreads() {
+  auto stopped = std::ranges::find_if(tasks_, [](const auto& entry) {
+    return entry.second->thread.Stopped() && !entry.second->in_seccomp_stop;
+  });
+  if (stopped != tasks_.end() && started_) {
+    if (auto status = StopFileCalls(*stopped->second); !status) {
+      ComeHomeForSignal(*stopped->second, status.error().message);
+    }
+  }
+  Drop(GuestThread::kHoldFiles);
+}
+
+// Makes the filter stricter, before the thread goes on from its stop.
+Status Guest::StopFileCalls(GuestTask& task) {
+  const auto numbers = files_.table().TakeStopped();
+  if (numbers.empty()) {
+    return {};
+  }
+  const auto filter = supervisor::StopAt(numbers);
+  const auto code = std::as_bytes(std::span(filter));
+  sock_fprog program{};
+  std::vector<std::byte> placed(sizeof program + code.size());
+  program.len = static_cast<unsigned short>(filter.size());
+  program.filter =
+      reinterpret_cast<sock_filter*>(Raw(body_->own_space()) + sizeof program);
+  std::memcpy(placed.data(), &program, sizeof program);
+  std::memcpy(placed.data() + sizeof program, code.data(), code.size());
+  auto made = body_->Inject(task.thread.tracee(), SYS_seccomp,
+                            {SECCOMP_SET_MODE_FILTER, SECCOMP_FILTER_FLAG_TSYNC,
+                             Raw(body_->own_space())},
+                            placed);
+  if (!made) {
+    return std::unexpected(made.error());
+  }
+  return *made == 0 ? Status()
+                    : Fail(ErrorCode::kSystem,
+                           "its filter cannot be made stricter ({})", *made);
+}
+
+// In a stop of the thread.
+void Guest::CloseLeftFiles(const GuestTask& task) {
+  for (int number : files_.table().TakeToClose()) {
+    (void)body_->Inject(task.thread.tracee(), SYS_close,
+                        {static_cast<std::uint64_t>(number)});
+  }
+}
+
+// The kernel was to make this one by itself, before StopFileCalls.
+void Guest::OnFileCall(GuestTask& task, const Registers& registers) {
+  NoteStop(task);
+  task.away_signals.OnCallTaken();
+  if (files_.table().IsHere(static_cast<int>(registers.args()[0]))) {
+    task.thread.LeaveStop();
+  } else {
+    task.thread.NotifyInstead();
+  }
+  CheckFrozen();
+}
+
+}  // namespace ssi

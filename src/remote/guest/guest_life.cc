@@ -1,0 +1,466 @@
+// What a guest makes while it is here, and how its threads end: threads, other
+// programs.
+#include <linux/sched.h>
+#include <signal.h>
+#include <sys/syscall.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <span>
+
+#include <spdlog/spdlog.h>
+
+#include "process/kernel.h"
+#include "process/threads.h"
+#include "remote/body/robust_locks.h"
+#include "remote/guest/execution.h"
+#include "remote/guest/guest.h"
+#include "remote/lacks.h"
+#include "supervisor/call_table.h"
+#include "supervisor/new_task.h"
+#include "supervisor/process_memory.h"
+
+namespace ssi {
+
+namespace {
+
+// clone3's own, or what the arguments of the others mean (clone(2), "C
+// library/kernel differences").
+std::optional<clone_args> ArgsOf(HostPid thread, const Registers& registers) {
+  CallArgs given = registers.args();
+  if (registers.call_number() == SYS_fork ||
+      registers.call_number() == SYS_vfork) {
+    clone_args args{};
+    args.flags =
+        registers.call_number() == SYS_vfork ? CLONE_VM | CLONE_VFORK : 0;
+    args.exit_signal = SIGCHLD;
+    return args;
+  }
+  if (registers.call_number() == SYS_clone3) {
+    clone_args args{};
+    std::size_t size = std::min<std::size_t>(given[1], sizeof args);
+    auto bytes = std::as_writable_bytes(std::span(&args, 1)).first(size);
+    // CLONE_ARGS_SIZE_VER0
+    if (given[1] < 64 || given[1] > sizeof args ||
+        !ReadMemory(thread, RemoteAddr{given[0]}, bytes)) {
+      return std::nullopt;
+    }
+    return args;
+  }
+  clone_args args{};
+  // musl asks for CLONE_DETACHED, which clone ignores and clone3 refuses.
+  args.flags = given[0] & 0xffffffff & ~std::uint64_t{CSIGNAL | CLONE_DETACHED};
+  args.exit_signal = (args.flags & CLONE_THREAD) != 0 ? 0 : given[0] & CSIGNAL;
+  args.parent_tid = given[2];
+  args.pidfd = given[2];
+  args.child_tid = given[3];
+  args.tls = given[4];
+  if (given[1] != 0) {
+    constexpr std::uint64_t kPart = 16;  // only where it ends is known
+    args.stack = given[1] - kPart;
+    args.stack_size = kPart;
+  }
+  return args;
+}
+
+supervisor::NewTask KindOf(const std::optional<clone_args>& args) {
+  using supervisor::NewTask;
+  const bool plain = args && args->set_tid_size == 0 && args->cgroup == 0;
+  const NewTask kind =
+      plain ? supervisor::NewTaskOf(args->flags) : NewTask::kAtHome;
+  const bool signal_fits = kind == NewTask::kThread
+                               ? args && args->exit_signal == 0
+                               : args && args->exit_signal <= CSIGNAL;
+  return signal_fits ? kind : NewTask::kAtHome;
+}
+
+// What a child begins with, of what is known of its parent.
+ProcessImage ImageOfChild(const ProcessImage& parent,
+                          const SignalActions& actions, HomePid pid,
+                          std::uint64_t mask, std::uint64_t flags) {
+  ProcessImage image = parent;
+  image.pid = pid;
+  SignalState signals(actions);
+  if ((flags & CLONE_CLEAR_SIGHAND) != 0) {
+    signals.ResetHandlers();
+  }
+  image.actions = signals.actions();
+  image.cpu_elsewhere = {};
+  image.threads.clear();
+  auto& thread = image.threads.emplace_back();
+  thread.tid = pid;
+  thread.signal_mask = mask;
+  return image;
+}
+
+}  // namespace
+
+// ---- a call that makes or ends a thread -------------------------------------
+
+void Guest::OnLifeCall(GuestTask& task, const Registers& registers) {
+  std::uint64_t code = registers.args()[0];
+  constexpr std::uint64_t kCodeMask = 0xff;
+  switch (registers.call_number()) {
+    case SYS_exit:
+      task.calls.CountStop(supervisor::CallClass::kLife, SYS_exit);
+      if (tasks_.size() > 1 || body_->leader_exited()) {
+        BeginEndThread(task, code);
+        return;
+      }
+      break;
+    case SYS_exit_group:
+      task.calls.CountStop(supervisor::CallClass::kLife, SYS_exit_group);
+      break;
+    case SYS_execve:
+    case SYS_execveat:
+      BeginExecution(task, registers);
+      return;
+    default:
+      BeginNewTask(task, registers);
+      return;
+  }
+  Hold(GuestThread::kHoldEnd);
+  wire::Exit exit;
+  exit.set_code(static_cast<std::int32_t>(code & kCodeMask));
+  EndWith(exit);
+}
+
+void Guest::AskHome(GuestTask& task, LifeCall::Kind kind,
+                    wire::LifeRequest request) {
+  task.life = LifeCall{kind, ++life_requests_, 0};
+  request.set_id(task.life->request);
+  hooks_.life(request);
+  CheckFrozen();
+}
+
+void Guest::BeginNewTask(GuestTask& task, const Registers& registers) {
+  using supervisor::NewTask;
+  const auto number = static_cast<int>(registers.call_number());
+  auto args = ArgsOf(task.here(), registers);
+  const NewTask kind = KindOf(args);
+  const auto in_the_way = kind == NewTask::kAtHome
+                              ? std::nullopt
+                              : AwayFiles::InTheWayOf(args->flags);
+  if (in_the_way && !files_.table().MayChange(*in_the_way)) {
+    // Out of the call, which it makes again then.
+    auto status = LeaveSeccompStop(task);
+    if (status) {
+      status = StopFileCalls(task);
+    }
+    if (status) {
+      task.thread.LeaveStop();
+    } else {
+      ComeHomeForSignal(task, status.error().message);
+    }
+    return;
+  }
+  if (in_the_way && !files_.table().NumbersOf(*in_the_way).empty()) {
+    files_.Leave(*in_the_way, task.here(),
+                 [this, here = task.here(), registers] {
+                   BeginNewTask(*FindTask(here), registers);
+                 });
+    return;
+  }
+  const bool there =
+      kind == NewTask::kThread ? !no_more_threads_ : !no_more_children_;
+  if (kind == NewTask::kAtHome || !there) {
+    ComeHome(task, number, supervisor::kWhyMadeAtHome);
+    return;
+  }
+  task.calls.CountStop(supervisor::CallClass::kLife, number);
+  wire::LifeRequest request;
+  request.set_thread(Raw(task.tid));
+  if (kind == NewTask::kThread) {
+    request.mutable_new_thread()->set_flags(args->flags &
+                                            supervisor::kThreadShares);
+  } else {
+    auto& process = *request.mutable_new_process();
+    process.set_flags(args->flags & supervisor::kProcessShares);
+    process.set_exit_signal(static_cast<std::int32_t>(args->exit_signal));
+  }
+  AskHome(task,
+          kind == NewTask::kThread ? LifeCall::Kind::kNewThread
+                                   : LifeCall::Kind::kNewProcess,
+          std::move(request));
+  task.life->number = registers.call_number();
+}
+
+// Home makes the call. Its signals are there then: one that is on its way here
+// comes before it.
+void Guest::BeginExecution(GuestTask& task, const Registers& registers) {
+  const bool signalled = std::ranges::any_of(tasks_, [](const auto& entry) {
+    return !entry.second->away_signals.Undelivered().empty();
+  });
+  if (signalled) {
+    EndLifeCall(task, registers.call_number(), kRestartNoIntr);
+    return;
+  }
+  ProcessMemory memory(task.here());
+  auto call = ReadExecution(memory, registers);
+  if (!call) {
+    ComeHome(task, static_cast<int>(registers.call_number()),
+             "its arguments are very long");
+    return;
+  }
+  task.calls.CountStop(supervisor::CallClass::kLife,
+                       static_cast<int>(registers.call_number()));
+  files_.TellPositions();
+  wire::LifeRequest request;
+  request.set_thread(Raw(task.tid));
+  *request.mutable_execute() = *std::move(call);
+  AskHome(task, LifeCall::Kind::kExecute, std::move(request));
+  task.life->number = registers.call_number();
+}
+
+void Guest::BeginEndThread(GuestTask& task, std::uint64_t code) {
+  wire::LifeRequest request;
+  request.set_thread(Raw(task.tid));
+  request.mutable_end_thread()->set_code(static_cast<std::int32_t>(code));
+  AskHome(task, LifeCall::Kind::kEndThread, std::move(request));
+}
+
+Status Guest::OnLifeReply(const wire::LifeReply& reply) {
+  auto found =
+      std::find_if(tasks_.begin(), tasks_.end(), [&reply](const auto& entry) {
+        const auto& life = entry.second->life;
+        return life && life->request == reply.id();
+      });
+  if (found == tasks_.end() || over_) {
+    return {};  // it has ended meanwhile
+  }
+  GuestTask& task = *found->second;
+  LifeCall life = *std::exchange(task.life, std::nullopt);
+  if (life.kind == LifeCall::Kind::kEndThread) {
+    EndTask(task);
+  } else if (life.kind == LifeCall::Kind::kNewThread && reply.result() > 0) {
+    MakeThread(task, HomePid{static_cast<pid_t>(reply.result())});
+  } else if (reply.come_home()) {
+    ComeHome(task, static_cast<int>(life.number), "it has timers on CPU time");
+  } else {
+    EndLifeCall(
+        task, life.number,
+        life.kind == LifeCall::Kind::kUndo ? life.result : reply.result());
+  }
+  CheckFrozen();
+  return {};
+}
+
+// In its seccomp stop. With kRestartNoIntr it is made again: a stop that pends
+// ends a clone before it begins (copy_process, kernel/fork.c).
+void Guest::EndLifeCall(GuestTask& task, std::uint64_t number,
+                        std::int64_t result) {
+  if (auto registers = task.thread.tracee().GetRegisters()) {
+    if (result == kRestartNoIntr) {
+      registers->RewindCall(number);
+    } else {
+      registers->SkipCall(result);
+    }
+    (void)task.thread.tracee().SetRegisters(*registers);
+  }
+  task.thread.LeaveStop();
+}
+
+// ---- a new one --------------------------------------------------------------
+
+// In the seccomp stop of `task`, whose call becomes one with the number
+// that home has given. All signals are blocked meanwhile: one that pends would
+// end the call in the middle.
+void Guest::MakeThread(GuestTask& task, HomePid tid) {
+  const Tracee& tracee = task.thread.tracee();
+  auto before = tracee.GetRegisters();
+  auto mask = tracee.GetSignalMask();
+  if (!before || !mask) {
+    return;  // it is dying
+  }
+  // 0 is refused as a number is that this node does not give.
+  auto made =
+      body_->CloneThread(tracee, *before, ArgsOf(task.here(), *before),
+                         !IsPlain() && IsPlayedBeyond(tid) ? HomePid{0} : tid);
+  (void)tracee.SetSignalMask(*mask);
+  if (!made) {
+    if (made.error().code == ErrorCode::kProtocol) {
+      Fatal(made.error().message);
+      return;
+    }
+    // What failed here is undone there, before the program hears of it. Where
+    // this node does not give such a number, the call is made again, at home.
+    int error = made.error().sys_errno > 0 ? made.error().sys_errno : EAGAIN;
+    no_more_threads_ = error == EINVAL && Raw(tid) >= PidMax();
+    std::int64_t result = no_more_threads_ ? kRestartNoIntr : -error;
+    wire::LifeRequest request;
+    request.set_thread(Raw(tid));
+    request.mutable_end_thread();
+    AskHome(task, LifeCall::Kind::kUndo, std::move(request));
+    task.life->result = result;
+    task.life->number = before->call_number();
+    return;
+  }
+  Tracee child(*made);
+  (void)child.SetSignalMask(*mask);
+  auto& added = AddTask(tid, child, task.signals.mask);
+  if (job_stopped_) {
+    added.thread.AddHold(GuestThread::kHoldJobStop);
+  }
+  if (owner_first_) {
+    added.thread.AddHold(GuestThread::kHoldOwner);
+  }
+  if (!freezing_) {
+    added.thread.DropHold(GuestThread::kHoldMove);
+  }
+  task.thread.LeaveStop();
+}
+
+// ---- a child ----------------------------------------------------------------
+
+Result<Guest::Child> Guest::MakeChild(const wire::Born& born) {
+  auto found = std::ranges::find_if(tasks_, [&born](const auto& entry) {
+    const auto& life = entry.second->life;
+    return life && life->request == born.request();
+  });
+  if (found == tasks_.end() || over_) {
+    return ssi::Fail(ErrorCode::kGone, "its parent has ended");
+  }
+  GuestTask& task = *found->second;
+  const LifeCall life = *std::exchange(task.life, std::nullopt);
+  const HomePid pid{born.pid()};
+  const Tracee& tracee = task.thread.tracee();
+  SSI_ASSIGN(auto before, tracee.GetRegisters());
+  SSI_ASSIGN(auto mask, tracee.GetSignalMask());
+  auto args = ArgsOf(task.here(), before);
+  clone_args made_here = args.value_or(clone_args{});
+  made_here.flags &=
+      supervisor::kDoneThere | CLONE_VM | std::uint64_t{CLONE_CLEAR_SIGHAND};
+  made_here.pidfd = 0;
+  auto body = body_->CloneProcess(tracee, before, made_here, pid);
+  (void)tracee.SetSignalMask(mask);
+  if (!body && body.error().sys_errno != 0 &&
+      body.error().code != ErrorCode::kGone) {
+    UndoChild(task, life, pid, body.error());
+    return ssi::Fail(ErrorCode::kRetry, "{}", body.error().message);
+  }
+  if (!body) {
+    if (body.error().code == ErrorCode::kProtocol) {
+      Fatal(body.error().message);
+    }
+    return std::unexpected(body.error());
+  }
+  (void)body->tracee().SetSignalMask(mask);
+  if ((args->flags & CLONE_PIDFD) != 0) {
+    const int number = born.pid_fd();
+    (void)WriteObject(task.here(), RemoteAddr{args->pidfd}, number);
+  }
+  Child child{*std::move(body),
+              ImageOfChild(followed_, signal_state_.actions(), pid,
+                           task.signals.mask, args->flags),
+              shift_,
+              calls_,
+              owner_first_,
+              files_.ForChild(args->flags),
+              nullptr};
+  places_.files.ShareKept(child.followed.files);
+  if ((args->flags & CLONE_VFORK) != 0) {
+    child.over = AwaitChild(task);
+  }
+  task.thread.LeaveStop();
+  CheckFrozen();
+  return child;
+}
+
+// The thread stands still until that is called.
+std::function<void()> Guest::AwaitChild(GuestTask& task) {
+  task.thread.AddHold(GuestThread::kHoldVfork);
+  task.vfork = std::make_shared<HostPid>(task.here());
+  return [this, weak = std::weak_ptr(task.vfork)] {
+    auto waits = weak.lock();
+    auto* there = waits ? FindTask(*waits) : nullptr;
+    if (there != nullptr) {
+      there->vfork.reset();
+      there->thread.DropHold(GuestThread::kHoldVfork);
+      CheckFrozen();
+    }
+  };
+}
+
+// This node has made none: the call is made again, at home, once the one that
+// is there has gone.
+void Guest::UndoChild(GuestTask& task, const LifeCall& life, HomePid pid,
+                      const Error& error) {
+  spdlog::info("process {}: no child can be made here: {}", Raw(followed_.pid),
+               error.message);
+  no_more_children_ = true;
+  wire::LifeRequest request;
+  request.set_thread(Raw(task.tid));
+  request.mutable_end_unborn()->set_pid(Raw(pid));
+  AskHome(task, LifeCall::Kind::kUndo, std::move(request));
+  task.life->result = kRestartNoIntr;
+  task.life->number = life.number;
+}
+
+void Guest::Begin(Child child) {
+  shift_ = child.shift;
+  followed_ = std::move(child.followed);
+  calls_ = std::move(child.calls);
+  owner_first_ = child.owner_first;
+  files_.Inherit(std::move(child.files));
+  over_for_parent_ = std::move(child.over);
+  body_.emplace(std::move(child.body));
+  started_ = true;
+  MakeParts();
+  if (owner_first_) {
+    Hold(GuestThread::kHoldOwner);
+  }
+  Drop(GuestThread::kHoldMove);
+}
+
+// ---- the end of one ---------------------------------------------------------
+
+// In its seccomp stop, with home's half done: the call is made now, held or
+// not. The kernel here clears its tid, wakes who joins it, and so on.
+void Guest::EndTask(GuestTask& task) {
+  if (IsPlain()) {
+    RenumberRobustLocks(task.here(), task.tid);
+  }
+  task.thread.RunToEnd();
+  if (task.here() == body_->pid()) {
+    AwaitLeaderEnd();
+  }
+}
+
+// The end of the first thread is not told by waiting while there are others.
+void Guest::AwaitLeaderEnd() {
+  constexpr Nanos kLook = std::chrono::milliseconds(1);
+  leader_timer_.Start(kLook, [this] {
+    if (!body_ || over_) {
+      return;
+    }
+    if (HasExited(body_->pid())) {
+      OnTaskEnded(body_->pid());
+    } else {
+      AwaitLeaderEnd();
+    }
+  });
+}
+
+void Guest::OnTaskEnded(HostPid here) {
+  auto found = tasks_.find(here);
+  if (found == tasks_.end()) {
+    return;
+  }
+  mapper_->OnThreadGone(found->second->thread);
+  for (const auto& [key, counted] : found->second->calls.counts()) {
+    counts_of_ended_[key] += counted;
+  }
+  auto undelivered = found->second->away_signals.Undelivered();
+  body_->Forget(found->second->tid);
+  calls_->Leave(here);
+  tasks_.erase(found);
+  // What was for the process is another thread's now.
+  for (const auto& signal : undelivered) {
+    if (!signal.of_thread && !tasks_.empty()) {
+      tasks_.begin()->second->away_signals.TakeOver(signal.info);
+    }
+  }
+  CheckFrozen();
+}
+
+}  // namespace ssi

@@ -1,0 +1,308 @@
+#include <signal.h>
+#include <sys/syscall.h>
+#include <sys/wait.h>
+
+#include "base/fault.h"
+#include "migration/image_wire.h"
+#include "process/kernel.h"
+#include "process/signal_queues.h"
+#include "proto/message.h"
+#include "remote/body/hidden_faults.h"
+#include "remote/guest/guest.h"
+#include "supervisor/filter.h"
+
+// What the guest's threads stop for, their calls, and the end of all.
+
+namespace ssi {
+
+namespace {
+
+// Whether this call makes the process ignore a signal that is on its way to one
+// of its threads.
+bool ThrowsSignalsAway(const Notification& call, const SignalState& signals,
+                       const auto& tasks) {
+  auto signal = static_cast<int>(call.args[0]);
+  if (call.number != SYS_rt_sigaction || !signals.Ignored(signal)) {
+    return false;
+  }
+  bool any = false;
+  for (const auto& [here, task] : tasks) {
+    any |= task->away_signals.OnIgnored(signal);
+  }
+  return any;
+}
+
+}  // namespace
+
+void Guest::OnCall(const Notification& call) {
+  auto* task = FindTask(call.thread);
+  if (task == nullptr || over_) {
+    return;
+  }
+  (void)fault::Hit("guest.call");
+  task->thread.OnNotified(call);
+  const Notification& taken = task->thread.notification();
+  if (!places_.channel.Full()) {
+    TakeCall(*task, taken);
+  } else if (freezing_) {
+    task->thread.Answer(kRestartNoIntr);  // not begun
+  } else {
+    waiting_calls_.push_back(taken);  // until OnRoom
+  }
+  CheckFrozen();
+}
+
+void Guest::TakeCall(GuestTask& task, const Notification& call) {
+  task.calls.OnCall(call);
+  if (ThrowsSignalsAway(call, signal_state_, tasks_)) {
+    task.thread.RequestStop();  // then it is known which
+  }
+  task.away_signals.OnCallTaken();
+}
+
+void Guest::PollStops() {
+  if (!body_ || over_) {
+    return;
+  }
+  std::vector<HostPid> threads = {body_->pid()};
+  for (const auto& [here, task] : tasks_) {
+    if (here != body_->pid()) {
+      threads.push_back(here);
+    }
+  }
+  for (HostPid here : threads) {
+    while (!over_) {
+      auto stop = Tracee(here).WaitFor(Nanos(0));
+      if (!stop || !*stop) {
+        break;
+      }
+      if ((*stop)->Dead() && here == body_->pid()) {
+        OnDeath(**stop);
+        return;
+      }
+      if ((*stop)->Dead()) {
+        ::waitpid(Raw(here), nullptr, __WALL);
+        OnTaskEnded(here);
+        break;
+      }
+      if (auto* task = FindTask(here)) {
+        OnStopStatus(*task, **stop);
+      }
+    }
+  }
+  // One thread's call, or a signal for it, can throw away what is on its way to
+  // another one.
+  for (auto& [here, task] : tasks_) {
+    task->away_signals.DropLost();
+  }
+}
+
+void Guest::OnStopStatus(GuestTask& task, const Stop& stop) {
+  if (task.thread.StaysTorn(stop)) {
+    mapper_->OnThreadTorn(task.thread);
+    CheckFrozen();
+    return;
+  }
+  switch (stop.kind) {
+    case Stop::Kind::kInterrupted:
+      OnInterrupted(task);
+      return;
+    case Stop::Kind::kSeccomp:
+      OnSeccompStop(task);
+      return;
+    case Stop::Kind::kSignal:
+      NoteStop(task);
+      if (stop.value == SIGSEGV &&
+          AnswersCpuid(*body_, task.thread.tracee(), followed_.home_cpu,
+                       task.signals)) {
+        task.thread.GoOn();
+        CheckFrozen();
+        return;
+      }
+      if (stop.value == SIGBUS &&
+          MayBeInFile(*body_, task.thread.tracee(), task.signals)) {
+        ComeHomeForSignal(task, "it reads on where a mapped file ended");
+        return;
+      }
+      task.calls.BeforeSignal();
+      if (!task.away_signals.OnDeliveryStop(stop.value)) {
+        ComeHomeForSignal(task, "a signal stops it");
+        return;
+      }
+      CheckFrozen();
+      return;
+    case Stop::Kind::kGroupStop:
+      // Somebody on this node stopped it; it stays so until they continue it.
+      (void)task.thread.tracee().Listen();
+      return;
+    default:
+      NoteStop(task);
+      task.thread.GoOn();
+      return;
+  }
+}
+
+// Home has to look at what the thread has stopped for.
+void Guest::ComeHomeForSignal(GuestTask& task, const std::string& reason) {
+  task.thread.AddHold(GuestThread::kHoldHome);
+  task.thread.LeaveStop();
+  wire::ComeHome come;
+  come.set_number(-1);
+  come.set_thread(Raw(task.tid));
+  come.set_reason(reason);
+  hooks_.come_home(come);
+  CheckFrozen();
+}
+
+// A stop that comes before a notification is received ends the call with
+// ERESTARTSYS (seccomp_do_user_notification, kernel/seccomp.c), of which a
+// handler makes EINTR. It was not begun: it is made again.
+void Guest::NoteStop(GuestTask& task) {
+  const Tracee& tracee = task.thread.tracee();
+  bool answered = task.thread.OnStopped();
+  auto registers = tracee.GetRegisters();
+  if (answered || !registers || !registers->InCall() ||
+      registers->result() != kRestartSys) {
+    return;
+  }
+  auto number = static_cast<int>(registers->call_number());
+  auto decision = DecideHere(*registers);
+  bool notified = decision.call_class != supervisor::CallClass::kLocal ||
+                  supervisor::FindHomeClockCall(number, registers->args());
+  // What the kernel here waits for by itself can end so too.
+  if (notified) {
+    registers->SetInterrupted(registers->call_number(), kRestartNoIntr);
+    (void)tracee.SetRegisters(*registers);
+  }
+}
+
+void Guest::OnInterrupted(GuestTask& task) {
+  NoteStop(task);
+  // A fault was on its way to it. Held back, it would come in the middle of an
+  // injected call, blocked or not: where SIGTRAP is to be delivered, the kernel
+  // takes whichever fault was queued first (dequeue_synchronous_signal,
+  // kernel/signal.c).
+  auto queues = ReadSignalQueues(task.here());
+  if (queues && queues->AnyFault()) {
+    task.thread.RunToSignal();
+    return;
+  }
+  const Tracee& tracee = task.thread.tracee();
+  auto registers = tracee.GetRegisters();
+  if (registers && FillIsCutShort(tracee.pid(), *registers)) {
+    registers->RewindCall(registers->call_number());
+    (void)tracee.SetRegisters(*registers);
+  }
+  if (auto status = StopFileCalls(task); !status) {
+    ComeHomeForSignal(task, status.error().message);
+    return;
+  }
+  CloseLeftFiles(task);
+  task.calls.OnThreadStopped();
+  mapper_->OnThreadStopped(task.thread);
+  task.away_signals.OnThreadStopped();
+  CheckFrozen();
+  if (task.thread.Stopped()) {
+    task.thread.GoOn();
+  }
+}
+
+void Guest::OnSeccompStop(GuestTask& task) {
+  const Tracee& tracee = task.thread.tracee();
+  auto reason = tracee.GetEventMessage();
+  auto registers = tracee.GetRegisters();
+  if (!reason || !registers) {
+    return;  // it is dying
+  }
+  if (*reason == static_cast<std::uint64_t>(supervisor::TraceReason::kFile)) {
+    OnFileCall(task, *registers);
+    return;
+  }
+  NoteStop(task);
+  task.thread.StopsBeforeCall();
+  // A stop that was asked for to judge an offer does not come any more, and
+  // home does nothing for the thread before it has the answer.
+  task.away_signals.OnCallTaken();
+  using supervisor::TraceReason;
+  switch (static_cast<TraceReason>(*reason)) {
+    case TraceReason::kLife:
+      OnLifeCall(task, *registers);
+      return;
+    case TraceReason::kAdapted:
+      OnAdaptedCall(task, *registers);
+      return;
+    case TraceReason::kFromOwnPage:
+      Fatal("it made a system call from the runtime's own page");
+      return;
+    default:
+      OnComeHomeCall(
+          task, *registers,
+          static_cast<TraceReason>(*reason) == TraceReason::kUnknown);
+      return;
+  }
+}
+
+void Guest::OnComeHomeCall(GuestTask& task, const Registers& registers,
+                           bool unknown) {
+  auto number = static_cast<int>(registers.call_number());
+  if (unknown && supervisor::FindCall(number) != nullptr) {
+    // A 32-bit call: its number means something else in the table.
+    constexpr int kForeign = 1 << 30;
+    number |= kForeign;
+  }
+  auto decision = unknown ? supervisor::Decision{} : DecideHere(registers);
+  ComeHome(task, number,
+           decision.row == nullptr
+               ? "a call that is not in the table"
+               : supervisor::ReasonOf(
+                     decision.note,
+                     supervisor::UnknownOption(decision, registers.args())));
+}
+
+// In the seccomp stop of a call that is for home alone.
+void Guest::ComeHome(GuestTask& task, int number, std::string_view reason) {
+  task.in_seccomp_stop = true;
+  task.thread.AddHold(GuestThread::kHoldHome);
+  task.calls.CountStop(supervisor::CallClass::kComeHome, number);
+  wire::ComeHome come;
+  come.set_number(number);
+  come.set_thread(Raw(task.tid));
+  come.set_reason(std::string(reason));
+  hooks_.come_home(come);
+  CheckFrozen();
+}
+
+void Guest::EndWith(wire::Exit exit) {
+  over_ = true;
+  for (const SharedFile& file : files_.Describe()) {
+    if (file.awaited) {
+      migration::SharedFileToWire(file, *exit.add_files());
+    }
+  }
+  if (!exit.killed() && over_for_parent_) {
+    std::exchange(over_for_parent_, nullptr)();  // it stands still for good
+  }
+  hooks_.exited(exit);
+}
+
+void Guest::OnDeath(const Stop& stop) {
+  if (over_ || !started_) {
+    over_ = true;
+    return;
+  }
+  wire::Exit exit;
+  exit.set_killed(stop.kind == Stop::Kind::kKilled);
+  exit.set_code(stop.value);
+  EndWith(exit);
+}
+
+void Guest::Fatal(const std::string& reason) {
+  wire::Exit exit;
+  exit.set_killed(true);
+  exit.set_code(SIGKILL);
+  exit.set_reason(reason);
+  ::kill(Raw(body_->pid()), SIGKILL);
+  EndWith(exit);
+}
+
+}  // namespace ssi

@@ -1,0 +1,136 @@
+// The threads of a guest, and what each of them is served with.
+#include <algorithm>
+#include <span>
+#include <utility>
+
+#include "proto/message.h"
+#include "proto/session_frames.h"
+#include "remote/guest/guest.h"
+
+namespace ssi {
+
+AwayCalls::Hooks Guest::CallHooks(HomePid tid, HostPid here) {
+  AwayCalls::Hooks hooks;
+  hooks.tell = [this, tid](const Change& change) {
+    Tell(tid, change);
+  };
+  hooks.come_home = [this, tid](int number, std::string_view reason) {
+    wire::ComeHome come;
+    come.set_number(number);
+    come.set_reason(std::string(reason));
+    come.set_thread(Raw(tid));
+    hooks_.come_home(come);
+  };
+  hooks.map_file = [this, here](const Notification& call) {
+    mapper_->Begin(FindTask(here)->thread, call);
+  };
+  hooks.remap = [this, here](const Notification& call) {
+    mapper_->Begin(FindTask(here)->thread, call);
+  };
+  hooks.before_return = [this, here](RemoteAddr slot) {
+    // A slot that cannot be read or written: the kernel sends SIGSEGV.
+    (void)body_->vdso().BeforeReturn(here, slot);
+  };
+  hooks.tell_cpu_time = [this] {
+    if (auto bytes = proto::EncodeMessage(CpuUsage())) {
+      places_.channel.Send(proto::session::kUsage, 0, 0, *bytes);
+    }
+  };
+  hooks.missed_pages = [this] {
+    return places_.files.misses();
+  };
+  hooks.thread_of = [this](HomePid other) {
+    const auto* task = FindTask(other);
+    return task == nullptr ? std::nullopt : std::optional(task->here());
+  };
+  hooks.inject = [this, here](int number, const CallArgs& args) {
+    return body_->Inject(Tracee(here), static_cast<std::uint64_t>(number),
+                         args);
+  };
+  return hooks;
+}
+
+AwaySignals::Hooks Guest::SignalHooks(HomePid tid, HostPid here) {
+  AwaySignals::Hooks hooks;
+  hooks.answer = [this](const wire::SignalAnswer& answer) {
+    if (auto bytes = proto::EncodeMessage(answer)) {
+      places_.channel.Send(proto::session::kSignalAnswer, 0, 0, *bytes);
+    }
+  };
+  hooks.tell = [this, tid](const Change& change) {
+    Tell(tid, change);
+  };
+  hooks.interrupt_local = [this, here] {
+    FindTask(here)->calls.InterruptLocal();
+  };
+  hooks.before_handler = [this, here] {
+    // A fault in the clock itself: while its handler runs, nothing moves.
+    (void)body_->vdso().Leave(Tracee(here));
+  };
+  return hooks;
+}
+
+GuestTask& Guest::AddTask(HomePid tid, const Tracee& tracee,
+                          std::uint64_t mask) {
+  HostPid here = tracee.pid();
+  Forwarder::Parts forwarder{
+      places_.loop,
+      places_.clock,
+      [this](auto type, auto flags, auto id, auto parts) {
+        places_.channel.Send(type, flags, id, parts);
+      },
+      std::make_unique<ProcessMemory>(here),
+      tid,
+      [this](const ClockFloor& home) { return BehindHome(home); },
+      *own_files_};
+  auto& task = tasks_[here];
+  task = std::make_unique<GuestTask>(GuestTask::Parts{
+      body_->pid(), tid,
+      GuestThread(tracee, calls_->notifications(), body_->wait()),
+      signal_state_, mask, std::move(forwarder), SignalHooks(tid, here),
+      CallHooks(tid, here), followed_, places_.realtime,
+      IsPlain() ? std::optional(shift_) : std::nullopt, files_});
+  if (started_) {
+    task->away_signals.OnStarting();
+  }
+  calls_->Join(here, [this](const Notification& call) { OnCall(call); });
+  return *task;
+}
+
+GuestTask* Guest::FindTask(HostPid here) const {
+  auto found = tasks_.find(here);
+  return found == tasks_.end() ? nullptr : found->second.get();
+}
+
+GuestTask* Guest::FindTask(HomePid tid) const {
+  auto found = std::find_if(
+      tasks_.begin(), tasks_.end(),
+      [tid](const auto& entry) { return entry.second->tid == tid; });
+  return found == tasks_.end() ? nullptr : found->second.get();
+}
+
+void Guest::Hold(GuestThread::Hold hold) {
+  for (auto& [here, task] : tasks_) {
+    task->thread.AddHold(hold);
+  }
+}
+
+void Guest::Drop(GuestThread::Hold hold) {
+  for (auto& [here, task] : tasks_) {
+    task->thread.DropHold(hold);
+  }
+}
+
+void Guest::Tell(HomePid tid, const Change& change) {
+  places_.channel.Send(proto::session::kChange, 0,
+                       proto::session::CallId(Raw(tid), 0),
+                       std::as_bytes(std::span(&change, 1)));
+}
+
+Nanos Guest::BehindHome(const ClockFloor& home) const {
+  return std::max(
+      home.monotonic - (places_.clock.Monotonic() + shift_.monotonic),
+      home.boot - (places_.clock.Boot() + shift_.boot));
+}
+
+}  // namespace ssi

@@ -1,0 +1,253 @@
+#include "remote/guest/guest_thread.h"
+
+#include <sys/syscall.h>
+
+#include <utility>
+
+#include <spdlog/spdlog.h>
+
+#include "base/check.h"
+#include "process/kernel.h"
+#include "process/signal_queues.h"
+
+namespace ssi {
+
+namespace {
+
+// In the half of a descriptor's argument that the kernel does not look at.
+constexpr std::uint64_t kMark = std::uint64_t{1} << 32;
+
+// Death is a normal outcome and reported elsewhere; anything else is worth a
+// line.
+void Expect(const Status& status, const char* what) {
+  if (!status && status.error().code != ErrorCode::kGone) {
+    spdlog::error("guest: {}: {}", what, status.error().message);
+  }
+}
+
+}  // namespace
+
+void GuestThread::RequestStop() {
+  if (place_ != Place::kStopped && !interrupt_requested_) {
+    interrupt_requested_ = true;
+    Expect(tracee_.Interrupt(), "interrupt");
+  }
+}
+
+void GuestThread::BeforeSignal(int signal) {
+  if (wait_ != Wait::kTorn || place_ != Place::kNotified || torn_stop_) {
+    return;
+  }
+  auto queues = ReadSignalQueues(tracee_.pid());
+  if (queues && (queues->blocked & SignalBit(signal)) == 0) {
+    RequestStop();
+  }
+}
+
+void GuestThread::AddHold(Hold hold) {
+  holds_ |= hold;
+  RequestStop();
+}
+
+void GuestThread::DropHold(Hold hold) {
+  std::uint32_t before = holds_;
+  holds_ &= ~static_cast<std::uint32_t>(hold);
+  // In the stop before a call it waits for home's half of that.
+  if (before != 0 && holds_ == 0 && place_ == Place::kStopped &&
+      !before_call_) {
+    GoOn();
+  }
+}
+
+void GuestThread::OnNotified(const Notification& notification) {
+  place_ = Place::kNotified;
+  notification_ = notification;
+  if (marked_) {
+    notification_.args[0] &= ~kMark;
+    RequestStop();  // behind the call; before, it would be withdrawn
+  }
+  if (interrupted_ && (interrupted_->args != notification.args ||
+                       interrupted_->number !=
+                           static_cast<std::uint64_t>(notification.number))) {
+    interrupted_.reset();
+  }
+}
+
+bool GuestThread::OnStopped() {
+  place_ = Place::kStopped;
+  // "Any trap clears pending STOP trap" (kernel/signal.c, ptrace_stop).
+  interrupt_requested_ = false;
+  TakeMarkOff();
+  return interrupted_ && StaysInterrupted();
+}
+
+void GuestThread::NotifyInstead() {
+  auto registers = tracee_.GetRegisters();
+  if (!registers) {
+    return;  // it is dying
+  }
+  CallArgs args = registers->args();
+  args[0] |= kMark;
+  registers->SetArgs(args);
+  Expect(tracee_.SetRegisters(*registers), "mark a call");
+  LeaveStop();
+  marked_ = true;
+}
+
+// The program has to find its registers as they were.
+void GuestThread::TakeMarkOff() {
+  auto registers = std::exchange(marked_, false)
+                       ? tracee_.GetRegisters()
+                       : Result<Registers>(Fail(ErrorCode::kGone, ""));
+  if (registers) {
+    CallArgs args = registers->args();
+    args[0] &= ~kMark;
+    registers->SetArgs(args);
+    Expect(tracee_.SetRegisters(*registers), "take a mark off");
+  }
+}
+
+GuestThread::Interrupted GuestThread::InterruptedIn(std::uint64_t number,
+                                                    const CallArgs& args,
+                                                    std::int64_t code) {
+  return {code == kRestartBlock ? SYS_restart_syscall : number, args, {}, code};
+}
+
+// Whether the thread is in the call still, or again without having waited: then
+// it has the code with which that was interrupted.
+bool GuestThread::StaysInterrupted() {
+  auto registers = tracee_.GetRegisters();
+  if (!registers || registers->args() != interrupted_->args) {
+    return false;
+  }
+  const std::int64_t code = interrupted_->code;
+  if (registers->AboutToRestart(interrupted_->number, interrupted_->after)) {
+    registers->BackIntoCall(code);
+    return tracee_.SetRegisters(*registers).has_value();
+  }
+  if (!registers->InCall()) {
+    return false;
+  }
+  if (registers->result() == kRestartSys && code != kRestartSys &&
+      registers->call_number() == interrupted_->number) {
+    registers->SetInterrupted(interrupted_->number, code);
+    return tracee_.SetRegisters(*registers).has_value();
+  }
+  return registers->result() == code;
+}
+
+bool GuestThread::StaysTorn(const Stop& stop) {
+  if (later_) {
+    PutResult(*std::exchange(later_, std::nullopt));
+    return false;
+  }
+  if (wait_ != Wait::kTorn || place_ != Place::kNotified) {
+    return false;
+  }
+  torn_stop_ = stop;
+  return true;
+}
+
+// As if the notification had been answered so: it is still in that call, by
+// which a move knows a transfer that was cut short.
+void GuestThread::PutResult(std::int64_t result) {
+  auto registers = tracee_.GetRegisters();
+  if (!registers) {
+    return;  // it is dying
+  }
+  registers->SetInterrupted(static_cast<std::uint64_t>(notification_.number),
+                            result);
+  Expect(tracee_.SetRegisters(*registers), "result of a call");
+}
+
+void GuestThread::Answer(std::int64_t result) {
+  SSI_CHECK(place_ == Place::kNotified, "answer to nothing");
+  if (result == kRestartNoIntr && interrupted_) {
+    result = interrupted_->code;
+  } else if (result == kRestartNoIntr && notification_.number == SYS_pause) {
+    // One that was not begun at home, because of a move, would always have
+    // waited: a handler that runs now ends it, else the program waits for the
+    // next signal.
+    result = kRestartNoHand;
+  }
+  interrupted_.reset();
+  if (IsRestart(result)) {
+    // With neither interrupt nor signal pending the code would reach the
+    // program as an errno.
+    RequestStop();
+    interrupted_ =
+        InterruptedIn(static_cast<std::uint64_t>(notification_.number),
+                      notification_.args, result);
+  }
+  place_ = Place::kRunning;
+  if (!Torn()) {
+    Expect(notifications_.Answer(notification_.id, result), "answer");
+  } else if (!torn_stop_) {
+    later_ = result;
+  } else {
+    // Through one more stop, which comes before any signal is delivered
+    // (get_signal, kernel/signal.c).
+    int signal =
+        torn_stop_->kind == Stop::Kind::kSignal ? torn_stop_->value : 0;
+    torn_stop_.reset();
+    PutResult(result);
+    interrupt_requested_ = true;
+    Expect(tracee_.Interrupt(), "interrupt");
+    Expect(tracee_.Continue(signal), "continue");
+  }
+}
+
+void GuestThread::AnswerByKernel() {
+  SSI_CHECK(place_ == Place::kNotified, "answer to nothing");
+  if (Torn()) {
+    Answer(kRestartNoIntr);
+    return;
+  }
+  place_ = Place::kRunning;
+  interrupted_.reset();
+  Expect(notifications_.Continue(notification_.id), "continue a call");
+}
+
+Status GuestThread::AddFd(int fd, int at) {
+  if (Torn()) {
+    return Fail(ErrorCode::kGone, "its wait is torn");
+  }
+  return notifications_.AddFd(notification_.id, fd, at);
+}
+
+void GuestThread::GoOn(int signal) {
+  if (holds_ == 0) {
+    LeaveStop(signal);
+  }
+}
+
+void GuestThread::LeaveStop(int signal) {
+  SSI_CHECK(place_ == Place::kStopped, "it is not stopped");
+  before_call_ = false;
+  place_ = Place::kRunning;
+  interrupted_.reset();
+  auto registers = tracee_.GetRegisters();
+  if (registers && registers->InCall() && IsRestart(registers->result())) {
+    interrupted_ = InterruptedIn(registers->call_number(), registers->args(),
+                                 registers->result());
+    interrupted_->after = registers->ip();
+  }
+  if (holds_ != 0) {
+    RequestStop();  // pends over the stop, and takes effect right after it
+  }
+  Expect(tracee_.Continue(signal), "continue");
+}
+
+void GuestThread::RunToSignal() {
+  before_call_ = false;
+  place_ = Place::kRunning;
+  Expect(tracee_.Continue(), "continue");
+}
+
+void GuestThread::StepInto(int signal) {
+  place_ = Place::kRunning;
+  interrupted_.reset();
+  Expect(tracee_.SingleStep(signal), "single step");
+}
+
+}  // namespace ssi

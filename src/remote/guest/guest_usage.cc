@@ -1,0 +1,73 @@
+// What a guest uses, and what its calls were.
+#include "process/cpu_time.h"
+#include "process/private_memory.h"
+#include "process/sched_time.h"
+#include "remote/guest/guest.h"
+
+namespace ssi {
+
+wire::Usage Guest::UsedCpu() const {
+  wire::Usage usage;
+  if (body_) {
+    if (auto used = CpuTimeOf(body_->pid())) {
+      usage.set_cpu_user_ns(used->user.count());
+      usage.set_cpu_system_ns(used->system.count());
+    }
+  }
+  return usage;
+}
+
+// 0: by all of them.
+CpuTime Guest::UsedAwayBy(std::int32_t thread) const {
+  if (thread == 0) {
+    return tasks_.begin()->second->calls.UsedAway();
+  }
+  const auto* task = FindTask(HomePid{thread});
+  return task == nullptr ? CpuTime{} : task->calls.UsedByThread();
+}
+
+wire::Usage Guest::CpuUsage() const {
+  wire::Usage usage = UsedCpu();
+  usage.set_cpu_only(true);
+  if (body_) {
+    usage.set_busy_ns(BusyTimeOf(body_->living()).count());
+  }
+  for (const auto& [here, task] : tasks_) {
+    CpuTime used = task->calls.UsedByThread();
+    auto& thread = *usage.add_threads();
+    thread.set_thread(Raw(task->tid));
+    thread.set_cpu_user_ns(used.user.count());
+    thread.set_cpu_system_ns(used.system.count());
+  }
+  return usage;
+}
+
+wire::Usage Guest::Usage() const {
+  wire::Usage usage = Counted();
+  if (body_) {
+    usage.set_host_pid(Raw(body_->pid()));
+    usage.set_memory(PrivateMemoryOf(body_->living()));
+    usage.set_busy_ns(BusyTimeOf(body_->living()).count());
+  }
+  return usage;
+}
+
+wire::Usage Guest::Counted() const {
+  wire::Usage usage = UsedCpu();
+  auto counts = counts_of_ended_;
+  for (const auto& [here, task] : tasks_) {
+    for (const auto& [key, counted] : task->calls.counts()) {
+      counts[key] += counted;
+    }
+  }
+  for (const auto& [key, counted] : counts) {
+    auto& call = *usage.add_calls();
+    call.set_class_(static_cast<std::uint32_t>(key.first));
+    call.set_number(key.second);
+    call.set_count(counted.calls);
+    call.set_answered_here(counted.answered_here);
+  }
+  return usage;
+}
+
+}  // namespace ssi

@@ -1,0 +1,45 @@
+#ifndef SSI_REMOTE_GUEST_TRACED_GUEST_H_
+#define SSI_REMOTE_GUEST_TRACED_GUEST_H_
+
+#include "remote/calls/signalled_guest.h"
+#include "remote/guest/guest_thread.h"
+
+namespace ssi {
+
+// The thread itself, through ptrace(2) and /proc.
+//
+// Owner:   what answers for the thread, which it borrows.
+// Threads: the tracer's.
+class TracedGuest final : public SignalledGuest {
+ public:
+  TracedGuest(HostPid process, GuestThread& thread)
+      : process_(process), thread_(thread) {}
+
+  [[nodiscard]] GuestThread::Place place() const override {
+    return thread_.place();
+  }
+  [[nodiscard]] bool StandsBack() const override {
+    return thread_.StandsBack();
+  }
+  [[nodiscard]] std::optional<SignalQueues> Queues() const override;
+  void RequestStop() override { thread_.RequestStop(); }
+  void Send(int signal) override;
+
+  [[nodiscard]] std::optional<std::uint64_t> Mask() const override;
+
+  void SetMask(std::uint64_t mask) override;
+  [[nodiscard]] std::optional<siginfo_t> Info() const override;
+  void SetInfo(const siginfo_t& info) override;
+  void RunToSignal() override { thread_.RunToSignal(); }
+  void LeaveStop(int signal) override { thread_.LeaveStop(signal); }
+  void StepInto(int signal) override { thread_.StepInto(signal); }
+  void SetMaskAfterHandler(std::uint64_t mask) override;
+
+ private:
+  HostPid process_;
+  GuestThread& thread_;
+};
+
+}  // namespace ssi
+
+#endif  // SSI_REMOTE_GUEST_TRACED_GUEST_H_

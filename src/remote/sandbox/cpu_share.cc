@@ -1,0 +1,18 @@
+#include "remote/sandbox/cpu_share.h"
+
+#include <string>
+
+#include "base/files.h"
+
+namespace ssi {
+
+void SetNiceOfSession(HostPid process, int nice) {
+  auto file = fmt::format("/proc/{}/autogroup", Raw(process));
+  std::string wanted = std::to_string(nice);
+  auto now = ReadFile(file);  // "/autogroup-139 nice 10"
+  if (now && !now->ends_with(" nice " + wanted + "\n")) {
+    (void)WriteProcFile(file, wanted);
+  }
+}
+
+}  // namespace ssi

@@ -1,0 +1,76 @@
+#include "remote/sandbox/sandbox_kind.h"
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+
+#include "remote/sandbox/sandbox.h"
+
+namespace ssi {
+
+namespace {
+
+struct KindInWords {
+  SandboxKind kind;
+  std::string_view name;
+  std::string_view meaning;
+};
+
+constexpr std::array kKindsInWords = {
+    KindInWords{SandboxKind::kNamespaces, "namespaces",
+                "behind the filter is an empty world"},
+    KindInWords{SandboxKind::kFewNamespaces, "few-namespaces",
+                "behind the filter is no file and no process, but this node's "
+                "network"},
+    KindInWords{SandboxKind::kLandlock, "landlock",
+                "no namespaces; behind the filter Landlock keeps guests from "
+                "the contents of your files and from your processes"},
+    KindInWords{SandboxKind::kFilter, "filter",
+                "no namespaces and no Landlock; nothing but the filter keeps "
+                "guests from your account"}};
+
+const KindInWords& InWords(SandboxKind kind) {
+  return kKindsInWords.at(static_cast<std::size_t>(kind));
+}
+
+// A time namespace is made only when a guest comes.
+Status TrySandbox(SandboxKind kind) {
+  SSI_ASSIGN(auto sandbox, Sandbox::Make(kind));
+  return HasNamespaces(kind) ? sandbox.SetClockOffsets({}) : Status();
+}
+
+}  // namespace
+
+std::string_view NameOf(SandboxKind kind) {
+  return InWords(kind).name;
+}
+
+std::optional<SandboxKind> SandboxKindNamed(std::string_view name) {
+  const auto* found =
+      std::ranges::find(kKindsInWords, name, &KindInWords::name);
+  return found == kKindsInWords.end() ? std::nullopt
+                                      : std::optional(found->kind);
+}
+
+std::string_view MeaningOf(SandboxKind kind) {
+  return InWords(kind).meaning;
+}
+
+Result<SandboxKind> StrongestSandbox(SandboxKind weakest) {
+  Error last;
+  for (const KindInWords& one : kKindsInWords) {
+    auto made = TrySandbox(one.kind);
+    if (made) {
+      return one.kind;
+    }
+    last = made.error();
+    const int err = last.sys_errno;
+    if (one.kind == weakest || err == ENOMEM || err == EAGAIN ||
+        err == EMFILE || err == ENFILE) {
+      break;
+    }
+  }
+  return std::unexpected(last);
+}
+
+}  // namespace ssi

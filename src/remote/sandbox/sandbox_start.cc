@@ -1,0 +1,343 @@
+// How the init of a sandbox comes to be: what it gives up before it executes
+// its program.
+#include <fcntl.h>
+#include <linux/capability.h>
+#include <linux/sched.h>
+#include <signal.h>
+#include <sys/mman.h>
+#include <sys/mount.h>
+#include <sys/prctl.h>
+#include <sys/socket.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include <array>
+#include <cerrno>
+#include <cstring>
+#include <string>
+
+#include "base/files.h"
+#include "base/taken_away.h"
+#include "base/unix_socket.h"
+#include "remote/sandbox/landlock.h"
+#include "remote/sandbox/sandbox.h"
+#include "remote/sandbox/sandbox_protocol.h"
+
+extern "C" {
+// sandbox_blob.S
+extern const std::byte ssi_sandbox_init[];      // NOLINT: assembler names
+extern const std::byte ssi_sandbox_init_end[];  // NOLINT
+}
+
+#ifndef MFD_EXEC
+#define MFD_EXEC 0x0010U  // NOLINT: the kernel's name (Linux 6.3)
+#endif
+
+namespace ssi {
+
+namespace {
+
+// The steps of the new init before it executes its program. Between clone and
+// exec only system calls: another thread may have held any lock.
+enum class Step : int {
+  kNone,
+  kSession,
+  kUserMap,
+  kGroupMap,
+  kRoot,
+  kCapabilities,
+  kLandlock,
+  kExec,
+};
+constexpr std::array kStepNames = {
+    "start",      "a session of its own", "map the user", "map the group",
+    "empty root", "capabilities",         "Landlock",     "execute its init"};
+
+struct StepFailure {
+  Step step;
+  int err;
+};
+
+// Everything the child needs, made before the clone.
+struct ChildPlan {
+  SandboxKind kind{};
+  int landlock = -1;  // its rules
+  std::array<char, 64> user_map{};
+  std::array<char, 64> group_map{};
+  int program = -1;
+  int socket = -1;
+  int failure_pipe = -1;
+  bool serves_files = true;
+  std::array<char, 16> user{};  // the same in the sandbox
+  std::array<char, 16> group{};
+};
+
+bool WriteText(const char* path, const char* text) {
+  int fd = ::open(path, O_WRONLY | O_CLOEXEC);
+  if (fd < 0) {
+    return false;
+  }
+  auto size = static_cast<ssize_t>(std::strlen(text));
+  bool good = ::write(fd, text, static_cast<std::size_t>(size)) == size;
+  int err = errno;
+  ::close(fd);
+  errno = err;
+  return good;
+}
+
+// Leaves an empty read-only file system as the only one there is. /proc is a
+// mount point that every machine has.
+bool EnterEmptyRoot() {
+  return ::mount("none", "/", nullptr, MS_REC | MS_PRIVATE, nullptr) == 0 &&
+         ::mount("none", "/proc", "tmpfs", MS_NOSUID | MS_NODEV | MS_NOEXEC,
+                 "size=4k,nr_inodes=2,mode=755") == 0 &&
+         ::chdir("/proc") == 0 && ::syscall(SYS_pivot_root, ".", ".") == 0 &&
+         ::umount2(".", MNT_DETACH) == 0 && ::chdir("/") == 0 &&
+         ::mount("none", "/", nullptr,
+                 MS_REMOUNT | MS_BIND | MS_RDONLY | MS_NOSUID | MS_NODEV |
+                     MS_NOEXEC,
+                 nullptr) == 0;
+}
+
+// Under this number, and open in the program that is executed next.
+bool Place(int descriptor, int number) {
+  return descriptor == number ? ::fcntl(number, F_SETFD, 0) == 0
+                              : ::dup2(descriptor, number) == number;
+}
+
+// The kernel wants the device opened in the namespace that has the mount. Where
+// there is none, files of home are read by forwarded calls.
+void MountFiles(const ChildPlan& plan) {
+  const int device =
+      plan.serves_files ? ::open("/dev/fuse", O_RDWR | O_CLOEXEC) : -1;
+  if (device < 0 || !Place(device, kFileDevice)) {
+    return;
+  }
+  const std::array<std::array<const char*, 2>, 4> settings = {
+      {{"fd", "5"},
+       {"rootmode", "40000"},
+       {"user_id", plan.user.data()},
+       {"group_id", plan.group.data()}}};
+  static_assert(kFileDevice == 5);
+  const int system = ::fsopen("fuse", FSOPEN_CLOEXEC);
+  bool set = system >= 0;
+  for (const auto& [name, value] : settings) {
+    set = set && ::fsconfig(system, FSCONFIG_SET_STRING, name, value, 0) == 0;
+  }
+  // For processes that have changed their user, too.
+  set = set &&
+        ::fsconfig(system, FSCONFIG_SET_FLAG, "allow_other", nullptr, 0) == 0 &&
+        ::fsconfig(system, FSCONFIG_CMD_CREATE, nullptr, nullptr, 0) == 0;
+  const int mount =
+      set ? ::fsmount(system, FSMOUNT_CLOEXEC,
+                      MOUNT_ATTR_NOSUID | MOUNT_ATTR_NODEV | MOUNT_ATTR_NOEXEC)
+          : -1;
+  if (mount < 0 || !Place(mount, kFileMount)) {
+    ::close(kFileDevice);
+  }
+}
+
+// exec drops the capabilities of a user that is not root, unless they are
+// ambient. Kept: what clone3's set_tid and seccomp without no_new_privs need.
+bool KeepCapabilities() {
+  __user_cap_header_struct header{_LINUX_CAPABILITY_VERSION_3, 0};
+  std::array<__user_cap_data_struct, 2> data{};
+  if (::syscall(SYS_capget, &header, data.data()) != 0) {
+    return false;
+  }
+  data[0].inheritable = data[0].permitted;
+  data[1].inheritable = data[1].permitted;
+  if (::syscall(SYS_capset, &header, data.data()) != 0) {
+    return false;
+  }
+  for (int capability : {CAP_SYS_ADMIN, CAP_CHECKPOINT_RESTORE}) {
+    if (::prctl(PR_CAP_AMBIENT, PR_CAP_AMBIENT_RAISE, capability, 0, 0) != 0) {
+      return false;
+    }
+  }
+  return true;
+}
+
+Step EnterNamespaces(const ChildPlan& plan) {
+  ::prctl(PR_SET_PDEATHSIG, SIGKILL);
+  if (!WriteText("/proc/self/setgroups", "deny") ||
+      !WriteText("/proc/self/gid_map", plan.group_map.data())) {
+    return Step::kGroupMap;
+  }
+  if (!WriteText("/proc/self/uid_map", plan.user_map.data())) {
+    return Step::kUserMap;
+  }
+  MountFiles(plan);
+  if (!EnterEmptyRoot()) {
+    return Step::kRoot;
+  }
+  return KeepCapabilities() ? Step::kNone : Step::kCapabilities;
+}
+
+// No parent-death signal: the others do not end with this one, so it has to see
+// them out, which it does when its socket closes.
+Step GiveUpRights(const ChildPlan& plan) {
+  if (::chdir("/") != 0) {
+    return Step::kRoot;
+  }
+  // Root's, too: with no_new_privs exec gives none back.
+  __user_cap_header_struct header{_LINUX_CAPABILITY_VERSION_3, 0};
+  std::array<__user_cap_data_struct, 2> none{};
+  if (::syscall(SYS_capset, &header, none.data()) != 0 ||
+      ::prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) != 0) {
+    return Step::kCapabilities;
+  }
+  return plan.landlock < 0 || EnterLandlock(plan.landlock) ? Step::kNone
+                                                           : Step::kLandlock;
+}
+
+Step RunSteps(const ChildPlan& plan) {
+  // A share of the CPUs of its own (cpu_share.h), and a process group that is
+  // the sandbox: setsid and setpgid of guests are home's.
+  if (::setsid() < 0) {
+    return Step::kSession;
+  }
+  // Where this machine runs out of memory, a guest goes before all that is the
+  // owner's, and before the daemon, with which all guests would go.
+  (void)WriteText("/proc/self/oom_score_adj", "1000");
+  const Step failed =
+      HasNamespaces(plan.kind) ? EnterNamespaces(plan) : GiveUpRights(plan);
+  if (failed != Step::kNone) {
+    return failed;
+  }
+  constexpr std::array kStops = {SIGTSTP, SIGTTIN, SIGTTOU, SIGINT, SIGQUIT,
+                                 SIGHUP,  SIGTERM, SIGUSR1, SIGUSR2};
+  for (int signal : kStops) {
+    (void)::signal(signal, SIG_IGN);
+  }
+  sigset_t none;
+  sigemptyset(&none);
+  ::sigprocmask(SIG_SETMASK, &none, nullptr);
+  // The program and the pipe close themselves at exec.
+  if (::dup2(plan.socket, kInitSocket) < 0) {
+    return Step::kExec;
+  }
+  const char* const arguments[] = {"ssi-sandbox", nullptr};
+  const char* const environment[] = {nullptr};
+  ::syscall(SYS_execveat, plan.program, "", arguments, environment,
+            AT_EMPTY_PATH);
+  return Step::kExec;
+}
+
+[[noreturn]] void RunChild(const ChildPlan& plan) {
+  Step step = RunSteps(plan);
+  StepFailure failure{step, errno};
+  (void)!::write(plan.failure_pipe, &failure, sizeof failure);
+  ::_exit(1);
+}
+
+// The program's bytes as a file that can be executed.
+Result<UniqueFd> ProgramFile() {
+  auto made = MakeMemFd("ssi-sandbox", MFD_EXEC);
+  if (!made && made.error().sys_errno == EINVAL) {
+    made = MakeMemFd("ssi-sandbox");  // before 6.3 all are executable
+  }
+  if (!made) {
+    return made;
+  }
+  SSI_TRY(WriteAll(
+      made->get(), static_cast<const std::byte*>(ssi_sandbox_init),
+      static_cast<std::size_t>(ssi_sandbox_init_end - ssi_sandbox_init)));
+  return made;
+}
+
+// Keeps `fd` out of the way of what the child's dup2 takes.
+Result<UniqueFd> AboveOwn(UniqueFd fd) {
+  if (fd.get() > kFileDevice) {
+    return fd;
+  }
+  int copy = ::fcntl(fd.get(), F_DUPFD_CLOEXEC, kFileDevice + 1);
+  if (copy < 0) {
+    return FailErrno(errno, "duplicate fd");
+  }
+  return UniqueFd(copy);
+}
+
+std::uint64_t NamespacesOf(SandboxKind kind) {
+  constexpr std::uint64_t kFew = CLONE_NEWUSER | CLONE_NEWPID | CLONE_NEWNS;
+  switch (kind) {
+    case SandboxKind::kNamespaces:
+      return kFew | CLONE_NEWNET | CLONE_NEWIPC | CLONE_NEWUTS;
+    case SandboxKind::kFewNamespaces:
+      return kFew;
+    default:
+      return 0;
+  }
+}
+
+bool IsPlayedRefused(SandboxKind kind) {
+  return (kind == SandboxKind::kNamespaces && IsTakenAway("namespaces")) ||
+         (HasNamespaces(kind) &&
+          (IsTakenAway("user_namespace") || IsTakenAway("mount")));
+}
+
+ChildPlan PlanOf(SandboxKind kind) {
+  ChildPlan plan;
+  plan.kind = kind;
+  fmt::format_to_n(plan.user_map.data(), plan.user_map.size() - 1, "{0} {0} 1",
+                   ::geteuid());
+  fmt::format_to_n(plan.group_map.data(), plan.group_map.size() - 1,
+                   "{0} {0} 1", ::getegid());
+  fmt::format_to_n(plan.user.data(), plan.user.size() - 1, "{}", ::geteuid());
+  fmt::format_to_n(plan.group.data(), plan.group.size() - 1, "{}", ::getegid());
+  plan.serves_files = !IsTakenAway("file_server");
+  return plan;
+}
+
+}  // namespace
+
+Result<Sandbox> Sandbox::Make(SandboxKind kind) {
+  if (IsPlayedRefused(kind)) {
+    return FailErrno(ENOSPC, "this node does not let users make namespaces");
+  }
+  ChildPlan plan = PlanOf(kind);
+  UniqueFd rules;
+  if (kind == SandboxKind::kLandlock) {
+    SSI_ASSIGN(rules, LandlockRulesForNothing());
+    plan.landlock = rules.get();
+  }
+  SSI_ASSIGN(auto program_file, ProgramFile());
+  SSI_ASSIGN(auto program, AboveOwn(std::move(program_file)));
+  SSI_ASSIGN(auto sockets, MakeSocketPair(SOCK_SEQPACKET));
+  SSI_ASSIGN(sockets.second, AboveOwn(std::move(sockets.second)));
+  std::array<int, 2> pipe_fds{};
+  if (::pipe2(pipe_fds.data(), O_CLOEXEC) != 0) {
+    return FailErrno(errno, "pipe");
+  }
+  UniqueFd pipe_read(pipe_fds[0]);
+  SSI_ASSIGN(UniqueFd pipe_write, AboveOwn(UniqueFd(pipe_fds[1])));
+  plan.program = program.get();
+  plan.socket = sockets.second.get();
+  plan.failure_pipe = pipe_write.get();
+
+  int pid_fd = -1;
+  // Not clone3, which containers refuse.
+  long pid = ::syscall(SYS_clone, NamespacesOf(kind) | CLONE_PIDFD | SIGCHLD,
+                       nullptr, &pid_fd, nullptr, 0);
+  if (pid < 0) {
+    return HasNamespaces(kind)
+               ? FailErrno(errno,
+                           "this node does not let users make namespaces")
+               : FailErrno(errno, "sandbox: make its init");
+  }
+  if (pid == 0) {
+    RunChild(plan);
+  }
+  Sandbox sandbox(kind, HostPid{static_cast<pid_t>(pid)}, UniqueFd(pid_fd),
+                  std::move(sockets.first));
+  pipe_write.Reset();
+  StepFailure failure{};
+  if (auto status = ReadAll(pipe_read.get(), &failure, sizeof failure);
+      status.has_value()) {
+    return FailErrno(failure.err, "sandbox: {}",
+                     kStepNames.at(static_cast<std::size_t>(failure.step)));
+  }
+  return sandbox;
+}
+
+}  // namespace ssi

@@ -1,0 +1,102 @@
+#include "remote/sandbox/shared_sandbox.h"
+
+#include <algorithm>
+#include <utility>
+
+#include <spdlog/spdlog.h>
+
+#include "remote/sandbox/cpu_share.h"
+
+namespace ssi {
+
+// The kernel keeps an init until all that was traced below it is reaped.
+SharedSandbox::~SharedSandbox() {
+  ending_.clear();
+}
+
+void SharedSandbox::GiveUpIfDead() {
+  if (sandbox_ && !sandbox_->Serves()) {
+    dead_.push_back(*std::exchange(sandbox_, std::nullopt));
+  }
+}
+
+Result<Sandbox*> SharedSandbox::Get() {
+  GiveUpIfDead();
+  if (!sandbox_) {
+    SSI_ASSIGN(auto made, Sandbox::Make(kind_));
+    SSI_TRY(watchdog_.Guard(made.init_pid_fd()));
+    sandbox_.emplace(std::move(made));
+    ServeFiles();
+  }
+  return &*sandbox_;
+}
+
+void SharedSandbox::ServeFiles() {
+  auto device = sandbox_->TakeFileDevice();
+  auto server = device ? FileServer::Start(loop_, *std::move(device))
+                       : std::unexpected(device.error());
+  if (!server) {
+    spdlog::debug("files of home are read by calls there: {}",
+                  server.error().message);
+  }
+  files_ = server.value_or(nullptr);
+}
+
+void SharedSandbox::End(Body body) {
+  body.Kill();
+  ending_.push_back(std::move(body));
+  Poll();
+}
+
+bool SharedSandbox::Free(const std::vector<HomePid>& numbers) const {
+  return std::ranges::none_of(ending_, [&](const Body& body) {
+    return std::ranges::any_of(
+        numbers, [&](HomePid number) { return body.HasNumber(number); });
+  });
+}
+
+void SharedSandbox::WhenFree(std::vector<HomePid> numbers,
+                             std::function<void()> then) {
+  Poll();
+  if (Free(numbers)) {
+    then();
+  } else {
+    waiting_.push_back({std::move(numbers), std::move(then)});
+  }
+}
+
+void SharedSandbox::SetNice(int nice) const {
+  if (sandbox_) {
+    SetNiceOfSession(sandbox_->init_pid(), nice);
+  }
+}
+
+void SharedSandbox::Poll() {
+  if (!HasNamespaces(kind_)) {
+    GiveUpIfDead();  // the kernel does not end its guests with it
+  }
+  for (auto body = ending_.begin(); body != ending_.end();) {
+    if (!body->TryReap()) {
+      ++body;
+      continue;
+    }
+    // Nobody calls through its filter any more.
+    if (sandbox_) {
+      sandbox_->LetGo(body->OnlyHeldForIt());
+    }
+    body = ending_.erase(body);
+  }
+  std::erase_if(dead_, [](Sandbox& sandbox) { return sandbox.TryReap(); });
+  for (auto waiting = waiting_.begin(); waiting != waiting_.end();) {
+    if (Free(waiting->numbers)) {
+      auto then = std::move(waiting->then);
+      waiting_.erase(waiting);
+      then();
+      waiting = waiting_.begin();  // it may have changed the list
+    } else {
+      ++waiting;
+    }
+  }
+}
+
+}  // namespace ssi

@@ -1,0 +1,395 @@
+#include "remote/stay.h"
+
+#include <algorithm>
+#include <cstring>
+
+#include <spdlog/spdlog.h>
+
+#include "migration/image_wire.h"
+#include "migration/limits.h"
+#include "migration/move_wire.h"
+#include "proto/message.h"
+#include "proto/session_frames.h"
+
+namespace ssi {
+
+using migration::Role;
+
+namespace {
+using namespace std::chrono_literals;
+// Home is told what a guest uses so soon after it has come, then less and less
+// often: who balances is to know early that it computes.
+constexpr Nanos kFirstUsage = 100ms;
+constexpr Nanos kUsagePeriod = 1s;
+}  // namespace
+
+Stay::Stay(AwayPlaces places, std::string name, const Ways& ways, Hooks hooks)
+    : hooks_(std::move(hooks)),
+      process_(places, std::move(name), ways.channel, ways.stay,
+               {[this](const proto::FrameHeader& header,
+                       std::span<const std::byte> payload) {
+                  OnFrame(header, payload);
+                },
+                [this] {
+                  if (process_.guest) {
+                    process_.guest->OnRoom();
+                  }
+                }}),
+      source_(process_, {[this](migration::Event event) {
+                           mover_.Feed(Role::kSource, std::move(event));
+                         },
+                         [this] {
+                           DropGuest();
+                         }}),
+      target_(process_,
+              {[this](migration::Event event) {
+                 mover_.Feed(Role::kTarget, std::move(event));
+               },
+               [this](const auto& details) { MakeGuest(details.home_clock()); },
+               [this] { DropGuest(); },
+               [this] {
+                 SendUsage();
+               }}),
+      mover_(places.loop, *this),
+      memories_(ways.memories),
+      image_expected_(ways.first == FirstImage::kOfOther),
+      usage_timer_(places.loop),
+      later_(places.loop) {}
+
+Stay::~Stay() {
+  DropGuest();
+}
+
+// ---- connections ------------------------------------------------------------
+
+void Stay::Enter(const wire::GuestAdmission& admission) {
+  wire::Entered entered;
+  entered.set_error(admission.error());
+  entered.set_refusal(admission.refusal());
+  entered.set_borrows(process_.places.sandbox.files() != nullptr);
+  process_.Transmit(proto::session::kEntered, entered);
+}
+
+Status Stay::TakeImage(UniqueFd socket, const proto::TlsContext& context) {
+  if (!image_expected_) {
+    return Fail(ErrorCode::kDenied, "{}: an image that home has not announced",
+                process_.name);
+  }
+  SSI_ASSIGN(auto stream,
+             proto::BulkStream::Server(std::move(socket), context));
+  process_.memory->Open(std::move(stream), [this](const Status& status) {
+    if (status) {
+      image_expected_ = false;
+    } else {
+      spdlog::warn("{}: connection for its image: {}", process_.name,
+                   status.error().message);
+    }
+  });
+  return {};
+}
+
+// The one that it has from now on. What it had is of no use any more, or has
+// brought the image that it was for.
+Status Stay::OnMemory(std::uint64_t number) {
+  SSI_ASSIGN(process_.memory, memories_.Get(number));
+  image_expected_ = false;
+  return {};
+}
+
+void Stay::OnFrame(const proto::FrameHeader& header,
+                   std::span<const std::byte> payload) {
+  if (over_) {
+    return;
+  }
+  if (auto status = HandleFrame(header, payload); !status) {
+    EndStay(status.error().message);
+  }
+}
+
+Status Stay::HandleFrame(const proto::FrameHeader& header,
+                         std::span<const std::byte> payload) {
+  namespace session = proto::session;
+  if (header.type == session::kReply && process_.guest) {
+    return process_.guest->OnReply(header.id, payload);
+  }
+  if (header.type == session::kMove) {
+    return OnMoveFrame(payload);
+  }
+  if (header.type == session::kMemory) {
+    return OnMemory(header.id);
+  }
+  if (header.type == session::kEnd) {
+    SendUsage();
+    DropGuest();
+    process_.channel.Send(session::kEnded, 0, 0, std::span<const std::byte>());
+    return {};
+  }
+  if (!process_.guest) {
+    return {};  // it has left or ended meanwhile
+  }
+  if (header.type == session::kSignal) {
+    wire::SignalOffer offer;
+    SSI_TRY(proto::DecodeMessage(payload, offer));
+    return process_.guest->OnSignal(offer);
+  }
+  if (header.type == session::kOnward) {
+    return OnOnward(payload);
+  }
+  if (header.type == session::kAskCpu) {
+    process_.Transmit(session::kUsage, process_.guest->CpuUsage());
+  } else if (AwayFiles::Takes(header.type)) {
+    return process_.guest->files().OnFrame(header, payload);
+  } else if (header.type == session::kStop) {
+    process_.guest->OnStop();
+  } else if (header.type == session::kContinue) {
+    process_.guest->OnContinue();
+  } else if (header.type == session::kMapFileReply) {
+    wire::MapFileReply reply;
+    SSI_TRY(proto::DecodeMessage(payload, reply));
+    return process_.guest->OnMapReply(reply);
+  } else if (header.type == session::kLifeReply) {
+    wire::LifeReply reply;
+    SSI_TRY(proto::DecodeMessage(payload, reply));
+    return process_.guest->OnLifeReply(reply);
+  } else {
+    return Fail(ErrorCode::kProtocol, "frame type {}",
+                static_cast<unsigned>(header.type));
+  }
+  return {};
+}
+
+// Before READY home cannot have said GO, so an arrival ends here.
+void Stay::OnLost(const Error& error) {
+  using State = migration::TargetMachine::State;
+  const State state = mover_.TargetState();
+  if (state != State::kReady && state != State::kStarting) {
+    mover_.Feed(Role::kTarget, migration::LinkLost{Role::kHome, error.message});
+  }
+  if (!process_.guest && !mover_.Plays(Role::kTarget) &&
+      !mover_.Plays(Role::kSource)) {
+    EndStay(error.message);
+  }
+}
+
+void Stay::OnHomeGone(const Error& error) {
+  Feed(migration::LinkLost{Role::kHome, error.message});
+  EndStay(error.message);
+}
+
+void Stay::Leave() {
+  const std::string reason = "home has no more use for it";
+  Feed(migration::LinkLost{Role::kHome, reason});
+  DropGuest();
+  EndStay(reason);
+}
+
+void Stay::EndStay(const std::string& reason) {
+  if (over_) {
+    return;
+  }
+  over_ = true;
+  if (process_.guest) {
+    spdlog::warn("{}: the guest is killed: {}", process_.name, reason);
+  } else {
+    spdlog::debug("{}: its stay ends: {}", process_.name, reason);
+  }
+  DropGuest();
+  wire::Left left;
+  left.set_reason(reason);
+  process_.Transmit(proto::session::kLeft, left);
+  // Not from inside a callback of the channel.
+  later_.Call(hooks_.ended);
+}
+
+// ---- moves ------------------------------------------------------------------
+
+Status Stay::OnMoveFrame(std::span<const std::byte> payload) {
+  wire::Move move;
+  SSI_TRY(proto::DecodeMessage(payload, move));
+  SSI_ASSIGN(auto received, migration::FromWire(move));
+  if (received.from != Role::kHome) {
+    return Fail(ErrorCode::kProtocol, "a move not from home");
+  }
+  const bool moves = mover_.Plays(Role::kTarget) || mover_.Plays(Role::kSource);
+  const MoveId id = migration::MoveOf(received.message);
+  if (move.has_ask()) {
+    if (process_.guest || moves) {
+      return Fail(ErrorCode::kProtocol, "asked while it has a process");
+    }
+    const wire::AskDetails& details = move.ask().details();
+    process_.home_node = details.home();
+    process_.command = details.command();
+    target_.Begin(details);
+    mover_.Play(migration::TargetMachine(id), target_);
+  } else if (move.has_freeze() && HasGuest() && !Leaves()) {
+    source_.Begin(move.freeze().onward() ? GuestSource::Way::kOnward
+                                         : GuestSource::Way::kHome);
+    mover_.Play(migration::SourceMachine(id, migration::HomeIs::kElsewhere),
+                source_);
+  }
+  Feed(migration::Received{received.from, std::move(received.message)});
+  return {};
+}
+
+Status Stay::OnOnward(std::span<const std::byte> payload) {
+  wire::SessionOpened where;
+  SSI_TRY(proto::DecodeMessage(payload, where));
+  if (Leaves()) {
+    return Fail(ErrorCode::kProtocol, "onward while it leaves");
+  }
+  source_.Connect(where, [this](const Status& status) {
+    wire::OnwardReady ready;
+    if (!status) {
+      ready.set_error(fmt::format("{}: {}", process_.places.policy.node,
+                                  status.error().message));
+    }
+    process_.Transmit(proto::session::kOnwardReady, ready);
+  });
+  return {};
+}
+
+void Stay::Feed(migration::Event event) {
+  mover_.Feed(mover_.Plays(Role::kTarget) ? Role::kTarget : Role::kSource,
+              std::move(event));
+}
+
+void Stay::Transmit(Role from, Role /*to*/, const migration::Message& message) {
+  wire::Move move;
+  migration::ToWire(from, message, {}, move);
+  if (move.has_held()) {
+    move.mutable_held()->set_bytes(source_.sent_bytes());
+  }
+  process_.Transmit(proto::session::kMove, move);
+}
+
+void Stay::OnNote(const std::string& text) {
+  spdlog::info("{}: {}", process_.name, text);
+}
+
+void Stay::OnFinished(Role role, const migration::Finished& finished) {
+  spdlog::debug("{}: move {}: {}", process_.name,
+                migration::NameOf(finished.outcome), finished.reason);
+  if (role == Role::kTarget) {
+    target_.End();
+    if (finished.outcome == migration::Outcome::kMoved) {
+      hooks_.arrived();
+    }
+  } else {
+    source_.Close();
+  }
+}
+
+Nanos Stay::TimeLeft(migration::TimerKind kind, Nanos limit, Nanos waited) {
+  bool starved = kind == migration::TimerKind::kFreeze && waited == limit &&
+                 process_.guest && process_.guest->WaitsForCpu();
+  return starved ? migration::kStarvedLimit : limit - waited;
+}
+
+std::string Stay::WhereItIs() {
+  return process_.guest ? process_.guest->WhereItIs() : "";
+}
+
+// ---- the guest --------------------------------------------------------------
+
+Result<Guest::Child> Stay::MakeChild(const wire::Born& born) {
+  if (!HasGuest()) {
+    return Fail(ErrorCode::kGone, "its parent has ended");
+  }
+  return process_.guest->MakeChild(born);
+}
+
+void Stay::Begin(Guest::Child child, const Stay& parent) {
+  process_.home_pid = Raw(child.followed.pid);
+  process_.home_node = parent.home_node();
+  process_.command = parent.command();
+  MakeGuest(parent.home_clock_);
+  process_.guest->Begin(std::move(child));
+  usage_timer_.Start(usage_period_, [this] { SendUsage(); });
+}
+
+void Stay::MakeGuest(bool home_clock) {
+  usage_period_ = kFirstUsage;
+  home_clock_ = home_clock;
+  Guest::Hooks hooks;
+  hooks.exited = [this](const wire::Exit& exit) {
+    process_.Transmit(proto::session::kUsage, process_.guest->Counted());
+    process_.Transmit(proto::session::kExit, exit);
+    Feed(migration::ProcessDied{"it ended"});
+  };
+  hooks.come_home = [this](const wire::ComeHome& come) {
+    process_.Transmit(proto::session::kComeHome, come);
+  };
+  hooks.life = [this](const wire::LifeRequest& request) {
+    if (request.has_execute()) {
+      // The last that is heard of it here, if that succeeds.
+      process_.Transmit(proto::session::kUsage, process_.guest->Counted());
+    }
+    process_.Transmit(proto::session::kLife, request);
+  };
+  hooks.frozen = [this] {
+    mover_.Feed(Role::kSource, migration::Frozen{});
+  };
+  hooks.settled = [this] {
+    mover_.Feed(Role::kSource, migration::HomeCallsSettled{});
+  };
+  const AwayPlaces& places = process_.places;
+  process_.guest = std::make_unique<Guest>(
+      Guest::Places{places.loop, places.clock, process_.channel, places.files,
+                    places.sandbox, places.folders,
+                    GuestRealtime::For(home_clock)},
+      std::move(hooks));
+}
+
+void Stay::DropGuest() {
+  usage_timer_.Stop();
+  // They may still read or write the guest. A stream that is broken off in the
+  // middle is of no use any more: home makes a new one for the next move.
+  process_.memory->WhenGood(nullptr);
+  process_.memory->Stop();
+  source_.Close();
+  target_.End();
+  process_.guest.reset();
+}
+
+void Stay::SendUsage() {
+  if (!process_.guest || over_) {
+    return;
+  }
+  if (auto bytes = proto::EncodeMessage(process_.guest->Usage())) {
+    process_.channel.Send(proto::session::kUsage, 0, source_.passed(), *bytes);
+  }
+  usage_period_ = std::min(2 * usage_period_, kUsagePeriod);
+  usage_timer_.Start(usage_period_, [this] { SendUsage(); });
+}
+
+void Stay::PollStops() {
+  if (process_.guest) {
+    process_.guest->PollStops();
+  }
+}
+
+void Stay::AskToLeave(const std::string& reason) {
+  if (process_.guest && process_.guest->Running()) {
+    wire::ComeHome come;
+    come.set_number(-1);
+    come.set_reason(reason);
+    come.set_stay(true);
+    process_.Transmit(proto::session::kComeHome, come);
+  }
+}
+
+void Stay::FreezeGuest(bool frozen) {
+  if (HasGuest()) {
+    process_.guest->StandBack(frozen);
+  }
+}
+
+bool Stay::HasGuest() const {
+  return process_.guest && process_.guest->Running();
+}
+
+wire::Usage Stay::Usage() const {
+  return process_.guest ? process_.guest->Usage() : wire::Usage();
+}
+
+}  // namespace ssi

@@ -1,0 +1,87 @@
+#include "stand_in/traced_at_home.h"
+
+#include "process/threads.h"
+#include "stand_in/cut_short.h"
+#include "stand_in/sleep_mark.h"
+#include "stand_in/trace_options.h"
+#include "supervisor/call_table.h"
+
+namespace ssi {
+
+namespace {
+
+// Nothing of it is changed while it waits: it can go on without its tracer.
+// Its process ends as one that is away does. Only where it is alone: others of
+// it run untraced, and would end unseen.
+void TraceForWait(const Tracee& thread) {
+  const HostPid tid = thread.pid();
+  auto threads = ThreadsOf(ProcessOf(tid));
+  const bool alone = threads && threads->size() == 1;
+  (void)thread.SetOptions(
+      (kHomeOptions & ~static_cast<unsigned long>(PTRACE_O_EXITKILL)) |
+      (alone ? kStopBeforeEnd : 0));
+}
+
+}  // namespace
+
+// One that cannot begin is dying.
+bool TracedAtHome::Hold(const Tracee& thread,
+                        const std::optional<WaitLeft>& wait,
+                        const Registers& registers) {
+  HostPid tid = thread.pid();
+  if (wait && wait->IsMadeAgain(registers)) {
+    running.insert(tid);
+    TraceForWait(thread);
+    (void)waits.emplace(tid, *wait).first->second.Begin(thread);
+    return true;
+  }
+  auto cut = CutTransfer(tid, registers);
+  if (!cut) {
+    return false;
+  }
+  HeldTransfer transfer(*cut);
+  auto begun = transfer.Begin(thread);
+  if (begun && !*begun) {
+    return false;
+  }
+  running.insert(tid);
+  transfers.emplace(tid, transfer);
+  return true;
+}
+
+bool TracedAtHome::HoldFromStart(HostPid process, const Tracee& thread,
+                                 int number, Nanos now) {
+  constexpr Nanos kForEver = std::chrono::years(100);
+  const auto* row = supervisor::FindCall(number);
+  auto registers = thread.GetRegisters();
+  if (row == nullptr || !row->Has(supervisor::kEintrAtFreeze) || !registers) {
+    return false;
+  }
+  CallArgs args = registers->args();
+  HostPid tid = thread.pid();
+  Nanos limit = LimitNotKept(process, tid, number, args).value_or(kForEver);
+  PendingCall call{static_cast<std::uint64_t>(number), args, limit};
+  running.insert(tid);
+  TraceForWait(thread);
+  (void)waits.emplace(tid, WaitLeft{call, now + limit})
+      .first->second.Begin(thread);
+  return true;
+}
+
+void TracedAtHome::TakeRunning(TracedAtHome& from, HostPid thread) {
+  running.insert(thread);
+  waits.insert(from.waits.extract(thread));
+  transfers.insert(from.transfers.extract(thread));
+}
+
+void TracedAtHome::Release(HostPid thread) {
+  waits.erase(thread);
+  transfers.erase(thread);
+}
+
+void TracedAtHome::Forget(HostPid thread) {
+  running.erase(thread);
+  Release(thread);
+}
+
+}  // namespace ssi
