@@ -147,14 +147,25 @@ void AddOptions(CLI::App& app, CommandLine& line) {
              "there where it computes; may be repeated")
           ->type_name("FOLDER")
           ->allow_extra_args(false);
+  auto* static_ones =
+      app.add_option("--dfsa-static", line.job.static_folders,
+                     "The same of a folder that nobody changes while CMD runs: "
+                     "names there are looked up where it computes, also on NFS")
+          ->type_name("FOLDER")
+          ->allow_extra_args(false);
   app.add_flag("!--no-dfsa", line.job.share_files,
                "Use all files at home, also in folders that all nodes see")
-      ->excludes(shared);
+      ->excludes(shared)
+      ->excludes(static_ones);
   app.add_flag("!--no-readahead", line.job.lend_files,
                "Read files of this node by calls at home: the other node keeps "
                "nothing of them");
   app.add_flag("!--no-writebehind", line.job.post_writes,
                "On another node, wait for each write to a file of this node");
+  app.add_flag(
+      "!--no-in-place", line.job.in_place,
+      "On another node, leave CMD's C library as it is: calls on files "
+      "cost more");
   app.add_flag("--explain", line.explain,
                "Run CMD here, and say at its end what would happen to its "
                "calls on another node, and the cost");
@@ -315,6 +326,8 @@ std::optional<int> Settle(CommandLine& line) {
   }
   line.job.memory = line.memory.empty() ? 0 : *ssi::ParseSize(line.memory);
   line.job.shared = ssi::WithoutLinks(std::move(line.job.shared));
+  line.job.static_folders =
+      ssi::WithoutLinks(std::move(line.job.static_folders));
   if (line.explain && line.job.best) {
     return Complain("--explain runs CMD here: it does not go with --best");
   }
@@ -380,9 +393,10 @@ bool NeedsNoOwnJob(const CommandLine& line) {
   const ssi::JobOptions& job = line.job;
   return !line.is_batch && !line.explain && line.stats_file.empty() &&
          !job.moves_whole && job.checkpoints.folder.empty() &&
-         !job.home_clock && job.shared.empty() && job.share_files &&
-         job.lend_files && job.post_writes && !job.best && job.near.empty() &&
-         job.memory == 0 && job.bound.empty() && !job.verbose && !job.debug;
+         !job.home_clock && job.shared.empty() && job.static_folders.empty() &&
+         job.in_place && job.share_files && job.lend_files && job.post_writes &&
+         !job.best && job.near.empty() && job.memory == 0 &&
+         job.bound.empty() && !job.verbose && !job.debug;
 }
 
 // Becomes CMD in the job in which this process is. The exit status where CMD

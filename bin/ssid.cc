@@ -157,6 +157,12 @@ void AddFolders(CLI::App& app, ssi::DaemonOptions& options) {
       ->type_name("FOLDER")
       ->check(CheckFolder)
       ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll);
+  app.add_option("--dfsa-static", options.static_folders,
+                 "The same of a folder that nobody changes while programs run: "
+                 "names there are looked up where they compute, also on NFS")
+      ->type_name("FOLDER")
+      ->check(CheckFolder)
+      ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll);
 }
 
 // For who looks on: docs/watching.md.
@@ -196,7 +202,10 @@ void Take(const Resources& resources, ssi::DaemonOptions& options) {
     options.ends_with.push_back(node.name);
     options.ends_with.push_back(node.name.substr(0, node.name.find('.')));
   }
+  options.static_folders = ssi::WithoutLinks(std::move(options.static_folders));
   options.shared = ssi::WithoutLinks(std::move(options.shared));
+  options.shared.insert(options.shared.end(), options.static_folders.begin(),
+                        options.static_folders.end());
 }
 
 // Executed by ssid itself, with a socket to it: who serves the guests of one

@@ -52,6 +52,17 @@ class Aside {
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 
+// By `aside` where it `waits`, else at once.
+template <typename T>
+void RunWhere(bool waits, Aside& aside, std::function<T()> work,
+              std::function<void(T)> then) {
+  if (waits) {
+    aside.Run<T>(std::move(work), std::move(then));
+  } else {
+    then(work());
+  }
+}
+
 }  // namespace ssi
 
 #endif  // SSI_BASE_ASIDE_H_

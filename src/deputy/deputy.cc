@@ -27,6 +27,12 @@ Deputy::Deputy(HomePlaces& places, HostPid pid, std::string command,
       [this](auto type, auto id, auto parts) { SendToRemote(type, id, parts); },
       [this](int call) {
         process_.history.CountHomeCalls({{call, 1}});
+      },
+      [this](const auto& file, auto is_right, auto done) {
+        if (auto* thread = process_.threads.Find(process_.pid)) {
+          thread->calls.Open({file.number(), file.path(), file.flags(),
+                              std::move(is_right), std::move(done)});
+        }
       }});
 }
 

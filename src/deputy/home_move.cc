@@ -258,6 +258,7 @@ void HomeMove::DescribeAsk(wire::AskDetails& details) {
   details.set_possible_cpus(
       static_cast<std::uint32_t>(::sysconf(_SC_NPROCESSORS_CONF)));
   details.set_home_clock(places_.home_clock);
+  details.set_in_place(places_.in_place);
   details.set_highest_pid(HighestNumber(process_.pid));
   details.set_locked(LockedMemoryOf(LivingThread(process_.pid)));
   if (plan_.folders) {

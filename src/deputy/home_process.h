@@ -45,6 +45,7 @@ struct HomePlaces {
   std::unique_ptr<FileWatch> watch;  // null: no file is lent
   // Away, a process need not wait for all of its writes.
   bool posts_writes = false;
+  bool in_place = false;  // and may make calls at the gate
   ChildUsage children{};
 };
 

@@ -7,6 +7,22 @@ namespace ssi {
 
 // ---- who has what -----------------------------------------------------------
 
+void FileTable::ShowIn(std::span<State> shown) {
+  shown_ = shown;
+  for (const auto& [number, entry] : entries_) {
+    Set(number, entry.state);
+  }
+}
+
+FileTable::Entry& FileTable::Set(int number, State state) {
+  if (static_cast<std::size_t>(number) < shown_.size()) {
+    shown_[static_cast<std::size_t>(number)] = state;
+  }
+  Entry& entry = entries_[number];
+  entry.state = state;
+  return entry;
+}
+
 FileTable::State FileTable::StateOf(int number) const {
   const auto found = entries_.find(number);
   return found == entries_.end() ? State::kHomes : found->second.state;
@@ -31,7 +47,7 @@ std::vector<int> FileTable::Between(int first, int last) const {
 }
 
 std::vector<int> FileTable::NumbersOf(Some some) const {
-  if (some.kind == Some::Kind::kFile) {
+  if (some.kind <= Some::Kind::kFile) {
     return IsHere(some.number) ? FileOf(some.number).numbers
                                : std::vector<int>();
   }
@@ -63,7 +79,7 @@ bool FileTable::Has(int first, int last) const {
 
 // All but what the filter does with it.
 FileTable::Entry& FileTable::Clear(int number) {
-  Entry& entry = entries_[number];
+  Entry& entry = Set(number, State::kHomes);
   if (entry.here) {
     std::erase(entry.here->file.numbers, number);
   }
@@ -76,18 +92,15 @@ void FileTable::Add(const SharedFile& file, Opened opened) {
                       : file.lent != 0             ? State::kLent
                                                    : State::kShared;
   for (int number : file.numbers) {
-    Entry& entry = Clear(number);
-    entry.state = state;
-    entry.here = here;
+    Clear(number).here = here;
+    Set(number, state);
   }
 }
 
 void FileTable::Copy(int number, int copy) {
   const Entry original = entries_.at(number);
-  Entry& entry = Clear(copy);
-  entry.state = original.state;
-  entry.here = original.here;
-  entry.here->file.numbers.push_back(copy);
+  Clear(copy).here = original.here;
+  Set(copy, original.state).here->file.numbers.push_back(copy);
 }
 
 void FileTable::Leave(int first, int last) {
@@ -113,12 +126,6 @@ std::vector<int> FileTable::TakeToClose() {
     }
   }
   return numbers;
-}
-
-void FileTable::Drop(int number) {
-  if (const auto found = entries_.find(number); found != entries_.end()) {
-    found->second.left = Left::kNothing;
-  }
 }
 
 void FileTable::Close(int first, int last, HostPid closer) {
@@ -215,7 +222,7 @@ std::uint64_t FileTable::CountNotified(int number) {
 
 FileTable::Write FileTable::OnWrite(int number, std::uint64_t size) {
   constexpr std::uint64_t kMostBehind = std::uint64_t{512} << 10;
-  State& state = entries_[number].state;
+  const State state = StateOf(number);
   posted_ += size;
   if (state == State::kPosted && posted_ <= kMostBehind) {
     return Write::kPost;
@@ -224,26 +231,26 @@ FileTable::Write FileTable::OnWrite(int number, std::uint64_t size) {
   if (state != State::kHomes) {
     return Write::kWait;
   }
-  state = State::kWaits;
+  Set(number, State::kWaits);
   return Write::kAsk;
 }
 
 void FileTable::OnMayPost(int number) {
   if (StateOf(number) == State::kWaits) {
-    entries_.at(number).state = State::kPosted;
+    Set(number, State::kPosted);
   }
 }
 
 void FileTable::OnMustWait(int number) {
   if (!IsHere(number)) {
-    entries_[number].state = State::kWaits;
+    Set(number, State::kWaits);
   }
 }
 
 void FileTable::ForgetWrites(int first, int last) {
   for (int number : Between(first, last)) {
     if (!IsHere(number)) {
-      entries_.at(number).state = State::kHomes;
+      Set(number, State::kHomes);
     }
   }
 }

@@ -9,6 +9,7 @@
 
 #include "base/ids.h"
 #include "base/unique_fd.h"
+#include "files/file_state.h"
 #include "process/image.h"
 
 namespace ssi {
@@ -34,25 +35,22 @@ namespace ssi {
 //             about to be made stricter.
 class FileTable {
  public:
-  enum class State : std::uint8_t {
-    kHomes,
-    kWaits,   // home's; writes wait, and it was asked whether they must
-    kPosted,  // home's; writes go there without an answer
-    kShared,  // a file that both nodes see
-    kLent,    // one of home that it lends, to be read
-    kDevice,  // one that each node has; without a position
-  };
+  using State = FileState;
   // A duplicate of what the guest has; null: it could not be opened.
   using Opened = std::shared_ptr<const UniqueFd>;
   // Some of what is here.
   struct Some {
-    enum class Kind : std::uint8_t { kFile, kWithPosition, kAll };
+    enum class Kind : std::uint8_t { kNone, kFile, kWithPosition, kAll };
     Kind kind = Kind::kAll;
     int number = -1;  // kFile: one of its numbers
   };
   static constexpr Some kWithPosition{Some::Kind::kWithPosition, -1};
+  static constexpr Some kNone{Some::Kind::kNone, -1};
   static constexpr Some kAll{Some::Kind::kAll, -1};
   static constexpr Some File(int number) { return {Some::Kind::kFile, number}; }
+
+  // From now on the states of the first numbers are kept there, too.
+  void ShowIn(std::span<State> shown);
 
   [[nodiscard]] State StateOf(int number) const;
   [[nodiscard]] bool IsHere(int number) const;
@@ -81,9 +79,8 @@ class FileTable {
   // All that it keeps so is to be closed; which that is, once.
   void CloseLeft();
   std::vector<int> TakeToClose();
-  // It has nothing there any more.
-  void Drop(int number);
-  // The same soon: `closer` is about to make the call; and it has gone on.
+  // It has nothing there soon: `closer` is about to make the call; and it has
+  // gone on.
   void Close(int first, int last, HostPid closer);
   void EndCloses(HostPid closer);
   [[nodiscard]] bool IsBeingClosed(int number) const;
@@ -107,6 +104,7 @@ class FileTable {
   // then, or home would fall far behind.
   enum class Write : std::uint8_t { kWait, kAsk, kPost };
   Write OnWrite(int number, std::uint64_t size);
+  void CountPosted(std::uint64_t size) { posted_ += size; }
   void OnMayPost(int number);
   void OnMustWait(int number);
   // Another file may be there soon, or this one may be another kind of file.
@@ -136,8 +134,10 @@ class FileTable {
   [[nodiscard]] std::vector<int> Between(int first, int last) const;
   bool StopFilter(std::span<const int> numbers);
   Entry& Clear(int number);
+  Entry& Set(int number, State state);
 
   std::map<int, Entry> entries_;  // what has none is home's
+  std::span<State> shown_;
   std::vector<Closing> closing_;
   std::size_t stops_ = 0;     // further filters
   std::uint64_t posted_ = 0;  // bytes, since a write has waited

@@ -15,6 +15,7 @@ ssi_library(fs
   SOURCES
     answer_question.cc
     beneath.cc
+    enclosure.cc
     file_hash.cc
     file_inquiry.cc
     hash_cache.cc

@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -46,9 +47,12 @@ Result<SharedFolder> LookAtFolder(const std::string& name,
   struct statfs system {};
   const bool is_local = ::statfs(path.c_str(), &system) == 0 && IsLocal(system);
   return SharedFolder{
-      path, look.mount,
+      path,
+      look.mount,
       mounted == mounts.end() || ShowsLate(mounted->second.type),
-      look.file_system, !is_local};
+      look.file_system,
+      !is_local,
+      (system.f_flags & ST_RDONLY) != 0};
 }
 
 }  // namespace

@@ -24,6 +24,10 @@ struct SharedFolder {
   bool shows_late = false;
   std::uint64_t device = 0;  // of its file system, as stat(2) tells it
   bool waits = true;         // maybe, for a file server
+  bool read_only = false;    // it is mounted so
+  bool is_static = false;    // at home: the user says that nobody changes it
+
+  bool operator==(const SharedFolder&) const = default;
 };
 using SharedFolders = std::vector<SharedFolder>;
 

@@ -294,6 +294,15 @@ void CallServer::FinishRestart(std::int64_t result) {
   Reply(call_.id, reply);
 }
 
+void CallServer::Open(OpenJob::Wanted wanted) {
+  if (open_ && !open_->IsOver()) {
+    wanted.done(false);  // a node that is ours waits for each
+    return;
+  }
+  open_ = std::make_unique<OpenJob>(agent_, std::move(wanted));
+  agent_.Submit(*open_);
+}
+
 Status CallServer::OnChange(std::uint64_t id, bool answer,
                             std::span<const std::byte> payload) {
   Change change;

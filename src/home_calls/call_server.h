@@ -14,6 +14,7 @@
 #include "home_calls/agent_jobs.h"
 #include "home_calls/child_usage.h"
 #include "home_calls/cpu_timer_watch.h"
+#include "home_calls/open_job.h"
 #include "home_calls/own_file_calls.h"
 #include "home_calls/sent_signals.h"
 #include "home_calls/timer_calls.h"
@@ -70,6 +71,7 @@ class CallServer {
   // `following`: carries on what an earlier call began.
   Status OnCall(std::uint64_t id, bool following,
                 std::span<const std::byte> payload);
+  void Open(OpenJob::Wanted wanted);
   Status OnChange(std::uint64_t id, bool answer,
                   std::span<const std::byte> payload);
 
@@ -170,6 +172,7 @@ class CallServer {
   Hooks hooks_;
   CallJob call_;
   std::vector<std::unique_ptr<ChangeJob>> changes_;
+  std::unique_ptr<OpenJob> open_;
   bool held_ = false;
   bool waits_unmade_ = false;  // call_ came while held
   std::optional<std::uint64_t> taken_back_;

@@ -103,7 +103,10 @@ std::unique_ptr<JobFolders> HomeSupervisor::MakeFolders() {
   std::vector<std::string> declared = job_.options.shared;
   declared.insert(declared.end(), registered_.shared().begin(),
                   registered_.shared().end());
-  return std::make_unique<JobFolders>(job_.loop, declared);
+  std::vector<std::string> static_ones = job_.options.static_folders;
+  static_ones.insert(static_ones.end(), registered_.static_folders().begin(),
+                     registered_.static_folders().end());
+  return std::make_unique<JobFolders>(job_.loop, declared, static_ones);
 }
 
 void HomeSupervisor::OnDaemon(const wire::Registered& registered) const {
@@ -190,7 +193,8 @@ std::optional<int> HomeSupervisor::Start(Launch launch) {
           CampLink::Places{job_.loop, job_.clock, grace, ask, watch.get()},
           describe),
       MakeFolders(), HostPid{job_.options.front}, std::move(watch),
-      job_.options.post_writes && !job_.options.InOwnSpace()});
+      job_.options.post_writes && !job_.options.InOwnSpace(),
+      job_.options.in_place});
   if (auto failed = Execute(launch)) {
     return failed;
   }

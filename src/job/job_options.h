@@ -42,9 +42,11 @@ struct JobOptions {
   bool home_clock = false;  // --home-clock
   // Folders that all nodes see, besides those that the node knows.
   std::vector<std::string> shared;
-  bool share_files = true;  // else all files are home's
-  bool lend_files = true;   // of home, to be read elsewhere
-  bool post_writes = true;  // to files of home, without waiting
+  std::vector<std::string> static_folders;  // the same, which nobody changes
+  bool share_files = true;                  // else all files are home's
+  bool lend_files = true;                   // of home, to be read elsewhere
+  bool post_writes = true;                  // to files of home, without waiting
+  bool in_place = true;  // calls on files, by code of ours in the program
   CheckpointOptions checkpoints;
   checkpoint::Settings saving;  // what they come to
   // Makes CMD again, in the place of starting it: the number of its process, a

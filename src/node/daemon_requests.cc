@@ -35,6 +35,8 @@ wire::Registered Daemon::OnRegister(const wire::RegisterJob& job) {
   for (unsigned cpu : options_.home_cpus) {
     registered.add_cpus(cpu);
   }
+  registered.mutable_static_folders()->Add(options_.static_folders.begin(),
+                                           options_.static_folders.end());
   for (const auto& folder : options_.shared) {
     registered.add_shared(folder);
   }

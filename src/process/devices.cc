@@ -2,9 +2,11 @@
 
 #include <fcntl.h>
 #include <linux/major.h>
+#include <sys/mount.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/sysmacros.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <array>
@@ -34,7 +36,32 @@ Device DeviceIn(const struct stat& info) {
              : Device::kNone;
 }
 
+bool OwnsDevices() {
+  struct stat info {};
+  return ::stat("/dev/null", &info) == 0 && info.st_uid == ::geteuid();
+}
+
+// /dev for its owner: mounted once more, read-only.
+int ReadOnlyDevices() {
+  static const UniqueFd kTree = [] {
+    UniqueFd tree(::open_tree(
+        AT_FDCWD, "/dev", OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC | AT_RECURSIVE));
+    mount_attr fixed{};
+    fixed.attr_set = MOUNT_ATTR_RDONLY;
+    fixed.propagation = MS_PRIVATE;
+    return ::mount_setattr(tree.get(), "", AT_EMPTY_PATH | AT_RECURSIVE, &fixed,
+                           sizeof fixed) == 0
+               ? std::move(tree)
+               : UniqueFd();
+  }();
+  return kTree.get();
+}
+
 }  // namespace
+
+bool AreDevicesSafe() {
+  return !OwnsDevices() || ReadOnlyDevices() >= 0;
+}
 
 Device DeviceWith(std::uint32_t minor) {
   const auto* found = std::ranges::find_if(kNamedDevices, [minor](auto one) {
@@ -61,8 +88,13 @@ Result<UniqueFd> OpenDevice(Device device, int flags) {
   if (named == kNamedDevices.end()) {
     return Fail(ErrorCode::kInvalid, "no such device");
   }
+  const std::string path =
+      OwnsDevices() && ReadOnlyDevices() >= 0
+          ? fmt::format("/proc/self/fd/{}/{}", ReadOnlyDevices(),
+                        named->path + sizeof "/dev")
+          : named->path;
   SSI_ASSIGN(UniqueFd opened,
-             Open(named->path, flags & (O_ACCMODE | O_NONBLOCK | O_APPEND)));
+             Open(path, flags & (O_ACCMODE | O_NONBLOCK | O_APPEND)));
   struct stat info {};
   if (::fstat(opened.get(), &info) != 0 || DeviceIn(info) != device) {
     return Fail(ErrorCode::kUnsupported, "{} is something else here",

@@ -28,6 +28,8 @@ Device DeviceWith(std::uint32_t minor);
 Device DeviceOf(HostPid thread, int number);
 // This machine's. `flags`: as F_GETFL has them.
 Result<UniqueFd> OpenDevice(Device device, int flags);
+// Who is given one of those cannot change its mode or owner.
+bool AreDevicesSafe();
 
 // At a signal-path stop: the stop has ended a getrandom(2) or a read of such a
 // device in the middle, where only a signal may.

@@ -10,6 +10,7 @@ namespace ssi {
 // bytes.
 struct PostedWrite {
   static constexpr std::uint64_t kAtPosition = ~std::uint64_t{0};
+  static constexpr std::uint64_t kMost = 64000;  // bytes: they go in one part
 
   std::int32_t number = -1;  // the descriptor
   std::uint32_t zero = 0;

@@ -68,7 +68,10 @@ inline constexpr FrameType kWrite{51};       // G    process/posted_write.h
 inline constexpr FrameType kOpenFolder{52};  // H    OpenFolder
 inline constexpr FrameType kAskNames{53};    // G    empty
 inline constexpr FrameType kNames{54};       // H    Names
-inline constexpr FrameType kLast = kPagesChanged;  // with none between unused
+inline constexpr FrameType kAskNumbers{58};  // G    empty
+inline constexpr FrameType kTakenNumbers{59};     // H    TakenNumbers
+inline constexpr FrameType kOpenedThere{60};      // G H  OpenedThere
+inline constexpr FrameType kLast = kOpenedThere;  // with none between unused
 
 // The id of a call, and of what is told: the thread (its number at home), and
 // its own count.

@@ -23,7 +23,7 @@ ssi_library(remote
           guest_supervisor.cc guest_target.cc guest/guest_task.cc guest/guest_tasks.cc
           guest/guest_thread.cc guest/guest_usage.cc body/hidden_faults.cc lacks.cc sandbox/landlock.cc
           memory_links.cc guest/own_files.cc stay.cc body/robust_locks.cc sandbox/sandbox.cc
-          sandbox/sandbox_blob.S sandbox/sandbox_kind.cc sandbox/sandbox_start.cc served_maps.cc
+          sandbox/sandbox_blob.S sandbox/sandbox_kind.cc sandbox/sandbox_start.cc
           sandbox/shared_sandbox.cc calls/sleeper.cc guest/traced_guest.cc sandbox/watchdog.cc
   ALONE guest_supervisor.cc
   DEPS ssi::base ssi::process ssi::proto ssi::fs ssi::supervisor

@@ -10,11 +10,11 @@
 #include "base/clock.h"
 #include "base/ids.h"
 #include "base/loop.h"
+#include "files/away/served_maps.h"
 #include "proto/control.pb.h"
 #include "proto/key.h"
 #include "proto/shared_channel.h"
 #include "remote/memory_links.h"
-#include "remote/served_maps.h"
 #include "remote/stay.h"
 
 namespace ssi {

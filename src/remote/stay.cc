@@ -45,7 +45,9 @@ Stay::Stay(AwayPlaces places, std::string name, const Ways& ways, Hooks hooks)
               {[this](migration::Event event) {
                  mover_.Feed(Role::kTarget, std::move(event));
                },
-               [this](const auto& details) { MakeGuest(details.home_clock()); },
+               [this](const auto& details) {
+                 MakeGuest({details.home_clock(), details.in_place()});
+               },
                [this] { DropGuest(); },
                [this] {
                  SendUsage();
@@ -138,7 +140,7 @@ Status Stay::HandleFrame(const proto::FrameHeader& header,
   if (header.type == session::kAskCpu) {
     process_.Transmit(session::kUsage, process_.guest->CpuUsage());
   } else if (AwayFiles::Takes(header.type)) {
-    return process_.guest->files().OnFrame(header, payload);
+    return process_.guest->OnFileFrame(header, payload);
   } else if (header.type == session::kStop) {
     process_.guest->OnStop();
   } else if (header.type == session::kContinue) {
@@ -302,14 +304,14 @@ void Stay::Begin(Guest::Child child, const Stay& parent) {
   process_.home_pid = Raw(child.followed.pid);
   process_.home_node = parent.home_node();
   process_.command = parent.command();
-  MakeGuest(parent.home_clock_);
+  MakeGuest(parent.terms_);
   process_.guest->Begin(std::move(child));
   usage_timer_.Start(usage_period_, [this] { SendUsage(); });
 }
 
-void Stay::MakeGuest(bool home_clock) {
+void Stay::MakeGuest(Terms terms) {
   usage_period_ = kFirstUsage;
-  home_clock_ = home_clock;
+  terms_ = terms;
   Guest::Hooks hooks;
   hooks.exited = [this](const wire::Exit& exit) {
     process_.Transmit(proto::session::kUsage, process_.guest->Counted());
@@ -336,7 +338,7 @@ void Stay::MakeGuest(bool home_clock) {
   process_.guest = std::make_unique<Guest>(
       Guest::Places{places.loop, places.clock, process_.channel, places.files,
                     places.sandbox, places.folders,
-                    GuestRealtime::For(home_clock)},
+                    GuestRealtime::For(terms.home_clock), terms.in_place},
       std::move(hooks));
 }
 

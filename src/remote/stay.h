@@ -101,7 +101,12 @@ class Stay : private migration::Mover::Site {
   // To the machine of the move that is under way, if one is.
   void Feed(migration::Event event);
 
-  void MakeGuest(bool home_clock);
+  // What the user has said of its job.
+  struct Terms {
+    bool home_clock = false;
+    bool in_place = false;
+  };
+  void MakeGuest(Terms terms);
   void DropGuest();
   void SendUsage();
 
@@ -114,7 +119,7 @@ class Stay : private migration::Mover::Site {
   migration::Mover mover_;
   MemoryLinks& memories_;
   bool image_expected_;  // of another node
-  bool home_clock_ = false;
+  Terms terms_;
   Timer usage_timer_;
   Nanos usage_period_{};
   Later later_;

@@ -1,12 +1,15 @@
 #include "supervisor/file_filter.h"
 
+#include <fcntl.h>
 #include <linux/audit.h>
 #include <linux/seccomp.h>
+#include <sys/syscall.h>
 
 #include <vector>
 
 #include "base/check.h"
 #include "supervisor/call_table.h"
+#include "supervisor/own_numbers.h"
 
 namespace ssi::supervisor {
 
@@ -34,14 +37,29 @@ sock_filter IfEqual(std::uint32_t value, std::size_t then, std::size_t other) {
           static_cast<std::uint8_t>(other), value};
 }
 
-// `action` for data calls on the numbers; all else goes on behind it.
-FilterProgram Head(std::span<const int> numbers, std::uint32_t action) {
+sock_filter IfAbove(std::uint32_t value, std::size_t then) {
+  return {BPF_JMP | BPF_JGT | BPF_K, static_cast<std::uint8_t>(then), 0, value};
+}
+
+// ALLOW for a call from that page; all others go on behind it.
+FilterProgram AllowFrom(RemoteAddr page) {
+  constexpr std::size_t kIp = offsetof(seccomp_data, instruction_pointer);
+  return {Load(kIp + sizeof(std::uint32_t)),
+          IfEqual(static_cast<std::uint32_t>(Raw(page) >> 32), 0, 4),
+          Load(kIp),
+          {BPF_ALU | BPF_AND | BPF_K, 0, 0, ~std::uint32_t{kOwnPageSize - 1}},
+          IfEqual(static_cast<std::uint32_t>(Raw(page)), 0, 1),
+          Return(SECCOMP_RET_ALLOW)};
+}
+
+// `ending` for data calls on the numbers; all else goes on behind it.
+FilterProgram Head(std::span<const int> numbers, const FilterProgram& ending) {
   SSI_CHECK(numbers.size() <= kMostLetThrough);
   constexpr std::size_t kArgument = offsetof(seccomp_data, args);
   FilterProgram head;
   const auto data_calls = PlainDataCalls();
   const std::size_t calls = data_calls.size();
-  const std::size_t after = numbers.size() + 1;  // the numbers, the action
+  const std::size_t after = numbers.size() + ending.size();
   head.push_back(Load(offsetof(seccomp_data, arch)));
   head.push_back(IfEqual(AUDIT_ARCH_X86_64, 0, 1 + calls + 3 + after));
   head.push_back(Load(offsetof(seccomp_data, nr)));
@@ -55,9 +73,9 @@ FilterProgram Head(std::span<const int> numbers, std::uint32_t action) {
   for (std::size_t i = 0; i < numbers.size(); ++i) {
     const bool last = i + 1 == numbers.size();
     head.push_back(IfEqual(static_cast<std::uint32_t>(numbers[i]),
-                           numbers.size() - 1 - i, last ? 1 : 0));
+                           numbers.size() - 1 - i, last ? ending.size() : 0));
   }
-  head.push_back(Return(action));
+  head.insert(head.end(), ending.begin(), ending.end());
   return head;
 }
 
@@ -68,17 +86,62 @@ FilterProgram LetThrough(std::span<const int> numbers,
   if (numbers.empty()) {
     return rest;
   }
-  FilterProgram program = Head(numbers, SECCOMP_RET_ALLOW);
+  FilterProgram program = Head(numbers, {Return(SECCOMP_RET_ALLOW)});
   program.insert(program.end(), rest.begin(), rest.end());
   return program;
 }
 
-FilterProgram StopAt(std::span<const int> numbers) {
+FilterProgram StopAt(std::span<const int> numbers, RemoteAddr gate) {
   SSI_CHECK(!numbers.empty());
-  FilterProgram program =
-      Head(numbers,
-           SECCOMP_RET_TRACE | static_cast<std::uint32_t>(TraceReason::kFile));
+  FilterProgram ending = AllowFrom(gate);
+  ending.push_back(Return(SECCOMP_RET_TRACE |
+                          static_cast<std::uint32_t>(TraceReason::kFile)));
+  FilterProgram program = Head(numbers, ending);
   program.push_back(Return(SECCOMP_RET_ALLOW));
+  return program;
+}
+
+// The number comes first, as in all of the filter.
+FilterProgram LetGatePass(RemoteAddr gate, Reach reach,
+                          const FilterProgram& rest) {
+  constexpr std::size_t kArgument = offsetof(seccomp_data, args);
+  // The first argument of each is a descriptor, or a mask as small.
+  std::vector<std::uint32_t> calls = {SYS_read,   SYS_write,    SYS_pread64,
+                                      SYS_lseek,  SYS_pwrite64, SYS_readv,
+                                      SYS_writev, SYS_fadvise64};
+  const bool names = reach == Reach::kNames;
+  if (names) {
+    calls.insert(calls.begin(), {SYS_newfstatat, SYS_openat, SYS_close});
+    calls.insert(
+        calls.end(),
+        {SYS_statx, SYS_faccessat2, SYS_readlinkat, SYS_getdents64, SYS_dup3,
+         SYS_umask, SYS_ftruncate, SYS_fchown, SYS_fchmod, SYS_utimensat,
+         SYS_fchownat, SYS_fchmodat, SYS_mkdirat, SYS_unlinkat, SYS_renameat2});
+  }
+  const FilterProgram allow = AllowFrom(gate);
+  FilterProgram others = {
+      {BPF_JMP | BPF_JA, 0, 0, static_cast<std::uint32_t>(2 + allow.size())}};
+  if (names) {  // symlinkat; fcntl from F_GETFD to F_GETFL
+    others = {IfEqual(SYS_symlinkat, 6, 0),
+              IfEqual(SYS_fcntl, 0, 5 + allow.size()),
+              Load(kArgument + sizeof(std::uint64_t)),
+              IfEqual(F_DUPFD, 3 + allow.size(), 0),
+              IfAbove(F_GETFL, 2 + allow.size())};
+  }
+  FilterProgram program = {
+      Load(offsetof(seccomp_data, arch)),
+      IfEqual(AUDIT_ARCH_X86_64, 0,
+              1 + calls.size() + others.size() + 2 + allow.size()),
+      Load(offsetof(seccomp_data, nr))};
+  for (std::size_t i = 0; i < calls.size(); ++i) {
+    program.push_back(
+        IfEqual(calls[i], calls.size() - 1 - i + others.size(), 0));
+  }
+  program.insert(program.end(), others.begin(), others.end());
+  program.push_back(Load(kArgument));
+  program.push_back(IfAbove(kNumberToMap - 1, allow.size()));
+  program.insert(program.end(), allow.begin(), allow.end());
+  program.insert(program.end(), rest.begin(), rest.end());
   return program;
 }
 

@@ -34,6 +34,7 @@ Result<std::optional<Notification>> Notifications::Receive() const {
   made.id = raw.id;
   made.thread = HostPid{static_cast<pid_t>(raw.pid)};
   made.number = raw.data.nr;
+  made.behind = RemoteAddr{raw.data.instruction_pointer};
   for (std::size_t i = 0; i < made.args.size(); ++i) {
     made.args[i] = raw.data.args[i];
   }

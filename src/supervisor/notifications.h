@@ -17,6 +17,7 @@ struct Notification {
   HostPid thread{};
   int number = 0;
   CallArgs args{};
+  RemoteAddr behind{};  // its `syscall`
 };
 
 // The listener of a filter (seccomp_unotify(2)), as plain calls.

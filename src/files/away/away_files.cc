@@ -33,6 +33,27 @@ Change NewPosition(int number, std::int64_t position) {
 
 }  // namespace
 
+AwayFiles::AwayFiles(Loop& loop, FileHolder& guest,
+                     const SharedFolders& folders)
+    : guest_(guest),
+      folders_(folders),
+      borrowed_(guest),
+      gate_(guest,
+            [this](gate::Page& page) {
+              table_.ShowIn(page.files);
+              gate_names_.OnOpen(page);
+              untold_.OnOpen(page);
+              ring_.OnOpen(page);
+            }),
+      gate_names_(loop, guest, folders, names_),
+      untold_(loop, guest, table_, gate_names_,
+              {[this] { Leave(FileTable::kNone, HostPid{}, nullptr); },
+               [this] {
+                 OnThreadStill();
+               }}),
+      ring_(loop, guest, table_),
+      aside_(loop) {}
+
 // ---- arrival ----------------------------------------------------------------
 
 std::span<const FileTable::Opened> AwayFiles::Arrive(
@@ -41,7 +62,9 @@ std::span<const FileTable::Opened> AwayFiles::Arrive(
   opened_ = std::move(opened);
   opened_.resize(arriving_.size());
   for (std::size_t i = 0; i < arriving_.size(); ++i) {
-    if (arriving_[i].lent != 0) {
+    if (std::ranges::any_of(arriving_[i].numbers, supervisor::IsOwnNumber)) {
+      opened_[i] = nullptr;
+    } else if (arriving_[i].lent != 0) {
       opened_[i] = Borrow(arriving_[i]);
     }
   }
@@ -102,19 +125,35 @@ std::optional<FileTable::Some> AwayFiles::InTheWayOf(std::uint64_t flags) {
   return is_thread || one_table ? FileTable::kAll : FileTable::kWithPosition;
 }
 
-AwayFiles::Inherited AwayFiles::ForChild(std::uint64_t flags) {
-  if ((flags & (CLONE_FS | CLONE_FILES)) == 0) {
-    return {table_.ForChild(), names_.ForChild()};
+void AwayFiles::BeforeClone(std::uint64_t flags) {
+  untold_.Doubt();
+  if ((flags & (CLONE_THREAD | CLONE_FILES)) == CLONE_THREAD) {
+    names_.LeaveToHome();  // what the gate is given, only some would have
+    gate_names_.Follow();
   }
-  Inherited child{table_.ForChild(), {}};
-  names_.LeaveToHome();
-  child.names.LeaveToHome();
+}
+
+AwayFiles::Inherited AwayFiles::ForChild(std::uint64_t flags) {
+  Inherited child{table_.ForChild(), names_.ForChild(),
+                  gate_.ForChild((flags & CLONE_VM) != 0)};
+  if ((flags & (CLONE_FS | CLONE_FILES)) != 0) {
+    names_.LeaveToHome();
+    child.names.LeaveToHome();
+    gate_names_.Follow();
+  }
   return child;
 }
 
 void AwayFiles::Inherit(Inherited inherited) {
   table_ = std::move(inherited.table);
   names_ = std::move(inherited.names);
+  gate_.Inherit(std::move(inherited.gate));
+}
+
+void AwayFiles::OnFreezing() {
+  if (untold_.MayBeAny()) {
+    Leave(FileTable::kNone, HostPid{}, nullptr);
+  }
 }
 
 std::vector<SharedFile> AwayFiles::Describe() const {
@@ -156,7 +195,8 @@ void AwayFiles::OnResumed() {
 bool AwayFiles::Takes(proto::FrameType type) {
   return type == session::kSharedFile || type == session::kOpenFolder ||
          type == session::kNames || type == session::kLentPart ||
-         type == session::kMayPost || type == session::kMustWait;
+         type == session::kMayPost || type == session::kMustWait ||
+         type == session::kTakenNumbers || type == session::kOpenedThere;
 }
 
 Status AwayFiles::OnFrame(const proto::FrameHeader& header,
@@ -173,6 +213,14 @@ Status AwayFiles::OnFrame(const proto::FrameHeader& header,
     wire::Names names;
     SSI_TRY(proto::DecodeMessage(payload, names));
     OnNames(header.id, names);
+  } else if (header.type == session::kTakenNumbers) {
+    wire::TakenNumbers numbers;
+    SSI_TRY(proto::DecodeMessage(payload, numbers));
+    untold_.Learn(numbers);
+  } else if (header.type == session::kOpenedThere) {
+    wire::OpenedThere failed;
+    SSI_TRY(proto::DecodeMessage(payload, failed));
+    untold_.OnTold(failed);
   } else if (header.type == session::kLentPart) {
     return OnLentPart(payload);
   } else if (header.type == session::kMayPost) {
@@ -188,18 +236,10 @@ std::optional<SharedFile> AwayFiles::TakeOffer(std::int64_t number) {
   return offered && offered->numbers[0] == number ? offered : std::nullopt;
 }
 
-template <typename T>
-void AwayFiles::Open(std::function<T()> open, std::function<void(T)> then) {
-  if (AnyWaits(folders_)) {
-    aside_.Run<T>(std::move(open), std::move(then));
-  } else {
-    then(open());
-  }
-}
-
 void AwayFiles::OnOpenFolder(const wire::OpenFolder& folder) {
   names_.Await(folder);
-  Open<std::optional<SharedNames::Folder>>(
+  RunWhere<std::optional<SharedNames::Folder>>(
+      AnyWaits(folders_), aside_,
       [folders = folders_, folder] {
         return SharedNames::Open(folders, folder);
       },
@@ -207,7 +247,8 @@ void AwayFiles::OnOpenFolder(const wire::OpenFolder& folder) {
 }
 
 void AwayFiles::OnNames(std::uint64_t question, const wire::Names& names) {
-  Open<std::optional<SharedNames::Opened>>(
+  RunWhere<std::optional<SharedNames::Opened>>(
+      AnyWaits(folders_), aside_,
       [folders = folders_, names] { return SharedNames::Open(folders, names); },
       [this, question](auto opened) {
         names_.Learn(question, std::move(opened));
@@ -260,11 +301,20 @@ void AwayFiles::Leave(FileTable::Some some, HostPid asker,
 }
 
 void AwayFiles::OnThreadStill() {
-  if (leaving_.empty() || !guest_.IsStill()) {
+  if (leaving_.empty() || !guest_.IsStill() || untold_.IsTelling()) {
     return;
   }
+  untold_.Tell();
+  if (untold_.IsTelling()) {
+    return;
+  }
+  gate_.PatchWaiting();
   const auto leaving = std::exchange(leaving_, {});
-  TellPositions();
+  if (std::ranges::any_of(leaving, [](const Leaving& one) {
+        return one.some.kind != FileTable::Some::Kind::kNone;
+      })) {
+    TellPositions();
+  }
   for (const Leaving& one : leaving) {
     for (int number : table_.NumbersOf(one.some)) {
       table_.Leave(number, number);

@@ -14,6 +14,9 @@
 #include "files/away/shared_names.h"
 #include "files/away/ties.h"
 #include "files/file_table.h"
+#include "files/gate/gate.h"
+#include "files/gate/untold_files.h"
+#include "files/gate/write_ring.h"
 #include "fs/shared_folders.h"
 #include "process/image.h"
 
@@ -32,11 +35,15 @@ namespace ssi {
 class AwayFiles {
  public:
   // `folders`: that this node sees as home does.
-  AwayFiles(Loop& loop, FileHolder& guest, const SharedFolders& folders)
-      : guest_(guest), folders_(folders), borrowed_(guest), aside_(loop) {}
+  AwayFiles(Loop& loop, FileHolder& guest, const SharedFolders& folders);
 
   [[nodiscard]] FileTable& table() { return table_; }
   [[nodiscard]] SharedNames& names() { return names_; }
+  [[nodiscard]] Gate& gate() { return gate_; }
+  [[nodiscard]] const Gate& gate() const { return gate_; }
+  [[nodiscard]] GateNames& gate_names() { return gate_names_; }
+  [[nodiscard]] UntoldFiles& untold() { return untold_; }
+  [[nodiscard]] WriteRing& ring() { return ring_; }
   [[nodiscard]] FileHolder& guest() { return guest_; }
   [[nodiscard]] const SharedFolders& folders() const { return folders_; }
 
@@ -54,13 +61,20 @@ class AwayFiles {
   struct Inherited {
     FileTable table;
     SharedNames names;
+    Gate::Inherited gate;
   };
   // What has to be home's before a clone(2) with these flags.
   static std::optional<FileTable::Some> InTheWayOf(std::uint64_t flags);
+  // Just before home makes it.
+  void BeforeClone(std::uint64_t flags);
   Inherited ForChild(std::uint64_t flags);
   void Inherit(Inherited inherited);
 
   // ---- departure ----
+  // It is about to stop for that.
+  void OnFreezing();
+  // Home has yet to hear, or to say, what must be before it leaves.
+  [[nodiscard]] bool IsBusy() const { return !leaving_.empty(); }
   // With their positions of now.
   [[nodiscard]] std::vector<SharedFile> Describe() const;
   // Before home uses them: it executes a program.
@@ -79,9 +93,10 @@ class AwayFiles {
   FileTable::Opened Borrow(const SharedFile& file);
   // Of one that is here.
   [[nodiscard]] Change PositionOf(int number) const;
-  // They are home's from now on. A read that another thread has begun moves the
-  // position when it ends, so all stand still first; `then` comes if the thread
-  // `asker`, which waits, is still there.
+  // They are home's from now on, and home has heard of all that is untold. A
+  // read that another thread has begun moves the position when it ends, so all
+  // stand still first; `then` comes if the thread `asker`, which waits, is
+  // still there.
   void Leave(FileTable::Some some, HostPid asker, std::function<void()> then);
   // A thread has stopped, or waits in a call.
   void OnThreadStill();
@@ -97,15 +112,16 @@ class AwayFiles {
   void OnNames(std::uint64_t question, const wire::Names& names);
   Status OnLentPart(std::span<const std::byte> payload);
   void GiveBack(std::uint32_t lent);
-  // `then` gets what `open` makes: at once where no file server is waited for.
-  template <typename T>
-  void Open(std::function<T()> open, std::function<void(T)> then);
 
   FileHolder& guest_;
   const SharedFolders& folders_;
   FileTable table_;
   SharedNames names_;
   BorrowedFiles borrowed_;
+  Gate gate_;
+  GateNames gate_names_;
+  UntoldFiles untold_;
+  WriteRing ring_;
   // Of the image; from OnPlaced on those that are home's.
   std::vector<SharedFile> arriving_;
   std::vector<FileTable::Opened> opened_;

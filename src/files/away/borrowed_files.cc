@@ -18,7 +18,7 @@ BorrowedFiles::~BorrowedFiles() {
 }
 
 Result<UniqueFd> BorrowedFiles::Open(const SharedFile& file) {
-  const auto server = guest_.Server();
+  const auto server = guest_.sandbox().Server();
   if (!server_) {
     server_ = server;
   }
@@ -39,7 +39,7 @@ Result<UniqueFd> BorrowedFiles::Open(const SharedFile& file) {
         server_->Add(file.lent_size, std::move(begin), std::move(hooks));
     found = served_.emplace(file.lent, name).first;
   }
-  auto opened = guest_.OpenServed(found->second);
+  auto opened = guest_.sandbox().OpenServed(found->second);
   server_->OnOpened(found->second);
   return opened;
 }

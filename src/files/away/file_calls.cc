@@ -22,6 +22,7 @@
 #include "process/posted_write.h"
 #include "process/private_memory.h"
 #include "proto/session_frames.h"
+#include "supervisor/call_table.h"
 
 namespace ssi {
 
@@ -56,8 +57,57 @@ FileCalls::~FileCalls() {
 
 // ---- whose call it is -------------------------------------------------------
 
+bool FileCalls::WaitsForGate(const Notification& call) {
+  const Gate::Next next = files_.gate().OnNotified(call, thread_);
+  if (next == Gate::Next::kStops) {
+    thread_.Answer(kRestartNoIntr);
+  } else if (next == Gate::Next::kAllStandStill) {
+    AfterStillness(call.thread);
+  }
+  return next != Gate::Next::kNothing;
+}
+
+// The call comes again then.
+void FileCalls::AfterStillness(HostPid thread) {
+  files_.Leave(FileTable::kNone, thread,
+               [this] { thread_.Answer(kRestartNoIntr); });
+}
+
+// Home hears of what is untold before a call that goes there.
+bool FileCalls::OnUntold() {
+  using supervisor::CallClass;
+  const CallClass made =
+      supervisor::Decide(call_.number, call_.args, HomePid{}).call_class;
+  if (made == CallClass::kLocal || made == CallClass::kLocalTold) {
+    return false;
+  }
+  const bool is_data = supervisor::IsOnData(does_.use);
+  if (is_data && files_.untold().IsFile(does_.number)) {
+    MakeHere();
+    return true;
+  }
+  if (is_data && table_.StateOf(does_.number) >= FileTable::State::kPosted) {
+    return false;
+  }
+  if (does_.use != FileUse::kLooks || !OnName()) {
+    AfterStillness(call_.thread);
+  }
+  return true;
+}
+
+void FileCalls::SendHome() {
+  if (files_.untold().Any()) {
+    AfterStillness(call_.thread);
+  } else {
+    thread_.SendHome(call_);
+  }
+}
+
 bool FileCalls::Take(const Notification& call) {
   Follow(call);
+  if (files_.untold().Any() && OnUntold()) {
+    return true;
+  }
   const auto some = InTheWay();
   if (!some) {
     return Route();
@@ -84,6 +134,7 @@ void FileCalls::Follow(const Notification& call) {
   auto forget = [&](int first, int last) {
     table_.ForgetWrites(first, last);
     names.Forget(first, last);
+    files_.untold().Forget(first, last);
   };
   if (does_.use == FileUse::kSteers) {
     names.BeginChange();
@@ -98,6 +149,7 @@ void FileCalls::Follow(const Notification& call) {
   } else if (does_.use == FileUse::kLimits) {
     table_.ForgetWrites(0, supervisor::kLastNumber);
   }
+  files_.gate_names().Follow();
 }
 
 // What has to be home's first; then the call comes again.
@@ -139,6 +191,7 @@ bool FileCalls::Route() {
       TellPosition(does_.number);
       return false;
     case FileUse::kOpens:
+      BeforeOpen();
       TellLooker();
       return false;
     default:
@@ -147,6 +200,7 @@ bool FileCalls::Route() {
 }
 
 void FileCalls::OnHomeResult(std::int64_t result) {
+  files_.untold().OnMade(call_.number, does_, result);
   if (does_.use == FileUse::kOpens) {
     OnOpened(result);
     return;
@@ -162,12 +216,17 @@ void FileCalls::OnHomeResult(std::int64_t result) {
 }
 
 void FileCalls::MakeHere() {
+  files_.gate().CountMissed();
   thread_.Count(call_, FileCaller::Made::kHere);
   thread_.AnswerByKernel();
 }
 
 void FileCalls::Ask(Finish finish) {
-  if (!thread_.Ask(call_.number, call_.args, std::move(finish))) {
+  auto follow = [this, finish = std::move(finish)](std::int64_t result) {
+    files_.untold().OnMade(call_.number, does_, result);
+    finish(result);
+  };
+  if (!thread_.Ask(call_.number, call_.args, std::move(follow))) {
     thread_.SendHome(call_);
   }
 }
@@ -239,10 +298,9 @@ bool FileCalls::IsWorthAVisit() const {
 // As a frame without an answer (files/home/late_writes.h). False where home has
 // to be waited for.
 bool FileCalls::PostWrite() {
-  constexpr std::uint64_t kMost = 64000;  // goes in one part
   const bool positioned = call_.number == SYS_pwrite64;
   const std::uint64_t size = call_.args[2];
-  if (size == 0 || size > kMost || thread_.GoesOnWriting() ||
+  if (size == 0 || size > PostedWrite::kMost || thread_.GoesOnWriting() ||
       (positioned && static_cast<std::int64_t>(call_.args[3]) < 0)) {
     return false;
   }
@@ -263,6 +321,8 @@ bool FileCalls::PostWrite() {
   head.offset = positioned ? call_.args[3] : PostedWrite::kAtPosition;
   files_.guest().Send(proto::session::kWrite, 0,
                       {std::as_bytes(std::span(&head, 1)), data});
+  files_.gate().CountMissed();
+  files_.ring().Offer();
   thread_.Count(call_, FileCaller::Made::kPosted);
   thread_.Answer(static_cast<std::int64_t>(size));
   return true;
@@ -342,6 +402,7 @@ bool FileCalls::OnClose() {
     change.kind = Change::Kind::kClose;
     change.descriptor = does_.number;
     thread_.Tell(change);
+    files_.untold().OnMade(SYS_close, does_, 0);
     table_.Close(does_.number, does_.other, call_.thread);
     MakeHere();
     return true;
@@ -354,8 +415,13 @@ bool FileCalls::OnClose() {
       thread_.Answer(result);
     } else if (thread_.IsTorn()) {
       table_.Leave(does_.number, does_.other);
+      table_.CloseLeft();
+      files_.untold().Doubt();
       thread_.Answer(0);
     } else {
+      if (does_.other >= supervisor::kFirstOwnNumber) {
+        files_.gate_names().OnLost();
+      }
       table_.Close(does_.number, does_.other, call_.thread);
       thread_.AnswerByKernel();
     }
@@ -403,7 +469,8 @@ bool FileCalls::Put(const FileTable::Opened& opened, int number) {
         fmt::format("/proc/{}/fdinfo/{}", Raw(files_.guest().pid()), number);
     return ::access(path.c_str(), F_OK) == 0;
   };
-  return opened && !(table_.IsBeingClosed(number) && is_open()) &&
+  return opened && !supervisor::IsOwnNumber(number) &&
+         !(table_.IsBeingClosed(number) && is_open()) &&
          thread_.AddFd(opened->get(), number);
 }
 
@@ -417,6 +484,8 @@ void FileCalls::OnOpened(std::int64_t result) {
   };
   const bool is_shared =
       file && file->lent == 0 && file->device == Device::kNone;
+  constexpr int kCostOfOpen = 8;  // notifications
+  files_.gate().CountMissed(is_shared ? kCostOfOpen : 0);
   if (!file || (is_shared && files_.guest().IsSizeLimited())) {
     thread_.Answer(result);
   } else if (file->lent != 0) {
@@ -434,13 +503,28 @@ void FileCalls::OnOpened(std::int64_t result) {
 
 // ---- names ------------------------------------------------------------------
 
+bool FileCalls::AsksForNames() {
+  const auto question = files_.names().WantsToAsk(files_.folders());
+  if (question) {
+    files_.guest().Send(proto::session::kAskNames, *question, {{}});
+  }
+  return question.has_value();
+}
+
+void FileCalls::BeforeOpen() {
+  if (files_.gate().page() != nullptr && !AsksForNames()) {
+    files_.gate_names().Furnish(thread_, does_.folder);
+    files_.untold().BeforeOpen();
+  }
+}
+
 // False where home has to make it.
 bool FileCalls::OnName() {
-  if (auto question = files_.names().WantsToAsk(files_.folders())) {
-    files_.guest().Send(proto::session::kAskNames, *question, {{}});
+  if (AsksForNames()) {
     return false;
   }
-  auto found = FindNameCall(call_, files_.names(), table_);
+  files_.gate_names().Furnish(thread_, does_.folder);
+  auto found = FindNameCall(call_, files_.names(), table_, files_.untold());
   if (!found) {
     return false;
   }
@@ -454,7 +538,7 @@ bool FileCalls::OnName() {
       },
       [this, to = found->to](const auto& made) {
         if (!TakeMade(to, made)) {
-          thread_.SendHome(call_);
+          SendHome();
         }
       });
   return true;
@@ -464,6 +548,10 @@ bool FileCalls::TakeMade(RemoteAddr to,
                          const std::optional<NameCall::Made>& made) {
   if (!made) {
     return false;
+  }
+  files_.gate().CountMissed();
+  if (made->result == 0) {
+    files_.gate_names().OnLooked(made->bytes);
   }
   thread_.Count(call_, FileCaller::Made::kHere);
   const bool written =

@@ -29,7 +29,9 @@ class FileCalls {
   FileCalls(FileCalls&&) = delete;
   FileCalls& operator=(FileCalls&&) = delete;
 
-  // Sees each call. False where it is one like any other.
+  // Sees each call first. True where it is answered: it comes again.
+  bool WaitsForGate(const Notification& call);
+  // And then. False where it is one like any other.
   bool Take(const Notification& call);
   // Answers such a call, which home has made.
   void OnHomeResult(std::int64_t result);
@@ -40,6 +42,9 @@ class FileCalls {
   void Follow(const Notification& call);
   [[nodiscard]] std::optional<FileTable::Some> InTheWay() const;
   bool Route();
+  bool OnUntold();
+  void AfterStillness(HostPid thread);
+  void SendHome();
   void MakeHere();
   void Ask(Finish finish);
   void Leave(FileTable::Some some, std::int64_t result);
@@ -62,6 +67,8 @@ class FileCalls {
   [[nodiscard]] bool Put(const FileTable::Opened& opened, int number);
   void OnOpened(std::int64_t result);
 
+  bool AsksForNames();
+  void BeforeOpen();
   bool OnName();
   bool TakeMade(RemoteAddr to, const std::optional<NameCall::Made>& made);
 

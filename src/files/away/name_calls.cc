@@ -28,8 +28,8 @@ int HowOf(std::uint64_t flags) {
 class Finder {
  public:
   Finder(const Notification& call, const SharedNames& names,
-         const FileTable& files)
-      : call_(call), names_(names), files_(files) {}
+         const FileTable& files, const UntoldFiles& untold)
+      : call_(call), names_(names), files_(files), untold_(untold) {}
 
   std::optional<NameCall> Find() const;
 
@@ -59,6 +59,7 @@ class Finder {
     }
     NameCall call;
     call.waits = place->in.waits;
+    call.only_to_look = place->in.only_to_look;
     call.to = RemoteAddr{to};
     call.make = [place = *std::move(place), make = std::move(make)] {
       return make(place);
@@ -91,6 +92,7 @@ class Finder {
   const Notification& call_;
   const SharedNames& names_;
   const FileTable& files_;
+  const UntoldFiles& untold_;
 };
 
 std::optional<Place> Finder::Name(int folder, std::size_t path) const {
@@ -99,6 +101,10 @@ std::optional<Place> Finder::Name(int folder, std::size_t path) const {
 }
 
 std::optional<Place> Finder::File(int number) const {
+  if (const auto found =
+          untold_.IsFile(number) ? untold_.Find(number) : std::nullopt) {
+    return names_.FindOpen(found->file.path, found->opened);
+  }
   if (!files_.IsHere(number)) {
     return names_.FindOpenFolder(number);
   }
@@ -337,8 +343,12 @@ std::optional<NameCall> Finder::Find() const {
 
 std::optional<NameCall> FindNameCall(const Notification& call,
                                      const SharedNames& names,
-                                     const FileTable& files) {
-  return Finder(call, names, files).Find();
+                                     const FileTable& files,
+                                     const UntoldFiles& untold) {
+  auto found = Finder(call, names, files, untold).Find();
+  const bool looks =
+      supervisor::FileCallOf(call.number).use == supervisor::FileUse::kLooks;
+  return found && (looks || !found->only_to_look) ? found : std::nullopt;
 }
 
 }  // namespace ssi

@@ -10,6 +10,7 @@
 #include "base/ids.h"
 #include "files/away/shared_names.h"
 #include "files/file_table.h"
+#include "files/gate/untold_files.h"
 #include "supervisor/notifications.h"
 
 namespace ssi {
@@ -26,11 +27,13 @@ struct NameCall {
   std::function<std::optional<Made>()> make;
   RemoteAddr to{};  // of the bytes
   bool waits = true;
+  bool only_to_look = false;  // is its folder
 };
 
 std::optional<NameCall> FindNameCall(const Notification& call,
                                      const SharedNames& names,
-                                     const FileTable& files);
+                                     const FileTable& files,
+                                     const UntoldFiles& untold);
 
 }  // namespace ssi
 

@@ -56,7 +56,7 @@ std::optional<SharedNames::Place> SharedNames::FindFrom(
 
 std::optional<SharedNames::Place> SharedNames::Find(int folder,
                                                     std::string path) const {
-  if (state_ != State::kKnown || changes_ != 0 || path.empty()) {
+  if (!AreKnown() || path.empty()) {
     return std::nullopt;
   }
   if (path[0] == '/') {
@@ -95,17 +95,15 @@ std::optional<SharedNames::Place> SharedNames::FindOpen(
 std::optional<SharedNames::Place> SharedNames::FindOpenFolder(
     int number) const {
   auto folder = folders_.find(number);
-  return folder == folders_.end() || state_ != State::kKnown || changes_ != 0
-             ? std::nullopt
-             : FindFrom(folder->second, "");
+  return folder == folders_.end() || !AreKnown() ? std::nullopt
+                                                 : FindFrom(folder->second, "");
 }
 
 // ---- what home says ---------------------------------------------------------
 
 std::optional<std::uint64_t> SharedNames::WantsToAsk(
     const SharedFolders& folders) {
-  if (state_ != State::kUnknown || changes_ != 0 ||
-      std::ranges::all_of(folders, &SharedFolder::shows_late)) {
+  if (state_ != State::kUnknown || changes_ != 0 || folders.empty()) {
     return std::nullopt;
   }
   state_ = State::kAsked;
@@ -123,7 +121,7 @@ std::optional<SharedNames::Folder> SharedNames::Open(
                      : Result<FileLook>(std::unexpected(opened.error()));
   const SharedFolder* in =
       look ? FindFolder(folders, folder.path(), look->mount) : nullptr;
-  if (in == nullptr || in->shows_late || look->inode != folder.inode()) {
+  if (in == nullptr || look->inode != folder.inode()) {
     return std::nullopt;
   }
   return Folder{std::make_shared<const UniqueFd>(*std::move(opened)),
@@ -141,7 +139,9 @@ std::optional<SharedNames::Opened> SharedNames::Open(
   opened.working = names.working();
   for (const auto& there : names.roots()) {
     auto here = std::ranges::find_if(folders, [&there](const auto& folder) {
-      return folder.path == there.path() && !folder.shows_late;
+      const bool is_static =
+          there.is_static() || (there.read_only() && folder.read_only);
+      return folder.path == there.path() && (!folder.shows_late || is_static);
     });
     auto folder = here == folders.end()
                       ? Result<UniqueFd>(Fail(ErrorCode::kUnsupported, ""))
@@ -150,7 +150,8 @@ std::optional<SharedNames::Opened> SharedNames::Open(
       opened.roots.push_back(
           {here->path,
            {std::make_shared<const UniqueFd>(*std::move(folder)), here->mount},
-           {here->device, there.device(), there.mount(), here->waits}});
+           {here->device, there.device(), there.mount(), here->waits,
+            here->shows_late}});
     }
   }
   for (const auto& folder : names.folders()) {
@@ -215,7 +216,7 @@ void SharedNames::EndChange() {
 }
 
 SharedNames SharedNames::ForChild() const {
-  if (state_ != State::kKnown || changes_ != 0) {
+  if (!AreKnown()) {
     return {};
   }
   SharedNames same = *this;

@@ -24,6 +24,8 @@ struct SeenFileSystem {
   dev_t home_device = 0;
   std::uint64_t home_mount = 0;
   bool waits = true;  // maybe, for a file server
+  // It shows changes late, and so they are home's to make.
+  bool only_to_look = false;
 };
 
 // Where the names of a guest lead that are in folders which this node sees as
@@ -48,6 +50,9 @@ class SharedNames {
   [[nodiscard]] std::optional<Place> FindOpen(
       const std::string& path, std::shared_ptr<const UniqueFd> file) const;
   [[nodiscard]] std::optional<Place> FindOpenFolder(int number) const;
+  [[nodiscard]] bool AreKnown() const {
+    return state_ == State::kKnown && changes_ == 0;
+  }
   [[nodiscard]] mode_t umask() const { return umask_; }
 
   // ---- what home says ----

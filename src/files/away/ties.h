@@ -7,6 +7,7 @@
 #include <initializer_list>
 #include <memory>
 #include <span>
+#include <string>
 #include <string_view>
 
 #include "base/ids.h"
@@ -18,7 +19,26 @@
 
 namespace ssi {
 
+class Enclosure;
 class FileServer;
+struct Vma;
+
+// The sandbox, which the guests of a camp have in common.
+class ServedSandbox {
+ public:
+  // Null where this node has none: this user may not open /dev/fuse.
+  virtual std::shared_ptr<FileServer> Server() = 0;
+  virtual Result<UniqueFd> OpenServed(std::uint64_t name) = 0;
+  // Null until a guest has needed it.
+  std::shared_ptr<const Enclosure>& enclosure() { return enclosure_; }
+
+ protected:
+  ServedSandbox() = default;
+  ~ServedSandbox() = default;
+
+ private:
+  std::shared_ptr<const Enclosure> enclosure_;
+};
 
 // The process.
 class FileHolder {
@@ -43,9 +63,15 @@ class FileHolder {
   [[nodiscard]] virtual bool IsStill() const = 0;
   virtual void ReleaseThreads() = 0;
 
-  // Of its sandbox; null where this node has none.
-  virtual std::shared_ptr<FileServer> Server() = 0;
-  virtual Result<UniqueFd> OpenServed(std::uint64_t name) = 0;
+  // In a thread that is stopped.
+  virtual Result<std::int64_t> Inject(HostPid thread, std::uint64_t number,
+                                      const CallArgs& args) = 0;
+  // As home calls it; "" where it is no file of home's.
+  [[nodiscard]] virtual std::string PathOfMapped(const Vma& vma) const = 0;
+  // Its filter lets the gate do that.
+  [[nodiscard]] virtual bool MayUseNames() const = 0;
+
+  virtual ServedSandbox& sandbox() = 0;
 
  protected:
   FileHolder() = default;

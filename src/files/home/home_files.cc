@@ -4,11 +4,13 @@
 #include <set>
 #include <utility>
 
+#include "base/files.h"
 #include "files/home/map_replies.h"
 #include "files/home/open_files.h"
 #include "files/home/process_names.h"
 #include "migration/image_wire.h"
 #include "process/descriptions.h"
+#include "process/status_text.h"
 #include "proto/message.h"
 #include "proto/session_frames.h"
 #include "supervisor/file_use.h"
@@ -94,12 +96,51 @@ void HomeFiles::OnDescriptorMade(int call, int number, Node node) {
     wire::SharedFile out;
     migration::SharedFileToWire(*file, out);
     Transmit(session::kSharedFile, out);
+    if (file->lent == 0 && file->device == Device::kNone) {
+      TellNumbers();
+    }
   } else if (auto folder =
                  node.knows_folders
                      ? LookAtOpenFolder(parts_.pid, number, parts_.folders)
                      : std::nullopt) {
     Transmit(session::kOpenFolder, *folder);
+    TellNumbers();
   }
+}
+
+void HomeFiles::TellNumbers() {
+  if (std::exchange(numbers_wanted_, false)) {
+    Transmit(session::kTakenNumbers, DescribeNumbers(parts_.pid));
+  }
+}
+
+// What the process has opened where it is.
+void HomeFiles::OpenNext(wire::OpenedThere left, wire::OpenedThere failed) {
+  if (left.files().empty()) {
+    Transmit(session::kOpenedThere, failed);
+    return;
+  }
+  const wire::OpenedThere::File file = *left.files().rbegin();
+  left.mutable_files()->RemoveLast();
+  auto is_right = [pid = Raw(parts_.pid), file] {
+    const auto info =
+        ReadFile(fmt::format("/proc/{}/fdinfo/{}", pid, file.number()));
+    return file.inode() == 0 ||
+           (info && StatusNumber(*info, "ino") == file.inode());
+  };
+  parts_.open(file, is_right, [this, file, left, failed](bool opened) mutable {
+    if (!opened) {
+      *failed.add_files() = file;
+    } else if (file.position() != 0) {
+      SetPosition({parts_.pid, file.number()}, file.position());
+    }
+    if (const auto folder =
+            opened ? LookAtOpenFolder(parts_.pid, file.number(), parts_.folders)
+                   : std::nullopt) {
+      Transmit(session::kOpenFolder, *folder);
+    }
+    OpenNext(std::move(left), std::move(failed));
+  });
 }
 
 std::optional<SharedFile> HomeFiles::Offer(int number, Node node) {
@@ -140,6 +181,13 @@ Status HomeFiles::OnFrame(const proto::FrameHeader& header,
     }
   } else if (header.type == session::kAskNames) {
     OnAskNames(header.id);
+  } else if (header.type == session::kAskNumbers) {
+    numbers_wanted_ = true;
+  } else if (header.type == session::kOpenedThere) {
+    wire::OpenedThere opened;
+    SSI_TRY(proto::DecodeMessage(payload, opened));
+    std::ranges::reverse(*opened.mutable_files());
+    OpenNext(std::move(opened), {});
   } else if (header.type == session::kReadLent && lent_) {
     wire::ReadLent read;
     SSI_TRY(proto::DecodeMessage(payload, read));

@@ -18,6 +18,7 @@
 #include "fs/shared_folders.h"
 #include "process/image.h"
 #include "proto/frame.h"
+#include "proto/session.pb.h"
 #include "stand_in/mapped_files.h"
 
 namespace ssi {
@@ -46,6 +47,12 @@ class HomeFiles {
         send;
     // One of its calls that no agent makes.
     std::function<void(int call)> made;
+    // Has the stand-in open a file under its number; then `done`, if it is
+    // still there. It stays open if `is_right`.
+    std::function<void(const wire::OpenedThere::File&,
+                       std::function<bool()> is_right,
+                       std::function<void(bool)> done)>
+        open;
   };
   // What a node has said of itself.
   struct Node {
@@ -80,6 +87,8 @@ class HomeFiles {
   // One of a descriptor that has just been opened.
   std::optional<SharedFile> Offer(int number, Node node);
   [[nodiscard]] bool IsSeenThere(int number) const;
+  void TellNumbers();
+  void OpenNext(wire::OpenedThere left, wire::OpenedThere failed);
   void OnAskNames(std::uint64_t question);
   void Transmit(proto::FrameType type,
                 const google::protobuf::MessageLite& message,
@@ -89,6 +98,7 @@ class HomeFiles {
   Parts parts_;
   std::unique_ptr<LentFiles> lent_;  // null where none is
   LateWrites writes_;
+  bool numbers_wanted_ = false;
   Aside aside_;
 };
 

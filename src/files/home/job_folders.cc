@@ -1,5 +1,6 @@
 #include "files/home/job_folders.h"
 
+#include <algorithm>
 #include <utility>
 
 #include <spdlog/spdlog.h>
@@ -10,9 +11,12 @@ namespace {
 constexpr std::chrono::milliseconds kLimit{1000};
 }  // namespace
 
-JobFolders::JobFolders(Loop& loop, const std::vector<std::string>& declared)
-    : paths_(FoldersToShare(declared, ReadMounts().value_or(Mounts()))),
-      aside_(loop) {}
+JobFolders::JobFolders(Loop& loop, std::vector<std::string> declared,
+                       const std::vector<std::string>& static_ones)
+    : static_(static_ones), aside_(loop) {
+  declared.insert(declared.end(), static_ones.begin(), static_ones.end());
+  paths_ = FoldersToShare(declared, ReadMounts().value_or(Mounts()));
+}
 
 JobFolders::Asker JobFolders::Ask(std::function<void(Question)> then) {
   auto asker = std::make_shared<std::function<void(Question)>>(std::move(then));
@@ -43,6 +47,9 @@ void JobFolders::OnQuestion(Result<FolderQuestion> made) {
                    path);
     }
     folders_ = made->folders;
+    for (SharedFolder& folder : folders_) {
+      folder.is_static = std::ranges::count(static_, folder.path) != 0;
+    }
     // The end of its marks can take as long as their file server wants.
     question = Question(new FolderQuestion(*std::move(made)),
                         [](const FolderQuestion* over) {

@@ -25,7 +25,9 @@ class JobFolders {
   using Asker = std::shared_ptr<std::function<void(Question)>>;
 
   // Those that somebody has `declared`, and what is found by itself.
-  JobFolders(Loop& loop, const std::vector<std::string>& declared);
+  // Nobody changes the `static_ones`, which are declared by that.
+  JobFolders(Loop& loop, std::vector<std::string> declared,
+             const std::vector<std::string>& static_ones);
   // None at all.
   explicit JobFolders(Loop& loop) : aside_(loop) {}
 
@@ -37,6 +39,7 @@ class JobFolders {
   void OnQuestion(Result<FolderQuestion> made);
 
   std::vector<std::string> paths_;
+  std::vector<std::string> static_;
   SharedFolders folders_;
   bool told_ = false;  // which of them are missing
   std::weak_ptr<const FolderQuestion> question_;

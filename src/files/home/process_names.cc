@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <linux/kcmp.h>
+#include <sys/resource.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
@@ -13,10 +14,12 @@
 #include "base/files.h"
 #include "files/home/open_files.h"
 #include "fs/look_at_file.h"
+#include "process/descriptions.h"
 #include "process/file_rights.h"
 #include "process/stat_fields.h"
 #include "process/status_text.h"
 #include "process/threads.h"
+#include "supervisor/own_numbers.h"
 
 namespace ssi {
 
@@ -94,6 +97,8 @@ wire::Names DescribeNames(HostPid pid, const SharedFolders& folders) {
     root->set_path(folder.path);
     root->set_device(folder.device);
     root->set_mount(folder.mount);
+    root->set_read_only(folder.read_only);
+    root->set_is_static(folder.is_static);
   }
   const std::string working = TargetOf(proc + "/cwd");
   if (auto look = MayBeShared(folders, working) ? LookAtFile(proc + "/cwd")
@@ -111,6 +116,29 @@ wire::Names DescribeNames(HostPid pid, const SharedFolders& folders) {
     }
   }
   return names;
+}
+
+// To close any descriptor of a file ends the process's record locks on it, and
+// home would not hear of that.
+wire::TakenNumbers DescribeNumbers(HostPid pid) {
+  wire::TakenNumbers numbers;
+  const auto threads = ThreadsOf(pid);
+  rlimit limit{};
+  if (!threads || threads->size() != 1 || !HasOneTable(pid) ||
+      ::prlimit(Raw(pid), RLIMIT_NOFILE, nullptr, &limit) != 0) {
+    return {};
+  }
+  for (const int number : DescriptorsOf(pid)) {
+    const auto info =
+        ReadFile(fmt::format("/proc/{}/fdinfo/{}", Raw(pid), number));
+    if (!info || info->contains(" POSIX ")) {
+      return {};
+    }
+    numbers.add_taken(static_cast<std::uint32_t>(number));
+  }
+  numbers.set_below(static_cast<std::uint32_t>(
+      std::min<rlim_t>(limit.rlim_cur, supervisor::kFirstOwnNumber)));
+  return numbers;
 }
 
 }  // namespace ssi

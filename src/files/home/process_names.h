@@ -20,6 +20,9 @@ std::optional<wire::OpenFolder> LookAtOpenFolder(HostPid pid, int number,
 // root of its own, or shares its working folder. May wait for a file server.
 wire::Names DescribeNames(HostPid pid, const SharedFolders& folders);
 
+// Which descriptors it has, if it may open more where it is.
+wire::TakenNumbers DescribeNumbers(HostPid pid);
+
 }  // namespace ssi
 
 #endif  // SSI_FILES_HOME_PROCESS_NAMES_H_

@@ -24,6 +24,7 @@
 #include "remote/lacks.h"
 #include "remote/sandbox/sandbox_protocol.h"
 #include "supervisor/killable_wait.h"
+#include "supervisor/own_numbers.h"
 
 #ifndef SECCOMP_FILTER_FLAG_WAIT_KILLABLE_RECV
 #define SECCOMP_FILTER_FLAG_WAIT_KILLABLE_RECV (1UL << 5)  // NOLINT: 5.19
@@ -302,6 +303,10 @@ Status Body::Finish(Sandbox& sandbox, std::span<const sock_filter> filter) {
       SSI_TRY(batch.Flush());
     }
     SSI_TRY(DropPrivileges(runner));
+    // Its table grows now: with threads that takes the kernel milliseconds.
+    std::array<AgentCall, 1> grow = {
+        {{SYS_dup2, {kFileSocket, supervisor::kNumberOfPage}, 0}}};
+    SSI_TRY(incoming_.image.threads.size() > 1 ? runner.Run(grow) : Status());
   }
   bool stop_pending = false;
   SSI_TRY(StopAgent(tracee_, stop_pending));

@@ -94,6 +94,10 @@ class Body {
   [[nodiscard]] std::optional<HostPid> Find(HomePid tid) const;
   [[nodiscard]] const UniqueFd& pid_fd() const { return pid_fd_; }
   [[nodiscard]] RemoteAddr own_page() const { return own_page_; }
+  // Where the window was, with room for the gate.
+  [[nodiscard]] RemoteAddr gate() const {
+    return own_page_ + kOwnSize + kPageSize;
+  }
   [[nodiscard]] const UniqueFd& listener() const { return filter_->listener; }
   // What signals do to a call that waits at the listener. Valid after Finish.
   [[nodiscard]] GuestThread::Wait wait() const { return wait_; }
@@ -151,6 +155,10 @@ class Body {
   [[nodiscard]] std::optional<std::uint32_t> FileOf(const Vma& vma) const;
   // What in its memory is not the program's, in order of address.
   [[nodiscard]] std::vector<MemoryRun> NotOfProgram() const;
+  // Of those what others have put there.
+  void AlsoNotOfProgram(std::function<std::vector<MemoryRun>()> more) {
+    more_of_ours_ = std::move(more);
+  }
 
  private:
   Body(Tracee tracee, UniqueFd pid_fd, HomePid number, RemoteAddr own_page,
@@ -232,6 +240,7 @@ class Body {
   // Shared files between Build and Finish: where each is, and is to be.
   std::vector<std::pair<int, std::vector<std::int32_t>>> taken_files_;
   std::set<int> placed_files_;
+  std::function<std::vector<MemoryRun>()> more_of_ours_;
 };
 
 }  // namespace ssi

@@ -84,6 +84,9 @@ std::vector<MemoryRun> Body::NotOfProgram() const {
   std::vector<MemoryRun> runs = {{Raw(own_page_), kOwnSize}};
   auto carried = vdso_->NotOfProgram();
   runs.insert(runs.end(), carried.begin(), carried.end());
+  if (more_of_ours_) {
+    std::ranges::copy(more_of_ours_(), std::back_inserter(runs));
+  }
   std::sort(runs.begin(), runs.end(),
             [](const MemoryRun& a, const MemoryRun& b) {
               return a.address < b.address;

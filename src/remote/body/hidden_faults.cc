@@ -63,4 +63,15 @@ bool MayBeInFile(Body& body, const Tracee& tracee,
   return true;
 }
 
+bool ForgivesFault(Body& body, const Tracee& tracee,
+                   const ThreadSignals& signals) {
+  const auto info = tracee.GetSignalInfo();
+  const bool is_fault = info && info->si_code > 0 &&
+                        (info->si_signo == SIGSEGV || info->si_signo == SIGBUS);
+  if (is_fault) {
+    TakeBack(info->si_signo, body, tracee, signals);
+  }
+  return is_fault;
+}
+
 }  // namespace ssi

@@ -21,6 +21,11 @@ bool AnswersCpuid(Body& body, const Tracee& tracee, const CpuTable& home,
 bool MayBeInFile(Body& body, const Tracee& tracee,
                  const ThreadSignals& signals);
 
+// Of a thread that has been taken out of the gate, which read what the program
+// pointed to: the kernel will say EFAULT. False where it is no fault.
+bool ForgivesFault(Body& body, const Tracee& tracee,
+                   const ThreadSignals& signals);
+
 }  // namespace ssi
 
 #endif  // SSI_REMOTE_BODY_HIDDEN_FAULTS_H_

@@ -49,6 +49,11 @@ void AwayCalls::OnCall(const Notification& call) {
     parts_.thread.Answer(kRestartNoIntr);
     return;
   }
+  current_ = &not_begun_;
+  missed_ = hooks_.missed_pages();
+  if (files_.WaitsForGate(call)) {
+    return;
+  }
   if (parts_.realtime.By() == supervisor::Realtime::kNotified &&
       OnRealtime(call)) {
     return;
@@ -60,7 +65,6 @@ void AwayCalls::OnCall(const Notification& call) {
       supervisor::Decide(call.number, call.args, parts_.followed.pid);
   current_ = &counts_[{decision.call_class, call.number}];
   ++current_->calls;
-  missed_ = hooks_.missed_pages();
   if (files_.Take(call)) {
     return;
   }
@@ -307,6 +311,7 @@ void AwayCalls::AfterBoth(const Notification& call, Special special,
   switch (special) {
     case Special::kCredentials:
       known_.Forget();
+      parts_.files.gate().ForgetAnswers();
       break;
     case Special::kUmask:
       break;

@@ -207,6 +207,7 @@ class AwayCalls final : private FileCaller {
   std::optional<PendingCall> pending_;
   std::optional<PendingCall> rest_;  // of a write, before it is made again
   Counts counts_;
+  Counted not_begun_;
   Counted* current_ = nullptr;  // of the call in hand
 };
 

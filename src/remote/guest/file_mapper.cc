@@ -14,6 +14,7 @@
 #include "process/kernel.h"
 #include "proto/message.h"
 #include "proto/session_frames.h"
+#include "supervisor/own_numbers.h"
 
 namespace ssi {
 
@@ -105,9 +106,9 @@ void FileMapper::BeginAdvise() {
   }
 }
 
-// The argument that says which the call is about.
-std::uint64_t FileMapper::Descriptor() const {
-  return call_.args[call_.number == SYS_process_madvise ? 0 : kFdArgument];
+// The one that says which descriptor the call is about.
+std::size_t FileMapper::Argument() const {
+  return call_.number == SYS_process_madvise ? 0 : kFdArgument;
 }
 
 void FileMapper::AnswerByKernel() {
@@ -263,9 +264,9 @@ void FileMapper::GiveUp(const Error& error) {
 }
 
 void FileMapper::Map(int fd) {
-  auto number = static_cast<int>(Descriptor());
-  has_file_ = parts_.shared.IsHere(number);
-  auto status = has_file_ ? Status() : thread_->AddFd(fd, number);
+  has_file_ = parts_.shared.IsHere(static_cast<int>(call_.args[Argument()]));
+  auto status =
+      has_file_ ? Status() : thread_->AddFd(fd, supervisor::kNumberToMap);
   if (!status) {
     if (status.error().code == ErrorCode::kGone) {
       Refuse(kRestartNoIntr);  // with the file at hand, should it come again
@@ -277,8 +278,10 @@ void FileMapper::Map(int fd) {
   step_ = Step::kMapping;
   // Stops right behind the call, before the program runs on; or in its place.
   thread_->RequestStop();
-  if (!thread_->Torn()) {
+  if (!thread_->Torn() && has_file_) {
     thread_->AnswerByKernel();
+  } else if (!thread_->Torn()) {
+    thread_->Answer(-ENOMEM);
   }
 }
 
@@ -287,6 +290,10 @@ void FileMapper::OnThreadStopped(const GuestThread& thread) {
     return;
   }
   if (auto registers = thread.tracee().GetRegisters()) {
+    if (!has_file_) {
+      registers->FinishCall(MakeInStop());
+      (void)thread.tracee().SetRegisters(*registers);
+    }
     Mapped(registers->result());
     End();
     BeginNext();
@@ -297,27 +304,26 @@ void FileMapper::OnThreadTorn(const GuestThread& thread) {
   if (step_ != Step::kMapping || thread_ != &thread) {
     return;
   }
-  auto result = parts_.body.Inject(
-      thread.tracee(), static_cast<std::uint64_t>(call_.number), call_.args);
-  if (!result) {
-    spdlog::error("guest: a call for it: {}", result.error().message);
-  }
-  std::int64_t value = result.value_or(-ENOMEM);
+  const std::int64_t value = MakeInStop();
   Mapped(value);
   Refuse(value);
   BeginNext();
 }
 
+std::int64_t FileMapper::MakeInStop() {
+  CallArgs args = call_.args;
+  args[Argument()] = has_file_ ? args[Argument()] : supervisor::kNumberToMap;
+  const auto result = parts_.body.Inject(
+      thread_->tracee(), static_cast<std::uint64_t>(call_.number), args);
+  if (!result) {
+    spdlog::error("guest: a call for it: {}", result.error().message);
+  } else if (!has_file_) {
+    (void)parts_.body.Inject(thread_->tracee(), SYS_close, {args[Argument()]});
+  }
+  return result.value_or(-ENOMEM);
+}
+
 void FileMapper::Mapped(std::int64_t result) {
-  if (!has_file_) {
-    parts_.shared.Drop(static_cast<int>(Descriptor()));
-  }
-  auto closed = has_file_ ? std::int64_t{0}
-                          : parts_.body.Inject(thread_->tracee(), SYS_close,
-                                               {Descriptor()});
-  if (!closed) {
-    spdlog::error("guest: close a mapped file: {}", closed.error().message);
-  }
   if (result > 0 && file_.id != 0) {
     auto learned =
         parts_.body.LearnFile(static_cast<std::uint64_t>(result), file_.id);

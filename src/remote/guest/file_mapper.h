@@ -17,8 +17,9 @@ namespace ssi {
 
 // mmap of a private file mapping while the process is away: asks home which
 // file the descriptor is, gets the bytes that this node lacks, and lets the
-// kernel make the guest's own mmap on a file of this node, which is given the
-// guest under the same number for just that call.
+// kernel make the guest's mmap on a file of this node. Unless the guest has
+// that anyway, it is given it for just that call, under a number that it cannot
+// use.
 //
 // Owner:   the guest. One mapping at a time; the others wait.
 // Threads: the tracer's.
@@ -43,7 +44,8 @@ class FileMapper {
   // home.
   void Begin(GuestThread& thread, const Notification& call);
   Status OnReply(const wire::MapFileReply& reply);
-  // A thread has stopped, behind its mmap: takes the descriptor away again.
+  // A thread has stopped, behind its mmap: that is made now, unless it has
+  // been.
   void OnThreadStopped(const GuestThread& thread);
   // A thread has stopped instead of making its mmap: it is made for it.
   void OnThreadTorn(const GuestThread& thread);
@@ -58,7 +60,7 @@ class FileMapper {
   void BeginMap();
   void BeginRemap();
   void BeginAdvise();
-  [[nodiscard]] std::uint64_t Descriptor() const;
+  [[nodiscard]] std::size_t Argument() const;
   void End();
   Status TakeFile(const wire::MapFileReply& reply);
   void Need();
@@ -68,6 +70,7 @@ class FileMapper {
   void Done();
   void MapZero();
   void Map(int fd);
+  std::int64_t MakeInStop();
   void Mapped(std::int64_t result);
   // The call's answer.
   void Refuse(std::int64_t result);

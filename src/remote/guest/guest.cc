@@ -141,6 +141,14 @@ Status Guest::Finish() {
         supervisor::LetVdsoRead(RemoteAddr{vdso.address},
                                 static_cast<std::uint32_t>(vdso.size), filter);
   }
+  if (places_.in_place) {
+    static_assert(Body::kOwnSize + Gate::kSize < kWindowSize);
+    filter = supervisor::LetGatePass(
+        body_->gate(),
+        MayUseNames() ? supervisor::Reach::kNames : supervisor::Reach::kData,
+        filter);
+    files_.gate().PlaceAt(body_->gate());
+  }
   SSI_ASSIGN(Sandbox * sandbox, places_.sandbox.Get());
   SSI_TRY(body_->Finish(*sandbox,
                         supervisor::LetThrough(files_.ToLetThrough(), filter)));
@@ -152,6 +160,7 @@ Status Guest::Finish() {
 void Guest::MakeParts() {
   signal_state_ = SignalState(followed_.actions);
   files_.OnPlaced(body_->placed_files());
+  body_->AlsoNotOfProgram([this] { return files_.gate().NotOfProgram(); });
   if (!calls_) {
     calls_ =
         std::make_shared<CallListener>(places_.loop, body_->listener().get());
@@ -187,7 +196,7 @@ void Guest::Start() {
     return followed_.coarse_floor - coarse;
   });
   incoming_ = {};
-  started_ = true;
+  life_.Feed(Life::kStart);
   files_.OnStarted();
   for (auto& [here, task] : tasks_) {
     task->away_signals.OnStarting();
@@ -196,12 +205,11 @@ void Guest::Start() {
 }
 
 void Guest::Freeze() {
-  freezing_ = true;
-  frozen_told_ = false;
-  settling_ = false;
+  life_.Feed(Life::kFreeze);
   // On a busy node each of its stops would wait for its small share.
   SetNiceOfSession(body_->pid(), 0);
   Hold(GuestThread::kHoldMove);
+  files_.OnFreezing();
   for (const auto& call : std::exchange(waiting_calls_, {})) {
     if (auto* task = FindTask(call.thread)) {
       task->thread.Answer(kRestartNoIntr);  // not begun
@@ -221,7 +229,7 @@ bool Guest::WaitsForCpu() const {
 }
 
 void Guest::Settle() {
-  settling_ = true;
+  life_.Feed(Life::kSettle);
   for (auto& [here, task] : tasks_) {
     if (task->thread.place() == GuestThread::Place::kNotified) {
       task->forwarder.Cancel();
@@ -233,7 +241,7 @@ void Guest::Settle() {
 
 void Guest::CheckFrozen() {
   files_.OnThreadStill();
-  if (!freezing_ || tasks_.empty()) {
+  if (!life_.IsLeaving() || tasks_.empty()) {
     return;
   }
   // A thread in a notification does not compute, and will not before it is
@@ -241,16 +249,14 @@ void Guest::CheckFrozen() {
   bool still = !InVfork() && std::ranges::all_of(tasks_, [](const auto& entry) {
     return entry.second->thread.place() != GuestThread::Place::kRunning;
   });
-  if (still && !frozen_told_) {
-    frozen_told_ = true;
+  if (still && life_.Feed(Life::kStill)) {
     later_.Call(hooks_.frozen);
   }
-  bool settled =
-      settling_ && !InVfork() && !mapper_->Busy() &&
+  const bool quiet =
+      !InVfork() && !mapper_->Busy() && !files_.IsBusy() &&
       std::all_of(tasks_.begin(), tasks_.end(),
                   [](const auto& entry) { return entry.second->Settled(); });
-  if (settled) {
-    settling_ = false;
+  if (quiet && life_.Feed(Life::kQuiet)) {
     later_.Call(hooks_.settled);
   }
 }
@@ -261,8 +267,7 @@ bool Guest::InVfork() const {
 }
 
 void Guest::Resume() {
-  freezing_ = false;
-  settling_ = false;
+  life_.Feed(Life::kResume);
   files_.OnResumed();
   for (auto& [here, task] : tasks_) {
     if (task->in_seccomp_stop) {
@@ -275,8 +280,9 @@ void Guest::Resume() {
 }
 
 void Guest::Destroy() {
-  over_ = true;
+  life_.Feed(Life::kEnd);
   leader_timer_.Stop();
+  files_.ring().Empty();
   for (const auto& [here, task] : tasks_) {
     calls_->Leave(here);
   }
@@ -304,6 +310,13 @@ Status Guest::OnReply(std::uint64_t id, std::span<const std::byte> payload) {
   return status;
 }
 
+Status Guest::OnFileFrame(const proto::FrameHeader& header,
+                          std::span<const std::byte> payload) {
+  auto status = files_.OnFrame(header, payload);
+  CheckFrozen();
+  return status;
+}
+
 Status Guest::OnMapReply(const wire::MapFileReply& reply) {
   if (!mapper_) {
     return Fail(ErrorCode::kProtocol, "a map reply before any request");
@@ -315,7 +328,7 @@ Status Guest::OnMapReply(const wire::MapFileReply& reply) {
 
 Status Guest::OnSignal(const wire::SignalOffer& offer) {
   auto* task = FindTask(HomePid{offer.thread()});
-  if (task == nullptr || over_) {
+  if (task == nullptr || life_.IsOver()) {
     return {};
   }
   auto status = task->away_signals.OnOffer(offer);
@@ -324,17 +337,15 @@ Status Guest::OnSignal(const wire::SignalOffer& offer) {
 }
 
 void Guest::OnStop() {
-  job_stopped_ = true;
   Hold(GuestThread::kHoldJobStop);
 }
 
 void Guest::OnContinue() {
-  job_stopped_ = false;
   Drop(GuestThread::kHoldJobStop);
 }
 
 void Guest::StandBack(bool still) {
-  if (std::exchange(owner_first_, still) == still) {
+  if (((holds_of_all_ & GuestThread::kHoldOwner) != 0) == still) {
     return;
   }
   if (still) {
@@ -345,7 +356,8 @@ void Guest::StandBack(bool still) {
 }
 
 void Guest::OnRoom() {
-  while (!waiting_calls_.empty() && !over_ && !places_.channel.Full()) {
+  while (!waiting_calls_.empty() && !life_.IsOver() &&
+         !places_.channel.Full()) {
     const Notification call = waiting_calls_.front();
     waiting_calls_.pop_front();
     if (auto* task = FindTask(call.thread)) {

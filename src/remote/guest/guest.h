@@ -7,6 +7,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 
 #include "base/clock.h"
@@ -20,8 +21,10 @@
 #include "remote/guest/call_listener.h"
 #include "remote/guest/file_mapper.h"
 #include "remote/guest/guest_task.h"
+#include "remote/guest/life_machine.h"
 #include "remote/guest/own_files.h"
 #include "remote/sandbox/shared_sandbox.h"
+#include "supervisor/new_task.h"
 
 namespace ssi {
 
@@ -52,6 +55,7 @@ class Guest final : private FileHolder {
     SharedSandbox& sandbox;
     const SharedFolders& folders;  // that this node sees as home does
     GuestRealtime realtime;
+    bool in_place = false;  // it may get a gate
   };
 
   Guest(Places places, Hooks hooks);
@@ -101,7 +105,8 @@ class Guest final : private FileHolder {
   void Destroy();
 
   // ---- from home ----
-  [[nodiscard]] AwayFiles& files() { return files_; }
+  Status OnFileFrame(const proto::FrameHeader& header,
+                     std::span<const std::byte> payload);
   Status OnReply(std::uint64_t id, std::span<const std::byte> payload);
   Status OnMapReply(const wire::MapFileReply& reply);
   Status OnLifeReply(const wire::LifeReply& reply);
@@ -119,7 +124,7 @@ class Guest final : private FileHolder {
 
   // Through which all of it can be looked at.
   [[nodiscard]] HostPid pid() const override { return body_->living(); }
-  [[nodiscard]] bool Running() const { return started_ && !over_; }
+  [[nodiscard]] bool Running() const { return life_.Lives(); }
   // What is to stop lacks nothing but a CPU to do it on.
   [[nodiscard]] bool WaitsForCpu() const;
   // Where a frozen one is, for the message about a freeze that fails.
@@ -134,6 +139,7 @@ class Guest final : private FileHolder {
  private:
   [[nodiscard]] wire::Usage UsedCpu() const;
   [[nodiscard]] CpuTime UsedAwayBy(std::int32_t thread) const;
+  using Life = LifeMachine::Event;
   using Tasks = std::map<HostPid, std::unique_ptr<GuestTask>>;
 
   [[nodiscard]] bool IsPlain() const {
@@ -155,15 +161,18 @@ class Guest final : private FileHolder {
   [[nodiscard]] bool HasThread(HostPid thread) const override;
   [[nodiscard]] bool HasOneThread() const override;
   [[nodiscard]] bool IsSizeLimited() const override;
-  [[nodiscard]] bool IsFreezing() const override { return freezing_; }
+  [[nodiscard]] bool IsFreezing() const override { return life_.IsLeaving(); }
   void Send(proto::FrameType type, std::uint64_t id,
             std::initializer_list<std::span<const std::byte>> parts) override;
   void TellHome(const Change& change) override;
   void HoldThreads(HostPid spared) override;
   [[nodiscard]] bool IsStill() const override;
   void ReleaseThreads() override;
-  std::shared_ptr<FileServer> Server() override;
-  Result<UniqueFd> OpenServed(std::uint64_t name) override;
+  Result<std::int64_t> Inject(HostPid thread, std::uint64_t number,
+                              const CallArgs& args) override;
+  [[nodiscard]] std::string PathOfMapped(const Vma& vma) const override;
+  [[nodiscard]] bool MayUseNames() const override;
+  ServedSandbox& sandbox() override { return places_.sandbox; }
   Status StopFileCalls(GuestTask& task);
   void CloseLeftFiles(const GuestTask& task);
   void OnFileCall(GuestTask& task, const Registers& registers);
@@ -171,6 +180,7 @@ class Guest final : private FileHolder {
   // ---- guest_stops.cc ----
   void OnStopStatus(GuestTask& task, const Stop& stop);
   void NoteStop(GuestTask& task);
+  void OnSignalStop(GuestTask& task, int signal);
   void ComeHomeForSignal(GuestTask& task, const std::string& reason);
   void OnInterrupted(GuestTask& task);
   void OnSeccompStop(GuestTask& task);
@@ -192,6 +202,7 @@ class Guest final : private FileHolder {
 
   // ---- guest_life.cc ----
   void OnLifeCall(GuestTask& task, const Registers& registers);
+  bool WaitsForUntold(GuestTask& task, const Registers& registers);
   void BeginNewTask(GuestTask& task, const Registers& registers);
   void BeginExecution(GuestTask& task, const Registers& registers);
   void BeginEndThread(GuestTask& task, std::uint64_t code);
@@ -236,16 +247,11 @@ class Guest final : private FileHolder {
   AwayCalls::Counts counts_of_ended_;  // threads
   Timer leader_timer_;
 
-  bool started_ = false;
-  bool over_ = false;
-  bool freezing_ = false;
-  bool frozen_told_ = false;
+  LifeMachine life_;
   Later later_;
-  bool settling_ = false;
-  bool job_stopped_ = false;
-  bool owner_first_ = false;
-  bool no_more_threads_ = false;   // home's numbers are too high for this node
-  bool no_more_children_ = false;  // this node has made none
+  std::uint32_t holds_of_all_ = 0;  // GuestThread::Hold: new threads get them
+  // This node has failed to make such a one.
+  std::set<supervisor::NewTask> made_at_home_;
   std::function<void()> over_for_parent_;
 };
 

@@ -47,6 +47,7 @@ Result<CapturedProcess> Guest::Capture() {
       SSI_TRY(LeaveSeccompStop(*task));
     }
   }
+  files_.gate().Undo();
   ProcessImage known = followed_;
   known.areas.clear();
   known.actions = signal_state_.actions();  // as set here

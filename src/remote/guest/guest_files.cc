@@ -34,16 +34,23 @@ void Guest::TellHome(const Change& change) {
   Tell(tasks_.begin()->second->tid, change);
 }
 
-std::shared_ptr<FileServer> Guest::Server() {
-  return places_.sandbox.Get() ? places_.sandbox.files() : nullptr;
+Result<std::int64_t> Guest::Inject(HostPid thread, std::uint64_t number,
+                                   const CallArgs& args) {
+  return body_->Inject(Tracee(thread), number, args);
 }
 
-Result<UniqueFd> Guest::OpenServed(std::uint64_t name) {
-  SSI_ASSIGN(Sandbox * sandbox, places_.sandbox.Get());
-  return sandbox->OpenFile(name);
+std::string Guest::PathOfMapped(const Vma& vma) const {
+  const auto file = std::ranges::find(
+      followed_.files, body_->FileOf(vma).value_or(0), &MappedFile::id);
+  return file == followed_.files.end() ? "" : file->path;
+}
+
+bool Guest::MayUseNames() const {
+  return !IsPlain() && AreDevicesSafe();
 }
 
 void Guest::HoldThreads(HostPid spared) {
+  holds_of_all_ |= GuestThread::kHoldFiles;
   for (auto& [here, task] : tasks_) {
     if (here != spared) {
       task->thread.AddHold(GuestThread::kHoldFiles);
@@ -63,7 +70,7 @@ void Guest::ReleaseThreads() {
   auto stopped = std::ranges::find_if(tasks_, [](const auto& entry) {
     return entry.second->thread.Stopped() && !entry.second->in_seccomp_stop;
   });
-  if (stopped != tasks_.end() && started_) {
+  if (stopped != tasks_.end() && life_.Lives()) {
     if (auto status = StopFileCalls(*stopped->second); !status) {
       ComeHomeForSignal(*stopped->second, status.error().message);
     }
@@ -77,7 +84,7 @@ Status Guest::StopFileCalls(GuestTask& task) {
   if (numbers.empty()) {
     return {};
   }
-  const auto filter = supervisor::StopAt(numbers);
+  const auto filter = supervisor::StopAt(numbers, body_->gate());
   const auto code = std::as_bytes(std::span(filter));
   sock_fprog program{};
   std::vector<std::byte> placed(sizeof program + code.size());

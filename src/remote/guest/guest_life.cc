@@ -113,16 +113,32 @@ void Guest::OnLifeCall(GuestTask& task, const Registers& registers) {
       break;
     case SYS_execve:
     case SYS_execveat:
-      BeginExecution(task, registers);
+      if (!WaitsForUntold(task, registers)) {
+        BeginExecution(task, registers);
+      }
       return;
     default:
-      BeginNewTask(task, registers);
+      if (!WaitsForUntold(task, registers)) {
+        BeginNewTask(task, registers);
+      }
       return;
   }
   Hold(GuestThread::kHoldEnd);
   wire::Exit exit;
   exit.set_code(static_cast<std::int32_t>(code & kCodeMask));
   EndWith(exit);
+}
+
+// What home makes for it is to have all its descriptors.
+bool Guest::WaitsForUntold(GuestTask& task, const Registers& registers) {
+  const bool waits = files_.untold().Any() || files_.untold().IsTelling();
+  if (waits) {
+    files_.Leave(FileTable::kNone, task.here(),
+                 [this, here = task.here(), registers] {
+                   OnLifeCall(*FindTask(here), registers);
+                 });
+  }
+  return waits;
 }
 
 void Guest::AskHome(GuestTask& task, LifeCall::Kind kind,
@@ -161,13 +177,12 @@ void Guest::BeginNewTask(GuestTask& task, const Registers& registers) {
                  });
     return;
   }
-  const bool there =
-      kind == NewTask::kThread ? !no_more_threads_ : !no_more_children_;
-  if (kind == NewTask::kAtHome || !there) {
+  if (kind == NewTask::kAtHome || made_at_home_.contains(kind)) {
     ComeHome(task, number, supervisor::kWhyMadeAtHome);
     return;
   }
   task.calls.CountStop(supervisor::CallClass::kLife, number);
+  files_.BeforeClone(args->flags);
   wire::LifeRequest request;
   request.set_thread(Raw(task.tid));
   if (kind == NewTask::kThread) {
@@ -225,7 +240,7 @@ Status Guest::OnLifeReply(const wire::LifeReply& reply) {
         const auto& life = entry.second->life;
         return life && life->request == reply.id();
       });
-  if (found == tasks_.end() || over_) {
+  if (found == tasks_.end() || life_.IsOver()) {
     return {};  // it has ended meanwhile
   }
   GuestTask& task = *found->second;
@@ -285,8 +300,11 @@ void Guest::MakeThread(GuestTask& task, HomePid tid) {
     // What failed here is undone there, before the program hears of it. Where
     // this node does not give such a number, the call is made again, at home.
     int error = made.error().sys_errno > 0 ? made.error().sys_errno : EAGAIN;
-    no_more_threads_ = error == EINVAL && Raw(tid) >= PidMax();
-    std::int64_t result = no_more_threads_ ? kRestartNoIntr : -error;
+    std::int64_t result = -error;
+    if (error == EINVAL && Raw(tid) >= PidMax()) {
+      made_at_home_.insert(supervisor::NewTask::kThread);
+      result = kRestartNoIntr;
+    }
     wire::LifeRequest request;
     request.set_thread(Raw(tid));
     request.mutable_end_thread();
@@ -298,13 +316,13 @@ void Guest::MakeThread(GuestTask& task, HomePid tid) {
   Tracee child(*made);
   (void)child.SetSignalMask(*mask);
   auto& added = AddTask(tid, child, task.signals.mask);
-  if (job_stopped_) {
-    added.thread.AddHold(GuestThread::kHoldJobStop);
+  for (const auto hold : {GuestThread::kHoldJobStop, GuestThread::kHoldOwner,
+                          GuestThread::kHoldFiles}) {
+    if ((holds_of_all_ & hold) != 0) {
+      added.thread.AddHold(hold);
+    }
   }
-  if (owner_first_) {
-    added.thread.AddHold(GuestThread::kHoldOwner);
-  }
-  if (!freezing_) {
+  if (!life_.IsLeaving()) {
     added.thread.DropHold(GuestThread::kHoldMove);
   }
   task.thread.LeaveStop();
@@ -317,7 +335,7 @@ Result<Guest::Child> Guest::MakeChild(const wire::Born& born) {
     const auto& life = entry.second->life;
     return life && life->request == born.request();
   });
-  if (found == tasks_.end() || over_) {
+  if (found == tasks_.end() || life_.IsOver()) {
     return ssi::Fail(ErrorCode::kGone, "its parent has ended");
   }
   GuestTask& task = *found->second;
@@ -354,7 +372,7 @@ Result<Guest::Child> Guest::MakeChild(const wire::Born& born) {
                            task.signals.mask, args->flags),
               shift_,
               calls_,
-              owner_first_,
+              (holds_of_all_ & GuestThread::kHoldOwner) != 0,
               files_.ForChild(args->flags),
               nullptr};
   places_.files.ShareKept(child.followed.files);
@@ -387,7 +405,7 @@ void Guest::UndoChild(GuestTask& task, const LifeCall& life, HomePid pid,
                       const Error& error) {
   spdlog::info("process {}: no child can be made here: {}", Raw(followed_.pid),
                error.message);
-  no_more_children_ = true;
+  made_at_home_.insert(supervisor::NewTask::kProcess);
   wire::LifeRequest request;
   request.set_thread(Raw(task.tid));
   request.mutable_end_unborn()->set_pid(Raw(pid));
@@ -400,13 +418,12 @@ void Guest::Begin(Child child) {
   shift_ = child.shift;
   followed_ = std::move(child.followed);
   calls_ = std::move(child.calls);
-  owner_first_ = child.owner_first;
-  files_.Inherit(std::move(child.files));
   over_for_parent_ = std::move(child.over);
   body_.emplace(std::move(child.body));
-  started_ = true;
+  files_.Inherit(std::move(child.files));
+  life_.Feed(Life::kStart);
   MakeParts();
-  if (owner_first_) {
+  if (child.owner_first) {
     Hold(GuestThread::kHoldOwner);
   }
   Drop(GuestThread::kHoldMove);
@@ -430,7 +447,7 @@ void Guest::EndTask(GuestTask& task) {
 void Guest::AwaitLeaderEnd() {
   constexpr Nanos kLook = std::chrono::milliseconds(1);
   leader_timer_.Start(kLook, [this] {
-    if (!body_ || over_) {
+    if (!body_ || life_.IsOver()) {
       return;
     }
     if (HasExited(body_->pid())) {

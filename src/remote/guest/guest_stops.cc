@@ -36,15 +36,16 @@ bool ThrowsSignalsAway(const Notification& call, const SignalState& signals,
 
 void Guest::OnCall(const Notification& call) {
   auto* task = FindTask(call.thread);
-  if (task == nullptr || over_) {
+  if (task == nullptr || life_.IsOver()) {
     return;
   }
   (void)fault::Hit("guest.call");
+  files_.ring().Empty();
   task->thread.OnNotified(call);
   const Notification& taken = task->thread.notification();
   if (!places_.channel.Full()) {
     TakeCall(*task, taken);
-  } else if (freezing_) {
+  } else if (life_.IsLeaving()) {
     task->thread.Answer(kRestartNoIntr);  // not begun
   } else {
     waiting_calls_.push_back(taken);  // until OnRoom
@@ -61,7 +62,7 @@ void Guest::TakeCall(GuestTask& task, const Notification& call) {
 }
 
 void Guest::PollStops() {
-  if (!body_ || over_) {
+  if (!body_ || life_.IsOver()) {
     return;
   }
   std::vector<HostPid> threads = {body_->pid()};
@@ -71,7 +72,7 @@ void Guest::PollStops() {
     }
   }
   for (HostPid here : threads) {
-    while (!over_) {
+    while (!life_.IsOver()) {
       auto stop = Tracee(here).WaitFor(Nanos(0));
       if (!stop || !*stop) {
         break;
@@ -98,6 +99,7 @@ void Guest::PollStops() {
 }
 
 void Guest::OnStopStatus(GuestTask& task, const Stop& stop) {
+  files_.ring().Empty();
   if (task.thread.StaysTorn(stop)) {
     mapper_->OnThreadTorn(task.thread);
     CheckFrozen();
@@ -111,25 +113,7 @@ void Guest::OnStopStatus(GuestTask& task, const Stop& stop) {
       OnSeccompStop(task);
       return;
     case Stop::Kind::kSignal:
-      NoteStop(task);
-      if (stop.value == SIGSEGV &&
-          AnswersCpuid(*body_, task.thread.tracee(), followed_.home_cpu,
-                       task.signals)) {
-        task.thread.GoOn();
-        CheckFrozen();
-        return;
-      }
-      if (stop.value == SIGBUS &&
-          MayBeInFile(*body_, task.thread.tracee(), task.signals)) {
-        ComeHomeForSignal(task, "it reads on where a mapped file ended");
-        return;
-      }
-      task.calls.BeforeSignal();
-      if (!task.away_signals.OnDeliveryStop(stop.value)) {
-        ComeHomeForSignal(task, "a signal stops it");
-        return;
-      }
-      CheckFrozen();
+      OnSignalStop(task, stop.value);
       return;
     case Stop::Kind::kGroupStop:
       // Somebody on this node stopped it; it stays so until they continue it.
@@ -140,6 +124,25 @@ void Guest::OnStopStatus(GuestTask& task, const Stop& stop) {
       task.thread.GoOn();
       return;
   }
+}
+
+void Guest::OnSignalStop(GuestTask& task, int signal) {
+  const Tracee& tracee = task.thread.tracee();
+  const bool was_at_gate = files_.gate().Leave(tracee);
+  NoteStop(task);
+  if ((was_at_gate && ForgivesFault(*body_, tracee, task.signals)) ||
+      (signal == SIGSEGV &&
+       AnswersCpuid(*body_, tracee, followed_.home_cpu, task.signals))) {
+    task.thread.GoOn();
+  } else if (signal == SIGBUS && MayBeInFile(*body_, tracee, task.signals)) {
+    ComeHomeForSignal(task, "it reads on where a mapped file ended");
+  } else {
+    task.calls.BeforeSignal();
+    if (!task.away_signals.OnDeliveryStop(signal)) {
+      ComeHomeForSignal(task, "a signal stops it");
+    }
+  }
+  CheckFrozen();
 }
 
 // Home has to look at what the thread has stopped for.
@@ -177,17 +180,19 @@ void Guest::NoteStop(GuestTask& task) {
 }
 
 void Guest::OnInterrupted(GuestTask& task) {
-  NoteStop(task);
   // A fault was on its way to it. Held back, it would come in the middle of an
   // injected call, blocked or not: where SIGTRAP is to be delivered, the kernel
   // takes whichever fault was queued first (dequeue_synchronous_signal,
   // kernel/signal.c).
   auto queues = ReadSignalQueues(task.here());
+  const Tracee& tracee = task.thread.tracee();
   if (queues && queues->AnyFault()) {
+    NoteStop(task);
     task.thread.RunToSignal();
     return;
   }
-  const Tracee& tracee = task.thread.tracee();
+  files_.gate().Leave(tracee);
+  NoteStop(task);
   auto registers = tracee.GetRegisters();
   if (registers && FillIsCutShort(tracee.pid(), *registers)) {
     registers->RewindCall(registers->call_number());
@@ -200,6 +205,7 @@ void Guest::OnInterrupted(GuestTask& task) {
   CloseLeftFiles(task);
   task.calls.OnThreadStopped();
   mapper_->OnThreadStopped(task.thread);
+  files_.gate().OnStopped(task.here());
   task.away_signals.OnThreadStopped();
   CheckFrozen();
   if (task.thread.Stopped()) {
@@ -273,7 +279,8 @@ void Guest::ComeHome(GuestTask& task, int number, std::string_view reason) {
 }
 
 void Guest::EndWith(wire::Exit exit) {
-  over_ = true;
+  life_.Feed(Life::kEnd);
+  files_.ring().Empty();
   for (const SharedFile& file : files_.Describe()) {
     if (file.awaited) {
       migration::SharedFileToWire(file, *exit.add_files());
@@ -286,8 +293,8 @@ void Guest::EndWith(wire::Exit exit) {
 }
 
 void Guest::OnDeath(const Stop& stop) {
-  if (over_ || !started_) {
-    over_ = true;
+  if (!life_.Lives()) {
+    life_.Feed(Life::kEnd);
     return;
   }
   wire::Exit exit;

@@ -1,4 +1,6 @@
 // What a guest uses, and what its calls were.
+#include <sys/syscall.h>
+
 #include "process/cpu_time.h"
 #include "process/private_memory.h"
 #include "process/sched_time.h"
@@ -60,6 +62,18 @@ wire::Usage Guest::Counted() const {
       counts[key] += counted;
     }
   }
+  files_.gate().CountMade(
+      [&counts](int number, FileCaller::Made made, std::uint64_t count) {
+        const auto* row = supervisor::FindCall(number);
+        const bool is_known =
+            supervisor::AnswerIsKept(number) || number == SYS_getpid;
+        using supervisor::CallClass;
+        counts[{is_known ? CallClass::kHomeKnown
+                : made == FileCaller::Made::kHere || row == nullptr
+                    ? CallClass::kSharedFile
+                    : row->call_class,
+                number}] += {count, count};
+      });
   for (const auto& [key, counted] : counts) {
     auto& call = *usage.add_calls();
     call.set_class_(static_cast<std::uint32_t>(key.first));

@@ -85,12 +85,12 @@ bool WriteText(const char* path, const char* text) {
   return good;
 }
 
-// Leaves an empty read-only file system as the only one there is. /proc is a
-// mount point that every machine has.
+// Leaves an empty file system as the only one there is, which nobody may change
+// or search (fs/enclosure.h). /proc is a mount point that every machine has.
 bool EnterEmptyRoot() {
   return ::mount("none", "/", nullptr, MS_REC | MS_PRIVATE, nullptr) == 0 &&
          ::mount("none", "/proc", "tmpfs", MS_NOSUID | MS_NODEV | MS_NOEXEC,
-                 "size=4k,nr_inodes=2,mode=755") == 0 &&
+                 "size=4k,nr_inodes=2,mode=400") == 0 &&
          ::chdir("/proc") == 0 && ::syscall(SYS_pivot_root, ".", ".") == 0 &&
          ::umount2(".", MNT_DETACH) == 0 && ::chdir("/") == 0 &&
          ::mount("none", "/", nullptr,

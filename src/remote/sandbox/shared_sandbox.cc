@@ -42,6 +42,15 @@ void SharedSandbox::ServeFiles() {
   files_ = server.value_or(nullptr);
 }
 
+std::shared_ptr<FileServer> SharedSandbox::Server() {
+  return Get() ? files_ : nullptr;
+}
+
+Result<UniqueFd> SharedSandbox::OpenServed(std::uint64_t name) {
+  SSI_ASSIGN(Sandbox * sandbox, Get());
+  return sandbox->OpenFile(name);
+}
+
 void SharedSandbox::End(Body body) {
   body.Kill();
   ending_.push_back(std::move(body));

@@ -11,6 +11,7 @@
 #include "base/loop.h"
 #include "base/result.h"
 #include "files/away/file_server.h"
+#include "files/away/ties.h"
 #include "remote/body/body.h"
 #include "remote/sandbox/sandbox.h"
 #include "remote/sandbox/watchdog.h"
@@ -25,7 +26,7 @@ namespace ssi {
 // Threads:    the tracer's.
 // Invariants: none of its calls waits for a body to end; only the destructor
 //             does. A body ends alone, without its sandbox.
-class SharedSandbox {
+class SharedSandbox final : public ServedSandbox {
  public:
   SharedSandbox(Loop& loop, Watchdog& watchdog, SandboxKind kind)
       : loop_(loop), watchdog_(watchdog), kind_(kind) {}
@@ -43,6 +44,8 @@ class SharedSandbox {
   [[nodiscard]] const std::shared_ptr<FileServer>& files() const {
     return files_;
   }
+  std::shared_ptr<FileServer> Server() override;
+  Result<UniqueFd> OpenServed(std::uint64_t name) override;
   // Kills it.
   void End(Body body);
   // Calls `then` once no body that was killed has one of these numbers: now, or

@@ -97,7 +97,8 @@ TEST_CASE("a program that goes on with a file that it has opened away",
     select undef, undef, undef, 0.05 until -e 'go')";
   Spawn spawn;
   spawn.folder = folder;
-  Job job(shared.cluster, {"--on", "n2", "--stats", folder + "/stats"},
+  Job job(shared.cluster,
+          {"--on", "n2", "--no-in-place", "--stats", folder + "/stats"},
           {"perl", "-e", kCopy}, spawn);
   const std::string pid = std::to_string(job.CommandPid());
   REQUIRE(Eventually(

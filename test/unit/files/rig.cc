@@ -50,8 +50,7 @@ FilesRig::FilesRig(Folder folder) : hashes_(folder_.path() + "/hashes") {
       [this](auto type, auto id, auto parts) {
         REQUIRE(away_->OnFrame({.type = type, .id = id}, Joined(parts)));
       },
-      [](int /*call*/) {
-      }});
+      [](int /*call*/) {}, nullptr});
 }
 
 FilesRig::~FilesRig() {

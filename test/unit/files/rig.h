@@ -18,7 +18,9 @@ namespace ssi::test {
 // Both halves of src/files, without a guest and a connection. This process is
 // the stand-in, whose descriptors are those from kFirst on; the guest's kernel
 // is a map of duplicates, and its filter a set.
-class FilesRig final : private FileHolder, private FileCaller {
+class FilesRig final : private FileHolder,
+                       private ServedSandbox,
+                       private FileCaller {
  public:
   static constexpr int kFirst = 200;
   static constexpr int kLast = 211;
@@ -73,6 +75,15 @@ class FilesRig final : private FileHolder, private FileCaller {
   void HoldThreads(HostPid spared) override { stops_ |= spared != pid(); }
   [[nodiscard]] bool IsStill() const override { return true; }
   void ReleaseThreads() override {}
+  Result<std::int64_t> Inject(HostPid /*thread*/, std::uint64_t /*number*/,
+                              const CallArgs& /*args*/) override {
+    return Fail(ErrorCode::kUnsupported, "no process");
+  }
+  [[nodiscard]] std::string PathOfMapped(const Vma& /*vma*/) const override {
+    return "";
+  }
+  [[nodiscard]] bool MayUseNames() const override { return false; }
+  ServedSandbox& sandbox() override { return *this; }
   std::shared_ptr<FileServer> Server() override { return nullptr; }
   Result<UniqueFd> OpenServed(std::uint64_t /*name*/) override {
     return Fail(ErrorCode::kUnsupported, "no server");

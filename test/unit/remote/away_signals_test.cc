@@ -55,7 +55,7 @@ struct Rig {
   SignalState state;
   ThreadSignals thread_signals{state, 0};
   std::vector<wire::SignalAnswer> answers;
-  std::vector<Change> change;
+  std::vector<Change> told;
   int interrupted = 0;
   AwaySignals signals{
       {HomePid{12}, guest, thread_signals},
@@ -63,7 +63,7 @@ struct Rig {
            [this](const wire::SignalAnswer& answer) {
              answers.push_back(answer);
            },
-       .tell = [this](const Change& change) { change.push_back(change); },
+       .tell = [this](const Change& change) { told.push_back(change); },
        .interrupt_local = [this] { ++interrupted; },
        .before_handler =
            [] {
@@ -84,8 +84,8 @@ TEST_CASE("a running thread is asked for its mask before an offer is answered",
   CHECK(rig.Accepted());
   CHECK(rig.guest.handled ==
         std::vector{Handled{SIGUSR1, 42, kUsr1 | kTerm, 0}});
-  REQUIRE(rig.change.size() == 1);
-  CHECK(rig.change[0].mask == (kUsr1 | kTerm));
+  REQUIRE(rig.told.size() == 1);
+  CHECK(rig.told[0].mask == (kUsr1 | kTerm));
   // By which the next offer is judged.
   rig.Offer(SIGTERM);
   rig.Run();
@@ -206,8 +206,8 @@ TEST_CASE("a call's mask is taken back where its signal is gone",
   CHECK(rig.signals.Undelivered().empty());
   CHECK(rig.guest.place() == GuestThread::Place::kRunning);
   // Home took it for handled, with what its handler blocks.
-  REQUIRE_FALSE(rig.change.empty());
-  CHECK(rig.change.back().kind == Change::Kind::kMask);
+  REQUIRE_FALSE(rig.told.empty());
+  CHECK(rig.told.back().kind == Change::Kind::kMask);
 }
 
 TEST_CASE("a signal that is to stop it by now goes home with it",

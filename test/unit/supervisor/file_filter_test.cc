@@ -1,10 +1,12 @@
 #include "supervisor/file_filter.h"
 
+#include <fcntl.h>
 #include <linux/audit.h>
 #include <linux/seccomp.h>
 #include <sys/syscall.h>
 
 #include <numeric>
+#include <set>
 #include <vector>
 
 #include <catch2/catch.hpp>
@@ -15,6 +17,8 @@ namespace ssi::supervisor {
 namespace {
 
 constexpr RemoteAddr kOwnPage{0x7000'0000'0000};
+
+constexpr RemoteAddr kGate{0x7000'0000'3000};
 
 seccomp_data CallOf(int number, std::uint64_t first) {
   seccomp_data call{};
@@ -55,7 +59,7 @@ TEST_CASE("data calls on some descriptors are let through") {
 TEST_CASE("a further filter stops some of them again") {
   std::vector<int> numbers(kMostLetThrough);
   std::iota(numbers.begin(), numbers.end(), 3);
-  const auto filter = StopAt(numbers);
+  const auto filter = StopAt(numbers, kGate);
   const std::uint32_t stops =
       SECCOMP_RET_TRACE | static_cast<std::uint32_t>(TraceReason::kFile);
   CHECK(RunBpf(filter, CallOf(SYS_read, 3)) == stops);
@@ -65,6 +69,55 @@ TEST_CASE("a further filter stops some of them again") {
   CHECK(RunBpf(filter, CallOf(SYS_read, std::uint64_t{1} << 32 | 3)) ==
         SECCOMP_RET_ALLOW);
   CHECK(RunBpf(filter, CallOf(SYS_fstat, 3)) == SECCOMP_RET_ALLOW);
+  auto at_gate = CallOf(SYS_read, 3);
+  at_gate.instruction_pointer = Raw(kGate) + 100;
+  CHECK(RunBpf(filter, at_gate) == SECCOMP_RET_ALLOW);
+}
+
+// Of the numbers below 500 those that fare otherwise than without the gate.
+std::set<int> Passing(Reach reach, std::uint64_t ip, std::uint64_t first,
+                      std::uint64_t second = F_GETFD) {
+  const auto rest = BuildFilter(kOwnPage);
+  REQUIRE(rest);
+  const auto filter = LetGatePass(kGate, reach, *rest);
+  std::set<int> passing;
+  for (int number = 0; number < 500; ++number) {
+    auto call = CallOf(number, first);
+    call.args[1] = second;
+    call.instruction_pointer = ip;
+    if (RunBpf(filter, call) != RunBpf(*rest, call)) {
+      CHECK(RunBpf(filter, call) == SECCOMP_RET_ALLOW);
+      passing.insert(number);
+    }
+    call.arch = AUDIT_ARCH_I386;
+    CHECK(RunBpf(filter, call) == RunBpf(*rest, call));
+  }
+  return passing;
+}
+
+TEST_CASE("at the gate pass calls on files, and no others") {
+  const std::uint64_t in = Raw(kGate) + 100;
+  const auto data = Passing(Reach::kData, in, 3);
+  CHECK(data.size() == 8);
+  for (const int number : data) {
+    CHECK(IsOnData(FileCallOf(number).use));
+  }
+  const auto names = Passing(Reach::kNames, in, 3);
+  CHECK(names.size() == 28);
+  for (const int number : names) {
+    CHECK(FileCallOf(number).use != FileUse::kNone);
+  }
+  for (const int command : {F_DUPFD, F_SETFL, F_SETLK, F_SETOWN}) {
+    CHECK_FALSE(Passing(Reach::kNames, in, 3, static_cast<unsigned>(command))
+                    .contains(SYS_fcntl));
+  }
+  // What the runtime lends it for a moment is out of reach.
+  for (const std::uint64_t first : {1022UL, 1023UL, (1UL << 32) + 1022}) {
+    CHECK(Passing(Reach::kNames, in, first) == std::set<int>{SYS_symlinkat});
+  }
+  for (const std::uint64_t ip : {in - 4096, in + 4096, in + (1UL << 32)}) {
+    CHECK(Passing(Reach::kNames, ip, 3).empty());
+  }
 }
 
 }  // namespace

@@ -1,5 +1,5 @@
-#ifndef SSI_REMOTE_SERVED_MAPS_H_
-#define SSI_REMOTE_SERVED_MAPS_H_
+#ifndef SSI_FILES_AWAY_SERVED_MAPS_H_
+#define SSI_FILES_AWAY_SERVED_MAPS_H_
 
 #include <atomic>
 #include <cstdint>
@@ -13,9 +13,9 @@
 #include "files/away/file_server.h"
 #include "files/away/local_files.h"
 #include "files/away/page_source.h"
+#include "files/away/ties.h"
 #include "migration/bulk_link.h"
 #include "process/image.h"
-#include "remote/sandbox/shared_sandbox.h"
 
 namespace ssi {
 
@@ -27,7 +27,7 @@ namespace ssi {
 class ServedMaps : private LocalFiles::Source {
  public:
   // `ask`: home is to give the pages of this one (MappedFile::id).
-  ServedMaps(LocalFiles& files, SharedSandbox& sandbox,
+  ServedMaps(LocalFiles& files, ServedSandbox& sandbox,
              std::function<void(std::uint32_t file)> ask);
   ~ServedMaps() override;
   ServedMaps(const ServedMaps&) = delete;
@@ -51,7 +51,7 @@ class ServedMaps : private LocalFiles::Source {
   void OnBroken();
 
   LocalFiles& files_;
-  SharedSandbox& sandbox_;
+  ServedSandbox& sandbox_;
   std::function<void(std::uint32_t file)> ask_;
   struct Served {
     std::uint32_t file = 0;
@@ -67,4 +67,4 @@ class ServedMaps : private LocalFiles::Source {
 
 }  // namespace ssi
 
-#endif  // SSI_REMOTE_SERVED_MAPS_H_
+#endif  // SSI_FILES_AWAY_SERVED_MAPS_H_

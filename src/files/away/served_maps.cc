@@ -1,4 +1,4 @@
-#include "remote/served_maps.h"
+#include "files/away/served_maps.h"
 
 #include <sys/stat.h>
 
@@ -11,7 +11,7 @@
 
 namespace ssi {
 
-ServedMaps::ServedMaps(LocalFiles& files, SharedSandbox& sandbox,
+ServedMaps::ServedMaps(LocalFiles& files, ServedSandbox& sandbox,
                        std::function<void(std::uint32_t file)> ask)
     : files_(files),
       sandbox_(sandbox),
@@ -28,8 +28,7 @@ ServedMaps::~ServedMaps() {
 }
 
 Result<UniqueFd> ServedMaps::Serve(const MappedFile& file) {
-  SSI_ASSIGN(Sandbox * sandbox, sandbox_.Get());
-  const auto server = sandbox_.files();
+  const auto server = sandbox_.Server();
   if (!server) {
     return Fail(ErrorCode::kUnsupported, "this node cannot serve files");
   }
@@ -55,7 +54,7 @@ Result<UniqueFd> ServedMaps::Serve(const MappedFile& file) {
   };
   *name = server->Add(file.size, "", std::move(hooks));
   ask_(file.id);
-  SSI_ASSIGN(UniqueFd opened, sandbox->OpenFile(*name));
+  SSI_ASSIGN(UniqueFd opened, sandbox_.OpenServed(*name));
   server->OnOpened(*name);
   SSI_ASSIGN(UniqueFd own, Duplicate(opened.get()));
   const std::scoped_lock lock(mutex_);

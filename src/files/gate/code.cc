@@ -1,0 +1,585 @@
+// What runs in a guest in the place of a call of its C library (gate.h). No
+// libc, no variables, general registers only.
+//
+// A call has at most one effect, and that comes last (Effect, GateStore). All
+// before it may be done again: so the tracer can take a thread out of here at
+// any instruction. Whatever is not sure is left to the program's own `syscall`.
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <sys/ioctl.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+
+#include "files/gate/page.h"
+
+#pragma GCC visibility push(hidden)
+extern "C" {
+// NOLINTNEXTLINE(readability-function-size): a call has its arguments
+int64_t GateCall(uint64_t a, uint64_t b, uint64_t c, uint64_t d, uint64_t e,
+                 int64_t* result, uint64_t number);
+int64_t GateStore(volatile uint64_t* where, uint64_t value, uint64_t gives,
+                  int64_t* result);
+}
+#pragma GCC visibility pop
+
+namespace ssi::gate {
+
+namespace {
+
+constexpr int64_t kAsk = kNotMade;
+// What a user namespace shows for those that it does not have.
+constexpr uint32_t kUnknownId = 65534;
+
+template <typename T>
+T* At(uint64_t address) {
+  return reinterpret_cast<T*>(address);  // NOLINT: an argument of the program's
+}
+uint64_t AddressOf(const volatile void* pointer) {
+  return reinterpret_cast<uint64_t>(pointer);
+}
+
+// A name, as a call of the *at kind takes it.
+struct Name {
+  uint64_t folder = 0;
+  uint64_t path = 0;  // 0: it is not sure where it leads
+};
+
+class Call {
+ public:
+  Call(Frame& frame, volatile Page& page) : frame_(frame), page_(page) {}
+  int64_t Make();
+
+ private:
+  [[nodiscard]] uint64_t Arg(size_t at) const { return frame_.args[at]; }
+  static int64_t Look(uint64_t number, uint64_t a, uint64_t b = 0,
+                      uint64_t c = 0, uint64_t d = 0, uint64_t e = 0) {
+    int64_t result = 0;
+    return GateCall(a, b, c, d, e, &result, number);
+  }
+  int64_t Effect(uint64_t number, uint64_t a, uint64_t b = 0, uint64_t c = 0,
+                 uint64_t d = 0, uint64_t e = 0) {
+    return GateCall(a, b, c, d, e, &frame_.made, number);
+  }
+  // The program's call as it is.
+  int64_t Pass() {
+    const int64_t result =
+        Effect(frame_.number, Arg(0), Arg(1), Arg(2), Arg(3));
+    return result < 0 ? kAsk : result;
+  }
+  // What leads out of a folder ends with EACCES (fs/enclosure.h).
+  static int64_t IfSure(int64_t result) {
+    return result >= 0 || result == -ENOENT || result == -EEXIST ||
+                   result == -ENOTDIR || result == -EISDIR ||
+                   result == -ENOTEMPTY
+               ? result
+               : kAsk;
+  }
+
+  [[nodiscard]] FileState FileOf(uint64_t fd) const {
+    const auto at = static_cast<uint32_t>(fd);
+    return at < kFirstOwnNumber ? page_.files[at] : FileState::kHomes;
+  }
+  [[nodiscard]] Number NumberOf(uint64_t fd) const {
+    const auto at = static_cast<uint32_t>(fd);
+    return at < kFirstOwnNumber ? page_.numbers[at] : Number::kTaken;
+  }
+  [[nodiscard]] bool IsShared(uint64_t fd) const {
+    return FileOf(fd) == FileState::kShared ||
+           NumberOf(fd) == Number::kUntoldFile;
+  }
+  [[nodiscard]] bool IsFolder(uint64_t fd) const {
+    return NumberOf(fd) == Number::kFolder ||
+           NumberOf(fd) == Number::kUntoldFolder;
+  }
+  // Who sees a change is to find what was written before it.
+  [[nodiscard]] bool MayChange() const {
+    return page_.ring.end == page_.ring.sent;
+  }
+  // Home must be able to open what it has not heard of.
+  [[nodiscard]] bool MayTakeAway() const;
+
+  int64_t OnData();
+  int64_t Write();
+  int64_t Post();
+  int64_t Close();
+  [[nodiscard]] int64_t NextNumber() const;
+  int64_t Open(Name name, uint64_t flags, uint64_t mode);
+  [[nodiscard]] int64_t LookBeforeOpen(Name name, uint64_t flags) const;
+
+  [[nodiscard]] Name Find(uint64_t folder, uint64_t path) const;
+  [[nodiscard]] Name FindFromRoot(const char* path) const;
+  [[nodiscard]] Name NameAt(size_t at) const {
+    return Find(Arg(at), Arg(at + 1));
+  }
+  [[nodiscard]] Name Plain(size_t at) const {
+    return Find(static_cast<uint64_t>(AT_FDCWD), Arg(at));
+  }
+  [[nodiscard]] Name File(uint64_t fd) const;
+  [[nodiscard]] Name NameOrFile(uint64_t flags) const;
+  [[nodiscard]] const volatile Root* RootOn(uint64_t device) const;
+  bool FindOwner(uint64_t key, uint32_t& user, uint32_t& group) const;
+  void SetUmask() const;
+
+  int64_t OnLook();
+  [[nodiscard]] int64_t Stat(Name name, uint64_t to, uint64_t flags) const;
+  [[nodiscard]] int64_t Statx() const;
+  static int64_t Access(Name name, uint64_t mode, uint64_t flags);
+  static int64_t ReadLink(Name name, uint64_t to, uint64_t size);
+  int64_t OnChange();
+  int64_t OnRemoval();
+  int64_t Change(uint64_t number, Name name, uint64_t c = 0, uint64_t d = 0,
+                 uint64_t e = 0) {
+    return name.path == 0
+               ? kAsk
+               : IfSure(Effect(number, name.folder, name.path, c, d, e));
+  }
+  int64_t Rename(Name from, Name to, uint64_t flags) {
+    return to.path == 0
+               ? kAsk
+               : Change(SYS_renameat2, from, to.folder, to.path, flags);
+  }
+  int64_t Link(Name name) {
+    return name.path == 0
+               ? kAsk
+               : IfSure(Effect(SYS_symlinkat, Arg(0), name.folder, name.path));
+  }
+
+  Frame& frame_;
+  volatile Page& page_;
+};
+
+// ---- descriptors ------------------------------------------------------------
+
+int64_t Call::OnData() {
+  const FileState file = FileOf(Arg(0));
+  const bool is_here = IsShared(Arg(0)) || file == FileState::kLent ||
+                       file == FileState::kDevice;
+  return is_here || (frame_.number == SYS_lseek && IsUntold(NumberOf(Arg(0))))
+             ? Pass()
+             : kAsk;
+}
+
+int64_t Call::Write() {
+  const FileState file = FileOf(Arg(0));
+  if (file == FileState::kPosted && frame_.number != SYS_writev) {
+    return Post();
+  }
+  return file == FileState::kDevice || (IsShared(Arg(0)) && MayChange())
+             ? Pass()
+             : kAsk;
+}
+
+int64_t Call::Post() {
+  volatile Ring& ring = page_.ring;
+  const bool positioned = frame_.number == SYS_pwrite64;
+  const uint64_t size = Arg(2);
+  uint64_t idle = Ring::kIdle;
+  if (size == 0 || size > Ring::kMostWrite ||
+      (positioned && Arg(3) >> 62 != 0) ||
+      !__atomic_compare_exchange_n(&ring.holder, &idle, AddressOf(&frame_),
+                                   false, __ATOMIC_ACQUIRE, __ATOMIC_RELAXED)) {
+    return kAsk;
+  }
+  const uint64_t at = ring.end;
+  const uint64_t end = at + sizeof(RingWrite) + size;
+  int64_t result = kAsk;
+  if (end <= sizeof ring.bytes) {
+    const RingWrite head{static_cast<uint32_t>(Arg(0)),
+                         static_cast<uint32_t>(size),
+                         positioned ? Arg(3) : ~uint64_t{0}};
+    uint64_t to = AddressOf(ring.bytes + at);
+    __builtin_memcpy(At<void>(to), &head, sizeof head);
+    to += sizeof head;
+    uint64_t from = Arg(1);
+    uint64_t left = size;
+    __asm__ volatile("rep movsb" : "+D"(to), "+S"(from), "+c"(left)::"memory");
+    page_.posted[positioned ? 1 : 0] = page_.posted[positioned ? 1 : 0] + 1;
+    result = GateStore(&ring.end, end, size, &frame_.made);
+  }
+  __atomic_store_n(&ring.holder, Ring::kIdle, __ATOMIC_RELEASE);
+  return result;
+}
+
+// Home never hears of it.
+int64_t Call::Close() {
+  if (!IsUntold(NumberOf(Arg(0)))) {
+    return kAsk;
+  }
+  frame_.marked = static_cast<uint32_t>(Arg(0));
+  frame_.mark = static_cast<uint64_t>(Number::kFree);
+  const int64_t result = Effect(SYS_close, Arg(0));
+  page_.numbers[frame_.marked] = Number::kFree;
+  return result;
+}
+
+// The one that home would give; afterwards the kernel here gives the same.
+int64_t Call::NextNumber() const {
+  for (uint32_t at = 0; at < page_.opens_below; ++at) {
+    volatile Number& number = page_.numbers[at];
+    if (number == Number::kFreed) {
+      Look(SYS_close, at);
+      number = Number::kFree;
+    }
+    if (number == Number::kFree) {
+      return at;
+    }
+    if (number == Number::kTaken) {
+      if (page_.files[at] < FileState::kShared &&
+          Look(SYS_dup3, kFirstOwnNumber, at) < 0) {
+        break;
+      }
+      number = Number::kPlugged;
+    }
+  }
+  return kAsk;
+}
+
+// What it will be. To open a pipe or a device does something to it.
+int64_t Call::LookBeforeOpen(Name name, uint64_t flags) const {
+  if ((flags & (O_CREAT | O_EXCL)) == (O_CREAT | O_EXCL)) {
+    return S_IFREG;
+  }
+  struct stat info;  // NOLINT: the kernel fills it
+  const int64_t result =
+      Look(SYS_newfstatat, name.folder, name.path, AddressOf(&info),
+           (flags & O_NOFOLLOW) != 0 ? AT_SYMLINK_NOFOLLOW : 0);
+  if (result < 0) {
+    return result == -ENOENT && (flags & O_CREAT) != 0 ? S_IFREG
+                                                       : IfSure(result);
+  }
+  const bool is_known = S_ISREG(info.st_mode) || S_ISDIR(info.st_mode);
+  return is_known && RootOn(info.st_dev) != nullptr ? info.st_mode & S_IFMT
+                                                    : kAsk;
+}
+
+int64_t Call::Open(Name name, uint64_t flags, uint64_t mode) {
+  constexpr uint32_t kLargeFile = 0100000;
+  constexpr uint32_t kKnown = O_ACCMODE | O_CREAT | O_EXCL | O_NOCTTY |
+                              O_TRUNC | O_APPEND | O_NONBLOCK | O_DIRECTORY |
+                              O_NOFOLLOW | O_CLOEXEC | kLargeFile;
+  const auto how = static_cast<uint32_t>(flags);
+  const bool creates = (how & O_CREAT) != 0;
+  if (name.path == 0 || (how & ~kKnown) != 0 ||
+      (how & O_ACCMODE) == O_ACCMODE || (creates && (how & O_DIRECTORY) != 0) ||
+      (creates && (mode & ~page_.umask & 07600) != 0600) ||
+      ((how & (O_CREAT | O_TRUNC)) != 0 && !MayChange())) {
+    return kAsk;
+  }
+  const int64_t number = NextNumber();
+  const int64_t kind = number < 0 ? kAsk : LookBeforeOpen(name, how);
+  if (kind < 0) {
+    return kind;
+  }
+  SetUmask();
+  const Number untold =
+      kind == S_IFDIR ? Number::kUntoldFolder : Number::kUntoldFile;
+  frame_.marked = static_cast<uint64_t>(number);
+  frame_.mark = static_cast<uint64_t>(untold);
+  page_.opened = page_.opened + 1;
+  const int64_t result = Effect(SYS_openat, name.folder, name.path, how, mode);
+  if (result == number) {
+    page_.numbers[number] = untold;
+  } else if (result >= 0) {
+    Look(SYS_close, static_cast<uint64_t>(result));
+    return kAsk;
+  }
+  return IfSure(result);
+}
+
+bool Call::MayTakeAway() const {
+  for (uint32_t at = 0; page_.opened != 0 && at < kFirstOwnNumber; at += 8) {
+    static_assert(static_cast<int>(Number::kUntoldFile) == 5);
+    // A byte of 5 or more has its fourth bit set then.
+    const uint64_t eight =
+        *At<volatile uint64_t>(AddressOf(page_.numbers + at));
+    if (((eight + 0x0303030303030303) & 0x0808080808080808) != 0) {
+      return false;
+    }
+  }
+  return true;
+}
+
+// ---- where names lead -------------------------------------------------------
+
+Name Call::FindFromRoot(const char* path) const {
+  for (uint32_t i = 0; i < page_.root_count; ++i) {
+    const volatile Root& root = page_.roots[i];
+    const uint32_t size = root.size;
+    uint32_t at = 0;
+    while (at < size && path[at] == root.path[at]) {
+      ++at;
+    }
+    if (at < size || (path[at] != '/' && path[at] != 0)) {
+      continue;
+    }
+    while (path[at] == '/') {
+      ++at;
+    }
+    const char* rest = path[at] == 0 ? "." : path + at;
+    while (path[at] != 0) {
+      ++at;
+    }
+    return {kFirstOwnNumber + i, at < PATH_MAX ? AddressOf(rest) : 0};
+  }
+  return {};
+}
+
+Name Call::Find(uint64_t folder, uint64_t path) const {
+  if (page_.root_count == 0 || path == 0 || *At<char>(path) == 0) {
+    return {};
+  }
+  if (*At<char>(path) == '/') {
+    return FindFromRoot(At<char>(path));
+  }
+  if (static_cast<int>(folder) == AT_FDCWD) {
+    return {kWorkingFolder, page_.has_working != 0 ? path : 0};
+  }
+  return {folder, IsFolder(folder) ? path : 0};
+}
+
+Name Call::File(uint64_t fd) const {
+  const bool is_here = page_.root_count != 0 && (IsShared(fd) || IsFolder(fd));
+  return {fd, is_here ? AddressOf("") : 0};
+}
+
+Name Call::NameOrFile(uint64_t flags) const {
+  return (flags & AT_EMPTY_PATH) != 0 && Arg(1) != 0 && *At<char>(Arg(1)) == 0
+             ? File(Arg(0))
+             : NameAt(0);
+}
+
+const volatile Root* Call::RootOn(uint64_t device) const {
+  for (uint32_t i = 0; i < page_.root_count; ++i) {
+    if (page_.roots[i].device == device) {
+      return &page_.roots[i];
+    }
+  }
+  return nullptr;
+}
+
+void Call::SetUmask() const {
+  const uint32_t mask = page_.umask;
+  if (page_.umask_set != mask + 1) {
+    Look(SYS_umask, mask);
+    page_.umask_set = mask + 1;
+  }
+}
+
+// ---- looks ------------------------------------------------------------------
+
+bool Call::FindOwner(uint64_t key, uint32_t& user, uint32_t& group) const {
+  if (user != kUnknownId && group != kUnknownId) {
+    return true;
+  }
+  const volatile Owner& owner = page_.owners[PlaceOf(key)];
+  const bool was = owner.key == key;
+  user = owner.user;
+  group = owner.group;
+  return was && owner.key == key;
+}
+
+int64_t Call::Stat(Name name, uint64_t to, uint64_t flags) const {
+  const int64_t result =
+      name.path == 0 ? kAsk
+                     : Look(SYS_newfstatat, name.folder, name.path, to, flags);
+  if (result != 0) {
+    return IfSure(result);
+  }
+  auto& info = *At<struct stat>(to);
+  const volatile Root* root = RootOn(info.st_dev);
+  if (root == nullptr) {
+    return kAsk;
+  }
+  info.st_dev = root->home_device;
+  return FindOwner(KeyOf(info.st_dev, info.st_ino, info.st_ctim.tv_sec,
+                         info.st_ctim.tv_nsec),
+                   info.st_uid, info.st_gid)
+             ? 0
+             : kAsk;
+}
+
+int64_t Call::Statx() const {
+  constexpr uint32_t kKnown = STATX_BASIC_STATS | STATX_BTIME | STATX_MNT_ID;
+  const Name name = NameOrFile(Arg(2));
+  const int64_t result =
+      name.path == 0 || (static_cast<uint32_t>(Arg(3)) & ~kKnown) != 0
+          ? kAsk
+          : Look(SYS_statx, name.folder, name.path, Arg(2), Arg(3), Arg(4));
+  if (result != 0) {
+    return IfSure(result);
+  }
+  auto& info = *At<struct statx>(Arg(4));
+  // As makedev(3), for the numbers that Linux has.
+  const volatile Root* root =
+      RootOn((info.stx_dev_minor & 0xff) | info.stx_dev_major << 8 |
+             uint64_t{info.stx_dev_minor & ~0xffU} << 12);
+  if (root == nullptr || root->home_mount == 0 ||
+      (info.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0) {
+    return kAsk;
+  }
+  const uint64_t device = root->home_device;
+  info.stx_dev_major = device >> 8 & 0xfff;
+  info.stx_dev_minor = (device & 0xff) | (device >> 12 & 0xfff00);
+  info.stx_mnt_id = root->home_mount;
+  return FindOwner(KeyOf(device, info.stx_ino, info.stx_ctime.tv_sec,
+                         info.stx_ctime.tv_nsec),
+                   info.stx_uid, info.stx_gid)
+             ? 0
+             : kAsk;
+}
+
+int64_t Call::Access(Name name, uint64_t mode, uint64_t flags) {
+  return name.path == 0 ? kAsk
+                        : IfSure(Look(SYS_faccessat2, name.folder, name.path,
+                                      mode, flags));
+}
+
+int64_t Call::ReadLink(Name name, uint64_t to, uint64_t size) {
+  const int64_t result =
+      name.path == 0 ? kAsk
+                     : Look(SYS_readlinkat, name.folder, name.path, to, size);
+  return result == -EINVAL ? result : IfSure(result);
+}
+
+int64_t Call::OnLook() {
+  switch (frame_.number) {
+    case SYS_stat:
+      return Stat(Plain(0), Arg(1), 0);
+    case SYS_lstat:
+      return Stat(Plain(0), Arg(1), AT_SYMLINK_NOFOLLOW);
+    case SYS_fstat:
+      return Stat(File(Arg(0)), Arg(1), AT_EMPTY_PATH);
+    case SYS_newfstatat:
+      return Stat(NameOrFile(Arg(3)), Arg(2), Arg(3));
+    case SYS_statx:
+      return Statx();
+    case SYS_access:
+      return Access(Plain(0), Arg(1), 0);
+    case SYS_faccessat:
+      return Access(NameAt(0), Arg(2), 0);
+    case SYS_faccessat2:
+      return Access(NameAt(0), Arg(2), Arg(3));
+    case SYS_readlink:
+      return ReadLink(Plain(0), Arg(1), Arg(2));
+    case SYS_readlinkat:
+      return ReadLink(NameAt(0), Arg(2), Arg(3));
+    default:
+      return MayChange() ? OnChange() : kAsk;
+  }
+}
+
+// ---- changes ----------------------------------------------------------------
+
+// The guest has no capability, so a set-id bit could fare otherwise at home.
+int64_t Call::OnChange() {
+  const bool is_file = File(Arg(0)).path != 0;
+  switch (frame_.number) {
+    case SYS_ftruncate:
+    case SYS_fchown:
+      return is_file ? Pass() : kAsk;
+    case SYS_fchmod:
+      return is_file && (Arg(1) & 07600) == 0600 ? Pass() : kAsk;
+    case SYS_utimensat:
+      if (Arg(1) == 0) {
+        return is_file ? Pass() : kAsk;
+      }
+      return Change(SYS_utimensat, NameAt(0), Arg(2), Arg(3));
+    case SYS_fchownat:
+      return Change(SYS_fchownat, NameAt(0), Arg(2), Arg(3), Arg(4));
+    case SYS_mkdir:
+      SetUmask();
+      return Change(SYS_mkdirat, Plain(0), Arg(1));
+    case SYS_mkdirat:
+      SetUmask();
+      return Change(SYS_mkdirat, NameAt(0), Arg(2));
+    case SYS_symlink:
+      return Link(Plain(1));
+    case SYS_symlinkat:
+      return Link(NameAt(1));
+    default:
+      return MayTakeAway() ? OnRemoval() : kAsk;
+  }
+}
+
+int64_t Call::OnRemoval() {
+  switch (frame_.number) {
+    case SYS_chmod:
+      return Arg(1) > 0777 ? kAsk : Change(SYS_fchmodat, Plain(0), Arg(1));
+    case SYS_fchmodat:
+      return Arg(2) > 0777 ? kAsk : Change(SYS_fchmodat, NameAt(0), Arg(2));
+    case SYS_unlink:
+      return Change(SYS_unlinkat, Plain(0));
+    case SYS_rmdir:
+      return Change(SYS_unlinkat, Plain(0), AT_REMOVEDIR);
+    case SYS_unlinkat:
+      return Change(SYS_unlinkat, NameAt(0), Arg(2));
+    case SYS_rename:
+      return Rename(Plain(0), Plain(1), 0);
+    case SYS_renameat:
+      return Rename(NameAt(0), NameAt(2), 0);
+    case SYS_renameat2:
+      return Rename(NameAt(0), NameAt(2), Arg(4));
+    default:
+      return kAsk;
+  }
+}
+
+int64_t Call::Make() {
+  const bool is_untold = IsUntold(NumberOf(Arg(0)));
+  const auto command = static_cast<uint32_t>(Arg(1));
+  switch (frame_.number) {
+    case SYS_read:
+    case SYS_pread64:
+    case SYS_readv:
+    case SYS_lseek:
+    case SYS_fadvise64:
+      return OnData();
+    case SYS_write:
+    case SYS_pwrite64:
+    case SYS_writev:
+      return Write();
+    case SYS_getdents64:
+      return is_untold ? Pass() : kAsk;
+    case SYS_fcntl:
+      return is_untold && F_GETFD <= command && command <= F_GETFL ? Pass()
+                                                                   : kAsk;
+    case SYS_ioctl:  // whether it is a terminal
+      return command == TCGETS &&
+                     (IsShared(Arg(0)) || FileOf(Arg(0)) == FileState::kLent)
+                 ? -ENOTTY
+                 : kAsk;
+    case SYS_close:
+      return Close();
+    case SYS_open:
+      return Open(Plain(0), Arg(1), Arg(2));
+    case SYS_creat:
+      return Open(Plain(0), O_CREAT | O_WRONLY | O_TRUNC, Arg(1));
+    case SYS_openat:
+      return Open(NameAt(0), Arg(2), Arg(3));
+    default:
+      break;
+  }
+  constexpr size_t kAnswers = sizeof page_.answers / sizeof page_.answers[0];
+  const uint64_t known =
+      frame_.number < kAnswers ? page_.answers[frame_.number] : 0;
+  return known != 0 ? static_cast<int64_t>(known - 1) : OnLook();
+}
+
+}  // namespace
+
+struct Return {
+  uint64_t rax;
+  uint64_t ip;
+};
+
+extern "C" Return GateMain(Frame* frame, volatile Page* page) {
+  const int64_t result = Call(*frame, *page).Make();
+  if (result == kAsk) {
+    return {frame->number, frame->call};
+  }
+  page->made[frame->number] = page->made[frame->number] + 1;
+  return {static_cast<uint64_t>(result), frame->call + 2};
+}
+
+}  // namespace ssi::gate

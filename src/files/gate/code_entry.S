@@ -1,0 +1,67 @@
+// The way into the gate and out of it, and its two effects. At each instruction
+// the tracer can tell what the program's registers are (way_out.cc).
+#include "files/gate/page.h"
+
+        .section .text.head,"ax"
+head:                                   // gate::CodeHead
+        .long   1
+        .long   GateEntry - head
+        .long   framed - head
+        .long   unframed - head
+        .long   called - head
+        .long   stored - head
+
+        .balign 16
+        .globl  GateEntry
+GateEntry:
+        cmpl    $0, head(%rip)
+        je      unframed
+        .set    at, -SSI_FRAME_BELOW
+        .irp    r, rax, rdi, rsi, rdx, r10, r8, r9, rbx, rbp, r12, r13, r14, r15, rcx
+        mov     %\r, at(%rsp)
+        .set    at, at + 8
+        .endr
+        movq    $-4096, SSI_FRAME_MADE - SSI_FRAME_BELOW(%rsp)  // kNotMade
+        lea     -SSI_FRAME_BELOW(%rsp), %rsp
+framed:
+        mov     %rsp, %rdi
+        not     %rdi
+        mov     %rdi, SSI_FRAME_SELF(%rsp)
+        mov     %rsp, %rdi
+        lea     head + SSI_GATE_CODE_SIZE(%rip), %rsi
+        call    GateMain                // rax, and where the program goes on
+        movq    $0, SSI_FRAME_SELF(%rsp)
+        mov     %rdx, %rcx
+        mov     $0x246, %r11d           // flags, as `syscall` leaves them
+        .set    at, 8
+        .irp    r, rdi, rsi, rdx, r10, r8, r9
+        mov     at(%rsp), %\r
+        .set    at, at + 8
+        .endr
+        lea     SSI_FRAME_BELOW(%rsp), %rsp
+unframed:
+        jmp     *%rcx
+
+// long GateCall(a, b, c, d, e, long* result, long number). The filter knows
+// that this is in the first page.
+        .globl  GateCall
+        .hidden GateCall
+GateCall:
+        mov     8(%rsp), %rax
+        mov     %rcx, %r10
+        syscall
+called:
+        mov     %rax, (%r9)
+        ret
+
+// long GateStore(long* where, long value, long gives, long* result)
+        .globl  GateStore
+        .hidden GateStore
+GateStore:
+        mov     %rdx, %rax
+        mov     %rcx, %r9
+        mov     %rsi, (%rdi)
+stored:
+        jmp     called
+
+        .section .note.GNU-stack,"",@progbits

@@ -1,0 +1,311 @@
+#include "files/gate/gate.h"
+
+#include <fcntl.h>
+#include <sys/mman.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstring>
+
+#include <spdlog/spdlog.h>
+
+#include "base/taken_away.h"
+#include "files/gate/way_out.h"
+#include "process/kernel.h"
+#include "process/vmas.h"
+
+namespace ssi {
+
+namespace {
+
+constexpr std::uint64_t kSizeOfPage = Gate::kSize - SSI_GATE_CODE_SIZE;
+constexpr std::uint64_t kNoFile = ~std::uint64_t{0};
+constexpr std::uint64_t kNewMemory =
+    MAP_PRIVATE | MAP_ANONYMOUS | MAP_FIXED_NOREPLACE;
+
+// As many notifications as it costs to begin, or to stop all threads once.
+int Patience() {
+  static const int kCalls = IsTakenAway("gate_patience") ? 0 : 32;
+  return kCalls;
+}
+
+// Their callers have room on the stack, which Go's have not.
+bool IsCLibrary(std::string_view path) {
+  const std::string_view name = path.substr(path.rfind('/') + 1);
+  return name.starts_with("libc.so") || name.starts_with("libc-2") ||
+         name.starts_with("libpthread") || name.starts_with("ld-");
+}
+
+}  // namespace
+
+void Gate::PlaceAt(RemoteAddr code) {
+  code_ = code;
+  state_ = State::kUnwanted;
+}
+
+std::vector<MemoryRun> Gate::NotOfProgram() const {
+  auto runs = places_.Pages();
+  if (mapped_ != 0) {
+    runs.push_back({Raw(code_), mapped_});
+  }
+  return runs;
+}
+
+// ---- its memory -------------------------------------------------------------
+
+Gate::Next Gate::OnNotified(const Notification& call, FileCaller& thread) {
+  if (state_ == State::kNone || loan_.use_count() > 1 || guest_.IsFreezing()) {
+    return Next::kNothing;
+  }
+  if (state_ == State::kLent) {
+    state_ = State::kOpen;
+    seen_.clear();  // the child may have left, and undone them
+    SetOpen(true);
+  }
+  if (!gate::Takes(call.number)) {
+    return Next::kNothing;
+  }
+  if (state_ == State::kUnwanted && missed_ >= Patience() && !thread.IsTorn()) {
+    return BeginToMap(thread);
+  }
+  if (state_ != State::kOpen) {
+    return Next::kNothing;
+  }
+  return waiting_.empty() ? LookAtPlace(call) : Next::kAllStandStill;
+}
+
+// Sealed: the guest cannot take the pages from under us.
+Gate::Next Gate::BeginToMap(FileCaller& thread) {
+  state_ = State::kNone;
+  auto file = MakeMemFd("ssi-gate", MFD_ALLOW_SEALING);
+  if (!file || ::ftruncate(file->get(), kSizeOfPage) != 0 ||
+      ::fcntl(file->get(), F_ADD_SEALS, F_SEAL_SHRINK) != 0) {
+    return Next::kNothing;
+  }
+  void* at = ::mmap(nullptr, kSizeOfPage, PROT_READ | PROT_WRITE, MAP_SHARED,
+                    file->get(), 0);
+  if (at == MAP_FAILED) {
+    return Next::kNothing;
+  }
+  new_page_.reset(static_cast<gate::Page*>(at),
+                  [](gate::Page* page) { ::munmap(page, kSizeOfPage); });
+  if (!thread.AddFd(file->get(), supervisor::kNumberOfPage)) {
+    return Next::kNothing;
+  }
+  state_ = State::kToMap;
+  return Next::kStops;
+}
+
+Status Gate::Map(HostPid thread) {
+  auto map = [&](const CallArgs& args) -> Status {
+    SSI_ASSIGN(const auto result, guest_.Inject(thread, SYS_mmap, args));
+    return static_cast<std::uint64_t>(result) == args[0]
+               ? Status()
+               : FailErrno(static_cast<int>(-result), "mmap");
+  };
+  if (mapped_ == 0) {
+    SSI_TRY(
+        map({Raw(code_), kSize, PROT_READ | PROT_EXEC, kNewMemory, kNoFile}));
+    mapped_ = kSize;
+  }
+  SSI_TRY(
+      map({Raw(code_) + SSI_GATE_CODE_SIZE, kSizeOfPage, PROT_READ | PROT_WRITE,
+           MAP_SHARED | MAP_FIXED, supervisor::kNumberOfPage}));
+  SSI_ASSIGN(const auto memory, MemoryFile::Open(thread));
+  return memory.Write(code_, gate::Code());
+}
+
+void Gate::OnStopped(HostPid thread) {
+  if (state_ == State::kToMap && loan_.use_count() <= 1) {
+    const Status mapped = Map(thread);
+    (void)guest_.Inject(thread, SYS_close, {supervisor::kNumberOfPage});
+    state_ = mapped ? State::kOpen : State::kNone;
+    if (mapped) {
+      page_ = std::move(new_page_);
+      on_open_(*page_);
+    } else {
+      spdlog::debug("guest: no calls in place: {}", mapped.error().message);
+    }
+  }
+  for (const auto& [call, number] : waiting_) {
+    if (!places_.HasPageFor(call) && state_ == State::kOpen) {
+      MapStubs(thread, call);
+    }
+  }
+  if (guest_.HasOneThread()) {
+    PatchWaiting();
+  }
+}
+
+// Far below: neither the heap nor a mapping is likely to grow there.
+void Gate::MapStubs(HostPid thread, std::uint64_t call) {
+  constexpr std::uint64_t kBelow = std::uint64_t{3} << 29;
+  const auto vmas = ReadVmaRanges(thread);
+  const auto page =
+      vmas && call > 2 * kBelow
+          ? FindFree(*vmas, kPageSize, PageDown(call - kBelow), call)
+          : std::nullopt;
+  if (page &&
+      guest_.Inject(thread, SYS_mmap,
+                    {*page, kPageSize, PROT_READ | PROT_EXEC, kNewMemory,
+                     kNoFile}) == static_cast<std::int64_t>(*page)) {
+    places_.AddPage(*page);
+  }
+}
+
+void Gate::SetOpen(bool open) const {
+  const std::uint32_t word = open ? 1 : 0;
+  if (auto memory = MemoryFile::Open(guest_.pid())) {
+    (void)memory->Write(code_, std::as_bytes(std::span(&word, 1)));
+  }
+}
+
+// ---- its places -------------------------------------------------------------
+
+bool Gate::IsInCLibrary(std::uint64_t call) {
+  if (std::ranges::any_of(libraries_, [call](const MemoryRun& run) {
+        return call - run.address < run.size;
+      })) {
+    return true;
+  }
+  const auto vmas = ReadVmaRanges(guest_.pid());
+  const Vma* vma = vmas ? FindVma(*vmas, call) : nullptr;
+  if (vma == nullptr || vma->kind != Vma::Kind::kFile ||
+      !IsCLibrary(guest_.PathOfMapped(*vma))) {
+    return false;
+  }
+  libraries_.push_back({vma->start, vma->size()});
+  return true;
+}
+
+Gate::Next Gate::LookAtPlace(const Notification& call) {
+  constexpr std::size_t kMostPlaces = 1024;
+  constexpr int kDone = 1 << 30;
+  const std::uint64_t at = Raw(call.behind) - 2;
+  if (seen_.size() >= kMostPlaces) {
+    return Next::kNothing;
+  }
+  int& seen = seen_[at];
+  const bool alone = guest_.HasOneThread();
+  if (seen == kDone || (!alone && ++seen <= Patience())) {
+    return Next::kNothing;
+  }
+  seen = kDone;
+  if (!IsInCLibrary(at)) {
+    return Next::kNothing;
+  }
+  waiting_[at] = call.number;
+  if (!places_.HasPageFor(at)) {
+    return Next::kStops;
+  }
+  if (alone) {
+    PatchWaiting();
+  }
+  return alone ? Next::kNothing : Next::kAllStandStill;
+}
+
+void Gate::PatchWaiting() {
+  const auto waiting = std::exchange(waiting_, {});
+  if (waiting.empty() || state_ != State::kOpen) {
+    return;
+  }
+  gate::CodeHead head{};
+  std::memcpy(&head, gate::Code().data(), sizeof head);
+  if (const auto memory = MemoryFile::Open(guest_.pid())) {
+    for (const auto& [call, number] : waiting) {
+      places_.Patch(*memory, call, number, Raw(code_) + head.entry);
+    }
+  }
+}
+
+bool Gate::Leave(const Tracee& thread) {
+  auto registers =
+      mapped_ == 0 ? Fail(ErrorCode::kGone, "no gate") : thread.GetRegisters();
+  if (!registers) {
+    return false;
+  }
+  if (Raw(registers->ip()) - Raw(code_) < SSI_GATE_CODE_SIZE) {
+    const auto out = gate::WayOut(thread.pid(), *registers, code_, page());
+    return out && thread.SetRegisters(*out);
+  }
+  const auto own = places_.OwnPlaceOf(registers->ip());
+  if (!own || *own == registers->ip()) {
+    return false;
+  }
+  registers->set_ip(*own);
+  return thread.SetRegisters(*registers).has_value();
+}
+
+void Gate::Undo() {
+  seen_.clear();
+  waiting_.clear();
+  if (mapped_ == 0) {
+    return;
+  }
+  if (const auto memory = MemoryFile::Open(guest_.pid())) {
+    places_.Undo(*memory);
+  }
+}
+
+// ---- what it knows, and has done --------------------------------------------
+
+void Gate::Know(int number, std::int64_t answer) {
+  CountMissed();
+  if (page_) {
+    std::span(page_->answers)[static_cast<std::size_t>(number)] =
+        static_cast<std::uint64_t>(answer) + 1;
+  }
+}
+
+void Gate::ForgetAnswers() {
+  if (page_) {
+    std::ranges::fill(page_->answers, 0);
+  }
+}
+
+void Gate::CountMade(
+    const std::function<void(int number, FileCaller::Made,
+                             std::uint64_t count)>& count) const {
+  for (int number = 0; page_ && number < int{gate::kCalls}; ++number) {
+    const std::uint64_t all = page_->made[number];
+    const std::uint64_t posted =
+        std::min(all, number == SYS_write      ? page_->posted[0]
+                      : number == SYS_pwrite64 ? page_->posted[1]
+                                               : 0);
+    if (posted != 0) {
+      count(number, FileCaller::Made::kPosted, posted);
+    }
+    if (all != posted) {
+      count(number, FileCaller::Made::kHere, all - posted);
+    }
+  }
+}
+
+// ---- children ---------------------------------------------------------------
+
+Gate::Inherited Gate::ForChild(bool shares_memory) {
+  if (shares_memory && !loan_) {
+    loan_ = std::make_shared<const int>();
+  }
+  if (shares_memory && state_ == State::kOpen) {
+    state_ = State::kLent;
+  }
+  return {state_ == State::kNone && mapped_ == 0 ? RemoteAddr{} : code_,
+          mapped_, places_, shares_memory ? loan_ : nullptr};
+}
+
+// The page that it has is its parent's.
+void Gate::Inherit(Inherited inherited) {
+  code_ = inherited.code;
+  mapped_ = inherited.mapped;
+  places_ = std::move(inherited.places);
+  loan_ = std::move(inherited.loan);
+  state_ = loan_ || code_ == RemoteAddr{} ? State::kNone : State::kUnwanted;
+  if (mapped_ != 0) {
+    SetOpen(false);
+  }
+}
+
+}  // namespace ssi

@@ -1,0 +1,169 @@
+#include "files/gate/gate_names.h"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <sys/sysmacros.h>
+#include <time.h>
+
+#include <algorithm>
+#include <atomic>
+#include <cstring>
+
+#include <spdlog/spdlog.h>
+
+namespace ssi {
+
+void GateNames::Enclose() {
+  using Made = std::shared_ptr<const Enclosure>;
+  auto take = [this](const Made& made) {
+    guest_.sandbox().enclosure() = enclosure_ = made;
+    state_ = made ? State::kMade : State::kNone;
+  };
+  if (const Made known = guest_.sandbox().enclosure();
+      known && known->folders() == folders_) {
+    take(known);
+    return;
+  }
+  state_ = State::kMaking;
+  RunWhere<Made>(
+      AnyWaits(folders_), aside_,
+      [folders = folders_]() -> Made {
+        auto made = Enclosure::Make(folders);
+        if (!made) {
+          spdlog::debug("guest: no names in place: {}", made.error().message);
+          return nullptr;
+        }
+        return std::make_shared<const Enclosure>(*std::move(made));
+      },
+      take);
+}
+
+bool GateNames::GiveRoots(FileCaller& thread) {
+  roots_ = 0;
+  const std::span roots(page_->roots);
+  for (const Enclosure::Root& root : enclosure_->roots()) {
+    const std::string& path = root.folder.path;
+    const auto place = names_.Find(AT_FDCWD, path);
+    if (!place || path.size() > sizeof roots[0].path || path == "/" ||
+        roots_ == roots.size()) {
+      continue;
+    }
+    if (!thread.AddFd(root.opened.get(),
+                      gate::kFirstOwnNumber + static_cast<int>(roots_))) {
+      return false;
+    }
+    gate::Root& shown = roots[roots_];
+    shown = {place->in.device,
+             place->in.home_device,
+             place->in.home_mount,
+             static_cast<std::uint32_t>(path.size()),
+             {}};
+    std::ranges::copy(path, std::begin(shown.path));
+    for (gate::Root& other : roots.first(roots_++)) {
+      if (other.device == shown.device &&
+          other.home_mount != shown.home_mount) {
+        other.home_mount = 0;
+      }
+    }
+  }
+  return true;
+}
+
+bool GateNames::Give(FileCaller& thread, int folder, int at) {
+  const auto place = names_.FindOpenFolder(folder);
+  if (!place) {
+    return false;
+  }
+  using Opened = std::shared_ptr<const UniqueFd>;
+  const Opened outside = place->at.folder;
+  if (twins_[folder].of.lock() != outside) {
+    twins_[folder] = {outside, nullptr};
+    RunWhere<Opened>(
+        place->in.waits, aside_,
+        [enclosure = enclosure_, outside]() -> Opened {
+          auto opened = enclosure->Open(*outside);
+          return opened ? std::make_shared<const UniqueFd>(*std::move(opened))
+                        : nullptr;
+        },
+        [this, folder, outside](Opened opened) {
+          if (twins_[folder].of.lock() == outside) {
+            twins_[folder].opened = std::move(opened);
+          }
+        });
+  }
+  const Opened twin = twins_[folder].opened;
+  const bool given = twin && thread.AddFd(twin->get(), at);
+  if (given) {
+    twins_.erase(folder);
+  }
+  return given;
+}
+
+void GateNames::Furnish(FileCaller& thread, int folder) {
+  if (page_ == nullptr || !names_.AreKnown() || !guest_.MayUseNames()) {
+    return;
+  }
+  if (state_ == State::kUnasked) {
+    Enclose();
+  }
+  if (state_ == State::kMade && GiveRoots(thread)) {
+    state_ = State::kGiven;
+  }
+  if (state_ != State::kGiven) {
+    return;
+  }
+  page_->umask = names_.umask();
+  if (page_->has_working == 0 && Give(thread, AT_FDCWD, gate::kWorkingFolder)) {
+    page_->has_working = 1;
+  }
+  if (0 <= folder && folder < gate::kFirstOwnNumber &&
+      page_->numbers[folder] != gate::Number::kFolder &&
+      Give(thread, folder, folder)) {
+    page_->numbers[folder] = gate::Number::kFolder;
+  }
+  std::atomic_ref(page_->root_count).store(roots_);
+}
+
+void GateNames::Follow() {
+  if (page_ != nullptr && !names_.AreKnown()) {
+    page_->root_count = 0;
+    page_->has_working = 0;
+  }
+}
+
+void GateNames::OnLost() {
+  if (state_ == State::kGiven) {
+    state_ = State::kMade;
+    page_->root_count = 0;
+    page_->has_working = 0;
+  }
+}
+
+// One that has just been changed can be again within the same tick.
+void GateNames::OnLooked(std::span<const std::byte> bytes) {
+  struct stat info {};
+  struct statx more {};
+  if (bytes.size() == sizeof info) {
+    std::memcpy(&info, bytes.data(), sizeof info);
+  } else if (bytes.size() == sizeof more) {
+    std::memcpy(&more, bytes.data(), sizeof more);
+    info.st_dev = ::makedev(more.stx_dev_major, more.stx_dev_minor);
+    info.st_ino = more.stx_ino;
+    info.st_ctim = {more.stx_ctime.tv_sec, more.stx_ctime.tv_nsec};
+    info.st_uid = more.stx_uid;
+    info.st_gid = more.stx_gid;
+  }
+  if (!AreInPlace() || info.st_ino == 0 ||
+      info.st_ctim.tv_sec + 1 >= ::time(nullptr)) {
+    return;
+  }
+  const std::uint64_t key = gate::KeyOf(
+      info.st_dev, info.st_ino, info.st_ctim.tv_sec, info.st_ctim.tv_nsec);
+  gate::Owner& owner = page_->owners[gate::PlaceOf(key)];
+  std::atomic_ref(owner.key).store(0);
+  owner.user = info.st_uid;
+  owner.group = info.st_gid;
+  std::atomic_ref(owner.key).store(key);
+}
+
+}  // namespace ssi

@@ -1,0 +1,70 @@
+#ifndef SSI_FILES_GATE_GATE_NAMES_H_
+#define SSI_FILES_GATE_GATE_NAMES_H_
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <span>
+
+#include "base/aside.h"
+#include "files/away/shared_names.h"
+#include "files/away/ties.h"
+#include "files/gate/page.h"
+#include "fs/enclosure.h"
+
+namespace ssi {
+
+// What the gate needs to use names: the shared folders, the working folder and
+// those that the program has open, all in an enclosure. It is given what
+// SharedNames knows, while its calls are notified for the lack of it.
+//
+// Owner:   the guest's AwayFiles.
+// Threads: the loop's.
+class GateNames {
+ public:
+  GateNames(Loop& loop, FileHolder& guest, const SharedFolders& folders,
+            const SharedNames& names)
+      : guest_(guest), folders_(folders), names_(names), aside_(loop) {}
+
+  void OnOpen(gate::Page& page) { page_ = &page; }
+  // Null until the gate has used names.
+  [[nodiscard]] const std::shared_ptr<const Enclosure>& enclosure() const {
+    return enclosure_;
+  }
+  [[nodiscard]] bool AreInPlace() const {
+    return page_ != nullptr && page_->root_count != 0;
+  }
+
+  // `thread` waits in a call on a name that may begin at `folder`.
+  void Furnish(FileCaller& thread, int folder);
+  // After each change of SharedNames but Learn.
+  void Follow();
+  // The guest's kernel has closed the runtime's descriptors.
+  void OnLost();
+  // A stat or statx was answered with these bytes.
+  void OnLooked(std::span<const std::byte> bytes);
+
+ private:
+  enum class State : std::uint8_t { kUnasked, kMaking, kMade, kGiven, kNone };
+  struct Twin {
+    std::weak_ptr<const UniqueFd> of;
+    std::shared_ptr<const UniqueFd> opened;  // null: not yet, or never
+  };
+  void Enclose();
+  bool GiveRoots(FileCaller& thread);
+  bool Give(FileCaller& thread, int folder, int at);
+
+  FileHolder& guest_;
+  const SharedFolders& folders_;
+  const SharedNames& names_;
+  gate::Page* page_ = nullptr;
+  State state_ = State::kUnasked;
+  std::shared_ptr<const Enclosure> enclosure_;
+  std::uint32_t roots_ = 0;  // that it was given
+  std::map<int, Twin> twins_;
+  Aside aside_;
+};
+
+}  // namespace ssi
+
+#endif  // SSI_FILES_GATE_GATE_NAMES_H_

@@ -1,0 +1,311 @@
+#include "files/gate/untold_files.h"
+
+#include <fcntl.h>
+#include <stdlib.h>
+#include <sys/sendfile.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <chrono>
+#include <cstdio>
+
+#include <spdlog/spdlog.h>
+
+#include "base/files.h"
+#include "fs/look_at_file.h"
+#include "process/kernel.h"
+#include "process/status_text.h"
+#include "proto/message.h"
+#include "proto/session_frames.h"
+
+namespace ssi {
+
+using gate::Number;
+
+namespace {
+
+constexpr std::chrono::milliseconds kLongestUntold{20};
+
+// Whether descriptors are as they were when home has made it, but for its
+// result.
+bool IsFollowed(int call, supervisor::FileUse use) {
+  using supervisor::FileUse;
+  return supervisor::IsOnData(use) || supervisor::IsOnNames(use) ||
+         use == FileUse::kOpens || use == FileUse::kCopies ||
+         use == FileUse::kMaps || use == FileUse::kMoves ||
+         use == FileUse::kSetsFlags || call == SYS_close ||
+         call == SYS_getdents64 || call == SYS_getcwd ||
+         (call == SYS_fcntl && use == FileUse::kAtHome);
+}
+
+// In `folder`, under a hidden name; as it was where that fails.
+void CopyInto(const std::string& folder, bool is_folder,
+              UntoldFiles::Found& found) {
+  std::string path = folder + "/.ssi-removed-XXXXXX";
+  if (is_folder && ::mkdtemp(path.data()) == nullptr) {
+    return;
+  }
+  const UniqueFd copy(is_folder ? ::open(path.c_str(), O_PATH | O_CLOEXEC)
+                                : ::mkostemp(path.data(), O_CLOEXEC));
+  const auto from =
+      Open(fmt::format("/proc/self/fd/{}", found.opened->get()), O_RDONLY);
+  ssize_t sent = is_folder ? 0 : 1;
+  while (sent > 0) {
+    sent = from ? ::sendfile(copy.get(), from->get(), nullptr, 1 << 30) : -1;
+  }
+  const auto look = LookAtFile(copy.get());
+  if (sent == 0 && look) {
+    found.file.path = path;
+    found.file.inode = look->inode;
+  } else if (copy.valid()) {
+    (void)std::remove(path.c_str());
+  }
+}
+
+}  // namespace
+
+// ---- numbers ----------------------------------------------------------------
+
+void UntoldFiles::BeforeOpen() {
+  if (numbers_ == Numbers::kKnown) {
+    Allow();
+  } else if (numbers_ == Numbers::kUnknown && names_.AreInPlace() &&
+             guest_.HasOneThread()) {
+    numbers_ = Numbers::kAsked;
+    guest_.Send(proto::session::kAskNumbers, 0, {{}});
+  }
+}
+
+void UntoldFiles::Learn(const wire::TakenNumbers& numbers) {
+  if (numbers_ != Numbers::kAsked) {
+    return;
+  }
+  numbers_ = guest_.HasOneThread() ? Numbers::kRefused : Numbers::kUnknown;
+  if (numbers.below() == 0 || !guest_.HasOneThread() ||
+      guest_.IsSizeLimited()) {
+    return;
+  }
+  const std::span known(page_->numbers);
+  std::array<Number, gate::kFirstOwnNumber> now{};
+  now.fill(Number::kFreed);
+  for (const std::uint32_t number : numbers.taken()) {
+    if (number < now.size()) {
+      now.at(number) =
+          known[number] == Number::kFolder ? Number::kFolder : Number::kTaken;
+    }
+  }
+  std::ranges::copy(now, known.begin());
+  below_ = std::min<std::uint32_t>(numbers.below(), now.size());
+  numbers_ = Numbers::kKnown;
+  Allow();
+}
+
+void UntoldFiles::Allow() {
+  page_->opens_below = below_;
+  has_opened_ = true;
+  if (!timer_.running()) {
+    timer_.Start(kLongestUntold,
+                 [this, opened = page_->opened] { OnTick(opened); });
+  }
+}
+
+// One that opens nothing any more is not looked after: its next open is
+// notified.
+void UntoldFiles::OnTick(std::uint32_t opened) {
+  const bool was_allowed = page_->opens_below != 0;
+  if (page_->opened == opened) {
+    page_->opens_below = 0;
+  }
+  if (was_allowed) {
+    timer_.Start(kLongestUntold, [this, now = page_->opened] { OnTick(now); });
+  }
+  // What one has open that opens all the time is likely to be closed soon.
+  const bool is_busy = page_->opened != opened;
+  patience_ = is_busy && Any() ? patience_ + 1 : 0;
+  if (!IsTelling() && Any() && (!is_busy || patience_ > 2)) {
+    patience_ = 0;
+    hooks_.is_due();
+  }
+}
+
+void UntoldFiles::Forget(int first, int last) {
+  for (int at = std::max(first, 0);
+       page_ != nullptr && at <= last && at < gate::kFirstOwnNumber; ++at) {
+    Number& number = page_->numbers[at];
+    if (number == Number::kFolder || number == Number::kPlugged) {
+      number = Number::kTaken;
+    }
+  }
+}
+
+void UntoldFiles::OnMade(int call, const supervisor::FileCall& does,
+                         std::int64_t result) {
+  using supervisor::FileUse;
+  if (numbers_ == Numbers::kUnknown || IsRestart(result)) {
+    return;
+  }
+  if (!IsFollowed(call, does.use)) {
+    Doubt();
+    return;
+  }
+  const bool gives =
+      does.use == FileUse::kOpens || does.use == FileUse::kCopies;
+  const std::int64_t at = call == SYS_close ? does.number : gives ? result : -1;
+  if (0 <= at && at < gate::kFirstOwnNumber) {
+    page_->numbers[at] = gives ? Number::kTaken : Number::kFreed;
+  }
+}
+
+void UntoldFiles::Doubt() {
+  if (numbers_ == Numbers::kKnown || numbers_ == Numbers::kRefused) {
+    numbers_ = Numbers::kUnknown;
+    page_->opens_below = 0;
+  }
+}
+
+// ---- files ------------------------------------------------------------------
+
+bool UntoldFiles::IsFile(int number) const {
+  return MayBeAny() && 0 <= number && number < gate::kFirstOwnNumber &&
+         page_->numbers[number] == Number::kUntoldFile;
+}
+
+bool UntoldFiles::Any() const {
+  return MayBeAny() && std::ranges::any_of(page_->numbers, gate::IsUntold);
+}
+
+std::optional<UntoldFiles::Found> UntoldFiles::Find(int number) const {
+  const pid_t pid = Raw(guest_.pid());
+  const auto info = ReadFile(fmt::format("/proc/{}/fdinfo/{}", pid, number));
+  const auto process = PidFdOpen(pid);
+  auto file = info && process ? PidFdGetFd(process->get(), number)
+                              : Fail(ErrorCode::kGone, "it is not open");
+  if (!file) {
+    return std::nullopt;
+  }
+  auto named = names_.enclosure()->NameOf(
+      *file, StatusNumber(*info, "mnt_id").value_or(0));
+  if (!named) {
+    return std::nullopt;
+  }
+  Found found{
+      std::make_shared<const UniqueFd>(*std::move(file)), {}, named->root};
+  found.file.numbers = {number};
+  found.file.path = std::move(named->path);
+  found.file.inode = StatusNumber(*info, "ino").value_or(0);
+  found.file.flags =
+      static_cast<std::int32_t>(StatusNumber(*info, "flags", 8).value_or(0));
+  found.file.position =
+      static_cast<std::int64_t>(StatusNumber(*info, "pos").value_or(0));
+  return found;
+}
+
+void UntoldFiles::Tell() {
+  for (int at = 0; MayBeAny() && at < gate::kFirstOwnNumber; ++at) {
+    const Number number = page_->numbers[at];
+    if (!gate::IsUntold(number)) {
+      continue;
+    }
+    page_->numbers[at] = Number::kTaken;
+    if (auto found = Find(at)) {
+      telling_[at] = {*std::move(found), number == Number::kUntoldFolder};
+    }
+  }
+  if (IsTelling()) {
+    Send();
+  }
+}
+
+void UntoldFiles::Send() {
+  wire::OpenedThere opened;
+  for (const auto& [number, one] : telling_) {
+    auto& file = *opened.add_files();
+    file.set_number(number);
+    if (one.how == Try::kNothing) {
+      file.set_path("/");
+      file.set_flags(O_PATH | (one.found.file.flags & O_CLOEXEC));
+    } else {
+      file.set_path(one.found.file.path);
+      file.set_flags(one.found.file.flags);
+      file.set_inode(one.found.file.inode);
+      file.set_position(one.found.file.position);
+    }
+  }
+  if (const auto bytes = proto::EncodeMessage(opened)) {
+    guest_.Send(proto::session::kOpenedThere, 0, {*bytes});
+  }
+}
+
+void UntoldFiles::Take(int number, const Telling& told) {
+  SharedFile file = told.found.file;
+  file.flags &= ~O_CLOEXEC;
+  if (told.how == Try::kACopy) {
+    Aside::Start([path = file.path] { (void)std::remove(path.c_str()); });
+  } else if (told.how == Try::kNothing) {
+    spdlog::error(
+        "guest: descriptor {} is lost: {} has gone before home could open it, "
+        "and no copy of it can be made",
+        number, file.path);
+  } else if (told.is_folder) {
+    page_->numbers[number] = Number::kFolder;
+  } else {
+    table_.Add(file, told.found.opened);
+  }
+}
+
+void UntoldFiles::OnTold(const wire::OpenedThere& failed) {
+  if (!IsTelling()) {
+    return;
+  }
+  std::erase_if(telling_, [&](const auto& entry) {
+    const bool has_failed = std::ranges::any_of(
+        failed.files(), [&](auto& one) { return one.number() == entry.first; });
+    const bool is_over = !has_failed || entry.second.how == Try::kNothing;
+    if (is_over) {
+      Take(entry.first, entry.second);
+    }
+    return is_over;
+  });
+  if (IsTelling()) {
+    TryAgain();
+  } else {
+    hooks_.told();
+  }
+}
+
+void UntoldFiles::TryAgain() {
+  using All = std::map<int, Telling>;
+  for (auto& [number, one] : telling_) {
+    auto now = one.how == Try::kByName ? Find(number) : std::nullopt;
+    const bool is_renamed = now && now->file.path != one.found.file.path &&
+                            !now->file.path.ends_with(" (deleted)");
+    if (one.how == Try::kACopy) {
+      Take(number, one);
+    }
+    one.how = is_renamed               ? Try::kByNewName
+              : one.how == Try::kACopy ? Try::kNothing
+                                       : Try::kACopy;
+    one.found = is_renamed ? *std::move(now) : one.found;
+  }
+  aside_.Run<All>(
+      [all = telling_, keep = names_.enclosure()]() mutable {
+        for (auto& [number, one] : all) {
+          if (one.how != Try::kACopy) {
+            continue;
+          }
+          const std::string was = one.found.file.path;
+          CopyInto(one.found.root->folder.path, one.is_folder, one.found);
+          one.how = one.found.file.path == was ? Try::kNothing : one.how;
+          spdlog::info("guest: home cannot open {}, and gets a copy", was);
+        }
+        return all;
+      },
+      [this](All all) {
+        telling_ = std::move(all);
+        Send();
+      });
+}
+
+}  // namespace ssi

@@ -1,0 +1,110 @@
+#include "files/gate/way_out.h"
+
+#include <sys/syscall.h>
+
+#include <array>
+#include <atomic>
+#include <cstring>
+
+#include "process/memory.h"
+
+extern "C" {
+// code_blob.S
+extern const std::byte ssi_gate_code[];      // NOLINT: assembler names
+extern const std::byte ssi_gate_code_end[];  // NOLINT
+}
+
+namespace ssi::gate {
+
+namespace {
+
+// The compiler keeps no register for it: it says itself where it is.
+std::optional<std::uint64_t> FindFrame(HostPid thread, std::uint64_t sp) {
+  std::array<std::uint64_t, 256> words{};
+  const std::size_t size = ReadMemoryPrefix(
+      thread, RemoteAddr{sp}, std::as_writable_bytes(std::span(words)));
+  for (std::size_t i = 0; i < size / sizeof words[0]; ++i) {
+    const std::uint64_t frame = sp + i * sizeof words[0] - SSI_FRAME_SELF;
+    if (words.at(i) == ~frame) {
+      return frame;
+    }
+  }
+  return std::nullopt;
+}
+
+Registers Before(user_regs_struct raw, const Frame& frame, std::uint64_t at) {
+  raw.rbx = frame.kept[0];
+  raw.rbp = frame.kept[1];
+  raw.r12 = frame.kept[2];
+  raw.r13 = frame.kept[3];
+  raw.r14 = frame.kept[4];
+  raw.r15 = frame.kept[5];
+  raw.rsp = at + SSI_FRAME_BELOW;
+  raw.rip = raw.rcx = frame.call + 2;
+  raw.r11 = raw.eflags;
+  Registers registers(raw);
+  registers.SetArgs(std::to_array(frame.args));
+  return registers;
+}
+
+// What the code would have noted behind its effect. False: there was none.
+bool Finish(const Frame& frame, Page& page) {
+  const bool opens = frame.number == SYS_open || frame.number == SYS_openat ||
+                     frame.number == SYS_creat;
+  if (!opens && frame.number != SYS_close) {
+    return frame.made >= 0;
+  }
+  const bool is_made =
+      opens ? frame.made == static_cast<std::int64_t>(frame.marked)
+            : frame.made != kNotMade;
+  if (is_made && frame.marked < kFirstOwnNumber) {
+    page.numbers[frame.marked] = static_cast<Number>(frame.mark);
+  }
+  return is_made;
+}
+
+}  // namespace
+
+std::span<const std::byte> Code() {
+  return {static_cast<const std::byte*>(ssi_gate_code),
+          static_cast<const std::byte*>(ssi_gate_code_end)};
+}
+
+std::optional<Registers> WayOut(HostPid thread, const Registers& registers,
+                                RemoteAddr code, Page* page) {
+  CodeHead head{};
+  std::memcpy(&head, Code().data(), sizeof head);
+  const std::uint64_t offset = Raw(registers.ip()) - Raw(code);
+  user_regs_struct raw = registers.raw();
+  if (offset < head.framed || offset == head.unframed) {
+    raw.rip = raw.rcx;
+    return Registers(raw);
+  }
+  const auto at = offset < head.unframed ? std::optional<std::uint64_t>(raw.rsp)
+                                         : FindFrame(thread, raw.rsp);
+  auto frame = ReadObject<Frame>(thread, RemoteAddr{at.value_or(0)});
+  if (!frame || page == nullptr) {
+    return std::nullopt;
+  }
+  if ((offset == head.called || offset == head.stored) &&
+      raw.r9 == *at + SSI_FRAME_MADE) {
+    frame->made = registers.result();
+  }
+  (void)WriteObject(thread, RemoteAddr{*at + SSI_FRAME_SELF}, std::uint64_t{0});
+  std::uint64_t holder = *at;
+  std::atomic_ref(page->ring.holder)
+      .compare_exchange_strong(holder, Ring::kIdle);
+  Registers out = Before(raw, *frame, *at);
+  if (Finish(*frame, *page)) {
+    // Never a restart code: the kernel would make a call of the frame's choice.
+    out.SetInterrupted(frame->number, frame->made);
+    if (frame->made < 0) {
+      out.FinishCall(frame->made);
+    }
+  } else {
+    out.RewindCall(frame->number);
+  }
+  return out;
+}
+
+}  // namespace ssi::gate

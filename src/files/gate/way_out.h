@@ -1,0 +1,27 @@
+// How a stopped thread is taken out of the gate, without running it.
+#ifndef SSI_FILES_GATE_WAY_OUT_H_
+#define SSI_FILES_GATE_WAY_OUT_H_
+
+#include <cstddef>
+#include <optional>
+#include <span>
+
+#include "base/ids.h"
+#include "files/gate/page.h"
+#include "process/registers.h"
+
+namespace ssi::gate {
+
+// As it is to be in a guest.
+std::span<const std::byte> Code();
+
+// The registers of a thread that stands in that code, at `code`, as the program
+// has them: before its own `syscall`, or behind it where the call has had its
+// effect. Nothing where the program has wrecked the frame. `page` is null in a
+// child that has none of its own.
+std::optional<Registers> WayOut(HostPid thread, const Registers& registers,
+                                RemoteAddr code, Page* page);
+
+}  // namespace ssi::gate
+
+#endif  // SSI_FILES_GATE_WAY_OUT_H_

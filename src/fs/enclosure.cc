@@ -1,0 +1,172 @@
+#include "fs/enclosure.h"
+
+#include <fcntl.h>
+#include <sched.h>
+#include <signal.h>
+#include <sys/mount.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+
+#include <fmt/format.h>
+
+#include "base/aside.h"
+#include "fs/beneath.h"
+#include "fs/look_at_file.h"
+#include "fs/same_file.h"
+
+namespace ssi {
+
+namespace {
+
+// Of a process in namespaces of its own, which has our memory and descriptors
+// and may only make system calls.
+struct Building {
+  struct Part {
+    const SharedFolder* folder = nullptr;
+    std::string point;
+    int opened = -1;
+  };
+  std::string user_map = fmt::format("{0} {0} 1", ::geteuid());
+  std::string group_map = fmt::format("{0} {0} 1", ::getegid());
+  std::vector<Part> parts;
+  int tree = -1;
+  int error = 0;
+};
+
+bool Tell(const char* path, std::string_view text) {
+  const UniqueFd file(::open(path, O_WRONLY | O_CLOEXEC));
+  return ::write(file.get(), text.data(), text.size()) ==
+         static_cast<ssize_t>(text.size());
+}
+
+// Where there are mounts below it, the kernel refuses.
+bool Bind(const Building::Part& part) {
+  const char* point = part.point.c_str();
+  mount_attr limits{};
+  limits.attr_set = MOUNT_ATTR_NOSUID | MOUNT_ATTR_NODEV;
+  limits.attr_set |= part.folder->shows_late ? MOUNT_ATTR_RDONLY : 0;
+  return ::mkdir(point, 0) == 0 &&
+         ::mount(part.folder->path.c_str(), point, nullptr, MS_BIND, nullptr) ==
+             0 &&
+         ::mount_setattr(AT_FDCWD, point, 0, &limits, sizeof limits) == 0;
+}
+
+// /proc is a mount point that every machine has.
+int Build(void* argument) {
+  Building& plan = *static_cast<Building*>(argument);
+  bool good =
+      Tell("/proc/self/setgroups", "deny") &&
+      Tell("/proc/self/gid_map", plan.group_map) &&
+      Tell("/proc/self/uid_map", plan.user_map) &&
+      ::mount("none", "/", nullptr, MS_REC | MS_PRIVATE, nullptr) == 0 &&
+      ::mount("none", "/proc", "tmpfs", 0, "size=4k,mode=0") == 0;
+  for (Building::Part& part : plan.parts) {
+    part.opened = good && Bind(part) ? 0 : -1;
+  }
+  mount_attr fixed{};
+  fixed.attr_set = MOUNT_ATTR_RDONLY;
+  good =
+      good && ::mount_setattr(AT_FDCWD, "/proc", 0, &fixed, sizeof fixed) == 0;
+  plan.tree =
+      good ? ::open_tree(AT_FDCWD, "/proc",
+                         OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC | AT_RECURSIVE)
+           : -1;
+  plan.error = errno;
+  for (Building::Part& part : plan.parts) {
+    constexpr std::size_t kOfProc = sizeof "/proc";
+    part.opened = part.opened < 0
+                      ? -1
+                      : ::openat(plan.tree, part.point.c_str() + kOfProc,
+                                 O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  }
+  return 0;
+}
+
+Status BuildApart(Building& plan) {
+  std::vector<std::byte> stack(std::size_t{64} << 10);
+  sigset_t all;
+  sigset_t before;
+  sigfillset(&all);
+  ::pthread_sigmask(SIG_SETMASK, &all, &before);
+  const pid_t pid = ::clone(
+      Build, stack.data() + stack.size(),
+      CLONE_VM | CLONE_VFORK | CLONE_FILES | CLONE_NEWUSER | CLONE_NEWNS,
+      &plan);
+  const int error = pid < 0 ? errno : plan.error;
+  ::pthread_sigmask(SIG_SETMASK, &before, nullptr);
+  if (pid > 0) {
+    // Its namespaces take milliseconds to go.
+    Aside::Start([pid] { ::waitpid(pid, nullptr, __WALL); });
+  }
+  return plan.tree < 0 ? FailErrno(error, "mount the shared folders")
+                       : Status();
+}
+
+std::string ShownNameOf(const UniqueFd& file) {
+  return TargetOf(fmt::format("/proc/self/fd/{}", file.get()));
+}
+
+}  // namespace
+
+Result<Enclosure> Enclosure::Make(const SharedFolders& folders) {
+  Building plan;
+  for (const SharedFolder& folder : folders) {
+    plan.parts.push_back({&folder, fmt::format("/proc/{}", plan.parts.size())});
+  }
+  SSI_TRY(BuildApart(plan));
+  Enclosure made;
+  made.folders_ = folders;
+  made.tree_ = UniqueFd(plan.tree);
+  for (const Building::Part& part : plan.parts) {
+    Root root{*part.folder, UniqueFd(part.opened)};
+    const auto look = LookAtFile(part.opened);
+    if (look && look->file_system == part.folder->device) {
+      root.mount = look->mount;
+      root.shown = ShownNameOf(root.opened);
+      made.roots_.push_back(std::move(root));
+    }
+  }
+  std::ranges::sort(made.roots_, std::greater(),
+                    [](const Root& root) { return root.folder.path.size(); });
+  return made;
+}
+
+Result<UniqueFd> Enclosure::Open(const UniqueFd& outside) const {
+  SSI_ASSIGN(const FileLook wanted, LookAtFile(outside.get()));
+  const std::string path = ShownNameOf(outside);
+  const auto root = std::ranges::find_if(roots_, [&](const Root& one) {
+    return one.folder.mount == wanted.mount &&
+           IsInOrBelow(path, one.folder.path);
+  });
+  if (root == roots_.end()) {
+    return Fail(ErrorCode::kUnsupported, "{} is in no folder", path);
+  }
+  const std::shared_ptr<const UniqueFd> from(&root->opened, [](auto*) {});
+  SSI_ASSIGN(UniqueFd opened,
+             OpenBeneath({from, "./" + path.substr(root->folder.path.size())},
+                         O_RDONLY | O_DIRECTORY));
+  SSI_ASSIGN(const FileLook found, LookAtFile(opened.get()));
+  if (found.inode != wanted.inode) {
+    return Fail(ErrorCode::kUnsupported, "{} is another folder by now", path);
+  }
+  return opened;
+}
+
+std::optional<Enclosure::Named> Enclosure::NameOf(const UniqueFd& file,
+                                                  std::uint64_t mount) const {
+  const auto root = std::ranges::find(roots_, mount, &Root::mount);
+  if (root == roots_.end()) {
+    return std::nullopt;
+  }
+  const std::string shown = ShownNameOf(file);
+  return Named{&*root,
+               IsInOrBelow(shown, root->shown)
+                   ? root->folder.path + shown.substr(root->shown.size())
+                   : ""};
+}
+
+}  // namespace ssi
