@@ -11,6 +11,7 @@ FOR_USERS = (
     "read of 4096 B, home's, 16 MB once", "write of 4096 B, shared file",
     "write of 4096 B, home's file", "write of 4096 B, home's, 16 MB once",
     "write to /dev/null, away", "stat, ours", "untar of 500 files, away",
+    "git status of 500 files, away", "import numpy, away",
     "small process, whole move", "64 threads, whole move",
     "64 MB there, stands still", "1024 MB there, stands still",
     "ssirun true", "ssirun --on n2 true", "a line of ssirun -q",

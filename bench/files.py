@@ -12,7 +12,7 @@ SIZE = 16 << 20  # transfer.cc
 # see, and what a read of a file of home may.
 BLOCKS = ((64, 1.1, 1.3), (512, 1.1, 1.3), (4096, 1.05, 2.0),
           (16384, 1.05, 2.0), (1 << 20, 1.05, 2.0))
-SMALL_WRITE_US = 30
+SMALL_WRITE_US = 5
 
 
 def budget_of(seconds_each):

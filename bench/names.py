@@ -1,4 +1,6 @@
 """What names cost a process that is away, in a folder that both nodes see."""
+import os
+import shutil
 import subprocess
 import sys
 
@@ -21,6 +23,7 @@ def measure(bench, folder, far):
     ssirun = bench.ssirun("--on", "n2", "--dfsa", folder)
     looks(bench, folder, far)
     programs(bench, folder, far, ssirun)
+    imports(bench, folder, ssirun)
 
 
 def prepare(folder):
@@ -29,8 +32,9 @@ def prepare(folder):
     tree.mkdir()
     for i in range(FILES):
         (tree / f"file-{i}").write_text(f"{i}\n" * 300)
-    subprocess.run(["tar", "cf", folder / "archive", "-C", folder, "tree"],
-                   check=True)
+    for archive, what in (("tree.tar", "tree"), ("one.tar", "tree/file-0")):
+        subprocess.run(["tar", "cf", folder / archive, "-C", folder, what],
+                       check=True)
     git = ["git", "-C", tree, "-c", "user.name=bench",
            "-c", "user.email=bench@localhost"]
     for words in (["init", "-q"], ["add", "."], ["commit", "-qm", "all"]):
@@ -43,6 +47,8 @@ def looks(bench, folder, far):
     look = [sys.executable, "-I", "-c", LOOK]
     ways = {"native": lambda: bench.json([*look, folder], bench.away_cpu),
             "ours": lambda: bench.away("--dfsa", folder, *look, folder),
+            "not in place": lambda: bench.away("--dfsa", folder,
+                                               "--no-in-place", *look, folder),
             "by calls": lambda: bench.away("--no-dfsa", *look, folder)}
     if far:
         ways["sshfs"] = lambda: bench.json([*look, far], bench.away_cpu)
@@ -50,36 +56,72 @@ def looks(bench, folder, far):
         bench.sample(f"stat {name}", found["ns"] / 1e3)
     native = bench.median("stat native")
     for name in list(ways)[1:]:
-        limit = 2 * native if name == "ours" else None
+        limit = 1.3 * native if name == "ours" else None
         bench.row(f"stat, {name}", bench.median(f"stat {name}"), native, "us",
-                  "<= 2 x native" if limit else "-", limit, "native")
+                  "<= 1.3 x native" if limit else "-", limit, "native")
+
+
+def compare(bench, what, start, far=False):
+    """Two rows: without the program's own start, and only without ssirun's."""
+    def of(name, way, less):
+        return (bench.median(f"names {name}{way}") -
+                bench.median(f"names {less}{way}"))
+
+    for name, less in ((what, start), (f"{what}, with its start", "true")):
+        native = of(what, "", less)
+        bench.row(f"{name}, away", of(what, ", away", less), native, "ms",
+                  "<= 1.5 x native", 1.5 * native, "native")
+    if far:
+        bench.row(f"{what}, sshfs", bench.median(f"names {what}, sshfs") -
+                  bench.median("names true"), of(what, "", "true"), "ms", "-",
+                  None, "native")
 
 
 def programs(bench, folder, far, ssirun):
-    """Without what it takes to begin there."""
-    def unpack(into, *before):
+    def unpack(into, archive, *before):
         return ["sh", "-c",
                 'new=$(mktemp -d "$0/XXXXXX"); archive=$1; shift; '
                 'exec "$@" tar xf "$archive" -C "$new"',
-                into, folder / "archive", *before]
+                into, folder / archive, *before]
 
-    status = ["git", "-C", folder / "tree", "status", "--short"]
+    def status(tree):
+        return ["git", "-C", tree, "status", "--short"]
+
+    untar, git = f"untar of {FILES} files", f"git status of {FILES} files"
     commands = {
         "true": ["true"], "true, away": [*ssirun, "true"],
-        "untar": unpack(folder), "untar, away": unpack(folder, *ssirun),
-        "git status": status, "git status, away": [*ssirun, *status]}
+        untar: unpack(folder, "tree.tar"),
+        f"{untar}, away": unpack(folder, "tree.tar", *ssirun),
+        "tar": unpack(folder, "one.tar"),
+        "tar, away": unpack(folder, "one.tar", *ssirun),
+        git: status(folder / "tree"),
+        f"{git}, away": [*ssirun, *status(folder / "tree")],
+        "git": ["git", "--version"], "git, away": [*ssirun, "git", "--version"]}
     if far:
-        commands["untar, sshfs"] = unpack(far)
-        commands["git status, sshfs"] = ["git", "-C", far / "tree", "status",
-                                         "--short"]
-    spawn(bench, "names", commands, bench.args.rounds)
-    of = lambda what: bench.median(f"names {what}")
-    for what in ("untar", "git status"):
-        native = of(what) - of("true")
-        bench.row(f"{what} of {FILES} files, away",
-                  of(f"{what}, away") - of("true, away"), native, "ms",
-                  "<= 2 x native", 2 * native, "native")
-        if far:
-            bench.row(f"{what} of {FILES} files, sshfs",
-                      of(f"{what}, sshfs") - of("true"), native, "ms", "-",
-                      None, "native")
+        commands[f"{untar}, sshfs"] = unpack(far, "tree.tar")
+        commands[f"{git}, sshfs"] = status(far / "tree")
+    spawn(bench, "names", commands, bench.args.rounds * 3)
+    compare(bench, untar, "tar", far)
+    compare(bench, git, "git", far)
+
+
+def imports(bench, folder, ssirun):
+    """Python's library and numpy lie in the folder, as in an environment."""
+    python = "/usr/bin/python3"
+    found = subprocess.run(
+        [python, "-c", "import numpy, os; print(numpy.__path__[0]); "
+         "print(os.path.dirname(os.__file__))"],
+        capture_output=True, text=True, check=False).stdout.split()
+    if not found:
+        bench.note("numpy is not installed: its import is not measured")
+        return
+    library = folder / "lib" / os.path.basename(found[1])
+    shutil.copytree(found[1], library, ignore_dangling_symlinks=True)
+    shutil.copytree(found[0], library / "numpy")
+    env = ["env", f"PYTHONHOME={folder}"]
+    commands = {}
+    for name, text in (("import numpy", "import numpy"), ("python", "pass")):
+        commands[name] = [*env, python, "-S", "-c", text]
+        commands[f"{name}, away"] = [*env, *ssirun, python, "-S", "-c", text]
+    spawn(bench, "names", commands, bench.args.rounds * 3)
+    compare(bench, "import numpy", "python")

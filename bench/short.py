@@ -7,7 +7,8 @@ import time
 # Each program's CPU time in seconds, how many there are, and what the job may
 # take of its time on one node.
 PROGRAMS = ((0.5, 200, 0.55), (0.1, 200, 0.75), (0.07, 200, None))
-MAKE_LIMIT = 0.90
+MAKE_LIMIT = 0.62
+SHARED_MAKE_LIMIT = 0.58
 SOURCES = 24
 # Some 0.6 s of g++ each.
 SOURCE = """
@@ -58,7 +59,7 @@ def measure(bench):
     env = dict(bench.env, SSI_RUNTIME_DIR=str(bench.folder / "short"))
     env.pop("MAKEFLAGS", None)
     (bench.folder / "short").mkdir(mode=0o700)
-    project = bench.folder / "project"
+    project = bench.folder / "short" / "project"  # n2 sees that, too
     write_project(project)
     spin = bench.guest("spin")
     piece = bench.json([spin, 1000], bench.home_cpu)["piece_us"] / 1e6
@@ -67,19 +68,21 @@ def measure(bench):
         script = f"yes {round(each / piece)} | head -n {count} | " \
                  f"xargs -P4 -n1 {spin}"
         jobs[f"xargs -P4, {count} of {each:g} s"] = (
-            ["sh", "-c", script], limit)
+            ["sh", "-c", script], limit, [])
     jobs[f"make -j4, {SOURCES} files"] = (
-        ["make", "-B", "-j4"], MAKE_LIMIT)
+        ["make", "-B", "-j4"], MAKE_LIMIT, [])
+    jobs[f"make -j4, {SOURCES} shared files"] = (
+        ["make", "-B", "-j4"], SHARED_MAKE_LIMIT, ["--dfsa", project])
     ssictl = str(bench.bin / "ssictl")
     subprocess.run([ssictl, "local", "up", "-n", "2", *bench.separate],
                    env=env, check=True, stdout=subprocess.DEVNULL)
     try:
-        for what, (job, limit) in jobs.items():
+        for what, (job, limit, options) in jobs.items():
             for way, found in bench.in_turns({
                     "one": lambda: seconds(job, env, {bench.home_cpu},
                                            project),
                     "nodes": lambda: seconds(
-                        bench.ssirun(*job), env,
+                        bench.ssirun(*options, *job), env,
                         {bench.home_cpu, bench.away_cpu}, project)},
                     max(1, bench.args.rounds // 5)):
                 bench.sample(f"{what}: {way}", found)

@@ -10,6 +10,7 @@
 #include <filesystem>
 #include <system_error>
 
+#include "base/taken_away.h"
 #include "fs/answer_question.h"
 #include "fs/local_file_system.h"
 #include "fs/look_at_file.h"
@@ -46,13 +47,14 @@ Result<SharedFolder> LookAtFolder(const std::string& name,
   auto mounted = mounts.find(look.mount);
   struct statfs system {};
   const bool is_local = ::statfs(path.c_str(), &system) == 0 && IsLocal(system);
-  return SharedFolder{
-      path,
-      look.mount,
-      mounted == mounts.end() || ShowsLate(mounted->second.type),
-      look.file_system,
-      !is_local,
-      (system.f_flags & ST_RDONLY) != 0};
+  return SharedFolder{path,
+                      look.mount,
+                      mounted == mounts.end() ||
+                          ShowsLate(mounted->second.type) ||
+                          IsTakenAway("coherence"),
+                      look.file_system,
+                      !is_local,
+                      (system.f_flags & ST_RDONLY) != 0};
 }
 
 }  // namespace

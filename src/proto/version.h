@@ -27,7 +27,7 @@ inline constexpr std::uint16_t kVersion = 8;
 #ifdef SSI_TEST_PROTOCOL
 inline constexpr std::uint16_t kMinVersion = SSI_TEST_PROTOCOL;
 #else
-inline constexpr std::uint16_t kMinVersion = 7;
+inline constexpr std::uint16_t kMinVersion = 8;
 #endif
 
 }  // namespace ssi::proto

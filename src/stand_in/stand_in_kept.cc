@@ -14,7 +14,7 @@ namespace ssi {
 
 // ---- leaving ----------------------------------------------------------------
 
-// TracedAtHome again where it is when the process comes home; each time it
+// Found again where it is when the process comes home; each time it
 // leaves the same mapping gets a new id, with its contents of then.
 Status StandIn::CaptureKept(ImageArea& area, MappedFiles& files,
                             const PageScanner& scanner, ScannedPages& pages) {

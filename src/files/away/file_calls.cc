@@ -200,7 +200,7 @@ bool FileCalls::Route() {
 }
 
 void FileCalls::OnHomeResult(std::int64_t result) {
-  files_.untold().OnMade(call_.number, does_, result);
+  files_.untold().OnMade(call_, does_, result);
   if (does_.use == FileUse::kOpens) {
     OnOpened(result);
     return;
@@ -208,6 +208,9 @@ void FileCalls::OnHomeResult(std::int64_t result) {
   if (does_.use == FileUse::kLimits && files_.guest().IsSizeLimited()) {
     Leave(FileTable::kWithPosition, result);
     return;
+  }
+  if (does_.use == FileUse::kLooks && result == 0) {
+    files_.gate_names().OnLooked(call_);
   }
   if (does_.use == FileUse::kCopies && result >= 0) {
     files_.names().Copy(does_.number, static_cast<int>(result));
@@ -223,7 +226,7 @@ void FileCalls::MakeHere() {
 
 void FileCalls::Ask(Finish finish) {
   auto follow = [this, finish = std::move(finish)](std::int64_t result) {
-    files_.untold().OnMade(call_.number, does_, result);
+    files_.untold().OnMade(call_, does_, result);
     finish(result);
   };
   if (!thread_.Ask(call_.number, call_.args, std::move(follow))) {
@@ -402,7 +405,7 @@ bool FileCalls::OnClose() {
     change.kind = Change::Kind::kClose;
     change.descriptor = does_.number;
     thread_.Tell(change);
-    files_.untold().OnMade(SYS_close, does_, 0);
+    files_.untold().OnMade(call_, does_, 0);
     table_.Close(does_.number, does_.other, call_.thread);
     MakeHere();
     return true;
@@ -550,12 +553,12 @@ bool FileCalls::TakeMade(RemoteAddr to,
     return false;
   }
   files_.gate().CountMissed();
-  if (made->result == 0) {
-    files_.gate_names().OnLooked(made->bytes);
-  }
   thread_.Count(call_, FileCaller::Made::kHere);
   const bool written =
       made->bytes.empty() || WriteMemory(call_.thread, to, made->bytes);
+  if (written && made->result == 0) {
+    files_.gate_names().OnLooked(call_);
+  }
   thread_.Answer(written ? made->result : -EFAULT);
   return true;
 }

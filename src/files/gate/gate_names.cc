@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <sys/sysmacros.h>
 #include <time.h>
 
@@ -11,7 +12,40 @@
 
 #include <spdlog/spdlog.h>
 
+#include "process/memory.h"
+
 namespace ssi {
+
+namespace {
+
+// What a call of that kind has written, as far as it tells whose file that is.
+std::optional<struct stat> StatOf(const Notification& call) {
+  if (call.number == SYS_statx) {
+    const auto more =
+        ReadObject<struct statx>(call.thread, RemoteAddr{call.args[4]});
+    constexpr unsigned kNeeded =
+        STATX_UID | STATX_GID | STATX_CTIME | STATX_INO;
+    if (!more || (more->stx_mask & kNeeded) != kNeeded) {
+      return std::nullopt;
+    }
+    struct stat info {};
+    info.st_dev = ::makedev(more->stx_dev_major, more->stx_dev_minor);
+    info.st_ino = more->stx_ino;
+    info.st_ctim = {more->stx_ctime.tv_sec, more->stx_ctime.tv_nsec};
+    info.st_uid = more->stx_uid;
+    info.st_gid = more->stx_gid;
+    return info;
+  }
+  const bool is_at = call.number == SYS_newfstatat;
+  if (!is_at && (call.number < SYS_stat || call.number > SYS_lstat)) {
+    return std::nullopt;
+  }
+  const auto info = ReadObject<struct stat>(
+      call.thread, RemoteAddr{call.args[is_at ? 2 : 1]});
+  return info ? std::optional(*info) : std::nullopt;
+}
+
+}  // namespace
 
 void GateNames::Enclose() {
   using Made = std::shared_ptr<const Enclosure>;
@@ -140,29 +174,17 @@ void GateNames::OnLost() {
 }
 
 // One that has just been changed can be again within the same tick.
-void GateNames::OnLooked(std::span<const std::byte> bytes) {
-  struct stat info {};
-  struct statx more {};
-  if (bytes.size() == sizeof info) {
-    std::memcpy(&info, bytes.data(), sizeof info);
-  } else if (bytes.size() == sizeof more) {
-    std::memcpy(&more, bytes.data(), sizeof more);
-    info.st_dev = ::makedev(more.stx_dev_major, more.stx_dev_minor);
-    info.st_ino = more.stx_ino;
-    info.st_ctim = {more.stx_ctime.tv_sec, more.stx_ctime.tv_nsec};
-    info.st_uid = more.stx_uid;
-    info.st_gid = more.stx_gid;
-  }
-  if (!AreInPlace() || info.st_ino == 0 ||
-      info.st_ctim.tv_sec + 1 >= ::time(nullptr)) {
+void GateNames::OnLooked(const Notification& call) {
+  const auto info = AreInPlace() ? StatOf(call) : std::nullopt;
+  if (!info || info->st_ctim.tv_sec + 1 >= ::time(nullptr)) {
     return;
   }
   const std::uint64_t key = gate::KeyOf(
-      info.st_dev, info.st_ino, info.st_ctim.tv_sec, info.st_ctim.tv_nsec);
+      info->st_dev, info->st_ino, info->st_ctim.tv_sec, info->st_ctim.tv_nsec);
   gate::Owner& owner = page_->owners[gate::PlaceOf(key)];
   std::atomic_ref(owner.key).store(0);
-  owner.user = info.st_uid;
-  owner.group = info.st_gid;
+  owner.user = info->st_uid;
+  owner.group = info->st_gid;
   std::atomic_ref(owner.key).store(key);
 }
 

@@ -32,7 +32,7 @@ class GateNames {
     return enclosure_;
   }
   [[nodiscard]] bool AreInPlace() const {
-    return page_ != nullptr && page_->root_count != 0;
+    return state_ == State::kGiven && names_.AreKnown();
   }
 
   // `thread` waits in a call on a name that may begin at `folder`.
@@ -41,8 +41,8 @@ class GateNames {
   void Follow();
   // The guest's kernel has closed the runtime's descriptors.
   void OnLost();
-  // A stat or statx was answered with these bytes.
-  void OnLooked(std::span<const std::byte> bytes);
+  // This call has succeeded, and its thread has yet to go on.
+  void OnLooked(const Notification& call);
 
  private:
   enum class State : std::uint8_t { kUnasked, kMaking, kMade, kGiven, kNone };

@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <stdlib.h>
+#include <sys/ioctl.h>
 #include <sys/sendfile.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
@@ -30,14 +31,17 @@ constexpr std::chrono::milliseconds kLongestUntold{20};
 
 // Whether descriptors are as they were when home has made it, but for its
 // result.
-bool IsFollowed(int call, supervisor::FileUse use) {
+bool IsFollowed(const Notification& made, supervisor::FileUse use) {
+  const int call = made.number;
   using supervisor::FileUse;
   return supervisor::IsOnData(use) || supervisor::IsOnNames(use) ||
          use == FileUse::kOpens || use == FileUse::kCopies ||
          use == FileUse::kMaps || use == FileUse::kMoves ||
          use == FileUse::kSetsFlags || call == SYS_close ||
          call == SYS_getdents64 || call == SYS_getcwd ||
-         (call == SYS_fcntl && use == FileUse::kAtHome);
+         (call == SYS_fcntl && use == FileUse::kAtHome) ||
+         (call == SYS_ioctl &&
+          (made.args[1] == TCGETS || made.args[1] == FIOCLEX));
 }
 
 // In `folder`, under a hidden name; as it was where that fails.
@@ -140,7 +144,8 @@ void UntoldFiles::Forget(int first, int last) {
   }
 }
 
-void UntoldFiles::OnMade(int call, const supervisor::FileCall& does,
+void UntoldFiles::OnMade(const Notification& call,
+                         const supervisor::FileCall& does,
                          std::int64_t result) {
   using supervisor::FileUse;
   if (numbers_ == Numbers::kUnknown || IsRestart(result)) {
@@ -152,7 +157,9 @@ void UntoldFiles::OnMade(int call, const supervisor::FileCall& does,
   }
   const bool gives =
       does.use == FileUse::kOpens || does.use == FileUse::kCopies;
-  const std::int64_t at = call == SYS_close ? does.number : gives ? result : -1;
+  const std::int64_t at = call.number == SYS_close ? does.number
+                          : gives                  ? result
+                                                   : -1;
   if (0 <= at && at < gate::kFirstOwnNumber) {
     page_->numbers[at] = gives ? Number::kTaken : Number::kFreed;
   }

@@ -57,7 +57,8 @@ class UntoldFiles {
   // Something else may be under these soon.
   void Forget(int first, int last);
   // Home has made this call.
-  void OnMade(int call, const supervisor::FileCall& does, std::int64_t result);
+  void OnMade(const Notification& call, const supervisor::FileCall& does,
+              std::int64_t result);
   void Doubt();
 
   // ---- files ----

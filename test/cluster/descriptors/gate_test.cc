@@ -11,6 +11,7 @@
 #include "cluster/descriptors/shared.h"
 #include "cluster/guests/node_witness.h"
 #include "cluster/signals/subject.h"
+#include "support/environment.h"
 
 namespace ssi::test {
 namespace {
@@ -230,6 +231,51 @@ print 'good')");
   }
   script.Go("1");
   CHECK(script.End() == "good");
+}
+
+TEST_CASE("on NFS names are looked up away only where nobody changes them",
+          "[sample]") {
+  const Environment here("SSI_PROBE", "-coherence");
+  const Environment there("SSI_LOCAL_PROBE", "-coherence");
+  const Shared shared;
+  std::ofstream(shared.folder.path() + "/file") << "text";
+  const std::string calls = R"(
+for (1 .. 500) { open(my $f, '<', 'file') or die;
+  <$f> eq 'text' or die; -e 'file' or die; }
+for (1 .. 100) { mkdir 'new' or die; rmdir 'new' or die; })";
+  Script plain(shared, {}, calls);
+  plain.End();
+  CHECK(CallsOf(plain.Stats(), "home", "openat") >= 500);
+  CHECK(CallsOf(plain.Stats(), "shared file", "newfstatat") == 0);
+  Script named(shared, {"--dfsa-static", shared.folder.path()}, calls);
+  named.End();
+  CHECK(CallsOf(named.Stats(), "shared file", "openat") > 400);
+  CHECK(CallsOf(named.Stats(), "home", "mkdir") == 100);
+  CHECK(CallsOf(named.Stats(), "home", "rmdir") == 100);
+}
+
+// The sandbox has no number for that user.
+TEST_CASE("the owner of another user's file is remembered until it changes",
+          "[sample]") {
+  if (::geteuid() != 0) {
+    SkipTest("only root can give a file away");
+  }
+  const Shared shared;
+  const std::string file = shared.folder.path() + "/file";
+  std::ofstream(file) << "text";
+  REQUIRE(::chown(file.c_str(), 1234, 5678) == 0);
+  Script script(shared, {}, R"(
+warm; sub owner { join ':', (stat 'file')[4, 5] }
+owner eq '1234:5678' or die while time < (stat 'file')[10] + 3;
+step 1; owner eq '1234:5678' or die for 1 .. 20000; step 2; print owner)");
+  const pid_t body = script.Await("1");
+  const std::uint64_t before = SleepsOf(body);
+  script.Go("1");
+  script.Await("2");
+  CHECK(SleepsOf(body) - before < 2000);
+  REQUIRE(::chown(file.c_str(), 4321, 8765) == 0);
+  script.Go("2");
+  CHECK(script.End() == "4321:8765");
 }
 
 TEST_CASE("a guest at the gate reaches the shared folders and nothing else",

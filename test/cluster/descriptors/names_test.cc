@@ -15,6 +15,7 @@ struct Shared {
   TemporaryFolder folder;
   TemporaryFolder outside;
   Cluster cluster{3, {"--shared", folder.path()}};
+  std::vector<std::string> options{};  // of ssirun
 };
 
 StepLog Make(const Shared& shared, Mode mode, int seed, int count) {
@@ -25,7 +26,7 @@ StepLog Make(const Shared& shared, Mode mode, int seed, int count) {
   Subject subject(mode == Mode::kNative ? nullptr : &shared.cluster, mode,
                   {std::string(SSI_GUEST_DIR) + "/name_steps",
                    std::to_string(seed), std::to_string(count), outside},
-                  in_it);
+                  in_it, shared.options);
   CHECK(subject.Await("begin"));
   StepLog steps;
   steps.status = Describe(subject.End(250s));
@@ -44,9 +45,11 @@ void CheckSteps(const Shared& shared, Mode mode, int seed, int count) {
 }
 
 TEST_CASE("random steps on names that all nodes see", "[sample]") {
-  const Shared shared;
+  Shared shared;
   CheckSteps(shared, Mode::kAway, 1, 3000);
   CheckSteps(shared, Mode::kHopping, 2, 3000);
+  shared.options = {"--no-in-place"};
+  CheckSteps(shared, Mode::kAway, 3, 3000);
 }
 TEST_CASE("random steps on names that all nodes see, 100000 of them") {
   const Shared shared;

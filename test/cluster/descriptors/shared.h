@@ -23,7 +23,8 @@ struct Shared {
                        : std::vector<std::string>()) {}
   TemporaryFolder folder;
   Cluster cluster;
-  bool mostly_reads = false;  // the steps: what is just read, home lends
+  std::vector<std::string> options;  // of ssirun, for the steps
+  bool mostly_reads = false;         // the steps: what is just read, home lends
 };
 
 inline wire::JobStats StatsOfJob(const std::string& file, int processes) {

@@ -35,7 +35,7 @@ Steps Make(const Shared& shared, Mode mode, int seed, int count) {
     command.insert(command.begin() + 1, "-r");
   }
   Subject subject(mode == Mode::kNative ? nullptr : &shared.cluster, mode,
-                  command, in_it);
+                  command, in_it, shared.options);
   Steps steps;
   steps.log.status = Describe(subject.End(250s));
   steps.log.log = subject.out() + subject.err();
@@ -80,6 +80,19 @@ TEST_CASE("random steps on files of home, 50000 of them") {
     home.mostly_reads = seed % 2 == 0;
     CheckSteps(home, Mode::kAway, seed, 5000);
     CheckSteps(home, Mode::kHopping, seed, 5000);
+  }
+}
+
+TEST_CASE("random steps on files with each mechanism off", "[sample]") {
+  for (const auto by : {Shared::By::kAll, Shared::By::kHome}) {
+    Shared shared(by);
+    int seed = 40;
+    for (const char* off :
+         {"--no-in-place", "--no-readahead", "--no-writebehind"}) {
+      INFO(off);
+      shared.options = {off};
+      CheckSteps(shared, Mode::kAway, ++seed, 500);
+    }
   }
 }
 

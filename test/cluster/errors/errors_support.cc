@@ -48,13 +48,4 @@ bool NothingLeftOf(pid_t ssirun, const std::vector<pid_t>& of_it) {
       std::chrono::seconds(10));
 }
 
-Environment::Environment(const char* name, const std::string& value)
-    : name_(name) {
-  ::setenv(name, value.c_str(), 1);
-}
-
-Environment::~Environment() {
-  ::unsetenv(name_);
-}
-
 }  // namespace ssi::test

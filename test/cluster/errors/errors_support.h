@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "support/cluster.h"
+#include "support/environment.h"
 
 namespace ssi::test {
 
@@ -24,20 +25,6 @@ Output RunOn(const Cluster& cluster, const std::string& node,
 
 // Neither ssirun nor the processes that were of its job are there any more.
 bool NothingLeftOf(pid_t ssirun, const std::vector<pid_t>& of_it);
-
-// Sets a variable of the environment as long as it lives.
-class Environment {
- public:
-  Environment(const char* name, const std::string& value);
-  ~Environment();
-  Environment(const Environment&) = delete;
-  Environment& operator=(const Environment&) = delete;
-  Environment(Environment&&) = delete;
-  Environment& operator=(Environment&&) = delete;
-
- private:
-  const char* name_;
-};
 
 }  // namespace ssi::test
 

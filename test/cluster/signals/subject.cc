@@ -23,7 +23,8 @@ std::string NameOfMode(Mode mode) {
 }
 
 Subject::Subject(const Cluster* cluster, Mode mode,
-                 const std::vector<std::string>& command, Spawn rest)
+                 const std::vector<std::string>& command, Spawn rest,
+                 std::vector<std::string> options)
     : cluster_(cluster), mode_(mode) {
   rest.out = folder_.path() + "/out";
   rest.err = folder_.path() + "/err";
@@ -33,9 +34,8 @@ Subject::Subject(const Cluster* cluster, Mode mode,
     pid_ = child_->pid();
     return;
   }
-  std::vector<std::string> options;
   if (mode == Mode::kAway) {
-    options = {"--on", "n2"};
+    options.insert(options.end(), {"--on", "n2"});
   }
   job_.emplace(*cluster, options, command, rest);
   pid_ = job_->CommandPid();

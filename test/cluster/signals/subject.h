@@ -24,7 +24,8 @@ class Subject {
  public:
   // `cluster` may be null in kNative. The program's output goes to a file.
   Subject(const Cluster* cluster, Mode mode,
-          const std::vector<std::string>& command, Spawn rest = {});
+          const std::vector<std::string>& command, Spawn rest = {},
+          std::vector<std::string> options = {});
   ~Subject();
   Subject(const Subject&) = delete;
   Subject& operator=(const Subject&) = delete;

@@ -87,14 +87,14 @@ TEST_CASE("a refusal reaches the connecting side in words", "[proto]") {
 
 TEST_CASE("two versions tell each other what they speak", "[proto]") {
   Preamble later;
-  later.version = 9;
-  later.min_version = 8;
+  later.version = 99;
+  later.min_version = 98;
   Meeting meeting;
   meeting.Run(later, Verdict::kOk);
   for (const auto* side : {&*meeting.client, &*meeting.server}) {
     REQUIRE_FALSE(*side);
     CHECK(side->error().code == ErrorCode::kUnsupported);
-    CHECK_THAT(side->error().message, Catch::Contains("versions 8 to 9"));
+    CHECK_THAT(side->error().message, Catch::Contains("versions 98 to 99"));
     CHECK_THAT(side->error().message,
                Catch::Contains("version " + std::to_string(kVersion)));
   }

@@ -67,8 +67,8 @@ TEST_CASE("a preamble of another size or with odd contents is refused",
 
 TEST_CASE("a preamble of a later protocol is understood that far", "[proto]") {
   Preamble later = Sample();
-  later.version = 9;
-  later.min_version = 8;
+  later.version = 99;
+  later.min_version = 98;
   later.purpose = static_cast<Purpose>(77);
   auto bytes = EncodePreamble(later);
   bytes[40] = std::byte{1};
@@ -79,7 +79,7 @@ TEST_CASE("a preamble of a later protocol is understood that far", "[proto]") {
   REQUIRE_FALSE(common);
   CHECK(common.error().code == ErrorCode::kUnsupported);
   CHECK_THAT(common.error().message,
-             Catch::Contains("versions 8 to 9") &&
+             Catch::Contains("versions 98 to 99") &&
                  Catch::Contains("version " + std::to_string(kVersion) + ":"));
 }
 
