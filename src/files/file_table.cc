@@ -128,13 +128,26 @@ std::vector<int> FileTable::TakeToClose() {
   return numbers;
 }
 
-void FileTable::Close(int first, int last, HostPid closer) {
+std::vector<int> FileTable::Close(int first, int last, HostPid closer) {
+  std::vector<int> had;
   for (int number : Between(first, last)) {
+    if (Has(number, number)) {
+      had.push_back(number);
+    }
     if (Clear(number).filter == Filter::kStops) {
       entries_.erase(number);
     }
   }
   closing_.push_back({first, last, closer});
+  return had;
+}
+
+void FileTable::CloseInStop(std::span<const int> numbers) {
+  for (int number : numbers) {
+    if (!IsHere(number)) {
+      entries_[number].left = Left::kToClose;
+    }
+  }
 }
 
 void FileTable::EndCloses(HostPid closer) {

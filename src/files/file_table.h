@@ -79,9 +79,11 @@ class FileTable {
   // All that it keeps so is to be closed; which that is, once.
   void CloseLeft();
   std::vector<int> TakeToClose();
-  // It has nothing there soon: `closer` is about to make the call; and it has
-  // gone on.
-  void Close(int first, int last, HostPid closer);
+  // It has nothing there soon: `closer` is about to make the call. Returns
+  // under which of them it had something. Unless that is to be closed for it.
+  std::vector<int> Close(int first, int last, HostPid closer);
+  void CloseInStop(std::span<const int> numbers);
+  // It has gone on.
   void EndCloses(HostPid closer);
   [[nodiscard]] bool IsBeingClosed(int number) const;
   // Of a child with a table of its own, once nothing here has a position.

@@ -410,26 +410,35 @@ bool FileCalls::OnClose() {
     MakeHere();
     return true;
   }
-  TellAwaited(does_.number, does_.other);
-  const bool stay_open = call_.number == SYS_close_range &&
-                         (call_.args[2] & CLOSE_RANGE_CLOEXEC) != 0;
-  Ask([this, stay_open](std::int64_t result) {
-    if (result != 0 || stay_open) {
-      thread_.Answer(result);
-    } else if (thread_.IsTorn()) {
-      table_.Leave(does_.number, does_.other);
-      table_.CloseLeft();
-      files_.untold().Doubt();
-      thread_.Answer(0);
-    } else {
-      if (does_.other >= supervisor::kFirstOwnNumber) {
-        files_.gate_names().OnLost();
-      }
-      table_.Close(does_.number, does_.other, call_.thread);
-      thread_.AnswerByKernel();
+  if (call_.number == SYS_close_range && call_.args[2] != 0 &&
+      call_.args[2] != CLOSE_RANGE_UNSHARE) {
+    return false;  // it only marks them, or is refused
+  }
+  // Another thread can be given these numbers, and use them, before the answer
+  // is here: they are home's from now on.
+  for (int number : table_.NumbersOf(FileTable::kWithPosition)) {
+    if (does_.number <= number && number <= does_.other) {
+      TellPosition(number);
     }
-  });
+  }
+  const auto had = table_.Close(does_.number, does_.other, call_.thread);
+  Ask([this, had](std::int64_t result) { OnClosed(had, result); });
   return true;
+}
+
+void FileCalls::OnClosed(const std::vector<int>& had, std::int64_t result) {
+  if (IsRestart(result) || thread_.IsTorn()) {
+    table_.CloseInStop(had);  // which follows
+    files_.untold().Doubt();
+  }
+  if (result != 0 || thread_.IsTorn()) {
+    thread_.Answer(result);
+    return;
+  }
+  if (does_.other >= supervisor::kFirstOwnNumber) {
+    files_.gate_names().OnLost();
+  }
+  thread_.AnswerByKernel();
 }
 
 // Home gives the number.

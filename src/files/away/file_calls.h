@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <vector>
 
 #include "base/aside.h"
 #include "base/loop.h"
@@ -62,6 +63,7 @@ class FileCalls {
   [[nodiscard]] bool WaitsForFilter(int first, int last);
   [[nodiscard]] bool ClosesWithoutHome() const;
   bool OnClose();
+  void OnClosed(const std::vector<int>& had, std::int64_t result);
   bool OnCopy();
   void OnCopied(int copy);
   [[nodiscard]] bool Put(const FileTable::Opened& opened, int number);

@@ -244,9 +244,11 @@ int64_t Call::LookBeforeOpen(Name name, uint64_t flags) const {
   const int64_t result =
       Look(SYS_newfstatat, name.folder, name.path, AddressOf(&info),
            (flags & O_NOFOLLOW) != 0 ? AT_SYMLINK_NOFOLLOW : 0);
+  if (result < 0 && (flags & O_CREAT) != 0) {
+    return result == -ENOENT ? S_IFREG : kAsk;
+  }
   if (result < 0) {
-    return result == -ENOENT && (flags & O_CREAT) != 0 ? S_IFREG
-                                                       : IfSure(result);
+    return IfSure(result);
   }
   const bool is_known = S_ISREG(info.st_mode) || S_ISDIR(info.st_mode);
   return is_known && RootOn(info.st_dev) != nullptr ? info.st_mode & S_IFMT
