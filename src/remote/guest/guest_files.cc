@@ -117,7 +117,8 @@ void Guest::CloseLeftFiles(const GuestTask& task) {
 void Guest::OnFileCall(GuestTask& task, const Registers& registers) {
   NoteStop(task);
   task.away_signals.OnCallTaken();
-  if (files_.table().IsHere(static_cast<int>(registers.args()[0]))) {
+  const auto number = static_cast<int>(registers.args()[0]);
+  if (files_.table().IsHere(number) || files_.untold().IsFile(number)) {
     task.thread.LeaveStop();
   } else {
     task.thread.NotifyInstead();

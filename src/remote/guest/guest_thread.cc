@@ -64,7 +64,6 @@ void GuestThread::OnNotified(const Notification& notification) {
   notification_ = notification;
   if (marked_) {
     notification_.args[0] &= ~kMark;
-    RequestStop();  // behind the call; before, it would be withdrawn
   }
   if (interrupted_ && (interrupted_->args != notification.args ||
                        interrupted_->number !=
@@ -92,6 +91,13 @@ void GuestThread::NotifyInstead() {
   Expect(tracee_.SetRegisters(*registers), "mark a call");
   LeaveStop();
   marked_ = true;
+}
+
+// Not before the answer: a call whose wait is torn is not begun.
+void GuestThread::StopIfMarked() {
+  if (marked_) {
+    RequestStop();
+  }
 }
 
 // The program has to find its registers as they were.
@@ -171,6 +177,7 @@ void GuestThread::Answer(std::int64_t result) {
     result = kRestartNoHand;
   }
   interrupted_.reset();
+  StopIfMarked();
   if (IsRestart(result)) {
     // With neither interrupt nor signal pending the code would reach the
     // program as an errno.
@@ -199,6 +206,7 @@ void GuestThread::Answer(std::int64_t result) {
 
 void GuestThread::AnswerByKernel() {
   SSI_CHECK(place_ == Place::kNotified, "answer to nothing");
+  StopIfMarked();
   if (Torn()) {
     Answer(kRestartNoIntr);
     return;

@@ -42,6 +42,7 @@ class GuestThread {
     kHoldOwner = 16,   // its node's owner needs the CPUs
     kHoldVfork = 32,   // a child has its memory until it executes or ends
     kHoldFiles = 64,   // its open files are about to be home's
+    kHoldTouch = 128,  // home executes an instruction for it
   };
 
   // What a filter does with signals while a call waits.
@@ -121,6 +122,7 @@ class GuestThread {
     RemoteAddr after{};  // the instruction behind it, once it is made again
     std::int64_t code = 0;
   };
+  void StopIfMarked();
   void TakeMarkOff();
   static Interrupted InterruptedIn(std::uint64_t number, const CallArgs& args,
                                    std::int64_t code);

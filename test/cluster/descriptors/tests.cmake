@@ -25,4 +25,5 @@ ssi_test(gate_test LABEL cluster TIMEOUT 300
           cluster/signals/subject.cc
   DEPS ssi_test_support ssi::proto GUESTS gate_calls hostile_gate)
 add_dependencies(gate_test ssid ssirun ssictl)
-ssi_test_older_kernel(gate_test long 300 SPEC "a program notices nothing*")
+ssi_test_older_kernel(gate_test cluster 300 SPEC "*nothing of calls in place")
+ssi_test_older_kernel(gate_test long 300 SPEC "*for a minute")
