@@ -3,6 +3,7 @@
 #include <spdlog/spdlog.h>
 
 #include "proto/session_frames.h"
+#include "supervisor/shared_memory.h"
 
 namespace ssi {
 
@@ -90,6 +91,16 @@ std::map<int, std::uint64_t> Deputy::HomeCalls() const {
     }
   }
   return calls;
+}
+
+std::string Deputy::HowItTouches() const {
+  const auto touches = process_.threads.Counts()[supervisor::kTouchNumber];
+  return !Away() || touches == 0
+             ? ""
+             : fmt::format(
+                   "its shared memory is at home: {:.0f} touches a second",
+                   static_cast<double>(touches) /
+                       InSeconds(usage_.SinceArrival()));
 }
 
 AwayCallCounts Deputy::AwayCalls() const {

@@ -99,6 +99,8 @@ class Deputy {
   [[nodiscard]] bool Unsettled() const {
     return moved_ || Moving() || OnItsWay();
   }
+  // What its shared memory costs it where it is, in words; or nothing.
+  [[nodiscard]] std::string HowItTouches() const;
   // How much of it is there, while it moves.
   [[nodiscard]] std::string HowFar() const {
     return move_ ? move_->HowFar() : "";

@@ -135,6 +135,10 @@ Status Deputy::HandleFrame(const proto::FrameHeader& header,
       places_.loop.Came();
       return OnCall(*thread, header, payload);
     }
+    if (header.type == session::kTouch) {
+      places_.loop.Came();
+      return thread->calls.OnTouch(header.id, payload);
+    }
     if (header.type == session::kChange) {
       return thread->calls.OnChange(
           header.id, (header.flags & session::kAnswerWanted) != 0, payload);

@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <limits.h>
+#include <signal.h>
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
 #include <unistd.h>
@@ -47,6 +48,17 @@ Result<FileLook> LookAtFile(const std::string& path) {
   // The last part of a path does not mount what it names (stat(2), "NOTES").
   auto inside = Look(AT_FDCWD, (path + "/.").c_str(), 0);
   return inside ? inside : look;
+}
+
+// Nobody who wants to write is held up, as by a lease that lasts (fcntl(2)).
+std::optional<bool> IsOpenToWrite(const UniqueFd& file) {
+  // Whoever breaks it in its short life must not end us with SIGIO.
+  (void)::fcntl(file.get(), F_SETSIG, SIGURG);
+  if (::fcntl(file.get(), F_SETLEASE, F_RDLCK) == 0) {
+    (void)::fcntl(file.get(), F_SETLEASE, F_UNLCK);
+    return false;
+  }
+  return errno == EAGAIN ? std::optional(true) : std::nullopt;
 }
 
 std::string TargetOf(const std::string& link) {

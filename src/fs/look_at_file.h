@@ -4,9 +4,11 @@
 #include <sys/types.h>
 
 #include <cstdint>
+#include <optional>
 #include <string>
 
 #include "base/result.h"
+#include "base/unique_fd.h"
 
 namespace ssi {
 
@@ -26,6 +28,10 @@ struct FileLook {
 // when it is needed gets mounted.
 Result<FileLook> LookAtFile(const std::string& path);
 Result<FileLook> LookAtFile(int fd);
+
+// Whether somebody has it open to write, also by a mapping only; nothing where
+// that cannot be seen. `file` is open to read.
+std::optional<bool> IsOpenToWrite(const UniqueFd& file);
 
 // What a symbolic link says, such as those in /proc; "" where there is none.
 std::string TargetOf(const std::string& link);

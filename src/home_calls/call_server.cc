@@ -14,6 +14,7 @@
 #include "process/kernel.h"
 #include "process/memory.h"
 #include "supervisor/call_table.h"
+#include "supervisor/shared_memory.h"
 #include "supervisor/timed_calls.h"
 
 namespace ssi {
@@ -68,7 +69,8 @@ CallServer::CallServer(const Parts& parts, Hooks hooks)
       own_files_(parts.own_files),
       children_(parts.children),
       hooks_(std::move(hooks)),
-      call_(*this) {}
+      call_(*this),
+      touch_(parts.thread, parts.agent_code) {}
 
 Status CallServer::OnCall(std::uint64_t id, bool following,
                           std::span<const std::byte> payload) {
@@ -292,6 +294,40 @@ void CallServer::FinishRestart(std::int64_t result) {
     }
   }
   Reply(call_.id, reply);
+}
+
+Status CallServer::OnTouch(std::uint64_t id,
+                           std::span<const std::byte> payload) {
+  auto answer = [this, id](const std::optional<Touch::State>& state) {
+    CallReply reply;
+    if (state) {
+      ++counts_[supervisor::kTouchNumber];
+      AddPart(reply, std::as_bytes(std::span(&*state, 1)));
+    }
+    hooks_.reply(id, reply);
+  };
+  Touch touch;
+  std::memcpy(&touch, payload.data(), std::min(payload.size(), sizeof touch));
+  if (payload.size() != sizeof touch || !touch_.Begin(touch, answer)) {
+    return Fail(ErrorCode::kProtocol, "an instruction that is no touch");
+  }
+  agent_.Submit(touch_);
+  return {};
+}
+
+// The kernel takes the action away where that signal is blocked or ignored.
+std::optional<Registers> CallServer::OnFault(int signal,
+                                             const Registers& registers) {
+  const auto skipped = touch_.Skip(registers);
+  if (skipped) {
+    Change change;
+    change.kind = Change::Kind::kAction;
+    change.signal = signal;
+    change.action =
+        signals_.process.actions().at(static_cast<std::size_t>(signal - 1));
+    (void)OnChange(0, false, std::as_bytes(std::span(&change, 1)));
+  }
+  return skipped;
 }
 
 void CallServer::Open(OpenJob::Wanted wanted) {

@@ -18,6 +18,7 @@
 #include "home_calls/own_file_calls.h"
 #include "home_calls/sent_signals.h"
 #include "home_calls/timer_calls.h"
+#include "home_calls/touch_job.h"
 #include "process/change.h"
 #include "process/image.h"
 #include "process/kernel.h"
@@ -47,6 +48,7 @@ class CallServer {
     ThreadSignals& signals;
     OwnFileCalls& own_files;
     ChildUsage& children;
+    RemoteAddr agent_code{};
   };
   struct Hooks {
     // A reply: its head, then the parts.
@@ -72,6 +74,11 @@ class CallServer {
   Status OnCall(std::uint64_t id, bool following,
                 std::span<const std::byte> payload);
   void Open(OpenJob::Wanted wanted);
+  // It is made and answered also while calls are held: it never waits.
+  Status OnTouch(std::uint64_t id, std::span<const std::byte> payload);
+  // The thread has stopped for this signal. If that is a touch's fault: with
+  // which registers it goes on, without the signal.
+  std::optional<Registers> OnFault(int signal, const Registers& registers);
   Status OnChange(std::uint64_t id, bool answer,
                   std::span<const std::byte> payload);
 
@@ -171,6 +178,7 @@ class CallServer {
   ChildUsage& children_;
   Hooks hooks_;
   CallJob call_;
+  TouchJob touch_;
   std::vector<std::unique_ptr<ChangeJob>> changes_;
   std::unique_ptr<OpenJob> open_;
   bool held_ = false;

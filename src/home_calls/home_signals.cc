@@ -91,10 +91,29 @@ void HomeSignals::OnStop(const Stop& stop) {
   }
 }
 
+// Of an instruction of the program's, which comes home to have it.
+bool HomeSignals::SkipsFault(const siginfo_t& info) {
+  const int signal = info.si_signo;
+  if (info.si_code <= 0 || (signal != SIGSEGV && signal != SIGBUS &&
+                            signal != SIGFPE && signal != SIGILL)) {
+    return false;
+  }
+  const auto registers = thread_.GetRegisters();
+  const auto skipped =
+      registers ? calls_.OnFault(signal, *registers) : std::nullopt;
+  if (skipped) {
+    (void)thread_.SetRegisters(*skipped);
+    (void)thread_.SetSignalMask(held() ? kAllSignals : signals_.mask);
+    GoOn();
+    TryToHold();
+  }
+  return skipped.has_value();
+}
+
 void HomeSignals::OnSignal(int signal) {
   auto info = thread_.GetSignalInfo();
-  if (!info) {
-    return;  // it is dying
+  if (!info || SkipsFault(*info)) {
+    return;  // or it is dying
   }
   bool by_cpu_time =
       signal == SIGXCPU || signal == SIGPROF || signal == SIGVTALRM;

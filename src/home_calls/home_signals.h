@@ -127,6 +127,7 @@ class HomeSignals {
   void PutBack(int signal);
   void BeQuiet();
   // Onto the queue that it came from, with `mask` in force, which blocks it.
+  bool SkipsFault(const siginfo_t& info);
   void Requeue(int signal, std::uint64_t mask);
 
   HostPid pid_;

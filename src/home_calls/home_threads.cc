@@ -13,7 +13,7 @@ HomeThread::HomeThread(const Parts& parts, const StandInThread& thread,
       traced({parts.pid, thread.tracee, parts.stand_in.AgentCodeOf(thread),
               *thread.window}),
       calls({parts.pid, tid, parts.clock, executor, signals, parts.own_files,
-             parts.children},
+             parts.children, parts.stand_in.AgentCodeOf(thread)},
             std::move(call_hooks)),
       home_signals(
           HomeSignals::Parts{parts.pid, traced,

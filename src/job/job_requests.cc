@@ -314,10 +314,12 @@ void JobRequests::OnWhyRequest(const wire::Request& request) {
   }
   Deputy& deputy = members_.DeputyOf(pid);
   AddHistory(deputy.history(), why);
-  if (const std::string far = deputy.HowFar(); !far.empty()) {
-    auto& entry = *why.add_history();
-    entry.set_time(InSeconds(job_.clock.Real()));
-    entry.set_text(far);
+  for (const std::string& now : {deputy.HowItTouches(), deputy.HowFar()}) {
+    if (!now.empty()) {
+      auto& entry = *why.add_history();
+      entry.set_time(InSeconds(job_.clock.Real()));
+      entry.set_text(now);
+    }
   }
   if (auto reason = WhyNotMovable(deputy, pid)) {
     why.set_cantmove(*reason);

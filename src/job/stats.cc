@@ -9,6 +9,7 @@
 #include "process/private_memory.h"
 #include "process/stat_fields.h"
 #include "supervisor/call_table.h"
+#include "supervisor/shared_memory.h"
 
 namespace ssi {
 
@@ -24,6 +25,9 @@ void DescribeCall(int number, std::uint64_t count, wire::CallStats& stats) {
   if (const auto* row = supervisor::FindCall(number)) {
     stats.set_name(std::string(row->name));
     stats.set_class_(std::string(supervisor::NameOf(row->call_class)));
+  } else if (number == supervisor::kTouchNumber) {
+    stats.set_name("touch of shared memory");
+    stats.set_class_(std::string(NameOf(supervisor::CallClass::kHome)));
   }
 }
 

@@ -313,6 +313,7 @@ void FileToWire(const MappedFile& file, wire::MappedFile& out) {
   out.set_device_in_maps(file.in_maps.device);
   out.set_inode_in_maps(file.in_maps.inode);
   out.set_shared_in_maps(file.in_maps.shared);
+  out.set_at_home(file.at_home);
 }
 
 MappedFile FileFromWire(const wire::MappedFile& in) {
@@ -325,7 +326,8 @@ MappedFile FileFromWire(const wire::MappedFile& in) {
           in.ctime_ns(),
           in.sha256(),
           in.shared(),
-          {in.device_in_maps(), in.inode_in_maps(), in.shared_in_maps()}};
+          {in.device_in_maps(), in.inode_in_maps(), in.shared_in_maps()},
+          in.at_home()};
 }
 
 void SharedFileToWire(const SharedFile& file, wire::SharedFile& out) {

@@ -9,6 +9,6 @@ ssi_library(process
           pidfd_target.cc private_memory.cc rebuild.cc registers.cc
           sched_time.cc signal_order.cc signal_queues.cc signal_state.cc socket_state.cc
           stat_fields.cc status_text.cc stop_again.cc stop_storm.cc
-          thread_call.cc threads.cc tracee.cc trap_action.cc vdso.cc vmas.cc
+          thread_call.cc threads.cc touch.cc tracee.cc trap_action.cc vdso.cc vmas.cc
           wait_status.cc write_tracker.cc abort_sequence.cc
   DEPS ssi::base)

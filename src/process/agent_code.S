@@ -15,6 +15,8 @@
 #define ALARM_AT 24
 #define CALLS  64
 #define CALL_SIZE 64
+#define DATA   16384
+#define RUNS_INSTRUCTION -2
 
 #define SYS_FUTEX 202
 #define FUTEX_WAIT 0
@@ -44,6 +46,8 @@ ssi_agent_code:
         lea     CALLS(%rbx), %r13
 .Lnext:                                         // of one or more
         mov     0(%r13), %rax
+        cmp     $RUNS_INSTRUCTION, %rax
+        je      .Linstruction
         mov     8(%r13), %rdi
         mov     16(%r13), %rsi
         mov     24(%r13), %rdx
@@ -76,6 +80,31 @@ ssi_agent_in_call:                              // where a call returns to
         mov     $SYS_FUTEX, %eax
         syscall
         jmp     .Lwait
+
+// A job of its own. The data begin with the program's flags and registers
+// (Touch::State), and the address of its instruction, which a `ret` follows.
+// Meanwhile rsp is all that is ours.
+.Linstruction:
+        lea     DATA(%rbx), %rsp
+        lea     .Lbehind(%rip), %rax
+        mov     %rax, 136(%rsp)
+        popfq
+        .irp    r, rax, rcx, rdx, rbx, rbp, rsi, rdi, r8, r9, r10, r11, r12, r13, r14, r15
+        pop     %\r
+        .endr
+        ret
+.Lbehind:
+        lea     -16(%rsp), %rsp
+        .irp    r, r15, r14, r13, r12, r11, r10, r9, r8, rdi, rsi, rbp, rbx, rdx, rcx, rax
+        push    %\r
+        .endr
+        pushfq
+        lea     -DATA(%rsp), %rbx
+        xor     %esp, %esp
+        mov     POSTED(%rbx), %r12d
+        lea     CALLS(%rbx), %r13
+        mov     $1, %r14d
+        jmp     ssi_agent_in_call
 ssi_agent_code_end:
 
         .section .note.GNU-stack,"",@progbits

@@ -47,6 +47,9 @@ struct MappedFile {
   // Mapped MAP_SHARED, read-only, while the process was away: there a snapshot.
   bool shared = false;
   FileInMaps in_maps;
+  // Memory that it shares with others: no byte of it leaves home. With `shared`
+  // it can only be read.
+  bool at_home = false;
 
   bool operator==(const MappedFile&) const = default;
 };

@@ -45,6 +45,7 @@ struct MapQuery {
 static_assert(sizeof(MapQuery) == 104);
 inline constexpr unsigned long kMapQuery = 0xc0686611;
 inline constexpr std::uint64_t kMapQueryWritable = 2;
+inline constexpr std::uint64_t kMapQueryShared = 8;
 
 // uapi/linux/fs.h, PAGEMAP_SCAN (Linux 6.7).
 struct PageRegion {

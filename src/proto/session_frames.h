@@ -69,9 +69,10 @@ inline constexpr FrameType kOpenFolder{52};  // H    OpenFolder
 inline constexpr FrameType kAskNames{53};    // G    empty
 inline constexpr FrameType kNames{54};       // H    Names
 inline constexpr FrameType kAskNumbers{58};  // G    empty
-inline constexpr FrameType kTakenNumbers{59};     // H    TakenNumbers
-inline constexpr FrameType kOpenedThere{60};      // G H  OpenedThere
-inline constexpr FrameType kLast = kOpenedThere;  // with none between unused
+inline constexpr FrameType kTakenNumbers{59};  // H    TakenNumbers
+inline constexpr FrameType kOpenedThere{60};   // G H  OpenedThere
+inline constexpr FrameType kTouch{61};         // G    process/touch.h; id: call
+inline constexpr FrameType kLast = kTouch;     // with none between unused
 
 // The id of a call, and of what is told: the thread (its number at home), and
 // its own count.

@@ -147,6 +147,14 @@ std::uint32_t MappedFiles::AddKept(const Vma& vma, std::uint64_t size,
   return id;
 }
 
+std::uint32_t MappedFiles::AddAtHome(const Vma& vma) {
+  const std::uint32_t id = AddKept(vma, 0, UniqueFd());
+  MappedFile& file = entries_.at(id).file;
+  file.at_home = true;
+  file.shared = !vma.Has(kVmaMayWrite);
+  return id;
+}
+
 void MappedFiles::DropKept() {
   std::erase_if(entries_,
                 [](const auto& one) { return one.second.file.inode == 0; });

@@ -36,6 +36,8 @@ class MappedFiles {
   // A mapping that stays in the stand-in, of a file that ends at `size`.
   // `bytes`: a copy of it where it cannot be read from the stand-in's memory.
   std::uint32_t AddKept(const Vma& vma, std::uint64_t size, UniqueFd bytes);
+  // The same of shared memory, whose bytes stay there, too.
+  std::uint32_t AddAtHome(const Vma& vma);
   // Forgets them all: they are new at each departure.
   void DropKept();
 

@@ -278,12 +278,15 @@ std::optional<std::string> WhyAreasForbid(const std::vector<Vma>& vmas) {
     if (vma.Has(kVmaShadowStack)) {
       return "it has a shadow stack";
     }
-    if (vma.name.starts_with("/SYSV") && !vma.Has(kVmaMayWrite)) {
-      return "it has System V memory attached";  // shmdt is home's
+    const bool is_shared =
+        vma.kind == Vma::Kind::kShared && vma.Has(kVmaMayWrite);
+    if (is_shared && vma.name.starts_with("anon_inode:")) {
+      return fmt::format("it shares memory with the kernel ({})",
+                         ValidUtf8(vma.name));
     }
-    if (vma.kind == Vma::Kind::kShared && vma.Has(kVmaMayWrite)) {
-      return fmt::format("it has a shared writable mapping ({})",
-                         vma.name.empty() ? "anonymous" : ValidUtf8(vma.name));
+    if (is_shared && (vma.prot & PROT_EXEC) != 0) {
+      return fmt::format("it has code in a shared writable mapping ({})",
+                         ValidUtf8(vma.name));
     }
   }
   return std::nullopt;

@@ -247,6 +247,9 @@ Result<bool> StandIn::CaptureArea(ImageArea& area, MappedFiles& files,
       }
       break;
     case Vma::Kind::kShared:
+      if (IsSharedMemory(area.vma)) {
+        break;
+      }
       if (auto file = files.FindShared(area.vma)) {
         area.source = ImageArea::Source::kFile;
         area.file = *file;
@@ -319,6 +322,7 @@ Result<CapturedProcess> StandIn::Capture(MappedFiles& files) {
     }
     image.areas.push_back(std::move(area));
   }
+  SSI_TRY(CheckSharedMemory(image));
   SSI_TRY(CaptureVdso(image));
   image.guards = std::move(pages.guards);
   captured.memory = SortContents(vmas_, std::move(pages.contents));

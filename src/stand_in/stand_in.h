@@ -161,6 +161,8 @@ class StandIn {
   Status MoveSite(AgentSite& site, RemoteAddr to);
   Result<bool> CaptureArea(ImageArea& area, MappedFiles& files,
                            const PageScanner& scanner, ScannedPages& pages);
+  [[nodiscard]] bool IsSharedMemory(const Vma& vma) const;
+  [[nodiscard]] Status CheckSharedMemory(const ProcessImage& image) const;
   Status CaptureKept(ImageArea& area, MappedFiles& files,
                      const PageScanner& scanner, ScannedPages& pages);
   // Of kept mappings of files: the process's own pages are in the image.

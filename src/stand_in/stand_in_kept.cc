@@ -1,18 +1,61 @@
 // What stays mapped in the stand-in while the process is away: mappings that
 // cannot be made again, and what is sealed.
+#include <fcntl.h>
 #include <sys/mman.h>
 #include <sys/syscall.h>
 
 #include <algorithm>
 #include <cerrno>
 
+#include "fs/look_at_file.h"
 #include "process/call_runner.h"
+#include "process/robust_list.h"
 #include "stand_in/kept_file.h"
 #include "stand_in/stand_in.h"
 
 namespace ssi {
 
 // ---- leaving ----------------------------------------------------------------
+
+// What a process only reads, but others write, counts where it shares more: so
+// do the ranks of an MPI job. Else that is a snapshot away, like any file.
+bool StandIn::IsSharedMemory(const Vma& vma) const {
+  auto is_for_writing = [](const Vma& one) {
+    return one.kind == Vma::Kind::kShared &&
+           (one.Has(kVmaMayWrite) || one.name.starts_with("/SYSV"));
+  };
+  if (vma.kind != Vma::Kind::kShared ||
+      std::ranges::none_of(vmas_, is_for_writing)) {
+    return false;
+  }
+  if (is_for_writing(vma)) {
+    return true;
+  }
+  const auto file = Open(vma.name, O_RDONLY | O_NONBLOCK);
+  return !file || IsOpenToWrite(*file).value_or(false);
+}
+
+// What the kernel itself has to reach where the process is.
+Status StandIn::CheckSharedMemory(const ProcessImage& image) const {
+  auto is_in_it = [&](std::uint64_t address) {
+    const Vma* vma = FindVma(vmas_, address);
+    return vma != nullptr && IsSharedMemory(*vma);
+  };
+  if (std::ranges::none_of(image.files, &MappedFile::at_home)) {
+    return {};
+  }
+  for (const ThreadImage& thread : image.threads) {
+    if (is_in_it(Raw(thread.registers.sp())) ||
+        is_in_it(thread.alternate_stack.sp)) {
+      return Fail(ErrorCode::kUnsupported, "it has a stack in shared memory");
+    }
+    if (UsesRobustLock(living(), thread.robust_list)) {
+      return Fail(ErrorCode::kRetry,
+                  "it shares memory and holds a robust lock");
+    }
+  }
+  return {};
+}
 
 // Found again where it is when the process comes home; each time it
 // leaves the same mapping gets a new id, with its contents of then.
@@ -36,7 +79,9 @@ Status StandIn::CaptureKept(ImageArea& area, MappedFiles& files,
                         changed.guards.end());
   }
   area.source = ImageArea::Source::kKept;
-  area.file = files.AddKept(vma, file.end, std::move(file.bytes));
+  area.file = IsSharedMemory(vma)
+                  ? files.AddAtHome(vma)
+                  : files.AddKept(vma, file.end, std::move(file.bytes));
   area.kept_at = vma.start;
   kept_.push_back(area);
   return {};

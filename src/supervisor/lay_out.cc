@@ -11,6 +11,7 @@
 #include "supervisor/ipc_args.h"
 #include "supervisor/layout.h"
 #include "supervisor/option_args.h"
+#include "supervisor/shared_memory.h"
 
 namespace ssi::supervisor {
 
@@ -301,6 +302,9 @@ Result<LaidOutCall> Layout::Run() {
   int nr = head.nr > INT32_MAX ? -1 : static_cast<int>(head.nr);
   Decision decision = Decide(nr, head.args);
   if (const auto* row = FindHomeClockCall(nr, head.args)) {
+    decision = {.row = row, .call_class = CallClass::kHome};
+  }
+  if (const auto* row = FindHomeMemoryCall(nr, head.args)) {
     decision = {.row = row, .call_class = CallClass::kHome};
   }
   if (!IsForwarded(decision)) {

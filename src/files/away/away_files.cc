@@ -80,7 +80,7 @@ std::vector<int> AwayFiles::ToLetThrough() const {
     }
   }
   std::ranges::sort(numbers);
-  numbers.resize(std::min(numbers.size(), supervisor::kMostLetThrough));
+  numbers.resize(std::min(numbers.size(), most_let_through_));
   return numbers;
 }
 

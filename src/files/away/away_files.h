@@ -19,6 +19,7 @@
 #include "files/gate/write_ring.h"
 #include "fs/shared_folders.h"
 #include "process/image.h"
+#include "supervisor/file_filter.h"
 
 namespace ssi {
 
@@ -52,6 +53,9 @@ class AwayFiles {
   // is to have, null where that is nothing.
   std::span<const FileTable::Opened> Arrive(
       std::vector<SharedFile> files, std::vector<FileTable::Opened> opened);
+  // All reads and writes are to be seen, by the gate or here.
+  void LetNothingThrough() { most_let_through_ = 0; }
+  [[nodiscard]] bool LetsThrough() const { return most_let_through_ != 0; }
   [[nodiscard]] std::vector<int> ToLetThrough() const;
   // The body has these numbers. The other files are home's.
   void OnPlaced(const std::set<int>& placed);
@@ -125,6 +129,7 @@ class AwayFiles {
   // Of the image; from OnPlaced on those that are home's.
   std::vector<SharedFile> arriving_;
   std::vector<FileTable::Opened> opened_;
+  std::size_t most_let_through_ = supervisor::kMostLetThrough;
   std::optional<SharedFile> offered_;
   std::vector<Leaving> leaving_;
   std::vector<std::uint32_t> give_back_;  // if it stays

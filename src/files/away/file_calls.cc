@@ -278,7 +278,7 @@ bool FileCalls::OnData() {
   if (!table_.IsHere(does_.number)) {
     return does_.use == FileUse::kWrites && does_.is_plain && PostWrite();
   }
-  if (IsWorthAVisit()) {
+  if (files_.LetsThrough() && IsWorthAVisit()) {
     thread_.ComeHome(call_,
                      "it uses files natively that are open when it arrives");
   } else {

@@ -83,7 +83,12 @@ Result<bool> LocalFiles::Prepare(const MappedFile& file,
       if (::ftruncate(entry.fd.get(), static_cast<off_t>(file.size)) != 0) {
         return FailErrno(errno, "memory for a file of {} bytes", file.size);
       }
-      if (file.in_maps.shared) {
+      if (file.at_home &&
+          ::fcntl(entry.fd.get(), F_ADD_SEALS, F_SEAL_GROW) != 0) {
+        return FailErrno(errno, "an empty file");
+      }
+      entry.whole = file.at_home;
+      if (file.at_home ? file.shared : file.in_maps.shared) {
         SSI_ASSIGN(
             entry.read_only,
             Open(fmt::format("/proc/self/fd/{}", entry.fd.get()), O_RDONLY));

@@ -14,18 +14,9 @@
 
 #include <fmt/format.h>
 
-namespace ssi {
+#include "fs/look_at_file.h"
 
-// Nobody who wants to write is held up, as by a lease that lasts (fcntl(2)).
-std::optional<bool> IsOpenToWrite(const UniqueFd& file) {
-  // Whoever breaks it in its short life must not end us with SIGIO.
-  (void)::fcntl(file.get(), F_SETSIG, SIGURG);
-  if (::fcntl(file.get(), F_SETLEASE, F_RDLCK) == 0) {
-    (void)::fcntl(file.get(), F_SETLEASE, F_UNLCK);
-    return false;
-  }
-  return errno == EAGAIN ? std::optional(true) : std::nullopt;
-}
+namespace ssi {
 
 Status FileWatch::Begin() {
   const int made = ::inotify_init1(IN_NONBLOCK | IN_CLOEXEC);

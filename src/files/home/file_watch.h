@@ -14,10 +14,6 @@
 
 namespace ssi {
 
-// Whether somebody has it open to write, also by a mapping only; nothing where
-// that cannot be seen. `file` is open to read.
-std::optional<bool> IsOpenToWrite(const UniqueFd& file);
-
 // Hears what is done to files of this node, by whomever (inotify(7)).
 //
 // Owner:   the job, one.

@@ -20,6 +20,7 @@
 #include "base/files.h"
 #include "files/home/open_files.h"
 #include "fs/local_file_system.h"
+#include "fs/look_at_file.h"
 
 namespace ssi {
 

@@ -56,7 +56,7 @@ bool AnswersAtOnce(const UniqueFd& fd, const struct stat& info,
     return true;
   }
   if (shared && (flags & O_ACCMODE) != O_RDONLY) {
-    reply.set_come_home("shared mappings are not rebuilt away yet");
+    reply.set_come_home("memory that it shares is mapped at home");
     return true;
   }
   // What it adds to the file is to be there when it looks (movable.cc).

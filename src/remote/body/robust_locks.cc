@@ -7,17 +7,11 @@
 #include <cstdint>
 
 #include "process/memory.h"
+#include "process/robust_list.h"
 
 namespace ssi {
 
 namespace {
-
-// robust_list_head, with addresses of another process.
-struct RobustList {
-  std::uint64_t first;
-  std::uint64_t word_offset;  // from an entry to its lock
-  std::uint64_t pending;      // an entry that is being added or removed
-};
 
 // The lowest bit of a link says that the lock inherits priorities.
 constexpr std::uint64_t EntryOf(std::uint64_t link) {

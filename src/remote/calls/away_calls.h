@@ -17,6 +17,7 @@
 #include "remote/calls/away_signals.h"
 #include "remote/calls/forwarder.h"
 #include "remote/calls/guest_realtime.h"
+#include "remote/calls/home_memory.h"
 #include "remote/calls/known_ids.h"
 #include "remote/calls/sleeper.h"
 #include "remote/guest/guest_thread.h"
@@ -47,6 +48,7 @@ class AwayCalls final : private FileCaller {
     // In a sandbox without namespaces: how far its clocks are ahead.
     std::optional<ClockOffsets> plain;
     AwayFiles& files;  // the process's
+    const HomeMemory& home_memory;
   };
   struct Hooks {
     std::function<void(const Change&)> tell;
@@ -131,6 +133,7 @@ class AwayCalls final : private FileCaller {
                  const supervisor::Decision& decision);
   void Both(const Notification& call, const supervisor::Decision& decision);
   void Home(const Notification& call, const supervisor::Decision& decision);
+  bool OnHomeMemory(const Notification& call);
   bool OnRealtime(const Notification& call);
   [[nodiscard]] std::int64_t PlayRealtime(const Notification& call) const;
   void WaitByHomeClock(const Notification& call);

@@ -117,6 +117,17 @@ void Forwarder::ChangeMask(std::uint64_t mask, Finish finish) {
       {std::as_bytes(std::span(&change, 1))});
 }
 
+void Forwarder::ForwardTouch(
+    const Touch& touch,
+    std::function<void(const std::optional<Touch::State>&)> then) {
+  SSI_CHECK(!finish_, "a touch while a call is under way");
+  finish_ = [this, then = std::move(then)](std::int64_t) {
+    then(touched_);
+  };
+  kind_ = Kind::kTouch;
+  Ask(proto::session::kTouch, 0, {std::as_bytes(std::span(&touch, 1))});
+}
+
 void Forwarder::Cancel() {
   if (Outstanding()) {
     cancelled_ = true;
@@ -143,6 +154,13 @@ Status Forwarder::OnReply(std::uint64_t id,
       return TakeRestartReply(reply);
     case Kind::kMask:
       End(reply.head.result);
+      return {};
+    case Kind::kTouch:
+      touched_.reset();
+      if (reply.data.size() == sizeof *touched_) {
+        std::memcpy(&touched_.emplace(), reply.data.data(), reply.data.size());
+      }
+      End(0);
       return {};
     case Kind::kUndo:
       End(undo_result_);

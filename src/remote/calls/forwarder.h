@@ -11,6 +11,7 @@
 #include "base/clock.h"
 #include "base/loop.h"
 #include "process/image.h"
+#include "process/touch.h"
 #include "proto/frame.h"
 #include "remote/guest/own_file_access.h"
 #include "supervisor/args.h"
@@ -79,6 +80,11 @@ class Forwarder {
   // results go.
   void ForwardRestart(const PendingCall& pending, Finish finish);
 
+  // Of a thread that is stopped. Nothing comes back where home could not.
+  void ForwardTouch(
+      const Touch& touch,
+      std::function<void(const std::optional<Touch::State>&)> then);
+
   // Sets the stand-in's signal mask; finishes when all that becomes deliverable
   // by that has been offered.
   void ChangeMask(std::uint64_t mask, Finish finish);
@@ -103,7 +109,14 @@ class Forwarder {
 
  private:
   // What the reply to come belongs to.
-  enum class Kind : std::uint8_t { kCall, kRestart, kMask, kUndo, kMove };
+  enum class Kind : std::uint8_t {
+    kCall,
+    kRestart,
+    kMask,
+    kUndo,
+    kMove,
+    kTouch
+  };
 
   // Sends what home answers; the reply has the new id_.
   void Ask(proto::FrameType type, std::uint16_t flags,
@@ -136,8 +149,9 @@ class Forwarder {
   Finish finish_;
   Adjust adjust_;
   Kind kind_ = Kind::kCall;
-  PendingCall restarting_;        // kRestart
-  std::int64_t undo_result_ = 0;  // kUndo
+  std::optional<Touch::State> touched_;  // kTouch
+  PendingCall restarting_;               // kRestart
+  std::int64_t undo_result_ = 0;         // kUndo
   // A read or write of the guest's own memory, made here, in the form of a
   // reply from home. kMove: its descriptor's position follows.
   supervisor::ReplyView made_;

@@ -73,7 +73,7 @@ void FileMapper::OnThreadGone(const GuestThread& thread) {
 void FileMapper::BeginMap() {
   if (Shared() && (call_.args[kProtArgument] & PROT_WRITE) != 0) {
     End();
-    come_home_(call_, "shared mappings are not rebuilt away yet");
+    come_home_(call_, "memory that it shares is mapped at home");
     return;
   }
   if (call_.args[kOffsetArgument] % kPageSize != 0) {

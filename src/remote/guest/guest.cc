@@ -15,6 +15,7 @@
 #include "remote/lacks.h"
 #include "remote/sandbox/cpu_share.h"
 #include "supervisor/file_filter.h"
+#include "supervisor/shared_memory.h"
 
 namespace ssi {
 
@@ -108,6 +109,10 @@ Status Guest::Build(const CapturedProcess& incoming, const ClockOffsets& shift,
     }
   }
   followed_ = incoming_.image;
+  home_memory_ = HomeMemory(followed_);
+  if (home_memory_.Any()) {
+    files_.LetNothingThrough();  // a buffer could lie there
+  }
   SSI_ASSIGN(Sandbox * sandbox, EnterSandbox());
   auto local_file = [this](std::uint32_t id) -> Result<const UniqueFd*> {
     for (const auto& file : followed_.files) {
@@ -141,6 +146,7 @@ Status Guest::Finish() {
         supervisor::LetVdsoRead(RemoteAddr{vdso.address},
                                 static_cast<std::uint32_t>(vdso.size), filter);
   }
+  filter = supervisor::NotifyOnMemory(home_memory_.areas(), filter);
   if (places_.in_place) {
     static_assert(Body::kOwnSize + Gate::kSize < kWindowSize);
     filter = supervisor::LetGatePass(

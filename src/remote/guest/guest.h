@@ -191,6 +191,9 @@ class Guest final : private FileHolder {
   void EndWith(wire::Exit exit);
   void Fatal(const std::string& reason);
 
+  // ---- guest_touches.cc ----
+  bool OnTouch(GuestTask& task);
+
   // ---- guest_adapted.cc ----
   [[nodiscard]] supervisor::Decision DecideHere(
       const Registers& registers) const;
@@ -242,6 +245,7 @@ class Guest final : private FileHolder {
   std::optional<FileMapper> mapper_;
   std::optional<OwnFiles> own_files_;
   AwayFiles files_;
+  HomeMemory home_memory_;
   Tasks tasks_;
   std::uint64_t life_requests_ = 0;
   AwayCalls::Counts counts_of_ended_;  // threads

@@ -417,6 +417,7 @@ void Guest::UndoChild(GuestTask& task, const LifeCall& life, HomePid pid,
 void Guest::Begin(Child child) {
   shift_ = child.shift;
   followed_ = std::move(child.followed);
+  home_memory_ = HomeMemory(followed_);
   calls_ = std::move(child.calls);
   over_for_parent_ = std::move(child.over);
   body_.emplace(std::move(child.body));

@@ -10,6 +10,7 @@
 #include "remote/body/hidden_faults.h"
 #include "remote/guest/guest.h"
 #include "supervisor/filter.h"
+#include "supervisor/shared_memory.h"
 
 // What the guest's threads stop for, their calls, and the end of all.
 
@@ -134,6 +135,8 @@ void Guest::OnSignalStop(GuestTask& task, int signal) {
       (signal == SIGSEGV &&
        AnswersCpuid(*body_, tracee, followed_.home_cpu, task.signals))) {
     task.thread.GoOn();
+  } else if (signal == SIGBUS && OnTouch(task)) {
+    // It goes on when that is made.
   } else if (signal == SIGBUS && MayBeInFile(*body_, tracee, task.signals)) {
     ComeHomeForSignal(task, "it reads on where a mapped file ended");
   } else {
@@ -171,7 +174,9 @@ void Guest::NoteStop(GuestTask& task) {
   auto number = static_cast<int>(registers->call_number());
   auto decision = DecideHere(*registers);
   bool notified = decision.call_class != supervisor::CallClass::kLocal ||
-                  supervisor::FindHomeClockCall(number, registers->args());
+                  supervisor::FindHomeClockCall(number, registers->args()) ||
+                  (supervisor::IsOnMemory(number) &&
+                   home_memory_.Had(registers->args()[0]));
   // What the kernel here waits for by itself can end so too.
   if (notified) {
     registers->SetInterrupted(registers->call_number(), kRestartNoIntr);

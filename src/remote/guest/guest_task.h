@@ -51,6 +51,7 @@ struct GuestTask {
     GuestRealtime realtime;
     std::optional<ClockOffsets> plain;
     AwayFiles& files;
+    const HomeMemory& home_memory;
   };
   explicit GuestTask(Parts parts);
 

@@ -32,7 +32,7 @@ inline constexpr CallRow kIpcCalls[] = {
     Home(65, "semop", {kInt, kSemOperations, kLength}).With(kEintrAtFreeze),
     Home(66, "semctl", {kInt, kInt, kInt, kIpcBuffer},
          "GETALL and SETALL: sets of up to 32,000, which is SEMMSL"),
-    Home(67, "shmdt", {kInt}, "nothing is attached away: EINVAL"),
+    Home(67, "shmdt", {kInt}, "of memory that is attached: comes home"),
     Home(68, "msgget", {kInt, kFlags}),
     Home(69, "msgsnd", {kInt, kMessageIn, kLength, kFlags}),
     Home(70, "msgrcv", {kInt, kMessageOut, kLength, kInt, kFlags}),

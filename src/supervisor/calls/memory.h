@@ -39,7 +39,7 @@ inline constexpr ArgRule kIfPidZero[] = {
     If(0, 0, CallClass::kLocal, Special::kNone, 0xffffffff, "the caller")};
 
 inline constexpr CallRow kMemoryCalls[] = {
-    ForNow(9, "mmap", {}, "shared mappings are not rebuilt away yet")
+    ForNow(9, "mmap", {}, "memory that it shares is mapped at home")
         .With(kMmapRules)
         .With(Does::kMaps),
     Local(10, "mprotect"),
@@ -47,7 +47,7 @@ inline constexpr CallRow kMemoryCalls[] = {
     Local(12, "brk"),
     Told(25, "mremap", Special::kRemap,
          "a private file mapping that grows needs more of home's bytes"),
-    Local(26, "msync", "no mapping away is shared: nothing to write back"),
+    Local(26, "msync", "of shared memory: made at home"),
     Local(27, "mincore"),
     Local(28, "madvise",
           "an advice that the kernel there does not know is EINVAL")
@@ -56,8 +56,7 @@ inline constexpr CallRow kMemoryCalls[] = {
     Local(150, "munlock"),
     Local(151, "mlockall"),
     Local(152, "munlockall"),
-    Local(216, "remap_file_pages",
-          "no mapping away is shared: EINVAL as for every private one"),
+    Local(216, "remap_file_pages", "of shared memory: comes home"),
     Local(237, "mbind", kNuma),
     Local(238, "set_mempolicy", kNuma),
     Local(239, "get_mempolicy", kNuma),

@@ -16,7 +16,7 @@ using namespace std::chrono_literals;
 
 constexpr const char* kWaits = R"(
 import mmap, os, select, threading, time
-shared = mmap.mmap(-1, 4096)  # keeps it at home
+shared = mmap.mmap(-1, 4096, prot=7)  # keeps it at home
 out, into = os.pipe()
 def poll():
     waiter = select.poll()

@@ -115,16 +115,18 @@ TEST_CASE("why says what a move will say", "[sample][errors]") {
   Job job(cluster, {},
           {"/usr/bin/python3", "-c",
            "import mmap, time\n"
-           "shared = mmap.mmap(-1, 4096)\n"
+           "shared = mmap.mmap(-1, 4096, prot=7)\n"
            "print('ready', flush=True)\n"
            "time.sleep(60)"},
           spawn);
   REQUIRE(Eventually([&] { return ReadAllOf(spawn.out) == "ready\n"; }, 20s));
   auto why = cluster.Ssictl({"why", std::to_string(job.CommandPid())});
-  CHECK_THAT(why.out,
-             Contains("cannot move now: it has a shared writable mapping"));
+  CHECK_THAT(
+      why.out,
+      Contains("cannot move now: it has code in a shared writable mapping"));
   CHECK_FALSE(job.MoveTo("n2"));
-  CHECK_THAT(job.last_refusal(), Contains("it has a shared writable mapping"));
+  CHECK_THAT(job.last_refusal(),
+             Contains("it has code in a shared writable mapping"));
 }
 
 // What it has set goes with no move, and its memory is read for each call, the

@@ -140,21 +140,19 @@ TEST_CASE("stress-ng verifies what a process has") {
                 "procfs"});
 }
 
-// With its own memory it stays at home, says why, and finds nothing wrong.
-TEST_CASE("stress-ng verifies at home what it shares") {
+// With its own memory, which it shares with its workers.
+TEST_CASE("stress-ng verifies what it shares, wherever it is") {
   SkipTestWithout("stress-ng");
   Cluster cluster(2);
   Spawn spawn = OutputTo(cluster.folder(), "cpu");
   Job job(cluster, {}, Stress("cpu", cluster.folder()), spawn);
   REQUIRE(job.CommandPid() > 0);
-  bool said = false;
+  int moves = 0;
   while (job.front().Runs()) {
-    (void)job.MoveTo("n2");  // it may move before it has that memory
-    said |=
-        job.last_refusal().find("shared writable mapping") != std::string::npos;
+    moves += job.MoveTo(moves % 2 == 0 ? "n2" : "n1") ? 1 : 0;
     std::this_thread::sleep_for(200ms);
   }
-  CHECK(said);
+  CHECK(moves >= 2);
   CheckSuccess(job, spawn);
 }
 

@@ -5,5 +5,5 @@ ssi_test(process_unit_test LABEL unit
           unit/process/file_rights_test.cc
           unit/process/memory_runs_test.cc
           unit/process/memory_text_test.cc
-          unit/process/thread_call_test.cc
+          unit/process/thread_call_test.cc unit/process/touch_test.cc
   DEPS ssi::process)

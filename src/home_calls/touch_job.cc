@@ -1,0 +1,64 @@
+#include "home_calls/touch_job.h"
+
+#include <cstring>
+#include <utility>
+
+#include "process/agent_site.h"
+
+namespace ssi {
+
+namespace {
+
+constexpr std::uint64_t kFirstSlot = 512;  // behind the agent's own code
+
+}  // namespace
+
+bool TouchJob::Begin(const Touch& touch, Done done) {
+  const std::size_t length = LengthOfTouch(touch.code);
+  if (done_ || length == 0) {
+    return false;
+  }
+  constexpr std::uint8_t kReturn = 0xc3;
+  touch_ = {WithSafeFlags(touch.state), touch.code};
+  touch_.code.at(length) = kReturn;
+  length_ = length;
+  done_ = std::move(done);
+  return true;
+}
+
+std::size_t TouchJob::Prepare(AgentWindow& window) {
+  const std::uint64_t index =
+      (Raw(window.remote()) - Raw(agent_code_) - kAgentCodeSize) / kWindowSize;
+  const std::uint64_t offset = kFirstSlot + index * sizeof touch_.code;
+  if (auto opened = memory_ ? Fail(ErrorCode::kInvalid, "it is open")
+                            : MemoryFile::Open(thread_)) {
+    memory_ = *std::move(opened);
+  }
+  const RemoteAddr slot = agent_code_ + offset;
+  if (offset >= kAgentCodeSize || AgentCode().size() > kFirstSlot || !memory_ ||
+      !memory_->Write(slot, std::as_bytes(std::span(touch_.code)))) {
+    return 0;
+  }
+  slot_ = slot;
+  std::memcpy(window.data().data(), &touch_.state, sizeof touch_.state);
+  std::memcpy(window.data().data() + sizeof touch_.state, &slot, sizeof slot);
+  window.calls()[0] = {kAgentRunsInstruction, {}, 0};
+  return 1;
+}
+
+std::optional<Registers> TouchJob::Skip(Registers registers) {
+  if (registers.ip() != slot_) {
+    return std::nullopt;
+  }
+  registers.set_ip(*std::exchange(slot_, std::nullopt) + length_);
+  return registers;
+}
+
+void TouchJob::Finished(AgentWindow& window) {
+  Touch::State state;
+  std::memcpy(&state, window.data().data(), sizeof state);
+  const bool is_made = std::exchange(slot_, std::nullopt).has_value();
+  std::exchange(done_, nullptr)(is_made ? std::optional(state) : std::nullopt);
+}
+
+}  // namespace ssi

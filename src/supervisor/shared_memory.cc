@@ -1,0 +1,123 @@
+#include "supervisor/shared_memory.h"
+
+#include <linux/audit.h>
+#include <linux/futex.h>
+#include <linux/seccomp.h>
+#include <sys/syscall.h>
+
+#include <algorithm>
+#include <array>
+#include <vector>
+
+#include "supervisor/calls/rows.h"
+
+namespace ssi::supervisor {
+
+namespace {
+
+constexpr std::uint32_t kFutexWaitv = 449;
+constexpr std::uint32_t kFutexRequeue = 456;
+constexpr std::array<std::uint32_t, 10> kOnMemory = {
+    SYS_futex,     SYS_msync,   SYS_madvise,          SYS_mlock, SYS_mlock2,
+    SYS_getrandom, SYS_mincore, SYS_remap_file_pages, 454,       455};
+
+// Few enough for a filter, each within one half of the address.
+std::vector<MemoryRun> Coarse(std::span<const MemoryRun> areas) {
+  constexpr std::size_t kMost = 32;
+  constexpr std::uint64_t kHalf = std::uint64_t{1} << 32;
+  std::vector<MemoryRun> runs;
+  for (std::uint64_t gap = 0; gap == 0 || runs.size() > kMost;
+       gap = gap * 16 + 4096) {
+    runs.clear();
+    for (const MemoryRun& area : areas) {
+      if (!runs.empty() &&
+          area.address - runs.back().address - runs.back().size <= gap) {
+        runs.back().size = area.address + area.size - runs.back().address;
+      } else {
+        runs.push_back(area);
+      }
+    }
+  }
+  for (MemoryRun& run : runs) {
+    const std::uint64_t last = run.address + run.size - 1;
+    if (run.address / kHalf != last / kHalf) {
+      run.address -= run.address % kHalf;
+      run.size = (last | (kHalf - 1)) + 1 - run.address;
+    }
+  }
+  return runs;
+}
+
+}  // namespace
+
+bool IsOnMemory(int nr) {
+  const auto number = static_cast<std::uint32_t>(nr);
+  return std::ranges::count(kOnMemory, number) != 0 || number == kFutexWaitv ||
+         number == kFutexRequeue;
+}
+
+FilterProgram NotifyOnMemory(std::span<const MemoryRun> areas,
+                             const FilterProgram& rest) {
+  if (areas.empty()) {
+    return rest;
+  }
+  constexpr std::uint16_t kLoad = BPF_LD | BPF_W | BPF_ABS;
+  constexpr std::uint16_t kEqual = BPF_JMP | BPF_JEQ | BPF_K;
+  constexpr std::uint16_t kFrom = BPF_JMP | BPF_JGE | BPF_K;
+  constexpr std::uint16_t kAbove = BPF_JMP | BPF_JGT | BPF_K;
+  constexpr std::uint32_t kFirst = offsetof(seccomp_data, args);
+  constexpr sock_filter kNotify{BPF_RET | BPF_K, 0, 0, SECCOMP_RET_USER_NOTIF};
+  FilterProgram ranges;
+  for (const MemoryRun& run : Coarse(areas)) {
+    const std::uint64_t last = run.address + run.size - 1;
+    ranges.insert(ranges.end(),
+                  {{kLoad, 0, 0, kFirst + 4},
+                   {kFrom, 0, 5, static_cast<std::uint32_t>(run.address >> 32)},
+                   {kAbove, 4, 0, static_cast<std::uint32_t>(last >> 32)},
+                   {kLoad, 0, 0, kFirst},
+                   {kFrom, 0, 2, static_cast<std::uint32_t>(run.address)},
+                   {kAbove, 1, 0, static_cast<std::uint32_t>(last)},
+                   kNotify});
+  }
+  // Two of them have their addresses elsewhere.
+  FilterProgram program = {{kLoad, 0, 0, offsetof(seccomp_data, arch)},
+                           {kEqual, 0, kOnMemory.size() + 4, AUDIT_ARCH_X86_64},
+                           {kLoad, 0, 0, offsetof(seccomp_data, nr)},
+                           {kEqual, 1, 0, kFutexWaitv},
+                           {kEqual, 0, 1, kFutexRequeue},
+                           kNotify};
+  auto left = static_cast<std::uint8_t>(kOnMemory.size());
+  for (const std::uint32_t number : kOnMemory) {
+    program.push_back({kEqual, left--, 0, number});
+  }
+  program.push_back(
+      {BPF_JMP | BPF_JA, 0, 0, static_cast<std::uint32_t>(ranges.size())});
+  program.insert(program.end(), ranges.begin(), ranges.end());
+  program.insert(program.end(), rest.begin(), rest.end());
+  return program;
+}
+
+const CallRow* FindHomeMemoryCall(int nr, const CallArgs& args) {
+  static constexpr CallRow kWait = rows::Home(
+      SYS_futex, "futex", {kInt, kInt32, kInt32, In(16), kInt32, kInt32});
+  static constexpr CallRow kWake = rows::Home(
+      SYS_futex, "futex", {kInt, kInt32, kInt32, kInt32, kInt32, kInt32});
+  static constexpr CallRow kSync =
+      rows::Home(SYS_msync, "msync", {kInt, kInt, kFlags});
+  if (nr != SYS_futex) {
+    return nr == SYS_msync ? &kSync : nullptr;
+  }
+  switch (static_cast<int>(args[1]) & FUTEX_CMD_MASK) {
+    case FUTEX_WAIT:  // what is left of a time from now could not be told
+      return args[3] == 0 ? &kWait : nullptr;
+    case FUTEX_WAIT_BITSET:
+      return &kWait;
+    case FUTEX_WAKE:
+    case FUTEX_WAKE_BITSET:
+      return &kWake;
+    default:
+      return nullptr;
+  }
+}
+
+}  // namespace ssi::supervisor

@@ -1,0 +1,154 @@
+// Processes that share memory, which stays at home while they are away.
+#include <fstream>
+
+#include <catch2/catch.hpp>
+
+#include "cluster/descriptors/shared.h"
+#include "cluster/signals/subject.h"
+
+namespace ssi::test {
+namespace {
+
+using namespace std::chrono_literals;
+
+const std::string kTouches = std::string(SSI_GUEST_DIR) + "/shared_touches";
+const std::string kLitmus = std::string(SSI_GUEST_DIR) + "/shared_litmus";
+constexpr const char* kPython = "/usr/bin/python3";
+
+// Its program has as long as it takes to say so by this file.
+struct Until {
+  Until() { spawn.environment["GUEST_UNTIL"] = folder.path() + "/until"; }
+  void Now() const { std::ofstream(folder.path() + "/until") << "\n"; }
+  TemporaryFolder folder;
+  Spawn spawn;
+};
+
+void CheckPassed(Subject& subject) {
+  CHECK(Describe(subject.End(100s)) == "exit 0");
+  CHECK(subject.err() == "");
+  CHECK_THAT(subject.out(), Catch::EndsWith("PASS\n"));
+}
+
+TEST_CASE("each instruction does at home what it does natively", "[sample]") {
+  const Cluster cluster;
+  const Until until;
+  const std::string stats = until.folder.path() + "/stats";
+  Subject subject(&cluster, Mode::kAway, {kTouches, "100", "instructions"},
+                  until.spawn, {"--stats", stats});
+  CHECK(subject.Await("ok instructions"));
+  auto why = [&] {
+    return cluster.Ssictl({"why", std::to_string(subject.pid())}).out;
+  };
+  CHECK(Eventually(
+      [&] { return why().contains("its shared memory is at home: "); }, 30s));
+  until.Now();
+  CheckPassed(subject);
+  const auto process = StatsOf(stats);
+  CHECK(CallsOf(process, "home", "touch of shared memory") > 1000);
+  CHECK(process.hops_size() == 3);  // there, home for the mmap, and back
+}
+
+TEST_CASE("what only home can do with shared memory, it does", "[sample]") {
+  const Cluster cluster(3);
+  for (const Mode mode : {Mode::kNative, Mode::kAway, Mode::kHopping}) {
+    INFO(NameOfMode(mode));
+    Subject subject(&cluster, mode,
+                    {kTouches, mode == Mode::kNative ? "0" : "1", "others"});
+    CheckPassed(subject);
+  }
+}
+
+// One knows nothing of ssi, one is away, and one hops.
+void CheckLitmus(int hops) {
+  const Cluster cluster(3);
+  const Until until;
+  const std::string file = until.folder.path() + "/memory";
+  Spawn make;
+  make.command = {kLitmus, "0", file, "make"};
+  REQUIRE(Describe(RunToEnd(make).status) == "exit 0");
+  Subject outsider(nullptr, Mode::kNative, {kLitmus, "150", file, "0"},
+                   until.spawn);
+  Subject away(&cluster, Mode::kAway, {kLitmus, "0", file, "1"}, {},
+               {"--stats", file + ".stats"});
+  Subject hopping(&cluster, Mode::kHopping, {kLitmus, "0", file, "2"});
+  CHECK(Eventually([&] { return hopping.hops() >= hops; }, 120s));
+  until.Now();
+  for (Subject* member : {&outsider, &away, &hopping}) {
+    CheckPassed(*member);
+  }
+  CHECK(CallsOf(StatsOf(file + ".stats"), "home", "touch of shared memory") >
+        200);
+}
+TEST_CASE("litmus tests with members at home, away and hopping", "[sample]") {
+  CheckLitmus(15);
+}
+TEST_CASE("litmus tests with members at home, away and hopping, for long") {
+  CheckLitmus(200);
+}
+
+TEST_CASE("the workers of a pool compute away", "[sample]") {
+  SkipTestWithout(kPython);
+  const Cluster cluster;
+  Spawn spawn;
+  spawn.out = cluster.folder() + "/out";
+  spawn.folder = cluster.folder();
+  Job job(cluster, {}, {kPython, "-c", R"(
+import multiprocessing, os
+def work(n): return sum(i * i for i in range(n, n + 200000))
+want = [work(n) for n in range(8)]
+with multiprocessing.Pool(4) as pool:
+    while not os.path.exists('enough'):
+        assert pool.map(work, range(8), 1) == want
+print('good'))"},
+          spawn);
+  const pid_t parent = job.CommandPid();
+  REQUIRE(Eventually([&] { return ChildrenOf(parent).size() == 4; }, 60s));
+  Witness witness(cluster, "n2");
+  CHECK(Eventually(
+      [&] {
+        const pid_t worker = ChildrenOf(parent).front();
+        cluster.Ssictl({"migrate", std::to_string(worker), "n2"});
+        return witness.AwaySeconds() > 0.3;
+      },
+      60s));
+  std::ofstream(cluster.folder() + "/enough") << "\n";
+  CHECK(Describe(job.front().Wait(60s)) == "exit 0");
+  CHECK(ReadAllOf(spawn.out) == "good\n");
+}
+
+TEST_CASE("two outsiders and a process away write one database", "[sample]") {
+  SkipTestWithout(kPython);
+  const Cluster cluster;
+  auto python = [&cluster](const std::string& text) {
+    return std::vector<std::string>{
+        kPython, "-c",
+        "import sqlite3, sys; db = sqlite3.connect(sys.argv[1], timeout=100, "
+        "isolation_level=None)\n" +
+            text,
+        cluster.folder() + "/db"};
+  };
+  Subject make(nullptr, Mode::kNative,
+               python("db.execute('pragma journal_mode=wal')\n"
+                      "db.execute('create table t (n)'); print('PASS')"));
+  CheckPassed(make);
+  const auto insert = python(
+      "for n in range(40): db.execute('insert into t values (?)', (n,)); "
+      "sum(range(3000000))\n"
+      "print('PASS')");
+  Witness witness(cluster, "n2");
+  Subject away(&cluster, Mode::kAway, insert);
+  Subject one(nullptr, Mode::kNative, insert);
+  Subject two(nullptr, Mode::kNative, insert);
+  for (Subject* writer : {&away, &one, &two}) {
+    CheckPassed(*writer);
+  }
+  CHECK(witness.AwaySeconds() > 0);
+  Subject read(nullptr, Mode::kNative,
+               python("print(*db.execute('select count(*) from t'), "
+                      "*db.execute('pragma integrity_check'))"));
+  read.End();
+  CHECK(read.out() == "(120,) ('ok',)\n");
+}
+
+}  // namespace
+}  // namespace ssi::test

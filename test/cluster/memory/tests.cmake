@@ -1,0 +1,6 @@
+ssi_guest(shared_litmus)
+ssi_guest(shared_touches)
+ssi_test(shared_memory_test LABEL cluster TIMEOUT 200
+  SOURCES cluster/memory/shared_memory_test.cc cluster/signals/subject.cc
+  DEPS ssi_test_support ssi::proto GUESTS shared_litmus shared_touches)
+add_dependencies(shared_memory_test ssid ssirun ssictl)
