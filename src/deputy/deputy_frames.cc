@@ -18,6 +18,16 @@ namespace session = proto::session;
 
 namespace {
 
+Status OnSignalAnswer(HomeProcess& process,
+                      std::span<const std::byte> payload) {
+  wire::SignalAnswer answer;
+  SSI_TRY(proto::DecodeMessage(payload, answer));
+  if (auto* asked = process.threads.Find(HostPid{answer.thread()})) {
+    asked->home_signals.OnAnswer(answer);
+  }
+  return {};
+}
+
 // The process whose memory a call looks into; nobody's for all others.
 HostPid MemoryOfOther(std::span<const std::byte> payload) {
   std::uint32_t number = 0;  // with which a request begins
@@ -165,12 +175,7 @@ Status Deputy::HandleFrame(const proto::FrameHeader& header,
     return OnOnwardReady(payload);
   }
   if (header.type == session::kSignalAnswer) {
-    wire::SignalAnswer answer;
-    SSI_TRY(proto::DecodeMessage(payload, answer));
-    if (auto* asked = process_.threads.Find(HostPid{answer.thread()})) {
-      asked->home_signals.OnAnswer(answer);
-    }
-    return {};
+    return OnSignalAnswer(process_, payload);
   }
   if (header.type == session::kExit) {
     return OnExit(payload);

@@ -48,7 +48,7 @@ class CallServer {
     ThreadSignals& signals;
     OwnFileCalls& own_files;
     ChildUsage& children;
-    RemoteAddr agent_code{};
+    RemoteAddr agent_code;
   };
   struct Hooks {
     // A reply: its head, then the parts.

@@ -103,7 +103,8 @@ struct Home {
   std::vector<std::pair<int, bool>> to_threads;
   std::vector<int> made;  // descriptors
   CallServer calls{
-      {thread.tid(), thread.tid(), clock, thread, signals, own_files, children},
+      {thread.tid(), thread.tid(), clock, thread, signals, own_files, children,
+       FakeStandIn::kAgentCode},
       {.reply =
            [this](std::uint64_t id, const supervisor::CallReply& reply) {
              Said& one = said.emplace_back();
