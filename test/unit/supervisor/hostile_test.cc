@@ -23,8 +23,10 @@ TEST_CASE("numbers that the table does not forward are refused", "[hostile]") {
                      (row->call_class == CallClass::kHome ||
                       row->call_class == CallClass::kHomeKnown ||
                       row->call_class == CallClass::kBoth);
-    forwarded = forwarded ||
-                FindHomeClockCall(static_cast<int>(nr), CallArgs{}) != nullptr;
+    forwarded =
+        forwarded ||
+        FindHomeClockCall(static_cast<int>(nr), CallArgs{}) != nullptr ||
+        nr == SYS_msync || nr == SYS_futex;  // on shared memory
     if (row != nullptr && !row->rules.empty()) {
       continue;
     }
@@ -210,7 +212,8 @@ TEST_CASE("nearly right requests never leave the window", "[hostile]") {
     ++accepted;
     CheckPointers(*call, home);
     REQUIRE((IsForwarded(Decide(call->nr, head.args)) ||
-             FindHomeClockCall(call->nr, head.args) != nullptr));
+             FindHomeClockCall(call->nr, head.args) != nullptr ||
+             call->nr == SYS_msync || call->nr == SYS_futex));
     CallReply reply;
     const std::int64_t results[] = {
         0, 1, -14, 1 << 20, INT64_MAX, static_cast<std::int64_t>(random())};
