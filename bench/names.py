@@ -6,6 +6,7 @@ import sys
 
 from starts import spawn
 
+IDLE_GIT = ["git", "check-ref-format", "a/b"]
 FILES = 500
 STATS = 10_000
 LOOK = f"""
@@ -96,7 +97,7 @@ def programs(bench, folder, far, ssirun):
         "tar, away": unpack(folder, "one.tar", *ssirun),
         git: status(folder / "tree"),
         f"{git}, away": [*ssirun, *status(folder / "tree")],
-        "git": ["git", "--version"], "git, away": [*ssirun, "git", "--version"]}
+        "git": IDLE_GIT, "git, away": [*ssirun, *IDLE_GIT]}
     if far:
         commands[f"{untar}, sshfs"] = unpack(far, "tree.tar")
         commands[f"{git}, sshfs"] = status(far / "tree")
