@@ -24,7 +24,8 @@ set_source_files_properties(gate/code_blob.S PROPERTIES
 
 ssi_library(files_away
   SOURCES file_table.cc away/away_files.cc away/borrowed_files.cc
-          away/file_calls.cc away/file_server.cc away/local_files.cc
+          away/file_calls.cc away/file_calls_numbers.cc
+          away/file_server.cc away/local_files.cc
           away/name_actions.cc away/name_calls.cc away/open_here.cc
           away/page_source.cc away/read_window.cc away/served_file.cc away/served_maps.cc
           away/shared_names.cc gate/call_places.cc gate/code_blob.S

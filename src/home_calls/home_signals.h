@@ -126,8 +126,8 @@ class HomeSignals {
   void GoOn(int signal = 0);
   void PutBack(int signal);
   void BeQuiet();
-  // Onto the queue that it came from, with `mask` in force, which blocks it.
   bool SkipsFault(const siginfo_t& info);
+  // Onto the queue that it came from, with `mask` in force, which blocks it.
   void Requeue(int signal, std::uint64_t mask);
 
   HostPid pid_;

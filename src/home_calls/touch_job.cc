@@ -30,9 +30,10 @@ std::size_t TouchJob::Prepare(AgentWindow& window) {
   const std::uint64_t index =
       (Raw(window.remote()) - Raw(agent_code_) - kAgentCodeSize) / kWindowSize;
   const std::uint64_t offset = kFirstSlot + index * sizeof touch_.code;
-  if (auto opened = memory_ ? Fail(ErrorCode::kInvalid, "it is open")
-                            : MemoryFile::Open(thread_)) {
-    memory_ = *std::move(opened);
+  if (!memory_) {
+    if (auto opened = MemoryFile::Open(thread_)) {
+      memory_ = *std::move(opened);
+    }
   }
   const RemoteAddr slot = agent_code_ + offset;
   if (offset >= kAgentCodeSize || AgentCode().size() > kFirstSlot || !memory_ ||

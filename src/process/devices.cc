@@ -37,8 +37,11 @@ Device DeviceIn(const struct stat& info) {
 }
 
 bool OwnsDevices() {
-  struct stat info {};
-  return ::stat("/dev/null", &info) == 0 && info.st_uid == ::geteuid();
+  static const bool kOwns = [] {
+    struct stat info {};
+    return ::stat("/dev/null", &info) == 0 && info.st_uid == ::geteuid();
+  }();
+  return kOwns;
 }
 
 // /dev for its owner: mounted once more, read-only.

@@ -16,10 +16,12 @@ namespace ssi::supervisor {
 namespace {
 
 constexpr std::uint32_t kFutexWaitv = 449;
+constexpr std::uint32_t kFutexWake = 454;
+constexpr std::uint32_t kFutexWait = 455;
 constexpr std::uint32_t kFutexRequeue = 456;
 constexpr std::array<std::uint32_t, 10> kOnMemory = {
-    SYS_futex,     SYS_msync,   SYS_madvise,          SYS_mlock, SYS_mlock2,
-    SYS_getrandom, SYS_mincore, SYS_remap_file_pages, 454,       455};
+    SYS_futex,     SYS_msync,   SYS_madvise,          SYS_mlock,  SYS_mlock2,
+    SYS_getrandom, SYS_mincore, SYS_remap_file_pages, kFutexWake, kFutexWait};
 
 // Few enough for a filter, each within one half of the address.
 std::vector<MemoryRun> Coarse(std::span<const MemoryRun> areas) {
@@ -50,10 +52,14 @@ std::vector<MemoryRun> Coarse(std::span<const MemoryRun> areas) {
 
 }  // namespace
 
-bool IsOnMemory(int nr) {
+bool IsOnListOfFutexes(int nr) {
   const auto number = static_cast<std::uint32_t>(nr);
-  return std::ranges::count(kOnMemory, number) != 0 || number == kFutexWaitv ||
-         number == kFutexRequeue;
+  return number == kFutexWaitv || number == kFutexRequeue;
+}
+
+bool IsOnMemory(int nr) {
+  return std::ranges::count(kOnMemory, static_cast<std::uint32_t>(nr)) != 0 ||
+         IsOnListOfFutexes(nr);
 }
 
 FilterProgram NotifyOnMemory(std::span<const MemoryRun> areas,

@@ -16,7 +16,9 @@ inline constexpr int kTouchNumber = 1 << 29;
 
 // A local call that is notified if its first argument may lie in such memory.
 bool IsOnMemory(int nr);
-// `rest`, but that it does so. `areas`: in order of address.
+// Of those one that always is: the filter cannot see its addresses.
+bool IsOnListOfFutexes(int nr);
+// `rest`, but that such calls are notified. `areas`: in order of address.
 FilterProgram NotifyOnMemory(std::span<const MemoryRun> areas,
                              const FilterProgram& rest);
 // The row by which home makes such a call, with that address as it is: the

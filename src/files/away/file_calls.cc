@@ -1,7 +1,6 @@
 #include "files/away/file_calls.h"
 
 #include <fcntl.h>
-#include <linux/close_range.h>
 #include <sched.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>
@@ -16,7 +15,6 @@
 #include <fmt/format.h>
 
 #include "base/files.h"
-#include "files/away/open_here.h"
 #include "process/kernel.h"
 #include "process/memory.h"
 #include "process/posted_write.h"
@@ -371,146 +369,6 @@ bool FileCalls::OnFlags() {
     thread_.Answer(result);
   });
   return true;
-}
-
-// ---- numbers ----------------------------------------------------------------
-
-// The thread stops, and the filter is made stricter; then the call comes again.
-bool FileCalls::WaitsForFilter(int first, int last) {
-  const bool waits = !table_.MayChange(first, last);
-  if (waits) {
-    thread_.Answer(kRestartNoIntr);
-  }
-  return waits;
-}
-
-// Whether home may close it after the process has gone on. Another thread could
-// be given the number before.
-bool FileCalls::ClosesWithoutHome() const {
-  return call_.number == SYS_close && table_.IsHere(does_.number) &&
-         table_.StateOf(does_.number) != FileTable::State::kLent &&
-         !table_.FileOf(does_.number).awaited && !thread_.IsTorn() &&
-         files_.guest().HasOneThread();
-}
-
-bool FileCalls::OnClose() {
-  if (WaitsForFilter(does_.number, does_.other)) {
-    return true;
-  }
-  if (!table_.Has(does_.number, does_.other)) {
-    return false;
-  }
-  if (ClosesWithoutHome()) {
-    Change change;
-    change.kind = Change::Kind::kClose;
-    change.descriptor = does_.number;
-    thread_.Tell(change);
-    files_.untold().OnMade(call_, does_, 0);
-    table_.Close(does_.number, does_.other, call_.thread);
-    MakeHere();
-    return true;
-  }
-  if (call_.number == SYS_close_range && call_.args[2] != 0 &&
-      call_.args[2] != CLOSE_RANGE_UNSHARE) {
-    return false;  // it only marks them, or is refused
-  }
-  // Another thread can be given these numbers, and use them, before the answer
-  // is here: they are home's from now on.
-  for (int number : table_.NumbersOf(FileTable::kWithPosition)) {
-    if (does_.number <= number && number <= does_.other) {
-      TellPosition(number);
-    }
-  }
-  const auto had = table_.Close(does_.number, does_.other, call_.thread);
-  Ask([this, had](std::int64_t result) { OnClosed(had, result); });
-  return true;
-}
-
-void FileCalls::OnClosed(const std::vector<int>& had, std::int64_t result) {
-  if (IsRestart(result) || thread_.IsTorn()) {
-    table_.CloseInStop(had);  // which follows
-    files_.untold().Doubt();
-  }
-  if (result != 0 || thread_.IsTorn()) {
-    thread_.Answer(result);
-    return;
-  }
-  if (does_.other >= supervisor::kFirstOwnNumber) {
-    files_.gate_names().OnLost();
-  }
-  thread_.AnswerByKernel();
-}
-
-// Home gives the number.
-bool FileCalls::OnCopy() {
-  const int copy = does_.other;
-  if (WaitsForFilter(copy, copy)) {
-    return true;
-  }
-  if (copy == does_.number ||
-      (!table_.IsHere(does_.number) && !table_.IsHere(copy))) {
-    return false;
-  }
-  TellAwaited(copy, copy);
-  Ask([this](std::int64_t result) {
-    if (result < 0) {
-      thread_.Answer(result);
-    } else {
-      OnCopied(static_cast<int>(result));
-    }
-  });
-  return true;
-}
-
-void FileCalls::OnCopied(int copy) {
-  const int number = does_.number;
-  table_.Leave(copy, copy);
-  if (table_.IsHere(number) && Put(table_.OpenedOf(number), copy)) {
-    table_.Copy(number, copy);
-  } else if (table_.HasPosition(number)) {
-    Leave(FileTable::File(number), copy);  // one position cannot be at both
-    return;
-  }
-  thread_.Answer(copy);
-}
-
-// Into the guest, unless another thread is about to close that number.
-bool FileCalls::Put(const FileTable::Opened& opened, int number) {
-  auto is_open = [this, number] {
-    const auto path =
-        fmt::format("/proc/{}/fdinfo/{}", Raw(files_.guest().pid()), number);
-    return ::access(path.c_str(), F_OK) == 0;
-  };
-  return opened && !supervisor::IsOwnNumber(number) &&
-         !(table_.IsBeingClosed(number) && is_open()) &&
-         thread_.AddFd(opened->get(), number);
-}
-
-void FileCalls::OnOpened(std::int64_t result) {
-  const auto file = files_.TakeOffer(result);
-  auto take = [this, file, result](const FileTable::Opened& opened) {
-    if (Put(opened, static_cast<int>(result))) {
-      table_.Add(*file, opened);
-    }
-    thread_.Answer(result);
-  };
-  const bool is_shared =
-      file && file->lent == 0 && file->device == Device::kNone;
-  constexpr int kCostOfOpen = 8;  // notifications
-  files_.gate().CountMissed(is_shared ? kCostOfOpen : 0);
-  if (!file || (is_shared && files_.guest().IsSizeLimited())) {
-    thread_.Answer(result);
-  } else if (file->lent != 0) {
-    take(files_.Borrow(*file));
-  } else if (!is_shared || !AnyWaits(files_.folders())) {
-    take(OpenHere(files_.folders(), *file));
-  } else {
-    aside_.Run<FileTable::Opened>(
-        [folders = files_.folders(), file] {
-          return OpenAllHere(folders, {&*file, 1})[0];
-        },
-        take);
-  }
 }
 
 // ---- names ------------------------------------------------------------------

@@ -221,8 +221,10 @@ void Gate::PatchWaiting() {
 }
 
 bool Gate::Leave(const Tracee& thread) {
-  auto registers =
-      mapped_ == 0 ? Fail(ErrorCode::kGone, "no gate") : thread.GetRegisters();
+  if (mapped_ == 0) {
+    return false;
+  }
+  auto registers = thread.GetRegisters();
   if (!registers) {
     return false;
   }

@@ -121,8 +121,7 @@ bool HomeMemory::IsNeededBy(const Notification& call) const {
       call.args[2] != MADV_POPULATE_WRITE) {
     return false;  // the others leave its bytes as they are
   }
-  if (row == nullptr || row->name == "futex_waitv" ||
-      row->name == "futex_requeue") {
+  if (row == nullptr || supervisor::IsOnListOfFutexes(call.number)) {
     return row != nullptr;
   }
   for (std::size_t at = 0; at < call.args.size(); ++at) {
