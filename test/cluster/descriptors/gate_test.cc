@@ -22,12 +22,16 @@ void CheckCalls(const Shared& shared, Mode mode, const std::string& seconds) {
   INFO(NameOfMode(mode));
   Spawn in_it;
   in_it.folder = shared.folder.path();
+  const std::string stats = shared.cluster.folder() + "/stats";
   Subject subject(mode == Mode::kNative ? nullptr : &shared.cluster, mode,
-                  {std::string(SSI_GUEST_DIR) + "/gate_calls", seconds}, in_it);
+                  {std::string(SSI_GUEST_DIR) + "/gate_calls", seconds}, in_it,
+                  {"--stats", stats});
   CHECK(Describe(subject.End(250s)) == "exit 0");
   CHECK(subject.err() == "");
   CHECK_THAT(subject.out(), Catch::EndsWith("PASS\n"));
   CHECK((mode != Mode::kHopping || subject.hops() >= 2));
+  CHECK((mode != Mode::kAway ||
+         CallsOf(StatsOfJob(stats), "shared file", "mkdir") > 0));
 }
 
 TEST_CASE("a program notices nothing of calls in place", "[sample]") {

@@ -27,10 +27,14 @@ struct Shared {
   bool mostly_reads = false;         // the steps: what is just read, home lends
 };
 
-inline wire::JobStats StatsOfJob(const std::string& file, int processes) {
+inline wire::JobStats StatsOfJob(const std::string& file) {
   wire::JobStats stats;
   REQUIRE(google::protobuf::util::JsonStringToMessage(ReadAllOf(file), &stats)
               .ok());
+  return stats;
+}
+inline wire::JobStats StatsOfJob(const std::string& file, int processes) {
+  wire::JobStats stats = StatsOfJob(file);
   REQUIRE(stats.processes_size() == processes);
   return stats;
 }
@@ -49,6 +53,15 @@ inline std::uint64_t CallsOf(const wire::ProcessStats& process,
     const bool meant =
         call.class_() == of_class && (name.empty() || call.name() == name);
     count += meant ? call.count() : 0;
+  }
+  return count;
+}
+inline std::uint64_t CallsOf(const wire::JobStats& job,
+                             const std::string& of_class,
+                             const std::string& name) {
+  std::uint64_t count = 0;
+  for (const auto& process : job.processes()) {
+    count += CallsOf(process, of_class, name);
   }
   return count;
 }

@@ -52,9 +52,14 @@ TEST_CASE("what only home can do with shared memory, it does", "[sample]") {
   const Cluster cluster(3);
   for (const Mode mode : {Mode::kNative, Mode::kAway, Mode::kHopping}) {
     INFO(NameOfMode(mode));
+    const std::string stats = cluster.folder() + "/stats";
     Subject subject(&cluster, mode,
-                    {kTouches, mode == Mode::kNative ? "0" : "1", "others"});
+                    {kTouches, mode == Mode::kNative ? "0" : "1", "others"}, {},
+                    {"--stats", stats});
     CheckPassed(subject);
+    if (mode == Mode::kAway) {
+      CHECK(CallsOf(StatsOfJob(stats), "home", "touch of shared memory") > 0);
+    }
   }
 }
 
@@ -131,18 +136,30 @@ TEST_CASE("two outsiders and a process away write one database", "[sample]") {
                python("db.execute('pragma journal_mode=wal')\n"
                       "db.execute('create table t (n)'); print('PASS')"));
   CheckPassed(make);
-  const auto insert = python(
-      "for n in range(40): db.execute('insert into t values (?)', (n,)); "
-      "sum(range(3000000))\n"
-      "print('PASS')");
-  Witness witness(cluster, "n2");
+  const auto insert = python(R"(
+import os
+for n in range(40):
+    db.execute('insert into t values (?)', (n,))
+    sum(range(1000000))
+    if n == 20: print('half', flush=True)
+    while n == 20 and not os.path.exists(sys.argv[1] + '.seen'):
+        sum(range(3000000))
+print('PASS'))");
   Subject away(&cluster, Mode::kAway, insert);
   Subject one(nullptr, Mode::kNative, insert);
   Subject two(nullptr, Mode::kNative, insert);
+  REQUIRE(Eventually([&] { return away.out().contains("half"); }, 60s));
+  Witness witness(cluster, "n2");
+  CHECK(Eventually(
+      [&] {
+        cluster.Ssictl({"migrate", std::to_string(away.pid()), "n2"});
+        return witness.AwaySeconds() > 0;
+      },
+      60s));
+  std::ofstream(cluster.folder() + "/db.seen") << "\n";
   for (Subject* writer : {&away, &one, &two}) {
     CheckPassed(*writer);
   }
-  CHECK(witness.AwaySeconds() > 0);
   Subject read(nullptr, Mode::kNative,
                python("print(*db.execute('select count(*) from t'), "
                       "*db.execute('pragma integrity_check'))"));
