@@ -125,6 +125,8 @@ proto::SharedChannel::Callbacks CampLink::ChannelCallbacks() {
                               std::span<const std::byte>) {
     if (header.type == proto::session::kNeedPages) {
       OnNeedPages(static_cast<std::uint32_t>(header.id));
+    } else if (header.type == proto::session::kNeedBytes) {
+      OnNeedBytes(static_cast<std::uint32_t>(header.id));
     }
   };
   return callbacks;
@@ -198,18 +200,23 @@ void CampLink::DropMemory(Memory memory) {
   channel_.Send(proto::session::kDropMemory, memory.number);
 }
 
-// ---- pages of mapped files --------------------------------------------------
+// ---- bytes of files ---------------------------------------------------------
 
-void CampLink::OnNeedPages(std::uint32_t file) {
+std::shared_ptr<const UniqueFd> CampLink::OnNeedBytes(std::uint32_t file) {
   if (!pages_) {
     pages_ = std::make_shared<PageGiver>();
     ConnectPages();
   }
-  std::shared_ptr<const UniqueFd> found;
+  GivenFile found;
   for (const Member* member : members_) {
-    found = found ? found : member->FindMapped(file);
+    found = found.descriptor.expired() ? member->ToGive(file) : found;
   }
   pages_->Give(file, found);
+  return found.descriptor.lock();
+}
+
+void CampLink::OnNeedPages(std::uint32_t file) {
+  const auto found = mapped_.emplace_back(OnNeedBytes(file));
   if (!found || places_.watch == nullptr) {
     return;
   }
@@ -247,11 +254,7 @@ void CampLink::ConnectPages() {
     }
     channel_.Send(proto::session::kPages, pages_way_->number);
     pages_way_->way->link().Run(
-        [pages = pages_](proto::BulkStream& stream) {
-          migration::GivePages(stream, [&pages](const auto& wanted, auto into) {
-            return pages->Read(wanted, into);
-          });
-        },
+        [pages = pages_](proto::BulkStream& stream) { pages->Serve(stream); },
         [this] { OnPagesLost(); });
   });
 }

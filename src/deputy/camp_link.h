@@ -67,9 +67,8 @@ class CampLink : public std::enable_shared_from_this<CampLink> {
     // It is over: all that was there is dead, or cannot be reached before it
     // is.
     virtual void OnOver(const Error& error) = 0;
-    // One that its process maps (MappedFile::id); null: it has none such.
-    [[nodiscard]] virtual std::shared_ptr<const UniqueFd> FindMapped(
-        std::uint32_t file) const = 0;
+    // HomeFiles::ToGive.
+    [[nodiscard]] virtual GivenFile ToGive(std::uint32_t file) const = 0;
   };
 
   // A connection for memory, with the number that both ends know it by.
@@ -125,6 +124,7 @@ class CampLink : public std::enable_shared_from_this<CampLink> {
   proto::SharedChannel::Callbacks ChannelCallbacks();
   void OnAsked(const Result<wire::SessionOpened>& where);
   void OnLost(const Error& error);
+  std::shared_ptr<const UniqueFd> OnNeedBytes(std::uint32_t file);
   void OnNeedPages(std::uint32_t file);
   void TellOfChange(std::uint32_t file, int descriptor);
   void ConnectPages();
@@ -147,6 +147,7 @@ class CampLink : public std::enable_shared_from_this<CampLink> {
   std::shared_ptr<PageGiver> pages_;  // once the camp has asked for some
   std::optional<Memory> pages_way_;
   Timer pages_timer_;
+  std::vector<std::shared_ptr<const UniqueFd>> mapped_;  // there, for good
   std::vector<FileWatch::Watched> watched_;
   Timer empty_timer_;
 };

@@ -63,8 +63,8 @@ Session::Hooks Deputy::HooksOf(const std::string& node,
       OnFrame(header, payload);
     }
   };
-  hooks.find_mapped = [this](std::uint32_t file) {
-    return process_.files.ShareFile(file);
+  hooks.to_give = [this](std::uint32_t file) {
+    return process_.open_files->ToGive(file);
   };
   hooks.lost = [this, node](const Error& error) {
     OnSessionLost(node, error);

@@ -321,8 +321,11 @@ void Deputy::OnStopAtHome(const Tracee& tracee, const Stop& stop) {
     process_.stand_in->StopLater();
     signal = 0;
   }
-  // Where it is to end so: the signal that ends it.
-  (void)tracee.Continue(signal);
+  // What has ended gets no more signals, and its handlers are not here. The
+  // first thread lets in only that by which it is to end.
+  const bool is_too_late =
+      EndsLikeRemote() && (tracee.pid() != process_.pid || signal == SIGSTOP);
+  (void)tracee.Continue(is_too_late ? 0 : signal);
 }
 
 }  // namespace ssi

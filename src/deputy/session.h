@@ -33,9 +33,7 @@ class Session : private CampLink::Member {
     std::function<void(const Error&)> lost;
     std::function<void(Nanos after)> back;
     std::function<void(const Error&)> closed;
-    // CampLink::Member::FindMapped.
-    std::function<std::shared_ptr<const UniqueFd>(std::uint32_t file)>
-        find_mapped;
+    std::function<GivenFile(std::uint32_t file)> to_give;
   };
 
   // Whose image arrives there first: home's, or that of a third node, which
@@ -113,9 +111,8 @@ class Session : private CampLink::Member {
   void OnBack(Nanos after) override;
   void OnRefused(const Error& error) override;
   void OnOver(const Error& error) override;
-  [[nodiscard]] std::shared_ptr<const UniqueFd> FindMapped(
-      std::uint32_t file) const override {
-    return hooks_.find_mapped(file);
+  [[nodiscard]] GivenFile ToGive(std::uint32_t file) const override {
+    return hooks_.to_give(file);
   }
 
   [[nodiscard]] bool HasMemory() const {

@@ -27,7 +27,8 @@ ssi_library(files_away
           away/file_calls.cc away/file_calls_numbers.cc
           away/file_server.cc away/local_files.cc
           away/name_actions.cc away/name_calls.cc away/open_here.cc
-          away/page_source.cc away/read_window.cc away/served_file.cc away/served_maps.cc
+          away/page_source.cc away/read_window.cc away/served_file.cc
+          away/home_bytes.cc away/file_mapper.cc
           away/shared_names.cc gate/call_places.cc gate/code_blob.S
           gate/gate.cc gate/gate_names.cc gate/untold_files.cc gate/way_out.cc
           gate/write_ring.cc

@@ -40,11 +40,16 @@ struct MapQuery {
   std::uint64_t address = 0;
   std::uint64_t vma_start = 0;
   std::uint64_t vma_end = 0;
-  std::array<std::uint64_t, 8> unused{};
+  std::uint64_t vma_flags = 0;
+  std::uint64_t page_size = 0;
+  std::uint64_t offset = 0;
+  std::uint64_t inode = 0;
+  std::uint32_t device_major = 0;
+  std::uint32_t device_minor = 0;
+  std::array<std::uint64_t, 3> unused{};
 };
 static_assert(sizeof(MapQuery) == 104);
 inline constexpr unsigned long kMapQuery = 0xc0686611;
-inline constexpr std::uint64_t kMapQueryWritable = 2;
 inline constexpr std::uint64_t kMapQueryShared = 8;
 
 // uapi/linux/fs.h, PAGEMAP_SCAN (Linux 6.7).

@@ -1,9 +1,12 @@
 #include "process/vmas.h"
 
+#include <fcntl.h>
+#include <sys/ioctl.h>
 #include <sys/mman.h>
 
 #include <algorithm>
 #include <array>
+#include <cerrno>
 
 #include "base/files.h"
 #include "process/kernel.h"
@@ -200,6 +203,38 @@ std::vector<Vma> PartsOutside(const Vma& vma,
   }
   add(vma.end);
   return parts;
+}
+
+Result<std::optional<Vma>> VmaFinder::Query(HostPid thread,
+                                            std::uint64_t address) const {
+  if (!maps_.valid()) {
+    SSI_ASSIGN(maps_,
+               Open(fmt::format("/proc/{}/maps", Raw(thread)), O_RDONLY));
+  }
+  MapQuery query;
+  query.address = address;
+  if (::ioctl(maps_.get(), kMapQuery, &query) != 0) {
+    if (errno == ENOENT) {
+      return std::nullopt;
+    }
+    return Fail(ErrorCode::kUnsupported, "no PROCMAP_QUERY");
+  }
+  Vma vma{query.vma_start, query.vma_end,      query.offset,
+          query.inode,     query.device_major, query.device_minor};
+  vma.prot = query.vma_flags & (PROT_READ | PROT_WRITE | PROT_EXEC);
+  vma.kind = (query.vma_flags & kMapQueryShared) != 0 ? Vma::Kind::kShared
+             : query.inode != 0                       ? Vma::Kind::kFile
+                                                      : Vma::Kind::kAnonymous;
+  return vma;
+}
+
+std::optional<Vma> VmaFinder::At(HostPid thread, std::uint64_t address) const {
+  if (auto found = Query(thread, address)) {
+    return *found;
+  }
+  const auto vmas = ReadVmaRanges(thread);
+  const Vma* vma = vmas ? FindVma(*vmas, address) : nullptr;
+  return vma == nullptr ? std::nullopt : std::optional(*vma);
 }
 
 const Vma* FindVma(const std::vector<Vma>& vmas, std::uint64_t address) {

@@ -10,6 +10,7 @@
 
 #include "base/ids.h"
 #include "base/result.h"
+#include "base/unique_fd.h"
 #include "process/memory.h"
 
 namespace ssi {
@@ -58,7 +59,7 @@ struct Vma {
   std::uint8_t prot = 0;  // PROT_READ | PROT_WRITE | PROT_EXEC
   std::uint32_t flags = 0;
   int protection_key = 0;
-  std::string name;  // path, [heap], [stack], [anon:…] or ""
+  std::string name{};  // path, [heap], [stack], [anon:…] or ""
 
   [[nodiscard]] std::uint64_t size() const { return end - start; }
   [[nodiscard]] bool Has(VmaFlag flag) const { return (flags & flag) != 0; }
@@ -75,6 +76,19 @@ Result<std::vector<Vma>> ReadVmas(HostPid pid);
 // all page tables for its numbers and is ten times as dear, more for a large
 // process.
 Result<std::vector<Vma>> ReadVmaRanges(HostPid pid);
+
+// One area at a time, of one address space, without name and flags: from Linux
+// 6.11 on that takes a microsecond.
+class VmaFinder {
+ public:
+  // Nothing: nothing is mapped there, or `thread` is gone.
+  std::optional<Vma> At(HostPid thread, std::uint64_t address) const;
+  // The same, but kUnsupported where all of them would have to be read.
+  Result<std::optional<Vma>> Query(HostPid thread, std::uint64_t address) const;
+
+ private:
+  mutable UniqueFd maps_;
+};
 
 // The lowest address from `from` on, a multiple of the page size, where `size`
 // bytes are free and no stack may grow into; nothing below `limit`.

@@ -58,8 +58,10 @@ inline constexpr FrameType kLeft{43};     // G    Left
 // Of a stay again.
 inline constexpr FrameType kSharedFile{45};  // H    SharedFile: the call whose
                                              //      reply is next has opened it
-inline constexpr FrameType kLentPart{46};    // H    process/lent_part.h
-inline constexpr FrameType kReadLent{47};    // G    ReadLent
+inline constexpr FrameType kLentBegin{46};   // H    its first bytes; id: a lent
+                                             //      file that is offered next
+inline constexpr FrameType kLentOver{47};    // H    empty; id: a lent file that
+                                             //      somebody else may change
 inline constexpr FrameType kAskToPost{48};   // G    empty; id: a descriptor
 inline constexpr FrameType kMayPost{49};     // H    empty; id: a descriptor:
                                              //      writes need not wait
@@ -72,7 +74,11 @@ inline constexpr FrameType kAskNumbers{58};  // G    empty
 inline constexpr FrameType kTakenNumbers{59};  // H    TakenNumbers
 inline constexpr FrameType kOpenedThere{60};   // G H  OpenedThere
 inline constexpr FrameType kTouch{61};         // G    process/touch.h; id: call
-inline constexpr FrameType kLast = kTouch;     // with none between unused
+// Of the camp again.
+inline constexpr FrameType kNeedBytes{
+    62};  // G    empty; id: a file, for as long
+          //      as a process has it
+inline constexpr FrameType kLast = kNeedBytes;  // with none between unused
 
 // The id of a call, and of what is told: the thread (its number at home), and
 // its own count.

@@ -18,7 +18,7 @@ ssi_library(remote
           calls/away_signals.cc
           calls/away_waits.cc body/body.cc body/body_capture.cc body/body_files.cc body/body_threads.cc
           guest/call_listener.cc camp.cc body/carried_vdso.cc sandbox/cpu_share.cc guest/execution.cc
-          guest/file_mapper.cc calls/forwarder.cc guest/guest.cc guest/guest_adapted.cc guest/guest_capture.cc
+          calls/forwarder.cc guest/guest.cc guest/guest_adapted.cc guest/guest_capture.cc
           guest/guest_files.cc guest/guest_life.cc guest_source.cc guest/guest_stops.cc
           guest_supervisor.cc guest_target.cc guest/guest_task.cc guest/guest_tasks.cc
           guest/guest_thread.cc guest/guest_touches.cc calls/home_memory.cc

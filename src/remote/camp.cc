@@ -31,12 +31,24 @@ Camp::Camp(AwayPlaces places, std::string job, proto::Key key, Hooks hooks)
       channel_(places.loop, ChannelCallbacks(),
                migration::SilenceFor(places.policy.grace)),
       memories_(places.loop),
+      bytes_(places.loop, places.sandbox,
+             [this](std::uint32_t file, HomeBytes::Need need) {
+               channel_.Send(need == HomeBytes::Need::kForGood
+                                 ? proto::session::kNeedPages
+                                 : proto::session::kNeedBytes,
+                             file);
+             }),
       heard_at_(places.clock.Boot()),
       looked_at_(heard_at_),
       looked_before_(heard_at_),
       home_timer_(places.loop),
       later_(places.loop) {
+  places_.files.UseHome(&bytes_);
   WatchHome();
+}
+
+Camp::~Camp() {
+  places_.files.UseHome(nullptr);
 }
 
 void Camp::Tell(const std::function<void(Stay&)>& what) {
@@ -130,9 +142,7 @@ void Camp::OnFrame(const proto::FrameHeader& header,
 
 Status Camp::OnPages(std::uint64_t number) {
   SSI_ASSIGN(auto link, memories_.Get(number));
-  if (maps_) {
-    maps_->Use(std::move(link));
-  }
+  bytes_.Use(std::move(link));
   return {};
 }
 
@@ -144,17 +154,8 @@ Status Camp::OnPagesChanged(std::uint32_t file,
                 payload.size());
   }
   std::memcpy(&size, payload.data(), sizeof size);
-  if (maps_) {
-    maps_->OnChanged(file, size);
-  }
+  bytes_.OnChanged(file, size);
   return {};
-}
-
-void Camp::ServeMaps() {
-  maps_ = std::make_unique<ServedMaps>(
-      places_.files, places_.sandbox, [this](std::uint32_t file) {
-        channel_.Send(proto::session::kNeedPages, file);
-      });
 }
 
 Status Camp::OnEnter(std::uint64_t number, std::span<const std::byte> payload) {
@@ -170,8 +171,8 @@ Status Camp::OnEnter(std::uint64_t number, std::span<const std::byte> payload) {
       member.stay->Leave();
     }
   }
-  if (enter.gives_pages() && !maps_) {
-    ServeMaps();
+  if (enter.gives_pages()) {
+    places_.files.ServeLarge();
   }
   AddStay(number, enter.pid(),
           enter.image_from_other() ? Stay::FirstImage::kOfOther

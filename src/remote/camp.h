@@ -10,7 +10,7 @@
 #include "base/clock.h"
 #include "base/ids.h"
 #include "base/loop.h"
-#include "files/away/served_maps.h"
+#include "files/away/home_bytes.h"
 #include "proto/control.pb.h"
 #include "proto/key.h"
 #include "proto/shared_channel.h"
@@ -51,7 +51,7 @@ class Camp {
   };
 
   Camp(AwayPlaces places, std::string job, proto::Key key, Hooks hooks);
-  ~Camp() = default;
+  ~Camp();
   Camp(const Camp&) = delete;
   Camp& operator=(const Camp&) = delete;
   Camp(Camp&&) = delete;
@@ -68,7 +68,6 @@ class Camp {
                std::span<const std::byte> payload);
   Status OnPages(std::uint64_t number);
   Status OnPagesChanged(std::uint32_t file, std::span<const std::byte> payload);
-  void ServeMaps();
   Status OnEnter(std::uint64_t number, std::span<const std::byte> payload);
   Status OnBorn(std::uint64_t number, std::span<const std::byte> payload);
   void SayUnborn(std::uint64_t number);
@@ -88,7 +87,7 @@ class Camp {
   Hooks hooks_;
   proto::SharedChannel channel_;
   MemoryLinks memories_;
-  std::unique_ptr<ServedMaps> maps_;  // where home gives pages one by one
+  HomeBytes bytes_;
   std::map<std::uint64_t, Member> stays_;
   bool over_ = false;
   Nanos heard_at_;       // BOOTTIME: the last that came from home

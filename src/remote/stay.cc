@@ -145,10 +145,6 @@ Status Stay::HandleFrame(const proto::FrameHeader& header,
     process_.guest->OnStop();
   } else if (header.type == session::kContinue) {
     process_.guest->OnContinue();
-  } else if (header.type == session::kMapFileReply) {
-    wire::MapFileReply reply;
-    SSI_TRY(proto::DecodeMessage(payload, reply));
-    return process_.guest->OnMapReply(reply);
   } else if (header.type == session::kLifeReply) {
     wire::LifeReply reply;
     SSI_TRY(proto::DecodeMessage(payload, reply));

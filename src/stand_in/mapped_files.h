@@ -38,6 +38,8 @@ class MappedFiles {
   std::uint32_t AddKept(const Vma& vma, std::uint64_t size, UniqueFd bytes);
   // The same of shared memory, whose bytes stay there, too.
   std::uint32_t AddAtHome(const Vma& vma);
+  // For another file whose bytes a node may ask for.
+  static std::uint32_t NewId() { return next_id_++; }
   // Forgets them all: they are new at each departure.
   void DropKept();
 

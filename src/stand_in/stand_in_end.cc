@@ -101,6 +101,7 @@ bool StandIn::IsToEnd() const {
 Status StandIn::Exit(int code) {
   const Tracee& tracee = first().tracee;
   SSI_TRY(StopAgent(tracee, stop_pending_));
+  SSI_TRY(tracee.SetSignalMask(kAllSignals));  // none comes before the call
   SSI_ASSIGN(auto registers, tracee.GetRegisters());
   SSI_TRY(tracee.SetRegisters(
       registers.ForCall(RemoteAddr{syscall_instruction_}, SYS_exit_group,

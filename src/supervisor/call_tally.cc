@@ -24,7 +24,7 @@ void ComeHome(Decision& decision, std::string_view reason) {
   decision.note = reason;
 }
 
-// What the table leaves to the one who maps (remote/guest/file_mapper.cc).
+// What the table leaves to the one who maps (files/away/file_mapper.cc).
 bool SharesWritably(const Decision& decision, const CallArgs& args) {
   return decision.special == Special::kMapFile &&
          (args[3] & MAP_TYPE) == MAP_SHARED && (args[2] & PROT_WRITE) != 0;
@@ -120,6 +120,7 @@ void CallTally::AddMoved(TallyRow& row, std::uint64_t bytes) {
 
 AwayEstimate Estimate(const CallTally& tally, const balancer::Costs& costs) {
   AwayEstimate made;
+  std::uint64_t in_place = 0;
   for (const auto& [key, row] : tally.rows()) {
     if (row.call_class == CallClass::kComeHome) {
       made.comes_home += row.count;
@@ -127,13 +128,14 @@ AwayEstimate Estimate(const CallTally& tally, const balancer::Costs& costs) {
     }
     made.round_trips += row.round_trips;
     made.notified += row.count - std::min(row.count, row.round_trips);
+    in_place += row.call_class == CallClass::kSharedFile ? row.count : 0;
     made.bytes += row.bytes;
   }
   auto times = [](std::uint64_t count, std::chrono::nanoseconds each) {
     return std::chrono::duration<double>(each) * static_cast<double>(count);
   };
-  made.calls =
-      times(made.round_trips, costs.call) + times(made.notified, costs.answer);
+  made.calls = times(made.round_trips, costs.call) +
+               times(made.notified - in_place, costs.answer);
   made.data = std::chrono::duration<double>(static_cast<double>(made.bytes) /
                                             costs.bytes_per_second);
   made.hops = times(2 * made.comes_home, costs.move);

@@ -1,7 +1,7 @@
 #include "supervisor/process_memory.h"
 
 #include <fcntl.h>
-#include <sys/ioctl.h>
+#include <sys/mman.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -76,30 +76,19 @@ bool ProcessMemory::GrowStack(RemoteAddr at) const {
 // What the program may write, its mappings say: no signal and no write of
 // another thread can come in between, only another mapping.
 std::size_t ProcessMemory::Writable(RemoteAddr at, std::size_t length) {
-  if (maps_.get() < 0) {
-    auto maps = Open(fmt::format("/proc/{}/maps", Raw(pid_)), O_RDONLY);
-    if (!maps) {
-      return length;
-    }
-    maps_ = std::move(*maps);
-  }
   std::size_t done = 0;
   while (done < length) {
-    MapQuery query;
-    query.flags = kMapQueryWritable;
-    query.address = Raw(at) + done;
-    auto found = [&] {
-      return ::ioctl(maps_.get(), kMapQuery, &query) == 0;
-    };
-    if (!found()) {
-      if (errno != ENOENT) {
-        return length;
-      }
-      if (!GrowStack(at + done) || !found()) {
-        return done;
-      }
+    auto vma = vmas_.Query(pid_, Raw(at) + done);
+    if (vma && !*vma && GrowStack(at + done)) {
+      vma = vmas_.Query(pid_, Raw(at) + done);
     }
-    done = std::min<std::uint64_t>(length, query.vma_end - Raw(at));
+    if (!vma) {
+      return length;
+    }
+    if (!*vma || ((*vma)->prot & PROT_WRITE) == 0) {
+      return done;
+    }
+    done = std::min<std::uint64_t>(length, (*vma)->end - Raw(at));
   }
   return done;
 }

@@ -2,7 +2,7 @@
 #define SSI_SUPERVISOR_PROCESS_MEMORY_H_
 
 #include "base/ids.h"
-#include "base/unique_fd.h"
+#include "process/vmas.h"
 #include "supervisor/guest_memory.h"
 
 namespace ssi {
@@ -22,7 +22,7 @@ class ProcessMemory final : public supervisor::GuestMemory {
   [[nodiscard]] bool GrowStack(RemoteAddr at) const;
 
   HostPid pid_;
-  UniqueFd maps_;  // once it was needed
+  VmaFinder vmas_;
 };
 
 }  // namespace ssi

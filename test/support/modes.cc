@@ -149,9 +149,10 @@ Native RunNatively(const Program& program, const std::string& folder,
   return native;
 }
 
-void RunOnOther(const Program& program, const std::string& folder,
-                const Native& native, const Cluster& cluster,
-                const Timing& timing) {
+// What it has not been through because it ended before; empty: nothing.
+std::string RunOnOther(const Program& program, const std::string& folder,
+                       const Native& native, const Cluster& cluster,
+                       const Timing& timing) {
   INFO("mode: --on n2");
   Place place(program, folder);
   Witness witness(cluster, "n2", program.kind != Program::Kind::kComputes);
@@ -176,7 +177,7 @@ void RunOnOther(const Program& program, const std::string& folder,
     CHECK(away >= 0.5 * native.cpu);
     CHECK(away >= 0.9 * (away + home));
   }
-  CHECK(away > 0);
+  return away > 0 ? "" : "it has not used a tick of CPU time there";
 }
 
 // The program's calls at home, told by the kernel: what its stand-in is in
@@ -188,7 +189,7 @@ bool CallInFlight(pid_t stand_in) {
          !call.starts_with(std::to_string(SYS_futex) + " ");
 }
 
-// What it has not been through because it ended before; empty: nothing.
+// The same.
 std::string RunHopping(const Program& program, const std::string& folder,
                        const Native& native, const Cluster& cluster,
                        const Timing& timing) {
@@ -296,20 +297,22 @@ void CheckInAllModes(const Timing& timing, const MakeProgram& make) {
   const Cluster cluster(
       3, program.shared ? std::vector<std::string>{"--shared", folder.path()}
                         : std::vector<std::string>());
-  RunOnOther(program, folder.path() + "/on", native, cluster, timing);
-  if (timing.least_hops == 0) {
-    return;
-  }
   // Each run is compared. One that is over too soon gets more to do.
-  std::string missed =
-      RunHopping(program, folder.path() + "/hop", native, cluster, timing);
-  for (int longer = 1; longer <= 2 && !missed.empty(); ++longer) {
-    const std::string in = folder.path() + "/longer-" + std::to_string(longer);
-    program = make(scale *= 2);
-    native = RunNatively(program, in + "/native", timing);
-    missed = RunHopping(program, in + "/hop", native, cluster, timing);
+  auto check = [&](const std::string& mode, const auto& run) {
+    const std::string in = folder.path() + "/" + mode;
+    std::string missed = run(program, in, native, cluster, timing);
+    for (int longer = 1; longer <= 2 && !missed.empty(); ++longer) {
+      const std::string again = in + "-" + std::to_string(longer);
+      program = make(scale *= 2);
+      native = RunNatively(program, again + "-native", timing);
+      missed = run(program, again, native, cluster, timing);
+    }
+    CHECK(missed == "");
+  };
+  check("on", RunOnOther);
+  if (timing.least_hops != 0) {
+    check("hop", RunHopping);
   }
-  CHECK(missed == "");
 }
 
 }  // namespace ssi::test

@@ -4,7 +4,6 @@
 #include <sched.h>
 
 #include <algorithm>
-#include <cstring>
 #include <utility>
 
 #include <fmt/format.h>
@@ -37,7 +36,8 @@ AwayFiles::AwayFiles(Loop& loop, FileHolder& guest,
                      const SharedFolders& folders)
     : guest_(guest),
       folders_(folders),
-      borrowed_(guest),
+      borrowed_(guest, [this](std::uint32_t lent) { GiveBack(lent); }),
+      mapper_(guest, table_),
       gate_(guest,
             [this](gate::Page& page) {
               table_.ShowIn(page.files);
@@ -194,7 +194,8 @@ void AwayFiles::OnResumed() {
 
 bool AwayFiles::Takes(proto::FrameType type) {
   return type == session::kSharedFile || type == session::kOpenFolder ||
-         type == session::kNames || type == session::kLentPart ||
+         type == session::kNames || type == session::kLentBegin ||
+         type == session::kLentOver || type == session::kMapFileReply ||
          type == session::kMayPost || type == session::kMustWait ||
          type == session::kTakenNumbers || type == session::kOpenedThere;
 }
@@ -221,8 +222,14 @@ Status AwayFiles::OnFrame(const proto::FrameHeader& header,
     wire::OpenedThere failed;
     SSI_TRY(proto::DecodeMessage(payload, failed));
     untold_.OnTold(failed);
-  } else if (header.type == session::kLentPart) {
-    return OnLentPart(payload);
+  } else if (header.type == session::kMapFileReply) {
+    wire::MapFileReply reply;
+    SSI_TRY(proto::DecodeMessage(payload, reply));
+    return mapper_.OnReply(reply);
+  } else if (header.type == session::kLentBegin) {
+    borrowed_.OnBegin(static_cast<std::uint32_t>(header.id), payload);
+  } else if (header.type == session::kLentOver) {
+    GiveBack(static_cast<std::uint32_t>(header.id));
   } else if (header.type == session::kMayPost) {
     table_.OnMayPost(static_cast<int>(header.id));
   } else {
@@ -257,20 +264,6 @@ void AwayFiles::OnNames(std::uint64_t question, const wire::Names& names) {
 
 FileTable::Opened AwayFiles::Borrow(const SharedFile& file) {
   return AtPosition(borrowed_.Open(file), file);
-}
-
-Status AwayFiles::OnLentPart(std::span<const std::byte> payload) {
-  LentPart part;
-  if (payload.size() < sizeof part) {
-    return Fail(ErrorCode::kProtocol, "a short part of a file");
-  }
-  std::memcpy(&part, payload.data(), sizeof part);
-  if (part.kind == LentPart::Kind::kOver) {
-    GiveBack(part.file);
-  } else {
-    borrowed_.OnPart(part, payload.subspan(sizeof part));
-  }
-  return {};
 }
 
 // ---- files become home's ----------------------------------------------------

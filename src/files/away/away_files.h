@@ -11,6 +11,7 @@
 #include "base/aside.h"
 #include "base/loop.h"
 #include "files/away/borrowed_files.h"
+#include "files/away/file_mapper.h"
 #include "files/away/shared_names.h"
 #include "files/away/ties.h"
 #include "files/file_table.h"
@@ -40,6 +41,7 @@ class AwayFiles {
 
   [[nodiscard]] FileTable& table() { return table_; }
   [[nodiscard]] SharedNames& names() { return names_; }
+  [[nodiscard]] FileMapper& mapper() { return mapper_; }
   [[nodiscard]] Gate& gate() { return gate_; }
   [[nodiscard]] const Gate& gate() const { return gate_; }
   [[nodiscard]] GateNames& gate_names() { return gate_names_; }
@@ -78,7 +80,9 @@ class AwayFiles {
   // It is about to stop for that.
   void OnFreezing();
   // Home has yet to hear, or to say, what must be before it leaves.
-  [[nodiscard]] bool IsBusy() const { return !leaving_.empty(); }
+  [[nodiscard]] bool IsBusy() const {
+    return !leaving_.empty() || mapper_.Busy();
+  }
   // With their positions of now.
   [[nodiscard]] std::vector<SharedFile> Describe() const;
   // Before home uses them: it executes a program.
@@ -114,7 +118,6 @@ class AwayFiles {
 
   void OnOpenFolder(const wire::OpenFolder& folder);
   void OnNames(std::uint64_t question, const wire::Names& names);
-  Status OnLentPart(std::span<const std::byte> payload);
   void GiveBack(std::uint32_t lent);
 
   FileHolder& guest_;
@@ -122,6 +125,7 @@ class AwayFiles {
   FileTable table_;
   SharedNames names_;
   BorrowedFiles borrowed_;
+  FileMapper mapper_;
   Gate gate_;
   GateNames gate_names_;
   UntoldFiles untold_;

@@ -1,13 +1,9 @@
 #include "files/away/borrowed_files.h"
 
-#include <unistd.h>
-
-#include <algorithm>
-#include <cerrno>
 #include <utility>
 
-#include "proto/message.h"
-#include "proto/session_frames.h"
+#include "files/away/home_bytes.h"
+#include "files/away/local_files.h"
 
 namespace ssi {
 
@@ -28,15 +24,14 @@ Result<UniqueFd> BorrowedFiles::Open(const SharedFile& file) {
   std::string begin = std::exchange(begins_, {})[file.lent];
   auto found = served_.find(file.lent);
   if (found == served_.end()) {
-    FileServer::Hooks hooks;
-    hooks.ask = [this, lent = file.lent](const auto& question) {
-      Ask(lent, question);
+    auto changed = [weak = std::weak_ptr(changed_), lent = file.lent] {
+      if (const auto tell = weak.lock()) {
+        (*tell)(lent);
+      }
     };
-    hooks.closed = [this, lent = file.lent] {
-      OnClosed(lent);
-    };
-    const std::uint64_t name =
-        server_->Add(file.lent_size, std::move(begin), std::move(hooks));
+    const std::uint64_t name = guest_.local_files().home().ServeLent(
+        server_, file, std::move(begin), changed,
+        [this, lent = file.lent] { OnClosed(lent); });
     found = served_.emplace(file.lent, name).first;
   }
   auto opened = guest_.sandbox().OpenServed(found->second);
@@ -48,40 +43,6 @@ void BorrowedFiles::OnClosed(std::uint32_t lent) {
   auto found = served_.find(lent);
   if (found != served_.end() && server_->RemoveIfClosed(found->second)) {
     served_.erase(found);
-  }
-}
-
-void BorrowedFiles::Ask(std::uint32_t lent,
-                        const ServedFile::Question& question) {
-  using Kind = ServedFile::Question::Kind;
-  wire::ReadLent read;
-  read.set_file(lent);
-  read.set_question(question.id);
-  read.set_offset(question.range.offset);
-  read.set_size(static_cast<std::uint32_t>(question.range.size));
-  if (question.kind == Kind::kSeek) {
-    read.set_seek(question.whence == SEEK_HOLE ? wire::ReadLent::HOLE
-                                               : wire::ReadLent::DATA);
-  }
-  if (auto bytes = proto::EncodeMessage(read)) {
-    guest_.Send(proto::session::kReadLent, 0, {*bytes});
-  }
-}
-
-void BorrowedFiles::OnPart(const LentPart& part,
-                           std::span<const std::byte> bytes) {
-  // NOLINTNEXTLINE(cppcoreguidelines-pro-type-reinterpret-cast): as text
-  std::string text(reinterpret_cast<const char*>(bytes.data()), bytes.size());
-  if (part.kind == LentPart::Kind::kBegin) {
-    begins_[part.file] = std::move(text);
-    return;
-  }
-  auto found = served_.find(part.file);
-  if (found != served_.end()) {
-    constexpr int kMostError = 4095;
-    server_->Reply(found->second, part.question,
-                   {std::clamp(part.error, 0, kMostError), std::move(text),
-                    part.position});
   }
 }
 

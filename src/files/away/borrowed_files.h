@@ -2,6 +2,7 @@
 #define SSI_FILES_AWAY_BORROWED_FILES_H_
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <span>
@@ -12,8 +13,6 @@
 #include "files/away/file_server.h"
 #include "files/away/ties.h"
 #include "process/image.h"
-#include "process/lent_part.h"
-#include "proto/session.pb.h"
 
 namespace ssi {
 
@@ -24,7 +23,10 @@ namespace ssi {
 // Threads: the loop's.
 class BorrowedFiles {
  public:
-  explicit BorrowedFiles(FileHolder& guest) : guest_(guest) {}
+  // `changed`: bytes of that one are about to be read that were not lent.
+  BorrowedFiles(FileHolder& guest, std::function<void(std::uint32_t)> changed)
+      : guest_(guest),
+        changed_(std::make_shared<const Changed>(std::move(changed))) {}
   ~BorrowedFiles();
   BorrowedFiles(const BorrowedFiles&) = delete;
   BorrowedFiles& operator=(const BorrowedFiles&) = delete;
@@ -33,14 +35,18 @@ class BorrowedFiles {
 
   // One that is lent.
   Result<UniqueFd> Open(const SharedFile& file);
-  // A part of one.
-  void OnPart(const LentPart& part, std::span<const std::byte> bytes);
+  // The first bytes of one that is about to be opened.
+  void OnBegin(std::uint32_t lent, std::span<const std::byte> bytes) {
+    begins_[lent].assign(reinterpret_cast<const char*>(bytes.data()),
+                         bytes.size());
+  }
 
  private:
-  void Ask(std::uint32_t lent, const ServedFile::Question& question);
+  using Changed = std::function<void(std::uint32_t)>;
   void OnClosed(std::uint32_t lent);
 
   FileHolder& guest_;
+  std::shared_ptr<const Changed> changed_;
   std::shared_ptr<FileServer> server_;
   std::map<std::uint32_t, std::uint64_t> served_;  // home's numbers, and there
   std::map<std::uint32_t, std::string> begins_;    // of those to be opened

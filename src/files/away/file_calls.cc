@@ -129,6 +129,9 @@ void FileCalls::Follow(const Notification& call) {
   }
   call_ = call;
   does_ = supervisor::FileCallOf(call.number, call.args);
+  if (does_.use != FileUse::kMaps) {
+    files_.mapper().OnOtherCall();
+  }
   auto forget = [&](int first, int last) {
     table_.ForgetWrites(first, last);
     names.Forget(first, last);

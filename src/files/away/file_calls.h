@@ -34,6 +34,8 @@ class FileCalls {
   bool WaitsForGate(const Notification& call);
   // And then. False where it is one like any other.
   bool Take(const Notification& call);
+  // FileMapper::Begin.
+  void Map(const Notification& call) { files_.mapper().Begin(thread_, call); }
   // Answers such a call, which home has made.
   void OnHomeResult(std::int64_t result);
 

@@ -87,10 +87,8 @@ class FileServer::Session {
   // Called with the mutex held.
   class File : public ServedFile::Ways {
    public:
-    File(Session& session, fuse_ino_t inode, std::uint64_t size,
-         std::string begin, Hooks hooks)
-        : session_(session),
-          inode_(inode),
+    File(fuse_ino_t inode, std::uint64_t size, std::string begin, Hooks hooks)
+        : inode_(inode),
           hooks_(std::make_shared<const Hooks>(std::move(hooks))),
           served_(*this, size, std::move(begin)) {}
 
@@ -99,12 +97,7 @@ class FileServer::Session {
     std::uint64_t lookups = 0;  // by the kernel, that it has not forgotten
 
     void Ask(const ServedFile::Question& question) override {
-      if (hooks_->fetch) {
-        hooks_->fetch(question);
-        return;
-      }
-      session_.Post(inode_,
-                    [question](const Hooks& hooks) { hooks.ask(question); });
+      hooks_->fetch(inode_, question);
     }
     void Give(ServedFile::Request to,
               const std::vector<std::string_view>& bytes) override {
@@ -124,14 +117,13 @@ class FileServer::Session {
     }
 
    private:
-    Session& session_;
     fuse_ino_t inode_;
     std::shared_ptr<const Hooks> hooks_;
     ServedFile served_;
   };
 
-  // Calls it in the loop, if the file is still there then.
-  void Post(fuse_ino_t file, std::function<void(const Hooks&)> what);
+  // In the loop, if the file is still there then.
+  void TellClosed(fuse_ino_t file);
   void Forget(fuse_ino_t inode, std::uint64_t lookups);
 
   static Session& Of(fuse_req_t request) {
@@ -232,11 +224,7 @@ void FileServer::Session::Forget(fuse_ino_t inode, std::uint64_t lookups) {
   With(inode, [&](File& file) {
     file.lookups -= std::min(file.lookups, lookups);
     if (file.lookups == 0) {
-      Post(inode, [](const Hooks& hooks) {
-        if (hooks.closed) {
-          hooks.closed();
-        }
-      });
+      TellClosed(inode);
     }
   });
 }
@@ -280,18 +268,16 @@ Status FileServer::Session::Start(UniqueFd device) {
   return {};
 }
 
-void FileServer::Session::Post(fuse_ino_t file,
-                               std::function<void(const Hooks&)> what) {
-  loop_.Post(
-      [this, alive = std::weak_ptr(alive_), file, what = std::move(what)] {
-        std::shared_ptr<const Hooks> hooks;
-        if (alive.lock()) {
-          With(file, [&](File& there) { hooks = there.hooks(); });
-        }
-        if (hooks) {
-          what(*hooks);
-        }
-      });
+void FileServer::Session::TellClosed(fuse_ino_t file) {
+  loop_.Post([this, alive = std::weak_ptr(alive_), file] {
+    std::shared_ptr<const Hooks> hooks;
+    if (alive.lock()) {
+      With(file, [&](File& there) { hooks = there.hooks(); });
+    }
+    if (hooks && hooks->closed) {
+      hooks->closed();
+    }
+  });
 }
 
 // ---- its files --------------------------------------------------------------
@@ -300,8 +286,8 @@ std::uint64_t FileServer::Session::Add(std::uint64_t size, std::string begin,
                                        Hooks hooks) {
   const std::scoped_lock lock(mutex_);
   ++last_;
-  files_[last_] = std::make_unique<File>(*this, last_, size, std::move(begin),
-                                         std::move(hooks));
+  files_[last_] =
+      std::make_unique<File>(last_, size, std::move(begin), std::move(hooks));
   return last_;
 }
 

@@ -17,20 +17,18 @@ namespace ssi {
 // Files that are elsewhere and stay as they are, for the processes of a sandbox
 // to read: a FUSE file system, so that the kernel here keeps what was read, and
 // makes their calls on it without us. libfuse speaks to the kernel, in a thread
-// of its own: a call on such a file never waits for the loop, but for bytes
-// that it reads.
+// of its own: a call on such a file never waits for the loop.
 //
 // Owner:   the sandbox's owner, and who has files in it.
 // Threads: the loop's.
 class FileServer {
  public:
+  // Wants one Reply. The loop itself can be who waits, for a page of a guest's
+  // memory: so this is called by another thread, and must not wait.
+  using Fetch =
+      std::function<void(std::uint64_t file, const ServedFile::Question&)>;
   struct Hooks {
-    // Each wants one Reply.
-    std::function<void(const ServedFile::Question&)> ask{};
-    // In its place for a file that is mapped: the loop itself can be who waits,
-    // for a page of a guest's memory. So this is called by another thread, and
-    // must not wait.
-    std::function<void(const ServedFile::Question&)> fetch{};
+    Fetch fetch{};
     // Whether Replies can come now; as fetch.
     std::function<bool()> reachable{};
     // Nobody has it open any more: see RemoveIfClosed.

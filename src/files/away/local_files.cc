@@ -7,6 +7,8 @@
 #include <algorithm>
 #include <cerrno>
 
+#include "files/away/home_bytes.h"
+
 namespace ssi {
 
 namespace {
@@ -52,16 +54,17 @@ Result<UniqueFd> LocalFiles::OpenIdentical(const MappedFile& file) {
   return fd;
 }
 
-void LocalFiles::ServeFrom(Source* source) {
-  source_ = source;
+void LocalFiles::UseHome(HomeBytes* home) {
+  home_ = home;
+  serves_ = false;
   std::erase_if(entries_, [](const auto& one) { return one.second.served; });
 }
 
 Result<UniqueFd> LocalFiles::OpenServed(const MappedFile& file) {
   // Of a smaller one all is there as soon as some of its pages would be.
   constexpr std::uint64_t kLeast = std::uint64_t{1} << 20;
-  return source_ != nullptr && file.inode != 0 && file.size >= kLeast
-             ? source_->Serve(file)
+  return serves_ && file.inode != 0 && file.size >= kLeast
+             ? home_->ServeMapped(file)
              : Fail(ErrorCode::kUnsupported, "not worth it");
 }
 

@@ -16,6 +16,8 @@
 
 namespace ssi {
 
+class HomeBytes;
+
 // Files of this node that have the bytes of mapped home files: this node's own
 // where size and SHA-256 agree, else memory files that home fills, or large
 // ones that are served as they are touched. Kept for the next hops of the same
@@ -29,28 +31,11 @@ class LocalFiles {
   LocalFiles(HashCache& hashes, const SharedFolders& folders)
       : hashes_(hashes), folders_(folders) {}
 
-  // What has the bytes of home's large files, each fetched when it is touched.
-  class Source {
-   public:
-    Source() = default;
-    virtual ~Source() = default;
-    Source(const Source&) = delete;
-    Source& operator=(const Source&) = delete;
-    Source(Source&&) = delete;
-    Source& operator=(Source&&) = delete;
-
-    virtual Result<UniqueFd> Serve(const MappedFile& file) = 0;
-    // How often a page could not be fetched for this process, which does not
-    // wait for a connection.
-    [[nodiscard]] virtual std::uint64_t misses() const = 0;
-  };
   // In place of any before: what that has served is of no use any more.
-  void ServeFrom(Source* source);
-  // Has it grown, what could not be read of a guest's memory may be there
-  // later.
-  [[nodiscard]] std::uint64_t misses() const {
-    return source_ == nullptr ? 0 : source_->misses();
-  }
+  void UseHome(HomeBytes* home);
+  // Large files are fetched as they are touched.
+  void ServeLarge() { serves_ = true; }
+  [[nodiscard]] HomeBytes& home() const { return *home_; }
 
   // Finds or makes the file for `file`, of which the ranges `needed` (offset
   // and size) must be readable. True: its bytes are there already.
@@ -101,7 +86,8 @@ class LocalFiles {
 
   Result<UniqueFd> OpenServed(const MappedFile& file);
 
-  Source* source_ = nullptr;
+  HomeBytes* home_ = nullptr;  // while there is a camp
+  bool serves_ = false;
   HashCache& hashes_;
   const SharedFolders& folders_;
   std::map<Identity, Entry> entries_;

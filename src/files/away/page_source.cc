@@ -1,8 +1,36 @@
 #include "files/away/page_source.h"
 
+#include <cerrno>
+#include <iterator>
 #include <utility>
+#include <vector>
 
 namespace ssi {
+
+namespace {
+
+Result<ServedFile::Answer> Receive(proto::BulkStream& stream,
+                                   const WantedBytes& wanted,
+                                   GivenBytes& given) {
+  constexpr std::int64_t kMostError = 4095;
+  SSI_TRY(stream.Read(std::as_writable_bytes(std::span(&given, 1))));
+  const auto result = static_cast<std::uint64_t>(given.result);
+  if (given.result < 0) {
+    return ServedFile::Answer{
+        given.result < -kMostError ? EIO : static_cast<int>(-given.result)};
+  }
+  if (wanted.whence != 0) {
+    return ServedFile::Answer{0, "", result};
+  }
+  if (result > wanted.size) {
+    return Fail(ErrorCode::kProtocol, "{} bytes of a file", result);
+  }
+  ServedFile::Answer answer{0, std::string(result, '\0')};
+  SSI_TRY(stream.Read(std::as_writable_bytes(std::span(answer.bytes))));
+  return answer;
+}
+
+}  // namespace
 
 PageSource::PageSource(std::function<void()> broken)
     : broken_(std::move(broken)) {}
@@ -11,7 +39,7 @@ PageSource::~PageSource() {
   Stop();
 }
 
-void PageSource::Ask(const migration::WantedPages& wanted, Take take) {
+void PageSource::Ask(const WantedBytes& wanted, Take take) {
   const std::scoped_lock lock(mutex_);
   asked_.push_back({wanted, std::move(take)});
   changed_.notify_all();
@@ -50,32 +78,43 @@ void PageSource::Stop() {
   }
 }
 
-std::optional<PageSource::Asked> PageSource::Next(std::uint64_t turn) {
+// So few that the socket takes them while home waits to write.
+bool PageSource::TakeAsked(std::uint64_t turn, std::deque<Asked>& out) {
+  constexpr std::size_t kMostOut = 64;
   std::unique_lock lock(mutex_);
-  changed_.wait(lock, [&] { return turn != turn_ || !asked_.empty(); });
-  if (turn != turn_) {
-    return std::nullopt;
+  changed_.wait(
+      lock, [&] { return turn != turn_ || !asked_.empty() || !out.empty(); });
+  for (; !asked_.empty() && out.size() < kMostOut; asked_.pop_front()) {
+    out.push_back(std::move(asked_.front()));
   }
-  Asked next = std::move(asked_.front());
-  asked_.pop_front();
-  return next;
+  return turn == turn_;
 }
 
 void PageSource::Fetch(proto::BulkStream& stream, std::uint64_t turn) {
-  while (auto next = Next(turn)) {
-    auto pages = migration::FetchPages(stream, next->wanted);
-    if (pages || stream.Good()) {
-      next->take(std::move(pages));
-      continue;
+  std::deque<Asked> out;
+  for (std::size_t sent = 0; TakeAsked(turn, out); sent = out.size()) {
+    std::vector<WantedBytes> more;
+    for (; sent < out.size(); ++sent) {
+      more.push_back(out[sent].wanted);
     }
-    {
-      const std::scoped_lock lock(mutex_);
-      asked_.push_front(*std::move(next));
-      connected_ = connected_ && turn != turn_;
+    if (!more.empty() && !stream.Write(std::as_bytes(std::span(more)))) {
+      break;
     }
-    broken_();
-    return;
+    GivenBytes given;
+    auto answer = Receive(stream, out.front().wanted, given);
+    if (!answer) {
+      break;
+    }
+    out.front().take(*std::move(answer), given.has_changed != 0);
+    out.pop_front();
   }
+  {
+    const std::scoped_lock lock(mutex_);
+    asked_.insert(asked_.begin(), std::make_move_iterator(out.begin()),
+                  std::make_move_iterator(out.end()));
+    connected_ = connected_ && turn != turn_;
+  }
+  broken_();
 }
 
 }  // namespace ssi

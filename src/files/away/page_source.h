@@ -7,29 +7,27 @@
 #include <functional>
 #include <memory>
 #include <mutex>
-#include <optional>
-#include <string>
 
 #include "base/result.h"
+#include "files/away/served_file.h"
+#include "files/file_bytes.h"
 #include "migration/bulk_link.h"
-#include "migration/file_pages.h"
 
 namespace ssi {
 
-// Fetches pages of home's files, on a connection that home makes. What is asked
+// Fetches bytes of home's files, on a connection that home makes. What is asked
 // for while there is none waits for the next one.
 //
-// They come between two threads, this one's and files/home/page_giver.h: the
-// guest supervisor's loop reads the memory of its guests, so it can itself be
-// who waits for a page.
+// In a thread of its own: the guest supervisor's loop reads the memory of its
+// guests, so it can itself be who waits for a page.
 //
 // Owner:   the camp.
 // Threads: Ask and Connected in any, also while the loop waits for such a page;
 //          all else in the loop's.
 class PageSource {
  public:
-  // Called in the thread of the connection, with bytes or the file's error.
-  using Take = std::function<void(Result<std::string>)>;
+  // Called in the thread of the connection.
+  using Take = std::function<void(ServedFile::Answer, bool has_changed)>;
   // `broken`: in that thread, too, when the connection is lost.
   explicit PageSource(std::function<void()> broken);
   ~PageSource();
@@ -38,19 +36,19 @@ class PageSource {
   PageSource(PageSource&&) = delete;
   PageSource& operator=(PageSource&&) = delete;
 
-  void Ask(const migration::WantedPages& wanted, Take take);
+  void Ask(const WantedBytes& wanted, Take take);
   [[nodiscard]] bool Connected() const;
   // In place of any before.
   void Use(std::shared_ptr<migration::BulkLink> link);
 
  private:
   struct Asked {
-    migration::WantedPages wanted;
+    WantedBytes wanted;
     Take take;
   };
   void Fetch(proto::BulkStream& stream, std::uint64_t turn);
-  // Nothing: another connection has taken over.
-  std::optional<Asked> Next(std::uint64_t turn);
+  // False: another connection has taken over.
+  bool TakeAsked(std::uint64_t turn, std::deque<Asked>& out);
   void Stop();
 
   std::function<void()> broken_;

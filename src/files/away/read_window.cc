@@ -9,7 +9,7 @@ namespace {
 
 constexpr std::uint64_t kFirstAhead = 256 << 10;
 constexpr std::uint64_t kMostAhead = 512 << 10;
-constexpr std::uint64_t kMostInOne = 60 << 10;  // one part of a frame
+constexpr std::uint64_t kMostInOne = 128 << 10;
 // The kernel sends several reads at a time, and not always in their order.
 constexpr std::uint64_t kAbout = 512 << 10;
 // Of what was fetched and never read.

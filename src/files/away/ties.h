@@ -5,10 +5,12 @@
 #include <cstdint>
 #include <functional>
 #include <initializer_list>
+#include <map>
 #include <memory>
 #include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "base/ids.h"
 #include "base/result.h"
@@ -21,6 +23,8 @@ namespace ssi {
 
 class Enclosure;
 class FileServer;
+class LocalFiles;
+struct MappedFile;
 struct Vma;
 
 // The sandbox, which the guests of a camp have in common.
@@ -31,6 +35,10 @@ class ServedSandbox {
   virtual Result<UniqueFd> OpenServed(std::uint64_t name) = 0;
   // Null until a guest has needed it.
   std::shared_ptr<const Enclosure>& enclosure() { return enclosure_; }
+  // Where a C library has made calls for the gate, by the offsets in its file.
+  using Library = std::pair<std::string, std::uint64_t>;  // path, inode here
+  using CallsAt = std::map<std::uint64_t, int>;
+  CallsAt& PlacesIn(const Library& library) { return places_[library]; }
 
  protected:
   ServedSandbox() = default;
@@ -38,6 +46,7 @@ class ServedSandbox {
 
  private:
   std::shared_ptr<const Enclosure> enclosure_;
+  std::map<Library, CallsAt> places_;
 };
 
 // The process.
@@ -66,12 +75,17 @@ class FileHolder {
   // In a thread that is stopped.
   virtual Result<std::int64_t> Inject(HostPid thread, std::uint64_t number,
                                       const CallArgs& args) = 0;
-  // As home calls it; "" where it is no file of home's.
-  [[nodiscard]] virtual std::string PathOfMapped(const Vma& vma) const = 0;
+  // Null where it is no file of home's.
+  [[nodiscard]] virtual const MappedFile* FileOf(const Vma& vma) const = 0;
+  [[nodiscard]] virtual std::span<const MappedFile> mapped_files() const = 0;
+  virtual void OnMapped(std::uint64_t address, const MappedFile& file) = 0;
+  // What it waited for has come, and not by a frame.
+  virtual void OnFilesReady() = 0;
   // Its filter lets the gate do that.
   [[nodiscard]] virtual bool MayUseNames() const = 0;
 
   virtual ServedSandbox& sandbox() = 0;
+  virtual LocalFiles& local_files() = 0;
 
  protected:
   FileHolder() = default;
@@ -96,6 +110,8 @@ class FileCaller {
   // Before its own next call.
   virtual void Tell(const Change& change) = 0;
   virtual Status AddFd(int fd, int at) = 0;
+  // Right behind the call, or in its place.
+  virtual void RequestStop() = 0;
   // Nothing can be done with the call any more but Answer.
   [[nodiscard]] virtual bool IsTorn() const = 0;
   // It is the rest of a write that was cut short elsewhere.

@@ -13,6 +13,7 @@
 
 #include "base/taken_away.h"
 #include "files/gate/way_out.h"
+#include "process/image.h"
 #include "process/kernel.h"
 #include "process/vmas.h"
 
@@ -21,6 +22,8 @@ namespace ssi {
 namespace {
 
 constexpr std::uint64_t kSizeOfPage = Gate::kSize - SSI_GATE_CODE_SIZE;
+constexpr std::size_t kMostPlaces = 1024;
+constexpr int kDone = 1 << 30;  // with a place
 constexpr std::uint64_t kNoFile = ~std::uint64_t{0};
 constexpr std::uint64_t kNewMemory =
     MAP_PRIVATE | MAP_ANONYMOUS | MAP_FIXED_NOREPLACE;
@@ -164,25 +167,30 @@ void Gate::SetOpen(bool open) const {
 
 // ---- its places -------------------------------------------------------------
 
-bool Gate::IsInCLibrary(std::uint64_t call) {
-  if (std::ranges::any_of(libraries_, [call](const MemoryRun& run) {
-        return call - run.address < run.size;
-      })) {
-    return true;
-  }
-  const auto vmas = ReadVmaRanges(guest_.pid());
-  const Vma* vma = vmas ? FindVma(*vmas, call) : nullptr;
-  if (vma == nullptr || vma->kind != Vma::Kind::kFile ||
-      !IsCLibrary(guest_.PathOfMapped(*vma))) {
+// With it all places of that library that guests of the camp have called from.
+bool Gate::WantPlace(std::uint64_t call, int number) {
+  const auto vma = VmaFinder().At(guest_.pid(), call);
+  const MappedFile* file = vma ? guest_.FileOf(*vma) : nullptr;
+  if (file == nullptr || vma->kind != Vma::Kind::kFile ||
+      !IsCLibrary(file->path)) {
     return false;
   }
-  libraries_.push_back({vma->start, vma->size()});
+  auto& known = guest_.sandbox().PlacesIn({file->path, vma->inode});
+  if (known.size() < kMostPlaces) {
+    known[call - vma->start + vma->offset] = number;
+  }
+  for (const auto& [offset, made] : known) {
+    const std::uint64_t at = offset - vma->offset + vma->start;
+    if (offset - vma->offset < vma->size() &&
+        std::exchange(seen_[at], kDone) != kDone) {
+      waiting_[at] = made;
+    }
+  }
+  waiting_[call] = number;
   return true;
 }
 
 Gate::Next Gate::LookAtPlace(const Notification& call) {
-  constexpr std::size_t kMostPlaces = 1024;
-  constexpr int kDone = 1 << 30;
   const std::uint64_t at = Raw(call.behind) - 2;
   if (seen_.size() >= kMostPlaces) {
     return Next::kNothing;
@@ -193,10 +201,9 @@ Gate::Next Gate::LookAtPlace(const Notification& call) {
     return Next::kNothing;
   }
   seen = kDone;
-  if (!IsInCLibrary(at)) {
+  if (!WantPlace(at, call.number)) {
     return Next::kNothing;
   }
-  waiting_[at] = call.number;
   if (!places_.HasPageFor(at)) {
     return Next::kStops;
   }

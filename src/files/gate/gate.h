@@ -23,9 +23,9 @@ namespace ssi {
 //   kUnwanted ──enough calls──> kToMap ──a stop──> kOpen <──vfork──> kLent
 //       a child begins here, with its parent's code shut; that of vfork: kNone
 //
-// A place is patched when a call from it has been notified, which costs no
-// stop. The program never sees any of it: a thread is taken out at each stop,
-// and the places are its own again before it moves.
+// A place is patched when a call from it has been notified, in this guest or in
+// another one of the camp. The program never sees any of it: a thread is taken
+// out at each stop, and the places are its own again before it moves.
 //
 // Owner:      the guest's AwayFiles.
 // Threads:    the tracer's.
@@ -80,7 +80,7 @@ class Gate {
   Status Map(HostPid thread);
   void SetOpen(bool open) const;
   Next LookAtPlace(const Notification& call);
-  bool IsInCLibrary(std::uint64_t call);
+  bool WantPlace(std::uint64_t call, int number);
   void MapStubs(HostPid thread, std::uint64_t call);
 
   FileHolder& guest_;
@@ -93,7 +93,6 @@ class Gate {
   std::shared_ptr<const int> loan_;
   int missed_ = 0;
   gate::CallPlaces places_;
-  std::vector<MemoryRun> libraries_;
   std::map<std::uint64_t, int> seen_;     // `syscall`s, and how often
   std::map<std::uint64_t, int> waiting_;  // to be patched, with their calls
 };

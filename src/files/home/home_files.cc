@@ -29,10 +29,8 @@ HomeFiles::HomeFiles(Parts parts)
       aside_(parts_.loop) {
   if (parts_.watch != nullptr) {
     lent_ = std::make_unique<LentFiles>(
-        parts_.loop, *parts_.watch,
-        [this](const LentPart& part, std::span<const std::byte> bytes) {
-          parts_.send(session::kLentPart, 0,
-                      {std::as_bytes(std::span(&part, 1)), bytes});
+        *parts_.watch, [this](auto type, std::uint32_t file, auto bytes) {
+          parts_.send(type, file, {bytes});
         });
   }
 }
@@ -161,7 +159,12 @@ std::optional<SharedFile> HomeFiles::Offer(int number, Node node) {
 }
 
 bool HomeFiles::TakesLate(proto::FrameType type) {
-  return type == session::kWrite || type == session::kReadLent;
+  return type == session::kWrite;
+}
+
+GivenFile HomeFiles::ToGive(std::uint32_t file) const {
+  const auto mapped = parts_.mapped.ShareFile(file);
+  return mapped || !lent_ ? GivenFile{mapped} : lent_->ToGive(file);
 }
 
 Status HomeFiles::OnFrame(const proto::FrameHeader& header,
@@ -188,10 +191,6 @@ Status HomeFiles::OnFrame(const proto::FrameHeader& header,
     SSI_TRY(proto::DecodeMessage(payload, opened));
     std::ranges::reverse(*opened.mutable_files());
     OpenNext(std::move(opened), {});
-  } else if (header.type == session::kReadLent && lent_) {
-    wire::ReadLent read;
-    SSI_TRY(proto::DecodeMessage(payload, read));
-    lent_->OnRead(read);
   }
   return {};
 }

@@ -81,6 +81,8 @@ class HomeFiles {
   // Other frames are ignored.
   Status OnFrame(const proto::FrameHeader& header,
                  std::span<const std::byte> payload);
+  // One that it has mapped or is lent (WantedBytes::file).
+  [[nodiscard]] GivenFile ToGive(std::uint32_t file) const;
   [[nodiscard]] LateWrites& writes() { return writes_; }
 
  private:

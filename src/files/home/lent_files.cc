@@ -21,6 +21,8 @@
 #include "files/home/open_files.h"
 #include "fs/local_file_system.h"
 #include "fs/look_at_file.h"
+#include "proto/session_frames.h"
+#include "stand_in/mapped_files.h"
 
 namespace ssi {
 
@@ -30,7 +32,6 @@ namespace {
 constexpr std::int64_t kLeast = 64 << 10;
 // What it begins with is there at once.
 constexpr std::size_t kBegin = 32 << 10;
-constexpr std::size_t kMostBytes = 1 << 20;
 // Each takes one of our descriptors.
 constexpr std::size_t kMostLent = 256;
 // Where there are so many, it is looked which of them are still open: not with
@@ -56,30 +57,14 @@ bool IsProgram(const UniqueFd& file) {
          std::string_view(magic.data(), magic.size()) == ELFMAG;
 }
 
-// As much as there is in memory; with `waits`, all.
-ssize_t Read(const UniqueFd& file, std::span<std::byte> room,
-             std::uint64_t offset, bool waits) {
+// As much as there is in memory.
+std::size_t ReadBegin(const UniqueFd& file, std::span<std::byte> room) {
   iovec part{room.data(), room.size()};
-  const auto at = static_cast<off_t>(offset);
-  const ssize_t size =
-      ::preadv2(file.get(), &part, 1, at, waits ? 0 : RWF_NOWAIT);
-  // tmpfs does not know the flag: there all is in memory.
-  return size < 0 && errno == EOPNOTSUPP
-             ? ::preadv2(file.get(), &part, 1, at, 0)
-             : size;
-}
-
-std::size_t SizeOr0(ssize_t size) {
+  ssize_t size = ::preadv2(file.get(), &part, 1, 0, RWF_NOWAIT);
+  if (size < 0 && errno == EOPNOTSUPP) {  // tmpfs: there all is in memory
+    size = ::preadv2(file.get(), &part, 1, 0, 0);
+  }
   return static_cast<std::size_t>(std::max<ssize_t>(size, 0));
-}
-
-LentPart AnswerTo(const wire::ReadLent& read, int error) {
-  LentPart part;
-  part.kind = LentPart::Kind::kAnswer;
-  part.file = read.file();
-  part.question = read.question();
-  part.error = error;
-  return part;
 }
 
 }  // namespace
@@ -115,27 +100,25 @@ bool LentFiles::Lend(HostPid pid, SharedFile& file) {
   // Opened anew: the program's own open file would live on with ours.
   auto own = Open(fmt::format("/proc/{}/fd/{}", Raw(pid), file.numbers[0]),
                   O_RDONLY | O_NONBLOCK | O_NOCTTY);
-  struct stat info {};
-  if (!own || ::fstat(own->get(), &info) != 0 || files_.size() >= kMostLent) {
+  const auto now = IdentifyFile(own ? own->get() : -1);
+  if (!now || files_.size() >= kMostLent) {
     return false;
   }
-  file.lent_size = static_cast<std::uint64_t>(info.st_size);
+  file.lent_size = now->size;
   for (const auto& [number, known] : files_) {
-    if (known.device == info.st_dev && known.inode == info.st_ino &&
-        !known.over) {
+    if (known.identity == *now && !known.over) {
       file.lent = number;
       return true;
     }
   }
-  const std::uint32_t number = last_ + 1;
+  const std::uint32_t number = MappedFiles::NewId();
   auto watched = watch_.Watch(
       *own, [this, number](FileWatch::What what) { OnUse(number, what); });
   if (!watched || !IsQuiet(*own) || IsProgram(*own)) {
     return false;
   }
-  last_ = number;
-  files_[number] = {std::make_shared<const UniqueFd>(*std::move(own)),
-                    info.st_dev, info.st_ino, *std::move(watched)};
+  files_[number] = {std::make_shared<const UniqueFd>(*std::move(own)), *now,
+                    *std::move(watched)};
   file.lent = number;
   return true;
 }
@@ -150,30 +133,28 @@ void LentFiles::DropClosed(HostPid pid) {
     }
   }
   std::erase_if(files_, [&open](const auto& entry) {
-    return !open.contains({entry.second.device, entry.second.inode});
+    const FileIdentity& file = entry.second.identity;
+    return !open.contains({file.device, file.inode});
   });
 }
 
 void LentFiles::TellBegin(const SharedFile& file) {
-  LentPart part;
-  part.kind = LentPart::Kind::kBegin;
-  part.file = file.lent;
-  room_.resize(std::min<std::uint64_t>(file.lent_size, kBegin));
-  const ssize_t size = Read(*files_.at(file.lent).descriptor, room_, 0, false);
-  send_(part, std::span(room_).first(SizeOr0(size)));
+  std::array<std::byte, kBegin> room;  // NOLINT: the kernel fills it
+  const std::size_t size = ReadBegin(*files_.at(file.lent).descriptor, room);
+  send_(proto::session::kLentBegin, file.lent, std::span(room).first(size));
 }
 
-void LentFiles::SayOver(std::uint32_t number) const {
-  LentPart part;
-  part.kind = LentPart::Kind::kOver;
-  part.file = number;
-  send_(part, {});
+GivenFile LentFiles::ToGive(std::uint32_t number) const {
+  const auto found = files_.find(number);
+  return found == files_.end()
+             ? GivenFile()
+             : GivenFile{found->second.descriptor, found->second.identity};
 }
 
 void LentFiles::TellOver() {
   for (const auto& [number, file] : files_) {
     if (file.over) {
-      SayOver(number);
+      send_(proto::session::kLentOver, number, {});
     }
   }
 }
@@ -186,52 +167,8 @@ void LentFiles::OnUse(std::uint32_t number, FileWatch::What what) {
   if (what == FileWatch::What::kWritten ||
       !IsQuiet(*found->second.descriptor)) {
     found->second.over = true;
-    SayOver(number);
+    send_(proto::session::kLentOver, number, {});
   }
-}
-
-void LentFiles::OnRead(const wire::ReadLent& read) {
-  auto found = files_.find(read.file());
-  if (found == files_.end()) {
-    send_(AnswerTo(read, EIO), {});
-  } else if (read.seek() != wire::ReadLent::NONE) {
-    AnswerSeek(read, found->second);
-  } else {
-    Answer(read, found->second, false);
-  }
-}
-
-void LentFiles::AnswerSeek(const wire::ReadLent& read, const File& file) {
-  const int whence =
-      read.seek() == wire::ReadLent::HOLE ? SEEK_HOLE : SEEK_DATA;
-  const off_t at = ::lseek(file.descriptor->get(),
-                           static_cast<off_t>(read.offset()), whence);
-  LentPart answer = AnswerTo(read, at < 0 ? errno : 0);
-  answer.position = static_cast<std::uint64_t>(std::max<off_t>(at, 0));
-  send_(answer, {});
-}
-
-// The bytes are those of the moment in which they are sent. `waits`: they have
-// been read before, and should be there.
-void LentFiles::Answer(const wire::ReadLent& read, const File& file,
-                       bool waits) {
-  room_.resize(std::min<std::size_t>(read.size(), kMostBytes));
-  const ssize_t size = Read(*file.descriptor, room_, read.offset(), waits);
-  if (size < std::ssize(room_) && !waits) {
-    aside_.Run<bool>(
-        [descriptor = file.descriptor, offset = read.offset(),
-         room = std::vector<std::byte>(room_.size())]() mutable {
-          return Read(*descriptor, room, offset, true) >= 0;
-        },
-        [this, read](bool) {
-          if (auto again = files_.find(read.file()); again != files_.end()) {
-            Answer(read, again->second, true);
-          }
-        });
-    return;
-  }
-  send_(AnswerTo(read, size < 0 ? errno : 0),
-        std::span(room_).first(SizeOr0(size)));
 }
 
 }  // namespace ssi

@@ -1,8 +1,6 @@
 #ifndef SSI_FILES_HOME_LENT_FILES_H_
 #define SSI_FILES_HOME_LENT_FILES_H_
 
-#include <sys/types.h>
-
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -10,16 +8,13 @@
 #include <optional>
 #include <span>
 #include <utility>
-#include <vector>
 
-#include "base/aside.h"
 #include "base/ids.h"
-#include "base/loop.h"
 #include "base/unique_fd.h"
 #include "files/home/file_watch.h"
+#include "files/home/page_giver.h"
 #include "process/image.h"
-#include "process/lent_part.h"
-#include "proto/session.pb.h"
+#include "proto/frame.h"
 
 namespace ssi {
 
@@ -37,12 +32,13 @@ namespace ssi {
 // have stopped, and the number is home's.
 //
 // Owner:   the process's HomeFiles.
-// Threads: the loop's; what may wait for a disk is done aside.
+// Threads: the loop's.
 class LentFiles {
  public:
-  using Send = std::function<void(const LentPart&, std::span<const std::byte>)>;
-  LentFiles(Loop& loop, FileWatch& watch, Send send)
-      : watch_(watch), send_(std::move(send)), aside_(loop) {}
+  using Send = std::function<void(proto::FrameType, std::uint32_t file,
+                                  std::span<const std::byte>)>;
+  LentFiles(FileWatch& watch, Send send)
+      : watch_(watch), send_(std::move(send)) {}
 
   // Of one descriptor of the process; nothing where home has to read it, or
   // where so little of it is left that this is faster.
@@ -53,33 +49,25 @@ class LentFiles {
   void TellBegin(const SharedFile& file);
   // Which are over, to a node where the process is from now on.
   void TellOver();
-  // What the node there asks.
-  void OnRead(const wire::ReadLent& read);
+  [[nodiscard]] GivenFile ToGive(std::uint32_t number) const;
   // The process is home.
   void TakeBack() { files_.clear(); }
 
  private:
   struct File {
     std::shared_ptr<const UniqueFd> descriptor;
-    dev_t device = 0;
-    ino_t inode = 0;
+    FileIdentity identity;
     FileWatch::Watched watched{};
     bool over = false;
   };
 
   void OnUse(std::uint32_t number, FileWatch::What what);
   void DropClosed(HostPid pid);
-  void SayOver(std::uint32_t number) const;
-  void Answer(const wire::ReadLent& read, const File& file, bool waits);
-  void AnswerSeek(const wire::ReadLent& read, const File& file);
 
   FileWatch& watch_;
   Send send_;
   std::map<std::uint32_t, File> files_;  // by our numbers
-  std::uint32_t last_ = 0;
-  int refused_ = 0;              // because there were too many
-  std::vector<std::byte> room_;  // for what is read: it keeps its memory
-  Aside aside_;
+  int refused_ = 0;                      // because there were too many
 };
 
 }  // namespace ssi

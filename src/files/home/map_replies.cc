@@ -7,7 +7,6 @@
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
-#include <algorithm>
 #include <cerrno>
 
 #include <fmt/format.h>
@@ -107,31 +106,11 @@ wire::MapFileReply DescribeToMap(HostPid pid,
   return reply;
 }
 
-wire::MapFileReply ReadToMap(const wire::MapFileRequest& request,
-                             const MappedFiles& files) {
-  wire::MapFileReply reply;
-  constexpr std::uint32_t kMost = 1 << 20;
-  int fd = files.fd(request.file());
-  std::string data(std::min(request.size(), kMost), '\0');
-  ssize_t n = fd < 0 ? -1
-                     : ::pread(fd, data.data(), data.size(),
-                               static_cast<off_t>(request.offset()));
-  if (n < 0) {
-    reply.set_error(EIO);
-    return reply;
-  }
-  data.resize(static_cast<std::size_t>(n));
-  reply.set_data(std::move(data));
-  return reply;
-}
-
 }  // namespace
 
 wire::MapFileReply ReplyToMap(HostPid pid, const wire::MapFileRequest& request,
                               MappedFiles& files, HashCache& hashes) {
-  wire::MapFileReply reply = request.file() != 0
-                                 ? ReadToMap(request, files)
-                                 : DescribeToMap(pid, request, files, hashes);
+  wire::MapFileReply reply = DescribeToMap(pid, request, files, hashes);
   reply.set_id(request.id());
   return reply;
 }

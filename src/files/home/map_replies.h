@@ -8,9 +8,8 @@
 
 namespace ssi {
 
-// Of a file that the process maps while it is away
-// (remote/guest/file_mapper.h): what it is, and it is added to `files`; or
-// bytes of one of those.
+// What file it is that the process maps while it is away
+// (files/away/file_mapper.h). It is added to `files`.
 wire::MapFileReply ReplyToMap(HostPid pid, const wire::MapFileRequest& request,
                               MappedFiles& files, HashCache& hashes);
 

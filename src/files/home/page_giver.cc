@@ -2,39 +2,21 @@
 
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <chrono>
 #include <utility>
+#include <vector>
 
 namespace ssi {
 
-void PageGiver::Give(std::uint32_t file,
-                     std::shared_ptr<const UniqueFd> descriptor) {
-  const std::scoped_lock lock(mutex_);
-  files_[file] = std::move(descriptor);
-  given_.notify_all();
-}
+namespace {
 
-std::int64_t PageGiver::Read(const migration::WantedPages& wanted,
-                             std::span<std::byte> into) {
-  std::shared_ptr<const UniqueFd> file;
-  {
-    // Its first pages can be asked for before the loop has heard of it.
-    constexpr std::chrono::seconds kLimit{2};
-    std::unique_lock lock(mutex_);
-    given_.wait_for(lock, kLimit, [&] { return files_.contains(wanted.file); });
-    if (auto found = files_.find(wanted.file); found != files_.end()) {
-      file = found->second;
-    }
-  }
-  if (!file) {
-    return -ENOENT;
-  }
+std::int64_t ReadAt(int file, std::span<std::byte> into, std::uint64_t offset) {
   std::size_t done = 0;
   while (done < into.size()) {
-    const ssize_t size =
-        ::pread(file->get(), into.data() + done, into.size() - done,
-                static_cast<off_t>(wanted.offset + done));
+    const ssize_t size = ::pread(file, into.data() + done, into.size() - done,
+                                 static_cast<off_t>(offset + done));
     if (size < 0 && errno != EINTR) {
       return -errno;
     }
@@ -44,6 +26,68 @@ std::int64_t PageGiver::Read(const migration::WantedPages& wanted,
     done += size > 0 ? static_cast<std::size_t>(size) : 0;
   }
   return static_cast<std::int64_t>(done);
+}
+
+std::int64_t Seek(int file, const WantedBytes& wanted) {
+  const off_t at = ::lseek(file, static_cast<off_t>(wanted.offset),
+                           wanted.whence == SEEK_HOLE ? SEEK_HOLE : SEEK_DATA);
+  return at < 0 ? -errno : at;
+}
+
+}  // namespace
+
+void PageGiver::Give(std::uint32_t file, GivenFile given) {
+  constexpr std::size_t kMany = 4096;
+  const std::scoped_lock lock(mutex_);
+  if (files_.size() >= kMany) {
+    std::erase_if(
+        files_, [](auto& entry) { return entry.second.descriptor.expired(); });
+  }
+  files_[file] = std::move(given);
+  given_.notify_all();
+}
+
+// Its first bytes can be asked for before the loop has heard of it.
+GivenFile PageGiver::Find(std::uint32_t file) {
+  constexpr std::chrono::seconds kLimit{2};
+  std::unique_lock lock(mutex_);
+  given_.wait_for(lock, kLimit, [&] { return files_.contains(file); });
+  const auto found = files_.find(file);
+  return found == files_.end() ? GivenFile() : found->second;
+}
+
+// A write changes the file's times before its bytes.
+GivenBytes PageGiver::Read(const WantedBytes& wanted,
+                           std::span<std::byte> into) {
+  const GivenFile given = Find(wanted.file);
+  const auto file = given.descriptor.lock();
+  if (!file) {
+    return {-EIO};
+  }
+  const std::int64_t result = wanted.whence != 0
+                                  ? Seek(file->get(), wanted)
+                                  : ReadAt(file->get(), into, wanted.offset);
+  const bool has_changed =
+      given.when_lent &&
+      IdentifyFile(file->get()).value_or(FileIdentity()) != given.when_lent;
+  return {result, has_changed ? 1U : 0U};
+}
+
+void PageGiver::Serve(proto::BulkStream& stream) {
+  WantedBytes wanted;
+  std::vector<std::byte> room;
+  while (stream.Read(std::as_writable_bytes(std::span(&wanted, 1)))) {
+    const std::size_t most = std::min(wanted.size, WantedBytes::kMost);
+    room.resize(std::max(room.size(), most));
+    const GivenBytes given = Read(wanted, std::span(room).first(most));
+    const std::size_t size = given.result < 0 || wanted.whence != 0
+                                 ? 0
+                                 : static_cast<std::size_t>(given.result);
+    if (!stream.Write({std::as_bytes(std::span(&given, 1)),
+                       std::span(room).first(size)})) {
+      return;
+    }
+  }
 }
 
 }  // namespace ssi

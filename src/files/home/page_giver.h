@@ -7,30 +7,39 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <span>
 
 #include "base/unique_fd.h"
-#include "migration/file_pages.h"
+#include "files/file_bytes.h"
+#include "fs/file_hash.h"
+#include "proto/bulk_stream.h"
 
 namespace ssi {
 
-// The files of home that processes in a camp have mapped, for their pages: kept
-// open for as long as the camp stands.
+struct GivenFile {
+  // Gone: nobody has it mapped or lent any more.
+  std::weak_ptr<const UniqueFd> descriptor{};
+  std::optional<FileIdentity> when_lent{};
+};
+
+// The files of home whose bytes a camp may ask for (files/file_bytes.h).
 //
 // Owner:   the camp's link, and the work on its connection.
 // Threads: any.
 class PageGiver {
  public:
-  // null: nobody has it mapped any more.
-  void Give(std::uint32_t file, std::shared_ptr<const UniqueFd> descriptor);
-  // migration::ReadPages. Waits for disks.
-  std::int64_t Read(const migration::WantedPages& wanted,
-                    std::span<std::byte> into);
+  void Give(std::uint32_t file, GivenFile given);
+  // Answers until the connection breaks. Waits for disks.
+  void Serve(proto::BulkStream& stream);
 
  private:
+  GivenFile Find(std::uint32_t file);
+  GivenBytes Read(const WantedBytes& wanted, std::span<std::byte> into);
+
   std::mutex mutex_;
   std::condition_variable given_;
-  std::map<std::uint32_t, std::shared_ptr<const UniqueFd>> files_;  // guarded
+  std::map<std::uint32_t, GivenFile> files_;  // guarded by mutex_
 };
 
 }  // namespace ssi

@@ -187,22 +187,20 @@ Status Body::LearnFiles() {
   SSI_ASSIGN(auto now, ReadVmaRanges(pid()));
   for (const auto& area : incoming_.image.areas) {
     if (area.file != 0) {
-      SSI_TRY(LearnFileAt(now, area.vma.start, area.file));
+      SSI_TRY(LearnFileOf(FindVma(now, area.vma.start), area.file));
     }
   }
   return {};
 }
 
 Status Body::LearnFile(std::uint64_t address, std::uint32_t file) {
-  SSI_ASSIGN(auto now, ReadVmaRanges(pid()));
-  return LearnFileAt(now, address, file);
+  const auto vma = VmaFinder().At(living(), address);
+  return LearnFileOf(vma ? &*vma : nullptr, file);
 }
 
-Status Body::LearnFileAt(const std::vector<Vma>& now, std::uint64_t address,
-                         std::uint32_t file) {
-  const Vma* vma = FindVma(now, address);
+Status Body::LearnFileOf(const Vma* vma, std::uint32_t file) {
   if (vma == nullptr || vma->inode == 0) {
-    return Fail(ErrorCode::kProtocol, "no file is mapped at {:#x}", address);
+    return Fail(ErrorCode::kProtocol, "file {} is not mapped", file);
   }
   files_[{vma->device_major, vma->device_minor, vma->inode}] = file;
   return {};

@@ -204,8 +204,7 @@ class Body {
   Status CaptureArea(const Vma& vma, const PageScanner& scanner,
                      ProcessImage& image, ScannedPages& pages) const;
   Status LearnFiles();
-  Status LearnFileAt(const std::vector<Vma>& now, std::uint64_t address,
-                     std::uint32_t file);
+  Status LearnFileOf(const Vma* vma, std::uint32_t file);
   Result<RemoteAddr> OwnSyscall() const;
 
   // What maps shows for a local file, to the id of the home file.

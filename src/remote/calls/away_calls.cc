@@ -174,7 +174,7 @@ void AwayCalls::Home(const Notification& call, const Decision& decision) {
       *decision.row, call.args,
       [this, number](std::int64_t result) {
         if (result == supervisor::kMadeAway) {
-          hooks_.map_file(parts_.thread.notification());
+          files_.Map(parts_.thread.notification());
           return;
         }
         known_.Learn(number, result);
@@ -204,7 +204,7 @@ void AwayCalls::LocalTold(const Notification& call, const Decision& decision) {
       Restart(call);
       return;
     case Special::kRemap:
-      hooks_.remap(call);
+      files_.Map(call);
       return;
     default:  // set_tid_address
       ByKernel();
@@ -305,7 +305,7 @@ void AwayCalls::SignalAction(const Notification& call) {
 
 void AwayCalls::Both(const Notification& call, const Decision& decision) {
   if (decision.special == Special::kMapFile) {
-    hooks_.map_file(call);
+    files_.Map(call);
     return;
   }
   if (decision.special == Special::kCpuTime) {

@@ -54,16 +54,13 @@ class AwayCalls final : private FileCaller {
     std::function<void(const Change&)> tell;
     // The call cannot be made here: the thread is to stop and go home.
     std::function<void(int number, std::string_view reason)> come_home;
-    // An mmap of a file, or an advice about the process's own memory: the
-    // kernel makes it here, and is given the descriptor for just that call.
-    std::function<void(const Notification&)> map_file;
-    std::function<void(const Notification&)> remap;
     // The kernel is about to return from a signal handler, to the address in
     // `slot` of the frame.
     std::function<void(RemoteAddr slot)> before_return;
     // What was used here, before home is asked about timers on CPU time.
     std::function<void()> tell_cpu_time;
-    // LocalFiles::misses.
+    // HomeBytes::misses: has it grown, what could not be read of the memory
+    // may be there later.
     std::function<std::uint64_t()> missed_pages;
     // Another thread of the process, here.
     std::function<std::optional<HostPid>(HomePid)> thread_of;
@@ -155,6 +152,7 @@ class AwayCalls final : private FileCaller {
   bool Ask(int number, const CallArgs& args, Finish finish) override;
   void Tell(const Change& change) override { hooks_.tell(change); }
   Status AddFd(int fd, int at) override { return parts_.thread.AddFd(fd, at); }
+  void RequestStop() override { parts_.thread.RequestStop(); }
   [[nodiscard]] bool IsTorn() const override { return parts_.thread.Torn(); }
   [[nodiscard]] bool GoesOnWriting() const override {
     return rest_.has_value();

@@ -1,15 +1,10 @@
 #include "remote/calls/home_memory.h"
 
-#include <fcntl.h>
-#include <sys/ioctl.h>
 #include <sys/mman.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>
 
 #include <algorithm>
-#include <cerrno>
-
-#include <fmt/format.h>
 
 #include "process/kernel.h"
 #include "supervisor/shared_memory.h"
@@ -65,23 +60,8 @@ bool HomeMemory::Had(std::uint64_t address) const {
 }
 
 bool HomeMemory::Has(HostPid thread, std::uint64_t address) const {
-  if (!Had(address)) {
-    return false;
-  }
-  if (!maps_.valid()) {
-    maps_ = Open(fmt::format("/proc/{}/maps", Raw(thread)), O_RDONLY)
-                .value_or(UniqueFd());
-  }
-  MapQuery query;
-  query.flags = kMapQueryShared;
-  query.address = address;
-  if (const int result = ::ioctl(maps_.get(), kMapQuery, &query);
-      result == 0 || errno == ENOENT) {
-    return result == 0;
-  }
-  const auto vmas = ReadVmaRanges(thread);  // before Linux 6.11
-  const Vma* vma = vmas ? FindVma(*vmas, address) : nullptr;
-  return vma != nullptr && vma->kind == Vma::Kind::kShared;
+  const auto vma = Had(address) ? vmas_.At(thread, address) : std::nullopt;
+  return vma && vma->kind == Vma::Kind::kShared;
 }
 
 bool HomeMemory::IsInVector(HostPid thread, std::uint64_t at,

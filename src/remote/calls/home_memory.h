@@ -4,7 +4,6 @@
 #include <cstdint>
 #include <vector>
 
-#include "base/unique_fd.h"
 #include "process/image.h"
 #include "supervisor/notifications.h"
 
@@ -37,7 +36,7 @@ class HomeMemory {
   [[nodiscard]] bool IsInMessages(const Notification& call) const;
 
   std::vector<MemoryRun> areas_;
-  mutable UniqueFd maps_;
+  VmaFinder vmas_;
 };
 
 }  // namespace ssi

@@ -171,11 +171,6 @@ void Guest::MakeParts() {
     calls_ =
         std::make_shared<CallListener>(places_.loop, body_->listener().get());
   }
-  mapper_.emplace(FileMapper::Parts{places_.channel, *body_, places_.files,
-                                    files_.table(), followed_},
-                  [this](const Notification& call, std::string_view reason) {
-                    FindTask(call.thread)->calls.ComeHome(call, reason);
-                  });
   own_files_.emplace(
       OwnFiles::Parts{*body_, followed_, [this](std::int32_t thread) {
                         return UsedAwayBy(thread);
@@ -259,7 +254,7 @@ void Guest::CheckFrozen() {
     later_.Call(hooks_.frozen);
   }
   const bool quiet =
-      !InVfork() && !mapper_->Busy() && !files_.IsBusy() &&
+      !InVfork() && !files_.IsBusy() &&
       std::all_of(tasks_.begin(), tasks_.end(),
                   [](const auto& entry) { return entry.second->Settled(); });
   if (quiet && life_.Feed(Life::kQuiet)) {
@@ -291,9 +286,9 @@ void Guest::Destroy() {
   files_.ring().Empty();
   for (const auto& [here, task] : tasks_) {
     calls_->Leave(here);
+    files_.mapper().OnThreadGone(here);
   }
   tasks_.clear();
-  mapper_.reset();
   calls_.reset();
   if (body_) {
     std::vector<HomePid> number = {body_->number()};
@@ -319,15 +314,6 @@ Status Guest::OnReply(std::uint64_t id, std::span<const std::byte> payload) {
 Status Guest::OnFileFrame(const proto::FrameHeader& header,
                           std::span<const std::byte> payload) {
   auto status = files_.OnFrame(header, payload);
-  CheckFrozen();
-  return status;
-}
-
-Status Guest::OnMapReply(const wire::MapFileReply& reply) {
-  if (!mapper_) {
-    return Fail(ErrorCode::kProtocol, "a map reply before any request");
-  }
-  auto status = mapper_->OnReply(reply);
   CheckFrozen();
   return status;
 }
@@ -392,12 +378,6 @@ std::string Guest::WhereItIs() const {
     return fmt::format("thread {} {}", Raw(task->tid), where);
   }
   return "not started";
-}
-
-bool Guest::HasOutstandingCall() const {
-  return std::any_of(tasks_.begin(), tasks_.end(), [](const auto& entry) {
-    return entry.second->forwarder.Outstanding();
-  });
 }
 
 }  // namespace ssi

@@ -19,7 +19,6 @@
 #include "proto/shared_channel.h"
 #include "remote/body/body.h"
 #include "remote/guest/call_listener.h"
-#include "remote/guest/file_mapper.h"
 #include "remote/guest/guest_task.h"
 #include "remote/guest/life_machine.h"
 #include "remote/guest/own_files.h"
@@ -108,7 +107,6 @@ class Guest final : private FileHolder {
   Status OnFileFrame(const proto::FrameHeader& header,
                      std::span<const std::byte> payload);
   Status OnReply(std::uint64_t id, std::span<const std::byte> payload);
-  Status OnMapReply(const wire::MapFileReply& reply);
   Status OnLifeReply(const wire::LifeReply& reply);
   Status OnSignal(const wire::SignalOffer& offer);
   void OnStop();
@@ -134,7 +132,6 @@ class Guest final : private FileHolder {
   [[nodiscard]] wire::Usage Counted() const;
   // CPU times alone, of each thread too.
   [[nodiscard]] wire::Usage CpuUsage() const;
-  [[nodiscard]] bool HasOutstandingCall() const;
 
  private:
   [[nodiscard]] wire::Usage UsedCpu() const;
@@ -170,7 +167,13 @@ class Guest final : private FileHolder {
   void ReleaseThreads() override;
   Result<std::int64_t> Inject(HostPid thread, std::uint64_t number,
                               const CallArgs& args) override;
-  [[nodiscard]] std::string PathOfMapped(const Vma& vma) const override;
+  [[nodiscard]] const MappedFile* FileOf(const Vma& vma) const override;
+  [[nodiscard]] std::span<const MappedFile> mapped_files() const override {
+    return followed_.files;
+  }
+  void OnMapped(std::uint64_t address, const MappedFile& file) override;
+  void OnFilesReady() override { CheckFrozen(); }
+  LocalFiles& local_files() override { return places_.files; }
   [[nodiscard]] bool MayUseNames() const override;
   ServedSandbox& sandbox() override { return places_.sandbox; }
   Status StopFileCalls(GuestTask& task);
@@ -242,7 +245,6 @@ class Guest final : private FileHolder {
   // Made by MakeParts, when there is a body.
   std::shared_ptr<CallListener> calls_;
   std::deque<Notification> waiting_calls_;  // for room in the channel
-  std::optional<FileMapper> mapper_;
   std::optional<OwnFiles> own_files_;
   AwayFiles files_;
   HomeMemory home_memory_;

@@ -7,6 +7,8 @@
 #include <cstring>
 #include <span>
 
+#include <spdlog/spdlog.h>
+
 #include "remote/guest/guest.h"
 #include "supervisor/file_filter.h"
 
@@ -39,10 +41,19 @@ Result<std::int64_t> Guest::Inject(HostPid thread, std::uint64_t number,
   return body_->Inject(Tracee(thread), number, args);
 }
 
-std::string Guest::PathOfMapped(const Vma& vma) const {
+const MappedFile* Guest::FileOf(const Vma& vma) const {
   const auto file = std::ranges::find(
       followed_.files, body_->FileOf(vma).value_or(0), &MappedFile::id);
-  return file == followed_.files.end() ? "" : file->path;
+  return file == followed_.files.end() ? nullptr : &*file;
+}
+
+void Guest::OnMapped(std::uint64_t address, const MappedFile& file) {
+  if (std::ranges::count(followed_.files, file.id, &MappedFile::id) == 0) {
+    followed_.files.push_back(file);
+  }
+  if (const auto learned = body_->LearnFile(address, file.id); !learned) {
+    spdlog::error("guest: {}", learned.error().message);
+  }
 }
 
 bool Guest::MayUseNames() const {

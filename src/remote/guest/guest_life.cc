@@ -464,7 +464,7 @@ void Guest::OnTaskEnded(HostPid here) {
   if (found == tasks_.end()) {
     return;
   }
-  mapper_->OnThreadGone(found->second->thread);
+  files_.mapper().OnThreadGone(found->first);
   for (const auto& [key, counted] : found->second->calls.counts()) {
     counts_of_ended_[key] += counted;
   }

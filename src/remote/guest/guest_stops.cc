@@ -102,7 +102,7 @@ void Guest::PollStops() {
 void Guest::OnStopStatus(GuestTask& task, const Stop& stop) {
   files_.ring().Empty();
   if (task.thread.StaysTorn(stop)) {
-    mapper_->OnThreadTorn(task.thread);
+    files_.mapper().OnThreadTorn(task.here());
     CheckFrozen();
     return;
   }
@@ -209,7 +209,7 @@ void Guest::OnInterrupted(GuestTask& task) {
   }
   CloseLeftFiles(task);
   task.calls.OnThreadStopped();
-  mapper_->OnThreadStopped(task.thread);
+  files_.mapper().OnThreadStopped(task.here());
   files_.gate().OnStopped(task.here());
   task.away_signals.OnThreadStopped();
   CheckFrozen();

@@ -3,6 +3,7 @@
 #include <span>
 #include <utility>
 
+#include "files/away/home_bytes.h"
 #include "proto/message.h"
 #include "proto/session_frames.h"
 #include "remote/guest/guest.h"
@@ -21,12 +22,6 @@ AwayCalls::Hooks Guest::CallHooks(HomePid tid, HostPid here) {
     come.set_thread(Raw(tid));
     hooks_.come_home(come);
   };
-  hooks.map_file = [this, here](const Notification& call) {
-    mapper_->Begin(FindTask(here)->thread, call);
-  };
-  hooks.remap = [this, here](const Notification& call) {
-    mapper_->Begin(FindTask(here)->thread, call);
-  };
   hooks.before_return = [this, here](RemoteAddr slot) {
     // A slot that cannot be read or written: the kernel sends SIGSEGV.
     (void)body_->vdso().BeforeReturn(here, slot);
@@ -37,7 +32,7 @@ AwayCalls::Hooks Guest::CallHooks(HomePid tid, HostPid here) {
     }
   };
   hooks.missed_pages = [this] {
-    return places_.files.misses();
+    return places_.files.home().misses();
   };
   hooks.thread_of = [this](HomePid other) {
     const auto* task = FindTask(other);

@@ -96,6 +96,16 @@ TEST_CASE("all exit statuses") {
   CheckExits(1);
 }
 
+TEST_CASE("it exits while signals for its handler keep coming", "[sample]") {
+  const Cluster cluster;
+  Subject subject(&cluster, Mode::kAway,
+                  {std::string(SSI_GUEST_DIR) + "/fork_exits", "100"});
+  CHECK(Describe(subject.End(60s)) == "exit 0");
+  CHECK(subject.err() == "");
+  CHECK(subject.out() == "PASS\n");
+  CHECK_THAT(cluster.log("n2"), Catch::Contains("runs here"));
+}
+
 TEST_CASE("it exits while a blocked signal pends", "[sample]") {
   CheckScenario(
       {.command = {"perl", "-e",

@@ -1,3 +1,4 @@
+ssi_guest(fork_exits)
 ssi_guest(signal_counts)
 ssi_guest(signal_steps)
 
@@ -8,7 +9,7 @@ ssi_test(job_control_test LABEL cluster TIMEOUT 60
   DEPS ssi_test_support util)
 ssi_test(death_test LABEL cluster TIMEOUT 120
   SOURCES cluster/signals/death_test.cc cluster/signals/subject.cc
-  DEPS ssi_test_support)
+  DEPS ssi_test_support GUESTS fork_exits)
 ssi_test(signal_model_test LABEL cluster TIMEOUT 600
   SOURCES cluster/signals/model_test.cc cluster/signals/subject.cc
   DEPS ssi_test_support GUESTS signal_steps)

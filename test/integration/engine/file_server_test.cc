@@ -4,6 +4,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <atomic>
 #include <chrono>
 #include <future>
 #include <memory>
@@ -33,7 +34,8 @@ class Served {
 
   std::uint64_t Add(const std::string& bytes) {
     FileServer::Hooks hooks;
-    hooks.ask = [this, bytes](const ServedFile::Question& question) {
+    hooks.fetch = [this, bytes](std::uint64_t name,
+                                const ServedFile::Question& question) {
       ++questions;
       ServedFile::Answer answer;
       if (question.kind == ServedFile::Question::Kind::kSeek) {
@@ -41,7 +43,9 @@ class Served {
       } else {
         answer.bytes = bytes.substr(question.range.offset, question.range.size);
       }
-      server_->Reply(file, question.id, std::move(answer));
+      loop_.Post([this, name, id = question.id, answer] {
+        server_->Reply(name, id, answer);
+      });
     };
     hooks.closed = [this] {
       ++closed;
@@ -66,7 +70,7 @@ class Served {
     return done.get();
   }
 
-  int questions = 0;
+  std::atomic<int> questions = 0;
   int closed = 0;
   std::uint64_t file = 0;
 

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "files/away/file_calls.h"
+#include "files/away/local_files.h"
 #include "files/home/home_files.h"
 #include "support/child.h"
 
@@ -79,9 +80,16 @@ class FilesRig final : private FileHolder,
                               const CallArgs& /*args*/) override {
     return Fail(ErrorCode::kUnsupported, "no process");
   }
-  [[nodiscard]] std::string PathOfMapped(const Vma& /*vma*/) const override {
-    return "";
+  [[nodiscard]] const MappedFile* FileOf(const Vma& /*vma*/) const override {
+    return nullptr;
   }
+  [[nodiscard]] std::span<const MappedFile> mapped_files() const override {
+    return {};
+  }
+  void OnMapped(std::uint64_t /*address*/,
+                const MappedFile& /*file*/) override {}
+  void OnFilesReady() override {}
+  LocalFiles& local_files() override { return local_; }
   [[nodiscard]] bool MayUseNames() const override { return false; }
   ServedSandbox& sandbox() override { return *this; }
   std::shared_ptr<FileServer> Server() override { return nullptr; }
@@ -96,6 +104,7 @@ class FilesRig final : private FileHolder,
   bool Ask(int number, const CallArgs& args, Finish finish) override;
   void Tell(const Change& change) override { TellHome(change); }
   Status AddFd(int fd, int at) override;
+  void RequestStop() override { stops_ = true; }
   [[nodiscard]] bool IsTorn() const override { return wait_ == Wait::kTorn; }
   [[nodiscard]] bool GoesOnWriting() const override { return false; }
   void Count(const Notification& call, Made made) override;
@@ -107,6 +116,7 @@ class FilesRig final : private FileHolder,
   SharedFolders folders_;
   MappedFiles mapped_;
   HashCache hashes_;
+  LocalFiles local_{hashes_, folders_};
   std::unique_ptr<HomeFiles> home_;
   std::unique_ptr<AwayFiles> away_;
   std::unique_ptr<FileCalls> calls_;

@@ -173,13 +173,13 @@ class Play {
 
   void Between(std::uint64_t id) {
     static const std::vector<FrameType> kOwn = {
-        session::kSignal,       session::kStop,        session::kContinue,
-        session::kAskCpu,       session::kMove,        session::kOnward,
-        session::kEnter,        session::kLeave,       session::kMemory,
-        session::kDropMemory,   session::kBorn,        session::kSharedFile,
-        session::kLentPart,     session::kMayPost,     session::kMustWait,
-        session::kOpenFolder,   session::kNames,       session::kPages,
-        session::kPagesChanged, session::kTakenNumbers};
+        session::kSignal,     session::kStop,         session::kContinue,
+        session::kAskCpu,     session::kMove,         session::kOnward,
+        session::kEnter,      session::kLeave,        session::kMemory,
+        session::kDropMemory, session::kBorn,         session::kSharedFile,
+        session::kLentBegin,  session::kLentOver,     session::kMayPost,
+        session::kMustWait,   session::kOpenFolder,   session::kNames,
+        session::kPages,      session::kPagesChanged, session::kTakenNumbers};
     if (id % 3 == 0) {
       home.Say({kOwn[id / 3 % kOwn.size()], 0, id, id % 13});
     }
@@ -220,7 +220,7 @@ class Play {
         break;
       case 5:
         guest.Say({session::kMapFile, 0, id, 6});
-        guest.Say({session::kReadLent, 0, id, 8});
+        guest.Say({session::kNeedBytes, 0, id, 0});
         guest.Say({session::kAskToPost, 0, id, 0});
         guest.Say({session::kWrite, 0, id, 30});
         guest.Say({session::kAskNames, 0, id, 0});

@@ -1,4 +1,4 @@
-#include "remote/guest/file_mapper.h"
+#include "files/away/file_mapper.h"
 
 #include <fcntl.h>
 #include <sys/mman.h>
@@ -10,8 +10,11 @@
 
 #include <spdlog/spdlog.h>
 
+#include "files/away/home_bytes.h"
+#include "files/away/local_files.h"
 #include "migration/image_wire.h"
 #include "process/kernel.h"
+#include "process/tracee.h"
 #include "proto/message.h"
 #include "proto/session_frames.h"
 #include "supervisor/own_numbers.h"
@@ -19,7 +22,6 @@
 namespace ssi {
 
 namespace {
-constexpr std::uint64_t kFetchSize = std::uint64_t{1} << 20;
 constexpr std::size_t kMostReason = 200;
 
 constexpr std::size_t kLengthArgument = 1;
@@ -33,7 +35,7 @@ bool FileMapper::Shared() const {
   return (call_.args[kFlagsArgument] & MAP_TYPE) == MAP_SHARED;
 }
 
-void FileMapper::Begin(GuestThread& thread, const Notification& call) {
+void FileMapper::Begin(FileCaller& thread, const Notification& call) {
   waiting_.push_back({&thread, call});
   BeginNext();
 }
@@ -59,12 +61,12 @@ void FileMapper::End() {
   thread_ = nullptr;
 }
 
-void FileMapper::OnThreadGone(const GuestThread& thread) {
-  std::erase_if(waiting_, [&thread](const Waiting& waiting) {
-    return waiting.thread == &thread;
+void FileMapper::OnThreadGone(HostPid thread) {
+  std::erase_if(waiting_, [thread](const Waiting& waiting) {
+    return waiting.call.thread == thread;
   });
-  if (thread_ == &thread) {
-    ++id_;  // what was asked for is not waited for any more
+  if (Busy() && call_.thread == thread) {
+    ++*id_;
     End();
     BeginNext();
   }
@@ -72,8 +74,7 @@ void FileMapper::OnThreadGone(const GuestThread& thread) {
 
 void FileMapper::BeginMap() {
   if (Shared() && (call_.args[kProtArgument] & PROT_WRITE) != 0) {
-    End();
-    come_home_(call_, "memory that it shares is mapped at home");
+    ComeHome("memory that it shares is mapped at home");
     return;
   }
   if (call_.args[kOffsetArgument] % kPageSize != 0) {
@@ -82,23 +83,35 @@ void FileMapper::BeginMap() {
   }
   std::uint64_t size = PageUp(call_.args[kLengthArgument]);
   needed_ = {call_.args[kOffsetArgument], size};
-  fetched_ = 0;
-  step_ = Step::kAsking;
-  Ask();
+  if (IsPartOfLast()) {
+    Need();
+  } else {
+    Ask();
+  }
+}
+
+// A loader maps all of a file, and then each part over that.
+bool FileMapper::IsPartOfLast() const {
+  return last_ && !Shared() && guest_.HasOneThread() &&
+         (call_.args[kFlagsArgument] & MAP_FIXED) != 0 &&
+         call_.args[kFdArgument] == last_->args[kFdArgument] &&
+         call_.args[0] - last_->address < last_->args[kLengthArgument] &&
+         needed_.address + needed_.size <= PageUp(file_.size);
 }
 
 void FileMapper::BeginRemap() {
+  last_.reset();
   if (call_.args[2] <= call_.args[1] || !FindGrown()) {
     AnswerByKernel();
     return;
   }
-  fetched_ = 0;
   Need();
 }
 
 void FileMapper::BeginAdvise() {
   file_ = {};
-  auto self = PidFdOpen(Raw(parts_.body.pid()));
+  last_.reset();
+  auto self = PidFdOpen(Raw(guest_.pid()));
   if (self) {
     Map(self->get());
   } else {
@@ -112,7 +125,7 @@ std::size_t FileMapper::Argument() const {
 }
 
 void FileMapper::AnswerByKernel() {
-  GuestThread& thread = *thread_;
+  FileCaller& thread = *thread_;
   End();
   thread.AnswerByKernel();
 }
@@ -120,21 +133,14 @@ void FileMapper::AnswerByKernel() {
 // The file below the mapping that mremap is about, and what it will need of
 // it. False where nothing can be missing.
 bool FileMapper::FindGrown() {
-  const auto& known = parts_.followed.files;
-  if (std::none_of(known.begin(), known.end(), [this](const auto& file) {
-        return parts_.files.Partial(file);
+  if (std::ranges::none_of(guest_.mapped_files(), [this](const auto& file) {
+        return guest_.local_files().Partial(file);
       })) {
     return false;
   }
-  auto vmas = ReadVmas(parts_.body.living());
-  const Vma* vma = vmas ? FindVma(*vmas, call_.args[0]) : nullptr;
-  if (vma == nullptr) {
-    return false;
-  }
-  std::uint32_t id = parts_.body.FileOf(*vma).value_or(0);  // none has id 0
-  auto file = std::find_if(known.begin(), known.end(),
-                           [id](const auto& one) { return one.id == id; });
-  if (file == known.end()) {
+  const auto vma = VmaFinder().At(guest_.pid(), call_.args[0]);
+  const MappedFile* file = vma ? guest_.FileOf(*vma) : nullptr;
+  if (file == nullptr || file->inode == 0) {
     return false;
   }
   file_ = *file;
@@ -143,58 +149,38 @@ bool FileMapper::FindGrown() {
 }
 
 void FileMapper::Ask() {
+  step_ = Step::kAsking;
+  last_.reset();
   wire::MapFileRequest request;
-  request.set_id(++id_);
-  if (step_ == Step::kAsking) {
-    request.set_fd(static_cast<std::int32_t>(call_.args[kFdArgument]));
-    request.set_shared(Shared());
-    request.set_offset(needed_.address);
-    request.set_size(static_cast<std::uint32_t>(std::min<std::uint64_t>(
-        needed_.size, std::numeric_limits<std::uint32_t>::max())));
-  } else {
-    request.set_file(file_.id);
-    request.set_offset(needed_.address + fetched_);
-    request.set_size(static_cast<std::uint32_t>(
-        std::min(kFetchSize, needed_.size - fetched_)));
-  }
-  auto bytes = proto::EncodeMessage(request);
-  if (bytes) {
-    parts_.channel.Send(proto::session::kMapFile, 0, 0, *bytes);
+  request.set_id(++*id_);
+  request.set_fd(static_cast<std::int32_t>(call_.args[kFdArgument]));
+  request.set_shared(Shared());
+  request.set_offset(needed_.address);
+  request.set_size(static_cast<std::uint32_t>(std::min<std::uint64_t>(
+      needed_.size, std::numeric_limits<std::uint32_t>::max())));
+  if (const auto bytes = proto::EncodeMessage(request)) {
+    guest_.Send(proto::session::kMapFile, 0, {*bytes});
   }
 }
 
 Status FileMapper::OnReply(const wire::MapFileReply& reply) {
-  if (reply.id() < id_) {
+  if (reply.id() < *id_) {
     return {};  // for a thread that has ended
   }
-  if (reply.id() != id_ ||
-      (step_ != Step::kAsking && step_ != Step::kFetching)) {
+  if (reply.id() != *id_ || step_ != Step::kAsking) {
     return Fail(ErrorCode::kProtocol, "map reply to no request");
   }
-  Status status;
   if (!reply.come_home().empty()) {
-    End();
-    come_home_(call_, reply.come_home().substr(0, kMostReason));
+    ComeHome(reply.come_home().substr(0, kMostReason));
   } else if (reply.error() != 0) {
     Refuse(-std::clamp(reply.error(), 1, 4095));
   } else if (reply.zero()) {
     MapZero();
   } else {
-    status = step_ == Step::kAsking ? TakeFile(reply) : TakeBytes(reply);
+    file_ = migration::FileFromWire(reply.file());
+    Need();
   }
   BeginNext();
-  return status;
-}
-
-Status FileMapper::TakeFile(const wire::MapFileReply& reply) {
-  file_ = migration::FileFromWire(reply.file());
-  auto& known = parts_.followed.files;
-  if (std::none_of(known.begin(), known.end(), [this](const MappedFile& file) {
-        return file.id == file_.id;
-      })) {
-    known.push_back(file_);
-  }
-  Need();
   return {};
 }
 
@@ -203,7 +189,8 @@ void FileMapper::Need() {
   needed_.size = needed_.address >= file_.size
                      ? 0
                      : std::min(needed_.size, file_.size - needed_.address);
-  auto there = parts_.files.Prepare(file_, {needed_});
+  LocalFiles& files = guest_.local_files();
+  auto there = files.Prepare(file_, {needed_});
   if (!there) {
     GiveUp(there.error());
     return;
@@ -212,37 +199,37 @@ void FileMapper::Need() {
     Done();
     return;
   }
+  auto to = Duplicate(files.Find(file_)->get());
+  if (!to) {
+    GiveUp(to.error());
+    return;
+  }
   step_ = Step::kFetching;
-  Ask();
+  files.home().Fill(
+      file_.id, needed_, std::make_shared<const UniqueFd>(*std::move(to)),
+      [this, weak = std::weak_ptr(id_), id = ++*id_](const Status& status) {
+        if (const auto now = weak.lock(); now && *now == id) {
+          OnFetched(status);
+        }
+      });
 }
 
-Status FileMapper::TakeBytes(const wire::MapFileReply& reply) {
-  auto data = std::as_bytes(std::span(reply.data()));
-  if (data.size() > needed_.size - fetched_) {
-    return Fail(ErrorCode::kProtocol, "more bytes of a file than asked for");
+void FileMapper::OnFetched(const Status& status) {
+  if (status) {
+    guest_.local_files().Filled(file_, {needed_});
+    Done();
+  } else {
+    GiveUp(status.error());
   }
-  const UniqueFd* fd = parts_.files.Find(file_);
-  auto written =
-      LocalFiles::WriteAt(fd->get(), needed_.address + fetched_, data);
-  if (!written) {
-    GiveUp(written.error());
-    return {};
-  }
-  fetched_ += data.size();
-  if (fetched_ < needed_.size && !data.empty()) {
-    Ask();
-    return {};
-  }
-  parts_.files.Filled(file_, {needed_});
-  Done();
-  return {};
+  BeginNext();
+  guest_.OnFilesReady();
 }
 
 void FileMapper::Done() {
   if (call_.number == SYS_mremap) {
     AnswerByKernel();
   } else {
-    Map(parts_.files.FindToMap(file_)->get());
+    Map(guest_.local_files().FindToMap(file_)->get());
   }
 }
 
@@ -258,13 +245,21 @@ void FileMapper::MapZero() {
 // What this node lacks, home may have.
 void FileMapper::GiveUp(const Error& error) {
   spdlog::warn("guest: {}", error.message);
+  ComeHome(fmt::format("a file cannot be mapped there: {}", error.message));
+}
+
+void FileMapper::ComeHome(std::string_view reason) {
+  FileCaller& thread = *thread_;
   End();
-  come_home_(call_,
-             fmt::format("a file cannot be mapped there: {}", error.message));
+  thread.ComeHome(call_, reason);
 }
 
 void FileMapper::Map(int fd) {
-  has_file_ = parts_.shared.IsHere(static_cast<int>(call_.args[Argument()]));
+  has_file_ = table_.IsHere(static_cast<int>(call_.args[Argument()]));
+  if (has_file_ && last_) {
+    AnswerByKernel();  // there is nothing more to learn of it
+    return;
+  }
   auto status =
       has_file_ ? Status() : thread_->AddFd(fd, supervisor::kNumberToMap);
   if (!status) {
@@ -276,23 +271,22 @@ void FileMapper::Map(int fd) {
     return;
   }
   step_ = Step::kMapping;
-  // Stops right behind the call, before the program runs on; or in its place.
   thread_->RequestStop();
-  if (!thread_->Torn() && has_file_) {
+  if (!thread_->IsTorn() && has_file_) {
     thread_->AnswerByKernel();
-  } else if (!thread_->Torn()) {
+  } else if (!thread_->IsTorn()) {
     thread_->Answer(-ENOMEM);
   }
 }
 
-void FileMapper::OnThreadStopped(const GuestThread& thread) {
-  if (step_ != Step::kMapping || thread_ != &thread) {
+void FileMapper::OnThreadStopped(HostPid thread) {
+  if (step_ != Step::kMapping || call_.thread != thread) {
     return;
   }
-  if (auto registers = thread.tracee().GetRegisters()) {
+  if (auto registers = Tracee(thread).GetRegisters()) {
     if (!has_file_) {
       registers->FinishCall(MakeInStop());
-      (void)thread.tracee().SetRegisters(*registers);
+      (void)Tracee(thread).SetRegisters(*registers);
     }
     Mapped(registers->result());
     End();
@@ -300,8 +294,8 @@ void FileMapper::OnThreadStopped(const GuestThread& thread) {
   }
 }
 
-void FileMapper::OnThreadTorn(const GuestThread& thread) {
-  if (step_ != Step::kMapping || thread_ != &thread) {
+void FileMapper::OnThreadTorn(HostPid thread) {
+  if (step_ != Step::kMapping || call_.thread != thread) {
     return;
   }
   const std::int64_t value = MakeInStop();
@@ -313,28 +307,26 @@ void FileMapper::OnThreadTorn(const GuestThread& thread) {
 std::int64_t FileMapper::MakeInStop() {
   CallArgs args = call_.args;
   args[Argument()] = has_file_ ? args[Argument()] : supervisor::kNumberToMap;
-  const auto result = parts_.body.Inject(
-      thread_->tracee(), static_cast<std::uint64_t>(call_.number), args);
+  const auto result = guest_.Inject(
+      call_.thread, static_cast<std::uint64_t>(call_.number), args);
   if (!result) {
     spdlog::error("guest: a call for it: {}", result.error().message);
   } else if (!has_file_) {
-    (void)parts_.body.Inject(thread_->tracee(), SYS_close, {args[Argument()]});
+    (void)guest_.Inject(call_.thread, SYS_close, {args[Argument()]});
   }
   return result.value_or(-ENOMEM);
 }
 
 void FileMapper::Mapped(std::int64_t result) {
-  if (result > 0 && file_.id != 0) {
-    auto learned =
-        parts_.body.LearnFile(static_cast<std::uint64_t>(result), file_.id);
-    if (!learned) {
-      spdlog::error("guest: {}", learned.error().message);
-    }
+  if (result > 0 && file_.id != 0 && !last_) {
+    const auto address = static_cast<std::uint64_t>(result);
+    guest_.OnMapped(address, file_);
+    last_ = Shared() ? last_ : Last{call_.args, address};
   }
 }
 
 void FileMapper::Refuse(std::int64_t result) {
-  GuestThread& thread = *thread_;
+  FileCaller& thread = *thread_;
   End();
   thread.Answer(result);
 }

@@ -1,17 +1,15 @@
-#ifndef SSI_REMOTE_GUEST_FILE_MAPPER_H_
-#define SSI_REMOTE_GUEST_FILE_MAPPER_H_
+#ifndef SSI_FILES_AWAY_FILE_MAPPER_H_
+#define SSI_FILES_AWAY_FILE_MAPPER_H_
 
 #include <cstdint>
 #include <deque>
-#include <functional>
+#include <memory>
+#include <optional>
 
-#include "files/away/local_files.h"
+#include "files/away/ties.h"
 #include "files/file_table.h"
 #include "process/image.h"
 #include "proto/session.pb.h"
-#include "proto/shared_channel.h"
-#include "remote/body/body.h"
-#include "remote/guest/guest_thread.h"
 
 namespace ssi {
 
@@ -21,36 +19,28 @@ namespace ssi {
 // that anyway, it is given it for just that call, under a number that it cannot
 // use.
 //
-// Owner:   the guest. One mapping at a time; the others wait.
+// Owner:   the guest's AwayFiles. One mapping at a time; the others wait.
 // Threads: the tracer's.
 class FileMapper {
  public:
-  struct Parts {
-    proto::StayChannel& channel;
-    Body& body;
-    LocalFiles& files;
-    FileTable& shared;
-    ProcessImage& followed;
-  };
-  // `come_home`: the mapping cannot be made here.
-  FileMapper(Parts parts,
-             std::function<void(const Notification&, std::string_view reason)>
-                 come_home)
-      : parts_(parts), come_home_(std::move(come_home)) {}
+  FileMapper(FileHolder& guest, const FileTable& table)
+      : guest_(guest), table_(table) {}
 
   // An mmap, which `thread` waits in; or an mremap: where a mapping grows over
   // bytes of a file that have not been fetched yet, they are before the kernel
   // makes the call; or a process_madvise of its own memory, whose pidfd is at
   // home.
-  void Begin(GuestThread& thread, const Notification& call);
+  void Begin(FileCaller& thread, const Notification& call);
+  // The guest makes another call, which may give that number to another file.
+  void OnOtherCall() { last_.reset(); }
   Status OnReply(const wire::MapFileReply& reply);
   // A thread has stopped, behind its mmap: that is made now, unless it has
   // been.
-  void OnThreadStopped(const GuestThread& thread);
+  void OnThreadStopped(HostPid thread);
   // A thread has stopped instead of making its mmap: it is made for it.
-  void OnThreadTorn(const GuestThread& thread);
+  void OnThreadTorn(HostPid thread);
   // It has ended.
-  void OnThreadGone(const GuestThread& thread);
+  void OnThreadGone(HostPid thread);
   [[nodiscard]] bool Busy() const { return step_ != Step::kIdle; }
 
  private:
@@ -62,10 +52,10 @@ class FileMapper {
   void BeginAdvise();
   [[nodiscard]] std::size_t Argument() const;
   void End();
-  Status TakeFile(const wire::MapFileReply& reply);
+  [[nodiscard]] bool IsPartOfLast() const;
   void Need();
   [[nodiscard]] bool FindGrown();
-  Status TakeBytes(const wire::MapFileReply& reply);
+  void OnFetched(const Status& status);
   void Ask();
   void Done();
   void MapZero();
@@ -75,26 +65,32 @@ class FileMapper {
   // The call's answer.
   void Refuse(std::int64_t result);
   void GiveUp(const Error& error);
+  void ComeHome(std::string_view reason);
   void AnswerByKernel();
   [[nodiscard]] bool Shared() const;
 
-  Parts parts_;
-  std::function<void(const Notification&, std::string_view reason)> come_home_;
+  FileHolder& guest_;
+  const FileTable& table_;
   Step step_ = Step::kIdle;
   struct Waiting {
-    GuestThread* thread = nullptr;
+    FileCaller* thread = nullptr;
     Notification call;
   };
   std::deque<Waiting> waiting_;
-  GuestThread* thread_ = nullptr;  // of the mapping under way
+  FileCaller* thread_ = nullptr;  // of the mapping under way
   Notification call_;
   MappedFile file_;  // id 0: it is memory, /dev/zero
   MemoryRun needed_{};
-  std::uint64_t fetched_ = 0;
-  std::uint64_t id_ = 0;
-  bool has_file_ = false;  // the guest has it under that number anyway
+  // Of what was asked for last; what comes for another is not waited for.
+  std::shared_ptr<std::uint64_t> id_ = std::make_shared<std::uint64_t>(0);
+  struct Last {
+    CallArgs args{};
+    std::uint64_t address = 0;
+  };
+  std::optional<Last> last_;  // an mmap of file_
+  bool has_file_ = false;     // the guest has it under that number anyway
 };
 
 }  // namespace ssi
 
-#endif  // SSI_REMOTE_GUEST_FILE_MAPPER_H_
+#endif  // SSI_FILES_AWAY_FILE_MAPPER_H_

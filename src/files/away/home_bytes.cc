@@ -1,0 +1,133 @@
+#include "files/away/home_bytes.h"
+
+#include <sys/stat.h>
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "files/away/local_files.h"
+#include "fs/within.h"
+
+namespace ssi {
+
+HomeBytes::HomeBytes(Loop& loop, ServedSandbox& sandbox, Ask ask)
+    : loop_(loop),
+      sandbox_(sandbox),
+      ask_(std::move(ask)),
+      pages_([this] { OnBroken(); }) {}
+
+HomeBytes::~HomeBytes() {
+  for (const Mapped& one : mapped_) {
+    one.server->Remove(one.name);
+  }
+}
+
+void HomeBytes::Fill(std::uint32_t file, const MemoryRun& part,
+                     std::shared_ptr<const UniqueFd> to,
+                     std::function<void(const Status&)> done) {
+  ask_(file, Need::kForNow);
+  const auto status = std::make_shared<Status>();
+  const std::uint64_t end = part.address + part.size;
+  for (std::uint64_t at = part.address; at < end; at += WantedBytes::kMost) {
+    const auto size = static_cast<std::uint32_t>(
+        std::min<std::uint64_t>(WantedBytes::kMost, end - at));
+    pages_.Ask({file, size, at}, [=, this](const auto& answer, bool) {
+      if (*status) {
+        *status =
+            answer.error != 0
+                ? FailErrno(answer.error, "a mapped file of home")
+                : LocalFiles::WriteAt(to->get(), at,
+                                      std::as_bytes(std::span(answer.bytes)));
+      }
+      if (at + size == end) {
+        loop_.Post([done, status] { done(*status); });
+      }
+    });
+  }
+}
+
+FileServer::Fetch HomeBytes::FetchOf(std::uint32_t file,
+                                     const std::shared_ptr<FileServer>& server,
+                                     std::function<void()> changed) {
+  return
+      [this, file, weak = std::weak_ptr(server), changed = std::move(changed)](
+          std::uint64_t name, const ServedFile::Question& question) {
+        auto reply = [weak, name, id = question.id](ServedFile::Answer answer) {
+          if (const auto there = weak.lock()) {
+            there->Reply(name, id, std::move(answer));
+          }
+        };
+        pages_.Ask({file, static_cast<std::uint32_t>(question.range.size),
+                    question.range.offset, question.whence},
+                   [this, reply, changed](auto answer, bool has_changed) {
+                     if (!has_changed || !changed) {
+                       reply(std::move(answer));
+                       return;
+                     }
+                     loop_.Post([reply, changed, answer = std::move(answer)] {
+                       changed();
+                       reply(answer);
+                     });
+                   });
+      };
+}
+
+std::uint64_t HomeBytes::ServeLent(const std::shared_ptr<FileServer>& server,
+                                   const SharedFile& file, std::string begin,
+                                   std::function<void()> changed,
+                                   std::function<void()> closed) {
+  ask_(file.lent, Need::kForNow);
+  return server->Add(file.lent_size, std::move(begin),
+                     {.fetch = FetchOf(file.lent, server, std::move(changed)),
+                      .closed = std::move(closed)});
+}
+
+Result<UniqueFd> HomeBytes::ServeMapped(const MappedFile& file) {
+  const auto server = sandbox_.Server();
+  if (!server) {
+    return Fail(ErrorCode::kUnsupported, "this node cannot serve files");
+  }
+  auto reachable = [this] {
+    const bool connected = pages_.Connected();
+    misses_ += connected ? 0U : 1U;
+    return connected;
+  };
+  const std::uint64_t name = server->Add(
+      file.size, "", {FetchOf(file.id, server, nullptr), reachable});
+  ask_(file.id, Need::kForGood);
+  SSI_ASSIGN(UniqueFd opened, sandbox_.OpenServed(name));
+  server->OnOpened(name);
+  SSI_ASSIGN(UniqueFd own, Duplicate(opened.get()));
+  const std::scoped_lock lock(mutex_);
+  mapped_.push_back({file.id, server, name,
+                     std::make_shared<const UniqueFd>(std::move(own))});
+  return opened;
+}
+
+// The kernel waits for reads that are under way: they end without the loop, but
+// not without a connection. So the loop waits for it, but not for long.
+void HomeBytes::OnChanged(std::uint32_t file, std::uint64_t size) {
+  constexpr std::chrono::milliseconds kLimit{50};
+  for (const Mapped& one : mapped_) {
+    if (one.file == file) {
+      (void)DoWithin(kLimit, [one, size](LookedAt&) {
+        one.server->Change(one.name, size);
+        struct stat info {};
+        (void)::fstat(one.opened->get(), &info);  // the kernel learns the size
+      });
+    }
+  }
+}
+
+// This node's loop can be among those who wait for a page, and would never see
+// the next connection.
+void HomeBytes::OnBroken() {
+  ++misses_;
+  const std::scoped_lock lock(mutex_);
+  for (const Mapped& one : mapped_) {
+    one.server->FailOutsiders(one.name);
+  }
+}
+
+}  // namespace ssi
