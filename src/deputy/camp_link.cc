@@ -32,6 +32,11 @@ CampLink::CampLink(Places places, std::string node, std::function<void()> empty)
       line_(places_.loop, places_.clock, places_.grace, LineHooks()),
       channel_(places_.loop, ChannelCallbacks(),
                migration::SilenceFor(places_.grace)),
+      seats_(places_.loop, places_.clock, places_.users, node_,
+             [this](auto seat, const auto& word, auto bytes) {
+               channel_.Send(proto::session::kSeat, seat,
+                             std::as_bytes(std::span(&word, 1)), bytes);
+             }),
       pages_timer_(places_.loop),
       empty_timer_(places_.loop) {}
 
@@ -122,8 +127,10 @@ Lifeline::Hooks CampLink::LineHooks() {
 proto::SharedChannel::Callbacks CampLink::ChannelCallbacks() {
   auto callbacks = line_.Callbacks();
   callbacks.on_frame = [this](const proto::FrameHeader& header,
-                              std::span<const std::byte>) {
-    if (header.type == proto::session::kNeedPages) {
+                              std::span<const std::byte> payload) {
+    if (header.type == proto::session::kSeat) {
+      seats_.OnWord(header.id, payload);
+    } else if (header.type == proto::session::kNeedPages) {
       OnNeedPages(static_cast<std::uint32_t>(header.id));
     } else if (header.type == proto::session::kNeedBytes) {
       OnNeedBytes(static_cast<std::uint32_t>(header.id));

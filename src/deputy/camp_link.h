@@ -13,6 +13,7 @@
 #include "base/loop.h"
 #include "base/result.h"
 #include "deputy/lifeline.h"
+#include "deputy/memory_seats.h"
 #include "files/home/file_watch.h"
 #include "files/home/page_giver.h"
 #include "migration/outbound.h"
@@ -46,6 +47,7 @@ class CampLink : public std::enable_shared_from_this<CampLink> {
     Nanos grace{};
     Ask ask;
     FileWatch* watch = nullptr;  // of mapped files
+    std::shared_ptr<MemoryUsers> users = std::make_shared<MemoryUsers>();
   };
 
   // One process there. It is told from the loop, and may leave meanwhile.
@@ -93,6 +95,7 @@ class CampLink : public std::enable_shared_from_this<CampLink> {
 
   [[nodiscard]] const std::string& node() const { return node_; }
   [[nodiscard]] proto::SharedChannel& channel() { return channel_; }
+  [[nodiscard]] MemorySeats& seats() { return seats_; }
   [[nodiscard]] bool Reachable() const {
     return line_.state() != Lifeline::State::kNowhere &&
            line_.state() != Lifeline::State::kOver;
@@ -139,6 +142,7 @@ class CampLink : public std::enable_shared_from_this<CampLink> {
   std::function<void()> empty_;
   Lifeline line_;
   proto::SharedChannel channel_;
+  MemorySeats seats_;
   std::set<Member*> members_;
   bool knows_folders_ = false;
   bool borrows_ = false;

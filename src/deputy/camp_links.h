@@ -34,6 +34,7 @@ class CampLinks {
   // Never the same twice.
   std::uint64_t NewStay() { return ++stays_; }
   void DescribeTo(wire::Enter& enter) const { describe_(enter); }
+  [[nodiscard]] MemoryUsers& users() const { return *places_.users; }
   [[nodiscard]] Loop& loop() const { return places_.loop; }
 
  private:

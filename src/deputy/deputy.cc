@@ -3,7 +3,6 @@
 #include <spdlog/spdlog.h>
 
 #include "proto/session_frames.h"
-#include "supervisor/shared_memory.h"
 
 namespace ssi {
 
@@ -18,6 +17,7 @@ Deputy::Deputy(HomePlaces& places, HostPid pid, std::string command,
       wait_timer_(places.loop),
       later_(places.loop),
       usage_(places, process_, [this] { return AskForCpu(); }) {
+  places.camps->users().insert(this);
   process_.pid = pid;
   process_.command = std::move(command);
   process_.open_files = std::make_unique<HomeFiles>(HomeFiles::Parts{
@@ -38,6 +38,7 @@ Deputy::Deputy(HomePlaces& places, HostPid pid, std::string command,
 }
 
 Deputy::~Deputy() {
+  places_.camps->users().erase(this);
   run_.reset();
   move_.reset();
 }
@@ -91,16 +92,6 @@ std::map<int, std::uint64_t> Deputy::HomeCalls() const {
     }
   }
   return calls;
-}
-
-std::string Deputy::HowItTouches() const {
-  const auto touches = process_.threads.Counts()[supervisor::kTouchNumber];
-  return !Away() || touches == 0
-             ? ""
-             : fmt::format(
-                   "its shared memory is at home: {:.0f} touches a second",
-                   static_cast<double>(touches) /
-                       InSeconds(usage_.SinceArrival()));
 }
 
 AwayCallCounts Deputy::AwayCalls() const {

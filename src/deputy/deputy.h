@@ -29,7 +29,7 @@ namespace ssi {
 // Threads:    the tracer's.
 // Invariants: the process is untraced whenever it runs freely at home; at most
 //             one move is under way.
-class Deputy {
+class Deputy final : private MemoryUser {
  public:
   struct Hooks {
     // It stopped or went on by job control while it was away or traced.
@@ -111,7 +111,7 @@ class Deputy {
   // It comes home for a call, makes it or goes back, and can soon be moved.
   [[nodiscard]] bool OnItsWay() const;
   [[nodiscard]] std::optional<std::string> WhyNotMovable() const;
-  [[nodiscard]] HostPid pid() const { return process_.pid; }
+  [[nodiscard]] HostPid pid() const override { return process_.pid; }
   [[nodiscard]] const std::string& command() const { return process_.command; }
   [[nodiscard]] const History& history() const { return process_.history; }
   // Of the visit that is under way too:
@@ -256,7 +256,15 @@ class Deputy {
   void Transmit(proto::FrameType type,
                 const google::protobuf::MessageLite& message,
                 std::uint64_t id = 0);
-  void Note(std::string text);
+  void Note(std::string text) override;
+
+  // ---- deputy_memory.cc ----
+  [[nodiscard]] Way WayTo(const std::string& node) const override;
+  void Hurry() override;
+  [[nodiscard]] std::span<const ImageArea> KeptAreas() const override;
+  [[nodiscard]] std::optional<HostPid> Living() const override;
+  // Before it leaves its camp; not if it has ended by then.
+  void WithMemoryHome(std::function<void()> then);
 
   HomePlaces& places_;
   Hooks hooks_;
@@ -285,6 +293,7 @@ class Deputy {
   Later later_;
   int end_looks_ = 0;  // that are left
   AwayUsage usage_;
+  std::shared_ptr<const bool> alive_ = std::make_shared<const bool>();
 };
 
 }  // namespace ssi

@@ -82,7 +82,7 @@ Status Deputy::OnOnwardReady(std::span<const std::byte> payload) {
   }
   next_.size = usage_.memory();
   Feed(placement::Reached{});
-  Hold();
+  WithMemoryHome([this] { Hold(); });
   return {};
 }
 

@@ -142,7 +142,7 @@ void Deputy::Do(const placement::Return& back) {
   } else if (back.need) {
     Note(fmt::format("comes home: {}", back.reason));
   }
-  ReturnWithBulk();
+  WithMemoryHome([this] { ReturnWithBulk(); });
 }
 
 void Deputy::Do(const placement::GoOn& go_on) {

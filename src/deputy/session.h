@@ -64,6 +64,7 @@ class Session : private CampLink::Member {
                   std::span<const std::byte> payload) {
     camp_->channel().Send(type, id, payload);
   }
+  [[nodiscard]] MemorySeats& seats() { return camp_->seats(); }
   [[nodiscard]] bool KnowsFolders() const { return camp_->knows_folders(); }
   void NoteFolders() { camp_->NoteFolders(); }
   [[nodiscard]] bool Borrows() const { return camp_->borrows(); }

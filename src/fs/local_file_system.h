@@ -19,6 +19,15 @@ inline bool IsLocal(const struct statfs& system) {
          kLocal.end();
 }
 
+// On these all that have a file mapped see the same bytes at each moment, on
+// whichever node: one kernel has them, or a page is with one node at a time.
+inline bool IsMappedAlike(const struct statfs& system) {
+  constexpr std::uint32_t kLustre = 0x0bd00bd0;
+  constexpr std::uint32_t kGpfs = 0x47504653;
+  const auto type = static_cast<std::uint32_t>(system.f_type);
+  return IsLocal(system) || type == kLustre || type == kGpfs;
+}
+
 }  // namespace ssi
 
 #endif  // SSI_FS_LOCAL_FILE_SYSTEM_H_

@@ -314,6 +314,7 @@ void FileToWire(const MappedFile& file, wire::MappedFile& out) {
   out.set_inode_in_maps(file.in_maps.inode);
   out.set_shared_in_maps(file.in_maps.shared);
   out.set_at_home(file.at_home);
+  out.set_is_mapped_alike(file.is_mapped_alike);
 }
 
 MappedFile FileFromWire(const wire::MappedFile& in) {
@@ -327,7 +328,8 @@ MappedFile FileFromWire(const wire::MappedFile& in) {
           in.sha256(),
           in.shared(),
           {in.device_in_maps(), in.inode_in_maps(), in.shared_in_maps()},
-          in.at_home()};
+          in.at_home(),
+          in.is_mapped_alike()};
 }
 
 void SharedFileToWire(const SharedFile& file, wire::SharedFile& out) {

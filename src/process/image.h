@@ -50,6 +50,8 @@ struct MappedFile {
   // Memory that it shares with others: no byte of it leaves home. With `shared`
   // it can only be read.
   bool at_home = false;
+  // Unless it is a file that other nodes may map too (IsMappedAlike).
+  bool is_mapped_alike = false;
 
   bool operator==(const MappedFile&) const = default;
 };

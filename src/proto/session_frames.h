@@ -76,9 +76,10 @@ inline constexpr FrameType kOpenedThere{60};   // G H  OpenedThere
 inline constexpr FrameType kTouch{61};         // G    process/touch.h; id: call
 // Of the camp again.
 inline constexpr FrameType kNeedBytes{
-    62};  // G    empty; id: a file, for as long
-          //      as a process has it
-inline constexpr FrameType kLast = kNeedBytes;  // with none between unused
+    62};                               // G    empty; id: a file, for as long
+                                       //      as a process has it
+inline constexpr FrameType kSeat{63};  // H G  migration/seats.h
+inline constexpr FrameType kLast = kSeat;  // with none between unused
 
 // The id of a call, and of what is told: the thread (its number at home), and
 // its own count.

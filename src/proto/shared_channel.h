@@ -46,8 +46,9 @@ class SharedChannel {
 
   // Of the camp itself: goes before what the stays have to say.
   void Send(FrameType type, std::uint64_t id,
-            std::span<const std::byte> payload = {}) {
-    SendOf({type, 0, id, 0, {}}, {payload});
+            std::span<const std::byte> payload = {},
+            std::span<const std::byte> more = {}) {
+    SendOf({type, 0, id, 0, {}}, {payload, more});
   }
   // A stay is over: what waits of it is not sent.
   void Drop(std::uint64_t stay) { turns_.Drop(stay); }

@@ -14,6 +14,7 @@ set_target_properties(sandbox_init PROPERTIES
 
 ssi_library(remote
   SOURCES calls/accepted_signals.cc admission.cc calls/away_calls.cc calls/away_cpu_time.cc
+          calls/away_memory.cc
           calls/away_own.cc calls/away_plain.cc away_process.cc calls/away_realtime.cc
           calls/away_signals.cc
           calls/away_waits.cc body/body.cc body/body_capture.cc body/body_files.cc body/body_threads.cc
@@ -21,7 +22,8 @@ ssi_library(remote
           calls/forwarder.cc guest/guest.cc guest/guest_adapted.cc guest/guest_capture.cc
           guest/guest_files.cc guest/guest_life.cc guest_source.cc guest/guest_stops.cc
           guest_supervisor.cc guest_target.cc guest/guest_task.cc guest/guest_tasks.cc
-          guest/guest_thread.cc guest/guest_touches.cc calls/home_memory.cc
+          guest/guest_thread.cc guest/guest_memory.cc memory/shared_areas.cc memory/camp_memory.cc
+          memory/copy_between.cc
           guest/guest_usage.cc body/hidden_faults.cc lacks.cc sandbox/landlock.cc
           memory_links.cc guest/own_files.cc stay.cc body/robust_locks.cc sandbox/sandbox.cc
           sandbox/sandbox_blob.S sandbox/sandbox_kind.cc sandbox/sandbox_start.cc

@@ -38,6 +38,11 @@ Camp::Camp(AwayPlaces places, std::string job, proto::Key key, Hooks hooks)
                                  : proto::session::kNeedBytes,
                              file);
              }),
+      shared_(places.clock, places.folders,
+              [this](auto seat, const auto& word, auto bytes) {
+                channel_.Send(proto::session::kSeat, seat,
+                              std::as_bytes(std::span(&word, 1)), bytes);
+              }),
       heard_at_(places.clock.Boot()),
       looked_at_(heard_at_),
       looked_before_(heard_at_),
@@ -125,6 +130,8 @@ void Camp::OnFrame(const proto::FrameHeader& header,
     if (found != stays_.end()) {
       found->second.stay->Leave();
     }
+  } else if (header.type == proto::session::kSeat) {
+    status = shared_.OnWord(header.id, payload);
   } else if (header.type == proto::session::kPages) {
     status = OnPages(header.id);
   } else if (header.type == proto::session::kPagesChanged) {
@@ -192,7 +199,7 @@ Stay& Camp::AddStay(std::uint64_t number, std::int32_t pid,
   member.pid = pid;
   member.stay = std::make_unique<Stay>(
       places_, fmt::format("job {} process {}", job_, pid),
-      Stay::Ways{channel_, number, memories_, first},
+      Stay::Ways{channel_, number, memories_, shared_, first},
       Stay::Hooks{hooks_.arrived, [this, number] {
                     OnStayEnded(number);
                   }});

@@ -88,6 +88,7 @@ class Camp {
   proto::SharedChannel channel_;
   MemoryLinks memories_;
   HomeBytes bytes_;
+  CampMemory shared_;
   std::map<std::uint64_t, Member> stays_;
   bool over_ = false;
   Nanos heard_at_;       // BOOTTIME: the last that came from home

@@ -54,6 +54,7 @@ Stay::Stay(AwayPlaces places, std::string name, const Ways& ways, Hooks hooks)
                }}),
       mover_(places.loop, *this),
       memories_(ways.memories),
+      shared_(ways.shared),
       image_expected_(ways.first == FirstImage::kOfOther),
       usage_timer_(places.loop),
       later_(places.loop) {}
@@ -333,7 +334,7 @@ void Stay::MakeGuest(Terms terms) {
   const AwayPlaces& places = process_.places;
   process_.guest = std::make_unique<Guest>(
       Guest::Places{places.loop, places.clock, process_.channel, places.files,
-                    places.sandbox, places.folders,
+                    places.sandbox, shared_, places.folders,
                     GuestRealtime::For(terms.home_clock), terms.in_place},
       std::move(hooks));
 }

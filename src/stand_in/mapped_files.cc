@@ -7,6 +7,8 @@
 #include <algorithm>
 #include <cerrno>
 
+#include "fs/local_file_system.h"
+
 namespace ssi {
 
 namespace {
@@ -151,6 +153,10 @@ std::uint32_t MappedFiles::AddAtHome(const Vma& vma) {
   const std::uint32_t id = AddKept(vma, 0, UniqueFd());
   MappedFile& file = entries_.at(id).file;
   file.at_home = true;
+  struct statfs system {};
+  file.is_mapped_alike = !vma.Deleted() &&
+                         ::statfs(vma.name.c_str(), &system) == 0 &&
+                         IsMappedAlike(system);
   file.shared = !vma.Has(kVmaMayWrite);
   return id;
 }

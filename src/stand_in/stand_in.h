@@ -66,6 +66,8 @@ class StandIn {
   }
   [[nodiscard]] const std::vector<Vma>& vmas() const { return vmas_; }
 
+  [[nodiscard]] std::span<const ImageArea> kept() const { return kept_; }
+
   // Saves the threads' states and starts the agent. `vmas`: the areas, read
   // after the freeze.
   Status Plant(std::vector<Vma> vmas);

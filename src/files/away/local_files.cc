@@ -70,6 +70,9 @@ Result<UniqueFd> LocalFiles::OpenServed(const MappedFile& file) {
 
 Result<bool> LocalFiles::Prepare(const MappedFile& file,
                                  const std::vector<MemoryRun>& needed) {
+  if (file.at_home) {
+    return true;
+  }
   Identity identity = IdentityOf(file);
   auto known = entries_.find(identity);
   if (known == entries_.end()) {
@@ -82,16 +85,11 @@ Result<bool> LocalFiles::Prepare(const MappedFile& file,
       entry.whole = true;
       entry.served = true;
     } else {
-      SSI_ASSIGN(entry.fd, MakeMemFd("ssi-file", MFD_ALLOW_SEALING));
+      SSI_ASSIGN(entry.fd, MakeMemFd("ssi-file"));
       if (::ftruncate(entry.fd.get(), static_cast<off_t>(file.size)) != 0) {
         return FailErrno(errno, "memory for a file of {} bytes", file.size);
       }
-      if (file.at_home &&
-          ::fcntl(entry.fd.get(), F_ADD_SEALS, F_SEAL_GROW) != 0) {
-        return FailErrno(errno, "an empty file");
-      }
-      entry.whole = file.at_home;
-      if (file.at_home ? file.shared : file.in_maps.shared) {
+      if (file.in_maps.shared) {
         SSI_ASSIGN(
             entry.read_only,
             Open(fmt::format("/proc/self/fd/{}", entry.fd.get()), O_RDONLY));

@@ -186,7 +186,11 @@ Status Body::MapContents(const LocalFile& local_file,
 Status Body::LearnFiles() {
   SSI_ASSIGN(auto now, ReadVmaRanges(pid()));
   for (const auto& area : incoming_.image.areas) {
-    if (area.file != 0) {
+    const auto& files = incoming_.image.files;
+    const auto file = std::ranges::find(files, area.file, &MappedFile::id);
+    if (file != files.end() && file->at_home) {
+      shared_[area.vma.end] = {area.vma.start, area.file};
+    } else if (area.file != 0) {
       SSI_TRY(LearnFileOf(FindVma(now, area.vma.start), area.file));
     }
   }
@@ -207,6 +211,11 @@ Status Body::LearnFileOf(const Vma* vma, std::uint32_t file) {
 }
 
 std::optional<std::uint32_t> Body::FileOf(const Vma& vma) const {
+  const auto shared = shared_.upper_bound(vma.start);
+  if (vma.kind == Vma::Kind::kShared && shared != shared_.end() &&
+      shared->second.start <= vma.start) {
+    return shared->second.file;
+  }
   auto file = files_.find({vma.device_major, vma.device_minor, vma.inode});
   return file == files_.end() ? std::nullopt : std::optional(file->second);
 }

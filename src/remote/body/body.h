@@ -236,6 +236,12 @@ class Body {
   std::map<HostPid, std::uint32_t> rseq_sizes_;  // but those of 32 bytes
   CapturedProcess incoming_;
   std::map<LocalIdentity, std::uint32_t> files_;
+  // Shared memory, by the ends of its areas: one object may be mapped twice.
+  struct SharedArea {
+    std::uint64_t start = 0;
+    std::uint32_t file = 0;
+  };
+  std::map<std::uint64_t, SharedArea> shared_;
   // Shared files between Build and Finish: where each is, and is to be.
   std::vector<std::pair<int, std::vector<std::int32_t>>> taken_files_;
   std::set<int> placed_files_;

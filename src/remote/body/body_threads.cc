@@ -303,6 +303,7 @@ Result<Body> Body::CloneProcess(const Tracee& tracee, const Registers& before,
   child.wait_ = wait_;
   child.vdso_ = vdso_;
   child.files_ = files_;
+  child.shared_ = shared_;
   return child;
 }
 

@@ -13,7 +13,6 @@
 #include "process/memory.h"
 #include "process/signal_frame.h"
 #include "process/thread_call.h"
-#include "supervisor/shared_memory.h"
 
 namespace ssi {
 
@@ -53,7 +52,7 @@ void AwayCalls::OnCall(const Notification& call) {
   current_ = &not_begun_;
   missed_ = hooks_.missed_pages();
   if (files_.WaitsForGate(call) ||
-      (parts_.home_memory.Any() && OnHomeMemory(call))) {
+      (parts_.shared_areas.Any() && OnSharedMemory(call))) {
     return;
   }
   if (parts_.realtime.By() == supervisor::Realtime::kNotified &&
@@ -91,24 +90,6 @@ void AwayCalls::OnCall(const Notification& call) {
       ComeHome(call, decision.note);
       return;
   }
-}
-
-bool AwayCalls::OnHomeMemory(const Notification& call) {
-  if (!parts_.home_memory.IsNeededBy(call)) {
-    return false;
-  }
-  current_ = &counts_[{CallClass::kHome, call.number}];
-  ++current_->calls;
-  const auto* row = supervisor::FindHomeMemoryCall(call.number, call.args);
-  if (row == nullptr ||
-      (call.number == SYS_futex &&
-       row->args[3].kind == supervisor::ArgKind::kStruct &&
-       parts_.home_memory.Has(call.thread, call.args[3])) ||
-      !parts_.forwarder.Forward(
-          *row, call.args, [this](std::int64_t result) { Answer(result); })) {
-    ComeHome(call, "it is on shared memory");
-  }
-  return true;
 }
 
 void AwayCalls::ByKernel() {

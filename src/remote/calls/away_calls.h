@@ -17,10 +17,10 @@
 #include "remote/calls/away_signals.h"
 #include "remote/calls/forwarder.h"
 #include "remote/calls/guest_realtime.h"
-#include "remote/calls/home_memory.h"
 #include "remote/calls/known_ids.h"
 #include "remote/calls/sleeper.h"
 #include "remote/guest/guest_thread.h"
+#include "remote/memory/shared_areas.h"
 #include "supervisor/call_table.h"
 
 namespace ssi {
@@ -48,7 +48,7 @@ class AwayCalls final : private FileCaller {
     // In a sandbox without namespaces: how far its clocks are ahead.
     std::optional<ClockOffsets> plain;
     AwayFiles& files;  // the process's
-    const HomeMemory& home_memory;
+    const SharedAreas& shared_areas;
   };
   struct Hooks {
     std::function<void(const Change&)> tell;
@@ -83,6 +83,8 @@ class AwayCalls final : private FileCaller {
   // The notified call is for home alone: the thread stops, and the process is
   // asked to be brought home.
   void ComeHome(const Notification& call, std::string_view reason) override;
+  // Of the call in hand, or the last.
+  [[nodiscard]] bool UsesSharedMemory() const { return uses_shared_memory_; }
   // Ends whatever the thread waits for here, not at home.
   void InterruptLocal() { parts_.sleeper.Interrupt(); }
 
@@ -130,13 +132,16 @@ class AwayCalls final : private FileCaller {
                  const supervisor::Decision& decision);
   void Both(const Notification& call, const supervisor::Decision& decision);
   void Home(const Notification& call, const supervisor::Decision& decision);
-  bool OnHomeMemory(const Notification& call);
   bool OnRealtime(const Notification& call);
   [[nodiscard]] std::int64_t PlayRealtime(const Notification& call) const;
   void WaitByHomeClock(const Notification& call);
   void RestoreLimit();
   bool AnsweredHere(const Notification& call,
                     const supervisor::Decision& decision);
+
+  // ---- away_memory.cc ----
+  bool OnSharedMemory(const Notification& call);
+  bool SendOnMemory(const Notification& call);
 
   // ---- away_plain.cc ----
   bool OnPlain(const Notification& call);
@@ -173,6 +178,7 @@ class AwayCalls final : private FileCaller {
   bool FinishRest(Registers& registers) const;
 
   void CpuClock(const Notification& call, const supervisor::Decision& decision);
+  bool CopiedHere(const Notification& call);
   void Dumpable(const Notification& call);
   void AfterBoth(const Notification& call, supervisor::Special special,
                  std::int64_t result);
@@ -205,6 +211,7 @@ class AwayCalls final : private FileCaller {
   std::optional<ChangedLimit> changed_limit_;
   std::optional<Notification> to_renumber_;  // in the stop that comes next
   bool time_is_up_ = false;
+  bool uses_shared_memory_ = false;
   std::optional<PendingCall> pending_;
   std::optional<PendingCall> rest_;  // of a write, before it is made again
   Counts counts_;

@@ -6,6 +6,7 @@
 #include <cerrno>
 
 #include "remote/calls/away_calls.h"
+#include "remote/memory/copy_between.h"
 
 namespace ssi {
 
@@ -22,7 +23,7 @@ bool AwayCalls::AnsweredHere(const Notification& call,
       // Of process_madvise home knows whom its descriptor means.
       if (call.number == SYS_process_madvise ||
           !hooks_.thread_of(HomePid{static_cast<pid_t>(call.args[0])})) {
-        return false;
+        return CopiedHere(call);
       }
       ByKernel();
       return true;
@@ -41,6 +42,20 @@ bool AwayCalls::AnsweredHere(const Notification& call,
     parts_.thread.Answer(*known);
   }
   return known.has_value();
+}
+
+bool AwayCalls::CopiedHere(const Notification& call) {
+  const bool copies = call.number == SYS_process_vm_readv ||
+                      call.number == SYS_process_vm_writev;
+  const auto other = copies ? parts_.shared_areas.camp().FindUser(
+                                  HomePid{static_cast<pid_t>(call.args[0])})
+                            : std::nullopt;
+  const auto copied = other ? CopyBetween(call, *other) : std::nullopt;
+  if (copied) {
+    ++current_->answered_here;
+    Answer(*copied);
+  }
+  return copied.has_value();
 }
 
 void AwayCalls::Dumpable(const Notification& call) {

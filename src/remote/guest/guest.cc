@@ -64,6 +64,7 @@ Guest::Guest(Places places, Hooks hooks)
     : places_(places),
       hooks_(std::move(hooks)),
       files_(places.loop, *this, places.folders),
+      shared_areas_(places.memory),
       leader_timer_(places.loop),
       later_(places.loop) {}
 
@@ -109,21 +110,25 @@ Status Guest::Build(const CapturedProcess& incoming, const ClockOffsets& shift,
     }
   }
   followed_ = incoming_.image;
-  home_memory_ = HomeMemory(followed_);
-  if (home_memory_.Any()) {
+  SSI_TRY(shared_areas_.Join(followed_, *this));
+  if (shared_areas_.Any()) {
     files_.LetNothingThrough();  // a buffer could lie there
   }
   SSI_ASSIGN(Sandbox * sandbox, EnterSandbox());
-  auto local_file = [this](std::uint32_t id) -> Result<const UniqueFd*> {
-    for (const auto& file : followed_.files) {
-      if (file.id == id) {
-        const UniqueFd* found = places_.files.FindToMap(file);
-        if (found != nullptr) {
-          return found;
-        }
-      }
+  UniqueFd shared;
+  auto local_file = [&](std::uint32_t id) -> Result<const UniqueFd*> {
+    const auto file = std::ranges::find(followed_.files, id, &MappedFile::id);
+    if (file != followed_.files.end() && file->at_home) {
+      SSI_ASSIGN(shared, shared_areas_.Open(*file));
+      return &shared;
     }
-    return Fail(ErrorCode::kProtocol, "image: unknown file {}", id);
+    const UniqueFd* found = file == followed_.files.end()
+                                ? nullptr
+                                : places_.files.FindToMap(*file);
+    if (found == nullptr) {
+      return Fail(ErrorCode::kProtocol, "image: unknown file {}", id);
+    }
+    return found;
   };
   const auto files = files_.Arrive(std::exchange(followed_.shared_files, {}),
                                    std::move(opened));
@@ -146,7 +151,7 @@ Status Guest::Finish() {
         supervisor::LetVdsoRead(RemoteAddr{vdso.address},
                                 static_cast<std::uint32_t>(vdso.size), filter);
   }
-  filter = supervisor::NotifyOnMemory(home_memory_.areas(), filter);
+  filter = supervisor::NotifyOnMemory(shared_areas_.Runs(), filter);
   if (places_.in_place) {
     static_assert(Body::kOwnSize + Gate::kSize < kWindowSize);
     filter = supervisor::LetGatePass(
@@ -242,6 +247,9 @@ void Guest::Settle() {
 
 void Guest::CheckFrozen() {
   files_.OnThreadStill();
+  if (shared_areas_.AnyMoves()) {
+    places_.memory.OnStill();
+  }
   if (!life_.IsLeaving() || tasks_.empty()) {
     return;
   }
@@ -290,13 +298,17 @@ void Guest::Destroy() {
   }
   tasks_.clear();
   calls_.reset();
+  std::vector<HomePid> number;
   if (body_) {
-    std::vector<HomePid> number = {body_->number()};
+    number = {body_->number()};
     places_.sandbox.End(*std::exchange(body_, std::nullopt));
     if (over_for_parent_) {
-      places_.sandbox.WhenFree(std::move(number),
+      places_.sandbox.WhenFree(number,
                                std::exchange(over_for_parent_, nullptr));
     }
+  }
+  if (shared_areas_.Any()) {
+    places_.sandbox.WhenFree(std::move(number), places_.memory.Part(*this));
   }
   places_.files.ForgetKept(followed_.files);
 }

@@ -36,7 +36,7 @@ namespace ssi {
 //             into pid().
 // Invariants: it computes only between Start and Freeze, or after Resume.
 // Errors:     of Build and Finish leave nothing that could run.
-class Guest final : private FileHolder {
+class Guest final : private FileHolder, private Sharer {
  public:
   struct Hooks {
     // It has ended, or wants to: nothing of it runs any more.
@@ -52,6 +52,7 @@ class Guest final : private FileHolder {
     proto::StayChannel& channel;
     LocalFiles& files;
     SharedSandbox& sandbox;
+    CampMemory& memory;
     const SharedFolders& folders;  // that this node sees as home does
     GuestRealtime realtime;
     bool in_place = false;  // it may get a gate
@@ -194,7 +195,12 @@ class Guest final : private FileHolder {
   void EndWith(wire::Exit exit);
   void Fatal(const std::string& reason);
 
-  // ---- guest_touches.cc ----
+  // ---- guest_memory.cc ----
+  void HoldForMemory() override;
+  [[nodiscard]] bool IsStillForMemory() const override;
+  void OnMemoryLeaves() override;
+  void OnMemorySettled() override;
+  [[nodiscard]] std::optional<HostPid> IfItIs(HomePid pid) const override;
   bool OnTouch(GuestTask& task);
 
   // ---- guest_adapted.cc ----
@@ -247,7 +253,7 @@ class Guest final : private FileHolder {
   std::deque<Notification> waiting_calls_;  // for room in the channel
   std::optional<OwnFiles> own_files_;
   AwayFiles files_;
-  HomeMemory home_memory_;
+  SharedAreas shared_areas_;
   Tasks tasks_;
   std::uint64_t life_requests_ = 0;
   AwayCalls::Counts counts_of_ended_;  // threads

@@ -317,7 +317,7 @@ void Guest::MakeThread(GuestTask& task, HomePid tid) {
   (void)child.SetSignalMask(*mask);
   auto& added = AddTask(tid, child, task.signals.mask);
   for (const auto hold : {GuestThread::kHoldJobStop, GuestThread::kHoldOwner,
-                          GuestThread::kHoldFiles}) {
+                          GuestThread::kHoldFiles, GuestThread::kHoldMemory}) {
     if ((holds_of_all_ & hold) != 0) {
       added.thread.AddHold(hold);
     }
@@ -417,7 +417,7 @@ void Guest::UndoChild(GuestTask& task, const LifeCall& life, HomePid pid,
 void Guest::Begin(Child child) {
   shift_ = child.shift;
   followed_ = std::move(child.followed);
-  home_memory_ = HomeMemory(followed_);
+  (void)shared_areas_.Join(followed_, *this);  // its parent has the seats
   calls_ = std::move(child.calls);
   over_for_parent_ = std::move(child.over);
   body_.emplace(std::move(child.body));
@@ -426,6 +426,9 @@ void Guest::Begin(Child child) {
   MakeParts();
   if (child.owner_first) {
     Hold(GuestThread::kHoldOwner);
+  }
+  if (shared_areas_.AnyMoves()) {
+    HoldForMemory();
   }
   Drop(GuestThread::kHoldMove);
 }

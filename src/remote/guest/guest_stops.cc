@@ -176,7 +176,7 @@ void Guest::NoteStop(GuestTask& task) {
   bool notified = decision.call_class != supervisor::CallClass::kLocal ||
                   supervisor::FindHomeClockCall(number, registers->args()) ||
                   (supervisor::IsOnMemory(number) &&
-                   home_memory_.Had(registers->args()[0]));
+                   shared_areas_.Had(registers->args()[0]));
   // What the kernel here waits for by itself can end so too.
   if (notified) {
     registers->SetInterrupted(registers->call_number(), kRestartNoIntr);

@@ -12,7 +12,7 @@ GuestTask::GuestTask(Parts parts)
       away_signals({tid, signalled, signals}, std::move(parts.signal_hooks)),
       calls({thread, forwarder, sleeper, away_signals, signals, parts.followed,
              parts.forwarder.loop, parts.forwarder.clock, parts.process, here(),
-             tid, parts.realtime, parts.plain, parts.files, parts.home_memory},
+             tid, parts.realtime, parts.plain, parts.files, parts.shared_areas},
             std::move(parts.call_hooks)) {}
 
 }  // namespace ssi

@@ -51,7 +51,7 @@ struct GuestTask {
     GuestRealtime realtime;
     std::optional<ClockOffsets> plain;
     AwayFiles& files;
-    const HomeMemory& home_memory;
+    const SharedAreas& shared_areas;
   };
   explicit GuestTask(Parts parts);
 

@@ -84,7 +84,7 @@ GuestTask& Guest::AddTask(HomePid tid, const Tracee& tracee,
       GuestThread(tracee, calls_->notifications(), body_->wait()),
       signal_state_, mask, std::move(forwarder), SignalHooks(tid, here),
       CallHooks(tid, here), followed_, places_.realtime,
-      IsPlain() ? std::optional(shift_) : std::nullopt, files_, home_memory_});
+      IsPlain() ? std::optional(shift_) : std::nullopt, files_, shared_areas_});
   if (life_.Lives()) {
     task->away_signals.OnStarting();
   }

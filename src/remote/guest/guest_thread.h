@@ -35,14 +35,15 @@ class GuestThread {
   enum class Place : std::uint8_t { kRunning, kNotified, kStopped };
   // Reasons to keep it from running.
   enum Hold : std::uint32_t {
-    kHoldMove = 1,     // frozen for a move, or not started yet
-    kHoldJobStop = 2,  // its stand-in is in a group-stop
-    kHoldHome = 4,     // waits to be brought home
-    kHoldEnd = 8,      // it is over
-    kHoldOwner = 16,   // its node's owner needs the CPUs
-    kHoldVfork = 32,   // a child has its memory until it executes or ends
-    kHoldFiles = 64,   // its open files are about to be home's
-    kHoldTouch = 128,  // home executes an instruction for it
+    kHoldMove = 1,      // frozen for a move, or not started yet
+    kHoldJobStop = 2,   // its stand-in is in a group-stop
+    kHoldHome = 4,      // waits to be brought home
+    kHoldEnd = 8,       // it is over
+    kHoldOwner = 16,    // its node's owner needs the CPUs
+    kHoldVfork = 32,    // a child has its memory until it executes or ends
+    kHoldFiles = 64,    // its open files are about to be home's
+    kHoldTouch = 128,   // home executes an instruction for it
+    kHoldMemory = 256,  // bytes that it shares are asked for, or on their way
   };
 
   // What a filter does with signals while a call waits.

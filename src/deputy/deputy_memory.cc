@@ -1,0 +1,73 @@
+// The process as one of those that share memory (memory_seats.h).
+#include <utility>
+
+#include "deputy/deputy.h"
+#include "supervisor/shared_memory.h"
+
+namespace ssi {
+
+MemoryUser::Way Deputy::WayTo(const std::string& node) const {
+  const State state = placement_.state();
+  if (state == State::kAway) {
+    return Where() == node ? Way::kThere : Way::kElsewhere;
+  }
+  const bool arrives = state == State::kDeparting ||
+                       state == State::kReaching || state == State::kMovingOn;
+  const bool is_asked_home = state == State::kReturning && moved_;
+  return !is_asked_home && (arrives ? next_.node : placement_.place()) == node
+             ? Way::kBound
+             : Way::kElsewhere;
+}
+
+void Deputy::Hurry() {
+  if (placement_.state() == State::kResting) {
+    placement_timer_.Stop();
+    Feed(placement::TimeUp{});
+  }
+}
+
+std::span<const ImageArea> Deputy::KeptAreas() const {
+  return process_.Away() && process_.stand_in && !placement_.IsOver()
+             ? process_.stand_in->kept()
+             : std::span<const ImageArea>();
+}
+
+std::optional<HostPid> Deputy::Living() const {
+  return executing_ ? std::nullopt : std::optional(process_.stand_in->living());
+}
+
+void Deputy::WithMemoryHome(std::function<void()> then) {
+  auto still = [this, weak = std::weak_ptr(alive_), state = placement_.state(),
+                then = std::move(then)] {
+    if (!weak.expired() && placement_.state() == state) {
+      then();
+    }
+  };
+  if (process_.session) {
+    process_.session->seats().BringHome(*this, std::move(still));
+  } else {
+    still();
+  }
+}
+
+std::string Deputy::HowItTouches() const {
+  const auto touches = process_.threads.Counts()[supervisor::kTouchNumber];
+  if (!Away() || !process_.session) {
+    return "";
+  }
+  const double rate =
+      static_cast<double>(touches) / InSeconds(usage_.SinceArrival());
+  if (process_.session->seats().HasAnyOf(*this)) {
+    return fmt::format(
+        "shared memory is with it on {}; {:.0f} touches a second of what is "
+        "not",
+        Where(), rate);
+  }
+  return touches == 0
+             ? ""
+             : fmt::format(
+                   "its shared memory is at home: {:.0f} touches a second",
+                   rate);
+}
+
+}  // namespace ssi

@@ -1,0 +1,49 @@
+// Calls that point into memory which the guest shares with others.
+#include <sys/syscall.h>
+
+#include "process/kernel.h"
+#include "remote/calls/away_calls.h"
+#include "supervisor/shared_memory.h"
+
+namespace ssi {
+
+// False where it is one like any other.
+bool AwayCalls::OnSharedMemory(const Notification& call) {
+  using Bytes = SharedAreas::Bytes;
+  const SharedAreas& areas = parts_.shared_areas;
+  const SharedAreas::Use use = areas.UseBy(call);
+  uses_shared_memory_ =
+      use.bytes != Bytes::kNotShared ||
+      (uses_shared_memory_ && call.number == SYS_restart_syscall);
+  if (use.bytes <
+      (call.number == SYS_futex ? Bytes::kOfBoth : Bytes::kAtHome)) {
+    return false;
+  }
+  current_ = &counts_[{supervisor::CallClass::kHome, call.number}];
+  ++current_->calls;
+  if (use.bytes <= Bytes::kAtHome && SendOnMemory(call)) {
+    areas.camp().Want(*use.seat);
+  } else if (use.bytes == Bytes::kMoving ||
+             (use.bytes == Bytes::kAtHome && areas.camp().Need(*use.seat))) {
+    parts_.thread.AddHold(GuestThread::kHoldMemory);
+    Answer(kRestartNoIntr);
+  } else {
+    ComeHome(call, "it is on shared memory");
+  }
+  return true;
+}
+
+// What home can make with that address as it is.
+bool AwayCalls::SendOnMemory(const Notification& call) {
+  const auto* row = supervisor::FindHomeMemoryCall(call.number, call.args);
+  if (row == nullptr || (row->args[3].kind == supervisor::ArgKind::kStruct &&
+                         parts_.shared_areas.Had(call.args[3]))) {
+    return false;
+  }
+  // A wait until a point in time can be made anew, wherever the bytes are then.
+  return parts_.forwarder.Forward(*row, call.args, [this](std::int64_t result) {
+    Answer(result == kRestartBlock ? kRestartNoHand : result);
+  });
+}
+
+}  // namespace ssi

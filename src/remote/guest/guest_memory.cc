@@ -1,0 +1,176 @@
+// A guest as one of those that share memory (remote/memory/camp_memory.h). A
+// thread that uses bytes which are at home stands still until home has executed
+// that instruction (process/touch.h), or until the bytes are here.
+#include <linux/futex.h>
+#include <signal.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include <algorithm>
+
+#include "process/kernel.h"
+#include "process/robust_list.h"
+#include "remote/body/hidden_faults.h"
+#include "remote/guest/guest.h"
+#include "supervisor/shared_memory.h"
+
+namespace ssi {
+
+namespace {
+
+std::uint64_t RobustHeadOf(HostPid thread) {
+  std::uint64_t head = 0;
+  std::size_t size = 0;
+  return ::syscall(SYS_get_robust_list, Raw(thread), &head, &size) == 0 ? head
+                                                                        : 0;
+}
+
+// When its owner ends, the kernel has to reach the lock.
+bool TakesRobustLock(HostPid thread, const Touch& touch) {
+  constexpr std::uint8_t kLockPrefix = 0xf0;
+  if (touch.code[0] != kLockPrefix) {
+    return false;
+  }
+  const auto list =
+      ReadObject<RobustList>(thread, RemoteAddr{RobustHeadOf(thread)});
+  return list && list->pending != 0;
+}
+
+// The kernel would go on with it by restart_syscall, unseen, on an empty file.
+// One with a time from now is woken for nothing, as futex(2) allows.
+void EndFutexWait(const Tracee& tracee, const SharedAreas& areas) {
+  auto registers = tracee.GetRegisters();
+  if (!registers || !areas.Had(registers->args()[0])) {
+    return;
+  }
+  if (registers->AboutToRestart(SYS_restart_syscall)) {
+    registers->BackIntoCall(kRestartBlock);
+  }
+  const std::uint64_t number = registers->call_number();
+  const int command = static_cast<int>(registers->args()[1]) & FUTEX_CMD_MASK;
+  if (!registers->InCall() || registers->result() != kRestartBlock ||
+      (number != SYS_futex && number != SYS_restart_syscall)) {
+    return;
+  }
+  if (command == FUTEX_WAIT_BITSET) {
+    registers->SetInterrupted(SYS_futex, kRestartNoHand);
+  } else if (command == FUTEX_WAIT) {
+    registers->FinishCall(0);
+  }
+  (void)tracee.SetRegisters(*registers);
+}
+
+}  // namespace
+
+// ---- while bytes move -------------------------------------------------------
+
+void Guest::HoldForMemory() {
+  Hold(GuestThread::kHoldMemory);
+  for (auto& [here, task] : tasks_) {
+    if (task->thread.place() == GuestThread::Place::kNotified &&
+        task->calls.UsesSharedMemory()) {
+      task->forwarder.Cancel();
+      task->sleeper.Interrupt();
+    }
+  }
+}
+
+bool Guest::IsStillForMemory() const {
+  return !life_.IsOver() && std::ranges::all_of(tasks_, [](const auto& entry) {
+    const GuestTask& task = *entry.second;
+    return task.thread.Stopped()
+               ? !task.forwarder.Outstanding()
+               : task.thread.place() == GuestThread::Place::kNotified &&
+                     !task.calls.UsesSharedMemory();
+  });
+}
+
+void Guest::OnMemoryLeaves() {
+  bool holds_lock = false;
+  for (auto& [here, task] : tasks_) {
+    if (task->thread.Stopped()) {
+      EndFutexWait(task->thread.tracee(), shared_areas_);
+    }
+    holds_lock |= UsesRobustLock(here, RobustHeadOf(here));
+  }
+  if (holds_lock) {
+    Hold(GuestThread::kHoldHome);
+    wire::ComeHome come;
+    come.set_number(-1);
+    come.set_reason("it holds a robust lock, and its shared memory goes home");
+    hooks_.come_home(come);
+  }
+}
+
+void Guest::OnMemorySettled() {
+  if (!shared_areas_.AnyMoves()) {
+    Drop(GuestThread::kHoldMemory);
+  }
+}
+
+std::optional<HostPid> Guest::IfItIs(HomePid pid) const {
+  return pid == followed_.pid && life_.Lives() && !life_.IsLeaving() &&
+                 followed_.states.dumpable != 0
+             ? std::optional(body_->living())
+             : std::nullopt;
+}
+
+// ---- touches ----------------------------------------------------------------
+
+// In the stop for a SIGBUS. False where that is none of this.
+bool Guest::OnTouch(GuestTask& task) {
+  using Bytes = SharedAreas::Bytes;
+  const Tracee& tracee = task.thread.tracee();
+  const auto info = tracee.GetSignalInfo();
+  const auto before = tracee.GetRegisters();
+  if (!info || !before || info->si_code != BUS_ADRERR) {
+    return false;
+  }
+  const auto address = reinterpret_cast<std::uint64_t>(info->si_addr);
+  const SharedAreas::Use use = shared_areas_.At(task.here(), address);
+  if (use.bytes == Bytes::kNotShared) {
+    return false;
+  }
+  (void)ForgivesFault(*body_, tracee, task.signals);
+  Touch touch{StateOf(*before)};
+  const std::size_t size =
+      ProcessMemory(task.here())
+          .Read(before->ip(), std::as_writable_bytes(std::span(touch.code)));
+  const std::size_t length = LengthOfTouch(std::span(touch.code).first(size));
+  const bool is_robust = TakesRobustLock(task.here(), touch);
+  if (life_.IsLeaving() || use.bytes == Bytes::kMoving) {
+    task.thread.GoOn();  // it is held, and makes it where it goes on
+  } else if (use.bytes != Bytes::kAtHome) {
+    ComeHomeForSignal(task, "it has a fault in its shared memory");
+  } else if (length == 0 || is_robust) {
+    if (shared_areas_.camp().Need(*use.seat)) {
+      task.thread.AddHold(GuestThread::kHoldMemory);
+      task.thread.LeaveStop();
+    } else {
+      ComeHomeForSignal(
+          task, is_robust ? "it takes a robust lock in shared memory"
+                          : "it computes with its shared memory, or copies it");
+    }
+  } else {
+    task.thread.AddHold(GuestThread::kHoldTouch);
+    task.calls.CountStop(supervisor::CallClass::kHome,
+                         supervisor::kTouchNumber);
+    task.forwarder.ForwardTouch(
+        touch, [this, &task, before = *before, length](const auto& state) {
+          if (state) {
+            (void)task.thread.tracee().SetRegisters(
+                AfterTouch(before, *state, length));
+          } else {
+            ComeHomeForSignal(task, "it has a fault in its shared memory");
+          }
+          task.thread.DropHold(GuestThread::kHoldTouch);
+        });
+    // A stop that was asked for to judge an offer does not come any more, and
+    // the agent does nothing before it has the answer.
+    task.away_signals.OnCallTaken();
+    shared_areas_.camp().Want(*use.seat);
+  }
+  return true;
+}
+
+}  // namespace ssi

@@ -1,0 +1,166 @@
+#include "remote/memory/shared_areas.h"
+
+#include <sys/mman.h>
+#include <sys/socket.h>
+#include <sys/syscall.h>
+
+#include <algorithm>
+
+#include "process/kernel.h"
+#include "supervisor/shared_memory.h"
+
+namespace ssi {
+
+namespace {
+
+constexpr std::uint64_t kMostParts = 1024;  // UIO_MAXIOV
+
+std::uint64_t AddressIn(const void* pointer) {
+  return reinterpret_cast<std::uint64_t>(pointer);
+}
+
+// Rows of local calls do not tell their arguments.
+bool MayPoint(const supervisor::CallRow& row, std::size_t at) {
+  using supervisor::ArgKind;
+  switch (row.nr) {
+    case SYS_rt_sigprocmask:
+    case SYS_rt_sigaction:
+      return at == 1 || at == 2;
+    case SYS_nanosleep:
+      return at <= 1;
+    case SYS_clock_nanosleep:
+      return at == 2 || at == 3;
+    case SYS_mremap:
+    case SYS_shmdt:
+      return at == 0;
+    default:
+      return supervisor::IsOnMemory(row.nr)
+                 ? at == 0
+                 : row.args.at(at).kind >= ArgKind::kPath;
+  }
+}
+
+bool ChangesMappings(const Notification& call) {
+  return call.number == SYS_mremap || call.number == SYS_shmdt ||
+         call.number == SYS_remap_file_pages ||
+         (call.number == SYS_madvise && call.args[2] == MADV_REMOVE);
+}
+
+}  // namespace
+
+Status SharedAreas::Join(const ProcessImage& image, Sharer& user) {
+  for (const ImageArea& area : image.areas) {
+    const auto file =
+        std::ranges::find(image.files, area.file, &MappedFile::id);
+    if (file != image.files.end() && file->at_home) {
+      SSI_ASSIGN(CampMemory::Seat * seat, camp_.Join(*file, user));
+      areas_.push_back({{area.vma.start, area.vma.size()}, file->id, seat});
+    }
+  }
+  return {};
+}
+
+Result<UniqueFd> SharedAreas::Open(const MappedFile& file) const {
+  const auto area = std::ranges::find(areas_, file.id, &Area::file);
+  return area == areas_.end()
+             ? Fail(ErrorCode::kProtocol, "file {} is not mapped", file.id)
+             : CampMemory::Open(*area->seat, file);
+}
+
+bool SharedAreas::AnyMoves() const {
+  return std::ranges::any_of(
+      areas_, [](const Area& area) { return area.seat->IsMoving(); });
+}
+
+std::vector<MemoryRun> SharedAreas::Runs() const {
+  std::vector<MemoryRun> runs;
+  std::ranges::transform(areas_, std::back_inserter(runs), &Area::run);
+  return runs;
+}
+
+const SharedAreas::Area* SharedAreas::Find(std::uint64_t address) const {
+  const auto behind = std::ranges::upper_bound(
+      areas_, address, {}, [](const Area& area) { return area.run.address; });
+  return behind != areas_.begin() &&
+                 address - behind[-1].run.address < behind[-1].run.size
+             ? &behind[-1]
+             : nullptr;
+}
+
+SharedAreas::Use SharedAreas::At(HostPid thread, std::uint64_t address) const {
+  using State = CampMemory::State;
+  const Area* area = Find(address);
+  const auto vma = area != nullptr ? vmas_.At(thread, address) : std::nullopt;
+  if (!vma || vma->kind != Vma::Kind::kShared) {
+    return {};
+  }
+  const State state = area->seat->state;
+  return {area->seat->IsMoving()    ? Bytes::kMoving
+          : state == State::kHere   ? Bytes::kHere
+          : state == State::kOfBoth ? Bytes::kOfBoth
+                                    : Bytes::kAtHome,
+          area->seat};
+}
+
+void SharedAreas::AddVector(HostPid thread, std::uint64_t at,
+                            std::uint64_t count,
+                            std::vector<std::uint64_t>& pointers) {
+  std::vector<iovec> parts(std::min(count, kMostParts));
+  ReadMemoryPrefix(thread, RemoteAddr{at},
+                   std::as_writable_bytes(std::span(parts)));
+  pointers.push_back(at);
+  for (const iovec& part : parts) {
+    pointers.push_back(AddressIn(part.iov_base));
+  }
+}
+
+void SharedAreas::AddMessages(const Notification& call,
+                              std::vector<std::uint64_t>& pointers) {
+  const bool is_one = call.number == SYS_sendmsg || call.number == SYS_recvmsg;
+  const std::uint64_t count = is_one ? 1 : std::min(call.args[2], kMostParts);
+  for (std::uint64_t i = 0; i < count; ++i) {
+    if (const auto one = ReadObject<msghdr>(
+            call.thread, RemoteAddr{call.args[1] + i * sizeof(mmsghdr)})) {
+      pointers.push_back(AddressIn(one->msg_name));
+      pointers.push_back(AddressIn(one->msg_control));
+      AddVector(call.thread, AddressIn(one->msg_iov), one->msg_iovlen,
+                pointers);
+    }
+  }
+}
+
+SharedAreas::Use SharedAreas::UseBy(const Notification& call) const {
+  using supervisor::ArgKind;
+  const auto* row = supervisor::FindCall(call.number);
+  if (row == nullptr ||
+      (call.number == SYS_mmap && (call.args[3] & MAP_SHARED) == 0) ||
+      (call.number == SYS_madvise && call.args[2] != MADV_REMOVE &&
+       call.args[2] != MADV_POPULATE_READ &&
+       call.args[2] != MADV_POPULATE_WRITE)) {
+    return {};  // they leave its bytes as they are
+  }
+  if (call.number == SYS_mmap || supervisor::IsOnListOfFutexes(call.number)) {
+    return {Bytes::kOnlyHome};
+  }
+  std::vector<std::uint64_t> pointers;
+  for (std::size_t at = 0; at < call.args.size(); ++at) {
+    const supervisor::Arg& arg = row->args.at(at);
+    if (MayPoint(*row, at)) {
+      pointers.push_back(call.args.at(at));
+    }
+    if (arg.kind == ArgKind::kVector) {
+      AddVector(call.thread, call.args.at(at), call.args.at(arg.ref), pointers);
+    } else if (arg.kind == ArgKind::kMessages) {
+      AddMessages(call, pointers);
+    }
+  }
+  Use most;
+  for (const std::uint64_t pointer : pointers) {
+    const Use use = At(call.thread, pointer);
+    most = use.bytes > most.bytes ? use : most;
+  }
+  return most.seat != nullptr && ChangesMappings(call) ? Use{Bytes::kOnlyHome}
+                                                       : most;
+}
+
+}  // namespace ssi
