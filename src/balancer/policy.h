@@ -31,7 +31,8 @@ struct NodeView {
   // Why nothing can be sent there, in words; empty: it can. Home is never
   // closed for its own.
   std::string closed{};
-  bool keeps = false;  // a person says that nothing is moved away from it
+  bool keeps = false;   // a person says that nothing is moved away from it
+  bool shares = false;  // its CPUs evenly between its owner and guests
   // Guests see a CPU there that can do more than home's: what they load may
   // choose instructions with which they cannot go on at home.
   bool more_than_home = false;

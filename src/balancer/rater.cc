@@ -106,7 +106,7 @@ double Rater::Speed(const ProcessView& process, const NodeView& node) const {
   double others = LoadWithout(process, node);
   double work = WorkOn(process, node);
   double cpus = node.cpus;
-  if (node.name != home_) {
+  if (node.name != home_ && !node.shares) {
     double owner = std::min(others, node.owner);
     others -= owner;
     cpus = CpusForGuests(cpus, owner);

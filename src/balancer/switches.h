@@ -24,6 +24,8 @@ enum Switch : std::uint16_t {
   kLooks = 1 << 9,
   // Set by a person: its balancer looks after all of his programs that compute.
   kAdopt = 1 << 10,
+  // For the other nodes: guests get as much of its CPUs as its owner.
+  kShares = 1 << 11,
 };
 
 // In words, of the first that is set: "its owner needs it"; empty: none is.

@@ -53,6 +53,9 @@ wire::Registered Daemon::OnRegister(const wire::RegisterJob& job) {
   if (job.adopted()) {
     registered.set_error(adoptions_->OnRegister(job));
   }
+  if (balancing_) {
+    balancing_->OnJob();
+  }
   if (job.best() && balancing_) {
     balancer::ProcessView process;
     process.work = 1;

@@ -120,6 +120,7 @@ void GuestSupervisor::OnMessage(std::span<const std::byte> data,
 Status GuestSupervisor::OnSetup(const wire::GuestSetup& setup) {
   policy_.node = setup.node();
   policy_.memory_limit = setup.memory_limit();
+  policy_.equal_shares = setup.equal_shares();
   policy_.refuse = setup.refuse();
   policy_.cpus.assign(setup.cpus().begin(), setup.cpus().end());
   policy_.grace = std::chrono::duration_cast<Nanos>(
@@ -218,7 +219,7 @@ void GuestSupervisor::OnChildSignal() {
 void GuestSupervisor::KeepShares() {
   const bool leaves = std::ranges::any_of(
       Stays(), [](const auto& one) { return one.second.stay->Leaves(); });
-  if (sandbox_ && !leaves) {
+  if (sandbox_ && !leaves && !policy_.equal_shares) {
     sandbox_->SetNice(kNiceOfGuests);
   }
 }

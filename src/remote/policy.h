@@ -17,6 +17,7 @@ struct GuestPolicy {
   std::uint64_t memory_limit = 0;  // bytes for one guest; 0: what is free
   std::string refuse;              // why it takes no guests; empty: it does
   std::vector<unsigned> cpus;      // the node's share; empty: all
+  bool equal_shares = false;       // else its owner has ten times theirs
   SandboxKind sandbox = SandboxKind::kNamespaces;
   std::chrono::nanoseconds grace = migration::kGracePeriod;
 };

@@ -23,6 +23,8 @@ using namespace std::chrono_literals;
 constexpr Nanos kTick = 250ms;
 // While something has only begun.
 constexpr Nanos kSoon = 150ms;
+// And the node has just become crowded.
+constexpr Nanos kAtOnce = 30ms;
 // Looking takes a tenth of a CPU at most.
 constexpr int kPart = 10;
 // What waits for home away is tried to be brought back that often, whatever
@@ -63,13 +65,19 @@ Balancing::Balancing(Loop& loop, const Clock& clock, Hooks hooks)
       meter_(clock, hooks_.shared),
       way_meter_(clock, costs_, {hooks_.nodes, hooks_.greet}),
       random_(RandomId()),
-      beginnings_(loop, clock, BeginningHooks()) {}
+      beginnings_(loop, clock, BeginningHooks()),
+      crowd_(loop, clock, {hooks_.has_jobs, [this] {
+                             Tick();
+                           }}) {}
 
 Beginnings::Hooks Balancing::BeginningHooks() {
   Beginnings::Hooks hooks;
   hooks.shared = hooks_.shared;
   hooks.nodes = [this] {
     return ViewOpenNodes({});
+  };
+  hooks.is_newly_crowded = [this] {
+    return crowd_.IsNews();
   };
   hooks.jobs = hooks_.heads;
   hooks.job = hooks_.job;
@@ -94,7 +102,14 @@ Beginnings::Hooks Balancing::BeginningHooks() {
   return hooks;
 }
 
+void Balancing::OnJob() {
+  if (cpus_ > 0) {
+    crowd_.Begin(cpus_);
+  }
+}
+
 void Balancing::Start() {
+  cpus_ = std::max(1, hooks_.nodes().nodes(0).info().cpus_size());
   tick_.Start(kTick, [this] { Tick(); });
 }
 
@@ -110,13 +125,15 @@ void Balancing::Tick() {
     own_work_.clear();
     return;
   }
+  OnJob();
   beginnings_.Consider();
   busy_ = true;
   Nanos begin = clock_.Boot();
   hooks_.processes([this, begin](wire::Response response) {
     busy_ = false;
     bool soon = Look(std::move(*response.mutable_processes()));
-    tick_.Start(std::max(soon ? kSoon : kTick, kPart * (clock_.Boot() - begin)),
+    const Nanos next = !soon ? kTick : crowd_.IsNews() ? kAtOnce : kSoon;
+    tick_.Start(std::max(next, kPart * (clock_.Boot() - begin)),
                 [this] { Tick(); });
   });
 }
@@ -146,6 +163,7 @@ balancer::NodeView Balancing::ViewNode(const wire::NodeStatus& node,
   std::uint32_t stay =
       balancer::kStay | (self ? balancer::kLocalStay : balancer::kQuiet);
   view.keeps = (node.load().switches() & stay) != 0;
+  view.shares = (node.load().switches() & balancer::kShares) != 0;
   view.costs = CostsOf(node);
   return view;
 }
@@ -202,9 +220,11 @@ void Balancing::Measure(wire::ProcessesResponse& processes) {
   auto known = hooks_.nodes();
   std::map<std::string, ProcessMeter::Node> nodes;
   for (const auto& node : known.nodes()) {
-    double cpus = balancer::CpusForGuests(std::max(1, node.info().cpus_size()),
-                                          node.load().owner());
-    double guests = node.load().runnable() - node.load().owner();
+    const bool shares = (node.load().switches() & balancer::kShares) != 0;
+    const double first = shares ? 0 : node.load().owner();
+    double cpus =
+        balancer::CpusForGuests(std::max(1, node.info().cpus_size()), first);
+    double guests = node.load().runnable() - first;
     nodes[node.info().name()] = {std::max(1.0, guests / cpus), CostsOf(node)};
   }
   meter_.Look(processes, [&nodes](const std::string& name) {

@@ -14,6 +14,7 @@
 #include "base/clock.h"
 #include "base/loop.h"
 #include "node/balancing/beginnings.h"
+#include "node/balancing/crowd_watch.h"
 #include "node/balancing/decisions.h"
 #include "node/balancing/process_meter.h"
 #include "node/membership/way_meter.h"
@@ -21,7 +22,8 @@
 
 namespace ssi {
 
-// Looks four times a second at the nodes and at the processes of this node's
+// Looks at once when this node becomes crowded, and else four times a second,
+// at the nodes and at the processes of this node's
 // jobs, and has the one moved that gains most by it (balancer/policy.h). Home
 // decides for its own processes alone, at home and away; where a person has put
 // one, it stays.
@@ -54,6 +56,8 @@ class Balancing {
 
   // From now on it moves processes.
   void Start();
+  // A job has begun here.
+  void OnJob();
 
   // Where a program that is to begin costs least. What of `process` is not
   // known may be left out.
@@ -136,6 +140,8 @@ class Balancing {
   balancer::Departures departures_;
   std::mt19937_64 random_;
   Beginnings beginnings_;
+  CrowdWatch crowd_;
+  double cpus_ = 0;  // of this node, from Start on
 };
 
 }  // namespace ssi

@@ -71,7 +71,8 @@ void Beginnings::Look() {
   }
   const auto& home = nodes.front();
   if (std::none_of(nodes.begin() + 1, nodes.end(), IsOpen) || home.keeps ||
-      home.runnable + away < home.cpus + kLeastMore) {
+      (home.runnable + away < home.cpus + kLeastMore &&
+       !hooks_.is_newly_crowded())) {
     return;
   }
   Nanos before = CpuTimeNow();

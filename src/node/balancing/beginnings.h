@@ -37,6 +37,7 @@ class Beginnings {
   struct Hooks {
     // As they are known now, this one first.
     std::function<std::vector<balancer::NodeView>()> nodes;
+    std::function<bool()> is_newly_crowded;  // whatever its load says
     // Those whose processes move one by one.
     std::function<JobTrees::Jobs()> jobs;
     // What a job said of itself; nullptr: it has ended.

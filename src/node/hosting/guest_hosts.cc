@@ -114,6 +114,7 @@ void GuestHosts::SetUp(const Host& host) {
   setup.set_memory_limit(options_.memory != 0 ? options_.memory
                                               : options_.memory_size);
   setup.set_sandbox(options_.sandbox);
+  setup.set_equal_shares(options_.owner == OwnerRule::kShare);
   setup.set_grace_seconds(host.grace_seconds);
   if (!limits_.closed.empty()) {
     setup.set_refuse(Sentence(options_.name, limits_.closed));

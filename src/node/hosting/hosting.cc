@@ -170,6 +170,9 @@ std::uint32_t Hosting::Switches() {
   if (!options_.balance) {
     bits |= balancer::kNoBalance;
   }
+  if (options_.owner == OwnerRule::kShare) {
+    bits |= balancer::kShares;
+  }
   if (owner_.needs()) {
     bits |= balancer::kOwner;
   }

@@ -11,7 +11,8 @@ namespace ssi {
 // with this value: a tenth of the weight of one of the owner's. So jobs get
 // even shares, however many processes they have, and the owner keeps more than
 // half beside nine of them. Their supervisor is in no such session: on a busy
-// node it must still be able to take them home.
+// node it must still be able to take them home. With `--owner share` they
+// keep the weight of any other session.
 inline constexpr int kNiceOfGuests = 10;
 
 // Gives the session of a process that value. Of users other than root the

@@ -20,9 +20,10 @@ std::string OfProcess(pid_t pid, const std::string& file) {
 
 const std::vector<std::string> kLoop = {"sh", "-c", "while :; do :; done"};
 
-TEST_CASE("the guests of a job have a session of their own, behind the owner's",
+TEST_CASE("the guests of a job have a session of their own, with its share",
           "[sample]") {
-  Cluster cluster;
+  const bool is_first = GENERATE(true, false);
+  Cluster cluster(2, {"--owner", is_first ? "freeze" : "share"});
   Job first(cluster, {"--on", "n2"}, kLoop);
   REQUIRE(cluster.WaitForBodies("n2", 1));
   Job second(cluster, {"--on", "n2"}, kLoop);
@@ -34,8 +35,9 @@ TEST_CASE("the guests of a job have a session of their own, behind the owner's",
     CHECK(::getsid(body) != ::getsid(daemon));
     if (::access("/proc/self/autogroup", W_OK) == 0) {
       CHECK(Eventually(
-          [body] {
-            return OfProcess(body, "autogroup").ends_with(" nice 10\n");
+          [=] {
+            return OfProcess(body, "autogroup")
+                .ends_with(is_first ? " nice 10\n" : " nice 0\n");
           },
           5s));
       CHECK(OfProcess(body, "autogroup") != OfProcess(daemon, "autogroup"));

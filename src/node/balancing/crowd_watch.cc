@@ -1,0 +1,71 @@
+#include "node/balancing/crowd_watch.h"
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <array>
+#include <string_view>
+
+#include "base/files.h"
+
+namespace ssi {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr Nanos kWhileCalm = 20ms;
+constexpr Nanos kWhileCrowded = 100ms;
+// Not crowded for so long, it is calm again.
+constexpr Nanos kLull = 300ms;
+// The load shows it after so long (hosting/load_meter.h).
+constexpr Nanos kNews = 1500ms;
+
+// Of "0.08 0.12 0.09 3/412 7310" the 3, without who reads that.
+int OthersThatRun(const UniqueFd& counts) {
+  std::array<char, 128> room{};
+  const ssize_t size = ::pread(counts.get(), room.data(), room.size(), 0);
+  std::string_view text(room.data(), size > 0 ? static_cast<size_t>(size) : 0);
+  text = text.substr(0, text.find('/'));
+  return ParseNumber<int>(text.substr(text.rfind(' ') + 1)).value_or(1) - 1;
+}
+
+}  // namespace
+
+void CrowdWatch::Begin(double cpus) {
+  cpus_ = cpus;
+  if (!counts_.valid()) {
+    counts_ = Open("/proc/loadavg", O_RDONLY).value_or(UniqueFd());
+  }
+  if (!timer_.running()) {
+    state_ = State::kCalm;
+    timer_.Start(kWhileCalm, [this] { Look(); });
+  }
+}
+
+bool CrowdWatch::IsNews() const {
+  return state_ == State::kCrowded && clock_.Boot() - since_ < kNews;
+}
+
+void CrowdWatch::Look() {
+  if (!hooks_.is_wanted()) {
+    state_ = State::kCalm;
+    return;
+  }
+  const Nanos now = clock_.Boot();
+  const State before = state_;
+  if (OthersThatRun(counts_) > cpus_) {
+    seen_ = now;
+    state_ = before == State::kCalm ? State::kSeenOnce : State::kCrowded;
+  } else if (before != State::kCrowded || now - seen_ > kLull) {
+    state_ = State::kCalm;
+  }
+  timer_.Start(state_ == State::kCrowded ? kWhileCrowded : kWhileCalm,
+               [this] { Look(); });
+  if (state_ == State::kCrowded && before != State::kCrowded) {
+    since_ = now;
+    hooks_.crowded();
+  }
+}
+
+}  // namespace ssi
