@@ -24,7 +24,9 @@ def each(step):
     begin = time.monotonic()
     for _ in range({TOUCHES}): step()
     return (time.monotonic() - begin) / {TOUCHES} * 1e6
-shared = mmap.mmap(-1, 4096)
+stays = os.memfd_create("stays")
+os.ftruncate(stays, 4096)
+shared = mmap.mmap(stays, 4096)
 sum(range(20000000))
 print(json.dumps(dict(touch=each(lambda: shared[0]), call=each(os.getppid))))
 """

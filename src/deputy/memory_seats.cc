@@ -104,7 +104,7 @@ std::vector<MemoryUser*> MemorySeats::UsersOf(const Seat& seat) const {
 void MemorySeats::Judge(std::uint64_t number) {
   Seat& seat = seats_.at(number);
   std::set<HostPid> there;
-  for (const MemoryUser* user : UsersOf(seat)) {
+  for (const MemoryUser* user : *users_) {
     if (user->WayTo(node_) == MemoryUser::Way::kThere) {
       there.insert(user->pid());
     }
@@ -247,8 +247,10 @@ void MemorySeats::BringHome(const MemoryUser& user,
     }
   };
   for (auto& [number, seat] : seats_) {
+    // At home it may attach one of System V.
     if (seat.state != State::kJudging &&
-        !MappingsOf(user, seat.object).empty()) {
+        (seat.object.kind == SharedObject::Kind::kSystemV ||
+         !MappingsOf(user, seat.object).empty())) {
       ++*left;
       seat.when_home.emplace_back(count);
       CallBack(number);

@@ -66,6 +66,12 @@ bool HasName(const SharedObject& object) {
   return static_cast<bool>(error);
 }
 
+std::string ProgramOf(HostPid pid) {
+  std::error_code unused;
+  return std::filesystem::read_symlink(
+      fmt::format("/proc/{}/exe", Raw(LivingThread(pid))), unused);
+}
+
 // Its kernel counts the mappings, of whomever.
 bool IsRemovedWith(const SharedObject& object, std::size_t mappings) {
   shmid_ds state{};
@@ -79,11 +85,22 @@ std::optional<HostPid> FindOtherUser(const SharedObject& object,
                                      const std::set<HostPid>& known,
                                      HostPid suspect) {
   using Kind = SharedObject::Kind;
+  // Linux lets a segment be attached that has been removed, and the ranks of an
+  // MPI job do that at their first message (UCX).
+  std::set<std::string> programs;
+  if (object.kind == Kind::kSystemV) {
+    for (const HostPid pid : known) {
+      programs.insert(MappingsIn(pid, object) != 0 ? ProgramOf(pid) : "");
+    }
+    programs.erase("");
+  }
   std::size_t mappings = 0;
   auto is_other = [&](HostPid pid) {
     const std::size_t more = MappingsIn(pid, object);
     mappings += more;
-    return (more != 0 && !known.contains(pid)) ||
+    const bool may_use =
+        more != 0 || (!programs.empty() && programs.contains(ProgramOf(pid)));
+    return (may_use && !known.contains(pid)) ||
            (object.kind == Kind::kUnlinked && HasOpen(pid, object));
   };
   if (suspect != HostPid{} && is_other(suspect)) {

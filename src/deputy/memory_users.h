@@ -10,7 +10,8 @@
 
 namespace ssi {
 
-// One that has it mapped and is none of `known`, or has it open; the pid 0
+// One that is none of `known` and has it mapped, or may attach it; or that has
+// it open; the pid 0
 // where it has a name, or that is in doubt. `suspect` is looked at first. Looks
 // into all processes that this user may: some milliseconds for a hundred.
 std::optional<HostPid> FindOtherUser(const migration::SharedObject& object,

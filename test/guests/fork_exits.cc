@@ -8,12 +8,23 @@
 namespace {
 
 volatile sig_atomic_t has_rung = 0;
+long micros = 0;
+
+// Less and less often, until there is time for more than the handler.
+void Ring() {
+  micros += micros / 2;
+  const timeval after{micros / 1'000'000, micros % 1'000'000};
+  const itimerval often{after, after};
+  SSI_OK(setitimer(ITIMER_REAL, &often, nullptr));
+}
 
 void ExitWhileItRings(int code) {
-  signal(SIGALRM, [](int) { has_rung = 1; });
-  const long micros = 300 + 7 * code;
-  const itimerval often{{0, micros}, {0, micros}};
-  SSI_OK(setitimer(ITIMER_REAL, &often, nullptr));
+  signal(SIGALRM, [](int) {
+    has_rung = 1;
+    Ring();
+  });
+  micros = 20 + code;
+  Ring();
   while (has_rung == 0) {
   }
   _exit(code);

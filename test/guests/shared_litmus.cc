@@ -1,13 +1,18 @@
 // One of three processes that map FILE, and go through the usual litmus tests
 // together, round after round, until the first one's time is up.
 //
+// Or all three, the first as the parent of the others, with memory of that
+// kind.
+//
 // usage: shared_litmus SECONDS FILE 0|1|2|make
+//        shared_litmus SECONDS anonymous|system-v|unlinked family
 #include <fcntl.h>
 #include <pthread.h>
 #include <sched.h>
 #include <semaphore.h>
 #include <signal.h>
 #include <sys/mman.h>
+#include <sys/shm.h>
 #include <sys/time.h>
 
 #include <atomic>
@@ -94,19 +99,56 @@ void Step(long number) {
   }
 }
 
+// With more than is sent at once, most of it never used.
+constexpr std::size_t kSize = 3 << 20;
+
+void* Map(const std::string& what) {
+  constexpr int kBoth = PROT_READ | PROT_WRITE;
+  if (what == "anonymous") {
+    return mmap(nullptr, kSize, kBoth, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+  }
+  if (what == "system-v") {
+    const int id = SSI_OK(shmget(IPC_PRIVATE, kSize, 0600));
+    void* at = shmat(id, nullptr, 0);
+    SSI_OK(shmctl(id, IPC_RMID, nullptr));
+    return at;
+  }
+  const std::string own = "/dev/shm/ssi-litmus-" + std::to_string(getpid());
+  const std::string path = what == "unlinked" ? own : what;
+  const int file = SSI_OK(open(path.c_str(), O_RDWR | O_CREAT, 0600));
+  SSI_OK(path == own ? unlink(own.c_str()) : 0);
+  SSI_OK(ftruncate(file, kSize));
+  void* at = mmap(nullptr, kSize, kBoth, MAP_SHARED, file, 0);
+  SSI_OK(close(file));
+  return at;
+}
+
+// Each has one in each megabyte, which is zero now and then.
+void CountFarAway(long steps) {
+  for (std::size_t at = kSize / 6; at < kSize; at += kSize / 3) {
+    volatile long& mine = reinterpret_cast<long*>(all)[at / 8 + 512 * me];
+    SSI_EQ(mine, (steps - 1) % 2 * (steps - 1));
+    mine = steps % 2 * steps;
+  }
+}
+
 }  // namespace
 
 int main(int argc, char** argv) {
   SSI_EQ(argc, 4);
-  const int file = SSI_OK(open(argv[2], O_RDWR | O_CREAT, 0600));
-  SSI_OK(ftruncate(file, 4096));
-  all = static_cast<Common*>(
-      mmap(nullptr, 4096, PROT_READ | PROT_WRITE, MAP_SHARED, file, 0));
-  if (std::string(argv[3]) == "make") {
+  const std::string role = argv[3];
+  all = static_cast<Common*>(Map(argv[2]));
+  if (role == "make" || role == "family") {
     Make();
+  }
+  if (role == "make") {
     return 0;
   }
   me = atoi(argv[3]);
+  for (int child = 1; role == "family" && me == 0 && child < kMembers;
+       ++child) {
+    me = SSI_OK(fork()) == 0 ? child : 0;
+  }
   struct sigaction action {};
   action.sa_handler = [](int) {
   };
@@ -118,6 +160,7 @@ int main(int argc, char** argv) {
     for (long i = 0; i < kTimes; ++i) {
       Step(++steps);
     }
+    CountFarAway(steps / kTimes);
     pthread_barrier_wait(&all->barrier);
     SSI_TRUE(all->atomic == steps * kMembers &&
              all->locked == steps * kMembers &&
@@ -126,6 +169,12 @@ int main(int argc, char** argv) {
       all->is_over = time.IsUp() ? 1 : 0;
     }
     pthread_barrier_wait(&all->barrier);
+  }
+  for (int child = 1; role == "family" && me == 0 && child < kMembers;
+       ++child) {
+    int status = -1;
+    SSI_OK(TEMP_FAILURE_RETRY(wait(&status)));
+    SSI_EQ(status, 0);
   }
   puts("PASS");
 }

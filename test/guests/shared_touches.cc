@@ -2,7 +2,7 @@
 // shared memory and on private memory: registers, flags and bytes must be the
 // same. Then what cannot be executed so, and calls that point there.
 //
-// usage: shared_touches SECONDS instructions|others
+// usage: shared_touches SECONDS instructions|others|followed
 #include <fcntl.h>
 #include <pthread.h>
 #include <setjmp.h>
@@ -258,7 +258,10 @@ void RobustLock() {
 
 int main(int argc, char** argv) {
   SSI_EQ(argc, 3);
-  shared = Map();
+  // Who has a descriptor could pass it on: such bytes stay at home.
+  const int file = SSI_OK(memfd_create("stays", 0));
+  SSI_OK(ftruncate(file, kPage));
+  shared = Map(std::string(argv[2]) == "followed" ? -1 : file);
   const double seconds = guest::Seconds(argc, argv);
   if (std::string(argv[2]) == "instructions") {
     return guest::Run(seconds, {{"instructions", Instructions}});

@@ -24,8 +24,8 @@ struct Side {
 
 std::optional<Side> SideOf(const Notification& call, std::size_t at,
                            HostPid thread) {
-  constexpr std::uint64_t kMostParts = 1024;  // UIO_MAXIOV
-  if (call.args.at(at + 1) > kMostParts) {
+  constexpr std::uint64_t kMostVectors = 1024;  // UIO_MAXIOV
+  if (call.args.at(at + 1) > kMostVectors) {
     return std::nullopt;
   }
   Side side{thread, std::vector<MemoryRun>(call.args.at(at + 1))};

@@ -4,30 +4,12 @@
 #include <catch2/catch.hpp>
 
 #include "cluster/descriptors/shared.h"
-#include "cluster/signals/subject.h"
+#include "cluster/memory/sharing.h"
 
 namespace ssi::test {
 namespace {
 
 using namespace std::chrono_literals;
-
-const std::string kTouches = std::string(SSI_GUEST_DIR) + "/shared_touches";
-const std::string kLitmus = std::string(SSI_GUEST_DIR) + "/shared_litmus";
-constexpr const char* kPython = "/usr/bin/python3";
-
-// Its program has as long as it takes to say so by this file.
-struct Until {
-  Until() { spawn.environment["GUEST_UNTIL"] = folder.path() + "/until"; }
-  void Now() const { std::ofstream(folder.path() + "/until") << "\n"; }
-  TemporaryFolder folder;
-  Spawn spawn;
-};
-
-void CheckPassed(Subject& subject) {
-  CHECK(Describe(subject.End(100s)) == "exit 0");
-  CHECK(subject.err() == "");
-  CHECK_THAT(subject.out(), Catch::EndsWith("PASS\n"));
-}
 
 TEST_CASE("each instruction does at home what it does natively", "[sample]") {
   const Cluster cluster;
@@ -64,10 +46,11 @@ TEST_CASE("what only home can do with shared memory, it does", "[sample]") {
 }
 
 // One knows nothing of ssi, one is away, and one hops.
-void CheckLitmus(int hops) {
-  const Cluster cluster(3);
+void CheckLitmus(int hops, Shared::By seen = Shared::By::kHome) {
+  const Shared shared(seen);
+  const Cluster& cluster = shared.cluster;
   const Until until;
-  const std::string file = until.folder.path() + "/memory";
+  const std::string file = shared.folder.path() + "/memory";
   Spawn make;
   make.command = {kLitmus, "0", file, "make"};
   REQUIRE(Describe(RunToEnd(make).status) == "exit 0");
@@ -77,12 +60,21 @@ void CheckLitmus(int hops) {
                {"--stats", file + ".stats"});
   Subject hopping(&cluster, Mode::kHopping, {kLitmus, "0", file, "2"});
   CHECK(Eventually([&] { return hopping.hops() >= hops; }, 120s));
+  const bool is_there = seen == Shared::By::kAll;
+  CHECK(Eventually(
+      [&] { return (GuestsWithPagesOf(cluster, "n2", file) > 0) == is_there; },
+      30s));
   until.Now();
   for (Subject* member : {&outsider, &away, &hopping}) {
     CheckPassed(*member);
   }
-  CHECK(CallsOf(StatsOf(file + ".stats"), "home", "touch of shared memory") >
-        200);
+  const auto calls = StatsOf(file + ".stats");
+  const auto touches = CallsOf(calls, "home", "touch of shared memory");
+  CHECK(CallsOf(calls, "home", "futex") > 0);
+  CHECK((is_there ? touches == 0 : touches > 200));
+}
+TEST_CASE("litmus tests on a file that all nodes see", "[sample]") {
+  CheckLitmus(10, Shared::By::kAll);
 }
 TEST_CASE("litmus tests with members at home, away and hopping", "[sample]") {
   CheckLitmus(15);

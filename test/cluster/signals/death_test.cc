@@ -99,7 +99,7 @@ TEST_CASE("all exit statuses") {
 TEST_CASE("it exits while signals for its handler keep coming", "[sample]") {
   const Cluster cluster;
   Subject subject(&cluster, Mode::kAway,
-                  {std::string(SSI_GUEST_DIR) + "/fork_exits", "100"});
+                  {std::string(SSI_GUEST_DIR) + "/fork_exits", "200"});
   CHECK(Describe(subject.End(60s)) == "exit 0");
   CHECK(subject.err() == "");
   CHECK(subject.out() == "PASS\n");

@@ -1,0 +1,217 @@
+// Programs that nobody here wrote, and that share memory: natively, and with
+// processes away. Each goes on until a file says that it has been seen there,
+// and prints what does not depend on how long that was.
+#include <filesystem>
+
+#include "cluster/descriptors/shared.h"
+#include "cluster/memory/sharing.h"
+
+namespace ssi::test {
+namespace {
+
+using namespace std::chrono_literals;
+
+struct Sharing {
+  std::string needs;    // a script that fails without the program
+  std::string script;   // makes the file "begun", and waits for "seen"
+  std::string name;     // of the processes that are sent away
+  bool all = true;      // else all but the oldest
+  std::string pages{};  // a file whose pages they are to use there
+  long guests = 1;
+};
+
+std::vector<pid_t> Named(pid_t job, const Sharing& program) {
+  std::vector<pid_t> named = DescendantsOf(job);
+  std::erase_if(named, [&](pid_t pid) { return NameOf(pid) != program.name; });
+  std::erase_if(named, [&](pid_t pid) {
+    return !program.all && NameOf(ParentOf(pid)) != program.name;
+  });
+  return named;
+}
+
+void CheckSharing(const Sharing& program) {
+  Spawn spawn;
+  spawn.command = {"sh", "-c", program.needs};
+  if (Describe(RunToEnd(spawn).status) != "exit 0") {
+    SkipTest("this fails: " + program.needs);
+  }
+  const Shared shared;
+  const std::string& folder = shared.folder.path();
+  spawn.command = {"sh", "-ec", program.script};
+  spawn.folder = folder;
+  std::ofstream(folder + "/seen") << "\n";
+  const Output native = RunToEnd(spawn, 100s);
+  INFO(native.err);
+  REQUIRE(Describe(native.status) == "exit 0");
+  REQUIRE(!native.out.empty());
+  std::filesystem::remove(folder + "/seen");
+  std::filesystem::remove(folder + "/begun");
+
+  spawn.out = shared.cluster.folder() + "/out";
+  spawn.err = shared.cluster.folder() + "/err";
+  Job job(shared.cluster, {}, spawn.command, spawn);
+  CHECK(Eventually([&] { return std::filesystem::exists(folder + "/begun"); },
+                   60s));
+  Witness witness(shared.cluster, "n2");
+  CHECK(Eventually(
+      [&] {
+        std::vector<Child> moves;
+        for (const pid_t pid : Named(job.front().pid(), program)) {
+          Spawn move =
+              shared.cluster.Ours({std::string(SSI_BIN_DIR) + "/ssictl",
+                                   "migrate", std::to_string(pid), "n2"});
+          move.out = move.err = "/dev/null";
+          moves.emplace_back(move);
+        }
+        std::ranges::for_each(moves, [](Child& move) { move.Wait(30s); });
+        return Eventually(
+            [&] {
+              return witness.AwaySeconds() > 0.3 &&
+                     (program.pages.empty() ||
+                      GuestsWithPagesOf(shared.cluster, "n2", program.pages) >=
+                          program.guests);
+            },
+            500ms);
+      },
+      80s));
+  std::ofstream(folder + "/seen") << "\n";
+  CHECK(Describe(job.front().Wait(100s)) == "exit 0");
+  CHECK(ReadAllOf(spawn.out) == native.out);
+  CHECK(ReadAllOf(spawn.err) == native.err);
+}
+
+// `step()` gives the same each time.
+Sharing Python(const std::string& modules, const std::string& text) {
+  return {"/usr/bin/python3 -c 'import " + modules + "'",
+          "cat >job.py <<'END'\nimport os, " + modules + R"(
+def work(n): return sum(i * i for i in range(n, n + 200000))
+def repeat(step):
+    first = step()
+    open('begun', 'w').close()
+    while not os.path.exists('seen'): assert step() == first
+    print(first, step())
+)" + text + "\nEND\nexec /usr/bin/python3 job.py",
+          "python3", false};
+}
+
+TEST_CASE("concurrent.futures", "[sample]") {
+  CheckSharing(Python("concurrent.futures", R"(
+with concurrent.futures.ProcessPoolExecutor(3) as pool:
+    repeat(lambda: list(pool.map(work, range(6)))))"));
+}
+
+TEST_CASE("joblib") {
+  CheckSharing(Python("joblib, numpy", R"(
+data = numpy.arange(1 << 20)
+def part(data, n): return int(data[n::7].sum()) + work(n)
+with joblib.Parallel(2) as pool:
+    repeat(lambda: pool(joblib.delayed(part)(data, n) for n in range(6))))"));
+}
+
+// As a DataLoader's workers do.
+TEST_CASE("workers hand batches over in shared memory") {
+  CheckSharing(Python("multiprocessing.shared_memory as m, numpy", R"(
+import multiprocessing, multiprocessing.resource_tracker
+def load(n):
+    batch = numpy.arange(50000) * (work(n) % 1000)
+    room = m.SharedMemory(create=True, size=batch.nbytes)
+    room.buf[:] = batch.tobytes(); room.close()
+    return room.name
+def take(name):
+    room = m.SharedMemory(name)
+    batch = numpy.frombuffer(bytes(room.buf), int)
+    room.close(); room.unlink()
+    return int(batch.sum())
+multiprocessing.resource_tracker.ensure_running()
+with multiprocessing.Pool(2) as pool:
+    repeat(lambda: [take(name) for name in pool.imap(load, range(4))]))"));
+}
+
+TEST_CASE("numpy.memmap in a folder that both nodes see", "[sample]") {
+  Sharing program = Python("numpy", R"(
+array = numpy.memmap('array', 'f8', 'w+', shape=1 << 18)
+def step():
+    array[:] = numpy.arange(len(array)); array[:] *= 3; array.flush()
+    return float(numpy.fromfile('array').sum())
+repeat(step))");
+  program.all = true;
+  program.pages = "/array";
+  CheckSharing(program);
+}
+
+TEST_CASE("java without flags") {
+  CheckSharing({"command -v javac", R"(cat >Job.java <<'END'
+import java.io.File;
+public class Job {
+  static long work() { long s = 0; for (int i = 0; i < 5000000; i++) s += ("" + i).length(); return s; }
+  public static void main(String[] none) throws Exception {
+    long first = work();
+    new File("begun").createNewFile();
+    while (!new File("seen").exists()) if (work() != first) System.exit(1);
+    System.out.println(first);
+  }
+}
+END
+java Job.java)",
+                "java"});
+}
+
+// ScaLAPACK solves 20 systems, and says of each whether the residual is small.
+Sharing Solver(const std::string& mpi, const std::string& options, int ranks) {
+  const std::string program =
+      "/usr/lib/x86_64-linux-gnu/scalapack/" + mpi + "-tests/xdlu";
+  return {"test -x " + program + " && command -v mpirun." + mpi,
+          R"sh(sizes=$(yes 400 | head -n 20 | xargs)
+printf '%s\n' "'LU'" "'MPI'" "'out'" 6 20 "$sizes" "$sizes" 1 32 1 1 1 1 1 1 )sh" +
+              std::to_string(ranks) + R"sh( 1.0 F >LU.dat
+export OMPI_ALLOW_RUN_AS_ROOT=1 OMPI_ALLOW_RUN_AS_ROOT_CONFIRM=1
+export GFORTRAN_UNBUFFERED_ALL=y
+solve() {
+  mpirun.)sh" +
+              mpi + " " + options + " -n " + std::to_string(ranks) + " " +
+              program + R"sh( 2>/dev/null | while read -r line; do
+    case $line in WALL*) : >begun; echo "${line##* }"; esac
+  done | uniq -c
+}
+until solve >result; grep -q '20 PASSED' result; test -e seen; do :; done
+cat result)sh",
+          "xdlu"};
+}
+
+TEST_CASE("ranks of MPICH") {
+  const int ranks = GENERATE(1, 2, 4);
+  Sharing program = Solver("mpich", "", ranks);
+  program.pages = ranks > 1 ? kFollowed : "";
+  program.guests = ranks;
+  CheckSharing(program);
+}
+
+TEST_CASE("ranks of Open MPI") {
+  const int ranks = GENERATE(1, 2, 4);
+  Sharing program =
+      Solver("openmpi",
+             "--oversubscribe --bind-to none --mca mpi_yield_when_idle 1 "
+             "--mca btl_vader_backing_directory \"$PWD\"",
+             ranks);
+  program.pages = ranks > 1 ? "/vader_segment" : "";
+  program.guests = ranks;
+  CheckSharing(program);
+}
+
+// The sum of all accounts is that of all that was booked.
+TEST_CASE("pgbench against PostgreSQL") {
+  CheckSharing({"ls /usr/lib/postgresql/*/bin/pgbench && test $(id -u) != 0",
+                R"sh(PATH=$(echo /usr/lib/postgresql/*/bin):$PATH
+export PGDATA=$PWD/data PGHOST=$PWD PGDATABASE=postgres
+rm -rf data; initdb -N >/dev/null
+pg_ctl -s -l log start -o "-k $PWD -h '' -F -c shared_buffers=16MB"
+trap 'pg_ctl -s stop' EXIT
+pgbench -iq 2>/dev/null; : >begun
+until pgbench -n -c 2 -t 500 >/dev/null || exit; test -e seen; do :; done
+psql -Atc 'select (select sum(abalance) from pgbench_accounts) =
+  (select sum(delta) from pgbench_history)')sh",
+                "postgres", true, kFollowed, 3});
+}
+
+}  // namespace
+}  // namespace ssi::test
