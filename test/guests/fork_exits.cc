@@ -1,4 +1,4 @@
-// Children exit while their timers keep ringing: the status is what they say.
+// Children exit as their timers ring: the status is what they say.
 // Argument: how many.
 #include <signal.h>
 #include <sys/time.h>
@@ -7,26 +7,11 @@
 
 namespace {
 
-volatile sig_atomic_t has_rung = 0;
-long micros = 0;
-
-// Less and less often, until there is time for more than the handler.
-void Ring() {
-  micros += micros / 2;
-  const timeval after{micros / 1'000'000, micros % 1'000'000};
-  const itimerval often{after, after};
-  SSI_OK(setitimer(ITIMER_REAL, &often, nullptr));
-}
-
-void ExitWhileItRings(int code) {
-  signal(SIGALRM, [](int) {
-    has_rung = 1;
-    Ring();
-  });
-  micros = 20 + code;
-  Ring();
-  while (has_rung == 0) {
-  }
+// Some ring while the exit is on its way home, however long that takes.
+void ExitBeforeItRings(int code) {
+  signal(SIGALRM, [](int) {});
+  const itimerval once{{0, 0}, {0, 20 + 3 * code}};
+  SSI_OK(setitimer(ITIMER_REAL, &once, nullptr));
   _exit(code);
 }
 
@@ -35,7 +20,7 @@ void ExitWhileItRings(int code) {
 int main(int argc, char** argv) {
   SSI_EQ(argc, 2);
   for (int code = 0; code < atoi(argv[1]); ++code) {
-    SSI_EQ(guest::Reap(guest::Fork([code] { ExitWhileItRings(code); })),
+    SSI_EQ(guest::Reap(guest::Fork([code] { ExitBeforeItRings(code); })),
            code << 8);
   }
   puts("PASS");

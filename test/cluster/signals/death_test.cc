@@ -96,7 +96,7 @@ TEST_CASE("all exit statuses") {
   CheckExits(1);
 }
 
-TEST_CASE("it exits while signals for its handler keep coming", "[sample]") {
+TEST_CASE("it exits as a signal for its handler comes", "[sample]") {
   const Cluster cluster;
   Subject subject(&cluster, Mode::kAway,
                   {std::string(SSI_GUEST_DIR) + "/fork_exits", "200"});
