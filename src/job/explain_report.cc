@@ -41,6 +41,10 @@ void AddNotes(const balancer::Costs& assumed, wire::Explanation& to) {
       "Shared files are those that other nodes see, and those of home that are "
       "only read. Nobody waits for a write to a regular file.");
   to.add_notes(
+      "Uses of shared memory are no calls, and not in it. Each costs a call "
+      "asked of home, unless all its users are on one node: --stats counts "
+      "them as touches.");
+  to.add_notes(
       "CMD was traced, with no_new_privs: set-uid programs had no privilege, "
       "and debuggers did not work.");
 }
