@@ -14,6 +14,7 @@ FOR_USERS = (
     "git status of 500 files, away", "import numpy, away",
     "small process, whole move", "64 threads, whole move",
     "64 MB there, stands still", "1024 MB there, stands still",
+    "1024 MB there, whole move",
     "ssirun true", "ssirun --on n2 true", "a line of ssirun -q",
     "fork, exit and wait, away", "a program from away",
     "two awk loops, two nodes", "xargs -P4, 200 of 0.5 s, two nodes",

@@ -1,8 +1,9 @@
 // resident MB [THREADS]: fills memory with bytes that do not compress, then
-// watches the clock: the longest time in which it did not run is how long a
-// move froze it. Of its other threads one half waits for a futex, one in a
-// read. It prints its pid when it is ready; on SIGUSR1 that time, in ms, and
-// begins anew; on SIGTERM it checks its memory and ends.
+// changes 10 MB of it a second and watches the clock: the longest time in which
+// it did not run is how long a move froze it. Of its other threads one half
+// waits for a futex, one in a read. It prints its pid when it is ready; on
+// SIGUSR1 that time, in ms, and begins anew; on SIGTERM it checks its memory
+// and ends.
 #include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
@@ -79,8 +80,17 @@ int main(int argc, char** argv) {
   Tell(getpid());
   double longest = 0;
   double last = bench::Now();
+  double next_change = last;
+  std::size_t page = 0;
   while (ended == 0) {
     double now = bench::Now();
+    if (now > next_change && !memory.empty()) {
+      // Pages far from each other get what they have.
+      page = (page + 1021) % (memory.size() / 512);
+      volatile std::uint64_t& word = memory[page * 512];
+      word = word + 0;
+      next_change = std::max(next_change + 4096 / 10e6, now - 0.01);
+    }
     longest = std::max(longest, now - last);
     last = now;
     if (asked != 0) {

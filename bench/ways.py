@@ -24,7 +24,14 @@ for i in range(400):
     subprocess.run(['/bin/true'])
     sum(range(150000))
 """
+# Has 500 MB, and changes them all the time.
+LARGE = """
+import numpy
+a = numpy.arange(62500000.0)
+for i in range(20): numpy.sqrt(a, a); a *= a
+"""
 JOBS = {
+    "two with 500 MB": (["-c", LARGE], "python3 {0} & python3 {0} & wait"),
     "two that read files": (["-c", READER], "python3 {0} & python3 {0} & wait"),
     "two that start children": (["-c", STARTER],
                                 "python3 {0} & python3 {0} & wait"),

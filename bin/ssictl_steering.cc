@@ -1,15 +1,15 @@
 #include "ssictl_steering.h"
 
+#include <pthread.h>
+#include <signal.h>
 #include <unistd.h>
 
 #include <array>
 #include <cerrno>
 #include <chrono>
-#include <condition_variable>
 #include <cstdio>
 #include <functional>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <thread>
 
@@ -26,20 +26,30 @@ namespace {
 
 // ---- single processes -------------------------------------------------------
 
-// Says now and then how much of a process is there, for who waits for it.
+// Says now and then how much of a process is there, for who waits for it. At
+// Ctrl-C it has the move given up, and ends this program once that is told.
 //
 // Threads: one of its own.
 class Journey {
  public:
-  explicit Journey(const NamedProcess& process)
-      : thread_([this, process] { Follow(process); }) {}
-  ~Journey() {
-    {
-      const std::scoped_lock lock(mutex_);
-      over_ = true;
+  explicit Journey(const NamedProcess& process) {
+    sigemptyset(&signals_);
+    sigaddset(&signals_, SIGRTMIN);  // it is over
+    struct sigaction now {};
+    if (::sigaction(SIGINT, nullptr, &now) == 0 && now.sa_handler != SIG_IGN) {
+      sigaddset(&signals_, SIGINT);
     }
-    changed_.notify_one();
+    ::pthread_sigmask(SIG_BLOCK, &signals_, &before_);
+    thread_ = std::thread([this, process] { Follow(process); });
+  }
+  ~Journey() {
+    ::pthread_kill(thread_.native_handle(), SIGRTMIN);
     thread_.join();
+    ::pthread_sigmask(SIG_SETMASK, &before_, nullptr);
+    if (is_interrupted_) {
+      (void)std::fflush(nullptr);
+      (void)::raise(SIGINT);
+    }
   }
   Journey(const Journey&) = delete;
   Journey& operator=(const Journey&) = delete;
@@ -48,23 +58,41 @@ class Journey {
 
  private:
   void Follow(const NamedProcess& process) {
-    constexpr std::chrono::seconds kPeriod{5};
-    wire::Request request = RequestAbout(process);
-    request.mutable_why()->set_pid(process.pid);
-    std::unique_lock lock(mutex_);
-    while (!changed_.wait_for(lock, kPeriod, [this] { return over_; })) {
-      lock.unlock();
-      const auto response = AskDaemon(ControlSocketPaths(), request);
-      lock.lock();
-      if (!over_ && response && response->why().process().state() == "moving") {
-        (void)Complain(response->why().process().last());
+    constexpr timespec kPeriod{2, 0};
+    for (int got = 0; got != SIGRTMIN;) {
+      got = ::sigtimedwait(&signals_, nullptr, &kPeriod);
+      if (got == SIGINT) {
+        GiveUp(process);
+      } else if (got < 0) {
+        TellHowFar(process);
       }
     }
   }
 
-  std::mutex mutex_;
-  std::condition_variable changed_;
-  bool over_ = false;  // guarded by mutex_
+  static void TellHowFar(const NamedProcess& process) {
+    wire::Request request = RequestAbout(process);
+    request.mutable_why()->set_pid(process.pid);
+    const auto response = AskDaemon(ControlSocketPaths(), request);
+    if (response && response->why().process().state() == "moving") {
+      (void)Complain(response->why().process().last());
+    }
+  }
+
+  void GiveUp(const NamedProcess& process) {
+    is_interrupted_ = true;
+    sigdelset(&signals_, SIGINT);
+    ::pthread_sigmask(SIG_SETMASK, &signals_, nullptr);
+    (void)Complain(
+        "giving the move up, if it can be; Ctrl-C again ends the waiting");
+    wire::Request request = RequestAbout(process);
+    request.mutable_steer()->set_pid(process.pid);
+    request.mutable_steer()->set_locked(true);
+    (void)AskDaemon(ControlSocketPaths(), request);
+  }
+
+  sigset_t signals_{};
+  sigset_t before_{};
+  bool is_interrupted_ = false;  // the thread's, until it is joined
   std::thread thread_;
 };
 
@@ -118,7 +146,9 @@ void AddLocks(CLI::App& app, int& status) {
     auto* lock = app.add_subcommand(
         locked ? "lock" : "unlock",
         locked
-            ? "Let a process stay where it is, whatever the loads"
+            ? "Let a process stay where it is, whatever the loads; a move that "
+              "is "
+              "under way is given up"
             : "Let the balancer move a process: one that was locked, moved by "
               "hand, or not started by ssirun");
     AddProcess(*lock, *process)->required();

@@ -61,7 +61,7 @@ ssi_library(checkpoint COLD
     memory/keeper_code.S
     criu/kept_answers.cc
     files/kept_programs.cc
-    memory/large_areas.cc
+    
     processes/last_sleep.cc
     memory/late_pages.cc
     files/lent_leases.cc

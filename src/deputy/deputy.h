@@ -68,6 +68,8 @@ class Deputy final : private MemoryUser {
 
   // Moves it to `node`, or home where that is home's name. `moved` comes once.
   void Move(const std::string& node, const std::string& reason, OnMoved moved);
+  // One that is under way, unless it is committed; who has asked hears why.
+  void GiveUpMove(const std::string& reason);
   // The program that its thread `thread` executes next begins on `node`, or
   // where it is if that is empty. `moved` comes as soon as that is settled.
   void PlaceNextProgram(HostPid thread, const std::string& node, OnMoved moved);
@@ -176,7 +178,9 @@ class Deputy final : private MemoryUser {
   void GiveUpOnward(const std::string& reason, placement::Hindrance hindrance);
   Status OnOnwardReady(std::span<const std::byte> payload);
   void ReturnWithBulk();
-  void Hold();
+  void LeaveNode();
+  // It waits for the end of the move that is under way, or being prepared.
+  void NeedSoon();
   void BeginMove();
   void OnMoveFinished(const migration::Finished& finished);
   void AfterMove(migration::Direction direction);

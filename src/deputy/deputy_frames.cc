@@ -188,7 +188,7 @@ Status Deputy::HandleFrame(const proto::FrameHeader& header,
     SSI_TRY(proto::DecodeMessage(payload, usage));
     usage_.OnReport(usage);
     if (move_) {
-      move_->OnPassed(header.id);
+      move_->OnUsage(usage_.memory(), header.id);
     }
     return {};
   }
@@ -215,6 +215,7 @@ Status Deputy::OnComeHome(std::span<const std::byte> payload) {
     need.thread = HostPid{come.thread()};
   }
   need.reason = come.reason().substr(0, migration::kMostText);
+  NeedSoon();
   Feed(placement::Needed{std::move(need), usage_.SinceArrival()});
   return {};
 }

@@ -202,6 +202,7 @@ Status Deputy::Execute(HomeThread& by, const wire::LifeRequest& request) {
   }
   if (placement_.state() != State::kAway || process_.threads.Offers()) {
     // It is about to leave, or has a signal to take first.
+    NeedSoon();
     AnswerLife(id, kRestartNoIntr);
     return {};
   }

@@ -30,24 +30,34 @@ void Deputy::ReturnWithBulk() {
       return;
     }
     if (process_.session && process_.session->Whole()) {
-      Hold();
+      LeaveNode();
     } else {
       Feed(placement::Stayed{"the connection for its memory is lost"});
     }
   });
 }
 
-// What arrives here for a process that is about to leave a node waits.
-void Deputy::Hold() {
-  process_.threads.Hold([this] {
-    later_.Call([this] {
-      bool leaves = placement_.state() == State::kReturning ||
-                    placement_.state() == State::kMovingOn;
-      if (leaves && !move_) {
-        BeginMove();
-      }
-    });
+void Deputy::LeaveNode() {
+  later_.Call([this] {
+    bool leaves = placement_.state() == State::kReturning ||
+                  placement_.state() == State::kMovingOn;
+    if (leaves && !move_) {
+      BeginMove();
+    }
   });
+}
+
+void Deputy::NeedSoon() {
+  next_.is_needed = true;
+  if (move_) {
+    move_->Hurry();
+  }
+}
+
+void Deputy::GiveUpMove(const std::string& reason) {
+  if (move_ && !move_->Over()) {
+    move_->GiveUp(reason);
+  }
 }
 
 // ---- from one node away straight to another ---------------------------------
@@ -82,7 +92,7 @@ Status Deputy::OnOnwardReady(std::span<const std::byte> payload) {
   }
   next_.size = usage_.memory();
   Feed(placement::Reached{});
-  WithMemoryHome([this] { Hold(); });
+  WithMemoryHome([this] { LeaveNode(); });
   return {};
 }
 

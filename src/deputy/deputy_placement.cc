@@ -134,6 +134,8 @@ void Deputy::Do(const placement::Return& back) {
   next_.direction = migration::Direction::kReturn;
   next_.node = Where();
   next_.reason = back.reason;
+  next_.size = usage_.memory();
+  next_.is_needed = back.need.has_value();
   if (back.need && back.need->call) {
     const std::string name = CallName(*back.need->call);
     next_.reason = fmt::format("for {}", name);

@@ -99,7 +99,7 @@ void Deputy::OnSessionLost(const std::string& node, const Error& error) {
     Note(fmt::format("connection to {} lost, reconnecting", node));
   }
   if (move_ && !move_->Over()) {
-    move_->OnDisconnected(
+    move_->GiveUp(
         fmt::format("the connection to {} was lost: {}", node, error.message));
   }
   if (other) {

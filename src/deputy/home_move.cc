@@ -128,7 +128,10 @@ void HomeMove::Begin() {
   ask.move = id_;
   ask.version = migration::CaptureVersion(supervisor::kPayloadVersion);
   ask.features = CpuFeatures();
-  ask.size = SizeOfProcess();
+  if (source_) {
+    plan_.size = PrivateMemoryOf(LivingThread(process_.pid));
+  }
+  ask.size = plan_.size;
   ask.reason = plan_.reason;
   mover_.Feed(Role::kHome, migration::MoveRequested{ask});
 }
@@ -136,6 +139,17 @@ void HomeMove::Begin() {
 Status HomeMove::OnFrame(Link link, std::span<const std::byte> payload) {
   wire::Move wire_move;
   SSI_TRY(proto::DecodeMessage(payload, wire_move));
+  if (wire_move.has_rounds()) {
+    const wire::Rounds& sent = wire_move.rounds();
+    if (wire_move.move() == Raw(id_) && PeerAt(link) == Role::kSource) {
+      OnSentAhead(
+          sent.error().empty()
+              ? Result<std::string>(sent.note().substr(0, migration::kMostText))
+              : Fail(ErrorCode::kGone, "{}",
+                     sent.error().substr(0, migration::kMostText)));
+    }
+    return {};
+  }
   SSI_ASSIGN(auto received, migration::FromWire(wire_move));
   if (received.from != PeerAt(link)) {
     return Fail(ErrorCode::kProtocol, "the {} is elsewhere",
@@ -165,7 +179,7 @@ void HomeMove::OnSettled() {
 }
 
 // After GO home refuses this: the target has it, or gets it again.
-void HomeMove::OnDisconnected(const std::string& reason) {
+void HomeMove::GiveUp(const std::string& reason) {
   mover_.Feed(Role::kHome, migration::AbortRequested{reason});
 }
 
@@ -178,6 +192,66 @@ void HomeMove::OnProcessGone(const std::string& reason) {
   mover_.Feed(Role::kHome, migration::ProcessGone{reason});
   mover_.Feed(Role::kSource, migration::ProcessDied{reason});
   mover_.Feed(Role::kTarget, migration::StepFailed{reason});
+}
+
+// ---- while it runs ----------------------------------------------------------
+
+void HomeMove::SendAhead() {
+  rounds_ = Rounds::kUnderWay;
+  if (source_) {
+    source_->SendAhead([this](const auto& note) { OnSentAhead(note); });
+  } else if (plan_.is_needed) {
+    OnSentAhead("");
+  } else {
+    TellSource(wire::Rounds::SEND);
+  }
+}
+
+void HomeMove::Hurry() {
+  if (!std::exchange(plan_.is_needed, true) && rounds_ == Rounds::kUnderWay) {
+    TellSource(wire::Rounds::HURRY);
+  }
+}
+
+void HomeMove::TellSource(wire::Rounds::Word word) {
+  wire::Move move;
+  move.set_move(Raw(id_));
+  move.mutable_rounds()->set_word(word);
+  move.mutable_rounds()->set_onward(IsOnward());
+  const auto bytes = proto::EncodeMessage(move);
+  if (bytes && !source_ && process_.session && process_.session->Open()) {
+    process_.session->channel().Send(proto::session::kMove, 0, 0, *bytes);
+  }
+}
+
+void HomeMove::OnSentAhead(const Result<std::string>& note) {
+  if (rounds_ != Rounds::kUnderWay || Over()) {
+    return;
+  }
+  rounds_ = Rounds::kOver;
+  progress_.Step(places_.clock.Monotonic());
+  if (!note || (!source_ && process_.group_stop.stopped)) {
+    mover_.Feed(
+        Role::kHome,
+        migration::StepFailed{note ? "it is stopped" : note.error().message});
+    return;
+  }
+  if (!note->empty()) {
+    process_.history.Note(hop_.at, *note);
+  }
+  auto go_on = [this] {
+    mover_.Feed(Role::kHome, migration::SentAhead{});
+  };
+  if (source_) {
+    go_on();
+    return;
+  }
+  // What arrives here for a process that is about to leave a node waits.
+  process_.threads.Hold([this, go_on, alive = std::weak_ptr(alive_)] {
+    if (!alive.expired()) {
+      go_timer_.Start(Nanos(0), go_on);  // not from inside a stop
+    }
+  });
 }
 
 // ---- messages to other nodes ------------------------------------------------
@@ -248,10 +322,6 @@ void HomeMove::SayGo() {
   }
 }
 
-std::uint64_t HomeMove::SizeOfProcess() const {
-  return IsOnward() ? plan_.size : PrivateMemoryOf(LivingThread(process_.pid));
-}
-
 void HomeMove::DescribeAsk(wire::AskDetails& details) {
   details.set_home(places_.node);
   details.set_command(process_.command);
@@ -308,12 +378,16 @@ std::uint64_t HomeMove::Passed() const {
 }
 
 std::string HomeMove::HowFar() const {
-  const std::uint64_t all = IsOnward() ? plan_.size : figures_.bytes;
-  return figures_.froze == Nanos(0) || all == 0
-             ? ""
-             : fmt::format("{} of {} have come across",
-                           FormatSize(std::min(Passed(), all)),
-                           FormatSize(all));
+  const std::uint64_t all =
+      IsOnward() || figures_.bytes == 0 ? plan_.size : figures_.bytes;
+  if (rounds_ == Rounds::kNone || all == 0) {
+    return "";
+  }
+  const bool is_again = Passed() > all + all / 50;  // more than frames add
+  return fmt::format("{} of {}{} have come across{}",
+                     FormatSize(is_again ? Passed() : std::min(Passed(), all)),
+                     FormatSize(all), is_again ? " and its changes" : "",
+                     rounds_ == Rounds::kUnderWay ? "; it runs meanwhile" : "");
 }
 
 Nanos HomeMove::TimeLeft(migration::TimerKind kind, Nanos limit, Nanos waited) {
@@ -337,6 +411,9 @@ void HomeMove::OnFinished(Role role, const migration::Finished& finished) {
   if (role == Role::kHome) {
     outcome_ = finished;
     KeepHop(finished);
+    if (decision_ == Decision::kOpen && rounds_ != Rounds::kNone) {
+      TellSource(wire::Rounds::STOP);
+    }
     if (hop_.moved && !IsOnward() && process_.session) {
       process_.session->EndMove();
     }

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <span>
 #include <string>
@@ -29,7 +30,8 @@ class HomeMove : private migration::HomeEnd, private migration::Mover::Site {
     std::string node;        // the other one; onward, the one that it goes to
     std::string from;        // onward: the one that it leaves
     std::string reason;      // why it is to move
-    std::uint64_t size = 0;  // onward: of its memory, as its node said
+    std::uint64_t size = 0;  // of its memory away, as its node said
+    bool is_needed = false;  // it waits for it, or its node does
     // What the node that it goes to has not been asked yet.
     JobFolders::Question folders;
   };
@@ -59,19 +61,25 @@ class HomeMove : private migration::HomeEnd, private migration::Mover::Site {
   // Needs an open session with the other node, or with both.
   void Begin();
   Status OnFrame(Link link, std::span<const std::byte> payload);
-  // Onward: so many bytes have passed between the other two nodes.
-  void OnPassed(std::uint64_t bytes) { passed_ = bytes; }
+  // Its node says how large it is, and onward, how many bytes have passed to
+  // the other one.
+  void OnUsage(std::uint64_t size, std::uint64_t passed) {
+    plan_.size = size;
+    passed_ = passed;
+  }
   // The source has said all that the process did there (kSettled).
   void OnSettled();
-  // The connection broke and is being made anew: a move that is not committed
-  // is given up, whatever was said stands.
-  void OnDisconnected(const std::string& reason);
-  // It will not come back.
+  // It waits for the end of this move: no more is sent while it runs.
+  void Hurry();
+  // Unless it is committed. Also where the connection broke and is being made
+  // anew: whatever was said stands.
+  void GiveUp(const std::string& reason);
+  // A connection will not come back.
   void OnLinkLost(Link link, const std::string& reason);
   void OnProcessGone(const std::string& reason);
 
   [[nodiscard]] const Plan& plan() const { return plan_; }
-  // "12.0 MiB of 1.5 GiB have come across"; empty before it stands still.
+  // "12.0 MiB of 1.5 GiB have come across"; empty before any does.
   [[nodiscard]] std::string HowFar() const;
   // Home has decided how it ended; what happens now is not its business.
   [[nodiscard]] bool Over() const { return outcome_.has_value(); }
@@ -80,6 +88,7 @@ class HomeMove : private migration::HomeEnd, private migration::Mover::Site {
   using Role = migration::Role;
 
   // ---- migration::HomeEnd ----
+  void SendAhead() override;
   void RecordPlace() override;
   void BreakLink(Role peer) override;
   void RefuseAbort(const std::string& reason) override;
@@ -97,9 +106,10 @@ class HomeMove : private migration::HomeEnd, private migration::Mover::Site {
   [[nodiscard]] bool IsOnward() const {
     return plan_.direction == migration::Direction::kOnward;
   }
+  void TellSource(wire::Rounds::Word word);
+  void OnSentAhead(const Result<std::string>& note);
   void OfferFirst();
   void SayGo();
-  [[nodiscard]] std::uint64_t SizeOfProcess() const;
   // Bytes that the connection for its image has carried.
   [[nodiscard]] std::uint64_t Passed() const;
   void DescribeAsk(wire::AskDetails& details);
@@ -118,6 +128,8 @@ class HomeMove : private migration::HomeEnd, private migration::Mover::Site {
   std::optional<StandInTarget> target_;  // of a return
   migration::Mover mover_;
   std::optional<migration::Finished> outcome_;
+  enum class Rounds : std::uint8_t { kNone, kUnderWay, kOver };
+  Rounds rounds_ = Rounds::kNone;
   // How far home has decided for the target.
   enum class Decision : std::uint8_t { kOpen, kPlaceRecorded, kGoSaid };
   Decision decision_ = Decision::kOpen;
@@ -126,6 +138,7 @@ class HomeMove : private migration::HomeEnd, private migration::Mover::Site {
   Later later_;
   Hop hop_;
   Nanos began_{};
+  std::shared_ptr<const bool> alive_ = std::make_shared<const bool>();
 };
 
 }  // namespace ssi

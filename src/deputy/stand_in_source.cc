@@ -1,7 +1,11 @@
 #include "deputy/stand_in_source.h"
 
 #include <signal.h>
+#include <sys/mman.h>
+#include <sys/syscall.h>
+#include <unistd.h>
 
+#include <algorithm>
 #include <memory>
 #include <utility>
 
@@ -18,8 +22,57 @@ void StandInSource::Fail(std::string reason) {
   hooks_.tell(migration::StepFailed{std::move(reason)});
 }
 
+// It stands still for two calls.
+Status StandInSource::Track() {
+  SSI_ASSIGN(tracked_, PidFdOpen(Raw(process_.pid)));
+  SSI_ASSIGN(auto frozen, StandIn::Freeze(process_.pid, process_.found,
+                                          migration::kFreezeLimit));
+  process_.stand_in.emplace(std::move(frozen));
+  // It may have installed a filter by now, which kills it for our calls.
+  if (!WhyNotMovable(process_.pid, places_.baseline, true) &&
+      !process_.stand_in->WhyItStays()) {
+    if (auto tracker = process_.stand_in->Track()) {
+      ahead_ = std::make_shared<migration::AheadSender>(
+          HomePid{Raw(process_.pid)},
+          MemoryRounds(process_.pid, *std::move(tracker)));
+    }
+  }
+  Resume("");
+  return {};
+}
+
+void StandInSource::SendAhead(
+    std::function<void(const Result<std::string>&)> sent) {
+  auto shares = [](const Vma& vma) {
+    return vma.kind == Vma::Kind::kShared && (vma.prot & PROT_WRITE) != 0;
+  };
+  const bool is_worth =
+      !process_.found.stopped && migration::IsWorthRounds(process_.pid) &&
+      std::ranges::none_of(
+          ReadVmaRanges(process_.pid).value_or(std::vector<Vma>()), shares);
+  // What keeps it from being stopped, Freeze finds again, and tells.
+  if (!is_worth || !Track() || !ahead_) {
+    sent("");
+    return;
+  }
+  auto status = std::make_shared<Status>();
+  process_.session->RunBulk(
+      [status, ahead = ahead_](proto::BulkStream& bulk) {
+        *status = ahead->SendRounds(bulk);
+      },
+      [this, status, sent = std::move(sent)] {
+        sent(*status ? Result<std::string>(ahead_->outcome().Describe())
+                     : std::unexpected(status->error()));
+      });
+}
+
 void StandInSource::Freeze() {
   figures_.froze = places_.clock.Monotonic();
+  if (tracked_.valid() &&
+      ::syscall(SYS_pidfd_send_signal, tracked_.get(), 0, nullptr, 0) != 0) {
+    Fail("it has ended");
+    return;
+  }
   if (auto status = fault::Try("home.freezing"); !status) {
     Fail(status.error().message);
     return;
@@ -48,6 +101,11 @@ Status StandInSource::Prepare() {
   auto why = WhyNotMovable(process_.pid, places_.baseline, true);
   if (!why) {
     SSI_ASSIGN(auto vmas, ReadVmas(process_.stand_in->living()));
+    for (Vma& vma : vmas) {
+      if (ahead_ && ahead_->IsTracked(vma)) {
+        vma.flags &= ~std::uint32_t{kVmaUserfault};
+      }
+    }
     why = WhyAreasForbid(vmas);
     if (!why) {
       why = process_.stand_in->WhyItStays();
@@ -103,8 +161,10 @@ void StandInSource::SendImage() {
   auto result = std::make_shared<Result<migration::SendResult>>();
   process_.session->RunBulk(
       [result, captured = *std::move(captured), sources = std::move(sources),
-       pid = process_.stand_in->living()](proto::BulkStream& bulk) {
-        *result = migration::StreamImage(bulk, captured, pid, sources);
+       pid = process_.stand_in->living(),
+       ahead = ahead_](proto::BulkStream& bulk) {
+        *result =
+            migration::StreamImage(bulk, captured, pid, sources, ahead.get());
       },
       [this, result] {
         if (*result) {

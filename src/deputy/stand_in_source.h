@@ -2,9 +2,11 @@
 #define SSI_DEPUTY_STAND_IN_SOURCE_H_
 
 #include <functional>
+#include <memory>
 #include <string>
 
 #include "deputy/home_process.h"
+#include "migration/ahead.h"
 #include "migration/mover.h"
 
 namespace ssi {
@@ -29,6 +31,9 @@ class StandInSource : public migration::SourceEnd {
         figures_(figures),
         hooks_(std::move(hooks)) {}
 
+  // While it runs; `sent` may come at once, with a note for its history.
+  void SendAhead(std::function<void(const Result<std::string>&)> sent);
+
   void Freeze() override;
   void Settle() override;
   void SendImage() override;
@@ -38,6 +43,7 @@ class StandInSource : public migration::SourceEnd {
 
  private:
   void Fail(std::string reason);
+  Status Track();
   // After it stands still: what forbids the move all the same.
   Status Prepare();
   void Complete(CapturedProcess& captured);
@@ -46,6 +52,8 @@ class StandInSource : public migration::SourceEnd {
   HomeProcess& process_;
   MoveFigures& figures_;
   Hooks hooks_;
+  std::shared_ptr<migration::AheadSender> ahead_;
+  UniqueFd tracked_;  // a pidfd: in long rounds its number may become another's
 };
 
 }  // namespace ssi

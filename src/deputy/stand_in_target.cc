@@ -1,5 +1,7 @@
 #include "deputy/stand_in_target.h"
 
+#include <sys/syscall.h>
+
 #include <memory>
 #include <utility>
 
@@ -33,6 +35,10 @@ void TellOfClocks(HomeProcess& process, const std::string& node,
   }
 }
 
+void Unmap(HomeThreads& threads, const MemoryRun& run) {
+  threads.MakeCalls({{SYS_munmap, {run.address, run.size}, 0}}, [](auto) {});
+}
+
 }  // namespace
 
 void StandInTarget::Fail(const Error& error) {
@@ -47,13 +53,72 @@ void StandInTarget::Check(const migration::Ask& /*ask*/) {
 
 void StandInTarget::Receive() {
   (void)fault::Hit("home.receiving");
+  auto first = std::make_shared<Result<migration::Beginning>>();
+  process_.session->RunBulk(
+      [first](proto::BulkStream& bulk) {
+        *first = migration::ReadBeginning(bulk);
+      },
+      [this, first] {
+        if (!*first) {
+          OnImage(std::unexpected(first->error()));
+        } else if (auto* ahead = std::get_if<migration::Ahead>(&**first)) {
+          ahead_ = std::make_shared<Ahead>(Ahead{std::move(ahead->stage)});
+          MakeStage(0);
+        } else {
+          OnImage(std::get<CapturedProcess>(std::move(**first)));
+        }
+      });
+}
+
+// One whose threads all wait in calls loses nothing by standing still.
+void StandInTarget::MakeStage(int tries) {
+  constexpr int kMostTries = 100;
+  if (!process_.threads.IsAnyIdle()) {
+    timer_.Start(std::chrono::milliseconds(2), [this, tries] {
+      tries < kMostTries ? MakeStage(tries + 1) : ReadAhead(std::nullopt);
+    });
+    return;
+  }
+  process_.threads.MakeCalls(
+      ahead_->stage.CallsToMake(),
+      [this, &threads = process_.threads, whole = ahead_->stage.Whole(),
+       wanted = std::weak_ptr(ahead_)](std::span<const AgentCall> calls) {
+        const bool is_used = !wanted.expired() && Stage::IsMade(calls);
+        if (is_used) {
+          ahead_->staged.emplace();
+        } else if (calls[0].result > 0) {
+          Unmap(threads, whole);
+        }
+        if (!wanted.expired()) {
+          ReadAhead(is_used ? std::optional(process_.pid) : std::nullopt);
+        }
+      });
+}
+
+void StandInTarget::ReadAhead(std::optional<HostPid> into) {
+  if (!process_.session || !process_.session->Whole()) {
+    Fail(Error{ErrorCode::kGone, "the connection for its memory is lost", 0});
+    return;
+  }
+  auto staged = std::make_shared<Result<Staged>>();
   auto image = std::make_shared<Result<CapturedProcess>>();
   process_.session->RunBulk(
-      [image](proto::BulkStream& bulk) { *image = migration::ReadImage(bulk); },
-      [this, image] {
-        image_ = std::move(*image);
-        TakeImage();
+      [staged, image, stage = ahead_->stage, into](proto::BulkStream& bulk) {
+        *staged = migration::ReadAhead(bulk, stage, into);
+        *image = *staged ? migration::ReadImage(bulk)
+                         : std::unexpected(staged->error());
+      },
+      [this, staged, image] {
+        if (*staged && ahead_->staged) {
+          ahead_->staged = std::move(**staged);
+        }
+        OnImage(std::move(*image));
       });
+}
+
+void StandInTarget::OnImage(Result<CapturedProcess> image) {
+  image_ = std::move(image);
+  TakeImage();
 }
 
 void StandInTarget::OnSettled() {
@@ -106,7 +171,10 @@ Status StandInTarget::BeginRefill(const CapturedProcess& image) {
   for (const auto& file : image.image.shared_files) {
     SetPosition({process_.pid, file.numbers[0]}, file.position);
   }
-  return process_.stand_in->Refill(image, process_.files);
+  SSI_TRY(process_.stand_in->Refill(image, process_.files));
+  return ahead_ && ahead_->staged
+             ? process_.stand_in->TakeStaged(ahead_->stage, *ahead_->staged)
+             : Status();
 }
 
 // Where the image cannot be taken its contents are read all the same: the
@@ -208,7 +276,8 @@ void StandInTarget::Discard(const std::string& /*reason*/) {
   // Nor may what waits for the last calls go on.
   process_.threads.WhenIdle(nullptr);
   timer_.Stop();
-  bool contents_follow = image_ && *image_;
+  const auto ahead = std::exchange(ahead_, nullptr);
+  bool contents_follow = ahead || (image_ && *image_);
   image_.reset();
   if (process_.session) {
     if (contents_follow) {
@@ -229,6 +298,9 @@ void StandInTarget::Discard(const std::string& /*reason*/) {
       spdlog::error("process {}: stand-in: {}", Raw(process_.pid),
                     status.error().message);
     }
+  }
+  if (ahead && ahead->staged) {
+    Unmap(process_.threads, ahead->stage.Whole());
   }
 }
 

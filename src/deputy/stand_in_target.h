@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 
@@ -10,6 +11,7 @@
 #include "deputy/home_process.h"
 #include "migration/mover.h"
 #include "process/image.h"
+#include "process/stage.h"
 
 namespace ssi {
 
@@ -53,6 +55,9 @@ class StandInTarget : public migration::TargetEnd {
 
  private:
   void Fail(const Error& error);
+  void MakeStage(int tries);
+  void ReadAhead(std::optional<HostPid> into);
+  void OnImage(Result<CapturedProcess> image);
   void TakeImage();
   Status BeginRefill(const CapturedProcess& image);
   void LearnCpu(const ProcessImage& image);
@@ -73,6 +78,12 @@ class StandInTarget : public migration::TargetEnd {
     kRebuilt,
   };
   State state_ = State::kServing;
+  // Of what comes ahead, from its announcement on.
+  struct Ahead {
+    Stage stage;
+    std::optional<Staged> staged{};  // from when the stand-in has the stage
+  };
+  std::shared_ptr<Ahead> ahead_;
   // What has come and is not taken yet, in any order.
   std::optional<Result<CapturedProcess>> image_;
   bool settled_ = false;

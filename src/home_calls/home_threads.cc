@@ -146,6 +146,30 @@ void HomeThreads::CheckIdle() {
   }
 }
 
+bool HomeThreads::IsAnyIdle() const {
+  return std::ranges::any_of(threads_, [](const auto& entry) {
+    return entry.second->executor.Idle();
+  });
+}
+
+void HomeThreads::MakeCalls(std::vector<AgentCall> calls, CallsMade made) {
+  const auto best =
+      std::ranges::min_element(threads_, {}, [](const auto& entry) {
+        return std::pair(entry.second->ending.has_value(),
+                         !entry.second->executor.Idle());
+      });
+  if (best == threads_.end()) {
+    return;
+  }
+  HomeThread& thread = *best->second;
+  thread.chores.push_back(CallsJob(
+      std::move(calls), [&thread, made = std::move(made)](auto results) {
+        thread.chores.pop_front();
+        made(results);
+      }));
+  thread.executor.Submit(*thread.chores.back());
+}
+
 bool HomeThreads::StopLater() const {
   return std::any_of(threads_.begin(), threads_.end(), [](const auto& entry) {
     return entry.second->home_signals.stop_later();

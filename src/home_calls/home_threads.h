@@ -3,6 +3,7 @@
 #define SSI_HOME_CALLS_HOME_THREADS_H_
 
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
@@ -13,6 +14,7 @@
 #include "home_calls/call_server.h"
 #include "home_calls/executor.h"
 #include "home_calls/home_signals.h"
+#include "home_calls/life_jobs.h"
 #include "home_calls/own_file_calls.h"
 #include "home_calls/traced_stand_in.h"
 #include "home_calls/waiter.h"
@@ -46,6 +48,7 @@ struct HomeThread {
   CallServer calls;
   HomeSignals home_signals;
   std::unique_ptr<AgentJob> life;
+  std::deque<std::unique_ptr<AgentJob>> chores;
   std::optional<std::uint64_t> ending;  // the request to end it
 };
 
@@ -74,6 +77,10 @@ class HomeThreads {
   void LookAgain();
   // Calls `then` once, as soon as no agent has anything to do; perhaps at once.
   void WhenIdle(std::function<void()> then);
+  [[nodiscard]] bool IsAnyIdle() const;
+  // Calls of ours that do not wait: by an idle agent, else by one when it has
+  // time. `made` does not come where the process ends.
+  void MakeCalls(std::vector<AgentCall> calls, CallsMade made);
   // A SIGSTOP that came meanwhile is still to take effect.
   [[nodiscard]] bool StopLater() const;
   // What Serve needs.

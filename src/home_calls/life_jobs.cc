@@ -73,6 +73,27 @@ class NewTask final : public AgentJob {
   NewTaskDone made_;
 };
 
+class Calls final : public AgentJob {
+ public:
+  Calls(std::vector<AgentCall> calls, CallsMade made)
+      : calls_(std::move(calls)), made_(std::move(made)) {}
+
+  std::size_t Prepare(AgentWindow& window) override {
+    std::ranges::copy(calls_, window.calls().begin());
+    return calls_.size();
+  }
+  void Finished(AgentWindow& window) override {
+    auto calls = std::move(calls_);
+    std::copy_n(window.calls().begin(), calls.size(), calls.begin());
+    auto made = std::move(made_);  // may destroy this
+    made(calls);
+  }
+
+ private:
+  std::vector<AgentCall> calls_;
+  CallsMade made_;
+};
+
 class EndThread final : public AgentJob {
  public:
   explicit EndThread(int code) : code_(code) {}
@@ -214,6 +235,11 @@ Result<std::unique_ptr<AgentJob>> ExecuteJob(const wire::Execute& call,
                 strings.size());
   }
   return std::make_unique<Execute>(call, signals, std::move(failed));
+}
+
+std::unique_ptr<AgentJob> CallsJob(std::vector<AgentCall> calls,
+                                   CallsMade made) {
+  return std::make_unique<Calls>(std::move(calls), std::move(made));
 }
 
 std::unique_ptr<AgentJob> ReapJob(HostPid child, LifeDone done) {

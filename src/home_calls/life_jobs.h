@@ -5,6 +5,8 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <span>
+#include <vector>
 
 #include "base/ids.h"
 #include "base/result.h"
@@ -42,6 +44,11 @@ Result<std::unique_ptr<AgentJob>> ExecuteJob(const wire::Execute& call,
 
 // Waits until a child has ended, and takes it away.
 std::unique_ptr<AgentJob> ReapJob(HostPid child, LifeDone done);
+
+// Calls that point to nothing, as they are.
+using CallsMade = std::function<void(std::span<const AgentCall>)>;
+std::unique_ptr<AgentJob> CallsJob(std::vector<AgentCall> calls,
+                                   CallsMade made);
 
 }  // namespace ssi
 

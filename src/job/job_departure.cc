@@ -286,7 +286,7 @@ void JobDeparture::CopyAhead() {
         return {};
       },
       [this] {
-        if (checkpoint::IsWorthAnother(image_->rounds)) {
+        if (IsWorthAnother(image_->rounds)) {
           CopyAhead();
         } else {
           StopJob();

@@ -53,7 +53,7 @@ wire::MoveResponse ToWire(const Deputy::MoveResult& result) {
 // All that a move will ask, before it stops the process.
 std::optional<std::string> WhyNotMovable(const Deputy& deputy, pid_t pid) {
   auto why = deputy.WhyNotMovable();
-  if (why || deputy.Away()) {
+  if (why || deputy.Away() || deputy.Moving()) {
     return why;
   }
   auto areas = ReadVmas(LivingThread(HostPid{pid}));
@@ -222,9 +222,14 @@ void JobRequests::OnMoveRequest(const wire::Request& request, int tries) {
   if (request.move().has_load()) {
     members_.AskedOf(pid).load = request.move().load();
   }
+  const bool is_wish = request.move().asker() != wire::MoveRequest::ITS_NODE &&
+                       !deputy.Unsettled() && wished_.insert(pid).second;
   members_.DeputyOf(pid).Move(
       node, reason,
-      [this, request, pid, node](const Deputy::MoveResult& result) {
+      [this, request, pid, node, is_wish](const Deputy::MoveResult& result) {
+        if (is_wish) {
+          wished_.erase(pid);
+        }
         if (members_.Find(pid) != nullptr) {
           members_.AskedOf(pid).memory = PrivateMemoryOf(HostPid{pid});
         }
@@ -277,6 +282,9 @@ void JobRequests::OnSteerRequest(const wire::Request& request) {
     response = NotOfThisJob(request.steer().pid());
   } else if (request.steer().locked()) {
     members_.Steer(pid);
+    if (wished_.contains(pid)) {
+      members_.DeputyOf(pid).GiveUpMove("its user has given the move up");
+    }
   } else {
     members_.SetFree(pid);
   }

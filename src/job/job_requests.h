@@ -43,6 +43,7 @@ class JobRequests {
   JobInSpace& space_;
   // Those that only their next program has made steered.
   std::set<pid_t> chosen_;
+  std::set<pid_t> wished_;  // whose moves need not be, and may be given up
 };
 
 }  // namespace ssi

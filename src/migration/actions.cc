@@ -14,7 +14,8 @@ constexpr std::array kActionNames = {
     "finished",      "record place",   "break link",        "refuse move",
     "refuse abort",  "freeze process", "cancel home calls", "send image",
     "resume here",   "empty stand-in", "destroy copy",      "check ask",
-    "receive image", "begin rebuild",  "start here",        "discard rebuild"};
+    "receive image", "begin rebuild",  "start here",        "discard rebuild",
+    "send ahead"};
 static_assert(kActionNames.size() == std::variant_size_v<Action>);
 
 }  // namespace

@@ -73,6 +73,9 @@ struct Finished {
 
 // ---- home -------------------------------------------------------------------
 
+// The source sends large memory while the process runs (ahead.h), until home
+// has finished. -> SentAhead or StepFailed.
+struct SendAhead {};
 // The process is at the target from now on, whatever happens: calls and
 // signals go there. Comes just before GO is sent.
 struct RecordPlace {};
@@ -136,7 +139,7 @@ using Action =
                  BreakLink, RefuseMove, RefuseAbort, FreezeProcess,
                  CancelHomeCalls, SendImage, ResumeHere, EmptyStandIn,
                  DestroyCopy, CheckAsk, ReceiveImage, BeginRebuild, StartHere,
-                 DiscardRebuild>;
+                 DiscardRebuild, SendAhead>;
 using Actions = std::vector<Action>;
 
 // For logs.

@@ -14,7 +14,7 @@ constexpr std::array kEventNames = {
     "step failed", "move requested",     "abort requested", "process gone",
     "frozen",      "home calls settled", "image sent",      "process died",
     "admitted",    "rejected",           "image arrived",   "rebuilt",
-    "started"};
+    "started",     "sent ahead"};
 static_assert(kEventNames.size() == std::variant_size_v<Event>);
 
 }  // namespace

@@ -66,6 +66,9 @@ struct MoveRequested {
   Ask ask;
 };
 
+// What was worth sending while it runs has been sent; it is ready for FREEZE.
+struct SentAhead {};
+
 // By the user (`ssictl home` meanwhile), or a job that ends.
 struct AbortRequested {
   std::string reason;
@@ -113,7 +116,7 @@ using Event =
     std::variant<Received, LinkLost, TimerFired, WatchdogEnded, StepFailed,
                  MoveRequested, AbortRequested, ProcessGone, Frozen,
                  HomeCallsSettled, ImageSent, ProcessDied, Admitted, Rejected,
-                 ImageArrived, Rebuilt, Started>;
+                 ImageArrived, Rebuilt, Started, SentAhead>;
 
 [[nodiscard]] const char* NameOf(TimerKind kind);
 // For logs.

@@ -37,6 +37,15 @@ std::span<const Rule<HomeMachine>> HomeMachine::Rules() {
       In<S::kAsking, &H::OnProcessGone>(),
       In<S::kAsking, &H::OnSecondRequest>(),
 
+      In<S::kAhead, &H::OnSentAhead>(),
+      In<S::kAhead, &H::OnNotSentAhead>(),
+      In<S::kAhead, &H::OnFailed>(),
+      InTimer<S::kAhead, TimerKind::kCommit, &H::OnCommitLimit>(),
+      In<S::kAhead, &H::OnAbortRequested>(),
+      In<S::kAhead, &H::OnLinkLost>(),
+      In<S::kAhead, &H::OnProcessGone>(),
+      In<S::kAhead, &H::OnSecondRequest>(),
+
       In<S::kGathering, &H::OnReady>(),
       In<S::kGathering, &H::OnHeld>(),
       In<S::kGathering, &H::OnResumed>(),
@@ -88,7 +97,7 @@ Actions HomeMachine::On(const Event& event) {
 }
 
 void HomeMachine::Unexpected(const Event& event, Actions& out) {
-  bool before_go = state_ == State::kAsking || state_ == State::kGathering;
+  bool before_go = state_ >= State::kAsking && state_ <= State::kGathering;
   if (std::holds_alternative<Received>(event) && before_go) {
     std::string reason =
         fmt::format("protocol error: {} in state \"{}\"",
@@ -122,9 +131,20 @@ void HomeMachine::OnSecondRequest(const MoveRequested& request, Actions& out) {
 }
 
 void HomeMachine::OnAccept(const Accept& accept, Actions& out) {
-  state_ = State::kGathering;
+  state_ = State::kAhead;
+  route_ = accept.route;
   timer_.Start(TimerKind::kCommit, StandstillOf(move_), out);
-  out.push_back(Send{Role::kSource, Freeze{move_.id, accept.route}});
+  out.push_back(SendAhead{});
+}
+
+void HomeMachine::OnSentAhead(const SentAhead& /*sent*/, Actions& out) {
+  state_ = State::kGathering;
+  out.push_back(Send{Role::kSource, Freeze{move_.id, route_}});
+}
+
+void HomeMachine::OnNotSentAhead(const StepFailed& failed, Actions& out) {
+  DropTarget(failed.reason, out);
+  ReturnToSource(failed.reason, out);
 }
 
 void HomeMachine::OnRefuse(const Refuse& refuse, Actions& out) {
@@ -396,6 +416,8 @@ const char* NameOf(HomeMachine::State state) {
       return "idle";
     case HomeMachine::State::kAsking:
       return "asking";
+    case HomeMachine::State::kAhead:
+      return "sending ahead";
     case HomeMachine::State::kGathering:
       return "gathering";
     case HomeMachine::State::kStarting:

@@ -3,7 +3,6 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <array>
 #include <cerrno>
 #include <cstring>
 #include <utility>
@@ -11,6 +10,7 @@
 #include <xxhash.h>
 
 #include "migration/image_wire.h"
+#include "migration/records.h"
 #include "process/foreign_state.h"
 #include "process/page_reader.h"
 #include "process/page_writer.h"
@@ -18,27 +18,6 @@
 namespace ssi::migration {
 
 namespace {
-
-enum class RecordType : std::uint32_t {
-  kImage = 1,
-  kWanted = 2,
-  kFile = 3,
-  kPages = 4,
-  kEnd = 5,
-  kGot = 6,
-};
-
-struct RecordHead {
-  RecordType type{};
-  std::uint32_t length = 0;
-};
-
-// An image of 130,000 areas with their contents' runs stays below this.
-constexpr std::size_t kMostImage = std::size_t{64} << 20;
-// A batch of the reader, its runs (at worst one for each page), and the count.
-constexpr std::size_t kMostRecord =
-    PageReader::kBatchSize +
-    PageReader::kBatchSize / kPageSize * sizeof(MemoryRun) + 64;
 
 // XXH3 over what shows a slip in our own bookkeeping: where everything belongs,
 // in order, and a word of each page. That every byte arrives as it was sent is
@@ -75,11 +54,6 @@ class Sum {
   std::vector<Word> words_;
 };
 
-template <typename T>
-std::span<const std::byte> BytesOf(const T& value) {
-  return std::as_bytes(std::span(&value, 1));
-}
-
 class Sender {
  public:
   Sender(proto::BulkStream& stream, HostPid from)
@@ -92,7 +66,8 @@ class Sender {
     if (!image.SerializeToString(&bytes) || bytes.size() > kMostImage) {
       return Fail(ErrorCode::kUnsupported, "the image is too large");
     }
-    return Record(RecordType::kImage, {std::as_bytes(std::span(bytes))});
+    return WriteRecord(stream_, RecordType::kImage,
+                       {std::as_bytes(std::span(bytes))});
   }
 
   Result<std::vector<std::uint32_t>> Wanted() {
@@ -118,24 +93,22 @@ class Sender {
     return {};
   }
 
-  Status Pages(const CapturedProcess& captured) {
-    PageReader reader(from_, captured.memory);
+  Status Pages(const CapturedMemory& memory) {
+    PageReader reader(from_, memory);
     for (;;) {
       SSI_ASSIGN(auto batch, reader.Next());
       if (!batch) {
         return {};
       }
-      auto count = static_cast<std::uint32_t>(batch->runs.size());
-      auto runs = std::as_bytes(std::span(batch->runs));
-      sum_.Add(runs, batch->data);
-      SSI_TRY(Record(RecordType::kPages, {BytesOf(count), runs, batch->data}));
+      sum_.Add(std::as_bytes(std::span(batch->runs)), batch->data);
+      SSI_TRY(WritePages(stream_, *batch));
       bytes_ += batch->data.size();
     }
   }
 
   Result<SendResult> End() {
     Checksum sum = sum_.Value();
-    SSI_TRY(Record(RecordType::kEnd, {BytesOf(sum)}));
+    SSI_TRY(WriteRecord(stream_, RecordType::kEnd, {BytesOf(sum)}));
     RecordHead head;
     Checksum got{};
     SSI_TRY(stream_.Read(std::as_writable_bytes(std::span(&head, 1))));
@@ -147,22 +120,12 @@ class Sender {
   }
 
  private:
-  Status Record(RecordType type,
-                std::initializer_list<std::span<const std::byte>> parts) {
-    RecordHead head{type, 0};
-    for (auto part : parts) {
-      head.length += static_cast<std::uint32_t>(part.size());
-    }
-    std::array<std::span<const std::byte>, 3> all{};
-    std::copy(parts.begin(), parts.end(), all.begin());
-    return stream_.Write({BytesOf(head), all[0], all[1], all[2]});
-  }
-
   Status FileBytes(std::uint32_t id, std::uint64_t offset, std::size_t size) {
     bytes_ += size;
     auto contents = std::span(std::as_const(buffer_)).first(size);
     sum_.Add(BytesOf(offset), contents);
-    return Record(RecordType::kFile, {BytesOf(id), BytesOf(offset), contents});
+    return WriteRecord(stream_, RecordType::kFile,
+                       {BytesOf(id), BytesOf(offset), contents});
   }
 
   Status FileRange(const FileSource& file, const MemoryRun& range) {
@@ -209,28 +172,6 @@ class Sender {
   std::uint64_t bytes_ = 0;
 };
 
-// `run` lies inside the runs of `contents`, which are in order.
-bool Announced(const std::vector<MemoryRun>& contents, const MemoryRun& run) {
-  auto at = std::partition_point(
-      contents.begin(), contents.end(), [&run](const MemoryRun& known) {
-        return known.address + known.size <= run.address;
-      });
-  // Neighbouring runs of two areas may be one run of the reader's.
-  std::uint64_t from = run.address;
-  std::uint64_t end = run.address + run.size;
-  if (end < from) {
-    return false;
-  }
-  while (from < end) {
-    if (at == contents.end() || at->address > from) {
-      return false;
-    }
-    from = at->address + at->size;
-    ++at;
-  }
-  return true;
-}
-
 class Receiver {
  public:
   Receiver(proto::BulkStream& stream, const std::vector<MemoryRun>& contents,
@@ -241,17 +182,10 @@ class Receiver {
         writer_(destination.process) {}
 
   Result<Checksum> Run() {
-    buffer_.resize(kMostRecord);
     for (;;) {
-      RecordHead head;
-      SSI_TRY(stream_.Read(std::as_writable_bytes(std::span(&head, 1))));
-      if (head.length > buffer_.size()) {
-        return Fail(ErrorCode::kProtocol, "bulk: record of {} bytes",
-                    head.length);
-      }
-      auto payload = std::span(buffer_).first(head.length);
-      SSI_TRY(stream_.Read(payload));
-      switch (head.type) {
+      SSI_ASSIGN(const Record record, ReadRecord(stream_, buffer_));
+      const auto payload = record.payload;
+      switch (record.type) {
         case RecordType::kPages:
           SSI_TRY(Pages(payload));
           break;
@@ -262,39 +196,17 @@ class Receiver {
           return End(payload);
         default:
           return Fail(ErrorCode::kProtocol, "bulk: record type {}",
-                      static_cast<std::uint32_t>(head.type));
+                      static_cast<std::uint32_t>(record.type));
       }
     }
   }
 
  private:
   Status Pages(std::span<const std::byte> payload) {
-    std::uint32_t count = 0;
-    if (payload.size() < sizeof count) {
-      return Fail(ErrorCode::kProtocol, "bulk: short pages");
-    }
-    std::memcpy(&count, payload.data(), sizeof count);
-    payload = payload.subspan(sizeof count);
-    if (count > payload.size() / sizeof(MemoryRun)) {
-      return Fail(ErrorCode::kProtocol, "bulk: {} runs", count);
-    }
-    runs_.resize(count);
-    std::memcpy(runs_.data(), payload.data(), count * sizeof(MemoryRun));
-    payload = payload.subspan(count * sizeof(MemoryRun));
-    std::uint64_t total = 0;
-    for (const auto& run : runs_) {
-      total += run.size;
-      if (run.size > payload.size() || total > payload.size() ||
-          !Announced(contents_, run)) {
-        return Fail(ErrorCode::kProtocol, "bulk: pages at {:#x}", run.address);
-      }
-    }
-    if (total != payload.size()) {
-      return Fail(ErrorCode::kProtocol, "bulk: pages without a run");
-    }
-    sum_.Add(std::as_bytes(std::span(runs_)), payload);
+    SSI_ASSIGN(const PageBatch batch, TakePages(payload, contents_));
+    sum_.Add(std::as_bytes(std::span(batch.runs)), batch.data);
     if (written_ && !destination_.nowhere) {
-      written_ = writer_.Write(runs_, payload);
+      written_ = writer_.Write(batch.runs, batch.data);
     }
     return {};
   }
@@ -342,7 +254,6 @@ class Receiver {
   Status written_;  // as far as that went
   Sum sum_;
   std::vector<std::byte> buffer_;
-  std::vector<MemoryRun> runs_;
 };
 
 }  // namespace
@@ -381,7 +292,10 @@ std::vector<FileSource> FileSourcesOf(
 
 Result<SendResult> StreamImage(proto::BulkStream& stream,
                                const CapturedProcess& captured, HostPid from,
-                               const std::vector<FileSource>& files) {
+                               const std::vector<FileSource>& files,
+                               AheadSender* ahead) {
+  SSI_ASSIGN(const CapturedMemory memory,
+             ahead == nullptr ? captured.memory : ahead->End(stream, captured));
   Sender sender(stream, from);
   SSI_TRY(sender.Image(captured));
   SSI_ASSIGN(auto wanted, sender.Wanted());
@@ -394,25 +308,35 @@ Result<SendResult> StreamImage(proto::BulkStream& stream,
     }
     SSI_TRY(sender.File(*file));
   }
-  SSI_TRY(sender.Pages(captured));
-  return sender.End();
+  SSI_TRY(sender.Pages(memory));
+  SSI_ASSIGN(SendResult sent, sender.End());
+  sent.bytes += ahead == nullptr ? 0 : ahead->outcome().sent;
+  return sent;
 }
 
-Result<CapturedProcess> ReadImage(proto::BulkStream& stream) {
-  RecordHead head;
-  SSI_TRY(stream.Read(std::as_writable_bytes(std::span(&head, 1))));
-  if (head.type != RecordType::kImage || head.length > kMostImage) {
-    return Fail(ErrorCode::kProtocol, "bulk: no image");
+Result<Beginning> ReadBeginning(proto::BulkStream& stream) {
+  std::vector<std::byte> buffer;
+  SSI_ASSIGN(const Record record, ReadRecord(stream, buffer));
+  if (record.type == RecordType::kStage) {
+    return TakeAhead(record.payload);
   }
-  std::string bytes(head.length, '\0');
-  SSI_TRY(stream.Read(std::as_writable_bytes(std::span(bytes))));
   wire::Image image;
-  if (!image.ParseFromString(bytes)) {
-    return Fail(ErrorCode::kProtocol, "bulk: bad image");
+  if (record.type != RecordType::kImage ||
+      !image.ParseFromArray(record.payload.data(),
+                            static_cast<int>(record.payload.size()))) {
+    return Fail(ErrorCode::kProtocol, "bulk: no image");
   }
   SSI_ASSIGN(auto captured, FromWire(image));
   SSI_TRY(AdaptRegisters(captured.image, StateLayout::Of(ThisCpu())));
   return captured;
+}
+
+Result<CapturedProcess> ReadImage(proto::BulkStream& stream) {
+  SSI_ASSIGN(Beginning first, ReadBeginning(stream));
+  if (auto* image = std::get_if<CapturedProcess>(&first)) {
+    return std::move(*image);
+  }
+  return Fail(ErrorCode::kProtocol, "bulk: no image");
 }
 
 Result<Checksum> ReadContents(proto::BulkStream& stream,

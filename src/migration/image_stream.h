@@ -9,15 +9,18 @@
 //     | <----------------- kGot: its checksum    |   all of it is in place
 //
 // Each record is a u32 type, a u32 length and that many bytes, little endian.
+// Large memory may have come before (ahead.h).
 #ifndef SSI_MIGRATION_IMAGE_STREAM_H_
 #define SSI_MIGRATION_IMAGE_STREAM_H_
 
 #include <cstdint>
 #include <functional>
 #include <span>
+#include <variant>
 #include <vector>
 
 #include "base/result.h"
+#include "migration/ahead.h"
 #include "migration/messages.h"
 #include "process/image.h"
 #include "proto/bulk_stream.h"
@@ -51,10 +54,14 @@ std::vector<FileSource> FileSourcesOf(
 // kGone where the stream breaks or the process dies.
 Result<SendResult> StreamImage(proto::BulkStream& stream,
                                const CapturedProcess& captured, HostPid from,
-                               const std::vector<FileSource>& files);
+                               const std::vector<FileSource>& files,
+                               AheadSender* ahead = nullptr);
 
 // The receiver's steps, each blocking, for a bulk thread. Between the first
 // and the second the process is built.
+using Beginning = std::variant<CapturedProcess, Ahead>;
+Result<Beginning> ReadBeginning(proto::BulkStream& stream);
+// Where nothing is to come ahead of it any more.
 Result<CapturedProcess> ReadImage(proto::BulkStream& stream);
 
 struct Destination {

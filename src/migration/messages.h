@@ -3,6 +3,7 @@
 //        HOME                       SOURCE                      TARGET
 //         | ASK ----------------------------------------------> |
 //         | <------------------------------- ACCEPT (or REFUSE) |
+//         | (send ahead) ----------> | == large memory (bulk) > |
 //         | FREEZE ----------------> |                          |
 //         |                freeze, cancel home calls            |
 //         |                          | ===== image (bulk) ====> |

@@ -104,6 +104,7 @@ Result<Message> MessageFrom(const wire::Move& in) {
       }
       return Destroy{move, static_cast<Outcome>(in.destroy().why()),
                      Cut(in.destroy().reason())};
+    case wire::Move::kRounds:  // no machine hears of it
     case wire::Move::WHAT_NOT_SET:
       break;
   }

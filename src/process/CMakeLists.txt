@@ -4,11 +4,12 @@ ssi_library(process
           cpu_clocks_code.S cpu_features.cc cpu_table.cc cpu_time.cc
           cpu_timers.cc cpuid_trap.cc descriptions.cc devices.cc
           extended_state.cc file_kind.cc file_rights.cc
-          foreign_state.cc injector.cc leave_vdso.cc memory.cc memory_runs.cc
+          foreign_state.cc injector.cc leave_vdso.cc memory.cc large_areas.cc memory_rounds.cc stage.cc
+          memory_runs.cc
           memory_text.cc own_file.cc page_reader.cc page_scan.cc page_writer.cc
           pidfd_target.cc private_memory.cc rebuild.cc registers.cc
           sched_time.cc signal_order.cc signal_queues.cc signal_state.cc socket_state.cc
           stat_fields.cc status_text.cc stop_again.cc stop_storm.cc
           thread_call.cc threads.cc touch.cc tracee.cc trap_action.cc vdso.cc vmas.cc
-          wait_status.cc write_tracker.cc abort_sequence.cc
+          wait_status.cc unseen_writes.cc write_tracker.cc abort_sequence.cc
   DEPS ssi::base)

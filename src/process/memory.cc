@@ -11,6 +11,8 @@
 #include <span>
 #include <string_view>
 
+#include "process/unseen_writes.h"
+
 namespace ssi {
 
 namespace {
@@ -74,6 +76,7 @@ std::size_t WriteMemoryPrefix(HostPid pid, RemoteAddr address,
   }
   iovec mine{const_cast<std::byte*>(data.data()), data.size()};
   iovec remote{RemotePointer(Raw(address)), data.size()};
+  const std::shared_lock unmarked(MarksLock());
   ssize_t n = ::process_vm_writev(Raw(pid), &mine, 1, &remote, 1, 0);
   return n < 0 ? 0 : static_cast<std::size_t>(n);
 }
@@ -108,6 +111,7 @@ Status ReadRuns(HostPid pid, std::span<const MemoryRun> runs,
 
 Status WriteRuns(HostPid pid, std::span<const MemoryRun> runs,
                  std::span<const std::byte> data) {
+  const std::shared_lock unmarked(MarksLock());
   return MoveRuns(pid, runs, {const_cast<std::byte*>(data.data()), data.size()},
                   Direction::kWrite);
 }

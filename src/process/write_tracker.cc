@@ -5,13 +5,16 @@
 #include <sys/ioctl.h>
 #include <sys/syscall.h>
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <functional>
+#include <mutex>
 
 #include "base/taken_away.h"
 #include "process/kernel.h"
 #include "process/page_scan.h"
+#include "process/unseen_writes.h"
 
 namespace ssi {
 
@@ -115,9 +118,19 @@ Status Mark(int pagemap, const Vma& area, std::vector<MemoryRun>& written) {
   scan.flags = kProtectMatching | kCheckProtectable;
   scan.category_mask |= kPageIsWritten;
   scan.return_mask = kPageIsWritten;
-  return ScanEach(pagemap, scan, [&written](const PageRegion& region) {
-    Append(region, written);
-  });
+  // In pieces, so that nobody waits long; over a gap they grow.
+  constexpr std::uint64_t kPiece = std::uint64_t{64} << 20;
+  for (std::uint64_t piece = kPiece; scan.start < area.end;
+       scan.start = scan.end) {
+    scan.end = std::min(area.end, scan.start / kPiece * kPiece + piece);
+    piece *= 2;
+    const std::scoped_lock alone(MarksLock());
+    SSI_TRY(ScanEach(pagemap, scan, [&](const PageRegion& region) {
+      Append(region, written);
+      piece = kPiece;
+    }));
+  }
+  return {};
 }
 
 Status AddContents(HostPid pid, const Vma& area,

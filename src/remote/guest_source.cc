@@ -9,6 +9,10 @@
 
 namespace ssi {
 
+namespace {
+constexpr const char* kLinkLost = "the connection for its memory is lost";
+}  // namespace
+
 void GuestSource::Fail(std::string reason) {
   hooks_.tell(migration::StepFailed{std::move(reason)});
 }
@@ -23,6 +27,93 @@ void GuestSource::Connect(const wire::SessionOpened& where,
       process_.places.loop, where, proto::Purpose::kImage, std::move(ready));
 }
 
+bool GuestSource::WithLink(std::function<void(migration::BulkLink&)> then) {
+  if (way_ == Way::kHome && !process_.memory->Spent()) {
+    process_.memory->WhenGood(
+        [this, then = std::move(then)] { then(*process_.memory); });
+    return true;
+  }
+  const bool is_good =
+      way_ == Way::kOnward && outbound_ && outbound_->link().Good();
+  if (is_good) {
+    then(outbound_->link());
+  }
+  return is_good;
+}
+
+void GuestSource::Close() {
+  timer_.Stop();
+  if (process_.guest) {
+    process_.guest->Track(nullptr);
+  }
+  if (const auto link = std::exchange(ahead_by_, nullptr)) {
+    link->WhenGood(nullptr);
+    link->Stop();
+  }
+  outbound_.reset();
+  ahead_.reset();
+}
+
+// ---- while it runs ----------------------------------------------------------
+
+void GuestSource::OnRounds(const wire::Move& move) {
+  const wire::Rounds::Word word = move.rounds().word();
+  if (word == wire::Rounds::SEND && !ahead_) {
+    move_ = move.move();
+    Begin(move.rounds().onward() ? Way::kOnward : Way::kHome);
+    process_.guest->IsWorthRounds() ? Track(0) : SaySent({});
+  } else if (word == wire::Rounds::STOP) {
+    Close();
+  } else if (ahead_) {
+    ahead_->Hurry();
+  } else if (timer_.running()) {
+    SaySent({});
+  }
+}
+
+// One whose threads all wait in calls loses nothing by standing still.
+void GuestSource::Track(int tries) {
+  constexpr int kMostTries = 10;
+  timer_.Start(std::chrono::milliseconds(10), [this, tries] {
+    tries < kMostTries ? Track(tries + 1) : SaySent({});
+  });
+  process_.guest->Track([this](Result<WriteTracker> tracker) {
+    timer_.Stop();
+    if (!tracker) {
+      SaySent({});
+      return;
+    }
+    ahead_ = std::make_shared<migration::AheadSender>(
+        HomePid{process_.home_pid},
+        MemoryRounds(process_.guest->pid(), *std::move(tracker)));
+    ahead_by_ = way_ == Way::kHome ? process_.memory : nullptr;
+    if (!WithLink([this](migration::BulkLink& link) { SendRounds(link); })) {
+      SaySent(ssi::Fail(ErrorCode::kGone, "{}", kLinkLost));
+    }
+  });
+}
+
+void GuestSource::SendRounds(migration::BulkLink& link) {
+  auto status = std::make_shared<Status>();
+  link.Run([status, ahead = ahead_](
+               proto::BulkStream& bulk) { *status = ahead->SendRounds(bulk); },
+           [this, status] { SaySent(*status); });
+}
+
+void GuestSource::SaySent(const Status& status) {
+  timer_.Stop();
+  process_.guest->Track(nullptr);
+  wire::Move move;
+  move.set_move(move_);
+  wire::Rounds& sent = *move.mutable_rounds();
+  sent.set_word(wire::Rounds::SENT);
+  sent.set_error(status ? "" : status.error().message);
+  sent.set_note(ahead_ ? ahead_->outcome().Describe() : "");
+  process_.Transmit(proto::session::kMove, move);
+}
+
+// ---- when it stands still ---------------------------------------------------
+
 void GuestSource::Freeze() {
   if (auto passed = process_.Pass("guest.freezing"); !passed) {
     Fail(passed.error().message);
@@ -36,12 +127,8 @@ void GuestSource::Settle() {
 }
 
 void GuestSource::SendImage() {
-  if (way_ == Way::kHome && !process_.memory->Spent()) {
-    process_.memory->WhenGood([this] { Stream(*process_.memory); });
-  } else if (way_ == Way::kOnward && outbound_ && outbound_->link().Good()) {
-    Stream(outbound_->link());
-  } else {
-    Fail("the connection for its memory is lost");
+  if (!WithLink([this](migration::BulkLink& link) { Stream(link); })) {
+    Fail(kLinkLost);
   }
 }
 
@@ -69,8 +156,9 @@ void GuestSource::Stream(migration::BulkLink& link) {
   auto result = std::make_shared<Result<migration::SendResult>>();
   link.Run(
       [result, captured = *std::move(captured), sources = std::move(sources),
-       pid = process_.guest->pid()](proto::BulkStream& bulk) {
-        *result = migration::StreamImage(bulk, captured, pid, sources);
+       pid = process_.guest->pid(), ahead = ahead_](proto::BulkStream& bulk) {
+        *result =
+            migration::StreamImage(bulk, captured, pid, sources, ahead.get());
       },
       [this, result] { OnSent(*result); });
 }
@@ -89,7 +177,7 @@ void GuestSource::Resume(const std::string& reason) {
   spdlog::info("{}: goes on here: {}", process_.name, reason);
   process_.memory->WhenGood(nullptr);
   process_.memory->Stop();
-  outbound_.reset();
+  Close();
   process_.guest->Resume();
 }
 

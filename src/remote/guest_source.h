@@ -25,7 +25,9 @@ class GuestSource : public migration::SourceEnd {
   };
 
   GuestSource(AwayProcess& process, Hooks hooks)
-      : process_(process), hooks_(std::move(hooks)) {}
+      : process_(process),
+        hooks_(std::move(hooks)),
+        timer_(process.places.loop) {}
 
   // It is to go on to another node: the way there is made while it still runs.
   void Connect(const wire::SessionOpened& where,
@@ -33,8 +35,10 @@ class GuestSource : public migration::SourceEnd {
   // What the move that begins uses: that way, or the connection to home.
   enum class Way : std::uint8_t { kHome, kOnward };
   void Begin(Way way) { way_ = way; }
-  // The way to another node is not needed any more.
-  void Close() { outbound_.reset(); }
+  // Home's word before FREEZE (migration/ahead.h).
+  void OnRounds(const wire::Move& move);
+  // The move is over: what was made for it is not needed any more.
+  void Close();
   // Bytes that have passed to another node by now.
   [[nodiscard]] std::uint64_t passed() const {
     return outbound_ ? outbound_->link().Passed() : 0;
@@ -50,6 +54,11 @@ class GuestSource : public migration::SourceEnd {
 
  private:
   void Fail(std::string reason);
+  // False where it is lost.
+  bool WithLink(std::function<void(migration::BulkLink&)> then);
+  void Track(int tries);
+  void SendRounds(migration::BulkLink& link);
+  void SaySent(const Status& status);
   void Stream(migration::BulkLink& link);
   void OnSent(const Result<migration::SendResult>& sent);
 
@@ -58,6 +67,11 @@ class GuestSource : public migration::SourceEnd {
   Way way_ = Way::kHome;
   std::unique_ptr<migration::Outbound> outbound_;
   std::uint64_t sent_bytes_ = 0;
+  std::uint64_t move_ = 0;  // that the rounds are for
+  std::shared_ptr<migration::AheadSender> ahead_;
+  // The connection to home that they use: home may name another one meanwhile.
+  std::shared_ptr<migration::BulkLink> ahead_by_;
+  Timer timer_;  // runs until a thread has stopped for them
 };
 
 }  // namespace ssi

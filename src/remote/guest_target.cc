@@ -17,7 +17,21 @@ namespace ssi {
 using std::chrono::nanoseconds;
 
 namespace {
+
 constexpr std::chrono::milliseconds kFoldersLimit{1000};
+
+std::vector<HomePid> NumbersOf(const migration::Beginning& first) {
+  if (const auto* ahead = std::get_if<migration::Ahead>(&first)) {
+    return {ahead->number};
+  }
+  const ProcessImage& image = std::get<CapturedProcess>(first).image;
+  std::vector<HomePid> numbers = {image.pid};
+  for (const auto& thread : image.threads) {
+    numbers.push_back(thread.tid);
+  }
+  return numbers;
+}
+
 }  // namespace
 
 // A process that was accepted cannot be here after all.
@@ -41,7 +55,7 @@ void GuestTarget::Begin(const wire::AskDetails& details) {
 void GuestTarget::End() {
   details_.reset();
   looking_.reset();
-  image_.reset();
+  first_.reset();
 }
 
 void GuestTarget::Check(const migration::Ask& ask) {
@@ -97,17 +111,41 @@ void GuestTarget::Receive() {
     Fail(Error{ErrorCode::kGone, "the connection for its memory is lost", 0});
     return;
   }
-  process_.memory->WhenGood([this] { ReadImage(); });
+  process_.memory->WhenGood([this] { ReadImage(std::nullopt); });
 }
 
-void GuestTarget::ReadImage() {
+// Where it cannot be made, all comes with the image.
+void GuestTarget::MakeStage(const migration::Ahead& ahead) {
+  hooks_.make_guest(*details_);
+  process_.home_pid = Raw(ahead.number);
+  if (auto made = process_.guest->MakeStage(ahead, shift_); !made) {
+    spdlog::info("{}: {}", process_.name, made.error().message);
+    process_.guest.reset();
+  }
+  ReadImage(ahead.stage);
+}
+
+void GuestTarget::ReadImage(const std::optional<Stage>& ahead) {
   auto arrived = std::make_shared<Arrived>();
+  const auto into =
+      process_.guest ? std::optional(process_.guest->pid()) : std::nullopt;
+  auto read = [arrived, ahead,
+               into](proto::BulkStream& bulk) -> Result<migration::Beginning> {
+    if (!ahead) {
+      return migration::ReadBeginning(bulk);
+    }
+    SSI_ASSIGN(arrived->staged, migration::ReadAhead(bulk, *ahead, into));
+    return migration::ReadImage(bulk);
+  };
   process_.memory->Run(
-      [arrived, folders = process_.places.folders](proto::BulkStream& bulk) {
-        arrived->image = migration::ReadImage(bulk);
-        if (arrived->image) {
-          arrived->opened =
-              OpenAllHere(folders, arrived->image->image.shared_files);
+      [arrived, read,
+       folders = process_.places.folders](proto::BulkStream& bulk) {
+        arrived->first = read(bulk);
+        if (arrived->first &&
+            std::holds_alternative<CapturedProcess>(*arrived->first)) {
+          arrived->opened = OpenAllHere(
+              folders,
+              std::get<CapturedProcess>(*arrived->first).image.shared_files);
         }
       },
       [this, arrived] { OnImage(std::move(*arrived)); });
@@ -147,37 +185,36 @@ Status GuestTarget::Build(const CapturedProcess& image,
                           migration::Destination& destination) {
   SSI_TRY(PrepareFiles(image, destination));
   LearnShift(image.image.clock_floor);
-  SSI_TRY(process_.guest->Build(image, shift_, std::move(opened_)));
+  SSI_TRY(process_.guest->Build(image, shift_, std::move(opened_), staged_));
   return process_.Pass("guest.contents");
 }
 
 void GuestTarget::OnImage(Arrived arrived) {
-  auto image = std::move(arrived.image);
   opened_ = std::move(arrived.opened);
-  if (auto passed = process_.Pass("guest.image"); !passed && image) {
-    image = std::unexpected(passed.error());
-  }
-  if (!image) {
-    Fail(image.error());
+  staged_ = std::move(arrived.staged);
+  const Status passed = process_.Pass("guest.image");
+  if (!arrived.first || !passed) {
+    Fail(arrived.first ? passed.error() : arrived.first.error());
     return;
   }
-  image_ = std::make_shared<const CapturedProcess>(*std::move(image));
-  std::vector<HomePid> numbers = {image_->image.pid};
-  for (const auto& thread : image_->image.threads) {
-    numbers.push_back(thread.tid);
-  }
+  first_ =
+      std::make_shared<const migration::Beginning>(*std::move(arrived.first));
   // It may have left here a moment ago.
-  process_.places.sandbox.WhenFree(std::move(numbers),
-                                   [this, weak = std::weak_ptr(image_)] {
-                                     if (auto there = weak.lock()) {
-                                       image_.reset();
-                                       MakeGuest(*there);
-                                     }
-                                   });
+  process_.places.sandbox.WhenFree(
+      NumbersOf(*first_), [this, weak = std::weak_ptr(first_)] {
+        if (const auto first = weak.lock()) {
+          first_.reset();
+          const auto* ahead = std::get_if<migration::Ahead>(&*first);
+          ahead != nullptr ? MakeStage(*ahead)
+                           : MakeGuest(std::get<CapturedProcess>(*first));
+        }
+      });
 }
 
 void GuestTarget::MakeGuest(const CapturedProcess& image) {
-  hooks_.make_guest(*details_);
+  if (!process_.guest) {
+    hooks_.make_guest(*details_);
+  }
   process_.home_pid = Raw(image.image.pid);
   migration::Destination destination;
   if (auto status = Build(image, destination); !status) {

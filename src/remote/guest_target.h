@@ -50,9 +50,12 @@ class GuestTarget : public migration::TargetEnd {
   void Admit();
   void PrepareSandbox();
   void MakeGuest(const CapturedProcess& image);
-  void ReadImage();
+  void MakeStage(const migration::Ahead& ahead);
+  // `ahead`: what has been announced to come before it.
+  void ReadImage(const std::optional<Stage>& ahead);
   struct Arrived {
-    Result<CapturedProcess> image;
+    Result<migration::Beginning> first;
+    Staged staged;
     std::vector<FileTable::Opened> opened;  // of its shared files
   };
   void OnImage(Arrived arrived);
@@ -67,7 +70,8 @@ class GuestTarget : public migration::TargetEnd {
   Hooks hooks_;
   std::optional<wire::AskDetails> details_;  // while one arrives
   ClockOffsets shift_;
-  std::shared_ptr<const CapturedProcess> image_;  // until it is built
+  std::shared_ptr<const migration::Beginning> first_;  // until it has a body
+  Staged staged_;
   std::vector<FileTable::Opened> opened_;
   std::vector<std::pair<MappedFile, std::vector<MemoryRun>>> filling_;
   migration::Checksum checksum_{};

@@ -205,6 +205,12 @@ void Stay::EndStay(const std::string& reason) {
 Status Stay::OnMoveFrame(std::span<const std::byte> payload) {
   wire::Move move;
   SSI_TRY(proto::DecodeMessage(payload, move));
+  if (move.has_rounds()) {
+    if (HasGuest() && !Leaves()) {
+      source_.OnRounds(move);
+    }
+    return {};
+  }
   SSI_ASSIGN(auto received, migration::FromWire(move));
   if (received.from != Role::kHome) {
     return Fail(ErrorCode::kProtocol, "a move not from home");

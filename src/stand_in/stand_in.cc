@@ -70,17 +70,30 @@ std::optional<std::string> StandIn::WhyItStays() const {
 
 // ---- the agent --------------------------------------------------------------
 
-Status StandIn::Plant(std::vector<Vma> vmas) {
-  vmas_ = std::move(vmas);
-  auto vdso = std::find_if(vmas_.begin(), vmas_.end(), [](const Vma& vma) {
-    return vma.kind == Vma::Kind::kVdso;
-  });
-  if (vdso == vmas_.end()) {
+Result<RemoteAddr> StandIn::FindInstruction(const std::vector<Vma>& vmas) {
+  const auto vdso = std::ranges::find(vmas, Vma::Kind::kVdso, &Vma::kind);
+  if (vdso == vmas.end()) {
     return Fail(ErrorCode::kUnsupported, "process {} has no vdso", Raw(pid_));
   }
   SSI_ASSIGN(RemoteAddr instruction,
              FindSyscallInstruction(living(), vdso->start, vdso->end));
   syscall_instruction_ = Raw(instruction);
+  return instruction;
+}
+
+Result<WriteTracker> StandIn::Track() {
+  SSI_ASSIGN(const auto vmas, ReadVmaRanges(living()));
+  SSI_ASSIGN(const RemoteAddr instruction, FindInstruction(vmas));
+  SSI_TRY(first().tracee.SetOptions(kHomeOptions));
+  SSI_ASSIGN(auto injector, Injector::Begin(first().tracee, instruction));
+  auto tracker = WriteTracker::Begin(injector, pid_);
+  SSI_TRY(injector.End());
+  return tracker;
+}
+
+Status StandIn::Plant(std::vector<Vma> vmas) {
+  vmas_ = std::move(vmas);
+  SSI_ASSIGN(const RemoteAddr instruction, FindInstruction(vmas_));
   for (const auto& thread : threads_) {
     // One that was traced for a wait could outlive us, until now.
     SSI_TRY(thread->tracee.SetOptions(kHomeOptions));

@@ -23,7 +23,9 @@
 #include "process/page_scan.h"
 #include "process/rebuild.h"
 #include "process/signal_order.h"
+#include "process/stage.h"
 #include "process/tracee.h"
+#include "process/write_tracker.h"
 #include "stand_in/freeze.h"
 #include "stand_in/mapped_files.h"
 #include "stand_in/stand_in_thread.h"
@@ -68,6 +70,8 @@ class StandIn {
 
   [[nodiscard]] std::span<const ImageArea> kept() const { return kept_; }
 
+  // Instead of Plant, and before Resume: from now on its writes are seen.
+  Result<WriteTracker> Track();
   // Saves the threads' states and starts the agent. `vmas`: the areas, read
   // after the freeze.
   Status Plant(std::vector<Vma> vmas);
@@ -130,6 +134,8 @@ class StandIn {
 
   // Maps the areas of an image that comes home, ready for its contents.
   Status Refill(const CapturedProcess& incoming, const MappedFiles& files);
+  // After Refill: what has come ahead is put in its place.
+  Status TakeStaged(const Stage& stage, const Staged& staged);
   // Unmaps what Refill mapped.
   Status AbortRefill();
   // Contents are there: final protections and states. `current`: the signal
@@ -147,6 +153,7 @@ class StandIn {
   // Makes calls in all threads side by side.
   using Calls = std::function<Status(StandInThread&, CallBatch&)>;
   Status RunInAll(const Calls& calls);
+  Result<RemoteAddr> FindInstruction(const std::vector<Vma>& vmas);
   Status CaptureThreads();
   Status CaptureVdso(ProcessImage& image) const;
   Status ShowCpuTime() const;

@@ -163,6 +163,13 @@ Status StandIn::Refill(const CapturedProcess& incoming,
   return mapped;
 }
 
+Status StandIn::TakeStaged(const Stage& stage, const Staged& staged) {
+  AgentRunner runner = RunnerOf(first());
+  Status taken = ssi::TakeStaged(runner, stage, staged, incoming_.image);
+  stop_pending_ |= runner.stop_pending();
+  return taken;
+}
+
 Status StandIn::AbortRefill() {
   RestoreLimits();
   AgentRunner runner = RunnerOf(first());

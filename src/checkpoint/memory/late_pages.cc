@@ -9,9 +9,9 @@
 
 #include "base/unique_fd.h"
 #include "checkpoint/criu/pagemap.h"
-#include "checkpoint/memory/large_areas.h"
 #include "checkpoint/store/compressor.h"
 #include "checkpoint/store/packing.h"
+#include "process/large_areas.h"
 #include "process/memory_runs.h"
 #include "process/page_scan.h"
 

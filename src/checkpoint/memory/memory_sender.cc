@@ -4,10 +4,10 @@
 #include <cstring>
 #include <utility>
 
-#include "checkpoint/memory/large_areas.h"
 #include "checkpoint/processes/held_process.h"
 #include "checkpoint/space/fork_into.h"
 #include "process/kernel.h"
+#include "process/large_areas.h"
 #include "process/memory_runs.h"
 #include "process/page_reader.h"
 #include "process/private_memory.h"
@@ -18,12 +18,6 @@ namespace {
 
 // Less is sent in the time that it takes to stop a process.
 constexpr std::uint64_t kWorthTracking = std::uint64_t{4} << 20;
-constexpr std::size_t kMostRounds = 20;
-
-std::vector<Vma> LargeAreasOf(HostPid pid) {
-  auto areas = ReadVmaRanges(pid);
-  return areas ? LargeAreas(*areas) : std::vector<Vma>();
-}
 
 Status ReadPiece(HostPid pid, std::uint64_t address, std::span<std::byte> out) {
   const std::size_t read = ReadMemoryPrefix(pid, RemoteAddr{address}, out);
@@ -55,7 +49,7 @@ Status MemorySender::Track(const std::vector<HostPid>& processes) {
     if (Find(pid) == nullptr && PrivateMemoryOf(pid) >= kWorthTracking) {
       SSI_ASSIGN(auto held, HeldProcess::Hold(pid));
       SSI_ASSIGN(auto tracker, WriteTracker::Begin(held->calls(), pid));
-      processes_.push_back({pid, std::move(tracker), {}, {}});
+      processes_.push_back({pid, {pid, std::move(tracker)}, {}});
     }
   }
   return {};
@@ -68,7 +62,7 @@ Result<MemorySender::Round> MemorySender::SendRound() {
   Round round;
   for (auto& process : processes_) {
     // Where all counts as written, what is sent now would be sent again.
-    if (process.tracker.tracks()) {
+    if (process.rounds.tracks()) {
       SSI_TRY(SendWritten(process, round));
     }
   }
@@ -77,42 +71,13 @@ Result<MemorySender::Round> MemorySender::SendRound() {
 }
 
 Status MemorySender::SendWritten(Process& process, Round& round) {
-  const std::vector<MemoryRun> before = RunsOf(process.areas);
-  process.areas = LargeAreasOf(process.pid);
-  const std::vector<MemoryRun> now = RunsOf(process.areas);
-  // /proc can show a change of areas half done: what seems to be gone may have
-  // its marks still.
-  const std::vector<MemoryRun> gone = Without(before, now);
+  const auto [gone, written] = process.rounds.Take();
   SSI_TRY(SendHeads(MemoryWord::kForget, process.pid, gone));
-  process.owed = Together(process.owed, gone);
-  std::vector<MemoryRun> written;
-  for (const auto& area : process.areas) {
-    if (!process.tracker.Take(area, written)) {
-      process.owed = Together(process.owed, now);  // or it has ended
-      return {};
-    }
-  }
-  written = Together(written, Common(process.owed, now));
-  process.owed = Without(process.owed, now);
   round.written += SizeOf(written);
   std::vector<MemoryRun> unread;
   SSI_TRY(SendPages(process.pid, written, unread));
-  process.owed = Together(process.owed, unread);
+  process.rounds.Owe(unread);
   return {};
-}
-
-bool IsWorthAnother(const std::vector<MemorySender::Round>& rounds) {
-  // What is sent in a moment. The next round finds about as much.
-  constexpr std::uint64_t kLittle = std::uint64_t{4} << 20;
-  if (rounds.empty()) {
-    return true;
-  }
-  const std::uint64_t last = rounds.back().written;
-  if (last <= kLittle || rounds.size() >= kMostRounds) {
-    return false;
-  }
-  // The first one sends all; the next one what was written in that time.
-  return rounds.size() < 3 || last < rounds[rounds.size() - 2].written / 10 * 8;
 }
 
 // ---- while it is stopped ----------------------------------------------------
@@ -125,7 +90,7 @@ Status MemorySender::Settle(const std::vector<HostPid>& processes,
     if (known != processes_.end()) {
       settled.push_back(std::move(*known));
     } else {
-      settled.push_back({pid, WriteTracker(pid), {}, {}});
+      settled.push_back({pid, {pid, WriteTracker(pid)}, {}});
     }
     SSI_ASSIGN(auto areas, ReadVmaRanges(pid));
     settled.back().areas = LargeAreas(areas);
@@ -146,21 +111,15 @@ Result<std::uint64_t> MemorySender::SendRest() {
 }
 
 Status MemorySender::SendRestOf(const Process& process, std::uint64_t& rest) {
-  WriteTracker::Pages pages;
-  for (const auto& area : process.areas) {
-    SSI_TRY(process.tracker.Look(area, pages));
-  }
-  const std::vector<MemoryRun> written =
-      Together(pages.written, Common(pages.contents, process.owed));
-  rest += SizeOf(written);
+  SSI_ASSIGN(const auto pages, process.rounds.Rest(process.areas));
+  rest += SizeOf(pages.written);
   std::vector<MemoryRun> unread;
-  SSI_TRY(SendPages(process.pid, written, unread));
+  SSI_TRY(SendPages(process.pid, pages.written, unread));
   if (!unread.empty()) {
     return Fail(ErrorCode::kSystem, "memory of process {} cannot be read",
                 Raw(process.pid));
   }
-  return SendHeads(MemoryWord::kContents, process.pid,
-                   Together(pages.contents, {}));
+  return SendHeads(MemoryWord::kContents, process.pid, pages.contents);
 }
 
 // ---- frames -----------------------------------------------------------------

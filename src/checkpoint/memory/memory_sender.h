@@ -14,8 +14,8 @@
 #include "checkpoint/criu/prepared_dump.h"
 #include "checkpoint/memory/memory_frames.h"
 #include "process/memory.h"
+#include "process/memory_rounds.h"
 #include "process/vmas.h"
-#include "process/write_tracker.h"
 
 namespace ssi::checkpoint {
 
@@ -49,10 +49,7 @@ class MemorySender {
   // the kernel cannot track there are none.
   [[nodiscard]] bool WantsToTrack(const std::vector<HostPid>& processes) const;
 
-  struct Round {
-    std::uint64_t written = 0;  // bytes, since the last round
-    std::chrono::nanoseconds took{};
-  };
+  using Round = MemoryRound;
   Result<Round> SendRound();
 
   // `dump`: will be without what goes this way.
@@ -65,10 +62,8 @@ class MemorySender {
  private:
   struct Process {
     HostPid pid{};
-    WriteTracker tracker;
-    std::vector<Vma> areas;  // large ones, as they were last seen
-    std::vector<MemoryRun>
-        owed;  // counts as written, whatever the tracker says
+    MemoryRounds rounds;
+    std::vector<Vma> areas;  // large ones, from Settle on
   };
 
   [[nodiscard]] const Process* Find(HostPid pid) const;
@@ -86,9 +81,6 @@ class MemorySender {
   std::vector<std::byte> buffer_;  // room for a head, and pages
   std::atomic<std::uint64_t> sent_ = 0;
 };
-
-// Whether one more round makes the stop shorter. Pure.
-bool IsWorthAnother(const std::vector<MemorySender::Round>& rounds);
 
 }  // namespace ssi::checkpoint
 

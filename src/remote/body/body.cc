@@ -20,6 +20,7 @@
 #include "process/agent_site.h"
 #include "process/call_runner.h"
 #include "process/capture.h"
+#include "process/memory_runs.h"
 #include "process/threads.h"
 #include "remote/lacks.h"
 #include "remote/sandbox/sandbox_protocol.h"
@@ -95,33 +96,61 @@ Result<Body> Body::Build(
     std::span<const std::shared_ptr<const UniqueFd>> opened,
     const VdsoClocks& clocks) {
   SSI_ASSIGN(RemoteAddr code, PlaceForAgent(incoming.image));
-  HomePid highest = incoming.image.pid;
-  for (const auto& thread : incoming.image.threads) {
-    highest = std::max(highest, thread.tid);
-  }
-  if (HasNamespaces(sandbox.kind()) && IsPlayedBeyond(highest)) {
-    return std::unexpected(LacksPid(highest, SystemError(EINVAL, "set_tid")));
-  }
-  auto spawned = sandbox.Spawn(incoming.image.pid, code);
+  SSI_ASSIGN(Body body, Spawn(sandbox, incoming.image.pid, code));
+  SSI_TRY(body.Fill(incoming, local_file, opened, clocks, {}));
+  return body;
+}
+
+Result<Body> Body::Spawn(Sandbox& sandbox, HomePid number, RemoteAddr code) {
+  auto spawned = sandbox.Spawn(number, code);
   if (!spawned) {
-    return std::unexpected(LacksPid(incoming.image.pid, spawned.error()));
+    return std::unexpected(LacksPid(number, spawned.error()));
   }
   SpawnedProcess made = *std::move(spawned);
-  Body body(Tracee(made.pid), std::move(made.pid_fd), incoming.image.pid, code,
+  Body body(Tracee(made.pid), std::move(made.pid_fd), number, code,
             sandbox.kind());
   SSI_TRY(body.tracee_.Seize(kAwayOptions));
   body.site_.emplace(std::move(made.site));
   body.file_socket_ = std::move(made.file_socket);
-  body.incoming_ = incoming;
-  for (auto& area : body.incoming_.image.areas) {
+  return body;
+}
+
+Status Body::MakeStage(const Stage& stage) {
+  std::vector<AgentCall> calls = stage.CallsToMake();
+  SSI_TRY(AgentRunner(tracee_, site_->window(0)).Run(calls));
+  if (!Stage::IsMade(calls)) {
+    return Fail(ErrorCode::kUnsupported, "no room for what comes ahead");
+  }
+  stage_ = stage;
+  return {};
+}
+
+Status Body::Fill(const CapturedProcess& incoming, const LocalFile& local_file,
+                  std::span<const std::shared_ptr<const UniqueFd>> opened,
+                  const VdsoClocks& clocks, const Staged& staged) {
+  HomePid highest = incoming.image.pid;
+  for (const auto& thread : incoming.image.threads) {
+    highest = std::max(highest, thread.tid);
+  }
+  if (HasNamespaces(sandbox_) && IsPlayedBeyond(highest)) {
+    return std::unexpected(LacksPid(highest, SystemError(EINVAL, "set_tid")));
+  }
+  if (incoming.image.pid != number_) {
+    return Fail(ErrorCode::kProtocol, "the image is of another process");
+  }
+  incoming_ = incoming;
+  for (auto& area : incoming_.image.areas) {
+    if (area.vma.start < Raw(own_page_) + site_->size() &&
+        Raw(own_page_) < area.vma.end) {
+      return Fail(ErrorCode::kRetry, "it has mapped where our page was to be");
+    }
     // What stays mapped at home is here a mapping of a file like any other.
     if (area.source == ImageArea::Source::kKept) {
       area.source = ImageArea::Source::kFile;
     }
   }
-  SSI_TRY(body.MapContents(local_file, clocks));
-  SSI_TRY(body.TakeSharedFiles(opened));
-  return body;
+  SSI_TRY(MapContents(local_file, clocks, staged));
+  return TakeSharedFiles(opened);
 }
 
 Body::~Body() {
@@ -154,15 +183,18 @@ bool Body::TryReap() {
   return !pid_fd_.valid();
 }
 
-Status Body::MapContents(const LocalFile& local_file,
-                         const VdsoClocks& clocks) {
+Status Body::MapContents(const LocalFile& local_file, const VdsoClocks& clocks,
+                         const Staged& staged) {
   AgentRunner runner(tracee_, site_->window(0));
   SSI_ASSIGN(auto now, ReadVmaRanges(pid()));
   // Its own leftovers: the program of init, its stack.
-  std::vector<MemoryRun> keep = {{Raw(own_page_), site_->size()}};
-  SSI_TRY(UnmapRanges(runner, RangesToUnmap(now, keep)));
+  const MemoryRun site{Raw(own_page_), site_->size()};
+  const bool has_stage = !stage_.parts.empty();
+  SSI_TRY(UnmapRanges(
+      runner, RangesToUnmap(now, has_stage ? Together({site}, {stage_.Whole()})
+                                           : std::vector{site})));
   SSI_ASSIGN(auto vdso, CarriedVdso::Place(runner, pid(), now, incoming_.image,
-                                           keep[0], clocks));
+                                           site, clocks));
   vdso_.emplace(std::move(vdso));
   std::map<std::uint32_t, FileToMap> numbers;
   auto number_of = [&](std::uint32_t id) -> Result<FileToMap> {
@@ -180,6 +212,8 @@ Status Body::MapContents(const LocalFile& local_file,
   };
   SSI_TRY(
       MapAreas(runner, incoming_.image, incoming_.memory.contents, number_of));
+  SSI_TRY(has_stage ? TakeStaged(runner, stage_, staged, incoming_.image)
+                    : Status());
   return LearnFiles();
 }
 
@@ -363,6 +397,14 @@ Result<RemoteAddr> Body::OwnSyscall() const {
                 Raw(own_page_));
   }
   return own_page_ + SyscallOffset();
+}
+
+Result<WriteTracker> Body::Track(const Tracee& tracee) {
+  SSI_ASSIGN(RemoteAddr instruction, OwnSyscall());
+  SSI_ASSIGN(auto injector, Injector::Begin(tracee, instruction));
+  auto tracker = WriteTracker::Begin(injector, pid());
+  SSI_TRY(injector.End());
+  return tracker;
 }
 
 Result<std::int64_t> Body::Inject(const Tracee& tracee, std::uint64_t number,

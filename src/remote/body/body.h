@@ -21,7 +21,9 @@
 #include "process/image.h"
 #include "process/page_scan.h"
 #include "process/rebuild.h"
+#include "process/stage.h"
 #include "process/tracee.h"
+#include "process/write_tracker.h"
 #include "remote/body/carried_vdso.h"
 #include "remote/guest/guest_thread.h"
 #include "remote/sandbox/sandbox.h"
@@ -62,6 +64,13 @@ class Body {
       const LocalFile& local_file,
       std::span<const std::shared_ptr<const UniqueFd>> opened = {},
       const VdsoClocks& clocks = {});
+  // The same in steps, for memory that comes ahead of the image: Spawn,
+  // MakeStage, (pages), Fill. `code`: where the image has room for our pages.
+  static Result<Body> Spawn(Sandbox& sandbox, HomePid number, RemoteAddr code);
+  Status MakeStage(const Stage& stage);
+  Status Fill(const CapturedProcess& incoming, const LocalFile& local_file,
+              std::span<const std::shared_ptr<const UniqueFd>> opened,
+              const VdsoClocks& clocks, const Staged& staged);
   Body(Body&&) = default;
   Body& operator=(Body&&) = delete;
   Body(const Body&) = delete;
@@ -145,6 +154,8 @@ class Body {
                               const CallArgs& args,
                               std::span<const std::byte> in = {},
                               std::span<std::byte> out = {});
+  // By calls in a stopped thread: from now on its writes are seen.
+  Result<WriteTracker> Track(const Tracee& tracee);
   // Where `in` and `out` of Inject are.
   [[nodiscard]] RemoteAddr own_space() const { return own_page_ + kPageSize; }
 
@@ -168,7 +179,8 @@ class Body {
         number_(number),
         own_page_(own_page),
         sandbox_(sandbox) {}
-  Status MapContents(const LocalFile& local_file, const VdsoClocks& clocks);
+  Status MapContents(const LocalFile& local_file, const VdsoClocks& clocks,
+                     const Staged& staged);
   Result<int> TakeFile(CallRunner& runner, const UniqueFd& file);
   Result<UniqueFd> GiveFile(CallRunner& runner, int number);
   Status TakeSharedFiles(
@@ -235,6 +247,7 @@ class Body {
   UniqueFd file_socket_;                         // likewise
   std::map<HostPid, std::uint32_t> rseq_sizes_;  // but those of 32 bytes
   CapturedProcess incoming_;
+  Stage stage_;
   std::map<LocalIdentity, std::uint32_t> files_;
   // Shared memory, by the ends of its areas: one object may be mapped twice.
   struct SharedArea {

@@ -90,13 +90,29 @@ Result<Sandbox*> Guest::EnterSandbox() {
   return sandbox;
 }
 
+Status Guest::MakeStage(const migration::Ahead& ahead,
+                        const ClockOffsets& shift) {
+  shift_ = shift;
+  SSI_ASSIGN(Sandbox * sandbox, EnterSandbox());
+  SSI_ASSIGN(auto body, Body::Spawn(*sandbox, ahead.number, ahead.site));
+  body_.emplace(std::move(body));
+  return body_->MakeStage(ahead.stage);
+}
+
 Status Guest::Build(const CapturedProcess& incoming, const ClockOffsets& shift,
-                    std::vector<FileTable::Opened> opened) {
+                    std::vector<FileTable::Opened> opened,
+                    const Staged& staged) {
   // It may have locked more since home asked, or where it was last.
   if (auto reason = ReasonOfLocks(LockedBytes(incoming.image), MostLocked())) {
     return std::unexpected(Error{ErrorCode::kUnsupported, *reason, 0});
   }
-  shift_ = shift;
+  // A body has its clocks for good; Start waits for what they lack.
+  if (!body_) {
+    shift_ = shift;
+  } else if (std::max(shift.monotonic - shift_.monotonic,
+                      shift.boot - shift_.boot) > 500ms) {
+    return Fail(ErrorCode::kRetry, "its clocks have fallen behind meanwhile");
+  }
   incoming_ = incoming;
   for (auto& thread : incoming_.image.threads) {
     // Waits for a futex where those are who may wake it; when its time is up
@@ -114,7 +130,7 @@ Status Guest::Build(const CapturedProcess& incoming, const ClockOffsets& shift,
   if (shared_areas_.Any()) {
     files_.LetNothingThrough();  // a buffer could lie there
   }
-  SSI_ASSIGN(Sandbox * sandbox, EnterSandbox());
+  SSI_ASSIGN(Sandbox * sandbox, body_ ? places_.sandbox.Get() : EnterSandbox());
   UniqueFd shared;
   auto local_file = [&](std::uint32_t id) -> Result<const UniqueFd*> {
     const auto file = std::ranges::find(followed_.files, id, &MappedFile::id);
@@ -135,6 +151,9 @@ Status Guest::Build(const CapturedProcess& incoming, const ClockOffsets& shift,
   const VdsoClocks clocks{
       places_.realtime.By() == supervisor::Realtime::kNotified,
       IsPlain() ? shift_ : ClockOffsets{}};
+  if (body_) {
+    return body_->Fill(incoming_, local_file, files, clocks, staged);
+  }
   SSI_ASSIGN(auto body,
              Body::Build(*sandbox, incoming_, local_file, files, clocks));
   body_.emplace(std::move(body));
@@ -194,12 +213,15 @@ void Guest::MakeParts() {
   }
 }
 
-// No clock may show less than the process can have read elsewhere. Those of its
-// sandbox were set so; only a coarse one, which goes by ticks, can be behind.
+// No clock may show less than the process can have read elsewhere. A coarse one
+// goes by ticks, and those of a body with a stage were set before the freeze.
 void Guest::Start() {
   (void)SleepWhileBehind([this] {
-    Nanos coarse = MonotonicCoarse() + shift_.monotonic;
-    return followed_.coarse_floor - coarse;
+    const ClockFloor& floor = followed_.clock_floor;
+    return std::max(
+        {followed_.coarse_floor - MonotonicCoarse() - shift_.monotonic,
+         floor.monotonic - places_.clock.Monotonic() - shift_.monotonic,
+         floor.boot - places_.clock.Boot() - shift_.boot});
   });
   incoming_ = {};
   life_.Feed(Life::kStart);
@@ -208,6 +230,17 @@ void Guest::Start() {
     task->away_signals.OnStarting();
   }
   Drop(GuestThread::kHoldMove);
+}
+
+void Guest::Track(std::function<void(Result<WriteTracker>)> tracked) {
+  tracked_ = std::move(tracked);
+  const auto first =
+      std::ranges::min_element(tasks_, {}, [](const auto& entry) {
+        return entry.second->thread.place();  // one that runs, if any does
+      });
+  if (tracked_ && first != tasks_.end()) {
+    first->second->thread.RequestStop();
+  }
 }
 
 void Guest::Freeze() {

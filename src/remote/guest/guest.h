@@ -14,6 +14,7 @@
 #include "base/loop.h"
 #include "files/away/away_files.h"
 #include "files/away/local_files.h"
+#include "migration/ahead.h"
 #include "process/image.h"
 #include "proto/session.pb.h"
 #include "proto/shared_channel.h"
@@ -71,7 +72,10 @@ class Guest final : private FileHolder, private Sharer {
   // `shift`: how far home's clocks are ahead of this node's, as measured at the
   // ask: never more than they really are.
   Status Build(const CapturedProcess& incoming, const ClockOffsets& shift,
-               std::vector<FileTable::Opened> opened);
+               std::vector<FileTable::Opened> opened,
+               const Staged& staged = {});
+  // Before that, where memory comes ahead: it can be written into pid() then.
+  Status MakeStage(const migration::Ahead& ahead, const ClockOffsets& shift);
   Status Finish();
   // From here on it may compute. This is after GO and cannot fail.
   void Start();
@@ -95,6 +99,12 @@ class Guest final : private FileHolder, private Sharer {
   void Begin(Child child);
 
   // ---- departure ----
+  // Asks a thread to stop for a moment: `tracked` comes then, unless this is
+  // called again, also with null. That stop may never come.
+  void Track(std::function<void(Result<WriteTracker>)> tracked);
+  [[nodiscard]] bool IsWorthRounds() const {
+    return !shared_areas_.Any() && migration::IsWorthRounds(body_->pid());
+  }
   // Stops it: `frozen` comes when nothing of it computes any more, then, after
   // Settle, `settled` when none of its calls is at home.
   void Freeze();
@@ -265,6 +275,7 @@ class Guest final : private FileHolder, private Sharer {
   // This node has failed to make such a one.
   std::set<supervisor::NewTask> made_at_home_;
   std::function<void()> over_for_parent_;
+  std::function<void(Result<WriteTracker>)> tracked_;
 };
 
 }  // namespace ssi

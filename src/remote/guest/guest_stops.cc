@@ -211,6 +211,9 @@ void Guest::OnInterrupted(GuestTask& task) {
   task.calls.OnThreadStopped();
   files_.mapper().OnThreadStopped(task.here());
   files_.gate().OnStopped(task.here());
+  if (tracked_ && task.thread.Stopped()) {
+    std::exchange(tracked_, nullptr)(body_->Track(tracee));
+  }
   task.away_signals.OnThreadStopped();
   CheckFrozen();
   if (task.thread.Stopped()) {

@@ -1,12 +1,13 @@
+ssi_guest(changing_memory)
 ssi_guest(mapped_pages)
 ssi_guest(mapped_writes)
 ssi_test(channel_test LABEL cluster TIMEOUT 200
   SOURCES cluster/channel/cuts_test.cc cluster/channel/proxy.cc
-          cluster/channel/pages_test.cc
+          cluster/channel/pages_test.cc cluster/channel/rounds_test.cc
           cluster/channel/silence_test.cc cluster/channel/slow_test.cc
           cluster/channel/small_packets_test.cc
           cluster/channel/behind_proxy.cc
-  DEPS ssi_test_support GUESTS mapped_pages mapped_writes)
+  DEPS ssi_test_support GUESTS changing_memory mapped_pages mapped_writes)
 add_dependencies(channel_test ssid ssirun ssictl)
 ssi_test(camp_test LABEL cluster TIMEOUT 200
   SOURCES cluster/channel/camp_test.cc

@@ -113,7 +113,8 @@ class Place : public Mover::Site {
 
 class Decider : public HomeEnd {
  public:
-  explicit Decider(Steps& steps) : steps_(steps) {}
+  Decider(Steps& steps, Mover& mover) : steps_(steps), mover_(mover) {}
+  void SendAhead() override { mover_.Feed(Role::kHome, SentAhead{}); }
   void RecordPlace() override { steps_.emplace_back("record"); }
   void BreakLink(Role peer) override {
     steps_.push_back(std::string("break link to ") + NameOf(peer));
@@ -124,6 +125,7 @@ class Decider : public HomeEnd {
 
  private:
   Steps& steps_;
+  Mover& mover_;
 };
 
 // A departure: home decides and is the source.
@@ -153,7 +155,7 @@ struct Departure {
   Steps steps;
   Place here{loop, steps};
   Place there{loop, steps};
-  Decider decider{steps};
+  Decider decider{steps, here.mover};
   Source source{steps, [this](Event event) {
                   here.mover.Feed(Role::kSource, std::move(event));
                 }};

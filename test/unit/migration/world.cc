@@ -106,6 +106,9 @@ void World::Do(Role role, const StopTimer& /*stop*/) {
 void World::Do(Role role, const Finished& end) {
   finished[Index(role)] = end.outcome;
 }
+void World::Do(Role role, const SendAhead& /*send*/) {
+  work[Index(role)] = Work::kSendAhead;
+}
 void World::Do(Role /*role*/, const RecordPlace& /*record*/) {
   place = Role::kTarget;
 }

@@ -1,4 +1,4 @@
-#include "checkpoint/memory/large_areas.h"
+#include "process/large_areas.h"
 
 #include <sys/mman.h>
 
@@ -6,7 +6,7 @@
 
 #include "process/memory_runs.h"
 
-namespace ssi::checkpoint {
+namespace ssi {
 
 namespace {
 
@@ -50,4 +50,4 @@ std::vector<MemoryRun> RunsOf(const std::vector<Vma>& areas) {
   return Together(runs, {});
 }
 
-}  // namespace ssi::checkpoint
+}  // namespace ssi

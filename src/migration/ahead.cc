@@ -1,0 +1,256 @@
+#include "migration/ahead.h"
+
+#include <algorithm>
+#include <cstring>
+
+#include "base/files.h"
+#include "migration/records.h"
+#include "process/agent_site.h"
+#include "process/large_areas.h"
+#include "process/memory_runs.h"
+#include "process/page_writer.h"
+#include "process/private_memory.h"
+#include "process/threads.h"
+#include "process/unseen_writes.h"
+
+namespace ssi::migration {
+
+namespace {
+
+// Between two looks whether to go on.
+constexpr std::uint64_t kAtOnce = std::uint64_t{2} << 20;
+
+struct StageHead {
+  std::int64_t number = 0;
+  std::uint64_t site = 0;
+};
+
+template <typename T>
+std::vector<T> ArrayOf(std::span<const std::byte> bytes) {
+  std::vector<T> all(bytes.size() / sizeof(T));
+  std::ranges::copy(bytes.first(all.size() * sizeof(T)),
+                    std::as_writable_bytes(std::span(all)).begin());
+  return all;
+}
+
+// Of `runs`, from `next` on.
+std::vector<MemoryRun> TakeSome(std::vector<MemoryRun>& runs,
+                                std::size_t& next) {
+  std::vector<MemoryRun> some;
+  for (std::uint64_t room = kAtOnce; room > 0 && next < runs.size();) {
+    MemoryRun& run = runs[next];
+    const std::uint64_t size = std::min(room, run.size);
+    some.push_back({run.address, size});
+    run = {run.address + size, run.size - size};
+    room -= size;
+    next += run.size == 0 ? 1 : 0;
+  }
+  return some;
+}
+
+std::vector<MemoryRun> RunsOfParts(const Stage& stage) {
+  std::vector<MemoryRun> runs;
+  std::ranges::transform(stage.parts, std::back_inserter(runs),
+                         &StagePart::run);
+  return runs;
+}
+
+}  // namespace
+
+bool IsWorthRounds(HostPid pid) {
+  return PrivateMemoryOf(pid) >= kWorthRounds && !HasExited(pid) &&
+         !HasDirectFile(pid);
+}
+
+std::string RoundsOutcome::Describe() const {
+  if (outrun != 0) {
+    return fmt::format(
+        "it writes faster than the link carries: after {} it stands still for "
+        "the last {}",
+        FormatSize(sent), FormatSize(outrun));
+  }
+  return rounds == 0
+             ? ""
+             : fmt::format("{} were sent while it ran, in {} round{}",
+                           FormatSize(sent), rounds, rounds == 1 ? "" : "s");
+}
+
+// ---- while it runs ----------------------------------------------------------
+
+Result<bool> AheadSender::Begin(proto::BulkStream& stream) {
+  const auto vmas = ReadVmaRanges(rounds_.pid()).value_or(std::vector<Vma>());
+  const auto pages = rounds_.Rest(LargeAreas(vmas));
+  const auto site = FindFree(vmas, SiteSize(1), kSiteFrom, kSiteLimit);
+  if (!rounds_.tracks() || !pages || !site ||
+      SizeOf(pages->contents) < kWorthRounds / 2) {
+    return false;
+  }
+  Stage stage = Stage::For(vmas, pages->contents);
+  if (stage.parts.empty()) {
+    return false;
+  }
+  SSI_TRY(WriteRecord(stream, RecordType::kStage,
+                      {BytesOf(StageHead{Raw(number_), *site}),
+                       std::as_bytes(std::span(stage.parts))}));
+  std::vector<std::byte> buffer;
+  SSI_ASSIGN(const Record answer, ReadRecord(stream, buffer));
+  if (answer.type != RecordType::kGot) {
+    return Fail(ErrorCode::kProtocol, "bulk: no word of the receiver");
+  }
+  stage_ = answer.payload.empty() ? Stage() : std::move(stage);
+  return !answer.payload.empty();
+}
+
+Status AheadSender::SendRounds(proto::BulkStream& stream) {
+  SSI_ASSIGN(bool goes_on, Begin(stream));
+  std::vector<MemoryRound> done;
+  while (goes_on && IsWorthAnother(done)) {
+    const auto written = rounds_.Take().written;
+    done.push_back({SizeOf(written)});
+    SSI_ASSIGN(goes_on,
+               SendRound(stream, Common(written, RunsOfParts(stage_))));
+    ++outcome_.rounds;
+  }
+  if (goes_on && WrittenSince() > kWorthRounds) {
+    outcome_.outrun = WrittenSince();
+  }
+  return {};
+}
+
+std::uint64_t AheadSender::WrittenSince() const {
+  const auto vmas = ReadVmaRanges(rounds_.pid()).value_or(std::vector<Vma>());
+  const auto pages = rounds_.Rest(LargeAreas(vmas));
+  return pages ? SizeOf(pages->written) : 0;
+}
+
+// Of a program that writes again what has just been sent, all would go twice.
+Result<bool> AheadSender::SendRound(proto::BulkStream& stream,
+                                    std::vector<MemoryRun> written) {
+  const std::vector<MemoryRun> before =
+      std::exchange(sent_, Together(sent_, written));
+  const std::uint64_t all = SizeOf(written);
+  std::uint64_t done = 0;
+  std::uint64_t look_at = all / 4;
+  for (std::size_t next = 0; next < written.size();) {
+    const bool looks = done >= look_at && all >= kWorthRounds;
+    look_at += looks ? all / 4 : 0;
+    if (looks && WrittenSince() >= all / 10 * 8) {
+      outcome_.outrun = all;
+    }
+    if (hurries_ || outcome_.outrun != 0) {
+      rounds_.Owe(
+          {written.begin() + static_cast<std::ptrdiff_t>(next), written.end()});
+      return false;
+    }
+    CapturedMemory some{TakeSome(written, next), {}, {}};
+    some.over_files = Common(some.contents, before);
+    done += SizeOf(some.contents);
+    SSI_TRY(SendSome(stream, some));
+  }
+  return true;
+}
+
+// Zeros are sent where something else may have been.
+Status AheadSender::SendSome(proto::BulkStream& stream,
+                             const CapturedMemory& some) {
+  PageReader reader(rounds_.pid(), some);
+  for (;;) {
+    auto batch = reader.Next();
+    if (!batch) {
+      rounds_.Owe(some.contents);  // it has just been unmapped
+    }
+    if (!batch || !*batch) {
+      return {};
+    }
+    for (MemoryRun& run : (*batch)->runs) {
+      run.address = stage_.PartWith(run)->PlaceOf(run.address);
+    }
+    SSI_TRY(WritePages(stream, **batch));
+    outcome_.sent += (*batch)->data.size();
+  }
+}
+
+// ---- when it stands still ---------------------------------------------------
+
+bool AheadSender::IsTracked(const Vma& vma) const {
+  return outcome_.rounds != 0 && vma.kind == Vma::Kind::kAnonymous;
+}
+
+Result<CapturedMemory> AheadSender::End(proto::BulkStream& stream,
+                                        const CapturedProcess& captured) {
+  CapturedMemory rest = captured.memory;
+  if (stage_.parts.empty()) {
+    return rest;
+  }
+  std::vector<Vma> areas;
+  for (const ImageArea& area : captured.image.areas) {
+    areas.push_back(area.vma);
+  }
+  areas = LargeAreas(areas);
+  std::erase_if(areas, [this](const Vma& vma) {
+    return vma.Has(kVmaGrowsDown) || vma.Has(kVmaDroppable) ||
+           vma.Has(kVmaSealed) ||
+           stage_.PartWith({vma.start, vma.size()}) == nullptr;
+  });
+  SSI_ASSIGN(const auto pages, rounds_.Rest(areas));
+  const auto there = Common(sent_, RunsOf(areas));
+  const auto stale = Without(there, pages.contents);
+  rest.contents =
+      Without(Together(rest.contents, {}), Without(there, pages.written));
+  rest.over_files = Together(rest.over_files, Common(there, pages.written));
+  std::vector<MemoryRun> taken;
+  for (const Vma& vma : areas) {
+    taken.push_back({vma.start, vma.size()});
+  }
+  const std::uint64_t count = taken.size();
+  SSI_TRY(WriteRecord(stream, RecordType::kStaged,
+                      {BytesOf(count), std::as_bytes(std::span(taken)),
+                       std::as_bytes(std::span(stale))}));
+  return rest;
+}
+
+// ---- the receiver -----------------------------------------------------------
+
+Result<Ahead> TakeAhead(std::span<const std::byte> payload) {
+  if (payload.size() < sizeof(StageHead) + sizeof(StagePart) ||
+      payload.size() >
+          sizeof(StageHead) + Stage::kMostParts * sizeof(StagePart)) {
+    return Fail(ErrorCode::kProtocol, "bulk: a stage of {} bytes",
+                payload.size());
+  }
+  StageHead head;
+  std::memcpy(&head, payload.data(), sizeof head);
+  Ahead ahead{HomePid{static_cast<pid_t>(head.number)},
+              RemoteAddr{head.site},
+              {ArrayOf<StagePart>(payload.subspan(sizeof head))}};
+  return ahead;
+}
+
+Result<Staged> ReadAhead(proto::BulkStream& stream, const Stage& stage,
+                         std::optional<HostPid> into) {
+  const std::byte yes{1};
+  SSI_TRY(WriteRecord(stream, RecordType::kGot,
+                      {BytesOf(yes).first(into ? 1 : 0)}));
+  PageWriter writer(into.value_or(HostPid{}));
+  std::vector<std::byte> buffer;
+  while (into) {
+    SSI_ASSIGN(const Record record, ReadRecord(stream, buffer));
+    if (record.type == RecordType::kPages) {
+      SSI_ASSIGN(const auto batch, TakePages(record.payload, {stage.Whole()}));
+      SSI_TRY(writer.Write(batch.runs, batch.data));
+      continue;
+    }
+    const auto words = ArrayOf<std::uint64_t>(record.payload);
+    if (record.type != RecordType::kStaged || words.empty() ||
+        words[0] > (words.size() - 1) / 2) {
+      return Fail(ErrorCode::kProtocol, "bulk: no end of the rounds");
+    }
+    const auto runs =
+        ArrayOf<MemoryRun>(record.payload.subspan(sizeof words[0]));
+    const auto stale = runs.begin() + static_cast<std::ptrdiff_t>(words[0]);
+    return Staged{{runs.begin(), stale}, {stale, runs.end()}};
+  }
+  return Staged();
+}
+
+}  // namespace ssi::migration

@@ -1,0 +1,58 @@
+// What image_stream.h and ahead.h send.
+#ifndef SSI_MIGRATION_RECORDS_H_
+#define SSI_MIGRATION_RECORDS_H_
+
+#include <cstdint>
+#include <initializer_list>
+#include <span>
+#include <vector>
+
+#include "base/result.h"
+#include "process/page_reader.h"
+#include "proto/bulk_stream.h"
+
+namespace ssi::migration {
+
+enum class RecordType : std::uint32_t {
+  kImage = 1,
+  kWanted = 2,
+  kFile = 3,
+  kPages = 4,
+  kEnd = 5,
+  kGot = 6,
+  kStage = 7,
+  kStaged = 8,
+};
+
+struct RecordHead {
+  RecordType type{};
+  std::uint32_t length = 0;
+};
+
+// An image of 130,000 areas with their contents' runs stays below this.
+inline constexpr std::size_t kMostImage = std::size_t{64} << 20;
+
+template <typename T>
+std::span<const std::byte> BytesOf(const T& value) {
+  return std::as_bytes(std::span(&value, 1));
+}
+
+// Of three parts at most.
+Status WriteRecord(proto::BulkStream& stream, RecordType type,
+                   std::initializer_list<std::span<const std::byte>> parts);
+Status WritePages(proto::BulkStream& stream, const PageBatch& batch);
+// Of a kPages record. Pages outside of `announced` are a protocol error.
+Result<PageBatch> TakePages(std::span<const std::byte> payload,
+                            const std::vector<MemoryRun>& announced);
+
+// It lies in `buffer`.
+struct Record {
+  RecordType type{};
+  std::span<const std::byte> payload;
+};
+Result<Record> ReadRecord(proto::BulkStream& stream,
+                          std::vector<std::byte>& buffer);
+
+}  // namespace ssi::migration
+
+#endif  // SSI_MIGRATION_RECORDS_H_

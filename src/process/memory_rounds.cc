@@ -1,0 +1,61 @@
+#include "process/memory_rounds.h"
+
+#include "process/large_areas.h"
+#include "process/memory_runs.h"
+#include "process/unseen_writes.h"
+
+namespace ssi {
+
+MemoryRounds::Changes MemoryRounds::Take() {
+  const auto areas =
+      LargeAreas(ReadVmaRanges(pid_).value_or(std::vector<Vma>()));
+  const std::vector<MemoryRun> before = std::exchange(areas_, RunsOf(areas));
+  // /proc can show a change of areas half done: what seems to be gone may have
+  // its marks still.
+  Changes changes{Without(before, areas_), {}};
+  Owe(changes.gone);
+  std::vector<MemoryRun> written;
+  for (const Vma& area : areas) {
+    if (!tracker_.Take(area, written)) {
+      Owe(areas_);  // or it has ended
+      return changes;
+    }
+  }
+  changes.written = Together(written, Common(owed_, areas_));
+  owed_ = Without(owed_, areas_);
+  Owe(HasDirectFile(pid_) ? changes.written
+                          : Common(PagesOfReads(pid_), changes.written));
+  return changes;
+}
+
+void MemoryRounds::Owe(const std::vector<MemoryRun>& runs) {
+  owed_ = Together(owed_, runs);
+}
+
+Result<WriteTracker::Pages> MemoryRounds::Rest(
+    const std::vector<Vma>& areas) const {
+  WriteTracker::Pages pages;
+  for (const Vma& area : areas) {
+    SSI_TRY(tracker_.Look(area, pages));
+  }
+  pages.contents = Together(pages.contents, {});
+  pages.written = Together(pages.written, Common(pages.contents, owed_));
+  return pages;
+}
+
+bool IsWorthAnother(const std::vector<MemoryRound>& rounds) {
+  constexpr std::size_t kMostRounds = 20;
+  // What is sent in a moment. The next round finds about as much.
+  constexpr std::uint64_t kLittle = std::uint64_t{4} << 20;
+  if (rounds.empty()) {
+    return true;
+  }
+  const std::uint64_t last = rounds.back().written;
+  if (last <= kLittle || rounds.size() >= kMostRounds) {
+    return false;
+  }
+  // The first one sends all; the next one what was written in that time.
+  return rounds.size() < 3 || last < rounds[rounds.size() - 2].written / 10 * 8;
+}
+
+}  // namespace ssi
