@@ -39,7 +39,8 @@ void AddNotes(const balancer::Costs& assumed, wire::Explanation& to) {
       "not in them: they are sent only to a node that does not have them.");
   to.add_notes(
       "Shared files are those that other nodes see, and those of home that are "
-      "only read. Nobody waits for a write to a regular file.");
+      "only read: calls on them cost nothing more. Nobody waits for a write to "
+      "a regular file.");
   to.add_notes(
       "Uses of shared memory are no calls, and not in it. Each costs a call "
       "asked of home, unless all its users are on one node: --stats counts "

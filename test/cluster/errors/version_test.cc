@@ -29,16 +29,17 @@ TEST_CASE("a node of another protocol does not get in, and both say why",
   plan.program = OtherBuild("ssid_of_next_protocol");
   ExtraNode next(cluster, plan);
   // Both versions, on both sides.
-  int ours = proto::kVersion;
+  const int ours = proto::kVersion;
+  constexpr int kOther = 99;  // tests.cmake
   CHECK(next.LogSays(
       fmt::format("the peer speaks protocol version {}, this node version {}",
-                  ours, ours + 1)));
+                  ours, kOther)));
   CHECK(Eventually(
       [&] {
         return cluster.log("n1").find(fmt::format(
                    "the peer speaks protocol version {}, this node version "
                    "{}: install the same release of ssi on both",
-                   ours + 1, ours)) != std::string::npos;
+                   kOther, ours)) != std::string::npos;
       },
       10s));
   CHECK(next.Runs());

@@ -301,8 +301,10 @@ TEST_CASE("explain: classes and costs add up", "[sample]") {
   CHECK(run.counts["ptrace"] == 1);
   CHECK(cost.round_trips() + cost.answered_there() == all - comes_home);
   CHECK(cost.call_seconds() ==
-        Approx(static_cast<double>(cost.round_trips()) * 80e-6 +
-               static_cast<double>(cost.answered_there()) * 5e-6));
+        Approx(
+            static_cast<double>(cost.round_trips()) * 80e-6 +
+            static_cast<double>(cost.answered_there() - counts["shared file"]) *
+                5e-6));
   CHECK(cost.hop_seconds() ==
         Approx(static_cast<double>(comes_home) * 2 * 30e-3));
   CHECK(cost.seconds() ==

@@ -55,6 +55,8 @@ class Dice {
         return Rebuilt{Checksum{Roll(2)}};
       case 13:
         return Started{};
+      case 14:
+        return SentAhead{};
       default:
         return AnyMessage();
     }
@@ -158,7 +160,7 @@ TEST_CASE("any events at home: one GO, for equal checksums, no ABORT after",
     std::optional<Checksum> ready;
     bool go = false;
     std::vector<Event> begin = {MoveRequested{Ask{}},
-                                FromTarget(Accept{MoveId{7}, "r"}),
+                                FromTarget(Accept{MoveId{7}, "r"}), SentAhead{},
                                 FromTarget(Ready{MoveId{7}, Checksum{1}}),
                                 FromSource(Held{MoveId{7}, Checksum{1}})};
     begin.resize(dice.Roll(begin.size() + 1), Started{});

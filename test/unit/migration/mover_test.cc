@@ -85,6 +85,9 @@ class Place : public Mover::Site {
 
   void Transmit(Role from, Role to, const Message& message) override {
     other->Feed(to, Received{from, message});
+    if (std::holds_alternative<Accept>(message)) {
+      other->Feed(to, SentAhead{});  // before this target has its image
+    }
   }
   void OnNote(const std::string& text) override { steps_.push_back(text); }
   void OnFinished(Role role, const Finished& end) override {
@@ -113,8 +116,8 @@ class Place : public Mover::Site {
 
 class Decider : public HomeEnd {
  public:
-  Decider(Steps& steps, Mover& mover) : steps_(steps), mover_(mover) {}
-  void SendAhead() override { mover_.Feed(Role::kHome, SentAhead{}); }
+  explicit Decider(Steps& steps) : steps_(steps) {}
+  void SendAhead() override {}
   void RecordPlace() override { steps_.emplace_back("record"); }
   void BreakLink(Role peer) override {
     steps_.push_back(std::string("break link to ") + NameOf(peer));
@@ -125,7 +128,6 @@ class Decider : public HomeEnd {
 
  private:
   Steps& steps_;
-  Mover& mover_;
 };
 
 // A departure: home decides and is the source.
@@ -155,7 +157,7 @@ struct Departure {
   Steps steps;
   Place here{loop, steps};
   Place there{loop, steps};
-  Decider decider{steps, here.mover};
+  Decider decider{steps};
   Source source{steps, [this](Event event) {
                   here.mover.Feed(Role::kSource, std::move(event));
                 }};

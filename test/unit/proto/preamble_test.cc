@@ -61,7 +61,7 @@ TEST_CASE("a preamble of another size or with odd contents is refused",
     CHECK(decoded.error().code == ErrorCode::kProtocol);
   }
   Preamble backwards = Sample();
-  backwards.min_version = 9;
+  backwards.min_version = static_cast<std::uint16_t>(backwards.version + 1);
   CHECK_FALSE(DecodePreamble(EncodePreamble(backwards)));
 }
 
