@@ -77,12 +77,13 @@ Device DeviceOf(HostPid thread, int number) {
   const std::string link = fmt::format("/proc/{}/fd/{}", Raw(thread), number);
   struct stat info {};
   std::error_code none;
-  return std::filesystem::read_symlink(link, none)
-                     .native()
-                     .starts_with("/dev/") &&
-                 ::stat(link.c_str(), &info) == 0
-             ? DeviceIn(info)
-             : Device::kNone;
+  // By its name first: a file's server may not answer. One of ReadOnlyDevices
+  // shows no /dev before it.
+  const auto name = std::filesystem::read_symlink(link, none);
+  const bool may_be =
+      name.native().starts_with("/dev/") || name.parent_path() == "/";
+  return may_be && ::stat(link.c_str(), &info) == 0 ? DeviceIn(info)
+                                                    : Device::kNone;
 }
 
 Result<UniqueFd> OpenDevice(Device device, int flags) {

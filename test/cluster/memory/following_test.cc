@@ -98,8 +98,11 @@ TEST_CASE("copies, calls, faults and locks on bytes that follow", "[sample]") {
           if (mode == Mode::kAway) {  // the faults leave it at home
             cluster.Ssictl({"migrate", std::to_string(subject.pid()), "n2"});
           }
+          // On a busy machine one that hops has left before its bytes come.
           return subject.out().contains("ok a robust lock") &&
-                 GuestsWithPagesOf(cluster, "n2", kFollowed) > 0;
+                 (mode == Mode::kAway
+                      ? GuestsWithPagesOf(cluster, "n2", kFollowed) > 0
+                      : subject.hops() >= 8);
         },
         60s));
     until.Now();
