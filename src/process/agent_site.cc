@@ -138,9 +138,12 @@ Result<AgentSite> PlantSite(const Tracee& tracee, Injector& injector,
 Status StartAgent(const Tracee& tracee, const Registers& registers,
                   const AgentSite& site, const AgentWindow& window) {
   SSI_TRY(tracee.SetRegisters(registers.ForJump(site.code(), window.remote())));
-  // It makes no steps of ours: what is sent to the program waits.
+  // It makes no steps of ours: where all other signals wait, a SIGTRAP does
+  // too.
   SSI_ASSIGN(std::uint64_t mask, tracee.GetSignalMask());
-  SSI_TRY(tracee.SetSignalMask(mask | SignalBit(SIGTRAP)));
+  if ((mask | SignalBit(SIGKILL) | SignalBit(SIGSTOP)) == kAllSignals) {
+    SSI_TRY(tracee.SetSignalMask(mask | SignalBit(SIGTRAP)));
+  }
   return tracee.Continue();
 }
 

@@ -24,8 +24,8 @@ HomeBytes::~HomeBytes() {
 }
 
 void HomeBytes::Fill(std::uint32_t file, const MemoryRun& part,
-                     std::shared_ptr<const UniqueFd> to,
-                     std::function<void(const Status&)> done) {
+                     const std::shared_ptr<const UniqueFd>& to,
+                     const std::function<void(const Status&)>& done) {
   ask_(file, Need::kForNow);
   const auto status = std::make_shared<Status>();
   const std::uint64_t end = part.address + part.size;

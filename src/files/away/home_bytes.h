@@ -46,8 +46,8 @@ class HomeBytes {
 
   // Writes that part of the file into `to`, at the same offset.
   void Fill(std::uint32_t file, const MemoryRun& part,
-            std::shared_ptr<const UniqueFd> to,
-            std::function<void(const Status&)> done);
+            const std::shared_ptr<const UniqueFd>& to,
+            const std::function<void(const Status&)>& done);
 
   // Its name at `server`. `changed` comes before any byte of a file that is not
   // what was lent.

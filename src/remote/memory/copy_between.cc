@@ -65,7 +65,8 @@ std::optional<std::int64_t> CopyBetween(const Notification& call,
     }
     for (Side* side : {&*to, &*from}) {
       side->parts.back().address += piece.size();
-      if ((side->parts.back().size -= piece.size()) == 0) {
+      side->parts.back().size -= piece.size();
+      if (side->parts.back().size == 0) {
         side->parts.pop_back();
       }
     }

@@ -106,6 +106,17 @@ TEST_CASE("it exits as a signal for its handler comes", "[sample]") {
   CHECK_THAT(cluster.log("n2"), Catch::Contains("runs here"));
 }
 
+TEST_CASE("a child that is born away dies of SIGTRAP", "[sample]") {
+  const Cluster cluster;
+  Subject subject(&cluster, Mode::kAway,
+                  {"perl", "-e",
+                   "my $p = fork or (alarm(10), sleep, exit); kill TRAP => $p; "
+                   "wait; print $? & 127"});
+  CHECK(Describe(subject.End(60s)) == "exit 0");
+  CHECK(subject.out() == std::to_string(SIGTRAP));
+  CHECK_THAT(cluster.log("n2"), Catch::Contains("runs here"));
+}
+
 TEST_CASE("it exits while a blocked signal pends", "[sample]") {
   CheckScenario(
       {.command = {"perl", "-e",
