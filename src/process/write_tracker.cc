@@ -169,9 +169,30 @@ Result<WriteTracker> WriteTracker::Begin(Injector& calls, HostPid pid) {
   return WriteTracker(pid, *std::move(userfault));
 }
 
+// The program may have mapped something else there by now. To register a part
+// of a mapping cuts it in two, and its mremap would fail: so the neighbours are
+// looked at just before, and after.
 bool WriteTracker::Register(const Vma& area) const {
+  if (!tracks()) {
+    return false;
+  }
+  const VmaFinder finder;
+  auto neighbours = [&] {
+    return std::pair(finder.At(pid_, area.start - 1).value_or(Vma()),
+                     finder.At(pid_, area.end).value_or(Vma()));
+  };
+  const auto [below, above] = neighbours();
   uffdio_register range{{area.start, area.size()}, UFFDIO_REGISTER_MODE_WP, 0};
-  return tracks() && ::ioctl(userfault_.get(), UFFDIO_REGISTER, &range) == 0;
+  if (below.end > area.start || (above.size() != 0 && above.start < area.end) ||
+      ::ioctl(userfault_.get(), UFFDIO_REGISTER, &range) != 0) {
+    return false;
+  }
+  const auto [now_below, now_above] = neighbours();
+  const bool may_be_cut =
+      (now_below.end == area.start && now_below.size() != below.size()) ||
+      (now_above.start == area.end && now_above.size() != above.size());
+  return !may_be_cut ||
+         ::ioctl(userfault_.get(), UFFDIO_UNREGISTER, &range.range) != 0;
 }
 
 Status WriteTracker::Take(const Vma& area,
