@@ -34,7 +34,7 @@ sum(range(20000000))
 print(json.dumps(dict(touch=each(lambda: shared[0]), call=each(os.getppid))))
 """
 SOLVER = pathlib.Path("/usr/lib/x86_64-linux-gnu/scalapack/mpich-tests/xdlu")
-SYSTEMS, SIZE = 16, 1000
+SYSTEMS, SIZE = 20, 900  # it has no room for 1,000
 
 
 def measure_touch(bench: Any) -> None:
