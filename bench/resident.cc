@@ -82,13 +82,14 @@ int main(int argc, char** argv) {
   double last = bench::Now();
   double next_change = last;
   std::size_t page = 0;
+  std::vector<std::uint32_t> changes(memory.size() / 512);
   while (ended == 0) {
     double now = bench::Now();
     if (now > next_change && !memory.empty()) {
-      // Pages far from each other get what they have.
-      page = (page + 1021) % (memory.size() / 512);
-      volatile std::uint64_t& word = memory[page * 512];
-      word = word + 0;
+      // Pages far from each other.
+      page = (page + 1021) % changes.size();
+      ++memory[page * 512];
+      ++changes[page];
       next_change = std::max(next_change + 4096 / 10e6, now - 0.01);
     }
     longest = std::max(longest, now - last);
@@ -99,6 +100,9 @@ int main(int argc, char** argv) {
       longest = 0;
       last = bench::Now();
     }
+  }
+  for (page = 0; page < changes.size(); ++page) {
+    memory[page * 512] -= changes[page];
   }
   value = kSeed;
   for (auto word : memory) {

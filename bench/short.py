@@ -6,7 +6,7 @@ import time
 
 # Each program's CPU time in seconds, how many there are, and what the job may
 # take of its time on one node.
-PROGRAMS = ((0.5, 200, 0.55), (0.1, 200, 0.75), (0.07, 200, None))
+PROGRAMS = ((0.5, 200, 0.53), (0.1, 200, 0.58), (0.07, 200, 0.62))
 MAKE_LIMIT = 0.62
 SHARED_MAKE_LIMIT = 0.58
 SOURCES = 24
@@ -88,8 +88,8 @@ def measure(bench):
                 bench.sample(f"{what}: {way}", found)
             one = bench.median(f"{what}: one")
             bench.row(f"{what}, two nodes", bench.median(f"{what}: nodes"),
-                      one, "s", f"<= {limit} x one node" if limit else "-",
-                      limit and limit * one, "one node")
+                      one, "s", f"<= {limit} x one node", limit * one,
+                      "one node")
     finally:
         subprocess.run([ssictl, "local", "down"], env=env,
                        stdout=subprocess.DEVNULL)

@@ -2,7 +2,10 @@
 against CMD alone on the home node: no job may lose by being balanced."""
 import os
 import subprocess
+import sys
 import time
+
+import needs
 
 MICROSECONDS = (0, 100, 500, 5000)  # one way (src/proto/slow_way.h)
 LIMIT = 1.1
@@ -30,20 +33,18 @@ import numpy
 a = numpy.arange(62500000.0)
 for i in range(20): numpy.sqrt(a, a); a *= a
 """
-JOBS = {
-    "two with 500 MB": (["-c", LARGE], "python3 {0} & python3 {0} & wait"),
-    "two that read files": (["-c", READER], "python3 {0} & python3 {0} & wait"),
-    "two that start children": (["-c", STARTER],
-                                "python3 {0} & python3 {0} & wait"),
-    "a pipeline": (None, "seq 6000000 | sed s/7/8/ | sort -n -S 64M | tail -1"),
-}
+TWO = '"$0" -c "$1" & one=$!; "$0" -c "$1" && wait $one'
 
 
-def command(job):
-    words, script = JOBS[job]
-    if words is None:
-        return ["sh", "-c", script]
-    return ["sh", "-c", script.format('-c "$0"'), words[1]]
+def jobs() -> dict[str, list[str]]:
+    python = needs.python_with_numpy()
+    two = ["sh", "-c", TWO, python or sys.executable]
+    return {
+        **({"two with 500 MB": [*two, LARGE]} if python else {}),
+        "two that read files": [*two, READER],
+        "two that start children": [*two, STARTER],
+        "a pipeline": ["sh", "-c",
+                       "seq 6000000 | sed s/7/8/ | sort -n -S 64M | tail -1"]}
 
 
 def seconds(words, env, cpus):
@@ -66,8 +67,7 @@ def measure(bench):
                         *bench.separate], env=env, check=True,
                        stdout=subprocess.DEVNULL)
         try:
-            for job in JOBS:
-                words = command(job)
+            for job, words in jobs().items():
                 name = f"{job}, {delay / 1000:g} ms"
                 for way, found in bench.in_turns({
                         "alone": lambda: seconds(words, env, {bench.home_cpu}),

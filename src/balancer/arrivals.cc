@@ -8,6 +8,9 @@ namespace ssi::balancer {
 
 namespace {
 constexpr double kMostWork = 1000;  // threads of one process
+// A stay must be so much longer than the way there. At four times, one that is
+// twice as fast here has just made up for both ways.
+constexpr double kStayOfWays = 10;
 }  // namespace
 
 void Arrivals::Forget(Nanos now) {
@@ -33,6 +36,13 @@ Status Arrivals::Expect(const Arrival& arrival, unsigned guests,
       return Fail(ErrorCode::kDenied, "it has {} left for guests, not {}",
                   FormatSize(left), FormatSize(arrival.memory));
     }
+  }
+  if (limits.time_left &&
+      kStayOfWays * arrival.seconds > InSeconds(*limits.time_left)) {
+    return Fail(ErrorCode::kDenied,
+                "it may be wanted back in {:.0f} s, and the memory takes "
+                "{:.1f} s each way",
+                InSeconds(*limits.time_left), arrival.seconds);
   }
   bool other = std::ranges::any_of(expected_, [&](const Expected& one) {
     return one.arrival.work > 0 && one.arrival.home != arrival.home;

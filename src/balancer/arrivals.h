@@ -17,6 +17,7 @@ struct Arrival {
   std::string home;
   std::uint64_t memory = 0;  // 0 and 0: a person sends it, and who knows
   double work = 0;
+  double seconds = 0;  // that its memory takes to come
 };
 
 // What a node may have of guests.
@@ -25,6 +26,8 @@ struct GuestLimits {
   unsigned most_guests = 0;  // 0: no limit
   // For guests: what the limit of all of them leaves, or the node's memory.
   std::optional<std::uint64_t> memory_left;
+  // For how long they can expect to stay; nothing: no end is in sight.
+  std::optional<Nanos> time_left;
 };
 
 // What is on its way to a node and is not seen there yet: a place is kept for

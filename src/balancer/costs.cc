@@ -34,14 +34,16 @@ void CostBook::AddMove(const std::string& node, Nanos time,
   if (bytes < kSmall) {
     ways_[node].move =
         Mixed(InSeconds(known.move),
-              InSeconds(std::clamp<Nanos>(time, kLeastMove, kMostMove)));
+              InSeconds(std::clamp<Nanos>(time - known.SendingOf(bytes),
+                                          kLeastMove, kMostMove)));
     return;
   }
   Nanos sending = std::max<Nanos>(time - known.move, time / 10);
-  ways_[node].bytes_per_second =
-      Mixed(known.bytes_per_second,
-            std::clamp(static_cast<double>(bytes) / InSeconds(sending),
-                       kLeastRate, kMostRate));
+  const double rate = std::clamp(
+      static_cast<double>(bytes) / InSeconds(sending), kLeastRate, kMostRate);
+  // Times are averaged: by rates a slow way would be believed only late.
+  auto& learned = ways_[node].bytes_per_second;
+  learned = 1 / Mixed(1 / learned.value_or(rate), 1 / rate);
 }
 
 RoundTrip CostBook::FindRoundTrip(const std::string& node) const {
@@ -63,7 +65,8 @@ Costs CostBook::Of(const std::string& node) const {
   costs.move =
       known.move ? InNanos(*known.move) : costs.move + kTurns * round_trip;
   costs.bytes_per_second =
-      known.bytes_per_second.value_or(costs.bytes_per_second);
+      std::min(known.bytes_per_second.value_or(costs.bytes_per_second),
+               known.capacity.value_or(kMostRate));
   return costs;
 }
 

@@ -24,13 +24,17 @@ struct Costs {
   Nanos move = std::chrono::milliseconds(30);
   double bytes_per_second = 500e6;
 
+  [[nodiscard]] Nanos SendingOf(std::uint64_t bytes) const {
+    return InNanos(static_cast<double>(bytes) / bytes_per_second);
+  }
   [[nodiscard]] Nanos MoveOf(std::uint64_t bytes) const {
-    return move + InNanos(static_cast<double>(bytes) / bytes_per_second);
+    return move + SendingOf(bytes);
   }
 };
 
 // What a node has found out of the ways to the others: by questions that they
-// answer at once, all the time, and by the moves that there were.
+// answer at once, all the time, by ballast before a large move, and by the
+// moves that there were.
 //
 // With what a program asks of home, which is seen away and inferred at home
 // (habits.h), that brings back what waits for home.
@@ -43,6 +47,10 @@ class CostBook {
   void AddRoundTrip(const std::string& node, Nanos time, Nanos now) {
     ways_[node].round_trip.Add(time, now);
   }
+  // The link to it carries so much.
+  void SetCapacity(const std::string& node, double bytes_per_second) {
+    ways_[node].capacity = bytes_per_second;
+  }
   // A process went there or came from there.
   void AddMove(const std::string& node, Nanos time, std::uint64_t bytes);
 
@@ -52,8 +60,9 @@ class CostBook {
  private:
   struct Way {
     RoundTrip round_trip;
-    std::optional<double> move;  // seconds
-    std::optional<double> bytes_per_second;
+    std::optional<double> move;              // seconds
+    std::optional<double> bytes_per_second;  // of moves
+    std::optional<double> capacity;
   };
 
   std::map<std::string, Way> ways_;

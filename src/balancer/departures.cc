@@ -51,6 +51,15 @@ void Departures::End(std::int32_t pid, const std::string& node, double work,
   sent_.push_back({pid, node, "", work, 0, now});
 }
 
+// One that has ended there shortly before the node spoke was of that one home.
+bool Departures::IsOursAlone(const NodeView& node, Nanos now) const {
+  return node.one_home && std::ranges::any_of(sent_, [&](const Sent& sent) {
+           const Nanos before = now - node.age - sent.at;
+           return sent.from == node.name && sent.to.empty() &&
+                  before > Nanos(0) && before < kAverage;
+         });
+}
+
 void Departures::Count(std::vector<NodeView>& views, Nanos now) {
   std::erase_if(sent_,
                 [now](const Sent& sent) { return now - sent.at > kLongest; });

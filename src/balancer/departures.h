@@ -24,6 +24,9 @@ class Departures {
   void End(std::int32_t pid, const std::string& node, double work, Nanos now);
   // Corrects the loads of `views`.
   void Count(std::vector<NodeView>& views, Nanos now);
+  // Whether this home is the only one that has work there: then it knows better
+  // than any load how much that is.
+  [[nodiscard]] bool IsOursAlone(const NodeView& node, Nanos now) const;
 
  private:
   struct Sent {

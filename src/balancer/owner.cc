@@ -41,7 +41,7 @@ bool OwnerFirst::Look(const Load& load, Nanos now) {
   if (Busy(load, needs_ ? kHalf : 1) && !over) {
     needs_ = true;
     busy_at_ = now;
-  } else if (over || now - busy_at_ >= kCalm) {
+  } else if (over || ExpectedCalm(now) >= kCalm) {
     needs_ = false;
   }
   return needs_;

@@ -1,6 +1,8 @@
 #ifndef SSI_BALANCER_OWNER_H_
 #define SSI_BALANCER_OWNER_H_
 
+#include <optional>
+
 #include "base/clock.h"
 
 namespace ssi::balancer {
@@ -28,14 +30,19 @@ class OwnerFirst {
   // To be called now and then. True: he needs it.
   bool Look(const Load& load, Nanos now);
   [[nodiscard]] bool needs() const { return needs_; }
+  // Who has left it alone for some time is taken to do so for as long again.
+  // Nothing: he has never needed it.
+  [[nodiscard]] std::optional<Nanos> ExpectedCalm(Nanos now) const {
+    return busy_at_ ? std::optional(now - *busy_at_) : std::nullopt;
+  }
   // The most guests that share no CPU with him; 0: he computes too little to
   // matter. With more all would have to go, and would come again.
   static unsigned Room(const Load& load);
 
  private:
   bool needs_ = false;
-  bool had_guests_ = false;  // when he began to
-  Nanos busy_at_{};          // last
+  bool had_guests_ = false;       // when he began to
+  std::optional<Nanos> busy_at_;  // last
 };
 
 }  // namespace ssi::balancer

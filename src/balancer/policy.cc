@@ -54,6 +54,16 @@ class Chooser {
   [[nodiscard]] bool Waits(const ProcessView& process) const;
   [[nodiscard]] double Saved(const ProcessView& process, const Candidate& here,
                              const Candidate& there) const;
+  // What its bytes take between the two.
+  [[nodiscard]] Nanos Sending(const ProcessView& process,
+                              const Candidate& there) const {
+    return CostsTo(process, there).SendingOf(process.memory);
+  }
+  [[nodiscard]] const Costs& CostsTo(const ProcessView& process,
+                                     const Candidate& there) const;
+  [[nodiscard]] bool IsTooEarly(const ProcessView& process,
+                                const Candidate& here,
+                                const Candidate& there) const;
   // By how much faster it must be elsewhere, and by how much more `there`.
   [[nodiscard]] double LeastGain(const ProcessView& process) const;
   [[nodiscard]] double RiskOf(const ProcessView& process,
@@ -96,12 +106,25 @@ double Chooser::Saved(const ProcessView& process, const Candidate& here,
   Nanos left = process.expected.value_or(process.used);
   double expected =
       InSeconds(Waits(process) ? std::max(left, settings_.least_used) : left);
-  // The way is that to the node which is not home.
-  const NodeView* other =
-      FindNode(there.node == home_ ? here.node : there.node);
-  return expected / here.speed - expected / there.speed -
-         InSeconds(other->costs.MoveOf(process.memory)) -
+  // Who is done earlier lets those beside him be, by as much again. Of a known
+  // program these are others of its job.
+  const double gainers = process.expected ? 2 : 1;
+  return gainers * (expected / here.speed - expected / there.speed) -
+         InSeconds(CostsTo(process, there).MoveOf(process.memory)) -
          (process.whole ? InSeconds(settings_.least_move_of_whole) : 0);
+}
+
+// The way is that to the node which is not home.
+const Costs& Chooser::CostsTo(const ProcessView& process,
+                              const Candidate& there) const {
+  return FindNode(there.node == home_ ? process.where : there.node)->costs;
+}
+
+bool Chooser::IsTooEarly(const ProcessView& process, const Candidate& here,
+                         const Candidate& there) const {
+  const double lived = InSeconds(process.used) / here.speed;
+  return !process.expected && !Waits(process) &&
+         InSeconds(Sending(process, there)) > settings_.most_at_stake * lived;
 }
 
 double Chooser::LeastGain(const ProcessView& process) const {
@@ -165,7 +188,7 @@ void Chooser::JudgeBySpeed(const ProcessView& process, Finding& finding) {
       fastest = &one;
     }
     if (one.speed >= here.speed * LeastGain(process) * RiskOf(process, one) &&
-        Saved(process, here, one) > 0) {
+        Saved(process, here, one) > 0 && !IsTooEarly(process, here, one)) {
       better.push_back(&one);
     }
   }
@@ -198,6 +221,11 @@ std::string Chooser::WhyHere(const ProcessView& process, const Candidate& here,
                       ? "whose CPU can do more than home's"
                       : "which does not pay for the move");
   std::string why = rater_.Hindrance(process, *FindNode(fastest->node));
+  if (why.empty() && fastest->speed >= least &&
+      IsTooEarly(process, here, *fastest)) {
+    why = fmt::format("its memory would take {:.1f} s to get there",
+                      InSeconds(Sending(process, *fastest)));
+  }
   return why.empty() ? text : text + ": " + why;
 }
 

@@ -31,8 +31,9 @@ struct NodeView {
   // Why nothing can be sent there, in words; empty: it can. Home is never
   // closed for its own.
   std::string closed{};
-  bool keeps = false;   // a person says that nothing is moved away from it
-  bool shares = false;  // its CPUs evenly between its owner and guests
+  bool keeps = false;     // a person says that nothing is moved away from it
+  bool shares = false;    // its CPUs evenly between its owner and guests
+  bool one_home = false;  // has all the jobs that are there
   // Guests see a CPU there that can do more than home's: what they load may
   // choose instructions with which they cannot go on at home.
   bool more_than_home = false;
@@ -92,6 +93,9 @@ struct Settings {
   Nanos residence_of_whole = std::chrono::seconds(10);
   Nanos least_move_of_whole = std::chrono::milliseconds(250);
   double least_work = 0.3;
+  // Nobody knows whether a process ends just after its move: so its memory may
+  // take this part of the time that it has run for, and no job loses more.
+  double most_at_stake = 0.1;
   // Memory in use above this part of a node's is pressure, which outranks CPUs;
   // and so is what will be in use so much later. What has less than a part of
   // the node's memory does not help by leaving.

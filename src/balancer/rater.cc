@@ -30,9 +30,10 @@ double WorkOn(const ProcessView& process, const NodeView& node) {
 
 }  // namespace
 
-double CpusForGuests(double cpus, double owner) {
+Room RoomForGuests(const NodeView& node, double threads) {
   constexpr double kLeast = 0.1;
-  return std::max(kLeast * cpus, cpus - owner);
+  const double first = node.shares ? 0 : std::min(threads, node.owner);
+  return {std::max(kLeast * node.cpus, node.cpus - first), threads - first};
 }
 
 Rater::Rater(const std::vector<NodeView>& nodes, const std::string& home,
@@ -103,14 +104,10 @@ double Rater::Cost(const ProcessView& process, const NodeView& node) const {
 }
 
 double Rater::Speed(const ProcessView& process, const NodeView& node) const {
-  double others = LoadWithout(process, node);
+  const double load = LoadWithout(process, node);
+  const auto [cpus, others] =
+      node.name == home_ ? Room{node.cpus, load} : RoomForGuests(node, load);
   double work = WorkOn(process, node);
-  double cpus = node.cpus;
-  if (node.name != home_ && !node.shares) {
-    double owner = std::min(others, node.owner);
-    others -= owner;
-    cpus = CpusForGuests(cpus, owner);
-  }
   double weight = NiceWeight(process.nice);
   double share = others + work <= cpus
                      ? 1

@@ -9,9 +9,14 @@
 
 namespace ssi::balancer {
 
-// What of a node's CPUs its guests have beside its owner's programs: these go
-// first, but for a tenth (remote/sandbox/cpu_share.h).
-double CpusForGuests(double cpus, double owner);
+// What a guest shares with whom, where so many threads run. Unless the node
+// shares evenly its owner's go first, but for a tenth
+// (remote/sandbox/cpu_share.h).
+struct Room {
+  double cpus = 1;
+  double threads = 0;
+};
+Room RoomForGuests(const NodeView& node, double threads);
 
 // Owner:   one decision, which keeps what it is given.
 // Threads: none of its own; a plain value.

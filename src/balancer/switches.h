@@ -26,6 +26,8 @@ enum Switch : std::uint16_t {
   kAdopt = 1 << 10,
   // For the other nodes: guests get as much of its CPUs as its owner.
   kShares = 1 << 11,
+  // For the other nodes: of all jobs only those of one other home are there.
+  kOneHome = 1 << 12,
 };
 
 // In words, of the first that is set: "its owner needs it"; empty: none is.

@@ -98,10 +98,8 @@ void Deputy::OnSessionLost(const std::string& node, const Error& error) {
   if (move_ || (process_.Away() && !other)) {
     Note(fmt::format("connection to {} lost, reconnecting", node));
   }
-  if (move_ && !move_->Over()) {
-    move_->GiveUp(
-        fmt::format("the connection to {} was lost: {}", node, error.message));
-  }
+  GiveUpMove(
+      fmt::format("the connection to {} was lost: {}", node, error.message));
   if (other) {
     return;  // until it says that it has ended, or is closed
   }

@@ -114,7 +114,7 @@ HomeMove::~HomeMove() {
 
 void HomeMove::Begin() {
   (void)fault::Hit("home.asking");
-  began_ = places_.clock.Monotonic();
+  figures_.began = places_.clock.Monotonic();
   if (!IsOnward()) {
     process_.session->BeginMove();
     passed_before_ = process_.session->BulkPassed();
@@ -431,7 +431,7 @@ void HomeMove::KeepHop(const migration::Finished& finished) {
     hop_.reason = finished.reason;
   }
   Nanos now = places_.clock.Monotonic();
-  hop_.whole = now - began_;
+  hop_.whole = now - figures_.began;
   hop_.frozen = figures_.froze == Nanos(0) ? Nanos(0) : now - figures_.froze;
   hop_.bytes = figures_.bytes;
   process_.history.Add(hop_);

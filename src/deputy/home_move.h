@@ -137,7 +137,6 @@ class HomeMove : private migration::HomeEnd, private migration::Mover::Site {
   Timer go_timer_;
   Later later_;
   Hop hop_;
-  Nanos began_{};
   std::shared_ptr<const bool> alive_ = std::make_shared<const bool>();
 };
 

@@ -46,6 +46,7 @@ struct HomePlaces {
   // Away, a process need not wait for all of its writes.
   bool posts_writes = false;
   bool in_place = false;  // and may make calls at the gate
+  bool has_room = false;  // for left pages, as the daemon has said last
   ChildUsage children{};
 };
 
@@ -92,7 +93,8 @@ struct HomeProcess {
 
 // What the parts of a move measure, for its line in the history.
 struct MoveFigures {
-  Nanos froze{};            // when; the monotonic clock
+  Nanos began{};  // the monotonic clock
+  Nanos froze{};
   std::uint64_t bytes = 0;  // of pages and files: that come, or have come
 };
 

@@ -10,6 +10,7 @@
 #include "base/fault.h"
 #include "deputy/clock_wait.h"
 #include "migration/image_stream.h"
+#include "migration/offers.h"
 #include "process/descriptions.h"
 
 namespace ssi {
@@ -86,18 +87,51 @@ void StandInTarget::MakeStage(int tries) {
         const bool is_used = !wanted.expired() && Stage::IsMade(calls);
         if (is_used) {
           ahead_->staged.emplace();
-        } else if (calls[0].result > 0) {
+          TakeOffers();
+          return;
+        }
+        if (calls[0].result > 0) {
           Unmap(threads, whole);
         }
         if (!wanted.expired()) {
-          ReadAhead(is_used ? std::optional(process_.pid) : std::nullopt);
+          ReadAhead(std::nullopt);
         }
       });
 }
 
-void StandInTarget::ReadAhead(std::optional<HostPid> into) {
-  if (!process_.session || !process_.session->Whole()) {
+bool StandInTarget::HasLink() {
+  const bool has = process_.session && process_.session->Whole();
+  if (!has) {
     Fail(Error{ErrorCode::kGone, "the connection for its memory is lost", 0});
+  }
+  return has;
+}
+
+// The left pages go while it still runs: that takes a while, too.
+void StandInTarget::TakeOffers() {
+  if (!HasLink()) {
+    return;
+  }
+  auto taken = std::make_shared<Status>();
+  process_.session->RunBulk(
+      [taken, pid = process_.pid, left = process_.stand_in->left(),
+       stage = ahead_->stage](proto::BulkStream& bulk) {
+        *taken = migration::TakeOffers(bulk, pid, left, stage);
+      },
+      [this, taken] {
+        if (!*taken) {
+          Fail(taken->error());
+          return;
+        }
+        for (const MemoryRun& run : process_.stand_in->GiveUpLeft()) {
+          Unmap(process_.threads, run);
+        }
+        ReadAhead(process_.pid);
+      });
+}
+
+void StandInTarget::ReadAhead(std::optional<HostPid> into) {
+  if (!HasLink()) {
     return;
   }
   auto staged = std::make_shared<Result<Staged>>();
@@ -184,6 +218,7 @@ void StandInTarget::ReadContents(CapturedProcess image,
   migration::Destination destination;
   destination.process = process_.stand_in->living();
   destination.nowhere = !refilled;
+  destination.left = refilled ? process_.stand_in->left() : Stage();
   auto checksum = std::make_shared<Result<migration::Checksum>>();
   figures_.bytes = migration::SizeOfPages(image);
   process_.session->RunBulk(

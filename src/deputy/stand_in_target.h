@@ -56,6 +56,9 @@ class StandInTarget : public migration::TargetEnd {
  private:
   void Fail(const Error& error);
   void MakeStage(int tries);
+  // Else the move has failed.
+  bool HasLink();
+  void TakeOffers();
   void ReadAhead(std::optional<HostPid> into);
   void OnImage(Result<CapturedProcess> image);
   void TakeImage();

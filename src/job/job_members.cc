@@ -107,6 +107,7 @@ void JobMembers::DescribeTo(wire::Enter& enter) {
     // Those were of the move that the balancer has just asked for.
     load->clear_memory();
     load->clear_work();
+    load->clear_seconds();
   } else {
     enter.mutable_load()->set_need(job_.options.memory);
   }

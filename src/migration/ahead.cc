@@ -4,6 +4,7 @@
 #include <cstring>
 
 #include "base/files.h"
+#include "migration/offers.h"
 #include "migration/records.h"
 #include "process/agent_site.h"
 #include "process/large_areas.h"
@@ -25,36 +26,6 @@ struct StageHead {
   std::uint64_t site = 0;
 };
 
-template <typename T>
-std::vector<T> ArrayOf(std::span<const std::byte> bytes) {
-  std::vector<T> all(bytes.size() / sizeof(T));
-  std::ranges::copy(bytes.first(all.size() * sizeof(T)),
-                    std::as_writable_bytes(std::span(all)).begin());
-  return all;
-}
-
-// Of `runs`, from `next` on.
-std::vector<MemoryRun> TakeSome(std::vector<MemoryRun>& runs,
-                                std::size_t& next) {
-  std::vector<MemoryRun> some;
-  for (std::uint64_t room = kAtOnce; room > 0 && next < runs.size();) {
-    MemoryRun& run = runs[next];
-    const std::uint64_t size = std::min(room, run.size);
-    some.push_back({run.address, size});
-    run = {run.address + size, run.size - size};
-    room -= size;
-    next += run.size == 0 ? 1 : 0;
-  }
-  return some;
-}
-
-std::vector<MemoryRun> RunsOfParts(const Stage& stage) {
-  std::vector<MemoryRun> runs;
-  std::ranges::transform(stage.parts, std::back_inserter(runs),
-                         &StagePart::run);
-  return runs;
-}
-
 }  // namespace
 
 bool IsWorthRounds(HostPid pid) {
@@ -69,20 +40,25 @@ std::string RoundsOutcome::Describe() const {
         "the last {}",
         FormatSize(sent), FormatSize(outrun));
   }
-  return rounds == 0
-             ? ""
-             : fmt::format("{} were sent while it ran, in {} round{}",
-                           FormatSize(sent), rounds, rounds == 1 ? "" : "s");
+  if (rounds == 0) {
+    return "";
+  }
+  return fmt::format(
+      "{} were sent while it ran, in {} round{}{}", FormatSize(sent), rounds,
+      rounds == 1 ? "" : "s",
+      spared == 0 ? "" : "; home still had " + FormatSize(spared));
 }
 
 // ---- while it runs ----------------------------------------------------------
 
 Result<bool> AheadSender::Begin(proto::BulkStream& stream) {
+  if (!rounds_.tracks()) {
+    return false;
+  }
   const auto vmas = ReadVmaRanges(rounds_.pid()).value_or(std::vector<Vma>());
   const auto pages = rounds_.Rest(LargeAreas(vmas));
   const auto site = FindFree(vmas, SiteSize(1), kSiteFrom, kSiteLimit);
-  if (!rounds_.tracks() || !pages || !site ||
-      SizeOf(pages->contents) < kWorthRounds / 2) {
+  if (!pages || !site || SizeOf(pages->contents) < kWorthRounds / 2) {
     return false;
   }
   Stage stage = Stage::For(vmas, pages->contents);
@@ -93,7 +69,16 @@ Result<bool> AheadSender::Begin(proto::BulkStream& stream) {
                       {BytesOf(StageHead{Raw(number_), *site}),
                        std::as_bytes(std::span(stage.parts))}));
   std::vector<std::byte> buffer;
-  SSI_ASSIGN(const Record answer, ReadRecord(stream, buffer));
+  SSI_ASSIGN(Record answer, ReadRecord(stream, buffer));
+  if (answer.type == RecordType::kLeft) {
+    // Marked before they are looked at: what changes then is sent later.
+    const auto all = rounds_.Take().written;
+    SSI_ASSIGN(sent_, OfferPages(stream, answer.payload, rounds_.pid(),
+                                 Common(all, stage.Runs()), hurries_));
+    rounds_.Owe(Without(all, sent_));
+    outcome_.spared = SizeOf(sent_);
+    SSI_ASSIGN(answer, ReadRecord(stream, buffer));
+  }
   if (answer.type != RecordType::kGot) {
     return Fail(ErrorCode::kProtocol, "bulk: no word of the receiver");
   }
@@ -107,12 +92,12 @@ Status AheadSender::SendRounds(proto::BulkStream& stream) {
   while (goes_on && IsWorthAnother(done)) {
     const auto written = rounds_.Take().written;
     done.push_back({SizeOf(written)});
-    SSI_ASSIGN(goes_on,
-               SendRound(stream, Common(written, RunsOfParts(stage_))));
+    SSI_ASSIGN(goes_on, SendRound(stream, Common(written, stage_.Runs())));
     ++outcome_.rounds;
   }
-  if (goes_on && WrittenSince() > kWorthRounds) {
-    outcome_.outrun = WrittenSince();
+  if (goes_on && done.back().written > kWorthRounds) {
+    const std::uint64_t rest = WrittenSince();
+    outcome_.outrun = rest > kWorthRounds ? rest : 0;
   }
   return {};
 }
@@ -142,7 +127,7 @@ Result<bool> AheadSender::SendRound(proto::BulkStream& stream,
           {written.begin() + static_cast<std::ptrdiff_t>(next), written.end()});
       return false;
     }
-    CapturedMemory some{TakeSome(written, next), {}, {}};
+    CapturedMemory some{TakeSome(written, next, kAtOnce), {}, {}};
     some.over_files = Common(some.contents, before);
     done += SizeOf(some.contents);
     SSI_TRY(SendSome(stream, some));

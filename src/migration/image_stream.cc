@@ -10,8 +10,10 @@
 #include <xxhash.h>
 
 #include "migration/image_wire.h"
+#include "migration/offers.h"
 #include "migration/records.h"
 #include "process/foreign_state.h"
+#include "process/memory_runs.h"
 #include "process/page_reader.h"
 #include "process/page_writer.h"
 
@@ -70,16 +72,22 @@ class Sender {
                        {std::as_bytes(std::span(bytes))});
   }
 
-  Result<std::vector<std::uint32_t>> Wanted() {
-    RecordHead head;
-    SSI_TRY(stream_.Read(std::as_writable_bytes(std::span(&head, 1))));
-    if (head.type != RecordType::kWanted || head.length % 4 != 0 ||
-        head.length > kMostImage) {
+  // Pages that the receiver has are taken out of `memory`.
+  Result<std::vector<std::uint32_t>> Wanted(CapturedMemory& memory) {
+    SSI_ASSIGN(Record answer, ReadRecord(stream_, buffer_));
+    if (answer.type == RecordType::kLeft) {
+      SSI_ASSIGN(const auto there,
+                 OfferPages(stream_, answer.payload, from_,
+                            Without(Together(memory.contents, {}),
+                                    Together(memory.unreadable, {})),
+                            false));
+      memory.contents = Without(Together(memory.contents, {}), there);
+      SSI_ASSIGN(answer, ReadRecord(stream_, buffer_));
+    }
+    if (answer.type != RecordType::kWanted || answer.payload.size() % 4 != 0) {
       return Fail(ErrorCode::kProtocol, "bulk: no list of wanted files");
     }
-    std::vector<std::uint32_t> wanted(head.length / 4);
-    SSI_TRY(stream_.Read(std::as_writable_bytes(std::span(wanted))));
-    return wanted;
+    return ArrayOf<std::uint32_t>(answer.payload);
   }
 
   Status File(const FileSource& file) {
@@ -294,11 +302,11 @@ Result<SendResult> StreamImage(proto::BulkStream& stream,
                                const CapturedProcess& captured, HostPid from,
                                const std::vector<FileSource>& files,
                                AheadSender* ahead) {
-  SSI_ASSIGN(const CapturedMemory memory,
+  SSI_ASSIGN(CapturedMemory memory,
              ahead == nullptr ? captured.memory : ahead->End(stream, captured));
   Sender sender(stream, from);
   SSI_TRY(sender.Image(captured));
-  SSI_ASSIGN(auto wanted, sender.Wanted());
+  SSI_ASSIGN(auto wanted, sender.Wanted(memory));
   for (std::uint32_t id : wanted) {
     auto file = std::find_if(
         files.begin(), files.end(),
@@ -342,6 +350,12 @@ Result<CapturedProcess> ReadImage(proto::BulkStream& stream) {
 Result<Checksum> ReadContents(proto::BulkStream& stream,
                               const std::vector<MemoryRun>& contents,
                               const Destination& destination) {
+  Stage places;
+  for (const MemoryRun& run :
+       Common(Together(contents, {}), Together(destination.left.Runs(), {}))) {
+    places.parts.push_back({run, run.address});
+  }
+  SSI_TRY(TakeOffers(stream, destination.process, destination.left, places));
   RecordHead head{RecordType::kWanted,
                   static_cast<std::uint32_t>(destination.wanted.size() * 4)};
   SSI_TRY(stream.Write(

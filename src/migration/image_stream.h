@@ -68,6 +68,7 @@ struct Destination {
   HostPid process{};
   bool nowhere = false;               // read all the same, and forget
   std::vector<std::uint32_t> wanted;  // file ids
+  Stage left{};                       // pages that it has (offers.h)
   // Writes bytes of a wanted file.
   std::function<Status(std::uint32_t id, std::uint64_t offset,
                        std::span<const std::byte>)>

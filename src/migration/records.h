@@ -1,7 +1,8 @@
-// What image_stream.h and ahead.h send.
+// What image_stream.h, ahead.h and offers.h send.
 #ifndef SSI_MIGRATION_RECORDS_H_
 #define SSI_MIGRATION_RECORDS_H_
 
+#include <algorithm>
 #include <cstdint>
 #include <initializer_list>
 #include <span>
@@ -22,6 +23,8 @@ enum class RecordType : std::uint32_t {
   kGot = 6,
   kStage = 7,
   kStaged = 8,
+  kLeft = 9,
+  kOffer = 10,
 };
 
 struct RecordHead {
@@ -35,6 +38,14 @@ inline constexpr std::size_t kMostImage = std::size_t{64} << 20;
 template <typename T>
 std::span<const std::byte> BytesOf(const T& value) {
   return std::as_bytes(std::span(&value, 1));
+}
+
+template <typename T>
+std::vector<T> ArrayOf(std::span<const std::byte> bytes) {
+  std::vector<T> all(bytes.size() / sizeof(T));
+  std::ranges::copy(bytes.first(all.size() * sizeof(T)),
+                    std::as_writable_bytes(std::span(all)).begin());
+  return all;
 }
 
 // Of three parts at most.

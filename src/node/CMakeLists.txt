@@ -1,7 +1,7 @@
 ssi_library(node COLD
   SOURCES balancing/balancing.cc control/batch_list.cc hosting/busy_cpus.cc check/check.cc check/check_child.cc check/check_report.cc
           check/check_table.cc control/cluster_requests.cc control/control_client.cc control/control_server.cc control/control_sockets.cc
-          daemon.cc daemon_requests.cc daemon_sessions.cc balancing/crowd_watch.cc balancing/decisions.cc membership/discovery.cc
+          daemon.cc daemon_requests.cc daemon_sessions.cc balancing/crowd_watch.cc balancing/views.cc balancing/decisions.cc membership/discovery.cc
           hosting/ending_soon.cc membership/event_log.cc
           membership/gossip_routes.cc membership/gossip_wire.cc hosting/group_limits.cc hosting/guest_hosts.cc
           check/hindrances.cc balancing/home_counters.cc balancing/home_share.cc hosting/hosting.cc hosting/hours.cc

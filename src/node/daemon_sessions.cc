@@ -163,12 +163,15 @@ void Daemon::AskToMove(wire::Request request, Respond respond) {
   const std::int32_t pid = request.move().pid();
   wire::OpenSession known;
   known.set_pid(pid);
+  known.set_node(request.move().node());
   known.set_job(control_->JobOf(pid));
   balancing_->Describe(known);
   auto& load = *request.mutable_move()->mutable_load();
   load.set_memory(known.memory());
   load.set_work(known.work());
   load.set_need(known.need());
+  load.set_seconds(known.seconds());
+  request.mutable_move()->set_home_has_room(hosting_->HasSpareMemory());
   requests_->Ask(pid, request, std::move(respond));
 }
 

@@ -75,6 +75,20 @@ std::vector<MemoryRun> Together(const std::vector<MemoryRun>& one,
   return together;
 }
 
+std::vector<MemoryRun> TakeSome(std::vector<MemoryRun>& runs, std::size_t& next,
+                                std::uint64_t most) {
+  std::vector<MemoryRun> some;
+  while (most > 0 && next < runs.size()) {
+    MemoryRun& run = runs[next];
+    const std::uint64_t size = std::min(most, run.size);
+    some.push_back({run.address, size});
+    run = {run.address + size, run.size - size};
+    most -= size;
+    next += run.size == 0 ? 1 : 0;
+  }
+  return some;
+}
+
 std::uint64_t SizeOf(const std::vector<MemoryRun>& runs) {
   return std::accumulate(
       runs.begin(), runs.end(), std::uint64_t{0},

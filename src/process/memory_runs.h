@@ -18,6 +18,9 @@ std::vector<MemoryRun> Common(const std::vector<MemoryRun>& one,
 // What is in either.
 std::vector<MemoryRun> Together(const std::vector<MemoryRun>& one,
                                 const std::vector<MemoryRun>& other);
+// Takes `most` bytes at most off `runs`, from `next` on.
+std::vector<MemoryRun> TakeSome(std::vector<MemoryRun>& runs, std::size_t& next,
+                                std::uint64_t most);
 std::uint64_t SizeOf(const std::vector<MemoryRun>& runs);
 
 }  // namespace ssi

@@ -13,12 +13,10 @@ namespace ssi {
 
 namespace {
 
-constexpr std::uint64_t kStageFrom = 0x2000'0000'0000;  // 32 TiB
-// What one page table maps.
-constexpr std::uint64_t kTable = std::uint64_t{2} << 20;
 constexpr std::uint64_t kLeastRoom = std::uint64_t{256} << 20;
 
 MemoryRun WithRoom(const MemoryRun& run) {
+  constexpr std::uint64_t kTable = Stage::kTable;
   const std::uint64_t room = std::max(kLeastRoom, run.size / 2);
   const std::uint64_t begin = run.address - std::min(run.address, room);
   const std::uint64_t end = run.address + run.size + room;
@@ -40,8 +38,7 @@ Stage Stage::For(const std::vector<Vma>& vmas,
   while (runs.size() > kMostParts) {
     runs.erase(std::ranges::min_element(runs, {}, used));
   }
-  const auto free =
-      FindFree(vmas, SizeOf(runs) + kTable, kStageFrom, kSiteFrom);
+  const auto free = FindFree(vmas, SizeOf(runs) + kTable, kFrom, kSiteFrom);
   Stage stage;
   std::uint64_t at = (free.value_or(0) + kTable - 1) / kTable * kTable;
   for (const MemoryRun& run : free ? runs : std::vector<MemoryRun>()) {
@@ -59,10 +56,19 @@ MemoryRun Stage::Whole() const {
                                                          parts.front().at};
 }
 
+std::vector<MemoryRun> Stage::Runs() const {
+  std::vector<MemoryRun> runs;
+  std::ranges::transform(parts, std::back_inserter(runs), &StagePart::run);
+  return runs;
+}
+
 const StagePart* Stage::PartWith(const MemoryRun& run) const {
-  const auto found = std::ranges::find_if(
-      parts, [&run](const StagePart& part) { return part.Has(run); });
-  return found == parts.end() ? nullptr : &*found;
+  const auto after = std::ranges::upper_bound(
+      parts, run.address, {},
+      [](const StagePart& part) { return part.run.address; });
+  return after != parts.begin() && std::prev(after)->Has(run)
+             ? &*std::prev(after)
+             : nullptr;
 }
 
 // A stand-in may make a child meanwhile.

@@ -29,6 +29,9 @@ struct StagePart {
 
 struct Stage {
   static constexpr std::size_t kMostParts = 16;
+  static constexpr std::uint64_t kFrom = 0x2000'0000'0000;  // 32 TiB
+  // What one page table maps.
+  static constexpr std::uint64_t kTable = std::uint64_t{2} << 20;
   // For the large areas of a process, with room to grow; `contents`: of these.
   // Pure. Without parts where there is no place for it.
   static Stage For(const std::vector<Vma>& vmas,
@@ -36,6 +39,7 @@ struct Stage {
 
   std::vector<StagePart> parts;  // in order, here and there
   [[nodiscard]] MemoryRun Whole() const;
+  [[nodiscard]] std::vector<MemoryRun> Runs() const;  // in the program
   [[nodiscard]] const StagePart* PartWith(const MemoryRun& run) const;
   [[nodiscard]] std::vector<AgentCall> CallsToMake() const;
   static bool IsMade(std::span<const AgentCall> calls) {

@@ -1,7 +1,5 @@
 #include "proto/tls.h"
 
-#include <array>
-
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 
@@ -29,30 +27,46 @@ bool Restrict(SSL_CTX* context) {
          SSL_CTX_set_recv_max_early_data(context, 0) == 1;
 }
 
+// Null where it cannot be made.
+SSL_CTX* MakeContext() {
+  // The tables of old ciphers' names take a fifth of the time.
+  OPENSSL_init_crypto(
+      OPENSSL_INIT_NO_ADD_ALL_CIPHERS | OPENSSL_INIT_NO_ADD_ALL_DIGESTS,
+      nullptr);
+  SSL_CTX* context = SSL_CTX_new(TLS_method());
+  if (context == nullptr || !Restrict(context)) {
+    SSL_CTX_free(context);
+    return nullptr;
+  }
+  SSL_CTX_set_psk_use_session_callback(context, &TlsSession::UsePsk);
+  SSL_CTX_set_psk_find_session_callback(context, &TlsSession::FindPsk);
+  return context;
+}
+
+// One for all keys, which its sessions bring: each would take 0.4 ms.
+SSL_CTX* TheContext() {
+  static SSL_CTX* const context = MakeContext();
+  return context;
+}
+
 }  // namespace
 
 Result<TlsContext> TlsContext::Make(const Key& key, std::string identity,
                                     std::string key_name) {
   ERR_clear_error();
-  std::unique_ptr<SSL_CTX, decltype(&SSL_CTX_free)> context(
-      SSL_CTX_new(TLS_method()), &SSL_CTX_free);
-  if (!context || !Restrict(context.get())) {
+  if (TheContext() == nullptr) {
     return Fail(ErrorCode::kUnsupported, "OpenSSL cannot do TLS 1.3: {}",
                 TakeOpenSslErrors());
   }
-  SSL_CTX_set_psk_use_session_callback(context.get(), &TlsSession::UsePsk);
-  SSL_CTX_set_psk_find_session_callback(context.get(), &TlsSession::FindPsk);
   // A derived key: the raw one is never used in two ways (RFC 9257 sections
   // 4.2 and 5).
   Key psk = key.Derive("tls psk " + identity);
-  return TlsContext(std::make_shared<const Shared>(
-      Shared{std::move(context), std::move(psk), std::move(identity),
-             std::move(key_name)}));
+  return TlsContext(std::make_shared<const Shared>(Shared{
+      TheContext(), std::move(psk), std::move(identity), std::move(key_name)}));
 }
 
 void PrepareTls() {
-  (void)TlsContext::Make(Key::FromBytes(std::array<std::byte, kKeySize>{}),
-                         "to prepare");
+  (void)TheContext();
 }
 
 std::string TakeOpenSslErrors() {

@@ -54,7 +54,7 @@ TlsSession::TlsSession(const TlsContext& context, Wire& wire,
 
 Status TlsSession::Attach(TlsRole role) {
   ERR_clear_error();
-  ssl_.reset(SSL_new(context_.shared_->ssl_context.get()));
+  ssl_.reset(SSL_new(context_.shared_->ssl_context));
   BIO* bio = ssl_ ? MakeWireBio(wire_) : nullptr;
   if (bio == nullptr || SSL_set_app_data(ssl_.get(), this) != 1) {
     BIO_free(bio);

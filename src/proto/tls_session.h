@@ -23,7 +23,7 @@ enum class TlsRole { kClient, kServer };
 inline constexpr std::size_t kMaxRecord = 16384;
 
 struct TlsContext::Shared {
-  std::unique_ptr<SSL_CTX, decltype(&SSL_CTX_free)> ssl_context;
+  SSL_CTX* ssl_context = nullptr;  // lives as long as the process
   Key psk;
   std::string identity;
   std::string key_name;
@@ -68,6 +68,12 @@ class TlsSession {
   // It has said so. A connection that only ends has not.
   [[nodiscard]] bool peer_said_goodbye() const { return goodbye_; }
 
+  // OpenSSL's callbacks.
+  static int UsePsk(SSL* ssl, const EVP_MD* digest, const unsigned char** id,
+                    std::size_t* id_size, SSL_SESSION** session);
+  static int FindPsk(SSL* ssl, const unsigned char* id, std::size_t id_size,
+                     SSL_SESSION** session);
+
  private:
   TlsSession(const TlsContext& context, Wire& wire, const TlsTuning& tuning);
   Status Attach(TlsRole role);
@@ -79,11 +85,6 @@ class TlsSession {
   Error Failure(int returned);
   Error Explain(int returned);
   SSL_SESSION* MakePskSession();
-  static int UsePsk(SSL* ssl, const EVP_MD* digest, const unsigned char** id,
-                    std::size_t* id_size, SSL_SESSION** session);
-  static int FindPsk(SSL* ssl, const unsigned char* id, std::size_t id_size,
-                     SSL_SESSION** session);
-  friend class TlsContext;  // installs UsePsk and FindPsk
 
   TlsContext context_;
   Wire& wire_;

@@ -10,6 +10,8 @@
 #include "process/capture.h"
 #include "process/cpu_clocks.h"
 #include "process/leave_vdso.h"
+#include "process/left_pages.h"
+#include "process/memory_runs.h"
 #include "process/page_reader.h"
 #include "process/stop_again.h"
 #include "stand_in/cut_short.h"
@@ -395,7 +397,7 @@ std::vector<MemoryRun> StandIn::RangesToKeep() const {
   return keep;
 }
 
-Status StandIn::Empty() {
+Status StandIn::Empty(Pages pages) {
   Status all;
   auto note = [&all](const Status& status) {
     if (all && !status) {
@@ -417,6 +419,11 @@ Status StandIn::Empty() {
     if (!ReadMemory(living(), RemoteAddr{run.address}, bytes)) {
       bytes.clear();  // a call may wait with a bad pointer
     }
+  }
+  if (pages == Pages::kLeft && all && HasFreeAddressSpace(pid_)) {
+    AgentRunner runner = RunnerOf(first());
+    left_ = LeavePages(runner, vmas_, Together(RangesToKeep(), {}));
+    stop_pending_ |= runner.stop_pending();
   }
   note(UnmapRest(vmas_));
   return all;

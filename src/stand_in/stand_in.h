@@ -81,7 +81,12 @@ class StandIn {
   // but the kernel's pages, agent, argv and environ, kept mappings, and what a
   // call that waits here points to. Whatever fails, all the rest is done: the
   // process computes elsewhere already, and the stand-in can serve it.
-  Status Empty();
+  // Its large areas may be left (process/left_pages.h), until FinishRefill.
+  enum class Pages : std::uint8_t { kFreed, kLeft };
+  Status Empty(Pages pages = Pages::kFreed);
+  [[nodiscard]] const Stage& left() const { return left_; }
+  // Where they are, for the caller to unmap.
+  [[nodiscard]] std::vector<MemoryRun> GiveUpLeft();
   // Those timers, with what was left of each: they are the caller's to keep.
   [[nodiscard]] std::vector<CpuTimer> TakeCpuTimers() {
     return std::exchange(cpu_timers_, {});
@@ -188,6 +193,7 @@ class StandIn {
   // A signal of the timer waits that is the kernel's and not one of ours.
   Result<bool> KernelHasQueued(StandInThread& thread, const TimerLine& timer);
   Status UnmapRest(const std::vector<Vma>& areas);
+  Status UnmapLeft();
   Status EmptySealed();
   void KeepSealed(std::vector<ImageArea>& areas) const;
   void LiftLimits();
@@ -204,6 +210,7 @@ class StandIn {
   // their contents: for the way back from an aborted refill.
   std::vector<MemoryRun> shown_;
   std::vector<std::vector<std::byte>> shown_bytes_;
+  Stage left_;
   std::vector<CpuTimer> cpu_timers_;
   std::vector<MemoryRun> sealed_;  // that nothing can take out of its memory
   struct Lifted {

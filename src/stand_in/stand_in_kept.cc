@@ -9,6 +9,7 @@
 
 #include "fs/look_at_file.h"
 #include "process/call_runner.h"
+#include "process/memory_runs.h"
 #include "process/robust_list.h"
 #include "stand_in/kept_file.h"
 #include "stand_in/stand_in.h"
@@ -119,6 +120,24 @@ Status StandIn::EmptySealed() {
     }
   }
   return batch.Flush();
+}
+
+// ---- pages that it leaves
+// ----------------------------------------------------
+
+std::vector<MemoryRun> StandIn::GiveUpLeft() {
+  if (left_.parts.empty()) {
+    return {};
+  }
+  return Without({std::exchange(left_, {}).Whole()},
+                 Together(RangesToKeep(), {}));
+}
+
+Status StandIn::UnmapLeft() {
+  AgentRunner runner = RunnerOf(first());
+  Status unmapped = UnmapRanges(runner, GiveUpLeft());
+  stop_pending_ |= runner.stop_pending();
+  return unmapped;
 }
 
 // ---- coming home ------------------------------------------------------------

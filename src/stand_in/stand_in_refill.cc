@@ -17,6 +17,7 @@
 #include "process/capture.h"
 #include "process/cpu_clocks.h"
 #include "process/foreign_state.h"
+#include "process/left_pages.h"
 #include "process/page_reader.h"
 #include "process/signal_order.h"
 #include "process/signal_queues.h"
@@ -118,6 +119,15 @@ Status StandIn::Refill(const CapturedProcess& incoming,
                        const MappedFiles& files) {
   SSI_TRY(CheckThreads(incoming.image));
   incoming_ = incoming;
+  const MemoryRun left = left_.Whole();
+  auto is_in_the_way = [&left](const ImageArea& area) {
+    return Overlaps(area.vma, left.address, left.address + left.size);
+  };
+  if (left.size != 0 &&
+      (!unmapped_ || !HasFreeAddressSpace(pid_) ||
+       std::ranges::any_of(incoming.image.areas, is_in_the_way))) {
+    SSI_TRY(UnmapLeft());
+  }
   LiftLimits();
   if (!unmapped_) {
     SSI_ASSIGN(auto now, ReadVmaRanges(living()));
@@ -316,6 +326,7 @@ Status StandIn::TryStates() {
 
 Status StandIn::FinishRefill(const SignalActions& current,
                              std::span<const CpuTimer> timers) {
+  SSI_TRY(UnmapLeft());
   SSI_TRY(AdaptFrames(incoming_.image, incoming_.memory.contents, living(),
                       StateLayout::Of(ThisCpu())));
   (void)ShowCpuTime();  // else they go back (docs/limits.md)

@@ -1,17 +1,14 @@
 #include "node/balancing/balancing.h"
 
 #include <algorithm>
-#include <limits>
 
 #include <spdlog/spdlog.h>
 
-#include "balancer/load_board.h"
 #include "balancer/rater.h"
-#include "balancer/switches.h"
 #include "base/clock.h"
-#include "node/balancing/home_counters.h"
 #include "node/balancing/job_hints.h"
 #include "node/balancing/program.h"
+#include "node/balancing/views.h"
 #include "process/cpu_features.h"
 
 namespace ssi {
@@ -30,31 +27,6 @@ constexpr int kPart = 10;
 // What waits for home away is tried to be brought back that often, whatever
 // came of it before.
 constexpr Nanos kInsist = 1s;
-
-std::string WhyNot(const wire::NodeStatus& node) {
-  if (node.state() != "up") {
-    return fmt::format("it is {}", node.state());
-  }
-  return node.has_load() ? balancer::WhyClosed(node.load().switches())
-                         : "its load is not known yet";
-}
-
-// How old what is known of a node may be: in a large cluster only the newest
-// loads count, as in the simulator.
-double OldestAge(const wire::NodesResponse& nodes) {
-  constexpr std::ptrdiff_t kLast = balancer::LoadBoard::kCandidates;
-  std::vector<double> ages;  // this node's, 0, is the first
-  for (const auto& node : nodes.nodes()) {
-    if (node.has_load()) {
-      ages.push_back(node.age());
-    }
-  }
-  if (std::ssize(ages) <= kLast + 1) {
-    return std::numeric_limits<double>::infinity();
-  }
-  std::ranges::nth_element(ages, ages.begin() + kLast);
-  return ages[kLast];
-}
 
 }  // namespace
 
@@ -76,6 +48,9 @@ Beginnings::Hooks Balancing::BeginningHooks() {
   hooks.nodes = [this] {
     return ViewOpenNodes({});
   };
+  hooks.is_ours_alone = [this](const balancer::NodeView& node) {
+    return departures_.IsOursAlone(node, clock_.Boot());
+  };
   hooks.is_newly_crowded = [this] {
     return crowd_.IsNews();
   };
@@ -94,7 +69,9 @@ Beginnings::Hooks Balancing::BeginningHooks() {
   };
   hooks.move = [this](const balancer::Choice& choice,
                       const balancer::ProcessView& process) {
-    Move(choice, process, [](bool) {});
+    if (IsPriced(choice, process)) {
+      Move(choice, process, [](bool) {});
+    }
   };
   hooks.random = [this](std::size_t below) {
     return Random(below);
@@ -103,13 +80,13 @@ Beginnings::Hooks Balancing::BeginningHooks() {
 }
 
 void Balancing::OnJob() {
-  if (cpus_ > 0) {
-    crowd_.Begin(cpus_);
+  if (tick_.running()) {
+    crowd_.Begin();
   }
 }
 
 void Balancing::Start() {
-  cpus_ = std::max(1, hooks_.nodes().nodes(0).info().cpus_size());
+  crowd_.set_cpus(ViewOf(hooks_.nodes().nodes(0), true, costs_).cpus);
   tick_.Start(kTick, [this] { Tick(); });
 }
 
@@ -142,36 +119,6 @@ std::size_t Balancing::Random(std::size_t below) {
   return std::uniform_int_distribution<std::size_t>(0, below - 1)(random_);
 }
 
-balancer::NodeView Balancing::ViewNode(const wire::NodeStatus& node,
-                                       bool self) const {
-  balancer::NodeView view;
-  view.name = node.info().name();
-  view.age = InNanos(node.age());
-  view.runnable = node.load().runnable();
-  view.owner = node.load().owner();
-  view.guests = std::min<double>(node.load().guests(),
-                                 std::max(0.0, view.runnable - view.owner));
-  view.cpus = std::max(1, node.info().cpus_size());
-  view.speed = node.load().speed() > 0 ? node.load().speed() : 1;
-  view.memory_total = node.info().memory_total();
-  view.memory_free =
-      std::min(node.load().memory_free(), node.info().memory_total());
-  view.memory_pressure = node.load().memory_pressure();
-  view.closed = self ? "" : WhyNot(node);
-  // All that it is asked for here are processes of this node's jobs. Of a quiet
-  // node nothing is known that could speak against it.
-  std::uint32_t stay =
-      balancer::kStay | (self ? balancer::kLocalStay : balancer::kQuiet);
-  view.keeps = (node.load().switches() & stay) != 0;
-  view.shares = (node.load().switches() & balancer::kShares) != 0;
-  view.costs = CostsOf(node);
-  return view;
-}
-
-balancer::Costs Balancing::CostsOf(const wire::NodeStatus& node) const {
-  return costs_.Of(node.info().name());
-}
-
 std::vector<balancer::NodeView> Balancing::ViewNodes(
     const std::vector<balancer::ProcessView>& processes) {
   std::vector<balancer::NodeView> views;
@@ -183,7 +130,7 @@ std::vector<balancer::NodeView> Balancing::ViewNodes(
       return process.where == node.info().name();
     };
     if (node.age() <= oldest || std::ranges::any_of(processes, is_there)) {
-      views.push_back(ViewNode(node, views.empty()));
+      views.push_back(ViewOf(node, views.empty(), costs_));
       views.back().more_than_home =
           !MoreThanHome(home_cpu, node.info().cpu_features()).empty();
     }
@@ -220,40 +167,14 @@ void Balancing::Measure(wire::ProcessesResponse& processes) {
   auto known = hooks_.nodes();
   std::map<std::string, ProcessMeter::Node> nodes;
   for (const auto& node : known.nodes()) {
-    const bool shares = (node.load().switches() & balancer::kShares) != 0;
-    const double first = shares ? 0 : node.load().owner();
-    double cpus =
-        balancer::CpusForGuests(std::max(1, node.info().cpus_size()), first);
-    double guests = node.load().runnable() - first;
-    nodes[node.info().name()] = {std::max(1.0, guests / cpus), CostsOf(node)};
+    const auto view = ViewOf(node, nodes.empty(), costs_);
+    const auto room = balancer::RoomForGuests(view, view.runnable);
+    nodes[view.name] = {std::max(1.0, room.threads / room.cpus), view.costs};
   }
   meter_.Look(processes, [&nodes](const std::string& name) {
     auto node = nodes.find(name);
     return node == nodes.end() ? ProcessMeter::Node() : node->second;
   });
-}
-
-void Balancing::Describe(const wire::ProcessStatus& process,
-                         const ProcessMeter::Rates& rates,
-                         balancer::ProcessView& view) {
-  view.pid = process.pid();
-  view.where = rates.place;
-  view.work = rates.work;
-  view.used = InNanos(rates.used);
-  view.memory = process.memory();
-  view.growth = rates.growth;
-  view.nice = NiceOf(process.pid());
-  view.whole = process.whole() > 0;
-  if (view.whole) {
-    return;
-  }
-  bool away = view.where != process.home();
-  auto asks =
-      away ? rates.habits.Seen(view.used) : rates.habits.Expected(view.used);
-  view.home_calls = asks.calls;
-  view.home_bytes = asks.bytes;
-  view.returns = asks.returns;
-  view.waiting = away ? rates.habits.waiting() : 0;
 }
 
 // Nothing for one that has to stay.
@@ -264,8 +185,7 @@ std::optional<balancer::ProcessView> Balancing::View(
       moving_.contains(process.pid())) {
     return std::nullopt;
   }
-  balancer::ProcessView view;
-  Describe(process, *rates, view);
+  balancer::ProcessView view = ViewOf(process, *rates);
   Nanos now = clock_.Boot();
   const Known& known = known_[process.pid()];
   bool waits = view.waiting > balancer::Settings().most_waiting;
@@ -350,6 +270,10 @@ bool Balancing::Decide(const std::vector<balancer::NodeView>& nodes,
   auto find = [&processes](std::int32_t pid) {
     return std::ranges::find(processes, pid, &balancer::ProcessView::pid);
   };
+  if (decision.choice &&
+      !IsPriced(*decision.choice, *find(decision.choice->pid))) {
+    return true;
+  }
   for (const auto& finding : decision.findings) {
     known_[finding.pid].decisions.Add(finding, *find(finding.pid),
                                       clock_.Real());
@@ -367,6 +291,14 @@ bool Balancing::Decide(const std::vector<balancer::NodeView>& nodes,
       decision.findings, [](const balancer::Finding& finding) {
         return finding.kind == balancer::Finding::Kind::kYoung;
       });
+}
+
+bool Balancing::IsPriced(const balancer::Choice& choice,
+                         const balancer::ProcessView& process) {
+  // Less takes a third of a second at 100 Mbit/s.
+  constexpr std::uint64_t kLarge = std::uint64_t{4} << 20;
+  return process.memory < kLarge || Away(choice.to).empty() ||
+         way_meter_.KnowsCapacity(choice.to);
 }
 
 void Balancing::Move(const balancer::Choice& choice,
@@ -459,6 +391,8 @@ void Balancing::OnEnded(const wire::ProcessEnded& ended) {
   const auto& member = *tree->Find(ended.pid());
   if (!member.where.empty()) {
     departures_.End(ended.pid(), member.where, member.work, clock_.Boot());
+    own_work_[member.where] -= member.work;
+    beginnings_.OnRoom();
   }
   tree->OnEnded(ended.pid(), {.used = InNanos(ended.cpu()),
                               .away = InNanos(ended.cpu_away()),
@@ -506,6 +440,8 @@ void Balancing::Describe(wire::OpenSession& open) const {
   if (auto moving = moving_.find(open.pid()); moving != moving_.end()) {
     open.set_memory(moving->second.Needs());
     open.set_work(moving->second.work);
+    open.set_seconds(
+        InSeconds(costs_.Of(open.node()).SendingOf(moving->second.memory)));
   }
   if (const auto* job = hooks_.job(open.job())) {
     auto known = known_.find(open.pid());

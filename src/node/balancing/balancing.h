@@ -41,10 +41,7 @@ class Balancing {
     std::function<bool()> has_jobs;
     std::function<void(Respond)> processes;
     std::function<void(const wire::MoveRequest&, Respond)> move;
-    // A question to another node's daemon, and `answered` when that has; not at
-    // all where it does not.
-    std::function<void(const std::string& node, std::function<void()> answered)>
-        greet;
+    WayMeter::Greet greet;
     // What a job said of itself; nullptr: it has ended.
     std::function<const wire::RegisterJob*(const std::string& job)> job;
     // Of those whose processes move one by one.
@@ -100,15 +97,12 @@ class Balancing {
   // Closed, too, where the way is not known.
   [[nodiscard]] std::vector<balancer::NodeView> ViewOpenNodes(
       const std::vector<balancer::ProcessView>& processes);
-  [[nodiscard]] balancer::NodeView ViewNode(const wire::NodeStatus& node,
-                                            bool self) const;
-  [[nodiscard]] balancer::Costs CostsOf(const wire::NodeStatus& node) const;
   std::optional<balancer::ProcessView> View(const wire::ProcessStatus& process);
-  static void Describe(const wire::ProcessStatus& process,
-                       const ProcessMeter::Rates& rates,
-                       balancer::ProcessView& view);
   bool Decide(const std::vector<balancer::NodeView>& nodes,
               const std::vector<balancer::ProcessView>& processes);
+  // Whether it is known what the move would take; if not, it will be soon.
+  bool IsPriced(const balancer::Choice& choice,
+                const balancer::ProcessView& process);
   Beginnings::Hooks BeginningHooks();
   void Move(const balancer::Choice& choice,
             const balancer::ProcessView& process,
@@ -141,7 +135,6 @@ class Balancing {
   std::mt19937_64 random_;
   Beginnings beginnings_;
   CrowdWatch crowd_;
-  double cpus_ = 0;  // of this node, from Start on
 };
 
 }  // namespace ssi

@@ -3,6 +3,7 @@
 #include <time.h>
 
 #include <algorithm>
+#include <span>
 #include <utility>
 
 #include "balancer/several.h"
@@ -17,8 +18,10 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr Nanos kBeginningsEvery = 50ms;
-// A look takes a hundredth of a CPU at most.
-constexpr int kPartOfLooks = 100;
+constexpr Nanos kEagerly = 2ms;
+// Looks take a twentieth of a CPU at most, within so long a time.
+constexpr int kPartOfLooks = 20;
+constexpr Nanos kBurst = 100ms;
 // Moves that begin at one look.
 constexpr std::size_t kMovesAtOnce = 8;
 // Reads and writes with which a program begins: its libraries and modules.
@@ -37,25 +40,10 @@ bool IsOpen(const balancer::NodeView& node) {
   return node.closed.empty();
 }
 
-// By what is seen now, which the loads do not tell yet.
-void CorrectLoads(const std::map<std::string, double>& work,
-                  std::vector<balancer::NodeView>& nodes) {
-  auto of = [&work](const std::string& node) {
-    auto found = work.find(node);
-    return found == work.end() ? 0 : found->second;
-  };
-  auto& home = nodes.front();
-  home.runnable = home.owner + home.guests + of("");
-  for (std::size_t i = 1; i < nodes.size(); ++i) {
-    nodes[i].runnable =
-        std::max(nodes[i].runnable, nodes[i].owner + of(nodes[i].name));
-  }
-}
-
 }  // namespace
 
 Beginnings::Beginnings(Loop& loop, const Clock& clock, Hooks hooks)
-    : hooks_(std::move(hooks)), trees_(clock), timer_(loop) {}
+    : clock_(clock), hooks_(std::move(hooks)), trees_(clock), timer_(loop) {}
 
 void Beginnings::Consider() {
   if (!timer_.running()) {
@@ -63,25 +51,46 @@ void Beginnings::Consider() {
   }
 }
 
-void Beginnings::Look() {
-  auto nodes = hooks_.nodes();
-  double away = 0;
-  for (const auto& [node, work] : trees_.Work()) {
-    away += node.empty() ? 0 : work;
-  }
+void Beginnings::OnRoom() {
+  eager_until_ = clock_.Boot() + kBeginningsEvery;
+  LookAgain();
+}
+
+void Beginnings::LookAgain() {
+  const Nanos now = clock_.Boot();
+  timer_.Start(std::max(now < eager_until_ ? kEagerly : kBeginningsEvery,
+                        not_before_ - now),
+               [this] { Look(); });
+}
+
+// The load of home is corrected by what has left, but not by what has begun
+// instead.
+bool Beginnings::IsWorthLooking(
+    const std::vector<balancer::NodeView>& nodes) const {
   const auto& home = nodes.front();
-  if (std::none_of(nodes.begin() + 1, nodes.end(), IsOpen) || home.keeps ||
-      (home.runnable + away < home.cpus + kLeastMore &&
-       !hooks_.is_newly_crowded())) {
+  auto work = trees_.Work();
+  work[""] = std::max(work[""], home.runnable);
+  double all = 0;
+  for (const auto& [node, threads] : work) {
+    all += threads;
+  }
+  return std::any_of(nodes.begin() + 1, nodes.end(), IsOpen) && !home.keeps &&
+         (all >= home.cpus + kLeastMore || clock_.Boot() < eager_until_ ||
+          hooks_.is_newly_crowded());
+}
+
+void Beginnings::Look() {
+  const Nanos before = CpuTimeNow();
+  auto nodes = hooks_.nodes();
+  if (!IsWorthLooking(nodes)) {
     return;
   }
-  Nanos before = CpuTimeNow();
-  if (trees_.Look(hooks_.jobs())) {
-    Decide(std::move(nodes));
+  if (trees_.Look(hooks_.jobs()) && Decide(std::move(nodes))) {
+    eager_until_ = {};
   }
-  timer_.Start(
-      std::max(kBeginningsEvery, kPartOfLooks * (CpuTimeNow() - before)),
-      [this] { Look(); });
+  not_before_ = std::max(not_before_, clock_.Boot() - kBurst) +
+                kPartOfLooks * (CpuTimeNow() - before);
+  LookAgain();
 }
 
 balancer::ProcessView Beginnings::View(
@@ -110,8 +119,20 @@ balancer::ProcessView Beginnings::View(
   return view;
 }
 
-void Beginnings::Decide(std::vector<balancer::NodeView> nodes) {
-  CorrectLoads(trees_.Work(), nodes);
+// By what is seen now, which the loads do not tell yet.
+void Beginnings::CorrectLoads(std::vector<balancer::NodeView>& nodes) const {
+  auto work = trees_.Work();
+  auto& home = nodes.front();
+  home.runnable = home.owner + home.guests + work[""];
+  for (auto& node : std::span(nodes).subspan(1)) {
+    const double known = node.owner + work[node.name];
+    node.runnable =
+        hooks_.is_ours_alone(node) ? known : std::max(node.runnable, known);
+  }
+}
+
+bool Beginnings::Decide(std::vector<balancer::NodeView> nodes) {
+  CorrectLoads(nodes);
   const std::string home = nodes.front().name;
   std::vector<balancer::ProcessView> views;
   for (const auto& [job, tree] : trees_.trees()) {
@@ -137,6 +158,7 @@ void Beginnings::Decide(std::vector<balancer::NodeView> nodes) {
   for (const auto& choice : moves.choices) {
     hooks_.move(choice, view_of(choice.pid));
   }
+  return !moves.choices.empty();
 }
 
 }  // namespace ssi

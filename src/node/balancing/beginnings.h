@@ -18,10 +18,11 @@ namespace ssi {
 // has that begin where there is room. So programs that end soon are spread,
 // too.
 //
-// Every 50 ms:
+// Every 50 ms; and when a program has ended elsewhere every 2 ms, until the one
+// that its parent starts next has been seen:
 //
 // - In /proc (job_trees.h), only if a number was given to a new process since,
-//   and only at the children of those that start some. It may take a hundredth
+//   and only at the children of those that start some. It may take a twentieth
 //   of a CPU.
 // - From look to look balancer/job_tree.h knows who starts others, and
 //   balancer/program_book.h what the job's programs have used: so long the next
@@ -37,6 +38,8 @@ class Beginnings {
   struct Hooks {
     // As they are known now, this one first.
     std::function<std::vector<balancer::NodeView>()> nodes;
+    // No other home has work there.
+    std::function<bool(const balancer::NodeView&)> is_ours_alone;
     std::function<bool()> is_newly_crowded;  // whatever its load says
     // Those whose processes move one by one.
     std::function<JobTrees::Jobs()> jobs;
@@ -56,19 +59,29 @@ class Beginnings {
 
   // To be called now and then: whether it is to look, from now on by itself.
   void Consider();
+  // One that was away has ended.
+  void OnRoom();
   [[nodiscard]] JobTrees& trees() { return trees_; }
   [[nodiscard]] const JobTrees& trees() const { return trees_; }
 
  private:
+  [[nodiscard]] bool IsWorthLooking(
+      const std::vector<balancer::NodeView>& nodes) const;
   void Look();
-  void Decide(std::vector<balancer::NodeView> nodes);
+  void LookAgain();
+  void CorrectLoads(std::vector<balancer::NodeView>& nodes) const;
+  // Whether any is moved.
+  bool Decide(std::vector<balancer::NodeView> nodes);
   [[nodiscard]] balancer::ProcessView View(
       std::int32_t pid, const balancer::JobTree::Member& member,
       const balancer::ProgramBook& programs) const;
 
+  const Clock& clock_;
   Hooks hooks_;
   JobTrees trees_;
   Timer timer_;
+  Nanos eager_until_{};
+  Nanos not_before_{};  // by what the last looks have cost
 };
 
 }  // namespace ssi

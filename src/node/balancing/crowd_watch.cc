@@ -32,8 +32,7 @@ int OthersThatRun(const UniqueFd& counts) {
 
 }  // namespace
 
-void CrowdWatch::Begin(double cpus) {
-  cpus_ = cpus;
+void CrowdWatch::Begin() {
   if (!counts_.valid()) {
     counts_ = Open("/proc/loadavg", O_RDONLY).value_or(UniqueFd());
   }

@@ -25,8 +25,9 @@ class CrowdWatch {
   CrowdWatch(Loop& loop, const Clock& clock, Hooks hooks)
       : clock_(clock), hooks_(std::move(hooks)), timer_(loop) {}
 
+  void set_cpus(double cpus) { cpus_ = cpus; }
   // Unless it watches already.
-  void Begin(double cpus);
+  void Begin();
   // The node has become crowded so lately that its load may not show it.
   [[nodiscard]] bool IsNews() const;
 

@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <set>
 
 #include <spdlog/spdlog.h>
 
@@ -137,7 +138,7 @@ Status GuestHosts::Admit(const balancer::Arrival& arrival) {
 
 Result<wire::SessionOpened> GuestHosts::Open(const wire::OpenSession& request) {
   SSI_TRY(Admit({request.job(), request.pid(), request.home(), request.memory(),
-                 request.work()}));
+                 request.work(), request.seconds()}));
   SSI_ASSIGN(auto host, HostOf(request));
   SSI_ASSIGN(auto opened, NewSession());
   wire::GuestMessage message;
@@ -152,8 +153,8 @@ Result<wire::SessionOpened> GuestHosts::Open(const wire::OpenSession& request) {
 
 void GuestHosts::OnArrival(Host& host, const wire::GuestArrival& wanted) {
   const wire::ProcessLoad& load = wanted.load();
-  auto admitted =
-      Admit({host.job, wanted.pid(), host.home, load.memory(), load.work()});
+  auto admitted = Admit({host.job, wanted.pid(), host.home, load.memory(),
+                         load.work(), load.seconds()});
   wire::GuestMessage message;
   auto& answer = *message.mutable_admission();
   answer.set_stay(wanted.stay());
@@ -275,6 +276,16 @@ unsigned GuestHosts::guests() const {
     count += static_cast<unsigned>(host->processes.processes_size());
   }
   return count;
+}
+
+std::size_t GuestHosts::homes() const {
+  std::set<std::string_view> homes;
+  for (const auto& host : hosts_) {
+    if (!host->job.empty()) {
+      homes.insert(host->home);
+    }
+  }
+  return homes.size();
 }
 
 std::uint64_t GuestHosts::memory() const {

@@ -69,6 +69,8 @@ class GuestHosts {
   void Freeze(bool frozen);
 
   [[nodiscard]] unsigned guests() const;
+  // Of the jobs that have or had guests here.
+  [[nodiscard]] std::size_t homes() const;
   // Of all guests, as last reported.
   [[nodiscard]] std::uint64_t memory() const;
   // What they are said to need yet.

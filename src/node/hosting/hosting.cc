@@ -130,7 +130,17 @@ void Hosting::SetLimits() {
     limits.memory_left =
         std::min(MemoryLeft(), most - std::min(guests_.memory(), most));
   }
+  limits.time_left = LeftOf(options_.hours, clock_.Real());
+  if (const auto calm = owner_.ExpectedCalm(clock_.Boot())) {
+    limits.time_left = std::min(*calm, limits.time_left.value_or(*calm));
+  }
   guests_.SetLimits(limits);
+}
+
+// A part of a machine is as full as its processes seem to be, to this node and
+// to a batch system.
+bool Hosting::HasSpareMemory() const {
+  return options_.memory_size == 0 && MemoryLeft() > memory_total_ / 4;
 }
 
 void Hosting::PutOwnerFirst() {
@@ -172,6 +182,9 @@ std::uint32_t Hosting::Switches() {
   }
   if (options_.owner == OwnerRule::kShare) {
     bits |= balancer::kShares;
+  }
+  if (guests_.homes() == 1 && hooks_.heads().empty()) {
+    bits |= balancer::kOneHome;
   }
   if (owner_.needs()) {
     bits |= balancer::kOwner;

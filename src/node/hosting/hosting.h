@@ -45,6 +45,8 @@ class Hosting {
   [[nodiscard]] wire::NodeLoad Load();
   // Tells the guests' hosts what holds now.
   void SetLimits();
+  // Whether processes that leave may leave pages here (process/left_pages.h).
+  [[nodiscard]] bool HasSpareMemory() const;
 
  private:
   void Later();

@@ -6,8 +6,21 @@
 
 namespace ssi {
 
+namespace {
+
+constexpr int kDay = 24;
+
+std::tm LocalTime(Nanos real) {
+  auto seconds = static_cast<time_t>(
+      std::chrono::duration_cast<std::chrono::seconds>(real).count());
+  std::tm parts{};
+  ::localtime_r(&seconds, &parts);
+  return parts;
+}
+
+}  // namespace
+
 Result<Hours> ParseHours(const std::string& text) {
-  constexpr int kDay = 24;
   auto dash = text.find('-');
   int from = ParseNumber<int>(text.substr(0, dash)).value_or(-1);
   int to = dash == std::string::npos
@@ -19,12 +32,17 @@ Result<Hours> ParseHours(const std::string& text) {
   return Hours{from, to};
 }
 
+std::optional<Nanos> LeftOf(const Hours& hours, Nanos real) {
+  if (hours.to - hours.from == kDay) {
+    return std::nullopt;
+  }
+  const std::tm now = LocalTime(real);
+  return std::chrono::hours((hours.to - now.tm_hour + kDay) % kDay) -
+         std::chrono::minutes(now.tm_min) - std::chrono::seconds(now.tm_sec);
+}
+
 bool Within(const Hours& hours, Nanos real) {
-  auto seconds = static_cast<time_t>(
-      std::chrono::duration_cast<std::chrono::seconds>(real).count());
-  std::tm parts{};
-  ::localtime_r(&seconds, &parts);
-  int hour = parts.tm_hour;
+  const int hour = LocalTime(real).tm_hour;
   return hours.from < hours.to ? hour >= hours.from && hour < hours.to
                                : hour >= hours.from || hour < hours.to;
 }

@@ -1,6 +1,7 @@
 #ifndef SSI_NODE_HOSTING_HOURS_H_
 #define SSI_NODE_HOSTING_HOURS_H_
 
+#include <optional>
 #include <string>
 
 #include "base/clock.h"
@@ -19,6 +20,9 @@ struct Hours {
 Result<Hours> ParseHours(const std::string& text);
 // Whether `real` is in them, by the local time of day.
 bool Within(const Hours& hours, Nanos real);
+// From within them until their end, if the clocks are not changed meanwhile.
+// Nothing: they have none.
+std::optional<Nanos> LeftOf(const Hours& hours, Nanos real);
 
 }  // namespace ssi
 

@@ -1,5 +1,6 @@
 #include "node/membership/way_meter.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace ssi {
@@ -14,12 +15,22 @@ constexpr Nanos kGreetingLost = 1s;
 constexpr Nanos kOften = 1s;
 constexpr Nanos kSeldom = 10s;
 
+constexpr std::size_t kFirstBallast = std::size_t{64} << 10;
+constexpr std::size_t kMostBallast = std::size_t{16} << 20;
+constexpr std::size_t kInOneQuestion = std::size_t{256} << 10;
+// A way that has not carried it by then is taken to need so long.
+constexpr Nanos kBallastLost = 5s;
+constexpr Nanos kCapacityHolds = 5min;
+
 }  // namespace
 
 void WayMeter::Look(bool needed) {
   Nanos now = clock_.Boot();
+  if (weighing_ && now - weighing_->sent >= kBallastLost) {
+    EndWeighing();
+  }
   Nanos pause = needed ? kOften : kSeldom;
-  if ((waits_since_ && now - *waits_since_ < kGreetingLost) ||
+  if (weighing_ || (waits_since_ && now - *waits_since_ < kGreetingLost) ||
       (knew_all_ && now - *knew_all_ < pause)) {
     return;
   }
@@ -54,7 +65,7 @@ std::string WayMeter::Next() const {
 void WayMeter::Ask(const std::string& node, bool counts) {
   Nanos sent = clock_.Boot();
   waits_since_ = sent;
-  hooks_.greet(node, [this, node, counts, sent] {
+  hooks_.greet(node, 0, [this, node, counts, sent] {
     if (waits_since_ != sent) {
       return;  // too late
     }
@@ -66,6 +77,56 @@ void WayMeter::Ask(const std::string& node, bool counts) {
       Ask(node, true);
     }
   });
+}
+
+// ---- what a link carries ----------------------------------------------------
+
+bool WayMeter::KnowsCapacity(const std::string& node) {
+  const auto last = weighed_.find(node);
+  if (last != weighed_.end() && clock_.Boot() - last->second < kCapacityHolds) {
+    return true;
+  }
+  if (!weighing_) {
+    Weigh(node, kFirstBallast);
+  }
+  return false;
+}
+
+// Questions are answered in their order.
+void WayMeter::Weigh(const std::string& node, std::size_t bytes) {
+  const Nanos sent = clock_.Boot();
+  weighing_ = Weighing{node, bytes, sent};
+  for (; bytes > kInOneQuestion; bytes -= kInOneQuestion) {
+    hooks_.greet(node, kInOneQuestion, [] {});
+  }
+  hooks_.greet(node, bytes, [this, sent] {
+    if (weighing_ && weighing_->sent == sent) {
+      OnWeighed();
+    }
+  });
+}
+
+// For some round trips TCP sends less than it could, and a daemon may wait some
+// milliseconds for a CPU.
+void WayMeter::OnWeighed() {
+  constexpr int kTrips = 4;
+  const Weighing last = *weighing_;
+  const Nanos enough = 40ms + kTrips * costs_.FindRoundTrip(last.node).time();
+  if (clock_.Boot() - last.sent < enough && last.bytes < kMostBallast) {
+    Weigh(last.node, 2 * last.bytes);
+  } else {
+    EndWeighing();
+  }
+}
+
+void WayMeter::EndWeighing() {
+  const Weighing last = *std::exchange(weighing_, std::nullopt);
+  const Nanos now = clock_.Boot();
+  const Nanos took = std::max<Nanos>(
+      1ms, now - last.sent - costs_.FindRoundTrip(last.node).time());
+  costs_.SetCapacity(last.node,
+                     static_cast<double>(last.bytes) / InSeconds(took));
+  weighed_[last.node] = now;
 }
 
 }  // namespace ssi

@@ -13,19 +13,21 @@
 namespace ssi {
 
 // Finds out how long a question to each other node takes, with its answer: one
-// after the other, those that it has never asked first.
+// after the other, those that it has never asked first. And, where much is to
+// be sent, how many bytes a second the link carries.
 //
 // Owner:   Balancing.
 // Threads: the loop's.
 class WayMeter {
  public:
+  // A question with so many bytes to another node's daemon, and `answered` when
+  // that has; not at all where it does not.
+  using Greet = std::function<void(const std::string& node, std::size_t ballast,
+                                   std::function<void()> answered)>;
   struct Hooks {
     // All nodes, this one first.
     std::function<wire::NodesResponse()> nodes;
-    // A question to another node's daemon, and `answered` when that has; not at
-    // all where it does not.
-    std::function<void(const std::string& node, std::function<void()> answered)>
-        greet;
+    Greet greet;
   };
 
   // What it finds goes into `costs`.
@@ -35,8 +37,20 @@ class WayMeter {
   // To be called all the time. `needed`: something is decided by it now;
   // otherwise now and then is enough.
   void Look(bool needed);
+  // Whether what the link to `node` carries was measured lately. If not it is
+  // now, which takes some hundredths of a second.
+  bool KnowsCapacity(const std::string& node);
 
  private:
+  // Ballast, twice as much each time, until that takes long enough to tell.
+  struct Weighing {
+    std::string node;
+    std::size_t bytes = 0;
+    Nanos sent{};
+  };
+  void Weigh(const std::string& node, std::size_t bytes);
+  void OnWeighed();
+  void EndWeighing();
   // The node that was asked the longest ago; empty: there is no other.
   [[nodiscard]] std::string Next() const;
   void Ask(const std::string& node, bool counts);
@@ -47,6 +61,8 @@ class WayMeter {
   std::map<std::string, Nanos> asked_;  // answered or not
   std::optional<Nanos> waits_since_;    // for an answer
   std::optional<Nanos> knew_all_;       // no other node was left to be asked
+  std::optional<Weighing> weighing_;
+  std::map<std::string, Nanos> weighed_;
 };
 
 }  // namespace ssi

@@ -5,6 +5,9 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include <random>
+#include <regex>
+
 #include <catch2/catch.hpp>
 
 #include "cluster/channel/behind_proxy.h"

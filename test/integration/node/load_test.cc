@@ -98,6 +98,12 @@ TEST_CASE("hours of the day go over midnight") {
   CHECK(within({}, 12));
   CHECK(within(*ParseHours("8-18"), 8));
   CHECK_FALSE(within(*ParseHours("8-18"), 18));
+  parts.tm_hour = 22;
+  parts.tm_min = 15;
+  const std::chrono::seconds evening(::mktime(&parts));
+  CHECK(LeftOf(*hours, evening) == std::chrono::minutes(9 * 60 + 45));
+  CHECK(LeftOf(*ParseHours("20-24"), evening) == std::chrono::minutes(105));
+  CHECK_FALSE(LeftOf({}, evening));
   for (const char* wrong : {"", "8", "8-8", "-1-5", "8-25", "24-3", "a-b"}) {
     CHECK_FALSE(ParseHours(wrong));
   }

@@ -43,7 +43,7 @@ TEST_CASE("a call takes at least the way") {
 TEST_CASE("small moves tell what one costs, large ones how quick the way is") {
   CostBook book;
   for (int i = 0; i < 40; ++i) {
-    book.AddMove("n2", 10ms, 1 << 20);
+    book.AddMove("n2", 12ms, 1'000'000);
   }
   CHECK(InSeconds(book.Of("n2").move) == Approx(0.010).epsilon(0.01));
   CHECK(book.Of("n2").bytes_per_second == Costs().bytes_per_second);
@@ -56,6 +56,17 @@ TEST_CASE("small moves tell what one costs, large ones how quick the way is") {
   book.AddMove("n2", 1us, 0);  // it was there already
   CHECK(InSeconds(book.Of("n2").move) == Approx(0.010).epsilon(0.01));
   CHECK(book.Of("n3").move == Costs().move);
+}
+
+TEST_CASE("no move is expected to be quicker than its link") {
+  CostBook book;
+  book.SetCapacity("n2", 1e7);
+  CHECK(book.Of("n2").SendingOf(500'000'000) == 50s);
+  book.SetCapacity("n2", 1e10);
+  CHECK(book.Of("n2").bytes_per_second == Costs().bytes_per_second);
+  // One slow move is believed at once.
+  book.AddMove("n2", Costs().move + 10s, 100'000'000);
+  CHECK(book.Of("n2").bytes_per_second == Approx(1e7));
 }
 
 }  // namespace

@@ -67,3 +67,19 @@ TEST_CASE("what was sent and has ended counts for nothing, at once") {
   departures.Cancel(8);
   CHECK(load_at(11s, 0, 2s) == Approx(0).margin(1e-9));
 }
+
+TEST_CASE(
+    "a home knows that it is the one home of a node by what ended there") {
+  NodeView node;
+  node.name = "n2";
+  node.age = 200ms;
+  node.one_home = true;
+  Departures departures;
+  CHECK_FALSE(departures.IsOursAlone(node, 10s));
+  departures.End(1, "n2", 1, 10s);
+  CHECK_FALSE(departures.IsOursAlone(node, 10100ms));  // it spoke before that
+  CHECK(departures.IsOursAlone(node, 10500ms));
+  CHECK_FALSE(departures.IsOursAlone(node, 15s));  // it may be another by now
+  node.one_home = false;
+  CHECK_FALSE(departures.IsOursAlone(node, 10500ms));
+}

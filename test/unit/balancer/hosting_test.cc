@@ -130,5 +130,24 @@ TEST_CASE("a closed node says why") {
         ErrorCode::kDenied);
 }
 
+TEST_CASE(
+    "a node that will be wanted back soon gets nothing that is long on its "
+    "way") {
+  OwnerFirst owner;
+  CHECK_FALSE(owner.ExpectedCalm(9s));
+  owner.Look(Of(1, 1, 1), 10s);
+  owner.Look(Of(0, 0, 1), 40s);
+  GuestLimits limits;
+  limits.time_left = owner.ExpectedCalm(40s);
+  Arrivals arrivals;
+  Arrival arrival = Process(1, "n1");
+  arrival.seconds = 4;
+  CHECK(Said(arrivals.Expect(arrival, 0, limits, 40s)) ==
+        Answer("it may be wanted back in 30 s, and the memory takes 4.0 s "
+               "each way"));
+  arrival.seconds = 2;
+  CHECK(Said(arrivals.Expect(arrival, 0, limits, 40s)) == Answer());
+}
+
 }  // namespace
 }  // namespace ssi::balancer

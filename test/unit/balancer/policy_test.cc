@@ -435,5 +435,23 @@ TEST_CASE("a simulated cluster comes to rest, balanced") {
   CHECK(moves == kLoops * 2 / 3);
 }
 
+TEST_CASE("a large process stays until its move is a tenth of its life") {
+  NodeView away = Node("n2", 0);
+  away.costs.bytes_per_second = 100e6;
+  ProcessView large = Loop(1, "n1");
+  large.memory = 500'000'000;
+  large.used = 24s;  // in 48 s
+  const auto early = Decide({Node("n1", 2), away}, {large}, "n1", {}, First);
+  CHECK_FALSE(early.choice);
+  CHECK_THAT(early.findings.at(0).why,
+             Catch::Contains("its memory would take 5.0 s to get there"));
+  large.used = 26s;
+  CHECK(Chosen({Node("n1", 2), away}, {large}) == "1 n1 -> n2");
+  // Of a known program nothing has to be guessed.
+  large.used = 1s;
+  large.expected = 20s;
+  CHECK(Chosen({Node("n1", 2), away}, {large}) == "1 n1 -> n2");
+}
+
 }  // namespace
 }  // namespace ssi::balancer

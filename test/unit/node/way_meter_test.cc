@@ -34,26 +34,28 @@ struct Cluster {
   balancer::CostBook costs;
   std::vector<std::string> others;
   std::vector<std::string> asked;
+  std::size_t ballast = 0;
   std::function<void()> answer;
-  WayMeter meter{
-      clock,
-      costs,
-      {.nodes =
-           [this] {
-             wire::NodesResponse nodes;
-             nodes.add_nodes()->mutable_info()->set_name("home");
-             for (const auto& name : others) {
-               auto& node = *nodes.add_nodes();
-               node.set_state("up");
-               node.mutable_info()->set_name(name);
-             }
-             return nodes;
-           },
-       .greet =
-           [this](const std::string& node, std::function<void()> answered) {
-             asked.push_back(node);
-             answer = std::move(answered);
-           }}};
+  WayMeter meter{clock,
+                 costs,
+                 {.nodes =
+                      [this] {
+                        wire::NodesResponse nodes;
+                        nodes.add_nodes()->mutable_info()->set_name("home");
+                        for (const auto& name : others) {
+                          auto& node = *nodes.add_nodes();
+                          node.set_state("up");
+                          node.mutable_info()->set_name(name);
+                        }
+                        return nodes;
+                      },
+                  .greet =
+                      [this](const std::string& node, std::size_t bytes,
+                             std::function<void()> answered) {
+                        asked.push_back(node);
+                        ballast += bytes;
+                        answer = std::move(answered);
+                      }}};
 };
 
 TEST_CASE("the way to a node that comes later is measured at once") {
@@ -104,6 +106,32 @@ TEST_CASE("a node that does not answer does not keep others from being asked") {
   cluster.asked.clear();
   cluster.Pass(3s, true);
   CHECK(cluster.asked.front() == "mute");
+}
+
+TEST_CASE("what a link carries is found out with little of its time") {
+  const double rate = GENERATE(1.25e6, 12.5e6, 125e6);
+  const Nanos round_trip = GENERATE(Nanos(100us), Nanos(10ms));
+  Cluster cluster;
+  cluster.costs.AddRoundTrip("n2", round_trip, cluster.clock.now);
+  const Nanos begin = cluster.clock.now;
+  while (!cluster.meter.KnowsCapacity("n2")) {
+    const auto bytes = static_cast<double>(std::exchange(cluster.ballast, 0));
+    cluster.Answer(round_trip + InNanos(bytes / rate));
+  }
+  CHECK(cluster.costs.Of("n2").bytes_per_second == Approx(rate).epsilon(0.01));
+  CHECK(cluster.clock.now - begin < 400ms);
+  cluster.clock.now += 10min;
+  CHECK_FALSE(cluster.meter.KnowsCapacity("n2"));
+}
+
+TEST_CASE("a link that does not carry the ballast counts as a slow one") {
+  Cluster cluster;
+  CHECK_FALSE(cluster.meter.KnowsCapacity("n2"));
+  auto late = std::exchange(cluster.answer, nullptr);
+  cluster.Pass(6s, true);
+  late();
+  CHECK(cluster.meter.KnowsCapacity("n2"));
+  CHECK(cluster.costs.Of("n2").bytes_per_second < 1e5);
 }
 
 }  // namespace

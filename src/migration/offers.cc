@@ -1,0 +1,168 @@
+#include "migration/offers.h"
+
+#include <algorithm>
+
+#include <xxhash.h>
+
+#include "base/ids.h"
+#include "migration/records.h"
+#include "process/memory_runs.h"
+#include "process/page_writer.h"
+
+namespace ssi::migration {
+
+namespace {
+
+// Each costs a round trip.
+constexpr std::uint64_t kInOneOffer = std::uint64_t{32} << 20;
+constexpr std::size_t kPiece = PageReader::kBatchSize;
+
+struct Offer {
+  std::uint64_t address = 0;
+  std::uint64_t low = 0;
+  std::uint64_t high = 0;
+  bool operator==(const Offer&) const = default;
+};
+
+Offer OfferOf(std::uint64_t address, std::span<const std::byte> page,
+              std::uint64_t seed) {
+  const auto hash = XXH3_128bits_withSeed(page.data(), page.size(), seed);
+  return {address, hash.low64, hash.high64};
+}
+
+// Without pages of zeros, which are not sent anyway, and those that have just
+// been unmapped.
+std::vector<Offer> OffersOf(HostPid from, const std::vector<MemoryRun>& runs,
+                            std::uint64_t seed) {
+  std::vector<Offer> offers;
+  std::vector<std::byte> buffer(kPiece);
+  for (const MemoryRun& run : runs) {
+    for (std::uint64_t done = 0; done < run.size; done += kPiece) {
+      const std::size_t size = ReadMemoryPrefix(
+          from, RemoteAddr{run.address + done},
+          std::span(buffer).first(std::min(kPiece, run.size - done)));
+      for (std::size_t at = 0; at + kPageSize <= size; at += kPageSize) {
+        const auto page = std::span(buffer).subspan(at, kPageSize);
+        if (!IsZero(page)) {
+          offers.push_back(OfferOf(run.address + done + at, page, seed));
+        }
+      }
+    }
+  }
+  return offers;
+}
+
+class Taker {
+ public:
+  Taker(HostPid in, const Stage& left, const Stage& places)
+      : in_(in), left_(left), places_(places), writer_(in), buffer_(kPiece) {}
+  [[nodiscard]] std::uint64_t seed() const { return seed_; }
+
+  Result<std::vector<std::byte>> Answer(std::span<const Offer> offers) {
+    std::vector<std::byte> answers(offers.size());
+    for (std::size_t begin = 0, end = 0; begin < offers.size(); begin = end) {
+      do {
+        ++end;
+      } while (end < offers.size() && (end - begin) * kPageSize < kPiece &&
+               offers[end].address == offers[end - 1].address + kPageSize);
+      SSI_TRY(Take(offers.subspan(begin, end - begin),
+                   std::span(answers).subspan(begin, end - begin)));
+    }
+    return answers;
+  }
+
+ private:
+  // Of pages that follow each other, and are written at once.
+  Status Take(std::span<const Offer> offers, std::span<std::byte> answers) {
+    const MemoryRun run{offers.front().address, offers.size() * kPageSize};
+    const StagePart* from = left_.PartWith(run);
+    const StagePart* to = places_.PartWith(run);
+    const auto pages = std::span(buffer_).first(run.size);
+    if (from == nullptr || to == nullptr ||
+        !ReadMemory(in_, RemoteAddr{from->PlaceOf(run.address)}, pages)) {
+      return {};
+    }
+    bool is_any = false;
+    for (std::size_t i = 0; i < offers.size(); ++i) {
+      const auto page = pages.subspan(i * kPageSize, kPageSize);
+      if (OfferOf(offers[i].address, page, seed_) == offers[i]) {
+        answers[i] = std::byte{1};
+        is_any = true;
+      } else {
+        std::ranges::fill(page, std::byte{0});  // as all that is not sent
+      }
+    }
+    const MemoryRun place{to->PlaceOf(run.address), run.size};
+    return is_any ? writer_.Write({&place, 1}, pages) : Status();
+  }
+
+  HostPid in_;
+  const Stage& left_;
+  const Stage& places_;
+  PageWriter writer_;
+  std::uint64_t seed_ = RandomId();
+  std::vector<std::byte> buffer_;
+};
+
+}  // namespace
+
+Result<std::vector<MemoryRun>> OfferPages(proto::BulkStream& stream,
+                                          std::span<const std::byte> payload,
+                                          HostPid from,
+                                          const std::vector<MemoryRun>& pages,
+                                          const std::atomic<bool>& enough) {
+  if (payload.size() < sizeof(std::uint64_t)) {
+    return Fail(ErrorCode::kProtocol, "bulk: no list of left pages");
+  }
+  const std::uint64_t seed = ArrayOf<std::uint64_t>(payload).front();
+  auto runs = Common(
+      pages, Together(ArrayOf<MemoryRun>(payload.subspan(sizeof seed)), {}));
+  std::vector<MemoryRun> there;
+  std::vector<std::byte> buffer;
+  for (std::size_t next = 0; next < runs.size() && !enough;) {
+    const auto offers = OffersOf(from, TakeSome(runs, next, kInOneOffer), seed);
+    if (offers.empty()) {
+      continue;
+    }
+    SSI_TRY(WriteRecord(stream, RecordType::kOffer,
+                        {std::as_bytes(std::span(offers))}));
+    SSI_ASSIGN(const Record answer, ReadRecord(stream, buffer));
+    if (answer.type != RecordType::kGot ||
+        answer.payload.size() != offers.size()) {
+      return Fail(ErrorCode::kProtocol, "bulk: no answer to an offer");
+    }
+    for (std::size_t i = 0; i < offers.size(); ++i) {
+      if (answer.payload[i] != std::byte{0}) {
+        there.push_back({offers[i].address, kPageSize});
+      }
+    }
+  }
+  SSI_TRY(WriteRecord(stream, RecordType::kOffer, {}));
+  return Together(there, {});
+}
+
+Status TakeOffers(proto::BulkStream& stream, HostPid in, const Stage& left,
+                  const Stage& places) {
+  if (left.parts.empty()) {
+    return {};
+  }
+  Taker taker(in, left, places);
+  const std::vector<MemoryRun> runs = left.Runs();
+  SSI_TRY(WriteRecord(stream, RecordType::kLeft,
+                      {BytesOf(taker.seed()), std::as_bytes(std::span(runs))}));
+  std::vector<std::byte> buffer;
+  for (;;) {
+    SSI_ASSIGN(const Record record, ReadRecord(stream, buffer));
+    if (record.type != RecordType::kOffer) {
+      return Fail(ErrorCode::kProtocol, "bulk: no offer");
+    }
+    if (record.payload.empty()) {
+      return {};
+    }
+    SSI_ASSIGN(const auto answers,
+               taker.Answer(ArrayOf<Offer>(record.payload)));
+    SSI_TRY(WriteRecord(stream, RecordType::kGot, {answers}));
+  }
+}
+
+}  // namespace ssi::migration

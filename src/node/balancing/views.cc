@@ -1,0 +1,90 @@
+#include "node/balancing/views.h"
+
+#include <algorithm>
+#include <limits>
+
+#include "balancer/load_board.h"
+#include "balancer/switches.h"
+#include "node/balancing/home_counters.h"
+
+namespace ssi {
+
+namespace {
+
+std::string WhyNot(const wire::NodeStatus& node) {
+  if (node.state() != "up") {
+    return fmt::format("it is {}", node.state());
+  }
+  return node.has_load() ? balancer::WhyClosed(node.load().switches())
+                         : "its load is not known yet";
+}
+
+}  // namespace
+
+balancer::NodeView ViewOf(const wire::NodeStatus& node, bool self,
+                          const balancer::CostBook& costs) {
+  balancer::NodeView view;
+  view.name = node.info().name();
+  view.age = InNanos(node.age());
+  view.runnable = node.load().runnable();
+  view.owner = node.load().owner();
+  view.guests = std::min<double>(node.load().guests(),
+                                 std::max(0.0, view.runnable - view.owner));
+  view.cpus = std::max(1, node.info().cpus_size());
+  view.speed = node.load().speed() > 0 ? node.load().speed() : 1;
+  view.memory_total = node.info().memory_total();
+  view.memory_free =
+      std::min(node.load().memory_free(), node.info().memory_total());
+  view.memory_pressure = node.load().memory_pressure();
+  view.closed = self ? "" : WhyNot(node);
+  // All that it is asked for here are processes of this node's jobs. Of a quiet
+  // node nothing is known that could speak against it.
+  std::uint32_t stay =
+      balancer::kStay | (self ? balancer::kLocalStay : balancer::kQuiet);
+  view.keeps = (node.load().switches() & stay) != 0;
+  view.shares = (node.load().switches() & balancer::kShares) != 0;
+  view.one_home = (node.load().switches() & balancer::kOneHome) != 0;
+  view.costs = costs.Of(view.name);
+  return view;
+}
+
+balancer::ProcessView ViewOf(const wire::ProcessStatus& process,
+                             const ProcessMeter::Rates& rates) {
+  balancer::ProcessView view;
+  view.pid = process.pid();
+  view.where = rates.place;
+  view.work = rates.work;
+  view.used = InNanos(rates.used);
+  view.memory = process.memory();
+  view.growth = rates.growth;
+  view.nice = NiceOf(process.pid());
+  view.whole = process.whole() > 0;
+  if (view.whole) {
+    return view;
+  }
+  bool away = view.where != process.home();
+  auto asks =
+      away ? rates.habits.Seen(view.used) : rates.habits.Expected(view.used);
+  view.home_calls = asks.calls;
+  view.home_bytes = asks.bytes;
+  view.returns = asks.returns;
+  view.waiting = away ? rates.habits.waiting() : 0;
+  return view;
+}
+
+double OldestAge(const wire::NodesResponse& nodes) {
+  constexpr std::ptrdiff_t kLast = balancer::LoadBoard::kCandidates;
+  std::vector<double> ages;  // this node's, 0, is the first
+  for (const auto& node : nodes.nodes()) {
+    if (node.has_load()) {
+      ages.push_back(node.age());
+    }
+  }
+  if (std::ssize(ages) <= kLast + 1) {
+    return std::numeric_limits<double>::infinity();
+  }
+  std::ranges::nth_element(ages, ages.begin() + kLast);
+  return ages[kLast];
+}
+
+}  // namespace ssi

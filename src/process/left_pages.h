@@ -1,0 +1,26 @@
+// The large areas of a process that has gone away, as they were then. Its
+// stand-in has them at a place of their own, and has told the kernel that it
+// may take them whenever memory is wanted (MADV_FREE): so any page may read as
+// zeros. What is the same when the process returns need not be sent
+// (migration/offers.h).
+#ifndef SSI_PROCESS_LEFT_PAGES_H_
+#define SSI_PROCESS_LEFT_PAGES_H_
+
+#include <vector>
+
+#include "process/call_runner.h"
+#include "process/stage.h"
+
+namespace ssi {
+
+// Moves them there, but for areas that have something of `needed`. Returns
+// where they are; no parts where nothing is left.
+Stage LeavePages(CallRunner& runner, const std::vector<Vma>& vmas,
+                 const std::vector<MemoryRun>& needed);
+
+// Whether address space costs the process nothing: no limit counts it.
+bool HasFreeAddressSpace(HostPid pid);
+
+}  // namespace ssi
+
+#endif  // SSI_PROCESS_LEFT_PAGES_H_
