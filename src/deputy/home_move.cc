@@ -433,7 +433,9 @@ void HomeMove::KeepHop(const migration::Finished& finished) {
   Nanos now = places_.clock.Monotonic();
   hop_.whole = now - figures_.began;
   hop_.frozen = figures_.froze == Nanos(0) ? Nanos(0) : now - figures_.froze;
-  hop_.bytes = figures_.bytes;
+  // Of large memory some comes home twice, and some not at all.
+  const bool is_counted = target_ && figures_.bytes >= migration::kWorthRounds;
+  hop_.bytes = is_counted ? Passed() : figures_.bytes;
   process_.history.Add(hop_);
 }
 

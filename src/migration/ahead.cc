@@ -177,12 +177,12 @@ Result<CapturedMemory> AheadSender::End(proto::BulkStream& stream,
            vma.Has(kVmaSealed) ||
            stage_.PartWith({vma.start, vma.size()}) == nullptr;
   });
-  SSI_ASSIGN(const auto pages, rounds_.Rest(areas));
+  const auto contents = Together(rest.contents, {});
   const auto there = Common(sent_, RunsOf(areas));
-  const auto stale = Without(there, pages.contents);
-  rest.contents =
-      Without(Together(rest.contents, {}), Without(there, pages.written));
-  rest.over_files = Together(rest.over_files, Common(there, pages.written));
+  const auto stale = Without(there, contents);
+  const auto written = rounds_.WrittenOf(areas, Common(there, contents));
+  rest.contents = Without(contents, Without(there, written));
+  rest.over_files = Together(rest.over_files, written);
   std::vector<MemoryRun> taken;
   for (const Vma& vma : areas) {
     taken.push_back({vma.start, vma.size()});

@@ -70,6 +70,12 @@ Stage LeavePages(CallRunner& runner, const std::vector<Vma>& vmas,
   return {};
 }
 
+bool HasLeftPages(HostPid pid) {
+  return std::ranges::any_of(
+      ReadVmaRanges(pid).value_or(std::vector<Vma>()),
+      [](const Vma& vma) { return vma.start - kFrom < Stage::kTable; });
+}
+
 bool HasFreeAddressSpace(HostPid pid) {
   auto is_unlimited = [pid](auto resource) {
     rlimit limit{};

@@ -18,6 +18,9 @@ namespace ssi {
 Stage LeavePages(CallRunner& runner, const std::vector<Vma>& vmas,
                  const std::vector<MemoryRun>& needed);
 
+// Then it is a stand-in, and what memory it seems to have is as good as free.
+bool HasLeftPages(HostPid pid);
+
 // Whether address space costs the process nothing: no limit counts it.
 bool HasFreeAddressSpace(HostPid pid);
 

@@ -43,6 +43,16 @@ Result<WriteTracker::Pages> MemoryRounds::Rest(
   return pages;
 }
 
+std::vector<MemoryRun> MemoryRounds::WrittenOf(
+    const std::vector<Vma>& areas,
+    const std::vector<MemoryRun>& contents) const {
+  std::vector<MemoryRun> unmarked;
+  for (const Vma& area : areas) {
+    tracker_.AddUnmarked(area, unmarked);
+  }
+  return Common(contents, Together(unmarked, owed_));
+}
+
 bool IsWorthAnother(const std::vector<MemoryRound>& rounds) {
   constexpr std::size_t kMostRounds = 20;
   // What is sent in a moment. The next round finds about as much.

@@ -35,6 +35,10 @@ class MemoryRounds {
   // `written`: what Take would give. Exact where the process stands still.
   [[nodiscard]] Result<WriteTracker::Pages> Rest(
       const std::vector<Vma>& areas) const;
+  // The same where `contents` of these areas are known.
+  [[nodiscard]] std::vector<MemoryRun> WrittenOf(
+      const std::vector<Vma>& areas,
+      const std::vector<MemoryRun>& contents) const;
 
  private:
   HostPid pid_;

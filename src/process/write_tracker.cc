@@ -213,6 +213,26 @@ Status WriteTracker::Take(const Vma& area,
   return AddContents(pid_, area, written);
 }
 
+// For this question alone the kernel has a short way (pagemap_scan_pmd_entry).
+void WriteTracker::AddUnmarked(const Vma& area,
+                               std::vector<MemoryRun>& runs) const {
+  PagemapScanArg scan{};
+  scan.size = sizeof scan;
+  scan.flags = kCheckProtectable;
+  scan.start = area.start;
+  scan.end = area.end;
+  scan.category_mask = scan.return_mask = kPageIsWritten;
+  const auto pagemap = OpenPagemap(pid_);
+  std::vector<MemoryRun> found;
+  if (!tracks() || !pagemap ||
+      !ScanEach(pagemap->get(), scan, [&found](const PageRegion& region) {
+        Append(region, found);
+      })) {
+    found = {{area.start, area.size()}};
+  }
+  runs.insert(runs.end(), found.begin(), found.end());
+}
+
 Status WriteTracker::Look(const Vma& area, Pages& pages) const {
   if (!tracks()) {
     const std::size_t before = pages.contents.size();

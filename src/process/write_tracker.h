@@ -45,6 +45,9 @@ class WriteTracker {
   };
   // Takes nothing. For a process that is stopped.
   Status Look(const Vma& area, Pages& pages) const;
+  // All but the pages that are known to be as they were taken, also some
+  // without contents; appends. Ten times as quick as Look.
+  void AddUnmarked(const Vma& area, std::vector<MemoryRun>& runs) const;
 
  private:
   WriteTracker(HostPid pid, UniqueFd userfault)

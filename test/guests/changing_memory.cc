@@ -1,7 +1,7 @@
 // changing_memory slowly|briskly|fast: has some 48 MB in areas that it writes
 // to, empties, protects, moves and replaces, and knows what each page holds. It
 // prints a dot when it is ready, and for each SIGUSR1 after it has checked all;
-// SIGTERM ends it.
+// after SIGUSR2 it then writes all anew; SIGTERM ends it.
 #include <fcntl.h>
 #include <signal.h>
 #include <sys/mman.h>
@@ -25,6 +25,7 @@ struct Area {
 };
 
 volatile sig_atomic_t asked = 0;
+volatile sig_atomic_t renews = 0;
 volatile sig_atomic_t ended = 0;
 
 void Write(Area& area, std::size_t page, std::uint64_t value) {
@@ -109,13 +110,18 @@ int main(int argc, char** argv) {
     Fill(area, random());
   }
   (void)signal(SIGUSR1, [](int) { asked = 1; });
+  (void)signal(SIGUSR2, [](int) { renews = 1; });
   (void)signal(SIGTERM, [](int) { ended = 1; });
   for (asked = 1; ended == 0;) {
     if (asked != 0) {
       asked = 0;
-      for (const Area& area : areas) {
+      for (Area& area : areas) {
         Check(area);
+        if (renews != 0) {
+          Fill(area, random());
+        }
       }
+      renews = 0;
       SSI_EQ(write(1, ".", 1), 1);
     }
     Area& area = areas[random() % areas.size()];

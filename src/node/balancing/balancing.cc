@@ -328,9 +328,12 @@ void Balancing::Move(const balancer::Choice& choice,
 void Balancing::OnMoved(const balancer::Choice& choice,
                         const wire::Response& response) {
   bool returned = Away(choice.to).empty();
-  costs_.AddMove(returned ? choice.from : choice.to,
-                 InNanos(response.move().milliseconds() / 1000),
-                 response.move().bytes());
+  // Else the time went into pages that were compared, and not sent.
+  if (!returned || 2 * response.move().bytes() >= moving_[choice.pid].memory) {
+    costs_.AddMove(returned ? choice.from : choice.to,
+                   InNanos(response.move().milliseconds() / 1000),
+                   response.move().bytes());
+  }
   if (returned) {
     meter_.OnSentHome(choice.pid);
   }

@@ -12,6 +12,7 @@
 #include "node/hosting/group_limits.h"
 #include "node/hosting/speed.h"
 #include "node/membership/self.h"
+#include "process/left_pages.h"
 #include "process/private_memory.h"
 
 namespace ssi {
@@ -31,9 +32,12 @@ std::uint64_t MemoryOf(const std::vector<pid_t>& heads) {
   auto is_head = [&heads](pid_t pid) {
     return std::ranges::count(heads, pid) > 0;
   };
+  constexpr std::uint64_t kMuch = std::uint64_t{16} << 20;
   std::uint64_t sum = 0;
   for (pid_t pid : WithDescendants(heads, is_head)) {
-    sum += is_head(pid) && IsOurs(pid) ? 0 : PrivateMemoryOf(HostPid{pid});
+    const std::uint64_t memory =
+        is_head(pid) && IsOurs(pid) ? 0 : PrivateMemoryOf(HostPid{pid});
+    sum += memory >= kMuch && HasLeftPages(HostPid{pid}) ? 0 : memory;
   }
   return sum;
 }
@@ -137,10 +141,10 @@ void Hosting::SetLimits() {
   guests_.SetLimits(limits);
 }
 
-// A part of a machine is as full as its processes seem to be, to this node and
-// to a batch system.
+// The nodes of a batch job end together. Its system may count left pages as
+// used, and end the job for them.
 bool Hosting::HasSpareMemory() const {
-  return options_.memory_size == 0 && MemoryLeft() > memory_total_ / 4;
+  return options_.ends_with.empty() && MemoryLeft() > memory_total_ / 4;
 }
 
 void Hosting::PutOwnerFirst() {

@@ -2,15 +2,18 @@
 #include <linux/userfaultfd.h>
 #include <signal.h>
 #include <sys/ioctl.h>
+#include <sys/mman.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
 #include <random>
 #include <regex>
+#include <sstream>
 
 #include <catch2/catch.hpp>
 
 #include "cluster/channel/behind_proxy.h"
+#include "cluster/steer/on_node.h"
 #include "support/places.h"
 
 namespace ssi::test {
@@ -57,12 +60,26 @@ class Changing {
     UNSCOPED_INFO(ReadAllOf(cluster_.folder() + "/err"));
     return is_well;
   }
-  // Comes back when memory is on its way.
-  Child BeginMove(const std::string& node) {
+  [[nodiscard]] bool IsAway() const {
+    return cluster_.Ssictl({"where", pid_}).out.find("n2") != std::string::npos;
+  }
+  // Megabytes, of the move that is under way; -1: none is.
+  [[nodiscard]] double HasComeAcross() const {
+    const std::string why = Why();
+    std::smatch found;
+    return std::regex_search(why, found, std::regex("([0-9.]+) MiB of "))
+               ? std::stod(found[1])
+               : -1;
+  }
+  Child Ask(const std::string& node) {
     Spawn spawn = cluster_.Ours(
         {std::string(SSI_BIN_DIR) + "/ssictl", "migrate", pid_, node});
     spawn.out = spawn.err = cluster_.folder() + "/told";
-    Child move(spawn);
+    return Child(spawn);
+  }
+  // Comes back when memory is on its way.
+  Child BeginMove(const std::string& node) {
+    Child move = Ask(node);
     REQUIRE(Eventually(
         [this] { return Why().find("it runs meanwhile") != std::string::npos; },
         30s));
@@ -120,6 +137,8 @@ TEST_CASE("at 100 Mbit/s it runs while it moves, and the move can be given up",
   Changing program(cluster, "slowly");
   for (const std::string node : {"n2", "n1"}) {
     const std::size_t bodies = node == "n2" ? 0 : 1;
+    ::kill(program.job().CommandPid(), SIGUSR2);  // home has none of its pages
+    REQUIRE(program.IsWell());
     nodes.proxy().Slow(kHundredMbit / 10);  // it is not over before the test is
     Child move = program.BeginMove(node);
     CHECK(program.IsWell());
@@ -159,6 +178,130 @@ TEST_CASE(
   CHECK(nodes.cluster().SeenComputing("n2"));
   CHECK_THAT(program.Why(), Contains("it writes faster than the link carries"));
   program.End();
+}
+
+// ---- pages that it leaves at home -------------------------------------------
+
+// The number in the last line that has `before`, it, and a unit; -1: none has.
+double Megabytes(const std::string& text, const std::string& before) {
+  const std::regex size(before + "([0-9.]+) ?([kKM])i?B");
+  double last = -1;
+  for (std::sregex_iterator at(text.begin(), text.end(), size), end; at != end;
+       ++at) {
+    last = std::stod((*at)[1]) / ((*at)[2] == "M" ? 1 : 1024);
+  }
+  return last;
+}
+
+// As it does when memory is wanted.
+bool TakeLeftPages(pid_t stand_in) {
+  const auto process = static_cast<int>(::syscall(SYS_pidfd_open, stand_in, 0));
+  std::istringstream maps(
+      ReadAllOf("/proc/" + std::to_string(stand_in) + "/maps"));
+  bool is_done = true;
+  for (std::string line; std::getline(maps, line);) {
+    std::array<std::uint64_t, 2> range{};  // an iovec
+    std::size_t dash = 0;
+    range[0] = std::stoull(line, &dash, 16);
+    range[1] = std::stoull(line.substr(dash + 1), nullptr, 16) - range[0];
+    is_done &= !line.starts_with("18000") ||
+               ::syscall(SYS_process_madvise, process, range.data(), 1,
+                         MADV_PAGEOUT, 0) > 0;
+  }
+  ::close(process);
+  return is_done;
+}
+
+TEST_CASE("pages that home still has are not sent back", "[sample]") {
+  const std::string all = ReadAllOf("/proc/meminfo");
+  if (Megabytes(all, "MemAvailable: +") < Megabytes(all, "MemTotal: +") / 2) {
+    SkipTest("no pages are left where little memory is free");
+  }
+  BehindProxy nodes({"--no-balance"});
+  const Cluster& cluster = nodes.cluster();
+  Changing program(cluster, "slowly");
+  auto sent = [&program] {
+    return Megabytes(program.Why(), "frozen [0-9.]+ ms, ");
+  };
+  auto left = [&program] {
+    return Megabytes(ReadAllOf("/proc/" + program.pid() + "/smaps_rollup"),
+                     "LazyFree: +");
+  };
+  nodes.proxy().Slow(3 * kHundredMbit);  // more than a second
+  REQUIRE(program.job().MoveTo("n2"));
+  CHECK(cluster.SeenComputing("n2"));
+  CHECK(sent() > 40);
+  CHECK(Eventually([&] { return left() > 30; }, 10s));
+  REQUIRE(program.IsWell());
+  SECTION("while it runs") {
+    REQUIRE(program.job().MoveTo("n1"));
+    CHECK_THAT(program.Why(), Contains("home still had"));
+    CHECK(sent() < 30);
+  }
+  SECTION("while it stands still, as its node sends it home") {
+    REQUIRE(Describe(OnNode(cluster, "n2", {"expel"}).status) == "exit 0");
+    CHECK(Eventually([&] { return sent() < 30; }, 10s));
+  }
+  SECTION("but those are that the kernel has taken meanwhile") {
+    if (!TakeLeftPages(program.job().CommandPid())) {
+      SkipTest("only root may make the kernel take another process's pages");
+    }
+    CHECK(left() < 10);
+    REQUIRE(program.job().MoveTo("n1"));
+    CHECK(sent() > 30);
+  }
+  CHECK(cluster.WaitForBodies("n2", 0));
+  CHECK(left() == 0);
+  program.End();
+}
+
+// ---- at random --------------------------------------------------------------
+
+// Each move is given up or has its connection cut when some number of bytes
+// have come across, in whichever round that is; or it is over before.
+void CheckBrokenMoves(int moves, unsigned seed) {
+  std::mt19937 random(seed);
+  BehindProxy nodes({"--no-balance"});
+  const Cluster& cluster = nodes.cluster();
+  Changing program(cluster, "briskly");
+  std::map<std::string, int> ends;
+  for (int i = 0; i < moves; ++i) {
+    const bool is_away = program.IsAway();
+    const auto enough = static_cast<double>(random() % 90);
+    const bool cuts = random() % 3 == 0;
+    INFO("move " << i << " of seed " << seed << ", after " << enough << " MB");
+    nodes.proxy().Slow((3 + random() % 8) * kHundredMbit);
+    Child move = program.Ask(is_away ? "n1" : "n2");
+    std::optional<int> status;
+    REQUIRE(Eventually(
+        [&] {
+          status = move.Wait(0s);
+          return status || program.HasComeAcross() >= enough;
+        },
+        60s));
+    if (!status) {
+      cuts ? nodes.proxy().CutAtRandom(1, random(), 40)
+           : (void)cluster.Ssictl({"lock", program.pid()});
+      status = move.Wait(60s);
+    }
+    const bool has_moved = Describe(status) == "exit 0";
+    ++ends[Describe(status)];
+    REQUIRE(program.IsWell());
+    REQUIRE(program.IsAway() == (is_away != has_moved));
+    REQUIRE(cluster.WaitForBodies("n2", program.IsAway() ? 1 : 0, 30s));
+  }
+  CHECK(ends["exit 0"] > 0);
+  CHECK(ends["exit 1"] > 0);
+  CHECK(ends.size() == 2);
+  program.End();
+}
+
+TEST_CASE("moves that are given up or cut in any round lose nothing") {
+  CheckBrokenMoves(16, 1);
+}
+
+TEST_CASE("many moves that are given up or cut lose nothing", "[.long]") {
+  CheckBrokenMoves(150, 2);
 }
 
 }  // namespace

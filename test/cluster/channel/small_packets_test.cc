@@ -1,5 +1,6 @@
 // A network on which large packets vanish, as where the MTU is smaller than the
-// nodes believe: small ones pass, and so does each sign of life.
+// nodes believe: small ones pass, and so does each sign of life. And one that
+// is slow for all that goes between the nodes.
 #include <fcntl.h>
 #include <sched.h>
 #include <sys/stat.h>
@@ -7,6 +8,7 @@
 
 #include <fstream>
 #include <random>
+#include <regex>
 
 #include <catch2/catch.hpp>
 
@@ -39,6 +41,9 @@ class OwnNetwork {
   // A bucket that is too small for a packet drops it (tc-tbf(8)).
   static void DropLargePackets() {
     Run("tc qdisc add dev lo root tbf rate 8gbit burst 1000 limit 10m");
+  }
+  static void Carry25Mbit() {
+    Run("tc qdisc add dev lo root tbf rate 25mbit burst 128k latency 200ms");
   }
 
  private:
@@ -139,6 +144,30 @@ TEST_CASE("programs move where large packets vanish", "[channel]") {
   reader.GoOn();
   CHECK(Describe(job.front().Wait(60s)) == "exit 0");
   CHECK((ReadAllOf(reader.spawn().out) == native));
+}
+
+TEST_CASE("the balancer knows what a slow link costs before it has used it",
+          "[sample]") {
+  const OwnNetwork network;
+  OwnNetwork::Carry25Mbit();
+  const Cluster cluster(2, {"--balance"});
+  Spawn spawn;
+  spawn.out = cluster.folder() + "/out";
+  Job large(cluster, {},
+            {std::string(SSI_GUEST_DIR) + "/changing_memory", "fast"}, spawn);
+  const std::string pid = std::to_string(large.CommandPid());
+  REQUIRE(Eventually([&] { return ReadAllOf(spawn.out) == "."; }, 30s));
+  const Job busy(cluster, {"--home"}, {"sh", "-c", "while :; do :; done"});
+  std::string why;
+  const std::regex price("would take [1-9][0-9]\\.. s to get there");
+  CHECK(Eventually(
+      [&] {
+        why = cluster.Ssictl({"why", pid}).out;
+        return std::regex_search(why, price);
+      },
+      60s));
+  CHECK_THAT(why, Contains(" 0 hops"));
+  CHECK(cluster.Bodies("n2").empty());
 }
 
 }  // namespace
