@@ -52,6 +52,23 @@ std::vector<Offer> OffersOf(HostPid from, const std::vector<MemoryRun>& runs,
   return offers;
 }
 
+// Appends the pages that need not be sent.
+Status ReadAnswer(proto::BulkStream& stream, const std::vector<Offer>& offers,
+                  std::vector<MemoryRun>& there) {
+  std::vector<std::byte> buffer;
+  SSI_ASSIGN(const Record answer, ReadRecord(stream, buffer));
+  if (answer.type != RecordType::kGot ||
+      answer.payload.size() != offers.size()) {
+    return Fail(ErrorCode::kProtocol, "bulk: no answer to an offer");
+  }
+  for (std::size_t i = 0; i < offers.size(); ++i) {
+    if (answer.payload[i] != std::byte{0}) {
+      there.push_back({offers[i].address, kPageSize});
+    }
+  }
+  return {};
+}
+
 class Taker {
  public:
   Taker(HostPid in, const Stage& left, const Stage& places)
@@ -118,26 +135,19 @@ Result<std::vector<MemoryRun>> OfferPages(proto::BulkStream& stream,
   auto runs = Common(
       pages, Together(ArrayOf<MemoryRun>(payload.subspan(sizeof seed)), {}));
   std::vector<MemoryRun> there;
-  std::vector<std::byte> buffer;
-  for (std::size_t next = 0; next < runs.size() && !enough;) {
-    const auto offers = OffersOf(from, TakeSome(runs, next, kInOneOffer), seed);
-    if (offers.empty()) {
-      continue;
+  // The next one is made while the receiver looks at the last.
+  std::vector<Offer> last;
+  std::size_t next = 0;
+  do {
+    std::vector<Offer> offers;
+    while (offers.empty() && next < runs.size() && !enough) {
+      offers = OffersOf(from, TakeSome(runs, next, kInOneOffer), seed);
     }
+    SSI_TRY(last.empty() ? Status() : ReadAnswer(stream, last, there));
+    last = std::move(offers);
     SSI_TRY(WriteRecord(stream, RecordType::kOffer,
-                        {std::as_bytes(std::span(offers))}));
-    SSI_ASSIGN(const Record answer, ReadRecord(stream, buffer));
-    if (answer.type != RecordType::kGot ||
-        answer.payload.size() != offers.size()) {
-      return Fail(ErrorCode::kProtocol, "bulk: no answer to an offer");
-    }
-    for (std::size_t i = 0; i < offers.size(); ++i) {
-      if (answer.payload[i] != std::byte{0}) {
-        there.push_back({offers[i].address, kPageSize});
-      }
-    }
-  }
-  SSI_TRY(WriteRecord(stream, RecordType::kOffer, {}));
+                        {std::as_bytes(std::span(last))}));
+  } while (!last.empty());
   return Together(there, {});
 }
 

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include <spdlog/spdlog.h>
+
 namespace ssi {
 
 namespace {
@@ -17,7 +19,8 @@ constexpr Nanos kSeldom = 10s;
 
 constexpr std::size_t kFirstBallast = std::size_t{64} << 10;
 constexpr std::size_t kMostBallast = std::size_t{16} << 20;
-constexpr std::size_t kInOneQuestion = std::size_t{256} << 10;
+// Larger ones would each need fresh pages, which take longer than a quick link.
+constexpr std::size_t kInOneQuestion = std::size_t{32} << 10;
 // A way that has not carried it by then is taken to need so long.
 constexpr Nanos kBallastLost = 5s;
 constexpr Nanos kCapacityHolds = 5min;
@@ -124,8 +127,9 @@ void WayMeter::EndWeighing() {
   const Nanos now = clock_.Boot();
   const Nanos took = std::max<Nanos>(
       1ms, now - last.sent - costs_.FindRoundTrip(last.node).time());
-  costs_.SetCapacity(last.node,
-                     static_cast<double>(last.bytes) / InSeconds(took));
+  const double rate = static_cast<double>(last.bytes) / InSeconds(took);
+  spdlog::info("the link to {} carries {:.1f} MB/s", last.node, rate / 1e6);
+  costs_.SetCapacity(last.node, rate);
   weighed_[last.node] = now;
 }
 
