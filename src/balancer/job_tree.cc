@@ -64,8 +64,10 @@ bool JobTree::End(Member& member, Nanos now) {
   }
   Nanos passed = now - member.at;
   if (!member.program.empty() && !member.ended && passed < kLongestPause) {
-    // It has gone on for half of the time, on average.
-    double more = member.cpu * InSeconds(passed) / 2;
+    // It has gone on for half of the time, on average; but one that was seen
+    // just after it began was seen in the middle of its life.
+    const double more =
+        std::min(member.cpu * InSeconds(passed) / 2, InSeconds(member.Used()));
     programs_.Add(member.program, {.used = member.Used() + InNanos(more),
                                    .had_children = member.has_children});
   }

@@ -6,6 +6,7 @@
 #include <span>
 #include <utility>
 
+#include "balancer/habits.h"
 #include "balancer/several.h"
 #include "node/balancing/home_counters.h"
 #include "node/balancing/job_hints.h"
@@ -106,15 +107,19 @@ balancer::ProcessView Beginnings::View(
   }
   view.memory = PrivateMemoryOf(HostPid{pid});
   view.settled = Nanos::max();
-  constexpr double kLeastUsed = 0.01;
-  const double used = std::max(kLeastUsed, InSeconds(member.used));
-  const auto counters = HomeCounters::Read(pid, hooks_.shared);
-  const double home = 1 - counters.shared;
-  const std::uint64_t transfers =
-      counters.transfers - std::min(counters.transfers, kTransfersOfBeginning);
-  view.home_calls = std::max(programs.HomeCalls(member.program),
-                             home * static_cast<double>(transfers) / used);
-  view.home_bytes = home * static_cast<double>(counters.bytes) / used;
+  auto did = Since({}, HomeCounters::Read(pid, hooks_.shared),
+                   std::max<Nanos>(10ms, member.used), 0);
+  did.cpu = did.time;  // not in ticks
+  did.transfers -= std::min(did.transfers, kTransfersOfBeginning);
+  did.waits -= std::min(did.waits, kTransfersOfBeginning);
+  // Of a known program nothing is guessed from its time in the kernel.
+  did.system = view.expected ? Nanos(0) : did.system;
+  balancer::Habits habits;
+  habits.AtHome(did);
+  const auto asks = habits.Expected(view.used);
+  view.home_calls = std::max(programs.HomeCalls(member.program), asks.calls);
+  view.home_bytes = asks.bytes;
+  view.returns = asks.returns;
   view.nice = NiceOf(pid);
   return view;
 }

@@ -123,6 +123,18 @@ TEST_CASE("what has ended tells what the next ones will use") {
   CHECK(InSeconds(expected.left) == Approx(0.065));
 }
 
+TEST_CASE("what is seen just after it began, and not again, was short") {
+  XargsJob job;
+  for (std::int32_t pid = 2; pid < 5; ++pid) {
+    const Nanos now = pid * 1s;
+    job.Begin(pid, now);
+    job.Look(now + 1ms);
+    job.End(pid);
+    job.Look(now + 51ms);
+  }
+  CHECK(job.tree.programs().Expect("cc", 0ms).left == 2ms);
+}
+
 TEST_CASE("what was away is told by its end, once") {
   XargsJob job;
   job.Begin(2, 1s);

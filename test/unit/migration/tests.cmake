@@ -11,3 +11,6 @@ ssi_test(migration_test LABEL unit TIMEOUT 60
           unit/migration/target_machine_test.cc unit/migration/world.cc
           unit/migration/mover_test.cc
   DEPS ssi::migration)
+ssi_test(offers_test LABEL unit TIMEOUT 60
+  SOURCES unit/migration/offers_test.cc unit/proto/support.cc
+  DEPS ssi::migration)
