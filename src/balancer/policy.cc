@@ -1,6 +1,8 @@
 #include "balancer/policy.h"
 
 #include <algorithm>
+#include <string_view>
+#include <unordered_map>
 
 #include <spdlog/fmt/fmt.h>
 
@@ -44,7 +46,11 @@ class Chooser {
         home_(home),
         settings_(settings),
         chance_(Draw(random)),
-        rater_(nodes, home, settings) {}
+        rater_(nodes, home, settings) {
+    for (const auto& node : nodes) {
+      named_.emplace(node.name, &node);
+    }
+  }
 
   Decision Decide(const std::vector<ProcessView>& processes);
 
@@ -81,6 +87,7 @@ class Chooser {
                const Candidate& there, std::string why, double worth);
 
   const std::vector<NodeView>& nodes_;
+  std::unordered_map<std::string_view, const NodeView*> named_;
   const std::string& home_;
   const Settings& settings_;
   std::size_t chance_;
@@ -90,8 +97,8 @@ class Chooser {
 };
 
 const NodeView* Chooser::FindNode(const std::string& name) const {
-  auto found = std::ranges::find(nodes_, name, &NodeView::name);
-  return found == nodes_.end() ? nullptr : &*found;
+  const auto found = named_.find(name);
+  return found == named_.end() ? nullptr : found->second;
 }
 
 bool Chooser::Waits(const ProcessView& process) const {

@@ -58,7 +58,7 @@ void Resize(Area& area, std::size_t pages) {
 // Not by the program: by the kernel, or away by its supervisor.
 void WriteByCall(Area& area, std::size_t page, std::uint64_t value) {
   int ends[2];
-  SSI_OK(pipe(ends));
+  SSI_OK(pipe2(ends, O_CLOEXEC));
   Page words;
   words.fill(value);
   SSI_EQ(write(ends[1], words.data(), sizeof words), sizeof words);
