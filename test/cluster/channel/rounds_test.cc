@@ -24,6 +24,7 @@ using Catch::Contains;
 
 constexpr std::uint64_t kHundredMbit = 12'500'000;
 
+// Before there are nodes: a test that is skipped ends at once.
 void SkipWithoutTracking() {
   constexpr std::uint64_t kWriteProtectAsync = 1 << 15;  // Linux 6.7
   const auto fd =
@@ -44,7 +45,6 @@ class Changing {
              {std::string(SSI_GUEST_DIR) + "/changing_memory", pace},
              Streams(cluster)),
         pid_(std::to_string(job_.CommandPid())) {
-    SkipWithoutTracking();
     REQUIRE(Eventually([this] { return Checks() == 1; }, 30s));
   }
   Job& job() { return job_; }
@@ -108,6 +108,7 @@ class Changing {
 };
 
 void CheckHops(int laps) {
+  SkipWithoutTracking();
   const Cluster cluster(3, {"--no-balance"});
   Changing program(cluster, "briskly");
   for (int lap = 0; lap < laps; ++lap) {
@@ -132,6 +133,7 @@ TEST_CASE("memory that changes meanwhile arrives many times", "[.long]") {
 
 TEST_CASE("at 100 Mbit/s it runs while it moves, and the move can be given up",
           "[sample]") {
+  SkipWithoutTracking();
   BehindProxy nodes({"--no-balance"});
   Cluster& cluster = nodes.cluster();
   Changing program(cluster, "slowly");
@@ -171,6 +173,7 @@ TEST_CASE("at 100 Mbit/s it runs while it moves, and the move can be given up",
 TEST_CASE(
     "one that writes faster than the link carries stands still, and why says "
     "so") {
+  SkipWithoutTracking();
   BehindProxy nodes({"--no-balance"});
   Changing program(nodes.cluster(), "fast");
   nodes.proxy().Slow(kHundredMbit);
@@ -212,11 +215,14 @@ bool TakeLeftPages(pid_t stand_in) {
   return is_done;
 }
 
-TEST_CASE("pages that home still has are not sent back", "[sample]") {
+enum class Back : std::uint8_t { kRunning, kSentHome, kAfterTheyAreTaken };
+
+void CheckLeftPages(Back way) {
   const std::string all = ReadAllOf("/proc/meminfo");
   if (Megabytes(all, "MemAvailable: +") < Megabytes(all, "MemTotal: +") / 2) {
     SkipTest("no pages are left where little memory is free");
   }
+  SkipWithoutTracking();
   BehindProxy nodes({"--no-balance"});
   const Cluster& cluster = nodes.cluster();
   Changing program(cluster, "slowly");
@@ -233,19 +239,15 @@ TEST_CASE("pages that home still has are not sent back", "[sample]") {
   CHECK(sent() > 40);
   CHECK(Eventually([&] { return left() > 30; }, 10s));
   REQUIRE(program.IsWell());
-  SECTION("while it runs") {
+  if (way == Back::kRunning) {
     REQUIRE(program.job().MoveTo("n1"));
     CHECK_THAT(program.Why(), Contains("home still had"));
     CHECK(sent() < 30);
-  }
-  SECTION("while it stands still, as its node sends it home") {
+  } else if (way == Back::kSentHome) {
     REQUIRE(Describe(OnNode(cluster, "n2", {"expel"}).status) == "exit 0");
     CHECK(Eventually([&] { return sent() < 30; }, 10s));
-  }
-  SECTION("but those are that the kernel has taken meanwhile") {
-    if (!TakeLeftPages(program.job().CommandPid())) {
-      SkipTest("only root may make the kernel take another process's pages");
-    }
+  } else {
+    REQUIRE(TakeLeftPages(program.job().CommandPid()));
     CHECK(left() < 10);
     REQUIRE(program.job().MoveTo("n1"));
     CHECK(sent() > 30);
@@ -255,12 +257,24 @@ TEST_CASE("pages that home still has are not sent back", "[sample]") {
   program.End();
 }
 
+TEST_CASE("pages that home still has are not sent back", "[sample]") {
+  CheckLeftPages(GENERATE(Back::kRunning, Back::kSentHome));
+}
+
+TEST_CASE("left pages that the kernel has taken are sent back", "[sample]") {
+  if (::geteuid() != 0) {
+    SkipTest("only root may make the kernel take another process's pages");
+  }
+  CheckLeftPages(Back::kAfterTheyAreTaken);
+}
+
 // ---- at random --------------------------------------------------------------
 
 // Each move is given up or has its connection cut when some number of bytes
 // have come across, in whichever round that is; or it is over before.
 void CheckBrokenMoves(int moves, unsigned seed) {
   std::mt19937 random(seed);
+  SkipWithoutTracking();
   BehindProxy nodes({"--no-balance"});
   const Cluster& cluster = nodes.cluster();
   Changing program(cluster, "briskly");
