@@ -24,6 +24,8 @@ constexpr double kShortCall = 1e-6;
 constexpr double kFault = 1e-6;
 constexpr double kTicks = 0.015;
 constexpr double kBeginning = 0.05;
+// Reads and writes with which a program begins: its libraries and modules.
+constexpr std::uint64_t kTransfersOfBeginning = 500;
 
 // Whether it was calls is found out by going away, once that costs little of
 // what the program has used. What was seen there holds as long, and longer the
@@ -62,6 +64,18 @@ void Habits::AtHome(const HomeCounts& did) {
   double left = std::exp(-cpu / kMemory);
   children_ = children_ * left + static_cast<double>(did.children);
   cpu_ = cpu_ * left + cpu;
+}
+
+Habits::Rates Habits::OfBeginner(HomeCounts did, bool is_known) {
+  did.time = std::max<Nanos>(10ms, did.time);
+  did.cpu = did.time;  // not in ticks
+  did.transfers -= std::min(did.transfers, kTransfersOfBeginning);
+  did.waits -= std::min(did.waits, kTransfersOfBeginning);
+  // Of a known program nothing is guessed from its time in the kernel.
+  did.system = is_known ? Nanos(0) : did.system;
+  Habits habits;
+  habits.AtHome(did);
+  return habits.Expected(did.cpu);
 }
 
 void Habits::Away(const AwayCounts& did, Nanos used) {

@@ -48,6 +48,9 @@ class Habits {
   };
   // Of a process at home, if it went away.
   [[nodiscard]] Rates Expected(Nanos used) const;
+  // The same of one that is seen for the first time. `did`: in all its life,
+  // whose `time` is CPU time.
+  static Rates OfBeginner(HomeCounts did, bool is_known);
   // Of one that is away.
   [[nodiscard]] Rates Seen(Nanos used) const {
     return away_ && !arrived_ ? away_->rates : Expected(used);

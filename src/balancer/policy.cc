@@ -130,8 +130,10 @@ const Costs& Chooser::CostsTo(const ProcessView& process,
 bool Chooser::IsTooEarly(const ProcessView& process, const Candidate& here,
                          const Candidate& there) const {
   const double lived = InSeconds(process.used) / here.speed;
+  const Nanos allowed = std::max(settings_.never_at_stake,
+                                 InNanos(settings_.most_at_stake * lived));
   return !process.expected && !Waits(process) &&
-         InSeconds(Sending(process, there)) > settings_.most_at_stake * lived;
+         Sending(process, there) > allowed;
 }
 
 double Chooser::LeastGain(const ProcessView& process) const {
@@ -155,7 +157,8 @@ void Chooser::Propose(Finding& finding, const ProcessView& process,
   if (!decision_.choice || worth > most_) {
     most_ = worth;
     decision_.choice =
-        Choice{process.pid, process.where, there.node, finding.why};
+        Choice{process.pid, process.where, there.node, finding.why,
+               rater_.Crowded(process, *FindNode(process.where))};
   }
 }
 

@@ -96,6 +96,7 @@ struct Settings {
   // Nobody knows whether a process ends just after its move: so its memory may
   // take this part of the time that it has run for, and no job loses more.
   double most_at_stake = 0.1;
+  Nanos never_at_stake = std::chrono::milliseconds(50);  // as any move takes
   // Memory in use above this part of a node's is pressure, which outranks CPUs;
   // and so is what will be in use so much later. What has less than a part of
   // the node's memory does not help by leaving.
@@ -110,6 +111,8 @@ struct Choice {
   std::string from;
   std::string to;
   std::string why;  // in words, with the numbers
+  // It cannot stay where it is: what the way takes does not count.
+  bool for_memory = false;
 };
 
 // What it would be for a process to be on a node.

@@ -62,18 +62,22 @@ void KeepReserve() {
   Refill();
 }
 
-Result<UniqueFd> OpenBriefly(const std::string& path, int flags) {
+Result<UniqueFd> TakeBriefly(const std::function<Result<UniqueFd>()>& take) {
   if (keeps) {
     Refill();
   }
   for (;;) {
-    auto fd = Open(path, flags);
+    auto fd = take();
     bool full = !fd && (fd.error().sys_errno == EMFILE ||
                         fd.error().sys_errno == ENFILE);
     if (!full || !GiveOneBack()) {
       return fd;
     }
   }
+}
+
+Result<UniqueFd> OpenBriefly(const std::string& path, int flags) {
+  return TakeBriefly([&path, flags] { return Open(path, flags); });
 }
 
 }  // namespace ssi

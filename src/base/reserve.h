@@ -2,6 +2,7 @@
 #ifndef SSI_BASE_RESERVE_H_
 #define SSI_BASE_RESERVE_H_
 
+#include <functional>
 #include <string>
 
 #include "base/result.h"
@@ -18,8 +19,9 @@ void KeepReserve();
 // that others map.
 void RaiseFileLimit();
 
-// As Open(), of what is closed again soon: at the limit of open files it takes
-// one of the reserve. Any thread.
+// For a descriptor that is closed again soon: at the limit of open files `take`
+// gets the place of one of the reserve. Any thread.
+Result<UniqueFd> TakeBriefly(const std::function<Result<UniqueFd>()>& take);
 Result<UniqueFd> OpenBriefly(const std::string& path, int flags);
 
 }  // namespace ssi

@@ -193,12 +193,12 @@ void StandInSource::Resume(const std::string& /*reason*/) {
 void StandInSource::BecomeStandIn() {
   (void)fault::Hit("home.emptying");
   const StandIn& stand_in = *process_.stand_in;
-  // What is left in its memory is in nobody's way, and Refill looks again.
   // What is sent again in less time is not worth memory that looks used.
   constexpr Nanos kWorthLeaving = std::chrono::seconds(1);
   const bool leaves =
       places_.has_room && figures_.bytes >= migration::kWorthRounds &&
       places_.clock.Monotonic() - figures_.began >= kWorthLeaving;
+  // What stays in its memory is in nobody's way, and Refill looks again.
   auto emptied = process_.stand_in->Empty(leaves ? StandIn::Pages::kLeft
                                                  : StandIn::Pages::kFreed);
   auto serves = process_.stand_in->Serve([&stand_in](HostPid tid) {

@@ -208,6 +208,9 @@ Result<Ahead> TakeAhead(std::span<const std::byte> payload) {
   Ahead ahead{HomePid{static_cast<pid_t>(head.number)},
               RemoteAddr{head.site},
               {ArrayOf<StagePart>(payload.subspan(sizeof head))}};
+  if (!ahead.stage.IsSound()) {
+    return Fail(ErrorCode::kProtocol, "bulk: a stage whose parts do not fit");
+  }
   return ahead;
 }
 

@@ -351,9 +351,11 @@ Result<Checksum> ReadContents(proto::BulkStream& stream,
                               const std::vector<MemoryRun>& contents,
                               const Destination& destination) {
   Stage places;
-  for (const MemoryRun& run :
-       Common(Together(contents, {}), Together(destination.left.Runs(), {}))) {
-    places.parts.push_back({run, run.address});
+  if (!destination.left.parts.empty()) {
+    for (const MemoryRun& run : Common(Together(contents, {}),
+                                       Together(destination.left.Runs(), {}))) {
+      places.parts.push_back({run, run.address});
+    }
   }
   SSI_TRY(TakeOffers(stream, destination.process, destination.left, places));
   RecordHead head{RecordType::kWanted,

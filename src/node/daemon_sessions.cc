@@ -163,7 +163,6 @@ void Daemon::AskToMove(wire::Request request, Respond respond) {
   const std::int32_t pid = request.move().pid();
   wire::OpenSession known;
   known.set_pid(pid);
-  known.set_node(request.move().node());
   known.set_job(control_->JobOf(pid));
   balancing_->Describe(known);
   auto& load = *request.mutable_move()->mutable_load();

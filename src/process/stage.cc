@@ -49,6 +49,22 @@ Stage Stage::For(const std::vector<Vma>& vmas,
   return stage;
 }
 
+bool Stage::IsSound() const {
+  constexpr std::uint64_t kMost = std::uint64_t{1} << 57;
+  std::uint64_t end = 0;
+  std::uint64_t at = Whole().address;
+  for (const auto& [run, place, is_dense] : parts) {
+    const std::uint64_t bits = run.address | run.size | place;
+    if (bits >= kMost || bits % kPageSize != 0 || run.address < end ||
+        place != at) {
+      return false;
+    }
+    end = run.address + run.size;
+    at += run.size;
+  }
+  return true;
+}
+
 MemoryRun Stage::Whole() const {
   return parts.empty() ? MemoryRun{0, 0}
                        : MemoryRun{parts.front().at, parts.back().at +

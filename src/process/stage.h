@@ -38,6 +38,8 @@ struct Stage {
                    const std::vector<MemoryRun>& contents);
 
   std::vector<StagePart> parts;  // in order, here and there
+  // As For makes them: whole pages, in order, one after the other.
+  [[nodiscard]] bool IsSound() const;
   [[nodiscard]] MemoryRun Whole() const;
   [[nodiscard]] std::vector<MemoryRun> Runs() const;  // in the program
   [[nodiscard]] const StagePart* PartWith(const MemoryRun& run) const;

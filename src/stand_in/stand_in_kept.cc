@@ -122,8 +122,7 @@ Status StandIn::EmptySealed() {
   return batch.Flush();
 }
 
-// ---- pages that it leaves
-// ----------------------------------------------------
+// ---- pages that it leaves ---------------------------------------------------
 
 std::vector<MemoryRun> StandIn::GiveUpLeft() {
   if (left_.parts.empty()) {

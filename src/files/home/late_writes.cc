@@ -7,6 +7,7 @@
 
 #include <spdlog/spdlog.h>
 
+#include "base/reserve.h"
 #include "files/home/open_files.h"
 #include "files/home/takes_bytes.h"
 #include "process/posted_write.h"
@@ -22,7 +23,15 @@ bool LateWrites::Allow(int number) {
     return false;
   }
   if (!writer_) {
+    auto process = PidFdOpen(Raw(pid_));
+    if (!process) {
+      return false;
+    }
     PostedWriter::Hooks hooks;
+    hooks.file =
+        [from = std::make_shared<UniqueFd>(*std::move(process))](int file) {
+          return TakeBriefly([&] { return PidFdGetFd(from->get(), file); });
+        };
     hooks.failed = [this](int file, int error, std::size_t lost) {
       OnLost(file, error, lost);
     };
@@ -41,13 +50,6 @@ Status LateWrites::OnWrite(std::span<const std::byte> payload) {
   }
   std::memcpy(&write, payload.data(), sizeof write);
   const auto data = payload.subspan(sizeof write);
-  auto process = PidFdOpen(Raw(pid_));
-  auto file = process ? PidFdGetFd(process->get(), write.number)
-                      : std::unexpected(process.error());
-  if (!file) {
-    OnLost(write.number, file.error().sys_errno, data.size());
-    return {};
-  }
   const bool positioned = write.offset != PostedWrite::kAtPosition;
   hooks_.made(positioned ? SYS_pwrite64 : SYS_write);
   constexpr std::uint64_t kLookEvery = std::uint64_t{16} << 20;
@@ -58,7 +60,7 @@ Status LateWrites::OnWrite(std::span<const std::byte> payload) {
       hooks_.must_wait(write.number);
     }
   }
-  writer_->Write(*std::move(file), write.number,
+  writer_->Write(write.number,
                  positioned ? std::optional(write.offset) : std::nullopt, data);
   return {};
 }

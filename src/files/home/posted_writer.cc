@@ -16,7 +16,7 @@ namespace ssi {
 
 struct PostedWriter::State {
   struct Job {
-    UniqueFd file;
+    std::shared_ptr<const Result<UniqueFd>> file;
     int number = -1;
     std::optional<std::uint64_t> offset;
     std::vector<std::byte> data;
@@ -59,9 +59,14 @@ PostedWriter::~PostedWriter() {
   }
 }
 
-void PostedWriter::Write(UniqueFd file, int number,
-                         std::optional<std::uint64_t> offset,
+// No call of the process is made while writes wait: a number stays that file.
+void PostedWriter::Write(int number, std::optional<std::uint64_t> offset,
                          std::span<const std::byte> data) {
+  auto file = files_[number].lock();
+  if (!file) {
+    file = std::make_shared<const Result<UniqueFd>>(state_->hooks.file(number));
+    files_[number] = file;
+  }
   {
     const std::scoped_lock lock(state_->mutex);
     state_->jobs.push_back(
@@ -106,12 +111,16 @@ void PostedWriter::State::Tell(std::function<void()> what) {
 }
 
 int PostedWriter::State::Make(const Job& job, std::size_t& left) {
+  if (!*job.file) {
+    return job.file->error().sys_errno;
+  }
+  const int file = (*job.file)->get();
   while (left > 0) {
     const std::size_t done = job.data.size() - left;
-    const ssize_t n =
-        job.offset ? ::pwrite(job.file.get(), job.data.data() + done, left,
-                              static_cast<off_t>(*job.offset + done))
-                   : ::write(job.file.get(), job.data.data() + done, left);
+    const ssize_t n = job.offset
+                          ? ::pwrite(file, job.data.data() + done, left,
+                                     static_cast<off_t>(*job.offset + done))
+                          : ::write(file, job.data.data() + done, left);
     if (n < 0 && errno != EINTR) {
       return errno;
     }

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <span>
@@ -22,6 +23,8 @@ namespace ssi {
 class PostedWriter {
  public:
   struct Hooks {
+    // The file that the process has under this number.
+    std::function<Result<UniqueFd>(int number)> file;
     // From the loop: of a write to this number so many bytes are lost.
     std::function<void(int number, int error, std::size_t lost)> failed;
     // All have been made; comes once after WhenIdle.
@@ -34,9 +37,9 @@ class PostedWriter {
   PostedWriter(PostedWriter&&) = delete;
   PostedWriter& operator=(PostedWriter&&) = delete;
 
-  // `number`: as the process has it.
-  // After one that has failed nothing is written to its number until Forgive.
-  void Write(UniqueFd file, int number, std::optional<std::uint64_t> offset,
+  // `number`: as the process has it. After one that has failed nothing is
+  // written to it until Forgive. Writes that wait share one descriptor.
+  void Write(int number, std::optional<std::uint64_t> offset,
              std::span<const std::byte> data);
   void Forgive(int number);
   // All have been made, and the loop has heard of each that has failed.
@@ -47,6 +50,7 @@ class PostedWriter {
   struct State;
 
   std::shared_ptr<State> state_;
+  std::map<int, std::weak_ptr<const Result<UniqueFd>>> files_;
   std::thread thread_;
 };
 

@@ -297,8 +297,8 @@ bool Balancing::IsPriced(const balancer::Choice& choice,
                          const balancer::ProcessView& process) {
   // Less takes a third of a second at 100 Mbit/s.
   constexpr std::uint64_t kLarge = std::uint64_t{4} << 20;
-  return process.memory < kLarge || Away(choice.to).empty() ||
-         way_meter_.KnowsCapacity(choice.to);
+  return process.memory < kLarge || choice.for_memory ||
+         Away(choice.to).empty() || way_meter_.KnowsCapacity(choice.to);
 }
 
 void Balancing::Move(const balancer::Choice& choice,
@@ -309,7 +309,10 @@ void Balancing::Move(const balancer::Choice& choice,
   move.set_node(choice.to);
   move.set_reason(choice.why);
   move.set_asker(wire::MoveRequest::BALANCER);
-  moving_[choice.pid] = process;
+  moving_[choice.pid] = {process,
+                         choice.for_memory
+                             ? Nanos(0)
+                             : costs_.Of(choice.to).SendingOf(process.memory)};
   departures_.Add(choice, process, clock_.Boot());
   Place(choice.pid, Away(choice.to), process.work);
   hooks_.move(move, [this, choice,
@@ -329,7 +332,8 @@ void Balancing::OnMoved(const balancer::Choice& choice,
                         const wire::Response& response) {
   bool returned = Away(choice.to).empty();
   // Else the time went into pages that were compared, and not sent.
-  if (!returned || 2 * response.move().bytes() >= moving_[choice.pid].memory) {
+  if (!returned ||
+      2 * response.move().bytes() >= moving_[choice.pid].process.memory) {
     costs_.AddMove(returned ? choice.from : choice.to,
                    InNanos(response.move().milliseconds() / 1000),
                    response.move().bytes());
@@ -345,13 +349,14 @@ void Balancing::OnMoved(const balancer::Choice& choice,
 void Balancing::OnStayed(const balancer::Choice& choice,
                          const wire::Response& response) {
   departures_.Cancel(choice.pid);
-  Place(choice.pid, Away(choice.from), moving_[choice.pid].work);
+  Place(choice.pid, Away(choice.from), moving_[choice.pid].process.work);
   Known& known = known_[choice.pid];
   std::string why = response.error() + response.move().reason();
   auto refusal = response.move().refusal();
   if (refusal == wire::REFUSAL_ANOTHER) {
     // What others send there counts too; there may be another place.
-    departures_.Add({0, "", choice.to, ""}, moving_[choice.pid], clock_.Boot());
+    departures_.Add({0, "", choice.to, ""}, moving_[choice.pid].process,
+                    clock_.Boot());
   } else {
     // It cannot, or the node refuses it, and others may take it: less and less
     // often asked again.
@@ -441,10 +446,9 @@ std::optional<wire::Decision> Balancing::ReasonOf(std::int32_t pid) const {
 
 void Balancing::Describe(wire::OpenSession& open) const {
   if (auto moving = moving_.find(open.pid()); moving != moving_.end()) {
-    open.set_memory(moving->second.Needs());
-    open.set_work(moving->second.work);
-    open.set_seconds(
-        InSeconds(costs_.Of(open.node()).SendingOf(moving->second.memory)));
+    open.set_memory(moving->second.process.Needs());
+    open.set_work(moving->second.process.work);
+    open.set_seconds(InSeconds(moving->second.way));
   }
   if (const auto* job = hooks_.job(open.job())) {
     auto known = known_.find(open.pid());

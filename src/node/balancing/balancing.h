@@ -130,7 +130,11 @@ class Balancing {
   balancer::CostBook costs_;
   WayMeter way_meter_;
   std::map<std::int32_t, Known> known_;
-  std::map<std::int32_t, balancer::ProcessView> moving_;
+  struct Moving {
+    balancer::ProcessView process;
+    Nanos way{};  // that its stay must be worth
+  };
+  std::map<std::int32_t, Moving> moving_;
   balancer::Departures departures_;
   std::mt19937_64 random_;
   Beginnings beginnings_;

@@ -25,8 +25,6 @@ constexpr int kPartOfLooks = 20;
 constexpr Nanos kBurst = 100ms;
 // Moves that begin at one look.
 constexpr std::size_t kMovesAtOnce = 8;
-// Reads and writes with which a program begins: its libraries and modules.
-constexpr std::uint64_t kTransfersOfBeginning = 500;
 // By how much more work there must be than CPUs: loads are measured.
 constexpr double kLeastMore = 0.25;
 
@@ -107,16 +105,9 @@ balancer::ProcessView Beginnings::View(
   }
   view.memory = PrivateMemoryOf(HostPid{pid});
   view.settled = Nanos::max();
-  auto did = Since({}, HomeCounters::Read(pid, hooks_.shared),
-                   std::max<Nanos>(10ms, member.used), 0);
-  did.cpu = did.time;  // not in ticks
-  did.transfers -= std::min(did.transfers, kTransfersOfBeginning);
-  did.waits -= std::min(did.waits, kTransfersOfBeginning);
-  // Of a known program nothing is guessed from its time in the kernel.
-  did.system = view.expected ? Nanos(0) : did.system;
-  balancer::Habits habits;
-  habits.AtHome(did);
-  const auto asks = habits.Expected(view.used);
+  const auto asks = balancer::Habits::OfBeginner(
+      Since({}, HomeCounters::Read(pid, hooks_.shared), member.used, 0),
+      view.expected.has_value());
   view.home_calls = std::max(programs.HomeCalls(member.program), asks.calls);
   view.home_bytes = asks.bytes;
   view.returns = asks.returns;

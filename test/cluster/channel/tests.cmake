@@ -5,7 +5,7 @@ ssi_test(channel_test LABEL cluster TIMEOUT 200
   SOURCES cluster/channel/cuts_test.cc cluster/channel/proxy.cc
           cluster/channel/pages_test.cc cluster/channel/rounds_test.cc
           cluster/channel/silence_test.cc cluster/channel/slow_test.cc
-          cluster/channel/small_packets_test.cc
+          cluster/channel/poor_networks_test.cc
           cluster/channel/behind_proxy.cc
   DEPS ssi_test_support GUESTS changing_memory mapped_pages mapped_writes)
 add_dependencies(channel_test ssid ssirun ssictl)

@@ -21,9 +21,9 @@ void Judge(const std::vector<Scenario>& scenarios,
   for (const auto& [end, times] : failed.ends) {
     std::cout << " " << end << " " << times << " times;";
   }
-  std::cout << "\n" << failed.text << std::flush;
+  std::cout << "\n" << std::flush;
   CHECK(failed.runs == scenarios.size());
-  CHECK(failed.text.empty());
+  CHECK(failed.text == "");
 }
 
 void JudgeTable(const std::vector<Scenario>& table) {

@@ -68,8 +68,7 @@ void Subject::Hop() {
     if (job_->MoveTo(hops_ % 2 == 0 ? "n2" : "n1")) {
       ++hops_;
     } else if (job_->CommandRuns() && !MayRefuse(job_->last_refusal())) {
-      refused_ = job_->last_refusal();
-      return;
+      refused_ = job_->last_refusal();  // its reason may pass
     }
     (void)Eventually([this] { return stop_ || !job_->CommandRuns(); }, 100ms);
   }

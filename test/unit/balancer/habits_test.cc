@@ -102,6 +102,18 @@ TEST_CASE("a guest that computes is known to, whatever was feared") {
   CHECK(habits.Expected(3s).calls == 0);  // also when it is home again
 }
 
+TEST_CASE("what a program reads to begin is no habit") {
+  HomeCounts did;
+  did.time = 100ms;
+  did.transfers = 300;
+  CHECK(Habits::OfBeginner(did, false).calls == 0);
+  did.transfers = 1500;
+  CHECK(Habits::OfBeginner(did, false).calls == Approx(10000));
+  did.system = 90ms;
+  CHECK(Habits::OfBeginner(did, false).calls == Approx(400000));
+  CHECK(Habits::OfBeginner(did, true).calls == Approx(10000));
+}
+
 TEST_CASE("of many threads that compute, one may wait for home") {
   Habits habits;
   AwayCounts away;

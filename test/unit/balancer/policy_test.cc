@@ -180,6 +180,10 @@ TEST_CASE("memory outranks the CPUs") {
   ProcessView large = Loop(1, "n1");
   large.memory = 3 * kGiB;
   CHECK(Chosen({full, busy}, {large, Loop(2, "n1")}) == "1 n1 -> n2");
+  CHECK(Decide({full, busy}, {large}, "n1", {}, First).choice->for_memory);
+  CHECK_FALSE(
+      Decide({Node("n1", 2), Node("n2", 0)}, {Loop(1, "n1")}, "n1", {}, First)
+          .choice->for_memory);
   busy.memory_free = 2 * kGiB;  // it would not fit there
   CHECK(Chosen({full, busy}, {large}) == "");
 }
@@ -447,6 +451,9 @@ TEST_CASE("a large process stays until its move is a tenth of its life") {
              Catch::Contains("its memory would take 5.0 s to get there"));
   large.used = 26s;
   CHECK(Chosen({Node("n1", 2), away}, {large}) == "1 n1 -> n2");
+  ProcessView small = Loop(1, "n1");
+  small.used = 150ms;
+  CHECK(Chosen({Node("n1", 2), away}, {small}) == "1 n1 -> n2");
   // Of a known program nothing has to be guessed.
   large.used = 1s;
   large.expected = 20s;

@@ -8,6 +8,7 @@
 
 #include <catch2/catch.hpp>
 
+#include "migration/ahead.h"
 #include "migration/records.h"
 #include "process/memory_runs.h"
 #include "unit/proto/support.h"
@@ -94,6 +95,26 @@ TEST_CASE(
   REQUIRE_FALSE(taken);
   CHECK(taken.error().code == ErrorCode::kProtocol);
   CHECK((way.place == Pages(kPages)));
+}
+
+TEST_CASE("a stage is refused that names places outside itself") {
+  constexpr std::uint64_t kSize = Stage::kTable;
+  constexpr std::uint64_t kAt = Stage::kFrom;
+  auto is_taken = [](const StagePart& middle) {
+    const struct {
+      std::array<std::uint64_t, 2> head{};
+      std::array<StagePart, 3> parts;
+    } record{.parts = {{{{kSize, kSize}, kAt},
+                        middle,
+                        {{8 * kSize, kSize}, kAt + 2 * kSize}}}};
+    return TakeAhead(BytesOf(record)).has_value();
+  };
+  CHECK(is_taken({{4 * kSize, kSize}, kAt + kSize}));
+  CHECK_FALSE(is_taken({{4 * kSize, kSize}, 0x400000}));
+  CHECK_FALSE(is_taken({{4 * kSize, 3 * kSize}, kAt + kSize}));
+  CHECK_FALSE(is_taken({{0, kSize}, kAt + kSize}));
+  CHECK_FALSE(is_taken({{4 * kSize + 1, kSize}, kAt + kSize}));
+  CHECK_FALSE(is_taken({{0 - kSize, kSize}, kAt + kSize}));
 }
 
 }  // namespace

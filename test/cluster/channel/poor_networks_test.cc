@@ -1,6 +1,6 @@
-// A network on which large packets vanish, as where the MTU is smaller than the
-// nodes believe: small ones pass, and so does each sign of life. And one that
-// is slow for all that goes between the nodes.
+// Networks that are poor for all that goes between the nodes: slow, or losing
+// large packets, as where the MTU is smaller than the nodes believe. Small ones
+// pass there, and so does each sign of life.
 #include <fcntl.h>
 #include <sched.h>
 #include <sys/stat.h>
