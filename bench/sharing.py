@@ -72,7 +72,7 @@ def measure_pools(bench: Any) -> None:
                     "nodes": lambda: short.seconds(
                         bench.ssirun(*job), env,
                         {bench.home_cpu, bench.away_cpu})},
-                    max(1, bench.args.rounds // 5)):
+                    min(3, bench.args.rounds)):
                 bench.sample(f"{what}: {way}", found)
             one = bench.median(f"{what}: one")
             bench.row(what, bench.median(f"{what}: nodes"), one, "s",

@@ -63,28 +63,30 @@ def measure(bench):
     write_project(project)
     spin = bench.guest("spin")
     piece = bench.json([spin, 1000], bench.home_cpu)["piece_us"] / 1e6
+    # Of rounds. A job of seconds meets one of the machine's moods, not all.
+    few, fewest = min(3, bench.args.rounds), max(1, bench.args.rounds // 5)
     jobs = {}
     for each, count, limit in PROGRAMS:
         script = f"yes {round(each / piece)} | head -n {count} | " \
                  f"xargs -P4 -n1 {spin}"
         jobs[f"xargs -P4, {count} of {each:g} s"] = (
-            ["sh", "-c", script], limit, [])
+            ["sh", "-c", script], limit, [], few if each < 0.5 else fewest)
     jobs[f"make -j4, {SOURCES} files"] = (
-        ["make", "-B", "-j4"], MAKE_LIMIT, [])
+        ["make", "-B", "-j4"], MAKE_LIMIT, [], fewest)
     jobs[f"make -j4, {SOURCES} shared files"] = (
-        ["make", "-B", "-j4"], SHARED_MAKE_LIMIT, ["--dfsa", project])
+        ["make", "-B", "-j4"], SHARED_MAKE_LIMIT, ["--dfsa", project], fewest)
     ssictl = str(bench.bin / "ssictl")
     subprocess.run([ssictl, "local", "up", "-n", "2", *bench.separate],
                    env=env, check=True, stdout=subprocess.DEVNULL)
     try:
-        for what, (job, limit, options) in jobs.items():
+        for what, (job, limit, options, rounds) in jobs.items():
             for way, found in bench.in_turns({
                     "one": lambda: seconds(job, env, {bench.home_cpu},
                                            project),
                     "nodes": lambda: seconds(
                         bench.ssirun(*options, *job), env,
                         {bench.home_cpu, bench.away_cpu}, project)},
-                    max(1, bench.args.rounds // 5)):
+                    rounds):
                 bench.sample(f"{what}: {way}", found)
             one = bench.median(f"{what}: one")
             bench.row(f"{what}, two nodes", bench.median(f"{what}: nodes"),
