@@ -148,6 +148,9 @@ def measure_block(bench, file, far, call, size, most, most_of_home):
                   SMALL_WRITE_US if small else None, "native")
     bench.row(f"{what}, home's, by calls", of("by calls"), native, "us", "-",
               None, "native")
-    if size >= 512 and far:
-        bench.row(f"{what}, home's, 16 MB once", of("once"), of("sshfs"), "us",
-                  "< sshfs", of("sshfs"), "sshfs")
+    if size >= 512:
+        once = f"{what}, home's, 16 MB once"
+        bench.row(once, of("once"), native, "us", "-", None, "native")
+        if far:
+            bench.row(once, of("once"), of("sshfs"), "us", "< sshfs",
+                      of("sshfs"), "sshfs")

@@ -10,7 +10,7 @@ PROGRAMS = ((0.5, 200, 0.53), (0.1, 200, 0.58), (0.07, 200, 0.62))
 MAKE_LIMIT = 0.62
 SHARED_MAKE_LIMIT = 0.58
 SOURCES = 24
-# Some 0.6 s of g++ each.
+# Some seconds of g++ each.
 SOURCE = """
 #include <algorithm>
 #include <functional>
