@@ -37,7 +37,7 @@ TEST_CASE("a crash is known soon") {
 }
 
 TEST_CASE("balanced work comes close to what is possible") {
-  auto nodes = GENERATE(10U, 20U);
+  auto nodes = GENERATE(10U, 30U);
   auto work = MeasureWork({nodes, 3, {0.01}}, {60, 15, 0.5});
   INFO(nodes << " nodes");
   CHECK(work.makespan >= work.bound);
