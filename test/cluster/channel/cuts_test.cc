@@ -12,6 +12,7 @@
 #include <catch2/catch.hpp>
 
 #include "cluster/channel/behind_proxy.h"
+#include "support/seed.h"
 
 namespace ssi::test {
 namespace {
@@ -109,8 +110,7 @@ class Reader {
 };
 
 void CheckCuts(unsigned cuts, int pieces) {
-  const std::uint64_t seed = std::random_device()();
-  INFO("seed " << seed);
+  const std::uint64_t seed = TestSeed();
   BehindProxy nodes;
   Cluster& cluster = nodes.cluster();
   Reader reader(cluster, pieces);
@@ -152,8 +152,7 @@ TEST_CASE("a connection cut at 300 random bytes", "[channel]") {
 // program is in one place, and nothing of it is lost.
 TEST_CASE("a connection cut at random bytes of moves there and back",
           "[channel]") {
-  const std::uint64_t seed = std::random_device()();
-  INFO("seed " << seed);
+  const std::uint64_t seed = TestSeed();
   BehindProxy nodes;
   Reader reader(nodes.cluster(), 12000);
   constexpr std::uint64_t kSomeMoves = 20'000;  // bytes of their messages

@@ -12,6 +12,7 @@
 #include <catch2/catch.hpp>
 
 #include "cluster/channel/behind_proxy.h"
+#include "support/seed.h"
 
 namespace ssi::test {
 namespace {
@@ -20,8 +21,7 @@ using namespace std::chrono_literals;
 
 TEST_CASE("a program touches a mapped file while its connections are cut",
           "[sample][channel]") {
-  const std::uint64_t seed = std::random_device()();
-  INFO("seed " << seed);
+  const std::uint64_t seed = TestSeed();
   constexpr unsigned kCuts = 1000;
   BehindProxy nodes;
   Cluster& cluster = nodes.cluster();

@@ -232,7 +232,7 @@ const std::vector<BatchJob>& BatchJobs() {
       {"sort", "true", kSort},
       {"xz", "xz --version", kXz},
       {"numpy", "/usr/bin/python3 -c 'import numpy'", kNumpy},
-      {"R", "R --version", kR},
+      {"R", "R --version", kR, true},
       {"pipeline", "true", kPipeline},
       {"pool", "/usr/bin/python3 -c ''", kPool},
       {"make", "make --version && g++ --version", kMake},
@@ -241,7 +241,7 @@ const std::vector<BatchJob>& BatchJobs() {
       {"in place", "perl -e ''", kInPlace},
       {"http", "/usr/bin/python3 -c ''", kHttp},
       {"mpirun", "mpirun --version && /usr/bin/python3 -c ''", kMpi, true},
-      {"R cluster", "R --version", kRCluster},
+      {"R cluster", "R --version", kRCluster, true},
   };
   return jobs;
 }

@@ -12,8 +12,10 @@ struct BatchJob {
   std::string name;
   // A shell command that fails where this machine does not have its programs.
   std::string available;
-  std::string script;         // for bash, in an empty folder
-  bool only_by_name = false;  // never one of those that are chosen at random
+  std::string script;  // for bash, in an empty folder
+  // Never drawn at random. Set for jobs whose programs only the long suite
+  // installs, so that the draw does not depend on the installed packages.
+  bool only_by_name = false;
 };
 
 const std::vector<BatchJob>& BatchJobs();

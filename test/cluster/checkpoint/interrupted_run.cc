@@ -38,16 +38,6 @@ void KillAllOf(Child& front) {
 
 }  // namespace
 
-unsigned MomentSeed() {
-  const char* wanted = std::getenv("SSI_MOMENT_SEED");
-  unsigned seed =
-      wanted == nullptr
-          ? std::random_device()()
-          : static_cast<unsigned>(std::strtoul(wanted, nullptr, 10));
-  std::cout << "SSI_MOMENT_SEED=" << seed << "\n" << std::flush;
-  return seed;
-}
-
 std::vector<BatchJob> ShuffledJobs(std::mt19937& random) {
   std::vector<BatchJob> jobs;
   std::copy_if(BatchJobs().begin(), BatchJobs().end(), std::back_inserter(jobs),

@@ -13,9 +13,6 @@
 
 namespace ssi::test {
 
-// For the moments of a run: another one each time, told on standard output, or
-// $SSI_MOMENT_SEED.
-unsigned MomentSeed();
 // Those whose programs are here.
 std::vector<BatchJob> ShuffledJobs(std::mt19937& random);
 

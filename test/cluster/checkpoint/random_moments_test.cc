@@ -2,7 +2,7 @@
 // time, killed, all of them, and let go on from the checkpoint, at home or with
 // another node as home. They end as they do undisturbed.
 //
-//   SSI_MOMENT_SEED=N random_moments_test NAME
+//   SSI_TEST_SEED=N random_moments_test NAME
 //
 // has the moments of a run that failed once more.
 #include <random>
@@ -12,13 +12,14 @@
 
 #include "cluster/checkpoint/interrupted_run.h"
 #include "support/criu.h"
+#include "support/seed.h"
 
 namespace ssi::test {
 namespace {
 
 TEST_CASE("jobs of some kinds end as ever after a restart", "[sample]") {
   (void)CriuOrSkip();
-  std::mt19937 random(MomentSeed());
+  std::mt19937 random(TestSeed());
   constexpr std::size_t kKinds = 3;
   const std::vector<BatchJob> jobs = ShuffledJobs(random);
   REQUIRE(jobs.size() >= kKinds);
@@ -32,7 +33,7 @@ TEST_CASE("jobs of some kinds end as ever after a restart", "[sample]") {
 void CheckAtManyMoments(const std::string& name) {
   (void)CriuOrSkip();
   const BatchJob& job = BatchJobOrSkip(name);
-  std::mt19937 random(MomentSeed());
+  std::mt19937 random(TestSeed());
   Cluster cluster;
   const Undisturbed expected(job);
   constexpr int kMoments = 5;

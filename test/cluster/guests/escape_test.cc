@@ -18,6 +18,7 @@
 #include "cluster/guests/node_witness.h"
 #include "cluster/guests/plain_node.h"
 #include "supervisor/call_table.h"
+#include "support/seed.h"
 
 namespace ssi::test {
 namespace {
@@ -298,18 +299,11 @@ class Escape {
   bool is_away_ = false;
 };
 
-unsigned EscapeSeed() {
-  const char* given = std::getenv("SSI_ESCAPE_SEED");
-  return given != nullptr ? static_cast<unsigned>(std::atoi(given))
-                          : std::random_device{}();
-}
-
 // Those calls whose index leaves `part`; some by chance as well.
 void CheckEscape(std::size_t part, std::size_t parts, int times,
                  Walls walls = Walls::kNamespaces) {
   Escape escape(walls);
-  unsigned seed = EscapeSeed();
-  INFO("SSI_ESCAPE_SEED=" << seed);
+  const unsigned seed = TestSeed();
   for (std::size_t i = part; i < escape.calls().size(); i += parts) {
     escape.Make(i);
     if (times > 0) {

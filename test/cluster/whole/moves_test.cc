@@ -1,7 +1,7 @@
 // Jobs that move as a whole, by criu, at random moments: there, to a third
 // node, and home. They end as they do undisturbed.
 //
-//   SSI_MOMENT_SEED=N whole_moves_test
+//   SSI_TEST_SEED=N whole_moves_test
 //
 // has the moments of a run that failed once more.
 #include <algorithm>
@@ -14,6 +14,7 @@
 #include "cluster/checkpoint/interrupted_run.h"
 #include "cluster/whole/whole_job.h"
 #include "support/criu.h"
+#include "support/seed.h"
 
 namespace ssi::test {
 namespace {
@@ -72,7 +73,7 @@ bool CheckJourney(const SharedCluster& cluster, const BatchJob& kind,
 
 TEST_CASE("jobs of some kinds move whole and end as ever", "[sample]") {
   (void)CriuOrSkip();
-  std::mt19937 random(MomentSeed());
+  std::mt19937 random(TestSeed());
   constexpr std::size_t kKinds = 3;
   const std::vector<BatchJob> jobs = ShuffledJobs(random);
   REQUIRE(jobs.size() >= kKinds);
@@ -86,7 +87,7 @@ TEST_CASE("jobs of some kinds move whole and end as ever", "[sample]") {
 
 TEST_CASE("jobs of all kinds move whole at many moments") {
   (void)CriuOrSkip();
-  std::mt19937 random(MomentSeed());
+  std::mt19937 random(TestSeed());
   const SharedCluster cluster(3);
   constexpr int kMoments = 3;
   for (const auto& kind : BatchJobs()) {
@@ -183,14 +184,14 @@ class Wanderers {
 TEST_CASE("whole jobs are not lost on their ways among four nodes",
           "[sample]") {
   (void)CriuOrSkip();
-  std::mt19937 random(MomentSeed());
+  std::mt19937 random(TestSeed());
   constexpr unsigned kMoves = 8;
   Wanderers(random).Wander(kMoves);
 }
 
 TEST_CASE("many whole moves, and no job is lost") {
   (void)CriuOrSkip();
-  std::mt19937 random(MomentSeed());
+  std::mt19937 random(TestSeed());
   constexpr unsigned kMoves = 60;
   Wanderers(random).Wander(kMoves);
 }

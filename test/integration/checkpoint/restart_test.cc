@@ -20,6 +20,7 @@
 #include "checkpoint/processes/still_job.h"
 #include "checkpoint/store/store.h"
 #include "integration/checkpoint/saved_job.h"
+#include "support/seed.h"
 
 namespace ssi::test {
 namespace {
@@ -35,12 +36,12 @@ void SaveKillAndRestart(const std::string& command,
   const std::string expected = job.Undisturbed();
   const auto lasts = std::chrono::duration_cast<std::chrono::milliseconds>(
       std::chrono::steady_clock::now() - begin);
-  std::random_device seed;
+  std::mt19937 random(TestSeed());
   std::uniform_int_distribution<std::int64_t> moments(0, lasts.count() * 3 / 4);
   // The first look at its programs takes long, and so the job may have ended.
   for (int i = 0; i < kMostTries; ++i) {
-    const std::chrono::milliseconds moment(moments(seed) / (i + 1));
-    const std::chrono::milliseconds more(moments(seed));
+    const std::chrono::milliseconds moment(moments(random) / (i + 1));
+    const std::chrono::milliseconds more(moments(random));
     INFO(command << "\nsaved after " << moment.count() << " ms of "
                  << lasts.count() << ", killed " << more.count()
                  << " ms later");

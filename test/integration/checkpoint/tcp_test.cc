@@ -10,6 +10,7 @@
 
 #include "base/unique_fd.h"
 #include "integration/checkpoint/saved_job.h"
+#include "support/seed.h"
 
 namespace ssi::test {
 namespace {
@@ -94,10 +95,10 @@ void CheckTalk(const std::string& address) {
   SavedJob job(kTalk + address);
   const std::string expected = job.Undisturbed();
   REQUIRE_THAT(expected, Catch::StartsWith("exit 0\nbegun\n[0, 0]\n"));
-  std::random_device seed;
+  std::mt19937 random(TestSeed());
   std::uniform_int_distribution<int> moments(0, 150);
-  const std::chrono::milliseconds first(moments(seed));
-  const std::chrono::milliseconds second(moments(seed));
+  const std::chrono::milliseconds first(moments(random));
+  const std::chrono::milliseconds second(moments(random));
   INFO("killed " << first.count() << " ms after it was saved, then saved after "
                  << second.count() << " ms more");
   REQUIRE(job.SaveAndKill("begun", first) == "saved");

@@ -14,6 +14,7 @@
 #include <catch2/catch.hpp>
 
 #include "support/child.h"
+#include "support/seed.h"
 
 namespace ssi::checkpoint {
 namespace {
@@ -161,8 +162,7 @@ TEST_CASE("more has changed after an early look than the kernel keeps") {
 
 // Of a few names, so that they meet.
 TEST_CASE("anything may happen after an early look") {
-  const unsigned seed = std::random_device()();
-  INFO("seed " << seed);
+  const unsigned seed = test::TestSeed();
   std::mt19937 random(seed);
   for (int round = 0; round < 20; ++round) {
     Looked looked;
