@@ -11,6 +11,7 @@
 #include "base/cpus.h"
 #include "base/files.h"
 #include "process/cpu_features.h"
+#include "process/linker_save_area.h"
 
 namespace ssi::checkpoint {
 
@@ -76,13 +77,29 @@ std::vector<std::string> WhyNotHere(const Manifest& then, const Manifest& now) {
                     fmt::join(GroupsOf(then.user()), ","),
                     fmt::join(GroupsOf(now.user()), ",")));
   }
-  auto features = CpuFeatureSet::From(then.machine().cpu_features());
-  auto here = CpuFeatureSet::From(now.machine().cpu_features());
-  if (features && here && !features->Beyond(*here).empty()) {
-    reasons.push_back(fmt::format("the CPU here lacks {}",
-                                  ssi::InWords(features->Beyond(*here))));
-  }
   return reasons;
+}
+
+std::optional<std::string> WhyNotOnThisCpu(const Manifest& then,
+                                           const Manifest& now) {
+  auto origin = CpuTableFrom(then.machine().cpu_features());
+  auto here = CpuTableFrom(now.machine().cpu_features());
+  if (!origin || !here) {
+    return std::nullopt;
+  }
+  auto missing = CpuFeatureSet::Of(*origin).Beyond(CpuFeatureSet::Of(*here));
+  if (!missing.empty()) {
+    return fmt::format("the CPU here lacks {}", ssi::InWords(missing));
+  }
+  auto overflowing = OverflowingRegisters(*origin, *here, CpuidShows::kTarget);
+  if (!overflowing.empty()) {
+    return fmt::format(
+        "the CPU here has more registers than the one the job ran on ({}), and "
+        "saving them could overwrite the job's stack; use a machine with the "
+        "same kind of CPU as before",
+        ssi::InWords(overflowing));
+  }
+  return std::nullopt;
 }
 
 }  // namespace ssi::checkpoint

@@ -2,6 +2,7 @@
 #ifndef SSI_CHECKPOINT_MACHINE_H_
 #define SSI_CHECKPOINT_MACHINE_H_
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -21,6 +22,9 @@ void ChooseCpusAgain(const Manifest& manifest);
 
 // Why what was made by `then` cannot go on as `now`, for people. Pure.
 std::vector<std::string> WhyNotHere(const Manifest& then, const Manifest& now);
+// The same for the CPU, which WhyNotHere does not compare. Pure.
+std::optional<std::string> WhyNotOnThisCpu(const Manifest& then,
+                                           const Manifest& now);
 
 }  // namespace ssi::checkpoint
 

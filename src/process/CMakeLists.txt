@@ -4,7 +4,8 @@ ssi_library(process
           cpu_clocks_code.S cpu_features.cc cpu_table.cc cpu_time.cc
           cpu_timers.cc cpuid_trap.cc descriptions.cc devices.cc
           extended_state.cc file_kind.cc file_rights.cc
-          foreign_state.cc injector.cc leave_vdso.cc memory.cc large_areas.cc left_pages.cc memory_rounds.cc stage.cc
+          foreign_state.cc injector.cc leave_vdso.cc linker_save_area.cc
+          memory.cc large_areas.cc left_pages.cc memory_rounds.cc stage.cc
           memory_runs.cc
           memory_text.cc own_file.cc page_reader.cc page_scan.cc page_writer.cc
           pidfd_target.cc private_memory.cc rebuild.cc registers.cc

@@ -231,6 +231,10 @@ void TakeAway(const std::set<std::string, std::less<>>& names,
 CpuTable CpuHere() {
   CpuTable table = ThisCpu();
   TakeAway(TakenAway(), table);
+  if (IsTakenAway("extended_registers")) {
+    constexpr std::uint64_t kX87AndSse = 3;
+    table.xcr0 &= kX87AndSse;
+  }
   return table;
 }
 

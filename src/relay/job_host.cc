@@ -70,10 +70,16 @@ std::optional<std::string> WhyNotByClock(Nanos then) {
 
 // What speaks against a job that runs still.
 std::vector<std::string> WhyNotHere(const checkpoint::Manifest& about,
-                                    const wire::JobTerms& terms) {
+                                    const wire::JobTerms& terms,
+                                    bool comes_home) {
   checkpoint::Manifest here;
   checkpoint::DescribeMachine(here);
   std::vector<std::string> reasons = checkpoint::WhyNotHere(about, here);
+  // `about` has the CPU of the job's current node, which may have more features
+  // than home, where the job started.
+  if (auto cpu = checkpoint::WhyNotOnThisCpu(about, here); cpu && !comes_home) {
+    reasons.push_back(*std::move(cpu));
+  }
   if (auto criu = checkpoint::FindCriu(); !criu) {
     reasons.push_back(criu.error().message);
   }
@@ -124,7 +130,7 @@ struct JobHost::Arrival {
     } else {
       answer.add_reasons(files.error().message);
     }
-    for (auto& reason : WhyNotHere(about, terms)) {
+    for (auto& reason : WhyNotHere(about, terms, comes_home)) {
       answer.add_reasons(std::move(reason));
     }
     if (auto clock = WhyNotByClock(Nanos(offer.realtime()));

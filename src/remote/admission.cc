@@ -8,6 +8,8 @@
 #include "base/files.h"
 #include "migration/compatibility.h"
 #include "process/cpu_features.h"
+#include "process/cpuid_trap.h"
+#include "process/linker_save_area.h"
 #include "remote/lacks.h"
 #include "supervisor/call_payload.h"
 
@@ -46,6 +48,26 @@ std::optional<std::string> ReasonOfMemory(std::uint64_t size,
   return std::nullopt;
 }
 
+std::optional<std::string> ReasonOfCpu(const CpuTable& home,
+                                       const GuestPolicy& policy) {
+  const CpuTable here = CpuHere();
+  auto missing = CpuFeatureSet::Of(home).Beyond(CpuFeatureSet::Of(here));
+  if (!missing.empty()) {
+    return fmt::format("the CPU of {} lacks {}", policy.node, InWords(missing));
+  }
+  auto overflowing = OverflowingRegisters(
+      home, here,
+      CpuidTrap::For(home) ? CpuidShows::kOrigin : CpuidShows::kTarget);
+  if (!overflowing.empty()) {
+    return fmt::format(
+        "the CPU of {0} has more registers than home's ({1}), and saving them "
+        "could overwrite the program's stack; start the program on a machine "
+        "like {0}",
+        policy.node, InWords(overflowing));
+  }
+  return std::nullopt;
+}
+
 void WarnOfClock(const wire::AskDetails& details, const GuestPolicy& policy) {
   using namespace std::chrono_literals;
   constexpr Nanos kWorthALine = 50ms;  // a time daemon keeps it below that
@@ -73,9 +95,8 @@ std::optional<std::string> ReasonToRefuse(const migration::Ask& ask,
   if (!home) {
     return fmt::format("{}: {}", policy.node, home.error().message);
   }
-  auto missing = CpuFeatureSet::Of(*home).Beyond(CpuFeatureSet::Of(CpuHere()));
-  if (!missing.empty()) {
-    return fmt::format("the CPU of {} lacks {}", policy.node, InWords(missing));
+  if (auto reason = ReasonOfCpu(*home, policy)) {
+    return reason;
   }
   if (auto reason = ReasonOfMemory(ask.size, policy)) {
     return reason;

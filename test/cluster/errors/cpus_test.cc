@@ -25,5 +25,21 @@ TEST_CASE("a guest sees home's CPU where the node's can be hidden",
   }
 }
 
+TEST_CASE("a node with more registers than home refuses the process",
+          "[sample][errors]") {
+  if (!__builtin_cpu_supports("avx")) {
+    SkipTest("this CPU has no extended registers");
+  }
+  Cluster cluster;
+  const Environment home("SSI_PROBE", "-xsavec,-extended_registers");
+  Witness witness(cluster, "n2");
+  const auto run = RunOn(cluster, "n2", ComputingCommand());
+  CHECK(Describe(run.status) == "exit 0");
+  CHECK(run.out == NativeOutput(ComputingCommand()));
+  CHECK_THAT(run.err, Catch::Contains(
+                          "the CPU of n2 has more registers than home's (AVX"));
+  CHECK(witness.AwaySeconds() == 0);
+}
+
 }  // namespace
 }  // namespace ssi::test

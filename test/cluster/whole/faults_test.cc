@@ -13,6 +13,7 @@
 #include "cluster/channel/behind_proxy.h"
 #include "cluster/whole/whole_job.h"
 #include "support/criu.h"
+#include "support/environment.h"
 
 namespace ssi::test {
 namespace {
@@ -111,6 +112,40 @@ TEST_CASE("with --home-clock a whole job keeps away from other clocks",
   Output refused = cluster->Ssictl({"migrate", job->number(), "n2"}, kLimit);
   CHECK(Describe(refused.status) == "exit 1");
   CHECK_THAT(refused.err, Contains("ahead of that of the job's home"));
+  job.CheckGoesOn();
+  job.CheckEnd();
+}
+
+TEST_CASE("a whole job keeps away from CPUs on which it is not safe",
+          "[sample]") {
+  (void)CriuOrSkip();
+  if (!__builtin_cpu_supports("avx")) {
+    SkipTest("this CPU has no extended registers");
+  }
+  const Environment nodes("SSI_LOCAL_PROBE", "n3:-sse2");
+  const SharedCluster cluster(3);
+  const Environment home("SSI_PROBE", "-xsavec,-extended_registers");
+  Counter job(cluster);
+  Output more = cluster->Ssictl({"migrate", job->number(), "n2"}, kLimit);
+  CHECK(Describe(more.status) == "exit 1");
+  CHECK_THAT(more.err, Contains("the CPU here has more registers"));
+  Output less = cluster->Ssictl({"migrate", job->number(), "n3"}, kLimit);
+  CHECK(Describe(less.status) == "exit 1");
+  CHECK_THAT(less.err, Contains("the CPU here lacks sse2"));
+  job.CheckGoesOn();
+  job.CheckEnd();
+}
+
+TEST_CASE("a whole job comes home from a CPU with more features", "[sample]") {
+  (void)CriuOrSkip();
+  const Environment home("SSI_PROBE", "-sse2");
+  const Environment node("SSI_LOCAL_PROBE", "-none");
+  const SharedCluster cluster(2);
+  Counter job(cluster);
+  REQUIRE(job->MoveTo("n2"));
+  CHECK(job->IsOn("n2", "bash"));
+  REQUIRE(job->MoveTo("n1"));
+  CHECK(job->IsOn("n1", "bash"));
   job.CheckGoesOn();
   job.CheckEnd();
 }

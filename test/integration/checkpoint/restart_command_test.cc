@@ -8,6 +8,7 @@
 
 #include "integration/checkpoint/saved_job.h"
 #include "support/criu.h"
+#include "support/environment.h"
 
 namespace ssi::test {
 namespace {
@@ -67,6 +68,32 @@ TEST_CASE("what a restart itself writes to has not changed", "[restart]") {
   INFO(ReadAllOf(spawn.err));
   CHECK(Describe(status) == "exit 7");
   CHECK(ReadAllOf(work + "/output") == "one\ntwo\n");
+}
+
+TEST_CASE("a restart refuses a CPU on which the job is not safe", "[restart]") {
+  if (!__builtin_cpu_supports("avx")) {
+    SkipTest("this CPU has no extended registers");
+  }
+  const std::string older_cpu = "-xsavec,-extended_registers";
+  SavedJob job("echo >begun; until [ -e $SAVED ]; do sleep 0.05; done; exit 7");
+  {
+    const Environment cpu("SSI_PROBE", older_cpu);
+    REQUIRE(job.SaveAndKill("begun", 0ms) == "saved");
+  }
+  auto restart_on = [&job](const std::string& features) {
+    const Environment cpu("SSI_PROBE", features);
+    return Restart(job, {"--rollback"});
+  };
+
+  const Output more = restart_on("");
+  CHECK(Describe(more.status) == "exit 125");
+  CHECK_THAT(more.err, Catch::Contains("the CPU here has more registers"));
+  const Output less = restart_on(older_cpu + ",-sse2");
+  CHECK(Describe(less.status) == "exit 125");
+  CHECK_THAT(less.err, Catch::Contains("the CPU here lacks sse2"));
+  const Output same = restart_on(older_cpu);
+  INFO(same.err);
+  CHECK(Describe(same.status) == "exit 7");
 }
 
 TEST_CASE("ssirun --restart says what is wrong", "[restart]") {
