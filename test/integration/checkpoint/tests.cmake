@@ -63,3 +63,8 @@ ssi_test(moved_memory_test LABEL integration TIMEOUT 180
           integration/checkpoint/write_tracker_test.cc
   DEPS ssi::checkpoint ssi_test_support
   GUESTS moving_areas)
+ssi_test(older_kernel_test LABEL integration TIMEOUT 180 ALONE
+  SOURCES integration/checkpoint/older_kernel_test.cc
+          integration/checkpoint/saved_job.cc
+  DEPS ssi::checkpoint ssi_test_support)
+add_dependencies(older_kernel_test without)
