@@ -9,6 +9,12 @@ add_library(ssi_test_main OBJECT support/main.cc)
 target_link_libraries(ssi_test_main PUBLIC Catch2::Catch2 ssi_sanitize)
 ssi_cold(ssi_test_main)
 
+# ctest starts every case through this program, which checks for leftovers.
+add_executable(run_case support/run_case.cc)
+target_link_libraries(run_case PRIVATE ssi_flags)
+set_target_properties(run_case PROPERTIES
+  RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/tests)
+
 # Where tests find programs, guests and sources: test/support/places.h.
 function(ssi_test_places target)
   target_compile_definitions(${target} PRIVATE
@@ -92,7 +98,7 @@ set_source_files_properties(
 # Of cluster tests the cases tagged [sample] run every time (label cluster);
 # the others are the long suites (label long), of which one that is ALL_SAMPLE
 # has none.
-# ALONE: they measure whose CPU time is used, so nothing runs beside them.
+# ALONE: nothing runs beside them, mostly because they measure CPU time.
 # LONG_ALONE: only the long ones do; of the sample two run at a time.
 # WAITS: they hardly compute, and so begin early, beside others.
 # PROCESSORS: so many of ctest's jobs each long one counts for. One of the sample
@@ -103,8 +109,11 @@ function(ssi_test name)
   add_executable(${name} ${arg_SOURCES})
   target_link_libraries(${name} PRIVATE ssi_test_main ssi_flags ${arg_DEPS})
   ssi_test_places(${name})
+  # catch_discover_tests puts the "emulator" before each command.
   set_target_properties(${name} PROPERTIES
-    RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/tests)
+    RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/tests
+    CROSSCOMPILING_EMULATOR ${PROJECT_BINARY_DIR}/tests/run_case)
+  add_dependencies(${name} run_case)
   foreach(guest IN LISTS arg_GUESTS)
     add_dependencies(${name} guest_${guest})
   endforeach()
@@ -133,7 +142,7 @@ function(ssi_test name)
                    ALONE ${arg_ALONE} PROCESSORS ${arg_PROCESSORS})
     endif()
   else()
-    ssi_discover(${name} ${arg_LABEL} ${arg_TIMEOUT})
+    ssi_discover(${name} ${arg_LABEL} ${arg_TIMEOUT} ALONE ${arg_ALONE})
   endif()
 endfunction()
 

@@ -98,7 +98,7 @@ TEST_CASE("a program in a user namespace stays at home, and says why",
 
 TEST_CASE("which namespaces keep a program of root's at home", "[sample]") {
   if (::geteuid() != 0) {
-    return;  // all are in a user namespace then
+    SkipTest("only root makes namespaces without a user namespace");
   }
   struct Kind {
     Words options;

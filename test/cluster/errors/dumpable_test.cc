@@ -55,7 +55,7 @@ bool LeavesN2(const Cluster& cluster) {
   return cluster.WaitForBodies("n2", 0);
 }
 
-TEST_CASE("a program that makes itself undumpable", "[sample][errors]") {
+void CheckUndumpable() {
   Cluster cluster;
   Spawn spawn;
   spawn.out = cluster.folder() + "/out";
@@ -95,6 +95,17 @@ TEST_CASE("a program that makes itself undumpable", "[sample][errors]") {
   CHECK(ArrivesOnN2(cluster));
   steps.Do("fifth-1", "1 0 1");
   CHECK(Describe(job.front().Wait(10s)) == "exit 0");
+}
+
+TEST_CASE("a program that makes itself undumpable", "[sample][errors]") {
+  CheckUndumpable();
+}
+
+TEST_CASE("root can move an undumpable program", "[sample][errors]") {
+  if (::geteuid() != 0) {
+    SkipTest("needs root");
+  }
+  CheckUndumpable();
 }
 
 }  // namespace

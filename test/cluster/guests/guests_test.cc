@@ -38,9 +38,21 @@ void CheckGroup(const std::string& group,
   CheckGroup(GuestsOf(group), files);
 }
 
-TEST_CASE("a sample of the guests", "[sample]") {
+void CheckSample() {
   CheckGuests(GuestsThatAre("sample"),
               {.seconds = 12, .hop_every = 150ms, .enough_hops = 5});
+}
+
+TEST_CASE("a sample of the guests", "[sample]") {
+  CheckSample();
+}
+
+// Some guests check more when they are privileged.
+TEST_CASE("a sample of the guests as root", "[sample]") {
+  if (::geteuid() != 0) {
+    SkipTest("needs root");
+  }
+  CheckSample();
 }
 
 TEST_CASE("guests: files") {

@@ -114,8 +114,7 @@ TEST_CASE("after it has come home strace attaches to it", "[sample]") {
 TEST_CASE("a set-uid child of a program that came home has its privilege",
           "[sample]") {
   if (::geteuid() != 0) {
-    WARN("needs root to make a set-uid program");
-    return;
+    SkipTest("needs root to make a set-uid program");
   }
   Cluster cluster;
   TemporaryFolder folder;

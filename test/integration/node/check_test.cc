@@ -91,7 +91,7 @@ TEST_CASE("all checks are ok here", "[check]") {
 
 TEST_CASE("all checks are ok for an ordinary user", "[check]") {
   if (::geteuid() != 0) {
-    return;  // the test above was it
+    test::SkipTest("only root can become another user");
   }
   std::string found = InChild([] {
     if (!BecomeOrdinaryUser()) {

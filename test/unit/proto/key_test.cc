@@ -12,6 +12,7 @@
 #include <catch2/catch.hpp>
 
 #include "support.h"
+#include "support/child.h"
 
 namespace ssi::proto {
 namespace {
@@ -123,14 +124,19 @@ TEST_CASE("what is not a file of ours is refused as a key", "[proto]") {
   REQUIRE(::mkfifo(dir.File("fifo").c_str(), 0600) == 0);
   CHECK(Key::Load(dir.File("fifo")).error().code == ErrorCode::kInvalid);
   CHECK_FALSE(Key::Load("/"));
-  if (::geteuid() == 0) {
-    auto path = dir.Write(std::string(64, 'a'));
-    REQUIRE(::chown(path.c_str(), 12345, 0) == 0);
-    auto key = Key::Load(path);
-    REQUIRE_FALSE(key);
-    CHECK(key.error().code == ErrorCode::kDenied);
-    CHECK_THAT(key.error().message, Catch::Contains("belongs to user 12345"));
+}
+
+TEST_CASE("a key of another user is refused", "[proto]") {
+  if (::geteuid() != 0) {
+    test::SkipTest("only root can give a file away");
   }
+  TempDir dir;
+  auto path = dir.Write(std::string(64, 'a'));
+  REQUIRE(::chown(path.c_str(), 12345, 0) == 0);
+  auto key = Key::Load(path);
+  REQUIRE_FALSE(key);
+  CHECK(key.error().code == ErrorCode::kDenied);
+  CHECK_THAT(key.error().message, Catch::Contains("belongs to user 12345"));
 }
 
 TEST_CASE("keys move, copy on demand and differ at random", "[proto]") {

@@ -9,7 +9,7 @@ ssi_test(proto_test LABEL unit TIMEOUT 300
           unit/proto/ledger_test.cc unit/proto/message_test.cc
           unit/proto/preamble_test.cc unit/proto/support.cc
           unit/proto/tls_test.cc unit/proto/turns_test.cc
-  DEPS ssi::proto)
+  DEPS ssi::proto ssi_test_support)
 ssi_test(slow_way_test LABEL unit
   SOURCES unit/proto/slow_way_test.cc
   DEPS ssi::proto)
