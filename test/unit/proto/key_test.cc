@@ -128,7 +128,7 @@ TEST_CASE("what is not a file of ours is refused as a key", "[proto]") {
 
 TEST_CASE("a key of another user is refused", "[proto]") {
   if (::geteuid() != 0) {
-    test::SkipTest("only root can give a file away");
+    ssi::test::SkipTest("only root can give a file away");
   }
   TempDir dir;
   auto path = dir.Write(std::string(64, 'a'));

@@ -104,7 +104,7 @@ TEST_CASE("parts of more than a frame may have are refused", "[proto][turns]") {
 // Frames of any sizes, added and sent in any order: each stay's arrive whole
 // and in its order.
 TEST_CASE("what one side adds the other side gets", "[proto][turns]") {
-  const std::uint64_t seed = test::TestSeed();
+  const std::uint64_t seed = ssi::test::TestSeed();
   std::mt19937_64 random(seed);
   Turns turns({.part = 50, .full_at = 1000});
   std::map<std::uint64_t, PartJoiner> joiners;
