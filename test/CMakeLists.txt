@@ -94,17 +94,19 @@ set_source_files_properties(
   PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 
 # ssi_test(<name> LABEL unit|integration|cluster [TIMEOUT s]
-#          [ALONE|LONG_ALONE|WAITS] [ALL_SAMPLE] [PROCESSORS n] SOURCES ... DEPS ... GUESTS ...)
+#          [ALONE|LONG_ALONE|WAITS] [ALL_SAMPLE] [HAS_LONG] [PROCESSORS n]
+#          SOURCES ... DEPS ... GUESTS ...)
 # Of cluster tests the cases tagged [sample] run every time (label cluster);
 # the others are the long suites (label long), of which one that is ALL_SAMPLE
 # has none.
+# HAS_LONG: a unit or integration test whose cases tagged [long] get that label.
 # ALONE: nothing runs beside them, mostly because they measure CPU time.
 # LONG_ALONE: only the long ones do; of the sample two run at a time.
 # WAITS: they hardly compute, and so begin early, beside others.
 # PROCESSORS: so many of ctest's jobs each long one counts for. One of the sample
 # counts for two, one that waits for one.
 function(ssi_test name)
-  cmake_parse_arguments(PARSE_ARGV 1 arg "ALONE;LONG_ALONE;WAITS;ALL_SAMPLE"
+  cmake_parse_arguments(PARSE_ARGV 1 arg "ALONE;LONG_ALONE;WAITS;ALL_SAMPLE;HAS_LONG"
                         "LABEL;TIMEOUT;PROCESSORS" "SOURCES;DEPS;GUESTS")
   add_executable(${name} ${arg_SOURCES})
   target_link_libraries(${name} PRIVATE ssi_test_main ssi_flags ${arg_DEPS})
@@ -141,6 +143,10 @@ function(ssi_test name)
       ssi_discover(${name} long ${arg_TIMEOUT} SPEC "~[sample]~[.]"
                    ALONE ${arg_ALONE} PROCESSORS ${arg_PROCESSORS})
     endif()
+  elseif(arg_HAS_LONG)
+    ssi_discover(${name} ${arg_LABEL} ${arg_TIMEOUT} SPEC "~[long]~[.]")
+    math(EXPR long_timeout "10 * ${arg_TIMEOUT}")
+    ssi_discover(${name} long ${long_timeout} SPEC "[long]")
   else()
     ssi_discover(${name} ${arg_LABEL} ${arg_TIMEOUT} ALONE ${arg_ALONE})
   endif()

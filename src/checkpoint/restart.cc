@@ -80,9 +80,6 @@ Result<std::vector<std::string>> CheckRestart(const Store& store,
   Manifest here;
   DescribeMachine(here);
   std::vector<std::string> reasons = WhyNotHere(manifest, here);
-  if (auto cpu = WhyNotOnThisCpu(manifest, here)) {
-    reasons.push_back(*std::move(cpu));
-  }
   std::vector<std::string> data = ChangedData(manifest);
   reasons.insert(reasons.end(), data.begin(), data.end());
   return reasons;

@@ -22,6 +22,7 @@
 #include "base/unix_socket.h"
 #include "checkpoint/criu/find_criu.h"
 #include "checkpoint/criu/kept_answers.h"
+#include "checkpoint/machine.h"
 #include "checkpoint/store/running_copy.h"
 #include "checkpoint/store/scratch_folder.h"
 #include "fs/look_at_file.h"
@@ -182,6 +183,15 @@ Status Lives::Prepare() {
 Status Lives::PrepareNext() {
   const CheckpointOptions& from = options_.checkpoints;
   SSI_ASSIGN(restarted_, RestartedJob::Choose(from.folder));
+  // A job that goes back has started on this CPU, whichever node has saved it.
+  if (!went_back_) {
+    checkpoint::Manifest here;
+    checkpoint::DescribeMachine(here);
+    if (auto why = checkpoint::WhyNotOnThisCpu(restarted_->manifest(), here)) {
+      return Fail(ErrorCode::kUnsupported, "the job cannot go on here: {}",
+                  *why);
+    }
+  }
   if (!temporary_) {  // else it goes back, and has it
     SSI_ASSIGN(temporary_, restarted_->MakeTemporaryFolder());
   }

@@ -227,7 +227,12 @@ void RequestBuilder::AddArray(std::size_t index, const Arg& arg) {
   if (extent.refused) {
     return Poison(index);
   }
-  if (!IsUserRange(Pointer(index), extent.bytes)) {
+  // getgroups checks only the elements that it writes, so an oversized array
+  // may reach beyond the end of the address space.
+  const std::uint64_t checked = request_.row->nr == SYS_getgroups
+                                    ? std::min<std::uint64_t>(extent.bytes, 1)
+                                    : extent.bytes;
+  if (!IsUserRange(Pointer(index), checked)) {
     return Refuse(index);  // epoll_wait looks even where it has no event
   }
   if (arg.direction == Direction::kOut) {

@@ -48,7 +48,6 @@ void UseAsHome(const std::string& directory) {
 int Run(char** command) {
   const pid_t child = ::fork();
   if (child == 0) {
-    ::prctl(PR_SET_PDEATHSIG, SIGKILL);
     ::execvp(command[0], command);
   }
   if (child <= 0) {

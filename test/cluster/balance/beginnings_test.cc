@@ -39,8 +39,7 @@ std::string StatsOf(const std::string& stats, const std::string& command) {
   return stats.substr(at, stats.find(begin, at + 1) - at);
 }
 
-TEST_CASE("short programs of xargs begin on both nodes, and it stays at home",
-          "[sample]") {
+TEST_CASE("short programs of xargs begin on both nodes, and it stays at home") {
   Cluster cluster(2, {"--balance"});
   const std::string numbers = cluster.folder() + "/numbers";
   std::ofstream file(numbers);

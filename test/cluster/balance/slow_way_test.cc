@@ -111,8 +111,7 @@ Line Find(const Cluster& cluster, const std::string& word) {
   return {};
 }
 
-TEST_CASE("a process that waits for home away comes back soon, and stays",
-          "[sample]") {
+TEST_CASE("a process that waits for home away comes back soon, and stays") {
   int delay = GENERATE(500, 5000);
   INFO(delay << " us one way");
   SlowWay way(delay);

@@ -17,7 +17,15 @@
 namespace ssi::test {
 namespace {
 
-TEST_CASE("jobs of some kinds end as ever after a restart", "[sample]") {
+TEST_CASE("a script ends as ever after a restart", "[sample]") {
+  (void)CriuOrSkip();
+  std::mt19937 random(TestSeed());
+  const BatchJob& job = BatchJobOrSkip("script");
+  const Cluster cluster;
+  CheckAtRandomMoment(cluster, job, Undisturbed(job), random);
+}
+
+TEST_CASE("jobs of some kinds end as ever after a restart") {
   (void)CriuOrSkip();
   std::mt19937 random(TestSeed());
   constexpr std::size_t kKinds = 3;

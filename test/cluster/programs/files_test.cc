@@ -59,7 +59,7 @@ find . ! -type l | sort | xargs getfacl -n
 find . -type f | sort | xargs md5sum)";
 }
 
-TEST_CASE("tar unpacks attributes and access lists", "[sample]") {
+TEST_CASE("tar unpacks attributes and access lists") {
   CheckInAllModes(kShort, [](double scale) {
     return Program{.name = "tar",
                    .setup = Tree(scale, 400) + "; tar --xattrs --acls " +

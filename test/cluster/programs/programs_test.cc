@@ -70,7 +70,7 @@ TEST_CASE("bzip2") {
   });
 }
 
-TEST_CASE("gzip in a pipe with programs outside", "[sample]") {
+TEST_CASE("gzip in a pipe with programs outside") {
   CheckInAllModes(kQuick, [](double scale) {
     return Program{
         .name = "gzip",

@@ -71,7 +71,7 @@ bool CheckJourney(const SharedCluster& cluster, const BatchJob& kind,
   return false;
 }
 
-TEST_CASE("jobs of some kinds move whole and end as ever", "[sample]") {
+TEST_CASE("jobs of some kinds move whole and end as ever") {
   (void)CriuOrSkip();
   std::mt19937 random(TestSeed());
   constexpr std::size_t kKinds = 3;

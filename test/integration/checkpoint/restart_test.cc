@@ -220,7 +220,8 @@ TEST_CASE("a job goes on where a checkpoint does not fit") {
   CHECK_THAT(went, Catch::EndsWith(expected.substr(expected.find('\n'))));
 }
 
-TEST_CASE("a job finds its program as it was, whatever is there since") {
+TEST_CASE("a job finds its program as it was, whatever is there since",
+          "[long]") {
   TemporaryFolder programs;
   const std::string program = programs.path() + "/counter";
   std::filesystem::copy_file("/usr/bin/gawk", program);

@@ -29,7 +29,7 @@ ssi_test(timed_waits_test LABEL integration
 ssi_test(streams_test LABEL integration
   SOURCES integration/checkpoint/streams_test.cc
   DEPS ssi::checkpoint ssi_test_support)
-ssi_test(restart_test LABEL integration TIMEOUT 180
+ssi_test(restart_test LABEL integration TIMEOUT 180 HAS_LONG
   SOURCES integration/checkpoint/restart_test.cc
           integration/checkpoint/saved_job.cc
   DEPS ssi::checkpoint ssi_test_support)

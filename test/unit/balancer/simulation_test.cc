@@ -36,7 +36,7 @@ TEST_CASE("a crash is known soon") {
   CHECK(crashes.all < crashes.worst + 2 + std::log2(nodes));
 }
 
-TEST_CASE("balanced work comes close to what is possible") {
+TEST_CASE("balanced work comes close to what is possible", "[long]") {
   auto nodes = GENERATE(10U, 30U);
   auto work = MeasureWork({nodes, 3, {0.01}}, {60, 15, 0.5});
   INFO(nodes << " nodes");

@@ -1,4 +1,4 @@
-ssi_test(balancer_test LABEL unit
+ssi_test(balancer_test LABEL unit HAS_LONG
   SOURCES unit/balancer/costs_test.cc unit/balancer/departures_test.cc
           unit/balancer/diligence_test.cc
           unit/balancer/habits_test.cc unit/balancer/history_test.cc

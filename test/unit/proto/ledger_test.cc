@@ -382,8 +382,8 @@ TEST_CASE("the session that is cut has all frames, both ways", "[ledger]") {
   CHECK(types == all);
 }
 
-void CutAtEveryByte(Wire::Way way, std::size_t total) {
-  for (std::size_t at = 0; at < total; ++at) {
+void CutAtEveryByte(Wire::Way way, std::size_t total, std::size_t stride = 1) {
+  for (std::size_t at = 0; at < total; at += stride) {
     auto differs = Differs({{way, at}});
     if (!differs.empty()) {
       FAIL("cut at byte " << at << " of " << total << ": " << differs);
@@ -391,19 +391,26 @@ void CutAtEveryByte(Wire::Way way, std::size_t total) {
   }
 }
 
-TEST_CASE("a session cut at any byte to home loses and doubles nothing",
+TEST_CASE("a session cut at a sample of bytes loses and doubles nothing",
           "[ledger]") {
+  constexpr std::size_t kStride = 53;
+  CutAtEveryByte(Wire::kToHome, TheUncutRun().to_home, kStride);
+  CutAtEveryByte(Wire::kToGuest, TheUncutRun().to_guest, kStride);
+}
+
+TEST_CASE("a session cut at any byte to home loses and doubles nothing",
+          "[ledger][long]") {
   CutAtEveryByte(Wire::kToHome, TheUncutRun().to_home);
 }
 
 TEST_CASE("a session cut at any byte to the guest loses and doubles nothing",
-          "[ledger]") {
+          "[ledger][long]") {
   CutAtEveryByte(Wire::kToGuest, TheUncutRun().to_guest);
 }
 
 // The second cut falls into what follows the first: the kResume of both, what
 // is sent again, and what is said then. A third follows the second.
-TEST_CASE("a session cut again while it is resumed goes on", "[ledger]") {
+TEST_CASE("a session cut again while it is resumed goes on", "[ledger][long]") {
   const Uncut& uncut = TheUncutRun();
   constexpr std::size_t kAfter = 3 * kFrameHeaderSize;
   for (auto [way, total] : {std::pair(Wire::kToHome, uncut.to_home),

@@ -1,4 +1,4 @@
-ssi_test(proto_test LABEL unit TIMEOUT 300
+ssi_test(proto_test LABEL unit TIMEOUT 300 HAS_LONG
   SOURCES unit/proto/bench_test.cc unit/proto/bulk_stream_test.cc
           unit/proto/channel_end_test.cc unit/proto/channel_test.cc
           unit/proto/connect_test.cc unit/proto/control_message_test.cc

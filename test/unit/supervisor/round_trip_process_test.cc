@@ -2,6 +2,7 @@
 #include <linux/capability.h>
 #include <sched.h>
 #include <signal.h>
+#include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/syscall.h>
@@ -75,6 +76,20 @@ TEST_CASE("groups", "[round]") {
     CallArgs args{Word(size), Word(groups.data())};
     CHECK(call.Call(SYS_setgroups, args) == RawCall(SYS_setgroups, args));
   }
+}
+
+TEST_CASE("groups into a buffer at the end of the address space", "[round]") {
+  constexpr std::uint64_t kLastPage = 0x7fff'ffff'e000;
+  constexpr std::size_t kSize = 4096;
+  void* last =
+      ::mmap(reinterpret_cast<void*>(kLastPage), kSize, PROT_READ | PROT_WRITE,
+             MAP_PRIVATE | MAP_ANONYMOUS | MAP_FIXED_NOREPLACE, -1, 0);
+  std::array<gid_t, 1024> on_stack{};  // which is there if that page is taken
+  RoundTrip call;
+  CHECK(call(SYS_getgroups, 1 << 30,
+             last == MAP_FAILED ? on_stack.data() : last) ==
+        ::getgroups(0, nullptr));
+  ::munmap(last, kSize);
 }
 
 TEST_CASE("capabilities", "[round]") {
