@@ -193,6 +193,19 @@ std::vector<const MappedFile*> MappedFiles::All() const {
   return all;
 }
 
+bool MappedFiles::Has(std::uint64_t device, std::uint64_t inode) const {
+  return std::ranges::any_of(entries_, [&](const auto& entry) {
+    const MappedFile& file = entry.second.file;
+    return file.device == device && file.inode == inode;
+  });
+}
+
+bool MappedFiles::HasWritableSharedMemory() const {
+  return std::ranges::any_of(entries_, [](const auto& entry) {
+    return entry.second.file.at_home && !entry.second.file.shared;
+  });
+}
+
 std::shared_ptr<const UniqueFd> MappedFiles::ShareFile(std::uint32_t id) const {
   auto entry = entries_.find(id);
   return entry == entries_.end() ? nullptr : entry->second.fd;

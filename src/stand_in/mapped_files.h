@@ -51,6 +51,10 @@ class MappedFiles {
   [[nodiscard]] const MappedFile* Get(std::uint32_t id) const;
   // Those that are not kept in the stand-in.
   [[nodiscard]] std::vector<const MappedFile*> All() const;
+  // Whether the process has, or has had, a mapping of this file.
+  [[nodiscard]] bool Has(std::uint64_t device, std::uint64_t inode) const;
+  // Whether the process has a shared mapping that it may write to.
+  [[nodiscard]] bool HasWritableSharedMemory() const;
   // For who goes on with it when the process has ended; null: there is none.
   [[nodiscard]] std::shared_ptr<const UniqueFd> ShareFile(
       std::uint32_t id) const;

@@ -147,7 +147,8 @@ void FileCalls::Follow(const Notification& call) {
     forget(does_.other, does_.other);
   } else if (does_.use == FileUse::kSetsFlags) {
     table_.ForgetWrites(does_.number, does_.number);
-  } else if (does_.use == FileUse::kLimits) {
+  } else if (does_.use == FileUse::kLimits || does_.use == FileUse::kMaps) {
+    // Home is asked again: it allows no write-behind to a mapped file.
     table_.ForgetWrites(0, supervisor::kLastNumber);
   }
   files_.gate_names().Follow();

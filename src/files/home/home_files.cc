@@ -1,5 +1,7 @@
 #include "files/home/home_files.h"
 
+#include <sys/stat.h>
+
 #include <algorithm>
 #include <set>
 #include <utility>
@@ -179,9 +181,9 @@ Status HomeFiles::OnFrame(const proto::FrameHeader& header,
              ReplyToMap(parts_.pid, request, parts_.mapped, parts_.hashes));
   } else if (header.type == session::kAskToPost) {
     const int number = static_cast<int>(header.id);
-    if (parts_.posts_writes && !IsSeenThere(number) && writes_.Allow(number)) {
-      SayOfWrites(session::kMayPost, number);
-    }
+    const bool allowed = parts_.posts_writes && !CanOvertakeWrites(number) &&
+                         writes_.Allow(number);
+    SayOfWrites(allowed ? session::kMayPost : session::kMustWait, number);
   } else if (header.type == session::kAskNames) {
     OnAskNames(header.id);
   } else if (header.type == session::kAskNumbers) {
@@ -195,15 +197,17 @@ Status HomeFiles::OnFrame(const proto::FrameHeader& header,
   return {};
 }
 
-// Where other nodes see files, too, the process may read there by itself what
-// it has just written by way of home: under another number, and maybe another
-// name.
-bool HomeFiles::IsSeenThere(int number) const {
-  const auto open = LookAtOpenFile(parts_.pid, number);
-  return !open || std::ranges::any_of(parts_.folders,
-                                      [&open](const SharedFolder& folder) {
-                                        return folder.mount == open->mount;
-                                      });
+// Write-behind is ordered only with what the process later sends to home.
+// Shared memory, files in a shared directory and the process's own mapping of
+// the file do not pass through home, so a reader could hear of a write by them
+// and then find the old bytes.
+bool HomeFiles::CanOvertakeWrites(int number) const {
+  const std::string link =
+      fmt::format("/proc/{}/fd/{}", Raw(parts_.pid), number);
+  struct stat file {};
+  return !parts_.folders.empty() || parts_.mapped.HasWritableSharedMemory() ||
+         ::stat(link.c_str(), &file) != 0 ||
+         parts_.mapped.Has(file.st_dev, file.st_ino);
 }
 
 // The node makes calls on the process's names itself, where it has the same

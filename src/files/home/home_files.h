@@ -88,7 +88,7 @@ class HomeFiles {
  private:
   // One of a descriptor that has just been opened.
   std::optional<SharedFile> Offer(int number, Node node);
-  [[nodiscard]] bool IsSeenThere(int number) const;
+  [[nodiscard]] bool CanOvertakeWrites(int number) const;
   void TellNumbers();
   void OpenNext(wire::OpenedThere left, wire::OpenedThere failed);
   void OnAskNames(std::uint64_t question);
