@@ -22,7 +22,6 @@ FOR_USERS = (
     "xargs -P4, 200 of 0.5 s, two nodes",
     "xargs -P4, 200 of 0.1 s, two nodes", "make -j4, 24 files, two nodes",
     "a touch of shared memory", "Pool(4), tasks of 0.1 s, two nodes",
-    "two ranks of MPICH, moved together",
     "two that start children, 5 ms", "two with 500 MB, 5 ms",
     "64 MB saved, stands still", "1024 MB saved, stands still",
     "saved every 10 s, 1 GB, 1024 MB change",

@@ -1,9 +1,6 @@
-"""Programs that share memory: what a touch costs, what a pool of Python's
-gains by a second node, and what ranks of MPI lose there."""
+"""Programs that share memory: what a touch costs, and what a pool of Python's
+gains by a second node."""
 import json
-import os
-import pathlib
-import statistics
 import subprocess
 import sys
 import time
@@ -33,8 +30,6 @@ shared = mmap.mmap(stays, 4096)
 sum(range(20000000))
 print(json.dumps(dict(touch=each(lambda: shared[0]), call=each(os.getppid))))
 """
-SOLVER = pathlib.Path("/usr/lib/x86_64-linux-gnu/scalapack/mpich-tests/xdlu")
-SYSTEMS, SIZE = 20, 900  # it has no room for 1,000
 
 
 def measure_touch(bench: Any) -> None:
@@ -82,60 +77,6 @@ def measure_pools(bench: Any) -> None:
                        stdout=subprocess.DEVNULL)
 
 
-def solvers() -> set[int]:
-    found = subprocess.run(["pgrep", "-x", SOLVER.name], stdout=subprocess.PIPE)
-    return set(map(int, found.stdout.split()))
-
-
-def send_ranks(bench: Any) -> None:
-    """n2 has one CPU, on which two ranks would spin for each other: they get
-    both, as natively."""
-    ranks = solvers()
-    moves = [subprocess.Popen([bench.bin / "ssictl", "migrate", str(rank), "n2"],
-                              env=bench.env, stdout=subprocess.DEVNULL)
-             for rank in ranks]
-    if any([move.wait() for move in moves]):
-        sys.exit("bench/run: a rank did not move")
-    for guest in solvers() - ranks:
-        os.sched_setaffinity(guest, {bench.home_cpu, bench.away_cpu})
-
-
-def solve(bench: Any, moved: bool) -> float:
-    """The median time of a system in the second half of them, by the wall."""
-    words = ["mpirun.mpich", "-n", "2", SOLVER]
-    env = dict(bench.env, GFORTRAN_UNBUFFERED_ALL="y", UCX_TLS="self,sysv")
-    ends: list[float] = []
-    with subprocess.Popen(bench.ssirun(*words) if moved else words, env=env,
-                          cwd=bench.folder, stdin=subprocess.DEVNULL,
-                          stdout=subprocess.PIPE) as job:
-        for line in job.stdout or ():
-            if line.startswith(b"WALL"):
-                ends.append(time.monotonic())
-                if moved and len(ends) == 1:
-                    send_ranks(bench)
-                if moved and len(ends) == SYSTEMS - 1 and len(solvers()) != 4:
-                    sys.exit("bench/run: a rank has come home")
-    half = ends[SYSTEMS // 2:]
-    return statistics.median(b - a for a, b in zip(half, half[1:])) * 1e3
-
-
-def measure_ranks(bench: Any) -> None:
-    if not SOLVER.exists():
-        bench.note("scalapack-mpi-test is not installed: not measured")
-        return
-    sizes = " ".join([str(SIZE)] * SYSTEMS)
-    (bench.folder / "LU.dat").write_text("\n".join(map(str, [
-        "'LU'", "'MPI'", "'out'", 6, SYSTEMS, sizes, sizes, 1, 32, 1, 1, 1, 1,
-        1, 1, 2, 1.0, "F", ""])))
-    for way, found in bench.in_turns({"native": lambda: solve(bench, False),
-                                      "moved": lambda: solve(bench, True)}):
-        bench.sample(f"ranks: {way}", found)
-    native = bench.median("ranks: native")
-    bench.row("two ranks of MPICH, moved together", bench.median("ranks: moved"),
-              native, "ms", "<= 1.1 x native", 1.1 * native, "native")
-
-
 def measure(bench: Any) -> None:
     measure_touch(bench)
-    measure_ranks(bench)
     measure_pools(bench)

@@ -247,10 +247,8 @@ void MemorySeats::BringHome(const MemoryUser& user,
     }
   };
   for (auto& [number, seat] : seats_) {
-    // At home it may attach one of System V.
     if (seat.state != State::kJudging &&
-        (seat.object.kind == SharedObject::Kind::kSystemV ||
-         !MappingsOf(user, seat.object).empty())) {
+        !MappingsOf(user, seat.object).empty()) {
       ++*left;
       seat.when_home.emplace_back(count);
       CallBack(number);

@@ -10,10 +10,10 @@
 
 namespace ssi {
 
-// One that is none of `known` and has it mapped, or may attach it; or that has
-// it open; the pid 0
-// where it has a name, or that is in doubt. `suspect` is looked at first. Looks
-// into all processes that this user may: some milliseconds for a hundred.
+// A process that has `object` mapped and is not in `known`; pid 0 if that
+// cannot be ruled out. `suspect` is checked first. Reads the maps of every
+// process that this user may inspect, which takes a few milliseconds for a
+// hundred.
 std::optional<HostPid> FindOtherUser(const migration::SharedObject& object,
                                      const std::set<HostPid>& known,
                                      HostPid suspect);

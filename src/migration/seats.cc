@@ -15,8 +15,6 @@ SharedObject SharedObject::Of(std::uint64_t device, std::uint64_t inode,
     kind = Kind::kAnonymous;
   } else if (is_deleted && name.starts_with("/SYSV")) {
     kind = Kind::kSystemV;
-  } else if (is_deleted && name.starts_with("/dev/shm/")) {
-    kind = Kind::kUnlinked;
   }
   return {kind, device, inode};
 }

@@ -33,10 +33,12 @@ namespace ssi::migration {
 // What is mapped shared, as /proc/PID/maps shows it at home.
 struct SharedObject {
   enum class Kind : std::uint64_t {
-    kOther,  // others can come to it at any time: its bytes stay
+    kOther,
+    // Only this kind follows its users, because only fork(2) passes it on.
+    // Other memory can be reached at any time: by a name, by an id, or by a
+    // descriptor that waits in a socket.
     kAnonymous,
-    kSystemV,   // `inode` is its id
-    kUnlinked,  // in /dev/shm
+    kSystemV,  // `inode` is its id
   };
   static SharedObject Of(std::uint64_t device, std::uint64_t inode,
                          std::string_view name);

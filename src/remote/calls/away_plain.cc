@@ -43,8 +43,16 @@ bool AwayCalls::OnPlain(const Notification& call) {
     return SleepUntil(call);
   }
   auto decision = supervisor::DecidePlain(call.number, call.args);
-  if (!decision || decision->call_class != CallClass::kHomeKnown) {
+  if (!decision || decision->call_class == CallClass::kLocal) {
     return false;
+  }
+  if (decision->call_class != CallClass::kHomeKnown) {
+    // The filter would have stopped it for the tracer, but its address is near
+    // shared memory. The kernel here must not make it as it is.
+    current_ = &counts_[{CallClass::kComeHome, call.number}];
+    ++current_->calls;
+    ComeHome(call, "a node without namespaces has other clocks and thread ids");
+    return true;
   }
   current_ = &counts_[{CallClass::kHomeKnown, call.number}];
   *current_ += {1, 1};

@@ -211,6 +211,7 @@ class Guest final : private FileHolder, private Sharer {
   void OnMemoryLeaves() override;
   void OnMemorySettled() override;
   [[nodiscard]] std::optional<HostPid> IfItIs(HomePid pid) const override;
+  [[nodiscard]] bool CanHostMemory() const override { return !IsPlain(); }
   bool OnTouch(GuestTask& task);
 
   // ---- guest_adapted.cc ----

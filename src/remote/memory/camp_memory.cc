@@ -30,7 +30,7 @@ constexpr Nanos kLongestPause = 10s;
 
 bool MayFollow(const SharedObject& object) {
   static const bool kFollows = !IsTakenAway("memory_follows");
-  return kFollows && object.kind != SharedObject::Kind::kOther;
+  return kFollows && object.kind == SharedObject::Kind::kAnonymous;
 }
 
 int AccessOf(const MappedFile& file) {
@@ -67,7 +67,8 @@ Result<CampMemory::Seat*> CampMemory::Join(const MappedFile& file,
   });
   if (found == seats_.end()) {
     Seat seat{++numbers_, object};
-    if (auto same = OpenOfBoth(file)) {
+    seat.may_follow = user.CanHostMemory() && MayFollow(object);
+    if (auto same = user.CanHostMemory() ? OpenOfBoth(file) : std::nullopt) {
       seat.file = *std::move(same);
       seat.state = State::kOfBoth;
     } else {
@@ -137,7 +138,7 @@ void CampMemory::Ask(Seat& seat, SeatWord::Kind how) {
 }
 
 void CampMemory::Want(Seat& seat) {
-  if (seat.state == State::kAtHome && MayFollow(seat.object) &&
+  if (seat.state == State::kAtHome && seat.may_follow &&
       (!seat.refused || clock_.Monotonic() - *seat.refused > seat.pause)) {
     Ask(seat, SeatWord::Kind::kWants);
   }
@@ -148,7 +149,7 @@ bool CampMemory::Need(Seat& seat) {
       seat.refused && clock_.Monotonic() - *seat.refused < kFirstPause;
   const bool asks =
       seat.state == State::kAsked ||
-      (seat.state == State::kAtHome && MayFollow(seat.object) && !is_refused);
+      (seat.state == State::kAtHome && seat.may_follow && !is_refused);
   if (asks) {
     Ask(seat, SeatWord::Kind::kNeeds);
   }

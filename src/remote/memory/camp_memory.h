@@ -29,6 +29,10 @@ class Sharer {
   virtual void OnMemorySettled() = 0;
   // A thread of it, if it is that process and computes here.
   [[nodiscard]] virtual std::optional<HostPid> IfItIs(HomePid pid) const = 0;
+  // False if the kernel here has other thread ids and clocks than the program
+  // knows. It would not release a robust lock whose owner dies, and would end a
+  // futex wait at the wrong time, so the bytes have to stay at home.
+  [[nodiscard]] virtual bool CanHostMemory() const = 0;
 
  protected:
   Sharer() = default;
@@ -61,6 +65,7 @@ class CampMemory {
     std::uint64_t number = 0;
     migration::SharedObject object;
     State state = State::kAtHome;
+    bool may_follow = false;
     UniqueFd file{};
     std::uint64_t size = 0;  // of its bytes, from kToArrive on
     std::set<Sharer*> users{};

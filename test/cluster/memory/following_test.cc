@@ -2,9 +2,13 @@
 #include <fcntl.h>
 #include <signal.h>
 #include <sys/mman.h>
+#include <sys/shm.h>
+#include <sys/socket.h>
 #include <unistd.h>
 
-#include <filesystem>
+#include <array>
+#include <cstring>
+#include <functional>
 
 #include "cluster/channel/behind_proxy.h"
 #include "cluster/memory/sharing.h"
@@ -19,7 +23,7 @@ class Family {
  public:
   Family(const Cluster& cluster, const std::string& kind)
       : cluster_(cluster),
-        subject_(&cluster, Mode::kAway, {OwnProgram(), "150", kind, "family"},
+        subject_(&cluster, Mode::kAway, {kLitmus, "150", kind, "family"},
                  until_.spawn) {
     REQUIRE(Eventually([&] { return ChildrenOf(subject_.pid()).size() == 2; },
                        60s));
@@ -54,23 +58,15 @@ class Family {
   Subject& subject() { return subject_; }
 
  private:
-  // Others that run the same one could attach memory of System V.
-  [[nodiscard]] std::string OwnProgram() const {
-    const std::string copy = until_.folder.path() + "/litmus";
-    std::filesystem::copy_file(kLitmus, copy);
-    return copy;
-  }
-
   const Cluster& cluster_;
   Until until_;
   Subject subject_;
   std::vector<pid_t> members_;
 };
 
-void CheckFollows(const std::string& kind, std::size_t rounds) {
-  INFO(kind);
+void CheckFollows(std::size_t rounds) {
   const Cluster cluster(3);
-  Family family(cluster, kind);
+  Family family(cluster, "anonymous");
   for (std::size_t round = 0; round < rounds; ++round) {
     REQUIRE(family.Gather(round % 4 == 3 ? "n3" : "n2"));
     family.Send(round, round % 2 == 0 ? "n1" : "n3");
@@ -81,10 +77,27 @@ void CheckFollows(const std::string& kind, std::size_t rounds) {
   family.CheckEnd();
 }
 TEST_CASE("litmus tests while the bytes follow their users", "[sample]") {
-  CheckFollows(GENERATE("anonymous", "system-v", "unlinked"), 4);
+  CheckFollows(4);
 }
 TEST_CASE("litmus tests while the bytes follow their users, for long") {
-  CheckFollows(GENERATE("anonymous", "system-v", "unlinked"), 60);
+  CheckFollows(60);
+}
+
+TEST_CASE("litmus tests on bytes that have to stay at home", "[sample]") {
+  const Cluster cluster;
+  Family family(cluster, GENERATE("system-v", "unlinked"));
+  CHECK(Eventually(
+      [&] {
+        for (std::size_t which = 0; which < 3; ++which) {
+          family.Send(which, "n2");
+        }
+        return cluster.Bodies("n2").size() == 3 &&
+               cluster.Ssictl({"why", std::to_string(family.member(0))})
+                   .out.contains("touches a second");
+      },
+      60s));
+  CHECK(GuestsWithPagesOf(cluster, "n2", kFollowed) == 0);
+  family.CheckEnd();
 }
 
 TEST_CASE("copies, calls, faults and locks on bytes that follow", "[sample]") {
@@ -149,33 +162,24 @@ TEST_CASE("a member is killed while the others use their bytes", "[sample]") {
 constexpr const char* kCounts = R"(
 import ctypes, os, sys
 c = ctypes.CDLL(None); c.mmap.restype = ctypes.c_void_p
-file = os.open(sys.argv[1], os.O_RDWR)
-at = c.mmap(None, 4096, 3, 1, file, 0)
-os.close(file); os.unlink(sys.argv[1]); print('mapped', flush=True)
+if sys.argv[1].isdigit():
+  c.shmat.restype = ctypes.c_void_p
+  at = c.shmat(int(sys.argv[1]), None, 0); c.shmctl(int(sys.argv[1]), 0, None)
+else:
+  file = os.open(sys.argv[1], os.O_RDWR)
+  at = c.mmap(None, 4096, 3, 1, file, 0)
+  os.close(file); os.unlink(sys.argv[1])
+print('mapped', flush=True)
 view = memoryview((ctypes.c_byte * 16).from_address(at)).cast('B')
 while not view[8]: view[0] = (view[0] + 1) % 256
 print('PASS'))";
 
-TEST_CASE("bytes stay that somebody else can come to", "[sample]") {
+// Runs kCounts on n2, and ends it through the mapping that `map_here` makes.
+void CheckBytesStay(const std::string& memory,
+                    const std::function<void*()>& map_here) {
   SkipTestWithout(kPython);
-  const std::string how = GENERATE("mapped", "open", "named");
-  INFO(how);
   const Cluster cluster;
-  const std::string name = "/dev/shm/ssi-stays-" + std::to_string(::getpid());
-  int file = ::open(name.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
-  REQUIRE(::ftruncate(file, 4096) == 0);
-  auto map = [&file] {
-    void* at =
-        ::mmap(nullptr, 4096, PROT_READ | PROT_WRITE, MAP_SHARED, file, 0);
-    ::close(file);
-    return static_cast<volatile char*>(at);
-  };
-  volatile char* bytes = how == "mapped" ? map() : nullptr;
-  if (how == "named") {
-    REQUIRE(::link(name.c_str(), (name + "-too").c_str()) == 0);
-    ::close(file);
-  }
-  Subject subject(&cluster, Mode::kAway, {kPython, "-c", kCounts, name});
+  Subject subject(&cluster, Mode::kAway, {kPython, "-c", kCounts, memory});
   CHECK(Eventually([&] { return subject.out().contains("mapped"); }, 60s));
   const std::string pid = std::to_string(subject.pid());
   cluster.Ssictl({"home", pid});  // from now on it is known as unlinked
@@ -189,14 +193,82 @@ TEST_CASE("bytes stay that somebody else can come to", "[sample]") {
   const double before = witness.AwaySeconds();
   CHECK(Eventually([&] { return witness.AwaySeconds() > before + 0.05; }, 60s));
   CHECK(GuestsWithPagesOf(cluster, "n2", kFollowed) == 0);
-  if (how == "named") {
-    file = ::open((name + "-too").c_str(), O_RDWR | O_CLOEXEC);
-    ::unlink((name + "-too").c_str());
-  }
-  bytes = bytes == nullptr ? map() : bytes;
-  bytes[8] = 1;
+  void* bytes = map_here();
+  static_cast<volatile char*>(bytes)[8] = 1;
   CheckPassed(subject);
-  ::munmap(const_cast<char*>(bytes), 4096);  // NOLINT: it is ours again
+  ::munmap(bytes, 4096);
+}
+
+// A descriptor that waits in a socket is in no process's table.
+class DescriptorInFlight {
+ public:
+  explicit DescriptorInFlight(int file) {
+    REQUIRE(::socketpair(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0, ends_.data()) ==
+            0);
+    msghdr message = Message();
+    cmsghdr* header = CMSG_FIRSTHDR(&message);
+    *header = {CMSG_LEN(sizeof file), SOL_SOCKET, SCM_RIGHTS};
+    std::memcpy(CMSG_DATA(header), &file, sizeof file);
+    REQUIRE(::sendmsg(ends_[0], &message, 0) == 0);
+    ::close(file);
+    ::close(ends_[0]);
+  }
+
+  int Receive() {
+    msghdr message = Message();
+    REQUIRE(::recvmsg(ends_[1], &message, MSG_CMSG_CLOEXEC) == 0);
+    ::close(ends_[1]);
+    int file = -1;
+    std::memcpy(&file, &control_[CMSG_LEN(0)], sizeof file);
+    return file;
+  }
+
+ private:
+  msghdr Message() {
+    msghdr message{};
+    message.msg_control = control_.data();
+    message.msg_controllen = control_.size();
+    return message;
+  }
+
+  std::array<int, 2> ends_{};
+  alignas(cmsghdr) std::array<char, CMSG_SPACE(sizeof(int))> control_{};
+};
+
+TEST_CASE("bytes stay that somebody else can come to", "[sample]") {
+  const std::string how = GENERATE("mapped", "open", "named", "in a socket");
+  INFO(how);
+  const std::string name = "/dev/shm/ssi-stays-" + std::to_string(::getpid());
+  const int file = ::open(name.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+  REQUIRE(::ftruncate(file, 4096) == 0);
+  auto map = [](int fd) {
+    void* at = ::mmap(nullptr, 4096, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
+    ::close(fd);
+    return at;
+  };
+  if (how == "mapped") {
+    CheckBytesStay(name, [bytes = map(file)] { return bytes; });
+  } else if (how == "open") {
+    CheckBytesStay(name, [&] { return map(file); });
+  } else if (how == "named") {
+    const std::string other = name + "-too";
+    REQUIRE(::link(name.c_str(), other.c_str()) == 0);
+    ::close(file);
+    CheckBytesStay(name, [&] {
+      const int again = ::open(other.c_str(), O_RDWR | O_CLOEXEC);
+      ::unlink(other.c_str());
+      return map(again);
+    });
+  } else {
+    DescriptorInFlight sent(file);
+    CheckBytesStay(name, [&] { return map(sent.Receive()); });
+  }
+}
+
+// Linux lets any process attach a segment that has been removed.
+TEST_CASE("a removed System V segment stays at home", "[sample]") {
+  const int id = ::shmget(IPC_PRIVATE, 4096, 0600);
+  CheckBytesStay(std::to_string(id), [id] { return ::shmat(id, nullptr, 0); });
 }
 
 }  // namespace

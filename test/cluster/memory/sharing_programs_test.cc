@@ -180,10 +180,8 @@ cat result)sh",
 
 TEST_CASE("ranks of MPICH") {
   const int ranks = GENERATE(1, 2, 4);
-  Sharing program = Solver("mpich", "", ranks);
-  program.pages = ranks > 1 ? kFollowed : "";
-  program.guests = ranks;
-  CheckSharing(program);
+  // Their System V memory stays at home.
+  CheckSharing(Solver("mpich", "", ranks));
 }
 
 TEST_CASE("ranks of Open MPI") {
