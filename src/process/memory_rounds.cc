@@ -23,8 +23,9 @@ MemoryRounds::Changes MemoryRounds::Take() {
   }
   changes.written = Together(written, Common(owed_, areas_));
   owed_ = Without(owed_, areas_);
-  Owe(HasDirectFile(pid_) ? changes.written
-                          : Common(PagesOfReads(pid_), changes.written));
+  if (MayPinReadBuffers(pid_)) {
+    Owe(changes.written);
+  }
   return changes;
 }
 

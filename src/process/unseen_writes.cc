@@ -1,56 +1,94 @@
 #include "process/unseen_writes.h"
 
 #include <fcntl.h>
-#include <sys/syscall.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include <algorithm>
-#include <cstdlib>
+#include <array>
+#include <filesystem>
+#include <sstream>
 #include <string_view>
 
 #include "base/files.h"
-#include "process/memory_runs.h"
 #include "process/proc_numbers.h"
-#include "process/thread_call.h"
+#include "process/status_text.h"
 #include "process/threads.h"
 
 namespace ssi {
+
+namespace {
+
+// File systems that only copy from the page cache, unless O_DIRECT is set.
+constexpr auto kBufferedTypes = std::to_array<std::string_view>(
+    {"btrfs", "cgroup", "cgroup2", "ext2", "ext3", "ext4", "nfs", "nfs4",
+     "proc", "squashfs", "sysfs", "tmpfs", "xfs"});
+
+// Empty if the mount is not listed (proc_pid_mountinfo(5)).
+std::string TypeOfMount(const std::string& mountinfo, std::uint64_t mount) {
+  const std::string start = fmt::format("{} ", mount);
+  std::istringstream lines(mountinfo);
+  for (std::string line; std::getline(lines, line);) {
+    if (const auto at = line.find(" - ");
+        line.starts_with(start) && at != std::string::npos) {
+      const std::string rest = line.substr(at + 3);
+      return rest.substr(0, rest.find(' '));
+    }
+  }
+  return "";
+}
+
+// Two kinds of files are on no listed mount, and are known to be buffered:
+// memfds, and those of a guest's own FUSE mount, whose names are numbers.
+bool IsUnlistedAndBuffered(const std::string& link) {
+  std::error_code ignored;
+  const std::string name = std::filesystem::read_symlink(link, ignored);
+  const std::string first_word = name.substr(0, name.find(' '));
+  return name.starts_with("/memfd:") ||
+         (name.starts_with('/') &&
+          ParseNumber<std::uint64_t>(first_word.substr(1)));
+}
+
+bool MayPin(const std::string& proc, int fd, const std::string& mountinfo) {
+  const auto info = ReadFile(fmt::format("{}/fdinfo/{}", proc, fd));
+  const auto flags = info ? StatusNumber(*info, "flags", 8) : std::nullopt;
+  if (!flags || (*flags & O_PATH) != 0 || (*flags & O_ACCMODE) == O_WRONLY) {
+    return false;
+  }
+  if ((*flags & O_DIRECT) != 0) {
+    return true;
+  }
+  const std::string type =
+      TypeOfMount(mountinfo, StatusNumber(*info, "mnt_id").value_or(0));
+  const std::string link = fmt::format("{}/fd/{}", proc, fd);
+  if (type.empty() ? IsUnlistedAndBuffered(link)
+                   : std::ranges::count(kBufferedTypes, type) != 0) {
+    return false;
+  }
+  struct statx file {};
+  return ::statx(AT_FDCWD, link.c_str(), AT_STATX_DONT_SYNC, STATX_TYPE,
+                 &file) != 0 ||
+         S_ISREG(file.stx_mode);
+}
+
+}  // namespace
 
 std::shared_mutex& MarksLock() {
   static std::shared_mutex lock;
   return lock;
 }
 
-bool HasDirectFile(HostPid pid) {
-  constexpr std::string_view kFlags = "flags:";
-  const std::string folder = fmt::format("/proc/{}/fdinfo", Raw(pid));
+bool MayPinReadBuffers(HostPid pid) {
+  const std::string proc = fmt::format("/proc/{}", Raw(LivingThread(pid)));
+  // A guest's files were opened in its supervisor's mount namespace.
+  const std::string mountinfo = ReadFile(proc + "/mountinfo").value_or("") +
+                                ReadFile("/proc/self/mountinfo").value_or("");
   bool any = false;
-  EachNumber(::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC),
-             [&](int, int number) {
-               const auto info =
-                   ReadFile(fmt::format("{}/{}", folder, number)).value_or("");
-               const auto at = info.find(kFlags);
-               any |= at != std::string::npos &&
-                      (std::strtoul(&info[at + kFlags.size()], nullptr, 8) &
-                       O_DIRECT) != 0;
-             });
-  return any;
-}
-
-std::vector<MemoryRun> PagesOfReads(HostPid pid) {
-  constexpr std::uint64_t kMostRead = std::uint64_t{1} << 31;  // read(2)
-  std::vector<MemoryRun> pages;
-  for (const HostPid thread : ThreadsOf(pid).value_or(std::vector<HostPid>())) {
-    const auto call = ReadThreadCall(thread);
-    if (call && (call->number == SYS_read || call->number == SYS_pread64)) {
-      const std::uint64_t begin = PageDown(call->args[1]);
-      const std::uint64_t end =
-          PageUp(call->args[1] + std::min(call->args[2], kMostRead));
-      if (begin < end) {
-        pages = Together(pages, {{begin, end - begin}});
-      }
-    }
-  }
-  return pages;
+  EachNumber(
+      ::open((proc + "/fdinfo").c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC),
+      [&](int, int fd) { any = any || MayPin(proc, fd, mountinfo); });
+  // EachNumber leaves out 0, which is no pid.
+  return any || MayPin(proc, STDIN_FILENO, mountinfo);
 }
 
 }  // namespace ssi

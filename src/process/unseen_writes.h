@@ -1,23 +1,22 @@
-// The kernel writes to a page without a look at the page table once it has
-// pinned it. A page that is marked in between (write_tracker.h) changes unseen.
+// Writes that dirty-page tracking (write_tracker.h) cannot see. Once the kernel
+// has pinned a page, it writes there without consulting the page table, so a
+// page that is write-protected in between changes without becoming dirty.
 #ifndef SSI_PROCESS_UNSEEN_WRITES_H_
 #define SSI_PROCESS_UNSEEN_WRITES_H_
 
 #include <shared_mutex>
-#include <vector>
 
 #include "base/ids.h"
-#include "process/memory.h"
 
 namespace ssi {
 
-// Who writes into another process shares it; who marks pages has it alone.
+// Hold it shared to write into another process, exclusive to write-protect.
 std::shared_mutex& MarksLock();
 
-// A device may be writing anywhere in its memory (O_DIRECT).
-bool HasDirectFile(HostPid pid);
-// The pages that its threads wait to have filled by a read, as FUSE does it.
-std::vector<MemoryRun> PagesOfReads(HostPid pid);
+// Whether the process has a file open whose reads may pin their buffer: one
+// with O_DIRECT, or one on a file system that can bypass the page cache by
+// itself, as FUSE and Lustre do. Waits for no file server.
+bool MayPinReadBuffers(HostPid pid);
 
 }  // namespace ssi
 

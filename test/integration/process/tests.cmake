@@ -12,3 +12,6 @@ ssi_test(foreign_state_test LABEL integration
   SOURCES integration/process/cpuid_trap_test.cc
           integration/process/foreign_state_test.cc
   DEPS ssi::process)
+ssi_test(pinned_reads_test LABEL integration
+  SOURCES integration/process/pinned_reads_test.cc
+  DEPS ssi::checkpoint ssi_test_support PkgConfig::fuse3)
