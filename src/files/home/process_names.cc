@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <set>
 #include <string>
 
 #include <fmt/format.h>
@@ -14,6 +15,8 @@
 #include "base/files.h"
 #include "files/home/open_files.h"
 #include "fs/look_at_file.h"
+#include "fs/mounts.h"
+#include "fs/same_file.h"
 #include "process/descriptions.h"
 #include "process/file_rights.h"
 #include "process/stat_fields.h"
@@ -59,6 +62,28 @@ bool SeesSameFiles(HostPid pid) {
          TargetOf(proc + "/ns/mnt") == TargetOf("/proc/self/ns/mnt");
 }
 
+// Another node would look beneath a mount that only home has. It resolves
+// relative paths in any directory on the same mount as one of these, so all
+// shared directories of an affected mount are left out.
+SharedFolders WithoutMountsBelow(SharedFolders folders) {
+  const auto mounts = ReadMounts();
+  if (!mounts) {
+    return {};
+  }
+  std::set<std::uint64_t> affected;
+  for (const SharedFolder& folder : folders) {
+    for (const auto& [id, mount] : *mounts) {
+      if (mount.point != folder.path && IsInOrBelow(mount.point, folder.path)) {
+        affected.insert(folder.mount);
+      }
+    }
+  }
+  std::erase_if(folders, [&affected](const SharedFolder& folder) {
+    return affected.contains(folder.mount);
+  });
+  return folders;
+}
+
 }  // namespace
 
 std::optional<wire::OpenFolder> LookAtOpenFolder(HostPid pid, int number,
@@ -92,7 +117,7 @@ wire::Names DescribeNames(HostPid pid, const SharedFolders& folders) {
   }
   names.set_umask(static_cast<std::uint32_t>(*umask));
   names.set_rights(FileRightsIn(*status));
-  for (const auto& folder : folders) {
+  for (const auto& folder : WithoutMountsBelow(folders)) {
     auto* root = names.add_roots();
     root->set_path(folder.path);
     root->set_device(folder.device);
