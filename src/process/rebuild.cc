@@ -129,14 +129,23 @@ Status AddName(CallBatch& batch, const Vma& vma) {
   return {};
 }
 
-void AddFinalProtection(CallBatch& batch, const ImageArea& area,
+// The protection key that the program has given an area; 0 for none. The kernel
+// gives execute-only memory a key of its own, which pkey_alloc never returns
+// (pkeys(7)). The target's kernel does so again.
+int ProgramKeyOf(const Vma& vma, const ProcessStates& states) {
+  const bool is_allocated =
+      (states.protection_keys >> vma.protection_key & 1) != 0;
+  return vma.prot == PROT_EXEC && !is_allocated ? 0 : vma.protection_key;
+}
+
+void AddFinalProtection(CallBatch& batch, const ImageArea& area, int key,
                         bool has_contents) {
   const Vma& vma = area.vma;
   bool changed = TemporaryProt(area, has_contents) != vma.prot;
-  if (vma.protection_key != 0) {
-    batch.Add("pkey_mprotect", SYS_pkey_mprotect,
-              {vma.start, vma.size(), vma.prot,
-               static_cast<std::uint64_t>(vma.protection_key)});
+  if (key != 0) {
+    batch.Add(
+        "pkey_mprotect", SYS_pkey_mprotect,
+        {vma.start, vma.size(), vma.prot, static_cast<std::uint64_t>(key)});
   } else if (changed) {
     batch.Add("mprotect", SYS_mprotect, {vma.start, vma.size(), vma.prot});
   }
@@ -185,8 +194,8 @@ Status MakeDroppable(CallRunner& runner, const ProcessImage& image,
 Status AllocateKeys(CallRunner& runner, const ProcessImage& image) {
   std::int64_t wanted = std::max<std::int64_t>(image.states.protection_keys, 0);
   for (const auto& area : image.areas) {
-    if (area.vma.protection_key != 0) {
-      wanted |= std::int64_t{1} << area.vma.protection_key;
+    if (const int key = ProgramKeyOf(area.vma, image.states); key != 0) {
+      wanted |= std::int64_t{1} << key;
     }
   }
   SSI_ASSIGN(std::int64_t keys, AllocatedKeys(runner));
@@ -249,6 +258,8 @@ Status RestoreLayout(CallRunner& runner, const MemoryLayout& layout) {
 Status MapAreas(CallRunner& runner, const ProcessImage& image,
                 const std::vector<MemoryRun>& contents,
                 const FileNumber& file_number) {
+  // First, because mapping execute-only memory takes the lowest free key.
+  SSI_TRY(AllocateKeys(runner, image));
   CallBatch batch(runner);
   // What it locks is locked again, area by area; a stand-in's own mlockall of
   // earlier must not lock what the program has long unlocked.
@@ -290,7 +301,6 @@ Status MapAreas(CallRunner& runner, const ProcessImage& image,
 
 Status FinishAreas(CallRunner& runner, const ProcessImage& image,
                    const std::vector<MemoryRun>& contents) {
-  SSI_TRY(AllocateKeys(runner, image));
   CallBatch batch(runner);
   for (const auto& area : image.areas) {
     bool kept = area.source == ImageArea::Source::kKept &&
@@ -298,7 +308,7 @@ Status FinishAreas(CallRunner& runner, const ProcessImage& image,
     if (IsMapped(area) || kept) {
       // A kept one may have any protection by now: set whatever it should be.
       AddFinalProtection(
-          batch, area,
+          batch, area, ProgramKeyOf(area.vma, image.states),
           kept || BytesWithin(contents, area.vma.start, area.vma.end) != 0);
       SSI_TRY(AddName(batch, area.vma));
     }
