@@ -100,6 +100,9 @@ void StandInSource::Freeze() {
 Status StandInSource::Prepare() {
   auto why = WhyNotMovable(process_.pid, places_.baseline, true);
   if (!why) {
+    why = WhySharedAddressSpaceForbids(process_.pid);
+  }
+  if (!why) {
     SSI_ASSIGN(auto vmas, ReadVmas(process_.stand_in->living()));
     for (Vma& vma : vmas) {
       if (ahead_ && ahead_->IsTracked(vma)) {

@@ -2,17 +2,24 @@
 
 #include <dirent.h>
 #include <fcntl.h>
+#include <linux/kcmp.h>
 #include <sched.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <sys/xattr.h>
 #include <unistd.h>
 
 #include <array>
+#include <chrono>
 #include <memory>
+#include <thread>
 
 #include "base/files.h"
 #include "base/unique_fd.h"
+#include "migration/limits.h"
 #include "process/kernel.h"
+#include "process/proc_numbers.h"
+#include "process/stat_fields.h"
 #include "process/status_text.h"
 #include "process/threads.h"
 #include "stand_in/yama.h"
@@ -250,6 +257,32 @@ std::optional<std::string> WhyNotMovable(HostPid pid, const Baseline& baseline,
     return why;
   }
   return WhyDescriptorsForbid(living);
+}
+
+std::optional<std::string> WhySharedAddressSpaceForbids(HostPid pid) {
+  const HostPid living = LivingThread(pid);
+  auto shares = [living](pid_t other) {
+    return ::syscall(SYS_kcmp, Raw(living), other, KCMP_VM, 0, 0) == 0;
+  };
+  // A vfork child wakes its parent just before it leaves the address space
+  // (exec_mmap, fs/exec.c).
+  const auto deadline =
+      std::chrono::steady_clock::now() + migration::kFreezeLimit;
+  std::optional<std::string> why;
+  auto check = [&](int, pid_t other) {
+    while (!why && other != Raw(pid) && shares(other)) {
+      if (ParentOf(HostPid{other}) == Raw(pid) &&
+          std::chrono::steady_clock::now() < deadline) {
+        std::this_thread::sleep_for(std::chrono::milliseconds(1));
+      } else {
+        why = fmt::format(
+            "it shares its address space with process {} (vfork, CLONE_VM)",
+            other);
+      }
+    }
+  };
+  EachNumber(::open("/proc", O_RDONLY | O_DIRECTORY | O_CLOEXEC), check);
+  return why;
 }
 
 std::optional<std::string> WhyAreasForbid(const std::vector<Vma>& vmas) {

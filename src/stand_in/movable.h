@@ -25,6 +25,10 @@ Baseline BaselineOfThisProcess();
 std::optional<std::string> WhyNotMovable(HostPid pid, const Baseline& baseline,
                                          bool traced_by_us);
 
+// A frozen process must not share its address space with another one (vfork,
+// posix_spawn, CLONE_VM): a move would empty that under the other.
+std::optional<std::string> WhySharedAddressSpaceForbids(HostPid pid);
+
 // What the areas of a frozen process forbid.
 std::optional<std::string> WhyAreasForbid(const std::vector<Vma>& vmas);
 
