@@ -156,14 +156,22 @@ Status GuestTarget::PrepareFiles(const CapturedProcess& image,
   filling_.clear();
   for (const auto& file : image.image.files) {
     std::vector<MemoryRun> needed;
+    bool is_locked = false;
     for (const auto& area : image.image.areas) {
       if (area.file == file.id && area.vma.offset < file.size) {
+        is_locked |= area.vma.Has(kVmaLocked);
         needed.push_back(
             {area.vma.offset,
              std::min(area.vma.size(), file.size - area.vma.offset)});
       }
     }
     SSI_ASSIGN(bool there, process_.places.files.Prepare(file, needed));
+    // The event loop would wait in mlock until all its pages have come.
+    if (is_locked && process_.places.files.IsServed(file)) {
+      return ssi::Fail(ErrorCode::kUnsupported,
+                       "it has locked its mapping of {}, which this node lacks",
+                       file.path);
+    }
     if (!there) {
       destination.wanted.push_back(file.id);
       filling_.emplace_back(file, needed);

@@ -14,6 +14,7 @@
 #include "files/away/local_files.h"
 #include "migration/image_wire.h"
 #include "process/kernel.h"
+#include "process/private_memory.h"
 #include "process/tracee.h"
 #include "proto/message.h"
 #include "proto/session_frames.h"
@@ -29,6 +30,13 @@ constexpr std::size_t kProtArgument = 2;
 constexpr std::size_t kFlagsArgument = 3;
 constexpr std::size_t kFdArgument = 4;
 constexpr std::size_t kOffsetArgument = 5;
+
+// Locked memory may stem from mlockall(MCL_FUTURE), which locks each new
+// mapping.
+bool FaultsInPages(const Notification& mmap) {
+  return (mmap.args[kFlagsArgument] & (MAP_POPULATE | MAP_LOCKED)) != 0 ||
+         LockedMemoryOf(mmap.thread) != 0;
+}
 }  // namespace
 
 bool FileMapper::Shared() const {
@@ -228,6 +236,10 @@ void FileMapper::OnFetched(const Status& status) {
 void FileMapper::Done() {
   if (call_.number == SYS_mremap) {
     AnswerByKernel();
+  } else if (guest_.local_files().IsServed(file_) && FaultsInPages(call_)) {
+    // The event loop waits for an injected mmap, and so could not accept the
+    // connection on which the pages arrive.
+    ComeHome("it populates or locks a mapping of a large file of home");
   } else {
     Map(guest_.local_files().FindToMap(file_)->get());
   }

@@ -109,6 +109,11 @@ bool LocalFiles::Partial(const MappedFile& file) const {
   return known != entries_.end() && !known->second.whole;
 }
 
+bool LocalFiles::IsServed(const MappedFile& file) const {
+  auto known = entries_.find(IdentityOf(file));
+  return known != entries_.end() && known->second.served;
+}
+
 const UniqueFd* LocalFiles::Find(const MappedFile& file) const {
   auto known = entries_.find(IdentityOf(file));
   return known == entries_.end() ? nullptr : &known->second.fd;

@@ -43,6 +43,8 @@ class LocalFiles {
                        const std::vector<MemoryRun>& needed);
   // False where a file that was prepared has all its bytes here in any case.
   [[nodiscard]] bool Partial(const MappedFile& file) const;
+  // Whether the pages of a prepared file are fetched when they are touched.
+  [[nodiscard]] bool IsServed(const MappedFile& file) const;
   // Of a file that was prepared.
   [[nodiscard]] const UniqueFd* Find(const MappedFile& file) const;
   // The same for a guest to map: what is shared at home cannot be written.
