@@ -36,6 +36,18 @@ bool TakesRobustLock(HostPid thread, const Touch& touch) {
   return list && list->pending != 0;
 }
 
+// A loop over an array would pay a round trip for each element, whereas a lock
+// or a counter is always at the same few addresses.
+bool SweepsMemory(GuestTask& task, std::uint64_t address) {
+  constexpr std::size_t kMaxAddresses = 512;
+  task.touched.insert(address);
+  if (task.touched.size() < kMaxAddresses) {
+    return false;
+  }
+  task.touched.clear();
+  return true;
+}
+
 // The kernel would go on with it by restart_syscall, unseen, on an empty file.
 // One with a time from now is woken for nothing, as futex(2) allows.
 void EndFutexWait(const Tracee& tracee, const SharedAreas& areas) {
@@ -142,7 +154,7 @@ bool Guest::OnTouch(GuestTask& task) {
     task.thread.GoOn();  // it is held, and makes it where it goes on
   } else if (use.bytes != Bytes::kAtHome) {
     ComeHomeForSignal(task, "it has a fault in its shared memory");
-  } else if (length == 0 || is_robust) {
+  } else if (length == 0 || is_robust || SweepsMemory(task, address)) {
     if (shared_areas_.camp().Need(*use.seat)) {
       task.thread.AddHold(GuestThread::kHoldMemory);
       task.thread.LeaveStop();

@@ -55,6 +55,7 @@ void Guest::OnCall(const Notification& call) {
 }
 
 void Guest::TakeCall(GuestTask& task, const Notification& call) {
+  task.touched.clear();
   task.calls.OnCall(call);
   if (ThrowsSignalsAway(call, signal_state_, tasks_)) {
     task.thread.RequestStop();  // then it is known which

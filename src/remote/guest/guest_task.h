@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <set>
 
 #include "base/ids.h"
 #include "process/registers.h"
@@ -72,6 +73,9 @@ struct GuestTask {
   bool in_seccomp_stop = false;
   std::optional<LifeCall> life;
   std::shared_ptr<HostPid> vfork;  // while a child has its memory
+  // The addresses of shared memory at home that it has touched since its last
+  // system call.
+  std::set<std::uint64_t> touched;
 };
 
 }  // namespace ssi
