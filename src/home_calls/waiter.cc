@@ -11,6 +11,8 @@
 #include <algorithm>
 #include <cerrno>
 
+#include <climits>
+
 namespace ssi {
 
 namespace {
@@ -74,8 +76,7 @@ Waiter::~Waiter() {
     std::lock_guard lock(mutex_);
     stopping_ = true;
   }
-  poke_.fetch_add(1);
-  ::syscall(SYS_futex, &poke_, FUTEX_WAKE_PRIVATE, 1, nullptr, nullptr, 0);
+  Wake();
   thread_.join();
 }
 
@@ -90,8 +91,7 @@ void Waiter::Watch(std::atomic<std::uint32_t>& word, std::uint32_t value) {
     }
     entries_.push_back({&word, value});
   }
-  poke_.fetch_add(1);
-  ::syscall(SYS_futex, &poke_, FUTEX_WAKE_PRIVATE, 1, nullptr, nullptr, 0);
+  Wake();
 }
 
 void Waiter::Join(std::atomic<std::uint32_t>& word) {
@@ -111,9 +111,33 @@ void Waiter::Leave(std::atomic<std::uint32_t>& word) {
   Poke();
 }
 
-void Waiter::Poke() {
-  std::uint32_t wanted = poke_.fetch_add(1) + 1;
+std::uint32_t Waiter::Wake() {
+  const std::uint32_t poke = poke_.fetch_add(1) + 1;
   ::syscall(SYS_futex, &poke_, FUTEX_WAKE_PRIVATE, 1, nullptr, nullptr, 0);
+  if (const void* word = sleeps_on_.load()) {
+    ::syscall(SYS_futex, word, FUTEX_WAKE, INT_MAX, nullptr, nullptr, 0);
+  }
+  return poke;
+}
+
+// The timeout covers the other words, and a Wake just before the sleep begins.
+void Waiter::SleepOnOneWord(const std::optional<Entry>& newest,
+                            std::uint32_t poke) {
+  if (!newest) {
+    ::syscall(SYS_futex, &poke_, FUTEX_WAIT_PRIVATE, poke, nullptr, nullptr, 0);
+    return;
+  }
+  sleeps_on_.store(newest->word);
+  if (poke_.load() == poke) {
+    const timespec until = NextLook();
+    ::syscall(SYS_futex, newest->word, FUTEX_WAIT_BITSET, newest->value, &until,
+              nullptr, FUTEX_BITSET_MATCH_ANY);
+  }
+  sleeps_on_.store(nullptr);
+}
+
+void Waiter::Poke() {
+  const std::uint32_t wanted = Wake();
   for (std::uint32_t seen = seen_.load(); seen != wanted; seen = seen_.load()) {
     ::syscall(SYS_futex, &seen_, FUTEX_WAIT_PRIVATE, seen, nullptr, nullptr, 0);
   }
@@ -126,6 +150,7 @@ void Waiter::Run() {
     words.clear();
     bool changed = false;
     bool all = true;
+    std::optional<Entry> newest;
     {
       std::lock_guard lock(mutex_);
       if (stopping_) {
@@ -136,6 +161,7 @@ void Waiter::Run() {
       };
       changed = std::erase_if(entries_, moved) != 0;
       for (const auto& entry : entries_) {
+        newest = entry;
         if (words.size() + 1 < kMostWords) {
           words.push_back(WaitFor(entry.word, entry.value));
         } else {
@@ -152,8 +178,12 @@ void Waiter::Run() {
     words.push_back(WaitFor(&poke_, poke));
     words.back().flags |= FUTEX_PRIVATE_FLAG;
     timespec look = NextLook();
-    ::syscall(SYS_futex_waitv, words.data(), words.size(), 0,
-              all ? nullptr : &look, CLOCK_MONOTONIC);
+    const long woken = ::syscall(SYS_futex_waitv, words.data(), words.size(), 0,
+                                 all ? nullptr : &look, CLOCK_MONOTONIC);
+    // A container's filter may answer EPERM to a call that it does not know.
+    if (woken < 0 && (errno == ENOSYS || errno == EPERM)) {
+      SleepOnOneWord(newest, poke);
+    }
   }
 }
 

@@ -6,6 +6,7 @@
 #include <functional>
 #include <map>
 #include <mutex>
+#include <optional>
 #include <thread>
 #include <vector>
 
@@ -20,7 +21,7 @@ namespace ssi {
 //
 // Owner:   the home supervisor, one.
 // Threads: constructed and called by the loop's thread; its own thread only
-//          sleeps in futex_waitv(2) (Linux 5.16) and writes to an eventfd.
+//          sleeps on futexes and writes to an eventfd.
 // A word must stay mapped until the last of its users has left it.
 class Waiter {
  public:
@@ -49,6 +50,10 @@ class Waiter {
 
   Waiter(Loop& loop, UniqueFd event, std::function<void()> on_alarm);
   void Run();
+  // For kernels without futex_waitv(2), which came with Linux 5.16.
+  void SleepOnOneWord(const std::optional<Entry>& newest, std::uint32_t poke);
+  // Makes the thread look at the list again. Returns the new value of poke_.
+  std::uint32_t Wake();
   // Makes the thread look at the list again, and waits until it has let go of
   // the words it had.
   void Poke();
@@ -65,6 +70,7 @@ class Waiter {
 
   std::atomic<std::uint32_t> poke_{0};  // futex: bumped by the loop
   std::atomic<std::uint32_t> seen_{0};  // futex: the poke_ it has acted on
+  std::atomic<const void*> sleeps_on_{nullptr};  // in SleepOnOneWord
   std::thread thread_;
 };
 

@@ -197,8 +197,8 @@ constexpr std::array kFamilyRows = {
     CheckRow{"futex_waitv", "waiting for many futexes (Linux 5.16)",
              "many calls at home at once", kOptional, "", kNoHindrance,
              probes::ManyFutexes,
-             "Each ssirun keeps a CPU busy with looking. Use Linux 5.16 or "
-             "newer."},
+             "With several processes away, a call that blocks at home can be "
+             "answered 2 ms late. Use Linux 5.16 or newer."},
     CheckRow{"unix_sockets", "descriptors through Unix sockets",
              "daemons and supervisors share files", kRequired, "", kNoHindrance,
              probes::PassedDescriptor,
