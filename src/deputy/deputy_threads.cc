@@ -246,7 +246,10 @@ bool Deputy::PollStops() {
     }
   }
   if (!exits) {
-    return false;
+    // A first thread that exited before the process was adopted is neither
+    // traced nor our child, so nothing reports the end of the process as such.
+    return process_.stand_in && process_.stand_in->threads().empty() &&
+           !executing_ && !Tracee(process_.pid).WaitFor(Nanos(0));
   }
   auto there = ThreadsOf(process_.pid);
   const bool alone = !there || there->size() <= 1;
