@@ -1,6 +1,9 @@
 #include "node/adopting/employer.h"
 
+#include <signal.h>
+
 #include <algorithm>
+#include <cerrno>
 
 #include "job/processes.h"
 #include "process/stat_fields.h"
@@ -16,6 +19,10 @@ Employer EmployerOf(pid_t pid, const std::vector<pid_t>& heads) {
     if (stat && (stat->name() == kSupervisorName ||
                  std::ranges::count(heads, pid) > 0)) {
       return {Kind::kJob, pid};
+    }
+    // With hidepid, /proc lacks ancestors such as sshd, though they exist.
+    if (!stat && i > 0 && (::kill(pid, 0) == 0 || errno == EPERM)) {
+      return {};
     }
     if (!stat || stat->HasFlag(kKernelThread) || IsOurName(stat->name())) {
       return {Kind::kSsi};  // what has ended bothers nobody
