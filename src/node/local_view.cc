@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
 
@@ -40,7 +41,10 @@ Status MakeFolders(const std::string& path) {
   }
 }
 
-Status HideFolders(const std::vector<std::string>& keep) {
+Status HideFolders(std::vector<std::string> keep) {
+  // Outer directories first: the mount point of an inner one would otherwise
+  // make the outer one look as if it had never been hidden.
+  std::ranges::sort(keep);
   struct Kept {
     std::string path;
     UniqueFd folder;
