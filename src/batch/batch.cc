@@ -18,6 +18,7 @@
 #include "base/loop.h"
 #include "base/paths.h"
 #include "base/reserve.h"
+#include "base/utf8.h"
 #include "base/wrapped.h"
 #include "batch/failed_lines.h"
 #include "batch/line_source.h"
@@ -245,7 +246,7 @@ void Batch::TellDaemon() {
   wire::Request request;
   auto& status = *request.mutable_batch();
   status.set_pid(::getpid());
-  status.set_name(options_.file);
+  status.set_name(ValidUtf8(options_.file));
   status.set_started_at(began_real_);
   status.set_lines(counts.all());
   status.set_all_known(counts.complete);

@@ -4,6 +4,7 @@
 #include <google/protobuf/util/json_util.h>
 
 #include "base/unique_fd.h"
+#include "base/utf8.h"
 #include "job/processes.h"
 #include "process/cpu_time.h"
 #include "process/private_memory.h"
@@ -154,7 +155,7 @@ void DescribeMoved(const Deputy& deputy, const std::string& home,
 }
 
 std::string Joined(const std::vector<std::string>& words) {
-  return fmt::format("{}", fmt::join(words, " "));
+  return ValidUtf8(fmt::format("{}", fmt::join(words, " ")));
 }
 
 Status WriteStats(const wire::JobStats& stats, int fd) {

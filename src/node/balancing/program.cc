@@ -11,6 +11,7 @@
 #include <fmt/format.h>
 
 #include "base/files.h"
+#include "base/utf8.h"
 #include "process/auxiliary_vector.h"
 
 namespace ssi {
@@ -82,8 +83,8 @@ std::string ProgramOf(pid_t pid) {
 
 std::string ShortProgram(const std::string& program) {
   auto end = program.find(' ');
-  return std::string(FileNameOf(program.substr(0, end))) +
-         (end == std::string::npos ? "" : program.substr(end));
+  return ValidUtf8(std::string(FileNameOf(program.substr(0, end))) +
+                   (end == std::string::npos ? "" : program.substr(end)));
 }
 
 }  // namespace ssi
