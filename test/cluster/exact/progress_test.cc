@@ -1,0 +1,141 @@
+// Unusual programs and kernels: a migrated process neither hangs nor crashes.
+#include <unistd.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <regex>
+
+#include <catch2/catch.hpp>
+
+#include "cluster/exact/staged_run.h"
+#include "support/environment.h"
+
+namespace ssi::test {
+namespace {
+
+using namespace std::chrono_literals;
+using Catch::Contains;
+
+TEST_CASE("execute-only memory moves there and back", "[sample]") {
+  const Cluster cluster;
+  StagedRun run(cluster, {GuestPath("special_memory"), "execute-only"});
+  run.MoveTo("n2");
+  run.Release("ready");
+  run.Await("away");
+  run.MoveTo("n1");
+  run.Release("away");
+  run.CheckEnd();
+}
+
+TEST_CASE("a large file is mapped with MAP_POPULATE or MAP_LOCKED",
+          "[sample]") {
+  const Cluster cluster;
+  StagedRun(cluster,
+            {GuestPath("special_memory"), GENERATE("populate", "locked")})
+      .FinishOnN2();
+}
+
+TEST_CASE("a loop over shared memory pays no round trip for each byte",
+          "[sample]") {
+  const Cluster cluster;
+  StagedRun run(cluster, {GuestPath("special_memory"), "sweep"});
+  run.FinishOnN2();
+  const std::string stats = ReadAllOf(run.folder() + "/stats");
+  std::smatch touches;
+  REQUIRE(std::regex_search(
+      stats, touches,
+      std::regex(R"re("touch of shared memory",[^}]*?"count": "(\d+)")re")));
+  CHECK(std::stoi(touches[1]) < 5000);  // of 65536 bytes
+}
+
+TEST_CASE("shared locks keep their owners and clocks without namespaces",
+          "[sample]") {
+  const Environment probe("SSI_LOCAL_PROBE", "-mount");
+  const Cluster cluster;
+  if (!cluster.Ssictl({"nodes", "--json"}).out.contains("\"landlock\"")) {
+    SkipTest("this kernel has no Landlock");
+  }
+  StagedRun(cluster, {GuestPath("shared_locks")}).FinishOnN2();
+}
+
+TEST_CASE("a process that shares its address space is not moved", "[sample]") {
+  const std::string how = GENERATE("vfork", "clone-vm");
+  const Cluster cluster;
+  StagedRun run(cluster, {GuestPath("odd_processes"), how});
+  const pid_t child = DescendantsOf(run.pid()).back();
+  const pid_t parent = ParentOf(child);
+  auto check_refused = [&cluster](pid_t pid, pid_t other) {
+    const Output moved = cluster.Ssictl({"migrate", std::to_string(pid), "n2"});
+    CHECK(Describe(moved.status) == "exit 1");
+    CHECK_THAT(moved.err, Contains("shares its address space with process " +
+                                   std::to_string(other)));
+  };
+  check_refused(child, parent);
+  if (how == "clone-vm") {  // the parent of a vfork cannot even be stopped
+    check_refused(parent, child);
+  }
+  run.Release("ready");
+  run.Await("done");
+  run.MoveTo("n2");
+  run.CheckEnd();
+}
+
+TEST_CASE("the supervisor of an adopted process without a first thread ends",
+          "[sample]") {
+  const Cluster cluster;
+  StagedRun run(cluster, {GuestPath("odd_processes"), "first-thread-gone"}, {});
+  REQUIRE(Eventually([&] { return StateOf(run.pid()) == 'Z'; }, 60s));
+  run.MoveTo("n2");
+  pid_t supervisor = 0;
+  for (const auto& task : std::filesystem::directory_iterator(
+           "/proc/" + std::to_string(run.pid()) + "/task")) {
+    supervisor =
+        std::max(supervisor, TracerOf(std::stoi(task.path().filename())));
+  }
+  REQUIRE(supervisor > 0);
+  run.Release("ready");
+  run.CheckEnd();
+  CHECK(Eventually([&] { return StateOf(supervisor) == '-'; }, 60s));
+}
+
+TEST_CASE("a home without futex_waitv sleeps while a call takes long",
+          "[sample]") {
+  const Cluster cluster;
+  auto launcher = StagedRun::Ssirun();
+  launcher.insert(
+      launcher.begin(),
+      {std::string(SSI_BIN_DIR) + "/../tests/without", "futex_waitv"});
+  constexpr const char* kScript = R"(
+$| = 1;
+sub stage { print "$_[0]\n"; select(undef, undef, undef, 0.01) until -e $_[0]; }
+stage('ready');
+pipe(my $in, my $out) or die;
+vec(my $waits_for, fileno($in), 1) = 1;
+select($waits_for, undef, undef, 1.5);
+stage('done');)";
+  StagedRun run(cluster, {"perl", "-e", kScript}, launcher);
+  run.MoveTo("n2");
+  const pid_t supervisor = DescendantsOf(run.pid()).front();
+  const unsigned long before = CpuTicks(supervisor);
+  run.Release("ready");
+  run.Await("done");
+  CHECK(CpuTicks(supervisor) - before < 25);  // of 150
+  run.CheckEnd();
+}
+
+TEST_CASE("a program whose name is not UTF-8 can be asked about", "[sample]") {
+  const Cluster cluster(2, {"--balance"});
+  const std::string program = cluster.folder() + "/caf\xe9";
+  std::filesystem::copy_file(GuestPath("special_memory"), program);
+  StagedRun run(cluster, {program, "sweep"});
+  run.MoveTo("n2");
+  const Output why = cluster.Ssictl({"why", std::to_string(run.pid())});
+  CHECK(why.err == "");
+  CHECK_THAT(why.out, Contains("caf?"));
+  run.Release("ready");
+  run.CheckEnd();
+  CHECK_THAT(ReadAllOf(run.folder() + "/stats"), Contains("caf? sweep"));
+}
+
+}  // namespace
+}  // namespace ssi::test

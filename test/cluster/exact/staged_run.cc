@@ -1,0 +1,89 @@
+#include "cluster/exact/staged_run.h"
+
+#include <chrono>
+#include <fstream>
+#include <utility>
+
+#include <catch2/catch.hpp>
+
+namespace ssi::test {
+
+namespace {
+
+constexpr std::chrono::seconds kStageLimit{60};
+
+Output RunWithoutPauses(const std::vector<std::string>& command) {
+  const TemporaryFolder folder;
+  for (const char* stage : {"ready", "away", "done"}) {
+    std::ofstream(folder.path() + "/" + stage).close();
+  }
+  Spawn spawn;
+  spawn.command = command;
+  spawn.folder = folder.path();
+  return RunToEnd(spawn, kStageLimit);
+}
+
+}  // namespace
+
+std::string GuestPath(const std::string& name) {
+  return std::string(SSI_GUEST_DIR) + "/" + name;
+}
+
+std::vector<std::string> StagedRun::Ssirun() {
+  return {std::string(SSI_BIN_DIR) + "/ssirun", "--stats", "stats"};
+}
+
+StagedRun::StagedRun(const Cluster& cluster,
+                     const std::vector<std::string>& command,
+                     std::vector<std::string> launcher)
+    : cluster_(cluster), native_(RunWithoutPauses(command)) {
+  INFO("natively: " << native_.err);
+  REQUIRE(Describe(native_.status) == "exit 0");
+  launcher.insert(launcher.end(), command.begin(), command.end());
+  Spawn spawn = cluster.Ours(std::move(launcher));
+  spawn.folder = folder();
+  spawn.out = folder() + "/out";
+  spawn.err = folder() + "/err";
+  child_.emplace(spawn);
+  Await("ready");
+}
+
+void StagedRun::MoveTo(const std::string& node) const {
+  const Output moved =
+      cluster_.Ssictl({"migrate", std::to_string(pid()), node});
+  INFO(moved.err);
+  REQUIRE(Describe(moved.status) == "exit 0");
+  REQUIRE(cluster_.WaitForBodies("n2", node == "n2" ? 1 : 0, kStageLimit));
+}
+
+void StagedRun::Release(const std::string& stage) const {
+  std::ofstream(folder() + "/" + stage).close();
+}
+
+void StagedRun::Await(const std::string& stage) const {
+  auto is_reached = [&] {
+    return ReadAllOf(folder() + "/out").contains(stage + "\n");
+  };
+  auto has_failed = [this] {
+    return ReadAllOf(folder() + "/err").contains("FAIL");
+  };
+  (void)Eventually([&] { return is_reached() || has_failed(); }, kStageLimit);
+  INFO("stage " << stage << ": " << ReadAllOf(folder() + "/err"));
+  REQUIRE(is_reached());
+}
+
+void StagedRun::CheckEnd() {
+  Await("done");
+  Release("done");
+  CHECK(Describe(child_->Wait(kStageLimit)) == "exit 0");
+  CHECK(ReadAllOf(folder() + "/out") == native_.out);
+  CHECK(ReadAllOf(folder() + "/err") == native_.err);
+}
+
+void StagedRun::FinishOnN2() {
+  MoveTo("n2");
+  Release("ready");
+  CheckEnd();
+}
+
+}  // namespace ssi::test

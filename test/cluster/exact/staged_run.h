@@ -1,0 +1,46 @@
+// Runs a program that pauses at named stages (guests/staged.h), so that a test
+// can move it at known points and then compare it with a native run.
+#ifndef SSI_TEST_CLUSTER_EXACT_STAGED_RUN_H_
+#define SSI_TEST_CLUSTER_EXACT_STAGED_RUN_H_
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "support/cluster.h"
+
+namespace ssi::test {
+
+std::string GuestPath(const std::string& name);
+
+class StagedRun {
+ public:
+  // Runs `command` natively to its end. Then starts it under `launcher`, which
+  // is empty for a process that is to be adopted, and waits for the stage
+  // "ready".
+  StagedRun(const Cluster& cluster, const std::vector<std::string>& command,
+            std::vector<std::string> launcher = Ssirun());
+  static std::vector<std::string> Ssirun();
+
+  // The process that was started: ssirun, or the program itself.
+  [[nodiscard]] pid_t pid() const { return child_->pid(); }
+  [[nodiscard]] const std::string& folder() const { return folder_.path(); }
+  // The move must succeed. Proves from /proc where the program is afterwards.
+  void MoveTo(const std::string& node) const;
+  void Release(const std::string& stage) const;
+  void Await(const std::string& stage) const;
+  // Releases the stage "done", and compares output and exit status.
+  void CheckEnd();
+  // The usual course: to n2 at "ready", and to its end.
+  void FinishOnN2();
+
+ private:
+  const Cluster& cluster_;
+  TemporaryFolder folder_;
+  Output native_;
+  std::optional<Child> child_;
+};
+
+}  // namespace ssi::test
+
+#endif  // SSI_TEST_CLUSTER_EXACT_STAGED_RUN_H_
