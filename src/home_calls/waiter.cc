@@ -10,8 +10,7 @@
 
 #include <algorithm>
 #include <cerrno>
-
-#include <climits>
+#include <limits>
 
 namespace ssi {
 
@@ -115,7 +114,8 @@ std::uint32_t Waiter::Wake() {
   const std::uint32_t poke = poke_.fetch_add(1) + 1;
   ::syscall(SYS_futex, &poke_, FUTEX_WAKE_PRIVATE, 1, nullptr, nullptr, 0);
   if (const void* word = sleeps_on_.load()) {
-    ::syscall(SYS_futex, word, FUTEX_WAKE, INT_MAX, nullptr, nullptr, 0);
+    ::syscall(SYS_futex, word, FUTEX_WAKE, std::numeric_limits<int>::max(),
+              nullptr, nullptr, 0);
   }
   return poke;
 }

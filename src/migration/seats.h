@@ -33,7 +33,7 @@ namespace ssi::migration {
 // What is mapped shared, as /proc/PID/maps shows it at home.
 struct SharedObject {
   enum class Kind : std::uint64_t {
-    kOther,
+    kOther,  // a file
     // Only this kind follows its users, because only fork(2) passes it on.
     // Other memory can be reached at any time: by a name, by an id, or by a
     // descriptor that waits in a socket.
