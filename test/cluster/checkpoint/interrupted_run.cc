@@ -96,7 +96,7 @@ bool InterruptedRun::SaveAndKill(std::chrono::milliseconds moment,
     saved =
         cluster_.Ssictl({"checkpoint", std::to_string(front.pid())}, kLimit);
   } while (IsUnknown(saved) && front.Runs());  // its node hears of it soon
-  if (IsUnknown(saved) || saved.err == "ssictl: the job has ended\n") {
+  if (IsUnknown(saved) || saved.err.ends_with(": the job has ended\n")) {
     return false;
   }
   INFO("ssictl checkpoint: " << saved.out << saved.err);
