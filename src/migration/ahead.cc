@@ -30,7 +30,7 @@ struct StageHead {
 
 bool IsWorthRounds(HostPid pid) {
   return PrivateMemoryOf(pid) >= kWorthRounds && !HasExited(pid) &&
-         !HasDirectFile(pid);
+         !MayPinReadBuffers(pid);
 }
 
 std::string RoundsOutcome::Describe() const {
