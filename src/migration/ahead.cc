@@ -30,7 +30,7 @@ struct StageHead {
 
 bool IsWorthRounds(HostPid pid) {
   return PrivateMemoryOf(pid) >= kWorthRounds && !HasExited(pid) &&
-         !MayPinReadBuffers(pid);
+         PinnedPages(pid).has_value();
 }
 
 std::string RoundsOutcome::Describe() const {

@@ -23,9 +23,8 @@ MemoryRounds::Changes MemoryRounds::Take() {
   }
   changes.written = Together(written, Common(owed_, areas_));
   owed_ = Without(owed_, areas_);
-  if (MayPinReadBuffers(pid_)) {
-    Owe(changes.written);
-  }
+  const auto pinned = PinnedPages(pid_);
+  Owe(pinned ? Common(*pinned, changes.written) : changes.written);
   return changes;
 }
 

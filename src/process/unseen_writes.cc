@@ -2,6 +2,8 @@
 
 #include <fcntl.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
+#include <sys/uio.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -11,8 +13,11 @@
 #include <string_view>
 
 #include "base/files.h"
+#include "process/kernel.h"
+#include "process/memory_runs.h"
 #include "process/proc_numbers.h"
 #include "process/status_text.h"
+#include "process/thread_call.h"
 #include "process/threads.h"
 
 namespace ssi {
@@ -71,13 +76,6 @@ bool MayPin(const std::string& proc, int fd, const std::string& mountinfo) {
          S_ISREG(file.stx_mode);
 }
 
-}  // namespace
-
-std::shared_mutex& MarksLock() {
-  static std::shared_mutex lock;
-  return lock;
-}
-
 bool MayPinReadBuffers(HostPid pid) {
   const std::string proc = fmt::format("/proc/{}", Raw(LivingThread(pid)));
   // A guest's files were opened in its supervisor's mount namespace.
@@ -89,6 +87,60 @@ bool MayPinReadBuffers(HostPid pid) {
       [&](int, int fd) { any = any || MayPin(proc, fd, mountinfo); });
   // EachNumber leaves out 0, which is no pid.
   return any || MayPin(proc, STDIN_FILENO, mountinfo);
+}
+
+// Nothing if they are unknown.
+std::optional<std::vector<iovec>> ReadBuffersOf(HostPid thread) {
+  const auto call = ReadThreadCall(thread);
+  if (call && call->running) {
+    return std::nullopt;
+  }
+  std::vector<iovec> buffers;
+  if (!call) {
+    return buffers;  // it has ended
+  }
+  if (call->number == SYS_read || call->number == SYS_pread64) {
+    buffers.push_back({reinterpret_cast<void*>(call->args[1]), call->args[2]});
+  } else if (call->number == SYS_readv || call->number == SYS_preadv ||
+             call->number == SYS_preadv2) {
+    buffers.resize(std::min<std::uint64_t>(call->args[2], UIO_MAXIOV));
+    if (!ReadMemory(thread, RemoteAddr{call->args[1]},
+                    std::as_writable_bytes(std::span(buffers)))) {
+      return std::nullopt;
+    }
+  }
+  return buffers;
+}
+
+}  // namespace
+
+std::shared_mutex& MarksLock() {
+  static std::shared_mutex lock;
+  return lock;
+}
+
+std::optional<std::vector<MemoryRun>> PinnedPages(HostPid pid) {
+  constexpr std::uint64_t kMaxRead = std::uint64_t{1} << 31;  // read(2)
+  std::vector<MemoryRun> pages;
+  if (!MayPinReadBuffers(pid)) {
+    return pages;
+  }
+  for (const HostPid thread : ThreadsOf(pid).value_or(std::vector<HostPid>())) {
+    const auto buffers = ReadBuffersOf(thread);
+    if (!buffers) {
+      return std::nullopt;
+    }
+    for (const iovec& buffer : *buffers) {
+      const auto address = reinterpret_cast<std::uint64_t>(buffer.iov_base);
+      const std::uint64_t begin = PageDown(address);
+      const std::uint64_t end =
+          PageUp(address + std::min<std::uint64_t>(buffer.iov_len, kMaxRead));
+      if (begin < end) {
+        pages = Together(pages, {{begin, end - begin}});
+      }
+    }
+  }
+  return pages;
 }
 
 }  // namespace ssi

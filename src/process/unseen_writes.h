@@ -4,19 +4,24 @@
 #ifndef SSI_PROCESS_UNSEEN_WRITES_H_
 #define SSI_PROCESS_UNSEEN_WRITES_H_
 
+#include <optional>
 #include <shared_mutex>
+#include <vector>
 
 #include "base/ids.h"
+#include "process/memory.h"
 
 namespace ssi {
 
 // Hold it shared to write into another process, exclusive to write-protect.
 std::shared_mutex& MarksLock();
 
-// Whether the process has a file open whose reads may pin their buffer: one
-// with O_DIRECT, or one on a file system that can bypass the page cache by
-// itself, as FUSE and Lustre do. Waits for no file server.
-bool MayPinReadBuffers(HostPid pid);
+// The pages that reads in progress may have pinned. Reads pin their buffers
+// with O_DIRECT, and on file systems that bypass the page cache by themselves,
+// as FUSE and Lustre do. Nothing if such a file is open and a thread is
+// running, because its call cannot be seen: then any page may be pinned. Waits
+// for no file server.
+std::optional<std::vector<MemoryRun>> PinnedPages(HostPid pid);
 
 }  // namespace ssi
 

@@ -41,10 +41,12 @@ TEST_CASE("a write is not overtaken by the writer's own mapping", "[sample]") {
 TEST_CASE("a write is not overtaken by a file in a shared directory",
           "[sample]") {
   const Environment latency("SSI_DELAY", "20000");
-  const TemporaryFolder shared;
-  const std::string flag = shared.path() + "/flag";
+  // On another file system than the file that is written.
+  const std::string shared = "/dev/shm/ssi-flag-" + std::to_string(::getpid());
+  const std::string flag = shared + "/flag";
+  std::filesystem::create_directory(shared);
   std::ofstream(flag).close();
-  const Cluster cluster(2, {"--shared", shared.path()});
+  const Cluster cluster(2, {"--shared", shared});
   StagedRun run(cluster, {GuestPath("write_order"), "flag", flag});
   std::filesystem::resize_file(flag, 0);  // the native run has written it
   run.MoveTo("n2");
@@ -60,6 +62,7 @@ TEST_CASE("a write is not overtaken by a file in a shared directory",
       60s));
   CHECK(found == announced);
   run.CheckEnd();
+  std::filesystem::remove_all(shared);
 }
 
 TEST_CASE("a mount that only home has is seen in a shared directory",

@@ -129,9 +129,15 @@ TEST_CASE("a program whose name is not UTF-8 can be asked about", "[sample]") {
   std::filesystem::copy_file(GuestPath("special_memory"), program);
   StagedRun run(cluster, {program, "sweep"});
   run.MoveTo("n2");
-  const Output why = cluster.Ssictl({"why", std::to_string(run.pid())});
+  // The answer names the program once the balancer has looked at it.
+  Output why;
+  CHECK(Eventually(
+      [&] {
+        why = cluster.Ssictl({"why", "--json", std::to_string(run.pid())});
+        return !why.err.empty() || why.out.contains(R"("program": "caf?)");
+      },
+      60s));
   CHECK(why.err == "");
-  CHECK_THAT(why.out, Contains("caf?"));
   run.Release("ready");
   run.CheckEnd();
   CHECK_THAT(ReadAllOf(run.folder() + "/stats"), Contains("caf? sweep"));
