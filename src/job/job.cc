@@ -4,6 +4,8 @@
 
 #include <fmt/format.h>
 
+#include "proto/message.h"
+
 namespace ssi {
 
 Job::Job(Loop& its_loop, JobOptions its_options)
@@ -19,8 +21,7 @@ void Job::Respond(const wire::Request& request, wire::Response response) const {
   }
   if ((request.id() & kFromHome) != 0) {
     response.set_id(request.id() & ~kFromHome);
-    front->SendText(FrontMessage::Kind::kResponse,
-                    response.SerializeAsString());
+    front->SendText(FrontMessage::Kind::kResponse, proto::Serialize(response));
     return;
   }
   response.set_id(request.id());

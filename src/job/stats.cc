@@ -9,6 +9,7 @@
 #include "process/cpu_time.h"
 #include "process/private_memory.h"
 #include "process/stat_fields.h"
+#include "proto/message.h"
 #include "supervisor/call_table.h"
 #include "supervisor/shared_memory.h"
 
@@ -159,13 +160,15 @@ std::string Joined(const std::vector<std::string>& words) {
 }
 
 Status WriteStats(const wire::JobStats& stats, int fd) {
+  wire::JobStats valid;
+  (void)valid.ParseFromString(proto::Serialize(stats));
   google::protobuf::util::JsonPrintOptions options;
   options.add_whitespace = true;
   options.always_print_primitive_fields = true;
   options.preserve_proto_field_names = true;
   std::string text;
   auto status =
-      google::protobuf::util::MessageToJsonString(stats, &text, options);
+      google::protobuf::util::MessageToJsonString(valid, &text, options);
   if (!status.ok()) {
     return Fail(ErrorCode::kSystem, "stats: {}", status.ToString());
   }

@@ -11,6 +11,7 @@
 #include "job/explain_report.h"
 #include "job/home_supervisor.h"
 #include "job/stats.h"
+#include "proto/message.h"
 
 namespace ssi {
 
@@ -180,7 +181,7 @@ void HomeSupervisor::TellStats() {
   }
   members_.DescribeAll(stats);
   if (!job_.options.away_from.empty()) {
-    job_.front->SendText(FrontMessage::Kind::kStats, stats.SerializeAsString());
+    job_.front->SendText(FrontMessage::Kind::kStats, proto::Serialize(stats));
     return;
   }
   if (auto written = WriteStats(stats, job_.options.stats_fd); !written) {

@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <span>
+#include <string>
 #include <vector>
 
 #include <google/protobuf/message_lite.h>
@@ -12,6 +13,12 @@
 #include "proto/frame.h"
 
 namespace ssi::proto {
+
+// A receiver rejects a whole message for one `string` field that is not UTF-8,
+// and texts quote users' paths. So such fields are sent as ValidUtf8 makes
+// them, here and by EncodeMessage. A path that the receiver uses belongs in a
+// `bytes` field.
+std::string Serialize(const google::protobuf::MessageLite& message);
 
 // kInvalid where it would be over `limit`: what does not fit a frame is sent
 // another way, never in part.

@@ -78,7 +78,7 @@ void HomeEnd::Forward(const wire::Request& request) {
   if (!session_) {
     return;
   }
-  const std::string text = request.SerializeAsString();
+  const std::string text = proto::Serialize(request);
   const FrontMessage message{FrontMessage::Kind::kRequest, 0};
   session_->channel().Send(
       kTetherMessage, 0, 0,

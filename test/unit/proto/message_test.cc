@@ -2,6 +2,7 @@
 
 #include <catch2/catch.hpp>
 
+#include "proto/control.pb.h"
 #include "proto/version.h"
 #include "proto/wire.pb.h"
 #include "support.h"
@@ -22,6 +23,17 @@ TEST_CASE("a message is read as it was written", "[proto]") {
   CHECK(read.node_name() == "a");
   CHECK(read.protocol() == kVersion);
   CHECK(EncodeMessage(wire::Hello())->empty());
+}
+
+TEST_CASE("bytes that are not UTF-8 do not spoil a message", "[proto]") {
+  wire::JobMessage message;
+  auto& copy = *message.mutable_request()->mutable_copy();
+  copy.set_folder("/gr\xf6\xdf");
+  message.mutable_request()->set_at("n\xf6");
+  wire::JobMessage read;
+  REQUIRE(DecodeMessage(EncodeMessage(message).value(), read));
+  CHECK(read.request().copy().folder() == copy.folder());
+  CHECK(read.request().at() == "n?");
 }
 
 TEST_CASE("messages over the limit go nowhere", "[proto]") {
