@@ -97,6 +97,7 @@ class Save {
   Status Connected(std::uint64_t inode, const HeldSocket& held,
                    const OtherEnd& other);
   Status OfJob(const HeldSocket& one, const HeldSocket& other);
+  Status Closed(std::uint64_t inode, const HeldSocket& held);
   Status Left(const HeldSocket& held, const OtherEnd* other);
   Status NotAccepted(const HeldSocket& listener);
   Status Accept(const HeldSocket& listener);
@@ -124,7 +125,7 @@ Status Save::All(HostPid root) {
     }
     held.socket.Set(kReuseAddress, 1);
     const auto other = other_ends.find(inode);
-    SSI_TRY(other == other_ends.end() ? Left(held, nullptr)
+    SSI_TRY(other == other_ends.end() ? Closed(inode, held)
                                       : Connected(inode, held, other->second));
   }
   for (const auto& [inode, queue] : FindQueues(lines, inodes)) {
@@ -191,6 +192,25 @@ Status Save::OfJob(const HeldSocket& one, const HeldSocket& other) {
              BytesBetween(other.socket, one.socket, first.sends_no_more()));
   Add(to_other, second);
   return {};
+}
+
+// The kernel no longer lists a connection that both sides have shut down, but
+// its sockets still know each other.
+Status Save::Closed(std::uint64_t inode, const HeldSocket& held) {
+  auto has_ended = [](const TcpSocket& socket) {
+    return socket.State() == TCP_CLOSE && (socket.Events() & POLLERR) == 0;
+  };
+  const TcpAddress peer = held.socket.LastPeer();
+  if (peer.port != 0 && has_ended(held.socket)) {
+    for (const auto& [its_inode, other] : sockets_) {
+      if (its_inode != inode && other.socket.Own() == peer &&
+          other.socket.LastPeer() == held.socket.Own() &&
+          has_ended(other.socket)) {
+        return inode < its_inode ? OfJob(held, other) : Status();  // once
+      }
+    }
+  }
+  return Left(held, nullptr);
 }
 
 // Null: both sides have ended it, or there was none.

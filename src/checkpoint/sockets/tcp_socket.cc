@@ -136,6 +136,14 @@ TcpAddress TcpSocket::Peer() const {
   return FromKernel(address);
 }
 
+// SO_PEERNAME takes no more than the exact size of the address.
+TcpAddress TcpSocket::LastPeer() const {
+  KernelAddress address;
+  address.size = IsShort() ? sizeof(sockaddr_in) : sizeof(sockaddr_in6);
+  ::getsockopt(fd(), SOL_SOCKET, SO_PEERNAME, address.get(), &address.size);
+  return FromKernel(address);
+}
+
 int TcpSocket::Get(SocketOption option) const {
   int value = 0;
   socklen_t size = sizeof value;

@@ -46,6 +46,8 @@ class TcpSocket {
   [[nodiscard]] short Events() const;         // of poll(2), just now
   [[nodiscard]] TcpAddress Own() const;
   [[nodiscard]] TcpAddress Peer() const;
+  // Also of a connection that both sides have shut down.
+  [[nodiscard]] TcpAddress LastPeer() const;
 
   // 0 where there is no such option.
   [[nodiscard]] int Get(SocketOption option) const;

@@ -221,6 +221,20 @@ TEST_CASE("connections are as they were, whatever their ends have done") {
   CHECK(job.Restart() == expected);
 }
 
+TEST_CASE("a connection that both sides have shut down still knows its peer") {
+  SavedJob job(R"(exec python3 -c '
+import os, socket, time
+listener = socket.create_server(("127.0.0.1", 0))
+one = socket.create_connection(listener.getsockname()); other = listener.accept()[0]
+one.shutdown(socket.SHUT_WR); other.shutdown(socket.SHUT_WR)
+peer = one.getsockopt(socket.SOL_SOCKET, 28, 16)
+open("begun", "w").close()
+while not os.path.exists(os.environ["SAVED"]): time.sleep(0.01)
+print(one.getsockopt(socket.SOL_SOCKET, 28, 16) == peer, one.recv(1) == b"")')");
+  REQUIRE(job.SaveAndKill("begun", 0ms) == "saved");
+  CHECK(job.Restart() == "exit 0\nTrue True\n");
+}
+
 // Tells its port in the file "begun".
 constexpr const char* kServer = R"(exec python3 -c '
 import os, socket, time
