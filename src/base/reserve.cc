@@ -4,6 +4,7 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <atomic>
 #include <cerrno>
@@ -55,6 +56,22 @@ void RaiseFileLimit() {
     limit.rlim_cur = limit.rlim_max;
     ::setrlimit(RLIMIT_NOFILE, &limit);
   }
+}
+
+// The kernel gives out the lowest free number.
+Status CheckDescriptorHeadroom() {
+  constexpr rlim_t kHeadroom = 64;
+  rlimit limit{};
+  ::getrlimit(RLIMIT_NOFILE, &limit);
+  const UniqueFd lowest(::open("/", O_PATH | O_CLOEXEC));
+  if (lowest.valid() && static_cast<rlim_t>(lowest.get()) +
+                                std::min(kHeadroom, limit.rlim_cur / 4) <
+                            limit.rlim_cur) {
+    return {};
+  }
+  return Fail(ErrorCode::kRetry,
+              "ssirun is near its limit of {} open files (ulimit -Hn)",
+              limit.rlim_cur);
 }
 
 void KeepReserve() {

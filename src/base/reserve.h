@@ -19,6 +19,10 @@ void KeepReserve();
 // that others map.
 void RaiseFileLimit();
 
+// Fails when so few descriptors are left that no further work should be taken
+// on: what has been begun needs some to be finished.
+Status CheckDescriptorHeadroom();
+
 // For a descriptor that is closed again soon: at the limit of open files `take`
 // gets the place of one of the reserve. Any thread.
 Result<UniqueFd> TakeBriefly(const std::function<Result<UniqueFd>()>& take);

@@ -35,10 +35,6 @@ void NoteChosenCpus(Manifest& manifest) {
 
 }  // namespace
 
-std::string BootId() {
-  return ReadFile("/proc/sys/kernel/random/boot_id").value_or("");
-}
-
 void ChooseCpusAgain(const Manifest& manifest) {
   for (const auto& chosen : manifest.chosen_cpus()) {
     SetCpus(chosen.thread(),

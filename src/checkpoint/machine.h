@@ -14,9 +14,6 @@ namespace ssi::checkpoint {
 // job have chosen, whose numbers are in the manifest.
 void DescribeMachine(Manifest& manifest);
 
-// Of this kernel, since it was started.
-std::string BootId();
-
 // criu forgets them. Where this machine has none of them, nothing changes.
 void ChooseCpusAgain(const Manifest& manifest);
 

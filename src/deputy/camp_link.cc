@@ -1,7 +1,5 @@
 #include "deputy/camp_link.h"
 
-#include <sys/stat.h>
-
 #include <span>
 #include <utility>
 
@@ -130,8 +128,6 @@ proto::SharedChannel::Callbacks CampLink::ChannelCallbacks() {
                               std::span<const std::byte> payload) {
     if (header.type == proto::session::kSeat) {
       seats_.OnWord(header.id, payload);
-    } else if (header.type == proto::session::kNeedPages) {
-      OnNeedPages(static_cast<std::uint32_t>(header.id));
     } else if (header.type == proto::session::kNeedBytes) {
       OnNeedBytes(static_cast<std::uint32_t>(header.id));
     }
@@ -156,7 +152,6 @@ void CampLink::End() {
   idle_.clear();
   pages_timer_.Stop();
   pages_way_.reset();
-  watched_.clear();
   empty_();
 }
 
@@ -209,9 +204,9 @@ void CampLink::DropMemory(Memory memory) {
 
 // ---- bytes of files ---------------------------------------------------------
 
-std::shared_ptr<const UniqueFd> CampLink::OnNeedBytes(std::uint32_t file) {
+void CampLink::OnNeedBytes(std::uint32_t file) {
   if (!pages_) {
-    pages_ = std::make_shared<PageGiver>();
+    pages_ = std::make_shared<PageGiver>(places_.mapped);
     ConnectPages();
   }
   GivenFile found;
@@ -219,32 +214,6 @@ std::shared_ptr<const UniqueFd> CampLink::OnNeedBytes(std::uint32_t file) {
     found = found.descriptor.expired() ? member->ToGive(file) : found;
   }
   pages_->Give(file, found);
-  return found.descriptor.lock();
-}
-
-void CampLink::OnNeedPages(std::uint32_t file) {
-  const auto found = mapped_.emplace_back(OnNeedBytes(file));
-  if (!found || places_.watch == nullptr) {
-    return;
-  }
-  auto watched =
-      places_.watch->WatchMapped(found, [this, file, found](auto what) {
-        if (what == FileWatch::What::kWritten) {
-          TellOfChange(file, found->get());
-        }
-      });
-  if (watched) {
-    watched_.push_back(*std::move(watched));
-  }
-}
-
-void CampLink::TellOfChange(std::uint32_t file, int descriptor) {
-  struct stat info {};
-  if (::fstat(descriptor, &info) == 0) {
-    const auto size = static_cast<std::uint64_t>(info.st_size);
-    channel_.Send(proto::session::kPagesChanged, file,
-                  std::as_bytes(std::span(&size, 1)));
-  }
 }
 
 // Anew as soon as it breaks: a program there may wait for a page.

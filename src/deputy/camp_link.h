@@ -14,7 +14,6 @@
 #include "base/result.h"
 #include "deputy/lifeline.h"
 #include "deputy/memory_seats.h"
-#include "files/home/file_watch.h"
 #include "files/home/page_giver.h"
 #include "migration/outbound.h"
 #include "proto/control.pb.h"
@@ -46,7 +45,8 @@ class CampLink : public std::enable_shared_from_this<CampLink> {
     const Clock& clock;
     Nanos grace{};
     Ask ask;
-    FileWatch* watch = nullptr;  // of mapped files
+    std::shared_ptr<const FileVersions> mapped =
+        std::make_shared<FileVersions>();
     std::shared_ptr<MemoryUsers> users = std::make_shared<MemoryUsers>();
   };
 
@@ -127,9 +127,7 @@ class CampLink : public std::enable_shared_from_this<CampLink> {
   proto::SharedChannel::Callbacks ChannelCallbacks();
   void OnAsked(const Result<wire::SessionOpened>& where);
   void OnLost(const Error& error);
-  std::shared_ptr<const UniqueFd> OnNeedBytes(std::uint32_t file);
-  void OnNeedPages(std::uint32_t file);
-  void TellOfChange(std::uint32_t file, int descriptor);
+  void OnNeedBytes(std::uint32_t file);
   void ConnectPages();
   void OnPagesLost();
   void End();
@@ -151,8 +149,6 @@ class CampLink : public std::enable_shared_from_this<CampLink> {
   std::shared_ptr<PageGiver> pages_;  // once the camp has asked for some
   std::optional<Memory> pages_way_;
   Timer pages_timer_;
-  std::vector<std::shared_ptr<const UniqueFd>> mapped_;  // there, for good
-  std::vector<FileWatch::Watched> watched_;
   Timer empty_timer_;
 };
 

@@ -31,6 +31,8 @@ class CampLinks {
 
   // The one on that node; where there is none, it is asked for one.
   std::shared_ptr<CampLink> To(const wire::OpenSession& request);
+  // Sends kInvalidate to all camps, ahead of whatever waits to be sent.
+  void Invalidate(std::uint32_t version);
   // Never the same twice.
   std::uint64_t NewStay() { return ++stays_; }
   void DescribeTo(wire::Enter& enter) const { describe_(enter); }

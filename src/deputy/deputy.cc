@@ -19,12 +19,14 @@ Deputy::Deputy(HomePlaces& places, HostPid pid, std::string command,
       usage_(places, process_, [this] { return AskForCpu(); }) {
   places.camps->users().insert(this);
   process_.pid = pid;
+  process_.files = MappedFiles(places.changes->versions());
   process_.command = std::move(command);
   process_.open_files = std::make_unique<HomeFiles>(HomeFiles::Parts{
       places.loop, pid,
       fmt::format("process {} ({})", Raw(pid), process_.command), places.front,
-      places.folders->folders(), places.watch.get(), places.posts_writes,
-      process_.files, places.hashes,
+      places.folders->folders(),
+      places.lends_files ? &places.changes->watch() : nullptr,
+      places.posts_writes, process_.files, places.hashes,
       [this](auto type, auto id, auto parts) { SendToRemote(type, id, parts); },
       [this](int call) {
         process_.history.CountHomeCalls({{call, 1}});
@@ -43,12 +45,18 @@ Deputy::~Deputy() {
   move_.reset();
 }
 
-// Who hears of anything that happened here also hears of the files that were
-// changed before it.
-void Deputy::HearOfFiles() {
-  if (places_.watch) {
-    places_.watch->Look();
-  }
+void Deputy::MonitorFiles() {
+  places_.changes->Start(places_.folders->folders());
+  auto check_kept = [this] {
+    const bool is_emptied = Away() && process_.stand_in &&
+                            !process_.stand_in->threads().empty() &&
+                            !executing_;
+    return is_emptied ? process_.files.CheckKept(process_.stand_in->living())
+                      : std::vector<std::uint32_t>();
+  };
+  kept_probe_ = process_.files.HasKeptData()
+                    ? places_.changes->AddProbe(check_kept)
+                    : nullptr;
 }
 
 void Deputy::ReportUntold(const std::string& what) const {

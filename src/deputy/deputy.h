@@ -217,6 +217,7 @@ class Deputy final : private MemoryUser {
   // ---- deputy_life.cc ----
   Status OnLife(std::span<const std::byte> payload);
   void AnswerLife(std::uint64_t request, std::int64_t result);
+  void AnswerComeHome(std::uint64_t request, const std::string& reason);
   Status BeginThread(HomeThread& by, const wire::LifeRequest& request);
   void OnThreadMade(std::uint64_t request, std::int64_t result,
                     std::uint64_t mask);
@@ -237,9 +238,10 @@ class Deputy final : private MemoryUser {
   void WatchEnd();
   void ReapUnknown();
   Status OnComeHome(std::span<const std::byte> payload);
+  Status OnUsage(std::uint64_t passed, std::span<const std::byte> payload);
   Status OnFileFrame(const proto::FrameHeader& header,
                      std::span<const std::byte> payload);
-  void HearOfFiles();
+  void MonitorFiles();
   // `what` a process does not know, if anything, its job is told.
   void ReportUntold(const std::string& what) const;
   bool AskForCpu();
@@ -265,6 +267,9 @@ class Deputy final : private MemoryUser {
   // ---- deputy_memory.cc ----
   [[nodiscard]] Way WayTo(const std::string& node) const override;
   void Hurry() override;
+  [[nodiscard]] bool NeedsOrderThroughHome() const override {
+    return !process_.open_files->why_no_dfsa().empty();
+  }
   [[nodiscard]] std::span<const ImageArea> KeptAreas() const override;
   [[nodiscard]] std::optional<HostPid> Living() const override;
   // Before it leaves its camp; not if it has ended by then.
@@ -297,6 +302,7 @@ class Deputy final : private MemoryUser {
   Later later_;
   int end_looks_ = 0;  // that are left
   AwayUsage usage_;
+  std::shared_ptr<const ChangeMonitor::Probe> kept_probe_;
   std::shared_ptr<const bool> alive_ = std::make_shared<const bool>();
 };
 

@@ -184,15 +184,24 @@ Status Deputy::HandleFrame(const proto::FrameHeader& header,
     return OnComeHome(payload);
   }
   if (header.type == session::kUsage) {
-    wire::Usage usage;
-    SSI_TRY(proto::DecodeMessage(payload, usage));
-    usage_.OnReport(usage);
-    if (move_) {
-      move_->OnUsage(usage_.memory(), header.id);
-    }
-    return {};
+    return OnUsage(header.id, payload);
   }
   return OnFileFrame(header, payload);
+}
+
+Status Deputy::OnUsage(std::uint64_t passed,
+                       std::span<const std::byte> payload) {
+  wire::Usage usage;
+  SSI_TRY(proto::DecodeMessage(payload, usage));
+  usage_.OnReport(usage);
+  if (Away() && process_.stand_in && !usage.cpu_only()) {
+    process_.stand_in->NotePeakRss(usage.peak_rss());
+    process_.open_files->ReleaseClosed();
+  }
+  if (move_) {
+    move_->OnUsage(usage_.memory(), passed);
+  }
+  return {};
 }
 
 Status Deputy::OnFileFrame(const proto::FrameHeader& header,
@@ -214,6 +223,7 @@ Status Deputy::OnComeHome(std::span<const std::byte> payload) {
     need.call = static_cast<int>(come.number());
     need.thread = HostPid{come.thread()};
   }
+  need.returns = come.returns();
   need.reason = come.reason().substr(0, migration::kMostText);
   NeedSoon();
   Feed(placement::Needed{std::move(need), usage_.SinceArrival()});

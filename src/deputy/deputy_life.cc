@@ -16,6 +16,7 @@
 
 #include <spdlog/spdlog.h>
 
+#include "base/reserve.h"
 #include "deputy/deputy.h"
 #include "home_calls/life_jobs.h"
 #include "process/kernel.h"
@@ -49,6 +50,10 @@ Status Deputy::OnLife(std::span<const std::byte> payload) {
       SSI_TRY(BeginThread(*thread, request));
       break;
     case wire::LifeRequest::kNewProcess:
+      if (const Status room = CheckDescriptorHeadroom(); !room) {
+        AnswerComeHome(request.id(), room.error().message);
+        return {};
+      }
       SSI_TRY(BeginProcess(*thread, request));
       break;
     case wire::LifeRequest::kEndUnborn:
@@ -61,6 +66,13 @@ Status Deputy::OnLife(std::span<const std::byte> payload) {
   }
   thread->executor.Submit(*thread->life);
   return {};
+}
+
+void Deputy::AnswerComeHome(std::uint64_t request, const std::string& reason) {
+  wire::LifeReply reply;
+  reply.set_id(request);
+  reply.set_come_home(reason);
+  Transmit(session::kLifeReply, reply);
 }
 
 void Deputy::AnswerLife(std::uint64_t request, std::int64_t result) {
@@ -168,6 +180,8 @@ void Deputy::BeBorn(const Deputy& parent, const Birth& birth) {
   }
   AddThread(*process_.stand_in->threads()[0]);
   usage_.Begin();
+  process_.open_files->InheritFrom(*parent.process_.open_files);
+  MonitorFiles();
   Feed(placement::Born{node});
 }
 
@@ -194,10 +208,7 @@ Status Deputy::Execute(HomeThread& by, const wire::LifeRequest& request) {
   const std::uint64_t id = request.id();
   if (process_.cpu_timers && !process_.cpu_timers->Left().empty()) {
     // They go on in the new program, and only the process itself has them.
-    wire::LifeReply reply;
-    reply.set_id(id);
-    reply.set_come_home(true);
-    Transmit(session::kLifeReply, reply);
+    AnswerComeHome(id, "it has timers on CPU time");
     return {};
   }
   if (placement_.state() != State::kAway || process_.threads.Offers()) {
@@ -237,7 +248,6 @@ void Deputy::OnExecuted() {
   process_.threads.Clear();
   process_.cpu_timers.reset();
   process_.stand_in.reset();
-  process_.files = {};
   process_.session.reset();
   ReportUntold(process_.open_files->OnBack());
   (void)Tracee(process_.pid).SetSignalMask(mask);

@@ -146,6 +146,10 @@ void Deputy::BecomeAway() {
   }
   process_.open_files->OnArrived();
   usage_.Begin();
+  MonitorFiles();
+  if (const auto& why = process_.open_files->why_no_dfsa(); !why.empty()) {
+    Note(fmt::format("uses shared folders through home: {}", why));
+  }
 }
 
 void Deputy::OnMoveFinished(const migration::Finished& finished) {
@@ -211,6 +215,7 @@ void Deputy::AfterFailedMove(Direction direction) {
       }
       // The other end gives its session up: the next move needs a fresh one.
       DropIdleSession();
+      process_.files.Clear();
       return;
     case Direction::kOnward:
       DropOtherSession();

@@ -3,6 +3,7 @@
 
 #include <spdlog/spdlog.h>
 
+#include "base/reserve.h"
 #include "deputy/deputy.h"
 #include "supervisor/call_table.h"
 
@@ -84,6 +85,10 @@ void Deputy::Do(const placement::Depart& depart) {
   next_.reason = depart.reason;
   if (auto why = WhyNotMovable()) {
     GiveUpDeparture(*why, placement::Hindrance::kProcess);
+    return;
+  }
+  if (const Status room = CheckDescriptorHeadroom(); !room) {
+    GiveUpDeparture(room.error().message, placement::Hindrance::kProcess);
     return;
   }
   OpenSession(

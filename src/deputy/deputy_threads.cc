@@ -43,7 +43,7 @@ bool IsOurChild(HostPid process) {
 CallServer::Hooks Deputy::CallHooks() {
   CallServer::Hooks hooks;
   hooks.reply = [this](std::uint64_t id, const supervisor::CallReply& reply) {
-    HearOfFiles();
+    places_.changes->Check();
     if (const auto result =
             process_.open_files->writes().Amend(id, reply.head.result);
         result != reply.head.result) {
@@ -73,7 +73,7 @@ void Deputy::SendReply(std::uint64_t id, const supervisor::CallReply& reply) {
 HomeSignals::Hooks Deputy::SignalHooks() {
   HomeSignals::Hooks hooks;
   hooks.offer = [this](const wire::SignalOffer& offer) {
-    HearOfFiles();
+    places_.changes->Check();
     Transmit(session::kSignal, offer);
   };
   hooks.taken = [this] {
@@ -87,6 +87,7 @@ HomeSignals::Hooks Deputy::SignalHooks() {
     hooks_.stopped(signal);
   };
   hooks.continued = [this] {
+    places_.changes->Check();
     if (process_.session) {
       process_.session->channel().Send(session::kContinue, 0, 0,
                                        std::span<const std::byte>());

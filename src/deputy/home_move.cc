@@ -57,11 +57,10 @@ void DescribeMappedFiles(HomeProcess& process, HashCache& hashes,
   }
   std::map<std::uint32_t, bool> seen;
   for (const auto& vma : *vmas) {
-    bool shared = vma.kind == Vma::Kind::kShared;
-    if (vma.kind != Vma::Kind::kFile && !shared) {
+    if (vma.kind != Vma::Kind::kFile) {
       continue;
     }
-    auto id = shared ? process.files.FindShared(vma) : process.files.Find(vma);
+    auto id = process.files.Find(vma);
     if (id && !std::exchange(seen[*id], true)) {
       process.files.LearnHash(*id, hashes, MappedFiles::kMostHashed);
       migration::FileToWire(*process.files.Get(*id), *details.add_files());
@@ -336,7 +335,13 @@ void HomeMove::DescribeAsk(wire::AskDetails& details) {
   }
   if (IsOnward()) {
     for (const auto* file : process_.files.All()) {
-      migration::FileToWire(*file, *details.add_files());
+      if (file->inode != 0) {
+        migration::FileToWire(*file, *details.add_files());
+      }
+    }
+    // The target's camp may be newer than these invalidations.
+    for (const std::uint32_t version : process_.files.StaleVersions()) {
+      places_.camps->Invalidate(version);
     }
   } else {
     DescribeMappedFiles(process_, places_.hashes, details);

@@ -14,9 +14,10 @@
 #include "deputy/camp_links.h"
 #include "deputy/history.h"
 #include "deputy/session.h"
-#include "files/home/file_watch.h"
+#include "files/home/change_monitor.h"
 #include "files/home/home_files.h"
 #include "files/home/job_folders.h"
+#include "fs/file_watch.h"
 #include "fs/hash_cache.h"
 #include "home_calls/child_usage.h"
 #include "home_calls/cpu_timer_watch.h"
@@ -41,8 +42,9 @@ struct HomePlaces {
   bool home_clock = false;  // away, CLOCK_REALTIME is home's
   std::unique_ptr<CampLinks> camps;
   std::unique_ptr<JobFolders> folders;
-  HostPid front{};                   // ssirun
-  std::unique_ptr<FileWatch> watch;  // null: no file is lent
+  HostPid front{};  // ssirun
+  std::unique_ptr<ChangeMonitor> changes;
+  bool lends_files = false;
   // Away, a process need not wait for all of its writes.
   bool posts_writes = false;
   bool in_place = false;  // and may make calls at the gate

@@ -159,6 +159,7 @@ bool MemorySeats::FindPart(Seat& seat) const {
   return !users.empty() && end <= migration::LargestToFollow() &&
          std::ranges::all_of(users, [&](const MemoryUser* user) {
            return user->WayTo(node_) == MemoryUser::Way::kThere &&
+                  !user->NeedsOrderThroughHome() &&
                   WholeMapping(*user, seat.object, seat.part);
          });
 }

@@ -27,6 +27,8 @@ class MemoryUser {
   [[nodiscard]] virtual Way WayTo(const std::string& node) const = 0;
   // One that is bound there goes without a rest.
   virtual void Hurry() = 0;
+  // News must reach it through home, so its shared memory stays there.
+  [[nodiscard]] virtual bool NeedsOrderThroughHome() const { return false; }
   // What its stand-in has mapped, and a thread by which that is reached; none
   // while it may be getting another program.
   [[nodiscard]] virtual std::span<const ImageArea> KeptAreas() const = 0;

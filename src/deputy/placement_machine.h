@@ -19,8 +19,9 @@ namespace ssi::placement {
 struct Need {
   // The system call that it makes there, to go back afterwards; none: it stays.
   std::optional<int> call;
-  HostPid thread{};    // that makes the call
-  std::string reason;  // for people
+  HostPid thread{};      // that makes the call
+  std::string reason;    // for people
+  bool returns = false;  // without a call: it goes back all the same
 };
 
 // What keeps a process where it is.
@@ -280,6 +281,7 @@ class Machine {
   Nanos again_{};             // before the next attempt
   Nanos rest_{};  // after a call, before it goes back; grows while it comes
                   // home at once
+  Nanos recall_rest_{};  // the same after a need that returns
 };
 
 [[nodiscard]] const char* NameOf(Machine::State state);

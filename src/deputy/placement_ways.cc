@@ -18,6 +18,9 @@ using namespace std::chrono_literals;
 constexpr Nanos kBounce = 100ms;
 constexpr Nanos kFirstRest = 50ms;
 constexpr Nanos kLongestRest = 2s;
+// The cause of a recall tends to last, such as a writer of a mapped file. The
+// time at home doubles until the process has been left alone for this long.
+constexpr Nanos kLongestRecallRest = 5min;
 // Between attempts to bring one home that waits for it: each may have let it
 // stand still for long.
 constexpr Nanos kFirstAgain = 200ms;
@@ -37,6 +40,9 @@ void Machine::OnNeeded(const Needed& needed, Actions& /*out*/) {
   need_ = needed.need;
   failures_ = 0;
   ComeAgain(needed.away);
+  if (needed.away > kLongestRecallRest) {
+    recall_rest_ = Nanos(0);
+  }
 }
 
 void Machine::ComeAgain(Nanos away) {
@@ -53,7 +59,7 @@ void Machine::MeetNeed(Actions& out) {
   if (!need_) {
     return;
   }
-  if (!need_->call) {
+  if (!need_->call && !need_->returns) {
     place_ = home_;
   }
   out.push_back(StopTimer{});
@@ -115,6 +121,11 @@ void Machine::Returned(const Moved& /*moved*/, Actions& out) {
   if (for_need_ && need && need->call && place_ != home_) {
     state_ = State::kVisiting;
     out.push_back(TraceCall{*std::move(need)});
+  } else if (for_need_ && need && need->returns && place_ != home_) {
+    state_ = State::kResting;
+    recall_rest_ = std::clamp(2 * recall_rest_, kFirstRest, kLongestRecallRest);
+    out.push_back(LetRun{});
+    out.push_back(StartTimer{recall_rest_});
   } else {
     BeHome(out);
   }

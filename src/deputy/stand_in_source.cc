@@ -12,6 +12,7 @@
 #include <spdlog/spdlog.h>
 
 #include "base/fault.h"
+#include "base/reserve.h"
 #include "migration/image_stream.h"
 #include "process/threads.h"
 #include "stand_in/movable.h"
@@ -153,6 +154,11 @@ void StandInSource::SendImage() {
                         : std::unexpected(going.error());
   if (!captured) {
     Fail(captured.error().message);
+    return;
+  }
+  // Again, now that its mapped files are open.
+  if (const Status room = CheckDescriptorHeadroom(); !room) {
+    Fail(room.error().message);
     return;
   }
   Complete(*captured);

@@ -260,8 +260,9 @@ void StandInTarget::FinishRebuild() {
   }
   auto status = fault::Try("home.refilled");
   if (status) {
-    status =
-        process_.stand_in->FinishRefill(process_.signals.actions(), timers);
+    status = process_.stand_in->FinishRefill(
+        process_.signals.actions(), timers,
+        places_.in_place ? StandIn::Libc::kPatch : StandIn::Libc::kLeaveAlone);
   }
   if (!status) {
     Fail(status.error());

@@ -37,7 +37,8 @@ ssi_library(files_away
        PkgConfig::fuse3)
 
 ssi_library(files_home
-  SOURCES home/file_watch.cc home/home_files.cc home/job_folders.cc
+  SOURCES home/change_monitor.cc home/directory_watchers.cc
+          home/home_files.cc home/job_folders.cc
           home/late_writes.cc home/lent_files.cc home/map_replies.cc
           home/open_files.cc home/page_giver.cc home/posted_writer.cc
           home/process_names.cc home/takes_bytes.cc

@@ -11,7 +11,7 @@ namespace ssi {
 
 struct WantedBytes {
   static constexpr std::uint32_t kMost = 1 << 20;
-  std::uint32_t file = 0;  // MappedFile::id or SharedFile::lent
+  std::uint32_t file = 0;  // MappedFile::version or SharedFile::lent
   std::uint32_t size = 0;
   std::uint64_t offset = 0;
   // SEEK_DATA or SEEK_HOLE: no bytes, but where that is from the offset on.

@@ -18,6 +18,7 @@ ssi_library(fs
     enclosure.cc
     file_hash.cc
     file_inquiry.cc
+    file_watch.cc
     hash_cache.cc
     look_at_file.cc
     marks.cc

@@ -46,6 +46,10 @@ AskedFile Describe(const std::string& path, const FileNeed& need,
   file.set_size(look.size);
   file.set_modified_at(look.modified_at);
   file.set_changed_at(look.changed_at);
+  if (need.needs_same_kernel) {
+    file.set_boot_id(BootId());
+    file.set_st_dev(look.file_system);
+  }
   return file;
 }
 
@@ -143,6 +147,9 @@ void FindPlaces(Draft& draft, LookedAt& at) {
   };
   std::map<dev_t, std::string> read;
   for (const auto& file : draft.question.files()) {
+    if (!file.boot_id().empty()) {
+      continue;
+    }
     if (file.need() == AskedFile::SAME) {
       add(file.path());
       // Of a disk of this node the others may see one folder alone, below that

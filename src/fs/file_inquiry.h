@@ -17,6 +17,7 @@ struct FileNeed {
   AskedFile::Need need = AskedFile::THERE;
   unsigned access = 0;  // R_OK, W_OK and X_OK of access(2)
   bool operator==(const FileNeed&) const = default;
+  bool needs_same_kernel = false;  // which can be proved without a mark
 };
 
 // Whether other nodes have files of this one under the same names:

@@ -1,5 +1,6 @@
 #include "fs/look_at_file.h"
 
+#include <elf.h>
 #include <fcntl.h>
 #include <limits.h>
 #include <signal.h>
@@ -59,6 +60,12 @@ std::optional<bool> IsOpenToWrite(const UniqueFd& file) {
     return false;
   }
   return errno == EAGAIN ? std::optional(true) : std::nullopt;
+}
+
+bool IsElf(const UniqueFd& file) {
+  std::array<char, SELFMAG> magic{};
+  return ::pread(file.get(), magic.data(), magic.size(), 0) == SELFMAG &&
+         std::string_view(magic.data(), magic.size()) == ELFMAG;
 }
 
 std::string TargetOf(const std::string& link) {

@@ -29,6 +29,9 @@ struct FileLook {
 Result<FileLook> LookAtFile(const std::string& path);
 Result<FileLook> LookAtFile(int fd);
 
+// Whether the file is a program or a shared library.
+bool IsElf(const UniqueFd& file);
+
 // Whether somebody has it open to write, also by a mapping only; nothing where
 // that cannot be seen. `file` is open to read.
 std::optional<bool> IsOpenToWrite(const UniqueFd& file);

@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "base/files.h"
+
 namespace ssi {
 
 namespace {
@@ -27,6 +29,10 @@ std::string FolderOf(const std::string& path) {
   return slash == 0 || slash == std::string::npos ? "/" : path.substr(0, slash);
 }
 
+std::string BootId() {
+  return ReadFile("/proc/sys/kernel/random/boot_id").value_or("");
+}
+
 bool HasMark(const FileQuestion& question, std::uint32_t file_system) {
   return std::any_of(question.marks().begin(), question.marks().end(),
                      [file_system](const auto& mark) {
@@ -41,6 +47,10 @@ bool IsSameFile(const FileQuestion& question, const AskedFile& file,
       question.file_systems(static_cast<int>(file.file_system()));
   if ((here.mode & S_IFMT) != (file.mode() & S_IFMT)) {
     return false;
+  }
+  if (!file.boot_id().empty()) {
+    return file.boot_id() == BootId() && file.st_dev() == here.file_system &&
+           file.inode() == here.inode;
   }
   if (!HasMark(question, file.file_system())) {
     return NamesServer(mounted.source) &&

@@ -19,6 +19,9 @@ bool IsInOrBelow(const std::string& path, const std::string& folder);
 // "/a/b" of "/a/b/c", "/" of "/a".
 std::string FolderOf(const std::string& path);
 
+// Of the running kernel; empty if it cannot be read.
+std::string BootId();
+
 // What this node finds under the names of a question's marks, where that has
 // the right contents.
 using FoundMarks = std::vector<std::optional<FileLook>>;

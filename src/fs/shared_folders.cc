@@ -73,6 +73,13 @@ const SharedFolder* FindFolder(const SharedFolders& folders,
   return found == folders.end() ? nullptr : &*found;
 }
 
+SharedFolders CoherentFolders(SharedFolders folders) {
+  std::erase_if(folders, [](const SharedFolder& folder) {
+    return folder.shows_late || folder.is_static;
+  });
+  return folders;
+}
+
 bool AnyWaits(const SharedFolders& folders) {
   return std::ranges::any_of(folders, &SharedFolder::waits);
 }
@@ -91,8 +98,9 @@ std::vector<std::string> FoldersToShare(
   return folders;
 }
 
-Result<FolderQuestion> AskForFolders(const std::vector<std::string>& paths,
-                                     std::chrono::milliseconds limit) {
+Result<FolderQuestion> AskForFolders(
+    const std::vector<std::string>& paths, std::chrono::milliseconds limit,
+    const std::vector<std::string>& static_paths) {
   struct Found {
     SharedFolders folders;
     std::vector<std::string> missing;
@@ -112,8 +120,12 @@ Result<FolderQuestion> AskForFolders(const std::vector<std::string>& paths,
   };
   SSI_ASSIGN(Found found, GetWithin<Found>(limit, std::move(look)));
   FileInquiry::Needs needs;
-  for (const auto& folder : found.folders) {
-    needs[folder.path] = {AskedFile::SAME, R_OK};
+  for (auto& folder : found.folders) {
+    folder.is_static = std::ranges::count(static_paths, folder.path) != 0;
+    // Programs would find a mark in the folder, and another kernel has no
+    // coherent view of a local disk anyway.
+    needs[folder.path] = {AskedFile::SAME, R_OK,
+                          !folder.waits && !folder.is_static};
   }
   SSI_ASSIGN(FileInquiry inquiry, FileInquiry::Begin(needs, limit));
   return FolderQuestion{std::move(found.folders), std::move(found.missing),

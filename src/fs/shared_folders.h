@@ -37,6 +37,8 @@ bool MayBeShared(const SharedFolders& folders, const std::string& path);
 const SharedFolder* FindFolder(const SharedFolders& folders,
                                const std::string& path, std::uint64_t mount);
 
+// Those in which changes are made and seen without passing through home.
+SharedFolders CoherentFolders(SharedFolders folders);
 // Whether one who looks into them may have to wait for a file server.
 bool AnyWaits(const SharedFolders& folders);
 
@@ -54,8 +56,9 @@ struct FolderQuestion {
   std::vector<std::string> missing;  // that it does not have itself
   FileInquiry inquiry;
 };
-Result<FolderQuestion> AskForFolders(const std::vector<std::string>& paths,
-                                     std::chrono::milliseconds limit);
+Result<FolderQuestion> AskForFolders(
+    const std::vector<std::string>& paths, std::chrono::milliseconds limit,
+    const std::vector<std::string>& static_paths = {});
 // On another node: those of the question that are the same there.
 SharedFolders FindFolders(const FileQuestion& question,
                           std::chrono::milliseconds limit);

@@ -182,17 +182,19 @@ std::optional<int> HomeSupervisor::Start(Launch launch) {
   auto describe = [this](wire::Enter& enter) {
     members_.DescribeTo(enter);
   };
-  auto watch = job_.options.lend_files && !job_.options.InOwnSpace()
-                   ? std::make_unique<FileWatch>(job_.loop)
-                   : nullptr;
+  auto changes =
+      std::make_unique<ChangeMonitor>(job_.loop, [this](std::uint32_t version) {
+        job_.places->camps->Invalidate(version);
+      });
   job_.places = std::make_unique<HomePlaces>(HomePlaces{
       job_.loop, job_.clock, *waiter_, *hashes_, BaselineOfThisProcess(),
       registered_.node().empty() ? "home" : registered_.node(), grace,
       job_.options.home_clock,
-      std::make_unique<CampLinks>(
-          CampLink::Places{job_.loop, job_.clock, grace, ask, watch.get()},
-          describe),
-      MakeFolders(), HostPid{job_.options.front}, std::move(watch),
+      std::make_unique<CampLinks>(CampLink::Places{job_.loop, job_.clock, grace,
+                                                   ask, changes->versions()},
+                                  describe),
+      MakeFolders(), HostPid{job_.options.front}, std::move(changes),
+      job_.options.lend_files && !job_.options.InOwnSpace(),
       job_.options.post_writes && !job_.options.InOwnSpace(),
       job_.options.in_place});
   if (auto failed = Execute(launch)) {

@@ -23,6 +23,7 @@
 #include "checkpoint/sockets/tcp_ports.h"
 #include "checkpoint/store/folders.h"
 #include "checkpoint/store/hex.h"
+#include "fs/same_file.h"
 #include "job/folder_shape.h"
 #include "job/processes.h"
 #include "job/sent_image.h"
@@ -441,7 +442,7 @@ void JobDeparture::Send() {
         *moved.mutable_history() = history;
         moved.mutable_files()->Add(image_->own_files.begin(),
                                    image_->own_files.end());
-        moved.set_yields(image_->answer.boot() == checkpoint::BootId() &&
+        moved.set_yields(image_->answer.boot() == BootId() &&
                          std::ranges::any_of(LivingOf(root_), WritesNamedFile));
         arrived_(moved);
       });

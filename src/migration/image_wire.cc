@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <cstring>
+#include <utility>
 
 namespace ssi::migration {
 
@@ -315,6 +316,8 @@ void FileToWire(const MappedFile& file, wire::MappedFile& out) {
   out.set_shared_in_maps(file.in_maps.shared);
   out.set_at_home(file.at_home);
   out.set_is_mapped_alike(file.is_mapped_alike);
+  out.set_version(file.version);
+  out.set_check(std::to_underlying(file.check));
 }
 
 MappedFile FileFromWire(const wire::MappedFile& in) {
@@ -329,7 +332,10 @@ MappedFile FileFromWire(const wire::MappedFile& in) {
           in.shared(),
           {in.device_in_maps(), in.inode_in_maps(), in.shared_in_maps()},
           in.at_home(),
-          in.is_mapped_alike()};
+          in.is_mapped_alike(),
+          in.version(),
+          static_cast<FileCheck>(std::min<std::uint32_t>(
+              in.check(), std::to_underlying(FileCheck::kImpossible)))};
 }
 
 void SharedFileToWire(const SharedFile& file, wire::SharedFile& out) {
@@ -397,6 +403,7 @@ void ToWire(const CapturedProcess& captured, wire::Image& out) {
   out.set_clock_floor_monotonic_ns(image.clock_floor.monotonic.count());
   out.set_clock_floor_boot_ns(image.clock_floor.boot.count());
   out.set_clock_floor_coarse_ns(image.coarse_floor.count());
+  out.set_peak_rss(image.peak_rss);
   out.set_cpu_user_ns(image.cpu_elsewhere.user.count());
   out.set_cpu_system_ns(image.cpu_elsewhere.system.count());
   for (const auto& thread : image.threads) {
@@ -454,6 +461,7 @@ Result<CapturedProcess> FromWire(const wire::Image& in) {
   image.clock_floor = {nanoseconds(in.clock_floor_monotonic_ns()),
                        nanoseconds(in.clock_floor_boot_ns())};
   image.coarse_floor = nanoseconds(in.clock_floor_coarse_ns());
+  image.peak_rss = in.peak_rss();
   image.cpu_elsewhere = {nanoseconds(in.cpu_user_ns()),
                          nanoseconds(in.cpu_system_ns())};
   for (const auto& thread : in.threads()) {

@@ -8,9 +8,10 @@ ssi_library(process
           memory.cc large_areas.cc left_pages.cc memory_rounds.cc stage.cc
           memory_runs.cc
           memory_text.cc own_file.cc page_reader.cc page_scan.cc page_writer.cc
-          pidfd_target.cc private_memory.cc rebuild.cc registers.cc
+          peak_rss.cc pidfd_target.cc private_memory.cc rebuild.cc registers.cc
           sched_time.cc signal_order.cc signal_queues.cc signal_state.cc socket_state.cc
           stat_fields.cc status_text.cc stop_again.cc stop_storm.cc
           thread_call.cc threads.cc touch.cc tracee.cc trap_action.cc vdso.cc vmas.cc
+          usage_calls.cc usage_calls_code.S
           wait_status.cc unseen_writes.cc write_tracker.cc abort_sequence.cc
   DEPS ssi::base)

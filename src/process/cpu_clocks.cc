@@ -118,6 +118,10 @@ bool IsInCpuClocks(std::span<const std::byte> vdso, std::size_t at) {
   return IsChanged(vdso) && at < vdso.size() && vdso.size() - at <= kBlockSize;
 }
 
+RemoteAddr CpuClockTableIn(const Vma& vdso) {
+  return RemoteAddr{vdso.end - kBlockSize + kClockTableAt};
+}
+
 void AddNothingToCpuClocks(PageBytes vdso) {
   if (IsChanged(vdso)) {
     std::ranges::fill(vdso.last(kBlockSize - kClockTableAt), std::byte{});

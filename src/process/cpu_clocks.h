@@ -25,6 +25,10 @@ Status AddToCpuClocks(std::span<std::byte> vdso, const ProcessImage& image);
 // with the kernel's answer. `at`: an offset in the vdso.
 bool IsInCpuClocks(std::span<const std::byte> vdso, std::size_t at);
 
+// Where the table of those times is. Its first word is not 0 while they are
+// added.
+RemoteAddr CpuClockTableIn(const Vma& vdso);
+
 // For a vdso that goes along: away the answers are whole.
 void AddNothingToCpuClocks(std::span<std::byte> vdso);
 

@@ -34,6 +34,14 @@ struct FileInMaps {
   bool operator==(const FileInMaps&) const = default;
 };
 
+// How home notices that a mapped file has changed (stand_in/file_versions.h).
+enum class FileCheck : std::uint8_t {
+  kTimes,       // software: by its size and mtime, once a second
+  kEvents,      // data without writers: by inotify
+  kContents,    // data with writers: by a hash, before each reply
+  kImpossible,  // the same, but too large: a node must map the file itself
+};
+
 // A file of the home node that the process maps privately.
 struct MappedFile {
   std::uint32_t id = 0;  // unique in the life of the job, never 0
@@ -44,7 +52,7 @@ struct MappedFile {
   std::int64_t mtime_ns = 0;
   std::int64_t ctime_ns = 0;
   std::string sha256;  // of all of it; empty where it cannot be opened
-  // Mapped MAP_SHARED, read-only, while the process was away: there a snapshot.
+  // Mapped MAP_SHARED, read-only.
   bool shared = false;
   FileInMaps in_maps;
   // Memory that it shares with others: no byte of it leaves home. With `shared`
@@ -52,6 +60,8 @@ struct MappedFile {
   bool at_home = false;
   // Unless it is a file that other nodes may map too (IsMappedAlike).
   bool is_mapped_alike = false;
+  std::uint32_t version = 0;  // of its contents; the same for all processes
+  FileCheck check = FileCheck::kTimes;
 
   bool operator==(const MappedFile&) const = default;
 };
@@ -197,7 +207,8 @@ struct ProcessImage {
   ClockFloor clock_floor;
   // The same of CLOCK_MONOTONIC_COARSE, which goes in steps of a tick.
   std::chrono::nanoseconds coarse_floor{};
-  CpuTime cpu_elsewhere;  // used where it was before, all hops together
+  CpuTime cpu_elsewhere;       // used where it was before, all hops together
+  std::uint64_t peak_rss = 0;  // in bytes, on the nodes since it left home
   // The first one first, whose tid is the pid, then in order of tid.
   std::vector<ThreadImage> threads;
 };

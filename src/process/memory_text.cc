@@ -138,7 +138,7 @@ std::optional<std::uint64_t> StatusSize(std::string_view name,
     return std::max(home, without(name, hidden.all));
   }
   if (name == "VmHWM") {
-    return std::max(home, number(name));
+    return std::max({home, number(name), hidden.earlier_peak_rss >> 10});
   }
   if (name == "VmSize") {
     return without(name, hidden.all);

@@ -35,6 +35,7 @@ struct HiddenMemory {
   std::uint64_t all = 0;
   std::uint64_t code = 0;
   std::uint64_t data = 0;
+  std::uint64_t earlier_peak_rss = 0;  // on other nodes
 };
 HiddenMemory HiddenIn(std::span<const Vma> vmas,
                       std::span<const ShownArea> areas);

@@ -47,9 +47,9 @@ inline constexpr FrameType kDropMemory{40};  // H    empty; id: a connection for
 inline constexpr FrameType kBorn{44};        // H    Born; id: the new stay
 inline constexpr FrameType kPages{55};       // H    empty; id: a connection for
                                              //      memory, for pages of files
-inline constexpr FrameType kNeedPages{56};   // G    empty; id: a MappedFile
-inline constexpr FrameType kPagesChanged{57};  // H    its size, 8 bytes; id: a
-                                               //      MappedFile, by others
+inline constexpr FrameType kInvalidate{57};  // H    empty; id: a stale
+                                             //      MappedFile::version, or:
+inline constexpr std::uint32_t kMountsChanged = 0;
 // And of a stay.
 inline constexpr FrameType kMemory{41};   // H    empty; id: the connection for
                                           //      memory that it has from now on
@@ -70,6 +70,7 @@ inline constexpr FrameType kWrite{51};       // G    process/posted_write.h
 inline constexpr FrameType kOpenFolder{52};  // H    OpenFolder
 inline constexpr FrameType kAskNames{53};    // G    empty
 inline constexpr FrameType kNames{54};       // H    Names
+inline constexpr FrameType kUnmapped{56};    // G    empty; id: a MappedFile
 inline constexpr FrameType kAskNumbers{58};  // G    empty
 inline constexpr FrameType kTakenNumbers{59};  // H    TakenNumbers
 inline constexpr FrameType kOpenedThere{60};   // G H  OpenedThere

@@ -23,6 +23,7 @@
 #include "checkpoint/machine.h"
 #include "checkpoint/memory/memory_receiver.h"
 #include "fs/answer_question.h"
+#include "fs/same_file.h"
 #include "job/folder_shape.h"
 #include "job/run_supervisor.h"
 #include "job/sent_image.h"
@@ -124,7 +125,7 @@ struct JobHost::Arrival {
       return Fail(ErrorCode::kProtocol, "the offer of a job makes no sense");
     }
     wire::JobAnswer answer;
-    answer.set_boot(checkpoint::BootId());
+    answer.set_boot(BootId());
     if (auto files = AnswerFileQuestion(question, kFilesLimit)) {
       answer.set_files(files->SerializeAsString());
     } else {

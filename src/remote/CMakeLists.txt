@@ -22,7 +22,8 @@ ssi_library(remote
           calls/forwarder.cc guest/guest.cc guest/guest_adapted.cc guest/guest_capture.cc
           guest/guest_files.cc guest/guest_life.cc guest_source.cc guest/guest_stops.cc
           guest_supervisor.cc guest_target.cc guest/guest_task.cc guest/guest_tasks.cc
-          guest/guest_thread.cc guest/guest_memory.cc memory/shared_areas.cc memory/camp_memory.cc
+          guest/guest_thread.cc guest/guest_mappings.cc
+          guest/guest_memory.cc memory/shared_areas.cc memory/camp_memory.cc
           memory/copy_between.cc
           guest/guest_usage.cc body/hidden_faults.cc lacks.cc sandbox/landlock.cc
           memory_links.cc guest/own_files.cc stay.cc body/robust_locks.cc sandbox/sandbox.cc

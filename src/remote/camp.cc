@@ -32,11 +32,8 @@ Camp::Camp(AwayPlaces places, std::string job, proto::Key key, Hooks hooks)
                migration::SilenceFor(places.policy.grace)),
       memories_(places.loop),
       bytes_(places.loop, places.sandbox,
-             [this](std::uint32_t file, HomeBytes::Need need) {
-               channel_.Send(need == HomeBytes::Need::kForGood
-                                 ? proto::session::kNeedPages
-                                 : proto::session::kNeedBytes,
-                             file);
+             [this](std::uint32_t file) {
+               channel_.Send(proto::session::kNeedBytes, file);
              }),
       shared_(places.clock, places.folders,
               [this](auto seat, const auto& word, auto bytes) {
@@ -134,8 +131,8 @@ void Camp::OnFrame(const proto::FrameHeader& header,
     status = shared_.OnWord(header.id, payload);
   } else if (header.type == proto::session::kPages) {
     status = OnPages(header.id);
-  } else if (header.type == proto::session::kPagesChanged) {
-    status = OnPagesChanged(static_cast<std::uint32_t>(header.id), payload);
+  } else if (header.type == proto::session::kInvalidate) {
+    OnInvalidate(static_cast<std::uint32_t>(header.id));
   } else if (header.type == proto::session::kDropMemory) {
     memories_.Drop(header.id);
   } else {
@@ -153,16 +150,11 @@ Status Camp::OnPages(std::uint64_t number) {
   return {};
 }
 
-Status Camp::OnPagesChanged(std::uint32_t file,
-                            std::span<const std::byte> payload) {
-  std::uint64_t size = 0;
-  if (payload.size() != sizeof size) {
-    return Fail(ErrorCode::kProtocol, "a file's size has {} bytes",
-                payload.size());
+void Camp::OnInvalidate(std::uint32_t version) {
+  if (version != proto::session::kMountsChanged) {
+    places_.files.MarkStale(version);
   }
-  std::memcpy(&size, payload.data(), sizeof size);
-  bytes_.OnChanged(file, size);
-  return {};
+  Tell([version](Stay& stay) { stay.OnInvalidate(version); });
 }
 
 Status Camp::OnEnter(std::uint64_t number, std::span<const std::byte> payload) {

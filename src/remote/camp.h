@@ -67,7 +67,7 @@ class Camp {
   void OnFrame(const proto::FrameHeader& header,
                std::span<const std::byte> payload);
   Status OnPages(std::uint64_t number);
-  Status OnPagesChanged(std::uint32_t file, std::span<const std::byte> payload);
+  void OnInvalidate(std::uint32_t version);
   Status OnEnter(std::uint64_t number, std::span<const std::byte> payload);
   Status OnBorn(std::uint64_t number, std::span<const std::byte> payload);
   void SayUnborn(std::uint64_t number);

@@ -89,7 +89,9 @@ void GuestTarget::Admit() {
   const AwayPlaces& places = process_.places;
   // Looks at its own files now, while the process still runs at home.
   for (const auto& file : details_->files()) {
-    (void)places.files.Prepare(migration::FileFromWire(file), {});
+    if (!file.sha256().empty()) {
+      (void)places.files.Prepare(migration::FileFromWire(file), {});
+    }
   }
   (void)process_.Pass("guest.accepting");
   hooks_.tell(migration::Admitted{"bulk"});

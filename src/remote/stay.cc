@@ -360,6 +360,7 @@ void Stay::SendUsage() {
   if (!process_.guest || over_) {
     return;
   }
+  process_.guest->ReleaseUnmappedData();
   if (auto bytes = proto::EncodeMessage(process_.guest->Usage())) {
     process_.channel.Send(proto::session::kUsage, 0, source_.passed(), *bytes);
   }
@@ -386,6 +387,17 @@ void Stay::AskToLeave(const std::string& reason) {
 void Stay::FreezeGuest(bool frozen) {
   if (HasGuest()) {
     process_.guest->StandBack(frozen);
+  }
+}
+
+void Stay::OnInvalidate(std::uint32_t version) {
+  if (!HasGuest()) {
+    return;  // one that arrives checks its files when it starts
+  }
+  if (version == proto::session::kMountsChanged) {
+    process_.guest->Recall("home has a new mount in a shared folder");
+  } else {
+    process_.guest->RecallIfStale();
   }
 }
 

@@ -70,6 +70,8 @@ class Stay : private migration::Mover::Site {
   // This node wants it to go: asks home to take the process back.
   void AskToLeave(const std::string& reason);
   void FreezeGuest(bool frozen);
+  // session::kInvalidate.
+  void OnInvalidate(std::uint32_t version);
   [[nodiscard]] bool HasGuest() const;
   // A move of it from here is under way.
   [[nodiscard]] bool Leaves() const { return mover_.Plays(Role::kSource); }

@@ -8,6 +8,7 @@
 #include <cerrno>
 
 #include "process/kernel.h"
+#include "stand_in/file_versions.h"
 
 namespace ssi {
 
@@ -54,6 +55,21 @@ Status CopyPages(const MemoryFile& memory, const Vma& vma, KeptFile& kept) {
 }
 
 }  // namespace
+
+Status AddDigest(HostPid pid, const Vma& vma, KeptFile& kept) {
+  const std::uint64_t size = kept.end - vma.offset;
+  if (size > kMaxComparedSize) {
+    return Fail(
+        ErrorCode::kUnsupported,
+        "it has a large private mapping of {}, whose changes cannot be tracked",
+        vma.name);
+  }
+  SSI_ASSIGN(const auto memory, MemoryFile::Open(pid));
+  kept.digest = kept.bytes.valid()
+                    ? DigestOf(kept.bytes.get(), {vma.offset, size})
+                    : DigestOf(memory.fd(), {vma.start, size});
+  return {};
+}
 
 void AddGiveUp(CallBatch& batch, const MemoryRun& run) {
   // EINVAL: the first is not for locked pages, and the second came with 5.18.

@@ -2,6 +2,7 @@
 #define SSI_STAND_IN_KEPT_FILE_H_
 
 #include <cstdint>
+#include <optional>
 #include <vector>
 
 #include "base/result.h"
@@ -17,6 +18,7 @@ namespace ssi {
 struct KeptFile {
   std::uint64_t end = 0;  // of what can be read, in the file
   UniqueFd bytes;         // a copy, where the memory cannot be read for it
+  std::optional<std::uint64_t> digest;  // of a data file
 };
 
 // What can be had of it from `pid`, which is stopped or in its agent. Below
@@ -25,6 +27,10 @@ struct KeptFile {
 // where the kernel does not let them go (sealed memory).
 Result<KeptFile> ReadKeptFile(HostPid pid, CallRunner& runner, const Vma& vma,
                               const std::vector<MemoryRun>& changed);
+
+// A deleted file may still be written by a descriptor or another hard link, and
+// only its contents can show that. Fails if it is too large to be compared.
+Status AddDigest(HostPid pid, const Vma& vma, KeptFile& kept);
 
 // Gives up the process's own pages of a private mapping: it shows its file.
 void AddGiveUp(CallBatch& batch, const MemoryRun& run);

@@ -262,10 +262,10 @@ Result<bool> StandIn::CaptureArea(ImageArea& area, MappedFiles& files,
       }
       break;
     case Vma::Kind::kShared:
-      if (IsSharedMemory(area.vma)) {
+      if (area.vma.Has(kVmaMayWrite)) {
         break;
       }
-      if (auto file = files.FindShared(area.vma)) {
+      if (auto file = files.Find(area.vma)) {
         area.source = ImageArea::Source::kFile;
         area.file = *file;
         return true;
@@ -320,7 +320,7 @@ Result<CapturedProcess> StandIn::Capture(MappedFiles& files) {
   SSI_ASSIGN(auto scanner, PageScanner::Open(living()));
   ScannedPages pages;
   kept_.clear();
-  files.DropKept();
+  const MappedFiles still_open = files.StartOver();
   for (const auto& vma : vmas_) {
     ImageArea area;
     area.vma = vma;

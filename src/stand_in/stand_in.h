@@ -3,6 +3,7 @@
 
 #include <sys/resource.h>
 
+#include <algorithm>
 #include <chrono>
 #include <cstdint>
 #include <functional>
@@ -121,6 +122,10 @@ class StandIn {
   // A signal waits that will end the process once it runs again, or that asks
   // it to end.
   [[nodiscard]] bool IsToEnd() const;
+  // What it has used away. The kernel learns it in Resume, Exit or DieBySignal.
+  void NotePeakRss(std::uint64_t peak) {
+    peak_rss_ = std::max(peak_rss_, peak);
+  }
   // Ends it as its remote ended: by exit_group, or by a signal, whose default
   // action the kernel takes. From a running agent.
   Status Exit(int code);
@@ -143,10 +148,13 @@ class StandIn {
   Status TakeStaged(const Stage& stage, const Staged& staged);
   // Unmaps what Refill mapped.
   Status AbortRefill();
+  // Whether its code may be changed (process/usage_calls.h).
+  enum class Libc : std::uint8_t { kPatch, kLeaveAlone };
   // Contents are there: final protections and states. `current`: the signal
   // actions that the stand-in has now. `timers`: what it has again.
   Status FinishRefill(const SignalActions& current,
-                      std::span<const CpuTimer> timers);
+                      std::span<const CpuTimer> timers,
+                      Libc libc = Libc::kPatch);
 
  private:
   StandIn(HostPid pid, const Frozen& frozen);
@@ -161,7 +169,7 @@ class StandIn {
   Result<RemoteAddr> FindInstruction(const std::vector<Vma>& vmas);
   Status CaptureThreads();
   Status CaptureVdso(ProcessImage& image) const;
-  Status ShowCpuTime() const;
+  Status ShowCpuTime(Libc libc) const;
   void ShowWaits();
   Status StopAll();
   Status TryStates();
@@ -175,7 +183,7 @@ class StandIn {
   Status MoveSite(AgentSite& site, RemoteAddr to);
   Result<bool> CaptureArea(ImageArea& area, MappedFiles& files,
                            const PageScanner& scanner, ScannedPages& pages);
-  [[nodiscard]] bool IsSharedMemory(const Vma& vma) const;
+  [[nodiscard]] static bool IsSharedMemory(const Vma& vma);
   [[nodiscard]] Status CheckSharedMemory(const ProcessImage& image) const;
   Status CaptureKept(ImageArea& area, MappedFiles& files,
                      const PageScanner& scanner, ScannedPages& pages);
@@ -221,6 +229,7 @@ class StandIn {
   CapturedProcess incoming_;
   ClockFloor read_there_;  // no clock may show it less
   Nanos read_coarse_{};
+  std::uint64_t peak_rss_ = 0;
   std::int64_t dumpable_ = -1;  // to be set when it runs here again
   bool planted_ = false;
   bool unmapped_ = true;  // nothing is left that Empty should have unmapped

@@ -9,6 +9,7 @@
 #include <spdlog/spdlog.h>
 
 #include "base/fault.h"
+#include "process/peak_rss.h"
 #include "process/signal_queues.h"
 #include "process/stop_again.h"
 #include "stand_in/cut_short.h"
@@ -69,6 +70,7 @@ Status StandIn::LeaveAgent() {
     Status unmapped = fault::Try("home.leaving_agent");
     SSI_TRY(Survive(unmapped ? UnmapSite(injector, *site) : unmapped));
   }
+  SSI_TRY(Survive(RaisePeakRss(injector, living(), peak_rss_)));
   // Last: its memory may be closed to us from here on.
   if (dumpable_ == 0 || dumpable_ == 1) {
     auto set = injector.MustCall(
@@ -101,11 +103,13 @@ bool StandIn::IsToEnd() const {
 Status StandIn::Exit(int code) {
   const Tracee& tracee = first().tracee;
   SSI_TRY(StopAgent(tracee, stop_pending_));
-  SSI_TRY(tracee.SetSignalMask(kAllSignals));  // none comes before the call
-  SSI_ASSIGN(auto registers, tracee.GetRegisters());
+  // It blocks all signals, so none comes before the exit.
+  SSI_ASSIGN(auto injector,
+             Injector::Begin(tracee, RemoteAddr{syscall_instruction_}));
+  SSI_TRY(Survive(RaisePeakRss(injector, living(), peak_rss_)));
   SSI_TRY(tracee.SetRegisters(
-      registers.ForCall(RemoteAddr{syscall_instruction_}, SYS_exit_group,
-                        {static_cast<std::uint64_t>(code)})));
+      injector.saved().ForCall(RemoteAddr{syscall_instruction_}, SYS_exit_group,
+                               {static_cast<std::uint64_t>(code)})));
   return tracee.Continue();
 }
 
@@ -130,6 +134,7 @@ Status StandIn::DieBySignal(int signal) {
   SSI_TRY(StopAgent(tracee, stop_pending_));
   SSI_ASSIGN(auto injector,
              Injector::Begin(tracee, RemoteAddr{syscall_instruction_}));
+  SSI_TRY(Survive(RaisePeakRss(injector, living(), peak_rss_)));
   KernelSigaction by_default;
   AgentWindow& window = *first().window;
   std::memcpy(window.data().data(), &by_default, sizeof by_default);

@@ -7,10 +7,10 @@
 #include <algorithm>
 #include <cerrno>
 
-#include "fs/look_at_file.h"
 #include "process/call_runner.h"
 #include "process/memory_runs.h"
 #include "process/robust_list.h"
+#include "stand_in/file_writers.h"
 #include "stand_in/kept_file.h"
 #include "stand_in/stand_in.h"
 
@@ -18,22 +18,10 @@ namespace ssi {
 
 // ---- leaving ----------------------------------------------------------------
 
-// What a process only reads, but others write, counts where it shares more: so
-// do the ranks of an MPI job. Else that is a snapshot away, like any file.
-bool StandIn::IsSharedMemory(const Vma& vma) const {
-  auto is_for_writing = [](const Vma& one) {
-    return one.kind == Vma::Kind::kShared &&
-           (one.Has(kVmaMayWrite) || one.name.starts_with("/SYSV"));
-  };
-  if (vma.kind != Vma::Kind::kShared ||
-      std::ranges::none_of(vmas_, is_for_writing)) {
-    return false;
-  }
-  if (is_for_writing(vma)) {
-    return true;
-  }
-  const auto file = Open(vma.name, O_RDONLY | O_NONBLOCK);
-  return !file || IsOpenToWrite(*file).value_or(false);
+// Of a mapping that is kept. Others may write what this process only reads.
+bool StandIn::IsSharedMemory(const Vma& vma) {
+  return vma.kind == Vma::Kind::kShared &&
+         (vma.Has(kVmaMayWrite) || !IsSystemPath(vma.name));
 }
 
 // What the kernel itself has to reach where the process is.
@@ -78,11 +66,16 @@ Status StandIn::CaptureKept(ImageArea& area, MappedFiles& files,
     }
     pages.guards.insert(pages.guards.end(), changed.guards.begin(),
                         changed.guards.end());
+    auto is_its_code = [&vma](const Vma& other) {
+      return other.inode == vma.inode && (other.prot & PROT_EXEC) != 0;
+    };
+    if (!IsSystemPath(vma.name) && std::ranges::none_of(vmas_, is_its_code)) {
+      SSI_TRY(AddDigest(living(), vma, file));
+    }
   }
   area.source = ImageArea::Source::kKept;
-  area.file = IsSharedMemory(vma)
-                  ? files.AddAtHome(vma)
-                  : files.AddKept(vma, file.end, std::move(file.bytes));
+  area.file = IsSharedMemory(vma) ? files.AddAtHome(vma)
+                                  : files.AddKept(vma, std::move(file));
   area.kept_at = vma.start;
   kept_.push_back(area);
   return {};

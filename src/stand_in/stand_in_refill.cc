@@ -21,6 +21,7 @@
 #include "process/page_reader.h"
 #include "process/signal_order.h"
 #include "process/signal_queues.h"
+#include "process/usage_calls.h"
 #include "stand_in/shown_files.h"
 #include "stand_in/stand_in.h"
 
@@ -290,14 +291,17 @@ Status StandIn::PutUndeliveredInFront(StandInThread& thread,
 
 // Its CPU clocks go on from what they showed away. None of its threads is in
 // the vdso's code: they are all in the agent.
-Status StandIn::ShowCpuTime() const {
+Status StandIn::ShowCpuTime(Libc libc) const {
   for (const auto& vma : vmas_) {
     if (vma.kind == Vma::Kind::kVdso) {
       std::vector<std::byte> code(vma.size());
       SSI_TRY(ReadMemory(living(), RemoteAddr{vma.start}, code));
       SSI_TRY(AddToCpuClocks(code, incoming_.image));
       SSI_ASSIGN(auto memory, MemoryFile::Open(living()));
-      return memory.Write(RemoteAddr{vma.start}, code);
+      SSI_TRY(memory.Write(RemoteAddr{vma.start}, code));
+      return libc == Libc::kPatch ? AddToUsageCalls(memory, incoming_.image,
+                                                    CpuClockTableIn(vma))
+                                  : Status();
     }
   }
   return {};
@@ -325,11 +329,11 @@ Status StandIn::TryStates() {
 }
 
 Status StandIn::FinishRefill(const SignalActions& current,
-                             std::span<const CpuTimer> timers) {
+                             std::span<const CpuTimer> timers, Libc libc) {
   SSI_TRY(UnmapLeft());
   SSI_TRY(AdaptFrames(incoming_.image, incoming_.memory.contents, living(),
                       StateLayout::Of(ThisCpu())));
-  (void)ShowCpuTime();  // else they go back (docs/limits.md)
+  (void)ShowCpuTime(libc);  // else they go back (docs/limits.md)
   AgentRunner runner = RunnerOf(first());
   SSI_TRY(FinishAreas(runner, incoming_.image, incoming_.memory.contents));
   RestoreLimits();
@@ -361,6 +365,7 @@ Status StandIn::FinishRefill(const SignalActions& current,
   dumpable_ = incoming_.image.states.dumpable;
   read_there_ = incoming_.image.clock_floor;
   read_coarse_ = incoming_.image.coarse_floor;
+  peak_rss_ = incoming_.image.peak_rss;
   vmas_.clear();
   kept_.clear();
   incoming_ = {};

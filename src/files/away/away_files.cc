@@ -230,7 +230,8 @@ Status AwayFiles::OnFrame(const proto::FrameHeader& header,
     borrowed_.OnBegin(static_cast<std::uint32_t>(header.id), payload);
   } else if (header.type == session::kLentOver) {
     GiveBack(static_cast<std::uint32_t>(header.id));
-  } else if (header.type == session::kMayPost) {
+  } else if (header.type == session::kMayPost && !mapper_.Busy()) {
+    // During an mmap it could be for the very file that is being mapped.
     table_.OnMayPost(static_cast<int>(header.id));
   } else {
     table_.OnMustWait(static_cast<int>(header.id));

@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <sched.h>
+#include <sys/mman.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -129,6 +130,9 @@ void FileCalls::Follow(const Notification& call) {
   }
   call_ = call;
   does_ = supervisor::FileCallOf(call.number, call.args);
+  if (call.number == SYS_mlockall && (call.args[0] & MCL_FUTURE) != 0) {
+    files_.mapper().OnLockFuture();
+  }
   if (does_.use != FileUse::kMaps) {
     files_.mapper().OnOtherCall();
   }
@@ -394,6 +398,11 @@ void FileCalls::BeforeOpen() {
 
 // False where home has to make it.
 bool FileCalls::OnName() {
+  // NFS keeps a removed file under another name while home has it open.
+  if (call_.number == SYS_unlink || call_.number == SYS_unlinkat ||
+      call_.number == SYS_rmdir) {
+    files_.guest().ReleaseUnmappedData();
+  }
   if (AsksForNames()) {
     return false;
   }

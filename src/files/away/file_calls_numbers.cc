@@ -1,4 +1,5 @@
 // The calls of a guest that give a number or take one: opens, copies, closes.
+#include <fcntl.h>
 #include <linux/close_range.h>
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -21,10 +22,14 @@ bool FileCalls::WaitsForFilter(int first, int last) {
 }
 
 // Whether home may close it after the process has gone on. Another thread could
-// be given the number before.
+// be given the number before. Others could notice a lock, or a writer
+// (ETXTBSY), that is still there.
 bool FileCalls::ClosesWithoutHome() const {
   return call_.number == SYS_close && table_.IsHere(does_.number) &&
          table_.StateOf(does_.number) != FileTable::State::kLent &&
+         (table_.StateOf(does_.number) == FileTable::State::kDevice ||
+          (files_.untold().HoldsNoLocks() &&
+           (table_.FileOf(does_.number).flags & O_ACCMODE) == O_RDONLY)) &&
          !table_.FileOf(does_.number).awaited && !thread_.IsTorn() &&
          files_.guest().HasOneThread();
 }

@@ -31,12 +31,6 @@ constexpr std::size_t kFlagsArgument = 3;
 constexpr std::size_t kFdArgument = 4;
 constexpr std::size_t kOffsetArgument = 5;
 
-// Locked memory may stem from mlockall(MCL_FUTURE), which locks each new
-// mapping.
-bool FaultsInPages(const Notification& mmap) {
-  return (mmap.args[kFlagsArgument] & (MAP_POPULATE | MAP_LOCKED)) != 0 ||
-         LockedMemoryOf(mmap.thread) != 0;
-}
 }  // namespace
 
 bool FileMapper::Shared() const {
@@ -67,6 +61,7 @@ void FileMapper::BeginNext() {
 void FileMapper::End() {
   step_ = Step::kIdle;
   thread_ = nullptr;
+  pin_ = nullptr;
 }
 
 void FileMapper::OnThreadGone(HostPid thread) {
@@ -111,9 +106,11 @@ void FileMapper::BeginRemap() {
   last_.reset();
   if (call_.args[2] <= call_.args[1] || !FindGrown()) {
     AnswerByKernel();
-    return;
+  } else if (file_.inode == 0) {
+    ComeHome("it extends a mapping of a deleted file");
+  } else {
+    Need();
   }
-  Need();
 }
 
 void FileMapper::BeginAdvise() {
@@ -148,7 +145,7 @@ bool FileMapper::FindGrown() {
   }
   const auto vma = VmaFinder().At(guest_.pid(), call_.args[0]);
   const MappedFile* file = vma ? guest_.FileOf(*vma) : nullptr;
-  if (file == nullptr || file->inode == 0) {
+  if (file == nullptr || file->at_home) {
     return false;
   }
   file_ = *file;
@@ -203,6 +200,7 @@ void FileMapper::Need() {
     GiveUp(there.error());
     return;
   }
+  pin_ = files.PinOf(file_);
   if (*there || needed_.size == 0) {
     Done();
     return;
@@ -214,7 +212,7 @@ void FileMapper::Need() {
   }
   step_ = Step::kFetching;
   files.home().Fill(
-      file_.id, needed_, std::make_shared<const UniqueFd>(*std::move(to)),
+      file_.version, needed_, std::make_shared<const UniqueFd>(*std::move(to)),
       [this, weak = std::weak_ptr(id_), id = ++*id_](const Status& status) {
         if (const auto now = weak.lock(); now && *now == id) {
           OnFetched(status);
@@ -236,7 +234,9 @@ void FileMapper::OnFetched(const Status& status) {
 void FileMapper::Done() {
   if (call_.number == SYS_mremap) {
     AnswerByKernel();
-  } else if (guest_.local_files().IsServed(file_) && FaultsInPages(call_)) {
+  } else if (guest_.local_files().IsServed(file_) &&
+             (locks_future_ || (call_.args[kFlagsArgument] &
+                                (MAP_POPULATE | MAP_LOCKED)) != 0)) {
     // The event loop waits for an injected mmap, and so could not accept the
     // connection on which the pages arrive.
     ComeHome("it populates or locks a mapping of a large file of home");

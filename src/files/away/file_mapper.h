@@ -6,6 +6,7 @@
 #include <memory>
 #include <optional>
 
+#include "files/away/local_files.h"
 #include "files/away/ties.h"
 #include "files/file_table.h"
 #include "process/image.h"
@@ -33,6 +34,8 @@ class FileMapper {
   void Begin(FileCaller& thread, const Notification& call);
   // The guest makes another call, which may give that number to another file.
   void OnOtherCall() { last_.reset(); }
+  // After mlockall(MCL_FUTURE) the kernel populates each new mapping.
+  void OnLockFuture() { locks_future_ = true; }
   Status OnReply(const wire::MapFileReply& reply);
   // A thread has stopped, behind its mmap: that is made now, unless it has
   // been.
@@ -81,6 +84,7 @@ class FileMapper {
   Notification call_;
   MappedFile file_;  // id 0: it is memory, /dev/zero
   MemoryRun needed_{};
+  LocalFiles::Pin pin_;  // of file_
   // Of what was asked for last; what comes for another is not waited for.
   std::shared_ptr<std::uint64_t> id_ = std::make_shared<std::uint64_t>(0);
   struct Last {
@@ -89,6 +93,7 @@ class FileMapper {
   };
   std::optional<Last> last_;  // an mmap of file_
   bool has_file_ = false;     // the guest has it under that number anyway
+  bool locks_future_ = false;
 };
 
 }  // namespace ssi

@@ -77,9 +77,6 @@ class FileServer::Session {
     }
   }
   void ForgetName(fuse_ino_t file);
-  void ForgetBytes(fuse_ino_t file) {
-    ::fuse_lowlevel_notify_inval_inode(session_, file, 0, 0);
-  }
   void Remove(fuse_ino_t file);
   bool RemoveIfClosed(fuse_ino_t file);
 
@@ -338,11 +335,6 @@ void FileServer::Reply(std::uint64_t file, std::uint64_t question,
   session_->With(file, [&](auto& there) {
     there.served().Reply(question, std::move(answer));
   });
-}
-
-void FileServer::Change(std::uint64_t file, std::uint64_t size) {
-  session_->With(file, [size](auto& there) { there.served().Change(size); });
-  session_->ForgetBytes(file);
 }
 
 void FileServer::FailOutsiders(std::uint64_t file) {

@@ -52,9 +52,6 @@ class FileServer {
   // In any thread.
   void Reply(std::uint64_t file, std::uint64_t question,
              ServedFile::Answer answer);
-  // It has other bytes, and this size: what was read of it is forgotten. Waits
-  // for reads that are under way; in any thread but the loop's.
-  void Change(std::uint64_t file, std::uint64_t size);
   // No Reply will come before the loop has done something: who is in no sandbox
   // is not to wait for it. In any thread.
   void FailOutsiders(std::uint64_t file);

@@ -7,7 +7,6 @@
 #include <utility>
 
 #include "files/away/local_files.h"
-#include "fs/within.h"
 
 namespace ssi {
 
@@ -26,7 +25,7 @@ HomeBytes::~HomeBytes() {
 void HomeBytes::Fill(std::uint32_t file, const MemoryRun& part,
                      const std::shared_ptr<const UniqueFd>& to,
                      const std::function<void(const Status&)>& done) {
-  ask_(file, Need::kForNow);
+  ask_(file);
   const auto status = std::make_shared<Status>();
   const std::uint64_t end = part.address + part.size;
   for (std::uint64_t at = part.address; at < end; at += WantedBytes::kMost) {
@@ -61,6 +60,7 @@ FileServer::Fetch HomeBytes::FetchOf(std::uint32_t file,
         pages_.Ask({file, static_cast<std::uint32_t>(question.range.size),
                     question.range.offset, question.whence},
                    [this, reply, changed](auto answer, bool has_changed) {
+                     misses_ += answer.error == ESTALE ? 1U : 0U;
                      if (!has_changed || !changed) {
                        reply(std::move(answer));
                        return;
@@ -77,7 +77,7 @@ std::uint64_t HomeBytes::ServeLent(const std::shared_ptr<FileServer>& server,
                                    const SharedFile& file, std::string begin,
                                    std::function<void()> changed,
                                    std::function<void()> closed) {
-  ask_(file.lent, Need::kForNow);
+  ask_(file.lent);
   return server->Add(file.lent_size, std::move(begin),
                      {.fetch = FetchOf(file.lent, server, std::move(changed)),
                       .closed = std::move(closed)});
@@ -94,30 +94,13 @@ Result<UniqueFd> HomeBytes::ServeMapped(const MappedFile& file) {
     return connected;
   };
   const std::uint64_t name = server->Add(
-      file.size, "", {FetchOf(file.id, server, nullptr), reachable});
-  ask_(file.id, Need::kForGood);
+      file.size, "", {FetchOf(file.version, server, nullptr), reachable});
+  ask_(file.version);
   SSI_ASSIGN(UniqueFd opened, sandbox_.OpenServed(name));
   server->OnOpened(name);
-  SSI_ASSIGN(UniqueFd own, Duplicate(opened.get()));
   const std::scoped_lock lock(mutex_);
-  mapped_.push_back({file.id, server, name,
-                     std::make_shared<const UniqueFd>(std::move(own))});
+  mapped_.push_back({server, name});
   return opened;
-}
-
-// The kernel waits for reads that are under way: they end without the loop, but
-// not without a connection. So the loop waits for it, but not for long.
-void HomeBytes::OnChanged(std::uint32_t file, std::uint64_t size) {
-  constexpr std::chrono::milliseconds kLimit{50};
-  for (const Mapped& one : mapped_) {
-    if (one.file == file) {
-      (void)DoWithin(kLimit, [one, size](LookedAt&) {
-        one.server->Change(one.name, size);
-        struct stat info {};
-        (void)::fstat(one.opened->get(), &info);  // the kernel learns the size
-      });
-    }
-  }
 }
 
 // This node's loop can be among those who wait for a page, and would never see

@@ -28,10 +28,8 @@ namespace ssi {
 // Threads: the loop's.
 class HomeBytes {
  public:
-  // A mapped file is for whoever comes to the camp later, too.
-  enum class Need : std::uint8_t { kForNow, kForGood };
   // Home is to give the bytes of this one (WantedBytes::file).
-  using Ask = std::function<void(std::uint32_t file, Need)>;
+  using Ask = std::function<void(std::uint32_t file)>;
   HomeBytes(Loop& loop, ServedSandbox& sandbox, Ask ask);
   ~HomeBytes();
   HomeBytes(const HomeBytes&) = delete;
@@ -57,19 +55,14 @@ class HomeBytes {
                           std::function<void()> closed);
 
   Result<UniqueFd> ServeMapped(const MappedFile& file);
-  // Somebody at home has written to it; it is so large now. What guests have
-  // not written to themselves they see so from now on.
-  void OnChanged(std::uint32_t file, std::uint64_t size);
   // How often a page could not be fetched for this process, which does not wait
   // for a connection.
   [[nodiscard]] std::uint64_t misses() const { return misses_; }
 
  private:
   struct Mapped {
-    std::uint32_t file = 0;
     std::shared_ptr<FileServer> server;
     std::uint64_t name = 0;
-    std::shared_ptr<const UniqueFd> opened{};
   };
   FileServer::Fetch FetchOf(std::uint32_t file,
                             const std::shared_ptr<FileServer>& server,

@@ -27,13 +27,13 @@ bool Covers(const std::vector<MemoryRun>& filled, const MemoryRun& needed) {
 }  // namespace
 
 LocalFiles::Identity LocalFiles::IdentityOf(const MappedFile& file) {
-  bool kept = file.inode == 0;
-  return {file.path,     file.device,   file.inode,         file.size,
-          file.mtime_ns, file.ctime_ns, kept ? file.id : 0, file.shared};
+  return {file.path,     file.device,   file.inode,   file.size,
+          file.mtime_ns, file.ctime_ns, file.version, file.shared};
 }
 
 Result<UniqueFd> LocalFiles::OpenIdentical(const MappedFile& file) {
-  if (MayBeShared(folders_, file.path) && !file.shared && file.inode != 0) {
+  if (MayBeShared(folders_, file.path) && !file.shared && file.inode != 0 &&
+      file.check < FileCheck::kContents) {
     auto same = OpenShared(folders_, file.path, file.inode, O_RDONLY);
     if (same) {
       return same;
@@ -57,7 +57,10 @@ Result<UniqueFd> LocalFiles::OpenIdentical(const MappedFile& file) {
 void LocalFiles::UseHome(HomeBytes* home) {
   home_ = home;
   serves_ = false;
-  std::erase_if(entries_, [](const auto& one) { return one.second.served; });
+  std::erase_if(entries_, [](const auto& one) {
+    return one.second.source == Source::kServed;
+  });
+  stale_.clear();
 }
 
 Result<UniqueFd> LocalFiles::OpenServed(const MappedFile& file) {
@@ -68,6 +71,43 @@ Result<UniqueFd> LocalFiles::OpenServed(const MappedFile& file) {
              : Fail(ErrorCode::kUnsupported, "not worth it");
 }
 
+Result<LocalFiles::Entry> LocalFiles::MakeEntry(const MappedFile& file) {
+  const SharedFolders coherent = CoherentFolders(folders_);
+  if (file.inode != 0 && MayBeShared(coherent, file.path) &&
+      !file.path.ends_with(" (deleted)")) {
+    auto itself = OpenShared(coherent, file.path, file.inode, O_RDONLY);
+    if (itself) {
+      return Entry{Source::kItself, *std::move(itself)};
+    }
+    if (file.check != FileCheck::kTimes) {
+      return std::unexpected(
+          itself.error());  // home counts on there being no copy
+    }
+  }
+  if (file.check == FileCheck::kImpossible) {
+    return Fail(ErrorCode::kUnsupported,
+                "it has a private mapping of {}, a large file that may be open "
+                "for writing",
+                file.path);
+  }
+  if (auto twin = OpenIdentical(file)) {
+    return Entry{Source::kTwin, *std::move(twin)};
+  }
+  if (auto served = OpenServed(file)) {
+    return Entry{Source::kServed, *std::move(served)};
+  }
+  Entry entry;
+  SSI_ASSIGN(entry.fd, MakeMemFd("ssi-file"));
+  if (::ftruncate(entry.fd.get(), static_cast<off_t>(file.size)) != 0) {
+    return FailErrno(errno, "memory for a file of {} bytes", file.size);
+  }
+  if (file.in_maps.shared) {
+    SSI_ASSIGN(entry.read_only,
+               Open(fmt::format("/proc/self/fd/{}", entry.fd.get()), O_RDONLY));
+  }
+  return entry;
+}
+
 Result<bool> LocalFiles::Prepare(const MappedFile& file,
                                  const std::vector<MemoryRun>& needed) {
   if (file.at_home) {
@@ -76,29 +116,11 @@ Result<bool> LocalFiles::Prepare(const MappedFile& file,
   Identity identity = IdentityOf(file);
   auto known = entries_.find(identity);
   if (known == entries_.end()) {
-    Entry entry;
-    if (auto same = OpenIdentical(file)) {
-      entry.fd = *std::move(same);
-      entry.whole = true;
-    } else if (auto served = OpenServed(file)) {
-      entry.fd = *std::move(served);
-      entry.whole = true;
-      entry.served = true;
-    } else {
-      SSI_ASSIGN(entry.fd, MakeMemFd("ssi-file"));
-      if (::ftruncate(entry.fd.get(), static_cast<off_t>(file.size)) != 0) {
-        return FailErrno(errno, "memory for a file of {} bytes", file.size);
-      }
-      if (file.in_maps.shared) {
-        SSI_ASSIGN(
-            entry.read_only,
-            Open(fmt::format("/proc/self/fd/{}", entry.fd.get()), O_RDONLY));
-      }
-    }
+    SSI_ASSIGN(Entry entry, MakeEntry(file));
     known = entries_.emplace(identity, std::move(entry)).first;
   }
   const Entry& entry = known->second;
-  return entry.whole ||
+  return entry.source != Source::kMemory ||
          std::all_of(needed.begin(), needed.end(), [&](const MemoryRun& run) {
            return Covers(entry.filled, run);
          });
@@ -106,12 +128,12 @@ Result<bool> LocalFiles::Prepare(const MappedFile& file,
 
 bool LocalFiles::Partial(const MappedFile& file) const {
   auto known = entries_.find(IdentityOf(file));
-  return known != entries_.end() && !known->second.whole;
+  return known != entries_.end() && known->second.source == Source::kMemory;
 }
 
 bool LocalFiles::IsServed(const MappedFile& file) const {
   auto known = entries_.find(IdentityOf(file));
-  return known != entries_.end() && known->second.served;
+  return known != entries_.end() && known->second.source == Source::kServed;
 }
 
 const UniqueFd* LocalFiles::Find(const MappedFile& file) const {
@@ -145,32 +167,42 @@ Status LocalFiles::WriteAt(int fd, std::uint64_t offset,
 void LocalFiles::Filled(const MappedFile& file,
                         const std::vector<MemoryRun>& needed) {
   auto known = entries_.find(IdentityOf(file));
-  if (known != entries_.end() && !known->second.whole) {
+  if (known != entries_.end() && known->second.source == Source::kMemory) {
     auto& filled = known->second.filled;
     filled.insert(filled.end(), needed.begin(), needed.end());
   }
 }
 
-void LocalFiles::ShareKept(const std::vector<MappedFile>& files) {
-  for (const auto& file : files) {
-    if (file.inode == 0) {
-      ++more_users_[file.id];
-    }
-  }
+LocalFiles::Pin LocalFiles::PinOf(const MappedFile& file) const {
+  const auto known = entries_.find(IdentityOf(file));
+  return known == entries_.end() ? nullptr : known->second.pin;
 }
 
-void LocalFiles::ForgetKept(const std::vector<MappedFile>& files) {
-  for (const auto& file : files) {
-    if (file.inode != 0) {
-      continue;
-    }
-    auto others = more_users_.find(file.id);
-    if (others == more_users_.end()) {
-      entries_.erase(IdentityOf(file));
-    } else if (--others->second == 0) {
-      more_users_.erase(others);
-    }
+// An open file of a shared folder would keep its blocks after it is removed.
+void LocalFiles::Trim() {
+  constexpr std::size_t kMaxCached = 1024;
+  const bool is_full = entries_.size() > kMaxCached;
+  std::erase_if(entries_, [&](const auto& item) {
+    const auto& [identity, entry] = item;
+    return entry.pin.use_count() == 1 &&
+           (is_full || identity.inode == 0 ||
+            stale_.contains(identity.version) ||
+            (entry.source <= Source::kTwin &&
+             MayBeShared(folders_, identity.path)));
+  });
+}
+
+void LocalFiles::MarkStale(std::uint32_t version) {
+  stale_.insert(version);
+  Trim();
+}
+
+bool LocalFiles::IsStale(const MappedFile& file) const {
+  if (!stale_.contains(file.version)) {
+    return false;
   }
+  const auto known = entries_.find(IdentityOf(file));
+  return known != entries_.end() && known->second.source != Source::kItself;
 }
 
 }  // namespace ssi

@@ -3,6 +3,8 @@
 
 #include <cstdint>
 #include <map>
+#include <memory>
+#include <set>
 #include <span>
 #include <string>
 #include <vector>
@@ -54,10 +56,15 @@ class LocalFiles {
                         std::span<const std::byte> data);
   // After all that `needed` named has been written.
   void Filled(const MappedFile& file, const std::vector<MemoryRun>& needed);
-  // Another guest has them, too: one that theirs has made.
-  void ShareKept(const std::vector<MappedFile>& files);
-  // Their guest is gone: nobody else can use what was kept for it.
-  void ForgetKept(const std::vector<MappedFile>& files);
+  // Keeps a prepared file from being evicted.
+  using Pin = std::shared_ptr<const void>;
+  [[nodiscard]] Pin PinOf(const MappedFile& file) const;
+  // Evicts unpinned files that are not worth caching.
+  void Trim();
+
+  void MarkStale(std::uint32_t version);
+  // Whether what this node has of a prepared file may differ from home's.
+  [[nodiscard]] bool IsStale(const MappedFile& file) const;
 
  private:
   // What makes two home files the same bytes: not the id, which is new for
@@ -69,21 +76,26 @@ class LocalFiles {
     std::uint64_t size;
     std::int64_t mtime_ns;
     std::int64_t ctime_ns;
-    std::uint32_t kept_id;  // of a kept mapping: its contents are its own
-    // A snapshot has a file of its own here, so that the inode tells which of
-    // two mappings of the same file is shared at home.
+    std::uint32_t version;
     bool shared;
     auto operator<=>(const Identity&) const = default;
   };
+  enum class Source : std::uint8_t {
+    kItself,  // the same file as at home, in a coherent shared folder
+    kTwin,    // a file of this node with the same contents
+    kServed,  // pages come by FUSE when they are touched
+    kMemory,  // a memfd that home fills
+  };
   struct Entry {
+    Source source = Source::kMemory;
     UniqueFd fd;
-    UniqueFd read_only;  // of one that is shared at home
-    bool whole = false;
-    bool served = false;  // then it is whole, too
-    std::vector<MemoryRun> filled;
+    UniqueFd read_only{};  // of one that is shared at home
+    std::vector<MemoryRun> filled{};
+    Pin pin = std::make_shared<char>();
   };
 
   static Identity IdentityOf(const MappedFile& file);
+  Result<Entry> MakeEntry(const MappedFile& file);
   Result<UniqueFd> OpenIdentical(const MappedFile& file);
 
   Result<UniqueFd> OpenServed(const MappedFile& file);
@@ -93,7 +105,7 @@ class LocalFiles {
   HashCache& hashes_;
   const SharedFolders& folders_;
   std::map<Identity, Entry> entries_;
-  std::map<std::uint32_t, unsigned> more_users_;  // of kept ones
+  std::set<std::uint32_t> stale_;  // versions
 };
 
 }  // namespace ssi

@@ -13,7 +13,7 @@ ServedFile::ServedFile(Ways& ways, std::uint64_t size, std::string begin)
 
 void ServedFile::Ask(Question question, Request by) {
   question.id = ++questions_;
-  asked_[question.id] = {question, by, false};
+  asked_[question.id] = {question, by};
   ways_.Ask(question);
 }
 
@@ -70,11 +70,6 @@ void ServedFile::Reply(std::uint64_t question, Answer answer) {
                       : ways_.Fail(asked.by, answer.error);
     return;
   }
-  if (asked.old) {
-    window_.Put(range, "");
-    Serve();  // who still waits for them, asks again
-    return;
-  }
   if (answer.error == 0 && answer.bytes.size() < range.size) {
     size_ = std::min(size_, range.offset + answer.bytes.size());
   }
@@ -83,14 +78,6 @@ void ServedFile::Reply(std::uint64_t question, Answer answer) {
     FailThose(range, answer.error);
   }
   Serve();
-}
-
-void ServedFile::Change(std::uint64_t size) {
-  size_ = size;
-  window_.Clear();
-  for (auto& [id, asked] : asked_) {
-    asked.old = asked.question.kind == Question::Kind::kBytes;
-  }
 }
 
 void ServedFile::FailThose(const FileRange& range, int error) {

@@ -57,8 +57,6 @@ class ServedFile {
   void FailOutsiders(int error);
   void Seek(Request by, std::uint64_t from, int whence);
   void Reply(std::uint64_t question, Answer answer);
-  // It has other bytes from now on: what has come before is not given any more.
-  void Change(std::uint64_t size);
   // Nothing more will come.
   void End(int error);
   [[nodiscard]] std::uint64_t size() const { return size_; }
@@ -67,7 +65,6 @@ class ServedFile {
   struct Asked {
     Question question;
     Request by = 0;  // of kSeek
-    bool old = false;
   };
   struct Waiting {
     Request by = 0;

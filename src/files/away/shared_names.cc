@@ -33,8 +33,9 @@ std::string NameOf(const UniqueFd& folder) {
 
 std::optional<SharedNames::Place> SharedNames::FindFromRoot(
     const std::string& path) const {
-  auto root = std::ranges::find_if(
-      roots_, [&path](const Root& one) { return IsInOrBelow(path, one.path); });
+  auto root = std::ranges::find_if(roots_, [&path](const Root& one) {
+    return one.has_fixed_path && IsInOrBelow(path, one.path);
+  });
   if (root == roots_.end()) {
     return std::nullopt;
   }
@@ -85,11 +86,25 @@ std::optional<SharedNames::Place> SharedNames::Find(int folder,
 
 std::optional<SharedNames::Place> SharedNames::FindOpen(
     const std::string& path, std::shared_ptr<const UniqueFd> file) const {
-  auto place = Find(AT_FDCWD, path);
-  if (place) {
-    place->at = {std::move(file), "", false};
-  }
-  return place;
+  const auto root = std::ranges::find_if(
+      roots_, [&path](const Root& one) { return IsInOrBelow(path, one.path); });
+  return root == roots_.end() || !AreKnown()
+             ? std::nullopt
+             : std::optional(Place{{std::move(file), ""}, root->in});
+}
+
+bool SharedNames::IsWorkingFolderStatic() const {
+  const auto working = folders_.find(AT_FDCWD);
+  return working != folders_.end() &&
+         std::ranges::any_of(roots_, [path = NameOf(*working->second.opened)](
+                                         const Root& root) {
+           return root.in.is_static && IsInOrBelow(path, root.path);
+         });
+}
+
+const SharedNames::Root* SharedNames::RootAt(const std::string& path) const {
+  const auto root = std::ranges::find(roots_, path, &Root::path);
+  return root == roots_.end() ? nullptr : &*root;
 }
 
 std::optional<SharedNames::Place> SharedNames::FindOpenFolder(
@@ -151,7 +166,9 @@ std::optional<SharedNames::Opened> SharedNames::Open(
           {here->path,
            {std::make_shared<const UniqueFd>(*std::move(folder)), here->mount},
            {here->device, there.device(), there.mount(), here->waits,
-            here->shows_late}});
+            here->shows_late,
+            there.is_static() || (there.read_only() && here->read_only)},
+           there.has_fixed_path()});
     }
   }
   for (const auto& folder : names.folders()) {

@@ -26,6 +26,8 @@ struct SeenFileSystem {
   bool waits = true;  // maybe, for a file server
   // It shows changes late, and so they are home's to make.
   bool only_to_look = false;
+  // Nothing in the folder changes, so home can open a file later.
+  bool is_static = false;
 };
 
 // Where the names of a guest lead that are in folders which this node sees as
@@ -54,6 +56,7 @@ class SharedNames {
     return state_ == State::kKnown && changes_ == 0;
   }
   [[nodiscard]] mode_t umask() const { return umask_; }
+  [[nodiscard]] bool IsWorkingFolderStatic() const;
 
   // ---- what home says ----
   // The number of the question that home is to be asked now.
@@ -66,7 +69,10 @@ class SharedNames {
     std::string path;
     Folder folder;
     SeenFileSystem in;
+    bool has_fixed_path = false;  // else absolute paths are home's
   };
+  // Of the shared folder with exactly this path; null if it is not used.
+  [[nodiscard]] const Root* RootAt(const std::string& path) const;
   struct Opened {
     std::vector<Root> roots;
     std::map<int, Folder> folders;  // by numbers

@@ -79,6 +79,8 @@ class FileHolder {
   [[nodiscard]] virtual const MappedFile* FileOf(const Vma& vma) const = 0;
   [[nodiscard]] virtual std::span<const MappedFile> mapped_files() const = 0;
   virtual void OnMapped(std::uint64_t address, const MappedFile& file) = 0;
+  // Lets home close the data files that the process no longer has mapped.
+  virtual void ReleaseUnmappedData() = 0;
   // What it waited for has come, and not by a frame.
   virtual void OnFilesReady() = 0;
   // Its filter lets the gate do that.

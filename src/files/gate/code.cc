@@ -44,6 +44,7 @@ uint64_t AddressOf(const volatile void* pointer) {
 struct Name {
   uint64_t folder = 0;
   uint64_t path = 0;  // 0: it is not sure where it leads
+  bool is_static = false;
 };
 
 class Call {
@@ -105,7 +106,7 @@ class Call {
   int64_t Post();
   int64_t Close();
   [[nodiscard]] int64_t NextNumber() const;
-  int64_t Open(Name name, uint64_t flags, uint64_t mode);
+  int64_t Open(Name name, uint64_t flags);
   [[nodiscard]] int64_t LookBeforeOpen(Name name, uint64_t flags) const;
 
   [[nodiscard]] Name Find(uint64_t folder, uint64_t path) const;
@@ -238,16 +239,10 @@ int64_t Call::NextNumber() const {
 
 // What it will be. To open a pipe or a device does something to it.
 int64_t Call::LookBeforeOpen(Name name, uint64_t flags) const {
-  if ((flags & (O_CREAT | O_EXCL)) == (O_CREAT | O_EXCL)) {
-    return S_IFREG;
-  }
   struct stat info;  // NOLINT: the kernel fills it
   const int64_t result =
       Look(SYS_newfstatat, name.folder, name.path, AddressOf(&info),
            (flags & O_NOFOLLOW) != 0 ? AT_SYMLINK_NOFOLLOW : 0);
-  if (result < 0 && (flags & O_CREAT) != 0) {
-    return result == -ENOENT ? S_IFREG : kAsk;
-  }
   if (result < 0) {
     return IfSure(result);
   }
@@ -256,17 +251,14 @@ int64_t Call::LookBeforeOpen(Name name, uint64_t flags) const {
                                                     : kAsk;
 }
 
-int64_t Call::Open(Name name, uint64_t flags, uint64_t mode) {
+// Home repeats the open later, by name, when the name may mean another file or
+// none. So outside of static folders only an open that fails is answered here.
+int64_t Call::Open(Name name, uint64_t flags) {
   constexpr uint32_t kLargeFile = 0100000;
-  constexpr uint32_t kKnown = O_ACCMODE | O_CREAT | O_EXCL | O_NOCTTY |
-                              O_TRUNC | O_APPEND | O_NONBLOCK | O_DIRECTORY |
-                              O_NOFOLLOW | O_CLOEXEC | kLargeFile;
+  constexpr uint32_t kKnown =
+      O_NOCTTY | O_NONBLOCK | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC | kLargeFile;
   const auto how = static_cast<uint32_t>(flags);
-  const bool creates = (how & O_CREAT) != 0;
-  if (name.path == 0 || (how & ~kKnown) != 0 ||
-      (how & O_ACCMODE) == O_ACCMODE || (creates && (how & O_DIRECTORY) != 0) ||
-      (creates && (mode & ~page_.umask & 07600) != 0600) ||
-      ((how & (O_CREAT | O_TRUNC)) != 0 && !MayChange())) {
+  if (name.path == 0 || (how & ~kKnown) != 0) {
     return kAsk;
   }
   const int64_t number = NextNumber();
@@ -274,13 +266,15 @@ int64_t Call::Open(Name name, uint64_t flags, uint64_t mode) {
   if (kind < 0) {
     return kind;
   }
-  SetUmask();
+  if (!name.is_static) {
+    return kAsk;
+  }
   const Number untold =
       kind == S_IFDIR ? Number::kUntoldFolder : Number::kUntoldFile;
   frame_.marked = static_cast<uint64_t>(number);
   frame_.mark = static_cast<uint64_t>(untold);
   page_.opened = page_.opened + 1;
-  const int64_t result = Effect(SYS_openat, name.folder, name.path, how, mode);
+  const int64_t result = Effect(SYS_openat, name.folder, name.path, how);
   if (result == number) {
     page_.numbers[number] = untold;
   } else if (result >= 0) {
@@ -313,7 +307,8 @@ Name Call::FindFromRoot(const char* path) const {
     while (at < size && path[at] == root.path[at]) {
       ++at;
     }
-    if (at < size || (path[at] != '/' && path[at] != 0)) {
+    if (!root.has_fixed_path || at < size ||
+        (path[at] != '/' && path[at] != 0)) {
       continue;
     }
     while (path[at] == '/') {
@@ -323,7 +318,8 @@ Name Call::FindFromRoot(const char* path) const {
     while (path[at] != 0) {
       ++at;
     }
-    return {kFirstOwnNumber + i, at < PATH_MAX ? AddressOf(rest) : 0};
+    return {kFirstOwnNumber + i, at < PATH_MAX ? AddressOf(rest) : 0,
+            root.is_static};
   }
   return {};
 }
@@ -336,9 +332,11 @@ Name Call::Find(uint64_t folder, uint64_t path) const {
     return FindFromRoot(At<char>(path));
   }
   if (static_cast<int>(folder) == AT_FDCWD) {
-    return {kWorkingFolder, page_.has_working != 0 ? path : 0};
+    return {kWorkingFolder, page_.working != Working::kNone ? path : 0,
+            page_.working == Working::kStatic};
   }
-  return {folder, IsFolder(folder) ? path : 0};
+  return {folder, IsFolder(folder) ? path : 0,
+          NumberOf(folder) == Number::kUntoldFolder};
 }
 
 Name Call::File(uint64_t fd) const {
@@ -555,11 +553,9 @@ int64_t Call::Make() {
     case SYS_close:
       return Close();
     case SYS_open:
-      return Open(Plain(0), Arg(1), Arg(2));
-    case SYS_creat:
-      return Open(Plain(0), O_CREAT | O_WRONLY | O_TRUNC, Arg(1));
+      return Open(Plain(0), Arg(1));
     case SYS_openat:
-      return Open(NameAt(0), Arg(2), Arg(3));
+      return Open(NameAt(0), Arg(2));
     default:
       break;
   }

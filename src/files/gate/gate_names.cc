@@ -77,8 +77,8 @@ bool GateNames::GiveRoots(FileCaller& thread) {
   const std::span roots(page_->roots);
   for (const Enclosure::Root& root : enclosure_->roots()) {
     const std::string& path = root.folder.path;
-    const auto place = names_.Find(AT_FDCWD, path);
-    if (!place || path.size() > sizeof roots[0].path || path == "/" ||
+    const auto* place = names_.RootAt(path);
+    if (place == nullptr || path.size() > sizeof roots[0].path || path == "/" ||
         roots_ == roots.size()) {
       continue;
     }
@@ -91,6 +91,8 @@ bool GateNames::GiveRoots(FileCaller& thread) {
              place->in.home_device,
              place->in.home_mount,
              static_cast<std::uint32_t>(path.size()),
+             place->has_fixed_path,
+             place->in.is_static,
              {}};
     std::ranges::copy(path, std::begin(shown.path));
     for (gate::Root& other : roots.first(roots_++)) {
@@ -147,8 +149,10 @@ void GateNames::Furnish(FileCaller& thread, int folder) {
     return;
   }
   page_->umask = names_.umask();
-  if (page_->has_working == 0 && Give(thread, AT_FDCWD, gate::kWorkingFolder)) {
-    page_->has_working = 1;
+  if (page_->working == gate::Working::kNone &&
+      Give(thread, AT_FDCWD, gate::kWorkingFolder)) {
+    page_->working = names_.IsWorkingFolderStatic() ? gate::Working::kStatic
+                                                    : gate::Working::kShared;
   }
   if (0 <= folder && folder < gate::kFirstOwnNumber &&
       page_->numbers[folder] != gate::Number::kFolder &&
@@ -161,7 +165,7 @@ void GateNames::Furnish(FileCaller& thread, int folder) {
 void GateNames::Follow() {
   if (page_ != nullptr && !names_.AreKnown()) {
     page_->root_count = 0;
-    page_->has_working = 0;
+    page_->working = gate::Working::kNone;
   }
 }
 
@@ -169,7 +173,7 @@ void GateNames::OnLost() {
   if (state_ == State::kGiven) {
     state_ = State::kMade;
     page_->root_count = 0;
-    page_->has_working = 0;
+    page_->working = gate::Working::kNone;
   }
 }
 

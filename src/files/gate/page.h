@@ -74,8 +74,13 @@ struct Root {
   uint64_t home_device;
   uint64_t home_mount;  // 0: home has several of that device
   uint32_t size;        // of its path; longer ones come first
-  char path[228];
+  bool has_fixed_path;  // else absolute paths do not lead here
+  bool is_static;       // files may be opened without home
+  char path[226];
 };
+
+// What is open under kWorkingFolder.
+enum class Working : uint32_t { kNone, kShared, kStatic };
 
 // Of a file whose owner the sandbox cannot name. Any change of it changes its
 // ctime.
@@ -121,7 +126,7 @@ struct Page {
   uint32_t opens_below;  // numbers that an open may give
   uint32_t opened;       // so far
   uint32_t root_count;   // 0 while names are not sure
-  uint32_t has_working;
+  Working working;
   uint32_t umask;
   uint32_t umask_set;  // in the guest's kernel, plus 1
   Root roots[kMostRoots];

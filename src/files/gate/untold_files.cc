@@ -3,7 +3,6 @@
 #include <fcntl.h>
 #include <stdlib.h>
 #include <sys/ioctl.h>
-#include <sys/sendfile.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -42,30 +41,6 @@ bool IsFollowed(const Notification& made, supervisor::FileUse use) {
          (call == SYS_fcntl && use == FileUse::kAtHome) ||
          (call == SYS_ioctl &&
           (made.args[1] == TCGETS || made.args[1] == FIOCLEX));
-}
-
-// In `folder`, under a hidden name; as it was where that fails.
-void CopyInto(const std::string& folder, bool is_folder,
-              UntoldFiles::Found& found) {
-  std::string path = folder + "/.ssi-removed-XXXXXX";
-  if (is_folder && ::mkdtemp(path.data()) == nullptr) {
-    return;
-  }
-  const UniqueFd copy(is_folder ? ::open(path.c_str(), O_PATH | O_CLOEXEC)
-                                : ::mkostemp(path.data(), O_CLOEXEC));
-  const auto from =
-      Open(fmt::format("/proc/self/fd/{}", found.opened->get()), O_RDONLY);
-  ssize_t sent = is_folder ? 0 : 1;
-  while (sent > 0) {
-    sent = from ? ::sendfile(copy.get(), from->get(), nullptr, 1 << 30) : -1;
-  }
-  const auto look = LookAtFile(copy.get());
-  if (sent == 0 && look) {
-    found.file.path = path;
-    found.file.inode = look->inode;
-  } else if (copy.valid()) {
-    (void)std::remove(path.c_str());
-  }
 }
 
 }  // namespace
@@ -197,8 +172,7 @@ std::optional<UntoldFiles::Found> UntoldFiles::Find(int number) const {
   if (!named) {
     return std::nullopt;
   }
-  Found found{
-      std::make_shared<const UniqueFd>(*std::move(file)), {}, named->root};
+  Found found{std::make_shared<const UniqueFd>(*std::move(file)), {}};
   found.file.numbers = {number};
   found.file.path = std::move(named->path);
   found.file.inode = StatusNumber(*info, "ino").value_or(0);
@@ -248,12 +222,9 @@ void UntoldFiles::Send() {
 void UntoldFiles::Take(int number, const Telling& told) {
   SharedFile file = told.found.file;
   file.flags &= ~O_CLOEXEC;
-  if (told.how == Try::kACopy) {
-    Aside::Start([path = file.path] { (void)std::remove(path.c_str()); });
-  } else if (told.how == Try::kNothing) {
+  if (told.how == Try::kNothing) {
     spdlog::error(
-        "guest: descriptor {} is lost: {} has gone before home could open it, "
-        "and no copy of it can be made",
+        "guest: descriptor {} is lost: {} has gone before home could open it",
         number, file.path);
   } else if (told.is_folder) {
     page_->numbers[number] = Number::kFolder;
@@ -283,36 +254,14 @@ void UntoldFiles::OnTold(const wire::OpenedThere& failed) {
 }
 
 void UntoldFiles::TryAgain() {
-  using All = std::map<int, Telling>;
   for (auto& [number, one] : telling_) {
     auto now = one.how == Try::kByName ? Find(number) : std::nullopt;
     const bool is_renamed = now && now->file.path != one.found.file.path &&
                             !now->file.path.ends_with(" (deleted)");
-    if (one.how == Try::kACopy) {
-      Take(number, one);
-    }
-    one.how = is_renamed               ? Try::kByNewName
-              : one.how == Try::kACopy ? Try::kNothing
-                                       : Try::kACopy;
+    one.how = is_renamed ? Try::kByNewName : Try::kNothing;
     one.found = is_renamed ? *std::move(now) : one.found;
   }
-  aside_.Run<All>(
-      [all = telling_, keep = names_.enclosure()]() mutable {
-        for (auto& [number, one] : all) {
-          if (one.how != Try::kACopy) {
-            continue;
-          }
-          const std::string was = one.found.file.path;
-          CopyInto(one.found.root->folder.path, one.is_folder, one.found);
-          one.how = one.found.file.path == was ? Try::kNothing : one.how;
-          spdlog::info("guest: home cannot open {}, and gets a copy", was);
-        }
-        return all;
-      },
-      [this](All all) {
-        telling_ = std::move(all);
-        Send();
-      });
+  Send();
 }
 
 }  // namespace ssi

@@ -8,7 +8,6 @@
 #include <optional>
 #include <string>
 
-#include "base/aside.h"
 #include "files/away/ties.h"
 #include "files/file_table.h"
 #include "files/gate/gate_names.h"
@@ -27,8 +26,8 @@ namespace ssi {
 // this only while the guest has one thread: another could be given the same
 // number.
 //
-// What home cannot open any more, because somebody has removed it meanwhile, it
-// gets a copy of.
+// Only files in static folders are opened so. If one is removed all the same,
+// its descriptor fails with EBADF; it never comes to mean another file.
 //
 // Owner:   the guest's AwayFiles.
 // Threads: the loop's.
@@ -45,8 +44,7 @@ class UntoldFiles {
         table_(table),
         names_(names),
         hooks_(std::move(hooks)),
-        timer_(loop),
-        aside_(loop) {}
+        timer_(loop) {}
 
   void OnOpen(gate::Page& page) { page_ = &page; }
 
@@ -60,6 +58,11 @@ class UntoldFiles {
   void OnMade(const Notification& call, const supervisor::FileCall& does,
               std::int64_t result);
   void Doubt();
+  // Home has said so, and the process has made no call since that could take
+  // one.
+  [[nodiscard]] bool HoldsNoLocks() const {
+    return numbers_ == Numbers::kKnown;
+  }
 
   // ---- files ----
   [[nodiscard]] bool IsFile(int number) const;
@@ -71,7 +74,6 @@ class UntoldFiles {
   struct Found {
     FileTable::Opened opened;
     SharedFile file;
-    const Enclosure::Root* root = nullptr;
   };
   // While no thread runs.
   [[nodiscard]] std::optional<Found> Find(int number) const;
@@ -82,7 +84,7 @@ class UntoldFiles {
  private:
   enum class Numbers : std::uint8_t { kUnknown, kAsked, kRefused, kKnown };
   // How home is asked to open it.
-  enum class Try : std::uint8_t { kByName, kByNewName, kACopy, kNothing };
+  enum class Try : std::uint8_t { kByName, kByNewName, kNothing };
   struct Telling {
     Found found;
     bool is_folder = false;
@@ -105,7 +107,6 @@ class UntoldFiles {
   bool has_opened_ = false;  // or was allowed to
   std::map<int, Telling> telling_;
   Timer timer_;
-  Aside aside_;
 };
 
 }  // namespace ssi

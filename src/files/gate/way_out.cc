@@ -49,8 +49,7 @@ Registers Before(user_regs_struct raw, const Frame& frame, std::uint64_t at) {
 
 // What the code would have noted behind its effect. False: there was none.
 bool Finish(const Frame& frame, Page& page) {
-  const bool opens = frame.number == SYS_open || frame.number == SYS_openat ||
-                     frame.number == SYS_creat;
+  const bool opens = frame.number == SYS_open || frame.number == SYS_openat;
   if (!opens && frame.number != SYS_close) {
     return frame.made >= 0;
   }

@@ -1,18 +1,22 @@
 #include "files/home/home_files.h"
 
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <set>
 #include <utility>
 
 #include "base/files.h"
+#include "files/home/directory_watchers.h"
 #include "files/home/map_replies.h"
 #include "files/home/open_files.h"
 #include "files/home/process_names.h"
+#include "fs/same_file.h"
 #include "migration/image_wire.h"
 #include "process/descriptions.h"
 #include "process/status_text.h"
+#include "process/threads.h"
 #include "proto/message.h"
 #include "proto/session_frames.h"
 #include "supervisor/file_use.h"
@@ -51,7 +55,42 @@ void HomeFiles::SayOfWrites(proto::FrameType type, int number) const {
 
 // ---- moves ------------------------------------------------------------------
 
+// A writer could change a file of which the node has a copy, and announce that
+// in a shared folder. The process would find the announcement before the
+// invalidation arrives.
+bool HomeFiles::CanOvertakeInvalidation(const MappedFile& file) const {
+  const SharedFolders coherent = CoherentFolders(parts_.folders);
+  auto is_static = [&file](const SharedFolder& folder) {
+    return folder.is_static && IsInOrBelow(file.path, folder.path);
+  };
+  return !coherent.empty() && std::ranges::none_of(parts_.folders, is_static) &&
+         file.check != FileCheck::kTimes &&
+         (file.inode == 0 || file.path.ends_with(" (deleted)") ||
+          (!MayBeShared(coherent, file.path) &&
+           ::access(file.path.c_str(), W_OK) == 0));
+}
+
+std::string HomeFiles::WhyNoDfsa() const {
+  for (const MappedFile* file : parts_.mapped.All()) {
+    if (CanOvertakeInvalidation(*file)) {
+      return fmt::format("it has mapped {}, which only home has", file->path);
+    }
+  }
+  const SharedFolders coherent = CoherentFolders(parts_.folders);
+  return !coherent.empty() && AreWatched(coherent)
+             ? "a process at home may be watching them (inotify)"
+             : "";
+}
+
+// The end of a loan could be overtaken in the same way.
+HomeFiles::Node HomeFiles::Restrict(Node node) const {
+  return {.knows_folders = node.knows_folders && why_no_dfsa_.empty(),
+          .borrows = node.borrows && CoherentFolders(parts_.folders).empty()};
+}
+
 std::vector<SharedFile> HomeFiles::ToTakeAlong(Node node) {
+  why_no_dfsa_ = WhyNoDfsa();
+  node = Restrict(node);
   const HostPid pid = parts_.pid;
   std::set<int> to_lend;
   auto look = [&](int number) {
@@ -80,6 +119,7 @@ void HomeFiles::OnArrived() {
 }
 
 std::string HomeFiles::OnBack() {
+  parts_.mapped.Clear();
   if (lent_) {
     lent_->TakeBack();
   }
@@ -92,6 +132,7 @@ void HomeFiles::OnDescriptorMade(int call, int number, Node node) {
   if (supervisor::FileCallOf(call).use != supervisor::FileUse::kOpens) {
     return;
   }
+  node = Restrict(node);
   if (auto file = Offer(number, node)) {
     wire::SharedFile out;
     migration::SharedFileToWire(*file, out);
@@ -160,13 +201,29 @@ std::optional<SharedFile> HomeFiles::Offer(int number, Node node) {
   return device && HasOneTable(pid) ? device : std::nullopt;
 }
 
+void HomeFiles::ReleaseClosed() {
+  if (lent_) {
+    lent_->DropClosed(LivingThread(parts_.pid));
+  }
+}
+
 bool HomeFiles::TakesLate(proto::FrameType type) {
   return type == session::kWrite;
 }
 
 GivenFile HomeFiles::ToGive(std::uint32_t file) const {
-  const auto mapped = parts_.mapped.ShareFile(file);
-  return mapped || !lent_ ? GivenFile{mapped} : lent_->ToGive(file);
+  return lent_ ? lent_->ToGive(file) : GivenFile();
+}
+
+void HomeFiles::OnMapFile(const wire::MapFileRequest& request) {
+  auto reply = ReplyToMap(parts_.pid, request, parts_.mapped, parts_.hashes);
+  const MappedFile* file = parts_.mapped.Get(reply.file().id());
+  if (file != nullptr && why_no_dfsa_.empty() &&
+      CanOvertakeInvalidation(*file)) {
+    reply.set_come_home(
+        "it maps a data file of home while it uses shared folders");
+  }
+  Transmit(session::kMapFileReply, reply);
 }
 
 Status HomeFiles::OnFrame(const proto::FrameHeader& header,
@@ -177,8 +234,9 @@ Status HomeFiles::OnFrame(const proto::FrameHeader& header,
   if (header.type == session::kMapFile) {
     wire::MapFileRequest request;
     SSI_TRY(proto::DecodeMessage(payload, request));
-    Transmit(session::kMapFileReply,
-             ReplyToMap(parts_.pid, request, parts_.mapped, parts_.hashes));
+    OnMapFile(request);
+  } else if (header.type == session::kUnmapped) {
+    parts_.mapped.Remove(static_cast<std::uint32_t>(header.id));
   } else if (header.type == session::kAskToPost) {
     const int number = static_cast<int>(header.id);
     const bool allowed = parts_.posts_writes && !CanOvertakeWrites(number) &&
@@ -214,7 +272,8 @@ bool HomeFiles::CanOvertakeWrites(int number) const {
 // folders.
 void HomeFiles::OnAskNames(std::uint64_t question) {
   aside_.Run<wire::Names>(
-      [pid = parts_.pid, folders = parts_.folders] {
+      [pid = parts_.pid,
+       folders = why_no_dfsa_.empty() ? parts_.folders : SharedFolders()] {
         return DescribeNames(pid, folders);
       },
       [this, question](const wire::Names& names) {

@@ -11,9 +11,9 @@
 
 #include "base/aside.h"
 #include "base/loop.h"
-#include "files/home/file_watch.h"
 #include "files/home/late_writes.h"
 #include "files/home/lent_files.h"
+#include "fs/file_watch.h"
 #include "fs/hash_cache.h"
 #include "fs/shared_folders.h"
 #include "process/image.h"
@@ -69,6 +69,12 @@ class HomeFiles {
 
   // Of the process, which stands still: those that it uses where it goes.
   std::vector<SharedFile> ToTakeAlong(Node node);
+  // Why it uses the shared folders through home until its next departure; empty
+  // if it does not.
+  [[nodiscard]] const std::string& why_no_dfsa() const { return why_no_dfsa_; }
+  void InheritFrom(const HomeFiles& parent) {
+    why_no_dfsa_ = parent.why_no_dfsa_;
+  }
   // The node may not have heard all: the process was on its way there.
   void OnArrived();
   // It is home, or has executed a program. Returns LateWrites::TakeUntold.
@@ -76,12 +82,14 @@ class HomeFiles {
 
   // A forwarded call has made it: the node hears of that before the reply.
   void OnDescriptorMade(int call, int number, Node node);
+  // Now and then: a removed file keeps its blocks while it is lent.
+  void ReleaseClosed();
   // Whether it is taken from a process that is not away any more.
   static bool TakesLate(proto::FrameType type);
   // Other frames are ignored.
   Status OnFrame(const proto::FrameHeader& header,
                  std::span<const std::byte> payload);
-  // One that it has mapped or is lent (WantedBytes::file).
+  // One that it is lent (WantedBytes::file).
   [[nodiscard]] GivenFile ToGive(std::uint32_t file) const;
   [[nodiscard]] LateWrites& writes() { return writes_; }
 
@@ -89,6 +97,10 @@ class HomeFiles {
   // One of a descriptor that has just been opened.
   std::optional<SharedFile> Offer(int number, Node node);
   [[nodiscard]] bool CanOvertakeWrites(int number) const;
+  [[nodiscard]] bool CanOvertakeInvalidation(const MappedFile& file) const;
+  [[nodiscard]] std::string WhyNoDfsa() const;
+  [[nodiscard]] Node Restrict(Node node) const;
+  void OnMapFile(const wire::MapFileRequest& request);
   void TellNumbers();
   void OpenNext(wire::OpenedThere left, wire::OpenedThere failed);
   void OnAskNames(std::uint64_t question);
@@ -101,6 +113,7 @@ class HomeFiles {
   std::unique_ptr<LentFiles> lent_;  // null where none is
   LateWrites writes_;
   bool numbers_wanted_ = false;
+  std::string why_no_dfsa_;
   Aside aside_;
 };
 

@@ -28,9 +28,9 @@ JobFolders::Asker JobFolders::Ask(std::function<void(Question)> then) {
   waiting_.emplace_back(asker);
   if (waiting_.size() == 1) {
     aside_.Run<std::shared_ptr<Result<FolderQuestion>>>(
-        [paths = paths_] {
+        [paths = paths_, static_paths = static_] {
           return std::make_shared<Result<FolderQuestion>>(
-              AskForFolders(paths, kLimit));
+              AskForFolders(paths, kLimit, static_paths));
         },
         [this](const auto& made) { OnQuestion(std::move(*made)); });
   }
@@ -47,9 +47,6 @@ void JobFolders::OnQuestion(Result<FolderQuestion> made) {
                    path);
     }
     folders_ = made->folders;
-    for (SharedFolder& folder : folders_) {
-      folder.is_static = std::ranges::count(static_, folder.path) != 0;
-    }
     // The end of its marks can take as long as their file server wants.
     question = Question(new FolderQuestion(*std::move(made)),
                         [](const FolderQuestion* over) {

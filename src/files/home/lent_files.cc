@@ -1,6 +1,5 @@
 #include "files/home/lent_files.h"
 
-#include <elf.h>
 #include <fcntl.h>
 #include <sys/stat.h>
 #include <sys/statfs.h>
@@ -18,11 +17,12 @@
 #include <fmt/format.h>
 
 #include "base/files.h"
+#include "base/reserve.h"
 #include "files/home/open_files.h"
 #include "fs/local_file_system.h"
 #include "fs/look_at_file.h"
 #include "proto/session_frames.h"
-#include "stand_in/mapped_files.h"
+#include "stand_in/file_versions.h"
 
 namespace ssi {
 
@@ -48,13 +48,6 @@ bool IsQuiet(const UniqueFd& file) {
   struct stat info {};
   return ::fstat(file.get(), &info) == 0 &&
          std::max(info.st_mtime, info.st_ctime) + kWhile < std::time(nullptr);
-}
-
-// Programs and libraries are about to be mapped, which takes the file itself.
-bool IsProgram(const UniqueFd& file) {
-  std::array<char, SELFMAG> magic{};
-  return ::pread(file.get(), magic.data(), magic.size(), 0) == SELFMAG &&
-         std::string_view(magic.data(), magic.size()) == ELFMAG;
 }
 
 // As much as there is in memory.
@@ -101,7 +94,7 @@ bool LentFiles::Lend(HostPid pid, SharedFile& file) {
   auto own = Open(fmt::format("/proc/{}/fd/{}", Raw(pid), file.numbers[0]),
                   O_RDONLY | O_NONBLOCK | O_NOCTTY);
   const auto now = IdentifyFile(own ? own->get() : -1);
-  if (!now || files_.size() >= kMostLent) {
+  if (!now || files_.size() >= kMostLent || !CheckDescriptorHeadroom()) {
     return false;
   }
   file.lent_size = now->size;
@@ -111,10 +104,11 @@ bool LentFiles::Lend(HostPid pid, SharedFile& file) {
       return true;
     }
   }
-  const std::uint32_t number = MappedFiles::NewId();
+  const std::uint32_t number = FileVersions::NewNumber();
   auto watched = watch_.Watch(
       *own, [this, number](FileWatch::What what) { OnUse(number, what); });
-  if (!watched || !IsQuiet(*own) || IsProgram(*own)) {
+  // A library is about to be mapped, which takes the file itself.
+  if (!watched || !IsQuiet(*own) || IsElf(*own)) {
     return false;
   }
   files_[number] = {std::make_shared<const UniqueFd>(*std::move(own)), *now,
@@ -124,6 +118,9 @@ bool LentFiles::Lend(HostPid pid, SharedFile& file) {
 }
 
 void LentFiles::DropClosed(HostPid pid) {
+  if (files_.empty()) {
+    return;
+  }
   std::set<std::pair<dev_t, ino_t>> open;
   for (int number : DescriptorsOf(pid)) {
     struct stat info {};
@@ -134,7 +131,8 @@ void LentFiles::DropClosed(HostPid pid) {
   }
   std::erase_if(files_, [&open](const auto& entry) {
     const FileIdentity& file = entry.second.identity;
-    return !open.contains({file.device, file.inode});
+    // With no descriptor at all, the listing has failed.
+    return !open.empty() && !open.contains({file.device, file.inode});
   });
 }
 

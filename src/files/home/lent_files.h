@@ -11,8 +11,8 @@
 
 #include "base/ids.h"
 #include "base/unique_fd.h"
-#include "files/home/file_watch.h"
 #include "files/home/page_giver.h"
+#include "fs/file_watch.h"
 #include "process/image.h"
 #include "proto/frame.h"
 
@@ -50,6 +50,8 @@ class LentFiles {
   // Which are over, to a node where the process is from now on.
   void TellOver();
   [[nodiscard]] GivenFile ToGive(std::uint32_t number) const;
+  // Lets go of the files that the process has closed.
+  void DropClosed(HostPid pid);
   // The process is home.
   void TakeBack() { files_.clear(); }
 
@@ -62,7 +64,6 @@ class LentFiles {
   };
 
   void OnUse(std::uint32_t number, FileWatch::What what);
-  void DropClosed(HostPid pid);
 
   FileWatch& watch_;
   Send send_;

@@ -11,6 +11,7 @@
 
 #include <fmt/format.h>
 
+#include "base/reserve.h"
 #include "fs/look_at_file.h"
 #include "migration/image_wire.h"
 #include "process/kernel.h"
@@ -73,6 +74,10 @@ wire::MapFileReply DescribeToMap(HostPid pid,
                                  const wire::MapFileRequest& request,
                                  MappedFiles& files, HashCache& hashes) {
   wire::MapFileReply reply;
+  if (const Status room = CheckDescriptorHeadroom(); !room) {
+    reply.set_come_home(room.error().message);
+    return reply;
+  }
   auto pid_fd = PidFdOpen(Raw(pid));
   auto fd = pid_fd ? PidFdGetFd(pid_fd->get(), request.fd())
                    : Result<UniqueFd>(std::unexpected(pid_fd.error()));
@@ -97,7 +102,7 @@ wire::MapFileReply DescribeToMap(HostPid pid,
   }
   auto id = files.Add(*std::move(fd), path, request.shared());
   if (!id) {
-    reply.set_error(ENOMEM);
+    reply.set_come_home(id.error().message);
     return reply;
   }
   constexpr std::uint64_t kMostHashed = std::uint64_t{64} << 20;

@@ -86,22 +86,28 @@ bool AwaitsEnd(HostPid other, HostPid pid) {
     parent = ParentOf(HostPid{parent});
   }
   const auto threads = ThreadsOf(other);
-  const auto call = parent == Raw(other) && threads && threads->size() == 1
+  const auto call = parent == Raw(other) && threads && threads->size() == 1 &&
+                            ChildrenOf(parent).size() == 1
                         ? ReadThreadCall(other)
                         : std::nullopt;
   return call && (call->number == SYS_wait4 || call->number == SYS_waitid ||
                   call->number == SYS_rt_sigsuspend);
 }
 
-// Descriptors that wait in one of its sockets can be of any of its files.
-bool HasSomeToReceive(HostPid pid) {
+// A descriptor that waits in a socket can be of any file. ssi's own processes
+// pass none of a program's.
+bool HasSomeToReceive(int process) {
+  const HostPid pid{process};
   const Folder descriptors = FolderOfDescriptors(pid);
   return std::ranges::any_of(NumbersIn(descriptors), [&](int number) {
     if (!PathOf(descriptors, number).starts_with("socket:")) {
       return false;
     }
     auto info = ReadFile(fmt::format("/proc/{}/fdinfo/{}", Raw(pid), number));
-    return info && StatusNumber(*info, "scm_fds").value_or(0) > 0;
+    return info && StatusNumber(*info, "scm_fds").value_or(0) > 0 &&
+           !ReadFile(fmt::format("/proc/{}/comm", process))
+                .value_or("")
+                .starts_with("ssi");
   });
 }
 
@@ -119,7 +125,11 @@ void LeaveOut(HostPid pid, HostPid other, bool is_front,
       return file.path == path &&
              MayShareDescription({pid, file.numbers[0]}, {other, number});
     });
-    if (same != files.end() && AwaitsEnd(other, pid)) {
+    // A waiting shell still writes: from a trap, or when its command is killed.
+    if (same != files.end() &&
+        ((same->flags & O_ACCMODE) == O_RDONLY ||
+         (same->flags & O_APPEND) != 0) &&
+        AwaitsEnd(other, pid)) {
       same->awaited = true;
     } else if (same != files.end()) {
       files.erase(same);
@@ -213,15 +223,22 @@ std::vector<SharedFile> FindOwnFiles(
       Add(pid, *std::move(file), files);
     }
   }
-  if (!files.empty() && (!HasOneTable(pid) || HasSomeToReceive(pid))) {
+  if (!files.empty() && !HasOneTable(pid)) {
     return {};
   }
   const auto others =
       files.empty() ? std::vector<int>() : NumbersIn(OpenFolder("/proc"));
+  // Before and after: a descriptor can be received or sent during the search.
+  if (std::ranges::any_of(others, HasSomeToReceive)) {
+    return {};
+  }
   for (int other : others) {
     if (other != Raw(pid)) {
       LeaveOut(pid, HostPid{other}, other == Raw(front), files);
     }
+  }
+  if (!files.empty() && std::ranges::any_of(others, HasSomeToReceive)) {
+    return {};
   }
   return files;
 }

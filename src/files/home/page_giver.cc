@@ -59,7 +59,8 @@ GivenFile PageGiver::Find(std::uint32_t file) {
 // A write changes the file's times before its bytes.
 GivenBytes PageGiver::Read(const WantedBytes& wanted,
                            std::span<std::byte> into) {
-  const GivenFile given = Find(wanted.file);
+  const auto mapped = mapped_->FindSource(wanted.file);
+  const GivenFile given = mapped ? GivenFile{mapped->fd} : Find(wanted.file);
   const auto file = given.descriptor.lock();
   if (!file) {
     return {-EIO};
@@ -67,6 +68,13 @@ GivenBytes PageGiver::Read(const WantedBytes& wanted,
   const std::int64_t result = wanted.whence != 0
                                   ? Seek(file->get(), wanted)
                                   : ReadAt(file->get(), into, wanted.offset);
+  // A node retries after ESTALE, so a file server's own must not look the same.
+  if (result == -ESTALE) {
+    return {-EIO};
+  }
+  if (mapped && mapped->HasChanged()) {
+    return {-ESTALE};  // new pages must not appear beside old ones
+  }
   const bool has_changed =
       given.when_lent &&
       IdentifyFile(file->get()).value_or(FileIdentity()) != given.when_lent;

@@ -14,6 +14,7 @@
 #include "files/file_bytes.h"
 #include "fs/file_hash.h"
 #include "proto/bulk_stream.h"
+#include "stand_in/file_versions.h"
 
 namespace ssi {
 
@@ -29,6 +30,9 @@ struct GivenFile {
 // Threads: any.
 class PageGiver {
  public:
+  explicit PageGiver(std::shared_ptr<const FileVersions> mapped)
+      : mapped_(std::move(mapped)) {}
+
   void Give(std::uint32_t file, GivenFile given);
   // Answers until the connection breaks. Waits for disks.
   void Serve(proto::BulkStream& stream);
@@ -37,6 +41,7 @@ class PageGiver {
   GivenFile Find(std::uint32_t file);
   GivenBytes Read(const WantedBytes& wanted, std::span<std::byte> into);
 
+  std::shared_ptr<const FileVersions> mapped_;
   std::mutex mutex_;
   std::condition_variable given_;
   std::map<std::uint32_t, GivenFile> files_;  // guarded by mutex_

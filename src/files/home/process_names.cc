@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <linux/kcmp.h>
 #include <sys/resource.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
@@ -62,6 +63,28 @@ bool SeesSameFiles(HostPid pid) {
          TargetOf(proc + "/ns/mnt") == TargetOf("/proc/self/ns/mnt");
 }
 
+// A node resolves absolute paths from a descriptor of the shared directory,
+// which would follow a rename of it or of an ancestor. That is ruled out where
+// each of them is a mount point or lies in a directory that only root can
+// change.
+bool HasFixedPath(const std::string& folder) {
+  // In a user namespace root has another number.
+  const uid_t root = LookAtFile("/").value_or(FileLook()).owner;
+  for (std::string path = folder; path != "/"; path = FolderOf(path)) {
+    const auto self = LookAtFile(path);
+    const auto parent = LookAtFile(FolderOf(path));
+    if (!self || !parent) {
+      return false;
+    }
+    const bool is_protected = parent->owner == root && root != ::geteuid() &&
+                              (parent->mode & (S_IWGRP | S_IWOTH)) == 0;
+    if (self->mount == parent->mount && !is_protected) {
+      return false;
+    }
+  }
+  return true;
+}
+
 // Another node would look beneath a mount that only home has. It resolves
 // relative paths in any directory on the same mount as one of these, so all
 // shared directories of an affected mount are left out.
@@ -72,6 +95,10 @@ SharedFolders WithoutMountsBelow(SharedFolders folders) {
   }
   std::set<std::uint64_t> affected;
   for (const SharedFolder& folder : folders) {
+    if (const auto now = LookAtFile(folder.path);
+        now && now->mount != folder.mount) {
+      affected.insert(folder.mount);  // a newer mount hides it
+    }
     for (const auto& [id, mount] : *mounts) {
       if (mount.point != folder.path && IsInOrBelow(mount.point, folder.path)) {
         affected.insert(folder.mount);
@@ -124,6 +151,7 @@ wire::Names DescribeNames(HostPid pid, const SharedFolders& folders) {
     root->set_mount(folder.mount);
     root->set_read_only(folder.read_only);
     root->set_is_static(folder.is_static);
+    root->set_has_fixed_path(folder.is_static || HasFixedPath(folder.path));
   }
   const std::string working = TargetOf(proc + "/cwd");
   if (auto look = MayBeShared(folders, working) ? LookAtFile(proc + "/cwd")
@@ -156,7 +184,7 @@ wire::TakenNumbers DescribeNumbers(HostPid pid) {
   for (const int number : DescriptorsOf(pid)) {
     const auto info =
         ReadFile(fmt::format("/proc/{}/fdinfo/{}", Raw(pid), number));
-    if (!info || info->contains(" POSIX ")) {
+    if (!info || info->contains("\nlock:")) {
       return {};
     }
     numbers.add_taken(static_cast<std::uint32_t>(number));

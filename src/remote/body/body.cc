@@ -240,7 +240,8 @@ Status Body::LearnFileOf(const Vma* vma, std::uint32_t file) {
   if (vma == nullptr || vma->inode == 0) {
     return Fail(ErrorCode::kProtocol, "file {} is not mapped", file);
   }
-  files_[{vma->device_major, vma->device_minor, vma->inode}] = file;
+  files_[{vma->device_major, vma->device_minor, vma->inode,
+          vma->kind == Vma::Kind::kShared}] = file;
   return {};
 }
 
@@ -250,7 +251,8 @@ std::optional<std::uint32_t> Body::FileOf(const Vma& vma) const {
       shared->second.start <= vma.start) {
     return shared->second.file;
   }
-  auto file = files_.find({vma.device_major, vma.device_minor, vma.inode});
+  auto file = files_.find({vma.device_major, vma.device_minor, vma.inode,
+                           vma.kind == Vma::Kind::kShared});
   return file == files_.end() ? std::nullopt : std::optional(file->second);
 }
 

@@ -224,6 +224,7 @@ class Body {
     std::uint32_t major;
     std::uint32_t minor;
     std::uint64_t inode;
+    bool shared;  // one file can be mapped in both ways
     auto operator<=>(const LocalIdentity&) const = default;
   };
 

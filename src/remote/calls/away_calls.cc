@@ -187,7 +187,7 @@ void AwayCalls::LocalTold(const Notification& call, const Decision& decision) {
     case Special::kRemap:
       files_.Map(call);
       return;
-    default:  // set_tid_address
+    default:  // set_tid_address, mlockall
       ByKernel();
       return;
   }
@@ -260,6 +260,10 @@ void AwayCalls::SignalReturn() {
   }
   ChangeMask(*mask & ~kNeverBlocked, [this, slot = here->sp + kContextIp] {
     hooks_.before_return(slot);
+    if (starvation_.OnReturn(parts_.clock.Monotonic(),
+                             !parts_.signals.Undelivered().empty())) {
+      hooks_.recall("its signals come faster than home can be reached");
+    }
   });
 }
 

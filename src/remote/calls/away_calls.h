@@ -18,6 +18,7 @@
 #include "remote/calls/forwarder.h"
 #include "remote/calls/guest_realtime.h"
 #include "remote/calls/known_ids.h"
+#include "remote/calls/signal_starvation.h"
 #include "remote/calls/sleeper.h"
 #include "remote/guest/guest_thread.h"
 #include "remote/memory/shared_areas.h"
@@ -54,6 +55,8 @@ class AwayCalls final : private FileCaller {
     std::function<void(const Change&)> tell;
     // The call cannot be made here: the thread is to stop and go home.
     std::function<void(int number, std::string_view reason)> come_home;
+    // Guest::Recall.
+    std::function<void(const std::string& reason)> recall;
     // The kernel is about to return from a signal handler, to the address in
     // `slot` of the frame.
     std::function<void(RemoteAddr slot)> before_return;
@@ -86,7 +89,9 @@ class AwayCalls final : private FileCaller {
   // Of the call in hand, or the last.
   [[nodiscard]] bool UsesSharedMemory() const { return uses_shared_memory_; }
   // Ends whatever the thread waits for here, not at home.
-  void InterruptLocal() { parts_.sleeper.Interrupt(); }
+  void InterruptLocal() {
+    parts_.sleeper.Interrupt(Sleeper::InterruptedBy::kSignal);
+  }
 
   // Of the call that was interrupted last: what is left of its time limit. To
   // be asked when the thread is stopped with kRestartBlock.
@@ -142,6 +147,7 @@ class AwayCalls final : private FileCaller {
   // ---- away_memory.cc ----
   bool OnSharedMemory(const Notification& call);
   bool SendOnMemory(const Notification& call);
+  void OnFutexTimeout(const Notification& call);
 
   // ---- away_plain.cc ----
   bool OnPlain(const Notification& call);
@@ -178,6 +184,7 @@ class AwayCalls final : private FileCaller {
   bool FinishRest(Registers& registers) const;
 
   void CpuClock(const Notification& call, const supervisor::Decision& decision);
+  void AddPeakRss(int number, std::span<std::byte> bytes) const;
   bool CopiedHere(const Notification& call);
   void Dumpable(const Notification& call);
   void AfterBoth(const Notification& call, supervisor::Special special,
@@ -193,6 +200,7 @@ class AwayCalls final : private FileCaller {
   Parts parts_;
   Hooks hooks_;
   KnownIds known_;
+  SignalStarvation starvation_;
   // A wait that the kernel makes here, whose start we remember.
   struct Began {
     PendingCall call;

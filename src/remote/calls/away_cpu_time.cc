@@ -3,9 +3,12 @@
 #include <sys/syscall.h>
 #include <time.h>
 
+#include <cstring>
+
 #include "process/added_cpu_time.h"
 #include "process/cpu_time.h"
 #include "process/cpu_timers.h"
+#include "process/peak_rss.h"
 #include "remote/calls/away_calls.h"
 
 namespace ssi {
@@ -70,6 +73,18 @@ void AddCpuTime(int number, const CpuTime& more, std::span<std::byte> bytes) {
 
 }  // namespace
 
+void AwayCalls::AddPeakRss(int number, std::span<std::byte> bytes) const {
+  rusage used{};
+  if (number != SYS_getrusage || bytes.size() < sizeof used) {
+    return;
+  }
+  std::memcpy(&used, bytes.data(), sizeof used);
+  const std::uint64_t peak =
+      std::max(parts_.followed.peak_rss, PeakRssOf(parts_.thread_id));
+  used.ru_maxrss = std::max(used.ru_maxrss, static_cast<long>(peak >> 10));
+  std::memcpy(bytes.data(), &used, sizeof used);
+}
+
 void AwayCalls::CpuClock(const Notification& call, const Decision& decision) {
   // What its children used elsewhere, home knows (home_calls/child_usage.h).
   bool own = call.number != SYS_getrusage ||
@@ -82,11 +97,13 @@ void AwayCalls::CpuClock(const Notification& call, const Decision& decision) {
       adjust = [this, number, tid = *thread, here = *here](
                    std::uint8_t, std::span<std::byte> bytes) {
         AddCpuTime(number, UsedByThread(tid, here), bytes);
+        AddPeakRss(number, bytes);
       };
     }
   } else if (own) {
     adjust = [this, number](std::uint8_t, std::span<std::byte> bytes) {
       AddCpuTime(number, UsedAway(), bytes);
+      AddPeakRss(number, bytes);
     };
   }
   (void)parts_.forwarder.Forward(

@@ -1,4 +1,5 @@
 // Calls that point into memory which the guest shares with others.
+#include <linux/futex.h>
 #include <sys/syscall.h>
 
 #include "process/kernel.h"
@@ -41,9 +42,39 @@ bool AwayCalls::SendOnMemory(const Notification& call) {
     return false;
   }
   // A wait until a point in time can be made anew, wherever the bytes are then.
-  return parts_.forwarder.Forward(*row, call.args, [this](std::int64_t result) {
-    Answer(result == kRestartBlock ? kRestartNoHand : result);
-  });
+  return parts_.forwarder.Forward(
+      *row, call.args, [this, call](std::int64_t result) {
+        if (result == -ETIMEDOUT && call.number == SYS_futex) {
+          OnFutexTimeout(call);
+        } else {
+          Answer(result == kRestartBlock ? kRestartNoHand : result);
+        }
+      });
+}
+
+// The deadline has passed by home's clock, and the guest's may lag behind that.
+// Then the thread sleeps for the difference, and makes the call again.
+void AwayCalls::OnFutexTimeout(const Notification& call) {
+  const auto deadline =
+      ReadTimeLimit(parts_.thread_id, RemoteAddr{call.args[3]});
+  Nanos left{};
+  if (deadline && (call.args[1] & FUTEX_CLOCK_REALTIME) == 0) {
+    left = parts_.forwarder.Until(*deadline);
+  } else if (deadline &&
+             parts_.realtime.By() != supervisor::Realtime::kNotified) {
+    left = *deadline - parts_.clock.Real();
+  }
+  if (left <= Nanos(0)) {
+    Answer(-ETIMEDOUT);
+    return;
+  }
+  // In slices, since a move may have been asked for before the sleep begins.
+  constexpr Nanos kSlice = std::chrono::milliseconds(10);
+  parts_.sleeper.GoOn({SYS_nanosleep, {}, std::min(left, kSlice)},
+                      [this](std::int64_t) {
+                        (void)parts_.sleeper.TakePending();
+                        Answer(kRestartNoIntr);
+                      });
 }
 
 }  // namespace ssi

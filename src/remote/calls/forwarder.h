@@ -89,6 +89,10 @@ class Forwarder {
   // by that has been offered.
   void ChangeMask(std::uint64_t mask, Finish finish);
 
+  // How long until the guest's monotonic clock shows `time`.
+  [[nodiscard]] Nanos Until(Nanos time) const {
+    return behind_({time, Nanos(0)});
+  }
   // Asks home to interrupt the call that is under way. Its finish comes as
   // for any other.
   void Cancel();

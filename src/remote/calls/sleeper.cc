@@ -72,24 +72,25 @@ void Sleeper::Start(Nanos left, Finish finish) {
   });
 }
 
-void Sleeper::Interrupt() {
+void Sleeper::Interrupt(InterruptedBy by) {
   if (!Sleeping()) {
     return;
   }
   timer_.Stop();
   Nanos left = std::max(Nanos(0), end_ - clock_.Monotonic());
   auto done = std::exchange(finish_, nullptr);
-  WriteRest(left);
+  if (!WriteRest(left) && by == InterruptedBy::kSignal) {
+    done(-EFAULT);
+    return;
+  }
   call_.left = left;
   pending_ = call_;
   done(kRestartBlock);
 }
 
-void Sleeper::WriteRest(Nanos left) {
+bool Sleeper::WriteRest(Nanos left) {
   RemoteAddr at{call_.number == SYS_nanosleep ? call_.args[1] : call_.args[3]};
-  if (Raw(at) != 0) {
-    (void)WriteObject(guest_, at, TimespecOf(left));
-  }
+  return Raw(at) == 0 || WriteObject(guest_, at, TimespecOf(left));
 }
 
 std::optional<PendingCall> Sleeper::TakePending() {

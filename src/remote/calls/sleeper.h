@@ -35,15 +35,16 @@ class Sleeper {
   void GoOn(const PendingCall& pending, Finish finish);
 
   [[nodiscard]] bool Sleeping() const { return static_cast<bool>(finish_); }
+  enum class InterruptedBy : std::uint8_t { kSignal, kRuntime };
   // Ends it early: writes the rest where the call wants it, and finishes with
   // the restart code that the kernel would have left.
-  void Interrupt();
+  void Interrupt(InterruptedBy by = InterruptedBy::kRuntime);
   // After Interrupt: what is left of the call.
   [[nodiscard]] std::optional<PendingCall> TakePending();
 
  private:
   void Start(Nanos left, Finish finish);
-  void WriteRest(Nanos left);
+  [[nodiscard]] bool WriteRest(Nanos left);
 
   Timer timer_;
   const Clock& clock_;

@@ -126,6 +126,7 @@ Status Guest::Build(const CapturedProcess& incoming, const ClockOffsets& shift,
     }
   }
   followed_ = incoming_.image;
+  PinMappedFiles();
   SSI_TRY(shared_areas_.Join(followed_, *this));
   if (shared_areas_.Any()) {
     files_.LetNothingThrough();  // a buffer could lie there
@@ -229,6 +230,7 @@ void Guest::Start() {
   for (auto& [here, task] : tasks_) {
     task->away_signals.OnStarting();
   }
+  RecallIfStale();
   Drop(GuestThread::kHoldMove);
 }
 
@@ -244,6 +246,7 @@ void Guest::Track(std::function<void(Result<WriteTracker>)> tracked) {
 }
 
 void Guest::Freeze() {
+  ReleaseUnmappedData();
   life_.Feed(Life::kFreeze);
   // On a busy node each of its stops would wait for its small share.
   SetNiceOfSession(body_->pid(), 0);
@@ -318,6 +321,9 @@ void Guest::Resume() {
   }
   body_->Stay();
   Drop(GuestThread::kHoldHome);
+  if (recalled_for_) {
+    Recall(*std::exchange(recalled_for_, std::nullopt));
+  }
   Drop(GuestThread::kHoldMove);
 }
 
@@ -343,7 +349,8 @@ void Guest::Destroy() {
   if (shared_areas_.Any()) {
     places_.sandbox.WhenFree(std::move(number), places_.memory.Part(*this));
   }
-  places_.files.ForgetKept(followed_.files);
+  pins_.clear();
+  places_.files.Trim();
 }
 
 Status Guest::OnReply(std::uint64_t id, std::span<const std::byte> payload) {

@@ -128,6 +128,13 @@ class Guest final : private FileHolder, private Sharer {
   // The channel takes more again.
   void OnRoom();
 
+  // ---- guest_mappings.cc ----
+  // Stops the process and has it brought home, from where it may come back.
+  void Recall(const std::string& reason);
+  // If this node's copy of a file that it has mapped is out of date.
+  void RecallIfStale();
+  void ReleaseUnmappedData() override;
+
   // Looks for stops and ends of its threads; called after each SIGCHLD.
   void PollStops();
 
@@ -146,6 +153,7 @@ class Guest final : private FileHolder, private Sharer {
 
  private:
   [[nodiscard]] wire::Usage UsedCpu() const;
+  [[nodiscard]] std::uint64_t PeakRss() const;
   [[nodiscard]] CpuTime UsedAwayBy(std::int32_t thread) const;
   using Life = LifeMachine::Event;
   using Tasks = std::map<HostPid, std::unique_ptr<GuestTask>>;
@@ -182,7 +190,6 @@ class Guest final : private FileHolder, private Sharer {
   [[nodiscard]] std::span<const MappedFile> mapped_files() const override {
     return followed_.files;
   }
-  void OnMapped(std::uint64_t address, const MappedFile& file) override;
   void OnFilesReady() override { CheckFrozen(); }
   LocalFiles& local_files() override { return places_.files; }
   [[nodiscard]] bool MayUseNames() const override;
@@ -190,6 +197,11 @@ class Guest final : private FileHolder, private Sharer {
   Status StopFileCalls(GuestTask& task);
   void CloseLeftFiles(const GuestTask& task);
   void OnFileCall(GuestTask& task, const Registers& registers);
+
+  // ---- guest_mappings.cc ----
+  void OnMapped(std::uint64_t address, const MappedFile& file) override;
+  void PinMappedFiles();
+  [[nodiscard]] std::set<std::uint32_t> UnmappedFiles() const;
 
   // ---- guest_stops.cc ----
   void OnStopStatus(GuestTask& task, const Stop& stop);
@@ -265,6 +277,8 @@ class Guest final : private FileHolder, private Sharer {
   std::optional<OwnFiles> own_files_;
   AwayFiles files_;
   SharedAreas shared_areas_;
+  std::map<std::uint32_t, LocalFiles::Pin> pins_;  // by MappedFile::id
+  std::optional<std::string> recalled_for_;
   Tasks tasks_;
   std::uint64_t life_requests_ = 0;
   AwayCalls::Counts counts_of_ended_;  // threads

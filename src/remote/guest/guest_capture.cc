@@ -55,6 +55,7 @@ Result<CapturedProcess> Guest::Capture() {
   SSI_ASSIGN(CpuTime here, CpuTimeOf(body_->pid()));
   SSI_ASSIGN(auto captured, body_->Capture(std::move(known)));
   captured.image.cpu_elsewhere = followed_.cpu_elsewhere + here;
+  captured.image.peak_rss = PeakRss();
   TakePending(captured);
   captured.image.clock_floor = {places_.clock.Monotonic() + shift_.monotonic,
                                 places_.clock.Boot() + shift_.boot};

@@ -47,15 +47,6 @@ const MappedFile* Guest::FileOf(const Vma& vma) const {
   return file == followed_.files.end() ? nullptr : &*file;
 }
 
-void Guest::OnMapped(std::uint64_t address, const MappedFile& file) {
-  if (std::ranges::count(followed_.files, file.id, &MappedFile::id) == 0) {
-    followed_.files.push_back(file);
-  }
-  if (const auto learned = body_->LearnFile(address, file.id); !learned) {
-    spdlog::error("guest: {}", learned.error().message);
-  }
-}
-
 bool Guest::MayUseNames() const {
   return !IsPlain() && AreDevicesSafe();
 }

@@ -249,8 +249,8 @@ Status Guest::OnLifeReply(const wire::LifeReply& reply) {
     EndTask(task);
   } else if (life.kind == LifeCall::Kind::kNewThread && reply.result() > 0) {
     MakeThread(task, HomePid{static_cast<pid_t>(reply.result())});
-  } else if (reply.come_home()) {
-    ComeHome(task, static_cast<int>(life.number), "it has timers on CPU time");
+  } else if (!reply.come_home().empty()) {
+    ComeHome(task, static_cast<int>(life.number), reply.come_home());
   } else {
     EndLifeCall(
         task, life.number,
@@ -375,7 +375,6 @@ Result<Guest::Child> Guest::MakeChild(const wire::Born& born) {
               (holds_of_all_ & GuestThread::kHoldOwner) != 0,
               files_.ForChild(args->flags),
               nullptr};
-  places_.files.ShareKept(child.followed.files);
   if ((args->flags & CLONE_VFORK) != 0) {
     child.over = AwaitChild(task);
   }
@@ -417,6 +416,8 @@ void Guest::UndoChild(GuestTask& task, const LifeCall& life, HomePid pid,
 void Guest::Begin(Child child) {
   shift_ = child.shift;
   followed_ = std::move(child.followed);
+  followed_.peak_rss = 0;
+  PinMappedFiles();
   (void)shared_areas_.Join(followed_, *this);  // its parent has the seats
   calls_ = std::move(child.calls);
   over_for_parent_ = std::move(child.over);
@@ -430,6 +431,7 @@ void Guest::Begin(Child child) {
   if (shared_areas_.AnyMoves()) {
     HoldForMemory();
   }
+  RecallIfStale();
   Drop(GuestThread::kHoldMove);
 }
 

@@ -22,6 +22,13 @@ AwayCalls::Hooks Guest::CallHooks(HomePid tid, HostPid here) {
     come.set_thread(Raw(tid));
     hooks_.come_home(come);
   };
+  hooks.recall = [this](const std::string& reason) {
+    later_.Call([this, reason] {
+      if (life_.Lives()) {
+        Recall(reason);
+      }
+    });
+  };
   hooks.before_return = [this, here](RemoteAddr slot) {
     // A slot that cannot be read or written: the kernel sends SIGSEGV.
     (void)body_->vdso().BeforeReturn(here, slot);

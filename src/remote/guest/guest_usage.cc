@@ -2,6 +2,7 @@
 #include <sys/syscall.h>
 
 #include "process/cpu_time.h"
+#include "process/peak_rss.h"
 #include "process/private_memory.h"
 #include "process/sched_time.h"
 #include "remote/guest/guest.h"
@@ -26,6 +27,11 @@ CpuTime Guest::UsedAwayBy(std::int32_t thread) const {
   }
   const auto* task = FindTask(HomePid{thread});
   return task == nullptr ? CpuTime{} : task->calls.UsedByThread();
+}
+
+std::uint64_t Guest::PeakRss() const {
+  return std::max(followed_.peak_rss,
+                  body_ && !tasks_.empty() ? PeakRssOf(body_->living()) : 0);
 }
 
 wire::Usage Guest::CpuUsage() const {
@@ -56,6 +62,7 @@ wire::Usage Guest::Usage() const {
 
 wire::Usage Guest::Counted() const {
   wire::Usage usage = UsedCpu();
+  usage.set_peak_rss(PeakRss());
   auto counts = counts_of_ended_;
   for (const auto& [here, task] : tasks_) {
     for (const auto& [key, counted] : task->calls.counts()) {

@@ -187,6 +187,7 @@ Result<std::string> OwnFiles::MakeNumbers(const AskedOwnFile& asked,
                                           std::string_view home) const {
   SSI_ASSIGN(auto vmas, ReadVmaRanges(parts_.body.living()));
   HiddenMemory hidden = HiddenIn(vmas, Shown(vmas));
+  hidden.earlier_peak_rss = parts_.followed.peak_rss;
   if (asked.file == OwnFile::kStatm) {
     SSI_ASSIGN(auto there, ReadFile(PathOf("statm")));
     return StatmText(there, hidden);

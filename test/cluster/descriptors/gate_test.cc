@@ -117,9 +117,10 @@ std::uint64_t SleepsFor(const Shared& shared, std::vector<std::string> options,
 TEST_CASE("calls in place do not stop the program", "[sample]") {
   const Shared shared;
   const std::string calls = R"(
+warm; open(my $f, '>', 'file') or die;
 for (1 .. 3000) {
-  open(my $f, '>', 'file') or die; print $f 'x'; close $f;
-  -s 'file' == 1 or die; unlink 'file' or die;
+  syswrite($f, 'x') or die; -s 'file' == $_ or die; open(my $none, '<', 'none') and die;
+  symlink 'file', 'old' or die; rename 'old', 'new' or die; unlink 'new' or die;
 })";
   CHECK(SleepsFor(shared, {}, calls) < 3000);
   CHECK(SleepsFor(shared, {"--no-in-place"}, calls) > 15'000);
@@ -169,7 +170,9 @@ unpack('p', pack('Q', 1)))");
 
 TEST_CASE("home hears by itself of a file that stays open", "[sample]") {
   const Shared shared;
-  Script script(shared, {}, "warm; open(my $f, '>', 'kept'); step 1");
+  std::ofstream(shared.folder.path() + "/kept").close();
+  Script script(shared, {"--dfsa-static", shared.folder.path()},
+                "my $f; open($f, '<', 'kept') or die for 1 .. 200; step 1");
   script.Await("1");
   const std::string link =
       "/proc/" + std::to_string(script.job().CommandPid()) + "/fd/3";
@@ -185,7 +188,7 @@ TEST_CASE("home hears by itself of a file that stays open", "[sample]") {
 }
 
 // Each time a new one, which the test takes away as soon as it is open.
-TEST_CASE("a file that others remove before home has heard of it is not lost",
+TEST_CASE("a file that others remove as soon as it is open is not lost",
           "[sample]") {
   const Shared shared;
   const std::string folder = shared.folder.path() + "/";
@@ -222,7 +225,7 @@ for my $i (0 .. 19) {
 
 TEST_CASE("a program is stopped and moved with files just opened", "[sample]") {
   const Shared shared;
-  Script script(shared, {}, R"(
+  Script script(shared, {"--dfsa-static", shared.folder.path()}, R"(
 warm; mkdir 'at-1'; my $f;
 until (-e 'go-1') { open(my $next, '<', 'warm') or die; $f = $next; }
 print 'good')");

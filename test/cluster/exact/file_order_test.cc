@@ -27,13 +27,10 @@ long CountIn(const std::string& path) {
 
 TEST_CASE("a write is not overtaken by a lock in shared memory", "[sample]") {
   const Cluster cluster;
-  StagedRun(cluster, {GuestPath("write_order"), "lock"}).FinishOnN2();
+  StagedRun(cluster, {GuestPath("write_order"), "lock"}).StayOnN2();
 }
 
 TEST_CASE("a write is not overtaken by the writer's own mapping", "[sample]") {
-  if (::access("/dev/fuse", R_OK | W_OK) != 0) {
-    SkipTest("this user may not open /dev/fuse");
-  }
   const Cluster cluster;
   StagedRun(cluster, {GuestPath("write_order"), "mapping"}).FinishOnN2();
 }
@@ -77,12 +74,12 @@ TEST_CASE("a mount that only home has is seen in a shared directory",
   REQUIRE(::mount("none", point.c_str(), "tmpfs", 0, nullptr) == 0);
   std::ofstream(point + "/input") << "1\n";
   constexpr const char* kScript = R"(
-stage() { echo "$1"; until [ -e "$1" ]; do :; done; }
+stage() { echo "$1"; until [ -e "$OLDPWD/$1" ]; do :; done; }
+cd "$0/.."
 stage ready
-for i in {1..200}; do [ -e "$0/input" ] || echo missing; done
+for i in {1..200}; do [ -e mounted/input ] || echo missing; done
 stage done)";
-  CHECK_NOTHROW(
-      StagedRun(cluster, {"bash", "-c", kScript, point}).FinishOnN2());
+  CHECK_NOTHROW(StagedRun(cluster, {"bash", "-c", kScript, point}).StayOnN2());
   CHECK(::umount2(point.c_str(), MNT_DETACH) == 0);
 }
 

@@ -29,6 +29,18 @@ std::string GuestPath(const std::string& name) {
   return std::string(SSI_GUEST_DIR) + "/" + name;
 }
 
+std::vector<std::string> Python(const std::string& script,
+                                const std::string& argument) {
+  constexpr const char* kPreamble = R"(
+import os, sys, time
+sys.excepthook = lambda kind, error, trace: print("FAIL", trace.tb_lineno, repr(error), file=sys.stderr)
+def stage(name, start=os.getcwd()):
+    print(name, flush=True)
+    while not os.path.exists(start + "/" + name): time.sleep(0.005)
+)";
+  return {"python3", "-c", kPreamble + script, argument};
+}
+
 std::vector<std::string> StagedRun::Ssirun() {
   return {std::string(SSI_BIN_DIR) + "/ssirun", "--stats", "stats"};
 }
@@ -78,6 +90,22 @@ void StagedRun::CheckEnd() {
   CHECK(Describe(child_->Wait(kStageLimit)) == "exit 0");
   CHECK(ReadAllOf(folder() + "/out") == native_.out);
   CHECK(ReadAllOf(folder() + "/err") == native_.err);
+}
+
+void StagedRun::AwaitOnN2(const std::string& stage) const {
+  Await(stage);
+  REQUIRE(cluster_.WaitForBodies("n2", 1, kStageLimit));
+}
+
+void StagedRun::StayOnN2() {
+  MoveTo("n2");
+  const auto arrived = cluster_.Bodies("n2");
+  Release("ready");
+  Await("done");
+  // Children's bodies take a moment to go.
+  CHECK(Eventually([&] { return cluster_.Bodies("n2") == arrived; },
+                   kStageLimit));
+  CheckEnd();
 }
 
 void StagedRun::FinishOnN2() {

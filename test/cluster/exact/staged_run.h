@@ -12,6 +12,10 @@
 namespace ssi::test {
 
 std::string GuestPath(const std::string& name);
+// The command for a Python script, which has `os`, `sys`, `time` and
+// `stage(name)`.
+std::vector<std::string> Python(const std::string& script,
+                                const std::string& argument = "");
 
 class StagedRun {
  public:
@@ -33,6 +37,10 @@ class StagedRun {
   void CheckEnd();
   // The usual course: to n2 at "ready", and to its end.
   void FinishOnN2();
+  // Waits for that stage, and proves that the program is on n2 then.
+  void AwaitOnN2(const std::string& stage) const;
+  // FinishOnN2 for a program that has no reason to come home.
+  void StayOnN2();
 
  private:
   const Cluster& cluster_;

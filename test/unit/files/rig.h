@@ -90,6 +90,7 @@ class FilesRig final : private FileHolder,
                 const MappedFile& /*file*/) override {}
   void OnFilesReady() override {}
   LocalFiles& local_files() override { return local_; }
+  void ReleaseUnmappedData() override {}
   [[nodiscard]] bool MayUseNames() const override { return false; }
   ServedSandbox& sandbox() override { return *this; }
   std::shared_ptr<FileServer> Server() override { return nullptr; }

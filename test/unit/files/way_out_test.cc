@@ -43,7 +43,8 @@ class SteppedGate {
     struct stat info {};
     REQUIRE(::fstat(file.get(), &info) == 0);
     page().roots[0].device = info.st_dev;
-    page().root_count = page().has_working = 1;
+    page().root_count = 1;
+    page().working = Working::kStatic;
     child_.emplace(sigset_t{}, test::TracedChild::Compute);
   }
   ~SteppedGate() { ::munmap(code_, kSize); }
@@ -160,8 +161,10 @@ TEST_CASE("a thread leaves the gate with what it has opened noted") {
   first = Number::kFreed;
   gate.page().opens_below = 1;
   gate.CheckEachStop(
-      SYS_open, {AddressOf("new"), O_CREAT | O_EXCL, 0600, 4, 5, 6}, 0, [&] {
-        const bool is_made = std::filesystem::remove(gate.PathOf("new"));
+      SYS_open, {AddressOf("file"), O_RDONLY, 0, 4, 5, 6}, 0, [&] {
+        auto closer = gate.child().Inject();
+        const bool is_made = closer.Call(SYS_close, {0}) == 0;
+        REQUIRE(closer.End());
         REQUIRE(IsUntold(std::exchange(first, Number::kFreed)) == is_made);
         return is_made;
       });

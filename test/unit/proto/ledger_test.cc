@@ -173,13 +173,13 @@ class Play {
 
   void Between(std::uint64_t id) {
     static const std::vector<FrameType> kOwn = {
-        session::kSignal,     session::kStop,         session::kContinue,
-        session::kAskCpu,     session::kMove,         session::kOnward,
-        session::kEnter,      session::kLeave,        session::kMemory,
-        session::kDropMemory, session::kBorn,         session::kSharedFile,
-        session::kLentBegin,  session::kLentOver,     session::kMayPost,
-        session::kMustWait,   session::kOpenFolder,   session::kNames,
-        session::kPages,      session::kPagesChanged, session::kTakenNumbers};
+        session::kSignal,     session::kStop,       session::kContinue,
+        session::kAskCpu,     session::kMove,       session::kOnward,
+        session::kEnter,      session::kLeave,      session::kMemory,
+        session::kDropMemory, session::kBorn,       session::kSharedFile,
+        session::kLentBegin,  session::kLentOver,   session::kMayPost,
+        session::kMustWait,   session::kOpenFolder, session::kNames,
+        session::kPages,      session::kInvalidate, session::kTakenNumbers};
     if (id % 3 == 0) {
       home.Say({kOwn[id / 3 % kOwn.size()], 0, id, id % 13});
     }
@@ -228,7 +228,7 @@ class Play {
         guest.Say({session::kAskNumbers, 0, id, 0});
         guest.Say({session::kTouch, 0, id, 9});
         guest.Say({session::kOpenedThere, 0, id, 9});
-        guest.Say({session::kNeedPages, 0, id, 0});
+        guest.Say({session::kUnmapped, 0, id, 0});
         guest.Say({session::kLife, 0, id, 13});
         guest.Say({session::kComeHome, 0, id, 10});
         break;

@@ -1,6 +1,8 @@
 #include "stand_in/mapped_files.h"
 
-#include <unistd.h>
+#include <fcntl.h>
+
+#include <filesystem>
 
 #include <catch2/catch.hpp>
 
@@ -14,18 +16,31 @@ TEST_CASE("a mapped file is read for its hash only where that can be of use") {
   const test::TemporaryFolder folder;
   HashCache hashes(folder.path() + "/hashes");
   auto hash_of = [&hashes](bool shared, std::uint64_t limit) {
-    auto fd = MakeMemFd("mapped");
+    auto fd = Open("/bin/sh", O_RDONLY);
     REQUIRE(fd);
-    REQUIRE(::write(fd->get(), "bytes", 5) == 5);
     MappedFiles files;
     auto id = files.Add(*std::move(fd), "/data", shared);
     REQUIRE(id);
     files.LearnHash(*id, hashes, limit);
     return files.Get(*id)->sha256;
   };
-  CHECK(hash_of(false, 5).size() == kSha256Size);
-  CHECK(hash_of(false, 4).empty());
-  CHECK(hash_of(true, 5).empty());
+  const std::uint64_t size = std::filesystem::file_size("/bin/sh");
+  CHECK(hash_of(false, size).size() == kSha256Size);
+  CHECK(hash_of(false, size - 1).empty());
+  CHECK(hash_of(true, size).empty());
+}
+
+TEST_CASE("a mapped file that has writers gets no hash") {
+  const test::TemporaryFolder folder;
+  HashCache hashes(folder.path() + "/hashes");
+  auto fd = MakeMemFd("mapped");
+  REQUIRE(fd);
+  MappedFiles files;
+  const auto id = files.Add(*std::move(fd), "/data", false);
+  REQUIRE(id);
+  files.LearnHash(*id, hashes, MappedFiles::kMostHashed);
+  CHECK(files.Get(*id)->check == FileCheck::kContents);
+  CHECK(files.Get(*id)->sha256.empty());
 }
 
 }  // namespace

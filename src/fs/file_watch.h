@@ -1,5 +1,7 @@
-#ifndef SSI_FILES_HOME_FILE_WATCH_H_
-#define SSI_FILES_HOME_FILE_WATCH_H_
+#ifndef SSI_FS_FILE_WATCH_H_
+#define SSI_FS_FILE_WATCH_H_
+
+#include <sys/inotify.h>
 
 #include <cstdint>
 #include <functional>
@@ -24,43 +26,28 @@ class FileWatch {
   using Tell = std::function<void(What)>;
   // Its end ends the watch.
   using Watched = std::shared_ptr<const Tell>;
+  static constexpr std::uint32_t kMask = IN_OPEN | IN_MODIFY | IN_CLOSE_WRITE;
 
-  explicit FileWatch(Loop& loop) : loop_(loop), again_(loop) {}
+  explicit FileWatch(Loop& loop) : loop_(loop) {}
 
   // `file` is open on it. `tell` comes from the loop, and from Look.
   Result<Watched> Watch(const UniqueFd& file, Tell tell);
-  // The same of one that a process elsewhere has mapped. No event tells what is
-  // written by a mapping, so it counts as written with each look, and every
-  // second, while somebody has it open to write.
-  Result<Watched> WatchMapped(std::shared_ptr<const UniqueFd> file, Tell tell);
   // Tells at once of all that has been done until now.
   void Look();
+  // Removes the watches that nobody holds any more.
+  void Prune();
 
  private:
   Status Begin();
-  // inotify's number for it.
-  Result<int> Add(const UniqueFd& file, const Watched& watched);
-  void ReadEvents();
   void Hear(int file, std::uint32_t events);
-  void LookForWriters(int file);
-  void TellOfWriters();
-  void LookAgain();
 
   Loop& loop_;
   UniqueFd events_;
   std::optional<ReadWatch> readable_;
-  struct Mapped {
-    int number = 0;  // inotify's
-    std::shared_ptr<const UniqueFd> file;
-    std::weak_ptr<const Tell> tell;
-    bool open_to_write = false;
-  };
-  std::vector<Mapped> mapped_;
-  Timer again_;
   std::map<int, std::vector<std::weak_ptr<const Tell>>> files_;  // by inotify's
                                                                  // numbers
 };
 
 }  // namespace ssi
 
-#endif  // SSI_FILES_HOME_FILE_WATCH_H_
+#endif  // SSI_FS_FILE_WATCH_H_

@@ -1,9 +1,10 @@
-#include "files/home/file_watch.h"
+#include "fs/file_watch.h"
 
 #include <fcntl.h>
 #include <sys/inotify.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <chrono>
@@ -13,8 +14,6 @@
 #include <utility>
 
 #include <fmt/format.h>
-
-#include "fs/look_at_file.h"
 
 namespace ssi {
 
@@ -28,83 +27,33 @@ Status FileWatch::Begin() {
   return {};
 }
 
-Result<int> FileWatch::Add(const UniqueFd& file, const Watched& watched) {
+Result<FileWatch::Watched> FileWatch::Watch(const UniqueFd& file, Tell tell) {
   if (!events_.valid()) {
     SSI_TRY(Begin());
   }
   const int number = ::inotify_add_watch(
       events_.get(), fmt::format("/proc/self/fd/{}", file.get()).c_str(),
-      IN_OPEN | IN_MODIFY | IN_CLOSE_WRITE);
+      kMask);
   if (number < 0) {
     return FailErrno(errno, "watch a file");
   }
+  auto watched = std::make_shared<const Tell>(std::move(tell));
   files_[number].push_back(watched);
-  return number;
-}
-
-Result<FileWatch::Watched> FileWatch::Watch(const UniqueFd& file, Tell tell) {
-  auto watched = std::make_shared<const Tell>(std::move(tell));
-  SSI_TRY(Add(file, watched));
   return watched;
 }
 
-// ---- what is written by mappings --------------------------------------------
-
-Result<FileWatch::Watched> FileWatch::WatchMapped(
-    std::shared_ptr<const UniqueFd> file, Tell tell) {
-  auto watched = std::make_shared<const Tell>(std::move(tell));
-  SSI_ASSIGN(int number, Add(*file, watched));
-  mapped_.push_back({number, std::move(file), watched});
-  LookForWriters(number);
-  return watched;
-}
-
-void FileWatch::LookForWriters(int file) {
-  bool found = false;
-  for (auto& one : mapped_) {
-    if (one.number == file && !one.open_to_write) {
-      one.open_to_write = IsOpenToWrite(*one.file).value_or(false);
-      found = found || one.open_to_write;
+void FileWatch::Prune() {
+  std::erase_if(files_, [this](const auto& entry) {
+    const bool is_unused = std::ranges::all_of(
+        entry.second, [](const auto& one) { return one.expired(); });
+    if (is_unused) {
+      ::inotify_rm_watch(events_.get(), entry.first);
     }
-  }
-  if (found && !again_.running()) {
-    LookAgain();
-  }
+    return is_unused;
+  });
 }
-
-void FileWatch::TellOfWriters() {
-  for (const auto& one : std::vector(mapped_)) {
-    const Watched tell = one.open_to_write ? one.tell.lock() : nullptr;
-    if (tell) {
-      (*tell)(What::kWritten);
-    }
-  }
-}
-
-// Who has gone since the last time has written until then.
-void FileWatch::LookAgain() {
-  constexpr std::chrono::seconds kPeriod{1};
-  std::erase_if(mapped_, [](const auto& one) { return one.tell.expired(); });
-  TellOfWriters();
-  bool more = false;
-  for (auto& one : mapped_) {
-    one.open_to_write =
-        one.open_to_write && IsOpenToWrite(*one.file).value_or(false);
-    more = more || one.open_to_write;
-  }
-  if (more) {
-    again_.Start(kPeriod, [this] { LookAgain(); });
-  }
-}
-
-// ---- events -----------------------------------------------------------------
 
 void FileWatch::Look() {
-  ReadEvents();
-  TellOfWriters();
-}
-
-void FileWatch::ReadEvents() {
   if (files_.empty()) {
     return;
   }
@@ -140,9 +89,6 @@ void FileWatch::Hear(int file, std::uint32_t events) {
     return;
   }
   std::erase_if(found->second, [](const auto& one) { return one.expired(); });
-  if ((events & IN_OPEN) != 0) {
-    LookForWriters(file);
-  }
   const auto watchers = found->second;
   if (watchers.empty()) {
     ::inotify_rm_watch(events_.get(), file);

@@ -1,0 +1,90 @@
+#include "files/home/change_monitor.h"
+
+#include <fcntl.h>
+#include <poll.h>
+
+#include <utility>
+
+#include "fs/mounts.h"
+#include "fs/same_file.h"
+#include "proto/session_frames.h"
+
+namespace ssi {
+namespace {
+
+std::set<std::uint64_t> MountsAround(const SharedFolders& folders) {
+  std::set<std::uint64_t> around;
+  for (const auto& [id, mount] : ReadMounts().value_or(Mounts())) {
+    for (const SharedFolder& folder : folders) {
+      if (IsInOrBelow(mount.point, folder.path) ||
+          IsInOrBelow(folder.path, mount.point)) {
+        around.insert(id);
+      }
+    }
+  }
+  return around;
+}
+
+}  // namespace
+
+ChangeMonitor::ChangeMonitor(Loop& loop, FileVersions::OnStale invalidate)
+    : invalidate_(std::move(invalidate)),
+      watch_(loop),
+      versions_(std::make_shared<FileVersions>(watch_, invalidate_)),
+      timer_(loop) {}
+
+void ChangeMonitor::Start(const SharedFolders& folders) {
+  CheckMounts();
+  if (folders != folders_) {
+    folders_ = folders;
+    mountinfo_ = Open("/proc/self/mountinfo", O_RDONLY).value_or(UniqueFd());
+    mounts_ = MountsAround(folders_);
+  }
+  if (!timer_.running()) {
+    StartTimer();
+  }
+}
+
+void ChangeMonitor::StartTimer() {
+  timer_.Start(std::chrono::seconds(1), [this] {
+    Check();
+    watch_.Prune();
+    if (versions_->CheckTimes() || !probes_.empty()) {
+      StartTimer();
+    }
+  });
+}
+
+void ChangeMonitor::Check() {
+  watch_.Look();
+  versions_->CheckContents();
+  CheckMounts();
+  std::erase_if(probes_, [this](const auto& weak) {
+    const auto probe = weak.lock();
+    if (probe) {
+      std::ranges::for_each((*probe)(), invalidate_);
+    }
+    return !probe;
+  });
+}
+
+// POLLPRI says that the mount table has changed (proc_pid_mounts(5)).
+void ChangeMonitor::CheckMounts() {
+  pollfd table{mountinfo_.get(), POLLPRI, 0};
+  if (!mountinfo_.valid() || ::poll(&table, 1, 0) <= 0) {
+    return;
+  }
+  const auto before = std::exchange(mounts_, MountsAround(folders_));
+  if (!std::ranges::includes(before, mounts_)) {
+    invalidate_(proto::session::kMountsChanged);
+  }
+}
+
+std::shared_ptr<const ChangeMonitor::Probe> ChangeMonitor::AddProbe(
+    Probe probe) {
+  auto held = std::make_shared<const Probe>(std::move(probe));
+  probes_.push_back(held);
+  return held;
+}
+
+}  // namespace ssi

@@ -1,0 +1,87 @@
+#include "files/home/directory_watchers.h"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <sys/sysmacros.h>
+
+#include <filesystem>
+#include <map>
+#include <set>
+#include <sstream>
+
+#include "base/files.h"
+#include "files/home/open_files.h"
+#include "fs/file_watch.h"
+#include "fs/look_at_file.h"
+#include "fs/within.h"
+#include "process/proc_numbers.h"
+
+namespace ssi {
+namespace {
+
+using WatchedInodes = std::map<dev_t, std::set<ino_t>>;
+
+// In a line like "inotify wd:1 ino:9e7e sdev:800013 mask:800afce ...".
+std::uint64_t HexField(std::string_view line, std::string_view name) {
+  const std::size_t at = line.find(name);
+  line = at == line.npos ? "" : line.substr(at + name.size());
+  return ParseNumber<std::uint64_t>(line.substr(0, line.find(' ')), 16)
+      .value_or(0);
+}
+
+void AddWatchesOf(pid_t pid, WatchedInodes& watched) {
+  for (const int number : DescriptorsOf(HostPid{pid})) {
+    if (TargetOf(fmt::format("/proc/{}/fd/{}", pid, number)) !=
+        "anon_inode:inotify") {
+      continue;
+    }
+    std::istringstream lines(
+        ReadFile(fmt::format("/proc/{}/fdinfo/{}", pid, number)).value_or(""));
+    for (std::string line; std::getline(lines, line);) {
+      const std::uint64_t mask = HexField(line, " mask:") & IN_ALL_EVENTS;
+      // The kernel's own encoding has 20 bits for the minor number.
+      const auto device = static_cast<unsigned>(HexField(line, " sdev:"));
+      if (mask != 0 && mask != FileWatch::kMask) {
+        watched[::makedev(device >> 20, device & 0xfffff)].insert(
+            HexField(line, " ino:"));
+      }
+    }
+  }
+}
+
+bool MayContain(const std::string& folder, const std::set<ino_t>& inodes) {
+  auto is_watched = [&inodes](const char* path) {
+    struct stat info {};
+    return ::lstat(path, &info) == 0 && inodes.contains(info.st_ino);
+  };
+  int budget = 2000;
+  std::error_code error;
+  std::filesystem::recursive_directory_iterator at(
+      folder, std::filesystem::directory_options::skip_permission_denied,
+      error);
+  for (; !error && at != end(at); at.increment(error)) {
+    if (--budget == 0 || is_watched(at->path().c_str())) {
+      return true;
+    }
+  }
+  return error || is_watched(folder.c_str());
+}
+
+}  // namespace
+
+bool AreWatched(const SharedFolders& folders) {
+  WatchedInodes watched;
+  EachNumber(::open("/proc", O_RDONLY | O_DIRECTORY | O_CLOEXEC),
+             [&watched](int, pid_t pid) { AddWatchesOf(pid, watched); });
+  auto search = [folders, watched](LookedAt&) -> Result<bool> {
+    return std::ranges::any_of(folders, [&](const SharedFolder& folder) {
+      const auto inodes = watched.find(folder.device);
+      return inodes != watched.end() && MayContain(folder.path, inodes->second);
+    });
+  };
+  return !watched.empty() &&
+         GetWithin<bool>(std::chrono::seconds(1), std::move(search))
+             .value_or(true);
+}
+
+}  // namespace ssi

@@ -1,0 +1,102 @@
+// The lifetime of this node's copies of the files that a guest has mapped. Home
+// invalidates a copy (files/home/change_monitor.h), and its users go home.
+
+#include <algorithm>
+
+#include <spdlog/spdlog.h>
+
+#include "process/vmas.h"
+#include "proto/session_frames.h"
+#include "remote/guest/guest.h"
+
+namespace ssi {
+
+void Guest::PinMappedFiles() {
+  for (const MappedFile& file : followed_.files) {
+    pins_[file.id] = places_.files.PinOf(file);
+  }
+}
+
+void Guest::OnMapped(std::uint64_t address, const MappedFile& file) {
+  if (pins_.emplace(file.id, places_.files.PinOf(file)).second) {
+    followed_.files.push_back(file);
+  }
+  if (const auto learned = body_->LearnFile(address, file.id); !learned) {
+    spdlog::error("guest: {}", learned.error().message);
+  }
+  if (places_.files.IsStale(file)) {
+    RecallIfStale();
+  }
+}
+
+// munmap is not trapped. The maps are read twice, because one reading can miss
+// an area that another thread's mremap is moving; a further mremap waits for
+// this loop.
+std::set<std::uint32_t> Guest::UnmappedFiles() const {
+  std::set<std::uint32_t> unmapped;
+  for (const MappedFile& file : followed_.files) {
+    if (!file.at_home) {
+      unmapped.insert(file.id);
+    }
+  }
+  for (int pass = 0; pass < 2 && !unmapped.empty(); ++pass) {
+    const auto vmas = ReadVmaRanges(body_->living());
+    if (!vmas || vmas->empty()) {
+      return {};
+    }
+    for (const Vma& vma : *vmas) {
+      unmapped.erase(body_->FileOf(vma).value_or(0));
+    }
+  }
+  return unmapped;
+}
+
+void Guest::ReleaseUnmappedData() {
+  auto is_data = [](const MappedFile& file) {
+    return file.check != FileCheck::kTimes;
+  };
+  // Home may have just named one of these files in its reply to an mmap.
+  if (!life_.Lives() || life_.IsLeaving() || files_.mapper().Busy() ||
+      std::ranges::none_of(followed_.files, is_data)) {
+    return;
+  }
+  for (const std::uint32_t id : UnmappedFiles()) {
+    files_.mapper().OnOtherCall();
+    std::erase_if(followed_.files,
+                  [id](const MappedFile& file) { return file.id == id; });
+    pins_.erase(id);
+    Send(proto::session::kUnmapped, id, {{}});
+  }
+  places_.files.Trim();
+}
+
+void Guest::RecallIfStale() {
+  std::optional<std::set<std::uint32_t>> unmapped;
+  for (const MappedFile& file : followed_.files) {
+    if (recalled_for_ || !places_.files.IsStale(file)) {
+      continue;
+    }
+    if (!unmapped) {
+      unmapped = UnmappedFiles();
+    }
+    if (!unmapped->contains(file.id)) {
+      Recall(
+          fmt::format("{}, which it has mapped, is being changed", file.path));
+    }
+  }
+}
+
+// One that is leaving anyway is recalled by Resume if it stays after all.
+void Guest::Recall(const std::string& reason) {
+  if (std::exchange(recalled_for_, reason) || life_.IsLeaving()) {
+    return;
+  }
+  Hold(GuestThread::kHoldHome);
+  wire::ComeHome come;
+  come.set_number(-1);
+  come.set_reason(reason);
+  come.set_returns(true);
+  hooks_.come_home(come);
+}
+
+}  // namespace ssi

@@ -1,0 +1,101 @@
+#ifndef SSI_STAND_IN_FILE_VERSIONS_H_
+#define SSI_STAND_IN_FILE_VERSIONS_H_
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/result.h"
+#include "base/unique_fd.h"
+#include "fs/file_hash.h"
+#include "fs/file_watch.h"
+#include "process/image.h"
+
+namespace ssi {
+
+// The contents of a mapped file for as long as they do not change. Other nodes
+// cache copies under its number.
+struct FileVersion {
+  std::uint32_t number = 0;
+  FileCheck check = FileCheck::kTimes;
+  std::shared_ptr<const UniqueFd> fd;
+  FileIdentity identity;
+  // The identity alone determines the contents, so cached hashes are valid.
+  bool is_settled = false;
+  bool is_stale = false;
+  std::uint64_t digest = 0;    // kContents
+  FileWatch::Watched watched;  // kEvents
+};
+
+// Up to this size a file is cheap enough to check before each reply.
+constexpr std::uint64_t kMaxComparedSize = std::uint64_t{4} << 20;
+
+// A hash of that range of a file or of /proc/PID/mem, with zeros for pages that
+// cannot be read. Nothing if the file ends before, or the process has ended.
+std::optional<std::uint64_t> DigestOf(int fd, const MemoryRun& range);
+
+// The versions of all files that the migrated processes of a job have mapped.
+// Detects when one becomes stale; a copy is never updated, its users are
+// recalled.
+//
+// Owner:   shared by the job's ChangeMonitor, MappedFiles and PageGivers.
+// Threads: the loop's, except for FindSource.
+class FileVersions {
+ public:
+  // Also called for a version that will never be used again.
+  using OnStale = std::function<void(std::uint32_t version)>;
+
+  FileVersions() = default;
+  FileVersions(FileWatch& watch, OnStale on_stale)
+      : watch_(&watch), on_stale_(std::move(on_stale)) {}
+
+  // Unique in the job, among versions, mapped files and lent files.
+  static std::uint32_t NewNumber();
+
+  // The current version of a regular file, which stays open while it is held.
+  Result<std::shared_ptr<const FileVersion>> Acquire(UniqueFd fd,
+                                                     const std::string& path);
+  // Checks the files that have writers.
+  void CheckContents();
+  // Checks the times of all, and forgets those that nobody holds. False if none
+  // is left.
+  bool CheckTimes();
+
+  struct Source {
+    std::weak_ptr<const UniqueFd> fd;
+    // If set, bytes are only valid while the file has this size and mtime.
+    std::optional<FileIdentity> identity;
+    [[nodiscard]] bool HasChanged() const;
+  };
+  [[nodiscard]] std::optional<Source> FindSource(std::uint32_t version) const;
+
+ private:
+  std::shared_ptr<FileVersion> FindCurrent(const FileIdentity& now);
+  FileCheck BeginChecks(FileVersion& version, const std::string& path);
+  void MarkStale(FileVersion& version);
+
+  FileWatch* watch_ = nullptr;
+  OnStale on_stale_ = [](std::uint32_t) {
+  };
+  struct Entry {
+    std::weak_ptr<FileVersion> version;
+    std::uint32_t number = 0;
+    bool is_settled = false;
+  };
+  std::multimap<FileIdentity, Entry> entries_;
+  std::vector<std::weak_ptr<FileVersion>> compared_;
+  // Outlives the versions, so that a file is not sent again after a visit at
+  // home.
+  std::map<FileIdentity, std::uint32_t> settled_numbers_;
+  mutable std::mutex mutex_;
+  std::map<std::uint32_t, Source> sources_;  // guarded by mutex_
+};
+
+}  // namespace ssi
+
+#endif  // SSI_STAND_IN_FILE_VERSIONS_H_

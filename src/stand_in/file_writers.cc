@@ -1,0 +1,77 @@
+#include "stand_in/file_writers.h"
+
+#include <fcntl.h>
+#include <sys/mman.h>
+#include <sys/stat.h>
+#include <sys/statfs.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <string_view>
+
+#include "fs/local_file_system.h"
+#include "fs/look_at_file.h"
+#include "process/proc_numbers.h"
+#include "process/vmas.h"
+
+namespace ssi {
+namespace {
+
+// Compares paths, since a stat of every open file could wait for any file
+// server.
+bool IsWriter(pid_t pid, const std::string& path) {
+  const std::string descriptors = fmt::format("/proc/{}/fd", pid);
+  bool found = false;
+  EachNumber(::open(descriptors.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC),
+             [&](int, int number) {
+               const std::string link =
+                   fmt::format("{}/{}", descriptors, number);
+               struct stat mode {};  // of the link: how the file is open
+               found = found || (TargetOf(link) == path &&
+                                 ::lstat(link.c_str(), &mode) == 0 &&
+                                 (mode.st_mode & S_IWUSR) != 0);
+             });
+  return found || std::ranges::any_of(
+                      ReadVmaRanges(HostPid{pid}).value_or(std::vector<Vma>()),
+                      [&path](const Vma& vma) {
+                        return vma.kind == Vma::Kind::kShared &&
+                               (vma.prot & PROT_WRITE) != 0 && vma.name == path;
+                      });
+}
+
+}  // namespace
+
+bool IsSystemPath(const std::string& path) {
+  constexpr auto kPrefixes = std::to_array<std::string_view>(
+      {"/usr/", "/lib/", "/lib64/", "/etc/", "/run/nscd/", "/var/cache/",
+       "/var/db/nscd/", "/var/lib/sss/"});
+  return std::ranges::any_of(kPrefixes, [&path](std::string_view prefix) {
+    return path.starts_with(prefix);
+  });
+}
+
+bool HasWriters(const UniqueFd& file) {
+  const std::string link = fmt::format("/proc/self/fd/{}", file.get());
+  const std::string path = TargetOf(link);
+  if (path.starts_with("/memfd:")) {
+    return true;  // leases do not count the descriptor of memfd_create
+  }
+  // NFS refuses a lease with EAGAIN whenever it holds no delegation.
+  struct statfs system {};
+  if (::fstatfs(file.get(), &system) == 0 && IsLocal(system)) {
+    if (const auto is_open = IsOpenToWrite(file)) {
+      return *is_open;
+    }
+  }
+  // A scan takes milliseconds, and a process can have hundreds of libraries.
+  if (IsElf(file) || ::access(link.c_str(), W_OK) != 0) {
+    return false;
+  }
+  bool found = false;
+  EachNumber(::open("/proc", O_RDONLY | O_DIRECTORY | O_CLOEXEC),
+             [&](int, pid_t pid) { found = found || IsWriter(pid, path); });
+  return found;
+}
+
+}  // namespace ssi

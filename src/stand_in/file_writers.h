@@ -1,0 +1,25 @@
+#ifndef SSI_STAND_IN_FILE_WRITERS_H_
+#define SSI_STAND_IN_FILE_WRITERS_H_
+
+#include <string>
+
+#include "base/unique_fd.h"
+
+namespace ssi {
+
+// Who can change a mapped file. A store through a shared mapping raises no
+// inotify event and need not change the file's times, so a writer can only be
+// recognised by having the file open.
+
+// Whether the path belongs to the operating system, whose files are replaced by
+// rename or are caches.
+bool IsSystemPath(const std::string& path);
+
+// Whether a process of this node may have `file` open or mapped for writing. On
+// a network file system and for another user's file, only this user's processes
+// are found.
+bool HasWriters(const UniqueFd& file);
+
+}  // namespace ssi
+
+#endif  // SSI_STAND_IN_FILE_WRITERS_H_

@@ -1,0 +1,103 @@
+// What a migrated program learns of its own resources, timers and waits.
+
+#include <catch2/catch.hpp>
+
+#include "cluster/exact/staged_run.h"
+#include "support/environment.h"
+
+namespace ssi::test {
+namespace {
+
+TEST_CASE("peak memory and CPU time survive moves", "[sample]") {
+  const Cluster cluster(3);
+  StagedRun run(cluster, Python(R"(
+import re, resource
+def check():
+    used = resource.getrusage(resource.RUSAGE_SELF)
+    shown = int(re.search(r"VmHWM:\s*(\d+) kB", open("/proc/self/status").read())[1])
+    for peak in used.ru_maxrss, shown: assert 200 << 10 <= peak < 260 << 10, peak
+    for cpu in used.ru_utime + used.ru_stime, sum(os.times()[:2]):
+        assert abs(cpu - time.process_time()) < 0.15, cpu
+stage("ready")
+len(b"x" * (200 << 20))
+while time.process_time() < 0.8: sum(range(100000))
+check()
+stage("away")
+check()
+if os.fork() == 0: os._exit(sum(os.times()[:2]) > 0.3)
+assert os.wait()[1] == 0
+stage("done"))"));
+  run.MoveTo("n2");
+  run.Release("ready");
+  run.AwaitOnN2("away");
+  for (const char* node : GENERATE(values<std::vector<const char*>>(
+           {{"n1"}, {"n3"}, {"n1", "n2"}, {"n1", "n2", "n1"}}))) {
+    run.MoveTo(node);
+  }
+  run.Release("away");
+  run.CheckEnd();
+}
+
+TEST_CASE("a parent learns the peak memory of a child that ends away",
+          "[sample]") {
+  const Cluster cluster;
+  StagedRun(cluster, Python(R"(
+stage("ready")
+if os.fork() == 0: os._exit(len(b"x" * (200 << 20)) == 0)
+peak = os.wait4(-1, 0)[2].ru_maxrss
+assert 195 << 10 <= peak < 260 << 10, peak
+stage("done"))"))
+      .StayOnN2();
+}
+
+TEST_CASE("a timer that is faster than a round trip lets the program get on",
+          "[sample]") {
+  const Environment latency("SSI_DELAY", "5000");
+  const Cluster cluster;
+  StagedRun(cluster, Python(R"(
+import signal
+signal.signal(signal.SIGALRM, lambda *_: None)
+stage("ready")
+signal.setitimer(signal.ITIMER_REAL, 0.001, 0.001)
+print(sum(range(5000000)))
+signal.setitimer(signal.ITIMER_REAL, 0)
+stage("done"))"))
+      .FinishOnN2();
+}
+
+// The guest's clock lags by the time that its move's messages were under way.
+TEST_CASE("a futex wait at home does not end before its deadline", "[sample]") {
+  const Cluster cluster;
+  StagedRun(cluster, Python(R"(
+import ctypes, mmap
+libc = ctypes.CDLL(None)
+with open("word", "w+b") as f: f.truncate(4096); memory = mmap.mmap(f.fileno(), 0)
+word = ctypes.byref(ctypes.c_int.from_buffer(memory))
+stage("ready")
+for i in range(300):
+    end = time.monotonic_ns() + 1000000
+    assert libc.syscall(202, word, 9, 0, (ctypes.c_long * 2)(*divmod(end, 10**9)), None, -1) == -1
+    assert time.monotonic_ns() >= end
+stage("done"))"))
+      .StayOnN2();
+}
+
+TEST_CASE("an interrupted sleep that cannot store its remainder is EFAULT",
+          "[sample]") {
+  const Cluster cluster;
+  StagedRun(cluster, Python(R"(
+import ctypes, signal
+libc = ctypes.CDLL(None, use_errno=True)
+signal.signal(signal.SIGALRM, lambda *_: None)
+stage("ready")
+signal.setitimer(signal.ITIMER_REAL, 0.1, 0.1)
+libc.syscall(230, 0, 0, (ctypes.c_long * 2)(50, 0), ctypes.c_void_p(8))
+print(ctypes.get_errno())
+signal.setitimer(signal.ITIMER_REAL, 0)
+stage("done"))"))
+      .StayOnN2();
+}
+
+}  // namespace
+
+}  // namespace ssi::test
