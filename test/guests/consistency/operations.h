@@ -1,0 +1,57 @@
+#ifndef SSI_TEST_GUESTS_CONSISTENCY_OPERATIONS_H_
+#define SSI_TEST_GUESTS_CONSISTENCY_OPERATIONS_H_
+
+#include <array>
+#include <string>
+
+#include "model.h"
+
+namespace consistency {
+
+// What the holder of the token does. Each operation updates the model in all
+// processes. To add one, give it a Feature and a case in one of the Operate
+// functions.
+
+// ---- descriptors.cc ----
+void OperateOnDescriptors(Feature what);
+// Closes what is in the slot.
+void SetSlot(int slot, Description* description, long fd);
+int OpenSlot(int slot, int flags);
+// A slot whose descriptor can do what `flags` ask: an old one or a new one.
+int SomeSlot(int flags);
+// The program that kExec runs: checks position and contents of an inherited
+// descriptor.
+int VerifyAfterExec(int fd, std::uint64_t last_stamp);
+
+// ---- memory.cc ----
+void OperateOnMemory(Feature what);
+// Anonymous memory if `fd` is negative.
+void Map(Feature how, File* file, int fd);
+
+// ---- names.cc ----
+// A test shares "top" and "tree". Setting a directory aside renames it to the
+// one two places on.
+constexpr std::array kDirectories = {"top", "tree/sub", "top.old",
+                                     "tree/sub.old"};
+constexpr const char* kMountPoint = "tree/mount";
+void OperateOnNames(Feature what);
+int SomeName();
+// Absolute or relative, in turns.
+std::string PathOf(int name);
+void Create(int name);
+
+// ---- channels.cc ----
+// Before the launched processes fork; process 0 has no such memory.
+void MapChannelMemory();
+void OpenChannelFiles();
+void Notify(int pairs, int process);
+void AwaitNotice(int pairs);
+// Called before the turn. Nothing but Give may follow its operations: any other
+// call could flush what is to be tested.
+void PrepareToGive(Feature channel, int to);
+void Give(Feature channel, int to);
+void Take(Feature channel);
+
+}  // namespace consistency
+
+#endif  // SSI_TEST_GUESTS_CONSISTENCY_OPERATIONS_H_
