@@ -36,6 +36,29 @@ void TellOfClocks(HomeProcess& process, const std::string& node,
   }
 }
 
+// The size of a file that only the stand-in's mapping keeps is not known.
+std::vector<MemoryRun> BehindFileEnds(const ProcessImage& image,
+                                      const MappedFiles& files) {
+  std::vector<MemoryRun> tails;
+  for (const ImageArea& area : image.areas) {
+    const MappedFile* file = files.Get(area.file);
+    if (file == nullptr) {
+      continue;
+    }
+    const std::uint64_t size =
+        file->inode == 0 ? 0
+                         : IdentifyFile(files.fd(file->id))
+                               .value_or(FileIdentity{.size = file->size})
+                               .size;
+    const std::uint64_t inside =
+        std::max(PageUp(size), area.vma.offset) - area.vma.offset;
+    if (inside < area.vma.size()) {
+      tails.push_back({area.vma.start + inside, area.vma.size() - inside});
+    }
+  }
+  return tails;
+}
+
 void Unmap(HomeThreads& threads, const MemoryRun& run) {
   threads.MakeCalls({{SYS_munmap, {run.address, run.size}, 0}}, [](auto) {});
 }
@@ -218,6 +241,7 @@ void StandInTarget::ReadContents(CapturedProcess image,
   migration::Destination destination;
   destination.process = process_.stand_in->living();
   destination.nowhere = !refilled;
+  destination.maybe_truncated = BehindFileEnds(image.image, process_.files);
   destination.left = refilled ? process_.stand_in->left() : Stage();
   auto checksum = std::make_shared<Result<migration::Checksum>>();
   figures_.bytes = migration::SizeOfPages(image);

@@ -215,6 +215,30 @@ class Receiver {
     sum_.Add(std::as_bytes(std::span(batch.runs)), batch.data);
     if (written_ && !destination_.nowhere) {
       written_ = writer_.Write(batch.runs, batch.data);
+      if (!written_ && !destination_.maybe_truncated.empty()) {
+        written_ = WriteEachPage(batch);
+      }
+    }
+    return {};
+  }
+
+  Status WriteEachPage(const PageBatch& batch) {
+    auto data = batch.data;
+    for (const MemoryRun& run : batch.runs) {
+      for (std::uint64_t done = 0; done < run.size; done += kPageSize) {
+        const MemoryRun page{
+            run.address + done,
+            std::min<std::uint64_t>(kPageSize, run.size - done)};
+        Status written = writer_.Write({&page, 1}, data.first(page.size));
+        data = data.subspan(page.size);
+        if (!written &&
+            std::ranges::none_of(
+                destination_.maybe_truncated, [&page](const MemoryRun& tail) {
+                  return page.address - tail.address < tail.size;
+                })) {
+          return written;
+        }
+      }
     }
     return {};
   }

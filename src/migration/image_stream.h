@@ -66,7 +66,11 @@ Result<CapturedProcess> ReadImage(proto::BulkStream& stream);
 
 struct Destination {
   HostPid process{};
-  bool nowhere = false;               // read all the same, and forget
+  bool nowhere = false;  // read all the same, and forget
+  // Pages here may lie behind the end of a file that has been truncated. The
+  // kernel discards those, private copies too, so it is no error if they cannot
+  // be written.
+  std::vector<MemoryRun> maybe_truncated;
   std::vector<std::uint32_t> wanted;  // file ids
   Stage left{};                       // pages that it has (offers.h)
   // Writes bytes of a wanted file.

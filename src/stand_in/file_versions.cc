@@ -94,7 +94,10 @@ FileCheck FileVersions::BeginChecks(FileVersion& version,
   const UniqueFd& file = *version.fd;
   // A user has only 128 inotify instances, so a job that maps nothing but
   // software takes none.
-  if (IsSystemPath(path) || (IsElf(file) && !HasWriters(file))) {
+  const bool is_users =
+      ::geteuid() != 0 &&
+      LookAtFile(file.get()).value_or(FileLook()).owner == ::geteuid();
+  if ((IsSystemPath(path) && !is_users) || (IsElf(file) && !HasWriters(file))) {
     return FileCheck::kTimes;
   }
   auto on_event = [this, &version](FileWatch::What what) {

@@ -80,8 +80,8 @@ Result<LocalFiles::Entry> LocalFiles::MakeEntry(const MappedFile& file) {
       return Entry{Source::kItself, *std::move(itself)};
     }
     if (file.check != FileCheck::kTimes) {
-      return std::unexpected(
-          itself.error());  // home counts on there being no copy
+      // Home counts on there being no copy.
+      return std::unexpected(itself.error());
     }
   }
   if (file.check == FileCheck::kImpossible) {

@@ -95,6 +95,21 @@ for size, then in (4096, "away"), (2 << 20, "done"):
   run.CheckEnd();
 }
 
+TEST_CASE("a file is truncated below the private pages of its mapping",
+          "[sample]") {
+  const Cluster cluster;
+  StagedRun(cluster, Python(R"(
+import mmap
+with open("data", "wb") as f: f.write(b"x" * 16384)
+with open("data", "rb") as f: m = mmap.mmap(f.fileno(), 0, access=mmap.ACCESS_COPY)
+stage("ready")
+m[0] = m[12288] = 1
+os.truncate("data", 4096); os.truncate("data", 16384)
+print(m[0], m[1], m[8192], m[12288])
+stage("done"))"))
+      .FinishOnN2();
+}
+
 TEST_CASE("a large file is mapped after mlockall with MCL_FUTURE", "[sample]") {
   const Cluster cluster;
   StagedRun(cluster, Python(R"(

@@ -41,7 +41,7 @@ TEST_CASE(
   const std::string inside = folder.path() + "/inside";
   std::filesystem::create_directory(inside);
   std::filesystem::create_symlink(inside, link);
-  auto question = AskForFolders({link, folder.path() + "/none"}, 5s);
+  auto question = AskForFolders({link, folder.path() + "/none"}, 5s, {inside});
   REQUIRE(question);
   CHECK(question->missing == std::vector{folder.path() + "/none"});
   REQUIRE(question->folders.size() == 1);
@@ -76,9 +76,19 @@ TEST_CASE(
   CHECK_FALSE(OpenShared(found, fifo, look_at_fifo->inode, O_RDONLY));
 }
 
+TEST_CASE("a folder on a local disk is shared under the same kernel only") {
+  auto question = AskForFolders({"/dev/shm"}, 5s);
+  REQUIRE(question);
+  FileQuestion other = question->inquiry.question();
+  CHECK(other.marks().empty());
+  CHECK(FindFolders(other, 5s).size() == 1);
+  other.mutable_files(0)->set_boot_id("another");
+  CHECK(FindFolders(other, 5s).empty());
+}
+
 TEST_CASE("a folder that another node does not have is not found") {
   const test::TemporaryFolder folder;
-  auto question = AskForFolders({folder.path()}, 5s);
+  auto question = AskForFolders({folder.path()}, 5s, {folder.path()});
   REQUIRE(question);
   FileQuestion other = question->inquiry.question();
   for (auto& mark : *other.mutable_marks()) {
