@@ -6,8 +6,11 @@
 #include <sys/statfs.h>
 #include <unistd.h>
 
+#include <algorithm>
+#include <array>
 #include <cerrno>
 #include <chrono>
+#include <span>
 #include <utility>
 
 #include <xxhash.h>
@@ -30,6 +33,24 @@ bool DiffersFrom(const UniqueFd& file, const FileIdentity& was) {
                   .count() != was.mtime_ns);
 }
 
+bool ReadWithHoles(int fd, std::uint64_t offset, std::span<std::byte> out) {
+  while (!out.empty()) {
+    const ssize_t result =
+        ::pread(fd, out.data(), out.size(), static_cast<off_t>(offset));
+    if (result == 0) {
+      return false;
+    }
+    auto size = static_cast<std::size_t>(result);
+    if (result < 0) {
+      size = std::min<std::size_t>(out.size(), kPageSize);
+      std::ranges::fill(out.first(size), std::byte{});
+    }
+    offset += size;
+    out = out.subspan(size);
+  }
+  return true;
+}
+
 // A file can change twice within one tick of its timestamps. On tmpfs a store
 // into a page that was first read changes no timestamp at all.
 bool IsSettled(const FileVersion& version) {
@@ -50,16 +71,17 @@ bool IsSettled(const FileVersion& version) {
 }  // namespace
 
 std::optional<std::uint64_t> DigestOf(int fd, const MemoryRun& range) {
-  std::vector<std::byte> bytes(range.size);
-  for (std::size_t done = 0; done < bytes.size();) {
-    const ssize_t size = ::pread(fd, bytes.data() + done, bytes.size() - done,
-                                 static_cast<off_t>(range.address + done));
-    if (size == 0) {
+  std::array<std::byte, 16 * kPageSize> buffer{};
+  std::uint64_t digest = 0;
+  for (std::uint64_t at = 0; at < range.size; at += buffer.size()) {
+    const auto part =
+        std::span(buffer).first(std::min(buffer.size(), range.size - at));
+    if (!ReadWithHoles(fd, range.address + at, part)) {
       return std::nullopt;
     }
-    done += size > 0 ? static_cast<std::size_t>(size) : kPageSize;
+    digest = XXH3_64bits_withSeed(part.data(), part.size(), digest);
   }
-  return XXH3_64bits(bytes.data(), bytes.size());
+  return digest;
 }
 
 std::uint32_t FileVersions::NewNumber() {
