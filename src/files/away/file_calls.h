@@ -35,7 +35,7 @@ class FileCalls {
   // And then. False where it is one like any other.
   bool Take(const Notification& call);
   // FileMapper::Begin.
-  void Map(const Notification& call) { files_.mapper().Begin(thread_, call); }
+  void Map(const Notification& call);
   // Answers such a call, which home has made.
   void OnHomeResult(std::int64_t result);
 
@@ -82,7 +82,8 @@ class FileCalls {
   // The one in hand, or the last.
   Notification call_;
   supervisor::FileCall does_;
-  Aside aside_;  // for what may wait for a file server
+  bool has_pending_close_ = false;  // home may not have made it yet
+  Aside aside_;                     // for what may wait for a file server
 };
 
 }  // namespace ssi

@@ -34,6 +34,24 @@ bool FileCalls::ClosesWithoutHome() const {
          files_.guest().HasOneThread();
 }
 
+// Home's supervisor looks at the descriptor without waiting for the agent, so a
+// call at home must first flush a close that was sent ahead.
+void FileCalls::Map(const Notification& call) {
+  auto map = [this, call](std::int64_t result) {
+    if (IsRestart(result) || thread_.IsTorn()) {
+      thread_.Answer(kRestartNoIntr);
+      return;
+    }
+    has_pending_close_ = false;
+    files_.mapper().Begin(thread_, call);
+  };
+  if (!has_pending_close_ || call.number != SYS_mmap ||
+      table_.IsHere(does_.number) ||
+      !thread_.Ask(SYS_fcntl, {call.args[4], F_GETFD}, map)) {
+    files_.mapper().Begin(thread_, call);
+  }
+}
+
 bool FileCalls::OnClose() {
   if (WaitsForFilter(does_.number, does_.other)) {
     return true;
@@ -46,6 +64,7 @@ bool FileCalls::OnClose() {
     change.kind = Change::Kind::kClose;
     change.descriptor = does_.number;
     thread_.Tell(change);
+    has_pending_close_ = true;
     files_.untold().OnMade(call_, does_, 0);
     table_.Close(does_.number, does_.other, call_.thread);
     MakeHere();

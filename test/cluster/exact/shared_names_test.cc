@@ -116,6 +116,22 @@ stage("done"))",
   ::close(watch);
 }
 
+TEST_CASE("a file that has just been closed cannot be mapped", "[sample]") {
+  const SharedDirectory shared;
+  StagedRun(shared.cluster, Python(R"(
+import ctypes
+libc = ctypes.CDLL(None)
+os.chdir(sys.argv[1])
+with open("file", "w") as f: f.write("text")
+stage("ready")
+for i in range(1000):
+    fd = os.open("file", os.O_RDONLY); os.close(fd)
+    assert libc.mmap(None, 4096, 1, 2, fd, None) == -1
+stage("done"))",
+                                   shared.path))
+      .StayOnN2();
+}
+
 TEST_CASE("a move puts no file into a shared directory", "[sample]") {
   const SharedDirectory shared;
   const auto before = std::filesystem::last_write_time(shared.path);
