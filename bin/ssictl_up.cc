@@ -14,6 +14,7 @@
 #include "ssictl_ask.h"
 #include "up/allocation.h"
 #include "up/batch_job.h"
+#include "up/daemon_options.h"
 #include "up/far_node.h"
 #include "up/kept_cluster.h"
 #include "up/node_script.h"
@@ -113,10 +114,7 @@ void AddClusterUp(CLI::App& app, int& status) {
       ->check(CLI::Range(1, 3600))
       ->capture_default_str();
   command->callback([named, options, more, patience, &status] {
-    std::istringstream words(*more);
-    for (std::string word; words >> word;) {
-      options->ssid.push_back(word.starts_with('-') ? word : "--" + word);
-    }
+    options->ssid = up::DaemonArguments(*more);
     options->patience = std::chrono::seconds(*patience);
     options->can_ask = CanAsk();
     // A job of a batch system has machines; what is wrong there is told below.

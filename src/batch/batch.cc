@@ -177,10 +177,11 @@ Status Batch::Start() {
       ignored_.insert(signal);  // nohup, or the background of a script
     }
   }
-  SSI_ASSIGN(signals_,
-             SignalSource::Make(
-                 loop_, {SIGCHLD, SIGINT, SIGTERM, SIGHUP, SIGTSTP},
-                 [this](const signalfd_siginfo& info) { OnSignal(info); }));
+  SSI_ASSIGN(
+      signals_,
+      SignalSource::Make(
+          loop_, {SIGCHLD, SIGINT, SIGTERM, SIGHUP, SIGTSTP, SIGUSR1, SIGUSR2},
+          [this](const signalfd_siginfo& info) { OnSignal(info); }));
   SSI_ASSIGN(source_, LineSource::Open(loop_, options_.file));
   std::string failed = options_.failed;
   if (failed.empty() && source_->is_file() && options_.file != "-") {
@@ -330,8 +331,9 @@ void Batch::OnSignal(const signalfd_siginfo& info) {
   auto signal = static_cast<int>(info.ssi_signo);
   if (signal == SIGCHLD) {
     Reap();
-  } else if (ignored_.contains(signal)) {
-    return;
+  } else if (ignored_.contains(signal) || signal == SIGUSR1 ||
+             signal == SIGUSR2) {
+    return;  // passed on, a warning would kill each line's shell
   } else if (signal == SIGTSTP) {
     Suspend();
   } else {
@@ -482,8 +484,8 @@ int Run(const Options& options) {
   // Where the caller ignores it, how jobs end would be lost.
   (void)::signal(SIGCHLD, SIG_DFL);
   ::prctl(PR_SET_CHILD_SUBREAPER, 1);  // not every init reaps what jobs leave
-  caller.mask = BlockSignals(
-      {SIGCHLD, SIGINT, SIGTERM, SIGHUP, SIGTSTP, SIGPIPE, SIGXFSZ});
+  caller.mask = BlockSignals({SIGCHLD, SIGINT, SIGTERM, SIGHUP, SIGTSTP,
+                              SIGPIPE, SIGXFSZ, SIGUSR1, SIGUSR2});
   Loop loop;
   Batch batch(loop, options, caller);
   if (auto started = batch.Start(); !started) {

@@ -337,6 +337,14 @@ void Daemon::OnSignal(const signalfd_siginfo& info) {
     case SIGUSR2:
       ending_soon_->Begin([](const auto&) {});
       return;
+    case SIGTERM:
+      // Slurm sends it twice, up to 80 ms apart. A person is slower.
+      if (!first_sigterm_ || clock_.Monotonic() - *first_sigterm_ >
+                                 std::chrono::milliseconds(500)) {
+        first_sigterm_ = clock_.Monotonic();
+        OnEndSignal();
+      }
+      return;
     default:
       OnEndSignal();
   }

@@ -99,6 +99,7 @@ class Daemon {
   DaemonOptions options_;
   proto::Key key_;
   SystemClock clock_;
+  std::optional<Nanos> first_sigterm_;
   wire::NodeInfo self_;
   std::unique_ptr<SignalSource> signals_;
   std::unique_ptr<proto::Listener> listener_;

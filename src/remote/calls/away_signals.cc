@@ -190,7 +190,8 @@ bool AwaySignals::Unload(int signal) {
 // Some batch systems send these to all processes of a job of theirs before they
 // end it. They are for the node's ssid, which sends guests home.
 bool AwaySignals::IsWarning(int signal) const {
-  if (signal != SIGUSR1 && signal != SIGUSR2) {
+  if (signal != SIGUSR1 && signal != SIGUSR2 && signal != SIGTERM &&
+      signal != SIGCONT) {
     return false;
   }
   auto info = thread_.Info();

@@ -238,6 +238,8 @@ TEST_CASE("what is ended by a signal is to be done, whatever its status",
     return ::access((alone.folder.path() + "/" + name).c_str(), F_OK) == 0;
   };
   REQUIRE(Eventually([&] { return exists("one") && exists("two"); }, 20s));
+  batch.Kill(SIGUSR1);  // the warning before the time limit
+  batch.Kill(SIGUSR2);
   // timeout(1) sends it to its child, and to the group: no second request.
   batch.Kill(SIGTERM);
   batch.Kill(SIGTERM);

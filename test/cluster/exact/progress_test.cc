@@ -2,6 +2,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <csignal>
 #include <filesystem>
 #include <regex>
 
@@ -56,6 +57,23 @@ TEST_CASE("shared locks keep their owners and clocks without namespaces",
     SkipTest("this kernel has no Landlock");
   }
   StagedRun(cluster, {GuestPath("shared_locks")}).FinishOnN2();
+}
+
+TEST_CASE("a guest survives the signals of a pre-empted Slurm step",
+          "[sample]") {
+  const Environment latency("SSI_DELAY",
+                            "20000");  // its way home outlasts them
+  const Cluster cluster;
+  StagedRun run(cluster, Python("stage('ready'); stage('done')"));
+  run.MoveTo("n2");
+  const pid_t daemon = cluster.daemon("n2");
+  ::kill(cluster.Bodies("n2").at(0), SIGTERM);
+  ::kill(daemon, SIGTERM);
+  REQUIRE(Eventually(
+      [&] { return cluster.log("n2").contains("leaves the cluster"); }, 60s));
+  ::kill(daemon, SIGTERM);
+  run.Release("ready");
+  run.CheckEnd();
 }
 
 TEST_CASE("a process that shares its address space is not moved", "[sample]") {

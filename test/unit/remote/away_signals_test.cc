@@ -243,8 +243,9 @@ TEST_CASE("what was lost on its way makes room for the next",
 
 TEST_CASE("a batch system's warning is not for the program", "[away_signals]") {
   Started rig;
-  rig.Handle(SIGUSR1);
-  rig.guest.SendFromHere(SIGUSR1);
+  const int signal = GENERATE(SIGUSR1, SIGUSR2, SIGTERM, SIGCONT);
+  rig.Handle(signal);
+  rig.guest.SendFromHere(signal);
   rig.Run();
   CHECK(rig.guest.handled.empty());
   CHECK(rig.guest.by_default.empty());

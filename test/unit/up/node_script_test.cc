@@ -13,6 +13,7 @@
 
 #include "proto/key_line.h"
 #include "support/child.h"
+#include "up/daemon_options.h"
 #include "up/programs.h"
 
 namespace ssi::up {
@@ -252,6 +253,12 @@ TEST_CASE("the lines of the script are found among others", "[up]") {
   CHECK(line->Rest(1) == "a [31m b");
   CHECK(FormatNodeLine({NodeLine::Word::kUp, "b", {"x", "y"}}) ==
         "ssi-node b up x y");
+}
+
+TEST_CASE("options for ssid are taken with and without dashes") {
+  CHECK(DaemonArguments("--join login1:7421 --accept-jobs adopt owner=share") ==
+        std::vector<std::string>{"--join", "login1:7421", "--accept-jobs",
+                                 "--adopt", "--owner=share"});
 }
 
 }  // namespace
