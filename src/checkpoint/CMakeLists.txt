@@ -85,6 +85,8 @@ ssi_library(checkpoint COLD
     streams/pump.cc
     restart.cc
     files/roll_back.cc
+    files/renamed_files.cc
+    processes/resource_limits.cc
     store/running_copy.cc
     files/save_files.cc
     streams/saved_streams.cc

@@ -22,6 +22,7 @@
 #include "checkpoint/machine.h"
 #include "checkpoint/memory/conversions.h"
 #include "checkpoint/processes/process_tree.h"
+#include "checkpoint/processes/resource_limits.h"
 #include "checkpoint/processes/stop_notices.h"
 #include "checkpoint/processes/timed_waits.h"
 #include "checkpoint/sockets/tcp_save.h"
@@ -268,6 +269,7 @@ Result<TakenCheckpoint> TakeCheckpoint(Store& store, BegunCheckpoint begun,
   }
   about.set_job_started_at(files.job_started_at);
   DescribeMachine(about);
+  SaveLimits(processes, about);
   SSI_TRY(KeepProgramsOf(job, store, about));
   SSI_TRY(MapByNames(PlanConversions(job).renamed));
   const LentLeases leases(processes);

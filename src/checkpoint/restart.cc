@@ -13,6 +13,7 @@
 #include "checkpoint/files/shown_programs.h"
 #include "checkpoint/machine.h"
 #include "checkpoint/memory/conversions.h"
+#include "checkpoint/processes/resource_limits.h"
 #include "checkpoint/processes/timed_waits.h"
 #include "checkpoint/sockets/tcp_join.h"
 #include "checkpoint/store/folders.h"
@@ -82,6 +83,7 @@ Result<std::vector<std::string>> CheckRestart(const Store& store,
   std::vector<std::string> reasons = WhyNotHere(manifest, here);
   std::vector<std::string> data = ChangedData(manifest);
   reasons.insert(reasons.end(), data.begin(), data.end());
+  std::ranges::copy(UnmetLimits(manifest), std::back_inserter(reasons));
   return reasons;
 }
 
@@ -106,6 +108,7 @@ Result<HostPid> RestoreJob(Store& store, unsigned number,
   }
   SSI_TRY(JoinConnections(manifest, images.folder()));
   ChooseCpusAgain(manifest);
+  SSI_TRY(RestoreLimits(manifest));
   SSI_TRY(MakeRepairs(manifest.repairs()));
   SSI_TRY(GiveTerminalTexts(manifest));
   TakeAgain(manifest.leases());

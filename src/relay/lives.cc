@@ -258,7 +258,11 @@ Result<checkpoint::Streams> Lives::MakeStreams() {
 
 Status Lives::Fork(Life& life, const std::function<int(UniqueFd)>& main) {
   SSI_ASSIGN(auto sockets, MakeSocketPair(SOCK_SEQPACKET));
+  const pid_t first_pid = checkpoint::RandomFirstPid();
   auto begin = [&] {
+    if (life.space && !restarted_) {
+      (void)checkpoint::ContinuePidsAfter(first_pid);
+    }
     life.streams.Enter();
     return main(std::move(sockets.second));
   };
@@ -288,7 +292,7 @@ Result<Lives::Life> Lives::BeginHere() {
                              streams.terminal()));
   if (options_.verbose && !restarted_) {
     SayByFront(front_,
-               "ssirun: the job sees itself as process 3 and no others, files "
+               "ssirun: the job sees its own processes and no others, files "
                "of other users as nobody's; set-uid programs have no effect\n");
   }
   TellFront(front_, FrontMessage::Kind::kApart, 0);

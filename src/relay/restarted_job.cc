@@ -16,6 +16,7 @@
 #include "checkpoint/files/job_files.h"
 #include "checkpoint/files/roll_back.h"
 #include "checkpoint/restart.h"
+#include "checkpoint/space/fork_into.h"
 #include "checkpoint/space/space_place.h"
 #include "checkpoint/streams/saved_streams.h"
 
@@ -66,6 +67,24 @@ std::vector<Difference> Take(std::vector<Difference>& all, IsOne is_one) {
                                 std::make_move_iterator(rest));
   all.erase(all.begin(), rest);
   return taken;
+}
+
+// What a job has made of a file that it then removed, as gzip does, is the only
+// copy of the data, and a rollback would move it in with the checkpoints.
+Status CheckNothingIsLost(std::vector<Difference> differences,
+                          const std::string& temporary_folder) {
+  const auto gone = Take(differences, [&](const Difference& one) {
+    return one.kind == Difference::Kind::kGone && !one.can_be_undone &&
+           !one.left_out && !IsBelow(one.path, temporary_folder);
+  });
+  if (gone.empty() || differences.empty()) {
+    return {};
+  }
+  return Fail(ErrorCode::kInvalid,
+              "the job may need files that cannot be put back:{}\nRestore "
+              "them, or create empty ones if the job does not read them. "
+              "--as-is goes on with all files as they are",
+              SomeLines(gone));
 }
 
 }  // namespace
@@ -214,6 +233,9 @@ Status RestartedJob::SettleFiles(ChangedFiles changed, const TellUser& say,
                   SomeLines(asked));
     }
   }
+  if (changed == ChangedFiles::kRollBack) {
+    SSI_TRY(CheckNothingIsLost(differences, manifest_.temporary_folder()));
+  }
   SSI_TRY(SettleUnasked(differences, changed, say, others));
   if (differences.empty() || changed != ChangedFiles::kRollBack) {
     return {};
@@ -297,6 +319,10 @@ Result<pid_t> RestartedJob::Restore(const std::string& criu) {
   checkpoint::SpacePlace place(criu);
   SSI_ASSIGN(HostPid root,
              RestoreJob(store_, number_, manifest_, place, streams));
+  // A new space would count from 3, like every other one.
+  (void)checkpoint::ContinuePidsAfter(
+      manifest_.numbers().empty() ? Raw(root)
+                                  : std::ranges::max(manifest_.numbers()));
   return Raw(root);
 }
 

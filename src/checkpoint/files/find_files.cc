@@ -29,7 +29,8 @@ std::optional<std::string> NameOfFile(const fs::path& descriptor) {
   std::error_code error;
   std::string name = fs::read_symlink(descriptor, error);
   if (error || ::stat(descriptor.c_str(), &info) != 0 ||
-      !S_ISREG(info.st_mode) || info.st_nlink == 0 || !name.starts_with('/')) {
+      !S_ISREG(info.st_mode) || info.st_nlink == 0 || !name.starts_with('/') ||
+      name.starts_with("/proc/") || name.starts_with("/sys/")) {
     return std::nullopt;
   }
   return name;
@@ -74,6 +75,7 @@ std::optional<FoundFile> LookAt(const std::string& path) {
   file.modified_at = InNanoseconds(info.st_mtim);
   file.changed_at = InNanoseconds(info.st_ctim);
   file.mode = info.st_mode & 07777;
+  file.inode = info.st_ino;
   return file;
 }
 

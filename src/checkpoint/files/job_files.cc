@@ -91,6 +91,9 @@ std::vector<Difference> FindDifferences(
 
 std::string Describe(const Difference& difference) {
   std::string text = difference.path;
+  if (!difference.renamed_to.empty()) {
+    return text + " was renamed to " + difference.renamed_to;
+  }
   switch (difference.kind) {
     case Difference::Kind::kNew:
       text += " is new";

@@ -50,6 +50,8 @@ struct Difference {
   std::int64_t modified_then = 0;
   // The checkpoint has its contents, below this path, or needs none.
   std::string stored;
+  // It has no copy, but the file itself is unchanged under this path.
+  std::string renamed_to{};
   bool can_be_undone = false;
   // The job can have changed it, and it was too large to be saved.
   bool left_out = false;

@@ -18,6 +18,7 @@
 #include "checkpoint/files/find_files.h"
 #include "checkpoint/files/folder_contents.h"
 #include "checkpoint/files/other_entries.h"
+#include "checkpoint/files/renamed_files.h"
 #include "checkpoint/store/packing.h"
 #include "fs/file_hash.h"
 
@@ -115,6 +116,17 @@ Status PutBack(const std::string& saved, const Difference& difference,
   return SetModeAndTime(difference);
 }
 
+Status RenameBack(const Difference& difference, const std::string& aside) {
+  if (difference.kind == Difference::Kind::kChanged) {
+    SSI_TRY(MoveAside(difference.path, aside));
+  }
+  SSI_TRY(MakeFolderOf(difference.path));
+  return ::rename(difference.renamed_to.c_str(), difference.path.c_str()) == 0
+             ? Status()
+             : FailErrno(errno, "rename {} to {}", difference.renamed_to,
+                         difference.path);
+}
+
 bool IsThere(const std::string& path) {
   return ::access(path.c_str(), F_OK) == 0;
 }
@@ -182,6 +194,7 @@ Result<std::vector<Difference>> CompareFiles(const Store& store,
   auto differences = FindDifferences(
       manifest, now,
       [&manifest](const JobFile& file) { return IsAsSaved(manifest, file); });
+  FindRenames(manifest, now, differences);
   auto others = CompareEntries(manifest, contents.others);
   differences.insert(differences.end(), others.begin(), others.end());
   for (const auto& folder : missing) {
@@ -196,7 +209,7 @@ Result<std::vector<Difference>> CompareFiles(const Store& store,
 
 Result<std::string> RollBack(const Store& store, unsigned number,
                              const Manifest& manifest,
-                             const std::vector<Difference>& differences) {
+                             std::vector<Difference> differences) {
   bool keeps = std::any_of(
       differences.begin(), differences.end(), [](const Difference& difference) {
         return difference.other_type == 0 && difference.can_be_undone &&
@@ -208,6 +221,7 @@ Result<std::string> RollBack(const Store& store, unsigned number,
     SSI_ASSIGN(aside, MakeAside(store.folder()));
   }
   SSI_ASSIGN(auto folders, MakeWatchedFolders(manifest));
+  SSI_TRY(ParkRenamed(differences));
   SSI_TRY(MakeGoneEntries(manifest, differences));
   for (const auto& difference : differences) {
     if (!difference.can_be_undone || difference.other_type != 0) {
@@ -215,6 +229,10 @@ Result<std::string> RollBack(const Store& store, unsigned number,
     }
     if (difference.kind == Difference::Kind::kNew) {
       SSI_TRY(MoveAside(difference.path, aside));
+      continue;
+    }
+    if (!difference.renamed_to.empty()) {
+      SSI_TRY(RenameBack(difference, aside));
       continue;
     }
     const StoredFile* stored = FindStored(manifest, difference.stored);

@@ -25,7 +25,7 @@ bool BeginsAsSaved(const Manifest& manifest, const std::string& path);
 // was. Can be repeated after an error.
 Result<std::string> RollBack(const Store& store, unsigned number,
                              const Manifest& manifest,
-                             const std::vector<Difference>& differences);
+                             std::vector<Difference> differences);
 
 }  // namespace ssi::checkpoint
 

@@ -53,6 +53,7 @@ JobFile& Note(const FoundFile& file, Manifest& manifest) {
   noted.set_size(file.size);
   noted.set_modified_at(file.modified_at);
   noted.set_mode(file.mode);
+  noted.set_inode(file.inode);
   noted.set_is_memory(file.is_memory);
   return noted;
 }

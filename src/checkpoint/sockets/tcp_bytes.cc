@@ -90,7 +90,10 @@ Result<std::string> BytesBetween(const TcpSocket& to, const TcpSocket& from,
   // Nobody can read what the sender has still. So all is received, and sent
   // once more: the same bytes in the same order on the same connection.
   std::string data = ReceiveAll(to, from);
-  SSI_TRY(Give(to, from, data));
+  if (const Status given = Give(to, from, data); !given) {
+    from.Forget();  // a reset, rather than a gap that nobody notices
+    return std::unexpected(given.error());
+  }
   return data;
 }
 

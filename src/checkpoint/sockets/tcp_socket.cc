@@ -198,8 +198,15 @@ Result<std::string> TcpSocket::Peek() const {
 void TcpSocket::MakeRoom(std::size_t size) const {
   constexpr SocketOption kLeast{SOL_SOCKET, SO_RCVLOWAT};
   const int before = Get(kLeast);
+  // That has no effect once the program has set SO_RCVBUF, unless its lock is
+  // lifted.
+  constexpr SocketOption kBufferLock{SOL_SOCKET,
+                                     72};  // SO_BUF_LOCK, Linux 5.15
+  const int locks = Get(kBufferLock);
+  Set(kBufferLock, 0);
   Set(kLeast, static_cast<int>(size));
   Set(kLeast, before);
+  Set(kBufferLock, locks);
   char one = 0;
   (void)::recv(fd(), &one, 1, MSG_PEEK | MSG_DONTWAIT);
 }

@@ -15,6 +15,7 @@
 #include <cerrno>
 #include <filesystem>
 #include <optional>
+#include <random>
 
 #include "base/files.h"
 #include "base/unique_fd.h"
@@ -125,14 +126,17 @@ std::vector<pid_t> NumbersInUse() {
   return numbers;
 }
 
+pid_t PidLimit() {
+  const auto text = ReadFile("/proc/sys/kernel/pid_max").value_or("");
+  constexpr pid_t kUsualLimit = 32768;
+  return ParseNumber<pid_t>(text.substr(0, text.find('\n')))
+      .value_or(kUsualLimit);
+}
+
 pid_t ChooseNumber(const std::vector<pid_t>& taken) {
   std::vector<pid_t> all = NumbersInUse();
   all.insert(all.end(), taken.begin(), taken.end());
-  auto text = ReadFile("/proc/sys/kernel/pid_max").value_or("");
-  constexpr pid_t kUsualLimit = 32768;
-  return NumberApart(std::move(all),
-                     ParseNumber<pid_t>(text.substr(0, text.find('\n')))
-                         .value_or(kUsualLimit));
+  return NumberApart(std::move(all), PidLimit());
 }
 
 // The numbers of a namespace, which go on where they were when this one goes.
@@ -275,6 +279,16 @@ pid_t ForkForParent(pid_t number) {
 }
 
 }  // namespace
+
+pid_t RandomFirstPid() {
+  std::random_device random;
+  const pid_t limit = PidLimit();
+  return std::uniform_int_distribution(limit / 16, limit - limit / 16)(random);
+}
+
+Status ContinuePidsAfter(pid_t last) {
+  return WriteProcFile(kLastNumber, std::to_string(last));
+}
 
 pid_t NumberApart(std::vector<pid_t> taken, pid_t limit) {
   constexpr pid_t kFirst =

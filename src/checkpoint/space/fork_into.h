@@ -38,6 +38,13 @@ Result<HostPid> ForkInto(HostPid init, Numbers numbers,
                          const std::function<int()>& main,
                          const std::vector<pid_t>& taken = {});
 
+// Programs name scratch files by their pids, so each job's start at a random
+// place. Chosen outside of the space, whose own pid_max may be higher than
+// other nodes allow.
+pid_t RandomFirstPid();
+// Inside a space: the next process gets the first free id after `last`.
+Status ContinuePidsAfter(pid_t last);
+
 // The middle of the largest gap between `taken`; `limit`: the kernel's pid_max.
 pid_t NumberApart(std::vector<pid_t> taken, pid_t limit);
 

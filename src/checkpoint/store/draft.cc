@@ -5,6 +5,7 @@
 
 #include <cerrno>
 #include <cstdio>
+#include <limits>
 #include <utility>
 
 #include "base/files.h"
@@ -57,6 +58,11 @@ Status Draft::Finish(Manifest manifest) {
   }
   SSI_TRY(WriteFileAtomically(folder_ + "/" + kManifestName,
                               WriteManifest(manifest), 0600));
+  // A checkpoint that cannot be read must not displace older ones.
+  SSI_ASSIGN(const std::string written,
+             ReadFile(folder_ + "/" + kManifestName,
+                      std::numeric_limits<std::int32_t>::max()));
+  SSI_TRY(ReadManifest(written));
   SSI_TRY(SyncFolders(folder_));
   if (::rename(folder_.c_str(), target_.c_str()) != 0) {
     return FailErrno(errno, "rename {} to {}", folder_, target_);

@@ -138,5 +138,37 @@ TEST_CASE("a job goes on without an output that cannot be opened", "[sample]") {
       Catch::Contains("logs/out") && Catch::Contains("cannot be opened"));
 }
 
+TEST_CASE("a roll-back does not move the only copy of an input away",
+          "[sample]") {
+  (void)CriuOrSkip();
+  const Folders folders;
+  // A file from the last second before the job's start would be copied.
+  const auto written = fs::last_write_time(folders.Path("work/in"));
+  REQUIRE(Eventually(
+      [&] { return fs::file_time_type::clock::now() > written + 1200ms; },
+      kLimit));
+  const std::string ssirun = std::string(SSI_BIN_DIR) + "/ssirun";
+  const std::string saved = "../saved-gr\xf6\xdf";  // not UTF-8
+  Child front(folders.Bash(
+      "work", R"(exec "$@" >../out)",
+      {ssirun, "--checkpoint", saved, "bash", "-c",
+       "echo begun; until [ -e ../go ]; do sleep .05; done; gzip in; echo "
+       "packed; until [ -e ../end ]; do sleep .05; done"}));
+  REQUIRE(folders.Has("out", "begun"));
+  folders.SaveAndKill(front, "out", "packed");
+  std::ofstream(folders.Path("end")).close();
+  auto restart = [&] {
+    return Describe(
+        Child(folders.Bash("work", R"(exec "$@" >>../out)",
+                           {ssirun, "--restart", saved, "--rollback"}))
+            .Wait(kLimit));
+  };
+  CHECK(restart() == "exit 125");
+  CHECK(folders.Has("err", "work/in is gone"));
+  CHECK(fs::exists(folders.Path("work/in.gz")));
+  fs::copy_file(folders.Path("native/in"), folders.Path("work/in"));
+  CHECK(restart() == "exit 0");
+}
+
 }  // namespace
 }  // namespace ssi::test

@@ -48,10 +48,14 @@ TEST_CASE("a process of a job in a space moves there and back", "[sample]") {
   INFO(ReadAllOf(spawn.err));
   const std::string perl = std::to_string(FindBelow(job.pid(), "perl"));
   REQUIRE(perl != "-1");
+  const std::string status = ReadAllOf("/proc/" + perl + "/status");
+  const std::string ids = status.substr(0, status.find("NSpgid:"));
+  const std::string inside = ids.substr(ids.rfind('\t') + 1);
+  CHECK(std::stoi(inside) > 300);  // not the same low one for every job
   std::string told;
   auto tells_its_number = [&] {
     std::ofstream(cluster.folder() + "/ask") << "\n";
-    told += "3\n";
+    told += inside;
     bool good =
         Eventually([&] { return ReadAllOf(spawn.out) == told; }, kLimit);
     INFO(ReadAllOf(spawn.out) << ReadAllOf(spawn.err));

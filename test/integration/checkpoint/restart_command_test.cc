@@ -1,5 +1,7 @@
 // ssirun --restart: a job that was saved and killed goes on as what the user
 // sees of any other.
+#include <sys/resource.h>
+
 #include <chrono>
 #include <filesystem>
 #include <fstream>
@@ -94,6 +96,37 @@ TEST_CASE("a restart refuses a CPU on which the job is not safe", "[restart]") {
   const Output same = restart_on(older_cpu);
   INFO(same.err);
   CHECK(Describe(same.status) == "exit 7");
+}
+
+TEST_CASE("raised limits survive a restart under lower hard limits",
+          "[restart]") {
+  rlimit files{};
+  REQUIRE(::getrlimit(RLIMIT_NOFILE, &files) == 0);
+  files.rlim_cur = 300;
+  REQUIRE(::setrlimit(RLIMIT_NOFILE, &files) == 0);
+  SavedJob job(
+      "ulimit -Sn 700; exec 5<>/proc/self/mem; echo >begun; until [ -e $SAVED "
+      "]; do sleep 0.05; done; ulimit -Sn");
+  REQUIRE(job.SaveAndKill("begun", 0ms) == "saved");
+  auto restart_with = [&job](const std::string& limit) {
+    Spawn spawn;
+    spawn.command = {"prlimit",
+                     "--cpu=3600",
+                     "--nofile=300:" + limit,
+                     std::string(SSI_BIN_DIR) + "/ssirun",
+                     "--restart",
+                     job.checkpoints(),
+                     "--rollback"};
+    spawn.environment = {{"SSI_CONTROL", "/nonexistent"}};
+    return RunToEnd(spawn, 60s);
+  };
+  const Output refused = restart_with("600");
+  CHECK(Describe(refused.status) == "exit 125");
+  CHECK_THAT(refused.err, Catch::Contains("ulimit -H -n"));
+  const Output done = restart_with("900");
+  INFO(done.err);
+  CHECK(Describe(done.status) == "exit 0");
+  CHECK(ReadAllOf(job.Work() + "/output") == "700\n");
 }
 
 TEST_CASE("ssirun --restart says what is wrong", "[restart]") {

@@ -235,6 +235,25 @@ print(one.getsockopt(socket.SOL_SOCKET, 28, 16) == peer, one.recv(1) == b"")')")
   CHECK(job.Restart() == "exit 0\nTrue True\n");
 }
 
+TEST_CASE("a checkpoint leaves all bytes in a connection with fixed buffers") {
+  SavedJob job(R"(exec python3 -c '
+import os, select, socket, time
+listener, one = socket.create_server(("127.0.0.1", 0)), socket.socket()
+for s in listener, one:
+    for option in socket.SO_SNDBUF, socket.SO_RCVBUF: s.setsockopt(socket.SOL_SOCKET, option, 65536)
+one.connect(listener.getsockname()); other = listener.accept()[0]
+sent = 0
+for size in 65536, 4096, 512, 64:
+    try:
+        while True: sent += one.send(bytes(size), socket.MSG_DONTWAIT)
+    except BlockingIOError: select.select([], [one], [], 0.1)
+open("begun", "w").close()
+while not os.path.exists(os.environ["SAVED"]): time.sleep(0.01)
+one.close()
+print(sent - len(other.makefile("rb").read()))')");
+  CHECK(job.SaveAndGoOn("begun") == "exit 0\n0\n");
+}
+
 // Tells its port in the file "begun".
 constexpr const char* kServer = R"(exec python3 -c '
 import os, socket, time

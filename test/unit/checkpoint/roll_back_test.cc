@@ -107,6 +107,29 @@ TEST_CASE("a roll-back puts files back and loses nothing") {
   CHECK(saved.Compare().empty());
 }
 
+TEST_CASE("a roll-back gives renamed files without a copy their names back") {
+  SavedFolder saved;
+  std::filesystem::create_directory(saved.Path("todo"));
+  for (const char* name : {"todo/input", "left", "right", "rotated"}) {
+    saved.Write(name, name);
+  }
+  saved.Take(0);
+  auto rename = [&saved](const char* from, const char* to) {
+    std::filesystem::rename(saved.Path(from), saved.Path(to));
+  };
+  rename("todo", "done");
+  rename("left", "spare");
+  rename("right", "left");
+  rename("spare", "right");
+  rename("rotated", "rotated.1");
+  saved.Write("rotated", "newer");
+  REQUIRE(RollBack(saved.store(), 2, saved.manifest(), saved.Compare()));
+  for (const char* name : {"todo/input", "left", "right", "rotated"}) {
+    CHECK(saved.Read(name) == name);
+  }
+  CHECK(saved.Compare().empty());
+}
+
 TEST_CASE("files come back with mode and time, and so does their folder") {
   SavedFolder saved;
   const std::string folder = saved.Path("below");

@@ -1,0 +1,25 @@
+#ifndef SSI_CHECKPOINT_FILES_RENAMED_FILES_H_
+#define SSI_CHECKPOINT_FILES_RENAMED_FILES_H_
+
+#include <vector>
+
+#include "base/result.h"
+#include "checkpoint/files/job_files.h"
+
+namespace ssi::checkpoint {
+
+// Files of which a checkpoint has no copy, and which have only been renamed
+// since.
+
+// Sets Difference::renamed_to, and treats those new paths as vacant. Pure.
+void FindRenames(const Manifest& manifest, const std::vector<FoundFile>& now,
+                 std::vector<Difference>& differences);
+
+// Vacates the new paths, since files may have taken each other's names. Each
+// file gets a temporary name in the same directory, where another attempt would
+// find it, and `renamed_to` is updated.
+Status ParkRenamed(std::vector<Difference>& differences);
+
+}  // namespace ssi::checkpoint
+
+#endif  // SSI_CHECKPOINT_FILES_RENAMED_FILES_H_
