@@ -204,14 +204,14 @@ TEST_CASE("a process that has ended there is stopped at home",
   REQUIRE(nodes.cluster().SeenComputing("n2"));
   nodes.proxy().Pause(true);
   pid_t body = nodes.cluster().Bodies("n2").at(0);
-  ::kill(body, SIGTERM);
+  ::kill(body, SIGALRM);  // a SIGTERM from its node would be ignored
   CHECK(Eventually([&] { return StateOf(body) == '-' || StateOf(body) == 'Z'; },
                    10s));
   ::kill(job.CommandPid(), SIGSTOP);
   // As a shell sees it: home has taken notice.
   CHECK(Eventually([&] { return StateOf(job.front().pid()) == 'T'; }, 10s));
   nodes.proxy().Pause(false);
-  CHECK(Describe(job.front().Wait(10s)) == "signal 15");
+  CHECK(Describe(job.front().Wait(10s)) == "signal 14");
 }
 
 // The watchdog is a process of its own: the guest ends though the supervisor
