@@ -187,7 +187,10 @@ class Runs {
   const std::vector<GuestRun>& guests_;
   GuestPace pace_;
   TemporaryFolder shared_;
-  Cluster cluster_{3, {"--shared", shared_.path()}};
+  // With a shared directory, mapping a data file of home brings a process home.
+  Cluster cluster_{3, pace_.files == GuestFiles::kShared
+                          ? std::vector<std::string>{"--shared", shared_.path()}
+                          : std::vector<std::string>{}};
   std::map<std::string, RunResult> native_;
   int folders_ = 0;
 };
