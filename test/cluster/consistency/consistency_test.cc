@@ -34,12 +34,13 @@ constexpr std::array kThemes = {
     "write,append,read,fstat,exec,child,thread,signal,keepwriters,outside",
     // Memory that follows its users.
     "shm,sysv,send,receive,store,load,outside",
+    "inflight,receive,store,load,outside",
     // Copies of mapped files, and of deleted ones.
     "maprw,mapro,mapprivate,store,load,munmap,outside",
     "mapprivate,pwrite,load,unlink,link,filedata,spin,keepwriters,outside",
     // Names, files that lose theirs, and positions.
     "newtop,newdir,replace,unlink,reopen,stat,readdir,symlink,follow,newfile",
-    "pwrite,open,replace,link,filedata,keepwriters,outside",
+    "pwrite,open,rotate,filedata,keepwriters,outside",
     "read,write,send,receive,dup,open,inherit,keepwriters,outside",
 };
 

@@ -198,6 +198,11 @@ int SomeSlot(int flags) {
   return OpenSlot(Random(kSlots), flags);
 }
 
+void SendAndClose(int slot) {
+  Pass(kSend, slot);
+  SetSlot(slot, nullptr, -1);
+}
+
 int VerifyAfterExec(int fd, std::uint64_t last_stamp) {
   const long at = static_cast<long>(last_stamp & 0xffffffff) * kWord;
   std::uint64_t word = 0;

@@ -58,6 +58,7 @@ enum Feature : int {
   kUnlink,
   kRename,
   kLink,
+  kRotate,
   kSymlink,
   kFollow,
   kMount,
@@ -71,6 +72,7 @@ enum Feature : int {
   kKeepWriters,  // writable descriptors stay open
   kOutsider,     // process 0, which does not run under ssi, takes part
   kInherit,      // the others share a descriptor and memory from the start
+  kInFlight,     // they have memory whose only descriptor waits in a socket
   kFeatureCount
 };
 
@@ -91,9 +93,10 @@ constexpr auto kFeatures = std::to_array<FeatureInfo>(
      {"shm", 1},      {"memfd", 1},      {"sysv", 1},     {"stat", 6},
      {"access", 4},   {"readdir", 3},    {"rewrite", 2},  {"replace", 2},
      {"recreate", 2}, {"unlink", 1},     {"rename", 1},   {"link", 1},
-     {"symlink", 2},  {"follow", 4},     {"mount", 6},    {"newdir", 1},
-     {"newtop", 1},   {"child"},         {"thread"},      {"idlethread"},
-     {"reopen"},      {"keepwriters"},   {"outside"},     {"inherit"}});
+     {"rotate", 8},   {"symlink", 2},    {"follow", 4},   {"mount", 6},
+     {"newdir", 1},   {"newtop", 1},     {"child"},       {"thread"},
+     {"idlethread"},  {"reopen"},        {"keepwriters"}, {"outside"},
+     {"inherit"},     {"inflight"}});
 static_assert(kFeatures.size() == kFeatureCount);
 
 using Features = std::bitset<kFeatureCount>;

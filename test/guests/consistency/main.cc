@@ -131,6 +131,10 @@ void SetUp(bool is_launched) {
     OpenSlot(0, O_RDWR);
     Map(kMapWritable, NewFile(), -1);
   }
+  if (model.enabled[kInFlight]) {
+    OperateOnMemory(kPosixShm);
+    SendAndClose(model.holder->recent_slot);
+  }
   model.processes[2] = model.processes[3] = model.processes[1];
 }
 

@@ -66,8 +66,7 @@ void Touch(Feature how) {
 // Makes memory without a name, maps it, and keeps a descriptor, which may be
 // read-only.
 void NewMemory(Feature kind) {
-  const std::string name =
-      "/ssi-consistency-" + std::to_string(model.pids[model.now.process]);
+  const std::string name = "/ssi-consistency-" + std::to_string(getpid());
   const auto fd = static_cast<int>(
       SSI_DO(kind == kMemfd
                  ? memfd_create("", 0)

@@ -76,6 +76,16 @@ void RenameOrLink(Feature how, int from, int to) {
   model.names[from] = how == kLink ? file : nullptr;
 }
 
+// As savelog(8) does. Only the outsider rotates: the calls of a migrated
+// process would make home aware of the files that it has open.
+void Rotate(int name) {
+  if (model.now.process == 0) {
+    Remove(name ^ 2);
+    RenameOrLink(kLink, name, name ^ 2);
+    Replace(name);
+  }
+}
+
 void SetAside(int directory) {
   for (int name = directory; name < 4; name += 2) {
     Remove(name + 4);
@@ -192,6 +202,9 @@ void OperateOnNames(Feature what) {
     case kRename:
     case kLink:
       RenameOrLink(what, name, SomeName());
+      break;
+    case kRotate:
+      Rotate(name);
       break;
     case kSymlink:
       PointSymlinkAt(name);

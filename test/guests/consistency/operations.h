@@ -19,6 +19,8 @@ void SetSlot(int slot, Description* description, long fd);
 int OpenSlot(int slot, int flags);
 // A slot whose descriptor can do what `flags` ask: an old one or a new one.
 int SomeSlot(int flags);
+// Leaves the descriptor of a slot in a socket alone.
+void SendAndClose(int slot);
 // The program that kExec runs: checks position and contents of an inherited
 // descriptor.
 int VerifyAfterExec(int fd, std::uint64_t last_stamp);
