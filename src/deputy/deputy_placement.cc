@@ -125,10 +125,6 @@ void Deputy::GiveUpDeparture(const std::string& reason,
 }
 
 void Deputy::Do(const placement::Return& back) {
-  if (process_.group_stop.stopped) {
-    Feed(placement::NotNow{"it is stopped"});
-    return;
-  }
   if (process_.session && !process_.session->Connected()) {
     process_.session->RenewBulk();
     Feed(placement::NotNow{fmt::format(
@@ -140,7 +136,8 @@ void Deputy::Do(const placement::Return& back) {
   next_.node = Where();
   next_.reason = back.reason;
   next_.size = usage_.memory();
-  next_.is_needed = back.need.has_value();
+  // Pre-copy is of no use to a process that does not run.
+  next_.is_needed = back.need.has_value() || process_.group_stop.stopped;
   if (back.need && back.need->call) {
     const std::string name = CallName(*back.need->call);
     next_.reason = fmt::format("for {}", name);

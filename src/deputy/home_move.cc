@@ -229,7 +229,7 @@ void HomeMove::OnSentAhead(const Result<std::string>& note) {
   }
   rounds_ = Rounds::kOver;
   progress_.Step(places_.clock.Monotonic());
-  if (!note || (!source_ && process_.group_stop.stopped)) {
+  if (!note || (IsOnward() && process_.group_stop.stopped)) {
     mover_.Feed(
         Role::kHome,
         migration::StepFailed{note ? "it is stopped" : note.error().message});
@@ -245,6 +245,7 @@ void HomeMove::OnSentAhead(const Result<std::string>& note) {
     go_on();
     return;
   }
+  process_.group_stop.returns_home = !IsOnward();
   // What arrives here for a process that is about to leave a node waits.
   process_.threads.Hold([this, go_on, alive = std::weak_ptr(alive_)] {
     if (!alive.expired()) {

@@ -73,6 +73,12 @@ void HomeSignals::OnStop(const Stop& stop) {
         hooks_.stopped(stop.value);
       }
       EndByStop();
+      if (holding_ != Holding::kNo && group_stop_.returns_home) {
+        EndCall();  // a stopped process takes no input
+        EnforceHold();
+        GoOn();
+        return;
+      }
       (void)thread_.Listen();
       BeQuiet();
       return;
@@ -368,6 +374,17 @@ void HomeSignals::OnCancel(std::uint64_t id) {
   }
 }
 
+void HomeSignals::EnforceHold() {
+  if (std::exchange(holding_, Holding::kInForce) == Holding::kInForce) {
+    return;
+  }
+  calls_.Hold();
+  (void)thread_.SetSignalMask(kAllSignals);
+  if (auto then = std::exchange(when_held_, nullptr)) {
+    then();
+  }
+}
+
 void HomeSignals::OnInterrupted() {
   if (std::exchange(group_stop_.stopped, false)) {
     hooks_.continued();
@@ -385,12 +402,7 @@ void HomeSignals::OnInterrupted() {
       GoOn();
       return;
     }
-    holding_ = Holding::kInForce;
-    calls_.Hold();
-    (void)thread_.SetSignalMask(kAllSignals);
-    if (auto then = std::exchange(when_held_, nullptr)) {
-      then();
-    }
+    EnforceHold();
   } else if (holding_ == Holding::kNo) {
     if (calls_.TemporaryMask()) {
       // What only that lets in waits until the call is made again: SIGCONT

@@ -19,6 +19,9 @@ namespace ssi {
 // Job control of a stand-in, all threads together.
 struct GroupStop {
   bool stopped = false;
+  // The current Hold is for a return home. The agents then run in spite of the
+  // group-stop, which the kernel reinstates when the tracer detaches.
+  bool returns_home = false;
 };
 
 // The stops of one thread of a stand-in whose process is away: signals that
@@ -117,6 +120,7 @@ class HomeSignals {
   void Offer(const siginfo_t& info, bool of_thread);
   void EnterHandler(const Offered& offered);
   void OnInterrupted();
+  void EnforceHold();
   // In a stop: the registers, if the thread is in a call of the agent's job.
   [[nodiscard]] std::optional<Registers> InCall() const;
   // In a stop: ends the call under way with what the kernel left in rax.

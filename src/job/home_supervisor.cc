@@ -274,11 +274,13 @@ Deputy::Hooks HomeSupervisor::HooksOf(pid_t pid) {
   bool main = pid == job_.main && job_.front->Exists();
   hooks.stopped = [this, main](int signal) {
     if (main) {
+      stop_is_told_ = true;
       front_stops_.OnStopped(signal);
     }
   };
   hooks.continued = [this, main] {
     if (main) {
+      stop_is_told_ = false;
       front_stops_.OnContinued();
     }
   };
@@ -356,7 +358,8 @@ void HomeSupervisor::PollChildren() {
 }
 
 void HomeSupervisor::OnCommandState(int code, int status) {
-  if (code == CLD_STOPPED) {
+  const bool is_told = std::exchange(stop_is_told_, false);
+  if (code == CLD_STOPPED && !is_told) {
     front_stops_.OnStopped(status);
   } else if (code == CLD_CONTINUED) {
     front_stops_.OnContinued();

@@ -83,6 +83,9 @@ class HomeSupervisor {
   std::unique_ptr<SignalSource> signals_;
   std::unique_ptr<Tenure> tenure_;  // in the place of a front
   FrontStops front_stops_;
+  // CMD was stopped while traced. The kernel reports that again after the
+  // detach.
+  bool stop_is_told_ = false;
   Timer left_timer_;  // until others count as left behind by CMD
   std::unique_ptr<Explainer> explainer_;
   JobMembers members_;

@@ -59,7 +59,7 @@ std::vector<HostPid> LivingOf(HostPid root) {
   return processes;
 }
 
-// Who lets all go on there would end a pause that the user has made.
+// A stopped job gains nothing from a move.
 Status CheckNoneIsPaused(HostPid root) {
   for (HostPid pid : LivingOf(root)) {
     if (auto stat = StatFields::Read(pid); stat && stat->state() == 'T') {
@@ -267,7 +267,8 @@ void JobDeparture::LookAtProgress(Nanos limit, const char* otherwise) {
 }
 
 void JobDeparture::CopyAhead() {
-  if (auto runs = CheckNoneIsPaused(root_); !runs && !halt_.Holds()) {
+  if (auto runs = CheckNoneIsPaused(root_);
+      !runs && !halt_.Holds() && !to_.is_evacuation) {
     GiveUp(runs.error());
     return;
   }
@@ -311,7 +312,7 @@ void JobDeparture::StopJob() {
 
 // The job runs still.
 Status JobDeparture::Prepare() {
-  SSI_TRY(CheckNoneIsPaused(root_));
+  SSI_TRY(to_.is_evacuation ? Status() : CheckNoneIsPaused(root_));
   SSI_TRY(CheckNoneIsConnected(root_));  // since it was asked
   if (!image_->begun) {  // else it was tried before, and criu waits still
     SSI_ASSIGN(auto begun,
@@ -322,6 +323,7 @@ Status JobDeparture::Prepare() {
   }
   plan_.about.clear_waits();
   checkpoint::MarkWaits(checkpoint::TreeBelow(root_), plan_.about);
+  checkpoint::MarkPauses(checkpoint::TreeBelow(root_), plan_.about);
   halt_.KeepEnds(plan_.about);
   return {};
 }

@@ -43,6 +43,7 @@ class JobDeparture {
     std::string node;
     wire::SessionOpened session;  // of a job host there
     bool is_home = false;         // of the job
+    bool is_evacuation = false;   // its node ends: a stopped job moves, too
     // Of the job, with this move, which has come to the point where it stands
     // still.
     std::function<wire::JobHistory()> history;

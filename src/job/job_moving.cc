@@ -75,6 +75,7 @@ void JobInSpace::Depart(const wire::Request& request) {
   to.node = move.node();
   to.session = move.to();
   to.is_home = to.node == job_.options.away_from;
+  to.is_evacuation = move.asker() == wire::MoveRequest::ITS_NODE;
   const std::string reason = move.reason().empty() ? "ssictl" : move.reason();
   to.history = [this, node = to.node, reason] {
     return HistoryWith(node, reason);

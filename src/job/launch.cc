@@ -118,11 +118,12 @@ Result<Launch> Launch::Fork(const std::vector<std::string>& command,
 Result<Launch::Outcome> Launch::Go(pid_t front, const OnState& on_state) {
   if (state_ != State::kWaits) {
     if (state_ == State::kStands) {
-      checkpoint::LetGoOn(HostPid{pid_});
+      const int change =
+          checkpoint::LetGoOn(HostPid{pid_}) ? WCONTINUED : WSTOPPED;
       // No news for the front: the SIGCONT that it would get for it wipes out a
       // Ctrl-Z that it has not read yet.
       siginfo_t ours{};
-      ::waitid(P_PID, static_cast<id_t>(pid_), &ours, WCONTINUED | WNOHANG);
+      ::waitid(P_PID, static_cast<id_t>(pid_), &ours, change | WNOHANG);
     }
     return Outcome{};
   }

@@ -141,12 +141,13 @@ Status KeepStopped(HostPid process) {
   return {};
 }
 
-void LetGoOn(HostPid root) {
+bool LetGoOn(HostPid root) {
   auto processes = TreeBelow(root);
   std::erase_if(processes, [](HostPid pid) {
     return AwaitStill(pid) && IsIn("ShdPnd", SIGSTOP, pid);
   });
   ContinueAll(processes);
+  return std::ranges::count(processes, root) > 0;
 }
 
 }  // namespace ssi::checkpoint

@@ -39,7 +39,8 @@ bool IsStill(HostPid process);
 
 // The processes of a job that was restored, which are all stopped: they go on,
 // children first, but for those that are kept.
-void LetGoOn(HostPid root);
+// False where `root` stays stopped.
+bool LetGoOn(HostPid root);
 Status KeepStopped(HostPid process);
 
 }  // namespace ssi::checkpoint

@@ -182,22 +182,6 @@ std::optional<std::uint64_t> SleepsOfStopped(HostPid process) {
              : std::nullopt;
 }
 
-// Where CMD itself is stopped, its user has stopped the job. One who restarts
-// it wants it to go on, as with fg(1).
-void MarkPauses(std::span<const HostPid> processes, Manifest& manifest) {
-  manifest.clear_pauses();
-  if (SleepsOfStopped(processes.front())) {
-    return;
-  }
-  for (HostPid pid : processes) {
-    if (auto sleeps = SleepsOfStopped(pid)) {
-      Pause& pause = *manifest.add_pauses();
-      pause.set_pid(Raw(pid));
-      pause.set_sleeps(*sleeps);
-    }
-  }
-}
-
 // Who has run since is stopped by us.
 void DropEndedPauses(Manifest& manifest) {
   auto& pauses = *manifest.mutable_pauses();
@@ -249,8 +233,23 @@ Nanos EndOfWait(const Wait& wait, const Manifest& before, Nanos now,
   return After(now, limit);
 }
 
+void MarkPauses(std::span<const HostPid> processes, Manifest& manifest) {
+  manifest.clear_pauses();
+  for (HostPid pid : processes) {
+    if (auto sleeps = SleepsOfStopped(pid)) {
+      Pause& pause = *manifest.add_pauses();
+      pause.set_pid(Raw(pid));
+      pause.set_sleeps(*sleeps);
+    }
+  }
+}
+
 void MarkWaits(std::span<const HostPid> processes, Manifest& manifest) {
-  MarkPauses(processes, manifest);
+  // Where CMD itself is stopped, its user has stopped the job. One who restarts
+  // it wants it to go on, as with fg(1).
+  MarkPauses(
+      SleepsOfStopped(processes.front()) ? processes.first(0) : processes,
+      manifest);
   SleepTimes times;
   for (HostPid pid : processes) {
     auto threads = ThreadsOf(pid);

@@ -20,6 +20,8 @@ namespace ssi::checkpoint {
 // Notes them in `manifest` while the job runs, as late as can be: since when
 // one waits cannot be known any more once it is stopped.
 void MarkWaits(std::span<const HostPid> processes, Manifest& manifest);
+// After that, for a job that moves: all stopped processes stay so, CMD too.
+void MarkPauses(std::span<const HostPid> processes, Manifest& manifest);
 
 // Once the job stands still: notes them in `manifest` in the place of what
 // MarkWaits() found, if it was called. `before`: that of the last checkpoint,

@@ -43,6 +43,38 @@ TEST_CASE("ends-soon saves what has checkpoints, and names what will be lost",
   CHECK(lost.front().Runs());
 }
 
+TEST_CASE("a stopped guest leaves a node that ends, and stays stopped",
+          "[sample]") {
+  const std::string waits = GENERATE(
+      "pass", "time.sleep(99)", "select.epoll().poll(99)", "signal.pause()");
+  CAPTURE(waits);
+  Cluster cluster;
+  const std::string ready = cluster.folder() + "/ready";
+  Job job(cluster, {"--on", "n2"},
+          {"/usr/bin/python3", "-c",
+           "import os, select, signal, sys, threading, time\n"
+           "signal.signal(signal.SIGHUP, lambda *_: os._exit(7))\n"
+           "signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGHUP])\n"
+           "threading.Thread(target=os.read, args=(os.pipe()[0], 1)).start()\n"
+           "signal.pthread_sigmask(signal.SIG_SETMASK, [])\n"
+           "open(sys.argv[1], 'wb', 0).write(b'1')\n"
+           "while True: " +
+               waits,
+           ready});
+  REQUIRE(Eventually([&] { return ReadAllOf(ready) == "1"; }, 30s));
+  REQUIRE(cluster.WaitForBodies("n2", 1));
+  const pid_t pid = job.CommandPid();
+  ::kill(pid, SIGSTOP);
+  REQUIRE(Eventually([&] { return StateOf(job.front().pid()) == 'T'; }, 10s));
+  ::kill(pid, SIGHUP);  // stays pending
+  ::kill(cluster.daemon("n2"), SIGUSR1);
+  CHECK(cluster.WaitForBodies("n2", 0));
+  CHECK(Eventually([&] { return StateOf(pid) == 'T'; }, 10s));
+  CHECK(StateOf(job.front().pid()) == 'T');
+  job.front().Kill(SIGCONT);
+  CHECK(Describe(job.front().Wait(10s)) == "exit 7");
+}
+
 TEST_CASE("guests go home at the signal, and none comes", "[sample]") {
   Cluster cluster;
   Job job(cluster, {"--on", "n2"}, kLoop);

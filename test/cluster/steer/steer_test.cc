@@ -178,22 +178,29 @@ TEST_CASE("who was away and ends at home leaves no descriptors", "[sample]") {
 TEST_CASE("a node that is told twice to end does so at once") {
   Cluster cluster;
   Away guest(cluster);
-  // It cannot go home while it is stopped.
-  ::kill(guest.job().CommandPid(), SIGSTOP);
+  // It cannot go home while its home supervisor is stopped.
+  const pid_t supervisor = TracerOf(guest.job().CommandPid());
+  REQUIRE(supervisor > 0);
+  ::kill(supervisor, SIGSTOP);
   ::kill(cluster.daemon("n2"), SIGTERM);
   CHECK(Eventually(
       [&] { return cluster.log("n2").find("leaves") != std::string::npos; },
       10s));
   CHECK_FALSE(HasEnded(cluster.daemon("n2")));
-  ::kill(cluster.daemon("n2"), SIGTERM);
+  // A second SIGTERM so soon would be taken for Slurm's.
+  ::kill(cluster.daemon("n2"), SIGINT);
   CHECK(Eventually([&] { return HasEnded(cluster.daemon("n2")); }, 5s));
+  ::kill(supervisor, SIGCONT);
 }
 
 TEST_CASE("what does not go home in time is named") {
   Cluster cluster;
   Away guest(cluster);
-  ::kill(guest.job().CommandPid(), SIGSTOP);
+  const pid_t supervisor = TracerOf(guest.job().CommandPid());
+  REQUIRE(supervisor > 0);
+  ::kill(supervisor, SIGSTOP);
   auto leave = OnNode(cluster, "n2", {"leave", "--limit", "0.5"});
+  ::kill(supervisor, SIGCONT);
   CHECK(Describe(leave.status) == "exit 1");
   CHECK(leave.err.find("did not go home: process") != std::string::npos);
 }

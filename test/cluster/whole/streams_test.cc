@@ -1,6 +1,7 @@
 // Away as a whole, a job has the user's terminal, pipes and signals as at home.
 #include <signal.h>
 
+#include <algorithm>
 #include <filesystem>
 #include <fstream>
 
@@ -180,8 +181,25 @@ TEST_CASE("a whole job that is stopped stays so, and where it is", "[sample]") {
   const Output stays = cluster->Ssictl({"migrate", job.number(), "n1"});
   CHECK_THAT(stays.err, Catch::Contains("is stopped"));
   CHECK(StateOf(job.front().pid()) == 'T');
-  job.front().Kill(SIGCONT);
-  CHECK(job.MoveTo("n1"));
+  SECTION("until it runs") {
+    job.front().Kill(SIGCONT);
+    CHECK(job.MoveTo("n1"));
+  }
+  SECTION("or until its node ends") {
+    ::kill(cluster->daemon("n2"), SIGTERM);
+    CHECK(Eventually(
+        [&] {
+          return std::ranges::any_of(DescendantsOf(job.front().pid()),
+                                     [](pid_t pid) {
+                                       return NameOf(pid) == "bash" &&
+                                              StateOf(pid) == 'T';
+                                     }) &&
+                 DescendantsOf(cluster->daemon("n2")).empty();
+        },
+        kLimit));
+    CHECK(StateOf(job.front().pid()) == 'T');
+    job.front().Kill(SIGCONT);
+  }
   std::ofstream(cluster.folder() + "/end") << "\n";
   CHECK(Describe(job.front().Wait(kLimit)) == "exit 3");
 }
