@@ -11,7 +11,8 @@ namespace ssi {
 namespace {
 
 std::string Absolute(const std::string& path) {
-  return std::filesystem::absolute(path).lexically_normal();
+  const auto normal = std::filesystem::absolute(path).lexically_normal();
+  return normal.has_filename() ? normal : normal.parent_path();
 }
 
 }  // namespace
@@ -91,12 +92,14 @@ void AddCheckpointOptions(CLI::App& app, CheckpointLine& line) {
                                  "Let the job of the newest checkpoint in DIR "
                                  "go on; it has its own CMD")
                       ->type_name("DIR");
-  auto* roll_back =
-      app.add_flag("--rollback", line.roll_back,
-                   "For --restart: put back files that have changed since");
-  auto* as_is = app.add_flag("--as-is", line.as_is,
-                             "For --restart: go on with them as they are");
-  roll_back->excludes(as_is);
+  app.add_flag("--rollback", line.roll_back,
+               "For --restart: put back files that have changed since");
+  app.add_flag("--as-is", line.as_is,
+               "For --restart: go on with them as they are");
+  app.add_flag(
+         "--new-input", line.new_input,
+         "For --restart: standard input is what follows, not the same again")
+      ->needs(restart);
   checkpoint->excludes(restart);
   for (auto* option : {checkpoint, restart, engine}) {
     option->excludes("--home");
@@ -143,6 +146,10 @@ std::optional<std::string> SettleCheckpoints(CheckpointLine& line,
   options.restart = line.roll_back ? ChangedFiles::kRollBack
                     : line.as_is   ? ChangedFiles::kAsIs
                                    : ChangedFiles::kRefuse;
+  if (line.roll_back && line.as_is) {
+    options.restart = ChangedFiles::kRollBackSome;
+  }
+  options.new_input = line.new_input;
   return std::nullopt;
 }
 

@@ -19,6 +19,7 @@ struct CheckpointLine {
   std::string on_loss;
   bool roll_back = false;
   bool as_is = false;
+  bool new_input = false;
   std::string engine;  // that moves the job: "home" or "criu"
 };
 

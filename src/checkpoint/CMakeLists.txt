@@ -39,7 +39,9 @@ ssi_library(checkpoint COLD
     memory/conversion_plan.cc
     memory/conversions.cc
     files/copy_file.cc
+    files/compare_files.cc
     criu/criu_client.cc
+    criu/adapt_images.cc
     criu/criu_messages.cc
     store/draft.cc
     files/early_look.cc
@@ -61,6 +63,12 @@ ssi_library(checkpoint COLD
     memory/keeper_code.S
     criu/kept_answers.cc
     files/kept_programs.cc
+    files/keep_inputs.cc
+    files/open_paths.cc
+    files/set_aside.cc
+    files/sparse_files.cc
+    processes/cpu_use.cc
+    space/graft.cc
     
     processes/last_sleep.cc
     memory/late_pages.cc

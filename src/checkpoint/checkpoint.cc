@@ -17,10 +17,12 @@
 
 #include "base/clock.h"
 #include "base/unique_fd.h"
+#include "checkpoint/files/keep_inputs.h"
 #include "checkpoint/files/lent_leases.h"
 #include "checkpoint/hindrances.h"
 #include "checkpoint/machine.h"
 #include "checkpoint/memory/conversions.h"
+#include "checkpoint/processes/cpu_use.h"
 #include "checkpoint/processes/process_tree.h"
 #include "checkpoint/processes/resource_limits.h"
 #include "checkpoint/processes/stop_notices.h"
@@ -196,6 +198,7 @@ Status Write(Store& store, TakenCheckpoint taken) {
   if (taken.pages) {
     SSI_TRY(taken.pages->Write());
   }
+  BackUpAndHash(store.programs(), taken.manifest);
   SSI_TRY(store.programs().Settle());
   SSI_TRY(SyncFileSystemsOf(taken.manifest));
   return taken.draft.Finish(std::move(taken.manifest));
@@ -270,11 +273,15 @@ Result<TakenCheckpoint> TakeCheckpoint(Store& store, BegunCheckpoint begun,
   about.set_job_started_at(files.job_started_at);
   DescribeMachine(about);
   SaveLimits(processes, about);
+  SaveCpuUse(processes, about);
   SSI_TRY(KeepProgramsOf(job, store, about));
   SSI_TRY(MapByNames(PlanConversions(job).renamed));
   const LentLeases leases(processes);
   *about.mutable_leases() = leases.all();
   SSI_TRY(SaveFiles(files, processes, draft, about));
+  if (files.open_ones) {
+    SSI_TRY(KeepInputs(job, store.programs(), about));
+  }
   SSI_TRY(SaveConnections(processes, dump->images(), about));
   SSI_ASSIGN(auto pages, SaveMemory(job, *dump, sender, about));
   return TakenCheckpoint{std::move(draft), std::move(about), std::move(pages),

@@ -62,12 +62,17 @@ std::vector<std::string> WhyNotHere(const Manifest& then, const Manifest& now) {
   std::vector<std::string> reasons;
   if (then.user().uid() != now.user().uid() ||
       then.user().gid() != now.user().gid()) {
-    reasons.push_back(fmt::format(
-        "it was made by user {} with group {}; this is user {} with group {}",
-        then.user().uid(), then.user().gid(), now.user().uid(),
-        now.user().gid()));
+    reasons.push_back(
+        fmt::format("it was made by user {} with group {}; this is user {} "
+                    "with group {} (`newgrp` changes the group)",
+                    then.user().uid(), then.user().gid(), now.user().uid(),
+                    now.user().gid()));
   }
-  if (GroupsOf(then.user()) != GroupsOf(now.user())) {
+  // A job's user namespace shows all groups but the primary one as this.
+  constexpr unsigned kUnmapped = 65534;
+  if (GroupsOf(then.user()).contains(kUnmapped)
+          ? then.user().groups_size() != now.user().groups_size()
+          : GroupsOf(then.user()) != GroupsOf(now.user())) {
     reasons.push_back(
         fmt::format("it was made with the groups {}; this login has {}",
                     fmt::join(GroupsOf(then.user()), ","),

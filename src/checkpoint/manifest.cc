@@ -21,6 +21,9 @@ std::string_view TakeWord(std::string_view& line) {
 
 // The first whose releases restart it rightly.
 unsigned FormatOf(const Manifest& manifest) {
+  if (manifest.knows_inputs()) {
+    return 3;
+  }
   return manifest.connections().empty() ? 1 : 2;
 }
 

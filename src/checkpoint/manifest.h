@@ -17,8 +17,9 @@ namespace ssi::checkpoint {
 
 // Raised when an older release would restart a checkpoint wrongly; one that it
 // restarts rightly has the older format still. Every format up to this one can
-// be read. 2: connections between processes of the job.
-constexpr unsigned kManifestFormat = 2;
+// be read. 2: connections between processes of the job. 3: inputs and sparse
+// files.
+constexpr unsigned kManifestFormat = 3;
 
 std::string WriteManifest(const Manifest& manifest);
 

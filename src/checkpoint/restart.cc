@@ -7,12 +7,14 @@
 #include <filesystem>
 
 #include "base/clock.h"
+#include "checkpoint/criu/adapt_images.h"
 #include "checkpoint/criu/prepared_restore.h"
 #include "checkpoint/files/copy_file.h"
 #include "checkpoint/files/lent_leases.h"
 #include "checkpoint/files/shown_programs.h"
 #include "checkpoint/machine.h"
 #include "checkpoint/memory/conversions.h"
+#include "checkpoint/processes/cpu_use.h"
 #include "checkpoint/processes/resource_limits.h"
 #include "checkpoint/processes/timed_waits.h"
 #include "checkpoint/sockets/tcp_join.h"
@@ -80,9 +82,9 @@ Result<std::vector<std::string>> CheckRestart(const Store& store,
   SSI_TRY(store.CheckFiles(number, manifest));
   Manifest here;
   DescribeMachine(here);
+  // A restarted job has the supplementary groups of whoever restarts it.
+  *here.mutable_user()->mutable_groups() = manifest.user().groups();
   std::vector<std::string> reasons = WhyNotHere(manifest, here);
-  std::vector<std::string> data = ChangedData(manifest);
-  reasons.insert(reasons.end(), data.begin(), data.end());
   std::ranges::copy(UnmetLimits(manifest), std::back_inserter(reasons));
   return reasons;
 }
@@ -91,14 +93,10 @@ Result<HostPid> RestoreJob(Store& store, unsigned number,
                            const Manifest& manifest, JobPlace& place,
                            const std::vector<InheritedStream>& streams) {
   SSI_TRY(CheckListeners(manifest));
-  SSI_ASSIGN(auto programs, ShowPrograms(store, manifest, place));
+  SSI_ASSIGN(const auto substitutes, ShowPrograms(store, manifest, place));
   SSI_ASSIGN(auto images, UnpackedImages::Make(store, number, manifest));
-  std::vector<InheritedStream> given = streams;
-  for (const auto& program : programs) {
-    // criu knows files by their names below the root.
-    given.push_back({program.path.substr(1), program.fd.get()});
-  }
-  SSI_ASSIGN(auto criu, PreparedRestore::Begin(place, std::move(given),
+  SSI_TRY(AdaptImages(images.folder(), manifest, substitutes));
+  SSI_ASSIGN(auto criu, PreparedRestore::Begin(place, streams,
                                                {manifest.numbers().begin(),
                                                 manifest.numbers().end()}));
   auto root = criu->Restore(images.folder());
@@ -108,6 +106,7 @@ Result<HostPid> RestoreJob(Store& store, unsigned number,
   }
   SSI_TRY(JoinConnections(manifest, images.folder()));
   ChooseCpusAgain(manifest);
+  RestoreCpuUse(manifest);
   SSI_TRY(RestoreLimits(manifest));
   SSI_TRY(MakeRepairs(manifest.repairs()));
   SSI_TRY(GiveTerminalTexts(manifest));

@@ -1,7 +1,7 @@
 // Letting a job go on from a checkpoint, in the order of events:
 //
 //   CheckRestart    says all that speaks against it; changes nothing
-//   CompareFiles    what became of the user's files meanwhile (roll_back.h)
+//   CompareFiles    what became of the user's files meanwhile (compare_files.h)
 //   RollBack        if the user wants it
 //   RestoreJob      makes the processes in a new place, stopped
 //

@@ -68,6 +68,9 @@ struct HomeProcess {
 
   // What its threads have used away, as the last one to come home has told.
   std::map<HostPid, CpuTime> thread_cpu;
+  // What it had used before its job was restarted. Known from its first move
+  // on.
+  std::optional<CpuTime> cpu_before_restart;
 
   // From a freeze until the process is plain again.
   std::optional<StandIn> stand_in;

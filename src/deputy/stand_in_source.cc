@@ -14,6 +14,8 @@
 #include "base/fault.h"
 #include "base/reserve.h"
 #include "migration/image_stream.h"
+#include "process/cpu_offsets.h"
+#include "process/cpu_time.h"
 #include "process/threads.h"
 #include "stand_in/movable.h"
 
@@ -137,7 +139,18 @@ void StandInSource::Complete(CapturedProcess& captured) {
   // The kernel there would not know of a limit of their size.
   node.knows_folders &= image.limits[RLIMIT_FSIZE].soft == RLIM_INFINITY;
   image.shared_files = process_.open_files->ToTakeAlong(node);
-  image.cpu_elsewhere = process_.history.CpuAway();
+  if (!process_.cpu_before_restart) {
+    // Later the offsets include the time away.
+    const bool is_known = process_.thread_cpu.empty() &&
+                          ReadCpuOffsets(process_.stand_in->living(), image);
+    process_.cpu_before_restart = is_known ? image.cpu_elsewhere : CpuTime();
+    for (const auto& thread : image.threads) {
+      process_.thread_cpu.try_emplace(HostPid{Raw(thread.tid)},
+                                      thread.cpu_elsewhere);
+    }
+  }
+  image.cpu_elsewhere =
+      process_.history.CpuAway() + *process_.cpu_before_restart;
   for (auto& thread : image.threads) {
     auto used = process_.thread_cpu.find(HostPid{Raw(thread.tid)});
     if (used != process_.thread_cpu.end()) {

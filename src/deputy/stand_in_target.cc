@@ -11,6 +11,7 @@
 #include "deputy/clock_wait.h"
 #include "migration/image_stream.h"
 #include "migration/offers.h"
+#include "process/cpu_time.h"
 #include "process/descriptions.h"
 
 namespace ssi {
@@ -207,7 +208,8 @@ void StandInTarget::TakeImage() {
 
 // What its body used there, exactly: the image knows what all used.
 void StandInTarget::LearnCpu(const ProcessImage& image) {
-  CpuTime known = process_.history.CpuAway();
+  CpuTime known = process_.history.CpuAway() +
+                  process_.cpu_before_restart.value_or(CpuTime());
   const CpuTime& all = image.cpu_elsewhere;
   used_there_ = {std::max(Nanos(0), all.user - known.user),
                  std::max(Nanos(0), all.system - known.system)};
@@ -305,6 +307,7 @@ void StandInTarget::StartIt() {
   }
   process_.history.CountHomeCalls(process_.threads.Counts());
   process_.threads.Clear();
+  process_.group_stop = {};
   process_.cpu_timers.reset();  // the stand-in has them
   const StandIn& stand_in = *process_.stand_in;
   ClockWait::Hooks hooks;

@@ -14,9 +14,10 @@ namespace ssi {
 // What becomes of files that have changed since the checkpoint that a job goes
 // on from.
 enum class ChangedFiles : std::uint8_t {
-  kRefuse,    // nothing: the job does not go on
-  kRollBack,  // they are as they were
-  kAsIs,      // the job finds them as they are
+  kRefuse,        // nothing: the job does not go on
+  kRollBack,      // they are as they were
+  kAsIs,          // the job finds them as they are
+  kRollBackSome,  // as they were, or as they are where there is no copy
 };
 
 // What becomes of a job when a node is lost where a part of it computed.
@@ -37,6 +38,7 @@ struct CheckpointOptions {
   std::optional<unsigned> replicas;  // on so many other nodes
   // The job goes on from the newest of them.
   std::optional<ChangedFiles> restart;
+  bool new_input = false;           // standard input continues what it has read
   std::int64_t job_started_at = 0;  // CLOCK_REALTIME, ns; 0: it starts now
 };
 

@@ -16,6 +16,7 @@ checkpoint::Manifest JobInSpace::About() const {
   std::error_code failed;
   *about.mutable_settings() = job_.options.saving;
   about.set_job(job_.id);
+  about.set_keeps_code(!job_.options.in_place);
   about.set_node(job_.node());
   about.set_working_folder(std::filesystem::current_path(failed));
   for (const auto& word : job_.options.command) {

@@ -81,14 +81,19 @@ Status Change(PageBytes vdso) {
   return {};
 }
 
+// The low bits of a clock id (include/linux/posix-timers.h).
+enum class ClockKind : std::uint8_t {
+  kUserTime = 1,
+  kProcess = 2,
+  kThread = 6
+};
+
 // The clock as clock_getcpuclockid(3) and pthread_getcpuclockid(3) name it.
-Entry EntryOf(HomePid id, bool thread, const CpuTime& used) {
-  constexpr std::uint32_t kOfProcess = 2;
-  constexpr std::uint32_t kOfThread = 6;
+Entry EntryOf(HomePid id, ClockKind kind, const CpuTime& used) {
   constexpr std::int64_t kSecond = 1'000'000'000;
   std::int64_t sum = (used.user + used.system).count();
   std::uint32_t clock = ~static_cast<std::uint32_t>(Raw(id)) * 8 +
-                        (thread ? kOfThread : kOfProcess);
+                        static_cast<std::uint32_t>(kind);
   return {static_cast<std::int32_t>(clock),
           static_cast<std::uint32_t>(sum % kSecond), sum / kSecond};
 }
@@ -101,17 +106,42 @@ Status AddToCpuClocks(PageBytes vdso, const ProcessImage& image) {
   }
   std::vector<Entry> table;
   for (const auto& thread : image.threads) {
-    table.push_back(EntryOf(thread.tid, true, thread.cpu_elsewhere));
+    table.push_back(
+        EntryOf(thread.tid, ClockKind::kThread, thread.cpu_elsewhere));
   }
   std::ranges::sort(table, std::greater(), [](const Entry& entry) {
     return std::pair(entry.seconds, entry.nanoseconds);
   });
-  table.insert(table.begin(), EntryOf(image.pid, false, image.cpu_elsewhere));
+  table.insert(table.begin(),
+               {EntryOf(image.pid, ClockKind::kProcess, image.cpu_elsewhere),
+                EntryOf(image.pid, ClockKind::kUserTime,
+                        {image.cpu_elsewhere.user, {}})});
   table.resize(std::min(table.size(), kMostEntries));
   AddNothingToCpuClocks(vdso);
   std::ranges::copy(std::as_bytes(std::span(table)),
                     vdso.last(kBlockSize - kClockTableAt).begin());
   return {};
+}
+
+void ReadCpuClocks(std::span<const std::byte> vdso, ProcessImage& image) {
+  std::array<Entry, kMostEntries> table{};
+  if (IsChanged(vdso)) {
+    std::memcpy(table.data(), vdso.last(kBlockSize - kClockTableAt).data(),
+                sizeof table);
+  }
+  auto added = [&table](HomePid id, ClockKind kind) {
+    const auto* entry =
+        std::ranges::find(table, EntryOf(id, kind, {}).clock, &Entry::clock);
+    return entry == table.end()
+               ? std::chrono::nanoseconds(0)
+               : std::chrono::seconds(entry->seconds) +
+                     std::chrono::nanoseconds(entry->nanoseconds);
+  };
+  const auto user = added(image.pid, ClockKind::kUserTime);
+  image.cpu_elsewhere = {user, added(image.pid, ClockKind::kProcess) - user};
+  for (auto& thread : image.threads) {
+    thread.cpu_elsewhere = {added(thread.tid, ClockKind::kThread), {}};
+  }
 }
 
 bool IsInCpuClocks(std::span<const std::byte> vdso, std::size_t at) {

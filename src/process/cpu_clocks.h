@@ -21,6 +21,10 @@ namespace ssi {
 // the code of this kernel, or the call is not found in it.
 Status AddToCpuClocks(std::span<std::byte> vdso, const ProcessImage& image);
 
+// The reverse: sets `cpu_elsewhere` of the image and of its threads to what the
+// vdso adds for their ids.
+void ReadCpuClocks(std::span<const std::byte> vdso, ProcessImage& image);
+
 // What it does there is one act, which must not be left in the middle: it began
 // with the kernel's answer. `at`: an offset in the vdso.
 bool IsInCpuClocks(std::span<const std::byte> vdso, std::size_t at);

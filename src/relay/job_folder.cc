@@ -53,9 +53,22 @@ Result<JobFolder> JobFolder::Lock(std::string path) {
   return JobFolder(std::move(path), std::move(lock));
 }
 
-Result<JobFolder> JobFolder::Make() {
+std::string JobFolder::Parent() {
   const char* usual = std::getenv("TMPDIR");
-  std::string path = usual != nullptr && *usual == '/' ? usual : "/tmp";
+  const std::string path = usual != nullptr && *usual == '/' ? usual : "/tmp";
+  std::error_code missing;
+  const std::string real = std::filesystem::canonical(path, missing);
+  return missing ? path : real;
+}
+
+void JobFolder::KeepContents() {
+  if (is_ours()) {
+    ::rmdir(std::exchange(path_, "").c_str());
+  }
+}
+
+Result<JobFolder> JobFolder::Make() {
+  std::string path = Parent();
   RemoveThoseOfKilled(path);
   path += fmt::format("/{}XXXXXX", kName);
   if (::mkdtemp(path.data()) == nullptr) {

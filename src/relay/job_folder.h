@@ -20,7 +20,9 @@ namespace ssi {
 //             removes it.
 class JobFolder {
  public:
-  // Below $TMPDIR or /tmp.
+  // $TMPDIR or /tmp, without symbolic links.
+  static std::string Parent();
+  // Below that.
   static Result<JobFolder> Make();
   // `path`: what path() was once. What a killed relay has left there stays.
   static Result<JobFolder> MakeAgain(const std::string& path);
@@ -36,6 +38,8 @@ class JobFolder {
   JobFolder& operator=(const JobFolder&) = delete;
 
   [[nodiscard]] const std::string& path() const { return path_; }
+  // After a refused restart: what was in it stays for the next attempt.
+  void KeepContents();
   // False where another relay has it, on a node that sees the same folder: then
   // it is that one that removes it.
   [[nodiscard]] bool is_ours() const { return lock_.valid(); }

@@ -301,11 +301,9 @@ Status JobHost::Begin() {
   SSI_TRY(job_->EnterWorkingFolder());
   SSI_ASSIGN(temporary_, job_->MakeTemporaryFolder());
   if (temporary_->is_ours()) {  // else both nodes see the one that it has
-    SSI_TRY(GiveShape(
-        temporary_->path(),
-        fmt::format("{}/{}", arrival_->folder.path(), kShapeName), [this] {
-          return job_->SettleFiles(ChangedFiles::kAsIs, [](const auto&) {});
-        }));
+    SSI_TRY(GiveShape(temporary_->path(),
+                      fmt::format("{}/{}", arrival_->folder.path(), kShapeName),
+                      [this] { return job_->SettleFiles(); }));
   }
   SSI_ASSIGN(auto streams, HostStreams::Make(job_->manifest()));
   streams_.emplace(std::move(streams));

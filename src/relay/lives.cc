@@ -22,7 +22,6 @@
 #include "base/unix_socket.h"
 #include "checkpoint/criu/find_criu.h"
 #include "checkpoint/criu/kept_answers.h"
-#include "checkpoint/machine.h"
 #include "checkpoint/store/running_copy.h"
 #include "checkpoint/store/scratch_folder.h"
 #include "fs/look_at_file.h"
@@ -31,6 +30,7 @@
 #include "job/stats.h"
 #include "relay/home_end.h"
 #include "relay/memory_giver.h"
+#include "relay/shared_log.h"
 
 namespace ssi {
 
@@ -141,6 +141,10 @@ Lives::Lives(JobOptions options, const UniqueFd& front, const sigset_t& mask,
 
 Lives::~Lives() {
   checkpoint::KeptAnswers::Forget();
+  temporary_.reset();
+  if (scratch_ && scratch_->source != JobFolder::Parent()) {
+    ::rmdir(scratch_->source.c_str());  // unless the job has results there
+  }
 }
 
 Status Lives::Run(JobOptions options, const UniqueFd& front,
@@ -171,57 +175,16 @@ Status Lives::Run(JobOptions options, const UniqueFd& front,
 }
 
 Status Lives::Prepare() {
+  if (::isatty(STDIN_FILENO) == 0) {
+    input_digest_.emplace();
+  }
   if (options_.checkpoints.restart) {
     return PrepareNext();
   }
   options_.saving = SettingsOf(options_.checkpoints, std::nullopt);
+  NoteSharedLogs({}, options_.saving);
   SSI_ASSIGN(temporary_, JobFolder::Make());
   return {};
-}
-
-// From the newest checkpoint.
-Status Lives::PrepareNext() {
-  const CheckpointOptions& from = options_.checkpoints;
-  SSI_ASSIGN(restarted_, RestartedJob::Choose(from.folder));
-  // A job that goes back has started on this CPU, whichever node has saved it.
-  if (!went_back_) {
-    checkpoint::Manifest here;
-    checkpoint::DescribeMachine(here);
-    if (auto why = checkpoint::WhyNotOnThisCpu(restarted_->manifest(), here)) {
-      return Fail(ErrorCode::kUnsupported, "the job cannot go on here: {}",
-                  *why);
-    }
-  }
-  if (!temporary_) {  // else it goes back, and has it
-    SSI_ASSIGN(temporary_, restarted_->MakeTemporaryFolder());
-  }
-  // Told afterwards: standard error may be a file whose end is cut off.
-  std::vector<std::string> lines;
-  const Status settled =
-      SettleFiles([&lines](const auto& line) { lines.push_back(line); });
-  for (const auto& line : lines) {
-    SayByFront(front_, fmt::format("ssirun: {}\n", line));
-  }
-  SSI_TRY(settled);
-  SSI_TRY(restarted_->EnterWorkingFolder());
-  options_.command = restarted_->Command();
-  options_.checkpoints.job_started_at = restarted_->started_at();
-  options_.saving = SettingsOf(from, restarted_->settings());
-  return {};
-}
-
-Status Lives::SettleFiles(const TellUser& tell) {
-  others_.Look(temporary_->path());
-  SSI_TRY(
-      restarted_->SettleFiles(*options_.checkpoints.restart, tell, others_));
-  if (!went_back_) {
-    SSI_TRY(GoOnInFiles(restarted_->manifest(), others_, tell));
-    return {};
-  }
-  // The streams are still what they were.
-  SSI_ASSIGN(auto cut, GoOnInFiles(restarted_->manifest(), others_,
-                                   [](const auto& /*line*/) {}));
-  return LeaveOutWhatComesAgain(cut);
 }
 
 // Where others write, too, nothing can be cut off when the job goes back: then
@@ -233,8 +196,10 @@ checkpoint::Streams::Some Lives::OwnFiles() const {
   if (options_.saving.goes_back()) {
     const std::string output = TargetOf("/proc/self/fd/1");
     const bool appends = (::fcntl(STDOUT_FILENO, F_GETFL) & O_APPEND) != 0;
-    files[STDOUT_FILENO] = files[STDOUT_FILENO] && !appends &&
-                           !checkpoint::IsOpenElsewhere(output);
+    files[STDOUT_FILENO] =
+        files[STDOUT_FILENO] && !appends &&
+        std::ranges::count(options_.saving.shared_logs(), output) == 0 &&
+        !checkpoint::IsOpenElsewhere(output);
     files[STDERR_FILENO] = files[STDERR_FILENO] && files[STDOUT_FILENO] &&
                            TargetOf("/proc/self/fd/2") == output;
   }
@@ -242,9 +207,21 @@ checkpoint::Streams::Some Lives::OwnFiles() const {
 }
 
 Result<checkpoint::Streams> Lives::MakeStreams() {
-  SSI_ASSIGN(auto streams, checkpoint::Streams::Make(OwnFiles()));
+  const OutputTails logs = std::exchange(shared_logs_, {});
+  auto log_of = [&logs](int fd) {
+    return logs.find(TargetOf(fmt::format("/proc/self/fd/{}", fd)));
+  };
+  auto files = OwnFiles();
+  files[STDOUT_FILENO] &= log_of(STDOUT_FILENO) == logs.end();
+  files[STDERR_FILENO] &= log_of(STDERR_FILENO) == logs.end();
+  SSI_ASSIGN(auto streams, checkpoint::Streams::Make(files));
+  for (std::size_t i = 0; i < streams.outputs().size(); ++i) {
+    if (const auto log = log_of(streams.StreamOf(i)); log != logs.end()) {
+      streams.outputs()[i].skip = RepeatedLines(log->second);
+    }
+  }
   if (restarted_ && !went_back_) {
-    restarted_->GiveInput(streams);
+    SSI_TRY(restarted_->GiveInput(streams));
   } else if (restarted_ && !streams.InputIsFile()) {
     if (!logs_.input.Text()) {
       return Fail(ErrorCode::kUnsupported,
@@ -289,7 +266,7 @@ Result<Lives::Life> Lives::BeginHere() {
   SSI_ASSIGN(auto space, checkpoint::JobSpace::Make(
                              restarted_ ? std::optional(restarted_->Clocks())
                                         : std::nullopt,
-                             streams.terminal()));
+                             streams.terminal(), scratch_));
   if (options_.verbose && !restarted_) {
     SayByFront(front_,
                "ssirun: the job sees its own processes and no others, files "
@@ -345,11 +322,12 @@ Result<Lives::Life> Lives::Follow(const wire::JobMoved& moved) {
     return BeginAway(moved);
   }
   SSI_ASSIGN(auto back, RestartedJob::Choose(moved.folder()));
+  if (scratch_) {
+    back.UseScratch(*scratch_);
+  }
   SSI_TRY(GiveShape(temporary_->path(),
-                    fmt::format("{}/{}", moved.folder(), kShapeName), [&back] {
-                      return back.SettleFiles(ChangedFiles::kAsIs,
-                                              [](const auto&) {});
-                    }));
+                    fmt::format("{}/{}", moved.folder(), kShapeName),
+                    [&back] { return back.SettleFiles(); }));
   options_.checkpoints.job_started_at = back.started_at();
   auto before = std::exchange(restarted_, std::move(back));
   went_back_ = false;
@@ -411,6 +389,7 @@ Result<std::optional<Lives::Life>> Lives::RunOne(Life life) {
   Relay relay(std::move(to_front), std::move(life.socket), life.process.get(),
               std::move(life.streams),
               options_.saving.goes_back() ? &logs_ : nullptr);
+  relay.input_digest = input_digest_ ? &*input_digest_ : nullptr;
   relay.on_stats = [this](wire::JobStats stats) {
     TellStats(std::move(stats));
   };
@@ -473,21 +452,6 @@ Result<Lives::Life> Lives::GoBack(const Relay& last) {
   SSI_ASSIGN(Life again, BeginHere());
   SSI_TRY(Go(again));
   return again;
-}
-
-Status Lives::LeaveOutWhatComesAgain(const checkpoint::Streams::Some& cut) {
-  for (std::size_t i = 0; i < logs_.outputs.size(); ++i) {
-    const std::size_t stream = i + STDOUT_FILENO;
-    const auto& before = logs_.outputs.at(i).Text();
-    if (!cut.at(stream) && (files_.at(stream) || !before)) {
-      return Fail(ErrorCode::kUnsupported,
-                  "the job does not go back by itself, for it would write once "
-                  "more what its output has already{}",
-                  HowToGoOn(options_.checkpoints.folder, restarted_->number()));
-    }
-    logs_.come_again.at(i) = cut.at(stream) ? "" : *before;
-  }
-  return {};
 }
 
 }  // namespace ssi

@@ -55,8 +55,11 @@ class Lives {
         std::string criu);
   Status Prepare();
   Status PrepareNext();
+  Status MakeTemporaryFolder(const TellUser& tell);
   // The user's, and those that are the job's streams.
   Status SettleFiles(const TellUser& tell);
+  // `first_fd`: 1 where standard input is settled already.
+  Status SettleStreams(int first_fd, const TellUser& tell);
   Result<checkpoint::Streams> MakeStreams();
   // Which of the streams the job may have itself, where they are files.
   [[nodiscard]] checkpoint::Streams::Some OwnFiles() const;
@@ -88,6 +91,9 @@ class Lives {
   std::optional<JobFolder> temporary_;
   std::optional<RestartedJob> restarted_;
   StreamLogs logs_;
+  std::optional<checkpoint::Graft> scratch_;
+  std::optional<InputDigest> input_digest_;  // nothing for a terminal
+  OutputTails shared_logs_;  // until the streams of a restart are made
   checkpoint::OtherWriters others_;
   Nanos began_ = SystemClock().Monotonic();
   bool went_back_ = false;

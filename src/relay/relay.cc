@@ -282,7 +282,11 @@ void Relay::TellSettled(std::int32_t number) {
     files.push_back(file->get());
   }
   std::string text(BytesOf({FrontKind::kSettled, number}));
-  text += ToText(streams_.Settled());
+  auto settled = streams_.Settled();
+  if (input_digest != nullptr && !streams_.InputIsFile()) {
+    settled.taken = input_digest->Taken();
+  }
+  text += ToText(settled);
   (void)SendWithFds(supervisor_.get(), std::as_bytes(std::span(text)), files);
 }
 
@@ -318,6 +322,9 @@ void Relay::SettleLogs(const std::string& unread) {
 }
 
 void Relay::OnInput(std::string_view input) {
+  if (input_digest != nullptr) {
+    input_digest->Add(input);
+  }
   if (logs_ != nullptr && !streams_.InputIsFile()) {
     logs_->input.Add(input);
   }

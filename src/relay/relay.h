@@ -17,6 +17,7 @@
 #include "checkpoint/streams/streams.h"
 #include "job/front.h"
 #include "proto/whole.pb.h"
+#include "relay/restarted_input.h"
 #include "relay/stream_log.h"
 
 namespace ssi {
@@ -86,6 +87,8 @@ class Relay {
   std::function<void(wire::JobStats)> on_stats;
   // There is a new checkpoint.
   std::function<void()> on_saved;
+  // Borrowed; null where standard input is a terminal.
+  InputDigest* input_digest = nullptr;
 
  private:
   // Whose the user's terminal is.

@@ -12,6 +12,7 @@
 #include "checkpoint/files/job_files.h"
 #include "checkpoint/files/other_writers.h"
 #include "checkpoint/manifest.pb.h"
+#include "checkpoint/space/graft.h"
 #include "checkpoint/space/space_clocks.h"
 #include "checkpoint/store/running_copy.h"
 #include "checkpoint/store/store.h"
@@ -46,10 +47,11 @@ class RestartedJob {
   static Result<RestartedJob> Choose(const std::string& folder);
   // Before SettleFiles(), which fills it.
   [[nodiscard]] Result<JobFolder> MakeTemporaryFolder() const;
-  // What `others` write to stays as it is.
-  [[nodiscard]] Status SettleFiles(
-      ChangedFiles changed, const TellUser& say,
-      const checkpoint::OtherWriters& others = {}) const;
+  // For a job that has moved as a whole, and brings its temporary files along.
+  [[nodiscard]] Status SettleFiles() const;
+  // From now on manifest() has the real paths (scratch.h).
+  void UseScratch(const checkpoint::Graft& scratch);
+  [[nodiscard]] const checkpoint::Store& store() const { return store_; }
 
   [[nodiscard]] std::vector<std::string> Command() const;
   [[nodiscard]] checkpoint::ClockTimes Clocks() const;
@@ -66,7 +68,7 @@ class RestartedJob {
   // This process has the job's then.
   [[nodiscard]] Status EnterWorkingFolder() const;
   // What the job had not read comes first: not for a file in which it goes on.
-  void GiveInput(checkpoint::Streams& streams) const;
+  Status GiveInput(checkpoint::Streams& streams) const;
   // In the home supervisor, whose standard streams are the job's. Its first
   // process, which is a child of this one, stopped as all others. `criu`: the
   // program.
@@ -78,12 +80,6 @@ class RestartedJob {
       : store_(std::move(store)),
         number_(number),
         manifest_(std::move(manifest)) {}
-  [[nodiscard]] Status SettleOwn(std::vector<checkpoint::Difference> files,
-                                 ChangedFiles changed) const;
-  // Takes what it settles out of `differences`.
-  [[nodiscard]] Status SettleUnasked(
-      std::vector<checkpoint::Difference>& differences, ChangedFiles changed,
-      const TellUser& say, const checkpoint::OtherWriters& others) const;
   // By which criu gives the job `now` in the place of what it had.
   [[nodiscard]] Result<std::string> KeyFor(const checkpoint::Stream& stream,
                                            int now) const;
@@ -91,6 +87,8 @@ class RestartedJob {
   checkpoint::Store store_;
   unsigned number_;
   checkpoint::Manifest manifest_;
+  // With the paths that the job sees, where they are not the real ones.
+  std::optional<checkpoint::Manifest> inside_;
 };
 
 }  // namespace ssi

@@ -8,9 +8,13 @@
 #include <cerrno>
 #include <filesystem>
 
+#include "base/files.h"
 #include "base/unique_fd.h"
-#include "checkpoint/files/roll_back.h"
+#include "checkpoint/files/compare_files.h"
+#include "checkpoint/files/find_files.h"
 #include "checkpoint/streams/saved_streams.h"
+#include "fs/look_at_file.h"
+#include "relay/file_plan.h"
 
 namespace ssi {
 
@@ -27,39 +31,8 @@ bool IsSameFile(int fd, const std::string& path) {
          its.st_dev == other.st_dev && its.st_ino == other.st_ino;
 }
 
-// Whether the user has said nothing of this stream.
-bool IsUnsaid(int stream) {
-  struct stat its {};
-  struct stat null {};
-  return ::isatty(stream) == 1 ||
-         (::fstat(stream, &its) == 0 && ::stat("/dev/null", &null) == 0 &&
-          S_ISCHR(its.st_mode) && its.st_rdev == null.st_rdev);
-}
-
 bool GoesOnIn(const Stream& stream) {
   return IsSameFile(stream.fd(), stream.path()) || IsUnsaid(stream.fd());
-}
-
-// Also one that is to be made, with its folders.
-bool CanBeWritten(std::filesystem::path path) {
-  std::error_code unused;
-  if (std::filesystem::exists(path, unused)) {
-    return ::access(path.c_str(), W_OK) == 0;
-  }
-  while (path.has_relative_path() && !std::filesystem::exists(path, unused)) {
-    path = path.parent_path();
-  }
-  return std::filesystem::is_directory(path, unused) &&
-         ::access(path.c_str(), W_OK | X_OK) == 0;
-}
-
-const Stream* StreamOf(const Manifest& manifest, int fd) {
-  for (const auto& stream : manifest.streams()) {
-    if (stream.fd() == fd) {
-      return &stream;
-    }
-  }
-  return nullptr;
 }
 
 Result<UniqueFd> OpenAgain(const Stream& stream) {
@@ -104,6 +77,19 @@ Status GoOnWithout(const Manifest& manifest, const Stream& stream,
                     stream.path(), why.message);
 }
 
+// At most as much as a log can plausibly have gained.
+Result<std::string> ReadTail(const Stream& stream) {
+  constexpr std::uint64_t kMost = std::uint64_t{64} << 20;
+  const std::uint64_t from =
+      stream.has_size() ? stream.size() : stream.length();
+  SSI_ASSIGN(const UniqueFd file, Open(stream.path(), O_RDONLY | O_NONBLOCK));
+  SSI_ASSIGN(const FileLook look, LookAtFile(file.get()));
+  std::string tail(std::min(kMost, std::max(look.size, from) - from), '\0');
+  ::lseek(file.get(), static_cast<off_t>(from), SEEK_SET);
+  SSI_TRY(ReadAll(file.get(), tail.data(), tail.size()));
+  return tail;
+}
+
 // Whether the file ends again where it did. The front may have the same
 // descriptor, and go on there, too.
 Result<bool> GoToPlace(const Stream& stream, bool is_others) {
@@ -130,7 +116,7 @@ Result<bool> GoToPlace(const Stream& stream, bool is_others) {
 // As above; also where the rest goes elsewhere.
 Result<bool> GoOnIn(const Manifest& manifest, const Stream& stream,
                     const checkpoint::OtherWriters& others,
-                    const TellUser& say) {
+                    const OutputTails& logs, const TellUser& say) {
   if (stream.path().empty()) {
     const bool is_missed = stream.fd() == STDIN_FILENO &&
                            checkpoint::IsFile(stream) &&
@@ -143,13 +129,23 @@ Result<bool> GoOnIn(const Manifest& manifest, const Stream& stream,
   }
   if (!IsSameFile(stream.fd(), stream.path())) {
     if (!IsUnsaid(stream.fd())) {
-      return false;
+      const bool is_copy =
+          stream.fd() == STDIN_FILENO &&
+          checkpoint::Streams::IsFile(STDIN_FILENO) &&
+          LookAtFile(STDIN_FILENO).value_or(FileLook()).size == stream.size();
+      return is_copy ? GoToPlace(stream, false) : false;
     }
+    const std::string folder =
+        std::filesystem::path(stream.path()).parent_path();
+    const bool had_folder = LookAtFile(folder).has_value();
     auto file = IsOutputToo(manifest, stream) ? Duplicate(STDOUT_FILENO)
                                               : OpenAgain(stream);
     if (!file) {
       SSI_TRY(GoOnWithout(manifest, stream, file.error(), say));
       return false;
+    }
+    if (!had_folder) {
+      say(MadeAnew(folder));
     }
     ::dup2(file->get(), stream.fd());
   }
@@ -158,10 +154,27 @@ Result<bool> GoOnIn(const Manifest& manifest, const Stream& stream,
     say(fmt::format("{} stays as it is, for others write to it, too",
                     stream.path()));
   }
-  return GoToPlace(stream, is_others);
+  return GoToPlace(stream, is_others || logs.contains(stream.path()));
 }
 
 }  // namespace
+
+bool IsUnsaid(int stream) {
+  struct stat its {};
+  struct stat null {};
+  return ::isatty(stream) == 1 ||
+         (::fstat(stream, &its) == 0 && ::stat("/dev/null", &null) == 0 &&
+          S_ISCHR(its.st_mode) && its.st_rdev == null.st_rdev);
+}
+
+const Stream* StreamOf(const Manifest& manifest, int fd) {
+  for (const auto& stream : manifest.streams()) {
+    if (stream.fd() == fd) {
+      return &stream;
+    }
+  }
+  return nullptr;
+}
 
 checkpoint::Streams::Some FilesAmong(const Manifest& manifest) {
   checkpoint::Streams::Some files{};
@@ -190,7 +203,7 @@ OutputNow JudgeOutput(const Manifest& manifest, const Difference& difference,
                ? OutputNow::kSettled
                : OutputNow::kNone;
   }
-  if (!goes_on || !CanBeWritten(difference.path) ||
+  if (!goes_on || !checkpoint::CanBeWritten(difference.path) ||
       others.HaveBesidesCallers(difference.path) ||
       checkpoint::BeginsAsSaved(manifest, difference.path)) {
     return OutputNow::kSettled;
@@ -204,14 +217,43 @@ OutputNow JudgeOutput(const Manifest& manifest, const Difference& difference,
   return has_grown ? OutputNow::kSettled : OutputNow::kNone;
 }
 
+Result<OutputTails> SecureTails(const Manifest& manifest,
+                                const checkpoint::Settings& settings,
+                                const checkpoint::OtherWriters& others,
+                                checkpoint::SetAside& aside) {
+  OutputTails logs;
+  for (const Stream& stream : manifest.streams()) {
+    if (stream.fd() == STDIN_FILENO || !GoesOnIn(stream) ||
+        others.HaveBesidesCallers(stream.path())) {
+      continue;
+    }
+    std::string tail = ReadTail(stream).value_or("");
+    if (tail.empty()) {
+      continue;
+    }
+    // Binary data is no log, nor is a file in which the job has gone back.
+    const bool is_at_end =
+        (stream.flags() & O_APPEND) != 0 || stream.length() >= stream.size();
+    if (is_at_end && !tail.contains('\0') &&
+        std::ranges::count(settings.shared_logs(), stream.path()) > 0) {
+      logs[stream.path()] = std::move(tail);
+    } else {
+      SSI_ASSIGN(const std::string copy, aside.PlaceFor(stream.path()));
+      SSI_TRY(WriteFileAtomically(copy, tail, 0600));
+    }
+  }
+  return logs;
+}
+
 Result<checkpoint::Streams::Some> GoOnInFiles(
-    const Manifest& manifest, const checkpoint::OtherWriters& others,
+    const Manifest& manifest, int first_fd,
+    const checkpoint::OtherWriters& others, const OutputTails& logs,
     const TellUser& say) {
   checkpoint::Streams::Some cut{};
   for (const auto& stream : manifest.streams()) {
-    if (stream.fd() >= 0 && stream.fd() <= STDERR_FILENO) {
+    if (stream.fd() >= first_fd && stream.fd() <= STDERR_FILENO) {
       SSI_ASSIGN(cut.at(static_cast<std::size_t>(stream.fd())),
-                 GoOnIn(manifest, stream, others, say));
+                 GoOnIn(manifest, stream, others, logs, say));
     }
   }
   return cut;

@@ -16,12 +16,12 @@
 #include "process/call_runner.h"
 #include "process/capture.h"
 #include "process/cpu_clocks.h"
+#include "process/cpu_offsets.h"
 #include "process/foreign_state.h"
 #include "process/left_pages.h"
 #include "process/page_reader.h"
 #include "process/signal_order.h"
 #include "process/signal_queues.h"
-#include "process/usage_calls.h"
 #include "stand_in/shown_files.h"
 #include "stand_in/stand_in.h"
 
@@ -292,19 +292,7 @@ Status StandIn::PutUndeliveredInFront(StandInThread& thread,
 // Its CPU clocks go on from what they showed away. None of its threads is in
 // the vdso's code: they are all in the agent.
 Status StandIn::ShowCpuTime(Libc libc) const {
-  for (const auto& vma : vmas_) {
-    if (vma.kind == Vma::Kind::kVdso) {
-      std::vector<std::byte> code(vma.size());
-      SSI_TRY(ReadMemory(living(), RemoteAddr{vma.start}, code));
-      SSI_TRY(AddToCpuClocks(code, incoming_.image));
-      SSI_ASSIGN(auto memory, MemoryFile::Open(living()));
-      SSI_TRY(memory.Write(RemoteAddr{vma.start}, code));
-      return libc == Libc::kPatch ? AddToUsageCalls(memory, incoming_.image,
-                                                    CpuClockTableIn(vma))
-                                  : Status();
-    }
-  }
-  return {};
+  return WriteCpuOffsets(living(), incoming_.image, libc == Libc::kPatch);
 }
 
 // What a kernel takes as registers is known by trying alone, and after GO it

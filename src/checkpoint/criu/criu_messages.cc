@@ -29,6 +29,9 @@ constexpr std::array kMeanings = {
     Meaning{"External socket is used",
             "a process is connected to one outside of the job"},
     Meaning{"unresolved for", "a process was connected to one outside of it"},
+    Meaning{
+        "Can't resolve name for socket",
+        "a process has bound a Unix socket to a relative path that is gone"},
     Meaning{"Can't turn TCP repair mode ON",
             "a process has a network connection, which would not come along"},
     Meaning{"doesn't live in IPC ns", "a process uses System V shared memory"},

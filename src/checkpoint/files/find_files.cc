@@ -5,10 +5,12 @@
 #include <sys/mman.h>
 #include <sys/stat.h>
 #include <sys/statfs.h>
+#include <unistd.h>
 
 #include <filesystem>
 
 #include "base/files.h"
+#include "checkpoint/files/sparse_files.h"
 #include "process/status_text.h"
 #include "process/vmas.h"
 
@@ -76,7 +78,30 @@ std::optional<FoundFile> LookAt(const std::string& path) {
   file.changed_at = InNanoseconds(info.st_ctim);
   file.mode = info.st_mode & 07777;
   file.inode = info.st_ino;
+  file.holes = HolesOf(file.size, static_cast<std::uint64_t>(info.st_blocks));
   return file;
+}
+
+std::int64_t BirthTime(const std::string& path) {
+  struct statx info {};
+  return ::statx(AT_FDCWD, path.c_str(), 0, STATX_BTIME, &info) == 0 &&
+                 (info.stx_mask & STATX_BTIME) != 0
+             ? InNanoseconds(
+                   timespec{info.stx_btime.tv_sec, info.stx_btime.tv_nsec})
+             : 0;
+}
+
+std::string ExistingPartOf(std::string path) {
+  while (path.size() > 1 && ::access(path.c_str(), F_OK) != 0) {
+    path = fs::path(path).parent_path();
+  }
+  return path;
+}
+
+bool CanBeWritten(const std::string& path) {
+  const std::string existing = ExistingPartOf(path);
+  return ::access((existing == path ? path : existing + "/.").c_str(), W_OK) ==
+         0;
 }
 
 Result<WritableFiles> FilesOpenForWriting(std::span<const HostPid> processes) {

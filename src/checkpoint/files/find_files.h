@@ -16,6 +16,14 @@ namespace ssi::checkpoint {
 // Nothing where no regular file has this name.
 std::optional<FoundFile> LookAt(const std::string& path);
 
+// In ns; 0 where the file system does not tell.
+std::int64_t BirthTime(const std::string& path);
+
+// The path itself, or its nearest ancestor that exists.
+std::string ExistingPartOf(std::string path);
+// Also a file that is to be created, with its directories.
+bool CanBeWritten(const std::string& path);
+
 // Whether descriptor `fd` of `process`, a folder of /proc, was opened to write.
 bool IsForWriting(const std::string& process, const std::string& fd);
 

@@ -14,6 +14,8 @@
 #include <climits>
 
 #include "base/unique_fd.h"
+#include "checkpoint/files/set_aside.h"
+#include "checkpoint/files/sparse_files.h"
 #include "fs/marks.h"
 #include "fs/same_file.h"
 
@@ -51,6 +53,7 @@ void AddEntry(int folder, const char* name, const std::string& path,
     file.changed_at = InNanoseconds(info.stx_ctime);
     file.mode = info.stx_mode & 07777U;
     file.inode = info.stx_ino;
+    file.holes = HolesOf(file.size, info.stx_blocks);
     file.has_other_places =
         info.stx_nlink > 1 || info.stx_mnt_id != mount_of_folder;
     contents.files.insert_or_assign(path, std::move(file));
@@ -80,7 +83,9 @@ void RemoveBelow(const std::string& path, Entries& entries) {
 }  // namespace
 
 bool FolderWalk::LeavesOut(const std::string& path) const {
-  return (!left_out_.empty() && IsInOrBelow(path, left_out_)) ||
+  return (!left_out_.empty() && path.starts_with(left_out_) &&
+          (IsInOrBelow(path, left_out_) ||
+           IsInOrBelow(path, SetAside::RootFor(left_out_)))) ||
          std::string_view(path)
              .substr(path.rfind('/') + 1)
              .starts_with(kMarkName);

@@ -21,6 +21,7 @@ Difference Undoable(Difference::Kind kind, const JobFile& then) {
   difference.size_then = then.size();
   difference.mode_then = then.mode();
   difference.modified_then = then.modified_at();
+  difference.inode_then = then.inode();
   difference.stored = then.stored();
   difference.can_be_undone = then.copy() == JobFile::SAVED;
   difference.left_out = then.copy() == JobFile::LEFT_OUT;
@@ -43,8 +44,9 @@ Choice ChooseWithin(std::vector<FoundFile> files, std::uint64_t limit) {
             });
   Choice choice;
   for (auto& file : files) {
-    bool fits = file.size <= limit;
-    limit -= fits ? file.size : 0;
+    const std::uint64_t data = file.size - file.holes;
+    const bool fits = data <= limit;
+    limit -= fits ? data : 0;
     (fits ? choice.copied : choice.left_out).push_back(std::move(file));
   }
   return choice;
@@ -76,6 +78,9 @@ std::vector<Difference> FindDifferences(
     if (!is_same) {
       differences.push_back(Undoable(Difference::Kind::kChanged, then));
       differences.back().size_now = file.size;
+    } else if (file.mode != then.mode()) {
+      differences.push_back(Undoable(Difference::Kind::kMode, then));
+      differences.back().can_be_undone = true;
     }
   }
   for (const auto& [path, file] : left) {
@@ -97,6 +102,9 @@ std::string Describe(const Difference& difference) {
   switch (difference.kind) {
     case Difference::Kind::kNew:
       text += " is new";
+      break;
+    case Difference::Kind::kMode:
+      text += " has other permissions";
       break;
     case Difference::Kind::kGone:
       text += " is gone";

@@ -25,6 +25,7 @@ struct FoundFile {
   // It has another name, or lies elsewhere and is mounted here: its folder may
   // not hear that it changes.
   bool has_other_places = false;
+  std::uint64_t holes = 0;  // bytes that a copy skips
   bool operator==(const FoundFile&) const = default;
 };
 
@@ -41,15 +42,23 @@ Choice ChooseWithin(std::vector<FoundFile> files, std::uint64_t limit);
 
 // A file that is not as the checkpoint knew it.
 struct Difference {
-  enum class Kind : std::uint8_t { kChanged, kGone, kNew };
+  enum class Kind : std::uint8_t {
+    kChanged,
+    kGone,
+    kNew,
+    kMode,  // only its permissions differ
+  };
   Kind kind{};
   std::string path;
   std::uint64_t size_then = 0;
   std::uint64_t size_now = 0;
   std::uint32_t mode_then = 0;
   std::int64_t modified_then = 0;
+  std::uint64_t inode_then = 0;
   // The checkpoint has its contents, below this path, or needs none.
   std::string stored;
+  // Or this file has, which is among the kept programs and inputs.
+  std::string kept{};
   // It has no copy, but the file itself is unchanged under this path.
   std::string renamed_to{};
   bool can_be_undone = false;
@@ -57,6 +66,7 @@ struct Difference {
   bool left_out = false;
   bool is_memory = false;        // of the job: nobody asks for it by name
   std::uint32_t other_type = 0;  // S_IFDIR and others; 0: a regular file
+  bool is_disposable = false;    // its present contents need not be set aside
 };
 
 // `now` are the files of the same folders, and those of the manifest that are

@@ -13,6 +13,7 @@
 #include "base/paths.h"
 #include "base/unique_fd.h"
 #include "checkpoint/files/copy_file.h"
+#include "checkpoint/files/find_files.h"
 #include "checkpoint/store/folders.h"
 #include "checkpoint/store/hex.h"
 
@@ -22,15 +23,21 @@ namespace {
 
 constexpr std::string_view kHashesName = "hashes";
 
-// Larger files that a job has mapped are only kept where they are programs.
-constexpr std::uint64_t kMostData = std::uint64_t{16} << 20;
-
 bool IsProgram(int fd) {
   constexpr std::string_view kStart = "\177ELF";
   std::array<char, kStart.size()> start{};
   return ::pread(fd, start.data(), start.size(), 0) ==
              static_cast<ssize_t>(start.size()) &&
          std::string_view(start.data(), start.size()) == kStart;
+}
+
+// Cuts off what was appended after the file had been hashed.
+bool TrimToHashed(const std::string& copy, const KeptProgram& program) {
+  const auto fd = Open(copy, O_RDWR);
+  return fd &&
+         ::ftruncate(fd->get(), static_cast<off_t>(program.size())) == 0 &&
+         Sha256OfFile(fd->get(), program.size()).value_or("") ==
+             program.sha256();
 }
 
 std::string DraftOf(const std::string& path) {
@@ -40,7 +47,7 @@ std::string DraftOf(const std::string& path) {
 }  // namespace
 
 bool IsWorthKeeping(int fd, std::uint64_t size) {
-  return size <= kMostData || IsProgram(fd);
+  return size <= kMostKeptData || IsProgram(fd);
 }
 
 KeptPrograms::KeptPrograms(std::string folder)
@@ -48,14 +55,18 @@ KeptPrograms::KeptPrograms(std::string folder)
       hashes_(fmt::format("{}/{}", folder_, kHashesName)) {}
 
 Result<KeptProgram> KeptPrograms::Keep(const std::string& source,
-                                       const std::string& path) {
-  SSI_ASSIGN(UniqueFd fd, Open(source, O_RDONLY));
+                                       const std::string& path,
+                                       std::uint64_t limit) {
+  SSI_ASSIGN(UniqueFd fd, Open(source, O_RDONLY | O_NONBLOCK));
   SSI_ASSIGN(FileIdentity identity, IdentifyFile(fd.get()));
   KeptProgram program;
   program.set_path(path);
   program.set_size(identity.size);
   program.set_modified_at(identity.mtime_ns);
-  if (!IsWorthKeeping(fd.get(), identity.size)) {
+  program.set_changed_at(identity.ctime_ns);
+  program.set_inode(identity.inode);
+  program.set_born_at(BirthTime(source));
+  if (identity.size > limit || !IsWorthKeeping(fd.get(), identity.size)) {
     return program;
   }
   SSI_ASSIGN(
@@ -67,9 +78,28 @@ Result<KeptProgram> KeptPrograms::Keep(const std::string& source,
     // By its descriptor: the name may be another file's by now.
     SSI_TRY(
         CopyFile(fmt::format("/proc/self/fd/{}", fd.get()), DraftOf(target)));
+    // The copy must be what its name says, even if somebody was writing.
+    if (IdentifyFile(fd.get()).value_or(FileIdentity()) != identity &&
+        !TrimToHashed(DraftOf(target), program)) {
+      ::unlink(DraftOf(target).c_str());
+      return Fail(ErrorCode::kRetry, "{} changed while it was copied", path);
+    }
     fresh_.insert(target);
   }
   return program;
+}
+
+void KeptPrograms::AddChecksum(KeptProgram& file) {
+  const auto fd = Open(file.path(), O_RDONLY | O_NONBLOCK);
+  if (!fd) {
+    return;
+  }
+  const auto hash = hashes_.HashOf(fd->get(), file.size());
+  const auto now = IdentifyFile(fd->get());
+  if (hash && now && now->inode == file.inode() && now->size == file.size() &&
+      now->mtime_ns == file.modified_at()) {
+    file.set_checked_sha256(*hash);
+  }
 }
 
 Status KeptPrograms::Settle() {

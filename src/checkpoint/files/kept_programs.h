@@ -11,12 +11,16 @@
 
 namespace ssi::checkpoint {
 
+// Larger files are kept only if they are programs.
+inline constexpr std::uint64_t kMostKeptData = std::uint64_t{16} << 20;
+
 // Whether what a job has mapped is kept for it: programs, and data that is not
 // large.
 bool IsWorthKeeping(int fd, std::uint64_t size);
 
-// The programs and libraries of all checkpoints of one folder, each once, under
-// its SHA-256: a job needs them as they were, whatever is installed since.
+// The programs, libraries and inputs of all checkpoints of one folder, each
+// once, under its SHA-256: a job needs them as they were, whatever is installed
+// since.
 //
 // Owner:      Store.
 // Threads:    one.
@@ -28,7 +32,11 @@ class KeptPrograms {
   // Keeps what lies at `source`, which the job knows as `path`. Costs a copy
   // the first time and nothing after that. It waits for no disk: Settle() does.
   // Large data is noted, not kept.
-  Result<KeptProgram> Keep(const std::string& source, const std::string& path);
+  // So is any file of more than `limit` bytes.
+  Result<KeptProgram> Keep(const std::string& source, const std::string& path,
+                           std::uint64_t limit = UINT64_MAX);
+  // Gives one that has no copy a checksum, if it is still as it was noted.
+  void AddChecksum(KeptProgram& file);
   // Gives all that are new their names, once they are on the disk.
   Status Settle();
   [[nodiscard]] std::string PathOf(const KeptProgram& program) const;

@@ -22,19 +22,19 @@ Difference MakeDifference(Difference::Kind kind, const OtherEntry& entry) {
   difference.kind = kind;
   difference.path = entry.path();
   difference.other_type = entry.mode() & S_IFMT;
+  difference.mode_then = entry.mode() & 07777;
   difference.can_be_undone = true;
   return difference;
 }
 
-std::vector<Difference> EntriesAmong(const std::vector<Difference>& differences,
-                                     Difference::Kind kind) {
+// Parents first.
+std::vector<Difference> EntriesAmong(
+    const std::vector<Difference>& differences) {
   std::vector<Difference> some;
-  std::copy_if(differences.begin(), differences.end(), std::back_inserter(some),
-               [kind](const auto& difference) {
-                 return difference.other_type != 0 && difference.kind == kind;
-               });
-  std::sort(some.begin(), some.end(),
-            [](const auto& a, const auto& b) { return a.path < b.path; });
+  std::ranges::copy_if(
+      differences, std::back_inserter(some),
+      [](const Difference& one) { return one.other_type != 0; });
+  std::ranges::sort(some, {}, &Difference::path);
   return some;
 }
 
@@ -88,8 +88,16 @@ std::vector<Difference> CompareEntries(
     then.emplace(entry.path(), entry);
   }
   for (const auto& [path, entry] : then) {
-    if (!now.contains(path) && !S_ISSOCK(entry.mode())) {
-      differences.push_back(MakeDifference(Difference::Kind::kGone, entry));
+    const auto found = now.find(path);
+    if (found == now.end()) {
+      if (!S_ISSOCK(entry.mode())) {
+        differences.push_back(MakeDifference(Difference::Kind::kGone, entry));
+      }
+    } else if ((found->second.mode() & S_IFMT) != (entry.mode() & S_IFMT) ||
+               found->second.target() != entry.target()) {
+      differences.push_back(MakeDifference(Difference::Kind::kChanged, entry));
+    } else if (found->second.mode() != entry.mode()) {
+      differences.push_back(MakeDifference(Difference::Kind::kMode, entry));
     }
   }
   for (const auto& [path, entry] : now) {
@@ -103,33 +111,37 @@ std::vector<Difference> CompareEntries(
 Status MakeGoneEntries(const Manifest& manifest,
                        const std::vector<Difference>& differences) {
   const auto then = EntriesOf(manifest);
-  for (const auto& gone : EntriesAmong(differences, Difference::Kind::kGone)) {
-    auto entry = then.find(gone.path);
-    if (entry != then.end()) {  // else who calls has made it
+  for (const auto& gone : EntriesAmong(differences)) {
+    if (gone.kind == Difference::Kind::kGone ||
+        gone.kind == Difference::Kind::kChanged) {
+      // The watched folders themselves are not among the entries.
+      const auto entry = then.find(gone.path);
       SSI_TRY(MakeMissingFolders(fs::path(gone.path).parent_path()));
-      SSI_TRY(MakeEntry(*entry->second));
+      SSI_TRY(entry != then.end() ? MakeEntry(*entry->second)
+                                  : MakeMissingFolders(gone.path));
     }
   }
   return {};
 }
 
-Status CloseMadeFolders(const Manifest& manifest,
-                        const std::vector<Difference>& differences) {
-  const auto then = EntriesOf(manifest);
-  for (const auto& gone : EntriesAmong(differences, Difference::Kind::kGone)) {
-    auto entry = then.find(gone.path);
-    if (entry != then.end() && S_ISDIR(entry->second->mode())) {
-      SSI_TRY(SetMode(gone.path, entry->second->mode() & 07777));
+Status RestoreEntryModes(const std::vector<Difference>& differences) {
+  const auto entries = EntriesAmong(differences);
+  for (auto at = entries.rbegin(); at != entries.rend(); ++at) {
+    // Older checkpoints do not know the modes of the watched folders.
+    if (at->kind != Difference::Kind::kNew && at->mode_then != 0 &&
+        (S_ISDIR(at->other_type) || S_ISFIFO(at->other_type))) {
+      SSI_TRY(SetMode(at->path, at->mode_then));
     }
   }
   return {};
 }
 
-Status RemoveNewEntries(const std::vector<Difference>& differences) {
-  auto some = EntriesAmong(differences, Difference::Kind::kNew);
+Status RemoveEntries(const std::vector<Difference>& differences,
+                     Difference::Kind kind) {
+  const auto some = EntriesAmong(differences);
   for (auto at = some.rbegin(); at != some.rend(); ++at) {
-    if (std::remove(at->path.c_str()) != 0 && errno != ENOTEMPTY &&
-        errno != ENOENT) {
+    if (at->kind == kind && std::remove(at->path.c_str()) != 0 &&
+        errno != ENOTEMPTY && errno != ENOENT) {
       return FailErrno(errno, "remove {}", at->path);
     }
   }

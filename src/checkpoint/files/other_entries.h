@@ -14,20 +14,21 @@
 
 namespace ssi::checkpoint {
 
-// Those of the watched folders that are gone, or new: not in `now`, or only
-// there. None where the checkpoint did not note any.
+// How `now` differs from what the checkpoint noted, if it noted any. kChanged
+// is another type, or another target of a link.
 std::vector<Difference> CompareEntries(
     const Manifest& manifest, const std::map<std::string, OtherEntry>& now);
 
-// Makes those that are gone; the ones of other kinds of differences it passes
-// over. A socket is made by who restores the process that has it.
+// Makes those that are gone or changed; the ones of other kinds of differences
+// it passes over. A socket is made by who restores the process that has it.
 Status MakeGoneEntries(const Manifest& manifest,
                        const std::vector<Difference>& differences);
-// Until then this user may write into the folders that were made.
-Status CloseMadeFolders(const Manifest& manifest,
-                        const std::vector<Difference>& differences);
-// Removes those that are new, folders only if they are empty.
-Status RemoveNewEntries(const std::vector<Difference>& differences);
+// Sets the permissions of directories and named pipes. Until then this user may
+// write into the directories that were made.
+Status RestoreEntryModes(const std::vector<Difference>& differences);
+// Removes those of this kind, directories only if they are empty.
+Status RemoveEntries(const std::vector<Difference>& differences,
+                     Difference::Kind kind);
 
 }  // namespace ssi::checkpoint
 

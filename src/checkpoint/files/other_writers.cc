@@ -170,6 +170,19 @@ bool OtherWriters::HaveBesidesCallers(const std::string& path) const {
   return its != names_.end() && !its->second;
 }
 
+bool IsOpenInScript(const std::string& path) {
+  const std::string own = ReadFile("/proc/self/cmdline").value_or("");
+  const std::string arguments =
+      own.substr(std::min(own.find('\0'), own.size()));
+  return std::ranges::any_of(Callers(), [&](pid_t caller) {
+    const std::string process = fmt::format("/proc/{}", caller);
+    const bool is_wrapper =
+        ReadFile(process + "/cmdline").value_or("").ends_with(arguments) &&
+        !TargetOf(process + "/exe").ends_with("sh");
+    return !is_wrapper && HasOpen(HostPid{caller}, path);
+  });
+}
+
 bool IsOpenElsewhere(const std::string& path) {
   const std::set<pid_t> callers = Callers();
   const std::vector<HostPid> all = AllProcesses();

@@ -41,6 +41,10 @@ class OtherWriters {
 // still.
 bool IsOpenElsewhere(const std::string& path);
 
+// Whether a script that has started this process has `path` open, and so may
+// write to it before and after. A wrapper such as timeout(1) is no script.
+bool IsOpenInScript(const std::string& path);
+
 }  // namespace ssi::checkpoint
 
 #endif  // SSI_CHECKPOINT_FILES_OTHER_WRITERS_H_

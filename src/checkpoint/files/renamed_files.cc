@@ -18,7 +18,9 @@ void FindRenames(const Manifest& manifest, const std::vector<FoundFile>& now,
                  std::vector<Difference>& differences) {
   std::map<std::string, Difference*> by_path;
   for (Difference& difference : differences) {
-    by_path[difference.path] = &difference;
+    if (difference.kind != Difference::Kind::kMode) {
+      by_path[difference.path] = &difference;
+    }
   }
   // Inode numbers are reused, so size and time must match, too.
   using Key = std::tuple<std::uint64_t, std::uint64_t, std::int64_t>;
@@ -51,12 +53,21 @@ void FindRenames(const Manifest& manifest, const std::vector<FoundFile>& now,
 }
 
 Status ParkRenamed(std::vector<Difference>& differences) {
+  std::set<std::string> doomed;
+  for (const Difference& one : differences) {
+    if (one.other_type != 0 && one.kind != Difference::Kind::kMode) {
+      doomed.insert(one.path);
+    }
+  }
   for (Difference& difference : differences) {
     if (difference.renamed_to.empty()) {
       continue;
     }
-    std::string parked =
-        FolderOf(difference.renamed_to) + "/ssi-rollback-XXXXXX";
+    std::string folder = FolderOf(difference.renamed_to);
+    while (doomed.contains(folder)) {
+      folder = FolderOf(folder);
+    }
+    std::string parked = folder + "/ssi-rollback-XXXXXX";
     const UniqueFd reserved(::mkostemp(parked.data(), O_CLOEXEC));
     if (!reserved.valid() ||
         std::rename(difference.renamed_to.c_str(), parked.c_str()) != 0) {

@@ -16,8 +16,8 @@ void FindRenames(const Manifest& manifest, const std::vector<FoundFile>& now,
                  std::vector<Difference>& differences);
 
 // Vacates the new paths, since files may have taken each other's names. Each
-// file gets a temporary name in the same directory, where another attempt would
-// find it, and `renamed_to` is updated.
+// file gets a temporary name in the nearest directory that stays, where another
+// attempt would find it, and `renamed_to` is updated.
 Status ParkRenamed(std::vector<Difference>& differences);
 
 }  // namespace ssi::checkpoint

@@ -4,63 +4,23 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include <algorithm>
 #include <array>
-#include <cerrno>
-#include <cstdio>
 #include <filesystem>
-#include <iterator>
 #include <map>
+#include <set>
+#include <tuple>
 
-#include "base/paths.h"
-#include "base/unique_fd.h"
 #include "checkpoint/files/copy_file.h"
 #include "checkpoint/files/find_files.h"
-#include "checkpoint/files/folder_contents.h"
 #include "checkpoint/files/other_entries.h"
 #include "checkpoint/files/renamed_files.h"
+#include "checkpoint/files/set_aside.h"
 #include "checkpoint/store/packing.h"
-#include "fs/file_hash.h"
+#include "fs/look_at_file.h"
+#include "fs/same_file.h"
 
 namespace ssi::checkpoint {
-
 namespace {
-
-const StoredFile* FindStored(const Manifest& manifest, std::string_view path) {
-  for (const auto& file : manifest.stored()) {
-    if (file.path() == path) {
-      return &file;
-    }
-  }
-  return nullptr;
-}
-
-// Whether the user's file still has the saved contents; there may be more after
-// them.
-bool IsAsSaved(const Manifest& manifest, const JobFile& file) {
-  const StoredFile* stored = FindStored(manifest, file.stored());
-  auto fd = Open(file.path(), O_RDONLY | O_NONBLOCK);
-  if (stored == nullptr || stored->packing() != StoredFile::PLAIN || !fd) {
-    return false;
-  }
-  auto hash = Sha256OfFile(fd->get(), file.size());
-  return hash && *hash == stored->sha256();
-}
-
-// A new folder DIR/rolled-back/N.
-Result<std::string> MakeAside(const std::string& folder) {
-  std::string all = folder + "/rolled-back";
-  SSI_TRY(MakeMissingFolders(all));
-  for (int i = 1;; ++i) {
-    std::string one = fmt::format("{}/{}", all, i);
-    if (::mkdir(one.c_str(), 0700) == 0) {
-      return one;
-    }
-    if (errno != EEXIST) {
-      return FailErrno(errno, "make {}", one);
-    }
-  }
-}
 
 Status MakeFolderOf(const std::string& path) {
   std::error_code error;
@@ -68,22 +28,6 @@ Status MakeFolderOf(const std::string& path) {
                                       error);
   return error ? FailErrno(error.value(), "make the folder of {}", path)
                : Status();
-}
-
-Status MoveAside(const std::string& path, const std::string& aside) {
-  std::string to = aside + path;
-  SSI_TRY(MakeFolderOf(to));
-  if (::rename(path.c_str(), to.c_str()) == 0) {
-    return {};
-  }
-  if (errno != EXDEV) {
-    return FailErrno(errno, "move {} to {}", path, to);
-  }
-  SSI_TRY(CopyFile(path, to));
-  if (::unlink(path.c_str()) != 0) {
-    return FailErrno(errno, "remove {}", path);
-  }
-  return {};
 }
 
 // A copy of the checkpoint that came from another node has its own.
@@ -100,158 +44,157 @@ Status SetModeAndTime(const Difference& difference) {
   return {};
 }
 
-// What is there is copied aside first, and stays the same file.
-Status PutBack(const std::string& saved, const Difference& difference,
-               const std::string& aside) {
-  if (difference.kind == Difference::Kind::kGone) {
-    SSI_TRY(MakeFolderOf(difference.path));
-    SSI_TRY(CopyFile(saved, difference.path));
-    return SetModeAndTime(difference);
-  }
-  if (!difference.is_memory) {
-    SSI_TRY(MakeFolderOf(aside + difference.path));
-    SSI_TRY(CopyFile(difference.path, aside + difference.path));
-  }
-  SSI_TRY(CopyOver(saved, difference.path));
-  return SetModeAndTime(difference);
-}
-
-Status RenameBack(const Difference& difference, const std::string& aside) {
-  if (difference.kind == Difference::Kind::kChanged) {
-    SSI_TRY(MoveAside(difference.path, aside));
-  }
-  SSI_TRY(MakeFolderOf(difference.path));
-  return ::rename(difference.renamed_to.c_str(), difference.path.c_str()) == 0
-             ? Status()
-             : FailErrno(errno, "rename {} to {}", difference.renamed_to,
-                         difference.path);
-}
-
-bool IsThere(const std::string& path) {
-  return ::access(path.c_str(), F_OK) == 0;
-}
-
-// Where the job's node is lost with its disk, they are not on this one.
-std::vector<std::string> MissingFolders(const Manifest& manifest) {
-  std::vector<std::string> missing;
-  std::copy_if(manifest.watched_folders().begin(),
-               manifest.watched_folders().end(), std::back_inserter(missing),
-               [](const auto& folder) { return !IsThere(folder); });
-  return missing;
-}
-
-// Makes those, and says which modes they are to have when all is in them.
-Result<std::map<std::string, mode_t>> MakeWatchedFolders(
-    const Manifest& manifest) {
-  std::map<std::string, mode_t> made;
-  for (int i = 0; i < manifest.watched_folders_size(); ++i) {
-    const std::string& folder = manifest.watched_folders(i);
-    if (IsThere(folder)) {
-      continue;
+// The steps of a rollback for regular files.
+class FileRollback {
+ public:
+  FileRollback(const Store& store, unsigned number, const Manifest& manifest,
+               const std::vector<Difference>& differences)
+      : checkpoint_(store.PathOf(number)),
+        manifest_(manifest),
+        aside_(store.folder()) {
+    std::set<std::string> differing;
+    for (const Difference& difference : differences) {
+      differing.insert(difference.path);
     }
-    std::error_code error;
-    std::filesystem::create_directories(folder, error);
-    if (error) {
-      return FailErrno(error.value(), "make {}", folder);
-    }
-    // Older checkpoints do not know it.
-    if (i < manifest.watched_modes_size() && manifest.watched_modes(i) != 0) {
-      made[folder] = manifest.watched_modes(i) & 07777;
+    for (const JobFile& file : manifest.files()) {
+      if (!differing.contains(file.path())) {
+        intact_[{file.inode(), file.size(), file.modified_at()}] = file.path();
+      }
     }
   }
-  return made;
-}
 
-}  // namespace
-
-bool BeginsAsSaved(const Manifest& manifest, const std::string& path) {
-  auto its = std::find_if(
-      manifest.files().begin(), manifest.files().end(),
-      [&path](const JobFile& file) { return file.path() == path; });
-  return its != manifest.files().end() && IsAsSaved(manifest, *its);
-}
-
-Result<std::vector<Difference>> CompareFiles(const Store& store,
-                                             const Manifest& manifest) {
-  const std::vector<std::string> missing = MissingFolders(manifest);
-  std::vector<std::string> folders;
-  std::copy_if(manifest.watched_folders().begin(),
-               manifest.watched_folders().end(), std::back_inserter(folders),
-               [&missing](const auto& folder) {
-                 return std::find(missing.begin(), missing.end(), folder) ==
-                        missing.end();
-               });
-  SSI_ASSIGN(auto contents, LookThrough(folders, store.folder()));
-  std::vector<FoundFile> now;
-  for (auto& [path, file] : contents.files) {
-    now.push_back(std::move(file));
-  }
-  for (const auto& file : manifest.files()) {
-    if (auto found = LookAt(file.path())) {
-      now.push_back(*std::move(found));  // counts once
+  // Secures what is there now. A file that is still the same one stays, to be
+  // overwritten in place; any other may be a link to unrelated data.
+  Status Clear(const Difference& difference) {
+    if (difference.kind == Difference::Kind::kGone ||
+        difference.kind == Difference::Kind::kMode) {
+      return {};
     }
-  }
-  auto differences = FindDifferences(
-      manifest, now,
-      [&manifest](const JobFile& file) { return IsAsSaved(manifest, file); });
-  FindRenames(manifest, now, differences);
-  auto others = CompareEntries(manifest, contents.others);
-  differences.insert(differences.end(), others.begin(), others.end());
-  for (const auto& folder : missing) {
-    Difference& difference = differences.emplace_back();
-    difference.kind = Difference::Kind::kGone;
-    difference.path = folder;
-    difference.other_type = S_IFDIR;
-    difference.can_be_undone = true;
-  }
-  return differences;
-}
-
-Result<std::string> RollBack(const Store& store, unsigned number,
-                             const Manifest& manifest,
-                             std::vector<Difference> differences) {
-  bool keeps = std::any_of(
-      differences.begin(), differences.end(), [](const Difference& difference) {
-        return difference.other_type == 0 && difference.can_be_undone &&
-               !difference.is_memory &&
-               difference.kind != Difference::Kind::kGone;
-      });
-  std::string aside;
-  if (keeps) {
-    SSI_ASSIGN(aside, MakeAside(store.folder()));
-  }
-  SSI_ASSIGN(auto folders, MakeWatchedFolders(manifest));
-  SSI_TRY(ParkRenamed(differences));
-  SSI_TRY(MakeGoneEntries(manifest, differences));
-  for (const auto& difference : differences) {
-    if (!difference.can_be_undone || difference.other_type != 0) {
-      continue;
+    const auto now = LookAt(difference.path);
+    if (!now) {
+      return {};
     }
+    if (difference.kind == Difference::Kind::kChanged &&
+        difference.renamed_to.empty() &&
+        (difference.inode_then == 0 || difference.inode_then == now->inode)) {
+      (void)::chmod(difference.path.c_str(), now->mode | S_IRUSR | S_IWUSR);
+      return difference.is_disposable ? Status() : aside_.Copy(difference.path);
+    }
+    return difference.is_disposable ? Remove(difference.path)
+                                    : aside_.Move(difference.path);
+  }
+
+  Status Restore(const Difference& difference) {
     if (difference.kind == Difference::Kind::kNew) {
-      SSI_TRY(MoveAside(difference.path, aside));
-      continue;
+      return {};
     }
+    if (difference.kind != Difference::Kind::kMode) {
+      SSI_TRY(MakeFolderOf(difference.path));
+      SSI_TRY(RestoreContents(difference));
+    }
+    intact_[IdentityOf(difference)] = difference.path;
+    // Only the owner may set them.
+    const auto now = LookAtFile(difference.path);
+    return now && now->owner != ::geteuid() ? Status()
+                                            : SetModeAndTime(difference);
+  }
+
+  [[nodiscard]] const std::string& aside() const { return aside_.folder(); }
+
+ private:
+  // Equal for the hard links of a file: inode, size and modification time.
+  using Identity = std::tuple<std::uint64_t, std::uint64_t, std::int64_t>;
+  static Identity IdentityOf(const Difference& one) {
+    return {one.inode_then, one.size_then, one.modified_then};
+  }
+
+  static Status Remove(const std::string& path) {
+    return ::unlink(path.c_str()) == 0 ? Status()
+                                       : FailErrno(errno, "remove {}", path);
+  }
+
+  Status RestoreContents(const Difference& difference) {
+    const char* path = difference.path.c_str();
     if (!difference.renamed_to.empty()) {
-      SSI_TRY(RenameBack(difference, aside));
-      continue;
+      return ::rename(difference.renamed_to.c_str(), path) == 0
+                 ? Status()
+                 : FailErrno(errno, "rename {} to {}", difference.renamed_to,
+                             path);
     }
-    const StoredFile* stored = FindStored(manifest, difference.stored);
+    const auto twin = intact_.find(IdentityOf(difference));
+    if (difference.inode_then != 0 && twin != intact_.end() &&
+        ::link(twin->second.c_str(), path) == 0) {
+      return {};
+    }
+    SSI_ASSIGN(const std::string copy, CopyOf(difference));
+    if (LookAt(difference.path)) {
+      return CopyOver(copy, difference.path);
+    }
+    SSI_TRY(CopyFile(copy, difference.path));
+    return {};
+  }
+
+  [[nodiscard]] Result<std::string> CopyOf(const Difference& difference) const {
+    if (!difference.kept.empty()) {
+      return difference.kept;
+    }
+    const StoredFile* stored = FindStored(manifest_, difference.stored);
     if (stored == nullptr) {
       return Fail(ErrorCode::kInvalid, "the manifest has no {}",
                   difference.stored);
     }
-    SSI_TRY(Check(store.PathOf(number), *stored));
-    SSI_TRY(PutBack(store.PathOf(number) + "/" + NameOf(*stored), difference,
-                    aside));
+    SSI_TRY(Check(checkpoint_, *stored));
+    return checkpoint_ + "/" + NameOf(*stored);
   }
-  SSI_TRY(CloseMadeFolders(manifest, differences));
-  SSI_TRY(RemoveNewEntries(differences));
-  for (const auto& [folder, mode] : folders) {
-    if (::chmod(folder.c_str(), mode) != 0) {
-      return FailErrno(errno, "permissions of {}", folder);
+
+  std::string checkpoint_;
+  const Manifest& manifest_;
+  SetAside aside_;
+  std::map<Identity, std::string> intact_;
+};
+
+// Makes write-protected directories writable, and returns their former modes.
+std::map<std::string, mode_t> UnprotectDirectories(
+    const std::vector<Difference>& differences) {
+  std::map<std::string, mode_t> modes;
+  for (const Difference& difference : differences) {
+    for (const std::string& path : {difference.path, difference.renamed_to}) {
+      const std::string folder = path.empty() ? "" : FolderOf(path);
+      const auto look = LookAtFile(folder);
+      if (look && S_ISDIR(look->mode) && (look->mode & S_IWUSR) == 0 &&
+          ::chmod(folder.c_str(), look->mode | S_IWUSR) == 0) {
+        modes[folder] = look->mode;
+      }
     }
   }
-  return aside;
+  return modes;
+}
+
+}  // namespace
+
+Result<std::string> RollBack(const Store& store, unsigned number,
+                             const Manifest& manifest,
+                             std::vector<Difference> differences) {
+  FileRollback files(store, number, manifest, differences);
+  std::erase_if(differences,
+                [](const Difference& one) { return !one.can_be_undone; });
+  const auto protections = UnprotectDirectories(differences);
+  // All that is in the way goes first: a name may have changed its type.
+  SSI_TRY(ParkRenamed(differences));
+  for (const Difference& difference : differences) {
+    SSI_TRY(difference.other_type == 0 ? files.Clear(difference) : Status());
+  }
+  SSI_TRY(RemoveEntries(differences, Difference::Kind::kNew));
+  SSI_TRY(RemoveEntries(differences, Difference::Kind::kChanged));
+  SSI_TRY(MakeGoneEntries(manifest, differences));
+  for (const Difference& difference : differences) {
+    SSI_TRY(difference.other_type == 0 ? files.Restore(difference) : Status());
+  }
+  for (const auto& [folder, mode] : protections) {
+    (void)::chmod((folder + "/.").c_str(), mode);
+  }
+  SSI_TRY(RestoreEntryModes(differences));
+  return files.aside();
 }
 
 }  // namespace ssi::checkpoint

@@ -3,47 +3,76 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include <fmt/format.h>
+
+#include "base/unique_fd.h"
+#include "checkpoint/files/find_files.h"
 #include "fs/file_hash.h"
 
 namespace ssi::checkpoint {
-
 namespace {
 
-bool IsKept(const KeptProgram& program) {
-  return !program.sha256().empty();
+bool IsKept(const KeptProgram& file) {
+  return !file.sha256().empty();
 }
 
-enum class Now : std::uint8_t { kSame, kOther, kGone };
-
-Now LookAgain(const KeptProgram& program) {
-  auto fd = Open(program.path(), O_RDONLY);
-  auto identity = fd ? IdentifyFile(fd->get()) : std::unexpected(fd.error());
-  if (!identity) {
-    return ::access(program.path().c_str(), F_OK) == 0 ? Now::kOther
-                                                       : Now::kGone;
-  }
-  if (identity->size != program.size()) {
-    return Now::kOther;
-  }
-  if (!IsKept(program)) {
-    return identity->mtime_ns == program.modified_at() ? Now::kSame
-                                                       : Now::kOther;
-  }
-  auto hash = Sha256OfFile(fd->get(), identity->size);
-  return hash && *hash == program.sha256() ? Now::kSame : Now::kOther;
+// The relay opens standard input.
+bool IsOpenedByCriu(const KeptProgram& file) {
+  return file.use() == KeptProgram::MAPPED || file.use() == KeptProgram::READ;
 }
 
 }  // namespace
 
-std::vector<std::string> ChangedData(const Manifest& manifest) {
+FileState StateOf(const KeptProgram& file, const std::string& path) {
+  const auto fd = Open(path, O_RDONLY | O_NONBLOCK | O_NOCTTY);
+  const auto now = fd ? IdentifyFile(fd->get()) : std::unexpected(fd.error());
+  if (!now) {
+    return LookAt(path) ? FileState::kReplaced : FileState::kGone;
+  }
+  // Inode numbers are reused at once.
+  const bool is_same_file =
+      now->inode == file.inode() && BirthTime(path) == file.born_at();
+  const bool is_same_size = now->size == file.size();
+  const std::string& hash =
+      IsKept(file) ? file.sha256() : file.checked_sha256();
+  if (is_same_size && now->mtime_ns == file.modified_at() &&
+      (hash.empty() || (is_same_file && now->ctime_ns == file.changed_at()))) {
+    return FileState::kSame;
+  }
+  if (!hash.empty() && (is_same_size || is_same_file) &&
+      Sha256OfFile(fd->get(), file.size()).value_or("") == hash) {
+    return is_same_size ? FileState::kSame : FileState::kGrown;
+  }
+  return is_same_file ? FileState::kModified : FileState::kReplaced;
+}
+
+bool IsUsable(const KeptProgram& file, const std::string& path) {
+  const FileState state = StateOf(file, path);
+  return state == FileState::kSame ||
+         (state == FileState::kGrown && file.use() != KeptProgram::MAPPED);
+}
+
+std::vector<std::string> ChangedData(const Store& store,
+                                     const Manifest& manifest,
+                                     const std::set<std::string>& restored,
+                                     bool accepts_changes) {
   std::vector<std::string> reasons;
-  for (const auto& data : manifest.programs()) {
-    const Now now = IsKept(data) ? Now::kSame : LookAgain(data);
-    if (now != Now::kSame) {
-      reasons.push_back(fmt::format(
-          "{}, which the job reads as memory, {}, and is too large to be in "
-          "the checkpoint",
-          data.path(), now == Now::kGone ? "is gone" : "has changed since"));
+  for (const KeptProgram& file : manifest.programs()) {
+    if (!IsOpenedByCriu(file) || restored.contains(file.path()) ||
+        IsUsable(file, file.path()) ||
+        (IsKept(file) && IsUsable(file, store.programs().PathOf(file)))) {
+      continue;
+    }
+    const bool is_gone = ::access(file.path().c_str(), R_OK) != 0;
+    const bool is_acceptable =
+        !is_gone && !IsKept(file) && manifest.knows_inputs();
+    if (!is_acceptable || !accepts_changes) {
+      reasons.push_back(
+          fmt::format("{}, which the job is reading, {}, and {}: put it back{}",
+                      file.path(), is_gone ? "is gone" : "has changed",
+                      IsKept(file) ? "its copy in the checkpoint is damaged"
+                                   : "is too large to be in the checkpoint",
+                      is_acceptable ? ", or add --as-is" : ""));
     }
   }
   return reasons;
@@ -52,28 +81,29 @@ std::vector<std::string> ChangedData(const Manifest& manifest) {
 std::vector<std::string> MissingPrograms(const Manifest& manifest) {
   std::vector<std::string> missing;
   for (const auto& program : manifest.programs()) {
-    if (IsKept(program) && LookAgain(program) != Now::kSame) {
+    if (IsKept(program) && !IsUsable(program, program.path())) {
       missing.push_back(program.sha256());
     }
   }
   return missing;
 }
 
-Result<std::vector<GivenFile>> ShowPrograms(Store& store,
-                                            const Manifest& manifest,
-                                            JobPlace& place) {
-  std::vector<GivenFile> given;
-  for (const auto& program : manifest.programs()) {
-    const Now now = IsKept(program) ? LookAgain(program) : Now::kSame;
-    const std::string kept = store.programs().PathOf(program);
-    if (now == Now::kGone) {
-      SSI_ASSIGN(UniqueFd fd, Open(kept, O_RDONLY));
-      given.push_back({program.path(), std::move(fd)});
-    } else if (now == Now::kOther) {
-      SSI_TRY(place.Show(kept, program.path()));
+Result<std::map<std::string, std::string>> ShowPrograms(
+    const Store& store, const Manifest& manifest, JobPlace& place) {
+  std::map<std::string, std::string> substitutes;
+  for (const KeptProgram& file : manifest.programs()) {
+    if (!IsOpenedByCriu(file) || !IsKept(file) || IsUsable(file, file.path())) {
+      continue;
+    }
+    const std::string kept = store.programs().PathOf(file);
+    if (file.use() == KeptProgram::MAPPED &&
+        ::access(file.path().c_str(), F_OK) == 0) {
+      SSI_TRY(place.Show(kept, file.path()));
+    } else {
+      substitutes[file.path()] = kept;
     }
   }
-  return given;
+  return substitutes;
 }
 
 }  // namespace ssi::checkpoint

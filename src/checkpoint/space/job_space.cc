@@ -38,12 +38,17 @@ enum class Making : int {
   kInit,        // it exists: `pid`
   kClocks,
   kMounts,
+  kGraft,
   kProc,
   kExecute,
 };
-constexpr std::array kMakingNames = {
-    "make namespaces", "make its first process",  "set its clocks",
-    "have mounts",     "have a /proc of its own", "start its init"};
+constexpr std::array kMakingNames = {"make namespaces",
+                                     "make its first process",
+                                     "set its clocks",
+                                     "have mounts",
+                                     "see its former scratch directory",
+                                     "have a /proc of its own",
+                                     "start its init"};
 
 // ---- in the new processes
 // ----------------------------------------------------
@@ -51,6 +56,7 @@ constexpr std::array kMakingNames = {
 struct Plan {
   std::optional<ClockTimes> clocks;
   std::string terminal;
+  std::optional<Graft> graft;
   UniqueFd program;  // of init
   Pipe reports;
   Pipe mapped;  // a byte once the caller has mapped the users, or its end
@@ -117,6 +123,10 @@ Status SetClocks(const ClockTimes& wanted) {
   // What is mounted outside later is seen inside, not the other way round.
   if (::mount("none", "/", nullptr, MS_REC | MS_SLAVE, nullptr) != 0) {
     GiveUp(pipe, Making::kMounts, errno);
+  }
+  if (auto grafted = plan.graft ? MountGraft(*plan.graft) : Status();
+      !grafted) {
+    GiveUp(pipe, Making::kGraft, grafted.error().sys_errno);
   }
   if (plan.clocks) {
     if (auto set = SetClocks(*plan.clocks); !set) {
@@ -228,8 +238,10 @@ void Await(const UniqueFd& process) {
 }  // namespace
 
 Result<JobSpace> JobSpace::Make(std::optional<ClockTimes> clocks,
-                                const Terminal* terminal) {
+                                const Terminal* terminal,
+                                const std::optional<Graft>& graft) {
   Plan plan;
+  plan.graft = graft;
   plan.clocks = clocks;
   std::array<char, 64> name{};
   if (terminal != nullptr &&

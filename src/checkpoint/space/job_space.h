@@ -9,6 +9,7 @@
 #include "base/result.h"
 #include "base/unique_fd.h"
 #include "checkpoint/space/fork_into.h"
+#include "checkpoint/space/graft.h"
 #include "checkpoint/space/space_clocks.h"
 #include "checkpoint/streams/terminal.h"
 
@@ -34,7 +35,8 @@ class JobSpace {
   // say what this process's do. `terminal`: that of the job's standard streams;
   // inside its name is /dev/console.
   static Result<JobSpace> Make(std::optional<ClockTimes> clocks = std::nullopt,
-                               const Terminal* terminal = nullptr);
+                               const Terminal* terminal = nullptr,
+                               const std::optional<Graft>& graft = {});
   JobSpace(JobSpace&& other) noexcept = default;
   JobSpace& operator=(JobSpace&&) = delete;
   JobSpace(const JobSpace&) = delete;

@@ -13,6 +13,7 @@
 
 #include "base/unique_fd.h"
 #include "checkpoint/files/copy_file.h"
+#include "checkpoint/files/sparse_files.h"
 #include "checkpoint/store/compressor.h"
 #include "checkpoint/store/draft.h"
 #include "fs/file_hash.h"
@@ -81,9 +82,10 @@ Status Sync(int fd) {
 }
 
 // Of a file that is to stay as it is from now on.
-Result<std::string> HashOfAll(int fd) {
+Result<std::string> HashOfAll(int fd,
+                              StoredFile::Packing packing = StoredFile::ZSTD) {
   SSI_ASSIGN(FileIdentity identity, IdentifyFile(fd));
-  return Sha256OfFile(fd, identity.size);
+  return HashAsStored(fd, identity.size, packing);
 }
 
 Result<std::string> PackTo(int from, std::uint64_t size,
@@ -120,6 +122,15 @@ Result<StoredFile> TakePacked(const std::string& folder,
 
 }  // namespace
 
+const StoredFile* FindStored(const Manifest& manifest, std::string_view path) {
+  for (const auto& file : manifest.stored()) {
+    if (file.path() == path) {
+      return &file;
+    }
+  }
+  return nullptr;
+}
+
 std::string NameOf(const StoredFile& file) {
   return file.packing() == StoredFile::ZSTD
              ? fmt::format("{}{}", file.path(), kPackedEnd)
@@ -140,7 +151,13 @@ Result<StoredFile> Pack(const std::string& folder, const std::string& path,
   file.set_size(identity.size);
   if (packing == StoredFile::PLAIN) {
     SSI_TRY(Sync(from.get()));
-    SSI_ASSIGN(*file.mutable_sha256(), HashOfAll(from.get()));
+    struct stat info {};
+    if (::fstat(from.get(), &info) == 0 &&
+        HolesOf(identity.size, static_cast<std::uint64_t>(info.st_blocks)) >
+            0) {
+      file.set_packing(StoredFile::SPARSE);
+    }
+    SSI_ASSIGN(*file.mutable_sha256(), HashOfAll(from.get(), file.packing()));
     return file;
   }
   auto hash = PackTo(from.get(), identity.size, folder + "/" + NameOf(file));
@@ -154,13 +171,19 @@ Result<StoredFile> Pack(const std::string& folder, const std::string& path,
   return file;
 }
 
+Result<std::string> HashAsStored(int fd, std::uint64_t size,
+                                 StoredFile::Packing packing) {
+  return packing == StoredFile::SPARSE ? HashOfSparseFile(fd, size)
+                                       : Sha256OfFile(fd, size);
+}
+
 Status Check(const std::string& folder, const StoredFile& file) {
   std::string name = folder + "/" + NameOf(file);
   auto fd = Open(name, O_RDONLY | O_NOFOLLOW);
   if (!fd) {
     return std::unexpected(fd.error());
   }
-  SSI_ASSIGN(std::string hash, HashOfAll(fd->get()));
+  SSI_ASSIGN(std::string hash, HashOfAll(fd->get(), file.packing()));
   return hash == file.sha256()
              ? Status()
              : Fail(ErrorCode::kInvalid, "{} is damaged", name);
@@ -170,7 +193,7 @@ Status Unpack(const std::string& folder, const StoredFile& file,
               const std::string& to) {
   SSI_TRY(Check(folder, file));
   std::string name = folder + "/" + NameOf(file);
-  if (file.packing() == StoredFile::PLAIN) {
+  if (file.packing() != StoredFile::ZSTD) {
     SSI_TRY(CopyFile(name, to));
     return {};
   }

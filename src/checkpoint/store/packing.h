@@ -11,6 +11,9 @@
 
 namespace ssi::checkpoint {
 
+// Null where the checkpoint has no file of this path.
+const StoredFile* FindStored(const Manifest& manifest, std::string_view path);
+
 // Where a stored file lies below its checkpoint.
 std::string NameOf(const StoredFile& file);
 
@@ -22,6 +25,10 @@ inline constexpr std::string_view kPackedEnd = ".zst";
 // packed as it was written has the name of a packed one already, and stays.
 Result<StoredFile> Pack(const std::string& folder, const std::string& path,
                         StoredFile::Packing packing);
+
+// The hash of the first `size` bytes of a file, as StoredFile has it.
+Result<std::string> HashAsStored(int fd, std::uint64_t size,
+                                 StoredFile::Packing packing);
 
 // Fails with kInvalid where the file is not there any more as it was written.
 Status Check(const std::string& folder, const StoredFile& file);

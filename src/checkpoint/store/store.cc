@@ -7,6 +7,7 @@
 #include <cerrno>
 #include <cstdio>
 #include <filesystem>
+#include <limits>
 #include <set>
 
 #include "base/files.h"
@@ -97,7 +98,8 @@ Result<Draft> Store::Begin() const {
 
 Result<Manifest> Store::Read(unsigned number) const {
   std::string path = PathOf(number) + "/" + kManifestName;
-  SSI_ASSIGN(std::string bytes, ReadFile(path));
+  SSI_ASSIGN(std::string bytes,
+             ReadFile(path, std::numeric_limits<std::int32_t>::max()));
   auto manifest = ReadManifest(bytes);
   return manifest ? manifest
                   : std::unexpected(manifest.error().WithContext(path));

@@ -16,10 +16,11 @@ namespace ssi::checkpoint {
 //
 //   12/          a complete checkpoint; the highest number is the newest
 //   .13.4711/    one that is being written, by the process 4711
-//   kept/        the programs and libraries of all of them
+//   kept/        the programs, libraries and inputs of all of them
 //   lock         who runs the job (running_copy.h)
 //   ended        is there once the job has ended with status 0
-//   rolled-back/ files of the user's that were put aside (roll_back.h)
+//   rolled-back  a link to files of the user's that were set aside
+//   (set_aside.h)
 //
 // Owner:      whoever takes or restarts checkpoints.
 // Threads:    one.
@@ -51,6 +52,7 @@ class Store {
   Status Prune(unsigned keep);
 
   [[nodiscard]] KeptPrograms& programs() { return programs_; }
+  [[nodiscard]] const KeptPrograms& programs() const { return programs_; }
 
  private:
   explicit Store(std::string folder);

@@ -84,6 +84,9 @@ void Pump::Read() {
     if (on_read && !text_.empty()) {
       on_read(text_);
     }
+    const std::size_t skipped = skip ? skip(text_) : 0;
+    text_.erase(0, skipped);
+    written_ += skipped;
   } else if (size == 0 || (errno != EINTR && errno != EAGAIN)) {
     // A terminal whose other side is closed says EIO.
     from_.Reset();

@@ -65,6 +65,8 @@ class Pump {
   // else.
   void Precede(const std::string& text, bool alone);
 
+  // Returns how many bytes at the start of what was read are not to be written.
+  std::function<std::size_t(std::string_view)> skip;
   // Sees all that is read and not left out, before it is written.
   std::function<void(std::string_view)> on_read;
 

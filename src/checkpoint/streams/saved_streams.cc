@@ -8,6 +8,7 @@
 #include <map>
 
 #include "base/files.h"
+#include "checkpoint/processes/process_tree.h"
 #include "fs/look_at_file.h"
 #include "fs/mounts.h"
 #include "process/descriptions.h"
@@ -15,6 +16,15 @@
 namespace ssi::checkpoint {
 
 namespace {
+
+// Whether a process of the stopped job was in read(0, ...) on the pipe `key`.
+bool AwaitsInput(HostPid root, const std::string& key) {
+  return std::ranges::any_of(TreeBelow(root), [&key](HostPid pid) {
+    const std::string process = fmt::format("/proc/{}", Raw(pid));
+    return ReadFile(process + "/syscall").value_or("").starts_with("0 0x0 ") &&
+           TargetOf(process + "/fd/0") == key;
+  });
+}
 
 // A file that the job has opened itself lies on one of its mounts, as this
 // process has them, too.
@@ -55,6 +65,12 @@ void SaveStreams(HostPid root, const StillStreams& now, Manifest& manifest) {
   }
   manifest.set_unread_input(now.unread_input);
   manifest.set_input_ended(now.streams.input_ended);
+  if (const auto& taken = now.streams.taken) {
+    PipeInput& input = *manifest.mutable_pipe_input();
+    input.set_size(taken->size);
+    input.set_digest(taken->digest);
+    input.set_is_awaited(AwaitsInput(root, keys[STDIN_FILENO]));
+  }
 }
 
 void FindOpenTwice(std::span<const HostPid> processes, Manifest& manifest) {

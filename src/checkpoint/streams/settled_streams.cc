@@ -70,7 +70,10 @@ std::vector<int> LeaveAtHome(const std::vector<std::string>& relayed,
 
 // Names of files can have any byte but 0.
 std::string ToText(const SettledStreams& streams) {
-  std::string text = streams.input_ended ? "ended " : "open ";
+  std::string text = streams.input_ended ? "ended" : "open";
+  text += streams.taken ? fmt::format(":{}:{} ", streams.taken->size,
+                                      streams.taken->digest)
+                        : " ";
   for (const auto& key : streams.keys) {
     text += key + " ";
   }
@@ -84,7 +87,11 @@ std::string ToText(const SettledStreams& streams) {
 
 Result<SettledStreams> ParseSettledStreams(std::string_view text) {
   SettledStreams streams;
-  streams.input_ended = Take(text, ' ') == "ended";
+  auto input = Take(text, ' ');
+  streams.input_ended = Take(input, ':') == "ended";
+  if (const auto size = ParseNumber<std::uint64_t>(Take(input, ':'))) {
+    streams.taken = {*size, ParseNumber<std::uint64_t>(input).value_or(0)};
+  }
   for (auto& key : streams.keys) {
     key = Take(text, ' ');
     if (!key.empty() && !key.starts_with(kPipeKey) &&

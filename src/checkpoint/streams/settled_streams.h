@@ -5,6 +5,7 @@
 
 #include <array>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -26,6 +27,13 @@ struct StreamFile {
   bool operator==(const StreamFile&) const = default;
 };
 
+// The bytes that have come from a standard input that is no file or terminal.
+struct TakenInput {
+  std::uint64_t size = 0;
+  std::uint64_t digest = 0;
+  bool operator==(const TakenInput&) const = default;
+};
+
 struct SettledStreams {
   std::vector<StreamFile> files;
   // Nothing comes on standard input any more but what was not read yet.
@@ -34,6 +42,7 @@ struct SettledStreams {
   // "file[1d:7b]", as criu calls it. Its first process may have others in their
   // place just now.
   std::array<std::string, 3> keys{};
+  std::optional<TakenInput> taken{};
 
   bool operator==(const SettledStreams&) const = default;
 };

@@ -233,6 +233,9 @@ bool Streams::InBackground() const {
 }
 
 void Streams::AddTo(std::vector<pollfd>& waits) const {
+  if (drain_) {
+    drain_->AddTo(waits);
+  }
   if (input_) {
     input_->AddTo(waits, !held_ && !InBackground());
   }
@@ -242,6 +245,9 @@ void Streams::AddTo(std::vector<pollfd>& waits) const {
 }
 
 void Streams::Run() {
+  if (drain_) {
+    drain_->Run();
+  }
   if (input_) {
     input_->Run(!held_ && !InBackground());
   }
@@ -319,6 +325,16 @@ Result<std::string> Streams::UnreadInput() const {
   }
   SSI_ASSIGN(std::string text, PeekAt(jobs_[STDIN_FILENO]));
   return text + input_->text();
+}
+
+Status Streams::DrainInput() {
+  struct stat info {};
+  if (input_ && ::fstat(input_->from(), &info) == 0 && S_ISFIFO(info.st_mode)) {
+    SSI_ASSIGN(UniqueFd input, Duplicate(input_->from()));
+    SSI_ASSIGN(UniqueFd null, Open("/dev/null", O_WRONLY | O_NONBLOCK));
+    drain_.emplace(std::move(input), std::move(null));
+  }
+  return {};
 }
 
 std::optional<Error> Streams::TakeFailure() {

@@ -92,6 +92,10 @@ class Streams {
     }
   }
 
+  // Before BeginInputWith of an input that had ended: discards what comes, so
+  // that its writer does not die of SIGPIPE.
+  Status DrainInput();
+
   // Why some of the output is lost, once.
   std::optional<Error> TakeFailure();
 
@@ -130,6 +134,7 @@ class Streams {
   Some files_{};                  // which of these are the user's
   std::optional<Pump> input_;     // nothing: it is a file
   std::vector<Pump> outputs_;
+  std::optional<Pump> drain_;
   static constexpr std::size_t kNone = ~std::size_t{0};
   std::array<std::size_t, 3> output_of_{kNone, kNone, kNone};
   bool held_ = false;

@@ -11,6 +11,7 @@
 
 #include "balancer/events.h"
 #include "base/unique_fd.h"
+#include "checkpoint/files/sparse_files.h"
 #include "checkpoint/store/folders.h"
 #include "checkpoint/store/store.h"
 #include "node/control/job_requests.h"
@@ -169,6 +170,11 @@ void ReplicaSender::NextPart(const Shared& transfer) {
     transfer->file = *std::move(file);
     transfer->offset = 0;
   }
+  // Holes are skipped, but for their last byte, which sets the copy's length.
+  transfer->offset =
+      std::max(transfer->offset + 1,
+               checkpoint::NextData(transfer->file.get(), transfer->offset)) -
+      1;
   std::string data(kReplicaPart, '\0');
   ssize_t size = ::pread(transfer->file.get(), data.data(), data.size(),
                          static_cast<off_t>(transfer->offset));

@@ -68,7 +68,8 @@ Status WritePart(const std::string& job, unsigned number,
                                          part.path().substr(kPrograms.size())
                                    : ComingOf(job, number) + "/" + part.path();
   SSI_TRY(MakeMissingFolders(std::filesystem::path(path).parent_path()));
-  SSI_ASSIGN(UniqueFd file, Open(path, O_WRONLY | O_CREAT, 0600));
+  SSI_ASSIGN(UniqueFd file,
+             Open(path, O_WRONLY | O_CREAT, program ? 0700 : 0600));
   if (::lseek(file.get(), static_cast<off_t>(part.offset()), SEEK_SET) < 0) {
     return FailErrno(errno, "write {}", path);
   }

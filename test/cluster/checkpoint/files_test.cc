@@ -151,7 +151,7 @@ TEST_CASE("a roll-back does not move the only copy of an input away",
   const std::string saved = "../saved-gr\xf6\xdf";  // not UTF-8
   Child front(folders.Bash(
       "work", R"(exec "$@" >../out)",
-      {ssirun, "--checkpoint", saved, "bash", "-c",
+      {ssirun, "--checkpoint", saved, "--save-limit", "1K", "bash", "-c",
        "echo begun; until [ -e ../go ]; do sleep .05; done; gzip in; echo "
        "packed; until [ -e ../end ]; do sleep .05; done"}));
   REQUIRE(folders.Has("out", "begun"));
@@ -167,6 +167,7 @@ TEST_CASE("a roll-back does not move the only copy of an input away",
   CHECK(folders.Has("err", "work/in is gone"));
   CHECK(fs::exists(folders.Path("work/in.gz")));
   fs::copy_file(folders.Path("native/in"), folders.Path("work/in"));
+  fs::last_write_time(folders.Path("work/in"), written);
   CHECK(restart() == "exit 0");
 }
 

@@ -11,7 +11,11 @@ ssi_test(job_files_test LABEL cluster TIMEOUT 120 WAITS ALL_SAMPLE
 ssi_test(waiting_job_test LABEL cluster TIMEOUT 180 WAITS ALL_SAMPLE
   SOURCES cluster/checkpoint/waiting_job_test.cc
   DEPS ssi_test_support)
+ssi_test(changed_world_test LABEL cluster TIMEOUT 180 WAITS ALL_SAMPLE
+  SOURCES cluster/checkpoint/changed_world_test.cc
+          cluster/checkpoint/changed_world.cc
+  DEPS ssi_test_support)
 foreach(test random_moments_test terminal_job_test job_files_test
-             waiting_job_test)
+             waiting_job_test changed_world_test)
   add_dependencies(${test} ssid ssirun ssictl)
 endforeach()

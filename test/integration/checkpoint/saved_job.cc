@@ -19,6 +19,7 @@
 #include "checkpoint/criu/find_criu.h"
 #include "checkpoint/criu/kept_answers.h"
 #include "checkpoint/files/roll_back.h"
+#include "checkpoint/files/shown_programs.h"
 #include "checkpoint/processes/process_tree.h"
 #include "checkpoint/processes/still_job.h"
 #include "checkpoint/processes/timed_waits.h"
@@ -270,6 +271,8 @@ std::string SavedJob::GoOn(
     SSI_ASSIGN(std::string criu, Criu());
     SSI_ASSIGN(auto reasons,
                checkpoint::CheckRestart(*store, number, *manifest));
+    std::ranges::copy(checkpoint::ChangedData(*store, *manifest),
+                      std::back_inserter(reasons));
     if (!reasons.empty()) {
       return reasons.front();
     }

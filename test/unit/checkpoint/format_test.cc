@@ -1,13 +1,30 @@
 // A checkpoint of each format that there was lies here for good: users keep
 // theirs, and every later release reads them.
+#include <fcntl.h>
+
+#include <fstream>
+
 #include <catch2/catch.hpp>
 
+#include "checkpoint/files/sparse_files.h"
+#include "checkpoint/store/hex.h"
 #include "checkpoint/store/packing.h"
 #include "checkpoint/store/store.h"
 #include "support/child.h"
 
 namespace ssi::checkpoint {
 namespace {
+
+TEST_CASE("format 3 hashes a sparse file alike with holes and with zeros") {
+  const test::TemporaryFolder folder;
+  const std::string path = folder.path() + "/file";
+  const std::size_t zeros = GENERATE(0U, 200000U);
+  (std::ofstream(path) << std::string(zeros, '\0')).seekp(200000) << "data";
+  const auto file = Open(path, O_RDONLY);
+  REQUIRE(file);
+  CHECK(ToHex(HashOfSparseFile(file->get(), 200004).value_or("")) ==
+        "e9cc75c0df1aea29c355016e9f15633d9dc451fa271ebea2a829c676bb3dbdd8");
+}
 
 TEST_CASE("a checkpoint of format 1 is read") {
   const std::string folder =

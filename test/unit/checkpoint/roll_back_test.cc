@@ -179,6 +179,7 @@ TEST_CASE("a file that is memory is put back, and nothing of it is kept") {
   auto differences = saved.Compare();
   REQUIRE(differences.size() == 1);
   CHECK(differences[0].is_memory);
+  differences[0].is_disposable = true;
   auto aside = RollBack(saved.store(), 2, saved.manifest(), differences);
   REQUIRE(aside);
   CHECK(aside->empty());

@@ -1,0 +1,63 @@
+#include "checkpoint/files/open_paths.h"
+
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <fmt/format.h>
+
+#include "base/paths.h"
+#include "checkpoint/files/find_files.h"
+#include "fs/look_at_file.h"
+#include "fs/same_file.h"
+
+namespace ssi::checkpoint {
+
+std::vector<std::string> UnreachablePaths(
+    const Manifest& manifest, const std::set<std::string>& restored) {
+  std::vector<std::string> reasons;
+  for (const OpenPath& open : manifest.open_paths()) {
+    if (restored.contains(open.path())) {
+      continue;
+    }
+    const auto now = LookAtFile(open.path());
+    const char* problem = nullptr;
+    if (!now) {
+      if (!CanBeWritten(open.path())) {
+        problem = "is gone and cannot be created: restart where it exists";
+      } else if (S_ISREG(open.mode())) {
+        problem = "is gone: use --rollback, or create it";
+      }
+    } else if ((now->mode & S_IFMT) != (open.mode() & S_IFMT)) {
+      problem = "is another type of file now: move that away";
+    } else if (now->owner != ::geteuid() &&
+               ::access(open.path().c_str(),
+                        S_ISREG(open.mode()) ? W_OK : F_OK) != 0) {
+      // In the job's user namespace criu overrides the modes of the user's own
+      // files.
+      problem = "is not writable any more: ask its owner";
+    }
+    if (problem != nullptr) {
+      reasons.push_back(
+          fmt::format("{}, which the job has open, {}", open.path(), problem));
+    }
+  }
+  return reasons;
+}
+
+Result<std::vector<std::string>> RecreateOpenPaths(const Manifest& manifest) {
+  std::vector<std::string> made;
+  for (const OpenPath& open : manifest.open_paths()) {
+    if (S_ISREG(open.mode()) || LookAtFile(open.path())) {
+      continue;
+    }
+    SSI_TRY(MakeMissingFolders(FolderOf(open.path())));
+    if ((S_ISDIR(open.mode()) ? ::mkdir : ::mkfifo)(
+            open.path().c_str(), (open.mode() & 07777) | S_IWUSR) != 0) {
+      return FailErrno(errno, "create {}", open.path());
+    }
+    made.push_back(open.path());
+  }
+  return made;
+}
+
+}  // namespace ssi::checkpoint

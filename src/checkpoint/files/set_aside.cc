@@ -1,0 +1,68 @@
+#include "checkpoint/files/set_aside.h"
+
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <cstdio>
+
+#include <fmt/format.h>
+
+#include "base/paths.h"
+#include "checkpoint/files/copy_file.h"
+#include "fs/same_file.h"
+
+namespace ssi::checkpoint {
+
+std::string SetAside::RootFor(const std::string& checkpoints) {
+  return checkpoints.substr(0, checkpoints.find_last_not_of('/') + 1) +
+         ".rolled-back";
+}
+
+Status SetAside::MakeFolder() {
+  const std::string inside = checkpoints_ + "/rolled-back";
+  std::string root = RootFor(checkpoints_);
+  if (MakeMissingFolders(root) && CheckPrivateDir(root)) {
+    (void)!::symlink(root.c_str(), inside.c_str());
+  } else {
+    root = inside;
+    SSI_TRY(MakeMissingFolders(root));
+  }
+  for (int i = 1; folder_.empty(); ++i) {
+    std::string next = fmt::format("{}/{}", root, i);
+    if (::mkdir(next.c_str(), 0700) == 0) {
+      folder_ = std::move(next);
+    } else if (errno != EEXIST) {
+      return FailErrno(errno, "make {}", next);
+    }
+  }
+  return {};
+}
+
+Result<std::string> SetAside::PlaceFor(const std::string& path) {
+  if (folder_.empty()) {
+    SSI_TRY(MakeFolder());
+  }
+  SSI_TRY(MakeMissingFolders(FolderOf(folder_ + path)));
+  return folder_ + path;
+}
+
+Status SetAside::Move(const std::string& path) {
+  SSI_ASSIGN(const std::string to, PlaceFor(path));
+  // A file with further names would go on changing through those.
+  struct stat info {};
+  if (::lstat(path.c_str(), &info) == 0 && info.st_nlink == 1 &&
+      std::rename(path.c_str(), to.c_str()) == 0) {
+    return {};
+  }
+  SSI_TRY(CopyFile(path, to));
+  return ::unlink(path.c_str()) == 0 ? Status()
+                                     : FailErrno(errno, "remove {}", path);
+}
+
+Status SetAside::Copy(const std::string& path) {
+  SSI_ASSIGN(const std::string to, PlaceFor(path));
+  SSI_TRY(CopyFile(path, to));
+  return {};
+}
+
+}  // namespace ssi::checkpoint

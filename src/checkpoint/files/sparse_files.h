@@ -1,0 +1,27 @@
+#ifndef SSI_CHECKPOINT_FILES_SPARSE_FILES_H_
+#define SSI_CHECKPOINT_FILES_SPARSE_FILES_H_
+
+#include <cstdint>
+#include <string>
+
+#include "base/result.h"
+
+namespace ssi::checkpoint {
+
+// Files with large holes, such as the 64 GB that LMDB reserves for a few rows.
+
+// The bytes of a file that take no space. `blocks` is st_blocks. 0 where there
+// are too few to matter: small files can lie in their inodes.
+std::uint64_t HolesOf(std::uint64_t size, std::uint64_t blocks);
+
+// Where the next data at or after `offset` begins; the file's size if there is
+// none.
+std::uint64_t NextData(int fd, std::uint64_t offset);
+
+// A hash of the first `size` bytes that does not read holes, and does not
+// depend on which zeros are holes. Part of checkpoint format 3.
+Result<std::string> HashOfSparseFile(int fd, std::uint64_t size);
+
+}  // namespace ssi::checkpoint
+
+#endif  // SSI_CHECKPOINT_FILES_SPARSE_FILES_H_

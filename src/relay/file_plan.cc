@@ -1,0 +1,236 @@
+#include "relay/file_plan.h"
+
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <filesystem>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "checkpoint/files/find_files.h"
+#include "checkpoint/files/open_paths.h"
+#include "checkpoint/files/roll_back.h"
+#include "checkpoint/files/shown_programs.h"
+#include "fs/look_at_file.h"
+#include "fs/same_file.h"
+
+namespace ssi {
+namespace {
+
+using checkpoint::Difference;
+using checkpoint::Manifest;
+
+std::string Lines(const std::vector<std::string>& lines) {
+  return fmt::format("\n  {}", fmt::join(lines, "\n  "));
+}
+
+// More of them tell a user nothing new.
+std::string SomeLines(const std::vector<Difference>& differences) {
+  constexpr std::size_t kMost = 20;
+  std::vector<std::string> lines;
+  for (const auto& difference : differences) {
+    if (lines.size() == kMost) {
+      lines.push_back(fmt::format("and {} more", differences.size() - kMost));
+      break;
+    }
+    lines.push_back(Describe(difference));
+  }
+  return Lines(lines);
+}
+
+// Takes those for which `is_one` holds out of `all`.
+template <typename IsOne>
+std::vector<Difference> Take(std::vector<Difference>& all, IsOne is_one) {
+  auto rest = std::stable_partition(all.begin(), all.end(), is_one);
+  std::vector<Difference> taken(std::make_move_iterator(all.begin()),
+                                std::make_move_iterator(rest));
+  all.erase(all.begin(), rest);
+  return taken;
+}
+
+Status RefuseIfAny(const std::vector<Difference>& files,
+                   std::string_view problem, std::string_view advice) {
+  return files.empty() ? Status()
+                       : Fail(ErrorCode::kInvalid, "{}:{}\n{}", problem,
+                              SomeLines(files), advice);
+}
+
+bool HasNoCopy(const Difference& difference) {
+  return !difference.can_be_undone;
+}
+
+// A rollback overrides the permissions of what the user owns.
+bool IsOutOfReach(const Difference& difference) {
+  const std::string path = difference.kind == Difference::Kind::kNew
+                               ? FolderOf(difference.path)
+                               : difference.path;
+  const std::string existing = checkpoint::ExistingPartOf(path);
+  const auto look = LookAtFile(existing);
+  return !checkpoint::CanBeWritten(path) &&
+         !(look && look->owner == ::geteuid());
+}
+
+// Files that are older than the checkpoint and were not in its folders. If the
+// job has fetched them it will look for them where they were, which nobody
+// knows.
+std::vector<Difference> MovedIn(const Manifest& manifest,
+                                std::vector<Difference> differences) {
+  constexpr std::int64_t kClockSkew = 1'000'000'000;
+  std::set<std::uint64_t> known;
+  for (const auto& file : manifest.files()) {
+    known.insert(file.inode());
+  }
+  return Take(differences, [&](const Difference& one) {
+    if (!manifest.knows_inputs() || one.kind != Difference::Kind::kNew) {
+      return false;
+    }
+    const auto file = checkpoint::LookAt(one.path);
+    const std::int64_t born = checkpoint::BirthTime(one.path);
+    std::error_code gone;
+    return file && born != 0 &&
+           born + kClockSkew < static_cast<std::int64_t>(manifest.taken_at()) &&
+           !known.contains(file->inode) &&
+           std::filesystem::hard_link_count(one.path, gone) == 1;
+  });
+}
+
+// Takes out of `differences` what needs no word of the user's.
+void PlanUnasked(const Manifest& manifest, ChangedFiles changed,
+                 const checkpoint::OtherWriters& others,
+                 std::vector<Difference>& differences, FilePlan& plan) {
+  std::vector<Difference> theirs;
+  for (Difference& one : std::exchange(differences, {})) {
+    const bool is_temporary =
+        !manifest.temporary_folder().empty() &&
+        IsInOrBelow(one.path, manifest.temporary_folder());
+    const OutputNow output = JudgeOutput(manifest, one, others);
+    one.is_disposable =
+        is_temporary || (one.is_memory && checkpoint::LiesInMemory(one.path));
+    if (!is_temporary && output == OutputNow::kSettled) {
+      continue;
+    }
+    if (!is_temporary && output == OutputNow::kNone && others.Have(one.path)) {
+      theirs.push_back(std::move(one));
+    } else if (one.is_disposable || output == OutputNow::kPutBack ||
+               (one.is_memory && changed != ChangedFiles::kAsIs)) {
+      plan.unasked.push_back(std::move(one));
+    } else {
+      differences.push_back(std::move(one));
+    }
+  }
+  if (!theirs.empty() && changed != ChangedFiles::kAsIs) {
+    plan.notices.push_back(
+        "other programs write to these, which stay as they are:" +
+        SomeLines(theirs));
+  }
+}
+
+Status PlanRollback(const Manifest& manifest,
+                    std::vector<Difference> differences, FilePlan& plan) {
+  const auto lost = Take(differences, HasNoCopy);
+  if (!plan.accepts_changes) {
+    SSI_TRY(RefuseIfAny(
+        lost, "the job may need files that cannot be put back",
+        "Restore them with their times (cp -p). Or --rollback --as-is puts "
+        "back the others, and takes these as they are"));
+    SSI_TRY(RefuseIfAny(
+        MovedIn(manifest, differences),
+        "files have been moved here from elsewhere",
+        "Move them back, or set them aside with --rollback --as-is"));
+  } else if (!lost.empty()) {
+    plan.notices.push_back(
+        "these cannot be put back, and the job goes on without that:" +
+        SomeLines(lost));
+  }
+  for (const Difference& one : differences) {
+    if (std::ranges::count(manifest.watched_folders(), one.path) > 0 &&
+        one.kind == Difference::Kind::kGone) {
+      plan.notices.push_back(MadeAnew(one.path));
+    }
+  }
+  plan.rolled_back = std::move(differences);
+  return {};
+}
+
+}  // namespace
+
+std::string MadeAnew(const std::string& path) {
+  return path + " was missing and has been made anew";
+}
+
+std::set<std::string> FilePlan::Restored() const {
+  std::set<std::string> paths;
+  for (const auto* list : {&unasked, &rolled_back}) {
+    for (const Difference& one : *list) {
+      paths.insert(one.path);
+    }
+  }
+  return paths;
+}
+
+Result<FilePlan> PlanFiles(const checkpoint::Store& store,
+                           const Manifest& manifest, ChangedFiles changed,
+                           const checkpoint::OtherWriters& others) {
+  SSI_ASSIGN(auto differences, CompareFiles(store, manifest));
+  FilePlan plan;
+  plan.accepts_changes =
+      changed == ChangedFiles::kAsIs || changed == ChangedFiles::kRollBackSome;
+  // Permissions alone never stop a restart.
+  auto modes = Take(differences, [](const Difference& one) {
+    return one.kind == Difference::Kind::kMode;
+  });
+  PlanUnasked(manifest, changed, others, differences, plan);
+  const auto lost = Take(plan.unasked, HasNoCopy);
+  if (!plan.accepts_changes) {
+    SSI_TRY(
+        RefuseIfAny(lost,
+                    "temporary files of the job were too large for its "
+                    "checkpoint (--save-limit), and are not as it knew them",
+                    "--as-is goes on with them as they are"));
+  }
+  if (changed == ChangedFiles::kRefuse) {
+    SSI_TRY(
+        RefuseIfAny(differences, "files are not as the checkpoint knew them",
+                    "--rollback puts them back, --as-is goes on with them"));
+  } else if (changed != ChangedFiles::kAsIs) {
+    std::erase_if(modes, IsOutOfReach);
+    std::ranges::move(modes, std::back_inserter(differences));
+    SSI_TRY(PlanRollback(manifest, std::move(differences), plan));
+  }
+  SSI_TRY(
+      RefuseIfAny(Take(plan.rolled_back, IsOutOfReach),
+                  "this user may not put these files back",
+                  "Restart on a machine where their directories are writable"));
+  const auto restored = plan.Restored();
+  auto reasons = ChangedData(store, manifest, restored, plan.accepts_changes);
+  std::ranges::move(UnreachablePaths(manifest, restored),
+                    std::back_inserter(reasons));
+  if (!reasons.empty()) {
+    return Fail(ErrorCode::kUnsupported, "the job cannot go on here:{}",
+                Lines(reasons));
+  }
+  return plan;
+}
+
+Status ApplyFilePlan(const FilePlan& plan, const checkpoint::Store& store,
+                     unsigned number, const Manifest& manifest,
+                     const TellUser& say) {
+  std::vector<Difference> all = plan.unasked;
+  all.insert(all.end(), plan.rolled_back.begin(), plan.rolled_back.end());
+  SSI_ASSIGN(const std::string aside,
+             RollBack(store, number, manifest, std::move(all)));
+  std::ranges::for_each(plan.notices, say);
+  if (!plan.rolled_back.empty() || !aside.empty()) {
+    say("files are as the checkpoint knew them" +
+        (aside.empty() ? "" : "; what they were until now is in " + aside));
+  }
+  SSI_ASSIGN(const auto made, RecreateOpenPaths(manifest));
+  for (const std::string& path : made) {
+    say(MadeAnew(path));
+  }
+  return {};
+}
+
+}  // namespace ssi

@@ -1,0 +1,46 @@
+#ifndef SSI_RELAY_FILE_PLAN_H_
+#define SSI_RELAY_FILE_PLAN_H_
+
+#include <set>
+#include <string>
+#include <vector>
+
+#include "base/result.h"
+#include "checkpoint/files/job_files.h"
+#include "checkpoint/files/other_writers.h"
+#include "checkpoint/store/store.h"
+#include "job/checkpoint_options.h"
+#include "relay/restarted_streams.h"
+
+namespace ssi {
+
+// What a restart will do to the user's files. All refusals come from planning,
+// which changes nothing.
+struct FilePlan {
+  // Put back in any case: the job's temporary files, outputs and shared memory.
+  std::vector<checkpoint::Difference> unasked;
+  std::vector<checkpoint::Difference> rolled_back;
+  std::vector<std::string> notices;
+  // Inputs of which there is no copy may have changed.
+  bool accepts_changes = false;
+
+  // The paths whose contents will be as they were.
+  [[nodiscard]] std::set<std::string> Restored() const;
+};
+
+// The notice for a directory that a restart has had to create.
+std::string MadeAnew(const std::string& path);
+
+// What `others` write to stays as it is.
+Result<FilePlan> PlanFiles(const checkpoint::Store& store,
+                           const checkpoint::Manifest& manifest,
+                           ChangedFiles changed,
+                           const checkpoint::OtherWriters& others);
+
+Status ApplyFilePlan(const FilePlan& plan, const checkpoint::Store& store,
+                     unsigned number, const checkpoint::Manifest& manifest,
+                     const TellUser& say);
+
+}  // namespace ssi
+
+#endif  // SSI_RELAY_FILE_PLAN_H_

@@ -1,0 +1,139 @@
+// Prepares files and streams for a life that begins from a checkpoint.
+
+#include <unistd.h>
+
+#include <fmt/format.h>
+
+#include "checkpoint/machine.h"
+#include "checkpoint/sockets/tcp_join.h"
+#include "fs/same_file.h"
+#include "relay/file_plan.h"
+#include "relay/lives.h"
+#include "relay/scratch.h"
+#include "relay/shared_log.h"
+
+namespace ssi {
+
+// From the newest checkpoint.
+Status Lives::PrepareNext() {
+  const CheckpointOptions& from = options_.checkpoints;
+  SSI_ASSIGN(restarted_, RestartedJob::Choose(from.folder));
+  // A job that goes back has started on this CPU, whichever node has saved it.
+  if (!went_back_) {
+    checkpoint::Manifest here;
+    checkpoint::DescribeMachine(here);
+    if (auto why = checkpoint::WhyNotOnThisCpu(restarted_->manifest(), here)) {
+      return Fail(ErrorCode::kUnsupported, "the job cannot go on here: {}",
+                  *why);
+    }
+  }
+  options_.saving = SettingsOf(from, restarted_->settings());
+  // Told afterwards: standard error may be a file whose end is cut off.
+  std::vector<std::string> lines;
+  const Status settled =
+      SettleFiles([&lines](const auto& line) { lines.push_back(line); });
+  for (const auto& line : lines) {
+    SayByFront(front_, fmt::format("ssirun: {}\n", line));
+  }
+  if (!settled && temporary_ && !went_back_) {
+    temporary_->KeepContents();
+  }
+  SSI_TRY(settled);
+  SSI_TRY(restarted_->EnterWorkingFolder());
+  options_.command = restarted_->Command();
+  options_.checkpoints.job_started_at = restarted_->started_at();
+  return {};
+}
+
+Status Lives::MakeTemporaryFolder(const TellUser& tell) {
+  if (!temporary_) {
+    SSI_ASSIGN(scratch_, FindScratch(restarted_->manifest(),
+                                     options_.checkpoints.folder));
+  }
+  if (scratch_) {
+    restarted_->UseScratch(*scratch_);
+  }
+  options_.saving.set_scratch(scratch_ ? scratch_->source : "");
+  if (temporary_) {
+    return {};  // it goes back, and has it
+  }
+  const std::string& folder = restarted_->manifest().temporary_folder();
+  const bool is_missing =
+      !folder.empty() && ::access(FolderOf(folder).c_str(), F_OK) != 0;
+  SSI_ASSIGN(temporary_, restarted_->MakeTemporaryFolder());
+  if (scratch_) {
+    tell(fmt::format("{} is gone: the job finds {} under that name",
+                     scratch_->path, scratch_->source));
+  } else if (is_missing) {
+    tell(MadeAnew(FolderOf(folder)));
+  }
+  return {};
+}
+
+Status Lives::SettleFiles(const TellUser& tell) {
+  SSI_TRY(MakeTemporaryFolder(tell));
+  const checkpoint::Store& store = restarted_->store();
+  const checkpoint::Manifest& manifest = restarted_->manifest();
+  others_.Look(temporary_->path());
+  SSI_ASSIGN(
+      const FilePlan plan,
+      PlanFiles(store, manifest, *options_.checkpoints.restart, others_));
+  SSI_TRY(CheckListeners(manifest));
+  const bool new_input = std::exchange(options_.checkpoints.new_input, false);
+  std::string input;
+  if (!new_input) {
+    SSI_ASSIGN(input, FindInputFile(store, manifest, plan));
+  }
+  if (!new_input && !went_back_) {
+    InputDigest unused;
+    SSI_TRY(SkipTakenInput(manifest, input_digest_ ? *input_digest_ : unused,
+                           front_, tell));
+  }
+  // Up to here nothing of the user's has been changed.
+  SSI_TRY(ApplyFilePlan(plan, store, restarted_->number(), manifest, tell));
+  if (!input.empty()) {
+    SSI_TRY(ResumeInputFile(manifest, input));
+  }
+  return SettleStreams(
+      new_input || !input.empty() ? STDOUT_FILENO : STDIN_FILENO, tell);
+}
+
+Status Lives::SettleStreams(int first_fd, const TellUser& tell) {
+  const checkpoint::Manifest& manifest = restarted_->manifest();
+  NoteSharedLogs(manifest, options_.saving);
+  checkpoint::SetAside aside(options_.checkpoints.folder);
+  SSI_ASSIGN(OutputTails logs,
+             SecureTails(manifest, options_.saving, others_, aside));
+  if (went_back_) {
+    // The streams are still what they were, and the relay knows what it has
+    // copied.
+    SSI_ASSIGN(auto cut, GoOnInFiles(manifest, first_fd, others_, logs,
+                                     [](const auto& /*line*/) {}));
+    return LeaveOutWhatComesAgain(cut);
+  }
+  for (const auto& [path, tail] : logs) {
+    tell(path +
+         " is not cut, since other programs may have written to it; lines that "
+         "the job repeats exactly are left out");
+  }
+  shared_logs_ = std::move(logs);
+  SSI_TRY(GoOnInFiles(manifest, first_fd, others_, shared_logs_, tell));
+  return {};
+}
+
+Status Lives::LeaveOutWhatComesAgain(const checkpoint::Streams::Some& cut) {
+  for (std::size_t i = 0; i < logs_.outputs.size(); ++i) {
+    const std::size_t stream = i + STDOUT_FILENO;
+    const auto& before = logs_.outputs.at(i).Text();
+    if (!cut.at(stream) && (files_.at(stream) || !before)) {
+      return Fail(ErrorCode::kUnsupported,
+                  "the job does not go back by itself, for it would write once "
+                  "more what its output has already{}",
+                  HowToGoOn(options_.checkpoints.folder, restarted_->number()));
+    }
+    logs_.come_again.at(i) = cut.at(stream) ? "" : *before;
+  }
+  return {};
+}
+
+}  // namespace ssi

@@ -1,0 +1,32 @@
+#ifndef SSI_RELAY_SCRATCH_H_
+#define SSI_RELAY_SCRATCH_H_
+
+#include <optional>
+#include <string>
+
+#include "base/result.h"
+#include "checkpoint/manifest.pb.h"
+#include "checkpoint/space/graft.h"
+
+namespace ssi {
+
+// Batch systems give each allocation its own $TMPDIR, which users cannot create
+// again once it is gone. A restarted job has the old path in its memory, so it
+// is shown the new directory under that path. The relay stays outside and uses
+// the real one.
+
+// Nothing where the job's own scratch directory exists or can be created.
+Result<std::optional<checkpoint::Graft>> FindScratch(
+    const checkpoint::Manifest& manifest, const std::string& checkpoints);
+
+// `path`, with `to` in place of its ancestor `from`, if that is one. Pure.
+std::string Rebased(const std::string& path, const std::string& from,
+                    const std::string& to);
+
+// The manifest with the real paths of the job's files.
+checkpoint::Manifest WithRealPaths(checkpoint::Manifest manifest,
+                                   const checkpoint::Graft& scratch);
+
+}  // namespace ssi
+
+#endif  // SSI_RELAY_SCRATCH_H_
