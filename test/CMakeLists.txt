@@ -228,3 +228,4 @@ foreach(ring unit integration cluster)
 endforeach()
 
 include(hosts/tests.cmake)
+include(vms/tests.cmake)

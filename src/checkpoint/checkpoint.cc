@@ -19,6 +19,7 @@
 #include "base/unique_fd.h"
 #include "checkpoint/files/keep_inputs.h"
 #include "checkpoint/files/lent_leases.h"
+#include "checkpoint/files/silly_name.h"
 #include "checkpoint/hindrances.h"
 #include "checkpoint/machine.h"
 #include "checkpoint/memory/conversions.h"
@@ -42,7 +43,8 @@ Status KeepProgramsOf(const std::vector<ProcessFacts>& job, Store& store,
   std::set<std::string> paths;
   for (const auto& process : job) {
     for (const auto& area : process.areas) {
-      if (area.kind == Vma::Kind::kFile && !area.Deleted()) {
+      if (area.kind == Vma::Kind::kFile && !area.Deleted() &&
+          !IsSillyName(area.name.c_str())) {
         paths.insert(area.name);
       }
     }

@@ -8,6 +8,7 @@
 
 #include "deputy/deputy.h"
 #include "migration/move_wire.h"
+#include "process/cpu_features.h"
 #include "proto/message.h"
 #include "proto/session_frames.h"
 #include "supervisor/call_payload.h"
@@ -222,6 +223,9 @@ Status Deputy::OnComeHome(std::span<const std::byte> payload) {
   if (come.number() >= 0 && !come.stay()) {
     need.call = static_cast<int>(come.number());
     need.thread = HostPid{come.thread()};
+  }
+  if (come.reason() == kLacksInstruction) {
+    process_.unfit_nodes.insert(Where());
   }
   need.returns = come.returns();
   need.reason = come.reason().substr(0, migration::kMostText);

@@ -5,6 +5,7 @@
 
 #include "base/reserve.h"
 #include "deputy/deputy.h"
+#include "process/cpu_features.h"
 #include "supervisor/call_table.h"
 
 namespace ssi {
@@ -85,6 +86,11 @@ void Deputy::Do(const placement::Depart& depart) {
   next_.reason = depart.reason;
   if (auto why = WhyNotMovable()) {
     GiveUpDeparture(*why, placement::Hindrance::kProcess);
+    return;
+  }
+  if (process_.unfit_nodes.contains(depart.node)) {
+    GiveUpDeparture(std::string(kLacksInstruction),
+                    placement::Hindrance::kNode);
     return;
   }
   if (const Status room = CheckDescriptorHeadroom(); !room) {

@@ -401,6 +401,13 @@ Nanos HomeMove::TimeLeft(migration::TimerKind kind, Nanos limit, Nanos waited) {
     progress_.Look(Passed(), places_.clock.Monotonic());
     return progress_.Left(limit);
   }
+  // A busy node is awaited while its heartbeats keep the connection up. The
+  // process runs meanwhile.
+  const auto& target = IsOnward() ? process_.other_session : process_.session;
+  if (kind == migration::TimerKind::kAsk && waited >= limit &&
+      waited < migration::kGracePeriod && target && target->Connected()) {
+    return migration::Progress::kLook;
+  }
   // A link is lost only once the grace period is over, or the other end dead.
   if (kind == migration::TimerKind::kGrace && link_lost_) {
     return Nanos(0);

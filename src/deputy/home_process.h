@@ -7,6 +7,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 
 #include "base/clock.h"
@@ -71,6 +72,7 @@ struct HomeProcess {
   // What it had used before its job was restarted. Known from its first move
   // on.
   std::optional<CpuTime> cpu_before_restart;
+  std::set<std::string> unfit_nodes;  // by their CPUs
 
   // From a freeze until the process is plain again.
   std::optional<StandIn> stand_in;

@@ -40,6 +40,9 @@ AskedFile Describe(const std::string& path, const FileNeed& need,
   file.set_path(path);
   file.set_need(need.need);
   file.set_access(need.access);
+  file.set_shows_late(need.shows_late);
+  file.set_read_only(need.read_only);
+  file.set_is_static(need.is_static);
   file.set_mode(look.mode);
   file.set_device(look.device);
   file.set_inode(look.inode);

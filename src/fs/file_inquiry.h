@@ -18,6 +18,10 @@ struct FileNeed {
   unsigned access = 0;  // R_OK, W_OK and X_OK of access(2)
   bool operator==(const FileNeed&) const = default;
   bool needs_same_kernel = false;  // which can be proved without a mark
+  // Of a shared folder; passed on as they are.
+  bool shows_late = false;
+  bool read_only = false;
+  bool is_static = false;
 };
 
 // Whether other nodes have files of this one under the same names:

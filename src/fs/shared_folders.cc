@@ -47,14 +47,16 @@ Result<SharedFolder> LookAtFolder(const std::string& name,
   auto mounted = mounts.find(look.mount);
   struct statfs system {};
   const bool is_local = ::statfs(path.c_str(), &system) == 0 && IsLocal(system);
-  return SharedFolder{path,
-                      look.mount,
-                      mounted == mounts.end() ||
-                          ShowsLate(mounted->second.type) ||
-                          IsTakenAway("coherence"),
-                      look.file_system,
-                      !is_local,
-                      (system.f_flags & ST_RDONLY) != 0};
+  return SharedFolder{
+      path,
+      look.mount,
+      mounted == mounts.end() || ShowsLate(mounted->second.type) ||
+          IsTakenAway("coherence"),
+      look.file_system,
+      !is_local,
+      (system.f_flags & ST_RDONLY) != 0,
+      false,
+      mounted != mounts.end() && mounted->second.type == "ceph"};
 }
 
 }  // namespace
@@ -122,10 +124,20 @@ Result<FolderQuestion> AskForFolders(
   FileInquiry::Needs needs;
   for (auto& folder : found.folders) {
     folder.is_static = std::ranges::count(static_paths, folder.path) != 0;
+  }
+  // A process would not even see its own writes, which are made at home.
+  std::erase_if(found.folders, [](const SharedFolder& folder) {
+    return folder.shows_late && !folder.is_static && !folder.read_only;
+  });
+  for (const auto& folder : found.folders) {
     // Programs would find a mark in the folder, and another kernel has no
     // coherent view of a local disk anyway.
-    needs[folder.path] = {AskedFile::SAME, R_OK,
-                          !folder.waits && !folder.is_static};
+    needs[folder.path] = {AskedFile::SAME,
+                          R_OK,
+                          !folder.waits && !folder.is_static,
+                          folder.shows_late,
+                          folder.read_only,
+                          folder.is_static};
   }
   SSI_ASSIGN(FileInquiry inquiry, FileInquiry::Begin(needs, limit));
   return FolderQuestion{std::move(found.folders), std::move(found.missing),
@@ -145,7 +157,14 @@ SharedFolders FindFolders(const FileQuestion& question,
       auto folder = answer->files(i).state() == SeenFile::AS_NEEDED
                         ? LookAtFolder(path, mounts)
                         : Fail(ErrorCode::kUnsupported, "{}", path);
-      if (folder) {
+      if (!folder) {
+        continue;
+      }
+      // This node may be home's file server.
+      const AskedFile& at_home = question.files(i);
+      folder->shows_late |= at_home.shows_late();
+      if (!folder->shows_late || at_home.is_static() ||
+          (at_home.read_only() && folder->read_only)) {
         same.push_back(*std::move(folder));
       }
     }

@@ -19,13 +19,15 @@ namespace ssi {
 struct SharedFolder {
   std::string path;
   std::uint64_t mount = 0;  // of this node's, as statx(2) tells it
-  // What another node writes may show some seconds later (NFS): only files that
-  // are just read, and that nobody has changed for a while, are shared there.
+  // What another node writes may show some seconds later (NFS). Such a folder
+  // is shared only if it is static, or read-only on both nodes, and then only
+  // files that nobody has changed for a while.
   bool shows_late = false;
-  std::uint64_t device = 0;  // of its file system, as stat(2) tells it
-  bool waits = true;         // maybe, for a file server
-  bool read_only = false;    // it is mounted so
-  bool is_static = false;    // at home: the user says that nobody changes it
+  std::uint64_t device = 0;   // of its file system, as stat(2) tells it
+  bool waits = true;          // maybe, for a file server
+  bool read_only = false;     // it is mounted so
+  bool is_static = false;     // at home: the user says that nobody changes it
+  bool appends_race = false;  // O_APPEND from two nodes can overwrite (CephFS)
 
   bool operator==(const SharedFolder&) const = default;
 };

@@ -18,6 +18,7 @@
 #include "job/exec_error.h"
 #include "process/tracee.h"
 #include "stand_in/traced_run.h"
+#include "stand_in/yama.h"
 #include "supervisor/filter.h"
 
 namespace ssi {
@@ -133,12 +134,14 @@ Result<Launch::Outcome> Launch::Go(pid_t front, const OnState& on_state) {
     begun =
         tracee.Seize(trace_ == Trace::kCalls ? kCallsOptions : kHomeOptions);
     if (!begun) {
-      begun = Fail(begun.error().code,
-                   "cannot trace CMD ({}): does strace or a debugger follow "
-                   "ssirun's children? `ssictl check` tells more; without {} "
-                   "CMD runs at home untraced",
-                   begun.error().message,
-                   trace_ == Trace::kCalls ? "--explain" : "--on");
+      begun = Fail(
+          begun.error().code,
+          "cannot trace CMD ({}): {}; without {} CMD runs at home untraced",
+          begun.error().message,
+          WhyYamaForbids(HostPid{pid_})
+              .value_or("does strace or a debugger follow ssirun's children? "
+                        "`ssictl check` tells more"),
+          trace_ == Trace::kCalls ? "--explain" : "--on");
     }
   }
   if (begun) {

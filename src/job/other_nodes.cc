@@ -45,7 +45,7 @@ std::string NoteOfCpu(const wire::NodeInfo& home, const wire::NodeInfo& node) {
              ? ""
              : fmt::format(
                    "the second choice: its CPU can do more than home's ({}), "
-                   "and a library that is loaded there may rely on that",
+                   "and code that is generated there may rely on that",
                    InWords(more));
 }
 

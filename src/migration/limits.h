@@ -11,7 +11,7 @@
 namespace ssi::migration {
 
 // Home: ASK to ACCEPT. The target checks versions and free memory and makes a
-// sandbox: milliseconds. A node that takes longer is not one to move to.
+// sandbox: milliseconds. It is extended while the node shows signs of life.
 constexpr Nanos kAskLimit = std::chrono::seconds(5);
 
 // Source: until all threads have stopped. 60 threads take 0.75 ms; one that

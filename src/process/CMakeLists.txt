@@ -6,6 +6,7 @@ ssi_library(process
           cpu_timers.cc cpuid_trap.cc descriptions.cc devices.cc
           extended_state.cc file_kind.cc file_rights.cc
           foreign_state.cc injector.cc leave_vdso.cc linker_save_area.cc
+          linker_save_mask.cc cpuid_sites.cc instruction_length.cc
           memory.cc large_areas.cc left_pages.cc memory_rounds.cc stage.cc
           memory_runs.cc
           memory_text.cc own_file.cc page_reader.cc page_scan.cc page_writer.cc

@@ -48,6 +48,21 @@ Status CaptureRseq(const Tracee& tracee, ThreadImage& thread) {
   return AbortSequence(tracee, thread.rseq, thread.registers);
 }
 
+// Before Linux 5.13 a tracer cannot learn where a thread's rseq area is, and
+// the kernel would go on writing there. To register one at a bad address fails
+// with EINVAL if there is one already, and else with EFAULT.
+Status CheckRseqIsKnown(CallRunner& runner, const ThreadImage& thread) {
+  constexpr std::uint64_t kKernelAddress = 0xffff'8000'0000'0000;
+  std::array<AgentCall, 1> probe = {
+      {{SYS_rseq, {kKernelAddress, kRseqFirstSize, 0, 0}, 0}}};
+  SSI_TRY(thread.rseq.area == 0 ? runner.Run(probe) : Status());
+  return probe[0].result != -EINVAL
+             ? Status()
+             : Fail(ErrorCode::kUnsupported,
+                    "it uses rseq, which needs Linux 5.13; start it with "
+                    "GLIBC_TUNABLES=glibc.pthread.rseq=0");
+}
+
 Status CaptureRobustList(HostPid pid, ThreadImage& thread) {
   std::uint64_t head = 0;
   std::uint64_t size = 0;
@@ -159,6 +174,10 @@ Status CaptureFromProc(HostPid living, ProcessImage& image) {
 }
 
 Status CaptureByCalls(CallRunner& runner, ProcessImage& image) {
+  const auto living =
+      std::ranges::find(image.threads, false, &ThreadImage::exited);
+  SSI_TRY(living != image.threads.end() ? CheckRseqIsKnown(runner, *living)
+                                        : Status());
   SSI_TRY(CaptureMovingParts(runner, image));
   constexpr std::uint64_t kSlot = sizeof(KernelSigaction);
   std::vector<AgentCall> calls;

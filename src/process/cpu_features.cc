@@ -112,6 +112,41 @@ constexpr std::array kFeatures = {
     // A bit for each version of AVX10.
     Feature{14, 0, "avx10.1"}, Feature{14, 1, "avx10.2"}};
 
+// In no x86-64 level, without registers of their own, and never decoded as
+// something else by a CPU that lacks them (as lzcnt is). misalignsse is a mode
+// in MXCSR, which no compiler or C library sets.
+constexpr auto kDispensable =
+    std::to_array<std::string_view>({"3dnow",
+                                     "3dnowext",
+                                     "adx",
+                                     "avx512_bf16",
+                                     "avx512_bitalg",
+                                     "avx512_vbmi2",
+                                     "avx512_vnni",
+                                     "avx512_vp2intersect",
+                                     "avx512_vpopcntdq",
+                                     "avx512ifma",
+                                     "avx512vbmi",
+                                     "avx_vnni",
+                                     "clflushopt",
+                                     "clwb",
+                                     "clzero",
+                                     "fma4",
+                                     "gfni",
+                                     "misalignsse",
+                                     "movdir64b",
+                                     "movdiri",
+                                     "mwaitx",
+                                     "rdpid",
+                                     "rdpru",
+                                     "rdseed",
+                                     "sha_ni",
+                                     "sse4a",
+                                     "tbm",
+                                     "vaes",
+                                     "vpclmulqdq",
+                                     "xop"});
+
 // Null where it is none of CPUID's.
 std::uint32_t* RegisterOf(Source source, CpuidRow& row) {
   switch (source) {
@@ -212,6 +247,15 @@ std::vector<std::string> CpuFeatureSet::Beyond(
   return names;
 }
 
+std::vector<std::string> CpuFeatureSet::RequiredBeyond(
+    const CpuFeatureSet& node) const {
+  auto names = Beyond(node);
+  std::erase_if(names, [](const std::string& name) {
+    return std::ranges::count(kDispensable, name) > 0;
+  });
+  return names;
+}
+
 void TakeAway(const std::set<std::string, std::less<>>& names,
               CpuTable& table) {
   for (const auto& feature : kFeatures) {
@@ -243,7 +287,7 @@ std::string CpuFeatures() {
 }
 
 CpuFit FitOf(const CpuFeatureSet& home, const CpuFeatureSet& node) {
-  if (!home.Beyond(node).empty()) {
+  if (!home.RequiredBeyond(node).empty()) {
     return CpuFit::kLess;
   }
   return node.shows_home || node.Beyond(home).empty() ? CpuFit::kEqual

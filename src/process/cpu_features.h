@@ -33,6 +33,11 @@ class CpuFeatureSet {
   [[nodiscard]] std::vector<std::string> Beyond(
       const CpuFeatureSet& other) const;
 
+  // Those of them without which a guest cannot even begin on `node`. For the
+  // others it gets a SIGILL if it does use one, and comes home.
+  [[nodiscard]] std::vector<std::string> RequiredBeyond(
+      const CpuFeatureSet& node) const;
+
   // Guests there see home's CPU, whatever the node's can do besides
   // (cpuid_trap.h).
   bool shows_home = false;
@@ -42,6 +47,11 @@ class CpuFeatureSet {
  private:
   std::array<std::uint32_t, kWords> words_{};
 };
+
+// The reason with which a guest then comes home. It is not sent to that node
+// again.
+inline constexpr std::string_view kLacksInstruction =
+    "it uses an instruction that the CPU there lacks";
 
 // Takes away the features with these names, as /proc/cpuinfo has them.
 void TakeAway(const std::set<std::string, std::less<>>& names, CpuTable& table);
@@ -55,8 +65,7 @@ std::string CpuFeatures();
 // How a node's CPU suits a process whose home has another one.
 enum class CpuFit : std::uint8_t {
   kEqual,
-  // It has all that home has, and more: what the program loads there may choose
-  // instructions that home lacks.
+  // It has more than home, and can hide that only by patching the program.
   kMore,
   kLess,  // it cannot run what has begun at home
 };

@@ -17,20 +17,19 @@ bool CpuidTrap::Works() {
     bool works = ::syscall(SYS_arch_prctl, kArchSetCpuid, 0) == 0;
     return works && ::syscall(SYS_arch_prctl, kArchSetCpuid, 1) == 0;
   }();
-  return kWorks;
+  return kWorks && !IsTakenAway("cpuid");
 }
 
 std::optional<CpuidTrap> CpuidTrap::For(const CpuTable& home) {
-  bool played = IsTakenAway("cpuid");
   auto fit = FitOf(CpuFeatureSet::Of(home), CpuFeatureSet::Of(CpuHere()));
-  if (fit == CpuFit::kEqual || (!played && !Works())) {
+  if (fit == CpuFit::kEqual) {
     return std::nullopt;
   }
-  return CpuidTrap(home, played ? kPlayed : kCpuid);
+  return CpuidTrap(home, Works() ? kCpuid : kPatched);
 }
 
 Status CpuidTrap::Arm(Injector& injector) const {
-  if (code_ == kPlayed) {
+  if (NeedsPatches()) {
     return {};
   }
   SSI_TRY(

@@ -25,20 +25,21 @@ class CpuidTrap {
  public:
   using Code = std::array<std::byte, 2>;
   static constexpr Code kCpuid = {std::byte{0x0f}, std::byte{0xa2}};
-  // What tests put in its place, where CPUID itself cannot be trapped: HLT and
-  // NOP, which no program may execute anywhere.
-  static constexpr Code kPlayed = {std::byte{0xf4}, std::byte{0x90}};
+  // Elsewhere its first byte is replaced by HLT (remote/body/cpuid_patches.h).
+  static constexpr Code kPatched = {std::byte{0xf4}, std::byte{0xa2}};
   static constexpr std::uint64_t kArchSetCpuid = 0x1012;
 
   // Whether it works here, found by trying it in the calling thread.
+  // SSI_PROBE=-cpuid turns it off.
   static bool Works();
 
   explicit CpuidTrap(CpuTable table, Code code = kCpuid)
       : table_(std::move(table)), code_(code) {}
   // For a guest whose home has the CPU `home`: nothing where this node's can do
-  // no more, for then the program may see it, and where it cannot be hidden.
-  // SSI_PROBE=-cpuid in the environment plays a node that can hide it.
+  // no more, for then the program may see it.
   static std::optional<CpuidTrap> For(const CpuTable& home);
+
+  [[nodiscard]] bool NeedsPatches() const { return code_ == kPatched; }
 
   // Makes it so in the thread that `injector` has, and in all that it makes.
   Status Arm(Injector& injector) const;

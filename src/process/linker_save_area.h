@@ -5,7 +5,7 @@
 // each lazy symbol binding, _dl_runtime_resolve then runs XSAVE or XSAVEC with
 // a fixed mask, which stores whatever the current CPU has. After a migration or
 // a restart on a CPU with more registers, the excess overwrites the stack.
-// Admission of a guest and the restart of a checkpoint call this to refuse.
+// A guest's linker is then patched (linker_save_mask.h); a restart is refused.
 #ifndef SSI_PROCESS_LINKER_SAVE_AREA_H_
 #define SSI_PROCESS_LINKER_SAVE_AREA_H_
 

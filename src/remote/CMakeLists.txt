@@ -25,6 +25,7 @@ ssi_library(remote
           guest/guest_thread.cc guest/guest_mappings.cc
           guest/guest_memory.cc memory/shared_areas.cc memory/camp_memory.cc
           memory/copy_between.cc
+          body/cpuid_patches.cc
           guest/guest_usage.cc body/hidden_faults.cc lacks.cc sandbox/landlock.cc
           memory_links.cc guest/own_files.cc stay.cc body/robust_locks.cc sandbox/sandbox.cc
           sandbox/sandbox_blob.S sandbox/sandbox_kind.cc sandbox/sandbox_start.cc

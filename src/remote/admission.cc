@@ -8,7 +8,6 @@
 #include "base/files.h"
 #include "migration/compatibility.h"
 #include "process/cpu_features.h"
-#include "process/cpuid_trap.h"
 #include "process/linker_save_area.h"
 #include "remote/lacks.h"
 #include "supervisor/call_payload.h"
@@ -50,14 +49,15 @@ std::optional<std::string> ReasonOfMemory(std::uint64_t size,
 
 std::optional<std::string> ReasonOfCpu(const CpuTable& home,
                                        const GuestPolicy& policy) {
-  const CpuTable here = CpuHere();
-  auto missing = CpuFeatureSet::Of(home).Beyond(CpuFeatureSet::Of(here));
+  CpuTable here = CpuHere();
+  auto missing =
+      CpuFeatureSet::Of(home).RequiredBeyond(CpuFeatureSet::Of(here));
   if (!missing.empty()) {
     return fmt::format("the CPU of {} lacks {}", policy.node, InWords(missing));
   }
-  auto overflowing = OverflowingRegisters(
-      home, here,
-      CpuidTrap::For(home) ? CpuidShows::kOrigin : CpuidShows::kTarget);
+  // The linker will be made to save only home's registers (linker_save_mask.h).
+  here.xcr0 &= home.xcr0;
+  auto overflowing = OverflowingRegisters(home, here, CpuidShows::kTarget);
   if (!overflowing.empty()) {
     return fmt::format(
         "the CPU of {0} has more registers than home's ({1}), and saving them "

@@ -10,3 +10,7 @@ foreach(line IN LISTS lines)
   list(GET words 0 name)
   add_dependencies(guests guest_${name})
 endforeach()
+
+add_library(sees_cpu_library MODULE guests/sees_cpu.cc)
+set_target_properties(sees_cpu_library PROPERTIES
+  LIBRARY_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/guests PREFIX "" OUTPUT_NAME sees_cpu)

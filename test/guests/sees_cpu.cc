@@ -1,11 +1,22 @@
-// Asks for the CPU's features, once by CPUID and once by HLT and NOP, which no
-// program may execute: a node that hides its CPU in a test answers those. Says
-// which features differ, or that there was a fault. The fault is counted by a
-// handler, first as it is, then with its signal blocked and another one raised.
+// Prints whether CPUID shows ADX: plainly, with SIGSEGV blocked, in a child,
+// and in a library that is loaded late; then whether a fault of its own finds
+// its handler. After SIGUSR1 it prints them all again. This file is also that
+// library.
 #include <cpuid.h>
+#include <dlfcn.h>
+#include <sys/wait.h>
 #include <ucontext.h>
 
 #include "guest.h"
+
+extern "C" int HasAdx() {
+  unsigned eax = 0;
+  unsigned ebx = 0;
+  unsigned ecx = 0;
+  unsigned edx = 0;
+  __cpuid_count(7, 0, eax, ebx, ecx, edx);
+  return (ebx & bit_ADX) != 0 ? 1 : 0;
+}
 
 namespace {
 
@@ -16,37 +27,43 @@ void OnFault(int, siginfo_t*, void* context) {
   static_cast<ucontext_t*>(context)->uc_mcontext.gregs[REG_RIP] += 2;
 }
 
-unsigned Difference() {
-  unsigned eax = 0, ebx = 0, ecx = 0, edx = 0;
-  __cpuid_count(7, 0, eax, ebx, ecx, edx);
-  const unsigned here = ebx;
-  eax = 7;
-  ecx = 0;
-  asm volatile("hlt\n\tnop" : "+a"(eax), "=b"(ebx), "+c"(ecx), "=d"(edx));
-  return here ^ ebx;
-}
-
-}  // namespace
-
-int main() {
-  struct sigaction action = {};
-  action.sa_sigaction = OnFault;
-  action.sa_flags = SA_SIGINFO;
-  sigaction(SIGSEGV, &action, nullptr);
-  guest::Compute(20);
-  const unsigned difference = Difference();
-  if (faults != 0) {
-    printf("fault\n");
-    return 0;
-  }
+void Report(const char* library) {
+  int (*const volatile has_adx)() = HasAdx;
+  printf("%d", has_adx());
   sigset_t fault;
   sigemptyset(&fault);
   sigaddset(&fault, SIGSEGV);
   sigprocmask(SIG_BLOCK, &fault, nullptr);
-  const bool same = Difference() == difference;
+  printf("%d", has_adx());
   sigset_t now;
   sigprocmask(SIG_UNBLOCK, &fault, &now);
+  if (fork() == 0) {
+    _exit(has_adx());
+  }
+  int status = 0;
+  wait(&status);
+  auto* in_library =
+      reinterpret_cast<int (*)()>(dlsym(dlopen(library, RTLD_NOW), "HasAdx"));
+  printf("%d%d", WEXITSTATUS(status), in_library());
   asm volatile("cli\n\tnop");  // a fault of its own
-  printf("%x %s %s %d\n", difference, same ? "again" : "other",
-         sigismember(&now, SIGSEGV) ? "blocked" : "open", faults);
+  printf(" %s %d\n", sigismember(&now, SIGSEGV) == 1 ? "blocked" : "open",
+         faults);
+  (void)fflush(stdout);
+}
+
+}  // namespace
+
+int main(int, char** argv) {
+  struct sigaction action = {};
+  action.sa_sigaction = OnFault;
+  action.sa_flags = SA_SIGINFO;
+  sigaction(SIGSEGV, &action, nullptr);
+  sigset_t go;
+  sigemptyset(&go);
+  sigaddset(&go, SIGUSR1);
+  sigprocmask(SIG_BLOCK, &go, nullptr);
+  Report(argv[1]);
+  int got = 0;
+  sigwait(&go, &got);
+  Report(argv[1]);
 }

@@ -10,6 +10,7 @@
 #include <filesystem>
 
 #include "base/files.h"
+#include "checkpoint/files/silly_name.h"
 #include "checkpoint/files/sparse_files.h"
 #include "process/status_text.h"
 #include "process/vmas.h"
@@ -68,7 +69,8 @@ bool LiesInMemory(const std::string& path) {
 
 std::optional<FoundFile> LookAt(const std::string& path) {
   struct stat info {};
-  if (::lstat(path.c_str(), &info) != 0 || !S_ISREG(info.st_mode)) {
+  if (::lstat(path.c_str(), &info) != 0 || !S_ISREG(info.st_mode) ||
+      IsSillyName(path.c_str())) {
     return std::nullopt;
   }
   FoundFile file;

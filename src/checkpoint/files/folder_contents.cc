@@ -15,6 +15,7 @@
 
 #include "base/unique_fd.h"
 #include "checkpoint/files/set_aside.h"
+#include "checkpoint/files/silly_name.h"
 #include "checkpoint/files/sparse_files.h"
 #include "fs/marks.h"
 #include "fs/same_file.h"
@@ -83,7 +84,8 @@ void RemoveBelow(const std::string& path, Entries& entries) {
 }  // namespace
 
 bool FolderWalk::LeavesOut(const std::string& path) const {
-  return (!left_out_.empty() && path.starts_with(left_out_) &&
+  return IsSillyName(path.c_str()) ||
+         (!left_out_.empty() && path.starts_with(left_out_) &&
           (IsInOrBelow(path, left_out_) ||
            IsInOrBelow(path, SetAside::RootFor(left_out_)))) ||
          std::string_view(path)

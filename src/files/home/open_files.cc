@@ -188,8 +188,10 @@ std::optional<SharedFile> LookAtSharedFile(HostPid pid, int number,
     return std::nullopt;
   }
   const bool reads = (open->file.flags & O_ACCMODE) == O_RDONLY;
-  return folder->shows_late && !reads ? std::nullopt
-                                      : std::optional(std::move(open->file));
+  const bool appends = (open->file.flags & O_APPEND) != 0;
+  return (folder->shows_late && !reads) || (folder->appends_race && appends)
+             ? std::nullopt
+             : std::optional(std::move(open->file));
 }
 
 std::optional<SharedFile> LookAtDevice(HostPid pid, int number) {

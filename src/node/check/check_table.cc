@@ -232,13 +232,12 @@ constexpr std::array kMachineRows = {
              "Nothing is wrong, but each look at a clock is slow, at home and "
              "away. A clock source such as tsc is not available or was judged "
              "unstable: see the kernel's log."},
-    CheckRow{
-        "cpuid_trap", "hiding this CPU from guests",
-        "they see home's, and choose code for it", kOptional, "", kNoHindrance,
-        probes::HiddenCpu,
-        "Nothing is wrong where all nodes have equal CPUs. Else what a job "
-        "loads here may use instructions that an older home lacks, and fail "
-        "there."},
+    CheckRow{"cpuid_trap", "hiding this CPU from guests",
+             "they see home's, and choose code for it", kOptional, "",
+             kNoHindrance, probes::HiddenCpu,
+             "Nothing is wrong where all nodes have equal CPUs. Else ssi "
+             "patches the programs of guests instead, which misses generated "
+             "code and makes moves slower."},
     CheckRow{"criu", "saving and restoring a process (CRIU)",
              "checkpoints, whole jobs", kOptional, "", kNoHindrance,
              probes::Criu,

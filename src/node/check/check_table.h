@@ -49,7 +49,8 @@ struct CheckRow {
 
 std::span<const CheckRow> CheckTable();
 
-constexpr std::chrono::milliseconds kCheckLimit{5000};
+// For a probe that hangs. CRIU's needs many seconds on an overloaded machine.
+constexpr std::chrono::milliseconds kCheckLimit{60'000};
 
 // RunChecks() with other rows or another limit.
 std::vector<CheckResult> RunChecks(

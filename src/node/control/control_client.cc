@@ -6,6 +6,7 @@
 
 #include "base/message_socket.h"
 #include "base/unix_socket.h"
+#include "process/sched_time.h"
 #include "proto/control_message.h"
 #include "proto/find_daemon.h"
 #include "proto/message.h"
@@ -19,10 +20,28 @@ using namespace std::chrono_literals;
 // What a daemon that runs has read of a request by then, on a busy machine too.
 constexpr auto kReadLimit = 10s;
 
+// For how long the daemon has been running or waiting for a CPU.
+std::chrono::nanoseconds BusyTimeOfPeer(int socket) {
+  const auto peer = CredentialsOf(socket);
+  return peer ? BusyTimeOf(HostPid{peer->pid}) : Nanos(0);
+}
+
+// The limit starts over while the daemon is busy for most of it: that is an
+// overloaded machine, and not a daemon that is stuck.
 bool IsReady(int socket, std::chrono::milliseconds limit) {
+  constexpr int kMaxRounds = 12;
   pollfd ready{socket, POLLIN, 0};
-  int wait = limit.count() < 0 ? -1 : static_cast<int>(limit.count());
-  return ::poll(&ready, 1, wait) == 1;
+  const int wait = limit.count() < 0 ? -1 : static_cast<int>(limit.count());
+  for (int round = 0; round < kMaxRounds; ++round) {
+    const auto before = BusyTimeOfPeer(socket);
+    if (const int got = ::poll(&ready, 1, wait); got != 0) {
+      return got == 1;
+    }
+    if (BusyTimeOfPeer(socket) - before <= limit / 2) {
+      break;
+    }
+  }
+  return false;
 }
 
 // The answer may take as long as `limit`, negative: for ever. But who does not

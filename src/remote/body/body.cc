@@ -20,6 +20,10 @@
 #include "process/agent_site.h"
 #include "process/call_runner.h"
 #include "process/capture.h"
+#include "process/cpu_features.h"
+#include "process/cpuid_trap.h"
+#include "process/linker_save_area.h"
+#include "process/linker_save_mask.h"
 #include "process/memory_runs.h"
 #include "process/threads.h"
 #include "remote/lacks.h"
@@ -333,10 +337,39 @@ Status Body::LeaveAgent(Injector& injector) {
   return {};
 }
 
+Status Body::AdaptCodeToCpu() {
+  ProcessImage& image = incoming_.image;
+  const auto trap = CpuidTrap::For(image.home_cpu);
+  // Patches miss generated code.
+  const bool is_hidden = trap && !trap->NeedsPatches();
+  if (!OverflowingRegisters(
+           image.home_cpu, CpuHere(),
+           is_hidden ? CpuidShows::kOrigin : CpuidShows::kTarget)
+           .empty()) {
+    SSI_TRY(NarrowSaveMasks(pid(), image));
+  }
+  if (trap && trap->NeedsPatches()) {
+    CpuidPatches& patches = cpuid_patches_.emplace();
+    for (const ImageArea& area : image.areas) {
+      SSI_TRY(patches.Patch(pid(), area.vma));
+    }
+  }
+  return {};
+}
+
+Status Body::HideCpuFrom(std::uint64_t address) {
+  if (!cpuid_patches_) {
+    return {};
+  }
+  const auto vma = VmaFinder().At(living(), address);
+  return vma ? cpuid_patches_->Patch(living(), *vma) : Status();
+}
+
 Status Body::Finish(Sandbox& sandbox, std::span<const sock_filter> filter) {
   {
     AgentRunner runner(tracee_, site_->window(0));
     SSI_TRY(FinishAreas(runner, incoming_.image, incoming_.memory.contents));
+    SSI_TRY(AdaptCodeToCpu());
     SSI_TRY(RestoreStates(runner, incoming_.image, UnknownActions()));
     const ThreadImage& first = incoming_.image.threads[0];
     if (!first.exited) {

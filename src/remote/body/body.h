@@ -25,6 +25,7 @@
 #include "process/tracee.h"
 #include "process/write_tracker.h"
 #include "remote/body/carried_vdso.h"
+#include "remote/body/cpuid_patches.h"
 #include "remote/guest/guest_thread.h"
 #include "remote/sandbox/sandbox.h"
 #include "supervisor/filter.h"
@@ -162,6 +163,8 @@ class Body {
   // After the process has mapped a home file while it was away: which area
   // belongs to which home file is told by what maps shows for it here.
   Status LearnFile(std::uint64_t address, std::uint32_t file);
+  // Also then. After an error it must not run here.
+  Status HideCpuFrom(std::uint64_t address);
   // The id of the home file that an area here is a mapping of.
   [[nodiscard]] std::optional<std::uint32_t> FileOf(const Vma& vma) const;
   // What in its memory is not the program's, in order of address.
@@ -187,6 +190,7 @@ class Body {
       std::span<const std::shared_ptr<const UniqueFd>> opened);
   Status PlaceSharedFiles(CallRunner& runner);
   Status DropPrivileges(CallRunner& runner);
+  Status AdaptCodeToCpu();
   Status MakeThreads(Injector& injector);
   Status RestoreThreadStates(const Tracee& tracee, RemoteAddr instruction,
                              const ThreadImage& thread);
@@ -249,6 +253,7 @@ class Body {
   std::map<HostPid, std::uint32_t> rseq_sizes_;  // but those of 32 bytes
   CapturedProcess incoming_;
   Stage stage_;
+  std::optional<CpuidPatches> cpuid_patches_;
   std::map<LocalIdentity, std::uint32_t> files_;
   // Shared memory, by the ends of its areas: one object may be mapped twice.
   struct SharedArea {

@@ -59,6 +59,7 @@ Result<CapturedProcess> Body::Capture(ProcessImage followed) {
   CapturedProcess captured;
   ProcessImage& image = captured.image;
   image = std::move(followed);
+  SSI_TRY(cpuid_patches_ ? cpuid_patches_->Remove(living()) : Status());
   SSI_ASSIGN(auto vmas, ReadVmas(living()));
   SSI_TRY(CaptureThreads(vmas, image));
   {
@@ -75,6 +76,9 @@ Result<CapturedProcess> Body::Capture(ProcessImage followed) {
 }
 
 void Body::Stay() {
+  if (cpuid_patches_) {
+    (void)cpuid_patches_->Restore(living());
+  }
   for (HostPid here : std::exchange(out_of_vdso_, {})) {
     (void)vdso_->Enter(Tracee(here));  // unless it is dead
   }

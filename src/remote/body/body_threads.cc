@@ -302,6 +302,7 @@ Result<Body> Body::CloneProcess(const Tracee& tracee, const Registers& before,
   child.filter_ = filter_;
   child.wait_ = wait_;
   child.vdso_ = vdso_;
+  child.cpuid_patches_ = cpuid_patches_;
   child.files_ = files_;
   child.shared_ = shared_;
   return child;

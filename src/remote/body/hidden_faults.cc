@@ -3,6 +3,7 @@
 #include <signal.h>
 #include <sys/syscall.h>
 
+#include "process/cpu_features.h"
 #include "process/cpuid_trap.h"
 #include "process/kernel.h"
 #include "process/vmas.h"
@@ -43,6 +44,17 @@ bool AnswersCpuid(Body& body, const Tracee& tracee, const CpuTable& home,
     return false;
   }
   TakeBack(SIGSEGV, body, tracee, signals);
+  return true;
+}
+
+bool MayRunAtHome(Body& body, const Tracee& tracee, const CpuTable& home,
+                  const ThreadSignals& signals) {
+  const auto info = tracee.GetSignalInfo();
+  if (!info || info->si_code <= 0 ||
+      CpuFeatureSet::Of(home).Beyond(CpuFeatureSet::Of(CpuHere())).empty()) {
+    return false;
+  }
+  TakeBack(SIGILL, body, tracee, signals);
   return true;
 }
 

@@ -16,6 +16,11 @@ namespace ssi {
 bool AnswersCpuid(Body& body, const Tracee& tracee, const CpuTable& home,
                   const ThreadSignals& signals);
 
+// For a SIGILL: whether home's CPU may have the instruction. Then it is not
+// delivered.
+bool MayRunAtHome(Body& body, const Tracee& tracee, const CpuTable& home,
+                  const ThreadSignals& signals);
+
 // SIGBUS: a page behind the end that a file of home's had when it was mapped
 // here. Others may have made the file longer since: only home knows.
 bool MayBeInFile(Body& body, const Tracee& tracee,

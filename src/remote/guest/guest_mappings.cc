@@ -24,6 +24,9 @@ void Guest::OnMapped(std::uint64_t address, const MappedFile& file) {
   if (const auto learned = body_->LearnFile(address, file.id); !learned) {
     spdlog::error("guest: {}", learned.error().message);
   }
+  if (const auto hidden = body_->HideCpuFrom(address); !hidden) {
+    Recall(hidden.error().message);
+  }
   if (places_.files.IsStale(file)) {
     RecallIfStale();
   }

@@ -4,6 +4,7 @@
 
 #include "base/fault.h"
 #include "migration/image_wire.h"
+#include "process/cpu_features.h"
 #include "process/kernel.h"
 #include "process/signal_queues.h"
 #include "proto/message.h"
@@ -136,6 +137,9 @@ void Guest::OnSignalStop(GuestTask& task, int signal) {
       (signal == SIGSEGV &&
        AnswersCpuid(*body_, tracee, followed_.home_cpu, task.signals))) {
     task.thread.GoOn();
+  } else if (signal == SIGILL &&
+             MayRunAtHome(*body_, tracee, followed_.home_cpu, task.signals)) {
+    ComeHomeForSignal(task, std::string(kLacksInstruction));
   } else if (signal == SIGBUS && OnTouch(task)) {
     // It goes on when that is made.
   } else if (signal == SIGBUS && MayBeInFile(*body_, tracee, task.signals)) {

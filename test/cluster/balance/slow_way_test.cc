@@ -111,6 +111,15 @@ Line Find(const Cluster& cluster, const std::string& word) {
   return {};
 }
 
+// Without this, an upper bound on moves would also hold in a cluster that moves
+// nothing.
+void CheckBalancerUsesNode(const Cluster& cluster) {
+  Child job(TwoLoops(cluster, 100'000'000'000, Ssirun()));
+  CHECK(cluster.WaitForBodies("n2", 1, 30s));
+  job.Kill(SIGTERM);
+  CHECK(job.Wait(20s));
+}
+
 TEST_CASE("a process that waits for home away comes back soon, and stays") {
   int delay = GENERATE(500, 5000);
   INFO(delay << " us one way");
@@ -152,15 +161,12 @@ TEST_CASE("programs that read files are not held up by a slow way") {
   // Once each for what /proc does not tell, and back after a look or two.
   CHECK(HopsTo(cluster, "stats", "n2") <= 2);
   CHECK(SecondsAway(cluster, "stats") <= 4);
+  CheckBalancerUsesNode(cluster);
 }
 
 TEST_CASE("what only computes uses a node behind a slow way, too") {
   SlowWay way(5000);
-  Cluster cluster(2, {"--balance"});
-  Child job(TwoLoops(cluster, 100'000'000'000, Ssirun()));
-  CHECK(Eventually([&] { return !OneAway(cluster).empty(); }, 30s));
-  job.Kill(SIGTERM);
-  CHECK(job.Wait(20s));
+  CheckBalancerUsesNode(Cluster(2, {"--balance"}));
 }
 
 TEST_CASE("a pipeline is not torn apart by a slow way") {
@@ -176,6 +182,7 @@ TEST_CASE("a pipeline is not torn apart by a slow way") {
   CHECK(Describe(run.status) == "exit 0");
   CHECK(run.out == "6000000\n");
   CHECK(SecondsAway(cluster, "stats") <= 2);
+  CheckBalancerUsesNode(cluster);
 }
 
 TEST_CASE("what starts children all the time stays with them", "[sample]") {

@@ -7,6 +7,7 @@
 #include <catch2/catch.hpp>
 
 #include "support/cluster.h"
+#include "support/skipped.h"
 
 namespace ssi::test {
 namespace {
@@ -24,7 +25,7 @@ bool Makes(const Words& options) {
   spawn.command.emplace_back("true");
   bool makes = Describe(RunToEnd(spawn).status) == "exit 0";
   if (!makes) {
-    WARN("no `unshare " << options[0] << "` here");
+    test::MarkSkipped("no `unshare " + options[0] + "` here");
   }
   return makes;
 }

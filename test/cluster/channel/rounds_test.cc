@@ -127,7 +127,7 @@ TEST_CASE("memory that changes meanwhile arrives there, onward and at home",
   CheckHops(4);
 }
 
-TEST_CASE("memory that changes meanwhile arrives many times", "[.long]") {
+TEST_CASE("memory that changes meanwhile arrives many times", "[long]") {
   CheckHops(100);
 }
 
@@ -314,7 +314,7 @@ TEST_CASE("moves that are given up or cut in any round lose nothing") {
   CheckBrokenMoves(16, 1);
 }
 
-TEST_CASE("many moves that are given up or cut lose nothing", "[.long]") {
+TEST_CASE("many moves that are given up or cut lose nothing", "[long]") {
   CheckBrokenMoves(150, 2);
 }
 

@@ -4,6 +4,7 @@
 
 #include "cluster/errors/errors_support.h"
 #include "cluster/errors/extra_node.h"
+#include "support/skipped.h"
 
 namespace ssi::test {
 namespace {
@@ -36,7 +37,8 @@ bool Exists(const std::string& path) {
 TEST_CASE("a node without memory for the process: it goes on at home",
           "[sample][errors]") {
 #ifdef __SANITIZE_ADDRESS__
-  WARN("not under the address sanitizer, which reserves address space itself");
+  test::MarkSkipped(
+      "not under the address sanitizer, which reserves address space itself");
   return;
 #endif
   Cluster cluster(1);

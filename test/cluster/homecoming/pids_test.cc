@@ -7,6 +7,7 @@
 #include <catch2/catch.hpp>
 
 #include "cluster/errors/errors_support.h"
+#include "support/skipped.h"
 
 namespace ssi::test {
 namespace {
@@ -59,7 +60,8 @@ TEST_CASE("a thread whose number a node does not give is made at home",
       spawn);
   int pid = job.CommandPid();
   if (pid <= 0 || pid >= from || LastPid() >= from) {
-    WARN("the machine makes too many processes, or begins from the start");
+    test::MarkSkipped(
+        "the machine makes too many processes, or begins from the start");
     return;
   }
   REQUIRE(job.MoveTo("n2"));

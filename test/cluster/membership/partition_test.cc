@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "cluster/membership/network.h"
+#include "support/cluster.h"
 
 namespace ssi::test {
 namespace {
@@ -79,6 +80,10 @@ class Five {
            ReadAllOf(folder_.path() + "/" + name + ".err");
   }
 
+  [[nodiscard]] std::size_t Guests(unsigned node) const {
+    return Cluster::BodiesBelow(daemons_.at(node - 1).pid()).size();
+  }
+
   static const std::string kBin;
 
  private:
@@ -119,6 +124,7 @@ TEST_CASE("a cluster that falls apart is one again afterwards",
                        "select(undef, undef, undef, 0.05)}"});
   REQUIRE(Eventually(
       [&] { return five.Said("job").find("10\n") != std::string::npos; }, 20s));
+  REQUIRE(five.Guests(4) == 1);
   five.Part(true);
   CHECK(five.See(1, 3, 4, 5, "down", 30s));
   CHECK(five.See(4, 5, 1, 3, "down", 30s));

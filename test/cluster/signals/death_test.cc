@@ -108,10 +108,13 @@ TEST_CASE("it exits as a signal for its handler comes", "[sample]") {
 
 TEST_CASE("a child that is born away dies of SIGTRAP", "[sample]") {
   const Cluster cluster;
-  Subject subject(&cluster, Mode::kAway,
-                  {"perl", "-e",
-                   "my $p = fork or (alarm(10), sleep, exit); kill TRAP => $p; "
-                   "wait; print $? & 127"});
+  Subject subject(
+      &cluster, Mode::kAway,
+      {"perl", "-e",
+       "$SIG{USR1} = sub {$go = 1}; my $p = fork or (sleep(60), exit); "
+       "sleep 1 until $go; kill TRAP => $p; wait; print $? & 127"});
+  REQUIRE(cluster.WaitForBodies("n2", 2));
+  subject.Signal(SIGUSR1);
   CHECK(Describe(subject.End(60s)) == "exit 0");
   CHECK(subject.out() == std::to_string(SIGTRAP));
   CHECK_THAT(cluster.log("n2"), Catch::Contains("runs here"));

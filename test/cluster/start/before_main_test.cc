@@ -39,6 +39,7 @@ TEST_CASE("what a library does before its program begins", "[sample]") {
       CHECK(run.err == natively.err);
     }
   }
+  CHECK_THAT(cluster.log("n2"), Catch::Contains("runs here (perl"));
 }
 
 // What it says natively, it needs its privilege for.
@@ -54,6 +55,7 @@ TEST_CASE("a set-uid program has its privilege wherever its job begins",
   const auto away = run(std::string(SSI_BIN_DIR) + "/ssirun --on n2 ");
   CHECK(Describe(away.status) == Describe(natively.status));
   CHECK(away.out == natively.out);
+  CHECK_THAT(cluster.log("n2"), Catch::Contains("runs here (sh"));
 }
 
 }  // namespace

@@ -245,6 +245,11 @@ void Enable(const std::string& list) {
   model.enabled.set(kPipe).set(kPread);
   std::istringstream names(list);
   for (std::string name; std::getline(names, name, ',');) {
+    // A removed file that is open keeps its directory from being removed there.
+    if (name == "nfs") {
+      model.enabled.reset(kNewDirectory).reset(kNewRoot);
+      continue;
+    }
     if (name != "random") {
       const auto* found = std::ranges::find_if(
           kFeatures,

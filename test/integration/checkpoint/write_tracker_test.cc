@@ -16,6 +16,7 @@
 #include "process/kernel.h"
 #include "process/page_scan.h"
 #include "support/child.h"
+#include "support/skipped.h"
 
 namespace ssi::test {
 namespace {
@@ -129,7 +130,7 @@ TEST_CASE("what a process writes to its memory is told once") {
   {
     const WriteTracker tracker = child.Track();
     if (!tracker.tracks()) {
-      WARN("this kernel does not tell what a process writes");
+      test::MarkSkipped("this kernel does not tell what a process writes");
       return;
     }
     child.Step();

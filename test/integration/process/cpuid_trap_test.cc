@@ -7,18 +7,22 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <random>
+
 #include <catch2/catch.hpp>
 
 #include "process/cpu_features.h"
+#include "process/cpuid_sites.h"
+#include "process/instruction_length.h"
 
 namespace ssi::test {
 namespace {
 
 using Answer = std::array<std::uint32_t, 4>;
 
-Answer AskPlayed(std::uint32_t leaf, std::uint32_t subleaf) {
+Answer AskPatched(std::uint32_t leaf, std::uint32_t subleaf) {
   Answer got{};
-  asm volatile("hlt\n\tnop"
+  asm volatile(".byte 0xf4, 0xa2"
                : "=a"(got[0]), "=b"(got[1]), "=c"(got[2]), "=d"(got[3])
                : "a"(leaf), "c"(subleaf));
   return got;
@@ -43,7 +47,7 @@ int RunUnder(const CpuidTrap& trap, const CpuTable& table, bool played) {
     }
     for (auto [leaf, subleaf] : {std::pair(0U, 0U), std::pair(7U, 0U),
                                  std::pair(0xdU, 2U), std::pair(0x99U, 1U)}) {
-      auto got = played ? AskPlayed(leaf, subleaf) : AskCpuid(leaf, subleaf);
+      auto got = played ? AskPatched(leaf, subleaf) : AskCpuid(leaf, subleaf);
       CpuidRow row = table.Answer(leaf, subleaf);
       if (got != Answer{row.eax, row.ebx, row.ecx, row.edx}) {
         ::_exit(1);
@@ -75,11 +79,49 @@ int RunUnder(const CpuidTrap& trap, const CpuTable& table, bool played) {
   }
 }
 
+TEST_CASE("instruction lengths", "[process]") {
+  using namespace std::string_view_literals;
+  for (const auto code : {"\xc3"sv,                           // ret
+                          "\x48\xb8\1\2\3\4\5\6\7\7"sv,       // movabs
+                          "\x66\xc7\x44\x24\x08\1\2"sv,       // movw $, 8(%rsp)
+                          "\x8b\x04\x25\1\2\3\4"sv,           // mov ADDRESS
+                          "\xf7\x05\1\2\3\4\1\2\3\4"sv,       // testl $, (%rip)
+                          "\xf7\xd8"sv,                       // neg
+                          "\x0f\x84\1\2\3\4"sv,               // je
+                          "\x66\x0f\x3a\x0f\xc1\x08"sv,       // palignr
+                          "\xc5\xf8\x77"sv,                   // vzeroupper
+                          "\xc4\xe3\x7d\x18\xc0\1"sv,         // vinsertf128
+                          "\x62\xf1\xfe\x48\x6f\x46\1"sv}) {  // vmovdqu64
+    CHECK(DecodeInstruction(code).length == code.size());
+  }
+}
+
+TEST_CASE("CPUID is found in code, but not in operands or data", "[process]") {
+  std::string moves;
+  for (int i = 0; i < 100; ++i) {
+    moves += "\x48\x89\xc3";
+  }
+  CHECK(FindCpuidSites(moves + "\x0f\xa2" + moves) ==
+        std::vector{moves.size()});
+  CHECK(FindCpuidSites(moves + "\xe8\x0f\xa2\xff\xff" + moves).empty());
+  for (const char filler : {'\0', 'P', '\xff'}) {
+    CHECK(FindCpuidSites(std::string(600, filler).insert(300, "\x0f\xa2"))
+              .empty());
+  }
+  std::mt19937 random(Catch::rngSeed());
+  std::string data;
+  for (int i = 0; i < 1'000'000; ++i) {
+    data +=
+        i % 200 == 0 ? "\x0f\xa2" : std::string(1, static_cast<char>(random()));
+  }
+  CHECK(FindCpuidSites(data).empty());
+}
+
 TEST_CASE("a program sees another CPU, and its own faults", "[process]") {
   CpuTable table = ThisCpu();
   TakeAway({"avx2", "avx512f"}, table);
   table.rows.push_back({0x99, 0, 1, 2, 3, 4});
-  CHECK(RunUnder(CpuidTrap(table, CpuidTrap::kPlayed), table, true) ==
+  CHECK(RunUnder(CpuidTrap(table, CpuidTrap::kPatched), table, true) ==
         -SIGSEGV);
   if (CpuidTrap::Works()) {
     CHECK(RunUnder(CpuidTrap(table), table, false) == -SIGSEGV);

@@ -79,14 +79,14 @@ TEST_CASE("random schedules with many faults", "[migration]") {
   }
 }
 
-TEST_CASE("three and four faults at every point", "[migration][.long]") {
+TEST_CASE("three and four faults at every point", "[migration][long]") {
   for (Direction direction : kDirections) {
     WARN(MustHold(direction, 3).states << " states with three faults");
   }
   WARN(MustHold(Direction::kDeparture, 4).states << " states with four");
 }
 
-TEST_CASE("very many random schedules", "[migration][.long]") {
+TEST_CASE("very many random schedules", "[migration][long]") {
   for (Direction direction : kDirections) {
     for (int faults = 3; faults <= 10; ++faults) {
       WalksMustHold(direction, faults, 20000);

@@ -1,5 +1,5 @@
 # Exhaustive: seconds in Debug, several times that with sanitizers.
-ssi_test(migration_test LABEL unit TIMEOUT 60
+ssi_test(migration_test LABEL unit TIMEOUT 60 HAS_LONG
   SOURCES unit/migration/choices.cc unit/migration/explore.cc
           unit/migration/fuzz_test.cc unit/migration/happen.cc
           unit/migration/home_machine_test.cc

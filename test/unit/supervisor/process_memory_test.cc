@@ -8,6 +8,7 @@
 
 #include <catch2/catch.hpp>
 
+#include "support/skipped.h"
 #include "unit/supervisor/round_trip.h"
 
 namespace ssi::supervisor {
@@ -21,7 +22,7 @@ TEST_CASE("what can be written is known before", "[memory]") {
   RemoteAddr last{Word(edge.Last(100))};
   CHECK(memory.Writable(last, 50) == 50);
   if (memory.Writable(last, 1000) == 1000) {
-    WARN("the kernel does not tell (before Linux 6.11)");
+    test::MarkSkipped("the kernel does not tell (before Linux 6.11)");
     return;
   }
   CHECK(memory.Writable(last, 1000) == 100);

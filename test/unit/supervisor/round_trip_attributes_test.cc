@@ -20,6 +20,7 @@
 #include <catch2/catch.hpp>
 
 #include "base/unique_fd.h"
+#include "support/skipped.h"
 #include "unit/supervisor/round_trip.h"
 
 namespace ssi::supervisor {
@@ -42,7 +43,7 @@ struct Attributed {
     fd = Open(path, O_RDWR | O_CREAT, 0600).value();
     works = ::fsetxattr(fd.get(), "user.one", "first", 5, 0) == 0;
     if (!works) {
-      WARN("no user attributes on this file system: not tested");
+      test::MarkSkipped("no user attributes on this file system: not tested");
     }
   }
   TempDir dir;
@@ -121,7 +122,7 @@ TEST_CASE("setxattrat and its kind have the value behind a struct", "[round]") {
   }
   if (RawCall(kListxattrat, {Word(file.fd.get()), Word(""), AT_EMPTY_PATH}) ==
       -ENOSYS) {
-    WARN("this kernel has no setxattrat: not tested");
+    test::MarkSkipped("this kernel has no setxattrat: not tested");
     return;
   }
   RoundTrip call;
@@ -276,7 +277,7 @@ TEST_CASE("ioctls with more than a struct", "[round]") {
     words[6] = count;  // more than a call can carry, and than there is
     std::int64_t result = call(SYS_ioctl, file.fd.get(), FS_IOC_FIEMAP, &map);
     if (result == -EOPNOTSUPP) {
-      WARN("no extents on this file system: not tested");
+      test::MarkSkipped("no extents on this file system: not tested");
       return;
     }
     CHECK(result == 0);
@@ -303,7 +304,7 @@ TEST_CASE("inotify and fanotify watch home's files", "[round]") {
       call(SYS_fanotify_init, FAN_CLASS_NOTIF | FAN_REPORT_FID | FAN_NONBLOCK,
            O_RDONLY);
   if (group < 0) {
-    WARN("no fanotify for this user: not tested");
+    test::MarkSkipped("no fanotify for this user: not tested");
     return;
   }
   UniqueFd marks(static_cast<int>(group));

@@ -11,6 +11,7 @@
 #include <catch2/catch.hpp>
 
 #include "base/unique_fd.h"
+#include "support/skipped.h"
 #include "unit/supervisor/round_trip.h"
 
 namespace ssi::supervisor {
@@ -206,7 +207,7 @@ TEST_CASE("O_DIRECT works from a window", "[round]") {
   int raw = ::open(path.c_str(),
                    O_RDWR | O_CREAT | O_TRUNC | O_DIRECT | O_CLOEXEC, 0600);
   if (raw < 0) {
-    WARN("no O_DIRECT here");
+    test::MarkSkipped("no O_DIRECT here");
     return;
   }
   UniqueFd fd(raw);

@@ -19,6 +19,7 @@
 
 #include <catch2/catch.hpp>
 
+#include "support/skipped.h"
 #include "unit/supervisor/round_trip.h"
 
 namespace ssi::supervisor {
@@ -172,7 +173,7 @@ TEST_CASE("POSIX queues", "[round]") {
   std::int64_t queue = call(SYS_mq_open, name.c_str(),
                             O_RDWR | O_CREAT | O_NONBLOCK, 0600, &wanted);
   if (queue == -ENOSYS || queue == -EACCES) {
-    WARN("no POSIX message queues here");
+    test::MarkSkipped("no POSIX message queues here");
     return;
   }
   REQUIRE(queue >= 0);
@@ -220,7 +221,7 @@ TEST_CASE("keys", "[round]") {
   std::int64_t key = call(SYS_add_key, "user", "ssi-round", "secret", 6,
                           KEY_SPEC_PROCESS_KEYRING);
   if (key < 0) {
-    WARN("no keyrings here");
+    test::MarkSkipped("no keyrings here");
     return;
   }
   std::array<char, 100> text{};

@@ -1,0 +1,14 @@
+#ifndef SSI_TEST_SUPPORT_SKIPPED_H_
+#define SSI_TEST_SUPPORT_SKIPPED_H_
+
+#include <string>
+
+namespace ssi::test {
+
+// Makes ctest report this case as skipped, unless it fails. Unlike SkipTest it
+// returns, so the case can clean up or check the rest.
+void MarkSkipped(const std::string& why);
+
+}  // namespace ssi::test
+
+#endif  // SSI_TEST_SUPPORT_SKIPPED_H_
