@@ -77,6 +77,11 @@ void Deputy::OnEnded() {
   SettleUsage();
   places_.children.OnEnded(process_.pid, process_.history.CpuAway());
   process_.history.CountHomeCalls(process_.threads.Counts());
+  // A short program can end before the reason why it stayed has been reported.
+  if (const auto over = move_ ? move_->outcome() : std::nullopt;
+      over && over->outcome == migration::Outcome::kStayed) {
+    Feed(placement::Stayed{over->reason});
+  }
   Feed(placement::Ended{});
   if (move_) {
     move_->OnProcessGone("it ended");

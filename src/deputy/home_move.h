@@ -83,6 +83,9 @@ class HomeMove : private migration::HomeEnd, private migration::Mover::Site {
   [[nodiscard]] std::string HowFar() const;
   // Home has decided how it ended; what happens now is not its business.
   [[nodiscard]] bool Over() const { return outcome_.has_value(); }
+  [[nodiscard]] const std::optional<migration::Finished>& outcome() const {
+    return outcome_;
+  }
 
  private:
   using Role = migration::Role;

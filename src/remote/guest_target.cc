@@ -8,8 +8,10 @@
 
 #include <spdlog/spdlog.h>
 
+#include "files/away/home_bytes.h"
 #include "files/away/open_here.h"
 #include "migration/image_wire.h"
+#include "process/cpuid_trap.h"
 #include "remote/admission.h"
 
 namespace ssi {
@@ -156,6 +158,8 @@ void GuestTarget::ReadImage(const std::optional<Stage>& ahead) {
 Status GuestTarget::PrepareFiles(const CapturedProcess& image,
                                  migration::Destination& destination) {
   filling_.clear();
+  served_code_.reset();
+  const auto trap = CpuidTrap::For(image.image.home_cpu);
   for (const auto& file : image.image.files) {
     std::vector<MemoryRun> needed;
     bool is_locked = false;
@@ -173,6 +177,9 @@ Status GuestTarget::PrepareFiles(const CapturedProcess& image,
       return ssi::Fail(ErrorCode::kUnsupported,
                        "it has locked its mapping of {}, which this node lacks",
                        file.path);
+    }
+    if (trap && trap->NeedsPatches() && process_.places.files.IsServed(file)) {
+      served_code_ = std::make_shared<const std::uint32_t>(file.version);
     }
     if (!there) {
       destination.wanted.push_back(file.id);
@@ -259,7 +266,16 @@ void GuestTarget::OnContents(const Result<migration::Checksum>& checksum) {
   }
   filling_.clear();
   checksum_ = *checksum;
-  hooks_.tell(migration::ImageArrived{});
+  if (!served_code_) {
+    hooks_.tell(migration::ImageArrived{});
+    return;
+  }
+  process_.places.files.home().WhenReachable(
+      *served_code_, [this, wanted = std::weak_ptr(served_code_)] {
+        if (!wanted.expired()) {
+          hooks_.tell(migration::ImageArrived{});
+        }
+      });
 }
 
 // ---- the last steps ---------------------------------------------------------
@@ -288,6 +304,7 @@ void GuestTarget::StartIt() {
 
 void GuestTarget::Discard(const std::string& reason) {
   spdlog::info("{}: arrival given up: {}", process_.name, reason);
+  served_code_.reset();
   hooks_.drop_guest();
 }
 

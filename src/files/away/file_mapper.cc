@@ -102,6 +102,11 @@ bool FileMapper::IsPartOfLast() const {
          needed_.address + needed_.size <= PageUp(file_.size);
 }
 
+// It learns of each file, and of code, which it may have to patch.
+bool FileMapper::IsNewsToGuest() const {
+  return !last_ || (call_.args[kProtArgument] & PROT_EXEC) != 0;
+}
+
 void FileMapper::BeginRemap() {
   last_.reset();
   if (call_.args[2] <= call_.args[1] || !FindGrown()) {
@@ -268,7 +273,7 @@ void FileMapper::ComeHome(std::string_view reason) {
 
 void FileMapper::Map(int fd) {
   has_file_ = table_.IsHere(static_cast<int>(call_.args[Argument()]));
-  if (has_file_ && last_) {
+  if (has_file_ && !IsNewsToGuest()) {
     AnswerByKernel();  // there is nothing more to learn of it
     return;
   }
@@ -330,10 +335,10 @@ std::int64_t FileMapper::MakeInStop() {
 }
 
 void FileMapper::Mapped(std::int64_t result) {
-  if (result > 0 && file_.id != 0 && !last_) {
+  if (result > 0 && file_.id != 0 && IsNewsToGuest()) {
     const auto address = static_cast<std::uint64_t>(result);
     guest_.OnMapped(address, file_);
-    last_ = Shared() ? last_ : Last{call_.args, address};
+    last_ = last_ || Shared() ? last_ : Last{call_.args, address};
   }
 }
 

@@ -63,6 +63,7 @@ class FileMapper {
   void Done();
   void MapZero();
   void Map(int fd);
+  [[nodiscard]] bool IsNewsToGuest() const;
   std::int64_t MakeInStop();
   void Mapped(std::int64_t result);
   // The call's answer.

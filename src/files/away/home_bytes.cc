@@ -46,6 +46,13 @@ void HomeBytes::Fill(std::uint32_t file, const MemoryRun& part,
   }
 }
 
+void HomeBytes::WhenReachable(std::uint32_t file,
+                              const std::function<void()>& done) {
+  ask_(file);
+  pages_.Ask({file, 1, 0},
+             [this, done](const auto&, bool) { loop_.Post(done); });
+}
+
 FileServer::Fetch HomeBytes::FetchOf(std::uint32_t file,
                                      const std::shared_ptr<FileServer>& server,
                                      std::function<void()> changed) {

@@ -55,6 +55,9 @@ class HomeBytes {
                           std::function<void()> closed);
 
   Result<UniqueFd> ServeMapped(const MappedFile& file);
+  // Calls `done` once a byte of that file has come, so that the loop can read
+  // its pages.
+  void WhenReachable(std::uint32_t file, const std::function<void()>& done);
   // How often a page could not be fetched for this process, which does not wait
   // for a connection.
   [[nodiscard]] std::uint64_t misses() const { return misses_; }

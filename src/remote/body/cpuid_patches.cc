@@ -41,6 +41,11 @@ Status CpuidPatches::Patch(HostPid pid, const Vma& area) {
   }
   SSI_ASSIGN(const auto memory, MemoryFile::Open(pid));
   const std::string code = ReadCode(memory, area.start, area.size());
+  if (code.size() < area.size()) {
+    return Fail(
+        ErrorCode::kRetry,
+        "its code cannot be read there now, to hide a newer CPU from it");
+  }
   for (const std::size_t site : FindCpuidSites(code)) {
     sites_[area.start + site] = code.substr(site, kSiteBytes);
   }

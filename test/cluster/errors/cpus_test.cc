@@ -20,6 +20,7 @@ TEST_CASE("a guest sees home's CPU on a node with more features",
   Spawn spawn;
   spawn.out = cluster.folder() + "/seen";
   Job job(cluster, {"--on", "n2"}, {program, program + ".so"}, spawn);
+  REQUIRE(job.CommandPid() > 0);
   REQUIRE(Eventually([&] { return !ReadAllOf(spawn.out).empty(); }, 60s));
   CHECK(cluster.WaitForBodies("n2", 1));
   // There it sees the real CPU, so no patch is left.

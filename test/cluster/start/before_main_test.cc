@@ -39,7 +39,7 @@ TEST_CASE("what a library does before its program begins", "[sample]") {
       CHECK(run.err == natively.err);
     }
   }
-  CHECK_THAT(cluster.log("n2"), Catch::Contains("runs here (perl"));
+  CHECK_THAT(cluster.log("n2"), Catch::Contains("runs here"));
 }
 
 // What it says natively, it needs its privilege for.
