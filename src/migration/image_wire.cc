@@ -41,7 +41,8 @@ constexpr std::array kStates = {
     &ProcessStates::dumpable,          &ProcessStates::thp_disable,
     &ProcessStates::timer_slack,       &ProcessStates::mdwe,
     &ProcessStates::membarrier,        &ProcessStates::no_new_privs,
-    &ProcessStates::extended_features, &ProcessStates::protection_keys};
+    &ProcessStates::extended_features, &ProcessStates::protection_keys,
+    &ProcessStates::future_locks};
 
 void AreaToWire(const ImageArea& area, wire::Area& out) {
   out.set_start(area.vma.start);

@@ -63,6 +63,32 @@ Status CheckRseqIsKnown(CallRunner& runner, const ThreadImage& thread) {
                     "GLIBC_TUNABLES=glibc.pthread.rseq=0");
 }
 
+// Only a new mapping shows what mlockall(2) has set: a locked page cannot be
+// discarded.
+Result<std::int64_t> ProbeFutureLocks(CallRunner& runner) {
+  std::array<AgentCall, 1> map = {
+      {{SYS_mmap,
+        {0, kPageSize, PROT_READ, MAP_PRIVATE | MAP_ANONYMOUS,
+         ~std::uint64_t{0}, 0},
+        0}}};
+  SSI_TRY(runner.Run(map));
+  if (map[0].result < 0) {
+    return map[0].result == -EAGAIN ? MCL_FUTURE : 0;
+  }
+  const auto page = static_cast<std::uint64_t>(map[0].result);
+  std::array<AgentCall, 3> calls = {
+      {{SYS_madvise, {page, kPageSize, MADV_DONTNEED}, 0},
+       {SYS_mincore, {page, kPageSize, Raw(runner.space())}, 0},
+       {SYS_munmap, {page, kPageSize}, 0}}};
+  SSI_TRY(runner.Run(calls));
+  if (calls[0].result != -EINVAL) {
+    return 0;
+  }
+  std::array<std::byte, 1> resident{};
+  SSI_TRY(runner.Get(0, resident));
+  return resident[0] == std::byte{} ? MCL_FUTURE | MCL_ONFAULT : MCL_FUTURE;
+}
+
 Status CaptureRobustList(HostPid pid, ThreadImage& thread) {
   std::uint64_t head = 0;
   std::uint64_t size = 0;
@@ -298,6 +324,7 @@ Status CaptureDescriptors(CallRunner& runner, ProcessImage& image) {
 Status CaptureMovingParts(CallRunner& runner, ProcessImage& image) {
   image.state_layout = StateLayout::Of(ThisCpu());
   SSI_TRY(CaptureStates(runner, image.states));
+  SSI_ASSIGN(image.states.future_locks, ProbeFutureLocks(runner));
   SSI_TRY(CaptureDescriptors(runner, image));
   std::array<AgentCall, 1> calls = {AgentCall{SYS_brk, {0}, 0}};
   SSI_TRY(runner.Run(calls));

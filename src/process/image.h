@@ -180,6 +180,7 @@ struct ProcessStates {
   std::int64_t no_new_privs = -1;
   std::int64_t extended_features = -1;  // ARCH_GET_XCOMP_PERM
   std::int64_t protection_keys = -1;    // a bit for each that is allocated
+  std::int64_t future_locks = -1;       // MCL_FUTURE and MCL_ONFAULT
 };
 
 // Values of the clocks that the process may have read: no clock may show it

@@ -389,6 +389,10 @@ Status RestoreStates(CallRunner& runner, const ProcessImage& image,
         "PR_SET_TIMERSLACK", SYS_prctl,
         {PR_SET_TIMERSLACK, static_cast<std::uint64_t>(states.timer_slack)});
   }
+  if (states.future_locks > 0) {
+    batch.Add("mlockall", SYS_mlockall,
+              {static_cast<std::uint64_t>(states.future_locks)});
+  }
   if (states.mdwe > 0) {
     batch.Add("PR_SET_MDWE", SYS_prctl,
               {PR_SET_MDWE, static_cast<std::uint64_t>(states.mdwe), 0, 0, 0},

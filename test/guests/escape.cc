@@ -394,7 +394,8 @@ void MakeFresh() {
 void WasMade(const Call& call, const std::string& result) {
   is_fresh = result[0] == 'E' && result != "EINTR" && result != "EAGAIN" &&
              call.row.number != SYS_read && call.row.number != SYS_getdents &&
-             call.row.number != SYS_getdents64;
+             call.row.number != SYS_getdents64 &&
+             call.row.number != SYS_rt_sigtimedwait;
 }
 
 std::string Variation(const Call& call, std::size_t variation) {

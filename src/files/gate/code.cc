@@ -361,7 +361,8 @@ const volatile Root* Call::RootOn(uint64_t device) const {
 
 void Call::SetUmask() const {
   const uint32_t mask = page_.umask;
-  if (page_.umask_set != mask + 1) {
+  // Without shared directories the filter may send this call home.
+  if (page_.root_count != 0 && page_.umask_set != mask + 1) {
     Look(SYS_umask, mask);
     page_.umask_set = mask + 1;
   }

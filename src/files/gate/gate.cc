@@ -101,21 +101,27 @@ Gate::Next Gate::BeginToMap(FileCaller& thread) {
   return Next::kStops;
 }
 
-Status Gate::Map(HostPid thread) {
-  auto map = [&](const CallArgs& args) -> Status {
-    SSI_ASSIGN(const auto result, guest_.Inject(thread, SYS_mmap, args));
-    return static_cast<std::uint64_t>(result) == args[0]
-               ? Status()
-               : FailErrno(static_cast<int>(-result), "mmap");
-  };
+Status Gate::MapAt(HostPid thread, const CallArgs& args) {
+  SSI_ASSIGN(const auto result, guest_.Inject(thread, SYS_mmap, args));
+  return static_cast<std::uint64_t>(result) == args[0]
+             ? Status()
+             : FailErrno(static_cast<int>(-result), "mmap");
+}
+
+Status Gate::Reserve(HostPid thread) {
   if (mapped_ == 0) {
-    SSI_TRY(
-        map({Raw(code_), kSize, PROT_READ | PROT_EXEC, kNewMemory, kNoFile}));
+    SSI_TRY(MapAt(thread, {Raw(code_), kSize, PROT_READ | PROT_EXEC, kNewMemory,
+                           kNoFile}));
     mapped_ = kSize;
   }
-  SSI_TRY(
-      map({Raw(code_) + SSI_GATE_CODE_SIZE, kSizeOfPage, PROT_READ | PROT_WRITE,
-           MAP_SHARED | MAP_FIXED, supervisor::kNumberOfPage}));
+  return {};
+}
+
+Status Gate::Map(HostPid thread) {
+  SSI_TRY(Reserve(thread));
+  SSI_TRY(MapAt(thread, {Raw(code_) + SSI_GATE_CODE_SIZE, kSizeOfPage,
+                         PROT_READ | PROT_WRITE, MAP_SHARED | MAP_FIXED,
+                         supervisor::kNumberOfPage}));
   SSI_ASSIGN(const auto memory, MemoryFile::Open(thread));
   return memory.Write(code_, gate::Code());
 }

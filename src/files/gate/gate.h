@@ -41,6 +41,9 @@ class Gate {
 
   // Where it may be; without this there is none.
   void PlaceAt(RemoteAddr code);
+  // Maps its pages, by a stopped thread, so that the program cannot put code
+  // where the filter lets calls pass.
+  Status Reserve(HostPid thread);
   [[nodiscard]] gate::Page* page() const { return page_.get(); }
   [[nodiscard]] std::vector<MemoryRun> NotOfProgram() const;
 
@@ -78,6 +81,7 @@ class Gate {
   enum class State : std::uint8_t { kNone, kUnwanted, kToMap, kOpen, kLent };
   Next BeginToMap(FileCaller& thread);
   Status Map(HostPid thread);
+  Status MapAt(HostPid thread, const CallArgs& args);
   void SetOpen(bool open) const;
   Next LookAtPlace(const Notification& call);
   bool WantPlace(std::uint64_t call, int number);

@@ -96,7 +96,7 @@ constexpr std::array kTraceRows = {
     CheckRow{"rseq", "finding restartable sequences",
              "the C library's area travels along", kRequired, "trace_child",
              kHindersTracing, probes::RestartableSequences,
-             "Processes with glibc 2.35 or newer crash when they move. Use "
+             "Processes with glibc 2.35 or newer cannot move. Use "
              "Linux 5.13 or newer."},
     CheckRow{"injection", "a system call in another's name",
              "the agent is planted this way", kRequired, "trace_child",

@@ -123,8 +123,10 @@ void AwayCalls::Count(const Notification& call, Made made) {
 }
 
 bool AwayCalls::Ask(int number, const CallArgs& args, Finish finish) {
+  Before before;
+  before.is_sequel = number == SYS_lseek;  // where a transfer has left a file
   return parts_.forwarder.Forward(*supervisor::FindCall(number), args,
-                                  std::move(finish));
+                                  std::move(finish), {}, before);
 }
 
 void AwayCalls::SendHome(const Notification& call) {

@@ -67,7 +67,7 @@ bool Forwarder::Forward(const supervisor::CallRow& row, const CallArgs& args,
   adjust_ = std::move(adjust);
   limit_ = by_socket ? before.left : supervisor::TimeLeft(request_);
   started_ = clock_.Boot();
-  of_file_ = false;
+  of_file_ = before.is_sequel;
   if (by_socket) {
     // Home's socket gives it all of its time again.
     time_limit_.Start(*before.left, [this] {

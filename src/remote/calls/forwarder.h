@@ -23,6 +23,8 @@ namespace ssi {
 struct Before {
   std::optional<Nanos> left;  // its time limit, instead of the caller's
   std::uint64_t done = 0;     // bytes of a transfer
+  // It completes a call that home has made, so no signal or move may cancel it.
+  bool is_sequel = false;
 };
 
 // Sends the calls of one thread of a guest home and brings back their results.

@@ -183,8 +183,13 @@ Status Guest::Finish() {
   SSI_ASSIGN(Sandbox * sandbox, places_.sandbox.Get());
   SSI_TRY(body_->Finish(*sandbox,
                         supervisor::LetThrough(files_.ToLetThrough(), filter)));
-  SSI_TRY(ApplyLimits(body_->pid(), followed_));
   MakeParts();
+  SSI_TRY(places_.in_place ? files_.gate().Reserve(tasks_.begin()->first)
+                           : Status());
+  SSI_TRY(ApplyLimits(body_->pid(), followed_));
+  if (followed_.states.future_locks > 0) {
+    files_.mapper().OnLockFuture();
+  }
   return StopFileCalls(*tasks_.begin()->second);
 }
 

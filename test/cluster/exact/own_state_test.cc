@@ -3,10 +3,44 @@
 #include <catch2/catch.hpp>
 
 #include "cluster/exact/staged_run.h"
+#include "cluster/guests/plain_node.h"
 #include "support/environment.h"
 
 namespace ssi::test {
 namespace {
+
+TEST_CASE("mkdir on a node without namespaces keeps the umask", "[sample]") {
+  SkipTestWithoutLandlock();
+  const Environment probe("SSI_LOCAL_PROBE", "-user_namespace,-gate_patience");
+  const Cluster cluster;
+  StagedRun(cluster, Python(R"(
+os.umask(0o027)
+stage("ready")
+for i in range(300):
+    os.getpid(); os.mkdir("made"); print(os.stat("made").st_mode); os.rmdir("made")
+stage("done"))"))
+      .StayOnN2();
+}
+
+TEST_CASE("mlockall of future mappings survives moves", "[sample]") {
+  const Cluster cluster;
+  StagedRun run(cluster, Python(R"(
+import ctypes, mmap
+def is_locked():
+    try: mmap.mmap(-1, 4096, mmap.MAP_PRIVATE).madvise(mmap.MADV_DONTNEED)
+    except OSError: return True
+stage("ready")
+assert ctypes.CDLL(None).mlockall(2) == 0
+for name in "away", "done":
+    stage(name)
+    assert is_locked())"));
+  run.MoveTo("n2");
+  run.Release("ready");
+  run.AwaitOnN2("away");
+  run.MoveTo("n1");
+  run.Release("away");
+  run.CheckEnd();
+}
 
 TEST_CASE("peak memory and CPU time survive moves", "[sample]") {
   const Cluster cluster(3);

@@ -27,6 +27,26 @@ struct SharedDirectory {
   Cluster cluster{2, {"--shared", path}};
 };
 
+// Draining the pipe raises SIGIO, which is pending when the splice returns.
+TEST_CASE("a signal right after a splice does not lose the position",
+          "[sample]") {
+  const SharedDirectory shared;
+  StagedRun(shared.cluster, Python(R"(
+import fcntl, signal
+to = os.open(sys.argv[1] + "/to", os.O_WRONLY | os.O_CREAT | os.O_TRUNC)
+reader, writer = os.pipe()
+signal.signal(signal.SIGIO, lambda *_: None)
+fcntl.fcntl(writer, fcntl.F_SETOWN, os.getpid())
+fcntl.fcntl(writer, fcntl.F_SETFL, os.O_ASYNC)
+stage("ready")
+for i in range(50):
+    os.write(writer, bytes(4096)); os.splice(reader, to, 4096)
+print(os.fstat(to).st_size)
+stage("done"))",
+                                   shared.path))
+      .StayOnN2();
+}
+
 TEST_CASE("a shared directory is renamed and created again", "[sample]") {
   const SharedDirectory shared;
   StagedRun(shared.cluster, Python(R"(

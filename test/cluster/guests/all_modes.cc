@@ -175,7 +175,9 @@ class Runs {
       return;  // moves where it can, and says so where it cannot
     }
     CHECK(outcome.failed_moves == std::set<std::string>{});
-    if (mode == GuestMode::kAway) {
+    if (mode == GuestMode::kAway && guest.Is("floods")) {
+      CHECK(outcome.counted_moves / 2 == outcome.recalls_for_signals);
+    } else if (mode == GuestMode::kAway) {
       CHECK(outcome.counted_moves == (guest.Is("twice") ? 2 : 1));
     } else {
       CHECK(outcome.refusals == std::set<std::string>{});

@@ -69,7 +69,7 @@ class Talk {
                       ? ::read(out_, bytes, sizeof bytes)
                       : 0;
       if (n <= 0) {
-        return "nothing in a minute; stderr: " + err();
+        FAIL("nothing in a minute; stderr: " << err());
       }
       text_.append(bytes, static_cast<std::size_t>(n));
     }

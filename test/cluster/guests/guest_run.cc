@@ -95,6 +95,8 @@ void Count(const std::string& path, GuestOutcome& outcome) {
           (last && hop.reason().find("connection broke") != std::string::npos);
       if (hop.moved()) {
         ++outcome.counted_moves;
+        outcome.recalls_for_signals +=
+            hop.reason().contains("signals come faster") ? 1 : 0;
       } else if (!over && !OfBusyMachine(hop.reason())) {
         outcome.failed_moves.insert(hop.from() + " -> " + hop.to() + ": " +
                                     hop.reason());

@@ -41,6 +41,7 @@ struct GuestOutcome {
   int moves = 0;           // that ssictl answered with success
   std::set<std::string> refusals;
   int counted_moves = 0;
+  int recalls_for_signals = 0;
   std::set<std::string> failed_moves;
   std::map<std::string, std::uint64_t> came_home;
   std::map<std::string, std::uint64_t> home_calls;

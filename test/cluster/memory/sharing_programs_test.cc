@@ -2,6 +2,7 @@
 // processes away. Each goes on until a file says that it has been seen there,
 // and prints what does not depend on how long that was.
 #include <filesystem>
+#include <set>
 
 #include "cluster/descriptors/shared.h"
 #include "cluster/memory/sharing.h"
@@ -18,6 +19,9 @@ struct Sharing {
   bool all = true;      // else all but the oldest
   std::string pages{};  // a file whose pages they are to use there
   long guests = 1;
+  // They come home at once for their memory, so visits count in place of CPU
+  // time.
+  bool only_visit = false;
 };
 
 std::vector<pid_t> Named(pid_t job, const Sharing& program) {
@@ -53,6 +57,13 @@ void CheckSharing(const Sharing& program) {
   CHECK(Eventually([&] { return std::filesystem::exists(folder + "/begun"); },
                    60s));
   Witness witness(shared.cluster, "n2");
+  std::set<pid_t> visitors;
+  auto was_away = [&] {
+    const auto bodies = shared.cluster.Bodies("n2");
+    visitors.insert(bodies.begin(), bodies.end());
+    return program.only_visit ? visitors.size() >= 10
+                              : witness.AwaySeconds() > 0.3;
+  };
   CHECK(Eventually(
       [&] {
         std::vector<Child> moves;
@@ -66,7 +77,7 @@ void CheckSharing(const Sharing& program) {
         std::ranges::for_each(moves, [](Child& move) { move.Wait(30s); });
         return Eventually(
             [&] {
-              return witness.AwaySeconds() > 0.3 &&
+              return was_away() &&
                      (program.pages.empty() ||
                       GuestsWithPagesOf(shared.cluster, "n2", program.pages) >=
                           program.guests);
@@ -180,8 +191,9 @@ cat result)sh",
 
 TEST_CASE("ranks of MPICH") {
   const int ranks = GENERATE(1, 2, 4);
-  // Their System V memory stays at home.
-  CheckSharing(Solver("mpich", "", ranks));
+  Sharing program = Solver("mpich", "", ranks);
+  program.only_visit = ranks > 1;  // System V memory stays at home
+  CheckSharing(program);
 }
 
 TEST_CASE("ranks of Open MPI") {

@@ -157,7 +157,7 @@ TEST_CASE("sqlite3 shares a database with a writer outside the job") {
       "{ " + inserts("outside") + "; } | sqlite3 base >outside.out 2>&1"};
   Child feeder(feed);
   Child writer(outside);
-  Witness second(cluster, "n2");
+  Witness second(cluster, "n2", /*in_kernel=*/true);
   spawn.in = cluster.folder() + "/rows";
   spawn.out = cluster.folder() + "/away.out";
   spawn.err = cluster.folder() + "/away.err";
