@@ -22,6 +22,14 @@ bool HidesItsEnd(HostPid process) {
   return stat && stat->state() == 'Z' && stat->Number(kExitCode) == 0;
 }
 
+// This is also asked while the job runs, when the zombie may be reaped at any
+// time. IsStill is true of a process that is gone, so the parent is read again.
+bool HasStoppedParent(HostPid zombie, HostPid guardian) {
+  const pid_t parent = ParentOf(zombie);
+  return parent != 0 && HostPid{parent} != guardian &&
+         IsStill(HostPid{parent}) && ParentOf(zombie) == parent;
+}
+
 // As a wait status; 0 also where it has not ended with all of its threads.
 Result<int> AskParentOf(HostPid process) {
   const HostPid parent{ParentOf(process)};
@@ -53,8 +61,7 @@ Result<std::map<HostPid, int>> HiddenEndsOf(HostPid guardian) {
   for (HostPid root : JobTreesOf(guardian)) {
     for (HostPid pid : TreeBelow(root)) {
       if (seen.insert(pid).second && HidesItsEnd(pid) &&
-          HostPid{ParentOf(pid)} != guardian &&
-          IsStill(HostPid{ParentOf(pid)})) {
+          HasStoppedParent(pid, guardian)) {
         SSI_ASSIGN(const int end, AskParentOf(pid));
         if (end != 0) {
           ends.emplace(pid, end);
