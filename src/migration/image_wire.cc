@@ -393,6 +393,7 @@ void ToWire(const CapturedProcess& captured, wire::Image& out) {
                                     image.descriptors.end());
   out.set_vdso(image.vdso.data(), image.vdso.size());
   out.set_home_cpu(ToText(image.home_cpu));
+  out.set_home_cpu_count(image.home_cpu_count);
   for (const auto& part : image.state_layout.parts) {
     auto& to = *out.add_state_layout();
     to.set_number(part.number);
@@ -457,6 +458,7 @@ Result<CapturedProcess> FromWire(const wire::Image& in) {
     return Fail(ErrorCode::kProtocol, "image: contents outside of areas");
   }
   SSI_ASSIGN(image.home_cpu, CpuTableFrom(in.home_cpu()));
+  image.home_cpu_count = in.home_cpu_count();
   SSI_ASSIGN(image.state_layout, StateLayoutFrom(in.state_layout()));
   SSI_TRY(TablesFromWire(in, image));
   image.clock_floor = {nanoseconds(in.clock_floor_monotonic_ns()),

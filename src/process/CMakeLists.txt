@@ -1,7 +1,7 @@
 ssi_library(process
   SOURCES added_cpu_time.cc agent_code.S agent_site.cc agent_window.cc
           auxiliary_vector.cc call_runner.cc capture.cc cpu_clocks.cc
-    cpu_offsets.cc
+          cpu_offsets.cc cpu_numbers.cc libc_symbols.cc
           cpu_clocks_code.S cpu_features.cc cpu_table.cc cpu_time.cc
           cpu_timers.cc cpuid_trap.cc descriptions.cc devices.cc
           extended_state.cc file_kind.cc file_rights.cc

@@ -16,6 +16,7 @@
 #include "base/taken_away.h"
 #include "process/abort_sequence.h"
 #include "process/cpu_features.h"
+#include "process/cpu_numbers.h"
 #include "process/injector.h"
 #include "process/kernel.h"
 #include "process/memory.h"
@@ -224,6 +225,7 @@ Status CaptureByCalls(CallRunner& runner, ProcessImage& image) {
   }
   calls.pop_back();
   image.home_cpu = CpuHere();
+  image.home_cpu_count = ConfiguredCpus();
   for (std::size_t i = 0; i < kSignalCount; ++i) {
     SSI_TRY(runner.Get(
         i * kSlot, std::as_writable_bytes(std::span(&image.actions[i], 1))));

@@ -202,6 +202,7 @@ struct ProcessImage {
   std::vector<std::uint64_t> descriptors;  // the LDT; empty: it has none
   std::vector<std::byte> vdso;             // its code, of the kernel at home
   CpuTable home_cpu;                       // what CPUID says at home
+  std::uint32_t home_cpu_count = 0;        // ConfiguredCpus() there
   // Of the registers on its stacks: that of the node where it was captured.
   StateLayout state_layout;
   std::array<ResourceLimit, kLimitCount> limits{};

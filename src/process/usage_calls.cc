@@ -1,6 +1,5 @@
 #include "process/usage_calls.h"
 
-#include <sys/mman.h>
 #include <sys/syscall.h>
 #include <sys/time.h>
 
@@ -10,6 +9,7 @@
 #include <span>
 
 #include "process/added_cpu_time.h"
+#include "process/libc_symbols.h"
 
 namespace ssi {
 
@@ -31,19 +31,6 @@ struct UsageData {
 
 constexpr std::uint64_t kMoveSize = 5;  // mov $NUMBER, %eax
 constexpr std::uint64_t kSiteSize = kMoveSize + 2;
-
-const Vma* FindLibcCode(const ProcessImage& image) {
-  for (const ImageArea& area : image.areas) {
-    const auto file =
-        std::ranges::find(image.files, area.file, &MappedFile::id);
-    if (area.vma.prot == (PROT_READ | PROT_EXEC) && file != image.files.end() &&
-        !file->in_maps.shared &&
-        (file->path.contains("/libc.so") || file->path.contains("/libc-2"))) {
-      return &area.vma;
-    }
-  }
-  return nullptr;
-}
 
 Status FindCallSites(const MemoryFile& memory, const Vma& libc,
                      UsageData& data) {

@@ -11,7 +11,9 @@
 #include "files/away/home_bytes.h"
 #include "files/away/open_here.h"
 #include "migration/image_wire.h"
+#include "process/cpu_numbers.h"
 #include "process/cpuid_trap.h"
+#include "process/libc_symbols.h"
 #include "remote/admission.h"
 
 namespace ssi {
@@ -178,7 +180,10 @@ Status GuestTarget::PrepareFiles(const CapturedProcess& image,
                        "it has locked its mapping of {}, which this node lacks",
                        file.path);
     }
-    if (trap && trap->NeedsPatches() && process_.places.files.IsServed(file)) {
+    const bool is_patched =
+        (trap && trap->NeedsPatches()) ||
+        (IsLibc(file) && ConfiguredCpus() > image.image.home_cpu_count);
+    if (is_patched && process_.places.files.IsServed(file)) {
       served_code_ = std::make_shared<const std::uint32_t>(file.version);
     }
     if (!there) {

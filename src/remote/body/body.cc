@@ -21,6 +21,7 @@
 #include "process/call_runner.h"
 #include "process/capture.h"
 #include "process/cpu_features.h"
+#include "process/cpu_numbers.h"
 #include "process/cpuid_trap.h"
 #include "process/linker_save_area.h"
 #include "process/linker_save_mask.h"
@@ -347,6 +348,9 @@ Status Body::AdaptCodeToCpu() {
            is_hidden ? CpuidShows::kOrigin : CpuidShows::kTarget)
            .empty()) {
     SSI_TRY(NarrowSaveMasks(pid(), image));
+  }
+  if (ConfiguredCpus() > image.home_cpu_count) {
+    SSI_TRY(BoundCpuNumbers(pid(), image));
   }
   if (trap && trap->NeedsPatches()) {
     CpuidPatches& patches = cpuid_patches_.emplace();

@@ -10,6 +10,7 @@ ssi_test(cpu_clocks_test LABEL integration
   DEPS ssi::process)
 ssi_test(foreign_state_test LABEL integration
   SOURCES integration/process/cpuid_trap_test.cc
+          integration/process/cpu_numbers_test.cc
           integration/process/foreign_state_test.cc
   DEPS ssi::process)
 ssi_test(pinned_reads_test LABEL integration

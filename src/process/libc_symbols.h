@@ -1,0 +1,31 @@
+#ifndef SSI_PROCESS_LIBC_SYMBOLS_H_
+#define SSI_PROCESS_LIBC_SYMBOLS_H_
+
+#include <cstdint>
+#include <string_view>
+
+#include "base/result.h"
+#include "process/image.h"
+#include "process/memory.h"
+
+namespace ssi {
+
+// Whether `file` is the shared C library, mapped privately.
+bool IsLibc(const MappedFile& file);
+// The area with its code; null without one.
+const Vma* FindLibcCode(const ProcessImage& image);
+
+struct LibcFunction {
+  std::uint64_t address = 0;
+  std::uint64_t size = 0;  // 0: there is none
+};
+
+// Looks `name` up in the dynamic symbols (DT_GNU_HASH) of the C library that
+// the process of `image` has loaded.
+Result<LibcFunction> FindLibcFunction(const MemoryFile& memory,
+                                      const ProcessImage& image,
+                                      std::string_view name);
+
+}  // namespace ssi
+
+#endif  // SSI_PROCESS_LIBC_SYMBOLS_H_
