@@ -113,7 +113,8 @@ void FarFiles::Renumber(wire::FileAnswer& answer) const {
 
 wire::FileAnswer FarFiles::Make(const wire::FileCall& call) {
   for (const bool again : {true, false}) {
-    Connection connection = TakeIdle();
+    // What broke one idle connection has probably broken the others.
+    Connection connection = again ? TakeIdle() : nullptr;
     if (!connection) {
       auto made = Connect();
       if (!made) {

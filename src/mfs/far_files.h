@@ -21,8 +21,7 @@ namespace ssi::mfs {
 // Owner:   the mount.
 // Threads: any.
 // Errors:  of the node, as errno; EHOSTDOWN where it cannot be reached, EIO
-// where
-//          it is not known whether the call was made.
+//          where it is not known whether the call was made.
 class FarFiles {
  public:
   // A new session with the node's files.
