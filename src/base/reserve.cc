@@ -58,15 +58,17 @@ void RaiseFileLimit() {
   }
 }
 
-// The kernel gives out the lowest free number.
+// Counts from the top, where the free numbers are. The lowest free one says
+// nothing: it may be the only hole in a full table.
 Status CheckDescriptorHeadroom() {
   constexpr rlim_t kHeadroom = 64;
   rlimit limit{};
   ::getrlimit(RLIMIT_NOFILE, &limit);
-  const UniqueFd lowest(::open("/", O_PATH | O_CLOEXEC));
-  if (lowest.valid() && static_cast<rlim_t>(lowest.get()) +
-                                std::min(kHeadroom, limit.rlim_cur / 4) <
-                            limit.rlim_cur) {
+  rlim_t missing = std::min(kHeadroom, limit.rlim_cur / 4);
+  for (auto fd = static_cast<int>(limit.rlim_cur); fd > 0 && missing > 0;) {
+    missing -= ::fcntl(--fd, F_GETFD) < 0 ? 1U : 0U;
+  }
+  if (missing == 0) {
     return {};
   }
   return Fail(ErrorCode::kRetry,

@@ -164,8 +164,10 @@ void Deputy::BeBorn(const Deputy& parent, const Birth& birth) {
   auto forked = parent.process_.stand_in->Forked(process_.pid, birth.mask);
   if (!forked) {
     if (forked.error().code != ErrorCode::kGone) {
-      spdlog::error("process {}: a child of {}: {}", Raw(process_.pid),
-                    Raw(parent.pid()), forked.error().message);
+      // Its parent may ignore its status, and the job must not end with 0.
+      hooks_.lost(fmt::format(
+          "process {}, a child of {} on node {}, is lost at its start: {}",
+          Raw(process_.pid), Raw(parent.pid()), node, forked.error().message));
       ::kill(Raw(process_.pid), SIGKILL);
     }
     process_.session.reset();

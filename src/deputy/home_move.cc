@@ -405,7 +405,7 @@ Nanos HomeMove::TimeLeft(migration::TimerKind kind, Nanos limit, Nanos waited) {
   // process runs meanwhile.
   const auto& target = IsOnward() ? process_.other_session : process_.session;
   if (kind == migration::TimerKind::kAsk && waited >= limit &&
-      waited < migration::kGracePeriod && target && target->Connected()) {
+      waited < places_.grace && target && target->Connected()) {
     return migration::Progress::kLook;
   }
   // A link is lost only once the grace period is over, or the other end dead.

@@ -59,6 +59,9 @@ Status StandIn::CaptureKept(ImageArea& area, MappedFiles& files,
     AgentRunner runner = RunnerOf(first());
     auto below = ReadKeptFile(living(), runner, vma, changed.contents);
     stop_pending_ |= runner.stop_pending();
+    if (!below && !vma.Has(kVmaSealed)) {
+      return std::unexpected(below.error());  // its changed pages would be lost
+    }
     if (below) {
       file = *std::move(below);
       pages.contents.insert(pages.contents.end(), changed.contents.begin(),

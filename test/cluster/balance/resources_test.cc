@@ -60,13 +60,14 @@ TEST_CASE("or they stand still there, and go on when he is done") {
   }
 }
 
-// Gets `mib` MiB at some 20 a second, and says so.
+// Gets `mib` MiB at some 20 a second, says so, and keeps them until its input
+// ends.
 std::string Growing(int mib) {
   return "mawk 'BEGIN {s = \"x\"; while (length(s) < 1048576) s = s s; "
          "while (n < " +
          std::to_string(mib) +
          ") {a[n++] = s n; for (i = 0; i < 1500000; i++) x += i} "
-         "print \"all\"; fflush()}'";
+         "print \"all\"; fflush()} END {}'";
 }
 
 // Of n1, as `ssictl nodes --json` says first.

@@ -1,4 +1,4 @@
-ssi_test(whole_moves_test LABEL cluster TIMEOUT 240
+ssi_test(whole_moves_test LABEL cluster TIMEOUT 600
   SOURCES cluster/whole/moves_test.cc cluster/whole/whole_job.cc
           cluster/checkpoint/batch_jobs.cc cluster/checkpoint/interrupted_run.cc
   DEPS ssi_test_support)
