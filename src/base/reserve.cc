@@ -64,7 +64,7 @@ Status CheckDescriptorHeadroom() {
   constexpr rlim_t kHeadroom = 64;
   rlimit limit{};
   ::getrlimit(RLIMIT_NOFILE, &limit);
-  rlim_t missing = std::min(kHeadroom, limit.rlim_cur / 4);
+  rlim_t missing = std::clamp(limit.rlim_cur / 4, kHeadroom / 4, kHeadroom);
   for (auto fd = static_cast<int>(limit.rlim_cur); fd > 0 && missing > 0;) {
     missing -= ::fcntl(--fd, F_GETFD) < 0 ? 1U : 0U;
   }
