@@ -42,6 +42,36 @@ for name in "away", "done":
   run.CheckEnd();
 }
 
+TEST_CASE("a move in the middle of clone(CLONE_PTRACE) lets the child run",
+          "[sample]") {
+  const Cluster cluster;
+  StagedRun run(cluster, Python(R"(
+import ctypes, mmap
+areas = [mmap.mmap(-1, 4096, mmap.MAP_PRIVATE, 1 + i % 2 * 2) for i in range(1000)]
+waiter = os.fork()
+if waiter == 0: stage("ready"); os._exit(0)
+while os.waitpid(waiter, os.WNOHANG)[0] == 0:
+    child = ctypes.PyDLL(None).syscall(56, 0x2000 | 17, 0, 0, 0, 0)
+    if child == 0: os._exit(0)
+    assert os.waitpid(child, 0) == (child, 0)
+stage("away")
+stage("done"))"));
+  // StagedRun::MoveTo would count its children, too.
+  for (int i = 0; i <= 20; ++i) {
+    REQUIRE(Eventually(
+        [&] {
+          const Output moved = cluster.Ssictl(
+              {"migrate", std::to_string(run.pid()), i % 2 == 0 ? "n2" : "n1"});
+          return Describe(moved.status) == "exit 0";
+        },
+        std::chrono::seconds(20)));
+  }
+  run.Release("ready");
+  run.AwaitOnN2("away");
+  run.Release("away");
+  run.CheckEnd();
+}
+
 TEST_CASE("peak memory and CPU time survive moves", "[sample]") {
   const Cluster cluster(3);
   StagedRun run(cluster, Python(R"(
