@@ -83,6 +83,7 @@ Result<FarFiles::Connection> FarFiles::Connect() {
     const std::scoped_lock lock(mutex_);
     if (session_.session() == session.session()) {
       session_.Clear();
+      idle_.clear();  // they would not know the next session's open files
     }
   }
   return Fail(ErrorCode::kGone, "no connection");
