@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "checkpoint/machine.h"
+#include "checkpoint/processes/resource_limits.h"
 #include "checkpoint/sockets/tcp_join.h"
 #include "fs/same_file.h"
 #include "relay/file_plan.h"
@@ -89,6 +90,7 @@ Status Lives::SettleFiles(const TellUser& tell) {
     SSI_TRY(SkipTakenInput(manifest, input_digest_ ? *input_digest_ : unused,
                            front_, tell));
   }
+  std::ranges::for_each(LimitWarnings(manifest), tell);
   // Up to here nothing of the user's has been changed.
   SSI_TRY(ApplyFilePlan(plan, store, restarted_->number(), manifest, tell));
   if (!input.empty()) {

@@ -17,6 +17,27 @@ rlimit LimitOf(pid_t pid, unsigned resource) {
   return limit;
 }
 
+// Describes each selected limit that exceeds this login's hard limit.
+std::vector<std::string> DescribeExcess(const Manifest& manifest,
+                                        bool (SavedLimit::*is_selected)() const,
+                                        std::string_view advice) {
+  constexpr std::string_view kUlimitOptions = "tfdscmunlvxiqerR";
+  std::set<std::string> lines;
+  for (const SavedLimit& saved : manifest.limits()) {
+    const rlim_t allowed = LimitOf(0, saved.resource()).rlim_max;
+    if ((saved.*is_selected)() && saved.soft() > allowed &&
+        saved.resource() < kUlimitOptions.size()) {
+      lines.insert(fmt::format(
+          "the job has raised a limit to {}, and the hard limit here is {}: {} "
+          "where `ulimit -H -{}` is high enough",
+          saved.soft() == RLIM_INFINITY ? "unlimited"
+                                        : std::to_string(saved.soft()),
+          allowed, advice, kUlimitOptions[saved.resource()]));
+    }
+  }
+  return {lines.begin(), lines.end()};
+}
+
 }  // namespace
 
 void SaveLimits(std::span<const HostPid> processes, Manifest& manifest) {
@@ -28,28 +49,25 @@ void SaveLimits(std::span<const HostPid> processes, Manifest& manifest) {
       saved.set_resource(resource);
       saved.set_soft(limit.rlim_cur);
       saved.set_hard(limit.rlim_max);
-      // The space's init has the limits that ssirun was started with. A program
-      // that takes all it can get, as Go and Java do, names no need.
-      saved.set_is_raised(limit.rlim_cur > LimitOf(1, resource).rlim_cur &&
-                          limit.rlim_cur < limit.rlim_max);
+      // The namespace's init has the limits that ssirun was started with. A
+      // program that takes the maximum, as Go and Java do, states no
+      // requirement.
+      const rlimit initial = LimitOf(1, resource);
+      if (limit.rlim_cur > initial.rlim_cur) {
+        saved.set_is_raised(limit.rlim_cur < initial.rlim_max);
+        saved.set_is_maximized(!saved.is_raised());
+      }
     }
   }
 }
 
 std::vector<std::string> UnmetLimits(const Manifest& manifest) {
-  constexpr std::string_view kUlimitOptions = "tfdscmunlvxiqerR";
-  std::set<std::string> reasons;
-  for (const SavedLimit& saved : manifest.limits()) {
-    const rlim_t allowed = LimitOf(0, saved.resource()).rlim_max;
-    if (saved.is_raised() && saved.soft() > allowed &&
-        saved.resource() < kUlimitOptions.size()) {
-      reasons.insert(
-          fmt::format("it has raised a limit to {}, and the hard limit here is "
-                      "{}: restart it where `ulimit -H -{}` is high enough",
-                      saved.soft(), allowed, kUlimitOptions[saved.resource()]));
-    }
-  }
-  return {reasons.begin(), reasons.end()};
+  return DescribeExcess(manifest, &SavedLimit::is_raised, "restart it");
+}
+
+std::vector<std::string> LimitWarnings(const Manifest& manifest) {
+  return DescribeExcess(manifest, &SavedLimit::is_maximized,
+                        "it goes on with that; if it needs more, restart it");
 }
 
 Status RestoreLimits(const Manifest& manifest) {

@@ -17,6 +17,8 @@ namespace ssi::checkpoint {
 void SaveLimits(std::span<const HostPid> processes, Manifest& manifest);
 // The limits that the job has raised to more than this login allows, in words.
 std::vector<std::string> UnmetLimits(const Manifest& manifest);
+// The same for limits where the job has taken whatever the maximum was.
+std::vector<std::string> LimitWarnings(const Manifest& manifest);
 // Gives the restored processes as much of each as this login allows.
 Status RestoreLimits(const Manifest& manifest);
 

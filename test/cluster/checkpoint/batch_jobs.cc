@@ -99,6 +99,7 @@ constexpr const char* kSqlite = R"(
 sqlite3 db 'create table t(x)'
 for i in $(seq 60); do
   echo "insert into t values($i);"
+  sleep 0.01
 done | sqlite3 db
 sqlite3 db 'select count(*), sum(x) from t; pragma integrity_check')";
 

@@ -195,6 +195,18 @@ TEST_CASE("a restart with changed attributes", "[sample]") {
        .start = R"sh(X=1 exec "$@" >../out)sh",
        .restart = R"sh(cd /; umask 077; ulimit -n 900 -t 600; trap "" USR1
          X=2 exec nice "$@")sh"},
+      {.name = "a limit that the job has raised",
+       .job = "ulimit -n 700; pause; ulimit -n",
+       .start = R"sh(ulimit -Sn 300; exec "$@" >../out)sh",
+       .refused = R"sh(ulimit -n 600; exec "$@")sh",
+       .refusal = "ulimit -H -n",
+       .restart = R"sh(ulimit -n 800; exec "$@")sh"},
+      {.name = "a limit of which the job has taken the maximum",
+       .job = "ulimit -n hard; pause; ulimit -n",
+       .start = R"sh(ulimit -Sn 300; exec "$@" >../out)sh",
+       .restart = R"sh(ulimit -n 600; exec "$@")sh",
+       .notice = "the hard limit here is 600",
+       .check = "grep -x 600 ../out"},
       {.name = "clocks and counters",
        .job = R"sh(export -f pause await; /usr/bin/python3 -c 'if True:
            import os, resource, subprocess, time
