@@ -16,6 +16,7 @@
 #include "job/exec_error.h"
 #include "migration/limits.h"
 #include "process/tracee.h"
+#include "stand_in/inherited_tracee.h"
 
 namespace ssi {
 
@@ -342,6 +343,13 @@ void HomeSupervisor::PollDeputies() {
 void HomeSupervisor::PollChildren() {
   while (auto ended = EndedChild()) {
     Reap(*ended);
+  }
+  while (const auto child = FindInheritedTracee()) {
+    const Deputy* deputy = members_.Find(Raw(*child));
+    if (explainer_ || (deputy != nullptr && deputy->Traced()) ||
+        !Tracee(*child).Detach()) {
+      break;
+    }
   }
   const Deputy* found = members_.Find(job_.main);
   bool traced = found != nullptr && found->Traced();

@@ -1,19 +1,14 @@
 #include "stand_in/freeze.h"
 
-#include <sched.h>
-#include <sys/syscall.h>
 #include <sys/wait.h>
 
 #include <algorithm>
 #include <string>
 #include <utility>
 
-#include "base/files.h"
 #include "migration/limits.h"
 #include "process/cpu_time.h"
-#include "process/memory.h"
 #include "process/signal_queues.h"
-#include "process/status_text.h"
 #include "process/thread_call.h"
 #include "process/threads.h"
 #include "process/tracee.h"
@@ -44,32 +39,6 @@ std::string WhatItDoes(HostPid thread) {
   const auto* row = supervisor::FindCall(static_cast<int>(*call->number));
   return row != nullptr ? fmt::format("is in call {}", row->name)
                         : fmt::format("is in call {}", *call->number);
-}
-
-// A thread that is seized inside clone(CLONE_PTRACE) passes its tracer on to
-// the child, without an event. That child would stay in its first stop for
-// ever.
-void DetachInheritedChild(const Tracee& parent) {
-  const auto registers = parent.GetRegisters();
-  if (!registers || (registers->call_number() != SYS_clone &&
-                     registers->call_number() != SYS_clone3)) {
-    return;
-  }
-  std::uint64_t flags = registers->args()[0];
-  if (registers->call_number() == SYS_clone3) {
-    flags =
-        ReadObject<std::uint64_t>(parent.pid(), RemoteAddr{flags}).value_or(0);
-  }
-  const auto made = static_cast<pid_t>(registers->raw().rax);
-  if ((flags & CLONE_PTRACE) == 0 || made <= 0) {
-    return;
-  }
-  const auto status = ReadFile(fmt::format("/proc/{}/status", made));
-  if (status && StatusNumber(*status, "TracerPid").value_or(0) != 0) {
-    const Tracee child(HostPid{made});
-    (void)child.WaitFor(migration::kStarvedLimit);
-    (void)child.Detach();
-  }
 }
 
 // One freeze under way.
@@ -208,7 +177,6 @@ class Freezer {
   }
 
   Status OnStop(One& one, const Stop& stop) {
-    DetachInheritedChild(one.tracee);
     auto transfer = found_.transfers.find(one.tracee.pid());
     if (transfer != found_.transfers.end() && !stop.Dead() &&
         transfer->second.Settle(one.tracee, stop)) {
