@@ -47,6 +47,7 @@ constexpr std::array kPoints = std::to_array<std::string_view>({
     "home.emptying",       // it runs there, before the stand-in is emptied
     "home.unmapping",      // its memory is unmapped
     "home.finished",       // the move is over
+    "home.forking",        // the child of a migrated process gets its agent
 });
 
 struct Armed {

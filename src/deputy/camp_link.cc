@@ -35,6 +35,7 @@ CampLink::CampLink(Places places, std::string node, std::function<void()> empty)
                channel_.Send(proto::session::kSeat, seat,
                              std::as_bytes(std::span(&word, 1)), bytes);
              }),
+      pages_(std::make_shared<PageGiver>(places_.mapped)),
       pages_timer_(places_.loop),
       empty_timer_(places_.loop) {}
 
@@ -93,6 +94,7 @@ void CampLink::OnAsked(const Result<wire::SessionOpened>& where) {
   (void)fault::Hit("home.connecting");
   line_.Begin(*where);
   Tell([](Member& member) { member.OnReachable(); });
+  ConnectPages();
 }
 
 Lifeline::Hooks CampLink::LineHooks() {
@@ -109,9 +111,7 @@ Lifeline::Hooks CampLink::LineHooks() {
     OnLost(error);
   };
   hooks.back = [this](Nanos after) {
-    if (pages_) {
-      ConnectPages();
-    }
+    ConnectPages();
     Tell([after](Member& member) { member.OnBack(after); });
   };
   hooks.over = [this](const Error& error) {
@@ -205,10 +205,6 @@ void CampLink::DropMemory(Memory memory) {
 // ---- bytes of files ---------------------------------------------------------
 
 void CampLink::OnNeedBytes(std::uint32_t file) {
-  if (!pages_) {
-    pages_ = std::make_shared<PageGiver>(places_.mapped);
-    ConnectPages();
-  }
   GivenFile found;
   for (const Member* member : members_) {
     found = found.descriptor.expired() ? member->ToGive(file) : found;
@@ -221,23 +217,28 @@ void CampLink::ConnectPages() {
   if (pages_way_) {
     DropMemory(*std::exchange(pages_way_, std::nullopt));
   }
-  pages_way_ = MakeMemory([this](const Status& status) {
+  pages_way_ = MakeMemory([this](const Status& connected) {
+    const Status status = connected ? ServePages() : connected;
     if (!status) {
       spdlog::debug("node {}: connection for pages: {}", node_,
                     status.error().message);
       OnPagesLost();
-      return;
     }
-    channel_.Send(proto::session::kPages, pages_way_->number);
-    pages_way_->way->link().Run(
-        [pages = pages_](proto::BulkStream& stream) { pages->Serve(stream); },
-        [this] { OnPagesLost(); });
+    Tell([&status](Member& member) { member.OnPageConnection(status); });
   });
+}
+
+Status CampLink::ServePages() {
+  SSI_TRY(pages_way_->way->link().RunInThread(
+      [pages = pages_](proto::BulkStream& stream) { pages->Serve(stream); },
+      [this] { OnPagesLost(); }));
+  channel_.Send(proto::session::kPages, pages_way_->number);
+  return {};
 }
 
 void CampLink::OnPagesLost() {
   pages_timer_.Start(100ms, [this] {
-    if (Connected()) {  // else when it is again
+    if (line_.state() != Lifeline::State::kLost) {  // else on reconnection
       ConnectPages();
     }
   });

@@ -62,6 +62,8 @@ class CampLink : public std::enable_shared_from_this<CampLink> {
 
     // Connections to the camp can be made.
     virtual void OnReachable() = 0;
+    // An attempt to make the page connection has ended.
+    virtual void OnPageConnection(const Status& status) = 0;
     virtual void OnLost(const Error& error) = 0;
     virtual void OnBack(Nanos after) = 0;
     // There will be no camp: the node or a daemon says why.
@@ -94,6 +96,7 @@ class CampLink : public std::enable_shared_from_this<CampLink> {
   void Part(Member& member);
 
   [[nodiscard]] const std::string& node() const { return node_; }
+  [[nodiscard]] Nanos grace() const { return places_.grace; }
   [[nodiscard]] proto::SharedChannel& channel() { return channel_; }
   [[nodiscard]] MemorySeats& seats() { return seats_; }
   [[nodiscard]] bool Reachable() const {
@@ -102,6 +105,12 @@ class CampLink : public std::enable_shared_from_this<CampLink> {
   }
   [[nodiscard]] bool Connected() const {
     return line_.state() == Lifeline::State::kOpen;
+  }
+
+  // No process moves there before this holds. New connections go through the
+  // node's daemon, and a guest's page fault must not depend on that.
+  [[nodiscard]] bool ServesPages() const {
+    return pages_way_ && pages_way_->way->link().Good();
   }
 
   // It has been asked which of home's folders are there, too.
@@ -129,6 +138,7 @@ class CampLink : public std::enable_shared_from_this<CampLink> {
   void OnLost(const Error& error);
   void OnNeedBytes(std::uint32_t file);
   void ConnectPages();
+  Status ServePages();
   void OnPagesLost();
   void End();
   void WatchEmptiness();
@@ -146,7 +156,7 @@ class CampLink : public std::enable_shared_from_this<CampLink> {
   bool borrows_ = false;
   std::uint64_t memories_ = 0;  // made so far
   std::vector<Memory> idle_;
-  std::shared_ptr<PageGiver> pages_;  // once the camp has asked for some
+  std::shared_ptr<PageGiver> pages_;
   std::optional<Memory> pages_way_;
   Timer pages_timer_;
   Timer empty_timer_;

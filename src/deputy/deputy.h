@@ -210,6 +210,8 @@ class Deputy final : private MemoryUser {
   void OnHeldStop(const Tracee& tracee, const Stop& stop);
   void OnThreadEnded(HostPid thread);
   void AddThread(const StandInThread& thread);
+  void OfferSentSignal(HostPid sender, HostPid receiver);
+  void AwaitOffer(HomeThread& thread);
   CallServer::Hooks CallHooks();
   void SendReply(std::uint64_t id, const supervisor::CallReply& reply);
   HomeSignals::Hooks SignalHooks();
@@ -229,7 +231,7 @@ class Deputy final : private MemoryUser {
     std::uint64_t mask = 0;   // of the thread that made it
     int pid_fd = -1;
   };
-  void BeBorn(const Deputy& parent, const Birth& birth);
+  Status BeBorn(const Deputy& parent, const Birth& birth);
   Status EndUnborn(HomeThread& by, const wire::LifeRequest& request);
   void OnNotExecuted(std::uint64_t request, std::int64_t result);
   void OnExecuted();
@@ -298,6 +300,7 @@ class Deputy final : private MemoryUser {
   Timer placement_timer_;
   Timer leader_timer_;
   Timer end_timer_;
+  Later poll_agents_{places_.loop};
   Timer wait_timer_;
   Later later_;
   int end_looks_ = 0;  // that are left

@@ -11,6 +11,8 @@
 //
 // During an execve signals wait on their queues at home.
 #include <signal.h>
+#include <sys/syscall.h>
+#include <sys/wait.h>
 
 #include <cerrno>
 
@@ -29,6 +31,24 @@
 namespace ssi {
 
 namespace session = proto::session;
+
+namespace {
+
+// Kills the child that `parent` has made last. The job reaps it and closes its
+// pidfd, so that the program finds neither.
+std::unique_ptr<AgentJob> UndoFork(HomeThread& parent, HostPid child,
+                                   const LifeDone& done) {
+  ::kill(Raw(child), SIGKILL);
+  return CallsJob(
+      {{SYS_wait4, {static_cast<std::uint64_t>(Raw(child)), 0, __WALL, 0}, 0},
+       {SYS_close, {static_cast<std::uint64_t>(parent.child_pid_fd)}, 0}},
+      [&parent, done](std::span<const AgentCall> made) {
+        parent.life.reset();
+        done(made[0].result);
+      });
+}
+
+}  // namespace
 
 Status Deputy::OnLife(std::span<const std::byte> payload) {
   wire::LifeRequest request;
@@ -130,11 +150,19 @@ Status Deputy::BeginProcess(HomeThread& by, const wire::LifeRequest& request) {
                   std::int64_t result, int pid_fd) {
     HomeThread& parent = *process_.threads.Find(tid);
     parent.life.reset();
-    if (result > 0) {
-      hooks_.born(HostPid{static_cast<pid_t>(result)})
-          .BeBorn(*this, {id, flags, parent.signals.mask, pid_fd});
-    } else {
+    if (result <= 0) {
       AnswerLife(id, result);
+      return;
+    }
+    const HostPid child{static_cast<pid_t>(result)};
+    parent.child_pid_fd = pid_fd;
+    const Status born = hooks_.born(child).BeBorn(
+        *this, {id, flags, parent.signals.mask, pid_fd});
+    if (!born) {
+      parent.life = UndoFork(parent, child, [this, id, born](std::int64_t) {
+        AnswerComeHome(id, born.error().message);
+      });
+      parent.executor.Submit(*parent.life);
     }
   };
   by.life = NewTaskJob({wanted.flags(), wanted.exit_signal()}, by.signals,
@@ -142,9 +170,16 @@ Status Deputy::BeginProcess(HomeThread& by, const wire::LifeRequest& request) {
   return {};
 }
 
-// This one has just been made by the agent of its parent. The other node makes
-// it there while it becomes a stand-in here.
-void Deputy::BeBorn(const Deputy& parent, const Birth& birth) {
+// The parent's agent has just forked this process. The node hears of it only
+// once it has its own agent, so that a failure can still be undone.
+Status Deputy::BeBorn(const Deputy& parent, const Birth& birth) {
+  auto forked = parent.process_.stand_in->Forked(process_.pid, birth.mask);
+  if (!forked) {
+    process_.found.running.insert(process_.pid);  // ours to reap
+    if (forked.error().code != ErrorCode::kGone) {
+      return std::unexpected(forked.error());
+    }
+  }
   const std::string node = parent.Where();
   process_.session = std::make_unique<Session>(
       *places_.camps, *parent.process_.session, HooksOf(node, [](Status) {}));
@@ -161,18 +196,9 @@ void Deputy::BeBorn(const Deputy& parent, const Birth& birth) {
     process_.session->SendToCamp(session::kBorn,
                                  process_.session->channel().stay(), *bytes);
   }
-  auto forked = parent.process_.stand_in->Forked(process_.pid, birth.mask);
-  if (!forked) {
-    if (forked.error().code != ErrorCode::kGone) {
-      // Its parent may ignore its status, and the job must not end with 0.
-      hooks_.lost(fmt::format(
-          "process {}, a child of {} on node {}, is lost at its start: {}",
-          Raw(process_.pid), Raw(parent.pid()), node, forked.error().message));
-      ::kill(Raw(process_.pid), SIGKILL);
-    }
+  if (!forked) {  // it was killed
     process_.session.reset();
-    process_.found.running.insert(process_.pid);  // ours to reap
-    return;
+    return {};
   }
   process_.stand_in.emplace(*std::move(forked));
   process_.files = parent.process_.files;
@@ -185,6 +211,7 @@ void Deputy::BeBorn(const Deputy& parent, const Birth& birth) {
   process_.open_files->InheritFrom(*parent.process_.open_files);
   MonitorFiles();
   Feed(placement::Born{node});
+  return {};
 }
 
 // It could not be made there, and nobody has seen it yet.
@@ -195,12 +222,9 @@ Status Deputy::EndUnborn(HomeThread& by, const wire::LifeRequest& request) {
   if (!stat || stat->Number(kParent) != Raw(process_.pid)) {
     return Fail(ErrorCode::kProtocol, "{} is no child of it", Raw(child));
   }
-  ::kill(Raw(child), SIGKILL);
-  by.life = ReapJob(
-      child, [this, id = request.id(), tid = by.tid](std::int64_t result) {
-        process_.threads.Find(tid)->life.reset();
-        AnswerLife(id, result);
-      });
+  by.life = UndoFork(by, child, [this, id = request.id()](std::int64_t result) {
+    AnswerLife(id, result);
+  });
   return {};
 }
 

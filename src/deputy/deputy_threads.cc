@@ -10,6 +10,7 @@
 #include <spdlog/spdlog.h>
 
 #include "deputy/deputy.h"
+#include "process/signal_queues.h"
 #include "process/stat_fields.h"
 #include "process/threads.h"
 #include "proto/message.h"
@@ -98,6 +99,45 @@ HomeSignals::Hooks Deputy::SignalHooks() {
   return hooks;
 }
 
+// Natively a signal is pending when kill(2) returns, so a thread that the
+// sender wakes next runs its handler first. The offer must therefore precede
+// the reply.
+void Deputy::OfferSentSignal(HostPid sender, HostPid receiver) {
+  if (placement_.state() != State::kAway || executing_ || EndsLikeRemote()) {
+    return;
+  }
+  for (const HostPid tid : TracedThreads()) {
+    HomeThread* thread = process_.threads.Find(tid);
+    if (thread != nullptr && tid != sender &&
+        (receiver == HostPid{} || receiver == tid)) {
+      AwaitOffer(*thread);
+    }
+  }
+}
+
+// The kernel dequeues a signal and enters the delivery stop under one lock, so
+// it is seen in one place or the other. A thread in uninterruptible sleep is
+// not waited for long: its own call's reply comes after the offer anyway.
+void Deputy::AwaitOffer(HomeThread& thread) {
+  constexpr int kMaxPolls = 100;
+  for (int i = 0; i < kMaxPolls && !thread.home_signals.Offers() &&
+                  !process_.group_stop.stopped;
+       ++i) {
+    const auto queues = ReadSignalQueues(thread.tid);
+    const bool is_pending = queues && queues->AnyDeliverable();
+    const auto stop =
+        Tracee(thread.tid)
+            .WaitFor(std::chrono::milliseconds(is_pending ? 1 : 0));
+    if (!stop || (*stop ? (*stop)->Dead() : !is_pending)) {
+      return;
+    }
+    if (*stop) {
+      thread.home_signals.OnStop(**stop);
+      poll_agents_.Call([this] { OnAlarm(); });
+    }
+  }
+}
+
 void Deputy::AddThread(const StandInThread& thread) {
   auto call_hooks = CallHooks();
   call_hooks.mask_set = [this, tid = thread.tid()] {
@@ -113,6 +153,9 @@ void Deputy::AddThread(const StandInThread& thread) {
       queued ? origins.Note(to, signal.info)
              : origins.NotQueued(to, signal.info);
     }
+  };
+  call_hooks.signalled = [this, tid = thread.tid()](HostPid receiver) {
+    OfferSentSignal(tid, receiver);
   };
   call_hooks.cpu_timers = [this] {
     return process_.cpu_timers ? &*process_.cpu_timers : nullptr;

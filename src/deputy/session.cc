@@ -4,6 +4,7 @@
 
 #include <spdlog/spdlog.h>
 
+#include "migration/limits.h"
 #include "migration/move_wire.h"
 #include "proto/message.h"
 #include "proto/session_frames.h"
@@ -19,7 +20,8 @@ Session::Session(CampLinks& camps, const wire::OpenSession& request,
       camp_(camps.To(request)),
       channel_(camp_->channel(), camps.NewStay(), ChannelCallbacks()),
       clean_(first == FirstImage::kOfOther),
-      later_(camps.loop()) {
+      later_(camps.loop()),
+      admission_timer_(camps.loop()) {
   camp_->Join(*this);
   wire::Enter enter;
   enter.set_pid(request.pid());
@@ -40,7 +42,8 @@ Session::Session(CampLinks& camps, const Session& parent, Hooks hooks)
       channel_(camp_->channel(), camps.NewStay(), ChannelCallbacks()),
       state_(State::kOpen),
       clean_(true),
-      later_(camps.loop()) {
+      later_(camps.loop()),
+      admission_timer_(camps.loop()) {
   camp_->Join(*this);
 }
 
@@ -61,8 +64,22 @@ Session::~Session() {
 // ---- entering ---------------------------------------------------------------
 
 void Session::OnReachable() {
+  // The guest supervisor asks its daemon, which may hang while it does not.
+  admission_timer_.Start(migration::BoundedGrace(camp_->grace()), [this] {
+    if (state_ == State::kEntering) {
+      Fail(Error{ErrorCode::kGone, "its ssid does not answer", 0});
+    }
+  });
   if (first_ == FirstImage::kOfHome) {
     GetMemory();
+  }
+}
+
+void Session::OnPageConnection(const Status& status) {
+  if (status) {
+    CheckOpen();
+  } else if (!Open()) {
+    Fail(status.error());
   }
 }
 
@@ -84,7 +101,7 @@ void Session::OnEntered(std::span<const std::byte> payload) {
 
 void Session::CheckOpen() {
   const bool whole = HasMemory() || first_ == FirstImage::kOfOther;
-  if (state_ == State::kEntered && whole) {
+  if (state_ == State::kEntered && whole && camp_->ServesPages()) {
     state_ = State::kOpen;
     auto opened = hooks_.opened;
     opened({});

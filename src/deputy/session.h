@@ -108,6 +108,7 @@ class Session : private CampLink::Member {
 
   // ---- CampLink::Member ----
   void OnReachable() override;
+  void OnPageConnection(const Status& status) override;
   void OnLost(const Error& error) override;
   void OnBack(Nanos after) override;
   void OnRefused(const Error& error) override;
@@ -143,6 +144,7 @@ class Session : private CampLink::Member {
   bool renewing_ = false;  // memory_
   std::function<void()> when_renewed_;
   Later later_;
+  Timer admission_timer_;
 };
 
 }  // namespace ssi

@@ -57,6 +57,9 @@ class CallServer {
     // A mask that the remote waits for has been set.
     std::function<void()> mask_set;
     SentSignals::Tell for_thread;
+    // A call has signalled its own process (ReceiverIn); its reply is next.
+    std::function<void(HostPid receiver)> signalled = [](HostPid) {
+    };
     // A call that has just made this descriptor; its reply is next.
     std::function<void(int call, int descriptor)> made_descriptor;
     // The process's timers on CPU time; nullptr where it is about to end.

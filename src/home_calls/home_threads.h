@@ -48,6 +48,7 @@ struct HomeThread {
   CallServer calls;
   HomeSignals home_signals;
   std::unique_ptr<AgentJob> life;
+  int child_pid_fd = -1;  // from its last clone, if that had CLONE_PIDFD
   std::deque<std::unique_ptr<AgentJob>> chores;
   std::optional<std::uint64_t> ending;  // the request to end it
 };

@@ -2,7 +2,6 @@
 
 #include <linux/sched.h>
 #include <sys/syscall.h>
-#include <sys/wait.h>
 
 #include <algorithm>
 #include <array>
@@ -189,25 +188,6 @@ class Execute final : public AgentJob {
   LifeDone failed_;
 };
 
-class Reap final : public AgentJob {
- public:
-  Reap(HostPid child, LifeDone done) : child_(child), done_(std::move(done)) {}
-
-  std::size_t Prepare(AgentWindow& window) override {
-    window.calls()[0] = {
-        SYS_wait4, {static_cast<std::uint64_t>(Raw(child_)), 0, __WALL, 0}, 0};
-    return 1;
-  }
-  void Finished(AgentWindow& window) override {
-    auto done = std::move(done_);  // may destroy this
-    done(window.calls()[0].result);
-  }
-
- private:
-  HostPid child_;
-  LifeDone done_;
-};
-
 }  // namespace
 
 std::unique_ptr<AgentJob> NewTaskJob(const NewTaskCall& call,
@@ -240,10 +220,6 @@ Result<std::unique_ptr<AgentJob>> ExecuteJob(const wire::Execute& call,
 std::unique_ptr<AgentJob> CallsJob(std::vector<AgentCall> calls,
                                    CallsMade made) {
   return std::make_unique<Calls>(std::move(calls), std::move(made));
-}
-
-std::unique_ptr<AgentJob> ReapJob(HostPid child, LifeDone done) {
-  return std::make_unique<Reap>(child, std::move(done));
 }
 
 }  // namespace ssi

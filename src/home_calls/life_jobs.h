@@ -42,9 +42,6 @@ Result<std::unique_ptr<AgentJob>> ExecuteJob(const wire::Execute& call,
                                              const ThreadSignals& signals,
                                              LifeDone failed);
 
-// Waits until a child has ended, and takes it away.
-std::unique_ptr<AgentJob> ReapJob(HostPid child, LifeDone done);
-
 // Calls that point to nothing, as they are.
 using CallsMade = std::function<void(std::span<const AgentCall>)>;
 std::unique_ptr<AgentJob> CallsJob(std::vector<AgentCall> calls,

@@ -44,6 +44,26 @@ std::optional<SignalToThread> SignalForThread(
 
 }  // namespace
 
+std::optional<HostPid> ReceiverIn(HostPid process,
+                                  const supervisor::LaidOutCall& call) {
+  const auto first = static_cast<pid_t>(call.args[0]);
+  switch (call.nr) {
+    case SYS_kill:
+    case SYS_rt_sigqueueinfo:
+      return first <= 0 || first == Raw(process) ? std::optional(HostPid{})
+                                                 : std::nullopt;
+    case SYS_pidfd_send_signal:
+      return HostPid{};
+    case SYS_tkill:
+      return HostPid{first};
+    case SYS_tgkill:
+    case SYS_rt_tgsigqueueinfo:
+      return HostPid{static_cast<pid_t>(call.args[1])};
+    default:
+      return std::nullopt;
+  }
+}
+
 void SentSignals::Before(const supervisor::LaidOutCall& call,
                          std::span<const std::byte> window) {
   signal_ = SignalForThread(caller_, call, window);

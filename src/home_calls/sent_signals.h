@@ -21,6 +21,11 @@ struct SignalToThread {
   siginfo_t info{};
 };
 
+// The threads of `process` that a call sends a signal to: one of them, or 0 for
+// any. Nothing if it sends none to that process.
+std::optional<HostPid> ReceiverIn(HostPid process,
+                                  const supervisor::LaidOutCall& call);
+
 // Calls of a process away that queue a signal for a single thread: where that
 // is one of its own, nobody could tell later from which queue it was taken
 // (signal_origins.h).

@@ -44,6 +44,18 @@ void BulkLink::Run(std::function<void(proto::BulkStream&)> work,
       });
 }
 
+Status BulkLink::RunInThread(std::function<void(proto::BulkStream&)> work,
+                             std::function<void()> done) {
+  Run(std::move(work), std::move(done));
+  if (!task_->HasThread()) {
+    Stop();
+    return Fail(ErrorCode::kRetry,
+                "cannot start a thread: out of memory, or too many processes "
+                "(ulimit -u)");
+  }
+  return {};
+}
+
 bool BulkLink::Stop() {
   if (!busy_) {
     return false;

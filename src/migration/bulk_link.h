@@ -32,6 +32,10 @@ class BulkLink {
             std::function<void(Status)> opened);
   void Run(std::function<void(proto::BulkStream&)> work,
            std::function<void()> done);
+  // Run for work that lasts as long as the connection, and so must never fall
+  // back to the event loop.
+  Status RunInThread(std::function<void(proto::BulkStream&)> work,
+                     std::function<void()> done);
   // Breaks off what is under way, if anything is; the stream is of no use then.
   // False where there was nothing.
   bool Stop();

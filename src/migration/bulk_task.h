@@ -26,6 +26,8 @@ class BulkTask {
   BulkTask(BulkTask&&) = delete;
   BulkTask& operator=(BulkTask&&) = delete;
 
+  [[nodiscard]] bool HasThread() const { return thread_.joinable(); }
+
  private:
   std::shared_ptr<bool> alive_;  // read and written by the loop's thread only
   std::thread thread_;

@@ -146,7 +146,7 @@ void Camp::OnFrame(const proto::FrameHeader& header,
 
 Status Camp::OnPages(std::uint64_t number) {
   SSI_ASSIGN(auto link, memories_.Get(number));
-  bytes_.Use(std::move(link));
+  bytes_.Use(std::move(link), [this](const Error& error) { End(error); });
   return {};
 }
 

@@ -11,9 +11,6 @@
 #include "files/away/home_bytes.h"
 #include "files/away/open_here.h"
 #include "migration/image_wire.h"
-#include "process/cpu_numbers.h"
-#include "process/cpuid_trap.h"
-#include "process/libc_symbols.h"
 #include "remote/admission.h"
 
 namespace ssi {
@@ -44,7 +41,7 @@ void GuestTarget::Fail(const Error& error) {
   hooks_.tell(migration::StepFailed{
       error.sys_errno == ENOMEM
           ? fmt::format("{} is out of memory: {}", node, error.message)
-          : fmt::format("{}: {}", node, error.message)});
+          : error.message});
 }
 
 // ---- whether it may come ----------------------------------------------------
@@ -161,7 +158,6 @@ Status GuestTarget::PrepareFiles(const CapturedProcess& image,
                                  migration::Destination& destination) {
   filling_.clear();
   served_code_.reset();
-  const auto trap = CpuidTrap::For(image.image.home_cpu);
   for (const auto& file : image.image.files) {
     std::vector<MemoryRun> needed;
     bool is_locked = false;
@@ -180,10 +176,8 @@ Status GuestTarget::PrepareFiles(const CapturedProcess& image,
                        "it has locked its mapping of {}, which this node lacks",
                        file.path);
     }
-    const bool is_patched =
-        (trap && trap->NeedsPatches()) ||
-        (IsLibc(file) && ConfiguredCpus() > image.image.home_cpu_count);
-    if (is_patched && process_.places.files.IsServed(file)) {
+    if (!process_.places.files.home().Connected() &&
+        process_.places.files.IsServed(file)) {
       served_code_ = std::make_shared<const std::uint32_t>(file.version);
     }
     if (!there) {

@@ -75,7 +75,8 @@ class GuestTarget : public migration::TargetEnd {
   std::vector<FileTable::Opened> opened_;
   std::vector<std::pair<MappedFile, std::vector<MemoryRun>>> filling_;
   migration::Checksum checksum_{};
-  // The version of a file whose code must be read from home before the rebuild.
+  // The version of a served file, while the page connection is not up yet: the
+  // rebuild reads and patches the process's code.
   std::shared_ptr<const std::uint32_t> served_code_;
   Later later_;
   std::optional<Aside> looking_;  // at home's folders, for one that arrives

@@ -1,4 +1,5 @@
 // A child of a stand-in, which is one from its first moment.
+#include "base/fault.h"
 #include "process/injector.h"
 #include "stand_in/stand_in.h"
 #include "stand_in/trace_options.h"
@@ -27,6 +28,7 @@ Result<StandIn> StandIn::Forked(HostPid made, std::uint64_t mask) const {
   thread.image.tid = HomePid{Raw(made)};
   thread.image.signal_mask = mask;
   SSI_ASSIGN(auto registers, thread.tracee.GetRegisters());
+  SSI_TRY(fault::Try("home.forking"));
   SSI_TRY(child.PlantInstead(sites_));
   SSI_TRY(thread.tracee.SetSignalMask(mask));
   SSI_TRY(StartAgent(thread.tracee, registers, *child.sites_[thread.site],

@@ -38,9 +38,11 @@ class HomeBytes {
   HomeBytes& operator=(HomeBytes&&) = delete;
 
   // Home gives them by this connection.
-  void Use(std::shared_ptr<migration::BulkLink> link) {
-    pages_.Use(std::move(link));
+  void Use(std::shared_ptr<migration::BulkLink> link,
+           const PageSource::Failed& failed) {
+    pages_.Use(std::move(link), failed);
   }
+  [[nodiscard]] bool Connected() const { return pages_.Connected(); }
 
   // Writes that part of the file into `to`, at the same offset.
   void Fill(std::uint32_t file, const MemoryRun& part,

@@ -50,18 +50,24 @@ bool PageSource::Connected() const {
   return connected_;
 }
 
-void PageSource::Use(std::shared_ptr<migration::BulkLink> link) {
+void PageSource::Use(std::shared_ptr<migration::BulkLink> link,
+                     const Failed& failed) {
   Stop();
   link_ = std::move(link);
-  link_->WhenGood([this] {
+  link_->WhenGood([this, failed] {
     std::uint64_t turn = 0;
     {
       const std::scoped_lock lock(mutex_);
       turn = turn_;
       connected_ = true;
     }
-    link_->Run([this, turn](proto::BulkStream& stream) { Fetch(stream, turn); },
-               [] {});
+    const Status started = link_->RunInThread(
+        [this, turn](proto::BulkStream& stream) { Fetch(stream, turn); },
+        [] {});
+    if (!started) {
+      Stop();
+      failed(started.error());
+    }
   });
 }
 

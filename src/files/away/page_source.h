@@ -38,8 +38,9 @@ class PageSource {
 
   void Ask(const WantedBytes& wanted, Take take);
   [[nodiscard]] bool Connected() const;
-  // In place of any before.
-  void Use(std::shared_ptr<migration::BulkLink> link);
+  // Replaces the connection. `failed` is called if it cannot be served.
+  using Failed = std::function<void(const Error&)>;
+  void Use(std::shared_ptr<migration::BulkLink> link, const Failed& failed);
 
  private:
   struct Asked {

@@ -50,8 +50,10 @@ import ctypes, mmap
 areas = [mmap.mmap(-1, 4096, mmap.MAP_PRIVATE, 1 + i % 2 * 2) for i in range(1000)]
 waiter = os.fork()
 if waiter == 0: stage("ready"); os._exit(0)
+flags = 0x2000 | 17
 while os.waitpid(waiter, os.WNOHANG)[0] == 0:
-    child = ctypes.PyDLL(None).syscall(56, 0x2000 | 17, 0, 0, 0, 0)
+    flags ^= 0x4000  # CLONE_VFORK
+    child = ctypes.PyDLL(None).syscall(56, flags, 0, 0, 0, 0)
     if child == 0: os._exit(0)
     assert os.waitpid(child, 0) == (child, 0)
 stage("away")
@@ -70,6 +72,35 @@ stage("done"))"));
   run.AwaitOnN2("away");
   run.Release("away");
   run.CheckEnd();
+}
+
+TEST_CASE("a signal reaches a thread before the sender's next wake-up does",
+          "[sample]") {
+  const Cluster cluster;
+  StagedRun run(cluster, Python(R"(
+import signal, threading
+handled = []
+signal.signal(signal.SIGUSR1, lambda *_: handled.append(1))
+asked, sent = threading.Lock(), threading.Lock()
+asked.acquire(); sent.acquire()
+def send():
+    for i in range(400):
+        asked.acquire()
+        if i % 2: os.kill(os.getpid(), signal.SIGUSR1)
+        else: signal.pthread_kill(threading.main_thread().ident, signal.SIGUSR1)
+        sent.release()
+stage("ready")
+threading.Thread(target=send).start()
+late = 0
+for i in range(400):
+    asked.release(); sent.acquire()
+    os.sched_yield()
+    late += len(handled) <= i
+    while len(handled) <= i: os.getcwd()
+    os.getcwd()
+print(late, len(handled))
+stage("done"))"));
+  run.StayOnN2();
 }
 
 TEST_CASE("peak memory and CPU time survive moves", "[sample]") {

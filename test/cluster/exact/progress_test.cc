@@ -141,6 +141,54 @@ stage('done');)";
   run.CheckEnd();
 }
 
+TEST_CASE("a guest maps a file while its node's daemon is stopped",
+          "[sample]") {
+  const Cluster cluster;
+  StagedRun run(cluster, Python(R"(
+import mmap
+with open("data", "wb") as data: data.write(b"x" * 900000)
+stage("ready")
+with open("data") as data:
+    print(mmap.mmap(data.fileno(), 0, mmap.MAP_PRIVATE, mmap.PROT_READ)[-3:])
+stage("away")
+stage("done"))"));
+  run.MoveTo("n2");
+  REQUIRE(::kill(cluster.daemon("n2"), SIGSTOP) == 0);
+  run.Release("ready");
+  CHECK_NOTHROW(run.AwaitOnN2("away"));
+  ::kill(cluster.daemon("n2"), SIGCONT);
+  run.Release("away");
+  run.CheckEnd();
+}
+
+TEST_CASE("a move back to a node whose daemon is stopped is given up") {
+  const Cluster cluster(2, {"--grace", "8"});
+  StagedRun run(cluster, Python("stage('ready'); stage('done')"));
+  run.MoveTo("n2");
+  run.MoveTo("n1");
+  REQUIRE(::kill(cluster.daemon("n2"), SIGSTOP) == 0);
+  const Output moved =
+      cluster.Ssictl({"migrate", std::to_string(run.pid()), "n2"}, 40s);
+  ::kill(cluster.daemon("n2"), SIGCONT);
+  CHECK_THAT(moved.err, Contains("was not moved"));
+  run.Release("ready");
+  run.CheckEnd();
+}
+
+TEST_CASE("a fork that home cannot serve is made again at home", "[sample]") {
+  const Cluster cluster;
+  auto launcher = StagedRun::Ssirun();
+  launcher.insert(launcher.begin(), {"env", "SSI_FAULT=home.forking=fail"});
+  StagedRun run(cluster, Python(R"(
+stage("ready")
+child = os.fork()
+if child == 0: os._exit(7)
+print(os.wait() == (child, 7 << 8), open("/proc/thread-self/children").read())
+stage("done"))"),
+                launcher);
+  run.FinishOnN2();
+}
+
 TEST_CASE("a program whose name is not UTF-8 can be asked about", "[sample]") {
   const Cluster cluster(2, {"--balance"});
   const std::string program = cluster.folder() + "/caf\xe9";

@@ -94,12 +94,15 @@ for thread in threads:
     thread.join()
 print(len(sys.stdin.read()), turn)
 )"}},
-      // Processes of its own, and a pipe.
+      // Children and a pipe. A lost child looks killed, and the script checks
+      // that.
       {"sh children", {"/bin/sh", "-c", R"(
 n=0
 while [ $n -lt 25 ]; do
   n=$((n + 1))
-  echo $n $(expr $n \* 7 | tr 0-9 a-j)
+  word=$(expr $n \* 7 | tr 0-9 a-j)
+  [ "$word" ] || exit 1
+  echo $n $word
 done
 cat | wc -c)"}},
       // Signals to itself, timers, files in its folder.

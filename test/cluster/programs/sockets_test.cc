@@ -244,9 +244,11 @@ http {
   }
 }
 )"),
-        .command = {"curl", "-sS", "--unix-socket", "server", "--limit-rate",
-                    "8M", "http://home/words", "-o", "one", "http://home/none",
-                    "-o", "two", "-w", "%{http_code} %{size_download}\\n"},
+        // The trace costs enough CPU time to be seen on each node.
+        .command = {"curl", "-sS", "--trace-ascii", "/dev/null",
+                    "--unix-socket", "server", "--limit-rate", "8M",
+                    "http://home/words", "-o", "one", "http://home/none", "-o",
+                    "two", "-w", "%{http_code} %{size_download}\\n"},
         .kind = Kind::kWaits};
     // Until it has been asked for what is not there.
     program.beside =
