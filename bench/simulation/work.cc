@@ -193,9 +193,8 @@ void Work::Decide(Index home) {
   }
   auto processes = ViewProcesses(home);
   auto choice =
-      balancer::Decide(ViewNodes(home), processes, NameOf(home), {},
-                       [this](std::size_t below) { return random_() % below; })
-          .choice;
+      balancer::Choose(ViewNodes(home), processes, NameOf(home), {},
+                       [this](std::size_t below) { return random_() % below; });
   if (choice) {
     Move(home, *choice,
          *std::ranges::find(processes, choice->pid, &ProcessView::pid));

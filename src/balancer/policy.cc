@@ -1,7 +1,9 @@
 #include "balancer/policy.h"
 
 #include <algorithm>
+#include <map>
 #include <string_view>
+#include <tuple>
 #include <unordered_map>
 
 #include <spdlog/fmt/fmt.h>
@@ -53,6 +55,7 @@ class Chooser {
   }
 
   Decision Decide(const std::vector<ProcessView>& processes);
+  std::optional<Choice> Choose(const std::vector<ProcessView>& processes);
 
  private:
   [[nodiscard]] const NodeView* FindNode(const std::string& name) const;
@@ -76,6 +79,8 @@ class Chooser {
                               const Candidate& there) const;
   [[nodiscard]] std::vector<Candidate> RateNodes(
       const ProcessView& process) const;
+  double SpeedBound(const ProcessView& process);
+  bool CanWin(const ProcessView& process, const NodeView& here);
   Finding Judge(const ProcessView& process, const NodeView& here);
   void JudgeByMemory(const ProcessView& process, const NodeView& here,
                      Finding& finding);
@@ -94,6 +99,7 @@ class Chooser {
   Rater rater_;
   Decision decision_;
   double most_ = 0;  // what the choice is worth
+  std::map<std::tuple<double, double, int>, double> speed_bounds_;
 };
 
 const NodeView* Chooser::FindNode(const std::string& name) const {
@@ -297,6 +303,48 @@ Decision Chooser::Decide(const std::vector<ProcessView>& processes) {
   return std::move(decision_);
 }
 
+// The speed on the fastest node, if forwarded calls cost nothing.
+double Chooser::SpeedBound(const ProcessView& process) {
+  auto [bound, is_new] =
+      speed_bounds_.try_emplace({process.work, process.waiting, process.nice});
+  if (is_new) {
+    const ProcessView ideal{.where = "",
+                            .work = process.work,
+                            .waiting = process.waiting,
+                            .nice = process.nice};
+    for (const auto& node : nodes_) {
+      bound->second = std::max(bound->second, rater_.Speed(ideal, node));
+    }
+  }
+  return bound->second;
+}
+
+// An upper bound on Saved, against the best move so far.
+bool Chooser::CanWin(const ProcessView& process, const NodeView& here) {
+  if (Waits(process) || process.expected || rater_.Crowded(process, here)) {
+    return true;
+  }
+  const double speed = rater_.Speed(process, here);
+  const double bound = SpeedBound(process);
+  const double left = InSeconds(process.used);
+  const double gain = left / speed - left / bound;
+  return bound >= speed * LeastGain(process) && gain > most_ &&
+         std::ranges::any_of(nodes_, [&](const NodeView& node) {
+           return gain - InSeconds(node.costs.MoveOf(process.memory)) > most_;
+         });
+}
+
+std::optional<Choice> Chooser::Choose(
+    const std::vector<ProcessView>& processes) {
+  for (const auto& process : processes) {
+    const NodeView* here = FindNode(process.where);
+    if (here != nullptr && CanWin(process, *here)) {
+      (void)Judge(process, *here);
+    }
+  }
+  return std::move(decision_.choice);
+}
+
 }  // namespace
 
 Decision Decide(const std::vector<NodeView>& nodes,
@@ -304,6 +352,13 @@ Decision Decide(const std::vector<NodeView>& nodes,
                 const std::string& home, const Settings& settings,
                 const Random& random) {
   return Chooser(nodes, home, settings, random).Decide(processes);
+}
+
+std::optional<Choice> Choose(const std::vector<NodeView>& nodes,
+                             const std::vector<ProcessView>& processes,
+                             const std::string& home, const Settings& settings,
+                             const Random& random) {
+  return Chooser(nodes, home, settings, random).Choose(processes);
 }
 
 std::string Place(const std::vector<NodeView>& nodes,

@@ -161,6 +161,13 @@ Decision Decide(const std::vector<NodeView>& nodes,
                 const std::string& home, const Settings& settings,
                 const Random& random);
 
+// The choice of Decide without its findings. It skips the processes that cannot
+// win, which lets the simulator run thousands of nodes.
+std::optional<Choice> Choose(const std::vector<NodeView>& nodes,
+                             const std::vector<ProcessView>& processes,
+                             const std::string& home, const Settings& settings,
+                             const Random& random);
+
 // Where a process that is to begin costs least: the same costs, with nothing to
 // be sent. Home, where that is as good as any.
 std::string Place(const std::vector<NodeView>& nodes,

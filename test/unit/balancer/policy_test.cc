@@ -54,6 +54,36 @@ TEST_CASE("one of two loops goes to the idle node") {
                {Loop(1, "n1"), Loop(2, "n2")}) == "");
 }
 
+TEST_CASE("Choose makes the choice of Decide") {
+  std::mt19937 random(GENERATE(range(0U, 500U)));
+  auto below = [&random](unsigned limit) {
+    return static_cast<int>(random() % limit);
+  };
+  std::vector<NodeView> nodes;
+  for (const char* name : {"n1", "n2", "n3", "n4"}) {
+    nodes.push_back(Node(name, below(8), 1 + below(4)));
+    nodes.back().speed = 0.5 + 0.5 * below(4);
+    nodes.back().memory_free = random() % 8 * kGiB;
+  }
+  std::vector<ProcessView> processes;
+  for (int pid = 1; pid <= 12; ++pid) {
+    auto& process =
+        processes.emplace_back(Loop(pid, nodes[random() % nodes.size()].name));
+    process.used = 100ms * below(200);
+    process.work = 1 + below(2);
+    process.nice = below(3);
+    process.memory <<= random() % 8;
+    process.home_calls = 1000 * below(3);
+    process.waiting = below(30) == 0 ? 0.3 : 0;
+  }
+  const Choice full =
+      Decide(nodes, processes, "n1", {}, First).choice.value_or(Choice());
+  const Choice pruned =
+      Choose(nodes, processes, "n1", {}, First).value_or(Choice());
+  CHECK(pruned.pid == full.pid);
+  CHECK(pruned.to == full.to);
+}
+
 TEST_CASE("beside an owner's programs a guest has next to nothing") {
   NodeView away = Node("n2", 1);
   CHECK(Chosen({Node("n1", 3), away}, {Loop(1, "n1")}) == "1 n1 -> n2");
