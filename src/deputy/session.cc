@@ -65,11 +65,14 @@ Session::~Session() {
 
 void Session::OnReachable() {
   // The guest supervisor asks its daemon, which may hang while it does not.
-  admission_timer_.Start(migration::BoundedGrace(camp_->grace()), [this] {
-    if (state_ == State::kEntering) {
-      Fail(Error{ErrorCode::kGone, "its ssid does not answer", 0});
-    }
-  });
+  admission_timer_.Start(
+      std::min(migration::BoundedGrace(camp_->grace()),
+               migration::kGracePeriod),
+      [this] {
+        if (state_ == State::kEntering) {
+          Fail(Error{ErrorCode::kGone, "its ssid does not answer", 0});
+        }
+      });
   if (first_ == FirstImage::kOfHome) {
     GetMemory();
   }

@@ -67,6 +67,8 @@ Status GuestSupervisor::Start() {
   constexpr int kKeep = 16 << 20;
   ::mallopt(M_TRIM_THRESHOLD, kKeep);
   ::mallopt(M_MMAP_THRESHOLD, kKeep / 4);
+  // Each further arena reserves 64 MB, which counts against `ulimit -v`.
+  ::mallopt(M_ARENA_MAX, 1);
   // The daemon starts this process before there is a job for it.
   proto::PrepareTls();
   return supervisor::PrepareFilter();

@@ -46,10 +46,10 @@ TEST_CASE("a program touches a mapped file while its connections are cut",
   spawn.in = cluster.folder() + "/begin";
   REQUIRE(::mkfifo(spawn.in.c_str(), 0600) == 0);
   const int begin = ::open(spawn.in.c_str(), O_RDWR | O_CLOEXEC);
+  nodes.proxy().AlsoMemory();
   Job job(cluster, {"--on", "n2"}, spawn.command, spawn);
   REQUIRE(job.CommandPid() > 0);
   REQUIRE(cluster.WaitForBodies("n2", 1));
-  nodes.proxy().AlsoMemory();
   nodes.proxy().CutAtRandom(kCuts, seed, 2'000'000);
   REQUIRE(::write(begin, "x", 1) == 1);
   CHECK(Describe(job.front().Wait(100s)) == "exit 0");
