@@ -72,6 +72,9 @@ void CheckHopping(const std::vector<std::string>& stressors) {
   for (const auto& what : stressors) {
     INFO(what);
     auto command = Stress(what, cluster.folder());
+    if (what == "forkheavy" || what == "resources") {
+      command.insert(command.begin(), "SMALL_FILES=1");
+    }
     command.insert(command.begin(), {"env", WithoutSharing()});
     Spawn spawn = OutputTo(cluster.folder(), what);
     Job job(cluster, {}, command, spawn);

@@ -3,6 +3,7 @@
 // find at home.
 #include <chrono>
 #include <cstdlib>
+#include <fstream>
 #include <regex>
 #include <string>
 #include <thread>
@@ -30,7 +31,12 @@ std::string SummaryOf(const std::string& said) {
 
 Spawn Suite(const std::string& name, const std::string& folder) {
   Spawn spawn;
-  spawn.command = {kPython, "-m", "unittest", "-q", "test." + name};
+  // Some suites are over before a move, so each waits for the file "go".
+  const char* const start = R"(
+import os, runpy, time
+while not os.path.exists("go"): time.sleep(0.02)
+runpy.run_module("unittest", run_name="__main__", alter_sys=True))";
+  spawn.command = {kPython, "-c", start, "-q", "test." + name};
   spawn.folder = folder;
   spawn.out = folder + "/" + name + ".out";
   spawn.err = folder + "/" + name + ".err";
@@ -48,6 +54,7 @@ int Hop(const Cluster& cluster, Job& job) {
     // Refused where it has ended, or has what cannot move.
     if (job.MoveTo(node) && node != "n1") {
       seen += cluster.Bodies(node).empty() ? 0 : 1;
+      std::ofstream(cluster.folder() + "/go").close();
     }
     std::this_thread::sleep_for(200ms);
   }
@@ -61,6 +68,7 @@ void CheckSuite(const std::string& name) {
     SkipTest("libpython3.11-testsuite is not installed");
   }
   TemporaryFolder native;
+  std::ofstream(native.path() + "/go").close();
   Child at_home(Suite(name, native.path()));
   CHECK(Describe(at_home.Wait(100s)) == "exit 0");
   std::string wanted =
