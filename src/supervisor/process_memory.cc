@@ -2,10 +2,12 @@
 
 #include <fcntl.h>
 #include <sys/mman.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
+#include <vector>
 
 #include <fmt/format.h>
 
@@ -83,12 +85,53 @@ std::size_t ProcessMemory::Writable(RemoteAddr at, std::size_t length) {
       vma = vmas_.Query(pid_, Raw(at) + done);
     }
     if (!vma) {
-      return length;
+      return WritableWithoutQuery(at, length);
     }
     if (!*vma || ((*vma)->prot & PROT_WRITE) == 0) {
       return done;
     }
     done = std::min<std::uint64_t>(length, (*vma)->end - Raw(at));
+  }
+  return done;
+}
+
+// Writes one byte of each page back as it is. That is much faster than reading
+// the maps, but could undo another thread's store.
+bool ProcessMemory::ProbeWritable(RemoteAddr at, std::size_t length) const {
+  constexpr nlink_t kOneThread = 3;  // with . and ..
+  struct stat threads {};
+  if (::stat(fmt::format("/proc/{}/task", Raw(pid_)).c_str(), &threads) != 0 ||
+      threads.st_nlink != kOneThread) {
+    return false;
+  }
+  std::vector<MemoryRun> runs;
+  for (std::size_t done = 0; done < length;
+       done += WithinPage(at + done, length - done)) {
+    runs.push_back({Raw(at) + done, 1});
+  }
+  std::vector<std::byte> bytes(runs.size());
+  return ReadRuns(pid_, runs, bytes) && WriteRuns(pid_, runs, bytes);
+}
+
+std::size_t ProcessMemory::WritableWithoutQuery(RemoteAddr at,
+                                                std::size_t length) const {
+  if (ProbeWritable(at, length)) {
+    return length;
+  }
+  auto vmas = ReadVmaRanges(pid_);
+  if (vmas && FindVma(*vmas, Raw(at)) == nullptr && GrowStack(at)) {
+    vmas = ReadVmaRanges(pid_);
+  }
+  if (!vmas) {
+    return length;
+  }
+  std::size_t done = 0;
+  while (done < length) {
+    const Vma* vma = FindVma(*vmas, Raw(at) + done);
+    if (vma == nullptr || (vma->prot & PROT_WRITE) == 0) {
+      break;
+    }
+    done = std::min<std::uint64_t>(length, vma->end - Raw(at));
   }
   return done;
 }

@@ -14,12 +14,15 @@ class ProcessMemory final : public supervisor::GuestMemory {
   explicit ProcessMemory(HostPid pid) : pid_(pid) {}
   std::size_t Read(RemoteAddr from, std::span<std::byte> into) override;
   std::size_t Write(RemoteAddr to, std::span<const std::byte> data) override;
-  // Since Linux 6.11.
   std::size_t Writable(RemoteAddr at, std::size_t length) override;
+  // What Writable does before Linux 6.11, which has PROCMAP_QUERY.
+  [[nodiscard]] std::size_t WritableWithoutQuery(RemoteAddr at,
+                                                 std::size_t length) const;
 
  private:
   // Whether there is something at `at` now, or was.
   [[nodiscard]] bool GrowStack(RemoteAddr at) const;
+  [[nodiscard]] bool ProbeWritable(RemoteAddr at, std::size_t length) const;
 
   HostPid pid_;
   VmaFinder vmas_;

@@ -4,7 +4,6 @@
 #include <fcntl.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
-#include <sys/utsname.h>
 
 #include <string>
 #include <vector>
@@ -191,14 +190,8 @@ void Errors() {
 }
 
 // Of a buffer that can be written in part, that part is filled; what has no
-// place in it comes next time. Away so since Linux 6.11.
+// place in it comes next time.
 void ReadIntoPart() {
-  utsname system{};
-  SSI_OK(uname(&system));
-  if (strverscmp(system.release, "6.11") < 0) {
-    guest::skip_reason = "before Linux 6.11";
-    return;
-  }
   constexpr long kPage = 4096;
   constexpr long kRoom = 1024;
   auto* pages = static_cast<unsigned char*>(

@@ -8,7 +8,6 @@
 #include <sys/stat.h>
 #include <sys/uio.h>
 #include <sys/un.h>
-#include <sys/utsname.h>
 
 #include <cstddef>
 
@@ -84,17 +83,8 @@ void Datagrams() {
   }
 }
 
-// What cannot be received is still there, away since Linux 6.11.
+// What cannot be received is still there.
 void Nowhere() {
-  utsname system{};
-  SSI_OK(uname(&system));
-  int version = 0;
-  int patch = 0;
-  SSI_EQ(sscanf(system.release, "%d.%d", &version, &patch), 2);
-  if (version * 1000 + patch < 6011) {
-    guest::skip_reason = "before Linux 6.11";
-    return;
-  }
   constexpr std::size_t kPage = 4096;
   auto* page = static_cast<char*>(
       mmap(nullptr, 2 * kPage, PROT_READ, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0));

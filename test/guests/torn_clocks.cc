@@ -7,6 +7,7 @@
 #include <signal.h>
 #include <sys/auxv.h>
 #include <sys/time.h>
+#include <time.h>
 #include <ucontext.h>
 #include <unistd.h>
 
@@ -59,6 +60,11 @@ std::int64_t Monotonic() {
   return guest::Nanoseconds() / 1000;
 }
 
+// Unlike the others it has no system call to fall back on.
+std::int64_t Seconds() {
+  return time(nullptr);
+}
+
 // The time must be between the ones before and after. CLOCK_REALTIME is
 // another one on each node.
 void Torn(std::int64_t (*read)(), std::int64_t slack) {
@@ -87,6 +93,7 @@ int main(int argc, char** argv) {
   SSI_OK(sigaction(SIGTRAP, &action, nullptr));
   Torn(Monotonic, 0);
   Torn(Microseconds, 60'000'000);
+  Torn(Seconds, 60);
   puts("PASS");
   return 0;
 }

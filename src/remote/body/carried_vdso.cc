@@ -228,10 +228,15 @@ Status CarriedVdso::Enter(const Tracee& tracee) const {
   return tracee.SetRegisters(registers);
 }
 
-Status CarriedVdso::BeforeReturn(HostPid pid, RemoteAddr slot) const {
-  SSI_ASSIGN(auto to, ReadObject<std::uint64_t>(pid, slot));
-  return detours_.Torn(RemoteAddr{to}) ? WriteObject(pid, slot, to + ToSpare())
-                                       : Status();
+bool CarriedVdso::IsMidFunction(RemoteAddr ip) const {
+  return std::ranges::any_of(areas_,
+                             [ip](const ImageArea& area) {
+                               return Raw(ip) - area.vma.start <
+                                      area.vma.size();
+                             }) &&
+         std::ranges::none_of(detours_.entries, [ip](const auto& entry) {
+           return entry.function == ip;
+         });
 }
 
 std::vector<MemoryRun> CarriedVdso::NotOfProgram() const {

@@ -16,13 +16,11 @@ namespace ssi {
 
 // Home's vdso in a body. Its code is where the program knows it, with jumps
 // into a block of ours: a page of stubs, and the vdso of this node with its
-// time pages. So it is whether or not the two kernels are the same: what a
-// signal handler returns to may be the middle of home's vdso, on any node. Away
-// that code finds zeros for time pages, in them no clock, and makes the system
-// call. Where a jump has replaced it, it is found in the spare: a second copy,
-// without the jumps. Of block and spare the program's memory never knows: a
-// thread is taken out of them before a handler of a signal begins, and before
-// it moves.
+// time pages. So it is whether or not the two kernels are the same: a thread
+// may arrive at a system call in the middle of home's vdso. Where a jump has
+// replaced that code, it is found in the spare: a second copy, without the
+// jumps. Of block and spare the program's memory never knows: a thread is taken
+// out of them before a handler of a signal begins, and before it moves.
 //
 // CLOCK_REALTIME is the one clock that no namespace can continue from home's.
 // With --home-clock the stubs of its readers make the system call, the filter
@@ -50,9 +48,10 @@ class CarriedVdso {
   // A stopped thread that is where a jump has replaced code goes on in the
   // spare. After it has arrived, and, once, where it goes on after Leave.
   Status Enter(const Tracee& tracee) const;
-  // The same for a return from a signal handler, which the kernel is about to
-  // make with the address in `slot` of the frame.
-  Status BeforeReturn(HostPid pid, RemoteAddr slot) const;
+  // Whether `ip` is inside a function of home's vdso. Continued here, time()
+  // and
+  // the coarse clocks would return the zeros of the missing time pages.
+  [[nodiscard]] bool IsMidFunction(RemoteAddr ip) const;
 
   // What in the body's memory is not the program's.
   [[nodiscard]] std::vector<MemoryRun> NotOfProgram() const;

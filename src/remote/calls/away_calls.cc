@@ -178,7 +178,7 @@ void AwayCalls::LocalTold(const Notification& call, const Decision& decision) {
       SignalAction(call);
       return;
     case Special::kSignalReturn:
-      SignalReturn();
+      SignalReturn(call);
       return;
     case Special::kSleep:
       Sleep(call);
@@ -243,7 +243,7 @@ void AwayCalls::ChangeMask(std::uint64_t mask,
   });
 }
 
-void AwayCalls::SignalReturn() {
+void AwayCalls::SignalReturn(const Notification& call) {
   auto here = ReadThreadCall(parts_.thread_id);
   if (here && here->running) {
     // The receipt of its notification wakes it for a moment. By the kernel
@@ -260,8 +260,13 @@ void AwayCalls::SignalReturn() {
     ByKernel();  // a bad frame: the kernel sends SIGSEGV
     return;
   }
-  ChangeMask(*mask & ~kNeverBlocked, [this, slot = here->sp + kContextIp] {
-    hooks_.before_return(slot);
+  const auto ip =
+      ReadObject<RemoteAddr>(parts_.thread_id, here->sp + kContextIp);
+  if (ip && hooks_.is_in_home_vdso(*ip)) {
+    ComeHome(call, "its signal handler returns into home's vdso");
+    return;
+  }
+  ChangeMask(*mask & ~kNeverBlocked, [this] {
     if (starvation_.OnReturn(parts_.clock.Monotonic(),
                              !parts_.signals.Undelivered().empty())) {
       hooks_.recall("its signals come faster than home can be reached");

@@ -57,9 +57,8 @@ class AwayCalls final : private FileCaller {
     std::function<void(int number, std::string_view reason)> come_home;
     // Guest::Recall.
     std::function<void(const std::string& reason)> recall;
-    // The kernel is about to return from a signal handler, to the address in
-    // `slot` of the frame.
-    std::function<void(RemoteAddr slot)> before_return;
+    // CarriedVdso::IsMidFunction.
+    std::function<bool(RemoteAddr ip)> is_in_home_vdso;
     // What was used here, before home is asked about timers on CPU time.
     std::function<void()> tell_cpu_time;
     // HomeBytes::misses: has it grown, what could not be read of the memory
@@ -172,7 +171,7 @@ class AwayCalls final : private FileCaller {
 
   void SignalMask(const Notification& call);
   void SignalAction(const Notification& call);
-  void SignalReturn();
+  void SignalReturn(const Notification& call);
   void ChangeMask(std::uint64_t mask, const std::function<void()>& before);
 
   // ---- away_waits.cc ----

@@ -29,9 +29,8 @@ AwayCalls::Hooks Guest::CallHooks(HomePid tid, HostPid here) {
       }
     });
   };
-  hooks.before_return = [this, here](RemoteAddr slot) {
-    // A slot that cannot be read or written: the kernel sends SIGSEGV.
-    (void)body_->vdso().BeforeReturn(here, slot);
+  hooks.is_in_home_vdso = [this](RemoteAddr ip) {
+    return body_->vdso().IsMidFunction(ip);
   };
   hooks.tell_cpu_time = [this] {
     if (auto bytes = proto::EncodeMessage(CpuUsage())) {

@@ -162,7 +162,9 @@ class Runs {
     CHECK((outcome.witnessed || guest.Is("comes")));
     std::set<std::string> others;
     for (const auto& [name, count] : outcome.came_home) {
-      if (!guest.comes_home.contains(name) &&
+      // A hop can catch a handler that has interrupted home's vdso.
+      const bool is_by_hop = mode != GuestMode::kAway && name == "rt_sigreturn";
+      if (!is_by_hop && !guest.comes_home.contains(name) &&
           !(guest.comes_home.contains("any") && MayComeHome(name))) {
         others.insert(name);
       }

@@ -74,8 +74,8 @@ TEST_CASE("home's vdso is plain memory away, and the local one is aside",
 
 // Wherever the jumps of the carried vdso are, the handler returns to the code
 // that was there.
-TEST_CASE(
-    "a handler that came at the start of a clock returns to it elsewhere") {
+TEST_CASE("a handler that came at the start of a clock returns to it elsewhere",
+          "[sample]") {
   Cluster cluster(3);
   Spawn spawn;
   spawn.out = cluster.folder() + "/out";
@@ -88,14 +88,15 @@ TEST_CASE(
     return Eventually([&file] { return ::unlink(file.c_str()) == 0; }, 10s);
   };
   auto move = [&job](const char* node) {
-    bool moved = job.MoveTo(node);
+    // It may still be on its way back from the handler's return at home.
+    bool moved = Eventually([&] { return job.MoveTo(node); }, 10s);
     INFO(job.last_refusal());
     REQUIRE(moved);
   };
   auto tell = [&folder](const char* what) {
     std::ofstream file(folder + "/" + what);
   };
-  constexpr int kClocks = 12;
+  constexpr int kClocks = 18;
   for (int i = 0; i < kClocks; ++i) {
     CAPTURE(i);
     REQUIRE(said("ready"));

@@ -8,7 +8,6 @@
 
 #include <catch2/catch.hpp>
 
-#include "support/skipped.h"
 #include "unit/supervisor/round_trip.h"
 
 namespace ssi::supervisor {
@@ -21,14 +20,14 @@ TEST_CASE("what can be written is known before", "[memory]") {
   EdgePage edge;
   RemoteAddr last{Word(edge.Last(100))};
   CHECK(memory.Writable(last, 50) == 50);
-  if (memory.Writable(last, 1000) == 1000) {
-    test::MarkSkipped("the kernel does not tell (before Linux 6.11)");
-    return;
-  }
+  CHECK(memory.WritableWithoutQuery(last, 50) == 50);
+  CHECK(memory.WritableWithoutQuery(last, 1000) == 100);
+  CHECK(memory.WritableWithoutQuery(RemoteAddr{Word(edge.Bad())}, 1) == 0);
   CHECK(memory.Writable(last, 1000) == 100);
   CHECK(memory.Writable(RemoteAddr{Word(edge.Bad())}, 1) == 0);
   REQUIRE(::mprotect(edge.Last(kPage), kPage, PROT_READ) == 0);
   CHECK(memory.Writable(last, 50) == 0);
+  CHECK(memory.WritableWithoutQuery(last, 50) == 0);
   CHECK(memory.AllWritable(std::array<GuestRange, 2>{
             {{RemoteAddr{Word(&memory)}, 8}, {last, 8}}}) == 8);
 }
@@ -45,6 +44,7 @@ TEST_CASE("a stack grows for what is read into it", "[memory]") {
                  0) == top);
   ProcessMemory memory(HostPid{::getpid()});
   RemoteAddr below{Word(top - 20 * kPage)};
+  CHECK(memory.WritableWithoutQuery(below + 10 * kPage, 10) == 10);
   CHECK(memory.Writable(below, 10) == 10);
   std::array<std::byte, 10> bytes{};
   bytes.fill(std::byte{7});
