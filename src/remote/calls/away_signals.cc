@@ -20,19 +20,20 @@ std::optional<siginfo_t> InfoOf(const wire::SignalOffer& offer) {
 
 }  // namespace
 
-std::optional<std::uint64_t> AwaySignals::MaskNow() const {
+std::uint64_t AwaySignals::MaskNow() const {
   if (temporary_) {
     // Others that come in with the signal that a call let in, before or after
     // the call's mask has been taken back at home.
     return temporary_->mask & temporary_->old_mask;
   }
   if (awaited_mask_) {
-    return awaited_mask_;
+    return *awaited_mask_;
   }
   if (!started_) {
     return signals_.mask;
   }
-  return thread_.Mask();
+  // Home waits for an answer, even if no descriptor is left to read /proc.
+  return thread_.Mask().value_or(signals_.mask);
 }
 
 Status AwaySignals::OnOffer(const wire::SignalOffer& offer) {
@@ -91,19 +92,16 @@ void AwaySignals::JudgeWaiting() {
 }
 
 void AwaySignals::Judge(const Offer& offer) {
-  auto mask = MaskNow();
-  if (!mask) {
-    return;  // it is dying
-  }
+  const std::uint64_t mask = MaskNow();
   if (offer.temporary_mask && !temporary_) {
-    temporary_ = Temporary{*offer.temporary_mask, *mask};
+    temporary_ = Temporary{*offer.temporary_mask, mask};
     // Now: in the order in which home offers them.
     SendToThread(offer.signal);
     Accept(offer);
     return;
   }
-  if ((*mask & SignalBit(offer.signal.info.si_signo)) != 0) {
-    Refuse(offer, temporary_ ? temporary_->old_mask : *mask);
+  if ((mask & SignalBit(offer.signal.info.si_signo)) != 0) {
+    Refuse(offer, temporary_ ? temporary_->old_mask : mask);
     return;
   }
   SendToThread(offer.signal);

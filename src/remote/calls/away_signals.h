@@ -120,7 +120,7 @@ class AwaySignals {
   [[nodiscard]] std::uint64_t MaskWhenDelivered() const;
   void GoToDelivery();
   void FinishTemporaryStep();
-  [[nodiscard]] std::optional<std::uint64_t> MaskNow() const;
+  [[nodiscard]] std::uint64_t MaskNow() const;
 
   struct Temporary {
     std::uint64_t mask = 0;      // while the call waited

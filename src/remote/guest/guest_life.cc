@@ -10,6 +10,7 @@
 
 #include <spdlog/spdlog.h>
 
+#include "base/reserve.h"
 #include "process/kernel.h"
 #include "process/threads.h"
 #include "remote/body/robust_locks.h"
@@ -179,6 +180,10 @@ void Guest::BeginNewTask(GuestTask& task, const Registers& registers) {
   }
   if (kind == NewTask::kAtHome || made_at_home_.contains(kind)) {
     ComeHome(task, number, supervisor::kWhyMadeAtHome);
+    return;
+  }
+  if (kind == NewTask::kProcess && !CheckDescriptorHeadroom()) {
+    ComeHome(task, number, "the node is near its limit of open files");
     return;
   }
   task.calls.CountStop(supervisor::CallClass::kLife, number);
