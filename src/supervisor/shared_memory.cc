@@ -63,7 +63,7 @@ bool IsOnMemory(int nr) {
 }
 
 FilterProgram NotifyOnMemory(std::span<const MemoryRun> areas,
-                             const FilterProgram& rest) {
+                             RemoteAddr own_page, const FilterProgram& rest) {
   if (areas.empty()) {
     return rest;
   }
@@ -85,6 +85,18 @@ FilterProgram NotifyOnMemory(std::span<const MemoryRun> areas,
                    {kAbove, 1, 0, static_cast<std::uint32_t>(last)},
                    kNotify});
   }
+  // The supervisor waits for the calls that it injects, and so could not answer
+  // them. Their memory may lie where an area has been unmapped.
+  constexpr std::uint32_t kIp = offsetof(seccomp_data, instruction_pointer);
+  const auto page = static_cast<std::uint32_t>(Raw(own_page));
+  ranges.insert(
+      ranges.begin(),
+      {{kLoad, 0, 0, kIp + 4},
+       {kEqual, 0, 4, static_cast<std::uint32_t>(Raw(own_page) >> 32)},
+       {kLoad, 0, 0, kIp},
+       {kFrom, 0, 2, page},
+       {kAbove, 1, 0, page + std::uint32_t{kOwnPageSize - 1}},
+       {BPF_JMP | BPF_JA, 0, 0, static_cast<std::uint32_t>(ranges.size())}});
   // Two of them have their addresses elsewhere.
   FilterProgram program = {{kLoad, 0, 0, offsetof(seccomp_data, arch)},
                            {kEqual, 0, kOnMemory.size() + 4, AUDIT_ARCH_X86_64},

@@ -20,7 +20,7 @@ bool IsOnMemory(int nr);
 bool IsOnListOfFutexes(int nr);
 // `rest`, but that such calls are notified. `areas`: in order of address.
 FilterProgram NotifyOnMemory(std::span<const MemoryRun> areas,
-                             const FilterProgram& rest);
+                             RemoteAddr own_page, const FilterProgram& rest);
 // The row by which home makes such a call, with that address as it is: the
 // waits and wakes of futexes, and msync. nullptr for all others.
 const CallRow* FindHomeMemoryCall(int nr, const CallArgs& args);

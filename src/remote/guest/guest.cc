@@ -171,7 +171,8 @@ Status Guest::Finish() {
         supervisor::LetVdsoRead(RemoteAddr{vdso.address},
                                 static_cast<std::uint32_t>(vdso.size), filter);
   }
-  filter = supervisor::NotifyOnMemory(shared_areas_.Runs(), filter);
+  filter = supervisor::NotifyOnMemory(shared_areas_.Runs(), body_->own_page(),
+                                      filter);
   if (places_.in_place) {
     static_assert(Body::kOwnSize + Gate::kSize < kWindowSize);
     filter = supervisor::LetGatePass(

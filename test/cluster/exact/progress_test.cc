@@ -175,6 +175,24 @@ TEST_CASE("a move back to a node whose daemon is stopped is given up") {
   run.CheckEnd();
 }
 
+TEST_CASE("a guest that has unmapped shared memory can leave", "[sample]") {
+  const Cluster cluster;
+  StagedRun run(cluster, Python(R"(
+import mmap
+# In the highest holes, where the next page that is mapped goes, too.
+pages = [mmap.mmap(-1, 4096) for _ in range(20)]
+stage("ready")
+for page in pages: page.close()
+stage("away")
+stage("done"))"));
+  run.MoveTo("n2");
+  run.Release("ready");
+  run.AwaitOnN2("away");
+  run.MoveTo("n1");
+  run.Release("away");
+  run.CheckEnd();
+}
+
 TEST_CASE("a fork that home cannot serve is made again at home", "[sample]") {
   const Cluster cluster;
   auto launcher = StagedRun::Ssirun();
