@@ -231,7 +231,8 @@ void Supervise(std::vector<char*> command) {
     printf("%d %d %d\n", model.pids[1], model.pids[2], model.pids[3]);
     guest::Stage("../ready");
   }
-  for (int i = 0; i < kProcesses; ++i) {
+  // Process 1 comes last: it begins at once, and its token uses the same pipes.
+  for (const int i : {0, 2, 3, 1}) {
     SSI_MUST(write(kPipes + 2 * i + 1, model.pids.data(), sizeof model.pids));
   }
   ReapAll();
