@@ -86,7 +86,7 @@ FilterProgram NotifyOnMemory(std::span<const MemoryRun> areas,
                    kNotify});
   }
   // The supervisor waits for the calls that it injects, and so could not answer
-  // them. Their memory may lie where an area has been unmapped.
+  // them. Their memory may lie in a gap that Coarse has closed.
   constexpr std::uint32_t kIp = offsetof(seccomp_data, instruction_pointer);
   const auto page = static_cast<std::uint32_t>(Raw(own_page));
   ranges.insert(

@@ -175,21 +175,19 @@ TEST_CASE("a move back to a node whose daemon is stopped is given up") {
   run.CheckEnd();
 }
 
-TEST_CASE("a guest that has unmapped shared memory can leave", "[sample]") {
+TEST_CASE("a guest with scattered shared memory can leave", "[sample]") {
   const Cluster cluster;
   StagedRun run(cluster, Python(R"(
-import mmap
-# In the highest holes, where the next page that is mapped goes, too.
-pages = [mmap.mmap(-1, 4096) for _ in range(20)]
+import ctypes
+# The filter merges them into one range, which holds each new mapping, too.
+for i in range(40):
+    hint = ctypes.c_long(0x7ff000000000 - (i << 39))
+    ctypes.CDLL(None).mmap(hint, 4096, 3, 0x21, -1, ctypes.c_long(0))
 stage("ready")
-for page in pages: page.close()
-stage("away")
 stage("done"))"));
   run.MoveTo("n2");
-  run.Release("ready");
-  run.AwaitOnN2("away");
   run.MoveTo("n1");
-  run.Release("away");
+  run.Release("ready");
   run.CheckEnd();
 }
 
