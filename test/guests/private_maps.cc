@@ -8,18 +8,18 @@
 #include <algorithm>
 #include <cstdlib>
 
-extern "C" void* mmap64(void* address, size_t size, int prot, int flags, int fd,
+extern "C" void* mmap64(void* addr, size_t len, int prot, int flags, int fd,
                         off64_t offset) noexcept {
   if ((flags & MAP_ANONYMOUS) != 0 && (flags & MAP_SHARED) != 0) {
     flags = (flags & ~MAP_SHARED) | MAP_PRIVATE;
   }
   return reinterpret_cast<void*>(  // NOLINT: what it returns
-      syscall(SYS_mmap, address, size, prot, flags, fd, offset));
+      syscall(SYS_mmap, addr, len, prot, flags, fd, offset));
 }
 
-extern "C" void* mmap(void* address, size_t size, int prot, int flags, int fd,
+extern "C" void* mmap(void* addr, size_t len, int prot, int flags, int fd,
                       off_t offset) noexcept {
-  return mmap64(address, size, prot, flags, fd, offset);
+  return mmap64(addr, len, prot, flags, fd, offset);
 }
 
 // Two stressors allocate thousands of temporary files of up to 4 GB each.

@@ -49,8 +49,7 @@ class CarriedVdso {
   // spare. After it has arrived, and, once, where it goes on after Leave.
   Status Enter(const Tracee& tracee) const;
   // Whether `ip` is inside a function of home's vdso. Continued here, time()
-  // and
-  // the coarse clocks would return the zeros of the missing time pages.
+  // and the coarse clocks would return the zeros of the missing time pages.
   [[nodiscard]] bool IsMidFunction(RemoteAddr ip) const;
 
   // What in the body's memory is not the program's.
