@@ -2,12 +2,10 @@
 
 #include <fcntl.h>
 #include <sys/mman.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
-#include <vector>
 
 #include <fmt/format.h>
 
@@ -95,29 +93,10 @@ std::size_t ProcessMemory::Writable(RemoteAddr at, std::size_t length) {
   return done;
 }
 
-// Writes one byte of each page back as it is. That is much faster than reading
-// the maps, but could undo another thread's store.
-bool ProcessMemory::ProbeWritable(RemoteAddr at, std::size_t length) const {
-  constexpr nlink_t kOneThread = 3;  // with . and ..
-  struct stat threads {};
-  if (::stat(fmt::format("/proc/{}/task", Raw(pid_)).c_str(), &threads) != 0 ||
-      threads.st_nlink != kOneThread) {
-    return false;
-  }
-  std::vector<MemoryRun> runs;
-  for (std::size_t done = 0; done < length;
-       done += WithinPage(at + done, length - done)) {
-    runs.push_back({Raw(at) + done, 1});
-  }
-  std::vector<std::byte> bytes(runs.size());
-  return ReadRuns(pid_, runs, bytes) && WriteRuns(pid_, runs, bytes);
-}
-
+// For kernels without PROCMAP_QUERY. A trial write would be faster, but could
+// undo a store by another thread or process.
 std::size_t ProcessMemory::WritableWithoutQuery(RemoteAddr at,
                                                 std::size_t length) const {
-  if (ProbeWritable(at, length)) {
-    return length;
-  }
   auto vmas = ReadVmaRanges(pid_);
   if (vmas && FindVma(*vmas, Raw(at)) == nullptr && GrowStack(at)) {
     vmas = ReadVmaRanges(pid_);

@@ -22,7 +22,6 @@ class ProcessMemory final : public supervisor::GuestMemory {
  private:
   // Whether there is something at `at` now, or was.
   [[nodiscard]] bool GrowStack(RemoteAddr at) const;
-  [[nodiscard]] bool ProbeWritable(RemoteAddr at, std::size_t length) const;
 
   HostPid pid_;
   VmaFinder vmas_;
