@@ -190,12 +190,7 @@ Status CaptureFromProc(HostPid living, ProcessImage& image) {
     image.states.no_new_privs = status[at + kNoNewPrivs.size()] - '0';
   }
   for (auto& thread : image.threads) {
-    SSI_ASSIGN(std::string name,
-               ReadFile(fmt::format("/proc/{}/comm", Raw(thread.tid))));
-    if (name.ends_with('\n')) {
-      name.pop_back();
-    }
-    thread.name = std::move(name);
+    SSI_ASSIGN(thread.name, ReadThreadName(HostPid{Raw(thread.tid)}));
   }
   return CaptureLimits(living, image);
 }
@@ -397,6 +392,15 @@ void AddRegister(CallBatch& batch, const ThreadImage& thread) {
     batch.Add("set_robust_list", SYS_set_robust_list,
               {thread.robust_list, thread.robust_list_size});
   }
+}
+
+Result<std::string> ReadThreadName(HostPid tid) {
+  SSI_ASSIGN(std::string name,
+             ReadFile(fmt::format("/proc/{}/comm", Raw(tid))));
+  if (name.ends_with('\n')) {
+    name.pop_back();
+  }
+  return name;
 }
 
 }  // namespace ssi

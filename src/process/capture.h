@@ -15,6 +15,8 @@
 
 namespace ssi {
 
+Result<std::string> ReadThreadName(HostPid tid);
+
 // What ptrace tells of a stopped thread, without executing anything in it. To
 // be called before the first injected call, because of the following.
 //

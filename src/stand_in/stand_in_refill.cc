@@ -329,6 +329,8 @@ Status StandIn::FinishRefill(const SignalActions& current,
   stop_pending_ |= runner.stop_pending();
   for (auto& image : incoming_.image.threads) {
     if (!image.exited) {
+      // Keep the name at home: a write to /proc/PID/comm changes only that.
+      image.name.clear();
       Find(HostPid{Raw(image.tid)})->image = std::move(image);
     }
   }

@@ -33,6 +33,7 @@ Status Body::CaptureThreads(const std::vector<Vma>& vmas, ProcessImage& image) {
     Tracee tracee(here);
     SSI_TRY(LeaveVdso(tracee, vmas));
     SSI_ASSIGN(ThreadImage thread, CaptureThread(tracee, tid));
+    SSI_ASSIGN(thread.name, ReadThreadName(here));
     if (auto size = rseq_sizes_.find(here);
         size != rseq_sizes_.end() && thread.rseq.area != 0) {
       thread.rseq.size = size->second;

@@ -17,6 +17,20 @@ bool Has(const std::string& text, const std::string& part) {
   return text.find(part) != std::string::npos;
 }
 
+TEST_CASE("a process has its own name on each node that it visits",
+          "[sample]") {
+  Cluster cluster(3);
+  Job job(cluster, {}, {"mawk", "BEGIN {for (;;) s += 1}"});
+  REQUIRE(Eventually([&] { return NameOf(job.CommandPid()) == "mawk"; }, 10s));
+  for (const char* node : {"n2", "n3"}) {
+    REQUIRE(job.MoveTo(node));
+    REQUIRE(cluster.WaitForBodies(node, 1));
+    CHECK(NameOf(cluster.Bodies(node).at(0)) == "mawk");
+  }
+  REQUIRE(job.MoveTo("n1"));
+  CHECK(NameOf(job.CommandPid()) == "mawk");
+}
+
 TEST_CASE("a job is seen, moved and ended from a node that is not its home",
           "[sample]") {
   Cluster cluster(3);
