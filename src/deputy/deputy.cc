@@ -119,6 +119,45 @@ bool Deputy::TakeAsker(OnMoved moved) {
 
 void Deputy::Move(const std::string& node, const std::string& reason,
                   OnMoved moved) {
+  if (NeedsDetour(node)) {
+    MoveViaHome(node, reason, std::move(moved));
+    return;
+  }
+  // The process runs on at first, so the need may arise during the move.
+  MoveDirectly(
+      node, reason,
+      [this, node, reason, moved = std::move(moved)](const MoveResult& result) {
+        if (result.refusal == wire::REFUSAL_OF_NODE && NeedsDetour(node)) {
+          MoveViaHome(node, reason, moved);
+        } else {
+          moved(result);
+        }
+      });
+}
+
+// Only a departure from home looks up the mapped files again.
+bool Deputy::NeedsDetour(const std::string& node) const {
+  return placement_.state() == State::kAway && node != places_.node &&
+         node != Where() && process_.open_files->HasRenamedMapping();
+}
+
+void Deputy::MoveViaHome(const std::string& node, const std::string& reason,
+                         OnMoved moved) {
+  MoveDirectly(
+      places_.node,
+      fmt::format("on its way to {}: a mapped file was renamed or removed",
+                  node),
+      [this, node, reason, moved = std::move(moved)](const MoveResult& result) {
+        if (result.outcome == migration::Outcome::kMoved) {
+          MoveDirectly(node, reason, moved);
+        } else {
+          moved(result);
+        }
+      });
+}
+
+void Deputy::MoveDirectly(const std::string& node, const std::string& reason,
+                          OnMoved moved) {
   if (TakeAsker(std::move(moved))) {
     Feed(placement::Asked{node, reason});
   }

@@ -49,6 +49,8 @@ class Deputy final : private MemoryUser {
     std::function<bool(HostPid other, std::function<void()> then)> bring_home;
     // It has a child, which is to have a deputy, too.
     std::function<Deputy&(HostPid child)> born;
+    // One of its forwarded calls has sent a signal, and is answered next.
+    std::function<void(HostPid sender, Task receiver)> signalled;
   };
   struct MoveResult {
     migration::Outcome outcome = migration::Outcome::kStayed;
@@ -77,6 +79,9 @@ class Deputy final : private MemoryUser {
   // `node` at its entry point.
   void PlaceAtEntry(const std::string& node);
 
+  // Passes on at once a signal that the thread `sender` has just sent to this
+  // process's thread `receiver`, or to any of them if that is 0.
+  void OfferSentSignal(HostPid sender, HostPid receiver);
   // Looks for stops and ends of its threads; true where the process has ended
   // and is to be reaped.
   bool PollStops();
@@ -178,6 +183,11 @@ class Deputy final : private MemoryUser {
   void GiveUpOnward(const std::string& reason, placement::Hindrance hindrance);
   Status OnOnwardReady(std::span<const std::byte> payload);
   void ReturnWithBulk();
+  [[nodiscard]] bool NeedsDetour(const std::string& node) const;
+  void MoveViaHome(const std::string& node, const std::string& reason,
+                   OnMoved moved);
+  void MoveDirectly(const std::string& node, const std::string& reason,
+                    OnMoved moved);
   void LeaveNode();
   // It waits for the end of the move that is under way, or being prepared.
   void NeedSoon();
@@ -210,7 +220,6 @@ class Deputy final : private MemoryUser {
   void OnHeldStop(const Tracee& tracee, const Stop& stop);
   void OnThreadEnded(HostPid thread);
   void AddThread(const StandInThread& thread);
-  void OfferSentSignal(HostPid sender, HostPid receiver);
   void AwaitOffer(HomeThread& thread);
   CallServer::Hooks CallHooks();
   void SendReply(std::uint64_t id, const supervisor::CallReply& reply);

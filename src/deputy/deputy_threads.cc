@@ -154,8 +154,8 @@ void Deputy::AddThread(const StandInThread& thread) {
              : origins.NotQueued(to, signal.info);
     }
   };
-  call_hooks.signalled = [this, tid = thread.tid()](HostPid receiver) {
-    OfferSentSignal(tid, receiver);
+  call_hooks.signalled = [this, tid = thread.tid()](Task receiver) {
+    hooks_.signalled(tid, receiver);
   };
   call_hooks.cpu_timers = [this] {
     return process_.cpu_timers ? &*process_.cpu_timers : nullptr;

@@ -216,7 +216,7 @@ void CallServer::CallJob::Finished(AgentWindow& window) {
       ++server.counts_[call.nr];
     }
     server.sent_signals_.After(result);
-    if (const auto to = ReceiverIn(server.process_, call); to && result == 0) {
+    if (const auto to = ReceiverOf(call); to && result == 0) {
       server.hooks_.signalled(*to);
     }
     if (auto* timers = server.hooks_.cpu_timers()) {

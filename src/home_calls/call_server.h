@@ -57,8 +57,8 @@ class CallServer {
     // A mask that the remote waits for has been set.
     std::function<void()> mask_set;
     SentSignals::Tell for_thread;
-    // A call has signalled its own process (ReceiverIn); its reply is next.
-    std::function<void(HostPid receiver)> signalled = [](HostPid) {
+    // A call has sent a signal (ReceiverOf); its reply is next.
+    std::function<void(Task receiver)> signalled = [](Task) {
     };
     // A call that has just made this descriptor; its reply is next.
     std::function<void(int call, int descriptor)> made_descriptor;

@@ -2,6 +2,7 @@
 
 #include <sys/syscall.h>
 
+#include <algorithm>
 #include <cstring>
 
 #include "process/pidfd_target.h"
@@ -44,21 +45,19 @@ std::optional<SignalToThread> SignalForThread(
 
 }  // namespace
 
-std::optional<HostPid> ReceiverIn(HostPid process,
-                                  const supervisor::LaidOutCall& call) {
-  const auto first = static_cast<pid_t>(call.args[0]);
+std::optional<Task> ReceiverOf(const supervisor::LaidOutCall& call) {
+  const HostPid first{std::max(0, static_cast<pid_t>(call.args[0]))};
   switch (call.nr) {
     case SYS_kill:
     case SYS_rt_sigqueueinfo:
-      return first <= 0 || first == Raw(process) ? std::optional(HostPid{})
-                                                 : std::nullopt;
+      return Task{.process = first};
     case SYS_pidfd_send_signal:
-      return HostPid{};
+      return Task{};
     case SYS_tkill:
-      return HostPid{first};
+      return Task{.thread = first};
     case SYS_tgkill:
     case SYS_rt_tgsigqueueinfo:
-      return HostPid{static_cast<pid_t>(call.args[1])};
+      return Task{first, HostPid{static_cast<pid_t>(call.args[1])}};
     default:
       return std::nullopt;
   }

@@ -10,6 +10,7 @@
 #include <span>
 
 #include "base/ids.h"
+#include "process/signal_order.h"
 #include "supervisor/args.h"
 
 namespace ssi {
@@ -21,10 +22,9 @@ struct SignalToThread {
   siginfo_t info{};
 };
 
-// The threads of `process` that a call sends a signal to: one of them, or 0 for
-// any. Nothing if it sends none to that process.
-std::optional<HostPid> ReceiverIn(HostPid process,
-                                  const supervisor::LaidOutCall& call);
+// Whom a call sends a signal to, if it sends one. A process or thread of 0
+// stands for any.
+std::optional<Task> ReceiverOf(const supervisor::LaidOutCall& call);
 
 // Calls of a process away that queue a signal for a single thread: where that
 // is one of its own, nobody could tell later from which queue it was taken

@@ -69,6 +69,9 @@ Deputy& JobMembers::DeputyOf(pid_t pid) {
     hooks.born = [this](HostPid child) -> Deputy& {
       return DeputyOf(Raw(child));
     };
+    hooks.signalled = [this](HostPid sender, Task receiver) {
+      OfferSentSignal(sender, receiver);
+    };
     deputy = std::make_unique<Deputy>(*job_.places, HostPid{pid},
                                       CommandOf(pid), std::move(hooks));
     if (job_.options.stats_fd >= 0) {
@@ -77,6 +80,14 @@ Deputy& JobMembers::DeputyOf(pid_t pid) {
     }
   }
   return *deputy;
+}
+
+void JobMembers::OfferSentSignal(HostPid sender, Task receiver) {
+  for (const auto& [pid, deputy] : deputies_) {
+    if (receiver.process == HostPid{} || Raw(receiver.process) == pid) {
+      deputy->OfferSentSignal(sender, receiver.thread);
+    }
+  }
 }
 
 bool JobMembers::BringHome(pid_t pid, std::function<void()> then, int tries) {

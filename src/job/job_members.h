@@ -65,6 +65,7 @@ class JobMembers {
   void DescribeAll(wire::JobStats& stats);
 
  private:
+  void OfferSentSignal(HostPid sender, Task receiver);
   [[nodiscard]] std::vector<pid_t> AdoptedMembers() const;
   // False, and `then` does not come, where it is at home.
   bool BringHome(pid_t pid, std::function<void()> then, int tries = 0);

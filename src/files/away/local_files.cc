@@ -81,7 +81,9 @@ Result<LocalFiles::Entry> LocalFiles::MakeEntry(const MappedFile& file) {
     }
     if (file.check != FileCheck::kTimes) {
       // Home counts on there being no copy.
-      return std::unexpected(itself.error());
+      return Fail(itself.error().code,
+                  "cannot open a mapped file in a shared folder: {}",
+                  itself.error().message);
     }
   }
   if (file.check == FileCheck::kImpossible) {

@@ -82,6 +82,17 @@ std::string HomeFiles::WhyNoDfsa() const {
              : "";
 }
 
+bool HomeFiles::HasRenamedMapping() const {
+  const SharedFolders coherent = CoherentFolders(parts_.folders);
+  return std::ranges::any_of(parts_.mapped.All(), [&](const MappedFile* file) {
+    struct stat now {};
+    return file->check != FileCheck::kTimes && file->inode != 0 &&
+           MayBeShared(coherent, file->path) &&
+           !file->path.ends_with(" (deleted)") &&
+           (::stat(file->path.c_str(), &now) != 0 || now.st_ino != file->inode);
+  });
+}
+
 // The end of a loan could be overtaken in the same way.
 HomeFiles::Node HomeFiles::Restrict(Node node) const {
   return {.knows_folders = node.knows_folders && why_no_dfsa_.empty(),

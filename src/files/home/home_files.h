@@ -75,6 +75,9 @@ class HomeFiles {
   void InheritFrom(const HomeFiles& parent) {
     why_no_dfsa_ = parent.why_no_dfsa_;
   }
+  // Whether a file that it has mapped from a shared folder has been renamed or
+  // removed since. Another node could not open it.
+  [[nodiscard]] bool HasRenamedMapping() const;
   // The node may not have heard all: the process was on its way there.
   void OnArrived();
   // It is home, or has executed a program. Returns LateWrites::TakeUntold.

@@ -103,6 +103,37 @@ stage("done"))"));
   run.StayOnN2();
 }
 
+TEST_CASE("a signal from another process is not overtaken by shared memory",
+          "[sample]") {
+  const Cluster cluster;
+  StagedRun run(cluster, Python(R"(
+import ctypes, mmap, signal
+libc, memory = ctypes.CDLL(None), mmap.mmap(-1, 4096)
+asked, sent = (ctypes.byref(ctypes.c_long.from_buffer(memory, at)) for at in (0, 64))
+libc.sem_init(asked, 1, 0); libc.sem_init(sent, 1, 0)
+handled, parent = [], os.getpid()
+signal.signal(signal.SIGUSR1, lambda *_: handled.append(1))
+stage("ready")
+if os.fork() == 0:
+    for i in range(400):
+        while libc.sem_wait(asked): pass
+        os.kill(parent, signal.SIGUSR1)
+        libc.sem_post(sent)
+    os._exit(0)
+late = 0
+for i in range(400):
+    libc.sem_post(asked)
+    while libc.sem_wait(sent): pass
+    os.sched_yield()
+    late += len(handled) <= i
+    while len(handled) <= i: os.getcwd()
+    os.getcwd()
+os.wait()
+print(late, len(handled))
+stage("done"))"));
+  run.StayOnN2();
+}
+
 TEST_CASE("peak memory and CPU time survive moves", "[sample]") {
   const Cluster cluster(3);
   StagedRun run(cluster, Python(R"(

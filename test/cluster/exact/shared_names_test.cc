@@ -47,6 +47,32 @@ stage("done"))",
       .StayOnN2();
 }
 
+TEST_CASE("a process moves on after a mapped file has lost its name",
+          "[sample]") {
+  const TemporaryFolder shared;
+  const Cluster cluster(3, {"--shared", shared.path()});
+  StagedRun run(cluster, Python(R"(
+import mmap
+path = sys.argv[1] + "/data"
+with open(path, "w") as file: file.write("mapped")
+with open(path) as file: data = mmap.mmap(file.fileno(), 0, mmap.MAP_PRIVATE)
+stage("ready")
+os.rename(path, path + ".old")
+stage("away")
+os.unlink(path + ".old")
+stage("done")
+print(data[:]))",
+                                shared.path()));
+  run.MoveTo("n2");
+  run.Release("ready");
+  run.Await("away");
+  run.MoveTo("n3");
+  run.Release("away");
+  run.Await("done");
+  run.MoveTo("n2");
+  run.CheckEnd();
+}
+
 TEST_CASE("a shared directory is renamed and created again", "[sample]") {
   const SharedDirectory shared;
   StagedRun(shared.cluster, Python(R"(

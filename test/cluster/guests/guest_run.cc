@@ -93,11 +93,15 @@ void Count(const std::string& path, GuestOutcome& outcome) {
           hop.reason().find("ended") != std::string::npos ||
           hop.reason().find("exited") != std::string::npos ||
           (last && hop.reason().find("connection broke") != std::string::npos);
+      // Such a move is repeated by way of home, or else is among the refusals.
+      const bool is_repeated =
+          hop.from() != "n1" &&
+          hop.reason().contains("cannot open a mapped file");
       if (hop.moved()) {
         ++outcome.counted_moves;
         outcome.recalls_for_signals +=
             hop.reason().contains("signals come faster") ? 1 : 0;
-      } else if (!over && !OfBusyMachine(hop.reason())) {
+      } else if (!over && !is_repeated && !OfBusyMachine(hop.reason())) {
         outcome.failed_moves.insert(hop.from() + " -> " + hop.to() + ": " +
                                     hop.reason());
       }
