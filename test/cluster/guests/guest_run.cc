@@ -240,8 +240,8 @@ void GuestInMode::Hop() {
   std::string pid = std::to_string(command_);
   // Two hops of four are from one node away straight to another.
   static constexpr std::array kRoute = {"n2", "n3", "n2", "n1"};
-  auto moved =
-      cluster_.Ssictl({"migrate", pid, kRoute.at(hops_ % kRoute.size())});
+  const std::size_t stops = guest_.Is("peeks") ? 2 : kRoute.size();
+  auto moved = cluster_.Ssictl({"migrate", pid, kRoute.at(hops_ % stops)});
   if (Describe(moved.status) == "exit 0") {
     ++outcome_.moves;
     ++hops_;
