@@ -176,8 +176,8 @@ void Slurm::WriteConfiguration(Nodes nodes) const {
        << "SlurmctldPort=" << ports[0]
        << "\n"
        // `ssictl up` tells jobs apart by their numbers, also those of another
-       // test that runs beside this one.
-       << "FirstJobId=" << ::getpid()
+       // test that runs beside this one. Each gets 100 ids, below MaxJobId.
+       << "FirstJobId=" << ::getpid() % 600'000 * 100 + 1
        << "\n"
        // How long a job that is queued again waits, too.
        << "AuthInfo=socket=" << folder << "/munge,cred_expire=5\n"
