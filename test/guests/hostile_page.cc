@@ -102,8 +102,15 @@ void Unmap() {
   SSI_TRUE(getppid() > 0);
   SSI_FAILS(mprotect(reinterpret_cast<void*>(start), kLength, PROT_NONE),
             ENOMEM);
-  SSI_FAILS(madvise(reinterpret_cast<void*>(start), kLength, MADV_DONTNEED),
-            ENOMEM);
+  // After a call that is made at home the process arrives once more, at any
+  // moment, and the node's time pages are there again.
+  void* const hole = reinterpret_cast<void*>(start);
+  SSI_EQ(madvise(hole, kLength, MADV_DONTNEED), -1);
+  if (errno == EINVAL) {
+    SSI_OK(munmap(hole, kLength));
+    SSI_EQ(madvise(hole, kLength, MADV_DONTNEED), -1);
+  }
+  SSI_EQ(errno, ENOMEM);
   SSI_TRUE(Alike(Ordinary(), want));
   SSI_TRUE(getppid() > 0);
 }
