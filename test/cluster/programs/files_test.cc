@@ -157,12 +157,15 @@ TEST_CASE("sqlite3 shares a database with a writer outside the job") {
       "{ " + inserts("outside") + "; } | sqlite3 base >outside.out 2>&1"};
   Child feeder(feed);
   Child writer(outside);
-  Witness second(cluster, "n2", /*in_kernel=*/true);
   spawn.in = cluster.folder() + "/rows";
   spawn.out = cluster.folder() + "/away.out";
   spawn.err = cluster.folder() + "/away.err";
   Job job(cluster, {"--on", "n2"}, {"sqlite3", "base"}, spawn);
   REQUIRE(job.CommandPid() > 0);
+  // It uses too little CPU time for a Witness: see it commit a row from n2.
+  CHECK(Eventually(
+      [&] { return !ask("select n from t where who = 'away'").empty(); }, 60s));
+  CHECK(cluster.Bodies("n2").size() == 1);
   int hops = 0;
   for (int i = 0; job.CommandRuns(); ++i) {
     const char* const nodes[] = {"n3", "n2", "n1", "n2"};
@@ -176,7 +179,6 @@ TEST_CASE("sqlite3 shares a database with a writer outside the job") {
         "");
   INFO("last refusal: " << job.last_refusal());
   CHECK(hops >= 5);
-  CHECK(second.AwaySeconds() > 0);
   CHECK(ask("pragma integrity_check") == "ok\n");
   std::string rows = std::to_string(kRows);
   CHECK(ask("select who, count(*), count(distinct n) from t group by who") ==
