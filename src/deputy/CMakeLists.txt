@@ -1,5 +1,5 @@
 ssi_library(deputy
-  SOURCES away_usage.cc camp_link.cc camp_links.cc clock_wait.cc cpu_limit.cc
+  SOURCES away_usage.cc remote_job_link.cc remote_job_links.cc clock_wait.cc cpu_limit.cc
           deputy.cc deputy_end.cc deputy_frames.cc deputy_held.cc deputy_life.cc
           deputy_memory.cc memory_seats.cc memory_users.cc
           deputy_moves.cc deputy_placement.cc deputy_sessions.cc

@@ -17,7 +17,7 @@ Deputy::Deputy(HomePlaces& places, HostPid pid, std::string command,
       wait_timer_(places.loop),
       later_(places.loop),
       usage_(places, process_, [this] { return AskForCpu(); }) {
-  places.camps->users().insert(this);
+  places.remote_jobs->users().insert(this);
   process_.pid = pid;
   process_.files = MappedFiles(places.changes->versions());
   process_.command = std::move(command);
@@ -40,7 +40,7 @@ Deputy::Deputy(HomePlaces& places, HostPid pid, std::string command,
 }
 
 Deputy::~Deputy() {
-  places_.camps->users().erase(this);
+  places_.remote_jobs->users().erase(this);
   run_.reset();
   move_.reset();
 }

@@ -182,10 +182,10 @@ Status Deputy::BeBorn(const Deputy& parent, const Birth& birth) {
   }
   const std::string node = parent.Where();
   process_.session = std::make_unique<Session>(
-      *places_.camps, *parent.process_.session, HooksOf(node, [](Status) {}));
+      *places_.remote_jobs, *parent.process_.session, HooksOf(node, [](Status) {}));
   wire::Enter enter;
   enter.set_pid(Raw(process_.pid));
-  places_.camps->DescribeTo(enter);
+  places_.remote_jobs->DescribeTo(enter);
   wire::Born born;
   born.set_parent(parent.process_.session->channel().stay());
   born.set_request(birth.request);
@@ -193,7 +193,7 @@ Status Deputy::BeBorn(const Deputy& parent, const Birth& birth) {
   born.set_node_pid(enter.pid());
   born.set_pid_fd(birth.pid_fd);
   if (auto bytes = proto::EncodeMessage(born)) {
-    process_.session->SendToCamp(session::kBorn,
+    process_.session->SendToRemoteJob(session::kBorn,
                                  process_.session->channel().stay(), *bytes);
   }
   if (!forked) {  // it was killed

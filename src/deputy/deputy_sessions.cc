@@ -21,7 +21,7 @@ void Deputy::OpenSession(std::unique_ptr<Session>& session,
   request.set_command(process_.command);
   request.set_grace_seconds(static_cast<std::uint32_t>(
       std::chrono::duration_cast<std::chrono::seconds>(places_.grace).count()));
-  session = std::make_unique<Session>(*places_.camps, request, first,
+  session = std::make_unique<Session>(*places_.remote_jobs, request, first,
                                       HooksOf(next_.node, std::move(then)));
   // While the other node opens a camp.
   if (!session->KnowsFolders()) {

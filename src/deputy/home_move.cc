@@ -342,7 +342,7 @@ void HomeMove::DescribeAsk(wire::AskDetails& details) {
     }
     // The target's camp may be newer than these invalidations.
     for (const std::uint32_t version : process_.files.StaleVersions()) {
-      places_.camps->Invalidate(version);
+      places_.remote_jobs->Invalidate(version);
     }
   } else {
     DescribeMappedFiles(process_, places_.hashes, details);

@@ -12,7 +12,7 @@
 
 #include "base/clock.h"
 #include "base/loop.h"
-#include "deputy/camp_links.h"
+#include "deputy/remote_job_links.h"
 #include "deputy/history.h"
 #include "deputy/session.h"
 #include "files/home/change_monitor.h"
@@ -41,7 +41,7 @@ struct HomePlaces {
   std::string node;         // home's name
   Nanos grace{};            // how long a process away may be out of reach
   bool home_clock = false;  // away, CLOCK_REALTIME is home's
-  std::unique_ptr<CampLinks> camps;
+  std::unique_ptr<RemoteJobLinks> remote_jobs;
   std::unique_ptr<JobFolders> folders;
   HostPid front{};  // ssirun
   std::unique_ptr<ChangeMonitor> changes;

@@ -13,38 +13,38 @@ namespace ssi {
 
 namespace frames = proto::session;
 
-Session::Session(CampLinks& camps, const wire::OpenSession& request,
+Session::Session(RemoteJobLinks& remote_jobs, const wire::OpenSession& request,
                  FirstImage first, Hooks hooks)
     : first_(first),
       hooks_(std::move(hooks)),
-      camp_(camps.To(request)),
-      channel_(camp_->channel(), camps.NewStay(), ChannelCallbacks()),
+      remote_job_(remote_jobs.To(request)),
+      channel_(remote_job_->channel(), remote_jobs.NewStay(), ChannelCallbacks()),
       clean_(first == FirstImage::kOfOther),
-      later_(camps.loop()),
-      admission_timer_(camps.loop()) {
-  camp_->Join(*this);
+      later_(remote_jobs.loop()),
+      admission_timer_(remote_jobs.loop()) {
+  remote_job_->Join(*this);
   wire::Enter enter;
   enter.set_pid(request.pid());
   enter.set_image_from_other(first == FirstImage::kOfOther);
-  camps.DescribeTo(enter);
+  remote_jobs.DescribeTo(enter);
   if (auto bytes = proto::EncodeMessage(enter)) {
-    camp_->channel().Send(frames::kEnter, channel_.stay(), *bytes);
+    remote_job_->channel().Send(frames::kEnter, channel_.stay(), *bytes);
   }
-  if (camp_->Reachable()) {
+  if (remote_job_->Reachable()) {
     OnReachable();
   }
 }
 
-Session::Session(CampLinks& camps, const Session& parent, Hooks hooks)
+Session::Session(RemoteJobLinks& remote_jobs, const Session& parent, Hooks hooks)
     : first_(FirstImage::kOfOther),
       hooks_(std::move(hooks)),
-      camp_(parent.camp_),
-      channel_(camp_->channel(), camps.NewStay(), ChannelCallbacks()),
+      remote_job_(parent.remote_job_),
+      channel_(remote_job_->channel(), remote_jobs.NewStay(), ChannelCallbacks()),
       state_(State::kOpen),
       clean_(true),
-      later_(camps.loop()),
-      admission_timer_(camps.loop()) {
-  camp_->Join(*this);
+      later_(remote_jobs.loop()),
+      admission_timer_(remote_jobs.loop()) {
+  remote_job_->Join(*this);
 }
 
 proto::StayChannel::Callbacks Session::ChannelCallbacks() {
@@ -66,7 +66,7 @@ Session::~Session() {
 void Session::OnReachable() {
   // The guest supervisor asks its daemon, which may hang while it does not.
   admission_timer_.Start(
-      std::min(migration::BoundedGrace(camp_->grace()),
+      std::min(migration::BoundedGrace(remote_job_->grace()),
                migration::kGracePeriod),
       [this] {
         if (state_ == State::kEntering) {
@@ -96,7 +96,7 @@ void Session::OnEntered(std::span<const std::byte> payload) {
                          : ErrorCode::kDenied,
                      entered.error().substr(0, migration::kMostText), 0});
   } else if (state_ == State::kEntering) {
-    camp_->NoteBorrows(entered.borrows());
+    remote_job_->NoteBorrows(entered.borrows());
     state_ = State::kEntered;
     CheckOpen();
   }
@@ -104,7 +104,7 @@ void Session::OnEntered(std::span<const std::byte> payload) {
 
 void Session::CheckOpen() {
   const bool whole = HasMemory() || first_ == FirstImage::kOfOther;
-  if (state_ == State::kEntered && whole && camp_->ServesPages()) {
+  if (state_ == State::kEntered && whole && remote_job_->ServesPages()) {
     state_ = State::kOpen;
     auto opened = hooks_.opened;
     opened({});
@@ -132,11 +132,11 @@ void Session::OnFrame(const proto::FrameHeader& header,
 
 void Session::GetMemory() {
   PutMemoryBack();
-  memory_ = camp_->TakeMemory();
+  memory_ = remote_job_->TakeMemory();
   const bool there = memory_.has_value();
   if (!there) {
     memory_ =
-        camp_->MakeMemory([this](const Status& status) { OnMemory(status); });
+        remote_job_->MakeMemory([this](const Status& status) { OnMemory(status); });
   }
   channel_.Send(frames::kMemory, 0, memory_->number,
                 std::span<const std::byte>());
@@ -151,9 +151,9 @@ void Session::PutMemoryBack() {
   }
   auto memory = *std::exchange(memory_, std::nullopt);
   if (clean_ && memory.way->link().StillGood()) {
-    camp_->KeepMemory(std::move(memory));
+    remote_job_->KeepMemory(std::move(memory));
   } else {
-    camp_->DropMemory(std::move(memory));
+    remote_job_->DropMemory(std::move(memory));
   }
 }
 
@@ -246,9 +246,9 @@ void Session::OnOver(const Error& error) {
 
 void Session::Leave() {
   if (!std::exchange(left_, true)) {
-    camp_->channel().Drop(channel_.stay());
-    camp_->channel().Send(frames::kLeave, channel_.stay());
-    camp_->Part(*this);
+    remote_job_->channel().Drop(channel_.stay());
+    remote_job_->channel().Send(frames::kLeave, channel_.stay());
+    remote_job_->Part(*this);
   }
 }
 

@@ -10,7 +10,7 @@
 #include "base/clock.h"
 #include "base/loop.h"
 #include "base/result.h"
-#include "deputy/camp_links.h"
+#include "deputy/remote_job_links.h"
 #include "proto/control.pb.h"
 #include "proto/shared_channel.h"
 
@@ -24,7 +24,7 @@ namespace ssi {
 // `opened` comes once; after an error nothing else does. `lost` and `back` come
 // as the connection for calls does; `closed` at most once, when an open session
 // ends for good: its remote is dead then, or cannot be reached before it is.
-class Session : private CampLink::Member {
+class Session : private RemoteJobLink::Member {
  public:
   struct Hooks {
     std::function<void(Status)> opened;
@@ -41,36 +41,36 @@ class Session : private CampLink::Member {
   enum class FirstImage : std::uint8_t { kOfHome, kOfOther };
 
   // `request`: the node, the process, and what a new camp there needs.
-  Session(CampLinks& camps, const wire::OpenSession& request, FirstImage first,
+  Session(RemoteJobLinks& remote_jobs, const wire::OpenSession& request, FirstImage first,
           Hooks hooks);
   // Of a process that begins there, as a child of who is in `parent`; it is
   // open at once. Home tells the camp (kBorn), which makes it.
-  Session(CampLinks& camps, const Session& parent, Hooks hooks);
+  Session(RemoteJobLinks& remote_jobs, const Session& parent, Hooks hooks);
   ~Session() override;
   Session(const Session&) = delete;
   Session& operator=(const Session&) = delete;
   Session(Session&&) = delete;
   Session& operator=(Session&&) = delete;
 
-  [[nodiscard]] const std::string& node() const { return camp_->node(); }
+  [[nodiscard]] const std::string& node() const { return remote_job_->node(); }
   // For the connection over which another node sends it.
   [[nodiscard]] wire::SessionOpened where() const {
-    return camp_->WhereForImage(channel_.stay());
+    return remote_job_->WhereForImage(channel_.stay());
   }
   // What is sent while the connection is lost is kept for the next one.
   [[nodiscard]] proto::StayChannel& channel() { return channel_; }
   // Of the camp itself: goes before what the stays have to say.
-  void SendToCamp(proto::FrameType type, std::uint64_t id,
+  void SendToRemoteJob(proto::FrameType type, std::uint64_t id,
                   std::span<const std::byte> payload) {
-    camp_->channel().Send(type, id, payload);
+    remote_job_->channel().Send(type, id, payload);
   }
-  [[nodiscard]] MemorySeats& seats() { return camp_->seats(); }
-  [[nodiscard]] bool KnowsFolders() const { return camp_->knows_folders(); }
-  void NoteFolders() { camp_->NoteFolders(); }
-  [[nodiscard]] bool Borrows() const { return camp_->borrows(); }
+  [[nodiscard]] MemorySeats& seats() { return remote_job_->seats(); }
+  [[nodiscard]] bool KnowsFolders() const { return remote_job_->knows_folders(); }
+  void NoteFolders() { remote_job_->NoteFolders(); }
+  [[nodiscard]] bool Borrows() const { return remote_job_->borrows(); }
   // It lives, with a connection for calls or between two.
   [[nodiscard]] bool Open() const { return state_ == State::kOpen; }
-  [[nodiscard]] bool Connected() const { return Open() && camp_->Connected(); }
+  [[nodiscard]] bool Connected() const { return Open() && remote_job_->Connected(); }
   // Both connections are good: it can serve another move.
   [[nodiscard]] bool Whole() const { return Connected() && HasMemory(); }
   // The other end has all that was sent to it.
@@ -106,7 +106,7 @@ class Session : private CampLink::Member {
     kOver,
   };
 
-  // ---- CampLink::Member ----
+  // ---- RemoteJobLink::Member ----
   void OnReachable() override;
   void OnPageConnection(const Status& status) override;
   void OnLost(const Error& error) override;
@@ -135,10 +135,10 @@ class Session : private CampLink::Member {
 
   FirstImage first_;
   Hooks hooks_;
-  std::shared_ptr<CampLink> camp_;
+  std::shared_ptr<RemoteJobLink> remote_job_;
   proto::StayChannel channel_;
   State state_ = State::kEntering;
-  std::optional<CampLink::Memory> memory_;
+  std::optional<RemoteJobLink::Memory> memory_;
   bool clean_;
   bool left_ = false;
   bool renewing_ = false;  // memory_

@@ -115,8 +115,8 @@ void HomeSupervisor::OnDaemon(const wire::Registered& registered) const {
   job_.places->grace = GraceOf(registered);
 }
 
-void HomeSupervisor::AskForCamp(const wire::OpenSession& open,
-                                const OnCamp& opened) const {
+void HomeSupervisor::AskForRemoteJob(const wire::OpenSession& open,
+                                const OnRemoteJob& opened) const {
   if (!job_.link) {
     opened(Fail(ErrorCode::kGone, "this node's ssid is gone"));
     return;
@@ -178,20 +178,20 @@ std::optional<int> HomeSupervisor::Start(Launch launch) {
   hashes_ = std::make_unique<HashCache>(RuntimeDir() + "/hashes");
   const Nanos grace = GraceOf(registered_);
   auto ask = [this](const wire::OpenSession& open, const auto& opened) {
-    AskForCamp(open, opened);
+    AskForRemoteJob(open, opened);
   };
   auto describe = [this](wire::Enter& enter) {
     members_.DescribeTo(enter);
   };
   auto changes =
       std::make_unique<ChangeMonitor>(job_.loop, [this](std::uint32_t version) {
-        job_.places->camps->Invalidate(version);
+        job_.places->remote_jobs->Invalidate(version);
       });
   job_.places = std::make_unique<HomePlaces>(HomePlaces{
       job_.loop, job_.clock, *waiter_, *hashes_, BaselineOfThisProcess(),
       registered_.node().empty() ? "home" : registered_.node(), grace,
       job_.options.home_clock,
-      std::make_unique<CampLinks>(CampLink::Places{job_.loop, job_.clock, grace,
+      std::make_unique<RemoteJobLinks>(RemoteJobLink::Places{job_.loop, job_.clock, grace,
                                                    ask, changes->versions()},
                                   describe),
       MakeFolders(), HostPid{job_.options.front}, std::move(changes),

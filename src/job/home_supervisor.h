@@ -42,8 +42,8 @@ class HomeSupervisor {
   // One was found that did not know the job.
   void OnDaemon(const wire::Registered& registered) const;
   std::unique_ptr<JobFolders> MakeFolders();
-  using OnCamp = std::function<void(Result<wire::SessionOpened>)>;
-  void AskForCamp(const wire::OpenSession& open, const OnCamp& opened) const;
+  using OnRemoteJob = std::function<void(Result<wire::SessionOpened>)>;
+  void AskForRemoteJob(const wire::OpenSession& open, const OnRemoteJob& opened) const;
   Deputy::Hooks HooksOf(pid_t pid);
 
   void OnChildSignal();

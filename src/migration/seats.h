@@ -1,6 +1,6 @@
 // The bytes of shared memory are in one place, its *seat*: at home, or in the
 // camp where all its users are. What home (deputy/memory_seats.h) and a camp
-// (remote/memory/camp_memory.h) say to each other for that:
+// (remote/memory/remote_job_memory.h) say to each other for that:
 //
 //   camp                                  home
 //     | kWants, kNeeds ---------------------> |  looks who uses it

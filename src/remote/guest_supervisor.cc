@@ -51,11 +51,11 @@ GuestSupervisor::GuestSupervisor(Loop& loop, UniqueFd daemon)
       idle_timer_(loop) {}
 
 GuestSupervisor::~GuestSupervisor() {
-  camp_.reset();
+  remote_job_.reset();
 }
 
-std::map<std::uint64_t, Camp::Member>& GuestSupervisor::Stays() {
-  return camp_ ? camp_->stays() : none_;
+std::map<std::uint64_t, RemoteJob::Member>& GuestSupervisor::Stays() {
+  return remote_job_ ? remote_job_->stays() : none_;
 }
 
 Status GuestSupervisor::Start() {
@@ -94,8 +94,8 @@ void GuestSupervisor::OnMessage(std::span<const std::byte> data,
       }
       break;
     case wire::GuestMessage::kAdmission:
-      if (camp_) {
-        camp_->Admit(message.admission());
+      if (remote_job_) {
+        remote_job_->Admit(message.admission());
       }
       break;
     case wire::GuestMessage::kLeave:
@@ -146,13 +146,13 @@ Status GuestSupervisor::OnSession(const wire::GuestSession& session) {
     return Fail(ErrorCode::kProtocol, "session without key or setup");
   }
   // Home asks for another one only when the one before is of no use any more.
-  if (camp_) {
-    OnCampEnded();
+  if (remote_job_) {
+    OnRemoteJobEnded();
   }
   idle_timer_.Stop();
   session_ = session.session();
   auto bytes = std::as_bytes(std::span(session.key()));
-  Camp::Hooks hooks;
+  RemoteJob::Hooks hooks;
   hooks.ask = [this](const wire::GuestArrival& arrival) {
     wire::GuestMessage message;
     *message.mutable_arrival() = arrival;
@@ -170,11 +170,11 @@ Status GuestSupervisor::OnSession(const wire::GuestSession& session) {
     Report();
   };
   hooks.ended = [this] {
-    OnCampEnded();
+    OnRemoteJobEnded();
   };
   sandbox_ =
       std::make_unique<SharedSandbox>(loop_, *watchdog_, policy_.sandbox);
-  camp_ = std::make_unique<Camp>(
+  remote_job_ = std::make_unique<RemoteJob>(
       AwayPlaces{loop_, clock_, *files_, folders_, policy_, *watchdog_,
                  *sandbox_},
       job_, proto::Key::FromBytes(bytes.first<proto::kKeySize>()),
@@ -186,14 +186,14 @@ Status GuestSupervisor::OnSession(const wire::GuestSession& session) {
 
 Status GuestSupervisor::OnConnection(const wire::GuestConnection& connection,
                                      UniqueFd socket) {
-  if (!camp_ || connection.session() != session_) {
+  if (!remote_job_ || connection.session() != session_) {
     return Fail(ErrorCode::kProtocol, "a connection for no camp");
   }
-  return camp_->Connect(connection, std::move(socket));
+  return remote_job_->Connect(connection, std::move(socket));
 }
 
-void GuestSupervisor::OnCampEnded() {
-  camp_.reset();
+void GuestSupervisor::OnRemoteJobEnded() {
+  remote_job_.reset();
   sandbox_.reset();
   wire::GuestMessage message;
   message.mutable_ended()->set_session(session_);
@@ -203,7 +203,7 @@ void GuestSupervisor::OnCampEnded() {
 }
 
 void GuestSupervisor::EndIfIdle() {
-  if (!camp_) {
+  if (!remote_job_) {
     idle_timer_.Start(kIdleLimit, [this] { loop_.stop(); });
   }
 }
@@ -226,7 +226,7 @@ void GuestSupervisor::KeepShares() {
   }
 }
 
-std::uint64_t GuestSupervisor::MemoryOf(Camp::Member& member) {
+std::uint64_t GuestSupervisor::MemoryOf(RemoteJob::Member& member) {
   std::uint64_t memory =
       member.here == HostPid{} ? 0 : PrivateMemoryOf(member.here);
   if (memory == 0 && member.stay->HasGuest()) {
@@ -239,7 +239,7 @@ std::uint64_t GuestSupervisor::MemoryOf(Camp::Member& member) {
 
 // Stopped at once, before it takes what others need; as nothing is taken from
 // it, it goes on at home as if nothing had been.
-void GuestSupervisor::SendHome(Camp::Member& member,
+void GuestSupervisor::SendHome(RemoteJob::Member& member,
                                std::uint64_t memory) const {
   member.too_large = true;
   member.stay->FreezeGuest(true);

@@ -13,7 +13,7 @@
 #include "files/away/local_files.h"
 #include "fs/hash_cache.h"
 #include "proto/control.pb.h"
-#include "remote/camp.h"
+#include "remote/remote_job.h"
 #include "remote/policy.h"
 #include "remote/sandbox/shared_sandbox.h"
 #include "remote/sandbox/watchdog.h"
@@ -44,14 +44,14 @@ class GuestSupervisor {
   Status OnSetup(const wire::GuestSetup& setup);
   Status OnSession(const wire::GuestSession& session);
   Status OnConnection(const wire::GuestConnection& connection, UniqueFd socket);
-  void OnCampEnded();
+  void OnRemoteJobEnded();
   // Of nobody where there is no camp.
-  [[nodiscard]] std::map<std::uint64_t, Camp::Member>& Stays();
+  [[nodiscard]] std::map<std::uint64_t, RemoteJob::Member>& Stays();
   void OnChildSignal();
   void KeepShares();
   void KeepMemory();
-  [[nodiscard]] static std::uint64_t MemoryOf(Camp::Member& member);
-  void SendHome(Camp::Member& member, std::uint64_t memory) const;
+  [[nodiscard]] static std::uint64_t MemoryOf(RemoteJob::Member& member);
+  void SendHome(RemoteJob::Member& member, std::uint64_t memory) const;
   void Report();
   void Send(const wire::GuestMessage& message);
   void EndIfIdle();
@@ -68,8 +68,8 @@ class GuestSupervisor {
   std::unique_ptr<LocalFiles> files_;
   std::string session_;  // of the camp
   std::unique_ptr<SharedSandbox> sandbox_;
-  std::unique_ptr<Camp> camp_;
-  std::map<std::uint64_t, Camp::Member> none_;
+  std::unique_ptr<RemoteJob> remote_job_;
+  std::map<std::uint64_t, RemoteJob::Member> none_;
   Timer report_timer_;
   Timer memory_timer_;
   Timer idle_timer_;

@@ -33,7 +33,7 @@ class Stay : private migration::Mover::Site {
     proto::SharedChannel& channel;
     std::uint64_t stay;
     MemoryLinks& memories;
-    CampMemory& shared;
+    RemoteJobMemory& shared;
     FirstImage first;
   };
 
@@ -121,7 +121,7 @@ class Stay : private migration::Mover::Site {
   GuestTarget target_;
   migration::Mover mover_;
   MemoryLinks& memories_;
-  CampMemory& shared_;
+  RemoteJobMemory& shared_;
   bool image_expected_;  // of another node
   Terms terms_;
   Timer usage_timer_;

@@ -146,7 +146,7 @@ Result<wire::SessionOpened> GuestHosts::Open(const wire::OpenSession& request) {
   session.set_session(opened.session());
   session.set_key(opened.key());
   Send(*host, message);
-  ++host->camps;
+  ++host->remote_jobs;
   sessions_[opened.session()] = host;
   return opened;
 }
@@ -207,7 +207,7 @@ void GuestHosts::OnMessage(const std::shared_ptr<Host>& host,
     sessions_.erase(message.ended().session());
     host->needs.clear();
     // It stays for a while, with the files that it has, if its job comes back.
-    if (--host->camps == 0 && !hooks_.is_up(host->home)) {
+    if (--host->remote_jobs == 0 && !hooks_.is_up(host->home)) {
       Retire(host);
     }
   }
@@ -230,7 +230,7 @@ void GuestHosts::Retire(std::shared_ptr<Host> host) {
 
 void GuestHosts::OnNodeDown(const std::string& node) {
   for (const auto& host : std::vector(hosts_)) {
-    if (host->home == node && host->camps == 0) {
+    if (host->home == node && host->remote_jobs == 0) {
       Retire(host);
     }
   }

@@ -86,7 +86,7 @@ class GuestHosts {
     std::string job;   // empty: in reserve
     std::string home;  // of the job
     wire::ProcessesResponse processes;
-    unsigned camps = 0;  // more than one while an old one ends
+    unsigned remote_jobs = 0;  // more than one while an old one ends
     // What its processes will need of memory, as their user says.
     std::map<std::int32_t, std::uint64_t> needs;
     bool asked = false;  // to leave, and has not said yet who is here

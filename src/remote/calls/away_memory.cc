@@ -23,9 +23,9 @@ bool AwayCalls::OnSharedMemory(const Notification& call) {
   current_ = &counts_[{supervisor::CallClass::kHome, call.number}];
   ++current_->calls;
   if (use.bytes <= Bytes::kAtHome && SendOnMemory(call)) {
-    areas.camp().Want(*use.seat);
+    areas.remote_job().Want(*use.seat);
   } else if (use.bytes == Bytes::kMoving ||
-             (use.bytes == Bytes::kAtHome && areas.camp().Need(*use.seat))) {
+             (use.bytes == Bytes::kAtHome && areas.remote_job().Need(*use.seat))) {
     parts_.thread.AddHold(GuestThread::kHoldMemory);
     Answer(kRestartNoIntr);
   } else {

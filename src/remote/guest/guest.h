@@ -53,7 +53,7 @@ class Guest final : private FileHolder, private Sharer {
     proto::StayChannel& channel;
     LocalFiles& files;
     SharedSandbox& sandbox;
-    CampMemory& memory;
+    RemoteJobMemory& memory;
     const SharedFolders& folders;  // that this node sees as home does
     GuestRealtime realtime;
     bool in_place = false;  // it may get a gate

@@ -53,7 +53,7 @@ Status SharedAreas::Join(const ProcessImage& image, Sharer& user) {
     const auto file =
         std::ranges::find(image.files, area.file, &MappedFile::id);
     if (file != image.files.end() && file->at_home) {
-      SSI_ASSIGN(CampMemory::Seat * seat, camp_.Join(*file, user));
+      SSI_ASSIGN(RemoteJobMemory::Seat * seat, remote_job_.Join(*file, user));
       areas_.push_back({{area.vma.start, area.vma.size()}, file->id, seat});
     }
   }
@@ -64,7 +64,7 @@ Result<UniqueFd> SharedAreas::Open(const MappedFile& file) const {
   const auto area = std::ranges::find(areas_, file.id, &Area::file);
   return area == areas_.end()
              ? Fail(ErrorCode::kProtocol, "file {} is not mapped", file.id)
-             : CampMemory::Open(*area->seat, file);
+             : RemoteJobMemory::Open(*area->seat, file);
 }
 
 bool SharedAreas::AnyMoves() const {
@@ -88,7 +88,7 @@ const SharedAreas::Area* SharedAreas::Find(std::uint64_t address) const {
 }
 
 SharedAreas::Use SharedAreas::At(HostPid thread, std::uint64_t address) const {
-  using State = CampMemory::State;
+  using State = RemoteJobMemory::State;
   const Area* area = Find(address);
   const auto vma = area != nullptr ? vmas_.At(thread, address) : std::nullopt;
   if (!vma || vma->kind != Vma::Kind::kShared) {

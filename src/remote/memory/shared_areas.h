@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "process/image.h"
-#include "remote/memory/camp_memory.h"
+#include "remote/memory/remote_job_memory.h"
 #include "supervisor/notifications.h"
 
 namespace ssi {
@@ -29,12 +29,12 @@ class SharedAreas {
   };
   struct Use {
     Bytes bytes = Bytes::kNotShared;
-    CampMemory::Seat* seat = nullptr;
+    RemoteJobMemory::Seat* seat = nullptr;
   };
 
-  explicit SharedAreas(CampMemory& camp) : camp_(camp) {}
+  explicit SharedAreas(RemoteJobMemory& remote_job) : remote_job_(remote_job) {}
   Status Join(const ProcessImage& image, Sharer& user);
-  [[nodiscard]] CampMemory& camp() const { return camp_; }
+  [[nodiscard]] RemoteJobMemory& remote_job() const { return remote_job_; }
   // What is mapped for one of the image's files.
   [[nodiscard]] Result<UniqueFd> Open(const MappedFile& file) const;
 
@@ -54,7 +54,7 @@ class SharedAreas {
   struct Area {
     MemoryRun run{};
     std::uint32_t file = 0;
-    CampMemory::Seat* seat = nullptr;
+    RemoteJobMemory::Seat* seat = nullptr;
   };
   [[nodiscard]] const Area* Find(std::uint64_t address) const;
   static void AddVector(HostPid thread, std::uint64_t at, std::uint64_t count,
@@ -62,7 +62,7 @@ class SharedAreas {
   static void AddMessages(const Notification& call,
                           std::vector<std::uint64_t>& pointers);
 
-  CampMemory& camp_;
+  RemoteJobMemory& remote_job_;
   std::vector<Area> areas_;
   VmaFinder vmas_;
 };

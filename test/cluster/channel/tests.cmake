@@ -10,6 +10,6 @@ ssi_test(channel_test LABEL cluster TIMEOUT 200
   DEPS ssi_test_support GUESTS changing_memory mapped_pages mapped_writes)
 add_dependencies(channel_test ssid ssirun ssictl)
 ssi_test(camp_test LABEL cluster TIMEOUT 200
-  SOURCES cluster/channel/camp_test.cc
+  SOURCES cluster/channel/remote_job_test.cc
   DEPS ssi_test_support)
 add_dependencies(camp_test ssid ssirun ssictl)

@@ -1,5 +1,5 @@
-#ifndef SSI_REMOTE_CAMP_H_
-#define SSI_REMOTE_CAMP_H_
+#ifndef SSI_REMOTE_REMOTE_JOB_H_
+#define SSI_REMOTE_REMOTE_JOB_H_
 
 #include <cstdint>
 #include <functional>
@@ -30,7 +30,7 @@ namespace ssi {
 // Threads:    the tracer's.
 // Invariants: guests whose camp has heard nothing of home for long enough
 //             (migration::GuestEndFor) are killed, before home gives them up.
-class Camp {
+class RemoteJob {
  public:
   struct Hooks {
     // Whether this node takes one more; Admit is the answer.
@@ -50,12 +50,12 @@ class Camp {
     bool known = false;
   };
 
-  Camp(AwayPlaces places, std::string job, proto::Key key, Hooks hooks);
-  ~Camp();
-  Camp(const Camp&) = delete;
-  Camp& operator=(const Camp&) = delete;
-  Camp(Camp&&) = delete;
-  Camp& operator=(Camp&&) = delete;
+  RemoteJob(AwayPlaces places, std::string job, proto::Key key, Hooks hooks);
+  ~RemoteJob();
+  RemoteJob(const RemoteJob&) = delete;
+  RemoteJob& operator=(const RemoteJob&) = delete;
+  RemoteJob(RemoteJob&&) = delete;
+  RemoteJob& operator=(RemoteJob&&) = delete;
 
   // A greeted connection.
   Status Connect(const wire::GuestConnection& connection, UniqueFd socket);
@@ -88,7 +88,7 @@ class Camp {
   proto::SharedChannel channel_;
   MemoryLinks memories_;
   HomeBytes bytes_;
-  CampMemory shared_;
+  RemoteJobMemory shared_;
   std::map<std::uint64_t, Member> stays_;
   bool over_ = false;
   Nanos heard_at_;       // BOOTTIME: the last that came from home
@@ -100,4 +100,4 @@ class Camp {
 
 }  // namespace ssi
 
-#endif  // SSI_REMOTE_CAMP_H_
+#endif  // SSI_REMOTE_REMOTE_JOB_H_

@@ -1,5 +1,5 @@
-#ifndef SSI_REMOTE_MEMORY_CAMP_MEMORY_H_
-#define SSI_REMOTE_MEMORY_CAMP_MEMORY_H_
+#ifndef SSI_REMOTE_MEMORY_REMOTE_JOB_MEMORY_H_
+#define SSI_REMOTE_MEMORY_REMOTE_JOB_MEMORY_H_
 
 #include <cstdint>
 #include <functional>
@@ -47,7 +47,7 @@ class Sharer {
 //
 // Owner:   the camp.
 // Threads: the loop's.
-class CampMemory {
+class RemoteJobMemory {
  public:
   //   kAtHome ──> kAsked ──> kToArrive ──> kArriving ──> kHere
   //      ^──────────┴──────── kLeaving <── kToLeave <──────┘
@@ -80,7 +80,7 @@ class CampMemory {
     }
   };
 
-  CampMemory(const Clock& clock, const SharedFolders& folders,
+  RemoteJobMemory(const Clock& clock, const SharedFolders& folders,
              migration::SaySeat say)
       : clock_(clock), folders_(folders), say_(std::move(say)) {}
 
@@ -122,4 +122,4 @@ class CampMemory {
 
 }  // namespace ssi
 
-#endif  // SSI_REMOTE_MEMORY_CAMP_MEMORY_H_
+#endif  // SSI_REMOTE_MEMORY_REMOTE_JOB_MEMORY_H_

@@ -1,5 +1,5 @@
-#ifndef SSI_DEPUTY_CAMP_LINKS_H_
-#define SSI_DEPUTY_CAMP_LINKS_H_
+#ifndef SSI_DEPUTY_REMOTE_JOB_LINKS_H_
+#define SSI_DEPUTY_REMOTE_JOB_LINKS_H_
 
 #include <cstdint>
 #include <functional>
@@ -7,7 +7,7 @@
 #include <memory>
 #include <string>
 
-#include "deputy/camp_link.h"
+#include "deputy/remote_job_link.h"
 #include "proto/session.pb.h"
 
 namespace ssi {
@@ -16,21 +16,21 @@ namespace ssi {
 //
 // Owner:   the job.
 // Threads: the loop's.
-class CampLinks {
+class RemoteJobLinks {
  public:
   // What the daemon knows of the process that is to go, whose `pid` is given.
   using Describe = std::function<void(wire::Enter&)>;
 
-  CampLinks(CampLink::Places places, Describe describe)
+  RemoteJobLinks(RemoteJobLink::Places places, Describe describe)
       : places_(std::move(places)), describe_(std::move(describe)) {}
-  ~CampLinks() = default;
-  CampLinks(const CampLinks&) = delete;
-  CampLinks& operator=(const CampLinks&) = delete;
-  CampLinks(CampLinks&&) = delete;
-  CampLinks& operator=(CampLinks&&) = delete;
+  ~RemoteJobLinks() = default;
+  RemoteJobLinks(const RemoteJobLinks&) = delete;
+  RemoteJobLinks& operator=(const RemoteJobLinks&) = delete;
+  RemoteJobLinks(RemoteJobLinks&&) = delete;
+  RemoteJobLinks& operator=(RemoteJobLinks&&) = delete;
 
   // The one on that node; where there is none, it is asked for one.
-  std::shared_ptr<CampLink> To(const wire::OpenSession& request);
+  std::shared_ptr<RemoteJobLink> To(const wire::OpenSession& request);
   // Sends kInvalidate to all camps, ahead of whatever waits to be sent.
   void Invalidate(std::uint32_t version);
   // Never the same twice.
@@ -40,12 +40,12 @@ class CampLinks {
   [[nodiscard]] Loop& loop() const { return places_.loop; }
 
  private:
-  CampLink::Places places_;
+  RemoteJobLink::Places places_;
   Describe describe_;
   std::uint64_t stays_ = 0;
-  std::map<std::string, std::shared_ptr<CampLink>> camps_;
+  std::map<std::string, std::shared_ptr<RemoteJobLink>> remote_jobs_;
 };
 
 }  // namespace ssi
 
-#endif  // SSI_DEPUTY_CAMP_LINKS_H_
+#endif  // SSI_DEPUTY_REMOTE_JOB_LINKS_H_

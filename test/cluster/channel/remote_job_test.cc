@@ -43,9 +43,9 @@ $calls++ until -e "$folder/written";
 say_to "calls", $calls;
 )";
 
-class TwoInOneCamp {
+class TwoInOneRemoteJob {
  public:
-  TwoInOneCamp() {
+  TwoInOneRemoteJob() {
     std::string one = kPrelude;
     one += kWriter;
     std::string other = kPrelude;
@@ -95,7 +95,7 @@ std::string AllWritten() {
 }
 
 TEST_CASE("one writes 100 MB, the other makes small calls", "[sample][camp]") {
-  TwoInOneCamp two;
+  TwoInOneRemoteJob two;
   two.Go();
   CHECK(Describe(two.job().front().Wait(60s)) == "exit 0");
   CHECK(two.Read("large") == AllWritten());
@@ -105,7 +105,7 @@ TEST_CASE("one writes 100 MB, the other makes small calls", "[sample][camp]") {
 }
 
 TEST_CASE("one is killed, the other goes on", "[sample][camp]") {
-  TwoInOneCamp two;
+  TwoInOneRemoteJob two;
   ::kill(two.caller, SIGKILL);
   REQUIRE(two.cluster().WaitForBodies("n2", 1));
   const auto left = two.cluster().Bodies("n2");

@@ -1,4 +1,4 @@
-#include "remote/camp.h"
+#include "remote/remote_job.h"
 
 #include <signal.h>
 
@@ -23,7 +23,7 @@ using namespace std::chrono_literals;
 constexpr Nanos kHomeLook = 200ms;
 }  // namespace
 
-Camp::Camp(AwayPlaces places, std::string job, proto::Key key, Hooks hooks)
+RemoteJob::RemoteJob(AwayPlaces places, std::string job, proto::Key key, Hooks hooks)
     : places_(places),
       job_(std::move(job)),
       key_(std::move(key)),
@@ -49,11 +49,11 @@ Camp::Camp(AwayPlaces places, std::string job, proto::Key key, Hooks hooks)
   WatchHome();
 }
 
-Camp::~Camp() {
+RemoteJob::~RemoteJob() {
   places_.files.UseHome(nullptr);
 }
 
-void Camp::Tell(const std::function<void(Stay&)>& what) {
+void RemoteJob::Tell(const std::function<void(Stay&)>& what) {
   for (auto& [number, member] : stays_) {
     what(*member.stay);
   }
@@ -61,7 +61,7 @@ void Camp::Tell(const std::function<void(Stay&)>& what) {
 
 // ---- connections ------------------------------------------------------------
 
-proto::SharedChannel::Callbacks Camp::ChannelCallbacks() {
+proto::SharedChannel::Callbacks RemoteJob::ChannelCallbacks() {
   proto::SharedChannel::Callbacks callbacks;
   callbacks.on_refused = [this](const Error& error) {
     spdlog::warn("job {}: a connection: {}", job_, error.message);
@@ -89,7 +89,7 @@ proto::SharedChannel::Callbacks Camp::ChannelCallbacks() {
   return callbacks;
 }
 
-Status Camp::Connect(const wire::GuestConnection& connection, UniqueFd socket) {
+Status RemoteJob::Connect(const wire::GuestConnection& connection, UniqueFd socket) {
   if (PurposeOf(connection) == proto::Purpose::kImage) {
     return OnImageConnection(connection.number(), std::move(socket),
                              connection);
@@ -102,7 +102,7 @@ Status Camp::Connect(const wire::GuestConnection& connection, UniqueFd socket) {
   return {};
 }
 
-Status Camp::OnImageConnection(std::uint64_t stay, UniqueFd socket,
+Status RemoteJob::OnImageConnection(std::uint64_t stay, UniqueFd socket,
                                const wire::GuestConnection& connection) {
   auto found = stays_.find(stay);
   if (found == stays_.end()) {
@@ -115,7 +115,7 @@ Status Camp::OnImageConnection(std::uint64_t stay, UniqueFd socket,
 
 // ---- stays ------------------------------------------------------------------
 
-void Camp::OnFrame(const proto::FrameHeader& header,
+void RemoteJob::OnFrame(const proto::FrameHeader& header,
                    std::span<const std::byte> payload) {
   Status status;
   if (header.type == proto::session::kEnter) {
@@ -144,20 +144,20 @@ void Camp::OnFrame(const proto::FrameHeader& header,
   }
 }
 
-Status Camp::OnPages(std::uint64_t number) {
+Status RemoteJob::OnPages(std::uint64_t number) {
   SSI_ASSIGN(auto link, memories_.Get(number));
   bytes_.Use(std::move(link), [this](const Error& error) { End(error); });
   return {};
 }
 
-void Camp::OnInvalidate(std::uint32_t version) {
+void RemoteJob::OnInvalidate(std::uint32_t version) {
   if (version != proto::session::kMountsChanged) {
     places_.files.MarkStale(version);
   }
   Tell([version](Stay& stay) { stay.OnInvalidate(version); });
 }
 
-Status Camp::OnEnter(std::uint64_t number, std::span<const std::byte> payload) {
+Status RemoteJob::OnEnter(std::uint64_t number, std::span<const std::byte> payload) {
   wire::Enter enter;
   SSI_TRY(proto::DecodeMessage(payload, enter));
   if (number == 0 || stays_.contains(number)) {
@@ -185,7 +185,7 @@ Status Camp::OnEnter(std::uint64_t number, std::span<const std::byte> payload) {
   return {};
 }
 
-Stay& Camp::AddStay(std::uint64_t number, std::int32_t pid,
+Stay& RemoteJob::AddStay(std::uint64_t number, std::int32_t pid,
                     Stay::FirstImage first) {
   Member& member = stays_[number];
   member.pid = pid;
@@ -200,7 +200,7 @@ Stay& Camp::AddStay(std::uint64_t number, std::int32_t pid,
 
 // A node takes what its guests make: it is asked to leave later, if that is too
 // much.
-Status Camp::OnBorn(std::uint64_t number, std::span<const std::byte> payload) {
+Status RemoteJob::OnBorn(std::uint64_t number, std::span<const std::byte> payload) {
   wire::Born born;
   SSI_TRY(proto::DecodeMessage(payload, born));
   if (number == 0 || stays_.contains(number)) {
@@ -219,7 +219,7 @@ Status Camp::OnBorn(std::uint64_t number, std::span<const std::byte> payload) {
   return {};
 }
 
-void Camp::SayUnborn(std::uint64_t number) {
+void RemoteJob::SayUnborn(std::uint64_t number) {
   wire::Exit exit;
   exit.set_killed(true);
   exit.set_code(SIGKILL);
@@ -230,14 +230,14 @@ void Camp::SayUnborn(std::uint64_t number) {
   }
 }
 
-void Camp::Admit(const wire::GuestAdmission& admission) {
+void RemoteJob::Admit(const wire::GuestAdmission& admission) {
   auto found = stays_.find(admission.stay());
   if (found != stays_.end()) {
     found->second.stay->Enter(admission);
   }
 }
 
-void Camp::OnStayEnded(std::uint64_t number) {
+void RemoteJob::OnStayEnded(std::uint64_t number) {
   const std::int32_t pid = stays_.at(number).pid;
   const bool known = stays_.at(number).known;
   stays_.erase(number);
@@ -253,7 +253,7 @@ void Camp::OnStayEnded(std::uint64_t number) {
 // What is read now has come since the look before the last. If this process was
 // stopped, that is long ago, and home may have given the connection up
 // meanwhile.
-void Camp::OnReceived() {
+void RemoteJob::OnReceived() {
   heard_at_ = std::max(heard_at_, looked_before_);
   if (SinceHeard() > migration::GuestEndFor(places_.policy.grace)) {
     WatchHome();
@@ -262,11 +262,11 @@ void Camp::OnReceived() {
   places_.watchdog.Heard(heard_at_);
 }
 
-Nanos Camp::SinceHeard() const {
+Nanos RemoteJob::SinceHeard() const {
   return places_.clock.Boot() - heard_at_;
 }
 
-void Camp::WatchHome() {
+void RemoteJob::WatchHome() {
   if (over_) {
     return;
   }
@@ -282,7 +282,7 @@ void Camp::WatchHome() {
   home_timer_.Start(kHomeLook, [this] { WatchHome(); });
 }
 
-void Camp::End(const Error& error) {
+void RemoteJob::End(const Error& error) {
   if (std::exchange(over_, true)) {
     return;
   }

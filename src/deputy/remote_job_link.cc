@@ -1,4 +1,4 @@
-#include "deputy/camp_link.h"
+#include "deputy/remote_job_link.h"
 
 #include <span>
 #include <utility>
@@ -23,7 +23,7 @@ constexpr std::size_t kMostIdle = 8;
 
 }  // namespace
 
-CampLink::CampLink(Places places, std::string node, std::function<void()> empty)
+RemoteJobLink::RemoteJobLink(Places places, std::string node, std::function<void()> empty)
     : places_(std::move(places)),
       node_(std::move(node)),
       empty_(std::move(empty)),
@@ -41,23 +41,23 @@ CampLink::CampLink(Places places, std::string node, std::function<void()> empty)
 
 // ---- its members ------------------------------------------------------------
 
-void CampLink::Join(Member& member) {
+void RemoteJobLink::Join(Member& member) {
   empty_timer_.Stop();
   members_.insert(&member);
 }
 
-void CampLink::Part(Member& member) {
+void RemoteJobLink::Part(Member& member) {
   members_.erase(&member);
   WatchEmptiness();
 }
 
-void CampLink::WatchEmptiness() {
+void RemoteJobLink::WatchEmptiness() {
   if (members_.empty() && line_.state() != Lifeline::State::kOver) {
     empty_timer_.Start(kEmptyLimit, [this] { End(); });
   }
 }
 
-void CampLink::Tell(const std::function<void(Member&)>& what) {
+void RemoteJobLink::Tell(const std::function<void(Member&)>& what) {
   auto self = shared_from_this();
   for (Member* member : std::vector(members_.begin(), members_.end())) {
     if (members_.contains(member)) {
@@ -68,7 +68,7 @@ void CampLink::Tell(const std::function<void(Member&)>& what) {
 
 // ---- connections ------------------------------------------------------------
 
-void CampLink::Open(const wire::OpenSession& request) {
+void RemoteJobLink::Open(const wire::OpenSession& request) {
   (void)fault::Hit("home.opening");
   // Never on this stack: who asks for the camp joins it first.
   places_.ask(request, [&loop = places_.loop,
@@ -81,7 +81,7 @@ void CampLink::Open(const wire::OpenSession& request) {
   });
 }
 
-void CampLink::OnAsked(const Result<wire::SessionOpened>& where) {
+void RemoteJobLink::OnAsked(const Result<wire::SessionOpened>& where) {
   if (line_.state() != Lifeline::State::kNowhere) {
     return;
   }
@@ -97,7 +97,7 @@ void CampLink::OnAsked(const Result<wire::SessionOpened>& where) {
   ConnectPages();
 }
 
-Lifeline::Hooks CampLink::LineHooks() {
+Lifeline::Hooks RemoteJobLink::LineHooks() {
   Lifeline::Hooks hooks;
   hooks.take = [this](UniqueFd socket, const proto::TlsContext& context) {
     channel_.Take(std::move(socket), context, proto::TlsRole::kClient);
@@ -122,7 +122,7 @@ Lifeline::Hooks CampLink::LineHooks() {
   return hooks;
 }
 
-proto::SharedChannel::Callbacks CampLink::ChannelCallbacks() {
+proto::SharedChannel::Callbacks RemoteJobLink::ChannelCallbacks() {
   auto callbacks = line_.Callbacks();
   callbacks.on_frame = [this](const proto::FrameHeader& header,
                               std::span<const std::byte> payload) {
@@ -136,7 +136,7 @@ proto::SharedChannel::Callbacks CampLink::ChannelCallbacks() {
 }
 
 // What broke the one has broken the others, or may have.
-void CampLink::OnLost(const Error& error) {
+void RemoteJobLink::OnLost(const Error& error) {
   for (auto& memory : std::exchange(idle_, {})) {
     DropMemory(std::move(memory));
   }
@@ -144,7 +144,7 @@ void CampLink::OnLost(const Error& error) {
 }
 
 // The owner forgets it; its members may still look at it.
-void CampLink::End() {
+void RemoteJobLink::End() {
   auto self = shared_from_this();
   line_.Stop();
   empty_timer_.Stop();
@@ -155,7 +155,7 @@ void CampLink::End() {
   empty_();
 }
 
-wire::SessionOpened CampLink::WhereForImage(std::uint64_t stay) const {
+wire::SessionOpened RemoteJobLink::WhereForImage(std::uint64_t stay) const {
   wire::SessionOpened where = line_.where();
   auto bytes = std::as_bytes(std::span(where.key()));
   if (bytes.size() == proto::kKeySize) {
@@ -169,7 +169,7 @@ wire::SessionOpened CampLink::WhereForImage(std::uint64_t stay) const {
 
 // ---- connections for memory -------------------------------------------------
 
-std::optional<CampLink::Memory> CampLink::TakeMemory() {
+std::optional<RemoteJobLink::Memory> RemoteJobLink::TakeMemory() {
   while (!idle_.empty()) {
     Memory memory = std::move(idle_.back());
     idle_.pop_back();
@@ -181,7 +181,7 @@ std::optional<CampLink::Memory> CampLink::TakeMemory() {
   return std::nullopt;
 }
 
-CampLink::Memory CampLink::MakeMemory(std::function<void(Status)> ready) {
+RemoteJobLink::Memory RemoteJobLink::MakeMemory(std::function<void(Status)> ready) {
   wire::SessionOpened where = line_.where();
   where.set_number(++memories_);
   return {memories_,
@@ -189,7 +189,7 @@ CampLink::Memory CampLink::MakeMemory(std::function<void(Status)> ready) {
               places_.loop, where, proto::Purpose::kBulk, std::move(ready))};
 }
 
-void CampLink::KeepMemory(Memory memory) {
+void RemoteJobLink::KeepMemory(Memory memory) {
   if (Connected() && idle_.size() < kMostIdle) {
     idle_.push_back(std::move(memory));
   } else {
@@ -198,13 +198,13 @@ void CampLink::KeepMemory(Memory memory) {
 }
 
 // NOLINTNEXTLINE(performance-unnecessary-value-param): it ends here
-void CampLink::DropMemory(Memory memory) {
+void RemoteJobLink::DropMemory(Memory memory) {
   channel_.Send(proto::session::kDropMemory, memory.number);
 }
 
 // ---- bytes of files ---------------------------------------------------------
 
-void CampLink::OnNeedBytes(std::uint32_t file) {
+void RemoteJobLink::OnNeedBytes(std::uint32_t file) {
   GivenFile found;
   for (const Member* member : members_) {
     found = found.descriptor.expired() ? member->ToGive(file) : found;
@@ -213,7 +213,7 @@ void CampLink::OnNeedBytes(std::uint32_t file) {
 }
 
 // Anew as soon as it breaks: a program there may wait for a page.
-void CampLink::ConnectPages() {
+void RemoteJobLink::ConnectPages() {
   if (pages_way_) {
     DropMemory(*std::exchange(pages_way_, std::nullopt));
   }
@@ -228,7 +228,7 @@ void CampLink::ConnectPages() {
   });
 }
 
-Status CampLink::ServePages() {
+Status RemoteJobLink::ServePages() {
   SSI_TRY(pages_way_->way->link().RunInThread(
       [pages = pages_](proto::BulkStream& stream) { pages->Serve(stream); },
       [this] { OnPagesLost(); }));
@@ -236,7 +236,7 @@ Status CampLink::ServePages() {
   return {};
 }
 
-void CampLink::OnPagesLost() {
+void RemoteJobLink::OnPagesLost() {
   pages_timer_.Start(100ms, [this] {
     if (line_.state() != Lifeline::State::kLost) {  // else on reconnection
       ConnectPages();

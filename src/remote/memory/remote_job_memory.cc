@@ -1,4 +1,4 @@
-#include "remote/memory/camp_memory.h"
+#include "remote/memory/remote_job_memory.h"
 
 #include <fcntl.h>
 #include <unistd.h>
@@ -41,7 +41,7 @@ int AccessOf(const MappedFile& file) {
 
 // ---- its users --------------------------------------------------------------
 
-std::optional<UniqueFd> CampMemory::OpenOfBoth(const MappedFile& file) const {
+std::optional<UniqueFd> RemoteJobMemory::OpenOfBoth(const MappedFile& file) const {
   if (!file.is_mapped_alike || !MayBeShared(folders_, file.path)) {
     return std::nullopt;
   }
@@ -58,7 +58,7 @@ std::optional<UniqueFd> CampMemory::OpenOfBoth(const MappedFile& file) const {
   return *std::move(opened);
 }
 
-Result<CampMemory::Seat*> CampMemory::Join(const MappedFile& file,
+Result<RemoteJobMemory::Seat*> RemoteJobMemory::Join(const MappedFile& file,
                                            Sharer& user) {
   const auto object =
       SharedObject::Of(file.in_maps.device, file.in_maps.inode, file.path);
@@ -85,13 +85,13 @@ Result<CampMemory::Seat*> CampMemory::Join(const MappedFile& file,
 }
 
 // Each has an open file of its own: the kernel joins no two mappings then.
-Result<UniqueFd> CampMemory::Open(const Seat& seat, const MappedFile& file) {
+Result<UniqueFd> RemoteJobMemory::Open(const Seat& seat, const MappedFile& file) {
   return ssi::Open(fmt::format("/proc/self/fd/{}", seat.file.get()),
                    AccessOf(file));
 }
 
 // The kernel still marks its robust locks.
-std::function<void()> CampMemory::Part(Sharer& user) {
+std::function<void()> RemoteJobMemory::Part(Sharer& user) {
   std::vector<std::uint64_t> left;
   for (auto& [number, seat] : seats_) {
     if (seat.users.erase(&user) != 0) {
@@ -108,7 +108,7 @@ std::function<void()> CampMemory::Part(Sharer& user) {
   };
 }
 
-void CampMemory::OnGone(std::uint64_t number) {
+void RemoteJobMemory::OnGone(std::uint64_t number) {
   Seat& seat = seats_.at(number);
   if (--seat.dying == 0 && seat.users.empty()) {
     if (seat.state != State::kAtHome && seat.state != State::kOfBoth) {
@@ -119,7 +119,7 @@ void CampMemory::OnGone(std::uint64_t number) {
   OnStill();
 }
 
-std::optional<HostPid> CampMemory::FindUser(HomePid pid) const {
+std::optional<HostPid> RemoteJobMemory::FindUser(HomePid pid) const {
   for (const auto& [number, seat] : seats_) {
     for (const Sharer* user : seat.users) {
       if (const auto thread = user->IfItIs(pid)) {
@@ -132,19 +132,19 @@ std::optional<HostPid> CampMemory::FindUser(HomePid pid) const {
 
 // ---- questions --------------------------------------------------------------
 
-void CampMemory::Ask(Seat& seat, SeatWord::Kind how) {
+void RemoteJobMemory::Ask(Seat& seat, SeatWord::Kind how) {
   seat.state = State::kAsked;
   say_(seat.number, {how, 0, seat.object}, {});
 }
 
-void CampMemory::Want(Seat& seat) {
+void RemoteJobMemory::Want(Seat& seat) {
   if (seat.state == State::kAtHome && seat.may_follow &&
       (!seat.refused || clock_.Monotonic() - *seat.refused > seat.pause)) {
     Ask(seat, SeatWord::Kind::kWants);
   }
 }
 
-bool CampMemory::Need(Seat& seat) {
+bool RemoteJobMemory::Need(Seat& seat) {
   const bool is_refused =
       seat.refused && clock_.Monotonic() - *seat.refused < kFirstPause;
   const bool asks =
@@ -156,7 +156,7 @@ bool CampMemory::Need(Seat& seat) {
   return asks;
 }
 
-Status CampMemory::OnWord(std::uint64_t number,
+Status RemoteJobMemory::OnWord(std::uint64_t number,
                           std::span<const std::byte> payload) {
   using Kind = SeatWord::Kind;
   SSI_ASSIGN(const SeatWord word, migration::TakeSeatWord(payload));
@@ -187,7 +187,7 @@ Status CampMemory::OnWord(std::uint64_t number,
 
 // ---- the bytes --------------------------------------------------------------
 
-void CampMemory::Hold(Seat& seat, State state) {
+void RemoteJobMemory::Hold(Seat& seat, State state) {
   seat.state = state;
   for (Sharer* user : seat.users) {
     user->HoldForMemory();
@@ -195,7 +195,7 @@ void CampMemory::Hold(Seat& seat, State state) {
   OnStill();
 }
 
-void CampMemory::OnStill() {
+void RemoteJobMemory::OnStill() {
   for (auto& [number, seat] : seats_) {
     const bool waits =
         seat.state == State::kToArrive || seat.state == State::kToLeave;
@@ -214,7 +214,7 @@ void CampMemory::OnStill() {
   }
 }
 
-void CampMemory::OnArriving(Seat& seat, const SeatWord& word,
+void RemoteJobMemory::OnArriving(Seat& seat, const SeatWord& word,
                             std::span<const std::byte> bytes) {
   const int file = seat.file.get();
   if (word.kind == SeatWord::Kind::kUpTo) {
@@ -232,7 +232,7 @@ void CampMemory::OnArriving(Seat& seat, const SeatWord& word,
 }
 
 // Home still has them all; it answers with kStays.
-void CampMemory::GiveUp(Seat& seat) {
+void RemoteJobMemory::GiveUp(Seat& seat) {
   spdlog::info("guest: there is no room for {} bytes of shared memory",
                seat.size);
   SSI_CHECK(::ftruncate(seat.file.get(), 0) == 0, "empty shared memory");
@@ -241,7 +241,7 @@ void CampMemory::GiveUp(Seat& seat) {
 }
 
 // What has no page here was zeros at home, and still is.
-void CampMemory::SendMore(Seat& seat, std::uint64_t offset) {
+void RemoteJobMemory::SendMore(Seat& seat, std::uint64_t offset) {
   const int file = seat.file.get();
   std::vector<std::byte> bytes;
   for (std::uint64_t sent = 0; sent < SeatWord::kMost; sent += bytes.size()) {
@@ -263,7 +263,7 @@ void CampMemory::SendMore(Seat& seat, std::uint64_t offset) {
   say_(seat.number, {SeatWord::Kind::kUpTo, offset}, {});
 }
 
-void CampMemory::Settle(Seat& seat, State state) {
+void RemoteJobMemory::Settle(Seat& seat, State state) {
   if (state == State::kAtHome) {
     SSI_CHECK(::ftruncate(seat.file.get(), 0) == 0, "empty shared memory");
   }

@@ -1,5 +1,5 @@
-#ifndef SSI_DEPUTY_CAMP_LINK_H_
-#define SSI_DEPUTY_CAMP_LINK_H_
+#ifndef SSI_DEPUTY_REMOTE_JOB_LINK_H_
+#define SSI_DEPUTY_REMOTE_JOB_LINK_H_
 
 #include <cstdint>
 #include <functional>
@@ -32,9 +32,9 @@ namespace ssi {
 // earlier move has left is used again. Those are not resumed when they break:
 // they are made anew for the next moves.
 //
-// Owner:   CampLinks, and each session there.
+// Owner:   RemoteJobLinks, and each session there.
 // Threads: the loop's.
-class CampLink : public std::enable_shared_from_this<CampLink> {
+class RemoteJobLink : public std::enable_shared_from_this<RemoteJobLink> {
  public:
   // Asks the daemon for a camp on another node.
   using Ask =
@@ -82,12 +82,12 @@ class CampLink : public std::enable_shared_from_this<CampLink> {
   };
 
   // `empty`: nobody was there for a while, or it is over.
-  CampLink(Places places, std::string node, std::function<void()> empty);
-  ~CampLink() = default;
-  CampLink(const CampLink&) = delete;
-  CampLink& operator=(const CampLink&) = delete;
-  CampLink(CampLink&&) = delete;
-  CampLink& operator=(CampLink&&) = delete;
+  RemoteJobLink(Places places, std::string node, std::function<void()> empty);
+  ~RemoteJobLink() = default;
+  RemoteJobLink(const RemoteJobLink&) = delete;
+  RemoteJobLink& operator=(const RemoteJobLink&) = delete;
+  RemoteJobLink(RemoteJobLink&&) = delete;
+  RemoteJobLink& operator=(RemoteJobLink&&) = delete;
 
   // Once, first.
   void Open(const wire::OpenSession& request);
@@ -164,4 +164,4 @@ class CampLink : public std::enable_shared_from_this<CampLink> {
 
 }  // namespace ssi
 
-#endif  // SSI_DEPUTY_CAMP_LINK_H_
+#endif  // SSI_DEPUTY_REMOTE_JOB_LINK_H_

@@ -1,0 +1,24 @@
+#include "deputy/remote_job_links.h"
+
+#include "proto/session_frames.h"
+
+namespace ssi {
+
+void RemoteJobLinks::Invalidate(std::uint32_t version) {
+  for (const auto& [node, remote_job] : remote_jobs_) {
+    remote_job->channel().Send(proto::session::kInvalidate, version);
+  }
+}
+
+std::shared_ptr<RemoteJobLink> RemoteJobLinks::To(const wire::OpenSession& request) {
+  auto& remote_job = remote_jobs_[request.node()];
+  if (!remote_job) {
+    remote_job = std::make_shared<RemoteJobLink>(
+        places_, request.node(),
+        [this, node = request.node()] { remote_jobs_.erase(node); });
+    remote_job->Open(request);
+  }
+  return remote_job;
+}
+
+}  // namespace ssi
