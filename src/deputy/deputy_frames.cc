@@ -220,7 +220,7 @@ Status Deputy::OnComeHome(std::span<const std::byte> payload) {
   wire::ComeHome come;
   SSI_TRY(proto::DecodeMessage(payload, come));
   placement::Need need;
-  if (come.number() >= 0 && !come.stay()) {
+  if (come.number() >= 0 && !come.stay_home()) {
     need.call = static_cast<int>(come.number());
     need.thread = HostPid{come.thread()};
   }

@@ -187,14 +187,14 @@ Status Deputy::BeBorn(const Deputy& parent, const Birth& birth) {
   enter.set_pid(Raw(process_.pid));
   places_.remote_jobs->DescribeTo(enter);
   wire::Born born;
-  born.set_parent(parent.process_.session->channel().stay());
+  born.set_parent(parent.process_.session->channel().stream());
   born.set_request(birth.request);
   born.set_pid(Raw(process_.pid));
   born.set_node_pid(enter.pid());
   born.set_pid_fd(birth.pid_fd);
   if (auto bytes = proto::EncodeMessage(born)) {
     process_.session->SendToRemoteJob(session::kBorn,
-                                 process_.session->channel().stay(), *bytes);
+                                 process_.session->channel().stream(), *bytes);
   }
   if (!forked) {  // it was killed
     process_.session.reset();

@@ -155,15 +155,15 @@ void RemoteJobLink::End() {
   empty_();
 }
 
-wire::SessionOpened RemoteJobLink::WhereForImage(std::uint64_t stay) const {
+wire::SessionOpened RemoteJobLink::WhereForImage(std::uint64_t stream) const {
   wire::SessionOpened where = line_.where();
   auto bytes = std::as_bytes(std::span(where.key()));
   if (bytes.size() == proto::kKeySize) {
     auto key = proto::KeyForImage(
-        proto::Key::FromBytes(bytes.first<proto::kKeySize>()), stay);
+        proto::Key::FromBytes(bytes.first<proto::kKeySize>()), stream);
     where.set_key(key.bytes().data(), key.bytes().size());
   }
-  where.set_number(stay);
+  where.set_number(stream);
   return where;
 }
 

@@ -122,7 +122,7 @@ class RemoteJobLink : public std::enable_shared_from_this<RemoteJobLink> {
 
   // What another node needs to send one image to a stay there, and nothing
   // else.
-  [[nodiscard]] wire::SessionOpened WhereForImage(std::uint64_t stay) const;
+  [[nodiscard]] wire::SessionOpened WhereForImage(std::uint64_t stream) const;
 
   // One that waits, or else a new one, of which `ready` tells.
   std::optional<Memory> TakeMemory();

@@ -34,7 +34,7 @@ class RemoteJobLinks {
   // Sends kInvalidate to all camps, ahead of whatever waits to be sent.
   void Invalidate(std::uint32_t version);
   // Never the same twice.
-  std::uint64_t NewStay() { return ++stays_; }
+  std::uint64_t NewStream() { return ++stays_; }
   void DescribeTo(wire::Enter& enter) const { describe_(enter); }
   [[nodiscard]] MemoryUsers& users() const { return *places_.users; }
   [[nodiscard]] Loop& loop() const { return places_.loop; }

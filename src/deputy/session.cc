@@ -18,7 +18,7 @@ Session::Session(RemoteJobLinks& remote_jobs, const wire::OpenSession& request,
     : first_(first),
       hooks_(std::move(hooks)),
       remote_job_(remote_jobs.To(request)),
-      channel_(remote_job_->channel(), remote_jobs.NewStay(), ChannelCallbacks()),
+      channel_(remote_job_->channel(), remote_jobs.NewStream(), ChannelCallbacks()),
       clean_(first == FirstImage::kOfOther),
       later_(remote_jobs.loop()),
       admission_timer_(remote_jobs.loop()) {
@@ -28,7 +28,7 @@ Session::Session(RemoteJobLinks& remote_jobs, const wire::OpenSession& request,
   enter.set_image_from_other(first == FirstImage::kOfOther);
   remote_jobs.DescribeTo(enter);
   if (auto bytes = proto::EncodeMessage(enter)) {
-    remote_job_->channel().Send(frames::kEnter, channel_.stay(), *bytes);
+    remote_job_->channel().Send(frames::kEnter, channel_.stream(), *bytes);
   }
   if (remote_job_->Reachable()) {
     OnReachable();
@@ -39,7 +39,7 @@ Session::Session(RemoteJobLinks& remote_jobs, const Session& parent, Hooks hooks
     : first_(FirstImage::kOfOther),
       hooks_(std::move(hooks)),
       remote_job_(parent.remote_job_),
-      channel_(remote_job_->channel(), remote_jobs.NewStay(), ChannelCallbacks()),
+      channel_(remote_job_->channel(), remote_jobs.NewStream(), ChannelCallbacks()),
       state_(State::kOpen),
       clean_(true),
       later_(remote_jobs.loop()),
@@ -47,7 +47,7 @@ Session::Session(RemoteJobLinks& remote_jobs, const Session& parent, Hooks hooks
   remote_job_->Join(*this);
 }
 
-proto::StayChannel::Callbacks Session::ChannelCallbacks() {
+proto::StreamChannel::Callbacks Session::ChannelCallbacks() {
   return {
       [this](const proto::FrameHeader& header,
              std::span<const std::byte> payload) { OnFrame(header, payload); },
@@ -246,8 +246,8 @@ void Session::OnOver(const Error& error) {
 
 void Session::Leave() {
   if (!std::exchange(left_, true)) {
-    remote_job_->channel().Drop(channel_.stay());
-    remote_job_->channel().Send(frames::kLeave, channel_.stay());
+    remote_job_->channel().Drop(channel_.stream());
+    remote_job_->channel().Send(frames::kLeave, channel_.stream());
     remote_job_->Part(*this);
   }
 }

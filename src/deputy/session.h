@@ -55,10 +55,10 @@ class Session : private RemoteJobLink::Member {
   [[nodiscard]] const std::string& node() const { return remote_job_->node(); }
   // For the connection over which another node sends it.
   [[nodiscard]] wire::SessionOpened where() const {
-    return remote_job_->WhereForImage(channel_.stay());
+    return remote_job_->WhereForImage(channel_.stream());
   }
   // What is sent while the connection is lost is kept for the next one.
-  [[nodiscard]] proto::StayChannel& channel() { return channel_; }
+  [[nodiscard]] proto::StreamChannel& channel() { return channel_; }
   // Of the camp itself: goes before what the stays have to say.
   void SendToRemoteJob(proto::FrameType type, std::uint64_t id,
                   std::span<const std::byte> payload) {
@@ -120,7 +120,7 @@ class Session : private RemoteJobLink::Member {
   [[nodiscard]] bool HasMemory() const {
     return memory_ && memory_->way->link().Good();
   }
-  proto::StayChannel::Callbacks ChannelCallbacks();
+  proto::StreamChannel::Callbacks ChannelCallbacks();
   void OnFrame(const proto::FrameHeader& header,
                std::span<const std::byte> payload);
   void OnEntered(std::span<const std::byte> payload);
@@ -136,7 +136,7 @@ class Session : private RemoteJobLink::Member {
   FirstImage first_;
   Hooks hooks_;
   std::shared_ptr<RemoteJobLink> remote_job_;
-  proto::StayChannel channel_;
+  proto::StreamChannel channel_;
   State state_ = State::kEntering;
   std::optional<RemoteJobLink::Memory> memory_;
   bool clean_;

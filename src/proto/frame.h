@@ -29,7 +29,7 @@ struct FrameHeader {
   std::uint64_t id = 0;            // the meaning belongs to the type
   std::uint64_t number = 0;        // of the frames that this side has sent
   std::uint64_t acknowledged = 0;  // of the other side's, the last that came
-  std::uint64_t stay = 0;          // 0: of the connection as a whole
+  std::uint64_t stream = 0;          // 0: of the connection as a whole
 };
 static_assert(sizeof(FrameHeader) == 40);
 static_assert(std::endian::native == std::endian::little);

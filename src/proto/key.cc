@@ -210,8 +210,8 @@ Key Key::Derive(std::string_view label) const {
   return derived;
 }
 
-Key KeyForImage(const Key& remote_job, std::uint64_t stay) {
-  return remote_job.Derive(fmt::format("image for stay {}", stay));
+Key KeyForImage(const Key& remote_job, std::uint64_t stream) {
+  return remote_job.Derive(fmt::format("image for stay {}", stream));
 }
 
 void Hkdf(std::span<const std::byte> secret, std::span<const std::byte> salt,

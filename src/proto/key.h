@@ -53,7 +53,7 @@ class Key {
 
 // Of a camp's key the one with which another node may send one image, to this
 // stay.
-Key KeyForImage(const Key& remote_job, std::uint64_t stay);
+Key KeyForImage(const Key& remote_job, std::uint64_t stream);
 
 // HKDF-SHA256, extract and expand. `out` at most 255 * 32 bytes.
 void Hkdf(std::span<const std::byte> secret, std::span<const std::byte> salt,

@@ -53,7 +53,7 @@ FrameHeader Ledger::Opening() const {
 std::span<const std::byte> Ledger::Add(
     FrameType type, std::uint16_t flags, std::uint64_t id,
     std::initializer_list<std::span<const std::byte>> parts,
-    std::uint64_t stay) {
+    std::uint64_t stream) {
   std::size_t length = 0;
   for (auto part : parts) {
     length += part.size();
@@ -65,7 +65,7 @@ std::span<const std::byte> Ledger::Add(
                            id,
                            ++sent_,
                            received_,
-                           stay};
+                           stream};
   std::byte* frame = Room(SizeOf(header));
   std::memcpy(frame, &header, sizeof header);
   std::byte* to = frame + sizeof header;

@@ -73,7 +73,7 @@ class Ledger {
   std::span<const std::byte> Add(
       FrameType type, std::uint16_t flags, std::uint64_t id,
       std::initializer_list<std::span<const std::byte>> parts,
-      std::uint64_t stay = 0);
+      std::uint64_t stream = 0);
   // What is to be written after kSendAgain, maybe nothing; once.
   std::span<const std::byte> Again();
 

@@ -32,8 +32,8 @@ SteadyChannel::Callbacks SharedChannel::SteadyCallbacks(Callbacks callbacks) {
     SendWaiting();
   };
   callbacks.on_acknowledged = [this] {
-    for (std::uint64_t stay : turns_.Acknowledged(steady_.acknowledged())) {
-      TellRoom(stay);
+    for (std::uint64_t stream : turns_.Acknowledged(steady_.acknowledged())) {
+      TellRoom(stream);
     }
   };
   return callbacks;
@@ -67,8 +67,8 @@ void SharedChannel::SendPart(
   for (auto bytes : parts) {
     size += bytes.size();
   }
-  steady_.Send(part.type, part.flags, part.id, parts, part.stay);
-  turns_.Sent(part.stay, steady_.sent(), size);
+  steady_.Send(part.type, part.flags, part.id, parts, part.stream);
+  turns_.Sent(part.stream, steady_.sent(), size);
 }
 
 void SharedChannel::SendWaiting() {
@@ -79,10 +79,10 @@ void SharedChannel::SendWaiting() {
 }
 
 // Not before the frame that made it is delivered.
-void SharedChannel::TellRoom(std::uint64_t stay) {
-  later_.Call([this, stay] {
-    auto found = stays_.find(stay);
-    if (found != stays_.end() && found->second->callbacks_->on_room) {
+void SharedChannel::TellRoom(std::uint64_t stream) {
+  later_.Call([this, stream] {
+    auto found = streams_.find(stream);
+    if (found != streams_.end() && found->second->callbacks_->on_room) {
       auto callbacks = found->second->callbacks_;
       callbacks->on_room();
     }
@@ -94,16 +94,16 @@ void SharedChannel::TellRoom(std::uint64_t stay) {
 // The last that happens here: who is told may destroy this.
 void SharedChannel::OnFrame(const FrameHeader& header,
                             std::span<const std::byte> payload) {
-  StayChannel* stay = nullptr;
-  if (header.stay != 0) {
-    auto found = stays_.find(header.stay);
-    if (found == stays_.end()) {
+  StreamChannel* stream = nullptr;
+  if (header.stream != 0) {
+    auto found = streams_.find(header.stream);
+    if (found == streams_.end()) {
       return;
     }
-    stay = found->second;
+    stream = found->second;
   }
   auto whole =
-      (stay == nullptr ? joiner_ : stay->joiner_).Take(header, payload);
+      (stream == nullptr ? joiner_ : stream->joiner_).Take(header, payload);
   if (!whole) {
     auto ended = callbacks_.on_ended;
     steady_.Close();
@@ -112,11 +112,11 @@ void SharedChannel::OnFrame(const FrameHeader& header,
     FrameHeader told = header;
     told.length = static_cast<std::uint32_t>((*whole)->size());
     told.flags &= static_cast<std::uint16_t>(~kMoreFollows);
-    if (stay == nullptr) {
+    if (stream == nullptr) {
       auto on_frame = callbacks_.on_frame;
       on_frame(told, **whole);
     } else {
-      auto callbacks = stay->callbacks_;
+      auto callbacks = stream->callbacks_;
       callbacks->on_frame(told, **whole);
     }
   }
@@ -124,16 +124,16 @@ void SharedChannel::OnFrame(const FrameHeader& header,
 
 // ---- a stay's part ----------------------------------------------------------
 
-StayChannel::StayChannel(SharedChannel& shared, std::uint64_t stay,
+StreamChannel::StreamChannel(SharedChannel& shared, std::uint64_t stream,
                          Callbacks callbacks)
     : shared_(shared),
-      stay_(stay),
+      stream_(stream),
       callbacks_(std::make_shared<const Callbacks>(std::move(callbacks))) {
-  shared_.stays_.insert_or_assign(stay, this);
+  shared_.streams_.insert_or_assign(stream, this);
 }
 
-StayChannel::~StayChannel() {
-  shared_.stays_.erase(stay_);
+StreamChannel::~StreamChannel() {
+  shared_.streams_.erase(stream_);
 }
 
 }  // namespace ssi::proto

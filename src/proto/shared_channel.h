@@ -17,7 +17,7 @@
 
 namespace ssi::proto {
 
-class StayChannel;
+class StreamChannel;
 
 // The calls connection of a camp: a SteadyChannel whose frames belong to stays,
 // which take turns (turns.h). Frames of a stay that nobody serves here are
@@ -51,10 +51,10 @@ class SharedChannel {
     SendOf({type, 0, id, 0, {}}, {payload, more});
   }
   // A stay is over: what waits of it is not sent.
-  void Drop(std::uint64_t stay) { turns_.Drop(stay); }
+  void Drop(std::uint64_t stream) { turns_.Drop(stream); }
 
  private:
-  friend class StayChannel;
+  friend class StreamChannel;
 
   SteadyChannel::Callbacks SteadyCallbacks(Callbacks callbacks);
   void SendOf(const Turns::Part& frame,
@@ -63,13 +63,13 @@ class SharedChannel {
                 std::initializer_list<std::span<const std::byte>> parts);
   void SendWaiting();
   void OnFrame(const FrameHeader& header, std::span<const std::byte> payload);
-  void TellRoom(std::uint64_t stay);
+  void TellRoom(std::uint64_t stream);
 
   Callbacks callbacks_;
   SteadyChannel steady_;
   Turns turns_;
   PartJoiner joiner_;  // of stay 0
-  std::map<std::uint64_t, StayChannel*> stays_;
+  std::map<std::uint64_t, StreamChannel*> streams_;
   Later later_;
 };
 
@@ -78,7 +78,7 @@ class SharedChannel {
 // Owner:   who serves the stay at this end. May be destroyed in each of its
 //          callbacks; what it has sent still arrives.
 // Threads: the loop's only.
-class StayChannel {
+class StreamChannel {
  public:
   struct Callbacks {
     // Each frame in order, each once.
@@ -88,38 +88,38 @@ class StayChannel {
     std::function<void()> on_room;
   };
 
-  StayChannel(SharedChannel& shared, std::uint64_t stay, Callbacks callbacks);
-  ~StayChannel();
-  StayChannel(const StayChannel&) = delete;
-  StayChannel& operator=(const StayChannel&) = delete;
-  StayChannel(StayChannel&&) = delete;
-  StayChannel& operator=(StayChannel&&) = delete;
+  StreamChannel(SharedChannel& shared, std::uint64_t stream, Callbacks callbacks);
+  ~StreamChannel();
+  StreamChannel(const StreamChannel&) = delete;
+  StreamChannel& operator=(const StreamChannel&) = delete;
+  StreamChannel(StreamChannel&&) = delete;
+  StreamChannel& operator=(StreamChannel&&) = delete;
 
   // At most kMaxFrame bytes in all parts together. Never lost while the camp
   // lives: who can wait looks at Full() first.
   void Send(FrameType type, std::uint16_t flags, std::uint64_t id,
             std::initializer_list<std::span<const std::byte>> parts) {
-    shared_.SendOf({type, flags, id, stay_, {}}, parts);
+    shared_.SendOf({type, flags, id, stream_, {}}, parts);
   }
   void Send(FrameType type, std::uint16_t flags, std::uint64_t id,
             std::span<const std::byte> payload) {
     Send(type, flags, id, {payload});
   }
   // So much of it waits for the peer that no more should be begun.
-  [[nodiscard]] bool Full() const { return shared_.turns_.Full(stay_); }
+  [[nodiscard]] bool Full() const { return shared_.turns_.Full(stream_); }
   // The peer has said that it has all.
   [[nodiscard]] bool AllArrived() const {
-    return shared_.turns_.AllArrived(stay_);
+    return shared_.turns_.AllArrived(stream_);
   }
   // Breaks the connection that it shares, as the network might.
   void Break(const Error& why) { shared_.Break(why); }
-  [[nodiscard]] std::uint64_t stay() const { return stay_; }
+  [[nodiscard]] std::uint64_t stream() const { return stream_; }
 
  private:
   friend class SharedChannel;
 
   SharedChannel& shared_;
-  std::uint64_t stay_;
+  std::uint64_t stream_;
   std::shared_ptr<const Callbacks> callbacks_;
   PartJoiner joiner_;
 };

@@ -126,11 +126,11 @@ void SteadyChannel::End(const Error& error) {
 void SteadyChannel::Send(
     FrameType type, std::uint16_t flags, std::uint64_t id,
     std::initializer_list<std::span<const std::byte>> parts,
-    std::uint64_t stay) {
+    std::uint64_t stream) {
   if (ended_) {
     return;
   }
-  auto frame = ledger_.Add(type, flags, id, parts, stay);
+  auto frame = ledger_.Add(type, flags, id, parts, stream);
   was_full_ = was_full_ || ledger_.Full();
   if (channel_) {
     channel_->SendWhole(frame, 1);

@@ -74,7 +74,7 @@ class SteadyChannel {
   // lives: who can wait looks at Full() first.
   void Send(FrameType type, std::uint16_t flags, std::uint64_t id,
             std::initializer_list<std::span<const std::byte>> parts,
-            std::uint64_t stay = 0);
+            std::uint64_t stream = 0);
   void Send(FrameType type, std::uint16_t flags, std::uint64_t id,
             std::span<const std::byte> payload);
 

@@ -11,12 +11,12 @@ void Turns::Add(const Part& frame,
   for (auto part : payload) {
     added.payload.insert(added.payload.end(), part.begin(), part.end());
   }
-  Stay& stay = stays_[frame.stay];
-  if (stay.frames.empty()) {
-    frame.stay == 0 ? turns_.push_front(0) : turns_.push_back(frame.stay);
+  Stream& stream = streams_[frame.stream];
+  if (stream.frames.empty()) {
+    frame.stream == 0 ? turns_.push_front(0) : turns_.push_back(frame.stream);
   }
-  stay.waiting += added.payload.size();
-  stay.frames.push_back(std::move(added));
+  stream.waiting += added.payload.size();
+  stream.frames.push_back(std::move(added));
 }
 
 std::optional<Turns::Part> Turns::Next() {
@@ -24,37 +24,37 @@ std::optional<Turns::Part> Turns::Next() {
     return std::nullopt;
   }
   const std::uint64_t number = turns_.front();
-  Stay& stay = stays_.at(number);
-  Frame& frame = stay.frames.front();
-  const std::size_t begin = stay.done;
+  Stream& stream = streams_.at(number);
+  Frame& frame = stream.frames.front();
+  const std::size_t begin = stream.done;
   const std::size_t size = std::min(limits_.part, frame.payload.size() - begin);
   Part part{frame.type, frame.flags, frame.id, number, {}};
-  stay.waiting -= size;
-  stay.done += size;
-  if (stay.done < frame.payload.size()) {
+  stream.waiting -= size;
+  stream.done += size;
+  if (stream.done < frame.payload.size()) {
     part.flags |= kMoreFollows;
     part.payload = std::span(frame.payload).subspan(begin, size);
   } else {
     last_ = std::move(frame);
     part.payload = std::span(last_.payload).subspan(begin, size);
-    stay.frames.pop_front();
-    stay.done = 0;
+    stream.frames.pop_front();
+    stream.done = 0;
   }
   // Its next turn is after the others', but for the connection's own frames.
-  if (number != 0 || stay.frames.empty()) {
+  if (number != 0 || stream.frames.empty()) {
     turns_.pop_front();
-    if (!stay.frames.empty()) {
+    if (!stream.frames.empty()) {
       turns_.push_back(number);
     }
   }
   return part;
 }
 
-void Turns::Sent(std::uint64_t stay, std::uint64_t number, std::size_t size) {
-  Stay& sender = stays_[stay];
+void Turns::Sent(std::uint64_t stream, std::uint64_t number, std::size_t size) {
+  Stream& sender = streams_[stream];
   sender.under_way += size;
   ++sender.count_under_way;
-  under_way_.push_back({number, stay, size});
+  under_way_.push_back({number, stream, size});
 }
 
 std::vector<std::uint64_t> Turns::Acknowledged(std::uint64_t number) {
@@ -62,37 +62,37 @@ std::vector<std::uint64_t> Turns::Acknowledged(std::uint64_t number) {
   while (!under_way_.empty() && under_way_.front().number <= number) {
     const UnderWay arrived = under_way_.front();
     under_way_.pop_front();
-    auto found = stays_.find(arrived.stay);
-    Stay& stay = found->second;
-    const bool was_full = IsFull(stay);
-    stay.under_way -= arrived.size;
-    --stay.count_under_way;
-    if (was_full && !IsFull(stay)) {
-      room.push_back(arrived.stay);
+    auto found = streams_.find(arrived.stream);
+    Stream& stream = found->second;
+    const bool was_full = IsFull(stream);
+    stream.under_way -= arrived.size;
+    --stream.count_under_way;
+    if (was_full && !IsFull(stream)) {
+      room.push_back(arrived.stream);
     }
-    if (stay.count_under_way == 0 && stay.frames.empty()) {
-      stays_.erase(found);
+    if (stream.count_under_way == 0 && stream.frames.empty()) {
+      streams_.erase(found);
     }
   }
   return room;
 }
 
-void Turns::Drop(std::uint64_t stay) {
-  auto found = stays_.find(stay);
-  if (found == stays_.end()) {
+void Turns::Drop(std::uint64_t stream) {
+  auto found = streams_.find(stream);
+  if (found == streams_.end()) {
     return;
   }
-  std::erase(turns_, stay);
+  std::erase(turns_, stream);
   found->second.frames.clear();
   found->second.waiting = found->second.done = 0;
   if (found->second.count_under_way == 0) {
-    stays_.erase(found);
+    streams_.erase(found);
   }
 }
 
-bool Turns::Full(std::uint64_t stay) const {
-  auto found = stays_.find(stay);
-  return found != stays_.end() && IsFull(found->second);
+bool Turns::Full(std::uint64_t stream) const {
+  auto found = streams_.find(stream);
+  return found != streams_.end() && IsFull(found->second);
 }
 
 Result<std::optional<std::span<const std::byte>>> PartJoiner::Take(

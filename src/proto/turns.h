@@ -39,7 +39,7 @@ class Turns {
     FrameType type{};
     std::uint16_t flags = 0;  // with kMoreFollows where it is not the last
     std::uint64_t id = 0;
-    std::uint64_t stay = 0;
+    std::uint64_t stream = 0;
     std::span<const std::byte> payload;
   };
 
@@ -57,17 +57,17 @@ class Turns {
   // What is to be sent now, valid until the next call of this object.
   std::optional<Part> Next();
   // It has been sent under this number, greater than those before.
-  void Sent(std::uint64_t stay, std::uint64_t number, std::size_t size);
+  void Sent(std::uint64_t stream, std::uint64_t number, std::size_t size);
   // The peer has all to this number. Gives the stays that were full, and are
   // not any more.
   std::vector<std::uint64_t> Acknowledged(std::uint64_t number);
   // The stay is over: what waits of it is not sent.
-  void Drop(std::uint64_t stay);
+  void Drop(std::uint64_t stream);
 
-  [[nodiscard]] bool Full(std::uint64_t stay) const;
+  [[nodiscard]] bool Full(std::uint64_t stream) const;
   // The peer has said that it has all.
-  [[nodiscard]] bool AllArrived(std::uint64_t stay) const {
-    return !stays_.contains(stay);
+  [[nodiscard]] bool AllArrived(std::uint64_t stream) const {
+    return !streams_.contains(stream);
   }
 
  private:
@@ -77,7 +77,7 @@ class Turns {
     std::uint64_t id = 0;
     std::vector<std::byte> payload;
   };
-  struct Stay {
+  struct Stream {
     std::deque<Frame> frames;
     std::size_t done = 0;     // of the first frame
     std::size_t waiting = 0;  // bytes
@@ -86,16 +86,16 @@ class Turns {
   };
   struct UnderWay {
     std::uint64_t number = 0;
-    std::uint64_t stay = 0;
+    std::uint64_t stream = 0;
     std::size_t size = 0;
   };
 
-  [[nodiscard]] bool IsFull(const Stay& stay) const {
-    return stay.waiting + stay.under_way >= limits_.full_at;
+  [[nodiscard]] bool IsFull(const Stream& stream) const {
+    return stream.waiting + stream.under_way >= limits_.full_at;
   }
 
   TurnLimits limits_;
-  std::map<std::uint64_t, Stay> stays_;  // of which anything is not there yet
+  std::map<std::uint64_t, Stream> streams_;  // of which anything is not there yet
   std::deque<std::uint64_t> turns_;      // stays with frames that wait
   std::deque<UnderWay> under_way_;
   Frame last_;  // whose last part Next has given

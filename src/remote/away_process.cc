@@ -9,7 +9,7 @@ namespace ssi {
 
 AwayProcess::AwayProcess(AwayPlaces its_places, std::string its_name,
                          proto::SharedChannel& shared, std::uint64_t stay,
-                         proto::StayChannel::Callbacks callbacks)
+                         proto::StreamChannel::Callbacks callbacks)
     : places(its_places),
       name(std::move(its_name)),
       channel(shared, stay, std::move(callbacks)),

@@ -34,7 +34,7 @@ struct AwayPlaces {
 struct AwayProcess {
   AwayProcess(AwayPlaces its_places, std::string its_name,
               proto::SharedChannel& shared, std::uint64_t stay,
-              proto::StayChannel::Callbacks callbacks);
+              proto::StreamChannel::Callbacks callbacks);
 
   void Transmit(proto::FrameType type,
                 const google::protobuf::MessageLite& message);
@@ -44,7 +44,7 @@ struct AwayProcess {
 
   AwayPlaces places;
   std::string name;  // for the log
-  proto::StayChannel channel;
+  proto::StreamChannel channel;
   // The connection that its image comes or goes by; never null.
   std::shared_ptr<migration::BulkLink> memory;
   std::unique_ptr<Guest> guest;

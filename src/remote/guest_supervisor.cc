@@ -101,14 +101,14 @@ void GuestSupervisor::OnMessage(std::span<const std::byte> data,
     case wire::GuestMessage::kLeave:
       for (auto& [id, member] : Stays()) {
         if (message.leave().pid() == 0 || message.leave().pid() == member.pid) {
-          member.stay->AskToLeave(message.leave().reason());
+          member.remote_process->AskToLeave(message.leave().reason());
         }
       }
       Report();  // who is here to leave
       break;
     case wire::GuestMessage::kFreeze:
       for (auto& [id, member] : Stays()) {
-        member.stay->FreezeGuest(message.freeze().frozen() || member.too_large);
+        member.remote_process->FreezeGuest(message.freeze().frozen() || member.too_large);
       }
       break;
     default:
@@ -210,7 +210,7 @@ void GuestSupervisor::EndIfIdle() {
 
 void GuestSupervisor::OnChildSignal() {
   for (auto& [id, member] : Stays()) {
-    member.stay->PollStops();
+    member.remote_process->PollStops();
   }
   if (sandbox_) {
     sandbox_->Poll();
@@ -220,7 +220,7 @@ void GuestSupervisor::OnChildSignal() {
 // One that leaves is not held up by the small share (Guest::Freeze).
 void GuestSupervisor::KeepShares() {
   const bool leaves = std::ranges::any_of(
-      Stays(), [](const auto& one) { return one.second.stay->Leaves(); });
+      Stays(), [](const auto& one) { return one.second.remote_process->Leaves(); });
   if (sandbox_ && !leaves && !policy_.equal_shares) {
     sandbox_->SetNice(kNiceOfGuests);
   }
@@ -229,8 +229,8 @@ void GuestSupervisor::KeepShares() {
 std::uint64_t GuestSupervisor::MemoryOf(RemoteJob::Member& member) {
   std::uint64_t memory =
       member.here == HostPid{} ? 0 : PrivateMemoryOf(member.here);
-  if (memory == 0 && member.stay->HasGuest()) {
-    auto usage = member.stay->Usage();  // also where its first thread ended
+  if (memory == 0 && member.remote_process->HasGuest()) {
+    auto usage = member.remote_process->Usage();  // also where its first thread ended
     member.here = HostPid{usage.host_pid()};
     memory = usage.memory();
   }
@@ -242,13 +242,13 @@ std::uint64_t GuestSupervisor::MemoryOf(RemoteJob::Member& member) {
 void GuestSupervisor::SendHome(RemoteJob::Member& member,
                                std::uint64_t memory) const {
   member.too_large = true;
-  member.stay->FreezeGuest(true);
+  member.remote_process->FreezeGuest(true);
   std::string reason = fmt::format(
       "it has grown to {}, and {} gives a guest {}", FormatSize(memory),
       policy_.node, FormatSize(policy_.memory_limit));
   spdlog::info("job {} process {} is asked to go home: {}", job_, member.pid,
                reason);
-  member.stay->AskToLeave(reason);
+  member.remote_process->AskToLeave(reason);
 }
 
 void GuestSupervisor::KeepMemory() {
@@ -257,7 +257,7 @@ void GuestSupervisor::KeepMemory() {
   }
   Nanos next = kReportPeriod;
   for (auto& [id, member] : Stays()) {
-    if (!member.stay->HasGuest()) {
+    if (!member.remote_process->HasGuest()) {
       member.too_large = false;  // of one that was here before
       member.here = {};
       next = std::min(next, kArrivalPeriod);
@@ -286,17 +286,17 @@ void GuestSupervisor::Report() {
   wire::GuestMessage message;
   auto* list = message.mutable_processes();
   for (auto& [id, member] : Stays()) {
-    const Stay& stay = *member.stay;
-    if (!stay.HasGuest()) {
+    const RemoteProcess& remote_process = *member.remote_process;
+    if (!remote_process.HasGuest()) {
       continue;
     }
     member.known = true;
-    auto usage = stay.Usage();
+    auto usage = remote_process.Usage();
     auto& process = *list->add_processes();
     process.set_pid(member.pid);
-    process.set_command(stay.command());
+    process.set_command(remote_process.command());
     process.set_job(job_);
-    process.set_home(stay.home_node());
+    process.set_home(remote_process.home_node());
     process.set_where(policy_.node);
     process.set_state("away");
     process.set_guest(true);

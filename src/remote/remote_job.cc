@@ -53,9 +53,9 @@ RemoteJob::~RemoteJob() {
   places_.files.UseHome(nullptr);
 }
 
-void RemoteJob::Tell(const std::function<void(Stay&)>& what) {
-  for (auto& [number, member] : stays_) {
-    what(*member.stay);
+void RemoteJob::Tell(const std::function<void(RemoteProcess&)>& what) {
+  for (auto& [number, member] : processes_) {
+    what(*member.remote_process);
   }
 }
 
@@ -72,10 +72,10 @@ proto::SharedChannel::Callbacks RemoteJob::ChannelCallbacks() {
   };
   callbacks.on_lost = [this](const Error& error) {
     // A job that has ended does not say goodbye to an empty camp.
-    spdlog::log(stays_.empty() ? spdlog::level::debug : spdlog::level::warn,
+    spdlog::log(processes_.empty() ? spdlog::level::debug : spdlog::level::warn,
                 "job {}: connection to home lost, it may come back: {}", job_,
                 error.message);
-    Tell([&](Stay& stay) { stay.OnLost(error); });
+    Tell([&](RemoteProcess& remote_process) { remote_process.OnLost(error); });
   };
   callbacks.on_back = [this] {
     spdlog::info("job {}: connected to home again", job_);
@@ -102,15 +102,15 @@ Status RemoteJob::Connect(const wire::GuestConnection& connection, UniqueFd sock
   return {};
 }
 
-Status RemoteJob::OnImageConnection(std::uint64_t stay, UniqueFd socket,
+Status RemoteJob::OnImageConnection(std::uint64_t remote_process, UniqueFd socket,
                                const wire::GuestConnection& connection) {
-  auto found = stays_.find(stay);
-  if (found == stays_.end()) {
+  auto found = processes_.find(remote_process);
+  if (found == processes_.end()) {
     return Fail(ErrorCode::kDenied, "an image for no process");
   }
   SSI_ASSIGN(auto context,
-             ContextOf(connection, proto::KeyForImage(key_, stay)));
-  return found->second.stay->TakeImage(std::move(socket), context);
+             ContextOf(connection, proto::KeyForImage(key_, remote_process)));
+  return found->second.remote_process->TakeImage(std::move(socket), context);
 }
 
 // ---- stays ------------------------------------------------------------------
@@ -123,9 +123,9 @@ void RemoteJob::OnFrame(const proto::FrameHeader& header,
   } else if (header.type == proto::session::kBorn) {
     status = OnBorn(header.id, payload);
   } else if (header.type == proto::session::kLeave) {
-    auto found = stays_.find(header.id);
-    if (found != stays_.end()) {
-      found->second.stay->Leave();
+    auto found = processes_.find(header.id);
+    if (found != processes_.end()) {
+      found->second.remote_process->Leave();
     }
   } else if (header.type == proto::session::kSeat) {
     status = shared_.OnWord(header.id, payload);
@@ -154,48 +154,48 @@ void RemoteJob::OnInvalidate(std::uint32_t version) {
   if (version != proto::session::kMountsChanged) {
     places_.files.MarkStale(version);
   }
-  Tell([version](Stay& stay) { stay.OnInvalidate(version); });
+  Tell([version](RemoteProcess& remote_process) { remote_process.OnInvalidate(version); });
 }
 
 Status RemoteJob::OnEnter(std::uint64_t number, std::span<const std::byte> payload) {
   wire::Enter enter;
   SSI_TRY(proto::DecodeMessage(payload, enter));
-  if (number == 0 || stays_.contains(number)) {
+  if (number == 0 || processes_.contains(number)) {
     return Fail(ErrorCode::kProtocol, "stay {} begins twice", number);
   }
   // Home sends only a process that it has: what is left here of an earlier
   // stay is of no use to anybody.
-  for (auto& [earlier, member] : stays_) {
+  for (auto& [earlier, member] : processes_) {
     if (member.pid == enter.pid()) {
-      member.stay->Leave();
+      member.remote_process->Leave();
     }
   }
   if (enter.gives_pages()) {
     places_.files.ServeLarge();
   }
-  AddStay(number, enter.pid(),
-          enter.image_from_other() ? Stay::FirstImage::kOfOther
-                                   : Stay::FirstImage::kOfHome);
-  stays_.at(number).known = true;
+  AddProcess(number, enter.pid(),
+          enter.image_from_other() ? RemoteProcess::FirstImage::kOfOther
+                                   : RemoteProcess::FirstImage::kOfHome);
+  processes_.at(number).known = true;
   wire::GuestArrival arrival;
-  arrival.set_stay(number);
+  arrival.set_stream(number);
   arrival.set_pid(enter.pid());
   *arrival.mutable_load() = enter.load();
   hooks_.ask(arrival);
   return {};
 }
 
-Stay& RemoteJob::AddStay(std::uint64_t number, std::int32_t pid,
-                    Stay::FirstImage first) {
-  Member& member = stays_[number];
+RemoteProcess& RemoteJob::AddProcess(std::uint64_t number, std::int32_t pid,
+                    RemoteProcess::FirstImage first) {
+  Member& member = processes_[number];
   member.pid = pid;
-  member.stay = std::make_unique<Stay>(
+  member.remote_process = std::make_unique<RemoteProcess>(
       places_, fmt::format("job {} process {}", job_, pid),
-      Stay::Ways{channel_, number, memories_, shared_, first},
-      Stay::Hooks{hooks_.arrived, [this, number] {
-                    OnStayEnded(number);
+      RemoteProcess::Ways{channel_, number, memories_, shared_, first},
+      RemoteProcess::Hooks{hooks_.arrived, [this, number] {
+                    OnProcessEnded(number);
                   }});
-  return *member.stay;
+  return *member.remote_process;
 }
 
 // A node takes what its guests make: it is asked to leave later, if that is too
@@ -203,16 +203,16 @@ Stay& RemoteJob::AddStay(std::uint64_t number, std::int32_t pid,
 Status RemoteJob::OnBorn(std::uint64_t number, std::span<const std::byte> payload) {
   wire::Born born;
   SSI_TRY(proto::DecodeMessage(payload, born));
-  if (number == 0 || stays_.contains(number)) {
+  if (number == 0 || processes_.contains(number)) {
     return Fail(ErrorCode::kProtocol, "stay {} begins twice", number);
   }
-  auto parent = stays_.find(born.parent());
-  auto child = parent == stays_.end()
+  auto parent = processes_.find(born.parent());
+  auto child = parent == processes_.end()
                    ? Fail(ErrorCode::kGone, "its parent has left")
-                   : parent->second.stay->MakeChild(born);
+                   : parent->second.remote_process->MakeChild(born);
   if (child) {
-    AddStay(number, born.node_pid(), Stay::FirstImage::kOfHome)
-        .Begin(*std::move(child), *parent->second.stay);
+    AddProcess(number, born.node_pid(), RemoteProcess::FirstImage::kOfHome)
+        .Begin(*std::move(child), *parent->second.remote_process);
   } else if (child.error().code != ErrorCode::kRetry) {
     SayUnborn(number);
   }
@@ -225,24 +225,24 @@ void RemoteJob::SayUnborn(std::uint64_t number) {
   exit.set_code(SIGKILL);
   exit.set_unborn(true);
   if (auto bytes = proto::EncodeMessage(exit)) {
-    proto::StayChannel(channel_, number, {})
+    proto::StreamChannel(channel_, number, {})
         .Send(proto::session::kExit, 0, 0, *bytes);
   }
 }
 
 void RemoteJob::Admit(const wire::GuestAdmission& admission) {
-  auto found = stays_.find(admission.stay());
-  if (found != stays_.end()) {
-    found->second.stay->Enter(admission);
+  auto found = processes_.find(admission.stream());
+  if (found != processes_.end()) {
+    found->second.remote_process->Enter(admission);
   }
 }
 
-void RemoteJob::OnStayEnded(std::uint64_t number) {
-  const std::int32_t pid = stays_.at(number).pid;
-  const bool known = stays_.at(number).known;
-  stays_.erase(number);
+void RemoteJob::OnProcessEnded(std::uint64_t number) {
+  const std::int32_t pid = processes_.at(number).pid;
+  const bool known = processes_.at(number).known;
+  processes_.erase(number);
   const bool again = std::ranges::any_of(
-      stays_, [pid](const auto& entry) { return entry.second.pid == pid; });
+      processes_, [pid](const auto& entry) { return entry.second.pid == pid; });
   if (!again && known) {
     hooks_.left(pid);
   }
@@ -287,7 +287,7 @@ void RemoteJob::End(const Error& error) {
     return;
   }
   spdlog::debug("job {}: its camp ends: {}", job_, error.message);
-  Tell([&](Stay& stay) { stay.OnHomeGone(error); });
+  Tell([&](RemoteProcess& remote_process) { remote_process.OnHomeGone(error); });
   // Not from inside a callback of the channel.
   later_.Call(hooks_.ended);
 }

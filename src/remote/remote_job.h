@@ -15,7 +15,7 @@
 #include "proto/key.h"
 #include "proto/shared_channel.h"
 #include "remote/memory_links.h"
-#include "remote/stay.h"
+#include "remote/remote_process.h"
 
 namespace ssi {
 
@@ -42,7 +42,7 @@ class RemoteJob {
   };
   struct Member {
     std::int32_t pid = 0;  // as its home's node shows it
-    std::unique_ptr<Stay> stay;
+    std::unique_ptr<RemoteProcess> remote_process;
     HostPid here{};  // the guest, once it has been seen
     // It has outgrown what this node gives: it stands still until it is home.
     bool too_large = false;
@@ -60,7 +60,7 @@ class RemoteJob {
   // A greeted connection.
   Status Connect(const wire::GuestConnection& connection, UniqueFd socket);
   void Admit(const wire::GuestAdmission& admission);
-  [[nodiscard]] std::map<std::uint64_t, Member>& stays() { return stays_; }
+  [[nodiscard]] std::map<std::uint64_t, Member>& stays() { return processes_; }
 
  private:
   proto::SharedChannel::Callbacks ChannelCallbacks();
@@ -71,15 +71,15 @@ class RemoteJob {
   Status OnEnter(std::uint64_t number, std::span<const std::byte> payload);
   Status OnBorn(std::uint64_t number, std::span<const std::byte> payload);
   void SayUnborn(std::uint64_t number);
-  Stay& AddStay(std::uint64_t number, std::int32_t pid, Stay::FirstImage first);
-  Status OnImageConnection(std::uint64_t stay, UniqueFd socket,
+  RemoteProcess& AddProcess(std::uint64_t number, std::int32_t pid, RemoteProcess::FirstImage first);
+  Status OnImageConnection(std::uint64_t remote_process, UniqueFd socket,
                            const wire::GuestConnection& connection);
-  void OnStayEnded(std::uint64_t number);
+  void OnProcessEnded(std::uint64_t number);
   void OnReceived();
   [[nodiscard]] Nanos SinceHeard() const;
   void WatchHome();
   void End(const Error& error);
-  void Tell(const std::function<void(Stay&)>& what);
+  void Tell(const std::function<void(RemoteProcess&)>& what);
 
   AwayPlaces places_;
   std::string job_;
@@ -89,7 +89,7 @@ class RemoteJob {
   MemoryLinks memories_;
   HomeBytes bytes_;
   RemoteJobMemory shared_;
-  std::map<std::uint64_t, Member> stays_;
+  std::map<std::uint64_t, Member> processes_;
   bool over_ = false;
   Nanos heard_at_;       // BOOTTIME: the last that came from home
   Nanos looked_at_;      // whether that is too long ago

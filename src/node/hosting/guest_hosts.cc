@@ -157,7 +157,7 @@ void GuestHosts::OnArrival(Host& host, const wire::GuestArrival& wanted) {
                          load.work(), load.seconds()});
   wire::GuestMessage message;
   auto& answer = *message.mutable_admission();
-  answer.set_stay(wanted.stay());
+  answer.set_stream(wanted.stream());
   if (admitted) {
     host.needs[wanted.pid()] = load.need();
   } else {

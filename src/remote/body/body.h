@@ -122,7 +122,7 @@ class Body {
   Result<CapturedProcess> Capture(ProcessImage followed);
   // After Capture, successful or not: it goes on here. Its threads are stopped
   // still.
-  void Stay();
+  void RemoteProcess();
 
   // In the seccomp stop of a call that makes a thread, with all signals to be
   // blocked by the caller's doing afterwards as they were: the call is made as

@@ -76,7 +76,7 @@ Result<CapturedProcess> Body::Capture(ProcessImage followed) {
   return captured;
 }
 
-void Body::Stay() {
+void Body::RemoteProcess() {
   if (cpuid_patches_) {
     (void)cpuid_patches_->Restore(living());
   }

@@ -325,7 +325,7 @@ void Guest::Resume() {
       (void)LeaveSeccompStop(*task);  // it asks to come home again
     }
   }
-  body_->Stay();
+  body_->RemoteProcess();
   Drop(GuestThread::kHoldHome);
   if (recalled_for_) {
     Recall(*std::exchange(recalled_for_, std::nullopt));

@@ -50,7 +50,7 @@ class Guest final : private FileHolder, private Sharer {
   struct Places {
     Loop& loop;
     const Clock& clock;
-    proto::StayChannel& channel;
+    proto::StreamChannel& channel;
     LocalFiles& files;
     SharedSandbox& sandbox;
     RemoteJobMemory& memory;

@@ -18,17 +18,17 @@ using namespace test;
 
 constexpr FrameType kType{20};
 
-void Add(Turns& turns, std::uint64_t stay, std::uint64_t id,
+void Add(Turns& turns, std::uint64_t stream, std::uint64_t id,
          const Bytes& payload) {
   const std::size_t half = payload.size() / 2;
-  turns.Add({kType, 1, id, stay, {}},
+  turns.Add({kType, 1, id, stream, {}},
             {std::span(payload).first(half), std::span(payload).subspan(half)});
 }
 
 std::string StaysOf(Turns& turns) {
   std::string order;
   while (auto part = turns.Next()) {
-    order += std::to_string(part->stay) + " ";
+    order += std::to_string(part->stream) + " ";
   }
   return order;
 }
@@ -47,7 +47,7 @@ TEST_CASE("the connection's own frames go before all others, in order",
           "[proto][turns]") {
   Turns turns({.part = 10});
   Add(turns, 1, 1, Pattern(30, 1));
-  REQUIRE(turns.Next()->stay == 1);
+  REQUIRE(turns.Next()->stream == 1);
   Add(turns, 0, 7, Pattern(15, 1));
   Add(turns, 0, 8, {});
   CHECK(turns.Next()->id == 7);
@@ -60,7 +60,7 @@ TEST_CASE("what waits of a stay that is over is not sent", "[proto][turns]") {
   Turns turns({.part = 10});
   Add(turns, 1, 1, Pattern(30, 1));
   Add(turns, 2, 1, Pattern(15, 1));
-  REQUIRE(turns.Next()->stay == 1);
+  REQUIRE(turns.Next()->stream == 1);
   turns.Sent(1, 1, 10);
   turns.Drop(1);
   CHECK(StaysOf(turns) == "2 2 ");
@@ -111,14 +111,14 @@ TEST_CASE("what one side adds the other side gets", "[proto][turns]") {
   std::map<std::uint64_t, std::uint64_t> added;
   std::map<std::uint64_t, std::uint64_t> seen;
   std::uint64_t number = 0;
-  auto contents = [](std::uint64_t stay, std::uint64_t id) {
-    return Pattern(stay * 131 * id % 400, static_cast<unsigned>(stay + id));
+  auto contents = [](std::uint64_t stream, std::uint64_t id) {
+    return Pattern(stream * 131 * id % 400, static_cast<unsigned>(stream + id));
   };
   for (int step = 0; step < 20000 || turns.Waiting(); ++step) {
     if (step < 20000 && random() % 3 == 0) {
-      const std::uint64_t stay = random() % 5;
-      const std::uint64_t id = ++added[stay];
-      Add(turns, stay, id, contents(stay, id));
+      const std::uint64_t stream = random() % 5;
+      const std::uint64_t id = ++added[stream];
+      Add(turns, stream, id, contents(stream, id));
       continue;
     }
     auto part = turns.Next();
@@ -127,22 +127,22 @@ TEST_CASE("what one side adds the other side gets", "[proto][turns]") {
     }
     FrameHeader header;
     header.flags = part->flags;
-    auto whole = joiners[part->stay].Take(header, part->payload);
+    auto whole = joiners[part->stream].Take(header, part->payload);
     REQUIRE(whole);
     if (*whole) {
-      REQUIRE(part->id == ++seen[part->stay]);
+      REQUIRE(part->id == ++seen[part->stream]);
       REQUIRE(Bytes((*whole)->begin(), (*whole)->end()) ==
-              contents(part->stay, part->id));
+              contents(part->stream, part->id));
     }
-    turns.Sent(part->stay, ++number, part->payload.size());
+    turns.Sent(part->stream, ++number, part->payload.size());
     if (random() % 4 == 0) {
       (void)turns.Acknowledged(number - random() % 3 % number);
     }
   }
   (void)turns.Acknowledged(number);
   CHECK(seen == added);
-  for (const auto& [stay, count] : added) {
-    CHECK(turns.AllArrived(stay));
+  for (const auto& [stream, count] : added) {
+    CHECK(turns.AllArrived(stream));
   }
 }
 

@@ -1,4 +1,4 @@
-#include "remote/stay.h"
+#include "remote/remote_process.h"
 
 #include <algorithm>
 #include <cstring>
@@ -23,7 +23,7 @@ constexpr Nanos kFirstUsage = 100ms;
 constexpr Nanos kUsagePeriod = 1s;
 }  // namespace
 
-Stay::Stay(AwayPlaces places, std::string name, const Ways& ways, Hooks hooks)
+RemoteProcess::RemoteProcess(AwayPlaces places, std::string name, const Ways& ways, Hooks hooks)
     : hooks_(std::move(hooks)),
       process_(places, std::move(name), ways.channel, ways.stay,
                {[this](const proto::FrameHeader& header,
@@ -59,13 +59,13 @@ Stay::Stay(AwayPlaces places, std::string name, const Ways& ways, Hooks hooks)
       usage_timer_(places.loop),
       later_(places.loop) {}
 
-Stay::~Stay() {
+RemoteProcess::~RemoteProcess() {
   DropGuest();
 }
 
 // ---- connections ------------------------------------------------------------
 
-void Stay::Enter(const wire::GuestAdmission& admission) {
+void RemoteProcess::Enter(const wire::GuestAdmission& admission) {
   wire::Entered entered;
   entered.set_error(admission.error());
   entered.set_refusal(admission.refusal());
@@ -73,7 +73,7 @@ void Stay::Enter(const wire::GuestAdmission& admission) {
   process_.Transmit(proto::session::kEntered, entered);
 }
 
-Status Stay::TakeImage(UniqueFd socket, const proto::TlsContext& context) {
+Status RemoteProcess::TakeImage(UniqueFd socket, const proto::TlsContext& context) {
   if (!image_expected_) {
     return Fail(ErrorCode::kDenied, "{}: an image that home has not announced",
                 process_.name);
@@ -93,23 +93,23 @@ Status Stay::TakeImage(UniqueFd socket, const proto::TlsContext& context) {
 
 // The one that it has from now on. What it had is of no use any more, or has
 // brought the image that it was for.
-Status Stay::OnMemory(std::uint64_t number) {
+Status RemoteProcess::OnMemory(std::uint64_t number) {
   SSI_ASSIGN(process_.memory, memories_.Get(number));
   image_expected_ = false;
   return {};
 }
 
-void Stay::OnFrame(const proto::FrameHeader& header,
+void RemoteProcess::OnFrame(const proto::FrameHeader& header,
                    std::span<const std::byte> payload) {
   if (over_) {
     return;
   }
   if (auto status = HandleFrame(header, payload); !status) {
-    EndStay(status.error().message);
+    EndProcess(status.error().message);
   }
 }
 
-Status Stay::HandleFrame(const proto::FrameHeader& header,
+Status RemoteProcess::HandleFrame(const proto::FrameHeader& header,
                          std::span<const std::byte> payload) {
   namespace session = proto::session;
   if (header.type == session::kReply && process_.guest) {
@@ -158,7 +158,7 @@ Status Stay::HandleFrame(const proto::FrameHeader& header,
 }
 
 // Before READY home cannot have said GO, so an arrival ends here.
-void Stay::OnLost(const Error& error) {
+void RemoteProcess::OnLost(const Error& error) {
   using State = migration::TargetMachine::State;
   const State state = mover_.TargetState();
   if (state != State::kReady && state != State::kStarting) {
@@ -166,23 +166,23 @@ void Stay::OnLost(const Error& error) {
   }
   if (!process_.guest && !mover_.Plays(Role::kTarget) &&
       !mover_.Plays(Role::kSource)) {
-    EndStay(error.message);
+    EndProcess(error.message);
   }
 }
 
-void Stay::OnHomeGone(const Error& error) {
+void RemoteProcess::OnHomeGone(const Error& error) {
   Feed(migration::LinkLost{Role::kHome, error.message});
-  EndStay(error.message);
+  EndProcess(error.message);
 }
 
-void Stay::Leave() {
+void RemoteProcess::Leave() {
   const std::string reason = "home has no more use for it";
   Feed(migration::LinkLost{Role::kHome, reason});
   DropGuest();
-  EndStay(reason);
+  EndProcess(reason);
 }
 
-void Stay::EndStay(const std::string& reason) {
+void RemoteProcess::EndProcess(const std::string& reason) {
   if (over_) {
     return;
   }
@@ -202,7 +202,7 @@ void Stay::EndStay(const std::string& reason) {
 
 // ---- moves ------------------------------------------------------------------
 
-Status Stay::OnMoveFrame(std::span<const std::byte> payload) {
+Status RemoteProcess::OnMoveFrame(std::span<const std::byte> payload) {
   wire::Move move;
   SSI_TRY(proto::DecodeMessage(payload, move));
   if (move.has_rounds()) {
@@ -236,7 +236,7 @@ Status Stay::OnMoveFrame(std::span<const std::byte> payload) {
   return {};
 }
 
-Status Stay::OnOnward(std::span<const std::byte> payload) {
+Status RemoteProcess::OnOnward(std::span<const std::byte> payload) {
   wire::SessionOpened where;
   SSI_TRY(proto::DecodeMessage(payload, where));
   if (Leaves()) {
@@ -253,12 +253,12 @@ Status Stay::OnOnward(std::span<const std::byte> payload) {
   return {};
 }
 
-void Stay::Feed(migration::Event event) {
+void RemoteProcess::Feed(migration::Event event) {
   mover_.Feed(mover_.Plays(Role::kTarget) ? Role::kTarget : Role::kSource,
               std::move(event));
 }
 
-void Stay::Transmit(Role from, Role /*to*/, const migration::Message& message) {
+void RemoteProcess::Transmit(Role from, Role /*to*/, const migration::Message& message) {
   wire::Move move;
   migration::ToWire(from, message, {}, move);
   if (move.has_held()) {
@@ -267,11 +267,11 @@ void Stay::Transmit(Role from, Role /*to*/, const migration::Message& message) {
   process_.Transmit(proto::session::kMove, move);
 }
 
-void Stay::OnNote(const std::string& text) {
+void RemoteProcess::OnNote(const std::string& text) {
   spdlog::info("{}: {}", process_.name, text);
 }
 
-void Stay::OnFinished(Role role, const migration::Finished& finished) {
+void RemoteProcess::OnFinished(Role role, const migration::Finished& finished) {
   spdlog::debug("{}: move {}: {}", process_.name,
                 migration::NameOf(finished.outcome), finished.reason);
   if (role == Role::kTarget) {
@@ -284,26 +284,26 @@ void Stay::OnFinished(Role role, const migration::Finished& finished) {
   }
 }
 
-Nanos Stay::TimeLeft(migration::TimerKind kind, Nanos limit, Nanos waited) {
+Nanos RemoteProcess::TimeLeft(migration::TimerKind kind, Nanos limit, Nanos waited) {
   bool starved = kind == migration::TimerKind::kFreeze && waited == limit &&
                  process_.guest && process_.guest->WaitsForCpu();
   return starved ? migration::kStarvedLimit : limit - waited;
 }
 
-std::string Stay::WhereItIs() {
+std::string RemoteProcess::WhereItIs() {
   return process_.guest ? process_.guest->WhereItIs() : "";
 }
 
 // ---- the guest --------------------------------------------------------------
 
-Result<Guest::Child> Stay::MakeChild(const wire::Born& born) {
+Result<Guest::Child> RemoteProcess::MakeChild(const wire::Born& born) {
   if (!HasGuest()) {
     return Fail(ErrorCode::kGone, "its parent has ended");
   }
   return process_.guest->MakeChild(born);
 }
 
-void Stay::Begin(Guest::Child child, const Stay& parent) {
+void RemoteProcess::Begin(Guest::Child child, const RemoteProcess& parent) {
   process_.home_pid = Raw(child.followed.pid);
   process_.home_node = parent.home_node();
   process_.command = parent.command();
@@ -312,7 +312,7 @@ void Stay::Begin(Guest::Child child, const Stay& parent) {
   usage_timer_.Start(usage_period_, [this] { SendUsage(); });
 }
 
-void Stay::MakeGuest(Terms terms) {
+void RemoteProcess::MakeGuest(Terms terms) {
   usage_period_ = kFirstUsage;
   terms_ = terms;
   Guest::Hooks hooks;
@@ -345,7 +345,7 @@ void Stay::MakeGuest(Terms terms) {
       std::move(hooks));
 }
 
-void Stay::DropGuest() {
+void RemoteProcess::DropGuest() {
   usage_timer_.Stop();
   // They may still read or write the guest. A stream that is broken off in the
   // middle is of no use any more: home makes a new one for the next move.
@@ -356,7 +356,7 @@ void Stay::DropGuest() {
   process_.guest.reset();
 }
 
-void Stay::SendUsage() {
+void RemoteProcess::SendUsage() {
   if (!process_.guest || over_) {
     return;
   }
@@ -368,29 +368,29 @@ void Stay::SendUsage() {
   usage_timer_.Start(usage_period_, [this] { SendUsage(); });
 }
 
-void Stay::PollStops() {
+void RemoteProcess::PollStops() {
   if (process_.guest) {
     process_.guest->PollStops();
   }
 }
 
-void Stay::AskToLeave(const std::string& reason) {
+void RemoteProcess::AskToLeave(const std::string& reason) {
   if (process_.guest && process_.guest->Running()) {
     wire::ComeHome come;
     come.set_number(-1);
     come.set_reason(reason);
-    come.set_stay(true);
+    come.set_stay_home(true);
     process_.Transmit(proto::session::kComeHome, come);
   }
 }
 
-void Stay::FreezeGuest(bool frozen) {
+void RemoteProcess::FreezeGuest(bool frozen) {
   if (HasGuest()) {
     process_.guest->StandBack(frozen);
   }
 }
 
-void Stay::OnInvalidate(std::uint32_t version) {
+void RemoteProcess::OnInvalidate(std::uint32_t version) {
   if (!HasGuest()) {
     return;  // one that arrives checks its files when it starts
   }
@@ -401,11 +401,11 @@ void Stay::OnInvalidate(std::uint32_t version) {
   }
 }
 
-bool Stay::HasGuest() const {
+bool RemoteProcess::HasGuest() const {
   return process_.guest && process_.guest->Running();
 }
 
-wire::Usage Stay::Usage() const {
+wire::Usage RemoteProcess::Usage() const {
   return process_.guest ? process_.guest->Usage() : wire::Usage();
 }
 

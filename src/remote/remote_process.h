@@ -1,5 +1,5 @@
-#ifndef SSI_REMOTE_STAY_H_
-#define SSI_REMOTE_STAY_H_
+#ifndef SSI_REMOTE_REMOTE_PROCESS_H_
+#define SSI_REMOTE_REMOTE_PROCESS_H_
 
 #include <cstdint>
 #include <functional>
@@ -24,7 +24,7 @@ namespace ssi {
 //
 // Owner:   the camp, until `ended`.
 // Threads: the tracer's.
-class Stay : private migration::Mover::Site {
+class RemoteProcess : private migration::Mover::Site {
  public:
   // Whose image it begins with: home's, or that of a third node, which connects
   // for it.
@@ -43,15 +43,15 @@ class Stay : private migration::Mover::Site {
     // Once, from the loop; then this must be destroyed.
     std::function<void()> ended;
   };
-  Stay(AwayPlaces places, std::string name, const Ways& ways, Hooks hooks);
-  ~Stay() override;
-  Stay(const Stay&) = delete;
-  Stay& operator=(const Stay&) = delete;
-  Stay(Stay&&) = delete;
-  Stay& operator=(Stay&&) = delete;
+  RemoteProcess(AwayPlaces places, std::string name, const Ways& ways, Hooks hooks);
+  ~RemoteProcess() override;
+  RemoteProcess(const RemoteProcess&) = delete;
+  RemoteProcess& operator=(const RemoteProcess&) = delete;
+  RemoteProcess(RemoteProcess&&) = delete;
+  RemoteProcess& operator=(RemoteProcess&&) = delete;
 
   // Its guest is made here: a child of another one. Home learns it by that.
-  void Begin(Guest::Child child, const Stay& parent);
+  void Begin(Guest::Child child, const RemoteProcess& parent);
   // What it has for such a child (Guest::MakeChild).
   Result<Guest::Child> MakeChild(const wire::Born& born);
   // Its node lets it in, or not.
@@ -100,7 +100,7 @@ class Stay : private migration::Mover::Site {
   Status OnMoveFrame(std::span<const std::byte> payload);
   Status OnOnward(std::span<const std::byte> payload);
   Status OnMemory(std::uint64_t number);
-  void EndStay(const std::string& reason);
+  void EndProcess(const std::string& reason);
   // To the machine of the move that is under way, if one is.
   void Feed(migration::Event event);
 
@@ -131,4 +131,4 @@ class Stay : private migration::Mover::Site {
 
 }  // namespace ssi
 
-#endif  // SSI_REMOTE_STAY_H_
+#endif  // SSI_REMOTE_REMOTE_PROCESS_H_
