@@ -2,9 +2,9 @@ ssi_library(deputy
   SOURCES away_usage.cc remote_job_link.cc remote_job_links.cc clock_wait.cc cpu_limit.cc
           deputy.cc deputy_end.cc deputy_frames.cc deputy_held.cc deputy_life.cc
           deputy_memory.cc memory_seats.cc memory_users.cc
-          deputy_moves.cc deputy_placement.cc deputy_sessions.cc
+          deputy_moves.cc deputy_placement.cc deputy_links.cc
           deputy_threads.cc history.cc home_move.cc lifeline.cc
-          placement_machine.cc placement_ways.cc session.cc stand_in_source.cc
+          placement_machine.cc placement_ways.cc remote_link.cc stand_in_source.cc
           stand_in_target.cc usage.cc
   DEPS ssi::home_calls ssi::stand_in ssi::base ssi::process ssi::proto ssi::fs
        ssi::supervisor ssi::migration ssi::files_home)

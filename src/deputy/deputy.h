@@ -172,11 +172,11 @@ class Deputy final : private MemoryUser {
 
   // ---- deputy_moves.cc: one move ----
   // To the node of `next_`.
-  void OpenSession(std::unique_ptr<Session>& session, Session::FirstImage first,
+  void OpenSession(std::unique_ptr<RemoteLink>& session, RemoteLink::FirstImage first,
                    std::function<void(Status)> then);
-  Session::Hooks HooksOf(const std::string& node,
+  RemoteLink::Hooks HooksOf(const std::string& node,
                          std::function<void(Status)> opened);
-  void AskForFolders(const Session& session, std::function<void()> then);
+  void AskForFolders(const RemoteLink& session, std::function<void()> then);
   // Not of the process's own session.
   [[nodiscard]] bool IsOther(const std::string& node) const;
   void PrepareOnward();

@@ -181,7 +181,7 @@ Status Deputy::BeBorn(const Deputy& parent, const Birth& birth) {
     }
   }
   const std::string node = parent.Where();
-  process_.session = std::make_unique<Session>(
+  process_.session = std::make_unique<RemoteLink>(
       *places_.remote_jobs, *parent.process_.session, HooksOf(node, [](Status) {}));
   wire::Enter enter;
   enter.set_pid(Raw(process_.pid));

@@ -98,7 +98,7 @@ void Deputy::Do(const placement::Depart& depart) {
     return;
   }
   OpenSession(
-      process_.session, Session::FirstImage::kOfHome, [this](Status status) {
+      process_.session, RemoteLink::FirstImage::kOfHome, [this](Status status) {
         if (placement_.state() != State::kDeparting) {
           return;
         }
@@ -171,7 +171,7 @@ void Deputy::Do(const placement::GoOn& go_on) {
   next_.node = go_on.node;
   next_.reason = go_on.reason;
   OpenSession(
-      process_.other_session, Session::FirstImage::kOfOther,
+      process_.other_session, RemoteLink::FirstImage::kOfOther,
       [this](Status status) {
         if (placement_.state() != State::kReaching) {
           return;

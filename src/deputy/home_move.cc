@@ -269,13 +269,13 @@ Role HomeMove::PeerAt(Link link) const {
   return (link == Link::kOther) == switched ? Role::kSource : Role::kTarget;
 }
 
-Session* HomeMove::SessionWith(Role role) const {
+RemoteLink* HomeMove::SessionWith(Role role) const {
   return role == PeerAt(Link::kOfProcess) ? process_.session.get()
                                           : process_.other_session.get();
 }
 
 void HomeMove::Transmit(Role from, Role to, const migration::Message& message) {
-  Session* session = SessionWith(to);
+  RemoteLink* session = SessionWith(to);
   if (session == nullptr || !session->Open()) {
     return;
   }

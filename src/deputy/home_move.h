@@ -105,7 +105,7 @@ class HomeMove : private migration::HomeEnd, private migration::Mover::Site {
 
   // The one that is behind the link.
   [[nodiscard]] Role PeerAt(Link link) const;
-  [[nodiscard]] Session* SessionWith(Role role) const;
+  [[nodiscard]] RemoteLink* SessionWith(Role role) const;
   [[nodiscard]] bool IsOnward() const {
     return plan_.direction == migration::Direction::kOnward;
   }

@@ -14,7 +14,7 @@
 #include "base/loop.h"
 #include "deputy/remote_job_links.h"
 #include "deputy/history.h"
-#include "deputy/session.h"
+#include "deputy/remote_link.h"
 #include "files/home/change_monitor.h"
 #include "files/home/home_files.h"
 #include "files/home/job_folders.h"
@@ -60,10 +60,10 @@ struct HomeProcess {
   MappedFiles files;
   History history;
   SignalState signals;
-  std::unique_ptr<Session> session;
+  std::unique_ptr<RemoteLink> session;
   // On its way from one node away to another: the session with the one that it
   // goes to, and from GO on with the one that it leaves.
-  std::unique_ptr<Session> other_session;
+  std::unique_ptr<RemoteLink> other_session;
 
   std::unique_ptr<HomeFiles> open_files;
 

@@ -1,5 +1,5 @@
-#ifndef SSI_DEPUTY_SESSION_H_
-#define SSI_DEPUTY_SESSION_H_
+#ifndef SSI_DEPUTY_REMOTE_LINK_H_
+#define SSI_DEPUTY_REMOTE_LINK_H_
 
 #include <functional>
 #include <memory>
@@ -24,7 +24,7 @@ namespace ssi {
 // `opened` comes once; after an error nothing else does. `lost` and `back` come
 // as the connection for calls does; `closed` at most once, when an open session
 // ends for good: its remote is dead then, or cannot be reached before it is.
-class Session : private RemoteJobLink::Member {
+class RemoteLink : private RemoteJobLink::Member {
  public:
   struct Hooks {
     std::function<void(Status)> opened;
@@ -41,16 +41,16 @@ class Session : private RemoteJobLink::Member {
   enum class FirstImage : std::uint8_t { kOfHome, kOfOther };
 
   // `request`: the node, the process, and what a new camp there needs.
-  Session(RemoteJobLinks& remote_jobs, const wire::OpenSession& request, FirstImage first,
+  RemoteLink(RemoteJobLinks& remote_jobs, const wire::OpenSession& request, FirstImage first,
           Hooks hooks);
   // Of a process that begins there, as a child of who is in `parent`; it is
   // open at once. Home tells the camp (kBorn), which makes it.
-  Session(RemoteJobLinks& remote_jobs, const Session& parent, Hooks hooks);
-  ~Session() override;
-  Session(const Session&) = delete;
-  Session& operator=(const Session&) = delete;
-  Session(Session&&) = delete;
-  Session& operator=(Session&&) = delete;
+  RemoteLink(RemoteJobLinks& remote_jobs, const RemoteLink& parent, Hooks hooks);
+  ~RemoteLink() override;
+  RemoteLink(const RemoteLink&) = delete;
+  RemoteLink& operator=(const RemoteLink&) = delete;
+  RemoteLink(RemoteLink&&) = delete;
+  RemoteLink& operator=(RemoteLink&&) = delete;
 
   [[nodiscard]] const std::string& node() const { return remote_job_->node(); }
   // For the connection over which another node sends it.
@@ -149,4 +149,4 @@ class Session : private RemoteJobLink::Member {
 
 }  // namespace ssi
 
-#endif  // SSI_DEPUTY_SESSION_H_
+#endif  // SSI_DEPUTY_REMOTE_LINK_H_

@@ -1,4 +1,4 @@
-#include "deputy/session.h"
+#include "deputy/remote_link.h"
 
 #include <utility>
 
@@ -13,7 +13,7 @@ namespace ssi {
 
 namespace frames = proto::session;
 
-Session::Session(RemoteJobLinks& remote_jobs, const wire::OpenSession& request,
+RemoteLink::RemoteLink(RemoteJobLinks& remote_jobs, const wire::OpenSession& request,
                  FirstImage first, Hooks hooks)
     : first_(first),
       hooks_(std::move(hooks)),
@@ -35,7 +35,7 @@ Session::Session(RemoteJobLinks& remote_jobs, const wire::OpenSession& request,
   }
 }
 
-Session::Session(RemoteJobLinks& remote_jobs, const Session& parent, Hooks hooks)
+RemoteLink::RemoteLink(RemoteJobLinks& remote_jobs, const RemoteLink& parent, Hooks hooks)
     : first_(FirstImage::kOfOther),
       hooks_(std::move(hooks)),
       remote_job_(parent.remote_job_),
@@ -47,14 +47,14 @@ Session::Session(RemoteJobLinks& remote_jobs, const Session& parent, Hooks hooks
   remote_job_->Join(*this);
 }
 
-proto::StreamChannel::Callbacks Session::ChannelCallbacks() {
+proto::StreamChannel::Callbacks RemoteLink::ChannelCallbacks() {
   return {
       [this](const proto::FrameHeader& header,
              std::span<const std::byte> payload) { OnFrame(header, payload); },
       {}};
 }
 
-Session::~Session() {
+RemoteLink::~RemoteLink() {
   when_renewed_ = nullptr;
   StopBulk();
   Leave();  // before its connection for memory serves another
@@ -63,7 +63,7 @@ Session::~Session() {
 
 // ---- entering ---------------------------------------------------------------
 
-void Session::OnReachable() {
+void RemoteLink::OnReachable() {
   // The guest supervisor asks its daemon, which may hang while it does not.
   admission_timer_.Start(
       std::min(migration::BoundedGrace(remote_job_->grace()),
@@ -78,7 +78,7 @@ void Session::OnReachable() {
   }
 }
 
-void Session::OnPageConnection(const Status& status) {
+void RemoteLink::OnPageConnection(const Status& status) {
   if (status) {
     CheckOpen();
   } else if (!Open()) {
@@ -86,7 +86,7 @@ void Session::OnPageConnection(const Status& status) {
   }
 }
 
-void Session::OnEntered(std::span<const std::byte> payload) {
+void RemoteLink::OnEntered(std::span<const std::byte> payload) {
   wire::Entered entered;
   if (auto status = proto::DecodeMessage(payload, entered); !status) {
     Fail(status.error());
@@ -102,7 +102,7 @@ void Session::OnEntered(std::span<const std::byte> payload) {
   }
 }
 
-void Session::CheckOpen() {
+void RemoteLink::CheckOpen() {
   const bool whole = HasMemory() || first_ == FirstImage::kOfOther;
   if (state_ == State::kEntered && whole && remote_job_->ServesPages()) {
     state_ = State::kOpen;
@@ -111,7 +111,7 @@ void Session::CheckOpen() {
   }
 }
 
-void Session::OnFrame(const proto::FrameHeader& header,
+void RemoteLink::OnFrame(const proto::FrameHeader& header,
                       std::span<const std::byte> payload) {
   if (header.type == frames::kEntered) {
     OnEntered(payload);
@@ -130,7 +130,7 @@ void Session::OnFrame(const proto::FrameHeader& header,
 
 // ---- the connection for memory ----------------------------------------------
 
-void Session::GetMemory() {
+void RemoteLink::GetMemory() {
   PutMemoryBack();
   memory_ = remote_job_->TakeMemory();
   const bool there = memory_.has_value();
@@ -145,7 +145,7 @@ void Session::GetMemory() {
   }
 }
 
-void Session::PutMemoryBack() {
+void RemoteLink::PutMemoryBack() {
   if (!memory_) {
     return;
   }
@@ -157,7 +157,7 @@ void Session::PutMemoryBack() {
   }
 }
 
-void Session::OnMemory(const Status& status) {
+void RemoteLink::OnMemory(const Status& status) {
   if (status) {
     EndRenewal();
     CheckOpen();
@@ -170,7 +170,7 @@ void Session::OnMemory(const Status& status) {
   }
 }
 
-void Session::RenewBulk() {
+void RemoteLink::RenewBulk() {
   const bool busy = memory_ && memory_->way->link().Busy();
   if (Connected() && !HasMemory() && !renewing_ && !busy) {
     renewing_ = true;
@@ -179,7 +179,7 @@ void Session::RenewBulk() {
   }
 }
 
-void Session::WhenRenewed(std::function<void()> then) {
+void RemoteLink::WhenRenewed(std::function<void()> then) {
   if (renewing_) {
     when_renewed_ = std::move(then);
   } else {
@@ -187,24 +187,24 @@ void Session::WhenRenewed(std::function<void()> then) {
   }
 }
 
-void Session::EndRenewal() {
+void RemoteLink::EndRenewal() {
   if (std::exchange(renewing_, false) && when_renewed_) {
     later_.Call(std::exchange(when_renewed_, nullptr));
   }
 }
 
-void Session::RunBulk(std::function<void(proto::BulkStream&)> work,
+void RemoteLink::RunBulk(std::function<void(proto::BulkStream&)> work,
                       std::function<void()> done) {
   memory_->way->link().Run(std::move(work), std::move(done));
 }
 
-void Session::StopBulk() {
+void RemoteLink::StopBulk() {
   if (memory_ && memory_->way->link().Stop()) {
     EndRenewal();  // if it was that
   }
 }
 
-void Session::SpoilBulk() {
+void RemoteLink::SpoilBulk() {
   StopBulk();
   if (memory_) {
     memory_->way->link().Spoil();
@@ -213,7 +213,7 @@ void Session::SpoilBulk() {
 
 // ---- the camp ---------------------------------------------------------------
 
-void Session::OnLost(const Error& error) {
+void RemoteLink::OnLost(const Error& error) {
   if (!Open()) {
     Fail(error);
     return;
@@ -226,7 +226,7 @@ void Session::OnLost(const Error& error) {
   lost(error);
 }
 
-void Session::OnBack(Nanos after) {
+void RemoteLink::OnBack(Nanos after) {
   if (Open()) {
     RenewBulk();
     auto back = hooks_.back;
@@ -234,17 +234,17 @@ void Session::OnBack(Nanos after) {
   }
 }
 
-void Session::OnRefused(const Error& error) {
+void RemoteLink::OnRefused(const Error& error) {
   FailToOpen(error);
 }
 
-void Session::OnOver(const Error& error) {
+void RemoteLink::OnOver(const Error& error) {
   Fail(error);
 }
 
 // ---- the end ----------------------------------------------------------------
 
-void Session::Leave() {
+void RemoteLink::Leave() {
   if (!std::exchange(left_, true)) {
     remote_job_->channel().Drop(channel_.stream());
     remote_job_->channel().Send(frames::kLeave, channel_.stream());
@@ -253,7 +253,7 @@ void Session::Leave() {
 }
 
 // Who is told may destroy this session: nothing after the call.
-void Session::Fail(const Error& error) {
+void RemoteLink::Fail(const Error& error) {
   if (!Open()) {
     FailToOpen(error.WithContext("node " + node()));
     return;
@@ -265,7 +265,7 @@ void Session::Fail(const Error& error) {
 }
 
 // NOLINTNEXTLINE(performance-unnecessary-value-param): whose it is may end
-void Session::FailToOpen(Error error) {
+void RemoteLink::FailToOpen(Error error) {
   if (state_ != State::kOver) {
     state_ = State::kOver;
     Leave();

@@ -10,8 +10,8 @@ namespace ssi {
 
 namespace session = proto::session;
 
-void Deputy::OpenSession(std::unique_ptr<Session>& session,
-                         Session::FirstImage first,
+void Deputy::OpenSession(std::unique_ptr<RemoteLink>& session,
+                         RemoteLink::FirstImage first,
                          std::function<void(Status)> then) {
   session.reset();
   wire::OpenSession request;
@@ -21,7 +21,7 @@ void Deputy::OpenSession(std::unique_ptr<Session>& session,
   request.set_command(process_.command);
   request.set_grace_seconds(static_cast<std::uint32_t>(
       std::chrono::duration_cast<std::chrono::seconds>(places_.grace).count()));
-  session = std::make_unique<Session>(*places_.remote_jobs, request, first,
+  session = std::make_unique<RemoteLink>(*places_.remote_jobs, request, first,
                                       HooksOf(next_.node, std::move(then)));
   // While the other node opens a camp.
   if (!session->KnowsFolders()) {
@@ -32,7 +32,7 @@ void Deputy::OpenSession(std::unique_ptr<Session>& session,
 }
 
 // What the camp may be asked with the next move.
-void Deputy::AskForFolders(const Session& session, std::function<void()> then) {
+void Deputy::AskForFolders(const RemoteLink& session, std::function<void()> then) {
   if (session.KnowsFolders()) {
     next_.folders.reset();
   }
@@ -51,9 +51,9 @@ bool Deputy::IsOther(const std::string& node) const {
   return !process_.session || process_.session->node() != node;
 }
 
-Session::Hooks Deputy::HooksOf(const std::string& node,
+RemoteLink::Hooks Deputy::HooksOf(const std::string& node,
                                std::function<void(Status)> opened) {
-  Session::Hooks hooks;
+  RemoteLink::Hooks hooks;
   hooks.opened = std::move(opened);
   hooks.on_frame = [this, node](const proto::FrameHeader& header,
                                 std::span<const std::byte> payload) {
