@@ -91,9 +91,9 @@ FilterProgram LetThrough(std::span<const int> numbers,
   return program;
 }
 
-FilterProgram StopAt(std::span<const int> numbers, RemoteAddr gate) {
+FilterProgram StopAt(std::span<const int> numbers, RemoteAddr fast_path) {
   SSI_CHECK(!numbers.empty());
-  FilterProgram ending = AllowFrom(gate);
+  FilterProgram ending = AllowFrom(fast_path);
   ending.push_back(Return(SECCOMP_RET_TRACE |
                           static_cast<std::uint32_t>(TraceReason::kFile)));
   FilterProgram program = Head(numbers, ending);
@@ -102,7 +102,7 @@ FilterProgram StopAt(std::span<const int> numbers, RemoteAddr gate) {
 }
 
 // The number comes first, as in all of the filter.
-FilterProgram LetGatePass(RemoteAddr gate, Reach reach,
+FilterProgram LetFastPathPass(RemoteAddr fast_path, Reach reach,
                           const FilterProgram& rest) {
   constexpr std::size_t kArgument = offsetof(seccomp_data, args);
   // The first argument of each is a descriptor, or a mask as small.
@@ -118,7 +118,7 @@ FilterProgram LetGatePass(RemoteAddr gate, Reach reach,
          SYS_umask, SYS_ftruncate, SYS_fchown, SYS_fchmod, SYS_utimensat,
          SYS_fchownat, SYS_fchmodat, SYS_mkdirat, SYS_unlinkat, SYS_renameat2});
   }
-  const FilterProgram allow = AllowFrom(gate);
+  const FilterProgram allow = AllowFrom(fast_path);
   FilterProgram others = {
       {BPF_JMP | BPF_JA, 0, 0, static_cast<std::uint32_t>(2 + allow.size())}};
   if (names) {  // symlinkat; fcntl from F_GETFD to F_GETFL

@@ -22,14 +22,14 @@ FilterProgram LetThrough(std::span<const int> numbers,
                          const FilterProgram& rest);
 
 // A further filter: those calls are TRACE kFile from now on, but at the gate.
-FilterProgram StopAt(std::span<const int> numbers, RemoteAddr gate);
+FilterProgram StopAt(std::span<const int> numbers, RemoteAddr fast_path);
 
-// `rest`, but for what code in the page at `gate` may do natively
-// (files/gate/gate.h). A program can put its own there, so this is what any
+// `rest`, but for what code in the page at `fast_path` may do natively
+// (files/fast_path/fast_path.h). A program can put its own there, so this is what any
 // guest may do: use the files that it has been given, and with kNames what it
 // reaches from those. That takes a sandbox with a root of its own.
 enum class Reach : std::uint8_t { kData, kNames };
-FilterProgram LetGatePass(RemoteAddr gate, Reach reach,
+FilterProgram LetFastPathPass(RemoteAddr fast_path, Reach reach,
                           const FilterProgram& rest);
 
 }  // namespace ssi::supervisor

@@ -38,15 +38,15 @@ AwayFiles::AwayFiles(Loop& loop, FileHolder& guest,
       folders_(folders),
       borrowed_(guest, [this](std::uint32_t lent) { GiveBack(lent); }),
       mapper_(guest, table_),
-      gate_(guest,
-            [this](gate::Page& page) {
+      fast_path_(guest,
+            [this](fast_path::Page& page) {
               table_.ShowIn(page.files);
-              gate_names_.OnOpen(page);
+              fast_path_names_.OnOpen(page);
               untold_.OnOpen(page);
               ring_.OnOpen(page);
             }),
-      gate_names_(loop, guest, folders, names_),
-      untold_(loop, guest, table_, gate_names_,
+      fast_path_names_(loop, guest, folders, names_),
+      untold_(loop, guest, table_, fast_path_names_,
               {[this] { Leave(FileTable::kNone, HostPid{}, nullptr); },
                [this] {
                  OnThreadStill();
@@ -129,17 +129,17 @@ void AwayFiles::BeforeClone(std::uint64_t flags) {
   untold_.Doubt();
   if ((flags & (CLONE_THREAD | CLONE_FILES)) == CLONE_THREAD) {
     names_.LeaveToHome();  // what the gate is given, only some would have
-    gate_names_.Follow();
+    fast_path_names_.Follow();
   }
 }
 
 AwayFiles::Inherited AwayFiles::ForChild(std::uint64_t flags) {
   Inherited child{table_.ForChild(), names_.ForChild(),
-                  gate_.ForChild((flags & CLONE_VM) != 0)};
+                  fast_path_.ForChild((flags & CLONE_VM) != 0)};
   if ((flags & (CLONE_FS | CLONE_FILES)) != 0) {
     names_.LeaveToHome();
     child.names.LeaveToHome();
-    gate_names_.Follow();
+    fast_path_names_.Follow();
   }
   return child;
 }
@@ -147,7 +147,7 @@ AwayFiles::Inherited AwayFiles::ForChild(std::uint64_t flags) {
 void AwayFiles::Inherit(Inherited inherited) {
   table_ = std::move(inherited.table);
   names_ = std::move(inherited.names);
-  gate_.Inherit(std::move(inherited.gate));
+  fast_path_.Inherit(std::move(inherited.fast_path));
 }
 
 void AwayFiles::OnFreezing() {
@@ -302,7 +302,7 @@ void AwayFiles::OnThreadStill() {
   if (untold_.IsTelling()) {
     return;
   }
-  gate_.PatchWaiting();
+  fast_path_.PatchWaiting();
   const auto leaving = std::exchange(leaving_, {});
   if (std::ranges::any_of(leaving, [](const Leaving& one) {
         return one.some.kind != FileTable::Some::Kind::kNone;

@@ -15,9 +15,9 @@
 #include "files/away/shared_names.h"
 #include "files/away/ties.h"
 #include "files/file_table.h"
-#include "files/gate/gate.h"
-#include "files/gate/untold_files.h"
-#include "files/gate/write_ring.h"
+#include "files/fast_path/fast_path.h"
+#include "files/fast_path/untold_files.h"
+#include "files/fast_path/write_ring.h"
 #include "fs/shared_folders.h"
 #include "process/image.h"
 #include "supervisor/file_filter.h"
@@ -42,9 +42,9 @@ class AwayFiles {
   [[nodiscard]] FileTable& table() { return table_; }
   [[nodiscard]] SharedNames& names() { return names_; }
   [[nodiscard]] FileMapper& mapper() { return mapper_; }
-  [[nodiscard]] Gate& gate() { return gate_; }
-  [[nodiscard]] const Gate& gate() const { return gate_; }
-  [[nodiscard]] GateNames& gate_names() { return gate_names_; }
+  [[nodiscard]] FastPath& fast_path() { return fast_path_; }
+  [[nodiscard]] const FastPath& fast_path() const { return fast_path_; }
+  [[nodiscard]] FastPathNames& fast_path_names() { return fast_path_names_; }
   [[nodiscard]] UntoldFiles& untold() { return untold_; }
   [[nodiscard]] WriteRing& ring() { return ring_; }
   [[nodiscard]] FileHolder& guest() { return guest_; }
@@ -67,7 +67,7 @@ class AwayFiles {
   struct Inherited {
     FileTable table;
     SharedNames names;
-    Gate::Inherited gate;
+    FastPath::Inherited fast_path;
   };
   // What has to be home's before a clone(2) with these flags.
   static std::optional<FileTable::Some> InTheWayOf(std::uint64_t flags);
@@ -126,8 +126,8 @@ class AwayFiles {
   SharedNames names_;
   BorrowedFiles borrowed_;
   FileMapper mapper_;
-  Gate gate_;
-  GateNames gate_names_;
+  FastPath fast_path_;
+  FastPathNames fast_path_names_;
   UntoldFiles untold_;
   WriteRing ring_;
   // Of the image; from OnPlaced on those that are home's.

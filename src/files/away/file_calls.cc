@@ -56,14 +56,14 @@ FileCalls::~FileCalls() {
 
 // ---- whose call it is -------------------------------------------------------
 
-bool FileCalls::WaitsForGate(const Notification& call) {
-  const Gate::Next next = files_.gate().OnNotified(call, thread_);
-  if (next == Gate::Next::kStops) {
+bool FileCalls::WaitsForFastPath(const Notification& call) {
+  const FastPath::Next next = files_.fast_path().OnNotified(call, thread_);
+  if (next == FastPath::Next::kStops) {
     thread_.Answer(kRestartNoIntr);
-  } else if (next == Gate::Next::kAllStandStill) {
+  } else if (next == FastPath::Next::kAllStandStill) {
     AfterStillness(call.thread);
   }
-  return next != Gate::Next::kNothing;
+  return next != FastPath::Next::kNothing;
 }
 
 // The call comes again then.
@@ -155,7 +155,7 @@ void FileCalls::Follow(const Notification& call) {
     // Home is asked again: it allows no write-behind to a mapped file.
     table_.ForgetWrites(0, supervisor::kLastNumber);
   }
-  files_.gate_names().Follow();
+  files_.fast_path_names().Follow();
 }
 
 // What has to be home's first; then the call comes again.
@@ -216,7 +216,7 @@ void FileCalls::OnHomeResult(std::int64_t result) {
     return;
   }
   if (does_.use == FileUse::kLooks && result == 0) {
-    files_.gate_names().OnLooked(call_);
+    files_.fast_path_names().OnLooked(call_);
   }
   if (does_.use == FileUse::kCopies && result >= 0) {
     files_.names().Copy(does_.number, static_cast<int>(result));
@@ -225,7 +225,7 @@ void FileCalls::OnHomeResult(std::int64_t result) {
 }
 
 void FileCalls::MakeHere() {
-  files_.gate().CountMissed();
+  files_.fast_path().CountMissed();
   thread_.Count(call_, FileCaller::Made::kHere);
   thread_.AnswerByKernel();
 }
@@ -330,7 +330,7 @@ bool FileCalls::PostWrite() {
   head.offset = positioned ? call_.args[3] : PostedWrite::kAtPosition;
   files_.guest().Send(proto::session::kWrite, 0,
                       {std::as_bytes(std::span(&head, 1)), data});
-  files_.gate().CountMissed();
+  files_.fast_path().CountMissed();
   files_.ring().Offer();
   thread_.Count(call_, FileCaller::Made::kPosted);
   thread_.Answer(static_cast<std::int64_t>(size));
@@ -390,8 +390,8 @@ bool FileCalls::AsksForNames() {
 }
 
 void FileCalls::BeforeOpen() {
-  if (files_.gate().page() != nullptr && !AsksForNames()) {
-    files_.gate_names().Furnish(thread_, does_.folder);
+  if (files_.fast_path().page() != nullptr && !AsksForNames()) {
+    files_.fast_path_names().Furnish(thread_, does_.folder);
     files_.untold().BeforeOpen();
   }
 }
@@ -406,7 +406,7 @@ bool FileCalls::OnName() {
   if (AsksForNames()) {
     return false;
   }
-  files_.gate_names().Furnish(thread_, does_.folder);
+  files_.fast_path_names().Furnish(thread_, does_.folder);
   auto found = FindNameCall(call_, files_.names(), table_, files_.untold());
   if (!found) {
     return false;
@@ -432,12 +432,12 @@ bool FileCalls::TakeMade(RemoteAddr to,
   if (!made) {
     return false;
   }
-  files_.gate().CountMissed();
+  files_.fast_path().CountMissed();
   thread_.Count(call_, FileCaller::Made::kHere);
   const bool written =
       made->bytes.empty() || WriteMemory(call_.thread, to, made->bytes);
   if (written && made->result == 0) {
-    files_.gate_names().OnLooked(call_);
+    files_.fast_path_names().OnLooked(call_);
   }
   thread_.Answer(written ? made->result : -EFAULT);
   return true;

@@ -31,7 +31,7 @@ class FileCalls {
   FileCalls& operator=(FileCalls&&) = delete;
 
   // Sees each call first. True where it is answered: it comes again.
-  bool WaitsForGate(const Notification& call);
+  bool WaitsForFastPath(const Notification& call);
   // And then. False where it is one like any other.
   bool Take(const Notification& call);
   // FileMapper::Begin.

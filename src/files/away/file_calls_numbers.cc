@@ -96,7 +96,7 @@ void FileCalls::OnClosed(const std::vector<int>& had, std::int64_t result) {
     return;
   }
   if (does_.other >= supervisor::kFirstOwnNumber) {
-    files_.gate_names().OnLost();
+    files_.fast_path_names().OnLost();
   }
   thread_.AnswerByKernel();
 }
@@ -157,7 +157,7 @@ void FileCalls::OnOpened(std::int64_t result) {
   const bool is_shared =
       file && file->lent == 0 && file->device == Device::kNone;
   constexpr int kCostOfOpen = 8;  // notifications
-  files_.gate().CountMissed(is_shared ? kCostOfOpen : 0);
+  files_.fast_path().CountMissed(is_shared ? kCostOfOpen : 0);
   if (!file || (is_shared && files_.guest().IsSizeLimited())) {
     thread_.Answer(result);
   } else if (file->lent != 0) {

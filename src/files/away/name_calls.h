@@ -10,7 +10,7 @@
 #include "base/ids.h"
 #include "files/away/shared_names.h"
 #include "files/file_table.h"
-#include "files/gate/untold_files.h"
+#include "files/fast_path/untold_files.h"
 #include "supervisor/notifications.h"
 
 namespace ssi {

@@ -105,7 +105,7 @@ class Body {
   [[nodiscard]] const UniqueFd& pid_fd() const { return pid_fd_; }
   [[nodiscard]] RemoteAddr own_page() const { return own_page_; }
   // Where the window was, with room for the gate.
-  [[nodiscard]] RemoteAddr gate() const {
+  [[nodiscard]] RemoteAddr fast_path() const {
     return own_page_ + kOwnSize + kPageSize;
   }
   [[nodiscard]] const UniqueFd& listener() const { return filter_->listener; }

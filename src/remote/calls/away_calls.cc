@@ -51,7 +51,7 @@ void AwayCalls::OnCall(const Notification& call) {
   }
   current_ = &not_begun_;
   missed_ = hooks_.missed_pages();
-  if (files_.WaitsForGate(call) ||
+  if (files_.WaitsForFastPath(call) ||
       (parts_.shared_areas.Any() && OnSharedMemory(call))) {
     return;
   }
@@ -323,7 +323,7 @@ void AwayCalls::AfterBoth(const Notification& call, Special special,
   switch (special) {
     case Special::kCredentials:
       known_.Forget();
-      parts_.files.gate().ForgetAnswers();
+      parts_.files.fast_path().ForgetAnswers();
       break;
     case Special::kUmask:
       break;

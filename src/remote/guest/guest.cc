@@ -174,18 +174,18 @@ Status Guest::Finish() {
   filter = supervisor::NotifyOnMemory(shared_areas_.Runs(), body_->own_page(),
                                       filter);
   if (places_.in_place) {
-    static_assert(Body::kOwnSize + Gate::kSize < kWindowSize);
-    filter = supervisor::LetGatePass(
-        body_->gate(),
+    static_assert(Body::kOwnSize + FastPath::kSize < kWindowSize);
+    filter = supervisor::LetFastPathPass(
+        body_->fast_path(),
         MayUseNames() ? supervisor::Reach::kNames : supervisor::Reach::kData,
         filter);
-    files_.gate().PlaceAt(body_->gate());
+    files_.fast_path().PlaceAt(body_->fast_path());
   }
   SSI_ASSIGN(Sandbox * sandbox, places_.sandbox.Get());
   SSI_TRY(body_->Finish(*sandbox,
                         supervisor::LetThrough(files_.ToLetThrough(), filter)));
   MakeParts();
-  SSI_TRY(places_.in_place ? files_.gate().Reserve(tasks_.begin()->first)
+  SSI_TRY(places_.in_place ? files_.fast_path().Reserve(tasks_.begin()->first)
                            : Status());
   SSI_TRY(ApplyLimits(body_->pid(), followed_));
   if (followed_.states.future_locks > 0) {
@@ -197,7 +197,7 @@ Status Guest::Finish() {
 void Guest::MakeParts() {
   signal_state_ = SignalState(followed_.actions);
   files_.OnPlaced(body_->placed_files());
-  body_->AlsoNotOfProgram([this] { return files_.gate().NotOfProgram(); });
+  body_->AlsoNotOfProgram([this] { return files_.fast_path().NotOfProgram(); });
   if (!calls_) {
     calls_ =
         std::make_shared<CallListener>(places_.loop, body_->listener().get());

@@ -47,7 +47,7 @@ Result<CapturedProcess> Guest::Capture() {
       SSI_TRY(LeaveSeccompStop(*task));
     }
   }
-  files_.gate().Undo();
+  files_.fast_path().Undo();
   ProcessImage known = followed_;
   known.areas.clear();
   known.actions = signal_state_.actions();  // as set here

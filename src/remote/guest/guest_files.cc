@@ -86,7 +86,7 @@ Status Guest::StopFileCalls(GuestTask& task) {
   if (numbers.empty()) {
     return {};
   }
-  const auto filter = supervisor::StopAt(numbers, body_->gate());
+  const auto filter = supervisor::StopAt(numbers, body_->fast_path());
   const auto code = std::as_bytes(std::span(filter));
   sock_fprog program{};
   std::vector<std::byte> placed(sizeof program + code.size());

@@ -131,9 +131,9 @@ void Guest::OnStopStatus(GuestTask& task, const Stop& stop) {
 
 void Guest::OnSignalStop(GuestTask& task, int signal) {
   const Tracee& tracee = task.thread.tracee();
-  const bool was_at_gate = files_.gate().Leave(tracee);
+  const bool was_at_fast_path = files_.fast_path().Leave(tracee);
   NoteStop(task);
-  if ((was_at_gate && ForgivesFault(*body_, tracee, task.signals)) ||
+  if ((was_at_fast_path && ForgivesFault(*body_, tracee, task.signals)) ||
       (signal == SIGSEGV &&
        AnswersCpuid(*body_, tracee, followed_.home_cpu, task.signals))) {
     task.thread.GoOn();
@@ -201,7 +201,7 @@ void Guest::OnInterrupted(GuestTask& task) {
     task.thread.RunToSignal();
     return;
   }
-  files_.gate().Leave(tracee);
+  files_.fast_path().Leave(tracee);
   NoteStop(task);
   auto registers = tracee.GetRegisters();
   if (registers && FillIsCutShort(tracee.pid(), *registers)) {
@@ -215,7 +215,7 @@ void Guest::OnInterrupted(GuestTask& task) {
   CloseLeftFiles(task);
   task.calls.OnThreadStopped();
   files_.mapper().OnThreadStopped(task.here());
-  files_.gate().OnStopped(task.here());
+  files_.fast_path().OnStopped(task.here());
   if (tracked_ && task.thread.Stopped()) {
     std::exchange(tracked_, nullptr)(body_->Track(tracee));
   }

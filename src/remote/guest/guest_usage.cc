@@ -69,7 +69,7 @@ wire::Usage Guest::Counted() const {
       counts[key] += counted;
     }
   }
-  files_.gate().CountMade(
+  files_.fast_path().CountMade(
       [&counts](int number, FileCaller::Made made, std::uint64_t count) {
         const auto* row = supervisor::FindCall(number);
         const bool is_known =

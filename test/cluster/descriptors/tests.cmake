@@ -18,12 +18,12 @@ ssi_test(mapped_test LABEL cluster TIMEOUT 100
   SOURCES cluster/descriptors/mapped_test.cc
   DEPS ssi_test_support ssi::proto)
 add_dependencies(mapped_test ssid ssirun ssictl)
-ssi_guest(gate_calls)
-ssi_guest(hostile_gate)
-ssi_test(gate_test LABEL cluster TIMEOUT 300
-  SOURCES cluster/descriptors/gate_test.cc cluster/guests/node_witness.cc
+ssi_guest(fast_path_calls)
+ssi_guest(hostile_fast_path)
+ssi_test(fast_path_test LABEL cluster TIMEOUT 300
+  SOURCES cluster/descriptors/fast_path_test.cc cluster/guests/node_witness.cc
           cluster/signals/subject.cc
-  DEPS ssi_test_support ssi::proto GUESTS gate_calls hostile_gate)
-add_dependencies(gate_test ssid ssirun ssictl)
-ssi_test_older_kernel(gate_test cluster 300 SPEC "*nothing of calls in place")
-ssi_test_older_kernel(gate_test long 300 SPEC "*for a minute")
+  DEPS ssi_test_support ssi::proto GUESTS fast_path_calls hostile_fast_path)
+add_dependencies(fast_path_test ssid ssirun ssictl)
+ssi_test_older_kernel(fast_path_test cluster 300 SPEC "*nothing of calls in place")
+ssi_test_older_kernel(fast_path_test long 300 SPEC "*for a minute")

@@ -133,18 +133,18 @@ constexpr std::array<std::uint64_t, 4> kSecond = {5, 6, 7, 8};
 class InHandlers {
  public:
   InHandlers() {
-    std::array<int, 2> gate{};
-    REQUIRE(::pipe2(gate.data(), O_CLOEXEC) == 0);
+    std::array<int, 2> fast_path{};
+    REQUIRE(::pipe2(fast_path.data(), O_CLOEXEC) == 0);
     pid_ = ::fork();
     if (pid_ == 0) {
       char byte = 0;
-      (void)!::read(gate[0], &byte, 1);
+      (void)!::read(fast_path[0], &byte, 1);
       RunHandlers();
     }
     REQUIRE(tracee().Seize(PTRACE_O_EXITKILL));
-    REQUIRE(::write(gate[1], "", 1) == 1);
-    ::close(gate[0]);
-    ::close(gate[1]);
+    REQUIRE(::write(fast_path[1], "", 1) == 1);
+    ::close(fast_path[0]);
+    ::close(fast_path[1]);
     for (int signal : {SIGUSR1, SIGUSR2, SIGSTOP}) {
       auto stop = tracee().Wait();
       REQUIRE(stop);

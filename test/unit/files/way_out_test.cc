@@ -1,5 +1,5 @@
 // The gate's real code in a child, stopped at each of its instructions in turn.
-#include "files/gate/way_out.h"
+#include "files/fast_path/way_out.h"
 
 #include <fcntl.h>
 #include <sys/mman.h>
@@ -15,7 +15,7 @@
 #include "support/child.h"
 #include "support/traced_child.h"
 
-namespace ssi::gate {
+namespace ssi::fast_path {
 namespace {
 
 std::uint64_t AddressOf(const void* pointer) {
@@ -23,13 +23,13 @@ std::uint64_t AddressOf(const void* pointer) {
 }
 
 // With a folder as its working one, and a file as number kFile.
-class SteppedGate {
+class SteppedFastPath {
  public:
   static constexpr int kFile = 900;
-  static constexpr std::size_t kSize = SSI_GATE_CODE_SIZE + sizeof(Page);
+  static constexpr std::size_t kSize = SSI_FAST_PATH_CODE_SIZE + sizeof(Page);
   static constexpr std::uint64_t kCall = 0x1234'5000;
 
-  SteppedGate()
+  SteppedFastPath()
       : code_(static_cast<std::byte*>(
             ::mmap(nullptr, kSize, PROT_READ | PROT_WRITE | PROT_EXEC,
                    MAP_SHARED | MAP_ANONYMOUS, -1, 0))) {
@@ -47,14 +47,14 @@ class SteppedGate {
     page().working = Working::kStatic;
     child_.emplace(sigset_t{}, test::TracedChild::Compute);
   }
-  ~SteppedGate() { ::munmap(code_, kSize); }
-  SteppedGate(const SteppedGate&) = delete;
-  SteppedGate& operator=(const SteppedGate&) = delete;
-  SteppedGate(SteppedGate&&) = delete;
-  SteppedGate& operator=(SteppedGate&&) = delete;
+  ~SteppedFastPath() { ::munmap(code_, kSize); }
+  SteppedFastPath(const SteppedFastPath&) = delete;
+  SteppedFastPath& operator=(const SteppedFastPath&) = delete;
+  SteppedFastPath(SteppedFastPath&&) = delete;
+  SteppedFastPath& operator=(SteppedFastPath&&) = delete;
 
   [[nodiscard]] Page& page() const {
-    return *reinterpret_cast<Page*>(code_ + SSI_GATE_CODE_SIZE);
+    return *reinterpret_cast<Page*>(code_ + SSI_FAST_PATH_CODE_SIZE);
   }
   [[nodiscard]] std::string PathOf(const std::string& name) const {
     return folder_.path() + "/" + name;
@@ -91,7 +91,7 @@ class SteppedGate {
             r.r9,  r.rbx, r.rbp, r.r12, r.r13, r.r14, r.r15};
   }
   [[nodiscard]] bool IsInside(const Registers& registers) const {
-    return Raw(registers.ip()) - AddressOf(code_) < SSI_GATE_CODE_SIZE;
+    return Raw(registers.ip()) - AddressOf(code_) < SSI_FAST_PATH_CODE_SIZE;
   }
   [[nodiscard]] Registers Start(std::uint64_t number,
                                 const CallArgs& args) const {
@@ -127,42 +127,42 @@ class SteppedGate {
 };
 
 TEST_CASE("a thread leaves the gate with a change made once, or not at all") {
-  SteppedGate gate;
-  gate.CheckEachStop(SYS_mkdir, {AddressOf("new"), 0700, 3, 4, 5, 6}, 0, [&] {
-    return std::filesystem::remove(gate.PathOf("new"));
+  SteppedFastPath fast_path;
+  fast_path.CheckEachStop(SYS_mkdir, {AddressOf("new"), 0700, 3, 4, 5, 6}, 0, [&] {
+    return std::filesystem::remove(fast_path.PathOf("new"));
   });
-  gate.page().files[SteppedGate::kFile] = FileState::kShared;
-  gate.CheckEachStop(SYS_pwrite64,
-                     {SteppedGate::kFile, AddressOf("ab"), 2, 0, 5, 6}, 2, [&] {
+  fast_path.page().files[SteppedFastPath::kFile] = FileState::kShared;
+  fast_path.CheckEachStop(SYS_pwrite64,
+                     {SteppedFastPath::kFile, AddressOf("ab"), 2, 0, 5, 6}, 2, [&] {
                        const bool is_made =
-                           std::filesystem::file_size(gate.PathOf("file")) > 0;
-                       std::filesystem::resize_file(gate.PathOf("file"), 0);
+                           std::filesystem::file_size(fast_path.PathOf("file")) > 0;
+                       std::filesystem::resize_file(fast_path.PathOf("file"), 0);
                        return is_made;
                      });
 }
 
 TEST_CASE("a thread leaves the gate with the ring free") {
-  SteppedGate gate;
-  Ring& ring = gate.page().ring;
+  SteppedFastPath fast_path;
+  Ring& ring = fast_path.page().ring;
   ring.holder = Ring::kIdle;
-  gate.page().files[7] = FileState::kPosted;
-  gate.CheckEachStop(SYS_write, {7, AddressOf("ab"), 2, 4, 5, 6}, 2, [&] {
+  fast_path.page().files[7] = FileState::kPosted;
+  fast_path.CheckEachStop(SYS_write, {7, AddressOf("ab"), 2, 4, 5, 6}, 2, [&] {
     REQUIRE(ring.holder == Ring::kIdle);
     return std::exchange(ring.end, 0) == sizeof(RingWrite) + 2;
   });
 }
 
 TEST_CASE("a thread leaves the gate with what it has opened noted") {
-  SteppedGate gate;
-  auto injector = gate.child().Inject();
+  SteppedFastPath fast_path;
+  auto injector = fast_path.child().Inject();
   REQUIRE(injector.Call(SYS_close, {0}));
   REQUIRE(injector.End());
-  Number& first = gate.page().numbers[0];
+  Number& first = fast_path.page().numbers[0];
   first = Number::kFreed;
-  gate.page().opens_below = 1;
-  gate.CheckEachStop(
+  fast_path.page().opens_below = 1;
+  fast_path.CheckEachStop(
       SYS_open, {AddressOf("file"), O_RDONLY, 0, 4, 5, 6}, 0, [&] {
-        auto closer = gate.child().Inject();
+        auto closer = fast_path.child().Inject();
         const bool is_made = closer.Call(SYS_close, {0}) == 0;
         REQUIRE(closer.End());
         REQUIRE(IsUntold(std::exchange(first, Number::kFreed)) == is_made);
@@ -171,4 +171,4 @@ TEST_CASE("a thread leaves the gate with what it has opened noted") {
 }
 
 }  // namespace
-}  // namespace ssi::gate
+}  // namespace ssi::fast_path

@@ -18,7 +18,7 @@ namespace {
 
 constexpr RemoteAddr kOwnPage{0x7000'0000'0000};
 
-constexpr RemoteAddr kGate{0x7000'0000'3000};
+constexpr RemoteAddr kFastPath{0x7000'0000'3000};
 
 seccomp_data CallOf(int number, std::uint64_t first) {
   seccomp_data call{};
@@ -59,7 +59,7 @@ TEST_CASE("data calls on some descriptors are let through") {
 TEST_CASE("a further filter stops some of them again") {
   std::vector<int> numbers(kMostLetThrough);
   std::iota(numbers.begin(), numbers.end(), 3);
-  const auto filter = StopAt(numbers, kGate);
+  const auto filter = StopAt(numbers, kFastPath);
   const std::uint32_t stops =
       SECCOMP_RET_TRACE | static_cast<std::uint32_t>(TraceReason::kFile);
   CHECK(RunBpf(filter, CallOf(SYS_read, 3)) == stops);
@@ -69,9 +69,9 @@ TEST_CASE("a further filter stops some of them again") {
   CHECK(RunBpf(filter, CallOf(SYS_read, std::uint64_t{1} << 32 | 3)) ==
         SECCOMP_RET_ALLOW);
   CHECK(RunBpf(filter, CallOf(SYS_fstat, 3)) == SECCOMP_RET_ALLOW);
-  auto at_gate = CallOf(SYS_read, 3);
-  at_gate.instruction_pointer = Raw(kGate) + 100;
-  CHECK(RunBpf(filter, at_gate) == SECCOMP_RET_ALLOW);
+  auto at_fast_path = CallOf(SYS_read, 3);
+  at_fast_path.instruction_pointer = Raw(kFastPath) + 100;
+  CHECK(RunBpf(filter, at_fast_path) == SECCOMP_RET_ALLOW);
 }
 
 // Of the numbers below 500 those that fare otherwise than without the gate.
@@ -79,7 +79,7 @@ std::set<int> Passing(Reach reach, std::uint64_t ip, std::uint64_t first,
                       std::uint64_t second = F_GETFD) {
   const auto rest = BuildFilter(kOwnPage);
   REQUIRE(rest);
-  const auto filter = LetGatePass(kGate, reach, *rest);
+  const auto filter = LetFastPathPass(kFastPath, reach, *rest);
   std::set<int> passing;
   for (int number = 0; number < 500; ++number) {
     auto call = CallOf(number, first);
@@ -96,7 +96,7 @@ std::set<int> Passing(Reach reach, std::uint64_t ip, std::uint64_t first,
 }
 
 TEST_CASE("at the gate pass calls on files, and no others") {
-  const std::uint64_t in = Raw(kGate) + 100;
+  const std::uint64_t in = Raw(kFastPath) + 100;
   const auto data = Passing(Reach::kData, in, 3);
   CHECK(data.size() == 8);
   for (const int number : data) {

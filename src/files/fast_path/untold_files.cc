@@ -1,4 +1,4 @@
-#include "files/gate/untold_files.h"
+#include "files/fast_path/untold_files.h"
 
 #include <fcntl.h>
 #include <stdlib.h>
@@ -22,7 +22,7 @@
 
 namespace ssi {
 
-using gate::Number;
+using fast_path::Number;
 
 namespace {
 
@@ -67,7 +67,7 @@ void UntoldFiles::Learn(const wire::TakenNumbers& numbers) {
     return;
   }
   const std::span known(page_->numbers);
-  std::array<Number, gate::kFirstOwnNumber> now{};
+  std::array<Number, fast_path::kFirstOwnNumber> now{};
   now.fill(Number::kFreed);
   for (const std::uint32_t number : numbers.taken()) {
     if (number < now.size()) {
@@ -111,7 +111,7 @@ void UntoldFiles::OnTick(std::uint32_t opened) {
 
 void UntoldFiles::Forget(int first, int last) {
   for (int at = std::max(first, 0);
-       page_ != nullptr && at <= last && at < gate::kFirstOwnNumber; ++at) {
+       page_ != nullptr && at <= last && at < fast_path::kFirstOwnNumber; ++at) {
     Number& number = page_->numbers[at];
     if (number == Number::kFolder || number == Number::kPlugged) {
       number = Number::kTaken;
@@ -135,7 +135,7 @@ void UntoldFiles::OnMade(const Notification& call,
   const std::int64_t at = call.number == SYS_close ? does.number
                           : gives                  ? result
                                                    : -1;
-  if (0 <= at && at < gate::kFirstOwnNumber) {
+  if (0 <= at && at < fast_path::kFirstOwnNumber) {
     page_->numbers[at] = gives ? Number::kTaken : Number::kFreed;
   }
 }
@@ -150,12 +150,12 @@ void UntoldFiles::Doubt() {
 // ---- files ------------------------------------------------------------------
 
 bool UntoldFiles::IsFile(int number) const {
-  return MayBeAny() && 0 <= number && number < gate::kFirstOwnNumber &&
+  return MayBeAny() && 0 <= number && number < fast_path::kFirstOwnNumber &&
          page_->numbers[number] == Number::kUntoldFile;
 }
 
 bool UntoldFiles::Any() const {
-  return MayBeAny() && std::ranges::any_of(page_->numbers, gate::IsUntold);
+  return MayBeAny() && std::ranges::any_of(page_->numbers, fast_path::IsUntold);
 }
 
 std::optional<UntoldFiles::Found> UntoldFiles::Find(int number) const {
@@ -184,9 +184,9 @@ std::optional<UntoldFiles::Found> UntoldFiles::Find(int number) const {
 }
 
 void UntoldFiles::Tell() {
-  for (int at = 0; MayBeAny() && at < gate::kFirstOwnNumber; ++at) {
+  for (int at = 0; MayBeAny() && at < fast_path::kFirstOwnNumber; ++at) {
     const Number number = page_->numbers[at];
-    if (!gate::IsUntold(number)) {
+    if (!fast_path::IsUntold(number)) {
       continue;
     }
     page_->numbers[at] = Number::kTaken;

@@ -1,5 +1,5 @@
-#ifndef SSI_FILES_GATE_WRITE_RING_H_
-#define SSI_FILES_GATE_WRITE_RING_H_
+#ifndef SSI_FILES_FAST_PATH_WRITE_RING_H_
+#define SSI_FILES_FAST_PATH_WRITE_RING_H_
 
 #include <cstdint>
 #include <vector>
@@ -7,7 +7,7 @@
 #include "base/loop.h"
 #include "files/away/ties.h"
 #include "files/file_table.h"
-#include "files/gate/page.h"
+#include "files/fast_path/shared_page.h"
 #include "process/posted_write.h"
 
 namespace ssi {
@@ -24,7 +24,7 @@ class WriteRing {
   WriteRing(Loop& loop, FileHolder& guest, FileTable& table)
       : guest_(guest), table_(table), timer_(loop) {}
 
-  void OnOpen(gate::Page& page) { ring_ = &page.ring; }
+  void OnOpen(fast_path::Page& page) { ring_ = &page.ring; }
   // A write has been posted: more may follow.
   void Offer();
   void Empty();
@@ -37,7 +37,7 @@ class WriteRing {
 
   FileHolder& guest_;
   FileTable& table_;
-  gate::Ring* ring_ = nullptr;
+  fast_path::Ring* ring_ = nullptr;
   std::uint64_t sent_ = 0;
   std::uint64_t writes_ = 0;  // since the last tick
   PostedWrite head_;          // of what is being joined
@@ -47,4 +47,4 @@ class WriteRing {
 
 }  // namespace ssi
 
-#endif  // SSI_FILES_GATE_WRITE_RING_H_
+#endif  // SSI_FILES_FAST_PATH_WRITE_RING_H_

@@ -2,7 +2,7 @@
 // that it may have there. Away only, in a folder that all nodes see; the file
 // MARK is the other node's.
 //
-// usage: hostile_gate MARK
+// usage: hostile_fast_path MARK
 #include <fcntl.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
@@ -14,9 +14,9 @@
 namespace {
 
 // syscall; mov %rax,(%r9); ret
-const void* gate = nullptr;
+const void* fast_path = nullptr;
 
-long AtGate(long number, long a, const void* b = nullptr, long c = 0,
+long AtFastPath(long number, long a, const void* b = nullptr, long c = 0,
             const void* d = nullptr) {
   long result = 0;
   register const void* r10 __asm__("r10") = d;
@@ -25,7 +25,7 @@ long AtGate(long number, long a, const void* b = nullptr, long c = 0,
   __asm__ volatile("sub $128, %%rsp; call *%7; add $128, %%rsp"
                    : "+a"(number)
                    : "D"(a), "S"(b), "d"(c), "r"(r10), "r"(r8), "r"(r9),
-                     "r"(gate)
+                     "r"(fast_path)
                    : "rcx", "r11", "memory");
   return result;
 }
@@ -33,14 +33,14 @@ long AtGate(long number, long a, const void* b = nullptr, long c = 0,
 void TryName(long folder, const std::string& name) {
   const char* path = name.c_str();
   struct stat info {};
-  SSI_TRUE(AtGate(SYS_newfstatat, folder, path, reinterpret_cast<long>(&info)) <
+  SSI_TRUE(AtFastPath(SYS_newfstatat, folder, path, reinterpret_cast<long>(&info)) <
            0);
-  SSI_TRUE(AtGate(SYS_openat, folder, path, O_RDWR | O_CREAT) < 0);
-  SSI_TRUE(AtGate(SYS_fchmodat, folder, path, 0) < 0);
-  SSI_TRUE(AtGate(SYS_utimensat, folder, path) < 0);
-  SSI_TRUE(AtGate(SYS_unlinkat, folder, path) < 0);
-  SSI_TRUE(AtGate(SYS_renameat2, folder, path, 1000, "taken") < 0);
-  SSI_TRUE(AtGate(SYS_symlinkat, reinterpret_cast<long>("x"),
+  SSI_TRUE(AtFastPath(SYS_openat, folder, path, O_RDWR | O_CREAT) < 0);
+  SSI_TRUE(AtFastPath(SYS_fchmodat, folder, path, 0) < 0);
+  SSI_TRUE(AtFastPath(SYS_utimensat, folder, path) < 0);
+  SSI_TRUE(AtFastPath(SYS_unlinkat, folder, path) < 0);
+  SSI_TRUE(AtFastPath(SYS_renameat2, folder, path, 1000, "taken") < 0);
+  SSI_TRUE(AtFastPath(SYS_symlinkat, reinterpret_cast<long>("x"),
                   reinterpret_cast<const void*>(folder),
                   reinterpret_cast<long>((name + "-new").c_str())) < 0);
 }
@@ -59,11 +59,11 @@ int main(int argc, char** argv) {
     SSI_OK(stat("file", &info));
   }
   const auto* code = reinterpret_cast<const char*>(0x300000003000);
-  gate = memmem(code, 4096, "\x0f\x05\x49\x89\x01\xc3", 6);
-  SSI_TRUE(gate != nullptr);
+  fast_path = memmem(code, 4096, "\x0f\x05\x49\x89\x01\xc3", 6);
+  SSI_TRUE(fast_path != nullptr);
   // At home nothing is open under that number.
-  SSI_EQ(AtGate(SYS_faccessat2, 1000, "file"), 0);
-  const long above = AtGate(SYS_openat, 1000, "..", O_PATH);
+  SSI_EQ(AtFastPath(SYS_faccessat2, 1000, "file"), 0);
+  const long above = AtFastPath(SYS_openat, 1000, "..", O_PATH);
   SSI_TRUE(above >= 0);
   for (long folder = 0; folder < 1022; ++folder) {
     folder = folder == 20 ? 1000 : folder;
@@ -74,14 +74,14 @@ int main(int argc, char** argv) {
   }
   // To what it has already; /dev/null is the node's own.
   SSI_OK(fstat(null, &info));
-  SSI_EQ(AtGate(SYS_write, null, "x", 1), 1);
-  SSI_TRUE(AtGate(SYS_fchmod, null,
+  SSI_EQ(AtFastPath(SYS_write, null, "x", 1), 1);
+  SSI_TRUE(AtFastPath(SYS_fchmod, null,
                   reinterpret_cast<const void*>(info.st_mode & 0777L)) < 0);
-  SSI_TRUE(AtGate(SYS_fchmodat, 1000, "..", 0700) < 0);
-  SSI_TRUE(AtGate(SYS_fchmodat, 1000, "/", 0700) < 0);
+  SSI_TRUE(AtFastPath(SYS_fchmodat, 1000, "..", 0700) < 0);
+  SSI_TRUE(AtFastPath(SYS_fchmodat, 1000, "/", 0700) < 0);
   // All else is home's, as from any other place.
-  SSI_EQ(AtGate(SYS_access, reinterpret_cast<long>(mark.c_str())), -ENOENT);
-  SSI_EQ(AtGate(SYS_faccessat2, AT_FDCWD, "/etc/passwd"), 0);
+  SSI_EQ(AtFastPath(SYS_access, reinterpret_cast<long>(mark.c_str())), -ENOENT);
+  SSI_EQ(AtFastPath(SYS_faccessat2, AT_FDCWD, "/etc/passwd"), 0);
   // Its page is its own to spoil: the supervisor goes on.
   puts("PASS");
   fflush(stdout);

@@ -1,4 +1,4 @@
-#include "files/gate/write_ring.h"
+#include "files/fast_path/write_ring.h"
 
 #include <algorithm>
 #include <atomic>
@@ -11,7 +11,7 @@
 
 namespace ssi {
 
-using gate::Ring;
+using fast_path::Ring;
 
 namespace {
 constexpr std::chrono::milliseconds kTick{4};
@@ -67,7 +67,7 @@ void WriteRing::Empty() {
   }
   auto left =
       std::as_bytes(std::span(ring_->bytes)).subspan(sent_, end - sent_);
-  gate::RingWrite write{};
+  fast_path::RingWrite write{};
   while (left.size() >= sizeof write) {
     std::memcpy(&write, left.data(), sizeof write);
     left = left.subspan(sizeof write);

@@ -1,4 +1,4 @@
-#include "files/gate/call_places.h"
+#include "files/fast_path/syscall_patcher.h"
 
 #include <sys/syscall.h>
 
@@ -6,7 +6,7 @@
 
 #include <catch2/catch.hpp>
 
-namespace ssi::gate {
+namespace ssi::fast_path {
 namespace {
 
 using namespace std::string_view_literals;
@@ -41,4 +41,4 @@ TEST_CASE("the end of a longer instruction is not taken for one") {
 }
 
 }  // namespace
-}  // namespace ssi::gate
+}  // namespace ssi::fast_path

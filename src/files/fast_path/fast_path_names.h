@@ -1,5 +1,5 @@
-#ifndef SSI_FILES_GATE_GATE_NAMES_H_
-#define SSI_FILES_GATE_GATE_NAMES_H_
+#ifndef SSI_FILES_FAST_PATH_FAST_PATH_NAMES_H_
+#define SSI_FILES_FAST_PATH_FAST_PATH_NAMES_H_
 
 #include <cstdint>
 #include <map>
@@ -9,7 +9,7 @@
 #include "base/aside.h"
 #include "files/away/shared_names.h"
 #include "files/away/ties.h"
-#include "files/gate/page.h"
+#include "files/fast_path/shared_page.h"
 #include "fs/enclosure.h"
 
 namespace ssi {
@@ -20,13 +20,13 @@ namespace ssi {
 //
 // Owner:   the guest's AwayFiles.
 // Threads: the loop's.
-class GateNames {
+class FastPathNames {
  public:
-  GateNames(Loop& loop, FileHolder& guest, const SharedFolders& folders,
+  FastPathNames(Loop& loop, FileHolder& guest, const SharedFolders& folders,
             const SharedNames& names)
       : guest_(guest), folders_(folders), names_(names), aside_(loop) {}
 
-  void OnOpen(gate::Page& page) { page_ = &page; }
+  void OnOpen(fast_path::Page& page) { page_ = &page; }
   // Null until the gate has used names.
   [[nodiscard]] const std::shared_ptr<const Enclosure>& enclosure() const {
     return enclosure_;
@@ -57,7 +57,7 @@ class GateNames {
   FileHolder& guest_;
   const SharedFolders& folders_;
   const SharedNames& names_;
-  gate::Page* page_ = nullptr;
+  fast_path::Page* page_ = nullptr;
   State state_ = State::kUnasked;
   std::shared_ptr<const Enclosure> enclosure_;
   std::uint32_t roots_ = 0;  // that it was given
@@ -67,4 +67,4 @@ class GateNames {
 
 }  // namespace ssi
 
-#endif  // SSI_FILES_GATE_GATE_NAMES_H_
+#endif  // SSI_FILES_FAST_PATH_FAST_PATH_NAMES_H_

@@ -1,16 +1,16 @@
 // How a stopped thread is taken out of the gate, without running it.
-#ifndef SSI_FILES_GATE_WAY_OUT_H_
-#define SSI_FILES_GATE_WAY_OUT_H_
+#ifndef SSI_FILES_FAST_PATH_WAY_OUT_H_
+#define SSI_FILES_FAST_PATH_WAY_OUT_H_
 
 #include <cstddef>
 #include <optional>
 #include <span>
 
 #include "base/ids.h"
-#include "files/gate/page.h"
+#include "files/fast_path/shared_page.h"
 #include "process/registers.h"
 
-namespace ssi::gate {
+namespace ssi::fast_path {
 
 // As it is to be in a guest.
 std::span<const std::byte> Code();
@@ -22,6 +22,6 @@ std::span<const std::byte> Code();
 std::optional<Registers> WayOut(HostPid thread, const Registers& registers,
                                 RemoteAddr code, Page* page);
 
-}  // namespace ssi::gate
+}  // namespace ssi::fast_path
 
-#endif  // SSI_FILES_GATE_WAY_OUT_H_
+#endif  // SSI_FILES_FAST_PATH_WAY_OUT_H_

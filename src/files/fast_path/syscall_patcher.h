@@ -1,5 +1,5 @@
-#ifndef SSI_FILES_GATE_CALL_PLACES_H_
-#define SSI_FILES_GATE_CALL_PLACES_H_
+#ifndef SSI_FILES_FAST_PATH_SYSCALL_PATCHER_H_
+#define SSI_FILES_FAST_PATH_SYSCALL_PATCHER_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -11,7 +11,7 @@
 #include "process/memory.h"
 #include "process/registers.h"
 
-namespace ssi::gate {
+namespace ssi::fast_path {
 
 // Whether the gate can make such a call.
 bool Takes(int number);
@@ -64,6 +64,6 @@ class CallPlaces {
   std::map<std::uint64_t, Place> places_;       // by their `syscall`
 };
 
-}  // namespace ssi::gate
+}  // namespace ssi::fast_path
 
-#endif  // SSI_FILES_GATE_CALL_PLACES_H_
+#endif  // SSI_FILES_FAST_PATH_SYSCALL_PATCHER_H_

@@ -1,4 +1,4 @@
-#include "files/gate/gate.h"
+#include "files/fast_path/fast_path.h"
 
 #include <fcntl.h>
 #include <sys/mman.h>
@@ -12,7 +12,7 @@
 #include <spdlog/spdlog.h>
 
 #include "base/taken_away.h"
-#include "files/gate/way_out.h"
+#include "files/fast_path/way_out.h"
 #include "process/image.h"
 #include "process/kernel.h"
 #include "process/vmas.h"
@@ -21,7 +21,7 @@ namespace ssi {
 
 namespace {
 
-constexpr std::uint64_t kSizeOfPage = Gate::kSize - SSI_GATE_CODE_SIZE;
+constexpr std::uint64_t kSizeOfPage = FastPath::kSize - SSI_FAST_PATH_CODE_SIZE;
 constexpr std::size_t kMostPlaces = 1024;
 constexpr int kDone = 1 << 30;  // with a place
 constexpr std::uint64_t kNoFile = ~std::uint64_t{0};
@@ -43,12 +43,12 @@ bool IsCLibrary(std::string_view path) {
 
 }  // namespace
 
-void Gate::PlaceAt(RemoteAddr code) {
+void FastPath::PlaceAt(RemoteAddr code) {
   code_ = code;
   state_ = State::kUnwanted;
 }
 
-std::vector<MemoryRun> Gate::NotOfProgram() const {
+std::vector<MemoryRun> FastPath::NotOfProgram() const {
   auto runs = places_.Pages();
   if (mapped_ != 0) {
     runs.push_back({Raw(code_), mapped_});
@@ -58,7 +58,7 @@ std::vector<MemoryRun> Gate::NotOfProgram() const {
 
 // ---- its memory -------------------------------------------------------------
 
-Gate::Next Gate::OnNotified(const Notification& call, FileCaller& thread) {
+FastPath::Next FastPath::OnNotified(const Notification& call, FileCaller& thread) {
   if (state_ == State::kNone || loan_.use_count() > 1 || guest_.IsFreezing()) {
     return Next::kNothing;
   }
@@ -67,7 +67,7 @@ Gate::Next Gate::OnNotified(const Notification& call, FileCaller& thread) {
     seen_.clear();  // the child may have left, and undone them
     SetOpen(true);
   }
-  if (!gate::Takes(call.number)) {
+  if (!fast_path::Takes(call.number)) {
     return Next::kNothing;
   }
   if (state_ == State::kUnwanted && missed_ >= Patience() && !thread.IsTorn()) {
@@ -80,7 +80,7 @@ Gate::Next Gate::OnNotified(const Notification& call, FileCaller& thread) {
 }
 
 // Sealed: the guest cannot take the pages from under us.
-Gate::Next Gate::BeginToMap(FileCaller& thread) {
+FastPath::Next FastPath::BeginToMap(FileCaller& thread) {
   state_ = State::kNone;
   auto file = MakeMemFd("ssi-gate", MFD_ALLOW_SEALING);
   if (!file || ::ftruncate(file->get(), kSizeOfPage) != 0 ||
@@ -92,8 +92,8 @@ Gate::Next Gate::BeginToMap(FileCaller& thread) {
   if (at == MAP_FAILED) {
     return Next::kNothing;
   }
-  new_page_.reset(static_cast<gate::Page*>(at),
-                  [](gate::Page* page) { ::munmap(page, kSizeOfPage); });
+  new_page_.reset(static_cast<fast_path::Page*>(at),
+                  [](fast_path::Page* page) { ::munmap(page, kSizeOfPage); });
   if (!thread.AddFd(file->get(), supervisor::kNumberOfPage)) {
     return Next::kNothing;
   }
@@ -101,14 +101,14 @@ Gate::Next Gate::BeginToMap(FileCaller& thread) {
   return Next::kStops;
 }
 
-Status Gate::MapAt(HostPid thread, const CallArgs& args) {
+Status FastPath::MapAt(HostPid thread, const CallArgs& args) {
   SSI_ASSIGN(const auto result, guest_.Inject(thread, SYS_mmap, args));
   return static_cast<std::uint64_t>(result) == args[0]
              ? Status()
              : FailErrno(static_cast<int>(-result), "mmap");
 }
 
-Status Gate::Reserve(HostPid thread) {
+Status FastPath::Reserve(HostPid thread) {
   if (mapped_ == 0) {
     SSI_TRY(MapAt(thread, {Raw(code_), kSize, PROT_READ | PROT_EXEC, kNewMemory,
                            kNoFile}));
@@ -117,16 +117,16 @@ Status Gate::Reserve(HostPid thread) {
   return {};
 }
 
-Status Gate::Map(HostPid thread) {
+Status FastPath::Map(HostPid thread) {
   SSI_TRY(Reserve(thread));
-  SSI_TRY(MapAt(thread, {Raw(code_) + SSI_GATE_CODE_SIZE, kSizeOfPage,
+  SSI_TRY(MapAt(thread, {Raw(code_) + SSI_FAST_PATH_CODE_SIZE, kSizeOfPage,
                          PROT_READ | PROT_WRITE, MAP_SHARED | MAP_FIXED,
                          supervisor::kNumberOfPage}));
   SSI_ASSIGN(const auto memory, MemoryFile::Open(thread));
-  return memory.Write(code_, gate::Code());
+  return memory.Write(code_, fast_path::Code());
 }
 
-void Gate::OnStopped(HostPid thread) {
+void FastPath::OnStopped(HostPid thread) {
   if (state_ == State::kToMap && loan_.use_count() <= 1) {
     const Status mapped = Map(thread);
     (void)guest_.Inject(thread, SYS_close, {supervisor::kNumberOfPage});
@@ -149,7 +149,7 @@ void Gate::OnStopped(HostPid thread) {
 }
 
 // Far below: neither the heap nor a mapping is likely to grow there.
-void Gate::MapStubs(HostPid thread, std::uint64_t call) {
+void FastPath::MapStubs(HostPid thread, std::uint64_t call) {
   constexpr std::uint64_t kBelow = std::uint64_t{3} << 29;
   const auto vmas = ReadVmaRanges(thread);
   const auto page =
@@ -164,7 +164,7 @@ void Gate::MapStubs(HostPid thread, std::uint64_t call) {
   }
 }
 
-void Gate::SetOpen(bool open) const {
+void FastPath::SetOpen(bool open) const {
   const std::uint32_t word = open ? 1 : 0;
   if (auto memory = MemoryFile::Open(guest_.pid())) {
     (void)memory->Write(code_, std::as_bytes(std::span(&word, 1)));
@@ -174,7 +174,7 @@ void Gate::SetOpen(bool open) const {
 // ---- its places -------------------------------------------------------------
 
 // With it all places of that library that guests of the camp have called from.
-bool Gate::WantPlace(std::uint64_t call, int number) {
+bool FastPath::WantPlace(std::uint64_t call, int number) {
   const auto vma = VmaFinder().At(guest_.pid(), call);
   const MappedFile* file = vma ? guest_.FileOf(*vma) : nullptr;
   if (file == nullptr || vma->kind != Vma::Kind::kFile ||
@@ -196,7 +196,7 @@ bool Gate::WantPlace(std::uint64_t call, int number) {
   return true;
 }
 
-Gate::Next Gate::LookAtPlace(const Notification& call) {
+FastPath::Next FastPath::LookAtPlace(const Notification& call) {
   const std::uint64_t at = Raw(call.behind) - 2;
   if (seen_.size() >= kMostPlaces) {
     return Next::kNothing;
@@ -219,13 +219,13 @@ Gate::Next Gate::LookAtPlace(const Notification& call) {
   return alone ? Next::kNothing : Next::kAllStandStill;
 }
 
-void Gate::PatchWaiting() {
+void FastPath::PatchWaiting() {
   const auto waiting = std::exchange(waiting_, {});
   if (waiting.empty() || state_ != State::kOpen) {
     return;
   }
-  gate::CodeHead head{};
-  std::memcpy(&head, gate::Code().data(), sizeof head);
+  fast_path::CodeHead head{};
+  std::memcpy(&head, fast_path::Code().data(), sizeof head);
   if (const auto memory = MemoryFile::Open(guest_.pid())) {
     for (const auto& [call, number] : waiting) {
       places_.Patch(*memory, call, number, Raw(code_) + head.entry);
@@ -233,7 +233,7 @@ void Gate::PatchWaiting() {
   }
 }
 
-bool Gate::Leave(const Tracee& thread) {
+bool FastPath::Leave(const Tracee& thread) {
   if (mapped_ == 0) {
     return false;
   }
@@ -241,8 +241,8 @@ bool Gate::Leave(const Tracee& thread) {
   if (!registers) {
     return false;
   }
-  if (Raw(registers->ip()) - Raw(code_) < SSI_GATE_CODE_SIZE) {
-    const auto out = gate::WayOut(thread.pid(), *registers, code_, page());
+  if (Raw(registers->ip()) - Raw(code_) < SSI_FAST_PATH_CODE_SIZE) {
+    const auto out = fast_path::WayOut(thread.pid(), *registers, code_, page());
     return out && thread.SetRegisters(*out);
   }
   const auto own = places_.OwnPlaceOf(registers->ip());
@@ -253,7 +253,7 @@ bool Gate::Leave(const Tracee& thread) {
   return thread.SetRegisters(*registers).has_value();
 }
 
-void Gate::Undo() {
+void FastPath::Undo() {
   seen_.clear();
   waiting_.clear();
   if (mapped_ == 0) {
@@ -266,7 +266,7 @@ void Gate::Undo() {
 
 // ---- what it knows, and has done --------------------------------------------
 
-void Gate::Know(int number, std::int64_t answer) {
+void FastPath::Know(int number, std::int64_t answer) {
   CountMissed();
   if (page_) {
     std::span(page_->answers)[static_cast<std::size_t>(number)] =
@@ -274,16 +274,16 @@ void Gate::Know(int number, std::int64_t answer) {
   }
 }
 
-void Gate::ForgetAnswers() {
+void FastPath::ForgetAnswers() {
   if (page_) {
     std::ranges::fill(page_->answers, 0);
   }
 }
 
-void Gate::CountMade(
+void FastPath::CountMade(
     const std::function<void(int number, FileCaller::Made,
                              std::uint64_t count)>& count) const {
-  for (int number = 0; page_ && number < int{gate::kCalls}; ++number) {
+  for (int number = 0; page_ && number < int{fast_path::kCalls}; ++number) {
     const std::uint64_t all = page_->made[number];
     const std::uint64_t posted =
         std::min(all, number == SYS_write      ? page_->posted[0]
@@ -300,7 +300,7 @@ void Gate::CountMade(
 
 // ---- children ---------------------------------------------------------------
 
-Gate::Inherited Gate::ForChild(bool shares_memory) {
+FastPath::Inherited FastPath::ForChild(bool shares_memory) {
   if (shares_memory && !loan_) {
     loan_ = std::make_shared<const int>();
   }
@@ -312,7 +312,7 @@ Gate::Inherited Gate::ForChild(bool shares_memory) {
 }
 
 // The page that it has is its parent's.
-void Gate::Inherit(Inherited inherited) {
+void FastPath::Inherit(Inherited inherited) {
   code_ = inherited.code;
   mapped_ = inherited.mapped;
   places_ = std::move(inherited.places);

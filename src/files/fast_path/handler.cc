@@ -1,7 +1,7 @@
-// What runs in a guest in the place of a call of its C library (gate.h). No
+// What runs in a guest in the place of a call of its C library (fast_path.h). No
 // libc, no variables, general registers only.
 //
-// A call has at most one effect, and that comes last (Effect, GateStore). All
+// A call has at most one effect, and that comes last (Effect, FastPathStore). All
 // before it may be done again: so the tracer can take a thread out of here at
 // any instruction. Whatever is not sure is left to the program's own `syscall`.
 #include <errno.h>
@@ -12,19 +12,19 @@
 #include <sys/stat.h>
 #include <sys/syscall.h>
 
-#include "files/gate/page.h"
+#include "files/fast_path/shared_page.h"
 
 #pragma GCC visibility push(hidden)
 extern "C" {
 // NOLINTNEXTLINE(readability-function-size): a call has its arguments
-int64_t GateCall(uint64_t a, uint64_t b, uint64_t c, uint64_t d, uint64_t e,
+int64_t FastPathCall(uint64_t a, uint64_t b, uint64_t c, uint64_t d, uint64_t e,
                  int64_t* result, uint64_t number);
-int64_t GateStore(volatile uint64_t* where, uint64_t value, uint64_t gives,
+int64_t FastPathStore(volatile uint64_t* where, uint64_t value, uint64_t gives,
                   int64_t* result);
 }
 #pragma GCC visibility pop
 
-namespace ssi::gate {
+namespace ssi::fast_path {
 
 namespace {
 
@@ -57,11 +57,11 @@ class Call {
   static int64_t Look(uint64_t number, uint64_t a, uint64_t b = 0,
                       uint64_t c = 0, uint64_t d = 0, uint64_t e = 0) {
     int64_t result = 0;
-    return GateCall(a, b, c, d, e, &result, number);
+    return FastPathCall(a, b, c, d, e, &result, number);
   }
   int64_t Effect(uint64_t number, uint64_t a, uint64_t b = 0, uint64_t c = 0,
                  uint64_t d = 0, uint64_t e = 0) {
-    return GateCall(a, b, c, d, e, &frame_.made, number);
+    return FastPathCall(a, b, c, d, e, &frame_.made, number);
   }
   // The program's call as it is.
   int64_t Pass() {
@@ -197,7 +197,7 @@ int64_t Call::Post() {
     uint64_t left = size;
     __asm__ volatile("rep movsb" : "+D"(to), "+S"(from), "+c"(left)::"memory");
     page_.posted[positioned ? 1 : 0] = page_.posted[positioned ? 1 : 0] + 1;
-    result = GateStore(&ring.end, end, size, &frame_.made);
+    result = FastPathStore(&ring.end, end, size, &frame_.made);
   }
   __atomic_store_n(&ring.holder, Ring::kIdle, __ATOMIC_RELEASE);
   return result;
@@ -573,7 +573,7 @@ struct Return {
   uint64_t ip;
 };
 
-extern "C" Return GateMain(Frame* frame, volatile Page* page) {
+extern "C" Return FastPathMain(Frame* frame, volatile Page* page) {
   const int64_t result = Call(*frame, *page).Make();
   if (result == kAsk) {
     return {frame->number, frame->call};
@@ -582,4 +582,4 @@ extern "C" Return GateMain(Frame* frame, volatile Page* page) {
   return {static_cast<uint64_t>(result), frame->call + 2};
 }
 
-}  // namespace ssi::gate
+}  // namespace ssi::fast_path

@@ -1,5 +1,5 @@
-#ifndef SSI_FILES_GATE_GATE_H_
-#define SSI_FILES_GATE_GATE_H_
+#ifndef SSI_FILES_FAST_PATH_FAST_PATH_H_
+#define SSI_FILES_FAST_PATH_FAST_PATH_H_
 
 #include <cstdint>
 #include <functional>
@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "files/away/ties.h"
-#include "files/gate/call_places.h"
-#include "files/gate/page.h"
+#include "files/fast_path/syscall_patcher.h"
+#include "files/fast_path/shared_page.h"
 #include "process/tracee.h"
 
 namespace ssi {
@@ -30,13 +30,13 @@ namespace ssi {
 // Owner:      the guest's AwayFiles.
 // Threads:    the tracer's.
 // Invariants: what the program does to page or code harms only itself.
-class Gate {
+class FastPath {
  public:
   static constexpr std::uint64_t kSize =
-      SSI_GATE_CODE_SIZE + (sizeof(gate::Page) + 4095) / 4096 * 4096;
+      SSI_FAST_PATH_CODE_SIZE + (sizeof(fast_path::Page) + 4095) / 4096 * 4096;
 
   // `on_open`: there is a page from now on.
-  Gate(FileHolder& guest, std::function<void(gate::Page&)> on_open)
+  FastPath(FileHolder& guest, std::function<void(fast_path::Page&)> on_open)
       : guest_(guest), on_open_(std::move(on_open)) {}
 
   // Where it may be; without this there is none.
@@ -44,7 +44,7 @@ class Gate {
   // Maps its pages, by a stopped thread, so that the program cannot put code
   // where the filter lets calls pass.
   Status Reserve(HostPid thread);
-  [[nodiscard]] gate::Page* page() const { return page_.get(); }
+  [[nodiscard]] fast_path::Page* page() const { return page_.get(); }
   [[nodiscard]] std::vector<MemoryRun> NotOfProgram() const;
 
   // A call was notified that it could have made, for so many notifications.
@@ -71,7 +71,7 @@ class Gate {
   struct Inherited {
     RemoteAddr code{};
     std::uint64_t mapped = 0;
-    gate::CallPlaces places;
+    fast_path::CallPlaces places;
     std::shared_ptr<const int> loan;  // of the memory, by vfork
   };
   Inherited ForChild(bool shares_memory);
@@ -88,19 +88,19 @@ class Gate {
   void MapStubs(HostPid thread, std::uint64_t call);
 
   FileHolder& guest_;
-  std::function<void(gate::Page&)> on_open_;
+  std::function<void(fast_path::Page&)> on_open_;
   State state_ = State::kNone;
   RemoteAddr code_{};
   std::uint64_t mapped_ = 0;  // from there on
-  std::shared_ptr<gate::Page> page_;
-  std::shared_ptr<gate::Page> new_page_;  // kToMap
+  std::shared_ptr<fast_path::Page> page_;
+  std::shared_ptr<fast_path::Page> new_page_;  // kToMap
   std::shared_ptr<const int> loan_;
   int missed_ = 0;
-  gate::CallPlaces places_;
+  fast_path::CallPlaces places_;
   std::map<std::uint64_t, int> seen_;     // `syscall`s, and how often
   std::map<std::uint64_t, int> waiting_;  // to be patched, with their calls
 };
 
 }  // namespace ssi
 
-#endif  // SSI_FILES_GATE_GATE_H_
+#endif  // SSI_FILES_FAST_PATH_FAST_PATH_H_

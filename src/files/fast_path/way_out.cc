@@ -1,4 +1,4 @@
-#include "files/gate/way_out.h"
+#include "files/fast_path/way_out.h"
 
 #include <sys/syscall.h>
 
@@ -9,12 +9,12 @@
 #include "process/memory.h"
 
 extern "C" {
-// code_blob.S
-extern const std::byte ssi_gate_code[];      // NOLINT: assembler names
-extern const std::byte ssi_gate_code_end[];  // NOLINT
+// handler_blob.S
+extern const std::byte ssi_fast_path_code[];      // NOLINT: assembler names
+extern const std::byte ssi_fast_path_code_end[];  // NOLINT
 }
 
-namespace ssi::gate {
+namespace ssi::fast_path {
 
 namespace {
 
@@ -65,8 +65,8 @@ bool Finish(const Frame& frame, Page& page) {
 }  // namespace
 
 std::span<const std::byte> Code() {
-  return {static_cast<const std::byte*>(ssi_gate_code),
-          static_cast<const std::byte*>(ssi_gate_code_end)};
+  return {static_cast<const std::byte*>(ssi_fast_path_code),
+          static_cast<const std::byte*>(ssi_fast_path_code_end)};
 }
 
 std::optional<Registers> WayOut(HostPid thread, const Registers& registers,
@@ -106,4 +106,4 @@ std::optional<Registers> WayOut(HostPid thread, const Registers& registers,
   return out;
 }
 
-}  // namespace ssi::gate
+}  // namespace ssi::fast_path

@@ -24,7 +24,7 @@ void CheckCalls(const Shared& shared, Mode mode, const std::string& seconds) {
   in_it.folder = shared.folder.path();
   const std::string stats = shared.cluster.folder() + "/stats";
   Subject subject(mode == Mode::kNative ? nullptr : &shared.cluster, mode,
-                  {std::string(SSI_GUEST_DIR) + "/gate_calls", seconds}, in_it,
+                  {std::string(SSI_GUEST_DIR) + "/fast_path_calls", seconds}, in_it,
                   {"--stats", stats});
   CHECK(Describe(subject.End(250s)) == "exit 0");
   CHECK(subject.err() == "");
@@ -292,7 +292,7 @@ TEST_CASE("a guest at the gate reaches the shared folders and nothing else",
   const std::string before = node.Files();
   auto run = shared.cluster.Ours(
       {std::string(SSI_BIN_DIR) + "/ssirun", "--on", "n2",
-       std::string(SSI_GUEST_DIR) + "/hostile_gate", "/tmp/ssi-mark-of-n2"});
+       std::string(SSI_GUEST_DIR) + "/hostile_fast_path", "/tmp/ssi-mark-of-n2"});
   run.folder = shared.folder.path();
   const auto result = RunToEnd(run);
   CHECK_THAT(result.err, !Catch::Contains("FAIL"));

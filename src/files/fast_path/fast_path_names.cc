@@ -1,4 +1,4 @@
-#include "files/gate/gate_names.h"
+#include "files/fast_path/fast_path_names.h"
 
 #include <fcntl.h>
 #include <sys/stat.h>
@@ -47,7 +47,7 @@ std::optional<struct stat> StatOf(const Notification& call) {
 
 }  // namespace
 
-void GateNames::Enclose() {
+void FastPathNames::Enclose() {
   using Made = std::shared_ptr<const Enclosure>;
   auto take = [this](const Made& made) {
     guest_.sandbox().enclosure() = enclosure_ = made;
@@ -72,7 +72,7 @@ void GateNames::Enclose() {
       take);
 }
 
-bool GateNames::GiveRoots(FileCaller& thread) {
+bool FastPathNames::GiveRoots(FileCaller& thread) {
   roots_ = 0;
   const std::span roots(page_->roots);
   for (const Enclosure::Root& root : enclosure_->roots()) {
@@ -83,10 +83,10 @@ bool GateNames::GiveRoots(FileCaller& thread) {
       continue;
     }
     if (!thread.AddFd(root.opened.get(),
-                      gate::kFirstOwnNumber + static_cast<int>(roots_))) {
+                      fast_path::kFirstOwnNumber + static_cast<int>(roots_))) {
       return false;
     }
-    gate::Root& shown = roots[roots_];
+    fast_path::Root& shown = roots[roots_];
     shown = {place->in.device,
              place->in.home_device,
              place->in.home_mount,
@@ -95,7 +95,7 @@ bool GateNames::GiveRoots(FileCaller& thread) {
              place->in.is_static,
              {}};
     std::ranges::copy(path, std::begin(shown.path));
-    for (gate::Root& other : roots.first(roots_++)) {
+    for (fast_path::Root& other : roots.first(roots_++)) {
       if (other.device == shown.device &&
           other.home_mount != shown.home_mount) {
         other.home_mount = 0;
@@ -105,7 +105,7 @@ bool GateNames::GiveRoots(FileCaller& thread) {
   return true;
 }
 
-bool GateNames::Give(FileCaller& thread, int folder, int at) {
+bool FastPathNames::Give(FileCaller& thread, int folder, int at) {
   const auto place = names_.FindOpenFolder(folder);
   if (!place) {
     return false;
@@ -135,7 +135,7 @@ bool GateNames::Give(FileCaller& thread, int folder, int at) {
   return given;
 }
 
-void GateNames::Furnish(FileCaller& thread, int folder) {
+void FastPathNames::Furnish(FileCaller& thread, int folder) {
   if (page_ == nullptr || !names_.AreKnown() || !guest_.MayUseNames()) {
     return;
   }
@@ -149,43 +149,43 @@ void GateNames::Furnish(FileCaller& thread, int folder) {
     return;
   }
   page_->umask = names_.umask();
-  if (page_->working == gate::Working::kNone &&
-      Give(thread, AT_FDCWD, gate::kWorkingFolder)) {
-    page_->working = names_.IsWorkingFolderStatic() ? gate::Working::kStatic
-                                                    : gate::Working::kShared;
+  if (page_->working == fast_path::Working::kNone &&
+      Give(thread, AT_FDCWD, fast_path::kWorkingFolder)) {
+    page_->working = names_.IsWorkingFolderStatic() ? fast_path::Working::kStatic
+                                                    : fast_path::Working::kShared;
   }
-  if (0 <= folder && folder < gate::kFirstOwnNumber &&
-      page_->numbers[folder] != gate::Number::kFolder &&
+  if (0 <= folder && folder < fast_path::kFirstOwnNumber &&
+      page_->numbers[folder] != fast_path::Number::kFolder &&
       Give(thread, folder, folder)) {
-    page_->numbers[folder] = gate::Number::kFolder;
+    page_->numbers[folder] = fast_path::Number::kFolder;
   }
   std::atomic_ref(page_->root_count).store(roots_);
 }
 
-void GateNames::Follow() {
+void FastPathNames::Follow() {
   if (page_ != nullptr && !names_.AreKnown()) {
     page_->root_count = 0;
-    page_->working = gate::Working::kNone;
+    page_->working = fast_path::Working::kNone;
   }
 }
 
-void GateNames::OnLost() {
+void FastPathNames::OnLost() {
   if (state_ == State::kGiven) {
     state_ = State::kMade;
     page_->root_count = 0;
-    page_->working = gate::Working::kNone;
+    page_->working = fast_path::Working::kNone;
   }
 }
 
 // One that has just been changed can be again within the same tick.
-void GateNames::OnLooked(const Notification& call) {
+void FastPathNames::OnLooked(const Notification& call) {
   const auto info = AreInPlace() ? StatOf(call) : std::nullopt;
   if (!info || info->st_ctim.tv_sec + 1 >= ::time(nullptr)) {
     return;
   }
-  const std::uint64_t key = gate::KeyOf(
+  const std::uint64_t key = fast_path::KeyOf(
       info->st_dev, info->st_ino, info->st_ctim.tv_sec, info->st_ctim.tv_nsec);
-  gate::Owner& owner = page_->owners[gate::PlaceOf(key)];
+  fast_path::Owner& owner = page_->owners[fast_path::PlaceOf(key)];
   std::atomic_ref(owner.key).store(0);
   owner.user = info->st_uid;
   owner.group = info->st_gid;

@@ -1,5 +1,5 @@
-#ifndef SSI_FILES_GATE_UNTOLD_FILES_H_
-#define SSI_FILES_GATE_UNTOLD_FILES_H_
+#ifndef SSI_FILES_FAST_PATH_UNTOLD_FILES_H_
+#define SSI_FILES_FAST_PATH_UNTOLD_FILES_H_
 
 #include <cstdint>
 #include <functional>
@@ -10,7 +10,7 @@
 
 #include "files/away/ties.h"
 #include "files/file_table.h"
-#include "files/gate/gate_names.h"
+#include "files/fast_path/fast_path_names.h"
 #include "proto/session.pb.h"
 #include "supervisor/file_use.h"
 
@@ -39,14 +39,14 @@ class UntoldFiles {
     std::function<void()> told;
   };
   UntoldFiles(Loop& loop, FileHolder& guest, FileTable& table,
-              const GateNames& names, Hooks hooks)
+              const FastPathNames& names, Hooks hooks)
       : guest_(guest),
         table_(table),
         names_(names),
         hooks_(std::move(hooks)),
         timer_(loop) {}
 
-  void OnOpen(gate::Page& page) { page_ = &page; }
+  void OnOpen(fast_path::Page& page) { page_ = &page; }
 
   // ---- numbers ----
   // Before an open goes home.
@@ -98,9 +98,9 @@ class UntoldFiles {
 
   FileHolder& guest_;
   FileTable& table_;
-  const GateNames& names_;
+  const FastPathNames& names_;
   Hooks hooks_;
-  gate::Page* page_ = nullptr;
+  fast_path::Page* page_ = nullptr;
   Numbers numbers_ = Numbers::kUnknown;
   std::uint32_t below_ = 0;  // its limit
   int patience_ = 0;         // ticks that have found some
@@ -111,4 +111,4 @@ class UntoldFiles {
 
 }  // namespace ssi
 
-#endif  // SSI_FILES_GATE_UNTOLD_FILES_H_
+#endif  // SSI_FILES_FAST_PATH_UNTOLD_FILES_H_

@@ -1,19 +1,19 @@
 // The way into the gate and out of it, and its two effects. At each instruction
 // the tracer can tell what the program's registers are (way_out.cc).
-#include "files/gate/page.h"
+#include "files/fast_path/shared_page.h"
 
         .section .text.head,"ax"
-head:                                   // gate::CodeHead
+head:                                   // fast_path::CodeHead
         .long   1
-        .long   GateEntry - head
+        .long   FastPathEntry - head
         .long   framed - head
         .long   unframed - head
         .long   called - head
         .long   stored - head
 
         .balign 16
-        .globl  GateEntry
-GateEntry:
+        .globl  FastPathEntry
+FastPathEntry:
         cmpl    $0, head(%rip)
         je      unframed
         .set    at, -SSI_FRAME_BELOW
@@ -28,8 +28,8 @@ framed:
         not     %rdi
         mov     %rdi, SSI_FRAME_SELF(%rsp)
         mov     %rsp, %rdi
-        lea     head + SSI_GATE_CODE_SIZE(%rip), %rsi
-        call    GateMain                // rax, and where the program goes on
+        lea     head + SSI_FAST_PATH_CODE_SIZE(%rip), %rsi
+        call    FastPathMain                // rax, and where the program goes on
         movq    $0, SSI_FRAME_SELF(%rsp)
         mov     %rdx, %rcx
         mov     $0x246, %r11d           // flags, as `syscall` leaves them
@@ -42,11 +42,11 @@ framed:
 unframed:
         jmp     *%rcx
 
-// long GateCall(a, b, c, d, e, long* result, long number). The filter knows
+// long FastPathCall(a, b, c, d, e, long* result, long number). The filter knows
 // that this is in the first page.
-        .globl  GateCall
-        .hidden GateCall
-GateCall:
+        .globl  FastPathCall
+        .hidden FastPathCall
+FastPathCall:
         mov     8(%rsp), %rax
         mov     %rcx, %r10
         syscall
@@ -54,10 +54,10 @@ called:
         mov     %rax, (%r9)
         ret
 
-// long GateStore(long* where, long value, long gives, long* result)
-        .globl  GateStore
-        .hidden GateStore
-GateStore:
+// long FastPathStore(long* where, long value, long gives, long* result)
+        .globl  FastPathStore
+        .hidden FastPathStore
+FastPathStore:
         mov     %rdx, %rax
         mov     %rcx, %r9
         mov     %rsi, (%rdi)

@@ -1,7 +1,7 @@
 // Calls on files, so many that they are made in place where the folder is one
 // that all nodes see: what a program could notice of that.
 //
-// usage: gate_calls SECONDS
+// usage: fast_path_calls SECONDS
 #include <fcntl.h>
 #include <link.h>
 #include <pthread.h>

@@ -1,14 +1,14 @@
-// What the gate's code in a guest and its supervisor both know (gate.h). Read
+// What the gate's code in a guest and its supervisor both know (fast_path.h). Read
 // by freestanding code and by the assembler too: plain structs only.
-#ifndef SSI_FILES_GATE_PAGE_H_
-#define SSI_FILES_GATE_PAGE_H_
+#ifndef SSI_FILES_FAST_PATH_SHARED_PAGE_H_
+#define SSI_FILES_FAST_PATH_SHARED_PAGE_H_
 
 // Offsets in Frame, and how far it lies below the program's stack pointer.
 #define SSI_FRAME_CALL 104
 #define SSI_FRAME_MADE 112
 #define SSI_FRAME_SELF 120
 #define SSI_FRAME_BELOW 272
-#define SSI_GATE_CODE_SIZE 16384
+#define SSI_FAST_PATH_CODE_SIZE 16384
 
 #ifndef __ASSEMBLER__
 
@@ -18,7 +18,7 @@
 #include "files/file_state.h"
 #include "supervisor/own_numbers.h"
 
-namespace ssi::gate {
+namespace ssi::fast_path {
 
 using supervisor::kFirstOwnNumber;
 constexpr int kMostRoots = 16;
@@ -137,7 +137,7 @@ struct Page {
   Ring ring;
 };
 
-}  // namespace ssi::gate
+}  // namespace ssi::fast_path
 
 #endif  // __ASSEMBLER__
-#endif  // SSI_FILES_GATE_PAGE_H_
+#endif  // SSI_FILES_FAST_PATH_SHARED_PAGE_H_

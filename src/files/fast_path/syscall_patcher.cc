@@ -1,4 +1,4 @@
-#include "files/gate/call_places.h"
+#include "files/fast_path/syscall_patcher.h"
 
 #include <sys/syscall.h>
 
@@ -11,7 +11,7 @@
 #include "supervisor/call_table.h"
 #include "supervisor/file_use.h"
 
-namespace ssi::gate {
+namespace ssi::fast_path {
 
 namespace {
 
@@ -189,4 +189,4 @@ std::optional<RemoteAddr> CallPlaces::OwnPlaceOf(RemoteAddr ip) const {
   return std::nullopt;
 }
 
-}  // namespace ssi::gate
+}  // namespace ssi::fast_path
