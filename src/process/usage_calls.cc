@@ -54,9 +54,9 @@ Status FindCallSites(const MemoryFile& memory, const Vma& libc,
 
 // The `syscall` stays: a thread or a signal frame may point to it.
 Status Divert(const MemoryFile& memory, std::uint64_t return_address,
-              std::uint64_t stub) {
+              std::uint64_t trampoline) {
   const std::uint64_t site = return_address - kSiteSize;
-  const auto distance = static_cast<std::uint32_t>(stub - site - kMoveSize);
+  const auto distance = static_cast<std::uint32_t>(trampoline - site - kMoveSize);
   std::array<std::byte, kMoveSize> jump{std::byte{0xe9}};
   std::memcpy(&jump[1], &distance, sizeof distance);
   return memory.Write(RemoteAddr{site}, jump);
@@ -95,12 +95,12 @@ Status AddToUsageCalls(const MemoryFile& memory, const ProcessImage& image,
   std::ranges::copy(code, block.begin());
   std::memcpy(&block[code.size()], &data, sizeof data);
 
-  const std::uint64_t stub = libc->end - block.size();
-  SSI_TRY(memory.Write(RemoteAddr{stub}, block));
-  SSI_TRY(Divert(memory, data.return_addresses[0], stub));
+  const std::uint64_t trampoline = libc->end - block.size();
+  SSI_TRY(memory.Write(RemoteAddr{trampoline}, block));
+  SSI_TRY(Divert(memory, data.return_addresses[0], trampoline));
   return Divert(
       memory, data.return_addresses[1],
-      stub + static_cast<std::uint64_t>(ssi_usage_times - code.data()));
+      trampoline + static_cast<std::uint64_t>(ssi_usage_times - code.data()));
 }
 
 }  // namespace ssi

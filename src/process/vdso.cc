@@ -23,7 +23,7 @@ using Bytes = std::span<const std::byte>;
 constexpr std::size_t kMostSymbols = 1024;
 // movabs $address, %rax; jmp *%rax
 constexpr std::uint64_t kJumpSize = 12;
-constexpr std::uint64_t kStubSize = 192;
+constexpr std::uint64_t kTrampolineSize = 192;
 // Behind the stubs: for each clock a timespec that is added to it.
 constexpr std::uint64_t kTableAt = 2048;
 
@@ -165,7 +165,7 @@ class Code {
   std::vector<std::byte> bytes_;
 };
 
-struct Stub {
+struct Trampoline {
   Code code;
   std::uint64_t call = 0;  // the offset of `syscall`
 };
@@ -208,10 +208,10 @@ Code TableOf(const ClockOffsets& ahead) {
 
 // `local`: the function's address, or 0. `clocks`: that it reads. `table`: of
 // what is added to them, or 0.
-Stub MakeStub(const Detour& detour, std::uint64_t local, std::uint32_t clocks,
+Trampoline MakeTrampoline(const Detour& detour, std::uint64_t local, std::uint32_t clocks,
               std::uint64_t table) {
-  Stub stub;
-  Code& code = stub.code;
+  Trampoline trampoline;
+  Code& code = trampoline.code;
   if (detour.way == Way::kByClock && local != 0) {
     const Code read = detour.number == SYS_clock_gettime && table != 0
                           ? CallAndAdd(local, table)
@@ -233,9 +233,9 @@ Stub MakeStub(const Detour& detour, std::uint64_t local, std::uint32_t clocks,
     code.Put({0xc3});                              // ret
   }
   code.Put({0xb8}).Number(detour.number);  // mov $number, %eax
-  stub.call = code.size();
+  trampoline.call = code.size();
   code.Put({0x0f, 0x05, 0xc3});  // syscall; ret
-  return stub;
+  return trampoline;
 }
 
 const VdsoFunction* Find(const std::vector<VdsoFunction>& functions,
@@ -284,11 +284,11 @@ Result<VdsoDetours> MakeDetours(Bytes carried, Bytes local,
   SSI_ASSIGN(auto there, FindVdsoFunctions(local));
   VdsoDetours detours;
   detours.code.assign(carried.begin(), carried.end());
-  detours.stubs.resize(kPageSize);
-  static_assert(kDetours.size() * kStubSize <= kTableAt);
-  Copy(TableOf(places.clocks.ahead).bytes(), detours.stubs, kTableAt);
+  detours.trampolines.resize(kPageSize);
+  static_assert(kDetours.size() * kTrampolineSize <= kTableAt);
+  Copy(TableOf(places.clocks.ahead).bytes(), detours.trampolines, kTableAt);
   const std::uint64_t table =
-      places.clocks.ahead == ClockOffsets{} ? 0 : Raw(places.stubs) + kTableAt;
+      places.clocks.ahead == ClockOffsets{} ? 0 : Raw(places.trampolines) + kTableAt;
   std::uint64_t next = 0;
   for (const auto& detour : kDetours) {
     const auto* function = Find(functions, detour.name);
@@ -303,14 +303,14 @@ Result<VdsoDetours> MakeDetours(Bytes carried, Bytes local,
     const auto* target = Find(there, detour.name);
     bool by_call = places.clocks.realtime_by_call;
     bool calls = target == nullptr || (by_call && detour.way == Way::kRealtime);
-    Stub stub = MakeStub(detour, calls ? 0 : Raw(places.local + target->offset),
+    Trampoline trampoline = MakeTrampoline(detour, calls ? 0 : Raw(places.local + target->offset),
                          by_call ? kClocks & ~kRealtimeClocks : kClocks, table);
-    Copy(stub.code.bytes(), detours.stubs, next);
-    Copy(Code().JumpTo(Raw(places.stubs + next)).bytes(), detours.code,
+    Copy(trampoline.code.bytes(), detours.trampolines, next);
+    Copy(Code().JumpTo(Raw(places.trampolines + next)).bytes(), detours.code,
          function->offset);
     detours.entries.push_back(
-        {places.carried + function->offset, places.stubs + next + stub.call});
-    next += kStubSize;
+        {places.carried + function->offset, places.trampolines + next + trampoline.call});
+    next += kTrampolineSize;
   }
   return detours;
 }

@@ -39,7 +39,7 @@ struct VdsoDetours {
                           // the stack is as it was at `function`
   };
   std::vector<std::byte> code;   // that came along, with the jumps
-  std::vector<std::byte> stubs;  // a page
+  std::vector<std::byte> trampolines;  // a page
   std::vector<Entry> entries;
 
   // Whether a thread that stands at `ip` would find other code than it had
@@ -58,7 +58,7 @@ struct VdsoClocks {
 // Where each of them will be.
 struct VdsoPlaces {
   RemoteAddr carried{};
-  RemoteAddr stubs{};
+  RemoteAddr trampolines{};
   RemoteAddr local{};
   VdsoClocks clocks{};
 };

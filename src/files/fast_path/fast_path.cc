@@ -140,7 +140,7 @@ void FastPath::OnStopped(HostPid thread) {
   }
   for (const auto& [call, number] : waiting_) {
     if (!places_.HasPageFor(call) && state_ == State::kOpen) {
-      MapStubs(thread, call);
+      MapTrampolines(thread, call);
     }
   }
   if (guest_.HasOneThread()) {
@@ -149,7 +149,7 @@ void FastPath::OnStopped(HostPid thread) {
 }
 
 // Far below: neither the heap nor a mapping is likely to grow there.
-void FastPath::MapStubs(HostPid thread, std::uint64_t call) {
+void FastPath::MapTrampolines(HostPid thread, std::uint64_t call) {
   constexpr std::uint64_t kBelow = std::uint64_t{3} << 29;
   const auto vmas = ReadVmaRanges(thread);
   const auto page =

@@ -71,7 +71,7 @@ class FastPath {
   struct Inherited {
     RemoteAddr code{};
     std::uint64_t mapped = 0;
-    fast_path::CallPlaces places;
+    fast_path::SyscallPatcher places;
     std::shared_ptr<const int> loan;  // of the memory, by vfork
   };
   Inherited ForChild(bool shares_memory);
@@ -85,7 +85,7 @@ class FastPath {
   void SetOpen(bool open) const;
   Next LookAtPlace(const Notification& call);
   bool WantPlace(std::uint64_t call, int number);
-  void MapStubs(HostPid thread, std::uint64_t call);
+  void MapTrampolines(HostPid thread, std::uint64_t call);
 
   FileHolder& guest_;
   std::function<void(fast_path::Page&)> on_open_;
@@ -96,7 +96,7 @@ class FastPath {
   std::shared_ptr<fast_path::Page> new_page_;  // kToMap
   std::shared_ptr<const int> loan_;
   int missed_ = 0;
-  fast_path::CallPlaces places_;
+  fast_path::SyscallPatcher places_;
   std::map<std::uint64_t, int> seen_;     // `syscall`s, and how often
   std::map<std::uint64_t, int> waiting_;  // to be patched, with their calls
 };

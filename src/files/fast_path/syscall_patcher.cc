@@ -18,7 +18,7 @@ namespace {
 using namespace std::string_view_literals;
 using Text = std::vector<std::uint8_t>;
 
-constexpr std::size_t kStubSize = 32;
+constexpr std::size_t kTrampolineSize = 32;
 constexpr std::size_t kJumpSize = 5;
 constexpr std::size_t kShortReach = 127;
 
@@ -35,7 +35,7 @@ Text Jump(std::uint64_t from, std::uint64_t to) {
 }
 
 // The instruction; lea call(%rip),%rcx; jmp *entry.
-Text Stub(Text code, std::uint64_t at, std::uint64_t call,
+Text Trampoline(Text code, std::uint64_t at, std::uint64_t call,
           std::uint64_t entry) {
   Append(code, 0x0d8d48, 3);
   Append(code, call - (at + code.size() + 4), 4);
@@ -102,7 +102,7 @@ std::optional<Shape> ShapeOf(std::span<const std::uint8_t> code, std::size_t at,
   return padding ? std::optional(Shape{2, padding}) : std::nullopt;
 }
 
-std::vector<MemoryRun> CallPlaces::Pages() const {
+std::vector<MemoryRun> SyscallPatcher::Pages() const {
   std::vector<MemoryRun> runs;
   for (const auto& [page, used] : pages_) {
     runs.push_back({page, kPageSize});
@@ -110,7 +110,7 @@ std::vector<MemoryRun> CallPlaces::Pages() const {
   return runs;
 }
 
-std::optional<std::uint64_t> CallPlaces::PageFor(std::uint64_t call) const {
+std::optional<std::uint64_t> SyscallPatcher::PageFor(std::uint64_t call) const {
   constexpr std::uint64_t kReach = (std::uint64_t{1} << 31) - 2 * kPageSize;
   for (const auto& [page, used] : pages_) {
     if (used < kPageSize && call - page + kReach < 2 * kReach) {
@@ -120,7 +120,7 @@ std::optional<std::uint64_t> CallPlaces::PageFor(std::uint64_t call) const {
   return std::nullopt;
 }
 
-void CallPlaces::Patch(const MemoryFile& memory, std::uint64_t call, int number,
+void SyscallPatcher::Patch(const MemoryFile& memory, std::uint64_t call, int number,
                        std::uint64_t entry) {
   constexpr std::size_t kBefore = 8;
   const std::uint64_t from = call - kBefore;
@@ -134,37 +134,37 @@ void CallPlaces::Patch(const MemoryFile& memory, std::uint64_t call, int number,
   if (!shape) {
     return;
   }
-  Place& place = places_[call];
-  if (place.stub == 0) {
-    place.stub = *page + pages_[*page];
-    pages_[*page] += kStubSize;
+  Site& site = sites_[call];
+  if (site.trampoline == 0) {
+    site.trampoline = *page + pages_[*page];
+    pages_[*page] += kTrampolineSize;
   }
   auto change = [&](std::uint64_t at, Text ours) {
     const auto own = std::span(code).subspan(at - from, ours.size());
-    place.changes.push_back({at, {own.begin(), own.end()}, std::move(ours)});
+    site.changes.push_back({at, {own.begin(), own.end()}, std::move(ours)});
   };
-  place.changes.clear();
+  site.changes.clear();
   if (shape->padding) {
-    change(from + *shape->padding, Jump(from + *shape->padding, place.stub));
+    change(from + *shape->padding, Jump(from + *shape->padding, site.trampoline));
     change(call - 2,
            {0xeb, static_cast<std::uint8_t>(*shape->padding - kBefore)});
   } else {
-    change(call - kJumpSize, Jump(call - kJumpSize, place.stub));
+    change(call - kJumpSize, Jump(call - kJumpSize, site.trampoline));
   }
   auto write = [&memory](std::uint64_t at, const Text& bytes) {
     return memory.Write(RemoteAddr{at}, std::as_bytes(std::span(bytes)))
         .has_value();
   };
-  bool good = write(place.stub,
-                    Stub(place.changes.back().own, place.stub, call, entry));
-  for (const Bytes& bytes : place.changes) {
+  bool good = write(site.trampoline,
+                    Trampoline(site.changes.back().own, site.trampoline, call, entry));
+  for (const Bytes& bytes : site.changes) {
     good = good && write(bytes.at, bytes.ours);
   }
 }
 
-void CallPlaces::Undo(const MemoryFile& memory) const {
-  for (const auto& [call, place] : places_) {
-    for (auto one = place.changes.rbegin(); one != place.changes.rend();
+void SyscallPatcher::Undo(const MemoryFile& memory) const {
+  for (const auto& [call, site] : sites_) {
+    for (auto one = site.changes.rbegin(); one != site.changes.rend();
          ++one) {
       Text now(one->ours.size());
       if (memory.Read(RemoteAddr{one->at},
@@ -177,12 +177,12 @@ void CallPlaces::Undo(const MemoryFile& memory) const {
   }
 }
 
-std::optional<RemoteAddr> CallPlaces::OwnPlaceOf(RemoteAddr ip) const {
-  for (const auto& [call, place] : places_) {
-    if (Raw(ip) == place.stub || Raw(ip) == place.changes.front().at) {
-      return RemoteAddr{place.changes.back().at};
+std::optional<RemoteAddr> SyscallPatcher::OwnSiteOf(RemoteAddr ip) const {
+  for (const auto& [call, site] : sites_) {
+    if (Raw(ip) == site.trampoline || Raw(ip) == site.changes.front().at) {
+      return RemoteAddr{site.changes.back().at};
     }
-    if (Raw(ip) - place.stub < kStubSize) {
+    if (Raw(ip) - site.trampoline < kTrampolineSize) {
       return RemoteAddr{call};
     }
   }

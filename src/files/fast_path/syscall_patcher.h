@@ -31,7 +31,7 @@ std::optional<Shape> ShapeOf(std::span<const std::uint8_t> code, std::size_t at,
 // cancellation and unwinding know nothing.
 //
 // Owner: the gate. A child has a copy.
-class CallPlaces {
+class SyscallPatcher {
  public:
   // A page for stubs, to be read and executed.
   void AddPage(std::uint64_t page) { pages_[page] = 0; }
@@ -46,7 +46,7 @@ class CallPlaces {
   // The program's code is its own again, as far as it still is what Patch left.
   void Undo(const MemoryFile& memory) const;
   // Where a thread is to the program that is on its way to the gate.
-  [[nodiscard]] std::optional<RemoteAddr> OwnPlaceOf(RemoteAddr ip) const;
+  [[nodiscard]] std::optional<RemoteAddr> OwnSiteOf(RemoteAddr ip) const;
 
  private:
   struct Bytes {
@@ -54,14 +54,14 @@ class CallPlaces {
     std::vector<std::uint8_t> own;
     std::vector<std::uint8_t> ours;
   };
-  struct Place {
-    std::uint64_t stub = 0;
+  struct Site {
+    std::uint64_t trampoline = 0;
     std::vector<Bytes> changes;  // the instruction comes last
   };
   [[nodiscard]] std::optional<std::uint64_t> PageFor(std::uint64_t call) const;
 
   std::map<std::uint64_t, std::size_t> pages_;  // and how much of each is used
-  std::map<std::uint64_t, Place> places_;       // by their `syscall`
+  std::map<std::uint64_t, Site> sites_;       // by their `syscall`
 };
 
 }  // namespace ssi::fast_path

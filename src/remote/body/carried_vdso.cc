@@ -110,17 +110,17 @@ Result<CarriedVdso> CarriedVdso::Place(CallRunner& runner, HostPid pid,
              PlaceForBlock(there, kernel, own,
                            carried.block_.size + carried.spare_.size));
   carried.spare_.address = carried.block_.address + carried.block_.size;
-  RemoteAddr stubs{carried.block_.address};
+  RemoteAddr trampolines{carried.block_.address};
   SSI_ASSIGN(
       carried.detours_,
       MakeDetours(image.vdso, local,
                   {.carried = RemoteAddr{vdso->start},
-                   .stubs = stubs,
-                   .local = stubs + kPageSize + (VdsoIn(kernel)->start - from),
+                   .trampolines = trampolines,
+                   .local = trampolines + kPageSize + (VdsoIn(kernel)->start - from),
                    .clocks = clocks}));
   SSI_TRY(carried.MakeBlock(runner, kernel));
   SSI_ASSIGN(auto memory, MemoryFile::Open(pid));
-  SSI_TRY(memory.Write(stubs, carried.detours_.stubs));
+  SSI_TRY(memory.Write(trampolines, carried.detours_.trampolines));
   SSI_TRY(memory.Write(RemoteAddr{vdso->start}, carried.detours_.code));
   SSI_TRY(
       memory.Write(RemoteAddr{vdso->start + carried.ToSpare()}, image.vdso));

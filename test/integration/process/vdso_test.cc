@@ -55,20 +55,20 @@ class Carried {
                PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0));
     REQUIRE(base_ != MAP_FAILED);
     code_ = base_ + kTimePages;
-    std::byte* stubs = code_ + own.code.size();
+    std::byte* trampolines = code_ + own.code.size();
     auto address = [](const std::byte* at) {
       return RemoteAddr{reinterpret_cast<std::uint64_t>(at)};
     };
     auto made =
         MakeDetours(own.code, local,
                     {.carried = address(code_),
-                     .stubs = address(stubs),
+                     .trampolines = address(trampolines),
                      .local = RemoteAddr{realtime_by_call ? 0 : own.address},
                      .clocks = {realtime_by_call, ahead}});
     REQUIRE(made);
     detours = *std::move(made);
     std::memcpy(code_, detours.code.data(), detours.code.size());
-    std::memcpy(stubs, detours.stubs.data(), detours.stubs.size());
+    std::memcpy(trampolines, detours.trampolines.data(), detours.trampolines.size());
     size_ = kTimePages + own.code.size() + kPageSize;
     REQUIRE(::mprotect(base_, size_, PROT_READ | PROT_EXEC) == 0);
     auto functions = FindVdsoFunctions(own.code);
