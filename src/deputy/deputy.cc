@@ -59,7 +59,7 @@ void Deputy::MonitorFiles() {
                     : nullptr;
 }
 
-void Deputy::ReportUntold(const std::string& what) const {
+void Deputy::ReportDeferred(const std::string& what) const {
   if (!what.empty()) {
     hooks_.spoiled(what);
   }

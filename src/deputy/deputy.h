@@ -254,7 +254,7 @@ class Deputy final : private MemoryUser {
                      std::span<const std::byte> payload);
   void MonitorFiles();
   // `what` a process does not know, if anything, its job is told.
-  void ReportUntold(const std::string& what) const;
+  void ReportDeferred(const std::string& what) const;
   bool AskForCpu();
   void SettleUsage();
   void OnOtherFrame(const proto::FrameHeader& header,

@@ -35,7 +35,7 @@ Status Deputy::OnExit(std::span<const std::byte> payload) {
     ReportLoss(why);
   }
   if (!exit.killed() && exit.code() == 0) {
-    ReportUntold(process_.open_files->writes().TakeUntold());
+    ReportDeferred(process_.open_files->writes().TakeDeferred());
   }
   EndLike(exit);
   return {};

@@ -275,7 +275,7 @@ void Deputy::OnExecuted() {
   process_.cpu_timers.reset();
   process_.stand_in.reset();
   process_.session.reset();
-  ReportUntold(process_.open_files->OnBack());
+  ReportDeferred(process_.open_files->OnBack());
   (void)Tracee(process_.pid).SetSignalMask(mask);
   if (stop_later) {
     StopAgain(process_.pid);

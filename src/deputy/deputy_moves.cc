@@ -190,7 +190,7 @@ void Deputy::OnMoveFinished(const migration::Finished& finished) {
 void Deputy::AfterMove(Direction direction) {
   if (direction == Direction::kReturn) {
     process_.session.reset();
-    ReportUntold(process_.open_files->OnBack());
+    ReportDeferred(process_.open_files->OnBack());
   }
   if (direction != Direction::kOnward) {
     return;

@@ -33,7 +33,7 @@ void Ledger::Attach() {
   resumed_ = false;
   // The peer has all that was sent: what comes now is what it waits for.
   holding_ = kept_bytes() != 0;
-  untold_ = 0;  // Opening tells
+  unacknowledged_bytes_ = 0;  // Opening tells
 }
 
 void Ledger::Detach() {
@@ -80,7 +80,7 @@ std::span<const std::byte> Ledger::Add(
   if (!attached_ || holding_) {
     return {};
   }
-  untold_ = 0;
+  unacknowledged_bytes_ = 0;
   return {frame, SizeOf(header)};
 }
 
@@ -144,7 +144,7 @@ Result<Ledger::Take> Ledger::OnFrame(const FrameHeader& header) {
                 kept_bytes());
   }
   received_ = header.number;
-  untold_ += SizeOf(header);
+  unacknowledged_bytes_ += SizeOf(header);
   return Take::kDeliver;
 }
 
@@ -184,10 +184,10 @@ Status Ledger::TakeAcknowledged(std::uint64_t number) {
 }
 
 bool Ledger::OwesWord() {
-  if (untold_ < limits_.tell_after) {
+  if (unacknowledged_bytes_ < limits_.tell_after) {
     return false;
   }
-  untold_ = 0;
+  unacknowledged_bytes_ = 0;
   return true;
 }
 

@@ -102,7 +102,7 @@ class Ledger {
   std::uint64_t sent_ = 0;
   std::uint64_t acknowledged_ = 0;  // by the peer
   std::uint64_t received_ = 0;
-  std::size_t untold_ = 0;  // bytes received since we last told the peer
+  std::size_t unacknowledged_bytes_ = 0;  // bytes received since we last told the peer
 
   // Frames, one after the other, from begin_ to end_. One that is answered at
   // once lies at the front, and so does the next.

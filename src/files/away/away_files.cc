@@ -42,11 +42,11 @@ AwayFiles::AwayFiles(Loop& loop, FileHolder& guest,
             [this](fast_path::Page& page) {
               table_.ShowIn(page.files);
               fast_path_names_.OnOpen(page);
-              untold_.OnOpen(page);
+              deferred_.OnOpen(page);
               ring_.OnOpen(page);
             }),
       fast_path_names_(loop, guest, folders, names_),
-      untold_(loop, guest, table_, fast_path_names_,
+      deferred_(loop, guest, table_, fast_path_names_,
               {[this] { Leave(FileTable::kNone, HostPid{}, nullptr); },
                [this] {
                  OnThreadStill();
@@ -126,7 +126,7 @@ std::optional<FileTable::Some> AwayFiles::InTheWayOf(std::uint64_t flags) {
 }
 
 void AwayFiles::BeforeClone(std::uint64_t flags) {
-  untold_.Doubt();
+  deferred_.Doubt();
   if ((flags & (CLONE_THREAD | CLONE_FILES)) == CLONE_THREAD) {
     names_.LeaveToHome();  // what the gate is given, only some would have
     fast_path_names_.Follow();
@@ -151,7 +151,7 @@ void AwayFiles::Inherit(Inherited inherited) {
 }
 
 void AwayFiles::OnFreezing() {
-  if (untold_.MayBeAny()) {
+  if (deferred_.MayBeAny()) {
     Leave(FileTable::kNone, HostPid{}, nullptr);
   }
 }
@@ -217,11 +217,11 @@ Status AwayFiles::OnFrame(const proto::FrameHeader& header,
   } else if (header.type == session::kTakenNumbers) {
     wire::TakenNumbers numbers;
     SSI_TRY(proto::DecodeMessage(payload, numbers));
-    untold_.Learn(numbers);
+    deferred_.Learn(numbers);
   } else if (header.type == session::kOpenedThere) {
     wire::OpenedThere failed;
     SSI_TRY(proto::DecodeMessage(payload, failed));
-    untold_.OnTold(failed);
+    deferred_.OnTold(failed);
   } else if (header.type == session::kMapFileReply) {
     wire::MapFileReply reply;
     SSI_TRY(proto::DecodeMessage(payload, reply));
@@ -295,11 +295,11 @@ void AwayFiles::Leave(FileTable::Some some, HostPid asker,
 }
 
 void AwayFiles::OnThreadStill() {
-  if (leaving_.empty() || !guest_.IsStill() || untold_.IsTelling()) {
+  if (leaving_.empty() || !guest_.IsStill() || deferred_.IsTelling()) {
     return;
   }
-  untold_.Tell();
-  if (untold_.IsTelling()) {
+  deferred_.Tell();
+  if (deferred_.IsTelling()) {
     return;
   }
   fast_path_.PatchWaiting();

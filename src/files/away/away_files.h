@@ -16,7 +16,7 @@
 #include "files/away/ties.h"
 #include "files/file_table.h"
 #include "files/fast_path/fast_path.h"
-#include "files/fast_path/untold_files.h"
+#include "files/fast_path/deferred_opens.h"
 #include "files/fast_path/write_ring.h"
 #include "fs/shared_folders.h"
 #include "process/image.h"
@@ -45,7 +45,7 @@ class AwayFiles {
   [[nodiscard]] FastPath& fast_path() { return fast_path_; }
   [[nodiscard]] const FastPath& fast_path() const { return fast_path_; }
   [[nodiscard]] FastPathNames& fast_path_names() { return fast_path_names_; }
-  [[nodiscard]] UntoldFiles& untold() { return untold_; }
+  [[nodiscard]] DeferredOpens& deferred() { return deferred_; }
   [[nodiscard]] WriteRing& ring() { return ring_; }
   [[nodiscard]] FileHolder& guest() { return guest_; }
   [[nodiscard]] const SharedFolders& folders() const { return folders_; }
@@ -128,7 +128,7 @@ class AwayFiles {
   FileMapper mapper_;
   FastPath fast_path_;
   FastPathNames fast_path_names_;
-  UntoldFiles untold_;
+  DeferredOpens deferred_;
   WriteRing ring_;
   // Of the image; from OnPlaced on those that are home's.
   std::vector<SharedFile> arriving_;

@@ -73,7 +73,7 @@ void FileCalls::AfterStillness(HostPid thread) {
 }
 
 // Home hears of what is untold before a call that goes there.
-bool FileCalls::OnUntold() {
+bool FileCalls::OnDeferred() {
   using supervisor::CallClass;
   const CallClass made =
       supervisor::Decide(call_.number, call_.args, HomePid{}).call_class;
@@ -81,7 +81,7 @@ bool FileCalls::OnUntold() {
     return false;
   }
   const bool is_data = supervisor::IsOnData(does_.use);
-  if (is_data && files_.untold().IsFile(does_.number)) {
+  if (is_data && files_.deferred().IsFile(does_.number)) {
     MakeHere();
     return true;
   }
@@ -95,7 +95,7 @@ bool FileCalls::OnUntold() {
 }
 
 void FileCalls::SendHome() {
-  if (files_.untold().Any()) {
+  if (files_.deferred().Any()) {
     AfterStillness(call_.thread);
   } else {
     thread_.SendHome(call_);
@@ -104,7 +104,7 @@ void FileCalls::SendHome() {
 
 bool FileCalls::Take(const Notification& call) {
   Follow(call);
-  if (files_.untold().Any() && OnUntold()) {
+  if (files_.deferred().Any() && OnDeferred()) {
     return true;
   }
   const auto some = InTheWay();
@@ -139,7 +139,7 @@ void FileCalls::Follow(const Notification& call) {
   auto forget = [&](int first, int last) {
     table_.ForgetWrites(first, last);
     names.Forget(first, last);
-    files_.untold().Forget(first, last);
+    files_.deferred().Forget(first, last);
   };
   if (does_.use == FileUse::kSteers) {
     names.BeginChange();
@@ -206,7 +206,7 @@ bool FileCalls::Route() {
 }
 
 void FileCalls::OnHomeResult(std::int64_t result) {
-  files_.untold().OnMade(call_, does_, result);
+  files_.deferred().OnMade(call_, does_, result);
   if (does_.use == FileUse::kOpens) {
     OnOpened(result);
     return;
@@ -232,7 +232,7 @@ void FileCalls::MakeHere() {
 
 void FileCalls::Ask(Finish finish) {
   auto follow = [this, finish = std::move(finish)](std::int64_t result) {
-    files_.untold().OnMade(call_, does_, result);
+    files_.deferred().OnMade(call_, does_, result);
     finish(result);
   };
   if (!thread_.Ask(call_.number, call_.args, std::move(follow))) {
@@ -392,7 +392,7 @@ bool FileCalls::AsksForNames() {
 void FileCalls::BeforeOpen() {
   if (files_.fast_path().page() != nullptr && !AsksForNames()) {
     files_.fast_path_names().Furnish(thread_, does_.folder);
-    files_.untold().BeforeOpen();
+    files_.deferred().BeforeOpen();
   }
 }
 
@@ -407,7 +407,7 @@ bool FileCalls::OnName() {
     return false;
   }
   files_.fast_path_names().Furnish(thread_, does_.folder);
-  auto found = FindNameCall(call_, files_.names(), table_, files_.untold());
+  auto found = FindNameCall(call_, files_.names(), table_, files_.deferred());
   if (!found) {
     return false;
   }

@@ -45,7 +45,7 @@ class FileCalls {
   void Follow(const Notification& call);
   [[nodiscard]] std::optional<FileTable::Some> InTheWay() const;
   bool Route();
-  bool OnUntold();
+  bool OnDeferred();
   void AfterStillness(HostPid thread);
   void SendHome();
   void MakeHere();

@@ -28,7 +28,7 @@ bool FileCalls::ClosesWithoutHome() const {
   return call_.number == SYS_close && table_.IsHere(does_.number) &&
          table_.StateOf(does_.number) != FileTable::State::kLent &&
          (table_.StateOf(does_.number) == FileTable::State::kDevice ||
-          (files_.untold().HoldsNoLocks() &&
+          (files_.deferred().HoldsNoLocks() &&
            (table_.FileOf(does_.number).flags & O_ACCMODE) == O_RDONLY)) &&
          !table_.FileOf(does_.number).awaited && !thread_.IsTorn() &&
          files_.guest().HasOneThread();
@@ -65,7 +65,7 @@ bool FileCalls::OnClose() {
     change.descriptor = does_.number;
     thread_.Tell(change);
     has_pending_close_ = true;
-    files_.untold().OnMade(call_, does_, 0);
+    files_.deferred().OnMade(call_, does_, 0);
     table_.Close(does_.number, does_.other, call_.thread);
     MakeHere();
     return true;
@@ -89,7 +89,7 @@ bool FileCalls::OnClose() {
 void FileCalls::OnClosed(const std::vector<int>& had, std::int64_t result) {
   if (IsRestart(result) || thread_.IsTorn()) {
     table_.CloseInStop(had);  // which follows
-    files_.untold().Doubt();
+    files_.deferred().Doubt();
   }
   if (result != 0 || thread_.IsTorn()) {
     thread_.Answer(result);

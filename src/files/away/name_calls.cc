@@ -28,8 +28,8 @@ int HowOf(std::uint64_t flags) {
 class Finder {
  public:
   Finder(const Notification& call, const SharedNames& names,
-         const FileTable& files, const UntoldFiles& untold)
-      : call_(call), names_(names), files_(files), untold_(untold) {}
+         const FileTable& files, const DeferredOpens& deferred)
+      : call_(call), names_(names), files_(files), deferred_(deferred) {}
 
   std::optional<NameCall> Find() const;
 
@@ -92,7 +92,7 @@ class Finder {
   const Notification& call_;
   const SharedNames& names_;
   const FileTable& files_;
-  const UntoldFiles& untold_;
+  const DeferredOpens& deferred_;
 };
 
 std::optional<Place> Finder::Name(int folder, std::size_t path) const {
@@ -102,7 +102,7 @@ std::optional<Place> Finder::Name(int folder, std::size_t path) const {
 
 std::optional<Place> Finder::File(int number) const {
   if (const auto found =
-          untold_.IsFile(number) ? untold_.Find(number) : std::nullopt) {
+          deferred_.IsFile(number) ? deferred_.Find(number) : std::nullopt) {
     return names_.FindOpen(found->file.path, found->opened);
   }
   if (!files_.IsHere(number)) {
@@ -344,8 +344,8 @@ std::optional<NameCall> Finder::Find() const {
 std::optional<NameCall> FindNameCall(const Notification& call,
                                      const SharedNames& names,
                                      const FileTable& files,
-                                     const UntoldFiles& untold) {
-  auto found = Finder(call, names, files, untold).Find();
+                                     const DeferredOpens& deferred) {
+  auto found = Finder(call, names, files, deferred).Find();
   const bool looks =
       supervisor::FileCallOf(call.number).use == supervisor::FileUse::kLooks;
   return found && (looks || !found->only_to_look) ? found : std::nullopt;

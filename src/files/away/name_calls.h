@@ -10,7 +10,7 @@
 #include "base/ids.h"
 #include "files/away/shared_names.h"
 #include "files/file_table.h"
-#include "files/fast_path/untold_files.h"
+#include "files/fast_path/deferred_opens.h"
 #include "supervisor/notifications.h"
 
 namespace ssi {
@@ -33,7 +33,7 @@ struct NameCall {
 std::optional<NameCall> FindNameCall(const Notification& call,
                                      const SharedNames& names,
                                      const FileTable& files,
-                                     const UntoldFiles& untold);
+                                     const DeferredOpens& deferred);
 
 }  // namespace ssi
 

@@ -88,11 +88,11 @@ class Call {
   }
   [[nodiscard]] bool IsShared(uint64_t fd) const {
     return FileOf(fd) == FileState::kShared ||
-           NumberOf(fd) == Number::kUntoldFile;
+           NumberOf(fd) == Number::kDeferredFile;
   }
   [[nodiscard]] bool IsFolder(uint64_t fd) const {
     return NumberOf(fd) == Number::kFolder ||
-           NumberOf(fd) == Number::kUntoldFolder;
+           NumberOf(fd) == Number::kDeferredFolder;
   }
   // Who sees a change is to find what was written before it.
   [[nodiscard]] bool MayChange() const {
@@ -157,7 +157,7 @@ int64_t Call::OnData() {
   const FileState file = FileOf(Arg(0));
   const bool is_here = IsShared(Arg(0)) || file == FileState::kLent ||
                        file == FileState::kDevice;
-  return is_here || (frame_.number == SYS_lseek && IsUntold(NumberOf(Arg(0))))
+  return is_here || (frame_.number == SYS_lseek && IsDeferred(NumberOf(Arg(0))))
              ? Pass()
              : kAsk;
 }
@@ -205,7 +205,7 @@ int64_t Call::Post() {
 
 // Home never hears of it.
 int64_t Call::Close() {
-  if (!IsUntold(NumberOf(Arg(0)))) {
+  if (!IsDeferred(NumberOf(Arg(0)))) {
     return kAsk;
   }
   frame_.marked = static_cast<uint32_t>(Arg(0));
@@ -269,14 +269,14 @@ int64_t Call::Open(Name name, uint64_t flags) {
   if (!name.is_static) {
     return kAsk;
   }
-  const Number untold =
-      kind == S_IFDIR ? Number::kUntoldFolder : Number::kUntoldFile;
+  const Number deferred =
+      kind == S_IFDIR ? Number::kDeferredFolder : Number::kDeferredFile;
   frame_.marked = static_cast<uint64_t>(number);
-  frame_.mark = static_cast<uint64_t>(untold);
+  frame_.mark = static_cast<uint64_t>(deferred);
   page_.opened = page_.opened + 1;
   const int64_t result = Effect(SYS_openat, name.folder, name.path, how);
   if (result == number) {
-    page_.numbers[number] = untold;
+    page_.numbers[number] = deferred;
   } else if (result >= 0) {
     Look(SYS_close, static_cast<uint64_t>(result));
     return kAsk;
@@ -286,7 +286,7 @@ int64_t Call::Open(Name name, uint64_t flags) {
 
 bool Call::MayTakeAway() const {
   for (uint32_t at = 0; page_.opened != 0 && at < kFirstOwnNumber; at += 8) {
-    static_assert(static_cast<int>(Number::kUntoldFile) == 5);
+    static_assert(static_cast<int>(Number::kDeferredFile) == 5);
     // A byte of 5 or more has its fourth bit set then.
     const uint64_t eight =
         *At<volatile uint64_t>(AddressOf(page_.numbers + at));
@@ -336,7 +336,7 @@ Name Call::Find(uint64_t folder, uint64_t path) const {
             page_.working == Working::kStatic};
   }
   return {folder, IsFolder(folder) ? path : 0,
-          NumberOf(folder) == Number::kUntoldFolder};
+          NumberOf(folder) == Number::kDeferredFolder};
 }
 
 Name Call::File(uint64_t fd) const {
@@ -528,7 +528,7 @@ int64_t Call::OnRemoval() {
 }
 
 int64_t Call::Make() {
-  const bool is_untold = IsUntold(NumberOf(Arg(0)));
+  const bool is_deferred = IsDeferred(NumberOf(Arg(0)));
   const auto command = static_cast<uint32_t>(Arg(1));
   switch (frame_.number) {
     case SYS_read:
@@ -542,9 +542,9 @@ int64_t Call::Make() {
     case SYS_writev:
       return Write();
     case SYS_getdents64:
-      return is_untold ? Pass() : kAsk;
+      return is_deferred ? Pass() : kAsk;
     case SYS_fcntl:
-      return is_untold && F_GETFD <= command && command <= F_GETFL ? Pass()
+      return is_deferred && F_GETFD <= command && command <= F_GETFL ? Pass()
                                                                    : kAsk;
     case SYS_ioctl:  // whether it is a terminal
       return command == TCGETS &&

@@ -61,11 +61,11 @@ enum class Number : uint8_t {
   kFolder,        // at home, and the same folder here
   kFreed,         // at home; here something may be left
   kFree,          // on both
-  kUntoldFile,    // opened here, and home does not know
-  kUntoldFolder,  // the same
+  kDeferredFile,    // opened here, and home does not know
+  kDeferredFolder,  // the same
 };
-constexpr bool IsUntold(Number number) {
-  return number == Number::kUntoldFile || number == Number::kUntoldFolder;
+constexpr bool IsDeferred(Number number) {
+  return number == Number::kDeferredFile || number == Number::kDeferredFolder;
 }
 
 // A folder that both nodes see; open under kFirstOwnNumber plus its index.

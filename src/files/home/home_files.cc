@@ -134,7 +134,7 @@ std::string HomeFiles::OnBack() {
   if (lent_) {
     lent_->TakeBack();
   }
-  return writes_.TakeUntold();
+  return writes_.TakeDeferred();
 }
 
 // ---- while it is away -------------------------------------------------------

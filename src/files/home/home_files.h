@@ -80,7 +80,7 @@ class HomeFiles {
   [[nodiscard]] bool HasRenamedMapping() const;
   // The node may not have heard all: the process was on its way there.
   void OnArrived();
-  // It is home, or has executed a program. Returns LateWrites::TakeUntold.
+  // It is home, or has executed a program. Returns LateWrites::TakeDeferred.
   std::string OnBack();
 
   // A forwarded call has made it: the node hears of that before the reply.

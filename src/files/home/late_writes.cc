@@ -110,16 +110,16 @@ void LateWrites::GoOn() {
 void LateWrites::Forget(int first, int last, Told told) {
   for (auto lost = lost_.lower_bound(first);
        lost != lost_.end() && lost->first <= last; lost = lost_.erase(lost)) {
-    if (told == Told::kNo && untold_.empty()) {
-      untold_ = lost->second.what;
+    if (told == Told::kNo && deferred_.empty()) {
+      deferred_ = lost->second.what;
     }
     writer_->Forgive(lost->first);
   }
 }
 
-std::string LateWrites::TakeUntold() {
+std::string LateWrites::TakeDeferred() {
   Forget(0, supervisor::kLastNumber, Told::kNo);
-  const std::string what = std::exchange(untold_, "");
+  const std::string what = std::exchange(deferred_, "");
   return what.empty() ? ""
                       : fmt::format("{} does not know that {}", name_, what);
 }

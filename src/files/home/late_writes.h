@@ -52,7 +52,7 @@ class LateWrites {
   int ErrorFor(std::uint64_t id, std::span<const std::byte> payload);
   std::int64_t Amend(std::uint64_t id, std::int64_t result);
   // What the process was not told, or did not look for, in words; or nothing.
-  std::string TakeUntold();
+  std::string TakeDeferred();
 
  private:
   struct Lost {
@@ -77,7 +77,7 @@ class LateWrites {
   std::deque<std::function<void()>> after_;
   std::uint64_t posted_ = 0;  // bytes, since it was looked for room
   std::map<int, Lost> lost_;  // by descriptors
-  std::string untold_;        // the first that was never told
+  std::string deferred_;        // the first that was never told
   ToldByClose told_by_close_;
 };
 

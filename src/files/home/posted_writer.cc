@@ -40,7 +40,7 @@ struct PostedWriter::State {
   std::deque<Job> jobs;  // guarded by mutex, with the one that is being made
   bool asked = false;    // guarded by mutex: who waits is to be told
   bool over = false;     // guarded by mutex
-  unsigned untold = 0;   // guarded by mutex: failures on their way to the loop
+  unsigned deferred = 0;   // guarded by mutex: failures on their way to the loop
   std::map<int, int> failed;  // guarded by mutex: numbers, and with what
 };
 
@@ -90,7 +90,7 @@ void PostedWriter::Forgive(int number) {
 
 bool PostedWriter::Idle() const {
   const std::scoped_lock lock(state_->mutex);
-  return state_->jobs.empty() && state_->untold == 0;
+  return state_->jobs.empty() && state_->deferred == 0;
 }
 
 void PostedWriter::WhenIdle() {
@@ -141,11 +141,11 @@ void PostedWriter::State::MakeNext(std::unique_lock<std::mutex>& lock) {
   }
   if (error != 0) {
     failed[job.number] = error;
-    ++untold;
+    ++deferred;
     Tell([this, number = job.number, error, left] {
       {
         const std::scoped_lock told(mutex);
-        --untold;
+        --deferred;
       }
       hooks.failed(number, error, left);
     });

@@ -237,7 +237,7 @@ class Guest final : private FileHolder, private Sharer {
 
   // ---- guest_life.cc ----
   void OnLifeCall(GuestTask& task, const Registers& registers);
-  bool WaitsForUntold(GuestTask& task, const Registers& registers);
+  bool WaitsForDeferred(GuestTask& task, const Registers& registers);
   void BeginNewTask(GuestTask& task, const Registers& registers);
   void BeginExecution(GuestTask& task, const Registers& registers);
   void BeginEndThread(GuestTask& task, std::uint64_t code);

@@ -120,7 +120,7 @@ void Guest::OnFileCall(GuestTask& task, const Registers& registers) {
   NoteStop(task);
   task.away_signals.OnCallTaken();
   const auto number = static_cast<int>(registers.args()[0]);
-  if (files_.table().IsHere(number) || files_.untold().IsFile(number)) {
+  if (files_.table().IsHere(number) || files_.deferred().IsFile(number)) {
     task.thread.LeaveStop();
   } else {
     task.thread.NotifyInstead();

@@ -114,12 +114,12 @@ void Guest::OnLifeCall(GuestTask& task, const Registers& registers) {
       break;
     case SYS_execve:
     case SYS_execveat:
-      if (!WaitsForUntold(task, registers)) {
+      if (!WaitsForDeferred(task, registers)) {
         BeginExecution(task, registers);
       }
       return;
     default:
-      if (!WaitsForUntold(task, registers)) {
+      if (!WaitsForDeferred(task, registers)) {
         BeginNewTask(task, registers);
       }
       return;
@@ -131,8 +131,8 @@ void Guest::OnLifeCall(GuestTask& task, const Registers& registers) {
 }
 
 // What home makes for it is to have all its descriptors.
-bool Guest::WaitsForUntold(GuestTask& task, const Registers& registers) {
-  const bool waits = files_.untold().Any() || files_.untold().IsTelling();
+bool Guest::WaitsForDeferred(GuestTask& task, const Registers& registers) {
+  const bool waits = files_.deferred().Any() || files_.deferred().IsTelling();
   if (waits) {
     files_.Leave(FileTable::kNone, task.here(),
                  [this, here = task.here(), registers] {

@@ -165,7 +165,7 @@ TEST_CASE("a thread leaves the gate with what it has opened noted") {
         auto closer = fast_path.child().Inject();
         const bool is_made = closer.Call(SYS_close, {0}) == 0;
         REQUIRE(closer.End());
-        REQUIRE(IsUntold(std::exchange(first, Number::kFreed)) == is_made);
+        REQUIRE(IsDeferred(std::exchange(first, Number::kFreed)) == is_made);
         return is_made;
       });
 }

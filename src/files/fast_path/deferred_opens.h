@@ -1,5 +1,5 @@
-#ifndef SSI_FILES_FAST_PATH_UNTOLD_FILES_H_
-#define SSI_FILES_FAST_PATH_UNTOLD_FILES_H_
+#ifndef SSI_FILES_FAST_PATH_DEFERRED_OPENS_H_
+#define SSI_FILES_FAST_PATH_DEFERRED_OPENS_H_
 
 #include <cstdint>
 #include <functional>
@@ -31,14 +31,14 @@ namespace ssi {
 //
 // Owner:   the guest's AwayFiles.
 // Threads: the loop's.
-class UntoldFiles {
+class DeferredOpens {
  public:
   struct Hooks {
     // All threads are to stand still for Tell.
     std::function<void()> is_due;
     std::function<void()> told;
   };
-  UntoldFiles(Loop& loop, FileHolder& guest, FileTable& table,
+  DeferredOpens(Loop& loop, FileHolder& guest, FileTable& table,
               const FastPathNames& names, Hooks hooks)
       : guest_(guest),
         table_(table),
@@ -111,4 +111,4 @@ class UntoldFiles {
 
 }  // namespace ssi
 
-#endif  // SSI_FILES_FAST_PATH_UNTOLD_FILES_H_
+#endif  // SSI_FILES_FAST_PATH_DEFERRED_OPENS_H_

@@ -1,4 +1,4 @@
-#include "files/fast_path/untold_files.h"
+#include "files/fast_path/deferred_opens.h"
 
 #include <fcntl.h>
 #include <stdlib.h>
@@ -26,7 +26,7 @@ using fast_path::Number;
 
 namespace {
 
-constexpr std::chrono::milliseconds kLongestUntold{20};
+constexpr std::chrono::milliseconds kLongestDeferral{20};
 
 // Whether descriptors are as they were when home has made it, but for its
 // result.
@@ -47,7 +47,7 @@ bool IsFollowed(const Notification& made, supervisor::FileUse use) {
 
 // ---- numbers ----------------------------------------------------------------
 
-void UntoldFiles::BeforeOpen() {
+void DeferredOpens::BeforeOpen() {
   if (numbers_ == Numbers::kKnown) {
     Allow();
   } else if (numbers_ == Numbers::kUnknown && names_.AreInPlace() &&
@@ -57,7 +57,7 @@ void UntoldFiles::BeforeOpen() {
   }
 }
 
-void UntoldFiles::Learn(const wire::TakenNumbers& numbers) {
+void DeferredOpens::Learn(const wire::TakenNumbers& numbers) {
   if (numbers_ != Numbers::kAsked) {
     return;
   }
@@ -81,24 +81,24 @@ void UntoldFiles::Learn(const wire::TakenNumbers& numbers) {
   Allow();
 }
 
-void UntoldFiles::Allow() {
+void DeferredOpens::Allow() {
   page_->opens_below = below_;
   has_opened_ = true;
   if (!timer_.running()) {
-    timer_.Start(kLongestUntold,
+    timer_.Start(kLongestDeferral,
                  [this, opened = page_->opened] { OnTick(opened); });
   }
 }
 
 // One that opens nothing any more is not looked after: its next open is
 // notified.
-void UntoldFiles::OnTick(std::uint32_t opened) {
+void DeferredOpens::OnTick(std::uint32_t opened) {
   const bool was_allowed = page_->opens_below != 0;
   if (page_->opened == opened) {
     page_->opens_below = 0;
   }
   if (was_allowed) {
-    timer_.Start(kLongestUntold, [this, now = page_->opened] { OnTick(now); });
+    timer_.Start(kLongestDeferral, [this, now = page_->opened] { OnTick(now); });
   }
   // What one has open that opens all the time is likely to be closed soon.
   const bool is_busy = page_->opened != opened;
@@ -109,7 +109,7 @@ void UntoldFiles::OnTick(std::uint32_t opened) {
   }
 }
 
-void UntoldFiles::Forget(int first, int last) {
+void DeferredOpens::Forget(int first, int last) {
   for (int at = std::max(first, 0);
        page_ != nullptr && at <= last && at < fast_path::kFirstOwnNumber; ++at) {
     Number& number = page_->numbers[at];
@@ -119,7 +119,7 @@ void UntoldFiles::Forget(int first, int last) {
   }
 }
 
-void UntoldFiles::OnMade(const Notification& call,
+void DeferredOpens::OnMade(const Notification& call,
                          const supervisor::FileCall& does,
                          std::int64_t result) {
   using supervisor::FileUse;
@@ -140,7 +140,7 @@ void UntoldFiles::OnMade(const Notification& call,
   }
 }
 
-void UntoldFiles::Doubt() {
+void DeferredOpens::Doubt() {
   if (numbers_ == Numbers::kKnown || numbers_ == Numbers::kRefused) {
     numbers_ = Numbers::kUnknown;
     page_->opens_below = 0;
@@ -149,16 +149,16 @@ void UntoldFiles::Doubt() {
 
 // ---- files ------------------------------------------------------------------
 
-bool UntoldFiles::IsFile(int number) const {
+bool DeferredOpens::IsFile(int number) const {
   return MayBeAny() && 0 <= number && number < fast_path::kFirstOwnNumber &&
-         page_->numbers[number] == Number::kUntoldFile;
+         page_->numbers[number] == Number::kDeferredFile;
 }
 
-bool UntoldFiles::Any() const {
-  return MayBeAny() && std::ranges::any_of(page_->numbers, fast_path::IsUntold);
+bool DeferredOpens::Any() const {
+  return MayBeAny() && std::ranges::any_of(page_->numbers, fast_path::IsDeferred);
 }
 
-std::optional<UntoldFiles::Found> UntoldFiles::Find(int number) const {
+std::optional<DeferredOpens::Found> DeferredOpens::Find(int number) const {
   const pid_t pid = Raw(guest_.pid());
   const auto info = ReadFile(fmt::format("/proc/{}/fdinfo/{}", pid, number));
   const auto process = PidFdOpen(pid);
@@ -183,15 +183,15 @@ std::optional<UntoldFiles::Found> UntoldFiles::Find(int number) const {
   return found;
 }
 
-void UntoldFiles::Tell() {
+void DeferredOpens::Tell() {
   for (int at = 0; MayBeAny() && at < fast_path::kFirstOwnNumber; ++at) {
     const Number number = page_->numbers[at];
-    if (!fast_path::IsUntold(number)) {
+    if (!fast_path::IsDeferred(number)) {
       continue;
     }
     page_->numbers[at] = Number::kTaken;
     if (auto found = Find(at)) {
-      telling_[at] = {*std::move(found), number == Number::kUntoldFolder};
+      telling_[at] = {*std::move(found), number == Number::kDeferredFolder};
     }
   }
   if (IsTelling()) {
@@ -199,7 +199,7 @@ void UntoldFiles::Tell() {
   }
 }
 
-void UntoldFiles::Send() {
+void DeferredOpens::Send() {
   wire::OpenedThere opened;
   for (const auto& [number, one] : telling_) {
     auto& file = *opened.add_files();
@@ -219,7 +219,7 @@ void UntoldFiles::Send() {
   }
 }
 
-void UntoldFiles::Take(int number, const Telling& told) {
+void DeferredOpens::Take(int number, const Telling& told) {
   SharedFile file = told.found.file;
   file.flags &= ~O_CLOEXEC;
   if (told.how == Try::kNothing) {
@@ -233,7 +233,7 @@ void UntoldFiles::Take(int number, const Telling& told) {
   }
 }
 
-void UntoldFiles::OnTold(const wire::OpenedThere& failed) {
+void DeferredOpens::OnTold(const wire::OpenedThere& failed) {
   if (!IsTelling()) {
     return;
   }
@@ -253,7 +253,7 @@ void UntoldFiles::OnTold(const wire::OpenedThere& failed) {
   }
 }
 
-void UntoldFiles::TryAgain() {
+void DeferredOpens::TryAgain() {
   for (auto& [number, one] : telling_) {
     auto now = one.how == Try::kByName ? Find(number) : std::nullopt;
     const bool is_renamed = now && now->file.path != one.found.file.path &&
