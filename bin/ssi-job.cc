@@ -157,7 +157,7 @@ void AddOptions(CLI::App& app, CommandLine& line) {
                "Use all files at home, also in folders that all nodes see")
       ->excludes(shared)
       ->excludes(static_ones);
-  app.add_flag("!--no-readahead", line.job.lend_files,
+  app.add_flag("!--no-readahead", line.job.lease_files,
                "Read files of this node by calls at home: the other node keeps "
                "nothing of them");
   app.add_flag("!--no-writebehind", line.job.post_writes,
@@ -394,7 +394,7 @@ bool NeedsNoOwnJob(const CommandLine& line) {
   return !line.is_batch && !line.explain && line.stats_file.empty() &&
          !job.moves_whole && job.checkpoints.folder.empty() &&
          !job.home_clock && job.shared.empty() && job.static_folders.empty() &&
-         job.in_place && job.share_files && job.lend_files && job.post_writes &&
+         job.in_place && job.share_files && job.lease_files && job.post_writes &&
          !job.best && job.near.empty() && job.memory == 0 &&
          job.bound.empty() && !job.verbose && !job.debug;
 }

@@ -72,7 +72,7 @@ ssi_library(checkpoint COLD
     
     processes/last_sleep.cc
     memory/late_pages.cc
-    files/lent_leases.cc
+    files/suspended_leases.cc
     machine.cc
     manifest.cc
     memory/memory_frames.cc

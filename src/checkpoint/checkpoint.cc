@@ -18,7 +18,7 @@
 #include "base/clock.h"
 #include "base/unique_fd.h"
 #include "checkpoint/files/keep_inputs.h"
-#include "checkpoint/files/lent_leases.h"
+#include "checkpoint/files/suspended_leases.h"
 #include "checkpoint/files/silly_name.h"
 #include "checkpoint/hindrances.h"
 #include "checkpoint/machine.h"
@@ -278,7 +278,7 @@ Result<TakenCheckpoint> TakeCheckpoint(Store& store, BegunCheckpoint begun,
   SaveCpuUse(processes, about);
   SSI_TRY(KeepProgramsOf(job, store, about));
   SSI_TRY(MapByNames(PlanConversions(job).renamed));
-  const LentLeases leases(processes);
+  const SuspendedLeases leases(processes);
   *about.mutable_leases() = leases.all();
   SSI_TRY(SaveFiles(files, processes, draft, about));
   if (files.open_ones) {

@@ -10,7 +10,7 @@
 #include "checkpoint/criu/adapt_images.h"
 #include "checkpoint/criu/prepared_restore.h"
 #include "checkpoint/files/copy_file.h"
-#include "checkpoint/files/lent_leases.h"
+#include "checkpoint/files/suspended_leases.h"
 #include "checkpoint/files/shown_programs.h"
 #include "checkpoint/machine.h"
 #include "checkpoint/memory/conversions.h"

@@ -25,7 +25,7 @@ Deputy::Deputy(HomePlaces& places, HostPid pid, std::string command,
       places.loop, pid,
       fmt::format("process {} ({})", Raw(pid), process_.command), places.front,
       places.folders->folders(),
-      places.lends_files ? &places.changes->watch() : nullptr,
+      places.leases_files ? &places.changes->watch() : nullptr,
       places.posts_writes, process_.files, places.hashes,
       [this](auto type, auto id, auto parts) { SendToRemote(type, id, parts); },
       [this](int call) {

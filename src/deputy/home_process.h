@@ -45,7 +45,7 @@ struct HomePlaces {
   std::unique_ptr<JobFolders> folders;
   HostPid front{};  // ssirun
   std::unique_ptr<ChangeMonitor> changes;
-  bool lends_files = false;
+  bool leases_files = false;
   // Away, a process need not wait for all of its writes.
   bool posts_writes = false;
   bool in_place = false;  // and may make calls at the gate

@@ -23,7 +23,7 @@ set_source_files_properties(fast_path/handler_blob.S PROPERTIES
   OBJECT_DEPENDS ${CMAKE_CURRENT_BINARY_DIR}/fast_path_code.bin)
 
 ssi_library(files_away
-  SOURCES file_table.cc away/away_files.cc away/borrowed_files.cc
+  SOURCES file_table.cc away/away_files.cc away/leased_files.cc
           away/file_calls.cc away/file_calls_numbers.cc
           away/file_server.cc away/local_files.cc
           away/name_actions.cc away/name_calls.cc away/open_here.cc
@@ -39,7 +39,7 @@ ssi_library(files_away
 ssi_library(files_home
   SOURCES home/change_monitor.cc home/directory_watchers.cc
           home/home_files.cc home/job_folders.cc
-          home/late_writes.cc home/lent_files.cc home/map_replies.cc
+          home/late_writes.cc home/file_leases.cc home/map_replies.cc
           home/open_files.cc home/page_giver.cc home/posted_writer.cc
           home/process_names.cc home/takes_bytes.cc
   DEPS ssi::base ssi::process ssi::proto ssi::fs ssi::supervisor ssi::migration

@@ -12,7 +12,7 @@ enum class FileState : uint8_t {
   kWaits,   // home's; writes wait, and it was asked whether they must
   kPosted,  // home's; writes go there without an answer
   kShared,  // a file that both nodes see
-  kLent,    // one of home that it lends, to be read
+  kLeased,    // one of home that it lends, to be read
   kDevice,  // one that each node has; without a position
 };
 

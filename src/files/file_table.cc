@@ -34,7 +34,7 @@ bool FileTable::IsHere(int number) const {
 
 bool FileTable::HasPosition(int number) const {
   const State state = StateOf(number);
-  return state == State::kShared || state == State::kLent;
+  return state == State::kShared || state == State::kLeased;
 }
 
 std::vector<int> FileTable::Between(int first, int last) const {
@@ -89,7 +89,7 @@ FileTable::Entry& FileTable::Clear(int number) {
 void FileTable::Add(const SharedFile& file, Opened opened) {
   const auto here = std::make_shared<Here>(Here{file, std::move(opened)});
   const State state = file.device != Device::kNone ? State::kDevice
-                      : file.lent != 0             ? State::kLent
+                      : file.lease != 0             ? State::kLeased
                                                    : State::kShared;
   for (int number : file.numbers) {
     Clear(number).here = here;

@@ -22,7 +22,7 @@ namespace ssi {
 //      │   ^
 //  Add │   │ Leave, Close
 //      v   │
-//     kShared, kLent, kDevice: "here", open in the guest, with the position
+//     kShared, kLeased, kDevice: "here", open in the guest, with the position
 //
 // What is here when the filter is made passes it (supervisor/file_filter.h).
 // Before such a number comes to mean something else, a further filter stops

@@ -6,7 +6,7 @@
 
 #include <fmt/format.h>
 
-#include "files/home/lent_files.h"
+#include "files/home/file_leases.h"
 #include "files/home/open_files.h"
 #include "files/home/takes_bytes.h"
 #include "fs/look_at_file.h"
@@ -68,7 +68,7 @@ DataFate FateOfData(HostPid process, int call, int descriptor,
     return DataFate::kAsTable;
   }
   if (MayBeShared(Seen(folders), open->file.path) ||
-      LentFiles::Find(process, descriptor) ||
+      FileLeases::Find(process, descriptor) ||
       LookAtDevice(process, descriptor)) {
     return DataFate::kThere;
   }

@@ -195,7 +195,7 @@ std::optional<int> HomeSupervisor::Start(Launch launch) {
                                                    ask, changes->versions()},
                                   describe),
       MakeFolders(), HostPid{job_.options.front}, std::move(changes),
-      job_.options.lend_files && !job_.options.InOwnSpace(),
+      job_.options.lease_files && !job_.options.InOwnSpace(),
       job_.options.post_writes && !job_.options.InOwnSpace(),
       job_.options.in_place});
   if (auto failed = Execute(launch)) {

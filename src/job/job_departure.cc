@@ -151,7 +151,7 @@ struct JobDeparture::Image {
   std::vector<checkpoint::MemorySender::Round> rounds;
   std::optional<checkpoint::BegunCheckpoint> begun;
   std::optional<checkpoint::TakenCheckpoint> taken;
-  std::optional<checkpoint::LentPorts> ports;
+  std::optional<checkpoint::SharedPorts> ports;
   std::uint64_t bytes = 0;
 };
 

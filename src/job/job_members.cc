@@ -123,7 +123,7 @@ void JobMembers::DescribeTo(wire::Enter& enter) {
     enter.mutable_load()->set_need(job_.options.memory);
   }
   enter.set_pid(job_.pids.ToNode(enter.pid()));
-  enter.set_gives_pages(job_.places->lends_files);
+  enter.set_gives_pages(job_.places->leases_files);
 }
 
 // ---- ends -------------------------------------------------------------------

@@ -44,7 +44,7 @@ struct JobOptions {
   std::vector<std::string> shared;
   std::vector<std::string> static_folders;  // the same, which nobody changes
   bool share_files = true;                  // else all files are home's
-  bool lend_files = true;                   // of home, to be read elsewhere
+  bool lease_files = true;                   // of home, to be read elsewhere
   bool post_writes = true;                  // to files of home, without waiting
   bool in_place = true;  // calls on files, by code of ours in the program
   CheckpointOptions checkpoints;

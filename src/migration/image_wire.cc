@@ -345,8 +345,8 @@ void SharedFileToWire(const SharedFile& file, wire::SharedFile& out) {
   out.set_inode(file.inode);
   out.set_flags(static_cast<std::uint32_t>(file.flags));
   out.set_position(file.position);
-  out.set_lent(file.lent);
-  out.set_lent_size(file.lent_size);
+  out.set_lease(file.lease);
+  out.set_leased_size(file.leased_size);
   out.set_awaited(file.awaited);
   out.set_device(static_cast<std::uint32_t>(file.device));
 }
@@ -364,8 +364,8 @@ Result<SharedFile> SharedFileFromWire(const wire::SharedFile& in) {
   file.inode = in.inode();
   file.flags = static_cast<std::int32_t>(in.flags());
   file.position = in.position();
-  file.lent = in.lent();
-  file.lent_size = in.lent_size();
+  file.lease = in.lease();
+  file.leased_size = in.leased_size();
   file.awaited = in.awaited();
   file.device = DeviceWith(in.device());
   if (file.numbers.empty() || !file.path.starts_with('/') ||

@@ -76,8 +76,8 @@ struct SharedFile {
   std::uint64_t inode = 0;
   std::int32_t flags = 0;  // as F_GETFL has them
   std::int64_t position = 0;
-  std::uint32_t lent = 0;  // home's number for it; 0: the nodes see it
-  std::uint64_t lent_size = 0;
+  std::uint32_t lease = 0;  // home's number for it; 0: the nodes see it
+  std::uint64_t leased_size = 0;
   // By others, too, who wait for the process to end: home must know the
   // position then.
   bool awaited = false;

@@ -58,9 +58,9 @@ inline constexpr FrameType kLeft{43};     // G    Left
 // Of a stay again.
 inline constexpr FrameType kSharedFile{45};  // H    SharedFile: the call whose
                                              //      reply is next has opened it
-inline constexpr FrameType kLentBegin{46};   // H    its first bytes; id: a lent
+inline constexpr FrameType kLeaseBegin{46};   // H    its first bytes; id: a lent
                                              //      file that is offered next
-inline constexpr FrameType kLentOver{47};    // H    empty; id: a lent file that
+inline constexpr FrameType kLeaseRevoked{47};    // H    empty; id: a lent file that
                                              //      somebody else may change
 inline constexpr FrameType kAskToPost{48};   // G    empty; id: a descriptor
 inline constexpr FrameType kMayPost{49};     // H    empty; id: a descriptor:

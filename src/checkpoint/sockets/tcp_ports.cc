@@ -2,7 +2,7 @@
 
 namespace ssi::checkpoint {
 
-LentPorts::LentPorts(const Manifest& manifest) {
+SharedPorts::SharedPorts(const Manifest& manifest) {
   for (const auto& saved : manifest.listeners()) {
     if (auto socket = TcpSocket::Take(HostPid{saved.pid()}, saved.fd())) {
       const int before = socket->Get(kReusePort);
@@ -12,7 +12,7 @@ LentPorts::LentPorts(const Manifest& manifest) {
   }
 }
 
-LentPorts::~LentPorts() {
+SharedPorts::~SharedPorts() {
   for (const auto& [socket, before] : listeners_) {
     socket.Set(kReusePort, before);
   }

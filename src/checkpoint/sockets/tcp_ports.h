@@ -14,15 +14,15 @@ namespace ssi::checkpoint {
 //
 // Owner:      who moves the job, which is stopped.
 // Errors:     none; where a port cannot be lent the copy says that it is taken.
-class LentPorts {
+class SharedPorts {
  public:
   // `manifest`: of the checkpoint that was taken.
-  explicit LentPorts(const Manifest& manifest);
-  ~LentPorts();
-  LentPorts(const LentPorts&) = delete;
-  LentPorts& operator=(const LentPorts&) = delete;
-  LentPorts(LentPorts&&) = delete;
-  LentPorts& operator=(LentPorts&&) = delete;
+  explicit SharedPorts(const Manifest& manifest);
+  ~SharedPorts();
+  SharedPorts(const SharedPorts&) = delete;
+  SharedPorts& operator=(const SharedPorts&) = delete;
+  SharedPorts(SharedPorts&&) = delete;
+  SharedPorts& operator=(SharedPorts&&) = delete;
 
  private:
   std::vector<std::pair<TcpSocket, int>> listeners_;  // and what they had

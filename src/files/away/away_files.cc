@@ -36,7 +36,7 @@ AwayFiles::AwayFiles(Loop& loop, FileHolder& guest,
                      const SharedFolders& folders)
     : guest_(guest),
       folders_(folders),
-      borrowed_(guest, [this](std::uint32_t lent) { GiveBack(lent); }),
+      leased_(guest, [this](std::uint32_t lease) { GiveBack(lease); }),
       mapper_(guest, table_),
       fast_path_(guest,
             [this](fast_path::Page& page) {
@@ -64,8 +64,8 @@ std::span<const FileTable::Opened> AwayFiles::Arrive(
   for (std::size_t i = 0; i < arriving_.size(); ++i) {
     if (std::ranges::any_of(arriving_[i].numbers, supervisor::IsOwnNumber)) {
       opened_[i] = nullptr;
-    } else if (arriving_[i].lent != 0) {
-      opened_[i] = Borrow(arriving_[i]);
+    } else if (arriving_[i].lease != 0) {
+      opened_[i] = OpenLeased(arriving_[i]);
     }
   }
   return opened_;
@@ -185,8 +185,8 @@ void AwayFiles::TellPositions() {
 }
 
 void AwayFiles::OnResumed() {
-  for (std::uint32_t lent : std::exchange(give_back_, {})) {
-    GiveBack(lent);
+  for (std::uint32_t lease : std::exchange(give_back_, {})) {
+    GiveBack(lease);
   }
 }
 
@@ -194,8 +194,8 @@ void AwayFiles::OnResumed() {
 
 bool AwayFiles::Takes(proto::FrameType type) {
   return type == session::kSharedFile || type == session::kOpenFolder ||
-         type == session::kNames || type == session::kLentBegin ||
-         type == session::kLentOver || type == session::kMapFileReply ||
+         type == session::kNames || type == session::kLeaseBegin ||
+         type == session::kLeaseRevoked || type == session::kMapFileReply ||
          type == session::kMayPost || type == session::kMustWait ||
          type == session::kTakenNumbers || type == session::kOpenedThere;
 }
@@ -226,9 +226,9 @@ Status AwayFiles::OnFrame(const proto::FrameHeader& header,
     wire::MapFileReply reply;
     SSI_TRY(proto::DecodeMessage(payload, reply));
     return mapper_.OnReply(reply);
-  } else if (header.type == session::kLentBegin) {
-    borrowed_.OnBegin(static_cast<std::uint32_t>(header.id), payload);
-  } else if (header.type == session::kLentOver) {
+  } else if (header.type == session::kLeaseBegin) {
+    leased_.OnBegin(static_cast<std::uint32_t>(header.id), payload);
+  } else if (header.type == session::kLeaseRevoked) {
     GiveBack(static_cast<std::uint32_t>(header.id));
   } else if (header.type == session::kMayPost && !mapper_.Busy()) {
     // During an mmap it could be for the very file that is being mapped.
@@ -263,8 +263,8 @@ void AwayFiles::OnNames(std::uint64_t question, const wire::Names& names) {
       });
 }
 
-FileTable::Opened AwayFiles::Borrow(const SharedFile& file) {
-  return AtPosition(borrowed_.Open(file), file);
+FileTable::Opened AwayFiles::OpenLeased(const SharedFile& file) {
+  return AtPosition(leased_.Open(file), file);
 }
 
 // ---- files become home's ----------------------------------------------------
@@ -272,16 +272,16 @@ FileTable::Opened AwayFiles::Borrow(const SharedFile& file) {
 // What home says after this can be about what is in the file by then: no thread
 // goes on before the file is home's. One that leaves does that at home, or
 // where it goes.
-void AwayFiles::GiveBack(std::uint32_t lent) {
+void AwayFiles::GiveBack(std::uint32_t lease) {
   if (guest_.IsFreezing()) {
-    give_back_.push_back(lent);
+    give_back_.push_back(lease);
     return;
   }
-  if (offered_ && offered_->lent == lent) {
+  if (offered_ && offered_->lease == lease) {
     offered_.reset();
   }
   for (int number : table_.Files()) {
-    if (table_.IsHere(number) && table_.FileOf(number).lent == lent) {
+    if (table_.IsHere(number) && table_.FileOf(number).lease == lease) {
       Leave(FileTable::File(number), HostPid{}, nullptr);
     }
   }

@@ -10,7 +10,7 @@
 
 #include "base/aside.h"
 #include "base/loop.h"
-#include "files/away/borrowed_files.h"
+#include "files/away/leased_files.h"
 #include "files/away/file_mapper.h"
 #include "files/away/shared_names.h"
 #include "files/away/ties.h"
@@ -98,7 +98,7 @@ class AwayFiles {
   // answered, if that can be here.
   std::optional<SharedFile> TakeOffer(std::int64_t number);
   // Of one that home lends; null where that fails.
-  FileTable::Opened Borrow(const SharedFile& file);
+  FileTable::Opened OpenLeased(const SharedFile& file);
   // Of one that is here.
   [[nodiscard]] Change PositionOf(int number) const;
   // They are home's from now on, and home has heard of all that is untold. A
@@ -118,13 +118,13 @@ class AwayFiles {
 
   void OnOpenFolder(const wire::OpenFolder& folder);
   void OnNames(std::uint64_t question, const wire::Names& names);
-  void GiveBack(std::uint32_t lent);
+  void GiveBack(std::uint32_t lease);
 
   FileHolder& guest_;
   const SharedFolders& folders_;
   FileTable table_;
   SharedNames names_;
-  BorrowedFiles borrowed_;
+  LeasedFiles leased_;
   FileMapper mapper_;
   FastPath fast_path_;
   FastPathNames fast_path_names_;

@@ -160,7 +160,7 @@ void FileCalls::Follow(const Notification& call) {
 
 // What has to be home's first; then the call comes again.
 std::optional<FileTable::Some> FileCalls::InTheWay() const {
-  if (table_.StateOf(does_.itself) == FileTable::State::kLent) {
+  if (table_.StateOf(does_.itself) == FileTable::State::kLeased) {
     return FileTable::File(does_.itself);
   }
   if (does_.use == FileUse::kTakes && table_.HasPosition(does_.number)) {

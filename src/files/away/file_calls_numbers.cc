@@ -26,7 +26,7 @@ bool FileCalls::WaitsForFilter(int first, int last) {
 // (ETXTBSY), that is still there.
 bool FileCalls::ClosesWithoutHome() const {
   return call_.number == SYS_close && table_.IsHere(does_.number) &&
-         table_.StateOf(does_.number) != FileTable::State::kLent &&
+         table_.StateOf(does_.number) != FileTable::State::kLeased &&
          (table_.StateOf(does_.number) == FileTable::State::kDevice ||
           (files_.deferred().HoldsNoLocks() &&
            (table_.FileOf(does_.number).flags & O_ACCMODE) == O_RDONLY)) &&
@@ -155,13 +155,13 @@ void FileCalls::OnOpened(std::int64_t result) {
     thread_.Answer(result);
   };
   const bool is_shared =
-      file && file->lent == 0 && file->device == Device::kNone;
+      file && file->lease == 0 && file->device == Device::kNone;
   constexpr int kCostOfOpen = 8;  // notifications
   files_.fast_path().CountMissed(is_shared ? kCostOfOpen : 0);
   if (!file || (is_shared && files_.guest().IsSizeLimited())) {
     thread_.Answer(result);
-  } else if (file->lent != 0) {
-    take(files_.Borrow(*file));
+  } else if (file->lease != 0) {
+    take(files_.OpenLeased(*file));
   } else if (!is_shared || !AnyWaits(files_.folders())) {
     take(OpenHere(files_.folders(), *file));
   } else {

@@ -80,13 +80,13 @@ FileServer::Fetch HomeBytes::FetchOf(std::uint32_t file,
       };
 }
 
-std::uint64_t HomeBytes::ServeLent(const std::shared_ptr<FileServer>& server,
+std::uint64_t HomeBytes::ServeLeased(const std::shared_ptr<FileServer>& server,
                                    const SharedFile& file, std::string begin,
                                    std::function<void()> changed,
                                    std::function<void()> closed) {
-  ask_(file.lent);
-  return server->Add(file.lent_size, std::move(begin),
-                     {.fetch = FetchOf(file.lent, server, std::move(changed)),
+  ask_(file.lease);
+  return server->Add(file.leased_size, std::move(begin),
+                     {.fetch = FetchOf(file.lease, server, std::move(changed)),
                       .closed = std::move(closed)});
 }
 

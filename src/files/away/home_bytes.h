@@ -51,7 +51,7 @@ class HomeBytes {
 
   // Its name at `server`. `changed` comes before any byte of a file that is not
   // what was lent.
-  std::uint64_t ServeLent(const std::shared_ptr<FileServer>& server,
+  std::uint64_t ServeLeased(const std::shared_ptr<FileServer>& server,
                           const SharedFile& file, std::string begin,
                           std::function<void()> changed,
                           std::function<void()> closed);

@@ -18,7 +18,7 @@ FileTable::Opened AtPosition(Result<UniqueFd> opened, const SharedFile& file) {
 
 FileTable::Opened OpenHere(const SharedFolders& folders,
                            const SharedFile& file) {
-  if (file.lent != 0) {
+  if (file.lease != 0) {
     return nullptr;
   }
   return AtPosition(

@@ -20,7 +20,7 @@ namespace ssi {
 // filter lets them through at (supervisor/file_filter.h). All others it leaves
 // to the program's own `syscall`, where they are notified.
 //
-//   kUnwanted ──enough calls──> kToMap ──a stop──> kOpen <──vfork──> kLent
+//   kUnwanted ──enough calls──> kToMap ──a stop──> kOpen <──vfork──> kLeased
 //       a child begins here, with its parent's code shut; that of vfork: kNone
 //
 // A place is patched when a call from it has been notified, in this guest or in
@@ -78,7 +78,7 @@ class FastPath {
   void Inherit(Inherited inherited);
 
  private:
-  enum class State : std::uint8_t { kNone, kUnwanted, kToMap, kOpen, kLent };
+  enum class State : std::uint8_t { kNone, kUnwanted, kToMap, kOpen, kLeased };
   Next BeginToMap(FileCaller& thread);
   Status Map(HostPid thread);
   Status MapAt(HostPid thread, const CallArgs& args);

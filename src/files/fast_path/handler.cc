@@ -155,7 +155,7 @@ class Call {
 
 int64_t Call::OnData() {
   const FileState file = FileOf(Arg(0));
-  const bool is_here = IsShared(Arg(0)) || file == FileState::kLent ||
+  const bool is_here = IsShared(Arg(0)) || file == FileState::kLeased ||
                        file == FileState::kDevice;
   return is_here || (frame_.number == SYS_lseek && IsDeferred(NumberOf(Arg(0))))
              ? Pass()
@@ -548,7 +548,7 @@ int64_t Call::Make() {
                                                                    : kAsk;
     case SYS_ioctl:  // whether it is a terminal
       return command == TCGETS &&
-                     (IsShared(Arg(0)) || FileOf(Arg(0)) == FileState::kLent)
+                     (IsShared(Arg(0)) || FileOf(Arg(0)) == FileState::kLeased)
                  ? -ENOTTY
                  : kAsk;
     case SYS_close:

@@ -34,7 +34,7 @@ HomeFiles::HomeFiles(Parts parts)
                }}),
       aside_(parts_.loop) {
   if (parts_.watch != nullptr) {
-    lent_ = std::make_unique<LentFiles>(
+    leases_ = std::make_unique<FileLeases>(
         *parts_.watch, [this](auto type, std::uint32_t file, auto bytes) {
           parts_.send(type, file, {bytes});
         });
@@ -103,20 +103,20 @@ std::vector<SharedFile> HomeFiles::ToTakeAlong(Node node) {
   why_no_dfsa_ = WhyNoDfsa();
   node = Restrict(node);
   const HostPid pid = parts_.pid;
-  std::set<int> to_lend;
+  std::set<int> to_lease;
   auto look = [&](int number) {
     auto file = node.knows_folders
                     ? LookAtSharedFile(pid, number, parts_.folders)
                     : std::nullopt;
-    if (!file && lent_ && node.borrows) {
-      file = LentFiles::Find(pid, number);
-      to_lend.insert(number);
+    if (!file && leases_ && node.borrows) {
+      file = FileLeases::Find(pid, number);
+      to_lease.insert(number);
     }
     return file;
   };
   std::vector<SharedFile> files = FindDevices(pid);
   for (auto& file : FindOwnFiles(pid, parts_.front, look)) {
-    if (!to_lend.contains(file.numbers[0]) || lent_->Lend(pid, file)) {
+    if (!to_lease.contains(file.numbers[0]) || leases_->Grant(pid, file)) {
       files.push_back(std::move(file));
     }
   }
@@ -124,15 +124,15 @@ std::vector<SharedFile> HomeFiles::ToTakeAlong(Node node) {
 }
 
 void HomeFiles::OnArrived() {
-  if (lent_) {
-    lent_->TellOver();
+  if (leases_) {
+    leases_->TellOver();
   }
 }
 
 std::string HomeFiles::OnBack() {
   parts_.mapped.Clear();
-  if (lent_) {
-    lent_->TakeBack();
+  if (leases_) {
+    leases_->TakeBack();
   }
   return writes_.TakeDeferred();
 }
@@ -148,7 +148,7 @@ void HomeFiles::OnDescriptorMade(int call, int number, Node node) {
     wire::SharedFile out;
     migration::SharedFileToWire(*file, out);
     Transmit(session::kSharedFile, out);
-    if (file->lent == 0 && file->device == Device::kNone) {
+    if (file->lease == 0 && file->device == Device::kNone) {
       TellNumbers();
     }
   } else if (auto folder =
@@ -203,9 +203,9 @@ std::optional<SharedFile> HomeFiles::Offer(int number, Node node) {
     return shared;
   }
   auto file =
-      lent_ && node.borrows ? LentFiles::Find(pid, number) : std::nullopt;
-  if (file && lent_->Lend(pid, *file)) {
-    lent_->TellBegin(*file);
+      leases_ && node.borrows ? FileLeases::Find(pid, number) : std::nullopt;
+  if (file && leases_->Grant(pid, *file)) {
+    leases_->TellBegin(*file);
     return file;
   }
   auto device = LookAtDevice(pid, number);
@@ -213,8 +213,8 @@ std::optional<SharedFile> HomeFiles::Offer(int number, Node node) {
 }
 
 void HomeFiles::ReleaseClosed() {
-  if (lent_) {
-    lent_->DropClosed(LivingThread(parts_.pid));
+  if (leases_) {
+    leases_->DropClosed(LivingThread(parts_.pid));
   }
 }
 
@@ -223,7 +223,7 @@ bool HomeFiles::TakesLate(proto::FrameType type) {
 }
 
 GivenFile HomeFiles::ToGive(std::uint32_t file) const {
-  return lent_ ? lent_->ToGive(file) : GivenFile();
+  return leases_ ? leases_->ToGive(file) : GivenFile();
 }
 
 void HomeFiles::OnMapFile(const wire::MapFileRequest& request) {

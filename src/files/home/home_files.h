@@ -12,7 +12,7 @@
 #include "base/aside.h"
 #include "base/loop.h"
 #include "files/home/late_writes.h"
-#include "files/home/lent_files.h"
+#include "files/home/file_leases.h"
 #include "fs/file_watch.h"
 #include "fs/hash_cache.h"
 #include "fs/shared_folders.h"
@@ -113,7 +113,7 @@ class HomeFiles {
   void SayOfWrites(proto::FrameType type, int number) const;
 
   Parts parts_;
-  std::unique_ptr<LentFiles> lent_;  // null where none is
+  std::unique_ptr<FileLeases> leases_;  // null where none is
   LateWrites writes_;
   bool numbers_wanted_ = false;
   std::string why_no_dfsa_;

@@ -76,8 +76,8 @@ GivenBytes PageGiver::Read(const WantedBytes& wanted,
     return {-ESTALE};  // new pages must not appear beside old ones
   }
   const bool has_changed =
-      given.when_lent &&
-      IdentifyFile(file->get()).value_or(FileIdentity()) != given.when_lent;
+      given.when_leased &&
+      IdentifyFile(file->get()).value_or(FileIdentity()) != given.when_leased;
   return {result, has_changed ? 1U : 0U};
 }
 

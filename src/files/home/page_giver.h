@@ -21,7 +21,7 @@ namespace ssi {
 struct GivenFile {
   // Gone: nobody has it mapped or lent any more.
   std::weak_ptr<const UniqueFd> descriptor{};
-  std::optional<FileIdentity> when_lent{};
+  std::optional<FileIdentity> when_leased{};
 };
 
 // The files of home whose bytes a camp may ask for (files/file_bytes.h).

@@ -16,7 +16,7 @@ using Write = FileTable::Write;
 FileTable WithThree() {
   FileTable table;
   table.Add({.numbers = {3, 7}, .path = "/one"}, nullptr);
-  table.Add({.numbers = {5}, .path = "/other", .lent = 1}, nullptr);
+  table.Add({.numbers = {5}, .path = "/other", .lease = 1}, nullptr);
   table.Add({.numbers = {1, 2}, .path = "/dev/null", .device = Device::kNull},
             nullptr);
   return table;
@@ -24,7 +24,7 @@ FileTable WithThree() {
 
 TEST_CASE("of a range of numbers those that are here become home's") {
   FileTable table = WithThree();
-  CHECK(table.StateOf(5) == State::kLent);
+  CHECK(table.StateOf(5) == State::kLeased);
 
   table.Leave(4, supervisor::kLastNumber);
 

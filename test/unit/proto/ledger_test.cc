@@ -177,7 +177,7 @@ class Play {
         session::kAskCpu,     session::kMove,       session::kOnward,
         session::kEnter,      session::kLeave,      session::kMemory,
         session::kDropMemory, session::kBorn,       session::kSharedFile,
-        session::kLentBegin,  session::kLentOver,   session::kMayPost,
+        session::kLeaseBegin,  session::kLeaseRevoked,   session::kMayPost,
         session::kMustWait,   session::kOpenFolder, session::kNames,
         session::kPages,      session::kInvalidate, session::kTakenNumbers};
     if (id % 3 == 0) {

@@ -1,5 +1,5 @@
-#ifndef SSI_FILES_HOME_LENT_FILES_H_
-#define SSI_FILES_HOME_LENT_FILES_H_
+#ifndef SSI_FILES_HOME_FILE_LEASES_H_
+#define SSI_FILES_HOME_FILE_LEASES_H_
 
 #include <cstdint>
 #include <functional>
@@ -27,24 +27,24 @@ namespace ssi {
 //
 // There the file is opened on a FUSE mount of the camp's sandbox, which only
 // the sandbox's init can reach (files/away/file_server.h,
-// files/away/borrowed_files.h). By inotify home hears who else opens or changes
+// files/away/leased_files.h). By inotify home hears who else opens or changes
 // it. Before anything that home says later reaches the program, its threads
 // have stopped, and the number is home's.
 //
 // Owner:   the process's HomeFiles.
 // Threads: the loop's.
-class LentFiles {
+class FileLeases {
  public:
   using Send = std::function<void(proto::FrameType, std::uint32_t file,
                                   std::span<const std::byte>)>;
-  LentFiles(FileWatch& watch, Send send)
+  FileLeases(FileWatch& watch, Send send)
       : watch_(watch), send_(std::move(send)) {}
 
   // Of one descriptor of the process; nothing where home has to read it, or
   // where so little of it is left that this is faster.
   static std::optional<SharedFile> Find(HostPid pid, int number);
   // Of one that was found: false where it cannot be lent after all.
-  bool Lend(HostPid pid, SharedFile& file);
+  bool Grant(HostPid pid, SharedFile& file);
   // How it begins.
   void TellBegin(const SharedFile& file);
   // Which are over, to a node where the process is from now on.
@@ -73,4 +73,4 @@ class LentFiles {
 
 }  // namespace ssi
 
-#endif  // SSI_FILES_HOME_LENT_FILES_H_
+#endif  // SSI_FILES_HOME_FILE_LEASES_H_

@@ -1,5 +1,5 @@
-#ifndef SSI_CHECKPOINT_FILES_LENT_LEASES_H_
-#define SSI_CHECKPOINT_FILES_LENT_LEASES_H_
+#ifndef SSI_CHECKPOINT_FILES_SUSPENDED_LEASES_H_
+#define SSI_CHECKPOINT_FILES_SUSPENDED_LEASES_H_
 
 #include <span>
 
@@ -20,14 +20,14 @@ using Leases = google::protobuf::RepeatedPtrField<Lease>;
 // Owner:      on the stack of who saves the job.
 // Threads:    one.
 // Invariants: all processes were stopped by SIGSTOP, and stay so.
-class LentLeases {
+class SuspendedLeases {
  public:
-  explicit LentLeases(std::span<const HostPid> processes);
-  ~LentLeases();
-  LentLeases(const LentLeases&) = delete;
-  LentLeases& operator=(const LentLeases&) = delete;
-  LentLeases(LentLeases&&) = delete;
-  LentLeases& operator=(LentLeases&&) = delete;
+  explicit SuspendedLeases(std::span<const HostPid> processes);
+  ~SuspendedLeases();
+  SuspendedLeases(const SuspendedLeases&) = delete;
+  SuspendedLeases& operator=(const SuspendedLeases&) = delete;
+  SuspendedLeases(SuspendedLeases&&) = delete;
+  SuspendedLeases& operator=(SuspendedLeases&&) = delete;
 
   [[nodiscard]] const Leases& all() const { return leases_; }
 
@@ -41,4 +41,4 @@ void TakeAgain(const Leases& leases);
 
 }  // namespace ssi::checkpoint
 
-#endif  // SSI_CHECKPOINT_FILES_LENT_LEASES_H_
+#endif  // SSI_CHECKPOINT_FILES_SUSPENDED_LEASES_H_

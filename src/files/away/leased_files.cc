@@ -1,4 +1,4 @@
-#include "files/away/borrowed_files.h"
+#include "files/away/leased_files.h"
 
 #include <utility>
 
@@ -7,13 +7,13 @@
 
 namespace ssi {
 
-BorrowedFiles::~BorrowedFiles() {
-  for (const auto& [lent, name] : served_) {
+LeasedFiles::~LeasedFiles() {
+  for (const auto& [lease, name] : served_) {
     server_->Remove(name);
   }
 }
 
-Result<UniqueFd> BorrowedFiles::Open(const SharedFile& file) {
+Result<UniqueFd> LeasedFiles::Open(const SharedFile& file) {
   const auto server = guest_.sandbox().Server();
   if (!server_) {
     server_ = server;
@@ -21,26 +21,26 @@ Result<UniqueFd> BorrowedFiles::Open(const SharedFile& file) {
   if (!server_ || server_ != server) {
     return Fail(ErrorCode::kUnsupported, "this node cannot serve files");
   }
-  std::string begin = std::exchange(begins_, {})[file.lent];
-  auto found = served_.find(file.lent);
+  std::string begin = std::exchange(begins_, {})[file.lease];
+  auto found = served_.find(file.lease);
   if (found == served_.end()) {
-    auto changed = [weak = std::weak_ptr(changed_), lent = file.lent] {
+    auto changed = [weak = std::weak_ptr(changed_), lease = file.lease] {
       if (const auto tell = weak.lock()) {
-        (*tell)(lent);
+        (*tell)(lease);
       }
     };
-    const std::uint64_t name = guest_.local_files().home().ServeLent(
+    const std::uint64_t name = guest_.local_files().home().ServeLeased(
         server_, file, std::move(begin), changed,
-        [this, lent = file.lent] { OnClosed(lent); });
-    found = served_.emplace(file.lent, name).first;
+        [this, lease = file.lease] { OnClosed(lease); });
+    found = served_.emplace(file.lease, name).first;
   }
   auto opened = guest_.sandbox().OpenServed(found->second);
   server_->OnOpened(found->second);
   return opened;
 }
 
-void BorrowedFiles::OnClosed(std::uint32_t lent) {
-  auto found = served_.find(lent);
+void LeasedFiles::OnClosed(std::uint32_t lease) {
+  auto found = served_.find(lease);
   if (found != served_.end() && server_->RemoveIfClosed(found->second)) {
     served_.erase(found);
   }

@@ -1,4 +1,4 @@
-#include "files/home/lent_files.h"
+#include "files/home/file_leases.h"
 
 #include <fcntl.h>
 #include <sys/stat.h>
@@ -33,7 +33,7 @@ constexpr std::int64_t kLeast = 64 << 10;
 // What it begins with is there at once.
 constexpr std::size_t kBegin = 32 << 10;
 // Each takes one of our descriptors.
-constexpr std::size_t kMostLent = 256;
+constexpr std::size_t kMaxLeases = 256;
 // Where there are so many, it is looked which of them are still open: not with
 // each file that is opened then.
 constexpr int kLookEveryReads = 1024;
@@ -62,7 +62,7 @@ std::size_t ReadBegin(const UniqueFd& file, std::span<std::byte> room) {
 
 }  // namespace
 
-std::optional<SharedFile> LentFiles::Find(HostPid pid, int number) {
+std::optional<SharedFile> FileLeases::Find(HostPid pid, int number) {
   const std::string path = fmt::format("/proc/{}/fd/{}", Raw(pid), number);
   struct stat info {};
   struct statfs system {};
@@ -79,8 +79,8 @@ std::optional<SharedFile> LentFiles::Find(HostPid pid, int number) {
   return std::move(open->file);
 }
 
-bool LentFiles::Lend(HostPid pid, SharedFile& file) {
-  if (files_.size() >= kMostLent) {
+bool FileLeases::Grant(HostPid pid, SharedFile& file) {
+  if (files_.size() >= kMaxLeases) {
     if (refused_++ % kLookEveryReads != 0) {
       return false;
     }
@@ -94,13 +94,13 @@ bool LentFiles::Lend(HostPid pid, SharedFile& file) {
   auto own = Open(fmt::format("/proc/{}/fd/{}", Raw(pid), file.numbers[0]),
                   O_RDONLY | O_NONBLOCK | O_NOCTTY);
   const auto now = IdentifyFile(own ? own->get() : -1);
-  if (!now || files_.size() >= kMostLent || !CheckDescriptorHeadroom()) {
+  if (!now || files_.size() >= kMaxLeases || !CheckDescriptorHeadroom()) {
     return false;
   }
-  file.lent_size = now->size;
+  file.leased_size = now->size;
   for (const auto& [number, known] : files_) {
     if (known.identity == *now && !known.over) {
-      file.lent = number;
+      file.lease = number;
       return true;
     }
   }
@@ -113,11 +113,11 @@ bool LentFiles::Lend(HostPid pid, SharedFile& file) {
   }
   files_[number] = {std::make_shared<const UniqueFd>(*std::move(own)), *now,
                     *std::move(watched)};
-  file.lent = number;
+  file.lease = number;
   return true;
 }
 
-void LentFiles::DropClosed(HostPid pid) {
+void FileLeases::DropClosed(HostPid pid) {
   if (files_.empty()) {
     return;
   }
@@ -136,28 +136,28 @@ void LentFiles::DropClosed(HostPid pid) {
   });
 }
 
-void LentFiles::TellBegin(const SharedFile& file) {
+void FileLeases::TellBegin(const SharedFile& file) {
   std::array<std::byte, kBegin> room;  // NOLINT: the kernel fills it
-  const std::size_t size = ReadBegin(*files_.at(file.lent).descriptor, room);
-  send_(proto::session::kLentBegin, file.lent, std::span(room).first(size));
+  const std::size_t size = ReadBegin(*files_.at(file.lease).descriptor, room);
+  send_(proto::session::kLeaseBegin, file.lease, std::span(room).first(size));
 }
 
-GivenFile LentFiles::ToGive(std::uint32_t number) const {
+GivenFile FileLeases::ToGive(std::uint32_t number) const {
   const auto found = files_.find(number);
   return found == files_.end()
              ? GivenFile()
              : GivenFile{found->second.descriptor, found->second.identity};
 }
 
-void LentFiles::TellOver() {
+void FileLeases::TellOver() {
   for (const auto& [number, file] : files_) {
     if (file.over) {
-      send_(proto::session::kLentOver, number, {});
+      send_(proto::session::kLeaseRevoked, number, {});
     }
   }
 }
 
-void LentFiles::OnUse(std::uint32_t number, FileWatch::What what) {
+void FileLeases::OnUse(std::uint32_t number, FileWatch::What what) {
   auto found = files_.find(number);
   if (found == files_.end() || found->second.over) {
     return;
@@ -165,7 +165,7 @@ void LentFiles::OnUse(std::uint32_t number, FileWatch::What what) {
   if (what == FileWatch::What::kWritten ||
       !IsQuiet(*found->second.descriptor)) {
     found->second.over = true;
-    send_(proto::session::kLentOver, number, {});
+    send_(proto::session::kLeaseRevoked, number, {});
   }
 }
 

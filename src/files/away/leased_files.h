@@ -1,5 +1,5 @@
-#ifndef SSI_FILES_AWAY_BORROWED_FILES_H_
-#define SSI_FILES_AWAY_BORROWED_FILES_H_
+#ifndef SSI_FILES_AWAY_LEASED_FILES_H_
+#define SSI_FILES_AWAY_LEASED_FILES_H_
 
 #include <cstdint>
 #include <functional>
@@ -21,29 +21,29 @@ namespace ssi {
 //
 // Owner:   the guest's AwayFiles.
 // Threads: the loop's.
-class BorrowedFiles {
+class LeasedFiles {
  public:
   // `changed`: bytes of that one are about to be read that were not lent.
-  BorrowedFiles(FileHolder& guest, std::function<void(std::uint32_t)> changed)
+  LeasedFiles(FileHolder& guest, std::function<void(std::uint32_t)> changed)
       : guest_(guest),
         changed_(std::make_shared<const Changed>(std::move(changed))) {}
-  ~BorrowedFiles();
-  BorrowedFiles(const BorrowedFiles&) = delete;
-  BorrowedFiles& operator=(const BorrowedFiles&) = delete;
-  BorrowedFiles(BorrowedFiles&&) = delete;
-  BorrowedFiles& operator=(BorrowedFiles&&) = delete;
+  ~LeasedFiles();
+  LeasedFiles(const LeasedFiles&) = delete;
+  LeasedFiles& operator=(const LeasedFiles&) = delete;
+  LeasedFiles(LeasedFiles&&) = delete;
+  LeasedFiles& operator=(LeasedFiles&&) = delete;
 
   // One that is lent.
   Result<UniqueFd> Open(const SharedFile& file);
   // The first bytes of one that is about to be opened.
-  void OnBegin(std::uint32_t lent, std::span<const std::byte> bytes) {
-    begins_[lent].assign(reinterpret_cast<const char*>(bytes.data()),
+  void OnBegin(std::uint32_t lease, std::span<const std::byte> bytes) {
+    begins_[lease].assign(reinterpret_cast<const char*>(bytes.data()),
                          bytes.size());
   }
 
  private:
   using Changed = std::function<void(std::uint32_t)>;
-  void OnClosed(std::uint32_t lent);
+  void OnClosed(std::uint32_t lease);
 
   FileHolder& guest_;
   std::shared_ptr<const Changed> changed_;
@@ -54,4 +54,4 @@ class BorrowedFiles {
 
 }  // namespace ssi
 
-#endif  // SSI_FILES_AWAY_BORROWED_FILES_H_
+#endif  // SSI_FILES_AWAY_LEASED_FILES_H_

@@ -1,4 +1,4 @@
-#include "checkpoint/files/lent_leases.h"
+#include "checkpoint/files/suspended_leases.h"
 
 #include <fcntl.h>
 #include <signal.h>
@@ -51,7 +51,7 @@ std::optional<Lease> GiveUp(HostPid holder, int fd) {
 
 }  // namespace
 
-LentLeases::LentLeases(std::span<const HostPid> processes) {
+SuspendedLeases::SuspendedLeases(std::span<const HostPid> processes) {
   // Of those that this process sees (proc_locks(5)). Hardly any job has one.
   if (ReadFile("/proc/locks").value_or("").find(" LEASE ") ==
       std::string::npos) {
@@ -76,7 +76,7 @@ LentLeases::LentLeases(std::span<const HostPid> processes) {
   }
 }
 
-LentLeases::~LentLeases() {
+SuspendedLeases::~SuspendedLeases() {
   TakeAgain(leases_);
 }
 
