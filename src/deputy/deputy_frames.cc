@@ -68,7 +68,7 @@ void Deputy::Transmit(proto::FrameType type,
 
 void Deputy::OnFrame(const proto::FrameHeader& header,
                      std::span<const std::byte> payload) {
-  LateWrites& writes = process_.open_files->writes();
+  WriteBehind& writes = process_.open_files->writes();
   if (header.type == session::kWrite ? writes.HasWaiting()
                                      : writes.IsBehind()) {
     writes.After(

@@ -10,7 +10,7 @@ namespace ssi {
 enum class FileState : uint8_t {
   kHomes,
   kWaits,   // home's; writes wait, and it was asked whether they must
-  kPosted,  // home's; writes go there without an answer
+  kWriteBehind,  // home's; writes go there without an answer
   kShared,  // a file that both nodes see
   kLeased,    // one of home that it lends, to be read
   kDevice,  // one that each node has; without a position

@@ -237,7 +237,7 @@ FileTable::Write FileTable::OnWrite(int number, std::uint64_t size) {
   constexpr std::uint64_t kMostBehind = std::uint64_t{512} << 10;
   const State state = StateOf(number);
   posted_ += size;
-  if (state == State::kPosted && posted_ <= kMostBehind) {
+  if (state == State::kWriteBehind && posted_ <= kMostBehind) {
     return Write::kPost;
   }
   posted_ = 0;
@@ -250,7 +250,7 @@ FileTable::Write FileTable::OnWrite(int number, std::uint64_t size) {
 
 void FileTable::OnMayPost(int number) {
   if (StateOf(number) == State::kWaits) {
-    Set(number, State::kPosted);
+    Set(number, State::kWriteBehind);
   }
 }
 

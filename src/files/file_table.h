@@ -18,7 +18,7 @@ namespace ssi {
 // and gives the numbers; the state says who makes the calls on its data.
 //
 //               first write            home allows it
-//     kHomes ───────────────> kWaits <────────────────> kPosted
+//     kHomes ───────────────> kWaits <────────────────> kWriteBehind
 //      │   ^
 //  Add │   │ Leave, Close
 //      v   │
@@ -106,7 +106,7 @@ class FileTable {
   // then, or home would fall far behind.
   enum class Write : std::uint8_t { kWait, kAsk, kPost };
   Write OnWrite(int number, std::uint64_t size);
-  void CountPosted(std::uint64_t size) { posted_ += size; }
+  void CountWriteBehind(std::uint64_t size) { posted_ += size; }
   void OnMayPost(int number);
   void OnMustWait(int number);
   // Another file may be there soon, or this one may be another kind of file.

@@ -74,7 +74,7 @@ DataFate FateOfData(HostPid process, int call, int descriptor,
   }
   const auto does = supervisor::FileCallOf(call);
   const bool writes = does.use == supervisor::FileUse::kWrites && does.is_plain;
-  return writes && TakesBytes(process, descriptor) ? DataFate::kPosted
+  return writes && TakesBytes(process, descriptor) ? DataFate::kWriteBehind
                                                    : DataFate::kAsTable;
 }
 

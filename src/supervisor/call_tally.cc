@@ -103,7 +103,7 @@ TallyRow& CallTally::Add(int number, const CallArgs& args, HomePid process,
   row.reason = decision.note;
   row.unknown_option = unknown;
   ++row.count;
-  if (data != DataFate::kPosted &&
+  if (data != DataFate::kWriteBehind &&
       CostOf(number, decision, args, process) == AwayCost::kRoundTrip) {
     ++row.round_trips;
   }

@@ -27,7 +27,7 @@ enum class AwayCost : std::uint8_t {
 enum class DataFate : std::uint8_t {
   kAsTable,
   kThere,   // where the process computes
-  kPosted,  // at home, but nobody waits for it
+  kWriteBehind,  // at home, but nobody waits for it
 };
 
 // The calls of one number that have one fate.

@@ -9,7 +9,7 @@ namespace {
 
 struct Shared {
   pthread_mutex_t lock;
-  sem_t never_posted;
+  sem_t no_write_behind;
 };
 
 long Milliseconds(const timespec& time) {
@@ -47,11 +47,11 @@ int main() {
   pthread_mutexattr_setpshared(&robust, PTHREAD_PROCESS_SHARED);
   pthread_mutexattr_setrobust(&robust, PTHREAD_MUTEX_ROBUST);
   SSI_EQ(pthread_mutex_init(&shared->lock, &robust), 0);
-  SSI_OK(sem_init(&shared->never_posted, 1, 0));
+  SSI_OK(sem_init(&shared->no_write_behind, 1, 0));
   guest::Stage("ready");
   // The first wait gives the memory time to follow, if it may.
-  WaitsItsTime(&shared->never_posted);
-  WaitsItsTime(&shared->never_posted);
+  WaitsItsTime(&shared->no_write_behind);
+  WaitsItsTime(&shared->no_write_behind);
   OwnerDies(&shared->lock, false);
   OwnerDies(&shared->lock, true);
   guest::Stage("done");

@@ -18,7 +18,7 @@
 #include "base/files.h"
 #include "process/kernel.h"
 #include "process/memory.h"
-#include "process/posted_write.h"
+#include "process/async_write.h"
 #include "process/private_memory.h"
 #include "proto/session_frames.h"
 #include "supervisor/call_table.h"
@@ -85,7 +85,7 @@ bool FileCalls::OnDeferred() {
     MakeHere();
     return true;
   }
-  if (is_data && table_.StateOf(does_.number) >= FileTable::State::kPosted) {
+  if (is_data && table_.StateOf(does_.number) >= FileTable::State::kWriteBehind) {
     return false;
   }
   if (does_.use != FileUse::kLooks || !OnName()) {
@@ -304,12 +304,12 @@ bool FileCalls::IsWorthAVisit() const {
                             (PrivateMemoryOf(files_.guest().pid()) >> 20);
 }
 
-// As a frame without an answer (files/home/late_writes.h). False where home has
+// As a frame without an answer (files/home/write_behind.h). False where home has
 // to be waited for.
 bool FileCalls::PostWrite() {
   const bool positioned = call_.number == SYS_pwrite64;
   const std::uint64_t size = call_.args[2];
-  if (size == 0 || size > PostedWrite::kMost || thread_.GoesOnWriting() ||
+  if (size == 0 || size > AsyncWrite::kMost || thread_.GoesOnWriting() ||
       (positioned && static_cast<std::int64_t>(call_.args[3]) < 0)) {
     return false;
   }
@@ -325,14 +325,14 @@ bool FileCalls::PostWrite() {
   if (!ReadMemory(call_.thread, RemoteAddr{call_.args[1]}, data)) {
     return false;
   }
-  PostedWrite head;
+  AsyncWrite head;
   head.number = does_.number;
-  head.offset = positioned ? call_.args[3] : PostedWrite::kAtPosition;
+  head.offset = positioned ? call_.args[3] : AsyncWrite::kAtPosition;
   files_.guest().Send(proto::session::kWrite, 0,
                       {std::as_bytes(std::span(&head, 1)), data});
   files_.fast_path().CountMissed();
   files_.ring().Offer();
-  thread_.Count(call_, FileCaller::Made::kPosted);
+  thread_.Count(call_, FileCaller::Made::kWriteBehind);
   thread_.Answer(static_cast<std::int64_t>(size));
   return true;
 }

@@ -120,7 +120,7 @@ class FileCaller {
   [[nodiscard]] virtual bool GoesOnWriting() const = 0;
 
   // For --stats: it is not one that waits for home.
-  enum class Made : std::uint8_t { kHere, kPosted };
+  enum class Made : std::uint8_t { kHere, kWriteBehind };
   virtual void Count(const Notification& call, Made made) = 0;
 
  protected:

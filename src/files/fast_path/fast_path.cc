@@ -290,7 +290,7 @@ void FastPath::CountMade(
                       : number == SYS_pwrite64 ? page_->posted[1]
                                                : 0);
     if (posted != 0) {
-      count(number, FileCaller::Made::kPosted, posted);
+      count(number, FileCaller::Made::kWriteBehind, posted);
     }
     if (all != posted) {
       count(number, FileCaller::Made::kHere, all - posted);

@@ -164,7 +164,7 @@ int64_t Call::OnData() {
 
 int64_t Call::Write() {
   const FileState file = FileOf(Arg(0));
-  if (file == FileState::kPosted && frame_.number != SYS_writev) {
+  if (file == FileState::kWriteBehind && frame_.number != SYS_writev) {
     return Post();
   }
   return file == FileState::kDevice || (IsShared(Arg(0)) && MayChange())

@@ -105,7 +105,7 @@ constexpr size_t PlaceOf(uint64_t key) {
 struct RingWrite {
   uint32_t number;
   uint32_t size;
-  uint64_t offset;  // as PostedWrite has it
+  uint64_t offset;  // as AsyncWrite has it
 };
 struct Ring {
   static constexpr uint64_t kShut = 0;

@@ -49,7 +49,7 @@ void WriteRing::OnTick(bool was_idle) {
 
 void WriteRing::Send() {
   if (!joined_.empty()) {
-    table_.CountPosted(joined_.size());
+    table_.CountWriteBehind(joined_.size());
     guest_.Send(proto::session::kWrite, 0,
                 {std::as_bytes(std::span(&head_, 1)), joined_});
     joined_.clear();
@@ -74,12 +74,12 @@ void WriteRing::Empty() {
     const auto bytes = left.first(
         std::min<std::size_t>({write.size, left.size(), Ring::kMostWrite}));
     left = left.subspan(bytes.size());
-    const std::uint64_t next = head_.offset == PostedWrite::kAtPosition
+    const std::uint64_t next = head_.offset == AsyncWrite::kAtPosition
                                    ? head_.offset
                                    : head_.offset + joined_.size();
     if (joined_.empty() || static_cast<int>(write.number) != head_.number ||
         write.offset != next ||
-        joined_.size() + bytes.size() > PostedWrite::kMost) {
+        joined_.size() + bytes.size() > AsyncWrite::kMost) {
       Send();
       head_.number = static_cast<int>(write.number);
       head_.offset = write.offset;

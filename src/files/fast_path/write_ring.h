@@ -8,7 +8,7 @@
 #include "files/away/ties.h"
 #include "files/file_table.h"
 #include "files/fast_path/shared_page.h"
-#include "process/posted_write.h"
+#include "process/async_write.h"
 
 namespace ssi {
 
@@ -40,7 +40,7 @@ class WriteRing {
   fast_path::Ring* ring_ = nullptr;
   std::uint64_t sent_ = 0;
   std::uint64_t writes_ = 0;  // since the last tick
-  PostedWrite head_;          // of what is being joined
+  AsyncWrite head_;          // of what is being joined
   std::vector<std::byte> joined_;
   Timer timer_;
 };

@@ -11,7 +11,7 @@
 
 #include "base/aside.h"
 #include "base/loop.h"
-#include "files/home/late_writes.h"
+#include "files/home/write_behind.h"
 #include "files/home/file_leases.h"
 #include "fs/file_watch.h"
 #include "fs/hash_cache.h"
@@ -80,7 +80,7 @@ class HomeFiles {
   [[nodiscard]] bool HasRenamedMapping() const;
   // The node may not have heard all: the process was on its way there.
   void OnArrived();
-  // It is home, or has executed a program. Returns LateWrites::TakeDeferred.
+  // It is home, or has executed a program. Returns WriteBehind::TakeDeferred.
   std::string OnBack();
 
   // A forwarded call has made it: the node hears of that before the reply.
@@ -94,7 +94,7 @@ class HomeFiles {
                  std::span<const std::byte> payload);
   // One that it is lent (WantedBytes::file).
   [[nodiscard]] GivenFile ToGive(std::uint32_t file) const;
-  [[nodiscard]] LateWrites& writes() { return writes_; }
+  [[nodiscard]] WriteBehind& writes() { return writes_; }
 
  private:
   // One of a descriptor that has just been opened.
@@ -114,7 +114,7 @@ class HomeFiles {
 
   Parts parts_;
   std::unique_ptr<FileLeases> leases_;  // null where none is
-  LateWrites writes_;
+  WriteBehind writes_;
   bool numbers_wanted_ = false;
   std::string why_no_dfsa_;
   Aside aside_;

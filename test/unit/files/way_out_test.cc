@@ -145,7 +145,7 @@ TEST_CASE("a thread leaves the gate with the ring free") {
   SteppedFastPath fast_path;
   Ring& ring = fast_path.page().ring;
   ring.holder = Ring::kIdle;
-  fast_path.page().files[7] = FileState::kPosted;
+  fast_path.page().files[7] = FileState::kWriteBehind;
   fast_path.CheckEachStop(SYS_write, {7, AddressOf("ab"), 2, 4, 5, 6}, 2, [&] {
     REQUIRE(ring.holder == Ring::kIdle);
     return std::exchange(ring.end, 0) == sizeof(RingWrite) + 2;

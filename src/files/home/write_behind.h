@@ -1,5 +1,5 @@
-#ifndef SSI_FILES_HOME_LATE_WRITES_H_
-#define SSI_FILES_HOME_LATE_WRITES_H_
+#ifndef SSI_FILES_HOME_WRITE_BEHIND_H_
+#define SSI_FILES_HOME_WRITE_BEHIND_H_
 
 #include <cstdint>
 #include <deque>
@@ -12,7 +12,7 @@
 #include "base/ids.h"
 #include "base/loop.h"
 #include "base/result.h"
-#include "files/home/posted_writer.h"
+#include "files/home/async_writer.h"
 
 namespace ssi {
 
@@ -22,7 +22,7 @@ namespace ssi {
 // Owner:   its HomeFiles.
 // Threads: the loop's.
 // Errors:  the next call on that descriptor has them; or the job does.
-class LateWrites {
+class WriteBehind {
  public:
   struct Hooks {
     std::function<void(int call)> made;
@@ -30,7 +30,7 @@ class LateWrites {
     std::function<void(int number)> must_wait;
   };
   // `name`: of the process, for people.
-  LateWrites(Loop& loop, HostPid pid, std::string name, Hooks hooks)
+  WriteBehind(Loop& loop, HostPid pid, std::string name, Hooks hooks)
       : loop_(loop),
         pid_(pid),
         name_(std::move(name)),
@@ -73,7 +73,7 @@ class LateWrites {
   HostPid pid_;
   std::string name_;
   Hooks hooks_;
-  std::unique_ptr<PostedWriter> writer_;  // once one was allowed
+  std::unique_ptr<AsyncWriter> writer_;  // once one was allowed
   std::deque<std::function<void()>> after_;
   std::uint64_t posted_ = 0;  // bytes, since it was looked for room
   std::map<int, Lost> lost_;  // by descriptors
@@ -83,4 +83,4 @@ class LateWrites {
 
 }  // namespace ssi
 
-#endif  // SSI_FILES_HOME_LATE_WRITES_H_
+#endif  // SSI_FILES_HOME_WRITE_BEHIND_H_

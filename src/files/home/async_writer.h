@@ -1,5 +1,5 @@
-#ifndef SSI_FILES_HOME_POSTED_WRITER_H_
-#define SSI_FILES_HOME_POSTED_WRITER_H_
+#ifndef SSI_FILES_HOME_ASYNC_WRITER_H_
+#define SSI_FILES_HOME_ASYNC_WRITER_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -18,9 +18,9 @@ namespace ssi {
 // Makes writes that nobody waits for, one after the other, in a thread of its
 // own: a disk may take its time.
 //
-// Owner:   LateWrites. Its end waits for all of them.
+// Owner:   WriteBehind. Its end waits for all of them.
 // Threads: the loop's.
-class PostedWriter {
+class AsyncWriter {
  public:
   struct Hooks {
     // The file that the process has under this number.
@@ -30,12 +30,12 @@ class PostedWriter {
     // All have been made; comes once after WhenIdle.
     std::function<void()> idle;
   };
-  PostedWriter(Loop& loop, Hooks hooks);
-  ~PostedWriter();
-  PostedWriter(const PostedWriter&) = delete;
-  PostedWriter& operator=(const PostedWriter&) = delete;
-  PostedWriter(PostedWriter&&) = delete;
-  PostedWriter& operator=(PostedWriter&&) = delete;
+  AsyncWriter(Loop& loop, Hooks hooks);
+  ~AsyncWriter();
+  AsyncWriter(const AsyncWriter&) = delete;
+  AsyncWriter& operator=(const AsyncWriter&) = delete;
+  AsyncWriter(AsyncWriter&&) = delete;
+  AsyncWriter& operator=(AsyncWriter&&) = delete;
 
   // `number`: as the process has it. After one that has failed nothing is
   // written to it until Forgive. Writes that wait share one descriptor.
@@ -56,4 +56,4 @@ class PostedWriter {
 
 }  // namespace ssi
 
-#endif  // SSI_FILES_HOME_POSTED_WRITER_H_
+#endif  // SSI_FILES_HOME_ASYNC_WRITER_H_

@@ -1,6 +1,6 @@
 // A write that a process away does not wait for.
-#ifndef SSI_PROCESS_POSTED_WRITE_H_
-#define SSI_PROCESS_POSTED_WRITE_H_
+#ifndef SSI_PROCESS_ASYNC_WRITE_H_
+#define SSI_PROCESS_ASYNC_WRITE_H_
 
 #include <cstdint>
 
@@ -8,7 +8,7 @@ namespace ssi {
 
 // How the payload of a kWrite frame begins, as it is in memory; then come the
 // bytes.
-struct PostedWrite {
+struct AsyncWrite {
   static constexpr std::uint64_t kAtPosition = ~std::uint64_t{0};
   static constexpr std::uint64_t kMost = 64000;  // bytes: they go in one part
 
@@ -16,8 +16,8 @@ struct PostedWrite {
   std::uint32_t zero = 0;
   std::uint64_t offset = kAtPosition;  // where the file stands, or pwrite's
 };
-static_assert(sizeof(PostedWrite) == 16);
+static_assert(sizeof(AsyncWrite) == 16);
 
 }  // namespace ssi
 
-#endif  // SSI_PROCESS_POSTED_WRITE_H_
+#endif  // SSI_PROCESS_ASYNC_WRITE_H_

@@ -1,4 +1,4 @@
-#include "files/home/posted_writer.h"
+#include "files/home/async_writer.h"
 
 #include <fcntl.h>
 #include <unistd.h>
@@ -16,7 +16,7 @@ namespace {
 TEST_CASE("a writer is not idle before its failure has been heard") {
   Loop loop;
   int heard = 0;
-  PostedWriter::Hooks hooks;
+  AsyncWriter::Hooks hooks;
   hooks.failed = [&heard](int, int error, std::size_t) {
     heard = error;
   };
@@ -25,7 +25,7 @@ TEST_CASE("a writer is not idle before its failure has been heard") {
   hooks.file = [&pipe](int number) -> Result<UniqueFd> {
     return number == 3 ? Open("/dev/full", O_WRONLY) : std::move(pipe->in);
   };
-  PostedWriter writer(loop, hooks);
+  AsyncWriter writer(loop, hooks);
   const std::array<std::byte, 1> data{};
   writer.Write(3, std::nullopt, data);
   // Its end is closed when the writer is done with both.
@@ -52,12 +52,12 @@ TEST_CASE("writes that wait for a slow file share one descriptor") {
   auto pipe = MakePipe();
   REQUIRE(pipe);
   int taken = 0;
-  PostedWriter::Hooks hooks;
+  AsyncWriter::Hooks hooks;
   hooks.file = [&](int) -> Result<UniqueFd> {
     ++taken;
     return std::move(pipe->in);
   };
-  PostedWriter writer(loop, hooks);
+  AsyncWriter writer(loop, hooks);
   const std::vector<std::byte> more_than_it_takes(1 << 17);
   for (int i = 0; i < 20; ++i) {
     writer.Write(3, std::nullopt, more_than_it_takes);
@@ -72,7 +72,7 @@ TEST_CASE("nothing is written after a write that had no descriptor") {
   REQUIRE(pipe);
   int taken = 0;
   std::size_t lost = 0;
-  PostedWriter::Hooks hooks;
+  AsyncWriter::Hooks hooks;
   hooks.file = [&](int) -> Result<UniqueFd> {
     if (++taken == 1) {
       return FailErrno(EMFILE, "pidfd_getfd");
@@ -86,7 +86,7 @@ TEST_CASE("nothing is written after a write that had no descriptor") {
   hooks.idle = [&loop] {
     loop.stop();
   };
-  PostedWriter writer(loop, hooks);
+  AsyncWriter writer(loop, hooks);
   const Loop::Work busy(loop);
   const std::array<std::byte, 5> data{};
   for (int i = 0; i < 2; ++i) {

@@ -1,4 +1,4 @@
-#include "files/home/posted_writer.h"
+#include "files/home/async_writer.h"
 
 #include <unistd.h>
 
@@ -14,7 +14,7 @@
 
 namespace ssi {
 
-struct PostedWriter::State {
+struct AsyncWriter::State {
   struct Job {
     std::shared_ptr<const Result<UniqueFd>> file;
     int number = -1;
@@ -44,10 +44,10 @@ struct PostedWriter::State {
   std::map<int, int> failed;  // guarded by mutex: numbers, and with what
 };
 
-PostedWriter::PostedWriter(Loop& loop, Hooks hooks)
+AsyncWriter::AsyncWriter(Loop& loop, Hooks hooks)
     : state_(std::make_shared<State>(loop, std::move(hooks))) {}
 
-PostedWriter::~PostedWriter() {
+AsyncWriter::~AsyncWriter() {
   *state_->alive = false;
   {
     const std::scoped_lock lock(state_->mutex);
@@ -60,7 +60,7 @@ PostedWriter::~PostedWriter() {
 }
 
 // No call of the process is made while writes wait: a number stays that file.
-void PostedWriter::Write(int number, std::optional<std::uint64_t> offset,
+void AsyncWriter::Write(int number, std::optional<std::uint64_t> offset,
                          std::span<const std::byte> data) {
   auto file = files_[number].lock();
   if (!file) {
@@ -83,17 +83,17 @@ void PostedWriter::Write(int number, std::optional<std::uint64_t> offset,
   }
 }
 
-void PostedWriter::Forgive(int number) {
+void AsyncWriter::Forgive(int number) {
   const std::scoped_lock lock(state_->mutex);
   state_->failed.erase(number);
 }
 
-bool PostedWriter::Idle() const {
+bool AsyncWriter::Idle() const {
   const std::scoped_lock lock(state_->mutex);
   return state_->jobs.empty() && state_->deferred == 0;
 }
 
-void PostedWriter::WhenIdle() {
+void AsyncWriter::WhenIdle() {
   const std::scoped_lock lock(state_->mutex);
   if (state_->jobs.empty()) {
     state_->Tell(state_->hooks.idle);
@@ -102,7 +102,7 @@ void PostedWriter::WhenIdle() {
   }
 }
 
-void PostedWriter::State::Tell(std::function<void()> what) {
+void AsyncWriter::State::Tell(std::function<void()> what) {
   loop.Post([still = alive, what = std::move(what)] {
     if (*still) {
       what();
@@ -110,7 +110,7 @@ void PostedWriter::State::Tell(std::function<void()> what) {
   });
 }
 
-int PostedWriter::State::Make(const Job& job, std::size_t& left) {
+int AsyncWriter::State::Make(const Job& job, std::size_t& left) {
   if (!*job.file) {
     return job.file->error().sys_errno;
   }
@@ -129,7 +129,7 @@ int PostedWriter::State::Make(const Job& job, std::size_t& left) {
   return 0;
 }
 
-void PostedWriter::State::MakeNext(std::unique_lock<std::mutex>& lock) {
+void AsyncWriter::State::MakeNext(std::unique_lock<std::mutex>& lock) {
   const Job& job = jobs.front();
   const auto known = failed.find(job.number);
   int error = known == failed.end() ? 0 : known->second;
@@ -156,7 +156,7 @@ void PostedWriter::State::MakeNext(std::unique_lock<std::mutex>& lock) {
   }
 }
 
-void PostedWriter::State::Work() {
+void AsyncWriter::State::Work() {
   std::unique_lock lock(mutex);
   for (;;) {
     changed.wait(lock, [this] { return !jobs.empty() || over; });

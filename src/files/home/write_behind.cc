@@ -1,4 +1,4 @@
-#include "files/home/late_writes.h"
+#include "files/home/write_behind.h"
 
 #include <sys/syscall.h>
 
@@ -10,7 +10,7 @@
 #include "base/reserve.h"
 #include "files/home/open_files.h"
 #include "files/home/takes_bytes.h"
-#include "process/posted_write.h"
+#include "process/async_write.h"
 #include "supervisor/call_payload.h"
 #include "supervisor/file_use.h"
 
@@ -18,7 +18,7 @@ namespace ssi {
 
 // ---- the writes -------------------------------------------------------------
 
-bool LateWrites::Allow(int number) {
+bool WriteBehind::Allow(int number) {
   if (!TakesBytes(pid_, number)) {
     return false;
   }
@@ -27,7 +27,7 @@ bool LateWrites::Allow(int number) {
     if (!process) {
       return false;
     }
-    PostedWriter::Hooks hooks;
+    AsyncWriter::Hooks hooks;
     hooks.file =
         [from = std::make_shared<UniqueFd>(*std::move(process))](int file) {
           return TakeBriefly([&] { return PidFdGetFd(from->get(), file); });
@@ -38,19 +38,19 @@ bool LateWrites::Allow(int number) {
     hooks.idle = [this] {
       GoOn();
     };
-    writer_ = std::make_unique<PostedWriter>(loop_, std::move(hooks));
+    writer_ = std::make_unique<AsyncWriter>(loop_, std::move(hooks));
   }
   return true;
 }
 
-Status LateWrites::OnWrite(std::span<const std::byte> payload) {
-  PostedWrite write;
+Status WriteBehind::OnWrite(std::span<const std::byte> payload) {
+  AsyncWrite write;
   if (payload.size() < sizeof write || !writer_) {
     return Fail(ErrorCode::kProtocol, "a write that nobody allowed");
   }
   std::memcpy(&write, payload.data(), sizeof write);
   const auto data = payload.subspan(sizeof write);
-  const bool positioned = write.offset != PostedWrite::kAtPosition;
+  const bool positioned = write.offset != AsyncWrite::kAtPosition;
   hooks_.made(positioned ? SYS_pwrite64 : SYS_write);
   constexpr std::uint64_t kLookEvery = std::uint64_t{16} << 20;
   posted_ += data.size();
@@ -66,7 +66,7 @@ Status LateWrites::OnWrite(std::span<const std::byte> payload) {
 }
 
 // The program hears of it as soon as it asks.
-void LateWrites::OnLost(int number, int error, std::size_t lost) {
+void WriteBehind::OnLost(int number, int error, std::size_t lost) {
   if (!lost_.contains(number)) {
     auto open = LookAtOpenFile(pid_, number);
     Lost first{error, fmt::format("what it wrote to {} is lost: {}",
@@ -82,18 +82,18 @@ void LateWrites::OnLost(int number, int error, std::size_t lost) {
 
 // ---- what came after them ---------------------------------------------------
 
-bool LateWrites::IsBehind() const {
+bool WriteBehind::IsBehind() const {
   return HasWaiting() || (writer_ && !writer_->Idle());
 }
 
-void LateWrites::After(std::function<void()> what) {
+void WriteBehind::After(std::function<void()> what) {
   after_.push_back(std::move(what));
   if (after_.size() == 1) {
     writer_->WhenIdle();
   }
 }
 
-void LateWrites::GoOn() {
+void WriteBehind::GoOn() {
   while (!after_.empty() && writer_->Idle()) {
     auto what = std::move(after_.front());
     after_.pop_front();
@@ -107,7 +107,7 @@ void LateWrites::GoOn() {
 // ---- those that were lost ---------------------------------------------------
 
 // Other files may be under these numbers soon.
-void LateWrites::Forget(int first, int last, Told told) {
+void WriteBehind::Forget(int first, int last, Told told) {
   for (auto lost = lost_.lower_bound(first);
        lost != lost_.end() && lost->first <= last; lost = lost_.erase(lost)) {
     if (told == Told::kNo && deferred_.empty()) {
@@ -117,14 +117,14 @@ void LateWrites::Forget(int first, int last, Told told) {
   }
 }
 
-std::string LateWrites::TakeDeferred() {
+std::string WriteBehind::TakeDeferred() {
   Forget(0, supervisor::kLastNumber, Told::kNo);
   const std::string what = std::exchange(deferred_, "");
   return what.empty() ? ""
                       : fmt::format("{} does not know that {}", name_, what);
 }
 
-int LateWrites::ErrorFor(std::uint64_t id, std::span<const std::byte> payload) {
+int WriteBehind::ErrorFor(std::uint64_t id, std::span<const std::byte> payload) {
   using supervisor::FileUse;
   auto request = lost_.empty() ? Fail(ErrorCode::kInvalid, "")
                                : supervisor::DecodeRequest(payload);
@@ -156,7 +156,7 @@ int LateWrites::ErrorFor(std::uint64_t id, std::span<const std::byte> payload) {
   }
 }
 
-std::int64_t LateWrites::Amend(std::uint64_t id, std::int64_t result) {
+std::int64_t WriteBehind::Amend(std::uint64_t id, std::int64_t result) {
   return id == told_by_close_.call && result == 0
              ? -std::exchange(told_by_close_, {}).error
              : result;
