@@ -7,7 +7,7 @@ import time
 
 import needs
 
-MICROSECONDS = (0, 100, 500, 5000)  # one way (src/proto/slow_way.h)
+MICROSECONDS = (0, 100, 500, 5000)  # one way (src/proto/slow_link.h)
 LIMIT = 1.1
 
 # Computes, and reads small files all the while.

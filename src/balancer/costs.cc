@@ -32,7 +32,7 @@ void CostBook::AddMove(const std::string& node, Nanos time,
   }
   Costs known = Of(node);
   if (bytes < kSmall) {
-    ways_[node].move =
+    links_[node].move =
         Mixed(InSeconds(known.move),
               InSeconds(std::clamp<Nanos>(time - known.SendingOf(bytes),
                                           kLeastMove, kMostMove)));
@@ -42,24 +42,24 @@ void CostBook::AddMove(const std::string& node, Nanos time,
   const double rate = std::clamp(
       static_cast<double>(bytes) / InSeconds(sending), kLeastRate, kMostRate);
   // Times are averaged: by rates a slow way would be believed only late.
-  auto& learned = ways_[node].bytes_per_second;
+  auto& learned = links_[node].bytes_per_second;
   learned = 1 / Mixed(1 / learned.value_or(rate), 1 / rate);
 }
 
 RoundTrip CostBook::FindRoundTrip(const std::string& node) const {
-  auto found = ways_.find(node);
-  return found == ways_.end() ? RoundTrip() : found->second.round_trip;
+  auto found = links_.find(node);
+  return found == links_.end() ? RoundTrip() : found->second.round_trip;
 }
 
 Costs CostBook::Of(const std::string& node) const {
   Costs costs;
-  auto found = ways_.find(node);
-  if (found == ways_.end()) {
+  auto found = links_.find(node);
+  if (found == links_.end()) {
     return costs;
   }
   // To begin a move takes a few questions and answers, one after the other.
   constexpr int kTurns = 6;
-  const Way& known = found->second;
+  const Link& known = found->second;
   Nanos round_trip = known.round_trip.time();
   costs.call = std::max(costs.call, round_trip);
   costs.move =

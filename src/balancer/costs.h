@@ -45,11 +45,11 @@ class CostBook {
  public:
   // `node` has answered a question within `time`.
   void AddRoundTrip(const std::string& node, Nanos time, Nanos now) {
-    ways_[node].round_trip.Add(time, now);
+    links_[node].round_trip.Add(time, now);
   }
   // The link to it carries so much.
   void SetCapacity(const std::string& node, double bytes_per_second) {
-    ways_[node].capacity = bytes_per_second;
+    links_[node].capacity = bytes_per_second;
   }
   // A process went there or came from there.
   void AddMove(const std::string& node, Nanos time, std::uint64_t bytes);
@@ -58,14 +58,14 @@ class CostBook {
   [[nodiscard]] Costs Of(const std::string& node) const;
 
  private:
-  struct Way {
+  struct Link {
     RoundTrip round_trip;
     std::optional<double> move;              // seconds
     std::optional<double> bytes_per_second;  // of moves
     std::optional<double> capacity;
   };
 
-  std::map<std::string, Way> ways_;
+  std::map<std::string, Link> links_;
 };
 
 }  // namespace ssi::balancer

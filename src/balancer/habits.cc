@@ -84,10 +84,10 @@ void Habits::Away(const AwayCounts& did, Nanos used) {
     return;
   }
   double cpus = std::max(1.0, did.cpus);
-  double way = InSeconds(did.way) / time;
-  double waiting = std::min(1.0, way / cpus);
+  double link = InSeconds(did.link) / time;
+  double waiting = std::min(1.0, link / cpus);
   // Its node tells its CPU time later: it is what the way leaves, at most.
-  double cpu = std::max(kLeastCpu, cpus - std::min(cpus, way));
+  double cpu = std::max(kLeastCpu, cpus - std::min(cpus, link));
   Rates now;
   now.calls = static_cast<double>(did.calls) / time / cpu;
   now.returns = static_cast<double>(did.returns) / time / cpu;

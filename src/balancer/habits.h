@@ -27,7 +27,7 @@ struct AwayCounts {
   double cpus = 1;            // that it can use at once
   std::uint64_t calls = 0;    // that home answered
   std::uint64_t returns = 0;  // for a call that home alone can make
-  Nanos way{};                // that it spent for both, beyond their work
+  Nanos link{};                // that it spent for both, beyond their work
 };
 
 // How often a program asks for home, for each second of CPU time. Away that is

@@ -48,7 +48,7 @@ Rater::Rater(const std::vector<NodeView>& nodes, const std::string& home,
   even_load_ = std::max(1.0, capacity > 0 ? runnable / capacity : 0);
 }
 
-Rater::Way Rater::WayOf(const ProcessView& process,
+Rater::Link Rater::WayOf(const ProcessView& process,
                         const NodeView& node) const {
   if (node.name == home_) {
     return {};
@@ -65,14 +65,14 @@ Rater::Way Rater::WayOf(const ProcessView& process,
 std::string Rater::Hindrance(const ProcessView& process,
                              const NodeView& node) const {
   constexpr double kNothing = 0.1;
-  Way way = WayOf(process, node);
-  if (way.Sum() < kNothing) {
+  Link link = WayOf(process, node);
+  if (link.Sum() < kNothing) {
     return "";
   }
-  double most = std::max({way.calls, way.bytes, way.returns});
-  return most == way.returns
+  double most = std::max({link.calls, link.bytes, link.returns});
+  return most == link.returns
              ? "it would come home for each child that it starts"
-         : most == way.calls ? "its calls are home's"
+         : most == link.calls ? "its calls are home's"
                              : "what it reads and writes is at home";
 }
 

@@ -43,13 +43,13 @@ class Rater {
 
  private:
   // Seconds on the way for each second that it computes there.
-  struct Way {
+  struct Link {
     double calls = 0;
     double bytes = 0;
     double returns = 0;
     [[nodiscard]] double Sum() const { return calls + bytes + returns; }
   };
-  [[nodiscard]] Way WayOf(const ProcessView& process,
+  [[nodiscard]] Link WayOf(const ProcessView& process,
                           const NodeView& node) const;
   [[nodiscard]] double Cost(const ProcessView& process,
                             const NodeView& node) const;

@@ -276,7 +276,7 @@ class Deputy final : private MemoryUser {
   void Note(std::string text) override;
 
   // ---- deputy_memory.cc ----
-  [[nodiscard]] Way WayTo(const std::string& node) const override;
+  [[nodiscard]] Presence WayTo(const std::string& node) const override;
   void Hurry() override;
   [[nodiscard]] bool NeedsOrderThroughHome() const override {
     return !process_.open_files->why_no_dfsa().empty();

@@ -6,17 +6,17 @@
 
 namespace ssi {
 
-MemoryUser::Way Deputy::WayTo(const std::string& node) const {
+MemoryUser::Presence Deputy::WayTo(const std::string& node) const {
   const State state = placement_.state();
   if (state == State::kAway) {
-    return Where() == node ? Way::kThere : Way::kElsewhere;
+    return Where() == node ? Presence::kThere : Presence::kElsewhere;
   }
   const bool arrives = state == State::kDeparting ||
                        state == State::kReaching || state == State::kMovingOn;
   const bool is_asked_home = state == State::kReturning && moved_;
   return !is_asked_home && (arrives ? next_.node : placement_.place()) == node
-             ? Way::kBound
-             : Way::kElsewhere;
+             ? Presence::kEnRoute
+             : Presence::kElsewhere;
 }
 
 void Deputy::Hurry() {

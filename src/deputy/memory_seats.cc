@@ -105,7 +105,7 @@ void MemorySeats::Judge(std::uint64_t number) {
   Seat& seat = seats_.at(number);
   std::set<HostPid> there;
   for (const MemoryUser* user : *users_) {
-    if (user->WayTo(node_) == MemoryUser::Way::kThere) {
+    if (user->WayTo(node_) == MemoryUser::Presence::kThere) {
       there.insert(user->pid());
     }
   }
@@ -131,7 +131,7 @@ void MemorySeats::OnJudged(std::uint64_t number, std::optional<HostPid> other) {
   Nanos patience = seat.is_needed && late != HostPid{} ? kForOthers : 0ms;
   for (MemoryUser* user : *users_) {
     if (user->pid() == late &&
-        user->WayTo(node_) != MemoryUser::Way::kElsewhere) {
+        user->WayTo(node_) != MemoryUser::Presence::kElsewhere) {
       patience = kForBound;
       user->Hurry();
       break;
@@ -158,7 +158,7 @@ bool MemorySeats::FindPart(Seat& seat) const {
   seat.part = {begin, end - begin};
   return !users.empty() && end <= migration::LargestToFollow() &&
          std::ranges::all_of(users, [&](const MemoryUser* user) {
-           return user->WayTo(node_) == MemoryUser::Way::kThere &&
+           return user->WayTo(node_) == MemoryUser::Presence::kThere &&
                   !user->NeedsOrderThroughHome() &&
                   WholeMapping(*user, seat.object, seat.part);
          });

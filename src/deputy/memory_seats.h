@@ -22,9 +22,9 @@ namespace ssi {
 // A process of the job that has a deputy.
 class MemoryUser {
  public:
-  enum class Way : std::uint8_t { kElsewhere, kBound, kThere };
+  enum class Presence : std::uint8_t { kElsewhere, kEnRoute, kThere };
   [[nodiscard]] virtual HostPid pid() const = 0;
-  [[nodiscard]] virtual Way WayTo(const std::string& node) const = 0;
+  [[nodiscard]] virtual Presence WayTo(const std::string& node) const = 0;
   // One that is bound there goes without a rest.
   virtual void Hurry() = 0;
   // News must reach it through home, so its shared memory stays there.

@@ -30,7 +30,7 @@ ssi_library(files_away
           away/page_source.cc away/read_window.cc away/served_file.cc
           away/home_bytes.cc away/file_mapper.cc
           away/shared_names.cc fast_path/syscall_patcher.cc fast_path/handler_blob.S
-          fast_path/fast_path.cc fast_path/fast_path_names.cc fast_path/deferred_opens.cc fast_path/way_out.cc
+          fast_path/fast_path.cc fast_path/fast_path_names.cc fast_path/deferred_opens.cc fast_path/unwind.cc
           fast_path/write_ring.cc
   ALONE away/name_actions.cc away/name_calls.cc
   DEPS ssi::base ssi::process ssi::proto ssi::fs ssi::supervisor ssi::migration

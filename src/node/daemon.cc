@@ -230,10 +230,10 @@ void Daemon::StartBalancing() {
   hooks.has_jobs = [this] {
     return !steering_->leaving() && peers_->AnyUp() && HasJobs();
   };
-  hooks.greet = [this](const std::string& node, std::size_t ballast,
+  hooks.greet = [this](const std::string& node, std::size_t probe_payload,
                        std::function<void()> answered) {
     wire::Request request;
-    request.mutable_status()->mutable_ballast()->resize(ballast);
+    request.mutable_status()->mutable_probe_payload()->resize(probe_payload);
     peers_->Ask(node, std::move(request),
                 [answered = std::move(answered)](
                     const Result<wire::Response>& response) {

@@ -105,7 +105,7 @@ std::optional<SymbolTable> FindSymbolTable(Bytes code) {
 // ---- stubs ------------------------------------------------------------------
 
 // What its stub does with a call.
-enum class Way : std::uint8_t {
+enum class Method : std::uint8_t {
   kAlways,    // on into the local vdso
   kRealtime,  // the same, for what is about CLOCK_REALTIME
   kByClock,   // that, for the clocks that the vdso reads
@@ -115,15 +115,15 @@ enum class Way : std::uint8_t {
 struct Detour {
   std::string_view name;
   std::uint32_t number;
-  Way way;
+  Method method;
 };
 constexpr std::array kDetours = {
-    Detour{"clock_gettime", SYS_clock_gettime, Way::kByClock},
-    Detour{"clock_getres", SYS_clock_getres, Way::kByClock},
-    Detour{"gettimeofday", SYS_gettimeofday, Way::kRealtime},
-    Detour{"time", SYS_time, Way::kRealtime},
-    Detour{"getcpu", SYS_getcpu, Way::kAlways},
-    Detour{"getrandom", SYS_getrandom, Way::kCall}};
+    Detour{"clock_gettime", SYS_clock_gettime, Method::kByClock},
+    Detour{"clock_getres", SYS_clock_getres, Method::kByClock},
+    Detour{"gettimeofday", SYS_gettimeofday, Method::kRealtime},
+    Detour{"time", SYS_time, Method::kRealtime},
+    Detour{"getcpu", SYS_getcpu, Method::kAlways},
+    Detour{"getrandom", SYS_getrandom, Method::kCall}};
 
 // Of these also the system call is answered natively (supervisor/calls/time.h).
 constexpr std::uint32_t kClocks =
@@ -212,7 +212,7 @@ Trampoline MakeTrampoline(const Detour& detour, std::uint64_t local, std::uint32
               std::uint64_t table) {
   Trampoline trampoline;
   Code& code = trampoline.code;
-  if (detour.way == Way::kByClock && local != 0) {
+  if (detour.method == Method::kByClock && local != 0) {
     const Code read = detour.number == SYS_clock_gettime && table != 0
                           ? CallAndAdd(local, table)
                           : Code().JumpTo(local);
@@ -221,10 +221,10 @@ Trampoline MakeTrampoline(const Detour& detour, std::uint64_t local, std::uint32
     code.Put({0xb8}).Number(clocks);          // mov $clocks, %eax
     code.Put({0x0f, 0xa3, 0xf8});             // bt %edi, %eax
     code.Put({0x73, read.Past()}).Put(read);  // jnc the call
-  } else if (detour.way != Way::kByClock && detour.way != Way::kCall &&
+  } else if (detour.method != Method::kByClock && detour.method != Method::kCall &&
              local != 0) {
     code.JumpTo(local);
-  } else if (detour.way == Way::kCall) {
+  } else if (detour.method == Method::kCall) {
     // getrandom asked for the shape of its state, which only the vdso has:
     // that there is none. A C library then makes the call.
     code.Put({0x49, 0x83, 0xf8, 0xff});            // cmp $-1, %r8
@@ -302,7 +302,7 @@ Result<VdsoDetours> MakeDetours(Bytes carried, Bytes local,
     }
     const auto* target = Find(there, detour.name);
     bool by_call = places.clocks.realtime_by_call;
-    bool calls = target == nullptr || (by_call && detour.way == Way::kRealtime);
+    bool calls = target == nullptr || (by_call && detour.method == Method::kRealtime);
     Trampoline trampoline = MakeTrampoline(detour, calls ? 0 : Raw(places.local + target->offset),
                          by_call ? kClocks & ~kRealtimeClocks : kClocks, table);
     Copy(trampoline.code.bytes(), detours.trampolines, next);

@@ -9,7 +9,7 @@
 #include <thread>
 #include <utility>
 
-#include "proto/slow_way.h"
+#include "proto/slow_link.h"
 #include "proto/socket.h"
 
 namespace ssi::proto {
@@ -39,8 +39,8 @@ std::size_t BlockingWire::Receive(std::span<std::byte> into) {
     }
     ssize_t n = ReceiveNow(socket_.get(), into.data(), into.size());
     if (n > 0) {
-      if (std::exchange(turned_, false) && SlowWay::Delay() != Nanos(0)) {
-        std::this_thread::sleep_for(SlowWay::Delay());
+      if (std::exchange(turned_, false) && SlowLink::Delay() != Nanos(0)) {
+        std::this_thread::sleep_for(SlowLink::Delay());
       }
       received_ += static_cast<std::size_t>(n);
       return static_cast<std::size_t>(n);

@@ -23,7 +23,7 @@ Channel::Core::Core(Loop& loop, UniqueFd socket, Callbacks callbacks,
       callbacks_(std::move(callbacks)),
       limits_(limits),
       wire_(std::move(socket)),
-      slow_way_(SlowWay::Make(loop)),
+      slow_link_(SlowLink::Make(loop)),
       timer_(loop) {}
 
 void Channel::Core::Start(const TlsContext& context, TlsRole role) {
@@ -82,11 +82,11 @@ void Channel::Core::Opened() {
   state_ = State::kOpen;
   last_received_ = last_sent_ = clock_.Boot();
   StartTick();
-  if (slow_way_) {
+  if (slow_link_) {
     // To connect, to say what for, and TLS's handshake are a turn each.
     constexpr int kTurns = 3;
-    Nanos turns = 2 * kTurns * SlowWay::Delay();
-    slow_way_->HandOver(Weakly(&Core::TellOpen),
+    Nanos turns = 2 * kTurns * SlowLink::Delay();
+    slow_link_->HandOver(Weakly(&Core::TellOpen),
                         role_ == TlsRole::kClient ? turns : Nanos(0));
   } else {
     TellOpen();
@@ -201,8 +201,8 @@ void Channel::Core::DeliverFrames() {
     if (header.type == FrameType::kHeartbeat && header.length != 0) {
       FailBadFrame(
           Error{ErrorCode::kProtocol, "a heartbeat with a payload", 0});
-    } else if (slow_way_) [[unlikely]] {
-      slow_way_->HandOver(
+    } else if (slow_link_) [[unlikely]] {
+      slow_link_->HandOver(
           [weak = weak_from_this(), header,
            bytes = std::vector(payload.begin(), payload.end())] {
             if (auto core = weak.lock(); core && core->state_ == State::kOpen) {
@@ -346,8 +346,8 @@ void Channel::Core::FailBadFrame(Error error) {
 // Tells the owner, which may destroy the channel in the callback: the caller
 // holds the core.
 void Channel::Core::Fail(Error error) {
-  if (slow_way_ && state_ == State::kOpen) {
-    slow_way_->HurryUp();
+  if (slow_link_ && state_ == State::kOpen) {
+    slow_link_->HurryUp();
   }
   if (state_ == State::kClosed) {
     return;

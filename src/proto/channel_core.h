@@ -10,7 +10,7 @@
 #include "proto/delivery.h"
 #include "proto/frame_reader.h"
 #include "proto/queued_wire.h"
-#include "proto/slow_way.h"
+#include "proto/slow_link.h"
 #include "proto/tls_session.h"
 
 namespace ssi::proto {
@@ -83,7 +83,7 @@ class Channel::Core final : public std::enable_shared_from_this<Core> {
   QueuedWire wire_;
   std::unique_ptr<TlsSession> tls_;  // uses wire_
   FrameReader reader_;
-  std::unique_ptr<SlowWay> slow_way_;  // of a test
+  std::unique_ptr<SlowLink> slow_link_;  // of a test
   TlsRole role_{};
   std::optional<ReadWatch> read_watch_;  // on the wire's descriptor
   // On a duplicate of it, there only while bytes wait to be sent.

@@ -13,7 +13,7 @@ namespace ssi {
 namespace {
 
 // As much as the pipes of a job in its own space hold.
-constexpr std::uint64_t kMostUnderWay = std::uint64_t{1} << 20;
+constexpr std::uint64_t kMaxInFlight = std::uint64_t{1} << 20;
 constexpr std::size_t kPiece = std::size_t{64} << 10;
 
 bool WouldWait(int error) {
@@ -42,7 +42,7 @@ void TetheredStreams::Write(std::uint64_t stream, UniqueFd to,
 void TetheredStreams::WaitToRead(std::uint64_t stream) {
   Source& source = sources_.at(stream);
   if (source.waits || held_ || !source.from ||
-      source.under_way >= kMostUnderWay) {
+      source.under_way >= kMaxInFlight) {
     return;
   }
   source.waits = true;

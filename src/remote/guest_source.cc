@@ -28,13 +28,13 @@ void GuestSource::Connect(const wire::SessionOpened& where,
 }
 
 bool GuestSource::WithLink(std::function<void(migration::BulkLink&)> then) {
-  if (way_ == Way::kHome && !process_.memory->Spent()) {
+  if (route_ == Route::kHome && !process_.memory->Spent()) {
     process_.memory->WhenGood(
         [this, then = std::move(then)] { then(*process_.memory); });
     return true;
   }
   const bool is_good =
-      way_ == Way::kOnward && outbound_ && outbound_->link().Good();
+      route_ == Route::kOnward && outbound_ && outbound_->link().Good();
   if (is_good) {
     then(outbound_->link());
   }
@@ -60,7 +60,7 @@ void GuestSource::OnRounds(const wire::Move& move) {
   const wire::Rounds::Word word = move.rounds().word();
   if (word == wire::Rounds::SEND && !ahead_) {
     move_ = move.move();
-    Begin(move.rounds().onward() ? Way::kOnward : Way::kHome);
+    Begin(move.rounds().onward() ? Route::kOnward : Route::kHome);
     process_.guest->IsWorthRounds() ? Track(0) : SaySent({});
   } else if (word == wire::Rounds::STOP) {
     Close();
@@ -86,7 +86,7 @@ void GuestSource::Track(int tries) {
     ahead_ = std::make_shared<migration::AheadSender>(
         HomePid{process_.home_pid},
         MemoryRounds(process_.guest->pid(), *std::move(tracker)));
-    ahead_by_ = way_ == Way::kHome ? process_.memory : nullptr;
+    ahead_by_ = route_ == Route::kHome ? process_.memory : nullptr;
     if (!WithLink([this](migration::BulkLink& link) { SendRounds(link); })) {
       SaySent(ssi::Fail(ErrorCode::kGone, "{}", kLinkLost));
     }
@@ -146,7 +146,7 @@ void GuestSource::Stream(migration::BulkLink& link) {
   }
   // Home has all files that are mapped; another node may lack some.
   std::vector<migration::FileSource> sources;
-  if (way_ == Way::kOnward) {
+  if (route_ == Route::kOnward) {
     sources =
         migration::FileSourcesOf(*captured, [this](const MappedFile& file) {
           const UniqueFd* here = process_.places.files.Find(file);

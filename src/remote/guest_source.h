@@ -33,8 +33,8 @@ class GuestSource : public migration::SourceEnd {
   void Connect(const wire::SessionOpened& where,
                std::function<void(Status)> ready);
   // What the move that begins uses: that way, or the connection to home.
-  enum class Way : std::uint8_t { kHome, kOnward };
-  void Begin(Way way) { way_ = way; }
+  enum class Route : std::uint8_t { kHome, kOnward };
+  void Begin(Route route) { route_ = route; }
   // Home's word before FREEZE (migration/ahead.h).
   void OnRounds(const wire::Move& move);
   // The move is over: what was made for it is not needed any more.
@@ -64,7 +64,7 @@ class GuestSource : public migration::SourceEnd {
 
   AwayProcess& process_;
   Hooks hooks_;
-  Way way_ = Way::kHome;
+  Route route_ = Route::kHome;
   std::unique_ptr<migration::Outbound> outbound_;
   std::uint64_t sent_bytes_ = 0;
   std::uint64_t move_ = 0;  // that the rounds are for

@@ -191,7 +191,7 @@ RemoteProcess& RemoteJob::AddProcess(std::uint64_t number, std::int32_t pid,
   member.pid = pid;
   member.remote_process = std::make_unique<RemoteProcess>(
       places_, fmt::format("job {} process {}", job_, pid),
-      RemoteProcess::Ways{channel_, number, memories_, shared_, first},
+      RemoteProcess::Callbacks{channel_, number, memories_, shared_, first},
       RemoteProcess::Hooks{hooks_.arrived, [this, number] {
                     OnProcessEnded(number);
                   }});

@@ -23,9 +23,9 @@ constexpr Nanos kFirstUsage = 100ms;
 constexpr Nanos kUsagePeriod = 1s;
 }  // namespace
 
-RemoteProcess::RemoteProcess(AwayPlaces places, std::string name, const Ways& ways, Hooks hooks)
+RemoteProcess::RemoteProcess(AwayPlaces places, std::string name, const Callbacks& callbacks, Hooks hooks)
     : hooks_(std::move(hooks)),
-      process_(places, std::move(name), ways.channel, ways.stay,
+      process_(places, std::move(name), callbacks.channel, callbacks.stay,
                {[this](const proto::FrameHeader& header,
                        std::span<const std::byte> payload) {
                   OnFrame(header, payload);
@@ -53,9 +53,9 @@ RemoteProcess::RemoteProcess(AwayPlaces places, std::string name, const Ways& wa
                  SendUsage();
                }}),
       mover_(places.loop, *this),
-      memories_(ways.memories),
-      shared_(ways.shared),
-      image_expected_(ways.first == FirstImage::kOfOther),
+      memories_(callbacks.memories),
+      shared_(callbacks.shared),
+      image_expected_(callbacks.first == FirstImage::kOfOther),
       usage_timer_(places.loop),
       later_(places.loop) {}
 
@@ -227,8 +227,8 @@ Status RemoteProcess::OnMoveFrame(std::span<const std::byte> payload) {
     target_.Begin(details);
     mover_.Play(migration::TargetMachine(id), target_);
   } else if (move.has_freeze() && HasGuest() && !Leaves()) {
-    source_.Begin(move.freeze().onward() ? GuestSource::Way::kOnward
-                                         : GuestSource::Way::kHome);
+    source_.Begin(move.freeze().onward() ? GuestSource::Route::kOnward
+                                         : GuestSource::Route::kHome);
     mover_.Play(migration::SourceMachine(id, migration::HomeIs::kElsewhere),
                 source_);
   }

@@ -29,7 +29,7 @@ class RemoteProcess : private migration::Mover::Site {
   // Whose image it begins with: home's, or that of a third node, which connects
   // for it.
   enum class FirstImage : std::uint8_t { kOfHome, kOfOther };
-  struct Ways {
+  struct Callbacks {
     proto::SharedChannel& channel;
     std::uint64_t stay;
     MemoryLinks& memories;
@@ -43,7 +43,7 @@ class RemoteProcess : private migration::Mover::Site {
     // Once, from the loop; then this must be destroyed.
     std::function<void()> ended;
   };
-  RemoteProcess(AwayPlaces places, std::string name, const Ways& ways, Hooks hooks);
+  RemoteProcess(AwayPlaces places, std::string name, const Callbacks& callbacks, Hooks hooks);
   ~RemoteProcess() override;
   RemoteProcess(const RemoteProcess&) = delete;
   RemoteProcess& operator=(const RemoteProcess&) = delete;

@@ -123,7 +123,7 @@ class Rise {
   // It serves and does not see this node: a way between the two may lead only
   // from here to there.
   void JoinThere(const NodeLine& hello, const NodeLine& seen) {
-    const LoginWay way = WayOf(hello);
+    const LoginEndpoints way = WayOf(hello);
     if (seen.rest.size() < 2 || way.to.empty()) {
       return;
     }

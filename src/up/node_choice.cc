@@ -17,7 +17,7 @@ std::string InBrackets(const std::string& address) {
 
 }  // namespace
 
-LoginWay WayOf(const NodeLine& hello) {
+LoginEndpoints WayOf(const NodeLine& hello) {
   // srun tells only where it comes from.
   auto at = [&hello](std::size_t i) {
     return i < hello.rest.size() ? InBrackets(hello.rest[i]) : "";
@@ -43,7 +43,7 @@ std::string ChooseNodeName(const NodeLine& hello, const Host& host,
 std::vector<std::string> OptionsFor(const KeptCluster& cluster,
                                     const KeptCluster::Node& node,
                                     const NodeLine& hello, const Home& home) {
-  const LoginWay way = WayOf(hello);
+  const LoginEndpoints way = WayOf(hello);
   std::vector<std::string> options = {
       "--home",
       home.name,

@@ -13,11 +13,11 @@ namespace ssi::up {
 
 // The two ends of a login, as $SSH_CONNECTION tells them there: the addresses
 // by which two machines reach each other. Those of IPv6 have brackets.
-struct LoginWay {
+struct LoginEndpoints {
   std::string from{};
   std::string to{};
 };
-LoginWay WayOf(const NodeLine& hello);
+LoginEndpoints WayOf(const NodeLine& hello);
 
 // A name that no other node of the cluster has: what the machine calls itself,
 // else as its user calls it, else with a number.

@@ -65,19 +65,19 @@ Status CopyData(int from, int to, off_t size) {
   return {};
 }
 
-Result<CopyWay> CopyContents(int from, int to, off_t size, CopyWay at_most) {
+Result<CopyMethod> CopyContents(int from, int to, off_t size, CopyMethod at_most) {
   if (::ioctl(to, FICLONE, from) == 0) {
-    return CopyWay::kShared;
+    return CopyMethod::kShared;
   }
-  if (at_most == CopyWay::kShared) {
+  if (at_most == CopyMethod::kShared) {
     return Fail(ErrorCode::kUnsupported, "the blocks cannot be shared");
   }
   SSI_TRY(CopyData(from, to, size));
-  return CopyWay::kCopied;
+  return CopyMethod::kCopied;
 }
 
 // `to` is empty.
-Result<CopyWay> CopyAll(const std::string& from, int to, CopyWay at_most) {
+Result<CopyMethod> CopyAll(const std::string& from, int to, CopyMethod at_most) {
   SSI_ASSIGN(UniqueFd source, Open(from, O_RDONLY | O_NONBLOCK));
   struct stat info {};
   if (::fstat(source.get(), &info) != 0) {
@@ -86,7 +86,7 @@ Result<CopyWay> CopyAll(const std::string& from, int to, CopyWay at_most) {
   if (!S_ISREG(info.st_mode)) {
     return Fail(ErrorCode::kInvalid, "no regular file");
   }
-  SSI_ASSIGN(CopyWay way,
+  SSI_ASSIGN(CopyMethod way,
              CopyContents(source.get(), to, info.st_size, at_most));
   const std::array times = {info.st_atim, info.st_mtim};
   if (::fchmod(to, info.st_mode & 07777) != 0 ||
@@ -103,8 +103,8 @@ Error InContext(const Error& error, const std::string& from,
 
 }  // namespace
 
-Result<CopyWay> CopyFile(const std::string& from, const std::string& to,
-                         CopyWay at_most) {
+Result<CopyMethod> CopyFile(const std::string& from, const std::string& to,
+                         CopyMethod at_most) {
   SSI_ASSIGN(UniqueFd copy, Open(to, O_WRONLY | O_CREAT | O_EXCL, 0600));
   auto way = CopyAll(from, copy.get(), at_most);
   if (!way) {
@@ -116,7 +116,7 @@ Result<CopyWay> CopyFile(const std::string& from, const std::string& to,
 
 Status CopyOver(const std::string& from, const std::string& to) {
   SSI_ASSIGN(UniqueFd file, Open(to, O_WRONLY | O_TRUNC));
-  auto way = CopyAll(from, file.get(), CopyWay::kCopied);
+  auto way = CopyAll(from, file.get(), CopyMethod::kCopied);
   return way ? Status() : std::unexpected(InContext(way.error(), from, to));
 }
 

@@ -8,7 +8,7 @@
 
 namespace ssi::checkpoint {
 
-enum class CopyWay : std::uint8_t {
+enum class CopyMethod : std::uint8_t {
   kShared,  // both have the same blocks until one of them is written to
   kCopied,
 };
@@ -16,8 +16,8 @@ enum class CopyWay : std::uint8_t {
 // Makes `to`, which must not be there, a copy of the regular file `from`, with
 // its mode, times and holes. A copy that fails is removed. With kShared it
 // fails, kUnsupported, where the blocks cannot be shared.
-Result<CopyWay> CopyFile(const std::string& from, const std::string& to,
-                         CopyWay at_most = CopyWay::kCopied);
+Result<CopyMethod> CopyFile(const std::string& from, const std::string& to,
+                         CopyMethod at_most = CopyMethod::kCopied);
 
 // The same into a file that is there, which stays the same file: programs that
 // have it open see that it is (SQLite refuses to write where it is another

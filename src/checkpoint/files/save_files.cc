@@ -59,9 +59,9 @@ JobFile& Note(const FoundFile& file, Manifest& manifest) {
 }
 
 // The user's limit is one for files.
-CopyWay WayFor(const FoundFile& file) {
-  return file.is_memory && LiesInMemory(file.path) ? CopyWay::kCopied
-                                                   : CopyWay::kShared;
+CopyMethod WayFor(const FoundFile& file) {
+  return file.is_memory && LiesInMemory(file.path) ? CopyMethod::kCopied
+                                                   : CopyMethod::kShared;
 }
 
 // Copies files into the draft under numbers: their names may be as long as a
@@ -71,7 +71,7 @@ class Saver {
   Saver(std::string folder, Manifest& manifest)
       : folder_(std::move(folder)), manifest_(manifest) {}
 
-  Status Save(const FoundFile& file, CopyWay at_most) {
+  Status Save(const FoundFile& file, CopyMethod at_most) {
     std::string name = std::to_string(count_);
     SSI_TRY(CopyFile(file.path, folder_ + "/" + name, at_most));
     ++count_;
@@ -113,7 +113,7 @@ Status SaveFiles(const FilesToSave& what, std::span<const HostPid> processes,
   }
   Choice choice = ChooseWithin(std::move(to_copy), what.limit);
   for (const auto& file : choice.copied) {
-    SSI_TRY(saver.Save(file, CopyWay::kCopied));
+    SSI_TRY(saver.Save(file, CopyMethod::kCopied));
   }
   for (const auto& file : choice.left_out) {
     Note(file, manifest).set_copy(JobFile::LEFT_OUT);

@@ -82,7 +82,7 @@ class FileServer::Session {
 
  private:
   // Called with the mutex held.
-  class File : public ServedFile::Ways {
+  class File : public ServedFile::Callbacks {
    public:
     File(fuse_ino_t inode, std::uint64_t size, std::string begin, Hooks hooks)
         : inode_(inode),

@@ -5,8 +5,8 @@
 
 namespace ssi {
 
-ServedFile::ServedFile(Ways& ways, std::uint64_t size, std::string begin)
-    : ways_(ways), size_(size) {
+ServedFile::ServedFile(Callbacks& callbacks, std::uint64_t size, std::string begin)
+    : callbacks_(callbacks), size_(size) {
   const FileRange known{0, begin.size()};
   window_.Put(known, std::move(begin));
 }
@@ -14,7 +14,7 @@ ServedFile::ServedFile(Ways& ways, std::uint64_t size, std::string begin)
 void ServedFile::Ask(Question question, Request by) {
   question.id = ++questions_;
   asked_[question.id] = {question, by};
-  ways_.Ask(question);
+  callbacks_.Ask(question);
 }
 
 void ServedFile::Read(Request by, const FileRange& range, bool outsider) {
@@ -26,7 +26,7 @@ void ServedFile::Read(Request by, const FileRange& range, bool outsider) {
 void ServedFile::FailOutsiders(int error) {
   std::erase_if(waiting_, [&](const Waiting& one) {
     if (one.outsider) {
-      ways_.Fail(one.by, error);
+      callbacks_.Fail(one.by, error);
     }
     return one.outsider;
   });
@@ -44,7 +44,7 @@ void ServedFile::Serve() {
                          end - std::min(end, one.range.offset)};
     const auto found = window_.Find(read);
     if (found) {
-      ways_.Give(one.by, *found);
+      callbacks_.Give(one.by, *found);
       window_.Drop(read);
     }
     const auto more =
@@ -66,8 +66,8 @@ void ServedFile::Reply(std::uint64_t question, Answer answer) {
   asked_.erase(found);
   const FileRange& range = asked.question.range;
   if (asked.question.kind == Question::Kind::kSeek) {
-    answer.error == 0 ? ways_.GivePosition(asked.by, answer.position)
-                      : ways_.Fail(asked.by, answer.error);
+    answer.error == 0 ? callbacks_.GivePosition(asked.by, answer.position)
+                      : callbacks_.Fail(asked.by, answer.error);
     return;
   }
   if (answer.error == 0 && answer.bytes.size() < range.size) {
@@ -85,7 +85,7 @@ void ServedFile::FailThose(const FileRange& range, int error) {
     const bool meant =
         one.range.offset < range.end() && range.offset < one.range.end();
     if (meant) {
-      ways_.Fail(one.by, error);
+      callbacks_.Fail(one.by, error);
     }
     return meant;
   });
@@ -93,11 +93,11 @@ void ServedFile::FailThose(const FileRange& range, int error) {
 
 void ServedFile::End(int error) {
   for (const auto& one : std::exchange(waiting_, {})) {
-    ways_.Fail(one.by, error);
+    callbacks_.Fail(one.by, error);
   }
   for (const auto& [id, asked] : std::exchange(asked_, {})) {
     if (asked.question.kind == Question::Kind::kSeek) {
-      ways_.Fail(asked.by, error);
+      callbacks_.Fail(asked.by, error);
     }
   }
 }

@@ -33,14 +33,14 @@ class ServedFile {
   };
 
   using Request = std::uint64_t;
-  class Ways {
+  class Callbacks {
    public:
-    Ways() = default;
-    virtual ~Ways() = default;
-    Ways(const Ways&) = delete;
-    Ways& operator=(const Ways&) = delete;
-    Ways(Ways&&) = delete;
-    Ways& operator=(Ways&&) = delete;
+    Callbacks() = default;
+    virtual ~Callbacks() = default;
+    Callbacks(const Callbacks&) = delete;
+    Callbacks& operator=(const Callbacks&) = delete;
+    Callbacks(Callbacks&&) = delete;
+    Callbacks& operator=(Callbacks&&) = delete;
 
     virtual void Ask(const Question& question) = 0;
     virtual void Give(Request to,
@@ -50,7 +50,7 @@ class ServedFile {
   };
 
   // `begin`: its first bytes, as far as they are known.
-  ServedFile(Ways& ways, std::uint64_t size, std::string begin);
+  ServedFile(Callbacks& callbacks, std::uint64_t size, std::string begin);
 
   // `outsider`: it cannot wait for a connection that is lost.
   void Read(Request by, const FileRange& range, bool outsider = false);
@@ -76,7 +76,7 @@ class ServedFile {
   void Serve();
   void FailThose(const FileRange& range, int error);
 
-  Ways& ways_;
+  Callbacks& callbacks_;
   std::uint64_t size_;
   ReadWindow window_;
   std::vector<Waiting> waiting_;

@@ -1,5 +1,5 @@
 // The way into the gate and out of it, and its two effects. At each instruction
-// the tracer can tell what the program's registers are (way_out.cc).
+// the tracer can tell what the program's registers are (unwind.cc).
 #include "files/fast_path/shared_page.h"
 
         .section .text.head,"ax"

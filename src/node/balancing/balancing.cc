@@ -35,7 +35,7 @@ Balancing::Balancing(Loop& loop, const Clock& clock, Hooks hooks)
       hooks_(std::move(hooks)),
       tick_(loop),
       meter_(clock, hooks_.shared),
-      way_meter_(clock, costs_, {hooks_.nodes, hooks_.greet}),
+      link_meter_(clock, costs_, {hooks_.nodes, hooks_.greet}),
       random_(RandomId()),
       beginnings_(loop, clock, BeginningHooks()),
       crowd_(loop, clock, {hooks_.has_jobs, [this] {
@@ -96,7 +96,7 @@ void Balancing::Tick() {
     return;
   }
   bool decides = hooks_.has_jobs();
-  way_meter_.Look(decides);
+  link_meter_.Look(decides);
   if (!decides) {
     promised_ = 0;
     own_work_.clear();
@@ -298,7 +298,7 @@ bool Balancing::IsPriced(const balancer::Choice& choice,
   // Less takes a third of a second at 100 Mbit/s.
   constexpr std::uint64_t kLarge = std::uint64_t{4} << 20;
   return process.memory < kLarge || choice.for_memory ||
-         Away(choice.to).empty() || way_meter_.KnowsCapacity(choice.to);
+         Away(choice.to).empty() || link_meter_.KnowsCapacity(choice.to);
 }
 
 void Balancing::Move(const balancer::Choice& choice,

@@ -17,7 +17,7 @@
 #include "node/balancing/crowd_watch.h"
 #include "node/balancing/decisions.h"
 #include "node/balancing/process_meter.h"
-#include "node/membership/way_meter.h"
+#include "node/membership/link_meter.h"
 #include "proto/control.pb.h"
 
 namespace ssi {
@@ -41,7 +41,7 @@ class Balancing {
     std::function<bool()> has_jobs;
     std::function<void(Respond)> processes;
     std::function<void(const wire::MoveRequest&, Respond)> move;
-    WayMeter::Greet greet;
+    LinkMeter::Greet greet;
     // What a job said of itself; nullptr: it has ended.
     std::function<const wire::RegisterJob*(const std::string& job)> job;
     // Of those whose processes move one by one.
@@ -128,7 +128,7 @@ class Balancing {
   std::map<std::string, double> own_work_;
   ProcessMeter meter_;
   balancer::CostBook costs_;
-  WayMeter way_meter_;
+  LinkMeter link_meter_;
   std::map<std::int32_t, Known> known_;
   struct Moving {
     balancer::ProcessView process;

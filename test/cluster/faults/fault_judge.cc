@@ -49,7 +49,7 @@ bool FaultRun::MustEndWell() const {
   if (scenario_.delay >= 0ms || !reached_ || !scenario_.more.empty() || lasts) {
     return false;
   }
-  bool source = victim.node == 2 && scenario_.step.way != Way::kThere;
+  bool source = victim.node == 2 && scenario_.step.route != Route::kThere;
   return scenario_.step.phase == (source ? Phase::kAfter : Phase::kBefore);
 }
 

@@ -230,8 +230,8 @@ pid_t FaultRun::Paused() {
 // Refused while a call takes the process home.
 pid_t FaultRun::MoveToStep(std::optional<Child>& move) {
   constexpr int kTries = 20;
-  int node = scenario_.step.way == Way::kThere  ? 2
-             : scenario_.step.way == Way::kBack ? 1
+  int node = scenario_.step.route == Route::kThere  ? 2
+             : scenario_.step.route == Route::kBack ? 1
                                                 : 3;
   pid_t paused = -1;
   for (int i = 0; i < kTries && !reached_; ++i) {
@@ -294,7 +294,7 @@ void FaultRun::Strike(pid_t victim) {
 
 std::vector<std::string> FaultRun::Run(bool must_reach) {
   bool begun = Up() && Begin();
-  if (begun && scenario_.step.way != Way::kThere) {
+  if (begun && scenario_.step.route != Route::kThere) {
     begun = MoveToB();
     Check(begun,
           "it did not get to n2: " + ReadAllOf(folder_.path() + "/move"));

@@ -31,75 +31,75 @@ void JudgeTable(const std::vector<Scenario>& table) {
   Judge(table, names, true);
 }
 
-void JudgeTable(Way way, Kind kind) {
-  JudgeTable(TableOf(way, kind));
+void JudgeTable(Route route, Kind kind) {
+  JudgeTable(TableOf(route, kind));
 }
 
 TEST_CASE("kill on the way there") {
-  JudgeTable(Way::kThere, Kind::kKill);
+  JudgeTable(Route::kThere, Kind::kKill);
 }
 TEST_CASE("kill on the way back") {
-  JudgeTable(Way::kBack, Kind::kKill);
+  JudgeTable(Route::kBack, Kind::kKill);
 }
 TEST_CASE("kill on the way onward") {
-  JudgeTable(Way::kOnward, Kind::kKill);
+  JudgeTable(Route::kOnward, Kind::kKill);
 }
 TEST_CASE("stop on the way there") {
-  JudgeTable(Way::kThere, Kind::kStop);
+  JudgeTable(Route::kThere, Kind::kStop);
 }
 TEST_CASE("stop on the way back") {
-  JudgeTable(Way::kBack, Kind::kStop);
+  JudgeTable(Route::kBack, Kind::kStop);
 }
 TEST_CASE("stop on the way onward") {
-  JudgeTable(Way::kOnward, Kind::kStop);
+  JudgeTable(Route::kOnward, Kind::kStop);
 }
 TEST_CASE("stop for a while on the way there") {
-  JudgeTable(Way::kThere, Kind::kStopForAWhile);
+  JudgeTable(Route::kThere, Kind::kStopForAWhile);
 }
 TEST_CASE("stop for a while on the way back") {
-  JudgeTable(Way::kBack, Kind::kStopForAWhile);
+  JudgeTable(Route::kBack, Kind::kStopForAWhile);
 }
 TEST_CASE("stop for a while on the way onward") {
-  JudgeTable(Way::kOnward, Kind::kStopForAWhile);
+  JudgeTable(Route::kOnward, Kind::kStopForAWhile);
 }
 TEST_CASE("no memory on the way there") {
-  JudgeTable(Way::kThere, Kind::kMemory);
+  JudgeTable(Route::kThere, Kind::kMemory);
 }
 TEST_CASE("no memory on the way back") {
-  JudgeTable(Way::kBack, Kind::kMemory);
+  JudgeTable(Route::kBack, Kind::kMemory);
 }
 TEST_CASE("no memory on the way onward") {
-  JudgeTable(Way::kOnward, Kind::kMemory);
+  JudgeTable(Route::kOnward, Kind::kMemory);
 }
 TEST_CASE("no descriptors on the way there") {
-  JudgeTable(Way::kThere, Kind::kDescriptors);
+  JudgeTable(Route::kThere, Kind::kDescriptors);
 }
 TEST_CASE("no descriptors on the way back") {
-  JudgeTable(Way::kBack, Kind::kDescriptors);
+  JudgeTable(Route::kBack, Kind::kDescriptors);
 }
 TEST_CASE("no descriptors on the way onward") {
-  JudgeTable(Way::kOnward, Kind::kDescriptors);
+  JudgeTable(Route::kOnward, Kind::kDescriptors);
 }
 
 // One of each kind, at the steps around GO, where each matters most.
 TEST_CASE("a fault of each kind", "[sample]") {
   std::vector<Scenario> some;
-  auto take = [&some](Way way, Kind kind, std::string_view point, int node) {
-    for (const auto& scenario : TableOf(way, kind)) {
+  auto take = [&some](Route route, Kind kind, std::string_view point, int node) {
+    for (const auto& scenario : TableOf(route, kind)) {
       if (scenario.step.point == point && scenario.victim.node == node &&
           scenario.victim.who == Who::kSupervisor) {
         some.push_back(scenario);
       }
     }
   };
-  take(Way::kThere, Kind::kMemory, "guest.image", 2);
-  take(Way::kBack, Kind::kDescriptors, "home.receiving", 1);
-  take(Way::kBack, Kind::kStopForAWhile, "home.refilled", 2);
-  take(Way::kOnward, Kind::kKill, "guest.rebuilt", 3);
-  take(Way::kOnward, Kind::kKill, "guest.started", 2);
-  take(Way::kOnward, Kind::kKill, "home.committing", 1);
+  take(Route::kThere, Kind::kMemory, "guest.image", 2);
+  take(Route::kBack, Kind::kDescriptors, "home.receiving", 1);
+  take(Route::kBack, Kind::kStopForAWhile, "home.refilled", 2);
+  take(Route::kOnward, Kind::kKill, "guest.rebuilt", 3);
+  take(Route::kOnward, Kind::kKill, "guest.started", 2);
+  take(Route::kOnward, Kind::kKill, "home.committing", 1);
   // Home reads in one go that it runs at n3 and that it wants to come home.
-  take(Way::kOnward, Kind::kStopForAWhile, "guest.started", 1);
+  take(Route::kOnward, Kind::kStopForAWhile, "guest.started", 1);
   some.back().program = 2;
   JudgeTable(some);
 }
@@ -158,10 +158,10 @@ TEST_CASE("one step", "[.]") {
   const char* text = std::getenv("SSI_FAULT_STEP");
   REQUIRE(text != nullptr);
   std::vector<Scenario> all;
-  for (Way way : {Way::kThere, Way::kBack, Way::kOnward}) {
+  for (Route route : {Route::kThere, Route::kBack, Route::kOnward}) {
     for (Kind kind : {Kind::kKill, Kind::kStop, Kind::kStopForAWhile,
                       Kind::kMemory, Kind::kDescriptors}) {
-      for (auto& scenario : TableOf(way, kind)) {
+      for (auto& scenario : TableOf(route, kind)) {
         if (scenario.step.point == text) {
           all.push_back(std::move(scenario));
         }

@@ -8,7 +8,7 @@ namespace ssi::test {
 using namespace std::chrono_literals;
 
 std::span<const Step> Steps() {
-  using enum Way;
+  using enum Route;
   using enum Phase;
   // Home passes those of the way to B before those of another way.
   static constexpr auto kSteps = std::to_array<Step>({
@@ -136,9 +136,9 @@ constexpr std::array kWays = {"to n2", "home from n2", "from n2 to n3"};
 constexpr std::array kKinds = {"kill", "stop", "stop for a while", "no memory",
                                "no descriptors"};
 
-std::vector<Victim> VictimsOf(Way way) {
+std::vector<Victim> VictimsOf(Route route) {
   std::vector<Victim> victims;
-  for (int node = 1; node <= (way == Way::kOnward ? 3 : 2); ++node) {
+  for (int node = 1; node <= (route == Route::kOnward ? 3 : 2); ++node) {
     victims.push_back({node, Who::kDaemon});
     victims.push_back({node, Who::kSupervisor});
   }
@@ -161,7 +161,7 @@ std::string Scenario::Describe() const {
   std::string at = delay < 0ms ? std::string(step.point)
                                : std::to_string(delay.count()) + " ms";
   std::string text = FaultPrograms()[program].name + ", " +
-                     kWays[static_cast<std::size_t>(step.way)] + ", at " + at +
+                     kWays[static_cast<std::size_t>(step.route)] + ", at " + at +
                      " of n" + std::to_string(step.node) + ": " +
                      kKinds[static_cast<std::size_t>(kind)] + " for the " +
                      (victim.who == Who::kDaemon ? "ssid" : "supervisor") +
@@ -175,11 +175,11 @@ std::string Scenario::Describe() const {
   return text;
 }
 
-std::vector<Scenario> TableOf(Way way, Kind kind) {
+std::vector<Scenario> TableOf(Route route, Kind kind) {
   std::vector<Scenario> table;
   for (const auto& step : Steps()) {
-    for (const auto& victim : VictimsOf(way)) {
-      if (step.way == way && Makes(victim, kind)) {
+    for (const auto& victim : VictimsOf(route)) {
+      if (step.route == route && Makes(victim, kind)) {
         table.push_back({step, victim, kind, table.size() % 2});
       }
     }
@@ -195,7 +195,7 @@ Scenario RandomScenario(std::uint64_t seed) {
        Kind::kStopForAWhile, Kind::kStopForAWhile, Kind::kMemory, Kind::kMemory,
        Kind::kDescriptors, Kind::kDescriptors, Kind::kStop});
   do {
-    scenario.victim = OneOf(VictimsOf(scenario.step.way), random);
+    scenario.victim = OneOf(VictimsOf(scenario.step.route), random);
     scenario.kind = OneOf(kOften, random);
   } while (!Makes(scenario.victim, scenario.kind));
   scenario.program = random() % FaultPrograms().size();

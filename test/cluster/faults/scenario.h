@@ -13,7 +13,7 @@
 namespace ssi::test {
 
 // Home is n1, B is n2, C is n3.
-enum class Way { kThere, kBack, kOnward };
+enum class Route { kThere, kBack, kOnward };
 
 // Whether the process is at the source alone, whatever happens to the target
 // (kBefore); at the target alone, whatever happens to the source (kAfter); or
@@ -24,7 +24,7 @@ enum class Phase { kBefore, kCommit, kAfter };
 // A point of base/fault.h, which a supervisor passes on a way. It is paused
 // there until the fault was done.
 struct Step {
-  Way way;
+  Route route;
   std::string_view point;
   int node;       // whose supervisor passes it
   unsigned pass;  // 1: the first time since it began
@@ -53,7 +53,7 @@ struct Scenario {
   // Where it is sent afterwards.
   std::vector<int> more{};
 
-  [[nodiscard]] int nodes() const { return step.way == Way::kOnward ? 3 : 2; }
+  [[nodiscard]] int nodes() const { return step.route == Route::kOnward ? 3 : 2; }
   [[nodiscard]] std::string Describe() const;
 };
 
@@ -66,7 +66,7 @@ struct FaultProgram {
 std::span<const FaultProgram> FaultPrograms();
 
 // Each step with each victim, of one way and one kind.
-std::vector<Scenario> TableOf(Way way, Kind kind);
+std::vector<Scenario> TableOf(Route route, Kind kind);
 Scenario RandomScenario(std::uint64_t seed);
 
 }  // namespace ssi::test

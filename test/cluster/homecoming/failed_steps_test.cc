@@ -19,40 +19,40 @@ namespace {
 using namespace std::chrono_literals;
 using Catch::Contains;
 
-enum class Way { kThere, kBack, kOnward };
+enum class Route { kThere, kBack, kOnward };
 
 struct Step {
-  Way way;
+  Route route;
   std::string_view point;
   bool after_go = false;
   bool sample = false;
 };
 
 constexpr auto kSteps = std::to_array<Step>({
-    {Way::kThere, "guest.asked"},
-    {Way::kThere, "home.freezing"},
-    {Way::kThere, "home.sending"},
-    {Way::kThere, "guest.image"},
-    {Way::kThere, "guest.contents"},
-    {Way::kThere, "guest.registers", false, true},
-    {Way::kThere, "guest.rebuilt"},
-    {Way::kThere, "home.unmapping", true, true},
-    {Way::kBack, "guest.freezing"},
-    {Way::kBack, "guest.sending"},
-    {Way::kBack, "guest.held"},
-    {Way::kBack, "home.arrived"},
-    {Way::kBack, "home.refilled"},
-    {Way::kBack, "home.registers", false, true},
-    {Way::kBack, "home.clocks", true},
-    {Way::kBack, "home.leaving_agent", true, true},
-    {Way::kOnward, "guest.onward"},
-    {Way::kOnward, "guest.freezing"},
-    {Way::kOnward, "guest.sending"},
-    {Way::kOnward, "guest.held", false, true},
-    {Way::kOnward, "guest.image"},
-    {Way::kOnward, "guest.contents"},
-    {Way::kOnward, "guest.registers"},
-    {Way::kOnward, "guest.rebuilt"},
+    {Route::kThere, "guest.asked"},
+    {Route::kThere, "home.freezing"},
+    {Route::kThere, "home.sending"},
+    {Route::kThere, "guest.image"},
+    {Route::kThere, "guest.contents"},
+    {Route::kThere, "guest.registers", false, true},
+    {Route::kThere, "guest.rebuilt"},
+    {Route::kThere, "home.unmapping", true, true},
+    {Route::kBack, "guest.freezing"},
+    {Route::kBack, "guest.sending"},
+    {Route::kBack, "guest.held"},
+    {Route::kBack, "home.arrived"},
+    {Route::kBack, "home.refilled"},
+    {Route::kBack, "home.registers", false, true},
+    {Route::kBack, "home.clocks", true},
+    {Route::kBack, "home.leaving_agent", true, true},
+    {Route::kOnward, "guest.onward"},
+    {Route::kOnward, "guest.freezing"},
+    {Route::kOnward, "guest.sending"},
+    {Route::kOnward, "guest.held", false, true},
+    {Route::kOnward, "guest.image"},
+    {Route::kOnward, "guest.contents"},
+    {Route::kOnward, "guest.registers"},
+    {Route::kOnward, "guest.rebuilt"},
 });
 
 bool IsHomes(std::string_view point) {
@@ -112,13 +112,13 @@ void Check(const Cluster& cluster, const Step& step) {
   Talk talk(cluster, point, by_home ? step.point : "");
   INFO(point);
   REQUIRE(talk.Answers("a"));
-  if (step.way != Way::kThere) {
+  if (step.route != Route::kThere) {
     REQUIRE(talk.job().MoveTo("n2"));
     REQUIRE(talk.Answers("b"));
   }
-  std::string from = step.way == Way::kThere ? "n1" : "n2";
-  std::string to = step.way == Way::kThere  ? "n2"
-                   : step.way == Way::kBack ? "n1"
+  std::string from = step.route == Route::kThere ? "n1" : "n2";
+  std::string to = step.route == Route::kThere  ? "n2"
+                   : step.route == Route::kBack ? "n1"
                                             : "n3";
   CHECK(talk.job().MoveTo(to) == step.after_go);
   INFO(talk.job().last_refusal() << talk.Err());
@@ -127,7 +127,7 @@ void Check(const Cluster& cluster, const Step& step) {
   }
   const std::string& at = step.after_go ? to : from;
   for (const char* node : {"n2", "n3"}) {
-    if (step.way == Way::kOnward || node != std::string("n3")) {
+    if (step.route == Route::kOnward || node != std::string("n3")) {
       CHECK(cluster.WaitForBodies(node, node == at ? 1 : 0));
     }
   }
@@ -152,10 +152,10 @@ void CheckAll(bool sample) {
   }
   for (const auto& step : kSteps) {
     if (step.sample == sample && !IsHomes(step.point)) {
-      DYNAMIC_SECTION(step.point << " " << static_cast<int>(step.way)) {
+      DYNAMIC_SECTION(step.point << " " << static_cast<int>(step.route)) {
         std::string node =
-            step.way == Way::kThere ? "n2"
-            : step.way == Way::kOnward && (step.point == "guest.image" ||
+            step.route == Route::kThere ? "n2"
+            : step.route == Route::kOnward && (step.point == "guest.image" ||
                                            step.point == "guest.contents" ||
                                            step.point == "guest.registers" ||
                                            step.point == "guest.rebuilt")
@@ -163,7 +163,7 @@ void CheckAll(bool sample) {
                 : "n2";
         Environment fault("SSI_LOCAL_FAULT",
                           node + ":" + std::string(step.point) + "#1=fail");
-        Cluster cluster(step.way == Way::kOnward ? 3 : 2);
+        Cluster cluster(step.route == Route::kOnward ? 3 : 2);
         Check(cluster, step);
       }
     }

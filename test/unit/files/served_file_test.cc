@@ -16,7 +16,7 @@ using Question = ServedFile::Question;
 
 // The kernel on one side, which notes what each request has got, and on the
 // other one who has the file, and answers when he is told to.
-class World : public ServedFile::Ways {
+class World : public ServedFile::Callbacks {
  public:
   void Ask(const Question& question) override { asked.push_back(question); }
   void Give(ServedFile::Request to,

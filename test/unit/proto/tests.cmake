@@ -11,7 +11,7 @@ ssi_test(proto_test LABEL unit TIMEOUT 300 HAS_LONG
           unit/proto/tls_test.cc unit/proto/turns_test.cc
   DEPS ssi::proto ssi_test_support)
 ssi_test(slow_way_test LABEL unit
-  SOURCES unit/proto/slow_way_test.cc
+  SOURCES unit/proto/slow_link_test.cc
   DEPS ssi::proto)
 ssi_test(key_line_test LABEL unit
   SOURCES unit/proto/key_line_test.cc

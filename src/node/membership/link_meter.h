@@ -1,5 +1,5 @@
-#ifndef SSI_NODE_MEMBERSHIP_WAY_METER_H_
-#define SSI_NODE_MEMBERSHIP_WAY_METER_H_
+#ifndef SSI_NODE_MEMBERSHIP_LINK_METER_H_
+#define SSI_NODE_MEMBERSHIP_LINK_METER_H_
 
 #include <functional>
 #include <map>
@@ -18,11 +18,11 @@ namespace ssi {
 //
 // Owner:   Balancing.
 // Threads: the loop's.
-class WayMeter {
+class LinkMeter {
  public:
   // A question with so many bytes to another node's daemon, and `answered` when
   // that has; not at all where it does not.
-  using Greet = std::function<void(const std::string& node, std::size_t ballast,
+  using Greet = std::function<void(const std::string& node, std::size_t probe_payload,
                                    std::function<void()> answered)>;
   struct Hooks {
     // All nodes, this one first.
@@ -31,7 +31,7 @@ class WayMeter {
   };
 
   // What it finds goes into `costs`.
-  WayMeter(const Clock& clock, balancer::CostBook& costs, Hooks hooks)
+  LinkMeter(const Clock& clock, balancer::CostBook& costs, Hooks hooks)
       : clock_(clock), costs_(costs), hooks_(std::move(hooks)) {}
 
   // To be called all the time. `needed`: something is decided by it now;
@@ -67,4 +67,4 @@ class WayMeter {
 
 }  // namespace ssi
 
-#endif  // SSI_NODE_MEMBERSHIP_WAY_METER_H_
+#endif  // SSI_NODE_MEMBERSHIP_LINK_METER_H_

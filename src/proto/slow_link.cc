@@ -1,4 +1,4 @@
-#include "proto/slow_way.h"
+#include "proto/slow_link.h"
 
 #include <algorithm>
 #include <cstdlib>
@@ -6,7 +6,7 @@
 
 namespace ssi::proto {
 
-Nanos SlowWay::Delay() {
+Nanos SlowLink::Delay() {
   static const Nanos kDelay = [] {
     constexpr long kMostMicros = 10'000'000;
     const char* text = std::getenv("SSI_DELAY");
@@ -16,12 +16,12 @@ Nanos SlowWay::Delay() {
   return kDelay;
 }
 
-std::unique_ptr<SlowWay> SlowWay::Make(Loop& loop) {
+std::unique_ptr<SlowLink> SlowLink::Make(Loop& loop) {
   return Delay() == Nanos(0) ? nullptr
-                             : std::make_unique<SlowWay>(loop, Delay());
+                             : std::make_unique<SlowLink>(loop, Delay());
 }
 
-void SlowWay::HandOver(std::function<void()> deliver, Nanos more) {
+void SlowLink::HandOver(std::function<void()> deliver, Nanos more) {
   Nanos due = clock_.Monotonic() + delay_ + more;
   if (!late_.empty()) {
     due = std::max(due, late_.back().due);
@@ -32,17 +32,17 @@ void SlowWay::HandOver(std::function<void()> deliver, Nanos more) {
   }
 }
 
-void SlowWay::HurryUp() {
+void SlowLink::HurryUp() {
   DeliverDue(Nanos::max());
 }
 
-void SlowWay::Wait() {
+void SlowLink::Wait() {
   timer_.Start(std::max(Nanos(0), late_.front().due - clock_.Monotonic()),
                [this] { DeliverDue(clock_.Monotonic()); });
 }
 
 // Each may destroy this.
-void SlowWay::DeliverDue(Nanos now) {
+void SlowLink::DeliverDue(Nanos now) {
   auto alive = alive_;
   while (*alive && !late_.empty() && late_.front().due <= now) {
     auto deliver = std::move(late_.front().deliver);

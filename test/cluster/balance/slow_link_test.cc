@@ -14,17 +14,17 @@ namespace {
 using namespace std::chrono_literals;
 
 // All that is started while this lives hears other nodes so much later
-// (src/proto/slow_way.h).
-class SlowWay {
+// (src/proto/slow_link.h).
+class SlowLink {
  public:
-  explicit SlowWay(int micros) {
+  explicit SlowLink(int micros) {
     ::setenv("SSI_DELAY", std::to_string(micros).c_str(), 1);
   }
-  ~SlowWay() { ::unsetenv("SSI_DELAY"); }
-  SlowWay(const SlowWay&) = delete;
-  SlowWay& operator=(const SlowWay&) = delete;
-  SlowWay(SlowWay&&) = delete;
-  SlowWay& operator=(SlowWay&&) = delete;
+  ~SlowLink() { ::unsetenv("SSI_DELAY"); }
+  SlowLink(const SlowLink&) = delete;
+  SlowLink& operator=(const SlowLink&) = delete;
+  SlowLink(SlowLink&&) = delete;
+  SlowLink& operator=(SlowLink&&) = delete;
 };
 
 // Computes, and reads a file some hundred times for each tenth of a second.
@@ -123,7 +123,7 @@ void CheckBalancerUsesNode(const Cluster& cluster) {
 TEST_CASE("a process that waits for home away comes back soon, and stays") {
   int delay = GENERATE(500, 5000);
   INFO(delay << " us one way");
-  SlowWay way(delay);
+  SlowLink way(delay);
   Cluster cluster(2, {"--balance"});
   Job job(cluster, {}, {"/usr/bin/python3", "-c", kReader, "100000000"});
   REQUIRE(job.CommandPid() > 0);
@@ -146,7 +146,7 @@ TEST_CASE("a process that waits for home away comes back soon, and stays") {
 TEST_CASE("programs that read files are not held up by a slow way") {
   int delay = GENERATE(100, 500, 5000);
   INFO(delay << " us one way");
-  SlowWay way(delay);
+  SlowLink way(delay);
   Cluster cluster(2, {"--balance"});
   TemporaryFolder native;
   Spawn alone = TwoReaders(cluster, 20'000, {});
@@ -165,14 +165,14 @@ TEST_CASE("programs that read files are not held up by a slow way") {
 }
 
 TEST_CASE("what only computes uses a node behind a slow way, too") {
-  SlowWay way(5000);
+  SlowLink way(5000);
   CheckBalancerUsesNode(Cluster(2, {"--balance"}));
 }
 
 TEST_CASE("a pipeline is not torn apart by a slow way") {
   int delay = GENERATE(500, 5000);
   INFO(delay << " us one way");
-  SlowWay way(delay);
+  SlowLink way(delay);
   Cluster cluster(2, {"--balance"});
   Spawn spawn = cluster.Ours(Ssirun("stats"));
   spawn.command.insert(
@@ -188,7 +188,7 @@ TEST_CASE("a pipeline is not torn apart by a slow way") {
 TEST_CASE("what starts children all the time stays with them", "[sample]") {
   int delay = GENERATE(0, 5000);
   INFO(delay << " us one way");
-  SlowWay way(delay);
+  SlowLink way(delay);
   Cluster cluster(2, {"--balance"});
   // Two shells on one CPU: both compute and start programs, as make does.
   const std::string shell =

@@ -1,4 +1,4 @@
-#include "node/membership/way_meter.h"
+#include "node/membership/link_meter.h"
 
 #include <algorithm>
 #include <utility>
@@ -17,19 +17,19 @@ constexpr Nanos kGreetingLost = 1s;
 constexpr Nanos kOften = 1s;
 constexpr Nanos kSeldom = 10s;
 
-constexpr std::size_t kFirstBallast = std::size_t{64} << 10;
-constexpr std::size_t kMostBallast = std::size_t{16} << 20;
+constexpr std::size_t kFirstProbeBytes = std::size_t{64} << 10;
+constexpr std::size_t kMaxProbeBytes = std::size_t{16} << 20;
 // Larger ones would each need fresh pages, which take longer than a quick link.
 constexpr std::size_t kInOneQuestion = std::size_t{32} << 10;
 // A way that has not carried it by then is taken to need so long.
-constexpr Nanos kBallastLost = 5s;
+constexpr Nanos kProbeTimeout = 5s;
 constexpr Nanos kCapacityHolds = 5min;
 
 }  // namespace
 
-void WayMeter::Look(bool needed) {
+void LinkMeter::Look(bool needed) {
   Nanos now = clock_.Boot();
-  if (weighing_ && now - weighing_->sent >= kBallastLost) {
+  if (weighing_ && now - weighing_->sent >= kProbeTimeout) {
     EndWeighing();
   }
   Nanos pause = needed ? kOften : kSeldom;
@@ -48,7 +48,7 @@ void WayMeter::Look(bool needed) {
   Ask(next, false);
 }
 
-std::string WayMeter::Next() const {
+std::string LinkMeter::Next() const {
   std::string next;
   Nanos longest_ago = Nanos::max();
   auto nodes = hooks_.nodes();
@@ -65,7 +65,7 @@ std::string WayMeter::Next() const {
 }
 
 // The first answer may have had to wait for a connection: the next one counts.
-void WayMeter::Ask(const std::string& node, bool counts) {
+void LinkMeter::Ask(const std::string& node, bool counts) {
   Nanos sent = clock_.Boot();
   waits_since_ = sent;
   hooks_.greet(node, 0, [this, node, counts, sent] {
@@ -84,19 +84,19 @@ void WayMeter::Ask(const std::string& node, bool counts) {
 
 // ---- what a link carries ----------------------------------------------------
 
-bool WayMeter::KnowsCapacity(const std::string& node) {
+bool LinkMeter::KnowsCapacity(const std::string& node) {
   const auto last = weighed_.find(node);
   if (last != weighed_.end() && clock_.Boot() - last->second < kCapacityHolds) {
     return true;
   }
   if (!weighing_) {
-    Weigh(node, kFirstBallast);
+    Weigh(node, kFirstProbeBytes);
   }
   return false;
 }
 
 // Questions are answered in their order.
-void WayMeter::Weigh(const std::string& node, std::size_t bytes) {
+void LinkMeter::Weigh(const std::string& node, std::size_t bytes) {
   const Nanos sent = clock_.Boot();
   weighing_ = Weighing{node, bytes, sent};
   for (; bytes > kInOneQuestion; bytes -= kInOneQuestion) {
@@ -111,18 +111,18 @@ void WayMeter::Weigh(const std::string& node, std::size_t bytes) {
 
 // For some round trips TCP sends less than it could, and a daemon may wait some
 // milliseconds for a CPU.
-void WayMeter::OnWeighed() {
+void LinkMeter::OnWeighed() {
   constexpr int kTrips = 4;
   const Weighing last = *weighing_;
   const Nanos enough = 40ms + kTrips * costs_.FindRoundTrip(last.node).time();
-  if (clock_.Boot() - last.sent < enough && last.bytes < kMostBallast) {
+  if (clock_.Boot() - last.sent < enough && last.bytes < kMaxProbeBytes) {
     Weigh(last.node, 2 * last.bytes);
   } else {
     EndWeighing();
   }
 }
 
-void WayMeter::EndWeighing() {
+void LinkMeter::EndWeighing() {
   const Weighing last = *std::exchange(weighing_, std::nullopt);
   const Nanos now = clock_.Boot();
   const Nanos took = std::max<Nanos>(

@@ -1,6 +1,6 @@
 // How a stopped thread is taken out of the gate, without running it.
-#ifndef SSI_FILES_FAST_PATH_WAY_OUT_H_
-#define SSI_FILES_FAST_PATH_WAY_OUT_H_
+#ifndef SSI_FILES_FAST_PATH_UNWIND_H_
+#define SSI_FILES_FAST_PATH_UNWIND_H_
 
 #include <cstddef>
 #include <optional>
@@ -19,9 +19,9 @@ std::span<const std::byte> Code();
 // has them: before its own `syscall`, or behind it where the call has had its
 // effect. Nothing where the program has wrecked the frame. `page` is null in a
 // child that has none of its own.
-std::optional<Registers> WayOut(HostPid thread, const Registers& registers,
+std::optional<Registers> UnwindFastPath(HostPid thread, const Registers& registers,
                                 RemoteAddr code, Page* page);
 
 }  // namespace ssi::fast_path
 
-#endif  // SSI_FILES_FAST_PATH_WAY_OUT_H_
+#endif  // SSI_FILES_FAST_PATH_UNWIND_H_

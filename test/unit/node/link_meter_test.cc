@@ -1,5 +1,5 @@
 // How the ways to other nodes are measured, with a clock and answers of ours.
-#include "node/membership/way_meter.h"
+#include "node/membership/link_meter.h"
 
 #include <utility>
 #include <vector>
@@ -34,9 +34,9 @@ struct Cluster {
   balancer::CostBook costs;
   std::vector<std::string> others;
   std::vector<std::string> asked;
-  std::size_t ballast = 0;
+  std::size_t probe_payload = 0;
   std::function<void()> answer;
-  WayMeter meter{clock,
+  LinkMeter meter{clock,
                  costs,
                  {.nodes =
                       [this] {
@@ -53,7 +53,7 @@ struct Cluster {
                       [this](const std::string& node, std::size_t bytes,
                              std::function<void()> answered) {
                         asked.push_back(node);
-                        ballast += bytes;
+                        probe_payload += bytes;
                         answer = std::move(answered);
                       }}};
 };
@@ -115,7 +115,7 @@ TEST_CASE("what a link carries is found out with little of its time") {
   cluster.costs.AddRoundTrip("n2", round_trip, cluster.clock.now);
   const Nanos begin = cluster.clock.now;
   while (!cluster.meter.KnowsCapacity("n2")) {
-    const auto bytes = static_cast<double>(std::exchange(cluster.ballast, 0));
+    const auto bytes = static_cast<double>(std::exchange(cluster.probe_payload, 0));
     cluster.Answer(round_trip + InNanos(bytes / rate));
   }
   CHECK(cluster.costs.Of("n2").bytes_per_second == Approx(rate).epsilon(0.01));

@@ -1,6 +1,6 @@
 // A network that takes its time, for tests.
-#ifndef SSI_PROTO_SLOW_WAY_H_
-#define SSI_PROTO_SLOW_WAY_H_
+#ifndef SSI_PROTO_SLOW_LINK_H_
+#define SSI_PROTO_SLOW_LINK_H_
 
 #include <deque>
 #include <functional>
@@ -17,19 +17,19 @@ namespace ssi::proto {
 //
 // Owner:   what receives. Nothing comes after it is destroyed.
 // Threads: the loop's.
-class SlowWay {
+class SlowLink {
  public:
   // One way; 0: there is no delay.
   static Nanos Delay();
   // nullptr: there is no delay.
-  static std::unique_ptr<SlowWay> Make(Loop& loop);
+  static std::unique_ptr<SlowLink> Make(Loop& loop);
 
-  SlowWay(Loop& loop, Nanos delay) : delay_(delay), timer_(loop) {}
-  ~SlowWay() { *alive_ = false; }
-  SlowWay(const SlowWay&) = delete;
-  SlowWay& operator=(const SlowWay&) = delete;
-  SlowWay(SlowWay&&) = delete;
-  SlowWay& operator=(SlowWay&&) = delete;
+  SlowLink(Loop& loop, Nanos delay) : delay_(delay), timer_(loop) {}
+  ~SlowLink() { *alive_ = false; }
+  SlowLink(const SlowLink&) = delete;
+  SlowLink& operator=(const SlowLink&) = delete;
+  SlowLink(SlowLink&&) = delete;
+  SlowLink& operator=(SlowLink&&) = delete;
 
   // `more`: later than the rest of what comes now.
   void HandOver(std::function<void()> deliver, Nanos more = Nanos(0));
@@ -53,4 +53,4 @@ class SlowWay {
 
 }  // namespace ssi::proto
 
-#endif  // SSI_PROTO_SLOW_WAY_H_
+#endif  // SSI_PROTO_SLOW_LINK_H_

@@ -1,4 +1,4 @@
-#include "files/fast_path/way_out.h"
+#include "files/fast_path/unwind.h"
 
 #include <sys/syscall.h>
 
@@ -69,7 +69,7 @@ std::span<const std::byte> Code() {
           static_cast<const std::byte*>(ssi_fast_path_code_end)};
 }
 
-std::optional<Registers> WayOut(HostPid thread, const Registers& registers,
+std::optional<Registers> UnwindFastPath(HostPid thread, const Registers& registers,
                                 RemoteAddr code, Page* page) {
   CodeHead head{};
   std::memcpy(&head, Code().data(), sizeof head);

@@ -1,5 +1,5 @@
 // The gate's real code in a child, stopped at each of its instructions in turn.
-#include "files/fast_path/way_out.h"
+#include "files/fast_path/unwind.h"
 
 #include <fcntl.h>
 #include <sys/mman.h>
@@ -72,7 +72,7 @@ class SteppedFastPath {
       is_through = !IsInside(stopped);
       const auto out = is_through
                            ? stopped
-                           : WayOut(child().pid(), stopped,
+                           : UnwindFastPath(child().pid(), stopped,
                                     RemoteAddr{AddressOf(code_)}, &page());
       REQUIRE(out);
       const bool is_made = undo();

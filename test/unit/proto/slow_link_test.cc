@@ -1,5 +1,5 @@
 // A way that takes its time, as other tests have it between their nodes.
-#include "proto/slow_way.h"
+#include "proto/slow_link.h"
 
 #include <string>
 
@@ -22,7 +22,7 @@ bool RunUntil(Loop& loop, Done done) {
 TEST_CASE("a slow way keeps the order, and can be hurried") {
   Loop loop;
   SystemClock clock;
-  SlowWay way(loop, 20ms);
+  SlowLink way(loop, 20ms);
   std::string come;
   Nanos begin = clock.Monotonic();
   way.HandOver([&] { come += "a"; }, 10ms);
@@ -39,7 +39,7 @@ TEST_CASE("a slow way keeps the order, and can be hurried") {
 
 TEST_CASE("what a slow way hands over may end it") {
   Loop loop;
-  auto way = std::make_unique<SlowWay>(loop, 1ms);
+  auto way = std::make_unique<SlowLink>(loop, 1ms);
   int come = 0;
   for (int i = 0; i < 2; ++i) {
     way->HandOver([&] {
