@@ -137,7 +137,7 @@ void HomeEnd::OnPlace(std::uint64_t stream,
 void HomeEnd::TellWindow() {
   winsize size{};
   if (terminal_.valid() && ::ioctl(terminal_.get(), TIOCGWINSZ, &size) == 0) {
-    session_->channel().Send(kTetherWindow, 0, 0,
+    session_->channel().Send(kTunnelWindow, 0, 0,
                              std::as_bytes(std::span(&size, 1)));
   }
 }
@@ -187,14 +187,14 @@ void HomeEnd::OnFrame(const proto::FrameHeader& header,
   if (streams_.OnFrame(header, payload)) {
     return;
   }
-  if (header.type == kTetherMessage && payload.size() >= sizeof(FrontMessage)) {
+  if (header.type == kTunnelMessage && payload.size() >= sizeof(FrontMessage)) {
     OnMessage({reinterpret_cast<const char*>(payload.data()), payload.size()});
-  } else if (header.type == kTetherPlace) {
+  } else if (header.type == kTunnelPlace) {
     OnPlace(header.id, payload);
-  } else if (header.type == kTetherClosed) {
+  } else if (header.type == kTunnelClosed) {
     over_ = true;
     Pass();
-  } else if (header.type == kTetherLeave) {
+  } else if (header.type == kTunnelLeave) {
     wire::Request home;
     auto& move = *home.mutable_move();
     move.set_asker(wire::MoveRequest::ITS_NODE);
@@ -275,16 +275,16 @@ void HomeEnd::OnRelay(std::span<const std::byte> data,
     auto unread = ReadFile(fmt::format("/proc/self/fd/{}", fds.front().get()));
     std::string_view rest = unread ? std::string_view(*unread) : "";
     for (; !rest.empty(); rest.remove_prefix(std::min(kMost, rest.size()))) {
-      channel.Send(kTetherUnread, 0, 0,
+      channel.Send(kTunnelUnread, 0, 0,
                    std::as_bytes(std::span(rest.substr(0, kMost))));
     }
   }
-  channel.Send(kTetherMessage, 0, 0, data);
+  channel.Send(kTunnelMessage, 0, 0, data);
 }
 
 void HomeEnd::OnRelayClosed() {
   if (session_) {
-    session_->channel().Send(kTetherClosed, 0, 0, {});
+    session_->channel().Send(kTunnelClosed, 0, 0, {});
   } else {
     loop_.stop();
   }

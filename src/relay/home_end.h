@@ -19,7 +19,7 @@
 #include "job/job_link.h"
 #include "proto/whole.pb.h"
 #include "relay/job_host_link.h"
-#include "relay/tether.h"
+#include "relay/stream_tunnel.h"
 
 namespace ssi {
 
@@ -86,7 +86,7 @@ class HomeEnd {
   std::unique_ptr<SignalSource> signals_;
   std::unique_ptr<JobLink> link_;
   std::unique_ptr<JobHostLink> session_;
-  TetheredStreams streams_;
+  StreamTunnel streams_;
   UniqueFd terminal_;  // of the streams, if one is one
   Streams files_;      // those that the job has there itself
   // From there, until what was written before it is at the user's.

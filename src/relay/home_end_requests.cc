@@ -81,7 +81,7 @@ void HomeEnd::Forward(const wire::Request& request) {
   const std::string text = proto::Serialize(request);
   const FrontMessage message{FrontMessage::Kind::kRequest, 0};
   session_->channel().Send(
-      kTetherMessage, 0, 0,
+      kTunnelMessage, 0, 0,
       {std::as_bytes(std::span(&message, 1)), std::as_bytes(std::span(text))});
 }
 

@@ -166,7 +166,7 @@ JobHost::JobHost(Loop& loop, UniqueFd daemon)
           },
           [this] { End("the daemon is gone"); }),
       link_(loop),
-      tethered_(loop,
+      tunnel_(loop,
                 [this](proto::FrameType type, std::uint64_t stream,
                        std::span<const std::byte> payload) {
                   Send(type, stream, payload);
@@ -197,7 +197,7 @@ void JobHost::OnDaemon(std::span<const std::byte> data,
   }
   Status status;
   if (message.has_leave()) {
-    Send(kTetherLeave, 0, std::as_bytes(std::span(message.leave().reason())));
+    Send(kTunnelLeave, 0, std::as_bytes(std::span(message.leave().reason())));
   } else if (message.has_setup()) {
     setup_ = message.setup();
   } else if (message.has_session() &&

@@ -28,7 +28,7 @@
 #include "relay/job_folder.h"
 #include "relay/memory_giver.h"
 #include "relay/restarted_job.h"
-#include "relay/tether.h"
+#include "relay/stream_tunnel.h"
 #include "remote/sandbox/watchdog.h"
 
 namespace ssi {
@@ -122,7 +122,7 @@ class JobHost {
   // until then.
   std::vector<std::string> early_;
   std::string unread_;  // that home has, of the job's input
-  TetheredStreams tethered_;
+  StreamTunnel tunnel_;
   Timer timer_;
 };
 

@@ -59,12 +59,12 @@ void JobHost::OnSupervisor(std::span<const std::byte> data) {
     }
     message.value = 0;  // a number of this node's
   } else if (message.kind == Kind::kSettle || IsEnd(message.kind)) {
-    tethered_.ReadAll();  // what it has written comes first
+    tunnel_.ReadAll();  // what it has written comes first
     TellPlaces();
   }
   std::vector<std::byte> whole(data.begin(), data.end());
   std::memcpy(whole.data(), &message, sizeof message);
-  Send(kTetherMessage, 0, whole);
+  Send(kTunnelMessage, 0, whole);
 }
 
 void JobHost::OnSupervisorOver() {
@@ -79,8 +79,8 @@ void JobHost::OnSupervisorOver() {
     return;
   }
   state_ = State::kOver;
-  tethered_.ReadAll();
-  Send(kTetherClosed, 0, {});
+  tunnel_.ReadAll();
+  Send(kTunnelClosed, 0, {});
   EndIfToldAll();
 }
 
@@ -103,17 +103,17 @@ void JobHost::TakeCalls(UniqueFd socket, const proto::TlsContext& context) {
       open_ = true;
       timer_.Stop();
       for (auto& [stream, fd] : streams_->TakeOutputs()) {
-        tethered_.Read(static_cast<std::uint64_t>(stream), std::move(fd));
+        tunnel_.Read(static_cast<std::uint64_t>(stream), std::move(fd));
       }
-      tethered_.on_data = [this](std::string_view typed) {
+      tunnel_.on_data = [this](std::string_view typed) {
         OnTyped(typed);
       };
       if (auto input = streams_->TakeInput(); input.valid()) {
-        tethered_.Write(STDIN_FILENO, std::move(input),
+        tunnel_.Write(STDIN_FILENO, std::move(input),
                         job_->manifest().unread_input());
       }
       const FrontMessage restored{Kind::kRestored, 0};
-      Send(kTetherMessage, 0, std::as_bytes(std::span(&restored, 1)));
+      Send(kTunnelMessage, 0, std::as_bytes(std::span(&restored, 1)));
       WatchHome();
     };
     callbacks.on_frame = [this](const proto::FrameHeader& header,
@@ -158,20 +158,20 @@ void JobHost::WatchHome() {
 
 void JobHost::OnFrame(const proto::FrameHeader& header,
                       std::span<const std::byte> payload) {
-  if (tethered_.OnFrame(header, payload)) {
+  if (tunnel_.OnFrame(header, payload)) {
     return;
   }
-  if (header.type == kTetherUnread) {
+  if (header.type == kTunnelUnread) {
     unread_ += TextOf(payload);
-  } else if (header.type == kTetherMessage &&
+  } else if (header.type == kTunnelMessage &&
              payload.size() >= sizeof(FrontMessage)) {
     OnMessage(payload);
-  } else if (header.type == kTetherWindow &&
+  } else if (header.type == kTunnelWindow &&
              payload.size() == sizeof(winsize)) {
     winsize size{};
     std::memcpy(&size, payload.data(), sizeof size);
     streams_->SetWindow(size);
-  } else if (header.type == kTetherClosed) {
+  } else if (header.type == kTunnelClosed) {
     supervisor_.reset();  // it sees that its front is gone
     OnSupervisorOver();
   }
@@ -205,7 +205,7 @@ void JobHost::OnSettled(const FrontMessage& message, std::string_view text) {
   if (!settled || !unread) {
     return;  // the supervisor gives up then
   }
-  *unread += tethered_.Unwritten(STDIN_FILENO);
+  *unread += tunnel_.Unwritten(STDIN_FILENO);
   for (auto& file : settled->files) {
     if (file.stream == STDIN_FILENO) {
       file.at -= std::min<std::uint64_t>(file.at, unread->size());
@@ -223,7 +223,7 @@ void JobHost::OnSettled(const FrontMessage& message, std::string_view text) {
 
 void JobHost::TellPlaces() {
   for (const auto& [stream, place] : streams_->Places()) {
-    Send(kTetherPlace, static_cast<std::uint64_t>(stream),
+    Send(kTunnelPlace, static_cast<std::uint64_t>(stream),
          std::as_bytes(std::span(&place, 1)));
   }
 }

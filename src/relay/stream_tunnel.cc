@@ -1,4 +1,4 @@
-#include "relay/tether.h"
+#include "relay/stream_tunnel.h"
 
 #include <fcntl.h>
 #include <unistd.h>
@@ -22,24 +22,24 @@ bool WouldWait(int error) {
 
 }  // namespace
 
-std::shared_ptr<TetheredStreams::Descriptor> TetheredStreams::Own(UniqueFd fd) {
+std::shared_ptr<StreamTunnel::Descriptor> StreamTunnel::Own(UniqueFd fd) {
   (void)::fcntl(fd.get(), F_SETFL, ::fcntl(fd.get(), F_GETFL) | O_NONBLOCK);
   return std::make_shared<Descriptor>(loop_.context(), fd.Release());
 }
 
-void TetheredStreams::Read(std::uint64_t stream, UniqueFd from) {
+void StreamTunnel::Read(std::uint64_t stream, UniqueFd from) {
   sources_[stream].from = Own(std::move(from));
   WaitToRead(stream);
 }
 
-void TetheredStreams::Write(std::uint64_t stream, UniqueFd to,
+void StreamTunnel::Write(std::uint64_t stream, UniqueFd to,
                             std::string first) {
   sinks_[stream].to = Own(std::move(to));
   sinks_[stream].text = std::move(first);
   WriteSome(stream);
 }
 
-void TetheredStreams::WaitToRead(std::uint64_t stream) {
+void StreamTunnel::WaitToRead(std::uint64_t stream) {
   Source& source = sources_.at(stream);
   if (source.waits || held_ || !source.from ||
       source.under_way >= kMaxInFlight) {
@@ -60,7 +60,7 @@ void TetheredStreams::WaitToRead(std::uint64_t stream) {
                           });
 }
 
-bool TetheredStreams::ReadSome(std::uint64_t stream) {
+bool StreamTunnel::ReadSome(std::uint64_t stream) {
   Source& source = sources_.at(stream);
   if (!source.from) {
     return false;
@@ -71,17 +71,17 @@ bool TetheredStreams::ReadSome(std::uint64_t stream) {
   if (size > 0) {
     const auto count = static_cast<std::size_t>(size);
     source.under_way += count;
-    send_(kTetherData, stream, std::span(piece).first(count));
+    send_(kTunnelData, stream, std::span(piece).first(count));
     return true;
   }
   if (size == 0 || !WouldWait(errno)) {
     EndSource(stream);
-    send_(kTetherEnd, stream, {});
+    send_(kTunnelEnd, stream, {});
   }
   return false;
 }
 
-void TetheredStreams::EndSource(std::uint64_t stream) {
+void StreamTunnel::EndSource(std::uint64_t stream) {
   auto found = sources_.find(stream);
   if (found != sources_.end() && found->second.from) {
     found->second.from->close();
@@ -89,14 +89,14 @@ void TetheredStreams::EndSource(std::uint64_t stream) {
   }
 }
 
-void TetheredStreams::ReadAll() {
+void StreamTunnel::ReadAll() {
   for (const auto& [stream, source] : sources_) {
     while (ReadSome(stream)) {
     }
   }
 }
 
-void TetheredStreams::Hold(bool held) {
+void StreamTunnel::Hold(bool held) {
   held_ = held;
   if (!held) {
     for (const auto& [stream, source] : sources_) {
@@ -105,7 +105,7 @@ void TetheredStreams::Hold(bool held) {
   }
 }
 
-void TetheredStreams::OnData(std::uint64_t stream, std::string_view data) {
+void StreamTunnel::OnData(std::uint64_t stream, std::string_view data) {
   auto found = sinks_.find(stream);
   if (found == sinks_.end() || !found->second.to) {
     return;
@@ -117,7 +117,7 @@ void TetheredStreams::OnData(std::uint64_t stream, std::string_view data) {
   WriteSome(stream);
 }
 
-void TetheredStreams::WriteSome(std::uint64_t stream) {
+void StreamTunnel::WriteSome(std::uint64_t stream) {
   Sink& sink = sinks_.at(stream);
   if (sink.waits || !sink.to) {
     return;
@@ -145,11 +145,11 @@ void TetheredStreams::WriteSome(std::uint64_t stream) {
   }
   sink.text.erase(0, taken);
   if (taken > 0) {
-    send_(kTetherTaken, stream, std::as_bytes(std::span(&taken, 1)));
+    send_(kTunnelTaken, stream, std::as_bytes(std::span(&taken, 1)));
   }
   if (broken) {
     sink.text.clear();
-    send_(kTetherEnd, stream, {});
+    send_(kTunnelEnd, stream, {});
   }
   if (broken || (sink.ended && sink.text.empty())) {
     sink.to->close();
@@ -160,16 +160,16 @@ void TetheredStreams::WriteSome(std::uint64_t stream) {
   }
 }
 
-bool TetheredStreams::OnFrame(const proto::FrameHeader& header,
+bool StreamTunnel::OnFrame(const proto::FrameHeader& header,
                               std::span<const std::byte> payload) {
   const std::uint64_t stream = header.id;
-  if (header.type == kTetherData) {
+  if (header.type == kTunnelData) {
     OnData(stream,
            {reinterpret_cast<const char*>(payload.data()), payload.size()});
     return true;
   }
   auto source = sources_.find(stream);
-  if (header.type == kTetherTaken) {
+  if (header.type == kTunnelTaken) {
     std::uint64_t taken = 0;
     if (payload.size() == sizeof taken && source != sources_.end()) {
       std::memcpy(&taken, payload.data(), sizeof taken);
@@ -178,7 +178,7 @@ bool TetheredStreams::OnFrame(const proto::FrameHeader& header,
     }
     return true;
   }
-  if (header.type != kTetherEnd) {
+  if (header.type != kTunnelEnd) {
     return false;
   }
   EndSource(stream);  // nobody reads it there any more
@@ -189,13 +189,13 @@ bool TetheredStreams::OnFrame(const proto::FrameHeader& header,
   return true;
 }
 
-bool TetheredStreams::AllWritten() const {
+bool StreamTunnel::AllWritten() const {
   return std::all_of(sinks_.begin(), sinks_.end(), [](const auto& entry) {
     return entry.second.text.empty();
   });
 }
 
-std::string_view TetheredStreams::Unwritten(std::uint64_t stream) const {
+std::string_view StreamTunnel::Unwritten(std::uint64_t stream) const {
   auto found = sinks_.find(stream);
   return found == sinks_.end() ? std::string_view() : found->second.text;
 }

@@ -1,5 +1,5 @@
-#ifndef SSI_RELAY_TETHER_H_
-#define SSI_RELAY_TETHER_H_
+#ifndef SSI_RELAY_STREAM_TUNNEL_H_
+#define SSI_RELAY_STREAM_TUNNEL_H_
 
 #include <sys/types.h>
 
@@ -20,16 +20,16 @@
 namespace ssi {
 
 // The frames between a relay at home and the job host of a job that is away.
-inline constexpr proto::FrameType kTetherMessage{16};  // FrontMessage and text
-inline constexpr proto::FrameType kTetherData{17};     // id: the stream
-inline constexpr proto::FrameType kTetherTaken{18};    // id: the stream; u64
-inline constexpr proto::FrameType kTetherEnd{19};      // id: the stream
-inline constexpr proto::FrameType kTetherWindow{20};   // winsize of the user's
-inline constexpr proto::FrameType kTetherUnread{21};   // before a kSettled
-inline constexpr proto::FrameType kTetherClosed{22};   // nobody listens there
-inline constexpr proto::FrameType kTetherLeave{23};    // text: why it must go
+inline constexpr proto::FrameType kTunnelMessage{16};  // FrontMessage and text
+inline constexpr proto::FrameType kTunnelData{17};     // id: the stream
+inline constexpr proto::FrameType kTunnelTaken{18};    // id: the stream; u64
+inline constexpr proto::FrameType kTunnelEnd{19};      // id: the stream
+inline constexpr proto::FrameType kTunnelWindow{20};   // winsize of the user's
+inline constexpr proto::FrameType kTunnelUnread{21};   // before a kSettled
+inline constexpr proto::FrameType kTunnelClosed{22};   // nobody listens there
+inline constexpr proto::FrameType kTunnelLeave{23};    // text: why it must go
 // id: a stream that the job has there as a file; u64: its place in it.
-inline constexpr proto::FrameType kTetherPlace{24};
+inline constexpr proto::FrameType kTunnelPlace{24};
 
 // What goes through the standard streams of a job that is away: at one end of
 // the connection bytes are read, at the other written, in order, and no more is
@@ -38,17 +38,17 @@ inline constexpr proto::FrameType kTetherPlace{24};
 // Owner:   the process at that end of the connection.
 // Threads: the loop's.
 // Errors:  where nobody reads an output any more, its writer hears of it.
-class TetheredStreams {
+class StreamTunnel {
  public:
   using Send = std::function<void(proto::FrameType, std::uint64_t stream,
                                   std::span<const std::byte>)>;
-  TetheredStreams(Loop& loop, Send send)
+  StreamTunnel(Loop& loop, Send send)
       : loop_(loop), send_(std::move(send)) {}
-  ~TetheredStreams() { *alive_ = false; }
-  TetheredStreams(const TetheredStreams&) = delete;
-  TetheredStreams& operator=(const TetheredStreams&) = delete;
-  TetheredStreams(TetheredStreams&&) = delete;
-  TetheredStreams& operator=(TetheredStreams&&) = delete;
+  ~StreamTunnel() { *alive_ = false; }
+  StreamTunnel(const StreamTunnel&) = delete;
+  StreamTunnel& operator=(const StreamTunnel&) = delete;
+  StreamTunnel(StreamTunnel&&) = delete;
+  StreamTunnel& operator=(StreamTunnel&&) = delete;
 
   // What comes on `from` goes to the other end as `stream`.
   void Read(std::uint64_t stream, UniqueFd from);
@@ -104,4 +104,4 @@ class TetheredStreams {
 
 }  // namespace ssi
 
-#endif  // SSI_RELAY_TETHER_H_
+#endif  // SSI_RELAY_STREAM_TUNNEL_H_
