@@ -3,7 +3,7 @@ ssi_library(deputy
           deputy.cc deputy_end.cc deputy_frames.cc deputy_held.cc deputy_life.cc
           deputy_memory.cc memory_seats.cc memory_users.cc
           deputy_moves.cc deputy_placement.cc deputy_links.cc
-          deputy_threads.cc history.cc home_move.cc lifeline.cc
+          deputy_threads.cc history.cc home_move.cc reconnector.cc
           placement_machine.cc placement_transitions.cc remote_link.cc stand_in_source.cc
           stand_in_target.cc usage.cc
   DEPS ssi::home_calls ssi::stand_in ssi::base ssi::process ssi::proto ssi::fs

@@ -52,7 +52,7 @@ void RemoteJobLink::Part(Member& member) {
 }
 
 void RemoteJobLink::WatchEmptiness() {
-  if (members_.empty() && line_.state() != Lifeline::State::kOver) {
+  if (members_.empty() && line_.state() != Reconnector::State::kOver) {
     empty_timer_.Start(kEmptyLimit, [this] { End(); });
   }
 }
@@ -82,7 +82,7 @@ void RemoteJobLink::Open(const wire::OpenSession& request) {
 }
 
 void RemoteJobLink::OnAsked(const Result<wire::SessionOpened>& where) {
-  if (line_.state() != Lifeline::State::kNowhere) {
+  if (line_.state() != Reconnector::State::kNowhere) {
     return;
   }
   if (!where) {
@@ -97,8 +97,8 @@ void RemoteJobLink::OnAsked(const Result<wire::SessionOpened>& where) {
   ConnectPages();
 }
 
-Lifeline::Hooks RemoteJobLink::LineHooks() {
-  Lifeline::Hooks hooks;
+Reconnector::Hooks RemoteJobLink::LineHooks() {
+  Reconnector::Hooks hooks;
   hooks.take = [this](UniqueFd socket, const proto::TlsContext& context) {
     channel_.Take(std::move(socket), context, proto::TlsRole::kClient);
   };
@@ -238,7 +238,7 @@ Status RemoteJobLink::ServePages() {
 
 void RemoteJobLink::OnPagesLost() {
   pages_timer_.Start(100ms, [this] {
-    if (line_.state() != Lifeline::State::kLost) {  // else on reconnection
+    if (line_.state() != Reconnector::State::kLost) {  // else on reconnection
       ConnectPages();
     }
   });

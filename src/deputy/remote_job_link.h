@@ -12,7 +12,7 @@
 #include "base/clock.h"
 #include "base/loop.h"
 #include "base/result.h"
-#include "deputy/lifeline.h"
+#include "deputy/reconnector.h"
 #include "deputy/memory_seats.h"
 #include "files/home/page_giver.h"
 #include "migration/outbound.h"
@@ -22,7 +22,7 @@
 namespace ssi {
 
 // Home's end of a camp, which is what the job has on another node: the
-// connection for calls (lifeline.h), and connections for memory that wait for
+// connection for calls (reconnector.h), and connections for memory that wait for
 // the next move.
 //
 // A camp stays for 10 s after the last process has left. Who comes meanwhile
@@ -100,11 +100,11 @@ class RemoteJobLink : public std::enable_shared_from_this<RemoteJobLink> {
   [[nodiscard]] proto::SharedChannel& channel() { return channel_; }
   [[nodiscard]] MemorySeats& seats() { return seats_; }
   [[nodiscard]] bool Reachable() const {
-    return line_.state() != Lifeline::State::kNowhere &&
-           line_.state() != Lifeline::State::kOver;
+    return line_.state() != Reconnector::State::kNowhere &&
+           line_.state() != Reconnector::State::kOver;
   }
   [[nodiscard]] bool Connected() const {
-    return line_.state() == Lifeline::State::kOpen;
+    return line_.state() == Reconnector::State::kOpen;
   }
 
   // No process moves there before this holds. New connections go through the
@@ -132,7 +132,7 @@ class RemoteJobLink : public std::enable_shared_from_this<RemoteJobLink> {
   void DropMemory(Memory memory);
 
  private:
-  Lifeline::Hooks LineHooks();
+  Reconnector::Hooks LineHooks();
   proto::SharedChannel::Callbacks ChannelCallbacks();
   void OnAsked(const Result<wire::SessionOpened>& where);
   void OnLost(const Error& error);
@@ -148,7 +148,7 @@ class RemoteJobLink : public std::enable_shared_from_this<RemoteJobLink> {
   Places places_;
   std::string node_;
   std::function<void()> empty_;
-  Lifeline line_;
+  Reconnector line_;
   proto::SharedChannel channel_;
   MemorySeats seats_;
   std::set<Member*> members_;

@@ -15,8 +15,8 @@ JobHostLink::JobHostLink(Loop& loop, const Clock& clock,
   line_.Begin(where);
 }
 
-Lifeline::Hooks JobHostLink::LineHooks() {
-  Lifeline::Hooks hooks;
+Reconnector::Hooks JobHostLink::LineHooks() {
+  Reconnector::Hooks hooks;
   hooks.take = [this](UniqueFd socket, const proto::TlsContext& context) {
     channel_.Take(std::move(socket), context, proto::TlsRole::kClient);
   };

@@ -7,7 +7,7 @@
 #include "base/clock.h"
 #include "base/loop.h"
 #include "base/result.h"
-#include "deputy/lifeline.h"
+#include "deputy/reconnector.h"
 #include "proto/control.pb.h"
 #include "proto/steady_channel.h"
 
@@ -38,12 +38,12 @@ class JobHostLink {
   [[nodiscard]] proto::SteadyChannel& channel() { return channel_; }
 
  private:
-  Lifeline::Hooks LineHooks();
+  Reconnector::Hooks LineHooks();
   proto::SteadyChannel::Callbacks ChannelCallbacks();
 
   Hooks hooks_;
   bool open_ = false;
-  Lifeline line_;
+  Reconnector line_;
   proto::SteadyChannel channel_;
 };
 

@@ -1,4 +1,4 @@
-#include "deputy/lifeline.h"
+#include "deputy/reconnector.h"
 
 #include <algorithm>
 #include <cerrno>
@@ -24,7 +24,7 @@ constexpr Nanos kRefusedLimit = 1s;
 
 }  // namespace
 
-Lifeline::Lifeline(Loop& loop, const Clock& clock, Nanos grace, Hooks hooks)
+Reconnector::Reconnector(Loop& loop, const Clock& clock, Nanos grace, Hooks hooks)
     : loop_(loop),
       clock_(clock),
       grace_(migration::BoundedGrace(grace)),
@@ -32,7 +32,7 @@ Lifeline::Lifeline(Loop& loop, const Clock& clock, Nanos grace, Hooks hooks)
       again_timer_(loop),
       grace_timer_(loop) {}
 
-proto::SteadyChannel::Callbacks Lifeline::Callbacks() {
+proto::SteadyChannel::Callbacks Reconnector::Callbacks() {
   proto::SteadyChannel::Callbacks callbacks;
   callbacks.on_open = [this] {
     state_ = State::kOpen;
@@ -54,13 +54,13 @@ proto::SteadyChannel::Callbacks Lifeline::Callbacks() {
   return callbacks;
 }
 
-void Lifeline::Begin(const wire::SessionOpened& where) {
+void Reconnector::Begin(const wire::SessionOpened& where) {
   where_ = where;
   state_ = State::kConnecting;
   Connect();
 }
 
-void Lifeline::Connect() {
+void Reconnector::Connect() {
   dial_ = std::make_unique<proto::Dial>(
       loop_, where_, proto::Purpose::kCalls, [this](auto dialed) {
         if (dialed) {
@@ -71,7 +71,7 @@ void Lifeline::Connect() {
       });
 }
 
-void Lifeline::OnRefused(const Error& error) {
+void Reconnector::OnRefused(const Error& error) {
   if (state_ == State::kLost) {
     TryAgain(error);
   } else if (state_ == State::kConnecting) {
@@ -79,7 +79,7 @@ void Lifeline::OnRefused(const Error& error) {
   }
 }
 
-void Lifeline::OnLost(const Error& error) {
+void Reconnector::OnLost(const Error& error) {
   // The next one can be lost before it was of use.
   const bool known = std::exchange(state_, State::kLost) == State::kLost;
   lost_at_ = clock_.Boot();
@@ -97,7 +97,7 @@ void Lifeline::OnLost(const Error& error) {
   }
 }
 
-void Lifeline::TryAgain(const Error& error) {
+void Reconnector::TryAgain(const Error& error) {
   // The daemon there does not know the session, so what was there has ended; or
   // it is of another release, so it was started since.
   if (error.code == ErrorCode::kDenied ||
@@ -121,7 +121,7 @@ void Lifeline::TryAgain(const Error& error) {
   pause_ = std::clamp(2 * pause_, kFirstPause, kLongestPause);
 }
 
-void Lifeline::WatchGrace() {
+void Reconnector::WatchGrace() {
   if (hooks_.connected()) {
     // The next connection is there, and has not said yet what it missed: what
     // was sent on it may have arrived.
@@ -138,7 +138,7 @@ void Lifeline::WatchGrace() {
   grace_timer_.Start(std::min(left, kGraceLook), [this] { WatchGrace(); });
 }
 
-void Lifeline::OnBack() {
+void Reconnector::OnBack() {
   state_ = State::kOpen;
   Nanos after = clock_.Boot() - down_at_;
   again_timer_.Stop();
@@ -147,14 +147,14 @@ void Lifeline::OnBack() {
   back(after);
 }
 
-void Lifeline::Stop() {
+void Reconnector::Stop() {
   state_ = State::kOver;
   again_timer_.Stop();
   grace_timer_.Stop();
   dial_.reset();
 }
 
-void Lifeline::End(const Error& error) {
+void Reconnector::End(const Error& error) {
   if (state_ == State::kOver) {
     return;
   }

@@ -1,5 +1,5 @@
-#ifndef SSI_DEPUTY_LIFELINE_H_
-#define SSI_DEPUTY_LIFELINE_H_
+#ifndef SSI_DEPUTY_RECONNECTOR_H_
+#define SSI_DEPUTY_RECONNECTOR_H_
 
 #include <functional>
 #include <memory>
@@ -36,7 +36,7 @@ namespace ssi {
 //
 // Owner:   who has the channel, which is made with Callbacks().
 // Threads: the loop's.
-class Lifeline {
+class Reconnector {
  public:
   struct Hooks {
     // A socket for the channel to take.
@@ -58,12 +58,12 @@ class Lifeline {
     kOver,
   };
 
-  Lifeline(Loop& loop, const Clock& clock, Nanos grace, Hooks hooks);
-  ~Lifeline() = default;
-  Lifeline(const Lifeline&) = delete;
-  Lifeline& operator=(const Lifeline&) = delete;
-  Lifeline(Lifeline&&) = delete;
-  Lifeline& operator=(Lifeline&&) = delete;
+  Reconnector(Loop& loop, const Clock& clock, Nanos grace, Hooks hooks);
+  ~Reconnector() = default;
+  Reconnector(const Reconnector&) = delete;
+  Reconnector& operator=(const Reconnector&) = delete;
+  Reconnector(Reconnector&&) = delete;
+  Reconnector& operator=(Reconnector&&) = delete;
 
   void Begin(const wire::SessionOpened& where);
   // For the channel, but for what is its owner's: frames.
@@ -103,4 +103,4 @@ class Lifeline {
 
 }  // namespace ssi
 
-#endif  // SSI_DEPUTY_LIFELINE_H_
+#endif  // SSI_DEPUTY_RECONNECTOR_H_
