@@ -277,7 +277,7 @@ class Deputy final : private MemoryUser {
 
   // ---- deputy_memory.cc ----
   [[nodiscard]] Presence WayTo(const std::string& node) const override;
-  void Hurry() override;
+  void Expedite() override;
   [[nodiscard]] bool NeedsOrderThroughHome() const override {
     return !process_.open_files->why_no_dfsa().empty();
   }

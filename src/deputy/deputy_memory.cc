@@ -19,7 +19,7 @@ MemoryUser::Presence Deputy::WayTo(const std::string& node) const {
              : Presence::kElsewhere;
 }
 
-void Deputy::Hurry() {
+void Deputy::Expedite() {
   if (placement_.state() == State::kResting) {
     placement_timer_.Stop();
     Feed(placement::TimeUp{});

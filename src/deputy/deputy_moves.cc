@@ -50,7 +50,7 @@ void Deputy::LeaveNode() {
 void Deputy::NeedSoon() {
   next_.is_needed = true;
   if (move_) {
-    move_->Hurry();
+    move_->Expedite();
   }
 }
 

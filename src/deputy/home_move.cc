@@ -141,7 +141,7 @@ Status HomeMove::OnFrame(Link link, std::span<const std::byte> payload) {
   if (wire_move.has_rounds()) {
     const wire::Rounds& sent = wire_move.rounds();
     if (wire_move.move() == Raw(id_) && PeerAt(link) == Role::kSource) {
-      OnSentAhead(
+      OnPreCopied(
           sent.error().empty()
               ? Result<std::string>(sent.note().substr(0, migration::kMostText))
               : Fail(ErrorCode::kGone, "{}",
@@ -195,20 +195,20 @@ void HomeMove::OnProcessGone(const std::string& reason) {
 
 // ---- while it runs ----------------------------------------------------------
 
-void HomeMove::SendAhead() {
+void HomeMove::StartPreCopy() {
   rounds_ = Rounds::kUnderWay;
   if (source_) {
-    source_->SendAhead([this](const auto& note) { OnSentAhead(note); });
+    source_->StartPreCopy([this](const auto& note) { OnPreCopied(note); });
   } else if (plan_.is_needed) {
-    OnSentAhead("");
+    OnPreCopied("");
   } else {
     TellSource(wire::Rounds::SEND);
   }
 }
 
-void HomeMove::Hurry() {
+void HomeMove::Expedite() {
   if (!std::exchange(plan_.is_needed, true) && rounds_ == Rounds::kUnderWay) {
-    TellSource(wire::Rounds::HURRY);
+    TellSource(wire::Rounds::EXPEDITE);
   }
 }
 
@@ -223,7 +223,7 @@ void HomeMove::TellSource(wire::Rounds::Word word) {
   }
 }
 
-void HomeMove::OnSentAhead(const Result<std::string>& note) {
+void HomeMove::OnPreCopied(const Result<std::string>& note) {
   if (rounds_ != Rounds::kUnderWay || Over()) {
     return;
   }
@@ -239,7 +239,7 @@ void HomeMove::OnSentAhead(const Result<std::string>& note) {
     process_.history.Note(hop_.at, *note);
   }
   auto go_on = [this] {
-    mover_.Feed(Role::kHome, migration::SentAhead{});
+    mover_.Feed(Role::kHome, migration::PreCopied{});
   };
   if (source_) {
     go_on();

@@ -70,7 +70,7 @@ class HomeMove : private migration::HomeEnd, private migration::Mover::Site {
   // The source has said all that the process did there (kSettled).
   void OnSettled();
   // It waits for the end of this move: no more is sent while it runs.
-  void Hurry();
+  void Expedite();
   // Unless it is committed. Also where the connection broke and is being made
   // anew: whatever was said stands.
   void GiveUp(const std::string& reason);
@@ -91,7 +91,7 @@ class HomeMove : private migration::HomeEnd, private migration::Mover::Site {
   using Role = migration::Role;
 
   // ---- migration::HomeEnd ----
-  void SendAhead() override;
+  void StartPreCopy() override;
   void RecordPlace() override;
   void BreakLink(Role peer) override;
   void RefuseAbort(const std::string& reason) override;
@@ -110,7 +110,7 @@ class HomeMove : private migration::HomeEnd, private migration::Mover::Site {
     return plan_.direction == migration::Direction::kOnward;
   }
   void TellSource(wire::Rounds::Word word);
-  void OnSentAhead(const Result<std::string>& note);
+  void OnPreCopied(const Result<std::string>& note);
   void OfferFirst();
   void SayGo();
   // Bytes that the connection for its image has carried.

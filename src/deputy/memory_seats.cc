@@ -133,7 +133,7 @@ void MemorySeats::OnJudged(std::uint64_t number, std::optional<HostPid> other) {
     if (user->pid() == late &&
         user->WayTo(node_) != MemoryUser::Presence::kElsewhere) {
       patience = kForBound;
-      user->Hurry();
+      user->Expedite();
       break;
     }
   }

@@ -26,7 +26,7 @@ class MemoryUser {
   [[nodiscard]] virtual HostPid pid() const = 0;
   [[nodiscard]] virtual Presence WayTo(const std::string& node) const = 0;
   // One that is bound there goes without a rest.
-  virtual void Hurry() = 0;
+  virtual void Expedite() = 0;
   // News must reach it through home, so its shared memory stays there.
   [[nodiscard]] virtual bool NeedsOrderThroughHome() const { return false; }
   // What its stand-in has mapped, and a thread by which that is reached; none

@@ -35,16 +35,16 @@ Status StandInSource::Track() {
   if (!WhyNotMovable(process_.pid, places_.baseline, true) &&
       !process_.stand_in->WhyItStays()) {
     if (auto tracker = process_.stand_in->Track()) {
-      ahead_ = std::make_shared<migration::AheadSender>(
+      pre_copy_ = std::make_shared<migration::PreCopySender>(
           HomePid{Raw(process_.pid)},
-          MemoryRounds(process_.pid, *std::move(tracker)));
+          PreCopyRounds(process_.pid, *std::move(tracker)));
     }
   }
   Resume("");
   return {};
 }
 
-void StandInSource::SendAhead(
+void StandInSource::StartPreCopy(
     std::function<void(const Result<std::string>&)> sent) {
   auto shares = [](const Vma& vma) {
     return vma.kind == Vma::Kind::kShared && (vma.prot & PROT_WRITE) != 0;
@@ -54,17 +54,17 @@ void StandInSource::SendAhead(
       std::ranges::none_of(
           ReadVmaRanges(process_.pid).value_or(std::vector<Vma>()), shares);
   // What keeps it from being stopped, Freeze finds again, and tells.
-  if (!is_worth || !Track() || !ahead_) {
+  if (!is_worth || !Track() || !pre_copy_) {
     sent("");
     return;
   }
   auto status = std::make_shared<Status>();
   process_.session->RunBulk(
-      [status, ahead = ahead_](proto::BulkStream& bulk) {
-        *status = ahead->SendRounds(bulk);
+      [status, pre_copy = pre_copy_](proto::BulkStream& bulk) {
+        *status = pre_copy->SendRounds(bulk);
       },
       [this, status, sent = std::move(sent)] {
-        sent(*status ? Result<std::string>(ahead_->outcome().Describe())
+        sent(*status ? Result<std::string>(pre_copy_->outcome().Describe())
                      : std::unexpected(status->error()));
       });
 }
@@ -108,7 +108,7 @@ Status StandInSource::Prepare() {
   if (!why) {
     SSI_ASSIGN(auto vmas, ReadVmas(process_.stand_in->living()));
     for (Vma& vma : vmas) {
-      if (ahead_ && ahead_->IsTracked(vma)) {
+      if (pre_copy_ && pre_copy_->IsTracked(vma)) {
         vma.flags &= ~std::uint32_t{kVmaUserfault};
       }
     }
@@ -184,9 +184,9 @@ void StandInSource::SendImage() {
   process_.session->RunBulk(
       [result, captured = *std::move(captured), sources = std::move(sources),
        pid = process_.stand_in->living(),
-       ahead = ahead_](proto::BulkStream& bulk) {
+       pre_copy = pre_copy_](proto::BulkStream& bulk) {
         *result =
-            migration::StreamImage(bulk, captured, pid, sources, ahead.get());
+            migration::StreamImage(bulk, captured, pid, sources, pre_copy.get());
       },
       [this, result] {
         if (*result) {

@@ -6,7 +6,7 @@
 #include <string>
 
 #include "deputy/home_process.h"
-#include "migration/ahead.h"
+#include "migration/pre_copy.h"
 #include "migration/mover.h"
 
 namespace ssi {
@@ -32,7 +32,7 @@ class StandInSource : public migration::SourceEnd {
         hooks_(std::move(hooks)) {}
 
   // While it runs; `sent` may come at once, with a note for its history.
-  void SendAhead(std::function<void(const Result<std::string>&)> sent);
+  void StartPreCopy(std::function<void(const Result<std::string>&)> sent);
 
   void Freeze() override;
   void Settle() override;
@@ -52,7 +52,7 @@ class StandInSource : public migration::SourceEnd {
   HomeProcess& process_;
   MoveFigures& figures_;
   Hooks hooks_;
-  std::shared_ptr<migration::AheadSender> ahead_;
+  std::shared_ptr<migration::PreCopySender> pre_copy_;
   UniqueFd tracked_;  // a pidfd: in long rounds its number may become another's
 };
 

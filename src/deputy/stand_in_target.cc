@@ -86,8 +86,8 @@ void StandInTarget::Receive() {
       [this, first] {
         if (!*first) {
           OnImage(std::unexpected(first->error()));
-        } else if (auto* ahead = std::get_if<migration::Ahead>(&**first)) {
-          ahead_ = std::make_shared<Ahead>(Ahead{std::move(ahead->stage)});
+        } else if (auto* pre_copy = std::get_if<migration::PreCopy>(&**first)) {
+          pre_copy_ = std::make_shared<PreCopy>(PreCopy{std::move(pre_copy->stage)});
           MakeStage(0);
         } else {
           OnImage(std::get<CapturedProcess>(std::move(**first)));
@@ -100,17 +100,17 @@ void StandInTarget::MakeStage(int tries) {
   constexpr int kMostTries = 100;
   if (!process_.threads.IsAnyIdle()) {
     timer_.Start(std::chrono::milliseconds(2), [this, tries] {
-      tries < kMostTries ? MakeStage(tries + 1) : ReadAhead(std::nullopt);
+      tries < kMostTries ? MakeStage(tries + 1) : ReadPreCopy(std::nullopt);
     });
     return;
   }
   process_.threads.MakeCalls(
-      ahead_->stage.CallsToMake(),
-      [this, &threads = process_.threads, whole = ahead_->stage.Whole(),
-       wanted = std::weak_ptr(ahead_)](std::span<const AgentCall> calls) {
+      pre_copy_->stage.CallsToMake(),
+      [this, &threads = process_.threads, whole = pre_copy_->stage.Whole(),
+       wanted = std::weak_ptr(pre_copy_)](std::span<const AgentCall> calls) {
         const bool is_used = !wanted.expired() && Stage::IsMade(calls);
         if (is_used) {
-          ahead_->staged.emplace();
+          pre_copy_->staged.emplace();
           TakeOffers();
           return;
         }
@@ -118,7 +118,7 @@ void StandInTarget::MakeStage(int tries) {
           Unmap(threads, whole);
         }
         if (!wanted.expired()) {
-          ReadAhead(std::nullopt);
+          ReadPreCopy(std::nullopt);
         }
       });
 }
@@ -139,7 +139,7 @@ void StandInTarget::TakeOffers() {
   auto taken = std::make_shared<Status>();
   process_.session->RunBulk(
       [taken, pid = process_.pid, left = process_.stand_in->left(),
-       stage = ahead_->stage](proto::BulkStream& bulk) {
+       stage = pre_copy_->stage](proto::BulkStream& bulk) {
         *taken = migration::TakeOffers(bulk, pid, left, stage);
       },
       [this, taken] {
@@ -150,25 +150,25 @@ void StandInTarget::TakeOffers() {
         for (const MemoryRun& run : process_.stand_in->GiveUpLeft()) {
           Unmap(process_.threads, run);
         }
-        ReadAhead(process_.pid);
+        ReadPreCopy(process_.pid);
       });
 }
 
-void StandInTarget::ReadAhead(std::optional<HostPid> into) {
+void StandInTarget::ReadPreCopy(std::optional<HostPid> into) {
   if (!HasLink()) {
     return;
   }
   auto staged = std::make_shared<Result<Staged>>();
   auto image = std::make_shared<Result<CapturedProcess>>();
   process_.session->RunBulk(
-      [staged, image, stage = ahead_->stage, into](proto::BulkStream& bulk) {
-        *staged = migration::ReadAhead(bulk, stage, into);
+      [staged, image, stage = pre_copy_->stage, into](proto::BulkStream& bulk) {
+        *staged = migration::ReadPreCopy(bulk, stage, into);
         *image = *staged ? migration::ReadImage(bulk)
                          : std::unexpected(staged->error());
       },
       [this, staged, image] {
-        if (*staged && ahead_->staged) {
-          ahead_->staged = std::move(**staged);
+        if (*staged && pre_copy_->staged) {
+          pre_copy_->staged = std::move(**staged);
         }
         OnImage(std::move(*image));
       });
@@ -231,8 +231,8 @@ Status StandInTarget::BeginRefill(const CapturedProcess& image) {
     SetPosition({process_.pid, file.numbers[0]}, file.position);
   }
   SSI_TRY(process_.stand_in->Refill(image, process_.files));
-  return ahead_ && ahead_->staged
-             ? process_.stand_in->TakeStaged(ahead_->stage, *ahead_->staged)
+  return pre_copy_ && pre_copy_->staged
+             ? process_.stand_in->TakeStaged(pre_copy_->stage, *pre_copy_->staged)
              : Status();
 }
 
@@ -339,8 +339,8 @@ void StandInTarget::Discard(const std::string& /*reason*/) {
   // Nor may what waits for the last calls go on.
   process_.threads.WhenIdle(nullptr);
   timer_.Stop();
-  const auto ahead = std::exchange(ahead_, nullptr);
-  bool contents_follow = ahead || (image_ && *image_);
+  const auto pre_copy = std::exchange(pre_copy_, nullptr);
+  bool contents_follow = pre_copy || (image_ && *image_);
   image_.reset();
   if (process_.session) {
     if (contents_follow) {
@@ -362,8 +362,8 @@ void StandInTarget::Discard(const std::string& /*reason*/) {
                     status.error().message);
     }
   }
-  if (ahead && ahead->staged) {
-    Unmap(process_.threads, ahead->stage.Whole());
+  if (pre_copy && pre_copy->staged) {
+    Unmap(process_.threads, pre_copy->stage.Whole());
   }
 }
 

@@ -59,7 +59,7 @@ class StandInTarget : public migration::TargetEnd {
   // Else the move has failed.
   bool HasLink();
   void TakeOffers();
-  void ReadAhead(std::optional<HostPid> into);
+  void ReadPreCopy(std::optional<HostPid> into);
   void OnImage(Result<CapturedProcess> image);
   void TakeImage();
   Status BeginRefill(const CapturedProcess& image);
@@ -82,11 +82,11 @@ class StandInTarget : public migration::TargetEnd {
   };
   State state_ = State::kServing;
   // Of what comes ahead, from its announcement on.
-  struct Ahead {
+  struct PreCopy {
     Stage stage;
     std::optional<Staged> staged{};  // from when the stand-in has the stage
   };
-  std::shared_ptr<Ahead> ahead_;
+  std::shared_ptr<PreCopy> pre_copy_;
   // What has come and is not taken yet, in any order.
   std::optional<Result<CapturedProcess>> image_;
   bool settled_ = false;

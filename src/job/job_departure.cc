@@ -246,7 +246,7 @@ void JobDeparture::Ask() {
         SSI_TRY(Refused(to.node, image->answer));
         return CompareFiles(needed, to.node, image->answer, image->relayed);
       },
-      [this] { CopyAhead(); });
+      [this] { PreCopyMemory(); });
 }
 
 void JobDeparture::AwaitProgress(Nanos limit, const char* otherwise) {
@@ -266,7 +266,7 @@ void JobDeparture::LookAtProgress(Nanos limit, const char* otherwise) {
                [this, limit, otherwise] { LookAtProgress(limit, otherwise); });
 }
 
-void JobDeparture::CopyAhead() {
+void JobDeparture::PreCopyMemory() {
   if (auto runs = CheckNoneIsPaused(root_);
       !runs && !halt_.Holds() && !to_.is_evacuation) {
     GiveUp(runs.error());
@@ -289,7 +289,7 @@ void JobDeparture::CopyAhead() {
       },
       [this] {
         if (IsWorthAnother(image_->rounds)) {
-          CopyAhead();
+          PreCopyMemory();
         } else {
           StopJob();
         }
@@ -401,7 +401,7 @@ void JobDeparture::AwaitFree(Nanos tried) {
     StopJob();
   } else if (now - tried > kBetweenTries) {
     image_->rounds.clear();
-    CopyAhead();  // what was written meanwhile; then it is stopped
+    PreCopyMemory();  // what was written meanwhile; then it is stopped
   } else {
     // Not in step with such a program.
     timer_.Start(kPause + Nanos(RandomId() % kPause.count()),

@@ -91,7 +91,7 @@ class JobDeparture {
   void AwaitProgress(Nanos limit, const char* otherwise);
   void LookAtProgress(Nanos limit, const char* otherwise);
   // Most of the memory, while the job runs.
-  void CopyAhead();
+  void PreCopyMemory();
   void StopJob();
   Status Prepare();
   void Copy(const Result<checkpoint::StillStreams>& streams);

@@ -73,9 +73,9 @@ struct Finished {
 
 // ---- home -------------------------------------------------------------------
 
-// The source sends large memory while the process runs (ahead.h), until home
-// has finished. -> SentAhead or StepFailed.
-struct SendAhead {};
+// The source sends large memory while the process runs (pre_copy.h), until home
+// has finished. -> PreCopied or StepFailed.
+struct StartPreCopy {};
 // The process is at the target from now on, whatever happens: calls and
 // signals go there. Comes just before GO is sent.
 struct RecordPlace {};
@@ -139,7 +139,7 @@ using Action =
                  BreakLink, RefuseMove, RefuseAbort, FreezeProcess,
                  CancelHomeCalls, SendImage, ResumeHere, EmptyStandIn,
                  DestroyCopy, CheckAsk, ReceiveImage, BeginRebuild, StartHere,
-                 DiscardRebuild, SendAhead>;
+                 DiscardRebuild, StartPreCopy>;
 using Actions = std::vector<Action>;
 
 // For logs.

@@ -67,7 +67,7 @@ struct MoveRequested {
 };
 
 // What was worth sending while it runs has been sent; it is ready for FREEZE.
-struct SentAhead {};
+struct PreCopied {};
 
 // By the user (`ssictl home` meanwhile), or a job that ends.
 struct AbortRequested {
@@ -116,7 +116,7 @@ using Event =
     std::variant<Received, LinkLost, TimerFired, WatchdogEnded, StepFailed,
                  MoveRequested, AbortRequested, ProcessGone, Frozen,
                  HomeCallsSettled, ImageSent, ProcessDied, Admitted, Rejected,
-                 ImageArrived, Rebuilt, Started, SentAhead>;
+                 ImageArrived, Rebuilt, Started, PreCopied>;
 
 [[nodiscard]] const char* NameOf(TimerKind kind);
 // For logs.

@@ -37,14 +37,14 @@ std::span<const Rule<HomeMachine>> HomeMachine::Rules() {
       In<S::kAsking, &H::OnProcessGone>(),
       In<S::kAsking, &H::OnSecondRequest>(),
 
-      In<S::kAhead, &H::OnSentAhead>(),
-      In<S::kAhead, &H::OnNotSentAhead>(),
-      In<S::kAhead, &H::OnFailed>(),
-      InTimer<S::kAhead, TimerKind::kCommit, &H::OnCommitLimit>(),
-      In<S::kAhead, &H::OnAbortRequested>(),
-      In<S::kAhead, &H::OnLinkLost>(),
-      In<S::kAhead, &H::OnProcessGone>(),
-      In<S::kAhead, &H::OnSecondRequest>(),
+      In<S::kPreCopying, &H::OnPreCopied>(),
+      In<S::kPreCopying, &H::OnPreCopyFailed>(),
+      In<S::kPreCopying, &H::OnFailed>(),
+      InTimer<S::kPreCopying, TimerKind::kCommit, &H::OnCommitLimit>(),
+      In<S::kPreCopying, &H::OnAbortRequested>(),
+      In<S::kPreCopying, &H::OnLinkLost>(),
+      In<S::kPreCopying, &H::OnProcessGone>(),
+      In<S::kPreCopying, &H::OnSecondRequest>(),
 
       In<S::kGathering, &H::OnReady>(),
       In<S::kGathering, &H::OnHeld>(),
@@ -131,18 +131,18 @@ void HomeMachine::OnSecondRequest(const MoveRequested& request, Actions& out) {
 }
 
 void HomeMachine::OnAccept(const Accept& accept, Actions& out) {
-  state_ = State::kAhead;
+  state_ = State::kPreCopying;
   route_ = accept.route;
   timer_.Start(TimerKind::kCommit, StandstillOf(move_), out);
-  out.push_back(SendAhead{});
+  out.push_back(StartPreCopy{});
 }
 
-void HomeMachine::OnSentAhead(const SentAhead& /*sent*/, Actions& out) {
+void HomeMachine::OnPreCopied(const PreCopied& /*sent*/, Actions& out) {
   state_ = State::kGathering;
   out.push_back(Send{Role::kSource, Freeze{move_.id, route_}});
 }
 
-void HomeMachine::OnNotSentAhead(const StepFailed& failed, Actions& out) {
+void HomeMachine::OnPreCopyFailed(const StepFailed& failed, Actions& out) {
   DropTarget(failed.reason, out);
   ReturnToSource(failed.reason, out);
 }
@@ -416,7 +416,7 @@ const char* NameOf(HomeMachine::State state) {
       return "idle";
     case HomeMachine::State::kAsking:
       return "asking";
-    case HomeMachine::State::kAhead:
+    case HomeMachine::State::kPreCopying:
       return "sending ahead";
     case HomeMachine::State::kGathering:
       return "gathering";

@@ -71,7 +71,7 @@ class HomeMachine {
   enum class State : std::uint8_t {
     kIdle,       // nobody has asked for the move yet
     kAsking,     // ASK is sent; nothing has changed anywhere
-    kAhead,      // memory is sent, while the process runs as ever
+    kPreCopying,      // memory is sent, while the process runs as ever
     kGathering,  // FREEZE is sent; waits for READY and HELD
     kStarting,   // GO is sent; waits for RUNNING
     kCutOff,     // before GO, without the source: waits for its end
@@ -97,8 +97,8 @@ class HomeMachine {
   void OnAccept(const Accept& accept, Actions& out);
   void OnRefuse(const Refuse& refuse, Actions& out);
   void OnAskLimit(const TimerFired& fired, Actions& out);
-  void OnSentAhead(const SentAhead& sent, Actions& out);
-  void OnNotSentAhead(const StepFailed& failed, Actions& out);
+  void OnPreCopied(const PreCopied& sent, Actions& out);
+  void OnPreCopyFailed(const StepFailed& failed, Actions& out);
   void OnReady(const Ready& ready, Actions& out);
   void OnHeld(const Held& held, Actions& out);
   void OnResumed(const Resumed& resumed, Actions& out);

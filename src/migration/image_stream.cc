@@ -325,9 +325,9 @@ std::vector<FileSource> FileSourcesOf(
 Result<SendResult> StreamImage(proto::BulkStream& stream,
                                const CapturedProcess& captured, HostPid from,
                                const std::vector<FileSource>& files,
-                               AheadSender* ahead) {
+                               PreCopySender* pre_copy) {
   SSI_ASSIGN(CapturedMemory memory,
-             ahead == nullptr ? captured.memory : ahead->End(stream, captured));
+             pre_copy == nullptr ? captured.memory : pre_copy->End(stream, captured));
   Sender sender(stream, from);
   SSI_TRY(sender.Image(captured));
   SSI_ASSIGN(auto wanted, sender.Wanted(memory));
@@ -342,7 +342,7 @@ Result<SendResult> StreamImage(proto::BulkStream& stream,
   }
   SSI_TRY(sender.Pages(memory));
   SSI_ASSIGN(SendResult sent, sender.End());
-  sent.bytes += ahead == nullptr ? 0 : ahead->outcome().sent;
+  sent.bytes += pre_copy == nullptr ? 0 : pre_copy->outcome().sent;
   return sent;
 }
 

@@ -9,7 +9,7 @@
 //     | <----------------- kGot: its checksum    |   all of it is in place
 //
 // Each record is a u32 type, a u32 length and that many bytes, little endian.
-// Large memory may have come before (ahead.h).
+// Large memory may have come before (pre_copy.h).
 #ifndef SSI_MIGRATION_IMAGE_STREAM_H_
 #define SSI_MIGRATION_IMAGE_STREAM_H_
 
@@ -20,7 +20,7 @@
 #include <vector>
 
 #include "base/result.h"
-#include "migration/ahead.h"
+#include "migration/pre_copy.h"
 #include "migration/messages.h"
 #include "process/image.h"
 #include "proto/bulk_stream.h"
@@ -55,11 +55,11 @@ std::vector<FileSource> FileSourcesOf(
 Result<SendResult> StreamImage(proto::BulkStream& stream,
                                const CapturedProcess& captured, HostPid from,
                                const std::vector<FileSource>& files,
-                               AheadSender* ahead = nullptr);
+                               PreCopySender* pre_copy = nullptr);
 
 // The receiver's steps, each blocking, for a bulk thread. Between the first
 // and the second the process is built.
-using Beginning = std::variant<CapturedProcess, Ahead>;
+using Beginning = std::variant<CapturedProcess, PreCopy>;
 Result<Beginning> ReadBeginning(proto::BulkStream& stream);
 // Where nothing is to come ahead of it any more.
 Result<CapturedProcess> ReadImage(proto::BulkStream& stream);

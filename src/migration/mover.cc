@@ -97,7 +97,7 @@ struct Mover::Carrier {
     mover.Finish(role, finished);
   }
 
-  void operator()(const SendAhead&) const { mover.home_.end->SendAhead(); }
+  void operator()(const StartPreCopy&) const { mover.home_.end->StartPreCopy(); }
   void operator()(const RecordPlace&) const { mover.home_.end->RecordPlace(); }
   void operator()(const BreakLink& link) const {
     mover.home_.end->BreakLink(link.peer);

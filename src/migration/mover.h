@@ -48,7 +48,7 @@ class TargetEnd {
 class HomeEnd {
  public:
   virtual ~HomeEnd() = default;
-  virtual void SendAhead() = 0;
+  virtual void StartPreCopy() = 0;
   virtual void RecordPlace() = 0;
   virtual void BreakLink(Role peer) = 0;
   virtual void RefuseAbort(const std::string& reason) = 0;

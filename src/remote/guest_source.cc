@@ -51,21 +51,21 @@ void GuestSource::Close() {
     link->Stop();
   }
   outbound_.reset();
-  ahead_.reset();
+  pre_copy_.reset();
 }
 
 // ---- while it runs ----------------------------------------------------------
 
 void GuestSource::OnRounds(const wire::Move& move) {
   const wire::Rounds::Word word = move.rounds().word();
-  if (word == wire::Rounds::SEND && !ahead_) {
+  if (word == wire::Rounds::SEND && !pre_copy_) {
     move_ = move.move();
     Begin(move.rounds().onward() ? Route::kOnward : Route::kHome);
     process_.guest->IsWorthRounds() ? Track(0) : SaySent({});
   } else if (word == wire::Rounds::STOP) {
     Close();
-  } else if (ahead_) {
-    ahead_->Hurry();
+  } else if (pre_copy_) {
+    pre_copy_->Expedite();
   } else if (timer_.running()) {
     SaySent({});
   }
@@ -83,9 +83,9 @@ void GuestSource::Track(int tries) {
       SaySent({});
       return;
     }
-    ahead_ = std::make_shared<migration::AheadSender>(
+    pre_copy_ = std::make_shared<migration::PreCopySender>(
         HomePid{process_.home_pid},
-        MemoryRounds(process_.guest->pid(), *std::move(tracker)));
+        PreCopyRounds(process_.guest->pid(), *std::move(tracker)));
     ahead_by_ = route_ == Route::kHome ? process_.memory : nullptr;
     if (!WithLink([this](migration::BulkLink& link) { SendRounds(link); })) {
       SaySent(ssi::Fail(ErrorCode::kGone, "{}", kLinkLost));
@@ -95,8 +95,8 @@ void GuestSource::Track(int tries) {
 
 void GuestSource::SendRounds(migration::BulkLink& link) {
   auto status = std::make_shared<Status>();
-  link.Run([status, ahead = ahead_](
-               proto::BulkStream& bulk) { *status = ahead->SendRounds(bulk); },
+  link.Run([status, pre_copy = pre_copy_](
+               proto::BulkStream& bulk) { *status = pre_copy->SendRounds(bulk); },
            [this, status] { SaySent(*status); });
 }
 
@@ -108,7 +108,7 @@ void GuestSource::SaySent(const Status& status) {
   wire::Rounds& sent = *move.mutable_rounds();
   sent.set_word(wire::Rounds::SENT);
   sent.set_error(status ? "" : status.error().message);
-  sent.set_note(ahead_ ? ahead_->outcome().Describe() : "");
+  sent.set_note(pre_copy_ ? pre_copy_->outcome().Describe() : "");
   process_.Transmit(proto::session::kMove, move);
 }
 
@@ -156,9 +156,9 @@ void GuestSource::Stream(migration::BulkLink& link) {
   auto result = std::make_shared<Result<migration::SendResult>>();
   link.Run(
       [result, captured = *std::move(captured), sources = std::move(sources),
-       pid = process_.guest->pid(), ahead = ahead_](proto::BulkStream& bulk) {
+       pid = process_.guest->pid(), pre_copy = pre_copy_](proto::BulkStream& bulk) {
         *result =
-            migration::StreamImage(bulk, captured, pid, sources, ahead.get());
+            migration::StreamImage(bulk, captured, pid, sources, pre_copy.get());
       },
       [this, result] { OnSent(*result); });
 }

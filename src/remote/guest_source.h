@@ -35,7 +35,7 @@ class GuestSource : public migration::SourceEnd {
   // What the move that begins uses: that way, or the connection to home.
   enum class Route : std::uint8_t { kHome, kOnward };
   void Begin(Route route) { route_ = route; }
-  // Home's word before FREEZE (migration/ahead.h).
+  // Home's word before FREEZE (migration/pre_copy.h).
   void OnRounds(const wire::Move& move);
   // The move is over: what was made for it is not needed any more.
   void Close();
@@ -68,7 +68,7 @@ class GuestSource : public migration::SourceEnd {
   std::unique_ptr<migration::Outbound> outbound_;
   std::uint64_t sent_bytes_ = 0;
   std::uint64_t move_ = 0;  // that the rounds are for
-  std::shared_ptr<migration::AheadSender> ahead_;
+  std::shared_ptr<migration::PreCopySender> pre_copy_;
   // The connection to home that they use: home may name another one meanwhile.
   std::shared_ptr<migration::BulkLink> ahead_by_;
   Timer timer_;  // runs until a thread has stopped for them

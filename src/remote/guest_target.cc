@@ -22,8 +22,8 @@ namespace {
 constexpr std::chrono::milliseconds kFoldersLimit{1000};
 
 std::vector<HomePid> NumbersOf(const migration::Beginning& first) {
-  if (const auto* ahead = std::get_if<migration::Ahead>(&first)) {
-    return {ahead->number};
+  if (const auto* pre_copy = std::get_if<migration::PreCopy>(&first)) {
+    return {pre_copy->number};
   }
   const ProcessImage& image = std::get<CapturedProcess>(first).image;
   std::vector<HomePid> numbers = {image.pid};
@@ -118,26 +118,26 @@ void GuestTarget::Receive() {
 }
 
 // Where it cannot be made, all comes with the image.
-void GuestTarget::MakeStage(const migration::Ahead& ahead) {
+void GuestTarget::MakeStage(const migration::PreCopy& pre_copy) {
   hooks_.make_guest(*details_);
-  process_.home_pid = Raw(ahead.number);
-  if (auto made = process_.guest->MakeStage(ahead, shift_); !made) {
+  process_.home_pid = Raw(pre_copy.number);
+  if (auto made = process_.guest->MakeStage(pre_copy, shift_); !made) {
     spdlog::info("{}: {}", process_.name, made.error().message);
     process_.guest.reset();
   }
-  ReadImage(ahead.stage);
+  ReadImage(pre_copy.stage);
 }
 
-void GuestTarget::ReadImage(const std::optional<Stage>& ahead) {
+void GuestTarget::ReadImage(const std::optional<Stage>& pre_copy) {
   auto arrived = std::make_shared<Arrived>();
   const auto into =
       process_.guest ? std::optional(process_.guest->pid()) : std::nullopt;
-  auto read = [arrived, ahead,
+  auto read = [arrived, pre_copy,
                into](proto::BulkStream& bulk) -> Result<migration::Beginning> {
-    if (!ahead) {
+    if (!pre_copy) {
       return migration::ReadBeginning(bulk);
     }
-    SSI_ASSIGN(arrived->staged, migration::ReadAhead(bulk, *ahead, into));
+    SSI_ASSIGN(arrived->staged, migration::ReadPreCopy(bulk, *pre_copy, into));
     return migration::ReadImage(bulk);
   };
   process_.memory->Run(
@@ -220,8 +220,8 @@ void GuestTarget::OnImage(Arrived arrived) {
       NumbersOf(*first_), [this, weak = std::weak_ptr(first_)] {
         if (const auto first = weak.lock()) {
           first_.reset();
-          const auto* ahead = std::get_if<migration::Ahead>(&*first);
-          ahead != nullptr ? MakeStage(*ahead)
+          const auto* pre_copy = std::get_if<migration::PreCopy>(&*first);
+          pre_copy != nullptr ? MakeStage(*pre_copy)
                            : MakeGuest(std::get<CapturedProcess>(*first));
         }
       });

@@ -14,7 +14,7 @@
 #include "checkpoint/criu/prepared_dump.h"
 #include "checkpoint/memory/memory_frames.h"
 #include "process/memory.h"
-#include "process/memory_rounds.h"
+#include "process/pre_copy_rounds.h"
 #include "process/vmas.h"
 
 namespace ssi::checkpoint {
@@ -49,7 +49,7 @@ class MemorySender {
   // the kernel cannot track there are none.
   [[nodiscard]] bool WantsToTrack(const std::vector<HostPid>& processes) const;
 
-  using Round = MemoryRound;
+  using Round = PreCopyRound;
   Result<Round> SendRound();
 
   // `dump`: will be without what goes this way.
@@ -62,7 +62,7 @@ class MemorySender {
  private:
   struct Process {
     HostPid pid{};
-    MemoryRounds rounds;
+    PreCopyRounds rounds;
     std::vector<Vma> areas;  // large ones, from Settle on
   };
 

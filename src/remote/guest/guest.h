@@ -14,7 +14,7 @@
 #include "base/loop.h"
 #include "files/away/away_files.h"
 #include "files/away/local_files.h"
-#include "migration/ahead.h"
+#include "migration/pre_copy.h"
 #include "process/image.h"
 #include "proto/session.pb.h"
 #include "proto/shared_channel.h"

@@ -3,7 +3,7 @@ ssi_guest(mapped_pages)
 ssi_guest(mapped_writes)
 ssi_test(channel_test LABEL cluster TIMEOUT 200
   SOURCES cluster/channel/cuts_test.cc cluster/channel/proxy.cc
-          cluster/channel/pages_test.cc cluster/channel/rounds_test.cc
+          cluster/channel/pages_test.cc cluster/channel/pre_copy_test.cc
           cluster/channel/silence_test.cc cluster/channel/slow_test.cc
           cluster/channel/poor_networks_test.cc
           cluster/channel/behind_proxy.cc

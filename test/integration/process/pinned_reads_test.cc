@@ -18,7 +18,7 @@
 #include <catch2/catch.hpp>
 
 #include "checkpoint/processes/held_process.h"
-#include "process/memory_rounds.h"
+#include "process/pre_copy_rounds.h"
 #include "process/memory_runs.h"
 #include "support/child.h"
 
@@ -113,7 +113,7 @@ TEST_CASE("a page that a pending read has pinned is sent again") {
     ReadInto(area, file.c_str());
   }
   ::waitpid(child, nullptr, WUNTRACED);
-  MemoryRounds rounds(HostPid{child}, Track(HostPid{child}));
+  PreCopyRounds rounds(HostPid{child}, Track(HostPid{child}));
   ::kill(child, SIGCONT);
 
   slow.AwaitRead();

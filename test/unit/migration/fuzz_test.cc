@@ -56,7 +56,7 @@ class Dice {
       case 13:
         return Started{};
       case 14:
-        return SentAhead{};
+        return PreCopied{};
       default:
         return AnyMessage();
     }
@@ -160,7 +160,7 @@ TEST_CASE("any events at home: one GO, for equal checksums, no ABORT after",
     std::optional<Checksum> ready;
     bool go = false;
     std::vector<Event> begin = {MoveRequested{Ask{}},
-                                FromTarget(Accept{MoveId{7}, "r"}), SentAhead{},
+                                FromTarget(Accept{MoveId{7}, "r"}), PreCopied{},
                                 FromTarget(Ready{MoveId{7}, Checksum{1}}),
                                 FromSource(Held{MoveId{7}, Checksum{1}})};
     begin.resize(dice.Roll(begin.size() + 1), Started{});

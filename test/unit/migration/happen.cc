@@ -12,8 +12,8 @@ constexpr Checksum kWrongSum{0xb};
 
 Event Done(Work work, bool same) {
   switch (work) {
-    case Work::kSendAhead:
-      return SentAhead{};
+    case Work::kStartPreCopy:
+      return PreCopied{};
     case Work::kFreeze:
       return Frozen{};
     case Work::kSettle:

@@ -35,7 +35,7 @@ TEST_CASE("home: a departure from the request to the end", "[migration]") {
               "start timer ask"});
   CHECK(Play(home, {kAccept}) ==
         Lines{"stop timer ask", "start timer commit", "send ahead"});
-  CHECK(Play(home, {SentAhead{}}) == Lines{"send FREEZE to source"});
+  CHECK(Play(home, {PreCopied{}}) == Lines{"send FREEZE to source"});
   CHECK(Play(home, {kHeld}).empty());
   CHECK(Play(home, {kReady}) == Lines{"stop timer commit", "record place",
                                       "send GO to target",
@@ -52,7 +52,7 @@ TEST_CASE(
     "timer",
     "[migration]") {
   HomeMachine home = Return();
-  CHECK(Play(home, {kRequest, kAccept, SentAhead{}, kReady}).empty());
+  CHECK(Play(home, {kRequest, kAccept, PreCopied{}, kReady}).empty());
   CHECK(Play(home, {kHeld}) ==
         Lines{"stop timer commit", "record place", "send GO to target"});
 }
@@ -102,7 +102,7 @@ TEST_CASE("home: while memory is sent ahead the source has nothing to resume",
 TEST_CASE("home: between FREEZE and GO an end resumes the source",
           "[migration]") {
   HomeMachine home = Departure();
-  Play(home, {kRequest, kAccept, SentAhead{}});
+  Play(home, {kRequest, kAccept, PreCopied{}});
   SECTION("the rebuild fails") {
     CHECK(Play(home, {FromTarget(Failed{kId, "out of memory"})}) ==
           Lines{"stop timer commit", "send ABORT (B: out of memory) to source",
@@ -147,7 +147,7 @@ TEST_CASE(
     "[migration]") {
   HomeMachine home = Return();
   Lines lines =
-      Play(home, {kRequest, kAccept, SentAhead{}, kReady, kSourceLost});
+      Play(home, {kRequest, kAccept, PreCopied{}, kReady, kSourceLost});
   CHECK(lines == Lines{"send ABORT (the link to B, where it was, was lost: "
                        "reset) to target",
                        "stop timer commit", "start timer grace"});
@@ -164,7 +164,7 @@ TEST_CASE("home: cut off from the source after HELD it goes on and saves it",
           "[migration]") {
   HomeMachine home = Onward();
   CHECK(
-      Play(home, {kRequest, kAccept, SentAhead{}, kHeld, kSourceLost}).empty());
+      Play(home, {kRequest, kAccept, PreCopied{}, kHeld, kSourceLost}).empty());
   CHECK(Play(home, {AbortRequested{"x"}}) ==
         Lines{"refuse abort (the link to B is lost, it can only go on to C)"});
   SECTION("to the target") {
@@ -183,7 +183,7 @@ TEST_CASE("home: cut off from the source after HELD it goes on and saves it",
 
 TEST_CASE("home: after GO the source never resumes", "[migration]") {
   HomeMachine home = Onward();
-  Play(home, {kRequest, kAccept, SentAhead{}, kHeld, kReady});
+  Play(home, {kRequest, kAccept, PreCopied{}, kHeld, kReady});
   SECTION("the target is out of reach") {
     CHECK(Play(home, {kTargetLost}) ==
           Lines{"stop timer start", "start timer grace"});
@@ -225,7 +225,7 @@ TEST_CASE("home: one move at a time", "[migration]") {
   const Event second = MoveRequested{Ask{MoveId{8}, "1", "", 1, "again"}};
   CHECK(Play(home, {kRequest, second}) ==
         Lines{"refuse move (it is being moved to B already)"});
-  CHECK(Play(home, {kAccept, SentAhead{}, second}) ==
+  CHECK(Play(home, {kAccept, PreCopied{}, second}) ==
         Lines{"refuse move (it is being moved to B already)"});
   Play(home, {AbortRequested{"x"}});
   CHECK(Play(home, {second}) == Lines{"refuse move (this move has ended)"});
@@ -245,15 +245,15 @@ TEST_CASE("home: what a peer must not say ends the move before GO",
   }
   SECTION("HELD from the target") {
     Lines lines =
-        Play(home, {kAccept, SentAhead{}, FromTarget(Held{kId, kSum})});
+        Play(home, {kAccept, PreCopied{}, FromTarget(Held{kId, kSum})});
     CHECK(lines.back().starts_with("finished: stayed (protocol error: HELD"));
   }
   SECTION("READY twice") {
-    Lines lines = Play(home, {kAccept, SentAhead{}, kReady, kReady});
+    Lines lines = Play(home, {kAccept, PreCopied{}, kReady, kReady});
     CHECK(lines.back().starts_with("finished: stayed (protocol error: READY"));
   }
   SECTION("after GO it is only noted") {
-    Lines lines = Play(home, {kAccept, SentAhead{}, kReady, kHeld, kReady});
+    Lines lines = Play(home, {kAccept, PreCopied{}, kReady, kHeld, kReady});
     CHECK(lines == Lines{"note: unexpected in state \"starting\": READY "
                          "0000000000000abc from target"});
     CHECK(home.state() == HomeMachine::State::kStarting);
@@ -264,7 +264,7 @@ TEST_CASE("home: what a peer must not say ends the move before GO",
     CHECK(home.state() == HomeMachine::State::kAsking);
   }
   SECTION("and so is the end of a timer that was stopped meanwhile") {
-    CHECK(Play(home, {kAccept, SentAhead{}, TimerFired{TimerKind::kAsk, ""}}) ==
+    CHECK(Play(home, {kAccept, PreCopied{}, TimerFired{TimerKind::kAsk, ""}}) ==
           Lines{"note: ignored: timer fired: ask"});
     CHECK(home.state() == HomeMachine::State::kGathering);
   }

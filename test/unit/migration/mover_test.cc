@@ -86,7 +86,7 @@ class Place : public Mover::Site {
   void Transmit(Role from, Role to, const Message& message) override {
     other->Feed(to, Received{from, message});
     if (std::holds_alternative<Accept>(message)) {
-      other->Feed(to, SentAhead{});  // before this target has its image
+      other->Feed(to, PreCopied{});  // before this target has its image
     }
   }
   void OnNote(const std::string& text) override { steps_.push_back(text); }
@@ -117,7 +117,7 @@ class Place : public Mover::Site {
 class Decider : public HomeEnd {
  public:
   explicit Decider(Steps& steps) : steps_(steps) {}
-  void SendAhead() override {}
+  void StartPreCopy() override {}
   void RecordPlace() override { steps_.emplace_back("record"); }
   void BreakLink(Role peer) override {
     steps_.push_back(std::string("break link to ") + NameOf(peer));

@@ -8,7 +8,7 @@
 
 #include <catch2/catch.hpp>
 
-#include "migration/ahead.h"
+#include "migration/pre_copy.h"
 #include "migration/records.h"
 #include "process/memory_runs.h"
 #include "unit/proto/support.h"

@@ -106,8 +106,8 @@ void World::Do(Role role, const StopTimer& /*stop*/) {
 void World::Do(Role role, const Finished& end) {
   finished[Index(role)] = end.outcome;
 }
-void World::Do(Role role, const SendAhead& /*send*/) {
-  work[Index(role)] = Work::kSendAhead;
+void World::Do(Role role, const StartPreCopy& /*send*/) {
+  work[Index(role)] = Work::kStartPreCopy;
 }
 void World::Do(Role /*role*/, const RecordPlace& /*record*/) {
   place = Role::kTarget;

@@ -70,7 +70,7 @@ enum class Work : std::uint8_t {
   kReceive,
   kRebuild,
   kStart,
-  kSendAhead,
+  kStartPreCopy,
 };
 
 // One copy of the process.
@@ -222,7 +222,7 @@ struct World {
   void Do(Role role, const StartTimer& start);
   void Do(Role role, const StopTimer& stop);
   void Do(Role role, const Finished& end);
-  void Do(Role role, const SendAhead& send);
+  void Do(Role role, const StartPreCopy& send);
   void Do(Role role, const RecordPlace& record);
   void Do(Role role, const BreakLink& broken);
   void Do(Role role, const FreezeProcess& freeze);

@@ -1,4 +1,4 @@
-#include "process/memory_rounds.h"
+#include "process/pre_copy_rounds.h"
 
 #include "process/large_areas.h"
 #include "process/memory_runs.h"
@@ -6,7 +6,7 @@
 
 namespace ssi {
 
-MemoryRounds::Changes MemoryRounds::Take() {
+PreCopyRounds::Changes PreCopyRounds::Take() {
   const auto areas =
       LargeAreas(ReadVmaRanges(pid_).value_or(std::vector<Vma>()));
   const std::vector<MemoryRun> before = std::exchange(areas_, RunsOf(areas));
@@ -28,11 +28,11 @@ MemoryRounds::Changes MemoryRounds::Take() {
   return changes;
 }
 
-void MemoryRounds::Owe(const std::vector<MemoryRun>& runs) {
+void PreCopyRounds::Owe(const std::vector<MemoryRun>& runs) {
   owed_ = Together(owed_, runs);
 }
 
-Result<WriteTracker::Pages> MemoryRounds::Rest(
+Result<WriteTracker::Pages> PreCopyRounds::Rest(
     const std::vector<Vma>& areas) const {
   WriteTracker::Pages pages;
   for (const Vma& area : areas) {
@@ -43,7 +43,7 @@ Result<WriteTracker::Pages> MemoryRounds::Rest(
   return pages;
 }
 
-std::vector<MemoryRun> MemoryRounds::WrittenOf(
+std::vector<MemoryRun> PreCopyRounds::WrittenOf(
     const std::vector<Vma>& areas,
     const std::vector<MemoryRun>& contents) const {
   std::vector<MemoryRun> unmarked;
@@ -53,7 +53,7 @@ std::vector<MemoryRun> MemoryRounds::WrittenOf(
   return Common(contents, Together(unmarked, owed_));
 }
 
-bool IsWorthAnother(const std::vector<MemoryRound>& rounds) {
+bool IsWorthAnother(const std::vector<PreCopyRound>& rounds) {
   constexpr std::size_t kMostRounds = 20;
   // What is sent in a moment. The next round finds about as much.
   constexpr std::uint64_t kLittle = std::uint64_t{4} << 20;

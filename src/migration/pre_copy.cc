@@ -1,4 +1,4 @@
-#include "migration/ahead.h"
+#include "migration/pre_copy.h"
 
 #include <algorithm>
 #include <cstring>
@@ -33,7 +33,7 @@ bool IsWorthRounds(HostPid pid) {
          PinnedPages(pid).has_value();
 }
 
-std::string RoundsOutcome::Describe() const {
+std::string PreCopyOutcome::Describe() const {
   if (outrun != 0) {
     return fmt::format(
         "it writes faster than the link carries: after {} it stands still for "
@@ -51,7 +51,7 @@ std::string RoundsOutcome::Describe() const {
 
 // ---- while it runs ----------------------------------------------------------
 
-Result<bool> AheadSender::Begin(proto::BulkStream& stream) {
+Result<bool> PreCopySender::Begin(proto::BulkStream& stream) {
   if (!rounds_.tracks()) {
     return false;
   }
@@ -74,7 +74,7 @@ Result<bool> AheadSender::Begin(proto::BulkStream& stream) {
     // Marked before they are looked at: what changes then is sent later.
     const auto all = rounds_.Take().written;
     SSI_ASSIGN(sent_, OfferPages(stream, answer.payload, rounds_.pid(),
-                                 Common(all, stage.Runs()), hurries_));
+                                 Common(all, stage.Runs()), expedited_));
     rounds_.Owe(Without(all, sent_));
     outcome_.spared = SizeOf(sent_);
     SSI_ASSIGN(answer, ReadRecord(stream, buffer));
@@ -86,9 +86,9 @@ Result<bool> AheadSender::Begin(proto::BulkStream& stream) {
   return !answer.payload.empty();
 }
 
-Status AheadSender::SendRounds(proto::BulkStream& stream) {
+Status PreCopySender::SendRounds(proto::BulkStream& stream) {
   SSI_ASSIGN(bool goes_on, Begin(stream));
-  std::vector<MemoryRound> done;
+  std::vector<PreCopyRound> done;
   while (goes_on && IsWorthAnother(done)) {
     const auto written = rounds_.Take().written;
     done.push_back({SizeOf(written)});
@@ -102,14 +102,14 @@ Status AheadSender::SendRounds(proto::BulkStream& stream) {
   return {};
 }
 
-std::uint64_t AheadSender::WrittenSince() const {
+std::uint64_t PreCopySender::WrittenSince() const {
   const auto vmas = ReadVmaRanges(rounds_.pid()).value_or(std::vector<Vma>());
   const auto pages = rounds_.Rest(LargeAreas(vmas));
   return pages ? SizeOf(pages->written) : 0;
 }
 
 // Of a program that writes again what has just been sent, all would go twice.
-Result<bool> AheadSender::SendRound(proto::BulkStream& stream,
+Result<bool> PreCopySender::SendRound(proto::BulkStream& stream,
                                     std::vector<MemoryRun> written) {
   const std::vector<MemoryRun> before =
       std::exchange(sent_, Together(sent_, written));
@@ -122,7 +122,7 @@ Result<bool> AheadSender::SendRound(proto::BulkStream& stream,
     if (looks && WrittenSince() >= all / 10 * 8) {
       outcome_.outrun = all;
     }
-    if (hurries_ || outcome_.outrun != 0) {
+    if (expedited_ || outcome_.outrun != 0) {
       rounds_.Owe(
           {written.begin() + static_cast<std::ptrdiff_t>(next), written.end()});
       return false;
@@ -136,7 +136,7 @@ Result<bool> AheadSender::SendRound(proto::BulkStream& stream,
 }
 
 // Zeros are sent where something else may have been.
-Status AheadSender::SendSome(proto::BulkStream& stream,
+Status PreCopySender::SendSome(proto::BulkStream& stream,
                              const CapturedMemory& some) {
   PageReader reader(rounds_.pid(), some);
   for (;;) {
@@ -157,11 +157,11 @@ Status AheadSender::SendSome(proto::BulkStream& stream,
 
 // ---- when it stands still ---------------------------------------------------
 
-bool AheadSender::IsTracked(const Vma& vma) const {
+bool PreCopySender::IsTracked(const Vma& vma) const {
   return outcome_.rounds != 0 && vma.kind == Vma::Kind::kAnonymous;
 }
 
-Result<CapturedMemory> AheadSender::End(proto::BulkStream& stream,
+Result<CapturedMemory> PreCopySender::End(proto::BulkStream& stream,
                                         const CapturedProcess& captured) {
   CapturedMemory rest = captured.memory;
   if (stage_.parts.empty()) {
@@ -196,7 +196,7 @@ Result<CapturedMemory> AheadSender::End(proto::BulkStream& stream,
 
 // ---- the receiver -----------------------------------------------------------
 
-Result<Ahead> TakeAhead(std::span<const std::byte> payload) {
+Result<PreCopy> TakeAhead(std::span<const std::byte> payload) {
   if (payload.size() < sizeof(StageHead) + sizeof(StagePart) ||
       payload.size() >
           sizeof(StageHead) + Stage::kMostParts * sizeof(StagePart)) {
@@ -205,16 +205,16 @@ Result<Ahead> TakeAhead(std::span<const std::byte> payload) {
   }
   StageHead head;
   std::memcpy(&head, payload.data(), sizeof head);
-  Ahead ahead{HomePid{static_cast<pid_t>(head.number)},
+  PreCopy pre_copy{HomePid{static_cast<pid_t>(head.number)},
               RemoteAddr{head.site},
               {ArrayOf<StagePart>(payload.subspan(sizeof head))}};
-  if (!ahead.stage.IsSound()) {
+  if (!pre_copy.stage.IsSound()) {
     return Fail(ErrorCode::kProtocol, "bulk: a stage whose parts do not fit");
   }
-  return ahead;
+  return pre_copy;
 }
 
-Result<Staged> ReadAhead(proto::BulkStream& stream, const Stage& stage,
+Result<Staged> ReadPreCopy(proto::BulkStream& stream, const Stage& stage,
                          std::optional<HostPid> into) {
   const std::byte yes{1};
   SSI_TRY(WriteRecord(stream, RecordType::kGot,

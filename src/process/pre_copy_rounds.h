@@ -1,5 +1,5 @@
-#ifndef SSI_PROCESS_MEMORY_ROUNDS_H_
-#define SSI_PROCESS_MEMORY_ROUNDS_H_
+#ifndef SSI_PROCESS_PRE_COPY_ROUNDS_H_
+#define SSI_PROCESS_PRE_COPY_ROUNDS_H_
 
 #include <chrono>
 #include <cstdint>
@@ -16,9 +16,9 @@ namespace ssi {
 //
 // Owner:   who copies.
 // Threads: any, one at a time.
-class MemoryRounds {
+class PreCopyRounds {
  public:
-  MemoryRounds(HostPid pid, WriteTracker tracker)
+  PreCopyRounds(HostPid pid, WriteTracker tracker)
       : pid_(pid), tracker_(std::move(tracker)) {}
   [[nodiscard]] HostPid pid() const { return pid_; }
   // Else all counts as written each time.
@@ -47,13 +47,13 @@ class MemoryRounds {
   std::vector<MemoryRun> owed_;  // counts as written, whatever the tracker says
 };
 
-struct MemoryRound {
+struct PreCopyRound {
   std::uint64_t written = 0;  // bytes, since the last round
   std::chrono::nanoseconds took{};
 };
 // Whether one more round makes the stop shorter. Pure.
-bool IsWorthAnother(const std::vector<MemoryRound>& rounds);
+bool IsWorthAnother(const std::vector<PreCopyRound>& rounds);
 
 }  // namespace ssi
 
-#endif  // SSI_PROCESS_MEMORY_ROUNDS_H_
+#endif  // SSI_PROCESS_PRE_COPY_ROUNDS_H_

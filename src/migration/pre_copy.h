@@ -7,8 +7,8 @@
 //     | kPages --------------------------------> |   any number
 //     |   (the process is frozen)                |
 //     | kStaged: what of that is good ---------> |
-#ifndef SSI_MIGRATION_AHEAD_H_
-#define SSI_MIGRATION_AHEAD_H_
+#ifndef SSI_MIGRATION_PRE_COPY_H_
+#define SSI_MIGRATION_PRE_COPY_H_
 
 #include <atomic>
 #include <cstdint>
@@ -17,7 +17,7 @@
 #include <string>
 #include <vector>
 
-#include "process/memory_rounds.h"
+#include "process/pre_copy_rounds.h"
 #include "process/stage.h"
 #include "proto/bulk_stream.h"
 
@@ -31,7 +31,7 @@ inline constexpr std::uint64_t kWorthRounds = std::uint64_t{32} << 20;
 bool IsWorthRounds(HostPid pid);
 
 // What came of the rounds.
-struct RoundsOutcome {
+struct PreCopyOutcome {
   std::uint64_t rounds = 0;
   std::uint64_t sent = 0;    // bytes
   std::uint64_t spared = 0;  // that the receiver had (offers.h)
@@ -43,16 +43,16 @@ struct RoundsOutcome {
 
 // Owner:   the source of a move, and its work on the connection.
 // Threads: one at a time; Hurry in any.
-class AheadSender {
+class PreCopySender {
  public:
-  AheadSender(HomePid number, MemoryRounds rounds)
+  PreCopySender(HomePid number, PreCopyRounds rounds)
       : number_(number), rounds_(std::move(rounds)) {}
 
   // Until another round would not make the stop shorter.
   Status SendRounds(proto::BulkStream& stream);
   // No more is sent before the process stands still.
-  void Hurry() { hurries_ = true; }
-  [[nodiscard]] const RoundsOutcome& outcome() const { return outcome_; }
+  void Expedite() { expedited_ = true; }
+  [[nodiscard]] const PreCopyOutcome& outcome() const { return outcome_; }
   // /proc may show a userfaultfd for it that is ours.
   [[nodiscard]] bool IsTracked(const Vma& vma) const;
   // The process stands still: what is left to be sent.
@@ -68,25 +68,25 @@ class AheadSender {
   [[nodiscard]] std::uint64_t WrittenSince() const;
 
   HomePid number_;
-  MemoryRounds rounds_;
+  PreCopyRounds rounds_;
   Stage stage_;                  // no parts: the receiver has none
   std::vector<MemoryRun> sent_;  // or was to be
-  RoundsOutcome outcome_;
-  std::atomic<bool> hurries_{false};
+  PreCopyOutcome outcome_;
+  std::atomic<bool> expedited_{false};
 };
 
 // What a receiver hears first.
-struct Ahead {
+struct PreCopy {
   HomePid number{};
   RemoteAddr site{};  // the process has room for an agent there
   Stage stage;
 };
-Result<Ahead> TakeAhead(std::span<const std::byte> payload);
+Result<PreCopy> TakeAhead(std::span<const std::byte> payload);
 // `into`: has the stage; nothing: none can be made. Blocks until the process
 // stands still; its image is next.
-Result<Staged> ReadAhead(proto::BulkStream& stream, const Stage& stage,
+Result<Staged> ReadPreCopy(proto::BulkStream& stream, const Stage& stage,
                          std::optional<HostPid> into);
 
 }  // namespace ssi::migration
 
-#endif  // SSI_MIGRATION_AHEAD_H_
+#endif  // SSI_MIGRATION_PRE_COPY_H_
