@@ -12,7 +12,7 @@
 #include "process/page_writer.h"
 #include "process/private_memory.h"
 #include "process/threads.h"
-#include "process/unseen_writes.h"
+#include "process/untracked_writes.h"
 
 namespace ssi::migration {
 

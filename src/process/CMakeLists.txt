@@ -15,5 +15,5 @@ ssi_library(process
           stat_fields.cc status_text.cc stop_again.cc stop_storm.cc
           thread_call.cc threads.cc touch.cc tracee.cc trap_action.cc vdso.cc vmas.cc
           usage_calls.cc usage_calls_code.S
-          wait_status.cc unseen_writes.cc write_tracker.cc abort_sequence.cc
+          wait_status.cc untracked_writes.cc dirty_page_tracker.cc abort_sequence.cc
   DEPS ssi::base)

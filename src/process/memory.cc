@@ -11,7 +11,7 @@
 #include <span>
 #include <string_view>
 
-#include "process/unseen_writes.h"
+#include "process/untracked_writes.h"
 
 namespace ssi {
 

@@ -2,7 +2,7 @@
 
 #include "process/large_areas.h"
 #include "process/memory_runs.h"
-#include "process/unseen_writes.h"
+#include "process/untracked_writes.h"
 
 namespace ssi {
 
@@ -32,9 +32,9 @@ void PreCopyRounds::Owe(const std::vector<MemoryRun>& runs) {
   owed_ = Together(owed_, runs);
 }
 
-Result<WriteTracker::Pages> PreCopyRounds::Rest(
+Result<DirtyPageTracker::Pages> PreCopyRounds::Rest(
     const std::vector<Vma>& areas) const {
-  WriteTracker::Pages pages;
+  DirtyPageTracker::Pages pages;
   for (const Vma& area : areas) {
     SSI_TRY(tracker_.Look(area, pages));
   }

@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "process/write_tracker.h"
+#include "process/dirty_page_tracker.h"
 
 namespace ssi {
 
@@ -18,7 +18,7 @@ namespace ssi {
 // Threads: any, one at a time.
 class PreCopyRounds {
  public:
-  PreCopyRounds(HostPid pid, WriteTracker tracker)
+  PreCopyRounds(HostPid pid, DirtyPageTracker tracker)
       : pid_(pid), tracker_(std::move(tracker)) {}
   [[nodiscard]] HostPid pid() const { return pid_; }
   // Else all counts as written each time.
@@ -33,7 +33,7 @@ class PreCopyRounds {
   // Of that, what has not been copied after all.
   void Owe(const std::vector<MemoryRun>& runs);
   // `written`: what Take would give. Exact where the process stands still.
-  [[nodiscard]] Result<WriteTracker::Pages> Rest(
+  [[nodiscard]] Result<DirtyPageTracker::Pages> Rest(
       const std::vector<Vma>& areas) const;
   // The same where `contents` of these areas are known.
   [[nodiscard]] std::vector<MemoryRun> WrittenOf(
@@ -42,7 +42,7 @@ class PreCopyRounds {
 
  private:
   HostPid pid_;
-  WriteTracker tracker_;
+  DirtyPageTracker tracker_;
   std::vector<MemoryRun> areas_;  // as they were last seen
   std::vector<MemoryRun> owed_;  // counts as written, whatever the tracker says
 };

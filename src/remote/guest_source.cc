@@ -77,7 +77,7 @@ void GuestSource::Track(int tries) {
   timer_.Start(std::chrono::milliseconds(10), [this, tries] {
     tries < kMostTries ? Track(tries + 1) : SaySent({});
   });
-  process_.guest->Track([this](Result<WriteTracker> tracker) {
+  process_.guest->Track([this](Result<DirtyPageTracker> tracker) {
     timer_.Stop();
     if (!tracker) {
       SaySent({});

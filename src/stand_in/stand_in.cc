@@ -83,12 +83,12 @@ Result<RemoteAddr> StandIn::FindInstruction(const std::vector<Vma>& vmas) {
   return instruction;
 }
 
-Result<WriteTracker> StandIn::Track() {
+Result<DirtyPageTracker> StandIn::Track() {
   SSI_ASSIGN(const auto vmas, ReadVmaRanges(living()));
   SSI_ASSIGN(const RemoteAddr instruction, FindInstruction(vmas));
   SSI_TRY(first().tracee.SetOptions(kHomeOptions));
   SSI_ASSIGN(auto injector, Injector::Begin(first().tracee, instruction));
-  auto tracker = WriteTracker::Begin(injector, pid_);
+  auto tracker = DirtyPageTracker::Begin(injector, pid_);
   SSI_TRY(injector.End());
   return tracker;
 }

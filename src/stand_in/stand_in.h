@@ -26,7 +26,7 @@
 #include "process/signal_order.h"
 #include "process/stage.h"
 #include "process/tracee.h"
-#include "process/write_tracker.h"
+#include "process/dirty_page_tracker.h"
 #include "stand_in/freeze.h"
 #include "stand_in/mapped_files.h"
 #include "stand_in/stand_in_thread.h"
@@ -72,7 +72,7 @@ class StandIn {
   [[nodiscard]] std::span<const ImageArea> kept() const { return kept_; }
 
   // Instead of Plant, and before Resume: from now on its writes are seen.
-  Result<WriteTracker> Track();
+  Result<DirtyPageTracker> Track();
   // Saves the threads' states and starts the agent. `vmas`: the areas, read
   // after the freeze.
   Status Plant(std::vector<Vma> vmas);

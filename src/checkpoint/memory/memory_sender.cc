@@ -48,7 +48,7 @@ Status MemorySender::Track(const std::vector<HostPid>& processes) {
   for (HostPid pid : processes) {
     if (Find(pid) == nullptr && PrivateMemoryOf(pid) >= kWorthTracking) {
       SSI_ASSIGN(auto held, HeldProcess::Hold(pid));
-      SSI_ASSIGN(auto tracker, WriteTracker::Begin(held->calls(), pid));
+      SSI_ASSIGN(auto tracker, DirtyPageTracker::Begin(held->calls(), pid));
       processes_.push_back({pid, {pid, std::move(tracker)}, {}});
     }
   }
@@ -90,7 +90,7 @@ Status MemorySender::Settle(const std::vector<HostPid>& processes,
     if (known != processes_.end()) {
       settled.push_back(std::move(*known));
     } else {
-      settled.push_back({pid, {pid, WriteTracker(pid)}, {}});
+      settled.push_back({pid, {pid, DirtyPageTracker(pid)}, {}});
     }
     SSI_ASSIGN(auto areas, ReadVmaRanges(pid));
     settled.back().areas = LargeAreas(areas);

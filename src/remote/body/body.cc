@@ -438,10 +438,10 @@ Result<RemoteAddr> Body::OwnSyscall() const {
   return own_page_ + SyscallOffset();
 }
 
-Result<WriteTracker> Body::Track(const Tracee& tracee) {
+Result<DirtyPageTracker> Body::Track(const Tracee& tracee) {
   SSI_ASSIGN(RemoteAddr instruction, OwnSyscall());
   SSI_ASSIGN(auto injector, Injector::Begin(tracee, instruction));
-  auto tracker = WriteTracker::Begin(injector, pid());
+  auto tracker = DirtyPageTracker::Begin(injector, pid());
   SSI_TRY(injector.End());
   return tracker;
 }

@@ -23,7 +23,7 @@
 #include "process/rebuild.h"
 #include "process/stage.h"
 #include "process/tracee.h"
-#include "process/write_tracker.h"
+#include "process/dirty_page_tracker.h"
 #include "remote/body/carried_vdso.h"
 #include "remote/body/cpuid_patches.h"
 #include "remote/guest/guest_thread.h"
@@ -156,7 +156,7 @@ class Body {
                               std::span<const std::byte> in = {},
                               std::span<std::byte> out = {});
   // By calls in a stopped thread: from now on its writes are seen.
-  Result<WriteTracker> Track(const Tracee& tracee);
+  Result<DirtyPageTracker> Track(const Tracee& tracee);
   // Where `in` and `out` of Inject are.
   [[nodiscard]] RemoteAddr own_space() const { return own_page_ + kPageSize; }
 

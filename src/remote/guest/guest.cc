@@ -240,7 +240,7 @@ void Guest::Start() {
   Drop(GuestThread::kHoldMove);
 }
 
-void Guest::Track(std::function<void(Result<WriteTracker>)> tracked) {
+void Guest::Track(std::function<void(Result<DirtyPageTracker>)> tracked) {
   tracked_ = std::move(tracked);
   const auto first =
       std::ranges::min_element(tasks_, {}, [](const auto& entry) {

@@ -101,7 +101,7 @@ class Guest final : private FileHolder, private Sharer {
   // ---- departure ----
   // Asks a thread to stop for a moment: `tracked` comes then, unless this is
   // called again, also with null. That stop may never come.
-  void Track(std::function<void(Result<WriteTracker>)> tracked);
+  void Track(std::function<void(Result<DirtyPageTracker>)> tracked);
   [[nodiscard]] bool IsWorthRounds() const {
     return !shared_areas_.Any() && migration::IsWorthRounds(body_->pid());
   }
@@ -290,7 +290,7 @@ class Guest final : private FileHolder, private Sharer {
   // This node has failed to make such a one.
   std::set<supervisor::NewTask> made_at_home_;
   std::function<void()> over_for_parent_;
-  std::function<void(Result<WriteTracker>)> tracked_;
+  std::function<void(Result<DirtyPageTracker>)> tracked_;
 };
 
 }  // namespace ssi

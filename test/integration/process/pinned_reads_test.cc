@@ -95,10 +95,10 @@ class SlowFileSystem {
   ::_exit(0);
 }
 
-WriteTracker Track(HostPid stopped) {
+DirtyPageTracker Track(HostPid stopped) {
   auto held = checkpoint::HeldProcess::Hold(stopped);
   REQUIRE(held);
-  auto tracker = WriteTracker::Begin((*held)->calls(), stopped);
+  auto tracker = DirtyPageTracker::Begin((*held)->calls(), stopped);
   REQUIRE(tracker);
   return *std::move(tracker);
 }

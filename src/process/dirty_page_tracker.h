@@ -1,5 +1,5 @@
-#ifndef SSI_PROCESS_WRITE_TRACKER_H_
-#define SSI_PROCESS_WRITE_TRACKER_H_
+#ifndef SSI_PROCESS_DIRTY_PAGE_TRACKER_H_
+#define SSI_PROCESS_DIRTY_PAGE_TRACKER_H_
 
 #include <vector>
 
@@ -23,12 +23,12 @@ namespace ssi {
 //             with this object.
 // Errors:     none where the kernel cannot tell (before Linux 6.7), or the
 //             process has executed another program: then all counts as written.
-class WriteTracker {
+class DirtyPageTracker {
  public:
   // One that cannot tell.
-  explicit WriteTracker(HostPid pid) : pid_(pid) {}
+  explicit DirtyPageTracker(HostPid pid) : pid_(pid) {}
   // `calls`: into the process, which is stopped.
-  static Result<WriteTracker> Begin(Injector& calls, HostPid pid);
+  static Result<DirtyPageTracker> Begin(Injector& calls, HostPid pid);
 
   // Whether the kernel can tell.
   [[nodiscard]] bool tracks() const { return userfault_.valid(); }
@@ -50,7 +50,7 @@ class WriteTracker {
   void AddUnmarked(const Vma& area, std::vector<MemoryRun>& runs) const;
 
  private:
-  WriteTracker(HostPid pid, UniqueFd userfault)
+  DirtyPageTracker(HostPid pid, UniqueFd userfault)
       : pid_(pid), userfault_(std::move(userfault)) {}
   [[nodiscard]] bool Register(const Vma& area) const;
 
@@ -60,4 +60,4 @@ class WriteTracker {
 
 }  // namespace ssi
 
-#endif  // SSI_PROCESS_WRITE_TRACKER_H_
+#endif  // SSI_PROCESS_DIRTY_PAGE_TRACKER_H_

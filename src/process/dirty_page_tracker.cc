@@ -1,4 +1,4 @@
-#include "process/write_tracker.h"
+#include "process/dirty_page_tracker.h"
 
 #include <fcntl.h>
 #include <linux/userfaultfd.h>
@@ -14,7 +14,7 @@
 #include "base/taken_away.h"
 #include "process/kernel.h"
 #include "process/page_scan.h"
-#include "process/unseen_writes.h"
+#include "process/untracked_writes.h"
 
 namespace ssi {
 
@@ -148,8 +148,8 @@ Result<UniqueFd> OpenPagemap(HostPid pid) {
 
 }  // namespace
 
-Result<WriteTracker> WriteTracker::Begin(Injector& calls, HostPid pid) {
-  WriteTracker without(pid);
+Result<DirtyPageTracker> DirtyPageTracker::Begin(Injector& calls, HostPid pid) {
+  DirtyPageTracker without(pid);
   if (IsTakenAway("pagemap_scan")) {
     return without;
   }
@@ -166,13 +166,13 @@ Result<WriteTracker> WriteTracker::Begin(Injector& calls, HostPid pid) {
   if (!userfault || ::ioctl(userfault->get(), UFFDIO_API, &api) != 0) {
     return without;
   }
-  return WriteTracker(pid, *std::move(userfault));
+  return DirtyPageTracker(pid, *std::move(userfault));
 }
 
 // The program may have mapped something else there by now. To register a part
 // of a mapping cuts it in two, and its mremap would fail: so the neighbours are
 // looked at just before, and after.
-bool WriteTracker::Register(const Vma& area) const {
+bool DirtyPageTracker::Register(const Vma& area) const {
   if (!tracks()) {
     return false;
   }
@@ -195,7 +195,7 @@ bool WriteTracker::Register(const Vma& area) const {
          ::ioctl(userfault_.get(), UFFDIO_UNREGISTER, &range.range) != 0;
 }
 
-Status WriteTracker::Take(const Vma& area,
+Status DirtyPageTracker::Take(const Vma& area,
                           std::vector<MemoryRun>& written) const {
   // Opened each time: it shows the memory that the process had then.
   SSI_ASSIGN(UniqueFd pagemap, OpenPagemap(pid_));
@@ -214,7 +214,7 @@ Status WriteTracker::Take(const Vma& area,
 }
 
 // For this question alone the kernel has a short way (pagemap_scan_pmd_entry).
-void WriteTracker::AddUnmarked(const Vma& area,
+void DirtyPageTracker::AddUnmarked(const Vma& area,
                                std::vector<MemoryRun>& runs) const {
   PagemapScanArg scan{};
   scan.size = sizeof scan;
@@ -233,7 +233,7 @@ void WriteTracker::AddUnmarked(const Vma& area,
   runs.insert(runs.end(), found.begin(), found.end());
 }
 
-Status WriteTracker::Look(const Vma& area, Pages& pages) const {
+Status DirtyPageTracker::Look(const Vma& area, Pages& pages) const {
   if (!tracks()) {
     const std::size_t before = pages.contents.size();
     SSI_TRY(AddContents(pid_, area, pages.contents));

@@ -1,4 +1,4 @@
-#include "process/unseen_writes.h"
+#include "process/untracked_writes.h"
 
 #include <fcntl.h>
 #include <sys/stat.h>

@@ -1,4 +1,4 @@
-#include "process/write_tracker.h"
+#include "process/dirty_page_tracker.h"
 
 #include <signal.h>
 #include <sys/mman.h>
@@ -52,10 +52,10 @@ class SteppingChild {
     ::kill(pid_, SIGCONT);
     Await();
   }
-  [[nodiscard]] WriteTracker Track() const {
+  [[nodiscard]] DirtyPageTracker Track() const {
     auto held = checkpoint::HeldProcess::Hold(pid());
     REQUIRE(held);
-    auto tracker = WriteTracker::Begin((*held)->calls(), pid());
+    auto tracker = DirtyPageTracker::Begin((*held)->calls(), pid());
     REQUIRE(tracker);
     return *std::move(tracker);
   }
@@ -96,7 +96,7 @@ Pages InPages(const std::vector<MemoryRun>& runs, const Vma& area) {
   return pages;
 }
 
-Pages Taken(const WriteTracker& tracker, const Vma& area) {
+Pages Taken(const DirtyPageTracker& tracker, const Vma& area) {
   std::vector<MemoryRun> written;
   REQUIRE(tracker.Take(area, written));
   return InPages(written, area);
@@ -128,7 +128,7 @@ TEST_CASE("what a process writes to its memory is told once") {
          write(other, 7);
        }});
   {
-    const WriteTracker tracker = child.Track();
+    const DirtyPageTracker tracker = child.Track();
     if (!tracker.tracks()) {
       test::MarkSkipped("this kernel does not tell what a process writes");
       return;
@@ -144,7 +144,7 @@ TEST_CASE("what a process writes to its memory is told once") {
     CHECK(Taken(tracker, child.AreaAt(other)) == all);
     child.Step();
     const Vma area = child.AreaAt(other);
-    WriteTracker::Pages pages;
+    DirtyPageTracker::Pages pages;
     REQUIRE(tracker.Look(area, pages));
     CHECK(InPages(pages.contents, area) == all);
     CHECK(InPages(pages.written, area) == Pages{{7, 1}});
@@ -168,7 +168,7 @@ TEST_CASE("a guard in memory is no page that was written to") {
          memory[7 * kPageSize] = std::byte{2};
        }});
   {
-    const WriteTracker tracker = child.Track();
+    const DirtyPageTracker tracker = child.Track();
     ScannedPages scanned;
     child.Step();
     const Vma area = child.AreaAt(memory);
@@ -178,7 +178,7 @@ TEST_CASE("a guard in memory is no page that was written to") {
     }
     CHECK(Taken(tracker, area) == Pages{{0, 5}, {6, 3}});
     child.Step();
-    WriteTracker::Pages pages;
+    DirtyPageTracker::Pages pages;
     REQUIRE(tracker.Look(area, pages));
     CHECK(InPages(pages.contents, area) == Pages{{0, 5}, {6, 3}});
     CHECK(InPages(pages.written, area) == Pages{{7, 1}});
@@ -194,7 +194,7 @@ TEST_CASE("where the kernel cannot tell, all counts as written") {
     memory[0] = memory[kPageSize * 9] = {};
   }});
   child.Step();
-  const WriteTracker tracker = child.Track();
+  const DirtyPageTracker tracker = child.Track();
   ::unsetenv("SSI_PROBE");
   CHECK(!tracker.tracks());
   const Vma area = child.AreaAt(memory);

@@ -1,8 +1,8 @@
-// Writes that dirty-page tracking (write_tracker.h) cannot see. Once the kernel
+// Writes that dirty-page tracking (dirty_page_tracker.h) cannot see. Once the kernel
 // has pinned a page, it writes there without consulting the page table, so a
 // page that is write-protected in between changes without becoming dirty.
-#ifndef SSI_PROCESS_UNSEEN_WRITES_H_
-#define SSI_PROCESS_UNSEEN_WRITES_H_
+#ifndef SSI_PROCESS_UNTRACKED_WRITES_H_
+#define SSI_PROCESS_UNTRACKED_WRITES_H_
 
 #include <optional>
 #include <shared_mutex>
@@ -25,4 +25,4 @@ std::optional<std::vector<MemoryRun>> PinnedPages(HostPid pid);
 
 }  // namespace ssi
 
-#endif  // SSI_PROCESS_UNSEEN_WRITES_H_
+#endif  // SSI_PROCESS_UNTRACKED_WRITES_H_
