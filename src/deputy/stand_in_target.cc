@@ -87,8 +87,8 @@ void StandInTarget::Receive() {
         if (!*first) {
           OnImage(std::unexpected(first->error()));
         } else if (auto* pre_copy = std::get_if<migration::PreCopy>(&**first)) {
-          pre_copy_ = std::make_shared<PreCopy>(PreCopy{std::move(pre_copy->stage)});
-          MakeStage(0);
+          pre_copy_ = std::make_shared<PreCopy>(PreCopy{std::move(pre_copy->staging)});
+          MakeStagingArea(0);
         } else {
           OnImage(std::get<CapturedProcess>(std::move(**first)));
         }
@@ -96,19 +96,19 @@ void StandInTarget::Receive() {
 }
 
 // One whose threads all wait in calls loses nothing by standing still.
-void StandInTarget::MakeStage(int tries) {
+void StandInTarget::MakeStagingArea(int tries) {
   constexpr int kMostTries = 100;
   if (!process_.threads.IsAnyIdle()) {
     timer_.Start(std::chrono::milliseconds(2), [this, tries] {
-      tries < kMostTries ? MakeStage(tries + 1) : ReadPreCopy(std::nullopt);
+      tries < kMostTries ? MakeStagingArea(tries + 1) : ReadPreCopy(std::nullopt);
     });
     return;
   }
   process_.threads.MakeCalls(
-      pre_copy_->stage.CallsToMake(),
-      [this, &threads = process_.threads, whole = pre_copy_->stage.Whole(),
+      pre_copy_->staging.CallsToMake(),
+      [this, &threads = process_.threads, whole = pre_copy_->staging.Whole(),
        wanted = std::weak_ptr(pre_copy_)](std::span<const AgentCall> calls) {
-        const bool is_used = !wanted.expired() && Stage::IsMade(calls);
+        const bool is_used = !wanted.expired() && StagingArea::IsMade(calls);
         if (is_used) {
           pre_copy_->staged.emplace();
           TakeOffers();
@@ -139,8 +139,8 @@ void StandInTarget::TakeOffers() {
   auto taken = std::make_shared<Status>();
   process_.session->RunBulk(
       [taken, pid = process_.pid, left = process_.stand_in->left(),
-       stage = pre_copy_->stage](proto::BulkStream& bulk) {
-        *taken = migration::TakeOffers(bulk, pid, left, stage);
+       staging = pre_copy_->staging](proto::BulkStream& bulk) {
+        *taken = migration::TakeOffers(bulk, pid, left, staging);
       },
       [this, taken] {
         if (!*taken) {
@@ -161,8 +161,8 @@ void StandInTarget::ReadPreCopy(std::optional<HostPid> into) {
   auto staged = std::make_shared<Result<Staged>>();
   auto image = std::make_shared<Result<CapturedProcess>>();
   process_.session->RunBulk(
-      [staged, image, stage = pre_copy_->stage, into](proto::BulkStream& bulk) {
-        *staged = migration::ReadPreCopy(bulk, stage, into);
+      [staged, image, staging = pre_copy_->staging, into](proto::BulkStream& bulk) {
+        *staged = migration::ReadPreCopy(bulk, staging, into);
         *image = *staged ? migration::ReadImage(bulk)
                          : std::unexpected(staged->error());
       },
@@ -232,7 +232,7 @@ Status StandInTarget::BeginRefill(const CapturedProcess& image) {
   }
   SSI_TRY(process_.stand_in->Refill(image, process_.files));
   return pre_copy_ && pre_copy_->staged
-             ? process_.stand_in->TakeStaged(pre_copy_->stage, *pre_copy_->staged)
+             ? process_.stand_in->TakeStaged(pre_copy_->staging, *pre_copy_->staged)
              : Status();
 }
 
@@ -244,7 +244,7 @@ void StandInTarget::ReadContents(CapturedProcess image,
   destination.process = process_.stand_in->living();
   destination.nowhere = !refilled;
   destination.maybe_truncated = BehindFileEnds(image.image, process_.files);
-  destination.left = refilled ? process_.stand_in->left() : Stage();
+  destination.left = refilled ? process_.stand_in->left() : StagingArea();
   auto checksum = std::make_shared<Result<migration::Checksum>>();
   figures_.bytes = migration::SizeOfPages(image);
   process_.session->RunBulk(
@@ -363,7 +363,7 @@ void StandInTarget::Discard(const std::string& /*reason*/) {
     }
   }
   if (pre_copy && pre_copy->staged) {
-    Unmap(process_.threads, pre_copy->stage.Whole());
+    Unmap(process_.threads, pre_copy->staging.Whole());
   }
 }
 

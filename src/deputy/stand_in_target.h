@@ -11,7 +11,7 @@
 #include "deputy/home_process.h"
 #include "migration/mover.h"
 #include "process/image.h"
-#include "process/stage.h"
+#include "process/staging_area.h"
 
 namespace ssi {
 
@@ -55,7 +55,7 @@ class StandInTarget : public migration::TargetEnd {
 
  private:
   void Fail(const Error& error);
-  void MakeStage(int tries);
+  void MakeStagingArea(int tries);
   // Else the move has failed.
   bool HasLink();
   void TakeOffers();
@@ -83,7 +83,7 @@ class StandInTarget : public migration::TargetEnd {
   State state_ = State::kServing;
   // Of what comes ahead, from its announcement on.
   struct PreCopy {
-    Stage stage;
+    StagingArea staging;
     std::optional<Staged> staged{};  // from when the stand-in has the stage
   };
   std::shared_ptr<PreCopy> pre_copy_;

@@ -349,7 +349,7 @@ Result<SendResult> StreamImage(proto::BulkStream& stream,
 Result<Beginning> ReadBeginning(proto::BulkStream& stream) {
   std::vector<std::byte> buffer;
   SSI_ASSIGN(const Record record, ReadRecord(stream, buffer));
-  if (record.type == RecordType::kStage) {
+  if (record.type == RecordType::kStaging) {
     return TakeAhead(record.payload);
   }
   wire::Image image;
@@ -374,7 +374,7 @@ Result<CapturedProcess> ReadImage(proto::BulkStream& stream) {
 Result<Checksum> ReadContents(proto::BulkStream& stream,
                               const std::vector<MemoryRun>& contents,
                               const Destination& destination) {
-  Stage places;
+  StagingArea places;
   if (!destination.left.parts.empty()) {
     for (const MemoryRun& run : Common(Together(contents, {}),
                                        Together(destination.left.Runs(), {}))) {

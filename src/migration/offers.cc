@@ -71,7 +71,7 @@ Status ReadAnswer(proto::BulkStream& stream, const std::vector<Offer>& offers,
 
 class Taker {
  public:
-  Taker(HostPid in, const Stage& left, const Stage& places)
+  Taker(HostPid in, const StagingArea& left, const StagingArea& places)
       : in_(in), left_(left), places_(places), writer_(in), buffer_(kPiece) {}
   [[nodiscard]] std::uint64_t seed() const { return seed_; }
 
@@ -92,8 +92,8 @@ class Taker {
   // Of pages that follow each other, and are written at once.
   Status Take(std::span<const Offer> offers, std::span<std::byte> answers) {
     const MemoryRun run{offers.front().address, offers.size() * kPageSize};
-    const StagePart* from = left_.PartWith(run);
-    const StagePart* to = places_.PartWith(run);
+    const StagingPart* from = left_.PartWith(run);
+    const StagingPart* to = places_.PartWith(run);
     const auto pages = std::span(buffer_).first(run.size);
     if (from == nullptr || to == nullptr ||
         !ReadMemory(in_, RemoteAddr{from->PlaceOf(run.address)}, pages)) {
@@ -114,8 +114,8 @@ class Taker {
   }
 
   HostPid in_;
-  const Stage& left_;
-  const Stage& places_;
+  const StagingArea& left_;
+  const StagingArea& places_;
   PageWriter writer_;
   std::uint64_t seed_ = RandomId();
   std::vector<std::byte> buffer_;
@@ -151,8 +151,8 @@ Result<std::vector<MemoryRun>> OfferPages(proto::BulkStream& stream,
   return Together(there, {});
 }
 
-Status TakeOffers(proto::BulkStream& stream, HostPid in, const Stage& left,
-                  const Stage& places) {
+Status TakeOffers(proto::BulkStream& stream, HostPid in, const StagingArea& left,
+                  const StagingArea& places) {
   if (left.parts.empty()) {
     return {};
   }

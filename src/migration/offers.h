@@ -1,5 +1,5 @@
 // Pages that home still has (process/left_pages.h) are not sent back. Before it
-// answers kStage or kImage, such a receiver says so:
+// answers kStaging or kImage, such a receiver says so:
 //
 //   sender                                   receiver
 //     | <-------- kLeft: a seed, and which areas |
@@ -16,7 +16,7 @@
 #include <span>
 #include <vector>
 
-#include "process/stage.h"
+#include "process/staging_area.h"
 #include "proto/bulk_stream.h"
 
 namespace ssi::migration {
@@ -31,8 +31,8 @@ Result<std::vector<MemoryRun>> OfferPages(proto::BulkStream& stream,
 
 // The receiver's; nothing without left pages. They are in the process `in`, and
 // `places` says where there each page may be put. Blocks.
-Status TakeOffers(proto::BulkStream& stream, HostPid in, const Stage& left,
-                  const Stage& places);
+Status TakeOffers(proto::BulkStream& stream, HostPid in, const StagingArea& left,
+                  const StagingArea& places);
 
 }  // namespace ssi::migration
 

@@ -21,7 +21,7 @@ namespace {
 // Between two looks whether to go on.
 constexpr std::uint64_t kAtOnce = std::uint64_t{2} << 20;
 
-struct StageHead {
+struct StagingHeader {
   std::int64_t number = 0;
   std::uint64_t site = 0;
 };
@@ -61,20 +61,20 @@ Result<bool> PreCopySender::Begin(proto::BulkStream& stream) {
   if (!pages || !site || SizeOf(pages->contents) < kWorthRounds / 2) {
     return false;
   }
-  Stage stage = Stage::For(vmas, pages->contents);
-  if (stage.parts.empty()) {
+  StagingArea staging = StagingArea::For(vmas, pages->contents);
+  if (staging.parts.empty()) {
     return false;
   }
-  SSI_TRY(WriteRecord(stream, RecordType::kStage,
-                      {BytesOf(StageHead{Raw(number_), *site}),
-                       std::as_bytes(std::span(stage.parts))}));
+  SSI_TRY(WriteRecord(stream, RecordType::kStaging,
+                      {BytesOf(StagingHeader{Raw(number_), *site}),
+                       std::as_bytes(std::span(staging.parts))}));
   std::vector<std::byte> buffer;
   SSI_ASSIGN(Record answer, ReadRecord(stream, buffer));
   if (answer.type == RecordType::kLeft) {
     // Marked before they are looked at: what changes then is sent later.
     const auto all = rounds_.Take().written;
     SSI_ASSIGN(sent_, OfferPages(stream, answer.payload, rounds_.pid(),
-                                 Common(all, stage.Runs()), expedited_));
+                                 Common(all, staging.Runs()), expedited_));
     rounds_.Owe(Without(all, sent_));
     outcome_.spared = SizeOf(sent_);
     SSI_ASSIGN(answer, ReadRecord(stream, buffer));
@@ -82,7 +82,7 @@ Result<bool> PreCopySender::Begin(proto::BulkStream& stream) {
   if (answer.type != RecordType::kGot) {
     return Fail(ErrorCode::kProtocol, "bulk: no word of the receiver");
   }
-  stage_ = answer.payload.empty() ? Stage() : std::move(stage);
+  staging_ = answer.payload.empty() ? StagingArea() : std::move(staging);
   return !answer.payload.empty();
 }
 
@@ -92,7 +92,7 @@ Status PreCopySender::SendRounds(proto::BulkStream& stream) {
   while (goes_on && IsWorthAnother(done)) {
     const auto written = rounds_.Take().written;
     done.push_back({SizeOf(written)});
-    SSI_ASSIGN(goes_on, SendRound(stream, Common(written, stage_.Runs())));
+    SSI_ASSIGN(goes_on, SendRound(stream, Common(written, staging_.Runs())));
     ++outcome_.rounds;
   }
   if (goes_on && done.back().written > kWorthRounds) {
@@ -148,7 +148,7 @@ Status PreCopySender::SendSome(proto::BulkStream& stream,
       return {};
     }
     for (MemoryRun& run : (*batch)->runs) {
-      run.address = stage_.PartWith(run)->PlaceOf(run.address);
+      run.address = staging_.PartWith(run)->PlaceOf(run.address);
     }
     SSI_TRY(WritePages(stream, **batch));
     outcome_.sent += (*batch)->data.size();
@@ -164,7 +164,7 @@ bool PreCopySender::IsTracked(const Vma& vma) const {
 Result<CapturedMemory> PreCopySender::End(proto::BulkStream& stream,
                                         const CapturedProcess& captured) {
   CapturedMemory rest = captured.memory;
-  if (stage_.parts.empty()) {
+  if (staging_.parts.empty()) {
     return rest;
   }
   std::vector<Vma> areas;
@@ -175,7 +175,7 @@ Result<CapturedMemory> PreCopySender::End(proto::BulkStream& stream,
   std::erase_if(areas, [this](const Vma& vma) {
     return vma.Has(kVmaGrowsDown) || vma.Has(kVmaDroppable) ||
            vma.Has(kVmaSealed) ||
-           stage_.PartWith({vma.start, vma.size()}) == nullptr;
+           staging_.PartWith({vma.start, vma.size()}) == nullptr;
   });
   const auto contents = Together(rest.contents, {});
   const auto there = Common(sent_, RunsOf(areas));
@@ -197,24 +197,24 @@ Result<CapturedMemory> PreCopySender::End(proto::BulkStream& stream,
 // ---- the receiver -----------------------------------------------------------
 
 Result<PreCopy> TakeAhead(std::span<const std::byte> payload) {
-  if (payload.size() < sizeof(StageHead) + sizeof(StagePart) ||
+  if (payload.size() < sizeof(StagingHeader) + sizeof(StagingPart) ||
       payload.size() >
-          sizeof(StageHead) + Stage::kMostParts * sizeof(StagePart)) {
+          sizeof(StagingHeader) + StagingArea::kMostParts * sizeof(StagingPart)) {
     return Fail(ErrorCode::kProtocol, "bulk: a stage of {} bytes",
                 payload.size());
   }
-  StageHead head;
+  StagingHeader head;
   std::memcpy(&head, payload.data(), sizeof head);
   PreCopy pre_copy{HomePid{static_cast<pid_t>(head.number)},
               RemoteAddr{head.site},
-              {ArrayOf<StagePart>(payload.subspan(sizeof head))}};
-  if (!pre_copy.stage.IsSound()) {
+              {ArrayOf<StagingPart>(payload.subspan(sizeof head))}};
+  if (!pre_copy.staging.IsSound()) {
     return Fail(ErrorCode::kProtocol, "bulk: a stage whose parts do not fit");
   }
   return pre_copy;
 }
 
-Result<Staged> ReadPreCopy(proto::BulkStream& stream, const Stage& stage,
+Result<Staged> ReadPreCopy(proto::BulkStream& stream, const StagingArea& staging,
                          std::optional<HostPid> into) {
   const std::byte yes{1};
   SSI_TRY(WriteRecord(stream, RecordType::kGot,
@@ -224,7 +224,7 @@ Result<Staged> ReadPreCopy(proto::BulkStream& stream, const Stage& stage,
   while (into) {
     SSI_ASSIGN(const Record record, ReadRecord(stream, buffer));
     if (record.type == RecordType::kPages) {
-      SSI_ASSIGN(const auto batch, TakePages(record.payload, {stage.Whole()}));
+      SSI_ASSIGN(const auto batch, TakePages(record.payload, {staging.Whole()}));
       SSI_TRY(writer.Write(batch.runs, batch.data));
       continue;
     }

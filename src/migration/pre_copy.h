@@ -2,7 +2,7 @@
 // connection by which the image will come (image_stream.h):
 //
 //   sender                                   receiver
-//     | kStage: where it is to be put ---------> |   (process/stage.h)
+//     | kStaging: where it is to be put ---------> |   (process/staging_area.h)
 //     | <--------------- kGot: whether it can be |   if not, that was all
 //     | kPages --------------------------------> |   any number
 //     |   (the process is frozen)                |
@@ -18,7 +18,7 @@
 #include <vector>
 
 #include "process/pre_copy_rounds.h"
-#include "process/stage.h"
+#include "process/staging_area.h"
 #include "proto/bulk_stream.h"
 
 namespace ssi::migration {
@@ -69,7 +69,7 @@ class PreCopySender {
 
   HomePid number_;
   PreCopyRounds rounds_;
-  Stage stage_;                  // no parts: the receiver has none
+  StagingArea staging_;                  // no parts: the receiver has none
   std::vector<MemoryRun> sent_;  // or was to be
   PreCopyOutcome outcome_;
   std::atomic<bool> expedited_{false};
@@ -79,12 +79,12 @@ class PreCopySender {
 struct PreCopy {
   HomePid number{};
   RemoteAddr site{};  // the process has room for an agent there
-  Stage stage;
+  StagingArea staging;
 };
 Result<PreCopy> TakeAhead(std::span<const std::byte> payload);
 // `into`: has the stage; nothing: none can be made. Blocks until the process
 // stands still; its image is next.
-Result<Staged> ReadPreCopy(proto::BulkStream& stream, const Stage& stage,
+Result<Staged> ReadPreCopy(proto::BulkStream& stream, const StagingArea& staging,
                          std::optional<HostPid> into);
 
 }  // namespace ssi::migration

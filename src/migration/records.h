@@ -21,7 +21,7 @@ enum class RecordType : std::uint32_t {
   kPages = 4,
   kEnd = 5,
   kGot = 6,
-  kStage = 7,
+  kStaging = 7,
   kStaged = 8,
   kLeft = 9,
   kOffer = 10,

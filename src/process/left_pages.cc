@@ -20,16 +20,16 @@ constexpr std::uint64_t kFrom = 0x1800'0000'0000;
 constexpr std::size_t kMostAreas = 256;
 
 // Each at the same place in a page table, so that whole tables move.
-Stage PlacesFor(const std::vector<Vma>& vmas, const std::vector<Vma>& areas) {
+StagingArea PlacesFor(const std::vector<Vma>& vmas, const std::vector<Vma>& areas) {
   std::uint64_t room = 0;
   for (const Vma& area : areas) {
-    room += area.size() + Stage::kTable;
+    room += area.size() + StagingArea::kTable;
   }
-  const auto free = FindFree(vmas, room, kFrom, Stage::kFrom);
-  Stage left;
+  const auto free = FindFree(vmas, room, kFrom, StagingArea::kFrom);
+  StagingArea left;
   std::uint64_t at = free.value_or(0);
   for (const Vma& area : free ? areas : std::vector<Vma>()) {
-    at += (area.start - at) % Stage::kTable;
+    at += (area.start - at) % StagingArea::kTable;
     left.parts.push_back({{area.start, area.size()}, at});
     at += area.size();
   }
@@ -38,7 +38,7 @@ Stage PlacesFor(const std::vector<Vma>& vmas, const std::vector<Vma>& areas) {
 
 }  // namespace
 
-Stage LeavePages(CallRunner& runner, const std::vector<Vma>& vmas,
+StagingArea LeavePages(CallRunner& runner, const std::vector<Vma>& vmas,
                  const std::vector<MemoryRun>& needed) {
   std::vector<Vma> areas = LargeAreas(vmas);
   std::erase_if(areas, [&needed](const Vma& area) {
@@ -49,7 +49,7 @@ Stage LeavePages(CallRunner& runner, const std::vector<Vma>& vmas,
   while (areas.size() > kMostAreas) {
     areas.erase(std::ranges::min_element(areas, {}, &Vma::size));
   }
-  Stage left = PlacesFor(vmas, areas);
+  StagingArea left = PlacesFor(vmas, areas);
   CallBatch batch(runner);
   for (const auto& [run, at, is_dense] : left.parts) {
     batch.Add(
@@ -73,7 +73,7 @@ Stage LeavePages(CallRunner& runner, const std::vector<Vma>& vmas,
 bool HasLeftPages(HostPid pid) {
   return std::ranges::any_of(
       ReadVmaRanges(pid).value_or(std::vector<Vma>()),
-      [](const Vma& vma) { return vma.start - kFrom < Stage::kTable; });
+      [](const Vma& vma) { return vma.start - kFrom < StagingArea::kTable; });
 }
 
 bool HasFreeAddressSpace(HostPid pid) {

@@ -9,13 +9,13 @@
 #include <vector>
 
 #include "process/call_runner.h"
-#include "process/stage.h"
+#include "process/staging_area.h"
 
 namespace ssi {
 
 // Moves them there, but for areas that have something of `needed`. Returns
 // where they are; no parts where nothing is left.
-Stage LeavePages(CallRunner& runner, const std::vector<Vma>& vmas,
+StagingArea LeavePages(CallRunner& runner, const std::vector<Vma>& vmas,
                  const std::vector<MemoryRun>& needed);
 
 // Then it is a stand-in, and what memory it seems to have is as good as free.

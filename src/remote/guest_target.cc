@@ -118,17 +118,17 @@ void GuestTarget::Receive() {
 }
 
 // Where it cannot be made, all comes with the image.
-void GuestTarget::MakeStage(const migration::PreCopy& pre_copy) {
+void GuestTarget::MakeStagingArea(const migration::PreCopy& pre_copy) {
   hooks_.make_guest(*details_);
   process_.home_pid = Raw(pre_copy.number);
-  if (auto made = process_.guest->MakeStage(pre_copy, shift_); !made) {
+  if (auto made = process_.guest->MakeStagingArea(pre_copy, shift_); !made) {
     spdlog::info("{}: {}", process_.name, made.error().message);
     process_.guest.reset();
   }
-  ReadImage(pre_copy.stage);
+  ReadImage(pre_copy.staging);
 }
 
-void GuestTarget::ReadImage(const std::optional<Stage>& pre_copy) {
+void GuestTarget::ReadImage(const std::optional<StagingArea>& pre_copy) {
   auto arrived = std::make_shared<Arrived>();
   const auto into =
       process_.guest ? std::optional(process_.guest->pid()) : std::nullopt;
@@ -221,7 +221,7 @@ void GuestTarget::OnImage(Arrived arrived) {
         if (const auto first = weak.lock()) {
           first_.reset();
           const auto* pre_copy = std::get_if<migration::PreCopy>(&*first);
-          pre_copy != nullptr ? MakeStage(*pre_copy)
+          pre_copy != nullptr ? MakeStagingArea(*pre_copy)
                            : MakeGuest(std::get<CapturedProcess>(*first));
         }
       });

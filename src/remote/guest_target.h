@@ -50,9 +50,9 @@ class GuestTarget : public migration::TargetEnd {
   void Admit();
   void PrepareSandbox();
   void MakeGuest(const CapturedProcess& image);
-  void MakeStage(const migration::PreCopy& pre_copy);
+  void MakeStagingArea(const migration::PreCopy& pre_copy);
   // `pre_copy`: what has been announced to come before it.
-  void ReadImage(const std::optional<Stage>& pre_copy);
+  void ReadImage(const std::optional<StagingArea>& pre_copy);
   struct Arrived {
     Result<migration::Beginning> first;
     Staged staged;

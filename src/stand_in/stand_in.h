@@ -24,7 +24,7 @@
 #include "process/page_scan.h"
 #include "process/rebuild.h"
 #include "process/signal_order.h"
-#include "process/stage.h"
+#include "process/staging_area.h"
 #include "process/tracee.h"
 #include "process/dirty_page_tracker.h"
 #include "stand_in/freeze.h"
@@ -85,7 +85,7 @@ class StandIn {
   // Its large areas may be left (process/left_pages.h), until FinishRefill.
   enum class Pages : std::uint8_t { kFreed, kLeft };
   Status Empty(Pages pages = Pages::kFreed);
-  [[nodiscard]] const Stage& left() const { return left_; }
+  [[nodiscard]] const StagingArea& left() const { return left_; }
   // Where they are, for the caller to unmap.
   [[nodiscard]] std::vector<MemoryRun> GiveUpLeft();
   // Those timers, with what was left of each: they are the caller's to keep.
@@ -145,7 +145,7 @@ class StandIn {
   // Maps the areas of an image that comes home, ready for its contents.
   Status Refill(const CapturedProcess& incoming, const MappedFiles& files);
   // After Refill: what has come ahead is put in its place.
-  Status TakeStaged(const Stage& stage, const Staged& staged);
+  Status TakeStaged(const StagingArea& staging, const Staged& staged);
   // Unmaps what Refill mapped.
   Status AbortRefill();
   // Whether its code may be changed (process/usage_calls.h).
@@ -218,7 +218,7 @@ class StandIn {
   // their contents: for the way back from an aborted refill.
   std::vector<MemoryRun> shown_;
   std::vector<std::vector<std::byte>> shown_bytes_;
-  Stage left_;
+  StagingArea left_;
   std::vector<CpuTimer> cpu_timers_;
   std::vector<MemoryRun> sealed_;  // that nothing can take out of its memory
   struct Lifted {

@@ -174,9 +174,9 @@ Status StandIn::Refill(const CapturedProcess& incoming,
   return mapped;
 }
 
-Status StandIn::TakeStaged(const Stage& stage, const Staged& staged) {
+Status StandIn::TakeStaged(const StagingArea& staging, const Staged& staged) {
   AgentRunner runner = RunnerOf(first());
-  Status taken = ssi::TakeStaged(runner, stage, staged, incoming_.image);
+  Status taken = ssi::TakeStaged(runner, staging, staged, incoming_.image);
   stop_pending_ |= runner.stop_pending();
   return taken;
 }

@@ -120,13 +120,13 @@ Result<Body> Body::Spawn(Sandbox& sandbox, HomePid number, RemoteAddr code) {
   return body;
 }
 
-Status Body::MakeStage(const Stage& stage) {
-  std::vector<AgentCall> calls = stage.CallsToMake();
+Status Body::MakeStagingArea(const StagingArea& staging) {
+  std::vector<AgentCall> calls = staging.CallsToMake();
   SSI_TRY(AgentRunner(tracee_, site_->window(0)).Run(calls));
-  if (!Stage::IsMade(calls)) {
+  if (!StagingArea::IsMade(calls)) {
     return Fail(ErrorCode::kUnsupported, "no room for what comes ahead");
   }
-  stage_ = stage;
+  staging_ = staging;
   return {};
 }
 
@@ -194,9 +194,9 @@ Status Body::MapContents(const LocalFile& local_file, const VdsoClocks& clocks,
   SSI_ASSIGN(auto now, ReadVmaRanges(pid()));
   // Its own leftovers: the program of init, its stack.
   const MemoryRun site{Raw(own_page_), site_->size()};
-  const bool has_stage = !stage_.parts.empty();
+  const bool has_staging = !staging_.parts.empty();
   SSI_TRY(UnmapRanges(
-      runner, RangesToUnmap(now, has_stage ? Together({site}, {stage_.Whole()})
+      runner, RangesToUnmap(now, has_staging ? Together({site}, {staging_.Whole()})
                                            : std::vector{site})));
   SSI_ASSIGN(auto vdso, CarriedVdso::Place(runner, pid(), now, incoming_.image,
                                            site, clocks));
@@ -217,7 +217,7 @@ Status Body::MapContents(const LocalFile& local_file, const VdsoClocks& clocks,
   };
   SSI_TRY(
       MapAreas(runner, incoming_.image, incoming_.memory.contents, number_of));
-  SSI_TRY(has_stage ? TakeStaged(runner, stage_, staged, incoming_.image)
+  SSI_TRY(has_staging ? TakeStaged(runner, staging_, staged, incoming_.image)
                     : Status());
   return LearnFiles();
 }

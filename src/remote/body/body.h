@@ -21,7 +21,7 @@
 #include "process/image.h"
 #include "process/page_scan.h"
 #include "process/rebuild.h"
-#include "process/stage.h"
+#include "process/staging_area.h"
 #include "process/tracee.h"
 #include "process/dirty_page_tracker.h"
 #include "remote/body/carried_vdso.h"
@@ -66,9 +66,9 @@ class Body {
       std::span<const std::shared_ptr<const UniqueFd>> opened = {},
       const VdsoClocks& clocks = {});
   // The same in steps, for memory that comes ahead of the image: Spawn,
-  // MakeStage, (pages), Fill. `code`: where the image has room for our pages.
+  // MakeStagingArea, (pages), Fill. `code`: where the image has room for our pages.
   static Result<Body> Spawn(Sandbox& sandbox, HomePid number, RemoteAddr code);
-  Status MakeStage(const Stage& stage);
+  Status MakeStagingArea(const StagingArea& staging);
   Status Fill(const CapturedProcess& incoming, const LocalFile& local_file,
               std::span<const std::shared_ptr<const UniqueFd>> opened,
               const VdsoClocks& clocks, const Staged& staged);
@@ -252,7 +252,7 @@ class Body {
   UniqueFd file_socket_;                         // likewise
   std::map<HostPid, std::uint32_t> rseq_sizes_;  // but those of 32 bytes
   CapturedProcess incoming_;
-  Stage stage_;
+  StagingArea staging_;
   std::optional<CpuidPatches> cpuid_patches_;
   std::map<LocalIdentity, std::uint32_t> files_;
   // Shared memory, by the ends of its areas: one object may be mapped twice.

@@ -90,13 +90,13 @@ Result<Sandbox*> Guest::EnterSandbox() {
   return sandbox;
 }
 
-Status Guest::MakeStage(const migration::Ahead& ahead,
+Status Guest::MakeStagingArea(const migration::Ahead& ahead,
                         const ClockOffsets& shift) {
   shift_ = shift;
   SSI_ASSIGN(Sandbox * sandbox, EnterSandbox());
   SSI_ASSIGN(auto body, Body::Spawn(*sandbox, ahead.number, ahead.site));
   body_.emplace(std::move(body));
-  return body_->MakeStage(ahead.stage);
+  return body_->MakeStagingArea(ahead.staging);
 }
 
 Status Guest::Build(const CapturedProcess& incoming, const ClockOffsets& shift,

@@ -75,7 +75,7 @@ class Guest final : private FileHolder, private Sharer {
                std::vector<FileTable::Opened> opened,
                const Staged& staged = {});
   // Before that, where memory comes ahead: it can be written into pid() then.
-  Status MakeStage(const migration::Ahead& ahead, const ClockOffsets& shift);
+  Status MakeStagingArea(const migration::Ahead& ahead, const ClockOffsets& shift);
   Status Finish();
   // From here on it may compute. This is after GO and cannot fail.
   void Start();

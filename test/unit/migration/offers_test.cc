@@ -98,12 +98,12 @@ TEST_CASE(
 }
 
 TEST_CASE("a stage is refused that names places outside itself") {
-  constexpr std::uint64_t kSize = Stage::kTable;
-  constexpr std::uint64_t kAt = Stage::kFrom;
-  auto is_taken = [](const StagePart& middle) {
+  constexpr std::uint64_t kSize = StagingArea::kTable;
+  constexpr std::uint64_t kAt = StagingArea::kFrom;
+  auto is_taken = [](const StagingPart& middle) {
     const struct {
       std::array<std::uint64_t, 2> head{};
-      std::array<StagePart, 3> parts;
+      std::array<StagingPart, 3> parts;
     } record{.parts = {{{{kSize, kSize}, kAt},
                         middle,
                         {{8 * kSize, kSize}, kAt + 2 * kSize}}}};

@@ -1,4 +1,4 @@
-#include "process/stage.h"
+#include "process/staging_area.h"
 
 #include <sys/mman.h>
 #include <sys/syscall.h>
@@ -16,7 +16,7 @@ namespace {
 constexpr std::uint64_t kLeastRoom = std::uint64_t{256} << 20;
 
 MemoryRun WithRoom(const MemoryRun& run) {
-  constexpr std::uint64_t kTable = Stage::kTable;
+  constexpr std::uint64_t kTable = StagingArea::kTable;
   const std::uint64_t room = std::max(kLeastRoom, run.size / 2);
   const std::uint64_t begin = run.address - std::min(run.address, room);
   const std::uint64_t end = run.address + run.size + room;
@@ -25,7 +25,7 @@ MemoryRun WithRoom(const MemoryRun& run) {
 
 }  // namespace
 
-Stage Stage::For(const std::vector<Vma>& vmas,
+StagingArea StagingArea::For(const std::vector<Vma>& vmas,
                  const std::vector<MemoryRun>& contents) {
   const std::vector<MemoryRun> large = RunsOf(LargeAreas(vmas));
   std::vector<MemoryRun> runs;
@@ -39,17 +39,17 @@ Stage Stage::For(const std::vector<Vma>& vmas,
     runs.erase(std::ranges::min_element(runs, {}, used));
   }
   const auto free = FindFree(vmas, SizeOf(runs) + kTable, kFrom, kSiteFrom);
-  Stage stage;
+  StagingArea staging;
   std::uint64_t at = (free.value_or(0) + kTable - 1) / kTable * kTable;
   for (const MemoryRun& run : free ? runs : std::vector<MemoryRun>()) {
     const bool is_dense = used(run) * 10 >= SizeOf(Common(large, {run})) * 9;
-    stage.parts.push_back({run, at, is_dense ? 1U : 0U});
+    staging.parts.push_back({run, at, is_dense ? 1U : 0U});
     at += run.size;
   }
-  return stage;
+  return staging;
 }
 
-bool Stage::IsSound() const {
+bool StagingArea::IsSound() const {
   constexpr std::uint64_t kMost = std::uint64_t{1} << 57;
   std::uint64_t end = 0;
   std::uint64_t at = Whole().address;
@@ -65,30 +65,30 @@ bool Stage::IsSound() const {
   return true;
 }
 
-MemoryRun Stage::Whole() const {
+MemoryRun StagingArea::Whole() const {
   return parts.empty() ? MemoryRun{0, 0}
                        : MemoryRun{parts.front().at, parts.back().at +
                                                          parts.back().run.size -
                                                          parts.front().at};
 }
 
-std::vector<MemoryRun> Stage::Runs() const {
+std::vector<MemoryRun> StagingArea::Runs() const {
   std::vector<MemoryRun> runs;
-  std::ranges::transform(parts, std::back_inserter(runs), &StagePart::run);
+  std::ranges::transform(parts, std::back_inserter(runs), &StagingPart::run);
   return runs;
 }
 
-const StagePart* Stage::PartWith(const MemoryRun& run) const {
+const StagingPart* StagingArea::PartWith(const MemoryRun& run) const {
   const auto after = std::ranges::upper_bound(
       parts, run.address, {},
-      [](const StagePart& part) { return part.run.address; });
+      [](const StagingPart& part) { return part.run.address; });
   return after != parts.begin() && std::prev(after)->Has(run)
              ? &*std::prev(after)
              : nullptr;
 }
 
 // A stand-in may make a child meanwhile.
-std::vector<AgentCall> Stage::CallsToMake() const {
+std::vector<AgentCall> StagingArea::CallsToMake() const {
   const MemoryRun whole = Whole();
   std::vector<AgentCall> calls = {
       {SYS_mmap,
@@ -99,7 +99,7 @@ std::vector<AgentCall> Stage::CallsToMake() const {
       {SYS_munlock, {whole.address, whole.size}, 0},
       {SYS_mprotect, {whole.address, whole.size, PROT_READ | PROT_WRITE}, 0},
       {SYS_madvise, {whole.address, whole.size, MADV_DONTFORK}, 0}};
-  for (const StagePart& part : parts) {
+  for (const StagingPart& part : parts) {
     if (part.is_dense != 0) {
       calls.push_back(
           {SYS_madvise, {part.at, part.run.size, MADV_HUGEPAGE}, 0});
@@ -108,9 +108,9 @@ std::vector<AgentCall> Stage::CallsToMake() const {
   return calls;
 }
 
-Status TakeStaged(CallRunner& runner, const Stage& stage, const Staged& staged,
+Status TakeStaged(CallRunner& runner, const StagingArea& staging, const Staged& staged,
                   const ProcessImage& image) {
-  const MemoryRun whole = stage.Whole();
+  const MemoryRun whole = staging.Whole();
   if (std::ranges::any_of(image.areas, [&whole](const ImageArea& area) {
         return area.vma.start < whole.address + whole.size &&
                whole.address < area.vma.end;
@@ -121,7 +121,7 @@ Status TakeStaged(CallRunner& runner, const Stage& stage, const Staged& staged,
   CallBatch batch(runner);
   batch.Add("madvise", SYS_madvise, {whole.address, whole.size, MADV_DOFORK});
   for (const MemoryRun& area : staged.areas) {
-    const StagePart* part = stage.PartWith(area);
+    const StagingPart* part = staging.PartWith(area);
     if (part == nullptr) {
       return Fail(ErrorCode::kProtocol, "nothing has come for {:#x}",
                   area.address);
