@@ -10,7 +10,7 @@
 #include "base/fault.h"
 #include "deputy/clock_wait.h"
 #include "migration/image_stream.h"
-#include "migration/offers.h"
+#include "migration/page_hashes.h"
 #include "process/cpu_time.h"
 #include "process/descriptions.h"
 

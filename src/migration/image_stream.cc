@@ -10,7 +10,7 @@
 #include <xxhash.h>
 
 #include "migration/image_wire.h"
-#include "migration/offers.h"
+#include "migration/page_hashes.h"
 #include "migration/records.h"
 #include "process/foreign_state.h"
 #include "process/memory_runs.h"

@@ -72,7 +72,7 @@ struct Destination {
   // be written.
   std::vector<MemoryRun> maybe_truncated;
   std::vector<std::uint32_t> wanted;  // file ids
-  StagingArea left{};                       // pages that it has (offers.h)
+  StagingArea left{};                       // pages that it has (page_hashes.h)
   // Writes bytes of a wanted file.
   std::function<Status(std::uint32_t id, std::uint64_t offset,
                        std::span<const std::byte>)>

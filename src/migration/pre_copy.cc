@@ -4,7 +4,7 @@
 #include <cstring>
 
 #include "base/files.h"
-#include "migration/offers.h"
+#include "migration/page_hashes.h"
 #include "migration/records.h"
 #include "process/agent_site.h"
 #include "process/large_areas.h"

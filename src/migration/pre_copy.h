@@ -34,7 +34,7 @@ bool IsWorthRounds(HostPid pid);
 struct PreCopyOutcome {
   std::uint64_t rounds = 0;
   std::uint64_t sent = 0;    // bytes
-  std::uint64_t spared = 0;  // that the receiver had (offers.h)
+  std::uint64_t spared = 0;  // that the receiver had (page_hashes.h)
   std::uint64_t outrun = 0;  // not 0: so much is left, as it writes so fast
 
   // For its history; empty where there were none.

@@ -1,4 +1,4 @@
-// What image_stream.h, pre_copy.h and offers.h send.
+// What image_stream.h, pre_copy.h and page_hashes.h send.
 #ifndef SSI_MIGRATION_RECORDS_H_
 #define SSI_MIGRATION_RECORDS_H_
 

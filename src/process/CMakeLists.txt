@@ -7,7 +7,7 @@ ssi_library(process
           extended_state.cc file_kind.cc file_rights.cc
           foreign_state.cc injector.cc leave_vdso.cc linker_save_area.cc
           linker_save_mask.cc cpuid_sites.cc instruction_length.cc
-          memory.cc large_areas.cc left_pages.cc pre_copy_rounds.cc staging_area.cc
+          memory.cc large_areas.cc retained_pages.cc pre_copy_rounds.cc staging_area.cc
           memory_runs.cc
           memory_text.cc own_file.cc page_reader.cc page_scan.cc page_writer.cc
           peak_rss.cc pidfd_target.cc private_memory.cc rebuild.cc registers.cc

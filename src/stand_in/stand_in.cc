@@ -10,7 +10,7 @@
 #include "process/capture.h"
 #include "process/cpu_clocks.h"
 #include "process/leave_vdso.h"
-#include "process/left_pages.h"
+#include "process/retained_pages.h"
 #include "process/memory_runs.h"
 #include "process/page_reader.h"
 #include "process/stop_again.h"

@@ -82,7 +82,7 @@ class StandIn {
   // but the kernel's pages, agent, argv and environ, kept mappings, and what a
   // call that waits here points to. Whatever fails, all the rest is done: the
   // process computes elsewhere already, and the stand-in can serve it.
-  // Its large areas may be left (process/left_pages.h), until FinishRefill.
+  // Its large areas may be left (process/retained_pages.h), until FinishRefill.
   enum class Pages : std::uint8_t { kFreed, kLeft };
   Status Empty(Pages pages = Pages::kFreed);
   [[nodiscard]] const StagingArea& left() const { return left_; }

@@ -18,7 +18,7 @@
 #include "process/cpu_clocks.h"
 #include "process/cpu_offsets.h"
 #include "process/foreign_state.h"
-#include "process/left_pages.h"
+#include "process/retained_pages.h"
 #include "process/page_reader.h"
 #include "process/signal_order.h"
 #include "process/signal_queues.h"

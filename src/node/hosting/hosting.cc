@@ -12,7 +12,7 @@
 #include "node/hosting/group_limits.h"
 #include "node/hosting/speed.h"
 #include "node/membership/self.h"
-#include "process/left_pages.h"
+#include "process/retained_pages.h"
 #include "process/private_memory.h"
 
 namespace ssi {
@@ -37,7 +37,7 @@ std::uint64_t MemoryOf(const std::vector<pid_t>& heads) {
   for (pid_t pid : WithDescendants(heads, is_head)) {
     const std::uint64_t memory =
         is_head(pid) && IsOurs(pid) ? 0 : PrivateMemoryOf(HostPid{pid});
-    sum += memory >= kMuch && HasLeftPages(HostPid{pid}) ? 0 : memory;
+    sum += memory >= kMuch && HasRetainedPages(HostPid{pid}) ? 0 : memory;
   }
   return sum;
 }

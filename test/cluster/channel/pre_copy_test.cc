@@ -197,7 +197,7 @@ double Megabytes(const std::string& text, const std::string& before) {
 }
 
 // As it does when memory is wanted.
-bool TakeLeftPages(pid_t stand_in) {
+bool TakeRetainedPages(pid_t stand_in) {
   const auto process = static_cast<int>(::syscall(SYS_pidfd_open, stand_in, 0));
   std::istringstream maps(
       ReadAllOf("/proc/" + std::to_string(stand_in) + "/maps"));
@@ -217,7 +217,7 @@ bool TakeLeftPages(pid_t stand_in) {
 
 enum class Back : std::uint8_t { kRunning, kSentHome, kAfterTheyAreTaken };
 
-void CheckLeftPages(Back way) {
+void CheckRetainedPages(Back way) {
   const std::string all = ReadAllOf("/proc/meminfo");
   if (Megabytes(all, "MemAvailable: +") < Megabytes(all, "MemTotal: +") / 2) {
     SkipTest("no pages are left where little memory is free");
@@ -247,7 +247,7 @@ void CheckLeftPages(Back way) {
     REQUIRE(Describe(OnNode(cluster, "n2", {"expel"}).status) == "exit 0");
     CHECK(Eventually([&] { return sent() < 30; }, 10s));
   } else {
-    REQUIRE(TakeLeftPages(program.job().CommandPid()));
+    REQUIRE(TakeRetainedPages(program.job().CommandPid()));
     CHECK(left() < 10);
     REQUIRE(program.job().MoveTo("n1"));
     CHECK(sent() > 30);
@@ -258,14 +258,14 @@ void CheckLeftPages(Back way) {
 }
 
 TEST_CASE("pages that home still has are not sent back", "[sample]") {
-  CheckLeftPages(GENERATE(Back::kRunning, Back::kSentHome));
+  CheckRetainedPages(GENERATE(Back::kRunning, Back::kSentHome));
 }
 
 TEST_CASE("left pages that the kernel has taken are sent back", "[sample]") {
   if (::geteuid() != 0) {
     SkipTest("only root may make the kernel take another process's pages");
   }
-  CheckLeftPages(Back::kAfterTheyAreTaken);
+  CheckRetainedPages(Back::kAfterTheyAreTaken);
 }
 
 // ---- at random --------------------------------------------------------------

@@ -12,5 +12,5 @@ ssi_test(migration_test LABEL unit TIMEOUT 60 HAS_LONG
           unit/migration/mover_test.cc
   DEPS ssi::migration)
 ssi_test(offers_test LABEL unit TIMEOUT 60
-  SOURCES unit/migration/offers_test.cc unit/proto/support.cc
+  SOURCES unit/migration/page_hashes_test.cc unit/proto/support.cc
   DEPS ssi::migration)

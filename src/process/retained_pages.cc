@@ -1,4 +1,4 @@
-#include "process/left_pages.h"
+#include "process/retained_pages.h"
 
 #include <sys/mman.h>
 #include <sys/resource.h>
@@ -70,7 +70,7 @@ StagingArea LeavePages(CallRunner& runner, const std::vector<Vma>& vmas,
   return {};
 }
 
-bool HasLeftPages(HostPid pid) {
+bool HasRetainedPages(HostPid pid) {
   return std::ranges::any_of(
       ReadVmaRanges(pid).value_or(std::vector<Vma>()),
       [](const Vma& vma) { return vma.start - kFrom < StagingArea::kTable; });

@@ -1,4 +1,4 @@
-// Pages that home still has (process/left_pages.h) are not sent back. Before it
+// Pages that home still has (process/retained_pages.h) are not sent back. Before it
 // answers kStaging or kImage, such a receiver says so:
 //
 //   sender                                   receiver
@@ -9,8 +9,8 @@
 //
 // By hashes (XXH3, 128 bits), so that nothing has to watch the process while it
 // is away, nor the kernel, which takes left pages without a word.
-#ifndef SSI_MIGRATION_OFFERS_H_
-#define SSI_MIGRATION_OFFERS_H_
+#ifndef SSI_MIGRATION_PAGE_HASHES_H_
+#define SSI_MIGRATION_PAGE_HASHES_H_
 
 #include <atomic>
 #include <span>
@@ -36,4 +36,4 @@ Status TakeOffers(proto::BulkStream& stream, HostPid in, const StagingArea& left
 
 }  // namespace ssi::migration
 
-#endif  // SSI_MIGRATION_OFFERS_H_
+#endif  // SSI_MIGRATION_PAGE_HASHES_H_

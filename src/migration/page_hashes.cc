@@ -1,4 +1,4 @@
-#include "migration/offers.h"
+#include "migration/page_hashes.h"
 
 #include <algorithm>
 

@@ -1,5 +1,5 @@
 // Both ends of the offers in one process, with memory of its own.
-#include "migration/offers.h"
+#include "migration/page_hashes.h"
 
 #include <unistd.h>
 

@@ -2,9 +2,9 @@
 // stand-in has them at a place of their own, and has told the kernel that it
 // may take them whenever memory is wanted (MADV_FREE): so any page may read as
 // zeros. What is the same when the process returns need not be sent
-// (migration/offers.h).
-#ifndef SSI_PROCESS_LEFT_PAGES_H_
-#define SSI_PROCESS_LEFT_PAGES_H_
+// (migration/page_hashes.h).
+#ifndef SSI_PROCESS_RETAINED_PAGES_H_
+#define SSI_PROCESS_RETAINED_PAGES_H_
 
 #include <vector>
 
@@ -19,11 +19,11 @@ StagingArea LeavePages(CallRunner& runner, const std::vector<Vma>& vmas,
                  const std::vector<MemoryRun>& needed);
 
 // Then it is a stand-in, and what memory it seems to have is as good as free.
-bool HasLeftPages(HostPid pid);
+bool HasRetainedPages(HostPid pid);
 
 // Whether address space costs the process nothing: no limit counts it.
 bool HasFreeAddressSpace(HostPid pid);
 
 }  // namespace ssi
 
-#endif  // SSI_PROCESS_LEFT_PAGES_H_
+#endif  // SSI_PROCESS_RETAINED_PAGES_H_
