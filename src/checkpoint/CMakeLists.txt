@@ -59,8 +59,8 @@ ssi_library(checkpoint COLD
     files/job_files.cc
     space/job_init_blob.S
     space/job_space.cc
-    memory/keeper.cc
-    memory/keeper_code.S
+    memory/fork_snapshot.cc
+    memory/fork_snapshot_code.S
     criu/kept_answers.cc
     files/kept_programs.cc
     files/keep_inputs.cc

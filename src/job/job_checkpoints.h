@@ -33,7 +33,7 @@ namespace ssi {
 //
 // criu does not see large areas (checkpoint/criu/hidden_areas.h): they are
 // written from copies that share their pages with the job
-// (checkpoint/memory/keeper.h). It gives TCP sockets back unconnected;
+// (checkpoint/memory/fork_snapshot.h). It gives TCP sockets back unconnected;
 // connections within the job are ours (checkpoint/sockets/tcp_save.h,
 // tcp_join.h). Standard streams that are regular files it is told of as files
 // from outside (checkpoint/streams/streams.h).

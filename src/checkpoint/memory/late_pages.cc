@@ -23,15 +23,15 @@ constexpr std::uint64_t kLatePiece = std::uint64_t{1} << 20;
 
 // Large areas that a keeper has with their contents: a fork can leave them out,
 // or empty them.
-Result<std::vector<Vma>> KeptAreas(HostPid process, const Keeper& keeper) {
+Result<std::vector<Vma>> KeptAreas(HostPid process, const ForkSnapshot& snapshot) {
   SSI_ASSIGN(auto scanner, PageScanner::Open(process));
-  SSI_ASSIGN(auto areas, keeper.Areas());
+  SSI_ASSIGN(auto areas, snapshot.Areas());
   std::vector<Vma> kept;
   for (const auto& area : LargeAreas(areas)) {
     ScannedPages first;
     SSI_TRY(scanner.Scan(area, first, 1));
     if (!first.contents.empty() &&
-        keeper.HasContents(first.contents.front().address)) {
+        snapshot.HasContents(first.contents.front().address)) {
       kept.push_back(area);
     }
   }
@@ -58,13 +58,13 @@ std::vector<Part> InOrder(const std::vector<MemoryRun>& written,
   return parts;
 }
 
-Status Pack(const std::vector<Part>& parts, int written, const Keeper& keeper,
+Status Pack(const std::vector<Part>& parts, int written, const ForkSnapshot& snapshot,
             Compressor& packed) {
   std::vector<std::byte> buffer(kLatePiece);
   for (const auto& [run, kept] : parts) {
     for (std::uint64_t at = 0; at < run.size; at += kLatePiece) {
       auto data = std::span(buffer).first(std::min(kLatePiece, run.size - at));
-      SSI_TRY(kept ? keeper.Read(run.address + at, data)
+      SSI_TRY(kept ? snapshot.Read(run.address + at, data)
                    : ReadAll(written, data.data(), data.size()));
       SSI_TRY(packed.Add(data));
     }
@@ -78,9 +78,9 @@ Result<LatePages> LatePages::Begin(const std::vector<HostPid>& job,
                                    PreparedDump& dump) {
   LatePages pages(dump.images());
   for (HostPid pid : job) {
-    SSI_ASSIGN(Keeper keeper, Keeper::Of(pid));
-    SSI_ASSIGN(auto kept, KeptAreas(pid, keeper));
-    pages.processes_.push_back({pid, std::move(keeper), std::move(kept)});
+    SSI_ASSIGN(ForkSnapshot snapshot, ForkSnapshot::Of(pid));
+    SSI_ASSIGN(auto kept, KeptAreas(pid, snapshot));
+    pages.processes_.push_back({pid, std::move(snapshot), std::move(kept)});
   }
   // Last: what is hidden criu cannot write any more.
   for (const auto& process : pages.processes_) {
@@ -105,7 +105,7 @@ Status LatePages::WriteOf(const Process& process) const {
   const std::string map_path =
       fmt::format("{}/pagemap-{}.img", images_, Raw(process.pid));
   SSI_ASSIGN(Pagemap map, ReadPagemap(map_path));
-  SSI_ASSIGN(auto contents, process.keeper.ContentsOf(process.kept));
+  SSI_ASSIGN(auto contents, process.snapshot.ContentsOf(process.kept));
   // What criu has seen after all, it has written.
   const auto parts = InOrder(map.runs, Without(contents, map.runs));
   const std::string pages = fmt::format("{}/pages-{}.img", images_, map.number);
@@ -115,7 +115,7 @@ Status LatePages::WriteOf(const Process& process) const {
   map.runs.clear();
   std::ranges::transform(parts, std::back_inserter(map.runs), &Part::run);
   Compressor packed(file.get(), SizeOf(map.runs));
-  SSI_TRY(Pack(parts, written.get(), process.keeper, packed));
+  SSI_TRY(Pack(parts, written.get(), process.snapshot, packed));
   if (::unlink(pages.c_str()) != 0) {
     return FailErrno(errno, "remove {}", pages);
   }

@@ -8,7 +8,7 @@
 #include "base/ids.h"
 #include "base/result.h"
 #include "checkpoint/criu/prepared_dump.h"
-#include "checkpoint/memory/keeper.h"
+#include "checkpoint/memory/fork_snapshot.h"
 #include "process/vmas.h"
 
 namespace ssi::checkpoint {
@@ -32,7 +32,7 @@ class LatePages {
  private:
   struct Process {
     HostPid pid;
-    Keeper keeper;
+    ForkSnapshot snapshot;
     std::vector<Vma> kept;  // areas that criu has not seen
   };
 

@@ -41,7 +41,7 @@ std::string InSpace(const std::function<std::string()>& does) {
   return ReadAllOf(said);
 }
 
-std::vector<pid_t> Keepers() {
+std::vector<pid_t> Snapshots() {
   std::vector<pid_t> found;
   for (pid_t pid : ChildrenOf(1)) {
     if (NameOf(pid) == "ssi-keeper") {

@@ -19,7 +19,7 @@ namespace ssi::test {
 std::string InSpace(const std::function<std::string()>& does);
 
 // The keepers there.
-std::vector<pid_t> Keepers();
+std::vector<pid_t> Snapshots();
 
 // A process full of kBefore. Once it is told to, it fills its memory anew,
 // looks for children that it does not have, and ends.

@@ -47,9 +47,9 @@ ssi_test(restart_command_test LABEL integration TIMEOUT 180
   DEPS ssi::checkpoint ssi_test_support)
 add_dependencies(restart_command_test ssirun)
 ssi_test(keeper_test LABEL integration
-  SOURCES integration/checkpoint/keeper_test.cc
+  SOURCES integration/checkpoint/fork_snapshot_test.cc
           integration/checkpoint/kept_process.cc
-          integration/checkpoint/lost_keeper_test.cc
+          integration/checkpoint/lost_snapshot_test.cc
           integration/checkpoint/prepared_dump_test.cc
   DEPS ssi::checkpoint ssi_test_support
   GUESTS rseq)

@@ -1,4 +1,4 @@
-#include "checkpoint/memory/keeper.h"
+#include "checkpoint/memory/fork_snapshot.h"
 
 #include <poll.h>
 #include <sched.h>
@@ -19,9 +19,9 @@
 #include "process/stat_fields.h"
 
 extern "C" {
-extern const std::byte ssi_keeper_code[];      // NOLINT: assembler names
-extern const std::byte ssi_keeper_report[];    // NOLINT
-extern const std::byte ssi_keeper_code_end[];  // NOLINT
+extern const std::byte ssi_snapshot_code[];      // NOLINT: assembler names
+extern const std::byte ssi_snapshot_report[];    // NOLINT
+extern const std::byte ssi_snapshot_code_end[];  // NOLINT
 }
 
 namespace ssi::checkpoint {
@@ -56,10 +56,10 @@ class OrphansForInit {
 // Lets the process execute the code, which is at `code`; the keeper's number.
 Result<HostPid> Fork(HostPid process, HeldProcess& held, RemoteAddr code) {
   const RemoteAddr report_at =
-      code + static_cast<std::uint64_t>(ssi_keeper_report - ssi_keeper_code);
+      code + static_cast<std::uint64_t>(ssi_snapshot_report - ssi_snapshot_code);
   SSI_TRY(WriteMemory(
       process, code,
-      {static_cast<const std::byte*>(ssi_keeper_code), ssi_keeper_code_end}));
+      {static_cast<const std::byte*>(ssi_snapshot_code), ssi_snapshot_code_end}));
   SSI_TRY(WriteObject(process, report_at, Report{::getpid()}));
   const OrphansForInit orphans;
   // Without a signal for its end the child is none that wait(2) finds.
@@ -89,7 +89,7 @@ bool HasEnded(const UniqueFd& process, int limit) {
 
 }  // namespace
 
-Result<Keeper> Keeper::Of(HostPid process) {
+Result<ForkSnapshot> ForkSnapshot::Of(HostPid process) {
   SSI_ASSIGN(auto held, HeldProcess::Hold(process));
   SSI_ASSIGN(RemoteAddr code, held->Map(RemoteAddr{0}, kPageSize,
                                         PROT_READ | PROT_WRITE | PROT_EXEC,
@@ -102,7 +102,7 @@ Result<Keeper> Keeper::Of(HostPid process) {
   }
   SSI_ASSIGN(UniqueFd pidfd, PidFdOpen(Raw(*pid)));
   SSI_ASSIGN(MemoryFile memory, MemoryFile::Open(*pid));
-  Keeper keeper(*pid, std::move(pidfd), std::move(memory));
+  ForkSnapshot snapshot(*pid, std::move(pidfd), std::move(memory));
   SSI_TRY(unmapped);
   SSI_TRY(
       WriteProcFile(fmt::format("/proc/{}/oom_score_adj", Raw(*pid)), "1000"));
@@ -111,17 +111,17 @@ Result<Keeper> Keeper::Of(HostPid process) {
     return Fail(ErrorCode::kUnsupported,
                 "a process of the job takes the orphans of others");
   }
-  return keeper;
+  return snapshot;
 }
 
-Keeper::~Keeper() {
+ForkSnapshot::~ForkSnapshot() {
   if (process_.valid()) {
     (void)::syscall(SYS_pidfd_send_signal, process_.get(), SIGKILL, nullptr, 0);
     HasEnded(process_, -1);
   }
 }
 
-Status Keeper::CheckLives() const {
+Status ForkSnapshot::CheckLives() const {
   return HasEnded(process_, 0)
              ? Fail(ErrorCode::kRetry,
                     "memory is short: the copy of a process that the "
@@ -129,7 +129,7 @@ Status Keeper::CheckLives() const {
              : Status();
 }
 
-Result<std::vector<MemoryRun>> Keeper::ContentsOf(
+Result<std::vector<MemoryRun>> ForkSnapshot::ContentsOf(
     const std::vector<Vma>& areas) const {
   ScannedPages pages;
   auto scan = [&]() -> Status {
@@ -145,7 +145,7 @@ Result<std::vector<MemoryRun>> Keeper::ContentsOf(
   return std::move(pages.contents);
 }
 
-bool Keeper::HasContents(std::uint64_t address) const {
+bool ForkSnapshot::HasContents(std::uint64_t address) const {
   Vma page;
   page.start = address;
   page.end = address + kPageSize;
@@ -154,7 +154,7 @@ bool Keeper::HasContents(std::uint64_t address) const {
 }
 
 // In one piece, if the program could read it so, which is faster by far.
-Status Keeper::Read(std::uint64_t address, std::span<std::byte> out) const {
+Status ForkSnapshot::Read(std::uint64_t address, std::span<std::byte> out) const {
   const std::size_t read = ReadMemoryPrefix(pid_, RemoteAddr{address}, out);
   auto rest = memory_.Read(RemoteAddr{address + read}, out.subspan(read));
   SSI_TRY(CheckLives());

@@ -1,6 +1,6 @@
 // The memory of a process as it was, while the process goes on and notices
 // nothing.
-#include "checkpoint/memory/keeper.h"
+#include "checkpoint/memory/fork_snapshot.h"
 
 #include <signal.h>
 #include <sys/wait.h>
@@ -18,23 +18,23 @@ namespace ssi::checkpoint {
 namespace {
 
 using test::InSpace;
-using test::Keepers;
+using test::Snapshots;
 using test::KeptProcess;
 
 constexpr std::size_t kSize = std::size_t{2} << 20;
 
-Result<Keeper> KeepStill(const KeptProcess& process) {
+Result<ForkSnapshot> KeepStill(const KeptProcess& process) {
   SSI_ASSIGN(auto still,
              StillJob::Stop(process.pid(), std::chrono::seconds(9)));
-  return Keeper::Of(process.pid());
+  return ForkSnapshot::Of(process.pid());
 }
 
 TEST_CASE("a keeper has what the process had, which notices nothing") {
   CHECK(InSpace([]() -> std::string {
           KeptProcess process(kSize);
-          auto keeper = KeepStill(process);
-          if (!keeper) {
-            return keeper.error().message;
+          auto snapshot = KeepStill(process);
+          if (!snapshot) {
+            return snapshot.error().message;
           }
           if (!process.GoToEnd() || !process.FilesAreClosed()) {
             return "the process has noticed it";
@@ -43,7 +43,7 @@ TEST_CASE("a keeper has what the process had, which notices nothing") {
             return "it is a child of the supervisor";
           }
           std::vector<std::byte> kept(kSize);
-          auto read = keeper->Read(process.address(), kept);
+          auto read = snapshot->Read(process.address(), kept);
           return !read ? read.error().message
                  : std::count(kept.begin(), kept.end(), KeptProcess::kBefore) ==
                          kSize
@@ -58,11 +58,11 @@ TEST_CASE("a keeper that was killed says so, and none stays") {
           {
             auto kept = KeepStill(process);
             auto killed = KeepStill(process);
-            auto keepers = Keepers();
-            if (!kept || !killed || keepers.size() != 2) {
+            auto snapshots = Snapshots();
+            if (!kept || !killed || snapshots.size() != 2) {
               return "there are no two";
             }
-            ::kill(keepers.back(), SIGKILL);
+            ::kill(snapshots.back(), SIGKILL);
             std::array<std::byte, 1> byte{};
             auto fails = [&] {
               auto read = killed->Read(process.address(), byte);
@@ -72,7 +72,7 @@ TEST_CASE("a keeper that was killed says so, and none stays") {
               return "it can still be read";
             }
           }
-          if (!Keepers().empty()) {
+          if (!Snapshots().empty()) {
             return "one has stayed";
           }
           return process.GoToEnd() ? "right" : "the process was harmed";
@@ -92,7 +92,7 @@ TEST_CASE("a sequence that a keeper has disturbed begins again") {
           while (guest.Runs()) {
             auto still =
                 StillJob::Stop(HostPid{guest.pid()}, std::chrono::seconds(9));
-            kept += still && Keeper::Of(HostPid{guest.pid()}) ? 1 : 0;
+            kept += still && ForkSnapshot::Of(HostPid{guest.pid()}) ? 1 : 0;
           }
           return kept < 10
                      ? "it was hardly ever disturbed"

@@ -1,5 +1,5 @@
-#ifndef SSI_CHECKPOINT_MEMORY_KEEPER_H_
-#define SSI_CHECKPOINT_MEMORY_KEEPER_H_
+#ifndef SSI_CHECKPOINT_MEMORY_FORK_SNAPSHOT_H_
+#define SSI_CHECKPOINT_MEMORY_FORK_SNAPSHOT_H_
 
 #include <cstdint>
 #include <span>
@@ -24,14 +24,14 @@ namespace ssi::checkpoint {
 //             with this object, or with the space.
 // Errors:     kRetry where the kernel has ended it: it goes before
 //             all others when memory gets short.
-class Keeper {
+class ForkSnapshot {
  public:
-  static Result<Keeper> Of(HostPid process);
-  ~Keeper();
-  Keeper(Keeper&& other) noexcept = default;
-  Keeper& operator=(Keeper&&) = delete;
-  Keeper(const Keeper&) = delete;
-  Keeper& operator=(const Keeper&) = delete;
+  static Result<ForkSnapshot> Of(HostPid process);
+  ~ForkSnapshot();
+  ForkSnapshot(ForkSnapshot&& other) noexcept = default;
+  ForkSnapshot& operator=(ForkSnapshot&&) = delete;
+  ForkSnapshot(const ForkSnapshot&) = delete;
+  ForkSnapshot& operator=(const ForkSnapshot&) = delete;
 
   // What it has: without those that a fork leaves out, and with those that it
   // empties (madvise(2), MADV_DONTFORK and MADV_WIPEONFORK).
@@ -46,7 +46,7 @@ class Keeper {
   Status Read(std::uint64_t address, std::span<std::byte> out) const;
 
  private:
-  Keeper(HostPid pid, UniqueFd process, MemoryFile memory)
+  ForkSnapshot(HostPid pid, UniqueFd process, MemoryFile memory)
       : pid_(pid), process_(std::move(process)), memory_(std::move(memory)) {}
 
   // An error where what it has said is not to be believed.
@@ -59,4 +59,4 @@ class Keeper {
 
 }  // namespace ssi::checkpoint
 
-#endif  // SSI_CHECKPOINT_MEMORY_KEEPER_H_
+#endif  // SSI_CHECKPOINT_MEMORY_FORK_SNAPSHOT_H_

@@ -1,4 +1,4 @@
-// How a process of the job makes its keeper (keeper.h), in a page of memory that
+// How a process of the job makes its keeper (fork_snapshot.h), in a page of memory that
 // all three share. The process makes the first call and is stopped behind it; so
 // what follows is done by its child alone, which shares its memory, too, and
 // ends when the child of its own, the keeper, is ready.
@@ -23,11 +23,11 @@
 #define PR_SET_PTRACER 0x59616d61
 
         .section .rodata
-        .globl  ssi_keeper_code
-        .globl  ssi_keeper_report
-        .globl  ssi_keeper_code_end
+        .globl  ssi_snapshot_code
+        .globl  ssi_snapshot_report
+        .globl  ssi_snapshot_code_end
         .balign 16
-ssi_keeper_code:
+ssi_snapshot_code:
         syscall                                 // clone(2)
 
         mov     $CLONE_FILES, %edi
@@ -100,13 +100,13 @@ ssi_keeper_code:
 .Lname:
         .asciz  "ssi-keeper"
         .balign 8
-ssi_keeper_report:                              // Report in keeper.cc
+ssi_snapshot_report:                              // Report in fork_snapshot.cc
 .Lreader:
         .long   0
 .Lpid:
         .long   0
 .Lready:
         .long   0
-ssi_keeper_code_end:
+ssi_snapshot_code_end:
 
         .section .note.GNU-stack,"",@progbits

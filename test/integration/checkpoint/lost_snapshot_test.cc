@@ -31,12 +31,12 @@ Status Save(Store& store, JobPlace& place, HostPid root,
   return FinishCheckpoint(store, std::move(taken), kKeep);
 }
 
-void KillKeepers() {
-  for (pid_t pid : test::Keepers()) {
+void KillSnapshots() {
+  for (pid_t pid : test::Snapshots()) {
     ::kill(pid, SIGKILL);
   }
   // They have their memory for a moment.
-  test::Eventually([] { return test::Keepers().empty(); },
+  test::Eventually([] { return test::Snapshots().empty(); },
                    std::chrono::seconds(20));
 }
 
@@ -46,7 +46,7 @@ Result<std::string> SaveTwice(const std::string& folder,
   SpacePlace place(criu);
   SSI_ASSIGN(auto store, Store::OpenToWrite(folder));
   SSI_TRY(Save(store, place, process.pid(), [] {}));
-  auto second = Save(store, place, process.pid(), KillKeepers);
+  auto second = Save(store, place, process.pid(), KillSnapshots);
   SSI_ASSIGN(auto numbers, store.Numbers());
   return fmt::format("{}; {} there; the process was {}",
                      second ? "saved" : second.error().message,
