@@ -1,7 +1,7 @@
 ssi_library(deputy
   SOURCES away_usage.cc remote_job_link.cc remote_job_links.cc clock_wait.cc cpu_limit.cc
           deputy.cc deputy_end.cc deputy_frames.cc deputy_held.cc deputy_life.cc
-          deputy_memory.cc memory_seats.cc memory_users.cc
+          deputy_memory.cc shared_memory_owners.cc memory_users.cc
           deputy_moves.cc deputy_placement.cc deputy_links.cc
           deputy_threads.cc history.cc home_move.cc reconnector.cc
           placement_machine.cc placement_transitions.cc remote_link.cc stand_in_source.cc

@@ -1,4 +1,4 @@
-// The process as one of those that share memory (memory_seats.h).
+// The process as one of those that share memory (shared_memory_owners.h).
 #include <utility>
 
 #include "deputy/deputy.h"
@@ -44,7 +44,7 @@ void Deputy::WithMemoryHome(std::function<void()> then) {
     }
   };
   if (process_.session) {
-    process_.session->seats().BringHome(*this, std::move(still));
+    process_.session->ownerships().BringHome(*this, std::move(still));
   } else {
     still();
   }
@@ -57,7 +57,7 @@ std::string Deputy::HowItTouches() const {
   }
   const double rate =
       static_cast<double>(touches) / InSeconds(usage_.SinceArrival());
-  if (process_.session->seats().HasAnyOf(*this)) {
+  if (process_.session->ownerships().HasAnyOf(*this)) {
     return fmt::format(
         "shared memory is with it on {}; {:.0f} touches a second of what is "
         "not",

@@ -6,7 +6,7 @@
 #include <set>
 
 #include "base/ids.h"
-#include "migration/seats.h"
+#include "migration/memory_ownership.h"
 
 namespace ssi {
 

@@ -30,9 +30,9 @@ RemoteJobLink::RemoteJobLink(Places places, std::string node, std::function<void
       line_(places_.loop, places_.clock, places_.grace, LineHooks()),
       channel_(places_.loop, ChannelCallbacks(),
                migration::SilenceFor(places_.grace)),
-      seats_(places_.loop, places_.clock, places_.users, node_,
-             [this](auto seat, const auto& word, auto bytes) {
-               channel_.Send(proto::session::kSeat, seat,
+      ownerships_(places_.loop, places_.clock, places_.users, node_,
+             [this](auto ownership, const auto& word, auto bytes) {
+               channel_.Send(proto::session::kOwnership, ownership,
                              std::as_bytes(std::span(&word, 1)), bytes);
              }),
       pages_(std::make_shared<PageGiver>(places_.mapped)),
@@ -126,8 +126,8 @@ proto::SharedChannel::Callbacks RemoteJobLink::ChannelCallbacks() {
   auto callbacks = line_.Callbacks();
   callbacks.on_frame = [this](const proto::FrameHeader& header,
                               std::span<const std::byte> payload) {
-    if (header.type == proto::session::kSeat) {
-      seats_.OnWord(header.id, payload);
+    if (header.type == proto::session::kOwnership) {
+      ownerships_.OnWord(header.id, payload);
     } else if (header.type == proto::session::kNeedBytes) {
       OnNeedBytes(static_cast<std::uint32_t>(header.id));
     }

@@ -13,7 +13,7 @@
 #include "base/loop.h"
 #include "base/result.h"
 #include "deputy/reconnector.h"
-#include "deputy/memory_seats.h"
+#include "deputy/shared_memory_owners.h"
 #include "files/home/page_giver.h"
 #include "migration/outbound.h"
 #include "proto/control.pb.h"
@@ -98,7 +98,7 @@ class RemoteJobLink : public std::enable_shared_from_this<RemoteJobLink> {
   [[nodiscard]] const std::string& node() const { return node_; }
   [[nodiscard]] Nanos grace() const { return places_.grace; }
   [[nodiscard]] proto::SharedChannel& channel() { return channel_; }
-  [[nodiscard]] MemorySeats& seats() { return seats_; }
+  [[nodiscard]] SharedMemoryOwners& ownerships() { return ownerships_; }
   [[nodiscard]] bool Reachable() const {
     return line_.state() != Reconnector::State::kNowhere &&
            line_.state() != Reconnector::State::kOver;
@@ -150,7 +150,7 @@ class RemoteJobLink : public std::enable_shared_from_this<RemoteJobLink> {
   std::function<void()> empty_;
   Reconnector line_;
   proto::SharedChannel channel_;
-  MemorySeats seats_;
+  SharedMemoryOwners ownerships_;
   std::set<Member*> members_;
   bool knows_folders_ = false;
   bool borrows_ = false;

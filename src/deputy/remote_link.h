@@ -64,7 +64,7 @@ class RemoteLink : private RemoteJobLink::Member {
                   std::span<const std::byte> payload) {
     remote_job_->channel().Send(type, id, payload);
   }
-  [[nodiscard]] MemorySeats& seats() { return remote_job_->seats(); }
+  [[nodiscard]] SharedMemoryOwners& ownerships() { return remote_job_->ownerships(); }
   [[nodiscard]] bool KnowsFolders() const { return remote_job_->knows_folders(); }
   void NoteFolders() { remote_job_->NoteFolders(); }
   [[nodiscard]] bool Borrows() const { return remote_job_->borrows(); }

@@ -79,8 +79,8 @@ inline constexpr FrameType kTouch{61};         // G    process/touch.h; id: call
 inline constexpr FrameType kNeedBytes{
     62};                               // G    empty; id: a file, for as long
                                        //      as a process has it
-inline constexpr FrameType kSeat{63};  // H G  migration/seats.h
-inline constexpr FrameType kLast = kSeat;  // with none between unused
+inline constexpr FrameType kOwnership{63};  // H G  migration/memory_ownership.h
+inline constexpr FrameType kLast = kOwnership;  // with none between unused
 
 // The id of a call, and of what is told: the thread (its number at home), and
 // its own count.

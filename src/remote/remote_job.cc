@@ -36,8 +36,8 @@ RemoteJob::RemoteJob(AwayPlaces places, std::string job, proto::Key key, Hooks h
                channel_.Send(proto::session::kNeedBytes, file);
              }),
       shared_(places.clock, places.folders,
-              [this](auto seat, const auto& word, auto bytes) {
-                channel_.Send(proto::session::kSeat, seat,
+              [this](auto ownership, const auto& word, auto bytes) {
+                channel_.Send(proto::session::kOwnership, ownership,
                               std::as_bytes(std::span(&word, 1)), bytes);
               }),
       heard_at_(places.clock.Boot()),
@@ -127,7 +127,7 @@ void RemoteJob::OnFrame(const proto::FrameHeader& header,
     if (found != processes_.end()) {
       found->second.remote_process->Leave();
     }
-  } else if (header.type == proto::session::kSeat) {
+  } else if (header.type == proto::session::kOwnership) {
     status = shared_.OnWord(header.id, payload);
   } else if (header.type == proto::session::kPages) {
     status = OnPages(header.id);

@@ -155,7 +155,7 @@ bool Guest::OnTouch(GuestTask& task) {
   } else if (use.bytes != Bytes::kAtHome) {
     ComeHomeForSignal(task, "it has a fault in its shared memory");
   } else if (length == 0 || is_robust || SweepsMemory(task, address)) {
-    if (shared_areas_.remote_job().Need(*use.seat)) {
+    if (shared_areas_.remote_job().Need(*use.ownership)) {
       task.thread.AddHold(GuestThread::kHoldMemory);
       task.thread.LeaveStop();
     } else {
@@ -180,7 +180,7 @@ bool Guest::OnTouch(GuestTask& task) {
     // A stop that was asked for to judge an offer does not come any more, and
     // the agent does nothing before it has the answer.
     task.away_signals.OnCallTaken();
-    shared_areas_.remote_job().Want(*use.seat);
+    shared_areas_.remote_job().Want(*use.ownership);
   }
   return true;
 }

@@ -21,7 +21,7 @@ namespace ssi {
 namespace {
 
 using namespace std::chrono_literals;
-using migration::SeatWord;
+using migration::OwnershipMessage;
 using migration::SharedObject;
 
 // Between two questions; and for so long an answer holds for who has waited.
@@ -58,44 +58,44 @@ std::optional<UniqueFd> RemoteJobMemory::OpenOfBoth(const MappedFile& file) cons
   return *std::move(opened);
 }
 
-Result<RemoteJobMemory::Seat*> RemoteJobMemory::Join(const MappedFile& file,
+Result<RemoteJobMemory::Ownership*> RemoteJobMemory::Join(const MappedFile& file,
                                            Sharer& user) {
   const auto object =
       SharedObject::Of(file.in_maps.device, file.in_maps.inode, file.path);
-  auto found = std::ranges::find_if(seats_, [&object](const auto& entry) {
+  auto found = std::ranges::find_if(ownerships_, [&object](const auto& entry) {
     return entry.second.object == object;
   });
-  if (found == seats_.end()) {
-    Seat seat{++numbers_, object};
-    seat.may_follow = user.CanHostMemory() && MayFollow(object);
+  if (found == ownerships_.end()) {
+    Ownership ownership{++numbers_, object};
+    ownership.may_follow = user.CanHostMemory() && MayFollow(object);
     if (auto same = user.CanHostMemory() ? OpenOfBoth(file) : std::nullopt) {
-      seat.file = *std::move(same);
-      seat.state = State::kOfBoth;
+      ownership.file = *std::move(same);
+      ownership.state = State::kOfBoth;
     } else {
-      SSI_ASSIGN(seat.file, MakeMemFd("ssi-shared"));
+      SSI_ASSIGN(ownership.file, MakeMemFd("ssi-shared"));
     }
-    found = seats_.emplace(numbers_, std::move(seat)).first;
+    found = ownerships_.emplace(numbers_, std::move(ownership)).first;
   }
-  Seat& seat = found->second;
-  if (seat.users.insert(&user).second) {
-    seat.refused.reset();  // it may be the last one
-    seat.pause = {};
+  Ownership& ownership = found->second;
+  if (ownership.users.insert(&user).second) {
+    ownership.refused.reset();  // it may be the last one
+    ownership.pause = {};
   }
-  return &seat;
+  return &ownership;
 }
 
 // Each has an open file of its own: the kernel joins no two mappings then.
-Result<UniqueFd> RemoteJobMemory::Open(const Seat& seat, const MappedFile& file) {
-  return ssi::Open(fmt::format("/proc/self/fd/{}", seat.file.get()),
+Result<UniqueFd> RemoteJobMemory::Open(const Ownership& ownership, const MappedFile& file) {
+  return ssi::Open(fmt::format("/proc/self/fd/{}", ownership.file.get()),
                    AccessOf(file));
 }
 
 // The kernel still marks its robust locks.
 std::function<void()> RemoteJobMemory::Part(Sharer& user) {
   std::vector<std::uint64_t> left;
-  for (auto& [number, seat] : seats_) {
-    if (seat.users.erase(&user) != 0) {
-      ++seat.dying;
+  for (auto& [number, ownership] : ownerships_) {
+    if (ownership.users.erase(&user) != 0) {
+      ++ownership.dying;
       left.push_back(number);
     }
   }
@@ -109,19 +109,19 @@ std::function<void()> RemoteJobMemory::Part(Sharer& user) {
 }
 
 void RemoteJobMemory::OnGone(std::uint64_t number) {
-  Seat& seat = seats_.at(number);
-  if (--seat.dying == 0 && seat.users.empty()) {
-    if (seat.state != State::kAtHome && seat.state != State::kOfBoth) {
-      say_(number, {SeatWord::Kind::kGone}, {});
+  Ownership& ownership = ownerships_.at(number);
+  if (--ownership.dying == 0 && ownership.users.empty()) {
+    if (ownership.state != State::kAtHome && ownership.state != State::kOfBoth) {
+      say_(number, {OwnershipMessage::Kind::kGone}, {});
     }
-    seats_.erase(number);
+    ownerships_.erase(number);
   }
   OnStill();
 }
 
 std::optional<HostPid> RemoteJobMemory::FindUser(HomePid pid) const {
-  for (const auto& [number, seat] : seats_) {
-    for (const Sharer* user : seat.users) {
+  for (const auto& [number, ownership] : ownerships_) {
+    for (const Sharer* user : ownership.users) {
       if (const auto thread = user->IfItIs(pid)) {
         return thread;
       }
@@ -132,143 +132,143 @@ std::optional<HostPid> RemoteJobMemory::FindUser(HomePid pid) const {
 
 // ---- questions --------------------------------------------------------------
 
-void RemoteJobMemory::Ask(Seat& seat, SeatWord::Kind how) {
-  seat.state = State::kAsked;
-  say_(seat.number, {how, 0, seat.object}, {});
+void RemoteJobMemory::Ask(Ownership& ownership, OwnershipMessage::Kind how) {
+  ownership.state = State::kAsked;
+  say_(ownership.number, {how, 0, ownership.object}, {});
 }
 
-void RemoteJobMemory::Want(Seat& seat) {
-  if (seat.state == State::kAtHome && seat.may_follow &&
-      (!seat.refused || clock_.Monotonic() - *seat.refused > seat.pause)) {
-    Ask(seat, SeatWord::Kind::kWants);
+void RemoteJobMemory::Want(Ownership& ownership) {
+  if (ownership.state == State::kAtHome && ownership.may_follow &&
+      (!ownership.refused || clock_.Monotonic() - *ownership.refused > ownership.pause)) {
+    Ask(ownership, OwnershipMessage::Kind::kWants);
   }
 }
 
-bool RemoteJobMemory::Need(Seat& seat) {
+bool RemoteJobMemory::Need(Ownership& ownership) {
   const bool is_refused =
-      seat.refused && clock_.Monotonic() - *seat.refused < kFirstPause;
+      ownership.refused && clock_.Monotonic() - *ownership.refused < kFirstPause;
   const bool asks =
-      seat.state == State::kAsked ||
-      (seat.state == State::kAtHome && seat.may_follow && !is_refused);
+      ownership.state == State::kAsked ||
+      (ownership.state == State::kAtHome && ownership.may_follow && !is_refused);
   if (asks) {
-    Ask(seat, SeatWord::Kind::kNeeds);
+    Ask(ownership, OwnershipMessage::Kind::kNeeds);
   }
   return asks;
 }
 
 Status RemoteJobMemory::OnWord(std::uint64_t number,
                           std::span<const std::byte> payload) {
-  using Kind = SeatWord::Kind;
-  SSI_ASSIGN(const SeatWord word, migration::TakeSeatWord(payload));
-  const auto found = seats_.find(number);
-  if (found == seats_.end() || found->second.state == State::kOfBoth) {
+  using Kind = OwnershipMessage::Kind;
+  SSI_ASSIGN(const OwnershipMessage word, migration::OnOwnershipMessage(payload));
+  const auto found = ownerships_.find(number);
+  if (found == ownerships_.end() || found->second.state == State::kOfBoth) {
     return {};
   }
-  Seat& seat = found->second;
-  if (word.kind == Kind::kStays && seat.state == State::kLeaving) {
-    Settle(seat, State::kAtHome);  // who has left may be back in a moment
-  } else if (word.kind == Kind::kStays && seat.state != State::kHere) {
-    seat.refused = clock_.Monotonic();
-    seat.pause = std::clamp(4 * seat.pause, kFirstPause, kLongestPause);
-    Settle(seat, State::kAtHome);
-  } else if (word.kind == Kind::kGoes && seat.state == State::kAsked) {
-    seat.size = word.offset;
-    seat.size > migration::LargestToFollow() ? GiveUp(seat)
-                                             : Hold(seat, State::kToArrive);
-  } else if (word.kind == Kind::kComes && seat.state == State::kHere) {
-    Hold(seat, State::kToLeave);
-  } else if (word.kind == Kind::kMore && seat.state == State::kLeaving) {
-    SendMore(seat, word.offset);
-  } else if (seat.state == State::kArriving) {
-    OnArriving(seat, word, payload);
+  Ownership& ownership = found->second;
+  if (word.kind == Kind::kStays && ownership.state == State::kLeaving) {
+    Settle(ownership, State::kAtHome);  // who has left may be back in a moment
+  } else if (word.kind == Kind::kStays && ownership.state != State::kHere) {
+    ownership.refused = clock_.Monotonic();
+    ownership.pause = std::clamp(4 * ownership.pause, kFirstPause, kLongestPause);
+    Settle(ownership, State::kAtHome);
+  } else if (word.kind == Kind::kGoes && ownership.state == State::kAsked) {
+    ownership.size = word.offset;
+    ownership.size > migration::LargestToFollow() ? GiveUp(ownership)
+                                             : Hold(ownership, State::kToArrive);
+  } else if (word.kind == Kind::kComes && ownership.state == State::kHere) {
+    Hold(ownership, State::kToLeave);
+  } else if (word.kind == Kind::kMore && ownership.state == State::kLeaving) {
+    SendMore(ownership, word.offset);
+  } else if (ownership.state == State::kArriving) {
+    OnArriving(ownership, word, payload);
   }
   return {};
 }
 
 // ---- the bytes --------------------------------------------------------------
 
-void RemoteJobMemory::Hold(Seat& seat, State state) {
-  seat.state = state;
-  for (Sharer* user : seat.users) {
+void RemoteJobMemory::Hold(Ownership& ownership, State state) {
+  ownership.state = state;
+  for (Sharer* user : ownership.users) {
     user->HoldForMemory();
   }
   OnStill();
 }
 
 void RemoteJobMemory::OnStill() {
-  for (auto& [number, seat] : seats_) {
+  for (auto& [number, ownership] : ownerships_) {
     const bool waits =
-        seat.state == State::kToArrive || seat.state == State::kToLeave;
-    if (!waits || seat.dying != 0 ||
-        !std::ranges::all_of(seat.users, &Sharer::IsStillForMemory)) {
+        ownership.state == State::kToArrive || ownership.state == State::kToLeave;
+    if (!waits || ownership.dying != 0 ||
+        !std::ranges::all_of(ownership.users, &Sharer::IsStillForMemory)) {
       continue;
     }
-    if (seat.state == State::kToArrive) {
-      seat.state = State::kArriving;
-      say_(number, {SeatWord::Kind::kMore}, {});
+    if (ownership.state == State::kToArrive) {
+      ownership.state = State::kArriving;
+      say_(number, {OwnershipMessage::Kind::kMore}, {});
       continue;
     }
-    seat.state = State::kLeaving;
-    std::ranges::for_each(seat.users, &Sharer::OnMemoryLeaves);
-    SendMore(seat, 0);
+    ownership.state = State::kLeaving;
+    std::ranges::for_each(ownership.users, &Sharer::OnMemoryLeaves);
+    SendMore(ownership, 0);
   }
 }
 
-void RemoteJobMemory::OnArriving(Seat& seat, const SeatWord& word,
+void RemoteJobMemory::OnArriving(Ownership& ownership, const OwnershipMessage& word,
                             std::span<const std::byte> bytes) {
-  const int file = seat.file.get();
-  if (word.kind == SeatWord::Kind::kUpTo) {
-    say_(seat.number, {SeatWord::Kind::kMore, word.offset}, {});
-  } else if (word.kind == SeatWord::Kind::kAll) {
-    ::ftruncate(file, static_cast<off_t>(seat.size)) == 0
-        ? Settle(seat, State::kHere)
-        : GiveUp(seat);
-  } else if (word.kind == SeatWord::Kind::kBytes &&
-             (word.offset > seat.size ||
-              bytes.size() > seat.size - word.offset ||
+  const int file = ownership.file.get();
+  if (word.kind == OwnershipMessage::Kind::kUpTo) {
+    say_(ownership.number, {OwnershipMessage::Kind::kMore, word.offset}, {});
+  } else if (word.kind == OwnershipMessage::Kind::kAll) {
+    ::ftruncate(file, static_cast<off_t>(ownership.size)) == 0
+        ? Settle(ownership, State::kHere)
+        : GiveUp(ownership);
+  } else if (word.kind == OwnershipMessage::Kind::kBytes &&
+             (word.offset > ownership.size ||
+              bytes.size() > ownership.size - word.offset ||
               !LocalFiles::WriteAt(file, word.offset, bytes))) {
-    GiveUp(seat);
+    GiveUp(ownership);
   }
 }
 
 // Home still has them all; it answers with kStays.
-void RemoteJobMemory::GiveUp(Seat& seat) {
+void RemoteJobMemory::GiveUp(Ownership& ownership) {
   spdlog::info("guest: there is no room for {} bytes of shared memory",
-               seat.size);
-  SSI_CHECK(::ftruncate(seat.file.get(), 0) == 0, "empty shared memory");
-  seat.state = State::kAsked;
-  say_(seat.number, {SeatWord::Kind::kGone}, {});
+               ownership.size);
+  SSI_CHECK(::ftruncate(ownership.file.get(), 0) == 0, "empty shared memory");
+  ownership.state = State::kAsked;
+  say_(ownership.number, {OwnershipMessage::Kind::kGone}, {});
 }
 
 // What has no page here was zeros at home, and still is.
-void RemoteJobMemory::SendMore(Seat& seat, std::uint64_t offset) {
-  const int file = seat.file.get();
+void RemoteJobMemory::SendMore(Ownership& ownership, std::uint64_t offset) {
+  const int file = ownership.file.get();
   std::vector<std::byte> bytes;
-  for (std::uint64_t sent = 0; sent < SeatWord::kMost; sent += bytes.size()) {
+  for (std::uint64_t sent = 0; sent < OwnershipMessage::kMost; sent += bytes.size()) {
     const off_t data = ::lseek(file, static_cast<off_t>(offset), SEEK_DATA);
     if (data < 0) {
-      say_(seat.number, {SeatWord::Kind::kAll, seat.size}, {});
+      say_(ownership.number, {OwnershipMessage::Kind::kAll, ownership.size}, {});
       return;
     }
     offset = static_cast<std::uint64_t>(data);
     const auto hole =
         static_cast<std::uint64_t>(::lseek(file, data, SEEK_HOLE));
-    bytes.resize(std::min(hole - offset, SeatWord::kMost));
+    bytes.resize(std::min(hole - offset, OwnershipMessage::kMost));
     SSI_CHECK(
         ::pread(file, bytes.data(), bytes.size(), data) == std::ssize(bytes),
         "read shared memory");
-    say_(seat.number, {SeatWord::Kind::kBytes, offset}, bytes);
+    say_(ownership.number, {OwnershipMessage::Kind::kBytes, offset}, bytes);
     offset += bytes.size();
   }
-  say_(seat.number, {SeatWord::Kind::kUpTo, offset}, {});
+  say_(ownership.number, {OwnershipMessage::Kind::kUpTo, offset}, {});
 }
 
-void RemoteJobMemory::Settle(Seat& seat, State state) {
+void RemoteJobMemory::Settle(Ownership& ownership, State state) {
   if (state == State::kAtHome) {
-    SSI_CHECK(::ftruncate(seat.file.get(), 0) == 0, "empty shared memory");
+    SSI_CHECK(::ftruncate(ownership.file.get(), 0) == 0, "empty shared memory");
   }
-  seat.state = state;
-  std::ranges::for_each(seat.users, &Sharer::OnMemorySettled);
+  ownership.state = state;
+  std::ranges::for_each(ownership.users, &Sharer::OnMemorySettled);
 }
 
 }  // namespace ssi

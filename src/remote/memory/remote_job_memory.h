@@ -12,7 +12,7 @@
 #include "base/clock.h"
 #include "base/unique_fd.h"
 #include "fs/shared_folders.h"
-#include "migration/seats.h"
+#include "migration/memory_ownership.h"
 #include "process/image.h"
 
 namespace ssi {
@@ -42,7 +42,7 @@ class Sharer {
 // The memory that the guests of a camp share, among each other or with whomever
 // at home. All that map one object map one file here. That is empty while the
 // bytes are at home, so that each use is a SIGBUS (guest/guest_memory.cc); home
-// is asked for them when they are used (migration/seats.h). A file that both
+// is asked for them when they are used (migration/memory_ownership.h). A file that both
 // nodes see, and map alike, is mapped itself.
 //
 // Owner:   the camp.
@@ -61,7 +61,7 @@ class RemoteJobMemory {
     kLeaving,
     kOfBoth,  // for good
   };
-  struct Seat {
+  struct Ownership {
     std::uint64_t number = 0;
     migration::SharedObject object;
     State state = State::kAtHome;
@@ -81,21 +81,21 @@ class RemoteJobMemory {
   };
 
   RemoteJobMemory(const Clock& clock, const SharedFolders& folders,
-             migration::SaySeat say)
+             migration::SendOwnership say)
       : clock_(clock), folders_(folders), say_(std::move(say)) {}
 
   // `user` has that mapped from now on; the seat stays until all have parted.
-  Result<Seat*> Join(const MappedFile& file, Sharer& user);
+  Result<Ownership*> Join(const MappedFile& file, Sharer& user);
   // For one mapping.
-  static Result<UniqueFd> Open(const Seat& seat, const MappedFile& file);
+  static Result<UniqueFd> Open(const Ownership& ownership, const MappedFile& file);
   // What is returned is to be called when nothing of its process is left.
   std::function<void()> Part(Sharer& user);
   [[nodiscard]] std::optional<HostPid> FindUser(HomePid pid) const;
 
   // Its bytes were used at home.
-  void Want(Seat& seat);
+  void Want(Ownership& ownership);
   // They cannot be used so. True where home is asked, and the users are told.
-  bool Need(Seat& seat);
+  bool Need(Ownership& ownership);
   // A user may stand still by now.
   void OnStill();
   Status OnWord(std::uint64_t number, std::span<const std::byte> payload);
@@ -103,19 +103,19 @@ class RemoteJobMemory {
  private:
   [[nodiscard]] std::optional<UniqueFd> OpenOfBoth(
       const MappedFile& file) const;
-  void Ask(Seat& seat, migration::SeatWord::Kind how);
-  void Hold(Seat& seat, State state);
-  void OnArriving(Seat& seat, const migration::SeatWord& word,
+  void Ask(Ownership& ownership, migration::OwnershipMessage::Kind how);
+  void Hold(Ownership& ownership, State state);
+  void OnArriving(Ownership& ownership, const migration::OwnershipMessage& word,
                   std::span<const std::byte> bytes);
-  void SendMore(Seat& seat, std::uint64_t offset);
-  void Settle(Seat& seat, State state);
-  void GiveUp(Seat& seat);
+  void SendMore(Ownership& ownership, std::uint64_t offset);
+  void Settle(Ownership& ownership, State state);
+  void GiveUp(Ownership& ownership);
   void OnGone(std::uint64_t number);
 
   const Clock& clock_;
   const SharedFolders& folders_;
-  migration::SaySeat say_;
-  std::map<std::uint64_t, Seat> seats_;
+  migration::SendOwnership say_;
+  std::map<std::uint64_t, Ownership> ownerships_;
   std::uint64_t numbers_ = 0;
   std::shared_ptr<const bool> alive_ = std::make_shared<const bool>();
 };

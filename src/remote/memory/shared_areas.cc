@@ -53,8 +53,8 @@ Status SharedAreas::Join(const ProcessImage& image, Sharer& user) {
     const auto file =
         std::ranges::find(image.files, area.file, &MappedFile::id);
     if (file != image.files.end() && file->at_home) {
-      SSI_ASSIGN(RemoteJobMemory::Seat * seat, remote_job_.Join(*file, user));
-      areas_.push_back({{area.vma.start, area.vma.size()}, file->id, seat});
+      SSI_ASSIGN(RemoteJobMemory::Ownership * ownership, remote_job_.Join(*file, user));
+      areas_.push_back({{area.vma.start, area.vma.size()}, file->id, ownership});
     }
   }
   return {};
@@ -64,12 +64,12 @@ Result<UniqueFd> SharedAreas::Open(const MappedFile& file) const {
   const auto area = std::ranges::find(areas_, file.id, &Area::file);
   return area == areas_.end()
              ? Fail(ErrorCode::kProtocol, "file {} is not mapped", file.id)
-             : RemoteJobMemory::Open(*area->seat, file);
+             : RemoteJobMemory::Open(*area->ownership, file);
 }
 
 bool SharedAreas::AnyMoves() const {
   return std::ranges::any_of(
-      areas_, [](const Area& area) { return area.seat->IsMoving(); });
+      areas_, [](const Area& area) { return area.ownership->IsMoving(); });
 }
 
 std::vector<MemoryRun> SharedAreas::Runs() const {
@@ -94,12 +94,12 @@ SharedAreas::Use SharedAreas::At(HostPid thread, std::uint64_t address) const {
   if (!vma || vma->kind != Vma::Kind::kShared) {
     return {};
   }
-  const State state = area->seat->state;
-  return {area->seat->IsMoving()    ? Bytes::kMoving
+  const State state = area->ownership->state;
+  return {area->ownership->IsMoving()    ? Bytes::kMoving
           : state == State::kHere   ? Bytes::kHere
           : state == State::kOfBoth ? Bytes::kOfBoth
                                     : Bytes::kAtHome,
-          area->seat};
+          area->ownership};
 }
 
 void SharedAreas::AddVector(HostPid thread, std::uint64_t at,
@@ -159,7 +159,7 @@ SharedAreas::Use SharedAreas::UseBy(const Notification& call) const {
     const Use use = At(call.thread, pointer);
     most = use.bytes > most.bytes ? use : most;
   }
-  return most.seat != nullptr && ChangesMappings(call) ? Use{Bytes::kOnlyHome}
+  return most.ownership != nullptr && ChangesMappings(call) ? Use{Bytes::kOnlyHome}
                                                        : most;
 }
 

@@ -29,7 +29,7 @@ class SharedAreas {
   };
   struct Use {
     Bytes bytes = Bytes::kNotShared;
-    RemoteJobMemory::Seat* seat = nullptr;
+    RemoteJobMemory::Ownership* ownership = nullptr;
   };
 
   explicit SharedAreas(RemoteJobMemory& remote_job) : remote_job_(remote_job) {}
@@ -54,7 +54,7 @@ class SharedAreas {
   struct Area {
     MemoryRun run{};
     std::uint32_t file = 0;
-    RemoteJobMemory::Seat* seat = nullptr;
+    RemoteJobMemory::Ownership* ownership = nullptr;
   };
   [[nodiscard]] const Area* Find(std::uint64_t address) const;
   static void AddVector(HostPid thread, std::uint64_t at, std::uint64_t count,

@@ -220,7 +220,7 @@ class Play {
         break;
       case 5:
         guest.Say({session::kMapFile, 0, id, 6});
-        guest.Say({session::kSeat, 0, id, 40});
+        guest.Say({session::kOwnership, 0, id, 40});
         guest.Say({session::kNeedBytes, 0, id, 0});
         guest.Say({session::kAskToPost, 0, id, 0});
         guest.Say({session::kWrite, 0, id, 30});

@@ -1,5 +1,5 @@
 // The bytes of shared memory are in one place, its *seat*: at home, or in the
-// camp where all its users are. What home (deputy/memory_seats.h) and a camp
+// camp where all its users are. What home (deputy/shared_memory_owners.h) and a camp
 // (remote/memory/remote_job_memory.h) say to each other for that:
 //
 //   camp                                  home
@@ -16,8 +16,8 @@
 //     |   (they go on)                        |
 //
 // kGone ends all that at any time: the camp has no user any more, or no room.
-#ifndef SSI_MIGRATION_SEATS_H_
-#define SSI_MIGRATION_SEATS_H_
+#ifndef SSI_MIGRATION_MEMORY_OWNERSHIP_H_
+#define SSI_MIGRATION_MEMORY_OWNERSHIP_H_
 
 #include <compare>
 #include <cstdint>
@@ -50,9 +50,9 @@ struct SharedObject {
   auto operator<=>(const SharedObject&) const = default;
 };
 
-// How the payload of a kSeat frame begins, as it is in memory. The frame's id
+// How the payload of a kOwnership frame begins, as it is in memory. The frame's id
 // is the camp's number for the seat.
-struct SeatWord {
+struct OwnershipMessage {
   enum class Kind : std::uint64_t {
     kWants,
     kNeeds,  // a thread waits, and comes home if they stay
@@ -73,14 +73,14 @@ struct SeatWord {
   SharedObject object{};  // kWants, kNeeds
 };
 
-using SaySeat = std::function<void(std::uint64_t seat, const SeatWord& word,
+using SendOwnership = std::function<void(std::uint64_t ownership, const OwnershipMessage& word,
                                    std::span<const std::byte> bytes)>;
 // Leaves the bytes in `payload`.
-Result<SeatWord> TakeSeatWord(std::span<const std::byte>& payload);
+Result<OwnershipMessage> OnOwnershipMessage(std::span<const std::byte>& payload);
 
 // To read the bytes makes all their pages, also those that were never used.
 std::uint64_t LargestToFollow();
 
 }  // namespace ssi::migration
 
-#endif  // SSI_MIGRATION_SEATS_H_
+#endif  // SSI_MIGRATION_MEMORY_OWNERSHIP_H_

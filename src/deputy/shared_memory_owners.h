@@ -1,5 +1,5 @@
-#ifndef SSI_DEPUTY_MEMORY_SEATS_H_
-#define SSI_DEPUTY_MEMORY_SEATS_H_
+#ifndef SSI_DEPUTY_SHARED_MEMORY_OWNERS_H_
+#define SSI_DEPUTY_SHARED_MEMORY_OWNERS_H_
 
 #include <cstdint>
 #include <functional>
@@ -14,7 +14,7 @@
 #include "base/aside.h"
 #include "base/clock.h"
 #include "base/loop.h"
-#include "migration/seats.h"
+#include "migration/memory_ownership.h"
 #include "process/image.h"
 
 namespace ssi {
@@ -42,7 +42,7 @@ class MemoryUser {
 using MemoryUsers = std::set<MemoryUser*>;
 
 // Which shared memory of the job has its bytes in one camp, and home's part in
-// moving them (migration/seats.h). They go when all that have it mapped are
+// moving them (migration/memory_ownership.h). They go when all that have it mapped are
 // there and nobody else can come to it; and come back before one of these
 // leaves. Meanwhile what the stand-ins have mapped is old, and unused.
 //
@@ -50,11 +50,11 @@ using MemoryUsers = std::set<MemoryUser*>;
 //
 // Owner:   the camp's link.
 // Threads: the loop's; /proc is read aside.
-class MemorySeats {
+class SharedMemoryOwners {
  public:
-  MemorySeats(Loop& loop, const Clock& clock,
+  SharedMemoryOwners(Loop& loop, const Clock& clock,
               std::shared_ptr<const MemoryUsers> users, std::string node,
-              migration::SaySeat say);
+              migration::SendOwnership say);
 
   void OnWord(std::uint64_t number, std::span<const std::byte> payload);
   // `user` is to leave the camp: `then` comes when all that it shares is at
@@ -64,8 +64,8 @@ class MemorySeats {
 
  private:
   enum class State : std::uint8_t { kJudging, kGoing, kThere, kComing };
-  struct Seat {
-    Seat(Loop& loop, migration::SharedObject its)
+  struct Ownership {
+    Ownership(Loop& loop, migration::SharedObject its)
         : object(its), timer(loop), aside(loop) {}
     migration::SharedObject object;
     State state = State::kJudging;
@@ -83,11 +83,11 @@ class MemorySeats {
 
   void Judge(std::uint64_t number);
   void OnJudged(std::uint64_t number, std::optional<HostPid> other);
-  [[nodiscard]] std::vector<MemoryUser*> UsersOf(const Seat& seat) const;
-  [[nodiscard]] bool FindPart(Seat& seat) const;
-  [[nodiscard]] std::vector<Place> PlacesOf(const Seat& seat) const;
+  [[nodiscard]] std::vector<MemoryUser*> UsersOf(const Ownership& ownership) const;
+  [[nodiscard]] bool FindPart(Ownership& ownership) const;
+  [[nodiscard]] std::vector<Place> PlacesOf(const Ownership& ownership) const;
   void SendMore(std::uint64_t number, std::uint64_t offset);
-  void Write(const Seat& seat, std::uint64_t offset,
+  void Write(const Ownership& ownership, std::uint64_t offset,
              std::span<const std::byte> bytes) const;
   void CallBack(std::uint64_t number);
   void End(std::uint64_t number);
@@ -96,12 +96,12 @@ class MemorySeats {
   const Clock& clock_;
   std::shared_ptr<const MemoryUsers> users_;
   std::string node_;
-  migration::SaySeat say_;
-  std::map<std::uint64_t, Seat> seats_;
+  migration::SendOwnership say_;
+  std::map<std::uint64_t, Ownership> ownerships_;
   std::map<migration::SharedObject, HostPid> suspects_;  // who was in the way
   std::uint64_t departures_ = 0;                         // from the camp
 };
 
 }  // namespace ssi
 
-#endif  // SSI_DEPUTY_MEMORY_SEATS_H_
+#endif  // SSI_DEPUTY_SHARED_MEMORY_OWNERS_H_

@@ -1,4 +1,4 @@
-#include "migration/seats.h"
+#include "migration/memory_ownership.h"
 
 #include <sys/sysinfo.h>
 #include <sys/sysmacros.h>
@@ -23,8 +23,8 @@ SharedObject SharedObject::Of(const Vma& vma) {
   return Of(makedev(vma.device_major, vma.device_minor), vma.inode, vma.name);
 }
 
-Result<SeatWord> TakeSeatWord(std::span<const std::byte>& payload) {
-  SeatWord word;
+Result<OwnershipMessage> OnOwnershipMessage(std::span<const std::byte>& payload) {
+  OwnershipMessage word;
   if (payload.size() < sizeof word) {
     return Fail(ErrorCode::kProtocol, "a short word of shared memory");
   }

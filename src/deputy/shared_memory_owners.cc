@@ -1,4 +1,4 @@
-#include "deputy/memory_seats.h"
+#include "deputy/shared_memory_owners.h"
 
 #include <signal.h>
 #include <sys/mman.h>
@@ -18,7 +18,7 @@ namespace ssi {
 namespace {
 
 using namespace std::chrono_literals;
-using migration::SeatWord;
+using migration::OwnershipMessage;
 using migration::SharedObject;
 
 // Who cannot go on without the bytes waits so long for others that are sent
@@ -53,64 +53,64 @@ std::optional<Vma> WholeMapping(const MemoryUser& user,
 
 }  // namespace
 
-MemorySeats::MemorySeats(Loop& loop, const Clock& clock,
+SharedMemoryOwners::SharedMemoryOwners(Loop& loop, const Clock& clock,
                          std::shared_ptr<const MemoryUsers> users,
-                         std::string node, migration::SaySeat say)
+                         std::string node, migration::SendOwnership say)
     : loop_(loop),
       clock_(clock),
       users_(std::move(users)),
       node_(std::move(node)),
       say_(std::move(say)) {}
 
-void MemorySeats::OnWord(std::uint64_t number,
+void SharedMemoryOwners::OnWord(std::uint64_t number,
                          std::span<const std::byte> payload) {
-  using Kind = SeatWord::Kind;
-  const auto word = migration::TakeSeatWord(payload);
+  using Kind = OwnershipMessage::Kind;
+  const auto word = migration::OnOwnershipMessage(payload);
   const bool asks =
       word && (word->kind == Kind::kWants || word->kind == Kind::kNeeds);
-  if (asks && seats_.try_emplace(number, loop_, word->object).second) {
-    seats_.at(number).asked = clock_.Monotonic();
+  if (asks && ownerships_.try_emplace(number, loop_, word->object).second) {
+    ownerships_.at(number).asked = clock_.Monotonic();
     Judge(number);
   }
-  const auto found = seats_.find(number);
-  if (!word || found == seats_.end()) {
+  const auto found = ownerships_.find(number);
+  if (!word || found == ownerships_.end()) {
     return;
   }
-  Seat& seat = found->second;
-  const bool comes = seat.state == State::kComing;
+  Ownership& ownership = found->second;
+  const bool comes = ownership.state == State::kComing;
   if (word->kind == Kind::kNeeds) {
-    seat.is_needed = true;
+    ownership.is_needed = true;
   } else if (word->kind == Kind::kGone || (comes && word->kind == Kind::kAll)) {
     End(number);
-  } else if (word->kind == Kind::kMore && seat.state == State::kGoing) {
-    SendMore(number, std::max(word->offset, seat.part.address));
+  } else if (word->kind == Kind::kMore && ownership.state == State::kGoing) {
+    SendMore(number, std::max(word->offset, ownership.part.address));
   } else if (word->kind == Kind::kBytes && comes) {
-    Write(seat, word->offset, payload);
+    Write(ownership, word->offset, payload);
   } else if (word->kind == Kind::kUpTo && comes) {
     say_(number, {Kind::kMore, word->offset}, {});
   }
 }
 
-std::vector<MemoryUser*> MemorySeats::UsersOf(const Seat& seat) const {
+std::vector<MemoryUser*> SharedMemoryOwners::UsersOf(const Ownership& ownership) const {
   std::vector<MemoryUser*> users;
   std::ranges::copy_if(*users_, std::back_inserter(users), [&](auto* user) {
-    return !MappingsOf(*user, seat.object).empty();
+    return !MappingsOf(*user, ownership.object).empty();
   });
   return users;
 }
 
 // ---- whether they may go ----------------------------------------------------
 
-void MemorySeats::Judge(std::uint64_t number) {
-  Seat& seat = seats_.at(number);
+void SharedMemoryOwners::Judge(std::uint64_t number) {
+  Ownership& ownership = ownerships_.at(number);
   std::set<HostPid> there;
   for (const MemoryUser* user : *users_) {
     if (user->WayTo(node_) == MemoryUser::Presence::kThere) {
       there.insert(user->pid());
     }
   }
-  seat.aside.Run<std::optional<HostPid>>(
-      [object = seat.object, there, suspect = suspects_[seat.object]] {
+  ownership.aside.Run<std::optional<HostPid>>(
+      [object = ownership.object, there, suspect = suspects_[ownership.object]] {
         return FindOtherUser(object, there, suspect);
       },
       [this, number, before = departures_](std::optional<HostPid> other) {
@@ -119,16 +119,16 @@ void MemorySeats::Judge(std::uint64_t number) {
       });
 }
 
-void MemorySeats::OnJudged(std::uint64_t number, std::optional<HostPid> other) {
-  Seat& seat = seats_.at(number);
-  if (!other && FindPart(seat)) {
-    seat.state = State::kGoing;
-    say_(number, {SeatWord::Kind::kGoes, seat.part.address + seat.part.size},
+void SharedMemoryOwners::OnJudged(std::uint64_t number, std::optional<HostPid> other) {
+  Ownership& ownership = ownerships_.at(number);
+  if (!other && FindPart(ownership)) {
+    ownership.state = State::kGoing;
+    say_(number, {OwnershipMessage::Kind::kGoes, ownership.part.address + ownership.part.size},
          {});
     return;
   }
-  const HostPid late = suspects_[seat.object] = other.value_or(HostPid{});
-  Nanos patience = seat.is_needed && late != HostPid{} ? kForOthers : 0ms;
+  const HostPid late = suspects_[ownership.object] = other.value_or(HostPid{});
+  Nanos patience = ownership.is_needed && late != HostPid{} ? kForOthers : 0ms;
   for (MemoryUser* user : *users_) {
     if (user->pid() == late &&
         user->WayTo(node_) != MemoryUser::Presence::kElsewhere) {
@@ -137,39 +137,39 @@ void MemorySeats::OnJudged(std::uint64_t number, std::optional<HostPid> other) {
       break;
     }
   }
-  if (clock_.Monotonic() - seat.asked < patience) {
-    seat.timer.Start(kLookAgain, [this, number] { Judge(number); });
+  if (clock_.Monotonic() - ownership.asked < patience) {
+    ownership.timer.Start(kLookAgain, [this, number] { Judge(number); });
   } else {
     End(number);
   }
 }
 
 // Whoever is left of them must be able to take the bytes back.
-bool MemorySeats::FindPart(Seat& seat) const {
-  const auto users = UsersOf(seat);
+bool SharedMemoryOwners::FindPart(Ownership& ownership) const {
+  const auto users = UsersOf(ownership);
   std::uint64_t begin = ~std::uint64_t{0};
   std::uint64_t end = 0;
   for (const MemoryUser* user : users) {
-    for (const Vma& vma : MappingsOf(*user, seat.object)) {
+    for (const Vma& vma : MappingsOf(*user, ownership.object)) {
       begin = std::min(begin, vma.offset);
       end = std::max(end, vma.offset + vma.size());
     }
   }
-  seat.part = {begin, end - begin};
+  ownership.part = {begin, end - begin};
   return !users.empty() && end <= migration::LargestToFollow() &&
          std::ranges::all_of(users, [&](const MemoryUser* user) {
            return user->WayTo(node_) == MemoryUser::Presence::kThere &&
                   !user->NeedsOrderThroughHome() &&
-                  WholeMapping(*user, seat.object, seat.part);
+                  WholeMapping(*user, ownership.object, ownership.part);
          });
 }
 
 // ---- their ways -------------------------------------------------------------
 
-std::vector<MemorySeats::Place> MemorySeats::PlacesOf(const Seat& seat) const {
+std::vector<SharedMemoryOwners::Place> SharedMemoryOwners::PlacesOf(const Ownership& ownership) const {
   std::vector<Place> places;
-  for (const MemoryUser* user : UsersOf(seat)) {
-    const auto vma = WholeMapping(*user, seat.object, seat.part);
+  for (const MemoryUser* user : UsersOf(ownership)) {
+    const auto vma = WholeMapping(*user, ownership.object, ownership.part);
     if (const auto thread = user->Living(); thread && vma) {
       places.push_back({*thread, RemoteAddr{vma->start}});
     }
@@ -177,14 +177,14 @@ std::vector<MemorySeats::Place> MemorySeats::PlacesOf(const Seat& seat) const {
   return places;
 }
 
-void MemorySeats::SendMore(std::uint64_t number, std::uint64_t offset) {
-  Seat& seat = seats_.at(number);
-  const std::uint64_t end = seat.part.address + seat.part.size;
+void SharedMemoryOwners::SendMore(std::uint64_t number, std::uint64_t offset) {
+  Ownership& ownership = ownerships_.at(number);
+  const std::uint64_t end = ownership.part.address + ownership.part.size;
   std::vector<std::byte> bytes(
-      std::min(SeatWord::kMost, end - std::min(end, offset)));
-  if (std::ranges::none_of(PlacesOf(seat), [&](const Place& place) {
+      std::min(OwnershipMessage::kMost, end - std::min(end, offset)));
+  if (std::ranges::none_of(PlacesOf(ownership), [&](const Place& place) {
         return ReadMemory(place.thread,
-                          place.begin + (offset - seat.part.address), bytes)
+                          place.begin + (offset - ownership.part.address), bytes)
             .has_value();
       })) {
     End(number);  // it is shorter than what is mapped, or nobody is left
@@ -196,49 +196,49 @@ void MemorySeats::SendMore(std::uint64_t number, std::uint64_t offset) {
       last += kPageSize;
     }
     if (last > at) {
-      say_(number, {SeatWord::Kind::kBytes, offset + at},
+      say_(number, {OwnershipMessage::Kind::kBytes, offset + at},
            std::span(bytes).subspan(at, last - at));
     }
   }
   offset += bytes.size();
   say_(number,
-       {offset < end ? SeatWord::Kind::kUpTo : SeatWord::Kind::kAll, offset},
+       {offset < end ? OwnershipMessage::Kind::kUpTo : OwnershipMessage::Kind::kAll, offset},
        {});
   if (offset >= end) {
-    seat.state = State::kThere;
-    for (MemoryUser* user : UsersOf(seat)) {
+    ownership.state = State::kThere;
+    for (MemoryUser* user : UsersOf(ownership)) {
       user->Note(fmt::format("{} of its shared memory have followed it to {}",
-                             FormatSize(seat.part.size), node_));
+                             FormatSize(ownership.part.size), node_));
     }
     CallBack(number);
   }
 }
 
 // Who went on with old bytes would compute wrongly.
-void MemorySeats::Write(const Seat& seat, std::uint64_t offset,
+void SharedMemoryOwners::Write(const Ownership& ownership, std::uint64_t offset,
                         std::span<const std::byte> bytes) const {
-  const std::uint64_t at = offset - seat.part.address;
-  if (at < seat.part.size && bytes.size() <= seat.part.size - at &&
-      std::ranges::any_of(PlacesOf(seat), [&](const Place& place) {
+  const std::uint64_t at = offset - ownership.part.address;
+  if (at < ownership.part.size && bytes.size() <= ownership.part.size - at &&
+      std::ranges::any_of(PlacesOf(ownership), [&](const Place& place) {
         return WriteMemory(place.thread, place.begin + at, bytes).has_value();
       })) {
     return;
   }
-  for (const Place& place : PlacesOf(seat)) {
+  for (const Place& place : PlacesOf(ownership)) {
     spdlog::error("process {} is ended: its shared memory cannot come from {}",
                   Raw(place.thread), node_);
     ::kill(Raw(place.thread), SIGKILL);
   }
 }
 
-bool MemorySeats::HasAnyOf(const MemoryUser& user) const {
-  return std::ranges::any_of(seats_, [&user](const auto& entry) {
+bool SharedMemoryOwners::HasAnyOf(const MemoryUser& user) const {
+  return std::ranges::any_of(ownerships_, [&user](const auto& entry) {
     return entry.second.state != State::kJudging &&
            !MappingsOf(user, entry.second.object).empty();
   });
 }
 
-void MemorySeats::BringHome(const MemoryUser& user,
+void SharedMemoryOwners::BringHome(const MemoryUser& user,
                             std::function<void()> then) {
   ++departures_;
   const auto left = std::make_shared<int>(1);
@@ -247,29 +247,29 @@ void MemorySeats::BringHome(const MemoryUser& user,
       then();
     }
   };
-  for (auto& [number, seat] : seats_) {
-    if (seat.state != State::kJudging &&
-        !MappingsOf(user, seat.object).empty()) {
+  for (auto& [number, ownership] : ownerships_) {
+    if (ownership.state != State::kJudging &&
+        !MappingsOf(user, ownership.object).empty()) {
       ++*left;
-      seat.when_home.emplace_back(count);
+      ownership.when_home.emplace_back(count);
       CallBack(number);
     }
   }
   count();
 }
 
-void MemorySeats::CallBack(std::uint64_t number) {
-  Seat& seat = seats_.at(number);
-  if (seat.state == State::kThere && !seat.when_home.empty()) {
-    seat.state = State::kComing;
-    say_(number, {SeatWord::Kind::kComes}, {});
+void SharedMemoryOwners::CallBack(std::uint64_t number) {
+  Ownership& ownership = ownerships_.at(number);
+  if (ownership.state == State::kThere && !ownership.when_home.empty()) {
+    ownership.state = State::kComing;
+    say_(number, {OwnershipMessage::Kind::kComes}, {});
   }
 }
 
-void MemorySeats::End(std::uint64_t number) {
-  const auto waiting = std::move(seats_.at(number).when_home);
-  seats_.erase(number);
-  say_(number, {SeatWord::Kind::kStays}, {});
+void SharedMemoryOwners::End(std::uint64_t number) {
+  const auto waiting = std::move(ownerships_.at(number).when_home);
+  ownerships_.erase(number);
+  say_(number, {OwnershipMessage::Kind::kStays}, {});
   for (const auto& then : waiting) {
     then();
   }
