@@ -146,9 +146,9 @@ Status Deputy::HandleFrame(const proto::FrameHeader& header,
       places_.loop.Came();
       return OnCall(*thread, header, payload);
     }
-    if (header.type == session::kTouch) {
+    if (header.type == session::kRemoteAccess) {
       places_.loop.Came();
-      return thread->calls.OnTouch(header.id, payload);
+      return thread->calls.OnRemoteAccess(header.id, payload);
     }
     if (header.type == session::kChange) {
       return thread->calls.OnChange(

@@ -51,19 +51,19 @@ void Deputy::WithMemoryHome(std::function<void()> then) {
 }
 
 std::string Deputy::HowItTouches() const {
-  const auto touches = process_.threads.Counts()[supervisor::kTouchNumber];
+  const auto remote_accesses = process_.threads.Counts()[supervisor::kRemoteAccessNumber];
   if (!Away() || !process_.session) {
     return "";
   }
   const double rate =
-      static_cast<double>(touches) / InSeconds(usage_.SinceArrival());
+      static_cast<double>(remote_accesses) / InSeconds(usage_.SinceArrival());
   if (process_.session->ownerships().HasAnyOf(*this)) {
     return fmt::format(
         "shared memory is with it on {}; {:.0f} touches a second of what is "
         "not",
         Where(), rate);
   }
-  return touches == 0
+  return remote_accesses == 0
              ? ""
              : fmt::format(
                    "its shared memory is at home: {:.0f} touches a second",

@@ -70,7 +70,7 @@ CallServer::CallServer(const Parts& parts, Hooks hooks)
       children_(parts.children),
       hooks_(std::move(hooks)),
       call_(*this),
-      touch_(parts.thread, parts.agent_code) {}
+      remote_access_(parts.thread, parts.agent_code) {}
 
 Status CallServer::OnCall(std::uint64_t id, bool following,
                           std::span<const std::byte> payload) {
@@ -299,29 +299,29 @@ void CallServer::FinishRestart(std::int64_t result) {
   Reply(call_.id, reply);
 }
 
-Status CallServer::OnTouch(std::uint64_t id,
+Status CallServer::OnRemoteAccess(std::uint64_t id,
                            std::span<const std::byte> payload) {
-  auto answer = [this, id](const std::optional<Touch::State>& state) {
+  auto answer = [this, id](const std::optional<RemoteAccess::State>& state) {
     CallReply reply;
     if (state) {
-      ++counts_[supervisor::kTouchNumber];
+      ++counts_[supervisor::kRemoteAccessNumber];
       AddPart(reply, std::as_bytes(std::span(&*state, 1)));
     }
     hooks_.reply(id, reply);
   };
-  Touch touch;
-  std::memcpy(&touch, payload.data(), std::min(payload.size(), sizeof touch));
-  if (payload.size() != sizeof touch || !touch_.Begin(touch, answer)) {
+  RemoteAccess remote_access;
+  std::memcpy(&remote_access, payload.data(), std::min(payload.size(), sizeof remote_access));
+  if (payload.size() != sizeof remote_access || !remote_access_.Begin(remote_access, answer)) {
     return Fail(ErrorCode::kProtocol, "an instruction that is no touch");
   }
-  agent_.Submit(touch_);
+  agent_.Submit(remote_access_);
   return {};
 }
 
 // The kernel takes the action away where that signal is blocked or ignored.
 std::optional<Registers> CallServer::OnFault(int signal,
                                              const Registers& registers) {
-  const auto skipped = touch_.Skip(registers);
+  const auto skipped = remote_access_.Skip(registers);
   if (skipped) {
     Change change;
     change.kind = Change::Kind::kAction;

@@ -18,7 +18,7 @@
 #include "home_calls/own_file_calls.h"
 #include "home_calls/sent_signals.h"
 #include "home_calls/timer_calls.h"
-#include "home_calls/touch_job.h"
+#include "home_calls/remote_access_job.h"
 #include "process/change.h"
 #include "process/image.h"
 #include "process/kernel.h"
@@ -78,7 +78,7 @@ class CallServer {
                 std::span<const std::byte> payload);
   void Open(OpenJob::Wanted wanted);
   // It is made and answered also while calls are held: it never waits.
-  Status OnTouch(std::uint64_t id, std::span<const std::byte> payload);
+  Status OnRemoteAccess(std::uint64_t id, std::span<const std::byte> payload);
   // The thread has stopped for this signal. If that is a touch's fault: with
   // which registers it goes on, without the signal.
   std::optional<Registers> OnFault(int signal, const Registers& registers);
@@ -181,7 +181,7 @@ class CallServer {
   ChildUsage& children_;
   Hooks hooks_;
   CallJob call_;
-  TouchJob touch_;
+  RemoteAccessJob remote_access_;
   std::vector<std::unique_ptr<ChangeJob>> changes_;
   std::unique_ptr<OpenJob> open_;
   bool held_ = false;

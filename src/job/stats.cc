@@ -27,7 +27,7 @@ void DescribeCall(int number, std::uint64_t count, wire::CallStats& stats) {
   if (const auto* row = supervisor::FindCall(number)) {
     stats.set_name(std::string(row->name));
     stats.set_class_(std::string(supervisor::NameOf(row->call_class)));
-  } else if (number == supervisor::kTouchNumber) {
+  } else if (number == supervisor::kRemoteAccessNumber) {
     stats.set_name("touch of shared memory");
     stats.set_class_(std::string(NameOf(supervisor::CallClass::kHome)));
   }

@@ -13,7 +13,7 @@ ssi_library(process
           peak_rss.cc pidfd_target.cc private_memory.cc rebuild.cc registers.cc
           sched_time.cc signal_order.cc signal_queues.cc signal_state.cc socket_state.cc
           stat_fields.cc status_text.cc stop_again.cc stop_storm.cc
-          thread_call.cc threads.cc touch.cc tracee.cc trap_action.cc vdso.cc vmas.cc
+          thread_call.cc threads.cc remote_access.cc tracee.cc trap_action.cc vdso.cc vmas.cc
           usage_calls.cc usage_calls_code.S
           wait_status.cc untracked_writes.cc dirty_page_tracker.cc abort_sequence.cc
   DEPS ssi::base)

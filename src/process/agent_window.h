@@ -28,7 +28,7 @@ struct AgentCall {
 };
 static_assert(sizeof(AgentCall) == 64);
 
-// As the number of the only call of a job (home_calls/touch_job.h).
+// As the number of the only call of a job (home_calls/remote_access_job.h).
 constexpr std::uint64_t kAgentRunsInstruction = ~std::uint64_t{1};
 
 // The head of a window. agent_code.S knows the offsets.

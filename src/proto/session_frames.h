@@ -74,7 +74,7 @@ inline constexpr FrameType kUnmapped{56};    // G    empty; id: a MappedFile
 inline constexpr FrameType kAskNumbers{58};  // G    empty
 inline constexpr FrameType kTakenNumbers{59};  // H    TakenNumbers
 inline constexpr FrameType kOpenedThere{60};   // G H  OpenedThere
-inline constexpr FrameType kTouch{61};         // G    process/touch.h; id: call
+inline constexpr FrameType kRemoteAccess{61};         // G    process/remote_access.h; id: call
 // Of the camp again.
 inline constexpr FrameType kNeedBytes{
     62};                               // G    empty; id: a file, for as long

@@ -1,4 +1,4 @@
-// Calls of a guest whose shared memory is at home (process/touch.h). Guests
+// Calls of a guest whose shared memory is at home (process/remote_access.h). Guests
 // without any know nothing of this.
 #ifndef SSI_SUPERVISOR_SHARED_MEMORY_H_
 #define SSI_SUPERVISOR_SHARED_MEMORY_H_
@@ -12,7 +12,7 @@
 namespace ssi::supervisor {
 
 // Where calls are counted, the number of a touch.
-inline constexpr int kTouchNumber = 1 << 29;
+inline constexpr int kRemoteAccessNumber = 1 << 29;
 
 // A local call that is notified if its first argument may lie in such memory.
 bool IsOnMemory(int nr);

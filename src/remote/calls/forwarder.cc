@@ -117,15 +117,15 @@ void Forwarder::ChangeMask(std::uint64_t mask, Finish finish) {
       {std::as_bytes(std::span(&change, 1))});
 }
 
-void Forwarder::ForwardTouch(
-    const Touch& touch,
-    std::function<void(const std::optional<Touch::State>&)> then) {
+void Forwarder::ForwardRemoteAccess(
+    const RemoteAccess& remote_access,
+    std::function<void(const std::optional<RemoteAccess::State>&)> then) {
   SSI_CHECK(!finish_, "a touch while a call is under way");
   finish_ = [this, then = std::move(then)](std::int64_t) {
     then(touched_);
   };
-  kind_ = Kind::kTouch;
-  Ask(proto::session::kTouch, 0, {std::as_bytes(std::span(&touch, 1))});
+  kind_ = Kind::kRemoteAccess;
+  Ask(proto::session::kRemoteAccess, 0, {std::as_bytes(std::span(&remote_access, 1))});
 }
 
 void Forwarder::Cancel() {
@@ -155,7 +155,7 @@ Status Forwarder::OnReply(std::uint64_t id,
     case Kind::kMask:
       End(reply.head.result);
       return {};
-    case Kind::kTouch:
+    case Kind::kRemoteAccess:
       touched_.reset();
       if (reply.data.size() == sizeof *touched_) {
         std::memcpy(&touched_.emplace(), reply.data.data(), reply.data.size());

@@ -11,7 +11,7 @@
 #include "base/clock.h"
 #include "base/loop.h"
 #include "process/image.h"
-#include "process/touch.h"
+#include "process/remote_access.h"
 #include "proto/frame.h"
 #include "remote/guest/own_file_access.h"
 #include "supervisor/args.h"
@@ -83,9 +83,9 @@ class Forwarder {
   void ForwardRestart(const PendingCall& pending, Finish finish);
 
   // Of a thread that is stopped. Nothing comes back where home could not.
-  void ForwardTouch(
-      const Touch& touch,
-      std::function<void(const std::optional<Touch::State>&)> then);
+  void ForwardRemoteAccess(
+      const RemoteAccess& remote_access,
+      std::function<void(const std::optional<RemoteAccess::State>&)> then);
 
   // Sets the stand-in's signal mask; finishes when all that becomes deliverable
   // by that has been offered.
@@ -121,7 +121,7 @@ class Forwarder {
     kMask,
     kUndo,
     kMove,
-    kTouch
+    kRemoteAccess
   };
 
   // Sends what home answers; the reply has the new id_.
@@ -155,7 +155,7 @@ class Forwarder {
   Finish finish_;
   Adjust adjust_;
   Kind kind_ = Kind::kCall;
-  std::optional<Touch::State> touched_;  // kTouch
+  std::optional<RemoteAccess::State> touched_;  // kRemoteAccess
   PendingCall restarting_;               // kRestart
   std::int64_t undo_result_ = 0;         // kUndo
   // A read or write of the guest's own memory, made here, in the form of a

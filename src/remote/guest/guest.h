@@ -224,7 +224,7 @@ class Guest final : private FileHolder, private Sharer {
   void OnMemorySettled() override;
   [[nodiscard]] std::optional<HostPid> IfItIs(HomePid pid) const override;
   [[nodiscard]] bool CanHostMemory() const override { return !IsPlain(); }
-  bool OnTouch(GuestTask& task);
+  bool OnRemoteAccess(GuestTask& task);
 
   // ---- guest_adapted.cc ----
   [[nodiscard]] supervisor::Decision DecideHere(

@@ -1,6 +1,6 @@
 // A guest as one of those that share memory (remote/memory/remote_job_memory.h). A
 // thread that uses bytes which are at home stands still until home has executed
-// that instruction (process/touch.h), or until the bytes are here.
+// that instruction (process/remote_access.h), or until the bytes are here.
 #include <linux/futex.h>
 #include <signal.h>
 #include <sys/syscall.h>
@@ -26,9 +26,9 @@ std::uint64_t RobustHeadOf(HostPid thread) {
 }
 
 // When its owner ends, the kernel has to reach the lock.
-bool TakesRobustLock(HostPid thread, const Touch& touch) {
+bool TakesRobustLock(HostPid thread, const RemoteAccess& remote_access) {
   constexpr std::uint8_t kLockPrefix = 0xf0;
-  if (touch.code[0] != kLockPrefix) {
+  if (remote_access.code[0] != kLockPrefix) {
     return false;
   }
   const auto list =
@@ -130,7 +130,7 @@ std::optional<HostPid> Guest::IfItIs(HomePid pid) const {
 // ---- touches ----------------------------------------------------------------
 
 // In the stop for a SIGBUS. False where that is none of this.
-bool Guest::OnTouch(GuestTask& task) {
+bool Guest::OnRemoteAccess(GuestTask& task) {
   using Bytes = SharedAreas::Bytes;
   const Tracee& tracee = task.thread.tracee();
   const auto info = tracee.GetSignalInfo();
@@ -144,12 +144,12 @@ bool Guest::OnTouch(GuestTask& task) {
     return false;
   }
   (void)ForgivesFault(*body_, tracee, task.signals);
-  Touch touch{StateOf(*before)};
+  RemoteAccess remote_access{StateOf(*before)};
   const std::size_t size =
       ProcessMemory(task.here())
-          .Read(before->ip(), std::as_writable_bytes(std::span(touch.code)));
-  const std::size_t length = LengthOfTouch(std::span(touch.code).first(size));
-  const bool is_robust = TakesRobustLock(task.here(), touch);
+          .Read(before->ip(), std::as_writable_bytes(std::span(remote_access.code)));
+  const std::size_t length = LengthOfRemoteAccess(std::span(remote_access.code).first(size));
+  const bool is_robust = TakesRobustLock(task.here(), remote_access);
   if (life_.IsLeaving() || use.bytes == Bytes::kMoving) {
     task.thread.GoOn();  // it is held, and makes it where it goes on
   } else if (use.bytes != Bytes::kAtHome) {
@@ -164,18 +164,18 @@ bool Guest::OnTouch(GuestTask& task) {
                           : "it computes with its shared memory, or copies it");
     }
   } else {
-    task.thread.AddHold(GuestThread::kHoldTouch);
+    task.thread.AddHold(GuestThread::kHoldRemoteAccess);
     task.calls.CountStop(supervisor::CallClass::kHome,
-                         supervisor::kTouchNumber);
-    task.forwarder.ForwardTouch(
-        touch, [this, &task, before = *before, length](const auto& state) {
+                         supervisor::kRemoteAccessNumber);
+    task.forwarder.ForwardRemoteAccess(
+        remote_access, [this, &task, before = *before, length](const auto& state) {
           if (state) {
             (void)task.thread.tracee().SetRegisters(
-                AfterTouch(before, *state, length));
+                AfterRemoteAccess(before, *state, length));
           } else {
             ComeHomeForSignal(task, "it has a fault in its shared memory");
           }
-          task.thread.DropHold(GuestThread::kHoldTouch);
+          task.thread.DropHold(GuestThread::kHoldRemoteAccess);
         });
     // A stop that was asked for to judge an offer does not come any more, and
     // the agent does nothing before it has the answer.

@@ -140,7 +140,7 @@ void Guest::OnSignalStop(GuestTask& task, int signal) {
   } else if (signal == SIGILL &&
              MayRunAtHome(*body_, tracee, followed_.home_cpu, task.signals)) {
     ComeHomeForSignal(task, std::string(kLacksInstruction));
-  } else if (signal == SIGBUS && OnTouch(task)) {
+  } else if (signal == SIGBUS && OnRemoteAccess(task)) {
     // It goes on when that is made.
   } else if (signal == SIGBUS && MayBeInFile(*body_, tracee, task.signals)) {
     ComeHomeForSignal(task, "it reads on where a mapped file ended");

@@ -42,7 +42,7 @@ class GuestThread {
     kHoldOwner = 16,    // its node's owner needs the CPUs
     kHoldVfork = 32,    // a child has its memory until it executes or ends
     kHoldFiles = 64,    // its open files are about to be home's
-    kHoldTouch = 128,   // home executes an instruction for it
+    kHoldRemoteAccess = 128,   // home executes an instruction for it
     kHoldMemory = 256,  // bytes that it shares are asked for, or on their way
   };
 

@@ -226,7 +226,7 @@ class Play {
         guest.Say({session::kWrite, 0, id, 30});
         guest.Say({session::kAskNames, 0, id, 0});
         guest.Say({session::kAskNumbers, 0, id, 0});
-        guest.Say({session::kTouch, 0, id, 9});
+        guest.Say({session::kRemoteAccess, 0, id, 9});
         guest.Say({session::kOpenedThere, 0, id, 9});
         guest.Say({session::kUnmapped, 0, id, 0});
         guest.Say({session::kLife, 0, id, 13});

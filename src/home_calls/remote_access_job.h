@@ -1,12 +1,12 @@
-#ifndef SSI_HOME_CALLS_TOUCH_JOB_H_
-#define SSI_HOME_CALLS_TOUCH_JOB_H_
+#ifndef SSI_HOME_CALLS_REMOTE_ACCESS_JOB_H_
+#define SSI_HOME_CALLS_REMOTE_ACCESS_JOB_H_
 
 #include <functional>
 #include <optional>
 
 #include "home_calls/agent_jobs.h"
 #include "process/memory.h"
-#include "process/touch.h"
+#include "process/remote_access.h"
 
 namespace ssi {
 
@@ -15,15 +15,15 @@ namespace ssi {
 // page, which each window has.
 //
 // Owner: the call server.
-class TouchJob final : public AgentJob {
+class RemoteAccessJob final : public AgentJob {
  public:
   // Nothing: it was not executed, and cannot be so.
-  using Done = std::function<void(const std::optional<Touch::State>&)>;
-  TouchJob(HostPid thread, RemoteAddr agent_code)
+  using Done = std::function<void(const std::optional<RemoteAccess::State>&)>;
+  RemoteAccessJob(HostPid thread, RemoteAddr agent_code)
       : thread_(thread), agent_code_(agent_code) {}
 
   // Before it is submitted. False: one is under way, or that is none.
-  [[nodiscard]] bool Begin(const Touch& touch, Done done);
+  [[nodiscard]] bool Begin(const RemoteAccess& remote_access, Done done);
   std::size_t Prepare(AgentWindow& window) override;
   void Finished(AgentWindow& window) override;
   // The thread has stopped for a fault. If it was the instruction's: with which
@@ -33,7 +33,7 @@ class TouchJob final : public AgentJob {
  private:
   HostPid thread_;
   RemoteAddr agent_code_;
-  Touch touch_;
+  RemoteAccess remote_access_;
   std::size_t length_ = 0;
   std::optional<RemoteAddr> slot_;  // while it may succeed
   Done done_;
@@ -42,4 +42,4 @@ class TouchJob final : public AgentJob {
 
 }  // namespace ssi
 
-#endif  // SSI_HOME_CALLS_TOUCH_JOB_H_
+#endif  // SSI_HOME_CALLS_REMOTE_ACCESS_JOB_H_

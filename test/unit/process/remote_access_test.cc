@@ -1,4 +1,4 @@
-#include "process/touch.h"
+#include "process/remote_access.h"
 
 #include <vector>
 
@@ -8,9 +8,9 @@ namespace ssi {
 namespace {
 
 std::size_t LengthOf(std::vector<std::uint8_t> code) {
-  const std::size_t length = LengthOfTouch(code);
+  const std::size_t length = LengthOfRemoteAccess(code);
   code.pop_back();
-  CHECK(LengthOfTouch(code) == 0);  // nothing is read behind the end
+  CHECK(LengthOfRemoteAccess(code) == 0);  // nothing is read behind the end
   return length;
 }
 

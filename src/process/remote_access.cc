@@ -1,4 +1,4 @@
-#include "process/touch.h"
+#include "process/remote_access.h"
 
 #include <algorithm>
 #include <optional>
@@ -88,7 +88,7 @@ std::optional<std::size_t> SizeOfAddress(unsigned modrm, unsigned index,
 
 }  // namespace
 
-std::size_t LengthOfTouch(std::span<const std::uint8_t> code) {
+std::size_t LengthOfRemoteAccess(std::span<const std::uint8_t> code) {
   constexpr std::size_t kLongest = 15;
   code = code.first(std::min(code.size(), kLongest));
   std::size_t at = 0;
@@ -119,19 +119,19 @@ std::size_t LengthOfTouch(std::span<const std::uint8_t> code) {
   return at <= code.size() ? at : 0;
 }
 
-Touch::State WithSafeFlags(Touch::State state) {
+RemoteAccess::State WithSafeFlags(RemoteAccess::State state) {
   state.flags &= kArithmetic;
   return state;
 }
 
-Touch::State StateOf(const Registers& registers) {
-  Touch::State state{registers.raw().eflags};
+RemoteAccess::State StateOf(const Registers& registers) {
+  RemoteAccess::State state{registers.raw().eflags};
   std::ranges::transform(kGeneral, state.general.begin(),
                          [&](auto one) { return registers.raw().*one; });
   return WithSafeFlags(state);
 }
 
-Registers AfterTouch(const Registers& before, const Touch::State& state,
+Registers AfterRemoteAccess(const Registers& before, const RemoteAccess::State& state,
                      std::size_t length) {
   Raws raw = before.raw();
   for (std::size_t i = 0; i < kGeneral.size(); ++i) {
