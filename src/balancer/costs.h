@@ -37,7 +37,7 @@ struct Costs {
 // moves that there were.
 //
 // With what a program asks of home, which is seen away and inferred at home
-// (habits.h), that brings back what waits for home.
+// (call_rates.h), that brings back what waits for home.
 //
 // Owner:   the daemon, for the ways from its node.
 // Threads: none of its own; a plain value.

@@ -6,7 +6,7 @@
 #include <span>
 #include <utility>
 
-#include "balancer/habits.h"
+#include "balancer/call_rates.h"
 #include "balancer/several.h"
 #include "node/balancing/home_counters.h"
 #include "node/balancing/job_hints.h"
@@ -105,7 +105,7 @@ balancer::ProcessView Beginnings::View(
   }
   view.memory = PrivateMemoryOf(HostPid{pid});
   view.settled = Nanos::max();
-  const auto asks = balancer::Habits::OfBeginner(
+  const auto asks = balancer::CallRates::OfBeginner(
       Since({}, HomeCounters::Read(pid, hooks_.shared), member.used, 0),
       view.expected.has_value());
   view.home_calls = std::max(programs.HomeCalls(member.program), asks.calls);

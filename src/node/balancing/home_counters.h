@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "balancer/habits.h"
+#include "balancer/call_rates.h"
 #include "base/clock.h"
 
 namespace ssi {

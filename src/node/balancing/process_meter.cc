@@ -133,7 +133,7 @@ void ProcessMeter::Measure(const Counted& before, const Counted& now, bool home,
   rates.growth += rates.measured ? (growth - rates.growth) * kNewPart : 0;
   rates.measured = true;
   if (home) {
-    rates.habits.AtHome(Since(before.home, now.home, now.at - before.at,
+    rates.call_rates.AtHome(Since(before.home, now.home, now.at - before.at,
                               std::exchange(known.children, 0)));
   }
 }
@@ -157,7 +157,7 @@ void ProcessMeter::CountAsked(const wire::ProcessStatus& process, Nanos now,
   did.way = static_cast<std::int64_t>(did.calls) * costs.call +
             static_cast<std::int64_t>(2 * did.returns) *
                 costs.MoveOf(process.memory());
-  known.rates.habits.Away(did, InNanos(known.rates.used));
+  known.rates.call_rates.Away(did, InNanos(known.rates.used));
 }
 
 // A process that is in a list for the first time: its parent has started it.
@@ -190,7 +190,7 @@ void ProcessMeter::LookAt(const wire::ProcessStatus& process,
   }
   if (!is_new && known.where != place) {
     known.rates.came = now;
-    known.rates.habits.Arrive();
+    known.rates.call_rates.Arrive();
     known.asked = {};
   }
   if (!process.guest() && place != process.home()) {

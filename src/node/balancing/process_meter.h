@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "balancer/costs.h"
-#include "balancer/habits.h"
+#include "balancer/call_rates.h"
 #include "base/clock.h"
 #include "node/balancing/home_counters.h"
 #include "proto/control.pb.h"
@@ -33,7 +33,7 @@ class ProcessMeter {
     std::string place{};
     Nanos came{};  // to there; 0: it began there
     bool measured = false;
-    balancer::Habits habits{};
+    balancer::CallRates call_rates{};
   };
   struct Node {
     double crowd = 1;  // guests for each CPU that they have; at least 1

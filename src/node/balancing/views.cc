@@ -64,11 +64,11 @@ balancer::ProcessView ViewOf(const wire::ProcessStatus& process,
   }
   bool away = view.where != process.home();
   auto asks =
-      away ? rates.habits.Seen(view.used) : rates.habits.Expected(view.used);
+      away ? rates.call_rates.Seen(view.used) : rates.call_rates.Expected(view.used);
   view.home_calls = asks.calls;
   view.home_bytes = asks.bytes;
   view.returns = asks.returns;
-  view.waiting = away ? rates.habits.waiting() : 0;
+  view.waiting = away ? rates.call_rates.waiting() : 0;
   return view;
 }
 

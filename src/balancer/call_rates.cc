@@ -1,4 +1,4 @@
-#include "balancer/habits.h"
+#include "balancer/call_rates.h"
 
 #include <algorithm>
 #include <cmath>
@@ -39,7 +39,7 @@ void Smooth(double& average, double latest) {
 
 }  // namespace
 
-void Habits::AtHome(const HomeCounts& did) {
+void CallRates::AtHome(const HomeCounts& did) {
   double time = InSeconds(did.time);
   double cpu = InSeconds(did.cpu);
   if (time <= 0) {
@@ -66,19 +66,19 @@ void Habits::AtHome(const HomeCounts& did) {
   cpu_ = cpu_ * left + cpu;
 }
 
-Habits::Rates Habits::OfBeginner(HomeCounts did, bool is_known) {
+CallRates::Rates CallRates::OfBeginner(HomeCounts did, bool is_known) {
   did.time = std::max<Nanos>(10ms, did.time);
   did.cpu = did.time;  // not in ticks
   did.transfers -= std::min(did.transfers, kTransfersOfBeginning);
   did.waits -= std::min(did.waits, kTransfersOfBeginning);
   // Of a known program nothing is guessed from its time in the kernel.
   did.system = is_known ? Nanos(0) : did.system;
-  Habits habits;
-  habits.AtHome(did);
-  return habits.Expected(did.cpu);
+  CallRates call_rates;
+  call_rates.AtHome(did);
+  return call_rates.Expected(did.cpu);
 }
 
-void Habits::Away(const AwayCounts& did, Nanos used) {
+void CallRates::Away(const AwayCounts& did, Nanos used) {
   double time = InSeconds(did.time);
   if (time <= 0) {
     return;
@@ -93,7 +93,7 @@ void Habits::Away(const AwayCounts& did, Nanos used) {
   now.returns = static_cast<double>(did.returns) / time / cpu;
   now.bytes = 0;  // they are a part of what its calls cost
   if (std::exchange(arrived_, false) || !away_) {
-    away_ = Stay{now, used};
+    away_ = RemotePeriod{now, used};
     waiting_ = waiting;
     return;
   }
@@ -103,12 +103,12 @@ void Habits::Away(const AwayCounts& did, Nanos used) {
   Smooth(waiting_, waiting);
 }
 
-void Habits::Arrive() {
+void CallRates::Arrive() {
   arrived_ = true;
   waiting_ = 0;
 }
 
-Habits::Rates Habits::Expected(Nanos used) const {
+CallRates::Rates CallRates::Expected(Nanos used) const {
   Rates expected;
   if (recent_) {
     double cpu = std::max(kLeastCpu, recent_->cpu);

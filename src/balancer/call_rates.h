@@ -1,6 +1,6 @@
 // What a program does besides computing.
-#ifndef SSI_BALANCER_HABITS_H_
-#define SSI_BALANCER_HABITS_H_
+#ifndef SSI_BALANCER_CALL_RATES_H_
+#define SSI_BALANCER_CALL_RATES_H_
 
 #include <cstdint>
 #include <optional>
@@ -35,7 +35,7 @@ struct AwayCounts {
 //
 // Owner:   who measures a process; a new one after each exec.
 // Threads: none of its own; a plain value.
-class Habits {
+class CallRates {
  public:
   void AtHome(const HomeCounts& did);
   // `used`: CPU time of the program so far.
@@ -68,7 +68,7 @@ class Habits {
     double guessed = 0;  // and maybe that many
     double bytes = 0;
   };
-  struct Stay {
+  struct RemotePeriod {
     Rates rates;
     Nanos used{};  // when that was
   };
@@ -77,11 +77,11 @@ class Habits {
   // Children and CPU time, both less and less the longer they are over.
   double children_ = 0;
   double cpu_ = 0;
-  std::optional<Stay> away_;
+  std::optional<RemotePeriod> away_;
   bool arrived_ = true;
   double waiting_ = 0;
 };
 
 }  // namespace ssi::balancer
 
-#endif  // SSI_BALANCER_HABITS_H_
+#endif  // SSI_BALANCER_CALL_RATES_H_

@@ -1,6 +1,6 @@
 // What /proc tells of a process at home, and what is seen of it away, give how
 // often it would ask for home.
-#include "balancer/habits.h"
+#include "balancer/call_rates.h"
 
 #include <catch2/catch.hpp>
 
@@ -18,112 +18,112 @@ HomeCounts Computing() {
 }
 
 TEST_CASE("what only computes asks for nothing") {
-  Habits habits;
-  habits.AtHome(Computing());
-  auto expected = habits.Expected(1s);
+  CallRates call_rates;
+  call_rates.AtHome(Computing());
+  auto expected = call_rates.Expected(1s);
   CHECK(expected.calls == 0);
   CHECK(expected.bytes == 0);
   CHECK(expected.returns == 0);
 }
 
 TEST_CASE("reads, waits and children are known before it has been away") {
-  Habits habits;
+  CallRates call_rates;
   HomeCounts did = Computing();
   did.cpu = 500ms;
   did.transfers = 1000;
   did.waits = 200;
   did.bytes = 1 << 20;
   did.children = 5;
-  habits.AtHome(did);
-  auto expected = habits.Expected(1s);
+  call_rates.AtHome(did);
+  auto expected = call_rates.Expected(1s);
   CHECK(expected.calls == Approx(2000));  // for a second of CPU time
   CHECK(expected.bytes == Approx(2 << 20));
   CHECK(expected.returns == Approx(10));
   did.waits = 3000;  // for a pipe, say
   for (int i = 0; i < 20; ++i) {
-    habits.AtHome(did);
+    call_rates.AtHome(did);
   }
-  CHECK(habits.Expected(1s).calls == Approx(6000));
+  CHECK(call_rates.Expected(1s).calls == Approx(6000));
 }
 
 TEST_CASE("children count for longer than they take, but not for ever") {
-  Habits habits;
+  CallRates call_rates;
   HomeCounts did = Computing();
   did.children = 20;
-  habits.AtHome(did);
-  CHECK(habits.Expected(1s).returns == Approx(20));
+  call_rates.AtHome(did);
+  CHECK(call_rates.Expected(1s).returns == Approx(20));
   for (int i = 0; i < 3; ++i) {
-    habits.AtHome(Computing());
+    call_rates.AtHome(Computing());
   }
-  CHECK(habits.Expected(4s).returns > 3);
+  CHECK(call_rates.Expected(4s).returns > 3);
   for (int i = 0; i < 60; ++i) {
-    habits.AtHome(Computing());
+    call_rates.AtHome(Computing());
   }
-  CHECK(habits.Expected(64s).returns < 0.1);
+  CHECK(call_rates.Expected(64s).returns < 0.1);
 }
 
 TEST_CASE("time in the kernel may be calls, until that was tried") {
-  Habits habits;
+  CallRates call_rates;
   HomeCounts did = Computing();
   did.system = 400ms;
-  habits.AtHome(did);
-  CHECK(habits.Expected(1s).calls == Approx(350'000));
+  call_rates.AtHome(did);
+  CHECK(call_rates.Expected(1s).calls == Approx(350'000));
   did.faults = 390'000;  // it is not, where pages are what it asks for
-  Habits grows;
+  CallRates grows;
   grows.AtHome(did);
   CHECK(grows.Expected(1s).calls == 0);
   // Going away would cost little of what it has used by now.
-  CHECK(habits.Expected(11s).calls == 0);
+  CHECK(call_rates.Expected(11s).calls == 0);
   // There it did what was feared.
-  habits.Arrive();
+  call_rates.Arrive();
   AwayCounts away;
   away.time = 250ms;
   away.calls = 200;
   away.way = 200ms;
-  habits.Away(away, 11s);
-  CHECK(habits.waiting() == Approx(0.8));
-  CHECK(habits.Seen(11s).calls == Approx(4000));
-  CHECK(habits.Expected(12s).calls == Approx(4000));
-  CHECK(habits.Expected(100s).calls == Approx(4000));
-  CHECK(habits.Expected(200s).calls == 0);  // and is tried again
+  call_rates.Away(away, 11s);
+  CHECK(call_rates.waiting() == Approx(0.8));
+  CHECK(call_rates.Seen(11s).calls == Approx(4000));
+  CHECK(call_rates.Expected(12s).calls == Approx(4000));
+  CHECK(call_rates.Expected(100s).calls == Approx(4000));
+  CHECK(call_rates.Expected(200s).calls == 0);  // and is tried again
 }
 
 TEST_CASE("a guest that computes is known to, whatever was feared") {
-  Habits habits;
+  CallRates call_rates;
   HomeCounts did = Computing();
   did.system = 400ms;
-  habits.AtHome(did);
-  habits.Arrive();
+  call_rates.AtHome(did);
+  call_rates.Arrive();
   AwayCounts away;
   away.time = 1s;
-  habits.Away(away, 2s);
-  CHECK(habits.waiting() == 0);
-  CHECK(habits.Seen(2s).calls == 0);
-  CHECK(habits.Expected(3s).calls == 0);  // also when it is home again
+  call_rates.Away(away, 2s);
+  CHECK(call_rates.waiting() == 0);
+  CHECK(call_rates.Seen(2s).calls == 0);
+  CHECK(call_rates.Expected(3s).calls == 0);  // also when it is home again
 }
 
 TEST_CASE("what a program reads to begin is no habit") {
   HomeCounts did;
   did.time = 100ms;
   did.transfers = 300;
-  CHECK(Habits::OfBeginner(did, false).calls == 0);
+  CHECK(CallRates::OfBeginner(did, false).calls == 0);
   did.transfers = 1500;
-  CHECK(Habits::OfBeginner(did, false).calls == Approx(10000));
+  CHECK(CallRates::OfBeginner(did, false).calls == Approx(10000));
   did.system = 90ms;
-  CHECK(Habits::OfBeginner(did, false).calls == Approx(400000));
-  CHECK(Habits::OfBeginner(did, true).calls == Approx(10000));
+  CHECK(CallRates::OfBeginner(did, false).calls == Approx(400000));
+  CHECK(CallRates::OfBeginner(did, true).calls == Approx(10000));
 }
 
 TEST_CASE("of many threads that compute, one may wait for home") {
-  Habits habits;
+  CallRates call_rates;
   AwayCounts away;
   away.time = 1s;
   away.cpus = 4;
   away.calls = 900;
   away.way = 900ms;
-  habits.Away(away, 10s);
-  CHECK(habits.waiting() == Approx(0.225));
-  CHECK(habits.Seen(10s).calls == Approx(900 / 3.1));
+  call_rates.Away(away, 10s);
+  CHECK(call_rates.waiting() == Approx(0.225));
+  CHECK(call_rates.Seen(10s).calls == Approx(900 / 3.1));
 }
 
 }  // namespace
