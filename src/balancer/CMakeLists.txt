@@ -1,5 +1,5 @@
 ssi_library(balancer
-  SOURCES arrivals.cc costs.cc diligence.cc
+  SOURCES arrivals.cc costs.cc cpu_credit.cc
           departures.cc events.cc call_rates.cc history.cc job_tree.cc load_board.cc
           member_table.cc membership.cc news.cc owner.cc policy.cc probing.cc
           program_book.cc rater.cc several.cc switches.cc

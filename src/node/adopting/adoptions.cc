@@ -53,10 +53,10 @@ Adoptions::Adoptions(Loop& loop, const Clock& clock, std::string node,
 void Adoptions::Look() {
   const bool adopts = adopts_();
   if (adopts) {
-    diligence_.Look(active_.Look(), clock_.Boot());
+    cpu_credit_.Look(active_.Look(), clock_.Boot());
   } else {
     active_ = {};
-    diligence_ = {};
+    cpu_credit_ = {};
   }
   std::erase_if(known_,
                 [](const auto& one) { return !one.second.process.Lives(); });
@@ -71,23 +71,23 @@ void Adoptions::Look() {
     // It rests; but what is away does nothing here.
     return family.by == By::kRule &&
            (!adopts ||
-            (diligence_.CreditOf(pid) == Nanos(0) && jobs_.JobOf(pid).empty()));
+            (cpu_credit_.CreditOf(pid) == Nanos(0) && jobs_.JobOf(pid).empty()));
   });
   timer_.Start(AdoptByRule(), [this] { Look(); });
 }
 
 Nanos Adoptions::AdoptByRule() {
-  constexpr Nanos kEnough = balancer::Diligence::kEnough;
+  constexpr Nanos kEnough = balancer::CpuCredit::kEnough;
   const Nanos now = clock_.Boot();
   std::erase_if(passed_over_, [now](auto one) { return one.second <= now; });
   Nanos next = kLookForStrangers;
   expects_ = false;
-  for (pid_t pid : diligence_.With(kEnough / 2)) {
+  for (pid_t pid : cpu_credit_.With(kEnough / 2)) {
     if (passed_over_.contains(pid) || HeadOf(pid) != 0 ||
         EmployerOf(pid).kind != Employer::Kind::kOwner) {
       continue;
     }
-    const Nanos missing = kEnough - diligence_.CreditOf(pid);
+    const Nanos missing = kEnough - cpu_credit_.CreditOf(pid);
     if (missing > Nanos(0)) {
       expects_ = true;
       next = std::clamp(missing, kLookForAlmost, next);

@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-#include "balancer/diligence.h"
+#include "balancer/cpu_credit.h"
 #include "base/clock.h"
 #include "base/loop.h"
 #include "job/processes.h"
@@ -95,7 +95,7 @@ class Adoptions {
   // They have a supervisor for a question alone, and are not adopted by that.
   std::set<pid_t> asked_why_;
   ActiveProcesses active_;
-  balancer::Diligence diligence_;
+  balancer::CpuCredit cpu_credit_;
   std::map<pid_t, Nanos> passed_over_;  // until then
   bool expects_ = false;
   Timer timer_;

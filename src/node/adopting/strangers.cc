@@ -72,9 +72,9 @@ bool MakesTerminals(pid_t pid) {
 
 }  // namespace
 
-std::vector<balancer::Diligence::Sample> ActiveProcesses::Look() {
+std::vector<balancer::CpuCredit::Sample> ActiveProcesses::Look() {
   const uid_t me = ::geteuid();
-  std::vector<balancer::Diligence::Sample> samples;
+  std::vector<balancer::CpuCredit::Sample> samples;
   auto before = std::exchange(used_, {});
   EachNumber(OpenProcFolder("/proc"), [&](int proc, pid_t pid) {
     struct stat info {};

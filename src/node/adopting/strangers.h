@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "balancer/diligence.h"
+#include "balancer/cpu_credit.h"
 
 namespace ssi {
 
@@ -21,7 +21,7 @@ namespace ssi {
 class ActiveProcesses {
  public:
   // Since the last look.
-  std::vector<balancer::Diligence::Sample> Look();
+  std::vector<balancer::CpuCredit::Sample> Look();
 
  private:
   std::map<pid_t, Nanos> used_;

@@ -1,5 +1,5 @@
-#ifndef SSI_BALANCER_DILIGENCE_H_
-#define SSI_BALANCER_DILIGENCE_H_
+#ifndef SSI_BALANCER_CPU_CREDIT_H_
+#define SSI_BALANCER_CPU_CREDIT_H_
 
 #include <cstdint>
 #include <map>
@@ -14,7 +14,7 @@ namespace ssi::balancer {
 // life, as an editor has. Each has a credit: it grows with the time in which
 // the process computes or waits for a CPU, and shrinks with all other time. So
 // one that rests for half of its time never gets any.
-class Diligence {
+class CpuCredit {
  public:
   static constexpr Nanos kEnough = std::chrono::seconds(10);
   // So long a rest is forgiven at most.
@@ -45,4 +45,4 @@ class Diligence {
 
 }  // namespace ssi::balancer
 
-#endif  // SSI_BALANCER_DILIGENCE_H_
+#endif  // SSI_BALANCER_CPU_CREDIT_H_

@@ -1,4 +1,4 @@
-#include "balancer/diligence.h"
+#include "balancer/cpu_credit.h"
 
 #include <catch2/catch.hpp>
 
@@ -9,22 +9,22 @@ using namespace std::chrono_literals;
 
 // One process that begins at the first look, and a look each second.
 struct Watched {
-  Diligence diligence;
+  CpuCredit cpu_credit;
   Nanos now = 1h;
-  Diligence::Sample sample{7, now, Nanos(0)};
+  CpuCredit::Sample sample{7, now, Nanos(0)};
 
-  Watched() { diligence.Look({}, now); }
+  Watched() { cpu_credit.Look({}, now); }
   void Live(int seconds, Nanos busy_in_each) {
     for (int i = 0; i < seconds; ++i) {
       now += 1s;
       sample.busy += busy_in_each;
-      diligence.Look(busy_in_each > 0s ? std::vector{sample}
-                                       : std::vector<Diligence::Sample>(),
+      cpu_credit.Look(busy_in_each > 0s ? std::vector{sample}
+                                       : std::vector<CpuCredit::Sample>(),
                      now);
     }
   }
   [[nodiscard]] bool HasEnough() const {
-    return !diligence.With(Diligence::kEnough).empty();
+    return !cpu_credit.With(CpuCredit::kEnough).empty();
   }
 };
 
@@ -55,16 +55,16 @@ TEST_CASE("short rests are forgiven, and a long one ends the credit") {
   CHECK(watched.HasEnough());
   watched.Live(3600, 1s);
   watched.Live(60, 0s);
-  CHECK(watched.diligence.CreditOf(7) == 0s);
+  CHECK(watched.cpu_credit.CreditOf(7) == 0s);
   // Its past does not count when it wakes.
   watched.Live(2, 1s);
-  CHECK(watched.diligence.CreditOf(7) == 1s);
+  CHECK(watched.cpu_credit.CreditOf(7) == 1s);
 }
 
 TEST_CASE("at the first look all of a life counts") {
-  Diligence diligence;
-  diligence.Look({{1, 0s, 71h}, {2, 0s, 1h}}, 72h);
-  CHECK(diligence.With(Diligence::kEnough) == std::vector<std::int32_t>{1});
+  CpuCredit cpu_credit;
+  cpu_credit.Look({{1, 0s, 71h}, {2, 0s, 1h}}, 72h);
+  CHECK(cpu_credit.With(CpuCredit::kEnough) == std::vector<std::int32_t>{1});
 }
 
 TEST_CASE("who gets a number does not get its credit") {
@@ -72,7 +72,7 @@ TEST_CASE("who gets a number does not get its credit") {
   watched.Live(30, 1s);
   watched.sample = {7, watched.now, Nanos(0)};
   watched.Live(1, 1s);
-  CHECK(watched.diligence.CreditOf(7) == 1s);
+  CHECK(watched.cpu_credit.CreditOf(7) == 1s);
 }
 
 }  // namespace

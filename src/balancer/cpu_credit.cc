@@ -1,4 +1,4 @@
-#include "balancer/diligence.h"
+#include "balancer/cpu_credit.h"
 
 #include <algorithm>
 #include <utility>
@@ -10,12 +10,12 @@ namespace {
 Nanos Credited(Nanos credit, Nanos busy, Nanos passed) {
   busy = std::clamp(busy, Nanos(0), std::max(Nanos(0), passed));
   return std::clamp(credit + busy - (passed - busy), Nanos(0),
-                    Diligence::kMost);
+                    CpuCredit::kMost);
 }
 
 }  // namespace
 
-Nanos Diligence::CreditAfter(const Sample& sample, Nanos now) const {
+Nanos CpuCredit::CreditAfter(const Sample& sample, Nanos now) const {
   auto known = accounts_.find(sample.pid);
   if (known != accounts_.end() &&
       known->second.last.started == sample.started) {
@@ -30,7 +30,7 @@ Nanos Diligence::CreditAfter(const Sample& sample, Nanos now) const {
                     : Credited(Nanos(0), sample.busy, now - sample.started);
 }
 
-void Diligence::Look(const std::vector<Sample>& samples, Nanos now) {
+void CpuCredit::Look(const std::vector<Sample>& samples, Nanos now) {
   std::map<std::int32_t, Account> next;
   for (const auto& sample : samples) {
     next[sample.pid] = {sample, CreditAfter(sample, now)};
@@ -45,12 +45,12 @@ void Diligence::Look(const std::vector<Sample>& samples, Nanos now) {
   looked_ = now;
 }
 
-Nanos Diligence::CreditOf(std::int32_t pid) const {
+Nanos CpuCredit::CreditOf(std::int32_t pid) const {
   auto known = accounts_.find(pid);
   return known == accounts_.end() ? Nanos(0) : known->second.credit;
 }
 
-std::vector<std::int32_t> Diligence::With(Nanos credit) const {
+std::vector<std::int32_t> CpuCredit::With(Nanos credit) const {
   std::vector<std::int32_t> pids;
   for (const auto& [pid, account] : accounts_) {
     if (account.credit >= credit) {
