@@ -64,7 +64,7 @@ wire::RegisterJob HomeSupervisor::Registration() const {
 Status HomeSupervisor::ConnectDaemon() {
   JobLink::Hooks hooks;
   hooks.on_request = [this](const wire::Request& request) {
-    if (!tenure_ || TakeWhileAdopted(request)) {
+    if (!idle_exit_ || TakeWhileAdopted(request)) {
       requests_.OnRequest(request);
     }
   };
@@ -170,7 +170,7 @@ std::optional<int> HomeSupervisor::Start(Launch launch) {
   });
   auto signals = SignalSource::Make(job_.loop, {SIGCHLD},
                                     [this](const auto&) { OnChildSignal(); });
-  if (!waiter || !signals || (!job_.front->Exists() && !BeginTenure())) {
+  if (!waiter || !signals || (!job_.front->Exists() && !ArmIdleExit())) {
     return FailStart("no descriptors left", kOwnFailure);
   }
   waiter_ = *std::move(waiter);

@@ -14,7 +14,7 @@
 #include "job/job_members.h"
 #include "job/job_requests.h"
 #include "job/launch.h"
-#include "job/tenure.h"
+#include "job/idle_exit.h"
 
 namespace ssi {
 
@@ -69,7 +69,7 @@ class HomeSupervisor {
   void KillJob(const std::string& reason);
 
   // ---- supervisor_adopted.cc: without a front ----
-  Status BeginTenure();
+  Status ArmIdleExit();
   // False where the request is not to be looked at further.
   bool TakeWhileAdopted(const wire::Request& request);
   void BringAllHome();
@@ -81,7 +81,7 @@ class HomeSupervisor {
   Job job_;
   wire::Registered registered_;
   std::unique_ptr<SignalSource> signals_;
-  std::unique_ptr<Tenure> tenure_;  // in the place of a front
+  std::unique_ptr<IdleExit> idle_exit_;  // in the place of a front
   FrontStops front_stops_;
   // CMD was stopped while traced. The kernel reports that again after the
   // detach.

@@ -13,7 +13,7 @@
 #include "job/front.h"
 #include "job/handover.h"
 #include "job/processes.h"
-#include "job/tenure.h"
+#include "job/idle_exit.h"
 #include "proto/whole.pb.h"
 
 namespace ssi {

@@ -1,4 +1,4 @@
-// A job whose processes were there before its home supervisor (tenure.h).
+// A job whose processes were there before its home supervisor (idle_exit.h).
 #include <signal.h>
 
 #include <algorithm>
@@ -17,8 +17,8 @@ constexpr const char* kToEnd = "its home supervisor is to end";
 
 }  // namespace
 
-Status HomeSupervisor::BeginTenure() {
-  Tenure::Hooks hooks;
+Status HomeSupervisor::ArmIdleExit() {
+  IdleExit::Hooks hooks;
   hooks.all_home = [this] {
     members_.RetireEnded();
     return std::ranges::all_of(members_.deputies(), [this](const auto& entry) {
@@ -26,11 +26,11 @@ Status HomeSupervisor::BeginTenure() {
     });
   };
   hooks.use = [this] {
-    return !job_.options.adopted ? Tenure::Use::kForGood
+    return !job_.options.adopted ? IdleExit::Use::kForGood
            : job_.link && job_.link->registered() &&
                    job_.options.adopted->Lives()
-               ? Tenure::Use::kIfAsked
-               : Tenure::Use::kNone;
+               ? IdleExit::Use::kIfAsked
+               : IdleExit::Use::kNone;
   };
   hooks.bring_home = [this] {
     BringAllHome();
@@ -44,22 +44,22 @@ Status HomeSupervisor::BeginTenure() {
   hooks.end = [this] {
     Part();
   };
-  SSI_ASSIGN(tenure_, Tenure::Begin(job_.loop, job_.clock, std::move(hooks)));
+  SSI_ASSIGN(idle_exit_, IdleExit::Begin(job_.loop, job_.clock, std::move(hooks)));
   return {};
 }
 
 // What one that parts leaves unanswered, its daemon asks of the next one.
 bool HomeSupervisor::TakeWhileAdopted(const wire::Request& request) {
   const std::string& node = request.move().node();
-  if (tenure_->state() == Tenure::State::kLetsGo && !node.empty() &&
+  if (idle_exit_->state() == IdleExit::State::kLetsGo && !node.empty() &&
       node != job_.node()) {
     job_.Respond(request, StaysWhereItIs(node, kToEnd, EBUSY));
     return false;
   }
   if (request.has_move() || request.has_why()) {
-    tenure_->OnAsked();
+    idle_exit_->OnAsked();
   }
-  return tenure_->state() != Tenure::State::kParts;
+  return idle_exit_->state() != IdleExit::State::kParts;
 }
 
 void HomeSupervisor::BringAllHome() {

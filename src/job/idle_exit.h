@@ -1,5 +1,5 @@
-#ifndef SSI_JOB_TENURE_H_
-#define SSI_JOB_TENURE_H_
+#ifndef SSI_JOB_IDLE_EXIT_H_
+#define SSI_JOB_IDLE_EXIT_H_
 
 #include <cstdint>
 #include <functional>
@@ -18,7 +18,7 @@ namespace ssi {
 //
 // Owner:   the job.
 // Threads: the loop's.
-class Tenure {
+class IdleExit {
  public:
   enum class Use : std::uint8_t {
     kNone,     // nobody can ask for it, or nothing is left to ask about
@@ -35,7 +35,7 @@ class Tenure {
   enum class State : std::uint8_t { kServes, kLetsGo, kParts };
 
   // Those signals are blocked.
-  static Result<std::unique_ptr<Tenure>> Begin(Loop& loop, const Clock& clock,
+  static Result<std::unique_ptr<IdleExit>> Begin(Loop& loop, const Clock& clock,
                                                Hooks hooks);
 
   [[nodiscard]] State state() const { return state_; }
@@ -43,7 +43,7 @@ class Tenure {
   void OnAsked();
 
  private:
-  Tenure(Loop& loop, const Clock& clock, Hooks hooks);
+  IdleExit(Loop& loop, const Clock& clock, Hooks hooks);
   void OnSignal(int signal);
   void Look();
 
@@ -58,4 +58,4 @@ class Tenure {
 
 }  // namespace ssi
 
-#endif  // SSI_JOB_TENURE_H_
+#endif  // SSI_JOB_IDLE_EXIT_H_

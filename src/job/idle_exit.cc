@@ -1,4 +1,4 @@
-#include "job/tenure.h"
+#include "job/idle_exit.h"
 
 #include <signal.h>
 
@@ -11,7 +11,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr Nanos kLookAtTenure = 250ms;
+constexpr Nanos kIdleCheckInterval = 250ms;
 constexpr Nanos kAfterQuestion = 1s;
 // The balancer may send it off again after two seconds.
 constexpr Nanos kAfterReturn = 3s;
@@ -21,30 +21,30 @@ constexpr Nanos kLongestPatience = 1s;
 
 }  // namespace
 
-Tenure::Tenure(Loop& loop, const Clock& clock, Hooks hooks)
+IdleExit::IdleExit(Loop& loop, const Clock& clock, Hooks hooks)
     : clock_(clock),
       hooks_(std::move(hooks)),
       pause_(kFirstPatience),
       timer_(loop) {}
 
-Result<std::unique_ptr<Tenure>> Tenure::Begin(Loop& loop, const Clock& clock,
+Result<std::unique_ptr<IdleExit>> IdleExit::Begin(Loop& loop, const Clock& clock,
                                               Hooks hooks) {
-  std::unique_ptr<Tenure> tenure(new Tenure(loop, clock, std::move(hooks)));
-  auto on_signal = [at = tenure.get()](const signalfd_siginfo& info) {
+  std::unique_ptr<IdleExit> idle_exit(new IdleExit(loop, clock, std::move(hooks)));
+  auto on_signal = [at = idle_exit.get()](const signalfd_siginfo& info) {
     at->OnSignal(static_cast<int>(info.ssi_signo));
   };
-  SSI_ASSIGN(tenure->signals_,
+  SSI_ASSIGN(idle_exit->signals_,
              SignalSource::Make(loop, {SIGTERM, SIGINT, SIGHUP}, on_signal));
-  tenure->OnAsked();
-  tenure->timer_.Start(kLookAtTenure, [at = tenure.get()] { at->Look(); });
-  return tenure;
+  idle_exit->OnAsked();
+  idle_exit->timer_.Start(kIdleCheckInterval, [at = idle_exit.get()] { at->Look(); });
+  return idle_exit;
 }
 
-void Tenure::OnAsked() {
+void IdleExit::OnAsked() {
   wanted_ = std::max(wanted_, clock_.Monotonic() + kAfterQuestion);
 }
 
-void Tenure::OnSignal(int signal) {
+void IdleExit::OnSignal(int signal) {
   if (signal == SIGHUP) {
     hooks_.hung_up();
   } else if (state_ == State::kServes) {
@@ -53,7 +53,7 @@ void Tenure::OnSignal(int signal) {
   }
 }
 
-void Tenure::Look() {
+void IdleExit::Look() {
   const Nanos now = clock_.Monotonic();
   const bool lets_go = state_ == State::kLetsGo;
   if (!hooks_.all_home()) {
@@ -70,7 +70,7 @@ void Tenure::Look() {
     hooks_.bring_home();
     pause_ = std::min(2 * pause_, kLongestPatience);
   }
-  timer_.Start(lets_go ? pause_ : kLookAtTenure, [this] { Look(); });
+  timer_.Start(lets_go ? pause_ : kIdleCheckInterval, [this] { Look(); });
 }
 
 }  // namespace ssi
