@@ -3,13 +3,13 @@
 #include <sys/prctl.h>
 
 #include "base/exit_status.h"
-#include "relay/lives.h"
+#include "relay/generations.h"
 
 namespace ssi {
 
 int RunInSpace(JobOptions options, UniqueFd front, const sigset_t& mask) {
   ::prctl(PR_SET_NAME, "ssi-relay");
-  if (auto ran = Lives::Run(std::move(options), front, mask); !ran) {
+  if (auto ran = Generations::Run(std::move(options), front, mask); !ran) {
     SayByFront(front, fmt::format("ssirun: {}\n", ran.error().message));
     TellFront(front, FrontMessage::Kind::kFailed, kOwnFailure);
     return kOwnFailure;

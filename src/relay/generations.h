@@ -1,5 +1,5 @@
-#ifndef SSI_RELAY_LIVES_H_
-#define SSI_RELAY_LIVES_H_
+#ifndef SSI_RELAY_GENERATIONS_H_
+#define SSI_RELAY_GENERATIONS_H_
 
 #include <signal.h>
 
@@ -30,17 +30,17 @@ namespace ssi {
 // Threads:    one.
 // Invariants: of two lives at most one runs. Until the next one is there the
 //             last can go on.
-class Lives {
+class Generations {
  public:
   // Returns when the job has ended. `front`: the socket to the front; `mask`:
   // the signal mask of ssirun's caller. An error: it could not begin or go on.
   static Status Run(JobOptions options, const UniqueFd& front,
                     const sigset_t& mask);
-  ~Lives();
-  Lives(const Lives&) = delete;
-  Lives& operator=(const Lives&) = delete;
-  Lives(Lives&&) = delete;
-  Lives& operator=(Lives&&) = delete;
+  ~Generations();
+  Generations(const Generations&) = delete;
+  Generations& operator=(const Generations&) = delete;
+  Generations(Generations&&) = delete;
+  Generations& operator=(Generations&&) = delete;
 
  private:
   struct Life {
@@ -51,7 +51,7 @@ class Lives {
     checkpoint::Streams streams;
   };
 
-  Lives(JobOptions options, const UniqueFd& front, const sigset_t& mask,
+  Generations(JobOptions options, const UniqueFd& front, const sigset_t& mask,
         std::string criu);
   Status Prepare();
   Status PrepareNext();
@@ -103,4 +103,4 @@ class Lives {
 
 }  // namespace ssi
 
-#endif  // SSI_RELAY_LIVES_H_
+#endif  // SSI_RELAY_GENERATIONS_H_

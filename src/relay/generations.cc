@@ -1,4 +1,4 @@
-#include "relay/lives.h"
+#include "relay/generations.h"
 
 #include <fcntl.h>
 #include <poll.h>
@@ -132,14 +132,14 @@ Status AwaitRestored(const UniqueFd& socket, const UniqueFd& front,
 
 }  // namespace
 
-Lives::Lives(JobOptions options, const UniqueFd& front, const sigset_t& mask,
+Generations::Generations(JobOptions options, const UniqueFd& front, const sigset_t& mask,
              std::string criu)
     : options_(std::move(options)),
       front_(front),
       mask_(mask),
       criu_(std::move(criu)) {}
 
-Lives::~Lives() {
+Generations::~Generations() {
   checkpoint::KeptAnswers::Forget();
   temporary_.reset();
   if (scratch_ && scratch_->source != JobFolder::Parent()) {
@@ -147,7 +147,7 @@ Lives::~Lives() {
   }
 }
 
-Status Lives::Run(JobOptions options, const UniqueFd& front,
+Status Generations::Run(JobOptions options, const UniqueFd& front,
                   const sigset_t& mask) {
   SSI_ASSIGN(auto criu, checkpoint::FindCriu());  // now, not at the first one
   SSI_ASSIGN(UniqueFd proc, Open("/proc", O_RDONLY | O_DIRECTORY));
@@ -156,17 +156,17 @@ Status Lives::Run(JobOptions options, const UniqueFd& front,
   if (copy) {
     TellOfLock(*copy, options.checkpoints.folder, front);
   }
-  Lives lives(std::move(options), front, mask, criu.path);
-  SSI_TRY(lives.Prepare());
-  SSI_ASSIGN(Life first, lives.BeginHere());
+  Generations generations(std::move(options), front, mask, criu.path);
+  SSI_TRY(generations.Prepare());
+  SSI_ASSIGN(Life first, generations.BeginHere());
   // One that starts CMD does not wait for it, and may have ended by now.
-  if (lives.restarted_) {
+  if (generations.restarted_) {
     SSI_TRY(Go(first));
   }
   std::optional<Life> life(std::move(first));
   while (life) {
     Life now = *std::exchange(life, std::nullopt);
-    SSI_ASSIGN(auto next, lives.RunOne(std::move(now)));
+    SSI_ASSIGN(auto next, generations.RunOne(std::move(now)));
     if (next) {
       life.emplace(*std::move(next));
     }
@@ -174,7 +174,7 @@ Status Lives::Run(JobOptions options, const UniqueFd& front,
   return {};
 }
 
-Status Lives::Prepare() {
+Status Generations::Prepare() {
   if (::isatty(STDIN_FILENO) == 0) {
     input_digest_.emplace();
   }
@@ -190,7 +190,7 @@ Status Lives::Prepare() {
 // Where others write, too, nothing can be cut off when the job goes back: then
 // the relay has to know what has come before. Standard error is everybody's,
 // mostly.
-checkpoint::Streams::Some Lives::OwnFiles() const {
+checkpoint::Streams::Some Generations::OwnFiles() const {
   auto files = restarted_ ? FilesAmong(restarted_->manifest())
                           : checkpoint::Streams::kAll;
   if (options_.saving.goes_back()) {
@@ -206,7 +206,7 @@ checkpoint::Streams::Some Lives::OwnFiles() const {
   return files;
 }
 
-Result<checkpoint::Streams> Lives::MakeStreams() {
+Result<checkpoint::Streams> Generations::MakeStreams() {
   const OutputTails logs = std::exchange(shared_logs_, {});
   auto log_of = [&logs](int fd) {
     return logs.find(TargetOf(fmt::format("/proc/self/fd/{}", fd)));
@@ -233,7 +233,7 @@ Result<checkpoint::Streams> Lives::MakeStreams() {
   return streams;
 }
 
-Status Lives::Fork(Life& life, const std::function<int(UniqueFd)>& main) {
+Status Generations::Fork(Life& life, const std::function<int(UniqueFd)>& main) {
   SSI_ASSIGN(auto sockets, MakeSocketPair(SOCK_SEQPACKET));
   const pid_t first_pid = checkpoint::RandomFirstPid();
   auto begin = [&] {
@@ -261,7 +261,7 @@ Status Lives::Fork(Life& life, const std::function<int(UniqueFd)>& main) {
   return {};
 }
 
-Result<Lives::Life> Lives::BeginHere() {
+Result<Generations::Life> Generations::BeginHere() {
   SSI_ASSIGN(auto streams, MakeStreams());
   SSI_ASSIGN(auto space, checkpoint::JobSpace::Make(
                              restarted_ ? std::optional(restarted_->Clocks())
@@ -290,7 +290,7 @@ Result<Lives::Life> Lives::BeginHere() {
   return life;
 }
 
-Result<Lives::Life> Lives::BeginAway(const wire::JobMoved& moved) {
+Result<Generations::Life> Generations::BeginAway(const wire::JobMoved& moved) {
   // The others are pipes there.
   checkpoint::Streams::Some files{};
   for (std::size_t stream = 0; stream < files.size(); ++stream) {
@@ -316,7 +316,7 @@ Result<Lives::Life> Lives::BeginAway(const wire::JobMoved& moved) {
   return life;
 }
 
-Result<Lives::Life> Lives::Follow(const wire::JobMoved& moved) {
+Result<Generations::Life> Generations::Follow(const wire::JobMoved& moved) {
   options_.history = moved.history();
   if (moved.folder().empty()) {
     return BeginAway(moved);
@@ -341,18 +341,18 @@ Result<Lives::Life> Lives::Follow(const wire::JobMoved& moved) {
   return life;
 }
 
-Status Lives::Go(const Life& life) {
+Status Generations::Go(const Life& life) {
   const FrontMessage go{FrontMessage::Kind::kGo, 0};
   return SendWithFds(life.socket.get(), std::as_bytes(std::span(&go, 1)), {});
 }
 
 // Who speaks for the job connects to the daemon before it says anything.
-void Lives::AwaitKnown(const Life& life) {
+void Generations::AwaitKnown(const Life& life) {
   pollfd speaks{life.socket.get(), POLLIN, 0};
   ::poll(&speaks, 1, Milliseconds(kKnownLimit));
 }
 
-void Lives::End(Life& life, Relay& relay) {
+void Generations::End(Life& life, Relay& relay) {
   relay.LetGoOfSupervisor();
   if (life.space) {
     life.space->End();
@@ -370,7 +370,7 @@ void Lives::End(Life& life, Relay& relay) {
   }
 }
 
-void Lives::TellStats(wire::JobStats stats) const {
+void Generations::TellStats(wire::JobStats stats) const {
   if (options_.stats_fd < 0) {
     return;
   }
@@ -384,7 +384,7 @@ void Lives::TellStats(wire::JobStats stats) const {
   }
 }
 
-Result<std::optional<Lives::Life>> Lives::RunOne(Life life) {
+Result<std::optional<Generations::Life>> Generations::RunOne(Life life) {
   SSI_ASSIGN(UniqueFd to_front, Duplicate(front_.get()));
   Relay relay(std::move(to_front), std::move(life.socket), life.process.get(),
               std::move(life.streams),
@@ -440,7 +440,7 @@ Result<std::optional<Lives::Life>> Lives::RunOne(Life life) {
   return std::optional(std::move(again));
 }
 
-Result<Lives::Life> Lives::GoBack(const Relay& last) {
+Result<Generations::Life> Generations::GoBack(const Relay& last) {
   went_back_ = true;
   input_ended_ = last.input_ended();
   files_ = last.files();

@@ -9,14 +9,14 @@
 #include "checkpoint/sockets/tcp_join.h"
 #include "fs/same_file.h"
 #include "relay/file_plan.h"
-#include "relay/lives.h"
+#include "relay/generations.h"
 #include "relay/scratch.h"
 #include "relay/shared_log.h"
 
 namespace ssi {
 
 // From the newest checkpoint.
-Status Lives::PrepareNext() {
+Status Generations::PrepareNext() {
   const CheckpointOptions& from = options_.checkpoints;
   SSI_ASSIGN(restarted_, RestartedJob::Choose(from.folder));
   // A job that goes back has started on this CPU, whichever node has saved it.
@@ -46,7 +46,7 @@ Status Lives::PrepareNext() {
   return {};
 }
 
-Status Lives::MakeTemporaryFolder(const TellUser& tell) {
+Status Generations::MakeTemporaryFolder(const TellUser& tell) {
   if (!temporary_) {
     SSI_ASSIGN(scratch_, FindScratch(restarted_->manifest(),
                                      options_.checkpoints.folder));
@@ -71,7 +71,7 @@ Status Lives::MakeTemporaryFolder(const TellUser& tell) {
   return {};
 }
 
-Status Lives::SettleFiles(const TellUser& tell) {
+Status Generations::SettleFiles(const TellUser& tell) {
   SSI_TRY(MakeTemporaryFolder(tell));
   const checkpoint::Store& store = restarted_->store();
   const checkpoint::Manifest& manifest = restarted_->manifest();
@@ -100,7 +100,7 @@ Status Lives::SettleFiles(const TellUser& tell) {
       new_input || !input.empty() ? STDOUT_FILENO : STDIN_FILENO, tell);
 }
 
-Status Lives::SettleStreams(int first_fd, const TellUser& tell) {
+Status Generations::SettleStreams(int first_fd, const TellUser& tell) {
   const checkpoint::Manifest& manifest = restarted_->manifest();
   NoteSharedLogs(manifest, options_.saving);
   checkpoint::SetAside aside(options_.checkpoints.folder);
@@ -123,7 +123,7 @@ Status Lives::SettleStreams(int first_fd, const TellUser& tell) {
   return {};
 }
 
-Status Lives::LeaveOutWhatComesAgain(const checkpoint::Streams::Some& cut) {
+Status Generations::LeaveOutWhatComesAgain(const checkpoint::Streams::Some& cut) {
   for (std::size_t i = 0; i < logs_.outputs.size(); ++i) {
     const std::size_t stream = i + STDOUT_FILENO;
     const auto& before = logs_.outputs.at(i).Text();
