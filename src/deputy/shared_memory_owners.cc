@@ -109,7 +109,7 @@ void SharedMemoryOwners::Judge(std::uint64_t number) {
       there.insert(user->pid());
     }
   }
-  ownership.aside.Run<std::optional<HostPid>>(
+  ownership.workers.Run<std::optional<HostPid>>(
       [object = ownership.object, there, suspect = suspects_[ownership.object]] {
         return FindOtherUser(object, there, suspect);
       },

@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-#include "base/aside.h"
+#include "base/worker_threads.h"
 #include "base/clock.h"
 #include "base/loop.h"
 #include "migration/memory_ownership.h"
@@ -66,7 +66,7 @@ class SharedMemoryOwners {
   enum class State : std::uint8_t { kJudging, kGoing, kThere, kComing };
   struct Ownership {
     Ownership(Loop& loop, migration::SharedObject its)
-        : object(its), timer(loop), aside(loop) {}
+        : object(its), timer(loop), workers(loop) {}
     migration::SharedObject object;
     State state = State::kJudging;
     bool is_needed = false;
@@ -74,7 +74,7 @@ class SharedMemoryOwners {
     MemoryRun part{};  // of the object, that all its users have mapped
     std::vector<std::function<void()>> when_home;
     Timer timer;
-    Aside aside;
+    WorkerThreads workers;
   };
   struct Place {
     HostPid thread{};

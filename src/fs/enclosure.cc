@@ -13,7 +13,7 @@
 
 #include <fmt/format.h>
 
-#include "base/aside.h"
+#include "base/worker_threads.h"
 #include "fs/beneath.h"
 #include "fs/look_at_file.h"
 #include "fs/same_file.h"
@@ -100,7 +100,7 @@ Status BuildApart(Building& plan) {
   ::pthread_sigmask(SIG_SETMASK, &before, nullptr);
   if (pid > 0) {
     // Its namespaces take milliseconds to go.
-    Aside::Start([pid] { ::waitpid(pid, nullptr, __WALL); });
+    WorkerThreads::Start([pid] { ::waitpid(pid, nullptr, __WALL); });
   }
   return plan.tree < 0 ? FailErrno(error, "mount the shared folders")
                        : Status();

@@ -2,7 +2,7 @@
 
 #include <condition_variable>
 
-#include "base/aside.h"
+#include "base/worker_threads.h"
 
 namespace ssi {
 

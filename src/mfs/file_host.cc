@@ -12,7 +12,7 @@
 
 #include <spdlog/spdlog.h>
 
-#include "base/aside.h"
+#include "base/worker_threads.h"
 #include "base/loop.h"
 #include "base/message_socket.h"
 #include "mfs/file_calls.h"
@@ -74,7 +74,7 @@ class FileHost {
     idle_timer_.Stop();
     ++connections_;
     std::shared_ptr<proto::BulkStream> stream = std::move(made);
-    Aside::Start([this, stream] {
+    WorkerThreads::Start([this, stream] {
       Serve(*stream);
       loop_.Post([this] {
         --connections_;

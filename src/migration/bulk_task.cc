@@ -2,7 +2,7 @@
 
 #include <pthread.h>
 
-#include "base/aside.h"
+#include "base/worker_threads.h"
 
 namespace ssi::migration {
 

@@ -79,7 +79,7 @@ class GuestTarget : public migration::TargetEnd {
   // rebuild reads and patches the process's code.
   std::shared_ptr<const std::uint32_t> served_code_;
   Later later_;
-  std::optional<Aside> looking_;  // at home's folders, for one that arrives
+  std::optional<WorkerThreads> looking_;  // at home's folders, for one that arrives
 };
 
 }  // namespace ssi

@@ -52,7 +52,7 @@ AwayFiles::AwayFiles(Loop& loop, FileHolder& guest,
                  OnThreadStill();
                }}),
       ring_(loop, guest, table_),
-      aside_(loop) {}
+      workers_(loop) {}
 
 // ---- arrival ----------------------------------------------------------------
 
@@ -247,7 +247,7 @@ std::optional<SharedFile> AwayFiles::TakeOffer(std::int64_t number) {
 void AwayFiles::OnOpenFolder(const wire::OpenFolder& folder) {
   names_.Await(folder);
   RunWhere<std::optional<SharedNames::Folder>>(
-      AnyWaits(folders_), aside_,
+      AnyWaits(folders_), workers_,
       [folders = folders_, folder] {
         return SharedNames::Open(folders, folder);
       },
@@ -256,7 +256,7 @@ void AwayFiles::OnOpenFolder(const wire::OpenFolder& folder) {
 
 void AwayFiles::OnNames(std::uint64_t question, const wire::Names& names) {
   RunWhere<std::optional<SharedNames::Opened>>(
-      AnyWaits(folders_), aside_,
+      AnyWaits(folders_), workers_,
       [folders = folders_, names] { return SharedNames::Open(folders, names); },
       [this, question](auto opened) {
         names_.Learn(question, std::move(opened));

@@ -8,7 +8,7 @@
 #include <span>
 #include <vector>
 
-#include "base/aside.h"
+#include "base/worker_threads.h"
 #include "base/loop.h"
 #include "files/away/leased_files.h"
 #include "files/away/file_mapper.h"
@@ -137,7 +137,7 @@ class AwayFiles {
   std::optional<SharedFile> offered_;
   std::vector<Leaving> leaving_;
   std::vector<std::uint32_t> give_back_;  // if it stays
-  Aside aside_;
+  WorkerThreads workers_;
 };
 
 }  // namespace ssi

@@ -414,7 +414,7 @@ bool FileCalls::OnName() {
   if (!found->waits) {
     return TakeMade(found->to, found->make());
   }
-  aside_.Run<std::optional<NameCall::Made>>(
+  workers_.Run<std::optional<NameCall::Made>>(
       [make = found->make] {
         (void)::unshare(CLONE_FS);  // the umask is the thread's own
         return make();

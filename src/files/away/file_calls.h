@@ -5,7 +5,7 @@
 #include <optional>
 #include <vector>
 
-#include "base/aside.h"
+#include "base/worker_threads.h"
 #include "base/loop.h"
 #include "files/away/away_files.h"
 #include "files/away/name_calls.h"
@@ -23,7 +23,7 @@ namespace ssi {
 class FileCalls {
  public:
   FileCalls(Loop& loop, AwayFiles& files, FileCaller& thread)
-      : files_(files), table_(files.table()), thread_(thread), aside_(loop) {}
+      : files_(files), table_(files.table()), thread_(thread), workers_(loop) {}
   ~FileCalls();
   FileCalls(const FileCalls&) = delete;
   FileCalls& operator=(const FileCalls&) = delete;
@@ -83,7 +83,7 @@ class FileCalls {
   Notification call_;
   supervisor::FileCall does_;
   bool has_pending_close_ = false;  // home may not have made it yet
-  Aside aside_;                     // for what may wait for a file server
+  WorkerThreads workers_;                     // for what may wait for a file server
 };
 
 }  // namespace ssi

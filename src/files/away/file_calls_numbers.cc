@@ -165,7 +165,7 @@ void FileCalls::OnOpened(std::int64_t result) {
   } else if (!is_shared || !AnyWaits(files_.folders())) {
     take(OpenHere(files_.folders(), *file));
   } else {
-    aside_.Run<FileTable::Opened>(
+    workers_.Run<FileTable::Opened>(
         [folders = files_.folders(), file] {
           return OpenAllHere(folders, {&*file, 1})[0];
         },

@@ -15,7 +15,7 @@
 #include <thread>
 #include <utility>
 
-#include "base/aside.h"
+#include "base/worker_threads.h"
 #include "base/files.h"
 
 namespace ssi {

@@ -60,7 +60,7 @@ void FastPathNames::Enclose() {
   }
   state_ = State::kMaking;
   RunWhere<Made>(
-      AnyWaits(folders_), aside_,
+      AnyWaits(folders_), workers_,
       [folders = folders_]() -> Made {
         auto made = Enclosure::Make(folders);
         if (!made) {
@@ -115,7 +115,7 @@ bool FastPathNames::Give(FileCaller& thread, int folder, int at) {
   if (twins_[folder].of.lock() != outside) {
     twins_[folder] = {outside, nullptr};
     RunWhere<Opened>(
-        place->in.waits, aside_,
+        place->in.waits, workers_,
         [enclosure = enclosure_, outside]() -> Opened {
           auto opened = enclosure->Open(*outside);
           return opened ? std::make_shared<const UniqueFd>(*std::move(opened))

@@ -6,7 +6,7 @@
 #include <memory>
 #include <span>
 
-#include "base/aside.h"
+#include "base/worker_threads.h"
 #include "files/away/shared_names.h"
 #include "files/away/ties.h"
 #include "files/fast_path/shared_page.h"
@@ -24,7 +24,7 @@ class FastPathNames {
  public:
   FastPathNames(Loop& loop, FileHolder& guest, const SharedFolders& folders,
             const SharedNames& names)
-      : guest_(guest), folders_(folders), names_(names), aside_(loop) {}
+      : guest_(guest), folders_(folders), names_(names), workers_(loop) {}
 
   void OnOpen(fast_path::Page& page) { page_ = &page; }
   // Null until the gate has used names.
@@ -62,7 +62,7 @@ class FastPathNames {
   std::shared_ptr<const Enclosure> enclosure_;
   std::uint32_t roots_ = 0;  // that it was given
   std::map<int, Twin> twins_;
-  Aside aside_;
+  WorkerThreads workers_;
 };
 
 }  // namespace ssi

@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "base/aside.h"
+#include "base/worker_threads.h"
 
 namespace ssi {
 

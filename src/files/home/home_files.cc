@@ -32,7 +32,7 @@ HomeFiles::HomeFiles(Parts parts)
                [this](int number) {
                  SayOfWrites(session::kMustWait, number);
                }}),
-      aside_(parts_.loop) {
+      workers_(parts_.loop) {
   if (parts_.watch != nullptr) {
     leases_ = std::make_unique<FileLeases>(
         *parts_.watch, [this](auto type, std::uint32_t file, auto bytes) {
@@ -282,7 +282,7 @@ bool HomeFiles::CanOvertakeWrites(int number) const {
 // The node makes calls on the process's names itself, where it has the same
 // folders.
 void HomeFiles::OnAskNames(std::uint64_t question) {
-  aside_.Run<wire::Names>(
+  workers_.Run<wire::Names>(
       [pid = parts_.pid,
        folders = why_no_dfsa_.empty() ? parts_.folders : SharedFolders()] {
         return DescribeNames(pid, folders);

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "base/aside.h"
+#include "base/worker_threads.h"
 #include "base/loop.h"
 #include "files/home/write_behind.h"
 #include "files/home/file_leases.h"
@@ -117,7 +117,7 @@ class HomeFiles {
   WriteBehind writes_;
   bool numbers_wanted_ = false;
   std::string why_no_dfsa_;
-  Aside aside_;
+  WorkerThreads workers_;
 };
 
 }  // namespace ssi

@@ -13,7 +13,7 @@ constexpr std::chrono::milliseconds kLimit{1000};
 
 JobFolders::JobFolders(Loop& loop, std::vector<std::string> declared,
                        const std::vector<std::string>& static_ones)
-    : static_(static_ones), aside_(loop) {
+    : static_(static_ones), workers_(loop) {
   declared.insert(declared.end(), static_ones.begin(), static_ones.end());
   paths_ = FoldersToShare(declared, ReadMounts().value_or(Mounts()));
 }
@@ -27,7 +27,7 @@ JobFolders::Asker JobFolders::Ask(std::function<void(Question)> then) {
   }
   waiting_.emplace_back(asker);
   if (waiting_.size() == 1) {
-    aside_.Run<std::shared_ptr<Result<FolderQuestion>>>(
+    workers_.Run<std::shared_ptr<Result<FolderQuestion>>>(
         [paths = paths_, static_paths = static_] {
           return std::make_shared<Result<FolderQuestion>>(
               AskForFolders(paths, kLimit, static_paths));
@@ -50,7 +50,7 @@ void JobFolders::OnQuestion(Result<FolderQuestion> made) {
     // The end of its marks can take as long as their file server wants.
     question = Question(new FolderQuestion(*std::move(made)),
                         [](const FolderQuestion* over) {
-                          Aside::Start([over] { delete over; });
+                          WorkerThreads::Start([over] { delete over; });
                         });
     question_ = question;
   } else {

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "base/aside.h"
+#include "base/worker_threads.h"
 #include "base/loop.h"
 #include "fs/shared_folders.h"
 
@@ -29,7 +29,7 @@ class JobFolders {
   JobFolders(Loop& loop, std::vector<std::string> declared,
              const std::vector<std::string>& static_ones);
   // None at all.
-  explicit JobFolders(Loop& loop) : aside_(loop) {}
+  explicit JobFolders(Loop& loop) : workers_(loop) {}
 
   // Null where there is nothing to ask about; perhaps at once.
   Asker Ask(std::function<void(Question)> then);
@@ -44,7 +44,7 @@ class JobFolders {
   bool told_ = false;  // which of them are missing
   std::weak_ptr<const FolderQuestion> question_;
   std::vector<std::weak_ptr<std::function<void(Question)>>> waiting_;
-  Aside aside_;
+  WorkerThreads workers_;
 };
 
 }  // namespace ssi

@@ -1,4 +1,4 @@
-#include "base/aside.h"
+#include "base/worker_threads.h"
 
 #include <pthread.h>
 #include <signal.h>
@@ -26,7 +26,7 @@ Result<std::thread> StartQuietThread(std::function<void()> work) {
   return thread;
 }
 
-void Aside::Start(const std::function<void()>& work) {
+void WorkerThreads::Start(const std::function<void()>& work) {
   if (auto thread = StartQuietThread(work)) {
     thread->detach();
   } else {

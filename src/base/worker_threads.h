@@ -1,6 +1,6 @@
 // Work that may wait, in threads beside a loop.
-#ifndef SSI_BASE_ASIDE_H_
-#define SSI_BASE_ASIDE_H_
+#ifndef SSI_BASE_WORKER_THREADS_H_
+#define SSI_BASE_WORKER_THREADS_H_
 
 #include <functional>
 #include <memory>
@@ -20,14 +20,14 @@ Result<std::thread> StartQuietThread(std::function<void()> work);
 //
 // Owner:   who wants to know what came of it.
 // Threads: the loop's.
-class Aside {
+class WorkerThreads {
  public:
-  explicit Aside(Loop& loop) : loop_(loop) {}
-  ~Aside() { *alive_ = false; }
-  Aside(const Aside&) = delete;
-  Aside& operator=(const Aside&) = delete;
-  Aside(Aside&&) = delete;
-  Aside& operator=(Aside&&) = delete;
+  explicit WorkerThreads(Loop& loop) : loop_(loop) {}
+  ~WorkerThreads() { *alive_ = false; }
+  WorkerThreads(const WorkerThreads&) = delete;
+  WorkerThreads& operator=(const WorkerThreads&) = delete;
+  WorkerThreads(WorkerThreads&&) = delete;
+  WorkerThreads& operator=(WorkerThreads&&) = delete;
 
   // `then` gets the result of `work` in the loop, unless this is destroyed
   // first.
@@ -52,12 +52,12 @@ class Aside {
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 
-// By `aside` where it `waits`, else at once.
+// By `workers` where it `waits`, else at once.
 template <typename T>
-void RunWhere(bool waits, Aside& aside, std::function<T()> work,
+void RunWhere(bool waits, WorkerThreads& workers, std::function<T()> work,
               std::function<void(T)> then) {
   if (waits) {
-    aside.Run<T>(std::move(work), std::move(then));
+    workers.Run<T>(std::move(work), std::move(then));
   } else {
     then(work());
   }
@@ -65,4 +65,4 @@ void RunWhere(bool waits, Aside& aside, std::function<T()> work,
 
 }  // namespace ssi
 
-#endif  // SSI_BASE_ASIDE_H_
+#endif  // SSI_BASE_WORKER_THREADS_H_
