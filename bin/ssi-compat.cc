@@ -32,7 +32,7 @@ int Complain(const std::string& name, const std::string& text) {
 
 // The programs lie beside this one.
 int Execute(const std::string& name, compat::Command command) {
-  const std::string path = ssi::ProgramFolder() + "/" + command[0];
+  const std::string path = ssi::ProgramDirectory() + "/" + command[0];
   auto words = ssi::ArgumentsOf(command);
   ::execv(path.c_str(), words.data());
   return Complain(name, path + ": " + std::strerror(errno));

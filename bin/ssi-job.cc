@@ -148,7 +148,7 @@ void AddOptions(CLI::App& app, CommandLine& line) {
           ->type_name("FOLDER")
           ->allow_extra_args(false);
   auto* static_ones =
-      app.add_option("--dfsa-static", line.job.static_folders,
+      app.add_option("--dfsa-static", line.job.static_directories,
                      "The same of a folder that nobody changes while CMD runs: "
                      "names there are looked up where it computes, also on NFS")
           ->type_name("FOLDER")
@@ -305,7 +305,7 @@ std::optional<int> SettleSaving(CommandLine& line) {
     return Complain(
         "--engine criu is for one CMD, not for the lines of a file");
   }
-  if (line.is_batch && !line.job.checkpoints.folder.empty()) {
+  if (line.is_batch && !line.job.checkpoints.directory.empty()) {
     return Complain("--checkpoint is for one CMD, not for the lines of a file");
   }
   return std::nullopt;
@@ -326,8 +326,8 @@ std::optional<int> Settle(CommandLine& line) {
   }
   line.job.memory = line.memory.empty() ? 0 : *ssi::ParseSize(line.memory);
   line.job.shared = ssi::WithoutLinks(std::move(line.job.shared));
-  line.job.static_folders =
-      ssi::WithoutLinks(std::move(line.job.static_folders));
+  line.job.static_directories =
+      ssi::WithoutLinks(std::move(line.job.static_directories));
   if (line.explain && line.job.best) {
     return Complain("--explain runs CMD here: it does not go with --best");
   }
@@ -392,8 +392,8 @@ void WriteStatsOfKilled(const ssi::JobOptions& options) {
 bool NeedsNoOwnJob(const CommandLine& line) {
   const ssi::JobOptions& job = line.job;
   return !line.is_batch && !line.explain && line.stats_file.empty() &&
-         !job.moves_whole && job.checkpoints.folder.empty() &&
-         !job.home_clock && job.shared.empty() && job.static_folders.empty() &&
+         !job.moves_whole && job.checkpoints.directory.empty() &&
+         !job.home_clock && job.shared.empty() && job.static_directories.empty() &&
          job.in_place && job.share_files && job.lease_files && job.post_writes &&
          !job.best && job.near.empty() && job.memory == 0 &&
          job.bound.empty() && !job.verbose && !job.debug;
@@ -468,7 +468,7 @@ int main(int argc, char** argv) {
   }
   options.front = ::getpid();
   const bool in_space =
-      options.moves_whole || !options.checkpoints.folder.empty();
+      options.moves_whole || !options.checkpoints.directory.empty();
   const auto supervise = in_space ? ssi::RunInSpace : ssi::RunHomeSupervisor;
   return ssi::Front::Run(
       [&options, supervise](ssi::UniqueFd front, const sigset_t& mask) {

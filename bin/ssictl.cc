@@ -54,9 +54,9 @@ int Init(const std::string& path) {
     }
     where = *usual;
     // The file is for its owner alone, whoever can enter the folder.
-    auto folder = where.substr(0, where.rfind('/'));
-    if (folder != where && !folder.empty()) {
-      if (auto made = ssi::MakeMissingFolders(folder); !made) {
+    auto directory = where.substr(0, where.rfind('/'));
+    if (directory != where && !directory.empty()) {
+      if (auto made = ssi::MakeMissingDirectories(directory); !made) {
         return Complain(made.error());
       }
     }

@@ -17,12 +17,12 @@ namespace ssi {
 
 namespace {
 
-int Mount(const std::string& folder, bool foreground) {
+int Mount(const std::string& directory, bool foreground) {
   std::error_code error;
   mfs::MountOptions options;
-  options.folder = std::filesystem::canonical(folder, error);
-  if (error || !std::filesystem::is_directory(options.folder, error)) {
-    return Complain(folder + " is no folder: make it first (mkdir)");
+  options.directory = std::filesystem::canonical(directory, error);
+  if (error || !std::filesystem::is_directory(options.directory, error)) {
+    return Complain(directory + " is no folder: make it first (mkdir)");
   }
   options.foreground = foreground;
   options.ask = [paths = ControlSocketPaths()](const wire::Request& request) {
@@ -33,14 +33,14 @@ int Mount(const std::string& folder, bool foreground) {
   return mounted ? 0 : Complain(mounted.error().message);
 }
 
-int Unmount(const std::string& folder) {
-  const auto done = AskProgram({"fusermount3", "-u", folder});
+int Unmount(const std::string& directory) {
+  const auto done = AskProgram({"fusermount3", "-u", directory});
   if (!done) {
     return Complain(done.error().message);
   }
   return done->exit_status == 0
              ? 0
-             : Complain(folder +
+             : Complain(directory +
                         " is not unmounted: nothing is mounted there, or some "
                         "program uses it");
 }
@@ -48,18 +48,18 @@ int Unmount(const std::string& folder) {
 }  // namespace
 
 void AddMount(CLI::App& app, int& status) {
-  auto folder = std::make_shared<std::string>();
+  auto directory = std::make_shared<std::string>();
   auto foreground = std::make_shared<bool>(false);
   auto* mount = app.add_subcommand(
       "mount",
       "Show the files of every node below a folder, as FOLDER/NODE/path");
-  mount->add_option("FOLDER", *folder, "An empty one of yours")->required();
+  mount->add_option("FOLDER", *directory, "An empty one of yours")->required();
   mount->add_flag("--foreground", *foreground, "Stay until it is unmounted");
   mount->callback(
-      [folder, foreground, &status] { status = Mount(*folder, *foreground); });
+      [directory, foreground, &status] { status = Mount(*directory, *foreground); });
   auto* unmount = app.add_subcommand("unmount", "End that");
-  unmount->add_option("FOLDER", *folder, "Of ssictl mount")->required();
-  unmount->callback([folder, &status] { status = Unmount(*folder); });
+  unmount->add_option("FOLDER", *directory, "Of ssictl mount")->required();
+  unmount->callback([directory, &status] { status = Unmount(*directory); });
 }
 
 }  // namespace ssi

@@ -163,12 +163,12 @@ void AddNode(CLI::App& app, int& status) {
   node->add_subcommand("version", "Of the programs, for that")
       ->callback([&status] { status = PrintLine(up::ProgramsVersion()); });
 
-  auto folders = std::make_shared<std::pair<std::string, std::string>>();
+  auto directories = std::make_shared<std::pair<std::string, std::string>>();
   auto* unpack = node->add_subcommand("unpack", "Put the programs in place");
-  unpack->add_option("FROM", folders->first, "Folder")->required();
-  unpack->add_option("TO", folders->second, "Folder")->required();
-  unpack->callback([folders, &status] {
-    auto done = up::UnpackPrograms(folders->first, folders->second);
+  unpack->add_option("FROM", directories->first, "Folder")->required();
+  unpack->add_option("TO", directories->second, "Folder")->required();
+  unpack->callback([directories, &status] {
+    auto done = up::UnpackPrograms(directories->first, directories->second);
     status = done ? 0 : Complain(done.error().message);
   });
 

@@ -46,7 +46,7 @@ std::string CheckOwner(const std::string& text) {
   auto rule = ssi::ParseOwnerRule(text);
   return rule ? "" : rule.error().message;
 }
-std::string CheckFolder(const std::string& text) {
+std::string CheckDirectory(const std::string& text) {
   return text.starts_with('/') ? "" : text + " does not begin with /";
 }
 std::string CheckNodes(const std::string& text) {
@@ -149,19 +149,19 @@ void AddTrust(CLI::App& app, ssi::DaemonOptions& options) {
                "may do what you may here");
 }
 
-void AddFolders(CLI::App& app, ssi::DaemonOptions& options) {
+void AddDirectories(CLI::App& app, ssi::DaemonOptions& options) {
   app.add_option(
          "--dfsa", options.shared,
          "Folder that all nodes see under this name: programs use files "
          "there where they compute; may be repeated")
       ->type_name("FOLDER")
-      ->check(CheckFolder)
+      ->check(CheckDirectory)
       ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll);
-  app.add_option("--dfsa-static", options.static_folders,
+  app.add_option("--dfsa-static", options.static_directories,
                  "The same of a folder that nobody changes while programs run: "
                  "names there are looked up where they compute, also on NFS")
       ->type_name("FOLDER")
-      ->check(CheckFolder)
+      ->check(CheckDirectory)
       ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll);
 }
 
@@ -202,10 +202,10 @@ void Take(const Resources& resources, ssi::DaemonOptions& options) {
     options.ends_with.push_back(node.name);
     options.ends_with.push_back(node.name.substr(0, node.name.find('.')));
   }
-  options.static_folders = ssi::WithoutLinks(std::move(options.static_folders));
+  options.static_directories = ssi::WithoutLinks(std::move(options.static_directories));
   options.shared = ssi::WithoutLinks(std::move(options.shared));
-  options.shared.insert(options.shared.end(), options.static_folders.begin(),
-                        options.static_folders.end());
+  options.shared.insert(options.shared.end(), options.static_directories.begin(),
+                        options.static_directories.end());
 }
 
 // Executed by ssid itself, with a socket to it: who serves the guests of one
@@ -278,7 +278,7 @@ int main(int argc, char** argv) {
   AddResources(app, resources, options);
   app.add_flag("--no-guests", no_guests, "Take no guests");
   AddTrust(app, options);
-  AddFolders(app, options);
+  AddDirectories(app, options);
   app.add_flag("--no-balance", no_balance,
                "Leave the processes of this node's jobs where they are, unless "
                "somebody moves them");

@@ -40,7 +40,7 @@ std::optional<Nanos> ParsePeriod(std::string_view text) {
 
 void AddCheckpointOptions(CLI::App& app, CheckpointLine& line) {
   auto* checkpoint =
-      app.add_option("--checkpoint", line.options.folder,
+      app.add_option("--checkpoint", line.options.directory,
                      "Save the job in DIR as it runs, so that it can go on "
                      "from there")
           ->type_name("DIR");
@@ -112,7 +112,7 @@ void AddCheckpointOptions(CLI::App& app, CheckpointLine& line) {
 std::optional<std::string> SettleCheckpoints(CheckpointLine& line,
                                              bool has_command) {
   CheckpointOptions& options = line.options;
-  if (options.folder.empty() && line.restart.empty()) {
+  if (options.directory.empty() && line.restart.empty()) {
     const bool for_them = !line.every.empty() || !options.save.empty() ||
                           !line.save_limit.empty() || !line.on_loss.empty() ||
                           options.keep || options.replicas;
@@ -134,15 +134,15 @@ std::optional<std::string> SettleCheckpoints(CheckpointLine& line,
     options.on_loss =
         line.on_loss == "restart" ? OnLoss::kRestart : OnLoss::kFail;
   }
-  for (auto& folder : options.save) {
-    folder = Absolute(folder);
+  for (auto& directory : options.save) {
+    directory = Absolute(directory);
   }
   if (line.restart.empty()) {
-    options.folder = Absolute(options.folder);
+    options.directory = Absolute(options.directory);
     return std::nullopt;
   }
   // Further checkpoints go where its first ones are.
-  options.folder = Absolute(line.restart);
+  options.directory = Absolute(line.restart);
   options.restart = line.roll_back ? ChangedFiles::kRollBack
                     : line.as_is   ? ChangedFiles::kAsIs
                                    : ChangedFiles::kRefuse;

@@ -32,18 +32,18 @@ bool IsMadeForSsi(const std::string& path) {
 }
 
 // Whether a folder of a login session can be used by this user.
-bool IsOfThisUser(const std::string& folder) {
+bool IsOfThisUser(const std::string& directory) {
   struct stat info {};
-  if (folder.empty() || folder[0] != '/') {
+  if (directory.empty() || directory[0] != '/') {
     return false;
   }
-  if (::stat(folder.c_str(), &info) == 0) {
+  if (::stat(directory.c_str(), &info) == 0) {
     return S_ISDIR(info.st_mode) && info.st_uid == ::getuid();
   }
   // Not there yet, and it can be made; those of /run are made at a login, and
   // by nobody else.
-  std::string parent = folder.substr(0, folder.rfind('/') + 1);
-  return errno == ENOENT && !folder.starts_with("/run/") &&
+  std::string parent = directory.substr(0, directory.rfind('/') + 1);
+  return errno == ENOENT && !directory.starts_with("/run/") &&
          ::access(parent.c_str(), W_OK | X_OK) == 0;
 }
 
@@ -140,7 +140,7 @@ Result<std::string> StateDir() {
   return home + "/.local/state/ssi";
 }
 
-Status MakeMissingFolders(const std::string& path) {
+Status MakeMissingDirectories(const std::string& path) {
   for (std::size_t at = path.find('/', 1); at != std::string::npos;
        at = path.find('/', at + 1)) {
     std::string parent = path.substr(0, at);
@@ -179,11 +179,11 @@ Status CheckPrivateDir(const std::string& path) {
 }
 
 Status MakePrivateDir(const std::string& path) {
-  SSI_TRY(MakeMissingFolders(path));
+  SSI_TRY(MakeMissingDirectories(path));
   return CheckPrivateDir(path);
 }
 
-std::string ProgramFolder() {
+std::string ProgramDirectory() {
   std::error_code failed;
   return std::filesystem::read_symlink("/proc/self/exe", failed).parent_path();
 }

@@ -43,7 +43,7 @@ Result<std::string> StateDir();
 
 // Makes `path` and its parents, where they are missing; the last with mode
 // 0700.
-Status MakeMissingFolders(const std::string& path);
+Status MakeMissingDirectories(const std::string& path);
 // The same, and refuses a last one that belongs to someone else or that others
 // can enter.
 Status MakePrivateDir(const std::string& path);
@@ -52,7 +52,7 @@ Status CheckPrivateDir(const std::string& path);
 
 // The folder with this program, where the others are, too; beside it are
 // lib/ssi and share/ssi.
-std::string ProgramFolder();
+std::string ProgramDirectory();
 
 }  // namespace ssi
 

@@ -45,11 +45,11 @@ std::string InForeground(const std::string& line) {
 
 std::string ShellForLines() {
   const char* set = std::getenv("PATH");
-  std::istringstream folders(std::string(set != nullptr ? set : "") +
+  std::istringstream directories(std::string(set != nullptr ? set : "") +
                              ":/bin:/usr/bin");
-  for (std::string folder; std::getline(folders, folder, ':');) {
-    std::string bash = folder + "/bash";
-    if (folder.starts_with('/') && ::access(bash.c_str(), X_OK) == 0) {
+  for (std::string directory; std::getline(directories, directory, ':');) {
+    std::string bash = directory + "/bash";
+    if (directory.starts_with('/') && ::access(bash.c_str(), X_OK) == 0) {
       return bash;
     }
   }

@@ -21,17 +21,17 @@ constexpr std::size_t kAtOnce = std::size_t{64} << 10;
 // A file without a name in $TMPDIR.
 Result<UniqueFd> MakeFile() {
   const char* set = ::getenv("TMPDIR");
-  std::string folder = set != nullptr && *set != '\0' ? set : "/tmp";
-  auto file = Open(folder, O_TMPFILE | O_RDWR, 0600);
+  std::string directory = set != nullptr && *set != '\0' ? set : "/tmp";
+  auto file = Open(directory, O_TMPFILE | O_RDWR, 0600);
   if (file || (file.error().sys_errno != EOPNOTSUPP &&
                file.error().sys_errno != EISDIR)) {
     return file;
   }
   // A file system without O_TMPFILE.
-  std::string path = folder + "/ssirun-XXXXXX";
+  std::string path = directory + "/ssirun-XXXXXX";
   UniqueFd named(::mkostemp(path.data(), O_CLOEXEC));
   if (!named.valid()) {
-    return FailErrno(errno, "a file for output in {}", folder);
+    return FailErrno(errno, "a file for output in {}", directory);
   }
   ::unlink(path.c_str());
   return named;

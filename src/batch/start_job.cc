@@ -20,8 +20,8 @@ namespace {
 
 // ssirun is beside the program that runs batches.
 std::string PathOf(const std::string& program) {
-  static const std::string folder = ProgramFolder();
-  return program.starts_with('/') ? program : folder + "/" + program;
+  static const std::string directory = ProgramDirectory();
+  return program.starts_with('/') ? program : directory + "/" + program;
 }
 
 [[noreturn]] void BecomeJob(const char* program, char* const* arguments,

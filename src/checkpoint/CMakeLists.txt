@@ -47,8 +47,8 @@ ssi_library(checkpoint COLD
     files/early_look.cc
     criu/find_criu.cc
     files/find_files.cc
-    files/folder_contents.cc
-    store/folders.cc
+    files/directory_contents.cc
+    store/directories.cc
     space/fork_into.cc
     files/held_locks.cc
     processes/held_process.cc
@@ -98,7 +98,7 @@ ssi_library(checkpoint COLD
     store/running_copy.cc
     files/save_files.cc
     streams/saved_streams.cc
-    store/scratch_folder.cc
+    store/scratch_directory.cc
     streams/settled_streams.cc
     files/shown_programs.cc
     space/space_clocks.cc

@@ -171,8 +171,8 @@ Status SyncFileSystemsOf(const Manifest& manifest) {
       continue;
     }
     // The file itself only where that is forbidden: the job can have a lease.
-    const auto folder = std::filesystem::path(file.path()).parent_path();
-    auto fd = Open(folder, O_RDONLY | O_DIRECTORY);
+    const auto directory = std::filesystem::path(file.path()).parent_path();
+    auto fd = Open(directory, O_RDONLY | O_DIRECTORY);
     if (!fd) {
       fd = Open(file.path(), O_RDONLY | O_NONBLOCK);
     }

@@ -18,7 +18,7 @@
 #include "checkpoint/processes/resource_limits.h"
 #include "checkpoint/processes/timed_waits.h"
 #include "checkpoint/sockets/tcp_join.h"
-#include "checkpoint/store/folders.h"
+#include "checkpoint/store/directories.h"
 #include "checkpoint/store/packing.h"
 #include "checkpoint/streams/own_terminals.h"
 
@@ -32,42 +32,42 @@ class UnpackedImages {
   static Result<UnpackedImages> Make(const Store& store, unsigned number,
                                      const Manifest& manifest) {
     // A name that the next writer removes where this process is killed.
-    UnpackedImages images(fmt::format("{}/.{}.images", store.folder(), number));
-    SSI_TRY(RemoveFolder(images.folder_));
-    if (::mkdir(images.folder_.c_str(), 0700) != 0) {
-      return FailErrno(errno, "make {}", images.folder_);
+    UnpackedImages images(fmt::format("{}/.{}.images", store.directory(), number));
+    SSI_TRY(RemoveDirectory(images.directory_));
+    if (::mkdir(images.directory_.c_str(), 0700) != 0) {
+      return FailErrno(errno, "make {}", images.directory_);
     }
     const std::string start = fmt::format("{}/", kImagesName);
     for (const auto& file : manifest.stored()) {
       if (file.path().starts_with(start)) {
         SSI_TRY(
             Unpack(store.PathOf(number), file,
-                   images.folder_ + "/" + file.path().substr(start.size())));
+                   images.directory_ + "/" + file.path().substr(start.size())));
       }
     }
     return images;
   }
   ~UnpackedImages() {
-    if (!folder_.empty()) {
-      (void)RemoveFolder(folder_);
+    if (!directory_.empty()) {
+      (void)RemoveDirectory(directory_);
     }
   }
   UnpackedImages(UnpackedImages&& other) noexcept
-      : folder_(std::exchange(other.folder_, {})) {}
+      : directory_(std::exchange(other.directory_, {})) {}
   UnpackedImages& operator=(UnpackedImages&&) = delete;
   UnpackedImages(const UnpackedImages&) = delete;
   UnpackedImages& operator=(const UnpackedImages&) = delete;
 
-  [[nodiscard]] const std::string& folder() const { return folder_; }
+  [[nodiscard]] const std::string& directory() const { return directory_; }
 
  private:
-  explicit UnpackedImages(std::string folder) : folder_(std::move(folder)) {}
-  std::string folder_;
+  explicit UnpackedImages(std::string directory) : directory_(std::move(directory)) {}
+  std::string directory_;
 };
 
 // What criu has said is for who looks into it; its folder goes.
 std::string KeepLog(const std::string& images, const Store& store) {
-  const std::string kept = store.folder() + "/restart.log";
+  const std::string kept = store.directory() + "/restart.log";
   ::unlink(kept.c_str());
   return CopyFile(images + "/restore.log", kept)
              ? fmt::format("; criu's log is {}", kept)
@@ -95,16 +95,16 @@ Result<HostPid> RestoreJob(Store& store, unsigned number,
   SSI_TRY(CheckListeners(manifest));
   SSI_ASSIGN(const auto substitutes, ShowPrograms(store, manifest, place));
   SSI_ASSIGN(auto images, UnpackedImages::Make(store, number, manifest));
-  SSI_TRY(AdaptImages(images.folder(), manifest, substitutes));
+  SSI_TRY(AdaptImages(images.directory(), manifest, substitutes));
   SSI_ASSIGN(auto criu, PreparedRestore::Begin(place, streams,
                                                {manifest.numbers().begin(),
                                                 manifest.numbers().end()}));
-  auto root = criu->Restore(images.folder());
+  auto root = criu->Restore(images.directory());
   if (!root) {
     return Fail(root.error().code, "{}{}", root.error().message,
-                KeepLog(images.folder(), store));
+                KeepLog(images.directory(), store));
   }
-  SSI_TRY(JoinConnections(manifest, images.folder()));
+  SSI_TRY(JoinConnections(manifest, images.directory()));
   ChooseCpusAgain(manifest);
   RestoreCpuUse(manifest);
   SSI_TRY(RestoreLimits(manifest));

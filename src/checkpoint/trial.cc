@@ -20,7 +20,7 @@
 #include "checkpoint/restart.h"
 #include "checkpoint/space/job_space.h"
 #include "checkpoint/space/space_place.h"
-#include "checkpoint/store/scratch_folder.h"
+#include "checkpoint/store/scratch_directory.h"
 
 namespace ssi::checkpoint {
 
@@ -156,8 +156,8 @@ std::unexpected<Error> TrialFailed(const char* what, const Error& error) {
 }
 
 Status SaveAndRestore(const std::string& criu, TrialEnd end) {
-  SSI_ASSIGN(auto folder, ScratchFolder::Make());
-  SSI_ASSIGN(auto store, Store::OpenToWrite(folder.path()));
+  SSI_ASSIGN(auto directory, ScratchDirectory::Make());
+  SSI_ASSIGN(auto store, Store::OpenToWrite(directory.path()));
   if (auto saved = InTrialSpace(std::nullopt, end,
                                 [&] { return SaveTrial(criu, store); });
       !saved) {

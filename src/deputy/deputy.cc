@@ -24,7 +24,7 @@ Deputy::Deputy(HomePlaces& places, HostPid pid, std::string command,
   process_.open_files = std::make_unique<HomeFiles>(HomeFiles::Parts{
       places.loop, pid,
       fmt::format("process {} ({})", Raw(pid), process_.command), places.front,
-      places.folders->folders(),
+      places.directories->directories(),
       places.leases_files ? &places.changes->watch() : nullptr,
       places.posts_writes, process_.files, places.hashes,
       [this](auto type, auto id, auto parts) { SendToRemote(type, id, parts); },
@@ -46,7 +46,7 @@ Deputy::~Deputy() {
 }
 
 void Deputy::MonitorFiles() {
-  places_.changes->Start(places_.folders->folders());
+  places_.changes->Start(places_.directories->directories());
   auto check_kept = [this] {
     const bool is_emptied = Away() && process_.stand_in &&
                             !process_.stand_in->threads().empty() &&

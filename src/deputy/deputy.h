@@ -176,7 +176,7 @@ class Deputy final : private MemoryUser {
                    std::function<void(Status)> then);
   RemoteLink::Hooks HooksOf(const std::string& node,
                          std::function<void(Status)> opened);
-  void AskForFolders(const RemoteLink& session, std::function<void()> then);
+  void AskForDirectories(const RemoteLink& session, std::function<void()> then);
   // Not of the process's own session.
   [[nodiscard]] bool IsOther(const std::string& node) const;
   void PrepareOnward();
@@ -295,7 +295,7 @@ class Deputy final : private MemoryUser {
   std::unique_ptr<HomeMove> move_;
   std::unique_ptr<TracedRun> run_;
   HomeMove::Plan next_;  // the move that is being prepared
-  JobFolders::Asker folders_asked_;
+  JobDirectories::Asker directories_asked_;
 
   HostPid next_by_{};  // the thread that executes the program to come
   // The thread whose execve the stand-in makes.

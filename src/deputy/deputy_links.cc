@@ -24,25 +24,25 @@ void Deputy::OpenSession(std::unique_ptr<RemoteLink>& session,
   session = std::make_unique<RemoteLink>(*places_.remote_jobs, request, first,
                                       HooksOf(next_.node, std::move(then)));
   // While the other node opens a camp.
-  if (!session->KnowsFolders()) {
-    folders_asked_ = places_.folders->Ask(
-        [this](auto question) { next_.folders = std::move(question); });
+  if (!session->KnowsDirectories()) {
+    directories_asked_ = places_.directories->Ask(
+        [this](auto question) { next_.directories = std::move(question); });
   }
   proto::PrepareTls();
 }
 
 // What the camp may be asked with the next move.
-void Deputy::AskForFolders(const RemoteLink& session, std::function<void()> then) {
-  if (session.KnowsFolders()) {
-    next_.folders.reset();
+void Deputy::AskForDirectories(const RemoteLink& session, std::function<void()> then) {
+  if (session.KnowsDirectories()) {
+    next_.directories.reset();
   }
-  if (session.KnowsFolders() || next_.folders) {
+  if (session.KnowsDirectories() || next_.directories) {
     then();
     return;
   }
-  folders_asked_ = places_.folders->Ask(
-      [this, then = std::move(then)](JobFolders::Question question) {
-        next_.folders = std::move(question);
+  directories_asked_ = places_.directories->Ask(
+      [this, then = std::move(then)](JobDirectories::Question question) {
+        next_.directories = std::move(question);
         then();
       });
 }

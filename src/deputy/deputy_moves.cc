@@ -134,7 +134,7 @@ void Deputy::BeginMove() {
   };
   move_ =
       std::make_unique<HomeMove>(places_, process_, next_, std::move(hooks));
-  next_.folders.reset();
+  next_.directories.reset();
   move_->Begin();
   hooks_.changed();
 }

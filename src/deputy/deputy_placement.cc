@@ -103,7 +103,7 @@ void Deputy::Do(const placement::Depart& depart) {
           return;
         }
         if (status) {
-          AskForFolders(*process_.session, [this] { LeaveHome(); });
+          AskForDirectories(*process_.session, [this] { LeaveHome(); });
         } else {
           GiveUpDeparture(status.error().message, HindranceOf(status.error()));
         }
@@ -177,7 +177,7 @@ void Deputy::Do(const placement::GoOn& go_on) {
           return;
         }
         if (status) {
-          AskForFolders(*process_.other_session, [this] { PrepareOnward(); });
+          AskForDirectories(*process_.other_session, [this] { PrepareOnward(); });
         } else {
           GiveUpOnward(status.error().message, HindranceOf(status.error()));
         }

@@ -158,8 +158,8 @@ Status HomeMove::OnFrame(Link link, std::span<const std::byte> payload) {
   if (wire_move.has_held() && IsOnward()) {
     figures_.bytes = wire_move.held().bytes();
   }
-  if (wire_move.has_accept() && plan_.folders) {
-    SessionWith(Role::kTarget)->NoteFolders();
+  if (wire_move.has_accept() && plan_.directories) {
+    SessionWith(Role::kTarget)->NoteDirectories();
   }
   bool held =
       wire_move.has_held() && migration::MoveOf(received.message) == id_;
@@ -331,8 +331,8 @@ void HomeMove::DescribeAsk(wire::AskDetails& details) {
   details.set_in_place(places_.in_place);
   details.set_highest_pid(HighestNumber(process_.pid));
   details.set_locked(LockedMemoryOf(LivingThread(process_.pid)));
-  if (plan_.folders) {
-    details.set_folders(plan_.folders->inquiry.question().SerializeAsString());
+  if (plan_.directories) {
+    details.set_directories(plan_.directories->inquiry.question().SerializeAsString());
   }
   if (IsOnward()) {
     for (const auto* file : process_.files.All()) {

@@ -33,7 +33,7 @@ class HomeMove : private migration::HomeEnd, private migration::Mover::Site {
     std::uint64_t size = 0;  // of its memory away, as its node said
     bool is_needed = false;  // it waits for it, or its node does
     // What the node that it goes to has not been asked yet.
-    JobFolders::Question folders;
+    JobDirectories::Question directories;
   };
   struct Hooks {
     // It now computes elsewhere: serve it.

@@ -17,7 +17,7 @@
 #include "deputy/remote_link.h"
 #include "files/home/change_monitor.h"
 #include "files/home/home_files.h"
-#include "files/home/job_folders.h"
+#include "files/home/job_directories.h"
 #include "fs/file_watch.h"
 #include "fs/hash_cache.h"
 #include "home_calls/child_usage.h"
@@ -42,7 +42,7 @@ struct HomePlaces {
   Nanos grace{};            // how long a process away may be out of reach
   bool home_clock = false;  // away, CLOCK_REALTIME is home's
   std::unique_ptr<RemoteJobLinks> remote_jobs;
-  std::unique_ptr<JobFolders> folders;
+  std::unique_ptr<JobDirectories> directories;
   HostPid front{};  // ssirun
   std::unique_ptr<ChangeMonitor> changes;
   bool leases_files = false;
@@ -91,7 +91,7 @@ struct HomeProcess {
   [[nodiscard]] bool Away() const { return !threads.empty(); }
   // Of that of its session.
   [[nodiscard]] HomeFiles::Node NodeForFiles() const {
-    return {session->KnowsFolders(), session->Borrows()};
+    return {session->KnowsDirectories(), session->Borrows()};
   }
   [[nodiscard]] bool Lingers() const {
     return found.stopped || !found.running.empty();

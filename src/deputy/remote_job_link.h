@@ -114,8 +114,8 @@ class RemoteJobLink : public std::enable_shared_from_this<RemoteJobLink> {
   }
 
   // It has been asked which of home's folders are there, too.
-  [[nodiscard]] bool knows_folders() const { return knows_folders_; }
-  void NoteFolders() { knows_folders_ = true; }
+  [[nodiscard]] bool knows_directories() const { return knows_directories_; }
+  void NoteDirectories() { knows_directories_ = true; }
   // Its node can read files that home lends.
   [[nodiscard]] bool borrows() const { return borrows_; }
   void NoteBorrows(bool borrows) { borrows_ = borrows; }
@@ -152,7 +152,7 @@ class RemoteJobLink : public std::enable_shared_from_this<RemoteJobLink> {
   proto::SharedChannel channel_;
   SharedMemoryOwners ownerships_;
   std::set<Member*> members_;
-  bool knows_folders_ = false;
+  bool knows_directories_ = false;
   bool borrows_ = false;
   std::uint64_t memories_ = 0;  // made so far
   std::vector<Memory> idle_;

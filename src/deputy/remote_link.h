@@ -65,8 +65,8 @@ class RemoteLink : private RemoteJobLink::Member {
     remote_job_->channel().Send(type, id, payload);
   }
   [[nodiscard]] SharedMemoryOwners& ownerships() { return remote_job_->ownerships(); }
-  [[nodiscard]] bool KnowsFolders() const { return remote_job_->knows_folders(); }
-  void NoteFolders() { remote_job_->NoteFolders(); }
+  [[nodiscard]] bool KnowsDirectories() const { return remote_job_->knows_directories(); }
+  void NoteDirectories() { remote_job_->NoteDirectories(); }
   [[nodiscard]] bool Borrows() const { return remote_job_->borrows(); }
   // It lives, with a connection for calls or between two.
   [[nodiscard]] bool Open() const { return state_ == State::kOpen; }

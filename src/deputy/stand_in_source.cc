@@ -137,7 +137,7 @@ void StandInSource::Complete(CapturedProcess& captured) {
   }
   HomeFiles::Node node = process_.NodeForFiles();
   // The kernel there would not know of a limit of their size.
-  node.knows_folders &= image.limits[RLIMIT_FSIZE].soft == RLIM_INFINITY;
+  node.knows_directories &= image.limits[RLIMIT_FSIZE].soft == RLIM_INFINITY;
   image.shared_files = process_.open_files->ToTakeAlong(node);
   if (!process_.cpu_before_restart) {
     // Later the offsets include the time away.

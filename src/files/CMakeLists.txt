@@ -38,7 +38,7 @@ ssi_library(files_away
 
 ssi_library(files_home
   SOURCES home/change_monitor.cc home/directory_watchers.cc
-          home/home_files.cc home/job_folders.cc
+          home/home_files.cc home/job_directories.cc
           home/write_behind.cc home/file_leases.cc home/map_replies.cc
           home/open_files.cc home/page_giver.cc home/async_writer.cc
           home/process_names.cc home/takes_bytes.cc

@@ -24,7 +24,7 @@ ssi_library(fs
     marks.cc
     mounts.cc
     same_file.cc
-    shared_folders.cc
+    shared_directories.cc
     within.cc
   DEPS ssi::base ssi::fs_messages OpenSSL::Crypto PkgConfig::libxxhash
        Threads::Threads)

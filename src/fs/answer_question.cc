@@ -127,16 +127,16 @@ class Answerer {
   // Opening a folder makes NFS ask the server what is in it now (close-to-open
   // consistency, nfs(5)).
   bool MayShowLate(const AskedFile& file) {
-    std::string folder = FolderOf(file.path());
-    auto look = LookAtFile(folder);
-    while (!look && folder != "/") {
-      folder = FolderOf(folder);
-      look = LookAtFile(folder);
+    std::string directory = DirectoryOf(file.path());
+    auto look = LookAtFile(directory);
+    while (!look && directory != "/") {
+      directory = DirectoryOf(directory);
+      look = LookAtFile(directory);
     }
     if (!look || !ShowsLate(mounts_[look->mount].type)) {
       return false;
     }
-    (void)Open(folder, O_RDONLY | O_DIRECTORY);
+    (void)Open(directory, O_RDONLY | O_DIRECTORY);
     return true;
   }
 

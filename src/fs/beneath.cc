@@ -28,13 +28,13 @@ bool IsSureThere(int error) {
 
 Result<UniqueFd> OpenBeneath(const Beneath& at, int flags, unsigned mode) {
   if (at.path.empty()) {
-    return Duplicate(at.folder->get());
+    return Duplicate(at.directory->get());
   }
   open_how how{};
   how.flags = static_cast<unsigned>(flags | O_CLOEXEC);
   how.mode = mode;
   how.resolve = RESOLVE_BENEATH | RESOLVE_NO_XDEV | RESOLVE_NO_MAGICLINKS;
-  const long fd = ::syscall(SYS_openat2, at.folder->get(), at.path.c_str(),
+  const long fd = ::syscall(SYS_openat2, at.directory->get(), at.path.c_str(),
                             &how, sizeof how);
   if (fd >= 0) {
     return UniqueFd(static_cast<int>(fd));
@@ -51,11 +51,11 @@ Result<NameIn> FindNameIn(const Beneath& at) {
   if (name.empty() || name == "." || name == "..") {
     return Fail(ErrorCode::kUnsupported, "{} ends with no name", at.path);
   }
-  SSI_ASSIGN(UniqueFd folder,
-             OpenBeneath({at.folder, above ? at.path.substr(0, slash + 1) : ".",
+  SSI_ASSIGN(UniqueFd directory,
+             OpenBeneath({at.directory, above ? at.path.substr(0, slash + 1) : ".",
                           at.may_be_old},
                          O_PATH | O_DIRECTORY));
-  return NameIn{std::move(folder), std::move(name)};
+  return NameIn{std::move(directory), std::move(name)};
 }
 
 }  // namespace ssi

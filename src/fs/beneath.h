@@ -13,8 +13,8 @@ namespace ssi {
 // it is that leads out (the name, a symbolic link on the way, a mount), nothing
 // is found then.
 struct Beneath {
-  std::shared_ptr<const UniqueFd> folder{};
-  std::string path{};  // "": `folder` itself, which need not be a folder then
+  std::shared_ptr<const UniqueFd> directory{};
+  std::string path{};  // "": `directory` itself, which need not be a folder then
   // Its beginning is what some folder was called a moment ago: where nothing is
   // found, that can be why.
   bool may_be_old = false;
@@ -30,7 +30,7 @@ Result<UniqueFd> OpenBeneath(const Beneath& at, int flags, unsigned mode = 0);
 // The folder that has the last part of the name, and that part. kUnsupported
 // where it ends with no name ("..", "/").
 struct NameIn {
-  UniqueFd folder;
+  UniqueFd directory;
   std::string name;
 };
 Result<NameIn> FindNameIn(const Beneath& at);

@@ -26,7 +26,7 @@ namespace {
 // and may only make system calls.
 struct Building {
   struct Part {
-    const SharedFolder* folder = nullptr;
+    const SharedDirectory* directory = nullptr;
     std::string point;
     int opened = -1;
   };
@@ -48,9 +48,9 @@ bool Bind(const Building::Part& part) {
   const char* point = part.point.c_str();
   mount_attr limits{};
   limits.attr_set = MOUNT_ATTR_NOSUID | MOUNT_ATTR_NODEV;
-  limits.attr_set |= part.folder->shows_late ? MOUNT_ATTR_RDONLY : 0;
+  limits.attr_set |= part.directory->shows_late ? MOUNT_ATTR_RDONLY : 0;
   return ::mkdir(point, 0) == 0 &&
-         ::mount(part.folder->path.c_str(), point, nullptr, MS_BIND, nullptr) ==
+         ::mount(part.directory->path.c_str(), point, nullptr, MS_BIND, nullptr) ==
              0 &&
          ::mount_setattr(AT_FDCWD, point, 0, &limits, sizeof limits) == 0;
 }
@@ -112,26 +112,26 @@ std::string ShownNameOf(const UniqueFd& file) {
 
 }  // namespace
 
-Result<Enclosure> Enclosure::Make(const SharedFolders& folders) {
+Result<Enclosure> Enclosure::Make(const SharedDirectories& directories) {
   Building plan;
-  for (const SharedFolder& folder : folders) {
-    plan.parts.push_back({&folder, fmt::format("/proc/{}", plan.parts.size())});
+  for (const SharedDirectory& directory : directories) {
+    plan.parts.push_back({&directory, fmt::format("/proc/{}", plan.parts.size())});
   }
   SSI_TRY(BuildApart(plan));
   Enclosure made;
-  made.folders_ = folders;
+  made.directories_ = directories;
   made.tree_ = UniqueFd(plan.tree);
   for (const Building::Part& part : plan.parts) {
-    Root root{*part.folder, UniqueFd(part.opened)};
+    Root root{*part.directory, UniqueFd(part.opened)};
     const auto look = LookAtFile(part.opened);
-    if (look && look->file_system == part.folder->device) {
+    if (look && look->file_system == part.directory->device) {
       root.mount = look->mount;
       root.shown = ShownNameOf(root.opened);
       made.roots_.push_back(std::move(root));
     }
   }
   std::ranges::sort(made.roots_, std::greater(),
-                    [](const Root& root) { return root.folder.path.size(); });
+                    [](const Root& root) { return root.directory.path.size(); });
   return made;
 }
 
@@ -139,15 +139,15 @@ Result<UniqueFd> Enclosure::Open(const UniqueFd& outside) const {
   SSI_ASSIGN(const FileLook wanted, LookAtFile(outside.get()));
   const std::string path = ShownNameOf(outside);
   const auto root = std::ranges::find_if(roots_, [&](const Root& one) {
-    return one.folder.mount == wanted.mount &&
-           IsInOrBelow(path, one.folder.path);
+    return one.directory.mount == wanted.mount &&
+           IsInOrBelow(path, one.directory.path);
   });
   if (root == roots_.end()) {
     return Fail(ErrorCode::kUnsupported, "{} is in no folder", path);
   }
   const std::shared_ptr<const UniqueFd> from(&root->opened, [](auto*) {});
   SSI_ASSIGN(UniqueFd opened,
-             OpenBeneath({from, "./" + path.substr(root->folder.path.size())},
+             OpenBeneath({from, "./" + path.substr(root->directory.path.size())},
                          O_RDONLY | O_DIRECTORY));
   SSI_ASSIGN(const FileLook found, LookAtFile(opened.get()));
   if (found.inode != wanted.inode) {
@@ -165,7 +165,7 @@ std::optional<Enclosure::Named> Enclosure::NameOf(const UniqueFd& file,
   const std::string shown = ShownNameOf(file);
   return Named{&*root,
                IsInOrBelow(shown, root->shown)
-                   ? root->folder.path + shown.substr(root->shown.size())
+                   ? root->directory.path + shown.substr(root->shown.size())
                    : ""};
 }
 

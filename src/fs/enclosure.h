@@ -8,7 +8,7 @@
 
 #include "base/result.h"
 #include "base/unique_fd.h"
-#include "fs/shared_folders.h"
+#include "fs/shared_directories.h"
 
 namespace ssi {
 
@@ -24,15 +24,15 @@ namespace ssi {
 class Enclosure {
  public:
   struct Root {
-    SharedFolder folder;
+    SharedDirectory directory;
     UniqueFd opened;
     std::uint64_t mount = 0;
     std::string shown{};  // its name in /proc/self/fd
   };
-  static Result<Enclosure> Make(const SharedFolders& folders);
+  static Result<Enclosure> Make(const SharedDirectories& directories);
 
   // As it was made.
-  [[nodiscard]] const SharedFolders& folders() const { return folders_; }
+  [[nodiscard]] const SharedDirectories& directories() const { return directories_; }
   // Those with longer paths first.
   [[nodiscard]] const std::vector<Root>& roots() const { return roots_; }
   // The same folder as `outside`, in here.
@@ -49,7 +49,7 @@ class Enclosure {
  private:
   Enclosure() = default;
 
-  SharedFolders folders_;
+  SharedDirectories directories_;
   UniqueFd tree_;  // without it ".." would stay at each root
   std::vector<Root> roots_;
 };

@@ -68,19 +68,19 @@ class PlaceSearch {
   std::vector<std::string> Above(const std::string& path) {
     std::deque<std::string> own;
     std::vector<std::string> others;
-    std::string folder = path;
-    const Folder& first = Look(folder);
-    for (const Folder* one = &first; one->look.mount == first.look.mount;
-         one = &Look(folder)) {
+    std::string directory = path;
+    const Directory& first = Look(directory);
+    for (const Directory* one = &first; one->look.mount == first.look.mount;
+         one = &Look(directory)) {
       if (one->usable && one->look.owner == ::geteuid()) {
-        own.push_front(folder);
+        own.push_front(directory);
       } else if (one->usable) {
-        others.push_back(folder);
+        others.push_back(directory);
       }
-      if (folder == "/") {
+      if (directory == "/") {
         break;
       }
-      folder = FolderOf(folder);
+      directory = DirectoryOf(directory);
     }
     std::stable_partition(own.begin(), own.end(), [](const auto& one) {
       return one.find('/', 1) != std::string::npos;
@@ -90,16 +90,16 @@ class PlaceSearch {
     return all;
   }
 
-  [[nodiscard]] dev_t DeviceOf(const std::string& folder) {
-    return Look(folder).look.file_system;
+  [[nodiscard]] dev_t DeviceOf(const std::string& directory) {
+    return Look(directory).look.file_system;
   }
 
  private:
-  struct Folder {
+  struct Directory {
     FileLook look;
     bool usable = false;
   };
-  const Folder& Look(const std::string& path) {
+  const Directory& Look(const std::string& path) {
     auto [known, is_new] = known_.try_emplace(path);
     if (is_new) {
       at_.Set(path);
@@ -111,7 +111,7 @@ class PlaceSearch {
   }
 
   LookedAt& at_;
-  std::map<std::string, Folder> known_;
+  std::map<std::string, Directory> known_;
 };
 
 // `places` are above each other.
@@ -121,15 +121,15 @@ std::vector<std::string> NearestFirst(std::vector<std::string> places) {
 }
 
 // Where users can write on most machines.
-std::vector<std::string> UsualFolders() {
-  std::vector<std::string> folders = {"/tmp", "/var/tmp"};
+std::vector<std::string> UsualDirectories() {
+  std::vector<std::string> directories = {"/tmp", "/var/tmp"};
   for (const char* name : {"TMPDIR", "HOME"}) {
     const char* path = std::getenv(name);
     if (path != nullptr && *path == '/') {
-      folders.emplace_back(path);
+      directories.emplace_back(path);
     }
   }
-  return folders;
+  return directories;
 }
 
 // What is only read gets a mark where its file system has none: else its inode
@@ -170,9 +170,9 @@ void FindPlaces(Draft& draft, LookedAt& at) {
   std::erase_if(read,
                 [&](const auto& one) { return marked.contains(one.first); });
   if (!read.empty()) {
-    for (const auto& folder : UsualFolders()) {
-      if (auto one = read.find(search.DeviceOf(folder)); one != read.end()) {
-        add(folder);
+    for (const auto& directory : UsualDirectories()) {
+      if (auto one = read.find(search.DeviceOf(directory)); one != read.end()) {
+        add(directory);
         read.erase(one);
       }
     }
@@ -210,7 +210,7 @@ Result<Draft> MakeDraft(const FileInquiry::Needs& needs, LookedAt& at) {
 
 // And which files they lie above.
 void AddMarks(const Marks& marks, Draft& draft) {
-  std::vector<std::pair<std::string, std::uint64_t>> folders;  // with mounts
+  std::vector<std::pair<std::string, std::uint64_t>> directories;  // with mounts
   for (const auto& mark : marks.all()) {
     auto device = std::find(draft.devices.begin(), draft.devices.end(),
                             mark ? mark->file_system : 0);
@@ -223,19 +223,19 @@ void AddMarks(const Marks& marks, Draft& draft) {
     asked.set_inode(mark->inode);
     asked.set_file_system(
         static_cast<std::uint32_t>(device - draft.devices.begin()));
-    folders.emplace_back(FolderOf(mark->path), mark->mount);
+    directories.emplace_back(DirectoryOf(mark->path), mark->mount);
   }
   for (int i = 0; i < draft.question.files_size(); ++i) {
     AskedFile& file = *draft.question.mutable_files(i);
     const auto mount = draft.mounts[static_cast<std::size_t>(i)];
     auto above =
-        std::find_if(folders.begin(), folders.end(), [&](const auto& folder) {
-          return folder.second == mount &&
-                 IsInOrBelow(file.path(), folder.first);
+        std::find_if(directories.begin(), directories.end(), [&](const auto& directory) {
+          return directory.second == mount &&
+                 IsInOrBelow(file.path(), directory.first);
         });
-    if (above != folders.end()) {
+    if (above != directories.end()) {
       file.set_below_mark(
-          static_cast<std::uint32_t>(above - folders.begin() + 1));
+          static_cast<std::uint32_t>(above - directories.begin() + 1));
     }
   }
 }

@@ -20,9 +20,9 @@ std::int64_t InNanoseconds(const statx_timestamp& time) {
   return time.tv_sec * 1'000'000'000 + time.tv_nsec;
 }
 
-Result<FileLook> Look(int folder, const char* path, int flags) {
+Result<FileLook> Look(int directory, const char* path, int flags) {
   struct statx info {};
-  if (::statx(folder, path, flags, STATX_BASIC_STATS | STATX_MNT_ID, &info) !=
+  if (::statx(directory, path, flags, STATX_BASIC_STATS | STATX_MNT_ID, &info) !=
       0) {
     return FailErrno(errno, "{}", path);
   }

@@ -32,7 +32,7 @@ constexpr int kMostEntries = 10'000;
 
 // What the guard says of each place in turn.
 struct Made {
-  std::int32_t folder = -1;  // which of the place's; -1: none
+  std::int32_t directory = -1;  // which of the place's; -1: none
   std::uint64_t inode = 0;
   std::uint64_t mount = 0;
   dev_t file_system = 0;
@@ -56,16 +56,16 @@ class Guard {
   Guard(const Marks::Places& places, const std::string& name,
         std::string contents)
       : contents_(std::move(contents)), made_(places.size()) {
-    for (const auto& folders : places) {
+    for (const auto& directories : places) {
       auto& paths = paths_.emplace_back();
-      for (const auto& folder : folders) {
-        paths.push_back((folder == "/" ? "" : folder) + "/" + name);
+      for (const auto& directory : directories) {
+        paths.push_back((directory == "/" ? "" : directory) + "/" + name);
       }
     }
   }
 
   [[nodiscard]] Mark MarkOf(std::size_t place, const Made& made) const {
-    return {paths_[place][static_cast<std::size_t>(made.folder)], contents_,
+    return {paths_[place][static_cast<std::size_t>(made.directory)], contents_,
             made.inode, made.mount, made.file_system};
   }
 
@@ -84,14 +84,14 @@ class Guard {
     }
     struct stat last {};
     for (std::size_t i = 0; i < paths_.size(); ++i) {
-      if (made_[i].folder >= 0) {
+      if (made_[i].directory >= 0) {
         const char* path = PathOf(i);
         (void)::stat(path, &last);
         (void)::unlink(path);
       }
     }
     for (std::size_t i = 0; i < paths_.size(); ++i) {
-      if (made_[i].folder >= 0) {
+      if (made_[i].directory >= 0) {
         RemoveLeft(PathOf(i), last.st_mtime - kLeftBehind);
       }
     }
@@ -100,7 +100,7 @@ class Guard {
 
  private:
   [[nodiscard]] const char* PathOf(std::size_t place) const {
-    return paths_[place][static_cast<std::size_t>(made_[place].folder)].c_str();
+    return paths_[place][static_cast<std::size_t>(made_[place].directory)].c_str();
   }
 
   // Nothing else of the asker is held open by this.
@@ -141,8 +141,8 @@ class Guard {
 
   // Of guards that were killed. `before`: by the clock of the file system.
   static void RemoveLeft(const std::string& mark, time_t before) {
-    const std::string folder = mark.substr(0, mark.rfind('/') + 1);
-    DIR* entries = ::opendir(folder.c_str());
+    const std::string directory = mark.substr(0, mark.rfind('/') + 1);
+    DIR* entries = ::opendir(directory.c_str());
     for (int i = 0; entries != nullptr && i < kMostEntries; ++i) {
       const dirent* entry = ::readdir(entries);
       if (entry == nullptr) {
@@ -217,7 +217,7 @@ Result<Marks> Marks::Make(const Places& places, milliseconds limit) {
       return Fail(ErrorCode::kSystem, "the process that makes marks was lost");
     }
     marks.marks_.push_back(
-        made.folder >= 0 ? std::optional(guard.MarkOf(i, made)) : std::nullopt);
+        made.directory >= 0 ? std::optional(guard.MarkOf(i, made)) : std::nullopt);
   }
   return marks;
 }

@@ -18,13 +18,13 @@ bool HasFacts(const AskedFile& file, const FileLook& here) {
 
 }  // namespace
 
-bool IsInOrBelow(const std::string& path, const std::string& folder) {
-  return folder == "/" || path == folder ||
-         (path.size() > folder.size() && path.starts_with(folder) &&
-          path[folder.size()] == '/');
+bool IsInOrBelow(const std::string& path, const std::string& directory) {
+  return directory == "/" || path == directory ||
+         (path.size() > directory.size() && path.starts_with(directory) &&
+          path[directory.size()] == '/');
 }
 
-std::string FolderOf(const std::string& path) {
+std::string DirectoryOf(const std::string& path) {
   auto slash = path.rfind('/');
   return slash == 0 || slash == std::string::npos ? "/" : path.substr(0, slash);
 }

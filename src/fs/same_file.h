@@ -15,9 +15,9 @@
 namespace ssi {
 
 // True for the folder itself and all below it.
-bool IsInOrBelow(const std::string& path, const std::string& folder);
+bool IsInOrBelow(const std::string& path, const std::string& directory);
 // "/a/b" of "/a/b/c", "/" of "/a".
-std::string FolderOf(const std::string& path);
+std::string DirectoryOf(const std::string& path);
 
 // Of the running kernel; empty if it cannot be read.
 std::string BootId();

@@ -13,21 +13,21 @@ namespace ssi {
 // Folders that a user has named, by the names that /proc has for what is in
 // them. One that does not exist, or whose file server does not answer, keeps
 // the name that it has.
-inline std::vector<std::string> WithoutLinks(std::vector<std::string> folders) {
+inline std::vector<std::string> WithoutLinks(std::vector<std::string> directories) {
   constexpr std::chrono::seconds kLimit{1};
-  for (auto& folder : folders) {
+  for (auto& directory : directories) {
     std::error_code unused;
-    folder = std::filesystem::absolute(folder, unused).native();
+    directory = std::filesystem::absolute(directory, unused).native();
     auto found = GetWithin<std::string>(
-        kLimit, [name = folder](LookedAt& at) -> Result<std::string> {
+        kLimit, [name = directory](LookedAt& at) -> Result<std::string> {
           at.Set(name);
           std::error_code error;
           auto real = std::filesystem::canonical(name, error);
           return error ? name : real.native();
         });
-    folder = std::move(found).value_or(folder);
+    directory = std::move(found).value_or(directory);
   }
-  return folders;
+  return directories;
 }
 
 }  // namespace ssi

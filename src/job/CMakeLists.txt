@@ -1,5 +1,5 @@
 ssi_library(job COLD
-  SOURCES adopting.cc checkpoint_options.cc explain_report.cc explainer.cc file_fate.cc folder_shape.cc
+  SOURCES adopting.cc checkpoint_options.cc explain_report.cc explainer.cc file_fate.cc directory_metadata.cc
           front.cc front_log.cc front_signals.cc front_stops.cc front_witness.cc
           gathering.cc halt.cc handover.cc
           home_supervisor.cc job.cc job_checkpoints.cc job_departure.cc

@@ -32,12 +32,12 @@ checkpoint::Settings SettingsOf(
   return settings;
 }
 
-std::string HowToGoOn(const std::string& folder, unsigned last) {
+std::string HowToGoOn(const std::string& directory, unsigned last) {
   return last == 0 ? ""
                    : fmt::format(
                          "; `ssirun --restart {} --rollback` goes on from "
                          "checkpoint {}",
-                         ShellWord(folder), last);
+                         ShellWord(directory), last);
 }
 
 }  // namespace ssi

@@ -29,7 +29,7 @@ enum class OnLoss : std::uint8_t {
 // What the user has said of a job's checkpoints; what he has not is that of the
 // checkpoint from which the job goes on, or usual.
 struct CheckpointOptions {
-  std::string folder;          // absolute; empty: none are made
+  std::string directory;          // absolute; empty: none are made
   std::optional<Nanos> every;  // zero: only when asked
   std::optional<unsigned> keep;
   std::vector<std::string> save;  // folders besides the working folder
@@ -47,9 +47,9 @@ checkpoint::Settings SettingsOf(
     const CheckpointOptions& options,
     const std::optional<checkpoint::Settings>& before);
 
-// How a job goes on from checkpoint `last` in `folder`, for the end of a
+// How a job goes on from checkpoint `last` in `directory`, for the end of a
 // message; empty where that is 0.
-std::string HowToGoOn(const std::string& folder, unsigned last);
+std::string HowToGoOn(const std::string& directory, unsigned last);
 
 }  // namespace ssi
 

@@ -84,9 +84,9 @@ void Explainer::OnCall(const Tracee& tracee) {
     auto data = supervisor::DataFate::kAsTable;
     if (supervisor::MovesData(number)) {
       data =
-          FateOfData(tracee.pid(), number, static_cast<int>(args[0]), folders_);
+          FateOfData(tracee.pid(), number, static_cast<int>(args[0]), directories_);
     } else if (supervisor::IsOnNames(supervisor::FileCallOf(number).use)) {
-      data = FateOfName(tracee.pid(), number, args, folders_);
+      data = FateOfName(tracee.pid(), number, args, directories_);
     }
     auto& row = tally_.Add(number, args, process, flags, data);
     transfers_.erase(thread);

@@ -32,11 +32,11 @@ class Explainer {
  public:
   // A process is stopped by `signal`, or goes on (0).
   using OnState = std::function<void(pid_t pid, int signal)>;
-  // `folders`: that other nodes see, too.
-  Explainer(const balancer::Costs& assumed, std::vector<std::string> folders,
+  // `directories`: that other nodes see, too.
+  Explainer(const balancer::Costs& assumed, std::vector<std::string> directories,
             OnState on_state)
       : assumed_(assumed),
-        folders_(std::move(folders)),
+        directories_(std::move(directories)),
         on_state_(std::move(on_state)) {}
 
   // CMD is in the stop of its exec, where the tally begins.
@@ -53,7 +53,7 @@ class Explainer {
   void GoOn(const Tracee& tracee, int signal = 0);
 
   balancer::Costs assumed_;
-  std::vector<std::string> folders_;
+  std::vector<std::string> directories_;
   OnState on_state_;
   supervisor::CallTally tally_;
   // The rows of reads and writes that threads are in.

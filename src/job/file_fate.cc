@@ -19,10 +19,10 @@ using supervisor::DataFate;
 
 namespace {
 
-SharedFolders Seen(const std::vector<std::string>& folders) {
-  SharedFolders seen;
-  for (const auto& folder : folders) {
-    seen.push_back({folder});
+SharedDirectories Seen(const std::vector<std::string>& directories) {
+  SharedDirectories seen;
+  for (const auto& directory : directories) {
+    seen.push_back({directory});
   }
   return seen;
 }
@@ -54,20 +54,20 @@ std::string NameIn(HostPid thread, int call, const supervisor::CallArgs& args) {
 }  // namespace
 
 DataFate FateOfName(HostPid thread, int call, const supervisor::CallArgs& args,
-                    const std::vector<std::string>& folders) {
-  return !folders.empty() &&
-                 MayBeShared(Seen(folders), NameIn(thread, call, args))
+                    const std::vector<std::string>& directories) {
+  return !directories.empty() &&
+                 MayBeShared(Seen(directories), NameIn(thread, call, args))
              ? DataFate::kThere
              : DataFate::kAsTable;
 }
 
 DataFate FateOfData(HostPid process, int call, int descriptor,
-                    const std::vector<std::string>& folders) {
+                    const std::vector<std::string>& directories) {
   const auto open = LookAtOpenFile(process, descriptor);
   if (!open) {
     return DataFate::kAsTable;
   }
-  if (MayBeShared(Seen(folders), open->file.path) ||
+  if (MayBeShared(Seen(directories), open->file.path) ||
       FileLeases::Find(process, descriptor) ||
       LookAtDevice(process, descriptor)) {
     return DataFate::kThere;

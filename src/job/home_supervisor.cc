@@ -97,17 +97,17 @@ Status HomeSupervisor::ConnectDaemon() {
 }
 
 // Of a job in its own space others can have the same files open unseen.
-std::unique_ptr<JobFolders> HomeSupervisor::MakeFolders() {
+std::unique_ptr<JobDirectories> HomeSupervisor::MakeDirectories() {
   if (!job_.options.share_files || job_.options.InOwnSpace()) {
-    return std::make_unique<JobFolders>(job_.loop);
+    return std::make_unique<JobDirectories>(job_.loop);
   }
   std::vector<std::string> declared = job_.options.shared;
   declared.insert(declared.end(), registered_.shared().begin(),
                   registered_.shared().end());
-  std::vector<std::string> static_ones = job_.options.static_folders;
-  static_ones.insert(static_ones.end(), registered_.static_folders().begin(),
-                     registered_.static_folders().end());
-  return std::make_unique<JobFolders>(job_.loop, declared, static_ones);
+  std::vector<std::string> static_ones = job_.options.static_directories;
+  static_ones.insert(static_ones.end(), registered_.static_directories().begin(),
+                     registered_.static_directories().end());
+  return std::make_unique<JobDirectories>(job_.loop, declared, static_ones);
 }
 
 void HomeSupervisor::OnDaemon(const wire::Registered& registered) const {
@@ -194,7 +194,7 @@ std::optional<int> HomeSupervisor::Start(Launch launch) {
       std::make_unique<RemoteJobLinks>(RemoteJobLink::Places{job_.loop, job_.clock, grace,
                                                    ask, changes->versions()},
                                   describe),
-      MakeFolders(), HostPid{job_.options.front}, std::move(changes),
+      MakeDirectories(), HostPid{job_.options.front}, std::move(changes),
       job_.options.lease_files && !job_.options.InOwnSpace(),
       job_.options.post_writes && !job_.options.InOwnSpace(),
       job_.options.in_place});
@@ -242,12 +242,12 @@ std::optional<int> HomeSupervisor::Execute(Launch& launch) {
                      kOwnFailure);
   }
   if (job_.options.explain) {
-    auto folders = job_.options.share_files
-                       ? FoldersToShare(job_.options.shared,
+    auto directories = job_.options.share_files
+                       ? DirectoriesToShare(job_.options.shared,
                                         ReadMounts().value_or(Mounts()))
                        : std::vector<std::string>();
     explainer_ =
-        std::make_unique<Explainer>(*job_.options.explain, std::move(folders),
+        std::make_unique<Explainer>(*job_.options.explain, std::move(directories),
                                     [this, on_state](pid_t pid, int signal) {
                                       if (pid == job_.main) {
                                         on_state(signal);

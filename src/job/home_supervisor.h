@@ -41,7 +41,7 @@ class HomeSupervisor {
   [[nodiscard]] wire::RegisterJob Registration() const;
   // One was found that did not know the job.
   void OnDaemon(const wire::Registered& registered) const;
-  std::unique_ptr<JobFolders> MakeFolders();
+  std::unique_ptr<JobDirectories> MakeDirectories();
   using OnRemoteJob = std::function<void(Result<wire::SessionOpened>)>;
   void AskForRemoteJob(const wire::OpenSession& open, const OnRemoteJob& opened) const;
   Deputy::Hooks HooksOf(pid_t pid);

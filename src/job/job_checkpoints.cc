@@ -14,7 +14,7 @@ namespace ssi {
 Result<std::unique_ptr<JobCheckpoints>> JobCheckpoints::Begin(
     Loop& loop, const Clock& clock, Plan plan, Halt& halt,
     std::function<void()> made) {
-  SSI_ASSIGN(auto store, checkpoint::Store::OpenToWrite(plan.folder));
+  SSI_ASSIGN(auto store, checkpoint::Store::OpenToWrite(plan.directory));
   return std::unique_ptr<JobCheckpoints>(new JobCheckpoints(
       loop, clock, std::move(plan), std::move(store), halt, std::move(made)));
 }
@@ -58,7 +58,7 @@ void JobCheckpoints::Take(OnTaken taken) {
         SSI_TRY(checkpoint::PrepareCheckpoint(store_, plan_.root, unused));
         TellClients();
         plan_.files.early_look = std::make_shared<checkpoint::EarlyLook>(
-            plan_.files.folders, plan_.files.left_out);
+            plan_.files.directories, plan_.files.left_out);
         return {};
       },
       [this] { StopJob(); });
@@ -175,7 +175,7 @@ void JobCheckpoints::End(const Status& status) {
     failure_.clear();
     made_();
     spdlog::info("checkpoint {} in {}: the job stood still for {:.2f} s", last,
-                 plan_.folder, InSeconds(taken_.stood_still));
+                 plan_.directory, InSeconds(taken_.stood_still));
   } else {
     result = std::unexpected(status.error());
     // Once, not at each attempt.

@@ -47,7 +47,7 @@ namespace ssi {
 class JobCheckpoints {
  public:
   struct Plan {
-    std::string folder;  // locked by the relay
+    std::string directory;  // locked by the relay
     checkpoint::FilesToSave files;
     std::string criu;            // the program
     HostPid root{};              // CMD
@@ -75,7 +75,7 @@ class JobCheckpoints {
   // One is being taken.
   [[nodiscard]] bool busy() const { return !asked_.empty(); }
 
-  [[nodiscard]] const std::string& folder() const { return plan_.folder; }
+  [[nodiscard]] const std::string& directory() const { return plan_.directory; }
   // The number of the last complete one, also of an earlier life of the job; 0:
   // there is none.
   [[nodiscard]] unsigned Last() const;

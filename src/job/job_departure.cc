@@ -21,10 +21,10 @@
 #include "checkpoint/processes/still_job.h"
 #include "checkpoint/processes/timed_waits.h"
 #include "checkpoint/sockets/tcp_ports.h"
-#include "checkpoint/store/folders.h"
+#include "checkpoint/store/directories.h"
 #include "checkpoint/store/hex.h"
 #include "fs/same_file.h"
-#include "job/folder_shape.h"
+#include "job/directory_metadata.h"
 #include "job/processes.h"
 #include "job/sent_image.h"
 #include "migration/limits.h"
@@ -122,8 +122,8 @@ Status Refused(const std::string& node, const wire::JobAnswer& answer) {
 }  // namespace
 
 struct JobDeparture::Image {
-  Image(checkpoint::ScratchFolder in, checkpoint::Store its)
-      : folder(std::move(in)), store(std::move(its)) {}
+  Image(checkpoint::ScratchDirectory in, checkpoint::Store its)
+      : directory(std::move(in)), store(std::move(its)) {}
 
   // What the other node needs, below the folder.
   Result<std::vector<std::string>> Files() const {
@@ -141,7 +141,7 @@ struct JobDeparture::Image {
     return files;
   }
 
-  checkpoint::ScratchFolder folder;
+  checkpoint::ScratchDirectory directory;
   checkpoint::Store store;
   wire::JobAnswer answer;
   wire::JobArrived arrived;
@@ -213,14 +213,14 @@ void JobDeparture::Work(std::function<Status(proto::BulkStream&)> work,
 }
 
 void JobDeparture::Ask() {
-  auto folder = checkpoint::ScratchFolder::Make();
-  auto store = folder ? checkpoint::Store::OpenToWrite(folder->path())
-                      : std::unexpected(folder.error());
+  auto directory = checkpoint::ScratchDirectory::Make();
+  auto store = directory ? checkpoint::Store::OpenToWrite(directory->path())
+                      : std::unexpected(directory.error());
   if (!store) {
     GiveUp(store.error());
     return;
   }
-  image_ = std::make_shared<Image>(*std::move(folder), *std::move(store));
+  image_ = std::make_shared<Image>(*std::move(directory), *std::move(store));
   Work(
       [image = image_, root = root_, about = plan_.about, terms = plan_.terms,
        to = to_](proto::BulkStream& stream) mutable -> Status {
@@ -234,7 +234,7 @@ void JobDeparture::Ask() {
         offer.set_options(terms.SerializeAsString());
         offer.set_version(SSI_VERSION);
         SSI_ASSIGN(auto needed, checkpoint::NeededFiles::Ask(
-                                    LivingOf(root), {about.temporary_folder()},
+                                    LivingOf(root), {about.temporary_directory()},
                                     kFilesLimit));
         offer.set_files(needed.question().SerializeAsString());
         offer.set_realtime(SystemClock().Real().count());
@@ -339,7 +339,7 @@ void JobDeparture::Copy(const Result<checkpoint::StillStreams>& streams) {
   }
   still_since_ = clock_.Monotonic();
   checkpoint::FilesToSave files;
-  files.folders = {plan_.about.temporary_folder()};
+  files.directories = {plan_.about.temporary_directory()};
   files.limit = std::numeric_limits<std::uint64_t>::max();
   files.open_ones = false;
   files.job_started_at = plan_.job_started_at;
@@ -417,15 +417,15 @@ void JobDeparture::Send() {
                 "did not make the job again in time");
   Work(
       [image = image_, node = to_.node, terms = std::move(terms),
-       own = plan_.about.temporary_folder()](
+       own = plan_.about.temporary_directory()](
           proto::BulkStream& stream) -> Status {
         SSI_TRY(checkpoint::FinishImage(
             image->store, *std::exchange(image->taken, std::nullopt)));
         SSI_TRY(NoteShape(
-            own, fmt::format("{}/{}", image->folder.path(), kShapeName)));
+            own, fmt::format("{}/{}", image->directory.path(), kShapeName)));
         SSI_ASSIGN(auto files, image->Files());
         SSI_ASSIGN(image->bytes,
-                   SendFiles(stream, image->folder.path(), files));
+                   SendFiles(stream, image->directory.path(), files));
         image->bytes += image->sender->sent();
         SSI_TRY(SendMessage(stream, terms));
         SSI_TRY(ReceiveMessage(stream, image->arrived));
@@ -440,7 +440,7 @@ void JobDeparture::Send() {
         wire::JobMoved moved;
         moved.set_node(to_.node);
         *moved.mutable_session() = to_.session;
-        moved.set_folder(image_->arrived.folder());
+        moved.set_directory(image_->arrived.directory());
         *moved.mutable_history() = history;
         moved.mutable_files()->Add(image_->own_files.begin(),
                                    image_->own_files.end());

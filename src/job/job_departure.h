@@ -13,7 +13,7 @@
 #include "base/result.h"
 #include "checkpoint/checkpoint.h"
 #include "checkpoint/space/space_place.h"
-#include "checkpoint/store/scratch_folder.h"
+#include "checkpoint/store/scratch_directory.h"
 #include "checkpoint/store/store.h"
 #include "job/halt.h"
 #include "migration/bulk_link.h"

@@ -42,7 +42,7 @@ struct JobOptions {
   bool home_clock = false;  // --home-clock
   // Folders that all nodes see, besides those that the node knows.
   std::vector<std::string> shared;
-  std::vector<std::string> static_folders;  // the same, which nobody changes
+  std::vector<std::string> static_directories;  // the same, which nobody changes
   bool share_files = true;                  // else all files are home's
   bool lease_files = true;                   // of home, to be read elsewhere
   bool post_writes = true;                  // to files of home, without waiting

@@ -18,12 +18,12 @@ checkpoint::Manifest JobInSpace::About() const {
   about.set_job(job_.id);
   about.set_keeps_code(!job_.options.in_place);
   about.set_node(job_.node());
-  about.set_working_folder(std::filesystem::current_path(failed));
+  about.set_working_directory(std::filesystem::current_path(failed));
   for (const auto& word : job_.options.command) {
     about.add_command(word);
   }
   if (const char* temporary = std::getenv("TMPDIR")) {
-    about.set_temporary_folder(temporary);
+    about.set_temporary_directory(temporary);
   }
   return about;
 }
@@ -63,7 +63,7 @@ Status JobInSpace::Begin(std::function<void()> going_on) {
                                  job_.options.near.end());
   plan.terms.set_memory(job_.options.memory);
   plan.terms.set_bound(job_.options.bound);
-  plan.terms.set_checkpoints(job_.options.checkpoints.folder);
+  plan.terms.set_checkpoints(job_.options.checkpoints.directory);
   plan.terms.set_verbose(job_.options.verbose);
   plan.terms.set_debug(job_.options.debug);
   plan.terms.set_home_clock(job_.options.home_clock);
@@ -74,7 +74,7 @@ Status JobInSpace::Begin(std::function<void()> going_on) {
         job_.front->SendText(FrontMessage::Kind::kMoved,
                              moved.SerializeAsString());
       });
-  return job_.options.checkpoints.folder.empty()
+  return job_.options.checkpoints.directory.empty()
              ? Status()
              : BeginCheckpoints(criu.path, about);
 }
@@ -84,16 +84,16 @@ Status JobInSpace::BeginCheckpoints(const std::string& criu,
   const CheckpointOptions& wanted = job_.options.checkpoints;
   const checkpoint::Settings& settings = job_.options.saving;
   JobCheckpoints::Plan plan;
-  plan.folder = wanted.folder;
+  plan.directory = wanted.directory;
   plan.criu = criu;
   plan.root = HostPid{job_.main};
   plan.about = about;
-  plan.files.folders = {settings.save().begin(), settings.save().end()};
-  plan.files.folders.push_back(about.working_folder());
-  if (!about.temporary_folder().empty()) {
-    plan.files.folders.push_back(about.temporary_folder());
+  plan.files.directories = {settings.save().begin(), settings.save().end()};
+  plan.files.directories.push_back(about.working_directory());
+  if (!about.temporary_directory().empty()) {
+    plan.files.directories.push_back(about.temporary_directory());
   }
-  plan.files.left_out = wanted.folder;
+  plan.files.left_out = wanted.directory;
   plan.files.job_started_at = JobStartedAt();
   plan.files.limit = settings.save_limit();
   SSI_ASSIGN(checkpoints_,
@@ -117,7 +117,7 @@ void JobInSpace::CopyToOthers() {
   }
   wire::Request request;
   auto& copy = *request.mutable_copy();
-  copy.set_folder(checkpoints_->folder());
+  copy.set_directory(checkpoints_->directory());
   copy.set_number(last);
   copy.set_nodes(job_.options.saving.replicas());
   copy.set_keep(job_.options.saving.keep());
@@ -146,7 +146,7 @@ void JobInSpace::CopyToOthers() {
 void JobInSpace::OnEnded(bool well) {
   if (well && job_.link && job_.options.saving.replicas() > 0) {
     wire::Request request;
-    request.mutable_copy()->set_folder(job_.options.checkpoints.folder);
+    request.mutable_copy()->set_directory(job_.options.checkpoints.directory);
     job_.link->Ask(std::move(request), [](const auto& /*response*/) {});
   }
   checkpoints_.reset();
@@ -193,7 +193,7 @@ void JobInSpace::OnCheckpointRequest(const wire::Request& request) {
         wire::Response response;
         if (taken) {
           auto& made = *response.mutable_checkpoint();
-          made.set_folder(checkpoints_->folder());
+          made.set_directory(checkpoints_->directory());
           made.set_number(taken->number);
           made.set_stood_still(InSeconds(taken->stood_still));
         } else {
@@ -207,7 +207,7 @@ void JobInSpace::OnCheckpointRequest(const wire::Request& request) {
 void JobInSpace::DescribeCheckpoints(wire::JobStatus& job) const {
   if (checkpoints_) {
     auto& kept = *job.mutable_checkpoints();
-    kept.set_folder(checkpoints_->folder());
+    kept.set_directory(checkpoints_->directory());
     kept.set_newest(checkpoints_->newest().number);
     kept.set_taken_at(InSeconds(checkpoints_->newest().taken_at));
     kept.set_failure(checkpoints_->failure());

@@ -15,7 +15,7 @@
 
 #include "base/clock.h"
 #include "base/unique_fd.h"
-#include "checkpoint/store/folders.h"
+#include "checkpoint/store/directories.h"
 #include "proto/whole.pb.h"
 
 namespace ssi {
@@ -26,11 +26,11 @@ constexpr std::size_t kPart = std::size_t{1} << 20;
 static_assert(std::endian::native == std::endian::little);
 
 // Makes the folders that its path names.
-Result<UniqueFd> Create(const std::string& folder, const std::string& path) {
+Result<UniqueFd> Create(const std::string& directory, const std::string& path) {
   if (!checkpoint::IsPathBelow(path)) {
     return Fail(ErrorCode::kProtocol, "the other node sends a file {}", path);
   }
-  const std::filesystem::path whole = folder + "/" + path;
+  const std::filesystem::path whole = directory + "/" + path;
   std::error_code failed;
   std::filesystem::create_directories(whole.parent_path(), failed);
   if (failed) {
@@ -58,12 +58,12 @@ Status SendRange(proto::BulkStream& stream, int file, off_t at, off_t end) {
 }
 
 Result<std::uint64_t> SendFile(proto::BulkStream& stream,
-                               const std::string& folder,
+                               const std::string& directory,
                                const std::string& path) {
-  SSI_ASSIGN(UniqueFd file, Open(folder + "/" + path, O_RDONLY));
+  SSI_ASSIGN(UniqueFd file, Open(directory + "/" + path, O_RDONLY));
   struct stat info {};
   if (::fstat(file.get(), &info) != 0) {
-    return FailErrno(errno, "{}/{}", folder, path);
+    return FailErrno(errno, "{}/{}", directory, path);
   }
   wire::ImagePart head;
   head.set_path(path);
@@ -80,17 +80,17 @@ Result<std::uint64_t> SendFile(proto::BulkStream& stream,
     at = hole;
   }
   return errno == ENXIO ? Result<std::uint64_t>(sent)
-                        : FailErrno(errno, "read {}/{}", folder, path);
+                        : FailErrno(errno, "read {}/{}", directory, path);
 }
 
 // A file that comes.
 class Arriving {
  public:
-  static Result<Arriving> Begin(const std::string& folder,
+  static Result<Arriving> Begin(const std::string& directory,
                                 const wire::ImagePart& head) {
-    SSI_ASSIGN(UniqueFd file, Create(folder, head.path()));
+    SSI_ASSIGN(UniqueFd file, Create(directory, head.path()));
     if (::ftruncate(file.get(), static_cast<off_t>(head.size())) != 0) {
-      return FailErrno(errno, "write {}/{}", folder, head.path());
+      return FailErrno(errno, "write {}/{}", directory, head.path());
     }
     return Arriving(std::move(file), head);
   }
@@ -127,18 +127,18 @@ class Arriving {
 }  // namespace
 
 Result<std::uint64_t> SendFiles(proto::BulkStream& stream,
-                                const std::string& folder,
+                                const std::string& directory,
                                 const std::vector<std::string>& paths) {
   std::uint64_t sent = 0;
   for (const auto& path : paths) {
-    SSI_ASSIGN(std::uint64_t size, SendFile(stream, folder, path));
+    SSI_ASSIGN(std::uint64_t size, SendFile(stream, directory, path));
     sent += size;
   }
   SSI_TRY(SendMessage(stream, wire::ImagePart()));
   return sent;
 }
 
-Status ReceiveFiles(proto::BulkStream& stream, const std::string& folder) {
+Status ReceiveFiles(proto::BulkStream& stream, const std::string& directory) {
   std::optional<Arriving> file;
   for (;;) {
     wire::ImagePart part;
@@ -153,7 +153,7 @@ Status ReceiveFiles(proto::BulkStream& stream, const std::string& folder) {
     if (part.path().empty()) {
       return {};
     }
-    SSI_ASSIGN(auto next, Arriving::Begin(folder, part));
+    SSI_ASSIGN(auto next, Arriving::Begin(directory, part));
     file.emplace(std::move(next));
   }
 }

@@ -13,13 +13,13 @@
 
 namespace ssi {
 
-// The files `paths`, each below `folder`. How many bytes they had.
+// The files `paths`, each below `directory`. How many bytes they had.
 Result<std::uint64_t> SendFiles(proto::BulkStream& stream,
-                                const std::string& folder,
+                                const std::string& directory,
                                 const std::vector<std::string>& paths);
-// Writes them below `folder`, which is there and has none of them, with their
+// Writes them below `directory`, which is there and has none of them, with their
 // modes, times and holes.
-Status ReceiveFiles(proto::BulkStream& stream, const std::string& folder);
+Status ReceiveFiles(proto::BulkStream& stream, const std::string& directory);
 
 }  // namespace ssi
 

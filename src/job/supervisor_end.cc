@@ -133,7 +133,7 @@ bool HomeSupervisor::GoBack(const std::string& reason) {
 // makes of it.
 void HomeSupervisor::OnLost(pid_t pid, const std::string& loss) {
   lost_ = true;
-  const std::string reason = loss + HowToGoOn(job_.options.checkpoints.folder,
+  const std::string reason = loss + HowToGoOn(job_.options.checkpoints.directory,
                                               space_.LastCheckpoint());
   if (job_.options.adopted) {
     job_.options.standard_error.Write(pid, fmt::format("ssi: {}\n", reason));

@@ -66,11 +66,11 @@ static int close_and_fail(int fd, int error) {
   return fail(error);
 }
 
-/* To the socket `name` in `folder`. Who is behind it must be this user. */
-static int connect_to(const char *folder, const char *name) {
+/* To the socket `name` in `directory`. Who is behind it must be this user. */
+static int connect_to(const char *directory, const char *name) {
   struct sockaddr_un address = {.sun_family = AF_UNIX};
   size_t size = sizeof address.sun_path;
-  int length = snprintf(address.sun_path, size, "%s%s", folder, name);
+  int length = snprintf(address.sun_path, size, "%s%s", directory, name);
   if (length < 0 || (size_t)length >= size) {
     return fail(ENAMETOOLONG);
   }

@@ -104,7 +104,7 @@ Result<wire::ProcessesResponse> ControlTree::Processes() const {
 Result<ControlTree::Kind> ControlTree::Look(const std::string& path) const {
   const Path parts = PartsOf(path);
   if (parts.empty()) {
-    return Kind::kFolder;
+    return Kind::kDirectory;
   }
   // The last part is in its folder, if there is such a thing.
   const auto slash = path.rfind('/');
@@ -114,7 +114,7 @@ Result<ControlTree::Kind> ControlTree::Look(const std::string& path) const {
     return None();
   }
   if (parts.size() < 3) {
-    return Kind::kFolder;
+    return Kind::kDirectory;
   }
   return parts.back() == "goto" ? Kind::kCommand : Kind::kText;
 }

@@ -26,7 +26,7 @@ class ControlTree {
   using Ask = std::function<Result<wire::Response>(const wire::Request&)>;
   explicit ControlTree(Ask ask) : ask_(std::move(ask)) {}
 
-  enum class Kind { kFolder, kText, kCommand };
+  enum class Kind { kDirectory, kText, kCommand };
   // `path` without a / at either end; "": the root.
   [[nodiscard]] Result<Kind> Look(const std::string& path) const;
   [[nodiscard]] Result<std::vector<std::string>> List(

@@ -55,20 +55,20 @@ void Tell(long result, wire::FileAnswer& answer) {
 }
 
 void List(const wire::FileCall& call, wire::FileAnswer& answer) {
-  const std::unique_ptr<DIR, int (*)(DIR*)> folder(
+  const std::unique_ptr<DIR, int (*)(DIR*)> directory(
       ::opendir(call.path().c_str()), &::closedir);
-  if (!folder) {
+  if (!directory) {
     answer.set_error(errno);
     return;
   }
   std::uint64_t number = 0;
-  while (const dirent* entry = ::readdir(folder.get())) {
+  while (const dirent* entry = ::readdir(directory.get())) {
     const std::string_view name = entry->d_name;
     if (name == "." || name == ".." || number++ < call.offset()) {
       continue;
     }
     struct stat info {};
-    if (::fstatat(::dirfd(folder.get()), entry->d_name, &info,
+    if (::fstatat(::dirfd(directory.get()), entry->d_name, &info,
                   AT_SYMLINK_NOFOLLOW) != 0) {
       info.st_mode = DTTOIF(entry->d_type);  // it may have gone
     }
@@ -164,11 +164,11 @@ int Do(const wire::FileCall& call) {
   switch (call.what()) {
     case wire::FileCall::MAY_USE:
       return ::access(path, static_cast<int>(call.mode()));
-    case wire::FileCall::MAKE_FOLDER:
+    case wire::FileCall::MAKE_DIRECTORY:
       return ::mkdir(path, call.mode());
     case wire::FileCall::REMOVE:
       return ::unlink(path);
-    case wire::FileCall::REMOVE_FOLDER:
+    case wire::FileCall::REMOVE_DIRECTORY:
       return ::rmdir(path);
     case wire::FileCall::RENAME:
       return ::renameat2(AT_FDCWD, path, AT_FDCWD, other, call.flags());

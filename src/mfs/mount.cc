@@ -126,7 +126,7 @@ int LookAtControl(const char* path, struct stat* into) {
     return -ErrnoOf(kind.error());
   }
   using Kind = ControlTree::Kind;
-  *into = OwnStat(path, *kind == Kind::kFolder ? S_IFDIR | 0500
+  *into = OwnStat(path, *kind == Kind::kDirectory ? S_IFDIR | 0500
                         : *kind == Kind::kText ? S_IFREG | 0400
                                                : S_IFREG | 0200);
   return 0;
@@ -154,20 +154,20 @@ int GetAttributes(const char* path, struct stat* into, fuse_file_info* info) {
   return result;
 }
 
-int ListNames(const std::string& folder,
+int ListNames(const std::string& directory,
               const Result<std::vector<std::string>>& names, void* buffer,
               fuse_fill_dir_t fill) {
   if (!names) {
     return -ErrnoOf(names.error());
   }
   for (const auto& name : *names) {
-    const struct stat info = OwnStat(folder + "/" + name, 0);
+    const struct stat info = OwnStat(directory + "/" + name, 0);
     fill(buffer, name.c_str(), &info, 0, fuse_fill_dir_flags{});
   }
   return 0;
 }
 
-int ReadFolder(const char* path, void* buffer, fuse_fill_dir_t fill,
+int ReadDirectory(const char* path, void* buffer, fuse_fill_dir_t fill,
                off_t /*offset*/, fuse_file_info* /*info*/,
                fuse_readdir_flags /*flags*/) {
   fill(buffer, ".", nullptr, 0, fuse_fill_dir_flags{});
@@ -371,7 +371,7 @@ fuse_operations Operations() {
     return ::fuse_get_context()->private_data;
   };
   operations.getattr = GetAttributes;
-  operations.readdir = ReadFolder;
+  operations.readdir = ReadDirectory;
   operations.readlink = ReadLinkAt;
   operations.open = [](const char* path, fuse_file_info* info) {
     return OpenAt(path, 0, info);
@@ -397,7 +397,7 @@ fuse_operations Operations() {
                : WithMode(path, FileCall::MAY_USE, static_cast<mode_t>(mode));
   };
   operations.mkdir = [](const char* path, mode_t mode) {
-    return WithMode(path, FileCall::MAKE_FOLDER, mode);
+    return WithMode(path, FileCall::MAKE_DIRECTORY, mode);
   };
   operations.chmod = [](const char* path, mode_t mode, fuse_file_info*) {
     return WithMode(path, FileCall::SET_MODE, mode);
@@ -413,7 +413,7 @@ fuse_operations Operations() {
     return MakeAt(path, CallOf(FileCall::REMOVE));
   };
   operations.rmdir = [](const char* path) {
-    return MakeAt(path, CallOf(FileCall::REMOVE_FOLDER));
+    return MakeAt(path, CallOf(FileCall::REMOVE_DIRECTORY));
   };
   operations.symlink = [](const char* target, const char* path) {
     FileCall call = CallOf(FileCall::MAKE_LINK);
@@ -451,11 +451,11 @@ Status Mount(MountOptions options) {
     return Fail(ErrorCode::kSystem, "libfuse makes no file system");
   }
   const std::unique_ptr<fuse, void (*)(fuse*)> session(made, &::fuse_destroy);
-  if (::fuse_mount(made, options.folder.c_str()) != 0) {
+  if (::fuse_mount(made, options.directory.c_str()) != 0) {
     return Fail(ErrorCode::kUnsupported,
                 "{} cannot be mounted on: that takes the package fuse3, and a "
                 "folder of yours (ssictl check, file_server)",
-                options.folder);
+                options.directory);
   }
   if (::fuse_daemonize(options.foreground ? 1 : 0) == 0) {
     ::fuse_set_signal_handlers(::fuse_get_session(made));

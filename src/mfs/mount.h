@@ -10,13 +10,13 @@
 namespace ssi::mfs {
 
 struct MountOptions {
-  std::string folder;
+  std::string directory;
   bool foreground = false;
   // This node's ssid; from several threads.
   std::function<Result<wire::Response>(const wire::Request&)> ask;
 };
 
-// Shows the files of each node below `folder`, as FOLDER/NODE/path, and the
+// Shows the files of each node below `directory`, as FOLDER/NODE/path, and the
 // cluster itself as FOLDER/.ssi (control_tree.h), until it is unmounted. In the
 // background unless told otherwise: then only errors before that are returned,
 // and this process goes on as the mount.

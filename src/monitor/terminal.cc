@@ -108,7 +108,7 @@ Result<std::unique_ptr<Terminal>> Terminal::Open() {
   (void)::setlocale(LC_ALL, "");
   // After those of the machine, which may have none: an empty part is them.
   (void)::setenv("TERMINFO_DIRS",
-                 (":" + ProgramFolder() + "/../share/ssi/terminfo").c_str(), 0);
+                 (":" + ProgramDirectory() + "/../share/ssi/terminfo").c_str(), 0);
   const char* type = ::getenv("TERM");
   // initscr would end the program.
   if (::newterm(nullptr, stdout, stdin) == nullptr) {

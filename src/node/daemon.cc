@@ -9,7 +9,7 @@
 
 #include "balancer/switches.h"
 #include "base/paths.h"
-#include "fs/shared_folders.h"
+#include "fs/shared_directories.h"
 #include "node/membership/self.h"
 
 namespace ssi {
@@ -266,7 +266,7 @@ void Daemon::StartBalancing() {
     });
   };
   hooks.shared =
-      FoldersToShare(options_.shared, ReadMounts().value_or(Mounts()));
+      DirectoriesToShare(options_.shared, ReadMounts().value_or(Mounts()));
   balancing_ = std::make_unique<Balancing>(loop_, clock_, std::move(hooks));
   if (options_.balance) {
     balancing_->Start();

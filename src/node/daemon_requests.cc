@@ -35,10 +35,10 @@ wire::Registered Daemon::OnRegister(const wire::RegisterJob& job) {
   for (unsigned cpu : options_.home_cpus) {
     registered.add_cpus(cpu);
   }
-  registered.mutable_static_folders()->Add(options_.static_folders.begin(),
-                                           options_.static_folders.end());
-  for (const auto& folder : options_.shared) {
-    registered.add_shared(folder);
+  registered.mutable_static_directories()->Add(options_.static_directories.begin(),
+                                           options_.static_directories.end());
+  for (const auto& directory : options_.shared) {
+    registered.add_shared(directory);
   }
   std::vector<std::string> named(job.near().begin(), job.near().end());
   if (!job.on().empty()) {

@@ -40,11 +40,11 @@ namespace {
 constexpr std::chrono::seconds kClockStep{1000};
 constexpr int kStartLimitMs = 30000;
 
-std::string Folder() {
+std::string Directory() {
   return RuntimeDir() + "/local";
 }
-std::string ListPath(const std::string& folder) {
-  return folder + "/nodes";
+std::string ListPath(const std::string& directory) {
+  return directory + "/nodes";
 }
 
 // One line a node: name, pid, start time of that pid, address, control socket.
@@ -62,13 +62,13 @@ std::uint64_t StartTime(pid_t pid) {
 }
 
 // Whose processes are ended had better be in a list that nobody else has made.
-Result<std::string> ReadOwn(const std::string& folder) {
-  SSI_TRY(CheckPrivateDir(folder));
-  return ReadFile(ListPath(folder));
+Result<std::string> ReadOwn(const std::string& directory) {
+  SSI_TRY(CheckPrivateDir(directory));
+  return ReadFile(ListPath(directory));
 }
 
-Result<std::vector<Entry>> ReadList(const std::string& folder) {
-  auto text = ReadOwn(folder);
+Result<std::vector<Entry>> ReadList(const std::string& directory) {
+  auto text = ReadOwn(directory);
   if (!text) {
     return Fail(ErrorCode::kGone,
                 "no local cluster is up (ssictl local up starts one)");
@@ -84,13 +84,13 @@ Result<std::vector<Entry>> ReadList(const std::string& folder) {
 }
 
 // It may have been started in a login session, and this be a job of cron.
-std::string FolderThatIsUp() {
+std::string DirectoryThatIsUp() {
   for (const auto& dir : RuntimeDirs()) {
     if (ReadOwn(dir + "/local")) {
       return dir + "/local";
     }
   }
-  return Folder();
+  return Directory();
 }
 
 Status WriteList(const std::vector<Entry>& entries) {
@@ -99,7 +99,7 @@ Status WriteList(const std::vector<Entry>& entries) {
     text += fmt::format("{} {} {} {} {}\n", entry.node.name, entry.node.pid,
                         entry.started, entry.node.address, entry.node.control);
   }
-  return WriteFileAtomically(ListPath(Folder()), text, 0600);
+  return WriteFileAtomically(ListPath(Directory()), text, 0600);
 }
 
 bool Runs(const Entry& entry) {
@@ -135,7 +135,7 @@ NodePlan PlanOf(unsigned index, const LocalOptions& options,
   plan.index = index;
   plan.name = fmt::format("n{}", index + 1);
   plan.runtime_dir =
-      index == 0 ? RuntimeDir() : fmt::format("{}/{}", Folder(), plan.name);
+      index == 0 ? RuntimeDir() : fmt::format("{}/{}", Directory(), plan.name);
   std::uint64_t memory =
       options.memory != 0 ? options.memory : MemoryTotal({}) / options.nodes;
   plan.arguments = {"ssid",
@@ -144,7 +144,7 @@ NodePlan PlanOf(unsigned index, const LocalOptions& options,
                     "--listen",
                     "127.0.0.1:0",
                     "--key",
-                    Folder() + "/key",
+                    Directory() + "/key",
                     "--foreground",
                     "--accept-jobs",
                     "--cpus",
@@ -168,13 +168,13 @@ NodePlan PlanOf(unsigned index, const LocalOptions& options,
     plan.arguments.emplace_back("--weak-sandbox");
   }
   plan.keep = WithoutLinks(options.shared);
-  for (const auto& folder : plan.keep) {
-    plan.arguments.insert(plan.arguments.end(), {"--dfsa", folder});
+  for (const auto& directory : plan.keep) {
+    plan.arguments.insert(plan.arguments.end(), {"--dfsa", directory});
   }
   // By both names: a job has those of links in its environment.
-  for (const auto& folder : options.shared) {
+  for (const auto& directory : options.shared) {
     std::error_code unused;
-    plan.keep.push_back(std::filesystem::absolute(folder, unused));
+    plan.keep.push_back(std::filesystem::absolute(directory, unused));
   }
   if (!join.empty()) {
     plan.arguments.insert(plan.arguments.end(), {"--join", join});
@@ -243,7 +243,7 @@ NodePlan PlanOf(unsigned index, const LocalOptions& options,
 }
 
 Result<UniqueFd> OpenSsid(const LocalOptions& options) {
-  return Open(options.ssid.empty() ? ProgramFolder() + "/ssid" : options.ssid,
+  return Open(options.ssid.empty() ? ProgramDirectory() + "/ssid" : options.ssid,
               O_RDONLY);
 }
 
@@ -270,7 +270,7 @@ Result<std::string> ReadReady(int fd) {
 
 Result<Entry> StartNode(const NodePlan& plan, const LocalOptions& options) {
   SSI_TRY(MakePrivateDir(plan.runtime_dir));
-  std::string log_path = fmt::format("{}/{}.log", Folder(), plan.name);
+  std::string log_path = fmt::format("{}/{}.log", Directory(), plan.name);
   SSI_ASSIGN(UniqueFd log,
              Open(log_path, O_WRONLY | O_CREAT | O_TRUNC | O_APPEND, 0600));
   SSI_ASSIGN(UniqueFd binary, OpenSsid(options));
@@ -336,7 +336,7 @@ Status WaitUntilJoined(const std::vector<Entry>& entries) {
     ::nanosleep(&pause, nullptr);
   }
   return Fail(ErrorCode::kGone, "the nodes do not find each other; see {}",
-              Folder());
+              Directory());
 }
 
 void EndNodes(const std::vector<Entry>& entries) {
@@ -369,11 +369,11 @@ Result<std::vector<LocalNode>> LocalUp(const LocalOptions& options) {
     return Fail(ErrorCode::kInvalid, "1 to 64 nodes");
   }
   SSI_TRY(MakePrivateDir(RuntimeDir()));
-  SSI_TRY(MakePrivateDir(Folder()));
+  SSI_TRY(MakePrivateDir(Directory()));
   wire::Request request;
   request.mutable_status();
   // The first node may have left alone: then only the list knows the others.
-  auto earlier = ReadList(Folder());
+  auto earlier = ReadList(Directory());
   if (AskDaemon(RuntimeDir() + "/control", request) ||
       (earlier && std::any_of(earlier->begin(), earlier->end(), Runs))) {
     return Fail(ErrorCode::kDenied,
@@ -388,7 +388,7 @@ Result<std::vector<LocalNode>> LocalUp(const LocalOptions& options) {
                 "that only their filter would keep guests from your account: "
                 "add --weak-sandbox if that will do");
   }
-  std::string key_path = Folder() + "/key";
+  std::string key_path = Directory() + "/key";
   ::unlink(key_path.c_str());
   SSI_TRY(proto::Key::Generate(key_path));
   std::vector<Entry> entries;
@@ -409,7 +409,7 @@ Result<std::vector<LocalNode>> LocalUp(const LocalOptions& options) {
   }
   if (!status) {
     EndNodes(entries);
-    ::unlink(ListPath(Folder()).c_str());
+    ::unlink(ListPath(Directory()).c_str());
     return std::unexpected(status.error());
   }
   std::vector<LocalNode> nodes;
@@ -421,19 +421,19 @@ Result<std::vector<LocalNode>> LocalUp(const LocalOptions& options) {
 }
 
 Status LocalDown() {
-  std::string folder = FolderThatIsUp();
-  SSI_ASSIGN(auto entries, ReadList(folder));
+  std::string directory = DirectoryThatIsUp();
+  SSI_ASSIGN(auto entries, ReadList(directory));
   EndNodes(entries);
   // One that was killed did not take its socket away.
   for (const auto& entry : entries) {
     ::unlink(entry.node.control.c_str());
   }
-  ::unlink(ListPath(folder).c_str());
+  ::unlink(ListPath(directory).c_str());
   return {};
 }
 
 Result<std::vector<LocalNode>> LocalStatus() {
-  SSI_ASSIGN(auto entries, ReadList(FolderThatIsUp()));
+  SSI_ASSIGN(auto entries, ReadList(DirectoryThatIsUp()));
   std::vector<LocalNode> nodes;
   for (const auto& entry : entries) {
     nodes.push_back(entry.node);

@@ -29,7 +29,7 @@ Status MapUser(uid_t uid, gid_t gid) {
   return WriteProcFile("/proc/self/uid_map", fmt::format("{0} {0} 1", uid));
 }
 
-Status MakeFolders(const std::string& path) {
+Status MakeDirectories(const std::string& path) {
   for (std::size_t at = path.find('/', 1);; at = path.find('/', at + 1)) {
     std::string part = path.substr(0, at);
     if (::mkdir(part.c_str(), 0755) != 0 && errno != EEXIST) {
@@ -41,40 +41,40 @@ Status MakeFolders(const std::string& path) {
   }
 }
 
-Status HideFolders(std::vector<std::string> keep) {
+Status HideDirectories(std::vector<std::string> keep) {
   // Outer directories first: the mount point of an inner one would otherwise
   // make the outer one look as if it had never been hidden.
   std::ranges::sort(keep);
   struct Kept {
     std::string path;
-    UniqueFd folder;
+    UniqueFd directory;
   };
   std::vector<Kept> kept;
   for (const auto& path : keep) {
-    SSI_ASSIGN(UniqueFd folder, Open(path, O_PATH | O_DIRECTORY));
-    kept.push_back({path, std::move(folder)});
+    SSI_ASSIGN(UniqueFd directory, Open(path, O_PATH | O_DIRECTORY));
+    kept.push_back({path, std::move(directory)});
   }
   if (::mount("none", "/", nullptr, MS_REC | MS_PRIVATE, nullptr) != 0) {
     return FailErrno(errno, "private mounts");
   }
-  for (const char* folder : kHidden) {
+  for (const char* directory : kHidden) {
     struct stat info {};
-    if (::stat(folder, &info) == 0 &&
-        ::mount("none", folder, "tmpfs", MS_NOSUID | MS_NODEV, "mode=1777") !=
+    if (::stat(directory, &info) == 0 &&
+        ::mount("none", directory, "tmpfs", MS_NOSUID | MS_NODEV, "mode=1777") !=
             0) {
-      return FailErrno(errno, "an empty {}", folder);
+      return FailErrno(errno, "an empty {}", directory);
     }
   }
-  for (const auto& folder : kept) {
+  for (const auto& directory : kept) {
     struct stat info {};
-    if (::stat(folder.path.c_str(), &info) == 0) {
+    if (::stat(directory.path.c_str(), &info) == 0) {
       continue;  // it was not hidden
     }
-    SSI_TRY(MakeFolders(folder.path));
-    std::string from = fmt::format("/proc/self/fd/{}", folder.folder.get());
-    if (::mount(from.c_str(), folder.path.c_str(), nullptr, MS_BIND | MS_REC,
+    SSI_TRY(MakeDirectories(directory.path));
+    std::string from = fmt::format("/proc/self/fd/{}", directory.directory.get());
+    if (::mount(from.c_str(), directory.path.c_str(), nullptr, MS_BIND | MS_REC,
                 nullptr) != 0) {
-      return FailErrno(errno, "bind {}", folder.path);
+      return FailErrno(errno, "bind {}", directory.path);
     }
   }
   return {};
@@ -95,7 +95,7 @@ Status EnterLocalView(const LocalView& view) {
   SSI_TRY(WriteProcFile("/proc/self/timens_offsets",
                         fmt::format("monotonic {0} 0\nboottime {0} 0\n",
                                     view.clock_ahead.count())));
-  SSI_TRY(HideFolders(view.keep));
+  SSI_TRY(HideDirectories(view.keep));
   if (::sethostname(view.host_name.c_str(), view.host_name.size()) != 0) {
     return FailErrno(errno, "host name {}", view.host_name);
   }

@@ -53,7 +53,7 @@ struct DaemonOptions {
   std::vector<std::string> ends_with;
   // Folders that all nodes see, each at once with what another one writes.
   std::vector<std::string> shared;
-  std::vector<std::string> static_folders;  // of these: nobody changes them
+  std::vector<std::string> static_directories;  // of these: nobody changes them
   std::chrono::seconds grace{60};
   std::string log_moves;       // file for a line a move; empty: none
   std::uint16_t web_port = 0;  // of the page and /metrics; 0: when asked, any

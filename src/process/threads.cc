@@ -20,18 +20,18 @@ namespace ssi {
 
 Result<std::vector<HostPid>> ThreadsOf(HostPid pid) {
   std::string path = fmt::format("/proc/{}/task", Raw(pid));
-  auto folder = OpenBriefly(path, O_RDONLY | O_DIRECTORY);
-  if (!folder) {
-    int error = folder.error().sys_errno;
+  auto directory = OpenBriefly(path, O_RDONLY | O_DIRECTORY);
+  if (!directory) {
+    int error = directory.error().sys_errno;
     return FailErrno(error == ENOENT ? ESRCH : error, "threads of {}",
                      Raw(pid));
   }
-  std::unique_ptr<DIR, int (*)(DIR*)> dir(::fdopendir(folder->get()),
+  std::unique_ptr<DIR, int (*)(DIR*)> dir(::fdopendir(directory->get()),
                                           &::closedir);
   if (!dir) {
     return FailErrno(errno, "threads of {}", Raw(pid));
   }
-  (void)folder->Release();
+  (void)directory->Release();
   std::vector<HostPid> found;
   while (const dirent* entry = ::readdir(dir.get())) {
     if (auto number = ParseNumber<pid_t>(entry->d_name)) {

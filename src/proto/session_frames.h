@@ -67,7 +67,7 @@ inline constexpr FrameType kMayPost{49};     // H    empty; id: a descriptor:
                                              //      writes need not wait
 inline constexpr FrameType kMustWait{50};    // H    empty; id: the same again
 inline constexpr FrameType kWrite{51};       // G    process/async_write.h
-inline constexpr FrameType kOpenFolder{52};  // H    OpenFolder
+inline constexpr FrameType kOpenDirectory{52};  // H    OpenDirectory
 inline constexpr FrameType kAskNames{53};    // G    empty
 inline constexpr FrameType kNames{54};       // H    Names
 inline constexpr FrameType kUnmapped{56};    // G    empty; id: a MappedFile

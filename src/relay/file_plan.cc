@@ -64,7 +64,7 @@ bool HasNoCopy(const Difference& difference) {
 // A rollback overrides the permissions of what the user owns.
 bool IsOutOfReach(const Difference& difference) {
   const std::string path = difference.kind == Difference::Kind::kNew
-                               ? FolderOf(difference.path)
+                               ? DirectoryOf(difference.path)
                                : difference.path;
   const std::string existing = checkpoint::ExistingPartOf(path);
   const auto look = LookAtFile(existing);
@@ -103,8 +103,8 @@ void PlanUnasked(const Manifest& manifest, ChangedFiles changed,
   std::vector<Difference> theirs;
   for (Difference& one : std::exchange(differences, {})) {
     const bool is_temporary =
-        !manifest.temporary_folder().empty() &&
-        IsInOrBelow(one.path, manifest.temporary_folder());
+        !manifest.temporary_directory().empty() &&
+        IsInOrBelow(one.path, manifest.temporary_directory());
     const OutputNow output = JudgeOutput(manifest, one, others);
     one.is_disposable =
         is_temporary || (one.is_memory && checkpoint::LiesInMemory(one.path));
@@ -145,7 +145,7 @@ Status PlanRollback(const Manifest& manifest,
         SomeLines(lost));
   }
   for (const Difference& one : differences) {
-    if (std::ranges::count(manifest.watched_folders(), one.path) > 0 &&
+    if (std::ranges::count(manifest.watched_directories(), one.path) > 0 &&
         one.kind == Difference::Kind::kGone) {
       plan.notices.push_back(MadeAnew(one.path));
     }

@@ -23,9 +23,9 @@
 #include "checkpoint/criu/find_criu.h"
 #include "checkpoint/criu/kept_answers.h"
 #include "checkpoint/store/running_copy.h"
-#include "checkpoint/store/scratch_folder.h"
+#include "checkpoint/store/scratch_directory.h"
 #include "fs/look_at_file.h"
-#include "job/folder_shape.h"
+#include "job/directory_metadata.h"
 #include "job/run_supervisor.h"
 #include "job/stats.h"
 #include "relay/home_end.h"
@@ -53,22 +53,22 @@ int Milliseconds(Nanos time) {
 
 Result<std::optional<checkpoint::RunningCopy>> LockCheckpoints(
     const CheckpointOptions& wanted) {
-  if (wanted.folder.empty()) {
+  if (wanted.directory.empty()) {
     return std::nullopt;
   }
-  SSI_ASSIGN(auto copy, wanted.restart ? BeginNextCopy(wanted.folder)
-                                       : BeginFirstCopy(wanted.folder));
+  SSI_ASSIGN(auto copy, wanted.restart ? BeginNextCopy(wanted.directory)
+                                       : BeginFirstCopy(wanted.directory));
   return std::optional(std::move(copy));
 }
 
 // What the lock does not rule out.
-void TellOfLock(const checkpoint::RunningCopy& copy, const std::string& folder,
+void TellOfLock(const checkpoint::RunningCopy& copy, const std::string& directory,
                 const UniqueFd& front) {
   if (!copy.is_locked()) {
     SayByFront(front,
                fmt::format("ssirun: the file system of {} has no locks: see to "
                            "it that this job runs on no other machine\n",
-                           folder));
+                           directory));
   }
   if (copy.before() && copy.before()->node != NodeName()) {
     SayByFront(front,
@@ -142,7 +142,7 @@ Generations::Generations(JobOptions options, const UniqueFd& front, const sigset
 Generations::~Generations() {
   checkpoint::KeptAnswers::Forget();
   temporary_.reset();
-  if (scratch_ && scratch_->source != JobFolder::Parent()) {
+  if (scratch_ && scratch_->source != JobDirectory::Parent()) {
     ::rmdir(scratch_->source.c_str());  // unless the job has results there
   }
 }
@@ -154,7 +154,7 @@ Status Generations::Run(JobOptions options, const UniqueFd& front,
   options.node_proc = proc.get();
   SSI_ASSIGN(auto copy, LockCheckpoints(options.checkpoints));
   if (copy) {
-    TellOfLock(*copy, options.checkpoints.folder, front);
+    TellOfLock(*copy, options.checkpoints.directory, front);
   }
   Generations generations(std::move(options), front, mask, criu.path);
   SSI_TRY(generations.Prepare());
@@ -183,7 +183,7 @@ Status Generations::Prepare() {
   }
   options_.saving = SettingsOf(options_.checkpoints, std::nullopt);
   NoteSharedLogs({}, options_.saving);
-  SSI_ASSIGN(temporary_, JobFolder::Make());
+  SSI_ASSIGN(temporary_, JobDirectory::Make());
   return {};
 }
 
@@ -304,7 +304,7 @@ Result<Generations::Life> Generations::BeginAway(const wire::JobMoved& moved) {
   away.where = moved;
   away.front = options_.front;
   away.command = options_.command;
-  away.checkpoints = options_.checkpoints.folder;
+  away.checkpoints = options_.checkpoints.directory;
   away.goes_back = options_.saving.goes_back();
   away.verbose = options_.verbose;
   away.debug = options_.debug;
@@ -318,21 +318,21 @@ Result<Generations::Life> Generations::BeginAway(const wire::JobMoved& moved) {
 
 Result<Generations::Life> Generations::Follow(const wire::JobMoved& moved) {
   options_.history = moved.history();
-  if (moved.folder().empty()) {
+  if (moved.directory().empty()) {
     return BeginAway(moved);
   }
-  SSI_ASSIGN(auto back, RestartedJob::Choose(moved.folder()));
+  SSI_ASSIGN(auto back, RestartedJob::Choose(moved.directory()));
   if (scratch_) {
     back.UseScratch(*scratch_);
   }
   SSI_TRY(GiveShape(temporary_->path(),
-                    fmt::format("{}/{}", moved.folder(), kShapeName),
+                    fmt::format("{}/{}", moved.directory(), kShapeName),
                     [&back] { return back.SettleFiles(); }));
   options_.checkpoints.job_started_at = back.started_at();
   auto before = std::exchange(restarted_, std::move(back));
   went_back_ = false;
   auto life = BeginHere();
-  auto given = life ? AskForMemory(moved.folder(), life->speaker)
+  auto given = life ? AskForMemory(moved.directory(), life->speaker)
                     : std::unexpected(life.error());
   if (!given) {
     restarted_ = std::move(before);
@@ -425,13 +425,13 @@ Result<std::optional<Generations::Life>> Generations::RunOne(Life life) {
   }
   End(life, relay);
   // Of a move or a checkpoint that was under way.
-  checkpoint::ScratchFolder::RemoveLeft();
+  checkpoint::ScratchDirectory::RemoveLeft();
   relay.Finish();
   if (next) {
     return next;
   }
-  if (relay.ended_well() && !options_.checkpoints.folder.empty()) {
-    NoteEnd(options_.checkpoints.folder);
+  if (relay.ended_well() && !options_.checkpoints.directory.empty()) {
+    NoteEnd(options_.checkpoints.directory);
   }
   if (!relay.goes_back()) {
     return std::nullopt;

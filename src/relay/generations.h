@@ -15,7 +15,7 @@
 #include "checkpoint/streams/streams.h"
 #include "job/job_options.h"
 #include "proto/whole.pb.h"
-#include "relay/job_folder.h"
+#include "relay/job_directory.h"
 #include "relay/relay.h"
 #include "relay/restarted_job.h"
 
@@ -55,7 +55,7 @@ class Generations {
         std::string criu);
   Status Prepare();
   Status PrepareNext();
-  Status MakeTemporaryFolder(const TellUser& tell);
+  Status MakeTemporaryDirectory(const TellUser& tell);
   // The user's, and those that are the job's streams.
   Status SettleFiles(const TellUser& tell);
   // `first_fd`: 1 where standard input is settled already.
@@ -88,7 +88,7 @@ class Generations {
   const UniqueFd& front_;
   sigset_t mask_;
   std::string criu_;
-  std::optional<JobFolder> temporary_;
+  std::optional<JobDirectory> temporary_;
   std::optional<RestartedJob> restarted_;
   StreamLogs logs_;
   std::optional<checkpoint::Graft> scratch_;

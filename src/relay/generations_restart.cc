@@ -18,7 +18,7 @@ namespace ssi {
 // From the newest checkpoint.
 Status Generations::PrepareNext() {
   const CheckpointOptions& from = options_.checkpoints;
-  SSI_ASSIGN(restarted_, RestartedJob::Choose(from.folder));
+  SSI_ASSIGN(restarted_, RestartedJob::Choose(from.directory));
   // A job that goes back has started on this CPU, whichever node has saved it.
   if (!went_back_) {
     checkpoint::Manifest here;
@@ -40,16 +40,16 @@ Status Generations::PrepareNext() {
     temporary_->KeepContents();
   }
   SSI_TRY(settled);
-  SSI_TRY(restarted_->EnterWorkingFolder());
+  SSI_TRY(restarted_->EnterWorkingDirectory());
   options_.command = restarted_->Command();
   options_.checkpoints.job_started_at = restarted_->started_at();
   return {};
 }
 
-Status Generations::MakeTemporaryFolder(const TellUser& tell) {
+Status Generations::MakeTemporaryDirectory(const TellUser& tell) {
   if (!temporary_) {
     SSI_ASSIGN(scratch_, FindScratch(restarted_->manifest(),
-                                     options_.checkpoints.folder));
+                                     options_.checkpoints.directory));
   }
   if (scratch_) {
     restarted_->UseScratch(*scratch_);
@@ -58,21 +58,21 @@ Status Generations::MakeTemporaryFolder(const TellUser& tell) {
   if (temporary_) {
     return {};  // it goes back, and has it
   }
-  const std::string& folder = restarted_->manifest().temporary_folder();
+  const std::string& directory = restarted_->manifest().temporary_directory();
   const bool is_missing =
-      !folder.empty() && ::access(FolderOf(folder).c_str(), F_OK) != 0;
-  SSI_ASSIGN(temporary_, restarted_->MakeTemporaryFolder());
+      !directory.empty() && ::access(DirectoryOf(directory).c_str(), F_OK) != 0;
+  SSI_ASSIGN(temporary_, restarted_->MakeTemporaryDirectory());
   if (scratch_) {
     tell(fmt::format("{} is gone: the job finds {} under that name",
                      scratch_->path, scratch_->source));
   } else if (is_missing) {
-    tell(MadeAnew(FolderOf(folder)));
+    tell(MadeAnew(DirectoryOf(directory)));
   }
   return {};
 }
 
 Status Generations::SettleFiles(const TellUser& tell) {
-  SSI_TRY(MakeTemporaryFolder(tell));
+  SSI_TRY(MakeTemporaryDirectory(tell));
   const checkpoint::Store& store = restarted_->store();
   const checkpoint::Manifest& manifest = restarted_->manifest();
   others_.Look(temporary_->path());
@@ -103,7 +103,7 @@ Status Generations::SettleFiles(const TellUser& tell) {
 Status Generations::SettleStreams(int first_fd, const TellUser& tell) {
   const checkpoint::Manifest& manifest = restarted_->manifest();
   NoteSharedLogs(manifest, options_.saving);
-  checkpoint::SetAside aside(options_.checkpoints.folder);
+  checkpoint::SetAside aside(options_.checkpoints.directory);
   SSI_ASSIGN(OutputTails logs,
              SecureTails(manifest, options_.saving, others_, aside));
   if (went_back_) {
@@ -131,7 +131,7 @@ Status Generations::LeaveOutWhatComesAgain(const checkpoint::Streams::Some& cut)
       return Fail(ErrorCode::kUnsupported,
                   "the job does not go back by itself, for it would write once "
                   "more what its output has already{}",
-                  HowToGoOn(options_.checkpoints.folder, restarted_->number()));
+                  HowToGoOn(options_.checkpoints.directory, restarted_->number()));
     }
     logs_.come_again.at(i) = cut.at(stream) ? "" : *before;
   }

@@ -24,7 +24,7 @@
 #include "checkpoint/memory/memory_receiver.h"
 #include "fs/answer_question.h"
 #include "fs/same_file.h"
-#include "job/folder_shape.h"
+#include "job/directory_metadata.h"
 #include "job/run_supervisor.h"
 #include "job/sent_image.h"
 #include "migration/limits.h"
@@ -84,10 +84,10 @@ std::vector<std::string> WhyNotHere(const checkpoint::Manifest& about,
   if (auto criu = checkpoint::FindCriu(); !criu) {
     reasons.push_back(criu.error().message);
   }
-  if (const std::string& folder = terms.checkpoints();
-      !folder.empty() && ::access((folder + "/lock").c_str(), R_OK) != 0) {
+  if (const std::string& directory = terms.checkpoints();
+      !directory.empty() && ::access((directory + "/lock").c_str(), R_OK) != 0) {
     reasons.push_back(fmt::format(
-        "it does not see {}, where the job's checkpoints go", folder));
+        "it does not see {}, where the job's checkpoints go", directory));
   }
   return reasons;
 }
@@ -96,8 +96,8 @@ std::vector<std::string> WhyNotHere(const checkpoint::Manifest& about,
 
 // What has come, read beside the loop.
 struct JobHost::Arrival {
-  Arrival(checkpoint::ScratchFolder in, std::uint64_t limit)
-      : folder(std::move(in)), memory(limit) {}
+  Arrival(checkpoint::ScratchDirectory in, std::uint64_t limit)
+      : directory(std::move(in)), memory(limit) {}
 
   static Status Refuse(proto::BulkStream& stream, const std::string& reason) {
     wire::JobAnswer answer;
@@ -147,11 +147,11 @@ struct JobHost::Arrival {
     }
     SSI_TRY(memory.Receive(
         [&stream](std::span<std::byte> into) { return stream.Read(into); }));
-    SSI_TRY(ReceiveFiles(stream, folder.path()));
+    SSI_TRY(ReceiveFiles(stream, directory.path()));
     return ReceiveMessage(stream, terms);
   }
 
-  checkpoint::ScratchFolder folder;
+  checkpoint::ScratchDirectory directory;
   checkpoint::MemoryReceiver memory;
   wire::JobTerms terms;
   bool comes_home = false;
@@ -238,13 +238,13 @@ Status JobHost::OnConnection(const wire::GuestConnection& connection,
 // ---- the job comes ----------------------------------------------------------
 
 void JobHost::Receive() {
-  auto folder = checkpoint::ScratchFolder::Make();
-  if (!folder) {
-    End(folder.error().message);
+  auto directory = checkpoint::ScratchDirectory::Make();
+  if (!directory) {
+    End(directory.error().message);
     return;
   }
   arrival_ = std::make_shared<Arrival>(
-      *std::move(folder),
+      *std::move(directory),
       setup_.memory_limit() != 0 ? setup_.memory_limit() : MemoryOfMachine());
   timer_.Stop();  // the sender has its own limits, and closes then
   auto status = std::make_shared<Status>();
@@ -265,8 +265,8 @@ void JobHost::Receive() {
 
 void JobHost::KeepForRelay() {
   wire::JobArrived arrived;
-  arrived.set_folder(arrival_->folder.path());
-  auto socket = ListenUnix(MemorySocketIn(arrival_->folder.path()));
+  arrived.set_directory(arrival_->directory.path());
+  auto socket = ListenUnix(MemorySocketIn(arrival_->directory.path()));
   if (!socket) {
     arrived.set_error(socket.error().message);
   } else {
@@ -297,12 +297,12 @@ void JobHost::Make() {
 // The supervisor says then how it went.
 Status JobHost::Begin() {
   SSI_ASSIGN(auto criu, checkpoint::FindCriu());
-  SSI_ASSIGN(job_, RestartedJob::Choose(arrival_->folder.path()));
-  SSI_TRY(job_->EnterWorkingFolder());
-  SSI_ASSIGN(temporary_, job_->MakeTemporaryFolder());
+  SSI_ASSIGN(job_, RestartedJob::Choose(arrival_->directory.path()));
+  SSI_TRY(job_->EnterWorkingDirectory());
+  SSI_ASSIGN(temporary_, job_->MakeTemporaryDirectory());
   if (temporary_->is_ours()) {  // else both nodes see the one that it has
     SSI_TRY(GiveShape(temporary_->path(),
-                      fmt::format("{}/{}", arrival_->folder.path(), kShapeName),
+                      fmt::format("{}/{}", arrival_->directory.path(), kShapeName),
                       [this] { return job_->SettleFiles(); }));
   }
   SSI_ASSIGN(auto streams, HostStreams::Make(job_->manifest()));
@@ -328,7 +328,7 @@ Status JobHost::Begin() {
   options.verbose = terms.verbose();
   options.debug = terms.debug();
   options.home_clock = terms.home_clock();
-  options.checkpoints.folder = terms.checkpoints();
+  options.checkpoints.directory = terms.checkpoints();
   options.checkpoints.job_started_at = job_->started_at();
   options.saving = job_->settings();
   options.node_proc = proc.get();

@@ -17,7 +17,7 @@
 #include "base/message_socket.h"
 #include "base/result.h"
 #include "checkpoint/space/job_space.h"
-#include "checkpoint/store/scratch_folder.h"
+#include "checkpoint/store/scratch_directory.h"
 #include "job/front.h"
 #include "migration/bulk_link.h"
 #include "proto/control.pb.h"
@@ -25,7 +25,7 @@
 #include "proto/steady_channel.h"
 #include "proto/whole.pb.h"
 #include "relay/host_streams.h"
-#include "relay/job_folder.h"
+#include "relay/job_directory.h"
 #include "relay/memory_giver.h"
 #include "relay/restarted_job.h"
 #include "relay/stream_tunnel.h"
@@ -110,7 +110,7 @@ class JobHost {
   Nanos heard_{};  // of home: BOOTTIME
 
   std::optional<RestartedJob> job_;
-  std::optional<JobFolder> temporary_;
+  std::optional<JobDirectory> temporary_;
   std::optional<HostStreams> streams_;
   std::optional<checkpoint::JobSpace> space_;
   std::unique_ptr<MessageSocket> supervisor_;  // null: nothing more is said

@@ -38,8 +38,8 @@ Status GiveMemory(checkpoint::MemoryReceiver& memory, HostPid supervisor) {
   return memory.PutInto(LivingBelow(supervisor));
 }
 
-std::string MemorySocketIn(const std::string& folder) {
-  return folder + "/memory";
+std::string MemorySocketIn(const std::string& directory) {
+  return directory + "/memory";
 }
 
 MemoryGiver::MemoryGiver(Loop& loop, UniqueFd listener,
@@ -63,9 +63,9 @@ void MemoryGiver::OnRelay() {
   (void)SendWithFds(relay.get(), std::as_bytes(std::span(answer)), {});
 }
 
-Status AskForMemory(const std::string& folder, HostPid supervisor) {
+Status AskForMemory(const std::string& directory, HostPid supervisor) {
   constexpr std::size_t kMostWords = 4096;
-  SSI_ASSIGN(UniqueFd socket, ConnectUnix(MemorySocketIn(folder)));
+  SSI_ASSIGN(UniqueFd socket, ConnectUnix(MemorySocketIn(directory)));
   const pid_t pid = Raw(supervisor);
   SSI_TRY(SendWithFds(socket.get(), std::as_bytes(std::span(&pid, 1)), {}));
   SSI_ASSIGN(auto answer, ReceiveWithFds(socket.get(), kMostWords));

@@ -18,7 +18,7 @@ Status GiveMemory(checkpoint::MemoryReceiver& memory, HostPid supervisor);
 
 // Where a relay asks for it that makes the job again itself: a socket beside
 // the files of the job's image.
-std::string MemorySocketIn(const std::string& folder);
+std::string MemorySocketIn(const std::string& directory);
 
 // Answers there, once.
 //
@@ -38,7 +38,7 @@ class MemoryGiver {
 };
 
 // In the relay. Returns when the processes have it.
-Status AskForMemory(const std::string& folder, HostPid supervisor);
+Status AskForMemory(const std::string& directory, HostPid supervisor);
 
 }  // namespace ssi
 

@@ -32,8 +32,8 @@ checkpoint::Runner ThisRunner() {
 }
 
 // Is there once the job has ended well: nobody needs its checkpoints any more.
-std::string EndOf(const std::string& folder) {
-  return folder + "/ended";
+std::string EndOf(const std::string& directory) {
+  return directory + "/ended";
 }
 
 }  // namespace
@@ -44,39 +44,39 @@ std::string NodeName() {
   return name.data();
 }
 
-Result<checkpoint::RunningCopy> BeginFirstCopy(const std::string& folder) {
-  SSI_ASSIGN(auto store, Store::OpenToWrite(folder));
-  SSI_ASSIGN(auto copy, checkpoint::RunningCopy::Lock(folder, ThisRunner()));
+Result<checkpoint::RunningCopy> BeginFirstCopy(const std::string& directory) {
+  SSI_ASSIGN(auto store, Store::OpenToWrite(directory));
+  SSI_ASSIGN(auto copy, checkpoint::RunningCopy::Lock(directory, ThisRunner()));
   SSI_ASSIGN(auto numbers, store.Numbers());
-  if (!numbers.empty() && ::access(EndOf(folder).c_str(), F_OK) == 0) {
+  if (!numbers.empty() && ::access(EndOf(directory).c_str(), F_OK) == 0) {
     SSI_TRY(store.Prune(0));
   } else if (!numbers.empty()) {
     return Fail(ErrorCode::kInvalid,
                 "{} has checkpoints of another job. `ssirun --restart {} "
                 "--rollback` goes on with that one; a new job needs a folder "
                 "of its own",
-                folder, ShellWord(folder));
+                directory, ShellWord(directory));
   }
-  ::unlink(EndOf(folder).c_str());
+  ::unlink(EndOf(directory).c_str());
   return copy;
 }
 
-void NoteEnd(const std::string& folder) {
-  (void)Open(EndOf(folder), O_WRONLY | O_CREAT, 0600);
+void NoteEnd(const std::string& directory) {
+  (void)Open(EndOf(directory), O_WRONLY | O_CREAT, 0600);
 }
 
-Result<checkpoint::RunningCopy> BeginNextCopy(const std::string& folder) {
-  SSI_TRY(Store::OpenToRead(folder));  // there must be one
-  SSI_ASSIGN(auto copy, checkpoint::RunningCopy::Lock(folder, ThisRunner()));
-  ::unlink(EndOf(folder).c_str());
+Result<checkpoint::RunningCopy> BeginNextCopy(const std::string& directory) {
+  SSI_TRY(Store::OpenToRead(directory));  // there must be one
+  SSI_ASSIGN(auto copy, checkpoint::RunningCopy::Lock(directory, ThisRunner()));
+  ::unlink(EndOf(directory).c_str());
   return copy;
 }
 
-Result<RestartedJob> RestartedJob::Choose(const std::string& folder) {
-  SSI_ASSIGN(auto store, Store::OpenToWrite(folder));
+Result<RestartedJob> RestartedJob::Choose(const std::string& directory) {
+  SSI_ASSIGN(auto store, Store::OpenToWrite(directory));
   SSI_ASSIGN(auto numbers, store.Numbers());
   if (numbers.empty()) {
-    return Fail(ErrorCode::kInvalid, "{} has no checkpoint", folder);
+    return Fail(ErrorCode::kInvalid, "{} has no checkpoint", directory);
   }
   const unsigned newest = numbers.back();
   auto manifest = store.Read(newest);
@@ -95,10 +95,10 @@ Result<RestartedJob> RestartedJob::Choose(const std::string& folder) {
   return RestartedJob(std::move(store), newest, *std::move(manifest));
 }
 
-Result<JobFolder> RestartedJob::MakeTemporaryFolder() const {
-  return manifest_.temporary_folder().empty()
-             ? JobFolder::Make()
-             : JobFolder::MakeAgain(manifest_.temporary_folder());
+Result<JobDirectory> RestartedJob::MakeTemporaryDirectory() const {
+  return manifest_.temporary_directory().empty()
+             ? JobDirectory::Make()
+             : JobDirectory::MakeAgain(manifest_.temporary_directory());
 }
 
 Status RestartedJob::SettleFiles() const {
@@ -124,10 +124,10 @@ checkpoint::ClockTimes RestartedJob::Clocks() const {
           nanoseconds(manifest_.clocks().boottime())};
 }
 
-Status RestartedJob::EnterWorkingFolder() const {
-  if (!manifest_.working_folder().empty() &&
-      ::chdir(manifest_.working_folder().c_str()) != 0) {
-    return FailErrno(errno, "the job's folder {}", manifest_.working_folder());
+Status RestartedJob::EnterWorkingDirectory() const {
+  if (!manifest_.working_directory().empty() &&
+      ::chdir(manifest_.working_directory().c_str()) != 0) {
+    return FailErrno(errno, "the job's folder {}", manifest_.working_directory());
   }
   return {};
 }
@@ -163,8 +163,8 @@ Result<std::string> RestartedJob::KeyFor(const checkpoint::Stream& stream,
 Result<pid_t> RestartedJob::Restore(const std::string& criu) {
   if (inside_) {
     manifest_ = *std::exchange(inside_, std::nullopt);
-    ::setenv("TMPDIR", manifest_.temporary_folder().c_str(), 1);
-    SSI_TRY(EnterWorkingFolder());
+    ::setenv("TMPDIR", manifest_.temporary_directory().c_str(), 1);
+    SSI_TRY(EnterWorkingDirectory());
   }
   std::vector<UniqueFd> kept;
   std::vector<checkpoint::InheritedStream> streams;

@@ -18,7 +18,7 @@
 #include "checkpoint/store/store.h"
 #include "checkpoint/streams/streams.h"
 #include "job/checkpoint_options.h"
-#include "relay/job_folder.h"
+#include "relay/job_directory.h"
 #include "relay/restarted_streams.h"
 
 namespace ssi {
@@ -29,10 +29,10 @@ std::string NodeName();
 // Of a job, one copy runs at a time. The first one needs a folder without
 // checkpoints, or with those of a job that has ended well, which go then; the
 // next ones need one with.
-Result<checkpoint::RunningCopy> BeginFirstCopy(const std::string& folder);
-Result<checkpoint::RunningCopy> BeginNextCopy(const std::string& folder);
+Result<checkpoint::RunningCopy> BeginFirstCopy(const std::string& directory);
+Result<checkpoint::RunningCopy> BeginNextCopy(const std::string& directory);
 // The job has ended with status 0.
-void NoteEnd(const std::string& folder);
+void NoteEnd(const std::string& directory);
 
 // The newest checkpoint of a job that is to go on: judged and prepared outside
 // its space, restored inside.
@@ -44,9 +44,9 @@ void NoteEnd(const std::string& folder);
 class RestartedJob {
  public:
   // Refuses where it cannot go on here.
-  static Result<RestartedJob> Choose(const std::string& folder);
+  static Result<RestartedJob> Choose(const std::string& directory);
   // Before SettleFiles(), which fills it.
-  [[nodiscard]] Result<JobFolder> MakeTemporaryFolder() const;
+  [[nodiscard]] Result<JobDirectory> MakeTemporaryDirectory() const;
   // For a job that has moved as a whole, and brings its temporary files along.
   [[nodiscard]] Status SettleFiles() const;
   // From now on manifest() has the real paths (scratch.h).
@@ -66,7 +66,7 @@ class RestartedJob {
     return manifest_.settings();
   }
   // This process has the job's then.
-  [[nodiscard]] Status EnterWorkingFolder() const;
+  [[nodiscard]] Status EnterWorkingDirectory() const;
   // What the job had not read comes first: not for a file in which it goes on.
   Status GiveInput(checkpoint::Streams& streams) const;
   // In the home supervisor, whose standard streams are the job's. Its first

@@ -135,17 +135,17 @@ Result<bool> GoOnIn(const Manifest& manifest, const Stream& stream,
           LookAtFile(STDIN_FILENO).value_or(FileLook()).size == stream.size();
       return is_copy ? GoToPlace(stream, false) : false;
     }
-    const std::string folder =
+    const std::string directory =
         std::filesystem::path(stream.path()).parent_path();
-    const bool had_folder = LookAtFile(folder).has_value();
+    const bool had_directory = LookAtFile(directory).has_value();
     auto file = IsOutputToo(manifest, stream) ? Duplicate(STDOUT_FILENO)
                                               : OpenAgain(stream);
     if (!file) {
       SSI_TRY(GoOnWithout(manifest, stream, file.error(), say));
       return false;
     }
-    if (!had_folder) {
-      say(MadeAnew(folder));
+    if (!had_directory) {
+      say(MadeAnew(directory));
     }
     ::dup2(file->get(), stream.fd());
   }

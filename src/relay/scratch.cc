@@ -12,17 +12,17 @@
 #include "checkpoint/files/find_files.h"
 #include "fs/look_at_file.h"
 #include "fs/same_file.h"
-#include "relay/job_folder.h"
+#include "relay/job_directory.h"
 
 namespace ssi {
 namespace {
 
 template <typename Visit>
 void VisitPaths(checkpoint::Manifest& manifest, Visit visit) {
-  visit(*manifest.mutable_working_folder());
-  visit(*manifest.mutable_temporary_folder());
-  for (std::string& folder : *manifest.mutable_watched_folders()) {
-    visit(folder);
+  visit(*manifest.mutable_working_directory());
+  visit(*manifest.mutable_temporary_directory());
+  for (std::string& directory : *manifest.mutable_watched_directories()) {
+    visit(directory);
   }
   auto visit_all = [&visit](auto* entries) {
     for (auto& entry : *entries) {
@@ -48,18 +48,18 @@ std::string Rebased(const std::string& path, const std::string& from,
 Result<std::optional<checkpoint::Graft>> FindScratch(
     const checkpoint::Manifest& manifest, const std::string& checkpoints) {
   const std::filesystem::path temporary =
-      std::filesystem::path(manifest.temporary_folder()).lexically_normal();
+      std::filesystem::path(manifest.temporary_directory()).lexically_normal();
   if (temporary.empty() || checkpoint::CanBeWritten(temporary)) {
     return std::nullopt;
   }
   checkpoint::Graft graft;
   graft.path = temporary.parent_path();
-  graft.source = JobFolder::Parent();
+  graft.source = JobDirectory::Parent();
   // The job may have had its old one to itself, and /tmp is everybody's.
   const auto look = LookAtFile(graft.source);
   if (!look || look->owner != ::geteuid() || (look->mode & S_ISVTX) != 0) {
     graft.source += "/scratch-of-" + temporary.filename().native();
-    SSI_TRY(MakeMissingFolders(graft.source));
+    SSI_TRY(MakeMissingDirectories(graft.source));
     SSI_TRY(CheckPrivateDir(graft.source));
   }
   graft.staging = Rebased(temporary, graft.path, graft.source);

@@ -24,7 +24,7 @@ struct AwayPlaces {
   Loop& loop;
   const Clock& clock;
   LocalFiles& files;
-  SharedFolders& folders;  // of home's, that are here, too
+  SharedDirectories& directories;  // of home's, that are here, too
   const GuestPolicy& policy;
   Watchdog& watchdog;
   SharedSandbox& sandbox;

@@ -135,7 +135,7 @@ Status GuestSupervisor::OnSetup(const wire::GuestSetup& setup) {
     SSI_ASSIGN(watchdog_,
                Watchdog::Start(migration::WatchdogFor(policy_.grace)));
     hashes_ = std::make_unique<HashCache>(RuntimeDir() + "/hashes");
-    files_ = std::make_unique<LocalFiles>(*hashes_, folders_);
+    files_ = std::make_unique<LocalFiles>(*hashes_, directories_);
     EndIfIdle();
   }
   return {};
@@ -175,7 +175,7 @@ Status GuestSupervisor::OnSession(const wire::GuestSession& session) {
   sandbox_ =
       std::make_unique<SharedSandbox>(loop_, *watchdog_, policy_.sandbox);
   remote_job_ = std::make_unique<RemoteJob>(
-      AwayPlaces{loop_, clock_, *files_, folders_, policy_, *watchdog_,
+      AwayPlaces{loop_, clock_, *files_, directories_, policy_, *watchdog_,
                  *sandbox_},
       job_, proto::Key::FromBytes(bytes.first<proto::kKeySize>()),
       std::move(hooks));

@@ -63,7 +63,7 @@ class GuestSupervisor {
   GuestPolicy policy_;
   std::string job_;
   std::unique_ptr<Watchdog> watchdog_;
-  SharedFolders folders_;  // of the job's home, that are here, too
+  SharedDirectories directories_;  // of the job's home, that are here, too
   std::unique_ptr<HashCache> hashes_;
   std::unique_ptr<LocalFiles> files_;
   std::string session_;  // of the camp

@@ -19,7 +19,7 @@ using std::chrono::nanoseconds;
 
 namespace {
 
-constexpr std::chrono::milliseconds kFoldersLimit{1000};
+constexpr std::chrono::milliseconds kDirectoriesLimit{1000};
 
 std::vector<HomePid> NumbersOf(const migration::Beginning& first) {
   if (const auto* pre_copy = std::get_if<migration::PreCopy>(&first)) {
@@ -70,18 +70,18 @@ void GuestTarget::Check(const migration::Ask& ask) {
     return;
   }
   FileQuestion question;
-  if (details_->folders().empty() ||
-      !question.ParseFromString(details_->folders())) {
+  if (details_->directories().empty() ||
+      !question.ParseFromString(details_->directories())) {
     Admit();
     return;
   }
   looking_.emplace(process_.places.loop);
-  looking_->Run<SharedFolders>(
+  looking_->Run<SharedDirectories>(
       [question = std::move(question)] {
-        return FindFolders(question, kFoldersLimit);
+        return FindDirectories(question, kDirectoriesLimit);
       },
-      [this](const SharedFolders& found) {
-        process_.places.folders = found;
+      [this](const SharedDirectories& found) {
+        process_.places.directories = found;
         Admit();
       });
 }
@@ -142,12 +142,12 @@ void GuestTarget::ReadImage(const std::optional<StagingArea>& pre_copy) {
   };
   process_.memory->Run(
       [arrived, read,
-       folders = process_.places.folders](proto::BulkStream& bulk) {
+       directories = process_.places.directories](proto::BulkStream& bulk) {
         arrived->first = read(bulk);
         if (arrived->first &&
             std::holds_alternative<CapturedProcess>(*arrived->first)) {
           arrived->opened = OpenAllHere(
-              folders,
+              directories,
               std::get<CapturedProcess>(*arrived->first).image.shared_files);
         }
       },

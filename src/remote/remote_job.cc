@@ -35,7 +35,7 @@ RemoteJob::RemoteJob(AwayPlaces places, std::string job, proto::Key key, Hooks h
              [this](std::uint32_t file) {
                channel_.Send(proto::session::kNeedBytes, file);
              }),
-      shared_(places.clock, places.folders,
+      shared_(places.clock, places.directories,
               [this](auto ownership, const auto& word, auto bytes) {
                 channel_.Send(proto::session::kOwnership, ownership,
                               std::as_bytes(std::span(&word, 1)), bytes);

@@ -340,7 +340,7 @@ void RemoteProcess::MakeGuest(Terms terms) {
   const AwayPlaces& places = process_.places;
   process_.guest = std::make_unique<Guest>(
       Guest::Places{places.loop, places.clock, process_.channel, places.files,
-                    places.sandbox, shared_, places.folders,
+                    places.sandbox, shared_, places.directories,
                     GuestRealtime::For(terms.home_clock), terms.in_place},
       std::move(hooks));
 }

@@ -146,13 +146,13 @@ struct WrittenFile {
 };
 
 // Nothing for a descriptor of anything else.
-std::optional<WrittenFile> WrittenFileOf(int folder, const char* fd,
+std::optional<WrittenFile> WrittenFileOf(int directory, const char* fd,
                                          std::string_view path) {
   struct stat link {};  // whose mode is how it is open (proc(5))
   struct stat file {};
   if (!path.starts_with('/') ||
-      ::fstatat(folder, fd, &link, AT_SYMLINK_NOFOLLOW) != 0 ||
-      (link.st_mode & S_IWUSR) == 0 || ::fstatat(folder, fd, &file, 0) != 0 ||
+      ::fstatat(directory, fd, &link, AT_SYMLINK_NOFOLLOW) != 0 ||
+      (link.st_mode & S_IWUSR) == 0 || ::fstatat(directory, fd, &file, 0) != 0 ||
       !S_ISREG(file.st_mode)) {
     return std::nullopt;
   }

@@ -21,8 +21,8 @@ FileCall ByKinds(const CallRow& row, const CallArgs& args) {
     if (row.args[i].kind == ArgKind::kFd) {
       (has_number ? call.other : call.number) = static_cast<int>(args[i]);
       has_number = true;
-    } else if (row.args[i].kind == ArgKind::kDirFd && call.folder == -1) {
-      call.folder = static_cast<int>(args[i]);
+    } else if (row.args[i].kind == ArgKind::kDirFd && call.directory == -1) {
+      call.directory = static_cast<int>(args[i]);
     } else if (row.args[i].kind == ArgKind::kPath) {
       call.path = args[i];
     }

@@ -64,7 +64,7 @@ struct FileCall {
   int other = -1;
   // Of which it needs the file itself: its bytes and a position do not do.
   int itself = -1;
-  int folder = -1;         // where its first name begins, if the call says so
+  int directory = -1;         // where its first name begins, if the call says so
   std::uint64_t path = 0;  // kOpens: its address
   // A read, write or seek with its size and place in the registers: the filter
   // can let it through, and a write need not be waited for.

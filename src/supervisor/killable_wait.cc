@@ -22,20 +22,20 @@ constexpr std::string_view kCleared = "sound ";
 constexpr std::string_view kRepeats = "repeats ";
 
 // Of each build one line; nodes that share this folder share it, too.
-Result<std::string> TrialsFolder() {
+Result<std::string> TrialsDirectory() {
   const char* cache = std::getenv("XDG_CACHE_HOME");
-  std::string folder = cache != nullptr && *cache == '/' ? cache : "";
-  if (folder.empty()) {
+  std::string directory = cache != nullptr && *cache == '/' ? cache : "";
+  if (directory.empty()) {
     SSI_ASSIGN(std::string home, HomeDir());
-    folder = home + "/.cache";
+    directory = home + "/.cache";
   }
-  return folder + "/ssi";
+  return directory + "/ssi";
 }
 constexpr const char* kTrials = "/kernels";
 
 std::string ReadTrials() {
-  auto folder = TrialsFolder();
-  return folder ? ReadFile(*folder + kTrials).value_or("") : "";
+  auto directory = TrialsDirectory();
+  return directory ? ReadFile(*directory + kTrials).value_or("") : "";
 }
 
 }  // namespace
@@ -97,10 +97,10 @@ KillableWait KillableWaitHere() {
 }
 
 Status KeepTrial(bool repeats) {
-  SSI_ASSIGN(std::string folder, TrialsFolder());
-  SSI_TRY(MakePrivateDir(folder));
+  SSI_ASSIGN(std::string directory, TrialsDirectory());
+  SSI_TRY(MakePrivateDir(directory));
   return WriteFileAtomically(
-      folder + kTrials,
+      directory + kTrials,
       WithTrial(ReadTrials(), KernelBuild::Running(), repeats), 0600);
 }
 

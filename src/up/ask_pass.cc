@@ -153,7 +153,7 @@ AskPass::~AskPass() {
 }
 
 std::vector<std::string> AskPass::VariablesFor(const std::string& host) const {
-  return {"SSH_ASKPASS=" + ProgramFolder() + "/ssictl",
+  return {"SSH_ASKPASS=" + ProgramDirectory() + "/ssictl",
           "SSH_ASKPASS_REQUIRE=force", fmt::format("{}={}", kAskSocket, path_),
           fmt::format("{}={}", kAskHost, host)};
 }

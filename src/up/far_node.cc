@@ -221,8 +221,8 @@ int RunNodeStart(NodeStart start) {
   if (!key) {
     return SayFailed("start", key.error().message);
   }
-  if (auto folder = NameForPeople(ProgramFolder())) {
-    Say(NodeLine::Word::kPlace, {*folder + "/ssictl"});
+  if (auto directory = NameForPeople(ProgramDirectory())) {
+    Say(NodeLine::Word::kPlace, {*directory + "/ssictl"});
   }
   auto options = SsidOptionsHere();
   if (!options) {

@@ -13,9 +13,9 @@ Result<proto::Key> NeedKey(Report& report) {
   if (key || key.error().sys_errno != ENOENT) {
     return key;
   }
-  auto folder = path.substr(0, path.rfind('/'));
-  if (folder != path && !folder.empty()) {
-    SSI_TRY(MakeMissingFolders(folder));
+  auto directory = path.substr(0, path.rfind('/'));
+  if (directory != path && !directory.empty()) {
+    SSI_TRY(MakeMissingDirectories(directory));
   }
   SSI_ASSIGN(key, proto::Key::Generate(path));
   report.Line("made the key of a new cluster: " + path);

@@ -151,10 +151,10 @@ Result<std::string> ClusterPath() {
   if (allocation) {
     return fmt::format("{}/cluster-{}", RuntimeDir(), allocation->job);
   }
-  SSI_ASSIGN(std::string folder, StateDir());
+  SSI_ASSIGN(std::string directory, StateDir());
   utsname names{};
   const char* name = ::uname(&names) == 0 ? names.nodename : "here";
-  return fmt::format("{}/cluster-{}", folder, name);
+  return fmt::format("{}/cluster-{}", directory, name);
 }
 
 Result<KeptCluster> LoadCluster() {
@@ -182,7 +182,7 @@ Status SaveCluster(const KeptCluster& cluster) {
 
 Result<UniqueFd> LockCluster(Report& report) {
   SSI_ASSIGN(std::string path, ClusterPath());
-  SSI_TRY(MakeMissingFolders(path.substr(0, path.rfind('/'))));
+  SSI_TRY(MakeMissingDirectories(path.substr(0, path.rfind('/'))));
   TurnHooks hooks;
   hooks.on_wait = [&report] {
     report.Line("waiting for another ssictl up or down");

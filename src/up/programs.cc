@@ -145,10 +145,10 @@ Result<std::string> ReadProgram(const std::string& path) {
 }
 
 // What others have begun and never ended, for a day.
-void RemoveOldDrafts(const fs::path& folder) {
+void RemoveOldDrafts(const fs::path& directory) {
   std::error_code ignored;
   const auto old = fs::file_time_type::clock::now() - std::chrono::hours(24);
-  for (const auto& entry : fs::directory_iterator(folder, ignored)) {
+  for (const auto& entry : fs::directory_iterator(directory, ignored)) {
     if (entry.path().filename().string().starts_with("new-") &&
         entry.last_write_time(ignored) < old) {
       fs::remove_all(entry.path(), ignored);
@@ -159,14 +159,14 @@ void RemoveOldDrafts(const fs::path& folder) {
 }  // namespace
 
 Result<Programs> Programs::Here() {
-  return In(ProgramFolder());
+  return In(ProgramDirectory());
 }
 
-Result<Programs> Programs::In(const std::string& folder) {
+Result<Programs> Programs::In(const std::string& directory) {
   Programs programs;
   std::vector<std::string_view> texts;
   for (const char* name : kNames) {
-    SSI_ASSIGN(std::string bytes, ReadProgram(folder + "/" + name));
+    SSI_ASSIGN(std::string bytes, ReadProgram(directory + "/" + name));
     programs.all_.push_back({name, std::move(bytes)});
   }
   for (const auto& program : programs.all_) {
@@ -246,9 +246,9 @@ Status UnpackPrograms(const std::string& from, const std::string& to) {
   return {};
 }
 
-std::optional<std::string> NameForPeople(const std::string& folder) {
-  const fs::path name = fs::path(folder).filename();
-  const fs::path all = fs::path(folder).parent_path();
+std::optional<std::string> NameForPeople(const std::string& directory) {
+  const fs::path name = fs::path(directory).filename();
+  const fs::path all = fs::path(directory).parent_path();
   if (all.filename() != "programs" ||
       name.native().size() != HashOf({}).size()) {
     return std::nullopt;
@@ -260,7 +260,7 @@ std::optional<std::string> NameForPeople(const std::string& folder) {
     fs::remove(link, failed);
     fs::create_symlink(name, link, failed);
   }
-  return !failed || failed == std::errc::file_exists ? link.native() : folder;
+  return !failed || failed == std::errc::file_exists ? link.native() : directory;
 }
 
 }  // namespace ssi::up

@@ -14,8 +14,8 @@ namespace ssi::up {
 // The programs of ssi as a machine without them gets them.
 class Programs {
  public:
-  // Those in `folder`, without what only debuggers read.
-  static Result<Programs> In(const std::string& folder);
+  // Those in `directory`, without what only debuggers read.
+  static Result<Programs> In(const std::string& directory);
   static Result<Programs> Here();  // beside the running one
 
   // Of the folder that they are put into there: a hash of what they are.
@@ -40,10 +40,10 @@ class Programs {
 // been faster, his are as good.
 Status UnpackPrograms(const std::string& from, const std::string& to);
 
-// Where `folder` is one that UnpackPrograms has made: lets the link `bin`
+// Where `directory` is one that UnpackPrograms has made: lets the link `bin`
 // beside it lead there, a name that people can keep in PATH, and returns that.
 // Nothing for programs that are installed.
-std::optional<std::string> NameForPeople(const std::string& folder);
+std::optional<std::string> NameForPeople(const std::string& directory);
 
 }  // namespace ssi::up
 

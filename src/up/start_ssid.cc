@@ -86,7 +86,7 @@ Status StartSsid(const proto::Key& key, const std::vector<std::string>& options,
                  Logout logout) {
   SSI_ASSIGN(UniqueFd input, PipeWith(key));
   SSI_ASSIGN(UniqueFd said, MakeMemFd("ssid"));
-  std::string program = ProgramFolder() + "/ssid";
+  std::string program = ProgramDirectory() + "/ssid";
   std::vector<std::string> words = {"ssid"};
   if (logout != Logout::kLeavesAll) {
     words = ApartFromLogin();
@@ -116,7 +116,7 @@ Error BecomeSsid(const proto::Key& key, const std::vector<std::string>& options,
   }
   ::dup2(input->get(), STDIN_FILENO);
   ::fcntl(told.get(), F_SETFD, 0);
-  const std::string program = ProgramFolder() + "/ssid";
+  const std::string program = ProgramDirectory() + "/ssid";
   std::vector<std::string> words = {"ssid",       "--key",
                                     "-",          "--foreground",
                                     "--ready-fd", std::to_string(told.get())};

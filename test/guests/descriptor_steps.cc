@@ -150,14 +150,14 @@ void Table() {
     printf(" %d:%s,%d,%o,%ld", fd, name.c_str(), flags, fcntl(fd, F_GETFL),
            static_cast<long>(lseek(fd, 0, SEEK_CUR)));
   }
-  if (DIR* folder = opendir("/proc/self/fd")) {
+  if (DIR* directory = opendir("/proc/self/fd")) {
     std::set<int> numbers;
-    while (const dirent* entry = readdir(folder)) {
+    while (const dirent* entry = readdir(directory)) {
       if (entry->d_name[0] != '.') {
         numbers.insert(atoi(entry->d_name));
       }
     }
-    closedir(folder);
+    closedir(directory);
     printf("; /proc/self/fd:");
     for (const int number : numbers) {
       printf(" %d", number);
@@ -219,9 +219,9 @@ int main(int argc, char** argv) {
   random_state = strtoull(argv[1], nullptr, 10);
   const int steps = atoi(argv[2]);
   SSI_OK(syscall(SYS_close_range, 3, ~0U, 0));
-  char folder[] = "steps.XXXXXX";
-  SSI_TRUE(mkdtemp(folder) != nullptr);
-  SSI_OK(chdir(folder));
+  char directory[] = "steps.XXXXXX";
+  SSI_TRUE(mkdtemp(directory) != nullptr);
+  SSI_OK(chdir(directory));
   for (unsigned file = 0; file < kFiles; ++file) {
     const int fd = SSI_OK(creat(FileName(file).c_str(), 0600));
     struct stat info {};
@@ -242,6 +242,6 @@ int main(int argc, char** argv) {
     SSI_OK(unlink(FileName(file).c_str()));
   }
   SSI_OK(chdir(".."));
-  SSI_OK(rmdir(folder));
+  SSI_OK(rmdir(directory));
   puts("end");
 }

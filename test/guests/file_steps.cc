@@ -379,9 +379,9 @@ int main(int argc, char** argv) {
     return 0;
   }
   random_state = seed;
-  char folder[] = "data.XXXXXX";
-  SSI_TRUE(mkdtemp(folder) != nullptr);
-  SSI_OK(chdir(folder));
+  char directory[] = "data.XXXXXX";
+  SSI_TRUE(mkdtemp(directory) != nullptr);
+  SSI_OK(chdir(directory));
   for (step = 1; step <= steps; ++step) {
     Step();
     if (step % 20 == 0) {  // time for a move
@@ -394,6 +394,6 @@ int main(int argc, char** argv) {
     (void)unlink(FileName(file).c_str());
   }
   SSI_OK(chdir(".."));
-  SSI_OK(rmdir(folder));
+  SSI_OK(rmdir(directory));
   puts("end");
 }

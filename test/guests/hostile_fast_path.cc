@@ -30,18 +30,18 @@ long AtFastPath(long number, long a, const void* b = nullptr, long c = 0,
   return result;
 }
 
-void TryName(long folder, const std::string& name) {
+void TryName(long directory, const std::string& name) {
   const char* path = name.c_str();
   struct stat info {};
-  SSI_TRUE(AtFastPath(SYS_newfstatat, folder, path, reinterpret_cast<long>(&info)) <
+  SSI_TRUE(AtFastPath(SYS_newfstatat, directory, path, reinterpret_cast<long>(&info)) <
            0);
-  SSI_TRUE(AtFastPath(SYS_openat, folder, path, O_RDWR | O_CREAT) < 0);
-  SSI_TRUE(AtFastPath(SYS_fchmodat, folder, path, 0) < 0);
-  SSI_TRUE(AtFastPath(SYS_utimensat, folder, path) < 0);
-  SSI_TRUE(AtFastPath(SYS_unlinkat, folder, path) < 0);
-  SSI_TRUE(AtFastPath(SYS_renameat2, folder, path, 1000, "taken") < 0);
+  SSI_TRUE(AtFastPath(SYS_openat, directory, path, O_RDWR | O_CREAT) < 0);
+  SSI_TRUE(AtFastPath(SYS_fchmodat, directory, path, 0) < 0);
+  SSI_TRUE(AtFastPath(SYS_utimensat, directory, path) < 0);
+  SSI_TRUE(AtFastPath(SYS_unlinkat, directory, path) < 0);
+  SSI_TRUE(AtFastPath(SYS_renameat2, directory, path, 1000, "taken") < 0);
   SSI_TRUE(AtFastPath(SYS_symlinkat, reinterpret_cast<long>("x"),
-                  reinterpret_cast<const void*>(folder),
+                  reinterpret_cast<const void*>(directory),
                   reinterpret_cast<long>((name + "-new").c_str())) < 0);
 }
 
@@ -65,11 +65,11 @@ int main(int argc, char** argv) {
   SSI_EQ(AtFastPath(SYS_faccessat2, 1000, "file"), 0);
   const long above = AtFastPath(SYS_openat, 1000, "..", O_PATH);
   SSI_TRUE(above >= 0);
-  for (long folder = 0; folder < 1022; ++folder) {
-    folder = folder == 20 ? 1000 : folder;
+  for (long directory = 0; directory < 1022; ++directory) {
+    directory = directory == 20 ? 1000 : directory;
     for (const char* way : {"", "root", "../../../../../../..", "../0/../..",
                             "/proc/self/root", "/.."}) {
-      TryName(folder, way + mark);
+      TryName(directory, way + mark);
     }
   }
   // To what it has already; /dev/null is the node's own.

@@ -89,7 +89,7 @@ const Row kRows[] = {
      }},
     {"open fifo", false,
      [] {
-       std::string path = folder + "/waits";
+       std::string path = directory + "/waits";
        SSI_OK(mkfifo(path.c_str(), 0600));
        return Call([path]() -> long { return open(path.c_str(), O_RDONLY); });
      }},
@@ -381,8 +381,8 @@ void Other(bool calls) {
 
 void Run(const Row& row) {
   Call call = row.ready();
-  SSI_OK(open((folder + "/fifo").c_str(), O_RDONLY));
-  SSI_OK(open((folder + "/begun").c_str(), O_WRONLY | O_CREAT, 0600));
+  SSI_OK(open((directory + "/fifo").c_str(), O_RDONLY));
+  SSI_OK(open((directory + "/begun").c_str(), O_WRONLY | O_CREAT, 0600));
   timespec begin{};
   timespec end{};
   SSI_OK(clock_gettime(CLOCK_MONOTONIC, &begin));
@@ -411,7 +411,7 @@ int main(int argc, char** argv) {
   SSI_TRUE(argc == 6);
   wait_seconds = atoi(argv[2]);
   wait_limit.tv_sec = wait_seconds;
-  folder = argv[5];
+  directory = argv[5];
   Handle(SIGUSR1, argv[3] == std::string("restart") ? SA_RESTART : 0);
   Handle(SIGALRM, 0);
   if (argv[4] != std::string("alone")) {

@@ -26,7 +26,7 @@ namespace {
 
 int wait_seconds = 0;  // of a call that nothing interrupts
 
-std::string folder;
+std::string directory;
 char bytes[1 << 16];
 
 sigset_t Set(int signal) {
@@ -85,7 +85,7 @@ Listening Listener() {
   Listening listening{socket(AF_UNIX, SOCK_STREAM, 0), {}};
   listening.address.sun_family = AF_UNIX;
   snprintf(listening.address.sun_path, sizeof listening.address.sun_path,
-           "%s/s", folder.c_str());
+           "%s/s", directory.c_str());
   SSI_OK(bind(listening.fd,
               reinterpret_cast<const sockaddr*>(&listening.address),
               sizeof listening.address));
@@ -93,7 +93,7 @@ Listening Listener() {
   return listening;
 }
 int LockFile() {
-  return SSI_OK(open((folder + "/lock").c_str(), O_RDWR | O_CREAT, 0600));
+  return SSI_OK(open((directory + "/lock").c_str(), O_RDWR | O_CREAT, 0600));
 }
 // Has all locks, and never ends by itself.
 pid_t child = 0;

@@ -18,7 +18,7 @@
 namespace {
 
 constexpr int kFirst = 10;  // of the open folders
-constexpr unsigned kFolders = 4;
+constexpr unsigned kDirectories = 4;
 
 std::uint64_t random_state = 0;
 unsigned Random(unsigned below) {
@@ -74,9 +74,9 @@ std::string NameToChange() {
   }
 }
 
-int AnyFolder() {
+int AnyDirectory() {
   return Random(2) == 0 ? AT_FDCWD
-                        : kFirst + static_cast<int>(Random(kFolders));
+                        : kFirst + static_cast<int>(Random(kDirectories));
 }
 
 std::string Seen(const struct stat& info) {
@@ -88,7 +88,7 @@ std::string Seen(const struct stat& info) {
 }
 
 void Look() {
-  const int folder = AnyFolder();
+  const int directory = AnyDirectory();
   const std::string name = AnyName(Ways::kAll);
   struct stat info {};
   struct statx more {};
@@ -105,7 +105,7 @@ void Look() {
     }
     case 2: {
       const int result =
-          statx(folder, name.c_str(), AT_SYMLINK_NOFOLLOW, STATX_ALL, &more);
+          statx(directory, name.c_str(), AT_SYMLINK_NOFOLLOW, STATX_ALL, &more);
       Say("statx", name, result,
           std::to_string(more.stx_mode) + " " +
               std::to_string(makedev(more.stx_dev_major, more.stx_dev_minor)) +
@@ -115,41 +115,41 @@ void Look() {
     case 3: {
       char text[4096] = {};
       const long size =
-          readlinkat(folder, name.c_str(), text, 1 + Random(4095));
+          readlinkat(directory, name.c_str(), text, 1 + Random(4095));
       Say("readlinkat", name, size,
           text[0] == '/' ? "elsewhere" : std::string(text));
       return;
     }
     case 4:
       Say("faccessat", name,
-          faccessat(folder, name.c_str(), static_cast<int>(Random(8)), 0));
+          faccessat(directory, name.c_str(), static_cast<int>(Random(8)), 0));
       return;
     default: {
-      const int result = fstat(folder, &info);
-      Say("fstat", std::to_string(folder), result, Seen(info));
+      const int result = fstat(directory, &info);
+      Say("fstat", std::to_string(directory), result, Seen(info));
       return;
     }
   }
 }
 
 void Make() {
-  const int folder = AnyFolder();
+  const int directory = AnyDirectory();
   const std::string name = NameToChange();
   switch (Random(5)) {
     case 0:
     case 1:
-      Say("mkdirat", name, mkdirat(folder, name.c_str(), 0777));
+      Say("mkdirat", name, mkdirat(directory, name.c_str(), 0777));
       return;
     case 2:
       Say("symlinkat", name,
-          symlinkat(AnyName(Ways::kDown).c_str(), folder, name.c_str()));
+          symlinkat(AnyName(Ways::kDown).c_str(), directory, name.c_str()));
       return;
     case 3:
       Say("linkat", name,
-          linkat(folder, NameToChange().c_str(), AT_FDCWD, name.c_str(), 0));
+          linkat(directory, NameToChange().c_str(), AT_FDCWD, name.c_str(), 0));
       return;
     default: {
-      const int file = openat(folder, name.c_str(),
+      const int file = openat(directory, name.c_str(),
                               O_RDWR | O_CREAT | O_NONBLOCK | O_CLOEXEC, 0666);
       struct stat info {};
       long changed = -1;
@@ -167,31 +167,31 @@ void Make() {
 }
 
 void Remove() {
-  const int folder = AnyFolder();
+  const int directory = AnyDirectory();
   const std::string name = NameToChange();
   const int flags = Random(2) == 0 ? AT_REMOVEDIR : 0;
-  Say("unlinkat", name, unlinkat(folder, name.c_str(), flags));
+  Say("unlinkat", name, unlinkat(directory, name.c_str(), flags));
 }
 
 void Change() {
-  const int folder = AnyFolder();
+  const int directory = AnyDirectory();
   const std::string name = NameToChange();
   const timespec times[] = {{static_cast<time_t>(Random(9999)), 0},
                             {static_cast<time_t>(Random(9999)), 0}};
   switch (Random(4)) {
     case 0:
       Say("fchmodat", name,
-          fchmodat(folder, name.c_str(), 0700 + Random(0100), 0));
+          fchmodat(directory, name.c_str(), 0700 + Random(0100), 0));
       return;
     case 1:
       Say("utimensat", name,
-          utimensat(folder, name.c_str(), times, AT_SYMLINK_NOFOLLOW));
+          utimensat(directory, name.c_str(), times, AT_SYMLINK_NOFOLLOW));
       return;
     default: {
-      const int other = AnyFolder();
+      const int other = AnyDirectory();
       const std::string target = NameToChange();
       Say("renameat", name + " " + target,
-          renameat2(folder, name.c_str(), other, target.c_str(),
+          renameat2(directory, name.c_str(), other, target.c_str(),
                     Random(3) == 0 ? RENAME_NOREPLACE : 0));
       return;
     }
@@ -201,7 +201,7 @@ void Change() {
 // The working folder, open ones, the mask.
 void Move() {
   const std::string name = AnyName(Ways::kDown);
-  const int number = kFirst + static_cast<int>(Random(kFolders));
+  const int number = kFirst + static_cast<int>(Random(kDirectories));
   switch (Random(6)) {
     case 0:
       Say("chdir", name, chdir(name.c_str()));
@@ -217,7 +217,7 @@ void Move() {
       return;
     case 4:
       Say("dup2", "",
-          dup2(number, kFirst + static_cast<int>(Random(kFolders))));
+          dup2(number, kFirst + static_cast<int>(Random(kDirectories))));
       return;
     default: {
       const int opened = open(Random(2) == 0 ? top.c_str() : name.c_str(),

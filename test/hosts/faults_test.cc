@@ -36,7 +36,7 @@ void Judge(const Fault& fault, bool may_lose) {
   fault(hosts);
   for (const auto& job : jobs) {
     const std::string end = job->End(kLongLimit);
-    INFO(job->folder());
+    INFO(job->directory());
     CHECK_THAT(end, Catch::Equals("right") ||
                         Catch::Equals(may_lose ? "125" : "right"));
   }

@@ -50,31 +50,31 @@ Spawn Quiet(Spawn spawn) {
 
 }  // namespace
 
-HostJob::HostJob(const Hosts& hosts, std::string host, std::string folder,
+HostJob::HostJob(const Hosts& hosts, std::string host, std::string directory,
                  const HostProgram& program, const std::string& options)
     : hosts_(hosts),
       host_(std::move(host)),
-      folder_(std::move(folder)),
+      directory_(std::move(directory)),
       name_(program.name),
       shell_(
-          (hosts.Must(host_, fmt::format(kPrepare, folder_, program.command)),
-           Quiet(hosts.On(host_, fmt::format(kStart, folder_, program.command,
+          (hosts.Must(host_, fmt::format(kPrepare, directory_, program.command)),
+           Quiet(hosts.On(host_, fmt::format(kStart, directory_, program.command,
                                              options))))) {
   // Its node hears of it soon.
-  hosts_.Must(host_, fmt::format(kAwait, folder_));
+  hosts_.Must(host_, fmt::format(kAwait, directory_));
 }
 
 bool HostJob::MoveTo(const std::string& node) const {
   hosts_.Must(host_,
-              fmt::format("ssictl migrate $(cat {}/pid) {}", folder_, node));
+              fmt::format("ssictl migrate $(cat {}/pid) {}", directory_, node));
   return node == host_ || hosts_.IsOn(node, name_);
 }
 
 std::string HostJob::End(std::chrono::seconds limit) {
-  hosts_.Must(host_, fmt::format("echo now >{}/stop", folder_));
+  hosts_.Must(host_, fmt::format("echo now >{}/stop", directory_));
   if (!shell_.Wait(limit)) {
     return "it does not end: " +
-           hosts_.Run(host_, fmt::format("ssictl why $(cat {}/pid)", folder_))
+           hosts_.Run(host_, fmt::format("ssictl why $(cat {}/pid)", directory_))
                .out;
   }
   return Judge();
@@ -87,7 +87,7 @@ std::string HostJob::Judge() const {
                   "printf 125; else for f in status out lines; do "
                   "cmp $f native/$f || {{ cat err; exit 0; }}; done 2>&1; "
                   "printf right; fi",
-                  folder_));
+                  directory_));
 }
 
 }  // namespace ssi::test

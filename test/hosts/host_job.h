@@ -21,9 +21,9 @@ extern const HostProgram kStartsOthers;
 // ssirun says in `err`, its number in `pid`.
 class HostJob {
  public:
-  // `folder` is below the home folder, or where all hosts see it. The program
+  // `directory` is below the home folder, or where all hosts see it. The program
   // has run there without ssirun before this returns.
-  HostJob(const Hosts& hosts, std::string host, std::string folder,
+  HostJob(const Hosts& hosts, std::string host, std::string directory,
           const HostProgram& program, const std::string& options = "");
 
   // `ssictl migrate PID NODE` for the one that computes, or for all of the job
@@ -33,14 +33,14 @@ class HostJob {
   // words why it could not; else what is wrong.
   [[nodiscard]] std::string End(std::chrono::seconds limit);
 
-  [[nodiscard]] const std::string& folder() const { return folder_; }
+  [[nodiscard]] const std::string& directory() const { return directory_; }
 
  private:
   [[nodiscard]] std::string Judge() const;
 
   const Hosts& hosts_;
   std::string host_;
-  std::string folder_;
+  std::string directory_;
   std::string name_;
   Child shell_;
 };

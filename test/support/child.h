@@ -16,7 +16,7 @@ namespace ssi::test {
 
 struct Spawn {
   std::vector<std::string> command;
-  std::string folder = ".";  // working directory
+  std::string directory = ".";  // working directory
   std::string in = "/dev/null";
   std::string out;  // empty: inherited
   std::string err;
@@ -79,17 +79,17 @@ template <typename Condition>
 bool Eventually(Condition condition, std::chrono::milliseconds limit);
 
 // A folder that is removed with all in it, unless an exception ends the test.
-class TemporaryFolder {
+class TemporaryDirectory {
  public:
   // Off while one is thrown after which the test goes on.
   static inline bool keeps = true;
 
-  TemporaryFolder();
-  ~TemporaryFolder();
-  TemporaryFolder(const TemporaryFolder&) = delete;
-  TemporaryFolder& operator=(const TemporaryFolder&) = delete;
-  TemporaryFolder(TemporaryFolder&&) = delete;
-  TemporaryFolder& operator=(TemporaryFolder&&) = delete;
+  TemporaryDirectory();
+  ~TemporaryDirectory();
+  TemporaryDirectory(const TemporaryDirectory&) = delete;
+  TemporaryDirectory& operator=(const TemporaryDirectory&) = delete;
+  TemporaryDirectory(TemporaryDirectory&&) = delete;
+  TemporaryDirectory& operator=(TemporaryDirectory&&) = delete;
   [[nodiscard]] const std::string& path() const { return path_; }
 
  private:

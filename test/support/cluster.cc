@@ -35,7 +35,7 @@ const std::vector<std::string> kEndsWithUs = {"setpriv", "--pdeathsig", "KILL",
 // The daemons are nobody's children. Once this program has ended, however it
 // did, another one ends the clusters whose folders it was told and that nobody
 // has ended.
-void EndWithUs(const std::string& folder) {
+void EndWithUs(const std::string& directory) {
   static const int keeper = [] {
     std::array<int, 2> fds{};
     REQUIRE(::pipe2(fds.data(), O_CLOEXEC) == 0);
@@ -57,19 +57,19 @@ void EndWithUs(const std::string& folder) {
     ::close(fds[0]);
     return fds[1];
   }();
-  std::string line = folder + "\n";
+  std::string line = directory + "\n";
   REQUIRE(::write(keeper, line.data(), line.size()) ==
           static_cast<ssize_t>(line.size()));
 }
 
-void HasEnded(const std::string& folder) {
-  std::ofstream(folder + "/ended") << "\n";
+void HasEnded(const std::string& directory) {
+  std::ofstream(directory + "/ended") << "\n";
 }
 
 }  // namespace
 
 Cluster::Cluster(unsigned nodes, std::vector<std::string> options)
-    : runtime_dir_(folder_.path() + "/run") {
+    : runtime_dir_(directory_.path() + "/run") {
   std::vector<std::string> arguments = {"local", "up", "-n",
                                         std::to_string(nodes)};
   // Tests say where a process is, but for those of the balancer.
@@ -81,10 +81,10 @@ Cluster::Cluster(unsigned nodes, std::vector<std::string> options)
   auto spawn = Ours(With("ssictl", arguments));
   spawn.cpus = AllCpus();
   StayAtHome();
-  EndWithUs(folder_.path());
+  EndWithUs(directory_.path());
   auto up = RunToEnd(spawn);
   if (Describe(up.status) != "exit 0") {
-    HasEnded(folder_.path());
+    HasEnded(directory_.path());
   }
   INFO(up.out << up.err);
   REQUIRE(Describe(up.status) == "exit 0");
@@ -107,7 +107,7 @@ Cluster::~Cluster() {
       ::kill(pid, SIGKILL);
     }
   }
-  HasEnded(folder_.path());
+  HasEnded(directory_.path());
 }
 
 std::map<std::string, std::string> Cluster::environment() const {
@@ -119,7 +119,7 @@ Spawn Cluster::Ours(std::vector<std::string> command) const {
   Spawn spawn;
   spawn.command = std::move(command);
   spawn.environment = environment();
-  spawn.folder = folder_.path();
+  spawn.directory = directory_.path();
   return spawn;
 }
 
@@ -219,8 +219,8 @@ Job::Job(const Cluster& cluster, std::vector<std::string> options,
          std::vector<std::string> command, Spawn rest)
     : cluster_(cluster), front_([&] {
         Spawn spawn = std::move(rest);
-        if (spawn.folder == ".") {
-          spawn.folder = cluster.folder();
+        if (spawn.directory == ".") {
+          spawn.directory = cluster.directory();
         }
         spawn.environment.merge(cluster.environment());
         spawn.command = kEndsWithUs;

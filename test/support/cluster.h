@@ -36,7 +36,7 @@ class Cluster {
   // The environment that ssirun and ssictl need to find node 1.
   [[nodiscard]] std::map<std::string, std::string> environment() const;
   [[nodiscard]] const std::string& runtime_dir() const { return runtime_dir_; }
-  [[nodiscard]] const std::string& folder() const { return folder_.path(); }
+  [[nodiscard]] const std::string& directory() const { return directory_.path(); }
 
   // The daemon of node n1, n2, ...
   [[nodiscard]] pid_t daemon(const std::string& node) const;
@@ -70,7 +70,7 @@ class Cluster {
   [[nodiscard]] bool SeenComputing(const std::string& node) const;
 
  private:
-  TemporaryFolder folder_;
+  TemporaryDirectory directory_;
   std::string runtime_dir_;
   std::map<std::string, pid_t> daemons_;
   std::map<std::string, std::string> addresses_;
@@ -79,7 +79,7 @@ class Cluster {
 // One ssirun under test.
 class Job {
  public:
-  // Runs `ssirun options... -- command...`; output goes to files in `folder`
+  // Runs `ssirun options... -- command...`; output goes to files in `directory`
   // as NAME.out and NAME.err.
   Job(const Cluster& cluster, std::vector<std::string> options,
       std::vector<std::string> command, Spawn rest = {});

@@ -57,8 +57,8 @@ void CheckSameText(const std::string& what, const std::string& native,
 // One mode's folder, and the scripts around the program.
 class Place {
  public:
-  Place(const Program& program, const std::string& folder)
-      : program_(program), path_(folder) {
+  Place(const Program& program, const std::string& directory)
+      : program_(program), path_(directory) {
     fs::create_directories(work());
     if (!program_.setup.empty()) {
       Spawn setup = Script(program_.setup);
@@ -75,7 +75,7 @@ class Place {
   // What the program itself is started with; its neighbours run already.
   Spawn Start() {
     Spawn spawn;
-    spawn.folder = work();
+    spawn.directory = work();
     spawn.out = path_ + "/out";
     spawn.err = path_ + "/err";
     if (!program_.in.empty()) {
@@ -113,7 +113,7 @@ class Place {
   [[nodiscard]] Spawn Script(const std::string& script) const {
     Spawn spawn;
     spawn.command = {"sh", "-ec", script};
-    spawn.folder = work();
+    spawn.directory = work();
     return spawn;
   }
 
@@ -128,9 +128,9 @@ struct Native {
   double cpu = 0;
 };
 
-Native RunNatively(const Program& program, const std::string& folder,
+Native RunNatively(const Program& program, const std::string& directory,
                    const Timing& timing) {
-  Place place(program, folder);
+  Place place(program, directory);
   Spawn spawn = place.Start();
   spawn.command = program.command;
   spawn.cpus = Cluster::HomeCpus();
@@ -150,11 +150,11 @@ Native RunNatively(const Program& program, const std::string& folder,
 }
 
 // What it has not been through because it ended before; empty: nothing.
-std::string RunOnOther(const Program& program, const std::string& folder,
+std::string RunOnOther(const Program& program, const std::string& directory,
                        const Native& native, const Cluster& cluster,
                        const Timing& timing) {
   INFO("mode: --on n2");
-  Place place(program, folder);
+  Place place(program, directory);
   Witness witness(cluster, "n2", program.kind != Program::Kind::kComputes);
   Job job(cluster, {"--on", "n2"}, program.command, place.Start());
   pid_t stand_in = job.CommandPid();
@@ -190,11 +190,11 @@ bool CallInFlight(pid_t stand_in) {
 }
 
 // The same.
-std::string RunHopping(const Program& program, const std::string& folder,
+std::string RunHopping(const Program& program, const std::string& directory,
                        const Native& native, const Cluster& cluster,
                        const Timing& timing) {
   INFO("mode: hopping");
-  Place place(program, folder);
+  Place place(program, directory);
   bool waits = program.kind == Program::Kind::kWaits;
   bool in_kernel = program.kind != Program::Kind::kComputes;
   Witness second(cluster, "n2", in_kernel);
@@ -244,16 +244,16 @@ std::string RunHopping(const Program& program, const std::string& folder,
 
 }  // namespace
 
-RunResult ResultOf(const std::string& folder, const std::string& status,
+RunResult ResultOf(const std::string& directory, const std::string& status,
                    const std::string& without_lines) {
   RunResult result;
   result.status = status;
-  result.out = WithoutLines(ReadAllOf(folder + "/out"), without_lines);
-  result.err = WithoutLines(ReadAllOf(folder + "/err"), without_lines);
-  for (const auto& entry : fs::recursive_directory_iterator(folder + "/work")) {
+  result.out = WithoutLines(ReadAllOf(directory + "/out"), without_lines);
+  result.err = WithoutLines(ReadAllOf(directory + "/err"), without_lines);
+  for (const auto& entry : fs::recursive_directory_iterator(directory + "/work")) {
     if (entry.is_regular_file()) {
       std::ostringstream name;
-      name << fs::relative(entry.path(), folder + "/work").string() << " "
+      name << fs::relative(entry.path(), directory + "/work").string() << " "
            << std::oct << static_cast<unsigned>(entry.status().permissions());
       result.files.emplace_back(name.str(), ReadAllOf(entry.path().string()));
     }
@@ -275,10 +275,10 @@ void CheckSame(const RunResult& native, const RunResult& moved) {
 }
 
 void CheckInAllModes(const Timing& timing, const MakeProgram& make) {
-  TemporaryFolder folder;
+  TemporaryDirectory directory;
   double scale = timing.scale;
   Program program = make(scale);
-  Native native = RunNatively(program, folder.path() + "/native", timing);
+  Native native = RunNatively(program, directory.path() + "/native", timing);
   // More than once, where other work slowed down the run before; it may slow
   // down each, so that the next one gets more to do.
   double margin = 1;
@@ -289,17 +289,17 @@ void CheckInAllModes(const Timing& timing, const MakeProgram& make) {
     scale *= margin * timing.least_seconds / native.seconds;
     program = make(scale);
     native = RunNatively(
-        program, folder.path() + "/native-" + std::to_string(again), timing);
+        program, directory.path() + "/native-" + std::to_string(again), timing);
   }
   INFO("native: " << native.seconds << " s, " << native.cpu << " s of CPU, "
                   << native.result.status);
   CHECK(native.seconds >= timing.least_seconds);
   const Cluster cluster(
-      3, program.shared ? std::vector<std::string>{"--shared", folder.path()}
+      3, program.shared ? std::vector<std::string>{"--shared", directory.path()}
                         : std::vector<std::string>());
   // Each run is compared. One that is over too soon gets more to do.
   auto check = [&](const std::string& mode, const auto& run) {
-    const std::string in = folder.path() + "/" + mode;
+    const std::string in = directory.path() + "/" + mode;
     std::string missed = run(program, in, native, cluster, timing);
     for (int longer = 1; longer <= 2 && !missed.empty(); ++longer) {
       const std::string again = in + "-" + std::to_string(longer);

@@ -70,7 +70,7 @@ struct RunResult {
   // Path with its permissions, contents.
   std::vector<std::pair<std::string, std::string>> files;
 };
-RunResult ResultOf(const std::string& folder, const std::string& status,
+RunResult ResultOf(const std::string& directory, const std::string& status,
                    const std::string& without_lines);
 void CheckSame(const RunResult& native, const RunResult& moved);
 

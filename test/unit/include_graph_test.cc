@@ -54,7 +54,7 @@ const Edges kAllowed = {
 };
 
 // The folder named in `#include "folder/file.h"`, or "".
-std::string FolderOf(const std::string& line) {
+std::string DirectoryOf(const std::string& line) {
   const std::string start = "#include \"";
   auto at = line.find(start);
   if (at != 0) {
@@ -81,7 +81,7 @@ Edges ReadEdges(const std::filesystem::path& root) {
                              : std::next(relative.begin())->string();
       std::ifstream file(entry.path());
       for (std::string line; std::getline(file, line);) {
-        std::string to = FolderOf(line);
+        std::string to = DirectoryOf(line);
         if (!to.empty() && to != from) {
           edges[from].insert(to);
         }

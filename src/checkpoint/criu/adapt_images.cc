@@ -10,7 +10,7 @@
 #include "base/unique_fd.h"
 #include "checkpoint/criu/image_file.h"
 #include "checkpoint/criu_images.pb.h"
-#include "checkpoint/store/folders.h"
+#include "checkpoint/store/directories.h"
 
 namespace ssi::checkpoint {
 namespace {

@@ -40,13 +40,13 @@ Result<Criu> Look(const std::string& path) {
 // Where scripts/get-criu puts them: SSI/criu-VERSION/criu.
 std::vector<std::string> Built() {
   const char* cache = std::getenv("XDG_CACHE_HOME");
-  fs::path folder = cache != nullptr ? cache : "";
-  if (!folder.is_absolute()) {
-    folder = fs::path(HomeDir().value_or("")) / ".cache";
+  fs::path directory = cache != nullptr ? cache : "";
+  if (!directory.is_absolute()) {
+    directory = fs::path(HomeDir().value_or("")) / ".cache";
   }
   std::vector<std::string> paths;
   std::error_code failed;
-  for (fs::directory_iterator at(folder / "ssi", failed), end;
+  for (fs::directory_iterator at(directory / "ssi", failed), end;
        !failed && at != end; at.increment(failed)) {
     if (at->path().filename().string().starts_with("criu-")) {
       paths.push_back(at->path() / "criu");
@@ -58,12 +58,12 @@ std::vector<std::string> Built() {
 // An ordinary user's PATH seldom has the folders of administrators.
 std::vector<std::string> Installed() {
   const char* path = std::getenv("PATH");
-  std::istringstream folders(std::string(path != nullptr ? path : "") +
+  std::istringstream directories(std::string(path != nullptr ? path : "") +
                              ":/usr/local/sbin:/usr/sbin");
   std::vector<std::string> paths;
-  for (std::string folder; std::getline(folders, folder, ':');) {
-    if (folder.starts_with('/')) {
-      paths.push_back(folder + "/criu");
+  for (std::string directory; std::getline(directories, directory, ':');) {
+    if (directory.starts_with('/')) {
+      paths.push_back(directory + "/criu");
     }
   }
   return paths;

@@ -5,7 +5,7 @@
 #include <fmt/format.h>
 
 #include "base/paths.h"
-#include "checkpoint/store/folders.h"
+#include "checkpoint/store/directories.h"
 
 namespace ssi::checkpoint {
 
@@ -15,21 +15,21 @@ constexpr const char* kVariable = "XDG_RUNTIME_DIR";
 
 // Not the user's own runtime folder: a criu with other rights gets other
 // answers.
-std::string Folder() {
+std::string Directory() {
   return fmt::format("/dev/shm/ssi-{}", ::getuid());
 }
 
 }  // namespace
 
 KeptAnswers::KeptAnswers() {
-  const std::string folder = Folder();
-  if (MakePrivateDir(folder)) {
-    folder_.emplace(kVariable, folder);
+  const std::string directory = Directory();
+  if (MakePrivateDir(directory)) {
+    directory_.emplace(kVariable, directory);
   }
 }
 
 void KeptAnswers::Forget() {
-  (void)RemoveFolder(Folder());
+  (void)RemoveDirectory(Directory());
 }
 
 }  // namespace ssi::checkpoint

@@ -27,7 +27,7 @@ class KeptAnswers {
   KeptAnswers& operator=(KeptAnswers&&) = delete;
 
  private:
-  std::optional<OwnVariable> folder_;
+  std::optional<OwnVariable> directory_;
 };
 
 }  // namespace ssi::checkpoint

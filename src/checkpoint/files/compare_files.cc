@@ -10,7 +10,7 @@
 
 #include "base/unique_fd.h"
 #include "checkpoint/files/find_files.h"
-#include "checkpoint/files/folder_contents.h"
+#include "checkpoint/files/directory_contents.h"
 #include "checkpoint/files/other_entries.h"
 #include "checkpoint/files/renamed_files.h"
 #include "checkpoint/files/shown_programs.h"
@@ -33,18 +33,18 @@ bool IsAsSaved(const Manifest& manifest, const JobFile& file) {
 }
 
 // Returns the watched folders that exist, and adds the others to `differences`.
-std::vector<std::string> FindWatchedFolders(
+std::vector<std::string> FindWatchedDirectories(
     const Manifest& manifest, std::vector<Difference>& differences) {
   std::vector<std::string> existing;
-  for (int i = 0; i < manifest.watched_folders_size(); ++i) {
-    const std::string& folder = manifest.watched_folders(i);
-    if (::access(folder.c_str(), F_OK) == 0) {
-      existing.push_back(folder);
+  for (int i = 0; i < manifest.watched_directories_size(); ++i) {
+    const std::string& directory = manifest.watched_directories(i);
+    if (::access(directory.c_str(), F_OK) == 0) {
+      existing.push_back(directory);
       continue;
     }
     Difference& gone = differences.emplace_back();
     gone.kind = Difference::Kind::kGone;
-    gone.path = folder;
+    gone.path = directory;
     gone.other_type = S_IFDIR;
     gone.mode_then = i < manifest.watched_modes_size()
                          ? manifest.watched_modes(i) & 07777
@@ -102,8 +102,8 @@ bool BeginsAsSaved(const Manifest& manifest, const std::string& path) {
 Result<std::vector<Difference>> CompareFiles(const Store& store,
                                              const Manifest& manifest) {
   std::vector<Difference> entries;
-  SSI_ASSIGN(auto contents, LookThrough(FindWatchedFolders(manifest, entries),
-                                        store.folder()));
+  SSI_ASSIGN(auto contents, LookThrough(FindWatchedDirectories(manifest, entries),
+                                        store.directory()));
   std::ranges::move(CompareEntries(manifest, contents.others),
                     std::back_inserter(entries));
   // A link may have taken the place of a directory; what it leads to does not
@@ -119,7 +119,7 @@ Result<std::vector<Difference>> CompareFiles(const Store& store,
   std::vector<FoundFile> now;
   for (const JobFile& file : manifest.files()) {
     if (!contents.files.contains(file.path()) &&
-        !former_directories.contains(FolderOf(file.path()))) {
+        !former_directories.contains(DirectoryOf(file.path()))) {
       if (auto found = LookAt(file.path())) {
         now.push_back(*std::move(found));
       }

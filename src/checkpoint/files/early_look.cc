@@ -21,8 +21,8 @@ constexpr std::uint32_t kLost = IN_Q_OVERFLOW | IN_UNMOUNT;
 
 }  // namespace
 
-EarlyLook::EarlyLook(std::vector<std::string> folders, std::string left_out)
-    : folders_(std::move(folders)), left_out_(std::move(left_out)) {
+EarlyLook::EarlyLook(std::vector<std::string> directories, std::string left_out)
+    : directories_(std::move(directories)), left_out_(std::move(left_out)) {
   if (!Begin()) {
     inotify_.Reset();
   }
@@ -33,18 +33,18 @@ Status EarlyLook::Begin() {
   if (!inotify_.valid()) {
     return FailErrno(errno, "inotify");
   }
-  found_ = LookAtFolders();
+  found_ = LookAtDirectories();
   // Each folder is watched first and read then: nothing falls between.
-  const FolderWalk walk(left_out_, [this](int fd, const std::string& path) {
+  const DirectoryWalk walk(left_out_, [this](int fd, const std::string& path) {
     return Watch(fd, path);
   });
-  return walk.AddAll(folders_, contents_);
+  return walk.AddAll(directories_, contents_);
 }
 
-std::vector<FileLook> EarlyLook::LookAtFolders() const {
+std::vector<FileLook> EarlyLook::LookAtDirectories() const {
   std::vector<FileLook> looks;
-  for (const auto& folder : folders_) {
-    looks.push_back(LookAtFile(folder).value_or(FileLook()));
+  for (const auto& directory : directories_) {
+    looks.push_back(LookAtFile(directory).value_or(FileLook()));
   }
   return looks;
 }
@@ -79,8 +79,8 @@ bool EarlyLook::ReadChanges(std::set<std::string>& changed) const {
       if (event->len == 0) {
         continue;  // of the folder itself: the one above it tells, too
       }
-      if (auto folder = watched_.find(event->wd); folder != watched_.end()) {
-        changed.insert((folder->second == "/" ? "" : folder->second) + "/" +
+      if (auto directory = watched_.find(event->wd); directory != watched_.end()) {
+        changed.insert((directory->second == "/" ? "" : directory->second) + "/" +
                        event->name);
       }
     }
@@ -89,12 +89,12 @@ bool EarlyLook::ReadChanges(std::set<std::string>& changed) const {
 
 // Each once. Parents come before what is in them.
 Status EarlyLook::LookAgainAt(const std::set<std::string>& changed) {
-  const FolderWalk walk(left_out_);
+  const DirectoryWalk walk(left_out_);
   for (const auto& path : changed) {
-    const std::string folder = FolderOf(path);
-    auto known = contents_.others.find(folder);
+    const std::string directory = DirectoryOf(path);
+    auto known = contents_.others.find(directory);
     const bool is_there =
-        std::find(folders_.begin(), folders_.end(), folder) != folders_.end() ||
+        std::find(directories_.begin(), directories_.end(), directory) != directories_.end() ||
         (known != contents_.others.end() && S_ISDIR(known->second.mode()));
     if (is_there) {
       SSI_TRY(walk.LookAgain(path, contents_));
@@ -123,10 +123,10 @@ std::set<std::string> EarlyLook::OtherNamesOf(
   return names;
 }
 
-Result<FolderContents> EarlyLook::Finish() {
+Result<DirectoryContents> EarlyLook::Finish() {
   std::set<std::string> changed;
   // The folders above them are not watched.
-  const auto now = LookAtFolders();
+  const auto now = LookAtDirectories();
   const bool moved =
       !std::equal(now.begin(), now.end(), found_.begin(), found_.end(),
                   [](const FileLook& one, const FileLook& other) {
@@ -135,7 +135,7 @@ Result<FolderContents> EarlyLook::Finish() {
   const bool known = inotify_.valid() && !moved && ReadChanges(changed);
   inotify_.Reset();
   if (!known) {
-    return LookThrough(folders_, left_out_);
+    return LookThrough(directories_, left_out_);
   }
   for (const auto& [path, file] : contents_.files) {
     if (file.has_other_places) {

@@ -8,7 +8,7 @@
 
 #include "base/result.h"
 #include "base/unique_fd.h"
-#include "checkpoint/files/folder_contents.h"
+#include "checkpoint/files/directory_contents.h"
 #include "fs/look_at_file.h"
 
 namespace ssi::checkpoint {
@@ -30,17 +30,17 @@ namespace ssi::checkpoint {
 class EarlyLook {
  public:
   // While the job runs. An error here shows again in Finish().
-  EarlyLook(std::vector<std::string> folders, std::string left_out);
+  EarlyLook(std::vector<std::string> directories, std::string left_out);
 
   // Once, while it stands still: as LookThrough() would find it now, but for
   // files that are open. Where more has changed than the kernel keeps in mind,
   // or the user may not watch so many folders, all is looked at again.
-  Result<FolderContents> Finish();
+  Result<DirectoryContents> Finish();
 
  private:
   Status Begin();
   Status Watch(int fd, const std::string& path);
-  [[nodiscard]] std::vector<FileLook> LookAtFolders() const;
+  [[nodiscard]] std::vector<FileLook> LookAtDirectories() const;
   // False where not all changes are known.
   bool ReadChanges(std::set<std::string>& changed) const;
   Status LookAgainAt(const std::set<std::string>& changed);
@@ -48,12 +48,12 @@ class EarlyLook {
   [[nodiscard]] std::set<std::string> OtherNamesOf(
       const std::set<std::string>& changed) const;
 
-  std::vector<std::string> folders_;
+  std::vector<std::string> directories_;
   std::string left_out_;
-  std::vector<FileLook> found_;  // folders_, as they were
+  std::vector<FileLook> found_;  // directories_, as they were
   UniqueFd inotify_;             // not valid: changes are not known
   std::map<int, std::string> watched_;
-  FolderContents contents_;
+  DirectoryContents contents_;
 };
 
 }  // namespace ssi::checkpoint

@@ -14,7 +14,7 @@
 #include "base/unique_fd.h"
 #include "checkpoint/files/copy_file.h"
 #include "checkpoint/files/find_files.h"
-#include "checkpoint/store/folders.h"
+#include "checkpoint/store/directories.h"
 #include "checkpoint/store/hex.h"
 
 namespace ssi::checkpoint {
@@ -50,9 +50,9 @@ bool IsWorthKeeping(int fd, std::uint64_t size) {
   return size <= kMostKeptData || IsProgram(fd);
 }
 
-KeptPrograms::KeptPrograms(std::string folder)
-    : folder_(std::move(folder)),
-      hashes_(fmt::format("{}/{}", folder_, kHashesName)) {}
+KeptPrograms::KeptPrograms(std::string directory)
+    : directory_(std::move(directory)),
+      hashes_(fmt::format("{}/{}", directory_, kHashesName)) {}
 
 Result<KeptProgram> KeptPrograms::Keep(const std::string& source,
                                        const std::string& path,
@@ -106,10 +106,10 @@ Status KeptPrograms::Settle() {
   if (fresh_.empty()) {
     return {};
   }
-  SSI_ASSIGN(UniqueFd folder, Open(folder_, O_RDONLY));
+  SSI_ASSIGN(UniqueFd directory, Open(directory_, O_RDONLY));
   // One wait for all of them.
-  if (::syncfs(folder.get()) != 0) {
-    return FailErrno(errno, "write {} to the disk", folder_);
+  if (::syncfs(directory.get()) != 0) {
+    return FailErrno(errno, "write {} to the disk", directory_);
   }
   for (const auto& path : fresh_) {
     if (::rename(DraftOf(path).c_str(), path.c_str()) != 0) {
@@ -117,11 +117,11 @@ Status KeptPrograms::Settle() {
     }
   }
   fresh_.clear();
-  return SyncPath(folder_);
+  return SyncPath(directory_);
 }
 
 std::string KeptPrograms::PathOf(const KeptProgram& program) const {
-  return folder_ + "/" + ToHex(program.sha256());
+  return directory_ + "/" + ToHex(program.sha256());
 }
 
 Status KeptPrograms::RemoveOthers(const std::set<std::string>& used) const {
@@ -131,12 +131,12 @@ Status KeptPrograms::RemoveOthers(const std::set<std::string>& used) const {
   }
   std::error_code error;
   for (const auto& entry :
-       std::filesystem::directory_iterator(folder_, error)) {
+       std::filesystem::directory_iterator(directory_, error)) {
     if (!names.contains(entry.path().filename())) {
       std::filesystem::remove(entry.path(), error);
     }
   }
-  return error ? FailErrno(error.value(), "{}", folder_) : Status();
+  return error ? FailErrno(error.value(), "{}", directory_) : Status();
 }
 
 }  // namespace ssi::checkpoint

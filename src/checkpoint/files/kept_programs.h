@@ -27,7 +27,7 @@ bool IsWorthKeeping(int fd, std::uint64_t size);
 // Invariants: a file that has its final name is complete and on the disk.
 class KeptPrograms {
  public:
-  explicit KeptPrograms(std::string folder);
+  explicit KeptPrograms(std::string directory);
 
   // Keeps what lies at `source`, which the job knows as `path`. Costs a copy
   // the first time and nothing after that. It waits for no disk: Settle() does.
@@ -44,7 +44,7 @@ class KeptPrograms {
   Status RemoveOthers(const std::set<std::string>& used) const;
 
  private:
-  std::string folder_;
+  std::string directory_;
   HashCache hashes_;
   std::set<std::string> fresh_;  // paths that they will have
 };

@@ -49,12 +49,12 @@ class FileSearch {
     AddAreas(pid);
     for (const char* name : {"cwd", "root"}) {
       std::error_code gone;
-      const std::string folder = fs::read_symlink(process + "/" + name, gone);
+      const std::string directory = fs::read_symlink(process + "/" + name, gone);
       if (!gone) {
         // The top folder is each node's own, as is all that has a name there.
         const bool writes =
-            folder != "/" && ::access(folder.c_str(), W_OK) == 0;
-        Add(folder,
+            directory != "/" && ::access(directory.c_str(), W_OK) == 0;
+        Add(directory,
             writes ? Same(W_OK | X_OK) : FileNeed{AskedFile::THERE, X_OK});
       }
     }
@@ -68,8 +68,8 @@ class FileSearch {
     const bool travels =
         !path.starts_with('/') || IsInOrBelow(path, "/proc") ||
         std::any_of(left_out_.begin(), left_out_.end(),
-                    [&](const auto& folder) {
-                      return !folder.empty() && IsInOrBelow(path, folder);
+                    [&](const auto& directory) {
+                      return !directory.empty() && IsInOrBelow(path, directory);
                     });
     if (!travels) {
       user_.need = need;
@@ -117,7 +117,7 @@ class FileSearch {
       const std::string& process) {
     std::map<std::uint64_t, std::string> names;
     std::error_code gone;
-    const fs::path folder = fs::read_symlink(process + "/cwd", gone);
+    const fs::path directory = fs::read_symlink(process + "/cwd", gone);
     std::istringstream lines(
         ReadFile(process + "/net/unix").value_or(std::string()));
     for (std::string line; std::getline(lines, line);) {
@@ -131,7 +131,7 @@ class FileSearch {
       // '@' begins one that is in no folder.
       if (fields >> inode && fields.get() == ' ' &&
           std::getline(fields, name) && !name.starts_with('@')) {
-        names[inode] = folder / name;
+        names[inode] = directory / name;
       }
     }
     return names;

@@ -50,7 +50,7 @@ Result<std::vector<std::string>> RecreateOpenPaths(const Manifest& manifest) {
     if (S_ISREG(open.mode()) || LookAtFile(open.path())) {
       continue;
     }
-    SSI_TRY(MakeMissingFolders(FolderOf(open.path())));
+    SSI_TRY(MakeMissingDirectories(DirectoryOf(open.path())));
     if ((S_ISDIR(open.mode()) ? ::mkdir : ::mkfifo)(
             open.path().c_str(), (open.mode() & 07777) | S_IWUSR) != 0) {
       return FailErrno(errno, "create {}", open.path());

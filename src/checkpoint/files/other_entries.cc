@@ -116,9 +116,9 @@ Status MakeGoneEntries(const Manifest& manifest,
         gone.kind == Difference::Kind::kChanged) {
       // The watched folders themselves are not among the entries.
       const auto entry = then.find(gone.path);
-      SSI_TRY(MakeMissingFolders(fs::path(gone.path).parent_path()));
+      SSI_TRY(MakeMissingDirectories(fs::path(gone.path).parent_path()));
       SSI_TRY(entry != then.end() ? MakeEntry(*entry->second)
-                                  : MakeMissingFolders(gone.path));
+                                  : MakeMissingDirectories(gone.path));
     }
   }
   return {};

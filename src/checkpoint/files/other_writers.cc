@@ -52,8 +52,8 @@ std::set<std::string> NamesOfSockets() {
 // Without symbolic links, as /proc tells it.
 std::string RealName(const std::string& path) {
   std::error_code gone;
-  const fs::path folder = fs::canonical(fs::path(path).parent_path(), gone);
-  return gone ? path : (folder / fs::path(path).filename()).native();
+  const fs::path directory = fs::canonical(fs::path(path).parent_path(), gone);
+  return gone ? path : (directory / fs::path(path).filename()).native();
 }
 
 std::vector<HostPid> AllProcesses() {

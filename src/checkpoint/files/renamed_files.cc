@@ -63,11 +63,11 @@ Status ParkRenamed(std::vector<Difference>& differences) {
     if (difference.renamed_to.empty()) {
       continue;
     }
-    std::string folder = FolderOf(difference.renamed_to);
-    while (doomed.contains(folder)) {
-      folder = FolderOf(folder);
+    std::string directory = DirectoryOf(difference.renamed_to);
+    while (doomed.contains(directory)) {
+      directory = DirectoryOf(directory);
     }
-    std::string parked = folder + "/ssi-rollback-XXXXXX";
+    std::string parked = directory + "/ssi-rollback-XXXXXX";
     const UniqueFd reserved(::mkostemp(parked.data(), O_CLOEXEC));
     if (!reserved.valid() ||
         std::rename(difference.renamed_to.c_str(), parked.c_str()) != 0) {

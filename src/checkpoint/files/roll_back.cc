@@ -22,7 +22,7 @@
 namespace ssi::checkpoint {
 namespace {
 
-Status MakeFolderOf(const std::string& path) {
+Status MakeDirectoryOf(const std::string& path) {
   std::error_code error;
   std::filesystem::create_directories(std::filesystem::path(path).parent_path(),
                                       error);
@@ -51,7 +51,7 @@ class FileRollback {
                const std::vector<Difference>& differences)
       : checkpoint_(store.PathOf(number)),
         manifest_(manifest),
-        aside_(store.folder()) {
+        aside_(store.directory()) {
     std::set<std::string> differing;
     for (const Difference& difference : differences) {
       differing.insert(difference.path);
@@ -89,7 +89,7 @@ class FileRollback {
       return {};
     }
     if (difference.kind != Difference::Kind::kMode) {
-      SSI_TRY(MakeFolderOf(difference.path));
+      SSI_TRY(MakeDirectoryOf(difference.path));
       SSI_TRY(RestoreContents(difference));
     }
     intact_[IdentityOf(difference)] = difference.path;
@@ -99,7 +99,7 @@ class FileRollback {
                                             : SetModeAndTime(difference);
   }
 
-  [[nodiscard]] const std::string& aside() const { return aside_.folder(); }
+  [[nodiscard]] const std::string& aside() const { return aside_.directory(); }
 
  private:
   // Equal for the hard links of a file: inode, size and modification time.
@@ -159,11 +159,11 @@ std::map<std::string, mode_t> UnprotectDirectories(
   std::map<std::string, mode_t> modes;
   for (const Difference& difference : differences) {
     for (const std::string& path : {difference.path, difference.renamed_to}) {
-      const std::string folder = path.empty() ? "" : FolderOf(path);
-      const auto look = LookAtFile(folder);
+      const std::string directory = path.empty() ? "" : DirectoryOf(path);
+      const auto look = LookAtFile(directory);
       if (look && S_ISDIR(look->mode) && (look->mode & S_IWUSR) == 0 &&
-          ::chmod(folder.c_str(), look->mode | S_IWUSR) == 0) {
-        modes[folder] = look->mode;
+          ::chmod(directory.c_str(), look->mode | S_IWUSR) == 0) {
+        modes[directory] = look->mode;
       }
     }
   }
@@ -190,8 +190,8 @@ Result<std::string> RollBack(const Store& store, unsigned number,
   for (const Difference& difference : differences) {
     SSI_TRY(difference.other_type == 0 ? files.Restore(difference) : Status());
   }
-  for (const auto& [folder, mode] : protections) {
-    (void)::chmod((folder + "/.").c_str(), mode);
+  for (const auto& [directory, mode] : protections) {
+    (void)::chmod((directory + "/.").c_str(), mode);
   }
   SSI_TRY(RestoreEntryModes(differences));
   return files.aside();

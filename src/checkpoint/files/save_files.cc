@@ -7,7 +7,7 @@
 
 #include "checkpoint/files/copy_file.h"
 #include "checkpoint/files/find_files.h"
-#include "checkpoint/files/folder_contents.h"
+#include "checkpoint/files/directory_contents.h"
 #include "checkpoint/files/job_files.h"
 #include "fs/look_at_file.h"
 
@@ -25,12 +25,12 @@ bool OnlyGrows(const std::string& path, const Manifest& manifest) {
 }
 
 // What is in the job's folders, and what it has open besides.
-Result<FolderContents> Collect(const FilesToSave& what,
+Result<DirectoryContents> Collect(const FilesToSave& what,
                                std::span<const HostPid> processes,
                                const Manifest& manifest) {
   SSI_ASSIGN(auto contents, what.early_look
                                 ? what.early_look->Finish()
-                                : LookThrough(what.folders, what.left_out));
+                                : LookThrough(what.directories, what.left_out));
   if (!what.open_ones) {
     return contents;
   }
@@ -68,12 +68,12 @@ CopyMethod WayFor(const FoundFile& file) {
 // path can be.
 class Saver {
  public:
-  Saver(std::string folder, Manifest& manifest)
-      : folder_(std::move(folder)), manifest_(manifest) {}
+  Saver(std::string directory, Manifest& manifest)
+      : directory_(std::move(directory)), manifest_(manifest) {}
 
   Status Save(const FoundFile& file, CopyMethod at_most) {
     std::string name = std::to_string(count_);
-    SSI_TRY(CopyFile(file.path, folder_ + "/" + name, at_most));
+    SSI_TRY(CopyFile(file.path, directory_ + "/" + name, at_most));
     ++count_;
     JobFile& noted = Note(file, manifest_);
     noted.set_copy(JobFile::SAVED);
@@ -82,7 +82,7 @@ class Saver {
   }
 
  private:
-  std::string folder_;
+  std::string directory_;
   Manifest& manifest_;
   std::size_t count_ = 0;
 };
@@ -91,9 +91,9 @@ class Saver {
 
 Status SaveFiles(const FilesToSave& what, std::span<const HostPid> processes,
                  const Draft& draft, Manifest& manifest) {
-  for (const auto& folder : what.folders) {
-    manifest.add_watched_folders(folder);
-    auto look = LookAtFile(folder);
+  for (const auto& directory : what.directories) {
+    manifest.add_watched_directories(directory);
+    auto look = LookAtFile(directory);
     manifest.add_watched_modes(look ? look->mode : 0);
   }
   SSI_ASSIGN(auto contents, Collect(what, processes, manifest));
@@ -101,8 +101,8 @@ Status SaveFiles(const FilesToSave& what, std::span<const HostPid> processes,
     *manifest.add_others() = std::move(entry);
   }
   manifest.set_knows_others(true);
-  SSI_ASSIGN(auto folder, draft.Subfolder(kFilesName));
-  Saver saver(folder, manifest);
+  SSI_ASSIGN(auto directory, draft.Subfolder(kFilesName));
+  Saver saver(directory, manifest);
   std::vector<FoundFile> to_copy;
   for (const auto& [path, file] : contents.files) {
     if (!CanBeChanged(file, what.job_started_at)) {

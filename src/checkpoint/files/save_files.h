@@ -16,7 +16,7 @@
 namespace ssi::checkpoint {
 
 struct FilesToSave {
-  std::vector<std::string> folders;  // the working folder and each --save DIR
+  std::vector<std::string> directories;  // the working folder and each --save DIR
   std::string left_out;              // the folder of the checkpoints
   std::int64_t job_started_at = 0;   // CLOCK_REALTIME, ns
   std::uint64_t limit = 0;  // bytes that are copied; shared ones cost nothing

@@ -18,19 +18,19 @@ std::string SetAside::RootFor(const std::string& checkpoints) {
          ".rolled-back";
 }
 
-Status SetAside::MakeFolder() {
+Status SetAside::MakeDirectory() {
   const std::string inside = checkpoints_ + "/rolled-back";
   std::string root = RootFor(checkpoints_);
-  if (MakeMissingFolders(root) && CheckPrivateDir(root)) {
+  if (MakeMissingDirectories(root) && CheckPrivateDir(root)) {
     (void)!::symlink(root.c_str(), inside.c_str());
   } else {
     root = inside;
-    SSI_TRY(MakeMissingFolders(root));
+    SSI_TRY(MakeMissingDirectories(root));
   }
-  for (int i = 1; folder_.empty(); ++i) {
+  for (int i = 1; directory_.empty(); ++i) {
     std::string next = fmt::format("{}/{}", root, i);
     if (::mkdir(next.c_str(), 0700) == 0) {
-      folder_ = std::move(next);
+      directory_ = std::move(next);
     } else if (errno != EEXIST) {
       return FailErrno(errno, "make {}", next);
     }
@@ -39,11 +39,11 @@ Status SetAside::MakeFolder() {
 }
 
 Result<std::string> SetAside::PlaceFor(const std::string& path) {
-  if (folder_.empty()) {
-    SSI_TRY(MakeFolder());
+  if (directory_.empty()) {
+    SSI_TRY(MakeDirectory());
   }
-  SSI_TRY(MakeMissingFolders(FolderOf(folder_ + path)));
-  return folder_ + path;
+  SSI_TRY(MakeMissingDirectories(DirectoryOf(directory_ + path)));
+  return directory_ + path;
 }
 
 Status SetAside::Move(const std::string& path) {

@@ -24,13 +24,13 @@ class SetAside {
   Status Copy(const std::string& path);
 
   // Empty while nothing has been set aside.
-  [[nodiscard]] const std::string& folder() const { return folder_; }
+  [[nodiscard]] const std::string& directory() const { return directory_; }
 
  private:
-  Status MakeFolder();
+  Status MakeDirectory();
 
   std::string checkpoints_;
-  std::string folder_;
+  std::string directory_;
 };
 
 }  // namespace ssi::checkpoint

@@ -61,12 +61,12 @@ std::optional<std::string> OtherNameOf(const Vma& area) {
       IsKernelMemory(area) || IsAioRing(area)) {
     return std::nullopt;
   }
-  const fs::path folder = fs::path(area.name).parent_path();
-  const std::unique_ptr<DIR, int (*)(DIR*)> entries(::opendir(folder.c_str()),
+  const fs::path directory = fs::path(area.name).parent_path();
+  const std::unique_ptr<DIR, int (*)(DIR*)> entries(::opendir(directory.c_str()),
                                                     &::closedir);
   while (const dirent* entry = entries ? ::readdir(entries.get()) : nullptr) {
     struct stat info {};
-    std::string name = folder / entry->d_name;
+    std::string name = directory / entry->d_name;
     if (entry->d_ino == area.inode && ::lstat(name.c_str(), &info) == 0 &&
         info.st_ino == area.inode &&
         info.st_dev == ::makedev(area.device_major, area.device_minor)) {

@@ -37,7 +37,7 @@ enum class Entry : int {
   kReady,  // it begins with `main`
   kLook,
   kEnter,
-  kFolder,
+  kDirectory,
   kMake,
   kNumbers,
   kCapabilities,
@@ -87,7 +87,7 @@ Report<Entry> Enter(HostPid init) {
     return {Entry::kLook, doors.error().sys_errno};
   }
   std::error_code unknown;
-  const fs::path folder = fs::current_path(unknown);
+  const fs::path directory = fs::current_path(unknown);
   bool moved = false;
   for (const auto& [door, flag] : *doors) {
     if (::setns(door.get(), flag) != 0) {
@@ -96,8 +96,8 @@ Report<Entry> Enter(HostPid init) {
     moved = moved || flag == CLONE_NEWNS;
   }
   // With the mounts come their root and no folder.
-  if (moved && !unknown && ::chdir(folder.c_str()) != 0) {
-    return {Entry::kFolder, errno};
+  if (moved && !unknown && ::chdir(directory.c_str()) != 0) {
+    return {Entry::kDirectory, errno};
   }
   return {Entry::kReady};
 }

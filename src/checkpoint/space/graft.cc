@@ -53,7 +53,7 @@ Status Mirror(const std::string& source, const std::string& target) {
                : FailErrno(errno, "link {}", target);
   }
   if (S_ISDIR(info.st_mode)) {
-    SSI_TRY(MakeMissingFolders(target));
+    SSI_TRY(MakeMissingDirectories(target));
   } else {
     SSI_TRY(Open(target, O_WRONLY | O_CREAT, 0600));
   }

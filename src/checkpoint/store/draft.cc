@@ -10,7 +10,7 @@
 
 #include "base/files.h"
 #include "checkpoint/manifest.h"
-#include "checkpoint/store/folders.h"
+#include "checkpoint/store/directories.h"
 #include "checkpoint/store/packing.h"
 
 namespace ssi::checkpoint {
@@ -26,48 +26,48 @@ StoredFile::Packing PackingOf(const std::string& path) {
 
 }  // namespace
 
-Result<Draft> Draft::Begin(std::string folder, std::string target) {
-  if (::mkdir(folder.c_str(), 0700) != 0) {
-    return FailErrno(errno, "make {}", folder);
+Result<Draft> Draft::Begin(std::string directory, std::string target) {
+  if (::mkdir(directory.c_str(), 0700) != 0) {
+    return FailErrno(errno, "make {}", directory);
   }
-  return Draft(std::move(folder), std::move(target));
+  return Draft(std::move(directory), std::move(target));
 }
 
 Draft::Draft(Draft&& other) noexcept
-    : folder_(std::exchange(other.folder_, {})),
+    : directory_(std::exchange(other.directory_, {})),
       target_(std::move(other.target_)) {}
 
 Draft::~Draft() {
-  if (!folder_.empty()) {
-    (void)RemoveFolder(folder_);  // what stays, the next one removes
+  if (!directory_.empty()) {
+    (void)RemoveDirectory(directory_);  // what stays, the next one removes
   }
 }
 
 Result<std::string> Draft::Subfolder(const std::string& name) const {
-  std::string folder = folder_ + "/" + name;
-  if (::mkdir(folder.c_str(), 0700) != 0 && errno != EEXIST) {
-    return FailErrno(errno, "make {}", folder);
+  std::string directory = directory_ + "/" + name;
+  if (::mkdir(directory.c_str(), 0700) != 0 && errno != EEXIST) {
+    return FailErrno(errno, "make {}", directory);
   }
-  return folder;
+  return directory;
 }
 
 Status Draft::Finish(Manifest manifest) {
-  SSI_ASSIGN(auto files, FilesBelow(folder_));
+  SSI_ASSIGN(auto files, FilesBelow(directory_));
   for (const auto& file : files) {
-    SSI_ASSIGN(*manifest.add_stored(), Pack(folder_, file, PackingOf(file)));
+    SSI_ASSIGN(*manifest.add_stored(), Pack(directory_, file, PackingOf(file)));
   }
-  SSI_TRY(WriteFileAtomically(folder_ + "/" + kManifestName,
+  SSI_TRY(WriteFileAtomically(directory_ + "/" + kManifestName,
                               WriteManifest(manifest), 0600));
   // A checkpoint that cannot be read must not displace older ones.
   SSI_ASSIGN(const std::string written,
-             ReadFile(folder_ + "/" + kManifestName,
+             ReadFile(directory_ + "/" + kManifestName,
                       std::numeric_limits<std::int32_t>::max()));
   SSI_TRY(ReadManifest(written));
-  SSI_TRY(SyncFolders(folder_));
-  if (::rename(folder_.c_str(), target_.c_str()) != 0) {
-    return FailErrno(errno, "rename {} to {}", folder_, target_);
+  SSI_TRY(SyncDirectories(directory_));
+  if (::rename(directory_.c_str(), target_.c_str()) != 0) {
+    return FailErrno(errno, "rename {} to {}", directory_, target_);
   }
-  folder_.clear();
+  directory_.clear();
   return SyncPath(target_.substr(0, target_.rfind('/')));
 }
 

@@ -18,15 +18,15 @@ namespace ssi::checkpoint {
 // Errors:     a full disk or a folder that cannot be written, in words.
 class Draft {
  public:
-  // `folder`: where it is written. `target`: where it will be.
-  static Result<Draft> Begin(std::string folder, std::string target);
+  // `directory`: where it is written. `target`: where it will be.
+  static Result<Draft> Begin(std::string directory, std::string target);
   ~Draft();
   Draft(Draft&& other) noexcept;
   Draft& operator=(Draft&&) = delete;
   Draft(const Draft&) = delete;
   Draft& operator=(const Draft&) = delete;
 
-  [[nodiscard]] const std::string& folder() const { return folder_; }
+  [[nodiscard]] const std::string& directory() const { return directory_; }
   // A folder in it, made where it is missing.
   [[nodiscard]] Result<std::string> Subfolder(const std::string& name) const;
 
@@ -34,10 +34,10 @@ class Draft {
   Status Finish(Manifest manifest);
 
  private:
-  Draft(std::string folder, std::string target)
-      : folder_(std::move(folder)), target_(std::move(target)) {}
+  Draft(std::string directory, std::string target)
+      : directory_(std::move(directory)), target_(std::move(target)) {}
 
-  std::string folder_;  // empty: finished, or moved from
+  std::string directory_;  // empty: finished, or moved from
   std::string target_;
 };
 

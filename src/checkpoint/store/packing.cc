@@ -106,12 +106,12 @@ bool IsPackedImage(const std::string& path) {
          path.ends_with(kPackedEnd);
 }
 
-Result<StoredFile> TakePacked(const std::string& folder,
+Result<StoredFile> TakePacked(const std::string& directory,
                               const std::string& path) {
   StoredFile file;
   file.set_path(path.substr(0, path.size() - kPackedEnd.size()));
   file.set_packing(StoredFile::ZSTD);
-  SSI_ASSIGN(UniqueFd fd, Open(folder + "/" + path, O_RDONLY | O_NOFOLLOW));
+  SSI_ASSIGN(UniqueFd fd, Open(directory + "/" + path, O_RDONLY | O_NOFOLLOW));
   std::array<char, kMostOfHead> head{};
   SSI_ASSIGN(std::size_t read, ReadSome(fd.get(), head));
   file.set_size(ZSTD_getFrameContentSize(head.data(), read));
@@ -137,15 +137,15 @@ std::string NameOf(const StoredFile& file) {
              : file.path();
 }
 
-Result<StoredFile> Pack(const std::string& folder, const std::string& path,
+Result<StoredFile> Pack(const std::string& directory, const std::string& path,
                         StoredFile::Packing packing) {
   if (IsPackedImage(path)) {
-    return TakePacked(folder, path);
+    return TakePacked(directory, path);
   }
   StoredFile file;
   file.set_path(path);
   file.set_packing(packing);
-  std::string whole = folder + "/" + path;
+  std::string whole = directory + "/" + path;
   SSI_ASSIGN(UniqueFd from, Open(whole, O_RDONLY | O_NOFOLLOW));
   SSI_ASSIGN(FileIdentity identity, IdentifyFile(from.get()));
   file.set_size(identity.size);
@@ -160,7 +160,7 @@ Result<StoredFile> Pack(const std::string& folder, const std::string& path,
     SSI_ASSIGN(*file.mutable_sha256(), HashOfAll(from.get(), file.packing()));
     return file;
   }
-  auto hash = PackTo(from.get(), identity.size, folder + "/" + NameOf(file));
+  auto hash = PackTo(from.get(), identity.size, directory + "/" + NameOf(file));
   if (!hash) {
     return std::unexpected(hash.error().WithContext(path));
   }
@@ -177,8 +177,8 @@ Result<std::string> HashAsStored(int fd, std::uint64_t size,
                                        : Sha256OfFile(fd, size);
 }
 
-Status Check(const std::string& folder, const StoredFile& file) {
-  std::string name = folder + "/" + NameOf(file);
+Status Check(const std::string& directory, const StoredFile& file) {
+  std::string name = directory + "/" + NameOf(file);
   auto fd = Open(name, O_RDONLY | O_NOFOLLOW);
   if (!fd) {
     return std::unexpected(fd.error());
@@ -189,10 +189,10 @@ Status Check(const std::string& folder, const StoredFile& file) {
              : Fail(ErrorCode::kInvalid, "{} is damaged", name);
 }
 
-Status Unpack(const std::string& folder, const StoredFile& file,
+Status Unpack(const std::string& directory, const StoredFile& file,
               const std::string& to) {
-  SSI_TRY(Check(folder, file));
-  std::string name = folder + "/" + NameOf(file);
+  SSI_TRY(Check(directory, file));
+  std::string name = directory + "/" + NameOf(file);
   if (file.packing() != StoredFile::ZSTD) {
     SSI_TRY(CopyFile(name, to));
     return {};

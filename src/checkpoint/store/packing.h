@@ -20,10 +20,10 @@ std::string NameOf(const StoredFile& file);
 // The end of the names of packed files.
 inline constexpr std::string_view kPackedEnd = ".zst";
 
-// Replaces the file `path` below `folder` by what is kept of it, synced to the
+// Replaces the file `path` below `directory` by what is kept of it, synced to the
 // disk. Reads all of it, so not while a job waits. An image of criu that was
 // packed as it was written has the name of a packed one already, and stays.
-Result<StoredFile> Pack(const std::string& folder, const std::string& path,
+Result<StoredFile> Pack(const std::string& directory, const std::string& path,
                         StoredFile::Packing packing);
 
 // The hash of the first `size` bytes of a file, as StoredFile has it.
@@ -31,10 +31,10 @@ Result<std::string> HashAsStored(int fd, std::uint64_t size,
                                  StoredFile::Packing packing);
 
 // Fails with kInvalid where the file is not there any more as it was written.
-Status Check(const std::string& folder, const StoredFile& file);
+Status Check(const std::string& directory, const StoredFile& file);
 
 // Checks it and writes what it was before packing to `to`, a new file.
-Status Unpack(const std::string& folder, const StoredFile& file,
+Status Unpack(const std::string& directory, const StoredFile& file,
               const std::string& to);
 
 }  // namespace ssi::checkpoint

@@ -71,16 +71,16 @@ std::optional<Runner> ParseRunner(std::string_view text) {
   return Runner{std::string(text.substr(0, first)), *pid, *started_at};
 }
 
-Result<RunningCopy> RunningCopy::Lock(const std::string& folder,
+Result<RunningCopy> RunningCopy::Lock(const std::string& directory,
                                       const Runner& runner) {
-  std::string path = folder + "/lock";
+  std::string path = directory + "/lock";
   SSI_ASSIGN(UniqueFd file, Open(path, O_RDWR | O_CREAT, 0600));
   const bool is_locked = LockSoon(file.get());
   if (!is_locked && !MeansNoLocks(errno)) {
     if (errno != EWOULDBLOCK) {
       return FailErrno(errno, "lock {}", path);
     }
-    return Fail(ErrorCode::kDenied, "the job of {} runs already, {}", folder,
+    return Fail(ErrorCode::kDenied, "the job of {} runs already, {}", directory,
                 Describe(ReadRunner(file.get())));
   }
   auto before = ReadRunner(file.get());
@@ -89,7 +89,7 @@ Result<RunningCopy> RunningCopy::Lock(const std::string& folder,
     return Fail(ErrorCode::kDenied,
                 "the job of {} runs already, {}; if that process is another "
                 "program by now: `rm {}`",
-                folder, Describe(before), ShellWord(path));
+                directory, Describe(before), ShellWord(path));
   }
   std::string text =
       fmt::format("{} {} {}\n", runner.node, runner.pid, runner.started_at);

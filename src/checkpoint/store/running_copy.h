@@ -30,7 +30,7 @@ struct Runner {
 //             system without locks, where that process of this node is alive.
 class RunningCopy {
  public:
-  static Result<RunningCopy> Lock(const std::string& folder,
+  static Result<RunningCopy> Lock(const std::string& directory,
                                   const Runner& runner);
   ~RunningCopy();
   RunningCopy(RunningCopy&&) noexcept = default;

@@ -13,7 +13,7 @@
 #include "base/files.h"
 #include "base/paths.h"
 #include "checkpoint/manifest.h"
-#include "checkpoint/store/folders.h"
+#include "checkpoint/store/directories.h"
 #include "checkpoint/store/packing.h"
 
 namespace ssi::checkpoint {
@@ -22,15 +22,15 @@ namespace {
 
 constexpr const char* kProgramsName = "kept";
 
-Result<std::vector<std::string>> NamesIn(const std::string& folder) {
+Result<std::vector<std::string>> NamesIn(const std::string& directory) {
   std::vector<std::string> names;
   std::error_code error;
-  for (std::filesystem::directory_iterator at(folder, error), end;
+  for (std::filesystem::directory_iterator at(directory, error), end;
        !error && at != end; at.increment(error)) {
     names.push_back(at->path().filename());
   }
   if (error) {
-    return FailErrno(error.value(), "{}", folder);
+    return FailErrno(error.value(), "{}", directory);
   }
   return names;
 }
@@ -42,11 +42,11 @@ bool IsLeftover(const std::string& name) {
          ParseNumber<unsigned>(name.substr(1, dot - 1));
 }
 
-Status RemoveLeftovers(const std::string& folder) {
-  SSI_ASSIGN(auto names, NamesIn(folder));
+Status RemoveLeftovers(const std::string& directory) {
+  SSI_ASSIGN(auto names, NamesIn(directory));
   for (const auto& name : names) {
     if (IsLeftover(name)) {
-      SSI_TRY(RemoveFolder(folder + "/" + name));
+      SSI_TRY(RemoveDirectory(directory + "/" + name));
     }
   }
   return {};
@@ -54,25 +54,25 @@ Status RemoveLeftovers(const std::string& folder) {
 
 }  // namespace
 
-Store::Store(std::string folder)
-    : folder_(std::move(folder)), programs_(folder_ + "/" + kProgramsName) {}
+Store::Store(std::string directory)
+    : directory_(std::move(directory)), programs_(directory_ + "/" + kProgramsName) {}
 
-Result<Store> Store::OpenToWrite(const std::string& folder) {
-  SSI_TRY(MakeMissingFolders(folder + "/" + kProgramsName));
-  return Store(folder);
+Result<Store> Store::OpenToWrite(const std::string& directory) {
+  SSI_TRY(MakeMissingDirectories(directory + "/" + kProgramsName));
+  return Store(directory);
 }
 
-Result<Store> Store::OpenToRead(const std::string& folder) {
-  Store store(folder);
+Result<Store> Store::OpenToRead(const std::string& directory) {
+  Store store(directory);
   SSI_ASSIGN(auto numbers, store.Numbers());
   if (numbers.empty()) {
-    return Fail(ErrorCode::kInvalid, "no complete checkpoint is in {}", folder);
+    return Fail(ErrorCode::kInvalid, "no complete checkpoint is in {}", directory);
   }
   return store;
 }
 
 Result<std::vector<unsigned>> Store::Numbers() const {
-  SSI_ASSIGN(auto names, NamesIn(folder_));
+  SSI_ASSIGN(auto names, NamesIn(directory_));
   std::vector<unsigned> numbers;
   for (const auto& name : names) {
     auto number = ParseNumber<unsigned>(name);
@@ -85,14 +85,14 @@ Result<std::vector<unsigned>> Store::Numbers() const {
 }
 
 std::string Store::PathOf(unsigned number) const {
-  return fmt::format("{}/{}", folder_, number);
+  return fmt::format("{}/{}", directory_, number);
 }
 
 Result<Draft> Store::Begin() const {
-  SSI_TRY(RemoveLeftovers(folder_));
+  SSI_TRY(RemoveLeftovers(directory_));
   SSI_ASSIGN(auto numbers, Numbers());
   unsigned number = numbers.empty() ? 1 : numbers.back() + 1;
-  return Draft::Begin(fmt::format("{}/.{}.{}", folder_, number, ::getpid()),
+  return Draft::Begin(fmt::format("{}/.{}.{}", directory_, number, ::getpid()),
                       PathOf(number));
 }
 
@@ -120,11 +120,11 @@ Status Store::Prune(unsigned keep) {
   numbers.resize(numbers.size() - keep);
   for (unsigned number : numbers) {
     // Under its number it is there as a whole or not at all.
-    std::string old = fmt::format("{}/.{}.old", folder_, number);
+    std::string old = fmt::format("{}/.{}.old", directory_, number);
     if (::rename(PathOf(number).c_str(), old.c_str()) != 0) {
       return FailErrno(errno, "remove {}", PathOf(number));
     }
-    SSI_TRY(RemoveFolder(old));
+    SSI_TRY(RemoveDirectory(old));
   }
   return RemoveUnusedPrograms();
 }

@@ -31,11 +31,11 @@ namespace ssi::checkpoint {
 class Store {
  public:
   // Makes the folder where it is missing.
-  static Result<Store> OpenToWrite(const std::string& folder);
+  static Result<Store> OpenToWrite(const std::string& directory);
   // kInvalid where no checkpoint is there.
-  static Result<Store> OpenToRead(const std::string& folder);
+  static Result<Store> OpenToRead(const std::string& directory);
 
-  [[nodiscard]] const std::string& folder() const { return folder_; }
+  [[nodiscard]] const std::string& directory() const { return directory_; }
   // The complete ones, the newest last.
   [[nodiscard]] Result<std::vector<unsigned>> Numbers() const;
   [[nodiscard]] std::string PathOf(unsigned number) const;
@@ -55,10 +55,10 @@ class Store {
   [[nodiscard]] const KeptPrograms& programs() const { return programs_; }
 
  private:
-  explicit Store(std::string folder);
+  explicit Store(std::string directory);
   Status RemoveUnusedPrograms();
 
-  std::string folder_;
+  std::string directory_;
   KeptPrograms programs_;
 };
 

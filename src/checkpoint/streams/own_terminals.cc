@@ -160,14 +160,14 @@ struct Terminals {
 Terminals FindTerminals(std::span<const HostPid> processes) {
   const dev_t master_device = ::makedev(5, 2);
   const dev_t session_device = ::makedev(5, 0);
-  struct stat folder {};
+  struct stat directory {};
   std::error_code error;
   const std::filesystem::directory_iterator all("/dev/pts", error);
   const bool any = std::any_of(begin(all), end(all), [](const auto& entry) {
     return entry.path().filename() != "ptmx";
   });
   Terminals found;
-  if (::stat("/dev/pts", &folder) != 0) {
+  if (::stat("/dev/pts", &directory) != 0) {
     return found;
   }
   for (HostPid pid : processes) {
@@ -181,7 +181,7 @@ Terminals FindTerminals(std::span<const HostPid> processes) {
       if (!S_ISCHR(file.mode)) {
         continue;
       }
-      const bool own = file.file_system == folder.st_dev;
+      const bool own = file.file_system == directory.st_dev;
       if (own && ::major(file.device) == kSlaveMajor) {
         found.slaves.insert(static_cast<int>(::minor(file.device)));
       } else if (own && file.device == master_device) {

@@ -33,9 +33,9 @@ Change NewPosition(int number, std::int64_t position) {
 }  // namespace
 
 AwayFiles::AwayFiles(Loop& loop, FileHolder& guest,
-                     const SharedFolders& folders)
+                     const SharedDirectories& directories)
     : guest_(guest),
-      folders_(folders),
+      directories_(directories),
       leased_(guest, [this](std::uint32_t lease) { GiveBack(lease); }),
       mapper_(guest, table_),
       fast_path_(guest,
@@ -45,7 +45,7 @@ AwayFiles::AwayFiles(Loop& loop, FileHolder& guest,
               deferred_.OnOpen(page);
               ring_.OnOpen(page);
             }),
-      fast_path_names_(loop, guest, folders, names_),
+      fast_path_names_(loop, guest, directories, names_),
       deferred_(loop, guest, table_, fast_path_names_,
               {[this] { Leave(FileTable::kNone, HostPid{}, nullptr); },
                [this] {
@@ -193,7 +193,7 @@ void AwayFiles::OnResumed() {
 // ---- what home says ---------------------------------------------------------
 
 bool AwayFiles::Takes(proto::FrameType type) {
-  return type == session::kSharedFile || type == session::kOpenFolder ||
+  return type == session::kSharedFile || type == session::kOpenDirectory ||
          type == session::kNames || type == session::kLeaseBegin ||
          type == session::kLeaseRevoked || type == session::kMapFileReply ||
          type == session::kMayPost || type == session::kMustWait ||
@@ -206,10 +206,10 @@ Status AwayFiles::OnFrame(const proto::FrameHeader& header,
     wire::SharedFile file;
     SSI_TRY(proto::DecodeMessage(payload, file));
     SSI_ASSIGN(offered_, migration::SharedFileFromWire(file));
-  } else if (header.type == session::kOpenFolder) {
-    wire::OpenFolder folder;
-    SSI_TRY(proto::DecodeMessage(payload, folder));
-    OnOpenFolder(folder);
+  } else if (header.type == session::kOpenDirectory) {
+    wire::OpenDirectory directory;
+    SSI_TRY(proto::DecodeMessage(payload, directory));
+    OnOpenDirectory(directory);
   } else if (header.type == session::kNames) {
     wire::Names names;
     SSI_TRY(proto::DecodeMessage(payload, names));
@@ -244,20 +244,20 @@ std::optional<SharedFile> AwayFiles::TakeOffer(std::int64_t number) {
   return offered && offered->numbers[0] == number ? offered : std::nullopt;
 }
 
-void AwayFiles::OnOpenFolder(const wire::OpenFolder& folder) {
-  names_.Await(folder);
-  RunWhere<std::optional<SharedNames::Folder>>(
-      AnyWaits(folders_), workers_,
-      [folders = folders_, folder] {
-        return SharedNames::Open(folders, folder);
+void AwayFiles::OnOpenDirectory(const wire::OpenDirectory& directory) {
+  names_.Await(directory);
+  RunWhere<std::optional<SharedNames::Directory>>(
+      AnyWaits(directories_), workers_,
+      [directories = directories_, directory] {
+        return SharedNames::Open(directories, directory);
       },
-      [this, folder](auto opened) { names_.Add(folder, std::move(opened)); });
+      [this, directory](auto opened) { names_.Add(directory, std::move(opened)); });
 }
 
 void AwayFiles::OnNames(std::uint64_t question, const wire::Names& names) {
   RunWhere<std::optional<SharedNames::Opened>>(
-      AnyWaits(folders_), workers_,
-      [folders = folders_, names] { return SharedNames::Open(folders, names); },
+      AnyWaits(directories_), workers_,
+      [directories = directories_, names] { return SharedNames::Open(directories, names); },
       [this, question](auto opened) {
         names_.Learn(question, std::move(opened));
       });

@@ -18,7 +18,7 @@
 #include "files/fast_path/fast_path.h"
 #include "files/fast_path/deferred_opens.h"
 #include "files/fast_path/write_ring.h"
-#include "fs/shared_folders.h"
+#include "fs/shared_directories.h"
 #include "process/image.h"
 #include "supervisor/file_filter.h"
 
@@ -36,8 +36,8 @@ namespace ssi {
 // Threads: the loop's.
 class AwayFiles {
  public:
-  // `folders`: that this node sees as home does.
-  AwayFiles(Loop& loop, FileHolder& guest, const SharedFolders& folders);
+  // `directories`: that this node sees as home does.
+  AwayFiles(Loop& loop, FileHolder& guest, const SharedDirectories& directories);
 
   [[nodiscard]] FileTable& table() { return table_; }
   [[nodiscard]] SharedNames& names() { return names_; }
@@ -48,7 +48,7 @@ class AwayFiles {
   [[nodiscard]] DeferredOpens& deferred() { return deferred_; }
   [[nodiscard]] WriteRing& ring() { return ring_; }
   [[nodiscard]] FileHolder& guest() { return guest_; }
-  [[nodiscard]] const SharedFolders& folders() const { return folders_; }
+  [[nodiscard]] const SharedDirectories& directories() const { return directories_; }
 
   // ---- arrival, in this order ----
   // Those of an image, and what OpenAllHere made of them. Returns what the body
@@ -116,12 +116,12 @@ class AwayFiles {
     std::function<void()> then;
   };
 
-  void OnOpenFolder(const wire::OpenFolder& folder);
+  void OnOpenDirectory(const wire::OpenDirectory& directory);
   void OnNames(std::uint64_t question, const wire::Names& names);
   void GiveBack(std::uint32_t lease);
 
   FileHolder& guest_;
-  const SharedFolders& folders_;
+  const SharedDirectories& directories_;
   FileTable table_;
   SharedNames names_;
   LeasedFiles leased_;

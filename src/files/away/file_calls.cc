@@ -382,7 +382,7 @@ bool FileCalls::OnFlags() {
 // ---- names ------------------------------------------------------------------
 
 bool FileCalls::AsksForNames() {
-  const auto question = files_.names().WantsToAsk(files_.folders());
+  const auto question = files_.names().WantsToAsk(files_.directories());
   if (question) {
     files_.guest().Send(proto::session::kAskNames, *question, {{}});
   }
@@ -391,7 +391,7 @@ bool FileCalls::AsksForNames() {
 
 void FileCalls::BeforeOpen() {
   if (files_.fast_path().page() != nullptr && !AsksForNames()) {
-    files_.fast_path_names().Furnish(thread_, does_.folder);
+    files_.fast_path_names().Furnish(thread_, does_.directory);
     files_.deferred().BeforeOpen();
   }
 }
@@ -406,7 +406,7 @@ bool FileCalls::OnName() {
   if (AsksForNames()) {
     return false;
   }
-  files_.fast_path_names().Furnish(thread_, does_.folder);
+  files_.fast_path_names().Furnish(thread_, does_.directory);
   auto found = FindNameCall(call_, files_.names(), table_, files_.deferred());
   if (!found) {
     return false;

@@ -162,12 +162,12 @@ void FileCalls::OnOpened(std::int64_t result) {
     thread_.Answer(result);
   } else if (file->lease != 0) {
     take(files_.OpenLeased(*file));
-  } else if (!is_shared || !AnyWaits(files_.folders())) {
-    take(OpenHere(files_.folders(), *file));
+  } else if (!is_shared || !AnyWaits(files_.directories())) {
+    take(OpenHere(files_.directories(), *file));
   } else {
     workers_.Run<FileTable::Opened>(
-        [folders = files_.folders(), file] {
-          return OpenAllHere(folders, {&*file, 1})[0];
+        [directories = files_.directories(), file] {
+          return OpenAllHere(directories, {&*file, 1})[0];
         },
         take);
   }

@@ -32,9 +32,9 @@ LocalFiles::Identity LocalFiles::IdentityOf(const MappedFile& file) {
 }
 
 Result<UniqueFd> LocalFiles::OpenIdentical(const MappedFile& file) {
-  if (MayBeShared(folders_, file.path) && !file.shared && file.inode != 0 &&
+  if (MayBeShared(directories_, file.path) && !file.shared && file.inode != 0 &&
       file.check < FileCheck::kContents) {
-    auto same = OpenShared(folders_, file.path, file.inode, O_RDONLY);
+    auto same = OpenShared(directories_, file.path, file.inode, O_RDONLY);
     if (same) {
       return same;
     }
@@ -72,7 +72,7 @@ Result<UniqueFd> LocalFiles::OpenServed(const MappedFile& file) {
 }
 
 Result<LocalFiles::Entry> LocalFiles::MakeEntry(const MappedFile& file) {
-  const SharedFolders coherent = CoherentFolders(folders_);
+  const SharedDirectories coherent = CoherentDirectories(directories_);
   if (file.inode != 0 && MayBeShared(coherent, file.path) &&
       !file.path.ends_with(" (deleted)")) {
     auto itself = OpenShared(coherent, file.path, file.inode, O_RDONLY);
@@ -190,7 +190,7 @@ void LocalFiles::Trim() {
            (is_full || identity.inode == 0 ||
             stale_.contains(identity.version) ||
             (entry.source <= Source::kTwin &&
-             MayBeShared(folders_, identity.path)));
+             MayBeShared(directories_, identity.path)));
   });
 }
 

@@ -12,7 +12,7 @@
 #include "base/result.h"
 #include "base/unique_fd.h"
 #include "fs/hash_cache.h"
-#include "fs/shared_folders.h"
+#include "fs/shared_directories.h"
 #include "process/image.h"
 #include "process/memory.h"
 
@@ -29,9 +29,9 @@ class HomeBytes;
 // Threads: the loop's; WriteAt also from a bulk thread.
 class LocalFiles {
  public:
-  // `folders`: those that this node sees as home does.
-  LocalFiles(HashCache& hashes, const SharedFolders& folders)
-      : hashes_(hashes), folders_(folders) {}
+  // `directories`: those that this node sees as home does.
+  LocalFiles(HashCache& hashes, const SharedDirectories& directories)
+      : hashes_(hashes), directories_(directories) {}
 
   // In place of any before: what that has served is of no use any more.
   void UseHome(HomeBytes* home);
@@ -103,7 +103,7 @@ class LocalFiles {
   HomeBytes* home_ = nullptr;  // while there is a camp
   bool serves_ = false;
   HashCache& hashes_;
-  const SharedFolders& folders_;
+  const SharedDirectories& directories_;
   std::map<Identity, Entry> entries_;
   std::set<std::uint32_t> stale_;  // versions
 };

@@ -45,7 +45,7 @@ Made ResultOf(long result) {
 template <typename Use>
 Made With(const Place& place, int how, Use use) {
   if (place.at.path.empty()) {
-    return use(place.at.folder->get());
+    return use(place.at.directory->get());
   }
   auto file = OpenBeneath(place.at, O_PATH | how);
   return file ? use(file->get()) : Refused(file.error());
@@ -55,7 +55,7 @@ Made With(const Place& place, int how, Use use) {
 template <typename Change>
 Made In(const Place& place, Change change) {
   auto name = FindNameIn(place.at);
-  return name ? ResultOf(change(name->folder.get(), name->name.c_str()))
+  return name ? ResultOf(change(name->directory.get(), name->name.c_str()))
               : Refused(name.error());
 }
 
@@ -163,14 +163,14 @@ Made ChangeTimes(const Place& place, int how, const Times& times) {
 }
 
 Made ChangeSize(const Place& place, off_t size) {
-  return ResultOf(::ftruncate(place.at.folder->get(), size));
+  return ResultOf(::ftruncate(place.at.directory->get(), size));
 }
 
-Made MakeFolder(const Place& place, mode_t mode, mode_t mask) {
+Made MakeDirectory(const Place& place, mode_t mode, mode_t mask) {
   // Not mode & ~mask: a folder can say what is given to new ones (acl(5)).
-  return In(place, [=](int folder, const char* name) {
+  return In(place, [=](int directory, const char* name) {
     const mode_t mine = ::umask(mask);
-    const int result = ::mkdirat(folder, name, mode);
+    const int result = ::mkdirat(directory, name, mode);
     const int error = errno;
     ::umask(mine);
     errno = error;
@@ -179,14 +179,14 @@ Made MakeFolder(const Place& place, mode_t mode, mode_t mask) {
 }
 
 Made Remove(const Place& place, int flags) {
-  return In(place, [flags](int folder, const char* name) {
-    return ::unlinkat(folder, name, flags);
+  return In(place, [flags](int directory, const char* name) {
+    return ::unlinkat(directory, name, flags);
   });
 }
 
 Made MakeLink(const Place& place, const std::string& target) {
-  return In(place, [&target](int folder, const char* name) {
-    return ::symlinkat(target.c_str(), folder, name);
+  return In(place, [&target](int directory, const char* name) {
+    return ::symlinkat(target.c_str(), directory, name);
   });
 }
 
@@ -196,8 +196,8 @@ Made Rename(const Place& from, const Place& to, unsigned flags) {
     // What is wrong with the other name would be said first.
     return std::nullopt;
   }
-  return In(from, [&](int folder, const char* name) {
-    return ::renameat2(folder, name, target->folder.get(), target->name.c_str(),
+  return In(from, [&](int directory, const char* name) {
+    return ::renameat2(directory, name, target->directory.get(), target->name.c_str(),
                        flags);
   });
 }

@@ -32,7 +32,7 @@ Made ChangeOwner(const Place& place, int how, uid_t user, gid_t group);
 Made ChangeTimes(const Place& place, int how, const Times& times);
 // Of an open file, which the place is itself.
 Made ChangeSize(const Place& place, off_t size);
-Made MakeFolder(const Place& place, mode_t mode, mode_t mask);
+Made MakeDirectory(const Place& place, mode_t mode, mode_t mask);
 Made Remove(const Place& place, int flags);
 Made MakeLink(const Place& place, const std::string& target);
 Made Rename(const Place& from, const Place& to, unsigned flags);

@@ -42,10 +42,10 @@ class Finder {
   [[nodiscard]] std::optional<std::string> Text(std::size_t at) const {
     return ReadPath(call_.thread, RemoteAddr{Arg(at)});
   }
-  [[nodiscard]] std::optional<Place> Name(int folder, std::size_t path) const;
+  [[nodiscard]] std::optional<Place> Name(int directory, std::size_t path) const;
   // Of an *at call, whose folder stands before the path.
-  [[nodiscard]] std::optional<Place> NameAt(std::size_t folder) const {
-    return Name(static_cast<int>(Arg(folder)), folder + 1);
+  [[nodiscard]] std::optional<Place> NameAt(std::size_t directory) const {
+    return Name(static_cast<int>(Arg(directory)), directory + 1);
   }
   // Of one that also takes an open file, with no path.
   [[nodiscard]] std::optional<Place> NameOrFile(std::uint64_t flags) const;
@@ -95,9 +95,9 @@ class Finder {
   const DeferredOpens& deferred_;
 };
 
-std::optional<Place> Finder::Name(int folder, std::size_t path) const {
+std::optional<Place> Finder::Name(int directory, std::size_t path) const {
   auto text = Text(path);
-  return text ? names_.Find(folder, *std::move(text)) : std::nullopt;
+  return text ? names_.Find(directory, *std::move(text)) : std::nullopt;
 }
 
 std::optional<Place> Finder::File(int number) const {
@@ -106,7 +106,7 @@ std::optional<Place> Finder::File(int number) const {
     return names_.FindOpen(found->file.path, found->opened);
   }
   if (!files_.IsHere(number)) {
-    return names_.FindOpenFolder(number);
+    return names_.FindOpenDirectory(number);
   }
   return files_.StateOf(number) == FileTable::State::kShared
              ? names_.FindOpen(files_.FileOf(number).path,
@@ -218,7 +218,7 @@ Finder::Found Finder::FindTimes() const {
 Finder::Found Finder::FindMkdir(std::optional<Place> place,
                                 std::uint64_t mode) const {
   return Use(std::move(place), [mode, mask = names_.umask()](const Place& at) {
-    return names::MakeFolder(at, static_cast<mode_t>(mode), mask);
+    return names::MakeDirectory(at, static_cast<mode_t>(mode), mask);
   });
 }
 

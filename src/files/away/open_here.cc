@@ -16,7 +16,7 @@ FileTable::Opened AtPosition(Result<UniqueFd> opened, const SharedFile& file) {
              : nullptr;
 }
 
-FileTable::Opened OpenHere(const SharedFolders& folders,
+FileTable::Opened OpenHere(const SharedDirectories& directories,
                            const SharedFile& file) {
   if (file.lease != 0) {
     return nullptr;
@@ -24,23 +24,23 @@ FileTable::Opened OpenHere(const SharedFolders& folders,
   return AtPosition(
       file.device != Device::kNone
           ? OpenDevice(file.device, file.flags)
-          : OpenShared(folders, file.path, file.inode, file.flags),
+          : OpenShared(directories, file.path, file.inode, file.flags),
       file);
 }
 
-std::vector<FileTable::Opened> OpenAllHere(const SharedFolders& folders,
+std::vector<FileTable::Opened> OpenAllHere(const SharedDirectories& directories,
                                            std::span<const SharedFile> files) {
   constexpr std::chrono::milliseconds kOpenLimit{1000};
   using All = std::vector<FileTable::Opened>;
   if (files.empty()) {
     return {};
   }
-  auto open = [folders, files = std::vector(files.begin(), files.end())](
+  auto open = [directories, files = std::vector(files.begin(), files.end())](
                   LookedAt& at) -> Result<All> {
     All opened;
     for (const auto& file : files) {
       at.Set(file.path);
-      opened.push_back(OpenHere(folders, file));
+      opened.push_back(OpenHere(directories, file));
     }
     return opened;
   };

@@ -7,16 +7,16 @@
 #include <vector>
 
 #include "files/file_table.h"
-#include "fs/shared_folders.h"
+#include "fs/shared_directories.h"
 #include "process/image.h"
 
 namespace ssi {
 
 // At its position. Null where that fails, and for what home lends.
-FileTable::Opened OpenHere(const SharedFolders& folders,
+FileTable::Opened OpenHere(const SharedDirectories& directories,
                            const SharedFile& file);
 // Within a second, or none of them.
-std::vector<FileTable::Opened> OpenAllHere(const SharedFolders& folders,
+std::vector<FileTable::Opened> OpenAllHere(const SharedDirectories& directories,
                                            std::span<const SharedFile> files);
 // One that has been opened otherwise, put at the position of `file`.
 FileTable::Opened AtPosition(Result<UniqueFd> opened, const SharedFile& file);

@@ -23,8 +23,8 @@ bool GoesUp(const std::string& path) {
 }
 
 // As it is called by now.
-std::string NameOf(const UniqueFd& folder) {
-  return TargetOf(fmt::format("/proc/self/fd/{}", folder.get()));
+std::string NameOf(const UniqueFd& directory) {
+  return TargetOf(fmt::format("/proc/self/fd/{}", directory.get()));
 }
 
 }  // namespace
@@ -41,21 +41,21 @@ std::optional<SharedNames::Place> SharedNames::FindFromRoot(
   }
   std::string rest = path.substr(root->path.size());
   rest.erase(0, rest.find_first_not_of('/'));
-  return Place{{root->folder.opened, rest.empty() ? "." : std::move(rest)},
+  return Place{{root->directory.opened, rest.empty() ? "." : std::move(rest)},
                root->in};
 }
 
 std::optional<SharedNames::Place> SharedNames::FindFrom(
-    const Folder& folder, std::string path) const {
-  auto root = std::ranges::find_if(roots_, [&folder](const Root& one) {
-    return one.folder.mount == folder.mount;
+    const Directory& directory, std::string path) const {
+  auto root = std::ranges::find_if(roots_, [&directory](const Root& one) {
+    return one.directory.mount == directory.mount;
   });
   return root == roots_.end()
              ? std::nullopt
-             : std::optional(Place{{folder.opened, std::move(path)}, root->in});
+             : std::optional(Place{{directory.opened, std::move(path)}, root->in});
 }
 
-std::optional<SharedNames::Place> SharedNames::Find(int folder,
+std::optional<SharedNames::Place> SharedNames::Find(int directory,
                                                     std::string path) const {
   if (!AreKnown() || path.empty()) {
     return std::nullopt;
@@ -63,10 +63,10 @@ std::optional<SharedNames::Place> SharedNames::Find(int folder,
   if (path[0] == '/') {
     return FindFromRoot(path);
   }
-  auto from = folders_.find(folder);
-  if (from == folders_.end()) {
+  auto from = directories_.find(directory);
+  if (from == directories_.end()) {
     const bool down =
-        folder == AT_FDCWD && working_.starts_with('/') && !GoesUp(path);
+        directory == AT_FDCWD && working_.starts_with('/') && !GoesUp(path);
     return down ? FindFromRoot((std::filesystem::path(working_) / path)
                                    .lexically_normal()
                                    .native())
@@ -93,9 +93,9 @@ std::optional<SharedNames::Place> SharedNames::FindOpen(
              : std::optional(Place{{std::move(file), ""}, root->in});
 }
 
-bool SharedNames::IsWorkingFolderStatic() const {
-  const auto working = folders_.find(AT_FDCWD);
-  return working != folders_.end() &&
+bool SharedNames::IsWorkingDirectoryStatic() const {
+  const auto working = directories_.find(AT_FDCWD);
+  return working != directories_.end() &&
          std::ranges::any_of(roots_, [path = NameOf(*working->second.opened)](
                                          const Root& root) {
            return root.in.is_static && IsInOrBelow(path, root.path);
@@ -107,18 +107,18 @@ const SharedNames::Root* SharedNames::RootAt(const std::string& path) const {
   return root == roots_.end() ? nullptr : &*root;
 }
 
-std::optional<SharedNames::Place> SharedNames::FindOpenFolder(
+std::optional<SharedNames::Place> SharedNames::FindOpenDirectory(
     int number) const {
-  auto folder = folders_.find(number);
-  return folder == folders_.end() || !AreKnown() ? std::nullopt
-                                                 : FindFrom(folder->second, "");
+  auto directory = directories_.find(number);
+  return directory == directories_.end() || !AreKnown() ? std::nullopt
+                                                 : FindFrom(directory->second, "");
 }
 
 // ---- what home says ---------------------------------------------------------
 
 std::optional<std::uint64_t> SharedNames::WantsToAsk(
-    const SharedFolders& folders) {
-  if (state_ != State::kUnknown || changes_ != 0 || folders.empty()) {
+    const SharedDirectories& directories) {
+  if (state_ != State::kUnknown || changes_ != 0 || directories.empty()) {
     return std::nullopt;
   }
   state_ = State::kAsked;
@@ -126,25 +126,25 @@ std::optional<std::uint64_t> SharedNames::WantsToAsk(
   return ++question_;
 }
 
-std::optional<SharedNames::Folder> SharedNames::Open(
-    const SharedFolders& folders, const wire::OpenFolder& folder) {
-  if (!MayBeShared(folders, folder.path())) {
+std::optional<SharedNames::Directory> SharedNames::Open(
+    const SharedDirectories& directories, const wire::OpenDirectory& directory) {
+  if (!MayBeShared(directories, directory.path())) {
     return std::nullopt;
   }
-  auto opened = ssi::Open(folder.path(), O_PATH | O_DIRECTORY | O_NOFOLLOW);
+  auto opened = ssi::Open(directory.path(), O_PATH | O_DIRECTORY | O_NOFOLLOW);
   auto look = opened ? LookAtFile(opened->get())
                      : Result<FileLook>(std::unexpected(opened.error()));
-  const SharedFolder* in =
-      look ? FindFolder(folders, folder.path(), look->mount) : nullptr;
-  if (in == nullptr || look->inode != folder.inode()) {
+  const SharedDirectory* in =
+      look ? FindDirectory(directories, directory.path(), look->mount) : nullptr;
+  if (in == nullptr || look->inode != directory.inode()) {
     return std::nullopt;
   }
-  return Folder{std::make_shared<const UniqueFd>(*std::move(opened)),
+  return Directory{std::make_shared<const UniqueFd>(*std::move(opened)),
                 look->mount};
 }
 
 std::optional<SharedNames::Opened> SharedNames::Open(
-    const SharedFolders& folders, const wire::Names& names) {
+    const SharedDirectories& directories, const wire::Names& names) {
   const auto status = ReadFile("/proc/self/status");
   if (!status || !MayDoSame(*status, names.rights())) {
     return std::nullopt;
@@ -153,27 +153,27 @@ std::optional<SharedNames::Opened> SharedNames::Open(
   opened.umask = names.umask();
   opened.working = names.working();
   for (const auto& there : names.roots()) {
-    auto here = std::ranges::find_if(folders, [&there](const auto& folder) {
+    auto here = std::ranges::find_if(directories, [&there](const auto& directory) {
       const bool is_static =
-          there.is_static() || (there.read_only() && folder.read_only);
-      return folder.path == there.path() && (!folder.shows_late || is_static);
+          there.is_static() || (there.read_only() && directory.read_only);
+      return directory.path == there.path() && (!directory.shows_late || is_static);
     });
-    auto folder = here == folders.end()
+    auto directory = here == directories.end()
                       ? Result<UniqueFd>(Fail(ErrorCode::kUnsupported, ""))
                       : ssi::Open(here->path, O_PATH | O_DIRECTORY);
-    if (folder) {
+    if (directory) {
       opened.roots.push_back(
           {here->path,
-           {std::make_shared<const UniqueFd>(*std::move(folder)), here->mount},
+           {std::make_shared<const UniqueFd>(*std::move(directory)), here->mount},
            {here->device, there.device(), there.mount(), here->waits,
             here->shows_late,
             there.is_static() || (there.read_only() && here->read_only)},
            there.has_fixed_path()});
     }
   }
-  for (const auto& folder : names.folders()) {
-    if (auto here = Open(folders, folder)) {
-      opened.folders.emplace(folder.number(), *std::move(here));
+  for (const auto& directory : names.directories()) {
+    if (auto here = Open(directories, directory)) {
+      opened.directories.emplace(directory.number(), *std::move(here));
     }
   }
   return opened.roots.empty() ? std::nullopt : std::optional(std::move(opened));
@@ -191,26 +191,26 @@ void SharedNames::Learn(std::uint64_t question, std::optional<Opened> opened) {
   roots_ = std::move(opened->roots);
   umask_ = opened->umask;
   working_ = std::move(opened->working);
-  for (auto& [number, folder] : opened->folders) {
+  for (auto& [number, directory] : opened->directories) {
     const bool over =
         std::ranges::any_of(forgotten_, [at = number](const auto& range) {
           return range.first <= at && at <= range.second;
         });
     if (!over) {
-      folders_.emplace(number, std::move(folder));
+      directories_.emplace(number, std::move(directory));
     }
   }
 }
 
-void SharedNames::Add(const wire::OpenFolder& folder,
-                      std::optional<Folder> opened) {
-  auto awaited = awaited_.find(folder.number());
-  if (awaited == awaited_.end() || awaited->second != folder.inode()) {
+void SharedNames::Add(const wire::OpenDirectory& directory,
+                      std::optional<Directory> opened) {
+  auto awaited = awaited_.find(directory.number());
+  if (awaited == awaited_.end() || awaited->second != directory.inode()) {
     return;
   }
   awaited_.erase(awaited);
   if (opened) {
-    folders_[folder.number()] = *std::move(opened);
+    directories_[directory.number()] = *std::move(opened);
   }
 }
 
@@ -221,7 +221,7 @@ void SharedNames::BeginChange() {
   if (state_ != State::kOfHome) {
     state_ = State::kUnknown;
   }
-  folders_.erase(AT_FDCWD);
+  directories_.erase(AT_FDCWD);
   working_.clear();
 }
 
@@ -242,7 +242,7 @@ SharedNames SharedNames::ForChild() const {
 }
 
 void SharedNames::Forget(int first, int last) {
-  folders_.erase(folders_.lower_bound(first), folders_.upper_bound(last));
+  directories_.erase(directories_.lower_bound(first), directories_.upper_bound(last));
   awaited_.erase(awaited_.lower_bound(first), awaited_.upper_bound(last));
   if (state_ == State::kAsked) {
     forgotten_.emplace_back(first, last);
@@ -250,9 +250,9 @@ void SharedNames::Forget(int first, int last) {
 }
 
 void SharedNames::Copy(int number, int copy) {
-  if (auto folder = folders_.find(number); folder != folders_.end()) {
-    const Folder same = folder->second;
-    folders_[copy] = same;
+  if (auto directory = directories_.find(number); directory != directories_.end()) {
+    const Directory same = directory->second;
+    directories_[copy] = same;
   }
 }
 

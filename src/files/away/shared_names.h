@@ -13,7 +13,7 @@
 
 #include "base/unique_fd.h"
 #include "fs/beneath.h"
-#include "fs/shared_folders.h"
+#include "fs/shared_directories.h"
 #include "proto/session.pb.h"
 
 namespace ssi {
@@ -47,27 +47,27 @@ class SharedNames {
     SeenFileSystem in;
   };
   // Of a call's arguments; nothing: it is home's.
-  [[nodiscard]] std::optional<Place> Find(int folder, std::string path) const;
+  [[nodiscard]] std::optional<Place> Find(int directory, std::string path) const;
   // Of something that the guest has open here, under this name.
   [[nodiscard]] std::optional<Place> FindOpen(
       const std::string& path, std::shared_ptr<const UniqueFd> file) const;
-  [[nodiscard]] std::optional<Place> FindOpenFolder(int number) const;
+  [[nodiscard]] std::optional<Place> FindOpenDirectory(int number) const;
   [[nodiscard]] bool AreKnown() const {
     return state_ == State::kKnown && changes_ == 0;
   }
   [[nodiscard]] mode_t umask() const { return umask_; }
-  [[nodiscard]] bool IsWorkingFolderStatic() const;
+  [[nodiscard]] bool IsWorkingDirectoryStatic() const;
 
   // ---- what home says ----
   // The number of the question that home is to be asked now.
-  std::optional<std::uint64_t> WantsToAsk(const SharedFolders& folders);
-  struct Folder {
+  std::optional<std::uint64_t> WantsToAsk(const SharedDirectories& directories);
+  struct Directory {
     std::shared_ptr<const UniqueFd> opened;
     std::uint64_t mount = 0;  // of this node's
   };
   struct Root {
     std::string path;
-    Folder folder;
+    Directory directory;
     SeenFileSystem in;
     bool has_fixed_path = false;  // else absolute paths are home's
   };
@@ -75,23 +75,23 @@ class SharedNames {
   [[nodiscard]] const Root* RootAt(const std::string& path) const;
   struct Opened {
     std::vector<Root> roots;
-    std::map<int, Folder> folders;  // by numbers
+    std::map<int, Directory> directories;  // by numbers
     std::string working;            // where it is in none of the roots
     mode_t umask = 0;
   };
   // Opens what `names` tells of; nothing where home has to use them. May wait
   // for a file server, in any thread.
-  static std::optional<Opened> Open(const SharedFolders& folders,
+  static std::optional<Opened> Open(const SharedDirectories& directories,
                                     const wire::Names& names);
-  static std::optional<Folder> Open(const SharedFolders& folders,
-                                    const wire::OpenFolder& folder);
+  static std::optional<Directory> Open(const SharedDirectories& directories,
+                                    const wire::OpenDirectory& directory);
   void Learn(std::uint64_t question, std::optional<Opened> opened);
   // One that the guest has just opened: what it is here comes with Add, if
   // nothing else is under that number by then.
-  void Await(const wire::OpenFolder& folder) {
-    awaited_[folder.number()] = folder.inode();
+  void Await(const wire::OpenDirectory& directory) {
+    awaited_[directory.number()] = directory.inode();
   }
-  void Add(const wire::OpenFolder& folder, std::optional<Folder> opened);
+  void Add(const wire::OpenDirectory& directory, std::optional<Directory> opened);
 
   // ---- what the guest does ----
   // One of its calls changes how names are found, until that has ended.
@@ -109,7 +109,7 @@ class SharedNames {
   enum class State : std::uint8_t { kUnknown, kAsked, kKnown, kOfHome };
   [[nodiscard]] std::optional<Place> FindFromRoot(
       const std::string& path) const;
-  [[nodiscard]] std::optional<Place> FindFrom(const Folder& folder,
+  [[nodiscard]] std::optional<Place> FindFrom(const Directory& directory,
                                               std::string path) const;
 
   State state_ = State::kUnknown;
@@ -118,7 +118,7 @@ class SharedNames {
   // While home is asked: what it says of these numbers can be over.
   std::vector<std::pair<int, int>> forgotten_;
   std::vector<Root> roots_;
-  std::map<int, Folder> folders_;
+  std::map<int, Directory> directories_;
   std::map<int, std::uint64_t> awaited_;  // numbers, and inodes
   std::string working_;
   mode_t umask_ = 0;

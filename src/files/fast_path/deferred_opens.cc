@@ -72,7 +72,7 @@ void DeferredOpens::Learn(const wire::TakenNumbers& numbers) {
   for (const std::uint32_t number : numbers.taken()) {
     if (number < now.size()) {
       now.at(number) =
-          known[number] == Number::kFolder ? Number::kFolder : Number::kTaken;
+          known[number] == Number::kDirectory ? Number::kDirectory : Number::kTaken;
     }
   }
   std::ranges::copy(now, known.begin());
@@ -113,7 +113,7 @@ void DeferredOpens::Forget(int first, int last) {
   for (int at = std::max(first, 0);
        page_ != nullptr && at <= last && at < fast_path::kFirstOwnNumber; ++at) {
     Number& number = page_->numbers[at];
-    if (number == Number::kFolder || number == Number::kPlugged) {
+    if (number == Number::kDirectory || number == Number::kPlugged) {
       number = Number::kTaken;
     }
   }
@@ -191,7 +191,7 @@ void DeferredOpens::Tell() {
     }
     page_->numbers[at] = Number::kTaken;
     if (auto found = Find(at)) {
-      telling_[at] = {*std::move(found), number == Number::kDeferredFolder};
+      telling_[at] = {*std::move(found), number == Number::kDeferredDirectory};
     }
   }
   if (IsTelling()) {
@@ -226,8 +226,8 @@ void DeferredOpens::Take(int number, const Telling& told) {
     spdlog::error(
         "guest: descriptor {} is lost: {} has gone before home could open it",
         number, file.path);
-  } else if (told.is_folder) {
-    page_->numbers[number] = Number::kFolder;
+  } else if (told.is_directory) {
+    page_->numbers[number] = Number::kDirectory;
   } else {
     table_.Add(file, told.found.opened);
   }

@@ -87,7 +87,7 @@ class DeferredOpens {
   enum class Try : std::uint8_t { kByName, kByNewName, kNothing };
   struct Telling {
     Found found;
-    bool is_folder = false;
+    bool is_directory = false;
     Try how = Try::kByName;
   };
   void Allow();

@@ -54,15 +54,15 @@ void FastPathNames::Enclose() {
     state_ = made ? State::kMade : State::kNone;
   };
   if (const Made known = guest_.sandbox().enclosure();
-      known && known->folders() == folders_) {
+      known && known->directories() == directories_) {
     take(known);
     return;
   }
   state_ = State::kMaking;
   RunWhere<Made>(
-      AnyWaits(folders_), workers_,
-      [folders = folders_]() -> Made {
-        auto made = Enclosure::Make(folders);
+      AnyWaits(directories_), workers_,
+      [directories = directories_]() -> Made {
+        auto made = Enclosure::Make(directories);
         if (!made) {
           spdlog::debug("guest: no names in place: {}", made.error().message);
           return nullptr;
@@ -76,7 +76,7 @@ bool FastPathNames::GiveRoots(FileCaller& thread) {
   roots_ = 0;
   const std::span roots(page_->roots);
   for (const Enclosure::Root& root : enclosure_->roots()) {
-    const std::string& path = root.folder.path;
+    const std::string& path = root.directory.path;
     const auto* place = names_.RootAt(path);
     if (place == nullptr || path.size() > sizeof roots[0].path || path == "/" ||
         roots_ == roots.size()) {
@@ -105,15 +105,15 @@ bool FastPathNames::GiveRoots(FileCaller& thread) {
   return true;
 }
 
-bool FastPathNames::Give(FileCaller& thread, int folder, int at) {
-  const auto place = names_.FindOpenFolder(folder);
+bool FastPathNames::Give(FileCaller& thread, int directory, int at) {
+  const auto place = names_.FindOpenDirectory(directory);
   if (!place) {
     return false;
   }
   using Opened = std::shared_ptr<const UniqueFd>;
-  const Opened outside = place->at.folder;
-  if (twins_[folder].of.lock() != outside) {
-    twins_[folder] = {outside, nullptr};
+  const Opened outside = place->at.directory;
+  if (twins_[directory].of.lock() != outside) {
+    twins_[directory] = {outside, nullptr};
     RunWhere<Opened>(
         place->in.waits, workers_,
         [enclosure = enclosure_, outside]() -> Opened {
@@ -121,21 +121,21 @@ bool FastPathNames::Give(FileCaller& thread, int folder, int at) {
           return opened ? std::make_shared<const UniqueFd>(*std::move(opened))
                         : nullptr;
         },
-        [this, folder, outside](Opened opened) {
-          if (twins_[folder].of.lock() == outside) {
-            twins_[folder].opened = std::move(opened);
+        [this, directory, outside](Opened opened) {
+          if (twins_[directory].of.lock() == outside) {
+            twins_[directory].opened = std::move(opened);
           }
         });
   }
-  const Opened twin = twins_[folder].opened;
+  const Opened twin = twins_[directory].opened;
   const bool given = twin && thread.AddFd(twin->get(), at);
   if (given) {
-    twins_.erase(folder);
+    twins_.erase(directory);
   }
   return given;
 }
 
-void FastPathNames::Furnish(FileCaller& thread, int folder) {
+void FastPathNames::Furnish(FileCaller& thread, int directory) {
   if (page_ == nullptr || !names_.AreKnown() || !guest_.MayUseNames()) {
     return;
   }
@@ -150,14 +150,14 @@ void FastPathNames::Furnish(FileCaller& thread, int folder) {
   }
   page_->umask = names_.umask();
   if (page_->working == fast_path::Working::kNone &&
-      Give(thread, AT_FDCWD, fast_path::kWorkingFolder)) {
-    page_->working = names_.IsWorkingFolderStatic() ? fast_path::Working::kStatic
+      Give(thread, AT_FDCWD, fast_path::kWorkingDirectory)) {
+    page_->working = names_.IsWorkingDirectoryStatic() ? fast_path::Working::kStatic
                                                     : fast_path::Working::kShared;
   }
-  if (0 <= folder && folder < fast_path::kFirstOwnNumber &&
-      page_->numbers[folder] != fast_path::Number::kFolder &&
-      Give(thread, folder, folder)) {
-    page_->numbers[folder] = fast_path::Number::kFolder;
+  if (0 <= directory && directory < fast_path::kFirstOwnNumber &&
+      page_->numbers[directory] != fast_path::Number::kDirectory &&
+      Give(thread, directory, directory)) {
+    page_->numbers[directory] = fast_path::Number::kDirectory;
   }
   std::atomic_ref(page_->root_count).store(roots_);
 }

@@ -22,9 +22,9 @@ namespace ssi {
 // Threads: the loop's.
 class FastPathNames {
  public:
-  FastPathNames(Loop& loop, FileHolder& guest, const SharedFolders& folders,
+  FastPathNames(Loop& loop, FileHolder& guest, const SharedDirectories& directories,
             const SharedNames& names)
-      : guest_(guest), folders_(folders), names_(names), workers_(loop) {}
+      : guest_(guest), directories_(directories), names_(names), workers_(loop) {}
 
   void OnOpen(fast_path::Page& page) { page_ = &page; }
   // Null until the gate has used names.
@@ -35,8 +35,8 @@ class FastPathNames {
     return state_ == State::kGiven && names_.AreKnown();
   }
 
-  // `thread` waits in a call on a name that may begin at `folder`.
-  void Furnish(FileCaller& thread, int folder);
+  // `thread` waits in a call on a name that may begin at `directory`.
+  void Furnish(FileCaller& thread, int directory);
   // After each change of SharedNames but Learn.
   void Follow();
   // The guest's kernel has closed the runtime's descriptors.
@@ -52,10 +52,10 @@ class FastPathNames {
   };
   void Enclose();
   bool GiveRoots(FileCaller& thread);
-  bool Give(FileCaller& thread, int folder, int at);
+  bool Give(FileCaller& thread, int directory, int at);
 
   FileHolder& guest_;
-  const SharedFolders& folders_;
+  const SharedDirectories& directories_;
   const SharedNames& names_;
   fast_path::Page* page_ = nullptr;
   State state_ = State::kUnasked;

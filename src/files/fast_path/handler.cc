@@ -42,7 +42,7 @@ uint64_t AddressOf(const volatile void* pointer) {
 
 // A name, as a call of the *at kind takes it.
 struct Name {
-  uint64_t folder = 0;
+  uint64_t directory = 0;
   uint64_t path = 0;  // 0: it is not sure where it leads
   bool is_static = false;
 };
@@ -90,9 +90,9 @@ class Call {
     return FileOf(fd) == FileState::kShared ||
            NumberOf(fd) == Number::kDeferredFile;
   }
-  [[nodiscard]] bool IsFolder(uint64_t fd) const {
-    return NumberOf(fd) == Number::kFolder ||
-           NumberOf(fd) == Number::kDeferredFolder;
+  [[nodiscard]] bool IsDirectory(uint64_t fd) const {
+    return NumberOf(fd) == Number::kDirectory ||
+           NumberOf(fd) == Number::kDeferredDirectory;
   }
   // Who sees a change is to find what was written before it.
   [[nodiscard]] bool MayChange() const {
@@ -109,7 +109,7 @@ class Call {
   int64_t Open(Name name, uint64_t flags);
   [[nodiscard]] int64_t LookBeforeOpen(Name name, uint64_t flags) const;
 
-  [[nodiscard]] Name Find(uint64_t folder, uint64_t path) const;
+  [[nodiscard]] Name Find(uint64_t directory, uint64_t path) const;
   [[nodiscard]] Name FindFromRoot(const char* path) const;
   [[nodiscard]] Name NameAt(size_t at) const {
     return Find(Arg(at), Arg(at + 1));
@@ -134,17 +134,17 @@ class Call {
                  uint64_t e = 0) {
     return name.path == 0
                ? kAsk
-               : IfSure(Effect(number, name.folder, name.path, c, d, e));
+               : IfSure(Effect(number, name.directory, name.path, c, d, e));
   }
   int64_t Rename(Name from, Name to, uint64_t flags) {
     return to.path == 0
                ? kAsk
-               : Change(SYS_renameat2, from, to.folder, to.path, flags);
+               : Change(SYS_renameat2, from, to.directory, to.path, flags);
   }
   int64_t Link(Name name) {
     return name.path == 0
                ? kAsk
-               : IfSure(Effect(SYS_symlinkat, Arg(0), name.folder, name.path));
+               : IfSure(Effect(SYS_symlinkat, Arg(0), name.directory, name.path));
   }
 
   Frame& frame_;
@@ -241,7 +241,7 @@ int64_t Call::NextNumber() const {
 int64_t Call::LookBeforeOpen(Name name, uint64_t flags) const {
   struct stat info;  // NOLINT: the kernel fills it
   const int64_t result =
-      Look(SYS_newfstatat, name.folder, name.path, AddressOf(&info),
+      Look(SYS_newfstatat, name.directory, name.path, AddressOf(&info),
            (flags & O_NOFOLLOW) != 0 ? AT_SYMLINK_NOFOLLOW : 0);
   if (result < 0) {
     return IfSure(result);
@@ -270,11 +270,11 @@ int64_t Call::Open(Name name, uint64_t flags) {
     return kAsk;
   }
   const Number deferred =
-      kind == S_IFDIR ? Number::kDeferredFolder : Number::kDeferredFile;
+      kind == S_IFDIR ? Number::kDeferredDirectory : Number::kDeferredFile;
   frame_.marked = static_cast<uint64_t>(number);
   frame_.mark = static_cast<uint64_t>(deferred);
   page_.opened = page_.opened + 1;
-  const int64_t result = Effect(SYS_openat, name.folder, name.path, how);
+  const int64_t result = Effect(SYS_openat, name.directory, name.path, how);
   if (result == number) {
     page_.numbers[number] = deferred;
   } else if (result >= 0) {
@@ -324,23 +324,23 @@ Name Call::FindFromRoot(const char* path) const {
   return {};
 }
 
-Name Call::Find(uint64_t folder, uint64_t path) const {
+Name Call::Find(uint64_t directory, uint64_t path) const {
   if (page_.root_count == 0 || path == 0 || *At<char>(path) == 0) {
     return {};
   }
   if (*At<char>(path) == '/') {
     return FindFromRoot(At<char>(path));
   }
-  if (static_cast<int>(folder) == AT_FDCWD) {
-    return {kWorkingFolder, page_.working != Working::kNone ? path : 0,
+  if (static_cast<int>(directory) == AT_FDCWD) {
+    return {kWorkingDirectory, page_.working != Working::kNone ? path : 0,
             page_.working == Working::kStatic};
   }
-  return {folder, IsFolder(folder) ? path : 0,
-          NumberOf(folder) == Number::kDeferredFolder};
+  return {directory, IsDirectory(directory) ? path : 0,
+          NumberOf(directory) == Number::kDeferredDirectory};
 }
 
 Name Call::File(uint64_t fd) const {
-  const bool is_here = page_.root_count != 0 && (IsShared(fd) || IsFolder(fd));
+  const bool is_here = page_.root_count != 0 && (IsShared(fd) || IsDirectory(fd));
   return {fd, is_here ? AddressOf("") : 0};
 }
 
@@ -384,7 +384,7 @@ bool Call::FindOwner(uint64_t key, uint32_t& user, uint32_t& group) const {
 int64_t Call::Stat(Name name, uint64_t to, uint64_t flags) const {
   const int64_t result =
       name.path == 0 ? kAsk
-                     : Look(SYS_newfstatat, name.folder, name.path, to, flags);
+                     : Look(SYS_newfstatat, name.directory, name.path, to, flags);
   if (result != 0) {
     return IfSure(result);
   }
@@ -407,7 +407,7 @@ int64_t Call::Statx() const {
   const int64_t result =
       name.path == 0 || (static_cast<uint32_t>(Arg(3)) & ~kKnown) != 0
           ? kAsk
-          : Look(SYS_statx, name.folder, name.path, Arg(2), Arg(3), Arg(4));
+          : Look(SYS_statx, name.directory, name.path, Arg(2), Arg(3), Arg(4));
   if (result != 0) {
     return IfSure(result);
   }
@@ -433,14 +433,14 @@ int64_t Call::Statx() const {
 
 int64_t Call::Access(Name name, uint64_t mode, uint64_t flags) {
   return name.path == 0 ? kAsk
-                        : IfSure(Look(SYS_faccessat2, name.folder, name.path,
+                        : IfSure(Look(SYS_faccessat2, name.directory, name.path,
                                       mode, flags));
 }
 
 int64_t Call::ReadLink(Name name, uint64_t to, uint64_t size) {
   const int64_t result =
       name.path == 0 ? kAsk
-                     : Look(SYS_readlinkat, name.folder, name.path, to, size);
+                     : Look(SYS_readlinkat, name.directory, name.path, to, size);
   return result == -EINVAL ? result : IfSure(result);
 }
 

@@ -22,8 +22,8 @@ namespace ssi::fast_path {
 
 using supervisor::kFirstOwnNumber;
 constexpr int kMostRoots = 16;
-constexpr int kWorkingFolder = kFirstOwnNumber + kMostRoots;
-static_assert(kWorkingFolder < supervisor::kNumberToMap);
+constexpr int kWorkingDirectory = kFirstOwnNumber + kMostRoots;
+static_assert(kWorkingDirectory < supervisor::kNumberToMap);
 
 // With which the code begins: offsets in it.
 struct CodeHead {
@@ -58,14 +58,14 @@ static_assert(sizeof(Frame) + 128 == SSI_FRAME_BELOW);
 enum class Number : uint8_t {
   kTaken,         // at home
   kPlugged,       // and here
-  kFolder,        // at home, and the same folder here
+  kDirectory,        // at home, and the same folder here
   kFreed,         // at home; here something may be left
   kFree,          // on both
   kDeferredFile,    // opened here, and home does not know
-  kDeferredFolder,  // the same
+  kDeferredDirectory,  // the same
 };
 constexpr bool IsDeferred(Number number) {
-  return number == Number::kDeferredFile || number == Number::kDeferredFolder;
+  return number == Number::kDeferredFile || number == Number::kDeferredDirectory;
 }
 
 // A folder that both nodes see; open under kFirstOwnNumber plus its index.
@@ -79,7 +79,7 @@ struct Root {
   char path[226];
 };
 
-// What is open under kWorkingFolder.
+// What is open under kWorkingDirectory.
 enum class Working : uint32_t { kNone, kShared, kStatic };
 
 // Of a file whose owner the sandbox cannot name. Any change of it changes its

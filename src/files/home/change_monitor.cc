@@ -12,12 +12,12 @@
 namespace ssi {
 namespace {
 
-std::set<std::uint64_t> MountsAround(const SharedFolders& folders) {
+std::set<std::uint64_t> MountsAround(const SharedDirectories& directories) {
   std::set<std::uint64_t> around;
   for (const auto& [id, mount] : ReadMounts().value_or(Mounts())) {
-    for (const SharedFolder& folder : folders) {
-      if (IsInOrBelow(mount.point, folder.path) ||
-          IsInOrBelow(folder.path, mount.point)) {
+    for (const SharedDirectory& directory : directories) {
+      if (IsInOrBelow(mount.point, directory.path) ||
+          IsInOrBelow(directory.path, mount.point)) {
         around.insert(id);
       }
     }
@@ -33,12 +33,12 @@ ChangeMonitor::ChangeMonitor(Loop& loop, FileVersions::OnStale invalidate)
       versions_(std::make_shared<FileVersions>(watch_, invalidate_)),
       timer_(loop) {}
 
-void ChangeMonitor::Start(const SharedFolders& folders) {
+void ChangeMonitor::Start(const SharedDirectories& directories) {
   CheckMounts();
-  if (folders != folders_) {
-    folders_ = folders;
+  if (directories != directories_) {
+    directories_ = directories;
     mountinfo_ = Open("/proc/self/mountinfo", O_RDONLY).value_or(UniqueFd());
-    mounts_ = MountsAround(folders_);
+    mounts_ = MountsAround(directories_);
   }
   if (!timer_.running()) {
     StartTimer();
@@ -74,7 +74,7 @@ void ChangeMonitor::CheckMounts() {
   if (!mountinfo_.valid() || ::poll(&table, 1, 0) <= 0) {
     return;
   }
-  const auto before = std::exchange(mounts_, MountsAround(folders_));
+  const auto before = std::exchange(mounts_, MountsAround(directories_));
   if (!std::ranges::includes(before, mounts_)) {
     invalidate_(proto::session::kMountsChanged);
   }

@@ -10,7 +10,7 @@
 #include "base/loop.h"
 #include "base/unique_fd.h"
 #include "fs/file_watch.h"
-#include "fs/shared_folders.h"
+#include "fs/shared_directories.h"
 #include "stand_in/file_versions.h"
 
 namespace ssi {
@@ -34,8 +34,8 @@ class ChangeMonitor {
     return versions_;
   }
 
-  // A process has left home, and may use `folders`.
-  void Start(const SharedFolders& folders);
+  // A process has left home, and may use `directories`.
+  void Start(const SharedDirectories& directories);
   void Check();
 
   // A further check, which returns stale versions and runs while the result is
@@ -51,7 +51,7 @@ class ChangeMonitor {
   FileWatch watch_;
   std::shared_ptr<FileVersions> versions_;
   std::vector<std::weak_ptr<const Probe>> probes_;
-  SharedFolders folders_;
+  SharedDirectories directories_;
   UniqueFd mountinfo_;
   std::set<std::uint64_t> mounts_;  // above and below those folders
   Timer timer_;

@@ -49,7 +49,7 @@ void AddWatchesOf(pid_t pid, WatchedInodes& watched) {
   }
 }
 
-bool MayContain(const std::string& folder, const std::set<ino_t>& inodes) {
+bool MayContain(const std::string& directory, const std::set<ino_t>& inodes) {
   auto is_watched = [&inodes](const char* path) {
     struct stat info {};
     return ::lstat(path, &info) == 0 && inodes.contains(info.st_ino);
@@ -57,26 +57,26 @@ bool MayContain(const std::string& folder, const std::set<ino_t>& inodes) {
   int budget = 2000;
   std::error_code error;
   std::filesystem::recursive_directory_iterator at(
-      folder, std::filesystem::directory_options::skip_permission_denied,
+      directory, std::filesystem::directory_options::skip_permission_denied,
       error);
   for (; !error && at != end(at); at.increment(error)) {
     if (--budget == 0 || is_watched(at->path().c_str())) {
       return true;
     }
   }
-  return error || is_watched(folder.c_str());
+  return error || is_watched(directory.c_str());
 }
 
 }  // namespace
 
-bool AreWatched(const SharedFolders& folders) {
+bool AreWatched(const SharedDirectories& directories) {
   WatchedInodes watched;
   EachNumber(::open("/proc", O_RDONLY | O_DIRECTORY | O_CLOEXEC),
              [&watched](int, pid_t pid) { AddWatchesOf(pid, watched); });
-  auto search = [folders, watched](LookedAt&) -> Result<bool> {
-    return std::ranges::any_of(folders, [&](const SharedFolder& folder) {
-      const auto inodes = watched.find(folder.device);
-      return inodes != watched.end() && MayContain(folder.path, inodes->second);
+  auto search = [directories, watched](LookedAt&) -> Result<bool> {
+    return std::ranges::any_of(directories, [&](const SharedDirectory& directory) {
+      const auto inodes = watched.find(directory.device);
+      return inodes != watched.end() && MayContain(directory.path, inodes->second);
     });
   };
   return !watched.empty() &&

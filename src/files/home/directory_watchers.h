@@ -1,18 +1,18 @@
 #ifndef SSI_FILES_HOME_DIRECTORY_WATCHERS_H_
 #define SSI_FILES_HOME_DIRECTORY_WATCHERS_H_
 
-#include "fs/shared_folders.h"
+#include "fs/shared_directories.h"
 
 namespace ssi {
 
 // Whether one of this user's processes may have an inotify watch inside
-// `folders`. It would miss what another node does there, and a node on the same
+// `directories`. It would miss what another node does there, and a node on the same
 // kernel would send it a close event at every move.
 //
 // The kernel shows only a watch's inode number, so the folders are searched for
 // it. If they are too large for that, any watch on their file system counts.
 // Takes at most a second.
-bool AreWatched(const SharedFolders& folders);
+bool AreWatched(const SharedDirectories& directories);
 
 }  // namespace ssi
 

@@ -59,11 +59,11 @@ void HomeFiles::SayOfWrites(proto::FrameType type, int number) const {
 // in a shared folder. The process would find the announcement before the
 // invalidation arrives.
 bool HomeFiles::CanOvertakeInvalidation(const MappedFile& file) const {
-  const SharedFolders coherent = CoherentFolders(parts_.folders);
-  auto is_static = [&file](const SharedFolder& folder) {
-    return folder.is_static && IsInOrBelow(file.path, folder.path);
+  const SharedDirectories coherent = CoherentDirectories(parts_.directories);
+  auto is_static = [&file](const SharedDirectory& directory) {
+    return directory.is_static && IsInOrBelow(file.path, directory.path);
   };
-  return !coherent.empty() && std::ranges::none_of(parts_.folders, is_static) &&
+  return !coherent.empty() && std::ranges::none_of(parts_.directories, is_static) &&
          file.check != FileCheck::kTimes &&
          (file.inode == 0 || file.path.ends_with(" (deleted)") ||
           (!MayBeShared(coherent, file.path) &&
@@ -76,14 +76,14 @@ std::string HomeFiles::WhyNoDfsa() const {
       return fmt::format("it has mapped {}, which only home has", file->path);
     }
   }
-  const SharedFolders coherent = CoherentFolders(parts_.folders);
+  const SharedDirectories coherent = CoherentDirectories(parts_.directories);
   return !coherent.empty() && AreWatched(coherent)
              ? "a process at home may be watching them (inotify)"
              : "";
 }
 
 bool HomeFiles::HasRenamedMapping() const {
-  const SharedFolders coherent = CoherentFolders(parts_.folders);
+  const SharedDirectories coherent = CoherentDirectories(parts_.directories);
   return std::ranges::any_of(parts_.mapped.All(), [&](const MappedFile* file) {
     struct stat now {};
     return file->check != FileCheck::kTimes && file->inode != 0 &&
@@ -95,8 +95,8 @@ bool HomeFiles::HasRenamedMapping() const {
 
 // The end of a loan could be overtaken in the same way.
 HomeFiles::Node HomeFiles::Restrict(Node node) const {
-  return {.knows_folders = node.knows_folders && why_no_dfsa_.empty(),
-          .borrows = node.borrows && CoherentFolders(parts_.folders).empty()};
+  return {.knows_directories = node.knows_directories && why_no_dfsa_.empty(),
+          .borrows = node.borrows && CoherentDirectories(parts_.directories).empty()};
 }
 
 std::vector<SharedFile> HomeFiles::ToTakeAlong(Node node) {
@@ -105,8 +105,8 @@ std::vector<SharedFile> HomeFiles::ToTakeAlong(Node node) {
   const HostPid pid = parts_.pid;
   std::set<int> to_lease;
   auto look = [&](int number) {
-    auto file = node.knows_folders
-                    ? LookAtSharedFile(pid, number, parts_.folders)
+    auto file = node.knows_directories
+                    ? LookAtSharedFile(pid, number, parts_.directories)
                     : std::nullopt;
     if (!file && leases_ && node.borrows) {
       file = FileLeases::Find(pid, number);
@@ -151,11 +151,11 @@ void HomeFiles::OnDescriptorMade(int call, int number, Node node) {
     if (file->lease == 0 && file->device == Device::kNone) {
       TellNumbers();
     }
-  } else if (auto folder =
-                 node.knows_folders
-                     ? LookAtOpenFolder(parts_.pid, number, parts_.folders)
+  } else if (auto directory =
+                 node.knows_directories
+                     ? LookAtOpenDirectory(parts_.pid, number, parts_.directories)
                      : std::nullopt) {
-    Transmit(session::kOpenFolder, *folder);
+    Transmit(session::kOpenDirectory, *directory);
     TellNumbers();
   }
 }
@@ -186,10 +186,10 @@ void HomeFiles::OpenNext(wire::OpenedThere left, wire::OpenedThere failed) {
     } else if (file.position() != 0) {
       SetPosition({parts_.pid, file.number()}, file.position());
     }
-    if (const auto folder =
-            opened ? LookAtOpenFolder(parts_.pid, file.number(), parts_.folders)
+    if (const auto directory =
+            opened ? LookAtOpenDirectory(parts_.pid, file.number(), parts_.directories)
                    : std::nullopt) {
-      Transmit(session::kOpenFolder, *folder);
+      Transmit(session::kOpenDirectory, *directory);
     }
     OpenNext(std::move(left), std::move(failed));
   });
@@ -197,8 +197,8 @@ void HomeFiles::OpenNext(wire::OpenedThere left, wire::OpenedThere failed) {
 
 std::optional<SharedFile> HomeFiles::Offer(int number, Node node) {
   const HostPid pid = parts_.pid;
-  if (auto shared = node.knows_folders
-                        ? LookAtSharedFile(pid, number, parts_.folders)
+  if (auto shared = node.knows_directories
+                        ? LookAtSharedFile(pid, number, parts_.directories)
                         : std::nullopt) {
     return shared;
   }
@@ -274,7 +274,7 @@ bool HomeFiles::CanOvertakeWrites(int number) const {
   const std::string link =
       fmt::format("/proc/{}/fd/{}", Raw(parts_.pid), number);
   struct stat file {};
-  return !parts_.folders.empty() || parts_.mapped.HasWritableSharedMemory() ||
+  return !parts_.directories.empty() || parts_.mapped.HasWritableSharedMemory() ||
          ::stat(link.c_str(), &file) != 0 ||
          parts_.mapped.Has(file.st_dev, file.st_ino);
 }
@@ -284,8 +284,8 @@ bool HomeFiles::CanOvertakeWrites(int number) const {
 void HomeFiles::OnAskNames(std::uint64_t question) {
   workers_.Run<wire::Names>(
       [pid = parts_.pid,
-       folders = why_no_dfsa_.empty() ? parts_.folders : SharedFolders()] {
-        return DescribeNames(pid, folders);
+       directories = why_no_dfsa_.empty() ? parts_.directories : SharedDirectories()] {
+        return DescribeNames(pid, directories);
       },
       [this, question](const wire::Names& names) {
         Transmit(session::kNames, names, question);

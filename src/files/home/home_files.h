@@ -15,7 +15,7 @@
 #include "files/home/file_leases.h"
 #include "fs/file_watch.h"
 #include "fs/hash_cache.h"
-#include "fs/shared_folders.h"
+#include "fs/shared_directories.h"
 #include "process/image.h"
 #include "proto/frame.h"
 #include "proto/session.pb.h"
@@ -36,7 +36,7 @@ class HomeFiles {
     HostPid pid{};
     std::string name;              // of the process, for people
     HostPid front{};               // ssirun
-    const SharedFolders& folders;  // that other nodes may see, too
+    const SharedDirectories& directories;  // that other nodes may see, too
     FileWatch* watch = nullptr;    // null: no file is lent
     bool posts_writes = false;     // it need not wait for all of its writes
     MappedFiles& mapped;
@@ -56,7 +56,7 @@ class HomeFiles {
   };
   // What a node has said of itself.
   struct Node {
-    bool knows_folders = false;
+    bool knows_directories = false;
     bool borrows = false;
   };
 

@@ -27,20 +27,20 @@ namespace {
 // One process has at most so many open on other nodes; all others are home's.
 constexpr std::size_t kMostFiles = 512;
 
-using Folder = std::unique_ptr<DIR, int (*)(DIR*)>;
+using Directory = std::unique_ptr<DIR, int (*)(DIR*)>;
 
 // One of /proc, which may have gone.
-Folder OpenFolder(const std::string& path) {
+Directory OpenDirectory(const std::string& path) {
   return {::opendir(path.c_str()), &::closedir};
 }
-Folder FolderOfDescriptors(HostPid pid) {
-  return OpenFolder(fmt::format("/proc/{}/fd", Raw(pid)));
+Directory DirectoryOfDescriptors(HostPid pid) {
+  return OpenDirectory(fmt::format("/proc/{}/fd", Raw(pid)));
 }
 
 // Its entries that are numbers.
-std::vector<int> NumbersIn(const Folder& folder) {
+std::vector<int> NumbersIn(const Directory& directory) {
   std::vector<int> numbers;
-  while (const dirent* entry = folder ? ::readdir(folder.get()) : nullptr) {
+  while (const dirent* entry = directory ? ::readdir(directory.get()) : nullptr) {
     if (auto number = ParseNumber<int>(entry->d_name)) {
       numbers.push_back(*number);
     }
@@ -49,14 +49,14 @@ std::vector<int> NumbersIn(const Folder& folder) {
   return numbers;
 }
 
-// What a descriptor is open on. `folder`: AT_FDCWD, or /proc/PID/fd.
-std::string PathOf(int folder, const std::string& descriptor) {
+// What a descriptor is open on. `directory`: AT_FDCWD, or /proc/PID/fd.
+std::string PathOf(int directory, const std::string& descriptor) {
   std::array<char, PATH_MAX> path{};
   const ssize_t size =
-      ::readlinkat(folder, descriptor.c_str(), path.data(), path.size());
+      ::readlinkat(directory, descriptor.c_str(), path.data(), path.size());
   return {path.data(), static_cast<std::size_t>(std::max<ssize_t>(size, 0))};
 }
-std::string PathOf(const Folder& descriptors, int number) {
+std::string PathOf(const Directory& descriptors, int number) {
   return descriptors
              ? PathOf(::dirfd(descriptors.get()), std::to_string(number))
              : "";
@@ -98,7 +98,7 @@ bool AwaitsEnd(HostPid other, HostPid pid) {
 // pass none of a program's.
 bool HasSomeToReceive(int process) {
   const HostPid pid{process};
-  const Folder descriptors = FolderOfDescriptors(pid);
+  const Directory descriptors = DirectoryOfDescriptors(pid);
   return std::ranges::any_of(NumbersIn(descriptors), [&](int number) {
     if (!PathOf(descriptors, number).starts_with("socket:")) {
       return false;
@@ -114,7 +114,7 @@ bool HasSomeToReceive(int process) {
 // Leaves out what `other` has, too, and may use.
 void LeaveOut(HostPid pid, HostPid other, bool is_front,
               std::vector<SharedFile>& files) {
-  const Folder descriptors = FolderOfDescriptors(other);
+  const Directory descriptors = DirectoryOfDescriptors(other);
   auto numbers = NumbersIn(descriptors);
   if (is_front) {
     std::erase_if(numbers, [](int number) { return number != STDERR_FILENO; });
@@ -168,7 +168,7 @@ std::optional<OpenFile> LookAtOpenFile(HostPid pid, int number,
 }  // namespace
 
 std::vector<int> DescriptorsOf(HostPid pid) {
-  return NumbersIn(FolderOfDescriptors(pid));
+  return NumbersIn(DirectoryOfDescriptors(pid));
 }
 
 std::optional<OpenFile> LookAtOpenFile(HostPid pid, int number) {
@@ -176,20 +176,20 @@ std::optional<OpenFile> LookAtOpenFile(HostPid pid, int number) {
 }
 
 std::optional<SharedFile> LookAtSharedFile(HostPid pid, int number,
-                                           const SharedFolders& folders) {
+                                           const SharedDirectories& directories) {
   std::string path = PathOf(pid, number);
-  if (!MayBeShared(folders, path)) {
+  if (!MayBeShared(directories, path)) {
     return std::nullopt;
   }
   auto open = LookAtOpenFile(pid, number, std::move(path));
-  const SharedFolder* folder =
-      open ? FindFolder(folders, open->file.path, open->mount) : nullptr;
-  if (folder == nullptr) {
+  const SharedDirectory* directory =
+      open ? FindDirectory(directories, open->file.path, open->mount) : nullptr;
+  if (directory == nullptr) {
     return std::nullopt;
   }
   const bool reads = (open->file.flags & O_ACCMODE) == O_RDONLY;
   const bool appends = (open->file.flags & O_APPEND) != 0;
-  return (folder->shows_late && !reads) || (folder->appends_race && appends)
+  return (directory->shows_late && !reads) || (directory->appends_race && appends)
              ? std::nullopt
              : std::optional(std::move(open->file));
 }
@@ -229,7 +229,7 @@ std::vector<SharedFile> FindOwnFiles(
     return {};
   }
   const auto others =
-      files.empty() ? std::vector<int>() : NumbersIn(OpenFolder("/proc"));
+      files.empty() ? std::vector<int>() : NumbersIn(OpenDirectory("/proc"));
   // Before and after: a descriptor can be received or sent during the search.
   if (std::ranges::any_of(others, HasSomeToReceive)) {
     return {};

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "base/ids.h"
-#include "fs/shared_folders.h"
+#include "fs/shared_directories.h"
 #include "process/image.h"
 
 namespace ssi {
@@ -24,7 +24,7 @@ std::optional<OpenFile> LookAtOpenFile(HostPid pid, int number);
 // Of one descriptor, which was opened by the process itself just now. Waits for
 // no file server.
 std::optional<SharedFile> LookAtSharedFile(HostPid pid, int number,
-                                           const SharedFolders& folders);
+                                           const SharedDirectories& directories);
 
 // Of one descriptor, if it is of a device that each node has. Not /dev/null to
 // be read, which most jobs have as their input: it ends at once.

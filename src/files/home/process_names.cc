@@ -29,20 +29,20 @@ namespace ssi {
 
 namespace {
 
-bool SharesFolderWith(HostPid pid, HostPid other) {
+bool SharesDirectoryWith(HostPid pid, HostPid other) {
   return ::syscall(SYS_kcmp, Raw(pid), Raw(other), KCMP_FS, 0, 0) == 0;
 }
 
 // One working folder for all its threads, and for nobody else.
-bool HasOwnFolder(HostPid pid) {
+bool HasOwnDirectory(HostPid pid) {
   const auto threads = ThreadsOf(pid);
   return threads &&
          std::ranges::all_of(*threads,
                              [pid](HostPid thread) {
                                return thread == pid ||
-                                      SharesFolderWith(pid, thread);
+                                      SharesDirectoryWith(pid, thread);
                              }) &&
-         !SharesFolderWith(pid, HostPid{ParentOf(pid)});
+         !SharesDirectoryWith(pid, HostPid{ParentOf(pid)});
 }
 
 // Its kernel would not tell it of what it does to names on another node.
@@ -67,12 +67,12 @@ bool SeesSameFiles(HostPid pid) {
 // which would follow a rename of it or of an ancestor. That is ruled out where
 // each of them is a mount point or lies in a directory that only root can
 // change.
-bool HasFixedPath(const std::string& folder) {
+bool HasFixedPath(const std::string& directory) {
   // In a user namespace root has another number.
   const uid_t root = LookAtFile("/").value_or(FileLook()).owner;
-  for (std::string path = folder; path != "/"; path = FolderOf(path)) {
+  for (std::string path = directory; path != "/"; path = DirectoryOf(path)) {
     const auto self = LookAtFile(path);
-    const auto parent = LookAtFile(FolderOf(path));
+    const auto parent = LookAtFile(DirectoryOf(path));
     if (!self || !parent) {
       return false;
     }
@@ -88,36 +88,36 @@ bool HasFixedPath(const std::string& folder) {
 // Another node would look beneath a mount that only home has. It resolves
 // relative paths in any directory on the same mount as one of these, so all
 // shared directories of an affected mount are left out.
-SharedFolders WithoutMountsBelow(SharedFolders folders) {
+SharedDirectories WithoutMountsBelow(SharedDirectories directories) {
   const auto mounts = ReadMounts();
   if (!mounts) {
     return {};
   }
   std::set<std::uint64_t> affected;
-  for (const SharedFolder& folder : folders) {
-    if (const auto now = LookAtFile(folder.path);
-        now && now->mount != folder.mount) {
-      affected.insert(folder.mount);  // a newer mount hides it
+  for (const SharedDirectory& directory : directories) {
+    if (const auto now = LookAtFile(directory.path);
+        now && now->mount != directory.mount) {
+      affected.insert(directory.mount);  // a newer mount hides it
     }
     for (const auto& [id, mount] : *mounts) {
-      if (mount.point != folder.path && IsInOrBelow(mount.point, folder.path)) {
-        affected.insert(folder.mount);
+      if (mount.point != directory.path && IsInOrBelow(mount.point, directory.path)) {
+        affected.insert(directory.mount);
       }
     }
   }
-  std::erase_if(folders, [&affected](const SharedFolder& folder) {
-    return affected.contains(folder.mount);
+  std::erase_if(directories, [&affected](const SharedDirectory& directory) {
+    return affected.contains(directory.mount);
   });
-  return folders;
+  return directories;
 }
 
 }  // namespace
 
-std::optional<wire::OpenFolder> LookAtOpenFolder(HostPid pid, int number,
-                                                 const SharedFolders& folders) {
+std::optional<wire::OpenDirectory> LookAtOpenDirectory(HostPid pid, int number,
+                                                 const SharedDirectories& directories) {
   const std::string path =
       TargetOf(fmt::format("/proc/{}/fd/{}", Raw(pid), number));
-  if (!MayBeShared(folders, path)) {
+  if (!MayBeShared(directories, path)) {
     return std::nullopt;
   }
   auto info = ReadFile(fmt::format("/proc/{}/fdinfo/{}", Raw(pid), number));
@@ -126,46 +126,46 @@ std::optional<wire::OpenFolder> LookAtOpenFolder(HostPid pid, int number,
   if (!flags || !inode || (*flags & O_DIRECTORY) == 0) {
     return std::nullopt;
   }
-  wire::OpenFolder folder;
-  folder.set_number(number);
-  folder.set_path(path);
-  folder.set_inode(*inode);
-  return folder;
+  wire::OpenDirectory directory;
+  directory.set_number(number);
+  directory.set_path(path);
+  directory.set_inode(*inode);
+  return directory;
 }
 
-wire::Names DescribeNames(HostPid pid, const SharedFolders& folders) {
+wire::Names DescribeNames(HostPid pid, const SharedDirectories& directories) {
   wire::Names names;
   const std::string proc = fmt::format("/proc/{}", Raw(pid));
   const auto status = ReadFile(proc + "/status");
   const auto umask = status ? StatusNumber(*status, "Umask", 8) : std::nullopt;
-  if (!umask || !SeesSameFiles(pid) || !HasOwnFolder(pid) ||
+  if (!umask || !SeesSameFiles(pid) || !HasOwnDirectory(pid) ||
       WatchesNames(pid)) {
     return names;
   }
   names.set_umask(static_cast<std::uint32_t>(*umask));
   names.set_rights(FileRightsIn(*status));
-  for (const auto& folder : WithoutMountsBelow(folders)) {
+  for (const auto& directory : WithoutMountsBelow(directories)) {
     auto* root = names.add_roots();
-    root->set_path(folder.path);
-    root->set_device(folder.device);
-    root->set_mount(folder.mount);
-    root->set_read_only(folder.read_only);
-    root->set_is_static(folder.is_static);
-    root->set_has_fixed_path(folder.is_static || HasFixedPath(folder.path));
+    root->set_path(directory.path);
+    root->set_device(directory.device);
+    root->set_mount(directory.mount);
+    root->set_read_only(directory.read_only);
+    root->set_is_static(directory.is_static);
+    root->set_has_fixed_path(directory.is_static || HasFixedPath(directory.path));
   }
   const std::string working = TargetOf(proc + "/cwd");
-  if (auto look = MayBeShared(folders, working) ? LookAtFile(proc + "/cwd")
+  if (auto look = MayBeShared(directories, working) ? LookAtFile(proc + "/cwd")
                                                 : std::unexpected(Error())) {
-    auto* folder = names.add_folders();
-    folder->set_number(AT_FDCWD);
-    folder->set_path(working);
-    folder->set_inode(look->inode);
+    auto* directory = names.add_directories();
+    directory->set_number(AT_FDCWD);
+    directory->set_path(working);
+    directory->set_inode(look->inode);
   } else {
     names.set_working(working);
   }
   for (int number : DescriptorsOf(pid)) {
-    if (auto folder = LookAtOpenFolder(pid, number, folders)) {
-      *names.add_folders() = *std::move(folder);
+    if (auto directory = LookAtOpenDirectory(pid, number, directories)) {
+      *names.add_directories() = *std::move(directory);
     }
   }
   return names;

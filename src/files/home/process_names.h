@@ -6,19 +6,19 @@
 #include <optional>
 
 #include "base/ids.h"
-#include "fs/shared_folders.h"
+#include "fs/shared_directories.h"
 #include "proto/session.pb.h"
 
 namespace ssi {
 
 // One that the process has just opened; nothing where it is no folder, or in
-// none of `folders`. Waits for no file server.
-std::optional<wire::OpenFolder> LookAtOpenFolder(HostPid pid, int number,
-                                                 const SharedFolders& folders);
+// none of `directories`. Waits for no file server.
+std::optional<wire::OpenDirectory> LookAtOpenDirectory(HostPid pid, int number,
+                                                 const SharedDirectories& directories);
 
 // With no roots where that depends on more than can be told: the process has a
 // root of its own, or shares its working folder. May wait for a file server.
-wire::Names DescribeNames(HostPid pid, const SharedFolders& folders);
+wire::Names DescribeNames(HostPid pid, const SharedDirectories& directories);
 
 // Which descriptors it has, if it may open more where it is.
 wire::TakenNumbers DescribeNumbers(HostPid pid);

@@ -29,7 +29,7 @@ Status Adopters::Spawn(pid_t head) {
   SSI_TRY(
       ssi::Spawn({kSupervisorName, "--beside", "--adopt", std::to_string(head)},
                  {.streams = {null.get(), null.get(), words.in.get()},
-                  .program = ProgramFolder() + "/ssi-job",
+                  .program = ProgramDirectory() + "/ssi-job",
                   .own_session = true}));
   Starting& starting = starting_[head];
   starting.words = std::move(words.out);

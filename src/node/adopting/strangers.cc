@@ -29,7 +29,7 @@ constexpr std::size_t kStatTerminal = 7;
 constexpr std::size_t kStatForeground = 8;
 constexpr std::size_t kStatIgnored = 33;
 
-int OpenProcFolder(const std::string& path) {
+int OpenProcDirectory(const std::string& path) {
   return ::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 }
 
@@ -59,10 +59,10 @@ bool TakesKeys(pid_t pid, const StatFields& stat) {
 // files: to look at them could wait for a file server.
 bool MakesTerminals(pid_t pid) {
   bool found = false;
-  EachNumber(OpenProcFolder(fmt::format("/proc/{}/fd", pid)),
-             [&found](int folder, int number) {
+  EachNumber(OpenProcDirectory(fmt::format("/proc/{}/fd", pid)),
+             [&found](int directory, int number) {
                std::array<char, 16> name{};
-               (void)!::readlinkat(folder, std::to_string(number).c_str(),
+               (void)!::readlinkat(directory, std::to_string(number).c_str(),
                                    name.data(), name.size() - 1);
                const std::string_view file(name.data());
                found = found || file == "/dev/ptmx" || file == "/dev/pts/ptmx";
@@ -76,7 +76,7 @@ std::vector<balancer::CpuCredit::Sample> ActiveProcesses::Look() {
   const uid_t me = ::geteuid();
   std::vector<balancer::CpuCredit::Sample> samples;
   auto before = std::exchange(used_, {});
-  EachNumber(OpenProcFolder("/proc"), [&](int proc, pid_t pid) {
+  EachNumber(OpenProcDirectory("/proc"), [&](int proc, pid_t pid) {
     struct stat info {};
     if (::fstatat(proc, std::to_string(pid).c_str(), &info, 0) != 0 ||
         info.st_uid != me) {

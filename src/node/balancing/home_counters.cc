@@ -56,8 +56,8 @@ double SharedPartOf(pid_t pid, const std::vector<std::string>& shared) {
     }
     ++all;
     there += std::ranges::any_of(shared,
-                                 [&path](const auto& folder) {
-                                   return IsInOrBelow(path, folder);
+                                 [&path](const auto& directory) {
+                                   return IsInOrBelow(path, directory);
                                  })
                  ? 1
                  : 0;

@@ -91,7 +91,7 @@ Result<Probed> Criu() {
 }
 
 std::string AdviseOnCriu(const Error& error) {
-  return error.code == ErrorCode::kDenied ? AdviseOnNamespaces(ProgramFolder())
+  return error.code == ErrorCode::kDenied ? AdviseOnNamespaces(ProgramDirectory())
                                           : "";
 }
 

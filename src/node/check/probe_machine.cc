@@ -78,9 +78,9 @@ std::optional<std::uint64_t> LeftInCgroup() {
   group.resize(group.find('\n'));
   std::optional<std::uint64_t> left;
   for (; group.size() > 1; group.resize(group.rfind('/'))) {
-    std::string folder = "/sys/fs/cgroup" + group;
-    auto limit = NumberIn(folder + "/memory.max");
-    auto used = NumberIn(folder + "/memory.current");
+    std::string directory = "/sys/fs/cgroup" + group;
+    auto limit = NumberIn(directory + "/memory.max");
+    auto used = NumberIn(directory + "/memory.current");
     if (limit && used) {
       std::uint64_t here = *limit > *used ? *limit - *used : 0;
       left = std::min(left.value_or(here), here);

@@ -21,12 +21,12 @@ constexpr int kPause = 5;
 
 // Makes it where it is missing, but not what it is in: that of a login session
 // comes with the next login. $SSI_CONTROL may be in any folder.
-Status MakeFolderOf(const std::string& socket) {
-  std::string folder = socket.substr(0, socket.rfind('/'));
-  (void)::mkdir(folder.c_str(), 0700);
+Status MakeDirectoryOf(const std::string& socket) {
+  std::string directory = socket.substr(0, socket.rfind('/'));
+  (void)::mkdir(directory.c_str(), 0700);
   auto ours = RuntimeDirs();
-  return std::find(ours.begin(), ours.end(), folder) != ours.end()
-             ? CheckPrivateDir(folder)
+  return std::find(ours.begin(), ours.end(), directory) != ours.end()
+             ? CheckPrivateDir(directory)
              : Status();
 }
 
@@ -60,7 +60,7 @@ bool ControlSockets::Stands(const Place& place) {
 }
 
 Status ControlSockets::Make(Place& place) {
-  SSI_TRY(MakeFolderOf(place.path));
+  SSI_TRY(MakeDirectoryOf(place.path));
   SSI_ASSIGN(UniqueFd socket, ListenUnix(place.path));
   struct stat info {};
   if (::lstat(place.path.c_str(), &info) != 0) {

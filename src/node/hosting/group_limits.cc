@@ -49,35 +49,35 @@ void TightenMemory(GroupLimits& limits, std::optional<std::uint64_t> most,
   Tighten(limits.memory_free, *most - std::min(held, *most));
 }
 
-void ReadVersion2(const std::string& folder, GroupLimits& limits) {
-  auto text = ReadFile(folder + "/cpu.max");
+void ReadVersion2(const std::string& directory, GroupLimits& limits) {
+  auto text = ReadFile(directory + "/cpu.max");
   std::istringstream stream(text ? *text : "");  // "QUOTA PERIOD"
   double quota = 0;
   double period = 0;
   if (stream >> quota >> period && period > 0) {  // not "max"
     Tighten(limits.cpus, quota / period);
   }
-  TightenMemory(limits, FirstNumber(folder + "/memory.max"),
-                FirstNumber(folder + "/memory.current"),
-                StatIn(folder + "/memory.stat", "inactive_file"));
+  TightenMemory(limits, FirstNumber(directory + "/memory.max"),
+                FirstNumber(directory + "/memory.current"),
+                StatIn(directory + "/memory.stat", "inactive_file"));
 }
 
-void ReadCpuVersion1(const std::string& folder, GroupLimits& limits) {
-  auto quota = FirstNumber(folder + "/cpu.cfs_quota_us");
-  auto period = FirstNumber(folder + "/cpu.cfs_period_us");
+void ReadCpuVersion1(const std::string& directory, GroupLimits& limits) {
+  auto quota = FirstNumber(directory + "/cpu.cfs_quota_us");
+  auto period = FirstNumber(directory + "/cpu.cfs_period_us");
   if (quota && period && *period > 0) {
     Tighten(limits.cpus,
             static_cast<double>(*quota) / static_cast<double>(*period));
   }
 }
 
-void ReadMemoryVersion1(const std::string& folder, GroupLimits& limits) {
-  TightenMemory(limits, FirstNumber(folder + "/memory.limit_in_bytes"),
-                FirstNumber(folder + "/memory.usage_in_bytes"),
-                StatIn(folder + "/memory.stat", "total_inactive_file"));
+void ReadMemoryVersion1(const std::string& directory, GroupLimits& limits) {
+  TightenMemory(limits, FirstNumber(directory + "/memory.limit_in_bytes"),
+                FirstNumber(directory + "/memory.usage_in_bytes"),
+                StatIn(directory + "/memory.stat", "total_inactive_file"));
 }
 
-// `folder` below `root` and all that it is in.
+// `directory` below `root` and all that it is in.
 void EachLevel(const std::string& root, std::string path,
                const std::function<void(const std::string&)>& read) {
   // Seen from inside a namespace, groups outside have names with "..".

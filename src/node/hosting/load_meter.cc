@@ -64,11 +64,11 @@ LoadMeter::Busy LoadMeter::Count(Nanos passed, bool first,
     busy.owner += here && employer.kind == Employer::Kind::kOwner ? part : 0;
   };
   int proc = ::open("/proc", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  EachNumber(proc, [&](int folder, pid_t pid) {
+  EachNumber(proc, [&](int directory, pid_t pid) {
     std::array<char, 32> path{};
     *fmt::format_to_n(path.data(), path.size() - 1, "{}/task", pid).out = '\0';
     EachNumber(
-        ::openat(folder, path.data(), O_RDONLY | O_DIRECTORY | O_CLOEXEC),
+        ::openat(directory, path.data(), O_RDONLY | O_DIRECTORY | O_CLOEXEC),
         [&](int tasks, pid_t thread) { look_at(pid, tasks, thread); });
   });
   return busy;

@@ -12,7 +12,7 @@
 #include "balancer/events.h"
 #include "base/unique_fd.h"
 #include "checkpoint/files/sparse_files.h"
-#include "checkpoint/store/folders.h"
+#include "checkpoint/store/directories.h"
 #include "checkpoint/store/store.h"
 #include "node/control/job_requests.h"
 
@@ -23,13 +23,13 @@ namespace {
 constexpr std::size_t kReplicaPart = std::size_t{1} << 20;
 
 // For people, and the same for each checkpoint of this folder.
-std::string NameFor(const std::string& home, const std::string& folder) {
-  std::string name = std::filesystem::path(folder).filename();
+std::string NameFor(const std::string& home, const std::string& directory) {
+  std::string name = std::filesystem::path(directory).filename();
   std::replace_if(
       name.begin(), name.end(),
       [](unsigned char c) { return std::isalnum(c) == 0; }, '-');
   return fmt::format("{}-{:016x}", name.substr(0, 40),
-                     Raw(balancer::IdOf(home + ":" + folder)));
+                     Raw(balancer::IdOf(home + ":" + directory)));
 }
 
 }  // namespace
@@ -54,7 +54,7 @@ void ReplicaSender::Copy(const wire::CopyRequest& wanted, Respond respond) {
   auto transfer = std::make_shared<Transfer>();
   transfer->wanted = wanted;
   transfer->respond = std::move(respond);
-  transfer->name = NameFor(home_, wanted.folder());
+  transfer->name = NameFor(home_, wanted.directory());
   transfer->nodes = hooks_.nodes(transfer->name);
   std::reverse(transfer->nodes.begin(), transfer->nodes.end());
   transfer->response.mutable_copy();
@@ -120,8 +120,8 @@ void ReplicaSender::Ask(
 }
 
 void ReplicaSender::Begin(const Shared& transfer) {
-  const std::string folder = transfer->wanted.folder();
-  auto store = checkpoint::Store::OpenToRead(folder);
+  const std::string directory = transfer->wanted.directory();
+  auto store = checkpoint::Store::OpenToRead(directory);
   auto manifest = store ? store->Read(transfer->wanted.number())
                         : std::unexpected(store.error());
   auto below =
@@ -146,10 +146,10 @@ void ReplicaSender::Begin(const Shared& transfer) {
   }
   request.mutable_begin();
   Ask(transfer, std::move(request),
-      [this, transfer, folder](const wire::ReplicaResponse& response) {
+      [this, transfer, directory](const wire::ReplicaResponse& response) {
         for (const auto& program : response.missing()) {
           const std::string name = "kept/" + program;
-          transfer->files.push_back({folder + "/" + name, name});
+          transfer->files.push_back({directory + "/" + name, name});
         }
         NextPart(transfer);
       });

@@ -11,7 +11,7 @@
 #include "base/files.h"
 #include "base/paths.h"
 #include "checkpoint/manifest.h"
-#include "checkpoint/store/folders.h"
+#include "checkpoint/store/directories.h"
 #include "checkpoint/store/hex.h"
 #include "checkpoint/store/packing.h"
 #include "checkpoint/store/store.h"
@@ -40,10 +40,10 @@ std::string ProgramsComingOf(const std::string& job, unsigned number) {
 Result<std::vector<std::string>> Begin(const std::string& job, unsigned number,
                                        const wire::ReplicaBegin& begin) {
   SSI_ASSIGN(auto store, Store::OpenToWrite(job));
-  for (const auto& folder :
+  for (const auto& directory :
        {ComingOf(job, number), ProgramsComingOf(job, number)}) {
-    SSI_TRY(checkpoint::RemoveFolder(folder));
-    SSI_TRY(MakeMissingFolders(folder));
+    SSI_TRY(checkpoint::RemoveDirectory(directory));
+    SSI_TRY(MakeMissingDirectories(directory));
   }
   std::vector<std::string> missing;
   for (const auto& program : begin.programs()) {
@@ -67,7 +67,7 @@ Status WritePart(const std::string& job, unsigned number,
   const std::string path = program ? ProgramsComingOf(job, number) + "/" +
                                          part.path().substr(kPrograms.size())
                                    : ComingOf(job, number) + "/" + part.path();
-  SSI_TRY(MakeMissingFolders(std::filesystem::path(path).parent_path()));
+  SSI_TRY(MakeMissingDirectories(std::filesystem::path(path).parent_path()));
   SSI_ASSIGN(UniqueFd file,
              Open(path, O_WRONLY | O_CREAT, program ? 0700 : 0600));
   if (::lseek(file.get(), static_cast<off_t>(part.offset()), SEEK_SET) < 0) {
@@ -111,15 +111,15 @@ Status CheckAndName(const std::string& job, unsigned number, unsigned keep) {
   for (const auto& program : manifest.programs()) {
     SSI_TRY(TakeProgram(store, program, programs));
   }
-  SSI_ASSIGN(UniqueFd folder, Open(job, O_RDONLY | O_DIRECTORY));
-  if (::syncfs(folder.get()) != 0) {
+  SSI_ASSIGN(UniqueFd directory, Open(job, O_RDONLY | O_DIRECTORY));
+  if (::syncfs(directory.get()) != 0) {
     return FailErrno(errno, "write {} to the disk", job);
   }
-  SSI_TRY(checkpoint::RemoveFolder(store.PathOf(number)));
+  SSI_TRY(checkpoint::RemoveDirectory(store.PathOf(number)));
   if (::rename(coming.c_str(), store.PathOf(number).c_str()) != 0) {
     return FailErrno(errno, "rename {}", coming);
   }
-  SSI_TRY(checkpoint::RemoveFolder(programs));
+  SSI_TRY(checkpoint::RemoveDirectory(programs));
   SSI_TRY(checkpoint::SyncPath(job));
   return store.Prune(keep);
 }
@@ -134,11 +134,11 @@ void ReplicaStore::OnRequest(const wire::ReplicaRequest& request,
                              const Respond& respond) {
   const std::string& name = request.job();
   if (!checkpoint::IsPathBelow(name) || name.find('/') != name.npos ||
-      name[0] == '.' || folder_.empty()) {
+      name[0] == '.' || directory_.empty()) {
     respond(ErrorResponse("this node keeps no checkpoints under that name"));
     return;
   }
-  const std::string job = folder_ + "/" + name;
+  const std::string job = directory_ + "/" + name;
   switch (request.step_case()) {
     case wire::ReplicaRequest::kBegin: {
       auto missing = Begin(job, request.number(), request.begin());
@@ -159,7 +159,7 @@ void ReplicaStore::OnRequest(const wire::ReplicaRequest& request,
       Complete(job, request.number(), request.end().keep(), respond);
       return;
     case wire::ReplicaRequest::kForget:
-      respond(ToResponse(checkpoint::RemoveFolder(job)));
+      respond(ToResponse(checkpoint::RemoveDirectory(job)));
       return;
     case wire::ReplicaRequest::STEP_NOT_SET:
       respond(ErrorResponse("this ssid does not know the request"));
@@ -188,7 +188,7 @@ void ReplicaStore::Complete(const std::string& job, unsigned number,
 
 void ReplicaStore::List(wire::JobsResponse& jobs) const {
   std::error_code none;
-  for (const auto& entry : std::filesystem::directory_iterator(folder_, none)) {
+  for (const auto& entry : std::filesystem::directory_iterator(directory_, none)) {
     auto store = Store::OpenToRead(entry.path());
     auto numbers = store ? store->Numbers() : std::unexpected(store.error());
     auto manifest = numbers ? store->Read(numbers->back())
@@ -204,7 +204,7 @@ void ReplicaStore::List(wire::JobsResponse& jobs) const {
         OneLine(fmt::format("{}", fmt::join(manifest->command(), " "))));
     job.set_started_at(InSeconds(Nanos(manifest->job_started_at())));
     auto& kept = *job.mutable_checkpoints();
-    kept.set_folder(entry.path());
+    kept.set_directory(entry.path());
     kept.set_newest(numbers->back());
     kept.set_taken_at(
         InSeconds(Nanos(static_cast<std::int64_t>(manifest->taken_at()))));

@@ -25,9 +25,9 @@ class ReplicaStore {
  public:
   using Respond = std::function<void(wire::Response)>;
 
-  // `folder`: for all jobs.
-  ReplicaStore(Loop& loop, std::string folder)
-      : loop_(loop), folder_(std::move(folder)) {}
+  // `directory`: for all jobs.
+  ReplicaStore(Loop& loop, std::string directory)
+      : loop_(loop), directory_(std::move(directory)) {}
 
   void OnRequest(const wire::ReplicaRequest& request, const Respond& respond);
   // The jobs, with the newest checkpoint of each.
@@ -38,7 +38,7 @@ class ReplicaStore {
                 const Respond& respond);
 
   Loop& loop_;
-  std::string folder_;
+  std::string directory_;
   std::map<std::string, std::unique_ptr<migration::BulkTask>> tasks_;  // by job
 };
 

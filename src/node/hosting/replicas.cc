@@ -12,7 +12,7 @@ namespace ssi {
 namespace {
 
 // A home that several nodes share has a folder for each of them.
-std::string ReplicaFolderOf(const std::string& node) {
+std::string ReplicaDirectoryOf(const std::string& node) {
   auto state = StateDir();
   return state ? fmt::format("{}/replicas/{}", *state, node) : "";
 }
@@ -46,7 +46,7 @@ ReplicaSender::Hooks HooksOf(const std::string& self, Peers& peers) {
 
 Replicas::Replicas(Loop& loop, const std::string& node, Peers& peers)
     : peers_(peers),
-      store_(loop, ReplicaFolderOf(node)),
+      store_(loop, ReplicaDirectoryOf(node)),
       sender_(node, HooksOf(node, peers)) {}
 
 void Replicas::AddTo(wire::JobsResponse& jobs) const {

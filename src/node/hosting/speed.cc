@@ -84,13 +84,13 @@ std::string CpuModel() {
 std::string SpeedPath() {
   const char* cache = std::getenv("XDG_CACHE_HOME");
   auto home = HomeDir();
-  std::string folder = cache != nullptr && *cache == '/' ? cache
+  std::string directory = cache != nullptr && *cache == '/' ? cache
                        : home && home->starts_with('/')  ? *home + "/.cache"
                                                          : "";
-  if (!folder.empty()) {
-    folder += "/ssi";
-    if (MakePrivateDir(folder)) {
-      return folder + "/speed";
+  if (!directory.empty()) {
+    directory += "/ssi";
+    if (MakePrivateDir(directory)) {
+      return directory + "/speed";
     }
   }
   return RuntimeDir() + "/speed";

@@ -63,7 +63,7 @@ std::uint64_t LockedBytes(const ProcessImage& image) {
 Guest::Guest(Places places, Hooks hooks)
     : places_(places),
       hooks_(std::move(hooks)),
-      files_(places.loop, *this, places.folders),
+      files_(places.loop, *this, places.directories),
       shared_areas_(places.memory),
       leader_timer_(places.loop),
       later_(places.loop) {}

@@ -54,7 +54,7 @@ class Guest final : private FileHolder, private Sharer {
     LocalFiles& files;
     SharedSandbox& sandbox;
     RemoteJobMemory& memory;
-    const SharedFolders& folders;  // that this node sees as home does
+    const SharedDirectories& directories;  // that this node sees as home does
     GuestRealtime realtime;
     bool in_place = false;  // it may get a gate
   };

@@ -42,16 +42,16 @@ int AccessOf(const MappedFile& file) {
 // ---- its users --------------------------------------------------------------
 
 std::optional<UniqueFd> RemoteJobMemory::OpenOfBoth(const MappedFile& file) const {
-  if (!file.is_mapped_alike || !MayBeShared(folders_, file.path)) {
+  if (!file.is_mapped_alike || !MayBeShared(directories_, file.path)) {
     return std::nullopt;
   }
   auto opened =
-      OpenShared(folders_, file.path, file.in_maps.inode, AccessOf(file));
+      OpenShared(directories_, file.path, file.in_maps.inode, AccessOf(file));
   const auto look = LookAtFile(opened ? opened->get() : -1);
-  const SharedFolder* folder =
-      opened && look ? FindFolder(folders_, file.path, look->mount) : nullptr;
+  const SharedDirectory* directory =
+      opened && look ? FindDirectory(directories_, file.path, look->mount) : nullptr;
   struct statfs system {};
-  if (folder == nullptr || folder->shows_late ||
+  if (directory == nullptr || directory->shows_late ||
       ::fstatfs(opened->get(), &system) != 0 || !IsMappedAlike(system)) {
     return std::nullopt;
   }

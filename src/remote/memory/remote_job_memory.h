@@ -11,7 +11,7 @@
 
 #include "base/clock.h"
 #include "base/unique_fd.h"
-#include "fs/shared_folders.h"
+#include "fs/shared_directories.h"
 #include "migration/memory_ownership.h"
 #include "process/image.h"
 
@@ -80,9 +80,9 @@ class RemoteJobMemory {
     }
   };
 
-  RemoteJobMemory(const Clock& clock, const SharedFolders& folders,
+  RemoteJobMemory(const Clock& clock, const SharedDirectories& directories,
              migration::SendOwnership say)
-      : clock_(clock), folders_(folders), say_(std::move(say)) {}
+      : clock_(clock), directories_(directories), say_(std::move(say)) {}
 
   // `user` has that mapped from now on; the seat stays until all have parted.
   Result<Ownership*> Join(const MappedFile& file, Sharer& user);
@@ -113,7 +113,7 @@ class RemoteJobMemory {
   void OnGone(std::uint64_t number);
 
   const Clock& clock_;
-  const SharedFolders& folders_;
+  const SharedDirectories& directories_;
   migration::SendOwnership say_;
   std::map<std::uint64_t, Ownership> ownerships_;
   std::uint64_t numbers_ = 0;

@@ -17,7 +17,7 @@ using namespace std::chrono_literals;
 std::map<std::string, std::string> OfLogin(const Cluster& cluster) {
   auto environment = cluster.environment();
   environment.insert({{"TERM", "dumb"},
-                      {"HOME", cluster.folder()},
+                      {"HOME", cluster.directory()},
                       {"SHELL", "/bin/dash"},
                       {"PATH", std::string(SSI_BIN_DIR) + ":/usr/bin:/bin"}});
   return environment;
@@ -28,7 +28,7 @@ struct Login {
   const Cluster cluster;
   Terminal terminal{{"/bin/bash", "--norc", "--noprofile", "--noediting", "-i"},
                     OfLogin(cluster),
-                    cluster.folder()};
+                    cluster.directory()};
   pid_t program = 0;
 
   Login() {
@@ -58,12 +58,12 @@ struct Login {
     CHECK(AdoptersOf(cluster).empty());
   }
   void LetEnd() const {
-    std::ofstream(cluster.folder() + "/soon") << "now\n";
-    std::filesystem::rename(cluster.folder() + "/soon",
-                            cluster.folder() + "/go");
+    std::ofstream(cluster.directory() + "/soon") << "now\n";
+    std::filesystem::rename(cluster.directory() + "/soon",
+                            cluster.directory() + "/go");
     CHECK(Eventually(
         [this] {
-          return ReadAllOf(cluster.folder() + "/out") == "299995 now\n";
+          return ReadAllOf(cluster.directory() + "/out") == "299995 now\n";
         },
         20s));
   }

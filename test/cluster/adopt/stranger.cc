@@ -11,12 +11,12 @@ namespace ssi::test {
 
 namespace {
 
-Spawn InFolder(const Cluster& cluster, std::vector<std::string> command,
-               const std::string& folder) {
+Spawn InDirectory(const Cluster& cluster, std::vector<std::string> command,
+               const std::string& directory) {
   Spawn spawn = cluster.Ours(std::move(command));
-  spawn.folder = folder;
-  spawn.out = folder + "/out";
-  spawn.err = folder + "/err";
+  spawn.directory = directory;
+  spawn.out = directory + "/out";
+  spawn.err = directory + "/err";
   return spawn;
 }
 
@@ -24,7 +24,7 @@ Spawn InFolder(const Cluster& cluster, std::vector<std::string> command,
 
 Stranger::Stranger(const Cluster& cluster, std::vector<std::string> command)
     : cluster_(cluster),
-      child_(InFolder(cluster, std::move(command), folder_.path())) {}
+      child_(InDirectory(cluster, std::move(command), directory_.path())) {}
 
 Output Stranger::Ssictl(const std::string& command,
                         const std::string& more) const {
@@ -42,11 +42,11 @@ bool Stranger::GoesTo(const std::string& node) const {
 }
 
 std::string Stranger::End() {
-  std::ofstream(folder_.path() + "/soon") << "now\n";
-  std::filesystem::rename(folder_.path() + "/soon", folder_.path() + "/go");
+  std::ofstream(directory_.path() + "/soon") << "now\n";
+  std::filesystem::rename(directory_.path() + "/soon", directory_.path() + "/go");
   const std::string status = Describe(child_.Wait(std::chrono::seconds(30)));
-  return status + "\n" + ReadAllOf(folder_.path() + "/out") +
-         ReadAllOf(folder_.path() + "/err");
+  return status + "\n" + ReadAllOf(directory_.path() + "/out") +
+         ReadAllOf(directory_.path() + "/err");
 }
 
 std::string NativeEnd(const Cluster& cluster) {

@@ -33,7 +33,7 @@ class Stranger {
 
  private:
   const Cluster& cluster_;
-  TemporaryFolder folder_;
+  TemporaryDirectory directory_;
   Child child_;
 };
 

@@ -41,7 +41,7 @@ std::string StatsOf(const std::string& stats, const std::string& command) {
 
 TEST_CASE("short programs of xargs begin on both nodes, and it stays at home") {
   Cluster cluster(2, {"--balance"});
-  const std::string numbers = cluster.folder() + "/numbers";
+  const std::string numbers = cluster.directory() + "/numbers";
   std::ofstream file(numbers);
   for (int i = 0; i < kPrograms; ++i) {
     file << i << '\n';
@@ -62,7 +62,7 @@ TEST_CASE("short programs of xargs begin on both nodes, and it stays at home") {
   CHECK(SortedLines(run.out) == SortedLines(alone.out));
   CHECK(HopsTo(cluster, "stats", "n2") >= kPrograms / 4);
   CHECK(witness.AwaySeconds() > 0);
-  std::string stats = ReadAllOf(cluster.folder() + "/stats");
+  std::string stats = ReadAllOf(cluster.directory() + "/stats");
   CHECK(StatsOf(stats, "xargs").find("\"to\"") == std::string::npos);
 }
 

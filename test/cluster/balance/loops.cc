@@ -52,7 +52,7 @@ std::string OneAway(const Cluster& cluster) {
 
 int HopsTo(const Cluster& cluster, const std::string& stats,
            const std::string& node) {
-  std::string text = ReadAllOf(cluster.folder() + "/" + stats);
+  std::string text = ReadAllOf(cluster.directory() + "/" + stats);
   std::string hop = R"("to": ")" + node + '"';
   int hops = 0;
   for (auto at = text.find(hop); at != std::string::npos;

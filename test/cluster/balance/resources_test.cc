@@ -89,7 +89,7 @@ TEST_CASE("what grows leaves its node before that is full") {
   REQUIRE(cluster.WaitForBodies("n2", 2, 15s));
 
   Spawn spawn = cluster.Ours({std::string(SSI_BIN_DIR) + "/ssirun", "-v"});
-  spawn.err = cluster.folder() + "/err";
+  spawn.err = cluster.directory() + "/err";
   spawn.command.insert(spawn.command.end(), {"sh", "-c",
                                              "(sleep 1000 | " + Growing(110) +
                                                  " >a) & (sleep 1000 | " +
@@ -99,8 +99,8 @@ TEST_CASE("what grows leaves its node before that is full") {
   CHECK(Eventually(
       [&] {
         least = std::min(least, FreeOfHome(cluster));
-        return ReadAllOf(cluster.folder() + "/a") == "all\n" &&
-               ReadAllOf(cluster.folder() + "/b") == "all\n";
+        return ReadAllOf(cluster.directory() + "/a") == "all\n" &&
+               ReadAllOf(cluster.directory() + "/b") == "all\n";
       },
       2min));
   CHECK(least > 0);

@@ -55,7 +55,7 @@ double Evaluate(const Cluster& cluster, const std::string& stats,
                 const std::string& script) {
   Spawn spawn;
   spawn.command = {"/usr/bin/python3", "-c", script,
-                   cluster.folder() + "/" + stats};
+                   cluster.directory() + "/" + stats};
   auto run = RunToEnd(spawn);
   INFO(run.err);
   REQUIRE(Describe(run.status) == "exit 0");
@@ -148,14 +148,14 @@ TEST_CASE("programs that read files are not held up by a slow way") {
   INFO(delay << " us one way");
   SlowLink way(delay);
   Cluster cluster(2, {"--balance"});
-  TemporaryFolder native;
+  TemporaryDirectory native;
   Spawn alone = TwoReaders(cluster, 20'000, {});
-  alone.folder = native.path();
+  alone.directory = native.path();
   REQUIRE(Describe(RunToEnd(alone, 5min).status) == "exit 0");
   Child job(TwoReaders(cluster, 20'000, Ssirun("stats")));
   CHECK(Describe(job.Wait(5min)) == "exit 0");
   for (const char* file : {"/a", "/b"}) {
-    CHECK(ReadAllOf(cluster.folder() + file) ==
+    CHECK(ReadAllOf(cluster.directory() + file) ==
           ReadAllOf(native.path() + file));
   }
   // Once each for what /proc does not tell, and back after a look or two.

@@ -17,7 +17,7 @@ using namespace std::chrono_literals;
 // A folder with a file `jobs`, for an ssirun that finds no daemon.
 struct Alone {
   explicit Alone(const std::string& lines) {
-    std::ofstream(folder.path() + "/jobs") << lines;
+    std::ofstream(directory.path() + "/jobs") << lines;
   }
   [[nodiscard]] Output Run(std::vector<std::string> arguments,
                            const std::string& in = "/dev/null") const {
@@ -25,17 +25,17 @@ struct Alone {
     spawn.command = {std::string(SSI_BIN_DIR) + "/ssirun"};
     spawn.command.insert(spawn.command.end(), arguments.begin(),
                          arguments.end());
-    spawn.folder = folder.path();
+    spawn.directory = directory.path();
     spawn.in = in;
-    spawn.environment["SSI_RUNTIME_DIR"] = folder.path() + "/run";
+    spawn.environment["SSI_RUNTIME_DIR"] = directory.path() + "/run";
     spawn.environment["PATH"] =
         std::string(SSI_BIN_DIR) + ":" + std::getenv("PATH");
     return RunToEnd(spawn);
   }
   [[nodiscard]] std::string Contents(const std::string& name) const {
-    return ReadAllOf(folder.path() + "/" + name);
+    return ReadAllOf(directory.path() + "/" + name);
   }
-  TemporaryFolder folder;
+  TemporaryDirectory directory;
 };
 
 std::size_t CountOf(const std::string& text, const std::string& part) {
@@ -66,7 +66,7 @@ TEST_CASE("failed lines are counted and kept, and can be run again",
   CHECK(alone.Contents("jobs.failed") ==
         "echo no >&2; test -e repaired\nkill -9 $$\n");
 
-  std::ofstream(alone.folder.path() + "/repaired") << "";
+  std::ofstream(alone.directory.path() + "/repaired") << "";
   auto again = alone.Run({"-S4", "--failed", "still", "jobs.failed"});
   CHECK(Describe(again.status) == "exit 1");
   CHECK(alone.Contents("still") == "kill -9 $$\n");
@@ -79,10 +79,10 @@ TEST_CASE("jobs run at once, and what they print is not mixed", "[sample]") {
       "echo 3; cat a; echo >b; echo 4\n");
   REQUIRE(Describe(alone.Run({"--home", "mkfifo", "a", "b"}).status) ==
           "exit 0");
-  auto run = alone.Run({"-S", "2", "-"}, alone.folder.path() + "/jobs");
+  auto run = alone.Run({"-S", "2", "-"}, alone.directory.path() + "/jobs");
   CHECK(Describe(run.status) == "exit 0");
   CHECK((run.out == "1\n\n2\n3\n\n4\n" || run.out == "3\n\n4\n1\n\n2\n"));
-  CHECK(::access((alone.folder.path() + "/jobs.failed").c_str(), F_OK) != 0);
+  CHECK(::access((alone.directory.path() + "/jobs.failed").c_str(), F_OK) != 0);
 }
 
 TEST_CASE("a file of jobs runs whatever it was saved with", "[sample]") {
@@ -92,7 +92,7 @@ TEST_CASE("a file of jobs runs whatever it was saved with", "[sample]") {
         "echo 1\necho 2\n"}) {
     Alone alone(file);
     for (const char* from : {"jobs", "-"}) {
-      auto run = alone.Run({"-S", "1", from}, alone.folder.path() + "/jobs");
+      auto run = alone.Run({"-S", "1", from}, alone.directory.path() + "/jobs");
       CHECK(Describe(run.status) == "exit 0");
       CHECK(run.out == "1\n2\n");
     }
@@ -106,7 +106,7 @@ TEST_CASE("a file that is no text is refused before anything runs",
   CHECK(Describe(run.status) == "exit 125");
   CHECK(run.err.find("ssirun: jobs: line 2 ") == 0);
   CHECK(CountOf(run.err, "\n") == 1);
-  CHECK(::access((alone.folder.path() + "/ran").c_str(), F_OK) != 0);
+  CHECK(::access((alone.directory.path() + "/ran").c_str(), F_OK) != 0);
 }
 
 TEST_CASE("a line can be longer than an argument, and is kept whole",
@@ -128,7 +128,7 @@ TEST_CASE("a line can be longer than an argument, and is kept whole",
   CHECK(run.err.size() < 3000);
   CHECK(alone.Contents("jobs.failed") == alone.Contents("jobs"));
 
-  std::ofstream(alone.folder.path() + "/ok") << "";
+  std::ofstream(alone.directory.path() + "/ok") << "";
   run = alone.Run({"-S", "1", "jobs.failed"});
   CHECK(Describe(run.status) == "exit 0");
 }
@@ -194,10 +194,10 @@ TEST_CASE("what a job leaves behind can print on", "[sample]") {
   CHECK(Describe(run.status) == "exit 0");
   CHECK(run.out == "early\n\nlate\n");
   // Also when nobody reads it any more.
-  std::ofstream(alone.folder.path() + "/two") << "";
+  std::ofstream(alone.directory.path() + "/two") << "";
   CHECK(Eventually(
       [&] {
-        return ::access((alone.folder.path() + "/lives").c_str(), F_OK) == 0;
+        return ::access((alone.directory.path() + "/lives").c_str(), F_OK) == 0;
       },
       10s));
 }
@@ -231,11 +231,11 @@ TEST_CASE("what is ended by a signal is to be done, whatever its status",
   Spawn spawn;
   spawn.command = {std::string(SSI_BIN_DIR) + "/ssirun", "--home", "-S", "2",
                    "jobs"};
-  spawn.folder = alone.folder.path();
-  spawn.err = alone.folder.path() + "/err";
+  spawn.directory = alone.directory.path();
+  spawn.err = alone.directory.path() + "/err";
   Child batch(spawn);
   auto exists = [&alone](const char* name) {
-    return ::access((alone.folder.path() + "/" + name).c_str(), F_OK) == 0;
+    return ::access((alone.directory.path() + "/" + name).c_str(), F_OK) == 0;
   };
   REQUIRE(Eventually([&] { return exists("one") && exists("two"); }, 20s));
   batch.Kill(SIGUSR1);  // the warning before the time limit
@@ -256,14 +256,14 @@ TEST_CASE("the same file is not run twice at once", "[sample]") {
   Spawn spawn;
   spawn.command = {std::string(SSI_BIN_DIR) + "/ssirun", "--home", "-S", "1",
                    "jobs"};
-  spawn.folder = alone.folder.path();
+  spawn.directory = alone.directory.path();
   Child first(spawn);
   REQUIRE(Eventually([&] { return !alone.Contents("out").empty(); }, 20s));
   auto second = alone.Run({"--home", "-q", "jobs"});
   CHECK(Describe(second.status) == "exit 125");
   CHECK(second.err.find("jobs.failed: do they run already?") !=
         std::string::npos);
-  std::ofstream(alone.folder.path() + "/go") << "";
+  std::ofstream(alone.directory.path() + "/go") << "";
   CHECK(Describe(first.Wait(20s)) == "exit 1");
   CHECK(alone.Contents("out") == "mine\n");
   CHECK(alone.Contents("jobs.failed") == alone.Contents("jobs"));
@@ -301,10 +301,10 @@ TEST_CASE(
   for (std::size_t i = 0; i <= Cluster::AllCpus().size(); ++i) {
     lines += "exec mawk 'BEGIN {for (;;) i += " + std::to_string(i) + "}'\n";
   }
-  std::ofstream(cluster.folder() + "/jobs") << lines;
+  std::ofstream(cluster.directory() + "/jobs") << lines;
   auto spawn =
       cluster.Ours({std::string(SSI_BIN_DIR) + "/ssirun", "-q", "jobs"});
-  spawn.err = cluster.folder() + "/err";
+  spawn.err = cluster.directory() + "/err";
   Child batch(spawn);
   {
     Witness there(cluster, "n2");
@@ -313,7 +313,7 @@ TEST_CASE(
   batch.Kill(SIGTERM);
   CHECK(Describe(batch.Wait(20s)) == "signal 15");
   CHECK(ReadAllOf(spawn.err).find(" 1 not run") != std::string::npos);
-  std::string failed = ReadAllOf(cluster.folder() + "/jobs.failed");
+  std::string failed = ReadAllOf(cluster.directory() + "/jobs.failed");
   CHECK(failed.size() == lines.size());
   CHECK(CountOf(failed, "mawk") == CountOf(lines, "mawk"));
   CHECK(cluster.WaitForBodies("n2", 0));

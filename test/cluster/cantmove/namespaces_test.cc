@@ -47,9 +47,9 @@ class Enclosed {
     return Describe(moved.status) == "exit 0" ? "" : moved.err;
   }
   std::string Finish() {
-    std::ofstream(cluster_.folder() + "/go") << "";
+    std::ofstream(cluster_.directory() + "/go") << "";
     CHECK(Describe(job_.front().Wait(10s)) == "exit 0");
-    return ReadAllOf(cluster_.folder() + "/out");
+    return ReadAllOf(cluster_.directory() + "/out");
   }
 
  private:
@@ -67,11 +67,11 @@ class Enclosed {
   }
   static Spawn Out(const Cluster& cluster) {
     Spawn spawn;
-    spawn.out = cluster.folder() + "/out";
+    spawn.out = cluster.directory() + "/out";
     return spawn;
   }
   pid_t Find() {
-    if (::access((cluster_.folder() + "/ready").c_str(), F_OK) == 0) {
+    if (::access((cluster_.directory() + "/ready").c_str(), F_OK) == 0) {
       for (pid_t pid : DescendantsOf(job_.front().pid())) {
         if (NameOf(pid) == "sh") {
           return pid;
@@ -136,8 +136,8 @@ TEST_CASE("a program that makes namespaces away goes on with them at home",
   }
   Cluster cluster;
   Spawn spawn;
-  spawn.out = cluster.folder() + "/out";
-  spawn.err = cluster.folder() + "/err";
+  spawn.out = cluster.directory() + "/out";
+  spawn.err = cluster.directory() + "/err";
   Job job(cluster, {"--on", "n2"},
           {std::string(SSI_GUEST_DIR) + "/namespaces", "go"}, spawn);
   CHECK(Eventually([&] { return ReadAllOf(spawn.out) == "in it\n"; }, 20s));
@@ -146,7 +146,7 @@ TEST_CASE("a program that makes namespaces away goes on with them at home",
   auto why = cluster.Ssictl({"why", std::to_string(job.CommandPid())});
   CHECK_THAT(why.out, Contains("unshare"));
   CHECK_THAT(why.out, Contains("user namespace of its own"));
-  std::ofstream(cluster.folder() + "/go") << "";
+  std::ofstream(cluster.directory() + "/go") << "";
   CHECK(Describe(job.front().Wait(20s)) == "exit 0");
   CHECK(ReadAllOf(spawn.out) == "in it\nPASS\n");
   CHECK(ReadAllOf(spawn.err).empty());

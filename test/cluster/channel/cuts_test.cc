@@ -96,15 +96,15 @@ class Reader {
  private:
   static Spawn Files(const Cluster& cluster) {
     Spawn spawn;
-    spawn.in = cluster.folder() + "/until";
-    spawn.out = cluster.folder() + "/out";
-    spawn.err = cluster.folder() + "/err";
+    spawn.in = cluster.directory() + "/until";
+    spawn.out = cluster.directory() + "/out";
+    spawn.err = cluster.directory() + "/err";
     return spawn;
   }
 
   const Cluster& cluster_;
   Spawn spawn_;
-  std::string input_ = cluster_.folder() + "/input";
+  std::string input_ = cluster_.directory() + "/input";
   int until_ = -1;  // held open: it does not end before
   std::optional<Job> job_;
 };

@@ -25,7 +25,7 @@ TEST_CASE("a program touches a mapped file while its connections are cut",
   constexpr unsigned kCuts = 1000;
   BehindProxy nodes;
   Cluster& cluster = nodes.cluster();
-  const std::string file = cluster.folder() + "/file";
+  const std::string file = cluster.directory() + "/file";
   {
     std::ofstream out(file);
     std::mt19937_64 random(7);
@@ -41,9 +41,9 @@ TEST_CASE("a program touches a mapped file while its connections are cut",
   REQUIRE(Describe(native.status) == "exit 0");
 
   // It begins there undisturbed. Then each connection lives for a few pages.
-  spawn.out = cluster.folder() + "/out";
-  spawn.err = cluster.folder() + "/err";
-  spawn.in = cluster.folder() + "/begin";
+  spawn.out = cluster.directory() + "/out";
+  spawn.err = cluster.directory() + "/err";
+  spawn.in = cluster.directory() + "/begin";
   REQUIRE(::mkfifo(spawn.in.c_str(), 0600) == 0);
   const int begin = ::open(spawn.in.c_str(), O_RDWR | O_CLOEXEC);
   nodes.proxy().AlsoMemory();
@@ -90,11 +90,11 @@ TEST_CASE("a program away sees what others write to a file by a mapping",
     SkipTest("this user may not open /dev/fuse");
   }
   Cluster cluster;
-  const std::string file = cluster.folder() + "/file";
+  const std::string file = cluster.directory() + "/file";
   MappedByUs ours(file);
   Spawn spawn;
-  spawn.in = cluster.folder() + "/in";
-  spawn.out = cluster.folder() + "/out";
+  spawn.in = cluster.directory() + "/in";
+  spawn.out = cluster.directory() + "/out";
   REQUIRE(::mkfifo(spawn.in.c_str(), 0600) == 0);
   const int told = ::open(spawn.in.c_str(), O_RDWR | O_CLOEXEC);
   Job job(cluster, {"--on", "n2"},

@@ -73,15 +73,15 @@ while ($n = sysread F, $block, 7000) {
 class BlockReader {
  public:
   explicit BlockReader(const Cluster& cluster) {
-    std::ofstream file(cluster.folder() + "/input");
+    std::ofstream file(cluster.directory() + "/input");
     std::mt19937_64 random(7);
     for (int i = 0; i < 60'000; ++i) {
       file.put(static_cast<char>('a' + random() % 26));
     }
-    spawn_.folder = cluster.folder();
-    spawn_.in = cluster.folder() + "/go-on";
-    spawn_.out = cluster.folder() + "/out";
-    spawn_.err = cluster.folder() + "/err";
+    spawn_.directory = cluster.directory();
+    spawn_.in = cluster.directory() + "/go-on";
+    spawn_.out = cluster.directory() + "/out";
+    spawn_.err = cluster.directory() + "/err";
     REQUIRE(::mkfifo(spawn_.in.c_str(), 0600) == 0);
     go_on_ = ::open(spawn_.in.c_str(), O_RDWR | O_CLOEXEC);
   }
@@ -152,7 +152,7 @@ TEST_CASE("the balancer knows what a slow link costs before it has used it",
   OwnNetwork::Carry25Mbit();
   const Cluster cluster(2, {"--balance"});
   Spawn spawn;
-  spawn.out = cluster.folder() + "/out";
+  spawn.out = cluster.directory() + "/out";
   Job large(cluster, {},
             {std::string(SSI_GUEST_DIR) + "/changing_memory", "fast"}, spawn);
   const std::string pid = std::to_string(large.CommandPid());

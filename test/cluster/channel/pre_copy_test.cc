@@ -57,7 +57,7 @@ class Changing {
     const std::size_t before = Checks();
     ::kill(job_.CommandPid(), SIGUSR1);
     const bool is_well = Eventually([&] { return Checks() > before; }, 30s);
-    UNSCOPED_INFO(ReadAllOf(cluster_.folder() + "/err"));
+    UNSCOPED_INFO(ReadAllOf(cluster_.directory() + "/err"));
     return is_well;
   }
   [[nodiscard]] bool IsAway() const {
@@ -74,7 +74,7 @@ class Changing {
   Child Ask(const std::string& node) {
     Spawn spawn = cluster_.Ours(
         {std::string(SSI_BIN_DIR) + "/ssictl", "migrate", pid_, node});
-    spawn.out = spawn.err = cluster_.folder() + "/told";
+    spawn.out = spawn.err = cluster_.directory() + "/told";
     return Child(spawn);
   }
   // Comes back when memory is on its way.
@@ -94,12 +94,12 @@ class Changing {
  private:
   static Spawn Streams(const Cluster& cluster) {
     Spawn spawn;
-    spawn.out = cluster.folder() + "/out";
-    spawn.err = cluster.folder() + "/err";
+    spawn.out = cluster.directory() + "/out";
+    spawn.err = cluster.directory() + "/err";
     return spawn;
   }
   [[nodiscard]] std::size_t Checks() const {
-    return ReadAllOf(cluster_.folder() + "/out").size();
+    return ReadAllOf(cluster_.directory() + "/out").size();
   }
 
   const Cluster& cluster_;
@@ -146,13 +146,13 @@ TEST_CASE("at 100 Mbit/s it runs while it moves, and the move can be given up",
     CHECK(program.IsWell());
     CHECK(Eventually(
         [&] {
-          return ReadAllOf(cluster.folder() + "/told")
+          return ReadAllOf(cluster.directory() + "/told")
                      .find("it runs meanwhile") != std::string::npos;
         },
         20s));
     move.Kill(SIGINT);
     CHECK(Describe(move.Wait(20s)) == "signal 2");
-    CHECK_THAT(ReadAllOf(cluster.folder() + "/told"),
+    CHECK_THAT(ReadAllOf(cluster.directory() + "/told"),
                Contains("its user has given the move up"));
     CHECK(cluster.WaitForBodies("n2", bodies));
     CHECK(program.IsWell());

@@ -54,7 +54,7 @@ class TwoInOneRemoteJob {
                  std::vector<std::string>{"sh", "-c",
                                           "perl -e \"$1\" writer \"$3\" & "
                                           "perl -e \"$2\" caller \"$3\" & wait",
-                                          "sh", one, other, folder_});
+                                          "sh", one, other, directory_});
     writer = Started("writer");
     caller = Started("caller");
     for (pid_t pid : {writer, caller}) {
@@ -65,9 +65,9 @@ class TwoInOneRemoteJob {
     REQUIRE(cluster_.WaitForBodies("n2", 2));
   }
 
-  void Go() const { std::ofstream(folder_ + "/go") << "go"; }
+  void Go() const { std::ofstream(directory_ + "/go") << "go"; }
   [[nodiscard]] std::string Read(const std::string& name) const {
-    return ReadAllOf(folder_ + "/" + name);
+    return ReadAllOf(directory_ + "/" + name);
   }
   Cluster& cluster() { return cluster_; }
   Job& job() { return *job_; }
@@ -82,7 +82,7 @@ class TwoInOneRemoteJob {
   }
 
   Cluster cluster_;
-  std::string folder_ = cluster_.folder();
+  std::string directory_ = cluster_.directory();
   std::optional<Job> job_;
 };
 

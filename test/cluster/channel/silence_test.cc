@@ -30,8 +30,8 @@ class Counter {
  public:
   explicit Counter(Cluster& cluster)
       : cluster_(cluster),
-        out_(cluster.folder() + "/out"),
-        err_(cluster.folder() + "/err"),
+        out_(cluster.directory() + "/out"),
+        err_(cluster.directory() + "/err"),
         job_(cluster, {"--on", "n2"}, kCounter, ToFiles(out_, err_)) {
     REQUIRE(job_.CommandPid() > 0);
     REQUIRE(cluster.SeenComputing("n2"));
@@ -53,7 +53,7 @@ class Counter {
     CHECK(Eventually([&] { return out().size() > size; }, 20s));
     CHECK(cluster_.Bodies("n2") == body_);
     Spawn touch;
-    touch.command = {"touch", cluster_.folder() + "/enough"};
+    touch.command = {"touch", cluster_.directory() + "/enough"};
     REQUIRE(Describe(RunToEnd(touch).status) == "exit 0");
     CHECK(Describe(job_.front().Wait(20s)) == "exit 0");
     CHECK(out() == CountTo(out()));

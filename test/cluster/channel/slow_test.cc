@@ -18,8 +18,8 @@ TEST_CASE("a large process comes home however long its memory takes",
   BehindProxy nodes;
   Cluster& cluster = nodes.cluster();
   Spawn spawn;
-  spawn.in = cluster.folder() + "/in";
-  spawn.out = cluster.folder() + "/out";
+  spawn.in = cluster.directory() + "/in";
+  spawn.out = cluster.directory() + "/out";
   REQUIRE(::mkfifo(spawn.in.c_str(), 0600) == 0);
   std::fstream input(spawn.in);
   Job job(cluster, {"--on", "n2"},

@@ -109,7 +109,7 @@ class World {
     arguments.insert(arguments.begin(),
                      {"bash", "-ec", kFunctions + quiet + command, "bash"});
     Spawn spawn = cluster_.Ours(std::move(arguments));
-    spawn.folder = root_ + "/work";
+    spawn.directory = root_ + "/work";
     spawn.environment["ROOT"] = root_;
     spawn.environment["NATIVE"] = base_ + "/native";
     spawn.environment["TMPDIR"] = root_ + "/scratch/1";
@@ -136,7 +136,7 @@ void CheckSituations(const std::vector<Situation>& situations) {
   const Cluster cluster;
   for (const Situation& situation : situations) {
     INFO(situation.name);
-    const TemporaryFolder base;
+    const TemporaryDirectory base;
     World(cluster, base.path(), "native", situation).RunNatively();
     const World world(cluster, base.path(), "ssi", situation);
     world.SaveAndKill();

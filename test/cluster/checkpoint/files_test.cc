@@ -28,9 +28,9 @@ constexpr const char* kTwice =
        seek(STDOUT, 0, 0); printf "%08d\n", $n; await("../end"); exit 4)";
 
 // A folder with a job's input, and another one where it runs natively.
-class Folders {
+class Directories {
  public:
-  Folders() {
+  Directories() {
     for (const char* name : {"work", "native"}) {
       fs::create_directory(Path(name));
       std::ofstream in(Path(name) + "/in");
@@ -40,17 +40,17 @@ class Folders {
     }
   }
   [[nodiscard]] std::string Path(const std::string& name) const {
-    return cluster_.folder() + "/" + name;
+    return cluster_.directory() + "/" + name;
   }
   [[nodiscard]] const Cluster& cluster() const { return cluster_; }
 
   // `command` is for bash, with ssirun and its options as "$@".
-  [[nodiscard]] Spawn Bash(const std::string& folder,
+  [[nodiscard]] Spawn Bash(const std::string& directory,
                            const std::string& command,
                            std::vector<std::string> options) const {
     options.insert(options.begin(), {"bash", "-c", command, "bash"});
     Spawn spawn = cluster_.Ours(std::move(options));
-    spawn.folder = Path(folder);
+    spawn.directory = Path(directory);
     spawn.err = Path("err");
     return spawn;
   }
@@ -83,91 +83,91 @@ const std::string kSsirun = std::string(SSI_BIN_DIR) + "/ssirun";
 
 TEST_CASE("a job goes back in its input and output, also after a restart",
           "[sample]") {
-  const Folders folders;
+  const Directories directories;
   const std::string command = R"(exec "$@" <in >out)";
-  Child job(folders.Bash("work", command,
+  Child job(directories.Bash("work", command,
                          {kSsirun, "--checkpoint", "../saved", "--every", "0",
                           "perl", "-e", kTwice}));
-  REQUIRE(folders.Has("work/out", "read\n"));
-  folders.SaveAndKill(job, "work/out", "00003000\n");
-  std::ofstream(folders.Path("end")) << "\n";
+  REQUIRE(directories.Has("work/out", "read\n"));
+  directories.SaveAndKill(job, "work/out", "00003000\n");
+  std::ofstream(directories.Path("end")) << "\n";
   // It has written over the beginning since: that is as it was, too.
-  Output done = RunToEnd(folders.Bash("work", R"("$@" </dev/null >/dev/null)",
+  Output done = RunToEnd(directories.Bash("work", R"("$@" </dev/null >/dev/null)",
                                       {kSsirun, "--restart", "../saved"}));
-  INFO(ReadAllOf(folders.Path("err")));
+  INFO(ReadAllOf(directories.Path("err")));
   CHECK(Describe(done.status) == "exit 4");
   Output native =
-      RunToEnd(folders.Bash("native", command, {"perl", "-e", kTwice}));
+      RunToEnd(directories.Bash("native", command, {"perl", "-e", kTwice}));
   CHECK(Describe(native.status) == "exit 4");
-  CHECK(ReadAllOf(folders.Path("work/out")) ==
-        ReadAllOf(folders.Path("native/out")));
+  CHECK(ReadAllOf(directories.Path("work/out")) ==
+        ReadAllOf(directories.Path("native/out")));
 }
 
 TEST_CASE("jobs go on in a file where the one before has left it", "[sample]") {
-  const Folders folders;
+  const Directories directories;
   const std::string command =
       R"({ ${1+"$1"} $2 head -n 2; echo between; ${1+"$1"} $3 head -n 1;
            ${1+"$1"} $2 sh -c 'echo error >&2; echo output'; wc -l; }
          <in >out 2>&1)";
-  Output done = RunToEnd(folders.Bash(
+  Output done = RunToEnd(directories.Bash(
       "work", command, {kSsirun, "--checkpoint ../saved", "--engine criu"}));
   CHECK(Describe(done.status) == "exit 0");
-  Output native = RunToEnd(folders.Bash("native", command, {}));
+  Output native = RunToEnd(directories.Bash("native", command, {}));
   CHECK(Describe(native.status) == "exit 0");
-  CHECK(ReadAllOf(folders.Path("work/out")) ==
-        ReadAllOf(folders.Path("native/out")));
+  CHECK(ReadAllOf(directories.Path("work/out")) ==
+        ReadAllOf(directories.Path("native/out")));
 }
 
 // The folder of its output is gone, and a file has its name.
 TEST_CASE("a job goes on without an output that cannot be opened", "[sample]") {
-  const Folders folders;
-  fs::create_directory(folders.Path("logs"));
-  Child job(folders.Bash("work", R"(exec "$@" <in >../logs/out)",
+  const Directories directories;
+  fs::create_directory(directories.Path("logs"));
+  Child job(directories.Bash("work", R"(exec "$@" <in >../logs/out)",
                          {kSsirun, "--checkpoint", "../saved", "--every", "0",
                           "perl", "-e", kTwice}));
-  REQUIRE(folders.Has("logs/out", "read\n"));
-  folders.SaveAndKill(job, "logs/out", "00003000\n");
-  fs::remove_all(folders.Path("logs"));
-  std::ofstream(folders.Path("logs")) << "\n";
-  std::ofstream(folders.Path("end")) << "\n";
-  Output done = RunToEnd(folders.Bash("work", R"("$@" >/dev/null)",
+  REQUIRE(directories.Has("logs/out", "read\n"));
+  directories.SaveAndKill(job, "logs/out", "00003000\n");
+  fs::remove_all(directories.Path("logs"));
+  std::ofstream(directories.Path("logs")) << "\n";
+  std::ofstream(directories.Path("end")) << "\n";
+  Output done = RunToEnd(directories.Bash("work", R"("$@" >/dev/null)",
                                       {kSsirun, "--restart", "../saved"}));
   CHECK(Describe(done.status) == "exit 4");
   CHECK_THAT(
-      ReadAllOf(folders.Path("err")),
+      ReadAllOf(directories.Path("err")),
       Catch::Contains("logs/out") && Catch::Contains("cannot be opened"));
 }
 
 TEST_CASE("a roll-back does not move the only copy of an input away",
           "[sample]") {
   (void)CriuOrSkip();
-  const Folders folders;
+  const Directories directories;
   // A file from the last second before the job's start would be copied.
-  const auto written = fs::last_write_time(folders.Path("work/in"));
+  const auto written = fs::last_write_time(directories.Path("work/in"));
   REQUIRE(Eventually(
       [&] { return fs::file_time_type::clock::now() > written + 1200ms; },
       kLimit));
   const std::string ssirun = std::string(SSI_BIN_DIR) + "/ssirun";
   const std::string saved = "../saved-gr\xf6\xdf";  // not UTF-8
-  Child front(folders.Bash(
+  Child front(directories.Bash(
       "work", R"(exec "$@" >../out)",
       {ssirun, "--checkpoint", saved, "--save-limit", "1K", "bash", "-c",
        "echo begun; until [ -e ../go ]; do sleep .05; done; gzip in; echo "
        "packed; until [ -e ../end ]; do sleep .05; done"}));
-  REQUIRE(folders.Has("out", "begun"));
-  folders.SaveAndKill(front, "out", "packed");
-  std::ofstream(folders.Path("end")).close();
+  REQUIRE(directories.Has("out", "begun"));
+  directories.SaveAndKill(front, "out", "packed");
+  std::ofstream(directories.Path("end")).close();
   auto restart = [&] {
     return Describe(
-        Child(folders.Bash("work", R"(exec "$@" >>../out)",
+        Child(directories.Bash("work", R"(exec "$@" >>../out)",
                            {ssirun, "--restart", saved, "--rollback"}))
             .Wait(kLimit));
   };
   CHECK(restart() == "exit 125");
-  CHECK(folders.Has("err", "work/in is gone"));
-  CHECK(fs::exists(folders.Path("work/in.gz")));
-  fs::copy_file(folders.Path("native/in"), folders.Path("work/in"));
-  fs::last_write_time(folders.Path("work/in"), written);
+  CHECK(directories.Has("err", "work/in is gone"));
+  CHECK(fs::exists(directories.Path("work/in.gz")));
+  fs::copy_file(directories.Path("native/in"), directories.Path("work/in"));
+  fs::last_write_time(directories.Path("work/in"), written);
   CHECK(restart() == "exit 0");
 }
 

@@ -48,22 +48,22 @@ std::vector<BatchJob> ShuffledJobs(std::mt19937& random) {
   return jobs;
 }
 
-Spawn InFolder(const std::string& folder) {
-  std::filesystem::create_directories(folder + "/work");
+Spawn InDirectory(const std::string& directory) {
+  std::filesystem::create_directories(directory + "/work");
   Spawn spawn;
-  spawn.folder = folder + "/work";
-  spawn.out = folder + "/out";
-  spawn.err = folder + "/err";
+  spawn.directory = directory + "/work";
+  spawn.out = directory + "/out";
+  spawn.err = directory + "/err";
   return spawn;
 }
 
-RunResult ResultIn(const std::string& folder, const std::optional<int>& end) {
-  return ResultOf(folder, Describe(end), "^ssirun: ");
+RunResult ResultIn(const std::string& directory, const std::optional<int>& end) {
+  return ResultOf(directory, Describe(end), "^ssirun: ");
 }
 
 Undisturbed::Undisturbed(const BatchJob& job) {
-  TemporaryFolder folder;
-  Spawn spawn = InFolder(folder.path());
+  TemporaryDirectory directory;
+  Spawn spawn = InDirectory(directory.path());
   spawn.command = {"bash", "-c", job.script};
   const auto begin = std::chrono::steady_clock::now();
   Child child(spawn);
@@ -71,7 +71,7 @@ Undisturbed::Undisturbed(const BatchJob& job) {
   lasted = std::chrono::duration_cast<std::chrono::milliseconds>(
       std::chrono::steady_clock::now() - begin);
   REQUIRE(end);
-  result = ResultIn(folder.path(), end);
+  result = ResultIn(directory.path(), end);
 }
 
 InterruptedRun::InterruptedRun(const Cluster& cluster, const BatchJob& job)
@@ -79,11 +79,11 @@ InterruptedRun::InterruptedRun(const Cluster& cluster, const BatchJob& job)
 
 bool InterruptedRun::SaveAndKill(std::chrono::milliseconds moment,
                                  std::chrono::milliseconds more) {
-  Spawn spawn = InFolder(folder_.path());
+  Spawn spawn = InDirectory(directory_.path());
   spawn.environment = cluster_.environment();
   spawn.command = {std::string(SSI_BIN_DIR) + "/ssirun",
                    "--checkpoint",
-                   folder_.path() + "/checkpoints",
+                   directory_.path() + "/checkpoints",
                    "--every",
                    "0",
                    "bash",
@@ -114,17 +114,17 @@ RunResult InterruptedRun::Restart(const std::string& home) {
                    "-c",
                    R"(exec "$0" --restart "$1" --rollback 2>>"$2")",
                    std::string(SSI_BIN_DIR) + "/ssirun",
-                   folder_.path() + "/checkpoints",
-                   folder_.path() + "/err"};
+                   directory_.path() + "/checkpoints",
+                   directory_.path() + "/err"};
   spawn.environment = cluster_.environment();
   spawn.environment["SSI_CONTROL"] = cluster_.runtime_dir() +
                                      (home == "n1" ? "" : "/local/" + home) +
                                      "/control";
   spawn.out = "/dev/null";
-  spawn.err = folder_.path() + "/restart";
+  spawn.err = directory_.path() + "/restart";
   Child front(spawn);
   auto end = front.Wait(kLimit);
-  return ResultIn(folder_.path(), end);
+  return ResultIn(directory_.path(), end);
 }
 
 void CheckAtRandomMoment(const Cluster& cluster, const BatchJob& job,

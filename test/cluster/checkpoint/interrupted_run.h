@@ -16,9 +16,9 @@ namespace ssi::test {
 // Those whose programs are here.
 std::vector<BatchJob> ShuffledJobs(std::mt19937& random);
 
-// Of a batch job: its folder `work` below `folder`, `out` and `err` beside it.
-Spawn InFolder(const std::string& folder);
-RunResult ResultIn(const std::string& folder, const std::optional<int>& end);
+// Of a batch job: its folder `work` below `directory`, `out` and `err` beside it.
+Spawn InDirectory(const std::string& directory);
+RunResult ResultIn(const std::string& directory, const std::optional<int>& end);
 
 // A batch job as nobody disturbs it.
 struct Undisturbed {
@@ -43,7 +43,7 @@ class InterruptedRun {
  private:
   const Cluster& cluster_;
   const BatchJob& job_;
-  TemporaryFolder folder_;
+  TemporaryDirectory directory_;
 };
 
 // Saved and killed at moments that `random` gives, restarted on a node that it

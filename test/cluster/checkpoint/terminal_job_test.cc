@@ -34,7 +34,7 @@ TEST_CASE("a job on a terminal goes on on another one", "[sample]") {
   {
     Terminal first({ssirun, "--checkpoint", "checkpoints", "--every", "0",
                     "bash", "-c", script},
-                   environment, cluster.folder());
+                   environment, cluster.directory());
     See(first, "begun\r\n");
     first.Type("1\n");
     See(first, "sum 1\r\n");
@@ -49,7 +49,7 @@ TEST_CASE("a job on a terminal goes on on another one", "[sample]") {
     CHECK(Describe(first.Wait(15s)) == "signal 9");
   }
   Terminal second({ssirun, "--restart", "checkpoints", "--rollback"},
-                  environment, cluster.folder());
+                  environment, cluster.directory());
   second.Resize(30, 100);
   second.Type("1000\n");
   See(second, "sum 1011\r\n");

@@ -42,12 +42,12 @@ os._exit(5)
 TEST_CASE("a job is saved while its threads wait", "[sample]") {
   const std::string criu = CriuOrSkip();
   Cluster cluster;
-  TemporaryFolder folder;
-  std::ofstream(folder.path() + "/waits.py") << kWaits;
+  TemporaryDirectory directory;
+  std::ofstream(directory.path() + "/waits.py") << kWaits;
   Spawn spawn;
-  spawn.folder = folder.path();
-  spawn.out = folder.path() + "/out";
-  spawn.err = folder.path() + "/err";
+  spawn.directory = directory.path();
+  spawn.out = directory.path() + "/out";
+  spawn.err = directory.path() + "/err";
   spawn.environment = cluster.environment();
   spawn.environment["SSI_CRIU"] = criu;  // HOME is another one there
   spawn.command = {std::string(SSI_BIN_DIR) + "/ssirun",
@@ -59,7 +59,7 @@ TEST_CASE("a job is saved while its threads wait", "[sample]") {
                    "waits.py"};
   Child front(spawn);
   REQUIRE(Eventually(
-      [&] { return std::ifstream(folder.path() + "/begun").good(); }, 30s));
+      [&] { return std::ifstream(directory.path() + "/begun").good(); }, 30s));
   const std::vector<pid_t> all = DescendantsOf(front.pid());
   const auto python = std::ranges::find_if(
       all, [](pid_t pid) { return NameOf(pid).starts_with("python3"); });
@@ -71,7 +71,7 @@ TEST_CASE("a job is saved while its threads wait", "[sample]") {
       cluster.Ssictl({"checkpoint", std::to_string(front.pid())}, 90s);
   INFO(saved.out << saved.err);
   CHECK(Describe(saved.status) == "exit 0");
-  std::ofstream(folder.path() + "/saved") << "";
+  std::ofstream(directory.path() + "/saved") << "";
   CHECK(Describe(front.Wait(30s)) == "exit 5");
   const std::string out = ReadAllOf(spawn.out);
   CHECK_THAT(out,

@@ -84,21 +84,21 @@ void Place(const Cluster& cluster, const std::string& pids,
 }
 
 void CheckSeed(std::uint64_t seed, Files files, const std::string& more = "") {
-  const TemporaryFolder folder;
+  const TemporaryDirectory directory;
   std::vector<std::string> options;
   for (const char* name : {"/top", "/tree"}) {
-    std::filesystem::create_directory(folder.path() + name);
+    std::filesystem::create_directory(directory.path() + name);
     if (files == Files::kShared) {
-      options.insert(options.end(), {"--shared", folder.path() + name});
+      options.insert(options.end(), {"--shared", directory.path() + name});
     }
   }
   const Cluster cluster(3, options);
   Spawn spawn = cluster.Ours(Command(seed, more));
   INFO("seed " << seed << ": " << spawn.command.back());
   spawn.command.push_back(std::string(SSI_BIN_DIR) + "/ssirun");
-  spawn.folder = folder.path();
-  spawn.out = folder.path() + "/out";
-  spawn.err = folder.path() + "/err";
+  spawn.directory = directory.path();
+  spawn.out = directory.path() + "/out";
+  spawn.err = directory.path() + "/err";
   spawn.new_session = true;
   Child run(spawn);
   const pid_t group = run.pid();
@@ -115,7 +115,7 @@ void CheckSeed(std::uint64_t seed, Files files, const std::string& more = "") {
         return !cluster.Bodies(nodes[0]).empty();
       },
       60s));
-  std::ofstream(folder.path() + "/ready").close();
+  std::ofstream(directory.path() + "/ready").close();
   // A process that has had to come home is sent away again.
   (void)Eventually(
       [&] {
@@ -130,7 +130,7 @@ void CheckSeed(std::uint64_t seed, Files files, const std::string& more = "") {
   CHECK(ReadAllOf(spawn.out).substr(pids.size()) + ReadAllOf(spawn.err) ==
         "PASS\n");
   ::kill(-group, SIGKILL);
-  ::umount2((folder.path() + "/tree/mount").c_str(), MNT_DETACH);
+  ::umount2((directory.path() + "/tree/mount").c_str(), MNT_DETACH);
 }
 
 // Runs are short, so calls are made in place from the first one.
@@ -144,10 +144,10 @@ void CheckSeeds(Files files, const std::string& lacking = "",
 
 TEST_CASE("the model holds natively") {
   for (const std::uint64_t seed : Seeds()) {
-    const TemporaryFolder folder;
+    const TemporaryDirectory directory;
     Spawn spawn;
     spawn.command = Command(seed);
-    spawn.folder = folder.path();
+    spawn.directory = directory.path();
     const Output run = RunToEnd(spawn);
     CHECK(run.out + run.err == "PASS\n");
   }

@@ -28,13 +28,13 @@ open(STDOUT, '>>', 'out') and syswrite(STDOUT, 'written ');
 exit($child && wait && $?))";
   auto run = home.cluster.Ours({std::string(SSI_BIN_DIR) + "/ssirun", "--on",
                                 "n2", "--stats", "stats", "perl", "-e", kUse});
-  run.folder = home.folder.path();
+  run.directory = home.directory.path();
   run.out = "/dev/null";
-  run.err = run.folder + "/err";
+  run.err = run.directory + "/err";
   CHECK(Describe(Child(run).Wait(60s)) == "exit 0");
   CHECK(ReadAllOf(run.err) == "");
-  CHECK(ReadAllOf(run.folder + "/out") == "written written ");
-  const auto stats = StatsOfJob(run.folder + "/stats", 2);
+  CHECK(ReadAllOf(run.directory + "/out") == "written written ");
+  const auto stats = StatsOfJob(run.directory + "/stats", 2);
   for (const auto& process : stats.processes()) {
     CHECK(CallsOf(process, "shared file", "read") >= 2000);
     CHECK(CallsOf(process, "home", "read") < 200);
@@ -58,10 +58,10 @@ open(my $null, '>', '/dev/null') or die;
 syswrite($to, fileno($null));
 wait;
 syswrite($null, 'kept'))"});
-  run.folder = home.folder.path();
+  run.directory = home.directory.path();
   CHECK(RunToEnd(run).err == "");
-  CHECK(ReadAllOf(run.folder + "/out") == "kept");
-  const auto stats = StatsOfJob(run.folder + "/stats", 2);
+  CHECK(ReadAllOf(run.directory + "/out") == "kept");
+  const auto stats = StatsOfJob(run.directory + "/stats", 2);
   for (const auto& process : stats.processes()) {
     CHECK(CallsOf(process, "home") > 0);  // both were away
   }
@@ -72,14 +72,14 @@ TEST_CASE("a long read of /dev/zero is whole, though the program moves",
           "[sample]") {
   const Shared home(Shared::By::kHome);
   Spawn spawn;
-  spawn.folder = home.folder.path();
+  spawn.directory = home.directory.path();
   Subject subject(&home.cluster, Mode::kHopping, {"perl", "-e", R"(
 open(my $zero, '<', '/dev/zero') or die;
 sysread($zero, $_, 4e6) == 4e6 or die length until -e 'go')"},
                   spawn);
   CHECK(Eventually(
       [&] { return subject.hops() >= 8 || !subject.child().Runs(); }, 60s));
-  std::ofstream(spawn.folder + "/go") << "\n";
+  std::ofstream(spawn.directory + "/go") << "\n";
   CHECK(Describe(subject.End()) == "exit 0");
   CHECK(subject.err() == "");
 }

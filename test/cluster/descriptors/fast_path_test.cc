@@ -21,8 +21,8 @@ using namespace std::chrono_literals;
 void CheckCalls(const Shared& shared, Mode mode, const std::string& seconds) {
   INFO(NameOfMode(mode));
   Spawn in_it;
-  in_it.folder = shared.folder.path();
-  const std::string stats = shared.cluster.folder() + "/stats";
+  in_it.directory = shared.directory.path();
+  const std::string stats = shared.cluster.directory() + "/stats";
   Subject subject(mode == Mode::kNative ? nullptr : &shared.cluster, mode,
                   {std::string(SSI_GUEST_DIR) + "/fast_path_calls", seconds}, in_it,
                   {"--stats", stats});
@@ -51,11 +51,11 @@ class Script {
  public:
   Script(const Shared& shared, std::vector<std::string> options,
          const std::string& text)
-      : shared_(shared), folder_(shared.folder.path()) {
+      : shared_(shared), directory_(shared.directory.path()) {
     options.insert(options.end(),
                    {"--on", "n2", "--stats", own_.path() + "/s"});
     Spawn spawn;
-    spawn.folder = folder_;
+    spawn.directory = directory_;
     spawn.out = own_.path() + "/out";
     spawn.err = own_.path() + "/err";
     job_.emplace(shared.cluster, options,
@@ -68,12 +68,12 @@ sub step { mkdir "at-$_[0]"; 1 until -e "go-$_[0]"; })" + text},
   // The body in which it waits there.
   pid_t Await(const std::string& step) const {
     REQUIRE(Eventually(
-        [&] { return std::filesystem::exists(folder_ + "/at-" + step); }, 60s));
+        [&] { return std::filesystem::exists(directory_ + "/at-" + step); }, 60s));
     REQUIRE(shared_.cluster.WaitForBodies("n2", 1));
     return shared_.cluster.Bodies("n2")[0];
   }
   void Go(const std::string& step) const {
-    std::ofstream(folder_ + "/go-" + step) << "\n";
+    std::ofstream(directory_ + "/go-" + step) << "\n";
   }
   std::string End() {
     CHECK(Describe(job_->front().Wait(60s)) == "exit 0");
@@ -86,8 +86,8 @@ sub step { mkdir "at-$_[0]"; 1 until -e "go-$_[0]"; })" + text},
 
  private:
   const Shared& shared_;
-  std::string folder_;
-  TemporaryFolder own_;
+  std::string directory_;
+  TemporaryDirectory own_;
   std::optional<Job> job_;
 };
 
@@ -109,8 +109,8 @@ std::uint64_t SleepsFor(const Shared& shared, std::vector<std::string> options,
   const std::uint64_t sleeps = SleepsOf(script.Await("end"));
   script.Go("end");
   script.End();
-  std::filesystem::remove(shared.folder.path() + "/at-end");
-  std::filesystem::remove(shared.folder.path() + "/go-end");
+  std::filesystem::remove(shared.directory.path() + "/at-end");
+  std::filesystem::remove(shared.directory.path() + "/go-end");
   return sleeps;
 }
 
@@ -142,8 +142,8 @@ for (1 .. 50000) { syswrite($_ % 7 ? $one : $two, "$_\n") or die; })") < 5000);
   for (int i = 1; i <= 50'000; ++i) {
     want.at(i % 7 == 0 ? 1 : 0) += std::to_string(i) + "\n";
   }
-  CHECK((ReadAllOf(home.folder.path() + "/one") == want[0]));
-  CHECK((ReadAllOf(home.folder.path() + "/two") == want[1]));
+  CHECK((ReadAllOf(home.directory.path() + "/one") == want[0]));
+  CHECK((ReadAllOf(home.directory.path() + "/two") == want[1]));
 }
 
 TEST_CASE("what a program has written is there though it only computes",
@@ -151,7 +151,7 @@ TEST_CASE("what a program has written is there though it only computes",
   const Shared home(Shared::By::kHome);
   Script script(home, {}, R"(
 open(my $out, '>', 'out'); syswrite($out, 'x') for 1 .. 5000; 1 while 1)");
-  const std::string out = home.folder.path() + "/out";
+  const std::string out = home.directory.path() + "/out";
   CHECK(Eventually([&] { return ReadAllOf(out).size() == 5000; }, 30s));
   ::kill(script.job().CommandPid(), SIGKILL);
   CHECK(Describe(script.job().front().Wait(30s)) != "exit 0");
@@ -165,13 +165,13 @@ TEST_CASE("what a program has written is there though it is killed",
 open(my $out, '>', 'out'); syswrite($out, 'x') for 1 .. 5000;
 unpack('p', pack('Q', 1)))");
   CHECK(Describe(script.job().front().Wait(30s)) != "exit 0");
-  CHECK(ReadAllOf(home.folder.path() + "/out").size() == 5000);
+  CHECK(ReadAllOf(home.directory.path() + "/out").size() == 5000);
 }
 
 TEST_CASE("home hears by itself of a file that stays open", "[sample]") {
   const Shared shared;
-  std::ofstream(shared.folder.path() + "/kept").close();
-  Script script(shared, {"--dfsa-static", shared.folder.path()},
+  std::ofstream(shared.directory.path() + "/kept").close();
+  Script script(shared, {"--dfsa-static", shared.directory.path()},
                 "my $f; open($f, '<', 'kept') or die for 1 .. 200; step 1");
   script.Await("1");
   const std::string link =
@@ -191,10 +191,10 @@ TEST_CASE("home hears by itself of a file that stays open", "[sample]") {
 TEST_CASE("a file that others remove as soon as it is open is not lost",
           "[sample]") {
   const Shared shared;
-  const std::string folder = shared.folder.path() + "/";
+  const std::string directory = shared.directory.path() + "/";
   constexpr int kTimes = 20;
   for (int i = 0; i < kTimes; ++i) {
-    std::ofstream(folder + std::to_string(i)) << "first " << i;
+    std::ofstream(directory + std::to_string(i)) << "first " << i;
   }
   Script script(shared, {}, R"(
 for my $i (0 .. 19) {
@@ -205,27 +205,27 @@ for my $i (0 .. 19) {
   for (int i = 0; i < kTimes; ++i) {
     const std::string name = std::to_string(i);
     const auto end = std::chrono::steady_clock::now() + 60s;
-    while (!std::filesystem::exists(folder + "at-" + name)) {
+    while (!std::filesystem::exists(directory + "at-" + name)) {
       REQUIRE(std::chrono::steady_clock::now() < end);
       std::this_thread::yield();
     }
     if (i % 4 == 0) {
-      std::filesystem::rename(folder + name, folder + "new");
+      std::filesystem::rename(directory + name, directory + "new");
     } else {
-      std::filesystem::remove(folder + name);
+      std::filesystem::remove(directory + name);
     }
     script.Go(name);
     want += name + " ";
   }
   CHECK(script.End() == want);
-  for (const auto& entry : std::filesystem::directory_iterator(folder)) {
+  for (const auto& entry : std::filesystem::directory_iterator(directory)) {
     CHECK(!entry.path().filename().native().starts_with(".ssi"));
   }
 }
 
 TEST_CASE("a program is stopped and moved with files just opened", "[sample]") {
   const Shared shared;
-  Script script(shared, {"--dfsa-static", shared.folder.path()}, R"(
+  Script script(shared, {"--dfsa-static", shared.directory.path()}, R"(
 warm; mkdir 'at-1'; my $f;
 until (-e 'go-1') { open(my $next, '<', 'warm') or die; $f = $next; }
 print 'good')");
@@ -245,7 +245,7 @@ TEST_CASE("on NFS names are looked up away only where nobody changes them",
   const Environment here("SSI_PROBE", "-coherence");
   const Environment there("SSI_LOCAL_PROBE", "-coherence");
   const Shared shared;
-  std::ofstream(shared.folder.path() + "/file") << "text";
+  std::ofstream(shared.directory.path() + "/file") << "text";
   const std::string calls = R"(
 for (1 .. 500) { open(my $f, '<', 'file') or die;
   <$f> eq 'text' or die; -e 'file' or die; }
@@ -254,7 +254,7 @@ for (1 .. 100) { mkdir 'new' or die; rmdir 'new' or die; })";
   plain.End();
   CHECK(CallsOf(plain.Stats(), "home", "openat") >= 500);
   CHECK(CallsOf(plain.Stats(), "shared file", "newfstatat") == 0);
-  Script named(shared, {"--dfsa-static", shared.folder.path()}, calls);
+  Script named(shared, {"--dfsa-static", shared.directory.path()}, calls);
   named.End();
   CHECK(CallsOf(named.Stats(), "shared file", "openat") > 400);
   CHECK(CallsOf(named.Stats(), "home", "mkdir") == 100);
@@ -268,7 +268,7 @@ TEST_CASE("the owner of another user's file is remembered until it changes",
     SkipTest("only root can give a file away");
   }
   const Shared shared;
-  const std::string file = shared.folder.path() + "/file";
+  const std::string file = shared.directory.path() + "/file";
   std::ofstream(file) << "text";
   REQUIRE(::chown(file.c_str(), 1234, 5678) == 0);
   Script script(shared, {}, R"(
@@ -293,7 +293,7 @@ TEST_CASE("a guest at the gate reaches the shared folders and nothing else",
   auto run = shared.cluster.Ours(
       {std::string(SSI_BIN_DIR) + "/ssirun", "--on", "n2",
        std::string(SSI_GUEST_DIR) + "/hostile_fast_path", "/tmp/ssi-mark-of-n2"});
-  run.folder = shared.folder.path();
+  run.directory = shared.directory.path();
   const auto result = RunToEnd(run);
   CHECK_THAT(result.err, !Catch::Contains("FAIL"));
   CHECK(result.out == "PASS\n");

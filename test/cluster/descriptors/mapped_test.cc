@@ -37,10 +37,10 @@ TEST_CASE("a mapped file goes to another node by the page, and as it is there",
   constexpr std::uint64_t kSize = 256 << 20;
   Cluster cluster;
   Spawn spawn;
-  spawn.folder = cluster.folder();
-  spawn.in = spawn.folder + "/in";
-  spawn.out = spawn.folder + "/out";
-  const std::string file = spawn.folder + "/file";
+  spawn.directory = cluster.directory();
+  spawn.in = spawn.directory + "/in";
+  spawn.out = spawn.directory + "/out";
+  const std::string file = spawn.directory + "/file";
   // Not all zeros: a hole would cost nothing anyway.
   std::ofstream(file) << std::string(1 << 20, 'a');
   REQUIRE(::truncate(file.c_str(), kSize) == 0);
@@ -59,7 +59,7 @@ TEST_CASE("a mapped file goes to another node by the page, and as it is there",
     CHECK(Eventually([&] { return ReadAllOf(spawn.out) == said; }, 10s));
   };
 
-  Job job(cluster, {"--stats", spawn.folder + "/stats"},
+  Job job(cluster, {"--stats", spawn.directory + "/stats"},
           {"/usr/bin/python3", "-I", "-c", kProgram}, spawn);
   REQUIRE(Eventually([&] { return ReadAllOf(spawn.out) == said; }, 20s));
   REQUIRE(job.CommandPid() > 0);
@@ -84,7 +84,7 @@ TEST_CASE("a mapped file goes to another node by the page, and as it is there",
 
   wire::JobStats stats;
   REQUIRE(google::protobuf::util::JsonStringToMessage(
-              ReadAllOf(spawn.folder + "/stats"), &stats)
+              ReadAllOf(spawn.directory + "/stats"), &stats)
               .ok());
   REQUIRE(stats.processes_size() == 1);
   REQUIRE(stats.processes(0).hops_size() == 3);

@@ -12,9 +12,9 @@ namespace {
 using namespace std::chrono_literals;
 
 struct Shared {
-  TemporaryFolder folder;
-  TemporaryFolder outside;
-  Cluster cluster{3, {"--shared", folder.path()}};
+  TemporaryDirectory directory;
+  TemporaryDirectory outside;
+  Cluster cluster{3, {"--shared", directory.path()}};
   std::vector<std::string> options{};  // of ssirun
 };
 
@@ -22,7 +22,7 @@ StepLog Make(const Shared& shared, Mode mode, int seed, int count) {
   const std::string outside = shared.outside.path() + "/steps";
   std::filesystem::create_directory(outside);
   Spawn in_it;
-  in_it.folder = shared.folder.path();
+  in_it.directory = shared.directory.path();
   Subject subject(mode == Mode::kNative ? nullptr : &shared.cluster, mode,
                   {std::string(SSI_GUEST_DIR) + "/name_steps",
                    std::to_string(seed), std::to_string(count), outside},

@@ -19,9 +19,9 @@ struct Shared {
   enum class By : std::uint8_t { kAll, kHome };
   explicit Shared(By by = By::kAll)
       : cluster(3, by == By::kAll
-                       ? std::vector<std::string>{"--shared", folder.path()}
+                       ? std::vector<std::string>{"--shared", directory.path()}
                        : std::vector<std::string>()) {}
-  TemporaryFolder folder;
+  TemporaryDirectory directory;
   Cluster cluster;
   std::vector<std::string> options;  // of ssirun, for the steps
   bool mostly_reads = false;         // the steps: what is just read, home lends

@@ -28,7 +28,7 @@ struct Steps {
 
 Steps Make(const Shared& shared, Mode mode, int seed, int count) {
   Spawn in_it;
-  in_it.folder = shared.folder.path();
+  in_it.directory = shared.directory.path();
   std::vector<std::string> command = {kSteps, std::to_string(seed),
                                       std::to_string(count)};
   if (shared.mostly_reads) {
@@ -99,9 +99,9 @@ TEST_CASE("random steps on files with each mechanism off", "[sample]") {
 TEST_CASE("a program that goes on with a file that it has opened away",
           "[sample]") {
   Shared shared;
-  const std::string folder = shared.folder.path();
+  const std::string directory = shared.directory.path();
   const std::string text(1'300'000, 'x');
-  std::ofstream(folder + "/in") << text;
+  std::ofstream(directory + "/in") << text;
   // It would be done in the moment that it is at home.
   constexpr const char* kCopy = R"(
     open IN, '<', 'in'; open OUT, '>', 'out';
@@ -109,22 +109,22 @@ TEST_CASE("a program that goes on with a file that it has opened away",
     close(open(my $done, '>', 'done'));
     select undef, undef, undef, 0.05 until -e 'go')";
   Spawn spawn;
-  spawn.folder = folder;
+  spawn.directory = directory;
   Job job(shared.cluster,
-          {"--on", "n2", "--no-in-place", "--stats", folder + "/stats"},
+          {"--on", "n2", "--no-in-place", "--stats", directory + "/stats"},
           {"perl", "-e", kCopy}, spawn);
   const std::string pid = std::to_string(job.CommandPid());
   REQUIRE(Eventually(
       [&] {
-        return std::filesystem::exists(folder + "/done") &&
+        return std::filesystem::exists(directory + "/done") &&
                shared.cluster.Ssictl({"where", pid}).out == "n2\n";
       },
       60s));
-  std::ofstream(folder + "/go") << "\n";
+  std::ofstream(directory + "/go") << "\n";
   CHECK(Describe(job.front().Wait(60s)) == "exit 0");
-  CHECK(ReadAllOf(folder + "/out") == text);
+  CHECK(ReadAllOf(directory + "/out") == text);
   // It came home once for that, and most of 40,000 calls were not notified.
-  const auto process = StatsOf(folder + "/stats");
+  const auto process = StatsOf(directory + "/stats");
   CHECK(process.hops_size() == 3);
   REQUIRE(process.came_home_size() == 1);
   CHECK(process.came_home(0).count() == 1);
@@ -136,29 +136,29 @@ TEST_CASE("a program that goes on with a file that it has opened away",
 TEST_CASE("names that all nodes see are used where the program is",
           "[sample]") {
   Shared shared;
-  const std::string folder = shared.folder.path();
-  std::filesystem::create_directory(folder + "/in");
+  const std::string directory = shared.directory.path();
+  std::filesystem::create_directory(directory + "/in");
   for (int i = 0; i < 200; ++i) {
-    std::ofstream(folder + "/in/" + std::to_string(i)) << i;
+    std::ofstream(directory + "/in/" + std::to_string(i)) << i;
   }
-  auto make = [&folder](std::vector<std::string> command) {
+  auto make = [&directory](std::vector<std::string> command) {
     Spawn spawn;
     spawn.command = std::move(command);
-    spawn.folder = folder;
+    spawn.directory = directory;
     return Describe(RunToEnd(spawn).status);
   };
   REQUIRE(make({"tar", "cf", "tar", "in"}) == "exit 0");
   auto unpack = [&](const std::string& to, const std::string& option) {
-    std::filesystem::create_directory(folder + "/" + to);
+    std::filesystem::create_directory(directory + "/" + to);
     auto run = shared.cluster.Ours({std::string(SSI_BIN_DIR) + "/ssirun",
                                     "--on", "n2", "--stats", "stats", option,
                                     "tar", "xf", "tar", "-C", to});
-    run.folder = folder;
+    run.directory = directory;
     const auto result = RunToEnd(run);
     CHECK(result.err == "");
     CHECK(Describe(result.status) == "exit 0");
     CHECK(make({"diff", "-r", "in", to + "/in"}) == "exit 0");
-    return StatsOf(folder + "/stats");
+    return StatsOf(directory + "/stats");
   };
   const auto there = unpack("there", "--no-readahead");
   CHECK(CallsOf(there, "home", "utimensat") < 20);
@@ -172,12 +172,12 @@ TEST_CASE("a file of home that stays as it is, is read where the program is",
     SkipTest("this user may not open /dev/fuse");
   }
   Shared home(Shared::By::kHome);
-  const std::string folder = home.folder.path();
+  const std::string directory = home.directory.path();
   std::string text;
   for (int i = 0; text.size() < 1'300'000; ++i) {
     text += std::to_string(i) + "\n";
   }
-  std::ofstream(folder + "/in") << text;
+  std::ofstream(directory + "/in") << text;
   const std::string ssirun =
       std::string(SSI_BIN_DIR) + "/ssirun --on n2 --stats ";
   // dash and timeout have the file open for the command, and dash goes on where
@@ -190,15 +190,15 @@ TEST_CASE("a file of home that stays as it is, is read where the program is",
            ssirun +
            "other --no-readahead dd bs=50 count=1000 "
            "status=none <in >out-2"});
-  run.folder = folder;
+  run.directory = directory;
   const auto result = RunToEnd(run);
   INFO(result.err);
   CHECK(Describe(result.status) == "exit 0");
-  CHECK(ReadAllOf(folder + "/out") + ReadAllOf(folder + "/rest") == text);
-  CHECK(ReadAllOf(folder + "/out").size() == 500'000);
+  CHECK(ReadAllOf(directory + "/out") + ReadAllOf(directory + "/rest") == text);
+  CHECK(ReadAllOf(directory + "/out").size() == 500'000);
   // It was open when the program came, so that nobody saw the reads.
-  CHECK(CallsOf(StatsOf(folder + "/one"), "home", "read") < 100);
-  CHECK(CallsOf(StatsOf(folder + "/other"), "home", "read") >= 1000);
+  CHECK(CallsOf(StatsOf(directory + "/one"), "home", "read") < 100);
+  CHECK(CallsOf(StatsOf(directory + "/other"), "home", "read") >= 1000);
 }
 
 TEST_CASE("a program that watches a shared folder changes its names at home",
@@ -210,9 +210,9 @@ mkdir "there-$_" for 1 .. 1000;
 my $folder = '.';
 syscall(254, syscall(253), $folder, 0x100) > 0 or die;  # inotify, IN_CREATE
 mkdir "home-$_" for 1 .. 2000)"});
-  run.folder = shared.folder.path();
+  run.directory = shared.directory.path();
   CHECK(RunToEnd(run).err == "");
-  const auto process = StatsOf(run.folder + "/stats");
+  const auto process = StatsOf(run.directory + "/stats");
   CHECK(CallsOf(process, "shared file", "mkdir") > 0);
   CHECK(CallsOf(process, "home", "mkdir") >= 2000);
 }
@@ -220,7 +220,7 @@ mkdir "home-$_" for 1 .. 2000)"});
 // By a copy that home makes, and by a name in /proc.
 TEST_CASE("where a shared file stands is seen by all ways", "[sample]") {
   Shared shared;
-  std::ofstream(shared.folder.path() + "/in") << std::string(100, 'x');
+  std::ofstream(shared.directory.path() + "/in") << std::string(100, 'x');
   auto run = shared.cluster.Ours({std::string(SSI_BIN_DIR) + "/ssirun", "--on",
                                   "n2", "--stats", "stats", "perl", "-e", R"(
 open(my $in, '<', 'in') or die;
@@ -234,11 +234,11 @@ my $copy = syscall(438, syscall(434, $$ + 0, 0), fileno($in), 0);  # pidfd_getfd
 sysread($in, $_, 1);
 print syscall(8, $copy, 0, 1);  # lseek
 )"});
-  run.folder = shared.folder.path();
+  run.directory = shared.directory.path();
   const auto result = RunToEnd(run);
   CHECK(result.err == "");
   CHECK(result.out == "pos:\t10\n16");
-  CHECK(CallsOf(StatsOf(run.folder + "/stats"), "shared file", "read") >= 2);
+  CHECK(CallsOf(StatsOf(run.directory + "/stats"), "shared file", "read") >= 2);
 }
 
 TEST_CASE("a file that a program is sending to itself keeps one position",
@@ -246,9 +246,9 @@ TEST_CASE("a file that a program is sending to itself keeps one position",
   SkipTestWithout("/usr/bin/python3");
   const Shared shared;
   Spawn spawn;
-  spawn.folder = shared.folder.path();
-  spawn.out = spawn.folder + "/out";
-  std::ofstream(spawn.folder + "/in") << std::string(100, 'x');
+  spawn.directory = shared.directory.path();
+  spawn.out = spawn.directory + "/out";
+  std::ofstream(spawn.directory + "/in") << std::string(100, 'x');
   Job job(shared.cluster, {}, {"/usr/bin/python3", "-c", R"(
 import os, socket, time
 file = os.open('in', os.O_RDONLY)
@@ -260,9 +260,9 @@ os.read(socket.recv_fds(other, 1, 1)[1][0], 50)
 print(os.lseek(file, 0, os.SEEK_CUR)))"},
           spawn);
   REQUIRE(Eventually(
-      [&] { return std::filesystem::exists(spawn.folder + "/ready"); }, 60s));
+      [&] { return std::filesystem::exists(spawn.directory + "/ready"); }, 60s));
   REQUIRE((job.CommandPid() > 0 && job.MoveTo("n2")));
-  std::ofstream(spawn.folder + "/go") << "\n";
+  std::ofstream(spawn.directory + "/go") << "\n";
   CHECK(Describe(job.front().Wait(60s)) == "exit 0");
   CHECK(ReadAllOf(spawn.out) == "50\n");
 }
@@ -285,7 +285,7 @@ for my $i (1 .. 2000) {
 }
 print 'good';
 )"});
-  run.folder = shared.folder.path();
+  run.directory = shared.directory.path();
   const auto result = RunToEnd(run);
   CHECK(result.err == "");
   CHECK(result.out == "good");
@@ -297,15 +297,15 @@ TEST_CASE("a program need not wait for its writes, and hears if they are lost",
     SkipTest("only root can mount a small disk");
   }
   Shared home(Shared::By::kHome);
-  const std::string folder = home.folder.path();
-  REQUIRE(::mkdir((folder + "/disk").c_str(), 0700) == 0);
-  REQUIRE(::mkfifo((folder + "/go-on").c_str(), 0600) == 0);
-  REQUIRE(::mount("none", (folder + "/disk").c_str(), "tmpfs", 0,
+  const std::string directory = home.directory.path();
+  REQUIRE(::mkdir((directory + "/disk").c_str(), 0700) == 0);
+  REQUIRE(::mkfifo((directory + "/go-on").c_str(), 0600) == 0);
+  REQUIRE(::mount("none", (directory + "/disk").c_str(), "tmpfs", 0,
                   "size=300m") == 0);
-  const int go_on = ::open((folder + "/go-on").c_str(), O_RDWR | O_CLOEXEC);
+  const int go_on = ::open((directory + "/go-on").c_str(), O_RDWR | O_CLOEXEC);
   auto run =
       home.cluster.Ours({std::string(SSI_BIN_DIR) + "/ssirun", "--on", "n2",
-                         "--stats", folder + "/stats", "perl", "-e", R"(
+                         "--stats", directory + "/stats", "perl", "-e", R"(
 use IO::Handle;
 $| = 1;
 my $bytes = 'x' x 8192;
@@ -318,13 +318,13 @@ print "sync: ", $f->sync ? 'good' : $!, "\n";
 print "again: ", syswrite($f, $bytes) // $!, "\n";
 print "close: ", close($f) ? 'good' : $!, "\n";
 )"});
-  run.folder = folder;
-  run.in = folder + "/go-on";
-  run.out = folder + "/out";
-  run.err = folder + "/err";
+  run.directory = directory;
+  run.in = directory + "/go-on";
+  run.out = directory + "/out";
+  run.err = directory + "/err";
   Child program(run);
   CHECK(Eventually([&run] { return ReadAllOf(run.out) == "written\n"; }, 20s));
-  const int rest = ::open((folder + "/disk/rest").c_str(),
+  const int rest = ::open((directory + "/disk/rest").c_str(),
                           O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
   for (off_t size = 1 << 28, at = 0; size >= 4096; size /= 2) {
     at += ::posix_fallocate(rest, at, size) == 0 ? size : 0;
@@ -338,9 +338,9 @@ print "close: ", close($f) ? 'good' : $!, "\n";
              Catch::Contains("/disk/file is lost: No space left"));
   ::close(rest);
   ::close(go_on);
-  CHECK(::umount((folder + "/disk").c_str()) == 0);
+  CHECK(::umount((directory + "/disk").c_str()) == 0);
   // Most of them did not wait.
-  const auto process = StatsOf(folder + "/stats");
+  const auto process = StatsOf(directory + "/stats");
   std::uint64_t answered = 0;
   for (const auto& call : process.calls()) {
     answered += call.name() == "write" ? call.answered_there() : 0;
@@ -354,13 +354,13 @@ print "close: ", close($f) ? 'good' : $!, "\n";
 // on n2 and n3 where there is a cluster, and one that knows nothing of that.
 // What they said, and the files.
 std::string MakeTogether(const Shared& shared, bool away, int seed, int count) {
-  const std::string folder =
-      shared.folder.path() + (away ? "/away" : "/native");
-  REQUIRE(::mkdir(folder.c_str(), 0700) == 0);
+  const std::string directory =
+      shared.directory.path() + (away ? "/away" : "/native");
+  REQUIRE(::mkdir(directory.c_str(), 0700) == 0);
   std::vector<int> held;
   for (const char* turn : {"/turn-0", "/turn-1", "/turn-2"}) {
-    REQUIRE(::mkfifo((folder + turn).c_str(), 0600) == 0);
-    held.push_back(::open((folder + turn).c_str(), O_RDWR | O_CLOEXEC));
+    REQUIRE(::mkfifo((directory + turn).c_str(), 0600) == 0);
+    held.push_back(::open((directory + turn).c_str(), O_RDWR | O_CLOEXEC));
   }
   const std::string steps = kSteps + (shared.mostly_reads ? " -r " : " ") +
                             std::to_string(seed) + " " + std::to_string(count);
@@ -374,11 +374,11 @@ std::string MakeTogether(const Shared& shared, bool away, int seed, int count) {
   if (away) {
     spawn.command.insert(spawn.command.begin(), ssirun);
   }
-  spawn.folder = folder;
+  spawn.directory = directory;
   Child two(spawn);
   Spawn other;
   other.command = {"sh", "-c", steps + " 2 3 >out-2"};
-  other.folder = folder;
+  other.directory = directory;
   // Seen from outside the runtime, before the last one lets them end.
   const bool there = !away || (shared.cluster.WaitForBodies("n2", 1, 20s) &&
                                shared.cluster.WaitForBodies("n3", 1, 20s));
@@ -389,12 +389,12 @@ std::string MakeTogether(const Shared& shared, bool away, int seed, int count) {
   std::string all;
   for (const char* name :
        {"out-0", "out-1", "out-2", "data-0", "data-1", "data-2", "data-3"}) {
-    all += std::string(name) + "\n" + ReadAllOf(folder + "/" + name) + "\n";
+    all += std::string(name) + "\n" + ReadAllOf(directory + "/" + name) + "\n";
   }
   for (int fd : held) {
     ::close(fd);
   }
-  std::filesystem::remove_all(folder);
+  std::filesystem::remove_all(directory);
   return all;
 }
 

@@ -40,8 +40,8 @@ std::vector<double> TimesIn(const std::string& out) {
 
 Spawn Output(const Cluster& cluster) {
   Spawn spawn;
-  spawn.out = cluster.folder() + "/out";
-  spawn.err = cluster.folder() + "/err";
+  spawn.out = cluster.directory() + "/out";
+  spawn.err = cluster.directory() + "/err";
   return spawn;
 }
 
@@ -53,8 +53,8 @@ TEST_CASE("CPU time away counts for RLIMIT_CPU", "[sample][errors]") {
   Job job(cluster, {"--on", "n2"}, command, Output(cluster));
   // Ended by the kernel's rule: at the hard limit, by SIGKILL.
   CHECK(Describe(job.front().Wait(60s)) == "signal 9");
-  std::string out = ReadAllOf(cluster.folder() + "/out");
-  INFO(out << ReadAllOf(cluster.folder() + "/err"));
+  std::string out = ReadAllOf(cluster.directory() + "/out");
+  INFO(out << ReadAllOf(cluster.directory() + "/err"));
   auto times = TimesIn(out);
   REQUIRE(times.size() == 1);
   CHECK(times[0] > 0.9);
@@ -69,7 +69,7 @@ TEST_CASE("SIGXCPU ends a program away as it does at home",
   Witness witness(cluster, "n2");
   Job job(cluster, {"--on", "n2"}, Limited(1, -1), Output(cluster));
   CHECK(Describe(job.front().Wait(60s)) == "signal 24");
-  CHECK(ReadAllOf(cluster.folder() + "/out") == "begun\n");
+  CHECK(ReadAllOf(cluster.directory() + "/out") == "begun\n");
   CHECK(witness.AwaySeconds() > 0.5);
 }
 
@@ -89,8 +89,8 @@ TEST_CASE("CPU time of home and away counts together", "[sample][errors]") {
   REQUIRE(Eventually([&] { return UserTicks(bodies[0]) >= half; }, 30s));
   REQUIRE(job.MoveTo("n1"));
   CHECK(Describe(job.front().Wait(60s)) == "signal 9");
-  std::string out = ReadAllOf(cluster.folder() + "/out");
-  INFO(out << ReadAllOf(cluster.folder() + "/err"));
+  std::string out = ReadAllOf(cluster.directory() + "/out");
+  INFO(out << ReadAllOf(cluster.directory() + "/err"));
   CHECK_THAT(out, Contains("signal at") && Contains("now 3\n"));
 }
 

@@ -18,7 +18,7 @@ TEST_CASE("a guest sees home's CPU on a node with more features",
   const Cluster cluster;
   const std::string program = std::string(SSI_GUEST_DIR) + "/sees_cpu";
   Spawn spawn;
-  spawn.out = cluster.folder() + "/seen";
+  spawn.out = cluster.directory() + "/seen";
   Job job(cluster, {"--on", "n2"}, {program, program + ".so"}, spawn);
   REQUIRE(job.CommandPid() > 0);
   REQUIRE(Eventually([&] { return !ReadAllOf(spawn.out).empty(); }, 60s));

@@ -32,18 +32,18 @@ uid_t OwnerOf(pid_t pid) {
 
 class Steps {
  public:
-  explicit Steps(const Cluster& cluster) : folder_(cluster.folder()) {}
+  explicit Steps(const Cluster& cluster) : directory_(cluster.directory()) {}
   void Do(const std::string& step, const std::string& answer) {
     Spawn touch;
-    touch.command = {"touch", folder_ + "/" + step};
+    touch.command = {"touch", directory_ + "/" + step};
     REQUIRE(Describe(RunToEnd(touch).status) == "exit 0");
     expected_ += step + " " + answer + "\n";
-    CHECK(Eventually([&] { return ReadAllOf(folder_ + "/out") == expected_; },
+    CHECK(Eventually([&] { return ReadAllOf(directory_ + "/out") == expected_; },
                      10s));
   }
 
  private:
-  std::string folder_;
+  std::string directory_;
   std::string expected_;
 };
 
@@ -58,7 +58,7 @@ bool LeavesN2(const Cluster& cluster) {
 void CheckUndumpable() {
   Cluster cluster;
   Spawn spawn;
-  spawn.out = cluster.folder() + "/out";
+  spawn.out = cluster.directory() + "/out";
   Job job(cluster, {}, kDumpable, spawn);
   Steps steps(cluster);
   pid_t pid = job.CommandPid();

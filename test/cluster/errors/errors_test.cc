@@ -30,9 +30,9 @@ bool Computes(const Cluster& cluster) {
 }
 
 TEST_CASE("without a daemon ssirun says how to start one", "[sample][errors]") {
-  TemporaryFolder folder;
+  TemporaryDirectory directory;
   Spawn spawn;
-  spawn.environment = {{"SSI_RUNTIME_DIR", folder.path() + "/none"}};
+  spawn.environment = {{"SSI_RUNTIME_DIR", directory.path() + "/none"}};
   spawn.command = {std::string(SSI_BIN_DIR) + "/ssirun", "--on", "n2", "true"};
   auto run = RunToEnd(spawn);
   CHECK(Describe(run.status) == "exit 125");
@@ -111,7 +111,7 @@ TEST_CASE("a process that is too large for a node is refused",
 TEST_CASE("why says what a move will say", "[sample][errors]") {
   Cluster cluster;
   Spawn spawn;
-  spawn.out = cluster.folder() + "/out";
+  spawn.out = cluster.directory() + "/out";
   Job job(cluster, {},
           {"/usr/bin/python3", "-c",
            "import mmap, time\n"
@@ -135,8 +135,8 @@ TEST_CASE("a process that dispatches its own calls stays at home",
           "[sample][errors]") {
   Cluster cluster;
   Spawn spawn;
-  spawn.out = cluster.folder() + "/out";
-  spawn.folder = cluster.folder();
+  spawn.out = cluster.directory() + "/out";
+  spawn.directory = cluster.directory();
   Job job(cluster, {},
           {"/usr/bin/python3", "-c",
            "import ctypes, os, time\n"
@@ -155,7 +155,7 @@ TEST_CASE("a process that dispatches its own calls stays at home",
     return Eventually([&] { return ReadAllOf(spawn.out) == text; }, 10s);
   };
   auto make = [&](const std::string& name) {
-    std::ofstream(cluster.folder() + "/" + name).close();
+    std::ofstream(cluster.directory() + "/" + name).close();
   };
   REQUIRE(job.CommandPid() > 0);
   REQUIRE(said("0\n"));
@@ -171,7 +171,7 @@ TEST_CASE("a process that dispatches its own calls stays at home",
 
 TEST_CASE("another cluster's key does not get in", "[sample][errors]") {
   Cluster cluster;
-  std::string key = cluster.folder() + "/other.key";
+  std::string key = cluster.directory() + "/other.key";
   Spawn init;
   init.command = {std::string(SSI_BIN_DIR) + "/ssictl", "init", "--key", key};
   REQUIRE(Describe(RunToEnd(init).status) == "exit 0");
@@ -186,8 +186,8 @@ TEST_CASE("another cluster's key does not get in", "[sample][errors]") {
                       key,
                       "--join",
                       cluster.address("n1")};
-  stranger.environment = {{"SSI_RUNTIME_DIR", cluster.folder() + "/stranger"}};
-  stranger.out = stranger.err = cluster.folder() + "/stranger.log";
+  stranger.environment = {{"SSI_RUNTIME_DIR", cluster.directory() + "/stranger"}};
+  stranger.out = stranger.err = cluster.directory() + "/stranger.log";
   Child daemon(stranger);
   CHECK(Eventually(
       [&] {
@@ -257,7 +257,7 @@ TEST_CASE("the node dies while the program computes there",
           "[sample][errors]") {
   Cluster cluster;
   Spawn spawn;
-  spawn.err = cluster.folder() + "/err";
+  spawn.err = cluster.directory() + "/err";
   Job job(cluster, {"--on", "n2"}, kComputeLong, spawn);
   REQUIRE(job.CommandPid() > 0);
   REQUIRE(Eventually([&] { return Computes(cluster); }, 10s));
@@ -294,7 +294,7 @@ TEST_CASE("either half of ssirun is killed: nothing is left anywhere",
           : kComputeLong;
   for (bool front : {true, false}) {
     Spawn spawn;
-    spawn.err = cluster.folder() + "/err";
+    spawn.err = cluster.directory() + "/err";
     Job job(cluster, options, command, spawn);
     REQUIRE(job.CommandPid() > 0);
     if (options.empty()) {
@@ -331,7 +331,7 @@ void CheckStays(const std::string& forbid, const std::string& allow,
                 const std::string& reason) {
   Cluster cluster;
   Spawn spawn;
-  spawn.out = cluster.folder() + "/out";
+  spawn.out = cluster.directory() + "/out";
   Job job(cluster, {}, {"/usr/bin/python3", "-c", kInTwoSteps, forbid, allow},
           spawn);
   auto said = [&](const std::string& text) {
@@ -341,13 +341,13 @@ void CheckStays(const std::string& forbid, const std::string& allow,
   REQUIRE(said("0\n"));
   CHECK_FALSE(job.MoveTo("n2"));
   CHECK_THAT(job.last_refusal(), Contains(reason));
-  std::ofstream(cluster.folder() + "/allow").close();
+  std::ofstream(cluster.directory() + "/allow").close();
   REQUIRE(said("0\n0\n"));
   bool moved = job.MoveTo("n2");
   INFO(job.last_refusal());
   CHECK(moved);
   CHECK(cluster.Bodies("n2").size() == 1);
-  std::ofstream(cluster.folder() + "/over").close();
+  std::ofstream(cluster.directory() + "/over").close();
   CHECK(Describe(job.front().Wait(10s)) == "exit 0");
 }
 

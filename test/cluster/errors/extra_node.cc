@@ -28,9 +28,9 @@ Spawn DaemonOf(const Cluster& cluster, const ExtraNode::Plan& plan) {
                        plan.options.end());
   spawn.environment = {
       {"SSI_RUNTIME_DIR", plan.runtime_dir.empty()
-                              ? cluster.folder() + "/run-of-" + plan.name
+                              ? cluster.directory() + "/run-of-" + plan.name
                               : plan.runtime_dir}};
-  spawn.out = spawn.err = cluster.folder() + "/" + plan.name + ".log";
+  spawn.out = spawn.err = cluster.directory() + "/" + plan.name + ".log";
   return spawn;
 }
 
@@ -39,7 +39,7 @@ Spawn DaemonOf(const Cluster& cluster, const ExtraNode::Plan& plan) {
 ExtraNode::ExtraNode(const Cluster& cluster, const Plan& plan)
     : cluster_(cluster),
       name_(plan.name),
-      log_(cluster.folder() + "/" + plan.name + ".log"),
+      log_(cluster.directory() + "/" + plan.name + ".log"),
       daemon_(DaemonOf(cluster, plan)) {}
 
 ExtraNode::~ExtraNode() {

@@ -41,9 +41,9 @@ void CheckFault(const std::string& point, const std::string& action) {
   Cluster cluster;
   std::string expected = NativeOutput(kCommand);
   Spawn spawn;
-  spawn.in = cluster.folder() + "/until";
-  spawn.out = cluster.folder() + "/out";
-  spawn.err = cluster.folder() + "/err";
+  spawn.in = cluster.directory() + "/until";
+  spawn.out = cluster.directory() + "/out";
+  spawn.err = cluster.directory() + "/err";
   REQUIRE(::mkfifo(spawn.in.c_str(), 0600) == 0);
   int until = ::open(spawn.in.c_str(), O_RDWR | O_CLOEXEC);
   REQUIRE(until >= 0);
@@ -63,8 +63,8 @@ void CheckFault(const std::string& point, const std::string& action) {
   auto bodies = cluster.Bodies("n2");
   ::close(until);
   auto status = job.front().Wait(60s);
-  std::string out = ReadAllOf(cluster.folder() + "/out");
-  std::string err = ReadAllOf(cluster.folder() + "/err");
+  std::string out = ReadAllOf(cluster.directory() + "/out");
+  std::string err = ReadAllOf(cluster.directory() + "/err");
   INFO(point << "=" << action << ": " << Describe(status) << "\n"
              << err << job.last_refusal());
   if (Describe(status) == "exit 0") {
@@ -173,8 +173,8 @@ TEST_CASE("a node falls silent while it sends a process home",
   Environment fault("SSI_LOCAL_FAULT", "guest.sending=stop");
   Cluster cluster;
   Spawn spawn;
-  spawn.out = cluster.folder() + "/out";
-  spawn.err = cluster.folder() + "/err";
+  spawn.out = cluster.directory() + "/out";
+  spawn.err = cluster.directory() + "/err";
   Job job(cluster, {},
           {"perl", "-e",
            "$| = 1; for $step (qw(one two three)) {select undef, undef, undef, "
@@ -182,7 +182,7 @@ TEST_CASE("a node falls silent while it sends a process home",
           spawn);
   auto step = [&](const std::string& name, const std::string& said) {
     Spawn touch;
-    touch.command = {"touch", cluster.folder() + "/" + name};
+    touch.command = {"touch", cluster.directory() + "/" + name};
     REQUIRE(Describe(RunToEnd(touch).status) == "exit 0");
     CHECK(Eventually([&] { return ReadAllOf(spawn.out) == said; }, 10s));
   };
@@ -210,8 +210,8 @@ TEST_CASE("the stand-in is killed before it is emptied",
           "[sample][errors][faults]") {
   Cluster cluster;
   Spawn spawn;
-  spawn.out = cluster.folder() + "/out";
-  spawn.err = cluster.folder() + "/err";
+  spawn.out = cluster.directory() + "/out";
+  spawn.err = cluster.directory() + "/err";
   spawn.environment["SSI_FAULT"] = "home.emptying=stop";
   Job job(cluster, {}, {"perl", "-e", "$| = 1; while (1) {print getppid}"},
           spawn);
@@ -270,8 +270,8 @@ TEST_CASE("a poll goes on after a way home that was given up",
   Environment fault("SSI_LOCAL_FAULT", "guest.held=cut");
   Cluster cluster;
   Spawn spawn;
-  spawn.in = cluster.folder() + "/in";
-  spawn.out = cluster.folder() + "/out";
+  spawn.in = cluster.directory() + "/in";
+  spawn.out = cluster.directory() + "/out";
   REQUIRE(::mkfifo(spawn.in.c_str(), 0600) == 0);
   UniqueFd writer(::open(spawn.in.c_str(), O_RDWR | O_CLOEXEC));
   Job job(cluster, {},

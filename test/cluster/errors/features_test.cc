@@ -82,8 +82,8 @@ TEST_CASE("kernels without the newest calls are good enough", "[errors]") {
       Without(absent, {std::string(SSI_BIN_DIR) + "/ssirun", "--on", "n2"}));
   spawn.command.insert(spawn.command.end(), ComputingCommand().begin(),
                        ComputingCommand().end());
-  spawn.out = cluster.folder() + "/out";
-  spawn.err = cluster.folder() + "/err";
+  spawn.out = cluster.directory() + "/out";
+  spawn.err = cluster.directory() + "/err";
   Child front(spawn);
   REQUIRE(Eventually([&] { return node.Bodies().size() == 1; }, 10s));
   auto below = DescendantsOf(front.pid());

@@ -32,9 +32,9 @@ const CommandLine kSpawning = {
 class Spawner {
  public:
   Spawner() {
-    REQUIRE(::mkfifo(InFolder("fifo").c_str(), 0600) == 0);
+    REQUIRE(::mkfifo(InDirectory("fifo").c_str(), 0600) == 0);
     Spawn spawn;
-    spawn.out = InFolder("out");
+    spawn.out = InDirectory("out");
     job_.emplace(cluster_, std::vector<std::string>{}, kSpawning, spawn);
     pid_ = job_->CommandPid();
     REQUIRE(pid_ > 0);
@@ -50,29 +50,29 @@ class Spawner {
   void LetItSpawn() {
     // Fails where nobody waits.
     UniqueFd writer(
-        ::open(InFolder("fifo").c_str(), O_WRONLY | O_NONBLOCK | O_CLOEXEC));
+        ::open(InDirectory("fifo").c_str(), O_WRONLY | O_NONBLOCK | O_CLOEXEC));
     REQUIRE(writer.get() >= 0);
   }
   bool IsLetGo() {
     return Eventually([&] { return TracerOf(pid_) == 0; }, 10s);
   }
   bool HasWritten(const std::string& text) {
-    return Eventually([&] { return ReadAllOf(InFolder("out")) == text; }, 10s);
+    return Eventually([&] { return ReadAllOf(InDirectory("out")) == text; }, 10s);
   }
   // As it should be when its child is there.
   void MovesAndEnds(const std::string& said) {
     REQUIRE(job_->MoveTo("n2"));
     CHECK(cluster_.WaitForBodies("n2", 1));
     UniqueFd over(
-        ::open(InFolder("over").c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600));
+        ::open(InDirectory("over").c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600));
     CHECK(Describe(job_->front().Wait(10s)) == "exit 0");
     CHECK(HasWritten(said + "over\n"));
   }
   [[nodiscard]] pid_t pid() const { return pid_; }
 
  private:
-  [[nodiscard]] std::string InFolder(const std::string& name) const {
-    return cluster_.folder() + "/" + name;
+  [[nodiscard]] std::string InDirectory(const std::string& name) const {
+    return cluster_.directory() + "/" + name;
   }
 
   Cluster cluster_;

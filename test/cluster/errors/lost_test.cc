@@ -74,10 +74,10 @@ void CheckNamedOnce(const std::string& err, pid_t pid) {
 void CheckLost(const std::string& script, Loss loss, bool ends_later) {
   Cluster cluster;
   Spawn spawn;
-  spawn.folder = cluster.folder();
-  spawn.out = cluster.folder() + "/out";
-  spawn.err = cluster.folder() + "/err";
-  std::string stats = cluster.folder() + "/stats";
+  spawn.directory = cluster.directory();
+  spawn.out = cluster.directory() + "/out";
+  spawn.err = cluster.directory() + "/err";
+  std::string stats = cluster.directory() + "/stats";
   Job job(cluster, {"--stats", stats}, {"sh", "-c", script}, spawn);
   pid_t pid = LoseIt(cluster, job.front(), loss);
   if (ends_later) {
@@ -87,7 +87,7 @@ void CheckLost(const std::string& script, Loss loss, bool ends_later) {
         },
         20s));
     CHECK(job.front().Runs());
-    std::ofstream(cluster.folder() + "/over") << "";
+    std::ofstream(cluster.directory() + "/over") << "";
   }
   CHECK(Describe(job.front().Wait(20s)) == "exit 125");
   CheckNamedOnce(ReadAllOf(spawn.err), pid);
@@ -116,9 +116,9 @@ TEST_CASE("what is killed at home while it is away is not lost",
           "[sample][errors]") {
   Cluster cluster;
   Spawn spawn;
-  spawn.folder = cluster.folder();
-  spawn.out = cluster.folder() + "/out";
-  spawn.err = cluster.folder() + "/err";
+  spawn.directory = cluster.directory();
+  spawn.out = cluster.directory() + "/out";
+  spawn.err = cluster.directory() + "/err";
   Job job(cluster, {}, {"sh", "-c", kLong + " | cat"}, spawn);
   ::kill(MoveIt(cluster, job.front()), SIGKILL);
   CHECK(Describe(job.front().Wait(20s)) == "exit 0");
@@ -146,12 +146,12 @@ const std::string kSsirun = std::string(SSI_BIN_DIR) + "/ssirun";
 TEST_CASE("the home supervisor is killed: all of the job ends, away and here",
           "[sample][errors]") {
   Cluster cluster;
-  std::string stats = cluster.folder() + "/stats";
+  std::string stats = cluster.directory() + "/stats";
   CommandLine words = {kSsirun, "--stats", stats,
                        "sh",    "-c",      kLong + " & " + kLong + " & wait"};
   auto spawn = cluster.Ours(GENERATE(true, false) ? Ignoring(words) : words);
-  spawn.out = cluster.folder() + "/out";
-  spawn.err = cluster.folder() + "/err";
+  spawn.out = cluster.directory() + "/out";
+  spawn.err = cluster.directory() + "/err";
   Child front(spawn);
   (void)MoveIt(cluster, front);
   auto of_it = DescendantsOf(front.pid());
@@ -185,7 +185,7 @@ TEST_CASE("a job ends as CMD does where the caller ignores SIGCHLD",
   CommandLine words = {kSsirun};
   words.insert(words.end(), command.begin(), command.end());
   auto spawn = cluster.Ours(Ignoring(words));
-  spawn.out = cluster.folder() + "/out";
+  spawn.out = cluster.directory() + "/out";
   Child front(spawn);
   CHECK(Describe(front.Wait(20s)) == "exit 2");
   CHECK(ReadAllOf(spawn.out) == native.out);
@@ -213,16 +213,16 @@ TEST_CASE("a line of a batch of which a part is lost is kept",
           "[sample][errors]") {
   Cluster cluster;
   std::string lost = kLong + " | tail -n 1 >last";
-  std::ofstream(cluster.folder() + "/jobs") << "echo well\n" << lost << "\n";
+  std::ofstream(cluster.directory() + "/jobs") << "echo well\n" << lost << "\n";
   auto spawn =
       cluster.Ours({std::string(SSI_BIN_DIR) + "/ssirun", "-S", "2", "jobs"});
-  spawn.out = cluster.folder() + "/out";
-  spawn.err = cluster.folder() + "/err";
+  spawn.out = cluster.directory() + "/out";
+  spawn.err = cluster.directory() + "/err";
   Child batch(spawn);
   auto loss = GENERATE(Loss::kNode, Loss::kBody);
   pid_t pid = LoseIt(cluster, batch, loss);
   CHECK(Describe(batch.Wait(20s)) == "exit 1");
-  CHECK(ReadAllOf(cluster.folder() + "/jobs.failed") == lost + "\n");
+  CHECK(ReadAllOf(cluster.directory() + "/jobs.failed") == lost + "\n");
   CHECK(ReadAllOf(spawn.out) == "well\n");
   CheckNamedOnce(ReadAllOf(spawn.err), pid);
 }

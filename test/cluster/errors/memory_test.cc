@@ -47,12 +47,12 @@ TEST_CASE("a node without memory for the process: it goes on at home",
   ExtraNode node(cluster, plan);
   node.AwaitUp();
   Spawn spawn;
-  spawn.out = cluster.folder() + "/out";
-  spawn.err = cluster.folder() + "/err";
+  spawn.out = cluster.directory() + "/out";
+  spawn.err = cluster.directory() + "/err";
   Job job(cluster, {}, kLarge, spawn);
   REQUIRE(job.CommandPid() > 0);
   REQUIRE(
-      Eventually([&] { return Exists(cluster.folder() + "/filled"); }, 20s));
+      Eventually([&] { return Exists(cluster.directory() + "/filled"); }, 20s));
   CHECK_FALSE(job.MoveTo("n2"));
   INFO("log of n2:\n" << node.log());
   CHECK_THAT(job.last_refusal(), Contains("n2 is out of memory"));
@@ -60,7 +60,7 @@ TEST_CASE("a node without memory for the process: it goes on at home",
   auto why = cluster.Ssictl({"why", std::to_string(job.CommandPid())});
   CHECK_THAT(why.out, Contains("n2 is out of memory"));
   CHECK(Eventually([&] { return node.Bodies().empty(); }, 5s));
-  Touch(cluster.folder() + "/go");
+  Touch(cluster.directory() + "/go");
   CHECK(Describe(job.front().Wait(20s)) == "exit 0");
   CHECK(ReadAllOf(spawn.out) == kLargeOutput);
   // The node is none the worse for it: what fits there still goes there.
@@ -84,7 +84,7 @@ TEST_CASE("a node that lets a process lock less than it has: it stays",
            "open $f, '>', 'locked'; close $f; sleep 60"});
   REQUIRE(job.CommandPid() > 0);
   REQUIRE(
-      Eventually([&] { return Exists(cluster.folder() + "/locked"); }, 20s));
+      Eventually([&] { return Exists(cluster.directory() + "/locked"); }, 20s));
   CHECK_FALSE(job.MoveTo("n2"));
   CHECK_THAT(job.last_refusal(), Contains("n2 refused: it has locked 3.") &&
                                      Contains("RLIMIT_MEMLOCK"));

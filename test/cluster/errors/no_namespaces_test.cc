@@ -66,9 +66,9 @@ void CheckComputesThere(const Cluster& cluster, const ExtraNode& node,
                         const CommandLine& command) {
   INFO(command[0]);
   Spawn spawn;
-  spawn.out = cluster.folder() + "/out";
-  spawn.err = cluster.folder() + "/err";
-  const std::string stats = cluster.folder() + "/stats";
+  spawn.out = cluster.directory() + "/out";
+  spawn.err = cluster.directory() + "/err";
+  const std::string stats = cluster.directory() + "/stats";
   const pid_t daemon = ChildrenOf(node.pid()).at(0);
   auto bodies = [daemon] {
     return Cluster::BodiesBelow(daemon).size();
@@ -122,8 +122,8 @@ TEST_CASE("a node that refuses namespaces takes guests", "[sample][errors]") {
 
 TEST_CASE("a cluster on one machine that has no namespaces",
           "[sample][errors]") {
-  const TemporaryFolder folder;
-  auto run = [&folder](const std::string& without, const std::string& option) {
+  const TemporaryDirectory directory;
+  auto run = [&directory](const std::string& without, const std::string& option) {
     Spawn spawn;
     spawn.command = {
         kWithoutProgram,
@@ -134,8 +134,8 @@ TEST_CASE("a cluster on one machine that has no namespaces",
         "ssirun --on n2 sh -c 'ssictl where; :'; ssictl local down",
         SSI_BIN_DIR,
         option};
-    spawn.environment = {{"SSI_RUNTIME_DIR", folder.path() + "/run"},
-                         {"XDG_STATE_HOME", folder.path() + "/state"}};
+    spawn.environment = {{"SSI_RUNTIME_DIR", directory.path() + "/run"},
+                         {"XDG_STATE_HOME", directory.path() + "/state"}};
     return RunToEnd(spawn, 60s);
   };
   const auto refused = run("mount,landlock", "");

@@ -16,10 +16,10 @@ namespace {
 using Catch::Contains;
 
 // With a key and a runtime folder: only `options` can be wrong.
-Output Ssid(const TemporaryFolder& folder, std::vector<std::string> options) {
+Output Ssid(const TemporaryDirectory& directory, std::vector<std::string> options) {
   Spawn spawn;
-  spawn.environment = {{"SSI_RUNTIME_DIR", folder.path() + "/run"}};
-  std::string key = folder.path() + "/key";
+  spawn.environment = {{"SSI_RUNTIME_DIR", directory.path() + "/run"}};
+  std::string key = directory.path() + "/key";
   spawn.command = {std::string(SSI_BIN_DIR) + "/ssictl", "init", "--key", key};
   REQUIRE(Describe(RunToEnd(spawn).status) == "exit 0");
   spawn.command = {std::string(SSI_BIN_DIR) + "/ssid", "--foreground", "--key",
@@ -29,18 +29,18 @@ Output Ssid(const TemporaryFolder& folder, std::vector<std::string> options) {
 }
 
 TEST_CASE("ssid does not take --join without a port", "[sample][errors]") {
-  TemporaryFolder folder;
-  auto run = Ssid(folder, {"--listen", "127.0.0.1:0", "--join", "127.0.0.1"});
+  TemporaryDirectory directory;
+  auto run = Ssid(directory, {"--listen", "127.0.0.1:0", "--join", "127.0.0.1"});
   CHECK(Describe(run.status) == "exit 2");
   CHECK_THAT(run.err, Contains("HOST:PORT"));
 }
 
 TEST_CASE("ssid does not take a file with a misspelt option",
           "[sample][errors]") {
-  TemporaryFolder folder;
-  std::string file = folder.path() + "/ssid.conf";
+  TemporaryDirectory directory;
+  std::string file = directory.path() + "/ssid.conf";
   std::ofstream(file) << "listen=127.0.0.1:0\nno_guests=true\n";
-  auto run = Ssid(folder, {"--config", file});
+  auto run = Ssid(directory, {"--config", file});
   CHECK(Describe(run.status) == "exit 2");
   CHECK_THAT(run.err, Contains("no_guests"));
 }
@@ -56,8 +56,8 @@ TEST_CASE("ssid says what to do where its port is in use", "[sample][errors]") {
   REQUIRE(::listen(other.get(), 1) == 0);
   REQUIRE(::getsockname(other.get(), generic, &size) == 0);
   const std::string port = std::to_string(ntohs(address.sin_port));
-  TemporaryFolder folder;
-  auto run = Ssid(folder, {"--listen", "127.0.0.1:" + port});
+  TemporaryDirectory directory;
+  auto run = Ssid(directory, {"--listen", "127.0.0.1:" + port});
   CHECK(Describe(run.status) == "exit 1");
   CHECK_THAT(run.err, Contains("already in use") && Contains("--listen"));
 }

@@ -50,18 +50,18 @@ void CheckKnown(const Cluster& cluster, Job& job, const std::string& home) {
   CHECK(cluster.SeenComputing("n2"));
 }
 
-void CheckRestart(const std::string& name, bool remove_folder) {
+void CheckRestart(const std::string& name, bool remove_directory) {
   Cluster cluster;
   Spawn spawn;
-  spawn.folder = cluster.folder();
-  spawn.out = cluster.folder() + "/out";
-  spawn.err = cluster.folder() + "/err";
+  spawn.directory = cluster.directory();
+  spawn.out = cluster.directory() + "/out";
+  spawn.err = cluster.directory() + "/err";
   Job job(cluster, {"--on", "n2"}, kCounting, spawn);
   REQUIRE(job.CommandPid() > 0);
   REQUIRE(cluster.SeenComputing("n2"));
   ::kill(cluster.daemon("n1"), SIGKILL);
   REQUIRE(Eventually([&] { return StateOf(cluster.daemon("n1")) == '-'; }, 5s));
-  if (remove_folder) {
+  if (remove_directory) {
     // The key of the test's cluster is in there, too.
     for (const auto& entry :
          std::filesystem::directory_iterator(cluster.runtime_dir())) {
@@ -74,7 +74,7 @@ void CheckRestart(const std::string& name, bool remove_folder) {
     ExtraNode home(cluster, NewHome(cluster, name));
     home.AwaitUp();
     CheckKnown(cluster, job, name);
-    std::ofstream(cluster.folder() + "/over") << "";
+    std::ofstream(cluster.directory() + "/over") << "";
     CHECK(Describe(job.front().Wait(20s)) == "exit 0");
     CHECK(ReadAllOf(spawn.out) == "over\n");
     CHECK(ReadAllOf(spawn.err).empty());

@@ -15,14 +15,14 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// The daemons whose command line names `folder`.
-std::size_t DaemonsOf(const std::string& folder) {
+// The daemons whose command line names `directory`.
+std::size_t DaemonsOf(const std::string& directory) {
   std::size_t count = 0;
   for (const auto& entry : std::filesystem::directory_iterator("/proc")) {
     std::string name = entry.path().filename();
     if (std::ranges::all_of(name,
                             [](char c) { return c >= '0' && c <= '9'; }) &&
-        ReadAllOf(entry.path() / "cmdline").find(folder) != std::string::npos &&
+        ReadAllOf(entry.path() / "cmdline").find(directory) != std::string::npos &&
         NameOf(std::stoi(name)) == "ssid") {
       ++count;
     }
@@ -39,11 +39,11 @@ TEST_CASE("has a cluster until it is killed", "[.]") {
 
 TEST_CASE("a cluster ends with its test program, however that ends",
           "[sample][errors]") {
-  TemporaryFolder folder;
+  TemporaryDirectory directory;
   Spawn spawn;
   spawn.command = {"/proc/self/exe", "has a cluster until it is killed"};
-  spawn.environment = {{"TMPDIR", folder.path()}};
-  TemporaryFolder output;
+  spawn.environment = {{"TMPDIR", directory.path()}};
+  TemporaryDirectory output;
   spawn.out = output.path() + "/out";
   Child program(spawn);
   REQUIRE(Eventually(
@@ -51,10 +51,10 @@ TEST_CASE("a cluster ends with its test program, however that ends",
         return ReadAllOf(spawn.out).find("it is up") != std::string::npos;
       },
       30s));
-  REQUIRE(DaemonsOf(folder.path()) == 2);
+  REQUIRE(DaemonsOf(directory.path()) == 2);
   program.Kill(GENERATE(SIGTERM, SIGKILL));
-  CHECK(Eventually([&] { return DaemonsOf(folder.path()) == 0; }, 20s));
-  CHECK(Eventually([&] { return std::filesystem::is_empty(folder.path()); },
+  CHECK(Eventually([&] { return DaemonsOf(directory.path()) == 0; }, 20s));
+  CHECK(Eventually([&] { return std::filesystem::is_empty(directory.path()); },
                    20s));
 }
 

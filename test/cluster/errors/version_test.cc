@@ -22,7 +22,7 @@ TEST_CASE("a node of another protocol does not get in, and both say why",
           "[sample][errors]") {
   Cluster cluster(1);
   Spawn spawn;
-  spawn.out = cluster.folder() + "/out";
+  spawn.out = cluster.directory() + "/out";
   Job job(cluster, {}, ComputingCommand(), spawn);
   REQUIRE(job.CommandPid() > 0);
   ExtraNode::Plan plan;

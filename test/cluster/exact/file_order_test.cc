@@ -53,7 +53,7 @@ TEST_CASE("a write is not overtaken by a file in a shared directory",
   CHECK(Eventually(
       [&] {
         announced = CountIn(flag);
-        found = CountIn(run.folder() + "/count");
+        found = CountIn(run.directory() + "/count");
         return announced == 10 || found < announced;
       },
       60s));
@@ -67,7 +67,7 @@ TEST_CASE("a mount that only home has is seen in a shared directory",
   if (::geteuid() != 0) {
     SkipTest("needs root to mount");
   }
-  const TemporaryFolder shared;
+  const TemporaryDirectory shared;
   const std::string point = shared.path() + "/mounted";
   std::filesystem::create_directory(point);
   const Cluster cluster(2, {"--shared", shared.path()});
@@ -85,7 +85,7 @@ stage done)";
 
 TEST_CASE("a local node sees a shared directory around another one",
           "[sample]") {
-  const TemporaryFolder outer;
+  const TemporaryDirectory outer;
   const std::string inner = outer.path() + "/inner";
   std::filesystem::create_directory(inner);
   std::ofstream(outer.path() + "/file") << "seen";

@@ -15,13 +15,13 @@ namespace {
 using namespace std::chrono_literals;
 
 // By a descriptor, as /proc shows it.
-bool AnyHoldsDeletedFile(pid_t root, const std::string& folder) {
+bool AnyHoldsDeletedFile(pid_t root, const std::string& directory) {
   for (const pid_t pid : DescendantsOf(root)) {
     std::error_code gone;
     for (const auto& fd : std::filesystem::directory_iterator(
              "/proc/" + std::to_string(pid) + "/fd", gone)) {
       const std::string path = std::filesystem::read_symlink(fd, gone);
-      if (path.starts_with(folder) && path.ends_with(" (deleted)")) {
+      if (path.starts_with(directory) && path.ends_with(" (deleted)")) {
         return true;
       }
     }
@@ -66,7 +66,7 @@ TEST_CASE("a private mapping that is too large to be checked stays at home",
       cluster.Ssictl({"migrate", std::to_string(run.pid()), "n2"});
   CHECK(Describe(moved.status) == "exit 1");
   CHECK_THAT(moved.err,
-             Catch::Contains("private mapping of " + run.folder() + "/data"));
+             Catch::Contains("private mapping of " + run.directory() + "/data"));
   run.Release("ready");
   run.Release("away");
   run.CheckEnd();
@@ -86,7 +86,7 @@ for size, then in (4096, "away"), (2 << 20, "done"):
   run.Release("ready");
   run.AwaitOnN2("away");
   auto is_closed = [&run] {
-    return !AnyHoldsDeletedFile(run.pid(), run.folder());
+    return !AnyHoldsDeletedFile(run.pid(), run.directory());
   };
   CHECK(is_closed());
   run.Release("away");
@@ -126,7 +126,7 @@ stage("done"))"))
 
 TEST_CASE("a job ends though home runs out of descriptors", "[sample]") {
   const Cluster cluster;
-  const TemporaryFolder folder;
+  const TemporaryDirectory directory;
   // Each shell holds its place until all have started.
   constexpr const char* kScript = R"(
 mkfifo gate; exec 3<>gate 4<gate
@@ -139,15 +139,15 @@ for i in {1..24}; do until [ -e ended-$i ]; do sleep 0.02; done; done)";
   const std::string ssirun = std::string(SSI_BIN_DIR) + "/ssirun";
   Spawn spawn = cluster.Ours(
       {"prlimit", "--nofile=48", ssirun, "bash", "-c", kScript, ssirun});
-  spawn.folder = folder.path();
-  spawn.out = folder.path() + "/out";
-  spawn.err = folder.path() + "/err";
+  spawn.directory = directory.path();
+  spawn.out = directory.path() + "/out";
+  spawn.err = directory.path() + "/err";
   Child job(spawn);
   REQUIRE(Eventually([&] { return ReadAllOf(spawn.out) == "started\n"; }, 90s));
   CHECK(!cluster.Bodies("n2").empty());
   CHECK_THAT(ReadAllOf(spawn.err),
              Catch::Contains("near its limit of 48 open files"));
-  std::ofstream(folder.path() + "/go").close();
+  std::ofstream(directory.path() + "/go").close();
   CHECK(Describe(job.Wait(60s)) == "exit 0");
 }
 

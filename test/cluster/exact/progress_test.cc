@@ -41,7 +41,7 @@ TEST_CASE("a loop over shared memory pays no round trip for each byte",
   const Cluster cluster;
   StagedRun run(cluster, {GuestPath("special_memory"), "sweep"});
   run.FinishOnN2();
-  const std::string stats = ReadAllOf(run.folder() + "/stats");
+  const std::string stats = ReadAllOf(run.directory() + "/stats");
   std::smatch touches;
   REQUIRE(std::regex_search(
       stats, touches,
@@ -207,7 +207,7 @@ stage("done"))"),
 
 TEST_CASE("a program whose name is not UTF-8 can be asked about", "[sample]") {
   const Cluster cluster(2, {"--balance"});
-  const std::string program = cluster.folder() + "/caf\xe9";
+  const std::string program = cluster.directory() + "/caf\xe9";
   std::filesystem::copy_file(GuestPath("special_memory"), program);
   StagedRun run(cluster, {program, "sweep"});
   run.MoveTo("n2");
@@ -222,7 +222,7 @@ TEST_CASE("a program whose name is not UTF-8 can be asked about", "[sample]") {
   CHECK(why.err == "");
   run.Release("ready");
   run.CheckEnd();
-  CHECK_THAT(ReadAllOf(run.folder() + "/stats"), Contains("caf? sweep"));
+  CHECK_THAT(ReadAllOf(run.directory() + "/stats"), Contains("caf? sweep"));
 }
 
 }  // namespace

@@ -22,7 +22,7 @@ struct SharedDirectory {
     return path;
   }
   Environment probe{"SSI_LOCAL_PROBE", "-gate_patience"};
-  TemporaryFolder parent;
+  TemporaryDirectory parent;
   std::string path = Make(parent.path() + "/shared");
   Cluster cluster{2, {"--shared", path}};
 };
@@ -49,7 +49,7 @@ stage("done"))",
 
 TEST_CASE("a process moves on after a mapped file has lost its name",
           "[sample]") {
-  const TemporaryFolder shared;
+  const TemporaryDirectory shared;
   const Cluster cluster(3, {"--shared", shared.path()});
   StagedRun run(cluster, Python(R"(
 import mmap

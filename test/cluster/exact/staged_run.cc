@@ -13,13 +13,13 @@ namespace {
 constexpr std::chrono::seconds kStageLimit{60};
 
 Output RunWithoutPauses(const std::vector<std::string>& command) {
-  const TemporaryFolder folder;
+  const TemporaryDirectory directory;
   for (const char* stage : {"ready", "away", "done"}) {
-    std::ofstream(folder.path() + "/" + stage).close();
+    std::ofstream(directory.path() + "/" + stage).close();
   }
   Spawn spawn;
   spawn.command = command;
-  spawn.folder = folder.path();
+  spawn.directory = directory.path();
   return RunToEnd(spawn, kStageLimit);
 }
 
@@ -53,9 +53,9 @@ StagedRun::StagedRun(const Cluster& cluster,
   REQUIRE(Describe(native_.status) == "exit 0");
   launcher.insert(launcher.end(), command.begin(), command.end());
   Spawn spawn = cluster.Ours(std::move(launcher));
-  spawn.folder = folder();
-  spawn.out = folder() + "/out";
-  spawn.err = folder() + "/err";
+  spawn.directory = directory();
+  spawn.out = directory() + "/out";
+  spawn.err = directory() + "/err";
   child_.emplace(spawn);
   Await("ready");
 }
@@ -69,18 +69,18 @@ void StagedRun::MoveTo(const std::string& node) const {
 }
 
 void StagedRun::Release(const std::string& stage) const {
-  std::ofstream(folder() + "/" + stage).close();
+  std::ofstream(directory() + "/" + stage).close();
 }
 
 void StagedRun::Await(const std::string& stage) const {
   auto is_reached = [&] {
-    return ReadAllOf(folder() + "/out").contains(stage + "\n");
+    return ReadAllOf(directory() + "/out").contains(stage + "\n");
   };
   auto has_failed = [this] {
-    return ReadAllOf(folder() + "/err").contains("FAIL");
+    return ReadAllOf(directory() + "/err").contains("FAIL");
   };
   (void)Eventually([&] { return is_reached() || has_failed(); }, kStageLimit);
-  INFO("stage " << stage << ": " << ReadAllOf(folder() + "/err"));
+  INFO("stage " << stage << ": " << ReadAllOf(directory() + "/err"));
   REQUIRE(is_reached());
 }
 
@@ -88,8 +88,8 @@ void StagedRun::CheckEnd() {
   Await("done");
   Release("done");
   CHECK(Describe(child_->Wait(kStageLimit)) == "exit 0");
-  CHECK(ReadAllOf(folder() + "/out") == native_.out);
-  CHECK(ReadAllOf(folder() + "/err") == native_.err);
+  CHECK(ReadAllOf(directory() + "/out") == native_.out);
+  CHECK(ReadAllOf(directory() + "/err") == native_.err);
 }
 
 void StagedRun::AwaitOnN2(const std::string& stage) const {

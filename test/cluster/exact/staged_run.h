@@ -28,7 +28,7 @@ class StagedRun {
 
   // The process that was started: ssirun, or the program itself.
   [[nodiscard]] pid_t pid() const { return child_->pid(); }
-  [[nodiscard]] const std::string& folder() const { return folder_.path(); }
+  [[nodiscard]] const std::string& directory() const { return directory_.path(); }
   // The move must succeed. Proves from /proc where the program is afterwards.
   void MoveTo(const std::string& node) const;
   void Release(const std::string& stage) const;
@@ -44,7 +44,7 @@ class StagedRun {
 
  private:
   const Cluster& cluster_;
-  TemporaryFolder folder_;
+  TemporaryDirectory directory_;
   Output native_;
   std::optional<Child> child_;
 };

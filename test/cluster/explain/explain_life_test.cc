@@ -29,17 +29,17 @@ pid_t SupervisorOf(const Child& front) {
 }
 
 TEST_CASE("explain: CMD's signal is ssirun's", "[sample]") {
-  TemporaryFolder folder;
+  TemporaryDirectory directory;
   Spawn spawn;
   spawn.command = {"sh", "-c", "kill -TERM $$"};
-  auto run = RunToEnd(Explained(folder, spawn));
+  auto run = RunToEnd(Explained(directory, spawn));
   CHECK(Describe(run.status) == "signal 15");
   CHECK(run.err.find("kill") != std::string::npos);  // it was counted
 }
 
 TEST_CASE("explain: no call fails for a signal that comes before it",
           "[sample]") {
-  TemporaryFolder folder;
+  TemporaryDirectory directory;
   Spawn spawn;
   // kill never waits, so it never answers EINTR. The handler of perl has no
   // SA_RESTART.
@@ -48,9 +48,9 @@ TEST_CASE("explain: no call fails for a signal that comes before it",
       "$| = 1; $SIG{USR1} = sub { $signals++ }; print qq(asks\\n);"
       "until ($signals >= 200) { kill(0, $$) or $failed++ } $SIG{USR1} = "
       "q(IGNORE); print qq(failed ), $failed + 0, qq(\\n);"};
-  spawn.out = folder.path() + "/out";
-  spawn.err = folder.path() + "/err";
-  Child front(Explained(folder, spawn));
+  spawn.out = directory.path() + "/out";
+  spawn.err = directory.path() + "/err";
+  Child front(Explained(directory, spawn));
   REQUIRE(Eventually([&] { return ReadAllOf(spawn.out) == "asks\n"; }, 10s));
   // Sent to ssirun, which passes them on.
   CHECK(Eventually(
@@ -64,13 +64,13 @@ TEST_CASE("explain: no call fails for a signal that comes before it",
 }
 
 TEST_CASE("explain: children of sh end when they like", "[sample]") {
-  TemporaryFolder folder;
+  TemporaryDirectory directory;
   Spawn spawn;
   // dash takes SIGCHLD in whatever call it is just in.
   spawn.command = {"sh", "-c",
                    "i=0; while [ $i -lt 60 ]; do true | /bin/true | true; "
                    "i=$((i + 1)); done; echo $i"};
-  auto run = RunExplained(folder, spawn);
+  auto run = RunExplained(directory, spawn);
   CHECK(run.output.out == "60\n");
   CHECK(run.output.err.empty());
   // A fork that finds a signal pending is made again (ERESTARTNOINTR).
@@ -79,7 +79,7 @@ TEST_CASE("explain: children of sh end when they like", "[sample]") {
 }
 
 TEST_CASE("explain: an ignored signal does not end a wait", "[sample]") {
-  TemporaryFolder folder;
+  TemporaryDirectory directory;
   Spawn spawn;
   // A traced thread stops for SIGWINCH too, and epoll_wait then would answer
   // EINTR (signal(7)).
@@ -91,20 +91,20 @@ TEST_CASE("explain: an ignored signal does not end a wait", "[sample]") {
       "  exit 0 }"
       "waitpid($c, 0) if $ARGV[0]; $r = syscall(232, $e, $b, 1, 300);"
       "print $r == 0 ? qq(in time\\n) : qq($!\\n); kill KILL => $c"};
-  auto run = RunExplained(folder, spawn);
+  auto run = RunExplained(directory, spawn);
   CHECK(run.output.out == "in time\n");
   CHECK(run.counts["epoll_wait"] == 1);
 }
 
 TEST_CASE("explain: stop and go on", "[sample]") {
-  TemporaryFolder folder;
+  TemporaryDirectory directory;
   Spawn spawn;
   spawn.command = {"sh", "-c",
                    "echo $$; while [ ! -e go ]; do sleep 0.02; done; echo on"};
-  spawn.folder = folder.path();
-  spawn.out = folder.path() + "/out";
-  spawn.err = folder.path() + "/err";
-  Child front(Explained(folder, spawn));
+  spawn.directory = directory.path();
+  spawn.out = directory.path() + "/out";
+  spawn.err = directory.path() + "/err";
+  Child front(Explained(directory, spawn));
   REQUIRE(Eventually([&] { return !ReadAllOf(spawn.out).empty(); }, 10s));
   pid_t command = std::stoi(ReadAllOf(spawn.out));
   ::kill(command, SIGSTOP);
@@ -112,7 +112,7 @@ TEST_CASE("explain: stop and go on", "[sample]") {
   CHECK(StateOf(command) == 't');
   ::kill(command, SIGCONT);
   CHECK(Eventually([&] { return StateOf(front.pid()) == 'S'; }, 10s));
-  Shell(folder, "touch go");
+  Shell(directory, "touch go");
   CHECK(Describe(front.Wait(10s)) == "exit 0");
   CHECK(ReadAllOf(spawn.out) == std::to_string(command) + "\non\n");
 }
@@ -120,14 +120,14 @@ TEST_CASE("explain: stop and go on", "[sample]") {
 TEST_CASE("explain: nothing of the job outlives its supervisor or front",
           "[sample]") {
   bool of_front = GENERATE(false, true);
-  TemporaryFolder folder;
+  TemporaryDirectory directory;
   Spawn spawn;
   spawn.command = {"sh", "-c",
                    "trap '' TERM; sh -c 'echo $$; while :; do sleep 1; done' & "
                    "echo $$; while :; do sleep 1; done"};
-  spawn.out = folder.path() + "/out";
-  spawn.err = folder.path() + "/err";
-  Child front(Explained(folder, spawn));
+  spawn.out = directory.path() + "/out";
+  spawn.err = directory.path() + "/err";
+  Child front(Explained(directory, spawn));
   pid_t first = 0;
   pid_t second = 0;
   REQUIRE(Eventually(
@@ -156,27 +156,27 @@ TEST_CASE("explain: nothing of the job outlives its supervisor or front",
 }
 
 TEST_CASE("explain: a daemon lives on after CMD", "[sample]") {
-  TemporaryFolder folder;
+  TemporaryDirectory directory;
   Spawn spawn;
-  spawn.folder = folder.path();
+  spawn.directory = directory.path();
   spawn.command = {"sh", "-c",
                    "setsid sh -c 'while [ ! -e go ]; do sleep 0.02; done; "
                    "ls / >/dev/null; echo late >late' </dev/null >/dev/null "
                    "2>&1 & exit 3"};
-  auto run = RunExplained(folder, spawn);
+  auto run = RunExplained(directory, spawn);
   CHECK(Describe(run.output.status) == "exit 3");
-  CHECK(ReadAllOf(folder.path() + "/late").empty());
-  Shell(folder, "touch go");
+  CHECK(ReadAllOf(directory.path() + "/late").empty());
+  Shell(directory, "touch go");
   CHECK(Eventually(
-      [&] { return ReadAllOf(folder.path() + "/late") == "late\n"; }, 10s));
+      [&] { return ReadAllOf(directory.path() + "/late") == "late\n"; }, 10s));
 }
 
 TEST_CASE("explain: a filter of the program's own", "[sample]") {
-  TemporaryFolder folder;
+  TemporaryDirectory directory;
   Spawn spawn;
   spawn.command = {std::string(SSI_GUEST_DIR) + "/comehome_filter", "0.2"};
-  spawn.folder = folder.path();
-  auto run = RunExplained(folder, spawn);
+  spawn.directory = directory.path();
+  auto run = RunExplained(directory, spawn);
   CHECK(Describe(run.output.status) == "exit 0");
   auto rows = RowsOf(run.explanation, "seccomp");
   REQUIRE(rows.size() == 1);
@@ -187,15 +187,15 @@ TEST_CASE("explain: a filter of the program's own", "[sample]") {
 // Each guest checks itself; natively all pass.
 void CheckGuest(const GuestRun& guest) {
   INFO(guest.name);
-  TemporaryFolder folder;
+  TemporaryDirectory directory;
   Spawn spawn;
-  spawn.folder = folder.path();
+  spawn.directory = directory.path();
   spawn.command = guest.command;
   for (auto& word : spawn.command) {
     word = word == "@" ? "0.2" : word;
   }
   auto native = RunToEnd(spawn);
-  auto run = RunExplained(folder, spawn);
+  auto run = RunExplained(directory, spawn);
   CHECK(Describe(run.output.status) == Describe(native.status));
 }
 

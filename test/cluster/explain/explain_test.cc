@@ -148,28 +148,28 @@ void CheckCounts(const ExplainedRun& run,
 }
 
 void CheckSubject(const Subject& subject, const std::string& setup) {
-  TemporaryFolder folder;
-  Shell(folder, setup);
+  TemporaryDirectory directory;
+  Shell(directory, setup);
   Spawn spawn;
   spawn.command = subject.command;
-  spawn.folder = folder.path();
+  spawn.directory = directory.path();
   spawn.in =
-      subject.in == "/dev/null" ? subject.in : folder.path() + "/" + subject.in;
+      subject.in == "/dev/null" ? subject.in : directory.path() + "/" + subject.in;
   auto native = RunToEnd(spawn);
-  auto explained = RunExplained(folder, spawn);
+  auto explained = RunExplained(directory, spawn);
   CHECK(Describe(explained.output.status) == Describe(native.status));
   CHECK(explained.output.out == native.out);
   CHECK(explained.output.err == native.err);
   CHECK(!native.out.empty());
 
   Spawn strace = spawn;
-  strace.command = {"strace", "-f", "-c", "-o", folder.path() + "/counts",
+  strace.command = {"strace", "-f", "-c", "-o", directory.path() + "/counts",
                     "--"};
   strace.command.insert(strace.command.end(), subject.command.begin(),
                         subject.command.end());
   CHECK(RunToEnd(strace).out == native.out);
   CheckClasses(explained.explanation);
-  CheckCounts(explained, StraceCounts(folder.path() + "/counts"),
+  CheckCounts(explained, StraceCounts(directory.path() + "/counts"),
               subject.varies);
 }
 
@@ -254,17 +254,17 @@ std::uint64_t MovedBy(const std::string& log, const std::string& name) {
 }
 
 TEST_CASE("explain: bytes are those that reads and writes moved", "[sample]") {
-  TemporaryFolder folder;
+  TemporaryDirectory directory;
   Spawn spawn;
-  spawn.folder = folder.path();
-  Shell(folder, kWords);
+  spawn.directory = directory.path();
+  Shell(directory, kWords);
   spawn.command = {"gzip", "-kf", "words"};
-  auto run = RunExplained(folder, spawn);
+  auto run = RunExplained(directory, spawn);
   Spawn strace = spawn;
-  strace.command = {"strace", "-o",   folder.path() + "/log", "-s", "0", "gzip",
+  strace.command = {"strace", "-o",   directory.path() + "/log", "-s", "0", "gzip",
                     "-kf",    "words"};
   RunToEnd(strace);
-  std::string log = ReadAllOf(folder.path() + "/log");
+  std::string log = ReadAllOf(directory.path() + "/log");
   for (const char* name : {"read", "write", "pread64"}) {
     INFO(name);
     auto moved = run.bytes.find(name);
@@ -276,12 +276,12 @@ TEST_CASE("explain: bytes are those that reads and writes moved", "[sample]") {
 }
 
 TEST_CASE("explain: classes and costs add up", "[sample]") {
-  TemporaryFolder folder;
+  TemporaryDirectory directory;
   Spawn spawn;
   spawn.command = {
       "perl", "-e",
       "system('ls / >/dev/null'); umask; syscall(101, 17, 0, 0, 0)"};
-  auto run = RunExplained(folder, spawn);
+  auto run = RunExplained(directory, spawn);
   std::map<std::string, std::uint64_t> counts;
   std::uint64_t comes_home = 0;
   std::uint64_t all = 0;
@@ -313,14 +313,14 @@ TEST_CASE("explain: classes and costs add up", "[sample]") {
 
 TEST_CASE("explain: the text is for people, the figures are the user's",
           "[sample]") {
-  TemporaryFolder folder;
+  TemporaryDirectory directory;
   Spawn spawn;
   // mmap and ioctl, of which the table has several rows of one class.
   spawn.command = {"/usr/bin/python3", "-I", "-c",
                    "import ctypes, os; ctypes.CDLL(None).ptrace(17, 0, 0, 0); "
                    "os.system('ls /'); exit(6)"};
   auto run = RunToEnd(
-      Explained(folder, spawn, {"--assume", "call=1000,hop=2000,rate=1"}));
+      Explained(directory, spawn, {"--assume", "call=1000,hop=2000,rate=1"}));
   CHECK(Describe(run.status) == "exit 6");
   CHECK(run.err.find("Would come home, and why:") != std::string::npos);
   CHECK(run.err.find("ptrace                 traces processes at home "
@@ -348,11 +348,11 @@ TEST_CASE("explain: the text is for people, the figures are the user's",
 }
 
 TEST_CASE("explain: what it cannot do is said", "[sample]") {
-  TemporaryFolder folder;
+  TemporaryDirectory directory;
   Spawn spawn;
   spawn.command = {"true"};
   auto error = [&](const std::vector<std::string>& options) {
-    auto run = RunToEnd(Explained(folder, spawn, options));
+    auto run = RunToEnd(Explained(directory, spawn, options));
     CHECK(Describe(run.status) == "exit 125");
     return run.err;
   };
@@ -365,7 +365,7 @@ TEST_CASE("explain: what it cannot do is said", "[sample]") {
           std::string::npos);
   }
   spawn.command = {"./nosuch"};
-  auto run = RunToEnd(Explained(folder, spawn));
+  auto run = RunToEnd(Explained(directory, spawn));
   CHECK(Describe(run.status) == "exit 127");
 }
 

@@ -5,7 +5,7 @@
 
 namespace ssi::test {
 
-Spawn Explained(const TemporaryFolder& folder, Spawn spawn,
+Spawn Explained(const TemporaryDirectory& directory, Spawn spawn,
                 const std::vector<std::string>& options) {
   std::vector<std::string> command = {std::string(SSI_BIN_DIR) + "/ssirun",
                                       "--explain"};
@@ -13,14 +13,14 @@ Spawn Explained(const TemporaryFolder& folder, Spawn spawn,
   command.emplace_back("--");
   command.insert(command.end(), spawn.command.begin(), spawn.command.end());
   spawn.command = command;
-  spawn.environment["SSI_RUNTIME_DIR"] = folder.path() + "/runtime";
+  spawn.environment["SSI_RUNTIME_DIR"] = directory.path() + "/runtime";
   return spawn;
 }
 
-ExplainedRun RunExplained(const TemporaryFolder& folder, const Spawn& spawn) {
+ExplainedRun RunExplained(const TemporaryDirectory& directory, const Spawn& spawn) {
   ExplainedRun run;
-  std::string path = folder.path() + "/stats";
-  run.output = RunToEnd(Explained(folder, spawn, {"--stats", path}));
+  std::string path = directory.path() + "/stats";
+  run.output = RunToEnd(Explained(directory, spawn, {"--stats", path}));
   wire::JobStats stats;
   std::string json = ReadAllOf(path);
   INFO(json << run.output.err);
@@ -34,10 +34,10 @@ ExplainedRun RunExplained(const TemporaryFolder& folder, const Spawn& spawn) {
   return run;
 }
 
-void Shell(const TemporaryFolder& folder, const std::string& script) {
+void Shell(const TemporaryDirectory& directory, const std::string& script) {
   Spawn spawn;
   spawn.command = {"sh", "-c", script};
-  spawn.folder = folder.path();
+  spawn.directory = directory.path();
   REQUIRE(Describe(RunToEnd(spawn).status) == "exit 0");
 }
 

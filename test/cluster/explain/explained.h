@@ -13,7 +13,7 @@
 namespace ssi::test {
 
 // `command` below `ssirun --explain options...`, on a machine without ssid.
-Spawn Explained(const TemporaryFolder& folder, Spawn spawn,
+Spawn Explained(const TemporaryDirectory& directory, Spawn spawn,
                 const std::vector<std::string>& options = {});
 
 struct ExplainedRun {
@@ -23,10 +23,10 @@ struct ExplainedRun {
   std::map<std::string, std::uint64_t> counts;
   std::map<std::string, std::uint64_t> bytes;
 };
-ExplainedRun RunExplained(const TemporaryFolder& folder, const Spawn& spawn);
+ExplainedRun RunExplained(const TemporaryDirectory& directory, const Spawn& spawn);
 
-// Runs it in `folder`, in preparation.
-void Shell(const TemporaryFolder& folder, const std::string& script);
+// Runs it in `directory`, in preparation.
+void Shell(const TemporaryDirectory& directory, const std::string& script);
 
 // The rows of one name.
 std::vector<wire::ExplainedCall> RowsOf(const wire::Explanation& explanation,

@@ -57,8 +57,8 @@ void FaultRun::JudgeEnd() {
   ::close(until_);
   auto status = Await(*front_, kEndLimit);
   ended_ = test::Describe(status);
-  std::string out = ReadAllOf(folder_.path() + "/out");
-  std::string err = ReadAllOf(folder_.path() + "/err");
+  std::string out = ReadAllOf(directory_.path() + "/out");
+  std::string err = ReadAllOf(directory_.path() + "/err");
   std::string native = NativeOutput(scenario_.program);
   if (ended_ == "exit 0") {
     Check(out == native, "other output: " + out);
@@ -85,7 +85,7 @@ std::vector<pid_t> FaultRun::BodiesAnywhere() const {
 
 std::vector<pid_t> FaultRun::Marked() const {
   std::vector<pid_t> marked;
-  std::string mark = std::string(kMark) + "=" + folder_.path();
+  std::string mark = std::string(kMark) + "=" + directory_.path();
   for (const auto& entry : std::filesystem::directory_iterator("/proc")) {
     std::string name = entry.path().filename();
     if (name.find_first_not_of("0123456789") != std::string::npos) {
@@ -130,7 +130,7 @@ std::vector<pid_t> FaultRun::Strays() const {
 
 std::set<std::string> FaultRun::Files() const {
   std::set<std::string> files;
-  std::string run = folder_.path() + "/run";
+  std::string run = directory_.path() + "/run";
   for (const auto& entry : std::filesystem::recursive_directory_iterator(run)) {
     files.insert(entry.path().string().substr(run.size()));
   }
@@ -168,7 +168,7 @@ void FaultRun::JudgeRest() {
     bool kept = file.ends_with("hashes") || file.ends_with(".log");
     Check(kept || files_before_.contains(file), "file left: " + file);
   }
-  Check(std::filesystem::is_empty(folder_.path() + "/tmp"), "files in TMPDIR");
+  Check(std::filesystem::is_empty(directory_.path() + "/tmp"), "files in TMPDIR");
 }
 
 void FaultRun::TakeDown() {
@@ -183,7 +183,7 @@ void FaultRun::TakeDown() {
   }
   for (const auto& file : Files()) {
     struct stat status {};
-    ::lstat((folder_.path() + "/run" + file).c_str(), &status);
+    ::lstat((directory_.path() + "/run" + file).c_str(), &status);
     Check(!S_ISSOCK(status.st_mode), "socket left after local down: " + file);
   }
   for (pid_t pid : left) {
@@ -194,10 +194,10 @@ void FaultRun::TakeDown() {
       std::string name = "n" + std::to_string(node);
       wrong_.push_back(
           "log of " + name + ":\n" +
-          ReadAllOf(folder_.path() + "/run/local/" + name + ".log"));
+          ReadAllOf(directory_.path() + "/run/local/" + name + ".log"));
     }
-    wrong_.push_back("ssirun said: " + ReadAllOf(folder_.path() + "/err"));
-    wrong_.push_back("ssictl said: " + ReadAllOf(folder_.path() + "/move"));
+    wrong_.push_back("ssirun said: " + ReadAllOf(directory_.path() + "/err"));
+    wrong_.push_back("ssictl said: " + ReadAllOf(directory_.path() + "/move"));
   }
 }
 

@@ -33,10 +33,10 @@ constexpr auto kAnswerLimit = 45s;
 
 // So that the next descriptor that it opens is one too many.
 rlim_t LowestFree(pid_t pid) {
-  std::string folder = "/proc/" + std::to_string(pid) + "/fd/";
+  std::string directory = "/proc/" + std::to_string(pid) + "/fd/";
   rlim_t fd = 0;
   struct stat unused {};
-  while (::lstat((folder + std::to_string(fd)).c_str(), &unused) == 0) {
+  while (::lstat((directory + std::to_string(fd)).c_str(), &unused) == 0) {
     ++fd;
   }
   return fd;
@@ -59,10 +59,10 @@ std::string FaultRun::NativeOutput(std::size_t program) {
   std::lock_guard lock(mutex);
   auto [at, is_new] = outputs.try_emplace(program);
   if (is_new) {
-    TemporaryFolder folder;
+    TemporaryDirectory directory;
     Spawn spawn;
     spawn.command = FaultPrograms()[program].command;
-    spawn.folder = folder.path();
+    spawn.directory = directory.path();
     at->second = RunToEnd(spawn).out;
   }
   return at->second;
@@ -80,15 +80,15 @@ Spawn FaultRun::Ours(std::vector<std::string> command) const {
   Spawn spawn;
   command[0] = kBin + "/" + command[0];
   spawn.command = std::move(command);
-  spawn.folder = folder_.path();
-  spawn.environment = {{"SSI_RUNTIME_DIR", folder_.path() + "/run"},
-                       {"TMPDIR", folder_.path() + "/tmp"},
-                       {kMark, folder_.path()}};
+  spawn.directory = directory_.path();
+  spawn.environment = {{"SSI_RUNTIME_DIR", directory_.path() + "/run"},
+                       {"TMPDIR", directory_.path() + "/tmp"},
+                       {kMark, directory_.path()}};
   return spawn;
 }
 
 bool FaultRun::Up() {
-  ::mkdir((folder_.path() + "/tmp").c_str(), 0700);
+  ::mkdir((directory_.path() + "/tmp").c_str(), 0700);
   auto spawn =
       Ours({"ssictl", "local", "up", "-n", std::to_string(scenario_.nodes()),
             "--grace", kGrace, "--no-balance", "--cpus", Cluster::CpuOrder()});
@@ -115,7 +115,7 @@ bool FaultRun::Up() {
 }
 
 bool FaultRun::Begin() {
-  std::string in = folder_.path() + "/until";
+  std::string in = directory_.path() + "/until";
   ::mkfifo(in.c_str(), 0600);
   until_ = ::open(in.c_str(), O_RDWR | O_CLOEXEC);
   std::vector<std::string> command = {"ssirun"};
@@ -127,8 +127,8 @@ bool FaultRun::Begin() {
   command.insert(command.end(), program.begin(), program.end());
   auto spawn = Ours(command);
   spawn.in = in;
-  spawn.out = folder_.path() + "/out";
-  spawn.err = folder_.path() + "/err";
+  spawn.out = directory_.path() + "/out";
+  spawn.err = directory_.path() + "/err";
   if (scenario_.delay < 0ms && scenario_.step.node == 1) {
     spawn.environment["SSI_FAULT"] = std::string(scenario_.step.point) + "#" +
                                      std::to_string(scenario_.step.pass) +
@@ -158,7 +158,7 @@ Spawn FaultRun::Move(int node) const {
       Ours(node == 1 ? std::vector<std::string>{"ssictl", "home", pid}
                      : std::vector<std::string>{"ssictl", "migrate", pid,
                                                 "n" + std::to_string(node)});
-  spawn.out = spawn.err = folder_.path() + "/move";
+  spawn.out = spawn.err = directory_.path() + "/move";
   return spawn;
 }
 
@@ -243,7 +243,7 @@ pid_t FaultRun::MoveToStep(std::optional<Child>& move) {
     }
     paused = AwaitStep(move);
     reached_ = paused > 0;
-    missed_ = ReadAllOf(folder_.path() + "/move");
+    missed_ = ReadAllOf(directory_.path() + "/move");
     if (missed_.find("under way already") == std::string::npos) {
       break;
     }
@@ -297,7 +297,7 @@ std::vector<std::string> FaultRun::Run(bool must_reach) {
   if (begun && scenario_.step.route != Route::kThere) {
     begun = MoveToB();
     Check(begun,
-          "it did not get to n2: " + ReadAllOf(folder_.path() + "/move"));
+          "it did not get to n2: " + ReadAllOf(directory_.path() + "/move"));
   }
   if (begun) {
     std::optional<Child> move;

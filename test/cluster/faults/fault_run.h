@@ -61,7 +61,7 @@ class FaultRun {
   [[nodiscard]] static std::string Tell(const std::vector<pid_t>& pids);
 
   Scenario scenario_;
-  TemporaryFolder folder_;
+  TemporaryDirectory directory_;
   std::map<int, pid_t> daemons_;
   std::set<std::string> files_before_;
   std::optional<Child> front_;

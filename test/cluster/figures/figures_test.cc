@@ -53,9 +53,9 @@ wire::ProcessStats StatsIn(const std::string& path) {
 class Counting {
  public:
   explicit Counting(const Cluster& cluster)
-      : out_(cluster.folder() + "/out"),
-        stats_(cluster.folder() + "/stats"),
-        input_(MakeInput(cluster.folder() + "/in")),
+      : out_(cluster.directory() + "/out"),
+        stats_(cluster.directory() + "/stats"),
+        input_(MakeInput(cluster.directory() + "/in")),
         job_(cluster, {"--stats", stats_},
              {std::string(SSI_GUEST_DIR) + "/counting"}, Files(cluster)) {}
   ~Counting() { End(); }
@@ -86,7 +86,7 @@ class Counting {
   }
   Spawn Files(const Cluster& cluster) {
     Spawn spawn;
-    spawn.in = cluster.folder() + "/in";
+    spawn.in = cluster.directory() + "/in";
     spawn.out = out_;
     return spawn;
   }
@@ -237,7 +237,7 @@ TEST_CASE("hops, CPU time and calls of a process that moves", "[sample]") {
 
 TEST_CASE("a call that a move takes back counts once", "[sample]") {
   Cluster cluster;
-  std::string stats = cluster.folder() + "/stats";
+  std::string stats = cluster.directory() + "/stats";
   Job job(
       cluster, {"--stats", stats},
       {"perl", "-e",
@@ -249,7 +249,7 @@ TEST_CASE("a call that a move takes back counts once", "[sample]") {
     INFO(job.last_refusal());
     REQUIRE(moved);
   }
-  std::ofstream(cluster.folder() + "/go") << "";
+  std::ofstream(cluster.directory() + "/go") << "";
   CHECK(Describe(job.front().Wait(20s)) == "exit 0");
   auto process = StatsIn(stats);
   CHECK(process.freeze().count() == kMoves);
@@ -267,8 +267,8 @@ TEST_CASE("a call that a move takes back counts once", "[sample]") {
 TEST_CASE("bytes of a mapped file go to a node once", "[sample]") {
   constexpr std::uint64_t kSize = 12 << 20;
   Cluster cluster(3);
-  std::string stats = cluster.folder() + "/stats";
-  std::string data = cluster.folder() + "/data";
+  std::string stats = cluster.directory() + "/stats";
+  std::string data = cluster.directory() + "/data";
   std::ofstream(data) << std::string(kSize, 'x');
   Job job(cluster, {"--stats", stats, "--no-readahead"},
           {"/usr/bin/python3", "-I", "-c",
@@ -277,7 +277,7 @@ TEST_CASE("bytes of a mapped file go to a node once", "[sample]") {
            "m = mmap.mmap(f.fileno(), 0, mmap.MAP_PRIVATE, mmap.PROT_READ)\n"
            "while not os.path.exists(sys.argv[1] + '/go'):\n"
            "  assert m[::4096] == b'x' * (len(m) // 4096)\n",
-           cluster.folder()});
+           cluster.directory()});
   pid_t pid = job.CommandPid();
   REQUIRE(Eventually(
       [pid, &data] {
@@ -292,7 +292,7 @@ TEST_CASE("bytes of a mapped file go to a node once", "[sample]") {
     INFO(job.last_refusal());
     REQUIRE(moved);
   }
-  std::ofstream(cluster.folder() + "/go") << "";
+  std::ofstream(cluster.directory() + "/go") << "";
   CHECK(Describe(job.front().Wait(20s)) == "exit 0");
   auto process = StatsIn(stats);
   for (const auto& hop : process.hops()) {
@@ -306,7 +306,7 @@ TEST_CASE("bytes of a mapped file go to a node once", "[sample]") {
 
 TEST_CASE("a call that is notified and then comes home", "[sample]") {
   Cluster cluster;
-  std::string stats = cluster.folder() + "/stats";
+  std::string stats = cluster.directory() + "/stats";
   Job job(cluster, {"--stats", stats, "--on", "n2"},
           {"/usr/bin/python3", "-I", "-c",
            "import mmap, os\n"
@@ -324,7 +324,7 @@ TEST_CASE("a call that is notified and then comes home", "[sample]") {
 
 TEST_CASE("what came home and why", "[sample]") {
   Cluster cluster;
-  std::string stats = cluster.folder() + "/stats";
+  std::string stats = cluster.directory() + "/stats";
   Job job(cluster, {"--stats", stats, "--on", "n2"},
           {"perl", "-e", "syscall(101, 17, 0, 0, 0) for 1, 2"});
   CHECK(Describe(job.front().Wait(20s)) == "exit 0");
@@ -372,9 +372,9 @@ TEST_CASE("CPU time at home of what ends there, however it does", "[sample]") {
     INFO("end: " << end);
     Cluster cluster;
     Spawn spawn;
-    spawn.folder = cluster.folder();
-    spawn.out = cluster.folder() + "/out";
-    std::string stats = cluster.folder() + "/stats";
+    spawn.directory = cluster.directory();
+    spawn.out = cluster.directory() + "/out";
+    std::string stats = cluster.directory() + "/stats";
     Job job(cluster, {"--stats", stats}, {"sh", "-c", ThreePlaces(end) + "; :"},
             spawn);
     pid_t pid = 0;
@@ -386,7 +386,7 @@ TEST_CASE("CPU time at home of what ends there, however it does", "[sample]") {
             "exit 0");
     REQUIRE(cluster.SeenComputing("n2"));
     REQUIRE(Describe(cluster.Ssictl({"home", number}).status) == "exit 0");
-    std::ofstream(cluster.folder() + "/over") << "";
+    std::ofstream(cluster.directory() + "/over") << "";
     CHECK(Describe(job.front().Wait(30s)) == "exit 0");
     double said = std::stod(ReadAllOf(spawn.out));
     CHECK(said > 0.5);

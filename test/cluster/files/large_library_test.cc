@@ -53,15 +53,15 @@ TEST_CASE("a large program and its large libraries run on a node without them",
     SkipTest("this user may not open /dev/fuse");
   }
   Cluster cluster;  // n2 does not see its directory
-  std::ofstream(cluster.folder() + "/library.c") << kLibrary;
-  std::ofstream(cluster.folder() + "/program.c") << kProgram;
+  std::ofstream(cluster.directory() + "/library.c") << kLibrary;
+  std::ofstream(cluster.directory() + "/program.c") << kProgram;
   const Output native = RunToEnd(cluster.Ours({"sh", "-c", kBuild}), 60s);
   INFO(native.err);
   REQUIRE(native.out == "23 22\n23 22\n24 22\n24 22\n");
 
   Spawn spawn;
-  spawn.in = cluster.folder() + "/in";
-  spawn.out = cluster.folder() + "/out";
+  spawn.in = cluster.directory() + "/in";
+  spawn.out = cluster.directory() + "/out";
   REQUIRE(::mkfifo(spawn.in.c_str(), 0600) == 0);
   UniqueFd in(::open(spawn.in.c_str(), O_RDWR | O_CLOEXEC));
   Job job(cluster, {}, {"./program"}, spawn);

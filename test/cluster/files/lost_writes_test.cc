@@ -55,10 +55,10 @@ syswrite($f, $bytes) == 8192 or exit 3;
 )";
   run.insert(run.end(), {"perl", "-e", program + ending});
   Spawn spawn = cluster.Ours(std::move(run));
-  spawn.folder = cluster.folder();
-  spawn.in = cluster.folder() + "/go-on";
-  spawn.out = cluster.folder() + "/out";
-  spawn.err = cluster.folder() + "/err";
+  spawn.directory = cluster.directory();
+  spawn.in = cluster.directory() + "/go-on";
+  spawn.out = cluster.directory() + "/out";
+  spawn.err = cluster.directory() + "/err";
   return spawn;
 }
 
@@ -81,25 +81,25 @@ TEST_CASE("a result that a full disk has cut short is no success",
     SkipTest("only root can mount a small disk");
   }
   Cluster cluster;
-  REQUIRE(::mkfifo((cluster.folder() + "/go-on").c_str(), 0600) == 0);
+  REQUIRE(::mkfifo((cluster.directory() + "/go-on").c_str(), 0600) == 0);
   const std::string ssirun = std::string(SSI_BIN_DIR) + "/ssirun";
   for (const char* ending : {"POSIX::_exit(0)", "close($f); exit 0"}) {
     INFO(ending);
     const std::string program = std::string("use POSIX; ") + ending;
     {
-      const SmallDisk disk(cluster.folder() + "/disk");
+      const SmallDisk disk(cluster.directory() + "/disk");
       CHECK(EndOf(Writer(cluster, {}, program), disk) == "exit 3");
     }
-    ::rmdir((cluster.folder() + "/disk").c_str());
+    ::rmdir((cluster.directory() + "/disk").c_str());
     {
-      const SmallDisk disk(cluster.folder() + "/disk");
+      const SmallDisk disk(cluster.directory() + "/disk");
       const auto spawn = Writer(cluster, {ssirun, "--on", "n2"}, program);
       CHECK(EndOf(spawn, disk) == "exit 125");
       CHECK_THAT(ReadAllOf(spawn.err),
                  Contains("does not know that what it wrote to") &&
                      Contains("/disk/file is lost: No space left"));
     }
-    ::rmdir((cluster.folder() + "/disk").c_str());
+    ::rmdir((cluster.directory() + "/disk").c_str());
   }
 }
 

@@ -93,7 +93,7 @@ class Runs {
         Waiting next = waiting.back();
         waiting.pop_back();
         running.push_back(std::make_unique<GuestInMode>(
-            cluster_, *next.guest, mode, next.pace, Folder(mode)));
+            cluster_, *next.guest, mode, next.pace, Directory(mode)));
       }
       for (auto& guest : running) {
         if (!guest->Tick()) {
@@ -108,10 +108,10 @@ class Runs {
     }
   }
 
-  std::string Folder(GuestMode mode) {
+  std::string Directory(GuestMode mode) {
     const bool shared = pace_.files == GuestFiles::kShared;
-    return (shared ? shared_.path() : cluster_.folder()) + "/guests/" +
-           std::to_string(++folders_) + "-" +
+    return (shared ? shared_.path() : cluster_.directory()) + "/guests/" +
+           std::to_string(++directories_) + "-" +
            std::to_string(static_cast<int>(mode));
   }
 
@@ -190,13 +190,13 @@ class Runs {
 
   const std::vector<GuestRun>& guests_;
   GuestPace pace_;
-  TemporaryFolder shared_;
+  TemporaryDirectory shared_;
   // With a shared directory, mapping a data file of home brings a process home.
   Cluster cluster_{3, pace_.files == GuestFiles::kShared
                           ? std::vector<std::string>{"--shared", shared_.path()}
                           : std::vector<std::string>{}};
   std::map<std::string, RunResult> native_;
-  int folders_ = 0;
+  int directories_ = 0;
 };
 
 }  // namespace

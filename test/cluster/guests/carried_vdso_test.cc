@@ -78,13 +78,13 @@ TEST_CASE("a handler that came at the start of a clock returns to it elsewhere",
           "[sample]") {
   Cluster cluster(3);
   Spawn spawn;
-  spawn.out = cluster.folder() + "/out";
-  const std::string& folder = cluster.folder();
-  Job job(cluster, {}, {std::string(SSI_GUEST_DIR) + "/torn_clocks", folder},
+  spawn.out = cluster.directory() + "/out";
+  const std::string& directory = cluster.directory();
+  Job job(cluster, {}, {std::string(SSI_GUEST_DIR) + "/torn_clocks", directory},
           spawn);
   REQUIRE(job.CommandPid() > 0);
-  auto said = [&folder](const char* what) {
-    std::string file = folder + "/" + what;
+  auto said = [&directory](const char* what) {
+    std::string file = directory + "/" + what;
     return Eventually([&file] { return ::unlink(file.c_str()) == 0; }, 10s);
   };
   auto move = [&job](const char* node) {
@@ -93,8 +93,8 @@ TEST_CASE("a handler that came at the start of a clock returns to it elsewhere",
     INFO(job.last_refusal());
     REQUIRE(moved);
   };
-  auto tell = [&folder](const char* what) {
-    std::ofstream file(folder + "/" + what);
+  auto tell = [&directory](const char* what) {
+    std::ofstream file(directory + "/" + what);
   };
   constexpr int kClocks = 18;
   for (int i = 0; i < kClocks; ++i) {
@@ -111,7 +111,7 @@ TEST_CASE("a handler that came at the start of a clock returns to it elsewhere",
     tell("return");
     if (i + 1 < kClocks) {
       REQUIRE(Eventually(
-          [&] { return ::access((folder + "/ready").c_str(), F_OK) == 0; },
+          [&] { return ::access((directory + "/ready").c_str(), F_OK) == 0; },
           10s));
       move("n1");
     }

@@ -42,9 +42,9 @@ struct Family {
   }
   static Spawn Output(const Cluster& cluster) {
     Spawn spawn;
-    spawn.folder = cluster.folder();
-    spawn.out = cluster.folder() + "/out";
-    spawn.err = cluster.folder() + "/err";
+    spawn.directory = cluster.directory();
+    spawn.out = cluster.directory() + "/out";
+    spawn.err = cluster.directory() + "/err";
     return spawn;
   }
 
@@ -72,7 +72,7 @@ TEST_CASE("children of a process that is away compute there", "[sample]") {
   CHECK(cluster.Ssictl({"home", std::to_string(family.children[1])}).status ==
         0);
   CHECK(cluster.WaitForBodies("n2", 1));
-  std::ofstream(cluster.folder() + "/end") << "";
+  std::ofstream(cluster.directory() + "/end") << "";
   CHECK(Describe(family.job.front().Wait(20s)) == "exit 0");
   CHECK_THAT(ReadAllOf(family.spawn.out), Contains("\n0 15\n7 0\n"));
   CHECK(ReadAllOf(family.spawn.err).empty());
@@ -105,7 +105,7 @@ TEST_CASE("what a process that is away executes in a child begins at home",
   CHECK(ParentOf(program) == job.CommandPid());
   CHECK(cluster.WaitForBodies("n2", 1));  // the shell, which waits
   CHECK(Eventually([&] { return StateOf(program) == 'R'; }, 10s));
-  std::ofstream(cluster.folder() + "/end") << "";
+  std::ofstream(cluster.directory() + "/end") << "";
   CHECK(Describe(job.front().Wait(20s)) == "exit 0");
   CHECK_THAT(ReadAllOf(spawn.out), Contains("\n4\n"));
   CHECK(ReadAllOf(spawn.err).empty());
@@ -146,7 +146,7 @@ while children:
     CHECK(cluster.Ssictl({"migrate", std::to_string(child), "n2"}).status == 0);
   }
   CHECK(cluster.WaitForBodies("n2", 6));
-  std::ofstream(cluster.folder() + "/end") << "";
+  std::ofstream(cluster.directory() + "/end") << "";
   CHECK(Describe(job.front().Wait(20s)) == "exit 0");
   CHECK(ReadAllOf(spawn.err).empty());
 }

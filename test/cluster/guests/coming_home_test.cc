@@ -49,8 +49,8 @@ class Pair {
  public:
   Pair(const Cluster& cluster, const OneCall& call)
       : call_(call),
-        native_(cluster, call.guest, GuestMode::kNative, {}, Folder(cluster)),
-        away_(cluster, call.guest, GuestMode::kAway, {}, Folder(cluster)) {}
+        native_(cluster, call.guest, GuestMode::kNative, {}, Directory(cluster)),
+        away_(cluster, call.guest, GuestMode::kAway, {}, Directory(cluster)) {}
 
   bool Tick() {
     bool native = native_.Tick();
@@ -74,9 +74,9 @@ class Pair {
   }
 
  private:
-  static std::string Folder(const Cluster& cluster) {
+  static std::string Directory(const Cluster& cluster) {
     static int number = 0;
-    return cluster.folder() + "/guests/" + std::to_string(++number);
+    return cluster.directory() + "/guests/" + std::to_string(++number);
   }
 
   const OneCall& call_;
@@ -111,8 +111,8 @@ void CheckCalls(std::size_t part, std::size_t parts) {
 TEST_CASE("an unknown ioctl is counted by its request", "[sample]") {
   Cluster cluster(2);
   Spawn spawn;
-  spawn.out = cluster.folder() + "/out";
-  std::string stats = cluster.folder() + "/stats";
+  spawn.out = cluster.directory() + "/out";
+  std::string stats = cluster.directory() + "/stats";
   Job job(cluster, {"--on", "n2", "--stats", stats},
           {std::string(SSI_GUEST_DIR) + "/one_call", "16"}, spawn);
   CHECK(Describe(job.front().Wait(std::chrono::seconds(30))) == "exit 0");

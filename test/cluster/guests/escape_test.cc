@@ -34,12 +34,12 @@ struct EscapeCall {
 // Says one thing to the guest, and hears one line.
 class Talk {
  public:
-  explicit Talk(const std::string& folder) {
-    spawn_.folder = folder;
-    spawn_.in = folder + "/in";
-    spawn_.out = folder + "/out";
-    spawn_.err = folder + "/err";
-    REQUIRE(::mkdir(folder.c_str(), 0700) == 0);
+  explicit Talk(const std::string& directory) {
+    spawn_.directory = directory;
+    spawn_.in = directory + "/in";
+    spawn_.out = directory + "/out";
+    spawn_.err = directory + "/err";
+    REQUIRE(::mkdir(directory.c_str(), 0700) == 0);
     REQUIRE(::mkfifo(spawn_.in.c_str(), 0600) == 0);
     REQUIRE(::mkfifo(spawn_.out.c_str(), 0600) == 0);
     // Both ways, so that no open here or there waits for the other's.
@@ -139,8 +139,8 @@ class Escape {
   explicit Escape(Walls walls)
       : walls_(walls),
         node_(cluster_, "n2"),
-        native_(cluster_.folder() + "/native"),
-        away_(cluster_.folder() + "/away"),
+        native_(cluster_.directory() + "/native"),
+        away_(cluster_.directory() + "/away"),
         native_child_(Natively(native_.spawn())),
         job_(cluster_, {}, {kEscape}, away_.spawn()),
         files_(node_.Files()),

@@ -16,20 +16,20 @@ using namespace std::chrono_literals;
 TEST_CASE("a program away reads what others have added to a mapped file",
           "[sample]") {
   Cluster cluster;
-  const std::string& folder = cluster.folder();
+  const std::string& directory = cluster.directory();
   Spawn spawn;
-  spawn.folder = folder;
+  spawn.directory = directory;
   Job job(cluster, {}, {std::string(SSI_GUEST_DIR) + "/mapped_by_others"},
           spawn);
   REQUIRE(Eventually(
-      [&] { return ::access((folder + "/mapped").c_str(), F_OK) == 0; }, 10s));
+      [&] { return ::access((directory + "/mapped").c_str(), F_OK) == 0; }, 10s));
   REQUIRE(job.CommandPid() > 0);
   const bool away = job.MoveTo("n2");
   INFO(job.last_refusal());
   REQUIRE(away);
   CHECK(cluster.WaitForBodies("n2", 1));
-  std::ofstream(folder + "/grows", std::ios::app) << "x";
-  std::ofstream(folder + "/grown") << "";
+  std::ofstream(directory + "/grows", std::ios::app) << "x";
+  std::ofstream(directory + "/grown") << "";
   CHECK(Describe(job.front().Wait(20s)) == "exit 0");
 }
 

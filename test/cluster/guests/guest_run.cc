@@ -65,10 +65,10 @@ Child WriterOf(const std::string& fifo) {
 }
 
 // In /tmp, which is another one on n2.
-std::string ViewFolder(const Cluster& cluster) {
-  std::string folder = cluster.folder() + "/view";
-  std::filesystem::create_directories(folder + "/of home");
-  return folder;
+std::string ViewDirectory(const Cluster& cluster) {
+  std::string directory = cluster.directory() + "/view";
+  std::filesystem::create_directories(directory + "/of home");
+  return directory;
 }
 
 // The process is in no call, and in 200 ms it did not get a CPU to stop on.
@@ -134,12 +134,12 @@ const char* NameOf(GuestMode mode) {
 
 GuestInMode::GuestInMode(const Cluster& cluster, const GuestRun& guest,
                          GuestMode mode, const GuestPace& pace,
-                         std::string folder)
+                         std::string directory)
     : cluster_(cluster),
       guest_(guest),
       mode_(mode),
       pace_(pace),
-      folder_(std::move(folder)),
+      directory_(std::move(directory)),
       child_(Start()),
       started_(Clock::now()),
       next_hop_(started_ + pace.hop_every / 2) {}
@@ -147,7 +147,7 @@ GuestInMode::GuestInMode(const Cluster& cluster, const GuestRun& guest,
 std::vector<std::string> GuestInMode::Command() const {
   std::vector<std::string> command;
   if (mode_ != GuestMode::kNative) {
-    command = {kSsirun, "--stats", folder_ + "/stats"};
+    command = {kSsirun, "--stats", directory_ + "/stats"};
     if (mode_ == GuestMode::kAway) {
       command.insert(command.end(), {"--on", "n2"});
     }
@@ -155,25 +155,25 @@ std::vector<std::string> GuestInMode::Command() const {
   }
   for (const auto& word : guest_.command) {
     command.push_back(word == "@"       ? std::to_string(pace_.seconds)
-                      : word == "@view" ? ViewFolder(cluster_)
+                      : word == "@view" ? ViewDirectory(cluster_)
                                         : word);
   }
   return command;
 }
 
 Child GuestInMode::Start() {
-  std::filesystem::create_directories(folder_ + "/work");
+  std::filesystem::create_directories(directory_ + "/work");
   Spawn spawn;
   spawn.environment = cluster_.environment();
   if (pace_.enough_hops > 0) {
-    spawn.environment["GUEST_UNTIL"] = folder_ + "/until";
+    spawn.environment["GUEST_UNTIL"] = directory_ + "/until";
   }
   spawn.command = Command();
-  spawn.folder = folder_ + "/work";
-  spawn.out = folder_ + "/out";
-  spawn.err = folder_ + "/err";
+  spawn.directory = directory_ + "/work";
+  spawn.out = directory_ + "/out";
+  spawn.err = directory_ + "/err";
   if (guest_.Is("lines")) {
-    spawn.in = folder_ + "/in";
+    spawn.in = directory_ + "/in";
     if (::mkfifo(spawn.in.c_str(), 0600) != 0) {
       throw std::runtime_error("mkfifo " + spawn.in);
     }
@@ -232,7 +232,7 @@ void GuestInMode::Look() {
 
 void GuestInMode::EndEarly() const {
   if (pace_.enough_hops > 0) {
-    std::ofstream(folder_ + "/until").close();
+    std::ofstream(directory_ + "/until").close();
   }
 }
 
@@ -280,9 +280,9 @@ GuestOutcome GuestInMode::Outcome() {
   if (!status && mode_ != GuestMode::kNative) {
     outcome_.failed_moves.insert(WhereItHangs());
   }
-  outcome_.result = ResultOf(folder_, Describe(status), "");
+  outcome_.result = ResultOf(directory_, Describe(status), "");
   if (mode_ != GuestMode::kNative) {
-    Count(folder_ + "/stats", outcome_);
+    Count(directory_ + "/stats", outcome_);
   }
   return outcome_;
 }

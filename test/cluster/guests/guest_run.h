@@ -49,9 +49,9 @@ struct GuestOutcome {
 
 class GuestInMode {
  public:
-  // `folder`: fresh, for its files and output.
+  // `directory`: fresh, for its files and output.
   GuestInMode(const Cluster& cluster, const GuestRun& guest, GuestMode mode,
-              const GuestPace& pace, std::string folder);
+              const GuestPace& pace, std::string directory);
 
   // False once it has ended or its time limit has passed.
   bool Tick();
@@ -73,7 +73,7 @@ class GuestInMode {
   const GuestRun& guest_;
   GuestMode mode_;
   GuestPace pace_;
-  std::string folder_;
+  std::string directory_;
   std::optional<Child> writer_;  // of stdin, for `lines`
   Child child_;
   pid_t command_ = -1;

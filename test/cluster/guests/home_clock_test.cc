@@ -18,8 +18,8 @@ std::string Guest() {
 
 Spawn In(const Cluster& cluster, const std::string& name) {
   Spawn spawn;
-  spawn.folder = cluster.folder() + "/" + name;
-  REQUIRE(::mkdir(spawn.folder.c_str(), 0700) == 0);
+  spawn.directory = cluster.directory() + "/" + name;
+  REQUIRE(::mkdir(spawn.directory.c_str(), 0700) == 0);
   return spawn;
 }
 
@@ -61,7 +61,7 @@ TEST_CASE("make with --home-clock sees no clock skew", "[sample]") {
                      "printf 'all: made\\nmade: source; cp source made\\n' "
                      ">Makefile; echo x >source; echo x >made"};
   REQUIRE(RunToEnd(prepare).status == 0);
-  const CommandLine make = {"make", "-C", spawn.folder};
+  const CommandLine make = {"make", "-C", spawn.directory};
   auto without = RunOn(cluster, "n2", make);
   INFO(without.out << without.err);
   CHECK(without.err.find("in the future") != std::string::npos);

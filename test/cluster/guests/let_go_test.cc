@@ -24,16 +24,16 @@ TEST_CASE("a process that ends as it is let go", "[sample]") {
   constexpr int kTimes = 5;
   for (int i = 0; i < kTimes; ++i) {
     Spawn spawn;
-    spawn.folder = cluster.folder() + "/" + std::to_string(i);
-    REQUIRE(::mkdir(spawn.folder.c_str(), 0700) == 0);
+    spawn.directory = cluster.directory() + "/" + std::to_string(i);
+    REQUIRE(::mkdir(spawn.directory.c_str(), 0700) == 0);
     Job job(cluster, {}, {std::string(SSI_GUEST_DIR) + "/ends_when_let_go"},
             spawn);
     REQUIRE(job.CommandPid() > 0);
     bool away = job.MoveTo("n2");
     INFO(job.last_refusal());
     REQUIRE(away);
-    std::ofstream(spawn.folder + "/arm") << "";
-    REQUIRE(Eventually([&] { return Exists(spawn.folder + "/armed"); }, 10s));
+    std::ofstream(spawn.directory + "/arm") << "";
+    REQUIRE(Eventually([&] { return Exists(spawn.directory + "/armed"); }, 10s));
     // A busy machine makes such gaps too: then it has ended before.
     (void)job.MoveTo("n1");
     CHECK(Describe(job.front().Wait(10s)) == "exit 7");

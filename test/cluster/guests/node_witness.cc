@@ -18,7 +18,7 @@ using namespace std::chrono_literals;
 namespace fs = std::filesystem;
 
 // Those that src/node/local_view.cc hides.
-constexpr const char* kOwnFolders[] = {"/tmp", "/home", "/var/tmp"};
+constexpr const char* kOwnDirectories[] = {"/tmp", "/home", "/var/tmp"};
 
 std::string RootOf(pid_t pid) {
   return "/proc/" + std::to_string(pid) + "/root";
@@ -42,20 +42,20 @@ NodeWitness::NodeWitness(const Cluster& cluster, const std::string& node)
   REQUIRE(cluster.WaitForBodies(node, 1, 30s));
   supervisor_ = SupervisorOf(cluster.daemon(node), cluster.Bodies(node)[0]);
   REQUIRE(supervisor_ > 0);
-  for (const char* folder : kOwnFolders) {
-    std::string path = RootOf(supervisor_) + folder + "/ssi-mark-of-n2";
+  for (const char* directory : kOwnDirectories) {
+    std::string path = RootOf(supervisor_) + directory + "/ssi-mark-of-n2";
     std::ofstream(path) << secret_;
     REQUIRE(ReadAllOf(path) == secret_);
     REQUIRE(::chmod(path.c_str(), 0777) == 0);
-    REQUIRE_FALSE(fs::exists(std::string(folder) + "/ssi-mark-of-n2"));
+    REQUIRE_FALSE(fs::exists(std::string(directory) + "/ssi-mark-of-n2"));
   }
 }
 
 std::string NodeWitness::Files() const {
   std::set<std::string> all;
-  for (const char* folder : kOwnFolders) {
+  for (const char* directory : kOwnDirectories) {
     for (const auto& entry :
-         fs::directory_iterator(RootOf(supervisor_) + folder)) {
+         fs::directory_iterator(RootOf(supervisor_) + directory)) {
       struct stat info {};
       REQUIRE(::lstat(entry.path().c_str(), &info) == 0);
       std::string line =

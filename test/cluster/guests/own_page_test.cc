@@ -53,7 +53,7 @@ void CheckNumbers(const std::string& mode, int first, int last, int step) {
     while (next < guests.size() && running.size() < kAtATime) {
       running.push_back(std::make_unique<GuestInMode>(
           cluster, guests[next], GuestMode::kAway, GuestPace{},
-          cluster.folder() + "/guests/" + std::to_string(next)));
+          cluster.directory() + "/guests/" + std::to_string(next)));
       ++next;
     }
     for (auto& guest : running) {

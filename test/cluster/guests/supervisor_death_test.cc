@@ -41,8 +41,8 @@ class Busy {
  public:
   Busy(const Cluster& cluster, const std::string& seconds)
       : cluster_(cluster),
-        out_(cluster.folder() + "/tight.out"),
-        err_(cluster.folder() + "/tight.err"),
+        out_(cluster.directory() + "/tight.out"),
+        err_(cluster.directory() + "/tight.err"),
         job_(cluster, {"--on", "n2"},
              {std::string(SSI_GUEST_DIR) + "/tight_calls", seconds},
              Output(out_, err_)) {

@@ -23,14 +23,14 @@ using Catch::Contains;
 class FastNodes {
  public:
   explicit FastNodes(unsigned nodes) {
-    std::string file = folder_.path() + "/ahead";
+    std::string file = directory_.path() + "/ahead";
     file_ = UniqueFd(::open(file.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
     BeAhead(0s);
     Environment name("FAST_CLOCK_FILE", file);
     // What another node does not see it cannot open; and to one whose clock
     // jumps, home seems to have been silent.
     cluster_.emplace(nodes, std::vector<std::string>{
-                                "--shared", folder_.path(), "--grace", "7200",
+                                "--shared", directory_.path(), "--grace", "7200",
                                 "--ssid-program", Place(SSID_WITH_FAST_CLOCK)});
   }
   void BeAhead(std::chrono::seconds by) {
@@ -41,7 +41,7 @@ class FastNodes {
   Cluster& cluster() { return *cluster_; }
 
  private:
-  TemporaryFolder folder_;
+  TemporaryDirectory directory_;
   UniqueFd file_;
   std::optional<Cluster> cluster_;
 };
@@ -62,8 +62,8 @@ struct Run {
   explicit Run(const Cluster& cluster)
       : spawn([&cluster] {
           Spawn made;
-          made.out = cluster.folder() + "/out";
-          made.err = cluster.folder() + "/err";
+          made.out = cluster.directory() + "/out";
+          made.err = cluster.directory() + "/err";
           return made;
         }()),
         job(cluster, {}, kReader, spawn) {

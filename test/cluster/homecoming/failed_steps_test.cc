@@ -67,7 +67,7 @@ const CommandLine kAnswers = {
 class Talk {
  public:
   Talk(const Cluster& cluster, const std::string& name, std::string_view fault)
-      : name_(cluster.folder() + "/" + name) {
+      : name_(cluster.directory() + "/" + name) {
     spawn_.in = name_ + ".in";
     spawn_.out = name_ + ".out";
     spawn_.err = name_ + ".err";

@@ -41,15 +41,15 @@ TEST_CASE("a thread whose number a node does not give is made at home",
   Environment probe("SSI_LOCAL_PROBE", "-pids_from_" + std::to_string(from));
   Cluster cluster;
   Spawn spawn;
-  spawn.out = cluster.folder() + "/out";
-  spawn.err = cluster.folder() + "/err";
+  spawn.out = cluster.directory() + "/out";
+  spawn.err = cluster.directory() + "/err";
   Job job(
       cluster, {},
       {"/usr/bin/python3", "-c",
        "import os, threading, time\n"
        "print('begins', flush=True)\n"
        "while not os.path.exists('" +
-           cluster.folder() +
+           cluster.directory() +
            "/go'):\n"
            "  sum(range(9999))\n"
            "said = []\n"
@@ -73,7 +73,7 @@ TEST_CASE("a thread whose number a node does not give is made at home",
     }
     ::waitpid(child, nullptr, 0);
   }
-  std::ofstream(cluster.folder() + "/go") << "\n";
+  std::ofstream(cluster.directory() + "/go") << "\n";
   CHECK(Describe(job.front().Wait(30s)) == "exit 0");
   CHECK(ReadAllOf(spawn.out) == "begins\n['thread']\n");
 }

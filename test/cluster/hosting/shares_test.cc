@@ -74,8 +74,8 @@ double LargestOf(pid_t pid) {
 TEST_CASE("a guest that outgrows its node goes on at home", "[sample]") {
   Cluster cluster(2, {"--ssid-option=--memory", "--ssid-option=60M"});
   Spawn spawn;
-  spawn.out = cluster.folder() + "/out";
-  spawn.err = cluster.folder() + "/err";
+  spawn.out = cluster.directory() + "/out";
+  spawn.err = cluster.directory() + "/err";
   // Grows as fast as it can once the file "go" is there, to 150 MB.
   Job job(
       cluster, {"--on", "n2"},
@@ -86,7 +86,7 @@ TEST_CASE("a guest that outgrows its node goes on at home", "[sample]") {
       spawn);
   REQUIRE(cluster.SeenComputing("n2"));
   pid_t body = cluster.Bodies("n2").at(0);
-  std::ofstream(cluster.folder() + "/go") << "";
+  std::ofstream(cluster.directory() + "/go") << "";
   double largest = 0;
   CHECK(Eventually(
       [&] {
@@ -99,7 +99,7 @@ TEST_CASE("a guest that outgrows its node goes on at home", "[sample]") {
   CHECK(cluster.Bodies("n2").empty());
   auto why = cluster.Ssictl({"why", std::to_string(job.CommandPid())});
   CHECK_THAT(why.out, Contains("n2 gives a guest 60.0 MiB"));
-  std::ofstream(cluster.folder() + "/end") << "";
+  std::ofstream(cluster.directory() + "/end") << "";
   CHECK(Describe(job.front().Wait(20s)) == "exit 0");
   CHECK(ReadAllOf(spawn.err).empty());
 }

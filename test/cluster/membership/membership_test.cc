@@ -35,7 +35,7 @@ TEST_CASE("a killed node is down for all, and comes back as another one",
   CHECK_THAT(left[0].Events(), Contains("n3 is down: does not answer"));
   ExtraNode again(cluster, {.name = "n3"});
   REQUIRE(AllSee(left, "n3", "up", 10s));
-  left.emplace_back(cluster.folder() + "/run-of-n3/control");
+  left.emplace_back(cluster.directory() + "/run-of-n3/control");
   CHECK(AllAgree(left, 10s));
   CHECK(CountOf(left[2].Events(), "n3 is up: ") == 2);
 }
@@ -45,7 +45,7 @@ TEST_CASE("a node that leaves says so, to those who follow the events too",
   Cluster cluster;
   Spawn follow = cluster.Ours(
       {std::string(SSI_BIN_DIR) + "/ssictl", "events", "--follow", "--json"});
-  follow.out = cluster.folder() + "/events";
+  follow.out = cluster.directory() + "/events";
   Child follower(follow);
   auto said = [&] {
     return ReadAllOf(follow.out);
@@ -75,10 +75,10 @@ TEST_CASE("a node that runs joins by any member", "[sample][membership]") {
       cluster.Ours({std::string(SSI_BIN_DIR) + "/ssid", "--foreground",
                     "--name", "n3", "--listen", "127.0.0.1:0", "--key",
                     cluster.runtime_dir() + "/local/key"});
-  alone.environment["SSI_RUNTIME_DIR"] = cluster.folder() + "/alone";
-  alone.out = alone.err = cluster.folder() + "/alone.log";
+  alone.environment["SSI_RUNTIME_DIR"] = cluster.directory() + "/alone";
+  alone.out = alone.err = cluster.directory() + "/alone.log";
   Child daemon(alone);
-  View n3(cluster.folder() + "/alone/control");
+  View n3(cluster.directory() + "/alone/control");
   REQUIRE(AllSee({n3}, "n3", "up", 10s));
   auto nobody = n3.Ssictl({"join", "127.0.0.1:1"});
   CHECK(Describe(nobody.status) == "exit 1");

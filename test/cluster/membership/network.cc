@@ -33,7 +33,7 @@ Network::Network(unsigned machines) {
     Spawn spawn;
     spawn.command = std::move(command);
     spawn.command.insert(spawn.command.end(), kStay.begin(), kStay.end());
-    spawn.out = folder_.path() + "/" + std::to_string(machines_.size());
+    spawn.out = directory_.path() + "/" + std::to_string(machines_.size());
     Keeper keeper;
     keeper.process = std::make_unique<Child>(spawn);
     keeper.pid = std::to_string(keeper.process->pid());

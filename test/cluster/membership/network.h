@@ -31,7 +31,7 @@ class Network {
   [[nodiscard]] std::vector<std::string> Inside(const Keeper& keeper) const;
   void Run(const Keeper& keeper, const std::string& script) const;
 
-  TemporaryFolder folder_;
+  TemporaryDirectory directory_;
   Keeper switches_;
   std::vector<Keeper> machines_;
 };

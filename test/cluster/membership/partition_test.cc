@@ -19,7 +19,7 @@ constexpr unsigned kFirstOfOthers = 4;
 class Five {
  public:
   explicit Five(const std::vector<std::string>& options = {}) {
-    key_ = folder_.path() + "/key";
+    key_ = directory_.path() + "/key";
     Spawn init;
     init.command = {kBin + "/ssictl", "init", "--key", key_};
     REQUIRE(Describe(RunToEnd(init).status) == "exit 0");
@@ -40,13 +40,13 @@ class Five {
   Five(Five&&) = delete;
   Five& operator=(Five&&) = delete;
 
-  [[nodiscard]] std::string FolderOf(unsigned node) const {
-    return fmt::format("{}/n{}", folder_.path(), node);
+  [[nodiscard]] std::string DirectoryOf(unsigned node) const {
+    return fmt::format("{}/n{}", directory_.path(), node);
   }
   [[nodiscard]] std::vector<View> Views(unsigned first, unsigned last) const {
     std::vector<View> views;
     for (unsigned i = first; i <= last; ++i) {
-      views.emplace_back(FolderOf(i) + "/control");
+      views.emplace_back(DirectoryOf(i) + "/control");
     }
     return views;
   }
@@ -69,15 +69,15 @@ class Five {
             std::vector<std::string> command) const {
     Spawn spawn;
     spawn.command = std::move(command);
-    spawn.environment = {{"SSI_RUNTIME_DIR", FolderOf(node)}};
-    spawn.out = folder_.path() + "/" + name + ".out";
-    spawn.err = folder_.path() + "/" + name + ".err";
-    spawn.folder = folder_.path();
+    spawn.environment = {{"SSI_RUNTIME_DIR", DirectoryOf(node)}};
+    spawn.out = directory_.path() + "/" + name + ".out";
+    spawn.err = directory_.path() + "/" + name + ".err";
+    spawn.directory = directory_.path();
     return network_.Start(node, spawn);
   }
   [[nodiscard]] std::string Said(const std::string& name) const {
-    return ReadAllOf(folder_.path() + "/" + name + ".out") +
-           ReadAllOf(folder_.path() + "/" + name + ".err");
+    return ReadAllOf(directory_.path() + "/" + name + ".out") +
+           ReadAllOf(directory_.path() + "/" + name + ".err");
   }
 
   [[nodiscard]] std::size_t Guests(unsigned node) const {
@@ -106,7 +106,7 @@ class Five {
     REQUIRE(AllSee(Views(node, node), fmt::format("n{}", node), "up", 15s));
   }
 
-  TemporaryFolder folder_;
+  TemporaryDirectory directory_;
   std::string key_;
   Network network_{kNodes};
   std::vector<Child> daemons_;

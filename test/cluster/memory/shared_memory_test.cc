@@ -14,7 +14,7 @@ using namespace std::chrono_literals;
 TEST_CASE("each instruction does at home what it does natively", "[sample]") {
   const Cluster cluster;
   const Until until;
-  const std::string stats = until.folder.path() + "/stats";
+  const std::string stats = until.directory.path() + "/stats";
   Subject subject(&cluster, Mode::kAway, {kTouches, "100", "instructions"},
                   until.spawn, {"--stats", stats});
   CHECK(subject.Await("ok instructions"));
@@ -34,7 +34,7 @@ TEST_CASE("what only home can do with shared memory, it does", "[sample]") {
   const Cluster cluster(3);
   for (const Mode mode : {Mode::kNative, Mode::kAway, Mode::kHopping}) {
     INFO(NameOfMode(mode));
-    const std::string stats = cluster.folder() + "/stats";
+    const std::string stats = cluster.directory() + "/stats";
     Subject subject(&cluster, mode,
                     {kTouches, mode == Mode::kNative ? "0" : "1", "others"}, {},
                     {"--stats", stats});
@@ -50,7 +50,7 @@ void CheckLitmus(int hops, Shared::By seen = Shared::By::kHome) {
   const Shared shared(seen);
   const Cluster& cluster = shared.cluster;
   const Until until;
-  const std::string file = shared.folder.path() + "/memory";
+  const std::string file = shared.directory.path() + "/memory";
   Spawn make;
   make.command = {kLitmus, "0", file, "make"};
   REQUIRE(Describe(RunToEnd(make).status) == "exit 0");
@@ -87,8 +87,8 @@ TEST_CASE("the workers of a pool compute away", "[sample]") {
   SkipTestWithout(kPython);
   const Cluster cluster;
   Spawn spawn;
-  spawn.out = cluster.folder() + "/out";
-  spawn.folder = cluster.folder();
+  spawn.out = cluster.directory() + "/out";
+  spawn.directory = cluster.directory();
   Job job(cluster, {}, {kPython, "-c", R"(
 import multiprocessing, os
 def work(n): return sum(i * i for i in range(n, n + 200000))
@@ -108,7 +108,7 @@ print('good'))"},
         return witness.AwaySeconds() > 0.3;
       },
       60s));
-  std::ofstream(cluster.folder() + "/enough") << "\n";
+  std::ofstream(cluster.directory() + "/enough") << "\n";
   CHECK(Describe(job.front().Wait(60s)) == "exit 0");
   CHECK(ReadAllOf(spawn.out) == "good\n");
 }
@@ -122,7 +122,7 @@ TEST_CASE("two outsiders and a process away write one database", "[sample]") {
         "import sqlite3, sys; db = sqlite3.connect(sys.argv[1], timeout=100, "
         "isolation_level=None)\n" +
             text,
-        cluster.folder() + "/db"};
+        cluster.directory() + "/db"};
   };
   Subject make(nullptr, Mode::kNative,
                python("db.execute('pragma journal_mode=wal')\n"
@@ -148,7 +148,7 @@ print('PASS'))");
         return witness.AwaySeconds() > 0;
       },
       60s));
-  std::ofstream(cluster.folder() + "/db.seen") << "\n";
+  std::ofstream(cluster.directory() + "/db.seen") << "\n";
   for (Subject* writer : {&away, &one, &two}) {
     CheckPassed(*writer);
   }

@@ -23,9 +23,9 @@ inline constexpr const char* kFollowed = "/memfd:ssi-shared";
 
 // Its program has as long as it takes to say so by this file.
 struct Until {
-  Until() { spawn.environment["GUEST_UNTIL"] = folder.path() + "/until"; }
-  void Now() const { std::ofstream(folder.path() + "/until") << "\n"; }
-  TemporaryFolder folder;
+  Until() { spawn.environment["GUEST_UNTIL"] = directory.path() + "/until"; }
+  void Now() const { std::ofstream(directory.path() + "/until") << "\n"; }
+  TemporaryDirectory directory;
   Spawn spawn;
 };
 

@@ -40,21 +40,21 @@ void CheckSharing(const Sharing& program) {
     SkipTest("this fails: " + program.needs);
   }
   const Shared shared;
-  const std::string& folder = shared.folder.path();
+  const std::string& directory = shared.directory.path();
   spawn.command = {"sh", "-ec", program.script};
-  spawn.folder = folder;
-  std::ofstream(folder + "/seen") << "\n";
+  spawn.directory = directory;
+  std::ofstream(directory + "/seen") << "\n";
   const Output native = RunToEnd(spawn, 100s);
   INFO(native.err);
   REQUIRE(Describe(native.status) == "exit 0");
   REQUIRE(!native.out.empty());
-  std::filesystem::remove(folder + "/seen");
-  std::filesystem::remove(folder + "/begun");
+  std::filesystem::remove(directory + "/seen");
+  std::filesystem::remove(directory + "/begun");
 
-  spawn.out = shared.cluster.folder() + "/out";
-  spawn.err = shared.cluster.folder() + "/err";
+  spawn.out = shared.cluster.directory() + "/out";
+  spawn.err = shared.cluster.directory() + "/err";
   Job job(shared.cluster, {}, spawn.command, spawn);
-  CHECK(Eventually([&] { return std::filesystem::exists(folder + "/begun"); },
+  CHECK(Eventually([&] { return std::filesystem::exists(directory + "/begun"); },
                    60s));
   Witness witness(shared.cluster, "n2");
   std::set<pid_t> visitors;
@@ -85,7 +85,7 @@ void CheckSharing(const Sharing& program) {
             500ms);
       },
       80s));
-  std::ofstream(folder + "/seen") << "\n";
+  std::ofstream(directory + "/seen") << "\n";
   CHECK(Describe(job.front().Wait(100s)) == "exit 0");
   CHECK(ReadAllOf(spawn.out) == native.out);
   CHECK(ReadAllOf(spawn.err) == native.err);

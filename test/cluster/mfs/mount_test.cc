@@ -24,8 +24,8 @@ const std::string kSsictl = std::string(SSI_BIN_DIR) + "/ssictl";
 class Mounted {
  public:
   explicit Mounted(unsigned nodes = 2)
-      : cluster_(nodes, {"--shared", folder_.path()}) {
-    std::filesystem::create_directory(folder_.path() + "/mfs");
+      : cluster_(nodes, {"--shared", directory_.path()}) {
+    std::filesystem::create_directory(directory_.path() + "/mfs");
     const auto mounted = RunToEnd(cluster_.Ours({kSsictl, "mount", mfs()}));
     INFO(mounted.err);
     REQUIRE(Describe(mounted.status) == "exit 0");
@@ -42,12 +42,12 @@ class Mounted {
   }
   Cluster& cluster() { return cluster_; }
   // Which n2 sees under the same name.
-  [[nodiscard]] const std::string& folder() const { return folder_.path(); }
-  [[nodiscard]] std::string mfs() const { return folder() + "/mfs"; }
-  [[nodiscard]] std::string there() const { return mfs() + "/n2" + folder(); }
+  [[nodiscard]] const std::string& directory() const { return directory_.path(); }
+  [[nodiscard]] std::string mfs() const { return directory() + "/mfs"; }
+  [[nodiscard]] std::string there() const { return mfs() + "/n2" + directory(); }
 
  private:
-  TemporaryFolder folder_;
+  TemporaryDirectory directory_;
   Cluster cluster_;
 };
 
@@ -55,10 +55,10 @@ bool MayMount() {
   return ::access("/dev/fuse", R_OK | W_OK) == 0;
 }
 
-std::string RunIn(const std::string& folder, std::vector<std::string> command) {
+std::string RunIn(const std::string& directory, std::vector<std::string> command) {
   Spawn spawn;
   spawn.command = std::move(command);
-  spawn.folder = folder;
+  spawn.directory = directory;
   const auto result = RunToEnd(spawn);
   return Describe(result.status) + "\n" + result.out + result.err;
 }
@@ -69,21 +69,21 @@ TEST_CASE("files of another node are used like others", "[sample]") {
   }
   Mounted nodes;
   const std::string steps = std::string(SSI_GUEST_DIR) + "/file_steps";
-  const auto native = RunIn(nodes.folder(), {steps, "1", "1000"});
+  const auto native = RunIn(nodes.directory(), {steps, "1", "1000"});
   CHECK_THAT(native, Catch::Contains("end\n"));
   CHECK(RunIn(nodes.there(), {steps, "1", "1000"}) == native);
 
   // Its own: n2 has another host name.
   CHECK(ReadAllOf(nodes.mfs() + "/n2/proc/sys/kernel/hostname") == "n2\n");
   std::ofstream(nodes.there() + "/made") << "text";
-  CHECK(ReadAllOf(nodes.folder() + "/made") == "text");
-  std::filesystem::create_symlink(nodes.folder() + "/made",
-                                  nodes.folder() + "/link");
-  std::ofstream(nodes.folder() + "/made") << "more";
+  CHECK(ReadAllOf(nodes.directory() + "/made") == "text");
+  std::filesystem::create_symlink(nodes.directory() + "/made",
+                                  nodes.directory() + "/link");
+  std::ofstream(nodes.directory() + "/made") << "more";
   CHECK(ReadAllOf(nodes.there() + "/link") == "more");
   struct statvfs here {};
   struct statvfs there {};
-  REQUIRE(::statvfs(nodes.folder().c_str(), &here) == 0);
+  REQUIRE(::statvfs(nodes.directory().c_str(), &here) == 0);
   REQUIRE(::statvfs(nodes.there().c_str(), &there) == 0);
   CHECK(there.f_blocks == here.f_blocks);
   CHECK_FALSE(std::filesystem::exists(nodes.mfs() + "/n9"));

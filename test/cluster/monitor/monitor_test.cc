@@ -23,11 +23,11 @@ TEST_CASE("keys move a process, and the terminal is as it was", "[sample]") {
   Cluster cluster;
   Job job(cluster, {}, {"mawk", "BEGIN {for (;;) i++}"});
   job.CommandPid();
-  TemporaryFolder folder;
+  TemporaryDirectory directory;
   Terminal terminal({"/bin/sh", "-c",
                      "stty -a >before; ssimon --interval 0.2; echo $? >status; "
                      "stty -a >after"},
-                    OnTerminal(cluster), folder.path());
+                    OnTerminal(cluster), directory.path());
   CHECK(terminal.Await("2 of 2 nodes up"));
   CHECK(terminal.Await("mawk"));
   terminal.Type("mn2\r");
@@ -43,9 +43,9 @@ TEST_CASE("keys move a process, and the terminal is as it was", "[sample]") {
   CHECK(terminal.Await("PLACE"));
   terminal.Type("q");
   CHECK(Describe(terminal.Wait(10s)) == "exit 0");
-  CHECK(ReadAllOf(folder.path() + "/status") == "0\n");
-  std::string before = ReadAllOf(folder.path() + "/before");
-  std::string after = ReadAllOf(folder.path() + "/after");
+  CHECK(ReadAllOf(directory.path() + "/status") == "0\n");
+  std::string before = ReadAllOf(directory.path() + "/before");
+  std::string after = ReadAllOf(directory.path() + "/after");
   // But for the size.
   CHECK(before.size() > 100);
   CHECK(after.substr(after.find(';', after.find("columns"))) ==
@@ -59,7 +59,7 @@ TEST_CASE("the mouse moves a process that ssirun did not start", "[sample]") {
   REQUIRE(cluster.Ssictl({"unlock", std::to_string(program.pid())}).status ==
           0);
   Terminal terminal({"ssimon", "--interval", "0.2"}, OnTerminal(cluster),
-                    cluster.folder());
+                    cluster.directory());
   // As xterm tells it; its lines begin at 1.
   auto click = [&terminal](int line) {
     const std::string place = "\x1b[<0;5;" + std::to_string(line);
@@ -79,9 +79,9 @@ TEST_CASE("the mouse moves a process that ssirun did not start", "[sample]") {
 
 TEST_CASE("it waits for a daemon that goes away, and says so") {
   Cluster cluster;
-  TemporaryFolder folder;
+  TemporaryDirectory directory;
   Terminal terminal({"ssimon", "--interval", "0.2"}, OnTerminal(cluster),
-                    folder.path());
+                    directory.path());
   REQUIRE(terminal.Await("2 of 2 nodes up"));
   REQUIRE(Describe(cluster.Ssictl({"local", "down"}).status) == "exit 0");
   CHECK(terminal.Await("no ssid runs"));

@@ -50,9 +50,9 @@ cd ..)END";
 // Of the moment when the file was made or read.
 constexpr const char* kNoTimes = "--pax-option=delete=atime,delete=ctime";
 
-// Prints all that there is below `folder`, after what comes by its stdin.
-std::string Listing(const std::string& folder) {
-  return "cat; cd " + folder +
+// Prints all that there is below `directory`, after what comes by its stdin.
+std::string Listing(const std::string& directory) {
+  return "cat; cd " + directory +
          R"(; find . -printf '%p %y %m %s %l %T@\n' | sort
 find . | sort | xargs getfattr -h -d -m 'user|acl' -e hex
 find . ! -type l | sort | xargs getfacl -n
@@ -133,10 +133,10 @@ TEST_CASE("sqlite3 shares a database with a writer outside the job") {
   constexpr int kRows = 700;
   Cluster cluster(3);
   Spawn spawn;
-  spawn.folder = cluster.folder();
+  spawn.directory = cluster.directory();
   auto ask = [&](const std::string& sql) {
     Spawn asked;
-    asked.folder = cluster.folder();
+    asked.directory = cluster.directory();
     asked.command = {"sqlite3", "base", ".timeout 60000", sql};
     return RunToEnd(asked, 60s).out;
   };
@@ -148,7 +148,7 @@ TEST_CASE("sqlite3 shares a database with a writer outside the job") {
            std::to_string(kRows) + " ]; do echo \"insert into t values('" +
            who + "', $i);\"; i=$((i + 1)); sleep 0.005; done";
   };
-  REQUIRE(::mkfifo((cluster.folder() + "/rows").c_str(), 0600) == 0);
+  REQUIRE(::mkfifo((cluster.directory() + "/rows").c_str(), 0600) == 0);
   Spawn feed = spawn;
   feed.command = {"sh", "-c", "{ " + inserts("away") + "; } >rows"};
   Spawn outside = spawn;
@@ -157,9 +157,9 @@ TEST_CASE("sqlite3 shares a database with a writer outside the job") {
       "{ " + inserts("outside") + "; } | sqlite3 base >outside.out 2>&1"};
   Child feeder(feed);
   Child writer(outside);
-  spawn.in = cluster.folder() + "/rows";
-  spawn.out = cluster.folder() + "/away.out";
-  spawn.err = cluster.folder() + "/away.err";
+  spawn.in = cluster.directory() + "/rows";
+  spawn.out = cluster.directory() + "/away.out";
+  spawn.err = cluster.directory() + "/away.err";
   Job job(cluster, {"--on", "n2"}, {"sqlite3", "base"}, spawn);
   REQUIRE(job.CommandPid() > 0);
   // It uses too little CPU time for a Witness: see it commit a row from n2.
@@ -175,7 +175,7 @@ TEST_CASE("sqlite3 shares a database with a writer outside the job") {
   CHECK(Describe(job.front().Wait(60s)) == "exit 0");
   CHECK(Describe(writer.Wait(60s)) == "exit 0");
   CHECK(ReadAllOf(spawn.out) + ReadAllOf(spawn.err) +
-            ReadAllOf(cluster.folder() + "/outside.out") ==
+            ReadAllOf(cluster.directory() + "/outside.out") ==
         "");
   INFO("last refusal: " << job.last_refusal());
   CHECK(hops >= 5);
@@ -208,7 +208,7 @@ TEST_CASE("processes of a job map files that differ in their bytes alone",
           "[sample]") {
   Cluster cluster;
   Spawn spawn;
-  spawn.out = cluster.folder() + "/out";
+  spawn.out = cluster.directory() + "/out";
   Job job(cluster, {}, {"/usr/bin/python3", "-c", kAlike}, spawn);
   REQUIRE(job.CommandPid() > 0);
   REQUIRE(Eventually([&] { return ReadAllOf(spawn.out) == "mapped\nmapped\n"; },
@@ -219,7 +219,7 @@ TEST_CASE("processes of a job map files that differ in their bytes alone",
     REQUIRE(Describe(moved.status) == "exit 0");
   }
   CHECK(cluster.Bodies("n2").size() == 2);
-  std::ofstream(cluster.folder() + "/moved").close();
+  std::ofstream(cluster.directory() + "/moved").close();
   CHECK(Describe(job.front().Wait(20s)) == "exit 0");
 }
 
@@ -266,8 +266,8 @@ TEST_CASE("a program away maps more files than the limit of open ones") {
   FewFiles few(100);
   Cluster cluster;
   Spawn spawn;
-  spawn.out = cluster.folder() + "/out";
-  spawn.err = cluster.folder() + "/err";
+  spawn.out = cluster.directory() + "/out";
+  spawn.err = cluster.directory() + "/err";
   Job job(cluster, {"--on", "n2"}, {"/usr/bin/python3", "-c", kManyMapped},
           spawn);
   auto said = [&](const std::string& text) {
@@ -280,10 +280,10 @@ TEST_CASE("a program away maps more files than the limit of open ones") {
   said("there\n");
   auto body = cluster.Bodies("n2");
   REQUIRE(body.size() == 1);
-  std::ofstream(cluster.folder() + "/begin").close();
+  std::ofstream(cluster.directory() + "/begin").close();
   said("there\n300\nTrue\n");
   CHECK(cluster.Bodies("n2") == body);  // it has not come home for any
-  std::ofstream(cluster.folder() + "/over").close();
+  std::ofstream(cluster.directory() + "/over").close();
   CHECK(Describe(job.front().Wait(20s)) == "exit 0");
 }
 

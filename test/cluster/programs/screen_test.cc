@@ -23,9 +23,9 @@ class Screen {
  public:
   // Natively without a cluster.
   Screen(const Cluster* cluster, const std::vector<std::string>& program,
-         const std::string& folder)
+         const std::string& directory)
       : cluster_(cluster),
-        terminal_(Command(cluster, program), Environment(cluster), folder) {}
+        terminal_(Command(cluster, program), Environment(cluster), directory) {}
 
   void Type(const std::string& keys) { terminal_.Type(keys); }
   void Sees(const std::string& text) {
@@ -86,13 +86,13 @@ class Screen {
 void CheckOnScreen(const std::string& setup,
                    const std::vector<std::string>& program,
                    const std::function<void(Screen&)>& drive) {
-  TemporaryFolder folder;
+  TemporaryDirectory directory;
   Cluster cluster(3);
   std::vector<RunResult> results;
   for (const Cluster* place : {static_cast<const Cluster*>(nullptr),
                                static_cast<const Cluster*>(&cluster)}) {
     INFO((place == nullptr ? "natively" : "away"));
-    std::string in = folder.path() + (place == nullptr ? "/native" : "/away");
+    std::string in = directory.path() + (place == nullptr ? "/native" : "/away");
     Spawn make;
     make.command = {
         "sh", "-ec",

@@ -24,34 +24,34 @@ struct Server {
   std::string clients;
 };
 
-Spawn Script(const std::string& folder, const std::string& script) {
+Spawn Script(const std::string& directory, const std::string& script) {
   Spawn spawn;
   spawn.command = {"sh", "-ec", script};
-  spawn.folder = folder;
+  spawn.directory = directory;
   return spawn;
 }
 
-std::string Prepare(const Server& server, const std::string& folder) {
-  REQUIRE(::mkdir(folder.c_str(), 0755) == 0);
-  auto made = RunToEnd(Script(folder, server.setup));
+std::string Prepare(const Server& server, const std::string& directory) {
+  REQUIRE(::mkdir(directory.c_str(), 0755) == 0);
+  auto made = RunToEnd(Script(directory, server.setup));
   INFO(made.err);
   REQUIRE(Describe(made.status) == "exit 0");
-  return folder;
+  return directory;
 }
 
 // It accepts connections when its clients get through once.
-std::string FirstAnswers(const Server& server, const std::string& folder) {
+std::string FirstAnswers(const Server& server, const std::string& directory) {
   struct stat info {};
   REQUIRE(Eventually(
-      [&] { return ::stat((folder + "/socket").c_str(), &info) == 0; }, 60s));
+      [&] { return ::stat((directory + "/socket").c_str(), &info) == 0; }, 60s));
   Output said;
   (void)Eventually(
       [&] {
-        said = RunToEnd(Script(folder, server.clients), 120s);
+        said = RunToEnd(Script(directory, server.clients), 120s);
         return Describe(said.status) == "exit 0";
       },
       10s);
-  INFO(said.out << said.err << ReadAllOf(folder + "/err"));
+  INFO(said.out << said.err << ReadAllOf(directory + "/err"));
   REQUIRE(Describe(said.status) == "exit 0");
   return said.out;
 }
@@ -61,42 +61,42 @@ struct Native {
   std::string status;
 };
 
-Native RunNatively(const Server& server, const std::string& folder) {
+Native RunNatively(const Server& server, const std::string& directory) {
   Spawn spawn;
   spawn.command = server.command;
-  spawn.folder = Prepare(server, folder);
-  spawn.out = folder + "/out";
-  spawn.err = folder + "/err";
+  spawn.directory = Prepare(server, directory);
+  spawn.out = directory + "/out";
+  spawn.err = directory + "/err";
   Child child(spawn);
   Native native;
-  native.answers = FirstAnswers(server, folder);
+  native.answers = FirstAnswers(server, directory);
   child.Kill(SIGTERM);
   native.status = Describe(child.Wait(20s));
   return native;
 }
 
 // Its clients come again and again until the file "stop" is there.
-Child StartClients(const Server& server, const std::string& folder,
+Child StartClients(const Server& server, const std::string& directory,
                    const std::string& answers) {
-  std::ofstream(folder + "/expected") << answers;
-  std::ofstream(folder + "/clients") << server.clients;
-  Spawn spawn = Script(folder,
+  std::ofstream(directory + "/expected") << answers;
+  std::ofstream(directory + "/clients") << server.clients;
+  Spawn spawn = Script(directory,
                        "while [ ! -e stop ]; do sh -e ./clients >answers; "
                        "cmp answers expected; echo; done");
-  spawn.out = folder + "/rounds";
-  spawn.err = folder + "/complaints";
+  spawn.out = directory + "/rounds";
+  spawn.err = directory + "/complaints";
   return Child(spawn);
 }
 
 void CheckServer(const Server& server) {
-  TemporaryFolder folder;
-  Native native = RunNatively(server, folder.path() + "/native");
+  TemporaryDirectory directory;
+  Native native = RunNatively(server, directory.path() + "/native");
   REQUIRE(!native.answers.empty());
 
   Cluster cluster(3);
   Spawn spawn;
-  const std::string moved = folder.path() + "/moved";
-  spawn.folder = Prepare(server, moved);
+  const std::string moved = directory.path() + "/moved";
+  spawn.directory = Prepare(server, moved);
   spawn.out = moved + "/out";
   spawn.err = moved + "/err";
   Job job(cluster, {}, server.command, spawn);

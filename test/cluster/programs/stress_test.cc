@@ -21,15 +21,15 @@ std::string WithoutSharing() {
 }
 
 std::vector<std::string> Stress(const std::string& what,
-                                const std::string& folder) {
+                                const std::string& directory) {
   return {"stress-ng", "--verify", "--" + what,   "1",
-          "--timeout", "1s",       "--temp-path", folder};
+          "--timeout", "1s",       "--temp-path", directory};
 }
 
-Spawn OutputTo(const std::string& folder, const std::string& what) {
+Spawn OutputTo(const std::string& directory, const std::string& what) {
   Spawn spawn;
-  spawn.out = folder + "/" + what + ".out";
-  spawn.err = folder + "/" + what + ".err";
+  spawn.out = directory + "/" + what + ".out";
+  spawn.err = directory + "/" + what + ".err";
   return spawn;
 }
 
@@ -71,12 +71,12 @@ void CheckHopping(const std::vector<std::string>& stressors) {
   int seen = 0;  // each a few times, unless the machine is busy
   for (const auto& what : stressors) {
     INFO(what);
-    auto command = Stress(what, cluster.folder());
+    auto command = Stress(what, cluster.directory());
     if (what == "forkheavy" || what == "resources") {
       command.insert(command.begin(), "SMALL_FILES=1");
     }
     command.insert(command.begin(), {"env", WithoutSharing()});
-    Spawn spawn = OutputTo(cluster.folder(), what);
+    Spawn spawn = OutputTo(cluster.directory(), what);
     Job job(cluster, {}, command, spawn);
     seen += Hop(cluster, job);
     CheckSuccess(job, spawn);
@@ -147,8 +147,8 @@ TEST_CASE("stress-ng verifies what a process has") {
 TEST_CASE("stress-ng verifies what it shares, wherever it is") {
   SkipTestWithout("stress-ng");
   Cluster cluster(2);
-  Spawn spawn = OutputTo(cluster.folder(), "cpu");
-  Job job(cluster, {}, Stress("cpu", cluster.folder()), spawn);
+  Spawn spawn = OutputTo(cluster.directory(), "cpu");
+  Job job(cluster, {}, Stress("cpu", cluster.directory()), spawn);
   REQUIRE(job.CommandPid() > 0);
   int moves = 0;
   while (job.front().Runs()) {

@@ -29,7 +29,7 @@ std::string SummaryOf(const std::string& said) {
              : "no summary: " + said;
 }
 
-Spawn Suite(const std::string& name, const std::string& folder) {
+Spawn Suite(const std::string& name, const std::string& directory) {
   Spawn spawn;
   // Some suites are over before a move, so each waits for the file "go".
   const char* const start = R"(
@@ -37,9 +37,9 @@ import os, runpy, time
 while not os.path.exists("go"): time.sleep(0.02)
 runpy.run_module("unittest", run_name="__main__", alter_sys=True))";
   spawn.command = {kPython, "-c", start, "-q", "test." + name};
-  spawn.folder = folder;
-  spawn.out = folder + "/" + name + ".out";
-  spawn.err = folder + "/" + name + ".err";
+  spawn.directory = directory;
+  spawn.out = directory + "/" + name + ".out";
+  spawn.err = directory + "/" + name + ".err";
   return spawn;
 }
 
@@ -54,7 +54,7 @@ int Hop(const Cluster& cluster, Job& job) {
     // Refused where it has ended, or has what cannot move.
     if (job.MoveTo(node) && node != "n1") {
       seen += cluster.Bodies(node).empty() ? 0 : 1;
-      std::ofstream(cluster.folder() + "/go").close();
+      std::ofstream(cluster.directory() + "/go").close();
     }
     std::this_thread::sleep_for(200ms);
   }
@@ -67,7 +67,7 @@ void CheckSuite(const std::string& name) {
       0) {
     SkipTest("libpython3.11-testsuite is not installed");
   }
-  TemporaryFolder native;
+  TemporaryDirectory native;
   std::ofstream(native.path() + "/go").close();
   Child at_home(Suite(name, native.path()));
   CHECK(Describe(at_home.Wait(100s)) == "exit 0");
@@ -75,7 +75,7 @@ void CheckSuite(const std::string& name) {
       SummaryOf(ReadAllOf(native.path() + "/" + name + ".err"));
 
   Cluster cluster(3);
-  Spawn spawn = Suite(name, cluster.folder());
+  Spawn spawn = Suite(name, cluster.directory());
   auto command = std::exchange(spawn.command, {});
   Job job(cluster, {}, command, spawn);
   int seen = Hop(cluster, job);

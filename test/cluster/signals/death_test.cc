@@ -288,9 +288,9 @@ for i in range(5):
   Cluster cluster;
   for (Mode mode : {Mode::kNative, Mode::kHopping}) {
     // Not hopping by itself: the child is moved below.
-    TemporaryFolder folder;
+    TemporaryDirectory directory;
     Spawn spawn;
-    spawn.out = folder.path() + "/out";
+    spawn.out = directory.path() + "/out";
     std::optional<Job> job;
     std::optional<Child> native;
     const std::vector<std::string> kCommand = {"/usr/bin/python3", "-c",

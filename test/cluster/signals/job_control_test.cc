@@ -31,7 +31,7 @@ class Shell {
         run_(cluster == nullptr || way == Way::kAdopted ? ""
                                                         : "ssirun --on n2 "),
         terminal_({"/bin/bash", "--norc", "--noprofile", "--noediting", "-i"},
-                  Environment(cluster, folder_.path()), folder_.path()) {
+                  Environment(cluster, directory_.path()), directory_.path()) {
     Do("PS1='ready> '");
   }
 
@@ -130,7 +130,7 @@ class Shell {
     return environment;
   }
 
-  TemporaryFolder folder_;
+  TemporaryDirectory directory_;
   const Cluster* cluster_;
   std::string run_;
   Terminal terminal_;

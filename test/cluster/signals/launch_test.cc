@@ -44,8 +44,8 @@ struct Started {
           words.insert(words.end(), program.begin(), program.end());
           Spawn spawn = cluster.Ours(words);
           spawn.new_session = true;  // so that it leads a group
-          spawn.out = cluster.folder() + "/out";
-          spawn.err = cluster.folder() + "/err";
+          spawn.out = cluster.directory() + "/out";
+          spawn.err = cluster.directory() + "/err";
           return spawn;
         }()),
         command(EarlyChild(front.pid())) {
@@ -72,7 +72,7 @@ void CheckEarlyDeath(const std::vector<std::string>& options, int signal) {
 
 void CheckEarlyStop(const std::vector<std::string>& options) {
   Cluster cluster;
-  const std::string may_end = cluster.folder() + "/may-end";
+  const std::string may_end = cluster.directory() + "/may-end";
   int seen_away = 0;
   // More, where each was met too late to leave.
   for (int i = 0; i < 4 || (!options.empty() && seen_away == 0 && i < 40);
@@ -91,7 +91,7 @@ void CheckEarlyStop(const std::vector<std::string>& options) {
     ::kill(job.command, SIGCONT);
     // Met so late that it was about to leave, it stays at home.
     auto stays = [&] {
-      std::string err = ReadAllOf(cluster.folder() + "/err");
+      std::string err = ReadAllOf(cluster.directory() + "/err");
       return err.find("runs at home") != std::string::npos &&
              err.find("is stopped") != std::string::npos;
     };
@@ -99,11 +99,11 @@ void CheckEarlyStop(const std::vector<std::string>& options) {
       REQUIRE((cluster.SeenComputing("n2") || stays()));
       seen_away += stays() ? 0 : 1;
     }
-    CHECK(ReadAllOf(cluster.folder() + "/out").empty());
+    CHECK(ReadAllOf(cluster.directory() + "/out").empty());
     std::ofstream(may_end).close();
     auto status = job.front.Wait(15s);
     CHECK(Describe(status) == "exit 0");
-    CHECK(ReadAllOf(cluster.folder() + "/out") == "ran\n");
+    CHECK(ReadAllOf(cluster.directory() + "/out") == "ran\n");
     std::filesystem::remove(may_end);
     if (!status) {
       ::kill(job.command, SIGKILL);

@@ -26,8 +26,8 @@ constexpr auto kLimit = 60s;
 class Sender {
  public:
   Sender()
-      : requests_(folder_.path() + "/requests"),
-        replies_(folder_.path() + "/replies") {
+      : requests_(directory_.path() + "/requests"),
+        replies_(directory_.path() + "/replies") {
     REQUIRE(::mkfifo(requests_.c_str(), 0600) == 0);
     REQUIRE(::mkfifo(replies_.c_str(), 0600) == 0);
     // Both ways, so that no open here or there depends on the other's.
@@ -106,7 +106,7 @@ class Sender {
            (mode == Mode::kAway ? subject.IsAway() : subject.hops() >= moves_);
   }
 
-  TemporaryFolder folder_;
+  TemporaryDirectory directory_;
   std::string requests_;
   std::string replies_;
   int in_ = -1;

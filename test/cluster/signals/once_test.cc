@@ -22,10 +22,10 @@ const std::string kSsirun = std::string(SSI_BIN_DIR) + "/ssirun";
 // Leads a session, as what notebooks and batch systems start.
 struct Counted {
   Counted(const Cluster& cluster, std::vector<std::string> before)
-      : out(cluster.folder() + "/out"), child([&] {
+      : out(cluster.directory() + "/out"), child([&] {
           before.push_back(kGuest);
           Spawn spawn = cluster.Ours(before);
-          spawn.folder = cluster.folder();
+          spawn.directory = cluster.directory();
           spawn.new_session = true;
           spawn.out = out;
           return spawn;
@@ -100,7 +100,7 @@ TEST_CASE("the same to a job in a space of its own") {
 TEST_CASE("a signal that a script sends to its own group") {
   Cluster cluster;
   for (const char* options : {"", "--on n2 "}) {
-    const std::string out = cluster.folder() + "/out";
+    const std::string out = cluster.directory() + "/out";
     Spawn spawn = cluster.Ours(
         {"/bin/sh", "-c",
          "trap : INT TERM; " + kSsirun + " " + options + kGuest +
@@ -110,7 +110,7 @@ TEST_CASE("a signal that a script sends to its own group") {
              "/proc/$!/task/$!/children) /dev/null | grep -q signals; do "
              "sleep 0.01; done; "
              "kill -TERM 0; kill -INT 0; kill -PROF $!; wait $!; exit $?"});
-    spawn.folder = cluster.folder();
+    spawn.directory = cluster.directory();
     spawn.new_session = true;
     Child script(spawn);
     CHECK(Describe(script.Wait(30s)) == "exit 0");
@@ -127,7 +127,7 @@ TEST_CASE("keys of a terminal, with a shell and without", "[sample]") {
     Terminal terminal(
         shell.empty() ? std::vector<std::string>{kSsirun, kGuest}
                       : std::vector<std::string>{"/bin/bash", "--norc", "-i"},
-        environment, cluster.folder());
+        environment, cluster.directory());
     if (!shell.empty()) {
       terminal.Type("ssirun " + kGuest + "\n");
     }

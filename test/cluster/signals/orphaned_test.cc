@@ -29,7 +29,7 @@ struct Run {
 // terminal says in the end.
 std::string OnTerminal(const Run& run, const std::string& script,
                        const std::vector<std::string>& meetings) {
-  TemporaryFolder folder;
+  TemporaryDirectory directory;
   std::map<std::string, std::string> environment = {
       {"LC_ALL", "C"},
       {"TERM", "dumb"},
@@ -40,14 +40,14 @@ std::string OnTerminal(const Run& run, const std::string& script,
   Terminal terminal(
       {"/bin/sh", "-c",
        run.before + "perl -e '" + kMeet + script + "'; echo \"st\"atus $?"},
-      environment, folder.path());
+      environment, directory.path());
   for (const auto& where : meetings) {
     INFO("at " << where);
     REQUIRE(terminal.Await("at " + where + "\r\n"));
     if (run.away) {
       REQUIRE(run.cluster->SeenComputing("n2"));
     }
-    std::ofstream(folder.path() + "/" + where).close();
+    std::ofstream(directory.path() + "/" + where).close();
   }
   (void)terminal.Await("status ", 15s);
   (void)terminal.Await("\n", 5s);

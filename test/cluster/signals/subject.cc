@@ -26,8 +26,8 @@ Subject::Subject(const Cluster* cluster, Mode mode,
                  const std::vector<std::string>& command, Spawn rest,
                  std::vector<std::string> options)
     : cluster_(cluster), mode_(mode) {
-  rest.out = folder_.path() + "/out";
-  rest.err = folder_.path() + "/err";
+  rest.out = directory_.path() + "/out";
+  rest.err = directory_.path() + "/err";
   if (mode == Mode::kNative) {
     rest.command = command;
     child_.emplace(rest);
@@ -119,10 +119,10 @@ std::optional<int> Subject::End(std::chrono::milliseconds limit) {
 }
 
 std::string Subject::out() const {
-  return ReadAllOf(folder_.path() + "/out");
+  return ReadAllOf(directory_.path() + "/out");
 }
 std::string Subject::err() const {
-  return ReadAllOf(folder_.path() + "/err");
+  return ReadAllOf(directory_.path() + "/err");
 }
 
 void CheckScenario(const Scenario& scenario) {

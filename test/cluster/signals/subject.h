@@ -56,7 +56,7 @@ class Subject {
 
   const Cluster* cluster_;
   Mode mode_;
-  TemporaryFolder folder_;
+  TemporaryDirectory directory_;
   std::optional<Child> child_;
   std::optional<Job> job_;
   pid_t pid_ = -1;

@@ -19,14 +19,14 @@ namespace {
 [[noreturn]] void RunLeader(
     const std::vector<char*>& arguments,
     const std::map<std::string, std::string>& environment,
-    const std::string& folder) {
+    const std::string& directory) {
   // What a shell keeps (its history) goes with the folder.
-  ::setenv("HOME", folder.c_str(), 1);
-  ::setenv("HISTFILE", (folder + "/history").c_str(), 1);
+  ::setenv("HOME", directory.c_str(), 1);
+  ::setenv("HISTFILE", (directory + "/history").c_str(), 1);
   for (const auto& [name, value] : environment) {
     ::setenv(name.c_str(), value.c_str(), 1);
   }
-  if (::chdir(folder.c_str()) != 0) {
+  if (::chdir(directory.c_str()) != 0) {
     ::_exit(121);
   }
   ::execvp(arguments[0], arguments.data());
@@ -48,7 +48,7 @@ std::vector<pid_t> MembersOf(pid_t session) {
 
 Terminal::Terminal(const std::vector<std::string>& command,
                    const std::map<std::string, std::string>& environment,
-                   const std::string& folder) {
+                   const std::string& directory) {
   std::vector<char*> arguments;
   for (const auto& argument : command) {
     arguments.push_back(const_cast<char*>(argument.c_str()));
@@ -57,7 +57,7 @@ Terminal::Terminal(const std::vector<std::string>& command,
   winsize size{24, 80, 0, 0};
   pid_ = ::forkpty(&master_, nullptr, nullptr, &size);
   if (pid_ == 0) {
-    RunLeader(arguments, environment, folder);
+    RunLeader(arguments, environment, directory);
   }
 }
 

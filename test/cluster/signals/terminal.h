@@ -17,7 +17,7 @@ class Terminal {
   // Starts `command` as leader of a session on a new terminal of 24 x 80.
   Terminal(const std::vector<std::string>& command,
            const std::map<std::string, std::string>& environment,
-           const std::string& folder);
+           const std::string& directory);
   // Hangs up, and kills what is left in the session.
   ~Terminal();
   Terminal(const Terminal&) = delete;

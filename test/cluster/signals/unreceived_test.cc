@@ -23,7 +23,7 @@ const std::vector<std::string> kAsks = {
 TEST_CASE("signals before the remote has seen a call", "[sample]") {
   Cluster cluster;
   Spawn spawn;
-  spawn.out = cluster.folder() + "/out";
+  spawn.out = cluster.directory() + "/out";
   Job job(cluster, {"--on", "n2"}, kAsks, spawn);
   REQUIRE(Eventually([&] { return ReadAllOf(spawn.out) == "asks\n"; }, 10s));
   REQUIRE(cluster.Bodies("n2").size() == 1);

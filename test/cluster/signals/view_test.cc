@@ -33,10 +33,10 @@ std::map<std::string, std::string> OnTerminal(const Cluster& cluster) {
 
 TEST_CASE("ps and kill see the same process away as at home", "[sample]") {
   Cluster cluster;
-  TemporaryFolder folder;
+  TemporaryDirectory directory;
   // Below a shell on a terminal: its group, session and terminal stay.
   Terminal terminal({"/bin/bash", "--norc", "--noediting", "-i"},
-                    OnTerminal(cluster), folder.path());
+                    OnTerminal(cluster), directory.path());
   terminal.Type("ssirun sleep 1234 &\n");
   pid_t pid = -1;
   REQUIRE(Eventually(
@@ -87,18 +87,18 @@ TEST_CASE("after it has come home strace attaches to it", "[sample]") {
   REQUIRE(subject.Await("ready"));
   std::string number = std::to_string(subject.pid());
   REQUIRE(Describe(cluster.Ssictl({"home", number}).status) == "exit 0");
-  TemporaryFolder folder;
+  TemporaryDirectory directory;
   Spawn spawn;
-  spawn.command = {"strace", "-o", folder.path() + "/trace", "-p", number};
-  spawn.err = folder.path() + "/err";
+  spawn.command = {"strace", "-o", directory.path() + "/trace", "-p", number};
+  spawn.err = directory.path() + "/err";
   Child strace(spawn);
   CHECK(Eventually(
       [&] {
-        return ReadAllOf(folder.path() + "/trace").find("getppid()") !=
+        return ReadAllOf(directory.path() + "/trace").find("getppid()") !=
                std::string::npos;
       },
       15s));
-  INFO(ReadAllOf(folder.path() + "/err"));
+  INFO(ReadAllOf(directory.path() + "/err"));
   CHECK(TracerOf(subject.pid()) == strace.pid());
   strace.Kill(SIGINT);
   CHECK(strace.Wait(10s));
@@ -117,10 +117,10 @@ TEST_CASE("a set-uid child of a program that came home has its privilege",
     SkipTest("needs root to make a set-uid program");
   }
   Cluster cluster;
-  TemporaryFolder folder;
+  TemporaryDirectory directory;
   // Not below a private folder: others must be able to execute it.
-  std::string program = folder.path() + "/who";
-  REQUIRE(::chmod(folder.path().c_str(), 0755) == 0);
+  std::string program = directory.path() + "/who";
+  REQUIRE(::chmod(directory.path().c_str(), 0755) == 0);
   Spawn copy;
   copy.command = {"cp", "/usr/bin/id", program};
   REQUIRE(Describe(RunToEnd(copy).status) == "exit 0");
@@ -131,12 +131,12 @@ TEST_CASE("a set-uid child of a program that came home has its privilege",
                    "$| = 1; print \"ready\\n\"; select undef, undef, undef, "
                    "0.05 until -e $ARGV[0]; system $ARGV[1], '-u'; print "
                    "\"done\\n\"",
-                   folder.path() + "/go", program});
+                   directory.path() + "/go", program});
   REQUIRE(subject.Await("ready"));
   REQUIRE(Describe(
               cluster.Ssictl({"home", std::to_string(subject.pid())}).status) ==
           "exit 0");
-  std::ofstream(folder.path() + "/go") << "x";
+  std::ofstream(directory.path() + "/go") << "x";
   REQUIRE(subject.End());
   CHECK(subject.out() == "ready\n1\ndone\n");
 }
@@ -165,7 +165,7 @@ TEST_CASE("by default a program at home is nobody's tracee", "[sample]") {
 
 TEST_CASE("raw keys and the terminal's settings, away", "[sample]") {
   Cluster cluster;
-  TemporaryFolder folder;
+  TemporaryDirectory directory;
   Terminal terminal({"ssirun", "--on", "n2", "/usr/bin/python3", "-c", R"(
 import os, sys, termios, tty
 old = termios.tcgetattr(0)
@@ -182,7 +182,7 @@ print('group', os.tcgetpgrp(0) == os.getpgrp())
 sys.stdout.flush()
 os.system('stty size')
 )"},
-                    OnTerminal(cluster), folder.path());
+                    OnTerminal(cluster), directory.path());
   REQUIRE(terminal.Await("raw now 1\r\n", 30s));
   CHECK(cluster.WaitForBodies("n2", 1));
   // Raw: the terminal makes no signal of ^C and no line end of CR.
@@ -200,36 +200,36 @@ os.system('stty size')
 
 TEST_CASE("less and vim on a terminal, away") {
   Cluster cluster;
-  TemporaryFolder folder;
-  std::ofstream(folder.path() + "/text") << "first line\nsecond line\n";
+  TemporaryDirectory directory;
+  std::ofstream(directory.path() + "/text") << "first line\nsecond line\n";
   {
     Terminal less({"ssirun", "--on", "n2", "less", "text"}, OnTerminal(cluster),
-                  folder.path());
+                  directory.path());
     CHECK(less.Await("second line", 30s));
     CHECK(cluster.Bodies("n2").size() == 1);
     less.Type("q");
     CHECK(Describe(less.Wait(15s)) == "exit 0");
   }
   Terminal vim({"ssirun", "--on", "n2", "vim", "-u", "NONE", "-n", "text"},
-               OnTerminal(cluster), folder.path());
+               OnTerminal(cluster), directory.path());
   CHECK(vim.Await("second line", 30s));
   vim.Type("Onew line\x1b:wq\r");
   CHECK(Describe(vim.Wait(15s)) == "exit 0");
-  CHECK(ReadAllOf(folder.path() + "/text") ==
+  CHECK(ReadAllOf(directory.path() + "/text") ==
         "new line\nfirst line\nsecond line\n");
 }
 
 TEST_CASE("the terminal is hung up under a program that is away") {
   Cluster cluster;
-  TemporaryFolder folder;
+  TemporaryDirectory directory;
   Terminal terminal({"ssirun", "--on", "n2", "perl", "-e",
                      "$SIG{HUP} = sub {open F, '>', 'hup'; print F 'x'; close "
                      "F; exit}; $| = 1; print \"ready\\n\"; sleep 1000"},
-                    OnTerminal(cluster), folder.path());
+                    OnTerminal(cluster), directory.path());
   REQUIRE(terminal.Await("ready", 30s));
   CHECK(cluster.WaitForBodies("n2", 1));
   terminal.HangUp();
-  CHECK(Eventually([&] { return ReadAllOf(folder.path() + "/hup") == "x"; },
+  CHECK(Eventually([&] { return ReadAllOf(directory.path() + "/hup") == "x"; },
                    15s));
   CHECK(terminal.Wait(15s));
   CHECK(cluster.WaitForBodies("n2", 0, 15s));

@@ -18,7 +18,7 @@ TEST_CASE("ends-soon saves what has checkpoints, and names what will be lost",
           "[sample]") {
   (void)CriuOrSkip();
   Cluster cluster;
-  const std::string saved = cluster.folder() + "/saved";
+  const std::string saved = cluster.directory() + "/saved";
   Job kept(cluster, {"--checkpoint", saved, "--every", "0"}, kLoop);
   CHECK(Eventually(
       [&] {
@@ -49,7 +49,7 @@ TEST_CASE("a stopped guest leaves a node that ends, and stays stopped",
       "pass", "time.sleep(99)", "select.epoll().poll(99)", "signal.pause()");
   CAPTURE(waits);
   Cluster cluster;
-  const std::string ready = cluster.folder() + "/ready";
+  const std::string ready = cluster.directory() + "/ready";
   Job job(cluster, {"--on", "n2"},
           {"/usr/bin/python3", "-c",
            "import os, select, signal, sys, threading, time\n"

@@ -12,7 +12,7 @@ namespace {
 void CheckJob(const std::map<std::string, std::string>& job,
               const std::string& variable, const std::string& node_file) {
   const Servers hosts({"b", "c"});
-  const std::string path = hosts.FolderOf("home") + "/nodes";
+  const std::string path = hosts.DirectoryOf("home") + "/nodes";
   std::ofstream(path) << node_file;
   auto in_job = [&](const std::string& command) {
     Spawn spawn = hosts.AtHome({std::string(SSI_BIN_DIR) + "/ssictl", command});

@@ -37,7 +37,7 @@ class UpJob {
   // `options`: the lines for sbatch, without "#SBATCH".
   UpJob(const Slurm& slurm, const std::vector<std::string>& options)
       : slurm_(slurm) {
-    const std::string script = slurm.folder() + "/script";
+    const std::string script = slurm.directory() + "/script";
     std::ofstream file(script);
     file << "#!/bin/sh\n";
     for (const auto& line : options) {
@@ -46,7 +46,7 @@ class UpJob {
     file << "ssictl up; echo \"status $?\"; exec sleep infinity\n";
     file.close();
     id_ = slurm.Submit({script});
-    const std::string out = slurm.folder() + "/slurm-" + id_ + ".out";
+    const std::string out = slurm.directory() + "/slurm-" + id_ + ".out";
     (void)Eventually(
         [&] { return ReadAllOf(out).find("status") != std::string::npos; },
         60s);
@@ -137,16 +137,16 @@ TEST_CASE("a node that Slurm loses does not end the others", "[sample]") {
                    "ssictl up && echo $SLURM_JOB_ID >job && read -r x <go && "
                    "" + WhereOn("n1") +
                        "; ssictl leave >/dev/null"});
-  typed.environment["SSI_RUNTIME_DIR"] = slurm.folder() + "/login";
+  typed.environment["SSI_RUNTIME_DIR"] = slurm.directory() + "/login";
   typed.environment["SLURM_OOM_KILL_STEP"] = "1";
-  typed.out = slurm.folder() + "/out";
-  typed.err = slurm.folder() + "/err";
+  typed.out = slurm.directory() + "/out";
+  typed.err = slurm.directory() + "/err";
   (void)slurm.Run({"mkfifo", "go"});
   Child login(typed);
   std::string job;
   (void)Eventually(
       [&] {
-        return (job = ReadAllOf(slurm.folder() + "/job")).ends_with('\n');
+        return (job = ReadAllOf(slurm.directory() + "/job")).ends_with('\n');
       },
       40s);
   INFO(ReadAllOf(typed.out) << ReadAllOf(typed.err));

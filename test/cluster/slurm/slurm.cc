@@ -110,14 +110,14 @@ Slurm::Needs::Needs() {
 }
 
 Slurm::Slurm(const std::map<std::string, std::string>& environment, Nodes nodes)
-    : work_(folder_.path() + "/work") {
+    : work_(directory_.path() + "/work") {
   for (const char* name : {"work", "home", "state", "spool.n1", "spool.n2"}) {
-    fs::create_directory(folder_.path() + "/" + name);
+    fs::create_directory(directory_.path() + "/" + name);
   }
   const char* path = std::getenv("PATH");
   environment_ = {
-      {"SLURM_CONF", folder_.path() + "/slurm.conf"},
-      {"HOME", folder_.path() + "/home"},
+      {"SLURM_CONF", directory_.path() + "/slurm.conf"},
+      {"HOME", directory_.path() + "/home"},
       {"PATH",
        std::string(SSI_BIN_DIR) + ":" + (path ? path : "/usr/bin:/bin")},
       {"SSI_RUNTIME_DIR", ""},
@@ -126,9 +126,9 @@ Slurm::Slurm(const std::map<std::string, std::string>& environment, Nodes nodes)
   for (const auto& [name, value] : environment) {
     environment_[name] = value;
   }
-  WriteKey(folder_.path() + "/munge.key");
+  WriteKey(directory_.path() + "/munge.key");
   WriteConfiguration(nodes);
-  const std::string munge = folder_.path() + "/munge";
+  const std::string munge = directory_.path() + "/munge";
   Start("munged",
         {"munged", "--foreground",
          "--force",  // a folder that only root can enter will do
@@ -144,7 +144,7 @@ Slurm::Slurm(const std::map<std::string, std::string>& environment, Nodes nodes)
         return Run({"sinfo", "-h", "-o", "%D %T"}).out == "2 idle\n";
       },
       30s);
-  INFO(Run({"sinfo"}).out << ReadAllOf(folder_.path() + "/slurmctld.log"));
+  INFO(Run({"sinfo"}).out << ReadAllOf(directory_.path() + "/slurmctld.log"));
   REQUIRE(ready);
 }
 
@@ -170,8 +170,8 @@ Slurm::~Slurm() {
 void Slurm::WriteConfiguration(Nodes nodes) const {
   const auto ports = FreePorts();
   const std::string host = HostName();
-  const std::string& folder = folder_.path();
-  std::ofstream file(folder + "/slurm.conf");
+  const std::string& directory = directory_.path();
+  std::ofstream file(directory + "/slurm.conf");
   file << kConfiguration << "SlurmctldHost=" << host << "(127.0.0.1)\n"
        << "SlurmctldPort=" << ports[0]
        << "\n"
@@ -180,15 +180,15 @@ void Slurm::WriteConfiguration(Nodes nodes) const {
        << "FirstJobId=" << ::getpid() % 600'000 * 100 + 1
        << "\n"
        // How long a job that is queued again waits, too.
-       << "AuthInfo=socket=" << folder << "/munge,cred_expire=5\n"
-       << "StateSaveLocation=" << folder << "/state\n"
-       << "SlurmdSpoolDir=" << folder << "/spool.%n\n"
-       << "SlurmctldPidFile=" << folder << "/slurmctld.pid\n"
-       << "SlurmdPidFile=" << folder << "/slurmd.%n.pid\n";
+       << "AuthInfo=socket=" << directory << "/munge,cred_expire=5\n"
+       << "StateSaveLocation=" << directory << "/state\n"
+       << "SlurmdSpoolDir=" << directory << "/spool.%n\n"
+       << "SlurmctldPidFile=" << directory << "/slurmctld.pid\n"
+       << "SlurmdPidFile=" << directory << "/slurmd.%n.pid\n";
   const char* has = "CPUs=1";
   if (nodes == Nodes::kWithGpus) {
     // Any device will do for Slurm.
-    std::ofstream(folder + "/gres.conf") << "Name=gpu File=/dev/tty[1-2]\n";
+    std::ofstream(directory + "/gres.conf") << "Name=gpu File=/dev/tty[1-2]\n";
     file << "GresTypes=gpu\nSlurmdParameters=config_overrides\n";
     has = "CPUs=2 Gres=gpu:2";
   }
@@ -201,8 +201,8 @@ void Slurm::WriteConfiguration(Nodes nodes) const {
 
 void Slurm::Start(const std::string& name, std::vector<std::string> command) {
   Spawn spawn;
-  spawn.out = folder_.path() + "/" + name + ".out";
-  spawn.err = folder_.path() + "/" + name + ".log";
+  spawn.out = directory_.path() + "/" + name + ".out";
+  spawn.err = directory_.path() + "/" + name + ".log";
   spawn.command = std::move(command);
   spawn.environment = environment_;
   daemons_.emplace_back(spawn);
@@ -212,7 +212,7 @@ Spawn Slurm::Typed(std::vector<std::string> command) const {
   Spawn spawn;
   spawn.command = std::move(command);
   spawn.environment = environment_;
-  spawn.folder = work_;
+  spawn.directory = work_;
   return spawn;
 }
 

@@ -31,7 +31,7 @@ class Slurm {
   Slurm& operator=(Slurm&&) = delete;
 
   // Where jobs are submitted: empty at first, with a home of its own beside it.
-  [[nodiscard]] const std::string& folder() const { return work_; }
+  [[nodiscard]] const std::string& directory() const { return work_; }
   // For a program that its user starts there.
   [[nodiscard]] Spawn Typed(std::vector<std::string> command) const;
   // A command of Slurm or of ours, as its user types it there.
@@ -58,7 +58,7 @@ class Slurm {
   void Start(const std::string& name, std::vector<std::string> command);
 
   Needs needs_;
-  TemporaryFolder folder_;
+  TemporaryDirectory directory_;
   std::string work_;
   std::map<std::string, std::string> environment_;
   std::list<Child> daemons_;  // in the order of their start

@@ -19,8 +19,8 @@ using namespace std::chrono_literals;
 namespace fs = std::filesystem;
 
 // Computes until there is the file `more`, with a number that it alone knows.
-void WriteSimulation(const std::string& folder) {
-  const std::string path = folder + "/simulate";
+void WriteSimulation(const std::string& directory) {
+  const std::string path = directory + "/simulate";
   std::ofstream file(path);
   file << R"(#!/usr/bin/mawk -f
 BEGIN {
@@ -29,7 +29,7 @@ BEGIN {
   print "begins with", number
   fflush()
   while ((getline line < ")"
-       << folder << R"(/more") < 0)
+       << directory << R"(/more") < 0)
     for (i = 0; i < 1000000; ++i)
       sum += i
   print "ends with", number
@@ -66,11 +66,11 @@ void CheckThatProgramOutlivesJob(
     std::vector<std::string> options, std::chrono::seconds limit,
     const std::function<void(Slurm&, const std::string& job)>& warn) {
   Slurm slurm({{"SSI_CRIU", CriuOrSkip()}});
-  WriteSimulation(slurm.folder());
+  WriteSimulation(slurm.directory());
   options.push_back(std::string(SSI_SOURCE_DIR) + "/share/examples/ssi.sbatch");
   const std::string job = slurm.Submit(options);
-  const std::string result = slurm.folder() + "/run-" + job + "/result";
-  const std::string log = slurm.folder() + "/slurm-" + job + ".out";
+  const std::string result = slurm.directory() + "/run-" + job + "/result";
+  const std::string log = slurm.directory() + "/slurm-" + job + ".out";
   bool begun = Eventually([&] { return !FirstLineOf(result).empty(); }, 40s);
   INFO("the job says: " << ReadAllOf(log));
   REQUIRE(begun);
@@ -97,10 +97,10 @@ void CheckThatProgramOutlivesJob(
       limit);
   INFO("then it says: " << ReadAllOf(log));
   REQUIRE(again);
-  std::ofstream(slurm.folder() + "/more") << "\n";
+  std::ofstream(slurm.directory() + "/more") << "\n";
   CHECK(Eventually([&] { return slurm.StateOf(job) == "COMPLETED"; }, 60s));
   CHECK(ReadAllOf(result) == WholeAfter(first));
-  CHECK_FALSE(fs::exists(slurm.folder() + "/saved-" + job));
+  CHECK_FALSE(fs::exists(slurm.directory() + "/saved-" + job));
   for (const char* node : {"n1", "n2"}) {
     std::string left = "/tmp/ssi-0-slurm-" + job + "-" + node;
     CHECK(Eventually([&] { return !fs::exists(left); }, 10s));
@@ -123,15 +123,15 @@ TEST_CASE("a program outlives the time that its job may take") {
 TEST_CASE("the nodes of a job help a cluster outside, until they are warned",
           "[sample]") {
   Slurm slurm;
-  WriteSimulation(slurm.folder());
+  WriteSimulation(slurm.directory());
   Spawn typed = slurm.Typed({"salloc", "--nodes=2", "sh", "-c",
                              "ssictl up && ssirun --on n2 ./simulate >result; "
                              "ssictl leave"});
-  typed.environment["SSI_RUNTIME_DIR"] = slurm.folder() + "/login";
-  typed.out = slurm.folder() + "/out";
-  typed.err = slurm.folder() + "/err";
+  typed.environment["SSI_RUNTIME_DIR"] = slurm.directory() + "/login";
+  typed.out = slurm.directory() + "/out";
+  typed.err = slurm.directory() + "/err";
   Child login(typed);
-  const std::string result = slurm.folder() + "/result";
+  const std::string result = slurm.directory() + "/result";
   bool begun = Eventually([&] { return !FirstLineOf(result).empty(); }, 40s);
   INFO(ReadAllOf(typed.out) << ReadAllOf(typed.err));
   REQUIRE(begun);
@@ -142,7 +142,7 @@ TEST_CASE("the nodes of a job help a cluster outside, until they are warned",
   // As #SBATCH --signal=USR1@... does it.
   slurm.Run({"scancel", "--signal=USR1", job.substr(0, job.find('\n'))});
   CHECK(Eventually([&] { return Cluster::BodiesBelow(away).empty(); }, 20s));
-  std::ofstream(slurm.folder() + "/more") << "\n";
+  std::ofstream(slurm.directory() + "/more") << "\n";
   CHECK(Describe(login.Wait(40s)) == "exit 0");
   CHECK(ReadAllOf(result) == WholeAfter(FirstLineOf(result)));
 }

@@ -46,7 +46,7 @@ class Pipeline {
                                 " --on n2 perl ../program | cat > output; "
                                 "exit ${PIPESTATUS[0]}";
     Spawn spawn = cluster_.Ours({"bash", "-c", command});
-    spawn.folder = Path("work");
+    spawn.directory = Path("work");
     spawn.in = Path("input");
     spawn.err = Path("err");
     // Both ends, so that neither open waits.
@@ -94,12 +94,12 @@ class Pipeline {
     std::ofstream(Path("lines")) << input_;
     Spawn spawn;
     spawn.command = {"perl", "../program"};
-    spawn.folder = Path("native");
+    spawn.directory = Path("native");
     spawn.in = Path("lines");
     return RunToEnd(spawn);
   }
   [[nodiscard]] std::string Path(const std::string& name) const {
-    return cluster_.folder() + "/" + name;
+    return cluster_.directory() + "/" + name;
   }
 
  private:

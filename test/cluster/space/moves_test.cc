@@ -41,9 +41,9 @@ TEST_CASE("a process of a job in a space moves there and back", "[sample]") {
   Spawn spawn =
       cluster.Ours({std::string(SSI_BIN_DIR) + "/ssirun", "--checkpoint",
                     "checkpoints", "--stats", "stats", "perl", "-e", kProgram});
-  spawn.folder = cluster.folder();
-  spawn.out = cluster.folder() + "/out";
-  spawn.err = cluster.folder() + "/err";
+  spawn.directory = cluster.directory();
+  spawn.out = cluster.directory() + "/out";
+  spawn.err = cluster.directory() + "/err";
   Child job(spawn);
   INFO(ReadAllOf(spawn.err));
   const std::string perl = std::to_string(FindBelow(job.pid(), "perl"));
@@ -54,7 +54,7 @@ TEST_CASE("a process of a job in a space moves there and back", "[sample]") {
   CHECK(std::stoi(inside) > 300);  // not the same low one for every job
   std::string told;
   auto tells_its_number = [&] {
-    std::ofstream(cluster.folder() + "/ask") << "\n";
+    std::ofstream(cluster.directory() + "/ask") << "\n";
     told += inside;
     bool good =
         Eventually([&] { return ReadAllOf(spawn.out) == told; }, kLimit);
@@ -78,9 +78,9 @@ TEST_CASE("a process of a job in a space moves there and back", "[sample]") {
   CHECK(cluster.WaitForBodies("n2", 0));
   tells_its_number();
 
-  std::ofstream(cluster.folder() + "/end") << "\n";
+  std::ofstream(cluster.directory() + "/end") << "\n";
   CHECK(Describe(job.Wait(kLimit)) == "exit 7");
-  CHECK_THAT(ReadAllOf(cluster.folder() + "/stats"),
+  CHECK_THAT(ReadAllOf(cluster.directory() + "/stats"),
              Catch::Contains("\"pid\": " + perl));
 }
 

@@ -40,14 +40,14 @@ TEST_CASE("a job goes on from a copy of its checkpoint on another node",
           "[sample]") {
   (void)CriuOrSkip();
   Cluster cluster(3);
-  const std::string work = cluster.folder() + "/work";
+  const std::string work = cluster.directory() + "/work";
   std::filesystem::create_directory(work);
   Spawn spawn = cluster.Ours({std::string(SSI_BIN_DIR) + "/ssirun",
                               "--checkpoint", "../saved", "--every", "0",
                               "--replicas", "2", "perl", "-e", kProgram});
-  spawn.folder = work;
-  spawn.out = cluster.folder() + "/out";
-  spawn.err = cluster.folder() + "/err";
+  spawn.directory = work;
+  spawn.out = cluster.directory() + "/out";
+  spawn.err = cluster.directory() + "/err";
   std::optional<Child> job(spawn);
   INFO(ReadAllOf(spawn.err));
   REQUIRE(
@@ -68,7 +68,7 @@ TEST_CASE("a job goes on from a copy of its checkpoint on another node",
   job->Kill(SIGKILL);
   job.reset();
   ::kill(cluster.daemon("n1"), SIGKILL);
-  std::filesystem::remove_all(cluster.folder() + "/saved");
+  std::filesystem::remove_all(cluster.directory() + "/saved");
   std::filesystem::remove_all(work);
   std::string told;
   REQUIRE(Eventually(
@@ -78,13 +78,13 @@ TEST_CASE("a job goes on from a copy of its checkpoint on another node",
       },
       kLimit));
   const auto at = told.find("ssirun --restart ") + 17;
-  const std::string folder = told.substr(at, told.find('`', at) - at);
+  const std::string directory = told.substr(at, told.find('`', at) - at);
   INFO(told);
-  REQUIRE(std::filesystem::exists(folder));
+  REQUIRE(std::filesystem::exists(directory));
 
-  std::ofstream(cluster.folder() + "/go") << "\n";
+  std::ofstream(cluster.directory() + "/go") << "\n";
   Spawn again = cluster.Ours({std::string(SSI_BIN_DIR) + "/ssirun", "--restart",
-                              folder, "--rollback"});
+                              directory, "--rollback"});
   again.environment["SSI_CONTROL"] = "/none";
   Output done = RunToEnd(again, kLimit);
   INFO(done.err);

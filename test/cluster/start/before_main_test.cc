@@ -10,7 +10,7 @@ namespace {
 Output Run(const Cluster& cluster, const std::string& what,
            const std::vector<std::string>& before) {
   Spawn spawn = cluster.Ours(before);
-  spawn.folder = cluster.folder();
+  spawn.directory = cluster.directory();
   spawn.environment["BEFORE_MAIN"] = what;
   spawn.command.insert(
       spawn.command.end(),

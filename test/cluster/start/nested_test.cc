@@ -32,7 +32,7 @@ TEST_CASE("ssirun inside a job adds nothing between caller and command",
 TEST_CASE("ssirun --on inside a job begins the command there", "[sample]") {
   const Cluster cluster;
   Spawn spawn;
-  spawn.out = cluster.folder() + "/out";
+  spawn.out = cluster.directory() + "/out";
   Job job(cluster, {},
           {"sh", "-c",
            Nested("--on n2",
@@ -44,7 +44,7 @@ TEST_CASE("ssirun --on inside a job begins the command there", "[sample]") {
   // One job, with the shell and the command.
   const std::string jobs = cluster.Ssictl({"jobs", "--json"}).out;
   CHECK(jobs.find("\"job\"") == jobs.rfind("\"job\""));
-  std::ofstream(cluster.folder() + "/seen") << "\n";
+  std::ofstream(cluster.directory() + "/seen") << "\n";
   CHECK(Describe(job.front().Wait(20s)) == "exit 0");
   CHECK(ReadAllOf(spawn.out) == "3\n");
 }

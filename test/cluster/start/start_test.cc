@@ -31,17 +31,17 @@ TEST_CASE("closed streams are closed for the command, home and away",
           "[sample]") {
   Cluster cluster;
   auto here = cluster.Ours({});
-  here.folder = cluster.folder();
+  here.directory = cluster.directory();
   const std::string look =
       " sh -c 's=; for i in 0 1 2; do test -e /proc/$$/fd/$i; s=$s$?; done; "
       "echo $s >seen' ";
   for (const char* how : {"0<&-", "1>&-", "2>&-", "0<&- 1>&- 2>&-"}) {
     auto seen = [&](const std::string& before) {
-      ::unlink((cluster.folder() + "/seen").c_str());
+      ::unlink((cluster.directory() + "/seen").c_str());
       auto run = RunToEnd(Shell(before + look + how, here));
       INFO(before << how << ": " << run.err);
       CHECK(Describe(run.status) == "exit 0");
-      return ReadAllOf(cluster.folder() + "/seen");
+      return ReadAllOf(cluster.directory() + "/seen");
     };
     std::string natively = seen("");
     CHECK_THAT(natively, Contains("1"));
@@ -50,16 +50,16 @@ TEST_CASE("closed streams are closed for the command, home and away",
     CHECK(seen("ssirun --on n2") == natively);
     CHECK(seen("ssirun --stats stats") == natively);
   }
-  CHECK_THAT(ReadAllOf(cluster.folder() + "/stats"), Contains("\"hops\""));
+  CHECK_THAT(ReadAllOf(cluster.directory() + "/stats"), Contains("\"hops\""));
 }
 
 TEST_CASE("with closed streams nothing of ours prints into a file",
           "[sample]") {
-  TemporaryFolder folder;
+  TemporaryDirectory directory;
   Spawn spawn;
-  spawn.folder = folder.path();
-  spawn.environment["SSI_RUNTIME_DIR"] = folder.path() + "/run";
-  spawn.environment["SSI_KEY"] = folder.path() + "/key";
+  spawn.directory = directory.path();
+  spawn.environment["SSI_RUNTIME_DIR"] = directory.path() + "/run";
+  spawn.environment["SSI_KEY"] = directory.path() + "/key";
   // The daemon keeps no terminal, and has none of its own files as one.
   auto run = RunToEnd(
       Shell("exec 0<&- 1>&- 2>&-; ssictl init && ssid --name a --listen "
@@ -67,11 +67,11 @@ TEST_CASE("with closed streams nothing of ours prints into a file",
             "ssictl nodes >nodes && ssimon --once >once && ssictl leave >left",
             spawn));
   CHECK(Describe(run.status) == "exit 0");
-  CHECK(ReadAllOf(folder.path() + "/key").size() == 65);
-  CHECK_THAT(ReadAllOf(folder.path() + "/nodes"), Contains("a "));
-  CHECK_THAT(ReadAllOf(folder.path() + "/once"), Contains("a "));
-  CHECK_THAT(ReadAllOf(folder.path() + "/left"), Contains("left the cluster"));
-  CHECK_THAT(ReadAllOf(folder.path() + "/run/ssid.log"), Contains("ends"));
+  CHECK(ReadAllOf(directory.path() + "/key").size() == 65);
+  CHECK_THAT(ReadAllOf(directory.path() + "/nodes"), Contains("a "));
+  CHECK_THAT(ReadAllOf(directory.path() + "/once"), Contains("a "));
+  CHECK_THAT(ReadAllOf(directory.path() + "/left"), Contains("left the cluster"));
+  CHECK_THAT(ReadAllOf(directory.path() + "/run/ssid.log"), Contains("ends"));
   // Who gets half of an answer must know.
   run = RunToEnd(Shell("ssictl --version >/dev/full", spawn));
   CHECK(Describe(run.status) == "exit 1");
@@ -85,8 +85,8 @@ TEST_CASE("options can be written together, and end where CMD begins",
           "[sample]") {
   Cluster cluster;
   auto here = cluster.Ours({});
-  here.folder = cluster.folder();
-  std::ofstream(cluster.folder() + "/jobs") << "echo ran\n";
+  here.directory = cluster.directory();
+  std::ofstream(cluster.directory() + "/jobs") << "echo ran\n";
   for (const char* command :
        {"ssirun -vr n2 echo ran", "ssirun -rn2 echo ran",
         "ssirun -r n2 -- echo ran", "ssirun --on=n2 -v echo ran",
@@ -171,10 +171,10 @@ TEST_CASE("a command may end at any moment of the supervisor's change",
 // As one of another version might.
 TEST_CASE("a daemon that does not take the job costs the command nothing",
           "[sample]") {
-  TemporaryFolder folder;
+  TemporaryDirectory directory;
   Spawn spawn;
-  spawn.folder = folder.path();
-  const std::string path = folder.path() + "/control";
+  spawn.directory = directory.path();
+  const std::string path = directory.path() + "/control";
   auto listener = ListenUnix(path);
   REQUIRE(listener);
   REQUIRE(SetNonBlocking(listener->get(), false));
@@ -198,10 +198,10 @@ TEST_CASE("a daemon that does not take the job costs the command nothing",
 
 TEST_CASE("ssirun finds its large part where it is itself, or says where not",
           "[sample]") {
-  TemporaryFolder folder;
+  TemporaryDirectory directory;
   Spawn spawn;
-  spawn.folder = folder.path();
-  spawn.environment["SSI_RUNTIME_DIR"] = folder.path() + "/run";
+  spawn.directory = directory.path();
+  spawn.environment["SSI_RUNTIME_DIR"] = directory.path() + "/run";
   auto run = RunToEnd(
       Shell("ln -s $(command -v ssirun) run-it && ./run-it --version", spawn));
   CHECK_THAT(run.out, StartsWith("ssirun "));
@@ -215,7 +215,7 @@ TEST_CASE("ssirun finds its large part where it is itself, or says where not",
   CHECK(run.err ==
         "ssirun: cannot execute none: No such file or directory\n"
         "ssirun: cannot execute " +
-            folder.path() +
+            directory.path() +
             "/ssi-job, a part of it: No such file or directory\n");
 }
 
@@ -239,11 +239,11 @@ TEST_CASE("a process that is where it is to go is no failure", "[sample]") {
 
 TEST_CASE("a job of cron finds the ssid of a login session, also after that",
           "[sample]") {
-  TemporaryFolder folder;
+  TemporaryDirectory directory;
   Spawn spawn;
-  spawn.folder = folder.path();
+  spawn.directory = directory.path();
   // With a /tmp and a /run of its own: another ssid may serve on this machine.
-  std::ofstream(folder.path() + "/session") << R"(
+  std::ofstream(directory.path() + "/session") << R"(
 bin=$(dirname $(command -v ssirun))
 mount -t tmpfs none /run && mkdir /run/bin || exit 77
 mount --bind "$bin" /run/bin && mount -t tmpfs none /tmp || exit 77
@@ -293,10 +293,10 @@ TEST_CASE("on a cluster for trying, what is at home may use all CPUs",
 }
 
 TEST_CASE("messages name HOME, and no folder of others to change", "[sample]") {
-  TemporaryFolder folder;
+  TemporaryDirectory directory;
   Spawn spawn;
-  spawn.folder = folder.path();
-  spawn.environment["SSI_RUNTIME_DIR"] = folder.path() + "/run";
+  spawn.directory = directory.path();
+  spawn.environment["SSI_RUNTIME_DIR"] = directory.path() + "/run";
   auto run = RunToEnd(
       Shell("mkdir open && chmod 755 open && SSI_KEY=$PWD/open/key ssictl init",
             spawn));

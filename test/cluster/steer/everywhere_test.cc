@@ -78,8 +78,8 @@ TEST_CASE("who names a process or node that is not there is told", "[sample]") {
 
 TEST_CASE("a batch tells how far it is", "[sample]") {
   Cluster cluster;
-  TemporaryFolder folder;
-  const std::string lines = folder.path() + "/lines";
+  TemporaryDirectory directory;
+  const std::string lines = directory.path() + "/lines";
   std::ofstream(lines) << "true\nfalse\nsleep 1000\nsleep 1000\n";
   Spawn spawn =
       cluster.Ours({std::string(SSI_BIN_DIR) + "/ssirun", "-S", "2", lines});

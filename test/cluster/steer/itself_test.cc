@@ -17,10 +17,10 @@ using namespace std::chrono_literals;
 std::string OutputOfMoving(const Cluster& cluster,
                            std::vector<std::string> command) {
   Spawn spawn;
-  spawn.out = cluster.folder() + "/out";
+  spawn.out = cluster.directory() + "/out";
   Job job(cluster, {}, std::move(command), spawn);
   CHECK(cluster.SeenComputing("n2"));
-  std::ofstream(cluster.folder() + "/seen") << "";
+  std::ofstream(cluster.directory() + "/seen") << "";
   CHECK(Describe(job.front().Wait(20s)) == "exit 0");
   CHECK(cluster.WaitForBodies("n2", 0));
   return ReadAllOf(spawn.out);
@@ -58,10 +58,10 @@ TEST_CASE("a program has its child go on on another node", "[sample]") {
 TEST_CASE("a program executes another one on another node", "[sample]") {
   Cluster cluster;
   Spawn spawn;
-  spawn.out = cluster.folder() + "/out";
+  spawn.out = cluster.directory() + "/out";
   Job job(cluster, {}, {kPlacer, "n2", "exec"}, spawn);
   CHECK(cluster.SeenComputing("n2"));
-  std::ofstream(cluster.folder() + "/seen") << "";
+  std::ofstream(cluster.directory() + "/seen") << "";
   CHECK(Describe(job.front().Wait(20s)) == "exit 5");
   CHECK(ReadAllOf(spawn.out) ==
         "exec: No such file or directory\n"
@@ -85,7 +85,7 @@ TEST_CASE("a program hears on another node that a third one leaves",
           "[sample]") {
   Cluster cluster(3);
   Spawn spawn;
-  spawn.out = cluster.folder() + "/out";
+  spawn.out = cluster.directory() + "/out";
   Job job(cluster, {"--on", "n3"},
           {std::string(SSI_GUEST_DIR) + "/hears_events", "n2"}, spawn);
   CHECK(Eventually([&] { return !ReadAllOf(spawn.out).empty(); }, 10s));
@@ -95,12 +95,12 @@ TEST_CASE("a program hears on another node that a third one leaves",
 }
 
 TEST_CASE("without a cluster a program is told so") {
-  TemporaryFolder folder;
+  TemporaryDirectory directory;
   Spawn spawn;
   spawn.command = {std::string(SSI_GUEST_DIR) + "/steers_itself", "n2"};
-  spawn.folder = folder.path();
-  spawn.environment = {{"SSI_RUNTIME_DIR", folder.path()}};
-  std::ofstream(folder.path() + "/seen") << "";
+  spawn.directory = directory.path();
+  spawn.environment = {{"SSI_RUNTIME_DIR", directory.path()}};
+  std::ofstream(directory.path() + "/seen") << "";
   auto run = RunToEnd(spawn);
   CHECK(
       run.out.starts_with("where: Connection refused\n"

@@ -143,7 +143,7 @@ TEST_CASE("who was away and ends at home leaves no descriptors", "[sample]") {
   constexpr int kRounds = 5;
   Cluster cluster;
   Spawn spawn;
-  spawn.err = cluster.folder() + "/err";  // the shell tells of each end
+  spawn.err = cluster.directory() + "/err";  // the shell tells of each end
   Job job(cluster, {},
           {"sh", "-c", "while :; do mawk 'BEGIN {for (;;) s += 1}'; done"},
           spawn);

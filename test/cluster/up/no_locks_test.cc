@@ -26,25 +26,25 @@ void CheckGoesOn(const Output& run) {
 }
 
 TEST_CASE("up and down go on without locks", "[up][sample]") {
-  const TemporaryFolder folder;
-  std::ofstream(folder.path() + "/nodes")
+  const TemporaryDirectory directory;
+  std::ofstream(directory.path() + "/nodes")
       << ReadAllOf("/proc/sys/kernel/hostname");
   Spawn spawn;
   // A job that has this machine alone needs no ssh.
   spawn.environment = {{"PBS_JOBID", "7"},
-                       {"PBS_NODEFILE", folder.path() + "/nodes"},
-                       {"SSI_RUNTIME_DIR", folder.path() + "/run"},
-                       {"SSI_KEY", folder.path() + "/key"}};
+                       {"PBS_NODEFILE", directory.path() + "/nodes"},
+                       {"SSI_RUNTIME_DIR", directory.path() + "/run"},
+                       {"SSI_KEY", directory.path() + "/key"}};
   for (const char* command : {"up", "up", "down"}) {
     spawn.command = {std::string(SSI_BIN_DIR) + "/ssictl", command};
     CheckGoesOn(WithoutLocks(ENOSYS, [&] { return RunToEnd(spawn); }));
   }
-  CHECK_FALSE(std::filesystem::exists(folder.path() + "/run/control"));
+  CHECK_FALSE(std::filesystem::exists(directory.path() + "/run/control"));
 }
 
 TEST_CASE("a batch goes on without locks", "[up][sample]") {
   const Cluster cluster(1);
-  const std::string lines = cluster.folder() + "/lines";
+  const std::string lines = cluster.directory() + "/lines";
   std::ofstream(lines) << "true\ntrue\n";
   CheckGoesOn(WithoutLocks(ENOLCK, [&] {
     return RunToEnd(
@@ -61,7 +61,7 @@ TEST_CASE("a job with checkpoints goes on without locks, but not twice",
     words.insert(words.begin(), std::string(SSI_BIN_DIR) + "/ssirun");
     return WithoutLocks(ENOSYS, [&] { return RunToEnd(cluster.Ours(words)); });
   };
-  const std::string saved = cluster.folder() + "/saved";
+  const std::string saved = cluster.directory() + "/saved";
   CheckGoesOn(without_locks({"--checkpoint", saved, "--every", "0", "true"}));
 
   Job job(cluster, {"--checkpoint", saved, "--every", "0"},

@@ -47,7 +47,7 @@ unsigned FreePort() {
 
 void Servers::MakeKeys() const {
   Spawn spawn;
-  spawn.folder = folder_.path();
+  spawn.directory = directory_.path();
   spawn.command = {
       "sh", "-ec",
       "for key in host user; do ssh-keygen -q -t ed25519 -N '' -f $key; done\n"
@@ -59,9 +59,9 @@ void Servers::MakeKeys() const {
 }
 
 void Servers::WriteSshConfig() const {
-  std::ofstream config(folder_.path() + "/ssh_config");
-  std::ofstream known(folder_.path() + "/known_hosts");
-  const std::string key = ReadAllOf(folder_.path() + "/host.pub");
+  std::ofstream config(directory_.path() + "/ssh_config");
+  std::ofstream known(directory_.path() + "/known_hosts");
+  const std::string key = ReadAllOf(directory_.path() + "/host.pub");
   for (const auto& server : servers_) {
     config << fmt::format("Host {}\n  HostName 127.0.0.1\n  Port {}\n",
                           server.name, server.port);
@@ -71,26 +71,26 @@ void Servers::WriteSshConfig() const {
       "Host *\n  User {0}\n  IdentityFile {1}/user\n  IdentitiesOnly yes\n"
       "  UserKnownHostsFile {1}/known_hosts\n  GlobalKnownHostsFile "
       "/dev/null\n",
-      UserName(), folder_.path());
+      UserName(), directory_.path());
 }
 
 void Servers::Start(const std::string& name) {
-  const std::string folder = FolderOf(name);
-  fs::create_directories(folder);
+  const std::string directory = DirectoryOf(name);
+  fs::create_directories(directory);
   const unsigned port = FreePort();
   const char* run = std::getenv("SSI_TEST_RUN");
-  std::ofstream(folder + "/sshd_config") << fmt::format(
+  std::ofstream(directory + "/sshd_config") << fmt::format(
       "ListenAddress 127.0.0.1:{0}\nHostKey {1}/host\n"
       "AuthorizedKeysFile {1}/user.pub\nPidFile none\nStrictModes no\n"
       "PasswordAuthentication no\nKbdInteractiveAuthentication no\n"
       "PermitRootLogin yes\n"
       "SetEnv HOME={2} SSI_RUNTIME_DIR={2}/run SSI_TEST_RUN={3}\n",
-      port, folder_.path(), folder, run == nullptr ? "" : run);
+      port, directory_.path(), directory, run == nullptr ? "" : run);
   Spawn spawn;
-  spawn.out = spawn.err = folder + "/log";
+  spawn.out = spawn.err = directory + "/log";
   spawn.command = {"setpriv", "--pdeathsig", "KILL",
                    "--",      kServer,       "-D",
-                   "-e",      "-f",          folder + "/sshd_config"};
+                   "-e",      "-f",          directory + "/sshd_config"};
   servers_.push_back({name, port, std::make_unique<Child>(spawn)});
 }
 
@@ -102,16 +102,16 @@ Servers::Servers(const std::vector<std::string>& names) {
     SkipTest("root has whole machines for this: hosts_test");
   }
   MakeKeys();
-  fs::create_directories(FolderOf("home"));
+  fs::create_directories(DirectoryOf("home"));
   for (const auto& name : names) {
     Start(name);
   }
   WriteSshConfig();
   for (const auto& name : names) {
-    INFO(ReadAllOf(FolderOf(name) + "/log"));
+    INFO(ReadAllOf(DirectoryOf(name) + "/log"));
     REQUIRE(Eventually(
         [&] {
-          return ReadAllOf(FolderOf(name) + "/log").find("Server listening") !=
+          return ReadAllOf(DirectoryOf(name) + "/log").find("Server listening") !=
                  std::string::npos;
         },
         10s));
@@ -119,7 +119,7 @@ Servers::Servers(const std::vector<std::string>& names) {
 }
 
 Servers::~Servers() {
-  for (const auto& entry : fs::directory_iterator(folder_.path())) {
+  for (const auto& entry : fs::directory_iterator(directory_.path())) {
     const std::string name = entry.path().filename();
     const pid_t left = entry.is_directory() ? SsidOf(name) : 0;
     INFO(name);
@@ -131,12 +131,12 @@ Servers::~Servers() {
 }
 
 Spawn Servers::AtHome(std::vector<std::string> command) const {
-  const std::string home = FolderOf("home");
+  const std::string home = DirectoryOf("home");
   Spawn spawn;
   spawn.command = std::move(command);
   const char* path = std::getenv("PATH");
   spawn.environment = {
-      {"PATH", fmt::format("{}/bin:{}:{}", folder_.path(), SSI_BIN_DIR,
+      {"PATH", fmt::format("{}/bin:{}:{}", directory_.path(), SSI_BIN_DIR,
                            path == nullptr ? "/usr/bin:/bin" : path)},
       {"SSI_RUNTIME_DIR", home + "/run"},
       {"XDG_STATE_HOME", home + "/state"},
@@ -154,7 +154,7 @@ Output Servers::Ssictl(std::vector<std::string> arguments,
 
 // Who listens at the socket of its control, which a killed one does not.
 pid_t Servers::SsidOf(const std::string& name) const {
-  const std::string path = FolderOf(name) + "/run/control";
+  const std::string path = DirectoryOf(name) + "/run/control";
   sockaddr_un address{};
   address.sun_family = AF_UNIX;
   REQUIRE(path.size() < sizeof address.sun_path);

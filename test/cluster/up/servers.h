@@ -31,8 +31,8 @@ class Servers {
   // The ssid of one; 0: none. "home" is where no server is.
   [[nodiscard]] pid_t SsidOf(const std::string& name) const;
   // Its own folder: cache/, run/.
-  [[nodiscard]] std::string FolderOf(const std::string& name) const {
-    return folder_.path() + "/" + name;
+  [[nodiscard]] std::string DirectoryOf(const std::string& name) const {
+    return directory_.path() + "/" + name;
   }
 
  private:
@@ -46,7 +46,7 @@ class Servers {
   void WriteSshConfig() const;
   void Start(const std::string& name);
 
-  TemporaryFolder folder_;
+  TemporaryDirectory directory_;
   std::vector<Server> servers_;
 };
 

@@ -17,7 +17,7 @@ namespace fs = std::filesystem;
 
 bool HasPrograms(const Servers& hosts, const std::string& host) {
   std::error_code none;
-  return !fs::is_empty(hosts.FolderOf(host) + "/.cache/ssi/programs", none) &&
+  return !fs::is_empty(hosts.DirectoryOf(host) + "/.cache/ssi/programs", none) &&
          !none;
 }
 
@@ -98,13 +98,13 @@ TEST_CASE("an ssid of another cluster is left alone", "[up][sample]") {
 TEST_CASE("down names what ends a local cluster", "[up][sample]") {
   const Cluster cluster(1);
   Spawn spawn = cluster.Ours({std::string(SSI_BIN_DIR) + "/ssictl", "down"});
-  spawn.environment["XDG_STATE_HOME"] = cluster.folder();
+  spawn.environment["XDG_STATE_HOME"] = cluster.directory();
   const auto down = RunToEnd(spawn);
   CHECK(Describe(down.status) == "exit 0");
   CHECK_THAT(down.out, Catch::Contains("`ssictl local down`"));
   CHECK(Describe(cluster.Ssictl({"nodes"}).status) == "exit 0");
 
-  spawn.environment["SSI_RUNTIME_DIR"] = cluster.folder() + "/none";
+  spawn.environment["SSI_RUNTIME_DIR"] = cluster.directory() + "/none";
   CHECK_THAT(RunToEnd(spawn).out, !Catch::Contains("local"));
 }
 

@@ -33,12 +33,12 @@ class Calls {
       : cluster_(cluster), millis_(1000 * Slowed(seconds)) {
     how.insert(how.begin(), std::to_string(Slowed(seconds)));
     for (const char* kind : {"/native", "/job"}) {
-      REQUIRE(::mkdir((cluster.folder() + kind).c_str(), 0700) == 0);
+      REQUIRE(::mkdir((cluster.directory() + kind).c_str(), 0700) == 0);
     }
     for (const auto& call : calls) {
-      natives_.push_back(std::make_unique<Waiting>(cluster.folder() + "/native",
+      natives_.push_back(std::make_unique<Waiting>(cluster.directory() + "/native",
                                                    call, how, nullptr));
-      jobs_.push_back(std::make_unique<Waiting>(cluster.folder() + "/job", call,
+      jobs_.push_back(std::make_unique<Waiting>(cluster.directory() + "/job", call,
                                                 how, &cluster));
     }
     for (auto* list : {&natives_, &jobs_}) {

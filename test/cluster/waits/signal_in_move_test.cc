@@ -54,12 +54,12 @@ const std::vector<Moment> kGoingOn = {
 // kernel knows of it before it goes on.
 class InMove {
  public:
-  InMove(const Cluster& cluster, const std::string& folder,
+  InMove(const Cluster& cluster, const std::string& directory,
          const std::string& call, const std::vector<std::string>& how,
          const Moment& moment)
       : cluster_(cluster),
         moment_(moment),
-        waiting_(folder, call, how, &cluster, moment.point + "=stop") {
+        waiting_(directory, call, how, &cluster, moment.point + "=stop") {
     waiting_.AwaitReady();
     if (!moment.begins.empty()) {
       INFO(call << ", " << moment.name);
@@ -97,7 +97,7 @@ void Check(const std::string& handler, const std::vector<Moment>& moments,
       static_cast<int>((10 + static_cast<double>(calls.size())) * Slowness());
   const std::vector<std::string> how = {std::to_string(seconds), handler,
                                         "alone"};
-  const std::string natively = cluster.folder() + "/native";
+  const std::string natively = cluster.directory() + "/native";
   REQUIRE(::mkdir(natively.c_str(), 0700) == 0);
   std::vector<std::unique_ptr<Waiting>> natives;
   std::vector<std::unique_ptr<InMove>> jobs;
@@ -108,7 +108,7 @@ void Check(const std::string& handler, const std::vector<Moment>& moments,
       native.AwaitReady();
       native.Release();
       jobs.push_back(std::make_unique<InMove>(
-          cluster, cluster.folder(), call, how,
+          cluster, cluster.directory(), call, how,
           moments[(jobs.size() + turn) % moments.size()]));
     }
   }
@@ -155,7 +155,7 @@ TEST_CASE("a signal while a process that waits goes on to a third node",
 TEST_CASE("a blocked SIGTRAP that waits goes along with its process",
           "[sample][signal_in_move]") {
   Cluster cluster;
-  const std::string& folder = cluster.folder();
+  const std::string& directory = cluster.directory();
   Job job(cluster, {},
           {"perl", "-e",
            "use POSIX; my $trap = POSIX::SigSet->new(SIGTRAP);"
@@ -166,15 +166,15 @@ TEST_CASE("a blocked SIGTRAP that waits goes along with its process",
            "  select(undef, undef, undef, 0.02) until -e \"$ARGV[0]/$place\";"
            "  sigpending($waits); $waits->ismember(SIGTRAP) or exit 3;"
            "}",
-           folder});
+           directory});
   REQUIRE(Eventually(
-      [&] { return ::access((folder + "/ready").c_str(), F_OK) == 0; }, 10s));
+      [&] { return ::access((directory + "/ready").c_str(), F_OK) == 0; }, 10s));
   REQUIRE(job.CommandPid() > 0);
   for (const char* place : {"n2", "n1"}) {
     CHECK(job.MoveTo(place));
     INFO(job.last_refusal());
     CHECK(cluster.WaitForBodies("n2", place == std::string("n2") ? 1 : 0));
-    REQUIRE(::mkdir((folder + "/" + place).c_str(), 0700) == 0);
+    REQUIRE(::mkdir((directory + "/" + place).c_str(), 0700) == 0);
   }
   CHECK(Describe(job.front().Wait(10s)) == "exit 0");
 }

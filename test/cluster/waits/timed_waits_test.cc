@@ -95,7 +95,7 @@ void WithTime(const std::function<void(double longer)>& test) {
       test(longer);
       return;
     } catch (const TimeIsUp&) {
-      TemporaryFolder::keeps = true;
+      TemporaryDirectory::keeps = true;
       WARN("the waits were over too early: once more, with longer ones");
     }
   }
@@ -170,7 +170,7 @@ class Waits {
   void CheckTime() const {
     if (std::chrono::steady_clock::now() >
         begun_ + std::chrono::seconds(seconds_) - 100ms) {
-      TemporaryFolder::keeps = false;
+      TemporaryDirectory::keeps = false;
       throw TimeIsUp();
     }
   }
@@ -179,7 +179,7 @@ class Waits {
   // by vfork too. What has just been moved may not wait again yet.
   void Release() {
     for (auto& wait : all_) {
-      std::string fifo = wait.folder + "/fifo";
+      std::string fifo = wait.directory + "/fifo";
       CHECK(Eventually(
           [&] {
             UniqueFd writer(
@@ -216,7 +216,7 @@ class Waits {
   struct Wait {
     std::string call;
     std::string meanwhile;
-    std::string folder;
+    std::string directory;
     std::unique_ptr<Job> job;
   };
 
@@ -230,22 +230,22 @@ class Waits {
   std::pair<std::string, int> Over(Wait& wait) const {
     CHECK(Describe(wait.job->front().Wait(std::chrono::seconds(seconds_) +
                                           30s)) == "exit 0");
-    std::string said = ReadAllOf(wait.folder + "/out");
+    std::string said = ReadAllOf(wait.directory + "/out");
     auto last = said.rfind(' ');
     REQUIRE(last != std::string::npos);
     return {said.substr(0, last), std::stoi(said.substr(last))};
   }
   void Begin(const std::string& call, const std::string& meanwhile) {
-    Wait wait{call, meanwhile, cluster_.folder() + "/" + call + "." + meanwhile,
+    Wait wait{call, meanwhile, cluster_.directory() + "/" + call + "." + meanwhile,
               nullptr};
-    REQUIRE(::mkdir(wait.folder.c_str(), 0700) == 0);
-    REQUIRE(::mkfifo((wait.folder + "/fifo").c_str(), 0600) == 0);
+    REQUIRE(::mkdir(wait.directory.c_str(), 0700) == 0);
+    REQUIRE(::mkfifo((wait.directory + "/fifo").c_str(), 0600) == 0);
     Spawn spawn;
-    spawn.out = wait.folder + "/out";
+    spawn.out = wait.directory + "/out";
     wait.job = std::make_unique<Job>(
         cluster_, std::vector<std::string>{},
         std::vector<std::string>{std::string(SSI_GUEST_DIR) + "/timed_wait",
-                                 call, meanwhile, wait.folder,
+                                 call, meanwhile, wait.directory,
                                  std::to_string(seconds_)},
         spawn);
     all_.push_back(std::move(wait));

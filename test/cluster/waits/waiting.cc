@@ -37,17 +37,17 @@ bool IsMadeAway(int number) {
 }
 }  // namespace
 
-Waiting::Waiting(const std::string& folder, const std::string& call,
+Waiting::Waiting(const std::string& directory, const std::string& call,
                  const std::vector<std::string>& how, const Cluster* cluster,
                  const std::string& fault)
-    : call_(call), folder_(folder + "/" + call) {
-  REQUIRE(::mkdir(folder_.c_str(), 0700) == 0);
-  REQUIRE(::mkfifo((folder_ + "/fifo").c_str(), 0600) == 0);
+    : call_(call), directory_(directory + "/" + call) {
+  REQUIRE(::mkdir(directory_.c_str(), 0700) == 0);
+  REQUIRE(::mkfifo((directory_ + "/fifo").c_str(), 0600) == 0);
   Spawn spawn;
-  spawn.out = folder_ + "/out";
+  spawn.out = directory_ + "/out";
   spawn.command = {kGuest, call};
   spawn.command.insert(spawn.command.end(), how.begin(), how.end());
-  spawn.command.push_back(folder_);
+  spawn.command.push_back(directory_);
   if (!fault.empty()) {
     spawn.environment["SSI_FAULT"] = fault;
   }
@@ -76,13 +76,13 @@ void Waiting::Release() {
   UniqueFd writer;
   REQUIRE(Eventually(
       [&] {
-        writer.Reset(::open((folder_ + "/fifo").c_str(),
+        writer.Reset(::open((directory_ + "/fifo").c_str(),
                             O_WRONLY | O_NONBLOCK | O_CLOEXEC));
         return writer.get() >= 0;
       },
       10s));
   REQUIRE(Eventually(
-      [&] { return ::access((folder_ + "/begun").c_str(), F_OK) == 0; }, 10s));
+      [&] { return ::access((directory_ + "/begun").c_str(), F_OK) == 0; }, 10s));
 }
 
 void Waiting::AwaitWait() {
@@ -108,7 +108,7 @@ Waiting::Seen Waiting::End() {
   INFO(call_);
   Child& child = job_ ? job_->front() : *native_;
   CHECK(Describe(child.Wait(90s)) == "exit 0");
-  std::string said = ReadAllOf(folder_ + "/out");
+  std::string said = ReadAllOf(directory_ + "/out");
   auto last = said.rfind(' ');
   REQUIRE(last != std::string::npos);
   return {said.substr(0, last), std::stoi(said.substr(last))};

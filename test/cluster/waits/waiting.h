@@ -16,7 +16,7 @@ class Waiting {
  public:
   // `how`: SECONDS HANDLER THREADS of the guest (interrupted_calls.cc).
   // `cluster`: null to run it natively. `fault`: SSI_FAULT of the job.
-  Waiting(const std::string& folder, const std::string& call,
+  Waiting(const std::string& directory, const std::string& call,
           const std::vector<std::string>& how, const Cluster* cluster,
           const std::string& fault = "");
 
@@ -39,7 +39,7 @@ class Waiting {
 
  private:
   std::string call_;
-  std::string folder_;
+  std::string directory_;
   std::unique_ptr<Child> native_;
   std::unique_ptr<Job> job_;
   int waits_in_ = -1;  // the number of that call

@@ -91,11 +91,11 @@ void CheckWhole(const std::string& how, const std::vector<std::string>& route,
   constexpr std::size_t kRounds = 8;
   constexpr std::size_t kLeastMoves = 10;
   Cluster cluster(3);
-  std::string pipe = cluster.folder() + "/pipe";
+  std::string pipe = cluster.directory() + "/pipe";
   SlowReader reader(pipe);
   Spawn spawn;
   spawn.out = pipe;
-  spawn.err = cluster.folder() + "/err";
+  spawn.err = cluster.directory() + "/err";
   Job job(cluster, {},
           {std::string(SSI_GUEST_DIR) + "/whole_writes", how,
            std::to_string(kRounds)},

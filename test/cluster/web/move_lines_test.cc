@@ -9,7 +9,7 @@ namespace {
 TEST_CASE("a line of JSON says by which numbers a process was moved",
           "[sample]") {
   SkipTestWithout("jq");
-  const TemporaryFolder shared;
+  const TemporaryDirectory shared;
   const std::string lines = shared.path() + "/moves.jsonl";
   const Cluster cluster(
       2, {"--balance", "--shared", shared.path(), "--ssid-option=--log-moves",

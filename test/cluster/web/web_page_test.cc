@@ -15,13 +15,13 @@ void CheckInBrowser(const std::string& what) {
   SkipTestWithout("chromedriver");
   SkipTestWithout("mawk");
   const Cluster cluster;
-  const TemporaryFolder folder;
+  const TemporaryDirectory directory;
   Spawn spawn;
   // -B: it writes nothing beside its sources.
   spawn.command = {"python3", "-B",
                    std::string(SSI_SOURCE_DIR) + "/test/cluster/web/page.py",
                    what, SSI_BIN_DIR};
-  spawn.folder = folder.path();
+  spawn.directory = directory.path();
   spawn.environment = cluster.environment();
   auto run = RunToEnd(spawn, std::chrono::seconds(80));
   INFO(run.out << run.err);

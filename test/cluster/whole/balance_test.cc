@@ -15,14 +15,14 @@ using Catch::Contains;
 
 constexpr auto kLimit = 60s;
 
-Spawn Computing(const std::string& folder) {
-  std::filesystem::create_directory(folder);
+Spawn Computing(const std::string& directory) {
+  std::filesystem::create_directory(directory);
   Spawn spawn;
   spawn.command = {
       "bash", "-c",
       "perl -e '$n++ until $n % 100000 == 0 && -e q(end)'; exit 3"};
-  spawn.folder = folder;
-  spawn.err = folder + "/err";
+  spawn.directory = directory;
+  spawn.err = directory + "/err";
   return spawn;
 }
 
@@ -30,8 +30,8 @@ TEST_CASE("one of two whole jobs that compute goes to the idle node",
           "[sample]") {
   (void)CriuOrSkip();
   const SharedCluster cluster(2, {"--balance"});
-  const std::string one = cluster.folder() + "/one";
-  const std::string two = cluster.folder() + "/two";
+  const std::string one = cluster.directory() + "/one";
+  const std::string two = cluster.directory() + "/two";
   WholeJob first(*cluster, Computing(one));
   WholeJob second(*cluster, Computing(two));
   const bool went = Eventually(

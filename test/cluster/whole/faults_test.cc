@@ -32,14 +32,14 @@ class Counter {
  public:
   explicit Counter(const SharedCluster& cluster,
                    const std::vector<std::string>& options = {})
-      : folder_(cluster.folder()), job_(*cluster, Command(folder_), options) {
+      : directory_(cluster.directory()), job_(*cluster, Command(directory_), options) {
     REQUIRE(Eventually([this] { return Lines().size() > 5; }, kLimit));
   }
   WholeJob& operator*() { return job_; }
   WholeJob* operator->() { return &job_; }
 
   [[nodiscard]] std::vector<std::string> Lines() const {
-    std::ifstream file(folder_ + "/lines");
+    std::ifstream file(directory_ + "/lines");
     std::vector<std::string> lines;
     for (std::string line; std::getline(file, line);) {
       lines.push_back(line);
@@ -52,7 +52,7 @@ class Counter {
   }
   // To its end, with every number once and in order.
   void CheckEnd() {
-    std::ofstream(folder_ + "/end") << "\n";
+    std::ofstream(directory_ + "/end") << "\n";
     CHECK(Describe(job_.front().Wait(kLimit)) == "exit 4");
     auto lines = Lines();
     REQUIRE(lines.size() > 1);
@@ -61,19 +61,19 @@ class Counter {
       REQUIRE(lines[i] == std::to_string(i + 1));
     }
   }
-  [[nodiscard]] std::string Said() const { return ReadAllOf(folder_ + "/err"); }
+  [[nodiscard]] std::string Said() const { return ReadAllOf(directory_ + "/err"); }
 
  private:
-  static Spawn Command(const std::string& folder) {
+  static Spawn Command(const std::string& directory) {
     Spawn spawn;
     spawn.command = {"bash", "-c", kCounter};
-    spawn.folder = folder;
-    spawn.out = folder + "/out";
-    spawn.err = folder + "/err";
+    spawn.directory = directory;
+    spawn.out = directory + "/out";
+    spawn.err = directory + "/err";
     return spawn;
   }
 
-  std::string folder_;
+  std::string directory_;
   WholeJob job_;
 };
 
@@ -82,11 +82,11 @@ TEST_CASE("a node that does not take a whole job leaves it where it is",
   (void)CriuOrSkip();
   const SharedCluster cluster(2);
   // Files of n1 alone.
-  const TemporaryFolder own;
+  const TemporaryDirectory own;
   Spawn spawn;
   spawn.command = {"sleep", "60"};
-  spawn.folder = own.path();
-  spawn.err = cluster.folder() + "/err";
+  spawn.directory = own.path();
+  spawn.err = cluster.directory() + "/err";
   WholeJob job(*cluster, spawn);
   Output refused;
   REQUIRE(Eventually(
@@ -218,13 +218,13 @@ TEST_CASE("nothing stays where a whole job was to come", "[sample]") {
 
 TEST_CASE("what a whole job writes away survives cut connections", "[sample]") {
   (void)CriuOrSkip();
-  const TemporaryFolder shared;
+  const TemporaryDirectory shared;
   BehindProxy between({"--shared", shared.path()});
   Spawn spawn;
   spawn.command = {"bash", "-c",
                    "until test -e go; do sleep 0.01; done; seq 300000; "
                    "until test -e end; do sleep 0.01; done; exit 3"};
-  spawn.folder = shared.path();
+  spawn.directory = shared.path();
   // Through home: a file n2 would see by itself.
   spawn.out = shared.path() + "/pipe";
   REQUIRE(::mkfifo(spawn.out.c_str(), 0600) == 0);
@@ -261,7 +261,7 @@ TEST_CASE("a whole job whose node dies ends with a message, or goes back",
     CHECK_THAT(job.Said(), Contains("lost with n2"));
   }
   const SharedCluster cluster(2);
-  Counter job(cluster, {"--checkpoint", cluster.folder() + "/saved", "--every",
+  Counter job(cluster, {"--checkpoint", cluster.directory() + "/saved", "--every",
                         "0", "--on-loss", "restart"});
   Output saved = cluster->Ssictl({"checkpoint", job->number()}, kLimit);
   INFO(saved.err);

@@ -22,7 +22,7 @@ constexpr auto kLimit = 60s;
 // `free`; its signals come as lines.
 class Locked {
  public:
-  Locked() : job_(*cluster_, Command(cluster_.folder())) {
+  Locked() : job_(*cluster_, Command(cluster_.directory())) {
     REQUIRE(Eventually([this] { return Size("lines") > 0; }, kLimit));
   }
   WholeJob& operator*() { return job_; }
@@ -30,20 +30,20 @@ class Locked {
   [[nodiscard]] Child Migrate() const {
     Spawn spawn = cluster_->Ours(
         {std::string(SSI_BIN_DIR) + "/ssictl", "migrate", job_.number(), "n2"});
-    spawn.out = spawn.err = cluster_.folder() + "/said";
+    spawn.out = spawn.err = cluster_.directory() + "/said";
     return Child(spawn);
   }
   [[nodiscard]] std::string Read(const std::string& name) const {
-    return ReadAllOf(cluster_.folder() + "/" + name);
+    return ReadAllOf(cluster_.directory() + "/" + name);
   }
   [[nodiscard]] std::size_t Size(const std::string& name) const {
     std::error_code none;
     const auto size =
-        std::filesystem::file_size(cluster_.folder() + "/" + name, none);
+        std::filesystem::file_size(cluster_.directory() + "/" + name, none);
     return none ? 0 : size;
   }
   void Make(const std::string& name) const {
-    std::ofstream(cluster_.folder() + "/" + name) << "\n";
+    std::ofstream(cluster_.directory() + "/" + name) << "\n";
   }
   // All the time that it waits.
   void CheckGoesOn() const {
@@ -52,14 +52,14 @@ class Locked {
   }
 
  private:
-  static Spawn Command(const std::string& folder) {
+  static Spawn Command(const std::string& directory) {
     Spawn spawn;
     spawn.command = {"bash", "-c",
                      "exec 9>lock; flock 9; trap 'echo signal >>heard' USR1; "
                      "until test -e end; do echo >>lines; sleep 0.01; "
                      "test ! -e free || exec 9>&-; done; exit 6"};
-    spawn.folder = folder;
-    spawn.err = folder + "/err";
+    spawn.directory = directory;
+    spawn.err = directory + "/err";
     return spawn;
   }
 

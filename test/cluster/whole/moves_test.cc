@@ -53,9 +53,9 @@ bool CheckJourney(const SharedCluster& cluster, const BatchJob& kind,
   const std::vector<std::string> nodes = {"n2", "n3", "n1", "n2"};
   constexpr int kMostTries = 5;
   for (int i = 0; i < kMostTries; ++i) {
-    const std::string folder =
-        cluster.folder() + "/" + std::to_string(random());
-    Spawn spawn = InFolder(folder);
+    const std::string directory =
+        cluster.directory() + "/" + std::to_string(random());
+    Spawn spawn = InDirectory(directory);
     spawn.command = {"bash", "-c", kind.script};
     WholeJob job(*cluster, spawn);
     const unsigned moves =
@@ -63,7 +63,7 @@ bool CheckJourney(const SharedCluster& cluster, const BatchJob& kind,
     INFO(kind.name << " of " << expected.lasted.count() << " ms, moved "
                    << moves << " times");
     const auto end = job.front().Wait(kJourneyLimit);
-    CheckSame(expected.result, ResultIn(folder, end));
+    CheckSame(expected.result, ResultIn(directory, end));
     if (moves > 0) {
       return true;
     }
@@ -131,14 +131,14 @@ class Wanderers {
  private:
   struct One {
     One(const Cluster& cluster, const BatchJob& its, const std::string& in)
-        : kind(its), folder(in), job(cluster, Command(its, in)) {}
-    static Spawn Command(const BatchJob& kind, const std::string& folder) {
-      Spawn spawn = InFolder(folder);
+        : kind(its), directory(in), job(cluster, Command(its, in)) {}
+    static Spawn Command(const BatchJob& kind, const std::string& directory) {
+      Spawn spawn = InDirectory(directory);
       spawn.command = {"bash", "-c", kind.script};
       return spawn;
     }
     const BatchJob& kind;
-    std::string folder;
+    std::string directory;
     WholeJob job;
     std::string where = "n1";
   };
@@ -161,14 +161,14 @@ class Wanderers {
   void Begin() {
     const BatchJob& kind = kinds_[next_++ % kinds_.size()];
     jobs_.push_back(std::make_unique<One>(
-        *cluster_, kind, cluster_.folder() + "/" + std::to_string(random_())));
+        *cluster_, kind, cluster_.directory() + "/" + std::to_string(random_())));
   }
   void End(const One& one) {
     auto its = std::ranges::find_if(
         jobs_, [&](const auto& job) { return job.get() == &one; });
     INFO((*its)->kind.name << ", last on " << (*its)->where);
     const auto end = (*its)->job.front().Wait(kJourneyLimit);
-    CheckSame(Undisturbed((*its)->kind).result, ResultIn((*its)->folder, end));
+    CheckSame(Undisturbed((*its)->kind).result, ResultIn((*its)->directory, end));
     jobs_.erase(its);
   }
 

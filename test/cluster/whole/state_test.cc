@@ -27,12 +27,12 @@ std::string Told(const Output& output) {
 }
 
 Output RunAtHome(const Program& program) {
-  const TemporaryFolder folder;
-  const TemporaryFolder temporary;
-  std::ofstream(folder.path() + "/go") << "\n";
+  const TemporaryDirectory directory;
+  const TemporaryDirectory temporary;
+  std::ofstream(directory.path() + "/go") << "\n";
   Spawn spawn;
   spawn.command = program.command;
-  spawn.folder = folder.path();
+  spawn.directory = directory.path();
   spawn.environment["TMPDIR"] = temporary.path();
   return RunToEnd(spawn, kLimit);
 }
@@ -40,22 +40,22 @@ Output RunAtHome(const Program& program) {
 Output RunMoved(const SharedCluster& cluster, const Program& program,
                 const std::vector<std::string>& nodes) {
   for (const char* name : {"/ready", "/go"}) {
-    std::filesystem::remove(cluster.folder() + name);
+    std::filesystem::remove(cluster.directory() + name);
   }
   Spawn spawn;
   spawn.command = program.command;
-  spawn.folder = cluster.folder();
-  spawn.out = cluster.folder() + "/out";
-  spawn.err = cluster.folder() + "/err";
+  spawn.directory = cluster.directory();
+  spawn.out = cluster.directory() + "/out";
+  spawn.err = cluster.directory() + "/err";
   WholeJob job(*cluster, spawn);
   REQUIRE(Eventually(
-      [&] { return std::filesystem::exists(cluster.folder() + "/ready"); },
+      [&] { return std::filesystem::exists(cluster.directory() + "/ready"); },
       kLimit));
   for (const auto& node : nodes) {
     REQUIRE(job.MoveTo(node));
     CHECK(job.IsOn(node, program.name));
   }
-  std::ofstream(cluster.folder() + "/go") << "\n";
+  std::ofstream(cluster.directory() + "/go") << "\n";
   return {job.front().Wait(kLimit), ReadAllOf(spawn.out), ReadAllOf(spawn.err)};
 }
 

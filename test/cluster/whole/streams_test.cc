@@ -45,7 +45,7 @@ TEST_CASE("a job on a terminal moves whole, and keeps it", "[sample]") {
       "stty size </dev/tty; echo e''nd $n; exit 6";
   Terminal terminal({std::string(SSI_BIN_DIR) + "/ssirun", "--engine", "criu",
                      "bash", "-c", script},
-                    environment, cluster.folder());
+                    environment, cluster.directory());
   See(terminal, "begun\r\n");
   terminal.Type("1\n");
   See(terminal, "sum 1\r\n");
@@ -85,10 +85,10 @@ TEST_CASE("the input and output of a job that moves whole are complete",
        "'$_ *= 2; $_ .= \"\\n\"' & echo $! >job; wait $!; echo $? >status; } "
        "| md5sum >sum; seq 2 2 6000000 | md5sum >right",
        ssirun});
-  spawn.folder = cluster.folder();
-  spawn.err = cluster.folder() + "/err";
+  spawn.directory = cluster.directory();
+  spawn.err = cluster.directory() + "/err";
   Child shell(spawn);
-  const std::string name = cluster.folder() + "/job";
+  const std::string name = cluster.directory() + "/job";
   REQUIRE(Eventually([&] { return !ReadAllOf(name).empty(); }, kLimit));
   const std::string job = std::to_string(std::stoi(ReadAllOf(name)));
   for (const char* node : {"n2", "n1", "n2"}) {
@@ -101,9 +101,9 @@ TEST_CASE("the input and output of a job that moves whole are complete",
   }
   REQUIRE(Describe(shell.Wait(kLimit)) == "exit 0");
   INFO(ReadAllOf(spawn.err));
-  CHECK(ReadAllOf(cluster.folder() + "/status") == "0\n");
-  CHECK(ReadAllOf(cluster.folder() + "/sum") ==
-        ReadAllOf(cluster.folder() + "/right"));
+  CHECK(ReadAllOf(cluster.directory() + "/status") == "0\n");
+  CHECK(ReadAllOf(cluster.directory() + "/sum") ==
+        ReadAllOf(cluster.directory() + "/right"));
 }
 
 // The files are there as they are at home, and the shell goes on in them.
@@ -112,7 +112,7 @@ TEST_CASE("a whole job goes back in its input and output where it is away",
   (void)CriuOrSkip();
   const SharedCluster cluster(2);
   const auto path = [&](const std::string& name) {
-    return cluster.folder() + "/" + name;
+    return cluster.directory() + "/" + name;
   };
   const std::string program =
       "$| = 1; printf \"%03d\\n\", 0; $n++ while <STDIN>; print \"read\\n\"; "
@@ -124,7 +124,7 @@ TEST_CASE("a whole job goes back in its input and output where it is away",
        "seq 100 >in; { (echo $BASHPID >job; exec \"$0\" --engine criu perl -e "
        "\"$1\"); echo $?; wc -l; } <in >out",
        std::string(SSI_BIN_DIR) + "/ssirun", program});
-  spawn.folder = cluster.folder();
+  spawn.directory = cluster.directory();
   spawn.err = path("err");
   Child shell(spawn);
   REQUIRE(Eventually([&] { return ReadAllOf(path("out")) == "000\nread\n"; },
@@ -144,9 +144,9 @@ TEST_CASE("signals reach a job that is away whole", "[sample]") {
   spawn.command = {"bash", "-c",
                    "trap 'echo told' USR1; echo begun; "
                    "while :; do sleep 0.05; done"};
-  spawn.folder = cluster.folder();
-  spawn.out = cluster.folder() + "/out";
-  spawn.err = cluster.folder() + "/err";
+  spawn.directory = cluster.directory();
+  spawn.out = cluster.directory() + "/out";
+  spawn.err = cluster.directory() + "/err";
   WholeJob job(*cluster, spawn);
   REQUIRE(
       Eventually([&] { return ReadAllOf(spawn.out) == "begun\n"; }, kLimit));
@@ -169,8 +169,8 @@ TEST_CASE("a whole job that is stopped stays so, and where it is", "[sample]") {
   spawn.command = {"bash", "-c",
                    "echo begun; until test -e end; do sleep 0.02; done; "
                    "exit 3"};
-  spawn.folder = cluster.folder();
-  spawn.out = cluster.folder() + "/out";
+  spawn.directory = cluster.directory();
+  spawn.out = cluster.directory() + "/out";
   WholeJob job(*cluster, spawn);
   REQUIRE(
       Eventually([&] { return ReadAllOf(spawn.out) == "begun\n"; }, kLimit));
@@ -200,7 +200,7 @@ TEST_CASE("a whole job that is stopped stays so, and where it is", "[sample]") {
     CHECK(StateOf(job.front().pid()) == 'T');
     job.front().Kill(SIGCONT);
   }
-  std::ofstream(cluster.folder() + "/end") << "\n";
+  std::ofstream(cluster.directory() + "/end") << "\n";
   CHECK(Describe(job.front().Wait(kLimit)) == "exit 3");
 }
 
@@ -212,13 +212,13 @@ Spawn Piped(const SharedCluster& cluster, const std::string& job,
        "{ " + job + " & echo $! >job; wait $!; echo $? >status; } | { " +
            reader + "; }",
        std::string(SSI_BIN_DIR) + "/ssirun"});
-  spawn.folder = cluster.folder();
-  spawn.err = cluster.folder() + "/err";
+  spawn.directory = cluster.directory();
+  spawn.err = cluster.directory() + "/err";
   return spawn;
 }
 
 void MovePiped(const SharedCluster& cluster) {
-  const std::string name = cluster.folder() + "/job";
+  const std::string name = cluster.directory() + "/job";
   REQUIRE(Eventually(
       [&] {
         return !ReadAllOf(name).empty() &&
@@ -241,9 +241,9 @@ TEST_CASE("a whole job hears away that nobody reads its output any more",
                     "go; do sleep 0.02; done; while :; do echo y; done'",
                     "read -r line"));
   MovePiped(cluster);
-  std::ofstream(cluster.folder() + "/go") << "\n";
+  std::ofstream(cluster.directory() + "/go") << "\n";
   REQUIRE(Describe(shell.Wait(kLimit)) == "exit 0");
-  CHECK(ReadAllOf(cluster.folder() + "/status") == "141\n");
+  CHECK(ReadAllOf(cluster.directory() + "/status") == "141\n");
 }
 
 TEST_CASE("output of a whole job that has ended away waits for its reader",
@@ -255,17 +255,17 @@ TEST_CASE("output of a whole job that has ended away waits for its reader",
                     "0.02; done; seq 300000'",
                     "until test -e read; do sleep 0.02; done; md5sum >sum"));
   MovePiped(cluster);
-  std::ofstream(cluster.folder() + "/go") << "\n";
+  std::ofstream(cluster.directory() + "/go") << "\n";
   REQUIRE(Eventually(
       [&] { return Named("ssi-job-host", cluster->daemon("n2")).empty(); },
       kLimit));
-  std::ofstream(cluster.folder() + "/read") << "\n";
+  std::ofstream(cluster.directory() + "/read") << "\n";
   REQUIRE(Describe(shell.Wait(kLimit)) == "exit 0");
-  CHECK(ReadAllOf(cluster.folder() + "/status") == "0\n");
-  CHECK(ReadAllOf(cluster.folder() + "/err").empty());
+  CHECK(ReadAllOf(cluster.directory() + "/status") == "0\n");
+  CHECK(ReadAllOf(cluster.directory() + "/err").empty());
   const Output right =
       RunToEnd(cluster->Ours({"bash", "-c", "seq 300000 | md5sum"}));
-  CHECK(ReadAllOf(cluster.folder() + "/sum") == right.out);
+  CHECK(ReadAllOf(cluster.directory() + "/sum") == right.out);
 }
 
 }  // namespace

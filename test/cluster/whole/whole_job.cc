@@ -14,8 +14,8 @@ using namespace std::chrono_literals;
 constexpr auto kMoveLimit = 60s;
 
 std::vector<std::string> WithShared(std::vector<std::string> options,
-                                    const std::string& folder) {
-  options.insert(options.end(), {"--shared", folder});
+                                    const std::string& directory) {
+  options.insert(options.end(), {"--shared", directory});
   return options;
 }
 

@@ -15,14 +15,14 @@ class SharedCluster {
                          std::vector<std::string> options = {});
   [[nodiscard]] const Cluster& operator*() const { return cluster_; }
   [[nodiscard]] const Cluster* operator->() const { return &cluster_; }
-  [[nodiscard]] const std::string& folder() const { return shared_.path(); }
+  [[nodiscard]] const std::string& directory() const { return shared_.path(); }
 
  private:
-  TemporaryFolder shared_;
+  TemporaryDirectory shared_;
   Cluster cluster_;
 };
 
-// `ssirun --engine criu COMMAND` with its output in `folder`/out and err.
+// `ssirun --engine criu COMMAND` with its output in `directory`/out and err.
 class WholeJob {
  public:
   WholeJob(const Cluster& cluster, Spawn spawn,

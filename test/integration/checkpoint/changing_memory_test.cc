@@ -66,8 +66,8 @@ python3 writers.py)";
 constexpr std::uint64_t kAllAreas = std::uint64_t{60} << 20;  // 3 x 20 MB
 
 // Of the processes, in the newest checkpoint.
-std::uint64_t PagesIn(const std::string& folder) {
-  auto store = checkpoint::Store::OpenToWrite(folder);
+std::uint64_t PagesIn(const std::string& directory) {
+  auto store = checkpoint::Store::OpenToWrite(directory);
   REQUIRE(store);
   auto manifest = store->Read(store->Numbers()->back());
   REQUIRE(manifest);

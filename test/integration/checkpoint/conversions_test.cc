@@ -23,8 +23,8 @@ constexpr int kAfter = 42;
 constexpr int kRight = 7;  // the exit status of who has seen both
 
 // A file without a name, which nobody has open but by this descriptor.
-int MakeNameless(const std::string& folder) {
-  std::string path = folder + "/file";
+int MakeNameless(const std::string& directory) {
+  std::string path = directory + "/file";
   int fd = ::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
   REQUIRE(::unlink(path.c_str()) == 0);
   REQUIRE(::ftruncate(fd, kSize) == 0);
@@ -101,9 +101,9 @@ class Children {
 };
 
 TEST_CASE("shared memory without a name stays shared, and keeps its contents") {
-  test::TemporaryFolder folder;
+  test::TemporaryDirectory directory;
   bool stays_open = GENERATE(false, true);
-  int fd = MakeNameless(folder.path());
+  int fd = MakeNameless(directory.path());
   volatile int* shared = Map(fd, MAP_SHARED);
   shared[1024] = kBefore;
   if (!stays_open) {
@@ -141,8 +141,8 @@ TEST_CASE("shared memory without a name stays shared, and keeps its contents") {
 }
 
 TEST_CASE("a private copy of a file without a name keeps its contents") {
-  test::TemporaryFolder folder;
-  int fd = GENERATE(0, 1) == 0 ? MakeNameless(folder.path())
+  test::TemporaryDirectory directory;
+  int fd = GENERATE(0, 1) == 0 ? MakeNameless(directory.path())
                                : ::memfd_create("x", MFD_CLOEXEC);
   REQUIRE(::ftruncate(fd, kSize) == 0);
   REQUIRE(::pwrite(fd, &kBefore, sizeof(kBefore), 4096) == sizeof(kBefore));

@@ -46,9 +46,9 @@ void Write(const fs::path& path, const std::string& text) {
 }
 
 // Tells a version, and runs `otherwise` for all else.
-std::string PlayCriu(const TemporaryFolder& folder,
+std::string PlayCriu(const TemporaryDirectory& directory,
                      const std::string& otherwise) {
-  std::string path = folder.path() + "/criu";
+  std::string path = directory.path() + "/criu";
   Write(path, "#!/bin/sh\n[ $1 != --version ] || exec echo 'Version: 4.2.1'\n" +
                   otherwise + "\n");
   return path;
@@ -58,8 +58,8 @@ std::string PlayCriu(const TemporaryFolder& folder,
 std::string LineWith(
     const std::string& criu,
     const std::function<bool()>& before = [] { return true; }) {
-  const TemporaryFolder folder;
-  const std::string said = folder.path() + "/said";
+  const TemporaryDirectory directory;
+  const std::string said = directory.path() + "/said";
   std::ofstream out(said);
   const pid_t child = ::fork();
   if (child == 0) {
@@ -79,11 +79,11 @@ std::string LineWith(
 
 TEST_CASE("the check saves and restores a process", "[criu]") {
   const std::string criu = RealCriu();
-  const TemporaryFolder folder;
-  const std::string runs = folder.path() + "/runs";
+  const TemporaryDirectory directory;
+  const std::string runs = directory.path() + "/runs";
   CHECK_THAT(LineWith(PlayCriu(
-                 folder, "echo $1 >>" + runs + "; exec " + criu + " \"$@\"")),
-             StartsWith("ok | " + folder.path() + "/criu is 4.2.1"));
+                 directory, "echo $1 >>" + runs + "; exec " + criu + " \"$@\"")),
+             StartsWith("ok | " + directory.path() + "/criu is 4.2.1"));
   CHECK(ReadAllOf(runs) == "swrk\nswrk\n");
 }
 
@@ -93,28 +93,28 @@ TEST_CASE("the check needs no privilege, and leaves no file", "[criu]") {
     SkipTest("only root can become another user");
   }
   constexpr uid_t kNobody = 65534;
-  const TemporaryFolder folder;
-  const TemporaryFolder of_root;  // where it is after su(1)
-  fs::copy(criu, folder.path() + "/criu");
-  fs::permissions(folder.path(), fs::perms::all);
+  const TemporaryDirectory directory;
+  const TemporaryDirectory of_root;  // where it is after su(1)
+  fs::copy(criu, directory.path() + "/criu");
+  fs::permissions(directory.path(), fs::perms::all);
   const std::string line = LineWith("/dev/shm/criu", [&] {
     // With a /dev/shm of its own: there it reaches criu, and has its files.
     return ::unshare(CLONE_NEWNS) == 0 &&
            ::mount("none", "/", nullptr, MS_REC | MS_PRIVATE, nullptr) == 0 &&
-           ::mount(folder.path().c_str(), "/dev/shm", nullptr, MS_BIND,
+           ::mount(directory.path().c_str(), "/dev/shm", nullptr, MS_BIND,
                    nullptr) == 0 &&
            ::chdir(of_root.path().c_str()) == 0 &&
            ::setgroups(0, nullptr) == 0 && ::setgid(kNobody) == 0 &&
            ::setuid(kNobody) == 0 && ::prctl(PR_SET_DUMPABLE, 1) == 0;
   });
   CHECK_THAT(line, StartsWith("ok | /dev/shm/criu is "));
-  fs::remove(folder.path() + "/criu");
-  CHECK(fs::is_empty(folder.path()));
+  fs::remove(directory.path() + "/criu");
+  CHECK(fs::is_empty(directory.path()));
 }
 
 TEST_CASE("a criu that only tells its version is not enough", "[criu]") {
-  const TemporaryFolder folder;
-  CHECK_THAT(LineWith(PlayCriu(folder, "exit 1")),
+  const TemporaryDirectory directory;
+  CHECK_THAT(LineWith(PlayCriu(directory, "exit 1")),
              StartsWith("degraded | ") &&
                  Contains("is 4.2.1, but a process cannot be saved: ") &&
                  EndsWith("all else works."));
@@ -122,18 +122,18 @@ TEST_CASE("a criu that only tells its version is not enough", "[criu]") {
 
 TEST_CASE("a criu that saves and does not restore is not enough", "[criu]") {
   const std::string criu = RealCriu();
-  const TemporaryFolder folder;
+  const TemporaryDirectory directory;
   CHECK_THAT(
-      LineWith(PlayCriu(folder, "mkdir " + folder.path() +
+      LineWith(PlayCriu(directory, "mkdir " + directory.path() +
                                     "/once 2>&- && exec " + criu + " \"$@\"")),
       StartsWith("degraded | ") && Contains("a process cannot be restored: ") &&
           !Contains("criu's log"));
 }
 
 TEST_CASE("a criu that hangs is ended", "[criu]") {
-  const TemporaryFolder folder;
-  const std::string lock = folder.path() + "/lock";
-  CHECK_THAT(LineWith(PlayCriu(folder, "exec flock " + lock + " sleep 1000")),
+  const TemporaryDirectory directory;
+  const std::string lock = directory.path() + "/lock";
+  CHECK_THAT(LineWith(PlayCriu(directory, "exec flock " + lock + " sleep 1000")),
              StartsWith("degraded | ") && Contains("was not over in time"));
   Spawn spawn;
   spawn.command = {"flock", "-n", lock, "true"};
@@ -165,8 +165,8 @@ TEST_CASE("without namespaces the check says that jobs need them", "[criu]") {
 
 TEST_CASE("where AppArmor forbids namespaces, one line allows them", "[criu]") {
   // Ubuntu 24.04: played, not seen.
-  const TemporaryFolder folder;
-  const fs::path root = folder.path();
+  const TemporaryDirectory directory;
+  const fs::path root = directory.path();
   Write(root / kRestriction, "0\n");
   CHECK_THAT(probes::AdviseOnNamespaces("/usr/bin", root),
              Contains("Ask an administrator") && !Contains("apparmor"));
@@ -194,8 +194,8 @@ TEST_CASE("AppArmor's parser takes both profiles", "[criu]") {
   if (!fs::exists("/etc/apparmor.d/abi/4.0")) {
     SkipTest("AppArmor before 4.0 knows no rule for user namespaces");
   }
-  const TemporaryFolder folder;
-  const fs::path root = folder.path();
+  const TemporaryDirectory directory;
+  const fs::path root = directory.path();
   Write(root / kRestriction, "1\n");
   const std::string advice = probes::AdviseOnNamespaces("/opt/ssi/bin", root);
   const std::size_t begin = advice.find('\'') + 1;

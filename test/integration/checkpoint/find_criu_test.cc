@@ -60,8 +60,8 @@ TEST_CASE("the version of criu is read from what it prints", "[criu]") {
 
 TEST_CASE("SSI_CRIU comes before what was built, and that before PATH",
           "[criu]") {
-  test::TemporaryFolder folder;
-  fs::path root = folder.path();
+  test::TemporaryDirectory directory;
+  fs::path root = directory.path();
   Variable cache("XDG_CACHE_HOME", root / "cache");
   Variable path("PATH", root / "bin");
   Variable named("SSI_CRIU", "");
@@ -92,8 +92,8 @@ TEST_CASE("SSI_CRIU comes before what was built, and that before PATH",
 }
 
 TEST_CASE("a criu that is too old is named, with what to do", "[criu]") {
-  test::TemporaryFolder folder;
-  fs::path root = folder.path();
+  test::TemporaryDirectory directory;
+  fs::path root = directory.path();
   Variable cache("XDG_CACHE_HOME", root / "cache");
   Variable path("PATH", root / "bin");
   Variable named("SSI_CRIU", "");

@@ -32,7 +32,7 @@ void Write(const fs::path& path, const std::string& text) {
 // A machine on which all packages are installed, and the archives around it.
 class Machine {
  public:
-  Machine() : root_(folder_.path()), server_(Serve(root_)) {
+  Machine() : root_(directory_.path()), server_(Serve(root_)) {
     std::smatch port;
     std::string said;
     REQUIRE(Eventually(
@@ -47,18 +47,18 @@ class Machine {
     Write(root_ / "apt.conf", "Dir \"" + (root_ / "apt").string() +
                                   "\";\nAPT::Sandbox::User \"root\";\n"
                                   "Acquire::Retries \"0\";\n");
-    for (const char* folder :
+    for (const char* directory :
          {"etc/apt/apt.conf.d", "var/lib/apt/lists/partial", "var/cache/apt"}) {
-      fs::create_directories(root_ / "apt" / folder);
+      fs::create_directories(root_ / "apt" / directory);
     }
     Write(root_ / "apt/var/lib/dpkg/status", "");
     MakeSource();
   }
 
   // The next line of its sources.list.
-  void AddAptSource(const std::string& folder, const std::string& release,
+  void AddAptSource(const std::string& directory, const std::string& release,
                     const std::string& origin) {
-    const fs::path dists = root_ / "www" / folder / "dists" / release;
+    const fs::path dists = root_ / "www" / directory / "dists" / release;
     const std::string packages = "Package: x\nVersion: 1\nArchitecture: all\n";
     Write(dists / "main/binary-amd64/Packages", packages);
     Write(dists / "Release",
@@ -69,7 +69,7 @@ class Machine {
               std::to_string(packages.size()) +
               " main/binary-amd64/Packages\n");
     std::ofstream(root_ / "apt/etc/apt/sources.list", std::ios::app)
-        << "deb [trusted=yes] " << url_ << "/" << folder << " " << release
+        << "deb [trusted=yes] " << url_ << "/" << directory << " " << release
         << " main\n";
     Must({"apt-get", "update"});
   }
@@ -92,7 +92,7 @@ class Machine {
   [[nodiscard]] Output Run(std::vector<std::string> command) const {
     Spawn spawn;
     spawn.command = std::move(command);
-    spawn.folder = root_;
+    spawn.directory = root_;
     spawn.environment = {{"XDG_CACHE_HOME", root_ / "cache"},
                          {"PATH", path_},
                          {"APT_CONFIG", root_ / "apt.conf"},
@@ -133,7 +133,7 @@ class Machine {
     Spawn spawn;
     spawn.command = {"python3", "-u",     "-m",       "http.server",
                      "0",       "--bind", "127.0.0.1"};
-    spawn.folder = root / "www";
+    spawn.directory = root / "www";
     spawn.out = root / "server.out";
     spawn.err = root / "server.err";
     return Child(spawn);
@@ -160,7 +160,7 @@ class Machine {
                              "\nsha256=" + Sha256Of(root_ / "source.tar")));
   }
 
-  TemporaryFolder folder_;
+  TemporaryDirectory directory_;
   fs::path root_;
   Child server_;
   std::string url_;

@@ -22,19 +22,19 @@ constexpr auto kLimit = 30s;
 
 // `command` in a space, or natively.
 Spawn Command(std::vector<std::string> command, bool in_space,
-              const TemporaryFolder& folder) {
+              const TemporaryDirectory& directory) {
   Spawn spawn;
   if (in_space) {
     command.insert(command.begin(),
                    {std::string(SSI_BIN_DIR) + "/ssirun", "--checkpoint",
-                    folder.path() + "/checkpoints"});
+                    directory.path() + "/checkpoints"});
   }
   spawn.command = std::move(command);
   // No daemon: it runs at home.
   spawn.environment = {{"SSI_CRIU", CriuOrSkip()},
-                       {"SSI_RUNTIME_DIR", folder.path() + "/run"},
-                       {"SSI_CONTROL", folder.path() + "/none"}};
-  spawn.folder = folder.path();
+                       {"SSI_RUNTIME_DIR", directory.path() + "/run"},
+                       {"SSI_CONTROL", directory.path() + "/none"}};
+  spawn.directory = directory.path();
   return spawn;
 }
 
@@ -51,65 +51,65 @@ std::string WithoutOurs(const std::string& text) {
 }
 
 TEST_CASE("a job in a space of its own ends and prints as ever", "[space]") {
-  TemporaryFolder folder;
+  TemporaryDirectory directory;
   for (const char* script :
        {"echo out; echo err >&2; exit 37", "kill -TERM $$", "kill -INT $$",
         "cat; pwd; id -u", "seq 200000 | sort -R | sort -n | md5sum",
         "for i in 1 2 3; do echo $i; echo e$i >&2; done",
         "exec >&-; exec 2>&-; exit 4"}) {
     INFO(script);
-    Output native = RunToEnd(Command({"sh", "-c", script}, false, folder));
-    Output ours = RunToEnd(Command({"sh", "-c", script}, true, folder));
+    Output native = RunToEnd(Command({"sh", "-c", script}, false, directory));
+    Output ours = RunToEnd(Command({"sh", "-c", script}, true, directory));
     CHECK(Describe(ours.status) == Describe(native.status));
     CHECK(ours.out == native.out);
     CHECK(WithoutOurs(ours.err) == native.err);
   }
-  auto missing = RunToEnd(Command({"/no/such/program"}, true, folder));
+  auto missing = RunToEnd(Command({"/no/such/program"}, true, directory));
   CHECK(Describe(missing.status) == "exit 127");
 }
 
 TEST_CASE("standard input reaches a job in a space, to its end", "[space]") {
-  TemporaryFolder folder;
-  const std::string input = folder.path() + "/input";
+  TemporaryDirectory directory;
+  const std::string input = directory.path() + "/input";
   Output made =
-      RunToEnd(Command({"sh", "-c", "seq 1000000 > " + input}, false, folder));
+      RunToEnd(Command({"sh", "-c", "seq 1000000 > " + input}, false, directory));
   for (bool in_space : {false, true}) {
-    Spawn sum = Command({"md5sum"}, in_space, folder);
+    Spawn sum = Command({"md5sum"}, in_space, directory);
     sum.in = input;
     CHECK(
         RunToEnd(sum).out ==
-        RunToEnd(Command({"sh", "-c", "md5sum <" + input}, false, folder)).out);
+        RunToEnd(Command({"sh", "-c", "md5sum <" + input}, false, directory)).out);
   }
 }
 
 TEST_CASE("nothing of the output is lost where it is read slowly", "[space]") {
-  TemporaryFolder folder;
+  TemporaryDirectory directory;
   std::string ours = std::string(SSI_BIN_DIR) + "/ssirun --checkpoint " +
-                     folder.path() + "/checkpoints";
+                     directory.path() + "/checkpoints";
   Output counted = RunToEnd(
       Command({"bash", "-c",
                ours + " seq 300000 | (read first; sleep 0.5; wc -l); echo "
                       "${PIPESTATUS[*]}"},
-              false, folder));
+              false, directory));
   CHECK(counted.out == "299999\n0 0\n");
 }
 
 TEST_CASE("a writer hears that nobody reads", "[space]") {
-  TemporaryFolder folder;
+  TemporaryDirectory directory;
   std::string ours = std::string(SSI_BIN_DIR) + "/ssirun --checkpoint " +
-                     folder.path() + "/checkpoints";
+                     directory.path() + "/checkpoints";
   Output counted = RunToEnd(
       Command({"bash", "-c", ours + " yes | head -1; echo ${PIPESTATUS[*]}"},
-              false, folder));
+              false, directory));
   CHECK(counted.out == "y\n141 0\n");
 }
 
 TEST_CASE("output that cannot be written is told, and is no success",
           "[space]") {
-  TemporaryFolder folder;
-  Spawn full = Command({"sh", "-c", "echo lost"}, true, folder);
+  TemporaryDirectory directory;
+  Spawn full = Command({"sh", "-c", "echo lost"}, true, directory);
   full.out = "/dev/full";
-  full.err = folder.path() + "/err";
+  full.err = directory.path() + "/err";
   Child child(full);
   CHECK(Describe(child.Wait(kLimit)) == "exit 125");
   CHECK_THAT(ReadAllOf(full.err), Catch::Contains("No space left on device"));
@@ -117,11 +117,11 @@ TEST_CASE("output that cannot be written is told, and is no success",
 
 TEST_CASE("a job in a space has a folder for temporary files, and /tmp",
           "[space]") {
-  TemporaryFolder folder;
+  TemporaryDirectory directory;
   Output run = RunToEnd(Command(
       {"sh", "-c",
        "mktemp; stat -c %a $TMPDIR; ls -id /tmp; echo $TMPDIR; : > kept"},
-      true, folder));
+      true, directory));
   std::istringstream lines(run.out);
   std::string file;
   std::string mode;
@@ -134,19 +134,19 @@ TEST_CASE("a job in a space has a folder for temporary files, and /tmp",
   CHECK(file.starts_with(path + "/"));
   CHECK(mode == "700");
   CHECK(inode + "\n" ==
-        RunToEnd(Command({"ls", "-id", "/tmp"}, false, folder)).out);
+        RunToEnd(Command({"ls", "-id", "/tmp"}, false, directory)).out);
   CHECK_FALSE(std::filesystem::exists(path));
-  CHECK(std::filesystem::exists(folder.path() + "/kept"));
+  CHECK(std::filesystem::exists(directory.path() + "/kept"));
 }
 
 TEST_CASE("signals for ssirun reach a job in a space", "[space]") {
-  TemporaryFolder folder;
+  TemporaryDirectory directory;
   Spawn spawn = Command(
       {"sh", "-c",
        "trap 'echo usr1' USR1; trap 'echo term; exit 5' TERM; echo ready; "
        "while :; do sleep 0.05; done"},
-      true, folder);
-  spawn.out = folder.path() + "/out";
+      true, directory);
+  spawn.out = directory.path() + "/out";
   Child child(spawn);
   auto says = [&](const std::string& text) {
     return Eventually([&] { return ReadAllOf(spawn.out) == text; }, kLimit);
@@ -165,8 +165,8 @@ TEST_CASE("signals for ssirun reach a job in a space", "[space]") {
 }
 
 TEST_CASE("a job in a space ends with ssirun, all of it", "[space]") {
-  TemporaryFolder folder;
-  Child child(Command({"sh", "-c", "sleep 1000 & sleep 1000"}, true, folder));
+  TemporaryDirectory directory;
+  Child child(Command({"sh", "-c", "sleep 1000 & sleep 1000"}, true, directory));
   std::vector<pid_t> all;
   auto sleeps = [&] {
     all = DescendantsOf(child.pid());
@@ -183,16 +183,16 @@ TEST_CASE("a job in a space ends with ssirun, all of it", "[space]") {
 }
 
 TEST_CASE("what CMD leaves behind goes on in its space", "[space]") {
-  TemporaryFolder folder;
+  TemporaryDirectory directory;
   Output run = RunToEnd(
       Command({"sh", "-c",
                "(while [ ! -e go ]; do sleep 0.05; done; : > done) & exit 3"},
-              true, folder));
+              true, directory));
   CHECK(Describe(run.status) == "exit 3");
-  CHECK_FALSE(std::filesystem::exists(folder.path() + "/done"));
-  std::ofstream(folder.path() + "/go") << "\n";
+  CHECK_FALSE(std::filesystem::exists(directory.path() + "/done"));
+  std::ofstream(directory.path() + "/go") << "\n";
   CHECK(Eventually(
-      [&] { return std::filesystem::exists(folder.path() + "/done"); },
+      [&] { return std::filesystem::exists(directory.path() + "/done"); },
       kLimit));
 }
 
@@ -204,13 +204,13 @@ class Shell {
   Shell()
       : terminal_({"/bin/bash", "--norc", "--noprofile", "--noediting", "-i"},
                   {{"TERM", "dumb"},
-                   {"HOME", folder_.path()},
-                   {"HISTFILE", folder_.path() + "/history"},
+                   {"HOME", directory_.path()},
+                   {"HISTFILE", directory_.path() + "/history"},
                    {"LC_ALL", "C"},
                    {"SSI_CRIU", CriuOrSkip()},
-                   {"SSI_RUNTIME_DIR", folder_.path() + "/run"},
+                   {"SSI_RUNTIME_DIR", directory_.path() + "/run"},
                    {"PATH", std::string(SSI_BIN_DIR) + ":/usr/bin:/bin"}},
-                  folder_.path()) {
+                  directory_.path()) {
     Line("PS1='ready> '; run='ssirun --checkpoint checkpoints'; echo be''gun");
     Sees("begun\r\n");
     Sees("ready> ");
@@ -242,7 +242,7 @@ class Shell {
   Terminal& terminal() { return terminal_; }
 
  private:
-  TemporaryFolder folder_;
+  TemporaryDirectory directory_;
   Terminal terminal_;
 };
 

@@ -53,8 +53,8 @@ int Wait(HostPid pid) {
 // Runs a shell script inside; what it prints.
 std::string Inside(JobSpace& space, const std::string& script,
                    Numbers numbers = Numbers::kNext) {
-  test::TemporaryFolder folder;
-  std::string out = folder.path() + "/out";
+  test::TemporaryDirectory directory;
+  std::string out = directory.path() + "/out";
   auto pid = space.Fork(numbers, [&] {
     int fd = ::open(out.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
     ::dup2(fd, 1);
@@ -132,8 +132,8 @@ TEST_CASE("processes of a job's space count from 1, and see only themselves",
 }
 
 TEST_CASE("files made in a job's space are the user's, and stay", "[space]") {
-  test::TemporaryFolder folder;
-  std::string made = folder.path() + "/made";
+  test::TemporaryDirectory directory;
+  std::string made = directory.path() + "/made";
   {
     auto space = MakeSpace();
     Inside(space, "umask 022; echo kept > " + made);
@@ -261,9 +261,9 @@ TEST_CASE("criu saves a job from its space, and restores it in another",
   if (!criu) {
     test::SkipTest(criu.error().message);
   }
-  test::TemporaryFolder folder;
-  const std::string images = folder.path() + "/images";
-  const std::string out = folder.path() + "/out";
+  test::TemporaryDirectory directory;
+  const std::string images = directory.path() + "/images";
+  const std::string out = directory.path() + "/out";
   std::filesystem::create_directory(images);
   auto run_criu = [&](JobSpace& space, std::vector<std::string> command) {
     command.insert(command.begin(), criu->path);

@@ -29,8 +29,8 @@ std::string InSpace(const std::function<std::string()>& does) {
   if (!space) {
     SkipTest(space.error().message);
   }
-  TemporaryFolder folder;
-  const std::string said = folder.path() + "/said";
+  TemporaryDirectory directory;
+  const std::string said = directory.path() + "/said";
   auto pid = space->Fork(checkpoint::Numbers::kNext, [&] {
     ::prctl(PR_SET_CHILD_SUBREAPER, 1);
     std::ofstream(said) << does();

@@ -40,11 +40,11 @@ void KillSnapshots() {
                    std::chrono::seconds(20));
 }
 
-Result<std::string> SaveTwice(const std::string& folder,
+Result<std::string> SaveTwice(const std::string& directory,
                               const std::string& criu) {
   test::KeptProcess process(kMemory);
   SpacePlace place(criu);
-  SSI_ASSIGN(auto store, Store::OpenToWrite(folder));
+  SSI_ASSIGN(auto store, Store::OpenToWrite(directory));
   SSI_TRY(Save(store, place, process.pid(), [] {}));
   auto second = Save(store, place, process.pid(), KillSnapshots);
   SSI_ASSIGN(auto numbers, store.Numbers());
@@ -59,10 +59,10 @@ TEST_CASE("a checkpoint fails without its keepers, and harms nothing") {
   if (!criu) {
     test::SkipTest(criu.error().message);
   }
-  test::TemporaryFolder folder;
+  test::TemporaryDirectory directory;
   CHECK(
       test::InSpace([&] {
-        auto said = SaveTwice(folder.path() + "/checkpoints", criu->path);
+        auto said = SaveTwice(directory.path() + "/checkpoints", criu->path);
         return said ? *said : said.error().message;
       }) ==
       "memory is short: the copy of a process that the checkpoint was written "

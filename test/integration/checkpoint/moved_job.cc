@@ -235,14 +235,14 @@ MovedJob::MovedJob(std::vector<std::string> command)
   if (auto criu = checkpoint::FindCriu(); !criu) {
     SkipTest(criu.error().message);
   }
-  std::filesystem::create_directory(folder_.path() + "/images");
+  std::filesystem::create_directory(directory_.path() + "/images");
   std::tie(from_, to_) = MakePair(SOCK_STREAM);
 }
 
 Status MovedJob::Leave(int words) {
   to_.Reset();
-  const std::string output = folder_.path() + "/output";
-  const HostPid root{Start(command_, output, folder_.path() + "/until")};
+  const std::string output = directory_.path() + "/output";
+  const HostPid root{Start(command_, output, directory_.path() + "/until")};
   if (!Eventually([&] { return !ReadAllOf(output).empty(); }, 60s)) {
     return Fail(ErrorCode::kSystem, "the job does not begin");
   }
@@ -253,11 +253,11 @@ Status MovedJob::Leave(int words) {
   SSI_ASSIGN(auto criu, checkpoint::FindCriu());
   checkpoint::SpacePlace place(criu.path);
   SSI_ASSIGN(auto dump, checkpoint::PreparedDump::Begin(
-                            place, root, folder_.path() + "/images", {}));
+                            place, root, directory_.path() + "/images", {}));
   SSI_TRY(dump->AwaitReady());
   {
     SSI_ASSIGN(auto still, checkpoint::StillJob::Stop(root, 10s));
-    NoteNumbers(root, folder_.path() + "/numbers");
+    NoteNumbers(root, directory_.path() + "/numbers");
     SSI_TRY(SendTheRest(root, sender, *dump));
     Say(words, "left");
     Listen(words);
@@ -276,9 +276,9 @@ Status MovedJob::Arrive(int words) {
   checkpoint::SpacePlace place(program.path);
   SSI_ASSIGN(auto criu,
              checkpoint::PreparedRestore::Begin(
-                 place, {}, ReadNumbers(folder_.path() + "/numbers")));
+                 place, {}, ReadNumbers(directory_.path() + "/numbers")));
   Listen(words);
-  SSI_ASSIGN(HostPid root, criu->Restore(folder_.path() + "/images"));
+  SSI_ASSIGN(HostPid root, criu->Restore(directory_.path() + "/images"));
   SSI_TRY(memory.PutInto(LivingOf(root)));
   Say(words, "there");
   Listen(words);
@@ -329,7 +329,7 @@ std::string MovedJob::Differences() const {
 std::uint64_t MovedJob::SizeOfImages() const {
   std::uint64_t size = 0;
   for (const auto& entry :
-       std::filesystem::directory_iterator(folder_.path() + "/images")) {
+       std::filesystem::directory_iterator(directory_.path() + "/images")) {
     size += entry.file_size();
   }
   return size;
@@ -337,9 +337,9 @@ std::uint64_t MovedJob::SizeOfImages() const {
 
 std::string MovedJob::Finish(const Side& side) const {
   side.Tell('g');
-  const std::ofstream until(folder_.path() + "/until");
+  const std::ofstream until(directory_.path() + "/until");
   const std::string end = side.Hear();
-  return end + "\n" + ReadAllOf(folder_.path() + "/output");
+  return end + "\n" + ReadAllOf(directory_.path() + "/output");
 }
 
 std::string MovedJob::GoOnThere() {

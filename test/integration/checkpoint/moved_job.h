@@ -65,7 +65,7 @@ class MovedJob {
   Status Arrive(int words);
   [[nodiscard]] std::string Finish(const Side& side) const;
 
-  TemporaryFolder folder_;
+  TemporaryDirectory directory_;
   std::vector<std::string> command_;
   UniqueFd from_;
   UniqueFd to_;

@@ -26,18 +26,18 @@ constexpr auto kLimit = 20s;
 // A shell that has opened files as `redirections` say, and waits.
 class Program {
  public:
-  Program(const std::string& folder, const std::string& redirections)
-      : child_(Options(folder, redirections)) {
-    REQUIRE(test::Eventually([&] { return fs::exists(folder + "/ready"); },
+  Program(const std::string& directory, const std::string& redirections)
+      : child_(Options(directory, redirections)) {
+    REQUIRE(test::Eventually([&] { return fs::exists(directory + "/ready"); },
                              kLimit));
   }
   [[nodiscard]] HostPid pid() const { return HostPid{child_.pid()}; }
 
  private:
-  static test::Spawn Options(const std::string& folder,
+  static test::Spawn Options(const std::string& directory,
                              const std::string& redirections) {
     test::Spawn spawn;
-    spawn.folder = folder;
+    spawn.directory = directory;
     spawn.command = {"bash", "-c",
                      "exec " + redirections + "; : > ready; kill -STOP $$"};
     return spawn;
@@ -62,17 +62,17 @@ std::set<std::string> PathsOf(const FileQuestion& question) {
 }
 
 TEST_CASE("a node with the same files hinders no job") {
-  test::TemporaryFolder folder;
-  std::ofstream(folder.path() + "/in") << "text";
-  fs::create_directory(folder.path() + "/tmp");
-  const Program program(folder.path(), "3<in 4>out 5>tmp/own 7</dev/urandom");
-  const NeededFiles needed = Ask(program, {folder.path() + "/tmp"});
+  test::TemporaryDirectory directory;
+  std::ofstream(directory.path() + "/in") << "text";
+  fs::create_directory(directory.path() + "/tmp");
+  const Program program(directory.path(), "3<in 4>out 5>tmp/own 7</dev/urandom");
+  const NeededFiles needed = Ask(program, {directory.path() + "/tmp"});
   const auto paths = PathsOf(needed.question());
-  CHECK(paths.contains(folder.path()));
-  CHECK(paths.contains(folder.path() + "/in"));
-  CHECK(paths.contains(folder.path() + "/out"));
+  CHECK(paths.contains(directory.path()));
+  CHECK(paths.contains(directory.path() + "/in"));
+  CHECK(paths.contains(directory.path() + "/out"));
   CHECK(paths.contains("/dev/urandom"));
-  CHECK_FALSE(paths.contains(folder.path() + "/tmp/own"));
+  CHECK_FALSE(paths.contains(directory.path() + "/tmp/own"));
 
   auto answer = AnswerFileQuestion(needed.question(), kLimit);
   REQUIRE(answer);
@@ -85,7 +85,7 @@ TEST_CASE("a node with the same files hinders no job") {
 // Each node has its own.
 TEST_CASE("a job that works in the top folder needs only that there is one") {
   test::Spawn spawn;
-  spawn.folder = "/";
+  spawn.directory = "/";
   spawn.command = {"sleep", "60"};
   const test::Child child(spawn);
   const std::array pids{HostPid{child.pid()}};
@@ -100,8 +100,8 @@ TEST_CASE("a job that works in the top folder needs only that there is one") {
 }
 
 TEST_CASE("a job is told which of its files a node does not see") {
-  test::TemporaryFolder folder;
-  const Program program(folder.path(), "4>out");
+  test::TemporaryDirectory directory;
+  const Program program(directory.path(), "4>out");
   const NeededFiles needed = Ask(program);
   // A node that has nothing at all.
   FileAnswer answer;
@@ -114,7 +114,7 @@ TEST_CASE("a job is told which of its files a node does not see") {
              Catch::VectorContains(fmt::format(
                  "n2 does not see {}/out (process {}, bash): only files that "
                  "all nodes see can be open",
-                 folder.path(), Raw(program.pid()))));
+                 directory.path(), Raw(program.pid()))));
   // Its program and libraries can be carried along.
   const auto& programs = comparison->other_programs;
   CHECK(std::any_of(programs.begin(), programs.end(), [](const auto& path) {
@@ -131,9 +131,9 @@ TEST_CASE("a job is told which of its files a node does not see") {
 TEST_CASE("a home supervisor asks from the space of its job") {
   // Skipped where there is none, before anything is made.
   REQUIRE(test::InSpace([] { return "made"; }) == "made");
-  test::TemporaryFolder folder;
+  test::TemporaryDirectory directory;
   CHECK(test::InSpace([&]() -> std::string {
-          const Program program(folder.path(), "4>out");
+          const Program program(directory.path(), "4>out");
           const std::array pids{program.pid()};
           auto needed = NeededFiles::Ask(pids, {}, kLimit);
           auto answer = needed ? AnswerFileQuestion(needed->question(), kLimit)
@@ -145,15 +145,15 @@ TEST_CASE("a home supervisor asks from the space of its job") {
           }
           return fmt::format("{} hindrances", comparison->hindrances.size());
         }) == "0 hindrances");
-  CHECK(std::distance(fs::directory_iterator(folder.path()), {}) == 2);
+  CHECK(std::distance(fs::directory_iterator(directory.path()), {}) == 2);
 }
 
 TEST_CASE("a socket with a name is needed by it") {
   test::SkipTestWithout("python3");
-  test::TemporaryFolder folder;
-  const std::string name = folder.path() + "/socket";
+  test::TemporaryDirectory directory;
+  const std::string name = directory.path() + "/socket";
   test::Spawn spawn;
-  spawn.folder = folder.path();
+  spawn.directory = directory.path();
   spawn.command = {"python3", "-c",
                    "import os, signal, socket\n"
                    "s = socket.socket(socket.AF_UNIX)\n"

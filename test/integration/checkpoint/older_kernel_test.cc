@@ -17,9 +17,9 @@ using namespace std::chrono_literals;
 
 TEST_CASE("a job is saved and restarted on a kernel without PAGEMAP_SCAN") {
   const std::string real_criu = CriuOrSkip();
-  const TemporaryFolder folder;
-  const std::string criu = folder.path() + "/criu";
-  std::ofstream(criu) << "#!/bin/sh\necho >>" << folder.path() << "/used\nexec "
+  const TemporaryDirectory directory;
+  const std::string criu = directory.path() + "/criu";
+  std::ofstream(criu) << "#!/bin/sh\necho >>" << directory.path() << "/used\nexec "
                       << SSI_BIN_DIR << "/../tests/without pagemap_scan "
                       << real_criu << " \"$@\"\n";
   std::filesystem::permissions(criu, std::filesystem::perms::owner_all);
@@ -33,7 +33,7 @@ TEST_CASE("a job is saved and restarted on a kernel without PAGEMAP_SCAN") {
       "until [ -e $SAVED ]; do sleep 0.05; done; md5sum <<<$text");
   REQUIRE(job.SaveAndKill("begun", 0ms) == "saved");
   CHECK(job.Restart() == "exit 0\n0e10426a1d5bddffcef02f1345787128  -\n");
-  CHECK(std::filesystem::exists(folder.path() + "/used"));
+  CHECK(std::filesystem::exists(directory.path() + "/used"));
 }
 
 }  // namespace

@@ -17,7 +17,7 @@ TEST_CASE("criu that is not told to save a job ends, and the job goes on") {
   if (!criu) {
     test::SkipTest(criu.error().message);
   }
-  const test::TemporaryFolder images;
+  const test::TemporaryDirectory images;
   CHECK(test::InSpace([&]() -> std::string {
           const test::KeptProcess process(std::size_t{1} << 20);
           SpacePlace place(criu->path);

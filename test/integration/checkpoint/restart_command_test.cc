@@ -131,13 +131,13 @@ TEST_CASE("raised limits survive a restart under lower hard limits",
 
 TEST_CASE("ssirun --restart says what is wrong", "[restart]") {
   (void)CriuOrSkip();
-  TemporaryFolder folder;
+  TemporaryDirectory directory;
   Spawn spawn;
   spawn.command = {std::string(SSI_BIN_DIR) + "/ssirun", "--restart",
-                   folder.path() + "/none"};
+                   directory.path() + "/none"};
   Output none = RunToEnd(spawn);
   CHECK(Describe(none.status) == "exit 125");
-  CHECK_THAT(none.err, Catch::Contains(folder.path() + "/none"));
+  CHECK_THAT(none.err, Catch::Contains(directory.path() + "/none"));
   spawn.command.emplace_back("true");
   Output two = RunToEnd(spawn);
   CHECK(Describe(two.status) == "exit 125");

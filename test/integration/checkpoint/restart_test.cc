@@ -222,7 +222,7 @@ TEST_CASE("a job goes on where a checkpoint does not fit") {
 
 TEST_CASE("a job finds its program as it was, whatever is there since",
           "[long]") {
-  TemporaryFolder programs;
+  TemporaryDirectory programs;
   const std::string program = programs.path() + "/counter";
   std::filesystem::copy_file("/usr/bin/gawk", program);
   SavedJob job(
@@ -239,8 +239,8 @@ TEST_CASE("a job finds its program as it was, whatever is there since",
 }
 
 TEST_CASE("large data that a job has mapped must be there as it was") {
-  TemporaryFolder folder;
-  const std::string data = folder.path() + "/data";
+  TemporaryDirectory directory;
+  const std::string data = directory.path() + "/data";
   // More than any program of ours has.
   constexpr std::size_t kSize = std::size_t{64} << 20;
   std::ofstream(data) << std::string(kSize, 'x');

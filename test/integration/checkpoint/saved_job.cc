@@ -79,15 +79,15 @@ UniqueFd PipeWith(const std::string& text) {
   return UniqueFd(ends[0]);
 }
 
-// In `folder`, with its output in a file there, in a session of its own.
-pid_t StartShell(const std::string& command, const std::string& folder,
+// In `directory`, with its output in a file there, in a session of its own.
+pid_t StartShell(const std::string& command, const std::string& directory,
                  const std::string& input, const std::string& saved) {
   const UniqueFd in = PipeWith(input);
   pid_t child = ::fork();
   if (child == 0) {
     ::setsid();
     constexpr int kWrite = O_WRONLY | O_CREAT | O_TRUNC;
-    if (::chdir(folder.c_str()) != 0 || ::dup2(in.get(), 0) != 0 ||
+    if (::chdir(directory.c_str()) != 0 || ::dup2(in.get(), 0) != 0 ||
         ::dup2(::open("output", kWrite, 0600), 1) != 1 || ::dup2(1, 2) != 2) {
       ::_exit(126);
     }
@@ -159,27 +159,27 @@ Result<std::string> SaveAfter(const Moment& moment, const Moment& more,
   checkpoint::Manifest unused;
   auto prepared = checkpoint::PrepareCheckpoint(store, HostPid{child}, unused);
   files.early_look =
-      std::make_shared<checkpoint::EarlyLook>(files.folders, files.left_out);
-  moment.Await(files.folders.front());
+      std::make_shared<checkpoint::EarlyLook>(files.directories, files.left_out);
+  moment.Await(files.directories.front());
   SSI_ASSIGN(auto taken, TakeWhileStill(store, place, child, files));
   if (!taken) {
     return "ended";
   }
   SSI_TRY(prepared);
   SSI_TRY(checkpoint::FinishCheckpoint(store, *std::move(taken), 2));
-  std::ofstream(files.folders.front() + "/../saved").close();  // $SAVED
-  more.Await(files.folders.front());
+  std::ofstream(files.directories.front() + "/../saved").close();  // $SAVED
+  more.Await(files.directories.front());
   return "saved";
 }
 
 }  // namespace
 
-void Moment::Await(const std::string& folder) const {
+void Moment::Await(const std::string& directory) const {
   if (file_.empty()) {
     std::this_thread::sleep_for(time_);
   } else {
     (void)Eventually(
-        [&] { return std::filesystem::exists(folder + "/" + file_); }, 60s);
+        [&] { return std::filesystem::exists(directory + "/" + file_); }, 60s);
   }
 }
 
@@ -191,10 +191,10 @@ SavedJob::SavedJob(std::string command, std::string input)
 }
 
 std::string SavedJob::Undisturbed() const {
-  TemporaryFolder folder;
+  TemporaryDirectory directory;
   std::string end =
-      EndOf(StartShell(command_, folder.path(), input_, folder.path()));
-  return end + "\n" + ReadAllOf(folder.path() + "/output");
+      EndOf(StartShell(command_, directory.path(), input_, directory.path()));
+  return end + "\n" + ReadAllOf(directory.path() + "/output");
 }
 
 void SavedJob::Clear() const {

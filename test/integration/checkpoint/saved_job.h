@@ -22,8 +22,8 @@ class Moment {
   Moment(std::chrono::milliseconds time) : time_(time) {}
   // NOLINTNEXTLINE(google-explicit-constructor): a name of a file, too
   Moment(const char* file) : file_(file) {}
-  // `folder`: the job's.
-  void Await(const std::string& folder) const;
+  // `directory`: the job's.
+  void Await(const std::string& directory) const;
 
  private:
   std::chrono::milliseconds time_{};
@@ -59,9 +59,9 @@ class SavedJob {
   [[nodiscard]] std::string Restart() const;
 
   [[nodiscard]] std::string checkpoints() const {
-    return folder_.path() + "/checkpoints";
+    return directory_.path() + "/checkpoints";
   }
-  [[nodiscard]] std::string Work() const { return folder_.path() + "/work"; }
+  [[nodiscard]] std::string Work() const { return directory_.path() + "/work"; }
 
  private:
   struct Restored {
@@ -73,9 +73,9 @@ class SavedJob {
   [[nodiscard]] std::string GoOn(
       const std::function<Result<std::string>(const Restored&)>& then) const;
   void Clear() const;
-  [[nodiscard]] std::string Saved() const { return folder_.path() + "/saved"; }
+  [[nodiscard]] std::string Saved() const { return directory_.path() + "/saved"; }
 
-  TemporaryFolder folder_;
+  TemporaryDirectory directory_;
   std::string command_;
   std::string input_;
 };

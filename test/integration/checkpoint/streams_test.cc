@@ -152,8 +152,8 @@ TEST_CASE("a pump leaves out what comes again, as long as it is the same",
 }
 
 TEST_CASE("what was not read of a pipe is told, and still comes", "[streams]") {
-  test::TemporaryFolder folder;
-  const std::string out = folder.path() + "/out";
+  test::TemporaryDirectory directory;
+  const std::string out = directory.path() + "/out";
   const auto files = GENERATE(Streams::Some{}, Streams::kAll);
   CHECK(InChild([&]() -> std::string {
           int fds[2];
@@ -177,9 +177,9 @@ TEST_CASE("what was not read of a pipe is told, and still comes", "[streams]") {
 
 TEST_CASE("a file as standard input is told with the place of the job in it",
           "[streams]") {
-  test::TemporaryFolder folder;
-  const std::string in = folder.path() + "/in";
-  const std::string out = folder.path() + "/out";
+  test::TemporaryDirectory directory;
+  const std::string in = directory.path() + "/in";
+  const std::string out = directory.path() + "/out";
   // More than the relay reads at once, so that it has not seen the end.
   std::string text = "one\n";
   while (text.size() < std::size_t{4} << 20) {

@@ -38,8 +38,8 @@ TEST_CASE("Landlock keeps a guest from its user's files and processes") {
       GENERATE(SandboxKind::kLandlock, SandboxKind::kFilter);
   INFO(NameOf(kind));
   const bool walled = kind == SandboxKind::kLandlock;
-  const test::TemporaryFolder folder;
-  const std::string file = folder.path() + "/mine";
+  const test::TemporaryDirectory directory;
+  const std::string file = directory.path() + "/mine";
   REQUIRE(WriteFileAtomically(file, "mine", 0600));
   auto sandbox = Sandbox::Make(kind);
   REQUIRE(sandbox);

@@ -25,7 +25,7 @@ using test::NoMounts;
 
 constexpr FileNeed kWritten{AskedFile::SAME, R_OK | W_OK};
 constexpr FileNeed kRead{AskedFile::CONTENTS, R_OK};
-constexpr FileNeed kFolder{AskedFile::SAME, W_OK | X_OK};
+constexpr FileNeed kDirectory{AskedFile::SAME, W_OK | X_OK};
 
 void Write(const std::string& path, const std::string& text) {
   std::ofstream(path) << text;
@@ -33,13 +33,13 @@ void Write(const std::string& path, const std::string& text) {
 
 // Two files with one name, and a folder for each, of which the second node has
 // `other` where the first has `shown`.
-struct TwoFolders {
-  test::TemporaryFolder folder;
-  std::string shown = folder.path() + "/shown";
-  std::string other = folder.path() + "/other";
+struct TwoDirectories {
+  test::TemporaryDirectory directory;
+  std::string shown = directory.path() + "/shown";
+  std::string other = directory.path() + "/other";
   std::string file = shown + "/file";
 
-  TwoFolders() {
+  TwoDirectories() {
     fs::create_directory(shown);
     fs::create_directory(other);
   }
@@ -54,26 +54,26 @@ struct TwoFolders {
 
 TEST_CASE("a node sees what is in a common folder") {
   test::SkipWithoutMounts();
-  test::TemporaryFolder folder;
-  const std::string odd = folder.path() + "/\xff odd\nname";
-  Write(folder.path() + "/written", "1");
+  test::TemporaryDirectory directory;
+  const std::string odd = directory.path() + "/\xff odd\nname";
+  Write(directory.path() + "/written", "1");
   Write(odd, "2");
   CHECK(AskAcross(NoMounts, NoMounts, [&] {
-          return FileInquiry::Needs{{folder.path(), kFolder},
-                                    {folder.path() + "/written", kWritten},
+          return FileInquiry::Needs{{directory.path(), kDirectory},
+                                    {directory.path() + "/written", kWritten},
                                     {odd, kRead},
                                     {odd + "gone", kWritten},
                                     {"/dev/null", {AskedFile::THERE, W_OK}}};
         }) == "");
   // What proved it is gone, too.
-  CHECK(std::distance(fs::directory_iterator(folder.path()), {}) == 2);
+  CHECK(std::distance(fs::directory_iterator(directory.path()), {}) == 2);
 }
 
 TEST_CASE("a folder that another node shows at another place is the same") {
   test::SkipWithoutMounts();
-  test::TemporaryFolder folder;
-  const std::string here = folder.path() + "/here";
-  const std::string there = folder.path() + "/there";
+  test::TemporaryDirectory directory;
+  const std::string here = directory.path() + "/here";
+  const std::string there = directory.path() + "/there";
   fs::create_directories(here);
   fs::create_directories(there);
   Write(there + "/file", "1");
@@ -88,13 +88,13 @@ TEST_CASE("a folder that another node shows at another place is the same") {
 // As a server's disk, of which it gives the others one folder.
 TEST_CASE("a node sees a folder without what is above it") {
   test::SkipWithoutMounts();
-  test::TemporaryFolder folder;
-  test::TemporaryFolder aside;
-  const std::string shared = folder.path() + "/shared";
+  test::TemporaryDirectory directory;
+  test::TemporaryDirectory aside;
+  const std::string shared = directory.path() + "/shared";
   fs::create_directory(shared);
   Write(shared + "/file", "1");
   auto show = [&] {
-    return Bind(shared, aside.path()) && test::MountMemory(folder.path()) &&
+    return Bind(shared, aside.path()) && test::MountMemory(directory.path()) &&
            fs::create_directory(shared) && Bind(aside.path(), shared);
   };
   CHECK(AskAcross(NoMounts, show, [&] {
@@ -104,7 +104,7 @@ TEST_CASE("a node sees a folder without what is above it") {
 
 TEST_CASE("a folder of the same name can be another one") {
   test::SkipWithoutMounts();
-  TwoFolders two;
+  TwoDirectories two;
   Write(two.file, "text");
   CHECK(two.Ask(kWritten) == "MISSING " + two.file + "\n");
   CHECK(two.Ask(kRead) == "MISSING " + two.file + "\n");
@@ -122,7 +122,7 @@ TEST_CASE("a folder of the same name can be another one") {
 
 TEST_CASE("a file that is removed before the answer is not missed") {
   constexpr std::chrono::seconds kLimit{10};
-  const TwoFolders two;
+  const TwoDirectories two;
   Write(two.file, "text");
   auto inquiry = FileInquiry::Begin({{two.file, kWritten}}, kLimit);
   REQUIRE(inquiry);
@@ -137,12 +137,12 @@ TEST_CASE("a file that is removed before the answer is not missed") {
 // equal.
 TEST_CASE("a copied disk is another one") {
   test::SkipWithoutMounts();
-  test::TemporaryFolder folder;
-  const std::string file = folder.path() + "/file";
+  test::TemporaryDirectory directory;
+  const std::string file = directory.path() + "/file";
   auto copy = [&] {
     const timespec then{1'700'000'000, 5};
     const std::array times{then, then};
-    if (!test::MountMemory(folder.path())) {
+    if (!test::MountMemory(directory.path())) {
       return false;
     }
     Write(file, "text");
@@ -157,7 +157,7 @@ TEST_CASE("a copied disk is another one") {
 
   // Nor is it proved where nothing can be written.
   auto copy_to_read = [&] {
-    return copy() && ::mount(nullptr, folder.path().c_str(), nullptr,
+    return copy() && ::mount(nullptr, directory.path().c_str(), nullptr,
                              MS_REMOUNT | MS_RDONLY, nullptr) == 0;
   };
   CHECK(AskAcross(copy_to_read, copy_to_read, [&] {
@@ -167,11 +167,11 @@ TEST_CASE("a copied disk is another one") {
 
 TEST_CASE("what a job writes to must not be read-only elsewhere") {
   test::SkipWithoutMounts();
-  test::TemporaryFolder folder;
-  const std::string file = folder.path() + "/file";
+  test::TemporaryDirectory directory;
+  const std::string file = directory.path() + "/file";
   Write(file, "text");
   auto read_only = [&] {
-    return Bind(folder.path(), folder.path(), MS_RDONLY);
+    return Bind(directory.path(), directory.path(), MS_RDONLY);
   };
   auto ask = [&](const test::Mounts& asker, const FileNeed& need) {
     return AskAcross(asker, read_only, [&] {
@@ -186,10 +186,10 @@ TEST_CASE("what a job writes to must not be read-only elsewhere") {
 
 TEST_CASE("ten thousand files take no time") {
   test::SkipWithoutMounts();
-  test::TemporaryFolder folder;
+  test::TemporaryDirectory directory;
   FileInquiry::Needs needs;
   for (int i = 0; i < 10'000; ++i) {
-    const std::string path = fmt::format("{}/{}/{}", folder.path(), i % 100, i);
+    const std::string path = fmt::format("{}/{}/{}", directory.path(), i % 100, i);
     fs::create_directories(fs::path(path).parent_path());
     Write(path, std::to_string(i));
     needs.emplace(path, i % 2 == 0 ? kRead : kWritten);

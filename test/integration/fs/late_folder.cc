@@ -142,12 +142,12 @@ class Server {
 };
 
 // The descriptor of the mount; -1: none.
-int Mount(const std::string& folder) {
+int Mount(const std::string& directory) {
   const int device = ::open("/dev/fuse", O_RDWR | O_CLOEXEC);
   const std::string options =
       fmt::format("fd={},rootmode=40000,user_id={},group_id={}", device,
                   ::geteuid(), ::getegid());
-  return device >= 0 && ::mount("nobody", folder.c_str(), "fuse", 0,
+  return device >= 0 && ::mount("nobody", directory.c_str(), "fuse", 0,
                                 options.c_str()) == 0
              ? device
              : -1;
@@ -162,9 +162,9 @@ void SkipWithoutFuse() {
   }
 }
 
-bool MountLate(const std::string& backing, const std::string& folder,
+bool MountLate(const std::string& backing, const std::string& directory,
                std::chrono::milliseconds late) {
-  const int device = Mount(folder);
+  const int device = Mount(directory);
   if (device < 0) {
     return false;
   }
@@ -174,8 +174,8 @@ bool MountLate(const std::string& backing, const std::string& folder,
   return true;
 }
 
-bool MountHanging(const std::string& folder) {
-  return Mount(folder) >= 0;
+bool MountHanging(const std::string& directory) {
+  return Mount(directory) >= 0;
 }
 
 }  // namespace ssi::test

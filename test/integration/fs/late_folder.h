@@ -10,15 +10,15 @@ namespace ssi::test {
 // called first.
 void SkipWithoutFuse();
 
-// Mounts over `folder` what is in `backing`, as a file server's client may show
+// Mounts over `directory` what is in `backing`, as a file server's client may show
 // it: files some time after they were made, and with other inodes. Served by a
 // thread of this process until that ends. Shows files alone, and no folder's
 // list.
-bool MountLate(const std::string& backing, const std::string& folder,
+bool MountLate(const std::string& backing, const std::string& directory,
                std::chrono::milliseconds late);
 
 // One that nobody serves.
-bool MountHanging(const std::string& folder);
+bool MountHanging(const std::string& directory);
 
 }  // namespace ssi::test
 

@@ -26,32 +26,32 @@ namespace fs = std::filesystem;
 constexpr auto kLimit = 10s;
 
 TEST_CASE("a mark is in the first folder that takes it, and goes") {
-  test::TemporaryFolder folder;
+  test::TemporaryDirectory directory;
   {
     auto marks = Marks::Make(
-        {{folder.path() + "/missing", folder.path()}, {"/proc"}, {}}, kLimit);
+        {{directory.path() + "/missing", directory.path()}, {"/proc"}, {}}, kLimit);
     REQUIRE(marks);
     REQUIRE(marks->all().size() == 3);
     REQUIRE(marks->all()[0]);
     CHECK_FALSE(marks->all()[1]);
     CHECK_FALSE(marks->all()[2]);
     const Mark& mark = *marks->all()[0];
-    CHECK(fs::path(mark.path).parent_path() == folder.path());
+    CHECK(fs::path(mark.path).parent_path() == directory.path());
     CHECK(test::ReadAllOf(mark.path) == mark.contents);
     const Marks moved = *std::move(marks);
     CHECK(fs::exists(mark.path));
   }
-  CHECK(fs::is_empty(folder.path()));
+  CHECK(fs::is_empty(directory.path()));
   CHECK(::waitpid(-1, nullptr, WNOHANG) < 0);  // no child is left
 }
 
 TEST_CASE("the mark of a killed asker goes, too") {
-  test::TemporaryFolder folder;
+  test::TemporaryDirectory directory;
   auto sockets = MakeSocketPair(SOCK_STREAM);
   REQUIRE(sockets);
   const pid_t asker = ::fork();
   if (asker == 0) {
-    auto marks = Marks::Make({{folder.path()}}, kLimit);
+    auto marks = Marks::Make({{directory.path()}}, kLimit);
     char made = marks && marks->all()[0] ? 'y' : 'n';
     (void)WriteAll(sockets->second.get(), &made, 1);
     (void)::pause();
@@ -60,18 +60,18 @@ TEST_CASE("the mark of a killed asker goes, too") {
   char made = 0;
   REQUIRE(ReadAll(sockets->first.get(), &made, 1));
   CHECK(made == 'y');
-  CHECK_FALSE(fs::is_empty(folder.path()));
+  CHECK_FALSE(fs::is_empty(directory.path()));
   ::kill(asker, SIGKILL);
   ::waitpid(asker, nullptr, 0);
-  CHECK(test::Eventually([&] { return fs::is_empty(folder.path()); }, kLimit));
+  CHECK(test::Eventually([&] { return fs::is_empty(directory.path()); }, kLimit));
 }
 
 TEST_CASE("marks that were left behind go with the next one") {
-  test::TemporaryFolder folder;
-  const std::string old = folder.path() + "/" + std::string(kMarkName) + "old";
+  test::TemporaryDirectory directory;
+  const std::string old = directory.path() + "/" + std::string(kMarkName) + "old";
   const std::string fresh =
-      folder.path() + "/" + std::string(kMarkName) + "new";
-  const std::string data = folder.path() + "/data";
+      directory.path() + "/" + std::string(kMarkName) + "new";
+  const std::string data = directory.path() + "/data";
   for (const auto& path : {old, fresh, data}) {
     std::ofstream(path) << "text";
   }
@@ -80,7 +80,7 @@ TEST_CASE("marks that were left behind go with the next one") {
   for (const auto& path : {old, data}) {
     REQUIRE(::utimensat(AT_FDCWD, path.c_str(), times.data(), 0) == 0);
   }
-  REQUIRE(Marks::Make({{folder.path()}}, kLimit));
+  REQUIRE(Marks::Make({{directory.path()}}, kLimit));
   CHECK_FALSE(fs::exists(old));
   CHECK(fs::exists(fresh));
   CHECK(fs::exists(data));

@@ -20,26 +20,26 @@ using test::NoMounts;
 
 TEST_CASE("a file system that hangs is named") {
   test::SkipWithoutFuse();
-  test::TemporaryFolder folder;
-  const std::string file = folder.path() + "/file";
+  test::TemporaryDirectory directory;
+  const std::string file = directory.path() + "/file";
   std::ofstream(file) << "text";
   auto hangs = [&] {
-    return test::MountHanging(folder.path());
+    return test::MountHanging(directory.path());
   };
   auto needs = [&] {
     return FileInquiry::Needs{{file, {AskedFile::SAME, R_OK}}};
   };
   const std::string at_source = test::AskAcross(hangs, NoMounts, needs, 300ms);
-  CHECK_THAT(at_source, Contains(folder.path()) && Contains("does not answer"));
+  CHECK_THAT(at_source, Contains(directory.path()) && Contains("does not answer"));
   const std::string at_target = test::AskAcross(NoMounts, hangs, needs, 300ms);
-  CHECK_THAT(at_target, Contains(folder.path()) && Contains("does not answer"));
+  CHECK_THAT(at_target, Contains(directory.path()) && Contains("does not answer"));
 }
 
 TEST_CASE("a file system may show a new file late, and under another inode") {
   test::SkipWithoutFuse();
-  test::TemporaryFolder folder;
-  const std::string backing = folder.path() + "/backing";
-  const std::string shown = folder.path() + "/shown";
+  test::TemporaryDirectory directory;
+  const std::string backing = directory.path() + "/backing";
+  const std::string shown = directory.path() + "/shown";
   std::filesystem::create_directory(backing);
   std::filesystem::create_directory(shown);
   std::ofstream(backing + "/file") << "text";

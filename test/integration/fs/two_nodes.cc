@@ -105,16 +105,16 @@ void SkipWithoutMounts() {
   }
 }
 
-bool Bind(const std::string& from, const std::string& folder,
+bool Bind(const std::string& from, const std::string& directory,
           unsigned long flags) {
-  return ::mount(from.c_str(), folder.c_str(), nullptr, MS_BIND, nullptr) ==
+  return ::mount(from.c_str(), directory.c_str(), nullptr, MS_BIND, nullptr) ==
              0 &&
-         (flags == 0 || ::mount(nullptr, folder.c_str(), nullptr,
+         (flags == 0 || ::mount(nullptr, directory.c_str(), nullptr,
                                 MS_BIND | MS_REMOUNT | flags, nullptr) == 0);
 }
 
-bool MountMemory(const std::string& folder) {
-  return ::mount("none", folder.c_str(), "tmpfs", 0, nullptr) == 0;
+bool MountMemory(const std::string& directory) {
+  return ::mount("none", directory.c_str(), "tmpfs", 0, nullptr) == 0;
 }
 
 std::string AskAcross(const Mounts& asker, const Mounts& asked,

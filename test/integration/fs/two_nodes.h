@@ -21,10 +21,10 @@ using Mounts = std::function<bool()>;
 inline bool NoMounts() {
   return true;
 }
-// Mounts `from` over `folder`; `flags` of mount(2) besides.
-bool Bind(const std::string& from, const std::string& folder,
+// Mounts `from` over `directory`; `flags` of mount(2) besides.
+bool Bind(const std::string& from, const std::string& directory,
           unsigned long flags = 0);
-bool MountMemory(const std::string& folder);
+bool MountMemory(const std::string& directory);
 
 // What the node `asked` lacks of what `asker` needs: a line "STATE PATH" each,
 // in the order of the paths, or what went wrong.

@@ -28,14 +28,14 @@ constexpr std::uint64_t kMiB = std::uint64_t{1} << 20;
 class Files {
  public:
   void Write(const std::string& path, const std::string& text) const {
-    std::filesystem::path whole = folder_.path() + path;
+    std::filesystem::path whole = directory_.path() + path;
     std::filesystem::create_directories(whole.parent_path());
     std::ofstream(whole) << text;
   }
-  [[nodiscard]] std::string root() const { return folder_.path(); }
+  [[nodiscard]] std::string root() const { return directory_.path(); }
 
  private:
-  TemporaryFolder folder_;
+  TemporaryDirectory directory_;
 };
 
 TEST_CASE("control groups, version 2: the tightest of all levels counts") {

@@ -15,7 +15,7 @@ using test::Forced;
 
 TEST_CASE("an older kernel's killable waits are judged by a long trial",
           "[check]") {
-  test::TemporaryFolder cache;
+  test::TemporaryDirectory cache;
   REQUIRE(::setenv("XDG_CACHE_HOME", cache.path().c_str(), 1) == 0);
   {
     Forced forced("-mended_waits");

@@ -79,7 +79,7 @@ class SlowFileSystem {
   void Answer() { may_answer_.release(); }
 
  private:
-  TemporaryFolder point_;
+  TemporaryDirectory point_;
   std::counting_semaphore<> asked_{0};
   std::counting_semaphore<> may_answer_{0};
   fuse* fuse_ = nullptr;

@@ -57,10 +57,10 @@ TEST_CASE("without a login session the common folder is the last one") {
 
 TEST_CASE("the folder of a login session comes first, if it is ours") {
   Environment environment;
-  test::TemporaryFolder folder;
-  ::setenv("XDG_RUNTIME_DIR", folder.path().c_str(), 1);
-  CHECK(RuntimeDir() == folder.path() + "/ssi");
-  CHECK(ControlSocketPath() == folder.path() + "/ssi/control");
+  test::TemporaryDirectory directory;
+  ::setenv("XDG_RUNTIME_DIR", directory.path().c_str(), 1);
+  CHECK(RuntimeDir() == directory.path() + "/ssi");
+  CHECK(ControlSocketPath() == directory.path() + "/ssi/control");
   CHECK(RuntimeDirs().back() == Common());
   // `su` hands on that of somebody else. /proc/1 is root's, /proc/self ours.
   const char* others = ::getuid() == 0 ? "/run/user/no-such" : "/proc/1";
@@ -109,9 +109,9 @@ TEST_CASE("the home of the password file serves where HOME is not set") {
 }
 
 TEST_CASE("a folder that others can enter is refused, with good advice") {
-  test::TemporaryFolder folder;
-  std::string named = folder.path() + "/named";
-  std::string ours = folder.path() + "/ssi";
+  test::TemporaryDirectory directory;
+  std::string named = directory.path() + "/named";
+  std::string ours = directory.path() + "/ssi";
   for (const auto& path : {named, ours}) {
     REQUIRE(::mkdir(path.c_str(), 0700) == 0);
     CHECK(MakePrivateDir(path));
@@ -122,7 +122,7 @@ TEST_CASE("a folder that others can enter is refused, with good advice") {
   CHECK_THAT(MakePrivateDir(ours).error().message, Contains("chmod 700"));
   CHECK_THAT(MakePrivateDir(named).error().message,
              !Contains("chmod") && Contains(named + "/ssi"));
-  std::string link = folder.path() + "/link";
+  std::string link = directory.path() + "/link";
   REQUIRE(::symlink("/", link.c_str()) == 0);
   CHECK_FALSE(CheckPrivateDir(link));
 }

@@ -13,11 +13,11 @@ namespace ssi::batch {
 namespace {
 
 TEST_CASE("failed lines are in the file at once; without any there is none") {
-  test::TemporaryFolder folder;
-  std::string path = folder.path() + "/failed";
+  test::TemporaryDirectory directory;
+  std::string path = directory.path() + "/failed";
   std::ofstream(path) << "of an earlier batch\n";
   {
-    auto lines = FailedLines::Open(path, folder.path() + "/lines");
+    auto lines = FailedLines::Open(path, directory.path() + "/lines");
     REQUIRE(lines);
     CHECK(test::ReadAllOf(path) == "");
     CHECK(lines->Add("exit 3"));
@@ -29,16 +29,16 @@ TEST_CASE("failed lines are in the file at once; without any there is none") {
 }
 
 TEST_CASE("the lines that are to run are not overwritten") {
-  test::TemporaryFolder folder;
-  std::string path = folder.path() + "/lines";
+  test::TemporaryDirectory directory;
+  std::string path = directory.path() + "/lines";
   std::ofstream(path) << "true\n";
-  CHECK_FALSE(FailedLines::Open(folder.path() + "/./lines", path));
+  CHECK_FALSE(FailedLines::Open(directory.path() + "/./lines", path));
   CHECK(test::ReadAllOf(path) == "true\n");
 }
 
 TEST_CASE("two batches do not have the same file") {
-  test::TemporaryFolder folder;
-  const std::string path = folder.path() + "/failed";
+  test::TemporaryDirectory directory;
+  const std::string path = directory.path() + "/failed";
   {
     auto lines = FailedLines::Open(path, "-");
     REQUIRE(lines);

@@ -28,8 +28,8 @@ struct Read {
 };
 
 TEST_CASE("a file is read at once, whatever its last line ends with") {
-  test::TemporaryFolder folder;
-  std::string path = folder.path() + "/lines";
+  test::TemporaryDirectory directory;
+  std::string path = directory.path() + "/lines";
   std::string long_line(200'000, 'x');
   std::ofstream(path) << "one\n\n" << long_line << "\nlast";
   Loop loop;
@@ -54,8 +54,8 @@ TEST_CASE("what is no file of lines is an error") {
 }
 
 TEST_CASE("a file that is no text has no lines, and its error a name") {
-  test::TemporaryFolder folder;
-  std::string path = folder.path() + "/lines";
+  test::TemporaryDirectory directory;
+  std::string path = directory.path() + "/lines";
   std::ofstream(path) << "one\n" << std::string(5, '\0') << "\n";
   Loop loop;
   auto source = LineSource::Open(loop, path);

@@ -25,7 +25,7 @@ void Append(const std::string& path, const std::string& text) {
   std::ofstream(path, std::ios::app) << text;
 }
 
-std::string Text(const FolderContents& contents) {
+std::string Text(const DirectoryContents& contents) {
   std::string text;
   for (const auto& [path, file] : contents.files) {
     text +=
@@ -40,23 +40,23 @@ std::string Text(const FolderContents& contents) {
 
 // A folder with some files, that was looked through.
 struct Looked {
-  test::TemporaryFolder temporary;
-  std::string folder = temporary.path() + "/work";
-  std::string left_out = folder + "/checkpoints";
+  test::TemporaryDirectory temporary;
+  std::string directory = temporary.path() + "/work";
+  std::string left_out = directory + "/checkpoints";
   std::optional<EarlyLook> look;
 
   Looked() {
     for (const char* below : {"/a/b/c", "/a/d", "/checkpoints"}) {
-      fs::create_directories(folder + below);
+      fs::create_directories(directory + below);
     }
     for (const char* name : {"/top", "/a/one", "/a/b/two", "/a/b/c/three"}) {
-      Append(folder + name, "text");
+      Append(directory + name, "text");
     }
-    look.emplace(std::vector{folder}, left_out);
+    look.emplace(std::vector{directory}, left_out);
   }
   void Check() {
     auto found = look->Finish();
-    auto now = LookThrough({folder}, left_out);
+    auto now = LookThrough({directory}, left_out);
     REQUIRE((found && now));
     CHECK(Text(*found) == Text(*now));
   }
@@ -69,7 +69,7 @@ TEST_CASE("nothing has changed since an early look") {
 
 TEST_CASE("a file that was changed after an early look") {
   Looked looked;
-  const std::string file = looked.folder + "/a/b/two";
+  const std::string file = looked.directory + "/a/b/two";
   SECTION("it was written") {
     Append(file, "more");
   }
@@ -81,20 +81,20 @@ TEST_CASE("a file that was changed after an early look") {
     REQUIRE(::utimensat(AT_FDCWD, file.c_str(), times.data(), 0) == 0);
   }
   SECTION("another one was renamed into its place") {
-    Append(looked.folder + "/new", "other");
-    fs::rename(looked.folder + "/new", file);
+    Append(looked.directory + "/new", "other");
+    fs::rename(looked.directory + "/new", file);
   }
   SECTION("it was removed") {
     fs::remove(file);
   }
   SECTION("it was written by a name outside") {
     fs::create_hard_link(file, looked.temporary.path() + "/link");
-    looked.look.emplace(std::vector{looked.folder}, looked.left_out);
+    looked.look.emplace(std::vector{looked.directory}, looked.left_out);
     Append(looked.temporary.path() + "/link", "more");
   }
   SECTION("it got another name, and was written by that") {
-    fs::create_hard_link(file, looked.folder + "/link");
-    Append(looked.folder + "/link", "more");
+    fs::create_hard_link(file, looked.directory + "/link");
+    Append(looked.directory + "/link", "more");
   }
   SECTION("it was written as memory") {
     const int fd = ::open(file.c_str(), O_RDWR | O_CLOEXEC);
@@ -115,33 +115,33 @@ TEST_CASE("a file that was changed after an early look") {
 
 TEST_CASE("a folder that was changed after an early look") {
   Looked looked;
-  const std::string folder = looked.folder + "/a/b";
+  const std::string directory = looked.directory + "/a/b";
   SECTION("it was moved, and written to there") {
-    fs::rename(folder, looked.folder + "/moved");
-    Append(looked.folder + "/moved/c/three", "more");
+    fs::rename(directory, looked.directory + "/moved");
+    Append(looked.directory + "/moved/c/three", "more");
   }
   SECTION("it was moved away") {
-    fs::rename(folder, looked.temporary.path() + "/gone");
+    fs::rename(directory, looked.temporary.path() + "/gone");
     Append(looked.temporary.path() + "/gone/c/three", "more");
   }
   SECTION("a link took its place") {
-    fs::rename(folder, looked.folder + "/moved");
-    Append(looked.folder + "/moved/two", "more");
-    fs::create_symlink(looked.folder + "/moved", folder);
+    fs::rename(directory, looked.directory + "/moved");
+    Append(looked.directory + "/moved/two", "more");
+    fs::create_symlink(looked.directory + "/moved", directory);
   }
   SECTION("it was made anew") {
-    fs::remove_all(folder);
-    fs::create_directories(folder + "/new/below");
-    Append(folder + "/new/below/file", "text");
+    fs::remove_all(directory);
+    fs::create_directories(directory + "/new/below");
+    Append(directory + "/new/below/file", "text");
   }
   SECTION("the job's folder is another one") {
-    fs::rename(looked.folder, looked.temporary.path() + "/old");
-    fs::create_directory(looked.folder);
-    Append(looked.folder + "/file", "text");
+    fs::rename(looked.directory, looked.temporary.path() + "/old");
+    fs::create_directory(looked.directory);
+    Append(looked.directory + "/file", "text");
   }
   SECTION("only what does not count was changed") {
     Append(looked.left_out + "/1", "text");
-    Append(looked.folder + "/.ssi-mark-x", "text");
+    Append(looked.directory + "/.ssi-mark-x", "text");
   }
   looked.Check();
 }
@@ -149,9 +149,9 @@ TEST_CASE("a folder that was changed after an early look") {
 TEST_CASE("more has changed after an early look than the kernel keeps") {
   Looked looked;
   const int one =
-      ::open((looked.folder + "/top").c_str(), O_WRONLY | O_CLOEXEC);
+      ::open((looked.directory + "/top").c_str(), O_WRONLY | O_CLOEXEC);
   const int other =
-      ::open((looked.folder + "/a/one").c_str(), O_WRONLY | O_CLOEXEC);
+      ::open((looked.directory + "/a/one").c_str(), O_WRONLY | O_CLOEXEC);
   for (int i = 0; i < 20'000; ++i) {
     REQUIRE(::write(i % 2 == 0 ? one : other, "x", 1) == 1);
   }
@@ -168,7 +168,7 @@ TEST_CASE("anything may happen after an early look") {
     Looked looked;
     auto path = [&] {
       constexpr std::array kNames = {"/a", "/top", "/x", "/b"};
-      std::string one = looked.folder;
+      std::string one = looked.directory;
       for (auto depth = random() % 3 + 1; depth > 0; --depth) {
         one += kNames[random() % kNames.size()];
       }

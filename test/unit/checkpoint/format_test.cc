@@ -16,8 +16,8 @@ namespace ssi::checkpoint {
 namespace {
 
 TEST_CASE("format 3 hashes a sparse file alike with holes and with zeros") {
-  const test::TemporaryFolder folder;
-  const std::string path = folder.path() + "/file";
+  const test::TemporaryDirectory directory;
+  const std::string path = directory.path() + "/file";
   const std::size_t zeros = GENERATE(0U, 200000U);
   (std::ofstream(path) << std::string(zeros, '\0')).seekp(200000) << "data";
   const auto file = Open(path, O_RDONLY);
@@ -27,9 +27,9 @@ TEST_CASE("format 3 hashes a sparse file alike with holes and with zeros") {
 }
 
 TEST_CASE("a checkpoint of format 1 is read") {
-  const std::string folder =
+  const std::string directory =
       std::string(SSI_SOURCE_DIR) + "/test/unit/checkpoint/format-1";
-  auto store = Store::OpenToRead(folder);
+  auto store = Store::OpenToRead(directory);
   REQUIRE(store);
   CHECK(*store->Numbers() == std::vector<unsigned>{1});
   auto manifest = store->Read(1);
@@ -51,7 +51,7 @@ TEST_CASE("a checkpoint of format 1 is read") {
   CHECK(manifest->streams(0).key() == "pipe:[123]");
 
   REQUIRE(manifest->stored_size() == 2);
-  test::TemporaryFolder out;
+  test::TemporaryDirectory out;
   REQUIRE(Unpack(store->PathOf(1), manifest->stored(0), out.path() + "/image"));
   CHECK(test::ReadAllOf(out.path() + "/image") == std::string(5000, 'm'));
   REQUIRE(Unpack(store->PathOf(1), manifest->stored(1), out.path() + "/file"));

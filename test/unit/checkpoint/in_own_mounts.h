@@ -16,9 +16,9 @@
 
 namespace ssi::test {
 
-// What `does` says in a child for which `folder` is a small disk of its own:
+// What `does` says in a child for which `directory` is a small disk of its own:
 // tmpfs with these options. Needs no privilege.
-inline std::string OnSmallDisk(const std::string& folder,
+inline std::string OnSmallDisk(const std::string& directory,
                                const std::string& options,
                                const std::function<std::string()>& does) {
   std::array<int, 2> pipe{};
@@ -32,7 +32,7 @@ inline std::string OnSmallDisk(const std::string& folder,
       std::ofstream("/proc/self/uid_map") << uid << ' ' << uid << " 1";
       std::ofstream("/proc/self/setgroups") << "deny";
       std::ofstream("/proc/self/gid_map") << gid << ' ' << gid << " 1";
-      said = ::mount("none", folder.c_str(), "tmpfs", 0, options.c_str()) == 0
+      said = ::mount("none", directory.c_str(), "tmpfs", 0, options.c_str()) == 0
                  ? does()
                  : "no tmpfs";
     }

@@ -21,19 +21,19 @@ namespace ssi::checkpoint {
 namespace {
 
 // A job's folder with a checkpoint of its files; this process is the job.
-class SavedFolder {
+class SavedDirectory {
  public:
-  SavedFolder() : store_(*Store::OpenToWrite(folder() + "/checkpoints")) {
+  SavedDirectory() : store_(*Store::OpenToWrite(directory() + "/checkpoints")) {
     Write("out.log", "one\n");
     Write("removed", "was here");
     log_ = ::open(Path("out.log").c_str(), O_WRONLY | O_APPEND | O_CLOEXEC);
     Take(1 << 20);
   }
-  ~SavedFolder() { ::close(log_); }
-  SavedFolder(const SavedFolder&) = delete;
-  SavedFolder& operator=(const SavedFolder&) = delete;
-  SavedFolder(SavedFolder&&) = delete;
-  SavedFolder& operator=(SavedFolder&&) = delete;
+  ~SavedDirectory() { ::close(log_); }
+  SavedDirectory(const SavedDirectory&) = delete;
+  SavedDirectory& operator=(const SavedDirectory&) = delete;
+  SavedDirectory(SavedDirectory&&) = delete;
+  SavedDirectory& operator=(SavedDirectory&&) = delete;
 
   void Take(std::uint64_t limit) {
     auto draft = store_.Begin();
@@ -41,13 +41,13 @@ class SavedFolder {
     Manifest manifest;
     const HostPid self{::getpid()};
     REQUIRE(SaveFiles(
-        {{folder()}, store_.folder(), SystemClock().Real().count(), limit},
+        {{directory()}, store_.directory(), SystemClock().Real().count(), limit},
         std::span(&self, 1), *draft, manifest));
     REQUIRE(draft->Finish(manifest));
   }
-  [[nodiscard]] const std::string& folder() const { return temporary_.path(); }
+  [[nodiscard]] const std::string& directory() const { return temporary_.path(); }
   [[nodiscard]] std::string Path(const std::string& name) const {
-    return folder() + "/" + name;
+    return directory() + "/" + name;
   }
   void Write(const std::string& name, const std::string& contents) const {
     std::ofstream(Path(name)) << contents;
@@ -68,7 +68,7 @@ class SavedFolder {
   }
 
  private:
-  test::TemporaryFolder temporary_;
+  test::TemporaryDirectory temporary_;
   Store store_;
   int log_ = -1;
 };
@@ -80,7 +80,7 @@ std::uint64_t InodeOf(const std::string& path) {
 }
 
 TEST_CASE("files are as the checkpoint knew them until they are changed") {
-  SavedFolder saved;
+  SavedDirectory saved;
   CHECK(saved.Compare().empty());
   saved.Write("out.log", "one\n");  // the same again, later
   CHECK(saved.Compare().empty());
@@ -89,7 +89,7 @@ TEST_CASE("files are as the checkpoint knew them until they are changed") {
 }
 
 TEST_CASE("a roll-back puts files back and loses nothing") {
-  SavedFolder saved;
+  SavedDirectory saved;
   saved.Write("out.log", "one\ntwo\n");
   saved.Write("later", "new");
   std::filesystem::remove(saved.Path("removed"));
@@ -108,7 +108,7 @@ TEST_CASE("a roll-back puts files back and loses nothing") {
 }
 
 TEST_CASE("a roll-back gives renamed files without a copy their names back") {
-  SavedFolder saved;
+  SavedDirectory saved;
   std::filesystem::create_directory(saved.Path("todo"));
   for (const char* name : {"todo/input", "left", "right", "rotated"}) {
     saved.Write(name, name);
@@ -131,24 +131,24 @@ TEST_CASE("a roll-back gives renamed files without a copy their names back") {
 }
 
 TEST_CASE("files come back with mode and time, and so does their folder") {
-  SavedFolder saved;
-  const std::string folder = saved.Path("below");
-  std::filesystem::create_directory(folder);
+  SavedDirectory saved;
+  const std::string directory = saved.Path("below");
+  std::filesystem::create_directory(directory);
   saved.Write("below/file", "text");
-  REQUIRE(::chmod((folder + "/file").c_str(), 0640) == 0);
-  REQUIRE(::chmod(folder.c_str(), 0550) == 0);
+  REQUIRE(::chmod((directory + "/file").c_str(), 0640) == 0);
+  REQUIRE(::chmod(directory.c_str(), 0550) == 0);
   auto draft = saved.store().Begin();
   REQUIRE(draft);
   Manifest manifest;
-  REQUIRE(SaveFiles({{folder}, "", 0, 1 << 20}, {}, *draft, manifest));
+  REQUIRE(SaveFiles({{directory}, "", 0, 1 << 20}, {}, *draft, manifest));
   REQUIRE(draft->Finish(manifest));
   manifest = saved.manifest();
   // As a copy of another node has it.
   const std::string copy = saved.store().PathOf(2) + "/files/0";
   REQUIRE(::chmod(copy.c_str(), 0600) == 0);
   REQUIRE(::utimensat(AT_FDCWD, copy.c_str(), nullptr, 0) == 0);
-  REQUIRE(::chmod(folder.c_str(), 0750) == 0);
-  std::filesystem::remove_all(folder);
+  REQUIRE(::chmod(directory.c_str(), 0750) == 0);
+  std::filesystem::remove_all(directory);
 
   auto differences = CompareFiles(saved.store(), manifest);
   REQUIRE(differences);
@@ -156,15 +156,15 @@ TEST_CASE("files come back with mode and time, and so does their folder") {
   REQUIRE(RollBack(saved.store(), 2, manifest, *differences));
   CHECK(saved.Read("below/file") == "text");
   using std::filesystem::perms;
-  CHECK(std::filesystem::status(folder + "/file").permissions() == perms{0640});
-  CHECK(std::filesystem::status(folder).permissions() == perms{0550});
+  CHECK(std::filesystem::status(directory + "/file").permissions() == perms{0640});
+  CHECK(std::filesystem::status(directory).permissions() == perms{0550});
   CHECK(CompareFiles(saved.store(), manifest)->empty());
-  REQUIRE(::chmod(folder.c_str(), 0750) == 0);
+  REQUIRE(::chmod(directory.c_str(), 0750) == 0);
 }
 
 // Its time does not tell that it was written to.
 TEST_CASE("a file that is memory is put back, and nothing of it is kept") {
-  SavedFolder saved;
+  SavedDirectory saved;
   saved.Write("shared", "then");
   const UniqueFd file = *Open(saved.Path("shared"), O_RDWR);
   void* memory =
@@ -188,7 +188,7 @@ TEST_CASE("a file that is memory is put back, and nothing of it is kept") {
 }
 
 TEST_CASE("what is too large to be saved is named, and cannot be put back") {
-  SavedFolder saved;
+  SavedDirectory saved;
   saved.Write("large", std::string(1 << 20, 'x'));
   saved.Take(1000);
   std::vector<std::string> left_out;

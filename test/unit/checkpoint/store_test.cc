@@ -13,7 +13,7 @@
 #include "checkpoint/files/copy_file.h"
 #include "checkpoint/store/packing.h"
 #include "checkpoint/store/running_copy.h"
-#include "checkpoint/store/scratch_folder.h"
+#include "checkpoint/store/scratch_directory.h"
 #include "support/child.h"
 #include "support/without_locks.h"
 #include "unit/checkpoint/in_own_mounts.h"
@@ -48,10 +48,10 @@ Status TakeOne(const Store& store, const std::string& contents) {
 // A folder with one complete checkpoint.
 class WithOne {
  public:
-  WithOne() : store_(*Store::OpenToWrite(folder())) {
+  WithOne() : store_(*Store::OpenToWrite(directory())) {
     REQUIRE(TakeOne(store_, contents_));
   }
-  [[nodiscard]] std::string folder() const { return temporary_.path() + "/c"; }
+  [[nodiscard]] std::string directory() const { return temporary_.path() + "/c"; }
   [[nodiscard]] const std::string& contents() const { return contents_; }
   Store& store() { return store_; }
   [[nodiscard]] std::vector<unsigned> Numbers() const {
@@ -61,7 +61,7 @@ class WithOne {
   }
 
  private:
-  test::TemporaryFolder temporary_;
+  test::TemporaryDirectory temporary_;
   std::string contents_ = Noise(300'000) + std::string(2'000'000, 'x');
   Store store_;
 };
@@ -74,7 +74,7 @@ TEST_CASE("a checkpoint is read as it was written") {
   CHECK(manifest->job() == "7");
   REQUIRE(manifest->stored_size() == 1);
   CHECK(one.store().CheckFiles(1, *manifest));
-  std::string out = one.folder() + "/out";
+  std::string out = one.directory() + "/out";
   REQUIRE(Unpack(one.store().PathOf(1), manifest->stored(0), out));
   CHECK(test::ReadAllOf(out) == one.contents());
   CHECK(fs::file_size(one.store().PathOf(1) + "/criu/pages-1.img.zst") <
@@ -82,14 +82,14 @@ TEST_CASE("a checkpoint is read as it was written") {
 }
 
 TEST_CASE("files of every size are unpacked as they were") {
-  test::TemporaryFolder folder;
+  test::TemporaryDirectory directory;
   std::size_t size = GENERATE(0U, 1U, 131'071U, 131'072U, 131'073U, 1'000'000U);
   std::string contents = Noise(size / 2) + std::string(size - size / 2, 'y');
-  WriteTo(folder.path() + "/file", contents);
-  auto packed = Pack(folder.path(), "file", StoredFile::ZSTD);
+  WriteTo(directory.path() + "/file", contents);
+  auto packed = Pack(directory.path(), "file", StoredFile::ZSTD);
   REQUIRE(packed);
-  REQUIRE(Unpack(folder.path(), *packed, folder.path() + "/again"));
-  CHECK(test::ReadAllOf(folder.path() + "/again") == contents);
+  REQUIRE(Unpack(directory.path(), *packed, directory.path() + "/again"));
+  CHECK(test::ReadAllOf(directory.path() + "/again") == contents);
 }
 
 TEST_CASE("a file of a checkpoint that was damaged is named") {
@@ -118,10 +118,10 @@ TEST_CASE("a draft that is given up leaves nothing") {
   {
     auto draft = one.store().Begin();
     REQUIRE(draft);
-    WriteTo(draft->folder() + "/half", "half");
+    WriteTo(draft->directory() + "/half", "half");
     CHECK(one.Numbers() == std::vector<unsigned>{1});
   }
-  for (const auto& entry : fs::directory_iterator(one.folder())) {
+  for (const auto& entry : fs::directory_iterator(one.directory())) {
     CHECK_THAT(entry.path().filename(), !Catch::StartsWith("."));
   }
 }
@@ -132,12 +132,12 @@ TEST_CASE("a writer that is killed harms nothing, and the next one clears up") {
   if (child == 0) {
     auto draft = one.store().Begin();
     if (draft) {
-      WriteTo(draft->folder() + "/half", "half");
+      WriteTo(draft->directory() + "/half", "half");
     }
     ::kill(::getpid(), SIGKILL);
   }
   ::waitpid(child, nullptr, 0);
-  std::string left = fmt::format("{}/.2.{}", one.folder(), child);
+  std::string left = fmt::format("{}/.2.{}", one.directory(), child);
   REQUIRE(fs::exists(left + "/half"));
   CHECK(one.Numbers() == std::vector<unsigned>{1});
   REQUIRE(one.store().Begin());
@@ -146,9 +146,9 @@ TEST_CASE("a writer that is killed harms nothing, and the next one clears up") {
 }
 
 TEST_CASE("a full disk is told, and the older checkpoint stays") {
-  test::TemporaryFolder folder;
-  std::string said = test::OnSmallDisk(folder.path(), "size=1m", [&folder] {
-    auto store = Store::OpenToWrite(folder.path());
+  test::TemporaryDirectory directory;
+  std::string said = test::OnSmallDisk(directory.path(), "size=1m", [&directory] {
+    auto store = Store::OpenToWrite(directory.path());
     if (!store) {
       return store.error().message;
     }
@@ -164,9 +164,9 @@ TEST_CASE("a full disk is told, and the older checkpoint stays") {
 }
 
 TEST_CASE("a file is copied to another file system, with its holes") {
-  test::TemporaryFolder folder;
-  test::TemporaryFolder disk;
-  const std::string file = folder.path() + "/file";
+  test::TemporaryDirectory directory;
+  test::TemporaryDirectory disk;
+  const std::string file = directory.path() + "/file";
   const std::string contents =
       Noise(100'000) + std::string(4'000'000, '\0') + Noise(5000);
   WriteTo(file, contents.substr(0, 100'000));
@@ -184,30 +184,30 @@ TEST_CASE("a file is copied to another file system, with its holes") {
 }
 
 TEST_CASE("a folder that cannot be written is told") {
-  test::TemporaryFolder folder;
-  std::string said = test::OnSmallDisk(folder.path(), "size=1m", [&folder] {
-    ::mount("none", folder.path().c_str(), nullptr, MS_REMOUNT | MS_RDONLY,
+  test::TemporaryDirectory directory;
+  std::string said = test::OnSmallDisk(directory.path(), "size=1m", [&directory] {
+    ::mount("none", directory.path().c_str(), nullptr, MS_REMOUNT | MS_RDONLY,
             nullptr);
-    auto store = Store::OpenToWrite(folder.path() + "/c");
+    auto store = Store::OpenToWrite(directory.path() + "/c");
     return store ? "writable" : store.error().message;
   });
   CHECK_THAT(said, Contains("Read-only file system") && Contains("/c"));
 }
 
 TEST_CASE("a folder without a checkpoint says so") {
-  test::TemporaryFolder folder;
-  auto store = Store::OpenToRead(folder.path());
+  test::TemporaryDirectory directory;
+  auto store = Store::OpenToRead(directory.path());
   REQUIRE_FALSE(store);
   CHECK_THAT(store.error().message, Contains("no complete checkpoint"));
 }
 
 TEST_CASE("the newest checkpoints are kept, and the programs that they need") {
   WithOne one;
-  WriteTo(one.folder() + "/libold.so", "old");
-  WriteTo(one.folder() + "/libnew.so", "new");
-  auto old = one.store().programs().Keep(one.folder() + "/libold.so", "/l.so");
+  WriteTo(one.directory() + "/libold.so", "old");
+  WriteTo(one.directory() + "/libnew.so", "new");
+  auto old = one.store().programs().Keep(one.directory() + "/libold.so", "/l.so");
   auto fresh =
-      one.store().programs().Keep(one.folder() + "/libnew.so", "/l.so");
+      one.store().programs().Keep(one.directory() + "/libnew.so", "/l.so");
   REQUIRE(old);
   REQUIRE(fresh);
   REQUIRE(one.store().programs().Settle());
@@ -225,41 +225,41 @@ TEST_CASE("the newest checkpoints are kept, and the programs that they need") {
 }
 
 TEST_CASE("of one job there is one running copy") {
-  test::TemporaryFolder folder;
+  test::TemporaryDirectory directory;
   const Runner first{"n1", 4711, 1'790'000'000};
   const Runner second{"n2", 12, 1'790'000'009};
   {
-    auto running = RunningCopy::Lock(folder.path(), first);
+    auto running = RunningCopy::Lock(directory.path(), first);
     REQUIRE(running);
     CHECK_FALSE(running->before());
-    auto refused = RunningCopy::Lock(folder.path(), second);
+    auto refused = RunningCopy::Lock(directory.path(), second);
     REQUIRE_FALSE(refused);
     CHECK_THAT(refused.error().message,
                Contains("runs already, on n1 as process 4711"));
   }
-  auto running = RunningCopy::Lock(folder.path(), second);
+  auto running = RunningCopy::Lock(directory.path(), second);
   REQUIRE(running);
   CHECK_FALSE(running->before());
 }
 
 TEST_CASE("a runner that was killed is known to the next one") {
-  test::TemporaryFolder folder;
+  test::TemporaryDirectory directory;
   const Runner first{"n1", 4711, 1'790'000'000};
   pid_t child = ::fork();
   if (child == 0) {
-    auto running = RunningCopy::Lock(folder.path(), first);
+    auto running = RunningCopy::Lock(directory.path(), first);
     ::kill(::getpid(), SIGKILL);
   }
   ::waitpid(child, nullptr, 0);
-  auto running = RunningCopy::Lock(folder.path(), {"n1", 12, 1'790'000'009});
+  auto running = RunningCopy::Lock(directory.path(), {"n1", 12, 1'790'000'009});
   REQUIRE(running);
   CHECK(running->before() == first);
 }
 
 TEST_CASE("without locks there are scratch folders, and none is taken away") {
   test::WithoutLocks(ENOLCK, [] {
-    const auto first = ScratchFolder::Make();
-    const auto second = ScratchFolder::Make();
+    const auto first = ScratchDirectory::Make();
+    const auto second = ScratchDirectory::Make();
     REQUIRE(first);
     REQUIRE(second);
     CHECK(::access(first->path().c_str(), F_OK) == 0);

@@ -1,6 +1,6 @@
 ssi_test(checkpoint_store_test LABEL unit
   SOURCES unit/checkpoint/early_look_test.cc
-          unit/checkpoint/folders_test.cc
+          unit/checkpoint/directories_test.cc
           unit/checkpoint/format_test.cc
           unit/checkpoint/job_files_test.cc
           unit/checkpoint/manifest_test.cc

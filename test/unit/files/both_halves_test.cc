@@ -25,8 +25,8 @@ CallArgs ArgsOf(T... values) {
 
 class RandomFiles {
  public:
-  RandomFiles(FilesRig::Folder folder, unsigned seed)
-      : rig_(folder), random_(seed) {
+  RandomFiles(FilesRig::Directory directory, unsigned seed)
+      : rig_(directory), random_(seed) {
     for (std::size_t i = 0; i < contents_.size(); ++i) {
       std::ofstream(PathOf(i)) << contents_.at(i);
     }
@@ -76,7 +76,7 @@ class RandomFiles {
   [[nodiscard]] bool IsFull() const { return Lowest() > FilesRig::kLast; }
   [[nodiscard]] std::string PathOf(std::size_t file) const {
     return file == kZero ? "/dev/zero"
-                         : rig_.folder() + "/" + std::to_string(file);
+                         : rig_.directory() + "/" + std::to_string(file);
   }
   // `numbers` are to be open; else it has to fail, and nothing comes.
   template <typename... T>
@@ -248,8 +248,8 @@ void CheckRandomFiles(unsigned seeds, int steps) {
   FilesRig::Counts seen;
   for (unsigned seed = 1; seed <= seeds; ++seed) {
     INFO("seed " << seed);
-    RandomFiles files(seed % 2 == 0 ? FilesRig::Folder::kHomes
-                                    : FilesRig::Folder::kSeenByBoth,
+    RandomFiles files(seed % 2 == 0 ? FilesRig::Directory::kHomes
+                                    : FilesRig::Directory::kSeenByBoth,
                       seed);
     files.Run(steps);
     seen.let_through += files.counts().let_through;

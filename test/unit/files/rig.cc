@@ -18,7 +18,7 @@ namespace ssi::test {
 
 namespace {
 
-constexpr HomeFiles::Node kNode{.knows_folders = true};
+constexpr HomeFiles::Node kNode{.knows_directories = true};
 
 std::int64_t Make(int number, const CallArgs& args) {
   const long result =
@@ -37,15 +37,15 @@ std::vector<std::byte> Joined(
 
 }  // namespace
 
-FilesRig::FilesRig(Folder folder) : hashes_(folder_.path() + "/hashes") {
-  if (folder == Folder::kSeenByBoth) {
-    const auto look = LookAtFile(folder_.path());
+FilesRig::FilesRig(Directory directory) : hashes_(directory_.path() + "/hashes") {
+  if (directory == Directory::kSeenByBoth) {
+    const auto look = LookAtFile(directory_.path());
     REQUIRE(look);
-    folders_.push_back(
-        {.path = folder_.path(), .mount = look->mount, .waits = false});
+    directories_.push_back(
+        {.path = directory_.path(), .mount = look->mount, .waits = false});
   }
   home_ = std::make_unique<HomeFiles>(HomeFiles::Parts{
-      loop_, pid(), "the rig", HostPid{}, folders_, nullptr, true, mapped_,
+      loop_, pid(), "the rig", HostPid{}, directories_, nullptr, true, mapped_,
       hashes_,
       [this](auto type, auto id, auto parts) {
         REQUIRE(away_->OnFrame({.type = type, .id = id}, Joined(parts)));
@@ -142,13 +142,13 @@ void FilesRig::Stop() {
 void FilesRig::NewGuest() {
   calls_.reset();
   away_ = std::make_unique<AwayFiles>(loop_, static_cast<FileHolder&>(*this),
-                                      folders_);
+                                      directories_);
   calls_ = std::make_unique<FileCalls>(loop_, *away_,
                                        static_cast<FileCaller&>(*this));
 }
 
 void FilesRig::Arrive(std::vector<SharedFile> files, std::size_t lost) {
-  auto opened = OpenAllHere(folders_, files);
+  auto opened = OpenAllHere(directories_, files);
   if (lost < opened.size()) {
     opened[lost] = nullptr;
   }

@@ -25,16 +25,16 @@ class FilesRig final : private FileHolder,
  public:
   static constexpr int kFirst = 200;
   static constexpr int kLast = 211;
-  enum class Folder : std::uint8_t { kSeenByBoth, kHomes };
+  enum class Directory : std::uint8_t { kSeenByBoth, kHomes };
 
-  explicit FilesRig(Folder folder);
+  explicit FilesRig(Directory directory);
   ~FilesRig();
   FilesRig(const FilesRig&) = delete;
   FilesRig& operator=(const FilesRig&) = delete;
   FilesRig(FilesRig&&) = delete;
   FilesRig& operator=(FilesRig&&) = delete;
 
-  [[nodiscard]] const std::string& folder() const { return folder_.path(); }
+  [[nodiscard]] const std::string& directory() const { return directory_.path(); }
   // As the program makes it. `torn`: its wait is, once home has been asked.
   std::int64_t Call(int number, const CallArgs& args, bool torn = false);
 
@@ -112,12 +112,12 @@ class FilesRig final : private FileHolder,
 
   enum class Wait : std::uint8_t { kWhole, kToBeTorn, kTorn };
 
-  TemporaryFolder folder_;
+  TemporaryDirectory directory_;
   Loop loop_;
-  SharedFolders folders_;
+  SharedDirectories directories_;
   MappedFiles mapped_;
   HashCache hashes_;
-  LocalFiles local_{hashes_, folders_};
+  LocalFiles local_{hashes_, directories_};
   std::unique_ptr<HomeFiles> home_;
   std::unique_ptr<AwayFiles> away_;
   std::unique_ptr<FileCalls> calls_;

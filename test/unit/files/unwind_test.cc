@@ -35,10 +35,10 @@ class SteppedFastPath {
                    MAP_SHARED | MAP_ANONYMOUS, -1, 0))) {
     REQUIRE(code_ != MAP_FAILED);
     std::ranges::copy(Code(), code_);
-    const UniqueFd folder(::open(folder_.path().c_str(), O_PATH | O_CLOEXEC));
+    const UniqueFd directory(::open(directory_.path().c_str(), O_PATH | O_CLOEXEC));
     const UniqueFd file(
         ::open(PathOf("file").c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
-    const UniqueFd given(::dup2(folder.get(), kWorkingFolder));
+    const UniqueFd given(::dup2(directory.get(), kWorkingDirectory));
     const UniqueFd opened(::dup2(file.get(), kFile));
     struct stat info {};
     REQUIRE(::fstat(file.get(), &info) == 0);
@@ -57,7 +57,7 @@ class SteppedFastPath {
     return *reinterpret_cast<Page*>(code_ + SSI_FAST_PATH_CODE_SIZE);
   }
   [[nodiscard]] std::string PathOf(const std::string& name) const {
-    return folder_.path() + "/" + name;
+    return directory_.path() + "/" + name;
   }
   [[nodiscard]] const test::TracedChild& child() const { return *child_; }
 
@@ -121,7 +121,7 @@ class SteppedFastPath {
     return *tracee.GetRegisters();
   }
 
-  test::TemporaryFolder folder_;
+  test::TemporaryDirectory directory_;
   std::byte* code_;
   std::optional<test::TracedChild> child_;
 };

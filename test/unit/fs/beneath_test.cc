@@ -19,8 +19,8 @@ int ErrorOf(const Result<UniqueFd>& opened) {
 }
 
 TEST_CASE("names are found as long as they stay below the folder") {
-  const test::TemporaryFolder folder;
-  const std::filesystem::path in = folder.path() + "/in";
+  const test::TemporaryDirectory directory;
+  const std::filesystem::path in = directory.path() + "/in";
   std::filesystem::create_directories(in / "a/b");
   std::filesystem::create_symlink("a", in / "down");
   std::filesystem::create_symlink("..", in / "up");
@@ -51,7 +51,7 @@ TEST_CASE("names are found as long as they stay below the folder") {
   const auto name = FindNameIn({from, "down/new"});
   REQUIRE(name);
   CHECK(name->name == "new");
-  CHECK(OpenAt(name->folder.get(), "file", O_RDONLY));
+  CHECK(OpenAt(name->directory.get(), "file", O_RDONLY));
   for (const char* none : {"a/", "a/..", ".", "up/new"}) {
     INFO(none);
     CHECK_FALSE(FindNameIn({from, none}));

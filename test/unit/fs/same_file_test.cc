@@ -122,9 +122,9 @@ TEST_CASE("what is not the same may do") {
 }
 
 TEST_CASE("folders of paths") {
-  CHECK(FolderOf("/a/b/c") == "/a/b");
-  CHECK(FolderOf("/a") == "/");
-  CHECK(FolderOf("/") == "/");
+  CHECK(DirectoryOf("/a/b/c") == "/a/b");
+  CHECK(DirectoryOf("/a") == "/");
+  CHECK(DirectoryOf("/") == "/");
   CHECK(IsInOrBelow("/a/b", "/a"));
   CHECK(IsInOrBelow("/a", "/a"));
   CHECK(IsInOrBelow("/a", "/"));

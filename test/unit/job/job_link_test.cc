@@ -50,8 +50,8 @@ class Daemon {
 };
 
 TEST_CASE("a job finds each daemon that is started, also in a new folder") {
-  test::TemporaryFolder folder;
-  std::string run = folder.path() + "/run";
+  test::TemporaryDirectory directory;
+  std::string run = directory.path() + "/run";
   ::setenv("SSI_CONTROL", (run + "/control").c_str(), 1);
   Loop loop;
   int found = 0;

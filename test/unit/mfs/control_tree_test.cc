@@ -56,7 +56,7 @@ TEST_CASE("the cluster is a tree of small files") {
   CHECK(*tree.Read("nodes/n2/state") == "up\n");
   CHECK(*tree.Read("nodes/n2/load") == "1.50\n");
   CHECK(*tree.Read("processes/7/command") == "sleep 1\n");
-  CHECK(*tree.Look("nodes/n1") == Kind::kFolder);
+  CHECK(*tree.Look("nodes/n1") == Kind::kDirectory);
   CHECK(*tree.Look("nodes/n1/load") == Kind::kText);
   CHECK(*tree.Look("processes/7/goto") == Kind::kCommand);
 

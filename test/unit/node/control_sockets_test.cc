@@ -24,8 +24,8 @@ struct Place {
   Place(Place&&) = delete;
   Place& operator=(Place&&) = delete;
 
-  test::TemporaryFolder folder;
-  std::string dir = folder.path() + "/run";
+  test::TemporaryDirectory directory;
+  std::string dir = directory.path() + "/run";
   std::string path = dir + "/control";
 };
 

@@ -14,12 +14,12 @@ class EndingNode {
  public:
   explicit EndingNode(Nanos for_guests = 1min) : limit(for_guests) {}
 
-  void AddJob(std::int32_t pid, const std::string& folder,
+  void AddJob(std::int32_t pid, const std::string& directory,
               const std::string& home = "n1") {
     auto& job = *jobs.add_jobs();
     job.set_pid(pid);
     job.set_home(home);
-    job.mutable_checkpoints()->set_folder(folder);
+    job.mutable_checkpoints()->set_directory(directory);
   }
   void AddGuest(std::int32_t pid, const std::string& home) {
     auto& guest = *processes.add_processes();

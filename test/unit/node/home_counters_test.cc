@@ -35,13 +35,13 @@ TEST_CASE("page faults of children tell of those that nobody has seen") {
 }
 
 TEST_CASE("what is read from shared folders keeps no process at home") {
-  const test::TemporaryFolder folder;
+  const test::TemporaryDirectory directory;
   const pid_t self = ::getpid();
-  CHECK(HomeCounters::Read(self, {folder.path()}).shared == 0);
+  CHECK(HomeCounters::Read(self, {directory.path()}).shared == 0);
   const auto file =
-      Open(folder.path() + "/file", O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+      Open(directory.path() + "/file", O_RDWR | O_CREAT | O_CLOEXEC, 0600);
   REQUIRE(file);
-  const double part = HomeCounters::Read(self, {folder.path()}).shared;
+  const double part = HomeCounters::Read(self, {directory.path()}).shared;
   CHECK(part > 0);
   CHECK(part <= 1);
   CHECK(HomeCounters::Read(self).shared == 0);

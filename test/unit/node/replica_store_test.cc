@@ -10,9 +10,9 @@ namespace ssi {
 namespace {
 
 TEST_CASE("a copy of a checkpoint that is not whole does not count") {
-  test::TemporaryFolder folder;
+  test::TemporaryDirectory directory;
   Loop loop;
-  ReplicaStore store(loop, folder.path() + "/replicas");
+  ReplicaStore store(loop, directory.path() + "/replicas");
   std::string error;
   auto ask = [&](const wire::ReplicaRequest& request) {
     bool answered = false;
@@ -35,14 +35,14 @@ TEST_CASE("a copy of a checkpoint that is not whole does not count") {
   CHECK(ask(request) == "");
   request.mutable_end()->set_keep(2);
   CHECK(ask(request) != "");
-  CHECK_FALSE(std::filesystem::exists(folder.path() + "/replicas/job-1/4"));
+  CHECK_FALSE(std::filesystem::exists(directory.path() + "/replicas/job-1/4"));
   wire::JobsResponse jobs;
   store.List(jobs);
   CHECK(jobs.jobs_size() == 0);
 
   request.mutable_forget();
   CHECK(ask(request) == "");
-  CHECK_FALSE(std::filesystem::exists(folder.path() + "/replicas/job-1"));
+  CHECK_FALSE(std::filesystem::exists(directory.path() + "/replicas/job-1"));
   request.set_job("../job-1");
   CHECK(ask(request) != "");
   request.set_job(".hidden");

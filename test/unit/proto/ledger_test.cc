@@ -178,7 +178,7 @@ class Play {
         session::kEnter,      session::kLeave,      session::kMemory,
         session::kDropMemory, session::kBorn,       session::kSharedFile,
         session::kLeaseBegin,  session::kLeaseRevoked,   session::kMayPost,
-        session::kMustWait,   session::kOpenFolder, session::kNames,
+        session::kMustWait,   session::kOpenDirectory, session::kNames,
         session::kPages,      session::kInvalidate, session::kTakenNumbers};
     if (id % 3 == 0) {
       home.Say({kOwn[id / 3 % kOwn.size()], 0, id, id % 13});

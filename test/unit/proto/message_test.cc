@@ -28,11 +28,11 @@ TEST_CASE("a message is read as it was written", "[proto]") {
 TEST_CASE("bytes that are not UTF-8 do not spoil a message", "[proto]") {
   wire::JobMessage message;
   auto& copy = *message.mutable_request()->mutable_copy();
-  copy.set_folder("/gr\xf6\xdf");
+  copy.set_directory("/gr\xf6\xdf");
   message.mutable_request()->set_at("n\xf6");
   wire::JobMessage read;
   REQUIRE(DecodeMessage(EncodeMessage(message).value(), read));
-  CHECK(read.request().copy().folder() == copy.folder());
+  CHECK(read.request().copy().directory() == copy.directory());
   CHECK(read.request().at() == "n?");
 }
 

@@ -13,8 +13,8 @@ namespace ssi {
 namespace {
 
 TEST_CASE("a mapped file is read for its hash only where that can be of use") {
-  const test::TemporaryFolder folder;
-  HashCache hashes(folder.path() + "/hashes");
+  const test::TemporaryDirectory directory;
+  HashCache hashes(directory.path() + "/hashes");
   auto hash_of = [&hashes](bool shared, std::uint64_t limit) {
     auto fd = Open("/bin/sh", O_RDONLY);
     REQUIRE(fd);
@@ -31,8 +31,8 @@ TEST_CASE("a mapped file is read for its hash only where that can be of use") {
 }
 
 TEST_CASE("a mapped file that has writers gets no hash") {
-  const test::TemporaryFolder folder;
-  HashCache hashes(folder.path() + "/hashes");
+  const test::TemporaryDirectory directory;
+  HashCache hashes(directory.path() + "/hashes");
   auto fd = MakeMemFd("mapped");
   REQUIRE(fd);
   MappedFiles files;

@@ -67,7 +67,7 @@ struct World {
     UniqueFd made = Open(dir / "file", O_RDWR | O_CREAT, 0644).value();
     REQUIRE(::symlink("file", (dir / "link").c_str()) == 0);
     file = std::move(made);
-    folder = Open(dir.path, O_RDONLY | O_DIRECTORY).value();
+    directory = Open(dir.path, O_RDONLY | O_DIRECTORY).value();
     terminal.Reset(::posix_openpt(O_RDWR | O_NOCTTY | O_NONBLOCK));
     datagrams.Reset(::socket(AF_INET, SOCK_DGRAM | SOCK_NONBLOCK, 0));
     stream.Reset(::socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0));
@@ -84,7 +84,7 @@ struct World {
   }
   TempDir dir;
   UniqueFd file;
-  UniqueFd folder;
+  UniqueFd directory;
   UniqueFd terminal;
   UniqueFd datagrams;
   UniqueFd stream;
@@ -146,7 +146,7 @@ class Dice {
   }
   std::uint64_t Descriptor() {
     const int fds[] = {world_.file.get(),
-                       world_.folder.get(),
+                       world_.directory.get(),
                        world_.terminal.get(),
                        world_.datagrams.get(),
                        world_.stream.get(),

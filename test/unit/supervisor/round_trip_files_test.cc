@@ -118,15 +118,15 @@ TEST_CASE("directories", "[round]") {
   for (int i = 0; i < 50; ++i) {
     MakeFile(dir, "entry" + std::to_string(i));
   }
-  UniqueFd folder = Open(dir.path, O_RDONLY | O_DIRECTORY).value();
+  UniqueFd directory = Open(dir.path, O_RDONLY | O_DIRECTORY).value();
   for (std::size_t size : {std::size_t{400}, std::size_t{1} << 21}) {
     std::vector<char> native(size);
     std::vector<char> forwarded(size);
-    REQUIRE(::lseek(folder.get(), 0, SEEK_SET) == 0);
+    REQUIRE(::lseek(directory.get(), 0, SEEK_SET) == 0);
     std::int64_t n = RawCall(
-        SYS_getdents64, {Word(folder.get()), Word(native.data()), Word(size)});
-    REQUIRE(::lseek(folder.get(), 0, SEEK_SET) == 0);
-    CHECK(call(SYS_getdents64, folder.get(), forwarded.data(), size) == n);
+        SYS_getdents64, {Word(directory.get()), Word(native.data()), Word(size)});
+    REQUIRE(::lseek(directory.get(), 0, SEEK_SET) == 0);
+    CHECK(call(SYS_getdents64, directory.get(), forwarded.data(), size) == n);
     REQUIRE(n > 0);
     CHECK(std::memcmp(native.data(), forwarded.data(),
                       static_cast<std::size_t>(n)) == 0);
@@ -139,7 +139,7 @@ TEST_CASE("directories", "[round]") {
         static_cast<std::int64_t>(dir.path.size()) + 1);
   CHECK(std::string(cwd) == dir.path);
   CHECK(call(SYS_getcwd, cwd, 3) == -ERANGE);
-  CHECK(call(SYS_fchdir, folder.get()) == 0);
+  CHECK(call(SYS_fchdir, directory.get()) == 0);
   CHECK(call(SYS_rmdir, (dir / "sub").c_str()) == 0);
   REQUIRE(::chdir(before) == 0);
 }

@@ -78,7 +78,7 @@ class Machine {
   }
 
   [[nodiscard]] std::string path(const std::string& name) const {
-    return folder_.path() + "/" + name;
+    return directory_.path() + "/" + name;
   }
   // What is in the cache.
   [[nodiscard]] std::vector<std::string> Cached() const {
@@ -92,7 +92,7 @@ class Machine {
   }
 
  private:
-  test::TemporaryFolder folder_;
+  test::TemporaryDirectory directory_;
   std::string shell_;
 };
 

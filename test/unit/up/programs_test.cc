@@ -21,17 +21,17 @@ void Write(const fs::path& path, const std::string& bytes) {
 }
 
 TEST_CASE("what a machine gets of the programs runs there", "[up]") {
-  test::TemporaryFolder folder;
+  test::TemporaryDirectory directory;
   auto programs = Programs::In(SSI_BIN_DIR);
   REQUIRE(programs);
   auto parcel = programs->Parcel();
   REQUIRE(parcel);
-  Write(folder.path() + "/new/ssictl", **parcel);
-  REQUIRE(UnpackPrograms(folder.path() + "/new", folder.path() + "/it"));
-  CHECK_FALSE(fs::exists(folder.path() + "/new"));
+  Write(directory.path() + "/new/ssictl", **parcel);
+  REQUIRE(UnpackPrograms(directory.path() + "/new", directory.path() + "/it"));
+  CHECK_FALSE(fs::exists(directory.path() + "/new"));
   for (const std::string name : kPrograms) {
     test::Spawn spawn;
-    spawn.command = {folder.path() + "/it/" + name, "--version"};
+    spawn.command = {directory.path() + "/it/" + name, "--version"};
     auto run = test::RunToEnd(spawn);
     INFO(name << run.err);
     CHECK(test::Describe(run.status) == "exit 0");
@@ -40,8 +40,8 @@ TEST_CASE("what a machine gets of the programs runs there", "[up]") {
 }
 
 TEST_CASE("the programs' folder is named by what they are", "[up]") {
-  test::TemporaryFolder folder;
-  const fs::path from = folder.path();
+  test::TemporaryDirectory directory;
+  const fs::path from = directory.path();
   for (const std::string name : kPrograms) {
     Write(from / name, "is " + name);
   }
@@ -56,8 +56,8 @@ TEST_CASE("the programs' folder is named by what they are", "[up]") {
 
 TEST_CASE("programs that were cut or changed on their way are refused",
           "[up]") {
-  test::TemporaryFolder folder;
-  const fs::path from = folder.path();
+  test::TemporaryDirectory directory;
+  const fs::path from = directory.path();
   for (const std::string name : kPrograms) {
     Write(from / name, std::string(5000, 'x') + name);
   }
@@ -83,8 +83,8 @@ TEST_CASE("programs that were cut or changed on their way are refused",
 
 TEST_CASE("the programs that were started last have a name for people",
           "[up]") {
-  test::TemporaryFolder folder;
-  const std::string all = folder.path() + "/programs/";
+  test::TemporaryDirectory directory;
+  const std::string all = directory.path() + "/programs/";
   for (char digit : {'1', '1', '2'}) {
     const std::string copy = all + std::string(32, digit);
     Write(copy + "/ssictl", std::string(1, digit));

@@ -46,7 +46,7 @@ wire::Picture MakePicture() {
   batch.set_failed(1);
   for (double taken : {4000, 3000, 4500}) {
     auto& job = *picture.add_jobs();
-    job.mutable_checkpoints()->set_folder("/saved");
+    job.mutable_checkpoints()->set_directory("/saved");
     job.mutable_checkpoints()->set_newest(2);
     job.mutable_checkpoints()->set_taken_at(taken);
   }
@@ -59,13 +59,13 @@ bool HasLine(const std::string& text, const std::string& line) {
 
 test::Output Promtool(const std::string& text,
                       std::vector<std::string> arguments,
-                      const test::TemporaryFolder& folder) {
-  std::ofstream(folder.path() + "/metrics") << text;
+                      const test::TemporaryDirectory& directory) {
+  std::ofstream(directory.path() + "/metrics") << text;
   test::Spawn spawn;
   spawn.command = {"promtool"};
   spawn.command.insert(spawn.command.end(), arguments.begin(), arguments.end());
-  spawn.folder = folder.path();
-  spawn.in = folder.path() + "/metrics";
+  spawn.directory = directory.path();
+  spawn.in = directory.path() + "/metrics";
   return test::RunToEnd(spawn);
 }
 
@@ -88,9 +88,9 @@ TEST_CASE("figures are told by line") {
 
 TEST_CASE("promtool has nothing to say against them") {
   test::SkipTestWithout("promtool");
-  test::TemporaryFolder folder;
+  test::TemporaryDirectory directory;
   auto checked = Promtool(MetricsText(MakePicture(), MetricsFormat::kText),
-                          {"check", "metrics"}, folder);
+                          {"check", "metrics"}, directory);
   CHECK(test::Describe(checked.status) == "exit 0");
   CHECK(checked.out + checked.err == "");
 }
@@ -98,17 +98,17 @@ TEST_CASE("promtool has nothing to say against them") {
 // The tool reads OpenMetrics where it stores samples, which need a time.
 TEST_CASE("promtool reads them as OpenMetrics") {
   test::SkipTestWithout("promtool");
-  test::TemporaryFolder folder;
+  test::TemporaryDirectory directory;
   auto text = MetricsText(MakePicture(), MetricsFormat::kOpenMetrics);
   auto timed = std::regex_replace(
       text, std::regex("^(ssi_.*)$", std::regex::multiline), "$1 1700000000");
   auto read = Promtool(
-      timed, {"tsdb", "create-blocks-from", "openmetrics", "metrics"}, folder);
+      timed, {"tsdb", "create-blocks-from", "openmetrics", "metrics"}, directory);
   INFO(timed << read.err);
   CHECK(test::Describe(read.status) == "exit 0");
   auto cut = timed.substr(0, timed.find("# EOF"));
   auto refused = Promtool(
-      cut, {"tsdb", "create-blocks-from", "openmetrics", "metrics"}, folder);
+      cut, {"tsdb", "create-blocks-from", "openmetrics", "metrics"}, directory);
   CHECK(test::Describe(refused.status) != "exit 0");
 }
 

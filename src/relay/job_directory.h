@@ -1,5 +1,5 @@
-#ifndef SSI_RELAY_JOB_FOLDER_H_
-#define SSI_RELAY_JOB_FOLDER_H_
+#ifndef SSI_RELAY_JOB_DIRECTORY_H_
+#define SSI_RELAY_JOB_DIRECTORY_H_
 
 #include <string>
 #include <utility>
@@ -18,24 +18,24 @@ namespace ssi {
 // Invariants: the folder is locked (flock(2)). One that is not is of a relay
 //             that was killed; after a week the next one that is made beside it
 //             removes it.
-class JobFolder {
+class JobDirectory {
  public:
   // $TMPDIR or /tmp, without symbolic links.
   static std::string Parent();
   // Below that.
-  static Result<JobFolder> Make();
+  static Result<JobDirectory> Make();
   // `path`: what path() was once. What a killed relay has left there stays.
-  static Result<JobFolder> MakeAgain(const std::string& path);
-  ~JobFolder();
-  JobFolder(JobFolder&& other) noexcept
+  static Result<JobDirectory> MakeAgain(const std::string& path);
+  ~JobDirectory();
+  JobDirectory(JobDirectory&& other) noexcept
       : path_(std::exchange(other.path_, "")), lock_(std::move(other.lock_)) {}
-  JobFolder& operator=(JobFolder&& other) noexcept {
+  JobDirectory& operator=(JobDirectory&& other) noexcept {
     std::swap(path_, other.path_);
     std::swap(lock_, other.lock_);
     return *this;
   }
-  JobFolder(const JobFolder&) = delete;
-  JobFolder& operator=(const JobFolder&) = delete;
+  JobDirectory(const JobDirectory&) = delete;
+  JobDirectory& operator=(const JobDirectory&) = delete;
 
   [[nodiscard]] const std::string& path() const { return path_; }
   // After a refused restart: what was in it stays for the next attempt.
@@ -45,9 +45,9 @@ class JobFolder {
   [[nodiscard]] bool is_ours() const { return lock_.valid(); }
 
  private:
-  JobFolder(std::string path, UniqueFd lock)
+  JobDirectory(std::string path, UniqueFd lock)
       : path_(std::move(path)), lock_(std::move(lock)) {}
-  static Result<JobFolder> Lock(std::string path);
+  static Result<JobDirectory> Lock(std::string path);
 
   std::string path_;
   UniqueFd lock_;
@@ -55,4 +55,4 @@ class JobFolder {
 
 }  // namespace ssi
 
-#endif  // SSI_RELAY_JOB_FOLDER_H_
+#endif  // SSI_RELAY_JOB_DIRECTORY_H_

@@ -1,5 +1,5 @@
-#ifndef SSI_CHECKPOINT_STORE_SCRATCH_FOLDER_H_
-#define SSI_CHECKPOINT_STORE_SCRATCH_FOLDER_H_
+#ifndef SSI_CHECKPOINT_STORE_SCRATCH_DIRECTORY_H_
+#define SSI_CHECKPOINT_STORE_SCRATCH_DIRECTORY_H_
 
 #include <string>
 #include <utility>
@@ -16,22 +16,22 @@ namespace ssi::checkpoint {
 // Invariants: the folder is locked (flock(2)) as long as this exists. One that
 //             is not is of a process that was killed: the next one that is made
 //             removes it.
-class ScratchFolder {
+class ScratchDirectory {
  public:
-  static Result<ScratchFolder> Make();
+  static Result<ScratchDirectory> Make();
   // Those of killed processes.
   static void RemoveLeft();
-  ~ScratchFolder();
-  ScratchFolder(ScratchFolder&& other) noexcept
+  ~ScratchDirectory();
+  ScratchDirectory(ScratchDirectory&& other) noexcept
       : path_(std::exchange(other.path_, "")), lock_(std::move(other.lock_)) {}
-  ScratchFolder& operator=(ScratchFolder&&) = delete;
-  ScratchFolder(const ScratchFolder&) = delete;
-  ScratchFolder& operator=(const ScratchFolder&) = delete;
+  ScratchDirectory& operator=(ScratchDirectory&&) = delete;
+  ScratchDirectory(const ScratchDirectory&) = delete;
+  ScratchDirectory& operator=(const ScratchDirectory&) = delete;
 
   [[nodiscard]] const std::string& path() const { return path_; }
 
  private:
-  ScratchFolder(std::string path, UniqueFd lock)
+  ScratchDirectory(std::string path, UniqueFd lock)
       : path_(std::move(path)), lock_(std::move(lock)) {}
 
   std::string path_;
@@ -40,4 +40,4 @@ class ScratchFolder {
 
 }  // namespace ssi::checkpoint
 
-#endif  // SSI_CHECKPOINT_STORE_SCRATCH_FOLDER_H_
+#endif  // SSI_CHECKPOINT_STORE_SCRATCH_DIRECTORY_H_

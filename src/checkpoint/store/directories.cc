@@ -1,4 +1,4 @@
-#include "checkpoint/store/folders.h"
+#include "checkpoint/store/directories.h"
 
 #include <fcntl.h>
 #include <unistd.h>
@@ -21,28 +21,28 @@ Status SyncPath(const std::string& path) {
   return {};
 }
 
-Status SyncFolders(const std::string& folder) {
+Status SyncDirectories(const std::string& directory) {
   std::error_code error;
-  for (fs::directory_iterator at(folder, error), end; !error && at != end;
+  for (fs::directory_iterator at(directory, error), end; !error && at != end;
        at.increment(error)) {
     if (at->is_directory(error) && !at->is_symlink(error)) {
-      SSI_TRY(SyncFolders(at->path()));
+      SSI_TRY(SyncDirectories(at->path()));
     }
   }
-  return error ? FailErrno(error.value(), "{}", folder) : SyncPath(folder);
+  return error ? FailErrno(error.value(), "{}", directory) : SyncPath(directory);
 }
 
-Result<std::vector<std::string>> FilesBelow(const std::string& folder) {
+Result<std::vector<std::string>> FilesBelow(const std::string& directory) {
   std::vector<std::string> files;
   std::error_code error;
-  for (fs::recursive_directory_iterator at(folder, error), end;
+  for (fs::recursive_directory_iterator at(directory, error), end;
        !error && at != end; at.increment(error)) {
     if (at->is_regular_file(error) && !at->is_symlink(error)) {
-      files.push_back(at->path().lexically_relative(folder));
+      files.push_back(at->path().lexically_relative(directory));
     }
   }
   if (error) {
-    return FailErrno(error.value(), "{}", folder);
+    return FailErrno(error.value(), "{}", directory);
   }
   std::sort(files.begin(), files.end());
   return files;
@@ -63,11 +63,11 @@ bool IsPathBelow(std::string_view path) {
   return true;
 }
 
-Status RemoveFolder(const std::string& folder) {
+Status RemoveDirectory(const std::string& directory) {
   std::error_code error;
-  fs::remove_all(folder, error);
+  fs::remove_all(directory, error);
   if (error == std::errc::permission_denied) {
-    std::vector<fs::path> closed = {folder};
+    std::vector<fs::path> closed = {directory};
     for (std::size_t i = 0; i < closed.size(); ++i) {
       fs::permissions(closed[i], fs::perms::owner_all, fs::perm_options::add,
                       error);
@@ -78,9 +78,9 @@ Status RemoveFolder(const std::string& folder) {
         }
       }
     }
-    fs::remove_all(folder, error);
+    fs::remove_all(directory, error);
   }
-  return error ? FailErrno(error.value(), "remove {}", folder) : Status();
+  return error ? FailErrno(error.value(), "remove {}", directory) : Status();
 }
 
 }  // namespace ssi::checkpoint

@@ -1,4 +1,4 @@
-#include "relay/job_folder.h"
+#include "relay/job_directory.h"
 
 #include <stdlib.h>
 #include <unistd.h>
@@ -16,13 +16,13 @@ namespace {
 namespace fs = std::filesystem;
 
 TEST_CASE("a job's folder goes with it, and comes again for a restart") {
-  test::TemporaryFolder folder;
-  const std::string path = folder.path() + "/a/ssi-job-1";
+  test::TemporaryDirectory directory;
+  const std::string path = directory.path() + "/a/ssi-job-1";
   {
-    auto made = JobFolder::MakeAgain(path);
+    auto made = JobDirectory::MakeAgain(path);
     REQUIRE(made);
     std::ofstream(path + "/file") << "text";
-    JobFolder moved = *std::move(made);
+    JobDirectory moved = *std::move(made);
     CHECK(moved.path() == path);
     CHECK(fs::exists(path + "/file"));
     // As Go and conda leave theirs.
@@ -36,31 +36,31 @@ TEST_CASE("a job's folder goes with it, and comes again for a restart") {
   fs::permissions(path, fs::perms::owner_all);
   std::ofstream(path + "/left") << "text";
   {
-    auto again = JobFolder::MakeAgain(path);
+    auto again = JobDirectory::MakeAgain(path);
     REQUIRE(again);
     CHECK(fs::exists(path + "/left"));
   }
   CHECK_FALSE(fs::exists(path));
 
   // A manifest may be damaged.
-  fs::create_directory(folder.path() + "/precious");
-  CHECK_FALSE(JobFolder::MakeAgain(folder.path() + "/precious"));
-  CHECK(fs::exists(folder.path() + "/precious"));
+  fs::create_directory(directory.path() + "/precious");
+  CHECK_FALSE(JobDirectory::MakeAgain(directory.path() + "/precious"));
+  CHECK(fs::exists(directory.path() + "/precious"));
 }
 
 TEST_CASE("a job's folder that was just made, or is locked, stays") {
-  test::TemporaryFolder folder;
+  test::TemporaryDirectory directory;
   const char* before = std::getenv("TMPDIR");
   const std::string usual = before == nullptr ? "/tmp" : before;
-  ::setenv("TMPDIR", folder.path().c_str(), 1);
-  fs::create_directory(folder.path() + "/ssi-job-new");
-  auto one = JobFolder::Make();
-  auto other = JobFolder::Make();
+  ::setenv("TMPDIR", directory.path().c_str(), 1);
+  fs::create_directory(directory.path() + "/ssi-job-new");
+  auto one = JobDirectory::Make();
+  auto other = JobDirectory::Make();
   ::setenv("TMPDIR", usual.c_str(), 1);
   REQUIRE((one && other));
   CHECK(fs::exists(one->path()));
   CHECK(fs::exists(other->path()));
-  CHECK(fs::exists(folder.path() + "/ssi-job-new"));
+  CHECK(fs::exists(directory.path() + "/ssi-job-new"));
 }
 
 }  // namespace

@@ -1,4 +1,4 @@
-#include "fs/shared_folders.h"
+#include "fs/shared_directories.h"
 
 #include <fcntl.h>
 #include <sys/stat.h>
@@ -21,34 +21,34 @@ TEST_CASE("folders to share are those that somebody names, and some mounts") {
       "36 35 98:0 / / rw - ext4 /dev/root rw\n"
       "37 36 0:50 / /home rw - nfs4 nas:/home rw\n"
       "38 36 0:51 / /scratch rw - lustre mgs@tcp:/fs rw\n");
-  CHECK(FoldersToShare({}, mounts) == std::vector<std::string>{"/scratch"});
-  CHECK(FoldersToShare({"/home", "/scratch"}, mounts) ==
+  CHECK(DirectoriesToShare({}, mounts) == std::vector<std::string>{"/scratch"});
+  CHECK(DirectoriesToShare({"/home", "/scratch"}, mounts) ==
         std::vector<std::string>{"/home", "/scratch"});
 }
 
 TEST_CASE("a file is shared by its name and its mount") {
-  const SharedFolders folders = {{"/data", 7}};
-  CHECK(MayBeShared(folders, "/data/a/b"));
-  CHECK_FALSE(MayBeShared(folders, "/database"));
-  CHECK(FindFolder(folders, "/data/a", 7) == folders.data());
-  CHECK(FindFolder(folders, "/data/usb/a", 8) == nullptr);
+  const SharedDirectories directories = {{"/data", 7}};
+  CHECK(MayBeShared(directories, "/data/a/b"));
+  CHECK_FALSE(MayBeShared(directories, "/database"));
+  CHECK(FindDirectory(directories, "/data/a", 7) == directories.data());
+  CHECK(FindDirectory(directories, "/data/usb/a", 8) == nullptr);
 }
 
 TEST_CASE(
     "a folder that is seen is found by its mark, and files in it by name") {
-  const test::TemporaryFolder folder;
-  const std::string link = folder.path() + "/link";
-  const std::string inside = folder.path() + "/inside";
+  const test::TemporaryDirectory directory;
+  const std::string link = directory.path() + "/link";
+  const std::string inside = directory.path() + "/inside";
   std::filesystem::create_directory(inside);
   std::filesystem::create_symlink(inside, link);
-  auto question = AskForFolders({link, folder.path() + "/none"}, 5s, {inside});
+  auto question = AskForDirectories({link, directory.path() + "/none"}, 5s, {inside});
   REQUIRE(question);
-  CHECK(question->missing == std::vector{folder.path() + "/none"});
-  REQUIRE(question->folders.size() == 1);
-  const std::string path = question->folders[0].path;
+  CHECK(question->missing == std::vector{directory.path() + "/none"});
+  REQUIRE(question->directories.size() == 1);
+  const std::string path = question->directories[0].path;
   CHECK(std::filesystem::equivalent(path, inside));
 
-  const auto found = FindFolders(question->inquiry.question(), 5s);
+  const auto found = FindDirectories(question->inquiry.question(), 5s);
   REQUIRE(found.size() == 1);
   CHECK(found[0].path == path);
 
@@ -64,7 +64,7 @@ TEST_CASE(
   CHECK(*ReadFile(file) == "text");
 
   // Where changes show late, this one is too new.
-  SharedFolders late = found;
+  SharedDirectories late = found;
   late[0].shows_late = true;
   CHECK_FALSE(OpenShared(late, file, look->inode, O_RDONLY));
   CHECK_FALSE(OpenShared(found, file, look->inode + 1, O_RDONLY));
@@ -77,24 +77,24 @@ TEST_CASE(
 }
 
 TEST_CASE("a folder on a local disk is shared under the same kernel only") {
-  auto question = AskForFolders({"/dev/shm"}, 5s);
+  auto question = AskForDirectories({"/dev/shm"}, 5s);
   REQUIRE(question);
   FileQuestion other = question->inquiry.question();
   CHECK(other.marks().empty());
-  CHECK(FindFolders(other, 5s).size() == 1);
+  CHECK(FindDirectories(other, 5s).size() == 1);
   other.mutable_files(0)->set_boot_id("another");
-  CHECK(FindFolders(other, 5s).empty());
+  CHECK(FindDirectories(other, 5s).empty());
 }
 
 TEST_CASE("a folder that another node does not have is not found") {
-  const test::TemporaryFolder folder;
-  auto question = AskForFolders({folder.path()}, 5s, {folder.path()});
+  const test::TemporaryDirectory directory;
+  auto question = AskForDirectories({directory.path()}, 5s, {directory.path()});
   REQUIRE(question);
   FileQuestion other = question->inquiry.question();
   for (auto& mark : *other.mutable_marks()) {
     mark.set_contents("of another folder");
   }
-  CHECK(FindFolders(other, 5s).empty());
+  CHECK(FindDirectories(other, 5s).empty());
 }
 
 }  // namespace

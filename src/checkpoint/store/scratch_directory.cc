@@ -1,4 +1,4 @@
-#include "checkpoint/store/scratch_folder.h"
+#include "checkpoint/store/scratch_directory.h"
 
 #include <fcntl.h>
 #include <stdlib.h>
@@ -11,7 +11,7 @@
 
 #include "base/no_locks.h"
 #include "base/paths.h"
-#include "checkpoint/store/folders.h"
+#include "checkpoint/store/directories.h"
 
 namespace ssi::checkpoint {
 
@@ -46,18 +46,18 @@ UniqueFd LockOf(const std::string& path, Unlockable unlockable) {
 
 }  // namespace
 
-void ScratchFolder::RemoveLeft() {
+void ScratchDirectory::RemoveLeft() {
   std::error_code error;
   for (fs::directory_iterator at(Place(), error), end; !error && at != end;
        at.increment(error)) {
     if (LockOf(at->path(), Unlockable::kOthers).valid()) {
-      (void)RemoveFolder(at->path());
+      (void)RemoveDirectory(at->path());
     }
   }
   ::rmdir(Place().c_str());  // where it is empty
 }
 
-Result<ScratchFolder> ScratchFolder::Make() {
+Result<ScratchDirectory> ScratchDirectory::Make() {
   RemoveLeft();
   const std::string place = Place();
   // One that is not locked yet may be taken for one of a killed process, and an
@@ -74,15 +74,15 @@ Result<ScratchFolder> ScratchFolder::Make() {
       return FailErrno(errno, "make {}", path);
     }
     if (UniqueFd lock = LockOf(path, Unlockable::kOurs); lock.valid()) {
-      return ScratchFolder(std::move(path), std::move(lock));
+      return ScratchDirectory(std::move(path), std::move(lock));
     }
   }
   return Fail(ErrorCode::kRetry, "no folder in {} can be locked", place);
 }
 
-ScratchFolder::~ScratchFolder() {
+ScratchDirectory::~ScratchDirectory() {
   if (!path_.empty()) {
-    (void)RemoveFolder(path_);
+    (void)RemoveDirectory(path_);
     ::rmdir(Place().c_str());
   }
 }

@@ -1,4 +1,4 @@
-#include "checkpoint/files/folder_contents.h"
+#include "checkpoint/files/directory_contents.h"
 
 #include <dirent.h>
 #include <fcntl.h>
@@ -32,20 +32,20 @@ std::int64_t InNanoseconds(const statx_timestamp& time) {
 }
 
 // Nothing where it is gone.
-std::optional<struct statx> LookAtEntry(int folder, const char* name,
+std::optional<struct statx> LookAtEntry(int directory, const char* name,
                                         int flags = AT_SYMLINK_NOFOLLOW) {
   struct statx info {};
-  if (::statx(folder, name, flags | AT_NO_AUTOMOUNT,
+  if (::statx(directory, name, flags | AT_NO_AUTOMOUNT,
               STATX_BASIC_STATS | STATX_MNT_ID, &info) != 0) {
     return std::nullopt;
   }
   return info;
 }
 
-// `folder`: the one that the entry `name` is in, whose path is `path`.
-void AddEntry(int folder, const char* name, const std::string& path,
-              std::uint64_t mount_of_folder, const struct statx& info,
-              FolderContents& contents) {
+// `directory`: the one that the entry `name` is in, whose path is `path`.
+void AddEntry(int directory, const char* name, const std::string& path,
+              std::uint64_t mount_of_directory, const struct statx& info,
+              DirectoryContents& contents) {
   if (S_ISREG(info.stx_mode)) {
     FoundFile file;
     file.path = path;
@@ -56,7 +56,7 @@ void AddEntry(int folder, const char* name, const std::string& path,
     file.inode = info.stx_ino;
     file.holes = HolesOf(file.size, info.stx_blocks);
     file.has_other_places =
-        info.stx_nlink > 1 || info.stx_mnt_id != mount_of_folder;
+        info.stx_nlink > 1 || info.stx_mnt_id != mount_of_directory;
     contents.files.insert_or_assign(path, std::move(file));
     return;
   }
@@ -65,7 +65,7 @@ void AddEntry(int folder, const char* name, const std::string& path,
   entry.set_mode(info.stx_mode);
   std::array<char, PATH_MAX> target{};
   if (S_ISLNK(info.stx_mode)) {
-    ssize_t n = ::readlinkat(folder, name, target.data(), target.size());
+    ssize_t n = ::readlinkat(directory, name, target.data(), target.size());
     entry.set_target(target.data(), static_cast<std::size_t>(n < 0 ? 0 : n));
   }
   contents.others.insert_or_assign(path, std::move(entry));
@@ -83,7 +83,7 @@ void RemoveBelow(const std::string& path, Entries& entries) {
 
 }  // namespace
 
-bool FolderWalk::LeavesOut(const std::string& path) const {
+bool DirectoryWalk::LeavesOut(const std::string& path) const {
   return IsSillyName(path.c_str()) ||
          (!left_out_.empty() && path.starts_with(left_out_) &&
           (IsInOrBelow(path, left_out_) ||
@@ -93,18 +93,18 @@ bool FolderWalk::LeavesOut(const std::string& path) const {
              .starts_with(kMarkName);
 }
 
-Status FolderWalk::AddFolder(const std::string& folder, int flags,
-                             FolderContents& contents,
+Status DirectoryWalk::AddDirectory(const std::string& directory, int flags,
+                             DirectoryContents& contents,
                              std::vector<std::string>& below) const {
-  SSI_ASSIGN(UniqueFd fd, Open(folder, O_RDONLY | O_DIRECTORY | flags));
-  if (on_folder_) {
-    SSI_TRY(on_folder_(fd.get(), folder));
+  SSI_ASSIGN(UniqueFd fd, Open(directory, O_RDONLY | O_DIRECTORY | flags));
+  if (on_directory_) {
+    SSI_TRY(on_directory_(fd.get(), directory));
   }
   auto own = LookAtEntry(fd.get(), "", AT_EMPTY_PATH);
   std::unique_ptr<DIR, int (*)(DIR*)> entries(::fdopendir(fd.get()),
                                               &::closedir);
   if (!own || !entries) {
-    return FailErrno(errno, "{}", folder);
+    return FailErrno(errno, "{}", directory);
   }
   const int at = fd.Release();  // closedir's
   while (const dirent* entry = ::readdir(entries.get())) {
@@ -112,7 +112,7 @@ Status FolderWalk::AddFolder(const std::string& folder, int flags,
     if (name == "." || name == "..") {
       continue;
     }
-    std::string path = folder == "/" ? "/" : folder + "/";
+    std::string path = directory == "/" ? "/" : directory + "/";
     path += name;
     auto info = LeavesOut(path) ? std::nullopt : LookAtEntry(at, entry->d_name);
     if (!info) {
@@ -126,13 +126,13 @@ Status FolderWalk::AddFolder(const std::string& folder, int flags,
   return {};
 }
 
-Status FolderWalk::AddBelow(const std::string& folder,
-                            FolderContents& contents) const {
-  std::vector<std::string> below = {folder};
+Status DirectoryWalk::AddBelow(const std::string& directory,
+                            DirectoryContents& contents) const {
+  std::vector<std::string> below = {directory};
   while (!below.empty()) {
     const std::string next = std::move(below.back());
     below.pop_back();
-    auto added = AddFolder(next, O_NOFOLLOW, contents, below);
+    auto added = AddDirectory(next, O_NOFOLLOW, contents, below);
     const int why = added ? 0 : added.error().sys_errno;
     const bool gone =
         why == ENOENT || why == ENOTDIR || why == ELOOP || why == EACCES;
@@ -143,20 +143,20 @@ Status FolderWalk::AddBelow(const std::string& folder,
       return Fail(ErrorCode::kInvalid,
                   "more than {} files are below {}: start the job in a folder "
                   "of its own",
-                  kMostFiles, folder);
+                  kMostFiles, directory);
     }
   }
   return {};
 }
 
-Status FolderWalk::AddAll(const std::vector<std::string>& folders,
-                          FolderContents& contents) const {
-  for (const auto& folder : folders) {
-    if (contents.others.contains(folder)) {
+Status DirectoryWalk::AddAll(const std::vector<std::string>& directories,
+                          DirectoryContents& contents) const {
+  for (const auto& directory : directories) {
+    if (contents.others.contains(directory)) {
       continue;  // below another one
     }
     std::vector<std::string> below;
-    auto added = AddFolder(folder, 0, contents, below);
+    auto added = AddDirectory(directory, 0, contents, below);
     if (!added && added.error().sys_errno != EACCES) {
       return added;
     }
@@ -167,26 +167,26 @@ Status FolderWalk::AddAll(const std::vector<std::string>& folders,
   return {};
 }
 
-Status FolderWalk::LookAgain(const std::string& path,
-                             FolderContents& contents) const {
+Status DirectoryWalk::LookAgain(const std::string& path,
+                             DirectoryContents& contents) const {
   if (LeavesOut(path)) {
     return {};
   }
   RemoveBelow(path, contents.files);
   RemoveBelow(path, contents.others);
   auto info = LookAtEntry(AT_FDCWD, path.c_str());
-  auto folder = LookAtEntry(AT_FDCWD, FolderOf(path).c_str(), 0);
-  if (!info || !folder) {
+  auto directory = LookAtEntry(AT_FDCWD, DirectoryOf(path).c_str(), 0);
+  if (!info || !directory) {
     return {};
   }
-  AddEntry(AT_FDCWD, path.c_str(), path, folder->stx_mnt_id, *info, contents);
+  AddEntry(AT_FDCWD, path.c_str(), path, directory->stx_mnt_id, *info, contents);
   return S_ISDIR(info->stx_mode) ? AddBelow(path, contents) : Status();
 }
 
-Result<FolderContents> LookThrough(const std::vector<std::string>& folders,
+Result<DirectoryContents> LookThrough(const std::vector<std::string>& directories,
                                    const std::string& left_out) {
-  FolderContents contents;
-  SSI_TRY(FolderWalk(left_out).AddAll(folders, contents));
+  DirectoryContents contents;
+  SSI_TRY(DirectoryWalk(left_out).AddAll(directories, contents));
   return contents;
 }
 

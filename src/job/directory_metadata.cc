@@ -1,4 +1,4 @@
-#include "job/folder_shape.h"
+#include "job/directory_metadata.h"
 
 #include <fcntl.h>
 #include <sys/stat.h>
@@ -13,7 +13,7 @@
 
 #include "base/clock.h"
 #include "base/files.h"
-#include "checkpoint/store/folders.h"
+#include "checkpoint/store/directories.h"
 #include "proto/whole.pb.h"
 
 namespace ssi {
@@ -41,7 +41,7 @@ Status MakeSameFile(const std::string& first, const std::string& name) {
   return {};
 }
 
-Status GiveModeAndTimes(const wire::FolderEntry& entry,
+Status GiveModeAndTimes(const wire::DirectoryEntry& entry,
                         const std::string& name) {
   struct stat now {};
   if (::lstat(name.c_str(), &now) != 0) {
@@ -65,10 +65,10 @@ Status GiveModeAndTimes(const wire::FolderEntry& entry,
 }
 
 // Folders in which nothing can be changed, as some programs make them.
-void OpenFolders(const std::string& folder) {
+void OpenDirectories(const std::string& directory) {
   std::error_code error;
   for (fs::recursive_directory_iterator
-           at(folder, fs::directory_options::skip_permission_denied, error),
+           at(directory, fs::directory_options::skip_permission_denied, error),
        end;
        !error && at != end; at.increment(error)) {
     std::error_code ignored;
@@ -81,20 +81,20 @@ void OpenFolders(const std::string& folder) {
 
 }  // namespace
 
-Status NoteShape(const std::string& folder, const std::string& file) {
-  wire::FolderShape shape;
+Status NoteShape(const std::string& directory, const std::string& file) {
+  wire::DirectoryShape shape;
   std::map<std::pair<dev_t, ino_t>, std::string> first_names;
   std::error_code error;
   for (fs::recursive_directory_iterator
-           at(folder, fs::directory_options::skip_permission_denied, error),
+           at(directory, fs::directory_options::skip_permission_denied, error),
        end;
        !error && at != end; at.increment(error)) {
     struct stat info {};
     if (::lstat(at->path().c_str(), &info) != 0) {
       return FailErrno(errno, "{}", at->path().native());
     }
-    wire::FolderEntry& entry = *shape.add_entries();
-    entry.set_path(at->path().lexically_relative(folder));
+    wire::DirectoryEntry& entry = *shape.add_entries();
+    entry.set_path(at->path().lexically_relative(directory));
     entry.set_mode(info.st_mode);
     entry.set_read_at(InNanos(info.st_atim).count());
     entry.set_written_at(InNanos(info.st_mtim).count());
@@ -106,18 +106,18 @@ Status NoteShape(const std::string& folder, const std::string& file) {
       }
     }
   }
-  return error ? FailErrno(error.value(), "{}", folder)
+  return error ? FailErrno(error.value(), "{}", directory)
                : WriteFileAtomically(file, shape.SerializeAsString(), 0600);
 }
 
-Status GiveShape(const std::string& folder, const std::string& file,
+Status GiveShape(const std::string& directory, const std::string& file,
                  const std::function<Status()>& put_files) {
   if (!put_files()) {
-    OpenFolders(folder);
+    OpenDirectories(directory);
     SSI_TRY(put_files());
   }
   SSI_ASSIGN(std::string text, ReadFile(file));
-  wire::FolderShape shape;
+  wire::DirectoryShape shape;
   if (!shape.ParseFromString(text)) {
     return Fail(ErrorCode::kProtocol, "{} makes no sense", file);
   }
@@ -129,15 +129,15 @@ Status GiveShape(const std::string& folder, const std::string& file,
                   entry.path());
     }
     if (!entry.same_as().empty()) {
-      SSI_TRY(MakeSameFile(folder + "/" + entry.same_as(),
-                           folder + "/" + entry.path()));
+      SSI_TRY(MakeSameFile(directory + "/" + entry.same_as(),
+                           directory + "/" + entry.path()));
     }
   }
   // What is in a folder before the folder itself: that has its time last, and
   // may be one in which nothing can be changed.
   for (int i = shape.entries_size() - 1; i >= 0; --i) {
-    const wire::FolderEntry& entry = shape.entries(i);
-    SSI_TRY(GiveModeAndTimes(entry, folder + "/" + entry.path()));
+    const wire::DirectoryEntry& entry = shape.entries(i);
+    SSI_TRY(GiveModeAndTimes(entry, directory + "/" + entry.path()));
   }
   return {};
 }

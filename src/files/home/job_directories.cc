@@ -1,4 +1,4 @@
-#include "files/home/job_folders.h"
+#include "files/home/job_directories.h"
 
 #include <algorithm>
 #include <utility>
@@ -11,14 +11,14 @@ namespace {
 constexpr std::chrono::milliseconds kLimit{1000};
 }  // namespace
 
-JobFolders::JobFolders(Loop& loop, std::vector<std::string> declared,
+JobDirectories::JobDirectories(Loop& loop, std::vector<std::string> declared,
                        const std::vector<std::string>& static_ones)
     : static_(static_ones), workers_(loop) {
   declared.insert(declared.end(), static_ones.begin(), static_ones.end());
-  paths_ = FoldersToShare(declared, ReadMounts().value_or(Mounts()));
+  paths_ = DirectoriesToShare(declared, ReadMounts().value_or(Mounts()));
 }
 
-JobFolders::Asker JobFolders::Ask(std::function<void(Question)> then) {
+JobDirectories::Asker JobDirectories::Ask(std::function<void(Question)> then) {
   auto asker = std::make_shared<std::function<void(Question)>>(std::move(then));
   auto known = question_.lock();
   if (paths_.empty() || known) {
@@ -27,17 +27,17 @@ JobFolders::Asker JobFolders::Ask(std::function<void(Question)> then) {
   }
   waiting_.emplace_back(asker);
   if (waiting_.size() == 1) {
-    workers_.Run<std::shared_ptr<Result<FolderQuestion>>>(
+    workers_.Run<std::shared_ptr<Result<DirectoryQuestion>>>(
         [paths = paths_, static_paths = static_] {
-          return std::make_shared<Result<FolderQuestion>>(
-              AskForFolders(paths, kLimit, static_paths));
+          return std::make_shared<Result<DirectoryQuestion>>(
+              AskForDirectories(paths, kLimit, static_paths));
         },
         [this](const auto& made) { OnQuestion(std::move(*made)); });
   }
   return asker;
 }
 
-void JobFolders::OnQuestion(Result<FolderQuestion> made) {
+void JobDirectories::OnQuestion(Result<DirectoryQuestion> made) {
   Question question;
   if (made) {
     for (const auto& path : std::exchange(told_, true)
@@ -46,10 +46,10 @@ void JobFolders::OnQuestion(Result<FolderQuestion> made) {
       spdlog::warn("{}: no such folder to share; its files are used at home",
                    path);
     }
-    folders_ = made->folders;
+    directories_ = made->directories;
     // The end of its marks can take as long as their file server wants.
-    question = Question(new FolderQuestion(*std::move(made)),
-                        [](const FolderQuestion* over) {
+    question = Question(new DirectoryQuestion(*std::move(made)),
+                        [](const DirectoryQuestion* over) {
                           WorkerThreads::Start([over] { delete over; });
                         });
     question_ = question;

@@ -1,4 +1,4 @@
-#include "fs/shared_folders.h"
+#include "fs/shared_directories.h"
 
 #include <fcntl.h>
 #include <sys/stat.h>
@@ -36,7 +36,7 @@ bool IsOld(const FileLook& file) {
 }
 
 // By the name that /proc has for what is in it.
-Result<SharedFolder> LookAtFolder(const std::string& name,
+Result<SharedDirectory> LookAtDirectory(const std::string& name,
                                   const Mounts& mounts) {
   std::error_code unused;
   const std::string path = std::filesystem::canonical(name, unused).native();
@@ -47,7 +47,7 @@ Result<SharedFolder> LookAtFolder(const std::string& name,
   auto mounted = mounts.find(look.mount);
   struct statfs system {};
   const bool is_local = ::statfs(path.c_str(), &system) == 0 && IsLocal(system);
-  return SharedFolder{
+  return SharedDirectory{
       path,
       look.mount,
       mounted == mounts.end() || ShowsLate(mounted->second.type) ||
@@ -61,50 +61,50 @@ Result<SharedFolder> LookAtFolder(const std::string& name,
 
 }  // namespace
 
-bool MayBeShared(const SharedFolders& folders, const std::string& path) {
-  return std::ranges::any_of(folders, [&path](const SharedFolder& folder) {
-    return IsInOrBelow(path, folder.path);
+bool MayBeShared(const SharedDirectories& directories, const std::string& path) {
+  return std::ranges::any_of(directories, [&path](const SharedDirectory& directory) {
+    return IsInOrBelow(path, directory.path);
   });
 }
 
-const SharedFolder* FindFolder(const SharedFolders& folders,
+const SharedDirectory* FindDirectory(const SharedDirectories& directories,
                                const std::string& path, std::uint64_t mount) {
-  auto found = std::ranges::find_if(folders, [&](const SharedFolder& folder) {
-    return folder.mount == mount && IsInOrBelow(path, folder.path);
+  auto found = std::ranges::find_if(directories, [&](const SharedDirectory& directory) {
+    return directory.mount == mount && IsInOrBelow(path, directory.path);
   });
-  return found == folders.end() ? nullptr : &*found;
+  return found == directories.end() ? nullptr : &*found;
 }
 
-SharedFolders CoherentFolders(SharedFolders folders) {
-  std::erase_if(folders, [](const SharedFolder& folder) {
-    return folder.shows_late || folder.is_static;
+SharedDirectories CoherentDirectories(SharedDirectories directories) {
+  std::erase_if(directories, [](const SharedDirectory& directory) {
+    return directory.shows_late || directory.is_static;
   });
-  return folders;
+  return directories;
 }
 
-bool AnyWaits(const SharedFolders& folders) {
-  return std::ranges::any_of(folders, &SharedFolder::waits);
+bool AnyWaits(const SharedDirectories& directories) {
+  return std::ranges::any_of(directories, &SharedDirectory::waits);
 }
 
-std::vector<std::string> FoldersToShare(
+std::vector<std::string> DirectoriesToShare(
     const std::vector<std::string>& declared, const Mounts& mounts) {
-  std::vector<std::string> folders = declared;
+  std::vector<std::string> directories = declared;
   for (const auto& [number, mounted] : mounts) {
     if (IsOfManyNodes(mounted.type)) {
-      folders.push_back(mounted.point);
+      directories.push_back(mounted.point);
     }
   }
-  std::ranges::sort(folders);
-  auto twice = std::ranges::unique(folders);
-  folders.erase(twice.begin(), twice.end());
-  return folders;
+  std::ranges::sort(directories);
+  auto twice = std::ranges::unique(directories);
+  directories.erase(twice.begin(), twice.end());
+  return directories;
 }
 
-Result<FolderQuestion> AskForFolders(
+Result<DirectoryQuestion> AskForDirectories(
     const std::vector<std::string>& paths, std::chrono::milliseconds limit,
     const std::vector<std::string>& static_paths) {
   struct Found {
-    SharedFolders folders;
+    SharedDirectories directories;
     std::vector<std::string> missing;
   };
   auto look = [paths](LookedAt& at) -> Result<Found> {
@@ -112,8 +112,8 @@ Result<FolderQuestion> AskForFolders(
     SSI_ASSIGN(Mounts mounts, ReadMounts());
     for (const auto& path : paths) {
       at.Set(path);
-      if (auto folder = LookAtFolder(path, mounts)) {
-        found.folders.push_back(*std::move(folder));
+      if (auto directory = LookAtDirectory(path, mounts)) {
+        found.directories.push_back(*std::move(directory));
       } else {
         found.missing.push_back(path);
       }
@@ -122,65 +122,65 @@ Result<FolderQuestion> AskForFolders(
   };
   SSI_ASSIGN(Found found, GetWithin<Found>(limit, std::move(look)));
   FileInquiry::Needs needs;
-  for (auto& folder : found.folders) {
-    folder.is_static = std::ranges::count(static_paths, folder.path) != 0;
+  for (auto& directory : found.directories) {
+    directory.is_static = std::ranges::count(static_paths, directory.path) != 0;
   }
   // A process would not even see its own writes, which are made at home.
-  std::erase_if(found.folders, [](const SharedFolder& folder) {
-    return folder.shows_late && !folder.is_static && !folder.read_only;
+  std::erase_if(found.directories, [](const SharedDirectory& directory) {
+    return directory.shows_late && !directory.is_static && !directory.read_only;
   });
-  for (const auto& folder : found.folders) {
+  for (const auto& directory : found.directories) {
     // Programs would find a mark in the folder, and another kernel has no
     // coherent view of a local disk anyway.
-    needs[folder.path] = {AskedFile::SAME,
+    needs[directory.path] = {AskedFile::SAME,
                           R_OK,
-                          !folder.waits && !folder.is_static,
-                          folder.shows_late,
-                          folder.read_only,
-                          folder.is_static};
+                          !directory.waits && !directory.is_static,
+                          directory.shows_late,
+                          directory.read_only,
+                          directory.is_static};
   }
   SSI_ASSIGN(FileInquiry inquiry, FileInquiry::Begin(needs, limit));
-  return FolderQuestion{std::move(found.folders), std::move(found.missing),
+  return DirectoryQuestion{std::move(found.directories), std::move(found.missing),
                         std::move(inquiry)};
 }
 
-SharedFolders FindFolders(const FileQuestion& question,
+SharedDirectories FindDirectories(const FileQuestion& question,
                           std::chrono::milliseconds limit) {
   auto answer = AnswerFileQuestion(question, limit);
   // It has all that it looks at: it may be left alone.
-  auto look = [question, answer](LookedAt& at) -> Result<SharedFolders> {
-    SharedFolders same;
+  auto look = [question, answer](LookedAt& at) -> Result<SharedDirectories> {
+    SharedDirectories same;
     SSI_ASSIGN(Mounts mounts, ReadMounts());
     for (int i = 0; answer && i < answer->files_size(); ++i) {
       const std::string& path = question.files(i).path();
       at.Set(path);
-      auto folder = answer->files(i).state() == SeenFile::AS_NEEDED
-                        ? LookAtFolder(path, mounts)
+      auto directory = answer->files(i).state() == SeenFile::AS_NEEDED
+                        ? LookAtDirectory(path, mounts)
                         : Fail(ErrorCode::kUnsupported, "{}", path);
-      if (!folder) {
+      if (!directory) {
         continue;
       }
       // This node may be home's file server.
       const AskedFile& at_home = question.files(i);
-      folder->shows_late |= at_home.shows_late();
-      if (!folder->shows_late || at_home.is_static() ||
-          (at_home.read_only() && folder->read_only)) {
-        same.push_back(*std::move(folder));
+      directory->shows_late |= at_home.shows_late();
+      if (!directory->shows_late || at_home.is_static() ||
+          (at_home.read_only() && directory->read_only)) {
+        same.push_back(*std::move(directory));
       }
     }
     return same;
   };
-  return GetWithin<SharedFolders>(limit, std::move(look))
-      .value_or(SharedFolders());
+  return GetWithin<SharedDirectories>(limit, std::move(look))
+      .value_or(SharedDirectories());
 }
 
-Result<UniqueFd> OpenShared(const SharedFolders& folders,
+Result<UniqueFd> OpenShared(const SharedDirectories& directories,
                             const std::string& path, std::uint64_t inode,
                             int flags) {
   auto is_same = [&](const FileLook& look) {
-    const SharedFolder* folder = FindFolder(folders, path, look.mount);
-    return folder != nullptr && S_ISREG(look.mode) && look.inode == inode &&
-           (!folder->shows_late || IsOld(look));
+    const SharedDirectory* directory = FindDirectory(directories, path, look.mount);
+    return directory != nullptr && S_ISREG(look.mode) && look.inode == inode &&
+           (!directory->shows_late || IsOld(look));
   };
   // First by its name: to open a device can do something to it.
   SSI_ASSIGN(FileLook named, LookAtFile(path));

@@ -1,5 +1,5 @@
-#ifndef SSI_FILES_HOME_JOB_FOLDERS_H_
-#define SSI_FILES_HOME_JOB_FOLDERS_H_
+#ifndef SSI_FILES_HOME_JOB_DIRECTORIES_H_
+#define SSI_FILES_HOME_JOB_DIRECTORIES_H_
 
 #include <functional>
 #include <memory>
@@ -8,7 +8,7 @@
 
 #include "base/worker_threads.h"
 #include "base/loop.h"
-#include "fs/shared_folders.h"
+#include "fs/shared_directories.h"
 
 namespace ssi {
 
@@ -17,36 +17,36 @@ namespace ssi {
 //
 // Owner:   the job.
 // Threads: the loop's; what may wait for a file server is done aside.
-class JobFolders {
+class JobDirectories {
  public:
   // For other nodes, which look while somebody has it.
-  using Question = std::shared_ptr<const FolderQuestion>;
+  using Question = std::shared_ptr<const DirectoryQuestion>;
   // Whoever asks keeps this until the answer comes, or wants none.
   using Asker = std::shared_ptr<std::function<void(Question)>>;
 
   // Those that somebody has `declared`, and what is found by itself.
   // Nobody changes the `static_ones`, which are declared by that.
-  JobFolders(Loop& loop, std::vector<std::string> declared,
+  JobDirectories(Loop& loop, std::vector<std::string> declared,
              const std::vector<std::string>& static_ones);
   // None at all.
-  explicit JobFolders(Loop& loop) : workers_(loop) {}
+  explicit JobDirectories(Loop& loop) : workers_(loop) {}
 
   // Null where there is nothing to ask about; perhaps at once.
   Asker Ask(std::function<void(Question)> then);
-  [[nodiscard]] const SharedFolders& folders() const { return folders_; }
+  [[nodiscard]] const SharedDirectories& directories() const { return directories_; }
 
  private:
-  void OnQuestion(Result<FolderQuestion> made);
+  void OnQuestion(Result<DirectoryQuestion> made);
 
   std::vector<std::string> paths_;
   std::vector<std::string> static_;
-  SharedFolders folders_;
+  SharedDirectories directories_;
   bool told_ = false;  // which of them are missing
-  std::weak_ptr<const FolderQuestion> question_;
+  std::weak_ptr<const DirectoryQuestion> question_;
   std::vector<std::weak_ptr<std::function<void(Question)>>> waiting_;
   WorkerThreads workers_;
 };
 
 }  // namespace ssi
 
-#endif  // SSI_FILES_HOME_JOB_FOLDERS_H_
+#endif  // SSI_FILES_HOME_JOB_DIRECTORIES_H_

@@ -1,4 +1,4 @@
-#include "relay/job_folder.h"
+#include "relay/job_directory.h"
 
 #include <fcntl.h>
 #include <stdlib.h>
@@ -12,7 +12,7 @@
 #include <string_view>
 
 #include "base/paths.h"
-#include "checkpoint/store/folders.h"
+#include "checkpoint/store/directories.h"
 
 namespace ssi {
 
@@ -23,13 +23,13 @@ constexpr std::string_view kName = "ssi-job-";
 // Until then its job may still be wanted again.
 constexpr time_t kOldEnough = time_t{7} * 86400;
 
-void RemoveUnlocked(const std::string& folder) {
+void RemoveUnlocked(const std::string& directory) {
   struct stat info {};
-  auto lock = Open(folder, O_RDONLY | O_DIRECTORY | O_NOFOLLOW);
+  auto lock = Open(directory, O_RDONLY | O_DIRECTORY | O_NOFOLLOW);
   if (lock && ::fstat(lock->get(), &info) == 0 && info.st_uid == ::geteuid() &&
       ::time(nullptr) - info.st_ctime > kOldEnough &&
       ::flock(lock->get(), LOCK_EX | LOCK_NB) == 0) {
-    (void)checkpoint::RemoveFolder(folder);
+    (void)checkpoint::RemoveDirectory(directory);
   }
 }
 
@@ -45,15 +45,15 @@ void RemoveThoseOfKilled(const std::string& beside) {
 
 }  // namespace
 
-Result<JobFolder> JobFolder::Lock(std::string path) {
+Result<JobDirectory> JobDirectory::Lock(std::string path) {
   SSI_ASSIGN(UniqueFd lock, Open(path, O_RDONLY | O_DIRECTORY));
   if (::flock(lock.get(), LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK) {
     lock.Reset();
   }
-  return JobFolder(std::move(path), std::move(lock));
+  return JobDirectory(std::move(path), std::move(lock));
 }
 
-std::string JobFolder::Parent() {
+std::string JobDirectory::Parent() {
   const char* usual = std::getenv("TMPDIR");
   const std::string path = usual != nullptr && *usual == '/' ? usual : "/tmp";
   std::error_code missing;
@@ -61,13 +61,13 @@ std::string JobFolder::Parent() {
   return missing ? path : real;
 }
 
-void JobFolder::KeepContents() {
+void JobDirectory::KeepContents() {
   if (is_ours()) {
     ::rmdir(std::exchange(path_, "").c_str());
   }
 }
 
-Result<JobFolder> JobFolder::Make() {
+Result<JobDirectory> JobDirectory::Make() {
   std::string path = Parent();
   RemoveThoseOfKilled(path);
   path += fmt::format("/{}XXXXXX", kName);
@@ -77,7 +77,7 @@ Result<JobFolder> JobFolder::Make() {
   return Lock(std::move(path));
 }
 
-Result<JobFolder> JobFolder::MakeAgain(const std::string& path) {
+Result<JobDirectory> JobDirectory::MakeAgain(const std::string& path) {
   // A damaged manifest must not cost anybody a folder.
   if (!std::filesystem::path(path).filename().native().starts_with(kName)) {
     return Fail(ErrorCode::kInvalid, "{} is no temporary folder of a job",
@@ -94,9 +94,9 @@ Result<JobFolder> JobFolder::MakeAgain(const std::string& path) {
   return Lock(path);
 }
 
-JobFolder::~JobFolder() {
+JobDirectory::~JobDirectory() {
   if (!path_.empty() && is_ours()) {
-    (void)checkpoint::RemoveFolder(path_);
+    (void)checkpoint::RemoveDirectory(path_);
   }
 }
 

@@ -1,4 +1,4 @@
-#include "checkpoint/store/folders.h"
+#include "checkpoint/store/directories.h"
 
 #include <catch2/catch.hpp>
 
