@@ -236,7 +236,7 @@ std::string Chooser::WhyHere(const ProcessView& process, const Candidate& here,
                   : fastest->speed < least * RiskOf(process, *fastest)
                       ? "whose CPU can do more than home's"
                       : "which does not pay for the move");
-  std::string why = rater_.Hindrance(process, *FindNode(fastest->node));
+  std::string why = rater_.Obstacle(process, *FindNode(fastest->node));
   if (why.empty() && fastest->speed >= least &&
       IsTooEarly(process, here, *fastest)) {
     why = fmt::format("its memory would take {:.1f} s to get there",

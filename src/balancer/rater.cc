@@ -62,7 +62,7 @@ Rater::Link Rater::WayOf(const ProcessView& process,
           process.returns * 2 * InSeconds(hop)};
 }
 
-std::string Rater::Hindrance(const ProcessView& process,
+std::string Rater::Obstacle(const ProcessView& process,
                              const NodeView& node) const {
   constexpr double kNothing = 0.1;
   Link link = WayOf(process, node);

@@ -38,7 +38,7 @@ class Rater {
   [[nodiscard]] double Speed(const ProcessView& process,
                              const NodeView& node) const;
   // What would keep it from computing there, in words; empty: next to nothing.
-  [[nodiscard]] std::string Hindrance(const ProcessView& process,
+  [[nodiscard]] std::string Obstacle(const ProcessView& process,
                                       const NodeView& node) const;
 
  private:

@@ -55,7 +55,7 @@ ssi_library(checkpoint COLD
     criu/hidden_areas.cc
     criu/hidden_areas_blob.S
     processes/hidden_ends.cc
-    hindrances.cc
+    obstacles.cc
     files/job_files.cc
     space/job_init_blob.S
     space/job_space.cc

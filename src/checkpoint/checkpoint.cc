@@ -20,7 +20,7 @@
 #include "checkpoint/files/keep_inputs.h"
 #include "checkpoint/files/suspended_leases.h"
 #include "checkpoint/files/silly_name.h"
-#include "checkpoint/hindrances.h"
+#include "checkpoint/obstacles.h"
 #include "checkpoint/machine.h"
 #include "checkpoint/memory/conversions.h"
 #include "checkpoint/processes/cpu_use.h"
@@ -210,15 +210,15 @@ Status Write(Store& store, TakenCheckpoint taken) {
 
 Status PrepareCheckpoint(Store& store, HostPid root, Manifest& about) {
   std::vector<HostPid> processes = TreeBelow(root);
-  SSI_ASSIGN(auto hindrances, FindHindrances(processes, ::getpid()));
+  SSI_ASSIGN(auto obstacles, FindObstacles(processes, ::getpid()));
   // What one process hands to another may be with neither for a moment.
   constexpr int kLooks = 3;
-  for (int i = 1; i < kLooks && !hindrances.empty(); ++i) {
+  for (int i = 1; i < kLooks && !obstacles.empty(); ++i) {
     processes = TreeBelow(root);
-    SSI_ASSIGN(hindrances, FindHindrances(processes, ::getpid()));
+    SSI_ASSIGN(obstacles, FindObstacles(processes, ::getpid()));
   }
-  if (!hindrances.empty()) {
-    return Fail(ErrorCode::kUnsupported, "{}", fmt::join(hindrances, "\n"));
+  if (!obstacles.empty()) {
+    return Fail(ErrorCode::kUnsupported, "{}", fmt::join(obstacles, "\n"));
   }
   SSI_ASSIGN(auto job, ReadJobFacts(processes));
   SSI_TRY(KeepProgramsOf(job, store, about));

@@ -158,7 +158,7 @@ class Deputy final : private MemoryUser {
   void Do(const placement::TellOfWait& tell);
   void LeaveHome();
   void GiveUpDeparture(const std::string& reason,
-                       placement::Hindrance hindrance);
+                       placement::Obstacle obstacle);
   // False, and `moved` has heard it, where somebody waits for an answer.
   bool TakeAsker(OnMoved moved);
   void MakeRun(HostPid thread, TracedRun::Until until);
@@ -180,7 +180,7 @@ class Deputy final : private MemoryUser {
   // Not of the process's own session.
   [[nodiscard]] bool IsOther(const std::string& node) const;
   void PrepareOnward();
-  void GiveUpOnward(const std::string& reason, placement::Hindrance hindrance);
+  void GiveUpOnward(const std::string& reason, placement::Obstacle obstacle);
   Status OnOnwardReady(std::span<const std::byte> payload);
   void ReturnWithBulk();
   [[nodiscard]] bool NeedsDetour(const std::string& node) const;

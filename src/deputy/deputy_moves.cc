@@ -69,7 +69,7 @@ void Deputy::PrepareOnward() {
   }
   auto where = proto::EncodeMessage(process_.other_session->where());
   if (!where || !process_.Away() || !process_.session) {
-    GiveUpOnward("it is away no more", placement::Hindrance::kProcess);
+    GiveUpOnward("it is away no more", placement::Obstacle::kProcess);
     return;
   }
   (void)fault::Hit("home.onward");
@@ -87,7 +87,7 @@ Status Deputy::OnOnwardReady(std::span<const std::byte> payload) {
     GiveUpOnward(ready.error().empty()
                      ? fmt::format("the connection to {} is lost", next_.node)
                      : ready.error().substr(0, migration::kMostText),
-                 placement::Hindrance::kNode);
+                 placement::Obstacle::kNode);
     return {};
   }
   next_.size = usage_.memory();
@@ -97,10 +97,10 @@ Status Deputy::OnOnwardReady(std::span<const std::byte> payload) {
 }
 
 void Deputy::GiveUpOnward(const std::string& reason,
-                          placement::Hindrance hindrance) {
+                          placement::Obstacle obstacle) {
   Note(fmt::format("not moved to {}: {}", next_.node, reason));
   DropOtherSession();
-  Feed(placement::Stayed{reason, hindrance});
+  Feed(placement::Stayed{reason, obstacle});
 }
 
 // GO is about to be said: from now on the process is at the other session's
@@ -174,8 +174,8 @@ void Deputy::OnMoveFinished(const migration::Finished& finished) {
       return;
     case migration::Outcome::kStayed:
       AfterFailedMove(direction);
-      Feed(placement::Stayed{reason, refused ? placement::Hindrance::kNode
-                                             : placement::Hindrance::kProcess});
+      Feed(placement::Stayed{reason, refused ? placement::Obstacle::kNode
+                                             : placement::Obstacle::kProcess});
       return;
     case migration::Outcome::kLost:
       Feed(placement::Lost{reason});

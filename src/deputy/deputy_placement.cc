@@ -37,21 +37,21 @@ wire::Refusal RefusalOf(const placement::Answer& answer) {
   if (answer.outcome != placement::Answer::Outcome::kStayed) {
     return wire::REFUSAL_NONE;
   }
-  switch (answer.hindrance) {
-    case placement::Hindrance::kProcess:
+  switch (answer.obstacle) {
+    case placement::Obstacle::kProcess:
       return wire::REFUSAL_OF_PROCESS;
-    case placement::Hindrance::kNode:
+    case placement::Obstacle::kNode:
       return wire::REFUSAL_OF_NODE;
-    case placement::Hindrance::kAnother:
+    case placement::Obstacle::kAnother:
       break;
   }
   return wire::REFUSAL_ANOTHER;
 }
 
 // Of a node that has opened no session, or could not be reached for one.
-placement::Hindrance HindranceOf(const Error& error) {
-  return error.code == ErrorCode::kRetry ? placement::Hindrance::kAnother
-                                         : placement::Hindrance::kNode;
+placement::Obstacle ObstacleOf(const Error& error) {
+  return error.code == ErrorCode::kRetry ? placement::Obstacle::kAnother
+                                         : placement::Obstacle::kNode;
 }
 
 }  // namespace
@@ -85,16 +85,16 @@ void Deputy::Do(const placement::Depart& depart) {
   next_.node = depart.node;
   next_.reason = depart.reason;
   if (auto why = WhyNotMovable()) {
-    GiveUpDeparture(*why, placement::Hindrance::kProcess);
+    GiveUpDeparture(*why, placement::Obstacle::kProcess);
     return;
   }
   if (process_.unfit_nodes.contains(depart.node)) {
     GiveUpDeparture(std::string(kLacksInstruction),
-                    placement::Hindrance::kNode);
+                    placement::Obstacle::kNode);
     return;
   }
   if (const Status room = CheckDescriptorHeadroom(); !room) {
-    GiveUpDeparture(room.error().message, placement::Hindrance::kProcess);
+    GiveUpDeparture(room.error().message, placement::Obstacle::kProcess);
     return;
   }
   OpenSession(
@@ -105,7 +105,7 @@ void Deputy::Do(const placement::Depart& depart) {
         if (status) {
           AskForDirectories(*process_.session, [this] { LeaveHome(); });
         } else {
-          GiveUpDeparture(status.error().message, HindranceOf(status.error()));
+          GiveUpDeparture(status.error().message, ObstacleOf(status.error()));
         }
       });
 }
@@ -117,17 +117,17 @@ void Deputy::LeaveHome() {
   if (process_.session && process_.session->Open()) {
     BeginMove();
   } else {
-    GiveUpDeparture("the connection is lost", placement::Hindrance::kNode);
+    GiveUpDeparture("the connection is lost", placement::Obstacle::kNode);
   }
 }
 
 void Deputy::GiveUpDeparture(const std::string& reason,
-                             placement::Hindrance hindrance) {
+                             placement::Obstacle obstacle) {
   Note(fmt::format("not moved to {}: {}", next_.node, reason));
   if (process_.found.stopped) {
     LetRun();
   }
-  Feed(placement::Stayed{reason, hindrance});
+  Feed(placement::Stayed{reason, obstacle});
 }
 
 void Deputy::Do(const placement::Return& back) {
@@ -179,7 +179,7 @@ void Deputy::Do(const placement::GoOn& go_on) {
         if (status) {
           AskForDirectories(*process_.other_session, [this] { PrepareOnward(); });
         } else {
-          GiveUpOnward(status.error().message, HindranceOf(status.error()));
+          GiveUpOnward(status.error().message, ObstacleOf(status.error()));
         }
       });
 }
@@ -204,7 +204,7 @@ void Deputy::Do(const placement::TraceToExec& /*trace*/) {
   } else {
     run_.reset();
     Feed(placement::Stayed{status.error().message,
-                           placement::Hindrance::kProcess});
+                           placement::Obstacle::kProcess});
   }
 }
 

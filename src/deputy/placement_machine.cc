@@ -270,7 +270,7 @@ void Machine::StayedHome(const Stayed& stayed, Actions& out) {
     out.push_back(TellOfStart{stayed.reason});
   }
   out.push_back(
-      Answer{Answer::Outcome::kStayed, stayed.reason, stayed.hindrance});
+      Answer{Answer::Outcome::kStayed, stayed.reason, stayed.obstacle});
 }
 
 // ---- its next program -------------------------------------------------------
@@ -340,7 +340,7 @@ void Machine::NotTraced(const Stayed& stayed, Actions& out) {
   state_ = State::kHome;
   place_ = home_;
   out.push_back(
-      Answer{Answer::Outcome::kStayed, stayed.reason, stayed.hindrance});
+      Answer{Answer::Outcome::kStayed, stayed.reason, stayed.obstacle});
 }
 
 const char* NameOf(Machine::State state) {

@@ -25,7 +25,7 @@ struct Need {
 };
 
 // What keeps a process where it is.
-enum class Hindrance : std::uint8_t {
+enum class Obstacle : std::uint8_t {
   kProcess,  // it cannot leave now, wherever to
   kNode,     // the node that it was to go to; others may take it
   kAnother,  // one that is on its way to that node: over in a moment
@@ -67,7 +67,7 @@ struct Moved {};
 // It is where it was, or nothing was begun.
 struct Stayed {
   std::string reason;
-  Hindrance hindrance = Hindrance::kProcess;
+  Obstacle obstacle = Obstacle::kProcess;
 };
 // It cannot leave before something happens, after which CanLeave comes.
 struct NotNow {
@@ -141,7 +141,7 @@ struct Answer {
   enum class Outcome : std::uint8_t { kMoved, kStayed, kLost, kEnded };
   Outcome outcome{};
   std::string reason{};
-  Hindrance hindrance = Hindrance::kProcess;
+  Obstacle obstacle = Obstacle::kProcess;
 };
 // For its user: it was to begin elsewhere, and does not; nobody asks `--on` for
 // a result.

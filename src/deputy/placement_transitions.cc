@@ -178,7 +178,7 @@ void Machine::StayedAway(const Stayed& stayed, Actions& out) {
     out.push_back(StartTimer{again_});
   }
   out.push_back(
-      Answer{Answer::Outcome::kStayed, stayed.reason, stayed.hindrance});
+      Answer{Answer::Outcome::kStayed, stayed.reason, stayed.obstacle});
 }
 
 void Machine::OnNotNow(const NotNow& not_now, Actions& out) {

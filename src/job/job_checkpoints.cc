@@ -5,7 +5,7 @@
 #include <spdlog/spdlog.h>
 
 #include "checkpoint/files/early_look.h"
-#include "checkpoint/hindrances.h"
+#include "checkpoint/obstacles.h"
 #include "checkpoint/processes/process_tree.h"
 #include "checkpoint/processes/timed_waits.h"
 

@@ -13,7 +13,7 @@
 
 #include "checkpoint/files/held_locks.h"
 #include "checkpoint/files/needed_files.h"
-#include "checkpoint/hindrances.h"
+#include "checkpoint/obstacles.h"
 #include "checkpoint/machine.h"
 #include "checkpoint/memory/memory_sender.h"
 #include "checkpoint/processes/process_facts.h"
@@ -105,10 +105,10 @@ Status CompareFiles(const checkpoint::NeededFiles& needed,
   }
   SSI_ASSIGN(auto compared, needed.Compare(files, node, kFilesLimit));
   relayed = std::move(compared.relayed);
-  return compared.hindrances.empty()
+  return compared.obstacles.empty()
              ? Status()
              : Fail(ErrorCode::kDenied, "{}",
-                    fmt::join(compared.hindrances, "; "));
+                    fmt::join(compared.obstacles, "; "));
 }
 
 Status Refused(const std::string& node, const wire::JobAnswer& answer) {

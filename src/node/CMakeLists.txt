@@ -4,7 +4,7 @@ ssi_library(node COLD
           daemon.cc daemon_requests.cc daemon_sessions.cc balancing/crowd_watch.cc balancing/views.cc balancing/decisions.cc membership/discovery.cc
           hosting/ending_soon.cc membership/event_log.cc
           membership/gossip_routes.cc membership/gossip_wire.cc hosting/group_limits.cc hosting/guest_hosts.cc
-          check/hindrances.cc balancing/home_counters.cc balancing/home_share.cc hosting/hosting.cc hosting/hours.cc
+          check/obstacles.cc balancing/home_counters.cc balancing/home_share.cc hosting/hosting.cc hosting/hours.cc
           balancing/job_hints.cc hosting/job_hosts.cc control/job_requests.cc balancing/job_trees.cc membership/links.cc hosting/load_meter.cc
           local_cluster.cc local_view.cc balancing/move_lines.cc balancing/move_log.cc options.cc membership/peers.cc membership/peers_gossip.cc
           control/printing.cc check/probe_family.cc check/probe_filter.cc check/probe_helper.cc

@@ -28,7 +28,7 @@ namespace fs = std::filesystem;
 constexpr std::size_t kMostLines = 10;
 
 // /dev/null, /dev/zero, /dev/urandom and their like. Terminals are the job's
-// own, and others cannot be saved at all (hindrances.h).
+// own, and others cannot be saved at all (obstacles.h).
 constexpr unsigned kMemoryDevices = 1;
 
 FileNeed Same(unsigned access) {
@@ -302,14 +302,14 @@ Result<NeededFiles::Comparison> NeededFiles::Compare(
       comparison.relayed.push_back(file.path);
     } else if (use.only_mapped && CanBeCarried(file.path)) {
       comparison.other_programs.push_back(file.path);
-    } else if (comparison.hindrances.size() < kMostLines) {
-      comparison.hindrances.push_back(Describe(file, use, node));
+    } else if (comparison.obstacles.size() < kMostLines) {
+      comparison.obstacles.push_back(Describe(file, use, node));
     } else {
       ++more;
     }
   }
   if (more > 0) {
-    comparison.hindrances.push_back(
+    comparison.obstacles.push_back(
         fmt::format("{} does not see {} more files of the job", node, more));
   }
   return comparison;

@@ -45,7 +45,7 @@ class NeededFiles {
 
   struct Comparison {
     // Why the job cannot move there, a line each for its user.
-    std::vector<std::string> hindrances;
+    std::vector<std::string> obstacles;
     // Programs, libraries and small data that are mapped, and that the target
     // does not have or has others of: they can be carried along.
     std::vector<std::string> other_programs;

@@ -7,7 +7,7 @@
 #include "base/taken_away.h"
 #include "node/check/check_child.h"
 #include "node/check/check_table.h"
-#include "node/check/hindrances.h"
+#include "node/check/obstacles.h"
 
 namespace ssi {
 
@@ -45,7 +45,7 @@ std::string Advice(const CheckRow& row, const Absent& absent) {
     return fmt::format("See {}.", at->second);
   }
   std::string advice(row.advice);
-  std::string settings = HindrancesInForce(row.hindrances);
+  std::string settings = ObstaclesInForce(row.obstacles);
   return settings.empty() ? advice : advice + " " + settings;
 }
 

@@ -4,7 +4,7 @@
 #include <array>
 
 #include "node/check/check_probes.h"
-#include "node/check/hindrances.h"
+#include "node/check/obstacles.h"
 #include "node/check/probe_criu.h"
 
 namespace ssi {
@@ -67,7 +67,7 @@ constexpr std::array kSandboxRows = {
              "the tracer."},
     CheckRow{"file_server", "a file system of one's own (FUSE)",
              "files of home are read at full speed", kOptional, "sandbox",
-             kNoHindrance, probes::ServedFiles,
+             kNoObstacle, probes::ServedFiles,
              "Guests read files of their home by a call there each time. Let "
              "users make namespaces, and open /dev/fuse: mode 0666, as udev "
              "gives it."}};
@@ -119,7 +119,7 @@ constexpr std::array kTraceRows = {
              "pidfd_getfd and kcmp: in Docker by --cap-add SYS_PTRACE."},
     CheckRow{"proc_fd", "descriptors by name in /proc",
              "mapped files come home with a process", kRequired, "",
-             kNoHindrance, probes::DescriptorPath,
+             kNoObstacle, probes::DescriptorPath,
              "A process that moved cannot come home. Mount /proc so that "
              "users see their own processes in it."}};
 
@@ -127,27 +127,27 @@ constexpr std::array kTraceRows = {
 
 constexpr std::array kMemoryRows = {
     CheckRow{"pagemap", "page tables (/proc/PID/pagemap)",
-             "only pages with contents are sent", kRequired, "", kNoHindrance,
+             "only pages with contents are sent", kRequired, "", kNoObstacle,
              probes::PageTable,
              "Nothing can move. Use a kernel built with "
              "CONFIG_PROC_PAGE_MONITOR."},
     CheckRow{"pagemap_scan", "PAGEMAP_SCAN (Linux 6.7)",
-             "finding those pages fast", kOptional, "pagemap", kNoHindrance,
+             "finding those pages fast", kOptional, "pagemap", kNoObstacle,
              probes::PageTableScan,
              "Page tables are read page by page: about 25 ms more for each "
              "GiB while a process is stopped. Use Linux 6.7 or newer."},
     CheckRow{"wp_async", "tracking of written pages (Linux 6.7)",
              "sending before the stop (later)", kOptional, "pagemap_scan",
-             kNoHindrance, probes::DirtyTracking,
+             kNoObstacle, probes::DirtyTracking,
              "A process is stopped while all its memory is sent. Use Linux "
              "6.7 or newer and allow userfaultfd."},
     CheckRow{"mm_map", "setting the memory layout (PR_SET_MM_MAP)",
-             "heap and arguments as at home", kRequired, "", kNoHindrance,
+             "heap and arguments as at home", kRequired, "", kNoObstacle,
              probes::MemoryLayout,
              "Nothing can move. Use a kernel built with "
              "CONFIG_CHECKPOINT_RESTORE."},
     CheckRow{"vdso_move", "moving the vdso", "fast clocks where home has them",
-             kForGuests, "", kNoHindrance, probes::MovedVdso,
+             kForGuests, "", kNoObstacle, probes::MovedVdso,
              "This node takes no guests. Use a kernel built without "
              "CONFIG_MSEAL_SYSTEM_MAPPINGS."}};
 
@@ -187,24 +187,24 @@ constexpr std::array kFilterRows = {
 
 constexpr std::array kFamilyRows = {
     CheckRow{"subreaper", "adoption of orphans (subreaper)",
-             "no process of a job gets lost", kRequired, "", kNoHindrance,
+             "no process of a job gets lost", kRequired, "", kNoObstacle,
              probes::Subreaper, "Jobs cannot be kept together. Use Linux."},
     CheckRow{"children_file", "lists of children in /proc",
-             "no process of a job gets lost", kRequired, "", kNoHindrance,
+             "no process of a job gets lost", kRequired, "", kNoObstacle,
              probes::ChildrenFile,
              "Jobs cannot be kept together. Use a kernel built with "
              "CONFIG_PROC_CHILDREN, with /proc mounted."},
     CheckRow{"futex_waitv", "waiting for many futexes (Linux 5.16)",
-             "many calls at home at once", kOptional, "", kNoHindrance,
+             "many calls at home at once", kOptional, "", kNoObstacle,
              probes::ManyFutexes,
              "With several processes away, a call that blocks at home can be "
              "answered 2 ms late. Use Linux 5.16 or newer."},
     CheckRow{"unix_sockets", "descriptors through Unix sockets",
-             "daemons and supervisors share files", kRequired, "", kNoHindrance,
+             "daemons and supervisors share files", kRequired, "", kNoObstacle,
              probes::PassedDescriptor,
              "Nothing works without it. Allow AF_UNIX sockets."},
     CheckRow{"tls", "TLS 1.3 with a shared key (OpenSSL)",
-             "all that nodes say to each other", kRequired, "", kNoHindrance,
+             "all that nodes say to each other", kRequired, "", kNoObstacle,
              probes::SharedKeyTls,
              "Nodes cannot talk. Use OpenSSL 3.0 or newer whose "
              "configuration allows TLS 1.3, AES-128-GCM and X25519."}};
@@ -213,39 +213,39 @@ constexpr std::array kFamilyRows = {
 
 constexpr std::array kMachineRows = {
     CheckRow{"memory", "memory for files in memory", "images and windows",
-             kRequired, "", kNoHindrance, probes::Memory,
+             kRequired, "", kNoObstacle, probes::Memory,
              "Guests will be refused or killed for want of memory. Give this "
              "machine or control group 256 MiB or more."},
     CheckRow{"open_files", "open files (RLIMIT_NOFILE)",
-             "supervisors of many processes", kRequired, "", kNoHindrance,
+             "supervisors of many processes", kRequired, "", kNoObstacle,
              probes::OpenFiles,
              "Jobs of many processes may fail to move. Raise it: ulimit -n "
              "1024, or LimitNOFILE= of the service."},
     CheckRow{"processes", "more processes (RLIMIT_NPROC, pids.max)",
-             "supervisors and guests", kRequired, "", kNoHindrance,
+             "supervisors and guests", kRequired, "", kNoObstacle,
              probes::Processes,
              "Moves fail for want of processes. Raise it: ulimit -u, "
              "TasksMax= of the service or slice."},
     CheckRow{"clock_source", "clocks without a system call",
-             "programs that look at them often", kOptional, "", kNoHindrance,
+             "programs that look at them often", kOptional, "", kNoObstacle,
              probes::ClockSource,
              "Nothing is wrong, but each look at a clock is slow, at home and "
              "away. A clock source such as tsc is not available or was judged "
              "unstable: see the kernel's log."},
     CheckRow{"cpuid_trap", "hiding this CPU from guests",
              "they see home's, and choose code for it", kOptional, "",
-             kNoHindrance, probes::HiddenCpu,
+             kNoObstacle, probes::HiddenCpu,
              "Nothing is wrong where all nodes have equal CPUs. Else ssi "
              "patches the programs of guests instead, which misses generated "
              "code and makes moves slower."},
     CheckRow{"criu", "saving and restoring a process (CRIU)",
-             "checkpoints, whole jobs", kOptional, "", kNoHindrance,
+             "checkpoints, whole jobs", kOptional, "", kNoObstacle,
              probes::Criu,
              "Until that is mended jobs can neither be saved nor move as a "
              "whole; all else works.",
              probes::AdviseOnCriu},
     CheckRow{"kernel", "Linux 6.7 or newer", "what the lines above rest on",
-             kOptional, "", kNoHindrance, probes::KernelVersion,
+             kOptional, "", kNoObstacle, probes::KernelVersion,
              "What counts is the lines above; this one alone stops nothing. "
              "Prefer Linux 6.7 or newer."}};
 

@@ -39,7 +39,7 @@ struct CheckRow {
   Need need;
   // The id of an earlier row without which this cannot be there; "" for none.
   std::string_view needs;
-  unsigned hindrances;  // hindrances.h: settings that can forbid it
+  unsigned obstacles;  // obstacles.h: settings that can forbid it
   Probe probe;
   // Where it is not there: the consequence, then what to do.
   std::string_view advice;

@@ -13,7 +13,7 @@
 #include "checkpoint/criu/find_criu.h"
 #include "checkpoint/space/job_space.h"
 #include "checkpoint/trial.h"
-#include "node/check/hindrances.h"
+#include "node/check/obstacles.h"
 
 namespace ssi::probes {
 
@@ -98,7 +98,7 @@ std::string AdviseOnCriu(const Error& error) {
 std::string AdviseOnNamespaces(const std::string& programs,
                                const std::string& root) {
   const std::string settings =
-      HindrancesInForce(kHindersNamespaces | kHindersMemoryFiles, root);
+      ObstaclesInForce(kHindersNamespaces | kHindersMemoryFiles, root);
   std::string advice =
       "Whole jobs and checkpoints need namespaces of their own, which users "
       "may not make here. " +

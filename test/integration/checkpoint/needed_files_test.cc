@@ -78,7 +78,7 @@ TEST_CASE("a node with the same files hinders no job") {
   REQUIRE(answer);
   auto comparison = needed.Compare(*answer, "n2", kLimit);
   REQUIRE(comparison);
-  CHECK(comparison->hindrances.empty());
+  CHECK(comparison->obstacles.empty());
   CHECK(comparison->other_programs.empty());
 }
 
@@ -110,7 +110,7 @@ TEST_CASE("a job is told which of its files a node does not see") {
   }
   auto comparison = needed.Compare(answer, "n2", kLimit);
   REQUIRE(comparison);
-  CHECK_THAT(comparison->hindrances,
+  CHECK_THAT(comparison->obstacles,
              Catch::VectorContains(fmt::format(
                  "n2 does not see {}/out (process {}, bash): only files that "
                  "all nodes see can be open",
@@ -143,7 +143,7 @@ TEST_CASE("a home supervisor asks from the space of its job") {
           if (!comparison) {
             return comparison.error().message;
           }
-          return fmt::format("{} hindrances", comparison->hindrances.size());
+          return fmt::format("{} hindrances", comparison->obstacles.size());
         }) == "0 hindrances");
   CHECK(std::distance(fs::directory_iterator(directory.path()), {}) == 2);
 }

@@ -17,7 +17,7 @@
 #include "base/files.h"
 #include "check_support.h"
 #include "node/check/check_table.h"
-#include "node/check/hindrances.h"
+#include "node/check/obstacles.h"
 #include "node/check/probe_helper.h"
 #include "node/control/printing.h"
 
@@ -100,7 +100,7 @@ bool MarkedProcessExists() {
 CheckRow Row(std::string_view id, Probe probe, Need need = Need::kRequired,
              std::string_view needs = "") {
   return {id,           "what it is", "what it is for",      need, needs,
-          kNoHindrance, probe,        "What to do about it."};
+          kNoObstacle, probe,        "What to do about it."};
 }
 
 }  // namespace
@@ -171,17 +171,17 @@ TEST_CASE("settings in the way are named", "[check]") {
     std::filesystem::create_directories(file.parent_path());
     std::ofstream(file) << value << "\n";
   };
-  CHECK(HindrancesInForce(~0U, root).empty());
+  CHECK(ObstaclesInForce(~0U, root).empty());
   set("/proc/sys/kernel/apparmor_restrict_unprivileged_userns", "1");
   set("/proc/sys/kernel/yama/ptrace_scope", "1");
   set("/proc/sys/user/max_user_namespaces", "96365");
   set("/proc/self/status", "Name:\tx\nSeccomp:\t0\nSeccomp_filters:\t0");
-  auto namespaces = HindrancesInForce(kHindersNamespaces, root);
+  auto namespaces = ObstaclesInForce(kHindersNamespaces, root);
   CHECK(namespaces.find("apparmor_restrict_unprivileged_userns=0") !=
         std::string::npos);
   CHECK(namespaces.find("max_user") == std::string::npos);
-  CHECK(HindrancesInForce(kHindersTracing, root).empty());
-  CHECK(HindrancesInForce(kHindersStrangers, root).find("ptrace_scope is 1") !=
+  CHECK(ObstaclesInForce(kHindersTracing, root).empty());
+  CHECK(ObstaclesInForce(kHindersStrangers, root).find("ptrace_scope is 1") !=
         std::string::npos);
 
   set("/proc/sys/kernel/unprivileged_userns_clone", "0");
@@ -190,7 +190,7 @@ TEST_CASE("settings in the way are named", "[check]") {
   set("/proc/sys/vm/memfd_noexec", "2");
   set("/proc/sys/kernel/seccomp/actions_avail", "kill_process trap errno log");
   set("/proc/self/status", "Name:\tx\nSeccomp:\t2\nSeccomp_filters:\t1");
-  auto all = HindrancesInForce(~0U, root);
+  auto all = ObstaclesInForce(~0U, root);
   for (const char* part :
        {"unprivileged_userns_clone is 0", "ptrace_scope is 3",
         "max_user_namespaces is 0", "memfd_noexec is 2", "no user_notif",
@@ -198,7 +198,7 @@ TEST_CASE("settings in the way are named", "[check]") {
     INFO(part);
     CHECK(all.find(part) != std::string::npos);
   }
-  CHECK(HindrancesInForce(kNoHindrance, root).empty());
+  CHECK(ObstaclesInForce(kNoObstacle, root).empty());
   std::filesystem::remove_all(root);
 }
 

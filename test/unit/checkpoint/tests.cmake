@@ -10,7 +10,7 @@ ssi_test(checkpoint_store_test LABEL unit
 ssi_test(checkpoint_decisions_test LABEL unit
   SOURCES unit/checkpoint/connections_test.cc
           unit/checkpoint/conversion_plan_test.cc
-          unit/checkpoint/hindrances_test.cc
+          unit/checkpoint/obstacles_test.cc
           unit/checkpoint/large_areas_test.cc
           unit/checkpoint/memory_copy_test.cc
           unit/checkpoint/memory_store_test.cc

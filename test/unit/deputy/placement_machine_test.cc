@@ -84,7 +84,7 @@ TEST_CASE("a move that fails leaves a process where it belonged") {
   Machine machine = AwayOnN2();
   (void)machine.On(Asked{"n3", "test"});
   (void)machine.On(Reached{});
-  (void)machine.On(Stayed{"full", Hindrance::kNode});
+  (void)machine.On(Stayed{"full", Obstacle::kNode});
   // It comes home for a call, and goes back to n2, not to n3.
   (void)machine.On(Needed{Execve(), 1s});
   (void)machine.On(Moved{});
@@ -103,7 +103,7 @@ TEST_CASE("what a process waits for at home is tried until it is there") {
       CHECK(Find<Return>(machine.On(NotNow{"stopped"})) == nullptr);
       last = machine.On(CanLeave{});
     } else {
-      const auto stayed = machine.On(Stayed{"broken", Hindrance::kProcess});
+      const auto stayed = machine.On(Stayed{"broken", Obstacle::kProcess});
       told = told || Find<TellOfWait>(stayed) != nullptr;
       REQUIRE(Find<StartTimer>(stayed) != nullptr);
       last = machine.On(TimeUp{});
@@ -122,7 +122,7 @@ TEST_CASE("an attempt that is given up is not repeated at once") {
     REQUIRE(Find<Return>(machine.On(TimeUp{})) != nullptr);
     return pause;
   };
-  const Stayed broken{"broken", Hindrance::kProcess};
+  const Stayed broken{"broken", Obstacle::kProcess};
   (void)machine.On(Needed{Execve(), 1s});
   const Nanos first = pause_after(broken);
   CHECK(first < 1s);
@@ -146,7 +146,7 @@ TEST_CASE("a program that was to begin elsewhere begins at home, and says so") {
   CHECK(Find<TraceToEntry>(machine.On(Begun{"n2"})) != nullptr);
   CHECK(machine.place() == "n2");
   CHECK(Find<Depart>(machine.On(RunOver{})) != nullptr);
-  const auto stayed = machine.On(Stayed{"it is full", Hindrance::kNode});
+  const auto stayed = machine.On(Stayed{"it is full", Obstacle::kNode});
   REQUIRE(Find<TellOfStart>(stayed) != nullptr);
   CHECK(Find<TellOfStart>(stayed)->reason == "it is full");
   CHECK(machine.state() == S::kHome);

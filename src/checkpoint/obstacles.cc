@@ -1,4 +1,4 @@
-#include "checkpoint/hindrances.h"
+#include "checkpoint/obstacles.h"
 
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
@@ -139,7 +139,7 @@ std::optional<std::string> JudgeArea(const Vma& area) {
 
 }  // namespace
 
-std::vector<std::string> HindrancesIn(const std::vector<ProcessFacts>& job,
+std::vector<std::string> ObstaclesIn(const std::vector<ProcessFacts>& job,
                                       const Connections& connections,
                                       pid_t own_tracer) {
   std::vector<std::string> found;
@@ -175,11 +175,11 @@ std::vector<std::string> HindrancesIn(const std::vector<ProcessFacts>& job,
   return found;
 }
 
-Result<std::vector<std::string>> FindHindrances(
+Result<std::vector<std::string>> FindObstacles(
     std::span<const HostPid> processes, pid_t own_tracer) {
   std::vector<ProcessFacts> job;
   SSI_ASSIGN(Connections connections, LastingConnections(processes, job));
-  return HindrancesIn(job, connections, own_tracer);
+  return ObstaclesIn(job, connections, own_tracer);
 }
 
 Result<std::vector<std::string>> FindClients(

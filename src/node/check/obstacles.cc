@@ -1,4 +1,4 @@
-#include "node/check/hindrances.h"
+#include "node/check/obstacles.h"
 
 #include <array>
 #include <string_view>
@@ -109,7 +109,7 @@ constexpr std::array kSettings = {
 
 }  // namespace
 
-std::string HindrancesInForce(unsigned concerns, const std::string& root) {
+std::string ObstaclesInForce(unsigned concerns, const std::string& root) {
   std::string sentences;
   for (const auto& setting : kSettings) {
     if ((setting.concerns & concerns) == 0) {

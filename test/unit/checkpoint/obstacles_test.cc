@@ -1,4 +1,4 @@
-#include "checkpoint/hindrances.h"
+#include "checkpoint/obstacles.h"
 
 #include <sys/sysmacros.h>
 
@@ -58,12 +58,12 @@ TEST_CASE("an ordinary program has no hindrance") {
   file.mode = S_IFIFO;
   facts.files.push_back(file);
   facts.areas = WithArea("[vvar]", Vma::Kind::kVvar, kVmaDevice).areas;
-  CHECK(HindrancesIn({facts}, {}, kUs).empty());
+  CHECK(ObstaclesIn({facts}, {}, kUs).empty());
 }
 
 TEST_CASE("what cannot be saved is told with its process") {
   auto told = [](const ProcessFacts& facts) {
-    return Only(HindrancesIn({facts}, {}, kUs));
+    return Only(ObstaclesIn({facts}, {}, kUs));
   };
   CHECK(told(WithFile("anon_inode:[io_uring]", 0600)) ==
         "process 17 (psql) uses io_uring, which criu cannot save");
@@ -91,11 +91,11 @@ TEST_CASE("a connection to outside of the job is a hindrance") {
       "   1: 0200000A:C350 0500000A:1538 01 00000000:00000000 00:00000000 "
       "00000000  1000        0 5 1 0000000000000000 100 0 0 10 0\n",
       connections.tcp);
-  CHECK(Only(HindrancesIn({WithFile("socket:[5]", S_IFSOCK)}, connections,
+  CHECK(Only(ObstaclesIn({WithFile("socket:[5]", S_IFSOCK)}, connections,
                           kUs)) ==
         "process 17 (psql) is connected to 10.0.0.5:5432, which would not come "
         "along");
-  CHECK(HindrancesIn({WithFile("socket:[6]", S_IFSOCK, 6)}, connections, kUs)
+  CHECK(ObstaclesIn({WithFile("socket:[6]", S_IFSOCK, 6)}, connections, kUs)
             .empty());  // it listens
 }
 
@@ -104,8 +104,8 @@ TEST_CASE("a Unix socket may be connected within the job") {
   connections.local = {{5, 8}, {8, 5}};
   ProcessFacts one = WithFile("socket:[5]", S_IFSOCK, 5);
   ProcessFacts other = WithFile("socket:[8]", S_IFSOCK, 8);
-  CHECK(HindrancesIn({one, other}, connections, kUs).empty());
-  CHECK_THAT(Only(HindrancesIn({one}, connections, kUs)),
+  CHECK(ObstaclesIn({one, other}, connections, kUs).empty());
+  CHECK_THAT(Only(ObstaclesIn({one}, connections, kUs)),
              Contains("a process outside of the job"));
 }
 
