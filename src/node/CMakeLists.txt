@@ -11,7 +11,7 @@ ssi_library(node COLD
           check/probe_machine.cc check/probe_memory.cc check/probe_sandbox.cc check/probe_tls.cc
           check/probe_trace.cc balancing/process_meter.cc balancing/program.cc membership/reach.cc hosting/replica_sender.cc
           hosting/replica_store.cc hosting/replicas.cc run_daemon.cc membership/self.cc
-          hosting/session_hosts.cc hosting/sessions.cc hosting/speed.cc control/steering.cc membership/link_meter.cc balancing/beginnings.cc
+          hosting/session_hosts.cc hosting/sessions.cc hosting/speed.cc control/steering.cc membership/link_meter.cc balancing/exec_placement.cc
           check/probe_criu.cc adopting/adopted_past.cc adopting/adopters.cc adopting/adoptions.cc adopting/employer.cc adopting/strangers.cc
   ALONE membership/links.cc membership/self.cc
   DEPS ssi::balancer ssi::base ssi::checkpoint ssi::fs ssi::migration ssi::process ssi::proto

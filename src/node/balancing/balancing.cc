@@ -37,13 +37,13 @@ Balancing::Balancing(Loop& loop, const Clock& clock, Hooks hooks)
       meter_(clock, hooks_.shared),
       link_meter_(clock, costs_, {hooks_.nodes, hooks_.greet}),
       random_(RandomId()),
-      beginnings_(loop, clock, BeginningHooks()),
+      exec_placement_(loop, clock, BeginningHooks()),
       crowd_(loop, clock, {hooks_.has_jobs, [this] {
                              Tick();
                            }}) {}
 
-Beginnings::Hooks Balancing::BeginningHooks() {
-  Beginnings::Hooks hooks;
+ExecPlacement::Hooks Balancing::BeginningHooks() {
+  ExecPlacement::Hooks hooks;
   hooks.shared = hooks_.shared;
   hooks.nodes = [this] {
     return ViewOpenNodes({});
@@ -103,7 +103,7 @@ void Balancing::Tick() {
     return;
   }
   OnJob();
-  beginnings_.Consider();
+  exec_placement_.Consider();
   busy_ = true;
   Nanos begin = clock_.Boot();
   hooks_.processes([this, begin](wire::Response response) {
@@ -341,7 +341,7 @@ void Balancing::OnMoved(const balancer::Choice& choice,
   if (returned) {
     meter_.OnSentHome(choice.pid);
   }
-  if (auto* tree = beginnings_.trees().Find(choice.pid)) {
+  if (auto* tree = exec_placement_.trees().Find(choice.pid)) {
     tree->OnAttempt(choice.pid, true);
   }
 }
@@ -371,7 +371,7 @@ void Balancing::OnStayed(const balancer::Choice& choice,
     known.pause = std::clamp<Nanos>(2 * known.pause, 1s, 5min);
     known.not_again = clock_.Boot() + known.pause;
   }
-  auto* tree = beginnings_.trees().Find(choice.pid);
+  auto* tree = exec_placement_.trees().Find(choice.pid);
   if (tree != nullptr && refusal == wire::REFUSAL_OF_PROCESS) {
     tree->OnAttempt(choice.pid, false);
   }
@@ -386,13 +386,13 @@ std::string Balancing::Away(const std::string& node) const {
 }
 
 void Balancing::Place(std::int32_t pid, const std::string& node, double work) {
-  if (auto* tree = beginnings_.trees().Find(pid)) {
+  if (auto* tree = exec_placement_.trees().Find(pid)) {
     tree->Place(pid, node, work);
   }
 }
 
 void Balancing::OnEnded(const wire::ProcessEnded& ended) {
-  auto* tree = beginnings_.trees().Find(ended.pid());
+  auto* tree = exec_placement_.trees().Find(ended.pid());
   if (tree == nullptr) {
     return;
   }
@@ -400,7 +400,7 @@ void Balancing::OnEnded(const wire::ProcessEnded& ended) {
   if (!member.where.empty()) {
     departures_.End(ended.pid(), member.where, member.work, clock_.Boot());
     own_work_[member.where] -= member.work;
-    beginnings_.OnRoom();
+    exec_placement_.OnRoom();
   }
   tree->OnEnded(ended.pid(), {.used = InNanos(ended.cpu()),
                               .away = InNanos(ended.cpu_away()),
@@ -414,7 +414,7 @@ wire::Expectation Balancing::ExpectationOf(
   Nanos used = InNanos(
       rates != nullptr ? rates->used : process.cpu_home() + process.cpu_away());
   balancer::Expectation expected{used, 0};
-  if (const auto* tree = beginnings_.trees().Find(process.pid())) {
+  if (const auto* tree = exec_placement_.trees().Find(process.pid())) {
     const auto& program = tree->Find(process.pid())->program;
     expected = tree->programs().Expect(program, used);
     expectation.set_program(ShortProgram(program));

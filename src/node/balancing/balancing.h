@@ -13,7 +13,7 @@
 #include "balancer/policy.h"
 #include "base/clock.h"
 #include "base/loop.h"
-#include "node/balancing/beginnings.h"
+#include "node/balancing/exec_placement.h"
 #include "node/balancing/crowd_watch.h"
 #include "node/balancing/decisions.h"
 #include "node/balancing/process_meter.h"
@@ -30,7 +30,7 @@ namespace ssi {
 //
 // Owner:      the daemon.
 // Threads:    the loop's.
-// Invariants: one move at a time, but for what has only begun (beginnings.h).
+// Invariants: one move at a time, but for what has only begun (exec_placement.h).
 class Balancing {
  public:
   using Respond = std::function<void(wire::Response)>;
@@ -103,7 +103,7 @@ class Balancing {
   // Whether it is known what the move would take; if not, it will be soon.
   bool IsPriced(const balancer::Choice& choice,
                 const balancer::ProcessView& process);
-  Beginnings::Hooks BeginningHooks();
+  ExecPlacement::Hooks BeginningHooks();
   void Move(const balancer::Choice& choice,
             const balancer::ProcessView& process,
             std::function<void(bool again)> then);
@@ -137,7 +137,7 @@ class Balancing {
   std::map<std::int32_t, Moving> moving_;
   balancer::Departures departures_;
   std::mt19937_64 random_;
-  Beginnings beginnings_;
+  ExecPlacement exec_placement_;
   CrowdWatch crowd_;
 };
 

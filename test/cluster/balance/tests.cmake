@@ -1,5 +1,5 @@
 ssi_test(balance_test LABEL cluster TIMEOUT 700 ALONE
-  SOURCES cluster/balance/balance_test.cc cluster/balance/beginnings_test.cc
+  SOURCES cluster/balance/balance_test.cc cluster/balance/exec_placement_test.cc
           cluster/balance/loops.cc
           cluster/balance/quiet.cc cluster/balance/resources_test.cc
           cluster/balance/slow_link_test.cc

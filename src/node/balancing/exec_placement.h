@@ -1,5 +1,5 @@
-#ifndef SSI_NODE_BALANCING_BEGINNINGS_H_
-#define SSI_NODE_BALANCING_BEGINNINGS_H_
+#ifndef SSI_NODE_BALANCING_EXEC_PLACEMENT_H_
+#define SSI_NODE_BALANCING_EXEC_PLACEMENT_H_
 
 #include <cstdint>
 #include <functional>
@@ -33,7 +33,7 @@ namespace ssi {
 //
 // Owner:   who balances.
 // Threads: the loop's.
-class Beginnings {
+class ExecPlacement {
  public:
   struct Hooks {
     // As they are known now, this one first.
@@ -55,7 +55,7 @@ class Beginnings {
     std::vector<std::string> shared;  // folders that all nodes see
   };
 
-  Beginnings(Loop& loop, const Clock& clock, Hooks hooks);
+  ExecPlacement(Loop& loop, const Clock& clock, Hooks hooks);
 
   // To be called now and then: whether it is to look, from now on by itself.
   void Consider();
@@ -86,4 +86,4 @@ class Beginnings {
 
 }  // namespace ssi
 
-#endif  // SSI_NODE_BALANCING_BEGINNINGS_H_
+#endif  // SSI_NODE_BALANCING_EXEC_PLACEMENT_H_

@@ -1,4 +1,4 @@
-#include "node/balancing/beginnings.h"
+#include "node/balancing/exec_placement.h"
 
 #include <time.h>
 
@@ -18,7 +18,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr Nanos kBeginningsEvery = 50ms;
+constexpr Nanos kExecPlacementInterval = 50ms;
 constexpr Nanos kEagerly = 2ms;
 // Looks take a twentieth of a CPU at most, within so long a time.
 constexpr int kPartOfLooks = 20;
@@ -41,30 +41,30 @@ bool IsOpen(const balancer::NodeView& node) {
 
 }  // namespace
 
-Beginnings::Beginnings(Loop& loop, const Clock& clock, Hooks hooks)
+ExecPlacement::ExecPlacement(Loop& loop, const Clock& clock, Hooks hooks)
     : clock_(clock), hooks_(std::move(hooks)), trees_(clock), timer_(loop) {}
 
-void Beginnings::Consider() {
+void ExecPlacement::Consider() {
   if (!timer_.running()) {
     Look();
   }
 }
 
-void Beginnings::OnRoom() {
-  eager_until_ = clock_.Boot() + kBeginningsEvery;
+void ExecPlacement::OnRoom() {
+  eager_until_ = clock_.Boot() + kExecPlacementInterval;
   LookAgain();
 }
 
-void Beginnings::LookAgain() {
+void ExecPlacement::LookAgain() {
   const Nanos now = clock_.Boot();
-  timer_.Start(std::max(now < eager_until_ ? kEagerly : kBeginningsEvery,
+  timer_.Start(std::max(now < eager_until_ ? kEagerly : kExecPlacementInterval,
                         not_before_ - now),
                [this] { Look(); });
 }
 
 // The load of home is corrected by what has left, but not by what has begun
 // instead.
-bool Beginnings::IsWorthLooking(
+bool ExecPlacement::IsWorthLooking(
     const std::vector<balancer::NodeView>& nodes) const {
   const auto& home = nodes.front();
   auto work = trees_.Work();
@@ -78,7 +78,7 @@ bool Beginnings::IsWorthLooking(
           hooks_.is_newly_crowded());
 }
 
-void Beginnings::Look() {
+void ExecPlacement::Look() {
   const Nanos before = CpuTimeNow();
   auto nodes = hooks_.nodes();
   if (!IsWorthLooking(nodes)) {
@@ -92,7 +92,7 @@ void Beginnings::Look() {
   LookAgain();
 }
 
-balancer::ProcessView Beginnings::View(
+balancer::ProcessView ExecPlacement::View(
     std::int32_t pid, const balancer::JobTree::Member& member,
     const balancer::ProgramBook& programs) const {
   balancer::ProcessView view;
@@ -116,7 +116,7 @@ balancer::ProcessView Beginnings::View(
 }
 
 // By what is seen now, which the loads do not tell yet.
-void Beginnings::CorrectLoads(std::vector<balancer::NodeView>& nodes) const {
+void ExecPlacement::CorrectLoads(std::vector<balancer::NodeView>& nodes) const {
   auto work = trees_.Work();
   auto& home = nodes.front();
   home.runnable = home.owner + home.guests + work[""];
@@ -127,7 +127,7 @@ void Beginnings::CorrectLoads(std::vector<balancer::NodeView>& nodes) const {
   }
 }
 
-bool Beginnings::Decide(std::vector<balancer::NodeView> nodes) {
+bool ExecPlacement::Decide(std::vector<balancer::NodeView> nodes) {
   CorrectLoads(nodes);
   const std::string home = nodes.front().name;
   std::vector<balancer::ProcessView> views;
