@@ -15,7 +15,7 @@
 #include "up/allocation.h"
 #include "up/batch_job.h"
 #include "up/daemon_options.h"
-#include "up/far_node.h"
+#include "up/node_command.h"
 #include "up/kept_cluster.h"
 #include "up/node_script.h"
 #include "up/programs.h"

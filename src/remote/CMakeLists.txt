@@ -26,7 +26,7 @@ ssi_library(remote
           guest/guest_memory.cc memory/shared_areas.cc memory/remote_job_memory.cc
           memory/copy_between.cc
           body/cpuid_patches.cc
-          guest/guest_usage.cc body/hidden_faults.cc lacks.cc sandbox/landlock.cc
+          guest/guest_usage.cc body/hidden_faults.cc missing_feature.cc sandbox/landlock.cc
           memory_links.cc guest/own_files.cc remote_process.cc body/robust_locks.cc sandbox/sandbox.cc
           sandbox/sandbox_blob.S sandbox/sandbox_kind.cc sandbox/sandbox_start.cc
           sandbox/shared_sandbox.cc calls/sleeper.cc guest/traced_guest.cc sandbox/watchdog.cc

@@ -9,7 +9,7 @@
 #include "migration/compatibility.h"
 #include "process/cpu_features.h"
 #include "process/linker_save_area.h"
-#include "remote/lacks.h"
+#include "remote/missing_feature.h"
 #include "supervisor/call_payload.h"
 
 namespace ssi {

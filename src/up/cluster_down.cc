@@ -6,12 +6,12 @@
 #include <set>
 
 #include "node/local_cluster.h"
-#include "up/far_words.h"
+#include "up/host_errors.h"
 #include "up/kept_cluster.h"
 #include "up/leave_all.h"
 #include "up/programs.h"
 #include "up/start_ssid.h"
-#include "up/tour.h"
+#include "up/fan_out.h"
 
 namespace ssi::up {
 
@@ -64,19 +64,19 @@ class Fall {
   Result<std::vector<Host>> SendTo(const std::vector<Host>& hosts,
                                    NodeScript::Task task) {
     SSI_ASSIGN(Programs programs, Programs::Here());
-    Errand errand;
-    errand.script = {task, programs.name()};
-    errand.patience =
+    HostTask task;
+    task.script = {task, programs.name()};
+    task.patience =
         options_.patience +
         std::chrono::seconds(static_cast<long>(options_.limit_seconds));
-    errand.first_line = [this](const Host&, const NodeLine&) {
+    task.first_line = [this](const Host&, const NodeLine&) {
       return FirstLine({"--limit", fmt::format("{}", options_.limit_seconds)});
     };
-    errand.parcel = [&programs] {
+    task.parcel = [&programs] {
       return programs.Parcel();
     };
     std::vector<Host> failed;
-    Tour::Hooks hooks;
+    FanOut::Hooks hooks;
     hooks.on_done = [&](const Host& host, const Outcome& outcome) {
       if (outcome.line && outcome.line->word == NodeLine::Word::kEnded) {
         TellEnd(host, task, *outcome.line);
@@ -92,9 +92,9 @@ class Fall {
     hooks.on_end = [this] {
       loop_.stop();
     };
-    Tour tour(loop_, hosts, std::move(errand),
+    FanOut fan_out(loop_, hosts, std::move(task),
               options_.can_ask ? &passwords_ : nullptr, std::move(hooks));
-    Run([&tour] { return tour.Progress(); });
+    Run([&fan_out] { return fan_out.Progress(); });
     return failed;
   }
 

@@ -10,9 +10,9 @@
 #include "node/control/control_client.h"
 #include "node/membership/reach.h"
 #include "proto/control_link.h"
-#include "up/far_words.h"
+#include "up/host_errors.h"
 #include "up/programs.h"
-#include "up/tour.h"
+#include "up/fan_out.h"
 
 namespace ssi::up {
 
@@ -64,24 +64,24 @@ class Rise {
   // How many hosts are not up.
   Result<std::size_t> Run() {
     SSI_ASSIGN(programs_, Programs::Here());
-    Errand errand;
-    errand.script = {NodeScript::Task::kStart, programs_->name()};
-    errand.patience = options_.patience;
-    errand.first_line = [this](const Host& host, const NodeLine& hello) {
+    HostTask task;
+    task.script = {NodeScript::Task::kStart, programs_->name()};
+    task.patience = options_.patience;
+    task.first_line = [this](const Host& host, const NodeLine& hello) {
       return AnswerTo(host, hello);
     };
-    errand.parcel = [this] {
+    task.parcel = [this] {
       auto parcel = programs_->Parcel();
       if (parcel) {
         report_.Copying((*parcel)->size());
       }
       return parcel;
     };
-    errand.on_seen = [this](const Host&, const NodeLine& hello,
+    task.on_seen = [this](const Host&, const NodeLine& hello,
                             const NodeLine& seen) {
       JoinThere(hello, seen);
     };
-    Tour::Hooks hooks;
+    FanOut::Hooks hooks;
     hooks.on_done = [this](const Host& host, const Outcome& outcome) {
       OnDone(host, outcome);
     };
@@ -91,7 +91,7 @@ class Rise {
     hooks.on_end = [this] {
       loop_.stop();
     };
-    tour_.emplace(loop_, cluster_.hosts(), std::move(errand),
+    fan_out_.emplace(loop_, cluster_.hosts(), std::move(task),
                   options_.can_ask ? &passwords_ : nullptr, std::move(hooks));
     Show();
     loop_.run();
@@ -178,7 +178,7 @@ class Rise {
   }
 
   void Show() {
-    report_.Progress(tour_->Progress());
+    report_.Progress(fan_out_->Progress());
     show_.Start(Report::kShowEvery, [this] { Show(); });
   }
 
@@ -197,7 +197,7 @@ class Rise {
   Loop loop_;
   proto::ControlLink link_;
   Timer show_;
-  std::optional<Tour> tour_;
+  std::optional<FanOut> fan_out_;
 };
 
 // What is to be up from now on.

@@ -10,7 +10,7 @@
 #include "base/files.h"
 #include "base/paths.h"
 #include "up/allocation.h"
-#include "up/turn.h"
+#include "up/file_lock.h"
 
 namespace ssi::up {
 

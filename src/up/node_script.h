@@ -28,11 +28,11 @@ namespace ssi::up {
 // addresses the two machines reach each other. The parcel is ssictl with the
 // others packed behind it, so the host needs neither tar nor a way to unpack;
 // they get a folder named by what they are, by renaming. `ssictl node start`
-// (far_node.h) then starts ssid, and says `up` once that sees the home node.
+// (node_command.h) then starts ssid, and says `up` once that sees the home node.
 // Where it does not, home joins it from its side.
 //
 // `ssictl down` asks the nodes to leave, through home's ssid; only those that
-// do not answer are visited again (tour.h). What ran, and where, is in a small
+// do not answer are visited again (fan_out.h). What ran, and where, is in a small
 // file (kept_cluster.h).
 struct NodeScript {
   enum class Task {
@@ -54,7 +54,7 @@ std::string ScriptText(const NodeScript& script);
 // The same as ssh wants it: for the shell of a login, whichever it is.
 std::string ScriptCommand(const NodeScript& script);
 
-// To start one. `options`: of `ssictl node start` (NodeStart in far_node.h),
+// To start one. `options`: of `ssictl node start` (NodeStart in node_command.h),
 // "--", and those of ssid; none has a blank in it.
 std::string FirstLine(const proto::Key& key,
                       const std::vector<std::string>& options);

@@ -11,7 +11,7 @@
 #include "node/control/control_client.h"
 #include "node/membership/reach.h"
 #include "proto/key_line.h"
-#include "up/far_words.h"
+#include "up/host_errors.h"
 #include "up/programs.h"
 #include "up/srun_step.h"
 #include "up/start_ssid.h"

@@ -12,7 +12,7 @@
 #include "proto/control.pb.h"
 #include "proto/key.h"
 #include "up/logout.h"
-#include "up/turn.h"
+#include "up/file_lock.h"
 
 namespace ssi::up {
 

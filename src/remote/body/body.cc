@@ -27,7 +27,7 @@
 #include "process/linker_save_mask.h"
 #include "process/memory_runs.h"
 #include "process/threads.h"
-#include "remote/lacks.h"
+#include "remote/missing_feature.h"
 #include "remote/sandbox/sandbox_protocol.h"
 #include "supervisor/killable_wait.h"
 #include "supervisor/own_numbers.h"

@@ -16,7 +16,7 @@
 #include "process/kernel.h"
 #include "process/threads.h"
 #include "remote/body/body.h"
-#include "remote/lacks.h"
+#include "remote/missing_feature.h"
 
 namespace ssi {
 

@@ -12,7 +12,7 @@
 #include "process/stat_fields.h"
 #include "proto/message.h"
 #include "proto/session_frames.h"
-#include "remote/lacks.h"
+#include "remote/missing_feature.h"
 #include "remote/sandbox/cpu_share.h"
 #include "supervisor/file_filter.h"
 #include "supervisor/shared_memory.h"

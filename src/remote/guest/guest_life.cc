@@ -16,7 +16,7 @@
 #include "remote/body/robust_locks.h"
 #include "remote/guest/execution.h"
 #include "remote/guest/guest.h"
-#include "remote/lacks.h"
+#include "remote/missing_feature.h"
 #include "supervisor/call_table.h"
 #include "supervisor/new_task.h"
 #include "supervisor/process_memory.h"

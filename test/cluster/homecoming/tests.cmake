@@ -11,5 +11,5 @@ target_compile_definitions(homecoming_test PRIVATE
   SSID_WITH_FAST_CLOCK="$<TARGET_FILE:ssid_with_fast_clock>")
 
 ssi_test(lacks_test LABEL unit
-  SOURCES unit/remote/lacks_test.cc
+  SOURCES unit/remote/missing_feature_test.cc
   DEPS ssi::remote)

@@ -1,5 +1,5 @@
 // What a node says that cannot take a process.
-#include "remote/lacks.h"
+#include "remote/missing_feature.h"
 
 #include <sys/resource.h>
 

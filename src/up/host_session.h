@@ -1,5 +1,5 @@
-#ifndef SSI_UP_VISIT_H_
-#define SSI_UP_VISIT_H_
+#ifndef SSI_UP_HOST_SESSION_H_
+#define SSI_UP_HOST_SESSION_H_
 
 #include <chrono>
 #include <functional>
@@ -11,12 +11,12 @@
 #include "up/host_list.h"
 #include "up/node_script.h"
 #include "up/ssh_session.h"
-#include "up/ssh_words.h"
+#include "up/ssh_command.h"
 
 namespace ssi::up {
 
 // What a visit is for.
-struct Errand {
+struct HostTask {
   NodeScript script{};
   // The line that the script reads, once it has said `hello`.
   std::function<std::string(const Host&, const NodeLine& hello)> first_line{};
@@ -41,12 +41,12 @@ struct Outcome {
 // Owner:   the tour.
 // Threads: the loop's.
 // `done` comes once, from the loop, and may destroy the visit.
-class Visit {
+class HostSession {
  public:
   using Done = std::function<void(Outcome)>;
 
   // A user whom ssh may ask has all the time that he needs.
-  Visit(Loop& loop, const Host& host, const Errand& errand, const SshUse& use,
+  HostSession(Loop& loop, const Host& host, const HostTask& task, const SshUse& use,
         Done done);
   // What it is at, for people: "connecting", "copying 40 %".
   [[nodiscard]] std::string Step() const;
@@ -61,7 +61,7 @@ class Visit {
   void End(Outcome outcome);
 
   const Host& host_;
-  const Errand& errand_;
+  const HostTask& task_;
   Done done_;
   Timer limit_;
   std::unique_ptr<SshSession> ssh_;
@@ -74,4 +74,4 @@ class Visit {
 
 }  // namespace ssi::up
 
-#endif  // SSI_UP_VISIT_H_
+#endif  // SSI_UP_HOST_SESSION_H_

@@ -1,4 +1,4 @@
-#include "up/ssh_words.h"
+#include "up/ssh_command.h"
 
 #include <algorithm>
 

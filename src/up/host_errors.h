@@ -1,9 +1,9 @@
-#ifndef SSI_UP_FAR_WORDS_H_
-#define SSI_UP_FAR_WORDS_H_
+#ifndef SSI_UP_HOST_ERRORS_H_
+#define SSI_UP_HOST_ERRORS_H_
 
 #include <string>
 
-#include "up/visit.h"
+#include "up/host_session.h"
 
 namespace ssi::up {
 
@@ -12,4 +12,4 @@ std::string ExplainFailure(const Outcome& outcome);
 
 }  // namespace ssi::up
 
-#endif  // SSI_UP_FAR_WORDS_H_
+#endif  // SSI_UP_HOST_ERRORS_H_

@@ -1,4 +1,4 @@
-#include "remote/lacks.h"
+#include "remote/missing_feature.h"
 
 #include <sys/resource.h>
 

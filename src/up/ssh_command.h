@@ -1,5 +1,5 @@
-#ifndef SSI_UP_SSH_WORDS_H_
-#define SSI_UP_SSH_WORDS_H_
+#ifndef SSI_UP_SSH_COMMAND_H_
+#define SSI_UP_SSH_COMMAND_H_
 
 #include <string>
 #include <string_view>
@@ -42,4 +42,4 @@ SshTrouble ExplainSsh(const Host& host, std::string_view errors);
 
 }  // namespace ssi::up
 
-#endif  // SSI_UP_SSH_WORDS_H_
+#endif  // SSI_UP_SSH_COMMAND_H_

@@ -1,5 +1,5 @@
-#ifndef SSI_REMOTE_LACKS_H_
-#define SSI_REMOTE_LACKS_H_
+#ifndef SSI_REMOTE_MISSING_FEATURE_H_
+#define SSI_REMOTE_MISSING_FEATURE_H_
 
 #include <cstdint>
 #include <functional>
@@ -51,4 +51,4 @@ std::optional<std::string> ReasonOfLocks(std::uint64_t locked,
 
 }  // namespace ssi
 
-#endif  // SSI_REMOTE_LACKS_H_
+#endif  // SSI_REMOTE_MISSING_FEATURE_H_

@@ -1,4 +1,4 @@
-#include "up/tour.h"
+#include "up/fan_out.h"
 
 #include <algorithm>
 #include <cstdlib>
@@ -20,10 +20,10 @@ constexpr std::size_t kMostShown = 4;
 
 }  // namespace
 
-Tour::Tour(Loop& loop, const std::vector<Host>& hosts, Errand errand,
+FanOut::FanOut(Loop& loop, const std::vector<Host>& hosts, HostTask task,
            Passwords* passwords, Hooks hooks)
     : loop_(loop),
-      errand_(std::move(errand)),
+      task_(std::move(task)),
       passwords_(passwords),
       is_ssh_recent_(!hosts.empty() && IsSshRecent()),
       hooks_(std::move(hooks)),
@@ -41,7 +41,7 @@ Tour::Tour(Loop& loop, const std::vector<Host>& hosts, Errand errand,
   later_.Call([this] { Begin(); });
 }
 
-void Tour::Begin() {
+void FanOut::Begin() {
   while (!waiting_.empty() && under_way_ < kMostAtOnce) {
     ++under_way_;
     Go(*std::exchange(waiting_.front(), nullptr));
@@ -57,7 +57,7 @@ void Tour::Begin() {
   hooks_.on_end();
 }
 
-void Tour::BeginAsking() {
+void FanOut::BeginAsking() {
   if (!std::exchange(is_asking_, true)) {
     // In the order in which the user has named them.
     std::vector<std::string> hosts;
@@ -79,15 +79,15 @@ void Tour::BeginAsking() {
   Go(stop);
 }
 
-void Tour::Go(Stop& stop) {
+void FanOut::Go(Stop& stop) {
   ++stop.tries;
   SshUse use{.asks = stop.asks, .is_recent = is_ssh_recent_};
   if (ask_pass_) {
     // Also where it is not to ask: the ssh of a jump host does not know that.
     use.variables = ask_pass_->VariablesFor(FormatHost(stop.host));
   }
-  stop.visit = std::make_unique<Visit>(
-      loop_, stop.host, errand_, use, [this, &stop](Outcome outcome) {
+  stop.visit = std::make_unique<HostSession>(
+      loop_, stop.host, task_, use, [this, &stop](Outcome outcome) {
         // The visit is on the stack.
         later_.Call([this, &stop, outcome = std::move(outcome)] {
           OnDone(stop, outcome);
@@ -95,7 +95,7 @@ void Tour::Go(Stop& stop) {
       });
 }
 
-void Tour::OnDone(Stop& stop, const Outcome& outcome) {
+void FanOut::OnDone(Stop& stop, const Outcome& outcome) {
   stop.visit.reset();
   const auto cure =
       outcome.line ? SshTrouble::Cure::kNone : outcome.trouble.cure;
@@ -113,7 +113,7 @@ void Tour::OnDone(Stop& stop, const Outcome& outcome) {
   Begin();
 }
 
-std::string Tour::Progress() const {
+std::string FanOut::Progress() const {
   std::string steps;
   std::size_t shown = 0;
   for (const auto& stop : stops_) {

@@ -1,5 +1,5 @@
-#ifndef SSI_UP_FAR_NODE_H_
-#define SSI_UP_FAR_NODE_H_
+#ifndef SSI_UP_NODE_COMMAND_H_
+#define SSI_UP_NODE_COMMAND_H_
 
 #include <string>
 #include <vector>
@@ -26,4 +26,4 @@ int RunNodeEnd(double limit_seconds);
 
 }  // namespace ssi::up
 
-#endif  // SSI_UP_FAR_NODE_H_
+#endif  // SSI_UP_NODE_COMMAND_H_

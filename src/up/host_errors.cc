@@ -1,4 +1,4 @@
-#include "up/far_words.h"
+#include "up/host_errors.h"
 
 #include <algorithm>
 #include <array>

@@ -1,4 +1,4 @@
-#include "up/visit.h"
+#include "up/host_session.h"
 
 #include <algorithm>
 #include <utility>
@@ -16,21 +16,21 @@ constexpr auto kFarewell = 2s;
 
 }  // namespace
 
-Visit::Visit(Loop& loop, const Host& host, const Errand& errand,
+HostSession::HostSession(Loop& loop, const Host& host, const HostTask& task,
              const SshUse& use, Done done)
-    : host_(host), errand_(errand), done_(std::move(done)), limit_(loop) {
+    : host_(host), task_(task), done_(std::move(done)), limit_(loop) {
   SshSession::Hooks hooks;
   hooks.on_line = [this](const std::string& line) {
     OnLine(line);
   };
   hooks.on_sent = [this] {
-    Await(errand_.patience);
+    Await(task_.patience);
   };
   hooks.on_end = [this](const std::string& errors) {
     OnEnd(errors);
   };
   auto ssh = SshSession::Start(
-      loop, SshCommand(host_, ScriptCommand(errand_.script), use),
+      loop, SshCommand(host_, ScriptCommand(task_.script), use),
       use.variables, std::move(hooks));
   if (!ssh) {
     limit_.Start(0s, [this, text = ssh.error().message] {
@@ -40,21 +40,21 @@ Visit::Visit(Loop& loop, const Host& host, const Errand& errand,
   }
   ssh_ = *std::move(ssh);
   if (!use.asks) {
-    Await(errand_.patience);
+    Await(task_.patience);
   }
 }
 
-void Visit::Await(std::chrono::seconds limit) {
+void HostSession::Await(std::chrono::seconds limit) {
   limit_.Start(limit, [this] { OnSilence(); });
 }
 
-void Visit::OnLine(const std::string& text) {
+void HostSession::OnLine(const std::string& text) {
   auto line = ParseNodeLine(text);
   if (!line) {
     strange_ = text;
     return;
   }
-  Await(errand_.patience);
+  Await(task_.patience);
   switch (line->word) {
     case NodeLine::Word::kHello:
       OnHello(*line);
@@ -63,8 +63,8 @@ void Visit::OnLine(const std::string& text) {
       place_ = line->Rest(0);
       return;
     case NodeLine::Word::kSeen:
-      if (errand_.on_seen && hello_) {
-        errand_.on_seen(host_, *hello_, *line);
+      if (task_.on_seen && hello_) {
+        task_.on_seen(host_, *hello_, *line);
       }
       return;
     case NodeLine::Word::kUp:
@@ -76,15 +76,15 @@ void Visit::OnLine(const std::string& text) {
   }
 }
 
-void Visit::OnHello(const NodeLine& line) {
-  if (hello_ || !errand_.first_line) {
+void HostSession::OnHello(const NodeLine& line) {
+  if (hello_ || !task_.first_line) {
     return;
   }
   hello_ = line;
   ssh_->Send(
-      std::make_shared<const std::string>(errand_.first_line(host_, line)));
+      std::make_shared<const std::string>(task_.first_line(host_, line)));
   if (!line.rest.empty() && line.rest[0] == "missing") {
-    auto parcel = errand_.parcel();
+    auto parcel = task_.parcel();
     if (!parcel) {
       End({std::nullopt, true, {parcel.error().message}});
       return;
@@ -95,7 +95,7 @@ void Visit::OnHello(const NodeLine& line) {
   ssh_->EndInput();
 }
 
-void Visit::OnEnd(const std::string& errors) {
+void HostSession::OnEnd(const std::string& errors) {
   if (last_) {
     End({last_, true, {}});
     return;
@@ -108,7 +108,7 @@ void Visit::OnEnd(const std::string& errors) {
   End({std::nullopt, hello_.has_value(), std::move(trouble)});
 }
 
-void Visit::OnSilence() {
+void HostSession::OnSilence() {
   if (last_) {
     End({last_, true, {}});
     return;
@@ -116,10 +116,10 @@ void Visit::OnSilence() {
   End({std::nullopt,
        hello_.has_value(),
        {fmt::format("it has not answered for {} s while {}; `{}` tries",
-                    errand_.patience.count(), Step(), SshByHand(host_))}});
+                    task_.patience.count(), Step(), SshByHand(host_))}});
 }
 
-std::string Visit::Step() const {
+std::string HostSession::Step() const {
   if (!hello_) {
     return "logging in";
   }
@@ -130,7 +130,7 @@ std::string Visit::Step() const {
                   : "starting";
 }
 
-void Visit::End(Outcome outcome) {
+void HostSession::End(Outcome outcome) {
   limit_.Stop();
   ssh_.reset();
   if (!place_.empty()) {

@@ -1,5 +1,5 @@
-#ifndef SSI_UP_TOUR_H_
-#define SSI_UP_TOUR_H_
+#ifndef SSI_UP_FAN_OUT_H_
+#define SSI_UP_FAN_OUT_H_
 
 #include <cstddef>
 #include <deque>
@@ -11,7 +11,7 @@
 #include "base/loop.h"
 #include "up/ask_pass.h"
 #include "up/host_list.h"
-#include "up/visit.h"
+#include "up/host_session.h"
 
 namespace ssi::up {
 
@@ -20,7 +20,7 @@ namespace ssi::up {
 //
 // Owner:   who has the errand.
 // Threads: the loop's.
-class Tour {
+class FanOut {
  public:
   struct Hooks {
     std::function<void(const Host&, const Outcome&)> on_done;
@@ -30,7 +30,7 @@ class Tour {
 
   // `passwords`: null unless there is a terminal and somebody at it; it
   // outlives the tour.
-  Tour(Loop& loop, const std::vector<Host>& hosts, Errand errand,
+  FanOut(Loop& loop, const std::vector<Host>& hosts, HostTask task,
        Passwords* passwords, Hooks hooks);
 
   // "3 of 8 done; b: logging in, c: starting". Empty while ssh asks: the
@@ -42,7 +42,7 @@ class Tour {
     Host host;
     int tries = 0;
     bool asks = false;
-    std::unique_ptr<Visit> visit{};
+    std::unique_ptr<HostSession> visit{};
     Timer pause;
 
     Stop(Loop& loop, Host its_host) : host(std::move(its_host)), pause(loop) {}
@@ -54,7 +54,7 @@ class Tour {
   void OnDone(Stop& stop, const Outcome& outcome);
 
   Loop& loop_;
-  Errand errand_;
+  HostTask task_;
   Passwords* passwords_;
   bool is_ssh_recent_;
   Hooks hooks_;
@@ -70,4 +70,4 @@ class Tour {
 
 }  // namespace ssi::up
 
-#endif  // SSI_UP_TOUR_H_
+#endif  // SSI_UP_FAN_OUT_H_

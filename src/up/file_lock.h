@@ -1,5 +1,5 @@
-#ifndef SSI_UP_TURN_H_
-#define SSI_UP_TURN_H_
+#ifndef SSI_UP_FILE_LOCK_H_
+#define SSI_UP_FILE_LOCK_H_
 
 #include <functional>
 #include <string>
@@ -20,4 +20,4 @@ Result<UniqueFd> TakeTurn(const std::string& path, const TurnHooks& hooks);
 
 }  // namespace ssi::up
 
-#endif  // SSI_UP_TURN_H_
+#endif  // SSI_UP_FILE_LOCK_H_

@@ -1,4 +1,4 @@
-#include "up/far_node.h"
+#include "up/node_command.h"
 
 #include <poll.h>
 #include <sys/wait.h>

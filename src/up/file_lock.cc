@@ -1,4 +1,4 @@
-#include "up/turn.h"
+#include "up/file_lock.h"
 
 #include <fcntl.h>
 #include <sys/file.h>
