@@ -39,7 +39,7 @@ ssi_program(ssirun SMALL SOURCES
   base/standard_streams.cc base/unique_fd.cc base/unix_socket.cc base/utf8.cc
   job/front.cc job/front_signals.cc job/front_witness.cc job/handover.cc
   job/outer_job.cc job/processes.cc job/small_supervisor.cc
-  process/stat_fields.cc process/status_text.cc process/threads.cc
+  process/procfs/stat_fields.cc process/procfs/status_text.cc process/procfs/threads.cc
   proto/find_daemon.cc
   DEPS ssi_static)
 ssi_program(ssi-job SOURCES ssirun_checkpoints.cc DEPS ssi::relay ssi::batch)

@@ -30,8 +30,8 @@
 #include "checkpoint/processes/timed_waits.h"
 #include "checkpoint/sockets/tcp_save.h"
 #include "checkpoint/streams/own_terminals.h"
-#include "process/private_memory.h"
-#include "process/threads.h"
+#include "process/procfs/private_memory.h"
+#include "process/procfs/threads.h"
 
 namespace ssi::checkpoint {
 

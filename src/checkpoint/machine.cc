@@ -10,8 +10,8 @@
 
 #include "base/cpus.h"
 #include "base/files.h"
-#include "process/cpu_features.h"
-#include "process/linker_save_area.h"
+#include "process/cpu/cpu_features.h"
+#include "process/cpu/linker_save_area.h"
 
 namespace ssi::checkpoint {
 

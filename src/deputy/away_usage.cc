@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "deputy/usage.h"
-#include "process/cpu_time.h"
+#include "process/time/cpu_time.h"
 
 namespace ssi {
 

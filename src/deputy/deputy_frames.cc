@@ -8,7 +8,7 @@
 
 #include "deputy/deputy.h"
 #include "migration/move_wire.h"
-#include "process/cpu_features.h"
+#include "process/cpu/cpu_features.h"
 #include "proto/message.h"
 #include "proto/session_frames.h"
 #include "supervisor/call_payload.h"

@@ -5,7 +5,7 @@
 
 #include "base/reserve.h"
 #include "deputy/deputy.h"
-#include "process/cpu_features.h"
+#include "process/cpu/cpu_features.h"
 #include "supervisor/call_table.h"
 
 namespace ssi {

@@ -10,9 +10,9 @@
 #include <spdlog/spdlog.h>
 
 #include "deputy/deputy.h"
-#include "process/signal_queues.h"
-#include "process/stat_fields.h"
-#include "process/threads.h"
+#include "process/signals/signal_queues.h"
+#include "process/procfs/stat_fields.h"
+#include "process/procfs/threads.h"
 #include "proto/message.h"
 #include "proto/session_frames.h"
 #include "stand_in/cut_short.h"

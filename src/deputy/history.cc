@@ -5,7 +5,7 @@
 #include <fmt/format.h>
 
 #include "base/files.h"
-#include "process/cpu_time.h"
+#include "process/time/cpu_time.h"
 
 namespace ssi {
 

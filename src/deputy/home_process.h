@@ -24,7 +24,7 @@
 #include "home_calls/cpu_timer_watch.h"
 #include "home_calls/home_threads.h"
 #include "home_calls/waiter.h"
-#include "process/signal_state.h"
+#include "process/signals/signal_state.h"
 #include "stand_in/mapped_files.h"
 #include "stand_in/movable.h"
 #include "stand_in/stand_in.h"

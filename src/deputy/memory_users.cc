@@ -7,8 +7,8 @@
 #include <ranges>
 #include <vector>
 
-#include "process/proc_numbers.h"
-#include "process/threads.h"
+#include "process/procfs/proc_numbers.h"
+#include "process/procfs/threads.h"
 
 namespace ssi {
 

@@ -11,7 +11,7 @@
 #include "base/files.h"
 #include "deputy/memory_users.h"
 #include "process/kernel.h"
-#include "process/page_reader.h"
+#include "process/memory/page_reader.h"
 
 namespace ssi {
 

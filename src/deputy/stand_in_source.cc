@@ -14,9 +14,9 @@
 #include "base/fault.h"
 #include "base/reserve.h"
 #include "migration/image_stream.h"
-#include "process/cpu_offsets.h"
-#include "process/cpu_time.h"
-#include "process/threads.h"
+#include "process/time/cpu_offsets.h"
+#include "process/time/cpu_time.h"
+#include "process/procfs/threads.h"
 #include "stand_in/movable.h"
 
 namespace ssi {

@@ -11,8 +11,8 @@
 #include "deputy/clock_wait.h"
 #include "migration/image_stream.h"
 #include "migration/page_hashes.h"
-#include "process/cpu_time.h"
-#include "process/descriptions.h"
+#include "process/time/cpu_time.h"
+#include "process/descriptors/descriptions.h"
 
 namespace ssi {
 

@@ -11,7 +11,7 @@
 #include "deputy/home_process.h"
 #include "migration/mover.h"
 #include "process/image.h"
-#include "process/staging_area.h"
+#include "process/memory/staging_area.h"
 
 namespace ssi {
 

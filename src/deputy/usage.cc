@@ -5,7 +5,7 @@
 
 #include <algorithm>
 
-#include "process/cpu_time.h"
+#include "process/time/cpu_time.h"
 
 namespace ssi {
 

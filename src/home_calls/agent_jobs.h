@@ -3,7 +3,7 @@
 
 #include <cstddef>
 
-#include "process/agent_window.h"
+#include "process/tracing/agent_window.h"
 
 namespace ssi {
 

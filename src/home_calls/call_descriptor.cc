@@ -5,10 +5,10 @@
 #include <cerrno>
 #include <chrono>
 
-#include "process/file_kind.h"
+#include "process/descriptors/file_kind.h"
 #include "process/kernel.h"
-#include "process/pidfd_target.h"
-#include "process/socket_state.h"
+#include "process/descriptors/pidfd_target.h"
+#include "process/descriptors/socket_state.h"
 #include "supervisor/pieces.h"
 #include "supervisor/transfers.h"
 

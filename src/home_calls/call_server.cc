@@ -10,9 +10,9 @@
 #include <spdlog/spdlog.h>
 
 #include "home_calls/call_descriptor.h"
-#include "process/descriptions.h"
+#include "process/descriptors/descriptions.h"
 #include "process/kernel.h"
-#include "process/memory.h"
+#include "process/memory/memory.h"
 #include "supervisor/call_table.h"
 #include "supervisor/shared_memory.h"
 #include "supervisor/timed_calls.h"

@@ -22,9 +22,9 @@
 #include "process/change.h"
 #include "process/image.h"
 #include "process/kernel.h"
-#include "process/memory.h"
-#include "process/registers.h"
-#include "process/signal_state.h"
+#include "process/memory/memory.h"
+#include "process/tracing/registers.h"
+#include "process/signals/signal_state.h"
 #include "supervisor/args.h"
 
 namespace ssi {

@@ -9,8 +9,8 @@
 #include <cstring>
 
 #include "home_calls/call_buffer.h"
-#include "process/added_cpu_time.h"
-#include "process/cpu_time.h"
+#include "process/time/added_cpu_time.h"
+#include "process/time/cpu_time.h"
 
 namespace ssi {
 

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "base/clock.h"
-#include "process/cpu_timers.h"
+#include "process/time/cpu_timers.h"
 
 namespace ssi {
 

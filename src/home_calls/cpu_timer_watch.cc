@@ -7,8 +7,8 @@
 #include <algorithm>
 #include <cerrno>
 
-#include "process/signal_queues.h"
-#include "process/threads.h"
+#include "process/signals/signal_queues.h"
+#include "process/procfs/threads.h"
 
 namespace ssi {
 

@@ -9,9 +9,9 @@
 #include "home_calls/call_server.h"
 #include "home_calls/signal_origins.h"
 #include "home_calls/signalled_stand_in.h"
-#include "process/registers.h"
-#include "process/signal_state.h"
-#include "process/wait_status.h"
+#include "process/tracing/registers.h"
+#include "process/signals/signal_state.h"
+#include "process/tracing/wait_status.h"
 #include "proto/session.pb.h"
 
 namespace ssi {

@@ -18,7 +18,7 @@
 #include "home_calls/own_file_calls.h"
 #include "home_calls/traced_stand_in.h"
 #include "home_calls/waiter.h"
-#include "process/signal_state.h"
+#include "process/signals/signal_state.h"
 #include "stand_in/stand_in.h"
 
 namespace ssi {

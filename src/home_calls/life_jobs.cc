@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "process/kernel.h"
-#include "process/tracee.h"
+#include "process/tracing/tracee.h"
 
 namespace ssi {
 

@@ -11,7 +11,7 @@
 #include "base/ids.h"
 #include "base/result.h"
 #include "home_calls/agent_jobs.h"
-#include "process/signal_state.h"
+#include "process/signals/signal_state.h"
 #include "proto/session.pb.h"
 
 namespace ssi {

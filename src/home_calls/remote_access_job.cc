@@ -3,7 +3,7 @@
 #include <cstring>
 #include <utility>
 
-#include "process/agent_site.h"
+#include "process/tracing/agent_site.h"
 
 namespace ssi {
 

@@ -5,8 +5,8 @@
 #include <optional>
 
 #include "home_calls/agent_jobs.h"
-#include "process/memory.h"
-#include "process/remote_access.h"
+#include "process/memory/memory.h"
+#include "process/tracing/remote_access.h"
 
 namespace ssi {
 

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <cstring>
 
-#include "process/pidfd_target.h"
+#include "process/descriptors/pidfd_target.h"
 
 namespace ssi {
 

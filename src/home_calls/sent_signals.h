@@ -10,7 +10,7 @@
 #include <span>
 
 #include "base/ids.h"
-#include "process/signal_order.h"
+#include "process/signals/signal_order.h"
 #include "supervisor/args.h"
 
 namespace ssi {

@@ -6,7 +6,7 @@
 #include <map>
 
 #include "base/ids.h"
-#include "process/signal_order.h"
+#include "process/signals/signal_order.h"
 
 namespace ssi {
 

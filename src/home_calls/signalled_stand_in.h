@@ -8,12 +8,12 @@
 
 #include "base/ids.h"
 #include "base/result.h"
-#include "process/registers.h"
-#include "process/signal_queues.h"
+#include "process/tracing/registers.h"
+#include "process/signals/signal_queues.h"
 
 namespace ssi {
 
-// A thread of a stand-in, as its signals need it (process/tracee.h has the
+// A thread of a stand-in, as its signals need it (process/tracing/tracee.h has the
 // words). Errors are kGone where it is dying.
 class SignalledStandIn {
  public:

@@ -8,7 +8,7 @@
 
 #include "base/ids.h"
 #include "home_calls/cpu_timer_watch.h"
-#include "process/cpu_timers.h"
+#include "process/time/cpu_timers.h"
 #include "supervisor/args.h"
 
 namespace ssi {

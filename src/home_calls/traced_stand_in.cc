@@ -1,9 +1,9 @@
 #include "home_calls/traced_stand_in.h"
 
-#include "process/call_runner.h"
-#include "process/injector.h"
-#include "process/signal_order.h"
-#include "process/stop_again.h"
+#include "process/tracing/call_runner.h"
+#include "process/tracing/injector.h"
+#include "process/signals/signal_order.h"
+#include "process/tracing/stop_again.h"
 
 namespace ssi {
 

@@ -2,8 +2,8 @@
 #define SSI_HOME_CALLS_TRACED_STAND_IN_H_
 
 #include "home_calls/signalled_stand_in.h"
-#include "process/agent_window.h"
-#include "process/tracee.h"
+#include "process/tracing/agent_window.h"
+#include "process/tracing/tracee.h"
 
 namespace ssi {
 

@@ -15,8 +15,8 @@
 #include "base/paths.h"
 #include "base/reserve.h"
 #include "job/home_supervisor.h"
-#include "process/stat_fields.h"
-#include "process/threads.h"
+#include "process/procfs/stat_fields.h"
+#include "process/procfs/threads.h"
 
 namespace ssi {
 

@@ -9,9 +9,9 @@
 
 #include "job/explain_report.h"
 #include "job/file_fate.h"
-#include "process/memory.h"
-#include "process/signal_queues.h"
-#include "process/threads.h"
+#include "process/memory/memory.h"
+#include "process/signals/signal_queues.h"
+#include "process/procfs/threads.h"
 #include "stand_in/cut_short.h"
 
 namespace ssi {

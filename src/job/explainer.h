@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "base/ids.h"
-#include "process/tracee.h"
+#include "process/tracing/tracee.h"
 #include "proto/control.pb.h"
 #include "supervisor/call_tally.h"
 

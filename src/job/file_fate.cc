@@ -10,7 +10,7 @@
 #include "files/home/open_files.h"
 #include "files/home/takes_bytes.h"
 #include "fs/look_at_file.h"
-#include "process/memory.h"
+#include "process/memory/memory.h"
 #include "supervisor/call_table.h"
 
 namespace ssi {

@@ -23,8 +23,8 @@
 #include "base/files.h"
 #include "base/unix_socket.h"
 #include "job/processes.h"
-#include "process/stat_fields.h"
-#include "process/threads.h"
+#include "process/procfs/stat_fields.h"
+#include "process/procfs/threads.h"
 
 namespace ssi {
 

@@ -15,7 +15,7 @@
 #include "base/paths.h"
 #include "job/exec_error.h"
 #include "migration/limits.h"
-#include "process/tracee.h"
+#include "process/tracing/tracee.h"
 #include "stand_in/inherited_tracee.h"
 
 namespace ssi {

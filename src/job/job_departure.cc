@@ -28,9 +28,9 @@
 #include "job/processes.h"
 #include "job/sent_image.h"
 #include "migration/limits.h"
-#include "process/private_memory.h"
-#include "process/stat_fields.h"
-#include "process/threads.h"
+#include "process/procfs/private_memory.h"
+#include "process/procfs/stat_fields.h"
+#include "process/procfs/threads.h"
 #include "proto/bulk_stream.h"
 
 namespace ssi {

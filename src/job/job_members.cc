@@ -7,8 +7,8 @@
 
 #include "base/after.h"
 #include "job/stats.h"
-#include "process/cpu_time.h"
-#include "process/threads.h"
+#include "process/time/cpu_time.h"
+#include "process/procfs/threads.h"
 
 namespace ssi {
 

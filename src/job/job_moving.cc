@@ -12,8 +12,8 @@
 #include "job/job_in_space.h"
 #include "job/open_host.h"
 #include "job/stats.h"
-#include "process/private_memory.h"
-#include "process/stat_fields.h"
+#include "process/procfs/private_memory.h"
+#include "process/procfs/stat_fields.h"
 
 namespace ssi {
 

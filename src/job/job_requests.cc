@@ -9,9 +9,9 @@
 #include "job/open_host.h"
 #include "job/other_nodes.h"
 #include "job/stats.h"
-#include "process/private_memory.h"
-#include "process/threads.h"
-#include "process/vmas.h"
+#include "process/procfs/private_memory.h"
+#include "process/procfs/threads.h"
+#include "process/memory/vmas.h"
 #include "proto/message.h"
 #include "stand_in/movable.h"
 

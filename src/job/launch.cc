@@ -16,7 +16,7 @@
 #include "base/spawn.h"
 #include "checkpoint/processes/still_job.h"
 #include "job/exec_error.h"
-#include "process/tracee.h"
+#include "process/tracing/tracee.h"
 #include "stand_in/traced_run.h"
 #include "stand_in/yama.h"
 #include "supervisor/filter.h"

@@ -10,7 +10,7 @@
 
 #include "base/result.h"
 #include "base/unique_fd.h"
-#include "process/tracee.h"
+#include "process/tracing/tracee.h"
 
 namespace ssi {
 

@@ -6,7 +6,7 @@
 
 #include "balancer/switches.h"
 #include "base/files.h"
-#include "process/cpu_features.h"
+#include "process/cpu/cpu_features.h"
 
 namespace ssi {
 

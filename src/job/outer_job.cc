@@ -12,7 +12,7 @@
 
 #include "job/processes.h"
 #include "libssi/ssi.h"
-#include "process/stat_fields.h"
+#include "process/procfs/stat_fields.h"
 
 namespace ssi {
 

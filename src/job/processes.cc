@@ -10,9 +10,9 @@
 
 #include "base/files.h"
 #include "base/unique_fd.h"
-#include "process/stat_fields.h"
-#include "process/status_text.h"
-#include "process/threads.h"
+#include "process/procfs/stat_fields.h"
+#include "process/procfs/status_text.h"
+#include "process/procfs/threads.h"
 
 namespace ssi {
 

@@ -14,7 +14,7 @@
 #include "job/front_log.h"
 #include "job/home_supervisor.h"
 #include "job/processes.h"
-#include "process/stat_fields.h"
+#include "process/procfs/stat_fields.h"
 #include "stand_in/shown_files.h"
 
 namespace ssi {

@@ -12,10 +12,10 @@
 #include "migration/image_wire.h"
 #include "migration/page_hashes.h"
 #include "migration/records.h"
-#include "process/foreign_state.h"
-#include "process/memory_runs.h"
-#include "process/page_reader.h"
-#include "process/page_writer.h"
+#include "process/cpu/foreign_state.h"
+#include "process/memory/memory_runs.h"
+#include "process/memory/page_reader.h"
+#include "process/memory/page_writer.h"
 
 namespace ssi::migration {
 

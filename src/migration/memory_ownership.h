@@ -26,7 +26,7 @@
 #include <string_view>
 
 #include "base/result.h"
-#include "process/vmas.h"
+#include "process/memory/vmas.h"
 
 namespace ssi::migration {
 

@@ -73,7 +73,7 @@ enum class Outcome : std::uint8_t {
 struct Ask {
   MoveId move{};
   std::string version;     // of ssi and of the capture format; opaque here
-  std::string features;    // home's CPU (process/cpu_table.h); opaque here
+  std::string features;    // home's CPU (process/cpu/cpu_table.h); opaque here
   std::uint64_t size = 0;  // bytes that will be sent, at most
   std::string reason;      // why it is to move, for the target's log
   bool operator==(const Ask&) const = default;

@@ -1,6 +1,6 @@
 #include "migration/move_wire.h"
 
-#include "process/cpu_table.h"
+#include "process/cpu/cpu_table.h"
 
 namespace ssi::migration {
 

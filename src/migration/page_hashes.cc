@@ -6,8 +6,8 @@
 
 #include "base/ids.h"
 #include "migration/records.h"
-#include "process/memory_runs.h"
-#include "process/page_writer.h"
+#include "process/memory/memory_runs.h"
+#include "process/memory/page_writer.h"
 
 namespace ssi::migration {
 

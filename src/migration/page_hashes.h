@@ -1,4 +1,4 @@
-// Pages that home still has (process/retained_pages.h) are not sent back. Before it
+// Pages that home still has (process/memory/retained_pages.h) are not sent back. Before it
 // answers kStaging or kImage, such a receiver says so:
 //
 //   sender                                   receiver
@@ -16,7 +16,7 @@
 #include <span>
 #include <vector>
 
-#include "process/staging_area.h"
+#include "process/memory/staging_area.h"
 #include "proto/bulk_stream.h"
 
 namespace ssi::migration {

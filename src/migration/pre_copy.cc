@@ -6,13 +6,13 @@
 #include "base/files.h"
 #include "migration/page_hashes.h"
 #include "migration/records.h"
-#include "process/agent_site.h"
-#include "process/large_areas.h"
-#include "process/memory_runs.h"
-#include "process/page_writer.h"
-#include "process/private_memory.h"
-#include "process/threads.h"
-#include "process/untracked_writes.h"
+#include "process/tracing/agent_site.h"
+#include "process/memory/large_areas.h"
+#include "process/memory/memory_runs.h"
+#include "process/memory/page_writer.h"
+#include "process/procfs/private_memory.h"
+#include "process/procfs/threads.h"
+#include "process/memory/untracked_writes.h"
 
 namespace ssi::migration {
 

@@ -2,7 +2,7 @@
 // connection by which the image will come (image_stream.h):
 //
 //   sender                                   receiver
-//     | kStaging: where it is to be put ---------> |   (process/staging_area.h)
+//     | kStaging: where it is to be put ---------> |   (process/memory/staging_area.h)
 //     | <--------------- kGot: whether it can be |   if not, that was all
 //     | kPages --------------------------------> |   any number
 //     |   (the process is frozen)                |
@@ -17,8 +17,8 @@
 #include <string>
 #include <vector>
 
-#include "process/pre_copy_rounds.h"
-#include "process/staging_area.h"
+#include "process/memory/pre_copy_rounds.h"
+#include "process/memory/staging_area.h"
 #include "proto/bulk_stream.h"
 
 namespace ssi::migration {

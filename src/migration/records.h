@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "base/result.h"
-#include "process/page_reader.h"
+#include "process/memory/page_reader.h"
 #include "proto/bulk_stream.h"
 
 namespace ssi::migration {

@@ -27,7 +27,7 @@
 #include "node/local_view.h"
 #include "node/membership/self.h"
 #include "node/options.h"
-#include "process/stat_fields.h"
+#include "process/procfs/stat_fields.h"
 #include "proto/key.h"
 #include "remote/sandbox/sandbox_kind.h"
 

@@ -1,19 +1,19 @@
 ssi_library(process
-  SOURCES added_cpu_time.cc agent_code.S agent_site.cc agent_window.cc
-          auxiliary_vector.cc call_runner.cc capture.cc cpu_clocks.cc
-          cpu_offsets.cc cpu_numbers.cc libc_symbols.cc
-          cpu_clocks_code.S cpu_features.cc cpu_table.cc cpu_time.cc
-          cpu_timers.cc cpuid_trap.cc descriptions.cc devices.cc
-          extended_state.cc file_kind.cc file_rights.cc
-          foreign_state.cc injector.cc leave_vdso.cc linker_save_area.cc
-          linker_save_mask.cc cpuid_sites.cc instruction_length.cc
-          memory.cc large_areas.cc retained_pages.cc pre_copy_rounds.cc staging_area.cc
-          memory_runs.cc
-          memory_text.cc own_file.cc page_reader.cc page_scan.cc page_writer.cc
-          peak_rss.cc pidfd_target.cc private_memory.cc rebuild.cc registers.cc
-          sched_time.cc signal_order.cc signal_queues.cc signal_state.cc socket_state.cc
-          stat_fields.cc status_text.cc stop_again.cc stop_storm.cc
-          thread_call.cc threads.cc remote_access.cc tracee.cc trap_action.cc vdso.cc vmas.cc
-          usage_calls.cc usage_calls_code.S
-          wait_status.cc untracked_writes.cc dirty_page_tracker.cc abort_sequence.cc
+  SOURCES time/added_cpu_time.cc tracing/agent_code.S tracing/agent_site.cc tracing/agent_window.cc
+          procfs/auxiliary_vector.cc tracing/call_runner.cc capture.cc time/cpu_clocks.cc
+          time/cpu_offsets.cc cpu/cpu_numbers.cc libc_symbols.cc
+          time/cpu_clocks_code.S cpu/cpu_features.cc cpu/cpu_table.cc time/cpu_time.cc
+          time/cpu_timers.cc cpu/cpuid_trap.cc descriptors/descriptions.cc descriptors/devices.cc
+          cpu/extended_state.cc descriptors/file_kind.cc procfs/file_rights.cc
+          cpu/foreign_state.cc tracing/injector.cc time/leave_vdso.cc cpu/linker_save_area.cc
+          cpu/linker_save_mask.cc cpu/cpuid_sites.cc cpu/instruction_length.cc
+          memory/memory.cc memory/large_areas.cc memory/retained_pages.cc memory/pre_copy_rounds.cc memory/staging_area.cc
+          memory/memory_runs.cc
+          procfs/memory_text.cc procfs/own_file.cc memory/page_reader.cc memory/page_scan.cc memory/page_writer.cc
+          procfs/peak_rss.cc descriptors/pidfd_target.cc procfs/private_memory.cc rebuild.cc tracing/registers.cc
+          procfs/sched_time.cc signals/signal_order.cc signals/signal_queues.cc signals/signal_state.cc descriptors/socket_state.cc
+          procfs/stat_fields.cc procfs/status_text.cc tracing/stop_again.cc tracing/stop_storm.cc
+          procfs/thread_call.cc procfs/threads.cc tracing/remote_access.cc tracing/tracee.cc tracing/trap_action.cc time/vdso.cc memory/vmas.cc
+          time/usage_calls.cc time/usage_calls_code.S
+          tracing/wait_status.cc memory/untracked_writes.cc memory/dirty_page_tracker.cc tracing/abort_sequence.cc
   DEPS ssi::base)

@@ -14,13 +14,13 @@
 
 #include "base/files.h"
 #include "base/taken_away.h"
-#include "process/abort_sequence.h"
-#include "process/cpu_features.h"
-#include "process/cpu_numbers.h"
-#include "process/injector.h"
+#include "process/tracing/abort_sequence.h"
+#include "process/cpu/cpu_features.h"
+#include "process/cpu/cpu_numbers.h"
+#include "process/tracing/injector.h"
 #include "process/kernel.h"
-#include "process/memory.h"
-#include "process/stat_fields.h"
+#include "process/memory/memory.h"
+#include "process/procfs/stat_fields.h"
 
 // Newer than Debian 12's headers (uapi/linux/prctl.h, membarrier.h).
 #ifndef PR_GET_MDWE

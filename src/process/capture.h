@@ -8,10 +8,10 @@
 #include <vector>
 
 #include "base/result.h"
-#include "process/call_runner.h"
+#include "process/tracing/call_runner.h"
 #include "process/image.h"
-#include "process/tracee.h"
-#include "process/vmas.h"
+#include "process/tracing/tracee.h"
+#include "process/memory/vmas.h"
 
 namespace ssi {
 

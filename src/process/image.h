@@ -14,13 +14,13 @@
 #include <vector>
 
 #include "base/ids.h"
-#include "process/devices.h"
-#include "process/extended_state.h"
+#include "process/descriptors/devices.h"
+#include "process/cpu/extended_state.h"
 #include "process/kernel.h"
-#include "process/memory.h"
-#include "process/registers.h"
-#include "process/signal_state.h"
-#include "process/vmas.h"
+#include "process/memory/memory.h"
+#include "process/tracing/registers.h"
+#include "process/signals/signal_state.h"
+#include "process/memory/vmas.h"
 
 namespace ssi {
 

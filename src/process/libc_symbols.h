@@ -6,7 +6,7 @@
 
 #include "base/result.h"
 #include "process/image.h"
-#include "process/memory.h"
+#include "process/memory/memory.h"
 
 namespace ssi {
 

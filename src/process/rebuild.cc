@@ -10,7 +10,7 @@
 #include <algorithm>
 #include <cerrno>
 
-#include "process/agent_site.h"
+#include "process/tracing/agent_site.h"
 #include "process/capture.h"
 #include "process/kernel.h"
 

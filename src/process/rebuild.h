@@ -7,10 +7,10 @@
 #include <vector>
 
 #include "base/result.h"
-#include "process/call_runner.h"
+#include "process/tracing/call_runner.h"
 #include "process/image.h"
-#include "process/signal_state.h"
-#include "process/tracee.h"
+#include "process/signals/signal_state.h"
+#include "process/tracing/tracee.h"
 
 namespace ssi {
 

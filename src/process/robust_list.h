@@ -4,7 +4,7 @@
 
 #include <cstdint>
 
-#include "process/memory.h"
+#include "process/memory/memory.h"
 
 namespace ssi {
 

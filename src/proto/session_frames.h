@@ -66,7 +66,7 @@ inline constexpr FrameType kAskToPost{48};   // G    empty; id: a descriptor
 inline constexpr FrameType kMayPost{49};     // H    empty; id: a descriptor:
                                              //      writes need not wait
 inline constexpr FrameType kMustWait{50};    // H    empty; id: the same again
-inline constexpr FrameType kWrite{51};       // G    process/async_write.h
+inline constexpr FrameType kWrite{51};       // G    process/descriptors/async_write.h
 inline constexpr FrameType kOpenDirectory{52};  // H    OpenDirectory
 inline constexpr FrameType kAskNames{53};    // G    empty
 inline constexpr FrameType kNames{54};       // H    Names
@@ -74,7 +74,7 @@ inline constexpr FrameType kUnmapped{56};    // G    empty; id: a MappedFile
 inline constexpr FrameType kAskNumbers{58};  // G    empty
 inline constexpr FrameType kTakenNumbers{59};  // H    TakenNumbers
 inline constexpr FrameType kOpenedThere{60};   // G H  OpenedThere
-inline constexpr FrameType kRemoteAccess{61};         // G    process/remote_access.h; id: call
+inline constexpr FrameType kRemoteAccess{61};         // G    process/tracing/remote_access.h; id: call
 // Of the camp again.
 inline constexpr FrameType kNeedBytes{
     62};                               // G    empty; id: a file, for as long

@@ -10,7 +10,7 @@
 
 #include "base/unix_socket.h"
 #include "job/processes.h"
-#include "process/threads.h"
+#include "process/procfs/threads.h"
 
 namespace ssi {
 

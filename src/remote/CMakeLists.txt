@@ -1,5 +1,5 @@
 # The init of the sandbox: freestanding, never sanitized, embedded below.
-add_executable(sandbox_init sandbox/sandbox_init.cc ../process/agent_code.S)
+add_executable(sandbox_init sandbox/sandbox_init.cc ../process/tracing/agent_code.S)
 target_include_directories(sandbox_init PRIVATE ${PROJECT_SOURCE_DIR}/src)
 target_compile_options(sandbox_init PRIVATE
   $<$<COMPILE_LANGUAGE:CXX>:-Os;-ffreestanding;-fno-exceptions;-fno-rtti>

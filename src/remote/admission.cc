@@ -7,8 +7,8 @@
 #include "base/clock.h"
 #include "base/files.h"
 #include "migration/compatibility.h"
-#include "process/cpu_features.h"
-#include "process/linker_save_area.h"
+#include "process/cpu/cpu_features.h"
+#include "process/cpu/linker_save_area.h"
 #include "remote/missing_feature.h"
 #include "supervisor/call_payload.h"
 

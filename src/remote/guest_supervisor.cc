@@ -12,7 +12,7 @@
 #include "base/log.h"
 #include "base/paths.h"
 #include "base/reserve.h"
-#include "process/private_memory.h"
+#include "process/procfs/private_memory.h"
 #include "proto/key.h"
 #include "proto/message.h"
 #include "proto/tls.h"

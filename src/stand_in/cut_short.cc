@@ -2,10 +2,10 @@
 
 #include <cerrno>
 
-#include "process/devices.h"
-#include "process/file_kind.h"
+#include "process/descriptors/devices.h"
+#include "process/descriptors/file_kind.h"
 #include "process/kernel.h"
-#include "process/socket_state.h"
+#include "process/descriptors/socket_state.h"
 #include "supervisor/call_table.h"
 #include "supervisor/process_memory.h"
 #include "supervisor/transfers.h"

@@ -12,8 +12,8 @@
 
 #include "fs/local_file_system.h"
 #include "fs/look_at_file.h"
-#include "process/proc_numbers.h"
-#include "process/vmas.h"
+#include "process/procfs/proc_numbers.h"
+#include "process/memory/vmas.h"
 
 namespace ssi {
 namespace {

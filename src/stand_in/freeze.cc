@@ -7,11 +7,11 @@
 #include <utility>
 
 #include "migration/limits.h"
-#include "process/cpu_time.h"
-#include "process/signal_queues.h"
-#include "process/thread_call.h"
-#include "process/threads.h"
-#include "process/tracee.h"
+#include "process/time/cpu_time.h"
+#include "process/signals/signal_queues.h"
+#include "process/procfs/thread_call.h"
+#include "process/procfs/threads.h"
+#include "process/tracing/tracee.h"
 #include "stand_in/cut_short.h"
 #include "stand_in/restarted_call.h"
 #include "stand_in/sleep_mark.h"

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "process/kernel.h"
-#include "process/signal_queues.h"
+#include "process/signals/signal_queues.h"
 #include "stand_in/traced_run.h"
 #include "supervisor/process_memory.h"
 

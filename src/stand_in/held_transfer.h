@@ -6,8 +6,8 @@
 
 #include "base/result.h"
 #include "process/image.h"
-#include "process/registers.h"
-#include "process/tracee.h"
+#include "process/tracing/registers.h"
+#include "process/tracing/tracee.h"
 #include "supervisor/transfers.h"
 
 namespace ssi {

@@ -4,7 +4,7 @@
 
 #include <cerrno>
 
-#include "process/signal_queues.h"
+#include "process/signals/signal_queues.h"
 #include "stand_in/cut_short.h"
 #include "stand_in/traced_run.h"
 #include "supervisor/timed_calls.h"

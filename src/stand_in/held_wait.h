@@ -8,8 +8,8 @@
 #include "base/clock.h"
 #include "process/image.h"
 #include "process/kernel.h"
-#include "process/registers.h"
-#include "process/tracee.h"
+#include "process/tracing/registers.h"
+#include "process/tracing/tracee.h"
 
 namespace ssi {
 

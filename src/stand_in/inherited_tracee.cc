@@ -6,8 +6,8 @@
 
 #include <cstdint>
 
-#include "process/memory.h"
-#include "process/tracee.h"
+#include "process/memory/memory.h"
+#include "process/tracing/tracee.h"
 
 namespace ssi {
 

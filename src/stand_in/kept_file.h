@@ -7,9 +7,9 @@
 
 #include "base/result.h"
 #include "base/unique_fd.h"
-#include "process/call_runner.h"
-#include "process/memory.h"
-#include "process/vmas.h"
+#include "process/tracing/call_runner.h"
+#include "process/memory/memory.h"
+#include "process/memory/vmas.h"
 
 namespace ssi {
 

@@ -11,7 +11,7 @@
 #include "base/unique_fd.h"
 #include "fs/hash_cache.h"
 #include "process/image.h"
-#include "process/vmas.h"
+#include "process/memory/vmas.h"
 #include "stand_in/file_versions.h"
 #include "stand_in/kept_file.h"
 

@@ -19,10 +19,10 @@
 #include "base/unique_fd.h"
 #include "migration/limits.h"
 #include "process/kernel.h"
-#include "process/proc_numbers.h"
-#include "process/stat_fields.h"
-#include "process/status_text.h"
-#include "process/threads.h"
+#include "process/procfs/proc_numbers.h"
+#include "process/procfs/stat_fields.h"
+#include "process/procfs/status_text.h"
+#include "process/procfs/threads.h"
 #include "stand_in/yama.h"
 
 namespace ssi {

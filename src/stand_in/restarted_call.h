@@ -12,8 +12,8 @@
 #include <string_view>
 
 #include "base/ids.h"
-#include "process/registers.h"
-#include "process/thread_call.h"
+#include "process/tracing/registers.h"
+#include "process/procfs/thread_call.h"
 
 namespace ssi {
 

@@ -11,8 +11,8 @@
 
 #include <spdlog/fmt/fmt.h>
 
-#include "process/stat_fields.h"
-#include "process/threads.h"
+#include "process/procfs/stat_fields.h"
+#include "process/procfs/threads.h"
 
 namespace ssi {
 

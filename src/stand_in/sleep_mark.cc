@@ -8,8 +8,8 @@
 #include <string_view>
 
 #include "base/files.h"
-#include "process/socket_state.h"
-#include "process/stat_fields.h"
+#include "process/descriptors/socket_state.h"
+#include "process/procfs/stat_fields.h"
 #include "supervisor/call_table.h"
 #include "supervisor/process_memory.h"
 #include "supervisor/timed_calls.h"

@@ -12,7 +12,7 @@
 
 #include "base/ids.h"
 #include "process/image.h"
-#include "process/thread_call.h"
+#include "process/procfs/thread_call.h"
 #include "stand_in/held_wait.h"
 
 namespace ssi {

@@ -8,12 +8,12 @@
 
 #include "base/fault.h"
 #include "process/capture.h"
-#include "process/cpu_clocks.h"
-#include "process/leave_vdso.h"
-#include "process/retained_pages.h"
-#include "process/memory_runs.h"
-#include "process/page_reader.h"
-#include "process/stop_again.h"
+#include "process/time/cpu_clocks.h"
+#include "process/time/leave_vdso.h"
+#include "process/memory/retained_pages.h"
+#include "process/memory/memory_runs.h"
+#include "process/memory/page_reader.h"
+#include "process/tracing/stop_again.h"
 #include "stand_in/cut_short.h"
 #include "stand_in/trace_options.h"
 

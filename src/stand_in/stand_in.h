@@ -17,16 +17,16 @@
 #include "base/clock.h"
 #include "base/ids.h"
 #include "base/result.h"
-#include "process/agent_site.h"
-#include "process/call_runner.h"
-#include "process/cpu_timers.h"
+#include "process/tracing/agent_site.h"
+#include "process/tracing/call_runner.h"
+#include "process/time/cpu_timers.h"
 #include "process/image.h"
-#include "process/page_scan.h"
+#include "process/memory/page_scan.h"
 #include "process/rebuild.h"
-#include "process/signal_order.h"
-#include "process/staging_area.h"
-#include "process/tracee.h"
-#include "process/dirty_page_tracker.h"
+#include "process/signals/signal_order.h"
+#include "process/memory/staging_area.h"
+#include "process/tracing/tracee.h"
+#include "process/memory/dirty_page_tracker.h"
 #include "stand_in/freeze.h"
 #include "stand_in/mapped_files.h"
 #include "stand_in/stand_in_thread.h"
@@ -82,7 +82,7 @@ class StandIn {
   // but the kernel's pages, agent, argv and environ, kept mappings, and what a
   // call that waits here points to. Whatever fails, all the rest is done: the
   // process computes elsewhere already, and the stand-in can serve it.
-  // Its large areas may be left (process/retained_pages.h), until FinishRefill.
+  // Its large areas may be left (process/memory/retained_pages.h), until FinishRefill.
   enum class Pages : std::uint8_t { kFreed, kLeft };
   Status Empty(Pages pages = Pages::kFreed);
   [[nodiscard]] const StagingArea& left() const { return left_; }
@@ -148,7 +148,7 @@ class StandIn {
   Status TakeStaged(const StagingArea& staging, const Staged& staged);
   // Unmaps what Refill mapped.
   Status AbortRefill();
-  // Whether its code may be changed (process/usage_calls.h).
+  // Whether its code may be changed (process/time/usage_calls.h).
   enum class Libc : std::uint8_t { kPatch, kLeaveAlone };
   // Contents are there: final protections and states. `current`: the signal
   // actions that the stand-in has now. `timers`: what it has again.

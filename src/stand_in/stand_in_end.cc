@@ -9,9 +9,9 @@
 #include <spdlog/spdlog.h>
 
 #include "base/fault.h"
-#include "process/peak_rss.h"
-#include "process/signal_queues.h"
-#include "process/stop_again.h"
+#include "process/procfs/peak_rss.h"
+#include "process/signals/signal_queues.h"
+#include "process/tracing/stop_again.h"
 #include "stand_in/cut_short.h"
 #include "stand_in/stand_in.h"
 #include "stand_in/traced_run.h"

@@ -1,6 +1,6 @@
 // A child of a stand-in, which is one from its first moment.
 #include "base/fault.h"
-#include "process/injector.h"
+#include "process/tracing/injector.h"
 #include "stand_in/stand_in.h"
 #include "stand_in/trace_options.h"
 

@@ -7,8 +7,8 @@
 #include <algorithm>
 #include <cerrno>
 
-#include "process/call_runner.h"
-#include "process/memory_runs.h"
+#include "process/tracing/call_runner.h"
+#include "process/memory/memory_runs.h"
 #include "process/robust_list.h"
 #include "stand_in/file_writers.h"
 #include "stand_in/kept_file.h"

@@ -6,7 +6,7 @@
 #include <cstring>
 
 #include "process/capture.h"
-#include "process/signal_order.h"
+#include "process/signals/signal_order.h"
 #include "stand_in/cut_short.h"
 #include "stand_in/restarted_call.h"
 #include "stand_in/sleep_mark.h"

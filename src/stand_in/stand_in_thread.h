@@ -9,10 +9,10 @@
 
 #include "base/ids.h"
 #include "base/result.h"
-#include "process/agent_window.h"
+#include "process/tracing/agent_window.h"
 #include "process/image.h"
-#include "process/injector.h"
-#include "process/tracee.h"
+#include "process/tracing/injector.h"
+#include "process/tracing/tracee.h"
 #include "stand_in/held_wait.h"
 
 namespace ssi {

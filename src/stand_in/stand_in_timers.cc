@@ -4,7 +4,7 @@
 #include <utility>
 #include <vector>
 
-#include "process/signal_queues.h"
+#include "process/signals/signal_queues.h"
 #include "stand_in/stand_in.h"
 
 namespace ssi {

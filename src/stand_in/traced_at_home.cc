@@ -1,6 +1,6 @@
 #include "stand_in/traced_at_home.h"
 
-#include "process/threads.h"
+#include "process/procfs/threads.h"
 #include "stand_in/cut_short.h"
 #include "stand_in/sleep_mark.h"
 #include "stand_in/trace_options.h"

@@ -7,8 +7,8 @@
 
 #include "base/ids.h"
 #include "process/image.h"
-#include "process/registers.h"
-#include "process/tracee.h"
+#include "process/tracing/registers.h"
+#include "process/tracing/tracee.h"
 #include "stand_in/held_transfer.h"
 #include "stand_in/held_wait.h"
 

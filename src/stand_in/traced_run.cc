@@ -14,11 +14,11 @@
 #include <spdlog/spdlog.h>
 
 #include "base/files.h"
-#include "process/auxiliary_vector.h"
-#include "process/injector.h"
-#include "process/memory.h"
-#include "process/signal_queues.h"
-#include "process/vmas.h"
+#include "process/procfs/auxiliary_vector.h"
+#include "process/tracing/injector.h"
+#include "process/memory/memory.h"
+#include "process/signals/signal_queues.h"
+#include "process/memory/vmas.h"
 #include "stand_in/cut_short.h"
 
 namespace ssi {

@@ -9,7 +9,7 @@
 
 #include "base/ids.h"
 #include "base/result.h"
-#include "process/tracee.h"
+#include "process/tracing/tracee.h"
 
 namespace ssi {
 

@@ -90,7 +90,7 @@ enum ReplyFlags : std::uint8_t {
   // read is followed by the next one.
   kRegularFile = 1,
   // The call's descriptor is of a file in /proc that is about the memory of the
-  // process itself (process/own_file.h): the buffers are no argument's, but an
+  // process itself (process/procfs/own_file.h): the buffers are no argument's, but an
   // AskedOwnFile and home's text.
   kOfOwnFile = 2,
   // It is a stream, and the caller waits until all is there: the same, and it

@@ -7,7 +7,7 @@
 #include <optional>
 
 #include "base/result.h"
-#include "process/registers.h"
+#include "process/tracing/registers.h"
 
 namespace ssi {
 

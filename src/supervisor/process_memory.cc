@@ -10,7 +10,7 @@
 #include <fmt/format.h>
 
 #include "process/kernel.h"
-#include "process/memory.h"
+#include "process/memory/memory.h"
 
 namespace ssi {
 

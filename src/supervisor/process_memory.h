@@ -2,7 +2,7 @@
 #define SSI_SUPERVISOR_PROCESS_MEMORY_H_
 
 #include "base/ids.h"
-#include "process/vmas.h"
+#include "process/memory/vmas.h"
 #include "supervisor/guest_memory.h"
 
 namespace ssi {

@@ -1,11 +1,11 @@
-// Calls of a guest whose shared memory is at home (process/remote_access.h). Guests
+// Calls of a guest whose shared memory is at home (process/tracing/remote_access.h). Guests
 // without any know nothing of this.
 #ifndef SSI_SUPERVISOR_SHARED_MEMORY_H_
 #define SSI_SUPERVISOR_SHARED_MEMORY_H_
 
 #include <span>
 
-#include "process/memory.h"
+#include "process/memory/memory.h"
 #include "supervisor/call_table.h"
 #include "supervisor/filter.h"
 

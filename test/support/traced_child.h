@@ -11,9 +11,9 @@
 
 #include <catch2/catch.hpp>
 
-#include "process/injector.h"
-#include "process/tracee.h"
-#include "process/vmas.h"
+#include "process/tracing/injector.h"
+#include "process/tracing/tracee.h"
+#include "process/memory/vmas.h"
 
 namespace ssi::test {
 

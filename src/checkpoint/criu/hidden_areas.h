@@ -8,7 +8,7 @@
 #include "base/result.h"
 #include "base/unique_fd.h"
 #include "checkpoint/criu/hidden_list.h"
-#include "process/memory.h"
+#include "process/memory/memory.h"
 
 namespace ssi::checkpoint {
 

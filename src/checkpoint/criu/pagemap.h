@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "base/result.h"
-#include "process/memory.h"
+#include "process/memory/memory.h"
 
 namespace ssi::checkpoint {
 

@@ -12,7 +12,7 @@
 #include "checkpoint/criu/criu_client.h"
 #include "checkpoint/criu/hidden_areas.h"
 #include "checkpoint/space/job_place.h"
-#include "process/memory.h"
+#include "process/memory/memory.h"
 
 namespace ssi::checkpoint {
 

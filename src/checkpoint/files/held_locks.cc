@@ -9,8 +9,8 @@
 
 #include "base/files.h"
 #include "checkpoint/processes/still_job.h"
-#include "process/threads.h"
-#include "process/tracee.h"
+#include "process/procfs/threads.h"
+#include "process/tracing/tracee.h"
 
 namespace ssi::checkpoint {
 

@@ -17,7 +17,7 @@
 #include "checkpoint/streams/saved_streams.h"
 #include "fs/look_at_file.h"
 #include "fs/same_file.h"
-#include "process/status_text.h"
+#include "process/procfs/status_text.h"
 
 namespace ssi::checkpoint {
 namespace {

@@ -16,7 +16,7 @@
 #include "fs/mounts.h"
 #include "fs/same_file.h"
 #include "fs/within.h"
-#include "process/status_text.h"
+#include "process/procfs/status_text.h"
 
 namespace ssi::checkpoint {
 

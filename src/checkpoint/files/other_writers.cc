@@ -14,9 +14,9 @@
 #include "base/files.h"
 #include "checkpoint/files/find_files.h"
 #include "fs/look_at_file.h"
-#include "process/stat_fields.h"
-#include "process/threads.h"
-#include "process/vmas.h"
+#include "process/procfs/stat_fields.h"
+#include "process/procfs/threads.h"
+#include "process/memory/vmas.h"
 
 namespace ssi::checkpoint {
 

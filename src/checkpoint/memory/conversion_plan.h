@@ -9,7 +9,7 @@
 #include "base/ids.h"
 #include "checkpoint/manifest.pb.h"
 #include "checkpoint/processes/process_facts.h"
-#include "process/vmas.h"
+#include "process/memory/vmas.h"
 
 namespace ssi::checkpoint {
 

@@ -15,9 +15,9 @@
 
 #include "base/unique_fd.h"
 #include "checkpoint/processes/held_process.h"
-#include "process/memory.h"
-#include "process/page_reader.h"
-#include "process/page_scan.h"
+#include "process/memory/memory.h"
+#include "process/memory/page_reader.h"
+#include "process/memory/page_scan.h"
 
 namespace ssi::checkpoint {
 

@@ -15,8 +15,8 @@
 #include "checkpoint/processes/held_process.h"
 #include "checkpoint/space/fork_into.h"
 #include "process/kernel.h"
-#include "process/page_scan.h"
-#include "process/stat_fields.h"
+#include "process/memory/page_scan.h"
+#include "process/procfs/stat_fields.h"
 
 extern "C" {
 extern const std::byte ssi_snapshot_code[];      // NOLINT: assembler names

@@ -8,8 +8,8 @@
 #include "base/ids.h"
 #include "base/result.h"
 #include "base/unique_fd.h"
-#include "process/memory.h"
-#include "process/vmas.h"
+#include "process/memory/memory.h"
+#include "process/memory/vmas.h"
 
 namespace ssi::checkpoint {
 

@@ -11,9 +11,9 @@
 #include "checkpoint/criu/pagemap.h"
 #include "checkpoint/store/compressor.h"
 #include "checkpoint/store/packing.h"
-#include "process/large_areas.h"
-#include "process/memory_runs.h"
-#include "process/page_scan.h"
+#include "process/memory/large_areas.h"
+#include "process/memory/memory_runs.h"
+#include "process/memory/page_scan.h"
 
 namespace ssi::checkpoint {
 

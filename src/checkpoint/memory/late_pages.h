@@ -9,7 +9,7 @@
 #include "base/result.h"
 #include "checkpoint/criu/prepared_dump.h"
 #include "checkpoint/memory/fork_snapshot.h"
-#include "process/vmas.h"
+#include "process/memory/vmas.h"
 
 namespace ssi::checkpoint {
 

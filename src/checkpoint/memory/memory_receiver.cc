@@ -9,8 +9,8 @@
 
 #include "checkpoint/processes/held_process.h"
 #include "checkpoint/space/fork_into.h"
-#include "process/memory_runs.h"
-#include "process/vmas.h"
+#include "process/memory/memory_runs.h"
+#include "process/memory/vmas.h"
 
 namespace ssi::checkpoint {
 

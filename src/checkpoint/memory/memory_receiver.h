@@ -13,7 +13,7 @@
 #include "base/result.h"
 #include "checkpoint/memory/memory_frames.h"
 #include "checkpoint/memory/memory_store.h"
-#include "process/memory.h"
+#include "process/memory/memory.h"
 
 namespace ssi::checkpoint {
 

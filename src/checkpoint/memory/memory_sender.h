@@ -13,9 +13,9 @@
 #include "base/result.h"
 #include "checkpoint/criu/prepared_dump.h"
 #include "checkpoint/memory/memory_frames.h"
-#include "process/memory.h"
-#include "process/pre_copy_rounds.h"
-#include "process/vmas.h"
+#include "process/memory/memory.h"
+#include "process/memory/pre_copy_rounds.h"
+#include "process/memory/vmas.h"
 
 namespace ssi::checkpoint {
 

@@ -13,8 +13,8 @@
 #include "base/unique_fd.h"
 #include "checkpoint/processes/hidden_ends.h"
 #include "checkpoint/processes/process_tree.h"
-#include "process/status_text.h"
-#include "process/threads.h"
+#include "process/procfs/status_text.h"
+#include "process/procfs/threads.h"
 
 namespace ssi::checkpoint {
 

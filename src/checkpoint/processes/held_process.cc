@@ -12,9 +12,9 @@
 
 #include "checkpoint/processes/still_job.h"
 #include "process/kernel.h"
-#include "process/memory.h"
-#include "process/threads.h"
-#include "process/vmas.h"
+#include "process/memory/memory.h"
+#include "process/procfs/threads.h"
+#include "process/memory/vmas.h"
 
 namespace ssi::checkpoint {
 

@@ -9,8 +9,8 @@
 
 #include "base/ids.h"
 #include "base/result.h"
-#include "process/injector.h"
-#include "process/tracee.h"
+#include "process/tracing/injector.h"
+#include "process/tracing/tracee.h"
 
 namespace ssi::checkpoint {
 

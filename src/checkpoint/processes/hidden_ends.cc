@@ -9,8 +9,8 @@
 #include "checkpoint/processes/held_process.h"
 #include "checkpoint/processes/process_tree.h"
 #include "checkpoint/processes/still_job.h"
-#include "process/memory.h"
-#include "process/stat_fields.h"
+#include "process/memory/memory.h"
+#include "process/procfs/stat_fields.h"
 
 namespace ssi::checkpoint {
 

@@ -5,7 +5,7 @@
 #include <algorithm>
 
 #include "base/files.h"
-#include "process/stat_fields.h"
+#include "process/procfs/stat_fields.h"
 
 namespace ssi::checkpoint {
 

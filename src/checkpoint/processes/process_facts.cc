@@ -8,7 +8,7 @@
 #include <optional>
 
 #include "base/files.h"
-#include "process/status_text.h"
+#include "process/procfs/status_text.h"
 
 namespace ssi::checkpoint {
 

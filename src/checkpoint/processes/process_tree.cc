@@ -10,8 +10,8 @@
 
 #include "base/clock.h"
 #include "base/files.h"
-#include "process/stat_fields.h"
-#include "process/threads.h"
+#include "process/procfs/stat_fields.h"
+#include "process/procfs/threads.h"
 
 namespace ssi::checkpoint {
 

@@ -12,9 +12,9 @@
 #include "checkpoint/processes/held_process.h"
 #include "checkpoint/processes/process_tree.h"
 #include "checkpoint/processes/stop_notices.h"
-#include "process/stat_fields.h"
-#include "process/status_text.h"
-#include "process/threads.h"
+#include "process/procfs/stat_fields.h"
+#include "process/procfs/status_text.h"
+#include "process/procfs/threads.h"
 
 namespace ssi::checkpoint {
 

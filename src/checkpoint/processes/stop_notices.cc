@@ -8,9 +8,9 @@
 
 #include "base/files.h"
 #include "checkpoint/processes/held_process.h"
-#include "process/memory.h"
-#include "process/stat_fields.h"
-#include "process/status_text.h"
+#include "process/memory/memory.h"
+#include "process/procfs/stat_fields.h"
+#include "process/procfs/status_text.h"
 
 namespace ssi::checkpoint {
 

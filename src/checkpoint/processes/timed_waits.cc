@@ -14,10 +14,10 @@
 #include "checkpoint/processes/last_sleep.h"
 #include "checkpoint/processes/still_job.h"
 #include "process/kernel.h"
-#include "process/memory.h"
-#include "process/status_text.h"
-#include "process/thread_call.h"
-#include "process/threads.h"
+#include "process/memory/memory.h"
+#include "process/procfs/status_text.h"
+#include "process/procfs/thread_call.h"
+#include "process/procfs/threads.h"
 
 namespace ssi::checkpoint {
 

@@ -22,8 +22,8 @@
 #include "base/unique_fd.h"
 #include "checkpoint/processes/held_process.h"
 #include "checkpoint/processes/process_facts.h"
-#include "process/stat_fields.h"
-#include "process/status_text.h"
+#include "process/procfs/stat_fields.h"
+#include "process/procfs/status_text.h"
 
 namespace ssi::checkpoint {
 

@@ -11,7 +11,7 @@
 #include "checkpoint/processes/process_tree.h"
 #include "fs/look_at_file.h"
 #include "fs/mounts.h"
-#include "process/descriptions.h"
+#include "process/descriptors/descriptions.h"
 
 namespace ssi::checkpoint {
 

@@ -11,7 +11,7 @@
 #include "base/files.h"
 #include "files/away/open_here.h"
 #include "migration/image_wire.h"
-#include "process/status_text.h"
+#include "process/procfs/status_text.h"
 #include "proto/message.h"
 #include "proto/session_frames.h"
 #include "supervisor/file_filter.h"

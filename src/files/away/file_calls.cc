@@ -17,9 +17,9 @@
 
 #include "base/files.h"
 #include "process/kernel.h"
-#include "process/memory.h"
-#include "process/async_write.h"
-#include "process/private_memory.h"
+#include "process/memory/memory.h"
+#include "process/descriptors/async_write.h"
+#include "process/procfs/private_memory.h"
 #include "proto/session_frames.h"
 #include "supervisor/call_table.h"
 

@@ -14,7 +14,7 @@
 #include "fs/hash_cache.h"
 #include "fs/shared_directories.h"
 #include "process/image.h"
-#include "process/memory.h"
+#include "process/memory/memory.h"
 
 namespace ssi {
 

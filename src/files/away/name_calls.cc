@@ -11,7 +11,7 @@
 #include <utility>
 
 #include "files/away/name_actions.h"
-#include "process/memory.h"
+#include "process/memory/memory.h"
 
 namespace ssi {
 

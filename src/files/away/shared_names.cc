@@ -11,7 +11,7 @@
 #include "base/files.h"
 #include "fs/look_at_file.h"
 #include "fs/same_file.h"
-#include "process/file_rights.h"
+#include "process/procfs/file_rights.h"
 
 namespace ssi {
 

@@ -16,7 +16,7 @@
 #include "base/files.h"
 #include "fs/look_at_file.h"
 #include "process/kernel.h"
-#include "process/status_text.h"
+#include "process/procfs/status_text.h"
 #include "proto/message.h"
 #include "proto/session_frames.h"
 

@@ -15,7 +15,7 @@
 #include "files/fast_path/unwind.h"
 #include "process/image.h"
 #include "process/kernel.h"
-#include "process/vmas.h"
+#include "process/memory/vmas.h"
 
 namespace ssi {
 

@@ -10,7 +10,7 @@
 #include "files/away/ties.h"
 #include "files/fast_path/syscall_patcher.h"
 #include "files/fast_path/shared_page.h"
-#include "process/tracee.h"
+#include "process/tracing/tracee.h"
 
 namespace ssi {
 

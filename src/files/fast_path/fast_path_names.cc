@@ -12,7 +12,7 @@
 
 #include <spdlog/spdlog.h>
 
-#include "process/memory.h"
+#include "process/memory/memory.h"
 
 namespace ssi {
 

@@ -8,8 +8,8 @@
 #include <span>
 #include <vector>
 
-#include "process/memory.h"
-#include "process/registers.h"
+#include "process/memory/memory.h"
+#include "process/tracing/registers.h"
 
 namespace ssi::fast_path {
 

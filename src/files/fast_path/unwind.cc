@@ -6,7 +6,7 @@
 #include <atomic>
 #include <cstring>
 
-#include "process/memory.h"
+#include "process/memory/memory.h"
 
 extern "C" {
 // handler_blob.S

@@ -8,7 +8,7 @@
 
 #include "base/ids.h"
 #include "files/fast_path/shared_page.h"
-#include "process/registers.h"
+#include "process/tracing/registers.h"
 
 namespace ssi::fast_path {
 

@@ -8,7 +8,7 @@
 #include "files/away/ties.h"
 #include "files/file_table.h"
 #include "files/fast_path/shared_page.h"
-#include "process/async_write.h"
+#include "process/descriptors/async_write.h"
 
 namespace ssi {
 

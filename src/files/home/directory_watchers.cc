@@ -14,7 +14,7 @@
 #include "fs/file_watch.h"
 #include "fs/look_at_file.h"
 #include "fs/within.h"
-#include "process/proc_numbers.h"
+#include "process/procfs/proc_numbers.h"
 
 namespace ssi {
 namespace {

@@ -14,11 +14,11 @@
 #include <fmt/format.h>
 
 #include "base/files.h"
-#include "process/descriptions.h"
-#include "process/stat_fields.h"
-#include "process/status_text.h"
-#include "process/thread_call.h"
-#include "process/threads.h"
+#include "process/descriptors/descriptions.h"
+#include "process/procfs/stat_fields.h"
+#include "process/procfs/status_text.h"
+#include "process/procfs/thread_call.h"
+#include "process/procfs/threads.h"
 
 namespace ssi {
 

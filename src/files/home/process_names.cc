@@ -18,11 +18,11 @@
 #include "fs/look_at_file.h"
 #include "fs/mounts.h"
 #include "fs/same_file.h"
-#include "process/descriptions.h"
-#include "process/file_rights.h"
-#include "process/stat_fields.h"
-#include "process/status_text.h"
-#include "process/threads.h"
+#include "process/descriptors/descriptions.h"
+#include "process/procfs/file_rights.h"
+#include "process/procfs/stat_fields.h"
+#include "process/procfs/status_text.h"
+#include "process/procfs/threads.h"
 #include "supervisor/own_numbers.h"
 
 namespace ssi {

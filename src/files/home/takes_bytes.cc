@@ -13,7 +13,7 @@
 
 #include "files/home/open_files.h"
 #include "fs/local_file_system.h"
-#include "process/descriptions.h"
+#include "process/descriptors/descriptions.h"
 
 namespace ssi {
 

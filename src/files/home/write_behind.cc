@@ -10,7 +10,7 @@
 #include "base/reserve.h"
 #include "files/home/open_files.h"
 #include "files/home/takes_bytes.h"
-#include "process/async_write.h"
+#include "process/descriptors/async_write.h"
 #include "supervisor/call_payload.h"
 #include "supervisor/file_use.h"
 

@@ -14,7 +14,7 @@
 #include "job/stats.h"
 #include "node/adopting/employer.h"
 #include "node/control/job_requests.h"
-#include "process/threads.h"
+#include "process/procfs/threads.h"
 #include "stand_in/movable.h"
 #include "stand_in/yama.h"
 

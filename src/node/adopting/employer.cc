@@ -6,7 +6,7 @@
 #include <cerrno>
 
 #include "job/processes.h"
-#include "process/stat_fields.h"
+#include "process/procfs/stat_fields.h"
 
 namespace ssi {
 

@@ -15,9 +15,9 @@
 
 #include "base/unique_fd.h"
 #include "job/processes.h"
-#include "process/proc_numbers.h"
-#include "process/sched_time.h"
-#include "process/stat_fields.h"
+#include "process/procfs/proc_numbers.h"
+#include "process/procfs/sched_time.h"
+#include "process/procfs/stat_fields.h"
 
 namespace ssi {
 

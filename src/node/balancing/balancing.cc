@@ -9,7 +9,7 @@
 #include "node/balancing/job_hints.h"
 #include "node/balancing/program.h"
 #include "node/balancing/views.h"
-#include "process/cpu_features.h"
+#include "process/cpu/cpu_features.h"
 
 namespace ssi {
 

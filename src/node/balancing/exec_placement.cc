@@ -10,7 +10,7 @@
 #include "balancer/several.h"
 #include "node/balancing/home_counters.h"
 #include "node/balancing/job_hints.h"
-#include "process/private_memory.h"
+#include "process/procfs/private_memory.h"
 
 namespace ssi {
 

@@ -12,7 +12,7 @@
 
 #include "base/files.h"
 #include "fs/same_file.h"
-#include "process/stat_fields.h"
+#include "process/procfs/stat_fields.h"
 
 namespace ssi {
 

@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "base/cpus.h"
-#include "process/stat_fields.h"
-#include "process/threads.h"
+#include "process/procfs/stat_fields.h"
+#include "process/procfs/threads.h"
 
 namespace ssi {
 

@@ -6,10 +6,10 @@
 #include "job/processes.h"
 #include "node/balancing/home_counters.h"
 #include "node/balancing/program.h"
-#include "process/cpu_time.h"
-#include "process/sched_time.h"
-#include "process/stat_fields.h"
-#include "process/threads.h"
+#include "process/time/cpu_time.h"
+#include "process/procfs/sched_time.h"
+#include "process/procfs/stat_fields.h"
+#include "process/procfs/threads.h"
 
 namespace ssi {
 

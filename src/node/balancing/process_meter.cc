@@ -5,8 +5,8 @@
 
 #include "base/clock.h"
 #include "node/balancing/program.h"
-#include "process/sched_time.h"
-#include "process/stat_fields.h"
+#include "process/procfs/sched_time.h"
+#include "process/procfs/stat_fields.h"
 
 namespace ssi {
 

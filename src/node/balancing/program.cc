@@ -12,7 +12,7 @@
 
 #include "base/files.h"
 #include "base/utf8.h"
-#include "process/auxiliary_vector.h"
+#include "process/procfs/auxiliary_vector.h"
 
 namespace ssi {
 

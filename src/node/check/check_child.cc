@@ -16,7 +16,7 @@
 #include <type_traits>
 
 #include "base/unique_fd.h"
-#include "process/wait_status.h"
+#include "process/tracing/wait_status.h"
 
 namespace ssi {
 

@@ -12,7 +12,7 @@
 #include <utility>
 
 #include "base/unix_socket.h"
-#include "process/wait_status.h"
+#include "process/tracing/wait_status.h"
 
 namespace ssi {
 

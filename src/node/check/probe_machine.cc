@@ -23,8 +23,8 @@
 #include "base/unique_fd.h"
 #include "node/check/check_probes.h"
 #include "node/check/probe_helper.h"
-#include "process/agent_window.h"
-#include "process/cpuid_trap.h"
+#include "process/tracing/agent_window.h"
+#include "process/cpu/cpuid_trap.h"
 
 namespace ssi::probes {
 

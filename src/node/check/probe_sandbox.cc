@@ -22,9 +22,9 @@
 #include "files/away/file_server.h"
 #include "node/check/check_probes.h"
 #include "node/check/probe_helper.h"
-#include "process/agent_site.h"
-#include "process/memory.h"
-#include "process/tracee.h"
+#include "process/tracing/agent_site.h"
+#include "process/memory/memory.h"
+#include "process/tracing/tracee.h"
 #include "remote/sandbox/sandbox.h"
 
 namespace ssi::probes {

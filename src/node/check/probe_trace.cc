@@ -14,10 +14,10 @@
 #include "base/unique_fd.h"
 #include "node/check/check_probes.h"
 #include "node/check/probe_helper.h"
-#include "process/injector.h"
-#include "process/memory.h"
-#include "process/tracee.h"
-#include "process/vmas.h"
+#include "process/tracing/injector.h"
+#include "process/memory/memory.h"
+#include "process/tracing/tracee.h"
+#include "process/memory/vmas.h"
 
 namespace ssi::probes {
 

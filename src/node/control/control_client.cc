@@ -6,7 +6,7 @@
 
 #include "base/message_socket.h"
 #include "base/unix_socket.h"
-#include "process/sched_time.h"
+#include "process/procfs/sched_time.h"
 #include "proto/control_message.h"
 #include "proto/find_daemon.h"
 #include "proto/message.h"

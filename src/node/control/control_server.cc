@@ -12,8 +12,8 @@
 
 #include "base/files.h"
 #include "base/unix_socket.h"
-#include "process/stat_fields.h"
-#include "process/status_text.h"
+#include "process/procfs/stat_fields.h"
+#include "process/procfs/status_text.h"
 #include "proto/message.h"
 
 namespace ssi {

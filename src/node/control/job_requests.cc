@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "base/after.h"
-#include "process/stat_fields.h"
+#include "process/procfs/stat_fields.h"
 #include "proto/frame.h"
 
 namespace ssi {

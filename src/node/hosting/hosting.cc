@@ -12,8 +12,8 @@
 #include "node/hosting/group_limits.h"
 #include "node/hosting/speed.h"
 #include "node/membership/self.h"
-#include "process/retained_pages.h"
-#include "process/private_memory.h"
+#include "process/memory/retained_pages.h"
+#include "process/procfs/private_memory.h"
 
 namespace ssi {
 

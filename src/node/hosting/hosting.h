@@ -45,7 +45,7 @@ class Hosting {
   [[nodiscard]] wire::NodeLoad Load();
   // Tells the guests' hosts what holds now.
   void SetLimits();
-  // Whether processes that leave may leave pages here (process/retained_pages.h).
+  // Whether processes that leave may leave pages here (process/memory/retained_pages.h).
   [[nodiscard]] bool HasSpareMemory() const;
 
  private:

@@ -9,9 +9,9 @@
 #include <fmt/format.h>
 
 #include "node/adopting/employer.h"
-#include "process/proc_numbers.h"
-#include "process/sched_time.h"
-#include "process/stat_fields.h"
+#include "process/procfs/proc_numbers.h"
+#include "process/procfs/sched_time.h"
+#include "process/procfs/stat_fields.h"
 
 namespace ssi {
 

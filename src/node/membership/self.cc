@@ -11,8 +11,8 @@
 #include "base/cpus.h"
 #include "base/files.h"
 #include "node/hosting/group_limits.h"
-#include "process/cpu_features.h"
-#include "process/cpuid_trap.h"
+#include "process/cpu/cpu_features.h"
+#include "process/cpu/cpuid_trap.h"
 #include "proto/version.h"
 #include "remote/sandbox/sandbox_kind.h"
 

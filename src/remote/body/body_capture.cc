@@ -3,10 +3,10 @@
 #include <utility>
 
 #include "base/files.h"
-#include "process/call_runner.h"
+#include "process/tracing/call_runner.h"
 #include "process/capture.h"
-#include "process/page_reader.h"
-#include "process/page_scan.h"
+#include "process/memory/page_reader.h"
+#include "process/memory/page_scan.h"
 #include "remote/body/body.h"
 
 namespace ssi {

@@ -8,7 +8,7 @@
 #include <cstring>
 #include <utility>
 
-#include "process/call_runner.h"
+#include "process/tracing/call_runner.h"
 #include "remote/body/body.h"
 #include "remote/sandbox/sandbox_protocol.h"
 

@@ -9,12 +9,12 @@
 #include <thread>
 #include <utility>
 
-#include "process/call_runner.h"
+#include "process/tracing/call_runner.h"
 #include "process/capture.h"
-#include "process/cpuid_trap.h"
-#include "process/foreign_state.h"
+#include "process/cpu/cpuid_trap.h"
+#include "process/cpu/foreign_state.h"
 #include "process/kernel.h"
-#include "process/threads.h"
+#include "process/procfs/threads.h"
 #include "remote/body/body.h"
 #include "remote/missing_feature.h"
 

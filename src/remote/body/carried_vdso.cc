@@ -8,10 +8,10 @@
 #include <array>
 #include <cstring>
 
-#include "process/agent_site.h"
+#include "process/tracing/agent_site.h"
 #include "process/kernel.h"
-#include "process/leave_vdso.h"
-#include "process/memory.h"
+#include "process/time/leave_vdso.h"
+#include "process/memory/memory.h"
 
 namespace ssi {
 

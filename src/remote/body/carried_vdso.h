@@ -6,11 +6,11 @@
 
 #include "base/ids.h"
 #include "base/result.h"
-#include "process/call_runner.h"
+#include "process/tracing/call_runner.h"
 #include "process/image.h"
-#include "process/tracee.h"
-#include "process/vdso.h"
-#include "process/vmas.h"
+#include "process/tracing/tracee.h"
+#include "process/time/vdso.h"
+#include "process/memory/vmas.h"
 
 namespace ssi {
 

@@ -6,9 +6,9 @@
 #include <algorithm>
 #include <span>
 
-#include "process/cpuid_sites.h"
-#include "process/cpuid_trap.h"
-#include "process/memory.h"
+#include "process/cpu/cpuid_sites.h"
+#include "process/cpu/cpuid_trap.h"
+#include "process/memory/memory.h"
 
 namespace ssi {
 namespace {

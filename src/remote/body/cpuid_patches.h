@@ -7,7 +7,7 @@
 
 #include "base/ids.h"
 #include "base/result.h"
-#include "process/vmas.h"
+#include "process/memory/vmas.h"
 
 namespace ssi {
 

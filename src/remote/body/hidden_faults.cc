@@ -3,10 +3,10 @@
 #include <signal.h>
 #include <sys/syscall.h>
 
-#include "process/cpu_features.h"
-#include "process/cpuid_trap.h"
+#include "process/cpu/cpu_features.h"
+#include "process/cpu/cpuid_trap.h"
 #include "process/kernel.h"
-#include "process/vmas.h"
+#include "process/memory/vmas.h"
 
 namespace ssi {
 

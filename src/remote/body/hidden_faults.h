@@ -1,9 +1,9 @@
 #ifndef SSI_REMOTE_BODY_HIDDEN_FAULTS_H_
 #define SSI_REMOTE_BODY_HIDDEN_FAULTS_H_
 
-#include "process/cpu_table.h"
-#include "process/signal_state.h"
-#include "process/tracee.h"
+#include "process/cpu/cpu_table.h"
+#include "process/signals/signal_state.h"
+#include "process/tracing/tracee.h"
 #include "remote/body/body.h"
 
 namespace ssi {

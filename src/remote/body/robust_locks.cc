@@ -6,7 +6,7 @@
 
 #include <cstdint>
 
-#include "process/memory.h"
+#include "process/memory/memory.h"
 #include "process/robust_list.h"
 
 namespace ssi {

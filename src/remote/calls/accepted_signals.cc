@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "process/signal_order.h"
+#include "process/signals/signal_order.h"
 
 namespace ssi {
 

@@ -10,9 +10,9 @@
 #include <cstring>
 
 #include "process/kernel.h"
-#include "process/memory.h"
-#include "process/signal_frame.h"
-#include "process/thread_call.h"
+#include "process/memory/memory.h"
+#include "process/signals/signal_frame.h"
+#include "process/procfs/thread_call.h"
 
 namespace ssi {
 

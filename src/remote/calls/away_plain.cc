@@ -6,9 +6,9 @@
 #include <cerrno>
 #include <utility>
 
-#include "process/cpu_timers.h"
+#include "process/time/cpu_timers.h"
 #include "process/kernel.h"
-#include "process/memory.h"
+#include "process/memory/memory.h"
 #include "remote/calls/away_calls.h"
 
 namespace ssi {

@@ -11,7 +11,7 @@
 #include <string_view>
 
 #include "base/files.h"
-#include "process/memory.h"
+#include "process/memory/memory.h"
 #include "remote/calls/away_calls.h"
 
 namespace ssi {

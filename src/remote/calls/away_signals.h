@@ -12,7 +12,7 @@
 #include "base/result.h"
 #include "process/change.h"
 #include "process/image.h"
-#include "process/signal_state.h"
+#include "process/signals/signal_state.h"
 #include "proto/session.pb.h"
 #include "remote/calls/accepted_signals.h"
 #include "remote/calls/signalled_guest.h"

@@ -11,7 +11,7 @@
 #include "base/clock.h"
 #include "base/loop.h"
 #include "process/image.h"
-#include "process/remote_access.h"
+#include "process/tracing/remote_access.h"
 #include "proto/frame.h"
 #include "remote/guest/own_file_access.h"
 #include "supervisor/args.h"

@@ -7,7 +7,7 @@
 #include <optional>
 
 #include "base/result.h"
-#include "process/signal_queues.h"
+#include "process/signals/signal_queues.h"
 #include "remote/guest/guest_thread.h"
 
 namespace ssi {

@@ -6,9 +6,9 @@
 #include <algorithm>
 #include <cerrno>
 
-#include "process/clock_offsets.h"
+#include "process/time/clock_offsets.h"
 #include "process/kernel.h"
-#include "process/memory.h"
+#include "process/memory/memory.h"
 
 namespace ssi {
 

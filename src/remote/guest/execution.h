@@ -3,7 +3,7 @@
 
 #include <optional>
 
-#include "process/registers.h"
+#include "process/tracing/registers.h"
 #include "proto/session.pb.h"
 #include "supervisor/guest_memory.h"
 

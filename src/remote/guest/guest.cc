@@ -9,7 +9,7 @@
 #include <array>
 #include <cerrno>
 
-#include "process/stat_fields.h"
+#include "process/procfs/stat_fields.h"
 #include "proto/message.h"
 #include "proto/session_frames.h"
 #include "remote/missing_feature.h"

@@ -8,7 +8,7 @@
 
 #include "base/taken_away.h"
 #include "process/kernel.h"
-#include "process/memory.h"
+#include "process/memory/memory.h"
 #include "remote/calls/sleeper.h"
 #include "remote/guest/guest.h"
 

@@ -1,7 +1,7 @@
 // What leaves of a guest when it is moved.
 #include <sys/syscall.h>
 
-#include "process/cpu_time.h"
+#include "process/time/cpu_time.h"
 #include "process/kernel.h"
 #include "remote/guest/guest.h"
 

@@ -12,7 +12,7 @@
 
 #include "base/reserve.h"
 #include "process/kernel.h"
-#include "process/threads.h"
+#include "process/procfs/threads.h"
 #include "remote/body/robust_locks.h"
 #include "remote/guest/execution.h"
 #include "remote/guest/guest.h"

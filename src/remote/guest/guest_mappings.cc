@@ -5,7 +5,7 @@
 
 #include <spdlog/spdlog.h>
 
-#include "process/vmas.h"
+#include "process/memory/vmas.h"
 #include "proto/session_frames.h"
 #include "remote/guest/guest.h"
 

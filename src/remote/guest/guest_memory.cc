@@ -1,6 +1,6 @@
 // A guest as one of those that share memory (remote/memory/remote_job_memory.h). A
 // thread that uses bytes which are at home stands still until home has executed
-// that instruction (process/remote_access.h), or until the bytes are here.
+// that instruction (process/tracing/remote_access.h), or until the bytes are here.
 #include <linux/futex.h>
 #include <signal.h>
 #include <sys/syscall.h>

@@ -4,9 +4,9 @@
 
 #include "base/fault.h"
 #include "migration/image_wire.h"
-#include "process/cpu_features.h"
+#include "process/cpu/cpu_features.h"
 #include "process/kernel.h"
-#include "process/signal_queues.h"
+#include "process/signals/signal_queues.h"
 #include "proto/message.h"
 #include "remote/body/hidden_faults.h"
 #include "remote/guest/guest.h"

@@ -7,8 +7,8 @@
 #include <set>
 
 #include "base/ids.h"
-#include "process/registers.h"
-#include "process/signal_state.h"
+#include "process/tracing/registers.h"
+#include "process/signals/signal_state.h"
 #include "remote/calls/away_calls.h"
 #include "remote/calls/away_signals.h"
 #include "remote/calls/forwarder.h"

@@ -8,7 +8,7 @@
 
 #include "base/check.h"
 #include "process/kernel.h"
-#include "process/signal_queues.h"
+#include "process/signals/signal_queues.h"
 
 namespace ssi {
 

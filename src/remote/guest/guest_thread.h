@@ -5,8 +5,8 @@
 #include <optional>
 
 #include "base/result.h"
-#include "process/registers.h"
-#include "process/tracee.h"
+#include "process/tracing/registers.h"
+#include "process/tracing/tracee.h"
 #include "supervisor/notifications.h"
 
 namespace ssi {

@@ -1,10 +1,10 @@
 // What a guest uses, and what its calls were.
 #include <sys/syscall.h>
 
-#include "process/cpu_time.h"
-#include "process/peak_rss.h"
-#include "process/private_memory.h"
-#include "process/sched_time.h"
+#include "process/time/cpu_time.h"
+#include "process/procfs/peak_rss.h"
+#include "process/procfs/private_memory.h"
+#include "process/procfs/sched_time.h"
 #include "remote/guest/guest.h"
 
 namespace ssi {

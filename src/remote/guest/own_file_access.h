@@ -6,12 +6,12 @@
 #include <span>
 #include <string_view>
 
-#include "process/own_file.h"
+#include "process/procfs/own_file.h"
 
 namespace ssi {
 
 // What is read from and written to the files of /proc in which a guest finds
-// its own memory (process/own_file.h).
+// its own memory (process/procfs/own_file.h).
 class OwnFileAccess {
  public:
   virtual ~OwnFileAccess() = default;

@@ -11,14 +11,14 @@
 
 #include "base/result.h"
 #include "process/image.h"
-#include "process/memory_text.h"
+#include "process/procfs/memory_text.h"
 #include "remote/body/body.h"
 #include "remote/guest/own_file_access.h"
 
 namespace ssi {
 
 // Reads and writes the files of /proc in which a guest finds its own memory
-// (process/own_file.h), after home has allowed it: the truth about the memory
+// (process/procfs/own_file.h), after home has allowed it: the truth about the memory
 // that it has here, under the names of home, and without what is not the
 // program's.
 //

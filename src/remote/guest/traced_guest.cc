@@ -5,9 +5,9 @@
 
 #include <spdlog/spdlog.h>
 
-#include "process/memory.h"
-#include "process/signal_frame.h"
-#include "process/stat_fields.h"
+#include "process/memory/memory.h"
+#include "process/signals/signal_frame.h"
+#include "process/procfs/stat_fields.h"
 
 namespace ssi {
 

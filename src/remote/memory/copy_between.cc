@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "process/memory.h"
+#include "process/memory/memory.h"
 
 namespace ssi {
 

@@ -15,7 +15,7 @@
 #include "base/files.h"
 #include "base/taken_away.h"
 #include "base/unix_socket.h"
-#include "process/agent_site.h"
+#include "process/tracing/agent_site.h"
 #include "remote/sandbox/sandbox_protocol.h"
 
 namespace ssi {

@@ -19,7 +19,7 @@
 
 #include "base/unique_fd.h"
 #include "cluster/errors/errors_support.h"
-#include "process/threads.h"
+#include "process/procfs/threads.h"
 #include "support/cluster.h"
 
 namespace ssi::test {

@@ -1,4 +1,4 @@
-#include "process/dirty_page_tracker.h"
+#include "process/memory/dirty_page_tracker.h"
 
 #include <signal.h>
 #include <sys/mman.h>
@@ -14,7 +14,7 @@
 
 #include "checkpoint/processes/held_process.h"
 #include "process/kernel.h"
-#include "process/page_scan.h"
+#include "process/memory/page_scan.h"
 #include "support/child.h"
 #include "support/skipped.h"
 

@@ -25,7 +25,7 @@
 #include "checkpoint/processes/process_tree.h"
 #include "checkpoint/processes/still_job.h"
 #include "checkpoint/space/space_place.h"
-#include "process/threads.h"
+#include "process/procfs/threads.h"
 
 namespace ssi::test {
 

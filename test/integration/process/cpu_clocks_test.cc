@@ -1,5 +1,5 @@
 // The changed vdso in this process itself, read by the C library.
-#include "process/cpu_clocks.h"
+#include "process/time/cpu_clocks.h"
 
 #include <sys/wait.h>
 #include <time.h>
@@ -11,8 +11,8 @@
 
 #include <catch2/catch.hpp>
 
-#include "process/memory.h"
-#include "process/vmas.h"
+#include "process/memory/memory.h"
+#include "process/memory/vmas.h"
 
 namespace ssi {
 namespace {

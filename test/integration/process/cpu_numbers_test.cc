@@ -1,4 +1,4 @@
-#include "process/cpu_numbers.h"
+#include "process/cpu/cpu_numbers.h"
 
 #include <dlfcn.h>
 #include <sched.h>
@@ -7,7 +7,7 @@
 #include <catch2/catch.hpp>
 
 #include "process/libc_symbols.h"
-#include "process/vmas.h"
+#include "process/memory/vmas.h"
 
 namespace ssi {
 namespace {

@@ -1,6 +1,6 @@
 // CPUID answered for a program from outside. Where this CPU cannot trap it,
 // another instruction that every CPU traps plays its part.
-#include "process/cpuid_trap.h"
+#include "process/cpu/cpuid_trap.h"
 
 #include <signal.h>
 #include <sys/syscall.h>
@@ -11,9 +11,9 @@
 
 #include <catch2/catch.hpp>
 
-#include "process/cpu_features.h"
-#include "process/cpuid_sites.h"
-#include "process/instruction_length.h"
+#include "process/cpu/cpu_features.h"
+#include "process/cpu/cpuid_sites.h"
+#include "process/cpu/instruction_length.h"
 
 namespace ssi::test {
 namespace {

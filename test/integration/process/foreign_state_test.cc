@@ -1,6 +1,6 @@
 // Registers of another CPU against this machine's kernel: in a stopped thread,
 // and in the frames of handlers that return here.
-#include "process/foreign_state.h"
+#include "process/cpu/foreign_state.h"
 
 #include <fcntl.h>
 #include <signal.h>
@@ -14,7 +14,7 @@
 
 #include <catch2/catch.hpp>
 
-#include "process/cpu_features.h"
+#include "process/cpu/cpu_features.h"
 #include "support/traced_child.h"
 
 namespace ssi::test {

@@ -1,4 +1,4 @@
-#include "process/stop_again.h"
+#include "process/tracing/stop_again.h"
 
 #include <linux/filter.h>
 #include <linux/seccomp.h>
@@ -13,8 +13,8 @@
 
 #include <catch2/catch.hpp>
 
-#include "process/leave_vdso.h"
-#include "process/signal_queues.h"
+#include "process/time/leave_vdso.h"
+#include "process/signals/signal_queues.h"
 #include "support/traced_child.h"
 
 namespace ssi {

@@ -1,6 +1,6 @@
 // The detours of a vdso that came along, in this process: a copy of its own
 // vdso, with the jumps, called at another address.
-#include "process/vdso.h"
+#include "process/time/vdso.h"
 
 #include <elf.h>
 #include <sys/auxv.h>
@@ -15,8 +15,8 @@
 #include <catch2/catch.hpp>
 
 #include "process/kernel.h"
-#include "process/memory.h"
-#include "process/vmas.h"
+#include "process/memory/memory.h"
+#include "process/memory/vmas.h"
 
 namespace ssi {
 namespace {

@@ -1,6 +1,6 @@
 // Real-time signals keep their order when one of them was taken and is put
 // back: the rule for lists, and the queues of a real process.
-#include "process/signal_order.h"
+#include "process/signals/signal_order.h"
 
 #include <sys/ptrace.h>
 #include <sys/resource.h>
@@ -15,8 +15,8 @@
 
 #include <catch2/catch.hpp>
 
-#include "process/injector.h"
-#include "process/vmas.h"
+#include "process/tracing/injector.h"
+#include "process/memory/vmas.h"
 #include "support/traced_child.h"
 
 namespace ssi {

@@ -3,7 +3,7 @@
 // to the thread or the process, wait while they are blocked, and are handled
 // one within the other. The kernel's own call and structure are used: the C
 // library hides two signals.
-#include "process/signal_state.h"
+#include "process/signals/signal_state.h"
 
 #include <signal.h>
 #include <sys/syscall.h>

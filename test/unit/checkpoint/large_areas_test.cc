@@ -1,4 +1,4 @@
-#include "process/large_areas.h"
+#include "process/memory/large_areas.h"
 
 #include <catch2/catch.hpp>
 

@@ -8,7 +8,7 @@
 
 #include <catch2/catch.hpp>
 
-#include "process/signal_queues.h"
+#include "process/signals/signal_queues.h"
 
 namespace ssi {
 namespace {

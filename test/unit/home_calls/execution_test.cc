@@ -14,7 +14,7 @@
 #include <catch2/catch.hpp>
 
 #include "home_calls/life_jobs.h"
-#include "process/agent_window.h"
+#include "process/tracing/agent_window.h"
 #include "unit/supervisor/fake_memory.h"
 
 namespace ssi {

@@ -10,7 +10,7 @@
 #include <utility>
 
 #include "process/kernel.h"
-#include "process/signal_state.h"
+#include "process/signals/signal_state.h"
 
 namespace ssi::test {
 

@@ -13,7 +13,7 @@
 
 #include "home_calls/agent_jobs.h"
 #include "home_calls/signalled_stand_in.h"
-#include "process/wait_status.h"
+#include "process/tracing/wait_status.h"
 
 namespace ssi::test {
 

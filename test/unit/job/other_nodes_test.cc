@@ -4,7 +4,7 @@
 #include <catch2/catch.hpp>
 
 #include "balancer/switches.h"
-#include "process/cpu_features.h"
+#include "process/cpu/cpu_features.h"
 
 namespace ssi {
 namespace {

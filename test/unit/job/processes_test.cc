@@ -11,7 +11,7 @@
 #include <catch2/catch.hpp>
 
 #include "base/unix_socket.h"
-#include "process/threads.h"
+#include "process/procfs/threads.h"
 
 namespace ssi {
 namespace {

@@ -10,7 +10,7 @@
 
 #include "migration/pre_copy.h"
 #include "migration/records.h"
-#include "process/memory_runs.h"
+#include "process/memory/memory_runs.h"
 #include "unit/proto/support.h"
 
 namespace ssi::migration {

@@ -1,4 +1,4 @@
-#include "process/auxiliary_vector.h"
+#include "process/procfs/auxiliary_vector.h"
 
 #include <elf.h>
 #include <sys/auxv.h>

@@ -1,4 +1,4 @@
-#include "process/cpu_features.h"
+#include "process/cpu/cpu_features.h"
 
 #include <catch2/catch.hpp>
 

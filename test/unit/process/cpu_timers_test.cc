@@ -1,5 +1,5 @@
 // What /proc/PID/timers and clock numbers say of timers.
-#include "process/cpu_timers.h"
+#include "process/time/cpu_timers.h"
 
 #include <time.h>
 

@@ -3,7 +3,7 @@
 #ifndef SSI_TEST_UNIT_PROCESS_CPUS_H_
 #define SSI_TEST_UNIT_PROCESS_CPUS_H_
 
-#include "process/cpu_table.h"
+#include "process/cpu/cpu_table.h"
 
 namespace ssi::test {
 

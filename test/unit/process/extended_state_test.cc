@@ -1,4 +1,4 @@
-#include "process/extended_state.h"
+#include "process/cpu/extended_state.h"
 
 #include <cstring>
 

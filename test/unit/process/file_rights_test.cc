@@ -1,4 +1,4 @@
-#include "process/file_rights.h"
+#include "process/procfs/file_rights.h"
 
 #include <string>
 

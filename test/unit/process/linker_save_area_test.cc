@@ -1,4 +1,4 @@
-#include "process/linker_save_area.h"
+#include "process/cpu/linker_save_area.h"
 
 #include <algorithm>
 #include <tuple>

@@ -1,4 +1,4 @@
-#include "process/memory_runs.h"
+#include "process/memory/memory_runs.h"
 
 #include <utility>
 

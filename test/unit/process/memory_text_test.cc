@@ -1,12 +1,12 @@
 // What a program away reads of its memory, from texts as the kernel writes
 // them.
-#include "process/memory_text.h"
+#include "process/procfs/memory_text.h"
 
 #include <string>
 
 #include <catch2/catch.hpp>
 
-#include "process/own_file.h"
+#include "process/procfs/own_file.h"
 
 namespace ssi {
 namespace {

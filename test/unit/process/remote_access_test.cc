@@ -1,4 +1,4 @@
-#include "process/remote_access.h"
+#include "process/tracing/remote_access.h"
 
 #include <vector>
 

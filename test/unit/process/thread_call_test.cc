@@ -1,5 +1,5 @@
 // What /proc/TID/syscall says, and one real thread.
-#include "process/thread_call.h"
+#include "process/procfs/thread_call.h"
 
 #include <fcntl.h>
 #include <sys/syscall.h>

@@ -9,7 +9,7 @@
 
 #include "process/capture.h"
 #include "process/kernel.h"
-#include "process/thread_call.h"
+#include "process/procfs/thread_call.h"
 #include "support/child.h"
 #include "support/traced_child.h"
 

@@ -9,7 +9,7 @@
 #include <catch2/catch.hpp>
 
 #include "migration/compatibility.h"
-#include "process/cpu_features.h"
+#include "process/cpu/cpu_features.h"
 #include "remote/admission.h"
 #include "supervisor/call_payload.h"
 

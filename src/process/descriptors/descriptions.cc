@@ -1,0 +1,46 @@
+#include "process/descriptors/descriptions.h"
+
+#include <linux/kcmp.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <vector>
+
+#include "base/unique_fd.h"
+#include "process/procfs/stat_fields.h"
+#include "process/procfs/threads.h"
+
+namespace ssi {
+
+bool MayShareDescription(HeldDescriptor one, HeldDescriptor other) {
+  const long order = ::syscall(SYS_kcmp, Raw(one.process), Raw(other.process),
+                               KCMP_FILE, one.number, other.number);
+  // One that has gone meanwhile shares nothing.
+  return order == 0 || (order < 0 && errno != ESRCH && errno != EBADF);
+}
+
+bool HasOneTable(HostPid process) {
+  auto has_it = [process](pid_t other) {
+    return other == Raw(process) ||
+           ::syscall(SYS_kcmp, Raw(process), other, KCMP_FILES, 0, 0) == 0;
+  };
+  const auto threads = ThreadsOf(process);
+  return threads &&
+         std::ranges::all_of(*threads, has_it,
+                             [](HostPid thread) { return Raw(thread); }) &&
+         !has_it(ParentOf(process)) &&
+         std::ranges::none_of(ChildrenOf(Raw(process)), has_it);
+}
+
+void SetPosition(HeldDescriptor file, std::int64_t position) {
+  auto process = PidFdOpen(Raw(file.process));
+  auto opened = process ? PidFdGetFd(process->get(), file.number)
+                        : std::unexpected(process.error());
+  if (opened) {
+    ::lseek(opened->get(), position, SEEK_SET);
+  }
+}
+
+}  // namespace ssi

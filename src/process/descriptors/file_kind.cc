@@ -1,0 +1,37 @@
+#include "process/descriptors/file_kind.h"
+
+#include <sys/sysmacros.h>
+
+#include <string>
+
+#include <fmt/format.h>
+
+namespace ssi {
+
+namespace {
+
+struct stat StatOf(HostPid thread, int fd) {
+  struct stat info {};
+  std::string path = fmt::format("/proc/{}/fd/{}", Raw(thread), fd);
+  if (::stat(path.c_str(), &info) != 0) {
+    info = {};
+  }
+  return info;
+}
+
+}  // namespace
+
+mode_t FileKind(HostPid thread, int fd) {
+  return StatOf(thread, fd).st_mode;
+}
+
+bool NeverWaits(HostPid thread, int fd) {
+  constexpr unsigned kMemoryDevices = 1;  // admin-guide/devices.txt
+  constexpr unsigned kKernelLog = 11;     // /dev/kmsg, which does wait
+  auto info = StatOf(thread, fd);
+  return S_ISREG(info.st_mode) || S_ISBLK(info.st_mode) ||
+         (S_ISCHR(info.st_mode) && major(info.st_rdev) == kMemoryDevices &&
+          minor(info.st_rdev) != kKernelLog);
+}
+
+}  // namespace ssi

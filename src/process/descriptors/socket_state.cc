@@ -1,0 +1,74 @@
+#include "process/descriptors/socket_state.h"
+
+#include <sys/socket.h>
+#include <sys/syscall.h>
+#include <sys/time.h>
+
+#include <algorithm>
+#include <array>
+
+#include "base/unique_fd.h"
+#include "process/descriptors/file_kind.h"
+#include "process/procfs/threads.h"
+
+namespace ssi {
+
+namespace {
+
+// connect(2) alone cannot be made again.
+constexpr std::array<std::uint64_t, 8> kReceive = {
+    SYS_read,     SYS_readv,  SYS_recvfrom, SYS_recvmsg,
+    SYS_recvmmsg, SYS_accept, SYS_accept4,  SYS_splice};
+constexpr std::array<std::uint64_t, 6> kSend = {
+    SYS_write, SYS_writev, SYS_sendto, SYS_sendmsg, SYS_sendmmsg, SYS_sendfile};
+
+std::optional<int> OptionOf(std::uint64_t number) {
+  if (std::ranges::find(kReceive, number) != kReceive.end()) {
+    return SO_RCVTIMEO;
+  }
+  bool sends = std::ranges::find(kSend, number) != kSend.end();
+  return sends ? std::optional(SO_SNDTIMEO) : std::nullopt;
+}
+
+// An option of a socket of another process.
+template <typename T>
+std::optional<T> OptionValue(HostPid thread, int fd, int option) {
+  // Closing a duplicate of anything else can wait.
+  if (!S_ISSOCK(FileKind(thread, fd))) {
+    return std::nullopt;
+  }
+  auto pid_fd = PidFdOpen(Raw(ProcessOf(thread)));
+  if (!pid_fd) {
+    return std::nullopt;
+  }
+  auto socket = PidFdGetFd(pid_fd->get(), fd);
+  T value{};
+  socklen_t size = sizeof value;
+  if (!socket ||
+      ::getsockopt(socket->get(), SOL_SOCKET, option, &value, &size) != 0) {
+    return std::nullopt;
+  }
+  return value;
+}
+
+}  // namespace
+
+std::optional<Nanos> SocketTimeout(HostPid thread, std::uint64_t number,
+                                   int fd) {
+  auto option = OptionOf(number);
+  auto limit =
+      option ? OptionValue<timeval>(thread, fd, *option) : std::nullopt;
+  Nanos time = limit ? InNanos(*limit) : Nanos(0);
+  return time > Nanos(0) ? std::optional(time) : std::nullopt;
+}
+
+bool IsStreamSocket(HostPid thread, int fd) {
+  return OptionValue<int>(thread, fd, SO_TYPE) == SOCK_STREAM;
+}
+
+bool KeepsBorders(HostPid thread, int fd) {
+  auto type = OptionValue<int>(thread, fd, SO_TYPE);
+  return type && *type != SOCK_STREAM;
+}
+
+}  // namespace ssi

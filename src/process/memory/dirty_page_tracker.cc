@@ -1,0 +1,257 @@
+#include "process/memory/dirty_page_tracker.h"
+
+#include <fcntl.h>
+#include <linux/userfaultfd.h>
+#include <sys/ioctl.h>
+#include <sys/syscall.h>
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <functional>
+#include <mutex>
+
+#include "base/taken_away.h"
+#include "process/kernel.h"
+#include "process/memory/page_scan.h"
+#include "process/memory/untracked_writes.h"
+
+namespace ssi {
+
+namespace {
+
+// uapi/linux/userfaultfd.h (Linux 6.7): writes go on by themselves, and are
+// noted in the page tables.
+constexpr std::uint64_t kWriteProtectAsync = std::uint64_t{1} << 15;
+
+// uapi/linux/fs.h (Linux 6.7), for PAGEMAP_SCAN.
+constexpr std::uint64_t kProtectMatching = 1U << 0;
+constexpr std::uint64_t kCheckProtectable = 1U << 1;
+constexpr std::uint64_t kPageIsProtectable = 1U << 0;  // by our userfaultfd
+constexpr std::uint64_t kPageIsWritten = 1U << 1;
+
+void Append(const PageRegion& region, std::vector<MemoryRun>& runs) {
+  if (!runs.empty() && runs.back().address + runs.back().size == region.start) {
+    runs.back().size += region.end - region.start;
+  } else {
+    runs.push_back({region.start, region.end - region.start});
+  }
+}
+
+// The category of guards (MADV_GUARD_INSTALL); 0 before Linux 6.15, which
+// cannot tell them.
+std::uint64_t GuardCategory() {
+  static const std::uint64_t known = [] {
+    auto pagemap = Open("/proc/self/pagemap", O_RDONLY);
+    PageRegion region{};
+    PagemapScanArg scan{};
+    scan.size = sizeof scan;
+    scan.start = reinterpret_cast<std::uint64_t>(&region) / kPageSize;
+    scan.start *= kPageSize;
+    scan.end = scan.start + kPageSize;
+    scan.vec = reinterpret_cast<std::uint64_t>(&region);
+    scan.vec_len = 1;
+    scan.category_mask = kPageIsGuard;
+    scan.return_mask = kPageIsGuard;
+    return pagemap && ::ioctl(pagemap->get(), kPagemapScan, &scan) >= 0
+               ? kPageIsGuard
+               : 0;
+  }();
+  return known;
+}
+
+// Of the pages that have contents. Without those that are the kernel's page of
+// zeros, guards, and those that only have a mark of ours.
+PagemapScanArg ForContents(const Vma& area) {
+  PagemapScanArg scan{};
+  scan.size = sizeof scan;
+  scan.start = area.start;
+  scan.end = area.end;
+  scan.category_anyof_mask = kPageIsPresent | kPageIsSwapped;
+  scan.category_mask = kPageIsPfnZero | GuardCategory();
+  scan.category_inverted = scan.category_mask;
+  return scan;
+}
+
+Status ScanEach(int pagemap, PagemapScanArg scan,
+                const std::function<void(const PageRegion&)>& found) {
+  std::array<PageRegion, 512> regions;
+  scan.vec = reinterpret_cast<std::uint64_t>(regions.data());
+  scan.vec_len = regions.size();
+  // One call can end early though the vector has room (seen on 6.18).
+  while (scan.start < scan.end) {
+    const int count = ::ioctl(pagemap, kPagemapScan, &scan);
+    if (count < 0) {
+      return FailErrno(errno, "PAGEMAP_SCAN");
+    }
+    for (int i = 0; i < count; ++i) {
+      found(regions[static_cast<std::size_t>(i)]);
+    }
+    scan.start = scan.walk_end;
+  }
+  return {};
+}
+
+// Whether all pages that have contents were marked before. An area that was
+// mapped or moved since was not.
+bool IsKnown(int pagemap, const Vma& area) {
+  PagemapScanArg scan = ForContents(area);
+  scan.category_mask |= kPageIsProtectable;
+  scan.category_inverted |= kPageIsProtectable;
+  scan.return_mask = kPageIsProtectable;
+  scan.max_pages = 1;
+  PageRegion region{};
+  scan.vec = reinterpret_cast<std::uint64_t>(&region);
+  scan.vec_len = 1;
+  while (scan.start < scan.end) {
+    if (::ioctl(pagemap, kPagemapScan, &scan) != 0) {
+      return false;
+    }
+    scan.start = scan.walk_end;
+  }
+  return true;
+}
+
+// Marks the pages, and tells which were written to since they were marked.
+Status Mark(int pagemap, const Vma& area, std::vector<MemoryRun>& written) {
+  PagemapScanArg scan = ForContents(area);
+  scan.flags = kProtectMatching | kCheckProtectable;
+  scan.category_mask |= kPageIsWritten;
+  scan.return_mask = kPageIsWritten;
+  // In pieces, so that nobody waits long; over a gap they grow.
+  constexpr std::uint64_t kPiece = std::uint64_t{64} << 20;
+  for (std::uint64_t piece = kPiece; scan.start < area.end;
+       scan.start = scan.end) {
+    scan.end = std::min(area.end, scan.start / kPiece * kPiece + piece);
+    piece *= 2;
+    const std::scoped_lock alone(MarksLock());
+    SSI_TRY(ScanEach(pagemap, scan, [&](const PageRegion& region) {
+      Append(region, written);
+      piece = kPiece;
+    }));
+  }
+  return {};
+}
+
+Status AddContents(HostPid pid, const Vma& area,
+                   std::vector<MemoryRun>& contents) {
+  SSI_ASSIGN(auto scanner, PageScanner::Open(pid));
+  ScannedPages pages;
+  SSI_TRY(scanner.Scan(area, pages));
+  contents.insert(contents.end(), pages.contents.begin(), pages.contents.end());
+  return {};
+}
+
+Result<UniqueFd> OpenPagemap(HostPid pid) {
+  return Open(fmt::format("/proc/{}/pagemap", Raw(pid)), O_RDONLY);
+}
+
+}  // namespace
+
+Result<DirtyPageTracker> DirtyPageTracker::Begin(Injector& calls, HostPid pid) {
+  DirtyPageTracker without(pid);
+  if (IsTakenAway("pagemap_scan")) {
+    return without;
+  }
+  SSI_ASSIGN(std::int64_t made,
+             calls.Call(SYS_userfaultfd, {O_CLOEXEC | UFFD_USER_MODE_ONLY}));
+  if (made < 0) {
+    return without;
+  }
+  SSI_ASSIGN(UniqueFd process, PidFdOpen(Raw(pid)));
+  auto userfault = PidFdGetFd(process.get(), static_cast<int>(made));
+  SSI_TRY(
+      calls.MustCall("close", SYS_close, {static_cast<std::uint64_t>(made)}));
+  uffdio_api api{UFFD_API, kWriteProtectAsync, 0};
+  if (!userfault || ::ioctl(userfault->get(), UFFDIO_API, &api) != 0) {
+    return without;
+  }
+  return DirtyPageTracker(pid, *std::move(userfault));
+}
+
+// The program may have mapped something else there by now. To register a part
+// of a mapping cuts it in two, and its mremap would fail: so the neighbours are
+// looked at just before, and after.
+bool DirtyPageTracker::Register(const Vma& area) const {
+  if (!tracks()) {
+    return false;
+  }
+  const VmaFinder finder;
+  auto neighbours = [&] {
+    return std::pair(finder.At(pid_, area.start - 1).value_or(Vma()),
+                     finder.At(pid_, area.end).value_or(Vma()));
+  };
+  const auto [below, above] = neighbours();
+  uffdio_register range{{area.start, area.size()}, UFFDIO_REGISTER_MODE_WP, 0};
+  if (below.end > area.start || (above.size() != 0 && above.start < area.end) ||
+      ::ioctl(userfault_.get(), UFFDIO_REGISTER, &range) != 0) {
+    return false;
+  }
+  const auto [now_below, now_above] = neighbours();
+  const bool may_be_cut =
+      (now_below.end == area.start && now_below.size() != below.size()) ||
+      (now_above.start == area.end && now_above.size() != above.size());
+  return !may_be_cut ||
+         ::ioctl(userfault_.get(), UFFDIO_UNREGISTER, &range.range) != 0;
+}
+
+Status DirtyPageTracker::Take(const Vma& area,
+                          std::vector<MemoryRun>& written) const {
+  // Opened each time: it shows the memory that the process had then.
+  SSI_ASSIGN(UniqueFd pagemap, OpenPagemap(pid_));
+  std::vector<MemoryRun> found;
+  if (tracks() && IsKnown(pagemap.get(), area) &&
+      Mark(pagemap.get(), area, found)) {
+    written.insert(written.end(), found.begin(), found.end());
+    return {};
+  }
+  // Before Linux 6.13 memory that was moved keeps marks which mean nothing any
+  // more. So all counts that there is, and not what Mark says.
+  if (Register(area)) {
+    (void)Mark(pagemap.get(), area, found);
+  }
+  return AddContents(pid_, area, written);
+}
+
+// For this question alone the kernel has a short way (pagemap_scan_pmd_entry).
+void DirtyPageTracker::AddUnmarked(const Vma& area,
+                               std::vector<MemoryRun>& runs) const {
+  PagemapScanArg scan{};
+  scan.size = sizeof scan;
+  scan.flags = kCheckProtectable;
+  scan.start = area.start;
+  scan.end = area.end;
+  scan.category_mask = scan.return_mask = kPageIsWritten;
+  const auto pagemap = OpenPagemap(pid_);
+  std::vector<MemoryRun> found;
+  if (!tracks() || !pagemap ||
+      !ScanEach(pagemap->get(), scan, [&found](const PageRegion& region) {
+        Append(region, found);
+      })) {
+    found = {{area.start, area.size()}};
+  }
+  runs.insert(runs.end(), found.begin(), found.end());
+}
+
+Status DirtyPageTracker::Look(const Vma& area, Pages& pages) const {
+  if (!tracks()) {
+    const std::size_t before = pages.contents.size();
+    SSI_TRY(AddContents(pid_, area, pages.contents));
+    pages.written.insert(
+        pages.written.end(),
+        pages.contents.begin() + static_cast<std::ptrdiff_t>(before),
+        pages.contents.end());
+    return {};
+  }
+  SSI_ASSIGN(UniqueFd pagemap, OpenPagemap(pid_));
+  PagemapScanArg scan = ForContents(area);
+  scan.return_mask = kPageIsWritten | kPageIsProtectable;
+  return ScanEach(pagemap.get(), scan, [&pages](const PageRegion& region) {
+    Append(region, pages.contents);
+    if (region.categories != kPageIsProtectable) {
+      Append(region, pages.written);
+    }
+  });
+}
+
+}  // namespace ssi

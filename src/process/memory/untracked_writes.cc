@@ -1,0 +1,146 @@
+#include "process/memory/untracked_writes.h"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <sys/uio.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <filesystem>
+#include <sstream>
+#include <string_view>
+
+#include "base/files.h"
+#include "process/kernel.h"
+#include "process/memory/memory_runs.h"
+#include "process/procfs/proc_numbers.h"
+#include "process/procfs/status_text.h"
+#include "process/procfs/thread_call.h"
+#include "process/procfs/threads.h"
+
+namespace ssi {
+
+namespace {
+
+// File systems that only copy from the page cache, unless O_DIRECT is set.
+constexpr auto kBufferedTypes = std::to_array<std::string_view>(
+    {"btrfs", "cgroup", "cgroup2", "ext2", "ext3", "ext4", "nfs", "nfs4",
+     "proc", "squashfs", "sysfs", "tmpfs", "xfs"});
+
+// Empty if the mount is not listed (proc_pid_mountinfo(5)).
+std::string TypeOfMount(const std::string& mountinfo, std::uint64_t mount) {
+  const std::string start = fmt::format("{} ", mount);
+  std::istringstream lines(mountinfo);
+  for (std::string line; std::getline(lines, line);) {
+    if (const auto at = line.find(" - ");
+        line.starts_with(start) && at != std::string::npos) {
+      const std::string rest = line.substr(at + 3);
+      return rest.substr(0, rest.find(' '));
+    }
+  }
+  return "";
+}
+
+// Two kinds of files are on no listed mount, and are known to be buffered:
+// memfds, and those of a guest's own FUSE mount, whose names are numbers.
+bool IsUnlistedAndBuffered(const std::string& link) {
+  std::error_code ignored;
+  const std::string name = std::filesystem::read_symlink(link, ignored);
+  const std::string first_word = name.substr(0, name.find(' '));
+  return name.starts_with("/memfd:") ||
+         (name.starts_with('/') &&
+          ParseNumber<std::uint64_t>(first_word.substr(1)));
+}
+
+bool MayPin(const std::string& proc, int fd, const std::string& mountinfo) {
+  const auto info = ReadFile(fmt::format("{}/fdinfo/{}", proc, fd));
+  const auto flags = info ? StatusNumber(*info, "flags", 8) : std::nullopt;
+  if (!flags || (*flags & O_PATH) != 0 || (*flags & O_ACCMODE) == O_WRONLY) {
+    return false;
+  }
+  if ((*flags & O_DIRECT) != 0) {
+    return true;
+  }
+  const std::string type =
+      TypeOfMount(mountinfo, StatusNumber(*info, "mnt_id").value_or(0));
+  const std::string link = fmt::format("{}/fd/{}", proc, fd);
+  if (type.empty() ? IsUnlistedAndBuffered(link)
+                   : std::ranges::count(kBufferedTypes, type) != 0) {
+    return false;
+  }
+  struct statx file {};
+  return ::statx(AT_FDCWD, link.c_str(), AT_STATX_DONT_SYNC, STATX_TYPE,
+                 &file) != 0 ||
+         S_ISREG(file.stx_mode);
+}
+
+bool MayPinReadBuffers(HostPid pid) {
+  const std::string proc = fmt::format("/proc/{}", Raw(LivingThread(pid)));
+  // A guest's files were opened in its supervisor's mount namespace.
+  const std::string mountinfo = ReadFile(proc + "/mountinfo").value_or("") +
+                                ReadFile("/proc/self/mountinfo").value_or("");
+  bool any = false;
+  EachNumber(
+      ::open((proc + "/fdinfo").c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC),
+      [&](int, int fd) { any = any || MayPin(proc, fd, mountinfo); });
+  // EachNumber leaves out 0, which is no pid.
+  return any || MayPin(proc, STDIN_FILENO, mountinfo);
+}
+
+// Nothing if they are unknown.
+std::optional<std::vector<iovec>> ReadBuffersOf(HostPid thread) {
+  const auto call = ReadThreadCall(thread);
+  if (call && call->running) {
+    return std::nullopt;
+  }
+  std::vector<iovec> buffers;
+  if (!call) {
+    return buffers;  // it has ended
+  }
+  if (call->number == SYS_read || call->number == SYS_pread64) {
+    buffers.push_back({reinterpret_cast<void*>(call->args[1]), call->args[2]});
+  } else if (call->number == SYS_readv || call->number == SYS_preadv ||
+             call->number == SYS_preadv2) {
+    buffers.resize(std::min<std::uint64_t>(call->args[2], UIO_MAXIOV));
+    if (!ReadMemory(thread, RemoteAddr{call->args[1]},
+                    std::as_writable_bytes(std::span(buffers)))) {
+      return std::nullopt;
+    }
+  }
+  return buffers;
+}
+
+}  // namespace
+
+std::shared_mutex& MarksLock() {
+  static std::shared_mutex lock;
+  return lock;
+}
+
+std::optional<std::vector<MemoryRun>> PinnedPages(HostPid pid) {
+  constexpr std::uint64_t kMaxRead = std::uint64_t{1} << 31;  // read(2)
+  std::vector<MemoryRun> pages;
+  if (!MayPinReadBuffers(pid)) {
+    return pages;
+  }
+  for (const HostPid thread : ThreadsOf(pid).value_or(std::vector<HostPid>())) {
+    const auto buffers = ReadBuffersOf(thread);
+    if (!buffers) {
+      return std::nullopt;
+    }
+    for (const iovec& buffer : *buffers) {
+      const auto address = reinterpret_cast<std::uint64_t>(buffer.iov_base);
+      const std::uint64_t begin = PageDown(address);
+      const std::uint64_t end =
+          PageUp(address + std::min<std::uint64_t>(buffer.iov_len, kMaxRead));
+      if (begin < end) {
+        pages = Together(pages, {{begin, end - begin}});
+      }
+    }
+  }
+  return pages;
+}
+
+}  // namespace ssi

@@ -1,0 +1,28 @@
+// Writes that dirty-page tracking (dirty_page_tracker.h) cannot see. Once the kernel
+// has pinned a page, it writes there without consulting the page table, so a
+// page that is write-protected in between changes without becoming dirty.
+#ifndef SSI_PROCESS_MEMORY_UNTRACKED_WRITES_H_
+#define SSI_PROCESS_MEMORY_UNTRACKED_WRITES_H_
+
+#include <optional>
+#include <shared_mutex>
+#include <vector>
+
+#include "base/ids.h"
+#include "process/memory/memory.h"
+
+namespace ssi {
+
+// Hold it shared to write into another process, exclusive to write-protect.
+std::shared_mutex& MarksLock();
+
+// The pages that reads in progress may have pinned. Reads pin their buffers
+// with O_DIRECT, and on file systems that bypass the page cache by themselves,
+// as FUSE and Lustre do. Nothing if such a file is open and a thread is
+// running, because its call cannot be seen: then any page may be pinned. Waits
+// for no file server.
+std::optional<std::vector<MemoryRun>> PinnedPages(HostPid pid);
+
+}  // namespace ssi
+
+#endif  // SSI_PROCESS_MEMORY_UNTRACKED_WRITES_H_

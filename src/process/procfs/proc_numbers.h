@@ -1,0 +1,29 @@
+#ifndef SSI_PROCESS_PROCFS_PROC_NUMBERS_H_
+#define SSI_PROCESS_PROCFS_PROC_NUMBERS_H_
+
+#include <dirent.h>
+#include <sys/types.h>
+
+#include <cstdlib>
+#include <memory>
+
+namespace ssi {
+
+// Calls `each` with every name of a folder of /proc that is a number. Takes the
+// descriptor; a negative one is an empty folder.
+template <typename Each>
+void EachNumber(int directory, const Each& each) {
+  if (directory < 0) {
+    return;
+  }
+  std::unique_ptr<DIR, int (*)(DIR*)> dir(::fdopendir(directory), &::closedir);
+  while (const dirent* entry = dir ? ::readdir(dir.get()) : nullptr) {
+    if (entry->d_name[0] >= '1' && entry->d_name[0] <= '9') {
+      each(::dirfd(dir.get()), static_cast<pid_t>(std::atoi(entry->d_name)));
+    }
+  }
+}
+
+}  // namespace ssi
+
+#endif  // SSI_PROCESS_PROCFS_PROC_NUMBERS_H_

@@ -1,0 +1,161 @@
+#include "process/time/cpu_clocks.h"
+
+#include <algorithm>
+#include <array>
+#include <chrono>
+#include <cstdint>
+#include <cstring>
+#include <functional>
+#include <utility>
+#include <vector>
+
+extern "C" {
+extern const std::byte ssi_cpu_clocks[];       // NOLINT: assembler names
+extern const std::byte ssi_cpu_clocks_back[];  // NOLINT
+}
+
+namespace ssi {
+
+namespace {
+
+using PageBytes = std::span<std::byte>;
+
+// What we put at the end of the vdso, into the zeros that fill its last page:
+// the code of cpu_clocks_code.S, and its table.
+constexpr std::size_t kBlockSize = 768;
+constexpr std::size_t kClockTableAt = 192;
+struct Entry {
+  std::int32_t clock = 0;  // 0: the end of the table
+  std::uint32_t nanoseconds = 0;
+  std::int64_t seconds = 0;
+};
+constexpr std::size_t kMostEntries =
+    (kBlockSize - kClockTableAt) / sizeof(Entry) - 1;
+
+// mov $SYS_clock_gettime, %eax; syscall
+constexpr std::array kClockCall = {
+    std::byte{0xb8}, std::byte{0xe4}, std::byte{0},   std::byte{0},
+    std::byte{0},    std::byte{0x0f}, std::byte{0x05}};
+constexpr std::byte kJump{0xe9};  // with 32 bits of distance, as long as `mov`
+
+std::span<const std::byte> ClockCode() {
+  return {static_cast<const std::byte*>(ssi_cpu_clocks),
+          static_cast<std::size_t>(ssi_cpu_clocks_back - ssi_cpu_clocks)};
+}
+
+bool IsChanged(std::span<const std::byte> vdso) {
+  return vdso.size() > kBlockSize &&
+         std::ranges::equal(ClockCode(),
+                            vdso.last(kBlockSize).first(ClockCode().size()));
+}
+
+// `at`: where the distance stands, which counts from behind it.
+void PutDistance(PageBytes vdso, std::size_t at, std::size_t to) {
+  auto distance = static_cast<std::int32_t>(static_cast<std::int64_t>(to) -
+                                            static_cast<std::int64_t>(at + 4));
+  std::memcpy(&vdso[at], &distance, sizeof distance);
+}
+
+// The `syscall` stays where it is: a handler may return to it.
+Status Change(PageBytes vdso) {
+  // The ELF file, of which we see no end, may end with some zeros of its own.
+  constexpr std::size_t kOfFile = 64;
+  if (vdso.size() < kBlockSize + kOfFile ||
+      std::ranges::any_of(vdso.last(kBlockSize + kOfFile),
+                          [](std::byte byte) { return byte != std::byte{}; })) {
+    return Fail(ErrorCode::kUnsupported, "no room in the vdso");
+  }
+  auto call = std::ranges::search(vdso, kClockCall);
+  if (call.empty() || !std::ranges::search(call.end(), vdso.end(),
+                                           kClockCall.begin(), kClockCall.end())
+                           .empty()) {
+    return Fail(ErrorCode::kUnsupported,
+                "not one call of clock_gettime in the vdso");
+  }
+  auto at = static_cast<std::size_t>(call.begin() - vdso.begin());
+  std::size_t block = vdso.size() - kBlockSize;
+  std::ranges::copy(ClockCode(), vdso.last(kBlockSize).begin());
+  PutDistance(vdso, block + ClockCode().size(), at + kClockCall.size());
+  vdso[at] = kJump;
+  PutDistance(vdso, at + 1, block);
+  return {};
+}
+
+// The low bits of a clock id (include/linux/posix-timers.h).
+enum class ClockKind : std::uint8_t {
+  kUserTime = 1,
+  kProcess = 2,
+  kThread = 6
+};
+
+// The clock as clock_getcpuclockid(3) and pthread_getcpuclockid(3) name it.
+Entry EntryOf(HomePid id, ClockKind kind, const CpuTime& used) {
+  constexpr std::int64_t kSecond = 1'000'000'000;
+  std::int64_t sum = (used.user + used.system).count();
+  std::uint32_t clock = ~static_cast<std::uint32_t>(Raw(id)) * 8 +
+                        static_cast<std::uint32_t>(kind);
+  return {static_cast<std::int32_t>(clock),
+          static_cast<std::uint32_t>(sum % kSecond), sum / kSecond};
+}
+
+}  // namespace
+
+Status AddToCpuClocks(PageBytes vdso, const ProcessImage& image) {
+  if (!IsChanged(vdso)) {
+    SSI_TRY(Change(vdso));
+  }
+  std::vector<Entry> table;
+  for (const auto& thread : image.threads) {
+    table.push_back(
+        EntryOf(thread.tid, ClockKind::kThread, thread.cpu_elsewhere));
+  }
+  std::ranges::sort(table, std::greater(), [](const Entry& entry) {
+    return std::pair(entry.seconds, entry.nanoseconds);
+  });
+  table.insert(table.begin(),
+               {EntryOf(image.pid, ClockKind::kProcess, image.cpu_elsewhere),
+                EntryOf(image.pid, ClockKind::kUserTime,
+                        {image.cpu_elsewhere.user, {}})});
+  table.resize(std::min(table.size(), kMostEntries));
+  AddNothingToCpuClocks(vdso);
+  std::ranges::copy(std::as_bytes(std::span(table)),
+                    vdso.last(kBlockSize - kClockTableAt).begin());
+  return {};
+}
+
+void ReadCpuClocks(std::span<const std::byte> vdso, ProcessImage& image) {
+  std::array<Entry, kMostEntries> table{};
+  if (IsChanged(vdso)) {
+    std::memcpy(table.data(), vdso.last(kBlockSize - kClockTableAt).data(),
+                sizeof table);
+  }
+  auto added = [&table](HomePid id, ClockKind kind) {
+    const auto* entry =
+        std::ranges::find(table, EntryOf(id, kind, {}).clock, &Entry::clock);
+    return entry == table.end()
+               ? std::chrono::nanoseconds(0)
+               : std::chrono::seconds(entry->seconds) +
+                     std::chrono::nanoseconds(entry->nanoseconds);
+  };
+  const auto user = added(image.pid, ClockKind::kUserTime);
+  image.cpu_elsewhere = {user, added(image.pid, ClockKind::kProcess) - user};
+  for (auto& thread : image.threads) {
+    thread.cpu_elsewhere = {added(thread.tid, ClockKind::kThread), {}};
+  }
+}
+
+bool IsInCpuClocks(std::span<const std::byte> vdso, std::size_t at) {
+  return IsChanged(vdso) && at < vdso.size() && vdso.size() - at <= kBlockSize;
+}
+
+RemoteAddr CpuClockTableIn(const Vma& vdso) {
+  return RemoteAddr{vdso.end - kBlockSize + kClockTableAt};
+}
+
+void AddNothingToCpuClocks(PageBytes vdso) {
+  if (IsChanged(vdso)) {
+    std::ranges::fill(vdso.last(kBlockSize - kClockTableAt), std::byte{});
+  }
+}
+
+}  // namespace ssi

@@ -1,0 +1,213 @@
+#include "process/time/leave_vdso.h"
+
+#include <signal.h>
+
+#include <array>
+#include <cerrno>
+#include <optional>
+#include <set>
+
+#include "process/time/cpu_clocks.h"
+#include "process/tracing/injector.h"
+#include "process/kernel.h"
+#include "process/memory/memory.h"
+#include "process/tracing/stop_again.h"
+#include "process/tracing/trap_action.h"
+
+namespace ssi {
+
+namespace {
+
+// Reading a clock is less than a hundred instructions, and as many again each
+// time that the time page is updated meanwhile: every 1 to 10 ms by the kernel,
+// but on a virtual machine whose clock is its host's by each step itself.
+constexpr int kMostSteps = 10'000;
+
+// The vdso's code, while the thread is in it and not before a `syscall` of its
+// own.
+class Vdso {
+ public:
+  static Result<Vdso> Read(HostPid pid, const Vma& vma) {
+    Vdso vdso;
+    vdso.start_ = vma.start;
+    vdso.code_.resize(vma.size());
+    SSI_TRY(ReadMemory(pid, RemoteAddr{vma.start}, vdso.code_));
+    return vdso;
+  }
+  [[nodiscard]] bool Reads(RemoteAddr ip) const {
+    std::uint64_t at = Raw(ip) - start_;
+    bool inside = Raw(ip) >= start_ && at + 1 < code_.size();
+    bool call = inside && code_[at] == std::byte{0x0f} &&
+                code_[at + 1] == std::byte{0x05};
+    return inside && (!call || InCpuClocks(ip));
+  }
+  [[nodiscard]] bool InCpuClocks(RemoteAddr ip) const {
+    return IsInCpuClocks(code_, Raw(ip) - start_);
+  }
+
+ private:
+  std::uint64_t start_ = 0;
+  std::vector<std::byte> code_;
+};
+
+// Signals that came to a thread while it made its steps: for afterwards.
+struct Taken {
+  bool stop = false;              // a SIGSTOP
+  std::optional<siginfo_t> trap;  // a SIGTRAP that was sent to the program
+};
+
+// No clock makes a call that a guest's filter stops: the program has put code
+// of its own there. The call is not made, and it faults.
+Status FaultInstead(const Tracee& tracee) {
+  SSI_ASSIGN(auto registers, tracee.GetRegisters());
+  registers.SkipCall(-ENOSYS);
+  registers.set_ip(RemoteAddr{0});
+  return tracee.SetRegisters(registers);
+}
+
+// Waits for the trap of a thread that was let go. False where it stopped for
+// something else. `go_on` lets it go again.
+template <typename GoOn>
+Result<bool> AfterTrap(const Tracee& tracee, Taken& taken, const GoOn& go_on) {
+  for (;;) {
+    SSI_ASSIGN(Stop stop, tracee.Wait());
+    if (stop.Dead()) {
+      return Fail(ErrorCode::kGone, "process {} died: {}", Raw(tracee.pid()),
+                  stop.Describe());
+    }
+    if (stop.kind == Stop::Kind::kSignal && stop.value == SIGTRAP) {
+      if (IsSentTrap(tracee, stop)) {
+        // Its own trap, if that came later, is lost: of a number only one
+        // waits.
+        SSI_ASSIGN(taken.trap, tracee.GetSignalInfo());
+      }
+      return true;
+    }
+    if (stop.kind == Stop::Kind::kSignal && stop.value != SIGSTOP) {
+      // A bad pointer for the result: it faults again where it goes on.
+      return false;
+    }
+    if (stop.kind == Stop::Kind::kSeccomp) {
+      SSI_TRY(FaultInstead(tracee));
+    }
+    taken.stop |= stop.kind == Stop::Kind::kSignal;
+    SSI_TRY(go_on());
+  }
+}
+
+Result<bool> Step(const Tracee& tracee, Taken& taken) {
+  SSI_TRY(tracee.SingleStep());
+  return AfterTrap(tracee, taken, [&] { return tracee.SingleStep(); });
+}
+
+// Where a function that loops returns to, out of all that `goes_on`. It has set
+// its frame pointer before any loop: the kernel's vdso is compiled to have one
+// (arch/x86/entry/vdso/Makefile, -fno-omit-frame-pointer).
+std::optional<RemoteAddr> ReturnOf(HostPid pid, const Registers& registers,
+                                   const GoesOn& goes_on) {
+  struct Frame {
+    std::uint64_t caller = 0;
+    RemoteAddr back{};
+  };
+  constexpr int kDeepest = 4;
+  std::uint64_t at = registers.raw().rbp;
+  for (int i = 0; i < kDeepest; ++i) {
+    auto frame = ReadObject<Frame>(pid, RemoteAddr{at});
+    if (!frame) {
+      break;
+    }
+    if (!goes_on(frame->back)) {
+      return frame->back;
+    }
+    at = frame->caller;
+  }
+  return std::nullopt;
+}
+
+// Lets the thread run until it comes to `address`, where a trap waits for it
+// meanwhile. False where it stopped for something else.
+Result<bool> RunTo(const Tracee& tracee, RemoteAddr address, Taken& taken) {
+  constexpr std::array kTrap = {std::byte{0xcc}};  // int3
+  SSI_ASSIGN(auto memory, MemoryFile::Open(tracee.pid()));
+  std::array<std::byte, 1> code{};
+  SSI_TRY(memory.Read(address, code));
+  SSI_TRY(memory.Write(address, kTrap));
+  auto run = [&]() -> Result<bool> {
+    SSI_TRY(tracee.Continue());
+    return AfterTrap(tracee, taken, [&] { return tracee.Continue(); });
+  };
+  auto trapped = run();
+  SSI_TRY(memory.Write(address, code));
+  if (!trapped || !*trapped) {
+    return trapped;
+  }
+  SSI_ASSIGN(auto registers, tracee.GetRegisters());
+  if (registers.ip() == address + code.size()) {
+    registers.set_ip(address);
+    SSI_TRY(tracee.SetRegisters(registers));
+  }
+  return true;
+}
+
+}  // namespace
+
+Status StepWhile(const Tracee& tracee, const GoesOn& goes_on) {
+  SSI_ASSIGN(auto registers, tracee.GetRegisters());
+  SSI_ASSIGN(std::uint64_t mask, tracee.GetSignalMask());
+  // A fault that is blocked would reset its handler.
+  SSI_TRY(tracee.SetSignalMask(kAllSignals &
+                               ~(SignalBit(SIGSEGV) | SignalBit(SIGBUS))));
+  Taken taken;
+  int steps = 0;
+  std::set<RemoteAddr> seen;
+  for (bool stepped = true;
+       stepped && goes_on(registers.ip()) && steps < kMostSteps; ++steps) {
+    // In a loop that may never end as long as we watch.
+    auto back = seen.insert(registers.ip()).second
+                    ? std::nullopt
+                    : ReturnOf(tracee.pid(), registers, goes_on);
+    SSI_ASSIGN(stepped,
+               back ? RunTo(tracee, *back, taken) : Step(tracee, taken));
+    SSI_ASSIGN(registers, tracee.GetRegisters());
+  }
+  if (taken.trap) {
+    SSI_TRY(QueueAgain(tracee, *taken.trap, taken.stop));
+  }
+  if (taken.stop) {
+    StopAgain(tracee.pid());
+  }
+  SSI_TRY(tracee.SetSignalMask(mask));
+  if (steps == kMostSteps) {
+    return Fail(ErrorCode::kRetry, "it does not finish reading a clock");
+  }
+  return {};
+}
+
+Status LeaveVdso(const Tracee& tracee, const std::vector<Vma>& vmas) {
+  SSI_ASSIGN(auto registers, tracee.GetRegisters());
+  const Vma* vma = FindVma(vmas, Raw(registers.ip()));
+  if (vma == nullptr || vma->kind != Vma::Kind::kVdso) {
+    return {};
+  }
+  SSI_ASSIGN(Vdso vdso, Vdso::Read(tracee.pid(), *vma));
+  if (registers.InCall()) {
+    if (!vdso.InCpuClocks(registers.ip())) {
+      return {};
+    }
+    // None of its calls waits: it is over.
+    registers.FinishCall(registers.result());
+    SSI_TRY(tracee.SetRegisters(registers));
+  }
+  if (!vdso.Reads(registers.ip())) {
+    return {};
+  }
+  SSI_ASSIGN(RemoteAddr syscall,
+             FindSyscallInstruction(tracee.pid(), vma->start, vma->end));
+  SSI_ASSIGN(auto trap, TrapAction::Read(tracee, syscall));
+  auto left =
+      StepWhile(tracee, [&vdso](RemoteAddr ip) { return vdso.Reads(ip); });
+  SSI_TRY(trap.Restore());
+  return left;
+}
+
+}  // namespace ssi

@@ -1,0 +1,67 @@
+#include "process/tracing/stop_storm.h"
+
+#include <signal.h>
+#include <sys/wait.h>
+
+#include <chrono>
+
+#include "process/procfs/stat_fields.h"
+#include "process/procfs/threads.h"
+
+namespace ssi {
+
+void StopStorm::OnStop(const Tracee& tracee) {
+  constexpr int kMany = 4;  // without a storm it is one or two
+  if (++stops_ % kMany != 0) {
+    return;
+  }
+  // Of the two, each takes the other from the queues: the last one is there.
+  for (int signal : {SIGCONT, SIGSTOP}) {
+    if (auto queued = PeekQueued(tracee.pid(), signal)) {
+      HoldSenders(queued->of_process);
+      HoldSenders(queued->of_thread);
+    }
+  }
+}
+
+// Its threads that run: one that sleeps is none of them, and some calls would
+// end by the interrupt. That they stop need not be awaited: each sends one more
+// signal at most.
+void StopStorm::HoldSenders(const SignalList& signals) {
+  for (const siginfo_t& info : signals) {
+    if (info.si_code != SI_USER && info.si_code != SI_TKILL) {
+      continue;
+    }
+    auto threads = ThreadsOf(HostPid{info.si_pid});
+    for (HostPid thread : threads.value_or(std::vector<HostPid>())) {
+      auto stat = StatFields::ReadThread(thread);
+      Tracee sender(thread);
+      if (stat && stat->state() == 'R' && sender.Seize(0)) {
+        (void)sender.Interrupt();
+        held_.push_back(sender);
+      }
+    }
+  }
+}
+
+// Only a stopped one can be let go.
+StopStorm::~StopStorm() {
+  constexpr auto kSlice = std::chrono::milliseconds(20);
+  for (const Tracee& sender : held_) {
+    auto stop = sender.WaitFor(kSlice);
+    while (stop && !*stop && !HasExited(sender.pid())) {
+      stop = sender.WaitFor(kSlice);
+    }
+    if (!stop || !*stop) {
+      continue;
+    }
+    if (!(*stop)->Dead()) {
+      int signal = (*stop)->kind == Stop::Kind::kSignal ? (*stop)->value : 0;
+      (void)sender.Detach(signal);
+    } else if (!IsProcess(sender.pid())) {
+      ::waitpid(Raw(sender.pid()), nullptr, __WALL);
+    }
+  }
+}
+
+}  // namespace ssi
