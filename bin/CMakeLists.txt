@@ -37,8 +37,8 @@ ssi_program(ssirun SMALL SOURCES
   base/ask_program.cc base/check.cc base/clock.cc base/cpus.cc base/files.cc
   base/name_service.cc base/paths.cc base/reserve.cc base/result.cc base/spawn.cc
   base/standard_streams.cc base/unique_fd.cc base/unix_socket.cc base/utf8.cc
-  job/front.cc job/front_signals.cc job/front_witness.cc job/handover.cc
-  job/outer_job.cc job/processes.cc job/small_supervisor.cc
+  job/front/front.cc job/front/front_signals.cc job/front/front_witness.cc job/startup/handover.cc
+  job/startup/outer_job.cc job/processes.cc job/startup/small_supervisor.cc
   process/procfs/stat_fields.cc process/procfs/status_text.cc process/procfs/threads.cc
   proto/find_daemon.cc
   DEPS ssi_static)

@@ -6,7 +6,7 @@
 #include <cerrno>
 #include <cstdio>
 
-#include "job/exec_error.h"
+#include "job/startup/exec_error.h"
 
 namespace ssi {
 

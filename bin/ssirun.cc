@@ -20,10 +20,10 @@
 #include "base/standard_streams.h"
 #include "base/unique_fd.h"
 #include "execute.h"
-#include "job/front.h"
-#include "job/outer_job.h"
+#include "job/front/front.h"
+#include "job/startup/outer_job.h"
 #include "job/processes.h"
-#include "job/small_supervisor.h"
+#include "job/startup/small_supervisor.h"
 #include "libssi/ssi.h"
 #include "proto/find_daemon.h"
 

@@ -6,7 +6,7 @@
 
 #include <CLI/CLI.hpp>
 
-#include "job/checkpoint_options.h"
+#include "job/whole/checkpoint_options.h"
 
 namespace ssi {
 

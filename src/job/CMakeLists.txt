@@ -1,12 +1,12 @@
 ssi_library(job COLD
-  SOURCES adopting.cc checkpoint_options.cc explain_report.cc explainer.cc file_fate.cc directory_metadata.cc
-          front.cc front_log.cc front_signals.cc front_stops.cc front_witness.cc
-          gathering.cc halt.cc handover.cc
-          home_supervisor.cc job.cc job_checkpoints.cc job_departure.cc
-          front_link.cc job_link.cc job_members.cc job_moving.cc job_requests.cc job_saving.cc
-          launch.cc open_host.cc other_nodes.cc outer_job.cc processes.cc
-          run_supervisor.cc supervisor_adopted.cc supervisor_end.cc
-          sent_image.cc small_supervisor.cc stats.cc idle_exit.cc
+  SOURCES adoption/adopting.cc whole/checkpoint_options.cc explain/explain_report.cc explain/explainer.cc explain/file_fate.cc whole/directory_metadata.cc
+          front/front.cc front/front_log.cc front/front_signals.cc front/front_stops.cc front/front_witness.cc
+          whole/gathering.cc whole/halt.cc startup/handover.cc
+          home_supervisor.cc job.cc whole/job_checkpoints.cc whole/job_departure.cc
+          front/front_link.cc job_link.cc job_members.cc whole/job_moving.cc job_requests.cc whole/job_saving.cc
+          startup/launch.cc whole/open_host.cc other_nodes.cc startup/outer_job.cc processes.cc
+          startup/run_supervisor.cc adoption/supervisor_adopted.cc supervisor_end.cc
+          whole/sent_image.cc startup/small_supervisor.cc stats.cc adoption/idle_exit.cc
   DEPS ssi::deputy ssi::home_calls ssi::stand_in ssi::base ssi::checkpoint
        ssi::process ssi::proto ssi::fs ssi::supervisor ssi::migration
        ssi_static)

@@ -13,7 +13,7 @@
 #include "base/cpus.h"
 #include "base/exit_status.h"
 #include "base/paths.h"
-#include "job/exec_error.h"
+#include "job/startup/exec_error.h"
 #include "migration/limits.h"
 #include "process/tracing/tracee.h"
 #include "stand_in/inherited_tracee.h"

@@ -7,14 +7,14 @@
 
 #include "fs/hash_cache.h"
 #include "home_calls/waiter.h"
-#include "job/explainer.h"
-#include "job/front_stops.h"
+#include "job/explain/explainer.h"
+#include "job/front/front_stops.h"
 #include "job/job.h"
-#include "job/job_in_space.h"
+#include "job/whole/job_in_space.h"
 #include "job/job_members.h"
 #include "job/job_requests.h"
-#include "job/launch.h"
-#include "job/idle_exit.h"
+#include "job/startup/launch.h"
+#include "job/adoption/idle_exit.h"
 
 namespace ssi {
 

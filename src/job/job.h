@@ -8,7 +8,7 @@
 #include "base/clock.h"
 #include "base/loop.h"
 #include "deputy/home_process.h"
-#include "job/front_link.h"
+#include "job/front/front_link.h"
 #include "job/job_link.h"
 #include "job/job_options.h"
 

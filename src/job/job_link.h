@@ -9,7 +9,7 @@
 #include "base/loop.h"
 #include "base/message_socket.h"
 #include "base/result.h"
-#include "job/handover.h"
+#include "job/startup/handover.h"
 #include "proto/control.pb.h"
 #include "proto/whole.pb.h"
 

@@ -8,12 +8,12 @@
 #include <string>
 #include <vector>
 
-#include "job/checkpoint_options.h"
-#include "job/explainer.h"
-#include "job/front.h"
-#include "job/handover.h"
+#include "job/whole/checkpoint_options.h"
+#include "job/explain/explainer.h"
+#include "job/front/front.h"
+#include "job/startup/handover.h"
 #include "job/processes.h"
-#include "job/idle_exit.h"
+#include "job/adoption/idle_exit.h"
 #include "proto/whole.pb.h"
 
 namespace ssi {

@@ -6,7 +6,7 @@
 
 #include "base/after.h"
 #include "base/files.h"
-#include "job/open_host.h"
+#include "job/whole/open_host.h"
 #include "job/other_nodes.h"
 #include "job/stats.h"
 #include "process/procfs/private_memory.h"

@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "job/job.h"
-#include "job/job_in_space.h"
+#include "job/whole/job_in_space.h"
 #include "job/job_members.h"
 
 namespace ssi {

@@ -8,7 +8,7 @@
 #include <spdlog/spdlog.h>
 
 #include "base/exit_status.h"
-#include "job/explain_report.h"
+#include "job/explain/explain_report.h"
 #include "job/home_supervisor.h"
 #include "job/stats.h"
 #include "proto/message.h"

@@ -9,7 +9,7 @@
 #include "checkpoint/files/job_files.h"
 #include "checkpoint/files/other_writers.h"
 #include "checkpoint/store/store.h"
-#include "job/checkpoint_options.h"
+#include "job/whole/checkpoint_options.h"
 #include "relay/restarted_streams.h"
 
 namespace ssi {

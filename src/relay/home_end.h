@@ -15,7 +15,7 @@
 #include "base/loop.h"
 #include "base/message_socket.h"
 #include "base/unique_fd.h"
-#include "job/front.h"
+#include "job/front/front.h"
 #include "job/job_link.h"
 #include "proto/whole.pb.h"
 #include "relay/job_host_link.h"

@@ -5,7 +5,7 @@
 
 #include "base/files.h"
 #include "base/ids.h"
-#include "job/open_host.h"
+#include "job/whole/open_host.h"
 #include "proto/message.h"
 #include "relay/home_end.h"
 

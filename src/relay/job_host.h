@@ -18,7 +18,7 @@
 #include "base/result.h"
 #include "checkpoint/space/job_space.h"
 #include "checkpoint/store/scratch_directory.h"
-#include "job/front.h"
+#include "job/front/front.h"
 #include "migration/bulk_link.h"
 #include "proto/control.pb.h"
 #include "proto/key.h"

@@ -15,7 +15,7 @@
 #include "base/result.h"
 #include "base/unique_fd.h"
 #include "checkpoint/streams/streams.h"
-#include "job/front.h"
+#include "job/front/front.h"
 #include "proto/whole.pb.h"
 #include "relay/restarted_input.h"
 #include "relay/stream_log.h"

@@ -14,7 +14,7 @@
 
 #include "base/files.h"
 #include "checkpoint/files/shown_programs.h"
-#include "job/front.h"
+#include "job/front/front.h"
 
 namespace ssi {
 namespace {

@@ -17,7 +17,7 @@
 #include "checkpoint/store/running_copy.h"
 #include "checkpoint/store/store.h"
 #include "checkpoint/streams/streams.h"
-#include "job/checkpoint_options.h"
+#include "job/whole/checkpoint_options.h"
 #include "relay/job_directory.h"
 #include "relay/restarted_streams.h"
 

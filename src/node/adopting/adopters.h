@@ -15,7 +15,7 @@
 
 namespace ssi {
 
-// Starts the home supervisors of adopted processes (job/adopting.h): one for a
+// Starts the home supervisors of adopted processes (job/adoption/adopting.h): one for a
 // process, however many ask for it at once. They outlive this daemon.
 //
 // Owner:   who adopts.

@@ -10,7 +10,7 @@
 
 #include <spdlog/spdlog.h>
 
-#include "job/open_host.h"
+#include "job/whole/open_host.h"
 #include "job/stats.h"
 #include "node/adopting/employer.h"
 #include "node/control/job_requests.h"

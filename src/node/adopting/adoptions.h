@@ -27,7 +27,7 @@ namespace ssi {
 // the same. An adopted one is the head of a family, to which all below it
 // belongs. At home a family is nothing but an entry here: this lists it and
 // answers for it. It gets a home supervisor for a move, and that ends when all
-// is home again (job/idle_exit.h).
+// is home again (job/adoption/idle_exit.h).
 //
 // Owner:   the daemon.
 // Threads: the loop's.

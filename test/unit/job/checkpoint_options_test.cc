@@ -1,4 +1,4 @@
-#include "job/checkpoint_options.h"
+#include "job/whole/checkpoint_options.h"
 
 #include <catch2/catch.hpp>
 

@@ -1,5 +1,5 @@
 // Which signals ssirun passes on: those that CMD has not had itself.
-#include "job/front_signals.h"
+#include "job/front/front_signals.h"
 
 #include <signal.h>
 

@@ -1,5 +1,5 @@
 // How a program learns that it may be in a job.
-#include "job/outer_job.h"
+#include "job/startup/outer_job.h"
 
 #include <fcntl.h>
 #include <signal.h>

@@ -1,0 +1,110 @@
+#include "job/adoption/adopting.h"
+
+#include <signal.h>
+#include <sys/prctl.h>
+#include <unistd.h>
+
+#include <cstdlib>
+#include <functional>
+
+#include <spdlog/spdlog.h>
+
+#include "base/cpus.h"
+#include "base/exit_status.h"
+#include "base/log.h"
+#include "base/paths.h"
+#include "base/reserve.h"
+#include "job/home_supervisor.h"
+#include "process/procfs/stat_fields.h"
+#include "process/procfs/threads.h"
+
+namespace ssi {
+
+namespace {
+
+sigset_t BlockAllSignals() {
+  sigset_t all;
+  sigset_t before;
+  sigfillset(&all);
+  ::pthread_sigmask(SIG_BLOCK, &all, &before);
+  return before;
+}
+
+int Supervise(const JobOptions& options, Launch launch,
+              const std::function<void()>& serves) {
+  (void)::signal(SIGCHLD, SIG_DFL);
+  ::prctl(PR_SET_NAME, kSupervisorName);
+  LetGoOfFiles(launch.descriptors(), Stderr::kKeep);
+  RaiseFileLimit();
+  KeepReserve();
+  Loop loop;
+  HomeSupervisor job(loop, options, UniqueFd());
+  const Loop::Work work(loop);
+  if (auto failed = job.Start(std::move(launch))) {
+    return *failed;
+  }
+  serves();
+  (void)!::chdir("/");  // it keeps no file system busy
+  loop.RunEagerly();
+  ::_exit(options.adopted ? 0 : job.ExitStatus());
+}
+
+// The child of this process that `pid` is, or is below; 0: none.
+pid_t OurChildAbove(pid_t pid) {
+  while (pid > 0 && ParentOf(HostPid{pid}) != ::getpid()) {
+    pid = ParentOf(HostPid{pid});
+  }
+  return pid;
+}
+
+}  // namespace
+
+int SuperviseBeside(JobOptions options, pid_t pid) {
+  (void)BlockAllSignals();
+  LogToStderr("ssi-home", LogLevel::kWarning);
+  SetCpus(0, CpusOf(pid));  // not those of a node that is a part of the machine
+  options.adopted.emplace(pid);
+  options.command = {CommandOf(pid)};
+  options.standard_error = StandardError::Of(pid);
+  return Supervise(options, Launch::Begun(-1), [] {
+    ::dup2(STDOUT_FILENO, STDERR_FILENO);
+    (void)LogToFile(kSupervisorName, RuntimeDir() + "/adopted.log",
+                    LogLevel::kInfo);
+  });
+}
+
+int SuperviseFromAbove(JobOptions options, pid_t pid) {
+  LogToStderr("ssirun", options.verbose ? LogLevel::kInfo : LogLevel::kWarning);
+  const char* named = std::getenv("SHELL");
+  const std::string shell = named != nullptr && *named != '\0' ? named : "sh";
+  const bool on_terminal = ::isatty(STDIN_FILENO) != 0;
+  const pid_t child = OurChildAbove(pid);
+  if (child == 0) {
+    spdlog::error(
+        "process {0} was not started here. Type `exec ssirun --adopt {0}` in "
+        "the shell that has started it; on most machines `ssictl unlock {0}` "
+        "does the same from anywhere",
+        pid);
+    // A slip of the finger is not to cost the user his shell.
+    if (on_terminal &&
+        (::getsid(0) == ::getpid() || !ChildrenOf(::getpid()).empty())) {
+      ::execlp(shell.c_str(), shell.c_str(), nullptr);
+    }
+    return kOwnFailure;
+  }
+  const sigset_t mask = BlockAllSignals();
+  ::prctl(PR_SET_CHILD_SUBREAPER, 1);
+  options.front = ::getpid();
+  options.command = {on_terminal ? shell : CommandOf(child)};
+  options.standard_error = StandardError::Now();
+  auto launch = on_terminal ? Launch::Fork(options.command, mask, Trace::kNo,
+                                           CommandSession::kCallers)
+                            : Launch::Begun(child);
+  if (!launch) {
+    spdlog::error("{}", launch.error().message);
+    return kOwnFailure;
+  }
+  return Supervise(options, *std::move(launch), [] {});
+}
+
+}  // namespace ssi

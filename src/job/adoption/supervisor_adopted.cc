@@ -1,0 +1,99 @@
+// A job whose processes were there before its home supervisor (idle_exit.h).
+#include <signal.h>
+
+#include <algorithm>
+#include <cerrno>
+
+#include "base/after.h"
+#include "job/home_supervisor.h"
+#include "job/whole/open_host.h"
+#include "job/stats.h"
+
+namespace ssi {
+
+namespace {
+
+constexpr const char* kToEnd = "its home supervisor is to end";
+
+}  // namespace
+
+Status HomeSupervisor::ArmIdleExit() {
+  IdleExit::Hooks hooks;
+  hooks.all_home = [this] {
+    members_.RetireEnded();
+    return std::ranges::all_of(members_.deputies(), [this](const auto& entry) {
+      return members_.IsHomeToStay(*entry.second);
+    });
+  };
+  hooks.use = [this] {
+    return !job_.options.adopted ? IdleExit::Use::kForGood
+           : job_.link && job_.link->registered() &&
+                   job_.options.adopted->Lives()
+               ? IdleExit::Use::kIfAsked
+               : IdleExit::Use::kNone;
+  };
+  hooks.bring_home = [this] {
+    BringAllHome();
+  };
+  // The kernel tells only the leader of a session, and that is the shell to be.
+  hooks.hung_up = [this] {
+    if (job_.main > 0 && !job_.main_status) {
+      ::kill(job_.main, SIGHUP);
+    }
+  };
+  hooks.end = [this] {
+    Part();
+  };
+  SSI_ASSIGN(idle_exit_, IdleExit::Begin(job_.loop, job_.clock, std::move(hooks)));
+  return {};
+}
+
+// What one that parts leaves unanswered, its daemon asks of the next one.
+bool HomeSupervisor::TakeWhileAdopted(const wire::Request& request) {
+  const std::string& node = request.move().node();
+  if (idle_exit_->state() == IdleExit::State::kLetsGo && !node.empty() &&
+      node != job_.node()) {
+    job_.Respond(request, StaysWhereItIs(node, kToEnd, EBUSY));
+    return false;
+  }
+  if (request.has_move() || request.has_why()) {
+    idle_exit_->OnAsked();
+  }
+  return idle_exit_->state() != IdleExit::State::kParts;
+}
+
+void HomeSupervisor::BringAllHome() {
+  for (const auto& [pid, deputy] : members_.deputies()) {
+    if (deputy->Unsettled()) {
+      continue;
+    }
+    if (deputy->Place() != job_.node()) {
+      deputy->Move(job_.node(), kToEnd, [](const Deputy::MoveResult&) {});
+    } else {
+      std::map<HostPid, WaitLeft> longer_now;
+      deputy->LetGoOfWaits(longer_now);
+    }
+  }
+}
+
+void HomeSupervisor::Part() {
+  constexpr std::chrono::seconds kAnswerLimit{1};
+  if (!job_.options.adopted || !job_.link) {
+    job_.loop.stop();
+    return;
+  }
+  wire::Request request;
+  auto& parting = *request.mutable_parting();
+  for (const auto& [pid, deputy] : members_.deputies()) {
+    if (!deputy->history().lines().empty()) {
+      auto& past = *parting.add_processes();
+      *past.mutable_process() = members_.StatusOf(pid);
+      members_.Describe(pid, *past.mutable_process()->mutable_stats());
+      AddHistory(deputy->history(), past);
+    }
+  }
+  job_.link->Ask(std::move(request), [this](const auto&) { job_.loop.stop(); });
+  After(job_.loop, kAnswerLimit, [this] { job_.loop.stop(); });
+}
+
+}  // namespace ssi

@@ -1,0 +1,81 @@
+#include "job/explain/file_fate.h"
+
+#include <fcntl.h>
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "files/home/file_leases.h"
+#include "files/home/open_files.h"
+#include "files/home/takes_bytes.h"
+#include "fs/look_at_file.h"
+#include "process/memory/memory.h"
+#include "supervisor/call_table.h"
+
+namespace ssi {
+
+using supervisor::DataFate;
+
+namespace {
+
+SharedDirectories Seen(const std::vector<std::string>& directories) {
+  SharedDirectories seen;
+  for (const auto& directory : directories) {
+    seen.push_back({directory});
+  }
+  return seen;
+}
+
+// The last one that the call names, from the root; "" where it has none.
+std::string NameIn(HostPid thread, int call, const supervisor::CallArgs& args) {
+  using supervisor::ArgKind;
+  const auto& kinds = supervisor::FindCall(call)->args;
+  const auto last =
+      std::find_if(kinds.rbegin(), kinds.rend(),
+                   [](const auto& arg) { return arg.kind == ArgKind::kPath; });
+  const std::string proc = fmt::format("/proc/{}/", Raw(thread));
+  auto of_number = [&](std::size_t at) {
+    return TargetOf(fmt::format("{}fd/{}", proc, static_cast<int>(args[at])));
+  };
+  if (last == kinds.rend()) {
+    return of_number(0);
+  }
+  const auto at = static_cast<std::size_t>(kinds.rend() - last) - 1;
+  std::string path = ReadPath(thread, RemoteAddr{args[at]}).value_or("");
+  if (path.starts_with('/')) {
+    return path;
+  }
+  const bool by_number = at > 0 && kinds[at - 1].kind == ArgKind::kDirFd &&
+                         static_cast<int>(args[at - 1]) != AT_FDCWD;
+  return (by_number ? of_number(at - 1) : TargetOf(proc + "cwd")) + "/" + path;
+}
+
+}  // namespace
+
+DataFate FateOfName(HostPid thread, int call, const supervisor::CallArgs& args,
+                    const std::vector<std::string>& directories) {
+  return !directories.empty() &&
+                 MayBeShared(Seen(directories), NameIn(thread, call, args))
+             ? DataFate::kThere
+             : DataFate::kAsTable;
+}
+
+DataFate FateOfData(HostPid process, int call, int descriptor,
+                    const std::vector<std::string>& directories) {
+  const auto open = LookAtOpenFile(process, descriptor);
+  if (!open) {
+    return DataFate::kAsTable;
+  }
+  if (MayBeShared(Seen(directories), open->file.path) ||
+      FileLeases::Find(process, descriptor) ||
+      LookAtDevice(process, descriptor)) {
+    return DataFate::kThere;
+  }
+  const auto does = supervisor::FileCallOf(call);
+  const bool writes = does.use == supervisor::FileUse::kWrites && does.is_plain;
+  return writes && TakesBytes(process, descriptor) ? DataFate::kWriteBehind
+                                                   : DataFate::kAsTable;
+}
+
+}  // namespace ssi

@@ -1,0 +1,394 @@
+#include "job/front/front.h"
+
+#include <fcntl.h>
+#include <poll.h>
+#include <signal.h>
+#include <sys/prctl.h>
+#include <sys/ptrace.h>
+#include <sys/resource.h>
+#include <sys/signalfd.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <cstdio>
+#include <cstring>
+#include <vector>
+
+#include "base/exit_status.h"
+#include "base/files.h"
+#include "base/unix_socket.h"
+#include "job/processes.h"
+#include "process/procfs/stat_fields.h"
+#include "process/procfs/threads.h"
+
+namespace ssi {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+// What ends sooner needs no witness, which costs as much as a short program.
+constexpr Nanos kMoment = 1ms;
+
+// All that can be caught, also what a fault raises: that of our own ends us all
+// the same.
+sigset_t RelayedSet() {
+  sigset_t set;
+  sigfillset(&set);
+  return set;
+}
+
+// One that runs may be about to send the same to others.
+bool Runs(pid_t sender) {
+  auto stat = StatFields::Read(HostPid{sender});
+  return sender > 0 && stat && stat->state() == 'R';
+}
+
+}  // namespace
+
+void TellFront(const UniqueFd& front, FrontMessage::Kind kind, int value) {
+  const FrontMessage message{kind, value};
+  (void)SendWithFds(front.get(), std::as_bytes(std::span(&message, 1)), {});
+}
+
+void SayByFront(const UniqueFd& front, std::string_view text) {
+  const FrontMessage head{FrontMessage::Kind::kLog, 0};
+  std::string message(reinterpret_cast<const char*>(&head), sizeof head);
+  message += text;
+  (void)SendWithFds(front.get(), std::as_bytes(std::span(message)), {});
+}
+
+void LetGoOfFiles(std::vector<int> keep, Stderr standard_error) {
+  int null = ::open("/dev/null", O_RDWR | O_CLOEXEC);
+  if (null >= 0) {
+    ::dup2(null, 0);
+    ::dup2(null, 1);
+    if (standard_error == Stderr::kLetGo) {
+      ::dup2(null, 2);
+    }
+  }
+  std::sort(keep.begin(), keep.end());
+  unsigned from = 3;
+  for (int fd : keep) {
+    auto kept = static_cast<unsigned>(fd);
+    if (kept > from) {
+      ::close_range(from, kept - 1, 0);
+    }
+    from = std::max(from, kept + 1);
+  }
+  ::close_range(from, ~0U, 0);
+}
+
+// CMD's group is orphaned where no member has a parent in another group of the
+// session: the terminal's stop signals do nothing to it, and reading in the
+// background gives EIO (POSIX). CMD's parent is this process, and must count
+// as the front's own parent would: it stays in the session, in another group,
+// only if that one is there.
+void LeaveGroup(pid_t front_parent) {
+  bool counts = front_parent > 0 && ::getsid(front_parent) == ::getsid(0) &&
+                ::getpgid(front_parent) != ::getpgrp();
+  if (counts || ::setsid() < 0) {
+    ::setpgid(0, 0);
+  }
+}
+
+StandardError StandardError::Now() {
+  struct stat info {};
+  return ::fstat(STDERR_FILENO, &info) == 0
+             ? StandardError(info.st_dev, info.st_ino)
+             : StandardError();
+}
+
+StandardError StandardError::Of(pid_t pid) {
+  struct stat info {};
+  return ::stat(fmt::format("/proc/{}/fd/2", pid).c_str(), &info) == 0
+             ? StandardError(info.st_dev, info.st_ino)
+             : StandardError();
+}
+
+void StandardError::Write(pid_t pid, std::string_view text) const {
+  auto process = PidFdOpen(pid);
+  if (!process || file_ == 0) {
+    return;
+  }
+  // The very descriptor, with its place in the file.
+  auto its = PidFdGetFd(process->get(), STDERR_FILENO);
+  struct stat info {};
+  if (!its || ::fstat(its->get(), &info) != 0 || info.st_dev != device_ ||
+      info.st_ino != file_) {
+    return;
+  }
+  pollfd ready{its->get(), POLLOUT, 0};
+  if (::poll(&ready, 1, 0) == 1 && (ready.revents & POLLOUT) != 0) {
+    (void)!::write(its->get(), text.data(), text.size());
+  }
+}
+
+void KillDescendants() {
+  for (;;) {
+    // A process that is killed gives its children to us: they are found in the
+    // next round at the latest.
+    const auto found = WithDescendants(ChildrenOf(::getpid()));
+    for (pid_t pid : found) {
+      ::kill(pid, SIGKILL);
+    }
+    if (found.empty()) {
+      return;
+    }
+    // One that was killed ends. Not all: what has become our child meanwhile
+    // was not seen, and lives until the next round.
+    int status = 0;
+    pid_t ended = ::waitpid(-1, &status, __WALL);
+    if (ended > 0 && WIFSTOPPED(status)) {
+      (void)::ptrace(PTRACE_CONT, ended, nullptr, nullptr);
+    }
+  }
+}
+
+int Front::Run(
+    const std::function<int(UniqueFd socket, const sigset_t& mask)>& supervisor,
+    int keep, const std::function<void()>& killed) {
+  sigset_t mask;
+  sigset_t relayed = RelayedSet();
+  ::pthread_sigmask(SIG_BLOCK, &relayed, &mask);
+  ::prctl(PR_SET_CHILD_SUBREAPER, 1);
+  auto sockets = MakeSocketPair(SOCK_SEQPACKET);
+  if (!sockets) {
+    (void)std::fprintf(stderr, "ssirun: %s\n", sockets.error().message.c_str());
+    return kOwnFailure;
+  }
+  pid_t child = ::fork();
+  if (child < 0) {
+    (void)std::fprintf(stderr, "ssirun: fork: %s\n", std::strerror(errno));
+    return kOwnFailure;
+  }
+  if (child == 0) {
+    sockets->first.Reset();
+    ::_exit(supervisor(std::move(sockets->second), mask));
+  }
+  // Where the caller ignores it, a wait would end only after the last child.
+  (void)::signal(SIGCHLD, SIG_DFL);
+  sockets->second.Reset();
+  std::vector<int> files = {sockets->first.get()};
+  if (keep >= 0) {
+    files.push_back(keep);
+  }
+  LetGoOfFiles(std::move(files), Stderr::kKeep);
+  Front front(std::move(sockets->first), child);
+  int status = front.Loop();
+  if (!front.end_) {
+    killed();
+  }
+  return status;
+}
+
+int Front::Loop() {
+  sigset_t relayed = RelayedSet();
+  UniqueFd signals(::signalfd(-1, &relayed, SFD_CLOEXEC));
+  bool lasts = false;  // CMD has run for a moment, or gets signals
+  for (;;) {
+    std::array<pollfd, 3> ready = {
+        pollfd{signals.get(), POLLIN, 0}, pollfd{socket_.get(), POLLIN, 0},
+        pollfd{witness_ ? witness_->socket().get() : -1, POLLIN, 0}};
+    const bool young = command_ > 0 && !end_ && !lasts;
+    const auto left = young ? std::optional<Nanos>(kMoment)
+                            : signals_.TimeLeft(clock_.Monotonic());
+    const int came = ::poll(ready.data(), ready.size(),
+                            left ? static_cast<int>(*left / 1ms) + 1 : -1);
+    if (came < 0) {
+      continue;
+    }
+    HearWitness(ready[2].revents);
+    if ((ready[1].revents & (POLLIN | POLLHUP)) != 0 && !OnMessage()) {
+      return end_ ? End() : KillJob();
+    }
+    signalfd_siginfo info{};
+    if ((ready[0].revents & POLLIN) != 0 &&
+        ::read(signals.get(), &info, sizeof info) == sizeof info) {
+      OnSignal(info);
+    }
+    if (young && !end_ && (came == 0 || ready[0].revents != 0)) {
+      lasts = true;
+      OnStarted();
+    }
+    Relay();
+  }
+}
+
+void Front::HearWitness(short events) {
+  if ((events & POLLHUP) != 0) {
+    witness_.reset();  // somebody has killed it
+  } else if (events != 0) {
+    witness_->Hear([this](const SentSignal& sent) { OnHeard(sent); });
+  }
+}
+
+bool Front::OnMessage() {
+  auto received = ReceiveWithFds(socket_.get(), std::size_t{64} << 10);
+  if (!received || received->data.size() < sizeof(FrontMessage)) {
+    return false;
+  }
+  FrontMessage message;
+  std::memcpy(&message, received->data.data(), sizeof message);
+  switch (message.kind) {
+    case FrontMessage::Kind::kStarted:
+      command_ = message.value;
+      return true;
+    case FrontMessage::Kind::kApart:
+      apart_ = true;
+      return true;
+    case FrontMessage::Kind::kExited:
+    case FrontMessage::Kind::kFailed:
+    case FrontMessage::Kind::kKilled:
+      end_ = message;
+      witness_.reset();
+      return true;
+    case FrontMessage::Kind::kOthersLive:
+      return false;
+    case FrontMessage::Kind::kStopped:
+      Stop(message.value);
+      TellFront(socket_, FrontMessage::Kind::kAwake, 0);
+      return true;
+    case FrontMessage::Kind::kLog:
+      (void)!::write(2, received->data.data() + sizeof message,
+                     received->data.size() - sizeof message);
+      return true;
+    default:
+      return true;
+  }
+}
+
+void Front::OnStarted() {
+  group_ = ::getpgrp();
+  if (auto witness = FrontWitness::Start(RelayedSet())) {
+    witness_.emplace(*std::move(witness));
+  }
+  if (!apart_) {
+    // Fails where the supervisor is in another session: then nobody is there
+    // who would see us stop.
+    (void)::setpgid(0, supervisor_);
+  }
+}
+
+// The supervisor has closed its socket, which it does only by ending, or stays
+// with others of the job. Where it ends it is waited for: what CMD and its
+// children have used reaches our caller through it alone (getrusage(2),
+// RUSAGE_CHILDREN).
+int Front::End() {
+  constexpr int kClosed = POLLHUP;
+  pollfd closed{socket_.get(), 0, 0};
+  if (::poll(&closed, 1, 0) > 0 && (closed.revents & kClosed) != 0) {
+    ::waitpid(supervisor_, nullptr, 0);
+  }
+  if (end_->kind == FrontMessage::Kind::kKilled) {
+    DieBy(end_->value);
+  }
+  return end_->value;
+}
+
+// Stopped until the supervisor sends SIGCONT, which it does when CMD goes on,
+// or until a shell does. By the same signal: shells say which it was.
+void Front::Stop(int signal) {
+  bool of_terminal =
+      signal == SIGTSTP || signal == SIGTTIN || signal == SIGTTOU;
+  // The kernel drops those in an orphaned process group.
+  if (of_terminal && ::getsid(::getppid()) == ::getsid(0)) {
+    sigset_t set;
+    sigemptyset(&set);
+    sigaddset(&set, signal);
+    (void)::raise(signal);
+    ::sigprocmask(SIG_UNBLOCK, &set, nullptr);  // stops here
+    ::sigprocmask(SIG_BLOCK, &set, nullptr);
+  } else {
+    (void)::raise(SIGSTOP);
+  }
+}
+
+void Front::OnSignal(const signalfd_siginfo& info) {
+  auto signal = static_cast<int>(info.ssi_signo);
+  if (signal == SIGCHLD) {
+    int status = 0;
+    // The supervisor's end shows on the socket; orphans of the job come here
+    // only after that.
+    while (::waitpid(-1, &status, WNOHANG) > 0) {
+    }
+    return;
+  }
+  const SentSignal sent{signal, static_cast<pid_t>(info.ssi_pid)};
+  // Of our own, where nobody reads what we say; and by which we are woken.
+  if (sent.sender == ::getpid() || sent.sender == supervisor_ ||
+      (command_ > 0 && sent.sender == command_ && signal == SIGCONT)) {
+    return;
+  }
+  if (witness_) {
+    signals_.OnSignal(sent, clock_.Monotonic());
+  } else if (!CameByTerminal(info)) {
+    TellFront(socket_, FrontMessage::Kind::kSignal, signal);
+  }
+}
+
+// To CMD's group, and so to CMD. Those of a hangup are for the leader of the
+// session alone.
+bool Front::CameByTerminal(const signalfd_siginfo& info) const {
+  const int signal = static_cast<int>(info.ssi_signo);
+  return !apart_ && command_ > 0 && info.ssi_code == SI_KERNEL &&
+         signal != SIGHUP && signal != SIGCONT &&
+         ::getpgid(command_) == ::getpgrp();
+}
+
+void Front::OnHeard(const SentSignal& sent) {
+  signals_.OnHeard(sent, clock_.Monotonic());
+  if (apart_) {
+    TellFront(socket_, FrontMessage::Kind::kGroupSignal, sent.signal);
+  }
+}
+
+// What was sent to us alone, in its order.
+void Front::Relay() {
+  for (Nanos now = clock_.Monotonic(); const auto* next = signals_.Next(now);) {
+    if (Runs(next->sender) && signals_.Postpone(now)) {
+      return;
+    }
+    if (witness_) {
+      witness_->HearAll([this](const SentSignal& sent) { OnHeard(sent); });
+    }
+    const int signal = next->signal;
+    // What the witness has had, CMD has not where it has left their group.
+    const pid_t group = ::getpgid(command_);
+    const bool has_left = !apart_ && group > 0 && group != group_;
+    if (signals_.Take() || has_left) {
+      TellFront(socket_, FrontMessage::Kind::kSignal, signal);
+    }
+  }
+}
+
+// As shells see it: by the same signal, without a core of our own.
+void Front::DieBy(int signal) {
+  rlimit none{0, 0};
+  ::setrlimit(RLIMIT_CORE, &none);
+  ::prctl(PR_SET_DUMPABLE, 0);
+  (void)::signal(signal, SIG_DFL);
+  sigset_t set;
+  sigemptyset(&set);
+  sigaddset(&set, signal);
+  (void)::raise(signal);
+  ::sigprocmask(SIG_UNBLOCK, &set, nullptr);
+  constexpr int kBySignal = 128;
+  ::_exit(kBySignal + signal);
+}
+
+// The supervisor was killed: nobody is left who could serve the job.
+int Front::KillJob() {
+  KillDescendants();
+  (void)std::fprintf(stderr,
+                     "ssirun: the home supervisor was killed; the job was "
+                     "ended\n");
+  return kOwnFailure;
+}
+
+}  // namespace ssi

@@ -1,0 +1,23 @@
+// What ssirun says where CMD cannot be executed, and its exit status then.
+#ifndef SSI_JOB_STARTUP_EXEC_ERROR_H_
+#define SSI_JOB_STARTUP_EXEC_ERROR_H_
+
+#include <cerrno>
+#include <cstring>
+#include <string>
+
+#include "base/exit_status.h"
+
+namespace ssi {
+
+inline std::string WhyNotExecuted(const std::string& command, int error) {
+  return "cannot execute " + command + ": " + std::strerror(error);
+}
+
+constexpr int StatusOfExecError(int error) {
+  return error == ENOENT ? kNotFound : kCannotExecute;
+}
+
+}  // namespace ssi
+
+#endif  // SSI_JOB_STARTUP_EXEC_ERROR_H_

@@ -1,0 +1,87 @@
+#include "job/startup/outer_job.h"
+
+#include <limits.h>
+#include <unistd.h>
+
+#include <array>
+#include <cstdlib>
+#include <cstring>
+#include <string_view>
+
+#include <fmt/format.h>
+
+#include "job/processes.h"
+#include "libssi/ssi.h"
+#include "process/procfs/stat_fields.h"
+
+namespace ssi {
+
+namespace {
+
+// A small one that has just become ssi-job, and not given itself its name yet.
+// Fronts are the same program.
+bool BecomesSupervisor(pid_t pid, std::string_view name) {
+  if (name == kFrontName) {
+    return false;
+  }
+  std::array<char, PATH_MAX> program{};
+  const ssize_t size = ::readlink(fmt::format("/proc/{}/exe", pid).c_str(),
+                                  program.data(), program.size());
+  return size > 0 &&
+         std::string_view(program.data(), static_cast<std::size_t>(size))
+             .ends_with("/ssi-job");
+}
+
+// As execvp(3) looks for it; empty where there is none.
+std::string FindProgram(const char* name) {
+  if (std::strchr(name, '/') != nullptr) {
+    return name;
+  }
+  const char* set = std::getenv("PATH");
+  std::string_view path = set != nullptr ? set : "/bin:/usr/bin";
+  while (true) {
+    const auto end = path.find(':');
+    std::string file(path.substr(0, end));
+    file += file.empty() ? "" : "/";
+    file += name;
+    if (::access(file.c_str(), X_OK) == 0) {
+      return file;
+    }
+    if (end == std::string_view::npos) {
+      return "";
+    }
+    path.remove_prefix(end + 1);
+  }
+}
+
+}  // namespace
+
+bool IsBelowSupervisor() {
+  for (pid_t pid = ::getppid(); pid > 1;) {
+    auto stat = StatFields::Read(HostPid{pid});
+    if (!stat) {
+      return false;
+    }
+    if (stat->name() == kSupervisorName ||
+        BecomesSupervisor(pid, stat->name())) {
+      return true;
+    }
+    pid = stat->parent();
+  }
+  return false;
+}
+
+bool IsInJob() {
+  std::array<char, 256> node{};
+  // The daemon knows; it is asked where there may be something to know.
+  return IsBelowSupervisor() && ::ssi_where(0, node.data(), node.size()) == 0;
+}
+
+void ExecuteOn(const std::string& node, char* const* command) {
+  const std::string program = FindProgram(command[0]);
+  if (!program.empty()) {
+    ::ssi_rexec(node.c_str(), program.c_str(), command, environ);
+  }
+}
+
+}  // namespace ssi

@@ -1,0 +1,111 @@
+#include "job/startup/run_supervisor.h"
+
+#include <signal.h>
+#include <sys/prctl.h>
+#include <unistd.h>
+
+#include <cstring>
+#include <optional>
+#include <span>
+
+#include "base/exit_status.h"
+#include "base/reserve.h"
+#include "base/unix_socket.h"
+#include "job/front/front_log.h"
+#include "job/home_supervisor.h"
+#include "job/processes.h"
+#include "process/procfs/stat_fields.h"
+#include "stand_in/shown_files.h"
+
+namespace ssi {
+
+namespace {
+
+Result<Launch> Started(const JobOptions& options, const sigset_t& mask) {
+  bool placed = !options.moves_whole && (options.best || !options.on.empty());
+  return Launch::Fork(
+      options.command, mask,
+      options.explain ? Trace::kCalls
+      : placed        ? Trace::kFromExec
+                      : Trace::kNo,
+      options.InOwnSpace() ? CommandSession::kOwn : CommandSession::kCallers);
+}
+
+// Elsewhere it may be there too, just as still: the relay decides.
+Result<Launch> Restored(const JobOptions& options, const UniqueFd& front) {
+  (void)::signal(SIGCHLD, SIG_DFL);  // its ends are waited for
+  SSI_ASSIGN(pid_t pid, options.restore());
+  const FrontMessage restored{FrontMessage::Kind::kRestored, 0};
+  SSI_TRY(SendWithFds(front.get(), std::as_bytes(std::span(&restored, 1)), {}));
+  auto answer = ReceiveWithFds(front.get(), sizeof restored);
+  FrontMessage go;
+  if (!answer || answer->data.size() != sizeof go) {
+    ::_exit(kOwnFailure);
+  }
+  std::memcpy(&go, answer->data.data(), sizeof go);
+  if (go.kind != FrontMessage::Kind::kGo) {
+    ::_exit(kOwnFailure);
+  }
+  return Launch::Adopt(pid);
+}
+
+}  // namespace
+
+int RunHomeSupervisor(JobOptions options, UniqueFd front,
+                      const sigset_t& mask) {
+  const bool begun = options.begun.has_value();
+  options.standard_error =
+      begun ? options.begun->standard_error : StandardError::Now();
+  // Also of what criu leaves when it has made the job again.
+  ::prctl(PR_SET_CHILD_SUBREAPER, 1);
+  auto launch = begun             ? Launch::Begun(options.begun->command)
+                : options.restore ? Restored(options, front)
+                                  : Started(options, mask);
+  // CMD has the caller's action; ignored here, it would keep the ends of
+  // children from us.
+  (void)::signal(SIGCHLD, SIG_DFL);
+  if (!begun) {
+    LeaveGroup(ParentOf(HostPid{options.front}));
+  }
+  ::prctl(PR_SET_NAME, kSupervisorName);
+  std::vector<int> keep = {front.get()};
+  if (options.stats_fd >= 0) {
+    keep.push_back(options.stats_fd);
+  }
+  if (options.InOwnSpace()) {
+    keep.push_back(options.node_proc);
+  }
+  if (begun) {
+    keep.push_back(options.begun->daemon);
+  }
+  if (launch) {
+    auto more = launch->descriptors();
+    keep.insert(keep.end(), more.begin(), more.end());
+  }
+  LetGoOfFiles(keep, Stderr::kLetGo);
+  RaiseFileLimit();  // CMD, made before, keeps its own
+  KeepReserve();
+  std::optional<ShownFiles> shown;
+  if (options.InOwnSpace()) {
+    shown.emplace();
+  }
+  Loop loop;
+  HomeSupervisor job(loop, options, std::move(front));
+  LogToFront([&job](std::string_view line) { job.SendLog(line); },
+             options.debug     ? Wordy::kDebug
+             : options.verbose ? Wordy::kVerbose
+                               : Wordy::kNo);
+  if (!launch) {
+    return job.FailStart(launch.error().message, kOwnFailure);
+  }
+  const Loop::Work work(loop);
+  if (auto failed = job.Start(*std::move(launch))) {
+    return *failed;
+  }
+  loop.RunEagerly();
+  // Nothing is left to be said or written: the kernel closes the rest, faster
+  // than we would take it apart.
+  ::_exit(0);
+}
+
+}  // namespace ssi

@@ -1,0 +1,240 @@
+#include "job/startup/small_supervisor.h"
+
+#include <fcntl.h>
+#include <poll.h>
+#include <sched.h>
+#include <sys/prctl.h>
+#include <sys/signalfd.h>
+#include <sys/socket.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <array>
+#include <cerrno>
+#include <cstdio>
+#include <memory>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "base/clock.h"
+#include "base/cpus.h"
+#include "base/exit_status.h"
+#include "base/unix_socket.h"
+#include "job/startup/exec_error.h"
+#include "job/front/front.h"
+#include "job/startup/handover.h"
+#include "job/processes.h"
+#include "libssi/fields.h"
+
+namespace ssi {
+
+namespace {
+
+// Of control.proto.
+constexpr unsigned kRegisterJob = 1;
+constexpr unsigned kRegistered = 2;
+constexpr unsigned kJob = 1;  // of RegisterJob
+constexpr unsigned kSupervisor = 2;
+constexpr unsigned kFront = 9;
+constexpr unsigned kCpus = 2;  // of Registered
+constexpr unsigned kError = 3;
+
+// Then ssi-job waits for the daemon, and longer.
+constexpr int kDaemonLimitMs = 500;
+// ssi-job costs less than a tenth of this to load.
+constexpr int kPatienceMs = 100;
+constexpr int kLookForStopMs = 50;
+
+// ---- the daemon -------------------------------------------------------------
+
+bool SendRegistration(const Handover& state) {
+  const std::string id = fmt::format("{:016x}", state.job);
+  writer job{};
+  put_bytes(&job, kJob, id.data(), id.size());
+  put_number(&job, kSupervisor, static_cast<std::uint64_t>(::getpid()));
+  put_number(&job, kFront, static_cast<std::uint64_t>(state.front));
+  writer message{};
+  put_message(&message, kRegisterJob, &job);
+  return !message.overflow &&
+         ::send(state.daemon, message.data, message.size, MSG_NOSIGNAL) > 0;
+}
+
+// The node's share of the CPUs, if it has one.
+std::vector<unsigned> CpusIn(text registered) {
+  std::vector<unsigned> cpus;
+  text list = find(registered, kCpus).bytes;
+  for (std::uint64_t cpu = 0; take_varint(&list, &cpu);) {
+    cpus.push_back(static_cast<unsigned>(cpu));
+  }
+  return cpus;
+}
+
+// False where that does not go as usual: ssi-job tries it again, and finds the
+// words for it.
+bool Register(Handover& state, std::vector<unsigned>& cpus) {
+  state.job = RandomId();
+  pollfd ready{state.daemon, POLLIN, 0};
+  if (!SendRegistration(state) || ::poll(&ready, 1, kDaemonLimitMs) != 1) {
+    return false;
+  }
+  const ssize_t size =
+      ::recv(state.daemon, state.answer.data(), state.answer.size(), MSG_TRUNC);
+  if (size <= 0 || static_cast<std::size_t>(size) > state.answer.size()) {
+    return false;
+  }
+  state.answer_size = static_cast<std::size_t>(size);
+  const text answer{reinterpret_cast<unsigned char*>(state.answer.data()),
+                    state.answer_size};
+  const field registered = find(answer, kRegistered);
+  cpus = CpusIn(registered.bytes);
+  return registered.number == kRegistered &&
+         find(registered.bytes, kError).bytes.size == 0;
+}
+
+// ---- CMD --------------------------------------------------------------------
+
+struct Start {
+  char** command = nullptr;
+  sigset_t mask{};
+  std::unique_ptr<std::byte[]> stack;
+  int error = 0;  // why it could not be executed
+};
+
+int BecomeCommand(void* argument) {
+  auto& start = *static_cast<Start*>(argument);
+  ::pthread_sigmask(SIG_SETMASK, &start.mask, nullptr);
+  ::execvp(start.command[0], start.command);
+  start.error = errno;
+  return StatusOfExecError(start.error);
+}
+
+// Until it is CMD the child uses the memory of this process, in which only a
+// stack is its own: to copy it would cost more than all else here. It is not
+// waited for within the kernel, as by vfork(2): a child that the user stops
+// before it has executed CMD would keep us there. Until it has, nothing here
+// may fail, because they share errno.
+pid_t StartCommand(Start& start, const UniqueFd& front) {
+  std::size_t words = 0;
+  while (start.command[words] != nullptr) {
+    ++words;
+  }
+  // execvp() has a copy of the words, and of each folder of PATH, on its stack.
+  constexpr std::size_t kStack = std::size_t{64} << 10;
+  const std::size_t size = kStack + words * sizeof(char*);
+  start.stack = std::make_unique_for_overwrite<std::byte[]>(size);
+  auto executed = MakePipe();  // closed by the exec
+  if (!executed) {
+    return -1;
+  }
+  constexpr std::size_t kAligned = 16;
+  auto top = reinterpret_cast<std::uintptr_t>(start.stack.get() + size);
+  const pid_t child =
+      ::clone(BecomeCommand, reinterpret_cast<void*>(top - top % kAligned),
+              CLONE_VM | SIGCHLD, &start);
+  executed->in.Reset();
+  std::array<pollfd, 2> ready = {pollfd{executed->out.get(), POLLIN, 0},
+                                 pollfd{front.get(), 0, 0}};
+  siginfo_t info{};
+  while (child > 0 && info.si_pid == 0 &&
+         ::poll(ready.data(), ready.size(), kLookForStopMs) == 0) {
+    ::waitid(P_PID, static_cast<id_t>(child), &info,
+             WSTOPPED | WNOHANG | WNOWAIT);
+  }
+  return child;
+}
+
+// Whether `command`, which has ended and is not reaped, is all that there is.
+bool IsAlone(pid_t command) {
+  std::array<char, 64> children{};
+  auto file =
+      Open(fmt::format("/proc/self/task/{}/children", ::getpid()), O_RDONLY);
+  return file &&
+         ::read(file->get(), children.data(), children.size() - 1) > 0 &&
+         fmt::format("{} ", command) == children.data();
+}
+
+// Tells the front how CMD has ended, if it has and left nobody behind.
+bool HasEnded(pid_t command, const UniqueFd& front) {
+  siginfo_t info{};
+  int status = 0;
+  if (::waitid(P_PID, static_cast<id_t>(command), &info,
+               WEXITED | WNOHANG | WNOWAIT) != 0 ||
+      info.si_pid != command || !IsAlone(command) ||
+      ::waitpid(command, &status, 0) != command) {
+    return false;
+  }
+  if (WIFSIGNALED(status)) {
+    TellFront(front, FrontMessage::Kind::kKilled, WTERMSIG(status));
+  } else {
+    TellFront(front, FrontMessage::Kind::kExited, WEXITSTATUS(status));
+  }
+  return true;
+}
+
+int FailStart(const UniqueFd& front, const std::string& reason, int status) {
+  SayByFront(front, fmt::format("ssirun: {}\n", reason));
+  TellFront(front, FrontMessage::Kind::kFailed, status);
+  return status;
+}
+
+// Until then, or until this process has become ssi-job.
+void AwaitEnd(const SmallJob& job, const Handover& state,
+              const UniqueFd& front) {
+  sigset_t children;
+  sigemptyset(&children);
+  sigaddset(&children, SIGCHLD);
+  const UniqueFd signals(::signalfd(-1, &children, SFD_CLOEXEC));
+  std::array<pollfd, 3> ready = {pollfd{front.get(), POLLIN, 0},
+                                 pollfd{state.daemon, POLLIN, 0},
+                                 pollfd{signals.get(), POLLIN, 0}};
+  (void)::poll(ready.data(), ready.size(), kPatienceMs);
+  while (!HasEnded(state.command, front)) {
+    // Where there is no room for it just now, there will be.
+    (void)HandOver(state, job.program, job.arguments);
+    (void)::poll(nullptr, 0, kPatienceMs);
+  }
+}
+
+}  // namespace
+
+int RunSmallSupervisor(const SmallJob& job, UniqueFd front,
+                       const sigset_t& mask) {
+  Handover state;
+  state.front = job.front;
+  state.front_socket = front.get();
+  state.mask = mask;
+  state.standard_error = StandardError::Now();
+  state.daemon = job.daemon;
+  ::prctl(PR_SET_CHILD_SUBREAPER, 1);
+  std::vector<unsigned> cpus;
+  Start start{job.command, mask, nullptr};
+  if (Register(state, cpus)) {
+    // It has them from its parent.
+    const auto ours = cpus.empty() ? cpus : AllowedCpus();
+    PinTo(0, cpus);
+    // By it an ssirun that CMD starts knows that it is in a job (outer_job.h).
+    ::prctl(PR_SET_NAME, kSupervisorName);
+    state.command = StartCommand(start, front);
+    if (!cpus.empty()) {
+      SetCpus(0, ours);
+    }
+  }
+  if (state.command < 0) {
+    state.daemon = -1;
+    auto failed = HandOver(state, job.program, job.arguments);
+    return FailStart(front, failed.message, kOwnFailure);
+  }
+  if (start.error != 0) {
+    return FailStart(front, WhyNotExecuted(job.command[0], start.error),
+                     StatusOfExecError(start.error));
+  }
+  LeaveGroup(job.front_parent);
+  LetGoOfFiles({front.get(), state.daemon, job.program}, Stderr::kLetGo);
+  TellFront(front, FrontMessage::Kind::kStarted, state.command);
+
+  AwaitEnd(job, state, front);
+  return 0;
+}
+
+}  // namespace ssi

@@ -1,0 +1,43 @@
+#include "job/whole/checkpoint_options.h"
+
+#include <fmt/format.h>
+
+#include "base/shell_word.h"
+
+namespace ssi {
+
+checkpoint::Settings SettingsOf(
+    const CheckpointOptions& options,
+    const std::optional<checkpoint::Settings>& before) {
+  checkpoint::Settings settings;
+  if (before) {
+    settings = *before;
+  } else {
+    settings.set_every(Nanos(std::chrono::minutes(10)).count());
+    settings.set_keep(3);
+    settings.set_save_limit(std::uint64_t{1} << 30);
+  }
+  if (options.every) {
+    settings.set_every(options.every->count());
+  }
+  settings.set_keep(options.keep.value_or(settings.keep()));
+  settings.set_save_limit(options.save_limit.value_or(settings.save_limit()));
+  if (!options.save.empty()) {
+    settings.mutable_save()->Assign(options.save.begin(), options.save.end());
+  }
+  settings.set_replicas(options.replicas.value_or(settings.replicas()));
+  if (options.on_loss) {
+    settings.set_goes_back(*options.on_loss == OnLoss::kRestart);
+  }
+  return settings;
+}
+
+std::string HowToGoOn(const std::string& directory, unsigned last) {
+  return last == 0 ? ""
+                   : fmt::format(
+                         "; `ssirun --restart {} --rollback` goes on from "
+                         "checkpoint {}",
+                         ShellWord(directory), last);
+}
+
+}  // namespace ssi

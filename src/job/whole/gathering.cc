@@ -1,0 +1,127 @@
+#include "job/whole/gathering.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace ssi {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr Nanos kBetweenLooks = 10ms;
+// What a move may take, and what another one that is under way may take before.
+constexpr Nanos kLimit = 60s;
+
+// And stays: one that rests there between two calls goes back by itself.
+bool IsHome(const Deputy& deputy) {
+  return !deputy.Away() && !deputy.Moving() && !deputy.OnItsWay() &&
+         deputy.Place() == deputy.Where();
+}
+
+bool IsHomeAndFree(const Deputy& deputy) {
+  return IsHome(deputy) && !deputy.Traced();
+}
+
+}  // namespace
+
+Gathering::Gathering(Loop& loop, const Clock& clock, std::string home,
+                     Deputies deputies)
+    : loop_(loop),
+      clock_(clock),
+      home_(std::move(home)),
+      deputies_(std::move(deputies)),
+      timer_(loop) {}
+
+void Gathering::Begin(const std::string& reason,
+                      std::function<void(Status)> then) {
+  state_ = State::kCalling;
+  reason_ = reason;
+  then_ = std::move(then);
+  began_ = clock_.Monotonic();
+  places_.clear();
+  called_.clear();
+  waits_.clear();
+  obstacle_.clear();
+  timer_.Start(Nanos(0), [this] { Look(); });
+}
+
+bool Gathering::AreTogether() const {
+  const auto all = deputies_();
+  return std::all_of(all.begin(), all.end(), [](const Deputy* deputy) {
+    return IsHomeAndFree(*deputy);
+  });
+}
+
+// One that is called may start others meanwhile, and one that was at home may
+// have left: so all are looked at each time.
+void Gathering::Look() {
+  const Deputy* missing = nullptr;
+  for (Deputy* deputy : deputies_()) {
+    if (!IsHomeAndFree(*deputy)) {
+      missing = deputy;
+      Call(*deputy);
+    }
+  }
+  if (missing == nullptr) {
+    state_ = State::kTogether;
+    std::exchange(then_, nullptr)({});
+  } else if (clock_.Monotonic() - began_ > kLimit) {
+    const Status late = Fail(
+        ErrorCode::kRetry, "process {} ({}) did not come home within {} s{}",
+        Raw(missing->pid()), missing->command(), kLimit / 1s,
+        obstacle_.empty() ? "" : ": " + obstacle_);
+    LetGo();
+    std::exchange(then_, nullptr)(late);
+  } else {
+    timer_.Start(kBetweenLooks, [this] { Look(); });
+  }
+}
+
+void Gathering::Call(Deputy& deputy) {
+  const HostPid pid = deputy.pid();
+  // What is traced at home only ends a call there (TracedAtHome); but a wait
+  // may last.
+  if (IsHome(deputy)) {
+    deputy.LetGoOfWaits(waits_);
+    return;
+  }
+  if (std::exchange(called_[pid], true)) {
+    return;
+  }
+  if (const std::string place = deputy.Place(); place != home_) {
+    places_.try_emplace(pid, place);
+  }
+  deputy.Move(home_, reason_,
+              [this, pid, alive = std::weak_ptr(alive_)](
+                  const Deputy::MoveResult& result) {
+                if (!alive.expired()) {
+                  called_[pid] = false;
+                  obstacle_ = result.reason;
+                }
+              });
+}
+
+void Gathering::KeepEnds(checkpoint::Manifest& about) const {
+  for (auto& wait : *about.mutable_waits()) {
+    const auto found = waits_.find(HostPid{wait.thread()});
+    if (found != waits_.end() && wait.number() == found->second.call.number &&
+        std::ranges::equal(wait.args(), found->second.call.args)) {
+      wait.set_until(found->second.end.count());
+    }
+  }
+}
+
+void Gathering::LetGo() {
+  state_ = State::kFree;
+  for (Deputy* deputy : deputies_()) {
+    auto place = places_.find(deputy->pid());
+    if (place != places_.end()) {
+      deputy->Move(place->second, "back after that",
+                   [](const Deputy::MoveResult& /*result*/) {});
+    }
+  }
+  places_.clear();
+}
+
+}  // namespace ssi

@@ -1,0 +1,95 @@
+#include "job/whole/halt.h"
+
+#include <utility>
+
+namespace ssi {
+
+namespace {
+
+// A process that does not stop waits for a disk or a file server.
+constexpr std::chrono::seconds kStopLimit{5};
+// Who reads the job's output may have stopped to do so.
+constexpr std::chrono::seconds kSettleLimit{5};
+
+}  // namespace
+
+Halt::Halt(Loop& loop, const Clock& clock, const std::string& home,
+           HostPid root, Hooks hooks)
+    : clock_(clock),
+      root_(root),
+      hooks_(std::move(hooks)),
+      gathering_(loop, clock, home, hooks_.deputies),
+      timer_(loop) {}
+
+void Halt::Begin(const std::string& reason, std::function<Status()> prepare,
+                 OnStill then) {
+  prepare_ = std::move(prepare);
+  then_ = std::move(then);
+  gathering_.Begin(reason,
+                   [this](const Status& together) { StopAll(together); });
+}
+
+void Halt::StopAll(const Status& together) {
+  if (!together) {
+    std::exchange(then_, nullptr)(std::unexpected(together.error()));
+    return;
+  }
+  if (auto prepared = std::exchange(prepare_, nullptr)(); !prepared) {
+    LetGo();
+    std::exchange(then_, nullptr)(std::unexpected(prepared.error()));
+    return;
+  }
+  since_ = clock_.Monotonic();
+  auto still = checkpoint::StillJob::Stop(root_, kStopLimit);
+  if (!still) {
+    LetGo();
+    std::exchange(then_, nullptr)(std::unexpected(still.error()));
+    return;
+  }
+  still_.emplace(*std::move(still));
+  timer_.Start(kSettleLimit, [this] {
+    Tell(Fail(ErrorCode::kRetry, "nobody reads what the job has written"));
+  });
+  hooks_.settle_streams(
+      [this, asked = ++asked_](Result<checkpoint::StillStreams> streams) {
+        if (then_ && asked == asked_) {
+          Tell(std::move(streams));
+        }
+      });
+}
+
+void Halt::Tell(Result<checkpoint::StillStreams> streams) {
+  timer_.Stop();
+  if (streams && postponed_) {
+    streams = Fail(ErrorCode::kRetry, "the job is to be stopped");
+  }
+  if (!streams) {
+    End();
+  }
+  std::exchange(then_, nullptr)(std::move(streams));
+}
+
+Status Halt::Pause(const std::function<Status()>& look) const {
+  if (!gathering_.AreTogether()) {
+    return {};
+  }
+  SSI_ASSIGN(auto still, checkpoint::StillJob::Stop(root_, kStopLimit));
+  return look();
+}
+
+Nanos Halt::End() {
+  still_.reset();
+  Nanos stood_still = clock_.Monotonic() - since_;
+  LetGo();
+  hooks_.going_on();
+  return stood_still;
+}
+
+void Halt::LetGo() {
+  gathering_.LetGo();
+  if (auto signal = std::exchange(postponed_, nullptr)) {
+    signal();
+  }
+}
+
+}  // namespace ssi

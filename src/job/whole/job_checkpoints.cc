@@ -1,0 +1,195 @@
+#include "job/whole/job_checkpoints.h"
+
+#include <utility>
+
+#include <spdlog/spdlog.h>
+
+#include "checkpoint/files/early_look.h"
+#include "checkpoint/obstacles.h"
+#include "checkpoint/processes/process_tree.h"
+#include "checkpoint/processes/timed_waits.h"
+
+namespace ssi {
+
+Result<std::unique_ptr<JobCheckpoints>> JobCheckpoints::Begin(
+    Loop& loop, const Clock& clock, Plan plan, Halt& halt,
+    std::function<void()> made) {
+  SSI_ASSIGN(auto store, checkpoint::Store::OpenToWrite(plan.directory));
+  return std::unique_ptr<JobCheckpoints>(new JobCheckpoints(
+      loop, clock, std::move(plan), std::move(store), halt, std::move(made)));
+}
+
+JobCheckpoints::JobCheckpoints(Loop& loop, const Clock& clock, Plan plan,
+                               checkpoint::Store store, Halt& halt,
+                               std::function<void()> made)
+    : loop_(loop),
+      clock_(clock),
+      plan_(std::move(plan)),
+      store_(std::move(store)),
+      halt_(halt),
+      made_(std::move(made)),
+      place_(plan_.criu),
+      timer_(loop) {
+  // Of an earlier life of the job.
+  if (newest_.number = Last(); newest_.number > 0) {
+    auto manifest = store_.Read(newest_.number);
+    newest_.taken_at =
+        Nanos(manifest ? static_cast<std::int64_t>(manifest->taken_at()) : 0);
+  }
+  WaitForNext();
+}
+
+void JobCheckpoints::WaitForNext() {
+  if (const Nanos every(plan_.about.settings().every()); every > Nanos(0)) {
+    timer_.Start(every, [this] { Take([](const auto& /*taken*/) {}); });
+  }
+}
+
+void JobCheckpoints::Take(OnTaken taken) {
+  asked_.push_back(std::move(taken));
+  if (asked_.size() > 1) {
+    return;
+  }
+  timer_.Stop();
+  taken_ = {};
+  Work(
+      [this]() -> Status {
+        checkpoint::Manifest unused;
+        SSI_TRY(checkpoint::PrepareCheckpoint(store_, plan_.root, unused));
+        TellClients();
+        plan_.files.early_look = std::make_shared<checkpoint::EarlyLook>(
+            plan_.files.directories, plan_.files.left_out);
+        return {};
+      },
+      [this] { StopJob(); });
+}
+
+void JobCheckpoints::StopJob() {
+  constexpr std::chrono::milliseconds kPause{100};
+  if (halt_.Holds()) {  // the job is about to move
+    timer_.Start(kPause, [this] { StopJob(); });
+    return;
+  }
+  halt_.Begin(
+      "for a checkpoint", [this] { return Prepare(); },
+      [this](const auto& streams) { Copy(streams); });
+}
+
+// Once, not with each checkpoint.
+void JobCheckpoints::TellClients() {
+  auto clients = checkpoint::FindClients(checkpoint::TreeBelow(plan_.root));
+  if (clients && !clients->empty() && !std::exchange(told_clients_, true)) {
+    spdlog::warn("connections from outside of the job end at a restart: {}",
+                 fmt::join(*clients, ", "));
+  }
+}
+
+// Beside the loop. An error ends the attempt.
+void JobCheckpoints::Work(std::function<Status()> work,
+                          std::function<void()> then) {
+  auto status = std::make_shared<Status>();
+  work_ = std::make_unique<migration::BulkTask>(
+      loop_, [status, work = std::move(work)] { *status = work(); },
+      [this, status, then = std::move(then)] {
+        work_.reset();
+        if (*status) {
+          then();
+        } else {
+          End(*status);
+        }
+      });
+}
+
+// The job runs still.
+Status JobCheckpoints::Prepare() {
+  SSI_ASSIGN(auto begun,
+             checkpoint::BeginCheckpoint(store_, place_, plan_.root));
+  SSI_TRY(begun.dump->AwaitReady());
+  begun_.emplace(std::move(begun));
+  plan_.about.clear_waits();
+  checkpoint::MarkWaits(checkpoint::TreeBelow(plan_.root), plan_.about);
+  halt_.KeepEnds(plan_.about);
+  return {};
+}
+
+void JobCheckpoints::Copy(const Result<checkpoint::StillStreams>& streams) {
+  if (!streams) {
+    End(std::unexpected(streams.error()));
+    return;
+  }
+  auto taken = checkpoint::TakeCheckpoint(
+      store_, *std::exchange(begun_, std::nullopt), plan_.root, plan_.files,
+      *streams, plan_.about);
+  taken_.stood_still = halt_.End();
+  if (!taken) {
+    End(std::unexpected(taken.error()));
+    return;
+  }
+  taken_.taken_at =
+      Nanos(static_cast<std::int64_t>(taken->manifest.taken_at()));
+  copied_.emplace(*std::move(taken));
+  Write();
+}
+
+void JobCheckpoints::Write() {
+  TellLeftOut(copied_->manifest);
+  Work(
+      [this] {
+        return checkpoint::FinishCheckpoint(
+            store_, *std::exchange(copied_, std::nullopt),
+            plan_.about.settings().keep());
+      },
+      [this] { End({}); });
+}
+
+// Once, not with each checkpoint.
+void JobCheckpoints::TellLeftOut(const checkpoint::Manifest& manifest) {
+  std::vector<std::string> paths;
+  for (const auto& file : manifest.files()) {
+    if (file.copy() == checkpoint::JobFile::LEFT_OUT) {
+      paths.push_back(file.path());
+    }
+  }
+  if (!paths.empty() && paths != left_out_) {
+    spdlog::warn(
+        "files that the job can have changed are not in its checkpoints, for "
+        "they are larger than --save-limit allows: {}",
+        fmt::join(paths, ", "));
+  }
+  left_out_ = std::move(paths);
+}
+
+unsigned JobCheckpoints::Last() const {
+  auto numbers = store_.Numbers();
+  return numbers && !numbers->empty() ? numbers->back() : 0;
+}
+
+void JobCheckpoints::End(const Status& status) {
+  begun_.reset();
+  plan_.files.early_look.reset();
+  const unsigned last = Last();
+  Result<Taken> result = taken_;
+  if (status) {
+    result->number = last;
+    newest_ = *result;
+    failure_.clear();
+    made_();
+    spdlog::info("checkpoint {} in {}: the job stood still for {:.2f} s", last,
+                 plan_.directory, InSeconds(taken_.stood_still));
+  } else {
+    result = std::unexpected(status.error());
+    // Once, not at each attempt.
+    const bool is_known = failure_ == status.error().message;
+    failure_ = status.error().message;
+    spdlog::log(is_known ? spdlog::level::debug : spdlog::level::warn,
+                "no checkpoint, the job goes on: {}; {}", failure_,
+                last == 0 ? "there is none yet"
+                          : fmt::format("the last is number {}", last));
+  }
+  for (const auto& taken : std::exchange(asked_, {})) {
+    taken(result);
+  }
+  WaitForNext();
+}
+
+}  // namespace ssi

@@ -1,0 +1,496 @@
+#include "job/whole/job_departure.h"
+
+#include <poll.h>
+#include <signal.h>
+#include <sys/stat.h>
+
+#include <algorithm>
+#include <numeric>
+#include <span>
+#include <utility>
+
+#include <spdlog/spdlog.h>
+
+#include "checkpoint/files/held_locks.h"
+#include "checkpoint/files/needed_files.h"
+#include "checkpoint/obstacles.h"
+#include "checkpoint/machine.h"
+#include "checkpoint/memory/memory_sender.h"
+#include "checkpoint/processes/process_facts.h"
+#include "checkpoint/processes/process_tree.h"
+#include "checkpoint/processes/still_job.h"
+#include "checkpoint/processes/timed_waits.h"
+#include "checkpoint/sockets/tcp_ports.h"
+#include "checkpoint/store/directories.h"
+#include "checkpoint/store/hex.h"
+#include "fs/same_file.h"
+#include "job/whole/directory_metadata.h"
+#include "job/processes.h"
+#include "job/whole/sent_image.h"
+#include "migration/limits.h"
+#include "process/procfs/private_memory.h"
+#include "process/procfs/stat_fields.h"
+#include "process/procfs/threads.h"
+#include "proto/bulk_stream.h"
+
+namespace ssi {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+// The other node reads what the job has mapped, and says yes or no.
+constexpr Nanos kAskLimit = 60s;
+// A file system that answers later is not one to move to.
+constexpr std::chrono::milliseconds kFilesLimit = 20s;
+
+std::uint64_t MemoryBelow(HostPid root) {
+  auto tree = checkpoint::TreeBelow(root);
+  return std::accumulate(tree.begin(), tree.end(), std::uint64_t{0},
+                         [](std::uint64_t sum, HostPid pid) {
+                           return sum + PrivateMemoryOf(pid);
+                         });
+}
+
+// Without those that are still to be reaped.
+std::vector<HostPid> LivingOf(HostPid root) {
+  auto processes = checkpoint::TreeBelow(root);
+  std::erase_if(processes, [](HostPid pid) { return HasExited(pid); });
+  return processes;
+}
+
+// A stopped job gains nothing from a move.
+Status CheckNoneIsPaused(HostPid root) {
+  for (HostPid pid : LivingOf(root)) {
+    if (auto stat = StatFields::Read(pid); stat && stat->state() == 'T') {
+      return Fail(ErrorCode::kRetry,
+                  "{} is stopped: the job can move when it runs",
+                  CommandOf(Raw(pid)));
+    }
+  }
+  return {};
+}
+
+// Who has connected to the job from outside would lose it.
+Status CheckNoneIsConnected(HostPid root) {
+  SSI_ASSIGN(auto clients, checkpoint::FindClients(LivingOf(root)));
+  return clients.empty()
+             ? Status()
+             : Fail(ErrorCode::kRetry,
+                    "it is connected from outside, which would not come along: "
+                    "{}",
+                    fmt::join(clients, ", "));
+}
+
+// A descriptor's link in /proc has the rights with which it was opened.
+bool WritesNamedFile(HostPid pid) {
+  auto files = checkpoint::ReadOpenFiles(pid);
+  return files && std::ranges::any_of(*files, [pid](const auto& file) {
+           const auto path = fmt::format("/proc/{}/fd/{}", Raw(pid), file.fd);
+           struct stat link {};
+           return S_ISREG(file.mode) && !file.deleted &&
+                  ::lstat(path.c_str(), &link) == 0 &&
+                  (link.st_mode & S_IWUSR) != 0;
+         });
+}
+
+// `relayed`: standard streams that the node does not see.
+Status CompareFiles(const checkpoint::NeededFiles& needed,
+                    const std::string& node, const wire::JobAnswer& answer,
+                    std::vector<std::string>& relayed) {
+  FileAnswer files;
+  if (!files.ParseFromString(answer.files())) {
+    return Fail(ErrorCode::kProtocol, "{} does not say which files it has",
+                node);
+  }
+  SSI_ASSIGN(auto compared, needed.Compare(files, node, kFilesLimit));
+  relayed = std::move(compared.relayed);
+  return compared.obstacles.empty()
+             ? Status()
+             : Fail(ErrorCode::kDenied, "{}",
+                    fmt::join(compared.obstacles, "; "));
+}
+
+Status Refused(const std::string& node, const wire::JobAnswer& answer) {
+  if (answer.reasons().empty()) {
+    return {};
+  }
+  return Fail(ErrorCode::kDenied, "{}: {}", node,
+              fmt::join(answer.reasons(), "; "));
+}
+
+}  // namespace
+
+struct JobDeparture::Image {
+  Image(checkpoint::ScratchDirectory in, checkpoint::Store its)
+      : directory(std::move(in)), store(std::move(its)) {}
+
+  // What the other node needs, below the folder.
+  Result<std::vector<std::string>> Files() const {
+    SSI_ASSIGN(auto numbers, store.Numbers());
+    const std::string name = std::to_string(numbers.back());
+    SSI_ASSIGN(auto files,
+               checkpoint::FilesBelow(store.PathOf(numbers.back())));
+    for (auto& file : files) {
+      file.insert(0, name + "/");
+    }
+    for (const auto& sha256 : answer.programs()) {
+      files.push_back("kept/" + checkpoint::ToHex(sha256));
+    }
+    files.emplace_back(kShapeName);
+    return files;
+  }
+
+  checkpoint::ScratchDirectory directory;
+  checkpoint::Store store;
+  wire::JobAnswer answer;
+  wire::JobArrived arrived;
+  std::vector<std::string> relayed;  // of its standard streams
+  std::vector<int> own_files;        // those that it has there itself
+  std::optional<checkpoint::MemorySender> sender;  // to a stream of `link_`
+  std::vector<checkpoint::MemorySender::Round> rounds;
+  std::optional<checkpoint::BegunCheckpoint> begun;
+  std::optional<checkpoint::TakenCheckpoint> taken;
+  std::optional<checkpoint::SharedPorts> ports;
+  std::uint64_t bytes = 0;
+};
+
+JobDeparture::JobDeparture(Loop& loop, const Clock& clock, Plan plan,
+                           HostPid root, Halt& halt,
+                           std::function<void(const wire::JobMoved&)> arrived)
+    : loop_(loop),
+      clock_(clock),
+      plan_(std::move(plan)),
+      root_(root),
+      halt_(halt),
+      arrived_(std::move(arrived)),
+      place_(plan_.criu),
+      timer_(loop) {}
+
+void JobDeparture::Begin(Destination to, OnEnd end) {
+  state_ = State::kAsking;
+  to_ = std::move(to);
+  end_ = std::move(end);
+  began_ = clock_.Monotonic();
+  lock_since_ = {};
+  timer_.Start(kAskLimit, [this] {
+    GiveUp(Error{ErrorCode::kGone, to_.node + " does not answer", 0});
+  });
+  link_ = std::make_unique<migration::BulkLink>(loop_);
+  dial_ = std::make_unique<proto::Dial>(
+      loop_, to_.session, proto::Purpose::kBulk, [this](auto dialed) {
+        auto stream = dialed ? proto::BulkStream::Client(
+                                   std::move(dialed->socket), dialed->context)
+                             : std::unexpected(dialed.error());
+        if (!stream) {
+          GiveUp(stream.error().WithContext("node " + to_.node));
+          return;
+        }
+        link_->Open(*std::move(stream), [this](const Status& opened) {
+          if (opened) {
+            Ask();
+          } else {
+            GiveUp(opened.error().WithContext("node " + to_.node));
+          }
+        });
+      });
+}
+
+void JobDeparture::Work(std::function<Status(proto::BulkStream&)> work,
+                        std::function<void()> then) {
+  auto status = std::make_shared<Status>();
+  link_->Run([status, work = std::move(work)](
+                 proto::BulkStream& stream) { *status = work(stream); },
+             [this, status, then = std::move(then)] {
+               if (*status) {
+                 then();
+               } else {
+                 GiveUp(status->error().code == ErrorCode::kGone
+                            ? status->error().WithContext("node " + to_.node)
+                            : status->error());
+               }
+             });
+}
+
+void JobDeparture::Ask() {
+  auto directory = checkpoint::ScratchDirectory::Make();
+  auto store = directory ? checkpoint::Store::OpenToWrite(directory->path())
+                      : std::unexpected(directory.error());
+  if (!store) {
+    GiveUp(store.error());
+    return;
+  }
+  image_ = std::make_shared<Image>(*std::move(directory), *std::move(store));
+  Work(
+      [image = image_, root = root_, about = plan_.about, terms = plan_.terms,
+       to = to_](proto::BulkStream& stream) mutable -> Status {
+        SSI_TRY(checkpoint::PrepareCheckpoint(image->store, root, about));
+        SSI_TRY(CheckNoneIsConnected(root));
+        SSI_TRY(checkpoint::CheckNoneHasLease(LivingOf(root)));
+        checkpoint::DescribeMachine(about);
+        wire::JobOffer offer;
+        offer.set_about(about.SerializeAsString());
+        offer.set_comes_home(to.is_home);
+        offer.set_options(terms.SerializeAsString());
+        offer.set_version(SSI_VERSION);
+        SSI_ASSIGN(auto needed, checkpoint::NeededFiles::Ask(
+                                    LivingOf(root), {about.temporary_directory()},
+                                    kFilesLimit));
+        offer.set_files(needed.question().SerializeAsString());
+        offer.set_realtime(SystemClock().Real().count());
+        SSI_TRY(SendMessage(stream, offer));
+        SSI_TRY(ReceiveMessage(stream, image->answer));
+        image->sender.emplace([&stream](std::span<const std::byte> data) {
+          return stream.Write(data);
+        });
+        SSI_TRY(Refused(to.node, image->answer));
+        return CompareFiles(needed, to.node, image->answer, image->relayed);
+      },
+      [this] { PreCopyMemory(); });
+}
+
+void JobDeparture::AwaitProgress(Nanos limit, const char* otherwise) {
+  progress_.emplace(clock_.Monotonic());
+  LookAtProgress(limit, otherwise);
+}
+
+void JobDeparture::LookAtProgress(Nanos limit, const char* otherwise) {
+  progress_->Look(link_->Passed(), clock_.Monotonic());
+  const Nanos left = progress_->Left(limit);
+  if (left == Nanos(0)) {
+    GiveUp(
+        Error{ErrorCode::kGone, fmt::format("{} {}", to_.node, otherwise), 0});
+    return;
+  }
+  timer_.Start(left,
+               [this, limit, otherwise] { LookAtProgress(limit, otherwise); });
+}
+
+void JobDeparture::PreCopyMemory() {
+  if (auto runs = CheckNoneIsPaused(root_);
+      !runs && !halt_.Holds() && !to_.is_evacuation) {
+    GiveUp(runs.error());
+    return;
+  }
+  AwaitProgress(migration::kGracePeriod, "does not take its memory");
+  checkpoint::MemorySender& sender = *image_->sender;
+  if (sender.WantsToTrack(LivingOf(root_))) {
+    auto tracked = halt_.Pause([&] { return sender.Track(LivingOf(root_)); });
+    if (!tracked) {
+      GiveUp(tracked.error());
+      return;
+    }
+  }
+  Work(
+      [image = image_](proto::BulkStream&) -> Status {
+        SSI_ASSIGN(auto round, image->sender->SendRound());
+        image->rounds.push_back(round);
+        return {};
+      },
+      [this] {
+        if (IsWorthAnother(image_->rounds)) {
+          PreCopyMemory();
+        } else {
+          StopJob();
+        }
+      });
+}
+
+void JobDeparture::StopJob() {
+  constexpr Nanos kPause = 100ms;
+  if (halt_.Holds()) {  // a checkpoint is being taken
+    timer_.Start(kPause, [this] { StopJob(); });
+    return;
+  }
+  state_ = State::kCopying;
+  timer_.Stop();
+  link_->Join();  // for what is forked
+  halt_.Begin(
+      "to move with all of its job", [this] { return Prepare(); },
+      [this](const auto& streams) { Copy(streams); });
+}
+
+// The job runs still.
+Status JobDeparture::Prepare() {
+  SSI_TRY(to_.is_evacuation ? Status() : CheckNoneIsPaused(root_));
+  SSI_TRY(CheckNoneIsConnected(root_));  // since it was asked
+  if (!image_->begun) {  // else it was tried before, and criu waits still
+    SSI_ASSIGN(auto begun,
+               checkpoint::BeginCheckpoint(image_->store, place_, root_));
+    SSI_TRY(begun.dump->AwaitReady());
+    begun.sender = &*image_->sender;
+    image_->begun.emplace(std::move(begun));
+  }
+  plan_.about.clear_waits();
+  checkpoint::MarkWaits(checkpoint::TreeBelow(root_), plan_.about);
+  checkpoint::MarkPauses(checkpoint::TreeBelow(root_), plan_.about);
+  halt_.KeepEnds(plan_.about);
+  return {};
+}
+
+void JobDeparture::Copy(const Result<checkpoint::StillStreams>& streams) {
+  if (!streams) {
+    state_ = State::kAsking;  // the job goes on already
+    GiveUp(streams.error());
+    return;
+  }
+  if (WaitsForLock()) {
+    return;
+  }
+  still_since_ = clock_.Monotonic();
+  checkpoint::FilesToSave files;
+  files.directories = {plan_.about.temporary_directory()};
+  files.limit = std::numeric_limits<std::uint64_t>::max();
+  files.open_ones = false;
+  files.job_started_at = plan_.job_started_at;
+  checkpoint::StillStreams still = *streams;
+  image_->own_files = checkpoint::LeaveAtHome(image_->relayed, still.streams);
+  auto taken = checkpoint::TakeCheckpoint(
+      image_->store, *std::exchange(image_->begun, std::nullopt), root_, files,
+      still, plan_.about);
+  if (!taken) {
+    if (taken.error().code == ErrorCode::kGone) {
+      spdlog::error(
+          "criu was killed while it saved the job, which may end by signal {} "
+          "for that",
+          SIGTRAP);
+    }
+    GiveUp(taken.error());
+    return;
+  }
+  image_->ports.emplace(taken->manifest);
+  image_->taken.emplace(*std::move(taken));
+  // It has its files in them before it has its rights (GiveShape).
+  for (auto& entry : *image_->taken->manifest.mutable_others()) {
+    entry.set_mode(S_ISDIR(entry.mode()) ? entry.mode() | S_IRWXU
+                                         : entry.mode());
+  }
+  Send();
+}
+
+bool JobDeparture::WaitsForLock() {
+  constexpr std::chrono::milliseconds kAlone{200};
+  auto lock = checkpoint::WaitForLocks(checkpoint::TreeBelow(root_), kAlone);
+  if (!lock &&
+      std::ranges::all_of(checkpoint::TreeBelow(root_), checkpoint::IsStill)) {
+    return false;
+  }
+  lock_ = lock.value_or("a process that held a lock has started another one");
+  const Nanos now = clock_.Monotonic();
+  lock_since_ = lock_since_.value_or(now);
+  state_ = State::kAsking;
+  halt_.End();
+  AwaitFree(now);
+  return true;
+}
+
+// Some take it again within microseconds, and are never seen without: so the
+// job is stopped again after a while all the same.
+void JobDeparture::AwaitFree(Nanos tried) {
+  constexpr Nanos kLimit = 20s;
+  constexpr Nanos kBetweenTries = 1s;
+  constexpr Nanos kPause = 30ms;
+  const Nanos now = clock_.Monotonic();
+  if (now - *lock_since_ > kLimit) {
+    GiveUp(Error{ErrorCode::kRetry,
+                 fmt::format("{} for more than {} s: it cannot be held at two "
+                             "places",
+                             lock_, kLimit / 1s),
+                 0});
+  } else if (!checkpoint::IsLockHeld(checkpoint::TreeBelow(root_))) {
+    StopJob();
+  } else if (now - tried > kBetweenTries) {
+    image_->rounds.clear();
+    PreCopyMemory();  // what was written meanwhile; then it is stopped
+  } else {
+    // Not in step with such a program.
+    timer_.Start(kPause + Nanos(RandomId() % kPause.count()),
+                 [this, tried] { AwaitFree(tried); });
+  }
+}
+
+void JobDeparture::Send() {
+  const wire::JobHistory history = to_.history();
+  wire::JobTerms terms = plan_.terms;
+  *terms.mutable_history() = history;
+  AwaitProgress(migration::MakingLimit(MemoryBelow(root_)),
+                "did not make the job again in time");
+  Work(
+      [image = image_, node = to_.node, terms = std::move(terms),
+       own = plan_.about.temporary_directory()](
+          proto::BulkStream& stream) -> Status {
+        SSI_TRY(checkpoint::FinishImage(
+            image->store, *std::exchange(image->taken, std::nullopt)));
+        SSI_TRY(NoteShape(
+            own, fmt::format("{}/{}", image->directory.path(), kShapeName)));
+        SSI_ASSIGN(auto files, image->Files());
+        SSI_ASSIGN(image->bytes,
+                   SendFiles(stream, image->directory.path(), files));
+        image->bytes += image->sender->sent();
+        SSI_TRY(SendMessage(stream, terms));
+        SSI_TRY(ReceiveMessage(stream, image->arrived));
+        return image->arrived.error().empty()
+                   ? Status()
+                   : Fail(ErrorCode::kDenied, "{}: {}", node,
+                          image->arrived.error());
+      },
+      [this, history] {
+        timer_.Stop();
+        state_ = State::kDeciding;
+        wire::JobMoved moved;
+        moved.set_node(to_.node);
+        *moved.mutable_session() = to_.session;
+        moved.set_directory(image_->arrived.directory());
+        *moved.mutable_history() = history;
+        moved.mutable_files()->Add(image_->own_files.begin(),
+                                   image_->own_files.end());
+        moved.set_yields(image_->answer.boot() == BootId() &&
+                         std::ranges::any_of(LivingOf(root_), WritesNamedFile));
+        arrived_(moved);
+      });
+}
+
+void JobDeparture::GiveUp(const Error& error) {
+  timer_.Stop();
+  dial_.reset();
+  link_.reset();  // closes what it has
+  image_.reset();
+  const bool still = state_ == State::kCopying || state_ == State::kDeciding;
+  state_ = State::kFree;
+  if (still) {
+    halt_.End();
+  }
+  std::exchange(end_, nullptr)(std::unexpected(error));
+}
+
+void JobDeparture::OnStays(const std::string& reason) {
+  if (state_ == State::kDeciding) {
+    GiveUp(Error{ErrorCode::kDenied, reason, 0});
+  }
+}
+
+void JobDeparture::Yield() const {
+  constexpr int kLimitMs = 10'000;
+  std::vector<UniqueFd> processes;
+  for (HostPid pid : LivingOf(root_)) {
+    processes.push_back(PidFdOpen(Raw(pid)).value_or(UniqueFd()));
+    ::kill(Raw(pid), SIGKILL);
+  }
+  for (const auto& process : processes) {
+    pollfd ended{process.get(), POLLIN, 0};
+    ::poll(&ended, 1, process.valid() ? kLimitMs : 0);
+  }
+}
+
+void JobDeparture::OnLeft() {
+  if (state_ != State::kDeciding) {
+    return;
+  }
+  state_ = State::kLeft;
+  const Nanos now = clock_.Monotonic();
+  const std::uint64_t bytes = image_->bytes;
+  image_.reset();
+  std::exchange(end_, nullptr)(Moved{now - began_, now - still_since_, bytes});
+}
+
+}  // namespace ssi

@@ -1,0 +1,94 @@
+#ifndef SSI_JOB_WHOLE_JOB_IN_SPACE_H_
+#define SSI_JOB_WHOLE_JOB_IN_SPACE_H_
+
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "checkpoint/streams/saved_streams.h"
+#include "job/whole/halt.h"
+#include "job/job.h"
+#include "job/whole/job_checkpoints.h"
+#include "job/whole/job_departure.h"
+#include "job/job_members.h"
+
+namespace ssi {
+
+// What a job can do as a whole, where it has a space of its own: be saved
+// (job_saving.cc), and move (job_moving.cc). Before Begin it refuses both.
+//
+// Owner:   the home supervisor.
+// Threads: the loop's.
+class JobInSpace {
+ public:
+  JobInSpace(const Job& job, JobMembers& members)
+      : job_(job), members_(members), history_(job.options.history) {}
+
+  // `going_on`: it has stood still, and does not any more.
+  Status Begin(std::function<void()> going_on);
+  void OnEnded(bool well);
+  // CMD and the others are being saved: they stand still, or come home for it.
+  [[nodiscard]] bool IsHeld() const { return halt_ && halt_->Holds(); }
+  void Postpone(std::function<void()> what) {
+    halt_->Postpone(std::move(what));
+  }
+
+  // ---- checkpoints ----
+  void OnCheckpointRequest(const wire::Request& request);
+  void OnStreamsSettled(std::int32_t number, std::string_view text,
+                        const std::vector<UniqueFd>& fds);
+  [[nodiscard]] unsigned LastCheckpoint() const {
+    return checkpoints_ ? checkpoints_->Last() : 0;
+  }
+  void DescribeCheckpoints(wire::JobStatus& job) const;
+
+  // ---- moves ----
+  // `--on` and `--best`: CMD has begun here, and all of it goes there at once.
+  void PlaceWhole(const std::string& best);
+  [[nodiscard]] bool IsWhole(const wire::MoveRequest& move) const;
+  void OnWholeMoveRequest(const wire::Request& request);
+  // Null where nothing can save it.
+  [[nodiscard]] JobDeparture* departure() { return departure_.get(); }
+  [[nodiscard]] const wire::JobHistory& history() const { return history_; }
+  [[nodiscard]] wire::ProcessStatus StatusOfWhole() const;
+  [[nodiscard]] wire::ProcessStats StatsOfWhole() const;
+
+ private:
+  // While CMD and all others stand still: tells, when all that they have
+  // written has reached the user, what a checkpoint keeps of their streams.
+  using OnSettled = std::function<void(Result<checkpoint::StillStreams>)>;
+  void SettleStreams(OnSettled on_settled);
+  [[nodiscard]] checkpoint::Manifest About() const;
+  [[nodiscard]] std::int64_t JobStartedAt() const;  // CLOCK_REALTIME, ns
+  Status BeginCheckpoints(const std::string& criu,
+                          const checkpoint::Manifest& about);
+  void CopyToOthers();
+
+  void OpenSessionFor(const wire::Request& request);
+  void Depart(const wire::Request& request);
+  void NoteMove(const std::string& text);
+  [[nodiscard]] CpuTime UsedByAll() const;
+  // With a move to `node` just now.
+  [[nodiscard]] wire::JobHistory HistoryWith(const std::string& node,
+                                             const std::string& reason) const;
+
+  const Job& job_;
+  JobMembers& members_;
+  wire::JobHistory history_;
+  OnSettled on_settled_;
+  std::int32_t settle_number_ = 0;  // of the last one that was asked for
+  std::unique_ptr<Halt> halt_;
+  std::unique_ptr<JobCheckpoints> checkpoints_;
+  std::unique_ptr<JobDeparture> departure_;
+  struct Replicas {
+    bool under_way = false;
+    unsigned number = 0;  // the last checkpoint that was copied
+    std::vector<std::string> nodes;
+    std::string failure;
+  } replicas_;
+};
+
+}  // namespace ssi
+
+#endif  // SSI_JOB_WHOLE_JOB_IN_SPACE_H_

@@ -1,0 +1,207 @@
+// The job as a whole, on its way to another node.
+#include <sys/resource.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+
+#include <spdlog/spdlog.h>
+
+#include "base/files.h"
+#include "job/whole/job_in_space.h"
+#include "job/whole/open_host.h"
+#include "job/stats.h"
+#include "process/procfs/private_memory.h"
+#include "process/procfs/stat_fields.h"
+
+namespace ssi {
+
+bool JobInSpace::IsWhole(const wire::MoveRequest& move) const {
+  return job_.options.moves_whole && move.pid() == job_.options.front;
+}
+
+void JobInSpace::OnWholeMoveRequest(const wire::Request& request) {
+  const auto& move = request.move();
+  const std::string node = move.node().empty() ? job_.node() : move.node();
+  if (move.asker() == wire::MoveRequest::PERSON) {
+    members_.Steer(job_.options.front);
+  }
+  if (!departure_ || job_.main_status) {
+    job_.Respond(request,
+                 StaysWhereItIs(node,
+                                "nothing can save it here: see its first "
+                                "messages",
+                                EBUSY));
+  } else if (departure_->busy()) {
+    auto refused = StaysWhereItIs(node, "it is on its way already", EBUSY);
+    refused.mutable_move()->set_refusal(wire::REFUSAL_ANOTHER);
+    job_.Respond(request, std::move(refused));
+  } else if (node == job_.node()) {
+    job_.Respond(request,
+                 StaysWhereItIs(node, "it is there already", EALREADY));
+  } else if (move.has_to()) {
+    Depart(request);
+  } else if (!job_.options.away_from.empty()) {
+    job_.Respond(request, StaysWhereItIs(node,
+                                         fmt::format("its home, {}, moves it",
+                                                     job_.options.away_from),
+                                         EBUSY));
+  } else {
+    OpenSessionFor(request);
+  }
+}
+
+void JobInSpace::OpenSessionFor(const wire::Request& request) {
+  const std::string node = request.move().node();
+  if (!job_.link) {
+    job_.Respond(request,
+                 StaysWhereItIs(node, "this node's ssid is gone", EBUSY));
+    return;
+  }
+  OpenHost(*job_.link, job_.node(), job_.options.front, job_.options.command[0],
+           request, [this, request](Opened opened) {
+             if (opened) {
+               OnWholeMoveRequest(*opened);
+             } else {
+               job_.Respond(request, std::move(opened.error()));
+             }
+           });
+}
+
+void JobInSpace::Depart(const wire::Request& request) {
+  const auto& move = request.move();
+  JobDeparture::Destination to;
+  to.node = move.node();
+  to.session = move.to();
+  to.is_home = to.node == job_.options.away_from;
+  to.is_evacuation = move.asker() == wire::MoveRequest::ITS_NODE;
+  const std::string reason = move.reason().empty() ? "ssictl" : move.reason();
+  to.history = [this, node = to.node, reason] {
+    return HistoryWith(node, reason);
+  };
+  departure_->Begin(to, [this, request, node = to.node](
+                            const Result<JobDeparture::Moved>& moved) {
+    if (!moved) {
+      NoteMove(fmt::format("not moved {} -> {}: {}", job_.node(), node,
+                           moved.error().message));
+      job_.Respond(request, StaysWhereItIs(node, moved.error().message, EBUSY));
+      return;
+    }
+    wire::Response response;
+    auto& done = *response.mutable_move();
+    done.set_outcome(wire::MoveResponse::MOVED);
+    done.set_node(node);
+    constexpr double kPerSecond = 1000;
+    done.set_milliseconds(InSeconds(moved->whole) * kPerSecond);
+    done.set_bytes(moved->bytes);
+    job_.Respond(request, std::move(response));
+    // What is here of the job is stopped, and dies with its space.
+    job_.loop.Post([] { ::_exit(0); });
+  });
+}
+
+void JobInSpace::PlaceWhole(const std::string& best) {
+  const std::string node = job_.options.on.empty() ? best : job_.options.on;
+  if (!job_.options.moves_whole || job_.options.restore || node.empty() ||
+      node == job_.node()) {
+    return;
+  }
+  wire::Request request;
+  auto& move = *request.mutable_move();
+  move.set_pid(job_.options.front);
+  move.set_node(node);
+  move.set_reason("its user wants it there");
+  if (!job_.options.on.empty()) {
+    members_.Steer(job_.options.front);
+  }
+  OnWholeMoveRequest(request);
+}
+
+// Of all its processes while they were here, also of those that have ended.
+CpuTime JobInSpace::UsedByAll() const {
+  // proc_pid_stat(5): user and system time, its own and that of its children.
+  constexpr std::array<std::size_t, 2> kTimes = {14, 16};
+  rusage ended{};
+  ::getrusage(RUSAGE_CHILDREN, &ended);
+  CpuTime used{InNanos(ended.ru_utime), InNanos(ended.ru_stime)};
+  for (pid_t pid : members_.All()) {
+    auto stat = StatFields::Read(HostPid{pid});
+    for (std::size_t field : kTimes) {
+      used.user += stat ? stat->Time(field) : Nanos(0);
+      used.system += stat ? stat->Time(field + 1) : Nanos(0);
+    }
+  }
+  return used;
+}
+
+wire::ProcessStats JobInSpace::StatsOfWhole() const {
+  wire::ProcessStats stats = history_.stats();
+  stats.set_pid(job_.options.front);
+  stats.set_command(Joined(job_.options.command));
+  auto* cpu = stats.mutable_cpu();
+  auto here = std::find_if(cpu->begin(), cpu->end(), [this](const auto& node) {
+    return node.node() == job_.node();
+  });
+  wire::NodeCpu& sum = here == cpu->end() ? *stats.add_cpu() : *here;
+  const CpuTime used = UsedByAll();
+  sum.set_node(job_.node());
+  sum.set_user(sum.user() + InSeconds(used.user));
+  sum.set_system(sum.system() + InSeconds(used.system));
+  return stats;
+}
+
+wire::JobHistory JobInSpace::HistoryWith(const std::string& node,
+                                         const std::string& reason) const {
+  wire::JobHistory history = history_;
+  const double now = InSeconds(job_.clock.Real());
+  history.set_moves(history.moves() + 1);
+  auto& line = *history.add_lines();
+  line.set_time(now);
+  line.set_text(
+      fmt::format("all of it moved {} -> {}: {}", job_.node(), node, reason));
+  *history.mutable_stats() = StatsOfWhole();
+  auto& hop = *history.mutable_stats()->add_hops();
+  hop.set_from(job_.node());
+  hop.set_to(node);
+  hop.set_moved(true);
+  hop.set_reason(reason);
+  hop.set_time(now);
+  return history;
+}
+
+void JobInSpace::NoteMove(const std::string& text) {
+  spdlog::info("{}", text);
+  auto& line = *history_.add_lines();
+  line.set_time(InSeconds(job_.clock.Real()));
+  line.set_text(text);
+}
+
+// ---- what the balancer sees of it -------------------------------------------
+
+wire::ProcessStatus JobInSpace::StatusOfWhole() const {
+  wire::ProcessStatus status;
+  status.set_pid(job_.options.front);
+  status.set_command(CommandOf(job_.main));
+  status.set_job(job_.id);
+  status.set_home(job_.node());
+  status.set_where(job_.node());
+  status.set_state("home");
+  status.set_steered(members_.IsSteered(job_.options.front));
+  std::uint64_t memory = 0;
+  auto members = members_.All();
+  for (pid_t pid : members) {
+    memory += PrivateMemoryOf(HostPid{pid});
+  }
+  const CpuTime used = UsedByAll();
+  status.set_hops(history_.moves());
+  if (!history_.lines().empty()) {
+    status.set_last(history_.lines().rbegin()->text());
+  }
+  status.set_memory(memory);
+  status.set_cpu_home(InSeconds(used.user + used.system));
+  status.set_whole(static_cast<std::uint32_t>(members.size()));
+  return status;
+}
+
+}  // namespace ssi

@@ -1,0 +1,219 @@
+// The job and its checkpoints.
+#include <cerrno>
+#include <cstdlib>
+#include <filesystem>
+
+#include <spdlog/spdlog.h>
+
+#include "base/files.h"
+#include "checkpoint/criu/find_criu.h"
+#include "job/whole/job_in_space.h"
+
+namespace ssi {
+
+checkpoint::Manifest JobInSpace::About() const {
+  checkpoint::Manifest about;
+  std::error_code failed;
+  *about.mutable_settings() = job_.options.saving;
+  about.set_job(job_.id);
+  about.set_keeps_code(!job_.options.in_place);
+  about.set_node(job_.node());
+  about.set_working_directory(std::filesystem::current_path(failed));
+  for (const auto& word : job_.options.command) {
+    about.add_command(word);
+  }
+  if (const char* temporary = std::getenv("TMPDIR")) {
+    about.set_temporary_directory(temporary);
+  }
+  return about;
+}
+
+std::int64_t JobInSpace::JobStartedAt() const {
+  const std::int64_t known = job_.options.checkpoints.job_started_at;
+  return known != 0 ? known : job_.started_real.count();
+}
+
+Status JobInSpace::Begin(std::function<void()> going_on) {
+  SSI_ASSIGN(auto criu, checkpoint::FindCriu());
+  Halt::Hooks hooks;
+  hooks.deputies = [this] {
+    std::vector<Deputy*> all;
+    for (const auto& [pid, deputy] : members_.deputies()) {
+      all.push_back(deputy.get());
+    }
+    return all;
+  };
+  hooks.settle_streams = [this](OnSettled settled) {
+    SettleStreams(std::move(settled));
+  };
+  hooks.going_on = [this, going_on = std::move(going_on)] {
+    job_.front->Tell(FrontMessage::Kind::kGoingOn, 0);
+    going_on();
+  };
+  halt_ = std::make_unique<Halt>(job_.loop, job_.clock, job_.node(),
+                                 HostPid{job_.main}, std::move(hooks));
+  const checkpoint::Manifest about = About();
+  JobDeparture::Plan plan;
+  plan.criu = criu.path;
+  plan.about = about;
+  plan.terms.set_job(job_.id);
+  plan.terms.set_home(job_.options.away_from.empty() ? job_.node()
+                                                     : job_.options.away_from);
+  plan.terms.mutable_near()->Add(job_.options.near.begin(),
+                                 job_.options.near.end());
+  plan.terms.set_memory(job_.options.memory);
+  plan.terms.set_bound(job_.options.bound);
+  plan.terms.set_checkpoints(job_.options.checkpoints.directory);
+  plan.terms.set_verbose(job_.options.verbose);
+  plan.terms.set_debug(job_.options.debug);
+  plan.terms.set_home_clock(job_.options.home_clock);
+  plan.job_started_at = JobStartedAt();
+  departure_ = std::make_unique<JobDeparture>(
+      job_.loop, job_.clock, std::move(plan), HostPid{job_.main}, *halt_,
+      [this](const wire::JobMoved& moved) {
+        job_.front->SendText(FrontMessage::Kind::kMoved,
+                             moved.SerializeAsString());
+      });
+  return job_.options.checkpoints.directory.empty()
+             ? Status()
+             : BeginCheckpoints(criu.path, about);
+}
+
+Status JobInSpace::BeginCheckpoints(const std::string& criu,
+                                    const checkpoint::Manifest& about) {
+  const CheckpointOptions& wanted = job_.options.checkpoints;
+  const checkpoint::Settings& settings = job_.options.saving;
+  JobCheckpoints::Plan plan;
+  plan.directory = wanted.directory;
+  plan.criu = criu;
+  plan.root = HostPid{job_.main};
+  plan.about = about;
+  plan.files.directories = {settings.save().begin(), settings.save().end()};
+  plan.files.directories.push_back(about.working_directory());
+  if (!about.temporary_directory().empty()) {
+    plan.files.directories.push_back(about.temporary_directory());
+  }
+  plan.files.left_out = wanted.directory;
+  plan.files.job_started_at = JobStartedAt();
+  plan.files.limit = settings.save_limit();
+  SSI_ASSIGN(checkpoints_,
+             JobCheckpoints::Begin(
+                 job_.loop, job_.clock, std::move(plan), *halt_, [this] {
+                   job_.front->Tell(FrontMessage::Kind::kSaved, 0);
+                   CopyToOthers();
+                 }));
+  return {};
+}
+
+// The newest one; those that are made meanwhile are left out.
+void JobInSpace::CopyToOthers() {
+  const unsigned last = LastCheckpoint();
+  if (job_.options.saving.replicas() == 0 || !job_.link ||
+      replicas_.number == last) {
+    return;
+  }
+  if (std::exchange(replicas_.under_way, true)) {
+    return;
+  }
+  wire::Request request;
+  auto& copy = *request.mutable_copy();
+  copy.set_directory(checkpoints_->directory());
+  copy.set_number(last);
+  copy.set_nodes(job_.options.saving.replicas());
+  copy.set_keep(job_.options.saving.keep());
+  job_.link->Ask(std::move(request), [this,
+                                      last](Result<wire::Response> response) {
+    replicas_.under_way = false;
+    replicas_.number = last;
+    replicas_.nodes.clear();
+    std::string failure =
+        response ? response->error() : response.error().message;
+    if (response) {
+      const auto& done = response->copy();
+      replicas_.nodes = {done.nodes().begin(), done.nodes().end()};
+      failure = failure.empty() ? done.failure() : failure;
+    }
+    if (!failure.empty() && failure != replicas_.failure) {
+      spdlog::warn("checkpoint {} is not on as many other nodes as wanted: {}",
+                   last, failure);
+    }
+    replicas_.failure = std::move(failure);
+    CopyToOthers();
+  });
+}
+
+// A job that was ended may be wanted again: its machine may go down.
+void JobInSpace::OnEnded(bool well) {
+  if (well && job_.link && job_.options.saving.replicas() > 0) {
+    wire::Request request;
+    request.mutable_copy()->set_directory(job_.options.checkpoints.directory);
+    job_.link->Ask(std::move(request), [](const auto& /*response*/) {});
+  }
+  checkpoints_.reset();
+  departure_.reset();
+  on_settled_ = nullptr;
+}
+
+void JobInSpace::SettleStreams(OnSettled on_settled) {
+  on_settled_ = std::move(on_settled);
+  job_.front->Tell(FrontMessage::Kind::kSettle, ++settle_number_);
+}
+
+void JobInSpace::OnStreamsSettled(std::int32_t number, std::string_view text,
+                                  const std::vector<UniqueFd>& fds) {
+  if (number != settle_number_ || !on_settled_) {
+    return;  // too late
+  }
+  auto on_settled = std::exchange(on_settled_, nullptr);
+  auto streams = checkpoint::ParseSettledStreams(text);
+  auto unread =
+      fds.empty()
+          ? Fail(ErrorCode::kSystem, "no unread input")
+          : ReadFile(fmt::format("/proc/self/fd/{}", fds.front().get()));
+  if (!streams || !unread) {
+    on_settled(Fail(ErrorCode::kSystem,
+                    "what the job has not read of its input cannot be kept"));
+  } else {
+    on_settled(
+        checkpoint::StillStreams{*std::move(streams), *std::move(unread)});
+  }
+}
+
+void JobInSpace::OnCheckpointRequest(const wire::Request& request) {
+  if (!checkpoints_) {
+    wire::Response response;
+    response.set_error(
+        "the job was started without --checkpoint: it cannot be saved");
+    response.set_code(EOPNOTSUPP);
+    job_.Respond(request, std::move(response));
+    return;
+  }
+  checkpoints_->Take(
+      [this, request](const Result<JobCheckpoints::Taken>& taken) {
+        wire::Response response;
+        if (taken) {
+          auto& made = *response.mutable_checkpoint();
+          made.set_directory(checkpoints_->directory());
+          made.set_number(taken->number);
+          made.set_stood_still(InSeconds(taken->stood_still));
+        } else {
+          response.set_error("no checkpoint: " + taken.error().message);
+          response.set_code(EBUSY);
+        }
+        job_.Respond(request, std::move(response));
+      });
+}
+
+void JobInSpace::DescribeCheckpoints(wire::JobStatus& job) const {
+  if (checkpoints_) {
+    auto& kept = *job.mutable_checkpoints();
+    kept.set_directory(checkpoints_->directory());
+    kept.set_newest(checkpoints_->newest().number);
+    kept.set_taken_at(InSeconds(checkpoints_->newest().taken_at));
+    kept.set_failure(checkpoints_->failure());
+    kept.mutable_replicas()->Add(replicas_.nodes.begin(),
+                                 replicas_.nodes.end());
+  }
+}
+
+}  // namespace ssi
