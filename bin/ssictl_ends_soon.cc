@@ -49,7 +49,7 @@ int PrintOne(const std::string& node, const wire::JobStatus& job) {
                                 name, job.home()));
     return kLossStatus;
   }
-  if (saved.directory().empty()) {
+  if (saved.folder().empty()) {
     (void)PrintLine(name + ": will be lost: it runs without --checkpoint");
     return kLossStatus;
   }
@@ -59,11 +59,11 @@ int PrintOne(const std::string& node, const wire::JobStatus& job) {
         saved.failure().empty() ? "it has just begun" : saved.failure(),
         saved.newest() == 0 ? ""
                             : fmt::format("; there is checkpoint {}/{}",
-                                          saved.directory(), saved.newest())));
+                                          saved.folder(), saved.newest())));
     return kLossStatus;
   }
   return PrintLine(
-      fmt::format("{}: saved in {}/{}", name, saved.directory(), saved.newest()));
+      fmt::format("{}: saved in {}/{}", name, saved.folder(), saved.newest()));
 }
 
 int Print(const std::string& node, const Result<wire::Response>& response) {

@@ -49,7 +49,7 @@ int Save(const NamedProcess& process) {
   }
   const auto& made = response->checkpoint();
   return PrintLine(fmt::format("{}/{}: the job stood still for {:.2f} s",
-                               made.directory(), made.number(),
+                               made.folder(), made.number(),
                                made.stood_still()));
 }
 

@@ -8,11 +8,11 @@
 namespace ssi {
 
 AwayProcess::AwayProcess(AwayPlaces its_places, std::string its_name,
-                         proto::SharedChannel& shared, std::uint64_t stay,
+                         proto::SharedChannel& shared, std::uint64_t stream,
                          proto::StreamChannel::Callbacks callbacks)
     : places(its_places),
       name(std::move(its_name)),
-      channel(shared, stay, std::move(callbacks)),
+      channel(shared, stream, std::move(callbacks)),
       memory(std::make_shared<migration::BulkLink>(places.loop)) {}
 
 void AwayProcess::Transmit(proto::FrameType type,

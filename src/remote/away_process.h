@@ -33,7 +33,7 @@ struct AwayPlaces {
 // One process that lives elsewhere, as this node has it.
 struct AwayProcess {
   AwayProcess(AwayPlaces its_places, std::string its_name,
-              proto::SharedChannel& shared, std::uint64_t stay,
+              proto::SharedChannel& shared, std::uint64_t stream,
               proto::StreamChannel::Callbacks callbacks);
 
   void Transmit(proto::FrameType type,

@@ -25,7 +25,7 @@ constexpr Nanos kUsagePeriod = 1s;
 
 RemoteProcess::RemoteProcess(AwayPlaces places, std::string name, const Callbacks& callbacks, Hooks hooks)
     : hooks_(std::move(hooks)),
-      process_(places, std::move(name), callbacks.channel, callbacks.stay,
+      process_(places, std::move(name), callbacks.channel, callbacks.stream,
                {[this](const proto::FrameHeader& header,
                        std::span<const std::byte> payload) {
                   OnFrame(header, payload);
@@ -190,7 +190,7 @@ void RemoteProcess::EndProcess(const std::string& reason) {
   if (process_.guest) {
     spdlog::warn("{}: the guest is killed: {}", process_.name, reason);
   } else {
-    spdlog::debug("{}: its stay ends: {}", process_.name, reason);
+    spdlog::debug("{}: its stream ends: {}", process_.name, reason);
   }
   DropGuest();
   wire::Left left;

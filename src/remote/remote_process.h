@@ -31,7 +31,7 @@ class RemoteProcess : private migration::Mover::Site {
   enum class FirstImage : std::uint8_t { kOfHome, kOfOther };
   struct Callbacks {
     proto::SharedChannel& channel;
-    std::uint64_t stay;
+    std::uint64_t stream;
     MemoryLinks& memories;
     RemoteJobMemory& shared;
     FirstImage first;

@@ -64,15 +64,15 @@ class Fall {
   Result<std::vector<Host>> SendTo(const std::vector<Host>& hosts,
                                    NodeScript::Task task) {
     SSI_ASSIGN(Programs programs, Programs::Here());
-    HostTask task;
-    task.script = {task, programs.name()};
-    task.patience =
+    HostTask host_task;
+    host_task.script = {task, programs.name()};
+    host_task.patience =
         options_.patience +
         std::chrono::seconds(static_cast<long>(options_.limit_seconds));
-    task.first_line = [this](const Host&, const NodeLine&) {
+    host_task.first_line = [this](const Host&, const NodeLine&) {
       return FirstLine({"--limit", fmt::format("{}", options_.limit_seconds)});
     };
-    task.parcel = [&programs] {
+    host_task.parcel = [&programs] {
       return programs.Parcel();
     };
     std::vector<Host> failed;
@@ -92,7 +92,7 @@ class Fall {
     hooks.on_end = [this] {
       loop_.stop();
     };
-    FanOut fan_out(loop_, hosts, std::move(task),
+    FanOut fan_out(loop_, hosts, std::move(host_task),
               options_.can_ask ? &passwords_ : nullptr, std::move(hooks));
     Run([&fan_out] { return fan_out.Progress(); });
     return failed;

@@ -120,7 +120,7 @@ void AddCheckpoints(const wire::Picture& picture, MetricsWriter& writer) {
   std::size_t failing = 0;
   for (const auto& job : picture.jobs()) {
     const auto& checkpoints = job.checkpoints();
-    if (job.is_replica() || checkpoints.directory().empty()) {
+    if (job.is_replica() || checkpoints.folder().empty()) {
       continue;
     }
     failing += checkpoints.failure().empty() ? 0U : 1U;

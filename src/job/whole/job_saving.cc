@@ -193,7 +193,7 @@ void JobInSpace::OnCheckpointRequest(const wire::Request& request) {
         wire::Response response;
         if (taken) {
           auto& made = *response.mutable_checkpoint();
-          made.set_directory(checkpoints_->directory());
+          made.set_folder(checkpoints_->directory());
           made.set_number(taken->number);
           made.set_stood_still(InSeconds(taken->stood_still));
         } else {
@@ -207,7 +207,7 @@ void JobInSpace::OnCheckpointRequest(const wire::Request& request) {
 void JobInSpace::DescribeCheckpoints(wire::JobStatus& job) const {
   if (checkpoints_) {
     auto& kept = *job.mutable_checkpoints();
-    kept.set_directory(checkpoints_->directory());
+    kept.set_folder(checkpoints_->directory());
     kept.set_newest(checkpoints_->newest().number);
     kept.set_taken_at(InSeconds(checkpoints_->newest().taken_at));
     kept.set_failure(checkpoints_->failure());

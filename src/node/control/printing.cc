@@ -246,9 +246,9 @@ std::string JobsTable(const wire::JobsResponse& jobs, Names names) {
     const auto& kept = job.checkpoints();
     std::string newest = "-";
     if (kept.newest() > 0) {
-      newest = fmt::format("{}/{} of {}", kept.directory(), kept.newest(),
+      newest = fmt::format("{}/{} of {}", kept.folder(), kept.newest(),
                            time(kept.taken_at()));
-    } else if (!kept.directory().empty()) {
+    } else if (!kept.folder().empty()) {
       newest = "none yet";
     }
     if (!kept.failure().empty()) {
@@ -262,7 +262,7 @@ std::string JobsTable(const wire::JobsResponse& jobs, Names names) {
         advice += fmt::format(
             "{} is down: `ssirun --restart {}` lets its job go on here, if it "
             "does not run there any more\n",
-            job.home(), ShellWord(kept.directory()));
+            job.home(), ShellWord(kept.folder()));
       }
       continue;
     }

@@ -19,7 +19,7 @@ constexpr int kLeastLooks = 8;
 
 void LogJob(const wire::JobStatus& job) {
   const auto& saved = job.checkpoints();
-  if (saved.directory().empty()) {
+  if (saved.folder().empty()) {
     spdlog::warn("job {} ({}) has no checkpoints: it ends with this machine",
                  job.pid(), job.command());
   } else if (!saved.failure().empty()) {
@@ -27,7 +27,7 @@ void LogJob(const wire::JobStatus& job) {
                  saved.failure());
   } else {
     spdlog::info("job {} ({}) is saved in {}/{}", job.pid(), job.command(),
-                 saved.directory(), saved.newest());
+                 saved.folder(), saved.newest());
   }
 }
 
@@ -60,7 +60,7 @@ void EndingSoon::Begin(Respond respond) {
 void EndingSoon::Save() {
   hooks_.jobs([this](const wire::Response& response) {
     for (const auto& job : response.jobs().jobs()) {
-      if (job.home() == node_ && !job.checkpoints().directory().empty()) {
+      if (job.home() == node_ && !job.checkpoints().folder().empty()) {
         ++being_saved_;
         // What came of it is what the job says of itself afterwards.
         hooks_.save(job.pid(), [this](const auto&) { OnSaved(); });

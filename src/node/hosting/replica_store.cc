@@ -204,7 +204,7 @@ void ReplicaStore::List(wire::JobsResponse& jobs) const {
         OneLine(fmt::format("{}", fmt::join(manifest->command(), " "))));
     job.set_started_at(InSeconds(Nanos(manifest->job_started_at())));
     auto& kept = *job.mutable_checkpoints();
-    kept.set_directory(entry.path());
+    kept.set_folder(entry.path());
     kept.set_newest(numbers->back());
     kept.set_taken_at(
         InSeconds(Nanos(static_cast<std::int64_t>(manifest->taken_at()))));

@@ -19,7 +19,7 @@ class EndingNode {
     auto& job = *jobs.add_jobs();
     job.set_pid(pid);
     job.set_home(home);
-    job.mutable_checkpoints()->set_directory(directory);
+    job.mutable_checkpoints()->set_folder(directory);
   }
   void AddGuest(std::int32_t pid, const std::string& home) {
     auto& guest = *processes.add_processes();

@@ -46,7 +46,7 @@ wire::Picture MakePicture() {
   batch.set_failed(1);
   for (double taken : {4000, 3000, 4500}) {
     auto& job = *picture.add_jobs();
-    job.mutable_checkpoints()->set_directory("/saved");
+    job.mutable_checkpoints()->set_folder("/saved");
     job.mutable_checkpoints()->set_newest(2);
     job.mutable_checkpoints()->set_taken_at(taken);
   }
