@@ -242,7 +242,7 @@ bool FastPath::Leave(const Tracee& thread) {
     return false;
   }
   if (Raw(registers->ip()) - Raw(code_) < SSI_FAST_PATH_CODE_SIZE) {
-    const auto out = fast_path::UnwindFastPath(thread.pid(), *registers, code_, page());
+    const auto out = fast_path::Unwind(thread.pid(), *registers, code_, page());
     return out && thread.SetRegisters(*out);
   }
   const auto own = places_.OwnPlaceOf(registers->ip());

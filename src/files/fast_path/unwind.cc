@@ -69,7 +69,7 @@ std::span<const std::byte> Code() {
           static_cast<const std::byte*>(ssi_fast_path_code_end)};
 }
 
-std::optional<Registers> UnwindFastPath(HostPid thread, const Registers& registers,
+std::optional<Registers> Unwind(HostPid thread, const Registers& registers,
                                 RemoteAddr code, Page* page) {
   CodeHead head{};
   std::memcpy(&head, Code().data(), sizeof head);

@@ -19,7 +19,7 @@ std::span<const std::byte> Code();
 // has them: before its own `syscall`, or behind it where the call has had its
 // effect. Nothing where the program has wrecked the frame. `page` is null in a
 // child that has none of its own.
-std::optional<Registers> UnwindFastPath(HostPid thread, const Registers& registers,
+std::optional<Registers> Unwind(HostPid thread, const Registers& registers,
                                 RemoteAddr code, Page* page);
 
 }  // namespace ssi::fast_path

@@ -7,7 +7,7 @@
 
 #include <catch2/catch.hpp>
 
-#include "integration/fs/late_folder.h"
+#include "integration/fs/late_directory.h"
 #include "integration/fs/two_nodes.h"
 #include "support/child.h"
 

@@ -1,6 +1,6 @@
 ssi_test(file_inquiry_test LABEL integration
   SOURCES integration/fs/file_inquiry_test.cc
-          integration/fs/late_folder.cc
+          integration/fs/late_directory.cc
           integration/fs/marks_test.cc
           integration/fs/served_files_test.cc
           integration/fs/two_nodes.cc

@@ -72,7 +72,7 @@ class SteppedFastPath {
       is_through = !IsInside(stopped);
       const auto out = is_through
                            ? stopped
-                           : UnwindFastPath(child().pid(), stopped,
+                           : Unwind(child().pid(), stopped,
                                     RemoteAddr{AddressOf(code_)}, &page());
       REQUIRE(out);
       const bool is_made = undo();

@@ -1,4 +1,4 @@
-#include "integration/fs/late_folder.h"
+#include "integration/fs/late_directory.h"
 
 #include <fcntl.h>
 #include <linux/fuse.h>

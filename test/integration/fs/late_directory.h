@@ -1,5 +1,5 @@
-#ifndef SSI_TEST_INTEGRATION_FS_LATE_FOLDER_H_
-#define SSI_TEST_INTEGRATION_FS_LATE_FOLDER_H_
+#ifndef SSI_TEST_INTEGRATION_FS_LATE_DIRECTORY_H_
+#define SSI_TEST_INTEGRATION_FS_LATE_DIRECTORY_H_
 
 #include <chrono>
 #include <string>
@@ -22,4 +22,4 @@ bool MountHanging(const std::string& directory);
 
 }  // namespace ssi::test
 
-#endif  // SSI_TEST_INTEGRATION_FS_LATE_FOLDER_H_
+#endif  // SSI_TEST_INTEGRATION_FS_LATE_DIRECTORY_H_
