@@ -8,8 +8,9 @@ namespace ssi::balancer {
 
 namespace {
 constexpr double kMostWork = 1000;  // threads of one process
-// A stay must be so much longer than the way there. At four times, one that is
-// twice as fast here has just made up for both ways.
+// Minimum ratio of the expected time on this node to the transfer time. At a
+// ratio of four, a process that runs twice as fast here just breaks even on the
+// two transfers.
 constexpr double kStayOfWays = 10;
 }  // namespace
 
@@ -21,7 +22,7 @@ void Arrivals::Forget(Nanos now) {
 
 Status Arrivals::Expect(const Arrival& arrival, unsigned guests,
                         const GuestLimits& limits, Nanos now) {
-  Settle(arrival.job, arrival.pid);  // sent once more
+  Settle(arrival.job, arrival.pid);  // in case this is a retry
   if (!limits.closed.empty()) {
     return Fail(ErrorCode::kDenied, "{}", limits.closed);
   }
@@ -51,7 +52,7 @@ Status Arrivals::Expect(const Arrival& arrival, unsigned guests,
     return Fail(ErrorCode::kRetry, "another one is on its way there");
   }
   expected_.push_back({arrival, now});
-  // Its home says it, and may say anything.
+  // The value comes from the home node and is not trusted.
   double& work = expected_.back().arrival.work;
   work = work > 0 ? std::min(work, kMostWork) : 0;
   return {};

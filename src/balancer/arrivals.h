@@ -1,3 +1,6 @@
+// Admission control for incoming migrations: reserves guest slots, memory and
+// CPU load for processes that a node has accepted but that have not arrived.
+// Used by GuestHosts in the daemon and by the simulator.
 #ifndef SSI_BALANCER_ARRIVALS_H_
 #define SSI_BALANCER_ARRIVALS_H_
 
@@ -15,43 +18,44 @@ struct Arrival {
   std::string job;
   std::int32_t pid = 0;
   std::string home;
-  std::uint64_t memory = 0;  // 0 and 0: a person sends it, and who knows
+  std::uint64_t memory = 0;  // with `work`: 0 if unknown (manual migration)
   double work = 0;
-  double seconds = 0;  // that its memory takes to come
+  double seconds = 0;  // estimated transfer time of its memory
 };
 
-// What a node may have of guests.
+// A node's limits on guests.
 struct GuestLimits {
-  std::string closed;        // why it takes none; empty: it does
+  std::string closed;        // why guests are refused; empty if accepted
   unsigned most_guests = 0;  // 0: no limit
-  // For guests: what the limit of all of them leaves, or the node's memory.
+  // Memory available to guests: the unused part of their common limit, or of
+  // the node's memory.
   std::optional<std::uint64_t> memory_left;
-  // For how long they can expect to stay; nothing: no end is in sight.
+  // How long guests can expect to remain; nullopt if indefinitely.
   std::optional<Nanos> time_left;
 };
 
-// What is on its way to a node and is not seen there yet: a place is kept for
-// it, so that what several homes send at once does not exceed the limits.
+// The reservations keep concurrent migrations from several home nodes within
+// the limits.
 //
 // Owner:   the daemon.
 // Threads: none of its own; a plain value.
 class Arrivals {
  public:
-  // A process that was sent counts so much more than it will: others may be on
-  // their way, too (MOSIX does the same).
+  // Factor by which the load of a process in transit is overstated, because
+  // others may be in transit too (MOSIX does the same).
   static constexpr double kJustSent = 1.3;
-  // What has not come by then does not.
+  // A reservation expires after this time.
   static constexpr Nanos kLimit = std::chrono::seconds(5);
 
-  // Keeps a place for it; kDenied where the node does not take it, kRetry where
-  // that is over in a moment: the balancers of different homes send one process
-  // at a time. `guests`: that are there.
+  // Makes a reservation. Fails with kDenied if the node refuses the process, or
+  // with kRetry while the balancer of another home node has a process in
+  // transit. `guests` is the number of guests already present.
   Status Expect(const Arrival& arrival, unsigned guests,
                 const GuestLimits& limits, Nanos now);
-  // It is there, or will not come.
+  // Releases the reservation of a process that has arrived or will not arrive.
   void Settle(const std::string& job, std::int32_t pid);
 
-  // Of all that are expected.
+  // Totals over all reservations.
   [[nodiscard]] unsigned count(Nanos now);
   [[nodiscard]] double work(Nanos now);
   [[nodiscard]] std::uint64_t memory(Nanos now);

@@ -10,26 +10,29 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// Of an average, the part that is new.
+// Weight of the newest sample in a moving average.
 constexpr double kNewest = 0.6;
-// Less CPU time in a second says nothing of what a second of it would bring.
+// CPU usage below this is too small to extrapolate rates from.
 constexpr double kLeastCpu = 0.01;
-// Children count for so much CPU time: who starts them does so in bursts.
+// Decay constant of the child count, in CPU seconds. Programs start children in
+// bursts.
 constexpr double kMemory = 10;
 
-// A short call, like stat(2), and a page fault take about as long each. What is
-// left of the time in the kernel may be calls, or the clearing of large pages.
-// The kernel counts in ticks, and each program begins in there.
+// A short syscall such as stat(2) and a page fault take about the same time.
+// System time not explained by faults may be syscalls, or the zeroing of huge
+// pages. Allowances are subtracted because the kernel accounts in ticks and
+// every program starts in the kernel.
 constexpr double kShortCall = 1e-6;
 constexpr double kFault = 1e-6;
 constexpr double kTicks = 0.015;
 constexpr double kBeginning = 0.05;
-// Reads and writes with which a program begins: its libraries and modules.
+// Reads and writes attributed to startup (loading libraries and modules).
 constexpr std::uint64_t kTransfersOfBeginning = 500;
 
-// Whether it was calls is found out by going away, once that costs little of
-// what the program has used. What was seen there holds as long, and longer the
-// later it was: so all such attempts together cost little.
+// A trial migration shows whether the system time was syscalls. It is allowed
+// once the program has used kAttempt of CPU time, which makes it relatively
+// cheap. The result is valid for at least as long, and longer the later it was
+// measured, so the total cost of all trials stays small.
 constexpr Nanos kAttempt = 10s;
 constexpr int kSeenHolds = 10;
 
@@ -68,10 +71,10 @@ void CallRates::AtHome(const HomeCounts& did) {
 
 CallRates::Rates CallRates::OfBeginner(HomeCounts did, bool is_known) {
   did.time = std::max<Nanos>(10ms, did.time);
-  did.cpu = did.time;  // not in ticks
+  did.cpu = did.time;  // not rounded to ticks
   did.transfers -= std::min(did.transfers, kTransfersOfBeginning);
   did.waits -= std::min(did.waits, kTransfersOfBeginning);
-  // Of a known program nothing is guessed from its time in the kernel.
+  // Do not infer syscalls from system time for a known program.
   did.system = is_known ? Nanos(0) : did.system;
   CallRates call_rates;
   call_rates.AtHome(did);
@@ -86,12 +89,13 @@ void CallRates::Away(const AwayCounts& did, Nanos used) {
   double cpus = std::max(1.0, did.cpus);
   double link = InSeconds(did.link) / time;
   double waiting = std::min(1.0, link / cpus);
-  // Its node tells its CPU time later: it is what the way leaves, at most.
+  // The remote node reports CPU time late, so use an upper bound: the time not
+  // spent waiting for home.
   double cpu = std::max(kLeastCpu, cpus - std::min(cpus, link));
   Rates now;
   now.calls = static_cast<double>(did.calls) / time / cpu;
   now.returns = static_cast<double>(did.returns) / time / cpu;
-  now.bytes = 0;  // they are a part of what its calls cost
+  now.bytes = 0;  // included in the cost of the calls
   if (std::exchange(arrived_, false) || !away_) {
     away_ = RemotePeriod{now, used};
     waiting_ = waiting;

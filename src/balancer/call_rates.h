@@ -1,4 +1,6 @@
-// What a program does besides computing.
+// Estimates how often a process needs its home node, per second of CPU time:
+// forwarded syscalls, I/O bytes and temporary returns home. ProcessMeter and
+// ExecPlacement supply the counters and pass the rates to the policy.
 #ifndef SSI_BALANCER_CALL_RATES_H_
 #define SSI_BALANCER_CALL_RATES_H_
 
@@ -9,31 +11,31 @@
 
 namespace ssi::balancer {
 
-// What a process has done at home since the last look, as far as /proc tells.
+// Activity of a process at home since the last sample, according to /proc.
 struct HomeCounts {
   Nanos time{};
   Nanos cpu{};
-  Nanos system{};               // of that, in the kernel
+  Nanos system{};               // kernel part of `cpu`
   std::uint64_t transfers = 0;  // reads and writes
-  std::uint64_t bytes = 0;      // that they moved
-  std::uint64_t waits = 0;      // for something else than a CPU
-  std::uint64_t faults = 0;     // of pages, which are no calls
-  std::uint64_t children = 0;   // that it has started
+  std::uint64_t bytes = 0;      // bytes read and written
+  std::uint64_t waits = 0;      // waits for anything but a CPU
+  std::uint64_t faults = 0;     // page faults (not syscalls)
+  std::uint64_t children = 0;   // children started
 };
 
-// What a guest has done since the last look, as home has seen it.
+// Activity of a remote process since the last sample, as observed at home.
 struct AwayCounts {
   Nanos time{};
-  double cpus = 1;            // that it can use at once
-  std::uint64_t calls = 0;    // that home answered
-  std::uint64_t returns = 0;  // for a call that home alone can make
-  Nanos link{};                // that it spent for both, beyond their work
+  double cpus = 1;            // CPUs it can use at once
+  std::uint64_t calls = 0;    // syscalls forwarded home
+  std::uint64_t returns = 0;  // returns home for a home-only syscall
+  Nanos link{};                // total overhead of both
 };
 
-// How often a program asks for home, for each second of CPU time. Away that is
-// seen, and holds for a while after the return; at home it is inferred.
+// The rates are measured while the process is remote, and the measurement
+// remains valid for a while after it returns. At home they are inferred.
 //
-// Owner:   who measures a process; a new one after each exec.
+// Owner:   ProcessMeter, which starts a new one after each exec.
 // Threads: none of its own; a plain value.
 class CallRates {
  public:
@@ -46,35 +48,35 @@ class CallRates {
     double bytes = 0;
     double returns = 0;
   };
-  // Of a process at home, if it went away.
+  // Returns the rates that a process now at home would have on a remote node.
   [[nodiscard]] Rates Expected(Nanos used) const;
-  // The same of one that is seen for the first time. `did`: in all its life,
-  // whose `time` is CPU time.
+  // Like Expected(), for a process sampled for the first time. `did` covers its
+  // whole lifetime, and `did.time` is CPU time.
   static Rates OfBeginner(HomeCounts did, bool is_known);
-  // Of one that is away.
+  // Returns the rates of a remote process.
   [[nodiscard]] Rates Seen(Nanos used) const {
     return away_ && !arrived_ ? away_->rates : Expected(used);
   }
-  // The part of its time away that it has spent on the way, lately.
+  // Recent fraction of its remote time that the process spent waiting for home.
   [[nodiscard]] double waiting() const { return waiting_; }
-  // It begins anew where it has come to.
+  // Restarts the measurement after a migration.
   void Arrive();
 
  private:
-  // Of the last seconds, each second.
+  // Per-second averages over the last few seconds.
   struct Recent {
     double cpu = 0;
-    double calls = 0;    // of which there were that many at least
-    double guessed = 0;  // and maybe that many
+    double calls = 0;    // lower bound
+    double guessed = 0;  // estimate from system time
     double bytes = 0;
   };
   struct RemotePeriod {
     Rates rates;
-    Nanos used{};  // when that was
+    Nanos used{};  // CPU time when measured
   };
 
   std::optional<Recent> recent_;
-  // Children and CPU time, both less and less the longer they are over.
+  // Children started and CPU time used, both with exponential decay.
   double children_ = 0;
   double cpu_ = 0;
   std::optional<RemotePeriod> away_;

@@ -8,12 +8,11 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// Of an average, the part that a new value is.
+// Weight of the newest sample in a moving average.
 constexpr double kNewPart = 0.25;
-// A move with less tells what one costs at least, and with more how quick the
-// way is.
+// Smaller migrations measure the fixed cost, larger ones the bandwidth.
 constexpr std::uint64_t kSmall = 16 << 20;
-// One move may have met anything.
+// Bounds on a single measurement, which may be an outlier.
 constexpr Nanos kLeastMove = 1ms;
 constexpr Nanos kMostMove = 5s;
 constexpr double kLeastRate = 1e5;
@@ -28,7 +27,7 @@ double Mixed(double average, double latest) {
 void CostBook::AddMove(const std::string& node, Nanos time,
                        std::uint64_t bytes) {
   if (time < kLeastMove) {
-    return;  // it was there already
+    return;  // the process was already there
   }
   Costs known = Of(node);
   if (bytes < kSmall) {
@@ -41,7 +40,8 @@ void CostBook::AddMove(const std::string& node, Nanos time,
   Nanos sending = std::max<Nanos>(time - known.move, time / 10);
   const double rate = std::clamp(
       static_cast<double>(bytes) / InSeconds(sending), kLeastRate, kMostRate);
-  // Times are averaged: by rates a slow way would be believed only late.
+  // Average times, not rates: an average of rates would take too long to
+  // converge on a slow link.
   auto& learned = links_[node].bytes_per_second;
   learned = 1 / Mixed(1 / learned.value_or(rate), 1 / rate);
 }
@@ -57,7 +57,7 @@ Costs CostBook::Of(const std::string& node) const {
   if (found == links_.end()) {
     return costs;
   }
-  // To begin a move takes a few questions and answers, one after the other.
+  // Sequential round trips needed to start a migration.
   constexpr int kTurns = 6;
   const Link& known = found->second;
   Nanos round_trip = known.round_trip.time();

@@ -1,4 +1,6 @@
-// What it costs a process not to be at home.
+// Cost model of the link between a home node and a remote node: syscall
+// forwarding latency, migration time and bandwidth. Used by the balancing
+// policy and by `ssirun --explain`; the daemon supplies the measurements.
 #ifndef SSI_BALANCER_COSTS_H_
 #define SSI_BALANCER_COSTS_H_
 
@@ -12,15 +14,14 @@
 
 namespace ssi::balancer {
 
-// Of the way between home and another node, as the balancer decides by and
-// `ssirun --explain` estimates with. The values here are those of two idle
-// nodes on a quick network, until something was measured.
+// The costs of one link. The defaults, used until there are measurements, are
+// those of two idle nodes on a fast network.
 struct Costs {
-  // A call that home is asked for, beyond the work of the call.
+  // Overhead of a syscall that is forwarded home.
   Nanos call = std::chrono::microseconds(80);
-  // One that is answered where the process computes.
+  // Overhead of a syscall that is answered on the remote node.
   Nanos answer = std::chrono::microseconds(5);
-  // A move of next to nothing. Its bytes come on top.
+  // Fixed cost of a migration, excluding the memory transfer.
   Nanos move = std::chrono::milliseconds(30);
   double bytes_per_second = 500e6;
 
@@ -32,26 +33,26 @@ struct Costs {
   }
 };
 
-// What a node has found out of the ways to the others: by questions that they
-// answer at once, all the time, by ballast before a large move, and by the
-// moves that there were.
+// Measured costs of the links from this node to the others. The sources are
+// continual pings, a bandwidth probe before a large migration, and completed
+// migrations.
 //
-// With what a program asks of home, which is seen away and inferred at home
-// (call_rates.h), that brings back what waits for home.
+// Together with the call rates (call_rates.h), these let the policy bring back
+// processes that wait for home.
 //
-// Owner:   the daemon, for the ways from its node.
+// Owner:   the daemon.
 // Threads: none of its own; a plain value.
 class CostBook {
  public:
-  // `node` has answered a question within `time`.
+  // Records that `node` answered a ping within `time`.
   void AddRoundTrip(const std::string& node, Nanos time, Nanos now) {
     links_[node].round_trip.Add(time, now);
   }
-  // The link to it carries so much.
+  // Records the measured bandwidth to `node`.
   void SetCapacity(const std::string& node, double bytes_per_second) {
     links_[node].capacity = bytes_per_second;
   }
-  // A process went there or came from there.
+  // Records a migration to or from `node`.
   void AddMove(const std::string& node, Nanos time, std::uint64_t bytes);
 
   [[nodiscard]] RoundTrip FindRoundTrip(const std::string& node) const;
@@ -61,7 +62,7 @@ class CostBook {
   struct Link {
     RoundTrip round_trip;
     std::optional<double> move;              // seconds
-    std::optional<double> bytes_per_second;  // of moves
+    std::optional<double> bytes_per_second;  // seen in migrations
     std::optional<double> capacity;
   };
 

@@ -22,8 +22,8 @@ Nanos CpuCredit::CreditAfter(const Sample& sample, Nanos now) const {
     return Credited(known->second.credit, sample.busy - known->second.last.busy,
                     now - *looked_);
   }
-  // All of its life counts, unless it was there to be seen and did nothing. The
-  // kernel tells its start to a tick.
+  // The whole lifetime counts, unless the process already existed at the
+  // previous sample and was idle. Start times have a resolution of one tick.
   constexpr Nanos kTick = std::chrono::milliseconds(10);
   const bool has_rested = looked_ && sample.started + kTick < *looked_;
   return has_rested ? Nanos(0)

@@ -1,3 +1,5 @@
+// Detects CPU-bound processes from periodic samples of their CPU usage.
+// Adoptions uses it to choose the processes to adopt automatically.
 #ifndef SSI_BALANCER_CPU_CREDIT_H_
 #define SSI_BALANCER_CPU_CREDIT_H_
 
@@ -10,26 +12,26 @@
 
 namespace ssi::balancer {
 
-// Tells programs that compute from those that have used much time in a long
-// life, as an editor has. Each has a credit: it grows with the time in which
-// the process computes or waits for a CPU, and shrinks with all other time. So
-// one that rests for half of its time never gets any.
+// Distinguishes CPU-bound programs from those, such as editors, that accumulate
+// CPU time over a long life. A process's credit grows while it is running or
+// runnable and shrinks at all other times, so a process that sleeps half of the
+// time never earns any.
 class CpuCredit {
  public:
   static constexpr Nanos kEnough = std::chrono::seconds(10);
-  // So long a rest is forgiven at most.
+  // Cap on the credit, and thus the longest idle period that it outlasts.
   static constexpr Nanos kMost = std::chrono::seconds(60);
 
   struct Sample {
     std::int32_t pid = 0;
     Nanos started{};
-    Nanos busy{};  // of all its threads, so far
+    Nanos busy{};  // cumulative, over all threads
   };
 
-  // `samples`: of those that may have done something since the last look.
+  // `samples` covers the processes that may have run since the last call.
   void Look(const std::vector<Sample>& samples, Nanos now);
   [[nodiscard]] Nanos CreditOf(std::int32_t pid) const;
-  // Those with at least so much.
+  // Returns the pids that have at least `credit`.
   [[nodiscard]] std::vector<std::int32_t> With(Nanos credit) const;
 
  private:

@@ -11,15 +11,16 @@ namespace ssi::balancer {
 
 namespace {
 
-// The loads are averages of which 0.6 is new twice a second
-// (node/hosting/load_meter.h): of a change, so much later 1/e is missing. Less
-// correction sends too much at once, and more sends it back.
+// Time constant of the load averages, which give each new sample a weight of
+// 0.6 twice a second (node/hosting/load_meter.h). Too little correction sends
+// too many processes at once; too much sends them back.
 constexpr Nanos kAverage = std::chrono::milliseconds(700);
-// Loads as old as that are of nodes that were not heard of since.
+// Entries expire after this time. A load that old belongs to a node that has
+// not been heard from since.
 constexpr Nanos kLongest = std::chrono::seconds(10);
 
-// The part of what happened so long before a load was measured that this load
-// does not tell of.
+// Returns the fraction of a change that is missing from a load measured
+// `before` later.
 double Missing(Nanos before) {
   return std::exp(-std::chrono::duration<double>(before) /
                   std::chrono::duration<double>(kAverage));
@@ -51,7 +52,8 @@ void Departures::End(std::int32_t pid, const std::string& node, double work,
   sent_.push_back({pid, node, "", work, 0, now});
 }
 
-// One that has ended there shortly before the node spoke was of that one home.
+// If one of our processes exited there shortly before the node reported, then
+// its single home node is this one.
 bool Departures::IsOursAlone(const NodeView& node, Nanos now) const {
   return node.one_home && std::ranges::any_of(sent_, [&](const Sent& sent) {
            const Nanos before = now - node.age - sent.at;

@@ -1,3 +1,6 @@
+// Corrects node loads for a home node's recent migrations and process exits.
+// Reported loads are averages and several seconds old, so they reflect these
+// only in part. Used by Balancing, DecideSeveral() and the simulator.
 #ifndef SSI_BALANCER_DEPARTURES_H_
 #define SSI_BALANCER_DEPARTURES_H_
 
@@ -10,22 +13,19 @@
 
 namespace ssi::balancer {
 
-// What a home has moved lately, and what of it has ended: the loads do not tell
-// fully of it yet, since each is an average and some seconds old.
-//
-// Owner:   who decides for the processes of a home.
+// Owner:   the balancer of a home node.
 // Threads: none of its own; a plain value.
 class Departures {
  public:
   void Add(const Choice& choice, const ProcessView& process, Nanos now);
-  // The last that was added of it has not come about.
+  // Removes the latest entry for `pid`, whose migration did not happen.
   void Cancel(std::int32_t pid);
-  // It has ended on `node`.
+  // Records that the process exited on `node`.
   void End(std::int32_t pid, const std::string& node, double work, Nanos now);
   // Corrects the loads of `views`.
   void Count(std::vector<NodeView>& views, Nanos now);
-  // Whether this home is the only one that has work there: then it knows better
-  // than any load how much that is.
+  // Returns whether only this home node has work on `node`. If so, its own
+  // count is more accurate than the reported load.
   [[nodiscard]] bool IsOursAlone(const NodeView& node, Nanos now) const;
 
  private:

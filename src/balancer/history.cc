@@ -23,7 +23,7 @@ std::uint64_t DigestOf(const Event& event) {
 }  // namespace
 
 const Event* History::Find(NodeId node, Version version, State state) const {
-  // What is asked for is mostly new.
+  // Most lookups are for recent events.
   auto found =
       std::find_if(events_.rbegin(), events_.rend(), [&](const Event& event) {
         return event.node == node && event.version == version &&
@@ -39,7 +39,7 @@ void History::Erase(std::vector<Event>::const_iterator event) {
 
 bool History::Add(const Event& event) {
   if (events_.size() == kMost && PlaceOf(event) < PlaceOf(events_.front())) {
-    return false;  // it would be the first to be forgotten
+    return false;  // it would be evicted at once
   }
   if (const Event* known = Find(event.node, event.version, event.state)) {
     if (PlaceOf(*known) <= PlaceOf(event)) {

@@ -1,3 +1,5 @@
+// Replicated log of the latest membership events, ordered by Lamport timestamp.
+// Membership maintains it, and the daemon's EventLog presents it to users.
 #ifndef SSI_BALANCER_HISTORY_H_
 #define SSI_BALANCER_HISTORY_H_
 
@@ -8,32 +10,30 @@
 
 namespace ssi::balancer {
 
-// The newest events of the cluster, in an order that is the same on all nodes:
-// whatever way and however often they come, the same ones make the same
-// history.
+// The same set of events yields the same history on every node, regardless of
+// delivery order and duplicates.
 //
-// An event ("n3 is down: does not answer") is the same one wherever it is seen
-// if node, incarnation, round and state are the same. Each has a number above
-// that of all events that its teller knew (Lamport), and of several tellers the
-// one with the least number is believed.
+// An event ("n3 is down: does not answer") is identified by node, incarnation,
+// round and state. Its timestamp exceeds those of all events that its reporter
+// knew. Among several reports of one event, the lowest timestamp wins.
 class History {
  public:
   static constexpr std::size_t kMost = 1000;
 
-  // True if it is new, or better told than before.
+  // Returns true if the event is new or supersedes a known report of it.
   bool Add(const Event& event);
   [[nodiscard]] const Event* Find(NodeId node, Version version,
                                   State state) const;
   [[nodiscard]] const std::vector<Event>& events() const { return events_; }
-  // For an event that comes after all of these.
+  // Returns a timestamp later than those of all known events.
   [[nodiscard]] std::uint64_t NextOrder() const;
-  // The same for the same history.
+  // Equal histories have equal digests.
   [[nodiscard]] std::uint64_t digest() const { return digest_; }
 
  private:
   void Erase(std::vector<Event>::const_iterator event);
 
-  std::vector<Event> events_;  // by order, then by who and what
+  std::vector<Event> events_;  // sorted by order, reporter and subject
   std::uint64_t digest_ = 0;
 };
 

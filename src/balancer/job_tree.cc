@@ -9,13 +9,13 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// The kernel tells when a process began in ticks of 10 ms. What is younger is
-// taken for what it was started for: to compute.
+// Start times have a resolution of 10 ms. A process younger than this is
+// assumed to be CPU-bound.
 constexpr Nanos kLeastTime = 20ms;
-// After a longer pause between two looks it is not known what those that have
-// ended meanwhile have used.
+// After a longer gap between samples, the CPU time of the processes that exited
+// during the gap is unknown.
 constexpr Nanos kLongestPause = 1s;
-// Who has been away is told of when it has ended: within this time.
+// How long to wait for the exit report of a process that has run remotely.
 constexpr Nanos kLastWord = 5s;
 
 double Part(Nanos time, Nanos of) {
@@ -32,7 +32,7 @@ void JobTree::Update(const Sighting& seen, Nanos now) {
     parent->second.has_children = true;
   }
   if (!member.where.empty() || member.ended) {
-    return;  // what stands for it here does nothing
+    return;  // the stand-in is idle
   }
   if (seen.exec != 0 && seen.exec != member.exec) {
     member.exec = seen.exec;
@@ -64,8 +64,8 @@ bool JobTree::End(Member& member, Nanos now) {
   }
   Nanos passed = now - member.at;
   if (!member.program.empty() && !member.ended && passed < kLongestPause) {
-    // It has gone on for half of the time, on average; but one that was seen
-    // just after it began was seen in the middle of its life.
+    // On average it ran for half of the interval. But a process sampled just
+    // after its start was, on average, halfway through its life.
     const double more =
         std::min(member.cpu * InSeconds(passed) / 2, InSeconds(member.Used()));
     programs_.Add(member.program, {.used = member.Used() + InNanos(more),

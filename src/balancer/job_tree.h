@@ -1,3 +1,6 @@
+// Tracks the process tree of one job across samples, and records how its
+// programs behave (program_book.h). The daemon's JobTrees feeds it from /proc
+// so that short-lived programs can be placed right after exec.
 #ifndef SSI_BALANCER_JOB_TREE_H_
 #define SSI_BALANCER_JOB_TREE_H_
 
@@ -11,26 +14,25 @@
 
 namespace ssi::balancer {
 
-// A process of a job at its home, as somebody sees it.
+// One sample of a job's process, taken at home.
 struct Sighting {
   std::int32_t pid = 0;
   std::int32_t parent = 0;
-  // Another number after each exec; 0: it cannot be read just now.
+  // Changes with each exec; 0 if currently unreadable.
   std::uint64_t exec = 0;
-  // That it has executed. Empty: none yet, and what it is will be something
-  // else in a moment, or is what its parent is.
+  // The program it executed. Empty before the first exec: the process is either
+  // about to exec or remains a copy of its parent.
   std::string program{};
   Nanos used{};  // CPU time
-  // With what it waited for one; but not for how long it waits just now.
+  // CPU time plus run queue time, excluding a wait still in progress.
   Nanos busy{};
-  bool runs = false;  // it computes or waits for a CPU
+  bool runs = false;  // running or runnable
   Nanos age{};
 };
 
-// The processes of one job from one look to the next, and what its programs are
-// like. What its home has not sent away is seen; of the others it is told.
+// Processes at home are sampled; the caller reports on the remote ones.
 //
-// Owner:   who looks.
+// Owner:   JobTrees.
 // Threads: none of its own; a plain value.
 class JobTree {
  public:
@@ -38,44 +40,45 @@ class JobTree {
     std::int32_t parent = 0;
     std::uint64_t exec = 0;
     std::string program{};
-    Nanos before{};  // CPU time of its programs before this one
-    Nanos used{};    // of all
+    Nanos before{};  // CPU time before the last exec
+    Nanos used{};    // total CPU time
     Nanos busy{};
-    Nanos at{};       // of these figures
-    double cpu = 0;   // part of one, at home
-    double work = 0;  // threads that compute or wait for a CPU
+    Nanos at{};       // time of the sample
+    double cpu = 0;   // fraction of a CPU, at home
+    double work = 0;  // runnable threads
     bool has_children = false;
     std::string where{};  // empty: at home
     bool was_away = false;
-    bool ended = false;  // away; its parent has not reaped it
-    Nanos gone{};        // since when it is not seen
+    bool ended = false;  // exited remotely, not yet reaped
+    Nanos gone{};        // when it vanished from the samples
     [[nodiscard]] Nanos Used() const { return used - before; }
   };
 
-  // All that are there, parents before their children.
+  // Takes a sample of all existing processes, parents before children.
   void Look(const std::vector<Sighting>& seen, Nanos now);
-  // It is on `node` now, or at home (empty), with so much work.
+  // Records that the process is on `node` (empty: at home) with load `work`.
   void Place(std::int32_t pid, const std::string& node, double work);
-  // One that has been away has ended.
+  // Records the exit of a process that has run remotely.
   void OnEnded(std::int32_t pid, ProgramBook::Run run);
   void OnAttempt(std::int32_t pid, bool left);
 
-  // nullptr: not of this job.
+  // Returns nullptr if the process is not in this job.
   [[nodiscard]] const Member* Find(std::int32_t pid) const;
-  // It starts others, or its program mostly does.
+  // Returns whether the process has children, or its program usually does.
   [[nodiscard]] bool HasChildren(const Member& member) const;
-  // Those that somebody at home has started who stays there, and that may be
-  // elsewhere from now on.
+  // Returns the candidates for placement: childless processes that have
+  // executed a program, have a parent in the job, and have never migrated.
   [[nodiscard]] std::vector<std::int32_t> Beginners() const;
-  // Some have not executed their program yet.
+  // Returns whether any process has yet to call exec.
   [[nodiscard]] bool begins() const { return begins_; }
-  // Threads for CPUs on each node; home's name is empty.
+  // Returns the runnable threads per node. The home node's name is empty.
   [[nodiscard]] std::map<std::string, double> Work() const;
   [[nodiscard]] const ProgramBook& programs() const { return programs_; }
 
  private:
   void Update(const Sighting& seen, Nanos now);
-  // Whether nothing more is to be heard of one that is not seen any more.
+  // Handles a process that has vanished from the samples. Returns true if no
+  // further report about it is expected.
   bool End(Member& member, Nanos now);
 
   ProgramBook programs_;

@@ -6,7 +6,7 @@
 namespace ssi::balancer {
 
 std::uint64_t DigestOf(const Member& member) {
-  // Not whether it is suspected, which changes while all is well.
+  // Excludes suspicion, which changes even in a healthy cluster.
   std::uint64_t digest = Mix(Raw(member.node), member.incarnation);
   return Mix(digest, std::uint64_t{member.round} << 8 |
                          static_cast<std::uint64_t>(member.state));

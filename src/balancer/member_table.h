@@ -1,3 +1,5 @@
+// The member list of the SWIM protocol, with randomized round-robin selection
+// of probe targets. Used by Membership.
 #ifndef SSI_BALANCER_MEMBER_TABLE_H_
 #define SSI_BALANCER_MEMBER_TABLE_H_
 
@@ -10,14 +12,14 @@
 
 namespace ssi::balancer {
 
-// A member as it is known; one for each other node in each node's table.
+// One node's view of a member.
 struct Member {
   NodeId node{};
   std::uint64_t incarnation = 0;
   std::uint32_t round = 0;
   State state = State::kComingUp;
-  // It does not answer: suspected, which people see as the reason of its state,
-  // or down because of that.
+  // The member is unresponsive: either suspected (shown to users as the reason
+  // for its state) or declared down for not answering.
   bool silent = false;
 
   [[nodiscard]] Version version() const { return {incarnation, round}; }
@@ -25,32 +27,32 @@ struct Member {
 
 [[nodiscard]] std::uint64_t DigestOf(const Member& member);
 
-// The other nodes, and whose turn it is. As compact as it can be: a simulator
-// has thousands of tables with thousands of members each.
+// Holds all nodes but this one. Kept compact because the simulator has
+// thousands of tables with thousands of members each.
 class MemberTable {
  public:
   using Random = std::function<std::uint64_t()>;
 
   [[nodiscard]] const Member* Find(NodeId node) const;
   void Set(const Member& member);
-  // Such as are not in it yet.
+  // Inserts members that are not in the table yet.
   void Add(std::vector<Member> members);
   [[nodiscard]] std::span<const Member> members() const { return members_; }
-  // The same for the same members.
+  // Equal tables have equal digests.
   [[nodiscard]] std::uint64_t digest() const { return digest_; }
 
-  // Each member that is not down once, in a random order, then all in another
-  // one; nullptr if there is none.
+  // Returns the next probe target, or nullptr if there is none. Each pass
+  // visits every member that is not down once, in a new random order.
   [[nodiscard]] const Member* NextInTurn(const Random& random);
-  // Up to `most` different ones for which `fits`; looks at no more than 64, so
-  // that it costs the same in a cluster of any size.
+  // Returns up to `most` distinct random members that satisfy `fits`. Examines
+  // at most 64, so the cost does not depend on the cluster size.
   [[nodiscard]] std::vector<NodeId> Some(
       std::size_t most, const Random& random,
       const std::function<bool(const Member&)>& fits) const;
 
  private:
-  // Steps through all indices below `size`: a random start, and a random stride
-  // that has no divisor in common with the size.
+  // Visits all indices below `size`, using a random start and a random stride
+  // coprime to `size`.
   struct Walk {
     std::size_t size = 0;
     std::size_t at = 0;

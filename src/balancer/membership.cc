@@ -9,7 +9,7 @@ namespace ssi::balancer {
 
 namespace {
 
-// Of two words about a member the greater one holds.
+// Of two reports about a member, the one with the greater key wins.
 auto WeightOf(const Member& member) {
   int rank = member.state == State::kDown ? 2 : member.silent ? 1 : 0;
   return std::tuple(member.version(), rank);
@@ -26,7 +26,7 @@ Member AsMember(const Event& event) {
 Membership::Membership(const Member& self, Random random, Moment now)
     : self_(self),
       random_(std::move(random)),
-      // Nodes that are started together do not all ask at the same moment.
+      // Staggers the pings of nodes that start together.
       next_period_(now.boot + Nanos(random_() % kPeriod.count())),
       agreed_(now.boot),
       synced_(now.boot - kSyncPause) {}
@@ -66,7 +66,7 @@ void Membership::Announce(State state, Moment now, Actions& actions) {
   TellSome(actions);
 }
 
-// Others are wrong about this node, or were until a moment ago.
+// Refutes a false or just outdated report about this node.
 void Membership::HearOfSelf(const Member& told, Moment now, Actions& actions) {
   if (self_.state == State::kDown) {
     return;
@@ -83,7 +83,7 @@ void Membership::HearOfSelf(const Member& told, Moment now, Actions& actions) {
     return;
   }
   if (told.state == State::kDown) {
-    // Also when it is not believed any more: it is in the history.
+    // Refute even an outdated report, because it is in the history.
     if (told.round >= returned_) {
       self_.round = std::max(self_.round, told.round);
       Say(self_.state, Reason::kReturned, now, actions);
@@ -96,7 +96,7 @@ void Membership::HearOfSelf(const Member& told, Moment now, Actions& actions) {
   }
 }
 
-// ---- the others -------------------------------------------------------------
+// ---- other nodes ------------------------------------------------------------
 
 void Membership::Record(const Event& event, Actions& actions) {
   if (IsForPeople(event.reason) && history_.Add(event)) {
@@ -104,7 +104,7 @@ void Membership::Record(const Event& event, Actions& actions) {
   }
 }
 
-// True if it is newer than what was known.
+// Returns true if the report is newer than the known state.
 bool Membership::Learn(const Member& told, Moment now, Actions& actions) {
   const Member* found = table_.Find(told.node);
   if (found == nullptr) {
@@ -169,7 +169,7 @@ void Membership::Receive(const Datagram& datagram, Moment now,
     Hear(event, now, actions);
   }
   if (table_.Find(datagram.from) == nullptr) {
-    return;  // its introduction is still on its way
+    return;  // the sender has not been introduced yet
   }
   switch (datagram.kind) {
     case Datagram::Kind::kPing:
@@ -184,7 +184,7 @@ void Membership::Receive(const Datagram& datagram, Moment now,
       break;
   }
   if (was_down) {
-    Sync(datagram.from, now, actions);  // the end of a partition, maybe
+    Sync(datagram.from, now, actions);  // a partition may have healed
   } else if (datagram.kind == Datagram::Kind::kPing) {
     CompareDigests(datagram, now, actions);
   }

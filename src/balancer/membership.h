@@ -1,3 +1,7 @@
+// Cluster membership and failure detection (SWIM) as a pure state machine. The
+// inputs are datagrams and the time; the outputs are datagrams and state
+// changes. Driven by the simulator and by the daemon's Peers, which handles
+// sockets and names.
 #ifndef SSI_BALANCER_MEMBERSHIP_H_
 #define SSI_BALANCER_MEMBERSHIP_H_
 
@@ -19,114 +23,111 @@ namespace ssi::balancer {
 struct Datagram {
   enum class Kind : std::uint8_t {
     kPing,     // answer with kAck and the same number
-    kAck,      // `about` lives
-    kPingFor,  // ping `about`, and pass its kAck on to me
+    kAck,      // `about` is alive
+    kPingFor,  // ping `about` and relay its kAck to the sender
   };
   Kind kind = Kind::kPing;
   NodeId from{};
-  NodeId about{};               // who is asked after: in a kPing the receiver
-  std::uint32_t number = 0;     // the asker's
-  std::uint64_t digest = 0;     // of all that `from` knows of the members
+  NodeId about{};               // probe target; the receiver of a kPing
+  std::uint32_t number = 0;     // the prober's sequence number
+  std::uint64_t digest = 0;     // of the membership state at `from`
   std::vector<Event> events;    // at most Membership::kMaxEvents
-  std::vector<AgedLoad> loads;  // the caller's, from a LoadBoard
+  std::vector<AgedLoad> loads;  // added by the caller from a LoadBoard
 };
 
-// All that a node knows, for a stream: what datagrams have missed.
+// A node's complete state, exchanged over a stream to repair what gossip
+// missed.
 struct FullState {
-  std::vector<Member> members;  // the sender too
+  std::vector<Member> members;  // including the sender
   std::vector<Event> history;
 };
 
 struct Moment {
-  Nanos boot{};  // CLOCK_BOOTTIME: all periods
-  Nanos real{};  // CLOCK_REALTIME: for people only
+  Nanos boot{};  // CLOCK_BOOTTIME: for all timers
+  Nanos real{};  // CLOCK_REALTIME: for display only
 };
 
-// What is to be done, in order. The caller clears it.
+// Output for the caller to carry out, in order, and then clear.
 struct Actions {
   struct Send {
     NodeId to{};
     Datagram datagram;
   };
   std::vector<Send> send;
-  // The state or incarnation of another node has changed, as this one sees it.
+  // Other nodes whose state or incarnation has changed in this node's view.
   std::vector<Member> changes;
-  // New in the history, or told better: the same on all nodes in the end.
+  // Events added to or superseded in the history, which is eventually the same
+  // on all nodes.
   std::vector<Event> events;
-  // Exchange full states with these: both sides call Merge with the other's.
+  // Nodes to exchange full states with. Each side passes the other's to
+  // Merge().
   std::vector<NodeId> sync;
 };
 
-// Who is in the cluster: SWIM (Das, Gupta and Motivala, 2002) with suspicion,
-// and of Lifeguard (Dadgar, Phillips and Currey, 2018) that a node which is
-// slow itself doubts itself first, and that a suspected node is told so.
+// SWIM (Das, Gupta and Motivala, 2002) with suspicion, plus two ideas from
+// Lifeguard (Dadgar, Phillips and Currey, 2018): a slow node distrusts its own
+// timeouts, and a suspected node is notified of the suspicion.
 //
-// One member a second is asked, all in turn in a random order; if it does not
-// answer, others are asked to ask it; then it is suspected. Who suspects it
-// keeps asking, and gives it up if it stays silent. News rides on these
-// datagrams, each a number of times that grows with the logarithm of the
-// cluster; what all have missed is found by digests and made good by streams.
+// A node pings one member per second, round-robin in random order. Events are
+// piggybacked on these datagrams, each O(log n) times.
 //
-// Datagrams and the time come in, datagrams and changes go out; sockets and
-// names are src/node's.
+// - Probing. After 0.3 s without an ack, the member is pinged again, directly
+//   and through three other nodes. After 1 s it is suspected, and the suspicion
+//   is gossiped. Only the suspecting node pings it four times a second and
+//   declares it down after 4 s of silence. So a daemon may stall for 2 s, and a
+//   crash is detected 5 s after the first ping, which comes after 1.6 s on
+//   average in a cluster of any size.
+// - Refutation. Each ping tells the receiver if it is believed to be suspected
+//   or down, and the receiver refutes that with its next round. Of two reports
+//   about a node, the later (incarnation, round) wins.
+// - Local health. A node whose timers fire half a second late was stalled
+//   itself. It drops its outstanding probes and doubles its timeouts for a
+//   while, so a machine that resumes from suspend declares no node dead.
+// - Anti-entropy. Each datagram carries a digest of the sender's state. If the
+//   digests differ and no gossip is pending, the two nodes exchange full states
+//   over a stream. This is also how a node joins and how a partition heals,
+//   since both sides occasionally ping a lost node. A member that only the
+//   other side declared down is merely suspected until it fails to answer this
+//   node too.
 //
-// - Asking. Without an answer after 0.3 s a node is asked again, and three
-//   others to ask it; after 1 s it is suspected, which is told to all. Who
-//   suspects it asks four times a second and gives it up after 4 s of silence;
-//   nobody else does. So a daemon may stand still for 2 s, and a crash is
-//   noticed 5 s after the first question, which comes after 1.6 s on average,
-//   in a cluster of any size.
-// - Protest. What is wrongly believed of a node is told to it with each
-//   question, and it protests with its next round. Of two words about a node
-//   the later (incarnation, round) holds.
-// - Own slowness. A node whose timers are half a second late was standing still
-//   itself: it forgets whom it was waiting for, and waits twice as long for a
-//   while. So a machine that slept takes nobody for dead.
-// - Digests. Each datagram has one of all that its sender knows; where they
-//   differ and no news is under way, two nodes exchange everything on a stream.
-//   That is also how one joins, and how the sides of a partition, which ask a
-//   lost node now and then, find together. What the other side took for dead
-//   and this one did not is suspected, not dead, until it does not answer here
-//   either.
-//
-// It is held by random schedules of loss, delay, crashes, pauses and partitions
+// Tested with random schedules of loss, delay, crashes, pauses and partitions
 // (test/unit/balancer/schedules_test.cc), and measured by bench/simulate.cc on
 // thousands of virtual nodes.
 //
 // Owner:      the daemon, or the simulator.
 // Threads:    none of its own; a plain value.
-// Invariants: a node's version never goes back, and only the node itself raises
+// Invariants: a node's version never decreases, and only the node itself raises
 //             it. At the same version, suspected outranks not suspected, and
-//             down outranks all.
+//             down outranks both.
 class Membership {
  public:
-  // With the names and addresses of four new nodes and a window of loads it is
-  // to fit into 1200 bytes; the last loads are left out if it does not.
+  // A datagram should fit into 1200 bytes with the names and addresses of four
+  // new nodes and a window of loads. If it does not, the last loads are
+  // dropped.
   static constexpr std::size_t kMaxEvents = 6;
   static constexpr std::size_t kMaxIntroductions = 4;
 
   using Random = MemberTable::Random;
 
-  // It is coming up. `incarnation` as in Version.
+  // Starts in kComingUp. See Version for `incarnation`.
   Membership(NodeId self, std::uint64_t incarnation, Random random, Moment now);
-  // It is what others know already: there is nothing to tell.
+  // Starts as a member that the others already know, and announces nothing.
   Membership(const Member& self, Random random, Moment now);
 
-  // Tick is to be called when this time has come. Each other call may change
-  // it.
+  // Returns when Tick() is next due. Any other call may change this.
   [[nodiscard]] Nanos Next() const;
   void Tick(Moment now, Actions& actions);
   void Receive(const Datagram& datagram, Moment now, Actions& actions);
 
-  // Also how one joins: by the full state of any member, and ours to it.
+  // Full state exchange. A node joins by doing this with any member.
   [[nodiscard]] FullState Everything() const;
   void Merge(const FullState& other, Moment now, Actions& actions);
 
-  // This node has changed: to kUp, kLeaving or, as its last word, kDown.
+  // Announces this node's new state: kUp, kLeaving or, finally, kDown.
   void Announce(State state, Moment now, Actions& actions);
 
   [[nodiscard]] const Member& self() const { return self_; }
-  // Sorted by id, without oneself.
+  // Sorted by id; excludes this node.
   [[nodiscard]] std::span<const Member> members() const {
     return table_.members();
   }
@@ -137,24 +138,24 @@ class Membership {
   [[nodiscard]] std::uint64_t digest() const;
 
  private:
-  // A question that has not been answered yet.
+  // An unacknowledged ping.
   struct Probe {
     NodeId node{};
     std::uint32_t number = 0;
-    Nanos help{};  // then others are asked to ask
-    Nanos end{};   // then it is suspected
+    Nanos help{};  // when to start indirect probes
+    Nanos end{};   // when to suspect the node
     bool helped = false;
   };
-  // A silent member, which is asked again and again and given up at the end.
+  // A suspected member, which is pinged repeatedly and declared down at `end`.
   struct Doubt {
     NodeId node{};
     Version version;
     Nanos again{};
     Nanos end{};
     bool hearsay =
-        false;  // others have given it up, this node had no reason to
+        false;  // based only on other nodes' reports
   };
-  // A question that was passed on for another node.
+  // An indirect probe made on behalf of another node.
   struct Relay {
     NodeId asker{};
     std::uint32_t askers_number = 0;
@@ -162,19 +163,20 @@ class Membership {
     Nanos end{};
   };
 
-  // ---- what is heard (membership.cc)
+  // ---- event handling (membership.cc)
   void Hear(const Event& event, Moment now, Actions& actions);
   void HearOfSelf(const Member& told, Moment now, Actions& actions);
   bool Learn(const Member& told, Moment now, Actions& actions);
   void Record(const Event& event, Actions& actions);
-  // Says something new of this node.
+  // Publishes a new event about this node.
   void Say(State state, Reason reason, Moment now, Actions& actions);
   void CompareDigests(const Datagram& datagram, Moment now, Actions& actions);
   void Sync(NodeId with, Moment now, Actions& actions);
 
-  // ---- who is asked (probing.cc)
+  // ---- failure detection (probing.cc)
   void Ping(NodeId node, std::uint32_t number, Actions& actions);
-  // Some hear of the news at once: in a small cluster all do.
+  // Gossips pending events to a few members at once (to all, in a small
+  // cluster).
   void TellSome(Actions& actions);
   void Send(Datagram::Kind kind, NodeId to, NodeId about, std::uint32_t number,
             Actions& actions);
@@ -201,8 +203,8 @@ class Membership {
   std::vector<Relay> relays_;
   std::uint32_t number_ = 0;
   Nanos next_period_{};
-  Nanos slow_until_{};  // so long this node waits longer than others
-  Nanos agreed_{};      // when another one knew the same
+  Nanos slow_until_{};  // timeouts are doubled until then
+  Nanos agreed_{};      // when a peer's digest last matched
   Nanos synced_{};
 };
 

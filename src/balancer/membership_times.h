@@ -1,4 +1,5 @@
-// How long nodes wait for each other.
+// Periods and timeouts of the SWIM failure detector. Private to the
+// implementation of Membership (membership.cc, probing.cc).
 #ifndef SSI_BALANCER_MEMBERSHIP_TIMES_H_
 #define SSI_BALANCER_MEMBERSHIP_TIMES_H_
 
@@ -8,35 +9,37 @@ namespace ssi::balancer {
 
 using namespace std::chrono_literals;
 
-// Each node asks one other in this time.
+// Each node pings one member per period.
 constexpr Nanos kPeriod = 1s;
-// After this others are asked to ask too, and the node itself asks again.
+// Delay before an unanswered ping is repeated, directly and through helpers.
 constexpr Nanos kHelp = 300ms;
 constexpr std::size_t kHelpers = 3;
-// After this without an answer a member is suspected...
+// Time without an ack before a member is suspected.
 constexpr Nanos kSuspect = 1s;
-// ...asked again so often...
+// Ping interval for a suspected member.
 constexpr Nanos kInsist = 250ms;
-// ...and after this given up. So a daemon that stands still for 2 s has 3 s to
-// answer, and one that is killed is down 5 s after the first question, which
-// comes after 1.6 s on average (SWIM, section 3) and after 10 s once in 20,000.
+// Time before a suspected member is declared down. A daemon that stalls for 2 s
+// thus has 3 s left to answer. A killed daemon is down 5 s after the first
+// ping, which comes after 1.6 s on average (SWIM, section 3) and after 10 s
+// once in 20,000 cases.
 constexpr Nanos kGiveUp = 4s;
-// A member that others have given up, while it was well here, is asked too, and
-// believed to be down after this.
+// If other nodes declare a member down that seemed healthy here, this node
+// pings it for this long before it agrees.
 constexpr Nanos kHearsay = 2s;
 
-// A node whose timers are so late was standing still itself: what it has not
-// heard says nothing of others.
+// A node whose timers fire this late was stalled itself, so missing acks say
+// nothing about the other nodes.
 constexpr Nanos kLate = 500ms;
-// Then, or when others did not hear it, it waits twice as long for a while.
+// How long a node doubles its timeouts after it stalled or was suspected.
 constexpr Nanos kSlow = 10s;
 
-// Of nodes that are down for no known reason one is asked every so many
-// periods: after a partition the two sides find each other.
+// A node that went down without leaving is pinged once in this many periods, on
+// average, so that a partition heals.
 constexpr std::uint64_t kRetry = 8;
 
-// Nodes whose digests differ exchange all they know: when there is no news on
-// its way that could be the reason, or too much of it, or it never ends.
+// Nodes whose digests differ exchange full states if no pending gossip could
+// explain the difference, if too much is pending, or if the difference
+// persists.
 constexpr Nanos kSyncPause = 2s;
 constexpr Nanos kSyncAnyway = 60s;
 constexpr std::size_t kMuchNews = 50;

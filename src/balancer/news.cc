@@ -5,8 +5,9 @@
 namespace ssi::balancer {
 
 void News::Add(const Event& event) {
-  // Of a suspicion and its answer only the last matters; what people see is
-  // told to all. A better word of an event replaces the other.
+  // Only the latest suspicion or refutation matters, whereas every user-visible
+  // event must reach all nodes. A superseding report of an event replaces the
+  // old one.
   std::erase_if(items_, [&](const Item& item) {
     const Event& old = item.event;
     return old.node == event.node &&

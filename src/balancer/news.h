@@ -1,3 +1,5 @@
+// Queue of membership events waiting to be gossiped (SWIM's dissemination
+// component). Membership piggybacks them on its datagrams.
 #ifndef SSI_BALANCER_NEWS_H_
 #define SSI_BALANCER_NEWS_H_
 
@@ -8,13 +10,14 @@
 
 namespace ssi::balancer {
 
-// Events that still have to be told to others, each so many times that with
-// great probability all hear of it; what has been told least goes first.
+// Each event is sent often enough to reach all nodes with high probability. The
+// events sent least often go first.
 class News {
  public:
   void Add(const Event& event);
-  // For one datagram: at most `most`, of which at most `introductions` need a
-  // name and an address. `times`: so often each is told.
+  // Returns up to `most` events for one datagram, at most `introductions` of
+  // which need a name and an address. An event is dropped after `times`
+  // transmissions.
   [[nodiscard]] std::vector<Event> Take(std::size_t most,
                                         std::size_t introductions,
                                         std::size_t times);
@@ -26,7 +29,7 @@ class News {
     std::size_t told = 0;
   };
 
-  std::vector<Item> items_;  // by how often they were told
+  std::vector<Item> items_;  // sorted by transmission count
 };
 
 }  // namespace ssi::balancer

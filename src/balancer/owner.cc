@@ -6,13 +6,13 @@ namespace ssi::balancer {
 
 namespace {
 
-// Less than this is a mail that comes in.
+// A lower load is background noise, such as incoming mail.
 constexpr double kLeastLoad = 0.4;
 constexpr double kPressure = 0.2;
 
-// `part`: of what it takes.
+// `part` scales the thresholds.
 bool Busy(const OwnerFirst::Load& load, double part) {
-  // There is always a guest that would like to come.
+  // Assume that at least one guest wants to run here.
   double others = std::max(1.0, load.runnable - load.owner);
   return (load.owner >= kLeastLoad * part &&
           load.owner + others > load.cpus + kLeastLoad * part) ||
@@ -30,7 +30,7 @@ unsigned OwnerFirst::Room(const Load& load) {
 }
 
 bool OwnerFirst::Look(const Load& load, Nanos now) {
-  // Half of what began it holds it.
+  // Hysteresis: half of the triggering load sustains the state.
   constexpr double kHalf = 0.5;
   if (!needs_) {
     had_guests_ = false;

@@ -1,3 +1,6 @@
+// Decides when guests must yield a node to its owner, that is, to the workload
+// that does not belong to ssi. The daemon's Hosting feeds it load samples and
+// acts on the result.
 #ifndef SSI_BALANCER_OWNER_H_
 #define SSI_BALANCER_OWNER_H_
 
@@ -7,42 +10,44 @@
 
 namespace ssi::balancer {
 
-// Whether a node's owner needs it for himself: what he runs has to share CPUs
-// with guests, or something there waits for memory. Guests have to go then, and
-// none may come until it has been calm for a while. Where there are none, it is
-// closed for as long as he computes, and open at once afterwards.
+// The owner needs the node when the owner's programs must share CPUs with
+// guests, or under memory pressure. Guests must then leave, and none is
+// admitted until the node has been quiet for a while. A node without guests is
+// closed while the owner's programs run and reopens immediately afterwards.
 //
 // Owner:   the daemon.
 // Threads: none of its own; a plain value.
 class OwnerFirst {
  public:
   struct Load {
-    // Runnable threads that are not of ssi: over the last seconds, and now.
+    // Runnable threads that do not belong to ssi: recent average and current
+    // value.
     double owner = 0;
     double owner_now = 0;
-    double runnable = 0;  // all
+    double runnable = 0;  // all runnable threads
     double cpus = 1;
     double memory_pressure = 0;
     unsigned guests = 0;
   };
   static constexpr Nanos kCalm = std::chrono::seconds(5);
 
-  // To be called now and then. True: he needs it.
+  // Call periodically. Returns true if the owner needs the node.
   bool Look(const Load& load, Nanos now);
   [[nodiscard]] bool needs() const { return needs_; }
-  // Who has left it alone for some time is taken to do so for as long again.
-  // Nothing: he has never needed it.
+  // Predicts that the owner remains idle for as long again as so far. Returns
+  // nullopt if the owner has never needed the node.
   [[nodiscard]] std::optional<Nanos> ExpectedCalm(Nanos now) const {
     return busy_at_ ? std::optional(now - *busy_at_) : std::nullopt;
   }
-  // The most guests that share no CPU with him; 0: he computes too little to
-  // matter. With more all would have to go, and would come again.
+  // Returns how many guests fit without sharing a CPU with the owner, or 0 if
+  // the owner's load is negligible. With more guests, all would be evicted and
+  // then return.
   static unsigned Room(const Load& load);
 
  private:
   bool needs_ = false;
-  bool had_guests_ = false;       // when he began to
-  std::optional<Nanos> busy_at_;  // last
+  bool had_guests_ = false;       // since the owner became busy
+  std::optional<Nanos> busy_at_;  // when the owner was last busy
 };
 
 }  // namespace ssi::balancer

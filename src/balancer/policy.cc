@@ -14,10 +14,11 @@ namespace ssi::balancer {
 
 namespace {
 
-// Nodes whose costs differ by less are as good as each other.
+// Nodes whose costs differ by less than this factor are tied.
 constexpr double kNear = 1.05;
 
-// One of those that cost least, by `chance`; nullptr: there is none.
+// Returns one of the cheapest candidates, selected by `chance`, or nullptr if
+// there are none.
 const Candidate* Cheapest(const std::vector<const Candidate*>& candidates,
                           std::size_t chance) {
   if (candidates.empty()) {
@@ -32,14 +33,14 @@ const Candidate* Cheapest(const std::vector<const Candidate*>& candidates,
   return near[chance % near.size()];
 }
 
-// One number for all that is decided at once: then it makes no difference how
-// many processes are looked at.
+// Draws one random number per decision, so that the result does not depend on
+// how many processes are evaluated.
 std::size_t Draw(const Random& random) {
   constexpr std::size_t kMany = 1 << 20;
   return random(kMany);
 }
 
-// Looks at one process after the other.
+// Evaluates the processes in turn and keeps the best migration.
 class Chooser {
  public:
   Chooser(const std::vector<NodeView>& nodes, const std::string& home,
@@ -59,11 +60,11 @@ class Chooser {
 
  private:
   [[nodiscard]] const NodeView* FindNode(const std::string& name) const;
-  // It spends much of its time on the way home.
+  // Returns whether the process spends much of its time waiting for home.
   [[nodiscard]] bool Waits(const ProcessView& process) const;
   [[nodiscard]] double Saved(const ProcessView& process, const Candidate& here,
                              const Candidate& there) const;
-  // What its bytes take between the two.
+  // Returns the time needed to transfer the process's memory.
   [[nodiscard]] Nanos Sending(const ProcessView& process,
                               const Candidate& there) const {
     return CostsTo(process, there).SendingOf(process.memory);
@@ -73,7 +74,7 @@ class Chooser {
   [[nodiscard]] bool IsTooEarly(const ProcessView& process,
                                 const Candidate& here,
                                 const Candidate& there) const;
-  // By how much faster it must be elsewhere, and by how much more `there`.
+  // The speedup required for any migration, and the extra factor for `there`.
   [[nodiscard]] double LeastGain(const ProcessView& process) const;
   [[nodiscard]] double RiskOf(const ProcessView& process,
                               const Candidate& there) const;
@@ -98,7 +99,7 @@ class Chooser {
   std::size_t chance_;
   Rater rater_;
   Decision decision_;
-  double most_ = 0;  // what the choice is worth
+  double most_ = 0;  // value of the best choice so far
   std::map<std::tuple<double, double, int>, double> speed_bounds_;
 };
 
@@ -111,23 +112,24 @@ bool Chooser::Waits(const ProcessView& process) const {
   return process.where != home_ && process.waiting > settings_.most_waiting;
 }
 
-// The seconds by which a process is done earlier at the speed that it has
-// `there`, with the move.
+// Returns how many seconds earlier the process would finish on `there`, net of
+// the migration.
 double Chooser::Saved(const ProcessView& process, const Candidate& here,
                       const Candidate& there) const {
-  // What has waited nearly all the time has hardly used a CPU yet, and will.
+  // A process that has mostly waited has used little CPU time, but will use
+  // more.
   Nanos left = process.expected.value_or(process.used);
   double expected =
       InSeconds(Waits(process) ? std::max(left, settings_.least_used) : left);
-  // Who is done earlier lets those beside him be, by as much again. Of a known
-  // program these are others of its job.
+  // The processes left behind gain as much again. For a known program, they
+  // belong to the same job.
   const double gainers = process.expected ? 2 : 1;
   return gainers * (expected / here.speed - expected / there.speed) -
          InSeconds(CostsTo(process, there).MoveOf(process.memory)) -
          (process.whole ? InSeconds(settings_.least_move_of_whole) : 0);
 }
 
-// The way is that to the node which is not home.
+// Returns the link costs of the target, or of the source if the target is home.
 const Costs& Chooser::CostsTo(const ProcessView& process,
                               const Candidate& there) const {
   return FindNode(there.node == home_ ? process.where : there.node)->costs;
@@ -168,8 +170,8 @@ void Chooser::Propose(Finding& finding, const ProcessView& process,
   }
 }
 
-// The largest one goes first, and before any that would only be faster: bytes
-// are many more than seconds.
+// The largest process goes first. It also outranks migrations for speed,
+// because its value is in bytes and theirs in seconds.
 void Chooser::JudgeByMemory(const ProcessView& process, const NodeView& here,
                             Finding& finding) {
   std::vector<const Candidate*> open;
@@ -213,7 +215,7 @@ void Chooser::JudgeBySpeed(const ProcessView& process, Finding& finding) {
     finding.why = WhyHere(process, here, fastest);
     return;
   }
-  // Before any that would only be faster.
+  // Outranks the migrations that only gain speed.
   constexpr double kAtOnce = 1e6;
   Propose(finding, process, *there,
           waits ? fmt::format("it spends {:.0f} % of its time on the way home",
@@ -245,7 +247,7 @@ std::string Chooser::WhyHere(const ProcessView& process, const Candidate& here,
   return why.empty() ? text : text + ": " + why;
 }
 
-// The cheapest first.
+// Returns the ratings, cheapest first.
 std::vector<Candidate> Chooser::RateNodes(const ProcessView& process) const {
   std::vector<Candidate> rated;
   rated.reserve(nodes_.size());

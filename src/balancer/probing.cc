@@ -1,4 +1,5 @@
-// Membership: who is asked whether it lives, and what follows from its silence.
+// The failure detector of Membership: direct and indirect probes, and
+// suspicion.
 #include <algorithm>
 #include <bit>
 
@@ -19,7 +20,7 @@ bool IsThere(const Member& member) {
 
 std::vector<Event> Membership::NewsFor(NodeId to) {
   std::vector<Event> events;
-  // First what others wrongly believe of the receiver, if they do.
+  // If the receiver is suspected or believed down, tell it that first.
   const Member* member = table_.Find(to);
   if (member != nullptr && member->silent) {
     const Event* given_up = history_.Find(to, member->version(), State::kDown);
@@ -28,7 +29,7 @@ std::vector<Event> Membership::NewsFor(NodeId to) {
                          : Event{to, member->version(), member->state,
                                  Reason::kSuspected, self_.node, 0, Nanos(0)});
   }
-  // Both the question and the answer carry it: after log2(n) periods all know.
+  // Both pings and acks carry events, so all nodes know after log2(n) periods.
   auto times =
       2 + 2 * static_cast<std::size_t>(std::bit_width(table_.members().size()));
   auto news = news_.Take(kMaxEvents - events.size(), kMaxIntroductions, times);
@@ -57,7 +58,8 @@ void Membership::OnAck(const Datagram& ack, Nanos now, Actions& actions) {
   std::erase_if(probes_, [&](const Probe& probe) {
     return probe.number == ack.number && probe.node == ack.about;
   });
-  // It lives, whatever others say, until it has said so to all itself.
+  // The member is alive despite the reports. Extend the deadline while it
+  // spreads its own refutation.
   if (Doubt* doubt = FindDoubt(ack.about)) {
     doubt->end = now + kGiveUp;
     doubt->hearsay = true;
@@ -105,7 +107,8 @@ Nanos Membership::Next() const {
   return next;
 }
 
-// Answers may wait in the socket, and the silence of others was one's own.
+// This node was stalled, not the others: their acks may be queued in the
+// socket.
 void Membership::OnLate(Nanos late, Nanos now) {
   slow_until_ = now + kSlow;
   probes_.clear();
@@ -170,7 +173,7 @@ void Membership::AskForHelp(Probe& probe, Actions& actions) {
   }
 }
 
-// ---- silence ----------------------------------------------------------------
+// ---- suspicion --------------------------------------------------------------
 
 Membership::Doubt* Membership::FindDoubt(NodeId node) {
   auto found = std::ranges::find(doubts_, node, &Doubt::node);
@@ -189,7 +192,7 @@ void Membership::Suspect(NodeId node, Moment now, Actions& actions) {
     Hear({node, member->version(), member->state, Reason::kSuspected,
           self_.node, 0, now.real},
          now, actions);
-    // Who has heard of it believes it at once if the node is given up.
+    // Nodes that know of the suspicion accept a later "down" event at once.
     TellSome(actions);
   }
 }

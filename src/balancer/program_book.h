@@ -1,3 +1,6 @@
+// Per-job statistics on finished runs of each program, which predict the CPU
+// time and the syscall rate of the next runs. JobTree records them for the
+// placement of short-lived programs.
 #ifndef SSI_BALANCER_PROGRAM_BOOK_H_
 #define SSI_BALANCER_PROGRAM_BOOK_H_
 
@@ -11,53 +14,53 @@
 
 namespace ssi::balancer {
 
-// The CPU time that a process will still use.
+// The predicted remaining CPU time of a process.
 struct Expectation {
   Nanos left{};
-  // It is the median of so many runs; 0: it is as much as it has used so far.
+  // Number of runs that `left` is the median of. If 0, `left` equals the time
+  // used so far.
   unsigned runs = 0;
 };
 
-// What the programs of one job have done: what the next ones will do.
-//
-// Owner:   who watches the job.
+// Owner:   JobTree.
 // Threads: none of its own; a plain value.
 class ProgramBook {
  public:
-  // Fewer runs say nothing.
+  // Minimum number of runs for a prediction.
   static constexpr std::size_t kLeast = 3;
-  // Of each program the last ones count, and of a job the last programs.
+  // Only the latest runs of a program and the latest programs of a job are
+  // kept.
   static constexpr std::size_t kRuns = 64;
   static constexpr std::size_t kPrograms = 256;
 
-  // One that has ended.
+  // A finished run.
   struct Run {
     Nanos used{};
     bool had_children = false;
-    Nanos away{};             // of `used`
-    std::uint64_t calls = 0;  // away, that home has executed
+    Nanos away{};             // remote part of `used`
+    std::uint64_t calls = 0;  // syscalls forwarded home
   };
   void Add(const std::string& program, const Run& run);
-  // A run of it was to move, and could or could not.
+  // Records whether an attempt to migrate a run of `program` succeeded.
   void AddAttempt(const std::string& program, bool left);
 
-  // Of a run that has used so much.
+  // Predicts the remaining time of a run that has consumed `used`.
   [[nodiscard]] Expectation Expect(const std::string& program,
                                    Nanos used) const;
-  // Most of its runs did.
+  // Returns whether most runs had children.
   [[nodiscard]] bool HasChildren(const std::string& program) const;
-  // Calls that are home's, for each second of CPU time away.
+  // Returns the forwarded syscalls per second of remote CPU time.
   [[nodiscard]] double HomeCalls(const std::string& program) const;
-  // Where its last runs could not be moved, the next ones are not tried: the
-  // more there were, the longer.
+  // Returns false during the exponential backoff that follows failed migrations
+  // of the program.
   [[nodiscard]] bool MayLeave(const std::string& program) const;
 
  private:
   struct Program {
     std::deque<Run> runs;
     std::uint64_t last = 0;  // when a run was added, by `added_`
-    unsigned refusals = 0;   // in a row
-    unsigned pause = 0;      // runs that are not tried yet
+    unsigned refusals = 0;   // consecutive failures
+    unsigned pause = 0;      // runs still to skip
   };
   Program& At(const std::string& program);
 

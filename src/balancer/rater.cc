@@ -7,20 +7,20 @@ namespace ssi::balancer {
 
 namespace {
 
-// What a process gets of a CPU that others want too, against one of nice 0: a
-// quarter more for each step (sched_prio_to_weight, kernel/sched/core.c).
+// Returns the scheduler weight relative to nice 0: a factor of 1.25 per step
+// (sched_prio_to_weight, kernel/sched/core.c).
 double NiceWeight(int nice) {
   constexpr double kStep = 1.25;
   return std::pow(kStep, -nice);
 }
 
-// Without the process itself, where it is there.
+// Returns the node's load, excluding the process itself.
 double LoadWithout(const ProcessView& process, const NodeView& node) {
   double own = process.where == node.name ? process.work : 0;
   return std::max(0.0, node.runnable - own);
 }
 
-// What waits for home now would compute instead elsewhere.
+// Time now spent waiting for home would be CPU load on another node.
 double WorkOn(const ProcessView& process, const NodeView& node) {
   constexpr double kMost = 0.9;
   return process.where == node.name
@@ -54,8 +54,9 @@ Rater::Link Rater::WayOf(const ProcessView& process,
     return {};
   }
   const Costs& costs = node.costs;
-  // There and back. Never less than between idle nodes: what comes home needs a
-  // CPU there, and left because others wanted it.
+  // A return home takes two hops. A hop never costs less than between idle
+  // nodes: the process needs a CPU at home, and it left because those were
+  // contended.
   Nanos hop = std::max(costs.MoveOf(process.memory), Costs().move);
   return {process.home_calls * InSeconds(costs.call),
           process.home_bytes / costs.bytes_per_second,
@@ -77,7 +78,7 @@ std::string Rater::Obstacle(const ProcessView& process,
 }
 
 double Rater::Growth(const ProcessView& process) const {
-  // Beyond what it is said to need, which counts already.
+  // Only growth beyond the declared requirement, which is already counted.
   double soon =
       static_cast<double>(process.memory) +
       std::max(0.0, process.growth) * InSeconds(settings_.memory_ahead);
@@ -138,7 +139,7 @@ std::string Rater::WhyNot(const ProcessView& process,
       std::ranges::find(process.near, node.name) == process.near.end()) {
     return "its job is not to be there";
   }
-  // With it, the node must not be crowded either.
+  // The node must still have enough memory after the process arrives.
   auto total = static_cast<double>(node.memory_total);
   auto left = static_cast<double>(node.memory_free) -
               static_cast<double>(process.Needs()) - Growth(process);

@@ -1,4 +1,6 @@
-// What a process would be on a node, by the loads of all.
+// Rates a node for a process: marginal cost, expected speed and eligibility,
+// given the loads of all nodes. The policy (policy.cc) decides by these
+// ratings.
 #ifndef SSI_BALANCER_RATER_H_
 #define SSI_BALANCER_RATER_H_
 
@@ -9,16 +11,16 @@
 
 namespace ssi::balancer {
 
-// What a guest shares with whom, where so many threads run. Unless the node
-// shares evenly its owner's go first, but for a tenth
-// (remote/sandbox/cpu_share.h).
+// The CPUs available to guests and the threads that compete for them. Unless
+// the node shares evenly, the owner's threads have priority on all but a tenth
+// of the capacity (remote/sandbox/cpu_share.h).
 struct Room {
   double cpus = 1;
   double threads = 0;
 };
 Room RoomForGuests(const NodeView& node, double threads);
 
-// Owner:   one decision, which keeps what it is given.
+// Owner:   one decision; the constructor's arguments must outlive it.
 // Threads: none of its own; a plain value.
 class Rater {
  public:
@@ -30,19 +32,20 @@ class Rater {
     return {node.name, Cost(process, node), Speed(process, node),
             node.name == process.where ? "" : WhyNot(process, node)};
   }
-  // It has less memory left than it should, or will have soon by the growth of
-  // this process.
+  // Returns whether the node is short of memory, or soon will be as this
+  // process grows.
   [[nodiscard]] bool Crowded(const ProcessView& process,
                              const NodeView& node) const;
-  // That it would have there; 1: a standard CPU of its own.
+  // Returns the expected speed on `node`; 1 is a dedicated reference CPU.
   [[nodiscard]] double Speed(const ProcessView& process,
                              const NodeView& node) const;
-  // What would keep it from computing there, in words; empty: next to nothing.
+  // Describes the main overhead of running on `node`; empty if it is
+  // negligible.
   [[nodiscard]] std::string Obstacle(const ProcessView& process,
                                       const NodeView& node) const;
 
  private:
-  // Seconds on the way for each second that it computes there.
+  // Seconds of link overhead per second of CPU time on the node.
   struct Link {
     double calls = 0;
     double bytes = 0;
@@ -60,7 +63,7 @@ class Rater {
   const std::vector<NodeView>& nodes_;
   const std::string& home_;
   const Settings& settings_;
-  double even_load_ = 1;  // of each node, if all were alike
+  double even_load_ = 1;  // load per node if evenly spread
 };
 
 }  // namespace ssi::balancer

@@ -1,3 +1,6 @@
+// Chooses several simultaneous migrations by running the policy (policy.h)
+// repeatedly, each time as if the earlier choices had been carried out. Called
+// by ExecPlacement.
 #ifndef SSI_BALANCER_SEVERAL_H_
 #define SSI_BALANCER_SEVERAL_H_
 
@@ -9,11 +12,10 @@
 
 namespace ssi::balancer {
 
-// The moves that are worth making at the same time, the best first: the same
-// decision (policy.h) again and again, each as if those before it were made.
+// The chosen migrations, best first.
 struct Moves {
   std::vector<Choice> choices;
-  std::vector<Finding> findings;  // the last one of each process
+  std::vector<Finding> findings;  // the latest for each process
 };
 Moves DecideSeveral(const std::vector<NodeView>& nodes,
                     std::vector<ProcessView> processes, const std::string& home,

@@ -9,7 +9,7 @@ namespace {
 struct Entry {
   Switch bit;
   const char* name;
-  const char* why_closed;  // nullptr: guests may come
+  const char* why_closed;  // nullptr if guests are accepted
 };
 
 constexpr std::array<Entry, 10> kSwitches = {{

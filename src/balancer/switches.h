@@ -1,4 +1,6 @@
-// What a node says of its policy, as the bits that travel with its load.
+// A node's policy flags, gossiped as a bit mask with its load. The daemon sets
+// them, in part on `ssictl` commands. Balancers, jobs and the batch queue read
+// them to choose nodes.
 #ifndef SSI_BALANCER_SWITCHES_H_
 #define SSI_BALANCER_SWITCHES_H_
 
@@ -9,31 +11,32 @@
 namespace ssi::balancer {
 
 enum Switch : std::uint16_t {
-  // Why it takes no guests just now. None of them: it does.
-  kNoGuests = 1 << 0,  // its options or a person say so
-  kFull = 1 << 1,      // it has as many as it may, or as much memory of theirs
+  // Reasons for refusing guests. The node accepts guests if none is set.
+  kNoGuests = 1 << 0,  // by option or user command
+  kFull = 1 << 1,      // guest count or guest memory is at its limit
   kOwner = 1 << 2,     // its owner needs it
-  kHours = 1 << 3,     // not at this time of the day
+  kHours = 1 << 3,     // outside the configured hours
   kLeaving = 1 << 4,
-  kQuiet = 1 << 5,  // a person says that it does not tell its load
-  // Set by a person. Balancers move away from it
-  kStay = 1 << 6,       // nothing
-  kLocalStay = 1 << 7,  // no process of its own jobs
-  kNoBalance = 1 << 8,  // it moves no processes by itself
-  // For the other nodes, not for people: it has jobs, and looks at the loads.
+  kQuiet = 1 << 5,  // the user has disabled load reports
+  // Set by the user to restrict automatic migration.
+  kStay = 1 << 6,       // no process leaves this node
+  kLocalStay = 1 << 7,  // no process of its own jobs leaves
+  kNoBalance = 1 << 8,  // its balancer is off
+  // Not shown to users: the node has jobs and needs the other nodes' loads.
   kLooks = 1 << 9,
-  // Set by a person: its balancer looks after all of his programs that compute.
+  // Set by the user: the balancer adopts all of the user's CPU-bound programs.
   kAdopt = 1 << 10,
-  // For the other nodes: guests get as much of its CPUs as its owner.
+  // Not shown to users: guests get the same CPU share as the owner.
   kShares = 1 << 11,
-  // For the other nodes: of all jobs only those of one other home are there.
+  // Not shown to users: all jobs on the node come from one other home node.
   kOneHome = 1 << 12,
 };
 
-// In words, of the first that is set: "its owner needs it"; empty: none is.
+// Describes the first reason that is set, such as "its owner needs it". Returns
+// an empty string if there is none.
 std::string WhyClosed(std::uint32_t switches);
 
-// All that are set, with the names that they have for people: "block", "stay".
+// Returns the user-visible names of the set flags, such as "block" and "stay".
 std::vector<std::string> NamesOf(std::uint32_t switches);
 
 }  // namespace ssi::balancer
