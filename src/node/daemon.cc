@@ -16,8 +16,8 @@ namespace ssi {
 
 namespace {
 
-// For a guest that takes its time, a node that is being shut down has this
-// long: systemd kills after 90 s (DefaultTimeoutStopSec).
+// How long a node that shuts down waits for slow guests. systemd kills it after
+// 90 s (DefaultTimeoutStopSec).
 constexpr Nanos kLeaveLimit = std::chrono::seconds(60);
 
 }  // namespace
@@ -106,13 +106,14 @@ Status Daemon::Start() {
   guests_->Prepare();
   StartBalancing();
   StartEndingSoon();
-  SSI_TRY(StartWeb());  // it looks at the nodes at once
+  SSI_TRY(StartWeb());  // last: it queries the nodes at once
   spdlog::info("node {} serves at {}, control socket {}", options_.name,
                listener_->address(), ControlSocketPath());
   return {};
 }
 
-// It serves from the first `ssictl web` on, or at once where its port is fixed.
+// The server listens from the first `ssictl web` on, or at once if its port is
+// configured.
 Status Daemon::StartWeb() {
   if (!options_.log_moves.empty()) {
     SSI_ASSIGN(move_lines_, MoveLines::Open(options_.log_moves));
@@ -146,7 +147,7 @@ Status Daemon::StartDiscovery() {
   return {};
 }
 
-// As the other nodes hear it.
+// Returns the load as advertised to other nodes.
 wire::NodeLoad Daemon::ToldLoad() const {
   auto load = Load();
   if ((load.switches() & balancer::kQuiet) != 0) {
@@ -166,7 +167,7 @@ wire::NodeLoad Daemon::Load() const {
 wire::NodesResponse Daemon::Nodes() {
   wire::NodesResponse nodes;
   peers_->List(nodes);
-  // What a quiet node does not tell the others, it knows.
+  // A quiet node still shows its own load locally.
   *nodes.mutable_nodes(0)->mutable_load() = Load();
   for (auto& node : *nodes.mutable_nodes()) {
     for (auto& name : balancer::NamesOf(node.load().switches())) {
@@ -209,7 +210,7 @@ void Daemon::StartHosting() {
                                        std::move(hooks));
 }
 
-// What both who balance and who steer need.
+// Sets the hooks that Balancing and Steering have in common.
 template <typename Hooks>
 void Daemon::SetProcessHooks(Hooks& hooks) {
   hooks.processes = [this](Respond respond) {
@@ -289,7 +290,7 @@ void Daemon::StartSteering() {
   hooks.left = [this] {
     peers_->SayGoodbye();
     spdlog::info("left the cluster");
-    // After what was just sent.
+    // Stop only after the messages just queued.
     loop_.Post([this] { loop_.stop(); });
   };
   steering_ = std::make_unique<Steering>(
@@ -333,12 +334,12 @@ void Daemon::OnSignal(const signalfd_siginfo& info) {
     case SIGCHLD:
       guests_->Reap();
       return;
-    case SIGUSR1:  // as batch systems warn their jobs
+    case SIGUSR1:  // batch systems warn their jobs with these
     case SIGUSR2:
       ending_soon_->Begin([](const auto&) {});
       return;
     case SIGTERM:
-      // Slurm sends it twice, up to 80 ms apart. A person is slower.
+      // Slurm sends SIGTERM twice, up to 80 ms apart. A human is slower.
       if (!first_sigterm_ || clock_.Monotonic() - *first_sigterm_ >
                                  std::chrono::milliseconds(500)) {
         first_sigterm_ = clock_.Monotonic();

@@ -1,3 +1,6 @@
+// ssid, the per-node daemon. Connects membership, guest hosting and load
+// balancing, and dispatches requests from the Unix control socket and from
+// other nodes. bin/ssid.cc starts it through RunDaemon().
 #ifndef SSI_NODE_DAEMON_H_
 #define SSI_NODE_DAEMON_H_
 
@@ -38,10 +41,10 @@
 
 namespace ssi {
 
-// ssid: one node. Holds the cluster key, and is the only process that does.
+// The daemon is the only process that holds the cluster key.
 //
-// Owner:   its main.
-// Threads: the loop's.
+// Owner:   RunDaemon().
+// Threads: event loop thread only.
 class Daemon {
  public:
   Daemon(Loop& loop, DaemonOptions options, proto::Key key);
@@ -72,7 +75,7 @@ class Daemon {
   void OpenSession(const wire::OpenSession& open, const Respond& respond);
   [[nodiscard]] std::string AddressForJob(std::int32_t pid) const;
   void AskToMove(wire::Request request, Respond respond);
-  // For a process or a job that comes here.
+  // Opens a session for a process or a job that migrates to this node.
   wire::Response OpenHere(const wire::OpenSession& open);
   [[nodiscard]] Result<wire::SessionOpened> OpenForJob(
       const wire::OpenSession& open) const;
@@ -81,7 +84,7 @@ class Daemon {
   [[nodiscard]] wire::NodeLoad Load() const;
   [[nodiscard]] wire::NodeLoad ToldLoad() const;
   wire::NodesResponse Nodes();
-  // Whether its balancer has processes to look after.
+  // Returns whether the balancer has processes to manage.
   [[nodiscard]] bool HasJobs() const;
   Status StartDiscovery();
   Status StartWeb();
@@ -123,13 +126,13 @@ class Daemon {
   MoveLog moves_;
   std::optional<MoveLines> move_lines_;
   BatchList batches_;
-  // Where the jobs of this node have or had guests.
+  // For each job of this node, the nodes where it has or had guests.
   std::map<std::string, std::set<std::string>> hosts_of_;
   Repeats repeats_;
 };
 
-// main of ssid after its options are read: loads the key, goes into the
-// background unless told otherwise, serves.
+// The main function of ssid after option parsing: loads the key, daemonizes
+// unless told otherwise, and serves.
 int RunDaemon(DaemonOptions options);
 
 }  // namespace ssi

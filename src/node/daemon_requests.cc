@@ -1,4 +1,4 @@
-// What people, programs and other daemons ask of this one.
+// Dispatches the requests of users, programs and other daemons.
 #include <signal.h>
 
 #include <cerrno>
@@ -65,7 +65,7 @@ wire::Registered Daemon::OnRegister(const wire::RegisterJob& job) {
   return registered;
 }
 
-// Of a process of this node's jobs: its job answers.
+// Handles a request about a process of this node's jobs. The job answers it.
 void Daemon::OnProcessRequest(const wire::Request& request, Respond respond) {
   switch (request.what_case()) {
     case wire::Request::kWhy:
@@ -106,7 +106,7 @@ void Daemon::OnProcessRequest(const wire::Request& request, Respond respond) {
   }
 }
 
-// Whoever may ask this could send it himself: it is the same user.
+// Grants no privilege: the requester is the same user and could call kill(2).
 wire::Response Daemon::SendSignal(const wire::Request& request) const {
   const wire::SignalRequest& sent = request.signal();
   if (auto refused = adoptions_->Refuse(sent.pid(), request)) {
@@ -132,7 +132,7 @@ void Daemon::OnMoveMade(const wire::MoveMade& made) {
                 made.hop().from(), made.hop().to(), made.hop().reason());
 }
 
-// What is known here.
+// Handles queries.
 void Daemon::OnListRequest(const wire::Request& request, Respond respond) {
   wire::Response response;
   switch (request.what_case()) {
@@ -167,7 +167,7 @@ void Daemon::OnListRequest(const wire::Request& request, Respond respond) {
   respond(std::move(response));
 }
 
-// What this node is to do.
+// Handles commands to this node.
 void Daemon::OnNodeRequest(const wire::Request& request, Respond respond) {
   switch (request.what_case()) {
     case wire::Request::kJoin:
@@ -268,7 +268,7 @@ void Daemon::OnPeerRequest(const wire::Request& request,
     return;
   }
   if (request.has_status()) {
-    respond(wire::Response());  // how long that takes is what it wants to know
+    respond(wire::Response());  // the peer only measures the latency
     return;
   }
   if (request.has_replica()) {
@@ -280,7 +280,8 @@ void Daemon::OnPeerRequest(const wire::Request& request,
   } else if (ClusterRequests::MayComeFromPeers(request)) {
     wire::Request here = request;
     here.set_at(options_.name);
-    // Else another node could have the memory of each program here sent to it.
+    // Otherwise another node could obtain the memory of any program running
+    // here.
     here.set_any_process(request.any_process() && options_.accept_jobs);
     if (request.has_switches() && !options_.accept_jobs) {
       here.mutable_switches()->set_on(request.switches().on() &

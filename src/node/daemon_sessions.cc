@@ -1,5 +1,5 @@
-// The daemon's part in sessions: who connects, and where a process or a job may
-// go.
+// The daemon's part in sessions: routes incoming connections, and admits
+// migrating processes and jobs.
 #include <algorithm>
 #include <cerrno>
 
@@ -14,8 +14,8 @@ namespace ssi {
 
 namespace {
 
-// More strangers than this at once on the port, and new ones are turned away
-// (each has five seconds to say who it is).
+// Limit on unidentified connections; further ones are dropped. Each has five
+// seconds to identify itself.
 constexpr std::size_t kMostGreetings = 64;
 
 }  // namespace
@@ -95,7 +95,7 @@ Result<wire::SessionOpened> Daemon::OpenForJob(
   return job_hosts_->Open(open);
 }
 
-// For a mount of this node's files, here or elsewhere.
+// Opens a session for a local or remote mount of this node's files.
 wire::Response Daemon::OpenFiles() {
   if (!options_.accept_jobs) {
     return ErrorResponse(
@@ -113,7 +113,8 @@ wire::Response Daemon::OpenFiles() {
   return response;
 }
 
-// Where the job of `pid`, which is away as a whole, reaches this node.
+// Returns the address at which the job of `pid`, which has migrated as a whole,
+// can reach this node.
 std::string Daemon::AddressForJob(std::int32_t pid) const {
   const auto hosts = hosts_of_.find(control_->JobOf(pid));
   const std::string there = hosts == hosts_of_.end() || hosts->second.empty()
@@ -128,7 +129,7 @@ void Daemon::OpenSession(const wire::OpenSession& open,
   *request.mutable_open_session() = open;
   balancing_->Describe(*request.mutable_open_session());
   const std::string& node = open.node();
-  if (node == options_.name && open.whole()) {  // it comes home
+  if (node == options_.name && open.whole()) {  // the job returns home
     auto opened = job_hosts_->Open(request.open_session());
     if (!opened) {
       respond(ErrorResponse(opened.error().message));
@@ -148,7 +149,7 @@ void Daemon::OpenSession(const wire::OpenSession& open,
     respond(ErrorResponse("its home is leaving the cluster"));
     return;
   }
-  // It may open one and have no way to say so.
+  // Record the node first: it may open the session but fail to reply.
   hosts_of_[open.job()].insert(node);
   peers_->Ask(node, std::move(request),
               [respond](Result<wire::Response> response) {
@@ -157,8 +158,8 @@ void Daemon::OpenSession(const wire::OpenSession& open,
               });
 }
 
-// A camp that stands already is not opened through the daemons: what this one
-// knows of the process goes along.
+// Migration to an existing remote job opens no session through the daemons, so
+// the request itself carries this daemon's measurements of the process.
 void Daemon::AskToMove(wire::Request request, Respond respond) {
   const std::int32_t pid = request.move().pid();
   wire::OpenSession known;

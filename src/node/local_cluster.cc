@@ -35,8 +35,8 @@ namespace ssi {
 
 namespace {
 
-// Far enough apart that a forgotten clock offset shows, and not the same for
-// any two nodes.
+// Clock offset between consecutive nodes: large enough to expose a missing
+// clock adjustment.
 constexpr std::chrono::seconds kClockStep{1000};
 constexpr int kStartLimitMs = 30000;
 
@@ -47,8 +47,8 @@ std::string ListPath(const std::string& directory) {
   return directory + "/nodes";
 }
 
-// One line a node: name, pid, start time of that pid, address, control socket.
-// The start time tells the process from a later one with its number.
+// One line per node: name, pid, start time, address, control socket. The start
+// time guards against pid reuse.
 struct Entry {
   LocalNode node;
   std::uint64_t started = 0;
@@ -61,7 +61,7 @@ std::uint64_t StartTime(pid_t pid) {
                                       : 0;
 }
 
-// Whose processes are ended had better be in a list that nobody else has made.
+// The listed pids get killed, so no other user must be able to write the list.
 Result<std::string> ReadOwn(const std::string& directory) {
   SSI_TRY(CheckPrivateDir(directory));
   return ReadFile(ListPath(directory));
@@ -83,7 +83,8 @@ Result<std::vector<Entry>> ReadList(const std::string& directory) {
   return entries;
 }
 
-// It may have been started in a login session, and this be a job of cron.
+// Tries all runtime directories: the cluster may have been started in a login
+// session while this process is a cron job.
 std::string DirectoryThatIsUp() {
   for (const auto& dir : RuntimeDirs()) {
     if (ReadOwn(dir + "/local")) {
@@ -126,7 +127,7 @@ struct NodePlan {
   std::string runtime_dir;
   std::vector<std::string> arguments;
   bool own_view = false;
-  std::vector<std::string> keep;  // folders that it sees then
+  std::vector<std::string> keep;  // directories visible in its own view
 };
 
 NodePlan PlanOf(unsigned index, const LocalOptions& options,
@@ -171,7 +172,7 @@ NodePlan PlanOf(unsigned index, const LocalOptions& options,
   for (const auto& directory : plan.keep) {
     plan.arguments.insert(plan.arguments.end(), {"--dfsa", directory});
   }
-  // By both names: a job has those of links in its environment.
+  // Also keep the unresolved paths: a job's environment refers to the symlinks.
   for (const auto& directory : options.shared) {
     std::error_code unused;
     plan.keep.push_back(std::filesystem::absolute(directory, unused));
@@ -184,8 +185,8 @@ NodePlan PlanOf(unsigned index, const LocalOptions& options,
   return plan;
 }
 
-// In the child: never returns. `binary` is ssid, open, because its path may be
-// hidden from here on.
+// Runs in the child. `binary` is an fd for ssid, because its path may become
+// hidden.
 [[noreturn]] void RunNode(const NodePlan& plan, int binary, int log,
                           int ready) {
   auto fail = [](const std::string& text) {
@@ -201,7 +202,7 @@ NodePlan PlanOf(unsigned index, const LocalOptions& options,
     view.clock_ahead = kClockStep * plan.index;
     view.keep = plan.keep;
     view.keep.push_back(RuntimeDir());
-    // In the user's home, where `ssictl get-criu` puts it.
+    // `ssictl get-criu` installs it in the user's home directory.
     if (auto criu = checkpoint::FindCriu()) {
       view.keep.push_back(std::filesystem::path(criu->path).parent_path());
     }
@@ -209,17 +210,17 @@ NodePlan PlanOf(unsigned index, const LocalOptions& options,
       fail(fmt::format("{}\n", status.error().message));
     }
   }
-  // The time namespace is for children.
+  // A new time namespace applies only to children.
   if (plan.index > 0 && ::fork() != 0) {
     ::_exit(0);
   }
-  // The first one is found as any ssid that is started here.
+  // The first node uses the default directory, like any other ssid.
   if (plan.index > 0) {
     ::setenv("SSI_RUNTIME_DIR", plan.runtime_dir.c_str(), 1);
   }
   ::unsetenv("SSI_CONTROL");
-  // For tests: what the other nodes shall lack, and where they shall fail; of
-  // one node alone where its name and a colon come first.
+  // For tests: features to hide and faults to inject on the other nodes. A
+  // "NAME:" prefix restricts the value to one node.
   for (const char* name : {"SSI_PROBE", "SSI_FAULT", "SSI_REALTIME_AHEAD"}) {
     std::string local = std::string("SSI_LOCAL_") + (name + 4);
     const char* value = std::getenv(local.c_str());
@@ -247,7 +248,7 @@ Result<UniqueFd> OpenSsid(const LocalOptions& options) {
               O_RDONLY);
 }
 
-// The line "PID ADDRESS" of a daemon that serves.
+// Reads the line "PID ADDRESS" that a daemon writes when it is ready.
 Result<std::string> ReadReady(int fd) {
   std::string line;
   for (;;) {
@@ -290,8 +291,8 @@ Result<Entry> StartNode(const NodePlan& plan, const LocalOptions& options) {
   ::close(fds[1]);
   auto line = ReadReady(ready.get());
   if (!line) {
-    ::kill(-pid, SIGKILL);  // its session, so also what it has become by now
-    ::kill(pid, SIGKILL);   // if it has none yet
+    ::kill(-pid, SIGKILL);  // the group, in case it has forked
+    ::kill(pid, SIGKILL);   // in case it has not called setsid
     ::waitpid(pid, nullptr, 0);
     auto text = ReadFile(log_path);
     return Fail(ErrorCode::kSystem, "node {}: {}; its log {} says: {}",
@@ -310,7 +311,7 @@ Result<Entry> StartNode(const NodePlan& plan, const LocalOptions& options) {
   return entry;
 }
 
-// Every node sees every other one up.
+// Waits until every node sees every other node as up.
 Status WaitUntilJoined(const std::vector<Entry>& entries) {
   constexpr int kTries = 500;
   constexpr long kPauseNs = 20'000'000;
@@ -349,7 +350,7 @@ void EndNodes(const std::vector<Entry>& entries) {
     constexpr int kTries = 100;
     constexpr long kPauseNs = 20'000'000;
     for (int i = 0; i < kTries; ++i) {
-      // Node 1 is a child of this process if that has just started it.
+      // Node 1 is our child if this process has just started it.
       for (const auto& entry : entries) {
         ::waitpid(entry.node.pid, nullptr, WNOHANG);
       }
@@ -372,7 +373,8 @@ Result<std::vector<LocalNode>> LocalUp(const LocalOptions& options) {
   SSI_TRY(MakePrivateDir(Directory()));
   wire::Request request;
   request.mutable_status();
-  // The first node may have left alone: then only the list knows the others.
+  // If only the first node has left, the others are found only through the
+  // list.
   auto earlier = ReadList(Directory());
   if (AskDaemon(RuntimeDir() + "/control", request) ||
       (earlier && std::any_of(earlier->begin(), earlier->end(), Runs))) {
@@ -424,7 +426,7 @@ Status LocalDown() {
   std::string directory = DirectoryThatIsUp();
   SSI_ASSIGN(auto entries, ReadList(directory));
   EndNodes(entries);
-  // One that was killed did not take its socket away.
+  // A killed daemon leaves its socket behind.
   for (const auto& entry : entries) {
     ::unlink(entry.node.control.c_str());
   }

@@ -1,3 +1,6 @@
+// Starts, stops and lists a cluster of several ssid daemons on one machine, for
+// experiments and tests. Implements `ssictl local`; up/cluster_down.cc also
+// uses it.
 #ifndef SSI_NODE_LOCAL_CLUSTER_H_
 #define SSI_NODE_LOCAL_CLUSTER_H_
 
@@ -11,28 +14,28 @@
 
 namespace ssi {
 
-// A cluster of several nodes on this machine, for trying and for tests. Node 1
-// is the machine as it is; every other one has a view of its own
-// (local_view.h) and other clocks, where users may make namespaces, and its
-// share of the CPUs and of the memory.
+// Node 1 sees the machine unchanged. If unprivileged namespaces are available,
+// every other node has its own view (local_view.h) and offset clocks. Each node
+// gets a share of the CPUs and the memory.
 //
-// Its files are in RuntimeDir(): `local/` has the key, the logs and the list
-// of daemons; the control socket is node 1's.
+// The state is in RuntimeDir(): `local/` holds the key, the logs and the list
+// of daemons. The control socket there is that of node 1.
 struct LocalOptions {
   unsigned nodes = 2;
-  std::vector<std::string> shared;  // folders that all nodes see
+  std::vector<std::string> shared;  // directories that all nodes see
   double grace_seconds = 60;
-  std::uint64_t memory = 0;  // of each node; 0: its part of the machine's
-  // As --owner of ssid. All else that this machine does is nobody's but the
-  // cluster's user's, who is trying it.
+  std::uint64_t memory = 0;  // per node; 0: an equal share
+  // As ssid --owner. The default is to share because all other load on this
+  // machine comes from the user who is trying the cluster.
   std::string owner = "share";
   bool balance = true;
   bool weak_sandbox = false;
-  // That the nodes share, in this order, as machines of their own would. Empty:
-  // all that this process may use, also by programs at home (home_share.h).
+  // CPUs to divide among the nodes, in this order, as if they were separate
+  // machines. If empty, all allowed CPUs are divided, and programs at home may
+  // use all of them (home_share.h).
   std::vector<unsigned> cpus;
-  std::string ssid{};  // of all nodes; empty: the one beside this program
-  // Of node 2 and up: more options for their ssid.
+  std::string ssid{};  // path; empty: next to this program
+  // Additional ssid options for nodes 2 and up.
   std::vector<std::string> more;
 };
 
@@ -43,11 +46,12 @@ struct LocalNode {
   std::string control;
 };
 
-// Starts it and waits until its nodes know each other.
+// Starts the cluster and waits until its nodes know each other.
 Result<std::vector<LocalNode>> LocalUp(const LocalOptions& options);
-// Ends all its daemons, and with them what they serve. kGone: there is none.
+// Terminates all daemons, and with them the processes they host. Fails with
+// kGone if there is no local cluster.
 Status LocalDown();
-// The nodes of the list, and whether each still runs (pid > 0).
+// Returns the listed nodes. Those still running have pid > 0.
 Result<std::vector<LocalNode>> LocalStatus();
 
 }  // namespace ssi

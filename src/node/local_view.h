@@ -1,3 +1,6 @@
+// Makes a node of `ssictl local` look like a separate machine, using
+// unshare(2): different files, host name and clocks. This exposes syscalls that
+// are executed on the wrong node. Called by local_cluster.cc.
 #ifndef SSI_NODE_LOCAL_VIEW_H_
 #define SSI_NODE_LOCAL_VIEW_H_
 
@@ -9,19 +12,18 @@
 
 namespace ssi {
 
-// How a node of `ssictl local` sees the machine, so that a call which is
-// wrongly executed there shows: other files, another name, other clocks.
 struct LocalView {
   std::string host_name;
   std::chrono::seconds clock_ahead{};  // MONOTONIC and BOOTTIME
-  // Folders that it must see though they may lie under one that is hidden.
+  // Directories that remain visible even if they lie below a hidden one.
   std::vector<std::string> keep;
 };
 
-// Gives the calling process, which has one thread, namespaces of its own for
-// user, mount, uts and, for its children, time: empty /tmp, /home and /var/tmp,
-// the host name, the clocks. It stays in the network and pid namespace of its
-// parent. kUnsupported or kDenied where users may not have namespaces.
+// Moves the single-threaded caller into new user, mount and UTS namespaces, and
+// its children into a new time namespace. Mounts an empty /tmp, /home and
+// /var/tmp, and sets the host name and the clock offsets. The network and pid
+// namespaces are unchanged. Fails with kUnsupported or kDenied if unprivileged
+// namespaces are unavailable.
 Status EnterLocalView(const LocalView& view);
 
 }  // namespace ssi

@@ -1,3 +1,5 @@
+// The configuration of ssid, and parsers for its option values. bin/ssid.cc
+// fills it from the command line; the daemon and its components read it.
 #ifndef SSI_NODE_OPTIONS_H_
 #define SSI_NODE_OPTIONS_H_
 
@@ -21,46 +23,47 @@ Result<OwnerRule> ParseOwnerRule(const std::string& text);
 struct DaemonOptions {
   std::string name;  // default: the host's name
   std::string listen = kDefaultListen;
-  // HOST:PORT where the others reach it, if another than where it listens.
+  // HOST:PORT at which other nodes reach this one, if different from `listen`.
   std::string advertise;
   std::vector<std::string> join;  // HOST:PORT of members
-  bool discover = false;          // others on the same link
+  bool discover = false;          // find nodes on the local network
   std::string key_path;           // default: DefaultKeyPath()
   bool foreground = false;
-  // Set for the nodes of a cluster on one machine; empty: all.
+  // CPUs of this node, for clusters on one machine. Empty means all.
   std::vector<unsigned> cpus;
-  std::vector<unsigned> home_cpus;  // for programs whose home it is
-  // Of the node, which then is as full as its own processes make it; 0: the
-  // machine's.
+  std::vector<unsigned> home_cpus;  // for this node's jobs while at home
+  // Memory size of the node, against which only its own processes count. 0
+  // means the machine's.
   std::uint64_t memory_size = 0;
-  double speed = 0;  // of a CPU; 1: a standard one, 0: to be measured
-  // Limits for guests. 0: none.
-  std::uint64_t memory = 0;        // that one may need
-  std::uint64_t guest_memory = 0;  // of all together
+  double speed = 0;  // per CPU; 1 is the reference, 0 means measure
+  // Limits for guests; 0 means unlimited.
+  std::uint64_t memory = 0;        // per guest
+  std::uint64_t guest_memory = 0;  // for all guests together
   unsigned max_guests = 0;
   Hours hours;
   OwnerRule owner = OwnerRule::kLeave;
   bool accept_guests = true;
-  // Also where nothing stands behind their filter
+  // Accept guests even if the seccomp filter is their only confinement
   // (remote/sandbox/sandbox_kind.h).
   bool weak_sandbox = false;
-  std::string sandbox;  // that it has found to work, as in wire::NodeInfo
-  // Also whole jobs, which do here what this user may.
+  std::string sandbox;  // the kind found to work, as in wire::NodeInfo
+  // Also accept whole jobs, which run here with all of this user's permissions.
   bool accept_jobs = false;
-  bool balance = true;  // the processes of its jobs
-  bool adopt = false;   // and all others of this user that compute
-  // Nodes that end together with this one, as one job of a batch system.
+  bool balance = true;  // balance this node's jobs
+  bool adopt = false;   // also the user's other CPU-bound processes
+  // Nodes that terminate together with this one, such as those of one batch
+  // job.
   std::vector<std::string> ends_with;
-  // Folders that all nodes see, each at once with what another one writes.
+  // Directories that all nodes share, with writes visible everywhere at once.
   std::vector<std::string> shared;
-  std::vector<std::string> static_directories;  // of these: nobody changes them
+  std::vector<std::string> static_directories;  // the unchanging subset
   std::chrono::seconds grace{60};
-  std::string log_moves;       // file for a line a move; empty: none
-  std::uint16_t web_port = 0;  // of the page and /metrics; 0: when asked, any
-  int ready_fd = -1;           // gets one line when it serves: "PID ADDRESS"
+  std::string log_moves;       // path of the migration log; empty: none
+  std::uint16_t web_port = 0;  // web page and /metrics; 0: any, on demand
+  int ready_fd = -1;           // receives the line "PID ADDRESS" when ready
 };
 
-// "0,2-3" as CPU numbers. kInvalid for anything else.
+// Parses a list such as "0,2-3". Fails with kInvalid if it is malformed.
 Result<std::vector<unsigned>> ParseCpuList(const std::string& text);
 std::string FormatCpuList(const std::vector<unsigned>& cpus);
 

@@ -1,4 +1,5 @@
-// Of complaints that come again each second, the first one is worth a line.
+// Suppresses repeated log messages, so that an error that recurs every second
+// is logged once. Used by the daemon and its membership code.
 #ifndef SSI_NODE_REPEATS_H_
 #define SSI_NODE_REPEATS_H_
 
@@ -10,7 +11,7 @@ namespace ssi {
 
 class Repeats {
  public:
-  // False if `text` is one of the last few that were new.
+  // Returns false if `text` is one of the last few distinct messages.
   bool IsNew(const std::string& text) {
     if (std::find(last_.begin(), last_.end(), text) != last_.end()) {
       return false;

@@ -1,4 +1,4 @@
-// The process around a Daemon: its key, its log, the way into the background.
+// Process setup for a Daemon: loading the key, logging and daemonizing.
 #include <fcntl.h>
 #include <signal.h>
 #include <sys/prctl.h>
@@ -23,8 +23,9 @@ namespace ssi {
 
 namespace {
 
-// The parent waits until the child serves or fails, and passes that on.
-// Returns the pipe to say so in the child; in the parent it does not return.
+// Forks. The parent waits until the child is ready or fails, and exits
+// accordingly. Returns, in the child only, the pipe on which to report
+// readiness.
 UniqueFd GoIntoBackground() {
   std::array<int, 2> fds{};
   if (::pipe2(fds.data(), O_CLOEXEC) != 0) {
@@ -41,8 +42,8 @@ UniqueFd GoIntoBackground() {
   return UniqueFd(fds[1]);
 }
 
-// Standard output of the daemon and of the supervisors that it starts goes to
-// its log: none of them keeps the terminal. Gives back what stderr was.
+// Redirects the output of the daemon and its supervisors to the log, so that
+// none of them holds the terminal. Returns the original stderr.
 Result<UniqueFd> DetachStdio(const std::string& log_path) {
   SSI_ASSIGN(UniqueFd null, Open("/dev/null", O_RDONLY));
   SSI_ASSIGN(UniqueFd log, Open(log_path, O_WRONLY | O_CREAT | O_APPEND, 0600));
@@ -53,7 +54,7 @@ Result<UniqueFd> DetachStdio(const std::string& log_path) {
   return terminal;
 }
 
-// `path`: that of --key. Empty: the usual one; "-": standard input.
+// `path` is the value of --key: empty for the default, "-" for standard input.
 Result<proto::Key> ReadKey(const std::string& path) {
   if (path == "-") {
     return proto::ReadKeyLine(STDIN_FILENO, "standard input");
@@ -72,14 +73,14 @@ Result<proto::Key> ReadKey(const std::string& path) {
 }
 
 Status Serve(DaemonOptions options, const UniqueFd& background) {
-  // Tried first: a child of what is not dumpable may not write its own uid_map
-  // (proc(5)), unless it is root's.
+  // Probe the sandbox first: the child of a non-dumpable process cannot write
+  // its own uid_map unless it runs as root (proc(5)).
   const auto sandbox = StrongestSandbox(
       options.weak_sandbox ? SandboxKind::kFilter : SandboxKind::kLandlock);
   SSI_ASSIGN(proto::Key key, ReadKey(options.key_path));
-  // Nobody reads the key out of its memory.
+  // Keeps other processes from reading the key from memory.
   ::prctl(PR_SET_DUMPABLE, 0);
-  PinTo(0, options.cpus);  // and all guests
+  PinTo(0, options.cpus);  // inherited by all guests
   Loop loop;
   const Loop::Work work(loop);
   int ready_fd = options.ready_fd;
@@ -129,8 +130,8 @@ Status Serve(DaemonOptions options, const UniqueFd& background) {
 
 int RunDaemon(DaemonOptions options) {
   LogToStderr("ssid", LogLevel::kInfo);
-  // Names are looked up in the loop, which must not stand still for longer than
-  // the other nodes wait (resolv.conf(5)).
+  // Name resolution blocks the event loop, which must not stall for longer than
+  // the other nodes' timeouts (resolv.conf(5)).
   ::setenv("RES_OPTIONS", "timeout:1 attempts:1", 0);
   UniqueFd background;
   if (!options.foreground) {
@@ -140,7 +141,7 @@ int RunDaemon(DaemonOptions options) {
     }
     background = GoIntoBackground();
   }
-  // Where the caller ignores it, how children end would be lost.
+  // An inherited SIG_IGN would discard the exit statuses of children.
   (void)::signal(SIGCHLD, SIG_DFL);
   (void)BlockSignals(
       {SIGCHLD, SIGTERM, SIGINT, SIGHUP, SIGPIPE, SIGUSR1, SIGUSR2});

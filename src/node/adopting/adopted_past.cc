@@ -7,7 +7,7 @@ namespace ssi {
 
 namespace {
 
-// As a job keeps and lists them.
+// The same limits as a job uses.
 constexpr int kMostPastLines = 200;
 constexpr int kMostPastHops = 20;
 

@@ -1,3 +1,6 @@
+// Accumulates the history and statistics of an adopted process across its
+// successive home supervisors, each of which knows only its own lifetime.
+// Adoptions keeps one per process.
 #ifndef SSI_NODE_ADOPTING_ADOPTED_PAST_H_
 #define SSI_NODE_ADOPTING_ADOPTED_PAST_H_
 
@@ -5,16 +8,14 @@
 
 namespace ssi {
 
-// What is known of an adopted process from the home supervisors that it has
-// had, each of which knows only its own time.
 class AdoptedPast {
  public:
-  // Of one that ends.
+  // Adds the final report of an exiting supervisor.
   void Add(wire::WhyResponse parting);
-  // By a person.
+  // Records that the user locked or unlocked the process.
   void SetLocked(bool locked) { all_.mutable_process()->set_steered(locked); }
 
-  // To what is known without it.
+  // Merges the accumulated history into a current report.
   void AddTo(wire::ProcessStatus& process) const;
   void AddTo(wire::WhyResponse& why) const;
 

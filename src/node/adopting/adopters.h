@@ -1,3 +1,5 @@
+// Spawns the home supervisors of adopted processes (job/adoption/adopting.h)
+// and waits for them to register. Used by Adoptions.
 #ifndef SSI_NODE_ADOPTING_ADOPTERS_H_
 #define SSI_NODE_ADOPTING_ADOPTERS_H_
 
@@ -15,18 +17,18 @@
 
 namespace ssi {
 
-// Starts the home supervisors of adopted processes (job/adoption/adopting.h): one for a
-// process, however many ask for it at once. They outlive this daemon.
+// Concurrent requests for one process share one supervisor. The supervisors
+// outlive this daemon.
 //
-// Owner:   who adopts.
-// Threads: the loop's.
+// Owner:   Adoptions.
+// Threads: event loop thread only.
 class Adopters {
  public:
   using OnStarted = std::function<void(const Status&)>;
 
   explicit Adopters(Loop& loop) : loop_(loop) {}
 
-  // `then` comes when it has registered, or has said why not.
+  // Calls `then` once the supervisor has registered or reported an error.
   void Start(pid_t head, OnStarted then);
   [[nodiscard]] bool IsStarting(pid_t head) const {
     return starting_.contains(head);
@@ -34,7 +36,7 @@ class Adopters {
 
  private:
   struct Starting {
-    UniqueFd words;  // its standard error
+    UniqueFd words;  // the supervisor's stderr
     std::unique_ptr<ReadWatch> watch;
     std::vector<OnStarted> waiting;
   };

@@ -25,8 +25,8 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr Nanos kLookForStrangers = 1s;
-constexpr Nanos kLookForAlmost = 200ms;  // while one is about to have enough
-// One that computes and cannot be adopted may change.
+constexpr Nanos kLookForAlmost = 200ms;  // while a process is about to qualify
+// Retry interval for a CPU-bound process that cannot be adopted at present.
 constexpr Nanos kPassOver = 10s;
 
 wire::Response ProcessStays(const std::string& node, const std::string& why) {
@@ -48,7 +48,7 @@ Adoptions::Adoptions(Loop& loop, const Clock& clock, std::string node,
   timer_.Start(Nanos(0), [this] { Look(); });
 }
 
-// ---- who is adopted ---------------------------------------------------------
+// ---- adoption ---------------------------------------------------------------
 
 void Adoptions::Look() {
   const bool adopts = adopts_();
@@ -68,7 +68,8 @@ void Adoptions::Look() {
     if (!family.head.Lives()) {
       return true;
     }
-    // It rests; but what is away does nothing here.
+    // Drop an idle tree, unless it has a supervisor: remote processes look idle
+    // here.
     return family.by == By::kRule &&
            (!adopts ||
             (cpu_credit_.CreditOf(pid) == Nanos(0) && jobs_.JobOf(pid).empty()));
@@ -139,7 +140,7 @@ std::map<std::string, pid_t> Adoptions::heads() const {
 
 std::string Adoptions::OnRegister(const wire::RegisterJob& job) {
   if (!adopters_.IsStarting(job.front())) {
-    Adopt(job.front(), By::kPerson);  // by a daemon before this one
+    Adopt(job.front(), By::kPerson);  // by an earlier daemon
     return "";
   }
   const auto* other = jobs_.RegistrationOf(jobs_.JobOf(job.front()));
@@ -183,7 +184,7 @@ std::optional<wire::Response> Adoptions::Refuse(
     return ErrorResponse(fmt::format("process {} is another user's", pid),
                          EPERM);
   }
-  // Ours, a guest, or of another daemon's job.
+  // Refuse ssi's own processes, guests, and the jobs of other daemons.
   return EmployerOf(pid).kind == Employer::Kind::kOwner
              ? std::nullopt
              : std::optional(NoSuchProcess(pid));
@@ -193,7 +194,7 @@ bool Adoptions::GoesAway(const wire::Request& request) const {
   return !request.move().node().empty() && request.move().node() != node_;
 }
 
-// What a person says of a process outlasts its supervisor.
+// Records the user's instructions for a process, which outlast its supervisor.
 void Adoptions::NoteWish(pid_t pid, const wire::Request& request) {
   const auto* job = jobs_.RegistrationOf(jobs_.JobOf(pid));
   if (GoesAway(request)) {
@@ -251,7 +252,7 @@ void Adoptions::Ask(pid_t pid, const wire::Request& request,
     respond(ProcessStays(request.move().node(), *why));
     return;
   }
-  // A supervisor may end just when it is asked.
+  // Retry, because a supervisor may exit just as the request is sent.
   auto again = [this, pid, request, respond, tries](const Status& last) {
     constexpr int kMostTries = 4;
     if (tries < kMostTries && (last || last.error().code == ErrorCode::kGone)) {
@@ -312,8 +313,8 @@ void Adoptions::Amend(wire::ProcessStatus& process) const {
   }
 }
 
-// A supervisor lists all below its process, also where it was only asked why,
-// and where another one has some of them.
+// A supervisor lists all descendants of its process, even if it was started
+// only for a query or another supervisor manages some of them.
 void Adoptions::Complete(const wire::ProcessesRequest& wanted,
                          wire::ProcessesResponse& list) const {
   std::set<pid_t> of_jobs;

@@ -1,3 +1,6 @@
+// The daemon's registry of adopted processes: those that it manages although
+// ssirun did not start them. Adopts on request or automatically by CPU usage.
+// JobRequests forwards the requests about such processes here.
 #ifndef SSI_NODE_ADOPTING_ADOPTIONS_H_
 #define SSI_NODE_ADOPTING_ADOPTIONS_H_
 
@@ -23,38 +26,44 @@
 
 namespace ssi {
 
-// The processes that ssirun did not start, and that this node looks after all
-// the same. An adopted one is the head of a family, to which all below it
-// belongs. At home a family is nothing but an entry here: this lists it and
-// answers for it. It gets a home supervisor for a move, and that ends when all
-// is home again (job/adoption/idle_exit.h).
+// An adopted process is the root ("head") of a process tree that includes all
+// its descendants. While the tree is at home it is only an entry in this class,
+// which lists it and answers requests for it. A home supervisor is started for
+// a migration and exits once all processes are home again
+// (job/adoption/idle_exit.h).
 //
 // Owner:   the daemon.
-// Threads: the loop's.
+// Threads: event loop thread only.
 class Adoptions {
  public:
   using Respond = std::function<void(wire::Response)>;
 
-  // `adopts`: whether all that computes is to be adopted, just now.
+  // `adopts` returns whether CPU-bound processes are currently to be adopted
+  // automatically.
   Adoptions(Loop& loop, const Clock& clock, std::string node,
             ControlServer& jobs, std::function<bool()> adopts);
 
-  // Of a process that no ssirun has: the answer, where it may not be asked for.
+  // Returns an error response if `pid` is not under ssirun and the request may
+  // not address it; otherwise nullopt.
   [[nodiscard]] std::optional<wire::Response> Refuse(
       pid_t pid, const wire::Request& request) const;
   void Ask(pid_t pid, const wire::Request& request, const Respond& respond,
            int tries = 0);
-  // Makes of what the jobs have listed a list with each family once.
+  // Amends the jobs' process list so that each adopted tree appears exactly
+  // once.
   void Complete(const wire::ProcessesRequest& wanted,
                 wire::ProcessesResponse& list) const;
 
-  // Of a supervisor of adopted processes: why it is not to be; empty: it is.
+  // Handles the registration of a supervisor of adopted processes. Returns the
+  // reason for rejecting it, or an empty string.
   std::string OnRegister(const wire::RegisterJob& job);
   void OnParting(const wire::Parting& parting);
 
-  // By the ids that their families have in lists.
+  // Returns the root pids, keyed by the job ids that the trees have in
+  // listings.
   [[nodiscard]] std::map<std::string, pid_t> heads() const;
-  // There is a family, or soon will be: the balancer should know the nodes.
+  // Returns whether a process is adopted or soon will be, so that the balancer
+  // needs the nodes' loads.
   [[nodiscard]] bool Cares() const { return !families_.empty() || expects_; }
 
  private:
@@ -70,10 +79,10 @@ class Adoptions {
   };
 
   void Look();
-  // When it is to look again.
+  // Returns the delay until the next scan.
   Nanos AdoptByRule();
   void Adopt(pid_t pid, By by);
-  // Of the family that has it; 0: none.
+  // Returns the root of the adopted tree that contains `pid`, or 0.
   [[nodiscard]] pid_t HeadOf(pid_t pid) const;
   AdoptedPast& PastOf(pid_t pid);
   void NoteWish(pid_t pid, const wire::Request& request);
@@ -90,13 +99,14 @@ class Adoptions {
   ControlServer& jobs_;
   std::function<bool()> adopts_;
   Adopters adopters_;
-  std::map<pid_t, Family> families_;  // by their heads
+  std::map<pid_t, Family> families_;  // by root pid
   std::map<pid_t, Known> known_;
-  // They have a supervisor for a question alone, and are not adopted by that.
+  // Processes that have a supervisor only to answer a query, which does not
+  // adopt them.
   std::set<pid_t> asked_why_;
   ActiveProcesses active_;
   balancer::CpuCredit cpu_credit_;
-  std::map<pid_t, Nanos> passed_over_;  // until then
+  std::map<pid_t, Nanos> passed_over_;  // skipped until this time
   bool expects_ = false;
   Timer timer_;
 };

@@ -25,7 +25,7 @@ Employer EmployerOf(pid_t pid, const std::vector<pid_t>& heads) {
       return {};
     }
     if (!stat || stat->HasFlag(kKernelThread) || IsOurName(stat->name())) {
-      return {Kind::kSsi};  // what has ended bothers nobody
+      return {Kind::kSsi};  // an exited process causes no load
     }
     pid = stat->parent();
   }

@@ -1,3 +1,5 @@
+// Attributes a process to the node's owner, to ssi itself or to a job, by
+// walking its ancestors in /proc. Used by Adoptions and LoadMeter.
 #ifndef SSI_NODE_ADOPTING_EMPLOYER_H_
 #define SSI_NODE_ADOPTING_EMPLOYER_H_
 
@@ -8,14 +10,14 @@
 
 namespace ssi {
 
-// Who a process works for.
 struct Employer {
   enum class Kind : std::uint8_t { kOwner, kSsi, kJob } kind = Kind::kOwner;
-  pid_t head = 0;  // of the job: its home supervisor, or one of `heads`
+  pid_t head = 0;  // for kJob: the home supervisor, or one of `heads`
 };
 
-// By its ancestors. `heads`: adopted ones, which have no supervisor above them.
-// The kernel's own threads count as ssi's, because they work for whoever it is.
+// `heads` are the roots of adopted trees, which have no supervisor as an
+// ancestor. Kernel threads count as kSsi, because they may be working for any
+// process.
 Employer EmployerOf(pid_t pid, const std::vector<pid_t>& heads = {});
 
 }  // namespace ssi

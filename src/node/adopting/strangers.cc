@@ -23,7 +23,7 @@ namespace ssi {
 
 namespace {
 
-// Of proc_pid_stat(5).
+// Field numbers in proc_pid_stat(5).
 constexpr std::size_t kStatGroup = 5;
 constexpr std::size_t kStatTerminal = 7;
 constexpr std::size_t kStatForeground = 8;
@@ -33,14 +33,14 @@ int OpenProcDirectory(const std::string& path) {
   return ::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 }
 
-// As each shell with job control does, to hand its terminal on.
+// A shell with job control ignores SIGTTOU in order to hand over its terminal.
 bool ControlsJobs(pid_t pid, const StatFields& stat) {
   const auto ignored = stat.Unsigned(kStatIgnored).value_or(0);
   return stat.Number(kStatTerminal) != 0 && stat.Number(kStatGroup) == pid &&
          (ignored & (1U << (SIGTTOU - 1))) != 0;
 }
 
-// It has the keyboard, and takes each key as it comes.
+// Returns whether the process is in the foreground of a noncanonical terminal.
 bool TakesKeys(pid_t pid, const StatFields& stat) {
   const std::string input = fmt::format("/proc/{}/fd/0", pid);
   struct stat info {};
@@ -55,8 +55,8 @@ bool TakesKeys(pid_t pid, const StatFields& stat) {
          (modes.c_lflag & ICANON) == 0;
 }
 
-// As tmux, screen, sshd and the windows of a desktop do. By the names of its
-// files: to look at them could wait for a file server.
+// Detects pty masters, as held by tmux, screen, sshd and terminal emulators.
+// Compares paths, because stat(2) could block on a file server.
 bool MakesTerminals(pid_t pid) {
   bool found = false;
   EachNumber(OpenProcDirectory(fmt::format("/proc/{}/fd", pid)),
@@ -89,7 +89,7 @@ std::vector<balancer::CpuCredit::Sample> ActiveProcesses::Look() {
     const Nanos used = stat->user_time() + stat->system_time();
     used_[pid] = used;
     if (used != before[pid] || stat->state() == 'R') {
-      // Threads that have ended count only in the time used.
+      // Exited threads are counted only in `used`.
       samples.push_back({pid, stat->started().value_or(Nanos(0)),
                          std::max(BusyTimeOf(HostPid{pid}), used)});
     }

@@ -1,4 +1,5 @@
-// The processes of this user that no job has, as /proc shows them.
+// Scans /proc for this user's active processes and recognizes interactive ones.
+// Adoptions uses it to find candidates for automatic adoption.
 #ifndef SSI_NODE_ADOPTING_STRANGERS_H_
 #define SSI_NODE_ADOPTING_STRANGERS_H_
 
@@ -13,23 +14,24 @@
 
 namespace ssi {
 
-// Finds those of this user's processes that do something. Of each other one it
-// reads a single file.
+// Finds the user's processes that use CPU time. An idle process costs a single
+// file read.
 //
-// Owner:   who adopts.
-// Threads: the loop's.
+// Owner:   Adoptions.
+// Threads: event loop thread only.
 class ActiveProcesses {
  public:
-  // Since the last look.
+  // Returns the processes that have been active since the last call.
   std::vector<balancer::CpuCredit::Sample> Look();
 
  private:
   std::map<pid_t, Nanos> used_;
 };
 
-// Why a program is not moved unless a person says so: somebody sits before it,
-// and would wait for the network at each key. Known by what it does with its
-// terminal, not by its name: a shell script may well compute.
+// Returns why a process migrates only on explicit request, or nullopt. The user
+// of an interactive program would feel the network latency at every keystroke.
+// Such programs are recognized by their use of the terminal, not by name, since
+// a shell script may be CPU-bound.
 std::optional<std::string> WhyLeftAlone(pid_t pid);
 
 }  // namespace ssi

@@ -18,14 +18,14 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr Nanos kTick = 250ms;
-// While something has only begun.
+// Interval while a process has just started.
 constexpr Nanos kSoon = 150ms;
-// And the node has just become crowded.
+// The same, if the node has also just become overloaded.
 constexpr Nanos kAtOnce = 30ms;
-// Looking takes a tenth of a CPU at most.
+// Sampling uses at most a tenth of a CPU.
 constexpr int kPart = 10;
-// What waits for home away is tried to be brought back that often, whatever
-// came of it before.
+// Retry interval for bringing back a remote process that waits for home,
+// regardless of the backoff.
 constexpr Nanos kInsist = 1s;
 
 }  // namespace
@@ -177,7 +177,7 @@ void Balancing::Measure(wire::ProcessesResponse& processes) {
   });
 }
 
-// Nothing for one that has to stay.
+// Returns nullopt for a process that must not migrate.
 std::optional<balancer::ProcessView> Balancing::View(
     const wire::ProcessStatus& process) {
   const auto* rates = meter_.Find(process);
@@ -190,7 +190,7 @@ std::optional<balancer::ProcessView> Balancing::View(
   const Known& known = known_[process.pid()];
   bool waits = view.waiting > balancer::Settings().most_waiting;
   bool paused = now < known.not_again;
-  // What comes home for its calls all the time is mostly on the move.
+  // A process that keeps returning home for syscalls is usually "moving".
   if ((process.state() == "moving" && !waits) ||
       (paused && known.refused.empty() &&
        (!waits || now - known.tried < kInsist))) {
@@ -211,7 +211,7 @@ std::optional<balancer::ProcessView> Balancing::View(
 
 void Balancing::Count(const wire::ProcessStatus& process,
                       const ProcessMeter::Rates& rates) {
-  // Away it is told after a second; who went there went to compute.
+  // A remote node reports only after a second. Until then, assume CPU-bound.
   bool sent = !rates.measured && process.where() != process.home();
   own_work_[process.where()] += sent ? 1 : rates.work;
   if (const auto* job = hooks_.job(process.job())) {
@@ -228,7 +228,7 @@ void Balancing::CountWhereItIs(const wire::ProcessStatus& process,
     Place(process.pid(), rates.place == process.home() ? "" : rates.place,
           rates.measured ? rates.work : 1);
   }
-  // At home all that it stands for are in the list, too.
+  // At home, the processes of a whole job are also listed individually.
   if (process.whole() == 0 || process.where() != process.home()) {
     Count(process, rates);
   }
@@ -295,7 +295,7 @@ bool Balancing::Decide(const std::vector<balancer::NodeView>& nodes,
 
 bool Balancing::IsPriced(const balancer::Choice& choice,
                          const balancer::ProcessView& process) {
-  // Less takes a third of a second at 100 Mbit/s.
+  // Anything smaller takes at most a third of a second at 100 Mbit/s.
   constexpr std::uint64_t kLarge = std::uint64_t{4} << 20;
   return process.memory < kLarge || choice.for_memory ||
          Away(choice.to).empty() || link_meter_.KnowsCapacity(choice.to);
@@ -331,7 +331,8 @@ void Balancing::Move(const balancer::Choice& choice,
 void Balancing::OnMoved(const balancer::Choice& choice,
                         const wire::Response& response) {
   bool returned = Away(choice.to).empty();
-  // Else the time went into pages that were compared, and not sent.
+  // Ignore a return home whose time went into comparing pages, not sending
+  // them.
   if (!returned ||
       2 * response.move().bytes() >= moving_[choice.pid].process.memory) {
     costs_.AddMove(returned ? choice.from : choice.to,
@@ -354,12 +355,13 @@ void Balancing::OnStayed(const balancer::Choice& choice,
   std::string why = response.error() + response.move().reason();
   auto refusal = response.move().refusal();
   if (refusal == wire::REFUSAL_ANOTHER) {
-    // What others send there counts too; there may be another place.
+    // Count the other home node's arrival too; a different target may now be
+    // better.
     departures_.Add({0, "", choice.to, ""}, moving_[choice.pid].process,
                     clock_.Boot());
   } else {
-    // It cannot, or the node refuses it, and others may take it: less and less
-    // often asked again.
+    // Back off exponentially. If only this node refused, others remain
+    // eligible.
     bool refused = refusal == wire::REFUSAL_OF_NODE;
     if (!refused || clock_.Boot() >= known.not_again) {
       known.refused.clear();

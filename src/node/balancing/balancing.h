@@ -1,3 +1,6 @@
+// The daemon's load balancing loop. Samples the nodes and the processes of this
+// node's jobs, runs the policy (balancer/policy.h), and asks the home
+// supervisor to migrate the process that gains most.
 #ifndef SSI_NODE_BALANCING_BALANCING_H_
 #define SSI_NODE_BALANCING_BALANCING_H_
 
@@ -22,85 +25,89 @@
 
 namespace ssi {
 
-// Looks at once when this node becomes crowded, and else four times a second,
-// at the nodes and at the processes of this node's
-// jobs, and has the one moved that gains most by it (balancer/policy.h). Home
-// decides for its own processes alone, at home and away; where a person has put
-// one, it stays.
+// Runs four times a second, and immediately when the node becomes overloaded. A
+// home node decides only for its own processes, whether local or remote. A
+// process that the user has placed is not migrated.
 //
 // Owner:      the daemon.
-// Threads:    the loop's.
-// Invariants: one move at a time, but for what has only begun (exec_placement.h).
+// Threads:    event loop thread only.
+// Invariants: one migration at a time, except for newly started programs
+//             (exec_placement.h).
 class Balancing {
  public:
   using Respond = std::function<void(wire::Response)>;
   struct Hooks {
     // All nodes, this one first.
     std::function<wire::NodesResponse()> nodes;
-    // The processes of this node's jobs; nothing is asked where it has none.
+    // Access to the processes of this node's jobs; not queried unless
+    // has_jobs().
     std::function<bool()> has_jobs;
     std::function<void(Respond)> processes;
     std::function<void(const wire::MoveRequest&, Respond)> move;
     LinkMeter::Greet greet;
-    // What a job said of itself; nullptr: it has ended.
+    // Returns a job's registration, or nullptr if it has exited.
     std::function<const wire::RegisterJob*(const std::string& job)> job;
-    // Of those whose processes move one by one.
+    // Returns the roots of the jobs whose processes migrate individually.
     std::function<JobTrees::Jobs()> heads;
-    std::vector<std::string> shared;  // folders that all nodes see
+    std::vector<std::string> shared;  // directories that all nodes see
   };
 
   Balancing(Loop& loop, const Clock& clock, Hooks hooks);
 
-  // From now on it moves processes.
+  // Enables automatic migration.
   void Start();
-  // A job has begun here.
+  // Called when a job starts on this node.
   void OnJob();
 
-  // Where a program that is to begin costs least. What of `process` is not
-  // known may be left out.
+  // Returns the cheapest node on which to start a program. Unknown fields of
+  // `process` may be left unset.
   std::string BestNode(const balancer::ProcessView& process);
-  // Of any list of this node's processes: their rates.
+  // Fills in the rates in a list of this node's processes.
   void Measure(wire::ProcessesResponse& processes);
-  // What it has found of a process, with the numbers.
+  // Adds the balancer's findings on a process, with figures.
   void Explain(wire::WhyResponse& why) const;
-  // A process that was away.
+  // Handles the exit of a process that has run remotely.
   void OnEnded(const wire::ProcessEnded& ended);
-  // The same of one that it moves just now: why. Nothing for others.
+  // Returns the decision behind a migration that the balancer has in progress;
+  // nullopt for any other process.
   [[nodiscard]] std::optional<wire::Decision> ReasonOf(std::int32_t pid) const;
-  // What comes with a process that is to move, as far as it knows that.
+  // Fills in the known resource needs of a process that is about to migrate.
   void Describe(wire::OpenSession& open) const;
-  // Memory that processes of this node's jobs will need here yet (--mem).
+  // Memory that this node's processes at home have declared (--mem) but not yet
+  // used.
   [[nodiscard]] std::uint64_t promised() const { return promised_; }
 
  private:
   struct Known {
-    Nanos tried{};      // to move it, in vain
-    Nanos not_again{};  // before this, because it could not be moved...
+    Nanos tried{};      // time of the last failed migration
+    Nanos not_again{};  // end of the backoff after it
     Nanos pause{};
-    std::vector<std::string> refused;   // ...there; empty: anywhere
-    std::optional<std::uint64_t> need;  // NeedOf(), once it was looked at
-    bool steered = false;               // by a person
+    std::vector<std::string> refused;   // nodes under backoff; empty: all
+    std::optional<std::uint64_t> need;  // NeedOf(), once sampled
+    bool steered = false;               // placed by the user
     Decisions decisions;
   };
 
   void Tick();
-  // Whether something has only begun, so that it is to be looked at soon.
+  // Returns true if a process has just started and should be sampled again
+  // soon.
   bool Look(wire::ProcessesResponse processes);
   void CountWhereItIs(const wire::ProcessStatus& process,
                       const ProcessMeter::Rates& rates);
-  // What it does and will need, among what this node's processes do.
+  // Adds the process's load and declared memory to the totals.
   void Count(const wire::ProcessStatus& process,
              const ProcessMeter::Rates& rates);
-  // Those among which a place is looked for, and where `processes` are.
+  // Returns the candidate targets and the nodes that `processes` are on.
   [[nodiscard]] std::vector<balancer::NodeView> ViewNodes(
       const std::vector<balancer::ProcessView>& processes);
-  // Closed, too, where the way is not known.
+  // Like ViewNodes(), but closes the nodes whose latency is not yet measured.
   [[nodiscard]] std::vector<balancer::NodeView> ViewOpenNodes(
       const std::vector<balancer::ProcessView>& processes);
   std::optional<balancer::ProcessView> View(const wire::ProcessStatus& process);
   bool Decide(const std::vector<balancer::NodeView>& nodes,
               const std::vector<balancer::ProcessView>& processes);
-  // Whether it is known what the move would take; if not, it will be soon.
+  // Returns whether the cost of the migration is known. If not, a measurement
+  // is under way.
   bool IsPriced(const balancer::Choice& choice,
                 const balancer::ProcessView& process);
   ExecPlacement::Hooks BeginningHooks();
@@ -109,10 +116,9 @@ class Balancing {
             std::function<void(bool again)> then);
   void OnMoved(const balancer::Choice& choice, const wire::Response& response);
   void OnStayed(const balancer::Choice& choice, const wire::Response& response);
-  // Tells those who look at what begins where it is, with so much work; at home
-  // where `node` is empty.
+  // Reports the node (empty: home) and the load of a process to ExecPlacement.
   void Place(std::int32_t pid, const std::string& node, double work);
-  // Empty: home.
+  // Returns `node`, or an empty string if it is the home node.
   [[nodiscard]] std::string Away(const std::string& node) const;
   [[nodiscard]] wire::Expectation ExpectationOf(
       const wire::ProcessStatus& process) const;
@@ -123,8 +129,8 @@ class Balancing {
   Timer tick_;
   bool busy_ = false;
   std::uint64_t promised_ = 0;
-  // Of this node's processes, where they are: the loads of nodes are averages
-  // and do not tell yet of what has just begun.
+  // Load of this node's processes, by node. Reported loads are averages and
+  // miss newly started processes.
   std::map<std::string, double> own_work_;
   ProcessMeter meter_;
   balancer::CostBook costs_;
@@ -132,7 +138,7 @@ class Balancing {
   std::map<std::int32_t, Known> known_;
   struct Moving {
     balancer::ProcessView process;
-    Nanos way{};  // that its stay must be worth
+    Nanos way{};  // transfer time that must pay off
   };
   std::map<std::int32_t, Moving> moving_;
   balancer::Departures departures_;

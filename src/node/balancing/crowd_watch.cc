@@ -16,12 +16,13 @@ using namespace std::chrono_literals;
 
 constexpr Nanos kWhileCalm = 20ms;
 constexpr Nanos kWhileCrowded = 100ms;
-// Not crowded for so long, it is calm again.
+// Time without overload before the state returns to kCalm.
 constexpr Nanos kLull = 300ms;
-// The load shows it after so long (hosting/load_meter.h).
+// Time until the load average shows an overload (hosting/load_meter.h).
 constexpr Nanos kNews = 1500ms;
 
-// Of "0.08 0.12 0.09 3/412 7310" the 3, without who reads that.
+// Returns the runnable count (3 in "0.08 0.12 0.09 3/412 7310") minus the
+// caller.
 int OthersThatRun(const UniqueFd& counts) {
   std::array<char, 128> room{};
   const ssize_t size = ::pread(counts.get(), room.data(), room.size(), 0);

@@ -1,3 +1,6 @@
+// Detects CPU overload within about 20 ms, long before the load average shows
+// it, by polling the count of runnable threads in /proc/loadavg. Balancing uses
+// it to react at once.
 #ifndef SSI_NODE_BALANCING_CROWD_WATCH_H_
 #define SSI_NODE_BALANCING_CROWD_WATCH_H_
 
@@ -9,26 +12,24 @@
 
 namespace ssi {
 
-// Tells within some 20 ms that more threads want a CPU than the node has, long
-// before its load does. The kernel has no event for that which a user may hear,
-// but counts them at each moment: one short read, and only while the node has
-// jobs to balance.
+// The kernel offers no unprivileged notification for this. Each poll is one
+// short read, and polling runs only while the node has jobs to balance.
 //
-// Owner:   who balances.
-// Threads: the loop's.
+// Owner:   Balancing.
+// Threads: event loop thread only.
 class CrowdWatch {
  public:
   struct Hooks {
-    std::function<bool()> is_wanted;  // else it ends
-    std::function<void()> crowded;    // after a calm
+    std::function<bool()> is_wanted;  // polling stops when false
+    std::function<void()> crowded;    // called when an overload begins
   };
   CrowdWatch(Loop& loop, const Clock& clock, Hooks hooks)
       : clock_(clock), hooks_(std::move(hooks)), timer_(loop) {}
 
   void set_cpus(double cpus) { cpus_ = cpus; }
-  // Unless it watches already.
+  // Starts polling, unless it is already running.
   void Begin();
-  // The node has become crowded so lately that its load may not show it.
+  // Returns whether the overload is so recent that the load may not show it.
   [[nodiscard]] bool IsNews() const;
 
  private:
@@ -41,8 +42,8 @@ class CrowdWatch {
   UniqueFd counts_;
   double cpus_ = 1;
   State state_ = State::kCalm;
-  Nanos since_{};  // kCrowded
-  Nanos seen_{};   // so, last
+  Nanos since_{};  // start of kCrowded
+  Nanos seen_{};   // last sample that showed overload
 };
 
 }  // namespace ssi

@@ -42,7 +42,7 @@ void Decisions::Add(const balancer::Finding& finding,
 }
 
 void Decisions::AddRefusal(const std::string& text, Nanos real) {
-  // Of no kind that is found: the next finding is another entry.
+  // This entry matches no finding, so the next finding starts a new entry.
   Entry entry{balancer::Finding::Kind::kGoes, text, {}};
   entry.decision.set_time(InSeconds(real));
   entry.decision.set_text(text);

@@ -1,3 +1,5 @@
+// Log of the balancer's latest findings on one process. Balancing keeps it for
+// `ssictl why`; the decisions themselves are made in balancer/policy.h.
 #ifndef SSI_NODE_BALANCING_DECISIONS_H_
 #define SSI_NODE_BALANCING_DECISIONS_H_
 
@@ -10,16 +12,15 @@
 
 namespace ssi {
 
-// The last that the balancer has found of one process, for `ssictl why`. What
-// it finds again and again is one entry, with the newest numbers.
+// Repeated findings are merged into one entry with the latest figures.
 class Decisions {
  public:
   static constexpr std::size_t kMost = 8;
-  static constexpr std::size_t kMostNodes = 8;  // in each, the cheapest ones
+  static constexpr std::size_t kMostNodes = 8;  // per entry, the cheapest
 
   void Add(const balancer::Finding& finding,
            const balancer::ProcessView& process, Nanos real);
-  // What came of the last one: the node's refusal.
+  // Records that the last chosen migration was refused.
   void AddRefusal(const std::string& text, Nanos real);
   void List(wire::WhyResponse& why) const;
 

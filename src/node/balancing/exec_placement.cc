@@ -20,15 +20,15 @@ using namespace std::chrono_literals;
 
 constexpr Nanos kExecPlacementInterval = 50ms;
 constexpr Nanos kEagerly = 2ms;
-// Looks take a twentieth of a CPU at most, within so long a time.
+// Scans use at most a twentieth of a CPU, averaged over kBurst.
 constexpr int kPartOfLooks = 20;
 constexpr Nanos kBurst = 100ms;
-// Moves that begin at one look.
+// Maximum number of migrations started per scan.
 constexpr std::size_t kMovesAtOnce = 8;
-// By how much more work there must be than CPUs: loads are measured.
+// Margin by which the load must exceed the CPU count, since loads are noisy.
 constexpr double kLeastMore = 0.25;
 
-// Of this thread.
+// Returns the CPU time of the calling thread.
 Nanos CpuTimeNow() {
   timespec time{};
   ::clock_gettime(CLOCK_THREAD_CPUTIME_ID, &time);
@@ -62,8 +62,8 @@ void ExecPlacement::LookAgain() {
                [this] { Look(); });
 }
 
-// The load of home is corrected by what has left, but not by what has begun
-// instead.
+// The home node's load is corrected for the processes that left, but not for
+// those that started in their place.
 bool ExecPlacement::IsWorthLooking(
     const std::vector<balancer::NodeView>& nodes) const {
   const auto& home = nodes.front();
@@ -115,7 +115,7 @@ balancer::ProcessView ExecPlacement::View(
   return view;
 }
 
-// By what is seen now, which the loads do not tell yet.
+// Applies the latest scan, which the reported loads do not reflect yet.
 void ExecPlacement::CorrectLoads(std::vector<balancer::NodeView>& nodes) const {
   auto work = trees_.Work();
   auto& home = nodes.front();

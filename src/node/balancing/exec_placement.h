@@ -1,3 +1,7 @@
+// Migrates programs right after exec, so that short-lived programs are also
+// spread across the cluster. Polls /proc for new processes of this node's jobs
+// while this node is overloaded and another one accepts guests. Driven by
+// Balancing.
 #ifndef SSI_NODE_BALANCING_EXEC_PLACEMENT_H_
 #define SSI_NODE_BALANCING_EXEC_PLACEMENT_H_
 
@@ -13,53 +17,47 @@
 
 namespace ssi {
 
-// While the CPUs of this node are wanted by more than they have, and another
-// one takes work: looks many times a second for what its jobs have started, and
-// has that begin where there is room. So programs that end soon are spread,
-// too.
+// Polls every 50 ms. After a remote program exits, polls every 2 ms until the
+// next program that its parent starts has been seen.
 //
-// Every 50 ms; and when a program has ended elsewhere every 2 ms, until the one
-// that its parent starts next has been seen:
-//
-// - In /proc (job_trees.h), only if a number was given to a new process since,
-//   and only at the children of those that start some. It may take a twentieth
-//   of a CPU.
-// - From look to look balancer/job_tree.h knows who starts others, and
-//   balancer/program_book.h what the job's programs have used: so long the next
-//   ones will run.
-// - The policy names several moves (balancer/several.h). What was sent, and
-//   what of it has ended, corrects the loads that are known of other nodes
+// - /proc is scanned (job_trees.h) only if a pid has been allocated since the
+//   last scan, and only below processes known to have children. Scanning uses
+//   at most a twentieth of a CPU.
+// - Across scans, balancer/job_tree.h tracks which processes have children, and
+//   balancer/program_book.h predicts run times from the job's earlier runs.
+// - The policy chooses several migrations (balancer/several.h). Recent
+//   migrations and exits correct the other nodes' reported loads
 //   (balancer/departures.h).
 //
-// Owner:   who balances.
-// Threads: the loop's.
+// Owner:   Balancing.
+// Threads: event loop thread only.
 class ExecPlacement {
  public:
   struct Hooks {
-    // As they are known now, this one first.
+    // Returns the current view of the nodes, this one first.
     std::function<std::vector<balancer::NodeView>()> nodes;
-    // No other home has work there.
+    // Returns whether no other home node has work on the node.
     std::function<bool(const balancer::NodeView&)> is_ours_alone;
-    std::function<bool()> is_newly_crowded;  // whatever its load says
-    // Those whose processes move one by one.
+    std::function<bool()> is_newly_crowded;  // regardless of the load average
+    // Returns the jobs whose processes migrate individually.
     std::function<JobTrees::Jobs()> jobs;
-    // What a job said of itself; nullptr: it has ended.
+    // Returns a job's registration, or nullptr if it has exited.
     std::function<const wire::RegisterJob*(const std::string& job)> job;
-    // Whether a process may be moved just now.
+    // Returns whether a process may migrate now.
     std::function<bool(std::int32_t pid)> is_free;
     std::function<void(const balancer::Finding&, const balancer::ProcessView&)>
         found;
     std::function<void(const balancer::Choice&, const balancer::ProcessView&)>
         move;
     balancer::Random random;
-    std::vector<std::string> shared;  // folders that all nodes see
+    std::vector<std::string> shared;  // directories that all nodes see
   };
 
   ExecPlacement(Loop& loop, const Clock& clock, Hooks hooks);
 
-  // To be called now and then: whether it is to look, from now on by itself.
+  // Call periodically. Starts polling if that is worthwhile.
   void Consider();
-  // One that was away has ended.
+  // Called when a remote process has exited.
   void OnRoom();
   [[nodiscard]] JobTrees& trees() { return trees_; }
   [[nodiscard]] const JobTrees& trees() const { return trees_; }
@@ -70,7 +68,7 @@ class ExecPlacement {
   void Look();
   void LookAgain();
   void CorrectLoads(std::vector<balancer::NodeView>& nodes) const;
-  // Whether any is moved.
+  // Returns whether any migration was chosen.
   bool Decide(std::vector<balancer::NodeView> nodes);
   [[nodiscard]] balancer::ProcessView View(
       std::int32_t pid, const balancer::JobTree::Member& member,
@@ -81,7 +79,7 @@ class ExecPlacement {
   JobTrees trees_;
   Timer timer_;
   Nanos eager_until_{};
-  Nanos not_before_{};  // by what the last looks have cost
+  Nanos not_before_{};  // enforces the CPU budget of the scans
 };
 
 }  // namespace ssi

@@ -18,12 +18,12 @@ namespace ssi {
 
 namespace {
 
-// Of /proc/PID/stat, proc(5).
+// Field numbers in /proc/PID/stat; see proc(5).
 constexpr std::size_t kFaults = 10;
 constexpr std::size_t kChildFaults = 11;
 constexpr std::size_t kThreads = 20;
 
-// The smallest programs have as many page faults.
+// Page faults of a minimal program.
 constexpr std::uint64_t kFaultsOfChild = 100;
 
 std::uint64_t More(std::uint64_t before, std::uint64_t now) {
@@ -65,7 +65,7 @@ double SharedPartOf(pid_t pid, const std::vector<std::string>& shared) {
   return all == 0 ? 0 : there / all;
 }
 
-// It tells of the first thread only.
+// The counter covers only the main thread.
 std::uint64_t WaitsOf(pid_t pid) {
   constexpr std::string_view kName = "\nvoluntary_ctxt_switches:";
   auto text = ReadFile(fmt::format("/proc/{}/status", pid));
@@ -131,9 +131,9 @@ balancer::HomeCounts Since(const HomeCounters& before, const HomeCounters& now,
     did.bytes = part(More(before.bytes, now.bytes));
     return did;
   }
-  // What was read and written meanwhile was theirs, mostly. A large one has as
-  // many page faults as hundreds, but there were no more than numbers were
-  // given, which begin anew at the highest.
+  // The I/O of this interval was mostly the children's, so it is ignored. One
+  // large child faults as often as hundreds of small ones, so cap the estimate
+  // at the number of pids allocated, unless pids have wrapped around.
   std::uint64_t ended = (of_children + kFaultsOfChild - 1) / kFaultsOfChild;
   if (before.pids != 0 && now.pids >= before.pids) {
     ended = std::min(ended, std::max<std::uint64_t>(1, now.pids - before.pids));

@@ -1,3 +1,6 @@
+// Reads the counters in /proc/PID/{stat,status,io,fd} that predict how a
+// process would perform remotely. ProcessMeter and ExecPlacement turn them into
+// call rates (balancer/call_rates.h).
 #ifndef SSI_NODE_BALANCING_HOME_COUNTERS_H_
 #define SSI_NODE_BALANCING_HOME_COUNTERS_H_
 
@@ -12,35 +15,35 @@
 
 namespace ssi {
 
-// What /proc has counted of a process so far, as far as it tells how the
-// process would fare away. Zeros where it is gone.
+// Cumulative counters of a process; all zero if it no longer exists.
 struct HomeCounters {
   Nanos cpu{};
-  Nanos system{};               // of that
-  std::uint64_t transfers = 0;  // reads and writes, with those of
-  std::uint64_t bytes = 0;      // children that have ended
-  // Of its open files, pipes and sockets: the part that it could use away, too,
-  // because they are in `shared`. What it reads and writes is taken to be so.
+  Nanos system{};               // kernel part of `cpu`
+  std::uint64_t transfers = 0;  // reads and writes, also of reaped children
+  std::uint64_t bytes = 0;      // bytes transferred by them
+  // Fraction of its open files, pipes and sockets that are in shared
+  // directories and thus usable remotely. Its I/O is assumed to split the same
+  // way.
   double shared = 0;
-  std::uint64_t waits = 0;  // of a process with one thread
+  std::uint64_t waits = 0;  // only for single-threaded processes
   std::uint64_t faults = 0;
-  std::uint64_t child_faults = 0;  // of children that have ended
-  std::uint64_t pids = 0;          // the number that was given last, to anybody
+  std::uint64_t child_faults = 0;  // of reaped children
+  std::uint64_t pids = 0;          // last pid allocated, system-wide
 
-  // `shared`: folders that all nodes see.
+  // `shared` lists the directories that all nodes see.
   static HomeCounters Read(pid_t pid,
                            const std::vector<std::string>& shared = {});
 };
 
-// nice(2) of a process; 0 where it is gone.
+// Returns the nice value of a process, or 0 if it no longer exists.
 int NiceOf(pid_t pid);
 
-// The number that was given last, to any process or thread; 0: not known.
+// Returns the most recently allocated pid or tid, or 0 if unknown.
 std::uint64_t LastPid();
 
-// What the process has done since `before`. `children`: that were seen to be
-// new; those that lived for a moment are found by the page faults that their
-// parent got from them.
+// Returns the activity since `before`. `children` counts the new children that
+// were observed; short-lived ones are inferred from the parent's count of child
+// page faults.
 balancer::HomeCounts Since(const HomeCounters& before, const HomeCounters& now,
                            Nanos time, std::uint64_t children);
 

@@ -41,7 +41,7 @@ void HomeShare::Look(const wire::ProcessesResponse& processes) {
     if (process.guest() || process.where() != process.home()) {
       continue;
     }
-    // What it has by now may be its parent's share.
+    // A child may already have inherited its parent's restricted affinity.
     auto known = before_.find(pid);
     auto parent = before.find(ParentOf(HostPid{pid}));
     before[pid] = known != before_.end()   ? known->second

@@ -1,3 +1,6 @@
+// Adjusts the CPU affinity (sched_setaffinity(2)) of processes at home when
+// several nodes share one machine (`ssictl local up`). The daemon calls it with
+// each process list that the balancer fetches.
 #ifndef SSI_NODE_BALANCING_HOME_SHARE_H_
 #define SSI_NODE_BALANCING_HOME_SHARE_H_
 
@@ -10,29 +13,28 @@
 
 namespace ssi {
 
-// On a node that is a part of the machine (`ssictl local up`), programs may use
-// all of the machine while everything is at home: so nothing is slower than
-// without ssi. As soon as one computes on another part, those at home keep to
-// theirs: a guest gets little of a CPU that others want too
-// (remote/sandbox/cpu_share.h).
+// While all processes are at home they may use the whole machine, so nothing is
+// slower than without ssi. Once a process runs on another node, those at home
+// are confined to this node's CPUs, because a guest gets little of a contended
+// CPU (remote/sandbox/cpu_share.h).
 //
 // Owner:   the daemon.
-// Threads: the loop's.
+// Threads: event loop thread only.
 class HomeShare {
  public:
   using Cpus = std::vector<unsigned>;
 
-  // `share`: the node's own; `all`: those that its programs may use else.
+  // `share` is this node's CPUs; `all` is the CPUs allowed when not confined.
   HomeShare(Cpus share, const Cpus& all)
       : share_(std::move(share)), needed_(share_ != all) {}
 
-  // At the list of this node's processes, parents first.
+  // Updates the affinities. `processes` lists parents before children.
   void Look(const wire::ProcessesResponse& processes);
 
  private:
   Cpus share_;
   bool needed_;
-  std::map<pid_t, Cpus> before_;  // of those that keep to it: what they had
+  std::map<pid_t, Cpus> before_;  // original affinity of confined processes
 };
 
 }  // namespace ssi

@@ -8,17 +8,16 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// Of CPU time; then what a process does counts, not what was said of it.
+// CPU time after which measurements override the hints.
 constexpr Nanos kMeasured = 2s;
-// What is said to be CPU-bound is worth moving as if it had computed for this
-// long.
+// A job declared CPU-bound is treated as if it had already run this long.
 constexpr Nanos kLongRunning = 10s;
-// Calls for each second of CPU time, with which nothing is worth moving.
+// A syscall rate, per CPU second, at which no migration pays off.
 constexpr double kAllCalls = 1e6;
 
 }  // namespace
 
-// A shell that waits for the program needs nothing for it.
+// The requirement does not apply to a shell that merely waits for the program.
 std::uint64_t NeedOf(const wire::RegisterJob& job, double work) {
   constexpr double kComputes = 0.1;
   return work >= kComputes ? job.memory() : 0;

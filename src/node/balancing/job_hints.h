@@ -1,3 +1,6 @@
+// Applies the user's hints about a job (ssirun --near, --mem, --cpu-bound,
+// --io-bound) to the policy's view of its processes. Used by Balancing,
+// ExecPlacement and the daemon's initial placement.
 #ifndef SSI_NODE_BALANCING_JOB_HINTS_H_
 #define SSI_NODE_BALANCING_JOB_HINTS_H_
 
@@ -8,12 +11,10 @@
 
 namespace ssi {
 
-// What the user has said of a job (ssirun --near, --mem, --cpu-bound,
-// --io-bound), put into what is known of one of its processes.
 void ApplyHints(const wire::RegisterJob& job, balancer::ProcessView& process);
 
-// Memory that a process of the job will have, which computes with `work`
-// threads, as its user says; 0: he says nothing of it.
+// Returns the declared memory requirement for a process of the job that has
+// `work` runnable threads, or 0 if there is none.
 std::uint64_t NeedOf(const wire::RegisterJob& job, double work);
 
 }  // namespace ssi

@@ -17,7 +17,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// At least that often it looks, and also for children of those that had none.
+// Interval of full scans, which also check childless processes for children.
 constexpr Nanos kClosely = 250ms;
 
 balancer::Sighting SightingOf(pid_t pid, pid_t parent, Nanos now) {

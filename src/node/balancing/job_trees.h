@@ -1,3 +1,5 @@
+// Scans /proc for the processes of this node's jobs and maintains a
+// balancer::JobTree per job. ExecPlacement calls it many times a second.
 #ifndef SSI_NODE_BALANCING_JOB_TREES_H_
 #define SSI_NODE_BALANCING_JOB_TREES_H_
 
@@ -14,28 +16,27 @@
 
 namespace ssi {
 
-// Looks at the processes of this node's jobs in /proc, apart from their home
-// supervisors, which have to trace meanwhile: often, and so at little of each.
+// Does not involve the home supervisors, which are busy tracing. Scans are
+// frequent, so they read little per process.
 //
-// Owner:   the daemon.
-// Threads: the loop's.
+// Owner:   ExecPlacement.
+// Threads: event loop thread only.
 class JobTrees {
  public:
-  // Where a job begins: at its home supervisor, or at one of its own processes
-  // that was adopted.
+  // The root of a job: its home supervisor, or the adopted process.
   struct Head {
     pid_t pid = 0;
     bool adopted = false;
   };
-  using Jobs = std::map<std::string, Head>;  // by their ids
+  using Jobs = std::map<std::string, Head>;  // by job id
 
   explicit JobTrees(const Clock& clock) : clock_(clock) {}
 
-  // False where nothing has begun since the last look, which was not long ago:
-  // then nothing is looked at.
+  // Scans the jobs. Returns false without scanning if the last scan is recent
+  // and no process has started since.
   bool Look(const Jobs& jobs);
 
-  // Of the job that has this process; nullptr: none has it, as far as is known.
+  // Returns the tree that contains `pid`, or nullptr if none is known to.
   [[nodiscard]] const balancer::JobTree* Find(std::int32_t pid) const;
   [[nodiscard]] balancer::JobTree* Find(std::int32_t pid) {
     return const_cast<balancer::JobTree*>(std::as_const(*this).Find(pid));
@@ -43,7 +44,8 @@ class JobTrees {
   [[nodiscard]] const std::map<std::string, balancer::JobTree>& trees() const {
     return trees_;
   }
-  // Threads of all jobs for CPUs on each node; home's name is empty.
+  // Returns the runnable threads of all jobs per node. The home node's name is
+  // empty.
   [[nodiscard]] std::map<std::string, double> Work() const;
 
  private:
@@ -54,7 +56,7 @@ class JobTrees {
   const Clock& clock_;
   std::map<std::string, balancer::JobTree> trees_;
   std::uint64_t last_pid_ = 0;
-  Nanos closely_{};  // when it looked at all that closely, last
+  Nanos closely_{};  // time of the last full scan
 };
 
 }  // namespace ssi

@@ -36,7 +36,7 @@ wire::MoveLine LineOf(const wire::MoveMade& made, const std::string& home,
   return line;
 }
 
-// In one write(2): several daemons may have one file.
+// Uses a single write(2), because several daemons may share the file.
 Status AppendLine(const std::string& path, const std::string& line) {
   SSI_ASSIGN(UniqueFd file,
              ::ssi::Open(path, O_WRONLY | O_CREAT | O_APPEND, 0600));
@@ -50,7 +50,7 @@ Status AppendLine(const std::string& path, const std::string& line) {
 }  // namespace
 
 Result<MoveLines> MoveLines::Open(const std::string& path) {
-  // A daemon may change its folder.
+  // The daemon may change its working directory.
   std::error_code failed;
   MoveLines lines(std::filesystem::absolute(path, failed));
   SSI_TRY(AppendLine(lines.path_, ""));

@@ -1,3 +1,5 @@
+// Appends one line of JSON per migration (MoveLine in page.proto) to a log
+// file. The daemon uses it for `ssid --log-moves`.
 #ifndef SSI_NODE_BALANCING_MOVE_LINES_H_
 #define SSI_NODE_BALANCING_MOVE_LINES_H_
 
@@ -9,17 +11,17 @@
 
 namespace ssi {
 
-// A file with one line of JSON for each move (MoveLine in page.proto). It is
-// opened for each, so that it can be renamed or removed at any time.
+// The file is reopened for each line, so it can be renamed or removed at any
+// time.
 //
 // Owner:   the daemon.
-// Threads: the loop's.
+// Threads: event loop thread only.
 class MoveLines {
  public:
-  // Fails where nothing can be written to `path`.
+  // Fails if `path` is not writable.
   static Result<MoveLines> Open(const std::string& path);
 
-  // `decision`: the balancer's, if it was it.
+  // `decision` is set if the balancer initiated the migration.
   void Add(const wire::MoveMade& made, const std::string& home,
            const std::optional<wire::Decision>& decision);
 
@@ -27,7 +29,7 @@ class MoveLines {
   explicit MoveLines(std::string path) : path_(std::move(path)) {}
 
   std::string path_;
-  bool failing_ = false;  // and has said so
+  bool failing_ = false;  // a warning has been logged
 };
 
 }  // namespace ssi

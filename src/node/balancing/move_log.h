@@ -1,3 +1,5 @@
+// In-memory log of the latest migrations of this home node's processes, with
+// running totals. The daemon answers `moves` requests from it.
 #ifndef SSI_NODE_BALANCING_MOVE_LOG_H_
 #define SSI_NODE_BALANCING_MOVE_LOG_H_
 
@@ -8,7 +10,6 @@
 
 namespace ssi {
 
-// The last moves of processes whose home this node is, and how many there were.
 class MoveLog {
  public:
   explicit MoveLog(std::string node) : node_(std::move(node)) {}

@@ -14,14 +14,15 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// A process is measured over at least this long: the kernel counts in ticks.
+// Minimum measurement interval, because the kernel accounts in ticks.
 constexpr Nanos kLeastTime = 400ms;
 constexpr Nanos kFirstTime = 100ms;
-// How often it asks home is known sooner.
+// The rate of forwarded syscalls needs a shorter interval.
 constexpr Nanos kAskedTime = 200ms;
-// Who comes home for calls again and again stays up to two seconds each time.
+// A process that repeatedly returns home for syscalls remains there for up to
+// two seconds each time.
 constexpr Nanos kLongestVisit = 3s;
-// Of an average, the part that is new.
+// Weight of the newest sample in a moving average.
 constexpr double kNewPart = 0.6;
 
 double ThreadsOf(std::int32_t pid) {
@@ -31,27 +32,27 @@ double ThreadsOf(std::int32_t pid) {
               : 1;
 }
 
-// On CLOCK_BOOTTIME; now, where it is gone.
+// Returns the start time on CLOCK_BOOTTIME, or `now` if the process is gone.
 Nanos StartOf(std::int32_t pid, Nanos now) {
   auto stat = StatFields::Read(HostPid{pid});
   return stat ? stat->started().value_or(now) : now;
 }
 
-// Whether /proc shows here what it does: not of one that stands for all
-// processes of a job.
+// Returns whether the local /proc reflects the entry's activity. It does not
+// for an entry that represents a whole job.
 bool IsSeen(const wire::ProcessStatus& process) {
   return process.state() == "home" && process.whole() == 0;
 }
 
-// Of its CPU time, which another node tells once a second.
+// Returns the age of the CPU time, which remote nodes report once a second.
 Nanos AgeOf(const wire::ProcessStatus& process) {
   return InNanos(process.cpu_age());
 }
 
 }  // namespace
 
-// The list does not say whether a process is home for a call alone. It was
-// away, then, and has been brought home by one more.
+// The list does not say whether a process is at home only for a syscall. That
+// is inferred if it was remote before and its count of returns has grown.
 std::string ProcessMeter::PlaceOf(const wire::ProcessStatus& process, Nanos now,
                                   Known& known) {
   const std::string& before = known.rates.place;
@@ -93,7 +94,7 @@ ProcessMeter::Counted ProcessMeter::Count(const wire::ProcessStatus& process,
   return counted;
 }
 
-// Seen for the first time, it is measured from its start on.
+// A process seen for the first time is measured from its start.
 void ProcessMeter::Begin(const wire::ProcessStatus& process, Nanos now,
                          Known& known) const {
   known.where = process.where();
@@ -115,8 +116,8 @@ void ProcessMeter::Measure(const Counted& before, const Counted& now, bool home,
     average += (latest - average) * (known.rates.measured ? kNewPart : 1);
   };
   double used = std::max(0.0, now.cpu - before.cpu);
-  // Of a whole job it is not known how long it waited: each runnable thread
-  // gets a part of a CPU, so that many make so much of it.
+  // The run queue time of a whole job is unknown. Estimate its runnable threads
+  // from its CPU time and the contention on the node.
   double work = now.busy > Nanos(0)
                     ? InSeconds(std::max(Nanos(0), now.busy - before.busy))
                     : used * crowd;
@@ -126,7 +127,7 @@ void ProcessMeter::Measure(const Counted& before, const Counted& now, bool home,
   mix(rates.calls,
       static_cast<double>(now.calls - std::min(before.calls, now.calls)) /
           passed);
-  // It has to grow for a while before it counts: each program does at first.
+  // Ignore the first interval, because every program grows at startup.
   double growth =
       (static_cast<double>(now.memory) - static_cast<double>(before.memory)) /
       passed;
@@ -160,7 +161,7 @@ void ProcessMeter::CountAsked(const wire::ProcessStatus& process, Nanos now,
   known.rates.call_rates.Away(did, InNanos(known.rates.used));
 }
 
-// A process that is in a list for the first time: its parent has started it.
+// Counts a newly listed process as a child of its parent.
 void ProcessMeter::CountChild(const wire::ProcessStatus& process) {
   auto found =
       known_.find(Key(process.job(), ParentOf(HostPid{process.pid()})));
@@ -197,7 +198,7 @@ void ProcessMeter::LookAt(const wire::ProcessStatus& process,
     CountAsked(process, now, node(place).costs, known);
     if (place != process.where()) {
       known.where = place;
-      return;  // home for a call: it is measured where it belongs
+      return;  // home for a syscall; measured on its assigned node
     }
   }
   bool same = known.where == place && known.state == process.state();
@@ -216,7 +217,7 @@ void ProcessMeter::LookAt(const wire::ProcessStatus& process,
     same = false;
   }
   if (same) {
-    // Of a whole job the time that it uses says how many compute.
+    // For a whole job, the CPU usage indicates the number of running threads.
     double most = process.guest()       ? 1
                   : process.whole() > 0 ? known.rates.cpu + 1
                                         : ThreadsOf(process.pid());

@@ -1,3 +1,6 @@
+// Measures the CPU usage, syscall rate and memory growth of each process from
+// the daemon's successive process lists and from /proc. Balancing uses the
+// rates for the policy and for listings.
 #ifndef SSI_NODE_BALANCING_PROCESS_METER_H_
 #define SSI_NODE_BALANCING_PROCESS_METER_H_
 
@@ -15,55 +18,55 @@
 
 namespace ssi {
 
-// What the processes of jobs do, a second: from the lists that the daemon gets
-// of them, one after the other. What was counts less and less, and nothing of
-// it after an exec.
+// The rates are per-second moving averages and restart at each exec.
 //
-// Owner:   the daemon.
-// Threads: the loop's.
+// Owner:   Balancing.
+// Threads: event loop thread only.
 class ProcessMeter {
  public:
   struct Rates {
-    double cpu = 0;     // of one, in use
-    double work = 0;    // threads that compute or wait for a CPU
-    double calls = 0;   // away: that home has executed
-    double growth = 0;  // of its memory, bytes
+    double cpu = 0;     // CPUs in use
+    double work = 0;    // runnable threads
+    double calls = 0;   // syscalls forwarded home
+    double growth = 0;  // memory growth in bytes
     double used = 0;    // CPU seconds of this program so far
-    // Where it belongs: one that is home for a call goes back there.
+    // The assigned node. A process that is at home for one syscall returns
+    // there.
     std::string place{};
-    Nanos came{};  // to there; 0: it began there
+    Nanos came{};  // arrival time; 0 if it started there
     bool measured = false;
     balancer::CallRates call_rates{};
   };
   struct Node {
-    double crowd = 1;  // guests for each CPU that they have; at least 1
+    double crowd = 1;  // guest threads per available CPU; at least 1
     balancer::Costs costs;
   };
   using FindNode = std::function<Node(const std::string& name)>;
 
-  // `shared`: folders that all nodes see.
+  // `shared` lists the directories that all nodes see.
   explicit ProcessMeter(const Clock& clock,
                         std::vector<std::string> shared = {})
       : clock_(clock), shared_(std::move(shared)) {}
 
-  // Looks at a whole list, and writes into it what listings show.
+  // Samples a complete process list and fills in the rates that listings show.
   void Look(wire::ProcessesResponse& processes, const FindNode& node);
-  // It was moved home, and does not go back.
+  // Records that the process has migrated home, and not just for a syscall.
   void OnSentHome(std::int32_t pid);
-  // nullptr: it was in no list yet.
+  // Returns nullptr if the process has not been listed yet.
   [[nodiscard]] const Rates* Find(const wire::ProcessStatus& process) const;
 
  private:
-  // As in the last list.
+  // Counters at the last sample.
   struct Counted {
     Nanos at{};
     double cpu = 0;
     Nanos busy{};
     std::uint64_t calls = 0;
     std::uint64_t memory = 0;
-    HomeCounters home;  // while it is there
+    HomeCounters home;  // only while at home
   };
-  // Of a guest, which home knows at once: its node tells the rest later.
+  // Counters of a remote process that home knows at once. Its node reports the
+  // others later.
   struct Asked {
     Nanos at{};
     std::uint64_t calls = 0;
@@ -73,12 +76,12 @@ class ProcessMeter {
     std::string where;
     std::string state;
     std::uint64_t program = 0;
-    double cpu_before = 0;       // of programs before this one
-    std::uint64_t children = 0;  // new ones, since it was measured
+    double cpu_before = 0;       // CPU time before the last exec
+    std::uint64_t children = 0;  // new since the last measurement
     Counted counted;
     Asked asked;
     Rates rates;
-    Nanos left{};  // its place, for a call
+    Nanos left{};  // when it last returned home for a syscall
     unsigned look = 0;
   };
   using Key = std::pair<std::string, std::int32_t>;  // job, pid at home

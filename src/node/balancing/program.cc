@@ -18,7 +18,7 @@ namespace ssi {
 
 namespace {
 
-// Without the numbers of their versions.
+// Names without version suffixes.
 constexpr std::array<std::string_view, 26> kInterpreters = {
     "R",          "Rscript",      "awk",   "bash", "busybox", "dash",   "gawk",
     "guile",      "java",         "julia", "ksh",  "lua",     "mawk",   "node",
@@ -50,11 +50,11 @@ std::vector<std::string> WordsOf(pid_t pid) {
 
 }  // namespace
 
-// The kernel puts the random bytes of a program at another address each time.
+// With ASLR, the address of the AT_RANDOM bytes differs for each exec.
 std::uint64_t ExecOf(pid_t pid) {
   auto vector = AuxiliaryVector::Read(HostPid{pid});
   std::uint64_t random = vector.Value(AT_RANDOM);
-  // Where nothing is at random, programs begin at least elsewhere.
+  // Without ASLR, different programs at least have different entry points.
   return random == 0 ? 0 : random ^ std::rotl(vector.Value(AT_ENTRY), 1);
 }
 

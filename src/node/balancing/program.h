@@ -1,3 +1,6 @@
+// Detects execs and identifies the program that a process runs, from
+// /proc/PID/{auxv,exe,cmdline}. JobTrees and ProcessMeter use it to keep their
+// statistics per program.
 #ifndef SSI_NODE_BALANCING_PROGRAM_H_
 #define SSI_NODE_BALANCING_PROGRAM_H_
 
@@ -9,19 +12,18 @@
 
 namespace ssi {
 
-// Another number after each exec of a process; what it has not executed yet
-// since it was forked has its parent's. 0: it cannot be read, or an exec is
-// under way.
+// Returns a value that changes with each exec. A forked child has its parent's
+// value until it calls exec. Returns 0 if unreadable or during an exec.
 std::uint64_t ExecOf(pid_t pid);
 
-// What a process executes, so that runs of the same are known again: its file,
-// for an interpreter with its first argument that is no option. Empty where it
+// Returns a key that identifies runs of the same program: the executable's path
+// plus, for an interpreter, the first non-option argument. Empty if the process
 // is gone.
 std::string ProgramOf(pid_t pid);
-// `arguments`: with that for the program's name.
+// `arguments` includes argv[0].
 std::string ProgramOf(const std::string& file,
                       const std::vector<std::string>& arguments);
-// The same for people: without its folder.
+// Returns the key without its directory, for display.
 std::string ShortProgram(const std::string& program);
 
 }  // namespace ssi

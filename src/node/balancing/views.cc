@@ -37,8 +37,8 @@ balancer::NodeView ViewOf(const wire::NodeStatus& node, bool self,
       std::min(node.load().memory_free(), node.info().memory_total());
   view.memory_pressure = node.load().memory_pressure();
   view.closed = self ? "" : WhyNot(node);
-  // All that it is asked for here are processes of this node's jobs. Of a quiet
-  // node nothing is known that could speak against it.
+  // kLocalStay applies at home, as only this node's own processes are
+  // considered. A quiet node reports no load that could justify leaving it.
   std::uint32_t stay =
       balancer::kStay | (self ? balancer::kLocalStay : balancer::kQuiet);
   view.keeps = (node.load().switches() & stay) != 0;
@@ -74,7 +74,7 @@ balancer::ProcessView ViewOf(const wire::ProcessStatus& process,
 
 double OldestAge(const wire::NodesResponse& nodes) {
   constexpr std::ptrdiff_t kLast = balancer::LoadBoard::kCandidates;
-  std::vector<double> ages;  // this node's, 0, is the first
+  std::vector<double> ages;  // the first is this node's, 0
   for (const auto& node : nodes.nodes()) {
     if (node.has_load()) {
       ages.push_back(node.age());

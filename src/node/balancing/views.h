@@ -1,4 +1,5 @@
-// What is known of nodes and processes, as the policy wants it.
+// Converts the daemon's node and process status messages into the inputs of the
+// policy (balancer/policy.h). Used by Balancing.
 #ifndef SSI_NODE_BALANCING_VIEWS_H_
 #define SSI_NODE_BALANCING_VIEWS_H_
 
@@ -9,13 +10,13 @@
 
 namespace ssi {
 
-// `self`: it is this node.
+// `self` is true for the local node.
 balancer::NodeView ViewOf(const wire::NodeStatus& node, bool self,
                           const balancer::CostBook& costs);
 balancer::ProcessView ViewOf(const wire::ProcessStatus& process,
                              const ProcessMeter::Rates& rates);
 
-// How old what is known of a node may be: in a large cluster only the newest
+// Returns the maximum age of a usable load. In a large cluster only the newest
 // loads count, as in the simulator.
 double OldestAge(const wire::NodesResponse& nodes);
 

@@ -15,8 +15,8 @@ namespace {
 
 using Ids = std::set<std::string, std::less<>>;
 
-// Ids that are not there, each with the first one of those that it rests on,
-// which is the one to do something about.
+// Maps the id of each unavailable feature to its root cause: the first
+// unavailable feature in its dependency chain.
 using Absent = std::map<std::string, std::string, std::less<>>;
 
 Result<Probed> Try(const CheckRow& row, const Ids& forced, Absent& absent,

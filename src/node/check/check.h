@@ -1,6 +1,6 @@
-// `ssictl check`: tries each feature of kernel, administrator and libraries
-// that the design rests on, and says what it is for, whether it is there and
-// what to do.
+// Feature probes for `ssictl check`. Tests each kernel feature, system setting
+// and library that ssi depends on, and reports its purpose, its availability
+// and a remedy. Also used by up/node_command.cc.
 #ifndef SSI_NODE_CHECK_CHECK_H_
 #define SSI_NODE_CHECK_CHECK_H_
 
@@ -16,33 +16,32 @@ namespace ssi {
 struct CheckResult {
   enum State {
     kOk,
-    kMissing,   // required and not there
-    kDegraded,  // there in a poor form; or optional and not there, which has
-                // the consequence that `advice` tells
+    kMissing,   // required and unavailable
+    kDegraded,  // limited, or optional and unavailable; see `advice`
   };
   std::string id;
-  std::string what;     // what is needed, in words
-  std::string purpose;  // what it is for
+  std::string what;     // description of the feature
+  std::string purpose;  // why ssi needs it
   State state = kOk;
-  std::string detail;        // what was found, or how it failed; may be empty
-  std::string advice;        // the consequence and what to do; empty where kOk
-  bool required = true;      // nothing can move without it, or if guests_only:
-  bool guests_only = false;  // no process of another node can come here
-  bool home_only = false;    // or if this: none of its own can leave
+  std::string detail;        // the finding or the error; may be empty
+  std::string advice;        // consequence and remedy; empty for kOk
+  bool required = true;      // migration is impossible without it
+  bool guests_only = false;  // required only for hosting guests
+  bool home_only = false;    // required only for being a home node
 };
 
-// All checks, in the order in which they are shown. Each is tried by use in
-// processes of its own, which are gone afterwards; one that crashes or takes
-// more than kCheckLimit counts as not there.
+// Runs all checks and returns them in display order. Each check exercises its
+// feature in temporary child processes. A check that crashes or exceeds
+// kCheckLimit counts as unavailable.
 //
-// SSI_PROBE=-ID,-ID in the environment makes these count as not there, as the
-// tests of the paths without them do.
+// SSI_PROBE=-ID,-ID in the environment forces features to count as unavailable;
+// the tests of the fallback paths use this.
 //
-// Threads: forks; to be called where there are no other threads.
+// Threads: forks, so the process must be single-threaded.
 std::vector<CheckResult> RunChecks();
-// For `ssictl check --long`, before the others: tries for as long as it takes,
-// on a kernel that needs it, and keeps for this user what RunChecks and the
-// guests of this machine then go by. An Error where that cannot be kept.
+// Runs the lengthy tests of `ssictl check --long`, if the kernel needs them,
+// and stores the result per user for RunChecks() and this machine's guests.
+// Call it before RunChecks(). Fails if the result cannot be stored.
 Status RunLongChecks();
 
 // "ok", "missing" or "degraded".
@@ -50,16 +49,17 @@ std::string_view CheckStateName(CheckResult::State state);
 // What the results mean for this machine.
 enum class Usability {
   kFull,        // nothing that is required is missing
-  kHomeOnly,    // its own processes can go and come back; it takes no guests
-  kGuestsOnly,  // the other way round
+  kHomeOnly,    // can be a home node, but cannot host guests
+  kGuestsOnly,  // can host guests, but cannot be a home node
   kNone,
 };
 Usability UsabilityOf(const std::vector<CheckResult>& results);
-// 0 where it is full, else 1: the exit status of `ssictl check`.
+// Returns the exit status of `ssictl check`: 0 for kFull, otherwise 1.
 int CheckExitStatus(const std::vector<CheckResult>& results);
-// One line: how many of each and what follows.
+// Returns one line with the count per state and the conclusion.
 std::string CheckSummary(const std::vector<CheckResult>& results);
-// For people: one line for each, more where it is not ok, the summary last.
+// Formats one line per check, details for those that are not ok, and the
+// summary.
 std::string FormatChecks(const std::vector<CheckResult>& results);
 
 // For `--json` (AsJson in printing.h).

@@ -25,13 +25,13 @@ namespace {
 using SteadyTime = std::chrono::steady_clock::time_point;
 using std::chrono::milliseconds;
 
-// Killed processes are reaped within this, or left alone: one in an
-// uninterruptible wait cannot be had by anybody.
+// Killed processes are abandoned after this time, because one in
+// uninterruptible sleep cannot be reaped.
 constexpr milliseconds kReapLimit{1000};
 // How much later than the probe's limit the caller stops waiting for a guard.
 constexpr milliseconds kGuardSlack{2000};
 
-// A Result<Probed> on its way through a pipe, in one write.
+// A Result<Probed> serialized for a single write to a pipe.
 struct Answer {
   enum class Kind : std::uint32_t { kGood, kPoor, kError };
   Kind kind = Kind::kError;
@@ -83,22 +83,22 @@ std::optional<Answer> TakeAnswer(const UniqueFd& pipe) {
   return answer;
 }
 
-// Whatever the caller ignores or blocks, a probe starts from the defaults.
+// Gives the probe default signal dispositions and an empty signal mask.
 void ResetSignals() {
   for (int signal = 1; signal < NSIG; ++signal) {
-    (void)::signal(signal, SIG_DFL);  // fails for those of the C library
+    (void)::signal(signal, SIG_DFL);  // fails for signals reserved by libc
   }
   sigset_t none;
   sigemptyset(&none);
   ::sigprocmask(SIG_SETMASK, &none, nullptr);
 }
 
-// SIGCHLD is blocked: comes back when one arrives or `limit` has passed.
+// Waits until SIGCHLD, which must be blocked, arrives or `limit` has passed.
 void WaitForChild(milliseconds limit) {
   sigset_t child;
   sigemptyset(&child);
   sigaddset(&child, SIGCHLD);
-  // One that was pending already may have stood for two: look again soon.
+  // SIGCHLDs may have been coalesced, so poll again soon.
   limit = std::clamp(limit, milliseconds(0), milliseconds(10));
   timespec wait{0, std::chrono::nanoseconds(limit).count()};
   (void)::sigtimedwait(&child, nullptr, &wait);
@@ -109,8 +109,8 @@ milliseconds LeftUntil(SteadyTime end) {
                                          std::chrono::steady_clock::now());
 }
 
-// How `pid` ended, without reaping it: until then its process group is its
-// own. Nothing if it has not by `end`.
+// Returns how `pid` terminated, or nullopt if it is still running at `end`.
+// Does not reap it, so that its process group id cannot be reused.
 std::optional<Stop> AwaitEnd(pid_t pid, SteadyTime end) {
   for (;;) {
     siginfo_t info{};
@@ -166,7 +166,7 @@ Answer Supervise(Probe probe, milliseconds limit, UniqueFd& out) {
     out.Reset();
     BeProbe(probe, pipe->in);
   }
-  ::setpgid(pid, pid);  // whoever comes first
+  ::setpgid(pid, pid);  // the child does this too, to avoid a race
   auto ended = AwaitEnd(pid, end);
   ::kill(-pid, SIGKILL);
   ReapAll();
@@ -196,7 +196,7 @@ Answer Supervise(Probe probe, milliseconds limit, UniqueFd& out) {
   ::_exit(0);
 }
 
-// Without SIGCHLD, which is the caller's.
+// Polls, because SIGCHLD belongs to the caller.
 void ReapGuard(pid_t guard) {
   auto end = std::chrono::steady_clock::now() + kReapLimit;
   while (LeftUntil(end) > milliseconds(0)) {

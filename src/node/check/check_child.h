@@ -1,3 +1,6 @@
+// Runs one feature probe in a child process with a timeout, and cleans up all
+// its descendants using a process group and PR_SET_CHILD_SUBREAPER. Called by
+// RunChecks() and RunLongChecks().
 #ifndef SSI_NODE_CHECK_CHECK_CHILD_H_
 #define SSI_NODE_CHECK_CHECK_CHILD_H_
 
@@ -8,14 +11,13 @@
 
 namespace ssi {
 
-// Runs `probe` in a child and ends with everything that it made, whatever it
-// does: an Error also where it crashes or does not end within `limit`.
+// Returns the probe's result, or an Error if it crashes or exceeds `limit`.
 //
 //   caller --> guard (subreaper) --> probe (a process group) --> its helpers
 //
-// The guard waits for the probe, kills the group and reaps all that is left,
-// then hands over what the probe found. Should the caller be killed, each dies
-// with its parent.
+// The guard waits for the probe, kills the group, reaps all remaining
+// processes, and then passes on the result. If the caller is killed, each
+// process dies with its parent.
 Result<Probed> RunBounded(Probe probe, std::chrono::milliseconds limit);
 
 }  // namespace ssi

@@ -1,4 +1,5 @@
-// The probes, by the file of their subject. What each is for: check_table.cc.
+// Declares the feature probes of `ssictl check`, grouped by source file. They
+// are called through the table in check_table.cc, which describes each one.
 #ifndef SSI_NODE_CHECK_CHECK_PROBES_H_
 #define SSI_NODE_CHECK_CHECK_PROBES_H_
 

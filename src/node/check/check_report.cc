@@ -1,4 +1,4 @@
-// How the results of the checks are shown.
+// Formats the results of the checks.
 #include <algorithm>
 #include <sstream>
 
@@ -11,7 +11,7 @@ namespace ssi {
 namespace {
 
 constexpr std::size_t kStateWidth = 10;
-// Of the lines below a result that is not ok.
+// Layout of the detail lines below a result that is not ok.
 constexpr std::size_t kIndent = kStateWidth;
 constexpr std::size_t kLabelWidth = 9;
 constexpr std::size_t kLineWidth = 79;
@@ -22,13 +22,13 @@ int CountOf(const std::vector<CheckResult>& results, CheckResult::State state) {
       [state](const CheckResult& result) { return result.state == state; }));
 }
 
-// In the table, what needs action catches the eye.
+// Highlights the results that need action.
 std::string_view ShownState(CheckResult::State state) {
   return state == CheckResult::kMissing ? "MISSING" : CheckStateName(state);
 }
 
-// "label" and `text` behind it, broken between words, as whole lines. What
-// follows a line's end in `text` is a command to be copied, and stays as it is.
+// Formats `label` followed by the word-wrapped `text`. Anything after a newline
+// in `text` is a command to copy and is kept verbatim.
 std::string Paragraph(std::string_view label, const std::string& text) {
   std::string lines;
   std::string line =

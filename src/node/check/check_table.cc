@@ -13,9 +13,9 @@ namespace {
 
 using enum Need;
 
-// What is required here is what the program cannot do without. A row becomes
-// kOptional together with the code that does without it, and its advice then
-// tells the consequence.
+// A feature is required unless ssi has a fallback for it. Make a row kOptional
+// in the change that adds the fallback, and state the consequence in its
+// advice.
 
 // ---- the sandbox of guests --------------------------------------------------
 
@@ -72,7 +72,7 @@ constexpr std::array kSandboxRows = {
              "users make namespaces, and open /dev/fuse: mode 0666, as udev "
              "gives it."}};
 
-// ---- work on a process from outside -----------------------------------------
+// ---- access to other processes ----------------------------------------------
 
 constexpr std::array kTraceRows = {
     CheckRow{"trace_child", "ptrace of an own child",

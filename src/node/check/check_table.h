@@ -1,5 +1,6 @@
-// The checks as data. To add one: write its probe in the file of its subject,
-// declare it in check_probes.h, add a row in check_table.cc.
+// The table of feature checks that RunChecks() executes. To add a check, write
+// its probe in the matching probe_*.cc, declare it in check_probes.h, and add a
+// row in check_table.cc.
 #ifndef SSI_NODE_CHECK_CHECK_TABLE_H_
 #define SSI_NODE_CHECK_CHECK_TABLE_H_
 
@@ -14,22 +15,22 @@
 
 namespace ssi {
 
-// What a probe found, when it did not fail.
+// The result of a successful probe.
 struct Probed {
   enum class Quality { kGood, kPoor };
   std::string detail;  // may be empty
   Quality quality = Quality::kGood;
 };
 
-// Tries one feature by using it. Runs in a process of its own (check_child.h),
-// so it need not clean up; an Error means that the feature is not there.
+// Tests one feature by using it. Runs in its own process (check_child.h), so it
+// need not clean up. An Error means that the feature is unavailable.
 using Probe = Result<Probed> (*)();
 
 enum class Need {
-  kRequired,   // nothing can move without it
-  kForGuests,  // no guest can be here without it; a home does not need it
-  kForHome,    // none of its own can leave without it; guests do not need it
-  kOptional,   // the row's advice says what is different without it
+  kRequired,   // needed for any migration
+  kForGuests,  // needed only for hosting guests
+  kForHome,    // needed only for being a home node
+  kOptional,   // the row's advice describes the effect of its absence
 };
 
 struct CheckRow {
@@ -37,19 +38,20 @@ struct CheckRow {
   std::string_view what;
   std::string_view purpose;
   Need need;
-  // The id of an earlier row without which this cannot be there; "" for none.
+  // The id of an earlier row that this one depends on, or "".
   std::string_view needs;
   unsigned obstacles;  // obstacles.h: settings that can forbid it
   Probe probe;
-  // Where it is not there: the consequence, then what to do.
+  // Shown if the feature is unavailable: the consequence, then the remedy.
   std::string_view advice;
-  // Where that depends on how the probe has failed; "": `advice` holds.
+  // Returns advice specific to the probe's error, or "" to use `advice`.
   std::string (*advise)(const Error& error) = nullptr;
 };
 
 std::span<const CheckRow> CheckTable();
 
-// For a probe that hangs. CRIU's needs many seconds on an overloaded machine.
+// Timeout per probe. The CRIU probe needs many seconds on an overloaded
+// machine.
 constexpr std::chrono::milliseconds kCheckLimit{60'000};
 
 // RunChecks() with other rows or another limit.

@@ -1,4 +1,6 @@
-// Settings of the administrator that forbid what the kernel could do.
+// Detects system settings (sysctls, LSMs, boot options, seccomp filters) that
+// disable features the kernel has, by reading /proc and /sys. `ssictl check`
+// uses it to explain failed probes.
 #ifndef SSI_NODE_CHECK_OBSTACLES_H_
 #define SSI_NODE_CHECK_OBSTACLES_H_
 
@@ -6,20 +8,19 @@
 
 namespace ssi {
 
-// What a setting concerns; a set of bits.
+// Bit mask of the features that a setting affects.
 enum Obstacle : unsigned {
   kNoObstacle = 0,
   kHindersNamespaces = 1U << 0,
   kHindersTracing = 1U << 1,
-  kHindersStrangers = 1U << 2,  // tracing of processes that are not below us
+  kHindersStrangers = 1U << 2,  // tracing of non-descendants
   kHindersFilters = 1U << 3,
   kHindersMemoryFiles = 1U << 4,
   kHindersCodeWrites = 1U << 5,
 };
 
-// Sentences that name the settings which are in force here, concern one of
-// `concerns` and can explain why something is not there, each with what to do;
-// "" where there are none. `root` is put before the paths (for tests).
+// Describes the active settings that affect any of `concerns`, each with a
+// remedy. Returns "" if there are none. `root` is a path prefix for tests.
 std::string ObstaclesInForce(unsigned concerns, const std::string& root = "");
 
 }  // namespace ssi

@@ -19,7 +19,7 @@ namespace ssi::probes {
 
 namespace {
 
-// The trial ends by itself, and tidies up, before the check is killed.
+// Lets the trial time out and clean up before the check is killed.
 constexpr std::chrono::milliseconds kTrialLimit =
     kCheckLimit - std::chrono::milliseconds(500);
 
@@ -40,7 +40,8 @@ Status TryJobSpace() {
               why);
 }
 
-// Whether it means nothing but itself to a shell of root's, and to AppArmor.
+// Returns whether `path` is free of characters that are special to a root shell
+// or to AppArmor.
 bool IsPlainPath(std::string_view path) {
   return path.starts_with('/') && std::ranges::all_of(path, [](char c) {
            return std::isalnum(static_cast<unsigned char>(c)) != 0 ||
@@ -48,7 +49,8 @@ bool IsPlainPath(std::string_view path) {
          });
 }
 
-// share/apparmor/ssi where that covers `programs`; else the same for them.
+// Returns a command that installs share/apparmor/ssi if that covers `programs`,
+// or else an equivalent profile.
 std::string AllowingCommand(const std::string& programs,
                             const std::string& root) {
   if (programs == "/usr/bin" || programs == "/usr/local/bin") {
@@ -60,7 +62,8 @@ std::string AllowingCommand(const std::string& programs,
           profile);
     }
   }
-  // Those of several users stand side by side.
+  // Name the profile after the path, so that several users' profiles can
+  // coexist.
   std::string name = "ssi" + programs;
   std::ranges::replace(name, '/', '.');
   return fmt::format(
@@ -77,8 +80,8 @@ Result<Probed> Criu() {
   SSI_ASSIGN(auto criu, checkpoint::FindCriu());
   const std::string which =
       fmt::format("{} is {}", criu.path, checkpoint::ToText(criu.version));
-  // The folder where this is asked may be one that the user cannot enter, as
-  // after su(1); that says nothing of the machine.
+  // The working directory may be inaccessible, for example after su(1). That
+  // must not fail the check.
   std::error_code failed;
   const std::string path = std::filesystem::absolute(criu.path, failed);
   std::filesystem::current_path("/", failed);

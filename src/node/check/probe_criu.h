@@ -1,4 +1,5 @@
-// The line of `ssictl check` for checkpoints and whole jobs.
+// The `ssictl check` probe for CRIU, which checkpoints and whole-job migration
+// need, and the advice for its failures. Called through check_table.cc.
 #ifndef SSI_NODE_CHECK_PROBE_CRIU_H_
 #define SSI_NODE_CHECK_PROBE_CRIU_H_
 
@@ -8,15 +9,16 @@
 
 namespace ssi::probes {
 
-// Saves and restores a process. kDenied only where a job gets no namespaces of
-// its own, which is tried first: no criu would help then.
+// Checkpoints and restores a process. Fails with kDenied only if a job's
+// namespaces cannot be created. That is tested first, since CRIU is useless
+// without them.
 Result<Probed> Criu();
-// What to do about that error; "" for all others.
+// Returns the advice for kDenied, or "" for any other error.
 std::string AdviseOnCriu(const Error& error);
 
-// The same for programs in the folder `programs`. Where AppArmor is in the way,
-// a second line has the administrator's command. `root` is put before the paths
-// (for tests).
+// Returns that advice for binaries installed in the directory `programs`. If
+// AppArmor is the cause, a second line holds the command for the administrator.
+// `root` is a path prefix for tests.
 std::string AdviseOnNamespaces(const std::string& programs,
                                const std::string& root = "");
 

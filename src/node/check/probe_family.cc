@@ -1,4 +1,4 @@
-// Probes of what holds processes together: children, waiting, sockets.
+// Probes of process management and IPC: children, futexes and sockets.
 #include <linux/futex.h>
 #include <sys/eventfd.h>
 #include <sys/mman.h>
@@ -21,8 +21,8 @@
 
 namespace ssi::probes {
 
-// A child makes a child of its own and ends: the orphan must become ours. (The
-// guard above would take it otherwise.)
+// A child forks and exits. The orphan must be reparented to this process, not
+// to the guard above it.
 Result<Probed> Subreaper() {
   if (::prctl(PR_SET_CHILD_SUBREAPER, 1) != 0) {
     return FailErrno(errno, "PR_SET_CHILD_SUBREAPER");
@@ -89,7 +89,7 @@ Result<Probed> ManyFutexes() {
     waits[i].uaddr = reinterpret_cast<std::uint64_t>(&words[i]);
     waits[i].flags = FUTEX_32;
   }
-  // At least once: the other may be done before we look.
+  // Call it at least once, even if the helper has already finished.
   do {
     long woken = ::syscall(SYS_futex_waitv, waits.data(), waits.size(), 0,
                            nullptr, CLOCK_MONOTONIC);

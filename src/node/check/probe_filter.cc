@@ -1,5 +1,6 @@
-// Probes of seccomp: how the calls of a guest are trapped. Each has a child
-// with a small filter that traps getppid, which answers kToken then.
+// Probes of the seccomp features that trap a guest's syscalls. Each starts a
+// child with a small filter that traps getppid, and makes the call return
+// kToken.
 #include <linux/filter.h>
 #include <linux/seccomp.h>
 #include <poll.h>
@@ -42,7 +43,8 @@ namespace {
 
 constexpr std::uint32_t kTraceData = 7;
 
-// Needs no privilege with no_new_privs. The listener, 0, or -1.
+// Needs no privilege, thanks to no_new_privs. Returns the listener fd, 0, or
+// -1.
 int InstallFilter(std::span<const sock_filter> code, unsigned long flags) {
   sock_fprog program{static_cast<unsigned short>(code.size()),
                      const_cast<sock_filter*>(code.data())};
@@ -66,8 +68,8 @@ long Getppid() {
   return ::syscall(SYS_getppid);
 }
 
-// A child whose getppid is notified to us. It has made that call when Receive
-// gives its notification; it ends with 0 if the call gave what it should.
+// A child whose getppid raises a seccomp notification, which Receive() returns.
+// The child exits with 0 if the call had the expected result.
 struct Notified {
   Helper helper;
   UniqueFd listener;
@@ -106,7 +108,8 @@ struct Notified {
       if (notification) {
         return *notification;
       }
-      // A signal took it back before we had it; it comes again.
+      // A signal withdrew the notification before we read it; it will be
+      // resent.
     }
     return Fail(ErrorCode::kUnsupported, "no notification of the call");
   }
@@ -130,8 +133,8 @@ void SeeSignals(int signal, int flags) {
   ::sigaction(signal, &action, nullptr);
 }
 
-// Each with its number as an argument, under a timer of 1 ms.
-// SSI_PROBE=-single_calls plays a kernel that makes one twice.
+// Makes syscalls with a sequence number as their argument, under a 1 ms timer.
+// SSI_PROBE=-single_calls simulates a kernel that repeats a call.
 bool MakeNumberedCalls(std::uint64_t count) {
   SeeSignals(SIGALRM, SA_RESTART);
   constexpr suseconds_t kPeriod = 1000;
@@ -148,7 +151,7 @@ bool MakeNumberedCalls(std::uint64_t count) {
   return true;
 }
 
-// What there is to say of a kernel that has the flag.
+// Rates a kernel that supports SECCOMP_FILTER_FLAG_WAIT_KILLABLE_RECV.
 Probed JudgeKernel() {
   using supervisor::KillableWait;
   std::string release = supervisor::KernelBuild::Running().release;
@@ -216,7 +219,7 @@ Result<Probed> KillableWait() {
              }));
   SSI_ASSIGN(auto notification, notified.Receive());
   ::kill(Raw(notified.helper.pid()), SIGUSR1);
-  // Where the wait can be broken, that happens now.
+  // Give the signal time to interrupt the wait, if it can.
   constexpr int kTimeToBreakMs = 5;
   (void)::poll(nullptr, 0, kTimeToBreakMs);
   if (!notified.notifications().Answer(notification.id, kToken)) {
@@ -263,8 +266,8 @@ Result<Probed> TracedCall() {
   return Probed{};
 }
 
-// The filter that guests get. Nothing but memory works for the child once it
-// has it, so it tells through memory and spins until it is killed.
+// Installs the real guest filter. The child can then use only memory, so it
+// reports through shared memory and spins until it is killed.
 Result<Probed> GuestFilter() {
   SSI_ASSIGN(auto code, supervisor::BuildFilter(RemoteAddr{kSiteFrom}));
   using Word = std::atomic<int>;
@@ -294,7 +297,7 @@ Result<Probed> GuestFilter() {
 
 namespace {
 
-// Poor where a call comes again that has been answered.
+// Reports kPoor if a syscall is repeated after it has been answered.
 Result<Probed> QuickAnswers() {
   constexpr std::uint64_t kCalls = 100'000;
   SSI_ASSIGN(auto notified,
@@ -308,7 +311,7 @@ Result<Probed> QuickAnswers() {
     }
     SSI_TRY(notified.notifications().Answer(notification.id, kToken));
   }
-  // The last one, too, may come again.
+  // The last call may be repeated too.
   pollfd more{notified.listener.get(), POLLIN, 0};
   (void)::poll(&more, 1, -1);
   if ((more.revents & POLLIN) != 0) {
@@ -330,7 +333,7 @@ Status RunLongChecks() {
   }
   auto found = RunBounded(probes::QuickAnswers, kLimit);
   if (!found) {
-    // EINVAL: before Linux 5.19, as RunChecks says.
+    // EINVAL means Linux before 5.19, which RunChecks() reports.
     return found.error().sys_errno == EINVAL
                ? Status()
                : std::unexpected(std::move(found).error());

@@ -1,3 +1,5 @@
+// A forked child process, connected by a socket pair, on which a feature probe
+// can experiment. Used by the probe_*.cc files of `ssictl check`.
 #ifndef SSI_NODE_CHECK_PROBE_HELPER_H_
 #define SSI_NODE_CHECK_PROBE_HELPER_H_
 
@@ -10,16 +12,15 @@
 
 namespace ssi {
 
-// A process that a probe makes to try something on.
-//
-// Owner:   the probe, on its stack; killed and reaped by the destructor. (What
-//          a probe leaves behind goes with it all the same: check_child.h.)
+// Owner:   the probe, on its stack. The destructor kills and reaps the child.
+//          (Any process that a probe leaks is killed anyway; see
+//          check_child.h.)
 class Helper {
  public:
-  // Runs `body` in a child with one end of a socket that keeps message
-  // borders; what it returns is the exit code.
+  // Runs `body` in a child, passing it one end of a SOCK_SEQPACKET pair. Its
+  // return value is the exit code.
   static Result<Helper> Start(const std::function<int(int socket)>& body);
-  // One that only sleeps.
+  // Starts a child that only sleeps.
   static Result<Helper> StartIdle();
   Helper(Helper&& other) noexcept;
   Helper& operator=(Helper&&) = delete;
@@ -30,7 +31,7 @@ class Helper {
   [[nodiscard]] HostPid pid() const { return HostPid{pid_}; }
   // Our end of the socket.
   [[nodiscard]] int socket() const { return socket_.get(); }
-  // Waits for its end, which reaps it. An Error where a signal killed it.
+  // Waits for the child and reaps it. Fails if a signal killed it.
   Result<int> ExitCode();
 
  private:
@@ -40,12 +41,12 @@ class Helper {
   UniqueFd socket_;
 };
 
-// What a helper's call gives only if we answered it.
+// Magic value that a helper's syscall returns only if the probe answered it.
 constexpr int kToken = 4711;
 
-// A number through the socket of a helper.
+// Sends an integer over a helper's socket.
 Status SendNumber(int socket, std::int64_t number);
-// kGone where the other end is gone.
+// Fails with kGone if the peer has closed the socket.
 Result<std::int64_t> ReceiveNumber(int socket);
 
 }  // namespace ssi

@@ -30,19 +30,19 @@ namespace ssi::probes {
 
 namespace {
 
-// Design section 13.
+// The oldest kernels with full and with best-effort support.
 constexpr auto kPromised = std::pair(6, 7);
 constexpr auto kBestEffort = std::pair(5, 14);
 
 // Less than this leaves no room for a guest beside the daemons.
 constexpr std::uint64_t kLittleMemory = std::uint64_t{256} << 20;
-// A supervisor has a handful of descriptors for each process that is away.
+// A supervisor needs a handful of fds for each remote process.
 constexpr rlim_t kFewFiles = 256;
-// A move makes a guest supervisor, a watchdog, a sandbox's init and a body; a
-// few of those at once.
+// Enough for a few concurrent migrations. Each creates a guest supervisor, a
+// watchdog, a sandbox init and the guest's local process.
 constexpr int kManyProcesses = 16;
 
-// The number behind `name` in a file of lines "name: number kB".
+// Returns, in bytes, the value of the line "name: number kB" in `text`.
 std::optional<std::uint64_t> KilobytesOf(const std::string& text,
                                          std::string_view name) {
   auto at = text.find(name);
@@ -65,8 +65,8 @@ std::optional<std::uint64_t> NumberIn(const std::string& path) {
   return ParseNumber<std::uint64_t>(*text);
 }
 
-// What the memory limits of this process's cgroup (version 2) and its parents
-// leave; nothing where there is no limit.
+// Returns the memory left under the limits of this process's cgroup (v2) and
+// its ancestors, or nullopt if there is no limit.
 std::optional<std::uint64_t> LeftInCgroup() {
   auto groups = ReadFile("/proc/self/cgroup");
   auto at = groups ? groups->find("0::/") : std::string::npos;
@@ -89,7 +89,7 @@ std::optional<std::uint64_t> LeftInCgroup() {
   return left;
 }
 
-// The memory of an agent's window, as it is made for each process that moves.
+// Allocates an agent's shared window, as is done for each migrating process.
 Status UseMemoryFile() {
   SSI_ASSIGN(UniqueFd file, MakeMemFd("ssi-check"));
   if (::ftruncate(file.get(), kWindowSize) != 0) {
@@ -166,8 +166,8 @@ Result<Probed> Processes() {
   return Probed{};
 }
 
-// Reads the clock where the system call for it is forbidden: what works then
-// works without one.
+// Reads the clock with clock_gettime(2) blocked by seccomp. Success shows that
+// no syscall is needed.
 Result<Probed> ClockSource() {
   auto name = ReadFile(
       "/sys/devices/system/clocksource/clocksource0/current_clocksource");

@@ -1,5 +1,5 @@
-// Probes of memory: which pages have contents, where things lie, what a fresh
-// process executes.
+// Probes of memory features: page table scans, dirty page tracking, address
+// space layout and executable memfds.
 #include <elf.h>
 #include <fcntl.h>
 #include <linux/prctl.h>
@@ -37,14 +37,14 @@ namespace {
 constexpr std::size_t kPages = 4;
 constexpr std::size_t kUsedPage = 2;
 
-// kPages pages of ours; only kUsedPage has been written to.
+// Maps kPages pages and writes only to kUsedPage.
 Result<std::byte*> MapPages() {
   void* at = ::mmap(nullptr, kPages * kPageSize, PROT_READ | PROT_WRITE,
                     MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
   if (at == MAP_FAILED) {
     return FailErrno(errno, "mmap");
   }
-  // One huge page would be all of them.
+  // A huge page would make all of them present.
   ::madvise(at, kPages * kPageSize, MADV_NOHUGEPAGE);
   auto* pages = static_cast<std::byte*>(at);
   pages[kUsedPage * kPageSize] = std::byte{1};
@@ -69,7 +69,7 @@ constexpr std::uint64_t kScanWpMatching = 1U << 0;
 constexpr std::uint64_t kScanCheckWpAsync = 1U << 1;
 constexpr std::uint64_t kPageIsWritten = 1U << 1;
 
-// Scans the pages; the first run of those in `category`, and how many runs.
+// Returns the number of page runs in `category`, and the first run.
 Result<std::pair<int, PageRegion>> ScanPages(const std::byte* pages,
                                              std::uint64_t category,
                                              std::uint64_t flags) {
@@ -91,7 +91,7 @@ Result<std::pair<int, PageRegion>> ScanPages(const std::byte* pages,
   return std::pair(count, regions[0]);
 }
 
-// Write protection that clears itself, on the pages.
+// Registers the pages for asynchronous userfaultfd write protection.
 Result<UniqueFd> TrackWrites(const std::byte* pages) {
   UniqueFd uffd(static_cast<int>(
       ::syscall(SYS_userfaultfd, O_CLOEXEC | O_NONBLOCK | kUffdUserModeOnly)));
@@ -113,7 +113,7 @@ Result<UniqueFd> TrackWrites(const std::byte* pages) {
   return uffd;
 }
 
-// A static program of one page whose only act is exit(kExitCode).
+// A one-page static program that only calls exit(kExitCode).
 constexpr int kExitCode = 47;
 struct TinyProgram {
   Elf64_Ehdr header{};
@@ -201,7 +201,7 @@ Result<Probed> DirtyTracking() {
   return Probed{};
 }
 
-// Sets the addresses that this process has.
+// Calls PR_SET_MM_MAP with the process's current layout.
 Result<Probed> MemoryLayout() {
   SSI_ASSIGN(auto stat, StatFields::Read(HostPid{::getpid()}));
   auto field = [&stat](std::size_t number) {
@@ -227,8 +227,8 @@ Result<Probed> MemoryLayout() {
   return Probed{};
 }
 
-// A child moves its own; we look where it is then. The child's C library would
-// find nothing where the vdso was, so it makes system calls only.
+// A child remaps its vdso, and the probe checks the new address. The child's
+// libc still points at the old address, so the child must not use the vdso.
 Result<Probed> MovedVdso() {
   SSI_ASSIGN(auto vmas, ReadVmas(HostPid{::getpid()}));
   auto areas = KernelPages(vmas);

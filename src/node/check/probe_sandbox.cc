@@ -1,5 +1,5 @@
-// Probes of the sandbox: first its parts one by one, so that it shows which is
-// refused, then the real thing (remote/sandbox/sandbox.h).
+// Probes of the sandbox. Its building blocks are tested individually, to show
+// which one is refused, and then the real sandbox (remote/sandbox/sandbox.h).
 #include <fcntl.h>
 #include <linux/capability.h>
 #include <sched.h>
@@ -43,11 +43,11 @@ constexpr std::array kKinds = {
     NamespaceKind{CLONE_NEWNET, "net"}, NamespaceKind{CLONE_NEWIPC, "ipc"},
     NamespaceKind{CLONE_NEWUTS, "uts"}};
 
-// Where the agent goes in a process of a sandbox.
+// Address of the agent in a sandboxed process.
 constexpr RemoteAddr kCode{kSiteFrom};
 
-// This process into a user namespace of its own, with the same ids, and into
-// what else `flags` say.
+// Enters a new user namespace with unchanged ids, plus the namespaces in
+// `flags`.
 Status Unshare(int flags) {
   std::string users = fmt::format("{0} {0} 1", ::geteuid());
   std::string groups = fmt::format("{0} {0} 1", ::getegid());
@@ -59,7 +59,7 @@ Status Unshare(int flags) {
   return WriteProcFile("/proc/self/uid_map", users);
 }
 
-// The kinds that are refused also when they are asked for alone.
+// Lists the namespace types that are refused even when requested individually.
 std::string RefusedKinds() {
   std::string names;
   for (const auto& kind : kKinds) {
@@ -95,7 +95,7 @@ nanoseconds MonotonicNow() {
   return InNanos(now);
 }
 
-// As ssid does.
+// Creates the strongest available sandbox, as ssid does.
 Result<Sandbox> Strongest() {
   SSI_ASSIGN(SandboxKind kind, StrongestSandbox(SandboxKind::kFilter));
   return Sandbox::Make(kind);
@@ -151,7 +151,7 @@ Result<Probed> Namespaces() {
   return Probed{};
 }
 
-// As the sandbox does it.
+// Performs the same mounts as the sandbox.
 Result<Probed> Mount() {
   SSI_TRY(Unshare(CLONE_NEWNS));
   if (::mount("none", "/", nullptr, MS_REC | MS_PRIVATE, nullptr) != 0) {
@@ -179,7 +179,7 @@ Result<Probed> WholeSandbox() {
                            : Probed::Quality::kPoor};
 }
 
-// With our own pid, which is as good as any that a process can have at home.
+// Requests this process's pid, which is as good a test as any pid at home.
 Result<Probed> ChosenPid() {
   SSI_ASSIGN(auto sandbox, Strongest());
   if (!HasNamespaces(sandbox.kind())) {
@@ -223,12 +223,12 @@ Result<Probed> TimeNamespace() {
 Result<Probed> TraceInside() {
   SSI_ASSIGN(auto sandbox, Strongest());
   SSI_ASSIGN(auto process, sandbox.Spawn(HomePid{::getpid()}, kCode));
-  // Once it answers, it is the agent; before, it is still on its way there.
+  // Wait for a reply, which shows that the agent is running.
   SSI_TRY(CallInside(process, SYS_getpid, {}));
   Tracee tracee(process.pid);
   SSI_TRY(tracee.Seize(PTRACE_O_EXITKILL));
   auto status = Trace(process, tracee);
-  // Reaped first, or the kernel keeps the sandbox's init.
+  // Reap it first; otherwise the sandbox's init cannot finish exiting.
   ::kill(Raw(process.pid), SIGKILL);
   ::waitpid(Raw(process.pid), nullptr, __WALL);
   SSI_TRY(status);

@@ -1,4 +1,4 @@
-// The probe of the channel: TLS 1.3 with an external key, as src/proto does it.
+// Probe of TLS 1.3 with an external pre-shared key, as src/proto uses it.
 #include <algorithm>
 #include <array>
 #include <cstring>
@@ -18,7 +18,7 @@ namespace {
 
 using Bytes = std::vector<std::byte>;
 
-// One end of a connection that is two buffers.
+// One end of an in-memory connection.
 class MemoryWire final : public proto::Wire {
  public:
   MemoryWire(Bytes& in, Bytes& out) : in_(in), out_(out) {}
@@ -46,7 +46,7 @@ class MemoryWire final : public proto::Wire {
 };
 
 Status Handshake(proto::TlsSession& client, proto::TlsSession& server) {
-  // Each turn lets both go as far as they can: two would do.
+  // Each turn advances both sides as far as possible; two would suffice.
   constexpr int kTurns = 8;
   for (int turn = 0; turn < kTurns; ++turn) {
     SSI_ASSIGN(bool client_done, client.Handshake());

@@ -1,4 +1,4 @@
-// Probes of what a supervisor does to a process from outside.
+// Probes of a supervisor's access to another process: ptrace, memory and fds.
 #include <fcntl.h>
 #include <sys/eventfd.h>
 #include <sys/mman.h>
@@ -54,7 +54,7 @@ Result<RemoteAddr> SyscallInstruction(HostPid pid) {
   return Fail(ErrorCode::kUnsupported, "no vdso");
 }
 
-// Where this process and, after a fork, a helper have an object.
+// Returns the address of an object, which is the same in a forked helper.
 RemoteAddr PlaceOf(const void* object) {
   return RemoteAddr{reinterpret_cast<std::uint64_t>(object)};
 }
@@ -68,7 +68,7 @@ Result<Probed> TraceChild() {
   return Probed{};
 }
 
-// Two children of ours, of which one traces the other.
+// Starts two children, one of which traces the other.
 Result<Probed> TraceStranger() {
   SSI_ASSIGN(auto target, Helper::StartIdle());
   HostPid pid = target.pid();
@@ -111,7 +111,7 @@ Result<Probed> RestartableSequences() {
   if (rseq) {
     return Probed{};
   }
-  // A kernel without the call has no areas that would have to be known.
+  // A kernel without rseq(2) has no rseq areas to discover.
   if (::syscall(SYS_rseq, nullptr, 0, 0, 0) != 0 && errno == ENOSYS) {
     return Probed{"this kernel has none"};
   }
@@ -131,7 +131,8 @@ Result<Probed> InjectedCall() {
   return Probed{};
 }
 
-// Not traced: the bytes of a forwarded call are read while the guest runs.
+// Without ptrace, since the buffers of a forwarded syscall are read while the
+// guest runs.
 Result<Probed> ForeignMemory() {
   std::uint64_t object = kWord;
   SSI_ASSIGN(auto helper, Helper::StartIdle());
@@ -165,7 +166,7 @@ Result<Probed> CodeWrite() {
   return Probed{};
 }
 
-// The child makes it, so that we cannot have it by inheritance.
+// The child creates the fd, so the probe cannot have it by inheritance.
 Result<Probed> ForeignDescriptor() {
   SSI_ASSIGN(auto helper, Helper::Start([](int socket) -> int {
                int made = ::eventfd(1, EFD_CLOEXEC);
@@ -184,8 +185,8 @@ Result<Probed> ForeignDescriptor() {
   return Probed{};
 }
 
-// A stand-in opens the files that were mapped away through the descriptors of
-// its supervisor.
+// A stand-in opens the files that were mapped remotely through its supervisor's
+// /proc/PID/fd.
 Result<Probed> DescriptorPath() {
   SSI_ASSIGN(auto memory, MakeMemFd("ssi-check"));
   std::string path = fmt::format("/proc/{}/fd/{}", ::getpid(), memory.get());

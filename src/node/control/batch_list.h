@@ -1,3 +1,6 @@
+// Registry of the batch queues (ssirun -q) running on this node. Each reports
+// its own status, and a pidfd detects its exit. The daemon adds them to job
+// listings.
 #ifndef SSI_NODE_CONTROL_BATCH_LIST_H_
 #define SSI_NODE_CONTROL_BATCH_LIST_H_
 
@@ -10,13 +13,12 @@
 
 namespace ssi {
 
-// The batches (ssirun -q) that run on this node, as they tell it themselves.
 class BatchList {
  public:
   explicit BatchList(std::string node) : node_(std::move(node)) {}
 
   Status Hear(wire::BatchStatus status);
-  // Those that have not ended.
+  // Adds the batches that are still running.
   void AddTo(wire::JobsResponse& jobs);
 
  private:

@@ -14,7 +14,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// Who has not answered by then is named, and the others are shown.
+// After this time, the result lists the missing nodes and shows the others.
 constexpr Nanos kGatherLimit = 2s;
 
 bool MeansAll(const wire::Request& request) {
@@ -51,8 +51,8 @@ wire::Unheard& AddUnheard(const wire::Request& request,
   return *response.mutable_moves()->add_unheard();
 }
 
-// The same process as its home and as its host tell it: home knows more. One
-// whose home has not answered is shown as its host knows it.
+// Drops a host's entry for a guest if the home node, which knows more, has
+// answered too.
 void DropKnownAtHome(const std::set<std::string>& heard,
                      wire::ProcessesResponse& processes) {
   auto& all = *processes.mutable_processes();
@@ -65,7 +65,7 @@ void DropKnownAtHome(const std::set<std::string>& heard,
   });
 }
 
-// A job, not the copies that others keep of its checkpoints.
+// Drops the checkpoint replicas of jobs whose home node has answered.
 void DropReplicas(const std::set<std::string>& heard,
                   wire::JobsResponse& jobs) {
   auto& all = *jobs.mutable_jobs();

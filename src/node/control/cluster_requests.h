@@ -1,3 +1,6 @@
+// Forwards control requests to another node or to all nodes, so that users see
+// one system wherever they are logged in. The daemon offers it every request
+// before handling the request locally.
 #ifndef SSI_NODE_CONTROL_CLUSTER_REQUESTS_H_
 #define SSI_NODE_CONTROL_CLUSTER_REQUESTS_H_
 
@@ -10,21 +13,18 @@
 
 namespace ssi {
 
-// What people ask on one node of another one, or of all: the cluster is one
-// system to them, wherever they are logged in.
-//
-// A request may name the node that is to answer (Request.at): that daemon
-// answers as if it had been asked there. Or it means all that are up: what
-// comes within two seconds is put together, and a process that its home and its
-// host both know is told as its home knows it. What only makes sense at a node
-// itself, such as joining a cluster, is refused from others.
+// If a request names a node (Request.at), that node's daemon answers as if it
+// had been asked locally. If it addresses all nodes, the responses that arrive
+// within two seconds are merged; a process listed by both its home node and its
+// host is shown as home reports it. Requests that only make sense locally, such
+// as joining a cluster, are not accepted from other nodes.
 //
 // Owner:   the daemon.
-// Threads: the loop's.
+// Threads: event loop thread only.
 class ClusterRequests {
  public:
   using Respond = std::function<void(wire::Response)>;
-  // How this node answers for itself.
+  // Answers a request on this node.
   using Answer = std::function<void(const wire::Request&, Respond)>;
 
   ClusterRequests(Loop& loop, Peers& peers, std::string self, Answer answer)
@@ -33,10 +33,10 @@ class ClusterRequests {
         self_(std::move(self)),
         answer_(std::move(answer)) {}
 
-  // Answers a request for another node, or for all; one for this node alone is
-  // left to the caller.
+  // Handles a request for another node or for all nodes. Returns false if the
+  // request is only for this node and thus left to the caller.
   [[nodiscard]] bool Take(const wire::Request& request, const Respond& respond);
-  // Whether another node may ask it here, for somebody there.
+  // Returns whether another node may forward this request here.
   static bool MayComeFromPeers(const wire::Request& request);
 
  private:

@@ -17,7 +17,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// What a daemon that runs has read of a request by then, on a busy machine too.
+// A running daemon reads a request within this time, even on a busy machine.
 constexpr auto kReadLimit = 10s;
 
 // For how long the daemon has been running or waiting for a CPU.
@@ -44,8 +44,8 @@ bool IsReady(int socket, std::chrono::milliseconds limit) {
   return false;
 }
 
-// The answer may take as long as `limit`, negative: for ever. But who does not
-// even read the question will not answer it (SIOCOUTQ, unix(7)).
+// Waits up to `limit`, or forever if it is negative. Gives up early if the
+// daemon has not even read the request (SIOCOUTQ, unix(7)).
 Status AwaitAnswer(int socket, std::chrono::milliseconds limit) {
   bool longer = limit < 0ms || limit > kReadLimit;
   if (longer) {

@@ -1,3 +1,5 @@
+// Blocking client for the daemon's Unix control socket. Used by ssictl and the
+// other command-line tools.
 #ifndef SSI_NODE_CONTROL_CONTROL_CLIENT_H_
 #define SSI_NODE_CONTROL_CONTROL_CLIENT_H_
 
@@ -11,22 +13,21 @@
 
 namespace ssi {
 
-// One request to the daemon at one of `socket_paths` (proto/find_daemon.h) and
-// its response; blocks. An error of the daemon's comes back as kDenied. Of
-// several responses the last one is returned, and `on_more` gets those before;
-// the limit is for each.
+// Sends one request to the daemon at one of `socket_paths`
+// (proto/find_daemon.h) and waits for the response. An error from the daemon is
+// returned as kDenied. If there are several responses, `on_more` receives all
+// but the last, which is returned. `limit` applies to each response.
 Result<wire::Response> AskDaemon(
     const std::vector<std::string>& socket_paths, const wire::Request& request,
     std::chrono::milliseconds limit = std::chrono::seconds(10),
     const std::function<void(const wire::Response&)>& on_more = {});
-// The same, at that path alone.
+// The same for a single socket path.
 Result<wire::Response> AskDaemon(
     const std::string& socket_path, const wire::Request& request,
     std::chrono::milliseconds limit = std::chrono::seconds(10),
     const std::function<void(const wire::Response&)>& on_more = {});
 
-// A request that has several responses: each goes to `more`, until that is
-// false.
+// Sends a request and passes each response to `more` until it returns false.
 Status FollowDaemon(const std::vector<std::string>& socket_paths,
                     const wire::Request& request,
                     const std::function<bool(const wire::Response&)>& more);

@@ -76,7 +76,7 @@ void ControlServer::OnMessage(const std::shared_ptr<Client>& client,
     wire::JobMessage answer;
     *answer.mutable_registered() = hooks_.on_register(message.register_job());
     if (answer.registered().error().empty()) {
-      // Where it connects anew, the end of its first connection ends no job.
+      // If the job is reconnecting, closing its old connection must not end it.
       for (const auto& other : clients_) {
         if (other->job == message.register_job().job()) {
           other->job.clear();
@@ -98,7 +98,7 @@ void ControlServer::OnMessage(const std::shared_ptr<Client>& client,
       }
     });
     if (request.events().follow()) {
-      client->follows = request.id();  // from what it has got
+      client->follows = request.id();  // after the events just sent
     }
   } else if (message.has_response()) {
     auto waiting = waiting_.find(message.response().id());
@@ -121,7 +121,7 @@ const ControlServer::Client* ControlServer::SupervisorFor(pid_t front) const {
 
 void ControlServer::OnClosed(const std::shared_ptr<Client>& client) {
   std::erase(clients_, client);
-  // The job may live on elsewhere.
+  // The job may continue under another supervisor.
   const Client* next = SupervisorFor(client->registration.front());
   const std::string to = next == nullptr ? "" : next->job;
   auto waiting = std::exchange(waiting_, {});
@@ -135,7 +135,7 @@ void ControlServer::OnClosed(const std::shared_ptr<Client>& client) {
   if (!client->job.empty()) {
     hooks_.on_job_ended(client->job);
   }
-  // Not from inside its own callback.
+  // Defer destruction: this runs inside the client's own callback.
   loop_.Post([client] {});
 }
 
@@ -196,7 +196,7 @@ std::vector<std::string> ControlServer::jobs() const {
   return jobs;
 }
 
-// Each in a response of its own: libssi takes one at a time.
+// Sends one response per event, because libssi reads one at a time.
 void ControlServer::TellFollowers(const wire::EventsResponse& news) {
   for (const auto& event : news.events()) {
     wire::JobMessage message;

@@ -1,3 +1,6 @@
+// Server for the daemon's Unix control socket, and registry of this node's
+// jobs. Its clients are tools such as ssictl, which send requests, and home
+// supervisors, which also register their jobs and answer requests about them.
 #ifndef SSI_NODE_CONTROL_CONTROL_SERVER_H_
 #define SSI_NODE_CONTROL_CONTROL_SERVER_H_
 
@@ -18,12 +21,9 @@
 
 namespace ssi {
 
-// The control socket of a daemon: ssictl and the home supervisors of this
-// user's jobs.
-//
 // Owner:   the daemon.
-// Threads: the loop's.
-// Errors:  processes of other users are turned away.
+// Threads: event loop thread only.
+// Errors:  connections from other users are rejected.
 class ControlServer {
  public:
   using OnResponse = std::function<void(Result<wire::Response>)>;
@@ -31,13 +31,13 @@ class ControlServer {
     std::function<void(const wire::Request&,
                        std::function<void(wire::Response)>)>
         on_request;
-    // Why the job is not accepted, or nothing.
+    // Returns the reply to a registration; a nonempty error rejects the job.
     std::function<wire::Registered(const wire::RegisterJob&)> on_register;
-    // Its home supervisor has gone.
+    // Called when the job's home supervisor has disconnected.
     std::function<void(const std::string& job)> on_job_ended;
   };
 
-  // At `path`, and where ControlSockets says.
+  // Listens at `path` and at the fallback path (see ControlSockets).
   static Result<std::unique_ptr<ControlServer>> Listen(Loop& loop,
                                                        const std::string& path,
                                                        Hooks hooks);
@@ -47,13 +47,13 @@ class ControlServer {
   ControlServer(ControlServer&&) = delete;
   ControlServer& operator=(ControlServer&&) = delete;
 
-  // The job whose home supervisor is an ancestor of `pid`, or has adopted one;
-  // empty: none.
+  // Returns the job whose home supervisor is an ancestor of `pid` or has
+  // adopted an ancestor; empty if there is none.
   [[nodiscard]] std::string JobOf(pid_t pid) const;
   [[nodiscard]] std::vector<std::string> jobs() const;
-  // To all who have asked to follow the events.
+  // Sends events to all clients that have subscribed to them.
   void TellFollowers(const wire::EventsResponse& news);
-  // What the job said of itself; nullptr: it has ended.
+  // Returns a job's registration, or nullptr if it has exited.
   [[nodiscard]] const wire::RegisterJob* RegistrationOf(
       const std::string& job) const;
   // The home supervisors of all jobs.
@@ -65,9 +65,9 @@ class ControlServer {
   struct Client {
     std::unique_ptr<MessageSocket> socket;
     proto::ControlReader reader;
-    std::string job;  // empty: it is none
+    std::string job;  // empty if the client is not a job
     wire::RegisterJob registration;
-    // The id of its request for events; 0: it has none.
+    // Request id of its event subscription, or 0.
     std::uint64_t follows = 0;
   };
 
@@ -76,10 +76,11 @@ class ControlServer {
   void OnMessage(const std::shared_ptr<Client>& client,
                  std::span<const std::byte> data);
   void OnClosed(const std::shared_ptr<Client>& client);
-  // While a job moves as a whole it has two supervisors: the one that came last
-  // is to be asked. Null: there is none.
+  // Returns the newest supervisor of a front end, or nullptr. A job has two
+  // while it migrates as a whole.
   [[nodiscard]] const Client* SupervisorFor(pid_t front) const;
-  // Of adopted ones: that which traces `pid`, whoever is its parent by now.
+  // Returns the adopting supervisor that traces `pid`, whatever its current
+  // parent.
   [[nodiscard]] const Client* AdopterOf(pid_t pid) const;
   static void Send(Client& client, const wire::JobMessage& message);
 

@@ -19,8 +19,8 @@ using namespace std::chrono_literals;
 constexpr auto kLookAtSockets = 1s;
 constexpr int kPause = 5;
 
-// Makes it where it is missing, but not what it is in: that of a login session
-// comes with the next login. $SSI_CONTROL may be in any folder.
+// Creates the socket's directory but not its parent: a login session's
+// directory reappears at the next login. $SSI_CONTROL may be in any directory.
 Status MakeDirectoryOf(const std::string& socket) {
   std::string directory = socket.substr(0, socket.rfind('/'));
   (void)::mkdir(directory.c_str(), 0700);
@@ -74,7 +74,8 @@ Status ControlSockets::Make(Place& place) {
   return {};
 }
 
-// A path that another daemon has by now is left to it: until that ends.
+// A path that another daemon has taken over is left alone until that daemon
+// exits.
 void ControlSockets::Look() {
   for (auto& place : places_) {
     if (Stands(place) || place.pause-- > 0) {

@@ -1,3 +1,6 @@
+// Creates the daemon's listening Unix sockets, and recreates them if they are
+// deleted, as happens when systemd removes the runtime directory at the user's
+// last logout. Used by ControlServer.
 #ifndef SSI_NODE_CONTROL_CONTROL_SOCKETS_H_
 #define SSI_NODE_CONTROL_CONTROL_SOCKETS_H_
 
@@ -15,23 +18,21 @@
 
 namespace ssi {
 
-// The sockets at which this user's programs find the daemon: one in its runtime
-// folder, and one at the last of the ControlSocketPaths(), where those look
-// that know nothing of the login session in which it was started. What is
-// removed while it serves, as systemd removes the folder of a session at a
-// user's last logout, is made anew.
+// One socket is in the daemon's runtime directory. A second one, at the last of
+// ControlSocketPaths(), serves programs outside the login session that started
+// the daemon.
 //
 // Owner:   the control server.
-// Threads: the loop's.
+// Threads: event loop thread only.
 class ControlSockets {
  public:
   using OnConnection = std::function<void(UniqueFd)>;
 
-  // Fails where the socket at `path` cannot be had; the other one may be
-  // another daemon's.
+  // Fails if the socket at `path` cannot be created. The second path may belong
+  // to another daemon.
   static Result<std::unique_ptr<ControlSockets>> Listen(
       Loop& loop, const std::string& path, OnConnection on_connection);
-  // Takes the sockets away.
+  // Unlinks the sockets.
   ~ControlSockets();
   ControlSockets(const ControlSockets&) = delete;
   ControlSockets& operator=(const ControlSockets&) = delete;
@@ -42,10 +43,10 @@ class ControlSockets {
   struct Place {
     std::string path;
     std::unique_ptr<proto::Listener> listener;
-    // Of the socket's file, which somebody may have replaced.
+    // Identity of the socket file, to detect its replacement.
     dev_t device = 0;
     ino_t inode = 0;
-    int pause = 0;  // so many looks: somebody else has it, or it cannot be made
+    int pause = 0;  // polls to skip after failing to create the socket
   };
 
   ControlSockets(Loop& loop, OnConnection on_connection)

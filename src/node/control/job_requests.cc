@@ -41,7 +41,7 @@ void JobRequests::AskAll(const wire::Request& request, wire::Response response,
       Gathering{std::move(response), jobs.size(), std::move(respond)});
   for (const auto& job : jobs) {
     jobs_.AskJob(job, request, [gathering](Result<wire::Response> answer) {
-      // One of an earlier release may not know the request.
+      // A supervisor from an earlier release may not know the request.
       if (answer && answer->error().empty()) {
         answer->clear_id();
         gathering->response.MergeFrom(*answer);
@@ -59,7 +59,8 @@ void JobRequests::List(const wire::ProcessesRequest& wanted, Respond respond) {
   hosts_.List(*guests.mutable_processes());
   wire::Request request;
   request.mutable_processes()->set_stats(wanted.stats());
-  // All in one message; half of it is for what every process has.
+  // The result must fit into one frame. Half is reserved for the basic fields
+  // of every process.
   request.mutable_processes()->set_most_bytes(
       proto::kMaxFrame / 2 / std::max<std::size_t>(1, jobs_.jobs().size()));
   AskAll(request, std::move(guests),
@@ -77,9 +78,9 @@ void JobRequests::ListJobs(Respond respond) {
   AskAll(request, std::move(none), std::move(respond));
 }
 
-// An ssirun that was just started (`ssirun CMD & ssictl migrate $! n2`) may
-// still have to say that it is there, or even to be executed. Another program
-// that has got as far as to wait or to compute will not become one.
+// Returns whether `pid` may be an ssirun that has yet to register or even to
+// exec (`ssirun CMD & ssictl migrate $! n2`). Another program that is already
+// sleeping or using CPU time will not become one.
 bool JobRequests::IsNew(std::int32_t pid) const {
   using namespace std::chrono_literals;
   auto stat = StatFields::Read(HostPid{pid});

@@ -1,3 +1,6 @@
+// Routes requests about processes to the home supervisor of their job, and
+// merges listings from all jobs and guests. The daemon calls it on behalf of
+// users, programs and the balancer.
 #ifndef SSI_NODE_CONTROL_JOB_REQUESTS_H_
 #define SSI_NODE_CONTROL_JOB_REQUESTS_H_
 
@@ -15,16 +18,13 @@
 
 namespace ssi {
 
-// `code`: as errno(3) has them, for programs.
+// `code` is an errno(3) value for programmatic clients.
 wire::Response ErrorResponse(const std::string& error, int code = 0);
-// For who names a process that no job here has.
+// Returns the error for a pid that belongs to no job of this node.
 wire::Response NoSuchProcess(std::int32_t pid);
 
-// What people, programs and the balancer ask of the processes of this node's
-// jobs.
-//
 // Owner:   the daemon.
-// Threads: the loop's.
+// Threads: event loop thread only.
 class JobRequests {
  public:
   using Respond = std::function<void(wire::Response)>;
@@ -38,15 +38,16 @@ class JobRequests {
         guests_(guests),
         hosts_(hosts) {}
 
-  // The processes of all jobs, the guests, and the jobs that are here whole.
+  // Lists the processes of all jobs, the guests, and the whole jobs hosted
+  // here.
   void List(const wire::ProcessesRequest& wanted, Respond respond);
   void ListJobs(Respond respond);
-  // Passes a request on to the job of a process; an ssirun is of its job, too.
-  // Where there is none it is for adoptions.h.
+  // Forwards a request to the job of `pid`, which may also be the job's ssirun.
+  // A process without a job is left to Adoptions.
   void Ask(std::int32_t pid, const wire::Request& request, Respond respond);
 
  private:
-  // Asks all jobs, and adds what they answer to `response`.
+  // Sends `request` to all jobs and merges their answers into `response`.
   void AskAll(const wire::Request& request, wire::Response response,
               Respond respond);
   [[nodiscard]] bool IsNew(std::int32_t pid) const;

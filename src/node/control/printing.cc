@@ -22,7 +22,7 @@ namespace {
 
 using Row = std::vector<std::string>;
 
-// Columns as wide as their longest cell, the last one as it comes.
+// Pads each column but the last to its widest cell.
 std::string Table(const std::vector<Row>& rows) {
   std::vector<std::size_t> widths;
   for (const auto& row : rows) {
@@ -56,7 +56,7 @@ std::string ClockTime(double seconds) {
 
 const std::string kHead = "    ";
 
-// Of a process, a job or a batch.
+// Returns the display name of a process, job or batch.
 template <typename Listed>
 std::string NameOf(const Listed& listed, Names names) {
   return names == Names::kOfThisNode
@@ -64,7 +64,7 @@ std::string NameOf(const Listed& listed, Names names) {
              : fmt::format("{}@{}", listed.pid(), listed.home());
 }
 
-// Empty where none runs.
+// Returns an empty string if there are no batches.
 std::string BatchesTable(const wire::JobsResponse& jobs, Names names) {
   if (jobs.batches().empty()) {
     return "";
@@ -238,7 +238,7 @@ std::string JobsTable(const wire::JobsResponse& jobs, Names names) {
   std::vector<Row> rows = {{"PID", "HOME", "WHERE", "PROCESSES", "AWAY",
                             "SINCE", "CHECKPOINT", "COMMAND"}};
   std::string advice;
-  // Milliseconds say nothing here.
+  // Omit the milliseconds.
   auto time = [](double at) {
     return ClockTime(at).substr(0, 19);
   };
@@ -316,7 +316,7 @@ std::string CostsText(const wire::Decision& decision) {
   return text;
 }
 
-// What speaks against some nodes; what speaks against all has been said.
+// Formats the per-node obstacles. The caller prints those common to all nodes.
 std::string PlacesText(const wire::WhyResponse& why) {
   std::string closed;
   std::map<std::string, std::string> noted;  // the nodes of each note

@@ -1,4 +1,5 @@
-// What ssictl prints for people, and as JSON.
+// Formats the daemon's responses as tables, text and JSON. Used by ssictl,
+// ssimon, the control tree of src/mfs and MoveLines.
 #ifndef SSI_NODE_CONTROL_PRINTING_H_
 #define SSI_NODE_CONTROL_PRINTING_H_
 
@@ -11,22 +12,22 @@
 
 namespace ssi {
 
-// Every field, also those that are empty, with the names of the .proto files.
+// Prints all fields, including empty ones, under their .proto names.
 std::string AsJson(const google::protobuf::Message& message);
 // The same on one line.
 std::string AsJsonLine(const google::protobuf::Message& message);
 
 std::string NodesTable(const wire::NodesResponse& nodes);
-// A line for each.
+// One line per event.
 std::string EventsText(const wire::EventsResponse& events);
-// Among those of all nodes a process is called PID@HOME.
+// In cluster-wide listings, a process is named PID@HOME.
 enum class Names : std::uint8_t { kOfThisNode, kOfAllNodes };
 std::string ProcessesTable(const wire::ProcessesResponse& processes,
                            Names names);
-// A paragraph for each.
+// One paragraph per process.
 std::string ProcessesText(const wire::ProcessesResponse& processes,
                           Names names);
-// And of the batches.
+// Includes the table of batches.
 std::string JobsTable(const wire::JobsResponse& jobs, Names names);
 std::string WhyText(const wire::WhyResponse& why);
 

@@ -15,12 +15,12 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr Nanos kLookEvery = 100ms;
-// A guest whose image was still on its way here has not heard the first word.
+// Repeat the request, because a guest that was still in transit missed it.
 constexpr int kLooksToAskAgain = 10;
-// An attempt may have let a process stand still for long: what has not come is
-// asked less and less often, up to once a minute.
+// A failed attempt may cause a long downtime, so retries back off to once a
+// minute.
 constexpr int kLongestPause = 600;
-// The others are told by options, or by what the node does.
+// Switches that the user can set. The others follow from options or node state.
 constexpr std::uint32_t kOfPeople = balancer::kStay | balancer::kLocalStay |
                                     balancer::kQuiet | balancer::kNoGuests |
                                     balancer::kAdopt;
@@ -120,7 +120,7 @@ std::string Steering::Describe(const wire::ProcessStatus& process) const {
 
 void Steering::OnProcess(const wire::ProcessStatus& process) {
   bool away = process.guest() || process.state() != "home";
-  // One that has come home for a call would go back after it.
+  // A process that is at home only for a syscall would leave again afterwards.
   bool may_go =
       !process.guest() && process.hops() > 0 && !stay_.contains(process.pid());
   bool send = false;
@@ -211,7 +211,7 @@ void Steering::Tell(Departure& departure, bool more) {
   departure.respond(std::move(response));
 }
 
-// Leaves with what has gone by now.
+// Leaves the cluster without waiting for the remaining processes.
 void Steering::GiveUp() {
   for (auto& departure : departures_) {
     for (const auto& [key, text] : departure.left) {

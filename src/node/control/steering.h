@@ -1,3 +1,7 @@
+// Carries out the user's commands to a node: setting policy switches, recalling
+// its remote processes (bring), evicting its guests (expel), or both before
+// shutdown (leave). The daemon calls it for ssictl requests and termination
+// signals.
 #ifndef SSI_NODE_CONTROL_STEERING_H_
 #define SSI_NODE_CONTROL_STEERING_H_
 
@@ -15,54 +19,53 @@
 
 namespace ssi {
 
-// What a person has this node do: its switches, and sending home at once its
-// own processes that are away (bring), its guests (expel), or both before it
-// ends (leave). Whatever does not go is asked again until it does, or until the
-// switch that goes with it is turned off.
+// Migrations are retried until they succeed or the command's switch is turned
+// off.
 //
 // Owner:   the daemon.
-// Threads: the loop's.
+// Threads: event loop thread only.
 class Steering {
  public:
   using Respond = std::function<void(wire::Response)>;
   struct Hooks {
-    // Of this node's jobs, and its guests.
+    // Lists the processes of this node's jobs, and its guests.
     std::function<void(Respond)> processes;
     std::function<void(const wire::MoveRequest&, Respond)> move;
     std::function<void(const std::string& reason)> ask_guests_to_leave;
-    // Since then it is known who they are.
+    // Returns whether the guest list has been refreshed since
+    // ask_guests_to_leave.
     std::function<bool()> knows_guests;
-    // The others are to know that it is about to leave.
+    // Announces to the other nodes that this one is about to leave.
     std::function<void()> leaving;
     std::function<void()> left;
   };
 
-  // `switches`: balancer/switches.h, as its options say.
+  // `switches` is the initial mask (balancer/switches.h) from the options.
   Steering(Loop& loop, Hooks hooks, std::uint32_t switches);
 
   [[nodiscard]] std::uint32_t switches() const { return switches_; }
   [[nodiscard]] bool leaving() const;
 
   void Set(const wire::SwitchesRequest& request, const Respond& respond);
-  // These tell, with `more`, of each process that has gone.
+  // These report progress in responses that have `more` set.
   void Bring(Respond respond);
   void Expel(Respond respond);
-  // What has not gone when `limit` has passed is named, and left behind.
+  // Processes that have not migrated within `limit` are reported and abandoned.
   void Leave(std::chrono::nanoseconds limit, Respond respond);
 
  private:
-  // A process by its home and its number there.
+  // Home node and pid at home.
   using Key = std::pair<std::string, std::int32_t>;
   struct Departure {
-    std::uint32_t needs = 0;  // ends without these switches
+    std::uint32_t needs = 0;  // cancelled if these switches are cleared
     bool own = false;
     bool guests = false;
     Respond respond{};
-    std::map<Key, std::string> left{};  // to go yet, in words
+    std::map<Key, std::string> left{};  // remaining, with descriptions
     std::set<Key> all{};
     std::size_t told = 0;
     bool looked = false;
-    bool waits = false;  // for an answer of one that may be on its way out
+    bool waits = false;  // for a reply from a process that may be leaving
   };
 
   void Begin(Departure departure);
@@ -78,13 +81,13 @@ class Steering {
   std::uint32_t switches_;
   std::list<Departure> departures_;
   bool looking_ = false;
-  // Own processes that have been told to come and have not answered, those that
-  // are here to stay, and why others have not come.
+  // This node's processes with a pending request to return, those that are home
+  // for good, and the reasons why others have not returned.
   std::set<std::int32_t> asked_;
   std::set<std::int32_t> stay_;
   struct Refusal {
     std::string why;
-    int pause = 1;  // so many looks until it is asked again
+    int pause = 1;  // polls until the next retry
     int left = 0;
   };
   std::map<std::int32_t, Refusal> refusals_;

@@ -15,7 +15,7 @@ double BusyCpus::Look() {
   std::uint64_t all = 0;
   std::size_t cpus = 0;
   std::string line;
-  std::getline(lines, line);  // of all together
+  std::getline(lines, line);  // skip the total
   while (std::getline(lines, line) && line.starts_with("cpu")) {
     std::istringstream words(line.substr(3));
     unsigned cpu = 0;
@@ -32,7 +32,7 @@ double BusyCpus::Look() {
   }
   auto passed = static_cast<double>(all - std::exchange(all_, all));
   auto idled = static_cast<double>(idle - std::exchange(idle_, idle));
-  // iowait may go back.
+  // iowait can decrease.
   bool known = passed > 0 && passed < static_cast<double>(all) && idled >= 0 &&
                idled <= passed;
   return known ? static_cast<double>(cpus) * (1 - idled / passed) : 0;

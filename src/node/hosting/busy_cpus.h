@@ -1,3 +1,6 @@
+// Measures how many CPUs of a set are busy, from /proc/stat (proc(5)). This
+// takes one short read, however many processes there are. LoadMeter uses it
+// when it does not scan all threads.
 #ifndef SSI_NODE_HOSTING_BUSY_CPUS_H_
 #define SSI_NODE_HOSTING_BUSY_CPUS_H_
 
@@ -6,19 +9,17 @@
 
 namespace ssi {
 
-// How many of some CPUs compute, from /proc/stat (proc(5)): one short file,
-// whatever runs on the machine.
 class BusyCpus {
  public:
-  // Empty: all.
+  // An empty set means all CPUs.
   explicit BusyCpus(std::set<unsigned> cpus) : cpus_(std::move(cpus)) {}
 
-  // On average since the last look; 0 at the first one.
+  // Returns the average since the last call, or 0 on the first call.
   double Look();
 
  private:
   std::set<unsigned> cpus_;
-  std::uint64_t idle_ = 0;  // ticks so far, as is the next
+  std::uint64_t idle_ = 0;  // cumulative ticks, like all_
   std::uint64_t all_ = 0;
 };
 

@@ -12,9 +12,9 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr Nanos kLookForGuestsEvery = 100ms;
-// One whose image was still on its way here has not heard the first word.
+// Repeat the request, because a guest that was still in transit missed it.
 constexpr int kLooksToAskGuestsAgain = 20;
-// Guests may still come until the node has looked at its switches (hosting.cc).
+// Guests can still arrive until Hosting next reads the switches (hosting.cc).
 constexpr int kLeastLooks = 8;
 
 void LogJob(const wire::JobStatus& job) {
@@ -51,7 +51,7 @@ void EndingSoon::Begin(Respond respond) {
   hooks_.take_no_more_guests();
   looks_ = 0;
   looks_for_guests_ = true;
-  // One more than there are jobs, until all of them are asked.
+  // Hold an extra count until all jobs have been asked.
   being_saved_ = 1;
   Save();
   LookForGuests();
@@ -62,7 +62,7 @@ void EndingSoon::Save() {
     for (const auto& job : response.jobs().jobs()) {
       if (job.home() == node_ && !job.checkpoints().folder().empty()) {
         ++being_saved_;
-        // What came of it is what the job says of itself afterwards.
+        // The job's status reports the outcome later.
         hooks_.save(job.pid(), [this](const auto&) { OnSaved(); });
       }
     }

@@ -1,3 +1,6 @@
+// Handles a preemption notice, such as a batch system's warning that the
+// allocation is about to expire: sends guests home and checkpoints this node's
+// jobs. The daemon triggers it on SIGUSR1, SIGUSR2 or a request from ssictl.
 #ifndef SSI_NODE_HOSTING_ENDING_SOON_H_
 #define SSI_NODE_HOSTING_ENDING_SOON_H_
 
@@ -12,38 +15,38 @@
 
 namespace ssi {
 
-// What this node does when its machine will soon be taken away, as a batch
-// system warns its jobs: guests go home, and its own jobs that have checkpoints
-// are saved now. Nothing is ended: what has time enough may come to its end.
+// Only jobs that have checkpoints enabled are saved. Nothing is killed, so a
+// job may still finish in the remaining time.
 //
 // Owner:   the daemon.
-// Threads: the loop's.
+// Threads: event loop thread only.
 class EndingSoon {
  public:
   using Respond = std::function<void(wire::Response)>;
   struct Hooks {
     std::function<void()> take_no_more_guests;
-    // But those of these homes.
+    // Guests from `homes` are exempt.
     std::function<void(const std::string& reason,
                        const std::vector<std::string>& homes)>
         ask_guests_to_leave;
-    // Since then it is known who they are.
+    // Returns whether the guest list has been refreshed since
+    // ask_guests_to_leave.
     std::function<bool()> knows_guests;
-    // Of this node's jobs, and its guests.
+    // Lists the processes of this node's jobs, and its guests.
     std::function<void(Respond)> processes;
     std::function<void(Respond)> jobs;
     std::function<void(std::int32_t pid, Respond)> save;
   };
 
-  // `homes`: the nodes that end together with this one, as one job of a batch
-  // system. Their guests stay: they would find no more time at home, and less
-  // room.
-  // `limit`: for guests to go home.
+  // `homes` are the nodes that terminate together with this one, as part of the
+  // same batch job. Their guests remain here: at home they would have no more
+  // time and less capacity. `limit` is the time allowed for the other guests to
+  // leave.
   EndingSoon(Loop& loop, std::string node, std::vector<std::string> homes,
              Hooks hooks, Nanos limit = std::chrono::seconds(30));
 
-  // Answers with the node's jobs, as they are saved then, and the guests that
-  // have not gone. Who asks while that is under way hears of the same.
+  // Responds, when done, with the checkpoint status of this node's jobs and the
+  // guests that have not left. Calls made meanwhile get the same response.
   void Begin(Respond respond);
 
  private:
@@ -63,7 +66,7 @@ class EndingSoon {
   int most_looks_;
   int looks_ = 0;
   bool looks_for_guests_ = false;
-  std::vector<wire::ProcessStatus> guests_;  // that are to go yet
+  std::vector<wire::ProcessStatus> guests_;  // still to leave
   Timer timer_;
 };
 

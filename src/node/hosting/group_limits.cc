@@ -10,7 +10,7 @@ namespace ssi {
 
 namespace {
 
-// The first number of a file; nothing for "max", for -1 or without the file.
+// Returns the first number in a file; nullopt for "max", -1 or a missing file.
 std::optional<std::uint64_t> FirstNumber(const std::string& path) {
   auto text = ReadFile(path);
   return text ? ParseNumber<std::uint64_t>(
@@ -36,10 +36,10 @@ void Tighten(std::optional<T>& limit, T value) {
   limit = limit ? std::min(*limit, value) : value;
 }
 
-// What the page cache could give back counts as free.
+// Reclaimable page cache counts as free.
 void TightenMemory(GroupLimits& limits, std::optional<std::uint64_t> most,
                    std::optional<std::uint64_t> used, std::uint64_t cached) {
-  // Version 1 says "none" by a number that no machine has.
+  // cgroup v1 represents "no limit" by a huge number.
   constexpr std::uint64_t kNone = std::uint64_t{1} << 60;
   if (!most || *most >= kNone) {
     return;
@@ -77,10 +77,10 @@ void ReadMemoryVersion1(const std::string& directory, GroupLimits& limits) {
                 StatIn(directory + "/memory.stat", "total_inactive_file"));
 }
 
-// `directory` below `root` and all that it is in.
+// Calls `read` for `path` below `root`, and for each of its ancestors.
 void EachLevel(const std::string& root, std::string path,
                const std::function<void(const std::string&)>& read) {
-  // Seen from inside a namespace, groups outside have names with "..".
+  // In a cgroup namespace, the paths of outside cgroups contain "..".
   if (path.find("..") != std::string::npos) {
     path = "/";
   }

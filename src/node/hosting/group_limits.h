@@ -1,5 +1,6 @@
-// What the control groups of this process, versions 1 and 2, leave it of the
-// machine, and what the kernel says of waiting (PSI).
+// Reads the CPU and memory limits of this process's cgroups (v1 and v2), and
+// pressure stall information (PSI). The daemon and `ssictl up` use them to
+// determine a node's capacity.
 #ifndef SSI_NODE_HOSTING_GROUP_LIMITS_H_
 #define SSI_NODE_HOSTING_GROUP_LIMITS_H_
 
@@ -10,22 +11,23 @@
 namespace ssi {
 
 struct GroupLimits {
-  std::optional<double> cpus;  // that it may use at once
+  std::optional<double> cpus;  // CPU quota, in CPUs
   std::optional<std::uint64_t> memory;
   std::optional<std::uint64_t> memory_free;
 };
 
-// The tightest of its groups and of those that these are in. `groups`: text of
-// /proc/self/cgroup; `root`: where the hierarchies are mounted.
+// Returns the tightest limits among the cgroups and their ancestors. `groups`
+// is the content of /proc/self/cgroup; `root` is where the hierarchies are
+// mounted.
 GroupLimits LimitsOfGroups(const std::string& groups,
                            const std::string& root = "/sys/fs/cgroup");
 GroupLimits OwnGroupLimits();
 
-// Part of the last ten seconds that something had to wait for it, "cpu" or
-// "memory": of the machine or, where that is more, of the own group. 0 where
-// the kernel does not say.
+// Returns the fraction of the last ten seconds in which some task stalled on
+// `resource` ("cpu" or "memory"): the maximum over the machine and this cgroup.
+// Returns 0 without PSI.
 double PressureOf(const std::string& resource);
-// The same from the text of a pressure file (Documentation/accounting/psi.rst).
+// Parses that value from a pressure file (Documentation/accounting/psi.rst).
 double ParsePressure(const std::string& text);
 
 }  // namespace ssi

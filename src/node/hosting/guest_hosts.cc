@@ -17,12 +17,13 @@ namespace ssi {
 
 namespace {
 using namespace std::chrono_literals;
-// The next reserve is started when the job that took the last one has come, and
-// no longer needs the CPU for that; or after so long, if none comes.
+// The next spare starts once the job that took the last one has arrived, so as
+// not to compete with it for the CPU, or after kReserveDelay if nothing
+// arrives.
 constexpr Nanos kReserveDelay = 500ms;
 constexpr Nanos kArrivalTime = 15ms;
 
-// "it is full" of node n2: "n2 is full".
+// Turns "it is full" into "n2 is full".
 std::string Sentence(const std::string& node, const std::string& why) {
   return why.starts_with("it ") ? node + why.substr(2) : node + ": " + why;
 }
@@ -73,7 +74,7 @@ Result<std::shared_ptr<GuestHosts::Host>> GuestHosts::Start() {
           OnMessage(found, data);
         }
       },
-      [] {});  // its end is seen when it is reaped
+      [] {});  // its exit is detected in Reap()
   return host;
 }
 
@@ -105,7 +106,7 @@ Result<std::shared_ptr<GuestHosts::Host>> GuestHosts::HostOf(
   return host;
 }
 
-// Also later, when it is to take no more guests, or again.
+// Also resent whenever the node closes or reopens to guests.
 void GuestHosts::SetUp(const Host& host) {
   wire::GuestMessage message;
   auto& setup = *message.mutable_setup();
@@ -176,7 +177,7 @@ void GuestHosts::Connect(proto::Greeted greeted) {
   std::string id = TextOf(greeted.preamble.session);
   auto found = sessions_.find(id);
   auto host = found == sessions_.end() ? nullptr : found->second.lock();
-  // What comes after the answer waits in the socket for whom it goes to.
+  // Data that follows the answer waits in the socket for the supervisor.
   auto answered = proto::SendAnswer(
       greeted.socket.get(),
       host ? proto::Verdict::kOk : proto::Verdict::kUnknownSession);
@@ -206,7 +207,7 @@ void GuestHosts::OnMessage(const std::shared_ptr<Host>& host,
   } else if (message.has_ended()) {
     sessions_.erase(message.ended().session());
     host->needs.clear();
-    // It stays for a while, with the files that it has, if its job comes back.
+    // Keep the supervisor and its files for a while, in case the job returns.
     if (--host->remote_jobs == 0 && !hooks_.is_up(host->home)) {
       Retire(host);
     }
@@ -220,9 +221,9 @@ void GuestHosts::OnList(Host& host, wire::ProcessesResponse processes) {
   }
 }
 
-// Nothing of its job is here any more. It ends when its socket is closed, which
-// is after this callback of that socket; a session that is asked for meanwhile
-// gets another one.
+// Drops a supervisor that is no longer needed. It exits when its socket is
+// closed, which is deferred because this may run in that socket's callback. A
+// session requested meanwhile gets a new supervisor.
 void GuestHosts::Retire(std::shared_ptr<Host> host) {
   std::erase(hosts_, host);
   loop_.Post([host = std::move(host)] { host->socket.reset(); });

@@ -1,3 +1,6 @@
+// Starts and controls this node's guest supervisors, one per job with processes
+// here. Admits guests and hands their connections to the supervisors over Unix
+// sockets. Used by the daemon, Hosting and JobRequests.
 #ifndef SSI_NODE_HOSTING_GUEST_HOSTS_H_
 #define SSI_NODE_HOSTING_GUEST_HOSTS_H_
 
@@ -20,17 +23,16 @@
 
 namespace ssi {
 
-// The guest supervisors of this node: one for each job that has a process
-// here, and one in reserve that is started already.
+// One spare supervisor is started in advance.
 //
 // Owner:   the daemon.
-// Threads: the loop's.
+// Threads: event loop thread only.
 class GuestHosts {
  public:
   struct Hooks {
     // Whether a node of the cluster can be reached.
     std::function<bool(const std::string& node)> is_up;
-    // One more wants to come: SetLimits is to be called now.
+    // Called before each admission; must call SetLimits().
     std::function<void()> look_at_limits;
   };
   GuestHosts(Loop& loop, const Clock& clock, const DaemonOptions& options,
@@ -41,41 +43,42 @@ class GuestHosts {
   GuestHosts(GuestHosts&&) = delete;
   GuestHosts& operator=(GuestHosts&&) = delete;
 
-  // Starts the one in reserve.
+  // Starts the spare supervisor.
   void Prepare();
-  // A camp for a job, of which this process is to come first, or why this node
-  // has none for it.
+  // Opens a remote job for the first process of a job. Fails if this node
+  // refuses the process.
   Result<wire::SessionOpened> Open(const wire::OpenSession& request);
-  // A greeted connection of a session: is answered, and goes to its host.
+  // Answers a connection's preamble and passes the connection to its session's
+  // supervisor.
   void Connect(proto::Greeted greeted);
-  // Its home supervisor is gone: nothing of it may go on here.
+  // Terminates everything of a job whose home supervisor is gone.
   void EndJob(const std::string& job);
-  // Nor can its daemon tell any more when its jobs end: of those that have
-  // nothing here now nothing is kept.
+  // Retires the idle supervisors of the jobs from `node`, whose daemon can no
+  // longer report when they exit.
   void OnNodeDown(const std::string& node);
-  // After SIGCHLD.
+  // Call after SIGCHLD.
   void Reap();
-  // Asks all guests to go home, but those of the homes `but_of`.
+  // Asks all guests to return home, except those from the nodes in `but_of`.
   void AskToLeave(const std::string& reason,
                   const std::vector<std::string>& but_of = {});
-  // Whether List has all of those that were asked.
+  // Returns whether List() includes all guests that were asked to leave.
   [[nodiscard]] bool KnowsAsked() const;
 
-  // From now on; while it is closed, those that are here may stay.
+  // Sets the limits for new guests. Closing the node evicts no guest.
   void SetLimits(balancer::GuestLimits limits);
-  // The one that has most memory.
+  // Asks the guest with the most memory to return home.
   void AskLargestToLeave(const std::string& reason);
-  // They stand still, or go on.
+  // Stops or resumes all guests.
   void Freeze(bool frozen);
 
   [[nodiscard]] unsigned guests() const;
-  // Of the jobs that have or had guests here.
+  // Number of home nodes of the jobs that have or had guests here.
   [[nodiscard]] std::size_t homes() const;
-  // Of all guests, as last reported.
+  // Total memory of all guests, as last reported.
   [[nodiscard]] std::uint64_t memory() const;
-  // What they are said to need yet.
+  // Memory that guests have declared but not yet used.
   [[nodiscard]] std::uint64_t promised() const;
-  // What is on its way here.
+  // Reservations for the guests in transit.
   [[nodiscard]] balancer::Arrivals& arrivals() { return arrivals_; }
   void List(wire::ProcessesResponse& list) const;
 
@@ -83,13 +86,13 @@ class GuestHosts {
   struct Host {
     pid_t pid = -1;
     std::unique_ptr<MessageSocket> socket;
-    std::string job;   // empty: in reserve
+    std::string job;   // empty for the spare
     std::string home;  // of the job
     wire::ProcessesResponse processes;
-    unsigned remote_jobs = 0;  // more than one while an old one ends
-    // What its processes will need of memory, as their user says.
+    unsigned remote_jobs = 0;  // more than one while an old one closes
+    // Declared memory requirements, by pid.
     std::map<std::int32_t, std::uint64_t> needs;
-    bool asked = false;  // to leave, and has not said yet who is here
+    bool asked = false;  // asked to leave; its process list is pending
     double grace_seconds = 0;
   };
   Result<std::shared_ptr<Host>> Start();

@@ -22,10 +22,10 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr Nanos kEvery = 500ms;
-// Guests that were asked to go are asked again, in case that it failed.
+// Interval for repeating an eviction request, in case it failed.
 constexpr Nanos kAskAgain = 2s;
-// Of the memory for guests, what must be left: else the largest one goes. Its
-// home is to see it coming earlier (balancer/policy.h).
+// If less than this fraction of the memory for guests is free, the largest
+// guest is evicted. Its home node should react earlier (balancer/policy.h).
 constexpr double kLeastFree = 0.05;
 
 std::uint64_t MemoryOf(const std::vector<pid_t>& heads) {
@@ -42,7 +42,7 @@ std::uint64_t MemoryOf(const std::vector<pid_t>& heads) {
   return sum;
 }
 
-// Empty: all of the machine, which costs less.
+// Returns an empty list for the whole machine, which is cheaper to measure.
 std::vector<unsigned> CpusToWatch(const DaemonOptions& options) {
   auto cpus = options.cpus.empty() ? AllowedCpus() : options.cpus;
   bool all = static_cast<long>(cpus.size()) >= ::sysconf(_SC_NPROCESSORS_ONLN);
@@ -65,7 +65,7 @@ Hosting::Hosting(Loop& loop, const Clock& clock, const DaemonOptions& options,
       memory_total_(MemoryTotal(options)) {
   auto limits = OwnGroupLimits();
   if (limits.cpus && *limits.cpus < cpus_) {
-    // It has all of its CPUs, but not all the time: they are slower ones.
+    // Model a CPU quota as slower CPUs, not as fewer.
     speed_ *= *limits.cpus / cpus_;
   }
   Look();
@@ -87,7 +87,7 @@ void Hosting::ReadMemory() {
     memory_pressure_ = PressureOf("memory");
     return;
   }
-  // Of a node that is a part of a machine, what its own processes use counts.
+  // For a node that is part of a machine, only its own processes count.
   const std::uint64_t used = guests_.memory() + MemoryOf(hooks_.heads());
   memory_free_ = memory_total_ - std::min(used, memory_total_);
 }
@@ -115,14 +115,14 @@ void Hosting::Look() {
   KeepMemory();
 }
 
-// Free, and not meant for a process that is here and has not got it yet.
+// Returns the free memory that is not reserved for processes already here.
 std::uint64_t Hosting::MemoryLeft() const {
   return memory_free_ -
          std::min(memory_free_, hooks_.promised() + guests_.promised());
 }
 
 void Hosting::SetLimits() {
-  // Of a full one it is told how many it has.
+  // Excludes kFull: Arrivals refuses with a message that has the guest count.
   constexpr std::uint32_t kClosed = balancer::kNoGuests | balancer::kOwner |
                                     balancer::kHours | balancer::kLeaving;
   balancer::GuestLimits limits;
@@ -130,7 +130,7 @@ void Hosting::SetLimits() {
   limits.most_guests = most_guests_;
   limits.memory_left = MemoryLeft();
   if (std::uint64_t most = options_.guest_memory; most != 0) {
-    most -= most / 10;  // what KeepMemory sends home must not come back at once
+    most -= most / 10;  // keeps evicted guests from returning at once
     limits.memory_left =
         std::min(MemoryLeft(), most - std::min(guests_.memory(), most));
   }
@@ -141,8 +141,8 @@ void Hosting::SetLimits() {
   guests_.SetLimits(limits);
 }
 
-// The nodes of a batch job end together. Its system may count left pages as
-// used, and end the job for them.
+// `ends_with` indicates a batch job. The batch system may count retained pages
+// as used and kill the job for them.
 bool Hosting::HasSpareMemory() const {
   return options_.ends_with.empty() && MemoryLeft() > memory_total_ / 4;
 }

@@ -1,3 +1,6 @@
+// The node's policy as a host. Measures its load twice a second, enforces the
+// limits on guests, and evicts or freezes them when the owner needs the node.
+// The daemon advertises the resulting load to the cluster.
 #ifndef SSI_NODE_HOSTING_HOSTING_H_
 #define SSI_NODE_HOSTING_HOSTING_H_
 
@@ -17,25 +20,23 @@
 
 namespace ssi {
 
-// What this node is to the others: measures its load twice a second, has guests
-// keep to its limits, and puts its owner before them.
-//
-// The load: threads that compute or wait for a CPU, those of them that are the
-// owner's, memory, and what control groups leave.
+// The load comprises the runnable threads, the owner's share of them, and
+// memory, within the cgroup limits.
 //
 // Owner:   the daemon.
-// Threads: the loop's.
+// Threads: event loop thread only.
 class Hosting {
  public:
   struct Hooks {
-    // Whether anybody balances by this node's load: looking at each thread of
-    // the machine costs.
+    // Returns whether any balancer uses this node's load. Scanning every thread
+    // of the machine is expensive.
     std::function<bool()> wanted;
-    // Of this node's jobs: home supervisors, and what was adopted.
+    // Returns the roots of this node's jobs: home supervisors and adopted
+    // processes.
     std::function<std::vector<pid_t>()> heads;
-    // What persons let the balancers do: bits of balancer/switches.h.
+    // Returns the user's settings for the balancers (balancer/switches.h).
     std::function<std::uint32_t()> switches;
-    // Memory that this node's own jobs will need here yet.
+    // Returns the memory that this node's jobs have declared but not yet used.
     std::function<std::uint64_t()> promised;
   };
 
@@ -43,9 +44,10 @@ class Hosting {
           GuestHosts& guests, Hooks hooks);
 
   [[nodiscard]] wire::NodeLoad Load();
-  // Tells the guests' hosts what holds now.
+  // Passes the current limits to GuestHosts.
   void SetLimits();
-  // Whether processes that leave may leave pages here (process/memory/retained_pages.h).
+  // Returns whether departing processes may retain pages here
+  // (process/memory/retained_pages.h).
   [[nodiscard]] bool HasSpareMemory() const;
 
  private:
@@ -70,8 +72,8 @@ class Hosting {
   std::uint64_t memory_free_ = 0;
   double cpu_pressure_ = 0;
   double memory_pressure_ = 0;
-  unsigned most_guests_ = 0;  // by the options and the owner; 0: no limit
-  Nanos asked_{};             // guests to go, last
+  unsigned most_guests_ = 0;  // from options and owner load; 0: no limit
+  Nanos asked_{};             // time of the last eviction request
   bool frozen_ = false;
 };
 

@@ -1,3 +1,5 @@
+// The daily time window in which a node accepts guests. Parsed from ssid's
+// options and enforced by Hosting.
 #ifndef SSI_NODE_HOSTING_HOURS_H_
 #define SSI_NODE_HOSTING_HOURS_H_
 
@@ -9,19 +11,19 @@
 
 namespace ssi {
 
-// Hours of the day: from the start of the first to the start of the last, over
-// midnight where that is smaller. 0 and 24: always.
+// The interval [from, to) in hours, wrapping around midnight if to < from. 0 to
+// 24 means always.
 struct Hours {
   int from = 0;
   int to = 24;
 };
 
-// "18-8". kInvalid for anything else.
+// Parses a range such as "18-8". Fails with kInvalid if it is malformed.
 Result<Hours> ParseHours(const std::string& text);
-// Whether `real` is in them, by the local time of day.
+// Returns whether `real`, as local time, is in the window.
 bool Within(const Hours& hours, Nanos real);
-// From within them until their end, if the clocks are not changed meanwhile.
-// Nothing: they have none.
+// Returns the time from `real`, which is in the window, to its end, ignoring
+// clock changes. Returns nullopt if the window never ends.
 std::optional<Nanos> LeftOf(const Hours& hours, Nanos real);
 
 }  // namespace ssi

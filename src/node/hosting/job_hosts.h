@@ -1,3 +1,6 @@
+// Starts and tracks this node's job host processes (relay/job_host.h): one for
+// each whole job that runs here or is returning home to this node. Used by the
+// daemon and JobRequests.
 #ifndef SSI_NODE_HOSTING_JOB_HOSTS_H_
 #define SSI_NODE_HOSTING_JOB_HOSTS_H_
 
@@ -13,11 +16,8 @@
 
 namespace ssi {
 
-// The job hosts of this node (src/relay): one for each job that is here as a
-// whole, or on its way home to here.
-//
 // Owner:   the daemon.
-// Threads: the loop's.
+// Threads: event loop thread only.
 class JobHosts {
  public:
   JobHosts(Loop& loop, const DaemonOptions& options)
@@ -30,15 +30,15 @@ class JobHosts {
   JobHosts(JobHosts&&) = delete;
   JobHosts& operator=(JobHosts&&) = delete;
 
-  // Starts one. Whether the node may have the job is decided before.
+  // Starts a job host. The caller has already admitted the job.
   Result<wire::SessionOpened> Open(const wire::OpenSession& request);
   [[nodiscard]] SessionHosts& hosts() { return hosts_; }
-  // Its home has ended it.
+  // Called when the home node reports that the job has exited.
   void EndJob(const std::string& job);
-  // Asks all jobs to go home, but those of the homes `but_of`.
+  // Asks all jobs to return home, except those from the nodes in `but_of`.
   void AskToLeave(const std::string& reason,
                   const std::vector<std::string>& but_of = {});
-  // A line for each job that is away from its home here.
+  // Adds an entry for each job from another home node.
   void List(wire::ProcessesResponse& list) const;
 
  private:

@@ -35,7 +35,7 @@ bool LoadMeter::IsHere(pid_t thread) const {
 
 LoadMeter::Busy LoadMeter::Count(Nanos passed, bool first,
                                  const std::vector<pid_t>& heads) {
-  // What does less is noise, and would cost a walk to its ancestors.
+  // A smaller load is noise and not worth walking the ancestors for.
   constexpr double kLeast = 0.02;
   Busy busy;
   auto look_at = [&](pid_t process, int tasks, pid_t thread) {
@@ -44,8 +44,8 @@ LoadMeter::Busy LoadMeter::Count(Nanos passed, bool first,
       return;
     }
     auto [seen, is_new] = seen_.try_emplace(thread);
-    // A new one has all of its time from since the last look, unless its number
-    // was another's, whose time it may not have reached.
+    // All time of a new thread falls into this interval. A counter that has
+    // decreased means that the tid was reused.
     Nanos more =
         *time - (*time >= seen->second.busy ? seen->second.busy : Nanos(0));
     seen->second = {*time, looks_};
@@ -55,8 +55,8 @@ LoadMeter::Busy LoadMeter::Count(Nanos passed, bool first,
     double part = Part(std::min(more, passed), passed);
     Employer employer = part >= kLeast ? EmployerOf(process, heads)
                                        : Employer{Employer::Kind::kSsi};
-    // The jobs of a node that is a part of the machine may use all of it, and
-    // are its load alone.
+    // If the node is part of a machine, its jobs may run on any CPU but count
+    // only toward its own load.
     bool here = employer.kind == Employer::Kind::kJob && !cpus_.empty()
                     ? std::ranges::count(heads, employer.head) > 0
                     : IsHere(thread);
@@ -92,7 +92,7 @@ void LoadMeter::Look(Nanos now, bool closely, const std::vector<pid_t>& heads) {
     latest = counted ? threads : latest;
     owner_[looks_ % owner_.size()] = latest.owner;
   }
-  // A part of it is what was: one short burst is no load.
+  // Moving average, so that one short burst does not count as load.
   constexpr double kNew = 0.6;
   bool as_before = std::exchange(counted_, counted) || !counted;
   runnable_ += (latest.all - runnable_) * (as_before ? kNew : 1);

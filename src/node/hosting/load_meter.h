@@ -1,3 +1,6 @@
+// Measures the average number of runnable threads on this node's CPUs over the
+// last few seconds, from /proc. The kernel's load average is unsuitable: it
+// covers the whole machine and lags by a minute. Used by Hosting.
 #ifndef SSI_NODE_HOSTING_LOAD_METER_H_
 #define SSI_NODE_HOSTING_LOAD_METER_H_
 
@@ -13,32 +16,28 @@
 
 namespace ssi {
 
-// How much work there is for the CPUs of this node: the threads that compute on
-// them or wait for one, on average over the last seconds. The kernel's load
-// average is of the whole machine, and a minute behind.
-//
-// Threads that wait are found by looking at each thread of the machine, which
-// costs some microseconds for each. Without that it is the CPUs that are busy.
+// Counting the threads that wait for a CPU requires a scan of all threads, at a
+// few microseconds each. Without the scan, the load is the number of busy CPUs.
 class LoadMeter {
  public:
-  // `cpus`: of this node; empty: all.
+  // `cpus` are this node's CPUs; empty means all.
   explicit LoadMeter(std::vector<unsigned> cpus)
       : cpus_(cpus.begin(), cpus.end()), busy_(cpus_) {}
 
-  // To be called about twice a second. `closely`: at each thread; the owner's
-  // load is known only then. `heads`: of the jobs whose home is this node
+  // Call about twice a second. `closely` enables the thread scan, without which
+  // the owner's load is unknown. `heads` are the roots of this node's jobs
   // (employer.h).
   void Look(Nanos now, bool closely, const std::vector<pid_t>& heads);
   [[nodiscard]] double runnable() const { return runnable_; }
-  // Of these, over the last two seconds, the ones that ssi has nothing to do
-  // with: neither its own processes, nor jobs, nor guests.
+  // The owner's part of the load over the last two seconds: all threads except
+  // those of ssi itself, its jobs and its guests.
   [[nodiscard]] double owner() const;
   [[nodiscard]] double owner_now() const {
     return owner_[looks_ % owner_.size()];
   }
 
  private:
-  // Of one look.
+  // The result of one sample.
   struct Busy {
     double all = 0;
     double owner = 0;
@@ -50,8 +49,8 @@ class LoadMeter {
   BusyCpus busy_;
   Nanos looked_{};
   double runnable_ = 0;
-  bool counted_ = false;           // threads, by the last look
-  std::array<double, 4> owner_{};  // of the last looks
+  bool counted_ = false;           // the last sample counted threads
+  std::array<double, 4> owner_{};  // the latest samples
   struct Seen {
     Nanos busy{};
     unsigned look = 0;

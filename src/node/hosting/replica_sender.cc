@@ -22,7 +22,7 @@ namespace {
 
 constexpr std::size_t kReplicaPart = std::size_t{1} << 20;
 
-// For people, and the same for each checkpoint of this folder.
+// Returns a readable name that is the same for all checkpoints in `directory`.
 std::string NameFor(const std::string& home, const std::string& directory) {
   std::string name = std::filesystem::path(directory).filename();
   std::replace_if(
@@ -37,15 +37,15 @@ std::string NameFor(const std::string& home, const std::string& directory) {
 struct ReplicaSender::Transfer {
   struct File {
     std::string source;
-    std::string name;  // there
+    std::string name;  // path in the replica
   };
   wire::CopyRequest wanted;
   Respond respond;
   std::string name;
-  std::vector<std::string> nodes;  // still to be tried, the next one last
-  std::string node;                // that gets it just now
-  std::vector<File> files;         // still to be sent to it, the next one last
-  UniqueFd file;                   // of the last of them
+  std::vector<std::string> nodes;  // stack of nodes still to try
+  std::string node;                // the current receiver
+  std::vector<File> files;         // stack of files still to send
+  UniqueFd file;                   // open fd of files.back()
   std::uint64_t offset = 0;
   wire::Response response;
 };
@@ -65,7 +65,7 @@ void ReplicaSender::Copy(const wire::CopyRequest& wanted, Respond respond) {
   }
 }
 
-// Those that are down keep it: a person removes it there.
+// Nodes that are down keep their replica until the user removes it.
 void ReplicaSender::Forget(const Shared& transfer) {
   for (const auto& node : transfer->nodes) {
     wire::Request request;
@@ -164,7 +164,7 @@ void ReplicaSender::NextPart(const Shared& transfer) {
   if (!transfer->file.valid()) {
     auto file = Open(next.source, O_RDONLY);
     if (!file) {
-      Leave(transfer, file.error().message);  // pruned meanwhile, maybe
+      Leave(transfer, file.error().message);  // possibly pruned meanwhile
       return;
     }
     transfer->file = *std::move(file);

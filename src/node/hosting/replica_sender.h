@@ -1,3 +1,5 @@
+// Sending side of checkpoint replication: copies a checkpoint of a local job to
+// other nodes, in chunks, one node at a time. Used by Replicas.
 #ifndef SSI_NODE_HOSTING_REPLICA_SENDER_H_
 #define SSI_NODE_HOSTING_REPLICA_SENDER_H_
 
@@ -11,18 +13,15 @@
 
 namespace ssi {
 
-// Copies checkpoints of this node's jobs to other nodes, part by part, one node
-// after the other.
-//
-// Owner:   the daemon.
-// Threads: the loop's.
-// Errors:  a node that fails is left out and the next one tried; the response
-//          says who has it, and the last failure.
+// Owner:   Replicas.
+// Threads: event loop thread only.
+// Errors:  a node that fails is skipped in favor of the next. The response
+//          lists the nodes that have a copy, and the last failure.
 class ReplicaSender {
  public:
   using Respond = std::function<void(wire::Response)>;
   struct Hooks {
-    // The other nodes that are up, the ones to be tried first at the front.
+    // Returns the other nodes that are up, in order of preference.
     std::function<std::vector<std::string>(const std::string& job)> nodes;
     std::function<void(const std::string& node, wire::Request request,
                        std::function<void(Result<wire::Response>)>)>

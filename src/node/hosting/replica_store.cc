@@ -28,7 +28,7 @@ using checkpoint::Store;
 
 constexpr std::string_view kPrograms = "kept/";
 
-// Names that the next writer removes if this one is killed
+// Temporary paths, which the next writer removes if this one is killed
 // (checkpoint/store/store.h).
 std::string ComingOf(const std::string& job, unsigned number) {
   return fmt::format("{}/.{}.coming", job, number);
@@ -76,11 +76,11 @@ Status WritePart(const std::string& job, unsigned number,
   return WriteAll(file.get(), part.data().data(), part.data().size());
 }
 
-// What has come under this name is the program that the checkpoint needs.
+// Verifies the hash of a received program and moves it into the store.
 Status TakeProgram(Store& store, const checkpoint::KeptProgram& program,
                    const std::string& coming) {
   if (program.sha256().empty()) {
-    return {};  // none is kept
+    return {};  // the checkpoint has no copy of it
   }
   const std::string target = store.programs().PathOf(program);
   if (::access(target.c_str(), F_OK) == 0) {

@@ -1,3 +1,6 @@
+// Receiving side of checkpoint replication: stores the checkpoints of other
+// nodes' jobs, so that they can restart here if their home node is lost. Used
+// by Replicas.
 #ifndef SSI_NODE_HOSTING_REPLICA_STORE_H_
 #define SSI_NODE_HOSTING_REPLICA_STORE_H_
 
@@ -13,24 +16,24 @@
 
 namespace ssi {
 
-// Checkpoints of other nodes' jobs, which go on from here if their home is
-// lost. Each job has a folder as `ssirun --restart` takes it.
+// Each job has a directory in the format that `ssirun --restart` accepts.
 //
-// Owner:      the daemon.
-// Threads:    the loop's; what has come is checked in a thread beside it.
-// Invariants: a checkpoint is there under its number when all its files are, as
-//             they were written at home.
-// Errors:     in the response; older checkpoints stay.
+// Owner:      Replicas.
+// Threads:    event loop thread; received files are verified in a worker
+//             thread.
+// Invariants: a checkpoint appears under its number only when all its files are
+//             complete and match the originals.
+// Errors:     reported in the response; older checkpoints are kept.
 class ReplicaStore {
  public:
   using Respond = std::function<void(wire::Response)>;
 
-  // `directory`: for all jobs.
+  // `directory` is the parent of the per-job directories.
   ReplicaStore(Loop& loop, std::string directory)
       : loop_(loop), directory_(std::move(directory)) {}
 
   void OnRequest(const wire::ReplicaRequest& request, const Respond& respond);
-  // The jobs, with the newest checkpoint of each.
+  // Lists the jobs, each with its newest checkpoint.
   void List(wire::JobsResponse& jobs) const;
 
  private:

@@ -11,7 +11,7 @@ namespace ssi {
 
 namespace {
 
-// A home that several nodes share has a folder for each of them.
+// One directory per node, since several nodes may share a home directory.
 std::string ReplicaDirectoryOf(const std::string& node) {
   auto state = StateDir();
   return state ? fmt::format("{}/replicas/{}", *state, node) : "";
@@ -29,7 +29,7 @@ ReplicaSender::Hooks HooksOf(const std::string& self, Peers& peers) {
         up.push_back(name);
       }
     }
-    // Always in the same order for one job, in others for other jobs.
+    // The order is stable for a job and differs between jobs.
     std::sort(up.begin(), up.end(), [&job](const auto& one, const auto& two) {
       return balancer::IdOf(job + one) < balancer::IdOf(job + two);
     });

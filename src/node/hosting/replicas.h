@@ -1,3 +1,6 @@
+// Checkpoint replication between nodes. Connects ReplicaSender (for this node's
+// jobs) and ReplicaStore (for other nodes' jobs) to Peers. The daemon passes it
+// the `copy` and `replica` requests.
 #ifndef SSI_NODE_HOSTING_REPLICAS_H_
 #define SSI_NODE_HOSTING_REPLICAS_H_
 
@@ -11,25 +14,22 @@
 
 namespace ssi {
 
-// Copies of checkpoints: those of this node's jobs on others, and those of
-// others' jobs here.
-//
 // Owner:   the daemon.
-// Threads: the loop's.
+// Threads: event loop thread only.
 class Replicas {
  public:
-  // `node`: this one.
+  // `node` is this node's name.
   Replicas(Loop& loop, const std::string& node, Peers& peers);
 
   void Copy(const wire::CopyRequest& wanted, ReplicaSender::Respond respond) {
     sender_.Copy(wanted, std::move(respond));
   }
-  // Of another node.
+  // Handles a request from another node.
   void OnRequest(const wire::ReplicaRequest& request,
                  const ReplicaStore::Respond& respond) {
     store_.OnRequest(request, respond);
   }
-  // The jobs of which there are checkpoints here.
+  // Adds the jobs that have replicas here.
   void AddTo(wire::JobsResponse& jobs) const;
 
  private:

@@ -18,7 +18,7 @@ Result<wire::SessionOpened> SessionHosts::Open(const wire::GuestSetup& setup) {
       loop_, std::move(sockets.first), [](const auto&, const auto&) {},
       [this, id] {
         ended_(id);
-        hosts_.erase(id);  // and this function with it
+        hosts_.erase(id);  // destroys this lambda too
       });
   wire::GuestMessage first;
   *first.mutable_setup() = setup;

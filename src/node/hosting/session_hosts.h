@@ -1,3 +1,6 @@
+// Spawns one ssid child process per session, in a given role, and passes the
+// session's connections to it over a Unix socket. Used for job hosts (JobHosts)
+// and for the daemon's file hosts (src/mfs).
 #ifndef SSI_NODE_HOSTING_SESSION_HOSTS_H_
 #define SSI_NODE_HOSTING_SESSION_HOSTS_H_
 
@@ -15,14 +18,11 @@
 
 namespace ssi {
 
-// Processes of this program that serve one session with another node each, in
-// one role.
-//
 // Owner:   the daemon.
-// Threads: the loop's.
+// Threads: event loop thread only.
 class SessionHosts {
  public:
-  // `ended`: a session is over, because its process is.
+  // `ended` is called when a session's process has exited.
   SessionHosts(Loop& loop, const char* role,
                std::function<void(const std::string& session)> ended)
       : loop_(loop), role_(role), ended_(std::move(ended)) {}
@@ -32,10 +32,10 @@ class SessionHosts {
   SessionHosts(SessionHosts&&) = delete;
   SessionHosts& operator=(SessionHosts&&) = delete;
 
-  // Starts one. Whether the node serves that is decided before.
+  // Starts a process for a new session. The caller has already admitted it.
   Result<wire::SessionOpened> Open(const wire::GuestSetup& setup);
   [[nodiscard]] bool Has(const proto::Greeted& greeted) const;
-  // A greeted connection of a session that is here.
+  // Hands over a connection for which Has() is true.
   void Connect(proto::Greeted greeted);
   void Send(const std::string& session, const wire::GuestMessage& message,
             std::vector<UniqueFd> fds = {}) const;

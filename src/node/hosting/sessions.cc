@@ -50,7 +50,7 @@ Result<pid_t> StartOwn(const char* role, UniqueFd socket) {
     return FailErrno(errno, "fork");
   }
   if (pid == 0) {
-    // Everything else closes itself.
+    // All other fds are close-on-exec.
     ::fcntl(socket.get(), F_SETFD, 0);
     sigset_t none;
     sigemptyset(&none);

@@ -1,5 +1,5 @@
-// What the daemon does for every session that another node asks for, whoever
-// serves it.
+// Session setup shared by GuestHosts, JobHosts and SessionHosts: ids and keys,
+// grace periods, and re-executing ssid (/proc/self/exe) as the serving process.
 #ifndef SSI_NODE_HOSTING_SESSIONS_H_
 #define SSI_NODE_HOSTING_SESSIONS_H_
 
@@ -16,17 +16,19 @@
 
 namespace ssi {
 
-// With a new id and key; where it is reached is for who asked to find out.
+// Returns a session with a random id and key. The requester fills in the
+// address.
 Result<wire::SessionOpened> NewSession();
 std::string TextOf(const proto::SessionId& session);
-// How long its home may be out of reach: home must find it ended then.
+// Returns how long the home node may be unreachable, in seconds. Never exceeds
+// home's own grace period, after which home assumes that the session is dead.
 double GraceFor(const DaemonOptions& options, const wire::OpenSession& request);
 
-// What tells who serves a session of a connection for it, whose socket goes
-// along.
+// Returns the message that accompanies a connection's fd to the serving
+// process.
 wire::GuestMessage ConnectionOf(const proto::Greeted& greeted);
 
-// This program again, as `role`, with `socket`.
+// Executes this program in a child, in `role`, and passes it `socket`.
 Result<pid_t> StartOwn(const char* role, UniqueFd socket);
 
 }  // namespace ssi

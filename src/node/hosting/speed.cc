@@ -21,14 +21,13 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// Rounds a second of a standard CPU: 3 GHz, of which a round takes 10 cycles.
+// Rounds per second on the reference CPU: 3 GHz at 10 cycles per round.
 constexpr double kStandardRate = 300e6;
 constexpr unsigned kRounds = 1'500'000;  // 5 ms
 constexpr int kSlices = 10;
 constexpr Nanos kLongest = 200ms;
 
-// Each round needs the one before: a multiplication, and a load from a table
-// that the first cache holds.
+// A dependency chain of one multiplication and one L1 cache load per round.
 std::uint64_t Compute(std::uint64_t value) {
   static constexpr std::size_t kEntries = 2048;
   static const auto kTable = [] {
@@ -52,7 +51,7 @@ Nanos CpuTimeOfThread() {
   return InNanos(time);
 }
 
-// By the best of its slices: what disturbs one makes it longer.
+// Uses the fastest slice, since interference only makes a slice slower.
 double Measure() {
   SystemClock clock;
   Nanos begun = clock.Monotonic();
@@ -108,7 +107,7 @@ double SpeedOfCpu(const std::string& path) {
     }
   }
   double speed = Measure();
-  // Without it the next one measures, too.
+  // If this fails, the next caller measures again.
   (void)WriteFileAtomically(path, fmt::format("{:.2f} {}\n", speed, model),
                             0600);
   return speed;

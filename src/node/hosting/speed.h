@@ -1,3 +1,5 @@
+// A CPU microbenchmark, cached on disk, that lets the balancer compare nodes of
+// different speeds. Called by Hosting and `ssictl local up`.
 #ifndef SSI_NODE_HOSTING_SPEED_H_
 #define SSI_NODE_HOSTING_SPEED_H_
 
@@ -5,12 +7,12 @@
 
 namespace ssi {
 
-// How fast a CPU of this machine computes; 1: a standard one, about that of a
-// server of 2020. Measured once, in some 50 ms, and kept in `path` for as long
-// as the machine has the same model of CPU.
+// Returns the speed of one CPU; 1 is the reference, roughly a server from 2020.
+// The measurement takes about 50 ms and is cached in `path` until the CPU model
+// changes.
 double SpeedOfCpu(const std::string& path);
-// In the cache folder of this user: $XDG_CACHE_HOME/ssi/speed, or
-// ~/.cache/ssi/speed; in the runtime folder where there is none.
+// Returns $XDG_CACHE_HOME/ssi/speed or ~/.cache/ssi/speed, falling back to the
+// runtime directory.
 std::string SpeedPath();
 
 }  // namespace ssi

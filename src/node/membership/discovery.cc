@@ -12,16 +12,16 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// Of the block for one's own site (RFC 2365); no router passes it on, because
-// its TTL is 1. The port is not one at which an ssid listens.
+// An administratively scoped group (RFC 2365). The TTL is 1, so routers do not
+// forward it. The port differs from ssid's listening port.
 constexpr const char* kGroup = "239.255.74.21:7420";
 constexpr Nanos kCallEvery = 1s;
-// Who is alone and has said nothing for so long has ended, or is alone no more.
-// To hear old words again is no harm: they lead to a connection, on which both
-// sides prove who they are.
+// A node that is silent for this long has exited or found peers. Replayed
+// announcements are harmless: they only lead to a mutually authenticated
+// connection.
 constexpr Nanos kSilence = 5 * kCallEvery;
-// Of many members that hear a newcomer the first lets it in, and the others
-// have heard of that when it is their turn.
+// Members wait a random time, so that the first one admits the new node and the
+// others learn of it before their turn.
 constexpr std::int64_t kMostDelay = Nanos(500ms).count();
 
 }  // namespace
@@ -68,7 +68,7 @@ void Discovery::Tick() {
   }
 }
 
-// What is not of this cluster is none of its business, and not worth a word.
+// Datagrams from outside this cluster are ignored silently.
 void Discovery::OnDatagram(std::span<const std::byte> datagram,
                            const proto::SocketAddress& from) {
   auto opened = opener_.Open(datagram, clock_.Boot());

@@ -1,3 +1,6 @@
+// Node discovery on the local network by UDP multicast (ssid --discover). A
+// node without peers announces its address, sealed with the cluster key, and a
+// member that receives the announcement connects to it. Started by the daemon.
 #ifndef SSI_NODE_MEMBERSHIP_DISCOVERY_H_
 #define SSI_NODE_MEMBERSHIP_DISCOVERY_H_
 
@@ -16,12 +19,8 @@
 
 namespace ssi {
 
-// Nodes of a cluster that find each other on a link (ssid --discover): who is
-// alone says by multicast where it is, sealed with the cluster's key, and a
-// member that hears it lets it in.
-//
 // Owner:   the daemon.
-// Threads: the loop's.
+// Threads: event loop thread only.
 class Discovery {
  public:
   struct Hooks {

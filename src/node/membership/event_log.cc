@@ -23,8 +23,8 @@ void EventLog::Put(const balancer::Event& event,
   added.set_order(event.order);
 }
 
-// People read it by its times. Those are of several clocks: where they are the
-// same, the order of the history holds.
+// Sorts by wall-clock time for readability. The times come from several clocks;
+// ties keep the order of the history.
 wire::EventsResponse EventLog::All(const balancer::History& history) const {
   auto events = history.events();
   std::ranges::stable_sort(events, {}, &balancer::Event::at);

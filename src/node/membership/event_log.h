@@ -1,3 +1,5 @@
+// Converts membership events (balancer/history.h) into messages with node
+// names, for `ssictl events` and subscribed programs. Used by Peers.
 #ifndef SSI_NODE_MEMBERSHIP_EVENT_LOG_H_
 #define SSI_NODE_MEMBERSHIP_EVENT_LOG_H_
 
@@ -11,15 +13,14 @@
 
 namespace ssi {
 
-// The history of the membership with names, for people and programs.
 class EventLog {
  public:
   explicit EventLog(InfoOf info_of) : info_of_(std::move(info_of)) {}
 
   [[nodiscard]] wire::EventsResponse All(
       const balancer::History& history) const;
-  // Those that were not told before: the membership tells an event again when
-  // another node is found to have seen it first.
+  // Returns the events not reported before. Membership emits an event again
+  // when it learns that another node observed it first.
   wire::EventsResponse News(const std::vector<balancer::Event>& events,
                             const balancer::History& history);
 

@@ -12,10 +12,10 @@ using namespace std::chrono_literals;
 using balancer::Datagram;
 using balancer::NodeId;
 
-// A question that was not answered for so long goes on a connection too: less
-// than the time after which the membership asks again.
+// After this time without an ack, datagrams also go over a connection. It is
+// shorter than the delay after which Membership repeats a ping.
 constexpr Nanos kNoAnswer = 200ms;
-// So many answers on a connection and none by UDP are no accident.
+// This many acks on a connection and none over UDP suggest that UDP is blocked.
 constexpr unsigned kBlocked = 3;
 
 }  // namespace
@@ -119,7 +119,7 @@ void GossipRoutes::OnDatagram(std::span<const std::byte> datagram,
   for (auto& load : heard->datagram.loads) {
     load.age += opened->delay;
   }
-  // It is reached where it speaks from: also through a translated address.
+  // Reply to the source address, which also works through NAT.
   NodeId sender = heard->datagram.from;
   routes_[sender].address = from;
   if (heard->datagram.kind == Datagram::Kind::kAck) {

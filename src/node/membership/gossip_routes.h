@@ -1,3 +1,5 @@
+// Transport for membership datagrams: sealed UDP, with a fallback to a TLS
+// connection for nodes that do not answer over UDP. Used by Peers.
 #ifndef SSI_NODE_MEMBERSHIP_GOSSIP_ROUTES_H_
 #define SSI_NODE_MEMBERSHIP_GOSSIP_ROUTES_H_
 
@@ -19,20 +21,17 @@
 
 namespace ssi {
 
-// Carries the datagrams of the membership: by UDP, sealed, and where no answer
-// comes that way, on a connection too.
-//
-// Questions, answers, news and loads are datagrams of at most 1200 bytes
-// (gossip_wire.h). Their key is derived for each start of a daemon, and a
-// window of counters drops what comes twice (proto/datagram.h). The answer to a
-// question that came on a connection goes on one, too.
+// Pings, acks, events and loads travel in datagrams of at most 1200 bytes
+// (gossip_wire.h). Their key is derived anew at each daemon start, and a
+// counter window drops replays (proto/datagram.h). A ping that arrives on a
+// connection is also answered on one.
 //
 // Owner:   Peers.
-// Threads: the loop's.
+// Threads: event loop thread only.
 class GossipRoutes {
  public:
   struct Hooks {
-    // `address`: where it came from; empty where it came on a connection.
+    // `address` is the UDP source; empty if the message came on a connection.
     std::function<void(HeardGossip, const std::string& address)> on_gossip;
     std::function<void(balancer::NodeId, std::span<const std::byte>)> by_link;
   };
@@ -41,11 +40,12 @@ class GossipRoutes {
   GossipRoutes(Loop& loop, const Clock& clock, const proto::Key& cluster_key,
                Hooks hooks);
 
-  // Without it all goes on connections.
+  // Opens the UDP socket. Without it, all messages use connections.
   Status Listen(const std::string& address);
-  // Before anything is sent, and again for each incarnation.
+  // Sets the sender's identity. Call before sending and for each new
+  // incarnation.
   void SpeakAs(balancer::NodeId self, std::uint64_t incarnation);
-  // Where a node says that it is.
+  // Sets the address that a node advertises.
   void SetAddress(balancer::NodeId node, const std::string& name,
                   const std::string& address);
   void Send(balancer::NodeId to, const balancer::Datagram& datagram,
@@ -58,10 +58,10 @@ class GossipRoutes {
  private:
   struct Route {
     std::string name;
-    std::string told;  // the address that it has said
+    std::string told;  // the advertised address
     proto::SocketAddress address;
-    Nanos asked{};  // the first question that UDP brought no answer to; 0: none
-    unsigned link_answers = 0;  // since then
+    Nanos asked{};  // time of the first ping without a UDP ack; 0: none
+    unsigned link_answers = 0;  // acks on a connection since then
   };
 
   void OnDatagram(std::span<const std::byte> datagram,
@@ -77,7 +77,7 @@ class GossipRoutes {
   std::unique_ptr<proto::DatagramSealer> sealer_;
   proto::DatagramOpener opener_;
   std::map<balancer::NodeId, Route> routes_;
-  balancer::NodeId answering_{};  // who is heard on a connection just now
+  balancer::NodeId answering_{};  // sender during OnLinkMessage()
   Counts dropped_{};
   Repeats repeats_;
 };

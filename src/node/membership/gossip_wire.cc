@@ -15,7 +15,7 @@ using balancer::NodeId;
 using balancer::Raw;
 
 constexpr std::size_t kMaxAddress = 300;  // the longest host name, and a port
-// Members and events of one frame: some hundred bytes each, with their infos.
+// Members per frame. Each takes a few hundred bytes, including its NodeInfo.
 constexpr std::size_t kStatePart = 1000;
 
 std::uint16_t Short(std::uint32_t value) {
@@ -23,7 +23,7 @@ std::uint16_t Short(std::uint32_t value) {
       value, std::numeric_limits<std::uint16_t>::max()));
 }
 
-// A number that others may calculate with.
+// Returns whether `value` is safe to use in calculations.
 bool IsSane(float value) {
   constexpr float kMost = 1e6F;
   return std::isfinite(value) && value >= 0 && value <= kMost;
@@ -62,7 +62,7 @@ std::optional<balancer::State> StateOf(std::uint32_t value) {
 
 std::optional<balancer::Event> Get(const wire::GossipEvent& in) {
   auto state = StateOf(in.state());
-  // Lamport's clock must have room to go on.
+  // Leave the Lamport clock room to advance.
   constexpr auto kMostOrder = std::numeric_limits<std::uint64_t>::max() / 2;
   if (!state || in.order() > kMostOrder ||
       in.reason() > static_cast<std::uint32_t>(balancer::Reason::kRefuted)) {
@@ -123,7 +123,7 @@ std::optional<balancer::AgedLoad> Get(const wire::GossipLoad& in) {
   return aged;
 }
 
-// All of `in`, or false.
+// Decodes all of `in`. Returns false if any element is invalid.
 template <typename In, typename Out>
 bool GetAll(const In& in, std::vector<Out>& out) {
   for (const auto& message : in) {
@@ -194,7 +194,8 @@ std::vector<std::byte> EncodeGossip(const balancer::Datagram& datagram,
   for (const auto& load : datagram.loads) {
     Put(load, *out.add_loads());
   }
-  // The longest, and no balancer needs it: each move compares the CPUs itself.
+  // Drop the CPU features first. They are the longest field and not essential,
+  // since each migration compares the CPUs itself.
   for (auto& event : *out.mutable_events()) {
     if (event.has_info() && out.ByteSizeLong() > limit) {
       event.mutable_info()->clear_cpu_features();

@@ -1,4 +1,5 @@
-// What the daemons tell each other of who is there (src/balancer), as bytes.
+// Protobuf encoding and validation of the membership protocol's datagrams and
+// full states (balancer/membership.h). Used by GossipRoutes and Peers.
 #ifndef SSI_NODE_MEMBERSHIP_GOSSIP_WIRE_H_
 #define SSI_NODE_MEMBERSHIP_GOSSIP_WIRE_H_
 
@@ -15,17 +16,17 @@ namespace ssi {
 
 inline constexpr std::size_t kMaxNodeName = 64;
 
-// Of names that a person can type and a table can show.
+// Returns whether `name` is short, printable ASCII without spaces.
 bool IsNodeName(std::string_view name);
 
 balancer::Load ToLoad(const wire::NodeLoad& load, const wire::NodeInfo& info);
 wire::NodeLoad FromLoad(const balancer::Load& load);
 
-// What is known of a node besides its state; null: nothing.
+// Returns a node's static information, or nullptr if the node is unknown.
 using InfoOf = std::function<const wire::NodeInfo*(balancer::NodeId)>;
 
-// At most `limit` bytes: what does not fit is left out, first the details of
-// new nodes, then the oldest loads, then the last events.
+// Encodes at most `limit` bytes. To fit, drops the details of new nodes first,
+// then the oldest loads, then the last events.
 std::vector<std::byte> EncodeGossip(const balancer::Datagram& datagram,
                                     const InfoOf& info_of, std::size_t limit);
 
@@ -33,10 +34,10 @@ struct HeardGossip {
   balancer::Datagram datagram;
   std::vector<wire::NodeInfo> infos;  // of the nodes that it introduces
 };
-// Nothing where a field is missing or has no sense.
+// Returns nullopt if a field is missing or invalid.
 std::optional<HeardGossip> DecodeGossip(std::span<const std::byte> bytes);
 
-// Several, each of which fits a frame.
+// Splits the state into messages that each fit into a frame.
 std::vector<std::vector<std::byte>> EncodeState(
     const balancer::FullState& state, const InfoOf& info_of);
 

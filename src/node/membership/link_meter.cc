@@ -11,17 +11,18 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// A node that does not answer for so long is passed over.
+// A node that does not answer within this time is skipped.
 constexpr Nanos kGreetingLost = 1s;
-// Between two questions, once all have been asked.
+// Intervals between pings once every node has been pinged.
 constexpr Nanos kOften = 1s;
 constexpr Nanos kSeldom = 10s;
 
 constexpr std::size_t kFirstProbeBytes = std::size_t{64} << 10;
 constexpr std::size_t kMaxProbeBytes = std::size_t{16} << 20;
-// Larger ones would each need fresh pages, which take longer than a quick link.
+// Larger requests would each need fresh pages, which is slower than a fast
+// link.
 constexpr std::size_t kInOneQuestion = std::size_t{32} << 10;
-// A way that has not carried it by then is taken to need so long.
+// A probe that times out is counted as having taken this long.
 constexpr Nanos kProbeTimeout = 5s;
 constexpr Nanos kCapacityHolds = 5min;
 
@@ -39,7 +40,7 @@ void LinkMeter::Look(bool needed) {
   }
   std::string next = Next();
   if (next.empty()) {
-    return;  // who comes is asked at once
+    return;  // a node that joins is then pinged at once
   }
   if (asked_.contains(next)) {
     knew_all_ = now;
@@ -64,7 +65,7 @@ std::string LinkMeter::Next() const {
   return next;
 }
 
-// The first answer may have had to wait for a connection: the next one counts.
+// The first ping may include connection setup, so only the second one counts.
 void LinkMeter::Ask(const std::string& node, bool counts) {
   Nanos sent = clock_.Boot();
   waits_since_ = sent;
@@ -82,7 +83,7 @@ void LinkMeter::Ask(const std::string& node, bool counts) {
   });
 }
 
-// ---- what a link carries ----------------------------------------------------
+// ---- bandwidth --------------------------------------------------------------
 
 bool LinkMeter::KnowsCapacity(const std::string& node) {
   const auto last = weighed_.find(node);
@@ -95,7 +96,7 @@ bool LinkMeter::KnowsCapacity(const std::string& node) {
   return false;
 }
 
-// Questions are answered in their order.
+// Requests are answered in order, so only the last response matters.
 void LinkMeter::Weigh(const std::string& node, std::size_t bytes) {
   const Nanos sent = clock_.Boot();
   weighing_ = Weighing{node, bytes, sent};
@@ -109,8 +110,8 @@ void LinkMeter::Weigh(const std::string& node, std::size_t bytes) {
   });
 }
 
-// For some round trips TCP sends less than it could, and a daemon may wait some
-// milliseconds for a CPU.
+// The probe must outlast TCP slow start (a few round trips) and a daemon's
+// scheduling delay (a few milliseconds).
 void LinkMeter::OnWeighed() {
   constexpr int kTrips = 4;
   const Weighing last = *weighing_;

@@ -1,3 +1,6 @@
+// Measures the round-trip time to each other node and, before a large
+// migration, the bandwidth, by timing requests between daemons. Balancing runs
+// it to fill its balancer::CostBook.
 #ifndef SSI_NODE_MEMBERSHIP_LINK_METER_H_
 #define SSI_NODE_MEMBERSHIP_LINK_METER_H_
 
@@ -12,16 +15,14 @@
 
 namespace ssi {
 
-// Finds out how long a question to each other node takes, with its answer: one
-// after the other, those that it has never asked first. And, where much is to
-// be sent, how many bytes a second the link carries.
+// Nodes are pinged one at a time, new nodes first.
 //
 // Owner:   Balancing.
-// Threads: the loop's.
+// Threads: event loop thread only.
 class LinkMeter {
  public:
-  // A question with so many bytes to another node's daemon, and `answered` when
-  // that has; not at all where it does not.
+  // Sends a request with `probe_payload` bytes to a node's daemon. Calls
+  // `answered` on a response, and never on failure.
   using Greet = std::function<void(const std::string& node, std::size_t probe_payload,
                                    std::function<void()> answered)>;
   struct Hooks {
@@ -30,19 +31,20 @@ class LinkMeter {
     Greet greet;
   };
 
-  // What it finds goes into `costs`.
+  // Stores the measurements in `costs`.
   LinkMeter(const Clock& clock, balancer::CostBook& costs, Hooks hooks)
       : clock_(clock), costs_(costs), hooks_(std::move(hooks)) {}
 
-  // To be called all the time. `needed`: something is decided by it now;
-  // otherwise now and then is enough.
+  // Call periodically. Pings are more frequent if `needed`, that is, while
+  // decisions depend on them.
   void Look(bool needed);
-  // Whether what the link to `node` carries was measured lately. If not it is
-  // now, which takes some hundredths of a second.
+  // Returns whether the bandwidth to `node` was measured recently. If not,
+  // starts a probe, which takes some tens of milliseconds.
   bool KnowsCapacity(const std::string& node);
 
  private:
-  // Ballast, twice as much each time, until that takes long enough to tell.
+  // A bandwidth probe. The payload doubles until it takes long enough to
+  // measure.
   struct Weighing {
     std::string node;
     std::size_t bytes = 0;
@@ -51,16 +53,16 @@ class LinkMeter {
   void Weigh(const std::string& node, std::size_t bytes);
   void OnWeighed();
   void EndWeighing();
-  // The node that was asked the longest ago; empty: there is no other.
+  // Returns the node pinged least recently; empty if there is no other node.
   [[nodiscard]] std::string Next() const;
   void Ask(const std::string& node, bool counts);
 
   const Clock& clock_;
   balancer::CostBook& costs_;
   Hooks hooks_;
-  std::map<std::string, Nanos> asked_;  // answered or not
-  std::optional<Nanos> waits_since_;    // for an answer
-  std::optional<Nanos> knew_all_;       // no other node was left to be asked
+  std::map<std::string, Nanos> asked_;  // last ping, answered or not
+  std::optional<Nanos> waits_since_;    // send time of the pending ping
+  std::optional<Nanos> knew_all_;       // last time no new node was left
   std::optional<Weighing> weighing_;
   std::map<std::string, Nanos> weighed_;
 };

@@ -19,26 +19,25 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// A daemon that says nothing for this long is gone: it says something every
-// second.
+// A daemon sends something every second, so this much silence means it is gone.
 constexpr Nanos kSilence = 10s;
-// Longer than a person takes between two commands.
+// Longer than a user's pause between two commands.
 constexpr Nanos kIdle = 60s;
-// So long a last response may be on its way.
+// Time allowed for the last response to be delivered before closing.
 constexpr Nanos kLastWords = 1s;
-// What waits for one connection to be made; more would wait in vain.
+// Limit on the actions queued for a connection that is being established.
 constexpr std::size_t kMostActions = 64;
 
 }  // namespace
 
 struct Links::Link {
-  Target target;     // the address is empty where they came to us
+  Target target;     // the address is empty if inbound
   std::string host;  // the other end
-  std::string node;  // once it has said hello
+  std::string node;  // set by the peer's hello
   std::unique_ptr<proto::Connector> connector;
   std::unique_ptr<proto::Greeting> greeting;
   std::unique_ptr<proto::Channel> channel;
-  std::vector<Action> actions;  // for when it is open
+  std::vector<Action> actions;  // to run once it is open
   unsigned answering = 0;       // requests that have no response yet
   bool closing = false;         // takes no new requests
   Nanos used{};
@@ -100,8 +99,8 @@ Links::LinkPointer Links::Connect(const Target& target) {
   return link;
 }
 
-// Where the greeting does not get through, large packets may vanish on the way:
-// then once more, with small ones.
+// If the greeting times out, the route may be dropping large packets. Retry
+// once with small ones.
 void Links::Call(const LinkPointer& link, proto::Packets packets) {
   constexpr Nanos kLimit = 5s;
   const bool first = packets == proto::Packets::kAny;
@@ -183,7 +182,7 @@ void Links::OnLost(const LinkPointer& link, const Error& error) {
       repeats_.IsNew(link->host + error.message)) {
     spdlog::warn("connection from {}: {}", link->host, error.message);
   }
-  // Not from inside its own callback.
+  // Defer destruction: this runs inside the link's own callback.
   loop_.Post([link] {});
   for (auto& action : std::exchange(link->actions, {})) {
     action(std::unexpected(error));
@@ -202,7 +201,7 @@ void Links::OnLost(const LinkPointer& link, const Error& error) {
   }
 }
 
-// ---- their end --------------------------------------------------------------
+// ---- closing ----------------------------------------------------------------
 
 bool Links::IsAwaited(const LinkPointer& link) const {
   return std::ranges::any_of(
@@ -234,7 +233,7 @@ void Links::OnFrame(const LinkPointer& link, const proto::FrameHeader& header,
     return;
   }
   if (link->node.empty()) {
-    return;  // nothing counts before hello
+    return;  // ignore frames before the hello
   }
   link->used = clock_.Boot();
   if (header.type == session::kRequest) {
@@ -319,7 +318,7 @@ void Links::OnResponseFrame(std::span<const std::byte> payload) {
   }
 }
 
-// ---- what is said -----------------------------------------------------------
+// ---- sending ----------------------------------------------------------------
 
 void Links::Open(const Target& target,
                  std::function<void(Result<std::string>)> then) {

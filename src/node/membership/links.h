@@ -1,3 +1,6 @@
+// Pool of TLS connections between daemons, which carry requests and full
+// membership states in both directions. Connections are opened on demand and
+// closed a minute after their last use. Used by Peers.
 #ifndef SSI_NODE_MEMBERSHIP_LINKS_H_
 #define SSI_NODE_MEMBERSHIP_LINKS_H_
 
@@ -21,40 +24,36 @@
 
 namespace ssi {
 
-// Connections to other daemons: made when there is something to say, kept while
-// they are used, and closed after a while. Either side uses one that is there.
-//
-// Who has made a connection and needs it no more says so, and uses it no more;
-// the other one closes it when all has been answered. So no request is lost.
-//
-// They are TLS, carry requests and the full state of the membership, both ways,
-// and are closed a minute after their last use.
+// Either side may use an existing connection. To close it, the initiator sends
+// a goodbye and stops using it; the other side closes it once all requests are
+// answered. Thus no request is lost.
 //
 // Owner:   Peers.
-// Threads: the loop's.
+// Threads: event loop thread only.
 class Links {
  public:
   using Respond = std::function<void(wire::Response)>;
   using OnResponse = std::function<void(Result<wire::Response>)>;
   struct Hooks {
-    // A request of another daemon; answered once, or several times: all but the
-    // last answer have `more`.
+    // Handles a request from another daemon. If there are several responses,
+    // all but the last have `more` set.
     std::function<void(const wire::Request&, Respond)> on_request;
-    // Who is at the other end, and where it is reached: before all else.
+    // Reports the peer's identity and address, before any other callback.
     std::function<void(const wire::NodeInfo&)> on_hello;
     std::function<void(const std::string& node, const proto::FrameHeader&,
                        std::span<const std::byte>)>
         on_frame;
   };
   struct Target {
-    std::string node;  // empty: whoever answers there
+    std::string node;  // empty: any node at `address`
     std::string address;
   };
-  // Of the reasons why there is no connection, the one that is no failure.
+  // The error message for a connection to this very node, which is not a
+  // failure.
   static constexpr const char* kItself = "that is this node itself";
   static std::string TextOfNamesake(const std::string& name);
 
-  // `self` is what the others are told; it outlives this.
+  // `self` is sent to peers and must outlive this object.
   Links(Loop& loop, const Clock& clock, const proto::Key& cluster_key,
         const wire::NodeInfo& self, Hooks hooks);
   ~Links();
@@ -64,15 +63,15 @@ class Links {
   Links& operator=(Links&&) = delete;
 
   void Accept(proto::Greeted greeted);
-  // Calls `then` with the name of the node once there is a connection: at once
-  // where there is one. From there Send reaches it.
+  // Calls `then` with the node's name once connected, immediately if already
+  // so. Send() can be used from that callback.
   void Open(const Target& target,
             std::function<void(Result<std::string>)> then);
   void Ask(const Target& target, wire::Request request, OnResponse on_response);
-  // Nothing where there is no connection to the node.
+  // Does nothing if there is no connection to `node`.
   void Send(const std::string& node, proto::FrameType type, std::uint16_t flags,
             std::span<const std::byte> payload);
-  // Once a second: closes what is not used.
+  // Closes idle connections. Call once a second.
   void Tick();
 
  private:

@@ -14,7 +14,7 @@ using namespace std::chrono_literals;
 using balancer::Member;
 using balancer::State;
 
-constexpr Nanos kLookAfter = 1s;  // connections, and who has not heard
+constexpr Nanos kLookAfter = 1s;  // idle connections and retries
 
 bool IsThere(const Member& member) {
   return member.state != State::kDown && member.state != State::kNeverUp;
@@ -95,18 +95,18 @@ void Peers::TryWanted(const std::string& address, OnDone done) {
   links_.Open({"", address}, [this, address, done = std::move(done)](
                                  const Result<std::string>& node) {
     wanted_[address].trying = false;
-    // One list of members for all nodes names this one, too.
+    // A join list shared by all nodes includes this node too.
     if (node || node.error().message == Links::kItself) {
       wanted_[address].reached = true;
       wanted_[address].error.clear();
-      repeats_.Forget();  // what fails from now on is news
+      repeats_.Forget();  // log future failures again
     } else {
       wanted_[address].error = node.error().message;
       if (repeats_.IsNew(address + node.error().message)) {
         spdlog::warn("{}: {}", address, node.error().message);
       }
     }
-    // Alone or not, it can be used.
+    // The node is usable even if joining failed.
     BecomeUp();
     if (!node) {
       done(std::unexpected(node.error()));
@@ -164,7 +164,7 @@ void Peers::TellJobEnded(const std::string& node, const std::string& job) {
       });
 }
 
-// One that is under way already is told twice: that does no harm.
+// A notification still in flight is sent twice, which is harmless.
 void Peers::RepeatEndedJobs() {
   for (const auto& [id, peer] : peers_) {
     const Member* member = membership_.Find(id);
@@ -176,7 +176,7 @@ void Peers::RepeatEndedJobs() {
   }
 }
 
-// ---- who is there -----------------------------------------------------------
+// ---- queries ----------------------------------------------------------------
 
 bool Peers::IsUp(const std::string& node) const {
   const Member* member = membership_.Find(balancer::IdOf(node));
@@ -218,7 +218,7 @@ std::string Peers::AddressOf(const std::string& node) const {
   return peer == nullptr ? "" : peer->info.address();
 }
 
-// Of a node that is up as it should be there is none.
+// Returns an empty string for a healthy node.
 std::string Peers::ReasonOf(const Member& member) const {
   if (member.silent) {
     return NameOf(balancer::Reason::kNoAnswer);
@@ -271,7 +271,7 @@ void Peers::List(wire::NodesResponse& nodes) const {
   for (const auto& [address, wanted] : wanted_) {
     if (!wanted.reached && !wanted.error.empty()) {
       auto& status = *nodes.add_nodes();
-      status.mutable_info()->set_name(address);  // more is not known of it
+      status.mutable_info()->set_name(address);  // its name is unknown
       status.mutable_info()->set_address(address);
       status.set_state(NameOf(State::kNeverUp));
       status.set_reason(wanted.error);

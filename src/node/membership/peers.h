@@ -1,3 +1,6 @@
+// The daemon's interface to the other nodes: their state and load, and requests
+// to them. Drives the SWIM state machine (balancer/membership.h) with a clock,
+// node names, UDP (GossipRoutes) and TLS connections (Links).
 #ifndef SSI_NODE_MEMBERSHIP_PEERS_H_
 #define SSI_NODE_MEMBERSHIP_PEERS_H_
 
@@ -23,21 +26,17 @@
 
 namespace ssi {
 
-// The other daemons of the cluster: who is there and how busy, and requests to
-// them. Gives the membership (balancer/membership.h) its clock, its network and
-// names.
-//
 // Owner:   the daemon.
-// Threads: the loop's.
+// Threads: event loop thread only.
 class Peers {
  public:
   struct Hooks {
     std::function<wire::NodeLoad()> load;
-    // A request of another daemon; answered as Links::Hooks says.
+    // Handles a request from another daemon; see Links::Hooks.
     std::function<void(const wire::Request&,
                        std::function<void(wire::Response)>)>
         on_request;
-    // Its daemon is gone, or is another one now.
+    // Called when a node's daemon is down or has restarted.
     std::function<void(const std::string& node)> down;
     std::function<void(const wire::EventsResponse&)> events;
   };
@@ -51,44 +50,46 @@ class Peers {
   Peers(Peers&&) = delete;
   Peers& operator=(Peers&&) = delete;
 
-  // Begins, with the members of `join` if there are any. `address` is that of
-  // the listener, whose port is taken for datagrams too.
+  // Starts, and joins through the addresses in `join`, if any. `address` is the
+  // TCP listener's; UDP uses the same port.
   void Start(const std::string& address, const std::vector<std::string>& join);
-  // By any member. It is tried again as long as this node is alone.
+  // Joins through the member at `address`. Retries while this node has no
+  // peers.
   void Join(const std::string& address, OnDone done);
   void Accept(proto::Greeted greeted) { links_.Accept(std::move(greeted)); }
-  // This node goes down: its guests are on their way home.
+  // Announces that this node is shutting down and sending its guests home.
   void SayLeaving() { Announce(balancer::State::kLeaving); }
-  // And now it is.
+  // Announces that this node is down.
   void SayGoodbye() { Announce(balancer::State::kDown); }
 
   using OnResponse = Links::OnResponse;
-  // kInvalid for a node that is not known, kGone for one that is down. A
-  // session that the node has opened is where the node is reached.
+  // Sends a request. Fails with kInvalid for an unknown node and kGone for a
+  // node that is down. A session in the response gets the node's address.
   void Ask(const std::string& node, wire::Request request,
            OnResponse on_response);
-  // So that no guest of a job whose supervisor is gone computes on there. Said
-  // again, when the node can be reached, until it has heard it.
+  // Reports that a job's supervisor is gone, so that its guests do not keep
+  // running on `node`. Repeated, whenever the node is reachable, until
+  // acknowledged.
   void TellJobEnded(const std::string& node, const std::string& job);
 
   [[nodiscard]] bool IsUp(const std::string& node) const;
   [[nodiscard]] bool AnyUp() const;
-  // The names of the others that are.
+  // Returns the names of the other nodes that are up.
   [[nodiscard]] std::set<std::string> Up() const;
   [[nodiscard]] bool Knows(const std::string& node) const;
   [[nodiscard]] std::string Names() const;
-  // This node first.
+  // Lists all nodes, this one first.
   void List(wire::NodesResponse& nodes) const;
   [[nodiscard]] wire::EventsResponse Events() const;
-  // Where the node is reached.
+  // Returns the node's address, or an empty string if it is unknown.
   [[nodiscard]] std::string AddressOf(const std::string& node) const;
 
  private:
-  // What the membership does not need to know of a node.
+  // Per-node data that Membership does not need.
   struct Peer {
     wire::NodeInfo info;
-    Nanos heard{};                     // the newest word of it
-    std::set<std::string> ended_jobs;  // of which it is not known to have heard
+    Nanos heard{};                     // time of its newest report
+    std::set<std::string> ended_jobs;  // not yet acknowledged
   };
   struct Wanted {
     bool reached = false;
@@ -136,12 +137,12 @@ class Peers {
   std::map<balancer::NodeId, Peer> peers_;
   std::map<std::string, Wanted> wanted_;  // addresses of --join
   bool joined_ = false;                   // others know this incarnation
-  // Of the node of this name that others know by a later start.
+  // Address of the later incarnation that others know under this node's name.
   std::string namesake_address_;
-  std::uint64_t asked_there_ = 0;  // the last start of which that was asked
-  std::uint64_t own_past_ = 0;     // so far they were this node's own
-  std::string gone_from_;          // where nobody of this name was any more
-  Nanos exchanged_{};              // with somebody who was not known
+  std::uint64_t asked_there_ = 0;  // the last incarnation checked there
+  std::uint64_t own_past_ = 0;     // incarnations up to this were our own
+  std::string gone_from_;          // address where no namesake was found
+  Nanos exchanged_{};              // last sync with an unknown sender
   Repeats repeats_;
   Timer timer_;
   Timer tick_;

@@ -1,4 +1,4 @@
-// Peers: the membership and its datagrams.
+// The part of Peers that drives Membership and handles its messages.
 #include <algorithm>
 
 #include <spdlog/spdlog.h>
@@ -20,7 +20,7 @@ using balancer::Member;
 using balancer::NodeId;
 using balancer::State;
 
-// Between two exchanges with nodes that speak to this one and are not known.
+// Minimum interval between state exchanges with unknown senders.
 constexpr Nanos kStrangersPause = 1s;
 
 }  // namespace
@@ -37,7 +37,7 @@ const wire::NodeInfo* Peers::InfoOfNode(NodeId node) const {
   return peer == peers_.end() ? nullptr : &peer->second.info;
 }
 
-// ---- what the membership wants ----------------------------------------------
+// ---- actions of the state machine -------------------------------------------
 
 void Peers::SetTimer() {
   Nanos next = membership_.Next();
@@ -65,7 +65,7 @@ void Peers::BecomeUp() {
 }
 
 void Peers::Do(Actions actions) {
-  // Others knew it by a later one: the clock was put back between two starts.
+  // Others knew a later incarnation: the clock was set back between two starts.
   bool renewed = membership_.self().incarnation != self_.incarnation();
   if (renewed) {
     self_.set_incarnation(membership_.self().incarnation);
@@ -154,15 +154,15 @@ void Peers::Learn(const wire::NodeInfo& info, bool from_itself) {
     return;
   }
   if (newer && !is_new) {
-    peer.ended_jobs.clear();  // with the ssid that had guests of them
+    peer.ended_jobs.clear();  // their guests died with the old ssid
     hooks_.down(info.name());
   }
-  // Who is there knows better where it is than who has heard of it.
+  // An address from the node itself takes precedence over a second-hand one.
   std::string address = peer.info.address();
   std::string features = peer.info.cpu_features();
   peer.info = info;
   if (same && info.cpu_features().empty()) {
-    peer.info.set_cpu_features(features);  // a datagram may have no room for it
+    peer.info.set_cpu_features(features);  // may not fit into a datagram
   }
   if (!newer && !is_new && !from_itself) {
     peer.info.set_address(address);
@@ -170,10 +170,11 @@ void Peers::Learn(const wire::NodeInfo& info, bool from_itself) {
   routes_.SetAddress(id, info.name(), peer.info.address());
 }
 
-// Others know this node's name by a later start than this one's. That was this
-// node itself, whose clock has been put back since, and it goes on after it; or
-// it is another one, which has all the attention. Clocks do not tell, but who
-// answers where it was does.
+// Handles reports of a later incarnation under this node's name. Either that
+// was this node before its clock was set back, and it must supersede that
+// incarnation; or another node has the same name and has displaced this one.
+// Timestamps cannot distinguish the cases, so connect to the reported address.
+// Returns true if the report is to be ignored.
 bool Peers::IsOfNamesake(NodeId node, std::uint64_t incarnation) {
   if (node != id_ || !joined_ || incarnation <= self_.incarnation() ||
       incarnation <= own_past_) {
@@ -195,17 +196,17 @@ void Peers::OnAnswerThere(std::uint64_t incarnation, const std::string& address,
   std::string why = there ? "" : there.error().message;
   std::string namesake = Links::TextOfNamesake(self_.name());
   bool itself = why == Links::kItself;
-  // What has ended makes no later start: then it lives where only the others
-  // reach it.
+  // A dead daemon creates no new incarnations. If the same address appears
+  // again, the namesake is alive but reachable only by the other nodes.
   if (why == namesake || (!itself && address == gone_from_)) {
     spdlog::error("{}: the others do not see this one any more", namesake);
     return;
   }
-  own_past_ = std::max(own_past_, incarnation);  // it will be heard of again
+  own_past_ = std::max(own_past_, incarnation);  // the report will recur
   gone_from_ = itself ? "" : address;
 }
 
-// ---- what comes in ----------------------------------------------------------
+// ---- incoming messages ------------------------------------------------------
 
 void Peers::OnGossip(HeardGossip heard, const std::string& address) {
   NodeId from = heard.datagram.from;
@@ -215,7 +216,7 @@ void Peers::OnGossip(HeardGossip heard, const std::string& address) {
   for (auto& info : heard.infos) {
     bool from_itself = balancer::IdOf(info.name()) == from;
     if (from_itself && address.empty()) {
-      continue;  // it has said hello, and is reached there
+      continue;  // keep the address from its hello
     }
     if (from_itself) {
       info.set_address(Reachable(info.address(), HostOf(address)));
@@ -236,7 +237,7 @@ void Peers::OnGossip(HeardGossip heard, const std::string& address) {
   Actions actions;
   membership_.Receive(heard.datagram, Now(), actions);
   Do(std::move(actions));
-  // Somebody who knows this node, which has been started again since.
+  // An unknown sender knows this node from before a restart.
   if (membership_.Find(from) == nullptr && !address.empty() &&
       now - exchanged_ > kStrangersPause) {
     exchanged_ = now;
@@ -259,7 +260,7 @@ void Peers::OnFrame(const std::string& node, const proto::FrameHeader& header,
     return;
   }
   for (const auto& info : heard->infos) {
-    if (info.name() != node) {  // as above
+    if (info.name() != node) {  // keep the address from its hello
       Learn(info, false);
     }
   }

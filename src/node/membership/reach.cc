@@ -11,7 +11,7 @@ namespace ssi {
 
 std::string HostOf(const std::string& address) {
   std::string host = address.substr(0, address.rfind(':'));
-  // An IPv4 address as a socket of IPv6 shows it.
+  // Unwrap an IPv4-mapped IPv6 address.
   constexpr std::string_view kMapped = "[::ffff:";
   return host.starts_with(kMapped) && host.find('.') != std::string::npos
              ? host.substr(kMapped.size(), host.size() - kMapped.size() - 1)
@@ -27,7 +27,7 @@ std::string Reachable(const std::string& address, const std::string& host) {
              : address;
 }
 
-// Nothing is sent: the kernel looks up the way.
+// connect(2) on a UDP socket looks up the route without sending anything.
 std::string HostToward(const std::string& address) {
   const auto there =
       proto::ResolveAddress(address, proto::AddressUse::kConnect);

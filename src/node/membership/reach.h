@@ -1,4 +1,6 @@
-// Where other nodes are reached.
+// Helpers that turn a node's listening address, which may be a wildcard, into
+// an address that other nodes can connect to. Used by the daemon and `ssictl
+// up`.
 #ifndef SSI_NODE_MEMBERSHIP_REACH_H_
 #define SSI_NODE_MEMBERSHIP_REACH_H_
 
@@ -6,15 +8,16 @@
 
 namespace ssi {
 
-// "192.0.2.1" of "192.0.2.1:7000", "[2001:db8::1]" of "[2001:db8::1]:7000".
+// Strips the port: "192.0.2.1:7000" gives "192.0.2.1", and "[2001:db8::1]:7000"
+// gives "[2001:db8::1]".
 std::string HostOf(const std::string& address);
 
-// What a node says of where it listens, as others can use it: one that listens
-// on all addresses is reached at `host`, where it came from.
+// Replaces a wildcard host in `address` with `host`, the observed source of the
+// node's traffic.
 std::string Reachable(const std::string& address, const std::string& host);
 
-// Where the way to `address` begins: this machine, as whoever is there can
-// reach it. Empty: there is no way.
+// Returns the local source address of the route to `address`, at which that
+// host can reach this machine. Empty if there is no route.
 std::string HostToward(const std::string& address);
 
 }  // namespace ssi

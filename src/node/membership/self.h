@@ -1,3 +1,6 @@
+// Describes the local node: name, kernel, CPUs, memory and sandbox, from
+// uname(2), /proc and cgroups. The daemon advertises this to other nodes;
+// ssictl uses parts of it too.
 #ifndef SSI_NODE_MEMBERSHIP_SELF_H_
 #define SSI_NODE_MEMBERSHIP_SELF_H_
 
@@ -7,18 +10,19 @@
 
 namespace ssi {
 
-// What this machine calls itself.
+// Returns this machine's host name.
 std::string HostName();
-// What this node says of itself when it meets another.
+// Returns the information that this node sends to its peers.
 wire::NodeInfo DescribeSelf(const DaemonOptions& options,
                             const std::string& address);
-// Tells the log what is weak or missing. Gives the word for wire::NodeInfo.
+// Logs a weak or missing sandbox. Returns its name for wire::NodeInfo.
 std::string AnnounceSandbox(const Result<SandboxKind>& kind);
-// Bytes that it has, as far as it may use them.
+// Returns the bytes of memory that this node may use.
 std::uint64_t MemoryTotal(const DaemonOptions& options);
-// Of the machine or, where that has less left, of the own control group.
+// Returns the available memory of the machine or this cgroup, whichever is
+// less.
 std::uint64_t MemoryFree();
-// Of the last minute, of the whole machine.
+// Returns the machine's one-minute load average.
 double LoadAverage();
 
 }  // namespace ssi
