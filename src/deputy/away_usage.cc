@@ -19,7 +19,7 @@ void AwayUsage::Begin() {
 
 void AwayUsage::OnReport(const wire::Usage& report) {
   if (!process_.Away()) {
-    return;  // it comes late
+    return;  // late report
   }
   reported_ = places_.clock.Monotonic();
   if (report.cpu_only()) {
@@ -86,7 +86,7 @@ void AwayUsage::WatchTimers() {
                               std::move(hooks));
 }
 
-// Its successor on another node starts from zero.
+// Accounting on the next node starts from zero.
 void AwayUsage::Settle(const std::string& node) {
   process_.history.AddCpu(node, CpuOf(usage_));
   process_.history.CountCalls(CallsOf(std::exchange(usage_, {})));

@@ -1,3 +1,6 @@
+// Resource accounting at home for a process that runs on a remote node. The
+// Deputy feeds it the node's usage reports; from them it enforces RLIMIT_CPU
+// and drives the process's CPU-time timers.
 #ifndef SSI_DEPUTY_AWAY_USAGE_H_
 #define SSI_DEPUTY_AWAY_USAGE_H_
 
@@ -14,37 +17,35 @@
 
 namespace ssi {
 
-// What a process uses away, as its node reports it, with what home does by
-// that: its limit of CPU time (setrlimit(2)) and its timers on CPU time.
-//
-// Owner:   the deputy.
-// Threads: the loop's.
+// Owner:   Deputy.
+// Threads: event loop thread only.
 class AwayUsage {
  public:
-  // `ask` has the node report its CPU time soon; false: it cannot be asked.
+  // `ask` requests a CPU time report from the node, and returns false if the
+  // request cannot be sent.
   AwayUsage(HomePlaces& places, HomeProcess& process, std::function<bool()> ask)
       : places_(places), process_(process), ask_(std::move(ask)) {}
 
-  // It has just come to a node.
+  // Records that the process has just arrived on a node.
   void Arrive() { arrived_ = places_.clock.Monotonic(); }
   [[nodiscard]] Nanos SinceArrival() const {
     return places_.clock.Monotonic() - arrived_;
   }
-  // It has left home: the first report is still to come.
+  // Called when the process has left home, before the first report.
   void Begin();
   void OnReport(const wire::Usage& report);
-  // What it has used at `node` is that node's for good.
+  // Adds the last reported usage to the history as the final usage on `node`.
   void Settle(const std::string& node);
-  // It is home, with an image that told its CPU time exactly.
+  // Called after a return home. The image has supplied the exact CPU time.
   void EndAtHome();
   void End();
 
-  // Of its own, as last reported.
+  // Private memory, as last reported.
   [[nodiscard]] std::uint64_t memory() const { return usage_.memory(); }
   [[nodiscard]] Nanos Busy() const { return Nanos(usage_.busy_ns()); }
   [[nodiscard]] CpuTime Cpu() const;
-  [[nodiscard]] Nanos CpuAge() const;  // since it was reported
-  // While it is at `node`.
+  [[nodiscard]] Nanos CpuAge() const;  // time since the last report
+  // `node` is the node that the process currently runs on.
   [[nodiscard]] std::map<std::string, CpuTime> CpuByNode(
       const std::string& node) const;
   [[nodiscard]] AwayCallCounts Calls() const;
@@ -52,17 +53,17 @@ class AwayUsage {
  private:
   void WatchLimit();
   void WatchTimers();
-  // On the clock of a timer, at home and away.
+  // Returns the value of the timer's CPU clock: home plus remote time.
   [[nodiscard]] Nanos UsedOn(const CpuTimer& timer) const;
 
   HomePlaces& places_;
   HomeProcess& process_;
   std::function<bool()> ask_;
   Nanos arrived_{};
-  Nanos reported_{};                         // usage_, if it was
-  wire::Usage usage_;                        // of its body now
-  std::map<HostPid, CpuTime> thread_usage_;  // by clocks of single threads
-  std::optional<CpuLimit> cpu_limit_;        // once it has been away
+  Nanos reported_{};                         // when usage_ was last reported
+  wire::Usage usage_;                        // on the current node
+  std::map<HostPid, CpuTime> thread_usage_;  // for per-thread CPU clocks
+  std::optional<CpuLimit> cpu_limit_;        // set at the first departure
 };
 
 }  // namespace ssi

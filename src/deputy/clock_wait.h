@@ -1,3 +1,7 @@
+// Keeps CLOCK_MONOTONIC and CLOCK_BOOTTIME from going backwards for a process
+// that returns home. The clocks that it read remotely may be ahead of home's,
+// because they ran faster or home was suspended. StandInTarget therefore keeps
+// the process stopped until home's clocks have caught up.
 #ifndef SSI_DEPUTY_CLOCK_WAIT_H_
 #define SSI_DEPUTY_CLOCK_WAIT_H_
 
@@ -12,39 +16,39 @@
 
 namespace ssi {
 
-// A process that was away may have read clocks there which are ahead of home's:
-// the other node's clock ran faster, or home slept. For a program no such clock
-// goes back, so it stands still until home's have caught up.
 constexpr Nanos kLongestStandstill = std::chrono::minutes(1);
 
 enum class Standstill : std::uint8_t {
   kOver,     // the clocks have caught up
-  kLasts,    // look again later
-  kGivenUp,  // it goes on although its clocks go back
+  kLasts,    // check again later
+  kGivenUp,  // resume although the clocks go backwards
 };
-// `behind`: how far home's clocks are behind what it has read. `to_end`: a
-// signal waits that ends it or asks it to end, for which no clock matters.
+// `behind`: how far home's clocks lag behind the values that the process has
+// read. `to_end`: a signal is pending that kills the process or asks it to
+// terminate, so clocks no longer matter.
 constexpr Standstill JudgeStandstill(Nanos behind, bool to_end) {
   if (behind <= Nanos(0)) {
     return Standstill::kOver;
   }
-  // What would be too long is not begun: in the end they would go back as well.
+  // Do not start a wait that would time out: the clocks would still go
+  // backwards afterwards.
   return to_end || behind > kLongestStandstill ? Standstill::kGivenUp
                                                : Standstill::kLasts;
 }
 
-// Waits for that, while the loop serves everybody else.
+// Waits for the clocks without blocking the event loop.
 //
-// Owner:   itself, as long as the timer runs that it is given; with the timer's
-//          owner it ends.
-// Threads: the loop's.
+// Owner:   the pending callback of the given timer, so it is destroyed with
+//          that timer at the latest.
+// Threads: event loop thread only.
 class ClockWait : public std::enable_shared_from_this<ClockWait> {
  public:
   struct Hooks {
     std::function<Nanos()> behind;
     std::function<bool()> to_end;
-    // It is to go on; its clocks go back by `back`, mostly 0, also where it is
-    // to end. Comes once; at once where there is nothing to wait for.
+    // Called once when the process may resume, synchronously if no wait is
+    // needed. `back` is how far its clocks go backwards: usually 0, and always
+    // 0 if it is about to terminate.
     std::function<void(Nanos back)> over;
   };
   static void Begin(Timer& timer, Hooks hooks) {

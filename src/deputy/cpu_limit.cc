@@ -12,9 +12,9 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// A process may set its limit at any time, at home unseen.
+// A process at home can change its limit at any time without us noticing.
 constexpr Nanos kLookEvery = 500ms;
-constexpr Nanos kLeastWait = 4ms;  // about a tick of the kernel
+constexpr Nanos kLeastWait = 4ms;  // about one kernel tick
 constexpr Nanos kReportLimit = 1s;
 
 Nanos InNanos(rlim_t seconds) {
@@ -52,7 +52,7 @@ void CpuLimit::OnReport() {
 void CpuLimit::Check() {
   rlimit limit{};
   if (::prlimit(Raw(pid_), RLIMIT_CPU, nullptr, &limit) != 0) {
-    return;  // it has ended
+    return;  // the process has exited
   }
   if (limit.rlim_cur == RLIM_INFINITY) {
     LookAgainIn(kLookEvery);
@@ -64,7 +64,7 @@ void CpuLimit::Check() {
     Reach(limit, used);
     return;
   }
-  // What it can have used away since the last report.
+  // Estimate of the remote CPU time since the last report.
   Nanos since = clock_.Monotonic() - reported_at_;
   Nanos left = next - used - since;
   if (left <= 0ms && !asked_ && hooks_.ask()) {
@@ -76,7 +76,7 @@ void CpuLimit::Check() {
   LookAgainIn(std::clamp(left, kLeastWait, kLookEvery));
 }
 
-// As the kernel's check_process_timers does it.
+// Mirrors the kernel's check_process_timers().
 void CpuLimit::Reach(const rlimit& limit, Nanos used) {
   if (limit.rlim_max != RLIM_INFINITY && used >= InNanos(limit.rlim_max)) {
     ::kill(Raw(pid_), SIGKILL);

@@ -1,3 +1,6 @@
+// Emulates RLIMIT_CPU for a process that has run remotely, since the home
+// kernel counts only local CPU time. Polls the limit with prlimit(2) and
+// compares it with the total over all nodes. Used by AwayUsage.
 #ifndef SSI_DEPUTY_CPU_LIMIT_H_
 #define SSI_DEPUTY_CPU_LIMIT_H_
 
@@ -11,21 +14,21 @@
 
 namespace ssi {
 
-// RLIMIT_CPU of a process that has been away: home's kernel counts only what
-// it has used here, so the sum is watched from outside, and what the kernel
-// would do is done: SIGXCPU at the soft limit, which then moves on by a
-// second, and SIGKILL at the hard one.
+// Like the kernel, sends SIGXCPU at the soft limit and raises that limit by a
+// second, and sends SIGKILL at the hard limit.
 //
-// What it uses away is known from reports. In between it is assumed to compute
-// all the time; when that would reach the limit, a new report is asked for.
+// Remote CPU time comes from reports. Between reports the process is assumed to
+// run continuously; when this estimate reaches the limit, a new report is
+// requested.
 //
-// Owner:   the deputy, from the first departure until the process ends.
-// Threads: the loop's.
+// Owner:   AwayUsage, from the first departure until the process exits.
+// Threads: event loop thread only.
 class CpuLimit {
  public:
   struct Hooks {
     std::function<Nanos()> used_away;  // as last reported
-    // Asks for a report, which ends in OnReport; false where it is at home.
+    // Requests a report, which leads to OnReport(). Returns false if the
+    // process is at home.
     std::function<bool()> ask;
   };
   CpuLimit(Loop& loop, const Clock& clock, HostPid pid, Hooks hooks);
@@ -34,7 +37,7 @@ class CpuLimit {
 
  private:
   void Check();
-  // The CPU time used in all places, as far as it is known.
+  // Returns the known CPU time, summed over all nodes.
   [[nodiscard]] Nanos Known() const;
   void LookAgainIn(Nanos wait);
   void Reach(const rlimit& limit, Nanos used);

@@ -123,7 +123,8 @@ void Deputy::Move(const std::string& node, const std::string& reason,
     MoveViaHome(node, reason, std::move(moved));
     return;
   }
-  // The process runs on at first, so the need may arise during the move.
+  // The process keeps running at first, so a detour may become necessary during
+  // the migration.
   MoveDirectly(
       node, reason,
       [this, node, reason, moved = std::move(moved)](const MoveResult& result) {

@@ -1,3 +1,7 @@
+// The deputy: the home supervisor's controller for one migrated process. It
+// traces the stand-in with ptrace(2), serves forwarded syscalls and signals,
+// and carries out the migrations that placement::Machine decides on. Created in
+// job/job_members.cc and driven by the home supervisor.
 #ifndef SSI_DEPUTY_DEPUTY_H_
 #define SSI_DEPUTY_DEPUTY_H_
 
@@ -21,43 +25,43 @@
 
 namespace ssi {
 
-// The object in the home supervisor that serves one process of the job, from
-// its first move on: keeps it at home as a stand-in while it is away, carries
-// out what it forwards, and does what its placement machine decides.
+// Exists from the first migration of the process. The implementation is split
+// by topic over deputy_*.cc.
 //
-// Owner:      the job, until the process has ended.
-// Threads:    the tracer's.
+// Owner:      the job, until the process has exited.
+// Threads:    tracer thread only.
 // Invariants: the process is untraced whenever it runs freely at home; at most
-//             one move is under way.
+//             one migration is in progress.
 class Deputy final : private MemoryUser {
  public:
   struct Hooks {
-    // It stopped or went on by job control while it was away or traced.
+    // Job control stopped or continued the process while it was remote or
+    // traced.
     std::function<void(int signal)> stopped;
     std::function<void()> continued;
-    // It is lost, for this reason, and is to be killed at home.
+    // The process is lost and must be killed at home.
     std::function<void(const std::string& reason)> lost;
-    // It runs on, or has ended well, and does not know that its work is
-    // spoiled.
+    // The process is still running or has exited successfully, unaware that its
+    // output is damaged (a write-behind error).
     std::function<void(const std::string& reason)> spoiled;
-    // Something that listings show has changed.
+    // State shown in process listings has changed.
     std::function<void()> changed;
-    // It has moved, or was to.
+    // A migration has succeeded or failed.
     std::function<void(const Hop&)> moved;
-    // One of its calls is about the memory of another process, which may be
-    // away: that comes home before `then`. False where it need not.
+    // A syscall accesses the memory of `other`, which may be remote. Brings
+    // `other` home and calls `then`. Returns false if that is unnecessary.
     std::function<bool(HostPid other, std::function<void()> then)> bring_home;
-    // It has a child, which is to have a deputy, too.
+    // Creates the deputy for a new child.
     std::function<Deputy&(HostPid child)> born;
-    // One of its forwarded calls has sent a signal, and is answered next.
+    // A forwarded syscall has sent a signal. Called just before its reply.
     std::function<void(HostPid sender, Task receiver)> signalled;
   };
   struct MoveResult {
     migration::Outcome outcome = migration::Outcome::kStayed;
-    std::string reason{};  // for people
+    std::string reason{};  // human-readable
     wire::Refusal refusal = wire::REFUSAL_NONE;
     double milliseconds = 0;
-    std::uint64_t bytes = 0;  // that were sent
+    std::uint64_t bytes = 0;  // bytes sent
   };
   using OnMoved = std::function<void(const MoveResult&)>;
 
@@ -68,68 +72,73 @@ class Deputy final : private MemoryUser {
   Deputy(Deputy&&) = delete;
   Deputy& operator=(Deputy&&) = delete;
 
-  // Moves it to `node`, or home where that is home's name. `moved` comes once.
+  // Migrates the process to `node`, which may be home. Calls `moved` once.
   void Move(const std::string& node, const std::string& reason, OnMoved moved);
-  // One that is under way, unless it is committed; who has asked hears why.
+  // Aborts the current migration unless it is committed. The requester receives
+  // `reason`.
   void GiveUpMove(const std::string& reason);
-  // The program that its thread `thread` executes next begins on `node`, or
-  // where it is if that is empty. `moved` comes as soon as that is settled.
+  // Makes the next program that `thread` executes start on `node`, or on the
+  // current node if `node` is empty. Calls `moved` as soon as that is arranged.
   void PlaceNextProgram(HostPid thread, const std::string& node, OnMoved moved);
-  // A program that was started traced and is at PTRACE_EVENT_EXEC: goes to
-  // `node` at its entry point.
+  // Migrates a new program to `node` when it reaches its entry point. It must
+  // have been started traced and be stopped at PTRACE_EVENT_EXEC.
   void PlaceAtEntry(const std::string& node);
 
   // Passes on at once a signal that the thread `sender` has just sent to this
   // process's thread `receiver`, or to any of them if that is 0.
   void OfferSentSignal(HostPid sender, HostPid receiver);
-  // Looks for stops and ends of its threads; true where the process has ended
-  // and is to be reaped.
+  // Handles pending ptrace stops and thread exits. Returns true if the process
+  // has exited and must be reaped.
   bool PollStops();
-  // It has ended, and will be reaped.
+  // Called when the process has exited, before it is reaped.
   void OnEnded();
-  // The waiter has seen a call end.
+  // Called when the Waiter sees an agent complete a syscall.
   void OnAlarm();
-  // Whether this thread traces any of it now, on its way to another node
-  // included.
+  // Returns whether any thread of the process is traced, including during a
+  // departure.
   [[nodiscard]] bool Traced() const {
     return run_ != nullptr || process_.Lingers() ||
            process_.stand_in.has_value();
   }
 
-  // Its threads at home that are traced for a wait are let go. Adds what they
-  // waited for, and until when, for who can see to it.
+  // Detaches from the threads at home that are traced only to time out a wait.
+  // Adds those waits and their deadlines to `waits` for the caller to take
+  // over.
   void LetGoOfWaits(std::map<HostPid, WaitLeft>& waits);
 
   [[nodiscard]] bool Away() const { return process_.Away(); }
   [[nodiscard]] bool Moving() const { return move_ != nullptr; }
-  // A move of it is asked for or under way, or it is OnItsWay.
+  // Returns whether a migration is requested or in progress, or OnItsWay().
   [[nodiscard]] bool Unsettled() const {
     return moved_ || Moving() || OnItsWay();
   }
-  // What its shared memory costs it where it is, in words; or nothing.
+  // Describes the remote accesses to shared memory for the user. Empty if there
+  // is nothing to report.
   [[nodiscard]] std::string HowItTouches() const;
-  // How much of it is there, while it moves.
+  // Describes the progress of the current migration.
   [[nodiscard]] std::string HowFar() const {
     return move_ ? move_->HowFar() : "";
   }
   [[nodiscard]] std::string Where() const;
-  // Where it is to be: of one that is at home for a call, where it goes back.
+  // Returns the assigned node. During a temporary return home, this is the node
+  // that the process will go back to.
   [[nodiscard]] std::string Place() const;
-  // It comes home for a call, makes it or goes back, and can soon be moved.
+  // Returns whether the process is in a transition that nobody requested, such
+  // as a temporary return home, and can soon be migrated again.
   [[nodiscard]] bool OnItsWay() const;
   [[nodiscard]] std::optional<std::string> WhyNotMovable() const;
   [[nodiscard]] HostPid pid() const override { return process_.pid; }
   [[nodiscard]] const std::string& command() const { return process_.command; }
   [[nodiscard]] const History& history() const { return process_.history; }
-  // Of the visit that is under way too:
+  // Syscall counts, including those on the current node.
   [[nodiscard]] std::map<int, std::uint64_t> HomeCalls() const;
   [[nodiscard]] AwayCallCounts AwayCalls() const;
-  // Of its own, where it computes, as last reported.
+  // Private memory on the remote node, as last reported.
   [[nodiscard]] std::uint64_t MemoryAway() const { return usage_.memory(); }
   [[nodiscard]] CpuTime CpuAway() const { return usage_.Cpu(); }
-  // For how long it computed or waited for a CPU where it is now; 0: not known.
+  // Time spent running or runnable on the current node; 0 if unknown.
   [[nodiscard]] Nanos BusyAway() const { return usage_.Busy(); }
-  // Since they were reported.
+  // Time since the last usage report.
   [[nodiscard]] Nanos CpuAwayAge() const { return usage_.CpuAge(); }
   [[nodiscard]] std::map<std::string, CpuTime> CpuByNode() const {
     return usage_.CpuByNode(Where());
@@ -138,9 +147,9 @@ class Deputy final : private MemoryUser {
  private:
   using State = placement::Machine::State;
 
-  // ---- deputy_placement.cc: what the machine asks for ----
-  // What an event brings is done before the next one is looked at, also where
-  // one causes the other.
+  // ---- deputy_placement.cc: actions of the placement machine ----
+  // Runs all actions of an event before the next event is processed, even if an
+  // action raises that event.
   void Feed(placement::Event event);
   void Do(const placement::Depart& depart);
   void Do(const placement::Return& back);
@@ -159,7 +168,8 @@ class Deputy final : private MemoryUser {
   void LeaveHome();
   void GiveUpDeparture(const std::string& reason,
                        placement::Obstacle obstacle);
-  // False, and `moved` has heard it, where somebody waits for an answer.
+  // Registers `moved` as the pending request. If another one is pending, calls
+  // `moved` with a refusal and returns false.
   bool TakeAsker(OnMoved moved);
   void MakeRun(HostPid thread, TracedRun::Until until);
   void OnTracedRunDone(TracedRun::Result result);
@@ -170,14 +180,14 @@ class Deputy final : private MemoryUser {
     return placement_.state() == State::kEnded;
   }
 
-  // ---- deputy_moves.cc: one move ----
-  // To the node of `next_`.
+  // ---- deputy_links.cc, deputy_moves.cc: links and migrations ----
+  // Opens a link to the node in `next_`.
   void OpenSession(std::unique_ptr<RemoteLink>& session, RemoteLink::FirstImage first,
                    std::function<void(Status)> then);
   RemoteLink::Hooks HooksOf(const std::string& node,
                          std::function<void(Status)> opened);
   void AskForDirectories(const RemoteLink& session, std::function<void()> then);
-  // Not of the process's own session.
+  // Returns true unless `node` is the peer of the process's primary link.
   [[nodiscard]] bool IsOther(const std::string& node) const;
   void PrepareOnward();
   void GiveUpOnward(const std::string& reason, placement::Obstacle obstacle);
@@ -189,7 +199,8 @@ class Deputy final : private MemoryUser {
   void MoveDirectly(const std::string& node, const std::string& reason,
                     OnMoved moved);
   void LeaveNode();
-  // It waits for the end of the move that is under way, or being prepared.
+  // Marks the current or upcoming migration as urgent: the process is blocked
+  // until it completes.
   void NeedSoon();
   void BeginMove();
   void OnMoveFinished(const migration::Finished& finished);
@@ -236,8 +247,8 @@ class Deputy final : private MemoryUser {
   Status BeginProcess(HomeThread& by, const wire::LifeRequest& request);
   struct Birth {
     std::uint64_t request = 0;
-    std::uint64_t flags = 0;  // what it shares with its parent
-    std::uint64_t mask = 0;   // of the thread that made it
+    std::uint64_t flags = 0;  // CLONE_* flags
+    std::uint64_t mask = 0;   // signal mask of the forking thread
     int pid_fd = -1;
   };
   Status BeBorn(const Deputy& parent, const Birth& birth);
@@ -253,7 +264,8 @@ class Deputy final : private MemoryUser {
   Status OnFileFrame(const proto::FrameHeader& header,
                      std::span<const std::byte> payload);
   void MonitorFiles();
-  // `what` a process does not know, if anything, its job is told.
+  // Reports an error that the process never saw to the job, unless `what` is
+  // empty.
   void ReportDeferred(const std::string& what) const;
   bool AskForCpu();
   void SettleUsage();
@@ -266,7 +278,7 @@ class Deputy final : private MemoryUser {
   void DropIdleSession();
   void DropOtherSession();
   void EndRemote();
-  // False where nobody is there to hear it.
+  // Returns false if no link is open.
   bool SendToRemote(proto::FrameType type, std::uint64_t id = 0,
                     std::initializer_list<std::span<const std::byte>> parts = {
                         {}});
@@ -283,7 +295,8 @@ class Deputy final : private MemoryUser {
   }
   [[nodiscard]] std::span<const ImageArea> KeptAreas() const override;
   [[nodiscard]] std::optional<HostPid> Living() const override;
-  // Before it leaves its camp; not if it has ended by then.
+  // Brings the process's shared memory home before it leaves its node, then
+  // calls `then`, unless the process has exited or changed state meanwhile.
   void WithMemoryHome(std::function<void()> then);
 
   HomePlaces& places_;
@@ -294,17 +307,17 @@ class Deputy final : private MemoryUser {
   bool draining_ = false;
   std::unique_ptr<HomeMove> move_;
   std::unique_ptr<TracedRun> run_;
-  HomeMove::Plan next_;  // the move that is being prepared
+  HomeMove::Plan next_;  // the migration being prepared
   JobDirectories::Asker directories_asked_;
 
-  HostPid next_by_{};  // the thread that executes the program to come
-  // The thread whose execve the stand-in makes.
+  HostPid next_by_{};  // the thread that will call execve
+  // The thread whose execve the stand-in is executing.
   std::optional<HostPid> executing_;
 
-  // Who has asked for a move.
+  // Callback of the pending migration request.
   OnMoved moved_;
   Nanos asked_{};
-  std::uint64_t sent_ = 0;  // by the move that has just ended
+  std::uint64_t sent_ = 0;  // bytes sent by the last migration
 
   Timer placement_timer_;
   Timer leader_timer_;
@@ -312,7 +325,7 @@ class Deputy final : private MemoryUser {
   Later poll_agents_{places_.loop};
   Timer wait_timer_;
   Later later_;
-  int end_looks_ = 0;  // that are left
+  int end_looks_ = 0;  // remaining polls
   AwayUsage usage_;
   std::shared_ptr<const ChangeMonitor::Probe> kept_probe_;
   std::shared_ptr<const bool> alive_ = std::make_shared<const bool>();

@@ -1,4 +1,4 @@
-// How the process ends: here, elsewhere, or lost with a node.
+// Deputy: handles process exit, at home or remote, and loss of the node.
 #include <signal.h>
 
 #include <spdlog/spdlog.h>
@@ -24,8 +24,8 @@ Status Deputy::OnExit(std::span<const std::byte> payload) {
     SSI_ASSIGN(auto ended, migration::SharedFileFromWire(file));
     SetPosition({process_.pid, ended.numbers[0]}, ended.position);
   }
-  // A SIGKILL that is sent at home ends the stand-in, and its remote after it:
-  // this one came from something there.
+  // A SIGKILL sent at home kills the stand-in first and the remote second, so
+  // this one originated on the remote node.
   bool foreign = exit.killed() && exit.code() == SIGKILL && !exit.unborn();
   if (foreign || !exit.reason().empty()) {
     std::string why =
@@ -41,7 +41,7 @@ Status Deputy::OnExit(std::span<const std::byte> payload) {
   return {};
 }
 
-// Where it is away now.
+// Reports that the process was lost on its current node.
 void Deputy::ReportLoss(const std::string& why) {
   std::string reason = fmt::format(
       "node {}: {}; process {} ({}) computed there and is lost with its work",
@@ -50,12 +50,12 @@ void Deputy::ReportLoss(const std::string& why) {
   hooks_.lost(reason);
 }
 
-// The stand-in ends as its remote did: parents, waits and exit statuses are
-// the kernel's own.
+// Makes the stand-in exit the way the remote did, so that the kernel itself
+// notifies the parent and provides the wait status.
 void Deputy::EndLike(const wire::Exit& exit) {
   Feed(placement::EndsThere{});
   WatchEnd();
-  process_.threads.GiveUpOffers();  // or their stops would never come
+  process_.threads.GiveUpOffers();  // or the threads would never stop
   auto status = exit.killed() ? process_.stand_in->DieBySignal(exit.code())
                               : process_.stand_in->Exit(exit.code());
   if (!status && status.error().code != ErrorCode::kGone) {
@@ -77,7 +77,7 @@ void Deputy::OnEnded() {
   SettleUsage();
   places_.children.OnEnded(process_.pid, process_.history.CpuAway());
   process_.history.CountHomeCalls(process_.threads.Counts());
-  // A short program can end before the reason why it stayed has been reported.
+  // A short program can exit before its failed migration has been reported.
   if (const auto over = move_ ? move_->outcome() : std::nullopt;
       over && over->outcome == migration::Outcome::kStayed) {
     Feed(placement::Stayed{over->reason});

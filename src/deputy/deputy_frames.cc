@@ -1,4 +1,4 @@
-// What the remote says to its deputy.
+// Deputy: dispatches the frames received from the remote node.
 #include <sys/syscall.h>
 
 #include <cstring>
@@ -29,9 +29,10 @@ Status OnSignalAnswer(HomeProcess& process,
   return {};
 }
 
-// The process whose memory a call looks into; nobody's for all others.
+// Returns the target pid of a process_vm_readv or process_vm_writev request,
+// and 0 for other syscalls.
 HostPid MemoryOfOther(std::span<const std::byte> payload) {
-  std::uint32_t number = 0;  // with which a request begins
+  std::uint32_t number = 0;  // the first field of a request
   if (payload.size() < sizeof number) {
     return {};
   }
@@ -46,7 +47,7 @@ HostPid MemoryOfOther(std::span<const std::byte> payload) {
 
 }  // namespace
 
-// ---- frames of the remote ---------------------------------------------------
+// ---- frames to and from the remote ------------------------------------------
 
 bool Deputy::SendToRemote(
     proto::FrameType type, std::uint64_t id,
@@ -92,7 +93,8 @@ void Deputy::TakeFrame(const proto::FrameHeader& header,
   }
 }
 
-// The node that it goes to, until GO; then the one that it has left.
+// Handles a frame on the secondary link of an onward migration: from the target
+// before GO, from the source afterwards.
 void Deputy::OnOtherFrame(const proto::FrameHeader& header,
                           std::span<const std::byte> payload) {
   if (header.type == session::kEnded) {
@@ -209,7 +211,7 @@ Status Deputy::OnFileFrame(const proto::FrameHeader& header,
                            std::span<const std::byte> payload) {
   return process_.Away() || HomeFiles::TakesLate(header.type)
              ? process_.open_files->OnFrame(header, payload)
-             : Status();  // kEnded, and what comes late
+             : Status();  // ignore kEnded and late frames
 }
 
 bool Deputy::AskForCpu() {

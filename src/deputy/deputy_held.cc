@@ -1,5 +1,6 @@
-// Threads at home that are traced for the call that they are in: waits whose
-// time began elsewhere, or before a freeze, and writes that were cut short.
+// Deputy: threads at home that stay traced until their current syscall
+// completes. These are waits whose timeout started on another node or before a
+// freeze, and partially completed writes.
 #include <algorithm>
 #include <optional>
 
@@ -48,7 +49,7 @@ void Deputy::OnHeldStop(const Tracee& tracee, const Stop& stop) {
   }
   found.Release(tracee.pid());
   if (run_ && run_->thread() != tracee.pid()) {
-    RunOn(tracee, stop);  // with the others, until that is over
+    RunOn(tracee, stop);  // like the others, until the traced run ends
     return;
   }
   found.running.erase(tracee.pid());
@@ -57,7 +58,7 @@ void Deputy::OnHeldStop(const Tracee& tracee, const Stop& stop) {
     return;
   }
   if (run_) {
-    run_->OnStop(stop);  // a signal has ended it: over with its next call
+    run_->OnStop(stop);  // a signal; the run ends at the next syscall
     return;
   }
   LetGo(tracee.pid(), *over);

@@ -1,15 +1,15 @@
-// Calls that make or end a thread, or execute a program: the stand-in makes
-// them first.
+// Deputy: lifecycle calls (clone, exec, thread exit). The stand-in executes
+// each of them before the remote does.
 //
-// A child of the stand-in stops before its first instruction and gets an agent
-// of its own (stand_in/stand_in_fork.cc). Away it has its parent's memory by
-// copy-on-write, its filter and its clocks. Of a vfork the child has the memory
-// itself, and the thread stands still until the child executes a program or
-// ends; until then its process cannot leave. What a child has used away is
-// added to what home's kernel tells its parent, if that asks from away
-// (home_calls/child_usage.h).
+// A child of the stand-in stops before its first instruction and gets its own
+// agent (stand_in/stand_in_fork.cc). On the remote node it inherits its
+// parent's memory (copy-on-write), seccomp filter and clocks. A vfork child
+// shares the memory, and the calling thread is suspended until the child execs
+// or exits; until then the parent cannot migrate. A child's remote CPU time is
+// added to the usage that the home kernel reports to the parent, if the parent
+// is remote when it asks (home_calls/child_usage.h).
 //
-// During an execve signals wait on their queues at home.
+// During an execve, signals stay queued at home.
 #include <signal.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
@@ -34,8 +34,8 @@ namespace session = proto::session;
 
 namespace {
 
-// Kills the child that `parent` has made last. The job reaps it and closes its
-// pidfd, so that the program finds neither.
+// Kills the child that `parent` has just created. The returned agent job reaps
+// it and closes its pidfd, so that the program sees neither.
 std::unique_ptr<AgentJob> UndoFork(HomeThread& parent, HostPid child,
                                    const LifeDone& done) {
   ::kill(Raw(child), SIGKILL);
@@ -126,7 +126,7 @@ void Deputy::OnThreadMade(std::uint64_t request, std::int64_t result,
     if (adopted) {
       AddThread(**adopted);
     } else if (adopted.error().code == ErrorCode::kGone) {
-      return;  // it is dying
+      return;  // the process is dying
     } else {
       spdlog::error("process {}: thread {}: {}", Raw(process_.pid), result,
                     adopted.error().message);
@@ -170,8 +170,8 @@ Status Deputy::BeginProcess(HomeThread& by, const wire::LifeRequest& request) {
   return {};
 }
 
-// The parent's agent has just forked this process. The node hears of it only
-// once it has its own agent, so that a failure can still be undone.
+// The parent's agent has just forked this process. The node is notified only
+// once the child has its own agent, so that a failure can still be undone.
 Status Deputy::BeBorn(const Deputy& parent, const Birth& birth) {
   auto forked = parent.process_.stand_in->Forked(process_.pid, birth.mask);
   if (!forked) {
@@ -214,7 +214,8 @@ Status Deputy::BeBorn(const Deputy& parent, const Birth& birth) {
   return {};
 }
 
-// It could not be made there, and nobody has seen it yet.
+// Undoes a fork that failed on the remote node. The program has not seen the
+// child yet.
 Status Deputy::EndUnborn(HomeThread& by, const wire::LifeRequest& request) {
   const HostPid child{request.end_unborn().pid()};
   auto stat = StatFields::Read(child);
@@ -228,17 +229,17 @@ Status Deputy::EndUnborn(HomeThread& by, const wire::LifeRequest& request) {
   return {};
 }
 
-// ---- programs ---------------------------------------------------------------
+// ---- exec -------------------------------------------------------------------
 
 Status Deputy::Execute(HomeThread& by, const wire::LifeRequest& request) {
   const std::uint64_t id = request.id();
   if (process_.cpu_timers && !process_.cpu_timers->Left().empty()) {
-    // They go on in the new program, and only the process itself has them.
+    // The timers survive exec, so they must first be restored to the process.
     AnswerComeHome(id, "it has timers on CPU time");
     return {};
   }
   if (placement_.state() != State::kAway || process_.threads.Offers()) {
-    // It is about to leave, or has a signal to take first.
+    // The process is about to migrate, or must handle a signal first.
     NeedSoon();
     AnswerLife(id, kRestartNoIntr);
     return {};
@@ -261,8 +262,8 @@ void Deputy::OnNotExecuted(std::uint64_t request, std::int64_t result) {
   Feed(placement::NotExecuted{});
 }
 
-// It is in its stop after the exec, alone. What computed away is of no use any
-// more, and ends with its stay.
+// The stand-in is in its exec stop and single-threaded. The remote is obsolete;
+// dropping the link kills it.
 void Deputy::OnExecuted() {
   const std::uint64_t mask =
       process_.threads.MaskOf(*std::exchange(executing_, std::nullopt));

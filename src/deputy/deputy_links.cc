@@ -1,5 +1,4 @@
-// The connections to the node where the process is, and to the one that it goes
-// to.
+// Deputy: the links to the process's current node and to a migration target.
 #include <spdlog/spdlog.h>
 
 #include "deputy/deputy.h"
@@ -23,7 +22,7 @@ void Deputy::OpenSession(std::unique_ptr<RemoteLink>& session,
       std::chrono::duration_cast<std::chrono::seconds>(places_.grace).count()));
   session = std::make_unique<RemoteLink>(*places_.remote_jobs, request, first,
                                       HooksOf(next_.node, std::move(then)));
-  // While the other node opens a camp.
+  // Overlap this with the setup of the remote job.
   if (!session->KnowsDirectories()) {
     directories_asked_ = places_.directories->Ask(
         [this](auto question) { next_.directories = std::move(question); });
@@ -31,7 +30,8 @@ void Deputy::OpenSession(std::unique_ptr<RemoteLink>& session,
   proto::PrepareTls();
 }
 
-// What the camp may be asked with the next move.
+// Prepares the shared-directory query for the next migration, unless the remote
+// job has already answered it.
 void Deputy::AskForDirectories(const RemoteLink& session, std::function<void()> then) {
   if (session.KnowsDirectories()) {
     next_.directories.reset();
@@ -89,9 +89,8 @@ void Deputy::EndRemote() {
   SendToRemote(session::kEnd);
 }
 
-// What was done or said up to now waits for the next connection, which the
-// session makes. A move that has not been committed is given up: it goes on
-// where it was.
+// Frames sent so far are kept until the link has reconnected. An uncommitted
+// migration is aborted, and the process continues at the source.
 void Deputy::OnSessionLost(const std::string& node, const Error& error) {
   spdlog::debug("process {}: {}", Raw(process_.pid), error.message);
   bool other = IsOther(node);
@@ -101,7 +100,7 @@ void Deputy::OnSessionLost(const std::string& node, const Error& error) {
   GiveUpMove(
       fmt::format("the connection to {} was lost: {}", node, error.message));
   if (other) {
-    return;  // until it says that it has ended, or is closed
+    return;  // keep the link until kEnded arrives or it closes
   }
   if (process_.session && process_.session->AllArrived()) {
     DropIdleSession();
@@ -120,7 +119,7 @@ void Deputy::OnSessionBack(const std::string& node, Nanos after) {
   }
 }
 
-// A process at home needs no session; the next departure opens another one.
+// A process at home needs no link; the next departure opens a new one.
 void Deputy::DropIdleSession() {
   later_.Call([this] {
     if (!process_.Away() && !move_ && process_.session &&
@@ -131,7 +130,7 @@ void Deputy::DropIdleSession() {
 }
 
 void Deputy::DropOtherSession() {
-  // Not from inside one of its callbacks.
+  // The link must not be destroyed from one of its own callbacks.
   later_.Call([this] {
     if (!move_) {
       process_.other_session.reset();

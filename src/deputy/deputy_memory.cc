@@ -1,4 +1,4 @@
-// The process as one of those that share memory (shared_memory_owners.h).
+// Deputy: the MemoryUser interface (shared_memory_owners.h).
 #include <utility>
 
 #include "deputy/deputy.h"

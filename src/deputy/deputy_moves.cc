@@ -1,4 +1,4 @@
-// One move of the process, from its preparation to what is left of it.
+// Deputy: prepares, starts and cleans up after a migration.
 #include <utility>
 
 #include <spdlog/spdlog.h>
@@ -15,10 +15,10 @@ namespace session = proto::session;
 
 using migration::Direction;
 
-// ---- home -------------------------------------------------------------------
+// ---- return home ------------------------------------------------------------
 
-// One that was born there has no connection for its memory yet; another one may
-// have lost it.
+// Ensures a bulk connection first: a process forked remotely has none yet, and
+// any other may have lost its own.
 void Deputy::ReturnWithBulk() {
   if (!process_.session) {
     Feed(placement::Stayed{"the connection is lost"});
@@ -60,9 +60,9 @@ void Deputy::GiveUpMove(const std::string& reason) {
   }
 }
 
-// ---- from one node away straight to another ---------------------------------
+// ---- onward migration between remote nodes ----------------------------------
 
-// Its node connects to the other one while it still runs.
+// Asks the source to connect to the target while the process still runs.
 void Deputy::PrepareOnward() {
   if (placement_.state() != State::kReaching || !process_.other_session) {
     return;
@@ -103,8 +103,8 @@ void Deputy::GiveUpOnward(const std::string& reason,
   Feed(placement::Stayed{reason, obstacle});
 }
 
-// GO is about to be said: from now on the process is at the other session's
-// node, or lost. The one that it leaves said last what it used there.
+// Called just before GO: from now on the process is on the target or lost. The
+// source has already sent its final usage report.
 void Deputy::SwitchSessions() {
   SettleUsage();
   std::swap(process_.session, process_.other_session);
@@ -113,7 +113,7 @@ void Deputy::SwitchSessions() {
   Feed(placement::Switched{});
 }
 
-// ---- the move itself --------------------------------------------------------
+// ---- the migration itself ---------------------------------------------------
 
 void Deputy::BeginMove() {
   HomeMove::Hooks hooks;
@@ -139,7 +139,7 @@ void Deputy::BeginMove() {
   hooks_.changed();
 }
 
-// The stand-in is empty and serves.
+// The stand-in has been emptied and its agents are running.
 void Deputy::BecomeAway() {
   for (const auto& thread : process_.stand_in->threads()) {
     AddThread(*thread);
@@ -183,7 +183,7 @@ void Deputy::OnMoveFinished(const migration::Finished& finished) {
                               Raw(process_.pid), process_.command));
       return;
     case migration::Outcome::kEnded:
-      return;  // OnEnded has said so, or will
+      return;  // OnEnded() reports this
   }
 }
 
@@ -197,7 +197,7 @@ void Deputy::AfterMove(Direction direction) {
   }
   process_.session->RenewBulk();
   if (process_.other_session && process_.other_session->Open()) {
-    // It is dropped when it says that it has ended.
+    // The link is dropped when kEnded arrives.
     process_.other_session->channel().Send(session::kEnd, 0, 0,
                                            std::span<const std::byte>());
   } else {
@@ -209,11 +209,11 @@ void Deputy::AfterFailedMove(Direction direction) {
   switch (direction) {
     case Direction::kDeparture:
       if (process_.found.stopped) {
-        LetRun();  // refused before anything of it was touched
+        LetRun();  // refused before the process was modified
       } else {
-        WatchWaits();  // it could not be frozen
+        WatchWaits();  // the freeze failed
       }
-      // The other end gives its session up: the next move needs a fresh one.
+      // The peer abandons the link, so the next migration needs a new one.
       DropIdleSession();
       process_.files.Clear();
       return;
@@ -240,7 +240,7 @@ void Deputy::LetRun() {
   }
   for (HostPid running : process_.found.running) {
     if (!process_.found.Holds(running)) {
-      (void)Tracee(running).Interrupt();  // it is let go when it stops
+      (void)Tracee(running).Interrupt();  // detached when it stops
     }
   }
   WatchWaits();

@@ -1,4 +1,4 @@
-// What the placement machine asks for.
+// Deputy: executes the actions of placement::Machine.
 #include <utility>
 
 #include <spdlog/spdlog.h>
@@ -48,7 +48,7 @@ wire::Refusal RefusalOf(const placement::Answer& answer) {
   return wire::REFUSAL_ANOTHER;
 }
 
-// Of a node that has opened no session, or could not be reached for one.
+// Classifies a failure to reach a node or to open a link to it.
 placement::Obstacle ObstacleOf(const Error& error) {
   return error.code == ErrorCode::kRetry ? placement::Obstacle::kAnother
                                          : placement::Obstacle::kNode;
@@ -77,7 +77,7 @@ void Deputy::Feed(placement::Event event) {
   draining_ = false;
 }
 
-// ---- moves ------------------------------------------------------------------
+// ---- migrations -------------------------------------------------------------
 
 void Deputy::Do(const placement::Depart& depart) {
   next_ = {};
@@ -191,7 +191,8 @@ void Deputy::Do(const placement::TraceToEntry& /*trace*/) {
   run_->Begin();
 }
 
-// It runs. Its other threads stay untraced: they end with the exec.
+// The process is running. Its other threads stay untraced, since the exec kills
+// them.
 void Deputy::Do(const placement::TraceToExec& /*trace*/) {
   const Tracee tracee(next_by_);
   auto status = tracee.Seize(kHomeOptions);
@@ -212,7 +213,8 @@ void Deputy::Do(const placement::EndTrace& /*end*/) {
   run_->GiveUp();
 }
 
-// It is whole, in a stop, and about to make that call.
+// The process is fully restored, in a ptrace stop, and about to make the
+// syscall.
 void Deputy::Do(const placement::TraceCall& trace) {
   const HostPid thread = trace.need.thread;
   process_.history.CountComeHome(*trace.need.call, trace.need.reason);
@@ -235,7 +237,7 @@ void Deputy::MakeRun(HostPid thread, TracedRun::Until until) {
 }
 
 void Deputy::OnTracedRunDone(TracedRun::Result result) {
-  // Not while the run is on the stack.
+  // Deferred, because the TracedRun is still on the call stack.
   later_.Call([this, result] {
     if (Ended()) {
       return;
@@ -270,7 +272,7 @@ void Deputy::Do(const placement::StopTimer& /*stop*/) {
   placement_timer_.Stop();
 }
 
-// ---- words ------------------------------------------------------------------
+// ---- replies and warnings ---------------------------------------------------
 
 void Deputy::Do(const placement::Answer& answer) {
   const std::uint64_t sent = std::exchange(sent_, 0);

@@ -1,5 +1,5 @@
-// The threads of the process at home: their stops, and those that come and go
-// while it is away.
+// Deputy: ptrace stops of the threads at home, and threads that start or exit
+// while the process is remote.
 #include <signal.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -23,10 +23,10 @@ namespace session = proto::session;
 
 namespace {
 
-// Of a thread in the stop before its end.
+// si_code of a PTRACE_EVENT_EXIT stop.
 constexpr int kExitStop = SIGTRAP | PTRACE_EVENT_EXIT << 8;
 
-// As Tracee reports that stop.
+// Distinguishes that stop from a real exit; Tracee reports both as dead.
 bool IsAboutToEnd(const Stop& stop) {
   return DecodeWaitStatus(stop.raw).kind == Stop::Kind::kExiting;
 }
@@ -177,10 +177,10 @@ void Deputy::AddThread(const StandInThread& thread) {
       thread, std::move(call_hooks), SignalHooks()));
 }
 
-// ---- their ends -------------------------------------------------------------
+// ---- thread exit ------------------------------------------------------------
 
-// The end of the first thread is not told while there are others
-// (delay_group_leader, include/linux/sched/signal.h).
+// Polls, because the exit of the thread group leader is not reported while
+// other threads exist (delay_group_leader, include/linux/sched/signal.h).
 void Deputy::AwaitLeaderEnd() {
   constexpr Nanos kLook = std::chrono::milliseconds(1);
   leader_timer_.Start(kLook, [this] {
@@ -207,9 +207,9 @@ void Deputy::OnThreadEnded(HostPid thread) {
   }
 }
 
-// A process can end while the agent makes a thread for it, which nobody here
-// knows then. It is traced from its first moment, so that the process is not
-// over before it is reaped.
+// A process can exit while the agent is creating a thread whose tid we do not
+// know yet. That thread is traced from the start, so the exit cannot complete
+// until we find and reap it.
 void Deputy::WatchEnd() {
   constexpr int kLooks = 140;
   end_looks_ = kLooks;
@@ -219,7 +219,7 @@ void Deputy::WatchEnd() {
 }
 
 void Deputy::ReapUnknown() {
-  // At once, or on a busy machine some time later.
+  // Such a thread usually exits at once, but later on a busy machine.
   constexpr int kRareLooks = 100;
   auto pause = std::chrono::milliseconds(end_looks_ > kRareLooks ? 5 : 100);
   auto there = ThreadsOf(process_.pid);
@@ -230,7 +230,7 @@ void Deputy::ReapUnknown() {
     }
     if (HasExited(thread)) {
       ::waitpid(Raw(thread), nullptr, __WALL | WNOHANG);
-      ::kill(::getpid(), SIGCHLD);  // the first one may have waited for that
+      ::kill(::getpid(), SIGCHLD);  // the leader may be reapable now
     } else if (auto info = Tracee(thread).GetSignalInfo();
                info && info->si_code == kExitStop) {
       (void)Tracee(thread).Continue();
@@ -290,8 +290,8 @@ bool Deputy::PollStops() {
     }
   }
   if (!exits) {
-    // A first thread that exited before the process was adopted is neither
-    // traced nor our child, so nothing reports the end of the process as such.
+    // A leader that exited before the process was adopted is neither traced nor
+    // our child, so nothing reports the exit of the process itself.
     return process_.stand_in && process_.stand_in->threads().empty() &&
            !executing_ && !Tracee(process_.pid).WaitFor(Nanos(0));
   }
@@ -303,7 +303,7 @@ bool Deputy::PollStops() {
     (void)Tracee(process_.pid).Continue();
     return false;
   }
-  if (!alone) {  // before its parent hears of it the others are reaped
+  if (!alone) {  // reap the other threads before the parent is notified
     WatchEnd();
   }
   return alone;
@@ -343,7 +343,7 @@ void Deputy::OnStop(HostPid thread, const Stop& stop) {
   OnStopAtHome(tracee, stop);
 }
 
-// One that was killed meanwhile is ours to reap.
+// If the detach fails, the thread was killed meanwhile and we must reap it.
 void Deputy::LetGo(HostPid thread, int signal) {
   if (auto status = Tracee(thread).Detach(signal); !status) {
     process_.found.running.insert(thread);
@@ -368,8 +368,9 @@ void Deputy::OnStopAtHome(const Tracee& tracee, const Stop& stop) {
     process_.stand_in->StopLater();
     signal = 0;
   }
-  // What has ended gets no more signals, and its handlers are not here. The
-  // first thread lets in only that by which it is to end.
+  // A process that has exited remotely gets no more signals, and its handlers
+  // are not mapped here. The leader unblocks only the signal that is to kill
+  // it.
   const bool is_too_late =
       EndsLikeRemote() && (tracee.pid() != process_.pid || signal == SIGSTOP);
   (void)tracee.Continue(is_too_late ? 0 : signal);

@@ -35,7 +35,7 @@ void History::Add(const Hop& hop) {
 }
 
 void History::Note(Nanos at, std::string text) {
-  lines_.push_back({at, ValidUtf8(std::move(text))});  // may name files
+  lines_.push_back({at, ValidUtf8(std::move(text))});  // may contain paths
   if (lines_.size() > kMostLines) {
     lines_.pop_front();
   }
@@ -76,7 +76,7 @@ History::Freezes History::freezes() const {
   made.count = static_cast<unsigned>(times.size());
   made.min = times.front();
   made.max = times.back();
-  // Of an even number the lower one of the two: a time that was measured.
+  // For an even count take the lower median, so that it is a measured value.
   made.median = times[(times.size() - 1) / 2];
   return made;
 }

@@ -1,3 +1,6 @@
+// Per-process event log and statistics: migrations, downtime, syscall counts
+// and CPU time per node. Written by Deputy and its parts; read by src/job for
+// `ssictl why` and `ssirun --stats`.
 #ifndef SSI_DEPUTY_HISTORY_H_
 #define SSI_DEPUTY_HISTORY_H_
 
@@ -14,28 +17,29 @@
 
 namespace ssi {
 
-// One completed or failed move, for `ssictl why` and `--stats`.
+// One completed or failed migration.
 struct Hop {
   std::string from;
   std::string to;
   bool moved = false;
-  std::string reason;       // why it was to move; or why it did not
+  std::string reason;       // why it was requested, or why it failed
   Nanos at{};               // realtime
   Nanos whole{};            // from the decision to RUNNING
   Nanos frozen{};           // from the freeze to RUNNING
   std::uint64_t bytes = 0;  // of pages and files
 };
 
-// Calls made away, by class and number; local ones are not seen.
+// Counts of the syscalls made remotely, by class and syscall number. Calls that
+// pass the seccomp filter are not counted.
 struct AwayCallCount {
   std::uint64_t count = 0;
-  std::uint64_t answered_there = 0;  // of these: without asking home
+  std::uint64_t answered_there = 0;  // subset answered without asking home
 };
 using AwayCallCounts =
     std::map<std::pair<supervisor::CallClass, int>, AwayCallCount>;
 void Add(AwayCallCounts& to, const AwayCallCounts& more);
 
-// What happened to one process, kept as long as its job.
+// The record of one process. Kept as long as its job exists.
 class History {
  public:
   void Add(const Hop& hop);
@@ -45,7 +49,7 @@ class History {
     ++came_home_[{number, many ? "for several reasons" : reason}];
   }
   void CountHomeCalls(const std::map<int, std::uint64_t>& calls);
-  // Calls that one body has made away.
+  // Adds the syscall counts of one period on a remote node.
   void CountCalls(const AwayCallCounts& calls);
   // CPU time used on a node other than home.
   void AddCpu(const std::string& node, const CpuTime& used);
@@ -57,16 +61,16 @@ class History {
     std::string text;
   };
   [[nodiscard]] const std::deque<Line>& lines() const { return lines_; }
-  // How often a call brought it home, by number and reason.
+  // Number of returns home forced by a syscall, by syscall number and reason.
   using CameHome = std::map<std::pair<int, std::string>, std::uint64_t>;
   [[nodiscard]] const CameHome& came_home() const { return came_home_; }
-  // Calls executed at home during its visits so far, by number.
+  // Syscalls forwarded to home so far, by syscall number.
   [[nodiscard]] const std::map<int, std::uint64_t>& home_calls() const {
     return home_calls_;
   }
-  // Made away during its visits so far.
+  // Syscalls made during completed periods on remote nodes.
   [[nodiscard]] const AwayCallCounts& calls() const { return calls_; }
-  // How long it stood still in the moves that succeeded.
+  // Downtime statistics of the successful migrations.
   struct Freezes {
     unsigned count = 0;
     Nanos last{};

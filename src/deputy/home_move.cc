@@ -42,13 +42,13 @@ migration::Move MoveOf(MoveId id, const HomeMove::Plan& plan,
   return move;
 }
 
-// Of the process and its threads; 0 where they cannot be read.
+// Returns the highest tid of the process, or 0 if the threads cannot be listed.
 std::int32_t HighestNumber(HostPid pid) {
   auto threads = ThreadsOf(pid);
   return threads && !threads->empty() ? Raw(std::ranges::max(*threads)) : 0;
 }
 
-// Those that the process has mapped at home.
+// Adds the files that the process has mapped at home to `details`.
 void DescribeMappedFiles(HomeProcess& process, HashCache& hashes,
                          wire::AskDetails& details) {
   auto vmas = ReadVmaRanges(LivingThread(process.pid));
@@ -109,7 +109,7 @@ HomeMove::~HomeMove() {
   }
 }
 
-// ---- what happens -----------------------------------------------------------
+// ---- events -----------------------------------------------------------------
 
 void HomeMove::Begin() {
   (void)fault::Hit("home.asking");
@@ -177,7 +177,8 @@ void HomeMove::OnSettled() {
   }
 }
 
-// After GO home refuses this: the target has it, or gets it again.
+// Refused after GO, which the target has received or will receive by
+// retransmission.
 void HomeMove::GiveUp(const std::string& reason) {
   mover_.Feed(Role::kHome, migration::AbortRequested{reason});
 }
@@ -193,7 +194,7 @@ void HomeMove::OnProcessGone(const std::string& reason) {
   mover_.Feed(Role::kTarget, migration::StepFailed{reason});
 }
 
-// ---- while it runs ----------------------------------------------------------
+// ---- pre-copy ---------------------------------------------------------------
 
 void HomeMove::StartPreCopy() {
   rounds_ = Rounds::kUnderWay;
@@ -246,10 +247,10 @@ void HomeMove::OnPreCopied(const Result<std::string>& note) {
     return;
   }
   process_.group_stop.returns_home = !IsOnward();
-  // What arrives here for a process that is about to leave a node waits.
+  // Hold back signals at home while the process leaves its node.
   process_.threads.Hold([this, go_on, alive = std::weak_ptr(alive_)] {
     if (!alive.expired()) {
-      go_timer_.Start(Nanos(0), go_on);  // not from inside a stop
+      go_timer_.Start(Nanos(0), go_on);  // not from a stop handler
     }
   });
 }
@@ -281,7 +282,7 @@ void HomeMove::Transmit(Role from, Role to, const migration::Message& message) {
   }
   if (std::holds_alternative<migration::Freeze>(message)) {
     (void)fault::Hit("home.freezing");
-    // The other node does it a little later.
+    // Approximate: the remote node freezes the process slightly later.
     figures_.froze = places_.clock.Monotonic();
   }
   if (std::holds_alternative<migration::Go>(message) && IsOnward() &&
@@ -305,13 +306,13 @@ void HomeMove::Transmit(Role from, Role to, const migration::Message& message) {
   }
 }
 
-// What calls have raised whose results are in the image comes before the next
-// instruction: offered before it starts.
+// A signal raised by a syscall whose result is in the image must be delivered
+// before the next instruction, so offer pending signals before sending GO.
 void HomeMove::OfferFirst() {
   constexpr Nanos kMost = 2s;
   go_timer_.Start(kMost, [this] { SayGo(); });
   process_.threads.ReleaseAndOffer([this] {
-    // Not from inside a stop of the last.
+    // Deferred, so as not to run in the last thread's stop handler.
     go_timer_.Start(Nanos(0), [this] { SayGo(); });
   });
 }
@@ -340,20 +341,20 @@ void HomeMove::DescribeAsk(wire::AskDetails& details) {
         migration::FileToWire(*file, *details.add_files());
       }
     }
-    // The target's camp may be newer than these invalidations.
+    // The target's remote job may be newer than these invalidations.
     for (const std::uint32_t version : process_.files.StaleVersions()) {
       places_.remote_jobs->Invalidate(version);
     }
   } else {
     DescribeMappedFiles(process_, places_.hashes, details);
   }
-  // Last, so that they are as new as can be when they arrive.
+  // Read the clocks last, so that they are as fresh as possible on arrival.
   details.set_realtime_ns(places_.clock.Real().count());
   details.set_monotonic_ns(places_.clock.Monotonic().count());
   details.set_boot_ns(places_.clock.Boot().count());
 }
 
-// ---- what the machines ask of home ------------------------------------------
+// ---- actions of the state machines ------------------------------------------
 
 void HomeMove::RecordPlace() {
   (void)fault::Hit("home.committing");
@@ -389,7 +390,7 @@ std::string HomeMove::HowFar() const {
   if (rounds_ == Rounds::kNone || all == 0) {
     return "";
   }
-  const bool is_again = Passed() > all + all / 50;  // more than frames add
+  const bool is_again = Passed() > all + all / 50;  // beyond framing overhead
   return fmt::format("{} of {}{} have come across{}",
                      FormatSize(is_again ? Passed() : std::min(Passed(), all)),
                      FormatSize(all), is_again ? " and its changes" : "",
@@ -408,17 +409,18 @@ Nanos HomeMove::TimeLeft(migration::TimerKind kind, Nanos limit, Nanos waited) {
       waited < places_.grace && target && target->Connected()) {
     return migration::Progress::kLook;
   }
-  // A link is lost only once the grace period is over, or the other end dead.
+  // A link counts as lost only when the grace period has already expired or the
+  // peer is dead.
   if (kind == migration::TimerKind::kGrace && link_lost_) {
     return Nanos(0);
   }
-  // RUNNING cannot come while the connection is being made anew.
+  // RUNNING cannot arrive while reconnecting.
   bool waits = kind == migration::TimerKind::kStart && process_.session &&
                process_.session->Open() && !process_.session->Connected();
   return waits ? limit : limit - waited;
 }
 
-// ---- the end ----------------------------------------------------------------
+// ---- completion -------------------------------------------------------------
 
 void HomeMove::OnFinished(Role role, const migration::Finished& finished) {
   if (role == Role::kHome) {
@@ -433,7 +435,7 @@ void HomeMove::OnFinished(Role role, const migration::Finished& finished) {
   }
   if (outcome_ && !mover_.Plays(Role::kSource) &&
       !mover_.Plays(Role::kTarget)) {
-    // The owner destroys this.
+    // Deferred, because the hook destroys this object.
     later_.Call([told = hooks_.finished, end = *outcome_] { told(end); });
   }
 }
@@ -446,7 +448,8 @@ void HomeMove::KeepHop(const migration::Finished& finished) {
   Nanos now = places_.clock.Monotonic();
   hop_.whole = now - figures_.began;
   hop_.frozen = figures_.froze == Nanos(0) ? Nanos(0) : now - figures_.froze;
-  // Of large memory some comes home twice, and some not at all.
+  // With large memory, some pages are sent twice (pre-copy) and some not at all
+  // (retained pages).
   const bool is_counted = target_ && figures_.bytes >= migration::kWorthRounds;
   hop_.bytes = is_counted ? Passed() : figures_.bytes;
   process_.history.Add(hop_);

@@ -1,3 +1,7 @@
+// Home's coordinator for one migration: a departure, a return, or an onward
+// migration between two remote nodes. Runs migration::HomeMachine, routes the
+// messages of the three roles, and records the result in the History. Created
+// by Deputy.
 #ifndef SSI_DEPUTY_HOME_MOVE_H_
 #define SSI_DEPUTY_HOME_MOVE_H_
 
@@ -17,33 +21,32 @@
 
 namespace ssi {
 
-// One move of a process, as home drives it: the deciding role, the messages of
-// all three, and what is kept of it. The source or target that is at home too
-// is the stand-in's.
+// If home is also the source or the target, StandInSource or StandInTarget
+// plays that role.
 //
-// Owner:      the deputy, until `finished`.
-// Threads:    the tracer's.
+// Owner:      Deputy, until `finished` is called.
+// Threads:    tracer thread only.
 class HomeMove : private migration::HomeEnd, private migration::Mover::Site {
  public:
   struct Plan {
     migration::Direction direction{};
-    std::string node;        // the other one; onward, the one that it goes to
-    std::string from;        // onward: the one that it leaves
-    std::string reason;      // why it is to move
-    std::uint64_t size = 0;  // of its memory away, as its node said
-    bool is_needed = false;  // it waits for it, or its node does
-    // What the node that it goes to has not been asked yet.
+    std::string node;        // the remote node; if onward, the target
+    std::string from;        // if onward, the source
+    std::string reason;      // why the migration was requested
+    std::uint64_t size = 0;  // memory size, as reported by the node
+    bool is_needed = false;  // urgent: the process or its node is waiting
+    // The shared-directory query, if the target has not answered it yet.
     JobDirectories::Question directories;
   };
   struct Hooks {
-    // It now computes elsewhere: serve it.
+    // The process is now remote; start serving it.
     std::function<void()> away;
-    // It is whole at home, in a stop, about to go on.
+    // The process is fully restored at home, stopped, and about to resume.
     std::function<void()> home;
-    // Onward: GO is about to be said. From now on the session with the target
-    // is the process's, the other one the source's.
+    // Onward only: GO is about to be sent. The link to the target becomes the
+    // primary link, and the link to the source the secondary one.
     std::function<void()> switched;
-    // A departure was given up: it is in a stop, or untraced, as it was.
+    // A departure was aborted. The process is stopped or untraced, as before.
     std::function<void()> resumed;
     std::function<void(const migration::Finished&)> finished;
   };
@@ -55,33 +58,34 @@ class HomeMove : private migration::HomeEnd, private migration::Mover::Site {
   HomeMove(HomeMove&&) = delete;
   HomeMove& operator=(HomeMove&&) = delete;
 
-  // Which of the sessions: the process's, or onward the other one.
+  // The process's primary link, or the secondary link of an onward migration.
   enum class Link : std::uint8_t { kOfProcess, kOther };
 
-  // Needs an open session with the other node, or with both.
+  // Requires an open link to each remote node involved.
   void Begin();
   Status OnFrame(Link link, std::span<const std::byte> payload);
-  // Its node says how large it is, and onward, how many bytes have passed to
-  // the other one.
+  // Takes the reported memory size and, for an onward migration, the number of
+  // bytes transferred to the target.
   void OnUsage(std::uint64_t size, std::uint64_t passed) {
     plan_.size = size;
     passed_ = passed;
   }
-  // The source has said all that the process did there (kSettled).
+  // The source has forwarded all outstanding requests (kSettled).
   void OnSettled();
-  // It waits for the end of this move: no more is sent while it runs.
+  // Cuts pre-copy short because the process is waiting for this migration.
   void Expedite();
-  // Unless it is committed. Also where the connection broke and is being made
-  // anew: whatever was said stands.
+  // Aborts the migration unless it is committed. Also works while reconnecting:
+  // messages already sent remain valid.
   void GiveUp(const std::string& reason);
-  // A connection will not come back.
+  // The link is permanently lost.
   void OnLinkLost(Link link, const std::string& reason);
   void OnProcessGone(const std::string& reason);
 
   [[nodiscard]] const Plan& plan() const { return plan_; }
-  // "12.0 MiB of 1.5 GiB have come across"; empty before any does.
+  // Returns e.g. "12.0 MiB of 1.5 GiB have come across"; empty before the
+  // transfer starts.
   [[nodiscard]] std::string HowFar() const;
-  // Home has decided how it ended; what happens now is not its business.
+  // Returns whether the outcome is decided. Later events do not affect it.
   [[nodiscard]] bool Over() const { return outcome_.has_value(); }
   [[nodiscard]] const std::optional<migration::Finished>& outcome() const {
     return outcome_;
@@ -103,7 +107,7 @@ class HomeMove : private migration::HomeEnd, private migration::Mover::Site {
   Nanos TimeLeft(migration::TimerKind kind, Nanos limit, Nanos waited) override;
   std::string WhereItIs() override { return HowFar(); }
 
-  // The one that is behind the link.
+  // Returns the role of the link's peer.
   [[nodiscard]] Role PeerAt(Link link) const;
   [[nodiscard]] RemoteLink* SessionWith(Role role) const;
   [[nodiscard]] bool IsOnward() const {
@@ -113,7 +117,7 @@ class HomeMove : private migration::HomeEnd, private migration::Mover::Site {
   void OnPreCopied(const Result<std::string>& note);
   void OfferFirst();
   void SayGo();
-  // Bytes that the connection for its image has carried.
+  // Returns the bytes transferred on the bulk connection in this migration.
   [[nodiscard]] std::uint64_t Passed() const;
   void DescribeAsk(wire::AskDetails& details);
   void KeepHop(const migration::Finished& finished);
@@ -125,18 +129,18 @@ class HomeMove : private migration::HomeEnd, private migration::Mover::Site {
   MoveId id_;
   MoveFigures figures_;
   migration::Progress progress_;
-  std::uint64_t passed_ = 0;  // onward, by the connection for its image...
-  std::uint64_t passed_before_ = 0;  // ...else by home's own, before this move
-  std::optional<StandInSource> source_;  // of a departure
-  std::optional<StandInTarget> target_;  // of a return
+  std::uint64_t passed_ = 0;  // onward: bytes reported by the source
+  std::uint64_t passed_before_ = 0;  // otherwise: BulkPassed() at the start
+  std::optional<StandInSource> source_;  // departure only
+  std::optional<StandInTarget> target_;  // return only
   migration::Mover mover_;
   std::optional<migration::Finished> outcome_;
   enum class Rounds : std::uint8_t { kNone, kUnderWay, kOver };
   Rounds rounds_ = Rounds::kNone;
-  // How far home has decided for the target.
+  // Progress of the commit.
   enum class Decision : std::uint8_t { kOpen, kPlaceRecorded, kGoSaid };
   Decision decision_ = Decision::kOpen;
-  bool link_lost_ = false;  // for good
+  bool link_lost_ = false;  // permanently
   Timer go_timer_;
   Later later_;
   Hop hop_;

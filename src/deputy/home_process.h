@@ -1,4 +1,6 @@
-// What the parts of a deputy share.
+// Per-job and per-process state at home, shared by Deputy and its parts
+// (HomeMove, StandInSource, StandInTarget, AwayUsage). The job (job/job.h) owns
+// the HomePlaces; each Deputy owns one HomeProcess.
 #ifndef SSI_DEPUTY_HOME_PROCESS_H_
 #define SSI_DEPUTY_HOME_PROCESS_H_
 
@@ -31,7 +33,8 @@
 
 namespace ssi {
 
-// The home supervisor's things, the same for every process of its job.
+// Services and settings of the home supervisor, common to all processes of the
+// job.
 struct HomePlaces {
   Loop& loop;
   const Clock& clock;
@@ -39,21 +42,21 @@ struct HomePlaces {
   HashCache& hashes;
   Baseline baseline;
   std::string node;         // home's name
-  Nanos grace{};            // how long a process away may be out of reach
-  bool home_clock = false;  // away, CLOCK_REALTIME is home's
+  Nanos grace{};            // how long a remote node may be unreachable
+  bool home_clock = false;  // remote processes see home's CLOCK_REALTIME
   std::unique_ptr<RemoteJobLinks> remote_jobs;
   std::unique_ptr<JobDirectories> directories;
   HostPid front{};  // ssirun
   std::unique_ptr<ChangeMonitor> changes;
   bool leases_files = false;
-  // Away, a process need not wait for all of its writes.
+  // Enables write-behind.
   bool posts_writes = false;
-  bool in_place = false;  // and may make calls at the gate
-  bool has_room = false;  // for left pages, as the daemon has said last
+  bool in_place = false;  // enables the fast path
+  bool has_room = false;  // for retained pages, as the daemon last reported
   ChildUsage children{};
 };
 
-// One process of the job that is or was away.
+// A process of the job that is or was remote.
 struct HomeProcess {
   HostPid pid{};
   std::string command;
@@ -61,35 +64,36 @@ struct HomeProcess {
   History history;
   SignalState signals;
   std::unique_ptr<RemoteLink> session;
-  // On its way from one node away to another: the session with the one that it
-  // goes to, and from GO on with the one that it leaves.
+  // The secondary link of an onward migration: to the target before GO, to the
+  // source afterwards.
   std::unique_ptr<RemoteLink> other_session;
 
   std::unique_ptr<HomeFiles> open_files;
 
-  // What its threads have used away, as the last one to come home has told.
+  // Remote CPU time per thread, from the image of the last return home.
   std::map<HostPid, CpuTime> thread_cpu;
-  // What it had used before its job was restarted. Known from its first move
-  // on.
+  // CPU time used before the job was restarted from a checkpoint. Set at the
+  // first migration.
   std::optional<CpuTime> cpu_before_restart;
-  std::set<std::string> unfit_nodes;  // by their CPUs
+  std::set<std::string> unfit_nodes;  // nodes whose CPU lacks an instruction
 
-  // From a freeze until the process is plain again.
+  // Set from the freeze until the process runs normally at home again.
   std::optional<StandIn> stand_in;
-  // Threads that are traced at home otherwise. Those that run are let go at
-  // their next stop, unless they are frozen before: a freeze was given up
-  // because they did not stop in time, or one of them was traced alone.
+  // Threads that are traced at home but not part of a stand-in, because a
+  // freeze timed out or a single thread was being traced. Running ones are
+  // detached at their next stop, unless a freeze comes first.
   TracedAtHome found;
 
-  // While it is away.
+  // Set while the process is remote.
   std::optional<CpuTimerWatch> cpu_timers;
 
-  // While it is away: declared so that it is destroyed before the stand-in.
+  // Non-empty while the process is remote. Declared after `stand_in`, so that
+  // it is destroyed first.
   HomeThreads threads;
   GroupStop group_stop;
 
   [[nodiscard]] bool Away() const { return !threads.empty(); }
-  // Of that of its session.
+  // Returns the file capabilities of the primary link's node.
   [[nodiscard]] HomeFiles::Node NodeForFiles() const {
     return {session->KnowsDirectories(), session->Borrows()};
   }
@@ -98,11 +102,11 @@ struct HomeProcess {
   }
 };
 
-// What the parts of a move measure, for its line in the history.
+// Measurements of a migration, for its history entry.
 struct MoveFigures {
   Nanos began{};  // the monotonic clock
   Nanos froze{};
-  std::uint64_t bytes = 0;  // of pages and files: that come, or have come
+  std::uint64_t bytes = 0;  // of pages and files; expected, then actual
 };
 
 }  // namespace ssi

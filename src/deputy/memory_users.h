@@ -1,4 +1,6 @@
-// Who uses shared memory at home, and whether somebody else could come to it.
+// Finds the processes on the home node that map a shared memory object, by
+// scanning /proc/PID/maps. SharedMemoryOwners calls this on a worker thread
+// before it hands the object to a remote node.
 #ifndef SSI_DEPUTY_MEMORY_USERS_H_
 #define SSI_DEPUTY_MEMORY_USERS_H_
 

@@ -26,7 +26,8 @@ constexpr Machine::Rule In() {
 
 }  // namespace
 
-// By what goes on: a beginning, a departure, a stay, a way, a visit, an end.
+// Ordered by phase: start, departure, remote, migration, temporary return,
+// exit.
 std::span<const Machine::Rule> Machine::Rules() {
   using S = State;
   using M = Machine;
@@ -100,7 +101,7 @@ std::span<const Machine::Rule> Machine::Rules() {
       In<S::kResting, &M::ChosenAtRest>(),
       In<S::kResting, &M::Rested>(),
 
-      // Whoever has asked hears of its end.
+      // Other requests are answered by OnEnded().
       In<S::kEnding, &M::MovedToItsEnd>(),
       In<S::kEnded, &M::AskedTooLate>(),
       In<S::kEnded, &M::ChosenWhileBusy>(),
@@ -111,7 +112,7 @@ std::span<const Machine::Rule> Machine::Rules() {
 
 Actions Machine::On(const Event& event) {
   Actions out;
-  // In each state, once.
+  // These two events are valid in every state.
   if (const auto* ended = std::get_if<Ended>(&event)) {
     OnEnded(*ended, out);
     return out;
@@ -120,7 +121,7 @@ Actions Machine::On(const Event& event) {
     OnLost(*lost, out);
     return out;
   }
-  // What no rule takes comes too late.
+  // An event without a rule is stale and ignored.
   if (const auto* rule = FindRule(Rules(), state_, {event.index(), 0})) {
     rule->run(*this, event, out);
   }
@@ -152,7 +153,7 @@ bool Machine::IsOver() const {
          state_ == State::kEnded;
 }
 
-// ---- somebody asks ----------------------------------------------------------
+// ---- migration requests -----------------------------------------------------
 
 void Machine::AskedAtHome(const Asked& asked, Actions& out) {
   if (asked.node == home_) {
@@ -185,7 +186,7 @@ void Machine::AskedWhileTraced(const Asked& asked, Actions& out) {
 
 void Machine::AskedAway(const Asked& asked, Actions& out) {
   if (asked.node == at_) {
-    // What it waits to come home for, it goes on waiting for.
+    // A pending Need remains pending.
     out.push_back(Answer{Answer::Outcome::kStayed,
                          fmt::format("it is on {} already", at_)});
     return;
@@ -273,7 +274,7 @@ void Machine::StayedHome(const Stayed& stayed, Actions& out) {
       Answer{Answer::Outcome::kStayed, stayed.reason, stayed.obstacle});
 }
 
-// ---- its next program -------------------------------------------------------
+// ---- placement of the next program ------------------------------------------
 
 void Machine::ChosenAtHome(const Chosen& chosen, Actions& out) {
   if (chosen.node.empty() || chosen.node == home_) {
@@ -319,7 +320,7 @@ void Machine::ChosenWhileTraced(const Chosen& chosen, Actions& out) {
   out.push_back(Answer{Answer::Outcome::kMoved});
 }
 
-// Home executes it, and it goes from there.
+// The exec happens at home, and the new program departs from there.
 void Machine::ChosenAway(const Chosen& chosen, Actions& out) {
   next_.reset();
   if (!chosen.node.empty()) {

@@ -1,3 +1,7 @@
+// The placement state machine: tracks which node a process belongs on, and
+// decides when it departs, returns home for a syscall, or retries. It does no
+// I/O; Deputy feeds it events and executes its actions (deputy_placement.cc).
+// The protocol of a single migration is in migration/home_machine.h.
 #ifndef SSI_DEPUTY_PLACEMENT_MACHINE_H_
 #define SSI_DEPUTY_PLACEMENT_MACHINE_H_
 
@@ -15,81 +19,83 @@
 
 namespace ssi::placement {
 
-// Why a process that is away has to be at home.
+// The reason why a remote process must return home.
 struct Need {
-  // The system call that it makes there, to go back afterwards; none: it stays.
+  // The syscall to execute at home before going back. Without one, the process
+  // stays home unless `returns` is set.
   std::optional<int> call;
-  HostPid thread{};      // that makes the call
-  std::string reason;    // for people
-  bool returns = false;  // without a call: it goes back all the same
+  HostPid thread{};      // the calling thread
+  std::string reason;    // human-readable
+  bool returns = false;  // a recall: go back although there is no call
 };
 
-// What keeps a process where it is.
+// The cause of a refused migration.
 enum class Obstacle : std::uint8_t {
-  kProcess,  // it cannot leave now, wherever to
-  kNode,     // the node that it was to go to; others may take it
-  kAnother,  // one that is on its way to that node: over in a moment
+  kProcess,  // the process cannot migrate anywhere now
+  kNode,     // the target refuses; other nodes may accept
+  kAnother,  // transient: another process is arriving on the target
 };
 
-// ---- what happens -----------------------------------------------------------
+// ---- events -----------------------------------------------------------------
 
-// It is to go to `node`: who asks gets one Answer.
+// A request to migrate to `node`. Gets exactly one Answer.
 struct Asked {
   std::string node;
   std::string reason;
 };
-// A new program, in its stop after the exec, is to compute on `node`.
+// A new program, now in its exec stop, is to run on `node`.
 struct Begun {
   std::string node;
 };
-// Its parent has made it on `node`, and there it computes. Its programs begin
-// at home.
+// The process was forked on `node` and runs there. Programs that it executes
+// start at home.
 struct Born {
   std::string node;
 };
-// The program that it executes next is to compute on `node`, home too; empty:
-// it is not to move for that after all.
+// The next program executed is to run on `node`, which may be home. An empty
+// `node` cancels the choice.
 struct Chosen {
   std::string node;
 };
-// It is traced until then.
+// TraceToExec succeeded.
 struct Traced {};
-// A traced run at home is over: it is in a stop...
+// A traced run at home has finished; the process is in a ptrace stop.
 struct RunOver {};
-// ...or runs untraced, because it has privilege of its own.
+// A traced run at home ended in a detach, because the program is privileged.
 struct LetGo {};
-// The node where it is has reached the one that it is to go on to.
+// Onward migration: the source has connected to the target.
 struct Reached {};
-// GO is about to be said to that one.
+// Onward migration: GO is about to be sent to the target.
 struct Switched {};
-// The move has ended: it is there.
+// The migration succeeded.
 struct Moved {};
-// It is where it was, or nothing was begun.
+// The migration failed or never started.
 struct Stayed {
   std::string reason;
   Obstacle obstacle = Obstacle::kProcess;
 };
-// It cannot leave before something happens, after which CanLeave comes.
+// The process cannot migrate yet. CanLeave follows when it can.
 struct NotNow {
   std::string reason;
 };
 struct CanLeave {};
-// It waits there for `need`, `away` after it came.
+// The remote process is waiting for `need`. `away` is the time since it arrived
+// on its node.
 struct Needed {
   Need need;
   Nanos away{};
 };
 struct TimeUp {};
-// The stand-in executes a program for it: that works, `away` after it came
-// there, or it does not.
+// The stand-in has started an execve, which then succeeds or fails. `away` is
+// the time since the process arrived on its node.
 struct Executing {};
 struct Executed {
   Nanos away{};
 };
 struct NotExecuted {};
-// The remote has ended, and the stand-in is ended in the same way.
+// The remote has exited, and the stand-in is made to exit the same way.
 struct EndsThere {};
-// Its node is gone with it: it is to be killed here.
+// The process was lost with its node and must be killed at home.
 struct Lost {
   std::string reason;
 };
@@ -100,55 +106,55 @@ using Event =
                  Switched, Moved, Stayed, NotNow, CanLeave, Needed, TimeUp,
                  Executing, Executed, NotExecuted, EndsThere, Lost, Ended>;
 
-// ---- what is to be done -----------------------------------------------------
+// ---- actions ----------------------------------------------------------------
 
 struct Depart {
   std::string node;
   std::string reason;
 };
-// With what it needs there, where that is why.
+// Migrate home. `need` is set if it is the cause.
 struct Return {
   std::string reason;
   std::optional<Need> need;
 };
-// From one node away to another.
+// Migrate from one remote node to another.
 struct GoOn {
   std::string node;
   std::string reason;
 };
-// Up to the entry point of its program.
+// Trace the process up to its program's entry point.
 struct TraceToEntry {};
-// Until it executes another program, and to its entry point; Traced is to come,
-// or Stayed.
+// Trace the process through its next execve, up to the new entry point. Results
+// in Traced or Stayed.
 struct TraceToExec {};
-// It executes none: its run is over at its next stop.
+// Cancel TraceToExec: the traced run ends at the next stop.
 struct EndTrace {};
-// Until that call is over.
+// Trace the process until the syscall in `need` completes.
 struct TraceCall {
   Need need;
 };
-// At home it goes on as if nobody looked.
+// Detach and let the process run at home.
 struct LetRun {};
-// The same, of a new program in its stop after the exec.
+// Like LetRun, for a new program in its exec stop.
 struct LetBegin {};
-// TimeUp is to come; only one runs.
+// Schedule TimeUp. There is only one timer.
 struct StartTimer {
   Nanos time{};
 };
 struct StopTimer {};
-// For who has asked, if somebody has. At most one comes of an event.
+// Reply to the pending request, if any. At most one per event.
 struct Answer {
   enum class Outcome : std::uint8_t { kMoved, kStayed, kLost, kEnded };
   Outcome outcome{};
   std::string reason{};
   Obstacle obstacle = Obstacle::kProcess;
 };
-// For its user: it was to begin elsewhere, and does not; nobody asks `--on` for
-// a result.
+// Warn the user that a program starts at home instead of on the chosen node.
+// `--on` has no requester that would receive an Answer.
 struct TellOfStart {
   std::string reason;
 };
-// For its user: it waits for home, and cannot come.
+// Warn the user that the process needs to return home but cannot.
 struct TellOfWait {
   std::string need;
   std::string reason;
@@ -159,37 +165,33 @@ using Action = std::variant<Depart, Return, GoOn, TraceToEntry, TraceToExec,
                             StopTimer, Answer, TellOfStart, TellOfWait>;
 using Actions = std::vector<Action>;
 
-// Where one process of the job is to be, and what is done for that: the life
-// around its moves. A move itself is migration/home_machine.h.
+// A process is at home, remote, migrating, at home for one syscall, or traced
+// to the entry point of a program that is to start elsewhere. After a syscall
+// at home it goes back to its assigned node. A new program starts on the
+// assigned node too, except that the programs of a remotely forked process
+// start at home. The tests drive the machine with random event sequences in
+// which any step may fail.
 //
-// It is at home, away, on the way between, at home for one call, or led to the
-// entry point of a program that is to begin elsewhere. One that comes home for
-// a call goes back to where it belongs. A program begins where its process
-// belongs; a process that was born away belongs there, and its programs at
-// home. The tests lead it through random lives in which everything fails at
-// times.
-//
-// Owner:      the deputy, as long as the process is known.
-// Threads:    none of its own; a plain value.
-// Invariants: one move, traced run or wait at a time. What it needs of home is
-//             kept until it is there, whatever fails meanwhile.
+// Owner:      Deputy.
+// Threads:    none; a plain value.
+// Invariants: one migration, traced run or wait at a time. A Need is kept until
+//             the process is home, whatever fails meanwhile.
 class Machine {
  public:
   enum class State : std::uint8_t {
-    kHome,       // runs as any process
-    kExpecting,  // traced until it executes a program that is to begin
-                 // elsewhere
-    kBeginning,  // a new program, on the way to its entry point
+    kHome,       // runs untraced
+    kExpecting,  // traced until it execs a program to be migrated
+    kBeginning,  // a new program, traced up to its entry point
     kDeparting,
     kAway,
-    kExecuting,  // away, until the stand-in has executed a program or not
+    kExecuting,  // remote; the stand-in is in execve
     kReturning,
-    kReaching,  // its node connects to the one that it is to go on to
+    kReaching,  // onward: the source is connecting to the target
     kMovingOn,
-    kVisiting,  // home for a call, until that is over
-    kResting,   // home after such a call, because it comes again and again
-    kEnding,    // as its remote has
-    kLost,      // with its node
+    kVisiting,  // at home for one syscall
+    kResting,   // at home for a while, because it keeps coming back
+    kEnding,    // exiting the way the remote did
+    kLost,      // lost with its node
     kEnded,
   };
 
@@ -199,18 +201,18 @@ class Machine {
   [[nodiscard]] Actions On(const Event& event);
 
   [[nodiscard]] State state() const { return state_; }
-  // Where it belongs: one that is at home for a call goes back there.
+  // The assigned node, to which the process goes back after a syscall at home.
   [[nodiscard]] const std::string& place() const { return place_; }
-  // It moves, or is led through something at home, and will soon be able to
-  // move.
+  // Returns whether the process is in a transient state (a migration, exec or
+  // traced run) and can soon migrate again.
   [[nodiscard]] bool IsUnderWay() const;
-  // It is at home, and on its way to where it belongs.
+  // Returns whether the process is at home only temporarily.
   [[nodiscard]] bool Visits() const;
-  // Nothing is done for it or with it any more.
+  // Returns whether the process is exiting, lost or gone.
   [[nodiscard]] bool IsOver() const;
 
   using Rule = RuleOf<Machine, Event, Actions>;
-  // What it takes in which state.
+  // Returns the transition table.
   [[nodiscard]] static std::span<const Rule> Rules();
 
  private:
@@ -255,33 +257,34 @@ class Machine {
   void OnLost(const Lost& lost, Actions& out);
   void OnEnded(const Ended& ended, Actions& out);
 
-  // For which it leaves home.
+  // The cause of a departure.
   enum class Cause : std::uint8_t { kAsked, kAtStart, kBack };
   void Leave(const std::string& node, Cause cause, std::string reason,
              Actions& out);
   void BeHome(Actions& out);
-  // Home, if it waits for that.
+  // Starts a return home if a Need is pending.
   void MeetNeed(Actions& out);
-  // It is to make a call at home, so long after it went away.
+  // Updates the backoff for a process that needs home `away` after it left.
   void ComeAgain(Nanos away);
-  // It executes another program.
+  // Applies `next_` at an exec.
   void BelongToNext();
 
   std::string home_;
   State state_ = State::kHome;
-  std::string at_;     // where it is
-  std::string place_;  // where it belongs
-  std::string to_;     // where a move leads
-  // Where the program that it executes next belongs, if not there, too.
+  std::string at_;     // current node
+  std::string place_;  // assigned node
+  std::string to_;     // migration target
+  // The node for the next program executed, if it differs from `place_`.
   std::optional<std::string> next_;
   Cause cause_ = Cause::kAsked;
   std::optional<Need> need_;  // not met yet
-  bool for_need_ = false;     // kReturning
-  int failures_ = 0;          // to meet it
-  Nanos again_{};             // before the next attempt
-  Nanos rest_{};  // after a call, before it goes back; grows while it comes
-                  // home at once
-  Nanos recall_rest_{};  // the same after a need that returns
+  bool for_need_ = false;     // in kReturning: caused by need_
+  int failures_ = 0;          // failed attempts to meet need_
+  Nanos again_{};             // delay before the next attempt
+  // Time to remain home after a syscall. Grows while the process keeps
+  // returning immediately.
+  Nanos rest_{};
+  Nanos recall_rest_{};  // likewise, after a recall
 };
 
 [[nodiscard]] const char* NameOf(Machine::State state);

@@ -1,5 +1,5 @@
-// Where a process is after a way, a call or a program that home has made for
-// it, and how it comes home for them.
+// placement::Machine: the transitions for returns home, syscalls and execs at
+// home, onward migration, and exit.
 #include <sys/syscall.h>
 
 #include <algorithm>
@@ -13,19 +13,19 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// A process that comes home again within this stays a while: each doubling
-// halves what bouncing costs.
+// A process that returns home within this time remains there for a while. Each
+// doubling of that delay halves the cost of bouncing.
 constexpr Nanos kBounce = 100ms;
 constexpr Nanos kFirstRest = 50ms;
 constexpr Nanos kLongestRest = 2s;
 // The cause of a recall tends to last, such as a writer of a mapped file. The
 // time at home doubles until the process has been left alone for this long.
 constexpr Nanos kLongestRecallRest = 5min;
-// Between attempts to bring one home that waits for it: each may have let it
-// stand still for long.
+// Backoff between attempts to bring a waiting process home. Each attempt may
+// cause a long downtime.
 constexpr Nanos kFirstAgain = 200ms;
 constexpr Nanos kLongestAgain = 1min;
-// So many have failed when its user is told.
+// The user is warned after this many failed attempts.
 constexpr int kTold = 5;
 
 bool Executes(const Need& need) {
@@ -34,7 +34,7 @@ bool Executes(const Need& need) {
 
 }  // namespace
 
-// ---- what it needs of home --------------------------------------------------
+// ---- forced returns ---------------------------------------------------------
 
 void Machine::OnNeeded(const Needed& needed, Actions& /*out*/) {
   need_ = needed.need;
@@ -77,7 +77,7 @@ void Machine::TryAgain(const TimeUp& /*time_up*/, Actions& out) {
   MeetNeed(out);
 }
 
-// ---- other programs ---------------------------------------------------------
+// ---- exec -------------------------------------------------------------------
 
 void Machine::OnExecuting(const Executing& /*executing*/, Actions& out) {
   state_ = State::kExecuting;
@@ -89,7 +89,8 @@ void Machine::BelongToNext() {
   next_.reset();
 }
 
-// It is at home by that. What another thread has waited for has ended with it.
+// The exec leaves the process at home. It has killed the other threads, so
+// their Need is void.
 void Machine::OnExecuted(const Executed& executed, Actions& out) {
   at_ = home_;
   BelongToNext();
@@ -148,7 +149,7 @@ void Machine::Rested(const TimeUp& /*time_up*/, Actions& out) {
   Leave(place_, Cause::kBack, "back after calls at home", out);
 }
 
-// ---- from one node away to another ------------------------------------------
+// ---- onward migration -------------------------------------------------------
 
 void Machine::OnReached(const Reached& /*reached*/, Actions& /*out*/) {
   state_ = State::kMovingOn;
@@ -157,7 +158,7 @@ void Machine::OnReached(const Reached& /*reached*/, Actions& /*out*/) {
 void Machine::OnSwitched(const Switched& /*switched*/, Actions& /*out*/) {
   at_ = place_ = to_;
   next_.reset();
-  need_.reset();  // it says so again where it is from now on
+  need_.reset();  // the process raises it again from the new node
 }
 
 void Machine::MovedOn(const Moved& /*moved*/, Actions& out) {
@@ -166,7 +167,7 @@ void Machine::MovedOn(const Moved& /*moved*/, Actions& out) {
   MeetNeed(out);
 }
 
-// ---- it stays away ----------------------------------------------------------
+// ---- failure to leave a remote node -----------------------------------------
 
 void Machine::StayedAway(const Stayed& stayed, Actions& out) {
   state_ = State::kAway;
@@ -186,7 +187,7 @@ void Machine::OnNotNow(const NotNow& not_now, Actions& out) {
   out.push_back(Answer{Answer::Outcome::kStayed, not_now.reason});
 }
 
-// ---- the end ----------------------------------------------------------------
+// ---- exit -------------------------------------------------------------------
 
 void Machine::OnEndsThere(const EndsThere& /*ends*/, Actions& out) {
   state_ = State::kEnding;

@@ -12,14 +12,14 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// Between attempts to make a lost connection again: the first comes at once.
+// Backoff between reconnection attempts. The first attempt is immediate.
 constexpr Nanos kFirstPause = 50ms;
 constexpr Nanos kLongestPause = 2s;
-// The grace period is on BOOTTIME, which goes on while the machine sleeps, and
-// timers are not.
+// The grace period is polled because it uses CLOCK_BOOTTIME, which advances
+// during suspend, while timers do not.
 constexpr Nanos kGraceLook = 500ms;
-// Nobody has listened at the node's port for this long: its ssid is gone, and
-// its guests with it (not at once: its port may be a forwarded one).
+// If the node's port refuses connections for this long, its ssid and guests are
+// gone. A single refusal is not enough, since the port may be forwarded.
 constexpr Nanos kRefusedLimit = 1s;
 
 }  // namespace
@@ -39,7 +39,7 @@ proto::SteadyChannel::Callbacks Reconnector::Callbacks() {
     hooks_.opened();
   };
   callbacks.on_refused = [this](const Error& error) {
-    // Whoever answered there without the key decides nothing.
+    // The peer is not authenticated, so its refusal is not final.
     OnRefused(Error{ErrorCode::kGone, error.message, 0});
   };
   callbacks.on_lost = [this](const Error& error) {
@@ -80,7 +80,7 @@ void Reconnector::OnRefused(const Error& error) {
 }
 
 void Reconnector::OnLost(const Error& error) {
-  // The next one can be lost before it was of use.
+  // A new connection can fail before it has been resumed.
   const bool known = std::exchange(state_, State::kLost) == State::kLost;
   lost_at_ = clock_.Boot();
   lost_why_ = error.message;
@@ -98,8 +98,8 @@ void Reconnector::OnLost(const Error& error) {
 }
 
 void Reconnector::TryAgain(const Error& error) {
-  // The daemon there does not know the session, so what was there has ended; or
-  // it is of another release, so it was started since.
+  // Either the daemon does not know the session, so the peer has exited, or it
+  // is a different release, so it has been restarted.
   if (error.code == ErrorCode::kDenied ||
       error.code == ErrorCode::kUnsupported) {
     End(Error{ErrorCode::kGone,
@@ -123,8 +123,8 @@ void Reconnector::TryAgain(const Error& error) {
 
 void Reconnector::WatchGrace() {
   if (hooks_.connected()) {
-    // The next connection is there, and has not said yet what it missed: what
-    // was sent on it may have arrived.
+    // A new connection exists but the peer has not yet reported what it missed.
+    // Data sent on it may have arrived.
     lost_at_ = clock_.Boot();
   }
   Nanos left = lost_at_ + grace_ - clock_.Boot();

@@ -1,3 +1,6 @@
+// Establishes the TCP connection of a proto::SteadyChannel from home to another
+// node, and reconnects after a failure until the grace period expires. Used by
+// RemoteJobLink and by relay/job_host_link.h.
 #ifndef SSI_DEPUTY_RECONNECTOR_H_
 #define SSI_DEPUTY_RECONNECTOR_H_
 
@@ -15,46 +18,43 @@
 
 namespace ssi {
 
-// Makes the connections of a channel from home to another node: the first one,
-// and another when it breaks, until the grace period is over.
+// Retries immediately, then with a backoff of 50 ms to 2 s. An idle side sends
+// an empty frame after a second, and a connection that is silent for a quarter
+// of the grace period counts as broken (migration/limits.h). So does one on
+// which TCP reports that data is not being delivered (proto/delivery.h), after
+// 3 s if the peer's data still arrives. The greeting is larger than any packet,
+// in both directions (proto/dial.h).
 //
-// It tries at once, and then with 50 ms to 2 s between attempts. A side that
-// has nothing to say sends an empty frame after a second; a connection on which
-// nothing came for a quarter of the grace period is broken
-// (migration/limits.h). So is one of which TCP says that what is sent does not
-// arrive (proto/delivery.h), after 3 s if the other side is heard meanwhile.
-// The greeting of each is larger than any packet, both ways (proto/dial.h).
+// Times use CLOCK_BOOTTIME, so that a suspend counts. Data that a guest
+// supervisor reads after having been stopped is dated before the stop. Home
+// gives up early if the node answers but does not know the session, or if its
+// port has refused connections for a second.
 //
-// Times are BOOTTIME, so that a machine that slept knows it; what a guest
-// supervisor reads after it was stopped counts as of before. Home need not wait
-// where it learns more: the node answers and does not know the session, or
-// nobody has listened at its port for a second.
+// An orderly close of a remote job is signalled in TLS and is not a failure. A
+// dead home supervisor cannot reconnect: its ssid notices and informs the other
+// nodes, which kill their parts of the job.
 //
-// A goodbye is not a break: who closes a camp says so, in TLS. And a home
-// supervisor that has died cannot make connections: its ssid sees that and
-// tells the others, which end what they have of the job.
-//
-// Owner:   who has the channel, which is made with Callbacks().
-// Threads: the loop's.
+// Owner:   the owner of the channel, which is constructed with Callbacks().
+// Threads: event loop thread only.
 class Reconnector {
  public:
   struct Hooks {
-    // A socket for the channel to take.
+    // Hands a connected socket to the channel.
     std::function<void(UniqueFd, const proto::TlsContext&)> take;
     // Whether the channel has a connection.
     std::function<bool()> connected;
     std::function<void()> opened;
     std::function<void(const Error&)> lost;
     std::function<void(Nanos after)> back;
-    // Once: what is there is dead, or cannot be reached before it is. The
-    // channel is to be closed; may destroy this.
+    // Called once, when the peer is dead or will be before it can be reached.
+    // Must close the channel; may destroy this object.
     std::function<void(const Error&)> over;
   };
   enum class State : std::uint8_t {
-    kNowhere,     // it is not known yet where to connect to
+    kNowhere,     // the address is not known yet
     kConnecting,  // for the first time
     kOpen,
-    kLost,  // and being made anew
+    kLost,  // reconnecting
     kOver,
   };
 
@@ -66,9 +66,9 @@ class Reconnector {
   Reconnector& operator=(Reconnector&&) = delete;
 
   void Begin(const wire::SessionOpened& where);
-  // For the channel, but for what is its owner's: frames.
+  // Returns the channel's callbacks, except `on_frame`, which the owner sets.
   proto::SteadyChannel::Callbacks Callbacks();
-  // Nobody needs it any more: no hook comes.
+  // Stops reconnecting. No hook is called afterwards.
   void Stop();
 
   [[nodiscard]] State state() const { return state_; }
@@ -92,11 +92,11 @@ class Reconnector {
   std::unique_ptr<proto::Dial> dial_;
 
   // ---- while the connection is lost ----
-  Nanos lost_at_{};  // BOOTTIME: nothing that was sent before can arrive later
-  Nanos down_at_{};  // since when it is, for people
+  Nanos lost_at_{};  // BOOTTIME; nothing sent earlier can arrive after this
+  Nanos down_at_{};  // start of the outage, for messages
   std::string lost_why_;
   Nanos pause_{};                    // before the next attempt
-  std::optional<Nanos> refused_at_;  // since when nobody listens there
+  std::optional<Nanos> refused_at_;  // first of consecutive ECONNREFUSED
   Timer again_timer_;
   Timer grace_timer_;
 };

@@ -16,9 +16,9 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// An empty camp stays for this long: a process that comes back finds it.
+// An empty remote job is kept this long for reuse.
 constexpr Nanos kEmptyLimit = 10s;
-// So many connections for memory wait for the next moves.
+// Maximum size of the pool of bulk connections.
 constexpr std::size_t kMostIdle = 8;
 
 }  // namespace
@@ -39,7 +39,7 @@ RemoteJobLink::RemoteJobLink(Places places, std::string node, std::function<void
       pages_timer_(places_.loop),
       empty_timer_(places_.loop) {}
 
-// ---- its members ------------------------------------------------------------
+// ---- members ----------------------------------------------------------------
 
 void RemoteJobLink::Join(Member& member) {
   empty_timer_.Stop();
@@ -70,7 +70,8 @@ void RemoteJobLink::Tell(const std::function<void(Member&)>& what) {
 
 void RemoteJobLink::Open(const wire::OpenSession& request) {
   (void)fault::Hit("home.opening");
-  // Never on this stack: who asks for the camp joins it first.
+  // Always handle the reply asynchronously, so that the caller can Join()
+  // first.
   places_.ask(request, [&loop = places_.loop,
                         weak = weak_from_this()](const auto& where) {
     loop.Post([weak, where] {
@@ -135,7 +136,7 @@ proto::SharedChannel::Callbacks RemoteJobLink::ChannelCallbacks() {
   return callbacks;
 }
 
-// What broke the one has broken the others, or may have.
+// Whatever broke the syscall channel may have broken the bulk connections too.
 void RemoteJobLink::OnLost(const Error& error) {
   for (auto& memory : std::exchange(idle_, {})) {
     DropMemory(std::move(memory));
@@ -143,7 +144,7 @@ void RemoteJobLink::OnLost(const Error& error) {
   Tell([&](Member& member) { member.OnLost(error); });
 }
 
-// The owner forgets it; its members may still look at it.
+// RemoteJobLinks drops this link; members may still hold references.
 void RemoteJobLink::End() {
   auto self = shared_from_this();
   line_.Stop();
@@ -167,7 +168,7 @@ wire::SessionOpened RemoteJobLink::WhereForImage(std::uint64_t stream) const {
   return where;
 }
 
-// ---- connections for memory -------------------------------------------------
+// ---- bulk connections -------------------------------------------------------
 
 std::optional<RemoteJobLink::Memory> RemoteJobLink::TakeMemory() {
   while (!idle_.empty()) {
@@ -202,7 +203,7 @@ void RemoteJobLink::DropMemory(Memory memory) {
   channel_.Send(proto::session::kDropMemory, memory.number);
 }
 
-// ---- bytes of files ---------------------------------------------------------
+// ---- file contents ----------------------------------------------------------
 
 void RemoteJobLink::OnNeedBytes(std::uint32_t file) {
   GivenFile found;
@@ -212,7 +213,8 @@ void RemoteJobLink::OnNeedBytes(std::uint32_t file) {
   pages_->Give(file, found);
 }
 
-// Anew as soon as it breaks: a program there may wait for a page.
+// Called again as soon as the connection breaks, since a guest may be waiting
+// for a page.
 void RemoteJobLink::ConnectPages() {
   if (pages_way_) {
     DropMemory(*std::exchange(pages_way_, std::nullopt));

@@ -1,3 +1,7 @@
+// Home's end of a remote job (a job's guest supervisor and sandbox on one
+// node). Holds the syscall channel (reconnector.h), the connection that serves
+// file pages, and a pool of idle bulk connections. Created by RemoteJobLinks
+// and shared by the RemoteLink of each process on that node.
 #ifndef SSI_DEPUTY_REMOTE_JOB_LINK_H_
 #define SSI_DEPUTY_REMOTE_JOB_LINK_H_
 
@@ -21,22 +25,17 @@
 
 namespace ssi {
 
-// Home's end of a camp, which is what the job has on another node: the
-// connection for calls (reconnector.h), and connections for memory that wait for
-// the next move.
+// A remote job is kept for 10 s after its last process has left, and a process
+// that arrives meanwhile reuses it: home announces a new stream on the
+// multiplexed syscall channel (proto/turns.h), the guest supervisor asks its
+// daemon for admission, and an idle bulk connection is taken from the pool.
+// Broken bulk connections are replaced, not resumed.
 //
-// A camp stays for 10 s after the last process has left. Who comes meanwhile
-// finds all of it there: home announces the stay on the connection for calls,
-// on which stays take turns (proto/turns.h), the guest supervisor asks its own
-// daemon whether the node takes one more, and a connection for memory that an
-// earlier move has left is used again. Those are not resumed when they break:
-// they are made anew for the next moves.
-//
-// Owner:   RemoteJobLinks, and each session there.
-// Threads: the loop's.
+// Owner:   RemoteJobLinks and each RemoteLink to the node.
+// Threads: event loop thread only.
 class RemoteJobLink : public std::enable_shared_from_this<RemoteJobLink> {
  public:
-  // Asks the daemon for a camp on another node.
+  // Asks the daemon to open a remote job on another node.
   using Ask =
       std::function<void(const wire::OpenSession&,
                          std::function<void(Result<wire::SessionOpened>)>)>;
@@ -50,7 +49,8 @@ class RemoteJobLink : public std::enable_shared_from_this<RemoteJobLink> {
     std::shared_ptr<MemoryUsers> users = std::make_shared<MemoryUsers>();
   };
 
-  // One process there. It is told from the loop, and may leave meanwhile.
+  // Observer for one process of the remote job. Called from the event loop; it
+  // may call Part() from a callback.
   class Member {
    public:
     Member() = default;
@@ -60,28 +60,27 @@ class RemoteJobLink : public std::enable_shared_from_this<RemoteJobLink> {
     Member(Member&&) = delete;
     Member& operator=(Member&&) = delete;
 
-    // Connections to the camp can be made.
+    // The remote job's address is known, so connections can be opened.
     virtual void OnReachable() = 0;
     // An attempt to make the page connection has ended.
     virtual void OnPageConnection(const Status& status) = 0;
     virtual void OnLost(const Error& error) = 0;
     virtual void OnBack(Nanos after) = 0;
-    // There will be no camp: the node or a daemon says why.
+    // The node or a daemon has refused to open the remote job.
     virtual void OnRefused(const Error& error) = 0;
-    // It is over: all that was there is dead, or cannot be reached before it
-    // is.
+    // The remote job is dead, or will be before it can be reached.
     virtual void OnOver(const Error& error) = 0;
-    // HomeFiles::ToGive.
+    // See HomeFiles::ToGive.
     [[nodiscard]] virtual GivenFile ToGive(std::uint32_t file) const = 0;
   };
 
-  // A connection for memory, with the number that both ends know it by.
+  // A bulk connection and the id that both ends know it by.
   struct Memory {
     std::uint64_t number = 0;
     std::unique_ptr<migration::Outbound> way;
   };
 
-  // `empty`: nobody was there for a while, or it is over.
+  // `empty` is called when the link has been idle for too long or has failed.
   RemoteJobLink(Places places, std::string node, std::function<void()> empty);
   ~RemoteJobLink() = default;
   RemoteJobLink(const RemoteJobLink&) = delete;
@@ -89,7 +88,7 @@ class RemoteJobLink : public std::enable_shared_from_this<RemoteJobLink> {
   RemoteJobLink(RemoteJobLink&&) = delete;
   RemoteJobLink& operator=(RemoteJobLink&&) = delete;
 
-  // Once, first.
+  // Must be called once, before any other method.
   void Open(const wire::OpenSession& request);
 
   void Join(Member& member);
@@ -107,27 +106,29 @@ class RemoteJobLink : public std::enable_shared_from_this<RemoteJobLink> {
     return line_.state() == Reconnector::State::kOpen;
   }
 
-  // No process moves there before this holds. New connections go through the
-  // node's daemon, and a guest's page fault must not depend on that.
+  // No process migrates to the node before this holds. New connections go
+  // through the node's daemon, and a guest's page fault must not depend on
+  // that.
   [[nodiscard]] bool ServesPages() const {
     return pages_way_ && pages_way_->way->link().Good();
   }
 
-  // It has been asked which of home's folders are there, too.
+  // Whether the node has been asked which of home's directories it shares.
   [[nodiscard]] bool knows_directories() const { return knows_directories_; }
   void NoteDirectories() { knows_directories_ = true; }
-  // Its node can read files that home lends.
+  // Whether the node supports leased files.
   [[nodiscard]] bool borrows() const { return borrows_; }
   void NoteBorrows(bool borrows) { borrows_ = borrows; }
 
-  // What another node needs to send one image to a stay there, and nothing
-  // else.
+  // Returns an address and a derived key that let a third node send one image
+  // to `stream`, and nothing else.
   [[nodiscard]] wire::SessionOpened WhereForImage(std::uint64_t stream) const;
 
-  // One that waits, or else a new one, of which `ready` tells.
+  // TakeMemory() returns an idle bulk connection, if any. MakeMemory() opens a
+  // new one and reports the result to `ready`.
   std::optional<Memory> TakeMemory();
   Memory MakeMemory(std::function<void(Status)> ready);
-  // It is of use for the next move, or of none.
+  // Return a bulk connection to the pool, or close it.
   void KeepMemory(Memory memory);
   void DropMemory(Memory memory);
 
@@ -142,7 +143,7 @@ class RemoteJobLink : public std::enable_shared_from_this<RemoteJobLink> {
   void OnPagesLost();
   void End();
   void WatchEmptiness();
-  // Each one that is still there when its turn comes.
+  // Calls `what` for each member, skipping those that leave meanwhile.
   void Tell(const std::function<void(Member&)>& what);
 
   Places places_;
@@ -154,7 +155,7 @@ class RemoteJobLink : public std::enable_shared_from_this<RemoteJobLink> {
   std::set<Member*> members_;
   bool knows_directories_ = false;
   bool borrows_ = false;
-  std::uint64_t memories_ = 0;  // made so far
+  std::uint64_t memories_ = 0;  // bulk connections opened so far
   std::vector<Memory> idle_;
   std::shared_ptr<PageGiver> pages_;
   std::optional<Memory> pages_way_;

@@ -1,3 +1,6 @@
+// A job's table of RemoteJobLink objects, one per remote node, and the
+// allocator of stream ids. RemoteLink uses it to find or open the remote job on
+// a node.
 #ifndef SSI_DEPUTY_REMOTE_JOB_LINKS_H_
 #define SSI_DEPUTY_REMOTE_JOB_LINKS_H_
 
@@ -12,13 +15,11 @@
 
 namespace ssi {
 
-// The camps of a job, and the numbers of all stays in them.
-//
 // Owner:   the job.
-// Threads: the loop's.
+// Threads: event loop thread only.
 class RemoteJobLinks {
  public:
-  // What the daemon knows of the process that is to go, whose `pid` is given.
+  // Fills in the daemon's information about the process given by `pid`.
   using Describe = std::function<void(wire::Enter&)>;
 
   RemoteJobLinks(RemoteJobLink::Places places, Describe describe)
@@ -29,11 +30,11 @@ class RemoteJobLinks {
   RemoteJobLinks(RemoteJobLinks&&) = delete;
   RemoteJobLinks& operator=(RemoteJobLinks&&) = delete;
 
-  // The one on that node; where there is none, it is asked for one.
+  // Returns the link to the requested node, opening one if needed.
   std::shared_ptr<RemoteJobLink> To(const wire::OpenSession& request);
-  // Sends kInvalidate to all camps, ahead of whatever waits to be sent.
+  // Sends kInvalidate to all remote jobs, ahead of any queued frames.
   void Invalidate(std::uint32_t version);
-  // Never the same twice.
+  // Returns a new stream id. Ids are never reused.
   std::uint64_t NewStream() { return ++stays_; }
   void DescribeTo(wire::Enter& enter) const { describe_(enter); }
   [[nodiscard]] MemoryUsers& users() const { return *places_.users; }

@@ -57,14 +57,15 @@ proto::StreamChannel::Callbacks RemoteLink::ChannelCallbacks() {
 RemoteLink::~RemoteLink() {
   when_renewed_ = nullptr;
   StopBulk();
-  Leave();  // before its connection for memory serves another
+  Leave();  // before another process can reuse the bulk connection
   PutMemoryBack();
 }
 
-// ---- entering ---------------------------------------------------------------
+// ---- admission --------------------------------------------------------------
 
 void RemoteLink::OnReachable() {
-  // The guest supervisor asks its daemon, which may hang while it does not.
+  // The guest supervisor asks its daemon, which may hang even though the
+  // supervisor is responsive.
   admission_timer_.Start(
       std::min(migration::BoundedGrace(remote_job_->grace()),
                migration::kGracePeriod),
@@ -128,7 +129,7 @@ void RemoteLink::OnFrame(const proto::FrameHeader& header,
   }
 }
 
-// ---- the connection for memory ----------------------------------------------
+// ---- bulk connection --------------------------------------------------------
 
 void RemoteLink::GetMemory() {
   PutMemoryBack();
@@ -200,7 +201,7 @@ void RemoteLink::RunBulk(std::function<void(proto::BulkStream&)> work,
 
 void RemoteLink::StopBulk() {
   if (memory_ && memory_->way->link().Stop()) {
-    EndRenewal();  // if it was that
+    EndRenewal();  // in case a renewal was cancelled
   }
 }
 
@@ -211,7 +212,7 @@ void RemoteLink::SpoilBulk() {
   }
 }
 
-// ---- the camp ---------------------------------------------------------------
+// ---- events of the remote job -----------------------------------------------
 
 void RemoteLink::OnLost(const Error& error) {
   if (!Open()) {
@@ -219,7 +220,7 @@ void RemoteLink::OnLost(const Error& error) {
     return;
   }
   if (memory_) {
-    // What broke the one has broken the other, or may have.
+    // Whatever broke the syscall channel may have broken this one too.
     memory_->way->link().Spoil();
   }
   auto lost = hooks_.lost;
@@ -242,7 +243,7 @@ void RemoteLink::OnOver(const Error& error) {
   Fail(error);
 }
 
-// ---- the end ----------------------------------------------------------------
+// ---- closing ----------------------------------------------------------------
 
 void RemoteLink::Leave() {
   if (!std::exchange(left_, true)) {
@@ -252,7 +253,7 @@ void RemoteLink::Leave() {
   }
 }
 
-// Who is told may destroy this session: nothing after the call.
+// The hook may destroy this link, so it must be called last.
 void RemoteLink::Fail(const Error& error) {
   if (!Open()) {
     FailToOpen(error.WithContext("node " + node()));

@@ -1,3 +1,6 @@
+// Home's link to one remote process: its stream on the remote job's syscall
+// channel, and its bulk connection, if it has one. Deputy opens one for each
+// node that the process migrates to. The peer is RemoteProcess.
 #ifndef SSI_DEPUTY_REMOTE_LINK_H_
 #define SSI_DEPUTY_REMOTE_LINK_H_
 
@@ -16,14 +19,13 @@
 
 namespace ssi {
 
-// One process's stay in a camp, as home sees it: its part of the connection
-// for calls, and a connection for memory while it has one.
+// `opened` is called once; if it reports an error, no other hook follows.
+// `lost` and `back` track the syscall channel. `closed` is called at most once,
+// when an open link fails permanently: the remote is then dead, or will be
+// before it can be reached.
 //
-// Owner:   the deputy. Destroying it ends what is there of the stay.
-// Threads: the loop's.
-// `opened` comes once; after an error nothing else does. `lost` and `back` come
-// as the connection for calls does; `closed` at most once, when an open session
-// ends for good: its remote is dead then, or cannot be reached before it is.
+// Owner:   Deputy. Destroying the link destroys the remote process.
+// Threads: event loop thread only.
 class RemoteLink : private RemoteJobLink::Member {
  public:
   struct Hooks {
@@ -36,15 +38,15 @@ class RemoteLink : private RemoteJobLink::Member {
     std::function<GivenFile(std::uint32_t file)> to_give;
   };
 
-  // Whose image arrives there first: home's, or that of a third node, which
-  // makes its own connection for memory. Home has its one later then.
+  // The sender of the first image. A third node opens its own bulk connection,
+  // in which case home opens one only later.
   enum class FirstImage : std::uint8_t { kOfHome, kOfOther };
 
-  // `request`: the node, the process, and what a new camp there needs.
+  // `request` has the node, the process, and the settings for a new remote job.
   RemoteLink(RemoteJobLinks& remote_jobs, const wire::OpenSession& request, FirstImage first,
           Hooks hooks);
-  // Of a process that begins there, as a child of who is in `parent`; it is
-  // open at once. Home tells the camp (kBorn), which makes it.
+  // Link for a child that the process of `parent` forks on its node. It is open
+  // immediately. Home then sends kBorn, and the remote job creates the child.
   RemoteLink(RemoteJobLinks& remote_jobs, const RemoteLink& parent, Hooks hooks);
   ~RemoteLink() override;
   RemoteLink(const RemoteLink&) = delete;
@@ -53,13 +55,13 @@ class RemoteLink : private RemoteJobLink::Member {
   RemoteLink& operator=(RemoteLink&&) = delete;
 
   [[nodiscard]] const std::string& node() const { return remote_job_->node(); }
-  // For the connection over which another node sends it.
+  // Returns the address and key with which a third node sends the image.
   [[nodiscard]] wire::SessionOpened where() const {
     return remote_job_->WhereForImage(channel_.stream());
   }
-  // What is sent while the connection is lost is kept for the next one.
+  // Frames sent while disconnected are kept until the reconnection.
   [[nodiscard]] proto::StreamChannel& channel() { return channel_; }
-  // Of the camp itself: goes before what the stays have to say.
+  // Sends a frame to the remote job itself, ahead of per-process frames.
   void SendToRemoteJob(proto::FrameType type, std::uint64_t id,
                   std::span<const std::byte> payload) {
     remote_job_->channel().Send(type, id, payload);
@@ -68,40 +70,42 @@ class RemoteLink : private RemoteJobLink::Member {
   [[nodiscard]] bool KnowsDirectories() const { return remote_job_->knows_directories(); }
   void NoteDirectories() { remote_job_->NoteDirectories(); }
   [[nodiscard]] bool Borrows() const { return remote_job_->borrows(); }
-  // It lives, with a connection for calls or between two.
+  // True while connected or reconnecting.
   [[nodiscard]] bool Open() const { return state_ == State::kOpen; }
   [[nodiscard]] bool Connected() const { return Open() && remote_job_->Connected(); }
-  // Both connections are good: it can serve another move.
+  // Returns whether both connections work, as a migration requires.
   [[nodiscard]] bool Whole() const { return Connected() && HasMemory(); }
-  // The other end has all that was sent to it.
+  // Returns whether the peer has received all frames.
   [[nodiscard]] bool AllArrived() const { return channel_.AllArrived(); }
-  // Gets another bulk connection if its own is of no use any more; Whole tells
-  // when it is there. Where it cannot be made nothing else is lost.
+  // Replaces an unusable bulk connection; Whole() shows when that has
+  // succeeded. A failure does not affect the rest of the link.
   void RenewBulk();
   [[nodiscard]] bool Renewing() const { return renewing_; }
-  // Calls `then` once, as soon as no such attempt is under way.
+  // Calls `then` once, as soon as no renewal is in progress.
   void WhenRenewed(std::function<void()> then);
 
-  // A move that uses the bulk connection begins, or has ended well: only then
-  // nothing is left in it, and it can serve another process.
+  // Bracket a migration that uses the bulk connection. Call EndMove() only on
+  // success: only then is the connection drained and reusable by another
+  // process.
   void BeginMove() { clean_ = false; }
   void EndMove() { clean_ = true; }
-  // One piece of blocking work on the bulk connection at a time.
+  // Runs blocking `work` on the bulk connection. Only one may run at a time.
   void RunBulk(std::function<void(proto::BulkStream&)> work,
                std::function<void()> done);
-  // Breaks it off, if there is one under way; the connection is of no use then.
+  // Cancels the running work, if any, which makes the connection unusable.
   void StopBulk();
-  // Bytes that have passed it, both ways.
+  // Returns the bytes transferred on the bulk connection, in both directions.
   [[nodiscard]] std::uint64_t BulkPassed() const {
     return memory_ ? memory_->way->link().Passed() : 0;
   }
-  // And it is of no use either where none is: something is left unread.
+  // Like StopBulk(), but also invalidates an idle connection, which has unread
+  // data.
   void SpoilBulk();
 
  private:
   enum class State : std::uint8_t {
-    kEntering,  // the camp has not let it in yet
-    kEntered,   // but the bulk connection is not there
+    kEntering,  // not admitted yet
+    kEntered,   // admitted; waiting for the bulk connection
     kOpen,
     kOver,
   };
@@ -141,7 +145,7 @@ class RemoteLink : private RemoteJobLink::Member {
   std::optional<RemoteJobLink::Memory> memory_;
   bool clean_;
   bool left_ = false;
-  bool renewing_ = false;  // memory_
+  bool renewing_ = false;  // memory_ is being replaced
   std::function<void()> when_renewed_;
   Later later_;
   Timer admission_timer_;

@@ -21,8 +21,9 @@ using namespace std::chrono_literals;
 using migration::OwnershipMessage;
 using migration::SharedObject;
 
-// Who cannot go on without the bytes waits so long for others that are sent
-// after it, and longer for those that are on their way.
+// How long a request waits for other users of the object: kForOthers if the
+// requester is blocked, in case they are migrated next, and kForBound if they
+// are already en route.
 constexpr Nanos kForOthers = 100ms;
 constexpr Nanos kForBound = 1s;
 constexpr Nanos kLookAgain = 5ms;
@@ -38,7 +39,7 @@ std::vector<Vma> MappingsOf(const MemoryUser& user,
   return mappings;
 }
 
-// One by which all of that part can be read and written.
+// Returns a readable and writable mapping of exactly `part`, if there is one.
 std::optional<Vma> WholeMapping(const MemoryUser& user,
                                 const SharedObject& object, MemoryRun part) {
   constexpr int kBoth = PROT_READ | PROT_WRITE;
@@ -99,7 +100,7 @@ std::vector<MemoryUser*> SharedMemoryOwners::UsersOf(const Ownership& ownership)
   return users;
 }
 
-// ---- whether they may go ----------------------------------------------------
+// ---- deciding on a transfer -------------------------------------------------
 
 void SharedMemoryOwners::Judge(std::uint64_t number) {
   Ownership& ownership = ownerships_.at(number);
@@ -114,7 +115,7 @@ void SharedMemoryOwners::Judge(std::uint64_t number) {
         return FindOtherUser(object, there, suspect);
       },
       [this, number, before = departures_](std::optional<HostPid> other) {
-        // Who has left meanwhile may have been missed, or a child of it.
+        // The scan may have missed a process that left meanwhile, or its child.
         before == departures_ ? OnJudged(number, other) : Judge(number);
       });
 }
@@ -144,7 +145,8 @@ void SharedMemoryOwners::OnJudged(std::uint64_t number, std::optional<HostPid> o
   }
 }
 
-// Whoever is left of them must be able to take the bytes back.
+// Every user must map the whole range, so that any survivor can take the
+// contents back.
 bool SharedMemoryOwners::FindPart(Ownership& ownership) const {
   const auto users = UsersOf(ownership);
   std::uint64_t begin = ~std::uint64_t{0};
@@ -164,7 +166,7 @@ bool SharedMemoryOwners::FindPart(Ownership& ownership) const {
          });
 }
 
-// ---- their ways -------------------------------------------------------------
+// ---- transfers --------------------------------------------------------------
 
 std::vector<SharedMemoryOwners::Place> SharedMemoryOwners::PlacesOf(const Ownership& ownership) const {
   std::vector<Place> places;
@@ -187,7 +189,7 @@ void SharedMemoryOwners::SendMore(std::uint64_t number, std::uint64_t offset) {
                           place.begin + (offset - ownership.part.address), bytes)
             .has_value();
       })) {
-    End(number);  // it is shorter than what is mapped, or nobody is left
+    End(number);  // the object is shorter than the mapping, or has no users
     return;
   }
   for (std::size_t at = 0, last = 0; at < bytes.size(); at = last + kPageSize) {
@@ -214,7 +216,8 @@ void SharedMemoryOwners::SendMore(std::uint64_t number, std::uint64_t offset) {
   }
 }
 
-// Who went on with old bytes would compute wrongly.
+// Kills the users on failure: with stale contents they would compute wrong
+// results.
 void SharedMemoryOwners::Write(const Ownership& ownership, std::uint64_t offset,
                         std::span<const std::byte> bytes) const {
   const std::uint64_t at = offset - ownership.part.address;

@@ -1,3 +1,7 @@
+// Home's side of shared memory ownership (migration/memory_ownership.h):
+// decides when a remote node becomes the owner node of an anonymous shared
+// memory object, and copies the contents out of and back into the stand-ins.
+// RemoteJobLink passes it the node's requests; Deputy recalls the memory.
 #ifndef SSI_DEPUTY_SHARED_MEMORY_OWNERS_H_
 #define SSI_DEPUTY_SHARED_MEMORY_OWNERS_H_
 
@@ -25,12 +29,13 @@ class MemoryUser {
   enum class Presence : std::uint8_t { kElsewhere, kEnRoute, kThere };
   [[nodiscard]] virtual HostPid pid() const = 0;
   [[nodiscard]] virtual Presence WayTo(const std::string& node) const = 0;
-  // One that is bound there goes without a rest.
+  // Skips the usual delay before the process goes back to its node.
   virtual void Expedite() = 0;
-  // News must reach it through home, so its shared memory stays there.
+  // Returns whether the process's communication must be ordered through home,
+  // so that its shared memory has to remain there.
   [[nodiscard]] virtual bool NeedsOrderThroughHome() const { return false; }
-  // What its stand-in has mapped, and a thread by which that is reached; none
-  // while it may be getting another program.
+  // The stand-in's mappings, and a thread through which to access them.
+  // Living() returns nullopt during an execve.
   [[nodiscard]] virtual std::span<const ImageArea> KeptAreas() const = 0;
   [[nodiscard]] virtual std::optional<HostPid> Living() const = 0;
   virtual void Note(std::string text) = 0;
@@ -41,15 +46,15 @@ class MemoryUser {
 };
 using MemoryUsers = std::set<MemoryUser*>;
 
-// Which shared memory of the job has its bytes in one camp, and home's part in
-// moving them (migration/memory_ownership.h). They go when all that have it mapped are
-// there and nobody else can come to it; and come back before one of these
-// leaves. Meanwhile what the stand-ins have mapped is old, and unused.
+// Tracks the objects owned by one remote job. An object migrates when all
+// processes that map it are on that node and no other process can reach it. It
+// returns before any of them leaves. Meanwhile the stand-ins' mappings are
+// stale and unused.
 //
-//   kJudging ──all are there──> kGoing ──> kThere ──one is to leave──> kComing
+//   kJudging ──all users there──> kGoing ──> kThere ──a user leaves──> kComing
 //
-// Owner:   the camp's link.
-// Threads: the loop's; /proc is read aside.
+// Owner:   RemoteJobLink.
+// Threads: event loop thread; /proc is scanned on a worker thread.
 class SharedMemoryOwners {
  public:
   SharedMemoryOwners(Loop& loop, const Clock& clock,
@@ -57,8 +62,8 @@ class SharedMemoryOwners {
               migration::SendOwnership say);
 
   void OnWord(std::uint64_t number, std::span<const std::byte> payload);
-  // `user` is to leave the camp: `then` comes when all that it shares is at
-  // home, maybe at once.
+  // Recalls all objects that `user` maps, before it leaves the node. Calls
+  // `then`, possibly synchronously, once they are home.
   void BringHome(const MemoryUser& user, std::function<void()> then);
   [[nodiscard]] bool HasAnyOf(const MemoryUser& user) const;
 
@@ -71,14 +76,14 @@ class SharedMemoryOwners {
     State state = State::kJudging;
     bool is_needed = false;
     Nanos asked{};
-    MemoryRun part{};  // of the object, that all its users have mapped
+    MemoryRun part{};  // range of the object that all users map
     std::vector<std::function<void()>> when_home;
     Timer timer;
     WorkerThreads workers;
   };
   struct Place {
     HostPid thread{};
-    RemoteAddr begin{};  // of the seat's part
+    RemoteAddr begin{};  // address of Ownership::part
   };
 
   void Judge(std::uint64_t number);
@@ -98,8 +103,9 @@ class SharedMemoryOwners {
   std::string node_;
   migration::SendOwnership say_;
   std::map<std::uint64_t, Ownership> ownerships_;
-  std::map<migration::SharedObject, HostPid> suspects_;  // who was in the way
-  std::uint64_t departures_ = 0;                         // from the camp
+  // Last blocking process.
+  std::map<migration::SharedObject, HostPid> suspects_;
+  std::uint64_t departures_ = 0;                         // from this node
 };
 
 }  // namespace ssi

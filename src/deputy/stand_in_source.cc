@@ -25,13 +25,14 @@ void StandInSource::Fail(std::string reason) {
   hooks_.tell(migration::StepFailed{std::move(reason)});
 }
 
-// It stands still for two calls.
+// Starts dirty page tracking. Stops the process for two injected syscalls.
 Status StandInSource::Track() {
   SSI_ASSIGN(tracked_, PidFdOpen(Raw(process_.pid)));
   SSI_ASSIGN(auto frozen, StandIn::Freeze(process_.pid, process_.found,
                                           migration::kFreezeLimit));
   process_.stand_in.emplace(std::move(frozen));
-  // It may have installed a filter by now, which kills it for our calls.
+  // The process may have installed a seccomp filter by now, which would kill it
+  // for our syscalls.
   if (!WhyNotMovable(process_.pid, places_.baseline, true) &&
       !process_.stand_in->WhyItStays()) {
     if (auto tracker = process_.stand_in->Track()) {
@@ -53,7 +54,8 @@ void StandInSource::StartPreCopy(
       !process_.found.stopped && migration::IsWorthRounds(process_.pid) &&
       std::ranges::none_of(
           ReadVmaRanges(process_.pid).value_or(std::vector<Vma>()), shares);
-  // What keeps it from being stopped, Freeze finds again, and tells.
+  // If the process cannot be stopped, Freeze() hits the same error and reports
+  // it.
   if (!is_worth || !Track() || !pre_copy_) {
     sent("");
     return;
@@ -83,7 +85,7 @@ void StandInSource::Freeze() {
   auto frozen =
       StandIn::Freeze(process_.pid, process_.found, migration::kFreezeLimit);
   if (!frozen) {
-    // One that has ended meanwhile gives EPERM (ptrace_attach,
+    // A process that has exited meanwhile gives EPERM (ptrace_attach,
     // kernel/ptrace.c).
     auto why = frozen.error().code == ErrorCode::kRetry
                    ? std::nullopt
@@ -99,7 +101,8 @@ void StandInSource::Freeze() {
   hooks_.tell(migration::Frozen{});
 }
 
-// Until it stood still it may have made a thread, or whatever else forbids.
+// Checks again, because the process may have created a thread or acquired an
+// obstacle before it stopped.
 Status StandInSource::Prepare() {
   auto why = WhyNotMovable(process_.pid, places_.baseline, true);
   if (!why) {
@@ -123,12 +126,12 @@ Status StandInSource::Prepare() {
   return std::unexpected(Error{ErrorCode::kUnsupported, *why, 0});
 }
 
-// Its calls are no forwarded ones.
+// A process at home has no forwarded syscalls to wait for.
 void StandInSource::Settle() {
   hooks_.tell(migration::HomeCallsSettled{});
 }
 
-// What the stand-in does not know of itself.
+// Adds the state that StandIn cannot capture itself.
 void StandInSource::Complete(CapturedProcess& captured) {
   ProcessImage& image = captured.image;
   for (auto& file : image.files) {
@@ -136,11 +139,11 @@ void StandInSource::Complete(CapturedProcess& captured) {
     file = *process_.files.Get(file.id);
   }
   HomeFiles::Node node = process_.NodeForFiles();
-  // The kernel there would not know of a limit of their size.
+  // The remote kernel would not enforce RLIMIT_FSIZE on shared files.
   node.knows_directories &= image.limits[RLIMIT_FSIZE].soft == RLIM_INFINITY;
   image.shared_files = process_.open_files->ToTakeAlong(node);
   if (!process_.cpu_before_restart) {
-    // Later the offsets include the time away.
+    // Only at the first migration: later the offsets include remote time.
     const bool is_known = process_.thread_cpu.empty() &&
                           ReadCpuOffsets(process_.stand_in->living(), image);
     process_.cpu_before_restart = is_known ? image.cpu_elsewhere : CpuTime();
@@ -169,7 +172,7 @@ void StandInSource::SendImage() {
     Fail(captured.error().message);
     return;
   }
-  // Again, now that its mapped files are open.
+  // Check again, now that the mapped files are open.
   if (const Status room = CheckDescriptorHeadroom(); !room) {
     Fail(room.error().message);
     return;
@@ -200,7 +203,7 @@ void StandInSource::SendImage() {
 
 void StandInSource::Resume(const std::string& /*reason*/) {
   if (process_.session) {
-    process_.session->StopBulk();  // it may still read the process
+    process_.session->StopBulk();  // it may still be reading the memory
   }
   if (process_.stand_in) {
     auto status = process_.stand_in->Resume();
@@ -215,12 +218,13 @@ void StandInSource::Resume(const std::string& /*reason*/) {
 void StandInSource::BecomeStandIn() {
   (void)fault::Hit("home.emptying");
   const StandIn& stand_in = *process_.stand_in;
-  // What is sent again in less time is not worth memory that looks used.
+  // Retained pages show up as used memory, which is not worthwhile if resending
+  // them takes less than this.
   constexpr Nanos kWorthLeaving = std::chrono::seconds(1);
   const bool leaves =
       places_.has_room && figures_.bytes >= migration::kWorthRounds &&
       places_.clock.Monotonic() - figures_.began >= kWorthLeaving;
-  // What stays in its memory is in nobody's way, and Refill looks again.
+  // A failure is harmless: leftover mappings are unused, and Refill() rescans.
   auto emptied = process_.stand_in->Empty(leaves ? StandIn::Pages::kLeft
                                                  : StandIn::Pages::kFreed);
   auto serves = process_.stand_in->Serve([&stand_in](HostPid tid) {

@@ -1,3 +1,6 @@
+// The source side of a migration from home: pre-copies memory, freezes the
+// process with ptrace(2), sends its image, and turns it into a stand-in.
+// HomeMove creates it; migration::SourceMachine drives it.
 #ifndef SSI_DEPUTY_STAND_IN_SOURCE_H_
 #define SSI_DEPUTY_STAND_IN_SOURCE_H_
 
@@ -11,15 +14,12 @@
 
 namespace ssi {
 
-// The source's part of a departure: the process at home is frozen, sent, and
-// becomes its own stand-in.
-//
-// Owner:   the move (home_move.h).
-// Threads: the tracer's.
+// Owner:   HomeMove.
+// Threads: tracer thread only.
 class StandInSource : public migration::SourceEnd {
  public:
   struct Hooks {
-    std::function<void(migration::Event)> tell;  // the source's machine
+    std::function<void(migration::Event)> tell;  // feeds the SourceMachine
     std::function<void()> away;
     std::function<void()> resumed;
   };
@@ -31,7 +31,8 @@ class StandInSource : public migration::SourceEnd {
         figures_(figures),
         hooks_(std::move(hooks)) {}
 
-  // While it runs; `sent` may come at once, with a note for its history.
+  // Sends memory while the process runs. Calls `sent`, possibly synchronously,
+  // with a note for the history.
   void StartPreCopy(std::function<void(const Result<std::string>&)> sent);
 
   void Freeze() override;
@@ -44,7 +45,7 @@ class StandInSource : public migration::SourceEnd {
  private:
   void Fail(std::string reason);
   Status Track();
-  // After it stands still: what forbids the move all the same.
+  // Checks the frozen process for obstacles and installs the agent.
   Status Prepare();
   void Complete(CapturedProcess& captured);
 
@@ -53,7 +54,7 @@ class StandInSource : public migration::SourceEnd {
   MoveFigures& figures_;
   Hooks hooks_;
   std::shared_ptr<migration::PreCopySender> pre_copy_;
-  UniqueFd tracked_;  // a pidfd: in long rounds its number may become another's
+  UniqueFd tracked_;  // pidfd; guards against pid reuse during a long pre-copy
 };
 
 }  // namespace ssi

@@ -37,7 +37,8 @@ void TellOfClocks(HomeProcess& process, const std::string& node,
   }
 }
 
-// The size of a file that only the stand-in's mapping keeps is not known.
+// Returns the mapped ranges beyond the end of their files. The size of a file
+// that is reachable only through the stand-in's mapping is unknown.
 std::vector<MemoryRun> BehindFileEnds(const ProcessImage& image,
                                       const MappedFiles& files) {
   std::vector<MemoryRun> tails;
@@ -71,7 +72,7 @@ void StandInTarget::Fail(const Error& error) {
 }
 
 void StandInTarget::Check(const migration::Ask& /*ask*/) {
-  hooks_.tell(migration::Admitted{"bulk"});  // it always may come home
+  hooks_.tell(migration::Admitted{"bulk"});  // home never refuses
 }
 
 // ---- the image and its memory -----------------------------------------------
@@ -95,7 +96,8 @@ void StandInTarget::Receive() {
       });
 }
 
-// One whose threads all wait in calls loses nothing by standing still.
+// Needs an idle agent. If all threads remain blocked in syscalls, does without
+// a staging area: downtime costs such a process nothing.
 void StandInTarget::MakeStagingArea(int tries) {
   constexpr int kMostTries = 100;
   if (!process_.threads.IsAnyIdle()) {
@@ -131,7 +133,8 @@ bool StandInTarget::HasLink() {
   return has;
 }
 
-// The left pages go while it still runs: that takes a while, too.
+// Also unmaps the retained pages. That is slow too, so it is done while the
+// process still runs.
 void StandInTarget::TakeOffers() {
   if (!HasLink()) {
     return;
@@ -184,7 +187,7 @@ void StandInTarget::OnSettled() {
     return;
   }
   process_.threads.WhenIdle([this] {
-    // Not from inside the job that has just ended.
+    // Deferred, so as not to run inside the agent job that has just finished.
     timer_.Start(Nanos(0), [this] {
       settled_ = true;
       TakeImage();
@@ -206,7 +209,7 @@ void StandInTarget::TakeImage() {
   ReadContents(*std::move(image), refilled);
 }
 
-// What its body used there, exactly: the image knows what all used.
+// Derives the exact CPU time on the source node from the image's total.
 void StandInTarget::LearnCpu(const ProcessImage& image) {
   CpuTime known = process_.history.CpuAway() +
                   process_.cpu_before_restart.value_or(CpuTime());
@@ -236,8 +239,8 @@ Status StandInTarget::BeginRefill(const CapturedProcess& image) {
              : Status();
 }
 
-// Where the image cannot be taken its contents are read all the same: the
-// stream must be able to carry it later.
+// Drains the contents even if the image cannot be applied, so that the
+// connection remains usable for a later attempt.
 void StandInTarget::ReadContents(CapturedProcess image,
                                  const Status& refilled) {
   migration::Destination destination;
@@ -297,9 +300,9 @@ void StandInTarget::FinishRebuild() {
   hooks_.tell(migration::Rebuilt{checksum_});
 }
 
-// GO is said: the process is here, or has ended. It stays in the agent until
-// its clocks can go on; then nothing is left but to let go of it, and only its
-// death is an error of that.
+// GO has been sent, so the process is here or dead. It remains in the agent
+// until the clocks have caught up, and is then resumed, which fails only if it
+// has died.
 void StandInTarget::StartIt() {
   (void)fault::Hit("home.starting");
   if (process_.threads.StopLater()) {
@@ -336,7 +339,7 @@ void StandInTarget::LetItGo(Nanos since, Nanos back) {
 }
 
 void StandInTarget::Discard(const std::string& /*reason*/) {
-  // Nor may what waits for the last calls go on.
+  // Cancel the callback that waits for outstanding syscalls.
   process_.threads.WhenIdle(nullptr);
   timer_.Stop();
   const auto pre_copy = std::exchange(pre_copy_, nullptr);
@@ -348,7 +351,7 @@ void StandInTarget::Discard(const std::string& /*reason*/) {
     } else {
       process_.session->StopBulk();
     }
-    process_.session->RenewBulk();  // for the next attempt, where it was broken
+    process_.session->RenewBulk();  // for the next attempt
   }
   bool serves = std::exchange(state_, State::kServing) == State::kServing;
   if (!serves && process_.stand_in) {

@@ -1,3 +1,6 @@
+// The target side of a migration back home: receives the image and restores it
+// into the stand-in, which becomes the real process again. HomeMove creates it;
+// migration::TargetMachine drives it.
 #ifndef SSI_DEPUTY_STAND_IN_TARGET_H_
 #define SSI_DEPUTY_STAND_IN_TARGET_H_
 
@@ -15,24 +18,22 @@
 
 namespace ssi {
 
-// The target's part of a return: the stand-in becomes the process again.
+// The image arrives on the bulk connection and may overtake requests that the
+// process sent before the freeze. It is applied only when those have arrived
+// and completed. The last steps are irreversible; for example, they queue the
+// signals that were accepted remotely. They therefore wait for HELD, upon which
+// home sends GO immediately. Until then the migration can be aborted.
 //
-// The image may overtake, on its own connection, what the process did before
-// it was frozen. It is taken when both have arrived, and all is done here. Its
-// last steps cannot be taken back: the stand-in gets the signals that were
-// accepted away, for one. So they wait for HELD, after which home says GO in
-// the same breath; until then the move can be given up.
-//
-// Owner:   the move (home_move.h).
-// Threads: the tracer's.
+// Owner:   HomeMove.
+// Threads: tracer thread only.
 class StandInTarget : public migration::TargetEnd {
  public:
   struct Hooks {
-    std::function<void(migration::Event)> tell;  // the target's machine
+    std::function<void(migration::Event)> tell;  // feeds the TargetMachine
     std::function<void()> home;
   };
 
-  // `node`: where it comes from.
+  // `node` is the source node.
   StandInTarget(HomePlaces& places, HomeProcess& process, MoveFigures& figures,
                 std::string node, Hooks hooks)
       : places_(places),
@@ -42,9 +43,9 @@ class StandInTarget : public migration::TargetEnd {
         hooks_(std::move(hooks)),
         timer_(places.loop) {}
 
-  // The source has said all that the process did there.
+  // The source has forwarded all outstanding requests.
   void OnSettled();
-  // HELD has come.
+  // HELD has arrived.
   void OnHeld();
 
   void Check(const migration::Ask& ask) override;
@@ -56,7 +57,7 @@ class StandInTarget : public migration::TargetEnd {
  private:
   void Fail(const Error& error);
   void MakeStagingArea(int tries);
-  // Else the move has failed.
+  // Returns whether both connections work. If not, fails the migration.
   bool HasLink();
   void TakeOffers();
   void ReadPreCopy(std::optional<HostPid> into);
@@ -75,24 +76,24 @@ class StandInTarget : public migration::TargetEnd {
   Hooks hooks_;
 
   enum class State : std::uint8_t {
-    kServing,    // the stand-in is one; the image comes
-    kRefilling,  // it gets its memory back
-    kRefilled,   // and waits for HELD
+    kServing,    // still a stand-in; receiving the image
+    kRefilling,  // restoring memory
+    kRefilled,   // waiting for HELD
     kRebuilt,
   };
   State state_ = State::kServing;
-  // Of what comes ahead, from its announcement on.
+  // Pre-copy state. Exists once the source has announced pre-copy.
   struct PreCopy {
     StagingArea staging;
-    std::optional<Staged> staged{};  // from when the stand-in has the stage
+    std::optional<Staged> staged{};  // set once the staging area is mapped
   };
   std::shared_ptr<PreCopy> pre_copy_;
-  // What has come and is not taken yet, in any order.
+  // Inputs received but not yet consumed. They arrive in any order.
   std::optional<Result<CapturedProcess>> image_;
   bool settled_ = false;
   bool held_ = false;
   migration::Checksum checksum_{};
-  CpuTime used_there_;  // by the body that is left
+  CpuTime used_there_;  // on the source node
   Timer timer_;
 };
 

@@ -11,7 +11,7 @@ namespace ssi {
 
 AwayCallCounts CallsOf(const wire::Usage& usage) {
   using supervisor::CallClass;
-  // As many as the table has rows, each with as many classes.
+  // Bound on the rows of the syscall table times the number of classes.
   constexpr std::size_t kMost = 4000;
   AwayCallCounts calls;
   for (const auto& call : usage.calls()) {
@@ -48,7 +48,7 @@ HomeUsage::HomeUsage(Loop& loop, HostPid pid, std::function<void()> ended)
   Look();
 }
 
-// Nothing where it is reaped: what has its number then is another process.
+// Returns nullopt once the process is reaped, since its pid may be reused.
 std::optional<CpuTime> HomeUsage::Read() const {
   auto used = CpuTimeOf(pid_);
   bool there =

@@ -1,5 +1,6 @@
-// What a process uses: away, as its remote reports it (session.proto, Usage),
-// and at home.
+// Usage accounting helpers: decoding of the reports from remote nodes (Usage in
+// session.proto) for AwayUsage, and sampling of the CPU time at home for
+// job/job_members.h. The sampler detects process exit with a pidfd.
 #ifndef SSI_DEPUTY_USAGE_H_
 #define SSI_DEPUTY_USAGE_H_
 
@@ -19,28 +20,27 @@ namespace ssi {
 inline CpuTime CpuOf(const wire::Usage& usage) {
   return {Nanos(usage.cpu_user_ns()), Nanos(usage.cpu_system_ns())};
 }
-// Without what no remote of ours says.
+// Returns the report's syscall counts, dropping invalid entries.
 AwayCallCounts CallsOf(const wire::Usage& usage);
 
-// How long after a look at a process that has used so much the next one comes:
-// what is missing when it ends between the two is a hundredth, or next to
-// nothing.
+// Returns the sampling interval for a process that has used `used`. If it exits
+// between samples, the error is 1% or negligibly small.
 Nanos PauseBeforeLook(const CpuTime& used);
 
-// The CPU time that a process uses at home, known also when it has ended and
-// its parent, not this process, has reaped it. The kernel tells nobody else
-// then. So it is read again and again, and once more when it ends, which is
-// mostly before its parent comes to reap it.
+// Tracks a process's CPU time at home, so that it is known even after its
+// parent has reaped it; the kernel reports the final value only to the parent.
+// Samples periodically and once more at exit, which usually precedes the
+// reaping.
 //
 // Owner:   the job.
-// Threads: the loop's.
+// Threads: event loop thread only.
 class HomeUsage {
  public:
-  // `ended` comes once, from the loop: it is there no more, or only to be
-  // reaped.
+  // `ended` is called once, from the event loop, when the process is a zombie
+  // or gone.
   HomeUsage(Loop& loop, HostPid pid, std::function<void()> ended);
 
-  // Up to now or, of one that has ended, in all.
+  // Returns the CPU time so far, or the total if the process has exited.
   CpuTime Used();
 
  private:
