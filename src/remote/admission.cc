@@ -38,7 +38,7 @@ std::optional<std::string> ReasonOfMemory(std::uint64_t size,
     return fmt::format("it needs {}, and {} gives a guest {}", FormatSize(size),
                        policy.node, FormatSize(policy.memory_limit));
   }
-  // What is left must do for the node itself: an eighth of it stays.
+  // Reserve an eighth of the available memory for the node itself.
   std::uint64_t available = MemInfo("MemAvailable:");
   if (available != 0 && size > available - available / 8) {
     return fmt::format("it needs {}, and {} has {} free", FormatSize(size),

@@ -1,3 +1,6 @@
+// Admission check for an incoming process: ssi version, CPU features, memory
+// (/proc/meminfo), CPU numbers, pid range and locked memory. GuestTarget calls
+// it when home asks for a migration.
 #ifndef SSI_REMOTE_ADMISSION_H_
 #define SSI_REMOTE_ADMISSION_H_
 
@@ -10,8 +13,7 @@
 
 namespace ssi {
 
-// Why this node does not take the process that is asked for, in words for the
-// user; nothing: it takes it.
+// Returns a user-facing reason to refuse the process, or nullopt to accept it.
 std::optional<std::string> ReasonToRefuse(const migration::Ask& ask,
                                           const wire::AskDetails& details,
                                           const GuestPolicy& policy);

@@ -1,4 +1,6 @@
-// What the parts of a remote share.
+// Per-job and per-process state in the guest supervisor, shared by
+// RemoteProcess, GuestSource and GuestTarget. The counterpart at home is
+// deputy/home_process.h.
 #ifndef SSI_REMOTE_AWAY_PROCESS_H_
 #define SSI_REMOTE_AWAY_PROCESS_H_
 
@@ -19,18 +21,18 @@
 
 namespace ssi {
 
-// The guest supervisor's things, the same for every process that it serves.
+// Services and settings of the guest supervisor, common to all its processes.
 struct AwayPlaces {
   Loop& loop;
   const Clock& clock;
   LocalFiles& files;
-  SharedDirectories& directories;  // of home's, that are here, too
+  SharedDirectories& directories;  // shared with home
   const GuestPolicy& policy;
   Watchdog& watchdog;
   SharedSandbox& sandbox;
 };
 
-// One process that lives elsewhere, as this node has it.
+// This node's state for one process from another home node.
 struct AwayProcess {
   AwayProcess(AwayPlaces its_places, std::string its_name,
               proto::SharedChannel& shared, std::uint64_t stream,
@@ -38,14 +40,14 @@ struct AwayProcess {
 
   void Transmit(proto::FrameType type,
                 const google::protobuf::MessageLite& message);
-  // Where a test has armed the point, the connection breaks there, or the step
-  // that comes then fails.
+  // Fault injection point. If a test has armed `point`, breaks the connection
+  // or returns an error.
   Status Pass(const char* point);
 
   AwayPlaces places;
   std::string name;  // for the log
   proto::StreamChannel channel;
-  // The connection that its image comes or goes by; never null.
+  // The bulk connection for the process's image. Never null.
   std::shared_ptr<migration::BulkLink> memory;
   std::unique_ptr<Guest> guest;
 

@@ -54,7 +54,7 @@ void GuestSource::Close() {
   pre_copy_.reset();
 }
 
-// ---- while it runs ----------------------------------------------------------
+// ---- pre-copy ---------------------------------------------------------------
 
 void GuestSource::OnRounds(const wire::Move& move) {
   const wire::Rounds::Word word = move.rounds().word();
@@ -71,7 +71,8 @@ void GuestSource::OnRounds(const wire::Move& move) {
   }
 }
 
-// One whose threads all wait in calls loses nothing by standing still.
+// Starts dirty page tracking. Skips pre-copy if all threads remain blocked in
+// syscalls: downtime costs such a process nothing.
 void GuestSource::Track(int tries) {
   constexpr int kMostTries = 10;
   timer_.Start(std::chrono::milliseconds(10), [this, tries] {
@@ -112,7 +113,7 @@ void GuestSource::SaySent(const Status& status) {
   process_.Transmit(proto::session::kMove, move);
 }
 
-// ---- when it stands still ---------------------------------------------------
+// ---- stop and copy ----------------------------------------------------------
 
 void GuestSource::Freeze() {
   if (auto passed = process_.Pass("guest.freezing"); !passed) {
@@ -136,7 +137,7 @@ void GuestSource::Stream(migration::BulkLink& link) {
   auto passed = process_.Pass("guest.sending");
   process_.channel.Send(proto::session::kSettled, 0, 0,
                         std::span<const std::byte>());
-  // No call is under way any more: these are its last figures here.
+  // No syscall is in flight, so this is the final usage on this node.
   process_.Transmit(proto::session::kUsage, process_.guest->Usage());
   auto captured =
       passed ? process_.guest->Capture() : std::unexpected(passed.error());

@@ -1,3 +1,6 @@
+// The source side of a migration from a remote node, to home or onward to a
+// third node: pre-copies memory, freezes the guest and sends its image.
+// RemoteProcess owns it; migration::SourceMachine drives it.
 #ifndef SSI_REMOTE_GUEST_SOURCE_H_
 #define SSI_REMOTE_GUEST_SOURCE_H_
 
@@ -13,14 +16,12 @@
 
 namespace ssi {
 
-// The source's part of a move from here, home or on to another node.
-//
-// Owner:   the remote, for all such moves, one after the other.
-// Threads: the tracer's.
+// Owner:   RemoteProcess, which reuses it for successive migrations.
+// Threads: tracer thread only.
 class GuestSource : public migration::SourceEnd {
  public:
   struct Hooks {
-    std::function<void(migration::Event)> tell;  // the source's machine
+    std::function<void(migration::Event)> tell;  // feeds the SourceMachine
     std::function<void()> drop_guest;
   };
 
@@ -29,21 +30,22 @@ class GuestSource : public migration::SourceEnd {
         hooks_(std::move(hooks)),
         timer_(process.places.loop) {}
 
-  // It is to go on to another node: the way there is made while it still runs.
+  // Connects to the target of an onward migration while the guest still runs.
   void Connect(const wire::SessionOpened& where,
                std::function<void(Status)> ready);
-  // What the move that begins uses: that way, or the connection to home.
+  // The connection that a migration uses: home's, or the one from Connect().
   enum class Route : std::uint8_t { kHome, kOnward };
   void Begin(Route route) { route_ = route; }
-  // Home's word before FREEZE (migration/pre_copy.h).
+  // Handles a pre-copy command, which home sends before FREEZE
+  // (migration/pre_copy.h).
   void OnRounds(const wire::Move& move);
-  // The move is over: what was made for it is not needed any more.
+  // Releases the resources of a finished migration.
   void Close();
-  // Bytes that have passed to another node by now.
+  // Bytes transferred to the onward target so far.
   [[nodiscard]] std::uint64_t passed() const {
     return outbound_ ? outbound_->link().Passed() : 0;
   }
-  // Of the image that was sent last.
+  // Size of the last image sent.
   [[nodiscard]] std::uint64_t sent_bytes() const { return sent_bytes_; }
 
   void Freeze() override;
@@ -54,7 +56,8 @@ class GuestSource : public migration::SourceEnd {
 
  private:
   void Fail(std::string reason);
-  // False where it is lost.
+  // Calls `then` once the bulk connection is ready. Returns false if it is
+  // lost.
   bool WithLink(std::function<void(migration::BulkLink&)> then);
   void Track(int tries);
   void SendRounds(migration::BulkLink& link);
@@ -67,11 +70,12 @@ class GuestSource : public migration::SourceEnd {
   Route route_ = Route::kHome;
   std::unique_ptr<migration::Outbound> outbound_;
   std::uint64_t sent_bytes_ = 0;
-  std::uint64_t move_ = 0;  // that the rounds are for
+  std::uint64_t move_ = 0;  // id of the migration being pre-copied
   std::shared_ptr<migration::PreCopySender> pre_copy_;
-  // The connection to home that they use: home may name another one meanwhile.
+  // The bulk connection to home that pre-copy uses. Home may assign another one
+  // meanwhile.
   std::shared_ptr<migration::BulkLink> ahead_by_;
-  Timer timer_;  // runs until a thread has stopped for them
+  Timer timer_;  // runs until a thread has stopped to start dirty tracking
 };
 
 }  // namespace ssi

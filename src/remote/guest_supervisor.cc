@@ -26,9 +26,9 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// The daemon's listings are as old as this at most.
+// Maximum age of the daemon's process listings.
 constexpr Nanos kReportPeriod = 1s;
-// How long a guest may be here before its memory is looked at.
+// Maximum time before a new guest's memory is first checked.
 constexpr Nanos kArrivalPeriod = 100ms;
 // A job that comes back within this finds its files and sandbox policy ready.
 constexpr Nanos kIdleLimit = 60s;
@@ -62,8 +62,8 @@ Status GuestSupervisor::Start() {
   SSI_ASSIGN(signals_,
              SignalSource::Make(loop_, {SIGCHLD},
                                 [this](const auto&) { OnChildSignal(); }));
-  // What home sends passes through memory, much of it: pages that were given
-  // back and are taken again cost more than all else about it.
+  // Much data from home passes through the heap. Returning pages to the kernel
+  // and faulting them in again would dominate the cost.
   constexpr int kKeep = 16 << 20;
   ::mallopt(M_TRIM_THRESHOLD, kKeep);
   ::mallopt(M_MMAP_THRESHOLD, kKeep / 4);
@@ -104,7 +104,7 @@ void GuestSupervisor::OnMessage(std::span<const std::byte> data,
           member.remote_process->AskToLeave(message.leave().reason());
         }
       }
-      Report();  // who is here to leave
+      Report();  // tells the daemon which guests are here
       break;
     case wire::GuestMessage::kFreeze:
       for (auto& [id, member] : Stays()) {
@@ -127,7 +127,7 @@ Status GuestSupervisor::OnSetup(const wire::GuestSetup& setup) {
   policy_.cpus.assign(setup.cpus().begin(), setup.cpus().end());
   policy_.grace = std::chrono::duration_cast<Nanos>(
       std::chrono::duration<double>(setup.grace_seconds()));
-  // A node that can make none tries the strongest, whose failure tells why.
+  // If the node supports no sandbox, try the strongest; its error explains why.
   policy_.sandbox =
       SandboxKindNamed(setup.sandbox()).value_or(SandboxKind::kNamespaces);
   job_ = setup.job();
@@ -145,7 +145,7 @@ Status GuestSupervisor::OnSession(const wire::GuestSession& session) {
   if (session.key().size() != proto::kKeySize || !watchdog_) {
     return Fail(ErrorCode::kProtocol, "session without key or setup");
   }
-  // Home asks for another one only when the one before is of no use any more.
+  // Home asks for a new remote job only when the previous one is unusable.
   if (remote_job_) {
     OnRemoteJobEnded();
   }
@@ -157,7 +157,7 @@ Status GuestSupervisor::OnSession(const wire::GuestSession& session) {
     wire::GuestMessage message;
     *message.mutable_arrival() = arrival;
     Send(message);
-    Report();  // and from now on every now and then
+    Report();  // also starts the periodic reports
     KeepMemory();
   };
   hooks.arrived = [this] {
@@ -179,7 +179,8 @@ Status GuestSupervisor::OnSession(const wire::GuestSession& session) {
                  *sandbox_},
       job_, proto::Key::FromBytes(bytes.first<proto::kKeySize>()),
       std::move(hooks));
-  // While home connects. If it fails, the first process that comes hears of it.
+  // Create the sandbox while home connects. A failure is reported to the first
+  // process that arrives.
   (void)sandbox_->Get();
   return supervisor::PrepareFilter(IdentityIn(policy_.sandbox));
 }
@@ -217,7 +218,8 @@ void GuestSupervisor::OnChildSignal() {
   }
 }
 
-// One that leaves is not held up by the small share (Guest::Freeze).
+// Applies the guests' low CPU share, unless it would delay a guest that is
+// leaving (Guest::Freeze).
 void GuestSupervisor::KeepShares() {
   const bool leaves = std::ranges::any_of(
       Stays(), [](const auto& one) { return one.second.remote_process->Leaves(); });
@@ -230,15 +232,16 @@ std::uint64_t GuestSupervisor::MemoryOf(RemoteJob::Member& member) {
   std::uint64_t memory =
       member.here == HostPid{} ? 0 : PrivateMemoryOf(member.here);
   if (memory == 0 && member.remote_process->HasGuest()) {
-    auto usage = member.remote_process->Usage();  // also where its first thread ended
+    // Works even if the leader has exited.
+    auto usage = member.remote_process->Usage();
     member.here = HostPid{usage.host_pid()};
     memory = usage.memory();
   }
   return memory;
 }
 
-// Stopped at once, before it takes what others need; as nothing is taken from
-// it, it goes on at home as if nothing had been.
+// Stops the guest at once, before it takes memory that others need. It loses
+// nothing and continues unaffected at home.
 void GuestSupervisor::SendHome(RemoteJob::Member& member,
                                std::uint64_t memory) const {
   member.too_large = true;
@@ -258,7 +261,7 @@ void GuestSupervisor::KeepMemory() {
   Nanos next = kReportPeriod;
   for (auto& [id, member] : Stays()) {
     if (!member.remote_process->HasGuest()) {
-      member.too_large = false;  // of one that was here before
+      member.too_large = false;  // left over from an earlier guest
       member.here = {};
       next = std::min(next, kArrivalPeriod);
       continue;
@@ -314,7 +317,8 @@ void GuestSupervisor::Report() {
 }
 
 int RunGuestSupervisor(int daemon) {
-  // Dies with the daemon, and all guests with it: a node is its ssid.
+  // Die with the daemon, taking all guests along: without ssid the node is
+  // gone.
   ::prctl(PR_SET_PDEATHSIG, SIGKILL);
   ::prctl(PR_SET_NAME, "ssi-guests");
   ::prctl(PR_SET_TIMERSLACK, 1);

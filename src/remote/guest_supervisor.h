@@ -1,3 +1,6 @@
+// The guest supervisor: the process that hosts and traces one job's guests on a
+// remote node. The daemon executes it (entry point in bin/ssid.cc) and sends it
+// the policy, the session key and incoming connections over a Unix socket.
 #ifndef SSI_REMOTE_GUEST_SUPERVISOR_H_
 #define SSI_REMOTE_GUEST_SUPERVISOR_H_
 
@@ -20,13 +23,10 @@
 
 namespace ssi {
 
-// The process that serves the guests of one job on one node. Executed by the
-// daemon, which gives it its policy, the key of its camp, and the connections
-// that arrive for that.
+// Exits when the daemon is gone, or after a while without a remote job.
 //
-// Owner:   its main.
-// Threads: the loop's, which is the tracer of every guest.
-// Ends when the daemon is gone, or when it has been without a camp for a while.
+// Owner:   RunGuestSupervisor().
+// Threads: event loop thread only, which is the tracer of every guest.
 class GuestSupervisor {
  public:
   GuestSupervisor(Loop& loop, UniqueFd daemon);
@@ -36,7 +36,7 @@ class GuestSupervisor {
   GuestSupervisor(GuestSupervisor&&) = delete;
   GuestSupervisor& operator=(GuestSupervisor&&) = delete;
 
-  // Sets signals and watchers up; the loop then does everything.
+  // Sets up signals and watchers. Everything else runs from the event loop.
   Status Start();
 
  private:
@@ -45,7 +45,7 @@ class GuestSupervisor {
   Status OnSession(const wire::GuestSession& session);
   Status OnConnection(const wire::GuestConnection& connection, UniqueFd socket);
   void OnRemoteJobEnded();
-  // Of nobody where there is no camp.
+  // Returns the remote processes by stream id; empty without a remote job.
   [[nodiscard]] std::map<std::uint64_t, RemoteJob::Member>& Stays();
   void OnChildSignal();
   void KeepShares();
@@ -63,10 +63,10 @@ class GuestSupervisor {
   GuestPolicy policy_;
   std::string job_;
   std::unique_ptr<Watchdog> watchdog_;
-  SharedDirectories directories_;  // of the job's home, that are here, too
+  SharedDirectories directories_;  // shared with the job's home
   std::unique_ptr<HashCache> hashes_;
   std::unique_ptr<LocalFiles> files_;
-  std::string session_;  // of the camp
+  std::string session_;  // the remote job's session name
   std::unique_ptr<SharedSandbox> sandbox_;
   std::unique_ptr<RemoteJob> remote_job_;
   std::map<std::uint64_t, RemoteJob::Member> none_;
@@ -75,7 +75,7 @@ class GuestSupervisor {
   Timer idle_timer_;
 };
 
-// main of that process; `daemon` is the socket to the daemon.
+// The guest supervisor's main(). `daemon` is the socket to the daemon.
 int RunGuestSupervisor(int daemon);
 
 }  // namespace ssi

@@ -35,7 +35,7 @@ std::vector<HomePid> NumbersOf(const migration::Beginning& first) {
 
 }  // namespace
 
-// A process that was accepted cannot be here after all.
+// Fails the migration of a process that was already admitted.
 void GuestTarget::Fail(const Error& error) {
   const std::string& node = process_.places.policy.node;
   hooks_.tell(migration::StepFailed{
@@ -44,7 +44,7 @@ void GuestTarget::Fail(const Error& error) {
           : error.message});
 }
 
-// ---- whether it may come ----------------------------------------------------
+// ---- admission --------------------------------------------------------------
 
 void GuestTarget::Begin(const wire::AskDetails& details) {
   const Clock& clock = process_.places.clock;
@@ -88,7 +88,7 @@ void GuestTarget::Check(const migration::Ask& ask) {
 
 void GuestTarget::Admit() {
   const AwayPlaces& places = process_.places;
-  // Looks at its own files now, while the process still runs at home.
+  // Check the local copies of the files while the process still runs at home.
   for (const auto& file : details_->files()) {
     if (!file.sha256().empty()) {
       (void)places.files.Prepare(migration::FileFromWire(file), {});
@@ -99,8 +99,8 @@ void GuestTarget::Admit() {
   later_.Call([this] { PrepareSandbox(); });
 }
 
-// While home freezes the process. One that cannot be made is tried again when
-// it is needed, and then says why.
+// Runs while home freezes the process. After a failure, the attempt is repeated
+// and the error reported when the sandbox is needed.
 void GuestTarget::PrepareSandbox() {
   if (details_ && !process_.guest) {
     (void)process_.places.sandbox.Get();
@@ -117,7 +117,7 @@ void GuestTarget::Receive() {
   process_.memory->WhenGood([this] { ReadImage(std::nullopt); });
 }
 
-// Where it cannot be made, all comes with the image.
+// On failure, all pages are sent with the final image.
 void GuestTarget::MakeStagingArea(const migration::PreCopy& pre_copy) {
   hooks_.make_guest(*details_);
   process_.home_pid = Raw(pre_copy.number);
@@ -188,8 +188,8 @@ Status GuestTarget::PrepareFiles(const CapturedProcess& image,
   return {};
 }
 
-// The clocks at the source's freeze have passed by now, so they are a second
-// measurement. What was less long on its way is nearer to the truth.
+// The source's clocks at the freeze give a second lower bound for the offset.
+// The larger bound had less latency and is more accurate.
 void GuestTarget::LearnShift(const ClockFloor& frozen) {
   const Clock& clock = process_.places.clock;
   shift_.monotonic =
@@ -215,7 +215,7 @@ void GuestTarget::OnImage(Arrived arrived) {
   }
   first_ =
       std::make_shared<const migration::Beginning>(*std::move(arrived.first));
-  // It may have left here a moment ago.
+  // The pids may still be in use if the process left this node a moment ago.
   process_.places.sandbox.WhenFree(
       NumbersOf(*first_), [this, weak = std::weak_ptr(first_)] {
         if (const auto first = weak.lock()) {

@@ -1,3 +1,6 @@
+// The target side of a migration to a remote node: runs the admission check,
+// receives the image and restores it as a Guest in the sandbox. RemoteProcess
+// owns it; migration::TargetMachine drives it.
 #ifndef SSI_REMOTE_GUEST_TARGET_H_
 #define SSI_REMOTE_GUEST_TARGET_H_
 
@@ -15,18 +18,15 @@
 
 namespace ssi {
 
-// The target's part of a move to here: decides whether this node takes the
-// process, and rebuilds it as a guest.
-//
-// Owner:   the remote, for all arrivals, one after the other.
-// Threads: the tracer's.
+// Owner:   RemoteProcess, which reuses it for successive arrivals.
+// Threads: tracer thread only.
 class GuestTarget : public migration::TargetEnd {
  public:
   struct Hooks {
-    std::function<void(migration::Event)> tell;  // the target's machine
+    std::function<void(migration::Event)> tell;  // feeds the TargetMachine
     std::function<void(const wire::AskDetails&)> make_guest;
     std::function<void()> drop_guest;
-    std::function<void()> runs;  // it computes here now
+    std::function<void()> runs;  // the guest has started
   };
 
   GuestTarget(AwayProcess& process, Hooks hooks)
@@ -34,9 +34,9 @@ class GuestTarget : public migration::TargetEnd {
         hooks_(std::move(hooks)),
         later_(process.places.loop) {}
 
-  // Home asks, and says this of the process.
+  // Starts an arrival with the details from home's ASK.
   void Begin(const wire::AskDetails& details);
-  // The arrival is over, or given up.
+  // Cleans up after a completed or aborted arrival.
   void End();
 
   void Check(const migration::Ask& ask) override;
@@ -51,12 +51,12 @@ class GuestTarget : public migration::TargetEnd {
   void PrepareSandbox();
   void MakeGuest(const CapturedProcess& image);
   void MakeStagingArea(const migration::PreCopy& pre_copy);
-  // `pre_copy`: what has been announced to come before it.
+  // `pre_copy` is set if pre-copied pages precede the image.
   void ReadImage(const std::optional<StagingArea>& pre_copy);
   struct Arrived {
     Result<migration::Beginning> first;
     Staged staged;
-    std::vector<FileTable::Opened> opened;  // of its shared files
+    std::vector<FileTable::Opened> opened;  // the image's shared files
   };
   void OnImage(Arrived arrived);
   Status Build(const CapturedProcess& image,
@@ -68,9 +68,9 @@ class GuestTarget : public migration::TargetEnd {
 
   AwayProcess& process_;
   Hooks hooks_;
-  std::optional<wire::AskDetails> details_;  // while one arrives
+  std::optional<wire::AskDetails> details_;  // during an arrival
   ClockOffsets shift_;
-  std::shared_ptr<const migration::Beginning> first_;  // until it has a body
+  std::shared_ptr<const migration::Beginning> first_;  // until the Body exists
   Staged staged_;
   std::vector<FileTable::Opened> opened_;
   std::vector<std::pair<MappedFile, std::vector<MemoryRun>>> filling_;
@@ -79,7 +79,7 @@ class GuestTarget : public migration::TargetEnd {
   // rebuild reads and patches the process's code.
   std::shared_ptr<const std::uint32_t> served_code_;
   Later later_;
-  std::optional<WorkerThreads> looking_;  // at home's folders, for one that arrives
+  std::optional<WorkerThreads> looking_;  // probes home's directories
 };
 
 }  // namespace ssi

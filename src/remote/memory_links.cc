@@ -8,7 +8,7 @@ namespace ssi {
 
 Result<std::shared_ptr<migration::BulkLink>> MemoryLinks::Get(
     std::uint64_t number) {
-  // One for each process that is here, and some for the next moves.
+  // One per process on this node, plus some idle ones.
   constexpr std::size_t kMost = 65536;
   if (links_.size() >= kMost && !links_.contains(number)) {
     return Fail(ErrorCode::kProtocol, "{} connections for memory",

@@ -1,3 +1,6 @@
+// Table of the bulk connections that home has opened to this remote job, keyed
+// by the ids that home assigns. RemoteJob adds connections as they arrive;
+// RemoteProcess looks up the one that home has assigned to its process.
 #ifndef SSI_REMOTE_MEMORY_LINKS_H_
 #define SSI_REMOTE_MEMORY_LINKS_H_
 
@@ -14,21 +17,19 @@
 
 namespace ssi {
 
-// The connections for memory that home has made to this camp, by the numbers
-// that it has given them. Which process uses which, home says.
-//
-// Owner:   the camp.
-// Threads: the loop's.
+// Owner:   RemoteJob.
+// Threads: event loop thread only.
 class MemoryLinks {
  public:
   explicit MemoryLinks(Loop& loop) : loop_(loop) {}
 
-  // Also of one that has not arrived yet. kProtocol: home makes too many.
+  // Returns the link, even if it is not connected yet. Fails with kProtocol if
+  // home opens too many.
   Result<std::shared_ptr<migration::BulkLink>> Get(std::uint64_t number);
-  // It has arrived (proto/greeting.h).
+  // Attaches a socket that has passed the greeting (proto/greeting.h).
   Status Connect(std::uint64_t number, UniqueFd socket,
                  const proto::TlsContext& context);
-  // Home has no use for it; who has it keeps it until then.
+  // Removes a link that home no longer needs. Current users keep it alive.
   void Drop(std::uint64_t number) { links_.erase(number); }
 
  private:

@@ -1,4 +1,5 @@
-// When to look at what a guest has of the memory that its node gives it.
+// Polling interval for the per-guest memory limit: the closer a guest is to the
+// limit, the sooner GuestSupervisor checks it again.
 #ifndef SSI_REMOTE_MEMORY_ROOM_H_
 #define SSI_REMOTE_MEMORY_ROOM_H_
 
@@ -9,8 +10,8 @@
 
 namespace ssi {
 
-// The time until a guest that has `memory` bytes could have more than `limit`,
-// however fast it fills new pages; within bounds that cost next to nothing.
+// Returns the earliest time at which a guest that has `memory` bytes could
+// exceed `limit`, clamped so that polling stays cheap.
 constexpr Nanos UntilMemoryIsFull(std::uint64_t memory, std::uint64_t limit) {
   constexpr std::uint64_t kBytesPerMs = 4'000'000;
   constexpr std::uint64_t kShortest = 10;

@@ -25,12 +25,12 @@ std::optional<std::int32_t> PlayedPidMax() {
 
 bool CanMake(HomePid pid, SandboxKind kind) {
   if (!HasNamespaces(kind)) {
-    return true;  // the kernel never hears of it
+    return true;  // the kernel never sees this pid
   }
   if (IsPlayedBeyond(pid)) {
     return false;
   }
-  // Where it fails for another reason, building the guest tells that better.
+  // Other failures are better reported when the guest is built.
   auto sandbox = Sandbox::Make(kind);
   auto made = sandbox ? sandbox->Spawn(pid, RemoteAddr{kSiteFrom})
                       : std::unexpected(sandbox.error());

@@ -1,3 +1,6 @@
+// Checks and user-facing errors for kernel features and limits that keep a
+// guest off this node, such as kernel.pid_max and RLIMIT_MEMLOCK. Used by the
+// admission check and by Body and Guest.
 #ifndef SSI_REMOTE_MISSING_FEATURE_H_
 #define SSI_REMOTE_MISSING_FEATURE_H_
 
@@ -13,39 +16,39 @@
 
 namespace ssi {
 
-// `error` with a hint at the line of `ssictl check` that says what this node
-// lacks and what to do, unless it is of another kind: want of memory or
-// processes, or something that died.
+// Returns `error` with a pointer to the line of `ssictl check` that explains
+// the missing feature. Errors for lack of memory or processes, or for a dead
+// process, are returned unchanged.
 Error Lacks(std::string_view check_id, const Error& error);
 
 // ---- process ids ------------------------------------------------------------
 //
-// A guest and its threads have their numbers of home. Before Linux 6.14
-// kernel.pid_max counts for every pid namespace, so that a sandbox there
-// refuses a higher number.
+// A guest keeps its home pid and tids. Before Linux 6.14, kernel.pid_max
+// applies to every pid namespace, so a sandbox refuses higher ones.
 
-// The first number that this node does not give; 0 where it does not tell.
-// SSI_PROBE=-pids_from_N plays a node with that one and an older kernel.
+// Returns kernel.pid_max, or 0 if it is unreadable. SSI_PROBE=-pids_from_N
+// simulates an older kernel with a pid_max of N.
 std::int32_t PidMax();
 bool IsPlayedBeyond(HomePid pid);
 
-// Why a process whose highest number is `highest` cannot be on a node with this
-// kernel.pid_max. `can_make`: whether a sandbox there gives it all the same.
+// Returns why a process whose highest tid is `highest` cannot run on a node
+// with this `pid_max`. `can_make` tests whether a sandbox allows that tid
+// anyway.
 std::optional<std::string> ReasonOfPids(HomePid highest, std::int32_t pid_max,
                                         const std::function<bool()>& can_make);
-// The same of this node, which tries it where that is in doubt.
+// The same for this node. In case of doubt, tries to create such a process.
 std::optional<std::string> ReasonOfPids(HomePid highest, SandboxKind kind);
 
-// What has failed is to make a process or thread with this number.
+// Explains a failure to create a process or thread with id `pid`.
 Error LacksPid(HomePid pid, const Error& error);
 
 // ---- locked memory ----------------------------------------------------------
 
-// What one process may lock here (RLIMIT_MEMLOCK). All of it is asked for, so
-// that guests have as much.
+// Raises RLIMIT_MEMLOCK to the hard limit, so that guests inherit it, and
+// returns that limit.
 std::uint64_t MostLocked();
-// Why a process that has locked so many bytes cannot be here: it has asked that
-// they are never written to a disk, and would not hear that they may be.
+// Returns a refusal if `locked` exceeds `most`. The process relies on that
+// memory never being swapped out, and would not learn that it could be.
 std::optional<std::string> ReasonOfLocks(std::uint64_t locked,
                                          std::uint64_t most);
 

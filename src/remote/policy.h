@@ -1,4 +1,5 @@
-// What this node offers to guests: values, decided by its daemon.
+// The terms on which this node hosts guests. The daemon decides them and sends
+// them to GuestSupervisor; the admission check and RemoteJob read them.
 #ifndef SSI_REMOTE_POLICY_H_
 #define SSI_REMOTE_POLICY_H_
 
@@ -13,11 +14,11 @@
 namespace ssi {
 
 struct GuestPolicy {
-  std::string node;                // this one's name
-  std::uint64_t memory_limit = 0;  // bytes for one guest; 0: what is free
-  std::string refuse;              // why it takes no guests; empty: it does
-  std::vector<unsigned> cpus;      // the node's share; empty: all
-  bool equal_shares = false;       // else its owner has ten times theirs
+  std::string node;                // this node's name
+  std::uint64_t memory_limit = 0;  // bytes per guest; 0: the free memory
+  std::string refuse;              // if set, why all guests are refused
+  std::vector<unsigned> cpus;      // CPUs of this node; empty: all
+  bool equal_shares = false;       // else guests get 1/10 of the owner's weight
   SandboxKind sandbox = SandboxKind::kNamespaces;
   std::chrono::nanoseconds grace = migration::kGracePeriod;
 };

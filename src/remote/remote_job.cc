@@ -18,8 +18,8 @@ namespace ssi {
 
 namespace {
 using namespace std::chrono_literals;
-// How often it is looked whether home has been silent for too long: by
-// BOOTTIME, which goes on while the machine sleeps, and timers are not.
+// Interval of the check for home's silence. It is polled because it uses
+// CLOCK_BOOTTIME, which advances during suspend, while timers do not.
 constexpr Nanos kHomeLook = 200ms;
 }  // namespace
 
@@ -71,7 +71,7 @@ proto::SharedChannel::Callbacks RemoteJob::ChannelCallbacks() {
     OnFrame(header, payload);
   };
   callbacks.on_lost = [this](const Error& error) {
-    // A job that has ended does not say goodbye to an empty camp.
+    // A job that exits does not close its empty remote jobs gracefully.
     spdlog::log(processes_.empty() ? spdlog::level::debug : spdlog::level::warn,
                 "job {}: connection to home lost, it may come back: {}", job_,
                 error.message);
@@ -113,7 +113,7 @@ Status RemoteJob::OnImageConnection(std::uint64_t remote_process, UniqueFd socke
   return found->second.remote_process->TakeImage(std::move(socket), context);
 }
 
-// ---- stays ------------------------------------------------------------------
+// ---- remote processes -------------------------------------------------------
 
 void RemoteJob::OnFrame(const proto::FrameHeader& header,
                    std::span<const std::byte> payload) {
@@ -163,8 +163,8 @@ Status RemoteJob::OnEnter(std::uint64_t number, std::span<const std::byte> paylo
   if (number == 0 || processes_.contains(number)) {
     return Fail(ErrorCode::kProtocol, "stay {} begins twice", number);
   }
-  // Home sends only a process that it has: what is left here of an earlier
-  // stay is of no use to anybody.
+  // The process is known to be elsewhere, so any earlier instance of it here is
+  // obsolete.
   for (auto& [earlier, member] : processes_) {
     if (member.pid == enter.pid()) {
       member.remote_process->Leave();
@@ -198,8 +198,8 @@ RemoteProcess& RemoteJob::AddProcess(std::uint64_t number, std::int32_t pid,
   return *member.remote_process;
 }
 
-// A node takes what its guests make: it is asked to leave later, if that is too
-// much.
+// Forked children bypass admission. If they overload the node, they are asked
+// to leave later.
 Status RemoteJob::OnBorn(std::uint64_t number, std::span<const std::byte> payload) {
   wire::Born born;
   SSI_TRY(proto::DecodeMessage(payload, born));
@@ -248,11 +248,11 @@ void RemoteJob::OnProcessEnded(std::uint64_t number) {
   }
 }
 
-// ---- whether home lives -----------------------------------------------------
+// ---- liveness of home -------------------------------------------------------
 
-// What is read now has come since the look before the last. If this process was
-// stopped, that is long ago, and home may have given the connection up
-// meanwhile.
+// Data read now is only known to be newer than the second-to-last check. If
+// this process was stopped, that is long ago, and home may have given up on the
+// connection since.
 void RemoteJob::OnReceived() {
   heard_at_ = std::max(heard_at_, looked_before_);
   if (SinceHeard() > migration::GuestEndFor(places_.policy.grace)) {
@@ -288,7 +288,7 @@ void RemoteJob::End(const Error& error) {
   }
   spdlog::debug("job {}: its camp ends: {}", job_, error.message);
   Tell([&](RemoteProcess& remote_process) { remote_process.OnHomeGone(error); });
-  // Not from inside a callback of the channel.
+  // Deferred, so as not to run inside a callback of the channel.
   later_.Call(hooks_.ended);
 }
 

@@ -1,3 +1,7 @@
+// The guest supervisor's end of a remote job: the connections to home and all
+// processes of the job that are on this node or arriving. Handles job-level
+// frames and watches that home is alive. GuestSupervisor creates it; the peer
+// at home is RemoteJobLink.
 #ifndef SSI_REMOTE_REMOTE_JOB_H_
 #define SSI_REMOTE_REMOTE_JOB_H_
 
@@ -19,34 +23,31 @@
 
 namespace ssi {
 
-// What a job has on this node: its connections to home, and all its processes
-// that are here or on their way. When the connection for calls is lost, all is
-// kept for the next one that home makes; the guests compute on meanwhile.
+// If the syscall channel breaks, all state is kept until home reconnects, and
+// the guests keep running. If there is no sandbox yet, one is created after
+// admission, while home freezes the process.
 //
-// A camp that has no sandbox yet makes one when it has accepted a stay, while
-// home freezes the process.
-//
-// Owner:      the guest supervisor, until `ended`.
-// Threads:    the tracer's.
-// Invariants: guests whose camp has heard nothing of home for long enough
-//             (migration::GuestEndFor) are killed, before home gives them up.
+// Owner:      GuestSupervisor, until `ended` is called.
+// Threads:    tracer thread only.
+// Invariants: if home is silent for too long (migration::GuestEndFor), the
+//             guests are killed before home declares them lost.
 class RemoteJob {
  public:
   struct Hooks {
-    // Whether this node takes one more; Admit is the answer.
+    // Asks the daemon to admit a process. The answer goes to Admit().
     std::function<void(const wire::GuestArrival&)> ask;
     std::function<void()> arrived;
     std::function<void(std::int32_t pid)> left;
-    // Once, from the loop: it is over, and this must be destroyed.
+    // Called once, from the event loop. Must destroy this object.
     std::function<void()> ended;
   };
   struct Member {
-    std::int32_t pid = 0;  // as its home's node shows it
+    std::int32_t pid = 0;  // as listed on its home node
     std::unique_ptr<RemoteProcess> remote_process;
-    HostPid here{};  // the guest, once it has been seen
-    // It has outgrown what this node gives: it stands still until it is home.
+    HostPid here{};  // local pid, once known
+    // Over the memory limit; stopped until it has migrated home.
     bool too_large = false;
-    // This node's daemon has heard of it.
+    // Has been reported to this node's daemon.
     bool known = false;
   };
 
@@ -57,7 +58,7 @@ class RemoteJob {
   RemoteJob(RemoteJob&&) = delete;
   RemoteJob& operator=(RemoteJob&&) = delete;
 
-  // A greeted connection.
+  // Takes a connection that has passed the greeting.
   Status Connect(const wire::GuestConnection& connection, UniqueFd socket);
   void Admit(const wire::GuestAdmission& admission);
   [[nodiscard]] std::map<std::uint64_t, Member>& stays() { return processes_; }
@@ -91,9 +92,9 @@ class RemoteJob {
   RemoteJobMemory shared_;
   std::map<std::uint64_t, Member> processes_;
   bool over_ = false;
-  Nanos heard_at_;       // BOOTTIME: the last that came from home
-  Nanos looked_at_;      // whether that is too long ago
-  Nanos looked_before_;  // and the time before
+  Nanos heard_at_;       // BOOTTIME of the last data from home
+  Nanos looked_at_;      // last liveness check
+  Nanos looked_before_;  // the check before that
   Timer home_timer_;
   Later later_;
 };

@@ -17,8 +17,8 @@ using migration::Role;
 
 namespace {
 using namespace std::chrono_literals;
-// Home is told what a guest uses so soon after it has come, then less and less
-// often: who balances is to know early that it computes.
+// Usage reports start soon after arrival and then back off, so that the
+// balancer learns early that the process is using CPU.
 constexpr Nanos kFirstUsage = 100ms;
 constexpr Nanos kUsagePeriod = 1s;
 }  // namespace
@@ -91,8 +91,8 @@ Status RemoteProcess::TakeImage(UniqueFd socket, const proto::TlsContext& contex
   return {};
 }
 
-// The one that it has from now on. What it had is of no use any more, or has
-// brought the image that it was for.
+// Switches to another bulk connection. The previous one is broken or has
+// delivered its image.
 Status RemoteProcess::OnMemory(std::uint64_t number) {
   SSI_ASSIGN(process_.memory, memories_.Get(number));
   image_expected_ = false;
@@ -128,7 +128,7 @@ Status RemoteProcess::HandleFrame(const proto::FrameHeader& header,
     return {};
   }
   if (!process_.guest) {
-    return {};  // it has left or ended meanwhile
+    return {};  // the guest has left or exited
   }
   if (header.type == session::kSignal) {
     wire::SignalOffer offer;
@@ -157,7 +157,7 @@ Status RemoteProcess::HandleFrame(const proto::FrameHeader& header,
   return {};
 }
 
-// Before READY home cannot have said GO, so an arrival ends here.
+// Home cannot have sent GO before READY, so such an arrival can be aborted.
 void RemoteProcess::OnLost(const Error& error) {
   using State = migration::TargetMachine::State;
   const State state = mover_.TargetState();
@@ -196,11 +196,11 @@ void RemoteProcess::EndProcess(const std::string& reason) {
   wire::Left left;
   left.set_reason(reason);
   process_.Transmit(proto::session::kLeft, left);
-  // Not from inside a callback of the channel.
+  // Deferred, so as not to run inside a callback of the channel.
   later_.Call(hooks_.ended);
 }
 
-// ---- moves ------------------------------------------------------------------
+// ---- migrations -------------------------------------------------------------
 
 Status RemoteProcess::OnMoveFrame(std::span<const std::byte> payload) {
   wire::Move move;
@@ -326,7 +326,7 @@ void RemoteProcess::MakeGuest(Terms terms) {
   };
   hooks.life = [this](const wire::LifeRequest& request) {
     if (request.has_execute()) {
-      // The last that is heard of it here, if that succeeds.
+      // If the exec succeeds, this is the last report from this node.
       process_.Transmit(proto::session::kUsage, process_.guest->Counted());
     }
     process_.Transmit(proto::session::kLife, request);
@@ -347,8 +347,9 @@ void RemoteProcess::MakeGuest(Terms terms) {
 
 void RemoteProcess::DropGuest() {
   usage_timer_.Stop();
-  // They may still read or write the guest. A stream that is broken off in the
-  // middle is of no use any more: home makes a new one for the next move.
+  // Stop the transfers first, since they may still access the guest. An
+  // interrupted bulk connection is unusable; home opens a new one for the next
+  // migration.
   process_.memory->WhenGood(nullptr);
   process_.memory->Stop();
   source_.Close();
@@ -392,7 +393,7 @@ void RemoteProcess::FreezeGuest(bool frozen) {
 
 void RemoteProcess::OnInvalidate(std::uint32_t version) {
   if (!HasGuest()) {
-    return;  // one that arrives checks its files when it starts
+    return;  // an arriving guest checks its files when it starts
   }
   if (version == proto::session::kMountsChanged) {
     process_.guest->Recall("home has a new mount in a shared folder");

@@ -1,3 +1,7 @@
+// The guest supervisor's endpoint for one process, from its arrival until it
+// leaves or exits. Dispatches the frames of its stream, runs this node's role
+// in its migrations, and owns the Guest. RemoteJob creates it; the peer at home
+// is RemoteLink.
 #ifndef SSI_REMOTE_REMOTE_PROCESS_H_
 #define SSI_REMOTE_REMOTE_PROCESS_H_
 
@@ -19,15 +23,12 @@
 
 namespace ssi {
 
-// One process's stay here, from its arrival until it has left or ended: what
-// home says of it and of its moves, and the guest itself.
-//
-// Owner:   the camp, until `ended`.
-// Threads: the tracer's.
+// Owner:   RemoteJob, until `ended` is called.
+// Threads: tracer thread only.
 class RemoteProcess : private migration::Mover::Site {
  public:
-  // Whose image it begins with: home's, or that of a third node, which connects
-  // for it.
+  // The sender of the first image: home, or a third node that opens its own
+  // connection.
   enum class FirstImage : std::uint8_t { kOfHome, kOfOther };
   struct Callbacks {
     proto::SharedChannel& channel;
@@ -38,9 +39,9 @@ class RemoteProcess : private migration::Mover::Site {
   };
 
   struct Hooks {
-    // The process runs here.
+    // The process has started running here.
     std::function<void()> arrived;
-    // Once, from the loop; then this must be destroyed.
+    // Called once, from the event loop. Must destroy this object.
     std::function<void()> ended;
   };
   RemoteProcess(AwayPlaces places, std::string name, const Callbacks& callbacks, Hooks hooks);
@@ -50,32 +51,32 @@ class RemoteProcess : private migration::Mover::Site {
   RemoteProcess(RemoteProcess&&) = delete;
   RemoteProcess& operator=(RemoteProcess&&) = delete;
 
-  // Its guest is made here: a child of another one. Home learns it by that.
+  // Starts with a child that `parent` has forked here, instead of an image.
   void Begin(Guest::Child child, const RemoteProcess& parent);
-  // What it has for such a child (Guest::MakeChild).
+  // Forks such a child from this process (Guest::MakeChild).
   Result<Guest::Child> MakeChild(const wire::Born& born);
-  // Its node lets it in, or not.
+  // Sends the daemon's admission decision to home.
   void Enter(const wire::GuestAdmission& admission);
-  // A greeted connection of a third node, for the first image and no other.
+  // Takes a third node's greeted connection, valid only for the first image.
   Status TakeImage(UniqueFd socket, const proto::TlsContext& context);
-  // Home makes another connection if it wants the camp to go on.
+  // The syscall channel broke; home may reconnect.
   void OnLost(const Error& error);
-  // It will not.
+  // Home will not reconnect.
   void OnHomeGone(const Error& error);
-  // Home needs nothing any more that is here of it.
+  // Home has closed the stream; destroys the guest.
   void Leave();
 
-  // After each SIGCHLD.
+  // Must be called after each SIGCHLD.
   void PollStops();
-  // This node wants it to go: asks home to take the process back.
+  // Asks home to take the process back.
   void AskToLeave(const std::string& reason);
   void FreezeGuest(bool frozen);
-  // session::kInvalidate.
+  // Handles session::kInvalidate.
   void OnInvalidate(std::uint32_t version);
   [[nodiscard]] bool HasGuest() const;
-  // A move of it from here is under way.
+  // Returns whether a migration from this node is in progress.
   [[nodiscard]] bool Leaves() const { return mover_.Plays(Role::kSource); }
-  // Of the guest, for listings.
+  // Guest properties for process listings.
   [[nodiscard]] std::int32_t home_pid() const { return process_.home_pid; }
   [[nodiscard]] const std::string& home_node() const {
     return process_.home_node;
@@ -101,10 +102,10 @@ class RemoteProcess : private migration::Mover::Site {
   Status OnOnward(std::span<const std::byte> payload);
   Status OnMemory(std::uint64_t number);
   void EndProcess(const std::string& reason);
-  // To the machine of the move that is under way, if one is.
+  // Passes `event` to the current migration's state machine, if any.
   void Feed(migration::Event event);
 
-  // What the user has said of its job.
+  // The job's command-line options that affect a guest.
   struct Terms {
     bool home_clock = false;
     bool in_place = false;
@@ -122,7 +123,7 @@ class RemoteProcess : private migration::Mover::Site {
   migration::Mover mover_;
   MemoryLinks& memories_;
   RemoteJobMemory& shared_;
-  bool image_expected_;  // of another node
+  bool image_expected_;  // from a third node
   Terms terms_;
   Timer usage_timer_;
   Nanos usage_period_{};

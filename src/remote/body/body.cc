@@ -44,8 +44,8 @@ constexpr unsigned long kAwayOptions =
     PTRACE_O_EXITKILL | PTRACE_O_TRACESYSGOOD | PTRACE_O_TRACESECCOMP |
     PTRACE_O_TRACECLONE;
 
-// Where our own pages and, while it is built, the window can be: clear of
-// everything in the image.
+// Finds an address range that is free in the image, for the runtime pages and
+// the temporary agent window.
 Result<RemoteAddr> PlaceForAgent(const ProcessImage& image) {
   std::vector<Vma> vmas;
   for (const auto& area : image.areas) {
@@ -58,9 +58,9 @@ Result<RemoteAddr> PlaceForAgent(const ProcessImage& image) {
   return RemoteAddr{*at};
 }
 
-// What a body ignores at first it has from the sandbox's init and from whoever
-// started this node's daemon: each of the program's own actions is set, also
-// the default ones.
+// A new process inherits ignored signals from the sandbox's init and from the
+// daemon's parent. These impossible values force every action to be restored,
+// including the default ones.
 SignalActions UnknownActions() {
   SignalActions actions;
   for (std::size_t i = 0; i < actions.size(); ++i) {
@@ -70,7 +70,7 @@ SignalActions UnknownActions() {
   return actions;
 }
 
-// Whether it is gone. Stops that it made before do not count.
+// Returns whether the thread is gone. Skips earlier ptrace stops.
 bool Reaped(HostPid thread, int flags) {
   for (;;) {
     int status = 0;
@@ -149,7 +149,7 @@ Status Body::Fill(const CapturedProcess& incoming, const LocalFile& local_file,
         Raw(own_page_) < area.vma.end) {
       return Fail(ErrorCode::kRetry, "it has mapped where our page was to be");
     }
-    // What stays mapped at home is here a mapping of a file like any other.
+    // A mapping that the stand-in keeps is an ordinary file mapping here.
     if (area.source == ImageArea::Source::kKept) {
       area.source = ImageArea::Source::kFile;
     }
@@ -175,7 +175,7 @@ void Body::Kill() {
   (void)::syscall(SYS_pidfd_send_signal, pid_fd_.get(), SIGKILL, nullptr, 0);
 }
 
-// Its end is told only when all its threads have been reaped.
+// The leader's exit is reported only after all other threads are reaped.
 bool Body::TryReap() {
   for (HostPid thread : ThreadsOf(pid()).value_or(std::vector<HostPid>())) {
     if (thread != pid()) {
@@ -192,7 +192,7 @@ Status Body::MapContents(const LocalFile& local_file, const VdsoClocks& clocks,
                          const Staged& staged) {
   AgentRunner runner(tracee_, site_->window(0));
   SSI_ASSIGN(auto now, ReadVmaRanges(pid()));
-  // Its own leftovers: the program of init, its stack.
+  // Unmap the code and stack inherited from init.
   const MemoryRun site{Raw(own_page_), site_->size()};
   const bool has_staging = !staging_.parts.empty();
   SSI_TRY(UnmapRanges(
@@ -208,7 +208,7 @@ Status Body::MapContents(const LocalFile& local_file, const VdsoClocks& clocks,
     }
     SSI_ASSIGN(const UniqueFd* file, local_file(id));
     SSI_ASSIGN(int number, TakeFile(runner, *file));
-    // Shared as at home: mprotect then refuses to make it writable.
+    // Map it shared if it was at home, so that mprotect refuses PROT_WRITE.
     const auto& files = incoming_.image.files;
     bool shared = std::any_of(files.begin(), files.end(), [id](auto& one) {
       return one.id == id && one.in_maps.shared;
@@ -308,7 +308,7 @@ Status Body::InstallFilter(Sandbox& sandbox, InjectingRunner& runner,
       supervisor::IsSound(supervisor::KillableWaitHere())) {
     SSI_ASSIGN(made, install(SECCOMP_FILTER_FLAG_WAIT_KILLABLE_RECV));
   }
-  if (made == -EINVAL) {  // before Linux 5.19, or it may make a call twice
+  if (made == -EINVAL) {  // before Linux 5.19, or it could repeat a syscall
     wait_ = GuestThread::Wait::kTorn;
     SSI_ASSIGN(made, install(0));
   }
@@ -323,8 +323,8 @@ Status Body::InstallFilter(Sandbox& sandbox, InjectingRunner& runner,
   return {};
 }
 
-// Without window. These calls come from our own page, where the filter stops
-// each for us.
+// Replaces the agent window with the scratch page. These syscalls come from the
+// runtime's code page, so the filter stops each for the tracer.
 Status Body::LeaveAgent(Injector& injector) {
   file_socket_.Reset();
   SSI_TRY(injector.MustCall("munmap of the window", SYS_munmap,
@@ -383,7 +383,7 @@ Status Body::Finish(Sandbox& sandbox, std::span<const sock_filter> filter) {
       SSI_TRY(batch.Flush());
     }
     SSI_TRY(DropPrivileges(runner));
-    // Its table grows now: with threads that takes the kernel milliseconds.
+    // Grow the fd table now: once there are threads, that takes milliseconds.
     std::array<AgentCall, 1> grow = {
         {{SYS_dup2, {kFileSocket, supervisor::kNumberOfPage}, 0}}};
     SSI_TRY(incoming_.image.threads.size() > 1 ? runner.Run(grow) : Status());
@@ -397,7 +397,7 @@ Status Body::Finish(Sandbox& sandbox, std::span<const sock_filter> filter) {
   InjectingRunner runner(injector, pid(), window.remote_data(),
                          window.data().size());
   SSI_TRY(InstallFilter(sandbox, runner, filter));
-  SSI_TRY(PlaceSharedFiles(runner));  // which closes the listener there
+  SSI_TRY(PlaceSharedFiles(runner));  // also closes the listener
   SSI_TRY(LeaveAgent(injector));
   (void)injector.KeepBlocked();
   if (incoming_.image.threads[0].exited) {
@@ -406,15 +406,15 @@ Status Body::Finish(Sandbox& sandbox, std::span<const sock_filter> filter) {
   return SetThreads();
 }
 
-// Before GO: what the kernel does not take must not be found out after it. The
-// threads are stopped, so that Continue is all that is left.
+// Runs before GO, so that state which the kernel rejects is found while the
+// migration can still be aborted. Afterwards the threads only need continuing.
 Status Body::SetThreads() {
   SSI_TRY(fault::Try("guest.registers"));
   for (const auto& thread : incoming_.image.threads) {
     if (!thread.exited) {
       Tracee tracee(*Find(thread.tid));
       SSI_TRY(RestoreThread(tracee, thread));
-      // Less than this process has is refused, unless it is root's.
+      // Only root can go below the supervisor's own nice value.
       (void)::setpriority(PRIO_PROCESS, static_cast<id_t>(Raw(tracee.pid())),
                           thread.nice);
       SSI_TRY(vdso_->Enter(tracee));
@@ -425,8 +425,8 @@ Status Body::SetThreads() {
 }
 
 Result<RemoteAddr> Body::OwnSyscall() const {
-  // The program can have unmapped or replaced our page; nothing of ours may
-  // run from it then.
+  // The program may have unmapped or replaced the runtime's code page, which
+  // then must not be executed.
   auto expected = AgentCode();
   std::vector<std::byte> found(expected.size());
   auto status = ReadMemory(living(), own_page_, found);

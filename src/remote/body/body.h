@@ -1,3 +1,7 @@
+// A guest's local Linux process. Restores it from an image inside the sandbox,
+// installs its seccomp filter, creates its threads and children with their home
+// ids (clone3 set_tid), injects syscalls with ptrace(2), and captures it again.
+// Used by Guest, which handles the running program's events.
 #ifndef SSI_REMOTE_BODY_BODY_H_
 #define SSI_REMOTE_BODY_BODY_H_
 
@@ -37,36 +41,35 @@ constexpr supervisor::Identity IdentityIn(SandboxKind kind) {
                              : supervisor::Identity::kPlain;
 }
 
-// Which file of this node has the bytes of a mapped home file.
+// Returns the local file that holds the contents of a mapped home file.
 using LocalFile = std::function<Result<const UniqueFd*>(std::uint32_t id)>;
 
-// The process that a user context computes in while it is away: built in a
-// sandbox from an image, filtered, traced, and captured again.
+// Life cycle:
 //
 //   Build -> (contents) -> Finish -> ... stopped ... -> Capture
 //
-// Owner:      the remote (remote.h).
-// Threads:    the tracer's; contents may be written by the bulk thread between
+// Owner:      Guest; once killed, SharedSandbox.
+// Threads:    tracer thread; the bulk thread may write memory contents between
 //             Build and Finish.
-// Invariants: traced with EXITKILL from Build on. After Finish it has no open
-//             file but those that are here (files/file_table.h),
-//             every call goes through the filter, and of capabilities it
-//             has at most the one to choose the number of a new thread, in its
-//             own namespace (CAP_CHECKPOINT_RESTORE).
+// Invariants: traced with PTRACE_O_EXITKILL from Build on. After Finish, only
+//             the files that are open on this node (files/file_table.h) have
+//             fds, every syscall passes through the filter, and the only
+//             possible capability is CAP_CHECKPOINT_RESTORE in its own
+//             namespace, for choosing tids.
 class Body {
  public:
-  // Two pages of ours: the agent's code, whose `syscall` serves injected calls
-  // later, and a page for what they point to.
+  // The two runtime pages in the process: the agent's code, whose `syscall`
+  // instruction later serves for injection, and a scratch page for arguments.
   static constexpr std::uint64_t kOwnSize = 2 * kPageSize;
 
-  // `opened`: the image's shared files, in order; null where there is none.
+  // `opened`: the image's shared files, in order; null for those not open here.
   static Result<Body> Build(
       Sandbox& sandbox, const CapturedProcess& incoming,
       const LocalFile& local_file,
       std::span<const std::shared_ptr<const UniqueFd>> opened = {},
       const VdsoClocks& clocks = {});
-  // The same in steps, for memory that comes ahead of the image: Spawn,
-  // MakeStagingArea, (pages), Fill. `code`: where the image has room for our pages.
+  // Build() in steps, for pre-copy: Spawn, MakeStagingArea, (pages), Fill.
+  // `code` is an address where the image has room for the runtime pages.
   static Result<Body> Spawn(Sandbox& sandbox, HomePid number, RemoteAddr code);
   Status MakeStagingArea(const StagingArea& staging);
   Status Fill(const CapturedProcess& incoming, const LocalFile& local_file,
@@ -76,100 +79,101 @@ class Body {
   Body& operator=(Body&&) = delete;
   Body(const Body&) = delete;
   Body& operator=(const Body&) = delete;
-  // Kills it and waits until it is gone: a traced process must be reaped before
-  // the init of its sandbox can be, or the kernel keeps init until then.
+  // Kills the process and waits for it. Tracees must be reaped before the
+  // sandbox's init can be.
   ~Body();
-  // The same without waiting: TryReap says whether it is gone.
+  // Non-blocking variant. TryReap() returns whether the process is gone.
   void Kill();
   bool TryReap();
 
   [[nodiscard]] const Tracee& tracee() const { return tracee_; }
   [[nodiscard]] HostPid pid() const { return tracee_.pid(); }
-  // Of its threads one that has not exited: all of it can be looked at there.
+  // Returns a live thread, through which the address space can be accessed.
   [[nodiscard]] HostPid living() const {
     return leader_exited_ && !threads_.empty() ? threads_.begin()->second
                                                : pid();
   }
   [[nodiscard]] bool leader_exited() const { return leader_exited_; }
   [[nodiscard]] HomePid number() const { return number_; }
-  // The process or one of its threads has this number.
+  // Returns whether this is the home id of the process or one of its threads.
   [[nodiscard]] bool HasNumber(HomePid number) const {
     return number == number_ || threads_.contains(number);
   }
-  // What the sandbox's init holds for it, unless others need that, too.
+  // Returns the listener that init holds, unless other processes share it.
   [[nodiscard]] Sandbox::Held OnlyHeldForIt() const {
     return filter_.use_count() == 1 ? filter_->held : Sandbox::Held{};
   }
-  // The thread whose number at home is `tid`.
+  // Maps a home tid to the local tid.
   [[nodiscard]] std::optional<HostPid> Find(HomePid tid) const;
   [[nodiscard]] const UniqueFd& pid_fd() const { return pid_fd_; }
   [[nodiscard]] RemoteAddr own_page() const { return own_page_; }
-  // Where the window was, with room for the gate.
+  // Address of the fast path's pages, within the former agent window.
   [[nodiscard]] RemoteAddr fast_path() const {
     return own_page_ + kOwnSize + kPageSize;
   }
   [[nodiscard]] const UniqueFd& listener() const { return filter_->listener; }
-  // What signals do to a call that waits at the listener. Valid after Finish.
+  // How signals affect a syscall waiting on the listener. Valid after Finish.
   [[nodiscard]] GuestThread::Wait wait() const { return wait_; }
 
-  // After the contents: protections, states, the filter, and last registers and
-  // masks. The process is stopped then; Continue of each thread makes it run.
+  // Call once the memory contents are written. Restores protections and process
+  // state, installs the filter, and finally sets registers and signal masks.
+  // Leaves all threads stopped and ready to continue.
   Status Finish(Sandbox& sandbox, std::span<const sock_filter> filter);
 
-  // Of a process whose threads are all stopped in the signal path. `followed`:
-  // what the caller knows of its image by having followed its calls (actions,
-  // states, files); areas, layout, registers and contents are read here.
+  // Requires all threads to be stopped in the kernel's signal path. `followed`
+  // has the state that the caller has tracked from syscalls (signal actions,
+  // process state, files); mappings, layout, registers and contents are read
+  // here.
   Result<CapturedProcess> Capture(ProcessImage followed);
-  // After Capture, successful or not: it goes on here. Its threads are stopped
-  // still.
+  // Undoes the effects of Capture(), successful or not, so that the process can
+  // resume here. The threads remain stopped.
   void RemoteProcess();
 
-  // In the seccomp stop of a call that makes a thread, with all signals to be
-  // blocked by the caller's doing afterwards as they were: the call is made as
-  // one whose new thread is `tid` to the program. The caller and the new
-  // thread, which is stopped too, are about to return from it. kProtocol where
-  // something else came of it: the program has changed our page in that moment.
+  // In the seccomp stop of a clone, creates a thread that the program sees as
+  // `tid`. Leaves both threads stopped at the syscall's return with all signals
+  // blocked; the caller restores the masks. Fails with kProtocol if something
+  // else was created, because the program modified the scratch page.
   Result<HostPid> CloneThread(const Tracee& tracee, const Registers& before,
                               const std::optional<clone_args>& args,
                               HomePid tid);
-  // The same of a process, which has this one's memory, its filter and its
-  // pages of ours. `args.flags`: only what is done here.
+  // The same for a child process, which inherits memory, filter and runtime
+  // pages. `args.flags` must contain only the flags that apply on this node.
   Result<Body> CloneProcess(const Tracee& tracee, const Registers& before,
                             const clone_args& args, HomePid pid);
-  // The length of a thread's rseq area as the program has it, of which this
-  // kernel may know 32 bytes only; 0: it has none any more.
+  // Records the rseq length that the program registered; this kernel may
+  // support only 32 bytes. 0 means unregistered.
   void SetRseqSize(HostPid thread, std::uint32_t size);
-  // A thread has ended; the first one stays a zombie.
+  // Records a thread's exit. The leader remains a zombie.
   void Forget(HomePid tid);
 
-  // The numbers under which it has shared files. Valid after Finish.
+  // The fds of the shared files. Valid after Finish.
   [[nodiscard]] const std::set<int>& placed_files() const {
     return placed_files_;
   }
 
-  // Home's vdso in it. Valid after Build.
+  // The copy of home's vdso. Valid after Build.
   [[nodiscard]] const CarriedVdso& vdso() const { return *vdso_; }
 
-  // Executes one system call in a stopped thread, from our own page.
+  // Executes one syscall in a stopped thread, from the runtime's code page.
   Result<std::int64_t> Inject(const Tracee& tracee, std::uint64_t number,
                               const CallArgs& args,
                               std::span<const std::byte> in = {},
                               std::span<std::byte> out = {});
-  // By calls in a stopped thread: from now on its writes are seen.
+  // Starts dirty page tracking by injecting syscalls into a stopped thread.
   Result<DirtyPageTracker> Track(const Tracee& tracee);
-  // Where `in` and `out` of Inject are.
+  // The scratch page, which holds `in` and `out` of Inject().
   [[nodiscard]] RemoteAddr own_space() const { return own_page_ + kPageSize; }
 
-  // After the process has mapped a home file while it was away: which area
-  // belongs to which home file is told by what maps shows for it here.
+  // Call after the guest has mapped home file `file` at `address`. Records the
+  // local device and inode from /proc/PID/maps, for FileOf().
   Status LearnFile(std::uint64_t address, std::uint32_t file);
-  // Also then. After an error it must not run here.
+  // Patches CPUID in a new mapping. After an error the guest must not run here.
   Status HideCpuFrom(std::uint64_t address);
-  // The id of the home file that an area here is a mapping of.
+  // Returns the id of the home file that `vma` maps.
   [[nodiscard]] std::optional<std::uint32_t> FileOf(const Vma& vma) const;
-  // What in its memory is not the program's, in order of address.
+  // Returns the memory ranges that belong to the runtime, sorted by address.
   [[nodiscard]] std::vector<MemoryRun> NotOfProgram() const;
-  // Of those what others have put there.
+  // Registers a source of further such ranges.
   void AlsoNotOfProgram(std::function<std::vector<MemoryRun>()> more) {
     more_of_ours_ = std::move(more);
   }
@@ -205,7 +209,7 @@ class Body {
     std::uint64_t number = 0;
     CallArgs args{};
   };
-  // What it points to is written to `at`.
+  // Builds the clone or clone3 call, writing its argument struct to `at`.
   [[nodiscard]] Result<CloneCall> PlaceClone(RemoteAddr at, clone_args args,
                                              HomePid tid) const;
   static Result<std::int64_t> MakeClone(const Tracee& tracee,
@@ -223,12 +227,12 @@ class Body {
   Status LearnFileOf(const Vma* vma, std::uint32_t file);
   Result<RemoteAddr> OwnSyscall() const;
 
-  // What maps shows for a local file, to the id of the home file.
+  // A local file's identity in /proc/PID/maps; the key to the home file's id.
   struct LocalIdentity {
     std::uint32_t major;
     std::uint32_t minor;
     std::uint64_t inode;
-    bool shared;  // one file can be mapped in both ways
+    bool shared;  // a file can be mapped both shared and private
     auto operator<=>(const LocalIdentity&) const = default;
   };
 
@@ -237,7 +241,7 @@ class Body {
   HomePid number_;
   RemoteAddr own_page_;
   SandboxKind sandbox_;
-  // Installed by it, or by the process that made it.
+  // The seccomp filter, installed by this process or inherited.
   struct Filter {
     UniqueFd listener;
     Sandbox::Held held;
@@ -245,23 +249,23 @@ class Body {
   std::shared_ptr<const Filter> filter_;
   GuestThread::Wait wait_ = GuestThread::Wait::kKillable;
   std::optional<CarriedVdso> vdso_;   // from Build on
-  std::vector<HostPid> out_of_vdso_;  // threads that Capture has taken out
+  std::vector<HostPid> out_of_vdso_;  // threads that Capture moved out of it
   bool leader_exited_ = false;
-  std::map<HomePid, HostPid> threads_;           // but the first one
-  std::optional<AgentSite> site_;                // until it leaves the agent
-  UniqueFd file_socket_;                         // likewise
-  std::map<HostPid, std::uint32_t> rseq_sizes_;  // but those of 32 bytes
+  std::map<HomePid, HostPid> threads_;           // without the leader
+  std::optional<AgentSite> site_;                // until LeaveAgent()
+  UniqueFd file_socket_;                         // until LeaveAgent()
+  std::map<HostPid, std::uint32_t> rseq_sizes_;  // only sizes above 32
   CapturedProcess incoming_;
   StagingArea staging_;
   std::optional<CpuidPatches> cpuid_patches_;
   std::map<LocalIdentity, std::uint32_t> files_;
-  // Shared memory, by the ends of its areas: one object may be mapped twice.
+  // Shared mappings by end address, since one object may be mapped twice.
   struct SharedArea {
     std::uint64_t start = 0;
     std::uint32_t file = 0;
   };
   std::map<std::uint64_t, SharedArea> shared_;
-  // Shared files between Build and Finish: where each is, and is to be.
+  // Shared files between Build and Finish: the temporary fd and the final fds.
   std::vector<std::pair<int, std::vector<std::int32_t>>> taken_files_;
   std::set<int> placed_files_;
   std::function<std::vector<MemoryRun>()> more_of_ours_;

@@ -1,4 +1,4 @@
-// Taking the image of a body that stands still.
+// Body: captures the image of a stopped process.
 #include <algorithm>
 #include <utility>
 
@@ -68,7 +68,8 @@ Result<CapturedProcess> Body::Capture(ProcessImage followed) {
     SSI_ASSIGN(auto injector, Injector::Begin(Tracee(living()), instruction));
     InjectingRunner runner(injector, living(), own_space(), kPageSize);
     SSI_TRY(CaptureMovingParts(runner, image));
-    // Home's is right: 0, the default, is another value in each of the two.
+    // Keep home's value: 0 selects the default, which differs between the two
+    // processes.
     image.states.timer_slack = -1;
     SSI_TRY(injector.End());
   }
@@ -81,7 +82,7 @@ void Body::RemoteProcess() {
     (void)cpuid_patches_->Restore(living());
   }
   for (HostPid here : std::exchange(out_of_vdso_, {})) {
-    (void)vdso_->Enter(Tracee(here));  // unless it is dead
+    (void)vdso_->Enter(Tracee(here));  // fails only if the thread is dead
   }
 }
 
@@ -107,7 +108,7 @@ Status Body::CaptureArea(const Vma& vma, const PageScanner& scanner,
   ImageArea area;
   area.vma = vma;
   if (vma.kind == Vma::Kind::kFile || vma.kind == Vma::Kind::kShared) {
-    // Shared: what the program has mapped so here, read-only.
+    // kShared: a read-only shared mapping that the program created here.
     auto file = FileOf(vma);
     if (!file) {
       return Fail(ErrorCode::kProtocol, "unknown file mapped at {:#x}",
@@ -134,7 +135,7 @@ Status Body::CaptureAreas(const std::vector<Vma>& vmas,
   ScannedPages pages;
   image.areas.clear();
   for (const auto& vma : vmas) {
-    // The kernel may have made one area of ours and of the program's.
+    // The kernel may have merged a runtime mapping with one of the program's.
     for (const auto& part : PartsOutside(vma, others)) {
       SSI_TRY(CaptureArea(part, scanner, image, pages));
     }

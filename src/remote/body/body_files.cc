@@ -1,4 +1,4 @@
-// The open files of a body: those that this node sees as home does.
+// Body: passes fds to and from the process, and installs its shared files.
 #include <fcntl.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>
@@ -16,7 +16,7 @@ namespace ssi {
 
 namespace {
 
-// A message with one descriptor, as it lies in the space of a runner.
+// An SCM_RIGHTS message with one fd, as laid out in a runner's scratch space.
 struct FileMessage {
   msghdr message;
   iovec vector;
@@ -27,7 +27,7 @@ struct FileMessage {
 static_assert(offsetof(FileMessage, number) - offsetof(FileMessage, control) ==
               CMSG_LEN(0));
 
-// sendmsg or recvmsg on the file socket; the number that is in it afterwards.
+// Runs sendmsg or recvmsg on the file socket. Returns the fd in the message.
 Result<int> PassFile(CallRunner& runner, std::uint64_t call, int number) {
   const std::uint64_t at = Raw(runner.space());
   auto pointer = [at](std::size_t offset) {
@@ -63,7 +63,7 @@ Result<int> Body::TakeFile(CallRunner& runner, const UniqueFd& file) {
   return PassFile(runner, SYS_recvmsg, -1);
 }
 
-// Not by pidfd_getfd, which containers refuse.
+// Avoids pidfd_getfd, which containers forbid.
 Result<UniqueFd> Body::GiveFile(CallRunner& runner, int number) {
   SSI_TRY(PassFile(runner, SYS_sendmsg, number));
   SSI_ASSIGN(auto message, ReceiveWithFds(file_socket_.get(), 1));
@@ -73,7 +73,7 @@ Result<UniqueFd> Body::GiveFile(CallRunner& runner, int number) {
   return std::move(message.fds[0]);
 }
 
-// What does not fit is home's.
+// Files that are not open here are accessed through home.
 Status Body::TakeSharedFiles(
     std::span<const std::shared_ptr<const UniqueFd>> opened) {
   AgentRunner runner(tracee_, site_->window(0));
@@ -87,7 +87,7 @@ Status Body::TakeSharedFiles(
   return {};
 }
 
-// Under their own numbers, with nothing else in the table.
+// Moves the shared files to their home fds and closes all other fds.
 Status Body::PlaceSharedFiles(CallRunner& runner) {
   if (taken_files_.empty()) {
     std::array<AgentCall, 1> close = {{{SYS_close_range, {0, ~0U, 0}, 0}}};

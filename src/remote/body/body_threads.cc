@@ -1,5 +1,4 @@
-// The threads of a body: made from an image, made for a guest, and what keeps
-// them apart.
+// Body: creates threads from an image, and threads and children for the guest.
 #include <signal.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
@@ -26,13 +25,13 @@ constexpr std::uint64_t kThreadFlags = CLONE_VM | CLONE_FS | CLONE_FILES |
                                        CLONE_SIGHAND | CLONE_THREAD |
                                        CLONE_SYSVSEM;
 
-// What clone3 is given.
+// The clone3 arguments, as written to the process.
 struct Placed {
   clone_args args{};
   pid_t tid = 0;
 };
 
-// The kernel writes its own number for them.
+// With these flags the kernel stores its own tid in user memory.
 constexpr std::uint64_t kWritesNumber =
     CLONE_PARENT_SETTID | CLONE_CHILD_SETTID;
 
@@ -70,9 +69,9 @@ void Body::Forget(HomePid tid) {
   }
 }
 
-// Only namespaces let the number be chosen, by clone3. Without them clone does,
-// which containers allow and whose arguments no other thread can change, for
-// all flags that it knows.
+// Choosing the tid requires namespaces and clone3. Otherwise prefer clone if it
+// supports the flags: containers allow it, and no other thread can modify its
+// arguments.
 Result<Body::CloneCall> Body::PlaceClone(RemoteAddr at, clone_args args,
                                          HomePid tid) const {
   if (HasNamespaces(sandbox_)) {
@@ -92,7 +91,8 @@ Result<Body::CloneCall> Body::PlaceClone(RemoteAddr at, clone_args args,
   return CloneCall{SYS_clone3, {Raw(at), sizeof args}};
 }
 
-// Before either runs on. The kernel, too, is silent about a bad address.
+// Emulates CLONE_*_SETTID with the home tid, before either thread resumes. Like
+// the kernel, ignores bad addresses.
 void Body::WriteNumber(const clone_args& args, HostPid made,
                        HomePid tid) const {
   if ((args.flags & CLONE_PARENT_SETTID) != 0) {
@@ -133,8 +133,8 @@ Status Body::MakeThreads(Injector& injector) {
   return {};
 }
 
-// Linux 7 says in the area whether it grants longer slices. An older one takes
-// those bits for a fault of the program; a newer one writes its own.
+// Linux 7 advertises time slice extension in the rseq flags. An older kernel
+// treats those bits as a program error; a newer one sets them itself.
 void Body::AdaptRseq(HostPid here, const RseqConfiguration& rseq) {
   if (rseq.area == 0) {
     return;
@@ -162,14 +162,14 @@ Status Body::RestoreThreadStates(const Tracee& tracee, RemoteAddr instruction,
   return {};
 }
 
-// The first thread, which was needed to make the others, has ended where the
-// image comes from.
+// Exits the leader, which had already exited at the source but was needed to
+// create the other threads.
 Status Body::EndLeader() {
   SSI_ASSIGN(RemoteAddr instruction, OwnSyscall());
   SSI_ASSIGN(auto registers, tracee_.GetRegisters());
   SSI_TRY(tracee_.SetRegisters(registers.ForCall(instruction, SYS_exit, {0})));
   SSI_TRY(tracee_.Continue());
-  // From our own page: the filter stops it once.
+  // The filter stops a syscall from the runtime's page once.
   SSI_ASSIGN(Stop stop, NextStop(tracee_));
   if (stop.kind != Stop::Kind::kSeccomp) {
     return Fail(ErrorCode::kSystem, "the first thread of {} does not end",
@@ -185,7 +185,8 @@ Status Body::EndLeader() {
 
 // ---- for a guest ------------------------------------------------------------
 
-// From the entry of a clone, or from before it, to its end; the new one.
+// Runs a clone to its syscall exit, starting at its entry (`entered`) or before
+// it. Returns the new thread's local tid.
 Result<HostPid> Body::RunClone(const Tracee& tracee, bool entered) {
   HostPid made{};
   for (;;) {
@@ -212,7 +213,7 @@ Result<HostPid> Body::RunClone(const Tracee& tracee, bool entered) {
   }
 }
 
-// Makes the call; its result, and the new one.
+// Executes `call` and returns its result. Stores the new local tid in `made`.
 Result<std::int64_t> Body::MakeClone(const Tracee& tracee,
                                      const Registers& before,
                                      const CloneCall& call, HostPid& made) {
@@ -225,8 +226,8 @@ Result<std::int64_t> Body::MakeClone(const Tracee& tracee,
     if (registers.result() != kRestartNoIntr) {
       return registers.result();
     }
-    // Ended before it began, by a stop that was asked for while it stood still
-    // (copy_process, kernel/fork.c); that has been taken now.
+    // An interrupt requested during the stop aborted the clone (copy_process,
+    // kernel/fork.c). It has been consumed now, so retry.
     registers.RewindCall(call.number);
     SSI_TRY(tracee.SetRegisters(registers));
   }
@@ -234,7 +235,7 @@ Result<std::int64_t> Body::MakeClone(const Tracee& tracee,
 
 Result<HostPid> Body::Clone(const Tracee& tracee, const Registers& before,
                             const clone_args& args, HomePid tid) {
-  SSI_TRY(OwnSyscall());  // our pages are as they were
+  SSI_TRY(OwnSyscall());  // verifies the runtime's code page
   SSI_ASSIGN(const CloneCall call, PlaceClone(own_space(), args, tid));
   SSI_TRY(tracee.SetSignalMask(kAllSignals));
   HostPid made{};
@@ -250,7 +251,7 @@ Result<HostPid> Body::Clone(const Tracee& tracee, const Registers& before,
   if (result < 0) {
     return FailErrno(static_cast<int>(-result), "clone");
   }
-  // The kernel knows it as what was to be made.
+  // Verify that the kernel created the intended kind of task.
   const HostPid process = (args.flags & CLONE_THREAD) != 0 ? pid() : made;
   bool ours = result == Raw(tid) && made != HostPid{} &&
               ::tgkill(Raw(process), Raw(made), 0) == 0;
@@ -280,8 +281,8 @@ Result<HostPid> Body::CloneThread(const Tracee& tracee, const Registers& before,
   return made;
 }
 
-// A child of the sandbox's init, as this one is: its number is free as soon as
-// the tracer has let it go, and no signal of its end comes here.
+// The new process is a child of the sandbox's init, like this one. So its pid
+// is free as soon as the tracer has reaped it, and no SIGCHLD arrives here.
 Result<Body> Body::CloneProcess(const Tracee& tracee, const Registers& before,
                                 const clone_args& args, HomePid pid) {
   clone_args made_by = args;

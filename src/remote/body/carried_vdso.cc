@@ -55,7 +55,7 @@ const Vma* VdsoIn(const std::vector<Vma>& vmas) {
   return found == vmas.end() ? nullptr : &*found;
 }
 
-// A place for the block, clear of all that the image and this process have.
+// Finds an address for the block that is free in the image and in this process.
 Result<std::uint64_t> PlaceForBlock(const std::vector<Vma>& image,
                                     const std::vector<Vma>& kernel,
                                     const MemoryRun& own, std::uint64_t size) {
@@ -73,7 +73,7 @@ Result<std::uint64_t> PlaceForBlock(const std::vector<Vma>& image,
   return *at;
 }
 
-// From the first of home's kernel pages to the end of the last.
+// Returns the size of the range that spans home's vdso and vvar pages.
 Result<std::uint64_t> SpanOf(const std::vector<ImageArea>& areas) {
   constexpr std::uint64_t kMost = 1 << 20;
   std::uint64_t size = areas.back().vma.end - areas.front().vma.start;
@@ -163,7 +163,8 @@ Status CarriedVdso::Leave(const Tracee& tracee) const {
 Status CarriedVdso::LeaveBlock(const Tracee& tracee,
                                Registers registers) const {
   if (registers.InCall()) {
-    // The stop came behind a call, which is over or is to be made again.
+    // The thread stopped at the exit of a syscall that completed or must
+    // restart.
     if (IsRestart(registers.result())) {
       registers.RewindCall(registers.call_number());
     } else {
@@ -175,7 +176,8 @@ Status CarriedVdso::LeaveBlock(const Tracee& tracee,
     return std::find_if(detours_.entries.begin(), detours_.entries.end(),
                         [call](const auto& e) { return e.call == call; });
   };
-  // Those of the local vdso itself can be stepped over: the filter allows them.
+  // The local vdso's own syscalls can be single-stepped: the filter allows
+  // them.
   SSI_TRY(StepWhile(tracee, [&](RemoteAddr ip) {
     return InDetour(ip) && entry_of(ip) == detours_.entries.end();
   }));
@@ -189,9 +191,9 @@ Status CarriedVdso::LeaveBlock(const Tracee& tracee,
              : Fail(ErrorCode::kRetry, "it faults while it reads a clock");
 }
 
-// What points into the spare are the code's own addresses: in registers, and
-// those of its callers in the vdso on the stack. No value of the program's can
-// be one of them, for it was never told any.
+// Relocates pointers into the spare: in registers, and return addresses on the
+// stack. None of them can be program data, since the program never learns an
+// address in the spare.
 Status CarriedVdso::LeaveSpare(const Tracee& tracee,
                                Registers registers) const {
   registers.ForEachAddress([this](unsigned long long& value) {
@@ -247,8 +249,7 @@ std::vector<MemoryRun> CarriedVdso::NotOfProgram() const {
   return runs;
 }
 
-// Looks for what the kernel puts on the stack for sigreturn: the instruction,
-// the flags and the code segment one after the other.
+// Scans the stack for a signal frame's consecutive RIP, EFLAGS and CS.
 Result<bool> CarriedVdso::IsAwaited(const Tracee& tracee,
                                     const std::vector<Vma>& vmas) const {
   SSI_ASSIGN(auto registers, tracee.GetRegisters());

@@ -1,3 +1,6 @@
+// vdso(7) proxy for a guest. Keeps a copy of home's vdso at the address that
+// the program knows, and patches its entry points to jump through trampolines
+// into this node's vdso. Body sets it up during the restore.
 #ifndef SSI_REMOTE_BODY_CARRIED_VDSO_H_
 #define SSI_REMOTE_BODY_CARRIED_VDSO_H_
 
@@ -14,55 +17,56 @@
 
 namespace ssi {
 
-// Home's vdso in a body. Its code is where the program knows it, with jumps
-// into a block of ours: a page of stubs, and the vdso of this node with its
-// time pages. So it is whether or not the two kernels are the same: a thread
-// may arrive at a system call in the middle of home's vdso. Where a jump has
-// replaced that code, it is found in the spare: a second copy, without the
-// jumps. Of block and spare the program's memory never knows: a thread is taken
-// out of them before a handler of a signal begins, and before it moves.
+// The "block" is a page of trampolines followed by this node's vdso and vvar
+// pages. It is used even if both kernels are identical, because a thread may
+// arrive in a syscall in the middle of home's vdso. If a jump has overwritten
+// that code, the thread resumes in the "spare", a second, unpatched copy.
+// Addresses in block and spare never leak into the program's memory: a thread
+// is moved out of them before a signal handler starts and before a migration.
 //
-// CLOCK_REALTIME is the one clock that no namespace can continue from home's.
-// With --home-clock the stubs of its readers make the system call, the filter
-// notifies those calls, and home answers (FindHomeClockCall in
-// supervisor/call_table.h, away_realtime.cc).
+// CLOCK_REALTIME is the one clock that a time namespace cannot offset. With
+// --home-clock its trampolines make the real syscall, the filter notifies it,
+// and home answers (FindHomeClockCall in supervisor/call_table.h,
+// away_realtime.cc).
 //
-// Owner:      the body.
-// Threads:    the tracer's.
-// Invariants: after Place the body has no other kernel pages. The program can
-//             unmap or change any of it, to its own harm only.
+// Owner:      Body.
+// Threads:    tracer thread only.
+// Invariants: after Place() the process has no other vdso or vvar pages. The
+//             program can unmap or modify any of them, but harms only itself.
 class CarriedVdso {
  public:
-  // `own`: pages of ours that the body has besides.
+  // `own` is the range of the other runtime pages, which must be avoided.
   static Result<CarriedVdso> Place(CallRunner& runner, HostPid pid,
                                    const std::vector<Vma>& now,
                                    const ProcessImage& image,
                                    const MemoryRun& own,
                                    const VdsoClocks& clocks);
 
-  // Lets a stopped thread return to the program from stubs and local vdso; a
-  // system call of a stub that is not over is one that the function has not
-  // made yet. One in the spare is put where it would be at home. kRetry where
-  // it cannot now. A signal that it is stopped for is forgotten by that.
+  // Moves a stopped thread out of the trampolines and the local vdso. An
+  // unfinished syscall in a trampoline is rewound to the function's entry. A
+  // thread in the spare moves to the matching address in home's vdso. Fails
+  // with kRetry if that is not possible now. Discards a signal that the thread
+  // is stopped for.
   Status Leave(const Tracee& tracee) const;
-  // A stopped thread that is where a jump has replaced code goes on in the
-  // spare. After it has arrived, and, once, where it goes on after Leave.
+  // Redirects a stopped thread to the spare if its ip is in overwritten code.
+  // Call after arrival, and once when resuming after Leave().
   Status Enter(const Tracee& tracee) const;
   // Whether `ip` is inside a function of home's vdso. Continued here, time()
   // and the coarse clocks would return the zeros of the missing time pages.
   [[nodiscard]] bool IsMidFunction(RemoteAddr ip) const;
 
-  // What in the body's memory is not the program's.
+  // Returns the memory ranges that this class has mapped.
   [[nodiscard]] std::vector<MemoryRun> NotOfProgram() const;
-  // The vdso of this node, with its time pages.
+  // This node's vdso and vvar pages.
   [[nodiscard]] MemoryRun local() const {
     return {block_.address + kPageSize, block_.size - kPageSize};
   }
-  // The areas that the image has for it, with the names that they have at home.
+  // The image's vdso and vvar mappings, with their home names.
   [[nodiscard]] const std::vector<ImageArea>& areas() const { return areas_; }
 
-  // A handler of a stopped thread's own fault in the local vdso will return
-  // there. No other handler does. `vmas`: of the body.
+  // Returns whether a signal frame of the stopped thread returns into the
+  // block. Only the handler of a fault in the local vdso does. `vmas` are the
+  // process's mappings.
   [[nodiscard]] Result<bool> IsAwaited(const Tracee& tracee,
                                        const std::vector<Vma>& vmas) const;
 
@@ -85,9 +89,9 @@ class CarriedVdso {
     return spare_.address - areas_.front().vma.start;
   }
 
-  MemoryRun block_{};  // the stubs, then the pages of this kernel
-  MemoryRun spare_{};  // behind it: as all of areas_, from the first one on
-  std::vector<ImageArea> areas_;  // in order of address
+  MemoryRun block_{};  // trampolines, then the local vdso and vvar
+  MemoryRun spare_{};  // follows block_; laid out like areas_
+  std::vector<ImageArea> areas_;  // sorted by address
   VdsoDetours detours_;
 };
 

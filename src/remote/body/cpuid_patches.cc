@@ -17,7 +17,7 @@ namespace {
 constexpr std::uint64_t kMaxScannedCode = std::uint64_t{256} << 20U;
 constexpr std::size_t kSiteBytes = 16;
 
-// Shorter where the mapping or its file ends.
+// The result is short if the mapping or its file ends first.
 std::string ReadCode(const MemoryFile& memory, std::uint64_t address,
                      std::size_t size) {
   std::string code(size, '\0');

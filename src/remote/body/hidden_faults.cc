@@ -12,9 +12,8 @@ namespace ssi {
 
 namespace {
 
-// Where a thread blocks or ignores the signal of its fault, the kernel has
-// taken its mask and action away for it (force_sig_info_to_task,
-// kernel/signal.c).
+// If a thread blocks or ignores a fault signal, the kernel unblocks it and
+// resets its action (force_sig_info_to_task, kernel/signal.c). Undoes that.
 void TakeBack(int signal, Body& body, const Tracee& tracee,
               const ThreadSignals& signals) {
   bool blocked = (signals.mask & SignalBit(signal)) != 0;
@@ -37,7 +36,7 @@ bool AnswersCpuid(Body& body, const Tracee& tracee, const CpuTable& home,
                   const ThreadSignals& signals) {
   auto info = tracee.GetSignalInfo();
   if (!info || info->si_code != SI_KERNEL) {
-    return false;  // the quick way for programs that live with page faults
+    return false;  // early out for programs that handle many page faults
   }
   auto trap = CpuidTrap::For(home);
   if (!trap || !trap->Answer(tracee).value_or(false)) {

@@ -1,3 +1,6 @@
+// Recognizes faults that a guest takes only because it is remote, and that the
+// program must not see. Guest calls these functions in the ptrace
+// signal-delivery stop.
 #ifndef SSI_REMOTE_BODY_HIDDEN_FAULTS_H_
 #define SSI_REMOTE_BODY_HIDDEN_FAULTS_H_
 
@@ -8,26 +11,25 @@
 
 namespace ssi {
 
-// Faults of a thread away that it would not have at home, and must not know of.
-// Each is asked in the delivery stop of its signal. Where it is true, mask and
-// action are as they were, and the signal is to be forgotten.
+// If a function returns true, it has restored the signal mask and action, and
+// the caller must suppress the signal.
 
-// SIGSEGV: the CPUID instruction, which has told it of home's CPU now.
+// For SIGSEGV: emulates a faulting CPUID with the values of home's CPU.
 bool AnswersCpuid(Body& body, const Tracee& tracee, const CpuTable& home,
                   const ThreadSignals& signals);
 
-// For a SIGILL: whether home's CPU may have the instruction. Then it is not
-// delivered.
+// For SIGILL: returns whether home's CPU may support the instruction.
 bool MayRunAtHome(Body& body, const Tracee& tracee, const CpuTable& home,
                   const ThreadSignals& signals);
 
-// SIGBUS: a page behind the end that a file of home's had when it was mapped
-// here. Others may have made the file longer since: only home knows.
+// For SIGBUS: returns whether the access is beyond the size that a home file
+// had when it was mapped here. Only home knows whether it has grown since.
 bool MayBeInFile(Body& body, const Tracee& tracee,
                  const ThreadSignals& signals);
 
-// Of a thread that has been taken out of the gate, which read what the program
-// pointed to: the kernel will say EFAULT. False where it is no fault.
+// For a thread that faulted on a program pointer in the fast path and has been
+// moved out of it; the real syscall will return EFAULT. Returns false if the
+// signal is not a memory fault.
 bool ForgivesFault(Body& body, const Tracee& tracee,
                    const ThreadSignals& signals);
 

@@ -13,7 +13,7 @@ namespace ssi {
 
 namespace {
 
-// The lowest bit of a link says that the lock inherits priorities.
+// The lowest bit of a link marks a priority-inheritance futex.
 constexpr std::uint64_t EntryOf(std::uint64_t link) {
   return link & ~std::uint64_t{1};
 }
@@ -24,8 +24,8 @@ void Renumber(HostPid here, HomePid tid, RemoteAddr lock) {
       (*word & FUTEX_TID_MASK) != static_cast<std::uint32_t>(Raw(tid))) {
     return;
   }
-  // As if somebody waited: who has begun to since the word was read would never
-  // be woken.
+  // Always set FUTEX_WAITERS, or a thread that started waiting after the read
+  // above would never be woken.
   const std::uint32_t renumbered = (*word & FUTEX_OWNER_DIED) | FUTEX_WAITERS |
                                    static_cast<std::uint32_t>(Raw(here));
   (void)WriteObject(here, lock, renumbered);

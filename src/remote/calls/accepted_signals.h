@@ -1,3 +1,6 @@
+// Model of the signals that a guest thread has accepted from home but that have
+// not been delivered yet. It does no I/O. AwaySignals uses it to decide which
+// signals to send and which siginfo to deliver.
 #ifndef SSI_REMOTE_CALLS_ACCEPTED_SIGNALS_H_
 #define SSI_REMOTE_CALLS_ACCEPTED_SIGNALS_H_
 
@@ -12,38 +15,34 @@
 
 namespace ssi {
 
-// The signals that a thread of a guest has accepted and not been delivered yet,
-// and which of them are on their way to it: a pure model.
-//
-// The kernel here knows them only as carriers, signals of the same number whose
-// siginfo is replaced when they are delivered. Of each number one is on its way
-// at a time: standard signals would melt into one. All are sent to the thread
-// itself, which home's kernel has chosen; so those of the process's queue set
-// out when all of the thread's own, which come first, have arrived.
+// The local kernel sees only "carriers": signals with the same number, whose
+// siginfo is replaced at delivery. Only one carrier per number is in flight,
+// since standard signals would coalesce. All carriers are directed at the
+// thread that the home kernel chose. To keep the native order, process-directed
+// signals are sent only after all thread-directed ones have been delivered.
 class AcceptedSignals {
  public:
-  // A standard signal that is in its queue already is not queued again, as
-  // natively.
+  // As in the kernel, a standard signal that is already queued is dropped.
   void Add(const QueuedSignal& signal);
-  // The numbers of the carriers to be sent now; they are on their way then.
+  // Returns the carriers to send now, and marks them as in flight.
   std::vector<int> SetOut();
-  // A carrier has arrived: what it stands for. Nothing where none was sent.
+  // Returns the siginfo for a delivered carrier, or nullopt if none was sent.
   std::optional<siginfo_t> Arrive(int signal);
-  // The program ignores them from now on: the kernel throws away the carrier
-  // that is on its way, unless it arrives first, and knows of no others.
+  // Drops the queued instances of a signal that is now ignored. The carrier in
+  // flight is kept: the kernel discards it, unless it is delivered first.
   void Ignore(int signal);
-  // A carrier was thrown away by the kernel, and with it what it stands for.
+  // Drops the signal whose carrier the kernel has discarded.
   void Lose(int signal);
 
   [[nodiscard]] bool OnWay(int signal) const {
     return on_way_.contains(signal);
   }
   [[nodiscard]] std::vector<int> OnWay() const;
-  // In the order in which they will be delivered.
+  // Returns all signals in delivery order.
   [[nodiscard]] std::vector<QueuedSignal> All() const;
 
  private:
-  // Where a signal pends: the thread's queue, or that of the process.
+  // Identifies a pending queue: the thread's or the process's.
   struct Queue {
     int signal = 0;
     bool of_thread = false;
@@ -51,7 +50,7 @@ class AcceptedSignals {
   };
 
   std::map<Queue, std::deque<siginfo_t>> queued_;
-  std::map<int, Queue> on_way_;  // by their numbers
+  std::map<int, Queue> on_way_;  // by signal number
 };
 
 }  // namespace ssi

@@ -27,15 +27,15 @@ bool IsCall(const PendingCall& pending, const Notification& call) {
          pending.args == call.args;
 }
 
-// Whether home's kernel would treat the signal as before. posix_spawn sets each
-// one to what it is, with other flags.
+// Returns whether the home kernel would treat the signal the same. posix_spawn
+// sets every action to its current value with different flags.
 bool IsSame(const KernelSigaction& before, const KernelSigaction& after) {
   const bool no_handler = after.handler == kSigDefault;
   return before == after || (no_handler && before.handler == after.handler);
 }
 
-// The limits that the kernel applies where the memory is; the others are
-// home's business alone.
+// Returns whether the limit applies on the node that holds the memory. The
+// other limits matter only at home.
 bool AppliesWhereItComputes(std::uint64_t resource) {
   return resource == RLIMIT_AS || resource == RLIMIT_DATA ||
          resource == RLIMIT_STACK || resource == RLIMIT_MEMLOCK;
@@ -45,7 +45,7 @@ bool AppliesWhereItComputes(std::uint64_t resource) {
 
 void AwayCalls::OnCall(const Notification& call) {
   if (parts_.thread.Torn()) {
-    // Before anything is done for it: made again, it must find all as it was.
+    // Restart before any side effect, so that the retry finds the same state.
     parts_.thread.Answer(kRestartNoIntr);
     return;
   }
@@ -102,7 +102,7 @@ void AwayCalls::Answer(std::int64_t result) {
     result = kRestartNoIntr;
   }
   if (result == kRestartNoIntr) {
-    --current_->calls;  // not begun: it comes again
+    --current_->calls;  // not started; it will be counted on restart
   }
   parts_.signals.BeforeAnswer();
   parts_.thread.Answer(result);
@@ -124,7 +124,7 @@ void AwayCalls::Count(const Notification& call, Made made) {
 
 bool AwayCalls::Ask(int number, const CallArgs& args, Finish finish) {
   Before before;
-  before.is_sequel = number == SYS_lseek;  // where a transfer has left a file
+  before.is_sequel = number == SYS_lseek;  // file position after a transfer
   return parts_.forwarder.Forward(*supervisor::FindCall(number), args,
                                   std::move(finish), {}, before);
 }
@@ -136,8 +136,8 @@ void AwayCalls::SendHome(const Notification& call) {
 void AwayCalls::ComeHome(const Notification& call, std::string_view reason) {
   --current_->calls;
   CountStop(CallClass::kComeHome, call.number);
-  // Out of the notification with a restart code, into a stop that must pend
-  // before (else the code would leak to the program).
+  // Request the stop before answering, or the restart code would leak to the
+  // program.
   parts_.thread.AddHold(GuestThread::kHoldHome);
   parts_.thread.Answer(kRestartNoIntr);
   hooks_.come_home(call.number, reason);
@@ -203,17 +203,17 @@ void AwayCalls::SignalMask(const Notification& call) {
                                static_cast<int>(call.args[0]), *set)
                    : std::nullopt;
   if (!after) {
-    ByKernel();  // which refuses it
+    ByKernel();  // the kernel rejects it
     return;
   }
   ChangeMask(*after, [] {});
 }
 
-// A change that only blocks is made at once and told in order. One that
-// unblocks waits for home, which sends first what becomes deliverable: then it
-// is pending here when the kernel unblocks it, and its handler runs before the
-// call returns, as POSIX wants it. `before`: where the kernel makes the call,
-// and nothing can come in between any more.
+// A change that only blocks signals is made at once and reported in order. A
+// change that unblocks waits for home, which first offers the signals that
+// become deliverable. They are then pending here when the kernel unblocks them,
+// so their handlers run before the syscall returns, as POSIX requires. `before`
+// is called once it is certain that the kernel will execute the syscall.
 void AwayCalls::ChangeMask(std::uint64_t mask,
                            const std::function<void()>& before) {
   std::uint64_t old = std::exchange(parts_.signal_state.mask, mask);
@@ -231,7 +231,8 @@ void AwayCalls::ChangeMask(std::uint64_t mask,
   parts_.signals.AwaitMask(mask);
   parts_.forwarder.ChangeMask(mask, [this, old, before](std::int64_t result) {
     parts_.signals.MaskArrived();
-    // It is about to go home, or stops before the kernel here knows the mask.
+    // The process is about to migrate, or will stop before the local kernel has
+    // applied the mask.
     if (IsRestart(result) || parts_.thread.Torn()) {
       parts_.signal_state.mask = old;
       --current_->calls;
@@ -246,8 +247,9 @@ void AwayCalls::ChangeMask(std::uint64_t mask,
 void AwayCalls::SignalReturn(const Notification& call) {
   auto here = ReadThreadCall(parts_.thread_id);
   if (here && here->running) {
-    // The receipt of its notification wakes it for a moment. By the kernel
-    // alone, home would never know of the mask. It is made again.
+    // Receiving the notification wakes the thread briefly, so its stack pointer
+    // is unavailable. Restart the syscall: simply continuing it would hide the
+    // new mask from home.
     --current_->calls;
     parts_.thread.RequestStop();
     parts_.thread.Answer(kRestartNoIntr);
@@ -283,7 +285,8 @@ void AwayCalls::SignalAction(const Notification& call) {
   if (action && call.args[3] == kSigsetSize &&
       known.SetAction(signal, *action)) {
     const auto at = static_cast<std::size_t>(signal - 1);
-    // One that is ignored again is thrown away where it is blocked and pends.
+    // Always report SIG_IGN: setting it again discards a blocked pending
+    // signal.
     if (known.Ignored(signal) || !IsSame(before[at], known.actions()[at])) {
       Change change;
       change.kind = Change::Kind::kAction;
@@ -335,7 +338,7 @@ void AwayCalls::AfterBoth(const Notification& call, Special special,
       ApplyPriority(call);
       break;
     default:
-      // The name, personality, prctl states: the same call, here.
+      // Thread name, personality, prctl state: repeat the syscall locally.
       AnswerByKernel();
       return;
   }
@@ -359,7 +362,7 @@ void AwayCalls::ApplyLimits(const Notification& call) {
   }
 }
 
-// It is of one thread, as the kernel has it (setpriority(2), NOTES).
+// On Linux the nice value is per thread (setpriority(2), NOTES).
 void AwayCalls::ApplyPriority(const Notification& call) {
   if (call.number != SYS_setpriority || call.args[0] != PRIO_PROCESS) {
     return;

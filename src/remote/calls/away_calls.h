@@ -1,3 +1,7 @@
+// Per-thread dispatcher for the syscalls that a guest's seccomp filter reports
+// (seccomp_unotify(2)). Following the syscall table, it lets the local kernel
+// continue a call, emulates it, forwards it to home, or has the process migrate
+// home for it. Guest calls it for each notification.
 #ifndef SSI_REMOTE_CALLS_AWAY_CALLS_H_
 #define SSI_REMOTE_CALLS_AWAY_CALLS_H_
 
@@ -26,11 +30,9 @@
 
 namespace ssi {
 
-// What happens to each call of one thread of a guest that the filter hands us.
-//
-// Owner:      the remote. Borrows everything it is made from.
-// Threads:    the tracer's.
-// Invariants: every notified call is answered exactly once.
+// Owner:      GuestTask. Borrows everything in Parts.
+// Threads:    tracer thread only.
+// Invariants: every notification is answered exactly once.
 class AwayCalls final : private FileCaller {
  public:
   struct Parts {
@@ -39,34 +41,34 @@ class AwayCalls final : private FileCaller {
     Sleeper& sleeper;
     AwaySignals& signals;
     ThreadSignals& signal_state;
-    ProcessImage& followed;  // what home and the next place must know
+    ProcessImage& followed;  // tracked state, for the next image
     Loop& loop;
     const Clock& clock;
-    HostPid guest;      // the process
-    HostPid thread_id;  // the thread, here
-    HomePid tid;        // and its number at home
+    HostPid guest;      // local pid
+    HostPid thread_id;  // local tid
+    HomePid tid;        // home tid
     GuestRealtime realtime;
-    // In a sandbox without namespaces: how far its clocks are ahead.
+    // Set in a sandbox without namespaces: the guest's clock offsets.
     std::optional<ClockOffsets> plain;
-    AwayFiles& files;  // the process's
+    AwayFiles& files;  // shared by all threads
     const SharedAreas& shared_areas;
   };
   struct Hooks {
     std::function<void(const Change&)> tell;
-    // The call cannot be made here: the thread is to stop and go home.
+    // The syscall cannot be served remotely; requests a return home.
     std::function<void(int number, std::string_view reason)> come_home;
-    // Guest::Recall.
+    // See Guest::Recall.
     std::function<void(const std::string& reason)> recall;
-    // CarriedVdso::IsMidFunction.
+    // See CarriedVdso::IsMidFunction.
     std::function<bool(RemoteAddr ip)> is_in_home_vdso;
-    // What was used here, before home is asked about timers on CPU time.
+    // Reports the CPU time to home, ahead of a syscall on CPU-time timers.
     std::function<void()> tell_cpu_time;
-    // HomeBytes::misses: has it grown, what could not be read of the memory
-    // may be there later.
+    // See HomeBytes::misses. If the count has grown, memory that was unreadable
+    // may become readable later.
     std::function<std::uint64_t()> missed_pages;
-    // Another thread of the process, here.
+    // Returns the local tid of a thread of this process.
     std::function<std::optional<HostPid>(HomePid)> thread_of;
-    // Makes a call in this thread, which is stopped.
+    // Injects a syscall into this thread, which must be stopped.
     std::function<Result<std::int64_t>(int number, const CallArgs&)> inject;
   };
 
@@ -82,38 +84,37 @@ class AwayCalls final : private FileCaller {
   AwayCalls& operator=(AwayCalls&&) = delete;
 
   void OnCall(const Notification& call);
-  // The notified call is for home alone: the thread stops, and the process is
-  // asked to be brought home.
+  // Stops the thread and requests a return home for the notified syscall.
   void ComeHome(const Notification& call, std::string_view reason) override;
-  // Of the call in hand, or the last.
+  // Refers to the current or most recent syscall.
   [[nodiscard]] bool UsesSharedMemory() const { return uses_shared_memory_; }
-  // Ends whatever the thread waits for here, not at home.
+  // Interrupts a local sleep. Forwarded syscalls are not affected.
   void InterruptLocal() {
     parts_.sleeper.Interrupt(Sleeper::InterruptedBy::kSignal);
   }
 
-  // Of the call that was interrupted last: what is left of its time limit. To
-  // be asked when the thread is stopped with kRestartBlock.
+  // Returns the last interrupted syscall with its remaining timeout. Call while
+  // the thread is stopped with kRestartBlock.
   std::optional<PendingCall> PendingOf(const Registers& registers);
-  // Of a write that was cut short: how much is done. To be asked at a freeze;
-  // `registers` then say the same.
+  // Returns the progress of a partially completed write and updates `registers`
+  // to match. Call at a freeze.
   std::optional<PendingCall> CutOf(Registers& registers);
-  // The thread has stopped, and is about to go on: a wait whose time is up
-  // ends.
+  // Call in a ptrace stop, before resuming. Completes a wait that has timed
+  // out.
   void OnThreadStopped();
-  // A call that was interrupted where the thread came from.
+  // Sets the syscall that was interrupted on the previous node.
   void SetPending(std::optional<PendingCall> pending) { pending_ = pending; }
-  // A write that was cut short there, and is about to be made again.
+  // Sets the partial write from the previous node that is about to be reissued.
   void SetRest(const PendingCall& rest) { rest_ = rest; }
-  // In the stop of a signal: a write that was to go on is over with what it
-  // has, as it is natively.
+  // Call in a signal-delivery stop. A partial write returns its short count
+  // instead of continuing, as it would natively.
   void BeforeSignal();
 
-  // Calls that the program has made here, but for those that the filter lets
-  // through; one that is made again because it was not begun counts once.
+  // Syscall counts on this node, excluding calls that the filter allows. A call
+  // that restarts before it has begun counts once.
   struct Counted {
     std::uint64_t calls = 0;
-    std::uint64_t answered_here = 0;  // of these: without asking home
+    std::uint64_t answered_here = 0;  // subset answered without asking home
     Counted& operator+=(const Counted& more) {
       calls += more.calls;
       answered_here += more.answered_here;
@@ -122,11 +123,11 @@ class AwayCalls final : private FileCaller {
   };
   using Counts = std::map<std::pair<supervisor::CallClass, int>, Counted>;
   [[nodiscard]] const Counts& counts() const { return counts_; }
-  // CPU time of the thread, here and where it was before.
+  // Returns the thread's CPU time on this and earlier remote nodes.
   [[nodiscard]] CpuTime UsedByThread() const;
-  // Of the process.
+  // The same for the whole process.
   [[nodiscard]] CpuTime UsedAway() const;
-  // One that the program does not make here.
+  // Counts a syscall that is handled in a ptrace stop or by a return home.
   void CountStop(supervisor::CallClass call_class, int number) {
     ++counts_[{call_class, number}].calls;
   }
@@ -155,7 +156,7 @@ class AwayCalls final : private FileCaller {
       const Notification& call) const;
   void MakeRenumbered();
 
-  // ---- for its files ----
+  // ---- FileCaller ----
   void Answer(std::int64_t result) override;
   void AnswerByKernel() override;
   void SendHome(const Notification& call) override;
@@ -178,7 +179,7 @@ class AwayCalls final : private FileCaller {
   void Sleep(const Notification& call);
   void Restart(const Notification& call);
   std::optional<PendingCall> TakePending(const CallArgs& args);
-  // A wait that was interrupted elsewhere, and can only be made at home.
+  // Requests a return home for an interrupted wait that only home can resume.
   void GoOnAtHome(const PendingCall& pending);
   bool FinishRest(Registers& registers) const;
 
@@ -200,30 +201,30 @@ class AwayCalls final : private FileCaller {
   Hooks hooks_;
   KnownIds known_;
   SignalStarvation starvation_;
-  // A wait that the kernel makes here, whose start we remember.
+  // A timed wait in the local kernel, and its start time.
   struct Began {
     PendingCall call;
     Nanos at{};
   };
   std::optional<Began> began_;
-  Timer limit_timer_;  // of one that began elsewhere
+  Timer limit_timer_;  // times out a wait that began on another node
   FileCalls files_;
-  std::uint64_t missed_ = 0;  // pages, when the call in hand began
-  // Of a futex, by home's clock: what stood where the kernel reads it by this
-  // node's.
+  std::uint64_t missed_ = 0;  // missed pages at the start of this syscall
+  // The program's original futex deadline (home's clock), while it is
+  // overwritten with the local equivalent.
   struct ChangedLimit {
     RemoteAddr at{};
     timespec before{};
   };
   std::optional<ChangedLimit> changed_limit_;
-  std::optional<Notification> to_renumber_;  // in the stop that comes next
+  std::optional<Notification> to_renumber_;  // for the next stop
   bool time_is_up_ = false;
   bool uses_shared_memory_ = false;
   std::optional<PendingCall> pending_;
-  std::optional<PendingCall> rest_;  // of a write, before it is made again
+  std::optional<PendingCall> rest_;  // a partial write to be reissued
   Counts counts_;
   Counted not_begun_;
-  Counted* current_ = nullptr;  // of the call in hand
+  Counted* current_ = nullptr;  // counter of the current syscall
 };
 
 }  // namespace ssi

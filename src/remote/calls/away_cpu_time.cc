@@ -1,4 +1,4 @@
-// CPU clocks: what home's kernel says of the stand-in, and what was used away.
+// AwayCalls: CPU clocks, as the sum of the stand-in's time and remote time.
 #include <sys/resource.h>
 #include <sys/syscall.h>
 #include <time.h>
@@ -35,7 +35,8 @@ CpuTime AwayCalls::UsedByThread(HomePid tid, HostPid here) const {
   return used;
 }
 
-// The thread of whose CPU time this call asks; of all, or of none here.
+// Returns the thread whose CPU time `call` queries, or nullopt if it does not
+// query a single thread.
 std::optional<HomePid> AwayCalls::ThreadOfClock(
     const Notification& call) const {
   auto which = static_cast<clockid_t>(call.args[0]);
@@ -54,7 +55,7 @@ std::optional<HomePid> AwayCalls::ThreadOfClock(
 
 namespace {
 
-// Adds the CPU time used away to what home's kernel said of the stand-in.
+// Adds remote CPU time to the home kernel's result for the stand-in.
 void AddCpuTime(int number, const CpuTime& more, std::span<std::byte> bytes) {
   switch (number) {
     case SYS_times:  // struct tms begins with utime and stime
@@ -86,7 +87,7 @@ void AwayCalls::AddPeakRss(int number, std::span<std::byte> bytes) const {
 }
 
 void AwayCalls::CpuClock(const Notification& call, const Decision& decision) {
-  // What its children used elsewhere, home knows (home_calls/child_usage.h).
+  // Home adds the children's remote time itself (home_calls/child_usage.h).
   bool own = call.number != SYS_getrusage ||
              static_cast<int>(call.args[0]) != RUSAGE_CHILDREN;
   int number = call.number;

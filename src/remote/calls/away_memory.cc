@@ -1,4 +1,4 @@
-// Calls that point into memory which the guest shares with others.
+// AwayCalls: syscalls whose arguments point into shared memory.
 #include <linux/futex.h>
 #include <sys/syscall.h>
 
@@ -8,7 +8,7 @@
 
 namespace ssi {
 
-// False where it is one like any other.
+// Returns false if the syscall needs no special handling.
 bool AwayCalls::OnSharedMemory(const Notification& call) {
   using Bytes = SharedAreas::Bytes;
   const SharedAreas& areas = parts_.shared_areas;
@@ -34,14 +34,14 @@ bool AwayCalls::OnSharedMemory(const Notification& call) {
   return true;
 }
 
-// What home can make with that address as it is.
+// Forwards a syscall that home can execute on the same address.
 bool AwayCalls::SendOnMemory(const Notification& call) {
   const auto* row = supervisor::FindHomeMemoryCall(call.number, call.args);
   if (row == nullptr || (row->args[3].kind == supervisor::ArgKind::kStruct &&
                          parts_.shared_areas.Had(call.args[3]))) {
     return false;
   }
-  // A wait until a point in time can be made anew, wherever the bytes are then.
+  // A wait with an absolute deadline can be restarted on any owner node.
   return parts_.forwarder.Forward(
       *row, call.args, [this, call](std::int64_t result) {
         if (result == -ETIMEDOUT && call.number == SYS_futex) {
@@ -68,7 +68,8 @@ void AwayCalls::OnFutexTimeout(const Notification& call) {
     Answer(-ETIMEDOUT);
     return;
   }
-  // In slices, since a move may have been asked for before the sleep begins.
+  // Sleep in slices, since a migration may have been requested before the sleep
+  // begins.
   constexpr Nanos kSlice = std::chrono::milliseconds(10);
   parts_.sleeper.GoOn({SYS_nanosleep, {}, std::min(left, kSlice)},
                       [this](std::int64_t) {

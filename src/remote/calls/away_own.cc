@@ -1,5 +1,5 @@
-// Calls of the class home that are answered here all the same: about what only
-// the process itself can change, and about its own memory.
+// AwayCalls: home-class syscalls that are answered locally, because they
+// concern the process's own memory or state that only it can change.
 #include <sys/prctl.h>
 #include <sys/syscall.h>
 
@@ -20,7 +20,7 @@ bool AwayCalls::AnsweredHere(const Notification& call,
       Dumpable(call);
       return true;
     case Special::kOwnMemory:
-      // Of process_madvise home knows whom its descriptor means.
+      // For process_madvise, only home knows which process the pidfd refers to.
       if (call.number == SYS_process_madvise ||
           !hooks_.thread_of(HomePid{static_cast<pid_t>(call.args[0])})) {
         return CopiedHere(call);
@@ -35,7 +35,7 @@ bool AwayCalls::AnsweredHere(const Notification& call,
   }
   auto known = known_.Find(call.number);
   if (known) {
-    if (parts_.files.guest().HasOneThread()) {  // each has ids of its own
+    if (parts_.files.guest().HasOneThread()) {  // credentials are per thread
       parts_.files.fast_path().Know(call.number, *known);
     }
     ++current_->answered_here;

@@ -1,5 +1,5 @@
-// Calls that are answered here because the kernel has other numbers and clocks
-// than the program knows: in a sandbox without namespaces.
+// AwayCalls: emulation for sandboxes without namespaces, where the kernel's
+// pids and clocks differ from those that the program sees.
 #include <sys/syscall.h>
 #include <time.h>
 
@@ -17,7 +17,7 @@ using supervisor::CallClass;
 
 namespace {
 
-// What the program's clock shows; 0 where this kernel has no such one.
+// Returns the program's view of `clock`, or 0 if this kernel lacks the clock.
 Nanos ShownBy(clockid_t clock, const ClockOffsets& ahead) {
   timespec now{};
   return ::clock_gettime(clock, &now) == 0 ? InNanos(now) + ahead.Of(clock)
@@ -47,8 +47,9 @@ bool AwayCalls::OnPlain(const Notification& call) {
     return false;
   }
   if (decision->call_class != CallClass::kHomeKnown) {
-    // The filter would have stopped it for the tracer, but its address is near
-    // shared memory. The kernel here must not make it as it is.
+    // The filter would have stopped this syscall for the tracer, but its
+    // address is near shared memory. The local kernel must not execute it
+    // unmodified.
     current_ = &counts_[{CallClass::kComeHome, call.number}];
     ++current_->calls;
     ComeHome(call, "a node without namespaces has other clocks and thread ids");
@@ -72,13 +73,13 @@ bool AwayCalls::OnPlain(const Notification& call) {
   return true;
 }
 
-// Of a call that names the process or one of its threads by its number, and
-// that the kernel here would make: to that it is somebody else.
+// Returns translated arguments for a local syscall that refers to the process
+// or one of its threads by home id, which means another process to this kernel.
 std::optional<CallArgs> AwayCalls::Renumbered(const Notification& call) const {
   CallArgs args = call.args;
   if (call.number == SYS_clock_getres || call.number == SYS_clock_nanosleep) {
     const auto clock = CpuClockOf(static_cast<clockid_t>(args[0]));
-    args[0] |= ~std::uint64_t{7};  // the caller's: that of the number 0
+    args[0] |= ~std::uint64_t{7};  // pid 0: the caller's own clock
     return clock && clock->id == Raw(parts_.followed.pid) ? std::optional(args)
                                                           : std::nullopt;
   }
@@ -87,7 +88,7 @@ std::optional<CallArgs> AwayCalls::Renumbered(const Notification& call) const {
       call.number == SYS_process_madvise) {
     return std::nullopt;
   }
-  // The first thread's number is the process's, also when that one has ended.
+  // The pid remains valid after the leader has exited.
   const HomePid named{static_cast<pid_t>(args[0])};
   const auto thread = named == parts_.followed.pid ? std::optional(parts_.guest)
                                                    : hooks_.thread_of(named);
@@ -95,7 +96,7 @@ std::optional<CallArgs> AwayCalls::Renumbered(const Notification& call) const {
   return thread ? std::optional(args) : std::nullopt;
 }
 
-// Where that fails, the call is made again.
+// Injects the translated syscall. On failure, the original one restarts.
 void AwayCalls::MakeRenumbered() {
   const auto call = std::exchange(to_renumber_, std::nullopt);
   const auto args = call ? Renumbered(*call) : std::nullopt;
@@ -129,8 +130,9 @@ bool AwayCalls::SleepUntil(const Notification& call) {
   *current_ += {1, 1};
   PendingCall sleep{static_cast<std::uint64_t>(call.number), call.args,
                     *until - ShownBy(clock, *parts_.plain)};
-  sleep.args[3] = 0;  // of a point in time no rest is told
-  // As the kernel has it: interrupted, it is made again from its start.
+  sleep.args[3] = 0;  // an absolute sleep reports no remaining time
+  // As in the kernel, an interrupted absolute sleep restarts from the
+  // beginning.
   parts_.sleeper.GoOn(sleep, [this](std::int64_t result) {
     (void)parts_.sleeper.TakePending();
     Answer(result == kRestartBlock ? kRestartNoHand : result);

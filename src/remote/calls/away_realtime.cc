@@ -1,4 +1,5 @@
-// Calls about CLOCK_REALTIME where that is not this machine's.
+// AwayCalls: syscalls on CLOCK_REALTIME when the guest does not use this
+// node's.
 #include <linux/futex.h>
 #include <sys/syscall.h>
 #include <sys/time.h>
@@ -26,8 +27,8 @@ GuestRealtime GuestRealtime::For(bool of_home) {
 }
 
 bool AwayCalls::OnRealtime(const Notification& call) {
-  // The one operation whose wait a stop does not end: the kernel begins the
-  // others again from their start.
+  // This is the only operation that keeps its deadline across a stop; the
+  // kernel restarts the others from the beginning.
   constexpr std::uint64_t kWait = FUTEX_WAIT_BITSET | FUTEX_CLOCK_REALTIME;
   if (call.number == SYS_futex &&
       (call.args[1] & ~std::uint64_t{FUTEX_PRIVATE_FLAG}) == kWait) {
@@ -56,11 +57,11 @@ bool AwayCalls::OnRealtime(const Notification& call) {
   return true;
 }
 
-// A wait for a futex until a time of CLOCK_REALTIME (pthread_cond_timedwait,
-// sem_timedwait). The kernel makes it here, by this node's clock: the time is
-// written as that has it, over what the program has written, until the kernel
-// has read it. For then the thread stops, which ends no wait: it goes on by
-// what the kernel remembers (restart_syscall).
+// Handles a futex wait with a CLOCK_REALTIME deadline (pthread_cond_timedwait,
+// sem_timedwait). The local kernel waits on its own clock, so the program's
+// timespec is overwritten with the converted deadline. Once the kernel has read
+// it, the thread is stopped to restore it. The wait then continues with the
+// kernel's saved deadline (restart_syscall).
 void AwayCalls::WaitByHomeClock(const Notification& call) {
   RemoteAddr at{call.args[3]};
   auto limit = ReadObject<timespec>(parts_.thread_id, at);
@@ -74,8 +75,8 @@ void AwayCalls::WaitByHomeClock(const Notification& call) {
                                                   std::span<std::byte> bytes) {
     timespec home{};
     std::memcpy(&home, bytes.data(), std::min(bytes.size(), sizeof home));
-    // Home's clock has gone on since: the wait is longer by that, never
-    // shorter.
+    // Home's clock has advanced since it was read, which can only lengthen the
+    // wait.
     Nanos here =
         std::max(Nanos(0), parts_.clock.Real() + (until - InNanos(home)));
     constexpr std::int64_t kSecond = 1'000'000'000;

@@ -22,8 +22,8 @@ std::optional<siginfo_t> InfoOf(const wire::SignalOffer& offer) {
 
 std::uint64_t AwaySignals::MaskNow() const {
   if (temporary_) {
-    // Others that come in with the signal that a call let in, before or after
-    // the call's mask has been taken back at home.
+    // For further signals that arrive together with the one that interrupted
+    // the syscall, before or after home has restored the original mask.
     return temporary_->mask & temporary_->old_mask;
   }
   if (awaited_mask_) {
@@ -52,8 +52,8 @@ Status AwaySignals::OnOffer(const wire::SignalOffer& offer) {
 void AwaySignals::OnThreadStopped() {
   DropLost();
   if (temporary_ && temporary_->step == Temporary::Step::kWaitStop) {
-    // Back from the call: under the mask that it waited with, so that the
-    // kernel delivers the signal that the call let in.
+    // The syscall has returned. Apply its temporary mask, so that the kernel
+    // delivers the signal that interrupted it.
     temporary_->step = Temporary::Step::kWaitDelivery;
     thread_.SetMask(temporary_->mask);
   }
@@ -63,7 +63,8 @@ void AwaySignals::OnThreadStopped() {
   }
 }
 
-// Also while it is held: only a frame knows both masks, an image does not.
+// Delivers even if the thread is held: a signal frame can record both masks,
+// but an image cannot.
 void AwaySignals::GoToDelivery() {
   auto queues = thread_.Queues();
   if (queues && queues->AnyDeliverable()) {
@@ -83,7 +84,7 @@ void AwaySignals::JudgeWaiting() {
          !(temporary_ && temporary_->step == Temporary::Step::kWaitFrame)) {
     if (thread_.place() == GuestThread::Place::kRunning) {
       thread_.RequestStop();
-      return;  // judged when it is stopped
+      return;  // decided at the stop
     }
     Offer offer = waiting_.front();
     waiting_.pop_front();
@@ -95,7 +96,7 @@ void AwaySignals::Judge(const Offer& offer) {
   const std::uint64_t mask = MaskNow();
   if (offer.temporary_mask && !temporary_) {
     temporary_ = Temporary{*offer.temporary_mask, mask};
-    // Now: in the order in which home offers them.
+    // Send it now, to preserve the order of home's offers.
     SendToThread(offer.signal);
     Accept(offer);
     return;
@@ -109,7 +110,7 @@ void AwaySignals::Judge(const Offer& offer) {
   if (thread_.place() == GuestThread::Place::kNotified) {
     hooks_.interrupt_local();
   }
-  // Its node's owner does not keep it from being ended.
+  // A guest that is paused for the node's owner must still be killable.
   if (thread_.StandsBack()) {
     thread_.RunToSignal();
   }
@@ -170,12 +171,12 @@ void AwaySignals::DropLost() {
   }
 }
 
-// In the delivery stop of a carrier: it gets the siginfo that it stands for,
-// and the next one sets out. False where it carries nothing of home's.
+// In a carrier's delivery stop, substitutes the original siginfo and sends the
+// next carrier. Returns false if the signal did not come from home.
 bool AwaySignals::Unload(int signal) {
   auto carrier = thread_.Info();
   if (!carrier || carrier->si_code != SI_TKILL) {
-    return false;  // it is dying; a fault of its own; or sent on this node
+    return false;  // dying, a real fault, or sent on this node
   }
   auto info = accepted_.Arrive(signal);
   if (info) {
@@ -185,8 +186,8 @@ bool AwaySignals::Unload(int signal) {
   return info.has_value();
 }
 
-// Some batch systems send these to all processes of a job of theirs before they
-// end it. They are for the node's ssid, which sends guests home.
+// Some batch systems send these signals to all processes of a batch job before
+// killing it. They are meant for the node's ssid, which sends the guests home.
 bool AwaySignals::IsWarning(int signal) const {
   if (signal != SIGUSR1 && signal != SIGUSR2 && signal != SIGTERM &&
       signal != SIGCONT) {
@@ -202,8 +203,9 @@ void AwaySignals::BeforeAnswer() {
   }
 }
 
-// As home foresees it for what it sent: told so, it does not unblock there for
-// a moment what the next handler blocks.
+// Returns the mask after all accepted signals are delivered, as home predicts
+// it. Reporting this keeps home from briefly unblocking signals that the next
+// handler blocks.
 std::uint64_t AwaySignals::MaskWhenDelivered() const {
   SignalState after = signals_.process;
   std::uint64_t mask = signals_.mask;
@@ -238,7 +240,7 @@ void AwaySignals::EnterHandler(int signal, std::uint64_t under) {
   }
 }
 
-// What it stops for afterwards is still the signal.
+// Preserves the siginfo, since the hook may single-step the thread.
 void AwaySignals::BeforeHandler() {
   auto info = thread_.Info();
   if (info) {
@@ -264,20 +266,21 @@ bool AwaySignals::OnDeliveryStop(int signal) {
   } else if (of_home && signals_.process.Stops(signal) && KeepForHome()) {
     return false;
   } else {
-    // It ends the process, under the mask that let it in: one that is blocked
-    // now is queued again (ptrace_signal, kernel/signal.c). Or somebody on this
-    // node stops it, and continues it here.
+    // Either the signal is fatal, and must be delivered under the mask that
+    // admitted it, since a blocked signal is requeued (ptrace_signal,
+    // kernel/signal.c). Or it is a stop signal from this node, whose sender
+    // will also continue the process.
     thread_.LeaveStop(signal);
   }
   JudgeWaiting();
   return true;
 }
 
-// Its handler was taken away when it had been accepted.
+// Saves a stop signal whose handler was removed after it was accepted.
 bool AwaySignals::KeepForHome() {
   auto info = thread_.Info();
   if (!info) {
-    return false;  // it is dying
+    return false;  // the thread is dying
   }
   stops_.push_back({*info, false});
   if (temporary_) {
@@ -305,7 +308,7 @@ void AwaySignals::DeliverToHandler(int signal) {
 void AwaySignals::DropIgnored() {
   TellMask();
   if (temporary_ && temporary_->step == Temporary::Step::kWaitDelivery) {
-    GoToDelivery();  // of others that the call let in
+    GoToDelivery();  // other signals that the temporary mask admits
   }
   if (thread_.place() == GuestThread::Place::kStopped) {
     thread_.LeaveStop(0);

@@ -1,3 +1,7 @@
+// Signal delivery to one guest thread. Accepts or refuses the signals that home
+// offers (home_calls/home_signals.h), raises them with tgkill(2), restores
+// their siginfo in the ptrace signal-delivery stop, and reports mask and action
+// changes to home. Called by Guest and AwayCalls.
 #ifndef SSI_REMOTE_CALLS_AWAY_SIGNALS_H_
 #define SSI_REMOTE_CALLS_AWAY_SIGNALS_H_
 
@@ -19,35 +23,30 @@
 
 namespace ssi {
 
-// The signals of one thread of a guest: judges what home offers, delivers it
-// with its siginfo, and tells home what that changed.
+// The local kernel holds the authoritative mask. An unblocked signal is
+// accepted and sent to the thread, and home interrupts any forwarded syscall. A
+// blocked signal is refused, and home requeues it.
 //
-// Home offers a signal; the kernel here holds the true mask. Unblocked: it is
-// accepted and sent to the thread, and home ends the call that the thread may
-// wait in. Blocked: refused, and home puts it back on its queue.
-//
-// Owner:      the remote. Borrows the thread.
-// Threads:    the tracer's.
-// Invariants: an offer is answered as soon as the mask can be read, for home's
-//             thread stands still until then, and with it the call that this
-//             thread may wait for. Home takes an accepted signal for handled,
-//             with what its handler blocks: where it comes to something else,
-//             home is told the mask.
+// Owner:      GuestTask. Borrows the thread.
+// Threads:    tracer thread only.
+// Invariants: an offer is answered as soon as the mask is readable, because the
+//             stand-in's thread, and thus any forwarded syscall, is stopped
+//             until then. Home assumes that an accepted signal's handler runs
+//             and applies its mask; otherwise home is sent the real mask.
 class AwaySignals {
  public:
   struct Hooks {
     std::function<void(const wire::SignalAnswer&)> answer;
     std::function<void(const Change&)> tell;
-    // A signal was accepted while the thread waits here for something that is
-    // not a home call.
+    // A signal was accepted; interrupts a local wait, if there is one.
     std::function<void()> interrupt_local;
-    // The thread is to enter a handler, and may be stopped where the program's
-    // memory must not say that it was.
+    // The thread is about to enter a handler. Moves it out of code whose
+    // address must not appear in the signal frame.
     std::function<void()> before_handler;
   };
 
   struct Parts {
-    HomePid tid;  // the thread's number at home
+    HomePid tid;  // home tid
     SignalledGuest& thread;
     ThreadSignals& signals;
   };
@@ -57,51 +56,53 @@ class AwaySignals {
         signals_(parts.signals),
         hooks_(std::move(hooks)) {}
 
-  // The thread is about to run; until then it has not its own mask.
+  // The thread is about to run. Until then its kernel mask is not the
+  // program's.
   void OnStarting() { started_ = true; }
-  // kProtocol for what is no signal.
+  // Fails with kProtocol if the offer holds no valid signal.
   Status OnOffer(const wire::SignalOffer& offer);
-  // The thread is stopped where its mask can be read and set.
+  // The thread is in a stop in which its mask can be read and set.
   void OnThreadStopped();
-  // The thread has entered a call, which was begun. A stop that was asked for
-  // before comes only when the call is answered, and home may answer it only
-  // when the offers are.
+  // Answers waiting offers once the thread's syscall has been dispatched. A
+  // requested stop arrives only after the syscall's reply, and home may not
+  // reply until the offers are answered.
   void OnCallTaken();
-  // It is in the delivery stop of `signal`. Makes it go on; false, and it stays
-  // there, where that is to stop the process, which it can only be at home.
+  // Handles the signal-delivery stop and resumes the thread. Returns false and
+  // leaves it stopped if the signal would cause a group-stop, which must happen
+  // at home.
   [[nodiscard]] bool OnDeliveryStop(int signal);
-  // The thread is about to be answered: a temporary mask needs a stop before
-  // the program runs on.
+  // Call before answering a syscall: applying a temporary mask requires a stop
+  // before the program continues.
   void BeforeAnswer();
 
-  // An rt_sigprocmask or rt_sigreturn that unblocks is on its way home: what
-  // home offers now is judged by the mask that is to come.
+  // An rt_sigprocmask or rt_sigreturn that unblocks signals has been forwarded.
+  // Until MaskArrived(), offers are checked against the new mask.
   void AwaitMask(std::uint64_t mask) { awaited_mask_ = mask; }
   void MaskArrived() { awaited_mask_.reset(); }
 
-  // The program is about to ignore this signal. True where the kernel may throw
-  // one away that is on its way to this thread.
+  // The program is about to ignore `signal`. Returns true if the kernel may
+  // then discard a carrier in flight to this thread.
   bool OnIgnored(int signal);
-  // The kernel may have thrown away what was on its way: by a change of its
-  // action, or because a continue signal and stop signals end each other.
+  // Forgets carriers that the kernel has discarded, after a change of action or
+  // because SIGCONT and stop signals cancel each other.
   void DropLost();
 
-  // Accepted, sent to the thread, but not delivered: they move with it.
+  // Returns accepted but undelivered signals, which migrate with the thread.
   [[nodiscard]] std::vector<QueuedSignal> Undelivered() const;
-  // Those with which it has arrived: accepted on the node before.
+  // Queues the undelivered signals from the previous node.
   void TakeUp(const std::vector<QueuedSignal>& undelivered) {
     for (const auto& signal : undelivered) {
       SendToThread(signal);
     }
   }
-  // One that another thread had accepted, which has ended.
+  // Takes over a signal that a thread accepted before it exited.
   void TakeOver(const siginfo_t& info) { SendToThread({info, false}); }
 
  private:
   struct Offer {
     std::uint64_t id = 0;
     QueuedSignal signal;
-    std::optional<std::uint64_t> temporary_mask;  // of the call that let it in
+    std::optional<std::uint64_t> temporary_mask;  // of the interrupted syscall
   };
   void Judge(const Offer& offer);
   void JudgeWaiting();

@@ -1,5 +1,5 @@
-// Calls that take their time: what is left of a wait or of a write when the
-// thread is stopped in it, and how it goes on.
+// AwayCalls: saves and resumes timed waits and partial writes that a stop or a
+// migration interrupts.
 #include <sys/syscall.h>
 
 #include <algorithm>
@@ -22,8 +22,8 @@ void AwayCalls::Sleep(const Notification& call) {
   if (parts_.sleeper.Begin(call.number, call.args, finish)) {
     return;
   }
-  // FUTEX_WAIT with a time limit, or a clock of the process's own: the kernel
-  // waits, and what will be left is known from the start.
+  // FUTEX_WAIT with a timeout, or a per-process clock: the kernel does the
+  // waiting, and the remaining time is derived from the start time.
   ProcessMemory memory(parts_.thread_id);
   auto left = supervisor::TimeLeft(call.number, call.args, memory);
   auto before = TakePending(call.args);
@@ -31,7 +31,7 @@ void AwayCalls::Sleep(const Notification& call) {
   time_is_up_ = false;
   limit_timer_.Stop();
   if (before && before->left >= Nanos(0)) {
-    // It began elsewhere: the kernel here would wait for the whole of it.
+    // The wait began on another node; this kernel would use the full timeout.
     left = before->left;
     limit_timer_.Start(*left, [this] {
       time_is_up_ = true;
@@ -46,7 +46,7 @@ void AwayCalls::Sleep(const Notification& call) {
   parts_.thread.AnswerByKernel();
 }
 
-// Woken meanwhile, it is out of that wait, and nothing happens.
+// The timeout has no effect if the thread has been woken meanwhile.
 void AwayCalls::OnThreadStopped() {
   RestoreLimit();
   MakeRenumbered();
@@ -55,7 +55,7 @@ void AwayCalls::OnThreadStopped() {
   }
   auto registers = parts_.thread.tracee().GetRegisters();
   const PendingCall& call = began_->call;
-  // Restarted, where a stop signal has interrupted it before.
+  // It is restart_syscall if a stop signal has interrupted the wait before.
   bool waits = registers && (registers->InThis(call.number, call.args) ||
                              registers->InThis(SYS_restart_syscall, call.args));
   if (waits && registers->result() == kRestartBlock) {
@@ -64,9 +64,9 @@ void AwayCalls::OnThreadStopped() {
   }
 }
 
-// The call goes on that was interrupted last, if it is the one with `args`:
-// where a handler ran, the program has its EINTR and makes another one.
-// Arguments stay in their registers when the kernel makes it restart_syscall.
+// Returns the last interrupted syscall if `args` match. Otherwise a handler
+// ran, and the program got EINTR and issued a new syscall. The argument
+// registers are preserved when the kernel substitutes restart_syscall.
 std::optional<PendingCall> AwayCalls::TakePending(const CallArgs& args) {
   auto pending = std::exchange(pending_, std::nullopt);
   if (auto later = parts_.forwarder.TakePending()) {
@@ -85,7 +85,7 @@ void AwayCalls::Restart(const Notification& call) {
     Answer(result);
   };
   if (!pending) {
-    parts_.thread.AnswerByKernel();  // whose own wait goes on, or is none
+    parts_.thread.AnswerByKernel();  // the local kernel's own wait, if any
     return;
   }
   if (pending->left < Nanos(0)) {
@@ -138,7 +138,8 @@ std::optional<PendingCall> AwayCalls::CutOf(Registers& registers) {
   return over ? cut : std::nullopt;
 }
 
-// Before it has begun again, or where that was torn: it is over.
+// Completes a partial write with its short count, if it has not been reissued
+// yet or the reissued syscall was interrupted.
 bool AwayCalls::FinishRest(Registers& registers) const {
   if (registers.args() != rest_->args) {
     return false;

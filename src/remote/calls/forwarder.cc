@@ -27,8 +27,8 @@ using supervisor::UndoHint;
 
 namespace {
 
-// Where a call that the stand-in finishes has its results: what a poll found,
-// what is left of an interrupted sleep. Of no size where it has none.
+// Returns the output range of a syscall that the stand-in resumes: the pollfd
+// array, or a sleep's remaining time. Empty if there is none.
 MemoryRun ResultsOf(const PendingCall& call, std::int64_t result) {
   constexpr std::uint64_t kPollFd = 8;
   if (call.number == SYS_poll && !IsRestart(result)) {
@@ -69,7 +69,7 @@ bool Forwarder::Forward(const supervisor::CallRow& row, const CallArgs& args,
   started_ = clock_.Boot();
   of_file_ = before.is_sequel;
   if (by_socket) {
-    // Home's socket gives it all of its time again.
+    // The socket at home would apply its full timeout again.
     time_limit_.Start(*before.left, [this] {
       time_is_up_ = true;
       Cancel();
@@ -144,7 +144,7 @@ Status Forwarder::OnReply(std::uint64_t id,
   SSI_ASSIGN(auto reply, supervisor::DecodeReply(payload));
   bool further = kind_ == Kind::kUndo || kind_ == Kind::kMove;
   if (further && IsRestart(reply.head.result)) {
-    SendFurther();  // called off before it was made
+    SendFurther();  // cancelled before it was executed
     return {};
   }
   switch (kind_) {
@@ -174,8 +174,8 @@ Status Forwarder::OnReply(std::uint64_t id,
 
 Status Forwarder::TakeCallReply(const ReplyView& given) {
   if (of_file_ && IsRestart(given.head.result)) {
-    // Natively nothing comes between the parts of such a transfer: this piece
-    // was called off before it began, and is made now.
+    // Natively such a transfer is uninterruptible. This piece was cancelled
+    // before it started, so resend it.
     SendRequest(proto::session::kFollowing);
     return {};
   }
@@ -197,7 +197,7 @@ Status Forwarder::TakeCallReply(const ReplyView& given) {
     reply.data = adjusted_;
   }
   SSI_ASSIGN(auto result, supervisor::MarshalOut(request_, reply, *memory_));
-  // Natively a signal does not end it either.
+  // Natively a signal does not interrupt these transfers either.
   bool of_file = (given.head.flags & supervisor::kRegularFile) != 0 ||
                  request_.row->Has(supervisor::kWholePieces);
   receives_all_ =
@@ -220,8 +220,8 @@ Status Forwarder::TakeCallReply(const ReplyView& given) {
   return {};
 }
 
-// A read or write of a file in /proc that is about the guest's own memory:
-// home has allowed it, and keeps the position of the descriptor.
+// Performs a read or write of a /proc file that describes the guest's own
+// memory. Home has authorized it and keeps the file position.
 Status Forwarder::MakeHere(const ReplyView& allowed) {
   AskedOwnFile asked;
   auto head = allowed.head.Buffers();
@@ -253,7 +253,7 @@ Status Forwarder::MakeHere(const ReplyView& allowed) {
                    .bytes()
                    .subspan(request_.offset[0], buffer.length));
   }
-  // A text ends where the caller's next read begins; memory goes on.
+  // A text file may return a short read; mem and pagemap transfer all pieces.
   made_.head.flags =
       asked.file == OwnFile::kMemory || asked.file == OwnFile::kPagemap
           ? supervisor::kRegularFile
@@ -268,7 +268,8 @@ Status Forwarder::MakeHere(const ReplyView& allowed) {
   return {};
 }
 
-// Natively nothing but a signal ends such a transfer before all of it is done.
+// Records a partial transfer for resumption, since natively only a signal would
+// cut it short.
 void Forwarder::NoteCut(bool of_file) {
   int number = request_.row->nr;
   const auto& pieces = request_.pieces;
@@ -291,13 +292,13 @@ Status Forwarder::TakeRestartReply(const ReplyView& reply) {
   std::memcpy(&ended, reply.data.data(), sizeof ended);
   std::int64_t result = reply.head.result;
   if (IsRestart(result)) {
-    pending_ = pending;  // home's stand-in still knows how much is left
+    pending_ = pending;  // the stand-in still has the remaining timeout
   }
   auto results = ResultsOf(pending, result);
   if (reply.head.buffer_count > 1 && results.address != 0) {
     auto found = reply.data.subspan(sizeof ended);
     found = found.first(std::min<std::uint64_t>(found.size(), results.size));
-    // Of a poll the kernel writes revents alone.
+    // For poll, the kernel writes only revents.
     bool polls = pending.number == SYS_poll;
     std::size_t skip = polls ? offsetof(pollfd, revents) : 0;
     std::size_t unit = polls ? sizeof(pollfd) : found.size();
@@ -307,9 +308,9 @@ Status Forwarder::TakeRestartReply(const ReplyView& reply) {
       results.address += unit;
     }
   }
-  // It waited by home's clock, from a moment that the guest may have read
-  // there, and the guest's clock here is a little behind: on it, too, the wait
-  // must not have been too short.
+  // The wait ran on home's clock, which the guest may have read at its start.
+  // The guest's clock here lags slightly, and the wait must not appear too
+  // short on it.
   Nanos behind = behind_(ended);
   if (behind <= Nanos(0)) {
     End(result);
@@ -325,12 +326,12 @@ void Forwarder::End(std::int64_t result) {
     result = -EAGAIN;
   } else if (kind_ == Kind::kCall && IsRestart(result) && limit_) {
     NoteTimeLeft();
-    // Made again from its beginning it would have all of its time.
+    // A plain restart would use the full timeout again.
     if (request_.row->Has(supervisor::kEintrAtFreeze)) {
       result = kRestartBlock;
     }
   } else if (kind_ == Kind::kCall && result == kRestartBlock) {
-    // A poll without a limit: what the kernel knows of it is home's stand-in's.
+    // A poll without a timeout. Its restart block is in the stand-in, not here.
     result = kRestartNoHand;
   }
   adjust_ = nullptr;
@@ -380,7 +381,7 @@ void Forwarder::SendUndo(const char* name, const CallArgs& args,
   BeginFurther(Kind::kUndo, name, args);
 }
 
-// A call that carries on what the program's own began.
+// Sends a follow-up syscall that completes the program's own.
 void Forwarder::BeginFurther(Kind kind, const char* name,
                              const CallArgs& args) {
   supervisor::MarshalIn(*supervisor::FindCall(name), args, *memory_, further_);

@@ -1,3 +1,6 @@
+// Forwards the syscalls of one guest thread to home: marshals the arguments
+// from guest memory, splits large transfers, and copies the results back.
+// Called by AwayCalls; the peer is home_calls/call_server.h.
 #ifndef SSI_REMOTE_CALLS_FORWARDER_H_
 #define SSI_REMOTE_CALLS_FORWARDER_H_
 
@@ -19,34 +22,32 @@
 
 namespace ssi {
 
-// What was done of a call elsewhere.
+// Progress that a syscall has already made elsewhere.
 struct Before {
-  std::optional<Nanos> left;  // its time limit, instead of the caller's
-  std::uint64_t done = 0;     // bytes of a transfer
-  // It completes a call that home has made, so no signal or move may cancel it.
+  std::optional<Nanos> left;  // remaining timeout; overrides the caller's
+  std::uint64_t done = 0;     // bytes already transferred
+  // The syscall completes one that home has executed, so neither a signal nor a
+  // migration may cancel it.
   bool is_sequel = false;
 };
 
-// Sends the calls of one thread of a guest home and brings back their results.
-//
-// Owner:      the remote; one call at a time (the thread waits for it).
-// Borrows:    what reads and writes the files about its own memory.
-// Threads:    the loop's.
-// Invariants: `finish` comes exactly once for each call, unless the forwarder
-//             is destroyed first; with a value, -errno, or a restart code when
-//             the call was cancelled before it had a result.
+// Owner:      GuestTask. One syscall at a time, since the thread blocks in it.
+// Borrows:    the OwnFileAccess.
+// Threads:    event loop thread only.
+// Invariants: `finish` is called exactly once per syscall, unless the forwarder
+//             is destroyed first. It gets a value, -errno, or a restart code if
+//             the syscall was cancelled before it had a result.
 class Forwarder {
  public:
   using Finish = std::function<void(std::int64_t result)>;
-  // May change the bytes of an output buffer of a reply before they go to the
-  // guest: argument, and its bytes.
+  // May modify an output buffer of a reply before it is copied to the guest.
   using Adjust =
       std::function<void(std::uint8_t argument, std::span<std::byte> bytes)>;
 
-  // How far the guest's clocks are behind home's of a moment that is over.
+  // Returns how far the guest's clocks lag behind a past reading of home's.
   using Behind = std::function<Nanos(const ClockFloor& home)>;
 
-  // Puts a frame on its way home, where all come in this order, each once.
+  // Sends a frame to home. Frames arrive in order and exactly once.
   using Send = std::function<void(
       proto::FrameType type, std::uint16_t flags, std::uint64_t id,
       std::initializer_list<std::span<const std::byte>> parts)>;
@@ -56,7 +57,7 @@ class Forwarder {
     const Clock& clock;
     Send send;
     std::unique_ptr<supervisor::GuestMemory> memory;  // the guest's
-    HomePid tid;  // the thread's number at home
+    HomePid tid;  // home tid
     Behind behind;
     OwnFileAccess& own_files;
   };
@@ -72,49 +73,47 @@ class Forwarder {
         catch_up_(parts.loop),
         time_limit_(parts.loop) {}
 
-  // Marshals and sends. False, and nothing was sent, where the arguments turn
-  // out to be such that the call must come home.
+  // Marshals and sends a syscall. Returns false and sends nothing if its
+  // arguments require the process to return home.
   [[nodiscard]] bool Forward(const supervisor::CallRow& row,
                              const CallArgs& args, Finish finish,
                              Adjust adjust = {}, const Before& before = {});
-  // Lets the stand-in finish a call that was interrupted at home when the
-  // process left (restart_syscall). Of a poll, `pending` says where the
-  // results go.
+  // Lets the stand-in resume (restart_syscall) a syscall that the departure
+  // from home interrupted. For poll, `pending` locates the results.
   void ForwardRestart(const PendingCall& pending, Finish finish);
 
-  // Of a thread that is stopped. Nothing comes back where home could not.
+  // Has home execute one instruction for a stopped thread. `then` gets nullopt
+  // if that failed.
   void ForwardRemoteAccess(
       const RemoteAccess& remote_access,
       std::function<void(const std::optional<RemoteAccess::State>&)> then);
 
-  // Sets the stand-in's signal mask; finishes when all that becomes deliverable
-  // by that has been offered.
+  // Sets the stand-in's signal mask. Finishes when all signals that this
+  // unblocks have been offered.
   void ChangeMask(std::uint64_t mask, Finish finish);
 
   // How long until the guest's monotonic clock shows `time`.
   [[nodiscard]] Nanos Until(Nanos time) const {
     return behind_({time, Nanos(0)});
   }
-  // Asks home to interrupt the call that is under way. Its finish comes as
-  // for any other.
+  // Asks home to interrupt the current syscall. `finish` is still called.
   void Cancel();
   [[nodiscard]] bool Outstanding() const { return static_cast<bool>(finish_); }
 
-  // A kReply frame. kProtocol for one that fits nothing.
+  // Handles a kReply frame. Fails with kProtocol if it matches no request.
   Status OnReply(std::uint64_t id, std::span<const std::byte> payload);
 
-  // Of the call that finished last with a restart code: with how much of its
-  // time limit left it must be issued again.
+  // Returns the last syscall that finished with a restart code, and the
+  // remaining timeout with which to reissue it.
   [[nodiscard]] std::optional<PendingCall> TakePending();
 
-  // Of the call that finished last: a transfer, and how much of it was done
-  // when it was cancelled.
+  // The progress of the last syscall, if it was a transfer cancelled midway.
   [[nodiscard]] const std::optional<PendingCall>& cut() const { return cut_; }
 
   [[nodiscard]] std::uint64_t calls() const { return calls_; }
 
  private:
-  // What the reply to come belongs to.
+  // The kind of the outstanding request.
   enum class Kind : std::uint8_t {
     kCall,
     kRestart,
@@ -124,7 +123,7 @@ class Forwarder {
     kRemoteAccess
   };
 
-  // Sends what home answers; the reply has the new id_.
+  // Sends a request under a new `id_`, which the reply will carry.
   void Ask(proto::FrameType type, std::uint16_t flags,
            std::initializer_list<std::span<const std::byte>> parts);
   void SendRequest(std::uint16_t flags);
@@ -147,7 +146,7 @@ class Forwarder {
   Behind behind_;
   OwnFileAccess& own_files_;
   Timer catch_up_;
-  Timer time_limit_;  // of a socket, for a call that began elsewhere
+  Timer time_limit_;  // socket timeout of a syscall that began elsewhere
   bool time_is_up_ = false;
   supervisor::CallRequest request_;
   supervisor::CallRequest further_;  // kUndo, kMove
@@ -158,16 +157,16 @@ class Forwarder {
   std::optional<RemoteAccess::State> touched_;  // kRemoteAccess
   PendingCall restarting_;               // kRestart
   std::int64_t undo_result_ = 0;         // kUndo
-  // A read or write of the guest's own memory, made here, in the form of a
-  // reply from home. kMove: its descriptor's position follows.
+  // The result of a local access to the guest's own /proc files, in the form of
+  // a reply from home. kMove then updates the file position at home.
   supervisor::ReplyView made_;
   std::vector<std::byte> made_bytes_;
   bool of_file_ = false;  // kCall: a later piece of a regular file's transfer
-  bool receives_all_ = false;  // kCall: from a stream
+  bool receives_all_ = false;  // kCall: receives from a stream until full
   std::optional<Nanos> limit_;
   Nanos started_{};
   std::optional<PendingCall> pending_;
-  bool cancelled_ = false;  // the call under way
+  bool cancelled_ = false;  // the current syscall
   std::optional<PendingCall> cut_;
   std::uint64_t id_ = 0;
   std::uint64_t calls_ = 0;

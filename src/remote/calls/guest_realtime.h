@@ -1,3 +1,7 @@
+// Selects the source of a guest's CLOCK_REALTIME, which a time namespace cannot
+// offset: this node's clock or home's. Guest configures the seccomp filter and
+// vdso from it, and AwayCalls answers the syscalls. Also used by
+// relay/job_host.cc.
 #ifndef SSI_REMOTE_CALLS_GUEST_REALTIME_H_
 #define SSI_REMOTE_CALLS_GUEST_REALTIME_H_
 
@@ -6,10 +10,9 @@
 
 namespace ssi {
 
-// Whose CLOCK_REALTIME a guest has: no namespace can shift it.
 struct GuestRealtime {
   bool of_home = false;  // ssirun --home-clock
-  // For tests: a node whose clock is ahead of this machine's by so much
+  // For tests: simulates a node whose clock is ahead by this much
   // (SSI_REALTIME_AHEAD, in seconds).
   Nanos ahead{};
 

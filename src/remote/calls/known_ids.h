@@ -1,3 +1,6 @@
+// Per-thread cache of syscall results that only the process itself can change,
+// such as its credentials (supervisor::AnswerIsKept). AwayCalls uses it to
+// avoid round trips to home.
 #ifndef SSI_REMOTE_CALLS_KNOWN_IDS_H_
 #define SSI_REMOTE_CALLS_KNOWN_IDS_H_
 
@@ -9,8 +12,6 @@
 
 namespace ssi {
 
-// Answers of home that only the process itself can change
-// (supervisor::AnswerIsKept).
 class KnownIds {
  public:
   [[nodiscard]] std::optional<std::int64_t> Find(int number) const {

@@ -1,3 +1,5 @@
+// Detects a guest thread that does little but run signal handlers. AwayCalls
+// feeds it every rt_sigreturn and recalls the process if the thread starves.
 #ifndef SSI_REMOTE_CALLS_SIGNAL_STARVATION_H_
 #define SSI_REMOTE_CALLS_SIGNAL_STARVATION_H_
 
@@ -5,15 +7,14 @@
 
 namespace ssi {
 
-// Detects a thread that does little but run signal handlers. Each rt_sigreturn
-// waits for home, so with signals more frequent than round trips the next one
-// is always there first.
+// Each rt_sigreturn waits for home, so if signals are more frequent than round
+// trips, the next one is always pending already.
 //
-// Owner: the thread's AwayCalls. Pure.
+// Owner: the thread's AwayCalls. Does no I/O.
 class SignalStarvation {
  public:
-  // A handler returns; `is_overtaken` if the next signal is already pending.
-  // True if that has been the rule for a while.
+  // Records a handler's return; `is_overtaken` if the next signal is already
+  // pending. Returns true if that has almost always been so for a while.
   bool OnReturn(Nanos now, bool is_overtaken) {
     constexpr Nanos kWindow = std::chrono::milliseconds(500);
     constexpr int kMinReturns = 8;

@@ -1,3 +1,6 @@
+// Interface through which AwaySignals inspects and controls a guest thread.
+// TracedGuest implements it with ptrace(2) and /proc. See
+// remote/guest/guest_thread.h for the thread states and the resume methods.
 #ifndef SSI_REMOTE_CALLS_SIGNALLED_GUEST_H_
 #define SSI_REMOTE_CALLS_SIGNALLED_GUEST_H_
 
@@ -12,34 +15,33 @@
 
 namespace ssi {
 
-// A thread of a guest, as its signals need it (guest_thread.h has the words).
 class SignalledGuest {
  public:
   virtual ~SignalledGuest() = default;
 
-  // ---- whatever it does ----
+  // ---- in any state ----
   [[nodiscard]] virtual GuestThread::Place place() const = 0;
   [[nodiscard]] virtual bool StandsBack() const = 0;
-  // Nothing where it is dying, or where what has left them has not been seen in
-  // its delivery stop yet.
+  // Returns nullopt if the thread is dying, or may have dequeued a signal whose
+  // delivery stop has not been handled yet.
   [[nodiscard]] virtual std::optional<SignalQueues> Queues() const = 0;
   virtual void RequestStop() = 0;
-  // To this thread alone, from us.
+  // Sends a thread-directed signal from the supervisor.
   virtual void Send(int signal) = 0;
 
-  // ---- not while it runs ----
-  // Nothing where it is dying.
+  // ---- unless running ----
+  // Returns nullopt if the thread is dying.
   [[nodiscard]] virtual std::optional<std::uint64_t> Mask() const = 0;
 
   // ---- in a stop ----
   virtual void SetMask(std::uint64_t mask) = 0;
-  // Nothing where it is dying.
+  // Returns nullopt if the thread is dying.
   [[nodiscard]] virtual std::optional<siginfo_t> Info() const = 0;
   virtual void SetInfo(const siginfo_t& info) = 0;
   virtual void RunToSignal() = 0;
   virtual void LeaveStop(int signal) = 0;
   virtual void StepInto(int signal) = 0;
-  // At the first instruction of a handler: the mask that comes after it.
+  // At a handler's first instruction, sets the mask that sigreturn restores.
   virtual void SetMaskAfterHandler(std::uint64_t mask) = 0;
 };
 

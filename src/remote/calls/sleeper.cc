@@ -42,10 +42,9 @@ bool Sleeper::Begin(int number, const CallArgs& args, Finish finish) {
     return false;
   }
   if (!simple && (args[1] & kAbsolute) != 0) {
-    // By a clock whose offset only the guest's namespace knows, or by one that
-    // can be set, or goes on while the machine sleeps, and takes the end of the
-    // sleep along. Left to the kernel, which knows all that and restarts such a
-    // sleep by itself, exactly.
+    // The clock may have a time namespace offset, be set, or advance during
+    // suspend, all of which move the deadline. The kernel handles that, and
+    // restarts absolute sleeps exactly.
     return false;
   }
   auto time = ReadTimeLimit(guest_, RemoteAddr{simple ? args[0] : args[2]});

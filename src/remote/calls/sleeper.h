@@ -1,3 +1,6 @@
+// Emulates relative nanosleep(2) and clock_nanosleep(2) for a guest thread with
+// an event loop timer, including the rest of a sleep that began on another
+// node. Called by AwayCalls.
 #ifndef SSI_REMOTE_CALLS_SLEEPER_H_
 #define SSI_REMOTE_CALLS_SLEEPER_H_
 
@@ -11,16 +14,15 @@
 
 namespace ssi {
 
-// A timespec of a thread's; nothing where the kernel would refuse it.
+// Reads a timespec from a thread. Returns nullopt if the kernel would reject
+// it.
 std::optional<Nanos> ReadTimeLimit(HostPid thread, RemoteAddr at);
 
-// Sleeps for a guest: nanosleep and clock_nanosleep, and the rest of such a
-// sleep that began on another node. The guest waits
-// in its notification meanwhile, so the sleep can end at any moment with the
-// time that is left known exactly.
+// The thread waits in its seccomp notification, so the sleep can be interrupted
+// at any moment with the remaining time known exactly.
 //
-// Owner:   the remote.
-// Threads: the loop's.
+// Owner:   GuestTask.
+// Threads: event loop thread only.
 class Sleeper {
  public:
   using Finish = std::function<void(std::int64_t result)>;
@@ -28,18 +30,18 @@ class Sleeper {
   Sleeper(Loop& loop, const Clock& clock, HostPid guest)
       : timer_(loop), clock_(clock), guest_(guest) {}
 
-  // Begins the sleep that a call asks for. False where it is for the kernel: a
-  // bad argument, a point in time, or a clock that only the process itself has.
+  // Starts the sleep. Returns false if the kernel must handle the syscall: a
+  // bad argument, an absolute time, or a per-process clock.
   bool Begin(int number, const CallArgs& args, Finish finish);
-  // Goes on with a sleep that was interrupted by a move.
+  // Resumes a sleep that a migration interrupted.
   void GoOn(const PendingCall& pending, Finish finish);
 
   [[nodiscard]] bool Sleeping() const { return static_cast<bool>(finish_); }
   enum class InterruptedBy : std::uint8_t { kSignal, kRuntime };
-  // Ends it early: writes the rest where the call wants it, and finishes with
-  // the restart code that the kernel would have left.
+  // Ends the sleep early. Writes the remaining time to the guest, and finishes
+  // with the restart code that the kernel would use.
   void Interrupt(InterruptedBy by = InterruptedBy::kRuntime);
-  // After Interrupt: what is left of the call.
+  // After Interrupt(), returns the syscall with its remaining time.
   [[nodiscard]] std::optional<PendingCall> TakePending();
 
  private:

@@ -11,8 +11,8 @@ void CallListener::Join(HostPid thread, Answerer answerer) {
   answerers_[thread] = std::move(answerer);
 }
 
-// One of a thread that nobody answers for is never answered: it is about to
-// die, or should not exist.
+// A notification from an unregistered thread is never answered: that thread is
+// about to die, or should not exist.
 void CallListener::OnCall() {
   auto call = notifications_.Receive();
   if (!call || !*call) {
@@ -20,7 +20,7 @@ void CallListener::OnCall() {
   }
   auto found = answerers_.find((*call)->thread);
   if (found != answerers_.end()) {
-    auto answerer = found->second;  // it may leave meanwhile
+    auto answerer = found->second;  // a copy: it may call Leave()
     answerer(**call);
   }
 }

@@ -1,3 +1,6 @@
+// Reads a seccomp user notification fd (seccomp_unotify(2)) and dispatches each
+// notification by tid. Guest registers its threads here. Children forked on
+// this node inherit the filter, so several guests can share one listener.
 #ifndef SSI_REMOTE_GUEST_CALL_LISTENER_H_
 #define SSI_REMOTE_GUEST_CALL_LISTENER_H_
 
@@ -9,11 +12,8 @@
 
 namespace ssi {
 
-// Gives each call that a filter notifies to who answers for its thread: the
-// processes that a guest makes here have its filter, and so its listener.
-//
-// Owner:   those guests, together.
-// Threads: the loop's.
+// Owner:   shared by the guests that use the filter.
+// Threads: event loop thread only.
 class CallListener {
  public:
   using Answerer = std::function<void(const Notification&)>;

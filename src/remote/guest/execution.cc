@@ -13,7 +13,8 @@ namespace ssi {
 
 namespace {
 
-// With the pointers: as much as a window of the agent holds (agent_window.h).
+// Size limit including the pointers, set by the agent's window
+// (agent_window.h).
 constexpr std::size_t kMost = 1'000'000;
 
 // Reads a page at a time: arguments lie close together.
@@ -21,7 +22,7 @@ class Reader {
  public:
   explicit Reader(supervisor::GuestMemory& memory) : memory_(memory) {}
 
-  // From `at` to the end of its page; empty where nothing can be read.
+  // Returns the bytes from `at` to the end of its page; empty if unreadable.
   std::span<const std::byte> From(std::uint64_t at) {
     const std::uint64_t page = PageDown(at);
     if (page != page_ || size_ == 0) {
@@ -48,8 +49,8 @@ class Reader {
     return pointer;
   }
 
-  // Appends the string at `at`, without its end; false where it cannot be read.
-  // One that is longer than kMost is cut off.
+  // Appends the string at `at` without its NUL, stopping once kMost is
+  // exceeded. Returns false if it is unreadable.
   bool Append(std::uint64_t at, std::string& to) {
     for (;;) {
       auto there = From(at);
@@ -75,11 +76,11 @@ class Reader {
 
 struct List {
   std::uint32_t count = 0;
-  bool bad = false;  // it, or one of them, cannot be read
+  bool bad = false;  // the array or a string is unreadable
 };
 
-// Appends a list of strings that ends with a null, up to kMost. A null for the
-// list itself is an empty one.
+// Appends a null-terminated array of strings, up to kMost. A null `list` counts
+// as empty.
 List AppendAll(Reader& pointers, Reader& reader, std::uint64_t list,
                std::string& strings) {
   List read;

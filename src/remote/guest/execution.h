@@ -1,3 +1,6 @@
+// Copies the arguments of a guest's execve(2) or execveat(2) out of its memory,
+// so that the stand-in can execute the syscall at home. Called by Guest
+// (guest_life.cc).
 #ifndef SSI_REMOTE_GUEST_EXECUTION_H_
 #define SSI_REMOTE_GUEST_EXECUTION_H_
 
@@ -9,9 +12,8 @@
 
 namespace ssi {
 
-// What an execve or execveat that a guest is about to make says, for home to
-// make it. Nothing where that is too much for one message: the process has to
-// come home for it.
+// Returns nullopt if the arguments do not fit into one message, in which case
+// the process must return home for the syscall.
 std::optional<wire::Execute> ReadExecution(supervisor::GuestMemory& memory,
                                            const Registers& registers);
 

@@ -23,15 +23,15 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// A process's own limits apply where its memory is. The core limit of 1 makes
-// the kernel write no core here, not even to a pipe (core(5)).
+// Applies the memory limits locally. A core limit of 1 keeps the kernel from
+// dumping core here, even to a pipe (core(5)).
 Status ApplyLimits(HostPid pid, const ProcessImage& image) {
   constexpr std::array kHere = {RLIMIT_STACK, RLIMIT_DATA, RLIMIT_AS,
                                 RLIMIT_MEMLOCK};
   for (auto resource : kHere) {
     const auto& limit = image.limits[static_cast<std::size_t>(resource)];
     rlimit value{limit.soft, limit.hard};
-    // Above this node's hard limit: as much as there is.
+    // Clamp values that exceed this node's hard limit.
     if (::prlimit(Raw(pid), resource, &value, nullptr) != 0) {
       rlimit mine{};
       ::getrlimit(resource, &mine);
@@ -41,7 +41,7 @@ Status ApplyLimits(HostPid pid, const ProcessImage& image) {
     }
   }
   rlimit no_core{1, 1};
-  // Where 1 is above the hard limit: 0, which keeps it from files.
+  // If 1 exceeds the hard limit, use 0, which at least prevents core files.
   rlimit none{0, 0};
   if (::prlimit(Raw(pid), RLIMIT_CORE, &no_core, nullptr) != 0 &&
       ::prlimit(Raw(pid), RLIMIT_CORE, &none, nullptr) != 0) {
@@ -72,7 +72,7 @@ Guest::~Guest() {
   Destroy();
 }
 
-// With clocks of its own.
+// Returns the sandbox, with a new time namespace prepared for this guest.
 Result<Sandbox*> Guest::EnterSandbox() {
   auto sandbox = places_.sandbox.Get();
   if (!sandbox) {
@@ -102,11 +102,11 @@ Status Guest::MakeStagingArea(const migration::Ahead& ahead,
 Status Guest::Build(const CapturedProcess& incoming, const ClockOffsets& shift,
                     std::vector<FileTable::Opened> opened,
                     const Staged& staged) {
-  // It may have locked more since home asked, or where it was last.
+  // The process may have locked more memory since ASK, or on its previous node.
   if (auto reason = ReasonOfLocks(LockedBytes(incoming.image), MostLocked())) {
     return std::unexpected(Error{ErrorCode::kUnsupported, *reason, 0});
   }
-  // A body has its clocks for good; Start waits for what they lack.
+  // An existing Body's clock offsets are fixed; Start() waits out any lag.
   if (!body_) {
     shift_ = shift;
   } else if (std::max(shift.monotonic - shift_.monotonic,
@@ -115,8 +115,8 @@ Status Guest::Build(const CapturedProcess& incoming, const ClockOffsets& shift,
   }
   incoming_ = incoming;
   for (auto& thread : incoming_.image.threads) {
-    // Waits for a futex where those are who may wake it; when its time is up
-    // AwayCalls ends it.
+    // Restart a timed futex wait locally, where its wakers are. AwayCalls
+    // enforces the remaining timeout.
     if (thread.pending && thread.pending->number == SYS_futex &&
         thread.pending->left >= Nanos(0)) {
       thread.registers.SetInterrupted(SYS_futex, kRestartNoHand);
@@ -129,7 +129,7 @@ Status Guest::Build(const CapturedProcess& incoming, const ClockOffsets& shift,
   PinMappedFiles();
   SSI_TRY(shared_areas_.Join(followed_, *this));
   if (shared_areas_.Any()) {
-    files_.LetNothingThrough();  // a buffer could lie there
+    files_.LetNothingThrough();  // a buffer could be in shared memory
   }
   SSI_ASSIGN(Sandbox * sandbox, body_ ? places_.sandbox.Get() : EnterSandbox());
   UniqueFd shared;
@@ -220,8 +220,9 @@ void Guest::MakeParts() {
   }
 }
 
-// No clock may show less than the process can have read elsewhere. A coarse one
-// goes by ticks, and those of a body with a stage were set before the freeze.
+// Waits until no clock shows less than the process may have read elsewhere.
+// Coarse clocks advance in ticks, and with pre-copy the offsets were set before
+// the freeze.
 void Guest::Start() {
   (void)SleepWhileBehind([this] {
     const ClockFloor& floor = followed_.clock_floor;
@@ -244,7 +245,7 @@ void Guest::Track(std::function<void(Result<DirtyPageTracker>)> tracked) {
   tracked_ = std::move(tracked);
   const auto first =
       std::ranges::min_element(tasks_, {}, [](const auto& entry) {
-        return entry.second->thread.place();  // one that runs, if any does
+        return entry.second->thread.place();  // prefer a running thread
       });
   if (tracked_ && first != tasks_.end()) {
     first->second->thread.RequestStop();
@@ -254,13 +255,13 @@ void Guest::Track(std::function<void(Result<DirtyPageTracker>)> tracked) {
 void Guest::Freeze() {
   ReleaseUnmappedData();
   life_.Feed(Life::kFreeze);
-  // On a busy node each of its stops would wait for its small share.
+  // On a busy node, the guests' low CPU share would delay every stop.
   SetNiceOfSession(body_->pid(), 0);
   Hold(GuestThread::kHoldMove);
   files_.OnFreezing();
   for (const auto& call : std::exchange(waiting_calls_, {})) {
     if (auto* task = FindTask(call.thread)) {
-      task->thread.Answer(kRestartNoIntr);  // not begun
+      task->thread.Answer(kRestartNoIntr);  // not started
     }
   }
   CheckFrozen();
@@ -295,8 +296,8 @@ void Guest::CheckFrozen() {
   if (!life_.IsLeaving() || tasks_.empty()) {
     return;
   }
-  // A thread in a notification does not compute, and will not before it is
-  // answered and stopped.
+  // A thread in a notification counts as frozen: it stops as soon as it is
+  // answered.
   bool still = !InVfork() && std::ranges::all_of(tasks_, [](const auto& entry) {
     return entry.second->thread.place() != GuestThread::Place::kRunning;
   });
@@ -322,7 +323,7 @@ void Guest::Resume() {
   files_.OnResumed();
   for (auto& [here, task] : tasks_) {
     if (task->in_seccomp_stop) {
-      (void)LeaveSeccompStop(*task);  // it asks to come home again
+      (void)LeaveSeccompStop(*task);  // it will request the return again
     }
   }
   body_->RemoteProcess();
@@ -362,7 +363,7 @@ void Guest::Destroy() {
 Status Guest::OnReply(std::uint64_t id, std::span<const std::byte> payload) {
   auto* task = FindTask(HomePid{proto::session::ThreadOfCall(id)});
   if (task == nullptr) {
-    return {};  // it has ended meanwhile
+    return {};  // the thread has exited
   }
   auto status = task->forwarder.OnReply(id, payload);
   CheckFrozen();

@@ -1,3 +1,7 @@
+// Runtime of one guest, a process that runs on this node but has its home
+// elsewhere. Owns its Body and one GuestTask per thread, handles their seccomp
+// notifications and ptrace stops, and freezes and captures the process for a
+// migration. Driven by RemoteProcess, GuestSource and GuestTarget.
 #ifndef SSI_REMOTE_GUEST_GUEST_H_
 #define SSI_REMOTE_GUEST_GUEST_H_
 
@@ -28,19 +32,18 @@
 
 namespace ssi {
 
-// One process that computes on this node while it lives elsewhere: its body in
-// the sandbox of its camp, and everything that answers for it.
+// The implementation is split by topic over guest_*.cc.
 //
-// Owner:      the remote (remote.h), from the arrival of an image until the
-//             process has left or ended.
-// Threads:    the tracer's. Between Build and Finish the bulk thread may write
-//             into pid().
-// Invariants: it computes only between Start and Freeze, or after Resume.
-// Errors:     of Build and Finish leave nothing that could run.
+// Owner:      RemoteProcess, from the arrival of an image until the process has
+//             left or exited.
+// Threads:    tracer thread. Between Build and Finish the bulk thread may write
+//             to the memory of pid().
+// Invariants: the program runs only between Start and Freeze, or after Resume.
+// Errors:     a failed Build or Finish leaves nothing that could run.
 class Guest final : private FileHolder, private Sharer {
  public:
   struct Hooks {
-    // It has ended, or wants to: nothing of it runs any more.
+    // The process has died or called exit. No thread runs any more.
     std::function<void(const wire::Exit&)> exited;
     std::function<void(const wire::ComeHome&)> come_home;
     std::function<void(const wire::LifeRequest&)> life;
@@ -54,9 +57,9 @@ class Guest final : private FileHolder, private Sharer {
     LocalFiles& files;
     SharedSandbox& sandbox;
     RemoteJobMemory& memory;
-    const SharedDirectories& directories;  // that this node sees as home does
+    const SharedDirectories& directories;  // shared with home
     GuestRealtime realtime;
-    bool in_place = false;  // it may get a gate
+    bool in_place = false;  // enables the fast path
   };
 
   Guest(Places places, Hooks hooks);
@@ -67,21 +70,21 @@ class Guest final : private FileHolder, private Sharer {
   Guest& operator=(Guest&&) = delete;
 
   // ---- arrival ----
-  // Makes the body in the sandbox, where its numbers must be free. The files of
-  // the image must have been prepared; `opened`: those that are open in it.
-  // `shift`: how far home's clocks are ahead of this node's, as measured at the
-  // ask: never more than they really are.
+  // Creates the Body in the sandbox, where its pid and tids must be free. The
+  // image's files must have been prepared; `opened` holds its open files.
+  // `shift` is a lower bound, measured at ASK, on how far home's clocks are
+  // ahead of this node's.
   Status Build(const CapturedProcess& incoming, const ClockOffsets& shift,
                std::vector<FileTable::Opened> opened,
                const Staged& staged = {});
-  // Before that, where memory comes ahead: it can be written into pid() then.
+  // For pre-copy, call before Build(). Pages can then be written to pid().
   Status MakeStagingArea(const migration::Ahead& ahead, const ClockOffsets& shift);
   Status Finish();
-  // From here on it may compute. This is after GO and cannot fail.
+  // Lets the program run. Called after GO; cannot fail.
   void Start();
 
-  // ---- birth ----
-  // A process that one of its threads has made here, for a guest of its own.
+  // ---- fork ----
+  // A child process created on this node, to be handed to a new Guest.
   struct Child {
     Body body;
     ProcessImage followed;
@@ -89,29 +92,31 @@ class Guest final : private FileHolder, private Sharer {
     std::shared_ptr<CallListener> calls;
     bool owner_first = false;
     AwayFiles::Inherited files;
-    // Its parent waits until it executes a program or ends.
+    // For vfork: wakes the parent when the child execs or exits.
     std::function<void()> over;
   };
-  // Home has made it, and numbered it. kRetry: home is asked to end it, and the
-  // call is made again there. Other errors: nobody waits for it any more.
+  // Creates the child that home has forked and assigned a pid. On kRetry, home
+  // is asked to undo its fork, and the syscall is repeated at home. Other
+  // errors mean that the parent is gone.
   Result<Child> MakeChild(const wire::Born& born);
-  // Instead of Build, Finish and Start.
+  // Starts a forked child. Replaces Build, Finish and Start.
   void Begin(Child child);
 
   // ---- departure ----
-  // Asks a thread to stop for a moment: `tracked` comes then, unless this is
-  // called again, also with null. That stop may never come.
+  // Starts dirty page tracking: requests a brief stop of one thread and calls
+  // `tracked` in it. That stop may never come. Another call, also with null,
+  // replaces the callback.
   void Track(std::function<void(Result<DirtyPageTracker>)> tracked);
   [[nodiscard]] bool IsWorthRounds() const {
     return !shared_areas_.Any() && migration::IsWorthRounds(body_->pid());
   }
-  // Stops it: `frozen` comes when nothing of it computes any more, then, after
-  // Settle, `settled` when none of its calls is at home.
+  // Stops the process. `frozen` is called when no thread runs user code. After
+  // Settle(), `settled` is called when no forwarded syscall is outstanding.
   void Freeze();
   void Settle();
   Result<CapturedProcess> Capture();
   void Resume();
-  // Kills everything. To be called before destruction where it was built.
+  // Kills the process and releases its resources.
   void Destroy();
 
   // ---- from home ----
@@ -122,33 +127,34 @@ class Guest final : private FileHolder, private Sharer {
   Status OnSignal(const wire::SignalOffer& offer);
   void OnStop();
   void OnContinue();
-  // This node's owner needs its CPUs: it stands still until they are free.
+  // Pauses the guest while the node's owner needs the CPUs, or resumes it.
   void StandBack(bool still);
 
-  // The channel takes more again.
+  // The channel can accept frames again.
   void OnRoom();
 
   // ---- guest_mappings.cc ----
   // Stops the process and has it brought home, from where it may come back.
   void Recall(const std::string& reason);
-  // If this node's copy of a file that it has mapped is out of date.
+  // Recalls the process if the local copy of a mapped file is out of date.
   void RecallIfStale();
   void ReleaseUnmappedData() override;
 
-  // Looks for stops and ends of its threads; called after each SIGCHLD.
+  // Handles pending ptrace stops and thread exits. Call after each SIGCHLD.
   void PollStops();
 
-  // Through which all of it can be looked at.
+  // Returns a live thread, through which the address space can be accessed.
   [[nodiscard]] HostPid pid() const override { return body_->living(); }
   [[nodiscard]] bool Running() const { return life_.Lives(); }
-  // What is to stop lacks nothing but a CPU to do it on.
+  // Returns whether the threads that have yet to stop are only waiting for a
+  // CPU.
   [[nodiscard]] bool WaitsForCpu() const;
-  // Where a frozen one is, for the message about a freeze that fails.
+  // Describes the thread that blocks a freeze, for the error message.
   [[nodiscard]] std::string WhereItIs() const;
   [[nodiscard]] wire::Usage Usage() const;
-  // The same without its memory, which takes time to look at.
+  // Like Usage(), without the memory size, which is slow to read.
   [[nodiscard]] wire::Usage Counted() const;
-  // CPU times alone, of each thread too.
+  // Returns CPU times only, including those per thread.
   [[nodiscard]] wire::Usage CpuUsage() const;
 
  private:
@@ -253,7 +259,8 @@ class Guest final : private FileHolder, private Sharer {
   void AwaitLeaderEnd();
 
   void CheckFrozen();
-  // A thread waits for a child that has its memory: it cannot leave before.
+  // Returns whether a thread is waiting for a vfork child, which blocks
+  // migration.
   [[nodiscard]] bool InVfork() const;
   void Tell(HomePid tid, const Change& change);
   static Result<Registers> RunToStop(GuestTask& task);
@@ -271,7 +278,7 @@ class Guest final : private FileHolder, private Sharer {
   ProcessImage followed_;
   SignalState signal_state_;
 
-  // Made by MakeParts, when there is a body.
+  // Created by MakeParts() once the Body exists.
   std::shared_ptr<CallListener> calls_;
   std::deque<Notification> waiting_calls_;  // for room in the channel
   std::optional<OwnFiles> own_files_;
@@ -281,13 +288,13 @@ class Guest final : private FileHolder, private Sharer {
   std::optional<std::string> recalled_for_;
   Tasks tasks_;
   std::uint64_t life_requests_ = 0;
-  AwayCalls::Counts counts_of_ended_;  // threads
+  AwayCalls::Counts counts_of_ended_;  // of exited threads
   Timer leader_timer_;
 
   LifeMachine life_;
   Later later_;
-  std::uint32_t holds_of_all_ = 0;  // GuestThread::Hold: new threads get them
-  // This node has failed to make such a one.
+  std::uint32_t holds_of_all_ = 0;  // GuestThread::Hold; for new threads too
+  // Kinds of clone that have failed on this node and now force a return home.
   std::set<supervisor::NewTask> made_at_home_;
   std::function<void()> over_for_parent_;
   std::function<void(Result<DirtyPageTracker>)> tracked_;

@@ -1,6 +1,6 @@
-// Calls that the kernel here makes with other arguments than the program has
-// given: it has another number for the thread, another clock, or knows less of
-// rseq. The program finds its registers and its memory as they were.
+// Guest: syscalls that the local kernel executes with rewritten arguments,
+// because it has other tids or clocks, or an older rseq. The program sees its
+// registers and memory unchanged.
 #include <sys/syscall.h>
 
 #include <algorithm>
@@ -22,8 +22,8 @@ supervisor::Decision Guest::DecideHere(const Registers& registers) const {
                : supervisor::Decide(number, registers.args(), followed_.pid);
 }
 
-// In its seccomp stop. Afterwards it is as if it had been asked to stop while
-// it made the call.
+// Called in the seccomp stop. Afterwards the thread is handled as if it had
+// been interrupted during the syscall.
 void Guest::OnAdaptedCall(GuestTask& task, const Registers& registers) {
   const auto number = static_cast<int>(registers.call_number());
   const auto args = Adapt(registers);
@@ -38,7 +38,7 @@ void Guest::OnAdaptedCall(GuestTask& task, const Registers& registers) {
   (void)tracee.SetRegisters(adapted);
   auto after = RunToStop(task);
   if (!after) {
-    return;  // it is dying
+    return;  // the thread is dying
   }
   after->SetArgs(registers.args());
   if (!IsRestart(after->result())) {
@@ -48,18 +48,19 @@ void Guest::OnAdaptedCall(GuestTask& task, const Registers& registers) {
   OnInterrupted(task);
 }
 
-// Nothing where the program has taken our page.
+// Returns nullopt if the program has removed the scratch page.
 std::optional<CallArgs> Guest::Adapt(const Registers& registers) const {
   CallArgs args = registers.args();
   if (registers.call_number() == SYS_rseq && IsTakenAway("rseq_lengths")) {
-    args[1] = 0;  // refused as a length is that a kernel does not know
+    args[1] = 0;  // rejected like an unsupported length
   }
-  // What cannot be read here the kernel refuses.
+  // The kernel will reject a timeout that cannot be read here.
   const auto until = registers.call_number() == SYS_futex
                          ? ReadTimeLimit(body_->living(), RemoteAddr{args[3]})
                          : std::nullopt;
   if (until) {
-    // The kernel has read it before the stop, and goes on by what it remembers.
+    // The kernel copies the deadline before the next stop, so the scratch page
+    // can be reused afterwards.
     const Nanos limit = std::max(Nanos(0), *until - shift_.monotonic);
     if (!WriteObject(body_->living(), body_->own_space(), TimespecOf(limit))) {
       return std::nullopt;
@@ -81,7 +82,7 @@ std::int64_t Guest::AdaptResult(GuestTask& task, const Registers& before,
   const auto size = static_cast<std::uint32_t>(args[1]);
   const bool ends = (args[2] & kRseqFlagUnregister) != 0;
   if (result == -EINVAL && size > kRseqFirstSize) {
-    constexpr std::uint64_t kSlicesOn = 2;  // a wish, from Linux 7 on
+    constexpr std::uint64_t kSlicesOn = 2;  // only a hint; since Linux 7
     args[1] = kRseqFirstSize;
     args[2] &= ~kSlicesOn;
     result =

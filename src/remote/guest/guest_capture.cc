@@ -1,4 +1,4 @@
-// What leaves of a guest when it is moved.
+// Guest: captures the process's state for a migration.
 #include <sys/syscall.h>
 
 #include "process/time/cpu_time.h"
@@ -7,8 +7,8 @@
 
 namespace ssi {
 
-// From the stop before a call to one in the signal path right behind it. A call
-// that would wait is interrupted.
+// Runs a thread from its seccomp stop to a stop in the signal path right after
+// the syscall. A syscall that would block is interrupted.
 Result<Registers> Guest::RunToStop(GuestTask& task) {
   const Tracee& tracee = task.thread.tracee();
   SSI_TRY(tracee.Interrupt());
@@ -28,8 +28,8 @@ Result<Registers> Guest::RunToStop(GuestTask& task) {
   return tracee.GetRegisters();
 }
 
-// From the stop at a call that comes home into the signal path, with the call
-// about to be made.
+// Moves a thread from its seccomp stop into the signal path without executing
+// the syscall, and rewinds it to the syscall instruction.
 Status Guest::LeaveSeccompStop(GuestTask& task) {
   const Tracee& tracee = task.thread.tracee();
   SSI_ASSIGN(auto registers, tracee.GetRegisters());
@@ -63,8 +63,8 @@ Result<CapturedProcess> Guest::Capture() {
   return captured;
 }
 
-// A wait that goes on by restart_syscall can be stopped on the way into that
-// call, too; elsewhere it must begin where the wait was interrupted.
+// A thread can also be stopped while entering restart_syscall. On the next node
+// it must resume as if the original wait had just been interrupted.
 std::optional<PendingCall> Guest::PendingOf(GuestTask& task,
                                             Registers& registers) {
   Registers waits = registers;
@@ -82,13 +82,13 @@ std::optional<PendingCall> Guest::PendingOf(GuestTask& task,
   return pending;
 }
 
-// What only this side knows of the threads: calls with time left, and signals
-// that have been accepted and not delivered. They stay here, too.
+// Adds the thread state that only the supervisor has: interrupted syscalls with
+// their remaining time, and undelivered signals. The local copies are kept.
 void Guest::TakePending(CapturedProcess& captured) {
   for (auto& thread : captured.image.threads) {
     auto* task = FindTask(thread.tid);
     if (task == nullptr) {
-      continue;  // it has exited
+      continue;  // the thread has exited
     }
     thread.undelivered = task->away_signals.Undelivered();
     thread.cpu_elsewhere = task->calls.UsedByThread();
@@ -104,8 +104,8 @@ void Guest::TakePending(CapturedProcess& captured) {
     }
     if (thread.registers.InCall() &&
         thread.registers.result() == kRestartBlock && !thread.pending) {
-      // The one wait that the kernel makes here unseen: FUTEX_WAIT_BITSET until
-      // a point in time, which is the same one wherever the call is made again.
+      // The only wait that bypasses the supervisor is FUTEX_WAIT_BITSET. Its
+      // deadline is absolute, so it can simply restart on any node.
       thread.registers.SetInterrupted(SYS_futex, kRestartNoHand);
     }
   }

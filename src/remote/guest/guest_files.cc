@@ -1,4 +1,4 @@
-// What a guest does for its files (files/away/ties.h), and its filter for them.
+// Guest: the FileHolder interface, and the seccomp filters for local fds.
 #include <linux/seccomp.h>
 #include <sys/resource.h>
 #include <sys/syscall.h>
@@ -66,8 +66,7 @@ bool Guest::IsStill() const {
   });
 }
 
-// Those that are not in a stop are on their way into one, and make the filter
-// stricter there.
+// If no thread is stopped, one is about to be and tightens the filter then.
 void Guest::ReleaseThreads() {
   auto stopped = std::ranges::find_if(tasks_, [](const auto& entry) {
     return entry.second->thread.Stopped() && !entry.second->in_seccomp_stop;
@@ -80,7 +79,7 @@ void Guest::ReleaseThreads() {
   Drop(GuestThread::kHoldFiles);
 }
 
-// Makes the filter stricter, before the thread goes on from its stop.
+// Tightens the filter before the stopped thread resumes.
 Status Guest::StopFileCalls(GuestTask& task) {
   const auto numbers = files_.table().TakeStopped();
   if (numbers.empty()) {
@@ -107,7 +106,7 @@ Status Guest::StopFileCalls(GuestTask& task) {
                            "its filter cannot be made stricter ({})", *made);
 }
 
-// In a stop of the thread.
+// The thread must be stopped.
 void Guest::CloseLeftFiles(const GuestTask& task) {
   for (int number : files_.table().TakeToClose()) {
     (void)body_->Inject(task.thread.tracee(), SYS_close,
@@ -115,7 +114,7 @@ void Guest::CloseLeftFiles(const GuestTask& task) {
   }
 }
 
-// The kernel was to make this one by itself, before StopFileCalls.
+// Handles a syscall that the filter allowed until StopFileCalls().
 void Guest::OnFileCall(GuestTask& task, const Registers& registers) {
   NoteStop(task);
   task.away_signals.OnCallTaken();

@@ -1,5 +1,4 @@
-// What a guest makes while it is here, and how its threads end: threads, other
-// programs.
+// Guest: lifecycle calls (clone, fork, exec, exit).
 #include <linux/sched.h>
 #include <signal.h>
 #include <sys/syscall.h>
@@ -25,8 +24,8 @@ namespace ssi {
 
 namespace {
 
-// clone3's own, or what the arguments of the others mean (clone(2), "C
-// library/kernel differences").
+// Returns the arguments of clone3, or their equivalent for clone, fork and
+// vfork (clone(2), "C library/kernel differences").
 std::optional<clone_args> ArgsOf(HostPid thread, const Registers& registers) {
   CallArgs given = registers.args();
   if (registers.call_number() == SYS_fork ||
@@ -57,7 +56,7 @@ std::optional<clone_args> ArgsOf(HostPid thread, const Registers& registers) {
   args.child_tid = given[3];
   args.tls = given[4];
   if (given[1] != 0) {
-    constexpr std::uint64_t kPart = 16;  // only where it ends is known
+    constexpr std::uint64_t kPart = 16;  // only the stack top is known
     args.stack = given[1] - kPart;
     args.stack_size = kPart;
   }
@@ -75,7 +74,7 @@ supervisor::NewTask KindOf(const std::optional<clone_args>& args) {
   return signal_fits ? kind : NewTask::kAtHome;
 }
 
-// What a child begins with, of what is known of its parent.
+// Derives a child's initial tracked state from its parent's.
 ProcessImage ImageOfChild(const ProcessImage& parent,
                           const SignalActions& actions, HomePid pid,
                           std::uint64_t mask, std::uint64_t flags) {
@@ -96,7 +95,7 @@ ProcessImage ImageOfChild(const ProcessImage& parent,
 
 }  // namespace
 
-// ---- a call that makes or ends a thread -------------------------------------
+// ---- lifecycle calls --------------------------------------------------------
 
 void Guest::OnLifeCall(GuestTask& task, const Registers& registers) {
   std::uint64_t code = registers.args()[0];
@@ -130,7 +129,7 @@ void Guest::OnLifeCall(GuestTask& task, const Registers& registers) {
   EndWith(exit);
 }
 
-// What home makes for it is to have all its descriptors.
+// Replays deferred opens first, so that the fork or exec at home has all fds.
 bool Guest::WaitsForDeferred(GuestTask& task, const Registers& registers) {
   const bool waits = files_.deferred().Any() || files_.deferred().IsTelling();
   if (waits) {
@@ -159,7 +158,7 @@ void Guest::BeginNewTask(GuestTask& task, const Registers& registers) {
                               ? std::nullopt
                               : AwayFiles::InTheWayOf(args->flags);
   if (in_the_way && !files_.table().MayChange(*in_the_way)) {
-    // Out of the call, which it makes again then.
+    // Back out of the syscall; the thread will reissue it.
     auto status = LeaveSeccompStop(task);
     if (status) {
       status = StopFileCalls(task);
@@ -205,8 +204,8 @@ void Guest::BeginNewTask(GuestTask& task, const Registers& registers) {
   task.life->number = registers.call_number();
 }
 
-// Home makes the call. Its signals are there then: one that is on its way here
-// comes before it.
+// Home executes the exec and has all signals afterwards, so signals in flight
+// here must be delivered first.
 void Guest::BeginExecution(GuestTask& task, const Registers& registers) {
   const bool signalled = std::ranges::any_of(tasks_, [](const auto& entry) {
     return !entry.second->away_signals.Undelivered().empty();
@@ -246,7 +245,7 @@ Status Guest::OnLifeReply(const wire::LifeReply& reply) {
         return life && life->request == reply.id();
       });
   if (found == tasks_.end() || life_.IsOver()) {
-    return {};  // it has ended meanwhile
+    return {};  // the thread has exited
   }
   GuestTask& task = *found->second;
   LifeCall life = *std::exchange(task.life, std::nullopt);
@@ -265,8 +264,8 @@ Status Guest::OnLifeReply(const wire::LifeReply& reply) {
   return {};
 }
 
-// In its seccomp stop. With kRestartNoIntr it is made again: a stop that pends
-// ends a clone before it begins (copy_process, kernel/fork.c).
+// Completes the syscall in its seccomp stop. kRestartNoIntr restarts it: a
+// pending stop aborts a clone before it starts (copy_process, kernel/fork.c).
 void Guest::EndLifeCall(GuestTask& task, std::uint64_t number,
                         std::int64_t result) {
   if (auto registers = task.thread.tracee().GetRegisters()) {
@@ -280,19 +279,19 @@ void Guest::EndLifeCall(GuestTask& task, std::uint64_t number,
   task.thread.LeaveStop();
 }
 
-// ---- a new one --------------------------------------------------------------
+// ---- new threads ------------------------------------------------------------
 
-// In the seccomp stop of `task`, whose call becomes one with the number
-// that home has given. All signals are blocked meanwhile: one that pends would
-// end the call in the middle.
+// In the seccomp stop of `task`, executes its clone with the tid that home has
+// assigned. All signals are blocked meanwhile, since a pending one would abort
+// the syscall.
 void Guest::MakeThread(GuestTask& task, HomePid tid) {
   const Tracee& tracee = task.thread.tracee();
   auto before = tracee.GetRegisters();
   auto mask = tracee.GetSignalMask();
   if (!before || !mask) {
-    return;  // it is dying
+    return;  // the thread is dying
   }
-  // 0 is refused as a number is that this node does not give.
+  // For tests: the kernel rejects tid 0 just like a tid above pid_max.
   auto made =
       body_->CloneThread(tracee, *before, ArgsOf(task.here(), *before),
                          !IsPlain() && IsPlayedBeyond(tid) ? HomePid{0} : tid);
@@ -302,8 +301,8 @@ void Guest::MakeThread(GuestTask& task, HomePid tid) {
       Fatal(made.error().message);
       return;
     }
-    // What failed here is undone there, before the program hears of it. Where
-    // this node does not give such a number, the call is made again, at home.
+    // Undo the clone at home before the program sees the failure. If the tid is
+    // above this node's pid_max, repeat the syscall at home.
     int error = made.error().sys_errno > 0 ? made.error().sys_errno : EAGAIN;
     std::int64_t result = -error;
     if (error == EINVAL && Raw(tid) >= PidMax()) {
@@ -333,7 +332,7 @@ void Guest::MakeThread(GuestTask& task, HomePid tid) {
   task.thread.LeaveStop();
 }
 
-// ---- a child ----------------------------------------------------------------
+// ---- new processes ----------------------------------------------------------
 
 Result<Guest::Child> Guest::MakeChild(const wire::Born& born) {
   auto found = std::ranges::find_if(tasks_, [&born](const auto& entry) {
@@ -388,7 +387,7 @@ Result<Guest::Child> Guest::MakeChild(const wire::Born& born) {
   return child;
 }
 
-// The thread stands still until that is called.
+// Emulates vfork: holds the thread until the returned function is called.
 std::function<void()> Guest::AwaitChild(GuestTask& task) {
   task.thread.AddHold(GuestThread::kHoldVfork);
   task.vfork = std::make_shared<HostPid>(task.here());
@@ -403,8 +402,8 @@ std::function<void()> Guest::AwaitChild(GuestTask& task) {
   };
 }
 
-// This node has made none: the call is made again, at home, once the one that
-// is there has gone.
+// The fork failed on this node. Has home remove its child, then repeats the
+// syscall at home.
 void Guest::UndoChild(GuestTask& task, const LifeCall& life, HomePid pid,
                       const Error& error) {
   spdlog::info("process {}: no child can be made here: {}", Raw(followed_.pid),
@@ -423,7 +422,7 @@ void Guest::Begin(Child child) {
   followed_ = std::move(child.followed);
   followed_.peak_rss = 0;
   PinMappedFiles();
-  (void)shared_areas_.Join(followed_, *this);  // its parent has the seats
+  (void)shared_areas_.Join(followed_, *this);  // the objects already exist
   calls_ = std::move(child.calls);
   over_for_parent_ = std::move(child.over);
   body_.emplace(std::move(child.body));
@@ -440,10 +439,11 @@ void Guest::Begin(Child child) {
   Drop(GuestThread::kHoldMove);
 }
 
-// ---- the end of one ---------------------------------------------------------
+// ---- thread exit ------------------------------------------------------------
 
-// In its seccomp stop, with home's half done: the call is made now, held or
-// not. The kernel here clears its tid, wakes who joins it, and so on.
+// Called in the seccomp stop, after the stand-in's thread has exited. Lets the
+// exit proceed despite any holds; the local kernel clears the tid and wakes
+// joiners.
 void Guest::EndTask(GuestTask& task) {
   if (IsPlain()) {
     RenumberRobustLocks(task.here(), task.tid);
@@ -454,7 +454,8 @@ void Guest::EndTask(GuestTask& task) {
   }
 }
 
-// The end of the first thread is not told by waiting while there are others.
+// Polls, because wait(2) does not report the leader's exit while other threads
+// exist.
 void Guest::AwaitLeaderEnd() {
   constexpr Nanos kLook = std::chrono::milliseconds(1);
   leader_timer_.Start(kLook, [this] {
@@ -482,7 +483,7 @@ void Guest::OnTaskEnded(HostPid here) {
   body_->Forget(found->second->tid);
   calls_->Leave(here);
   tasks_.erase(found);
-  // What was for the process is another thread's now.
+  // Pass process-directed signals on to another thread.
   for (const auto& signal : undelivered) {
     if (!signal.of_thread && !tasks_.empty()) {
       tasks_.begin()->second->away_signals.TakeOver(signal.info);

@@ -32,9 +32,9 @@ void Guest::OnMapped(std::uint64_t address, const MappedFile& file) {
   }
 }
 
-// munmap is not trapped. The maps are read twice, because one reading can miss
-// an area that another thread's mremap is moving; a further mremap waits for
-// this loop.
+// munmap is not trapped. The maps are read twice, because one pass can miss a
+// mapping that another thread's mremap is moving; a further mremap waits for
+// the event loop.
 std::set<std::uint32_t> Guest::UnmappedFiles() const {
   std::set<std::uint32_t> unmapped;
   for (const MappedFile& file : followed_.files) {
@@ -89,7 +89,7 @@ void Guest::RecallIfStale() {
   }
 }
 
-// One that is leaving anyway is recalled by Resume if it stays after all.
+// A process that is already migrating is recalled by Resume() if that fails.
 void Guest::Recall(const std::string& reason) {
   if (std::exchange(recalled_for_, reason) || life_.IsLeaving()) {
     return;

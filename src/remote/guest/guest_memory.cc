@@ -1,6 +1,7 @@
-// A guest as one of those that share memory (remote/memory/remote_job_memory.h). A
-// thread that uses bytes which are at home stands still until home has executed
-// that instruction (process/tracing/remote_access.h), or until the bytes are here.
+// Guest: the Sharer interface (remote/memory/remote_job_memory.h). A thread
+// that accesses shared memory owned by home is stopped until home has executed
+// the instruction (process/tracing/remote_access.h), or until the memory has
+// migrated here.
 #include <linux/futex.h>
 #include <signal.h>
 #include <sys/syscall.h>
@@ -25,7 +26,7 @@ std::uint64_t RobustHeadOf(HostPid thread) {
                                                                         : 0;
 }
 
-// When its owner ends, the kernel has to reach the lock.
+// The kernel must be able to access a robust lock when its holder dies.
 bool TakesRobustLock(HostPid thread, const RemoteAccess& remote_access) {
   constexpr std::uint8_t kLockPrefix = 0xf0;
   if (remote_access.code[0] != kLockPrefix) {
@@ -48,8 +49,9 @@ bool SweepsMemory(GuestTask& task, std::uint64_t address) {
   return true;
 }
 
-// The kernel would go on with it by restart_syscall, unseen, on an empty file.
-// One with a time from now is woken for nothing, as futex(2) allows.
+// Otherwise the kernel would resume the wait through restart_syscall, unseen,
+// on an empty file. A wait with a relative timeout gets a spurious wakeup,
+// which futex(2) allows.
 void EndFutexWait(const Tracee& tracee, const SharedAreas& areas) {
   auto registers = tracee.GetRegisters();
   if (!registers || !areas.Had(registers->args()[0])) {
@@ -74,7 +76,7 @@ void EndFutexWait(const Tracee& tracee, const SharedAreas& areas) {
 
 }  // namespace
 
-// ---- while bytes move -------------------------------------------------------
+// ---- ownership transfer -----------------------------------------------------
 
 void Guest::HoldForMemory() {
   Hold(GuestThread::kHoldMemory);
@@ -127,9 +129,9 @@ std::optional<HostPid> Guest::IfItIs(HomePid pid) const {
              : std::nullopt;
 }
 
-// ---- touches ----------------------------------------------------------------
+// ---- remote accesses --------------------------------------------------------
 
-// In the stop for a SIGBUS. False where that is none of this.
+// Handles a SIGBUS stop. Returns false if the fault is not in shared memory.
 bool Guest::OnRemoteAccess(GuestTask& task) {
   using Bytes = SharedAreas::Bytes;
   const Tracee& tracee = task.thread.tracee();
@@ -151,7 +153,7 @@ bool Guest::OnRemoteAccess(GuestTask& task) {
   const std::size_t length = LengthOfRemoteAccess(std::span(remote_access.code).first(size));
   const bool is_robust = TakesRobustLock(task.here(), remote_access);
   if (life_.IsLeaving() || use.bytes == Bytes::kMoving) {
-    task.thread.GoOn();  // it is held, and makes it where it goes on
+    task.thread.GoOn();  // it is held, and retries when it resumes
   } else if (use.bytes != Bytes::kAtHome) {
     ComeHomeForSignal(task, "it has a fault in its shared memory");
   } else if (length == 0 || is_robust || SweepsMemory(task, address)) {
@@ -177,8 +179,8 @@ bool Guest::OnRemoteAccess(GuestTask& task) {
           }
           task.thread.DropHold(GuestThread::kHoldRemoteAccess);
         });
-    // A stop that was asked for to judge an offer does not come any more, and
-    // the agent does nothing before it has the answer.
+    // Answer waiting signal offers now: the stop requested for them will not
+    // come, and the agent is blocked until it has the answer.
     task.away_signals.OnCallTaken();
     shared_areas_.remote_job().Want(*use.ownership);
   }

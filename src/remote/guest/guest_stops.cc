@@ -13,14 +13,14 @@
 #include "supervisor/filter.h"
 #include "supervisor/shared_memory.h"
 
-// What the guest's threads stop for, their calls, and the end of all.
+// Guest: dispatches seccomp notifications, ptrace stops and process death.
 
 namespace ssi {
 
 namespace {
 
-// Whether this call makes the process ignore a signal that is on its way to one
-// of its threads.
+// Returns whether `call` makes the process ignore a signal that is in flight to
+// one of its threads.
 bool ThrowsSignalsAway(const Notification& call, const SignalState& signals,
                        const auto& tasks) {
   auto signal = static_cast<int>(call.args[0]);
@@ -48,7 +48,7 @@ void Guest::OnCall(const Notification& call) {
   if (!places_.channel.Full()) {
     TakeCall(*task, taken);
   } else if (life_.IsLeaving()) {
-    task->thread.Answer(kRestartNoIntr);  // not begun
+    task->thread.Answer(kRestartNoIntr);  // not started
   } else {
     waiting_calls_.push_back(taken);  // until OnRoom
   }
@@ -59,7 +59,7 @@ void Guest::TakeCall(GuestTask& task, const Notification& call) {
   task.touched.clear();
   task.calls.OnCall(call);
   if (ThrowsSignalsAway(call, signal_state_, tasks_)) {
-    task.thread.RequestStop();  // then it is known which
+    task.thread.RequestStop();  // to find out which were discarded
   }
   task.away_signals.OnCallTaken();
 }
@@ -94,8 +94,7 @@ void Guest::PollStops() {
       }
     }
   }
-  // One thread's call, or a signal for it, can throw away what is on its way to
-  // another one.
+  // One thread's syscall or signal can discard a signal in flight to another.
   for (auto& [here, task] : tasks_) {
     task->away_signals.DropLost();
   }
@@ -119,7 +118,7 @@ void Guest::OnStopStatus(GuestTask& task, const Stop& stop) {
       OnSignalStop(task, stop.value);
       return;
     case Stop::Kind::kGroupStop:
-      // Somebody on this node stopped it; it stays so until they continue it.
+      // Stopped by a process on this node; it remains so until it gets SIGCONT.
       (void)task.thread.tracee().Listen();
       return;
     default:
@@ -141,7 +140,7 @@ void Guest::OnSignalStop(GuestTask& task, int signal) {
              MayRunAtHome(*body_, tracee, followed_.home_cpu, task.signals)) {
     ComeHomeForSignal(task, std::string(kLacksInstruction));
   } else if (signal == SIGBUS && OnRemoteAccess(task)) {
-    // It goes on when that is made.
+    // The thread resumes when the access is complete.
   } else if (signal == SIGBUS && MayBeInFile(*body_, tracee, task.signals)) {
     ComeHomeForSignal(task, "it reads on where a mapped file ended");
   } else {
@@ -153,7 +152,8 @@ void Guest::OnSignalStop(GuestTask& task, int signal) {
   CheckFrozen();
 }
 
-// Home has to look at what the thread has stopped for.
+// Holds the thread and requests a return home, where the cause of its stop is
+// handled.
 void Guest::ComeHomeForSignal(GuestTask& task, const std::string& reason) {
   task.thread.AddHold(GuestThread::kHoldHome);
   task.thread.LeaveStop();
@@ -165,9 +165,9 @@ void Guest::ComeHomeForSignal(GuestTask& task, const std::string& reason) {
   CheckFrozen();
 }
 
-// A stop that comes before a notification is received ends the call with
-// ERESTARTSYS (seccomp_do_user_notification, kernel/seccomp.c), of which a
-// handler makes EINTR. It was not begun: it is made again.
+// A stop that arrives before the notification is received ends the syscall with
+// ERESTARTSYS (seccomp_do_user_notification, kernel/seccomp.c), which a handler
+// would turn into EINTR. The syscall never started, so force a restart.
 void Guest::NoteStop(GuestTask& task) {
   const Tracee& tracee = task.thread.tracee();
   bool answered = task.thread.OnStopped();
@@ -182,7 +182,7 @@ void Guest::NoteStop(GuestTask& task) {
                   supervisor::FindHomeClockCall(number, registers->args()) ||
                   (supervisor::IsOnMemory(number) &&
                    shared_areas_.Had(registers->args()[0]));
-  // What the kernel here waits for by itself can end so too.
+  // A local blocking syscall can return ERESTARTSYS legitimately.
   if (notified) {
     registers->SetInterrupted(registers->call_number(), kRestartNoIntr);
     (void)tracee.SetRegisters(*registers);
@@ -190,10 +190,9 @@ void Guest::NoteStop(GuestTask& task) {
 }
 
 void Guest::OnInterrupted(GuestTask& task) {
-  // A fault was on its way to it. Held back, it would come in the middle of an
-  // injected call, blocked or not: where SIGTRAP is to be delivered, the kernel
-  // takes whichever fault was queued first (dequeue_synchronous_signal,
-  // kernel/signal.c).
+  // Deliver a pending fault first. Otherwise it would arrive during an injected
+  // syscall, even if blocked: when SIGTRAP is due, the kernel dequeues the
+  // oldest fault (dequeue_synchronous_signal, kernel/signal.c).
   auto queues = ReadSignalQueues(task.here());
   const Tracee& tracee = task.thread.tracee();
   if (queues && queues->AnyFault()) {
@@ -231,7 +230,7 @@ void Guest::OnSeccompStop(GuestTask& task) {
   auto reason = tracee.GetEventMessage();
   auto registers = tracee.GetRegisters();
   if (!reason || !registers) {
-    return;  // it is dying
+    return;  // the thread is dying
   }
   if (*reason == static_cast<std::uint64_t>(supervisor::TraceReason::kFile)) {
     OnFileCall(task, *registers);
@@ -239,8 +238,8 @@ void Guest::OnSeccompStop(GuestTask& task) {
   }
   NoteStop(task);
   task.thread.StopsBeforeCall();
-  // A stop that was asked for to judge an offer does not come any more, and
-  // home does nothing for the thread before it has the answer.
+  // Answer waiting signal offers now: the stop requested for them will not
+  // come, and home does nothing for this thread until it has the answer.
   task.away_signals.OnCallTaken();
   using supervisor::TraceReason;
   switch (static_cast<TraceReason>(*reason)) {
@@ -278,7 +277,7 @@ void Guest::OnComeHomeCall(GuestTask& task, const Registers& registers,
                      supervisor::UnknownOption(decision, registers.args())));
 }
 
-// In the seccomp stop of a call that is for home alone.
+// Called in the seccomp stop of a syscall that requires a return home.
 void Guest::ComeHome(GuestTask& task, int number, std::string_view reason) {
   task.in_seccomp_stop = true;
   task.thread.AddHold(GuestThread::kHoldHome);
@@ -300,7 +299,7 @@ void Guest::EndWith(wire::Exit exit) {
     }
   }
   if (!exit.killed() && over_for_parent_) {
-    std::exchange(over_for_parent_, nullptr)();  // it stands still for good
+    std::exchange(over_for_parent_, nullptr)();  // the child never runs again
   }
   hooks_.exited(exit);
 }

@@ -1,3 +1,6 @@
+// Per-thread state of a guest: bundles the thread's run state with its syscall
+// dispatcher, forwarder, sleeper and signal delivery. Guest creates one for
+// each thread.
 #ifndef SSI_REMOTE_GUEST_GUEST_TASK_H_
 #define SSI_REMOTE_GUEST_GUEST_TASK_H_
 
@@ -18,8 +21,8 @@
 
 namespace ssi {
 
-// A call that makes or ends a thread: first home does its half, then it is made
-// here. Or one that executes a program: home makes it.
+// A lifecycle call in progress. A clone or thread exit is executed first at
+// home and then here; an exec only at home.
 struct LifeCall {
   enum class Kind : std::uint8_t {
     kNewThread,
@@ -29,15 +32,13 @@ struct LifeCall {
     kExecute
   };
   Kind kind{};
-  std::uint64_t request = 0;  // what home answers
-  std::int64_t result = 0;    // kUndo: of the call, which has failed here
-  std::uint64_t number = 0;   // of the call
+  std::uint64_t request = 0;  // id of the request to home
+  std::int64_t result = 0;    // kUndo: result of the failed local syscall
+  std::uint64_t number = 0;   // syscall number
 };
 
-// One thread of a guest, and everything that answers for it.
-//
-// Owner:   the guest.
-// Threads: the tracer's.
+// Owner:   Guest.
+// Threads: tracer thread only.
 struct GuestTask {
   struct Parts {
     HostPid process{};
@@ -57,7 +58,8 @@ struct GuestTask {
   explicit GuestTask(Parts parts);
 
   [[nodiscard]] HostPid here() const { return thread.tracee().pid(); }
-  // None of its calls is at home, and none is to be made by both.
+  // Returns whether the thread is stopped, with no forwarded syscall or
+  // lifecycle call outstanding.
   [[nodiscard]] bool Settled() const {
     return thread.Stopped() && !forwarder.Outstanding() && !life;
   }
@@ -72,9 +74,8 @@ struct GuestTask {
   AwayCalls calls;
   bool in_seccomp_stop = false;
   std::optional<LifeCall> life;
-  std::shared_ptr<HostPid> vfork;  // while a child has its memory
-  // The addresses of shared memory at home that it has touched since its last
-  // system call.
+  std::shared_ptr<HostPid> vfork;  // set while waiting for a vfork child
+  // Addresses of the thread's remote accesses since its last syscall.
   std::set<std::uint64_t> touched;
 };
 

@@ -1,4 +1,4 @@
-// The threads of a guest, and what each of them is served with.
+// Guest: creates and looks up the per-thread GuestTask objects.
 #include <algorithm>
 #include <span>
 #include <utility>
@@ -65,7 +65,8 @@ AwaySignals::Hooks Guest::SignalHooks(HomePid tid, HostPid here) {
     FindTask(here)->calls.InterruptLocal();
   };
   hooks.before_handler = [this, here] {
-    // A fault in the clock itself: while its handler runs, nothing moves.
+    // Fails for a fault in the vdso itself. The process then cannot migrate
+    // while the handler runs.
     (void)body_->vdso().Leave(Tracee(here));
   };
   return hooks;

@@ -14,11 +14,10 @@ namespace ssi {
 
 namespace {
 
-// In the half of a descriptor's argument that the kernel does not look at.
+// A tag in the upper half of an fd argument, which the kernel ignores.
 constexpr std::uint64_t kMark = std::uint64_t{1} << 32;
 
-// Death is a normal outcome and reported elsewhere; anything else is worth a
-// line.
+// Logs errors other than the thread's death, which is reported elsewhere.
 void Expect(const Status& status, const char* what) {
   if (!status && status.error().code != ErrorCode::kGone) {
     spdlog::error("guest: {}: {}", what, status.error().message);
@@ -52,7 +51,7 @@ void GuestThread::AddHold(Hold hold) {
 void GuestThread::DropHold(Hold hold) {
   std::uint32_t before = holds_;
   holds_ &= ~static_cast<std::uint32_t>(hold);
-  // In the stop before a call it waits for home's half of that.
+  // A thread in a seccomp stop is still waiting for home's reply.
   if (before != 0 && holds_ == 0 && place_ == Place::kStopped &&
       !before_call_) {
     GoOn();
@@ -83,7 +82,7 @@ bool GuestThread::OnStopped() {
 void GuestThread::NotifyInstead() {
   auto registers = tracee_.GetRegisters();
   if (!registers) {
-    return;  // it is dying
+    return;  // the thread is dying
   }
   CallArgs args = registers->args();
   args[0] |= kMark;
@@ -93,14 +92,15 @@ void GuestThread::NotifyInstead() {
   marked_ = true;
 }
 
-// Not before the answer: a call whose wait is torn is not begun.
+// Called only when answering: an earlier interrupt could tear the wait, and the
+// syscall would never start.
 void GuestThread::StopIfMarked() {
   if (marked_) {
     RequestStop();
   }
 }
 
-// The program has to find its registers as they were.
+// The program must see its registers unchanged.
 void GuestThread::TakeMarkOff() {
   auto registers = std::exchange(marked_, false)
                        ? tracee_.GetRegisters()
@@ -119,8 +119,9 @@ GuestThread::Interrupted GuestThread::InterruptedIn(std::uint64_t number,
   return {code == kRestartBlock ? SYS_restart_syscall : number, args, {}, code};
 }
 
-// Whether the thread is in the call still, or again without having waited: then
-// it has the code with which that was interrupted.
+// Returns whether the thread is still in the interrupted syscall, or is
+// reissuing it and has not blocked yet. If so, restores the original restart
+// code.
 bool GuestThread::StaysInterrupted() {
   auto registers = tracee_.GetRegisters();
   if (!registers || registers->args() != interrupted_->args) {
@@ -154,12 +155,12 @@ bool GuestThread::StaysTorn(const Stop& stop) {
   return true;
 }
 
-// As if the notification had been answered so: it is still in that call, by
-// which a move knows a transfer that was cut short.
+// Sets the result as if the notification had been answered. The thread stays in
+// the syscall, so that a migration can recognize a partial transfer.
 void GuestThread::PutResult(std::int64_t result) {
   auto registers = tracee_.GetRegisters();
   if (!registers) {
-    return;  // it is dying
+    return;  // the thread is dying
   }
   registers->SetInterrupted(static_cast<std::uint64_t>(notification_.number),
                             result);
@@ -171,9 +172,9 @@ void GuestThread::Answer(std::int64_t result) {
   if (result == kRestartNoIntr && interrupted_) {
     result = interrupted_->code;
   } else if (result == kRestartNoIntr && notification_.number == SYS_pause) {
-    // One that was not begun at home, because of a move, would always have
-    // waited: a handler that runs now ends it, else the program waits for the
-    // next signal.
+    // A migration kept this pause(2) from starting at home, but it would have
+    // blocked. A handler that runs now must end it, or the program would wait
+    // for another signal.
     result = kRestartNoHand;
   }
   interrupted_.reset();
@@ -192,8 +193,8 @@ void GuestThread::Answer(std::int64_t result) {
   } else if (!torn_stop_) {
     later_ = result;
   } else {
-    // Through one more stop, which comes before any signal is delivered
-    // (get_signal, kernel/signal.c).
+    // Force one more stop, which precedes any signal delivery (get_signal,
+    // kernel/signal.c).
     int signal =
         torn_stop_->kind == Stop::Kind::kSignal ? torn_stop_->value : 0;
     torn_stop_.reset();
@@ -241,7 +242,7 @@ void GuestThread::LeaveStop(int signal) {
     interrupted_->after = registers->ip();
   }
   if (holds_ != 0) {
-    RequestStop();  // pends over the stop, and takes effect right after it
+    RequestStop();  // takes effect right after this stop
   }
   Expect(tracee_.Continue(signal), "continue");
 }

@@ -1,3 +1,7 @@
+// Run state of one guest thread: running, blocked in a seccomp user
+// notification, or in a ptrace stop. Answers notifications, requests stops with
+// PTRACE_INTERRUPT, and tracks the holds that keep the thread stopped. Used by
+// Guest, AwayCalls and TracedGuest.
 #ifndef SSI_REMOTE_GUEST_GUEST_THREAD_H_
 #define SSI_REMOTE_GUEST_GUEST_THREAD_H_
 
@@ -11,42 +15,39 @@
 
 namespace ssi {
 
-// Where a thread of a guest is, and who holds it there.
+// An interrupt requested during a received notification takes effect right
+// after the answer, before any user code runs. With WAIT_KILLABLE_RECV the
+// kernel guarantees this. Before Linux 5.19 the interrupt aborts the wait with
+// -ERESTARTSYS (seccomp_do_user_notification, kernel/seccomp.c); such a wait is
+// called "torn". The thread is then kept in that stop until the answer is
+// available, gets it in its registers, and stops once more. In this mode a
+// syscall can be executed twice only if another process on this node signals
+// the thread directly.
 //
-// A thread runs, or waits in a notification that we have received, or is
-// stopped. An interrupt that is requested while it waits takes effect right
-// after the answer, before the program computes. With WAIT_KILLABLE_RECV the
-// kernel sees to that. Before Linux 5.19 the interrupt tears the thread out of
-// its wait into a stop, with -ERESTARTSYS for the call
-// (seccomp_do_user_notification, kernel/seccomp.c); it is held in that stop
-// until there is an answer, which is put into its registers, and stops once
-// more then. Only a signal that somebody else on this node sends it by hand can
-// then make a call be made twice.
+// WAIT_KILLABLE_RECV is relied on from Linux 6.18, and from 5.19 on kernels
+// that `ssictl check --long` has cleared.
 //
-// WAIT_KILLABLE_RECV is relied on from Linux 6.18 on, and on an older kernel
-// from 5.19 on that `ssictl check --long` has cleared.
-//
-// Owner:      the guest.
-// Threads:    the tracer's.
-// Errors:     of ptrace are swallowed where the thread is dead: its end is
-//             reported by waiting.
+// Owner:      GuestTask.
+// Threads:    tracer thread only.
+// Errors:     ptrace errors for a dead thread are ignored; wait(2) reports its
+//             exit.
 class GuestThread {
  public:
   enum class Place : std::uint8_t { kRunning, kNotified, kStopped };
-  // Reasons to keep it from running.
+  // Reasons to keep the thread stopped.
   enum Hold : std::uint32_t {
-    kHoldMove = 1,      // frozen for a move, or not started yet
+    kHoldMove = 1,      // frozen for a migration, or not started
     kHoldJobStop = 2,   // its stand-in is in a group-stop
     kHoldHome = 4,      // waits to be brought home
-    kHoldEnd = 8,       // it is over
+    kHoldEnd = 8,       // the process is exiting
     kHoldOwner = 16,    // its node's owner needs the CPUs
-    kHoldVfork = 32,    // a child has its memory until it executes or ends
-    kHoldFiles = 64,    // its open files are about to be home's
+    kHoldVfork = 32,    // waits for a vfork child to exec or exit
+    kHoldFiles = 64,    // open files are being handed back to home
     kHoldRemoteAccess = 128,   // home executes an instruction for it
-    kHoldMemory = 256,  // bytes that it shares are asked for, or on their way
+    kHoldMemory = 256,  // shared memory is requested or in transit
   };
 
-  // What a filter does with signals while a call waits.
+  // Whether only fatal signals or all signals abort a notification wait.
   enum class Wait : std::uint8_t { kKillable, kTorn };
 
   GuestThread(Tracee tracee, Notifications notifications, Wait wait)
@@ -55,72 +56,72 @@ class GuestThread {
   [[nodiscard]] const Tracee& tracee() const { return tracee_; }
   [[nodiscard]] Place place() const { return place_; }
   [[nodiscard]] bool Stopped() const { return place_ == Place::kStopped; }
-  // The call that waits, in kNotified.
+  // The pending notification. Valid in kNotified.
   [[nodiscard]] const Notification& notification() const {
     return notification_;
   }
 
-  // Asks it to stop as soon as it can.
+  // Requests a ptrace stop as soon as possible.
   void RequestStop();
-  // Before it is sent a signal: where that would tear it out of its wait, it
-  // stops first.
+  // Call before sending `signal`. Requests a stop first if the signal would
+  // abort the notification wait.
   void BeforeSignal(int signal);
-  // In kNotified: nothing can be done with the notification any more but
-  // answer it.
+  // In kNotified: returns whether the wait has been or will be aborted, so that
+  // only Answer() is still possible.
   [[nodiscard]] bool Torn() const {
     return wait_ == Wait::kTorn && (interrupt_requested_ || torn_stop_);
   }
   void AddHold(Hold hold);
-  // Takes a hold away and lets the thread go on where none is left.
+  // Removes a hold, and resumes the thread if it was the last.
   void DropHold(Hold hold);
   [[nodiscard]] bool Held() const { return holds_ != 0; }
-  // Stopped for this node's owner alone.
+  // Returns whether the thread is stopped only because of kHoldOwner.
   [[nodiscard]] bool StandsBack() const {
     return Stopped() && holds_ == kHoldOwner && !before_call_;
   }
 
   // ---- events ----
   void OnNotified(const Notification& notification);
-  // It is in a ptrace stop, whichever: one that RequestStop asked for does not
-  // come any more. True where a restart code that it has says what has become
-  // of its call; else that may just not have been received.
+  // Records a ptrace stop of any kind, which also consumes a RequestStop().
+  // Returns true if the thread's restart code is the known outcome of its
+  // syscall; otherwise the notification may just not have been received.
   bool OnStopped();
-  // That stop is one before a call, which the kernel here makes if it just goes
-  // on.
+  // Marks the stop as a seccomp stop: resuming would execute the syscall.
   void StopsBeforeCall() { before_call_ = true; }
-  // It has been taken out of that call, which is made again.
+  // The thread has been moved out of that seccomp stop.
   void LeftCall() { before_call_ = false; }
-  // From the stop before a call on data of a file: the call is notified, and
-  // the thread stops once more behind it.
+  // In the seccomp stop of a file I/O syscall, turns it into a notification.
+  // The thread stops again after the syscall.
   void NotifyInstead();
-  // Whether a stop is one out of a wait that is not answered yet; it stays in
-  // it then.
+  // Returns whether `stop` aborted an unanswered notification. The thread then
+  // remains in that stop.
   [[nodiscard]] bool StaysTorn(const Stop& stop);
 
   // ---- actions ----
-  // Ends the notification; the thread runs on, or stops if that was requested.
+  // Answers the notification. The thread resumes, or stops if that was
+  // requested.
   void Answer(std::int64_t result);
-  // The kernel makes the call; one that is torn is made again from its start.
+  // Lets the kernel execute the syscall. A torn one is restarted instead.
   void AnswerByKernel();
   Status AddFd(int fd, int at);
-  // From a stop: runs on with `signal` delivered, unless it is held.
+  // Resumes from a stop and delivers `signal`, unless the thread is held.
   void GoOn(int signal = 0);
-  // The same, held or not; one that is held stops again before it computes.
+  // The same, but a held thread resumes too, and stops again before user code.
   void LeaveStop(int signal = 0);
-  // From a stop with a signal that is about to be delivered: to the stop at its
-  // delivery, whoever holds it.
+  // Resumes a thread with a deliverable signal up to the signal-delivery stop,
+  // ignoring holds.
   void RunToSignal();
-  // From the stop before a call that ends it: makes that call, held or not.
+  // Lets the thread execute its exit syscall, ignoring holds.
   void RunToEnd() { RunToSignal(); }
-  // One single step, with `signal` delivered; it stops again.
+  // Delivers `signal` and single-steps.
   void StepInto(int signal);
 
  private:
-  // A call that was interrupted with a restart code, as it is made again.
+  // A syscall interrupted with a restart code, in the form it will be reissued.
   struct Interrupted {
     std::uint64_t number = 0;
     CallArgs args{};
-    RemoteAddr after{};  // the instruction behind it, once it is made again
+    RemoteAddr after{};  // ip after the syscall; set on resuming
     std::int64_t code = 0;
   };
   void StopIfMarked();
@@ -138,10 +139,10 @@ class GuestThread {
   std::uint32_t holds_ = kHoldMove;
   bool interrupt_requested_ = false;
   bool before_call_ = false;
-  bool marked_ = false;  // its call, for the filter (file_filter.h)
-  std::optional<Interrupted> interrupted_;  // and has not waited since
-  std::optional<Stop> torn_stop_;           // kNotified, but stopped by this
-  std::optional<std::int64_t> later_;       // for the stop to come
+  bool marked_ = false;  // the fd argument is tagged (file_filter.h)
+  std::optional<Interrupted> interrupted_;  // until it blocks again
+  std::optional<Stop> torn_stop_;           // the stop that aborted kNotified
+  std::optional<std::int64_t> later_;       // result to set at the next stop
 };
 
 }  // namespace ssi

@@ -1,4 +1,4 @@
-// What a guest uses, and what its calls were.
+// Guest: usage reports (CPU time, memory, syscall counts).
 #include <sys/syscall.h>
 
 #include "process/time/cpu_time.h"
@@ -20,7 +20,7 @@ wire::Usage Guest::UsedCpu() const {
   return usage;
 }
 
-// 0: by all of them.
+// A `thread` of 0 means the whole process.
 CpuTime Guest::UsedAwayBy(std::int32_t thread) const {
   if (thread == 0) {
     return tasks_.begin()->second->calls.UsedAway();

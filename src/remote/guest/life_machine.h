@@ -1,3 +1,5 @@
+// State machine for a guest's life cycle: built, running, the stages of a
+// freeze, and exited. It does no I/O. Used by Guest.
 #ifndef SSI_REMOTE_GUEST_LIFE_MACHINE_H_
 #define SSI_REMOTE_GUEST_LIFE_MACHINE_H_
 
@@ -5,22 +7,23 @@
 
 namespace ssi {
 
-// The life of a guest, from its body's making to its end.
+// Transitions:
 //
 //   kBuilt ─Start─> kRunning ─Freeze─> kFreezing ─Still─> kFrozen
 //                      ^                                     │ Settle
 //                      └─Resume, from all four── kSettled <─Quiet─ kSettling
 //
-// and from each by End to kOver. Pure; what has no arrow changes nothing.
+// End leads from every state to kOver, and Freeze restarts a freeze in
+// progress. Other events are ignored.
 class LifeMachine {
  public:
   enum class State : std::uint8_t {
     kBuilt,
     kRunning,
-    kFreezing,  // its threads are asked to stop
-    kFrozen,    // nothing of it computes
-    kSettling,  // its calls at home are being ended
-    kSettled,   // it can be captured
+    kFreezing,  // the threads have been asked to stop
+    kFrozen,    // no thread runs user code
+    kSettling,  // forwarded syscalls are being cancelled
+    kSettled,   // ready for capture
     kOver,
   };
   enum class Event : std::uint8_t {
@@ -33,7 +36,7 @@ class LifeMachine {
     kEnd,
   };
 
-  // Whether it has moved on.
+  // Returns whether the state changed.
   constexpr bool Feed(Event event) {
     const State before = state_;
     state_ = After(event);
@@ -41,7 +44,7 @@ class LifeMachine {
   }
   [[nodiscard]] constexpr State state() const { return state_; }
   [[nodiscard]] constexpr bool IsOver() const { return state_ == State::kOver; }
-  // It has begun, and not ended.
+  // Returns whether the guest has started and not exited.
   [[nodiscard]] constexpr bool Lives() const {
     return state_ != State::kBuilt && !IsOver();
   }

@@ -1,3 +1,6 @@
+// Interface for reading and writing the /proc files that describe a guest's own
+// memory (process/procfs/own_file.h). Called by Forwarder and implemented by
+// OwnFiles.
 #ifndef SSI_REMOTE_GUEST_OWN_FILE_ACCESS_H_
 #define SSI_REMOTE_GUEST_OWN_FILE_ACCESS_H_
 
@@ -10,14 +13,12 @@
 
 namespace ssi {
 
-// What is read from and written to the files of /proc in which a guest finds
-// its own memory (process/procfs/own_file.h).
 class OwnFileAccess {
  public:
   virtual ~OwnFileAccess() = default;
 
-  // As many bytes as there are of `out`, or -errno. `home`: the stand-in's
-  // text, where the file IsPartlyOfHome.
+  // Returns the number of bytes stored in `out`, or -errno. `home` is the
+  // stand-in's version of the file, if IsPartlyOfHome().
   virtual std::int64_t Read(const AskedOwnFile& asked, std::string_view home,
                             std::span<std::byte> out) = 0;
   [[nodiscard]] virtual std::int64_t Write(

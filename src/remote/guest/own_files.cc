@@ -79,8 +79,8 @@ std::int64_t OwnFiles::Write(const AskedOwnFile& asked,
   return n < 0 ? -errno : n;
 }
 
-// How much of the memory from `position` on can be reached at home: nothing of
-// the runtime's, nor the time pages.
+// Returns how many bytes from `position` would be accessible at home, which
+// excludes the runtime's mappings and the vvar pages.
 std::size_t OwnFiles::Reachable(std::int64_t position, std::size_t size) const {
   auto start = static_cast<std::uint64_t>(position);
   const auto& kernel = parts_.body.vdso().areas();
@@ -96,7 +96,7 @@ std::size_t OwnFiles::Reachable(std::int64_t position, std::size_t size) const {
   return size;
 }
 
-// Eight bytes for each page, without the number of its frame.
+// Reads pagemap entries, with the page frame numbers cleared.
 std::int64_t OwnFiles::ReadPages(std::int64_t position,
                                  std::span<std::byte> out) const {
   constexpr std::uint64_t kFrame = (std::uint64_t{1} << 55) - 1;
@@ -119,7 +119,7 @@ std::int64_t OwnFiles::ReadPages(std::int64_t position,
   return n;
 }
 
-// ---- texts ------------------------------------------------------------------
+// ---- text files -------------------------------------------------------------
 
 std::int64_t OwnFiles::ReadText(const AskedOwnFile& asked,
                                 std::string_view home,
@@ -209,13 +209,13 @@ std::vector<ShownArea> OwnFiles::Shown(const std::vector<Vma>& vmas) const {
       areas.push_back({std::move(part), vma.start});
     }
   }
-  // Home's vdso and time pages are plain memory here. The numbers are those of
-  // this kernel's own.
+  // Home's vdso and vvar are anonymous memory here. Take their statistics from
+  // the local kernel's own.
   for (const auto& kernel : parts_.body.vdso().areas()) {
     auto own = std::find_if(vmas.begin(), vmas.end(), [&kernel](auto& vma) {
       return vma.name == kernel.vma.name;
     });
-    if (own == vmas.end()) {  // of another kernel: [vvar_vclock]
+    if (own == vmas.end()) {  // only home's kernel has it: [vvar_vclock]
       own = std::find_if(vmas.begin(), vmas.end(), [](const auto& vma) {
         return vma.kind == Vma::Kind::kVvar;
       });
@@ -238,7 +238,7 @@ void OwnFiles::NameAsAtHome(Vma& vma) const {
   auto file = std::find_if(files.begin(), files.end(), [id](const auto& one) {
     return id && one.id == *id;
   });
-  if (file == files.end()) {  // /dev/zero, which is memory
+  if (file == files.end()) {  // /dev/zero: anonymous memory
     vma.name.clear();
     vma.inode = vma.offset = vma.device_major = vma.device_minor = 0;
     vma.kind = Vma::Kind::kAnonymous;

@@ -1,3 +1,7 @@
+// Emulates the /proc/PID files that describe a guest's own memory (maps, smaps,
+// mem, pagemap, status and others; process/procfs/own_file.h). Shows the real
+// local memory, with home's paths and without the runtime's mappings. Forwarder
+// calls it after home has authorized the access.
 #ifndef SSI_REMOTE_GUEST_OWN_FILES_H_
 #define SSI_REMOTE_GUEST_OWN_FILES_H_
 
@@ -17,19 +21,14 @@
 
 namespace ssi {
 
-// Reads and writes the files of /proc in which a guest finds its own memory
-// (process/procfs/own_file.h), after home has allowed it: the truth about the memory
-// that it has here, under the names of home, and without what is not the
-// program's.
-//
-// Owner:   the guest. Borrows all that it is made from.
-// Threads: the tracer's.
+// Owner:   Guest. Borrows everything in Parts.
+// Threads: tracer thread only.
 class OwnFiles final : public OwnFileAccess {
  public:
   struct Parts {
     const Body& body;
     const ProcessImage& followed;
-    // CPU time used away by a thread, or by all of them.
+    // Returns the remote CPU time of a thread, or of the process for 0.
     std::function<CpuTime(std::int32_t thread)> used;
   };
   explicit OwnFiles(Parts parts) : parts_(std::move(parts)) {}
@@ -41,11 +40,11 @@ class OwnFiles final : public OwnFileAccess {
       std::span<const std::byte> data) const override;
 
  private:
-  // A text that is read piece by piece stays as it was at the first one.
+  // Snapshot of a text file, so that sequential reads are consistent.
   struct Text {
     OwnFile file = OwnFile::kNone;
     std::int32_t thread = 0;
-    std::int64_t next = 0;  // where the next piece begins
+    std::int64_t next = 0;  // offset of the next read
     std::string text;
   };
 

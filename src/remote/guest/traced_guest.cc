@@ -14,7 +14,8 @@ namespace ssi {
 std::optional<SignalQueues> TracedGuest::Queues() const {
   HostPid here = thread_.tracee().pid();
   auto queues = ReadSignalQueues(here);
-  // In this order: what has left the queue meanwhile is in its delivery stop.
+  // Read the state after the queues: a signal that was dequeued meanwhile shows
+  // as a delivery stop.
   auto stat = StatFields::Read(here);
   bool arrives = !thread_.Stopped() && stat && stat->state() == 't';
   return stat && !arrives ? queues : std::nullopt;
@@ -50,7 +51,7 @@ void TracedGuest::SetInfo(const siginfo_t& info) {
 void TracedGuest::SetMaskAfterHandler(std::uint64_t mask) {
   auto registers = thread_.tracee().GetRegisters();
   if (!registers) {
-    return;  // it is dying
+    return;  // the thread is dying
   }
   auto status =
       WriteObject(thread_.tracee().pid(),

@@ -1,3 +1,5 @@
+// Implements SignalledGuest for a real thread, with ptrace(2), tgkill(2) and
+// /proc. GuestTask passes it to AwaySignals.
 #ifndef SSI_REMOTE_GUEST_TRACED_GUEST_H_
 #define SSI_REMOTE_GUEST_TRACED_GUEST_H_
 
@@ -6,10 +8,8 @@
 
 namespace ssi {
 
-// The thread itself, through ptrace(2) and /proc.
-//
-// Owner:   what answers for the thread, which it borrows.
-// Threads: the tracer's.
+// Owner:   GuestTask. Borrows the GuestThread.
+// Threads: tracer thread only.
 class TracedGuest final : public SignalledGuest {
  public:
   TracedGuest(HostPid process, GuestThread& thread)

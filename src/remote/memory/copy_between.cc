@@ -13,13 +13,13 @@ namespace ssi {
 
 namespace {
 
-// The supervisor serves nobody else meanwhile.
+// Bounded, because the copy blocks the supervisor's event loop.
 constexpr std::uint64_t kMostBytes = 1 << 30;
 constexpr std::uint64_t kPiece = 256 << 10;
 
 struct Side {
   HostPid thread{};
-  std::vector<MemoryRun> parts;  // as iovecs are; the next one last
+  std::vector<MemoryRun> parts;  // the iovecs, in reverse order
 };
 
 std::optional<Side> SideOf(const Notification& call, std::size_t at,

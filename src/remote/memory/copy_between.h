@@ -1,3 +1,6 @@
+// Emulates process_vm_readv(2) and process_vm_writev(2) between two guests on
+// the same node, which MPI ranks use for large messages. Called by AwayCalls
+// (away_own.cc).
 #ifndef SSI_REMOTE_MEMORY_COPY_BETWEEN_H_
 #define SSI_REMOTE_MEMORY_COPY_BETWEEN_H_
 
@@ -8,9 +11,8 @@
 
 namespace ssi {
 
-// Makes a guest's process_vm_readv or process_vm_writev on another guest, as
-// the ranks of an MPI job pass large messages. Nothing where not all can be
-// copied: home knows what that call gives.
+// Returns the number of bytes copied, or nullopt if the copy cannot be
+// completed; home then determines the syscall's result.
 std::optional<std::int64_t> CopyBetween(const Notification& call,
                                         HostPid other);
 

@@ -24,7 +24,7 @@ using namespace std::chrono_literals;
 using migration::OwnershipMessage;
 using migration::SharedObject;
 
-// Between two questions; and for so long an answer holds for who has waited.
+// Backoff between requests. For Need(), a refusal is valid for kFirstPause.
 constexpr Nanos kFirstPause = 200ms;
 constexpr Nanos kLongestPause = 10s;
 
@@ -39,7 +39,7 @@ int AccessOf(const MappedFile& file) {
 
 }  // namespace
 
-// ---- its users --------------------------------------------------------------
+// ---- users ------------------------------------------------------------------
 
 std::optional<UniqueFd> RemoteJobMemory::OpenOfBoth(const MappedFile& file) const {
   if (!file.is_mapped_alike || !MayBeShared(directories_, file.path)) {
@@ -78,19 +78,19 @@ Result<RemoteJobMemory::Ownership*> RemoteJobMemory::Join(const MappedFile& file
   }
   Ownership& ownership = found->second;
   if (ownership.users.insert(&user).second) {
-    ownership.refused.reset();  // it may be the last one
+    ownership.refused.reset();  // this may be the last missing user
     ownership.pause = {};
   }
   return &ownership;
 }
 
-// Each has an open file of its own: the kernel joins no two mappings then.
+// A separate open file description keeps the kernel from merging mappings.
 Result<UniqueFd> RemoteJobMemory::Open(const Ownership& ownership, const MappedFile& file) {
   return ssi::Open(fmt::format("/proc/self/fd/{}", ownership.file.get()),
                    AccessOf(file));
 }
 
-// The kernel still marks its robust locks.
+// A dying process still counts: the kernel has yet to update its robust locks.
 std::function<void()> RemoteJobMemory::Part(Sharer& user) {
   std::vector<std::uint64_t> left;
   for (auto& [number, ownership] : ownerships_) {
@@ -130,7 +130,7 @@ std::optional<HostPid> RemoteJobMemory::FindUser(HomePid pid) const {
   return std::nullopt;
 }
 
-// ---- questions --------------------------------------------------------------
+// ---- requests ---------------------------------------------------------------
 
 void RemoteJobMemory::Ask(Ownership& ownership, OwnershipMessage::Kind how) {
   ownership.state = State::kAsked;
@@ -166,7 +166,7 @@ Status RemoteJobMemory::OnWord(std::uint64_t number,
   }
   Ownership& ownership = found->second;
   if (word.kind == Kind::kStays && ownership.state == State::kLeaving) {
-    Settle(ownership, State::kAtHome);  // who has left may be back in a moment
+    Settle(ownership, State::kAtHome);  // no backoff: the user may return soon
   } else if (word.kind == Kind::kStays && ownership.state != State::kHere) {
     ownership.refused = clock_.Monotonic();
     ownership.pause = std::clamp(4 * ownership.pause, kFirstPause, kLongestPause);
@@ -185,7 +185,7 @@ Status RemoteJobMemory::OnWord(std::uint64_t number,
   return {};
 }
 
-// ---- the bytes --------------------------------------------------------------
+// ---- transfers --------------------------------------------------------------
 
 void RemoteJobMemory::Hold(Ownership& ownership, State state) {
   ownership.state = state;
@@ -231,7 +231,7 @@ void RemoteJobMemory::OnArriving(Ownership& ownership, const OwnershipMessage& w
   }
 }
 
-// Home still has them all; it answers with kStays.
+// Aborts an arrival. Home still has the contents and answers with kStays.
 void RemoteJobMemory::GiveUp(Ownership& ownership) {
   spdlog::info("guest: there is no room for {} bytes of shared memory",
                ownership.size);
@@ -240,7 +240,7 @@ void RemoteJobMemory::GiveUp(Ownership& ownership) {
   say_(ownership.number, {OwnershipMessage::Kind::kGone}, {});
 }
 
-// What has no page here was zeros at home, and still is.
+// Skips holes: those pages were zero at home and still are.
 void RemoteJobMemory::SendMore(Ownership& ownership, std::uint64_t offset) {
   const int file = ownership.file.get();
   std::vector<std::byte> bytes;

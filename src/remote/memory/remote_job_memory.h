@@ -1,3 +1,7 @@
+// The remote node's side of shared memory ownership
+// (migration/memory_ownership.h). Backs each shared object with a memfd, and
+// requests its contents from home or returns them. Guests use it through
+// SharedAreas; the peer at home is SharedMemoryOwners.
 #ifndef SSI_REMOTE_MEMORY_REMOTE_JOB_MEMORY_H_
 #define SSI_REMOTE_MEMORY_REMOTE_JOB_MEMORY_H_
 
@@ -20,18 +24,18 @@ namespace ssi {
 // A guest that shares memory.
 class Sharer {
  public:
-  // Its threads are to stop, and its calls that point there to end.
+  // Stops all threads and cancels syscalls that point into shared memory.
   virtual void HoldForMemory() = 0;
   [[nodiscard]] virtual bool IsStillForMemory() const = 0;
-  // It stands still, and bytes that it had here are about to go.
+  // The guest is stopped, and an object is about to return home.
   virtual void OnMemoryLeaves() = 0;
-  // Home has answered, or bytes have arrived here or there.
+  // Home has refused a request, or a transfer has completed.
   virtual void OnMemorySettled() = 0;
-  // A thread of it, if it is that process and computes here.
+  // Returns a live thread if this guest is process `pid` and runs here.
   [[nodiscard]] virtual std::optional<HostPid> IfItIs(HomePid pid) const = 0;
-  // False if the kernel here has other thread ids and clocks than the program
-  // knows. It would not release a robust lock whose owner dies, and would end a
-  // futex wait at the wrong time, so the bytes have to stay at home.
+  // Returns false if the local kernel's tids and clocks differ from the
+  // program's. It would not release a robust lock whose holder dies, and would
+  // time out futex waits wrongly, so the memory must stay at home.
   [[nodiscard]] virtual bool CanHostMemory() const = 0;
 
  protected:
@@ -39,14 +43,14 @@ class Sharer {
   ~Sharer() = default;
 };
 
-// The memory that the guests of a camp share, among each other or with whomever
-// at home. All that map one object map one file here. That is empty while the
-// bytes are at home, so that each use is a SIGBUS (guest/guest_memory.cc); home
-// is asked for them when they are used (migration/memory_ownership.h). A file that both
-// nodes see, and map alike, is mapped itself.
+// The memory that a remote job's guests share with each other or with processes
+// at home. All guests that map an object map the same local file. The file is
+// empty while home owns the object, so every access raises SIGBUS
+// (guest/guest_memory.cc), which triggers a request for ownership. A file that
+// both nodes see and map coherently is mapped directly.
 //
-// Owner:   the camp.
-// Threads: the loop's.
+// Owner:   RemoteJob.
+// Threads: event loop thread only.
 class RemoteJobMemory {
  public:
   //   kAtHome ──> kAsked ──> kToArrive ──> kArriving ──> kHere
@@ -54,12 +58,12 @@ class RemoteJobMemory {
   enum class State : std::uint8_t {
     kAtHome,
     kAsked,
-    kToArrive,  // its users are to stand still
+    kToArrive,  // waiting for the users to stop
     kArriving,
     kHere,
-    kToLeave,  // the same
+    kToLeave,  // waiting for the users to stop
     kLeaving,
-    kOfBoth,  // for good
+    kOfBoth,  // mapped directly on both nodes; final
   };
   struct Ownership {
     std::uint64_t number = 0;
@@ -67,10 +71,10 @@ class RemoteJobMemory {
     State state = State::kAtHome;
     bool may_follow = false;
     UniqueFd file{};
-    std::uint64_t size = 0;  // of its bytes, from kToArrive on
+    std::uint64_t size = 0;  // valid from kToArrive on
     std::set<Sharer*> users{};
-    int dying = 0;  // users that were killed, and are not gone yet
-    // Home has said that the bytes stay, and is not asked for so long.
+    int dying = 0;  // users killed but not yet reaped
+    // Time of home's last refusal, and the backoff until the next request.
     std::optional<Nanos> refused{};
     Nanos pause{};
 
@@ -84,19 +88,20 @@ class RemoteJobMemory {
              migration::SendOwnership say)
       : clock_(clock), directories_(directories), say_(std::move(say)) {}
 
-  // `user` has that mapped from now on; the seat stays until all have parted.
+  // Registers `user` for the object. The entry lives until all users have left.
   Result<Ownership*> Join(const MappedFile& file, Sharer& user);
-  // For one mapping.
+  // Returns an fd for one mapping of the object.
   static Result<UniqueFd> Open(const Ownership& ownership, const MappedFile& file);
-  // What is returned is to be called when nothing of its process is left.
+  // Unregisters `user`. Call the returned function once its process is reaped.
   std::function<void()> Part(Sharer& user);
   [[nodiscard]] std::optional<HostPid> FindUser(HomePid pid) const;
 
-  // Its bytes were used at home.
+  // Requests ownership after a remote access, subject to backoff.
   void Want(Ownership& ownership);
-  // They cannot be used so. True where home is asked, and the users are told.
+  // Requests ownership when a remote access is not possible. Returns true if
+  // home was asked; the users then get OnMemorySettled().
   bool Need(Ownership& ownership);
-  // A user may stand still by now.
+  // Call when a user may have stopped.
   void OnStill();
   Status OnWord(std::uint64_t number, std::span<const std::byte> payload);
 

@@ -19,7 +19,7 @@ std::uint64_t AddressIn(const void* pointer) {
   return reinterpret_cast<std::uint64_t>(pointer);
 }
 
-// Rows of local calls do not tell their arguments.
+// The syscall table does not describe the arguments of local syscalls.
 bool MayPoint(const supervisor::CallRow& row, std::size_t at) {
   using supervisor::ArgKind;
   switch (row.nr) {
@@ -137,7 +137,7 @@ SharedAreas::Use SharedAreas::UseBy(const Notification& call) const {
       (call.number == SYS_madvise && call.args[2] != MADV_REMOVE &&
        call.args[2] != MADV_POPULATE_READ &&
        call.args[2] != MADV_POPULATE_WRITE)) {
-    return {};  // they leave its bytes as they are
+    return {};  // these do not affect the contents
   }
   if (call.number == SYS_mmap || supervisor::IsOnListOfFutexes(call.number)) {
     return {Bytes::kOnlyHome};

@@ -1,3 +1,6 @@
+// A guest's shared memory mappings. Finds out whether an address or a syscall's
+// arguments refer to shared memory, and which node owns it
+// (remote_job_memory.h). Used by AwayCalls and by Guest's SIGBUS handling.
 #ifndef SSI_REMOTE_MEMORY_SHARED_AREAS_H_
 #define SSI_REMOTE_MEMORY_SHARED_AREAS_H_
 
@@ -10,22 +13,21 @@
 
 namespace ssi {
 
-// Which memory of a guest is shared with others, and where its bytes are. The
-// stand-in has the same areas: more of them are only mapped at home, and none
-// moves here.
+// The stand-in has the same mappings: new ones are created only at home, and
+// none is moved here.
 //
-// Owner:   the guest.
-// Threads: the tracer's.
+// Owner:   Guest.
+// Threads: tracer thread only.
 class SharedAreas {
  public:
-  // The later, the more it stands in the way of a call.
+  // Ordered from least to most restrictive for a syscall.
   enum class Bytes : std::uint8_t {
     kNotShared,
     kHere,
-    kOfBoth,  // but those who wait for a change, wait at home
+    kOfBoth,  // mapped on both nodes, but futex waits are at home
     kAtHome,
     kMoving,
-    kOnlyHome,  // wherever they are: the call changes what is mapped
+    kOnlyHome,  // for any owner: the syscall changes the mappings
   };
   struct Use {
     Bytes bytes = Bytes::kNotShared;
@@ -35,19 +37,19 @@ class SharedAreas {
   explicit SharedAreas(RemoteJobMemory& remote_job) : remote_job_(remote_job) {}
   Status Join(const ProcessImage& image, Sharer& user);
   [[nodiscard]] RemoteJobMemory& remote_job() const { return remote_job_; }
-  // What is mapped for one of the image's files.
+  // Returns the fd to map for one of the image's files.
   [[nodiscard]] Result<UniqueFd> Open(const MappedFile& file) const;
 
   [[nodiscard]] bool Any() const { return !areas_.empty(); }
   [[nodiscard]] bool AnyMoves() const;
-  // As it arrived.
+  // These two describe the mappings at the time of arrival.
   [[nodiscard]] std::vector<MemoryRun> Runs() const;
   [[nodiscard]] bool Had(std::uint64_t address) const {
     return Find(address) != nullptr;
   }
-  // Still: the program may have unmapped it.
+  // Checks the current mappings, since the program may have unmapped `address`.
   [[nodiscard]] Use At(HostPid thread, std::uint64_t address) const;
-  // Of all that it points to.
+  // Returns the most restrictive use among the syscall's pointers.
   [[nodiscard]] Use UseBy(const Notification& call) const;
 
  private:

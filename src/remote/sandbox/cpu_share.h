@@ -1,4 +1,6 @@
-// What the guests of a job get of a node's CPUs.
+// Lowers the CPU share of a job's guests through the scheduler's autogroup
+// feature (/proc/PID/autogroup, sched(7)). GuestSupervisor applies it via
+// SharedSandbox; Guest lifts it for a freeze.
 #ifndef SSI_REMOTE_SANDBOX_CPU_SHARE_H_
 #define SSI_REMOTE_SANDBOX_CPU_SHARE_H_
 
@@ -6,18 +8,17 @@
 
 namespace ssi {
 
-// The scheduler shares CPUs out among sessions first (sched_autogroup), each by
-// the nice value in /proc/PID/autogroup. All guests of a job are one session,
-// with this value: a tenth of the weight of one of the owner's. So jobs get
-// even shares, however many processes they have, and the owner keeps more than
-// half beside nine of them. Their supervisor is in no such session: on a busy
-// node it must still be able to take them home. With `--owner share` they
-// keep the weight of any other session.
+// The scheduler first divides CPU time among sessions, by their autogroup nice
+// value. A job's guests form one session with this value, a tenth of the normal
+// weight. So jobs get equal shares regardless of their process count, and the
+// node's owner keeps more than half against nine jobs. The supervisor is
+// outside that session, since it must be able to send guests home from a busy
+// node. With `--owner share`, guests keep the normal weight.
 inline constexpr int kNiceOfGuests = 10;
 
-// Gives the session of a process that value. Of users other than root the
-// kernel takes ten changes a second, all together: one that was refused is for
-// the caller to ask for again, or to do without.
+// Sets the autogroup nice value of a process's session. The kernel allows ten
+// unprivileged changes per second, system-wide. A refusal is ignored; the
+// caller may call again later.
 void SetNiceOfSession(HostPid process, int nice);
 
 }  // namespace ssi

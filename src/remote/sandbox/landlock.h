@@ -1,5 +1,5 @@
-// Landlock (landlock(7)): the wall behind the filter where there are no
-// namespaces.
+// A deny-all Landlock ruleset (landlock(7)): the second line of defense behind
+// the seccomp filter in a sandbox without namespaces. Used by sandbox_start.cc.
 #ifndef SSI_REMOTE_SANDBOX_LANDLOCK_H_
 #define SSI_REMOTE_SANDBOX_LANDLOCK_H_
 
@@ -8,13 +8,13 @@
 
 namespace ssi {
 
-// Rules that allow nothing of all that this kernel can forbid: no file by its
-// name, from Linux 6.7 on no TCP port, from 6.12 on no signal and no abstract
-// socket outside. What is open stays open.
+// Returns a ruleset that denies everything this kernel can restrict: file
+// access by path, TCP ports (Linux 6.7), and signals and abstract sockets
+// outside the domain (6.12). Open fds are not affected.
 Result<UniqueFd> LandlockRulesForNothing();
 
-// This thread and all that it makes, for good. Needs no_new_privs. Makes only a
-// system call; false with errno.
+// Permanently restricts this thread and its descendants. Requires no_new_privs.
+// Makes only a syscall; on failure returns false and sets errno.
 bool EnterLandlock(int rules);
 
 }  // namespace ssi

@@ -63,7 +63,7 @@ Result<HostPid> PidOf(const UniqueFd& pid_fd) {
 
 }  // namespace
 
-// The group has init's number, which nobody else gets until init is reaped.
+// The process group id is init's pid, which is not reused until init is reaped.
 bool KillSandboxOf(const UniqueFd& init_pid_fd) {
   auto init = PidOf(init_pid_fd);
   if (init) {
@@ -196,7 +196,7 @@ bool Sandbox::Serves() const {
 
 bool Sandbox::TryReap() {
   if (init_pid_fd_.valid()) {
-    ::kill(-Raw(init_pid_), SIGKILL);  // without namespaces they outlive it
+    ::kill(-Raw(init_pid_), SIGKILL);  // without namespaces guests outlive init
   }
   if (init_pid_fd_.valid() &&
       ::waitpid(Raw(init_pid_), nullptr, __WALL | WNOHANG) != 0) {

@@ -1,3 +1,7 @@
+// The sandbox that guests run in: a minimal init process (sandbox_init.cc) and
+// its process group, in unprivileged namespaces(7) where available. This is the
+// supervisor's handle, which sends init commands over a Unix socket. Used by
+// SharedSandbox, Body and the probes of `ssictl check`.
 #ifndef SSI_REMOTE_SANDBOX_SANDBOX_H_
 #define SSI_REMOTE_SANDBOX_SANDBOX_H_
 
@@ -18,11 +22,11 @@
 
 namespace ssi {
 
-// The offsets of this process's own time namespace: how far its clocks are from
-// those of the machine's first one (timens_offsets in time_namespaces(7)).
+// Returns the offsets of this process's time namespace from the initial one
+// (timens_offsets in time_namespaces(7)).
 Result<ClockOffsets> OwnClockOffsets();
 
-// A process in the sandbox that runs nothing but the agent yet.
+// A new process in the sandbox that so far runs only the agent.
 struct SpawnedProcess {
   HostPid pid{};
   UniqueFd pid_fd;
@@ -30,15 +34,16 @@ struct SpawnedProcess {
   UniqueFd file_socket;  // our end; its end is kFileSocket there
 };
 
-// An init and its process group, in which guests live. With namespaces it has
-// an empty root, and what runs inside sees no file and no process of this node
-// (sandbox_kind.h).
+// With namespaces the root is empty, and no file or process of this node is
+// visible inside (sandbox_kind.h).
 //
-// Owner:      a guest supervisor; one for a camp.
-// Threads:    the tracer's (init gets its death signal when that one ends).
-// Invariants: when this object or this process ends, so does all inside.
-// Errors:     kUnsupported or kDenied where the kernel or its administrator
-//             does not let users have that kind; the text says which step.
+// Owner:      SharedSandbox; one per remote job.
+// Threads:    tracer thread only (its exit triggers init's parent-death
+//             signal).
+// Invariants: everything inside is killed when this object is destroyed or this
+//             process exits.
+// Errors:     kUnsupported or kDenied if the kernel or the administrator
+//             forbids this kind of sandbox; the message names the step.
 class Sandbox {
  public:
   static Result<Sandbox> Make(SandboxKind kind = SandboxKind::kNamespaces);
@@ -49,37 +54,37 @@ class Sandbox {
   ~Sandbox();
 
   [[nodiscard]] SandboxKind kind() const { return kind_; }
-  // For the processes that are made from now on; with namespaces.
+  // Sets the clock offsets for processes spawned later. Requires namespaces.
   Status SetClockOffsets(const ClockOffsets& offsets);
-  // Makes a process with its agent at `code`, whose pid inside is `pid` if
-  // there are namespaces. It is not traced yet.
+  // Creates an untraced process with its agent at `code`. With namespaces, its
+  // pid inside is `pid`.
   Result<SpawnedProcess> Spawn(HomePid pid, RemoteAddr code);
-  // What init holds, by its number there.
+  // An fd held by init.
   struct Held {
     HostPid init{};
     int number = -1;
   };
   // Gives init a duplicate of a seccomp listener to hold (sandbox_protocol.h).
   Result<Held> Hold(const UniqueFd& listener);
-  // Does nothing where another sandbox's init has it.
+  // Closes a held fd. Does nothing if it belongs to another sandbox's init.
   void LetGo(const Held& held);
 
-  // For a FileServer, once. Where this user may not open /dev/fuse there is
-  // none.
+  // Returns the FUSE device for a FileServer. Works once; fails if this user
+  // may not open /dev/fuse.
   Result<UniqueFd> TakeFileDevice();
-  // One of its files, to read. That server must run.
+  // Opens a file of the FUSE mount for reading. The FileServer must be running.
   Result<UniqueFd> OpenFile(std::uint64_t name);
 
-  // Its init lives, and takes requests.
+  // Returns whether init is alive and accepts requests.
   [[nodiscard]] bool Serves() const;
 
   [[nodiscard]] HostPid init_pid() const { return init_pid_; }
   [[nodiscard]] const UniqueFd& init_pid_fd() const { return init_pid_fd_; }
-  // Kills everything inside. The caller must have reaped what it traced there,
-  // or the kernel keeps init until then.
+  // Kills everything inside. The caller must have reaped its tracees there,
+  // since init cannot be reaped before them.
   void Kill();
-  // Of one whose init has died: ends what is left in it. Without waiting:
-  // whether that init is gone.
+  // After init has died, kills the remaining processes. Returns whether init
+  // has been reaped; does not block.
   bool TryReap();
 
  private:
@@ -100,7 +105,8 @@ class Sandbox {
   UniqueFd socket_;
 };
 
-// For who is not the parent of its init. False where that is gone.
+// Kills a sandbox from a process other than init's parent. Returns false if
+// init is gone.
 bool KillSandboxOf(const UniqueFd& init_pid_fd);
 
 // Sends a descriptor to a process in a sandbox through its file socket; the

@@ -1,5 +1,5 @@
-// The program sandbox_init as bytes of ssid's own, so that a node needs no
-// second file. SSI_SANDBOX_INIT is its path in the build folder.
+// Embeds the sandbox_init executable in ssid, so that a node needs no second
+// file. SSI_SANDBOX_INIT is its path in the build directory.
         .section .rodata
         .globl  ssi_sandbox_init
         .globl  ssi_sandbox_init_end

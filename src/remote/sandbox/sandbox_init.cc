@@ -1,18 +1,18 @@
 // The init of a sandbox: leader of its process group, and pid 1 of its pid
-// namespace if it has one. A program of its own, without libc, so that the
-// processes it makes contain nothing of ours but a few pages: no key, no heap,
-// no thread-local storage, no rseq.
+// namespace if there is one. It is a separate program without libc, so that its
+// children inherit only a few pages: no key, heap, thread-local storage or
+// rseq.
 //
-// It is executed inside the sandbox's user namespace, because then the memory
-// of its children belongs to that namespace and a guest that makes itself
-// undumpable stays visible to its supervisor.
+// It is executed inside the sandbox's user namespace. Its children's memory
+// then belongs to that namespace, so a guest that makes itself undumpable
+// remains accessible to the supervisor.
 //
-// It ends when its command socket closes (with namespaces also by its
-// parent-death signal, set before it was executed); with it ends everything in
-// the sandbox. The order matters: its descriptors, copies of the guests'
-// listeners among them, close before the kernel kills what is in its namespace,
-// and a guest whose listener is gone would be told ENOSYS. So the guests are
-// killed first: who has a SIGKILL pending never runs on.
+// It exits when its command socket closes (with namespaces also on the
+// parent-death signal set before its exec), and everything in the sandbox dies
+// with it. The order matters: its fds, including copies of the seccomp
+// listeners, close before the kernel kills the rest of the namespace, and a
+// guest without a listener would get ENOSYS. So it kills the guests first; a
+// thread with SIGKILL pending never returns to user space.
 #include <linux/fcntl.h>
 #include <linux/sched.h>
 #include <stddef.h>
@@ -90,7 +90,7 @@ Received Receive(InitRequest* request) {
   return received;
 }
 
-// With a descriptor, if there is one.
+// Passes `descriptor` along unless it is negative.
 void Reply(long result, int descriptor) {
   InitReply reply{result};
   iovec vector{&reply, sizeof reply};
@@ -110,8 +110,8 @@ void Reply(long result, int descriptor) {
   Call(SYS_sendmsg, ssi::kInitSocket, Address(&message), 0);
 }
 
-// In the new process: code page and window in place, nothing open but the file
-// socket, then into the agent for good.
+// Runs in the new process: maps the code page and window, closes all fds except
+// the file socket, and jumps into the agent.
 [[noreturn]] void BecomeAgent(const InitRequest& request, int memory,
                               int socket) {
   constexpr uint64_t kPage = 4096;
@@ -152,8 +152,8 @@ void Spawn(const InitRequest& request, const Received& received) {
   int32_t wanted = request.pid;
   clone_args args{};
   args.flags = CLONE_PIDFD;
-  // What Serve ignores: with no signal it would keep its number until init
-  // ends.
+  // Serve() ignores SIGCHLD, so the child is reaped automatically. Without an
+  // exit signal it would occupy its pid until init exits.
   args.exit_signal = kSigchld;
   args.pidfd = Address(&pid_fd);
   args.set_tid = Address(&wanted);
@@ -175,7 +175,7 @@ void Spawn(const InitRequest& request, const Received& received) {
 }
 
 void Open(uint64_t file) {
-  char name[21];  // the digits of any number, and the end
+  char name[21];  // 20 digits and a NUL
   char* first = name + sizeof name;
   *--first = 0;
   do {
@@ -190,8 +190,8 @@ void Open(uint64_t file) {
 }
 
 [[noreturn]] void Serve() {
-  // The kernel reaps children whose parent ignores SIGCHLD, so that a pid is
-  // free again as soon as the tracer has let it go.
+  // The kernel reaps children whose parent ignores SIGCHLD, so a pid is free
+  // again as soon as the tracer has waited for it.
   struct {
     uint64_t handler, flags, restorer, mask;
   } ignore = {1, 0, 0, 0};
@@ -204,7 +204,8 @@ void Open(uint64_t file) {
     }
     if (received.size != sizeof request) {
       constexpr uint64_t kSigkill = 9;
-      // Its group. Never -1: without namespaces that is all of the user's.
+      // Kill the process group. Never use -1: without namespaces that would
+      // kill all of the user's processes.
       Call(SYS_kill, 0, kSigkill);
       Exit(0);
     }
@@ -226,7 +227,7 @@ void Open(uint64_t file) {
 }  // namespace
 
 extern "C" {
-// The compiler may call these for what it makes of struct copies.
+// The compiler may emit calls to these for struct copies.
 void* memcpy(void* to, const void* from, size_t size) {  // NOLINT
   auto* out = static_cast<unsigned char*>(to);
   const auto* in = static_cast<const unsigned char*>(from);

@@ -33,7 +33,7 @@ const KindInWords& InWords(SandboxKind kind) {
   return kKindsInWords.at(static_cast<std::size_t>(kind));
 }
 
-// A time namespace is made only when a guest comes.
+// Also tests the time namespace, which is otherwise created only for a guest.
 Status TrySandbox(SandboxKind kind) {
   SSI_ASSIGN(auto sandbox, Sandbox::Make(kind));
   return HasNamespaces(kind) ? sandbox.SetClockOffsets({}) : Status();

@@ -1,4 +1,6 @@
-// The sandboxes that a node can have, by what it lets its users make.
+// The isolation levels of a guest sandbox (namespaces, Landlock, or seccomp
+// only), and a probe for the strongest one that this node allows without
+// privilege. The daemon probes at startup (node/run_daemon.cc).
 #ifndef SSI_REMOTE_SANDBOX_SANDBOX_KIND_H_
 #define SSI_REMOTE_SANDBOX_SANDBOX_KIND_H_
 
@@ -10,29 +12,30 @@
 
 namespace ssi {
 
-// The strongest first. In all of them the filter is what keeps a guest from the
-// node; they differ in what stands behind it.
+// Strongest first. The seccomp filter is the primary barrier in all kinds; they
+// differ in the second line of defense.
 enum class SandboxKind : std::uint8_t {
-  kNamespaces,     // user, pid, mount, time, net, ipc, uts: an empty world
+  kNamespaces,     // user, pid, mount, time, net, ipc, uts
   kFewNamespaces,  // the first four of them
-  kLandlock,       // none; no file, TCP port or process of the node
-  kFilter,         // none, and nothing behind the filter
+  kLandlock,       // no namespaces; denies files, TCP ports and processes
+  kFilter,         // the seccomp filter only
 };
 
-// Without them a sandbox is "plain": the kernel gives its guests other numbers
-// and monotonic clocks than they know (supervisor/calls/plain.h).
+// A sandbox without namespaces is called "plain": the kernel's pids and
+// monotonic clocks differ from those that the guests see
+// (supervisor/calls/plain.h).
 constexpr bool HasNamespaces(SandboxKind kind) {
   return kind <= SandboxKind::kFewNamespaces;
 }
 
-// One word, as `ssictl nodes` has it.
+// Returns the name shown by `ssictl nodes`.
 std::string_view NameOf(SandboxKind kind);
 std::optional<SandboxKind> SandboxKindNamed(std::string_view name);
-// What a guest that got past the filter would find, and what it costs.
+// Describes what a guest could reach if it got past the filter.
 std::string_view MeaningOf(SandboxKind kind);
 
-// Tries them in their order, whichever step is refused; fails with the reason
-// for the last. Want of memory or processes is no refusal.
+// Tries each kind down to `weakest` and returns the first that works, or the
+// last error. A lack of memory, processes or fds fails without a fallback.
 Result<SandboxKind> StrongestSandbox(SandboxKind weakest);
 
 }  // namespace ssi

@@ -9,7 +9,7 @@
 
 namespace ssi {
 
-// The kernel keeps an init until all that was traced below it is reaped.
+// An init cannot be reaped until all tracees below it have been.
 SharedSandbox::~SharedSandbox() {
   ending_.clear();
 }
@@ -82,14 +82,14 @@ void SharedSandbox::SetNice(int nice) const {
 
 void SharedSandbox::Poll() {
   if (!HasNamespaces(kind_)) {
-    GiveUpIfDead();  // the kernel does not end its guests with it
+    GiveUpIfDead();  // the kernel does not kill the guests along with init
   }
   for (auto body = ending_.begin(); body != ending_.end();) {
     if (!body->TryReap()) {
       ++body;
       continue;
     }
-    // Nobody calls through its filter any more.
+    // Release the listener if no process uses the filter any more.
     if (sandbox_) {
       sandbox_->LetGo(body->OnlyHeldForIt());
     }

@@ -1,3 +1,7 @@
+// The one Sandbox that all guests of a remote job share. Creates it on demand,
+// replaces it if its init dies, and starts its FUSE server. Also reaps killed
+// guests asynchronously, since their pids cannot be reused until then. Used by
+// GuestSupervisor, GuestTarget and Guest.
 #ifndef SSI_REMOTE_SANDBOX_SHARED_SANDBOX_H_
 #define SSI_REMOTE_SANDBOX_SHARED_SANDBOX_H_
 
@@ -18,14 +22,10 @@
 
 namespace ssi {
 
-// The sandbox of a camp, in which all its bodies live, and those of them that
-// have been killed and are not gone yet: until then nobody can have their
-// numbers.
-//
-// Owner:      the guest supervisor, for as long as the camp stands.
-// Threads:    the tracer's.
-// Invariants: none of its calls waits for a body to end; only the destructor
-//             does. A body ends alone, without its sandbox.
+// Owner:      GuestSupervisor, for the lifetime of the remote job.
+// Threads:    tracer thread only.
+// Invariants: only the destructor blocks until a process exits. Killing a Body
+//             leaves the sandbox running.
 class SharedSandbox final : public ServedSandbox {
  public:
   SharedSandbox(Loop& loop, Watchdog& watchdog, SandboxKind kind)
@@ -37,23 +37,22 @@ class SharedSandbox final : public ServedSandbox {
   SharedSandbox& operator=(SharedSandbox&&) = delete;
 
   [[nodiscard]] SandboxKind kind() const { return kind_; }
-  // Made where there is none, or where its init has died.
+  // Returns the sandbox, creating one if there is none or its init has died.
   Result<Sandbox*> Get();
-  // For files of home that are read here. Null where this node has none: this
-  // user may not open /dev/fuse.
+  // The FUSE server for home's files. Null if this user may not open /dev/fuse.
   [[nodiscard]] const std::shared_ptr<FileServer>& files() const {
     return files_;
   }
   std::shared_ptr<FileServer> Server() override;
   Result<UniqueFd> OpenServed(std::uint64_t name) override;
-  // Kills it.
+  // Kills `body` and reaps it asynchronously.
   void End(Body body);
-  // Calls `then` once no body that was killed has one of these numbers: now, or
-  // from Poll.
+  // Calls `then`, now or from Poll(), once no killed Body occupies any of these
+  // pids.
   void WhenFree(std::vector<HomePid> numbers, std::function<void()> then);
-  // After each SIGCHLD.
+  // Must be called after each SIGCHLD.
   void Poll();
-  // Of all that is in it (cpu_share.h).
+  // Sets the CPU share of the whole sandbox (cpu_share.h).
   void SetNice(int nice) const;
 
  private:
@@ -72,7 +71,7 @@ class SharedSandbox final : public ServedSandbox {
   SandboxKind kind_;
   std::optional<Sandbox> sandbox_;
   std::shared_ptr<FileServer> files_;
-  std::list<Sandbox> dead_;  // whose inits are not gone before their bodies
+  std::list<Sandbox> dead_;  // inits that cannot be reaped before their guests
   std::list<Body> ending_;
   std::list<Waiting> waiting_;
 };

@@ -41,11 +41,10 @@ void KillAll(const std::vector<UniqueFd>& sandboxes, const char* why) {
   }
 }
 
-// The connection closes before the kernel kills the supervisor's tracees, and
-// before its children get their parent-death signal. Killed any earlier, the
-// inits of the sandboxes would take the last listeners with them while the
-// guests still run, who would be told ENOSYS. A dead supervisor is reparented
-// from only after that.
+// The supervisor's socket closes before the kernel kills its tracees and sends
+// the parent-death signals. Killing the inits that early would close the last
+// listeners while guests still run, and they would get ENOSYS. This process is
+// reparented only after those steps, so wait for that.
 void WaitForTheEndOf(pid_t supervisor) {
   constexpr int kMostLooks = 1000;
   constexpr timespec kPause{0, 2'000'000};
@@ -54,7 +53,7 @@ void WaitForTheEndOf(pid_t supervisor) {
   }
 }
 
-// The watchdog's whole life.
+// The watchdog's main loop.
 [[noreturn]] void Run(const UniqueFd& socket,
                       const std::atomic<std::int64_t>& heard,
                       std::int64_t limit, pid_t supervisor) {
@@ -76,8 +75,8 @@ void WaitForTheEndOf(pid_t supervisor) {
       std::move(message->fds.begin(), message->fds.end(),
                 std::back_inserter(sandboxes));
     }
-    // A pidfd polls readable when its process has ended. Without namespaces the
-    // others have not, if their supervisor hangs.
+    // A pidfd polls readable when init has exited. Without namespaces the
+    // guests survive that if their supervisor hangs.
     std::erase_if(sandboxes, [](const UniqueFd& sandbox) {
       pollfd ended{sandbox.get(), POLLIN, 0};
       const bool over = ::poll(&ended, 1, 0) > 0;
@@ -112,8 +111,8 @@ Result<std::unique_ptr<Watchdog>> Watchdog::Start(
     return FailErrno(errno, "fork the watchdog");
   }
   if (pid == 0) {
-    // Everything but stderr and its socket, so that the end of the supervisor
-    // shows as the end of the connection, and nothing of it is held open.
+    // Close everything but stderr and the socket, so that the supervisor's exit
+    // shows as EOF and none of its files stay open.
     auto keep = static_cast<unsigned>(sockets.second.get());
     (void)watchdog->socket_.Release();
     ::close(0);

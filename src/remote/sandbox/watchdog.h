@@ -1,3 +1,7 @@
+// A forked watchdog process that kills the guarded sandboxes, by pidfd, when
+// home has been silent for too long or the supervisor has died. It ensures that
+// no guest outlives its home, even if the supervisor hangs. Started by
+// GuestSupervisor and by the job host (relay/job_host.h).
 #ifndef SSI_REMOTE_SANDBOX_WATCHDOG_H_
 #define SSI_REMOTE_SANDBOX_WATCHDOG_H_
 
@@ -11,16 +15,10 @@
 
 namespace ssi {
 
-// A process of its own that kills the sandboxes of its guest supervisor when
-// nothing has been heard from home for too long, or when the guest supervisor
-// is gone: so that no guest outlives its home, whatever state its supervisor
-// is in.
-//
-// Owner:      the guest supervisor, one.
-// Threads:    the loop's; Heard from any.
-// Invariants: it hears of received frames through one shared word, the
-//             BOOTTIME of the last one, and holds a pidfd of each sandbox's
-//             init. It never touches anything else.
+// Owner:      the supervising process; one each.
+// Threads:    event loop thread; Heard() from any thread.
+// Invariants: the watchdog uses only one shared word, the CLOCK_BOOTTIME of the
+//             last frame received, and a pidfd of each sandbox's init.
 class Watchdog {
  public:
   static Result<std::unique_ptr<Watchdog>> Start(
@@ -31,9 +29,9 @@ class Watchdog {
   Watchdog(Watchdog&&) = delete;
   Watchdog& operator=(Watchdog&&) = delete;
 
-  // Something of home arrived at that time (BOOTTIME).
+  // Records that data from home arrived at `at` (CLOCK_BOOTTIME).
   void Heard(std::chrono::nanoseconds at);
-  // A sandbox to kill in the case.
+  // Adds a sandbox to those that the watchdog kills.
   Status Guard(const UniqueFd& init_pid_fd);
   [[nodiscard]] pid_t pid() const { return pid_; }
 
