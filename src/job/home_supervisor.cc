@@ -96,7 +96,8 @@ Status HomeSupervisor::ConnectDaemon() {
   return std::unexpected(link.error());
 }
 
-// Of a job in its own space others can have the same files open unseen.
+// A job in its own namespaces shares no directories: it cannot see other
+// processes that have the same files open.
 std::unique_ptr<JobDirectories> HomeSupervisor::MakeDirectories() {
   if (!job_.options.share_files || job_.options.InOwnSpace()) {
     return std::make_unique<JobDirectories>(job_.loop);
@@ -146,7 +147,7 @@ int HomeSupervisor::FailStart(const std::string& reason, int status) const {
 }
 
 std::optional<int> HomeSupervisor::Start(Launch launch) {
-  // Explained, it stays at home: nobody has to know of it.
+  // With --explain the job stays at home, so it need not register.
   auto connected = job_.options.explain ? Status() : ConnectDaemon();
   if (!connected) {
     bool gone = connected.error().code == ErrorCode::kGone;
@@ -156,9 +157,10 @@ std::optional<int> HomeSupervisor::Start(Launch launch) {
     spdlog::warn("{}; {} runs at home", connected.error().message,
                  job_.options.command[0]);
   }
-  // Not this process: where all CPUs of a share are busy with threads that
-  // sleep and wake, Linux 6.18 lets those of other sessions wait for 0.4 s
-  // (group scheduling; seen with OpenMP), and so would each of its moves.
+  // Pin CMD, but not this process. If all CPUs of the node's share are busy
+  // with threads that sleep and wake, Linux 6.18 delays threads of other
+  // sessions by 0.4 s (group scheduling; seen with OpenMP), which would delay
+  // each migration.
   if (job_.front->Exists()) {
     PinTo(launch.pid(), std::vector<unsigned>(registered_.cpus().begin(),
                                               registered_.cpus().end()));
@@ -219,7 +221,7 @@ std::optional<int> HomeSupervisor::Execute(Launch& launch) {
   auto on_state = [this](int signal) {
     OnCommandState(signal != 0 ? CLD_STOPPED : CLD_CONTINUED, signal);
   };
-  // A parent outside this process's pid namespace has no number here.
+  // getppid() returns 0 for a parent outside this pid namespace.
   auto started = launch.Go(job_.options.InOwnSpace() || !job_.front->Exists()
                                ? 0
                                : job_.options.front,
@@ -314,7 +316,7 @@ void HomeSupervisor::OnChildSignal() {
   EndIfEmpty();
 }
 
-// All are traced, so all that they do comes here.
+// With --explain all processes are traced, so all their events arrive here.
 void HomeSupervisor::PollExplained() {
   int status = 0;
   for (pid_t pid = 0; (pid = ::waitpid(-1, &status, __WALL | WNOHANG)) > 0;) {
@@ -378,7 +380,7 @@ void HomeSupervisor::OnCommandState(int code, int status) {
 void HomeSupervisor::Reap(pid_t pid) {
   members_.OnEnded(pid);
   if (Tracee(HostPid{pid}).Detach()) {
-    return;  // from the stop before its end, which is its parent's
+    return;  // it was in its exit stop; its parent reaps it
   }
   int status = 0;
   if (::waitpid(pid, &status, __WALL) == pid && pid == job_.main) {

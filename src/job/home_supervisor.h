@@ -1,3 +1,7 @@
+// The home supervisor: the per-job process on the home node. It is the parent
+// of CMD, the tracer of the stand-ins, and the subreaper of the whole job. This
+// class starts CMD, dispatches SIGCHLD and ends the job. Instantiated by
+// startup/run_supervisor.cc and adoption/adopting.cc.
 #ifndef SSI_JOB_HOME_SUPERVISOR_H_
 #define SSI_JOB_HOME_SUPERVISOR_H_
 
@@ -18,28 +22,26 @@
 
 namespace ssi {
 
-// Parent of CMD, tracer of what is away, reaper of all: how a job begins and
-// ends.
-//
-// Owner:   its main (run_supervisor.h, adopting.h).
-// Threads: the loop's, which is the tracer.
+// Owner:   its main function (run_supervisor.h, adopting.h).
+// Threads: event loop thread only, which is the tracer.
 class HomeSupervisor {
  public:
   HomeSupervisor(Loop& loop, JobOptions options, UniqueFd front);
 
-  // Starts CMD. The exit status of ssirun where that fails, else nothing.
+  // Starts CMD. Returns ssirun's exit status on failure, else nullopt.
   std::optional<int> Start(Launch launch);
   void SendLog(std::string_view text) const { job_.front->SendLog(text); }
-  // There is no CMD to start: says why; the exit status of ssirun.
+  // Reports to the front end why CMD cannot start. Returns `status`.
   int FailStart(const std::string& reason, int status) const;
-  // As a shell shows it; of a CMD that has not ended, that of SIGTERM.
+  // Returns CMD's exit status as a shell reports it; 128 + SIGTERM if CMD is
+  // still running.
   [[nodiscard]] int ExitStatus() const;
 
  private:
   std::optional<int> Execute(Launch& launch);
   Status ConnectDaemon();
   [[nodiscard]] wire::RegisterJob Registration() const;
-  // One was found that did not know the job.
+  // Called after registering with a newly started daemon.
   void OnDaemon(const wire::Registered& registered) const;
   std::unique_ptr<JobDirectories> MakeDirectories();
   using OnRemoteJob = std::function<void(Result<wire::SessionOpened>)>;
@@ -59,7 +61,8 @@ class HomeSupervisor {
   void SignalCommand(const FrontMessage& message);
   FrontStops::Hooks StopHooks();
   void OnFrontGone();
-  // Lets the job go back to its last checkpoint, if it has one and wants that.
+  // Restarts the job from its last checkpoint, if it has one and is configured
+  // to. Returns whether it does.
   bool GoBack(const std::string& reason);
   void OnLost(pid_t pid, const std::string& loss);
   void OnMainEnded(int wait_status);
@@ -68,31 +71,31 @@ class HomeSupervisor {
   void OnOthersLive();
   void KillJob(const std::string& reason);
 
-  // ---- supervisor_adopted.cc: without a front ----
+  // ---- supervisor_adopted.cc: without a front end ----
   Status ArmIdleExit();
-  // False where the request is not to be looked at further.
+  // Returns false if the request must not be processed further.
   bool TakeWhileAdopted(const wire::Request& request);
   void BringAllHome();
   void Part();
 
-  // Before the job, whose places borrow them.
+  // Declared before job_, whose HomePlaces borrows them.
   std::unique_ptr<Waiter> waiter_;
   std::unique_ptr<HashCache> hashes_;
   Job job_;
   wire::Registered registered_;
   std::unique_ptr<SignalSource> signals_;
-  std::unique_ptr<IdleExit> idle_exit_;  // in the place of a front
+  std::unique_ptr<IdleExit> idle_exit_;  // only without a front end
   FrontStops front_stops_;
   // CMD was stopped while traced. The kernel reports that again after the
   // detach.
   bool stop_is_told_ = false;
-  Timer left_timer_;  // until others count as left behind by CMD
+  Timer left_timer_;  // delays OnOthersLive() after CMD exits
   std::unique_ptr<Explainer> explainer_;
   JobMembers members_;
   JobInSpace space_;
   JobRequests requests_;
   bool front_gone_ = false;
-  bool lost_ = false;  // a process of it, with the node where it computed
+  bool lost_ = false;  // a process was lost with its remote node
   bool ending_ = false;
 };
 

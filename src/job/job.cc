@@ -17,7 +17,7 @@ Job::Job(Loop& its_loop, JobOptions its_options)
 
 void Job::Respond(const wire::Request& request, wire::Response response) const {
   if (request.id() == 0) {
-    return;  // nobody has asked
+    return;  // no reply is expected
   }
   if ((request.id() & kFromHome) != 0) {
     response.set_id(request.id() & ~kFromHome);

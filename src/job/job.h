@@ -1,3 +1,6 @@
+// State shared by all parts of a home supervisor: the job's identity and
+// options, and its connections to the front end and the daemon. Read by
+// JobMembers, JobRequests and JobInSpace.
 #ifndef SSI_JOB_JOB_H_
 #define SSI_JOB_JOB_H_
 
@@ -14,14 +17,11 @@
 
 namespace ssi {
 
-// Which job it is and whom it talks to: what all parts of a home supervisor
-// read.
-//
-// Owner:   the home supervisor, which alone changes it.
-// Threads: the loop's.
+// Owner:   HomeSupervisor, the only writer.
+// Threads: event loop thread only.
 struct Job {
-  // In the id of a request that has come from the job's home (kRequest): ids of
-  // this node's daemon are counted from 1.
+  // Set in the id of a request from the job's home node (kRequest), to
+  // distinguish it from the local daemon's ids, which count from 1.
   static constexpr std::uint64_t kFromHome = std::uint64_t{1} << 63;
 
   Job(Loop& its_loop, JobOptions its_options);
@@ -30,16 +30,16 @@ struct Job {
 
   Loop& loop;
   const JobOptions options;
-  mutable NodePids pids;  // remembers what it has looked up
+  mutable NodePids pids;  // caches its lookups
   SystemClock clock;
   std::string id;
   Nanos started = clock.Monotonic();
   Nanos started_real = clock.Real();
   std::unique_ptr<FrontLink> front;
-  std::unique_ptr<JobLink> link;       // null: no daemon knows of it
-  std::unique_ptr<HomePlaces> places;  // from before CMD starts
+  std::unique_ptr<JobLink> link;       // null: not registered
+  std::unique_ptr<HomePlaces> places;  // set before CMD starts
   pid_t main = -1;                     // CMD
-  std::optional<int> main_status;      // once that has ended
+  std::optional<int> main_status;      // CMD's wait status
 };
 
 }  // namespace ssi

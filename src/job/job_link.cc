@@ -18,7 +18,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// How often a job without a daemon looks for one.
+// Backoff for connection attempts.
 constexpr Nanos kFirstPause = 50ms;
 constexpr Nanos kLongestPause = 1s;
 
@@ -71,7 +71,7 @@ Result<std::unique_ptr<JobLink>> JobLink::Continue(Loop& loop,
   SSI_TRY(proto::DecodeMessage(std::span(begun.answer).first(begun.answer_size),
                                answer));
   registered = answer.registered();
-  registered.clear_cpus();  // CMD has been given them
+  registered.clear_cpus();  // CMD is already pinned
   std::unique_ptr<JobLink> link(new JobLink(loop, std::move(hooks)));
   link->registered_ = true;
   link->Use(std::move(socket));
@@ -99,8 +99,8 @@ void JobLink::Use(UniqueFd socket) {
       [this] { OnClosed(); });
 }
 
-// Nothing tells that a daemon has been started: its folder may be made anew,
-// too.
+// Polls, because no event announces a new daemon: even its directory may be
+// recreated.
 void JobLink::LookAgain() {
   again_.Start(pause_, [this] {
     pause_ = std::min(2 * pause_, kLongestPause);

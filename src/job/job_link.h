@@ -1,3 +1,6 @@
+// The home supervisor's connection to the control socket of the local ssid. It
+// registers the job and carries requests in both directions. Also used by the
+// relay's home end (relay/home_end.h).
 #ifndef SSI_JOB_JOB_LINK_H_
 #define SSI_JOB_JOB_LINK_H_
 
@@ -15,35 +18,34 @@
 
 namespace ssi {
 
-// The home supervisor's connection to its node's daemon. Where there is none,
-// or it ends, the job goes on, and one that is started later is found: it hears
-// of the job then, and of all that it has.
+// If there is no daemon, or it exits, the job continues. The link polls for a
+// new daemon and registers the job with it.
 //
-// Owner:   the job.
-// Threads: the loop's.
+// Owner:   Job.
+// Threads: event loop thread only.
 class JobLink {
  public:
   struct Hooks {
-    // A request of the daemon's; answer it by Respond.
+    // A request from the daemon; answer it with Respond().
     std::function<void(const wire::Request&)> on_request;
     std::function<void()> on_closed;
-    // What the job says of itself to a daemon that is found later, and what
-    // that has answered.
+    // For a daemon found later: builds the registration, and receives the
+    // reply.
     std::function<wire::RegisterJob()> describe;
     std::function<void(const wire::Registered&)> on_registered;
   };
 
-  // Connects and registers, blocking; kGone where no daemon runs.
+  // Connects and registers, blocking. Fails with kGone if no daemon runs.
   static Result<std::unique_ptr<JobLink>> Connect(Loop& loop,
                                                   const wire::RegisterJob& job,
                                                   wire::Registered& registered,
                                                   Hooks hooks);
-  // That of a job which is registered.
+  // Takes over the connection on which the small supervisor registered the job.
   static Result<std::unique_ptr<JobLink>> Continue(Loop& loop,
                                                    const Handover& begun,
                                                    wire::Registered& registered,
                                                    Hooks hooks);
-  // Has none yet, and looks for one.
+  // Returns an unconnected link that polls for a daemon.
   static std::unique_ptr<JobLink> Await(Loop& loop, Hooks hooks);
   JobLink(const JobLink&) = delete;
   JobLink& operator=(const JobLink&) = delete;
@@ -51,19 +53,21 @@ class JobLink {
   JobLink& operator=(JobLink&&) = delete;
   ~JobLink() = default;
 
-  // Whether a daemon knows the job just now.
+  // Whether the job is currently registered with a daemon.
   [[nodiscard]] bool registered() const { return registered_; }
 
   using OnResponse = std::function<void(Result<wire::Response>)>;
   // kGone while there is no daemon.
   void Ask(wire::Request request, OnResponse on_response);
   void Respond(const wire::Response& response);
-  // For its list of the last moves.
+  // Reports a hop for the daemon's list of recent migrations.
   void TellMove(std::int32_t pid, const std::string& command,
                 wire::HopStats hop);
-  // Of one that has been away, for what others of its program will use.
+  // Reports the usage of an exited process that had migrated, as a prediction
+  // for other runs of the same program.
   void TellEnd(const wire::ProcessEnded& ended);
-  // That all of the job is on `node` now, if that is what happened to it last.
+  // Reports the last whole-job migration in `history`, if its target was
+  // `node`.
   void TellArrival(std::int32_t pid, const std::string& command,
                    const wire::JobHistory& history, const std::string& node);
 
@@ -81,9 +85,9 @@ class JobLink {
   Hooks hooks_;
   std::map<std::uint64_t, OnResponse> waiting_;
   std::uint64_t next_id_ = 1;
-  std::unique_ptr<MessageSocket> socket_;  // null while it looks for a daemon
-  bool registered_ = false;                // there
-  Nanos pause_{};                          // before the next look
+  std::unique_ptr<MessageSocket> socket_;  // null while disconnected
+  bool registered_ = false;
+  Nanos pause_{};                          // before the next connection attempt
   Timer again_;
 };
 

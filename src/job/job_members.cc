@@ -22,8 +22,8 @@ bool JobMembers::Has(pid_t pid) const {
   return std::find(members.begin(), members.end(), pid) != members.end();
 }
 
-// One whose parent has ended is below somebody else: it is of the job until it
-// is home. What they start by ssirun is of a job of its own.
+// An orphan is reparented out of the adopted tree, but remains a member until
+// it is back home. Processes started with ssirun form a separate job.
 std::vector<pid_t> JobMembers::AdoptedMembers() const {
   std::set<pid_t> heads;
   if (job_.options.adopted->Lives()) {
@@ -115,7 +115,7 @@ void JobMembers::DescribeTo(wire::Enter& enter) {
   auto& load = asked_[enter.pid()].load;
   if (load) {
     *enter.mutable_load() = *load;
-    // Those were of the move that the balancer has just asked for.
+    // These apply only to the migration that the balancer has just requested.
     load->clear_memory();
     load->clear_work();
     load->clear_seconds();
@@ -126,7 +126,7 @@ void JobMembers::DescribeTo(wire::Enter& enter) {
   enter.set_gives_pages(job_.places->leases_files);
 }
 
-// ---- ends -------------------------------------------------------------------
+// ---- exits ------------------------------------------------------------------
 
 void JobMembers::OnEnded(pid_t pid) {
   steered_.erase(pid);
@@ -137,7 +137,8 @@ void JobMembers::OnEnded(pid_t pid) {
   }
 }
 
-// One that ends at home, untraced, is its parent's to reap: nobody tells us.
+// Polls for untraced processes that exited at home. Only their parents get
+// SIGCHLD.
 void JobMembers::RetireEnded() {
   std::vector<pid_t> ended;
   for (const auto& [pid, deputy] : deputies_) {
@@ -151,7 +152,7 @@ void JobMembers::RetireEnded() {
   }
 }
 
-// But for its figures we are told.
+// With --stats, HomeUsage does report such an exit.
 void JobMembers::OnEndedAtHome(pid_t pid) {
   auto found = deputies_.find(pid);
   if (pid != job_.main && found != deputies_.end() &&
@@ -165,7 +166,7 @@ void JobMembers::Retire(pid_t pid) {
   asked_.erase(pid);
   auto found = deputies_.find(pid);
   found->second->OnEnded();
-  // A zombie that somebody asks about (ssictl why) has a new one each time.
+  // A zombie gets a new deputy each time it is queried (ssictl why).
   const bool was_away = !found->second->history().lines().empty() ||
                         !found->second->CpuByNode().empty();
   if (WantsStats() && (pid == job_.main || was_away)) {
@@ -196,7 +197,7 @@ void JobMembers::TellEnd(const Deputy& deputy) {
   job_.link->TellEnd(ended);
 }
 
-// ---- what is said of them ---------------------------------------------------
+// ---- status and statistics --------------------------------------------------
 
 wire::ProcessStatus JobMembers::StatusOf(pid_t pid) const {
   wire::ProcessStatus status = StatusAtHome(pid, job_.node());
@@ -258,7 +259,6 @@ void JobMembers::DescribeMember(const Deputy& deputy,
   stats.set_pid(job_.pids.ToNode(Raw(deputy.pid())));
 }
 
-// It never moved.
 void JobMembers::DescribeMain() {
   if (!WantsStats()) {
     return;

@@ -1,3 +1,6 @@
+// The process table of a job: enumerates its processes through /proc, owns the
+// deputies of those that were asked to migrate, and produces their status and
+// statistics. Used by HomeSupervisor, JobRequests and JobInSpace.
 #ifndef SSI_JOB_JOB_MEMBERS_H_
 #define SSI_JOB_JOB_MEMBERS_H_
 
@@ -14,15 +17,12 @@
 
 namespace ssi {
 
-// The processes of a job: which they are, the deputies of those that have been
-// asked to move, and what is said of them.
-//
-// Owner:   the home supervisor.
-// Threads: the loop's, which is the tracer.
+// Owner:   HomeSupervisor.
+// Threads: event loop thread only, which is the tracer.
 class JobMembers {
  public:
   using Deputies = std::map<pid_t, std::unique_ptr<Deputy>>;
-  // `hooks_of`: what the supervisor wants to hear of a process.
+  // `hooks_of` supplies the supervisor's callbacks for each new deputy.
   JobMembers(const Job& job, std::function<Deputy::Hooks(pid_t)> hooks_of)
       : job_(job), hooks_of_(std::move(hooks_of)) {}
 
@@ -33,41 +33,42 @@ class JobMembers {
   Deputy& DeputyOf(pid_t pid);
   [[nodiscard]] bool IsHomeToStay(const Deputy& deputy) const;
 
-  // It stays where a person has put it. False: it did before.
+  // Marks the process as placed by the user, so that the balancer leaves it
+  // alone. Returns false if it was already marked.
   bool Steer(pid_t pid) { return steered_.insert(pid).second; }
   void SetFree(pid_t pid) { steered_.erase(pid); }
   [[nodiscard]] bool IsSteered(pid_t pid) const {
     return steered_.contains(pid);
   }
 
-  // ---- moves ----
+  // ---- migration ----
   struct Asked {
-    std::uint64_t memory = 0;               // when it was last to be moved
-    std::optional<wire::ProcessLoad> load;  // as the daemon has said
+    std::uint64_t memory = 0;               // at the last migration attempt
+    std::optional<wire::ProcessLoad> load;  // as reported by the daemon
   };
   Asked& AskedOf(pid_t pid) { return asked_[pid]; }
-  // What the node that a process goes to is told of it.
+  // Adds the process's load to the request that the target node receives.
   void DescribeTo(wire::Enter& enter);
 
-  // ---- ends ----
-  // It is about to be reaped.
+  // ---- exits ----
+  // Call just before reaping `pid`.
   void OnEnded(pid_t pid);
   void RetireEnded();
 
-  // ---- what is said of them ----
+  // ---- status and statistics ----
   [[nodiscard]] wire::ProcessStatus StatusOf(pid_t pid) const;
   void Describe(pid_t pid, wire::ProcessStats& stats) const;
   [[nodiscard]] bool WantsStats() const {
     return job_.options.stats_fd >= 0 || !job_.options.away_from.empty();
   }
-  // Of a CMD that never moved.
+  // Records the statistics of a CMD that never migrated.
   void DescribeMain();
   void DescribeAll(wire::JobStats& stats);
 
  private:
   void OfferSentSignal(HostPid sender, Task receiver);
   [[nodiscard]] std::vector<pid_t> AdoptedMembers() const;
-  // False, and `then` does not come, where it is at home.
+  // Returns false, without calling `then`, if the process is already at home.
   bool BringHome(pid_t pid, std::function<void()> then, int tries = 0);
   void OnEndedAtHome(pid_t pid);
   void Retire(pid_t pid);
@@ -80,7 +81,7 @@ class JobMembers {
   std::map<pid_t, std::unique_ptr<HomeUsage>> home_usage_;  // for --stats
   std::set<pid_t> steered_;
   std::map<pid_t, Asked> asked_;
-  std::vector<wire::ProcessStats> ended_;  // that were moved; WantsStats
+  std::vector<wire::ProcessStats> ended_;  // only if WantsStats()
   Deputies deputies_;
   std::vector<std::unique_ptr<Deputy>> retired_;
 };

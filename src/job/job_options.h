@@ -1,3 +1,6 @@
+// Configuration of a home supervisor: ssirun's command-line options, plus the
+// state of a job that is adopted, restored or handed over. Filled in by ssi-job
+// and the relay, and passed to HomeSupervisor.
 #ifndef SSI_JOB_JOB_OPTIONS_H_
 #define SSI_JOB_JOB_OPTIONS_H_
 
@@ -19,44 +22,44 @@
 namespace ssi {
 
 struct JobOptions {
-  pid_t front = -1;               // of ssirun, which the user sees
-  std::optional<Handover> begun;  // by a small supervisor
-  // The job is this one, somebody else's child, with all below it. There is no
-  // CMD then, and no front.
+  pid_t front = -1;               // pid of the front end
+  std::optional<Handover> begun;  // from the small supervisor
+  // Root of an adopted process tree, which is another process's child. Such a
+  // job has neither a CMD nor a front end.
   std::optional<OneProcess> adopted;
-  // The number by which people know the job.
+  // Returns the pid by which users identify the job.
   [[nodiscard]] pid_t NamedBy() const {
     return adopted ? adopted->pid() : front;
   }
   std::vector<std::string> command;
   std::string on;     // node where programs are placed; empty: none
-  bool best = false;  // CMD is placed where the balancer says
+  bool best = false;  // the balancer places CMD
   // For the balancer; as in wire::RegisterJob.
   std::vector<std::string> near;
   std::uint64_t memory = 0;
   std::string bound;
-  int stats_fd = -1;             // where the statistics go; borrowed; -1: none
+  int stats_fd = -1;             // for --stats; borrowed; -1: none
   StandardError standard_error;  // of ssirun
-  // Its calls are counted, at home, and what they would cost away is told.
+  // --explain: count syscalls at home and estimate their remote cost.
   std::optional<balancer::Costs> explain;
   bool home_clock = false;  // --home-clock
-  // Folders that all nodes see, besides those that the node knows.
+  // Directories that all nodes see, in addition to those configured in ssid.
   std::vector<std::string> shared;
-  std::vector<std::string> static_directories;  // the same, which nobody changes
-  bool share_files = true;                  // else all files are home's
-  bool lease_files = true;                   // of home, to be read elsewhere
-  bool post_writes = true;                  // to files of home, without waiting
-  bool in_place = true;  // calls on files, by code of ours in the program
+  std::vector<std::string> static_directories;  // shared and immutable
+  bool share_files = true;  // false: all file access goes through home
+  bool lease_files = true;  // lease home's files to remote readers
+  bool post_writes = true;                  // write-behind to home's files
+  bool in_place = true;  // fast path for file syscalls
   CheckpointOptions checkpoints;
-  checkpoint::Settings saving;  // what they come to
-  // Makes CMD again, in the place of starting it: the number of its process, a
-  // stopped child.
+  checkpoint::Settings saving;  // the effective settings
+  // If set, restores CMD instead of starting it. Returns the pid of a stopped
+  // child.
   std::function<Result<pid_t>()> restore;
   bool moves_whole = false;  // --engine criu
-  std::string away_from;     // its home, where all of it is away here
-  wire::JobHistory history;  // of its moves as a whole
-  // Where this process and CMD are in a space of the job's own
-  // (src/checkpoint): the node's /proc, borrowed. They see neither the front
+  std::string away_from;     // home node, if the whole job migrated here
+  wire::JobHistory history;  // whole-job migrations
+  // A borrowed fd for the node's /proc, if this process and CMD run in the
+  // job's own namespaces (src/checkpoint). They then see neither the front end
   // nor its terminal.
   int node_proc = -1;
   [[nodiscard]] bool InOwnSpace() const { return node_proc >= 0; }

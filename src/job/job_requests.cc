@@ -50,7 +50,7 @@ wire::MoveResponse ToWire(const Deputy::MoveResult& result) {
   return move;
 }
 
-// All that a move will ask, before it stops the process.
+// Runs all checks that a migration makes before it stops the process.
 std::optional<std::string> WhyNotMovable(const Deputy& deputy, pid_t pid) {
   auto why = deputy.WhyNotMovable();
   if (why || deputy.Away() || deputy.Moving()) {
@@ -104,7 +104,7 @@ void JobRequests::OnHomeRequest(std::string_view text) {
     return;
   }
   request.set_id(request.id() | Job::kFromHome);
-  // There it is the ssirun at home, here the job host.
+  // The request names the ssirun at home; here the job host has that role.
   if (request.has_move()) {
     request.mutable_move()->set_pid(job_.options.front);
   } else if (request.has_why()) {
@@ -120,7 +120,7 @@ void JobRequests::OnHomeRequest(std::string_view text) {
 }
 
 void JobRequests::OnProcessesRequest(const wire::Request& request) {
-  members_.RetireEnded();  // the balancer asks again and again
+  members_.RetireEnded();  // the balancer sends this periodically
   wire::Response response;
   auto& list = *response.mutable_processes();
   std::uint64_t left = request.processes().most_bytes();
@@ -131,14 +131,14 @@ void JobRequests::OnProcessesRequest(const wire::Request& request) {
     auto& status = *list.add_processes();
     status = members_.StatusOf(pid);
     if (job_.options.moves_whole) {
-      status.set_steered(true);  // the balancer moves all or none
+      status.set_steered(true);  // the balancer migrates all or none
     }
     if (!request.processes().stats()) {
       continue;
     }
     wire::ProcessStats stats;
     members_.Describe(pid, stats);
-    // The newest hops tell enough of where it stands.
+    // The most recent hops suffice for a status.
     constexpr int kMostHops = 20;
     int more = stats.hops_size() - kMostHops;
     if (more > 0) {
@@ -171,7 +171,7 @@ void JobRequests::OnJobsRequest(const wire::Request& request) {
   job_.Respond(request, std::move(response));
 }
 
-// A shell's $! is ssirun itself: who names that means CMD.
+// Translates a pid in a request. The pid of ssirun (a shell's $!) means CMD.
 pid_t JobRequests::Meant(pid_t node_pid) const {
   return node_pid == job_.options.front ? job_.main
                                         : job_.pids.FromNode(node_pid);
@@ -191,10 +191,10 @@ void JobRequests::OnMoveRequest(const wire::Request& request, int tries) {
     OnNextProgramRequest(request);
     return;
   }
-  // A shell that is away comes home to start ssictl, and is on its way back
-  // when that says where it is to go. A job that is being saved is at home. And
-  // a person need not know that the balancer, or somebody else, moves it just
-  // now.
+  // Retry while the process is busy. A remote shell returns home to start
+  // ssictl, and is migrating back when the request arrives. A job that is being
+  // checkpointed must stay at home. And a user need not know that another
+  // migration is in progress.
   constexpr int kMostTries = 500;
   constexpr std::chrono::milliseconds kPause{20};
   const bool by_person = request.move().asker() == wire::MoveRequest::PERSON;
@@ -261,7 +261,7 @@ void JobRequests::OnNextProgramRequest(const wire::Request& request) {
       });
 }
 
-// As programs want it: nothing was to be done, or why it cannot be done now.
+// Maps the result of a migration to an errno value for programs.
 int JobRequests::CodeOf(const Deputy::MoveResult& result, pid_t pid,
                         const std::string& node) const {
   if (result.outcome == migration::Outcome::kMoved) {
@@ -292,7 +292,7 @@ void JobRequests::OnSteerRequest(const wire::Request& request) {
   job_.Respond(request, std::move(response));
 }
 
-// Short: programs ask this too (libssi).
+// The reply is kept small, because programs also send this request (libssi).
 void JobRequests::OnWhereRequest(const wire::Request& request) {
   pid_t pid = Meant(request.where().pid());
   if (!members_.Has(pid)) {
@@ -360,8 +360,8 @@ void JobRequests::LookForPlaces(const wire::NodesResponse& nodes, pid_t pid,
       nodes,
       {deputy.history(), why.process().memory(), members_.AskedOf(pid).memory},
       why);
-  // Away it can come home; and where nothing of its own keeps it here, another
-  // node must take it, too.
+  // A remote process can always go home. A process at home also needs another
+  // node that accepts it.
   if (why.cantmove().empty() && !deputy.Away()) {
     why.set_cantmove(WhyNowhere(why));
   }

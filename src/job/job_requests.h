@@ -1,3 +1,6 @@
+// Handlers for the control requests that the daemon forwards to a job from
+// ssictl, libssi and the balancer: migrate, lock, list, explain, checkpoint.
+// HomeSupervisor passes the requests in.
 #ifndef SSI_JOB_JOB_REQUESTS_H_
 #define SSI_JOB_JOB_REQUESTS_H_
 
@@ -11,17 +14,15 @@
 
 namespace ssi {
 
-// What ssictl and the balancer ask of a job, through the daemon.
-//
-// Owner:   the home supervisor.
-// Threads: the loop's.
+// Owner:   HomeSupervisor.
+// Threads: event loop thread only.
 class JobRequests {
  public:
   JobRequests(const Job& job, JobMembers& members, JobInSpace& space)
       : job_(job), members_(members), space_(space) {}
 
   void OnRequest(const wire::Request& request);
-  // From its home, while all of it is away here.
+  // Handles a request from the home node after the whole job has migrated here.
   void OnHomeRequest(std::string_view text);
 
  private:
@@ -41,9 +42,9 @@ class JobRequests {
   const Job& job_;
   JobMembers& members_;
   JobInSpace& space_;
-  // Those that only their next program has made steered.
+  // Processes that are steered only because their next exec was given a node.
   std::set<pid_t> chosen_;
-  std::set<pid_t> wished_;  // whose moves need not be, and may be given up
+  std::set<pid_t> wished_;  // in an optional, cancellable migration
 };
 
 }  // namespace ssi

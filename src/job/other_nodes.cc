@@ -17,7 +17,7 @@ std::string WhyNotTo(const wire::NodeStatus& node, const Wanderer& process) {
   if (node.state() != "up") {
     return fmt::format("{} is {}", name, node.state());
   }
-  // One that does not tell its load takes what a person sends.
+  // A node that does not publish its load still accepts manual migrations.
   std::string closed = balancer::WhyClosed(node.load().switches() &
                                            ~std::uint32_t{balancer::kQuiet});
   if (!closed.empty()) {

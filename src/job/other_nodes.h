@@ -1,3 +1,6 @@
+// Explains, for each other node, why it would not accept a process: down,
+// closed, short of memory, or refused last time. JobRequests uses this for
+// `ssictl why`.
 #ifndef SSI_JOB_OTHER_NODES_H_
 #define SSI_JOB_OTHER_NODES_H_
 
@@ -9,21 +12,21 @@
 
 namespace ssi {
 
-// What is known at home of a process, for whoever might take it.
+// The facts about a process that decide whether a node accepts it.
 struct Wanderer {
   const History& history;
   std::uint64_t memory = 0;
-  // When it was to leave last: what a node said then holds unless the process
-  // is clearly smaller now.
+  // Memory size at the last migration attempt. A refusal from then still
+  // applies unless the process has shrunk noticeably.
   std::uint64_t memory_then = 0;
 };
 
-// Adds to `why` each node but home, the first of `nodes`, and what speaks
-// against it, as far as is known here.
+// Adds to `why` each node except home (the first of `nodes`), with any known
+// obstacle.
 void AddPlaces(const wire::NodesResponse& nodes, const Wanderer& process,
                wire::WhyResponse& why);
 
-// The reasons of all of them; empty where one is open.
+// Returns the obstacles of all nodes; empty if any node is eligible.
 std::string WhyNowhere(const wire::WhyResponse& why);
 
 }  // namespace ssi

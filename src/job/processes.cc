@@ -23,7 +23,7 @@ bool IsEnd(const siginfo_t& info) {
          info.si_code == CLD_DUMPED;
 }
 
-// A file of the folder `proc`, which is no larger than these are.
+// Reads a small file relative to the directory fd `proc`.
 std::string ReadBelow(int proc, const std::string& path) {
   constexpr std::size_t kMost = 8192;
   auto file = OpenAt(proc, path.c_str(), O_RDONLY);
@@ -33,8 +33,8 @@ std::string ReadBelow(int proc, const std::string& path) {
   return text;
 }
 
-// Of /proc/PID/coredump_filter (core(5)): private pages of persistent memory,
-// which hardly any program has.
+// A bit of /proc/PID/coredump_filter (core(5)): private DAX pages, which hardly
+// any program has.
 constexpr unsigned kKeptHome = 1U << 7;
 
 unsigned CoreFilterOf(pid_t pid) {
@@ -110,16 +110,16 @@ std::string CommandOf(pid_t pid) {
   return OneLine(*std::move(text));
 }
 
-// The kernel tells of the stops of traced children too, whatever is asked for
-// (kernel/exit.c, wait_task_stopped), and such a one can hide another that has
-// ended. Its deputy takes the stop later.
+// waitid(2) reports the stops of traced children regardless of its flags
+// (kernel/exit.c, wait_task_stopped), and such a stop can hide another child's
+// exit. The deputy consumes the stop later.
 std::optional<pid_t> EndedChild() {
   constexpr int kLook = WEXITED | WNOHANG | WNOWAIT | __WALL;
   siginfo_t info{};
   if (::waitid(P_ALL, 0, &info, kLook) != 0 || info.si_pid == 0) {
     return std::nullopt;
   }
-  // A thread of one that we trace is for its deputy, too.
+  // The exit of a traced thread is also left to the deputy.
   if (IsEnd(info) && IsProcess(HostPid{info.si_pid})) {
     return info.si_pid;
   }
@@ -133,8 +133,8 @@ std::optional<pid_t> EndedChild() {
   return std::nullopt;
 }
 
-// The kernel tells the number of a pidfd's process as the namespace of the
-// /proc that is read has it.
+// The fdinfo of a pidfd shows the pid in the namespace of the /proc mount
+// through which it is read.
 pid_t NodePids::ToNode(pid_t pid) {
   if (proc_ < 0) {
     return pid;
@@ -149,8 +149,8 @@ pid_t NodePids::ToNode(pid_t pid) {
   return known != known_.end() ? known->second : 0;
 }
 
-// The last number in its line NSpid is that of its own namespace, which may be
-// another than ours.
+// The last pid on the NSpid line is from the process's own namespace, which may
+// not be ours.
 pid_t NodePids::FromNode(pid_t node_pid) {
   if (proc_ < 0) {
     return node_pid;

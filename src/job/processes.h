@@ -1,4 +1,6 @@
-// Processes of a job as /proc shows them.
+// Process helpers built on /proc and waitid(2): walking a process tree,
+// recognizing ssi's own processes, and translating pids between namespaces.
+// Used by ssirun, the home supervisor, the relay and the daemon.
 #ifndef SSI_JOB_PROCESSES_H_
 #define SSI_JOB_PROCESSES_H_
 
@@ -15,31 +17,31 @@
 
 namespace ssi {
 
-// Of each home supervisor, as ps(1) shows it.
+// Process name (comm) of a home supervisor.
 inline constexpr const char* kSupervisorName = "ssi-home";
-// Of what the user has started.
+// Process name of the front end.
 inline constexpr const char* kFrontName = "ssirun";
 
-// `found` and all below them, parents first; without those that `leave` names,
-// and what is below these.
+// Returns `found` and all their descendants, parents first. Skips the subtree
+// of each descendant for which `leave` returns true.
 std::vector<pid_t> WithDescendants(
     std::vector<pid_t> found, const std::function<bool(pid_t)>& leave = {});
-// By its name: one of our programs, or a process of theirs.
+// Returns whether the process name is that of an ssi program or helper.
 bool IsOurName(std::string_view name);
 bool IsOurs(pid_t pid);
 // A command line as one line of bounded length.
 std::string OneLine(std::string command);
-// The same of a process; its name where it has none.
+// Returns OneLine() of the process's command line, or else its name.
 std::string CommandOf(pid_t pid);
-// A child of ours that has ended and waits to be reaped.
+// Returns a child that has exited, without reaping it.
 std::optional<pid_t> EndedChild();
 
-// Of `ssirun --home`, which leaves nothing of ours around CMD: a mark that this
-// process keeps over exec, and hands on to its children.
+// Marks this process as started by `ssirun --home`, which leaves no ssi process
+// around CMD. The mark is inherited across fork and exec.
 void MarkAsKeptHome();
 bool IsKeptHome(pid_t pid);
 
-// A process, and no later one that gets its number.
+// Identifies a process by pid and start time, which is safe against pid reuse.
 class OneProcess {
  public:
   explicit OneProcess(pid_t pid);
@@ -48,23 +50,21 @@ class OneProcess {
 
  private:
   pid_t pid_;
-  std::optional<Nanos> started_;  // nothing: it was gone
+  std::optional<Nanos> started_;  // nullopt: already gone
 };
 
-// The numbers that the node has for processes which this one knows by those of
-// its own pid namespace.
+// Translates between pids in this process's pid namespace and in the node's.
+// All pids reported to ssid or in --stats are the node's.
 //
-// All that leaves a job's space, to ssid and to --stats, has the node's.
-//
-// Owner:   the job.
-// Threads: the loop's.
+// Owner:   Job.
+// Threads: event loop thread only.
 class NodePids {
  public:
-  // `proc`: the node's /proc, borrowed; -1: this process is in no namespace of
-  // its own, and all numbers are the same.
+  // `proc` is a borrowed fd for the node's /proc, or -1 if this process is in
+  // the node's namespace and no translation is needed.
   explicit NodePids(int proc) : proc_(proc) {}
 
-  // Also of one that has ended, if it was asked for before; else 0.
+  // For an exited process, returns the cached result of an earlier call, or 0.
   pid_t ToNode(pid_t pid);
   // -1 for a process that is not in this namespace.
   pid_t FromNode(pid_t node_pid);

@@ -47,13 +47,13 @@ void DescribeHops(const History& history, wire::ProcessStats& stats) {
   freeze.set_total_ms(Milliseconds(freezes.total));
 }
 
-// The map is in the order of the classes.
+// Relies on `calls` being sorted by class.
 void DescribeCalls(const AwayCallCounts& calls, wire::ProcessStats& stats) {
   wire::ClassStats* sum = nullptr;
   for (const auto& [key, counted] : calls) {
     std::string name(supervisor::NameOf(key.first));
     if (counted.count == 0) {
-      continue;  // none that was begun
+      continue;  // no such call was started
     }
     auto& call = *stats.add_calls();
     DescribeCall(key.second, counted.count, call);
@@ -139,7 +139,8 @@ void DescribeMoved(const Deputy& deputy, const std::string& home,
   for (const auto& [number, count] : deputy.HomeCalls()) {
     auto& call = *stats.add_home_calls();
     DescribeCall(number, count, call);
-    // Of its arguments the class of the row says nothing.
+    // The class can depend on the arguments, so prefer the observed class to
+    // the table's.
     for (const auto& [key, counted] : calls) {
       if (key.second == number && counted.count > counted.answered_there &&
           key.first != supervisor::CallClass::kComeHome) {

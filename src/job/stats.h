@@ -1,3 +1,6 @@
+// Builds the per-process status and statistics messages for `ssirun --stats`
+// and `ssictl ps` from /proc and the deputy's counters. Used by the home
+// supervisor and, for adopted processes, by the daemon.
 #ifndef SSI_JOB_STATS_H_
 #define SSI_JOB_STATS_H_
 
@@ -12,9 +15,8 @@
 
 namespace ssi {
 
-// What `ssirun --stats` and `ssictl ps` say of one process: of one that never
-// moved, and of one that may have. Without `at_home`, the CPU time that it has
-// used there, it must not be reaped yet.
+// Fills `stats` for a process without or with a deputy. The process must not
+// have been reaped yet, unless `at_home` gives its CPU time at home.
 void DescribeAtHome(pid_t pid, const std::string& command,
                     const std::string& home, wire::ProcessStats& stats);
 void DescribeMoved(const Deputy& deputy, const std::string& home,
@@ -22,17 +24,17 @@ void DescribeMoved(const Deputy& deputy, const std::string& home,
 void DescribeMoved(const Deputy& deputy, const std::string& home,
                    const CpuTime& at_home, wire::ProcessStats& stats);
 
-// Its line in `ssictl ps`, as far as /proc knows it.
+// Returns the fields of an `ssictl ps` line that come from /proc.
 wire::ProcessStatus StatusAtHome(pid_t pid, const std::string& home);
 
 void AddHistory(const History& history, wire::WhyResponse& why);
 
 wire::HopStats StatsOf(const Hop& hop);
 
-// A command line as people read it.
+// Joins a command line for display.
 std::string Joined(const std::vector<std::string>& words);
 
-// As JSON, with every field, also those that are 0.
+// Writes `stats` as JSON, including fields that are 0.
 Status WriteStats(const wire::JobStats& stats, int fd);
 
 }  // namespace ssi

@@ -1,4 +1,4 @@
-// What the front says to the home supervisor, and how the job ends.
+// HomeSupervisor: messages from the front end, and job termination.
 #include <signal.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -17,11 +17,11 @@ namespace ssi {
 
 namespace {
 
-// What is just ending when CMD has ended has this long; then the front does not
-// wait for it.
+// Time that the remaining processes get to exit after CMD. After that the front
+// end no longer waits for them.
 constexpr Nanos kJustEnding = std::chrono::milliseconds(50);
 
-// It is blocked here.
+// Consumes `signal`, which is blocked here, and returns whether it was pending.
 bool HasComeToUs(int signal) {
   sigset_t set;
   sigemptyset(&set);
@@ -45,7 +45,7 @@ void HomeSupervisor::OnFrontMessage(const FrontMessage& message,
     departure->OnStays(std::string(text));
   } else if (message.kind == FrontMessage::Kind::kYield &&
              departure != nullptr) {
-    ending_ = true;  // these ends are not the job's
+    ending_ = true;  // these exits do not end the job
     departure->Yield();
     job_.front->SendText(FrontMessage::Kind::kYielded, {});
   } else if (message.kind == FrontMessage::Kind::kLeft &&
@@ -59,8 +59,8 @@ void HomeSupervisor::OnFrontMessage(const FrontMessage& message,
   }
 }
 
-// A CMD that leads a session is in an orphaned group, where a terminal's stop
-// signals do nothing (POSIX): there it is stopped by the one that always does.
+// A CMD that leads a session is in an orphaned process group, where the
+// terminal's stop signals have no effect (POSIX), so it gets SIGSTOP instead.
 void HomeSupervisor::SignalCommand(const FrontMessage& message) {
   if (job_.main <= 0 || job_.main_status) {
     return;
@@ -72,8 +72,8 @@ void HomeSupervisor::SignalCommand(const FrontMessage& message) {
     return;
   }
   const bool for_group = message.kind == FrontMessage::Kind::kGroupSignal;
-  // What was sent to each process of a tree or control group has come to us,
-  // too, and to CMD.
+  // If this process got the signal too, it was sent to every process of a tree
+  // or cgroup, and CMD already has it.
   if (HasComeToUs(signal) && for_group) {
     return;
   }
@@ -119,8 +119,8 @@ bool HomeSupervisor::GoBack(const std::string& reason) {
   if (!job_.options.saving.goes_back() || last == 0 || job_.main_status) {
     return false;
   }
-  // None of it makes anything of the loss: the relay kills all, also this
-  // process.
+  // No process gets to react to the loss: the relay kills them all, including
+  // this one.
   ending_ = true;
   job_.front->SendText(
       FrontMessage::Kind::kGoBack,
@@ -128,9 +128,8 @@ bool HomeSupervisor::GoBack(const std::string& reason) {
   return true;
 }
 
-// Who waits for the process sees it killed, and may make little of that: of a
-// pipeline only the last command counts. So the job has failed, whatever CMD
-// makes of it.
+// The parent sees the process killed and may ignore that; in a pipeline only
+// the last command counts. So the job fails regardless of CMD's exit status.
 void HomeSupervisor::OnLost(pid_t pid, const std::string& loss) {
   lost_ = true;
   const std::string reason = loss + HowToGoOn(job_.options.checkpoints.directory,
@@ -139,7 +138,7 @@ void HomeSupervisor::OnLost(pid_t pid, const std::string& loss) {
     job_.options.standard_error.Write(pid, fmt::format("ssi: {}\n", reason));
   }
   if (front_gone_) {
-    // CMD had left it behind: nobody else is there to say it.
+    // The process outlived CMD, so no front end is left to print this.
     job_.options.standard_error.Write(pid, fmt::format("ssirun: {}\n", reason));
   } else {
     spdlog::error("{}", reason);
@@ -157,7 +156,7 @@ void HomeSupervisor::OnMainEnded(int wait_status) {
   } else {
     job_.front->Tell(FrontMessage::Kind::kExited, WEXITSTATUS(wait_status));
   }
-  front_stops_.OnContinued();  // CMD was stopped, maybe, and it as well
+  front_stops_.OnContinued();  // the front end may be stopped
 }
 
 void HomeSupervisor::TellStats() {
@@ -197,7 +196,7 @@ void HomeSupervisor::EndIfEmpty() {
       ::waitid(P_ALL, 0, &unused, WEXITED | WNOHANG | WNOWAIT | __WALL) != 0 &&
       errno == ECHILD;
   if (job_.main_status && woken && alone) {
-    // After what was just said to the front.
+    // Posted, so that pending messages to the front end go out first.
     job_.loop.Post([this] { job_.loop.stop(); });
   } else if (job_.main_status && !alone && !front_gone_ &&
              !left_timer_.running()) {
@@ -211,7 +210,7 @@ void HomeSupervisor::OnOthersLive() {
     spdlog::warn(
         "stays until what was started here has ended; the terminal may be "
         "closed. Ctrl-C brings all home, where it goes on");
-    front_gone_ = true;  // nobody waits to hear more
+    front_gone_ = true;  // no further reports are expected
   }
 }
 

@@ -44,12 +44,12 @@ int Supervise(const JobOptions& options, Launch launch,
     return *failed;
   }
   serves();
-  (void)!::chdir("/");  // it keeps no file system busy
+  (void)!::chdir("/");  // do not keep a file system busy
   loop.RunEagerly();
   ::_exit(options.adopted ? 0 : job.ExitStatus());
 }
 
-// The child of this process that `pid` is, or is below; 0: none.
+// Returns our child that is `pid` or an ancestor of it, or 0.
 pid_t OurChildAbove(pid_t pid) {
   while (pid > 0 && ParentOf(HostPid{pid}) != ::getpid()) {
     pid = ParentOf(HostPid{pid});
@@ -62,7 +62,7 @@ pid_t OurChildAbove(pid_t pid) {
 int SuperviseBeside(JobOptions options, pid_t pid) {
   (void)BlockAllSignals();
   LogToStderr("ssi-home", LogLevel::kWarning);
-  SetCpus(0, CpusOf(pid));  // not those of a node that is a part of the machine
+  SetCpus(0, CpusOf(pid));  // ssid may be pinned to a CPU subset
   options.adopted.emplace(pid);
   options.command = {CommandOf(pid)};
   options.standard_error = StandardError::Of(pid);
@@ -85,7 +85,7 @@ int SuperviseFromAbove(JobOptions options, pid_t pid) {
         "the shell that has started it; on most machines `ssictl unlock {0}` "
         "does the same from anywhere",
         pid);
-    // A slip of the finger is not to cost the user his shell.
+    // A typo must not cost the user their shell.
     if (on_terminal &&
         (::getsid(0) == ::getpid() || !ChildrenOf(::getpid()).empty())) {
       ::execlp(shell.c_str(), shell.c_str(), nullptr);

@@ -1,5 +1,5 @@
-// The mains of home supervisors for processes that ssirun did not start. Each
-// returns an exit status.
+// Main functions of the home supervisor for adopted processes, which ssirun did
+// not start. Called by ssi-job; each returns an exit status.
 #ifndef SSI_JOB_ADOPTION_ADOPTING_H_
 #define SSI_JOB_ADOPTION_ADOPTING_H_
 
@@ -9,13 +9,13 @@
 
 namespace ssi {
 
-// For `pid` and all below it; ssid starts it. On its standard error comes why
-// it cannot serve; where it can, that is closed.
+// Supervises `pid` and its descendants without being their ancestor. Started by
+// ssid. Startup errors go to stderr; on success that stream is closed.
 int SuperviseBeside(JobOptions options, pid_t pid);
 
-// `exec ssirun --adopt PID`, where only ancestors may trace (Yama): this
-// process was the shell that has started `pid`. All below it is one job from
-// now on; on a terminal, a new shell is its CMD.
+// Implements `exec ssirun --adopt PID`, for systems where only ancestors may
+// trace (Yama). This process was the shell that started `pid`, and all its
+// descendants become one job. On a terminal, a new shell is the job's CMD.
 int SuperviseFromAbove(JobOptions options, pid_t pid);
 
 }  // namespace ssi

@@ -13,9 +13,9 @@ using namespace std::chrono_literals;
 
 constexpr Nanos kIdleCheckInterval = 250ms;
 constexpr Nanos kAfterQuestion = 1s;
-// The balancer may send it off again after two seconds.
+// The balancer may migrate the process again after two seconds.
 constexpr Nanos kAfterReturn = 3s;
-// Between the attempts to bring home what does not come.
+// Backoff between attempts to bring the processes home.
 constexpr Nanos kFirstPatience = 10ms;
 constexpr Nanos kLongestPatience = 1s;
 

@@ -1,3 +1,6 @@
+// Decides when the home supervisor of adopted processes exits: after it has
+// been idle for a while, or on SIGTERM or SIGINT (signalfd(2)). HomeSupervisor
+// uses it when there is no front end.
 #ifndef SSI_JOB_ADOPTION_IDLE_EXIT_H_
 #define SSI_JOB_ADOPTION_IDLE_EXIT_H_
 
@@ -11,35 +14,33 @@
 
 namespace ssi {
 
-// For how long a home supervisor stays whose processes were there before it,
-// and go on after it. It ends only while all of them are at home: when nobody
-// has wanted it for a while, or when it is told to (SIGTERM, SIGINT), for which
-// they are brought there.
+// The processes outlive the supervisor, so it exits only while all of them are
+// at home. On a signal it brings them home first.
 //
-// Owner:   the job.
-// Threads: the loop's.
+// Owner:   HomeSupervisor.
+// Threads: event loop thread only.
 class IdleExit {
  public:
   enum class Use : std::uint8_t {
-    kNone,     // nobody can ask for it, or nothing is left to ask about
-    kIfAsked,  // another one can take its place at any time
-    kForGood,  // it is their parent
+    kNone,     // no daemon, or the adopted process is gone
+    kIfAsked,  // a new supervisor can replace it at any time
+    kForGood,  // it is the parent of the processes
   };
   struct Hooks {
     std::function<bool()> all_home;  // and untraced
     std::function<Use()> use;
     std::function<void()> bring_home;
     std::function<void()> hung_up;  // SIGHUP
-    std::function<void()> end;      // once
+    std::function<void()> end;      // called once
   };
   enum class State : std::uint8_t { kServes, kLetsGo, kParts };
 
-  // Those signals are blocked.
+  // The caller must have blocked SIGTERM, SIGINT and SIGHUP.
   static Result<std::unique_ptr<IdleExit>> Begin(Loop& loop, const Clock& clock,
                                                Hooks hooks);
 
   [[nodiscard]] State state() const { return state_; }
-  // Somebody has asked about a process, and may again.
+  // Postpones the exit after a request, since more may follow.
   void OnAsked();
 
  private:
@@ -50,8 +51,8 @@ class IdleExit {
   const Clock& clock_;
   Hooks hooks_;
   State state_ = State::kServes;
-  Nanos wanted_{};  // until then
-  Nanos pause_{};   // before what has not come home is asked again
+  Nanos wanted_{};  // earliest time for an idle exit
+  Nanos pause_{};   // before the next bring_home attempt
   Timer timer_;
   std::unique_ptr<SignalSource> signals_;
 };

@@ -1,4 +1,4 @@
-// A job whose processes were there before its home supervisor (idle_exit.h).
+// HomeSupervisor: the parts for adopted processes (see idle_exit.h).
 #include <signal.h>
 
 #include <algorithm>
@@ -35,7 +35,8 @@ Status HomeSupervisor::ArmIdleExit() {
   hooks.bring_home = [this] {
     BringAllHome();
   };
-  // The kernel tells only the leader of a session, and that is the shell to be.
+  // The kernel sends SIGHUP only to the session leader, a role that the new
+  // shell would normally have.
   hooks.hung_up = [this] {
     if (job_.main > 0 && !job_.main_status) {
       ::kill(job_.main, SIGHUP);
@@ -48,7 +49,8 @@ Status HomeSupervisor::ArmIdleExit() {
   return {};
 }
 
-// What one that parts leaves unanswered, its daemon asks of the next one.
+// The daemon resends requests that an exiting supervisor leaves unanswered to
+// its successor.
 bool HomeSupervisor::TakeWhileAdopted(const wire::Request& request) {
   const std::string& node = request.move().node();
   if (idle_exit_->state() == IdleExit::State::kLetsGo && !node.empty() &&

@@ -19,7 +19,7 @@ double Micros(std::chrono::nanoseconds time) {
   return std::chrono::duration<double, std::micro>(time).count();
 }
 
-// What the figures rest on, for whoever reads them.
+// Adds the assumptions behind the figures.
 void AddNotes(const balancer::Costs& assumed, wire::Explanation& to) {
   to.add_notes(
       fmt::format("A call asked of home takes {:.0f} us, one answered there "
@@ -78,7 +78,7 @@ std::vector<wire::ExplainedCall> MostFirst(const wire::Explanation& from) {
   return calls;
 }
 
-// The reasons are told elsewhere.
+// Merges rows that differ only in their reason, which ComeHomeTable() prints.
 std::string NumberTable(const wire::Explanation& from) {
   wire::Explanation sums;
   std::map<std::pair<int, std::string>, wire::ExplainedCall*> by_number;

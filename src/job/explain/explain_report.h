@@ -1,4 +1,6 @@
-// What `ssirun --explain` says.
+// The report of `ssirun --explain`: turns syscall counts into an estimate of
+// the cost of running remotely, and formats it. Used by Explainer and
+// HomeSupervisor; ssi-job parses --assume with it.
 #ifndef SSI_JOB_EXPLAIN_EXPLAIN_REPORT_H_
 #define SSI_JOB_EXPLAIN_EXPLAIN_REPORT_H_
 
@@ -12,15 +14,15 @@
 
 namespace ssi {
 
-// "call=80,hop=30,rate=500", any of them: microseconds, milliseconds, MB/s.
-// The rest is what the balancer begins with.
+// Parses any subset of "call=80,hop=30,rate=500" (microseconds, milliseconds,
+// MB/s). Omitted values are the balancer's defaults.
 Result<balancer::Costs> ParseAssumptions(std::string_view text);
 
 void DescribeTally(const supervisor::CallTally& tally,
                    const balancer::Costs& assumed,
                    wire::Explanation& explanation);
 
-// For people, 80 columns wide.
+// Formats the report for an 80-column terminal.
 std::string ExplanationText(const wire::Explanation& explanation);
 
 }  // namespace ssi

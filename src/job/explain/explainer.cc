@@ -59,7 +59,7 @@ void Explainer::GoOn(const Tracee& tracee, int signal) {
   }
 }
 
-// Its exit-stop is asked for where the result says how much was moved.
+// Requests a syscall-exit-stop if the result is a byte count.
 void Explainer::OnCall(const Tracee& tracee) {
   pid_t thread = Raw(tracee.pid());
   auto info = tracee.GetCallInfo();
@@ -67,7 +67,7 @@ void Explainer::OnCall(const Tracee& tracee) {
     GoOn(tracee);  // killed
     return;
   }
-  // A number of another architecture is none of the table's.
+  // The table does not cover syscall numbers of other architectures.
   bool ours = info->arch == AUDIT_ARCH_X86_64;
   int number = ours ? static_cast<int>(info->seccomp.nr) : -1;
   if (again_.erase(thread) == 0) {
@@ -115,9 +115,9 @@ void Explainer::OnResult(const Tracee& tracee) {
   GoOn(tracee);
 }
 
-// A signal that is ignored has got this far only because we trace: what it has
-// interrupted is begun again, uncounted. Some calls would not be: they answer
-// EINTR even so (signal(7)); they begin anew.
+// An ignored signal interrupts a syscall only because the thread is traced, so
+// the restart is not counted. Syscalls that fail with EINTR instead (signal(7))
+// are restarted explicitly.
 void Explainer::OnSignal(const Tracee& tracee, int signal) {
   pid_t thread = Raw(tracee.pid());
   auto registers = tracee.GetRegisters();

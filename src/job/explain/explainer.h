@@ -1,3 +1,7 @@
+// The syscall tracer of `ssirun --explain`. A seccomp filter with
+// SECCOMP_RET_TRACE stops CMD and its descendants at each syscall that a remote
+// node would not handle locally; the call is counted and then runs natively.
+// HomeSupervisor passes in the ptrace stops.
 #ifndef SSI_JOB_EXPLAIN_EXPLAINER_H_
 #define SSI_JOB_EXPLAIN_EXPLAINER_H_
 
@@ -16,32 +20,28 @@
 
 namespace ssi {
 
-// `ssirun --explain`: sees every call of CMD and of what it starts that would
-// not be local away, lets the kernel make it here, and keeps the tally.
+// Uses ptrace rather than seccomp user notification. Any signal interrupts a
+// thread whose notification has not been received yet. Without SA_RESTART its
+// syscall then fails with EINTR, even one that never does natively (dash:
+// "Cannot fork"), and only a tracer could repair that. A traced thread stops
+// before its syscall, and signals are delivered afterwards.
 //
-// It traces instead of being notified: a thread that waits for its notification
-// to be received leaves that wait for any signal, and its call then fails with
-// EINTR where the handler has no SA_RESTART, also one that natively never does
-// (dash: "Cannot fork"). Nobody traces with a notification's ease, so that
-// could not be mended. A traced thread stops before its call, and signals come
-// after.
-//
-// Owner:   the job. The tree dies with its tracer (PTRACE_O_EXITKILL).
-// Threads: the tracer's.
+// Owner:   HomeSupervisor. The tree dies with its tracer (PTRACE_O_EXITKILL).
+// Threads: tracer thread only.
 class Explainer {
  public:
-  // A process is stopped by `signal`, or goes on (0).
+  // Called when a process is stopped by `signal`, or continues (0).
   using OnState = std::function<void(pid_t pid, int signal)>;
-  // `directories`: that other nodes see, too.
+  // `directories` are those shared with other nodes.
   Explainer(const balancer::Costs& assumed, std::vector<std::string> directories,
             OnState on_state)
       : assumed_(assumed),
         directories_(std::move(directories)),
         on_state_(std::move(on_state)) {}
 
-  // CMD is in the stop of its exec, where the tally begins.
+  // Starts counting. CMD must be in its exec stop.
   void Begin(HostPid main);
-  // Whatever waitpid has said of a thread.
+  // Handles any waitpid(2) event of a thread.
   void OnStop(HostPid thread, const Stop& stop);
 
   void Describe(wire::Explanation& explanation) const;
@@ -56,9 +56,9 @@ class Explainer {
   std::vector<std::string> directories_;
   OnState on_state_;
   supervisor::CallTally tally_;
-  // The rows of reads and writes that threads are in.
+  // Tally rows of the reads and writes in progress, by tid.
   std::map<pid_t, supervisor::TallyRow*> transfers_;
-  // Threads whose next call is one that we made the kernel begin again.
+  // Threads whose next syscall is a restart caused by tracing.
   std::set<pid_t> again_;
   std::set<pid_t> stopped_;  // by job control
 };

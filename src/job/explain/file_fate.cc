@@ -27,7 +27,8 @@ SharedDirectories Seen(const std::vector<std::string>& directories) {
   return seen;
 }
 
-// The last one that the call names, from the root; "" where it has none.
+// Returns the call's last path argument as an absolute path. Without one,
+// returns the path of its fd, or "".
 std::string NameIn(HostPid thread, int call, const supervisor::CallArgs& args) {
   using supervisor::ArgKind;
   const auto& kinds = supervisor::FindCall(call)->args;

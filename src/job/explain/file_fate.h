@@ -1,3 +1,6 @@
+// Predicts how a file syscall of a process at home would be handled if the
+// process were remote: on that node, by write-behind, or as the call table
+// says. Inspects fds and paths through /proc. Used by Explainer.
 #ifndef SSI_JOB_EXPLAIN_FILE_FATE_H_
 #define SSI_JOB_EXPLAIN_FILE_FATE_H_
 
@@ -9,9 +12,8 @@
 
 namespace ssi {
 
-// What would become of a read or write, which a process at home is about to
-// make, if the process was away. `directories`: that other nodes see, too.
-// Of a call on names (supervisor::IsOnNames), the same.
+// FateOfName() is for calls on paths (supervisor::IsOnNames), FateOfData() for
+// reads and writes. `directories` are those shared with other nodes.
 supervisor::DataFate FateOfName(HostPid thread, int call,
                                 const supervisor::CallArgs& args,
                                 const std::vector<std::string>& directories);

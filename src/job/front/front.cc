@@ -32,18 +32,18 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// What ends sooner needs no witness, which costs as much as a short program.
+// Delay before starting the witness, which costs as much as a short program.
 constexpr Nanos kMoment = 1ms;
 
-// All that can be caught, also what a fault raises: that of our own ends us all
-// the same.
+// All catchable signals, including fault signals: a real fault in this process
+// is fatal even if blocked.
 sigset_t RelayedSet() {
   sigset_t set;
   sigfillset(&set);
   return set;
 }
 
-// One that runs may be about to send the same to others.
+// A running sender may be about to signal other processes too.
 bool Runs(pid_t sender) {
   auto stat = StatFields::Read(HostPid{sender});
   return sender > 0 && stat && stat->state() == 'R';
@@ -84,11 +84,11 @@ void LetGoOfFiles(std::vector<int> keep, Stderr standard_error) {
   ::close_range(from, ~0U, 0);
 }
 
-// CMD's group is orphaned where no member has a parent in another group of the
-// session: the terminal's stop signals do nothing to it, and reading in the
-// background gives EIO (POSIX). CMD's parent is this process, and must count
-// as the front's own parent would: it stays in the session, in another group,
-// only if that one is there.
+// CMD's group is orphaned if no member has a parent in another group of the
+// same session. The terminal's stop signals then have no effect, and background
+// reads fail with EIO (POSIX). As CMD's parent, this process must have the same
+// effect as the front end's parent would. So it stays in the session, in
+// another group, only if that parent is there too.
 void LeaveGroup(pid_t front_parent) {
   bool counts = front_parent > 0 && ::getsid(front_parent) == ::getsid(0) &&
                 ::getpgid(front_parent) != ::getpgrp();
@@ -116,7 +116,7 @@ void StandardError::Write(pid_t pid, std::string_view text) const {
   if (!process || file_ == 0) {
     return;
   }
-  // The very descriptor, with its place in the file.
+  // Use the same open file description, to share its offset.
   auto its = PidFdGetFd(process->get(), STDERR_FILENO);
   struct stat info {};
   if (!its || ::fstat(its->get(), &info) != 0 || info.st_dev != device_ ||
@@ -131,8 +131,8 @@ void StandardError::Write(pid_t pid, std::string_view text) const {
 
 void KillDescendants() {
   for (;;) {
-    // A process that is killed gives its children to us: they are found in the
-    // next round at the latest.
+    // The children of a killed process are reparented to us, and are found in
+    // the next round at the latest.
     const auto found = WithDescendants(ChildrenOf(::getpid()));
     for (pid_t pid : found) {
       ::kill(pid, SIGKILL);
@@ -140,8 +140,8 @@ void KillDescendants() {
     if (found.empty()) {
       return;
     }
-    // One that was killed ends. Not all: what has become our child meanwhile
-    // was not seen, and lives until the next round.
+    // Wait for only one child: a process that was reparented meanwhile has not
+    // been killed yet.
     int status = 0;
     pid_t ended = ::waitpid(-1, &status, __WALL);
     if (ended > 0 && WIFSTOPPED(status)) {
@@ -171,7 +171,7 @@ int Front::Run(
     sockets->first.Reset();
     ::_exit(supervisor(std::move(sockets->second), mask));
   }
-  // Where the caller ignores it, a wait would end only after the last child.
+  // With an inherited SIG_IGN, a wait would block until all children exit.
   (void)::signal(SIGCHLD, SIG_DFL);
   sockets->second.Reset();
   std::vector<int> files = {sockets->first.get()};
@@ -190,7 +190,7 @@ int Front::Run(
 int Front::Loop() {
   sigset_t relayed = RelayedSet();
   UniqueFd signals(::signalfd(-1, &relayed, SFD_CLOEXEC));
-  bool lasts = false;  // CMD has run for a moment, or gets signals
+  bool lasts = false;  // CMD ran for kMoment, or a signal arrived
   for (;;) {
     std::array<pollfd, 3> ready = {
         pollfd{signals.get(), POLLIN, 0}, pollfd{socket_.get(), POLLIN, 0},
@@ -222,7 +222,7 @@ int Front::Loop() {
 
 void Front::HearWitness(short events) {
   if ((events & POLLHUP) != 0) {
-    witness_.reset();  // somebody has killed it
+    witness_.reset();  // the witness was killed
   } else if (events != 0) {
     witness_->Hear([this](const SentSignal& sent) { OnHeard(sent); });
   }
@@ -269,16 +269,16 @@ void Front::OnStarted() {
     witness_.emplace(*std::move(witness));
   }
   if (!apart_) {
-    // Fails where the supervisor is in another session: then nobody is there
-    // who would see us stop.
+    // Fails if the supervisor is in another session, but then no shell is
+    // watching for our stops.
     (void)::setpgid(0, supervisor_);
   }
 }
 
-// The supervisor has closed its socket, which it does only by ending, or stays
-// with others of the job. Where it ends it is waited for: what CMD and its
-// children have used reaches our caller through it alone (getrusage(2),
-// RUSAGE_CHILDREN).
+// The supervisor has either closed its socket, which it does only by exiting,
+// or stays with the job's remaining processes. In the first case it is reaped,
+// because only then does the job's resource usage reach our parent
+// (getrusage(2), RUSAGE_CHILDREN).
 int Front::End() {
   constexpr int kClosed = POLLHUP;
   pollfd closed{socket_.get(), 0, 0};
@@ -291,8 +291,8 @@ int Front::End() {
   return end_->value;
 }
 
-// Stopped until the supervisor sends SIGCONT, which it does when CMD goes on,
-// or until a shell does. By the same signal: shells say which it was.
+// Stops this process until a shell sends SIGCONT, or the supervisor does when
+// CMD continues. Uses the signal that stopped CMD, because shells display it.
 void Front::Stop(int signal) {
   bool of_terminal =
       signal == SIGTSTP || signal == SIGTTIN || signal == SIGTTOU;
@@ -313,14 +313,14 @@ void Front::OnSignal(const signalfd_siginfo& info) {
   auto signal = static_cast<int>(info.ssi_signo);
   if (signal == SIGCHLD) {
     int status = 0;
-    // The supervisor's end shows on the socket; orphans of the job come here
-    // only after that.
+    // The supervisor's exit is detected on the socket. The job's orphans are
+    // reparented here only after that.
     while (::waitpid(-1, &status, WNOHANG) > 0) {
     }
     return;
   }
   const SentSignal sent{signal, static_cast<pid_t>(info.ssi_pid)};
-  // Of our own, where nobody reads what we say; and by which we are woken.
+  // Ignore our own signals (SIGPIPE) and those sent to wake us.
   if (sent.sender == ::getpid() || sent.sender == supervisor_ ||
       (command_ > 0 && sent.sender == command_ && signal == SIGCONT)) {
     return;
@@ -332,8 +332,8 @@ void Front::OnSignal(const signalfd_siginfo& info) {
   }
 }
 
-// To CMD's group, and so to CMD. Those of a hangup are for the leader of the
-// session alone.
+// Returns whether the terminal sent the signal to CMD's group, so that CMD has
+// it already. The signals of a hangup go only to the session leader.
 bool Front::CameByTerminal(const signalfd_siginfo& info) const {
   const int signal = static_cast<int>(info.ssi_signo);
   return !apart_ && command_ > 0 && info.ssi_code == SI_KERNEL &&
@@ -348,7 +348,7 @@ void Front::OnHeard(const SentSignal& sent) {
   }
 }
 
-// What was sent to us alone, in its order.
+// Forwards, in order, the signals that were sent only to the front end.
 void Front::Relay() {
   for (Nanos now = clock_.Monotonic(); const auto* next = signals_.Next(now);) {
     if (Runs(next->sender) && signals_.Postpone(now)) {
@@ -358,7 +358,7 @@ void Front::Relay() {
       witness_->HearAll([this](const SentSignal& sent) { OnHeard(sent); });
     }
     const int signal = next->signal;
-    // What the witness has had, CMD has not where it has left their group.
+    // If CMD has left the witness's group, it has missed group signals too.
     const pid_t group = ::getpgid(command_);
     const bool has_left = !apart_ && group > 0 && group != group_;
     if (signals_.Take() || has_left) {
@@ -367,7 +367,7 @@ void Front::Relay() {
   }
 }
 
-// As shells see it: by the same signal, without a core of our own.
+// Dies of `signal`, for the shell to see, without dumping core.
 void Front::DieBy(int signal) {
   rlimit none{0, 0};
   ::setrlimit(RLIMIT_CORE, &none);
@@ -382,7 +382,7 @@ void Front::DieBy(int signal) {
   ::_exit(kBySignal + signal);
 }
 
-// The supervisor was killed: nobody is left who could serve the job.
+// Called if the supervisor was killed: the job cannot run without it.
 int Front::KillJob() {
   KillDescendants();
   (void)std::fprintf(stderr,

@@ -1,3 +1,7 @@
+// The front end: the ssirun process that the user started. It forks the home
+// supervisor, forwards signals to CMD (signalfd(2)), and mirrors CMD's stops
+// and exit status. Run by ssirun and ssi-job. Also declares the messages on the
+// socket between the two, and process helpers that both use.
 #ifndef SSI_JOB_FRONT_FRONT_H_
 #define SSI_JOB_FRONT_FRONT_H_
 
@@ -20,68 +24,67 @@
 
 namespace ssi {
 
-// What front and home supervisor say to each other, one message each.
+// Header of a message between front end (or relay) and home supervisor.
 struct FrontMessage {
   enum class Kind : std::uint32_t {
-    // Supervisor to front.
+    // Supervisor to front end.
     kStarted = 1,  // CMD runs; value: its pid
     kExited = 2,   // CMD has exited; value: its code
     kKilled = 3,   // CMD was killed; value: the signal
     kStopped = 4,  // CMD has stopped; value: the signal
     kFailed = 6,   // ssirun itself failed; value: the exit status
     kLog = 7,      // the text that follows goes to stderr
-    // Others of the job live on after CMD: the supervisor stays with them.
+    // Other processes of the job outlive CMD; the supervisor stays with them.
     kOthersLive = 11,
-    // The front is to go on: where the supervisor cannot send it SIGCONT.
+    // Resume the front end; used if the supervisor cannot send it SIGCONT.
     kContinue = 12,
     // Before kStarted: CMD is in a session of its own.
     kApart = 13,
-    // For the relay (relay.h): all that the job has written is to reach the
-    // user. Value: a number for the answer.
+    // To the relay (relay.h): flush all output of the job to the user. Value: a
+    // request id.
     kSettle = 15,
-    // It has; value: that number. The job's streams follow as text
-    // (checkpoint/streams/settled_streams.h), and as a descriptor what it has
-    // not read
-    // of its input.
+    // Reply to kSettle; value: the request id. The state of the job's streams
+    // follows as text (checkpoint/streams/settled_streams.h), and its unread
+    // input as an fd.
     kSettled = 16,
-    // For the relay: the job has a new checkpoint, of when it was last settled;
-    // or it is to be killed and to go on from the newest one, for the reason
-    // that follows as text.
+    // To the relay. kSaved: there is a new checkpoint, as of the last kSettle.
+    // kGoBack: kill the job and restart it from the newest checkpoint; the
+    // reason follows as text.
     kSaved = 17,
     kGoBack = 18,
-    // After kSettle: the job goes on. Until then what the user types or sends
-    // waits, for the job may go on elsewhere.
+    // After kSettle: the job resumes. Until then input is held back, because
+    // the job may resume on another node.
     kGoingOn = 19,
-    // The job stands still, and is there where it goes to: a wire::JobMoved
-    // follows.
-    // The answer is kStays, with the reason, or kLeft: then it is that one that
-    // lives.
+    // The job is stopped and has a copy on the target node; a wire::JobMoved
+    // follows. The reply is kStays with a reason, or kLeft if the copy takes
+    // over.
     kMoved = 20,
     kStays = 21,
     kLeft = 22,
-    // Before kLeft, where JobMoved.yields: the job here is to end. It has.
+    // Before kLeft, if JobMoved.yields: the request to kill the local copy of
+    // the job, and its acknowledgement.
     kYield = 28,
     kYielded = 29,
-    // CMD has been made again, and waits for kGo.
+    // CMD has been restored and waits for kGo.
     kRestored = 23,
     kGo = 24,
-    // A wire::Request from its home, where the job is away as a whole, and its
-    // wire::Response.
+    // A wire::Request from the home node to a job that has migrated as a whole,
+    // and its wire::Response.
     kRequest = 25,
     kResponse = 26,
-    // For the relay, from a node where all of the job is: a wire::JobStats for
-    // --stats.
+    // To the relay, from a job that has migrated as a whole: a wire::JobStats
+    // for --stats.
     kStats = 27,
-    // Front to supervisor.
+    // Front end to supervisor.
     kSignal = 8,        // value: a signal for CMD
-    kGroupSignal = 14,  // and for its whole group, which is in another session
-    kAwake = 10,        // after a kStopped
+    kGroupSignal = 14,  // same, for CMD's group in another session
+    kAwake = 10,        // resumed after a kStopped
   };
   Kind kind{};
   std::int32_t value = 0;
 };
 
-// How CMD has ended, or that others live on.
+// Returns whether `kind` reports CMD's exit, or processes that outlive it.
 constexpr bool IsEnd(FrontMessage::Kind kind) {
   using Kind = FrontMessage::Kind;
   return kind == Kind::kExited || kind == Kind::kKilled ||
@@ -89,25 +92,24 @@ constexpr bool IsEnd(FrontMessage::Kind kind) {
 }
 
 void TellFront(const UniqueFd& front, FrontMessage::Kind kind, int value);
-// Says `text` on the front's standard error.
+// Has the front end print `text` on its stderr.
 void SayByFront(const UniqueFd& front, std::string_view text);
 
-// The half of ssirun that the user sees: relays signals to CMD, stops and goes
-// on as CMD does, and ends as CMD ended. Its child is the home supervisor.
+// Signals for CMD's process group reach CMD directly. Only signals sent to the
+// front end alone are forwarded; a witness process in the group tells the two
+// apart (front_signals.h).
 //
-// What is sent to CMD's process group reaches CMD directly; only what is sent
-// to the front alone is relayed, which a witness in that group tells
-// (front_signals.h). A shell's own job leaves the group for the supervisor's,
-// so that it stops and goes on when CMD does, and not by itself. The supervisor
-// is in no group of the user's, so that a SIGSTOP for the group cannot stop it.
+// Under a job control shell the front end moves to the supervisor's process
+// group, so that it stops and continues only when CMD does. The supervisor is
+// in none of the user's groups, so a SIGSTOP for the group cannot stop it.
 class Front {
  public:
-  // Runs `supervisor` in a child, and the front's whole life here. Returns the
-  // exit status; does not return where CMD was killed by a signal, but dies by
-  // it.
+  // Runs `supervisor` in a child and the front end in this process. Returns the
+  // exit status. If a signal killed CMD, dies of the same signal instead.
+  //
   // `supervisor` gets its end of the socket and the signal mask of ssirun's
-  // caller. Where that process is killed, `killed` says what it cannot say any
-  // more, to the descriptor `keep` (-1: none).
+  // caller. If it is killed, `killed` is called to report in its place; the fd
+  // `keep` (-1: none) stays open for that.
   static int Run(const std::function<int(UniqueFd socket,
                                          const sigset_t& mask)>& supervisor,
                  int keep, const std::function<void()>& killed);
@@ -117,7 +119,7 @@ class Front {
       : socket_(std::move(socket)), supervisor_(supervisor) {}
 
   int Loop();
-  // False when nothing more comes that concerns us.
+  // Returns false when no more messages are expected.
   bool OnMessage();
   void OnStarted();
   void OnSignal(const signalfd_siginfo& info);
@@ -126,7 +128,7 @@ class Front {
   [[nodiscard]] bool CameByTerminal(const signalfd_siginfo& info) const;
   void Relay();
   static void Stop(int signal);
-  // As CMD has ended.
+  // Mirrors CMD's exit.
   int End();
   [[noreturn]] static void DieBy(int signal);
   int KillJob();
@@ -134,36 +136,35 @@ class Front {
   UniqueFd socket_;
   pid_t supervisor_;
   pid_t command_ = -1;
-  pid_t group_ = -1;    // of the witness; CMD may have left it
+  pid_t group_ = -1;    // the witness's group; CMD may have left it
   bool apart_ = false;  // CMD is in a session of its own
   SystemClock clock_;
   FrontSignals signals_;
   std::optional<FrontWitness> witness_;  // while CMD runs
-  std::optional<FrontMessage> end_;      // how CMD has ended, once it has
+  std::optional<FrontMessage> end_;      // set once CMD has exited
 };
 
-// Closes every descriptor but those of `keep`, and puts /dev/null in
-// the place of the standard streams: a pipe's reader must see its end when CMD
-// closes it, not when we do.
+// LetGoOfFiles() closes all fds except `keep` and redirects the standard
+// streams to /dev/null. A pipe's reader must see EOF when CMD closes it, not
+// when we do.
 enum class Stderr : bool { kLetGo, kKeep };
 void LetGoOfFiles(std::vector<int> keep, Stderr standard_error);
 
-// Takes the home supervisor out of CMD's process group, so that what the user
-// sends to that does not stop or end it. `front_parent`: who has started
-// ssirun.
+// Takes the home supervisor out of CMD's process group, so that signals for the
+// group neither stop nor kill it. `front_parent` is the parent of ssirun.
 void LeaveGroup(pid_t front_parent);
 
-// Which file the standard error of this program was when it began. It is not
-// kept open: who reads a pipe must see its end when the job closes it.
+// Identifies the original stderr by device and inode. It is not kept open: a
+// pipe's reader must see EOF when the job closes it.
 class StandardError {
  public:
   StandardError() = default;
-  // As it is now.
+  // Identifies this process's current stderr.
   static StandardError Now();
   static StandardError Of(pid_t pid);
 
-  // Writes through that of `pid`, if it is still the same file and takes the
-  // text at once.
+  // Writes to the stderr of `pid`, if that is still the same file and is
+  // writable without blocking.
   void Write(pid_t pid, std::string_view text) const;
 
  private:

@@ -41,7 +41,7 @@ void FrontLink::SendText(FrontMessage::Kind kind, std::string_view text) {
 }
 
 void FrontLink::SendLog(std::string_view text) {
-  // What the front takes in one message, and some.
+  // Well below the front end's limit for one message.
   constexpr std::size_t kMostLog = std::size_t{32} << 10;
   if (!socket_) {
     (void)WriteAll(STDERR_FILENO, text.data(), text.size());

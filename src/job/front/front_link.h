@@ -1,3 +1,6 @@
+// The home supervisor's end of the SOCK_SEQPACKET socket to the front end or
+// relay. Sends and receives FrontMessage (front.h). The supervisor's parts
+// reach it through Job.
 #ifndef SSI_JOB_FRONT_FRONT_LINK_H_
 #define SSI_JOB_FRONT_FRONT_LINK_H_
 
@@ -12,10 +15,8 @@
 
 namespace ssi {
 
-// The home supervisor's end of the socket to its front.
-//
-// Owner:   the home supervisor.
-// Threads: the loop's.
+// Owner:   Job.
+// Threads: event loop thread only.
 class FrontLink {
  public:
   struct Hooks {
@@ -24,7 +25,7 @@ class FrontLink {
         heard;
     std::function<void()> gone;
   };
-  // Without `socket` what is logged goes to the own standard error.
+  // If `socket` is invalid, SendLog() writes to this process's stderr.
   FrontLink(Loop& loop, UniqueFd socket, const Hooks& hooks);
 
   [[nodiscard]] bool Exists() const { return socket_ != nullptr; }

@@ -1,3 +1,5 @@
+// An spdlog sink that routes log lines to the front end, which holds the user's
+// stderr. Installed by the home supervisor and the relay's home end.
 #ifndef SSI_JOB_FRONT_FRONT_LOG_H_
 #define SSI_JOB_FRONT_FRONT_LOG_H_
 
@@ -9,8 +11,7 @@ namespace ssi {
 
 enum class Wordy : std::uint8_t { kNo, kVerbose, kDebug };
 
-// The log lines of this process, "ssirun: text", go to `say`: to the front,
-// which has the user's stderr.
+// Passes each log line of this process to `say`, as "ssirun: text".
 void LogToFront(std::function<void(std::string_view)> say, Wordy wordy);
 
 }  // namespace ssi

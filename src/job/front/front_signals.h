@@ -1,4 +1,6 @@
-// Which signals were sent to ssirun alone. Values only: no clock, no process.
+// Decides which signals were sent to ssirun alone and must be forwarded to CMD,
+// by matching them against those that the witness received (front_witness.h).
+// Pure logic, without clocks or processes. Used by Front.
 #ifndef SSI_JOB_FRONT_FRONT_SIGNALS_H_
 #define SSI_JOB_FRONT_FRONT_SIGNALS_H_
 
@@ -15,34 +17,35 @@ namespace ssi {
 
 struct SentSignal {
   int signal = 0;
-  pid_t sender = 0;  // 0: the kernel, or one that is not seen from here
+  pid_t sender = 0;  // 0: the kernel, or outside our pid namespace
   friend bool operator==(const SentSignal&, const SentSignal&) = default;
 };
 
-// What is sent to a process group, or to all of a session, a tree or a control
-// group one after the other, reaches CMD by itself; what is sent to ssirun
-// alone does not. ssirun cannot tell them apart, but a witness in CMD's group
-// has had the one and not the other. So each signal waits until its sender can
-// have come to the witness, too.
+// A signal sent to a process group, or in turn to every process of a session,
+// tree or cgroup, reaches CMD directly. A signal sent to ssirun alone does not.
+// Both look the same to ssirun, but a witness in CMD's group receives only the
+// first kind. So each signal is delayed until its sender has had time to signal
+// the witness too.
 class FrontSignals {
  public:
   static constexpr Nanos kPause = std::chrono::milliseconds(5);
-  // Where the sender has no CPU just now.
+  // Maximum delay, for a sender that is waiting for a CPU.
   static constexpr Nanos kLongest = std::chrono::milliseconds(50);
-  // Who begins with the children comes to ssirun so much later.
+  // A sender that starts with the children may reach ssirun this much later.
   static constexpr Nanos kBefore = std::chrono::milliseconds(20);
 
   void OnHeard(const SentSignal& sent, Nanos now);  // by the witness
   void OnSignal(const SentSignal& sent, Nanos now);
 
-  // How long until the first that waits is due.
+  // Returns the time until the oldest delayed signal is due.
   [[nodiscard]] std::optional<Nanos> TimeLeft(Nanos now) const;
-  // The first one, if it is; all that the witness has had must be heard before
-  // it is taken.
+  // Returns the oldest signal if it is due. All the witness's signals must be
+  // passed to OnHeard() before Take().
   [[nodiscard]] const SentSignal* Next(Nanos now) const;
-  // Its sender may still be at it. False: it has waited long enough.
+  // Delays the oldest signal further, as its sender may not be finished.
+  // Returns false once it has waited for kLongest.
   bool Postpone(Nanos now);
-  // Takes it out. The signal, if it was for ssirun alone.
+  // Removes the oldest signal, and returns it if it was sent to ssirun alone.
   std::optional<int> Take();
 
  private:

@@ -1,3 +1,6 @@
+// Job control mirroring: stops the front end when CMD stops, and resumes it
+// with SIGCONT when CMD continues, so that the user's shell sees both. Used by
+// HomeSupervisor.
 #ifndef SSI_JOB_FRONT_FRONT_STOPS_H_
 #define SSI_JOB_FRONT_FRONT_STOPS_H_
 
@@ -8,35 +11,33 @@
 
 namespace ssi {
 
-// Stops the front when CMD stops, and lets it go on when CMD does.
+// On kStopped the front end stops itself with the same signal. A SIGCONT sent
+// before that is lost, because generating a stop signal discards it
+// (signal(7)). So SIGCONT is repeated until the front end has acknowledged
+// every stop with kAwake.
 //
-// The front stops itself, by the same signal, when it gets the message. A
-// SIGCONT that is sent before it has done so is lost: generating a stop signal
-// discards it (signal(7)). So it is sent again until the front has said, for
-// each stop, that it is awake again.
-//
-// Owner:   the job.
-// Threads: the loop's.
+// Owner:   HomeSupervisor.
+// Threads: event loop thread only.
 class FrontStops {
  public:
   struct Hooks {
     std::function<void(FrontMessage::Kind, int value)> tell;
-    std::function<void()> send_continue;  // SIGCONT, to the front
-    std::function<void()> settled;        // no stop is without its answer
+    std::function<void()> send_continue;  // SIGCONT to the front end
+    std::function<void()> settled;        // all stops are acknowledged
   };
   FrontStops(Loop& loop, Hooks hooks)
       : hooks_(std::move(hooks)), again_(loop) {}
 
   void OnStopped(int signal);
   void OnContinued();
-  // The front is awake after a stop.
+  // The front end has resumed after a stop.
   void OnAwake();
   [[nodiscard]] bool Settled() const { return asleep_ == 0; }
 
  private:
   Hooks hooks_;
   Timer again_;
-  int asleep_ = 0;  // stops that it was told of and has not come back from
+  int asleep_ = 0;  // unacknowledged stops
 };
 
 }  // namespace ssi

@@ -21,12 +21,12 @@ namespace ssi {
 
 namespace {
 
-// In the place of a signal: all before the question of that number is told.
+// Pseudo signal number: all signals before the given request are reported.
 constexpr int kAllTold = 0;
-// One that is stopped does not answer.
+// A stopped witness does not reply.
 constexpr int kAnswerLimitMs = 200;
 
-// Who looks for ssirun or CMD by name, to send a signal, must not find it.
+// Tools that signal ssirun or CMD by name must not match the witness.
 void HideName() {
   ::prctl(PR_SET_NAME, "ssi-signals");
   const std::string line = ReadFile("/proc/self/cmdline").value_or("");

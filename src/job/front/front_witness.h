@@ -1,3 +1,6 @@
+// The witness: a child process in CMD's process group that only reports the
+// signals it receives (signalfd(2)). Such a signal was not sent to the front
+// end alone, and needs no forwarding (front_signals.h). Started by Front.
 #ifndef SSI_JOB_FRONT_FRONT_WITNESS_H_
 #define SSI_JOB_FRONT_FRONT_WITNESS_H_
 
@@ -12,15 +15,12 @@
 
 namespace ssi {
 
-// A child in this process's group that does nothing but hear signals: what it
-// hears was sent to more than this process (FrontSignals).
-//
-// Owner: the front.
+// Owner: Front.
 class FrontWitness {
  public:
   using OnHeard = std::function<void(const SentSignal&)>;
 
-  // `signals`: blocked in this process already.
+  // `signals` must already be blocked in this process.
   static Result<FrontWitness> Start(const sigset_t& signals);
   ~FrontWitness();
   FrontWitness(FrontWitness&&) = default;
@@ -28,10 +28,10 @@ class FrontWitness {
   FrontWitness(const FrontWitness&) = delete;
   FrontWitness& operator=(const FrontWitness&) = delete;
 
-  // Readable when it has something to tell.
+  // Readable when the witness has reported a signal.
   [[nodiscard]] const UniqueFd& socket() const { return socket_; }
   void Hear(const OnHeard& on_heard);
-  // All that was sent to it before now.
+  // Like Hear(), but waits for the report of every signal sent so far.
   void HearAll(const OnHeard& on_heard);
 
  private:

@@ -1,4 +1,5 @@
-// What ssirun says where CMD cannot be executed, and its exit status then.
+// The message and shell-style exit status of ssirun when CMD cannot be
+// executed. Shared by Launch, both home supervisors and bin/execute.h.
 #ifndef SSI_JOB_STARTUP_EXEC_ERROR_H_
 #define SSI_JOB_STARTUP_EXEC_ERROR_H_
 

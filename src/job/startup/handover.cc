@@ -35,7 +35,7 @@ Error HandOver(const Handover& handover, int program, char** arguments) {
     return written.error();
   }
   std::string variable = fmt::format("{}={}", kVariable, file->get());
-  // First, where getenv(3) looks: the user may have one of that name.
+  // Put it first, so that getenv(3) prefers it to a user's variable.
   std::vector<char*> environment = {variable.data()};
   for (char** at = environ; *at != nullptr; ++at) {
     environment.push_back(*at);

@@ -1,3 +1,6 @@
+// Passes the state of the small supervisor (small_supervisor.h) across its
+// execveat(2) of ssi-job, in a memfd named by $SSI_HANDOVER. The main function
+// of ssi-job picks it up.
 #ifndef SSI_JOB_STARTUP_HANDOVER_H_
 #define SSI_JOB_STARTUP_HANDOVER_H_
 
@@ -14,27 +17,27 @@
 
 namespace ssi {
 
-// What a home supervisor has when it goes on as ssi-job (small_supervisor.h).
-// Both are of one build, and descriptors keep their numbers.
+// Copied as raw bytes: both programs are from the same build, and fds keep
+// their numbers.
 struct Handover {
   pid_t front = -1;
   int front_socket = -1;
   sigset_t mask{};  // of ssirun's caller
   StandardError standard_error;
 
-  pid_t command = -1;  // -1: CMD is to be started, and nothing follows
+  pid_t command = -1;  // -1: not started; the rest is unused
   std::uint64_t job = 0;
-  int daemon = -1;  // the socket on which it was registered
+  int daemon = -1;  // socket on which the job is registered
   std::size_t answer_size = 0;
-  std::array<std::byte, 2048> answer{};  // to that, a wire::JobMessage
+  std::array<std::byte, 2048> answer{};  // ssid's wire::JobMessage
 };
 
-// Executes `program`, a descriptor, with the words `arguments`. Returns only
-// where that fails; everything is as before then.
+// Executes the fd `program` with `arguments`. Returns only on failure, with
+// nothing changed.
 Error HandOver(const Handover& handover, int program, char** arguments);
 
-// In ssi-job: what it was given, if it was executed so. Once, before other
-// programs are executed.
+// Returns the state if HandOver() executed this process. Call once, before
+// executing other programs.
 std::optional<Handover> TakeHandover();
 
 }  // namespace ssi

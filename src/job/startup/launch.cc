@@ -25,12 +25,12 @@ namespace ssi {
 
 namespace {
 
-// All that CMD starts is traced with it.
+// Also traces all descendants of CMD.
 constexpr unsigned long kCallsOptions =
     kHomeOptions | PTRACE_O_TRACESECCOMP | PTRACE_O_TRACEFORK |
     PTRACE_O_TRACEVFORK | PTRACE_O_TRACECLONE;
 
-// What the child says where it has not become CMD.
+// Sent by the child if it cannot execute CMD.
 struct Failure {
   int exec_error = 0;
   int filter_error = 0;
@@ -73,9 +73,9 @@ void BeginSession() {
   ::_exit(StatusOfExecError(failed.exec_error));
 }
 
-// Where it was not reaped.
+// Returns whether `child` has exited, without reaping it.
 bool HasEnded(pid_t child) {
-  // One that dies cannot be seized before it is dead.
+  // Retry: PTRACE_SEIZE already fails while a process is still dying.
   constexpr int kTries = 100;
   siginfo_t info{};
   for (int i = 0; i < kTries && info.si_pid != child; ++i) {
@@ -121,8 +121,8 @@ Result<Launch::Outcome> Launch::Go(pid_t front, const OnState& on_state) {
     if (state_ == State::kStands) {
       const int change =
           checkpoint::LetGoOn(HostPid{pid_}) ? WCONTINUED : WSTOPPED;
-      // No news for the front: the SIGCONT that it would get for it wipes out a
-      // Ctrl-Z that it has not read yet.
+      // Consume the event. If reported, it would cause a SIGCONT for the front
+      // end, which would discard a pending Ctrl-Z.
       siginfo_t ours{};
       ::waitid(P_PID, static_cast<id_t>(pid_), &ours, change | WNOHANG);
     }
@@ -158,8 +158,8 @@ Result<Launch::Outcome> Launch::Go(pid_t front, const OnState& on_state) {
   } else {
     SSI_TRY(AwaitExec(front, on_state));
   }
-  // Ends at the exec, which closes the other end before a traced process stops,
-  // or at the death of the child.
+  // The read returns when the child dies or at its exec, which closes the other
+  // end before a traced process stops.
   Failure failed;
   if (ReadAll(failure_.get(), &failed, sizeof failed)) {
     outcome.exec_error = failed.exec_error;
@@ -170,10 +170,11 @@ Result<Launch::Outcome> Launch::Go(pid_t front, const OnState& on_state) {
 
 namespace {
 
-// How often what sends no event is looked at.
+// Poll interval for conditions that raise no event.
 constexpr int kLookEveryMs = 50;
 
-// Who waits here must not outlive the front, which nothing else tells.
+// The waits below must not outlive the front end, and nothing else reports its
+// exit.
 Status CheckFront(pid_t front) {
   return ::getppid() == front
              ? Status()
@@ -182,7 +183,7 @@ Status CheckFront(pid_t front) {
 
 }  // namespace
 
-// It can be stopped before, continued, or killed.
+// The child can be stopped, continued or killed before its exec.
 Result<bool> Launch::LeadToExec(const Tracee& tracee, pid_t front,
                                 const OnState& on_state) {
   bool stopped = false;

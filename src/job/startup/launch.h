@@ -1,3 +1,6 @@
+// Starts CMD in two steps: fork(2) early, then execvp(3) once the home
+// supervisor is ready, under PTRACE_SEIZE if CMD is to be placed or explained.
+// The supervisor's main function forks, and HomeSupervisor releases the child.
 #ifndef SSI_JOB_STARTUP_LAUNCH_H_
 #define SSI_JOB_STARTUP_LAUNCH_H_
 
@@ -14,49 +17,49 @@
 
 namespace ssi {
 
-// kCalls: it and all its descendants, with the explain filter.
+// kCalls traces CMD and all its descendants, with the --explain filter.
 enum class Trace : std::uint8_t { kNo, kFromExec, kCalls };
 
-// kOwn: CMD leads one, on the terminal among its standard streams, if there is
-// one, and has no other descriptors.
+// kOwn: CMD leads a new session and has only the standard streams. If one of
+// them is a terminal, it becomes the controlling terminal.
 enum class CommandSession : std::uint8_t { kCallers, kOwn };
 
-// CMD as a child of this process, with everything as ssirun found it:
-// descriptors, signal mask and dispositions, process group.
+// CMD as a child of this process. It inherits ssirun's original fds, signal
+// mask, dispositions and process group.
 //
-// Owner: the home supervisor's main.
+// Owner: the home supervisor's main function.
 class Launch {
  public:
-  // Forks; the child waits for Go. `mask`: of ssirun's caller.
+  // Forks; the child waits for Go(). `mask` is that of ssirun's caller.
   static Result<Launch> Fork(const std::vector<std::string>& command,
                              const sigset_t& mask, Trace trace,
                              CommandSession session);
-  // CMD is there already, as a child of this process that is stopped with all
-  // below it: it is let go on.
+  // Wraps an existing child that is stopped, with its descendants. Go() resumes
+  // them.
   static Launch Adopt(pid_t pid) {
     return {pid, State::kStands, Trace::kNo, {}, {}};
   }
-  // CMD runs already, as a child of this process.
+  // Wraps a child that is already running.
   static Launch Begun(pid_t pid) {
     return {pid, State::kRuns, Trace::kNo, {}, {}};
   }
   [[nodiscard]] pid_t pid() const { return pid_; }
-  // The descriptors that it needs until Go has returned.
+  // Returns the fds that must stay open until Go() returns.
   [[nodiscard]] std::vector<int> descriptors() const {
     return state_ == State::kWaits ? std::vector{go_.get(), failure_.get()}
                                    : std::vector<int>();
   }
   struct Outcome {
-    int exec_error = 0;    // why it could not be executed, or 0
-    int filter_error = 0;  // why it could not get its filter, or 0
+    int exec_error = 0;    // errno of the exec, or 0
+    int filter_error = 0;  // errno of installing the filter, or 0
     bool at_exec = false;  // traced, and in its PTRACE_EVENT_EXEC stop
   };
-  // Hears of stops before the exec: the signal, or 0 when it goes on.
+  // Reports job control before the exec: the stop signal, or 0 on continue.
   using OnState = std::function<void(int signal)>;
-  // Lets it execute, and waits until it has. Unless kNo it is seized before.
-  // Where it was not executed it has ended, or was killed; it is still
-  // to be reaped. kGone when `front`, the parent, is gone. Needs SIGCHLD
-  // blocked.
+  // Releases the child and waits for its exec. Seizes it first, except with
+  // Trace::kNo. If the exec did not happen, the child is dead but not yet
+  // reaped. Fails with kGone if `front`, our parent, has exited. SIGCHLD must
+  // be blocked.
   Result<Outcome> Go(pid_t front, const OnState& on_state);
 
  private:

@@ -18,8 +18,8 @@ namespace ssi {
 
 namespace {
 
-// A small one that has just become ssi-job, and not given itself its name yet.
-// Fronts are the same program.
+// Detects a small supervisor that has just executed ssi-job and not yet set its
+// name. Front ends run the same executable.
 bool BecomesSupervisor(pid_t pid, std::string_view name) {
   if (name == kFrontName) {
     return false;
@@ -32,7 +32,7 @@ bool BecomesSupervisor(pid_t pid, std::string_view name) {
              .ends_with("/ssi-job");
 }
 
-// As execvp(3) looks for it; empty where there is none.
+// Searches PATH like execvp(3). Returns "" if the program is not found.
 std::string FindProgram(const char* name) {
   if (std::strchr(name, '/') != nullptr) {
     return name;
@@ -73,7 +73,7 @@ bool IsBelowSupervisor() {
 
 bool IsInJob() {
   std::array<char, 256> node{};
-  // The daemon knows; it is asked where there may be something to know.
+  // Only the daemon knows for sure; ask it only if the answer can be yes.
   return IsBelowSupervisor() && ::ssi_where(0, node.data(), node.size()) == 0;
 }
 

@@ -1,4 +1,6 @@
-// ssirun inside a job: what it starts is of that job already.
+// Handles a nested ssirun, whose command already belongs to the enclosing job.
+// Finds that job by walking up the ancestors in /proc, and places the command
+// through libssi. Called by ssirun and ssi-job.
 #ifndef SSI_JOB_STARTUP_OUTER_JOB_H_
 #define SSI_JOB_STARTUP_OUTER_JOB_H_
 
@@ -6,14 +8,14 @@
 
 namespace ssi {
 
-// Whether a home supervisor has started this process, or its parent, and so on.
+// Returns whether a home supervisor is an ancestor of this process.
 bool IsBelowSupervisor();
 
-// Whether this process is of a job of the cluster that it would ask.
+// Returns whether this process is in a job of the cluster that it would use.
 bool IsInJob();
 
-// `--on`: becomes the command, which begins on `node`. Returns where that
-// fails: then a job of its own says why.
+// Implements --on: executes `command`, starting on `node`. Returns on failure;
+// the caller then starts a separate job, which reports the error.
 void ExecuteOn(const std::string& node, char* const* command);
 
 }  // namespace ssi

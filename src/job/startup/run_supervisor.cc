@@ -31,9 +31,10 @@ Result<Launch> Started(const JobOptions& options, const sigset_t& mask) {
       options.InOwnSpace() ? CommandSession::kOwn : CommandSession::kCallers);
 }
 
-// Elsewhere it may be there too, just as still: the relay decides.
+// Restores CMD and waits for kGo. Another stopped copy of the job may exist
+// elsewhere; the relay decides which one runs.
 Result<Launch> Restored(const JobOptions& options, const UniqueFd& front) {
-  (void)::signal(SIGCHLD, SIG_DFL);  // its ends are waited for
+  (void)::signal(SIGCHLD, SIG_DFL);  // the restore waits for children
   SSI_ASSIGN(pid_t pid, options.restore());
   const FrontMessage restored{FrontMessage::Kind::kRestored, 0};
   SSI_TRY(SendWithFds(front.get(), std::as_bytes(std::span(&restored, 1)), {}));
@@ -56,13 +57,13 @@ int RunHomeSupervisor(JobOptions options, UniqueFd front,
   const bool begun = options.begun.has_value();
   options.standard_error =
       begun ? options.begun->standard_error : StandardError::Now();
-  // Also of what criu leaves when it has made the job again.
+  // Also inherits the processes that criu leaves behind after a restore.
   ::prctl(PR_SET_CHILD_SUBREAPER, 1);
   auto launch = begun             ? Launch::Begun(options.begun->command)
                 : options.restore ? Restored(options, front)
                                   : Started(options, mask);
-  // CMD has the caller's action; ignored here, it would keep the ends of
-  // children from us.
+  // CMD has inherited the caller's disposition by now. SIG_IGN here would hide
+  // the exits of children.
   (void)::signal(SIGCHLD, SIG_DFL);
   if (!begun) {
     LeaveGroup(ParentOf(HostPid{options.front}));
@@ -83,7 +84,7 @@ int RunHomeSupervisor(JobOptions options, UniqueFd front,
     keep.insert(keep.end(), more.begin(), more.end());
   }
   LetGoOfFiles(keep, Stderr::kLetGo);
-  RaiseFileLimit();  // CMD, made before, keeps its own
+  RaiseFileLimit();  // CMD, forked earlier, keeps its limit
   KeepReserve();
   std::optional<ShownFiles> shown;
   if (options.InOwnSpace()) {
@@ -103,8 +104,7 @@ int RunHomeSupervisor(JobOptions options, UniqueFd front,
     return *failed;
   }
   loop.RunEagerly();
-  // Nothing is left to be said or written: the kernel closes the rest, faster
-  // than we would take it apart.
+  // Nothing is left to flush, and the kernel cleans up faster than destructors.
   ::_exit(0);
 }
 

@@ -1,3 +1,6 @@
+// Main function of the full home supervisor: becomes a child subreaper, starts
+// or restores CMD, and runs the event loop. Called by ssi-job, and by the relay
+// and the job host for a job in its own namespaces.
 #ifndef SSI_JOB_STARTUP_RUN_SUPERVISOR_H_
 #define SSI_JOB_STARTUP_RUN_SUPERVISOR_H_
 
@@ -8,8 +11,8 @@
 
 namespace ssi {
 
-// main of the home supervisor. `front`: the socket to the front; `mask`: the
-// signal mask of ssirun's caller.
+// `front` is the socket to the front end, `mask` the signal mask of ssirun's
+// caller.
 int RunHomeSupervisor(JobOptions options, UniqueFd front, const sigset_t& mask);
 
 }  // namespace ssi

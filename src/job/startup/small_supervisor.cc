@@ -31,7 +31,7 @@ namespace ssi {
 
 namespace {
 
-// Of control.proto.
+// Field numbers from control.proto.
 constexpr unsigned kRegisterJob = 1;
 constexpr unsigned kRegistered = 2;
 constexpr unsigned kJob = 1;  // of RegisterJob
@@ -40,7 +40,7 @@ constexpr unsigned kFront = 9;
 constexpr unsigned kCpus = 2;  // of Registered
 constexpr unsigned kError = 3;
 
-// Then ssi-job waits for the daemon, and longer.
+// After this, ssi-job retries with a longer timeout.
 constexpr int kDaemonLimitMs = 500;
 // ssi-job costs less than a tenth of this to load.
 constexpr int kPatienceMs = 100;
@@ -70,8 +70,8 @@ std::vector<unsigned> CpusIn(text registered) {
   return cpus;
 }
 
-// False where that does not go as usual: ssi-job tries it again, and finds the
-// words for it.
+// Returns false on anything unusual; ssi-job then retries and reports the
+// error.
 bool Register(Handover& state, std::vector<unsigned>& cpus) {
   state.job = RandomId();
   pollfd ready{state.daemon, POLLIN, 0};
@@ -98,7 +98,7 @@ struct Start {
   char** command = nullptr;
   sigset_t mask{};
   std::unique_ptr<std::byte[]> stack;
-  int error = 0;  // why it could not be executed
+  int error = 0;  // errno of the exec
 };
 
 int BecomeCommand(void* argument) {
@@ -109,17 +109,17 @@ int BecomeCommand(void* argument) {
   return StatusOfExecError(start.error);
 }
 
-// Until it is CMD the child uses the memory of this process, in which only a
-// stack is its own: to copy it would cost more than all else here. It is not
-// waited for within the kernel, as by vfork(2): a child that the user stops
-// before it has executed CMD would keep us there. Until it has, nothing here
-// may fail, because they share errno.
+// Until its exec the child shares our memory (CLONE_VM) and has only its own
+// stack: copying the address space would cost more than everything else here.
+// vfork(2) is not used, because we would hang in it if the user stopped the
+// child before the exec. Until the exec no call here may fail, because errno is
+// shared.
 pid_t StartCommand(Start& start, const UniqueFd& front) {
   std::size_t words = 0;
   while (start.command[words] != nullptr) {
     ++words;
   }
-  // execvp() has a copy of the words, and of each folder of PATH, on its stack.
+  // execvp() copies argv and each directory of PATH onto its stack.
   constexpr std::size_t kStack = std::size_t{64} << 10;
   const std::size_t size = kStack + words * sizeof(char*);
   start.stack = std::make_unique_for_overwrite<std::byte[]>(size);
@@ -144,7 +144,7 @@ pid_t StartCommand(Start& start, const UniqueFd& front) {
   return child;
 }
 
-// Whether `command`, which has ended and is not reaped, is all that there is.
+// Returns whether the zombie `command` is our only child.
 bool IsAlone(pid_t command) {
   std::array<char, 64> children{};
   auto file =
@@ -154,7 +154,8 @@ bool IsAlone(pid_t command) {
          fmt::format("{} ", command) == children.data();
 }
 
-// Tells the front how CMD has ended, if it has and left nobody behind.
+// If CMD has exited and left no process behind, reaps it, reports its status to
+// the front end and returns true.
 bool HasEnded(pid_t command, const UniqueFd& front) {
   siginfo_t info{};
   int status = 0;
@@ -178,7 +179,7 @@ int FailStart(const UniqueFd& front, const std::string& reason, int status) {
   return status;
 }
 
-// Until then, or until this process has become ssi-job.
+// Waits for CMD to exit, or executes ssi-job.
 void AwaitEnd(const SmallJob& job, const Handover& state,
               const UniqueFd& front) {
   sigset_t children;
@@ -190,7 +191,7 @@ void AwaitEnd(const SmallJob& job, const Handover& state,
                                  pollfd{signals.get(), POLLIN, 0}};
   (void)::poll(ready.data(), ready.size(), kPatienceMs);
   while (!HasEnded(state.command, front)) {
-    // Where there is no room for it just now, there will be.
+    // Retry if the exec fails, since a shortage of resources will pass.
     (void)HandOver(state, job.program, job.arguments);
     (void)::poll(nullptr, 0, kPatienceMs);
   }
@@ -210,10 +211,10 @@ int RunSmallSupervisor(const SmallJob& job, UniqueFd front,
   std::vector<unsigned> cpus;
   Start start{job.command, mask, nullptr};
   if (Register(state, cpus)) {
-    // It has them from its parent.
+    // CMD inherits the CPU affinity.
     const auto ours = cpus.empty() ? cpus : AllowedCpus();
     PinTo(0, cpus);
-    // By it an ssirun that CMD starts knows that it is in a job (outer_job.h).
+    // A nested ssirun recognizes the job by this name (outer_job.h).
     ::prctl(PR_SET_NAME, kSupervisorName);
     state.command = StartCommand(start, front);
     if (!cpus.empty()) {

@@ -1,3 +1,7 @@
+// A minimal home supervisor inside the small ssirun executable, for fast
+// startup of a plain `ssirun CMD`. It registers the job with ssid, starts CMD
+// with clone(2) and waits; it executes ssi-job only when more is needed. Called
+// by bin/ssirun.cc.
 #ifndef SSI_JOB_STARTUP_SMALL_SUPERVISOR_H_
 #define SSI_JOB_STARTUP_SMALL_SUPERVISOR_H_
 
@@ -9,27 +13,26 @@
 namespace ssi {
 
 struct SmallJob {
-  char** arguments = nullptr;  // of ssirun
-  char** command = nullptr;    // CMD, the end of them
+  char** arguments = nullptr;  // ssirun's argv
+  char** command = nullptr;    // CMD, a suffix of `arguments`
   pid_t front = -1;
   pid_t front_parent = -1;
   int daemon = -1;   // connected to this node's ssid
-  int program = -1;  // ssi-job, as it was when ssirun began
+  int program = -1;  // fd of ssi-job, opened at startup
 };
 
-// main of the home supervisor of a plain `ssirun CMD`. It has the job's ssid
-// know of it, starts CMD and waits. At whatever comes before CMD's end, a
-// request, a signal or a stop, and at the latest when CMD has run for a while,
-// this process goes on as ssi-job, which has all that a home supervisor can do
-// (RunHomeSupervisor) and costs more than a short CMD takes.
+// Main function of the small supervisor. On any request, signal or stop before
+// CMD exits, and after 0.1 s at the latest, the process executes ssi-job and
+// keeps its children and connections (handover.h). ssi-job has the full
+// supervisor (RunHomeSupervisor), but takes longer to load than a short CMD
+// runs.
 //
-// A start costs what a program touches, so the small ssirun does only --home
-// and this by itself; with any other option it executes ssi-job, which is
-// beside it. Here that is after a tenth of a second at the latest, with the
-// children and connections that there are (handover.h).
+// Startup time grows with the pages that a program touches, so ssirun itself
+// implements only --home and this case. With any other option it executes
+// ssi-job, from the same directory, at once.
 //
-// `front`: the socket to the front; `mask`: the signal mask of ssirun's caller.
-// SIGCHLD is blocked, and not ignored.
+// `front` is the socket to the front end, `mask` the signal mask of ssirun's
+// caller. SIGCHLD must be blocked and not ignored.
 int RunSmallSupervisor(const SmallJob& job, UniqueFd front,
                        const sigset_t& mask);
 

@@ -1,3 +1,6 @@
+// The checkpoint and restart options of ssirun, and how they merge with
+// defaults and with the settings stored in a checkpoint. Filled in from the
+// command line; read by the relay and the home supervisor.
 #ifndef SSI_JOB_WHOLE_CHECKPOINT_OPTIONS_H_
 #define SSI_JOB_WHOLE_CHECKPOINT_OPTIONS_H_
 
@@ -11,44 +14,44 @@
 
 namespace ssi {
 
-// What becomes of files that have changed since the checkpoint that a job goes
-// on from.
+// How a restart treats files that have changed since the checkpoint.
 enum class ChangedFiles : std::uint8_t {
-  kRefuse,        // nothing: the job does not go on
-  kRollBack,      // they are as they were
-  kAsIs,          // the job finds them as they are
-  kRollBackSome,  // as they were, or as they are where there is no copy
+  kRefuse,        // do not restart
+  kRollBack,      // restore their saved contents
+  kAsIs,          // leave them as they are
+  kRollBackSome,  // restore those that have a saved copy
 };
 
-// What becomes of a job when a node is lost where a part of it computed.
+// Action when a node that runs part of the job is lost.
 enum class OnLoss : std::uint8_t {
   kFail,
-  kRestart,  // it goes on from its last checkpoint
+  kRestart,  // restart from the last checkpoint
 };
 
-// What the user has said of a job's checkpoints; what he has not is that of the
-// checkpoint from which the job goes on, or usual.
+// The options given by the user. Unset ones come from the checkpoint being
+// restarted, or from the defaults.
 struct CheckpointOptions {
-  std::string directory;          // absolute; empty: none are made
+  std::string directory;          // absolute; empty: no checkpoints
   std::optional<Nanos> every;  // zero: only when asked
   std::optional<unsigned> keep;
-  std::vector<std::string> save;  // folders besides the working folder
+  std::vector<std::string> save;  // directories besides the cwd
   std::optional<std::uint64_t> save_limit;
   std::optional<OnLoss> on_loss;
-  std::optional<unsigned> replicas;  // on so many other nodes
-  // The job goes on from the newest of them.
+  std::optional<unsigned> replicas;  // copies on other nodes
+  // If set, the job restarts from the newest checkpoint.
   std::optional<ChangedFiles> restart;
-  bool new_input = false;           // standard input continues what it has read
+  bool new_input = false;  // stdin continues after the part already read
   std::int64_t job_started_at = 0;  // CLOCK_REALTIME, ns; 0: it starts now
 };
 
-// All of it. `before`: of the checkpoint from which it goes on.
+// Returns the effective settings. `before` is from the checkpoint being
+// restarted.
 checkpoint::Settings SettingsOf(
     const CheckpointOptions& options,
     const std::optional<checkpoint::Settings>& before);
 
-// How a job goes on from checkpoint `last` in `directory`, for the end of a
-// message; empty where that is 0.
+// Returns a message suffix that explains how to restart from checkpoint `last`
+// in `directory`; empty if `last` is 0.
 std::string HowToGoOn(const std::string& directory, unsigned last);
 
 }  // namespace ssi

@@ -22,7 +22,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// In one step: nobody finds the name without a file.
+// Atomically replaces `name` with a hard link to `first`.
 Status MakeSameFile(const std::string& first, const std::string& name) {
   struct stat its {};
   struct stat other {};
@@ -46,7 +46,7 @@ Status GiveModeAndTimes(const wire::DirectoryEntry& entry,
   struct stat now {};
   if (::lstat(name.c_str(), &now) != 0) {
     return errno == ENOENT && S_ISSOCK(entry.mode())
-               ? Status()  // criu makes it
+               ? Status()  // criu creates it
                : FailErrno(errno, "{}", name);
   }
   const bool same_mode = (now.st_mode & ALLPERMS) == (entry.mode() & ALLPERMS);
@@ -64,7 +64,7 @@ Status GiveModeAndTimes(const wire::DirectoryEntry& entry,
   return {};
 }
 
-// Folders in which nothing can be changed, as some programs make them.
+// Makes all subdirectories writable; some programs create read-only ones.
 void OpenDirectories(const std::string& directory) {
   std::error_code error;
   for (fs::recursive_directory_iterator
@@ -133,8 +133,8 @@ Status GiveShape(const std::string& directory, const std::string& file,
                            directory + "/" + entry.path()));
     }
   }
-  // What is in a folder before the folder itself: that has its time last, and
-  // may be one in which nothing can be changed.
+  // Children before their directory, whose timestamps must be set last and
+  // which may become read-only.
   for (int i = shape.entries_size() - 1; i >= 0; --i) {
     const wire::DirectoryEntry& entry = shape.entries(i);
     SSI_TRY(GiveModeAndTimes(entry, directory + "/" + entry.path()));

@@ -1,7 +1,7 @@
-// The temporary folder of a job that moves: its files come with the image, and
-// their other names, and the times and rights of folders, come so.
-//
-// Both do nothing to a folder that is right already: both nodes may see it.
+// Saves and restores the metadata of a job's temporary directory (hard links,
+// modes, timestamps) in a whole-job migration; the file contents travel with
+// the image. Entries that already match are left alone, since both nodes may
+// see the directory. JobDeparture saves; the job host and the relay restore.
 #ifndef SSI_JOB_WHOLE_DIRECTORY_METADATA_H_
 #define SSI_JOB_WHOLE_DIRECTORY_METADATA_H_
 
@@ -12,13 +12,14 @@
 
 namespace ssi {
 
-// The file with it, below the folder of an image.
+// Name of the metadata file in the image directory.
 inline constexpr const char* kShapeName = "shape";
 
-// Writes the shape of `directory` to `file`. Nothing of it changes meanwhile.
+// Writes the metadata of `directory`, which must not change meanwhile, to
+// `file`.
 Status NoteShape(const std::string& directory, const std::string& file);
-// Gives it to `directory` when `put_files` has put all of its files there; that
-// may be called twice.
+// Calls `put_files`, possibly twice, to populate `directory`, and then applies
+// the metadata in `file`.
 Status GiveShape(const std::string& directory, const std::string& file,
                  const std::function<Status()>& put_files);
 

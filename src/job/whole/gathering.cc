@@ -10,10 +10,10 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr Nanos kBetweenLooks = 10ms;
-// What a move may take, and what another one that is under way may take before.
+// Time for one migration, plus another that may already be in progress.
 constexpr Nanos kLimit = 60s;
 
-// And stays: one that rests there between two calls goes back by itself.
+// Excludes a process that is home only temporarily, between two calls.
 bool IsHome(const Deputy& deputy) {
   return !deputy.Away() && !deputy.Moving() && !deputy.OnItsWay() &&
          deputy.Place() == deputy.Where();
@@ -53,8 +53,8 @@ bool Gathering::AreTogether() const {
   });
 }
 
-// One that is called may start others meanwhile, and one that was at home may
-// have left: so all are looked at each time.
+// Rescans all processes each time: a recalled one may have forked, and one at
+// home may have left.
 void Gathering::Look() {
   const Deputy* missing = nullptr;
   for (Deputy* deputy : deputies_()) {
@@ -80,8 +80,8 @@ void Gathering::Look() {
 
 void Gathering::Call(Deputy& deputy) {
   const HostPid pid = deputy.pid();
-  // What is traced at home only ends a call there (TracedAtHome); but a wait
-  // may last.
+  // A process traced at home is only finishing a syscall (TracedAtHome), but a
+  // wait can take arbitrarily long.
   if (IsHome(deputy)) {
     deputy.LetGoOfWaits(waits_);
     return;

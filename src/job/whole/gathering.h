@@ -1,3 +1,5 @@
+// Migrates all processes of a job home, so that the whole job can be stopped at
+// once, and afterwards sends them back to their nodes. Used by Halt (halt.h).
 #ifndef SSI_JOB_WHOLE_GATHERING_H_
 #define SSI_JOB_WHOLE_GATHERING_H_
 
@@ -17,18 +19,15 @@
 
 namespace ssi {
 
-// Brings all processes of a job home, so that all of it can be stopped there at
-// once, and sends them back to where they were.
-//
-// Owner:      whoever wants the job together.
-// Threads:    the loop's, which is the tracer.
-// Invariants: when it says that they are together, none is away, on its way or
-//             traced; that holds until LetGo() if nobody else moves them.
-// Errors:     kRetry with the process that did not come in time. Those that did
-//             go back then.
+// Owner:      `Halt`.
+// Threads:    event loop thread only, which is the tracer.
+// Invariants: once Begin() reports success, no process is remote, migrating or
+//             traced. This holds until LetGo(), unless other code migrates one.
+// Errors:     kRetry, naming the process that did not arrive in time. The
+//             others are then sent back.
 class Gathering {
  public:
-  // `deputies`: of all processes that are or were away.
+  // Returns the deputies of all processes that are or were remote.
   using Deputies = std::function<std::vector<Deputy*>()>;
   Gathering(Loop& loop, const Clock& clock, std::string home,
             Deputies deputies);
@@ -38,16 +37,16 @@ class Gathering {
   Gathering(Gathering&&) = delete;
   Gathering& operator=(Gathering&&) = delete;
 
-  // `then` comes once, from the loop.
+  // `then` is called once, from the event loop.
   void Begin(const std::string& reason, std::function<void(Status)> then);
-  // They go back.
+  // Sends the processes back to their previous nodes.
   void LetGo();
-  // All processes are at home, and nobody traces them, just now.
+  // Returns whether all processes are currently at home and untraced.
   [[nodiscard]] bool AreTogether() const;
-  // From Begin() to LetGo(), or to an error.
+  // True from Begin() until LetGo() or an error.
   [[nodiscard]] bool Holds() const { return state_ != State::kFree; }
-  // Threads that were traced for a wait have begun it anew: in what was noted
-  // of waits, theirs end when they would have.
+  // Corrects the wait deadlines in `about`. Threads that were traced for a
+  // timed wait restarted it with the full timeout when they were detached.
   void KeepEnds(checkpoint::Manifest& about) const;
 
  private:
@@ -68,12 +67,12 @@ class Gathering {
   std::string reason_;
   std::function<void(Status)> then_;
   Nanos began_{};
-  std::map<HostPid, std::string> places_;  // where those were that were called
-  std::map<HostPid, bool> called_;         // whether it has not answered yet
-  std::map<HostPid, WaitLeft> waits_;      // of threads that were let go
-  std::string obstacle_;                   // the last that one has said
+  std::map<HostPid, std::string> places_;  // previous nodes
+  std::map<HostPid, bool> called_;         // a migration is pending
+  std::map<HostPid, WaitLeft> waits_;      // of detached threads
+  std::string obstacle_;                   // the last reported reason
   Timer timer_;
-  // A process may answer when this is gone.
+  // A migration may complete after this object is destroyed.
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 

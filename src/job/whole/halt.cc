@@ -6,9 +6,9 @@ namespace ssi {
 
 namespace {
 
-// A process that does not stop waits for a disk or a file server.
+// A process that takes longer is blocked on a disk or a file server.
 constexpr std::chrono::seconds kStopLimit{5};
-// Who reads the job's output may have stopped to do so.
+// The reader of the job's output may have stopped reading.
 constexpr std::chrono::seconds kSettleLimit{5};
 
 }  // namespace

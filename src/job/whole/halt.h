@@ -1,3 +1,6 @@
+// Quiesces a whole job so that it can be dumped: brings its processes home,
+// stops them, and flushes their output to the user. Used by JobCheckpoints and
+// JobDeparture.
 #ifndef SSI_JOB_WHOLE_HALT_H_
 #define SSI_JOB_WHOLE_HALT_H_
 
@@ -16,29 +19,25 @@
 
 namespace ssi {
 
-// All processes of a job at home and stopped, and what they have written at the
-// user's: so that somebody can copy the job.
-//
-// Owner:      the job, while CMD runs.
-// Threads:    the loop's.
-// Invariants: from the callback without an error until End() nothing of the job
-//             runs. That is not undone when this is destroyed by the end of
-//             its process: what is stopped stays so.
-// Errors:     kRetry where a process does not stop, or nobody reads what the
-//             job has written. Then it goes on.
+// Owner:      JobInSpace, while CMD runs.
+// Threads:    event loop thread only.
+// Invariants: from a successful callback until End(), no process of the job
+//             runs. If this process exits meanwhile, they stay stopped.
+// Errors:     kRetry if a process does not stop or the job's output is not
+//             being read. The job then resumes.
 class Halt {
  public:
   struct Hooks {
     Gathering::Deputies deputies;
-    // Tells what the job's streams are, when all that it has written has
-    // reached the user. May never answer.
+    // Reports the state of the job's streams once all its output has reached
+    // the user. May never call back.
     std::function<void(std::function<void(Result<checkpoint::StillStreams>)>)>
         settle_streams;
-    std::function<void()> going_on;  // the job does, after it stood still
+    std::function<void()> going_on;  // the job has resumed
   };
   using OnStill = std::function<void(Result<checkpoint::StillStreams>)>;
 
-  // `home`: this node. `root`: CMD.
+  // `home` is this node's name, `root` the pid of CMD.
   Halt(Loop& loop, const Clock& clock, const std::string& home, HostPid root,
        Hooks hooks);
   ~Halt() = default;
@@ -47,28 +46,26 @@ class Halt {
   Halt(Halt&&) = delete;
   Halt& operator=(Halt&&) = delete;
 
-  // `reason`: why its processes come home, for people. `prepare`: what can be
-  // done when they are there, before they are stopped; an error ends it. Only
-  // where Holds() is false.
+  // `reason` tells the user why the processes return home. `prepare` runs once
+  // they are home, before they are stopped; an error from it aborts. Requires
+  // !Holds().
   void Begin(const std::string& reason, std::function<Status()> prepare,
              OnStill then);
   void KeepEnds(checkpoint::Manifest& about) const {
     gathering_.KeepEnds(about);
   }
-  // Calls `look` while all processes are stopped, for a moment; not at all
-  // where some are away or being moved.
+  // Briefly stops all processes and calls `look`. Does nothing if any process
+  // is remote or migrating.
   Status Pause(const std::function<Status()>& look) const;
-  // A signal that stops a process is lost on one that is stopped: what sends it
-  // is called when the job goes on, which is soon, for Begin() fails then. Only
-  // where Holds().
+  // Defers sending a stop signal, which a stopped process would lose, until the
+  // job resumes. That is soon, because it makes Begin() fail. Requires Holds().
   void Postpone(std::function<void()> signal) {
     postponed_ = std::move(signal);
   }
-  // The job goes on. How long it stood still.
+  // Resumes the job and returns the downtime.
   Nanos End();
-  // From Begin() to End(), or to an error: the processes are at home or on
-  // their way there, for that alone. Nobody is to move them, or to take them
-  // for stopped.
+  // True from Begin() until End() or an error. Meanwhile other code must not
+  // migrate the processes or mistake their stop for job control.
   [[nodiscard]] bool Holds() const { return gathering_.Holds(); }
 
  private:
@@ -85,7 +82,7 @@ class Halt {
   OnStill then_;
   std::optional<checkpoint::StillJob> still_;
   Nanos since_{};
-  // Of the streams that were asked for last: an answer may come too late.
+  // Sequence number of the last settle_streams request, to ignore late replies.
   std::uint32_t asked_ = 0;
   Timer timer_;
 };

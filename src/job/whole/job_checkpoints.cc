@@ -30,7 +30,7 @@ JobCheckpoints::JobCheckpoints(Loop& loop, const Clock& clock, Plan plan,
       made_(std::move(made)),
       place_(plan_.criu),
       timer_(loop) {
-  // Of an earlier life of the job.
+  // A checkpoint from an earlier generation of the job.
   if (newest_.number = Last(); newest_.number > 0) {
     auto manifest = store_.Read(newest_.number);
     newest_.taken_at =
@@ -66,7 +66,7 @@ void JobCheckpoints::Take(OnTaken taken) {
 
 void JobCheckpoints::StopJob() {
   constexpr std::chrono::milliseconds kPause{100};
-  if (halt_.Holds()) {  // the job is about to move
+  if (halt_.Holds()) {  // the job is about to migrate
     timer_.Start(kPause, [this] { StopJob(); });
     return;
   }
@@ -75,7 +75,7 @@ void JobCheckpoints::StopJob() {
       [this](const auto& streams) { Copy(streams); });
 }
 
-// Once, not with each checkpoint.
+// Warns once about connections from outside the job.
 void JobCheckpoints::TellClients() {
   auto clients = checkpoint::FindClients(checkpoint::TreeBelow(plan_.root));
   if (clients && !clients->empty() && !std::exchange(told_clients_, true)) {
@@ -84,7 +84,7 @@ void JobCheckpoints::TellClients() {
   }
 }
 
-// Beside the loop. An error ends the attempt.
+// Runs `work` on a worker thread. An error ends the attempt.
 void JobCheckpoints::Work(std::function<Status()> work,
                           std::function<void()> then) {
   auto status = std::make_shared<Status>();
@@ -100,7 +100,7 @@ void JobCheckpoints::Work(std::function<Status()> work,
       });
 }
 
-// The job runs still.
+// Called while the job is still running.
 Status JobCheckpoints::Prepare() {
   SSI_ASSIGN(auto begun,
              checkpoint::BeginCheckpoint(store_, place_, plan_.root));
@@ -142,7 +142,7 @@ void JobCheckpoints::Write() {
       [this] { End({}); });
 }
 
-// Once, not with each checkpoint.
+// Warns about files that were not saved, whenever that list changes.
 void JobCheckpoints::TellLeftOut(const checkpoint::Manifest& manifest) {
   std::vector<std::string> paths;
   for (const auto& file : manifest.files()) {
@@ -178,7 +178,7 @@ void JobCheckpoints::End(const Status& status) {
                  plan_.directory, InSeconds(taken_.stood_still));
   } else {
     result = std::unexpected(status.error());
-    // Once, not at each attempt.
+    // Do not repeat the same warning at each attempt.
     const bool is_known = failure_ == status.error().message;
     failure_ = status.error().message;
     spdlog::log(is_known ? spdlog::level::debug : spdlog::level::warn,

@@ -1,3 +1,6 @@
+// Takes checkpoints of a job with CRIU, periodically and on request. The job is
+// stopped only while its memory and files are copied. Used by JobInSpace; the
+// dump itself is in src/checkpoint.
 #ifndef SSI_JOB_WHOLE_JOB_CHECKPOINTS_H_
 #define SSI_JOB_WHOLE_JOB_CHECKPOINTS_H_
 
@@ -21,37 +24,36 @@
 
 namespace ssi {
 
-// Takes the checkpoints of a job: at intervals and when asked. The job stands
-// still only while its memory and files are copied.
+// A checkpoint has these steps:
+// 1. The job's executables are saved.
+// 2. Remote processes return home, and criu is started in the job's namespaces
+//    (ForkInto), with pids far from the job's.
+// 3. All processes are stopped (Halt). The relay reports when their output has
+//    reached the user, and which input they have not read.
+// 4. Memory and files are copied into a draft (checkpoint/checkpoint.cc).
+// 5. The job resumes and its processes migrate back, while the draft is packed,
+//    synced and renamed.
 //
-// In the order of events: programs are kept; processes that are away come home,
-// and criu is started in the space (ForkInto), with numbers far from the job's;
-// all are stopped (Halt); the relay says when what they have written has
-// reached the user, and what they have not read yet; memory and files are
-// copied into a draft (checkpoint/checkpoint.cc); the job goes on, its
-// processes go back, and the draft is packed, synced and renamed.
+// Large mappings are hidden from criu (checkpoint/criu/hidden_areas.h) and
+// written from fork snapshots, which share their pages with the job
+// (checkpoint/memory/fork_snapshot.h). criu restores TCP sockets unconnected;
+// ssi handles connections within the job (checkpoint/sockets/tcp_save.h,
+// tcp_join.h). Standard streams that are regular files are declared to criu as
+// external (checkpoint/streams/streams.h).
 //
-// criu does not see large areas (checkpoint/criu/hidden_areas.h): they are
-// written from copies that share their pages with the job
-// (checkpoint/memory/fork_snapshot.h). It gives TCP sockets back unconnected;
-// connections within the job are ours (checkpoint/sockets/tcp_save.h,
-// tcp_join.h). Standard streams that are regular files it is told of as files
-// from outside (checkpoint/streams/streams.h).
-//
-// Owner:      the job, while CMD runs.
-// Threads:    the loop's; programs are kept before, and what was copied is
-//             packed and written afterwards, in a thread beside it.
-// Invariants: one at a time.
-// Errors:     leave the job as it was, and the older checkpoints; the user
-//             reads what it was, and the next one is tried at its time.
+// Owner:      JobInSpace, while CMD runs.
+// Threads:    event loop thread; step 1 and the packing run on a worker thread.
+// Invariants: one checkpoint at a time.
+// Errors:     leave the job and older checkpoints intact. They are logged, and
+//             the next checkpoint is attempted on schedule.
 class JobCheckpoints {
  public:
   struct Plan {
     std::string directory;  // locked by the relay
     checkpoint::FilesToSave files;
-    std::string criu;            // the program
+    std::string criu;            // path of the executable
     HostPid root{};              // CMD
-    checkpoint::Manifest about;  // job, node, command, folders, settings
+    checkpoint::Manifest about;  // job, node, command, directories, settings
   };
   struct Taken {
     unsigned number = 0;
@@ -60,7 +62,7 @@ class JobCheckpoints {
   };
   using OnTaken = std::function<void(const Result<Taken>&)>;
 
-  // `made`: hears of each new one.
+  // `made` is called after each new checkpoint.
   static Result<std::unique_ptr<JobCheckpoints>> Begin(
       Loop& loop, const Clock& clock, Plan plan, Halt& halt,
       std::function<void()> made);
@@ -70,19 +72,19 @@ class JobCheckpoints {
   JobCheckpoints(JobCheckpoints&&) = delete;
   JobCheckpoints& operator=(JobCheckpoints&&) = delete;
 
-  // Who asks while one is being taken hears of that one.
+  // If a checkpoint is already in progress, `taken` gets its result.
   void Take(OnTaken taken);
-  // One is being taken.
+  // A checkpoint is in progress.
   [[nodiscard]] bool busy() const { return !asked_.empty(); }
 
   [[nodiscard]] const std::string& directory() const { return plan_.directory; }
-  // The number of the last complete one, also of an earlier life of the job; 0:
-  // there is none.
+  // Returns the number of the last complete checkpoint, including those of
+  // earlier generations of the job; 0 if there is none.
   [[nodiscard]] unsigned Last() const;
-  // The last one; its number is 0 where there is none. How long the job stood
-  // still is known of those that this process has made.
+  // The last checkpoint; its number is 0 if there is none. The downtime is
+  // known only if this process took it.
   [[nodiscard]] const Taken& newest() const { return newest_; }
-  // Why there was none at the last attempt; empty: there was.
+  // The error of the last attempt; empty if it succeeded.
   [[nodiscard]] const std::string& failure() const { return failure_; }
 
  private:
@@ -107,13 +109,13 @@ class JobCheckpoints {
   Halt& halt_;
   std::function<void()> made_;
   checkpoint::SpacePlace place_;
-  std::vector<OnTaken> asked_;  // of the one that is being taken
+  std::vector<OnTaken> asked_;  // waiting for the current checkpoint
   std::optional<checkpoint::BegunCheckpoint> begun_;
   std::optional<checkpoint::TakenCheckpoint> copied_;
   Taken taken_;
   Taken newest_;
   std::string failure_;
-  std::vector<std::string> left_out_;  // of the newest one
+  std::vector<std::string> left_out_;  // files missing from the newest one
   bool told_clients_ = false;
   Timer timer_;
   std::unique_ptr<migration::BulkTask> work_;

@@ -39,9 +39,9 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// The other node reads what the job has mapped, and says yes or no.
+// Time for the target to read the job's mapped files and accept or refuse.
 constexpr Nanos kAskLimit = 60s;
-// A file system that answers later is not one to move to.
+// A node whose file system is slower than this is not a useful target.
 constexpr std::chrono::milliseconds kFilesLimit = 20s;
 
 std::uint64_t MemoryBelow(HostPid root) {
@@ -52,14 +52,14 @@ std::uint64_t MemoryBelow(HostPid root) {
                          });
 }
 
-// Without those that are still to be reaped.
+// Returns the process tree without zombies.
 std::vector<HostPid> LivingOf(HostPid root) {
   auto processes = checkpoint::TreeBelow(root);
   std::erase_if(processes, [](HostPid pid) { return HasExited(pid); });
   return processes;
 }
 
-// A stopped job gains nothing from a move.
+// A stopped job gains nothing from a migration.
 Status CheckNoneIsPaused(HostPid root) {
   for (HostPid pid : LivingOf(root)) {
     if (auto stat = StatFields::Read(pid); stat && stat->state() == 'T') {
@@ -71,7 +71,7 @@ Status CheckNoneIsPaused(HostPid root) {
   return {};
 }
 
-// Who has connected to the job from outside would lose it.
+// Connections from outside the job would break.
 Status CheckNoneIsConnected(HostPid root) {
   SSI_ASSIGN(auto clients, checkpoint::FindClients(LivingOf(root)));
   return clients.empty()
@@ -82,7 +82,7 @@ Status CheckNoneIsConnected(HostPid root) {
                     fmt::join(clients, ", "));
 }
 
-// A descriptor's link in /proc has the rights with which it was opened.
+// The mode of a link in /proc/PID/fd reflects the fd's access mode.
 bool WritesNamedFile(HostPid pid) {
   auto files = checkpoint::ReadOpenFiles(pid);
   return files && std::ranges::any_of(*files, [pid](const auto& file) {
@@ -94,7 +94,7 @@ bool WritesNamedFile(HostPid pid) {
          });
 }
 
-// `relayed`: standard streams that the node does not see.
+// Sets `relayed` to the standard streams whose files the target cannot see.
 Status CompareFiles(const checkpoint::NeededFiles& needed,
                     const std::string& node, const wire::JobAnswer& answer,
                     std::vector<std::string>& relayed) {
@@ -125,7 +125,7 @@ struct JobDeparture::Image {
   Image(checkpoint::ScratchDirectory in, checkpoint::Store its)
       : directory(std::move(in)), store(std::move(its)) {}
 
-  // What the other node needs, below the folder.
+  // Returns the files that the target needs, relative to `directory`.
   Result<std::vector<std::string>> Files() const {
     SSI_ASSIGN(auto numbers, store.Numbers());
     const std::string name = std::to_string(numbers.back());
@@ -145,8 +145,8 @@ struct JobDeparture::Image {
   checkpoint::Store store;
   wire::JobAnswer answer;
   wire::JobArrived arrived;
-  std::vector<std::string> relayed;  // of its standard streams
-  std::vector<int> own_files;        // those that it has there itself
+  std::vector<std::string> relayed;  // standard streams via home
+  std::vector<int> own_files;        // those that the target opens itself
   std::optional<checkpoint::MemorySender> sender;  // to a stream of `link_`
   std::vector<checkpoint::MemorySender::Round> rounds;
   std::optional<checkpoint::BegunCheckpoint> begun;
@@ -304,17 +304,17 @@ void JobDeparture::StopJob() {
   }
   state_ = State::kCopying;
   timer_.Stop();
-  link_->Join();  // for what is forked
+  link_->Join();  // no worker thread while forking
   halt_.Begin(
       "to move with all of its job", [this] { return Prepare(); },
       [this](const auto& streams) { Copy(streams); });
 }
 
-// The job runs still.
+// Called while the job is still running.
 Status JobDeparture::Prepare() {
   SSI_TRY(to_.is_evacuation ? Status() : CheckNoneIsPaused(root_));
-  SSI_TRY(CheckNoneIsConnected(root_));  // since it was asked
-  if (!image_->begun) {  // else it was tried before, and criu waits still
+  SSI_TRY(CheckNoneIsConnected(root_));  // may have changed since Ask()
+  if (!image_->begun) {  // else criu still waits from an earlier attempt
     SSI_ASSIGN(auto begun,
                checkpoint::BeginCheckpoint(image_->store, place_, root_));
     SSI_TRY(begun.dump->AwaitReady());
@@ -330,7 +330,7 @@ Status JobDeparture::Prepare() {
 
 void JobDeparture::Copy(const Result<checkpoint::StillStreams>& streams) {
   if (!streams) {
-    state_ = State::kAsking;  // the job goes on already
+    state_ = State::kAsking;  // the job has already resumed
     GiveUp(streams.error());
     return;
   }
@@ -360,7 +360,8 @@ void JobDeparture::Copy(const Result<checkpoint::StillStreams>& streams) {
   }
   image_->ports.emplace(taken->manifest);
   image_->taken.emplace(*std::move(taken));
-  // It has its files in them before it has its rights (GiveShape).
+  // Directories must be writable while they are filled; GiveShape() sets their
+  // real modes afterwards.
   for (auto& entry : *image_->taken->manifest.mutable_others()) {
     entry.set_mode(S_ISDIR(entry.mode()) ? entry.mode() | S_IRWXU
                                          : entry.mode());
@@ -384,8 +385,8 @@ bool JobDeparture::WaitsForLock() {
   return true;
 }
 
-// Some take it again within microseconds, and are never seen without: so the
-// job is stopped again after a while all the same.
+// Some programs retake a lock within microseconds and are never seen without
+// it, so the job is stopped again after a while regardless.
 void JobDeparture::AwaitFree(Nanos tried) {
   constexpr Nanos kLimit = 20s;
   constexpr Nanos kBetweenTries = 1s;
@@ -401,9 +402,9 @@ void JobDeparture::AwaitFree(Nanos tried) {
     StopJob();
   } else if (now - tried > kBetweenTries) {
     image_->rounds.clear();
-    PreCopyMemory();  // what was written meanwhile; then it is stopped
+    PreCopyMemory();  // sends the new dirty pages, then stops the job
   } else {
-    // Not in step with such a program.
+    // Add jitter, to avoid running in lockstep with such a program.
     timer_.Start(kPause + Nanos(RandomId() % kPause.count()),
                  [this, tried] { AwaitFree(tried); });
   }
@@ -453,7 +454,7 @@ void JobDeparture::Send() {
 void JobDeparture::GiveUp(const Error& error) {
   timer_.Stop();
   dial_.reset();
-  link_.reset();  // closes what it has
+  link_.reset();  // closes its connection
   image_.reset();
   const bool still = state_ == State::kCopying || state_ == State::kDeciding;
   state_ = State::kFree;

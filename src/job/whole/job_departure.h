@@ -1,3 +1,7 @@
+// Source side of a whole-job migration (--engine criu): pre-copies memory,
+// dumps the job with CRIU, and sends the image to a job host on the target
+// node, which restores it. Both copies then stay stopped until the relay
+// commits to one. Used by JobInSpace.
 #ifndef SSI_JOB_WHOLE_JOB_DEPARTURE_H_
 #define SSI_JOB_WHOLE_JOB_DEPARTURE_H_
 
@@ -23,39 +27,36 @@
 
 namespace ssi {
 
-// Sends all of a job to another node, which makes it again there: stopped, as
-// the one here is until the relay has decided which of them lives.
-//
-// Owner:      the job, in its space.
-// Threads:    the loop's, and one beside it for what lasts.
-// Invariants: one move at a time. Until the relay has decided, every failure,
-//             also that of the other node, lets the job go on here.
-// Errors:     in words, to who has asked for it.
+// Owner:      JobInSpace.
+// Threads:    event loop thread, and a worker thread for blocking steps.
+// Invariants: one migration at a time. Until the relay has decided, the job
+//             resumes here after any failure, including one of the target.
+// Errors:     passed to the requester, with a message for the user.
 class JobDeparture {
  public:
   struct Plan {
-    std::string criu;            // the program
-    checkpoint::Manifest about;  // job, node, command, folders, settings
+    std::string criu;            // path of the executable
+    checkpoint::Manifest about;  // job, node, command, directories, settings
     wire::JobTerms terms;
     std::int64_t job_started_at = 0;  // CLOCK_REALTIME, ns
   };
   struct Destination {
     std::string node;
-    wire::SessionOpened session;  // of a job host there
-    bool is_home = false;         // of the job
-    bool is_evacuation = false;   // its node ends: a stopped job moves, too
-    // Of the job, with this move, which has come to the point where it stands
-    // still.
+    wire::SessionOpened session;  // with the target's job host
+    bool is_home = false;         // the target is the job's home
+    bool is_evacuation = false;   // node shutdown: migrate even if stopped
+    // Returns the job's history including this migration. Called once the job
+    // is stopped.
     std::function<wire::JobHistory()> history;
   };
   struct Moved {
-    Nanos whole{};        // since it was asked for
-    Nanos stood_still{};  // until it was there
+    Nanos whole{};        // since the request
+    Nanos stood_still{};  // downtime
     std::uint64_t bytes = 0;
   };
   using OnEnd = std::function<void(const Result<Moved>&)>;
 
-  // `arrived`: asks the relay to decide.
+  // `arrived` asks the relay to decide which copy continues.
   JobDeparture(Loop& loop, const Clock& clock, Plan plan, HostPid root,
                Halt& halt, std::function<void(const wire::JobMoved&)> arrived);
   ~JobDeparture() = default;
@@ -64,11 +65,11 @@ class JobDeparture {
   JobDeparture(JobDeparture&&) = delete;
   JobDeparture& operator=(JobDeparture&&) = delete;
 
-  // `end` comes once; after a success nothing of this process matters any more.
+  // `end` is called once. After a success this process may simply exit.
   void Begin(Destination to, OnEnd end);
   // The relay's decisions.
   void OnStays(const std::string& reason);
-  // Returns when the job here has ended; OnLeft() follows.
+  // Kills the local copy of the job and waits for its exit. OnLeft() follows.
   void Yield() const;
   void OnLeft();
   [[nodiscard]] bool busy() const { return state_ != State::kFree; }
@@ -77,30 +78,30 @@ class JobDeparture {
   enum class State {
     kFree,
     kAsking,    // the job runs; the other node may refuse it
-    kCopying,   // the job stands still, or comes together for that
-    kDeciding,  // there are two, both stopped
+    kCopying,   // the job is stopped, or being gathered
+    kDeciding,  // two copies exist, both stopped
     kLeft,
   };
-  // What the thread beside the loop works on.
+  // State shared with the worker thread.
   struct Image;
 
   void Connect();
   void Ask();
-  // Gives up when nothing has passed for `limit`; `otherwise`: what the other
-  // node does not do then.
+  // Aborts the migration if no data is transferred for `limit`. `otherwise`
+  // follows the node's name in the error message.
   void AwaitProgress(Nanos limit, const char* otherwise);
   void LookAtProgress(Nanos limit, const char* otherwise);
-  // Most of the memory, while the job runs.
+  // Sends most of the memory while the job runs.
   void PreCopyMemory();
   void StopJob();
   Status Prepare();
   void Copy(const Result<checkpoint::StillStreams>& streams);
-  // A process holds one that it does not let go of while the others stand
-  // still: they go on until it has.
+  // Returns true if a process holds a file lock and does not release it while
+  // the others are stopped. The job then resumes until the lock is free.
   bool WaitsForLock();
   void AwaitFree(Nanos tried);
   void Send();
-  // Beside the loop; an error ends the attempt.
+  // Runs `work` on a worker thread. An error ends the attempt.
   void Work(std::function<Status(proto::BulkStream&)> work,
             std::function<void()> then);
   void GiveUp(const Error& error);
@@ -117,7 +118,7 @@ class JobDeparture {
   OnEnd end_;
   Nanos began_{};
   Nanos still_since_{};
-  // A lock is in the way since then, or was; nothing: none has been.
+  // When a lock first blocked this migration, if ever.
   std::optional<Nanos> lock_since_;
   std::string lock_;
   std::shared_ptr<Image> image_;

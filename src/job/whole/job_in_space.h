@@ -1,3 +1,6 @@
+// Operations on a whole job that runs in its own namespaces: checkpoints
+// (job_saving.cc) and migration with CRIU (job_moving.cc). Called by
+// HomeSupervisor and JobRequests.
 #ifndef SSI_JOB_WHOLE_JOB_IN_SPACE_H_
 #define SSI_JOB_WHOLE_JOB_IN_SPACE_H_
 
@@ -15,20 +18,19 @@
 
 namespace ssi {
 
-// What a job can do as a whole, where it has a space of its own: be saved
-// (job_saving.cc), and move (job_moving.cc). Before Begin it refuses both.
+// Refuses both operations until Begin() has been called.
 //
-// Owner:   the home supervisor.
-// Threads: the loop's.
+// Owner:   HomeSupervisor.
+// Threads: event loop thread only.
 class JobInSpace {
  public:
   JobInSpace(const Job& job, JobMembers& members)
       : job_(job), members_(members), history_(job.options.history) {}
 
-  // `going_on`: it has stood still, and does not any more.
+  // `going_on` is called whenever the job resumes after being stopped.
   Status Begin(std::function<void()> going_on);
   void OnEnded(bool well);
-  // CMD and the others are being saved: they stand still, or come home for it.
+  // Returns whether the job is stopped for a dump, or being gathered for one.
   [[nodiscard]] bool IsHeld() const { return halt_ && halt_->Holds(); }
   void Postpone(std::function<void()> what) {
     halt_->Postpone(std::move(what));
@@ -43,20 +45,20 @@ class JobInSpace {
   }
   void DescribeCheckpoints(wire::JobStatus& job) const;
 
-  // ---- moves ----
-  // `--on` and `--best`: CMD has begun here, and all of it goes there at once.
+  // ---- migration ----
+  // Implements --on and --best: migrates the whole job right after CMD starts.
   void PlaceWhole(const std::string& best);
   [[nodiscard]] bool IsWhole(const wire::MoveRequest& move) const;
   void OnWholeMoveRequest(const wire::Request& request);
-  // Null where nothing can save it.
+  // Null if the job cannot be dumped.
   [[nodiscard]] JobDeparture* departure() { return departure_.get(); }
   [[nodiscard]] const wire::JobHistory& history() const { return history_; }
   [[nodiscard]] wire::ProcessStatus StatusOfWhole() const;
   [[nodiscard]] wire::ProcessStats StatsOfWhole() const;
 
  private:
-  // While CMD and all others stand still: tells, when all that they have
-  // written has reached the user, what a checkpoint keeps of their streams.
+  // For a stopped job: reports the stream state to save in a checkpoint, once
+  // all output has reached the user.
   using OnSettled = std::function<void(Result<checkpoint::StillStreams>)>;
   void SettleStreams(OnSettled on_settled);
   [[nodiscard]] checkpoint::Manifest About() const;
@@ -69,7 +71,7 @@ class JobInSpace {
   void Depart(const wire::Request& request);
   void NoteMove(const std::string& text);
   [[nodiscard]] CpuTime UsedByAll() const;
-  // With a move to `node` just now.
+  // Returns the history plus a migration to `node` at the current time.
   [[nodiscard]] wire::JobHistory HistoryWith(const std::string& node,
                                              const std::string& reason) const;
 
@@ -77,7 +79,7 @@ class JobInSpace {
   JobMembers& members_;
   wire::JobHistory history_;
   OnSettled on_settled_;
-  std::int32_t settle_number_ = 0;  // of the last one that was asked for
+  std::int32_t settle_number_ = 0;  // id of the last kSettle
   std::unique_ptr<Halt> halt_;
   std::unique_ptr<JobCheckpoints> checkpoints_;
   std::unique_ptr<JobDeparture> departure_;

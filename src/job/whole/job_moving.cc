@@ -1,4 +1,4 @@
-// The job as a whole, on its way to another node.
+// JobInSpace: migration of the whole job to another node.
 #include <sys/resource.h>
 #include <unistd.h>
 
@@ -96,7 +96,7 @@ void JobInSpace::Depart(const wire::Request& request) {
     done.set_milliseconds(InSeconds(moved->whole) * kPerSecond);
     done.set_bytes(moved->bytes);
     job_.Respond(request, std::move(response));
-    // What is here of the job is stopped, and dies with its space.
+    // The local copy of the job is stopped, and dies with its pid namespace.
     job_.loop.Post([] { ::_exit(0); });
   });
 }
@@ -118,9 +118,9 @@ void JobInSpace::PlaceWhole(const std::string& best) {
   OnWholeMoveRequest(request);
 }
 
-// Of all its processes while they were here, also of those that have ended.
+// Returns the job's CPU time on this node, including exited processes.
 CpuTime JobInSpace::UsedByAll() const {
-  // proc_pid_stat(5): user and system time, its own and that of its children.
+  // proc_pid_stat(5): utime and cutime, followed by stime and cstime.
   constexpr std::array<std::size_t, 2> kTimes = {14, 16};
   rusage ended{};
   ::getrusage(RUSAGE_CHILDREN, &ended);
@@ -177,7 +177,7 @@ void JobInSpace::NoteMove(const std::string& text) {
   line.set_text(text);
 }
 
-// ---- what the balancer sees of it -------------------------------------------
+// ---- status for the balancer ------------------------------------------------
 
 wire::ProcessStatus JobInSpace::StatusOfWhole() const {
   wire::ProcessStatus status;

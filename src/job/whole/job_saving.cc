@@ -1,4 +1,4 @@
-// The job and its checkpoints.
+// JobInSpace: setup and checkpoints.
 #include <cerrno>
 #include <cstdlib>
 #include <filesystem>
@@ -105,7 +105,7 @@ Status JobInSpace::BeginCheckpoints(const std::string& criu,
   return {};
 }
 
-// The newest one; those that are made meanwhile are left out.
+// Replicates the newest checkpoint. Those superseded during a copy are skipped.
 void JobInSpace::CopyToOthers() {
   const unsigned last = LastCheckpoint();
   if (job_.options.saving.replicas() == 0 || !job_.link ||
@@ -142,7 +142,8 @@ void JobInSpace::CopyToOthers() {
   });
 }
 
-// A job that was ended may be wanted again: its machine may go down.
+// Replicas are deleted only on success: a killed job may need a restart,
+// because its machine may be shutting down.
 void JobInSpace::OnEnded(bool well) {
   if (well && job_.link && job_.options.saving.replicas() > 0) {
     wire::Request request;

@@ -1,4 +1,6 @@
-// Home's part in a move of a whole job, wherever that is just now.
+// First step of a whole-job migration, always taken on the job's home node:
+// asks ssid to start a job host on the target. Called by JobInSpace, or by the
+// relay's home end if the job is remote. Also builds refusals of migrations.
 #ifndef SSI_JOB_WHOLE_OPEN_HOST_H_
 #define SSI_JOB_WHOLE_OPEN_HOST_H_
 
@@ -13,14 +15,14 @@
 
 namespace ssi {
 
-// The answer to who wants a job moved to `node` that stays where it is. `code`:
-// as errno(3) has them.
+// Returns the response that refuses a migration to `node`. `code` is an errno
+// value.
 wire::Response StaysWhereItIs(const std::string& node,
                               const std::string& reason, int code);
 
-// Asks the daemon of the job's home for a job host where `move`, a move request
-// with a node, wants it. `then` gets the request with the session there, or the
-// answer to it. `front`: ssirun; `command`: what it runs, for people there.
+// OpenHost() requests a job host on the node that `move` names. `then` gets
+// either `move` with the new session added, or the refusal to respond with.
+// `front` is the pid of ssirun; `command` is for display on the target.
 using Opened = std::expected<wire::Request, wire::Response>;
 void OpenHost(JobLink& link, const std::string& home, pid_t front,
               const std::string& command, const wire::Request& move,

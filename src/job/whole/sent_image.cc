@@ -25,7 +25,7 @@ namespace {
 constexpr std::size_t kPart = std::size_t{1} << 20;
 static_assert(std::endian::native == std::endian::little);
 
-// Makes the folders that its path names.
+// Also creates the parent directories.
 Result<UniqueFd> Create(const std::string& directory, const std::string& path) {
   if (!checkpoint::IsPathBelow(path)) {
     return Fail(ErrorCode::kProtocol, "the other node sends a file {}", path);
@@ -39,7 +39,7 @@ Result<UniqueFd> Create(const std::string& directory, const std::string& path) {
   return Open(whole, O_WRONLY | O_CREAT | O_EXCL, 0600);
 }
 
-// What is no hole from `at` to `end`.
+// Sends the range [at, end), which has no holes.
 Status SendRange(proto::BulkStream& stream, int file, off_t at, off_t end) {
   wire::ImagePart part;
   std::string& data = *part.mutable_data();
@@ -83,7 +83,7 @@ Result<std::uint64_t> SendFile(proto::BulkStream& stream,
                         : FailErrno(errno, "read {}/{}", directory, path);
 }
 
-// A file that comes.
+// A file being received.
 class Arriving {
  public:
   static Result<Arriving> Begin(const std::string& directory,
@@ -105,7 +105,7 @@ class Arriving {
     }
     return WriteAll(file_.get(), part.data().data(), part.data().size());
   }
-  // criu refuses an open file that has another mode than it had.
+  // criu refuses to restore an open file whose mode has changed.
   [[nodiscard]] Status Finish() const {
     const std::array times = {InTimespec(Nanos(head_.read_at())),
                               InTimespec(Nanos(head_.written_at()))};

@@ -1,5 +1,6 @@
-// A checkpoint on its way to another node, on the connection for memory.
-// Everything here blocks, and is called beside the loop.
+// Transfers the files of a checkpoint image over a bulk connection, skipping
+// holes (SEEK_DATA). JobDeparture sends and the job host receives. Both
+// functions block, and run on a worker thread.
 #ifndef SSI_JOB_WHOLE_SENT_IMAGE_H_
 #define SSI_JOB_WHOLE_SENT_IMAGE_H_
 
@@ -13,12 +14,12 @@
 
 namespace ssi {
 
-// The files `paths`, each below `directory`. How many bytes they had.
+// Sends `paths`, relative to `directory`. Returns the number of data bytes.
 Result<std::uint64_t> SendFiles(proto::BulkStream& stream,
                                 const std::string& directory,
                                 const std::vector<std::string>& paths);
-// Writes them below `directory`, which is there and has none of them, with their
-// modes, times and holes.
+// Creates the files in `directory`, with their modes, timestamps and holes. The
+// directory must exist and contain none of them.
 Status ReceiveFiles(proto::BulkStream& stream, const std::string& directory);
 
 }  // namespace ssi
