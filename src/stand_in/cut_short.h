@@ -1,5 +1,7 @@
-// Calls that a stop for no signal at all ends early, which a program that
-// nobody stops never sees: they are made again.
+// Detects syscalls that a ptrace stop ended early, with EINTR (see signal(7))
+// or a short count, and arranges their restart. An untraced program would not
+// see such results. Used wherever the home supervisor stops a thread: freezes,
+// TracedRun, the deputy and Explainer.
 #ifndef SSI_STAND_IN_CUT_SHORT_H_
 #define SSI_STAND_IN_CUT_SHORT_H_
 
@@ -12,18 +14,19 @@
 
 namespace ssi {
 
-// At a stop with no deliverable signal.
+// Returns whether the stop cut the thread's syscall short. Valid only if no
+// signal is deliverable.
 bool CutShort(HostPid thread, const Registers& registers);
-// Sets a call that was cut short to be made again as soon as it goes on.
+// If the syscall was cut short, makes it restart when the thread resumes.
 Status MendCutShort(const Tracee& tracee);
 
-// In a group-stop, or before one: a stop signal ends such calls natively, too
-// (signal(7)), whatever stops for no signal follow.
+// Makes an EINTR final, so that later ptrace stops do not undo it. Call in or
+// before a group-stop: stop signals cause it natively too (signal(7)).
 Status KeepEintr(const Tracee& tracee);
 
-// A call that has written a part into something where it waits for room (pipe,
-// socket, terminal), or received a part of what it waits for, and how much:
-// natively only a signal ends it then.
+// Detects a partial write to a pipe, socket or terminal, or a partial receive
+// that was to wait for all data, and returns the call with the bytes done.
+// Natively only a signal ends such a call early.
 std::optional<PendingCall> CutTransfer(HostPid thread,
                                        const Registers& registers);
 

@@ -22,8 +22,8 @@
 namespace ssi {
 namespace {
 
-// By the cached attributes, which is what a mapping on this node goes by. The
-// ctime is left out: a rename changes it.
+// Compares the cached attributes, as a mapping on this node would. Ignores the
+// ctime, which a rename changes.
 bool DiffersFrom(const UniqueFd& file, const FileIdentity& was) {
   struct statx now {};
   return ::statx(file.get(), "", AT_EMPTY_PATH | AT_STATX_DONT_SYNC,
@@ -100,7 +100,7 @@ std::shared_ptr<FileVersion> FileVersions::FindCurrent(
     if (!version || version->is_stale) {
       continue;
     }
-    // One whose writers have gone can be checked more cheaply from now on.
+    // A file whose writers have gone gets a new version with a cheaper check.
     if (version->check == FileCheck::kTimes
             ? version->is_settled
             : version->check == FileCheck::kEvents ||

@@ -1,3 +1,7 @@
+// Versions of the home files that migrated processes have mapped, which key the
+// copies cached on other nodes. Detects changes by timestamps, inotify(7) or a
+// content hash. MappedFiles acquires versions, ChangeMonitor runs the checks,
+// and PageGiver reads the data.
 #ifndef SSI_STAND_IN_FILE_VERSIONS_H_
 #define SSI_STAND_IN_FILE_VERSIONS_H_
 
@@ -35,16 +39,15 @@ struct FileVersion {
 // Up to this size a file is cheap enough to check before each reply.
 constexpr std::uint64_t kMaxComparedSize = std::uint64_t{4} << 20;
 
-// A hash of that range of a file or of /proc/PID/mem, with zeros for pages that
-// cannot be read. Nothing if the file ends before, or the process has ended.
+// Hashes a range of a file or of /proc/PID/mem, with zeros for unreadable
+// pages. Returns nullopt if the file is too short or the process has exited.
 std::optional<std::uint64_t> DigestOf(int fd, const MemoryRun& range);
 
-// The versions of all files that the migrated processes of a job have mapped.
-// Detects when one becomes stale; a copy is never updated, its users are
-// recalled.
+// All versions of one job. A stale copy is never updated; the processes that
+// use it are recalled.
 //
 // Owner:   shared by the job's ChangeMonitor, MappedFiles and PageGivers.
-// Threads: the loop's, except for FindSource.
+// Threads: event loop thread only, except for FindSource.
 class FileVersions {
  public:
   // Also called for a version that will never be used again.
@@ -54,7 +57,8 @@ class FileVersions {
   FileVersions(FileWatch& watch, OnStale on_stale)
       : watch_(&watch), on_stale_(std::move(on_stale)) {}
 
-  // Unique in the job, among versions, mapped files and lent files.
+  // Returns an id that is unique among the job's versions, mapped files and
+  // leased files.
   static std::uint32_t NewNumber();
 
   // The current version of a regular file, which stays open while it is held.
@@ -62,8 +66,8 @@ class FileVersions {
                                                      const std::string& path);
   // Checks the files that have writers.
   void CheckContents();
-  // Checks the times of all, and forgets those that nobody holds. False if none
-  // is left.
+  // Checks the timestamps of all versions and drops unreferenced ones. Returns
+  // false if none is left.
   bool CheckTimes();
 
   struct Source {
@@ -89,8 +93,8 @@ class FileVersions {
   };
   std::multimap<FileIdentity, Entry> entries_;
   std::vector<std::weak_ptr<FileVersion>> compared_;
-  // Outlives the versions, so that a file is not sent again after a visit at
-  // home.
+  // Outlives the versions, so that a file is not sent again after a temporary
+  // return home.
   std::map<FileIdentity, std::uint32_t> settled_numbers_;
   mutable std::mutex mutex_;
   std::map<std::uint32_t, Source> sources_;  // guarded by mutex_

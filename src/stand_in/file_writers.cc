@@ -27,7 +27,7 @@ bool IsWriter(pid_t pid, const std::string& path) {
              [&](int, int number) {
                const std::string link =
                    fmt::format("{}/{}", descriptors, number);
-               struct stat mode {};  // of the link: how the file is open
+               struct stat mode {};  // the link's mode is the access mode
                found = found || (TargetOf(link) == path &&
                                  ::lstat(link.c_str(), &mode) == 0 &&
                                  (mode.st_mode & S_IWUSR) != 0);

@@ -1,3 +1,5 @@
+// Finds out whether a process can write to a mapped file, with a lease
+// (fcntl(2)) or by scanning /proc. Used by FileVersions and StandIn.
 #ifndef SSI_STAND_IN_FILE_WRITERS_H_
 #define SSI_STAND_IN_FILE_WRITERS_H_
 
@@ -7,9 +9,8 @@
 
 namespace ssi {
 
-// Who can change a mapped file. A store through a shared mapping raises no
-// inotify event and need not change the file's times, so a writer can only be
-// recognised by having the file open.
+// A store through a shared mapping raises no inotify event and need not change
+// the timestamps, so a writer is recognizable only by having the file open.
 
 // Whether the path belongs to the operating system, whose files are replaced by
 // rename or are caches.

@@ -22,7 +22,7 @@ namespace ssi {
 
 namespace {
 
-// How often a thread that is to stop is interrupted again.
+// Interval at which PTRACE_INTERRUPT is repeated.
 constexpr std::chrono::nanoseconds kSlice = std::chrono::milliseconds(20);
 
 constexpr std::string_view kRunnable = "is running";
@@ -41,7 +41,7 @@ std::string WhatItDoes(HostPid thread) {
                         : fmt::format("is in call {}", *call->number);
 }
 
-// One freeze under way.
+// State of one Freeze() call.
 class Freezer {
  public:
   Freezer(HostPid pid, TracedAtHome& found, std::chrono::nanoseconds limit)
@@ -65,18 +65,18 @@ class Freezer {
  private:
   struct One {
     Tracee tracee;
-    // What it did before it was asked to stop:
+    // Sampled before the interrupt:
     std::optional<SleepMark> mark;
     std::string restart_place;
     std::optional<std::uint64_t> used;
     bool frozen = false;
-    std::optional<WaitLeft> wait;  // then, by the clock of that moment
+    std::optional<WaitLeft> wait;  // computed when it froze
     int delivered = 0;             // rounds of signals
   };
 
-  // First all are asked to stop, then each is awaited: one at a time would take
-  // a hundred times as long where they compute. Who still ran may have made
-  // others.
+  // Interrupts all threads before waiting for any: one at a time would take a
+  // hundred times as long if they are CPU-bound. Repeats, since a thread may
+  // have created others before it stopped.
   Status StopAll() {
     for (;;) {
       SSI_ASSIGN(bool more, TakeNewOnes());
@@ -143,7 +143,7 @@ class Freezer {
 
   Status Begin(const Tracee& tracee) const {
     if (found_.stopped == tracee.pid()) {
-      // Pends over this stop, and takes effect right after it.
+      // The interrupt stays pending, and takes effect right after this stop.
       SSI_TRY(tracee.Interrupt());
       return tracee.Continue();
     }
@@ -153,10 +153,10 @@ class Freezer {
     return tracee.Interrupt();
   }
 
-  // Until it stands still; true where it has ended instead.
+  // Waits until the thread is frozen. Returns true if it exited instead.
   //
-  // Counted in slices: a machine that itself stood still for longer than the
-  // limit (one that is virtual) has used up just one of them.
+  // Time is counted in slices, so that a long pause of a virtual machine uses
+  // up only one of them.
   Result<bool> Await(One& one) {
     while (!one.frozen) {
       SSI_ASSIGN(auto stop, one.tracee.WaitFor(kSlice));
@@ -187,8 +187,8 @@ class Freezer {
       case Stop::Kind::kKilled:
         return Gone();
       case Stop::Kind::kInterrupted: {
-        // A signal that pends here is delivered before the next instruction;
-        // elsewhere it would arrive after some. So it is delivered here.
+        // Deliver pending signals here, before the next instruction. After a
+        // migration they would arrive some instructions later.
         constexpr int kMostDelivered = 64;
         auto queues = ReadSignalQueues(one.tracee.pid());
         one.frozen = !queues || !queues->AnyDeliverable() ||
@@ -200,22 +200,22 @@ class Freezer {
         return {};
       }
       case Stop::Kind::kGroupStop:
-        one.frozen = true;  // as good as, for LetGo
+        one.frozen = true;  // stopped, which suffices for LetGo()
         stopped_ = true;
         return Fail(ErrorCode::kDenied, "process {} is stopped (signal {})",
                     Raw(pid_), stop.value);
       default:
-        // Every trap takes a pending interrupt away (kernel/signal.c,
-        // ptrace_stop). Made now, it takes effect at the first instruction of a
-        // signal's handler.
+        // Every trap clears a pending interrupt (kernel/signal.c, ptrace_stop).
+        // Repeated now, it takes effect at the first instruction of a signal
+        // handler.
         SSI_TRY(one.tracee.Interrupt());
         return one.tracee.Continue(stop.kind == Stop::Kind::kSignal ? stop.value
                                                                     : 0);
     }
   }
 
-  // One that has had no CPU is left alone: an interrupt comes before a signal
-  // that it is to take first.
+  // A thread that has had no CPU time is not interrupted again: the interrupt
+  // would overtake a signal that it must take first.
   Status OnNoStop(One& one) {
     HostPid thread = one.tracee.pid();
     auto before = std::exchange(one.used, TimeOnCpu(thread));
@@ -230,11 +230,11 @@ class Freezer {
       return Fail(ErrorCode::kRetry, "{} does not stop: it {}", who,
                   starved ? "waits for a CPU" : std::string_view(does));
     }
-    // What was to stop it by being delivered can have been taken back.
+    // The signal whose delivery was to stop it may have been withdrawn.
     return starved ? Status() : one.tracee.Interrupt();
   }
 
-  // Who runs cannot be detached: that is done at its next stop.
+  // A running thread cannot be detached; that happens at its next stop.
   void LetGo() {
     TracedAtHome left;
     for (const auto& one : threads_) {
@@ -247,8 +247,8 @@ class Freezer {
     found_ = std::move(left);
   }
 
-  // From its stop. False where it is still traced. A stop by a signal cuts
-  // calls short natively, too.
+  // Releases a stopped thread. Returns false if it remains traced. Syscalls are
+  // not restarted after a group-stop, which interrupts them natively too.
   bool LetGo(const One& one, TracedAtHome& left) const {
     if (!stopped_) {
       (void)MendCutShort(one.tracee);

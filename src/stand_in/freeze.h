@@ -1,3 +1,6 @@
+// Freezes a process at home before a migration: stops all its threads with
+// PTRACE_SEIZE and PTRACE_INTERRUPT, and records the waits that this
+// interrupts. Called by StandIn::Freeze.
 #ifndef SSI_STAND_IN_FREEZE_H_
 #define SSI_STAND_IN_FREEZE_H_
 
@@ -15,27 +18,28 @@ namespace ssi {
 
 struct FrozenThread {
   HostPid tid{};
-  // If it slept in a call with a time limit, as far as it is known.
+  // The timed wait that the thread slept in, if known.
   std::optional<WaitLeft> wait;
-  // Where it slept if it was in restart_syscall: restarted_call.h.
+  // Its wchan, if it was in restart_syscall(2); see restarted_call.h.
   std::string restart_place;
 };
 
 struct Frozen {
-  std::vector<FrozenThread> threads;  // in interrupt stops, no signal in hand
-  // The first thread has ended before the others; it is not in `threads`.
+  std::vector<FrozenThread> threads;  // in interrupt stops, without a signal
+  // The thread group leader has exited, and is not in `threads`.
   bool leader_exited = false;
 };
 
-// Stops all threads of a process. kRetry, with the thread and the call that it
-// is in, where they do not stop within `limit`; then those of `found.running`
-// are traced and run, each to be detached at its next stop; who is in a call
-// that was cut short makes it again, those in `found.waits` with what is left
-// of its time. While one waits for a CPU it has longer,
-// migration::kStarvedLimit. kDenied where the process is stopped by a signal;
-// kGone where it has ended.
+// Stops all threads of a process. `found` lists those that are already traced.
 //
-// Threads: the tracer's, which serves nothing else meanwhile.
+// Fails with kRetry, naming the thread and its syscall, if one does not stop
+// within `limit` (migration::kStarvedLimit while it waits for a CPU). The
+// threads in `found.running` are then still traced, and must be detached at
+// their next stop. Interrupted syscalls are restarted, those in `found.waits`
+// with their remaining time. Fails with kDenied if the process is in a
+// group-stop, and with kGone if it has exited.
+//
+// Threads: tracer thread only, which is blocked meanwhile.
 Result<Frozen> Freeze(HostPid pid, TracedAtHome& found,
                       std::chrono::nanoseconds limit);
 

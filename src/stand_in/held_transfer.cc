@@ -99,7 +99,7 @@ std::optional<int> HeldTransfer::OnResult(const Tracee& tracee) {
 
 bool HeldTransfer::Settle(const Tracee& tracee, const Stop& stop) {
   if (stop.kind == Stop::Kind::kSyscall && !std::exchange(in_call_, true)) {
-    return false;  // it is about to begin, and is interrupted there
+    return false;  // syscall entry; the interrupt follows
   }
   auto registers = tracee.GetRegisters();
   if (!registers) {

@@ -1,3 +1,7 @@
+// Completes a partial write or receive (CutTransfer) that a freeze or migration
+// interrupted. The thread, at home, transfers the rest under PTRACE_SYSCALL,
+// and its syscall then returns the full count. Created by TracedAtHome; the
+// deputy and Freeze() pass in the stops.
 #ifndef SSI_STAND_IN_HELD_TRANSFER_H_
 #define SSI_STAND_IN_HELD_TRANSFER_H_
 
@@ -12,29 +16,27 @@
 
 namespace ssi {
 
-// A thread at home whose transfer (CutTransfer) a move or a freeze has cut
-// short: the rest is done, and then the call gives what it gives when nobody
-// stops it. Traced until then. A signal with a handler ends it, as it does
-// natively.
+// A signal with a handler ends the transfer early, as it does natively.
 //
-// Owner:   whoever has its thread in TracedAtHome::transfers.
-// Threads: the tracer's.
+// Owner:   TracedAtHome::transfers.
+// Threads: tracer thread only.
 class HeldTransfer {
  public:
-  // `cut`: as CutTransfer says.
+  // `cut` is the result of CutTransfer().
   explicit HeldTransfer(const PendingCall& cut) : cut_(cut) {}
 
-  // From a stop in which its registers say that the call gave `cut.done`. False
-  // where nothing is left to do: it stays in its stop.
+  // Call in a stop in which the syscall's result is `cut.done`. Returns false,
+  // leaving the thread stopped, if nothing remains to transfer.
   Result<bool> Begin(const Tracee& tracee);
   // As HeldWait::OnStop.
   std::optional<int> OnStop(const Tracee& tracee, const Stop& stop);
-  // At a stop of a freeze: puts its registers back to a call that gave what is
-  // done by now. False where it must run on before that.
+  // At a stop during a freeze: restores the registers of the original syscall,
+  // with the bytes done so far as its result. Returns false if the thread must
+  // run further first.
   bool Settle(const Tracee& tracee, const Stop& stop);
 
  private:
-  // The part that comes next. False where there is none.
+  // Computes the next part. Returns false if there is none.
   bool NextPart(const Tracee& tracee);
   std::optional<int> OnResult(const Tracee& tracee);
   void MakePart(const Tracee& tracee);

@@ -13,8 +13,8 @@ namespace ssi {
 
 namespace {
 
-// What the call gives when its time is up (sigtimedwait(2), semop(2),
-// socket(7); the others count what has happened).
+// Returns the syscall's result on timeout: EAGAIN for sigtimedwait(2), semop(2)
+// and socket(7); the others return an event count.
 std::int64_t ResultOfTimeout(std::uint64_t number) {
   bool counts = supervisor::TimedCallOf(static_cast<int>(number)) != nullptr &&
                 number != SYS_rt_sigtimedwait && number != SYS_semtimedop;
@@ -58,7 +58,7 @@ std::optional<int> HeldWait::OnStop(const Tracee& tracee, const Stop& stop,
       StepOn(tracee);
       return std::nullopt;
     case Stop::Kind::kGroupStop:
-      // As natively: after SIGCONT it has been interrupted.
+      // As natively, the syscall fails with EINTR after SIGCONT.
       if (auto registers = tracee.GetRegisters();
           registers && registers->InCall() &&
           registers->result() == kRestartNoHand) {
@@ -74,11 +74,11 @@ std::optional<int> HeldWait::OnStop(const Tracee& tracee, const Stop& stop,
 std::optional<int> HeldWait::OnEntry(const Tracee& tracee, Nanos now) {
   auto registers = tracee.GetRegisters();
   if (!registers || !registers->InThis(left_.call.number, left_.call.args)) {
-    return 0;  // a signal's handler came first
+    return 0;  // a signal handler ran first
   }
   in_call_ = true;
   if (left_.end <= now) {
-    Interrupt(tracee);  // what is there already it gets
+    Interrupt(tracee);  // it still gets events that are ready
   }
   StepOn(tracee);
   return std::nullopt;
@@ -93,8 +93,9 @@ std::optional<int> HeldWait::OnResult(const Tracee& tracee, Nanos now) {
     return 0;
   }
   if (left_.end > now) {
-    // By a signal that it ignores, or that another thread has taken. Only where
-    // the kernel looks for signals it acts on a restart code.
+    // Woken by a signal that is ignored or that another thread took. Interrupt,
+    // because the kernel acts on a restart code only when it checks for
+    // signals.
     (void)tracee.Interrupt();
     StepOn(tracee);
     return std::nullopt;

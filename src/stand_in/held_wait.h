@@ -1,3 +1,7 @@
+// Preserves the deadline of a timed wait, such as epoll_wait(2), that a freeze
+// or migration interrupted. The kernel restarts it with the full timeout, so
+// the thread stays traced at home and gets PTRACE_INTERRUPT at the original
+// deadline. Created by TracedAtHome; the deputy passes in the stops.
 #ifndef SSI_STAND_IN_HELD_WAIT_H_
 #define SSI_STAND_IN_HELD_WAIT_H_
 
@@ -13,7 +17,7 @@
 
 namespace ssi {
 
-// A wait with a time limit, and when that is over: CLOCK_MONOTONIC.
+// A timed wait and its deadline on CLOCK_MONOTONIC.
 struct WaitLeft {
   PendingCall call;
   Nanos end{};
@@ -21,33 +25,32 @@ struct WaitLeft {
   [[nodiscard]] PendingCall At(Nanos now) const {
     return {call.number, call.args, std::max(Nanos(0), end - now)};
   }
-  // Whether a stopped thread with these registers will make it again.
+  // Returns whether a stopped thread with these registers will restart the
+  // wait.
   [[nodiscard]] bool IsMadeAgain(const Registers& registers) const {
     return registers.InThis(call.number, call.args) &&
            registers.result() == kRestartNoHand;
   }
 };
 
-// A thread at home that makes a wait again which a move or a freeze has cut
-// short. The kernel gives it all of its time once more; so it is traced until
-// the call is over, and the wait is ended when its own time is up. Signals are
-// delivered as if nobody looked.
+// Signals are delivered as if the thread were not traced.
 //
-// Owner:   whoever has its thread in TracedAtHome::waits.
-// Threads: the tracer's.
+// Owner:   TracedAtHome::waits.
+// Threads: tracer thread only.
 class HeldWait {
  public:
   explicit HeldWait(WaitLeft left) : left_(left) {}
 
-  // From a stop in which it is about to make the call again.
+  // Call in a stop in which the thread is about to restart the syscall.
   Status Begin(const Tracee& tracee);
-  // At each of its stops. While it is to be held, nothing, and it goes on.
-  // Otherwise it stays in its stop, to be let go with this signal.
+  // Call at each stop. Returns nullopt if the thread was resumed and must stay
+  // traced. Otherwise it is still stopped, and the result is the signal to
+  // release it with.
   std::optional<int> OnStop(const Tracee& tracee, const Stop& stop, Nanos now);
-  // The time is up: makes it stop.
+  // Interrupts the thread because the deadline has passed.
   void Interrupt(const Tracee& tracee);
-  // It is to wait untraced, though the kernel gives it all of its time once
-  // more: makes it stop.
+  // Interrupts the thread so that it can be detached, at the price of
+  // restarting its wait with the full timeout.
   void LetGo(const Tracee& tracee);
 
   [[nodiscard]] const WaitLeft& left() const { return left_; }

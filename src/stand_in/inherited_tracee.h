@@ -1,3 +1,6 @@
+// Finds children that became tracees through clone(CLONE_PTRACE), which passes
+// the tracer on without a ptrace event and leaves the child waiting in its
+// first stop. HomeSupervisor polls for them and detaches them.
 #ifndef SSI_STAND_IN_INHERITED_TRACEE_H_
 #define SSI_STAND_IN_INHERITED_TRACEE_H_
 
@@ -7,10 +10,7 @@
 
 namespace ssi {
 
-// A traced thread that calls clone(CLONE_PTRACE) passes its tracer on to the
-// child without a ptrace event, and the child waits in its first stop. Returns
-// such a child, if it is next in line for wait(2). The home supervisor detaches
-// it.
+// Returns such a child, if it is next in line for wait(2).
 std::optional<HostPid> FindInheritedTracee();
 
 }  // namespace ssi

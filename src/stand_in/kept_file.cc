@@ -22,8 +22,8 @@ bool ReadPage(const MemoryFile& memory, std::uint64_t at, Page& page) {
   return static_cast<bool>(memory.Read(RemoteAddr{at}, page));
 }
 
-// The end of the last page that can be read: a page beyond the end of the file
-// cannot, a guard page before it neither.
+// Returns the end of the last readable page. Pages beyond the end of the file
+// and guard pages are unreadable.
 std::uint64_t ReadableEnd(const MemoryFile& memory, const Vma& vma) {
   Page page;
   std::uint64_t end = vma.end;
@@ -72,7 +72,8 @@ Status AddDigest(HostPid pid, const Vma& vma, KeptFile& kept) {
 }
 
 void AddGiveUp(CallBatch& batch, const MemoryRun& run) {
-  // EINVAL: the first is not for locked pages, and the second came with 5.18.
+  // Tolerate EINVAL: the first fails on locked pages, the second before Linux
+  // 5.18.
   batch.Add("madvise", SYS_madvise, {run.address, run.size, MADV_DONTNEED},
             EINVAL);
   batch.Add("madvise", SYS_madvise, {run.address, run.size, kDontNeedLocked},

@@ -1,3 +1,7 @@
+// Recovers the contents of a privately mapped file that cannot be reopened,
+// e.g. because it is deleted, by reading the mapping through /proc/PID/mem.
+// Such a mapping is "kept" in the stand-in during a migration. Used by
+// StandIn::Capture; MappedFiles stores the result.
 #ifndef SSI_STAND_IN_KEPT_FILE_H_
 #define SSI_STAND_IN_KEPT_FILE_H_
 
@@ -13,18 +17,17 @@
 
 namespace ssi {
 
-// The file of a private mapping that only the mapping still has: its name is
-// gone and nobody holds it open.
+// A file that is reachable only through a private mapping.
 struct KeptFile {
-  std::uint64_t end = 0;  // of what can be read, in the file
-  UniqueFd bytes;         // a copy, where the memory cannot be read for it
-  std::optional<std::uint64_t> digest;  // of a data file
+  std::uint64_t end = 0;  // end of the readable part, as a file offset
+  UniqueFd bytes;         // a copy, if the mapping cannot serve as the source
+  std::optional<std::uint64_t> digest;  // for a data file
 };
 
-// What can be had of it from `pid`, which is stopped or in its agent. Below
-// the pages that the process has `changed` the file shows when they are given
-// up for a moment; they are put back at once. Fails, with the memory as it was,
-// where the kernel does not let them go (sealed memory).
+// Reads the file from `pid`, which must be stopped or in its agent. The private
+// pages in `changed` are briefly dropped to expose the file's data, and then
+// rewritten. Fails, with memory unchanged, if the kernel will not drop them
+// (sealed memory).
 Result<KeptFile> ReadKeptFile(HostPid pid, CallRunner& runner, const Vma& vma,
                               const std::vector<MemoryRun>& changed);
 
@@ -32,7 +35,7 @@ Result<KeptFile> ReadKeptFile(HostPid pid, CallRunner& runner, const Vma& vma,
 // only its contents can show that. Fails if it is too large to be compared.
 Status AddDigest(HostPid pid, const Vma& vma, KeptFile& kept);
 
-// Gives up the process's own pages of a private mapping: it shows its file.
+// Adds calls that drop the private pages of a mapping, exposing its file.
 void AddGiveUp(CallBatch& batch, const MemoryRun& run);
 
 }  // namespace ssi

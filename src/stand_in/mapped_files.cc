@@ -23,13 +23,14 @@ Result<UniqueFd> OpenAgain(const Vma& vma) {
   if (vma.Deleted() || !vma.name.starts_with("/")) {
     return Fail(ErrorCode::kGone, "{} cannot be opened again", vma.name);
   }
-  // O_NONBLOCK: should the name be a fifo by now, do not wait for a writer.
+  // O_NONBLOCK: if the path is a FIFO by now, do not wait for a writer.
   auto fd = Open(vma.name, O_RDONLY | O_NONBLOCK);
   if (!fd) {
     return Fail(ErrorCode::kGone, "{}", fd.error().message);
   }
   SSI_ASSIGN(const FileIdentity file, IdentifyFile(fd->get()));
-  // The device is not compared: btrfs and overlayfs show another in maps.
+  // The device is not compared: on btrfs and overlayfs, /proc/PID/maps shows a
+  // different one.
   if (file.inode != vma.inode) {
     return Fail(ErrorCode::kGone, "{} is another file by now", vma.name);
   }
@@ -39,7 +40,7 @@ Result<UniqueFd> OpenAgain(const Vma& vma) {
 }  // namespace
 
 Result<std::uint32_t> MappedFiles::Find(const Vma& vma) {
-  // On stacked file systems the numbers alone are not unique.
+  // On stacked file systems, device and inode alone are not unique.
   for (const auto& [id, entry] : entries_) {
     if (entry.file.inode != 0 && entry.file.in_maps == InMaps(vma) &&
         entry.file.path == vma.name) {

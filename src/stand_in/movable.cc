@@ -34,11 +34,10 @@ bool HasEnded(std::string_view status) {
   return state.starts_with('Z') || state.starts_with('X');
 }
 
-// The namespaces that decide whether a process can move, because of what it
-// would find away: the ids and the numbers of the supervisor's, files of its
-// paths, and clocks that continue its own. Not among them: net, uts, ipc and
-// cgroup. What a process sees of those it sees by calls that are made at home,
-// in the stand-in, which has not left them.
+// The namespaces that a migrating process must share with the supervisor, since
+// a remote node provides the supervisor's ids, pids, paths and clocks. The net,
+// uts, ipc and cgroup namespaces do not matter: they are observed only through
+// syscalls executed by the stand-in, which stays in them.
 struct Namespace {
   const char* kind;
   const char* name;
@@ -47,7 +46,7 @@ constexpr std::array kNamespaces = {
     Namespace{"user", "user"}, Namespace{"pid", "pid"},
     Namespace{"mnt", "mount"}, Namespace{"time", "time"}};
 
-// Empty where the kernel has no such kind, or does not let us look.
+// Returns "" if the kernel lacks this namespace type or denies access.
 std::string NamespaceOf(const std::string& process, const char* kind) {
   std::array<char, 64> name{};
   auto link = fmt::format("/proc/{}/ns/{}", process, kind);
@@ -55,7 +54,7 @@ std::string NamespaceOf(const std::string& process, const char* kind) {
   return {name.data(), n > 0 ? static_cast<std::size_t>(n) : 0};
 }
 
-// Of one thread: a mount namespace can be one thread's alone.
+// Checked per thread: a thread can have its own mount namespace.
 std::optional<std::string> WhyNamespacesForbid(HostPid thread) {
   for (const auto& [kind, name] : kNamespaces) {
     auto its = NamespaceOf(std::to_string(Raw(thread)), kind);
@@ -69,7 +68,7 @@ std::optional<std::string> WhyNamespacesForbid(HostPid thread) {
   return std::nullopt;
 }
 
-// Of one thread.
+// Checks the /proc status file of one thread.
 std::optional<std::string> WhyStatusForbids(HostPid thread,
                                             std::string_view status,
                                             const Baseline& baseline,
@@ -122,8 +121,8 @@ bool Is32Bit(HostPid pid) {
          head[4] == kClass32;
 }
 
-// A fanotify descriptor whose holder is asked before files are used: our own
-// uses of them, on which it depends while it is away, would wait for it.
+// Detects a fanotify fd for permission events. Our own file accesses, on which
+// the remote process depends, would wait for that process.
 bool IsAskedForAccess(HostPid pid, std::string_view fd) {
   constexpr std::string_view kFlags = "fanotify flags:";
   constexpr unsigned kContentClasses = 0x4 | 0x8;  // FAN_CLASS_*CONTENT
@@ -138,17 +137,17 @@ bool IsAskedForAccess(HostPid pid, std::string_view fd) {
   return flags && (*flags & kContentClasses) != 0;
 }
 
-// A file that the process can write to, by its own descriptor.
+// A file that the process has open for writing.
 struct WrittenFile {
   std::string path;
   std::uint64_t inode;
   std::uint64_t size;
 };
 
-// Nothing for a descriptor of anything else.
+// Returns nullopt unless `fd` is a regular file open for writing.
 std::optional<WrittenFile> WrittenFileOf(int directory, const char* fd,
                                          std::string_view path) {
-  struct stat link {};  // whose mode is how it is open (proc(5))
+  struct stat link {};  // its mode is the access mode (proc(5))
   struct stat file {};
   if (!path.starts_with('/') ||
       ::fstatat(directory, fd, &link, AT_SYMLINK_NOFOLLOW) != 0 ||
@@ -160,8 +159,8 @@ std::optional<WrittenFile> WrittenFileOf(int directory, const char* fd,
                      static_cast<std::uint64_t>(file.st_size)};
 }
 
-// Pages beyond the end of a file are there as soon as the file has them. Of
-// what the process itself adds, a mapping on another node would not know.
+// Mapped pages beyond the end of a file become valid as soon as it grows. A
+// mapping on another node would not see the data that the process appends.
 std::optional<std::string> WhyGrowthForbids(
     HostPid pid, const std::vector<WrittenFile>& written) {
   auto vmas = written.empty() ? Result<std::vector<Vma>>() : ReadVmaRanges(pid);
@@ -239,14 +238,14 @@ std::optional<std::string> WhyNotMovable(HostPid pid, const Baseline& baseline,
   if (!any) {
     return "it has ended";
   }
-  // The files of a first thread that has exited tell nothing, and are root's.
+  // The /proc files of an exited leader are useless, and owned by root.
   HostPid living = LivingThread(pid);
   if (Is32Bit(living)) {
     return "it is a 32-bit program";
   }
-  // /proc/PID then belongs to root (proc(5)), who may look all the same.
-  // The files below /proc/PID are root's then, the directory itself is not
-  // (fs/proc/base.c, task_dump_owner).
+  // If the process is not dumpable, the files in /proc/PID, but not the
+  // directory, belong to root (proc(5); fs/proc/base.c, task_dump_owner). Root
+  // itself still has access.
   struct stat info {};
   if (::stat(fmt::format("/proc/{}/environ", Raw(living)).c_str(), &info) ==
           0 &&

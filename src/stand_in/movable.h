@@ -1,3 +1,6 @@
+// Checks, through /proc and kcmp(2), whether a process uses a feature that
+// prevents migration (own namespaces, seccomp, io_uring, device mappings, ...).
+// Called by the deputy before a migration, and for `ssictl why`.
 #ifndef SSI_STAND_IN_MOVABLE_H_
 #define SSI_STAND_IN_MOVABLE_H_
 
@@ -11,25 +14,23 @@
 
 namespace ssi {
 
-// What the environment of ssirun had already, which no process of the job owns.
+// State inherited from ssirun's environment, which is not an obstacle.
 struct Baseline {
   unsigned seccomp_filters = 0;
 };
 Baseline BaselineOfThisProcess();
 
-// The cantmove reason of a process, in words for its user;
-// nothing: it may move. What is seen here can have changed by the time of the
-// freeze: asked again then, with WhyAreasForbid.
-//
-// `traced_by_us`: a tracer is no reason then.
+// Returns the "cantmove" reason for the user, or nullopt if the process can
+// migrate. The answer can change until the freeze, so check again then, along
+// with WhyAreasForbid(). With `traced_by_us`, a tracer is not an obstacle.
 std::optional<std::string> WhyNotMovable(HostPid pid, const Baseline& baseline,
                                          bool traced_by_us);
 
 // A frozen process must not share its address space with another one (vfork,
-// posix_spawn, CLONE_VM): a move would empty that under the other.
+// posix_spawn, CLONE_VM): a migration would unmap the other's memory too.
 std::optional<std::string> WhySharedAddressSpaceForbids(HostPid pid);
 
-// What the areas of a frozen process forbid.
+// Checks the mappings of a frozen process.
 std::optional<std::string> WhyAreasForbid(const std::vector<Vma>& vmas);
 
 }  // namespace ssi

@@ -12,8 +12,8 @@ namespace ssi {
 
 namespace {
 
-// No user memory is below it (vm.mmap_min_addr is 64 KiB as a rule): a clock,
-// or no descriptors.
+// Smaller values are not pointers (vm.mmap_min_addr is usually 64 KiB), but a
+// clock id or a null pollfd array.
 constexpr std::uint64_t kLeastAddress = 4096;
 
 bool IsTimedFutexWait(const CallArgs& args) {
@@ -41,7 +41,7 @@ std::uint64_t RestartedCall(const CallArgs& args, std::string_view place) {
   }
   bool known = !place.empty() && place != "0";
   if (args[0] < kLeastAddress) {
-    // poll of nothing has its time in the third one, as an int.
+    // poll(NULL, 0, ms) has an int as its third argument.
     bool polls = !known && args[1] == 0 && args[2] < kLeastAddress;
     return polls ? SYS_poll : SYS_clock_nanosleep;
   }

@@ -1,9 +1,7 @@
-// Which call a thread is in that the kernel has made it restart.
-//
-// One that was interrupted before, and goes on with its time as its restart
-// block has it, is in restart_syscall(2): its arguments are still those of the
-// call, but nothing tells the number. Only poll, nanosleep, clock_nanosleep and
-// futex have such blocks.
+// Identifies the original syscall of a thread in restart_syscall(2). The
+// registers still hold its arguments but not its number, so that is inferred
+// from them and /proc/TID/wchan. Only poll, nanosleep, clock_nanosleep and
+// futex have restart blocks. Used by Freeze() and StandInThread.
 #ifndef SSI_STAND_IN_RESTARTED_CALL_H_
 #define SSI_STAND_IN_RESTARTED_CALL_H_
 
@@ -17,16 +15,15 @@
 
 namespace ssi {
 
-// Of a thread that sleeps in restart_syscall, where in the kernel: the symbol
-// of /proc/TID/wchan (proc(5)); "0" where the kernel does not tell. Empty of
-// one that does anything else.
+// If the thread sleeps in restart_syscall, returns its wchan symbol (proc(5)),
+// or "0" if the kernel hides it. Otherwise returns "".
 std::string PlaceInRestart(HostPid thread, const ThreadCall& call);
 
-// The call's number, by its arguments and that symbol.
+// Infers the syscall number from the arguments and that symbol.
 std::uint64_t RestartedCall(const CallArgs& args, std::string_view place);
 
-// Registers of a thread that is stopped in such a call, or about to enter it:
-// as if it had been interrupted in the call itself.
+// If the thread is in restart_syscall or about to enter it, rewrites
+// `registers` as if the original syscall had been interrupted.
 void BackFromRestart(Registers& registers, std::string_view place);
 
 }  // namespace ssi

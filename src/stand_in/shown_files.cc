@@ -20,7 +20,7 @@ namespace {
 
 constexpr const char* kThreadName = "ssi-files";
 
-// Of this thread alone: the C library knows nothing of them.
+// Affects only this thread: libc does not propagate capabilities to others.
 void DropCapabilities() {
   __user_cap_header_struct header{_LINUX_CAPABILITY_VERSION_3, 0};
   std::array<__user_cap_data_struct, 2> none{};

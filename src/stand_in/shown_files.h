@@ -1,3 +1,6 @@
+// Lets the job's processes open the home supervisor's fds through /proc, by
+// running an idle thread without capabilities. StandIn::Refill uses these paths
+// to map files again; RunHomeSupervisor starts the thread.
 #ifndef SSI_STAND_IN_SHOWN_FILES_H_
 #define SSI_STAND_IN_SHOWN_FILES_H_
 
@@ -6,15 +9,13 @@
 
 namespace ssi {
 
-// Lets processes of the job open the descriptors of this one by name. /proc
-// shows those of a thread only to who has all its capabilities (ptrace(2),
-// "Ptrace access mode checking"). In a job's space this process has what criu
-// needs, and CMD has none; so there is a thread here without any, and they have
-// the same descriptors.
+// /proc shows a thread's fds only to processes that have all its capabilities
+// (ptrace(2), "Ptrace access mode checking"). In the job's namespaces this
+// process has the capabilities that criu needs, and CMD has none. The extra
+// thread has none either, and shares the fd table.
 //
-// Owner:   the home supervisor's main, in a job's space.
-// Threads: makes one, which does nothing. Forks that come later have only the
-//          thread that forks.
+// Owner:   RunHomeSupervisor, for a job in its own namespaces.
+// Threads: starts one idle thread, which later forks do not inherit.
 class ShownFiles {
  public:
   ShownFiles();
@@ -24,7 +25,8 @@ class ShownFiles {
   ShownFiles(ShownFiles&&) = delete;
   ShownFiles& operator=(ShownFiles&&) = delete;
 
-  // The name of descriptor `fd` for them, also where there is no such thread.
+  // Returns the path by which the job can open `fd`, with or without the
+  // thread.
   static std::string PathOf(int fd);
 
  private:

@@ -104,7 +104,7 @@ std::optional<SleepMark> MarkSleep(HostPid process, HostPid thread,
 
 std::optional<WaitLeft> WaitAfter(const SleepMark& mark, HostPid thread) {
   SleepMark now;
-  // Its stop is a sleep, too.
+  // The ptrace stop itself counts as one switch.
   if (!ReadSchedule(thread, now) || now.cpu != mark.cpu ||
       now.sleeps != mark.sleeps + 1) {
     return std::nullopt;

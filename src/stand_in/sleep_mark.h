@@ -1,8 +1,7 @@
-// How long a thread has slept in the call that it is in.
-//
-// Of some calls the kernel keeps what is left of their time limit; those of
-// signal(7) that end with EINTR it just gives up. What it tells of them is in
-// /proc/TID/sched: when the thread last ran, by the clock of its CPU.
+// Estimates the remaining timeout of a sleeping thread's syscall. The kernel
+// discards it for the syscalls that fail with EINTR on a stop (signal(7)), so
+// it is derived from /proc/TID/sched, which shows when the thread last ran, on
+// its CPU's clock. Used by Freeze() and TracedAtHome.
 #ifndef SSI_STAND_IN_SLEEP_MARK_H_
 #define SSI_STAND_IN_SLEEP_MARK_H_
 
@@ -18,32 +17,31 @@
 namespace ssi {
 
 struct SleepMark {
-  std::uint64_t number = 0;  // the call
+  std::uint64_t number = 0;  // syscall number
   CallArgs args{};
-  Nanos limit{};  // of the whole call
+  Nanos limit{};  // the full timeout
   std::int64_t cpu = 0;
-  std::uint64_t sleeps = 0;  // how often it has gone to sleep
+  std::uint64_t sleeps = 0;  // voluntary context switches
   Nanos ran{};
 };
 
-// Whether the arguments of a futex call say FUTEX_WAIT: with a relative limit.
+// Returns whether the futex operation is FUTEX_WAIT, whose timeout is relative.
 bool IsFutexWait(const CallArgs& args);
 
-// The time limit of a call of which the kernel does not keep what is left.
-// Nothing of one that has none, or that is another call.
+// Returns the timeout of a syscall whose remaining time the kernel does not
+// preserve; nullopt for other syscalls, or if there is no timeout.
 std::optional<Nanos> LimitNotKept(HostPid process, HostPid thread, int number,
                                   const CallArgs& args);
 
-// Before a thread of a process is stopped that does this. Nothing of one that
-// does not sleep in a call with a time limit of which only this tells, or where
-// the kernel does not say.
+// Samples a thread before it is stopped. Returns nullopt unless it sleeps in
+// such a syscall and the kernel provides the scheduler data.
 std::optional<SleepMark> MarkSleep(HostPid process, HostPid thread,
                                    const ThreadCall& call);
 
-// The call of that thread, once it has been stopped, and when its time is over:
-// never sooner than it really is, and later only if the sleep was interrupted
-// before. Nothing where it has done anything in between, or is on another CPU,
-// whose clock may be another one.
+// Call once the thread has stopped. Returns its syscall and deadline, which is
+// never too early, and too late only if the sleep was interrupted before.
+// Returns nullopt if the thread has run in between, or is on another CPU, whose
+// clock may differ.
 std::optional<WaitLeft> WaitAfter(const SleepMark& mark, HostPid thread);
 
 }  // namespace ssi

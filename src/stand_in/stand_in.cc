@@ -29,7 +29,8 @@ MemoryRun WholePages(std::uint64_t start, std::uint64_t end) {
   return {PageDown(start), PageUp(end) - PageDown(start)};
 }
 
-// Windows of a site for so many threads: room for as many again.
+// Returns the number of windows for an agent site, with room for twice the
+// threads.
 std::size_t WindowsFor(std::size_t threads) {
   constexpr std::size_t kLeast = 8;
   return std::max(kLeast, std::bit_ceil(2 * threads));
@@ -97,10 +98,10 @@ Status StandIn::Plant(std::vector<Vma> vmas) {
   vmas_ = std::move(vmas);
   SSI_ASSIGN(const RemoteAddr instruction, FindInstruction(vmas_));
   for (const auto& thread : threads_) {
-    // One that was traced for a wait could outlive us, until now.
+    // Restores PTRACE_O_EXITKILL, which a thread traced for a wait lacks.
     SSI_TRY(thread->tracee.SetOptions(kHomeOptions));
-    // Elsewhere a coarse clock, which has no system call to fall back on, would
-    // find zeros for its time pages.
+    // On another node, vdso code that reads a coarse clock would find zeroed
+    // time pages, and it has no syscall fallback.
     SSI_TRY(LeaveVdso(thread->tracee, vmas_));
     SSI_TRY(thread->Capture());
   }
@@ -131,7 +132,7 @@ Status StandIn::PlantMore(const Tracee& tracee, Injector& injector,
   return {};
 }
 
-// False where none is free.
+// Returns false if no window is free.
 bool StandIn::GiveWindow(StandInThread& thread) {
   for (std::size_t i = 0; i < sites_.size(); ++i) {
     for (std::size_t k = 0; k < sites_[i]->windows(); ++k) {
@@ -157,7 +158,7 @@ Result<StandInThread*> StandIn::Adopt(HostPid tid, std::uint64_t mask) {
                 stop.Describe());
   }
   SSI_TRY(thread->tracee.SetOptions(
-      StandInOptions(pid_, tid)));  // it has its maker's
+      StandInOptions(pid_, tid)));  // override inherited
   thread->image.signal_mask = mask;
   SSI_ASSIGN(auto registers, thread->tracee.GetRegisters());
   thread->image.tid = HomePid{Raw(tid)};
@@ -178,7 +179,7 @@ Result<StandInThread*> StandIn::Adopt(HostPid tid, std::uint64_t mask) {
   SSI_TRY(thread->tracee.SetSignalMask(mask));
   SSI_TRY(StartAgent(thread->tracee, registers, *sites_[thread->site],
                      *thread->window));
-  // In order of their numbers, behind the first one.
+  // Sorted by tid, after the leader.
   auto place = std::find_if(
       threads_.begin(), threads_.end(), [this, tid](const auto& one) {
         return one->tid() != pid_ && Raw(one->tid()) > Raw(tid);
@@ -210,7 +211,7 @@ Status StandIn::RunInAll(const Calls& calls) {
     }
     work.runner.Start(work.batch.calls());
   }
-  // All that were begun must end, whatever became of one.
+  // Wait for every started batch, even after an error.
   for (auto& work : all) {
     Status ended = work->runner.Finish(work->batch.calls());
     if (ended) {
@@ -236,7 +237,7 @@ Status StandIn::StopAll() {
 
 // ---- leaving ----------------------------------------------------------------
 
-// False for what every process has from its kernel.
+// Returns false for kernel-provided mappings that are not part of the image.
 Result<bool> StandIn::CaptureArea(ImageArea& area, MappedFiles& files,
                                   const PageScanner& scanner,
                                   ScannedPages& pages) {
@@ -308,7 +309,7 @@ Result<CapturedProcess> StandIn::Capture(MappedFiles& files) {
   SSI_TRY(CaptureByCalls(runner, image));
   SSI_ASSIGN(cpu_timers_, ReadCpuTimers(runner, pid_));
   stop_pending_ |= runner.stop_pending();
-  // The kernel would not let it have such an area again when it comes home.
+  // The kernel would refuse to recreate such a mapping on the return home.
   constexpr int kBoth = PROT_WRITE | PROT_EXEC;
   if (image.states.mdwe > 0 &&
       std::any_of(vmas_.begin(), vmas_.end(),
@@ -347,12 +348,12 @@ Result<CapturedProcess> StandIn::Capture(MappedFiles& files) {
     shown_.clear();
   }
   ShowWaits();
-  shown_bytes_.assign(shown_.size(), {});  // until Empty has read them
+  shown_bytes_.assign(shown_.size(), {});  // filled by Empty()
   return captured;
 }
 
-// A call that waits here reads what it points to once more when it goes on.
-// What is kept or sealed stays mapped anyway.
+// Keeps the buffers of syscalls that wait at home mapped: a restart reads them
+// again. Kept and sealed mappings stay anyway.
 void StandIn::ShowWaits() {
   for (const auto& thread : threads_) {
     if (!thread->wait_memory) {
@@ -429,7 +430,7 @@ Status StandIn::Empty(Pages pages) {
   return all;
 }
 
-// All but what is kept, and the agent.
+// Unmaps everything except RangesToKeep() and the agent.
 Status StandIn::UnmapRest(const std::vector<Vma>& areas) {
   unmapped_ = false;
   SSI_TRY(fault::Try("home.unmapping"));
@@ -442,8 +443,8 @@ Status StandIn::UnmapRest(const std::vector<Vma>& areas) {
   auto ranges = RangesToUnmap(areas, keep);
   auto status = UnmapRanges(runner, ranges);
   if (!status) {
-    // At the limit of mappings one that leaves two parts is refused until
-    // others are gone.
+    // At vm.max_map_count, an munmap that splits a mapping fails until others
+    // are gone.
     status = UnmapRanges(runner, ranges);
   }
   stop_pending_ |= runner.stop_pending();
@@ -461,7 +462,8 @@ Status StandIn::Serve(const MaskOf& mask_of) {
   return {};
 }
 
-// What the first thread is to go on with, so that the process stops now.
+// Returns the signal to resume the first thread with, so that a deferred stop
+// takes effect; 0 if there is none.
 Result<int> StandIn::TakeStop() {
   return std::exchange(stop_pending_, false) ? DeliverStopAgain(first().tracee)
                                              : 0;

@@ -1,3 +1,8 @@
+// The stand-in: the original process, which stays at home and keeps the pid,
+// fds and parent while its program runs remotely. Using ptrace(2) and injected
+// syscalls, this class freezes it, starts the agent in each thread, captures
+// and unmaps its memory, and restores it on return. Driven by the deputy
+// (stand_in_source.cc, stand_in_target.cc).
 #ifndef SSI_STAND_IN_STAND_IN_H_
 #define SSI_STAND_IN_STAND_IN_H_
 
@@ -33,36 +38,35 @@
 
 namespace ssi {
 
-// The original process of a moved one, at home: frozen, each thread parked in
-// the agent, emptied, filled again, and at last a plain process as before.
+// Order of calls:
 //
 //   Freeze -> Plant -> Capture -> Empty -> ... -> Refill -> FinishRefill
 //     |         |         |                          |           -> Resume
 //     +---------+---------+--> Resume (abort)        +--> AbortRefill
 //
 // Owner:      the deputy.
-// Threads:    the tracer's.
-// Invariants: traced from Freeze until Detach. From Plant until Resume its
-//             threads run in the agent, each with a window that is mapped here.
-// Errors:     kGone where the process died; any other error of Plant and
-//             Capture leaves it resumable.
+// Threads:    tracer thread only.
+// Invariants: traced from Freeze() until Detach(). From Plant() until Resume()
+//             each thread runs in the agent, with a window that is also mapped
+//             in this process.
+// Errors:     kGone if the process died. After any other error from Plant() or
+//             Capture() it can be resumed.
 class StandIn {
  public:
-  // As ssi::Freeze, whose errors it has.
+  // Wraps ssi::Freeze, with the same errors.
   static Result<StandIn> Freeze(HostPid pid, TracedAtHome& found,
                                 std::chrono::nanoseconds limit);
 
   [[nodiscard]] HostPid pid() const { return pid_; }
-  // The first of its threads that have not exited: through it all of them can
-  // be looked at.
+  // The first thread that has not exited, for accessing process-wide state.
   [[nodiscard]] HostPid living() const { return threads_[0]->tid(); }
   [[nodiscard]] const std::vector<std::unique_ptr<StandInThread>>& threads()
       const {
     return threads_;
   }
-  // Frozen: why it cannot be moved, which only a tracer can see.
+  // While frozen: returns an obstacle to migration that only a tracer can see.
   [[nodiscard]] std::optional<std::string> WhyItStays() const;
-  // Null where there is none.
+  // Returns null for an unknown tid.
   [[nodiscard]] StandInThread* Find(HostPid tid) const;
   [[nodiscard]] RemoteAddr AgentCodeOf(const StandInThread& thread) const {
     return sites_[thread.site]->code();
@@ -71,99 +75,102 @@ class StandIn {
 
   [[nodiscard]] std::span<const ImageArea> kept() const { return kept_; }
 
-  // Instead of Plant, and before Resume: from now on its writes are seen.
+  // Starts dirty page tracking for pre-copy. Call instead of Plant(), followed
+  // by Resume().
   Result<DirtyPageTracker> Track();
-  // Saves the threads' states and starts the agent. `vmas`: the areas, read
+  // Saves the threads' states and starts the agent. `vmas` must have been read
   // after the freeze.
   Status Plant(std::vector<Vma> vmas);
-  // The image, and which pages go with it. Memory stays as it is.
+  // Returns the image and the list of pages to send. Does not change memory.
   Result<CapturedProcess> Capture(MappedFiles& files);
-  // Stops the timers on CPU time that Capture has found, and unmaps everything
-  // but the kernel's pages, agent, argv and environ, kept mappings, and what a
-  // call that waits here points to. Whatever fails, all the rest is done: the
-  // process computes elsewhere already, and the stand-in can serve it.
-  // Its large areas may be left (process/memory/retained_pages.h), until FinishRefill.
+  // Empty() disarms the CPU-time timers found by Capture(), and unmaps
+  // everything except the kernel's mappings, the agent, argv and environ, kept
+  // mappings, and the buffers of syscalls that wait at home. It continues after
+  // errors, since the process already runs remotely and the stand-in can still
+  // serve it. With kLeft, large mappings may be retained until FinishRefill()
+  // (process/memory/retained_pages.h).
   enum class Pages : std::uint8_t { kFreed, kLeft };
   Status Empty(Pages pages = Pages::kFreed);
   [[nodiscard]] const StagingArea& left() const { return left_; }
-  // Where they are, for the caller to unmap.
+  // Gives up the retained pages, and returns the ranges for the caller to
+  // unmap.
   [[nodiscard]] std::vector<MemoryRun> GiveUpLeft();
-  // Those timers, with what was left of each: they are the caller's to keep.
+  // Hands the disarmed timers, with their remaining times, over to the caller.
   [[nodiscard]] std::vector<CpuTimer> TakeCpuTimers() {
     return std::exchange(cpu_timers_, {});
   }
-  // The agents serve home calls from now on, each with its thread's mask.
+  // After Serve() the agents execute forwarded syscalls, each with its thread's
+  // signal mask.
   using MaskOf = std::function<std::uint64_t(HostPid tid)>;
   Status Serve(const MaskOf& mask_of);
   // Blocks all signals again. The agents may be in calls.
   Status StopServing();
 
-  // A new thread, which one of its threads has made by a home call and which
-  // has not stopped for its first time yet: into the agent with it.
-  // It serves under `mask`.
+  // Starts the agent, with signal mask `mask`, in a thread that the stand-in
+  // has just created. Its first ptrace stop must not have been consumed yet.
   Result<StandInThread*> Adopt(HostPid tid, std::uint64_t mask);
-  // A process that one of its threads has made by a home call, and which has
-  // not stopped for its first time yet: a stand-in too, with an agent of its
-  // own, that serves under `mask`. kGone where it has died.
+  // Like Adopt(), for a new child process: returns its stand-in, with its own
+  // agent. Fails with kGone if the child has died.
   [[nodiscard]] Result<StandIn> Forked(HostPid made, std::uint64_t mask) const;
-  // One that could not be adopted, and is still in its first stop, ends.
+  // Makes a new thread exit from its first stop, after Adopt() has failed.
   void EndNew(HostPid tid) const;
-  // One has ended and is reaped, or, the first one, stays a zombie.
+  // Removes an exited thread, which is reaped or, if the leader, a zombie.
   void Forget(HostPid tid);
 
-  // From any state before Empty, and after FinishRefill: takes the agent out
-  // and leaves the threads stopped, about to go on natively as if nothing had
-  // been. Only its death keeps the process from that: what the kernel could
-  // refuse has been tried by FinishRefill, or it goes on without.
+  // Removes the agent and leaves the threads stopped, ready to continue
+  // natively. Valid before Empty() and after FinishRefill(). Fails only if the
+  // process dies: anything that the kernel could refuse was tried by
+  // FinishRefill(), or is skipped.
   Status Resume();
-  // After FinishRefill: how far the clocks here are behind those that it can
-  // have read away.
+  // After FinishRefill(): returns how far the local clocks lag behind values
+  // that the process may have read remotely.
   [[nodiscard]] Nanos ClocksBehind(const Clock& clock) const;
-  // A signal waits that will end the process once it runs again, or that asks
-  // it to end.
+  // Returns whether a pending signal will kill the process or ask it to exit.
   [[nodiscard]] bool IsToEnd() const;
-  // What it has used away. The kernel learns it in Resume, Exit or DieBySignal.
+  // Records the remote peak RSS. Resume(), Exit() or DieBySignal() passes it to
+  // the kernel.
   void NotePeakRss(std::uint64_t peak) {
     peak_rss_ = std::max(peak_rss_, peak);
   }
-  // Ends it as its remote ended: by exit_group, or by a signal, whose default
-  // action the kernel takes. From a running agent.
+  // These end the process as the remote ended: with exit_group(2), or by a
+  // signal's default action. The agent must be running.
   Status Exit(int code);
   Status DieBySignal(int signal);
-  // A SIGSTOP came while the agent must run: it takes effect as soon as the
-  // process serves or runs again.
+  // Defers a SIGSTOP that arrived while the agent had to run, until the process
+  // serves or runs again.
   void StopLater() { stop_pending_ = true; }
-  // Lets go of a process that runs on; from stops, with no signal in hand. Some
-  // are `left` traced: who goes on with a wait; and the first that runs may end
-  // the process: those that it killed before they were let go are their
-  // tracer's to reap.
+  // Detaches all threads, which must be stopped with no signal to deliver. Some
+  // stay traced and are added to `left`: threads that continue a wait, and
+  // threads that an already detached one has killed by ending the process. The
+  // tracer must reap the latter.
   Status Detach(TracedAtHome& left);
-  // The same for all but one, who stays in its stop; the others run, traced.
-  // True where that one goes on with a wait, and so is `left`, too.
+  // Like Detach(), but the threads resume traced, and `but` stays stopped.
+  // Returns true if `but` continues a wait instead, and so is in `left` too.
   bool LeaveTraced(HostPid but, TracedAtHome& left);
 
-  // Maps the areas of an image that comes home, ready for its contents.
+  // Creates the mappings of a returning image, ready for its contents.
   Status Refill(const CapturedProcess& incoming, const MappedFiles& files);
-  // After Refill: what has come ahead is put in its place.
+  // After Refill(): moves the pre-copied pages from the staging area into
+  // place.
   Status TakeStaged(const StagingArea& staging, const Staged& staged);
   // Unmaps what Refill mapped.
   Status AbortRefill();
-  // Whether its code may be changed (process/time/usage_calls.h).
+  // Whether the process's libc may be patched (process/time/usage_calls.h).
   enum class Libc : std::uint8_t { kPatch, kLeaveAlone };
-  // Contents are there: final protections and states. `current`: the signal
-  // actions that the stand-in has now. `timers`: what it has again.
+  // Once the contents have arrived, applies the final protections and state.
+  // `current` has the stand-in's present signal actions; `timers` are rearmed.
   Status FinishRefill(const SignalActions& current,
                       std::span<const CpuTimer> timers,
                       Libc libc = Libc::kPatch);
 
  private:
   StandIn(HostPid pid, const Frozen& frozen);
-  // What serves for calls of the whole process.
+  // The thread used for process-wide syscalls.
   [[nodiscard]] StandInThread& first() const { return *threads_[0]; }
   [[nodiscard]] AgentRunner RunnerOf(const StandInThread& thread) const {
     return {thread.tracee, *thread.window};
   }
-  // Makes calls in all threads side by side.
+  // Executes syscalls in all threads in parallel.
   using Calls = std::function<Status(StandInThread&, CallBatch&)>;
   Status RunInAll(const Calls& calls);
   Result<RemoteAddr> FindInstruction(const std::vector<Vma>& vmas);
@@ -187,7 +194,7 @@ class StandIn {
   [[nodiscard]] Status CheckSharedMemory(const ProcessImage& image) const;
   Status CaptureKept(ImageArea& area, MappedFiles& files,
                      const PageScanner& scanner, ScannedPages& pages);
-  // Of kept mappings of files: the process's own pages are in the image.
+  // Drops the private pages of kept file mappings; the image has them.
   Status GiveUpKept();
   Status MatchKept();
   Result<int> TakeStop();
@@ -198,7 +205,8 @@ class StandIn {
   Status PutUndeliveredInFront(StandInThread& thread, std::uint64_t pending);
   std::vector<MemoryRun> RangesToKeep() const;
   Status StopTimers();
-  // A signal of the timer waits that is the kernel's and not one of ours.
+  // Returns whether the kernel, rather than ssi, has queued a signal for
+  // `timer`.
   Result<bool> KernelHasQueued(StandInThread& thread, const TimerLine& timer);
   Status UnmapRest(const std::vector<Vma>& areas);
   Status UnmapLeft();
@@ -214,25 +222,25 @@ class StandIn {
   std::uint64_t syscall_instruction_ = 0;
   std::vector<Vma> vmas_;
   std::vector<ImageArea> kept_;
-  // Pages of argv and environ, and of what calls that wait here point to, with
-  // their contents: for the way back from an aborted refill.
+  // The pages of argv, environ and the buffers of syscalls that wait at home.
+  // Their contents are saved for AbortRefill().
   std::vector<MemoryRun> shown_;
   std::vector<std::vector<std::byte>> shown_bytes_;
   StagingArea left_;
   std::vector<CpuTimer> cpu_timers_;
-  std::vector<MemoryRun> sealed_;  // that nothing can take out of its memory
+  std::vector<MemoryRun> sealed_;  // cannot be unmapped (mseal(2))
   struct Lifted {
     int resource;
     rlimit limit;
   };
   std::vector<Lifted> lifted_;
   CapturedProcess incoming_;
-  ClockFloor read_there_;  // no clock may show it less
+  ClockFloor read_there_;  // lower bound for the process's clocks
   Nanos read_coarse_{};
   std::uint64_t peak_rss_ = 0;
   std::int64_t dumpable_ = -1;  // to be set when it runs here again
   bool planted_ = false;
-  bool unmapped_ = true;  // nothing is left that Empty should have unmapped
+  bool unmapped_ = true;  // Empty() has left no stray mappings
   bool stop_pending_ = false;
 };
 

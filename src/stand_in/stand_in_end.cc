@@ -1,4 +1,4 @@
-// How a stand-in ends: it goes on as a plain process, or as its remote ended.
+// StandIn: resuming as an ordinary process, or exiting as the remote did.
 #include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/syscall.h>
@@ -20,7 +20,7 @@ namespace ssi {
 
 namespace {
 
-// It goes on without, unless it is dead.
+// Logs and ignores any error other than the death of the process.
 Status Survive(const Status& status) {
   if (status || status.error().code == ErrorCode::kGone) {
     return status;
@@ -71,7 +71,7 @@ Status StandIn::LeaveAgent() {
     SSI_TRY(Survive(unmapped ? UnmapSite(injector, *site) : unmapped));
   }
   SSI_TRY(Survive(RaisePeakRss(injector, living(), peak_rss_)));
-  // Last: its memory may be closed to us from here on.
+  // Do this last: it may revoke our access to the process's memory.
   if (dumpable_ == 0 || dumpable_ == 1) {
     auto set = injector.MustCall(
         "PR_SET_DUMPABLE", SYS_prctl,
@@ -103,7 +103,7 @@ bool StandIn::IsToEnd() const {
 Status StandIn::Exit(int code) {
   const Tracee& tracee = first().tracee;
   SSI_TRY(StopAgent(tracee, stop_pending_));
-  // It blocks all signals, so none comes before the exit.
+  // The injector blocks all signals, so none is delivered before the exit.
   SSI_ASSIGN(auto injector,
              Injector::Begin(tracee, RemoteAddr{syscall_instruction_}));
   SSI_TRY(Survive(RaisePeakRss(injector, living(), peak_rss_)));
@@ -127,7 +127,8 @@ Status StandIn::DieBySignal(int signal) {
     ::kill(Raw(pid_), SIGKILL);
     return {};
   }
-  // A core would be of the agent; 1 keeps it from a pipe too (core(5)).
+  // A core dump would show only the agent. A limit of 1 also disables dumps to
+  // a pipe (core(5)).
   rlimit no_core{1, 1};
   ::prlimit(Raw(pid_), RLIMIT_CORE, &no_core, nullptr);
   const Tracee& tracee = first().tracee;
@@ -141,8 +142,8 @@ Status StandIn::DieBySignal(int signal) {
   SSI_TRY(injector.Call(SYS_rt_sigaction, {static_cast<std::uint64_t>(signal),
                                            Raw(window.remote_data()), 0, 8}));
   SSI_TRY(tracee.SetSignalMask(~SignalBit(signal)));
-  // It is in the delivery stop of our SIGTRAP, where another signal can be put
-  // in its place.
+  // The thread is in the delivery stop of our SIGTRAP, where another signal can
+  // be substituted.
   return tracee.Continue(signal);
 }
 

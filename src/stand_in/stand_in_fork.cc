@@ -1,4 +1,4 @@
-// A child of a stand-in, which is one from its first moment.
+// StandIn: a forked child, which is a stand-in from the start.
 #include "base/fault.h"
 #include "process/tracing/injector.h"
 #include "stand_in/stand_in.h"
@@ -6,7 +6,7 @@
 
 namespace ssi {
 
-// What its parent keeps mapped it has inherited, and takes home with it.
+// The child inherits its parent's kept mappings, and needs them on its return.
 Result<StandIn> StandIn::Forked(HostPid made, std::uint64_t mask) const {
   Frozen frozen;
   frozen.threads.push_back({made, std::nullopt, {}});
@@ -36,7 +36,7 @@ Result<StandIn> StandIn::Forked(HostPid made, std::uint64_t mask) const {
   return child;
 }
 
-// The windows that it has inherited are its parent's.
+// Replaces the inherited agent, whose windows are shared with the parent.
 Status StandIn::PlantInstead(
     const std::vector<std::unique_ptr<AgentSite>>& inherited) {
   const Tracee& tracee = first().tracee;

@@ -1,5 +1,5 @@
-// What stays mapped in the stand-in while the process is away: mappings that
-// cannot be made again, and what is sealed.
+// StandIn: mappings that stay while the process is remote, because they cannot
+// be recreated ("kept") or are sealed.
 #include <fcntl.h>
 #include <sys/mman.h>
 #include <sys/syscall.h>
@@ -18,13 +18,13 @@ namespace ssi {
 
 // ---- leaving ----------------------------------------------------------------
 
-// Of a mapping that is kept. Others may write what this process only reads.
+// Classifies a kept mapping. Even a read-only one may have other writers.
 bool StandIn::IsSharedMemory(const Vma& vma) {
   return vma.kind == Vma::Kind::kShared &&
          (vma.Has(kVmaMayWrite) || !IsSystemPath(vma.name));
 }
 
-// What the kernel itself has to reach where the process is.
+// Shared memory must not hold data that the remote kernel itself accesses.
 Status StandIn::CheckSharedMemory(const ProcessImage& image) const {
   auto is_in_it = [&](std::uint64_t address) {
     const Vma* vma = FindVma(vmas_, address);
@@ -46,8 +46,8 @@ Status StandIn::CheckSharedMemory(const ProcessImage& image) const {
   return {};
 }
 
-// Found again where it is when the process comes home; each time it
-// leaves the same mapping gets a new id, with its contents of then.
+// The mapping is reused in place when the process returns. At each departure it
+// gets a new id, for its contents at that time.
 Status StandIn::CaptureKept(ImageArea& area, MappedFiles& files,
                             const PageScanner& scanner, ScannedPages& pages) {
   const Vma& vma = area.vma;
@@ -97,10 +97,9 @@ Status StandIn::GiveUpKept() {
   return status;
 }
 
-// What is sealed stays mapped as it is, wherever the process computes. Its
-// pages come back with the image; those that do not are empty then, so they
-// are emptied now. That is refused for what is not writable, which cannot
-// change away either.
+// Sealed mappings cannot be unmapped. Their pages return with the image, and
+// pages missing from it must be empty, so they are dropped now. The kernel
+// refuses that for read-only mappings, which cannot change remotely either.
 Status StandIn::EmptySealed() {
   AgentRunner runner = RunnerOf(first());
   CallBatch batch(runner);
@@ -118,7 +117,7 @@ Status StandIn::EmptySealed() {
   return batch.Flush();
 }
 
-// ---- pages that it leaves ---------------------------------------------------
+// ---- retained pages ---------------------------------------------------------
 
 std::vector<MemoryRun> StandIn::GiveUpLeft() {
   if (left_.parts.empty()) {
@@ -137,7 +136,7 @@ Status StandIn::UnmapLeft() {
 
 // ---- coming home ------------------------------------------------------------
 
-// In an image that comes home: what is here all the time.
+// Marks the sealed mappings of a returning image that never left the stand-in.
 void StandIn::KeepSealed(std::vector<ImageArea>& areas) const {
   for (auto& area : areas) {
     std::uint64_t at = area.vma.start;
@@ -152,14 +151,13 @@ void StandIn::KeepSealed(std::vector<ImageArea>& areas) const {
   }
 }
 
-// Mappings that stayed here: what the process unmapped away goes, what it
-// moved moves, the rest is where it was.
+// Replays on the kept mappings any munmap and mremap that happened remotely.
 Status StandIn::MatchKept() {
   AgentRunner runner = RunnerOf(first());
   CallBatch batch(runner);
   std::vector<ImageArea> now;
   for (const auto& kept : kept_) {
-    std::uint64_t at = kept.vma.start;  // up to here it is dealt with
+    std::uint64_t at = kept.vma.start;  // handled up to here
     for (auto& area : incoming_.image.areas) {
       if (area.file != kept.file) {
         continue;

@@ -1,4 +1,4 @@
-// The way home: the image is mapped into the stand-in and filled.
+// StandIn: restoring the image of a process that returns home.
 #include <fcntl.h>
 #include <sys/mman.h>
 #include <sys/syscall.h>
@@ -35,8 +35,8 @@ bool Overlaps(const Vma& vma, std::uint64_t start, std::uint64_t end) {
 
 }  // namespace
 
-// Limits of the process's own must not keep the runtime from its work: they
-// count what only the runtime needs, and only for a moment.
+// Temporarily raises the process's rlimits, which would otherwise count the
+// memory and fds that only ssi needs.
 void StandIn::LiftLimits() {
   for (int resource : {RLIMIT_AS, RLIMIT_DATA, RLIMIT_NOFILE}) {
     auto which = static_cast<__rlimit_resource>(resource);
@@ -44,7 +44,7 @@ void StandIn::LiftLimits() {
     if (::prlimit(Raw(pid_), which, nullptr, &limit) != 0) {
       continue;
     }
-    constexpr rlim_t kMany = 1 << 20;  // of descriptors: fs.nr_open
+    constexpr rlim_t kMany = 1 << 20;  // default of fs.nr_open
     bool lifted = false;
     for (rlim_t high :
          {RLIM_INFINITY, std::max(limit.rlim_max, kMany), limit.rlim_max}) {
@@ -108,7 +108,7 @@ Status StandIn::MoveSite(AgentSite& site, RemoteAddr to) {
   SSI_TRY(first().tracee.SetRegisters(injector.saved()));
   for (const auto& thread : threads_) {
     SSI_ASSIGN(auto registers, thread->tracee.GetRegisters());
-    // Each of another site goes on where it is.
+    // Threads of other sites simply continue.
     SSI_TRY(sites_[thread->site].get() == &site
                 ? StartAgent(thread->tracee, registers, site, *thread->window)
                 : thread->tracee.Continue());
@@ -138,7 +138,7 @@ Status StandIn::Refill(const CapturedProcess& incoming,
   SSI_TRY(MatchKept());
   KeepSealed(incoming_.image.areas);
   AgentRunner runner = RunnerOf(first());
-  // Each file is opened through our own descriptor, whatever its name is now.
+  // Open each file through our own fd, since its path may have changed.
   CallBatch batch(runner);
   std::map<std::uint32_t, FileToMap> numbers;
   auto number_of = [&](std::uint32_t id) -> Result<FileToMap> {
@@ -209,7 +209,7 @@ Status StandIn::AbortRefill() {
   return {};
 }
 
-// The same threads must come home that are here.
+// The image must have exactly the stand-in's threads.
 Status StandIn::CheckThreads(const ProcessImage& image) const {
   std::size_t living = 0;
   for (const auto& thread : image.threads) {
@@ -227,9 +227,9 @@ Status StandIn::CheckThreads(const ProcessImage& image) const {
   return {};
 }
 
-// Signals that were accepted away and not delivered there. They stay pending
-// until its own mask is back. One that the kernel does not queue (there may be
-// too many: RLIMIT_SIGPENDING) is lost, and not its process.
+// Requeues signals that the remote accepted but did not deliver. They stay
+// pending until the thread's mask is restored. If the kernel refuses one
+// (RLIMIT_SIGPENDING), the signal is lost rather than the process.
 void StandIn::RequeueUndelivered() {
   for (const auto& thread : threads_) {
     auto status = Requeue(*thread);
@@ -249,8 +249,8 @@ Status StandIn::Requeue(StandInThread& thread) {
   CallBatch batch(runner);
   Task task{pid_, thread.tid()};
   for (const auto& signal : thread.image.undelivered) {
-    // Its own queue is as good where it cannot use the process's: it was chosen
-    // for it.
+    // If the process's queue cannot be used, the thread's is as good: this
+    // thread was already chosen for the signal.
     bool of_thread = signal.of_thread || !CanQueue(task, signal.info, false);
     SSI_TRY(AddToQueue(batch, task, signal.info, of_thread));
   }
@@ -260,8 +260,8 @@ Status StandIn::Requeue(StandInThread& thread) {
   return PutUndeliveredInFront(thread, waiting ? waiting->pending : 0);
 }
 
-// They are older than what still waits here, in `pending`: of one number they
-// come before it.
+// Undelivered signals are older than those in `pending`, so they go ahead of
+// others with the same number.
 Status StandIn::PutUndeliveredInFront(StandInThread& thread,
                                       std::uint64_t pending) {
   std::map<int, QueuedSignals> older;
@@ -289,14 +289,14 @@ Status StandIn::PutUndeliveredInFront(StandInThread& thread,
   return thread.tracee.Continue();
 }
 
-// Its CPU clocks go on from what they showed away. None of its threads is in
-// the vdso's code: they are all in the agent.
+// Makes the CPU clocks continue from their remote values. No thread is
+// executing vdso code, since all are in the agent.
 Status StandIn::ShowCpuTime(Libc libc) const {
   return WriteCpuOffsets(living(), incoming_.image, libc == Libc::kPatch);
 }
 
-// What a kernel takes as registers is known by trying alone, and after GO it
-// would be too late. The agents go on with their own.
+// Tests whether the kernel accepts the incoming registers; only trying tells,
+// and after GO it would be too late. Then restores the agents' registers.
 Status StandIn::TryStates() {
   SSI_TRY(StopAll());
   Status all = fault::Try("home.registers");
@@ -321,7 +321,7 @@ Status StandIn::FinishRefill(const SignalActions& current,
   SSI_TRY(UnmapLeft());
   SSI_TRY(AdaptFrames(incoming_.image, incoming_.memory.contents, living(),
                       StateLayout::Of(ThisCpu())));
-  (void)ShowCpuTime(libc);  // else they go back (docs/limits.md)
+  (void)ShowCpuTime(libc);  // else CPU clocks jump back (docs/limits.md)
   AgentRunner runner = RunnerOf(first());
   SSI_TRY(FinishAreas(runner, incoming_.image, incoming_.memory.contents));
   RestoreLimits();
@@ -341,14 +341,15 @@ Status StandIn::FinishRefill(const SignalActions& current,
     set = TryStates();
   }
   if (!set) {
-    // The kernel writes into areas that it knows, also when they are unmapped.
+    // The kernel keeps writing to registered areas even after they are
+    // unmapped.
     (void)RunInAll([](StandInThread& thread, CallBatch& batch) -> Status {
       AddUnregister(batch, thread.image);
       return {};
     });
     return set;
   }
-  // From here on nothing can be taken back.
+  // Point of no return.
   SSI_TRY(ArmCpuTimers(runner, timers));
   stop_pending_ |= runner.stop_pending();
   RequeueUndelivered();

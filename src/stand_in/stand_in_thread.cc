@@ -17,8 +17,8 @@ namespace ssi {
 
 namespace {
 
-// The memory that an interrupted call, which the stand-in will finish through
-// restart_syscall, points to: only these four have a restart block.
+// Returns the buffer of an interrupted syscall that the stand-in will finish
+// with restart_syscall. Only these four have a restart block.
 std::optional<MemoryRun> MemoryOfRestart(const Registers& registers) {
   constexpr std::uint64_t kTimespec = 16;
   constexpr std::uint64_t kPollFd = 8;
@@ -58,9 +58,9 @@ Status StandInThread::Capture() {
   return {};
 }
 
-// A wait for a futex goes on where the others are who may wake it. One until a
-// point in time is made again as it is. Of a call that the kernel does not
-// restart with what is left of its time, what is not known begins again.
+// A futex wait continues remotely, with the threads that may wake it. A wait
+// with an absolute deadline is restarted unchanged. If the kernel does not keep
+// a syscall's remaining time and it is unknown, the full timeout starts again.
 ThreadImage StandInThread::Leaving(bool alone) const {
   ThreadImage leaving = image;
   if (auto cut = CutTransfer(tid(), image.registers)) {
@@ -98,7 +98,7 @@ std::optional<PendingCall> StandInThread::WaitingCall() const {
   if (!registers.InCall() || registers.result() != kRestartBlock) {
     return std::nullopt;
   }
-  // How much of its time is left only this task's kernel state knows.
+  // Only the task's restart block has the remaining time.
   return PendingCall{registers.call_number(), registers.args(),
                      std::chrono::nanoseconds(-1)};
 }
@@ -132,7 +132,7 @@ Status StandInThread::MakeRestartBlock(Injector& injector) {
       args[3] = time_at;
       break;
     default:
-      MakeAgain();  // there is none for it
+      MakeAgain();  // this syscall has no restart block
       return {};
   }
   SSI_ASSIGN(std::int64_t result,

@@ -1,3 +1,6 @@
+// Per-thread state of a stand-in: the ptrace handle, saved registers and agent
+// window. Also carries an interrupted syscall across a migration, including its
+// restart block (restart_syscall(2)). Used by StandIn and HomeThread.
 #ifndef SSI_STAND_IN_STAND_IN_THREAD_H_
 #define SSI_STAND_IN_STAND_IN_THREAD_H_
 
@@ -17,41 +20,41 @@
 
 namespace ssi {
 
-// One thread of a stand-in.
-//
-// Owner:   the stand-in.
-// Threads: the tracer's.
+// Owner:   StandIn.
+// Threads: tracer thread only.
 struct StandInThread {
   explicit StandInThread(HostPid tid) : tracee(tid) {}
 
   [[nodiscard]] HostPid tid() const { return tracee.pid(); }
 
-  // In the stop of a freeze: its state, and what it must make again where the
-  // freeze has cut it short.
+  // Saves the frozen thread's state, and marks a syscall that the freeze
+  // interrupted for restart.
   Status Capture();
-  // What leaves of it. `alone`: no other thread can wake it.
+  // Returns the state to send to the target. `alone`: no other thread can wake
+  // it.
   [[nodiscard]] ThreadImage Leaving(bool alone) const;
-  // The call that it will finish by restart_syscall, if it was in one.
+  // Returns the syscall that restart_syscall will continue, if any.
   [[nodiscard]] std::optional<PendingCall> WaitingCall() const;
-  // A call that was interrupted away, with `left` of its time: made here with
-  // the process's own pointers and interrupted at once, so that the kernel has
-  // it as its restart block and goes on with it exactly as after a signal.
+  // Recreates the restart block of a syscall that was interrupted remotely. It
+  // is injected with the remaining time and the original pointers, and
+  // interrupted at once, so that the kernel continues it exactly as after a
+  // signal.
   Status MakeRestartBlock(Injector& injector);
-  // Where that cannot be: it is made from its start, with what is left.
+  // Fallback: restarts the syscall from scratch, and records its deadline.
   void MakeAgain();
 
   Tracee tracee;
   ThreadImage image;
-  AgentWindow* window = nullptr;  // of one of the stand-in's sites
+  AgentWindow* window = nullptr;  // in one of the stand-in's agent sites
   std::size_t site = 0;
-  // In its own queue when it was frozen.
+  // Thread-directed signals that were pending at the freeze.
   std::vector<siginfo_t> queued;
-  // A call with a time limit that it was in when it was frozen, and cannot
-  // finish by restart_syscall; or one that came home so.
+  // A timed wait that restart_syscall cannot continue, interrupted by the
+  // freeze or by the return home.
   std::optional<WaitLeft> wait;
-  // Where it slept if it was in restart_syscall.
+  // The thread's wchan, if it was in restart_syscall.
   std::string restart_place;
-  // Where a poll that it finishes by restart_syscall has its results.
+  // The buffer of the syscall that restart_syscall continues, e.g. the pollfds.
   std::optional<MemoryRun> wait_memory;
 };
 

@@ -1,4 +1,4 @@
-// The timers on CPU time of a stand-in stop while its process is away.
+// StandIn: disarming the CPU-time timers while the process is remote.
 #include <algorithm>
 #include <iterator>
 #include <utility>
@@ -9,8 +9,7 @@
 
 namespace ssi {
 
-// A POSIX timer that is stopped loses the signal that it has queued: that one
-// is queued once more.
+// Disarming a POSIX timer discards its pending signal, so that is queued again.
 Status StandIn::StopTimers() {
   std::vector<std::pair<StandInThread*, TimerLine>> queued;
   std::vector<CpuTimer> running;
@@ -58,7 +57,7 @@ Result<bool> StandIn::KernelHasQueued(StandInThread& thread,
   for (const siginfo_t& info : list) {
     if (info.si_code == SI_TIMER && info.si_timerid == timer.id) {
       if (IsMarked(info)) {
-        return false;  // one of ours, which stays
+        return false;  // queued by ssi, so it survives
       }
       theirs = true;
     }

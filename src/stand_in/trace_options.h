@@ -1,3 +1,5 @@
+// The PTRACE_SETOPTIONS flags for threads of a stand-in. Used by StandIn and
+// TracedAtHome.
 #ifndef SSI_STAND_IN_TRACE_OPTIONS_H_
 #define SSI_STAND_IN_TRACE_OPTIONS_H_
 
@@ -6,14 +8,14 @@
 
 namespace ssi {
 
-// For the first thread of a process: its end is a stop before it is one. Once a
-// traced process is a zombie its parent's pidfd is readable, though the
-// parent's wait finds nothing until the tracer has reaped it (kernel/exit.c).
-// Let go in that stop, it ends as if nobody had looked.
+// Stops a thread group leader before it exits. Once a traced process is a
+// zombie, its parent's pidfd is readable, but the parent's wait finds nothing
+// until the tracer has reaped it (kernel/exit.c). Detached in this stop, the
+// process exits as if it had never been traced.
 constexpr unsigned long kStopBeforeEnd = PTRACE_O_TRACEEXIT;
 
-// How a thread of a process is traced while it is in the agent: those that it
-// makes are ours from their first instruction.
+// Options for a thread in the agent. The threads and children that it creates
+// are traced from their first instruction.
 constexpr unsigned long StandInOptions(HostPid process, HostPid thread) {
   return kHomeOptions | PTRACE_O_TRACECLONE | PTRACE_O_TRACEFORK |
          (thread == process ? kStopBeforeEnd : 0);

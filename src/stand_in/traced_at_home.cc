@@ -10,9 +10,9 @@ namespace ssi {
 
 namespace {
 
-// Nothing of it is changed while it waits: it can go on without its tracer.
-// Its process ends as one that is away does. Only where it is alone: others of
-// it run untraced, and would end unseen.
+// A waiting thread is unmodified, so it can survive its tracer. It gets an exit
+// stop like a stand-in, but only if it is the sole thread: others run untraced,
+// and their exits would go unseen.
 void TraceForWait(const Tracee& thread) {
   const HostPid tid = thread.pid();
   auto threads = ThreadsOf(ProcessOf(tid));
@@ -24,7 +24,7 @@ void TraceForWait(const Tracee& thread) {
 
 }  // namespace
 
-// One that cannot begin is dying.
+// If Begin() fails, the thread is dying.
 bool TracedAtHome::Hold(const Tracee& thread,
                         const std::optional<WaitLeft>& wait,
                         const Registers& registers) {

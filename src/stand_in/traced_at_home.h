@@ -1,3 +1,6 @@
+// Tracks which threads of a process that runs at home are still attached with
+// ptrace(2), and why: an aborted freeze, or an interrupted wait or transfer.
+// Kept by the deputy, and updated by Freeze() and StandIn::Detach.
 #ifndef SSI_STAND_IN_TRACED_AT_HOME_H_
 #define SSI_STAND_IN_TRACED_AT_HOME_H_
 
@@ -14,33 +17,32 @@
 
 namespace ssi {
 
-// How this thread finds the threads of a process: all others are untraced.
+// Threads not listed here are untraced.
 struct TracedAtHome {
-  std::optional<HostPid> stopped;  // in a ptrace stop, with no signal in hand
-  std::set<HostPid> running;       // traced: freezes before were given up
-  // What some of those that run are in, and are traced for:
+  std::optional<HostPid> stopped;  // in a ptrace stop, without a signal
+  std::set<HostPid> running;       // traced, e.g. after an aborted freeze
+  // The syscalls for which some of the running threads are traced:
   std::map<HostPid, HeldWait> waits;
   std::map<HostPid, HeldTransfer> transfers;
 
   [[nodiscard]] bool Holds(HostPid thread) const {
     return waits.contains(thread) || transfers.contains(thread);
   }
-  // From a stop, whose registers are these: it goes on with a wait or with a
-  // write that was cut short, and is traced for it. False where it was in
-  // neither; then it stays in its stop.
+  // If the stopped thread was in an interrupted wait or transfer, resumes it
+  // and traces it until that completes. Otherwise returns false and leaves it
+  // stopped.
   bool Hold(const Tracee& thread, const std::optional<WaitLeft>& wait,
             const Registers& registers);
-  // From a stop in which it is about to make this call: one that the kernel
-  // would end for a signal that the thread ignores, because it is traced. It
-  // goes on, and is held until the call is over. False where it is no such
-  // call; then it stays in its stop.
+  // Like Hold(), for a thread about to enter syscall `number`. Applies to
+  // syscalls that an ignored signal would end only because the thread is
+  // traced. For others, returns false and leaves the thread stopped.
   bool HoldFromStart(HostPid process, const Tracee& thread, int number,
                      Nanos now);
-  // A thread that runs, with what it is traced for.
+  // Takes over a running thread, with its wait or transfer.
   void TakeRunning(TracedAtHome& from, HostPid thread);
-  // Its call is over.
+  // Call when the thread's syscall has completed.
   void Release(HostPid thread);
-  // It has ended.
+  // Call when the thread has exited.
   void Forget(HostPid thread);
 };
 

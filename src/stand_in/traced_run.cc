@@ -27,11 +27,11 @@ namespace {
 
 constexpr std::uint64_t kBreakpoint = 0xcc;  // int3
 
-// A process that it forks on the way to its entry has the breakpoint, too.
+// A child forked before the entry point inherits the breakpoint.
 constexpr unsigned long kEntryOptions = kHomeOptions | PTRACE_O_TRACEFORK;
 
-// At the entry of a call. A new process asks to be traced as this one is: that
-// is by nobody, as far as the program knows.
+// At syscall entry, clears CLONE_PTRACE: as far as the program knows, it has no
+// tracer for the child to inherit.
 void LeaveChildAlone(const Tracee& tracee) {
   constexpr std::uint64_t kTraced = CLONE_PTRACE;
   auto registers = tracee.GetRegisters();
@@ -78,7 +78,8 @@ bool GainsPrivilege(HostPid pid) {
   return ::geteuid() != 0 && (set_uid || set_gid || capable);
 }
 
-// What it goes on with from this stop, which it is not to notice.
+// Returns the signal to resume with, and undoes any effect of the stop on the
+// current syscall.
 int SignalAfter(const Tracee& tracee, const Stop& stop) {
   int signal = stop.kind == Stop::Kind::kSignal ? stop.value : 0;
   bool unseen = stop.kind == Stop::Kind::kInterrupted ||
@@ -96,7 +97,7 @@ void TakeOutBreakpoint(HostPid process, std::uint64_t entry,
   }
 }
 
-// In a stop, of one that does not go to its entry any more.
+// Removes the entry breakpoint, if any, from a stopped tracee.
 void LeaveEntry(const Tracee& tracee, std::uint64_t entry, std::uint64_t word) {
   if (entry != 0) {
     TakeOutBreakpoint(tracee.pid(), entry, word);
@@ -104,8 +105,8 @@ void LeaveEntry(const Tracee& tracee, std::uint64_t entry, std::uint64_t word) {
   }
 }
 
-// It has forked on the way to its entry. The child is traced as it is itself,
-// and on its way to its first stop; one that was killed before is ours to reap.
+// Removes the breakpoint from a child forked before the entry point, and
+// detaches it at its first stop. A child killed before then must be reaped.
 void LetChildGo(const Tracee& tracee, std::uint64_t entry, std::uint64_t word) {
   auto made = tracee.GetEventMessage();
   if (!made) {
@@ -121,10 +122,10 @@ void LetChildGo(const Tracee& tracee, std::uint64_t entry, std::uint64_t word) {
   }
 }
 
-// Makes the process execute its program again and lets it go, so that the
-// kernel gives it its privilege.
+// Makes the process execute its program again and detaches, so that the kernel
+// grants the privilege.
 Status ExecuteAgainUntraced(const Tracee& tracee) {
-  // It is still in its execve, whose result would be put into the registers.
+  // Finish the current execve first; its result would overwrite our registers.
   SSI_TRY(tracee.StepToSyscall());
   SSI_ASSIGN(Stop stop, tracee.Wait());
   if (stop.kind != Stop::Kind::kSyscall) {
@@ -145,7 +146,7 @@ Status ExecuteAgainUntraced(const Tracee& tracee) {
     }
     SSI_ASSIGN(RemoteAddr instruction,
                FindSyscallInstruction(tracee.pid(), vma.start, vma.end));
-    // The name that it was executed by is on its stack.
+    // The path that was passed to execve is on the stack.
     std::uint64_t name = AuxiliaryVector::Read(tracee.pid()).Value(AT_EXECFN);
     SSI_TRY(tracee.SetRegisters(registers.ForCall(
         instruction, SYS_execve, {name, arguments, environment})));
@@ -235,8 +236,8 @@ void TracedRun::GiveUp() {
   (void)tracee_.Interrupt();
 }
 
-// A signal that has ended its call is this thread's, and no other's that a move
-// would leave it to: over with the call after that.
+// A signal that interrupted the syscall must go to this thread, but a migration
+// could give it to another. In that case, run until after the next syscall.
 void TracedRun::OnCallOver() {
   auto queues = ReadSignalQueues(tracee_.pid());
   if (!queues || !queues->AnyNative()) {
@@ -257,9 +258,9 @@ void TracedRun::OnExec() {
   GoToEntry();
 }
 
-// After ld.so, so that what it maps is mapped natively, and read by all. Until
-// then the program runs already: its libraries may start threads, which nobody
-// has to look at, and processes.
+// Runs past ld.so, so that the libraries are mapped natively. Program code
+// already runs before the entry point: libraries may start threads, which need
+// no tracing, and processes.
 void TracedRun::GoToEntry() {
   entry_ = AuxiliaryVector::Read(tracee_.pid()).Value(AT_ENTRY);
   Status status = tracee_.SetOptions(kEntryOptions);

@@ -1,3 +1,7 @@
+// Runs a process natively at home under ptrace(2) up to a given point: the end
+// of the one syscall for which it returned home, or a breakpoint at the entry
+// of a newly executed program. Used by the deputy. Also declares the ptrace
+// helpers shared by the rest of the home supervisor.
 #ifndef SSI_STAND_IN_TRACED_RUN_H_
 #define SSI_STAND_IN_TRACED_RUN_H_
 
@@ -13,23 +17,20 @@
 
 namespace ssi {
 
-// How home traces its processes, wherever that begins: its stops are read by
-// it.
+// Base options for every tracee at home. The decoding of stops relies on them.
 constexpr unsigned long kHomeOptions =
     PTRACE_O_EXITKILL | PTRACE_O_TRACESYSGOOD | PTRACE_O_TRACEEXEC;
 
-// A process at home that runs natively under our eyes for a while: the one
-// call for which it came home, or a new program up to its entry point. Signals
-// are delivered as if nobody looked.
+// Signals are delivered as if the process were not traced. `done` is called
+// once, with the thread stopped and no signal to deliver, and may destroy this
+// object. It is not called if the process exits first.
 //
 // Owner:   the deputy.
-// Threads: the tracer's.
-// `done` comes once, with the process in a stop, no signal in hand; it may
-// destroy this. Not at all if the process ends before.
+// Threads: tracer thread only.
 class TracedRun {
  public:
   enum class Until : std::uint8_t {
-    kCallOver,  // the next system call is over; an execve ends it at kEntry
+    kCallOver,  // the end of the next syscall; for an execve, kEntry
     kEntry,     // AT_ENTRY of the program that the process has just executed
   };
   enum class Result : std::uint8_t {
@@ -38,19 +39,19 @@ class TracedRun {
     // again and is detached.
     kLetGo,
   };
-  // `tracee`: the thread of process `pid` that is looked at.
+  // `tracee` is the thread of process `pid` to follow.
   TracedRun(Tracee tracee, HostPid pid, Until until,
             std::function<void(Result)> done)
       : tracee_(tracee), pid_(pid), until_(until), done_(std::move(done)) {}
 
-  // From a stop.
+  // The thread must be stopped.
   void Begin();
   void OnStop(const Stop& stop);
-  // It is over at the next stop, wherever that is.
+  // Interrupts the thread and ends the run wherever it stops.
   void GiveUp();
-  // Its call is over, and it has stopped.
+  // Call when the thread has stopped after its syscall.
   void OnCallOver();
-  // The only one that is left after an execve has the number of the process.
+  // After an execve, the one remaining thread has the pid as its tid.
   [[nodiscard]] HostPid thread() const { return tracee_.pid(); }
 
  private:
@@ -65,20 +66,20 @@ class TracedRun {
   std::function<void(Result)> done_;
   bool in_call_ = false;
   bool given_up_ = false;
-  std::uint64_t entry_ = 0;  // where a breakpoint is; 0: none
+  std::uint64_t entry_ = 0;  // breakpoint address; 0: none
   std::uint64_t saved_word_ = 0;
 };
 
-// Makes a traced thread go on until its next system call begins or is over. An
-// error, but that it is gone, gets into the log.
+// Resumes a tracee until the next syscall entry or exit. Logs errors other than
+// kGone.
 void StepOn(const Tracee& tracee, int signal = 0);
 
-// Makes a traced thread go on from a stop as if nobody looked.
+// Resumes a tracee from `stop` as if it were not traced.
 void RunOn(const Tracee& tracee, const Stop& stop);
 
-// At PTRACE_EVENT_EXEC. A program that gains privilege when it is not traced is
-// executed again and let go, so that the kernel gives it that. False: it is
-// another one, or that has failed, and it is still traced.
+// Call at PTRACE_EVENT_EXEC. If the program would gain privilege when untraced,
+// executes it again and detaches. Returns false, with the thread still traced,
+// for other programs and on failure.
 bool LetGainPrivilege(const Tracee& tracee);
 
 }  // namespace ssi

@@ -48,7 +48,7 @@ std::string WhyNothingIsAdopted() {
                    scope);
 }
 
-// To open its memory needs the same right as to trace it (ptrace(2),
+// Opening /proc/PID/mem needs the same permission as attaching (ptrace(2),
 // PTRACE_MODE_ATTACH).
 std::optional<std::string> WhyYamaForbids(HostPid pid) {
   const int scope = YamaScope();

@@ -1,5 +1,6 @@
-// What a machine with Yama lets a user trace
-// (Documentation/admin-guide/LSM/Yama.rst).
+// Explains to the user when kernel.yama.ptrace_scope prevents tracing, and what
+// to do about it (Documentation/admin-guide/LSM/Yama.rst). Used when starting
+// CMD, before a migration, and by ssid and ssictl for adoption.
 #ifndef SSI_STAND_IN_YAMA_H_
 #define SSI_STAND_IN_YAMA_H_
 
@@ -10,11 +11,11 @@
 
 namespace ssi {
 
-// For who wants all his programs balanced; empty: Yama allows it.
+// Returns why automatic adoption cannot work; empty if Yama allows it.
 std::string WhyNothingIsAdopted();
 
-// With the cure, where Yama keeps this process from tracing `pid`, which is not
-// disturbed.
+// If Yama keeps this process from tracing `pid`, returns the reason and the
+// remedy. Does not disturb `pid`.
 std::optional<std::string> WhyYamaForbids(HostPid pid);
 
 }  // namespace ssi
