@@ -1,3 +1,6 @@
+// Interfaces for running syscalls in a stand-in through its agent: a work item
+// (AgentJob) and the per-thread queue of them (AgentJobs), which Executor
+// implements. CallServer and the deputy submit the items.
 #ifndef SSI_HOME_CALLS_AGENT_JOBS_H_
 #define SSI_HOME_CALLS_AGENT_JOBS_H_
 
@@ -7,30 +10,30 @@
 
 namespace ssi {
 
-// Something for the agent of a stand-in to execute.
+// A batch of syscalls for the agent to execute.
 class AgentJob {
  public:
   virtual ~AgentJob() = default;
-  // Fills calls and data of the window; returns how many calls. 0: nothing to
-  // do after all, Finished comes at once.
+  // Writes syscalls and their data to the window and returns their number. If
+  // that is 0, Finished() is called at once.
   virtual std::size_t Prepare(AgentWindow& window) = 0;
-  // The results stand in the window's calls. May submit other jobs and may
+  // Called with the results in the window. May submit other jobs and may
   // destroy this one.
   virtual void Finished(AgentWindow& window) = 0;
 };
 
-// Who has the jobs of one thread carried out, one after the other, in the order
-// in which they were submitted. A job is borrowed until its Finished.
+// Runs the jobs of one thread one at a time, in FIFO order. A job is borrowed
+// until its Finished() is called.
 class AgentJobs {
  public:
   virtual ~AgentJobs() = default;
 
   virtual void Submit(AgentJob& job) = 0;
-  // This job is in the agent.
+  // Returns whether the agent is executing `job`.
   [[nodiscard]] virtual bool Runs(const AgentJob& job) const = 0;
-  // A job is in the agent.
+  // Returns whether the agent is executing any job.
   [[nodiscard]] virtual bool Busy() const = 0;
-  // None is, and none waits.
+  // Returns whether no job is running or queued.
   [[nodiscard]] virtual bool Idle() const = 0;
   [[nodiscard]] virtual const AgentWindow& window() const = 0;
 };

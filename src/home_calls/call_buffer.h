@@ -1,3 +1,5 @@
+// Locates a pointer argument of a forwarded syscall in the agent's window. Used
+// by ChildUsage and TimerCalls, which edit such buffers.
 #ifndef SSI_HOME_CALLS_CALL_BUFFER_H_
 #define SSI_HOME_CALLS_CALL_BUFFER_H_
 
@@ -9,7 +11,7 @@
 
 namespace ssi {
 
-// The buffer of an argument of a call, where it has one.
+// Returns the buffer of argument `arg`, or an empty span if it has none.
 inline std::span<std::byte> BufferOf(const supervisor::LaidOutCall& call,
                                      std::uint8_t arg,
                                      std::span<std::byte> window) {

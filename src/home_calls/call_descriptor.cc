@@ -29,20 +29,20 @@ std::optional<std::int64_t> RefusedByDescriptor(HostPid process, HostPid caller,
   if (call.nr == SYS_process_madvise) {
     auto target = TargetOfPidFd(caller, DescriptorOf(call));
     if (target && target->process == process) {
-      return supervisor::kMadeAway;  // an advice about its own memory
+      return supervisor::kMadeAway;  // advice about its own memory
     }
   }
   if (call.needs_stream && KeepsBorders(caller, DescriptorOf(call))) {
-    return -EMSGSIZE;  // it must be whole
+    return -EMSGSIZE;  // a message cannot be split
   }
   return std::nullopt;
 }
 
 std::uint8_t ReplyFlagsOf(HostPid caller, const LaidOutCall& call,
                           std::int64_t result) {
-  // Only a read that was filled to the last byte is followed by another.
+  // Only a read that filled the whole buffer is continued.
   bool full = result == static_cast<std::int64_t>(supervisor::kMaxCallData);
-  // Then another piece follows (pieces.h).
+  // The remote then asks for the next piece (pieces.h).
   if (full && NeverWaits(caller, DescriptorOf(call))) {
     return supervisor::kRegularFile;
   }

@@ -1,5 +1,6 @@
-// What a call of a process away depends on that only its descriptor at home
-// knows.
+// Decisions about a forwarded syscall that depend on the file behind its fd
+// (type, socket options), which only the home node can inspect. Called by
+// CallServer before and after the agent executes the syscall.
 #ifndef SSI_HOME_CALLS_CALL_DESCRIPTOR_H_
 #define SSI_HOME_CALLS_CALL_DESCRIPTOR_H_
 
@@ -11,17 +12,18 @@
 
 namespace ssi {
 
-// Of a call that `caller`, a thread of `process`, must not make: its result.
+// If `caller`, a thread of `process`, must not execute `call`, returns the
+// result to reply with instead.
 std::optional<std::int64_t> RefusedByDescriptor(
     HostPid process, HostPid caller, const supervisor::LaidOutCall& call);
 
-// Of one that gave `result`: whether and how the rest of a transfer follows
-// (supervisor::ReplyFlags).
+// Returns the supervisor::ReplyFlags for `result`: whether and how the remote
+// continues a partial transfer.
 std::uint8_t ReplyFlagsOf(HostPid caller, const supervisor::LaidOutCall& call,
                           std::int64_t result);
 
-// Of one that was interrupted: how long its socket lets it wait, in
-// milliseconds; 0: for ever, or for longer than fits.
+// For an interrupted call, returns its socket's timeout in milliseconds; 0 if
+// there is none or it does not fit.
 std::uint32_t SocketLimitOf(HostPid caller, const supervisor::LaidOutCall& call,
                             std::int64_t result);
 

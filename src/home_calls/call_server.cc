@@ -23,7 +23,7 @@ using supervisor::CallReply;
 
 namespace {
 
-// The signal mask that a call has for as long as it waits, from its buffers.
+// Reads the temporary signal mask of a call from its buffers.
 std::optional<std::uint64_t> MaskOf(const supervisor::LaidOutCall& call,
                                     std::span<const std::byte> window) {
   struct Place {
@@ -88,7 +88,7 @@ Status CallServer::OnCall(std::uint64_t id, bool following,
     call_.payload = call_.copy;
   }
   if (held_ && following) {
-    taken_back_ = id;  // its first part's answer was
+    taken_back_ = id;  // inherited from the call's first part
   }
   waits_unmade_ = held_ && !following;
   if (!waits_unmade_) {
@@ -105,7 +105,7 @@ void CallServer::Reply(std::uint64_t id, const CallReply& reply) {
   Kept& kept = kept_.emplace(Kept{});
   kept.id = id;
   kept.reply = reply;
-  // The parts lie in the window, or in what is used again.
+  // Copy the parts: they point into the window or other reused buffers.
   std::size_t size = 0;
   for (std::size_t i = 0; i < reply.head.buffer_count; ++i) {
     size += reply.parts[i].size();
@@ -168,14 +168,14 @@ std::size_t CallServer::CallJob::Prepare(AgentWindow& window) {
     return 0;
   }
   if (request && request->head.nr == SYS_vmsplice) {
-    window.RenewData();  // in case that it has a huge page
+    window.RenewData();  // in case it has a huge page
   }
   auto laid_out =
       request
           ? supervisor::LayOut(*request, window.data(), window.remote_data())
           : Result<supervisor::LaidOutCall>(std::unexpected(request.error()));
   if (!laid_out) {
-    // A remote that is ours never sends this: refused, and not executed.
+    // A well-behaved remote never sends this.
     spdlog::error("a call from the other node is refused: {}",
                   laid_out.error().message);
     refused = -EINVAL;
@@ -212,7 +212,7 @@ void CallServer::CallJob::Finished(AgentWindow& window) {
     reply.head.result = *refused;
   } else {
     std::int64_t result = window.calls()[0].result;
-    if (result != kRestartNoIntr) {  // else not begun: it comes again
+    if (result != kRestartNoIntr) {  // else it will be sent again
       ++server.counts_[call.nr];
     }
     server.sent_signals_.After(result);
@@ -233,7 +233,7 @@ void CallServer::CallJob::Finished(AgentWindow& window) {
   }
   server.Reply(id, reply);
   if (!refused && call.nr == SYS_vmsplice) {
-    window.RenewData();  // what it had is the pipe's now
+    window.RenewData();  // the pipe now owns the old pages
   }
 }
 
@@ -278,8 +278,9 @@ void CallServer::FinishOwnFile(AgentWindow& window) {
   Reply(call_.id, reply);
 }
 
-// Answers with the clocks of the moment, which the process's own have to
-// reach, and what a poll found or what is left of a sleep.
+// Replies to restart_syscall(2) with the current clock values, a lower bound
+// for the process's clocks, and with a poll's results or a sleep's remaining
+// time.
 void CallServer::FinishRestart(std::int64_t result) {
   if (!call_.ended) {
     ++counts_[SYS_restart_syscall];
@@ -318,7 +319,8 @@ Status CallServer::OnRemoteAccess(std::uint64_t id,
   return {};
 }
 
-// The kernel takes the action away where that signal is blocked or ignored.
+// The kernel resets the action of a fault signal that is blocked or ignored, so
+// the action is restored here.
 std::optional<Registers> CallServer::OnFault(int signal,
                                              const Registers& registers) {
   const auto skipped = remote_access_.Skip(registers);
@@ -335,7 +337,7 @@ std::optional<Registers> CallServer::OnFault(int signal,
 
 void CallServer::Open(OpenJob::Wanted wanted) {
   if (open_ && !open_->IsOver()) {
-    wanted.done(false);  // a node that is ours waits for each
+    wanted.done(false);  // a well-behaved node sends one at a time
     return;
   }
   open_ = std::make_unique<OpenJob>(agent_, std::move(wanted));
@@ -350,7 +352,7 @@ Status CallServer::OnChange(std::uint64_t id, bool answer,
   }
   std::memcpy(&change, payload.data(), sizeof change);
   if (change.kind == Change::Kind::kPosition) {
-    // Not by the agent: other threads' calls may be next.
+    // Bypass the agent's queue: another thread's call may come next.
     SetPosition({process_, static_cast<int>(change.descriptor)},
                 change.position);
     return {};
@@ -363,7 +365,8 @@ Status CallServer::OnChange(std::uint64_t id, bool answer,
     return Fail(ErrorCode::kProtocol, "told something unknown");
   }
   if (answer && held_) {
-    // What it unblocks could not be delivered first: made again, at home.
+    // The signals that it unblocks could not be delivered before it returns, so
+    // the call is restarted at home.
     CallReply later;
     later.head.result = kRestartNoIntr;
     Reply(id, later);

@@ -1,3 +1,7 @@
+// Home side of syscall forwarding, one instance per thread. Unmarshals a
+// request from the remote into the agent's window, has the agent execute it in
+// the stand-in, and builds the reply. The deputy passes it the frames of the
+// syscall channel; HomeSignals interrupts its calls.
 #ifndef SSI_HOME_CALLS_CALL_SERVER_H_
 #define SSI_HOME_CALLS_CALL_SERVER_H_
 
@@ -29,15 +33,14 @@
 
 namespace ssi {
 
-// Executes at home what one thread of a remote sends: calls, and changes that
-// it tells.
+// Executes one remote thread's syscalls, and applies the state changes that it
+// reports (struct Change).
 //
-// Owner:      the deputy, while its process is away. Borrows the agent.
-// Threads:    the loop's.
-// Invariants: one call at a time (its thread waits for it); everything runs in
-//             the order of arrival.
-// Errors:     kProtocol for what a remote must not send: the deputy then ends
-//             the session.
+// Owner:      HomeThread, while the process is remote. Borrows the agent.
+// Threads:    event loop thread only.
+// Invariants: one call at a time (the remote thread waits for it); everything
+//             runs in order of arrival.
+// Errors:     kProtocol for an invalid request; the deputy then drops the link.
 class CallServer {
  public:
   struct Parts {
@@ -51,18 +54,18 @@ class CallServer {
     RemoteAddr agent_code;
   };
   struct Hooks {
-    // A reply: its head, then the parts.
+    // Sends a reply: the head, then the parts.
     std::function<void(std::uint64_t id, const supervisor::CallReply& reply)>
         reply;
-    // A mask that the remote waits for has been set.
+    // A signal mask change that the remote waits for has been applied.
     std::function<void()> mask_set;
     SentSignals::Tell for_thread;
-    // A call has sent a signal (ReceiverOf); its reply is next.
+    // A call has sent a signal (ReceiverOf). Runs before the reply.
     std::function<void(Task receiver)> signalled = [](Task) {
     };
-    // A call that has just made this descriptor; its reply is next.
+    // A call has created this fd. Runs before the reply.
     std::function<void(int call, int descriptor)> made_descriptor;
-    // The process's timers on CPU time; nullptr where it is about to end.
+    // Returns the process's CPU-time timers; nullptr if it is about to exit.
     std::function<CpuTimerWatch*()> cpu_timers;
   };
 
@@ -73,62 +76,66 @@ class CallServer {
   CallServer& operator=(CallServer&&) = delete;
   ~CallServer() = default;
 
-  // `following`: carries on what an earlier call began.
+  // `following` marks a call that continues an earlier one.
   Status OnCall(std::uint64_t id, bool following,
                 std::span<const std::byte> payload);
   void Open(OpenJob::Wanted wanted);
-  // It is made and answered also while calls are held: it never waits.
+  // A remote access never blocks, so it is served even during Hold().
   Status OnRemoteAccess(std::uint64_t id, std::span<const std::byte> payload);
-  // The thread has stopped for this signal. If that is a touch's fault: with
-  // which registers it goes on, without the signal.
+  // Call when the thread has stopped for `signal`. If a remote access caused
+  // the fault, returns the registers to resume with; the caller suppresses the
+  // signal.
   std::optional<Registers> OnFault(int signal, const Registers& registers);
   Status OnChange(std::uint64_t id, bool answer,
                   std::span<const std::byte> payload);
 
-  // The call `id` is in the agent, or waits to be.
+  // Returns whether call `id` is running or queued.
   [[nodiscard]] bool HasCall(std::uint64_t id) const {
     return call_.busy && call_.id == id;
   }
   [[nodiscard]] bool Busy() const { return call_.busy; }
-  // The agent has been given the call; else it waits behind what was told.
+  // Returns whether the agent has the call, rather than it being queued behind
+  // state changes.
   [[nodiscard]] bool InAgent() const { return agent_.Runs(call_); }
-  // The call in the agent has waited, and is about to be made again.
+  // Records that the running call has blocked and is about to be restarted.
   void NoteWaited(std::int64_t restart_code) { call_.waited = restart_code; }
-  // What an interrupted call answers that is not begun: it is made again,
-  // whatever handler runs before, unless it has waited already.
+  // Returns the result for a call that is interrupted before it enters the
+  // kernel. It is restarted whichever handler runs first, unless it has already
+  // blocked once.
   [[nodiscard]] std::int64_t ResultIfNotBegun() const {
     return call_.restart ? kRestartBlock
                          : call_.waited.value_or(kRestartNoIntr);
   }
-  // The call in the agent was interrupted for nothing that the program sees,
-  // and is about to be made again: with what is left of its time. Over where
-  // only its socket knows that: the remote learns how long that was. False
-  // where `registers` are as they were.
+  // Call when the running call is about to be restarted after an interruption
+  // that the program must not see. Reduces its timeout to the remaining time.
+  // If the timeout is a socket option, finishes the call instead; the reply
+  // gives the remote that timeout. Returns whether `registers` were changed.
   bool KeepTime(Registers& registers);
-  // The call that waits is not made, and answers so.
+  // Cancels the queued call. Its reply says that it was not executed.
   void EndWaiting() { call_.ended = true; }
-  // A mask that the remote waits for is still to be set.
+  // Returns whether a mask change that the remote waits for is pending.
   [[nodiscard]] bool SettingMask() const;
 
-  // From Hold to Release every signal is blocked here, because the process is
-  // about to come home: what a call raises now would reach the process too
-  // late. So it gets no answer that would let it go on: calls wait unmade, and
-  // answers wait, each until the remote takes its call back.
+  // Between Hold() and Release() all signals are blocked in the stand-in,
+  // because the process is about to return home. A signal raised by a call
+  // would then arrive too late, so the process must not continue: new calls and
+  // finished replies are held back until the remote cancels the call.
   void Hold() { held_ = true; }
   void Release();
-  // The remote takes the call `id` back: true where it gets its answer now,
-  // that it was made, or that it was not.
+  // Handles the cancellation of call `id` during Hold(). Returns true if the
+  // call is answered now, with its result or as not executed.
   bool AnswerHeld(std::uint64_t id);
 
-  // The temporary signal mask with which the call waits, if it has one.
+  // Returns the call's temporary signal mask (as in ppoll(2)), if any.
   [[nodiscard]] std::optional<std::uint64_t> TemporaryMask() const;
-  // How many calls of each number were made.
+  // Number of executed calls, by syscall number.
   [[nodiscard]] const std::map<int, std::uint64_t>& counts() const {
     return counts_;
   }
 
-  // The pollfds of a poll that the stand-in finishes by restart_syscall lie in
-  // its own memory, at the process's addresses.
+  // Sets the output buffer of a wait that the stand-in finishes with
+  // restart_syscall(2), such as the pollfds of a poll. It is in the stand-in's
+  // own memory, at the original address.
   void SetWaitedOn(std::optional<MemoryRun> memory) { waited_on_ = memory; }
 
  private:
@@ -139,16 +146,16 @@ class CallServer {
 
     CallServer& server;
     bool busy = false;
-    bool ended = false;  // before the agent was given it
+    bool ended = false;  // cancelled while queued
     std::uint64_t id = 0;
-    Nanos begun{};  // with the time limit that it has now
+    Nanos begun{};  // start of the current timeout
     std::span<const std::byte> payload;
-    std::vector<std::byte> copy;  // of it, where it has to wait
+    std::vector<std::byte> copy;  // owns the payload while queued
     supervisor::LaidOutCall call;
-    std::optional<std::int64_t> refused;  // instead of making it
-    std::optional<std::int64_t> waited;   // and with which code it ended
-    std::optional<std::uint64_t> mask;    // its temporary one
-    std::optional<AskedOwnFile> asked;    // made where it computes
+    std::optional<std::int64_t> refused;  // result, if not executed
+    std::optional<std::int64_t> waited;   // restart code, if it blocked
+    std::optional<std::uint64_t> mask;    // temporary signal mask
+    std::optional<AskedOwnFile> asked;    // the remote completes it
     bool restart = false;
     supervisor::CallReply reply;
     std::vector<std::byte> restart_bytes;
@@ -185,12 +192,12 @@ class CallServer {
   std::vector<std::unique_ptr<ChangeJob>> changes_;
   std::unique_ptr<OpenJob> open_;
   bool held_ = false;
-  bool waits_unmade_ = false;  // call_ came while held
+  bool waits_unmade_ = false;  // call_ arrived during Hold()
   std::optional<std::uint64_t> taken_back_;
   struct Kept {
     std::uint64_t id = 0;
     supervisor::CallReply reply;
-    std::vector<std::byte> bytes;  // of its parts
+    std::vector<std::byte> bytes;  // storage for reply.parts
   };
   std::optional<Kept> kept_;
   std::optional<MemoryRun> waited_on_;

@@ -15,8 +15,8 @@
 namespace ssi {
 
 void ChildUsage::OnEnded(HostPid child, const CpuTime& away) {
-  // Parents at home ask the kernel alone: their children are forgotten here as
-  // soon as there are many.
+  // Parents at home reap their children unseen, so stale entries are pruned
+  // once there are many.
   constexpr std::size_t kMany = 1000;
   if (ended_.size() >= kMany) {
     std::erase_if(ended_, [](const auto& entry) {

@@ -1,3 +1,7 @@
+// Adds the CPU time that children used on remote nodes to the results of
+// forwarded wait4(2), waitid(2), getrusage(2) and times(2) calls. The home
+// kernel accounts only for their stand-ins. Deputies report the exits, and
+// CallServer has the results corrected.
 #ifndef SSI_HOME_CALLS_CHILD_USAGE_H_
 #define SSI_HOME_CALLS_CHILD_USAGE_H_
 
@@ -12,18 +16,15 @@
 
 namespace ssi {
 
-// The CPU time that processes have used away, for their parents: what wait4,
-// waitid, getrusage and times say of children is the kernel's, which knows only
-// their stand-ins.
-//
-// Owner:   the job, for all its processes.
-// Threads: the loop's.
+// Owner:   HomePlaces; shared by all processes of the job.
+// Threads: event loop thread only.
 class ChildUsage {
  public:
-  // `child` has ended, and waits for its parent. `away`: what it used itself.
+  // Records that `child` has exited. `away` is its own CPU time on remote
+  // nodes.
   void OnEnded(HostPid child, const CpuTime& away);
-  // `parent` has made this call, which gave `result` and what is in `window`:
-  // that gets the rest.
+  // Adds the remote CPU time to the output in `window` of a call that `parent`
+  // has just executed.
   void After(HostPid parent, const supervisor::LaidOutCall& call,
              std::int64_t result, std::span<std::byte> window);
 
@@ -32,8 +33,8 @@ class ChildUsage {
   void Take(HostPid parent, HostPid child, std::span<std::byte> rusage,
             bool stays);
 
-  std::map<HostPid, CpuTime> ended_;   // with what they had waited for
-  std::map<HostPid, CpuTime> waited_;  // by the parents that live
+  std::map<HostPid, CpuTime> ended_;   // zombies, with reaped children
+  std::map<HostPid, CpuTime> waited_;  // reaped children, by parent
 };
 
 }  // namespace ssi

@@ -1,3 +1,6 @@
+// Expiry and overrun bookkeeping for the emulated CPU-time timers of a remote
+// process, whose CPU time is a sum over nodes that no kernel knows. Pure logic,
+// without clocks or processes. Used by CpuTimerWatch.
 #ifndef SSI_HOME_CALLS_CPU_TIMER_DUES_H_
 #define SSI_HOME_CALLS_CPU_TIMER_DUES_H_
 
@@ -12,50 +15,48 @@
 
 namespace ssi {
 
-// When timers on CPU time go off, of a process whose CPU time is a sum that
-// only we know: a value without clocks and processes.
 class CpuTimerDues {
  public:
-  // The CPU time so far on the clock of a timer.
+  // Returns the current value of the timer's CPU clock.
   using Used = std::function<Nanos(const CpuTimer&)>;
-  // How many threads run on that clock at once, at most.
+  // Returns the maximum number of threads that advance that clock at once.
   using Rate = std::function<std::size_t(const CpuTimer&)>;
-  // Sends the signal; false where one of this timer still waits. `overrun`: how
-  // often it went off since the last one that was sent, this time apart.
+  // Sends the timer's signal. Returns false if its previous signal is still
+  // pending. `overrun` counts the additional expirations since the last signal.
   using Send = std::function<bool(const CpuTimer&, int overrun)>;
 
-  // What is left of them counts from now on. One with nothing left stands
-  // still.
+  // Each timer's remaining time counts from now; 0 means disarmed.
   CpuTimerDues(const std::vector<CpuTimer>& timers, const Used& used);
 
-  // Puts it in the place of the same timer, or adds it; it goes off when its
-  // clock shows `due`, or stands still.
+  // Adds or replaces a timer. It expires when its clock reaches `due`; nullopt
+  // disarms it.
   void Set(const CpuTimer& timer, std::optional<Nanos> due);
   void Forget(const CpuTimer& timer);
-  // The same timer: of that kind and, of a POSIX one, with that number.
+  // Finds the timer of the same kind and, for a POSIX timer, with the same id.
   [[nodiscard]] const CpuTimer* Find(const CpuTimer& timer) const;
-  // What it shows: all zero where it stands still.
+  // Returns the current setting, as timer_gettime(2) would; zero if disarmed.
   [[nodiscard]] CpuTimer Show(const CpuTimer& timer, const Used& used) const;
-  // How often it went off between its last two signals.
+  // Returns the number of expirations between the timer's last two signals.
   [[nodiscard]] int Overrun(const CpuTimer& timer) const;
 
-  // Sends the signals of those that have gone off.
+  // Sends the signals of all expired timers.
   void Fire(const Used& used, const Send& send);
-  // The time that must pass before one can go off; nothing where none is left.
+  // Returns the minimum real time until an expiry; nullopt if no timer is
+  // armed.
   [[nodiscard]] std::optional<Nanos> Next(const Used& used,
                                           const Rate& rate) const;
-  // What is left of each, at least 1 ns.
+  // Returns the armed timers with their remaining time, at least 1 ns each.
   [[nodiscard]] std::vector<CpuTimer> Left(const Used& used) const;
 
  private:
   struct Entry {
     CpuTimer timer;
-    std::optional<Nanos> due;  // on its clock; nothing: it stands still
+    std::optional<Nanos> due;  // on its clock; nullopt: disarmed
     std::int64_t missed = 0;
     int overrun = 0;     // of its last signal
-    bool waits = false;  // one that goes off once has, but for its signal
-    // On its clock at the last look. What was used in user mode is an estimate
-    // that may go back a little.
+    bool waits = false;  // expired one-shot, signal not yet sent
+    // The clock's value at the last sample. User time is an estimate and may go
+    // back slightly.
     Nanos seen{};
 
     [[nodiscard]] Nanos Now(const Used& used) const {

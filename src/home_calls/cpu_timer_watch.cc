@@ -16,11 +16,11 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// Half a tick of a kernel with 250 of them in a second.
+// Half a tick at HZ=250.
 constexpr Nanos kLeastReport = 2ms;
-// While it sleeps nothing is used: then the questions become rarer.
+// Requests back off to this interval while the process uses no CPU time.
 constexpr Nanos kMostReport = 64ms;
-// Without a report, which a lost connection may keep from coming.
+// Retry interval if no report arrives, e.g. because the connection broke.
 constexpr Nanos kAskAgain = 1s;
 
 }  // namespace
@@ -76,12 +76,12 @@ void CpuTimerWatch::Check() {
   }
 }
 
-// False where its last one still waits: a timer has one signal in the queue.
-// (One of the same number from elsewhere counts for it here.)
+// Returns false if the previous signal is still pending: a timer queues only
+// one. Any pending signal with the same number counts as the timer's here.
 bool CpuTimerWatch::Send(const CpuTimer& timer, int overrun) const {
   const TimerLine& line = timer.line;
   if (timer.of != CpuTimer::Of::kPosix) {
-    // home_signals.h makes it the kernel's.
+    // HomeSignals changes si_code to SI_KERNEL.
     return ::kill(Raw(process_), line.signal) == 0;
   }
   if (line.silent) {

@@ -1,3 +1,7 @@
+// Emulates the CPU-time timers of a remote process (ITIMER_VIRTUAL,
+// ITIMER_PROF, POSIX timers on CPU clocks). The stand-in uses no CPU time, so
+// its kernel timers are disarmed and their signals are sent to it with kill(2)
+// or rt_sigqueueinfo(2). Driven by deputy/away_usage.cc and TimerCalls.
 #ifndef SSI_HOME_CALLS_CPU_TIMER_WATCH_H_
 #define SSI_HOME_CALLS_CPU_TIMER_WATCH_H_
 
@@ -11,24 +15,20 @@
 
 namespace ssi {
 
-// The timers on CPU time of a process that is away. Its stand-in uses none, so
-// that the kernel's own stand still; they are stopped, and what they would do
-// is done from here: the signal goes to the stand-in, and from there its way as
-// any other. What the process does with them meanwhile comes from
-// timer_calls.h.
+// The signals are forwarded to the remote like any others.
 //
-// What is used away is known from reports, as in cpu_limit.h; one is asked for
-// when a timer can have gone off. Natively that is found at a tick of the
-// kernel, so a signal comes up to some milliseconds late there too.
+// Remote CPU time is known only from usage reports, as in cpu_limit.h. A report
+// is requested whenever a timer may have expired. The kernel checks such timers
+// once per tick, so native signals are also a few milliseconds late.
 //
-// Owner:   the deputy, from a departure until the return.
-// Threads: the loop's.
+// Owner:   the deputy, while the process is remote.
+// Threads: event loop thread only.
 class CpuTimerWatch {
  public:
   struct Hooks {
-    CpuTimerDues::Used used;  // at home and away, as last reported
+    CpuTimerDues::Used used;  // home plus remote, as last reported
     CpuTimerDues::Rate rate;
-    // Asks for a report, which ends in OnReport, perhaps much later.
+    // Requests a usage report. OnReport() follows, possibly much later.
     std::function<void()> ask;
   };
   CpuTimerWatch(Loop& loop, const Clock& clock, HostPid process,
@@ -36,8 +36,8 @@ class CpuTimerWatch {
 
   void OnReport();
 
-  // Sets a timer that is known, or a new one: `left` is from now on, or a point
-  // on its clock. 0: it stands still.
+  // Adds or rearms a timer. `timer.left` is relative to now or, if `absolute`,
+  // a value of its clock; 0 disarms it.
   void Set(const CpuTimer& timer, bool absolute);
   void Forget(const CpuTimer& timer) { dues_.Forget(timer); }
   [[nodiscard]] const CpuTimer* Find(const CpuTimer& timer) const {
@@ -49,7 +49,7 @@ class CpuTimerWatch {
   [[nodiscard]] int Overrun(const CpuTimer& timer) const {
     return dues_.Overrun(timer);
   }
-  // What is left of each, for the process to have them again.
+  // Returns the remaining times, for rearming the kernel's timers.
   [[nodiscard]] std::vector<CpuTimer> Left() const {
     return dues_.Left(hooks_.used);
   }
@@ -64,7 +64,7 @@ class CpuTimerWatch {
   CpuTimerDues dues_;
   Timer timer_;
   Nanos reported_at_;
-  Nanos known_{};  // used by all clocks at the last report
+  Nanos known_{};  // sum of all clocks at the last report
   Nanos least_wait_;
 };
 

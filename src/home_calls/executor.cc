@@ -6,8 +6,8 @@ namespace ssi {
 
 namespace {
 using namespace std::chrono_literals;
-// How long the loop itself waits for a call before it lets the waiter do so: a
-// call that does not block takes 4 us, a sleep and a wake-up across CPUs 30.
+// How long the event loop waits for a call before it hands over to the waiter.
+// A non-blocking call takes 4 us; a sleep and wake-up across CPUs take 30 us.
 constexpr auto kQuickCall = 20us;
 }  // namespace
 
@@ -29,7 +29,7 @@ void Executor::Submit(AgentJob& job) {
 
 void Executor::StartNext() {
   if (!window_.Done()) {
-    return;  // the thread has died in a job of another's; its end is on the way
+    return;  // the thread died in another executor's job; its exit follows
   }
   starting_ = true;
   while (current_ == nullptr && !queue_.empty()) {
@@ -54,7 +54,7 @@ void Executor::StartNext() {
 void Executor::SleepOn() {
   std::uint32_t alarm = window_.alarm_word().load();
   if (window_.ArmWaiter()) {
-    // The waiter forgets the word by itself when an agent has bumped it.
+    // The waiter drops the futex word once an agent has bumped it.
     waiter_.Watch(window_.alarm_word(), alarm);
   } else {
     Complete();
@@ -84,8 +84,8 @@ void Executor::Poll() {
   if (window_.Done()) {
     Complete();
   } else {
-    // The agent was on its way out of the job before when this one was armed:
-    // that wake-up has used the arming up, and the waiter has forgotten it.
+    // A late wake-up for the previous job has consumed this job's arming, and
+    // the waiter has dropped the word. Arm again.
     SleepOn();
   }
   if (current_ == nullptr) {

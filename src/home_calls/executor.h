@@ -1,3 +1,6 @@
+// Work queue for the agent of one stand-in thread. Posts each AgentJob to the
+// shared window in FIFO order, waits briefly for the result, and otherwise
+// leaves the wait to Waiter. Jobs come from CallServer and the deputy.
 #ifndef SSI_HOME_CALLS_EXECUTOR_H_
 #define SSI_HOME_CALLS_EXECUTOR_H_
 
@@ -9,13 +12,10 @@
 
 namespace ssi {
 
-// Runs jobs in the agent of one thread of a stand-in, one after the other, in
-// the order in which they were submitted.
-//
-// Owner:      the deputy, as long as its stand-in has an agent.
-// Threads:    the loop's.
-// Invariants: the agent has at most one job. A job is borrowed from Submit
-//             until its Finished, or until the executor is destroyed.
+// Owner:      HomeThread, as long as the stand-in has an agent.
+// Threads:    event loop thread only.
+// Invariants: the agent has at most one job. A job is borrowed from Submit()
+//             until its Finished(), or until the executor is destroyed.
 class Executor final : public AgentJobs {
  public:
   Executor(AgentWindow& window, Waiter& waiter);
@@ -26,8 +26,8 @@ class Executor final : public AgentJobs {
   Executor& operator=(Executor&&) = delete;
 
   void Submit(AgentJob& job) override;
-  // Looks whether the agent has finished; called when the waiter alarms, and
-  // when the stand-in was made to go on.
+  // Checks whether the agent has finished. Call on an alarm from the waiter and
+  // after resuming the stand-in.
   void Poll();
   // Calls `then` once, as soon as no job is left; perhaps at once.
   void WhenIdle(std::function<void()> then);

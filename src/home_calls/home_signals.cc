@@ -16,8 +16,8 @@ namespace ssi {
 
 namespace {
 
-// The call in hand: not where it still waits for the agent, or the agent is on
-// its way to it.
+// Returns whether the current call has entered the kernel: false while it is
+// queued or the agent has not reached the syscall instruction.
 bool HasBegun(const SignalledStandIn& thread, RemoteAddr agent_code,
               const AgentJobs& agent, const CallServer& calls) {
   auto registers = thread.GetRegisters();
@@ -25,8 +25,8 @@ bool HasBegun(const SignalledStandIn& thread, RemoteAddr agent_code,
                         !agent.window().SkipCall(*registers, agent_code, 0));
 }
 
-// As the kernel here has it now: what the remote tells of a handler is known
-// before the agent has set it, and none may ever run in a stand-in.
+// Asks the kernel for the disposition. Our copy may be ahead of what the agent
+// has applied, and a handler must never run in a stand-in.
 bool StopsByDefault(const SignalledStandIn& thread, int signal) {
   if (DefaultActionOf(signal) != DefaultAction::kStop || signal == SIGSTOP) {
     return signal == SIGSTOP;
@@ -37,9 +37,10 @@ bool StopsByDefault(const SignalledStandIn& thread, int signal) {
 
 }  // namespace
 
-// By the stops of its calls, where one of them is to be interrupted.
+// Resumes the thread, with syscall stops if its call is to be interrupted.
 void HomeSignals::GoOn(int signal) {
-  // Stopped again right before the call, it would look as if never begun.
+  // If the thread stops again just before the restart, the call would look as
+  // if it had never begun.
   auto registers = InCall();
   if (registers && calls_.InAgent() && IsRestart(registers->result())) {
     calls_.NoteWaited(registers->result());
@@ -97,7 +98,8 @@ void HomeSignals::OnStop(const Stop& stop) {
   }
 }
 
-// Of an instruction of the program's, which comes home to have it.
+// Suppresses a fault caused by a remote access. The process returns home to
+// take the fault there.
 bool HomeSignals::SkipsFault(const siginfo_t& info) {
   const int signal = info.si_signo;
   if (info.si_code <= 0 || (signal != SIGSEGV && signal != SIGBUS &&
@@ -119,12 +121,12 @@ bool HomeSignals::SkipsFault(const siginfo_t& info) {
 void HomeSignals::OnSignal(int signal) {
   auto info = thread_.GetSignalInfo();
   if (!info || SkipsFault(*info)) {
-    return;  // or it is dying
+    return;  // no siginfo: the thread is dying
   }
   bool by_cpu_time =
       signal == SIGXCPU || signal == SIGPROF || signal == SIGVTALRM;
   if (by_cpu_time && info->si_code == SI_USER && info->si_pid == ::getpid()) {
-    // From cpu_limit.h or cpu_timer_watch.h, in the kernel's stead.
+    // Sent by cpu_limit.h or cpu_timer_watch.h on behalf of the kernel.
     *info = {};
     info->si_signo = signal;
     info->si_code = SI_KERNEL;
@@ -146,8 +148,8 @@ void HomeSignals::OnSignal(int signal) {
     return;
   }
   if (StopsByDefault(thread_, signal)) {
-    // Its group-stop, which an orphaned process group does not get, stops the
-    // remote.
+    // Deliver it here. The resulting group-stop stops the remote; an orphaned
+    // process group gets none.
     EndByStop();
     GoOn(signal);
     TryToHold();
@@ -156,15 +158,16 @@ void HomeSignals::OnSignal(int signal) {
   Offer(*info, of_thread);
 }
 
-// Came in through a call's temporary mask while all others are held: back onto
-// its queue, and the call is interrupted, to be made again when it is home.
+// Requeues a signal that must not be offered now, such as one let in by a
+// call's temporary mask during Hold(). The call is interrupted, and restarted
+// once the process is home.
 void HomeSignals::PutBack(int signal) {
   if (signal == SIGSTOP) {
-    stop_later_ = true;  // the agent is needed until it is home
+    stop_later_ = true;  // the agent is needed until the return
     GoOn();
     return;
   }
-  UndoEintr();  // which was for this signal
+  UndoEintr();  // this signal caused the EINTR
   EndCall();
   Requeue(signal, kAllSignals | SignalBit(signal));
 }
@@ -209,7 +212,7 @@ void HomeSignals::OfferAgain() {
   if (std::exchange(stop_later_, false)) {
     thread_.StopAgain();
   }
-  (void)thread_.Interrupt();  // its stop puts the mask back
+  (void)thread_.Interrupt();  // the stop restores the mask
 }
 
 void HomeSignals::Release() {
@@ -219,11 +222,11 @@ void HomeSignals::Release() {
   if (std::exchange(stop_later_, false)) {
     thread_.StopAgain();
   }
-  (void)thread_.Interrupt();  // its stop puts the mask back
+  (void)thread_.Interrupt();  // the stop restores the mask
 }
 
-// Some calls become EINTR by a mere stop (epoll_wait, semtimedop and others in
-// signal(7)); they are made again.
+// Restarts a call that failed with EINTR merely because of a stop (epoll_wait,
+// semtimedop and others; see signal(7)).
 void HomeSignals::UndoEintr() {
   auto registers = InCall();
   if (registers && registers->result() == -EINTR) {
@@ -232,7 +235,7 @@ void HomeSignals::UndoEintr() {
   }
 }
 
-// A stop signal ends such calls natively, too.
+// Makes such an EINTR final: a stop signal causes it natively too.
 void HomeSignals::EndByStop() {
   auto registers = InCall();
   if (registers && registers->result() == -EINTR) {
@@ -248,7 +251,7 @@ void HomeSignals::KeepTime() {
   }
 }
 
-// A signal that would be ignored natively.
+// Discards a signal that would be ignored natively.
 void HomeSignals::Drop() {
   UndoEintr();
   KeepTime();
@@ -278,7 +281,7 @@ void HomeSignals::OnAnswer(const wire::SignalAnswer& answer) {
   }
   Offered offered = *std::exchange(offered_, std::nullopt);
   if (!answer.accepted()) {
-    // Blocked there: blocked here too, and back onto its queue.
+    // The remote thread blocks it: block it here too, and requeue it.
     int signal = offered.info.si_signo;
     signals_.mask = (answer.mask() | SignalBit(signal)) & ~kNeverBlocked;
     if (offered.of_thread) {
@@ -291,13 +294,14 @@ void HomeSignals::OnAnswer(const wire::SignalAnswer& answer) {
     hooks_.taken();
     return;
   }
-  // One that ends the process might as well have come before the call. Begun
-  // now, a read of the terminal in the background would stop the process.
+  // A fatal signal may as well have preceded the call. If started now, a
+  // terminal read in the background would stop the process.
   const bool ends = !signals_.process.HasHandler(offered.info.si_signo);
   if (!ends && calls_.Busy() &&
       !HasBegun(thread_, agent_code_, agent_, calls_)) {
-    // The program has made it before the signal came. So it begins, with an
-    // interrupt on its way: it gives what is there, or was interrupted.
+    // The program issued the call before the signal arrived. Start it with an
+    // interrupt pending, so that it returns what is available or is
+    // interrupted.
     cancel_ = 0;
   } else {
     EndCall();
@@ -313,14 +317,14 @@ void HomeSignals::GiveUpOffer() {
   }
 }
 
-// The handler's mask is in force here at once, not only when the remote tells
-// it: what it blocks stays on the queues here, where sigpending sees it.
+// Applies the handler's mask at once, before the remote reports it, so that
+// blocked signals stay queued at home, where sigpending(2) sees them.
 void HomeSignals::EnterHandler(const Offered& offered) {
   int signal = offered.info.si_signo;
   if (!signals_.process.HasHandler(signal)) {
     return;
   }
-  // Of a SA_RESETHAND home is told in its turn.
+  // Use a copy: the remote reports the effect of SA_RESETHAND in due order.
   SignalState entered = signals_.process;
   signals_.mask = entered.EnterHandler(
       signal, offered.temporary ? offered.under : signals_.mask);
@@ -332,19 +336,20 @@ void HomeSignals::EnterHandler(const Offered& offered) {
 void HomeSignals::EndCall() {
   cancel_.reset();
   auto registers = InCall();
-  // What the agent does otherwise is ours: the kernel makes it again.
+  // The agent's other syscalls are ssi's own; the kernel restarts them.
   if (!registers || !calls_.InAgent()) {
     EndCallNotBegun();
     return;
   }
-  // Also where it has a result, EINTR included: what comes next is no more a
-  // signal of this call.
+  // Do this even if the call has a result, including EINTR, so that the next
+  // signal is not attributed to it.
   registers->FinishCall(registers->result());
   (void)thread_.SetRegisters(*registers);
 }
 
-// Never by letting it go on and interrupting it again: an interrupt that comes
-// before it has a CPU stops it where it was, for ever on a busy machine.
+// Resuming the thread and interrupting it again would not work: an interrupt
+// that arrives before it gets a CPU stops it at the same point, indefinitely on
+// a busy machine.
 void HomeSignals::EndCallNotBegun() {
   if (!calls_.Busy()) {
     return;
@@ -392,21 +397,21 @@ void HomeSignals::OnInterrupted() {
   auto queues = thread_.Queues();
   bool deliverable = queues && queues->AnyDeliverable();
   if (!deliverable) {
-    UndoEintr();  // of an interrupt alone
+    UndoEintr();  // caused by PTRACE_INTERRUPT alone
   }
   if (holding_ == Holding::kWanted) {
     if (calls_.SettingMask() || deliverable) {
-      // Signals that are unblocked together, or let in by a call together, are
-      // delivered together: the next one stops here at once, or the mask is
-      // set first.
+      // Signals that a mask change or a call unblocks together must be
+      // delivered together. Let the next one arrive, or the mask be set, before
+      // holding.
       GoOn();
       return;
     }
     EnforceHold();
   } else if (holding_ == Holding::kNo) {
     if (calls_.TemporaryMask()) {
-      // What only that lets in waits until the call is made again: SIGCONT
-      // interrupts a traced thread before it is delivered.
+      // Signals that only the temporary mask unblocks wait for the restart of
+      // the call: SIGCONT interrupts a traced thread before it is delivered.
       UndoEintr();
     }
     (void)thread_.SetSignalMask(signals_.mask);

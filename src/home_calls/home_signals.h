@@ -1,3 +1,7 @@
+// Home side of signal forwarding, one instance per stand-in thread. Handles the
+// thread's ptrace stops while the process is remote: offers incoming signals to
+// the remote, reports group-stops, and interrupts forwarded syscalls. The
+// deputy passes it the stops and the remote's answers.
 #ifndef SSI_HOME_CALLS_HOME_SIGNALS_H_
 #define SSI_HOME_CALLS_HOME_SIGNALS_H_
 
@@ -16,7 +20,7 @@
 
 namespace ssi {
 
-// Job control of a stand-in, all threads together.
+// Job control state shared by all threads of a stand-in.
 struct GroupStop {
   bool stopped = false;
   // The current Hold is for a return home. The agents then run in spite of the
@@ -24,35 +28,31 @@ struct GroupStop {
   bool returns_home = false;
 };
 
-// The stops of one thread of a stand-in whose process is away: signals that
-// arrive for it are offered to the remote, stop signals stop it, and calls are
-// interrupted.
+// A process-directed signal is offered for the thread that the home kernel
+// chose. If refused, it is requeued and the kernel chooses another thread,
+// until all block it.
 //
-// A signal for the process is offered for the thread that the kernel has chosen
-// for it here. Refused, it goes back, and the kernel chooses another one, until
-// all block it.
+// The thread stays in its signal-delivery-stop until the remote answers. An
+// accepted signal is suppressed here and ends the thread's current syscall. A
+// refused signal returns to the queue that it came from.
 //
-// The stand-in's thread stays in its delivery stop until the remote has
-// answered. Accepted: the signal is taken away here, and the call that the
-// thread is in ends. Refused: it goes back to the queue that it came from.
+// A requeued signal goes ahead of later signals with the same number, as does
+// an accepted one that returns home undelivered. The order is not repaired if
+// one of them is a timer's or would exceed the limit on queued signals. An
+// accepted signal whose action has become "stop" by the time of delivery
+// returns home with the process. If a signal kills the remote, the stand-in
+// dies of the same signal.
 //
-// What goes back comes in front of those of its number that were sent later; so
-// does one that was accepted and comes home undelivered. Not where one of them
-// is a timer's, or does not fit the limit of queued signals any more: then they
-// keep the order that they have got. An accepted one that is to stop the
-// process by the time it is delivered goes home with it. A process that dies of
-// a signal away dies of the same one here.
-//
-// Owner:      the deputy, while its process is away. Borrows the thread.
-// Threads:    the tracer's.
+// Owner:      HomeThread, while the process is remote. Borrows the thread.
+// Threads:    tracer thread only.
 // Invariants: at most one signal is offered at a time.
 class HomeSignals {
  public:
   struct Hooks {
     std::function<void(const wire::SignalOffer&)> offer;
-    std::function<void(int signal)> stopped;  // in a group-stop by `signal`
+    std::function<void(int signal)> stopped;  // entered a group-stop
     std::function<void()> continued;
-    // A signal has been taken or put back: who waited for it looks again.
+    // A signal was consumed or requeued; waiting threads should check again.
     std::function<void()> taken;
   };
 
@@ -77,30 +77,30 @@ class HomeSignals {
         origins_(parts.origins),
         hooks_(std::move(hooks)) {}
 
-  // Not for an end of the process.
+  // Handles a ptrace stop. Must not be called for an exit.
   void OnStop(const Stop& stop);
   void OnAnswer(const wire::SignalAnswer& answer);
-  // The process has ended there: nobody answers. Out of the stop for the offer.
+  // Resumes the thread without an answer, because the remote has exited.
   void GiveUpOffer();
   [[nodiscard]] bool Offers() const { return offered_.has_value(); }
-  // The program may be over before the remote could answer: signals stay on
-  // their queues here, until OfferAgain.
+  // Leaves signals queued at home until OfferAgain(). Used during execve(2),
+  // which may replace the program before the remote could answer.
   void KeepSignals() { keeping_ = Keeping::kAll; }
   void OfferAgain();
-  // The remote wants the call `id` back, finished or interrupted.
+  // The remote cancels call `id`, which then completes or is interrupted.
   void OnCancel(std::uint64_t id);
 
-  // Blocks every signal in this thread, for a process that is about to come
-  // home; calls `then` when none is offered any more. Release takes it back.
+  // Blocks all signals in this thread before the process returns home. Calls
+  // `then` once no offer is outstanding. Release() undoes it.
   void Hold(std::function<void()> then);
   void Release();
-  // Goes on with a Hold that had to wait, or with an AwaitQuiet.
+  // Retries a pending Hold() or AwaitQuiet().
   void TryToHold();
-  // After Release: calls `then` when all that could be delivered has been
-  // offered and answered, or the thread is stopped by job control.
+  // For use with Release(): calls `then` once all deliverable signals have been
+  // offered and answered, or the thread is in a group-stop.
   void AwaitQuiet(std::function<void()> then) { when_quiet_ = std::move(then); }
   [[nodiscard]] bool held() const { return holding_ == Holding::kInForce; }
-  // A SIGSTOP came in the meantime, and is still to take effect.
+  // True if a SIGSTOP was deferred and has yet to take effect.
   [[nodiscard]] bool stop_later() const { return stop_later_; }
 
  private:
@@ -109,12 +109,12 @@ class HomeSignals {
     siginfo_t info{};
     bool temporary = false;
     bool of_thread = false;
-    std::uint64_t under = 0;  // the mask that let it in
+    std::uint64_t under = 0;  // the signal mask at delivery
   };
   void OnSignal(int signal);
   void UndoEintr();
   void EndByStop();
-  // Of a call that goes on, though it was interrupted.
+  // Adjusts the timeout of an interrupted call that will be restarted.
   void KeepTime();
   void Drop();
   void Offer(const siginfo_t& info, bool of_thread);
@@ -123,15 +123,16 @@ class HomeSignals {
   void EnforceHold();
   // In a stop: the registers, if the thread is in a call of the agent's job.
   [[nodiscard]] std::optional<Registers> InCall() const;
-  // In a stop: ends the call under way with what the kernel left in rax.
+  // In a stop: ends the current call with the value that the kernel left in
+  // rax.
   void EndCall();
-  // In a stop outside the call: takes care that it is not made.
+  // In a stop outside the call: ensures that the call is not executed.
   void EndCallNotBegun();
   void GoOn(int signal = 0);
   void PutBack(int signal);
   void BeQuiet();
   bool SkipsFault(const siginfo_t& info);
-  // Onto the queue that it came from, with `mask` in force, which blocks it.
+  // Returns `signal` to its queue and sets `mask`, which must block it.
   void Requeue(int signal, std::uint64_t mask);
 
   HostPid pid_;
@@ -148,7 +149,7 @@ class HomeSignals {
   std::uint64_t next_offer_ = 1;
   bool stop_later_ = false;
   std::optional<std::uint64_t> cancel_;
-  enum class Keeping : std::uint8_t { kNone, kAll, kSome };  // kSome: were kept
+  enum class Keeping : std::uint8_t { kNone, kAll, kSome };  // kSome: requeued
   Keeping keeping_ = Keeping::kNone;
   enum class Holding : std::uint8_t { kNo, kWanted, kInForce };
   Holding holding_ = Holding::kNo;

@@ -65,7 +65,7 @@ void HomeThreads::Clear() {
 }
 
 void HomeThreads::Poll() {
-  // A job that ends can add a thread.
+  // Copy the tids: completing a job can add a thread.
   std::vector<HostPid> now;
   for (const auto& [tid, thread] : threads_) {
     now.push_back(tid);

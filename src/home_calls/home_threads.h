@@ -1,4 +1,6 @@
-// The threads of a process that is away, as they are at home.
+// Per-thread state at home for a remote process (agent queue, syscall server,
+// signal forwarding), and the operations that span all its threads. Used by the
+// deputy through HomeProcess.
 #ifndef SSI_HOME_CALLS_HOME_THREADS_H_
 #define SSI_HOME_CALLS_HOME_THREADS_H_
 
@@ -23,7 +25,7 @@
 
 namespace ssi {
 
-// What serves one thread: its agent, its calls, its signals.
+// The objects that serve one thread.
 //
 // Owner: HomeThreads.
 struct HomeThread {
@@ -50,13 +52,13 @@ struct HomeThread {
   std::unique_ptr<AgentJob> life;
   int child_pid_fd = -1;  // from its last clone, if that had CLONE_PIDFD
   std::deque<std::unique_ptr<AgentJob>> chores;
-  std::optional<std::uint64_t> ending;  // the request to end it
+  std::optional<std::uint64_t> ending;  // id of its exit request
 };
 
-// All of them, by their numbers.
+// All threads of a process, by tid.
 //
-// Owner:      the deputy, while its process is away; empty otherwise.
-// Threads:    the tracer's.
+// Owner:   the deputy. Empty unless the process is remote.
+// Threads: tracer thread only.
 class HomeThreads {
  public:
   [[nodiscard]] bool empty() const { return threads_.empty(); }
@@ -65,36 +67,38 @@ class HomeThreads {
   void Remove(HostPid tid);
   void Clear();
 
-  // What the agents have finished.
+  // Completes the jobs that the agents have finished.
   void Poll();
-  // From Hold to Release every signal is blocked in every thread; `then` comes
-  // once, when none is offered any more.
+  // Blocks all signals in all threads until Release(). Calls `then` once, when
+  // no offer is outstanding.
   void Hold(std::function<void()> then);
   void Release();
-  // Release, and `then` once all that can be delivered has been offered.
+  // Like Release(); calls `then` once all deliverable signals have been
+  // offered.
   void ReleaseAndOffer(std::function<void()> then);
   void ForgetOffers() { when_quiet_ = nullptr; }
-  // After a signal was taken from a queue, which others may have waited for.
+  // Retries pending holds. Call after a signal was dequeued, which other
+  // threads may have waited for.
   void LookAgain();
   // Calls `then` once, as soon as no agent has anything to do; perhaps at once.
   void WhenIdle(std::function<void()> then);
   [[nodiscard]] bool IsAnyIdle() const;
-  // Calls of ours that do not wait: by an idle agent, else by one when it has
-  // time. `made` does not come where the process ends.
+  // Runs ssi's own non-blocking syscalls in the stand-in, on an idle agent if
+  // there is one. `made` is not called if the process exits.
   void MakeCalls(std::vector<AgentCall> calls, CallsMade made);
-  // A SIGSTOP that came meanwhile is still to take effect.
+  // Returns whether a deferred SIGSTOP has yet to take effect.
   [[nodiscard]] bool StopLater() const;
-  // What Serve needs.
+  // Returns the thread's signal mask, e.g. for StandIn::Serve.
   [[nodiscard]] std::uint64_t MaskOf(HostPid tid) const;
   void GiveUpOffers();
-  // A signal waits for the remote's answer.
+  // Returns whether any signal offer awaits the remote's answer.
   [[nodiscard]] bool Offers() const;
-  // From here on signals stay on their queues, until they are offered again.
+  // Leaves signals queued at home until OfferAgain().
   void KeepSignals();
   void OfferAgain();
   [[nodiscard]] SignalOrigins& origins() { return origins_; }
   [[nodiscard]] OwnFileCalls& own_files() { return own_files_; }
-  // How many calls of each number were made, those of ended threads included.
+  // Returns the call counts by syscall number, including exited threads.
   [[nodiscard]] std::map<int, std::uint64_t> Counts() const;
 
  private:
@@ -105,7 +109,7 @@ class HomeThreads {
   OwnFileCalls own_files_;
   std::map<HostPid, std::unique_ptr<HomeThread>> threads_;
   SignalOrigins origins_;
-  std::map<int, std::uint64_t> counted_;  // of those that have ended
+  std::map<int, std::uint64_t> counted_;  // counts of exited threads
   std::function<void()> when_held_;
   std::function<void()> when_idle_;
   std::function<void()> when_quiet_;

@@ -18,8 +18,7 @@ namespace ssi {
 
 namespace {
 
-// All signals, and those that a thread blocks: for calls between which none may
-// come.
+// The full mask and the thread's own, for blocking signals around a syscall.
 struct Masks {
   std::uint64_t all;
   std::uint64_t before;
@@ -35,8 +34,8 @@ class NewTask final : public AgentJob {
           NewTaskDone made)
       : call_(call), signals_(signals), made_(std::move(made)) {}
 
-  // No stack: the new one is stopped before its first instruction, and the
-  // agent uses none.
+  // No stack is needed: the new task stops before its first instruction, and
+  // the agent uses none.
   std::size_t Prepare(AgentWindow& window) override {
     const std::uint64_t at = Raw(window.remote_data());
     Data placed;
@@ -107,13 +106,13 @@ class EndThread final : public AgentJob {
   int code_;
 };
 
-// In the window: the masks, the pointers, the strings, the path.
+// Window layout: masks, argv and envp pointers, strings, path.
 class Execute final : public AgentJob {
  public:
   Execute(wire::Execute call, const ThreadSignals& signals, LifeDone failed)
       : call_(std::move(call)), signals_(signals), failed_(std::move(failed)) {}
 
-  // The pointers of both lists, each ended by a null.
+  // Returns the number of argv and envp pointers, with both terminating nulls.
   [[nodiscard]] static std::size_t Pointers(const wire::Execute& call) {
     return std::size_t{call.arguments()} + call.environment() + 2;
   }
@@ -140,7 +139,7 @@ class Execute final : public AgentJob {
     const std::uint64_t environment_at =
         pointers_at +
         (std::size_t{call_.arguments()} + 1) * sizeof(std::uint64_t);
-    constexpr std::uint64_t kNowhere = 8;  // where nothing is ever mapped
+    constexpr std::uint64_t kNowhere = 8;  // never mapped
     const std::array<std::uint64_t, 3> given = {
         call_.bad_path() ? kNowhere : path_at,
         call_.bad_arguments() ? kNowhere : pointers_at,

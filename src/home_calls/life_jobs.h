@@ -1,4 +1,6 @@
-// The home halves of life calls: what the agent of a thread makes of them.
+// Agent jobs for lifecycle calls. The stand-in executes clone3(2), exit(2) or
+// execve(2) before the remote does, so that pids and errors are those of the
+// home kernel. Used by deputy/deputy_life.cc and HomeThreads.
 #ifndef SSI_HOME_CALLS_LIFE_JOBS_H_
 #define SSI_HOME_CALLS_LIFE_JOBS_H_
 
@@ -16,33 +18,33 @@
 
 namespace ssi {
 
-// A number, or -errno.
+// Receives the syscall's return value, or -errno.
 using LifeDone = std::function<void(std::int64_t result)>;
 
-// A new thread or process of the stand-in, by clone3. It begins with all
-// signals blocked: one that came before it would end the call, and again the
-// next time.
+// Arguments for creating a thread or child of the stand-in with clone3(2). All
+// signals are blocked meanwhile, and in the new task: a pending signal would
+// abort the call, and every retry.
 struct NewTaskCall {
-  std::uint64_t flags = 0;  // what it shares
+  std::uint64_t flags = 0;  // CLONE_*
   int exit_signal = 0;
 };
-// `pid_fd`: its descriptor, where `flags` ask for one.
+// `pid_fd` is the new task's pidfd, if `flags` has CLONE_PIDFD.
 using NewTaskDone = std::function<void(std::int64_t result, int pid_fd)>;
 std::unique_ptr<AgentJob> NewTaskJob(const NewTaskCall& call,
                                      const ThreadSignals& signals,
                                      NewTaskDone made);
 
-// The thread ends by it.
+// Returns a job that makes the thread exit.
 std::unique_ptr<AgentJob> EndThreadJob(int code);
 
-// The process executes another program: `failed` comes where it does not. Its
-// signals wait meanwhile: all are blocked, which the new program starts with.
-// kProtocol for what does not fit together.
+// Returns a job that executes another program; `failed` is called if that
+// fails. All signals are blocked meanwhile, and the new program starts with
+// that mask. Fails with kProtocol if `call` is inconsistent.
 Result<std::unique_ptr<AgentJob>> ExecuteJob(const wire::Execute& call,
                                              const ThreadSignals& signals,
                                              LifeDone failed);
 
-// Calls that point to nothing, as they are.
+// CallsJob() executes syscalls without pointer arguments, verbatim.
 using CallsMade = std::function<void(std::span<const AgentCall>)>;
 std::unique_ptr<AgentJob> CallsJob(std::vector<AgentCall> calls,
                                    CallsMade made);

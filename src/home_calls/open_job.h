@@ -1,3 +1,5 @@
+// Agent job that opens a file in the stand-in at a given, currently free fd.
+// The deputy requests it through CallServer::Open to replay deferred opens.
 #ifndef SSI_HOME_CALLS_OPEN_JOB_H_
 #define SSI_HOME_CALLS_OPEN_JOB_H_
 
@@ -10,18 +12,18 @@
 
 namespace ssi {
 
-// Opens a file in a stand-in under a number that is free there. The free ones
-// below it are filled for that moment: a copy and a close would end the
-// process's locks on the file (fcntl(2)).
+// The lower free fds are filled temporarily, so that open(2) returns the right
+// one. A dup and close would release the process's record locks on the file;
+// see fcntl(2).
 //
-// Owner: the call server, until `done`.
+// Owner: CallServer, until `done` is called.
 class OpenJob final : public AgentJob {
  public:
   struct Wanted {
     int number = -1;
     std::string path;
     int flags = 0;
-    // Whether what is there now is to stay.
+    // Verifies the opened file; false closes it again.
     std::function<bool()> is_right;
     std::function<void(bool opened)> done;
   };

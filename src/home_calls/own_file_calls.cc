@@ -17,11 +17,11 @@ using supervisor::FileUse;
 
 namespace {
 
-// status has a few KiB, most of them for the nodes of memory.
+// /proc/PID/status has a few KiB, mostly for the memory nodes.
 constexpr std::uint64_t kMostText = 64 << 10;
 
-// What home's kernel says of a byte at position 0 that could be reached if the
-// process were there, for files that have none there.
+// Returns the result of a permitted one-byte probe at offset 0. For files that
+// have no valid byte there, this is an error.
 std::int64_t NothingThere(OwnFile file) {
   switch (file) {
     case OwnFile::kMemory:
@@ -75,9 +75,9 @@ std::size_t OwnFileCalls::Prepare(HostPid process, HostPid thread,
   auto calls = window.calls();
   std::uint64_t at = Raw(window.remote_data());
   if (seeks) {
-    // The kernel remembers up to where it has made the text, by area (seq_file,
-    // fs/seq_file.c). These are the stand-in's: by a read elsewhere it forgets,
-    // and goes by the position when the process reads on at home.
+    // The kernel caches the read position as a VMA (fs/seq_file.c), here one of
+    // the stand-in. A read at another offset invalidates that, so the file
+    // offset is used when the process continues reading at home.
     std::uint64_t elsewhere = call.args[1] == 1 ? 2 : 1;
     calls[1] = {SYS_pread64, {call.args[0], at, elsewhere, 0}, 0};
     return 2;
@@ -86,14 +86,14 @@ std::size_t OwnFileCalls::Prepare(HostPid process, HostPid thread,
                       (call.row->Has(supervisor::kPositionMinusOne) &&
                        call.args[3] == ~std::uint64_t{0});
   auto position = static_cast<std::int64_t>(own_position ? 0 : call.args[3]);
-  // Of a bad buffer or position home's kernel says what is wrong.
+  // Let the home kernel report a bad buffer or offset.
   if (call.buffer_count == 0 || call.buffers[0].length == 0 || position < 0) {
     return 1;
   }
   asked = AskedOwnFile{found.file, own_position, 0, found.thread, position};
   std::uint64_t size = IsPartlyOfHome(found.file) ? kMostText : 1;
   if (found.file == OwnFile::kPagemap) {
-    size = sizeof(std::uint64_t);  // takes no less
+    size = sizeof(std::uint64_t);  // the minimum read size
   }
   std::uint64_t same = use == FileUse::kReads ? SYS_pread64 : SYS_pwrite64;
   calls[0] = {SYS_lseek, {call.args[0], 0, SEEK_CUR}, 0};
@@ -111,8 +111,8 @@ bool OwnFileCalls::Allowed(AgentWindow& window, AskedOwnFile& asked,
   if (asked.moves != 0) {
     asked.position = window.calls()[0].result;
   }
-  // Nothing at all: opened before the process executed its program, whose
-  // memory is another one.
+  // A result of 0 means that the file was opened before an execve(2) and refers
+  // to the old address space.
   return result > 0 || result == NothingThere(asked.file);
 }
 
@@ -131,7 +131,7 @@ void OwnFileCalls::Learn(const supervisor::LaidOutCall& call,
   const bool makes =
       call.row->Has(supervisor::kMakesFd) || use == FileUse::kCopies;
   if (use == FileUse::kReceives) {
-    Forget();  // may have received any
+    Forget();  // may have received any fd
   } else if (makes && result >= 0 &&
              static_cast<std::uint64_t>(result) < plain_.size()) {
     plain_[static_cast<std::size_t>(result)] = false;

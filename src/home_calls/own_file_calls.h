@@ -1,3 +1,7 @@
+// Intercepts forwarded reads and writes on the /proc files that describe the
+// caller's own memory (own_file.h), for which the home kernel would describe
+// the stand-in. Home only checks permission and keeps the file offset; the
+// remote node does the rest. Called by CallServer.
 #ifndef SSI_HOME_CALLS_OWN_FILE_CALLS_H_
 #define SSI_HOME_CALLS_OWN_FILE_CALLS_H_
 
@@ -13,40 +17,35 @@
 
 namespace ssi {
 
-// Reads and writes of a process that is away on descriptors of files in /proc
-// that are about its own memory (own_file.h). Home's kernel would answer for
-// the stand-in. It is only asked whether the call is allowed, and for the
-// position of the descriptor, which stays here; the rest is done where the
-// process computes.
+// An fd is classified at its first read or write, and again after a call that
+// may have reused it for another file.
 //
-// What a descriptor is, is looked at once, at the first of its data calls, and
-// again after a call that can have given its number to another file.
-//
-// Owner:   one for all threads of a process, while it is away.
-// Threads: the loop's.
+// Owner:   HomeThreads; shared by all threads of a remote process.
+// Threads: event loop thread only.
 class OwnFileCalls {
  public:
-  // For `call`, which is the first one in the window: puts there what is to be
-  // made in its place, or besides. Returns how many calls that are. `asked`: it
-  // is made in its place.
+  // Replaces or supplements `call`, the first call in the window, and returns
+  // the resulting number of calls. Sets `asked` if `call` was replaced.
   std::size_t Prepare(HostPid process, HostPid thread,
                       const supervisor::LaidOutCall& call, AgentWindow& window,
                       std::optional<AskedOwnFile>& asked);
-  // After the calls for `asked`. False: the program's call is over, with
-  // `result`. True: it is made where the process computes.
+  // Evaluates the replacement calls. Returns true if the remote node is to
+  // complete the program's call, false if it is finished with `result`.
   static bool Allowed(AgentWindow& window, AskedOwnFile& asked,
                       std::int64_t& result);
-  // How many bytes of home's text are in the window after Allowed.
+  // Returns the size of home's version of the file, which is in the window
+  // after Allowed().
   static std::size_t TextSize(const AgentWindow& window,
                               const AskedOwnFile& asked);
-  // After a call that succeeded with `result`.
+  // Invalidates the classification of fds that a finished call may have
+  // created.
   void Learn(const supervisor::LaidOutCall& call, std::int64_t result);
   void Forget() { plain_.clear(); }
 
  private:
   OwnFileName Find(HostPid process, HostPid thread, std::uint64_t fd);
 
-  std::vector<bool> plain_;  // by number: is no such file
+  std::vector<bool> plain_;  // by fd: known to be an ordinary file
 };
 
 }  // namespace ssi

@@ -9,7 +9,7 @@ namespace ssi {
 
 namespace {
 
-constexpr std::uint64_t kFirstSlot = 512;  // behind the agent's own code
+constexpr std::uint64_t kFirstSlot = 512;  // after the agent's own code
 
 }  // namespace
 

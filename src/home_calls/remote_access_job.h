@@ -1,3 +1,6 @@
+// Home side of remote access to shared memory: the agent executes a single
+// instruction of the remote process in the stand-in, with that process's
+// registers. Submitted by CallServer.
 #ifndef SSI_HOME_CALLS_REMOTE_ACCESS_JOB_H_
 #define SSI_HOME_CALLS_REMOTE_ACCESS_JOB_H_
 
@@ -10,24 +13,24 @@
 
 namespace ssi {
 
-// Has the agent of one thread execute instructions of the program, one at a
-// time, with the program's registers. They are put into a slot of the agent's
-// page, which each window has.
+// The instruction is written to a slot in the agent's code page; each window
+// has its own slot.
 //
-// Owner: the call server.
+// Owner: CallServer.
 class RemoteAccessJob final : public AgentJob {
  public:
-  // Nothing: it was not executed, and cannot be so.
+  // Receives the new state, or nullopt if the instruction cannot run this way.
   using Done = std::function<void(const std::optional<RemoteAccess::State>&)>;
   RemoteAccessJob(HostPid thread, RemoteAddr agent_code)
       : thread_(thread), agent_code_(agent_code) {}
 
-  // Before it is submitted. False: one is under way, or that is none.
+  // Call before submitting the job. Returns false if an access is in progress
+  // or the instruction is not supported.
   [[nodiscard]] bool Begin(const RemoteAccess& remote_access, Done done);
   std::size_t Prepare(AgentWindow& window) override;
   void Finished(AgentWindow& window) override;
-  // The thread has stopped for a fault. If it was the instruction's: with which
-  // registers the agent goes on.
+  // Call when the thread has stopped for a fault. If the instruction caused it,
+  // returns the registers with which the agent continues.
   std::optional<Registers> Skip(Registers registers);
 
  private:
@@ -35,7 +38,7 @@ class RemoteAccessJob final : public AgentJob {
   RemoteAddr agent_code_;
   RemoteAccess remote_access_;
   std::size_t length_ = 0;
-  std::optional<RemoteAddr> slot_;  // while it may succeed
+  std::optional<RemoteAddr> slot_;  // reset on a fault
   Done done_;
   std::optional<MemoryFile> memory_;
 };

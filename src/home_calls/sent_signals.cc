@@ -11,8 +11,8 @@ namespace ssi {
 
 namespace {
 
-// Of rt_tgsigqueueinfo(2) and pidfd_send_signal(2), where it has a siginfo: the
-// kernel's own tells whether it is for a thread.
+// Decodes rt_tgsigqueueinfo(2), and pidfd_send_signal(2) with a siginfo. A
+// kernel-generated siginfo already shows whether it is thread-directed.
 std::optional<SignalToThread> SignalForThread(
     HostPid caller, const supervisor::LaidOutCall& call,
     std::span<const std::byte> window) {

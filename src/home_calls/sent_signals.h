@@ -1,3 +1,6 @@
+// Decodes forwarded syscalls that send signals (kill(2), tgkill(2),
+// rt_tgsigqueueinfo(2), pidfd_send_signal(2) and others) to find their target.
+// Used by CallServer.
 #ifndef SSI_HOME_CALLS_SENT_SIGNALS_H_
 #define SSI_HOME_CALLS_SENT_SIGNALS_H_
 
@@ -22,26 +25,26 @@ struct SignalToThread {
   siginfo_t info{};
 };
 
-// Whom a call sends a signal to, if it sends one. A process or thread of 0
-// stands for any.
+// Returns the target if `call` sends a signal. A pid or tid of 0 means any.
 std::optional<Task> ReceiverOf(const supervisor::LaidOutCall& call);
 
-// Calls of a process away that queue a signal for a single thread: where that
-// is one of its own, nobody could tell later from which queue it was taken
-// (signal_origins.h).
+// Reports calls that queue a thread-directed signal with a caller-supplied
+// siginfo. At delivery, that siginfo does not reveal which queue the signal
+// came from (signal_origins.h).
 //
-// Owner:   the call server of a thread, one call at a time.
-// Threads: the loop's.
+// Owner:   CallServer; one call at a time.
+// Threads: event loop thread only.
 class SentSignals {
  public:
-  // A call is about to queue it; in the end it may not have been `queued`.
+  // Called with `queued` true before the call, and again with false if it
+  // failed.
   using Tell = std::function<void(const SignalToThread& signal, bool queued)>;
 
-  // `caller`: the thread.
+  // `caller` is the tid of the calling thread.
   SentSignals(HostPid caller, Tell tell)
       : caller_(caller), tell_(std::move(tell)) {}
 
-  // The call is about to be made, with its buffers in `window`.
+  // Call before executing `call`, with its buffers in `window`.
   void Before(const supervisor::LaidOutCall& call,
               std::span<const std::byte> window);
   void After(std::int64_t result);
@@ -49,7 +52,7 @@ class SentSignals {
  private:
   HostPid caller_;
   Tell tell_;
-  std::optional<SignalToThread> signal_;  // of the call under way
+  std::optional<SignalToThread> signal_;  // of the current call
 };
 
 }  // namespace ssi

@@ -9,14 +9,14 @@ namespace ssi {
 
 namespace {
 
-// What the kernel leaves as the sender made it.
+// Compares the fields that the kernel passes through unchanged.
 bool Same(const siginfo_t& a, const siginfo_t& b) {
   return a.si_signo == b.si_signo && a.si_code == b.si_code &&
          a.si_pid == b.si_pid && a.si_value.sival_ptr == b.si_value.sival_ptr;
 }
 
-// The kernel's, for a call of the thread (send_sig in fs/pipe.c, mm/filemap.c
-// and net/core/stream.c).
+// Returns whether the kernel raised the signal for a syscall of the thread
+// (send_sig in fs/pipe.c, mm/filemap.c and net/core/stream.c).
 bool OfCall(HostPid process, const siginfo_t& info) {
   return (info.si_signo == SIGPIPE || info.si_signo == SIGXFSZ) &&
          info.si_code == SI_USER && info.si_pid == Raw(process);
@@ -27,7 +27,7 @@ bool OfCall(HostPid process, const siginfo_t& info) {
 void SignalOrigins::Note(const Task& to, const siginfo_t& info) {
   if (IsThreadDirected(info) || info.si_code == SI_TIMER ||
       OfCall(to.process, info)) {
-    return;  // these tell
+    return;  // recognizable by their siginfo
   }
   auto& noted = noted_[to.thread];
   // A standard signal is queued once.

@@ -1,3 +1,7 @@
+// Determines whether a stand-in's signal came from the thread's queue or the
+// process-wide one. The siginfo shows this for tgkill(2), but
+// pthread_sigqueue(3) looks like sigqueue(3), so such signals are recorded when
+// sent. HomeSignals queries it at delivery.
 #ifndef SSI_HOME_CALLS_SIGNAL_ORIGINS_H_
 #define SSI_HOME_CALLS_SIGNAL_ORIGINS_H_
 
@@ -10,22 +14,18 @@
 
 namespace ssi {
 
-// From which queue a signal of the stand-in was taken: its thread's, or that
-// of the process. A siginfo of tgkill(2) tells that, one of pthread_sigqueue(3)
-// looks like one of sigqueue(3). So what is sent to a single thread is noted.
+// Signals whose sending is not observed count as process-directed: SIGIO for a
+// thread (F_SETOWN_EX), and rt_tgsigqueueinfo(2) from another process.
 //
-// What nobody sees here counts as the process's: SIGIO for a thread
-// (F_SETOWN_EX), and rt_tgsigqueueinfo(2) by a process outside.
-//
-// Owner:   the threads of a process that is away.
-// Threads: the tracer's.
+// Owner:   HomeThreads.
+// Threads: tracer thread only.
 class SignalOrigins {
  public:
-  // Queued for one thread alone, or about to be.
+  // Records a signal that is, or is about to be, queued for one thread.
   void Note(const Task& to, const siginfo_t& info);
-  // It was not queued after all.
+  // Undoes Note().
   void NotQueued(const Task& to, const siginfo_t& info);
-  // A thread has taken this one: whether from its own queue.
+  // Call when `by` dequeues a signal. Returns whether it was thread-directed.
   bool Taken(const Task& by, const siginfo_t& info);
   void Forget(HostPid thread) { noted_.erase(thread); }
 

@@ -1,3 +1,6 @@
+// Interface to the ptrace operations that HomeSignals needs on a stand-in
+// thread, so that tests can substitute a fake. TracedStandIn is the real
+// implementation.
 #ifndef SSI_HOME_CALLS_SIGNALLED_STAND_IN_H_
 #define SSI_HOME_CALLS_SIGNALLED_STAND_IN_H_
 
@@ -13,32 +16,32 @@
 
 namespace ssi {
 
-// A thread of a stand-in, as its signals need it (process/tracing/tracee.h has the
-// words). Errors are kGone where it is dying.
+// The methods mirror those in process/tracing/tracee.h. They fail with kGone if
+// the thread is dying.
 class SignalledStandIn {
  public:
   virtual ~SignalledStandIn() = default;
 
-  // ---- whatever it does ----
+  // ---- in any state ----
   [[nodiscard]] virtual HostPid tid() const = 0;
   [[nodiscard]] virtual std::optional<SignalQueues> Queues() const = 0;
   virtual Status Interrupt() = 0;
-  // Its process is stopped by a SIGSTOP that was taken from it.
+  // Resends a SIGSTOP that was suppressed earlier.
   virtual void StopAgain() = 0;
 
-  // ---- in a stop ----
+  // ---- in a ptrace stop ----
   [[nodiscard]] virtual Result<Registers> GetRegisters() const = 0;
   virtual Status SetRegisters(const Registers& registers) = 0;
   [[nodiscard]] virtual Result<siginfo_t> GetSignalInfo() const = 0;
   virtual Status SetSignalInfo(const siginfo_t& info) = 0;
   virtual Status SetSignalMask(std::uint64_t mask) = 0;
   virtual Status Listen() = 0;
-  // Goes on, with `signal` delivered (0: none).
+  // Resumes the thread and delivers `signal` (0: none).
   virtual Status Continue(int signal) = 0;
-  // The same, and stops where a call begins or ends.
+  // Like Continue(), but stops at the next syscall entry or exit.
   virtual Status StepToSyscall(int signal) = 0;
-  // In the delivery stop of a real-time signal: puts it back before those of
-  // its number. All are blocked meanwhile.
+  // In the delivery stop of a real-time signal: requeues it ahead of others
+  // with the same number. All signals are blocked meanwhile.
   virtual Status RequeueInFront(int signal) = 0;
 };
 

@@ -32,7 +32,7 @@ void Write(const Setting& setting, std::span<std::byte> bytes) {
   }
 }
 
-// What the kernel accepts (timeval_valid, itimerspec64_valid).
+// Mirrors the kernel's timeval_valid and itimerspec64_valid.
 bool IsTime(const timeval& value) {
   return value.tv_sec >= 0 && value.tv_usec >= 0 && value.tv_usec < 1'000'000;
 }
@@ -41,7 +41,7 @@ bool IsTime(const timespec& value) {
          value.tv_nsec < 1'000'000'000;
 }
 
-// A century stands for whatever is longer.
+// Converts to nanoseconds, clamped to a century.
 template <typename Time>
 Nanos InBounds(const Time& value) {
   constexpr std::int64_t kMostSeconds = 3'155'760'000;
@@ -49,7 +49,7 @@ Nanos InBounds(const Time& value) {
                                      : std::chrono::seconds(kMostSeconds);
 }
 
-// Takes the times out of a setting that the kernel would accept.
+// If the setting in `bytes` is valid, moves its times to `timer` and zeroes it.
 template <typename Setting>
 void TakeTimes(std::span<std::byte> bytes, CpuTimer& timer) {
   auto setting = Read<Setting>(bytes);
@@ -64,7 +64,7 @@ bool IsInterval(int number) {
   return number == SYS_getitimer || number == SYS_setitimer;
 }
 
-// As it is known, or as it would be new; nothing for one on a real clock.
+// Returns the CPU-time timer that `call` refers to; nullopt for other clocks.
 std::optional<CpuTimer> TimerOf(const LaidOutCall& call,
                                 const CpuTimerWatch& watch) {
   CpuTimer timer;
@@ -84,7 +84,7 @@ std::optional<CpuTimer> TimerOf(const LaidOutCall& call,
   return known == nullptr ? std::nullopt : std::optional(*known);
 }
 
-// `arg` receives what the timer shows.
+// Writes the timer's setting to the buffer of argument `arg`.
 void Show(const CpuTimer& timer, const LaidOutCall& call, std::uint8_t arg,
           std::span<std::byte> window) {
   auto bytes = BufferOf(call, arg, window);

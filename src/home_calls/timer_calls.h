@@ -1,3 +1,6 @@
+// Redirects forwarded setitimer(2), timer_settime(2) and related syscalls on
+// CPU-time timers to their emulation in CpuTimerWatch. Timers on other clocks
+// stay with the stand-in's kernel. CallServer calls it around each syscall.
 #ifndef SSI_HOME_CALLS_TIMER_CALLS_H_
 #define SSI_HOME_CALLS_TIMER_CALLS_H_
 
@@ -13,25 +16,23 @@
 
 namespace ssi {
 
-// What calls of a process away do with its timers. Those on real clocks are the
-// stand-in's, and its kernel's. Those on CPU time are kept by CpuTimerWatch;
-// the kernel has the POSIX ones too, for their numbers, but there they stand
-// still: it judges each call, of which it is given the setting without times,
-// and what it would show is put in its place.
+// POSIX CPU-time timers also exist in the kernel, for their ids, but stay
+// disarmed. The kernel validates each call with the times zeroed, and its
+// output is then replaced with the emulated values.
 //
-// Owner:   the call server of a thread, one call at a time.
-// Borrows: the watch, in each call.
-// Threads: the loop's.
+// Owner:   CallServer; one call at a time.
+// Borrows: the CpuTimerWatch, during each call.
+// Threads: event loop thread only.
 class TimerCalls {
  public:
-  // `process` and the thread of it that calls.
+  // `thread` is the calling thread of `process`.
   TimerCalls(HostPid process, HostPid thread)
       : process_(process), thread_(thread) {}
 
-  // The call is about to be made, with its buffers in `window`.
+  // Call before executing `call`, with its buffers in `window`.
   void Before(const supervisor::LaidOutCall& call, std::span<std::byte> window,
               const CpuTimerWatch& watch);
-  // It was made; returns its result.
+  // Call afterwards. Returns the result that the program sees.
   std::int64_t After(const supervisor::LaidOutCall& call, std::int64_t result,
                      std::span<std::byte> window, CpuTimerWatch& watch);
 
@@ -41,7 +42,7 @@ class TimerCalls {
 
   HostPid process_;
   HostPid thread_;
-  std::optional<CpuTimer> timer_;  // that the call under way is about
+  std::optional<CpuTimer> timer_;  // target of the current call
 };
 
 }  // namespace ssi

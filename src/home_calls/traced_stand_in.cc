@@ -11,7 +11,7 @@ void TracedStandIn::StopAgain() {
   ssi::StopAgain(parts_.process);
 }
 
-// The kernel puts it behind others of its number, which were sent later.
+// The kernel alone would requeue it behind later signals with the same number.
 Status TracedStandIn::RequeueInFront(int signal) {
   SSI_ASSIGN(auto info, GetSignalInfo());
   SSI_ASSIGN(auto before, PeekQueued(tid(), signal));

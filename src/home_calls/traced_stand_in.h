@@ -1,3 +1,5 @@
+// Implements SignalledStandIn for a real stand-in thread, with ptrace(2) and
+// /proc. HomeThread passes it to HomeSignals.
 #ifndef SSI_HOME_CALLS_TRACED_STAND_IN_H_
 #define SSI_HOME_CALLS_TRACED_STAND_IN_H_
 
@@ -7,10 +9,8 @@
 
 namespace ssi {
 
-// The thread itself, through ptrace(2) and /proc.
-//
-// Owner:   what serves the thread. Borrows the window of its agent.
-// Threads: the tracer's.
+// Owner:   HomeThread. Borrows the window of the thread's agent.
+// Threads: tracer thread only.
 class TracedStandIn final : public SignalledStandIn {
  public:
   struct Parts {

@@ -19,7 +19,7 @@ namespace {
 // uapi/linux/futex.h, futex_waitv (Linux 5.16); Debian 12 has it.
 constexpr std::size_t kMostWords = FUTEX_WAITV_MAX;
 
-// Where there are more words than that, the rest is looked at this often.
+// Returns the deadline for polling the words that cannot be waited on.
 timespec NextLook() {
   constexpr long kEvery = 2'000'000;
   constexpr long kSecond = 1'000'000'000;
@@ -60,7 +60,7 @@ Waiter::Waiter(Loop& loop, UniqueFd event, std::function<void()> on_alarm)
         (void)!::read(event_.get(), &count, sizeof count);
         on_alarm_();
       }) {
-  // The signals are the loop's: the thread inherits a full mask.
+  // The event loop handles all signals, so the thread inherits a full mask.
   sigset_t all;
   sigset_t old;
   sigfillset(&all);
@@ -86,7 +86,7 @@ void Waiter::Watch(std::atomic<std::uint32_t>& word, std::uint32_t value) {
         entries_.begin(), entries_.end(),
         [&word](const Entry& entry) { return entry.word == &word; });
     if (same != entries_.end()) {
-      return;  // at an older value, perhaps: then it alarms at once
+      return;  // an older value just raises the alarm at once
     }
     entries_.push_back({&word, value});
   }

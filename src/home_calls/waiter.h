@@ -1,3 +1,6 @@
+// A helper thread that sleeps in futex_waitv(2) on the agents' alarm words
+// (agent_window.h) while their syscalls block, and wakes the event loop through
+// an eventfd when a word changes. Executor registers the words.
 #ifndef SSI_HOME_CALLS_WAITER_H_
 #define SSI_HOME_CALLS_WAITER_H_
 
@@ -16,17 +19,14 @@
 
 namespace ssi {
 
-// The thread that sleeps on the agents' alarm words (agent_window.h) while
-// their calls take long, and wakes the event loop when one moves.
-//
-// Owner:   the home supervisor, one.
-// Threads: constructed and called by the loop's thread; its own thread only
-//          sleeps on futexes and writes to an eventfd.
-// A word must stay mapped until the last of its users has left it.
+// Owner:      HomeSupervisor; one instance.
+// Threads:    constructed and called on the event loop thread. The helper
+//             thread only sleeps on futexes and writes to the eventfd.
+// Invariants: a word stays mapped until its last user has called Leave().
 class Waiter {
  public:
-  // `on_alarm` runs in the loop after any watched word has changed; it may
-  // come without a change.
+  // `on_alarm` runs on the event loop after a watched word has changed.
+  // Spurious calls are possible.
   static Result<std::unique_ptr<Waiter>> Make(Loop& loop,
                                               std::function<void()> on_alarm);
   ~Waiter();
@@ -35,11 +35,11 @@ class Waiter {
   Waiter(Waiter&&) = delete;
   Waiter& operator=(Waiter&&) = delete;
 
-  // The threads of a process share a word; each joins before it lets it be
-  // watched.
+  // The threads of a process share a word. Each must call Join() before
+  // Watch().
   void Join(std::atomic<std::uint32_t>& word);
   void Leave(std::atomic<std::uint32_t>& word);
-  // Watches `word` until it is no longer `value`; then forgets it by itself.
+  // Watches `word` until it differs from `value` (one-shot).
   void Watch(std::atomic<std::uint32_t>& word, std::uint32_t value);
 
  private:
@@ -52,10 +52,9 @@ class Waiter {
   void Run();
   // For kernels without futex_waitv(2), which came with Linux 5.16.
   void SleepOnOneWord(const std::optional<Entry>& newest, std::uint32_t poke);
-  // Makes the thread look at the list again. Returns the new value of poke_.
+  // Makes the thread reread the list. Returns the new value of poke_.
   std::uint32_t Wake();
-  // Makes the thread look at the list again, and waits until it has let go of
-  // the words it had.
+  // Like Wake(), but waits until the thread no longer uses the old list.
   void Poke();
 
   UniqueFd event_;
