@@ -38,13 +38,13 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr int kMostCounted = 100;
-constexpr std::size_t kMostNamed = 20;  // lines that are not kept
+constexpr std::size_t kMostNamed = 20;  // unrecorded lines to print
 constexpr Nanos kTick = 500ms;
 constexpr Nanos kAnswerLimit = 3s;
-// Jobs that were asked to end, and may save their state, are killed after this.
+// Time that a job gets to save its state and exit before it is killed.
 constexpr Nanos kPatience = 30s;
-// What comes so soon after a signal is no second request: timeout(1) sends each
-// to its child and to the group.
+// Signals within this time count as one request: timeout(1) sends each signal
+// both to its child and to the process group.
 constexpr Nanos kOneRequest = 300ms;
 
 void Complain(const std::string& what) {
@@ -68,13 +68,13 @@ bool IsIgnored(int signal) {
   ::_exit(kBySignal + signal);
 }
 
-// Owner:   Run.
-// Threads: the loop's.
+// Owner:   Run().
+// Threads: event loop thread only.
 class Batch {
  public:
   Batch(Loop& loop, const Options& options, const Caller& caller);
   Status Start();
-  // After the loop has ended.
+  // Returns the exit status. Call after the event loop has stopped.
   int Finish();
 
  private:
@@ -114,17 +114,17 @@ class Batch {
   proto::ControlLink link_;
   Timer tick_;
   Timer patience_;
-  bool asked_ = false;      // the daemon, and it has not answered
+  bool asked_ = false;      // a request to the daemon is pending
   double began_real_;       // seconds since the epoch
-  bool begun_ = false;      // jobs are started
-  bool no_daemon_ = false;  // they run without ssi
+  bool begun_ = false;      // jobs may be started
+  bool no_daemon_ = false;  // jobs run without ssi
   std::size_t slots_;
-  int stopped_by_ = 0;  // the signal
+  int stopped_by_ = 0;  // the signal that aborted the batch
   Nanos stopped_at_{};
   std::size_t not_run_ = 0;
-  std::size_t not_kept_ = 0;   // for lack of room
-  std::size_t unprinted_ = 0;  // done, but what they printed is lost
-  std::string failure_;        // of the batch itself
+  std::size_t not_kept_ = 0;   // lines that failed_ had no room for
+  std::size_t unprinted_ = 0;  // successful jobs with lost output
+  std::string failure_;        // error of the batch itself
 };
 
 Batch::Batch(Loop& loop, const Options& options, const Caller& caller)
@@ -212,10 +212,10 @@ void Batch::OnLine(std::string line) {
   }
 }
 
-// Looks how many jobs the cluster takes now.
+// Polls the daemon for the cluster's current capacity.
 void Batch::Tick() {
   tick_.Start(kTick, [this] {
-    // A daemon that does not answer is not waited for.
+    // Start anyway if the daemon does not reply.
     begun_ = begun_ || clock_.Boot() - began_ > kAnswerLimit;
     Tick();
   });
@@ -241,7 +241,7 @@ void Batch::Tick() {
   StartMore();
 }
 
-// For who looks at the cluster (ssictl jobs). An answer changes nothing here.
+// Reports progress for `ssictl jobs`. The reply is ignored.
 void Batch::TellDaemon() {
   const Counts counts = queue_.counts();
   wire::Request request;
@@ -302,13 +302,13 @@ void Batch::StartMore() {
       failure_ = pid.error().message;
       Stop(SIGTERM);
     }
-    return;  // once another one has ended there may be room
+    return;  // retry when another job has exited
   }
 }
 
 Result<pid_t> Batch::StartOne(const std::string& line, RunningJob& running) {
   std::vector<std::string> arguments;
-  // Without a daemon each would say so again.
+  // Without a daemon, each ssirun would repeat the warning.
   if (!options_.plain && !no_daemon_) {
     arguments.emplace_back("ssirun");
     arguments.insert(arguments.end(), options_.job_options.begin(),
@@ -333,7 +333,7 @@ void Batch::OnSignal(const signalfd_siginfo& info) {
     Reap();
   } else if (ignored_.contains(signal) || signal == SIGUSR1 ||
              signal == SIGUSR2) {
-    return;  // passed on, a warning would kill each line's shell
+    return;  // if forwarded, it would kill each line's shell
   } else if (signal == SIGTSTP) {
     Suspend();
   } else {
@@ -357,8 +357,7 @@ void Batch::ReapEnded() {
   }
 }
 
-// One that was told to end has not done all that it was to do, whatever it says
-// of that.
+// A job that was asked to terminate counts as failed, whatever its exit status.
 void Batch::OnEnded(RunningJob running, int wait_status) {
   const bool well = WIFEXITED(wait_status) && WEXITSTATUS(wait_status) == 0 &&
                     !running.told_to_end;
@@ -393,8 +392,8 @@ void Batch::Keep(const std::string& line) {
   }
 }
 
-// The first time jobs are told to end, the second time they are killed. Their
-// lines are kept at once: we may be killed next.
+// The first call asks the jobs to terminate, the second kills them. Their lines
+// are recorded as failed at once, because this process may be killed next.
 void Batch::Stop(int signal) {
   const Nanos now = clock_.Boot();
   if (stopped_by_ != 0) {
@@ -425,7 +424,7 @@ void Batch::GiveUp() {
   }
 }
 
-// Ctrl-Z: the jobs are not in the group of the terminal.
+// Handles Ctrl-Z. The jobs are not in the terminal's foreground process group.
 void Batch::Suspend() {
   running_.Signal(SIGSTOP);
   status_.MakeRoom(true);
@@ -480,10 +479,10 @@ int Batch::Finish() {
 int Run(const Options& options) {
   Caller caller;
   ::getrlimit(RLIMIT_NOFILE, &caller.files);
-  RaiseFileLimit();  // each job takes some
-  // Where the caller ignores it, how jobs end would be lost.
+  RaiseFileLimit();  // each job needs a few fds
+  // An inherited SIG_IGN would discard the jobs' exit statuses.
   (void)::signal(SIGCHLD, SIG_DFL);
-  ::prctl(PR_SET_CHILD_SUBREAPER, 1);  // not every init reaps what jobs leave
+  ::prctl(PR_SET_CHILD_SUBREAPER, 1);  // not every init reaps orphans
   caller.mask = BlockSignals({SIGCHLD, SIGINT, SIGTERM, SIGHUP, SIGTSTP,
                               SIGPIPE, SIGXFSZ, SIGUSR1, SIGUSR2});
   Loop loop;

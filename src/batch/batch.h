@@ -1,3 +1,6 @@
+// Batch mode (`ssirun -S`): runs the lines of a file as parallel jobs, much
+// like GNU parallel, by default as many at once as the cluster has CPUs for.
+// Called by the main function of ssi-job.
 #ifndef SSI_BATCH_BATCH_H_
 #define SSI_BATCH_BATCH_H_
 
@@ -8,22 +11,23 @@
 namespace ssi::batch {
 
 struct Options {
-  std::string file;       // whose lines are run; "-": standard input
-  std::size_t most = 0;   // at once; 0: as many as the cluster takes
-  bool fill = false;      // no more than the cluster takes
-  std::string failed;     // for the lines that fail; empty: beside `file`
-  bool group = true;      // print what a job prints when it ends
-  bool progress = false;  // also where standard error is no terminal
-  // Options of ssirun for each line, and what two of them say.
+  std::string file;       // the command lines; "-": stdin
+  std::size_t most = 0;   // job limit; 0: the cluster's capacity
+  bool fill = false;      // also limit to the cluster's capacity
+  std::string failed;     // file for failed lines; empty: `file`.failed
+  bool group = true;      // buffer a job's output until it exits
+  bool progress = false;  // even if stderr is not a terminal
+  // The ssirun options for each line. `on` and `home` repeat two of them.
   std::vector<std::string> job_options;
   std::string on;
   bool home = false;
   bool plain = false;  // --home: the lines are run without ssirun
 };
 
-// `ssirun -S`: runs each line of a file as a job, an ssirun of its own. The
-// exit status: 0 if all have ended well, how many have not up to 100, 101 for
-// more, 125 if the batch itself failed. Where a signal ended it, it dies by it.
+// Runs each line of the file as a job under its own ssirun. Returns the exit
+// status: the number of failed jobs up to 100, 101 for more, or 125 if the
+// batch itself failed. If a signal aborted the batch, the process dies of that
+// signal.
 int Run(const Options& options);
 
 }  // namespace ssi::batch

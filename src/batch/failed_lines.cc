@@ -19,7 +19,8 @@ bool AreSame(const struct stat& one, const struct stat& other) {
 
 }  // namespace
 
-// Nobody else's: two that run the same lines would take each other's out.
+// Opens the file exclusively: two batches with the same input would erase each
+// other's lines.
 Status FailedLines::OpenAlone() {
   for (;;) {
     SSI_ASSIGN(UniqueFd file,
@@ -43,7 +44,7 @@ Status FailedLines::OpenAlone() {
       }
       file_ = std::move(file);
       return {};
-    }  // else the other one has just removed it
+    }  // else the other batch has just removed it
   }
 }
 
@@ -84,7 +85,7 @@ Status FailedLines::Add(const std::string& line) {
   std::string text = line + "\n";
   auto written = WriteAll(file_.get(), text.data(), text.size());
   if (!written && end >= 0) {
-    // Half a line could be another command.
+    // A truncated line could be a different command.
     (void)!::ftruncate(file_.get(), end);
   }
   return written;

@@ -1,3 +1,5 @@
+// The retry file of a batch: lists the lines that failed or were not run, as
+// input for another batch. Locked with flock(2). Written by batch.cc.
 #ifndef SSI_BATCH_FAILED_LINES_H_
 #define SSI_BATCH_FAILED_LINES_H_
 
@@ -8,17 +10,16 @@
 
 namespace ssi::batch {
 
-// The file of the lines that failed or were not run, for another batch. Written
-// as they fail: what kills this program leaves it. Where there are none, the
-// file is removed in the end.
+// Lines are written as they fail, so the file is usable even if this process is
+// killed. An empty file is removed at the end.
 //
-// Owner: the batch.
+// Owner: Batch.
 class FailedLines {
  public:
-  // Keeps nothing.
+  // Creates an instance that records nothing.
   FailedLines() = default;
-  // Empties the file at `path`, which must not be `source`: where the lines
-  // come from. kDenied while another batch has it.
+  // Creates or truncates `path`, which must not be the batch's input file
+  // `source`. Fails with kDenied while another batch has it locked.
   static Result<FailedLines> Open(const std::string& path,
                                   const std::string& source);
   FailedLines(FailedLines&&) = default;
@@ -28,11 +29,12 @@ class FailedLines {
   ~FailedLines() { Close(); }
 
   Status Add(const std::string& line);
-  // Removes the file if it is empty; no more is kept.
+  // Stops recording, and removes the file if it is empty.
   void Close();
-  // Empty where it keeps nothing.
+  // Empty if nothing is recorded.
   [[nodiscard]] const std::string& path() const { return path_; }
-  // Its file system has no locks: another batch may have it, too.
+  // True if the file system has no locks, so another batch may use the file
+  // too.
   [[nodiscard]] bool lacks_lock() const { return lacks_lock_; }
 
  private:
@@ -43,8 +45,8 @@ class FailedLines {
   bool lacks_lock_ = false;
 };
 
-// FailedLines::Open, with an error that says what to do. Where the file has no
-// lock, that is said on standard error.
+// Like FailedLines::Open, but adds advice to the error, and warns on stderr if
+// the file cannot be locked.
 Result<FailedLines> OpenForUser(const std::string& path,
                                 const std::string& source);
 

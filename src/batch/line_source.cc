@@ -37,7 +37,7 @@ LineSource::LineSource(Loop& loop, std::string path, UniqueFd fd)
   struct stat status {};
   (void)::fstat(fd_.get(), &status);
   is_file_ = S_ISREG(status.st_mode);
-  // epoll knows no files, nor /dev/null.
+  // epoll supports neither regular files nor /dev/null.
   comes_ = S_ISFIFO(status.st_mode) || S_ISSOCK(status.st_mode) ||
            ::isatty(fd_.get()) == 1;
 }
@@ -77,7 +77,7 @@ Result<bool> LineSource::ReadSome() {
   if (n < 0 && (errno == EINTR || errno == EAGAIN)) {
     return true;
   }
-  // Half of the lines is not what was asked for.
+  // A read error is fatal: the user did not ask for only some of the lines.
   Status read = n < 0 ? FailErrno(errno, "read")
                 : n == 0
                     ? text_.End()

@@ -1,3 +1,5 @@
+// Line reader for the input of a batch. Reads a regular file all at once, and a
+// pipe, socket or terminal as the lines arrive. Used by batch.cc.
 #ifndef SSI_BATCH_LINE_SOURCE_H_
 #define SSI_BATCH_LINE_SOURCE_H_
 
@@ -13,34 +15,31 @@
 
 namespace ssi::batch {
 
-// The lines of a file: all at once, or as they come through a pipe or from a
-// terminal.
-//
-// Owner:   the batch.
-// Threads: the loop's.
-// Errors:  a file that is no text is one when it is opened, before any of its
-//          lines is there; what comes and is no text, when it comes.
+// Owner:   Batch.
+// Threads: event loop thread only.
+// Errors:  a file that is not text fails in Open(), before any line is
+//          delivered; a stream fails when the bad data arrives.
 class LineSource {
  public:
   struct Hooks {
     std::function<void(std::string)> on_line;
     std::function<void()> on_end;
-    std::function<void(const Error&)> on_bad;  // no more lines come
+    std::function<void(const Error&)> on_bad;  // no more lines follow
   };
 
-  // "-": standard input.
+  // The path "-" means stdin.
   static Result<std::unique_ptr<LineSource>> Open(Loop& loop,
                                                   const std::string& path);
-  // Lines come from now on, those of a file before this returns.
+  // Starts delivering lines. A file's lines are delivered before this returns.
   void Begin(Hooks hooks);
-  // No more is read.
+  // Stops reading.
   void Stop() { watch_.reset(); }
-  // A file that can be read again.
+  // True for a regular file, which can be read again.
   [[nodiscard]] bool is_file() const { return is_file_; }
 
  private:
   LineSource(Loop& loop, std::string path, UniqueFd fd);
-  // False at the end.
+  // Returns false at EOF.
   Result<bool> ReadSome();
   void OnReadable();
 
@@ -48,10 +47,10 @@ class LineSource {
   std::string path_;
   UniqueFd fd_;
   bool is_file_ = false;
-  bool comes_ = false;  // one has to wait for it
+  bool comes_ = false;  // a stream that must be polled
   Hooks hooks_;
   TextLines text_;
-  std::vector<std::string> lines_;  // to be given
+  std::vector<std::string> lines_;  // not yet delivered
   std::unique_ptr<ReadWatch> watch_;
 };
 

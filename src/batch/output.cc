@@ -84,7 +84,7 @@ void Output::Go() {
   while (state_ == State::kIdle && !jobs_.empty()) {
     Printed& job = *jobs_.front();
     if (!begun_ && !job.ended && job.WhyItWaits() == nullptr) {
-      jobs_.pop_front();  // there was room again: it comes back when it ends
+      jobs_.pop_front();  // unblocked; added again when it exits
     } else if (Target* target = NextTarget(job)) {
       Await(*target);
     } else if (job.ended) {
@@ -99,7 +99,7 @@ Spool& Output::SpoolOf(Printed& job, const Target& target) const {
   return &target == &out_ ? *job.out : *job.error;
 }
 
-// Errors come after the rest, unless the job waits because of them.
+// stderr is written after stdout, unless the job is blocked on stderr.
 Output::Target* Output::NextTarget(Printed& job) {
   if (job.out && !job.out->Next(1).empty()) {
     return &out_;
@@ -122,7 +122,7 @@ void Output::Await(Target& target) {
       asio::posix::descriptor_base::wait_write,
       [this, &target, alive = alive_](const boost::system::error_code& error) {
         if (*alive) {
-          // epoll does not take files.
+          // epoll does not support regular files.
           target.waits = !error;
           WriteSome(target);
         }
@@ -132,7 +132,7 @@ void Output::Await(Target& target) {
 void Output::WriteSome(Target& target) {
   state_ = State::kIdle;
   Spool& spool = SpoolOf(*jobs_.front(), target);
-  // So much a pipe takes that can be written at all: pipe(7).
+  // A writable pipe accepts PIPE_BUF bytes without blocking; see pipe(7).
   auto bytes = spool.Next(target.waits ? PIPE_BUF : std::size_t{256} << 10);
   begun_ = true;
   if (target.lost) {

@@ -1,3 +1,6 @@
+// Serializes the spooled output of batch jobs onto this process's stdout and
+// stderr, one job at a time, so that it does not interleave. Used by Printing
+// (printing.h).
 #ifndef SSI_BATCH_OUTPUT_H_
 #define SSI_BATCH_OUTPUT_H_
 
@@ -14,47 +17,44 @@
 
 namespace ssi::batch {
 
-// What one job prints. A stream that is closed here is closed there, too, and
-// has no spool.
+// The output of one job. A stream that is closed in this process is closed in
+// the job too, and has no spool.
 struct Printed {
   std::string line;
   std::unique_ptr<Spool> out;
   std::unique_ptr<Spool> error;
-  bool ended = false;   // the job
-  bool failed = false;  // and its line is kept as that
+  bool ended = false;   // the job has exited
+  bool failed = false;  // its line is recorded as failed
 
-  // Why it stands still until some of what it has printed is written; nullptr
-  // where it does not.
+  // Returns the reason why the job is blocked on a full spool, or nullptr.
   [[nodiscard]] const Error* WhyItWaits() const;
-  // There may be room again.
+  // Retries the full spools, in case space has become free.
   void TryAgain() const;
-  // The job has ended; `message` of ours comes after its errors.
+  // Marks the job as exited and appends `message` to its stderr.
   void End(const std::string& message);
-  // What the job has left behind may print more, and is read. False: there is
-  // nobody.
+  // Resumes reading, for background processes that outlive the job. Returns
+  // false if there are none.
   [[nodiscard]] bool GoOn() const;
-  // The pipes that those still have.
+  // Appends the pipes that such processes still hold open to `pipes`.
   void Release(std::vector<UniqueFd>& pipes) const;
 };
 
-// Writes what jobs have printed to this program's own standard output and
-// error, one job after the other. One that has ended is written whole; one that
-// waits because there is no room for what it prints is written from its turn on
-// as it prints, until it has ended. Nothing waits for a slow reader.
+// The output of an exited job is written in one piece. A job that is blocked on
+// a full spool is streamed from its turn until it exits. A slow reader never
+// blocks the event loop.
 //
-// Owner:   the batch.
-// Threads: the loop's.
+// Owner:   `Printing`.
+// Threads: event loop thread only.
 class Output {
  public:
   using Job = std::shared_ptr<Printed>;
   struct Hooks {
-    // Before something is written to a terminal; whether it ends a line.
+    // Called before each write to a terminal.
     std::function<void(bool ends_line)> before_terminal;
-    // All of it is written, or some of it never can be.
+    // The job's output is finished. `whole` is false if some of it was lost.
     std::function<void(const Job& job, bool whole)> on_printed;
     std::function<void()> on_empty;
-    // Standard output or error takes no more, with the errno: EPIPE where
-    // nobody reads.
+    // A write to stdout or stderr failed with this errno (EPIPE: no reader).
     std::function<void(int error)> on_lost;
   };
 
@@ -65,7 +65,7 @@ class Output {
   Output(Output&&) = delete;
   Output& operator=(Output&&) = delete;
 
-  // It has ended, or waits, or more of it has come.
+  // Call when the job has exited, has blocked, or has produced more output.
   void Add(const Job& job);
   [[nodiscard]] bool empty() const { return jobs_.empty(); }
 
@@ -81,12 +81,12 @@ class Output {
     int fd;
     asio::posix::stream_descriptor descriptor;
     bool terminal;
-    bool waits = true;  // not where it is a file
+    bool waits = true;  // pollable; false for a file
     bool lost = false;
   };
   enum class State : unsigned char {
-    kIdle,    // nothing can be written
-    kAwaits,  // the target, or its turn in the loop
+    kIdle,    // nothing to write
+    kAwaits,  // waiting for the target or the event loop
   };
 
   void Go();
@@ -100,8 +100,8 @@ class Output {
   Hooks hooks_;
   State state_ = State::kIdle;
   std::deque<Job> jobs_;
-  bool begun_ = false;  // some of the first one is written
-  bool whole_ = true;   // and all of it so far
+  bool begun_ = false;  // the first job is partly written
+  bool whole_ = true;   // none of its output was lost so far
   Target out_;
   Target error_;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);

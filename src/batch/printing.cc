@@ -33,7 +33,7 @@ Result<std::unique_ptr<Spool>> Printing::MakeSpool(const Output::Job& job) {
 
 Result<Output::Job> Printing::Begin(UniqueFd& out, UniqueFd& error) {
   auto job = std::make_shared<Printed>();
-  // What is closed here is closed for the job: it sees that it cannot print.
+  // A closed stream stays closed for the job, so that its writes fail.
   if (WasStreamOpen(1)) {
     SSI_ASSIGN(job->out, MakeSpool(job));
     out = job->out->TakeWriteEnd();
@@ -77,7 +77,7 @@ bool Printing::Over() {
     last_look_ = LastLook::kNow;
     for (const auto& job : left_) {
       job->End("");
-      output_.Add(job);  // one that has nothing more is over at once
+      output_.Add(job);  // finishes at once if there is no output
     }
     last_look_ = LastLook::kDone;
   }

@@ -1,3 +1,6 @@
+// Output grouping for a batch: creates the spools of each job (spool.h), queues
+// them for writing (output.h), and collects the output of background processes
+// that outlive their job. Used by batch.cc.
 #ifndef SSI_BATCH_PRINTING_H_
 #define SSI_BATCH_PRINTING_H_
 
@@ -11,18 +14,15 @@
 
 namespace ssi::batch {
 
-// What the jobs of a batch print, on its whole way: from each job through its
-// spools, in its turn, to our own streams.
-//
-// Owner:   the batch.
-// Threads: the loop's.
+// Owner:   Batch.
+// Threads: event loop thread only.
 class Printing {
  public:
   struct Hooks {
     std::function<void(bool ends_line)> before_terminal;
-    std::function<void()> on_empty;  // all is written that was there
+    std::function<void()> on_empty;  // all queued output is written
     std::function<void(int error)> on_lost;
-    // A job that ended well has printed what is not written, and never can be.
+    // Some output of a successful job is lost for good.
     std::function<void(const std::string& line)> on_unprinted;
     std::function<void(const std::string& text)> say;
   };
@@ -34,16 +34,18 @@ class Printing {
   Printing(Printing&&) = delete;
   Printing& operator=(Printing&&) = delete;
 
-  // For a job that starts: gets the descriptors that it prints to.
+  // Creates the spools for a new job and sets the fds that it writes to.
   Result<Output::Job> Begin(UniqueFd& out, UniqueFd& error);
-  // It has ended; `message` says how, empty: well.
+  // Call when the job has exited. `message` is empty on success.
   void End(const Output::Job& job, std::string line,
            const std::string& message);
-  // All of it is written, also what was printed by those left behind. To be
-  // asked when all jobs have ended; on_empty comes when that changes.
+  // Returns whether all output is written, including that of leftover
+  // background processes. Call only after all jobs have exited; on_empty
+  // signals a change.
   bool Over();
   [[nodiscard]] bool empty() const { return output_.empty(); }
-  // Before this program ends: those left behind may print on, to nowhere.
+  // Call before exiting. Leftover processes can keep writing; their output is
+  // discarded.
   void LetGo();
 
  private:
@@ -54,9 +56,9 @@ class Printing {
   Loop& loop_;
   Hooks hooks_;
   bool said_full_ = false;
-  // Of jobs that have left others behind.
+  // Exited jobs whose pipes still have writers.
   std::vector<Output::Job> left_;
-  // At what those have printed.
+  // State of the final flush of left_.
   enum class LastLook : unsigned char { kToCome, kNow, kDone };
   LastLook last_look_ = LastLook::kToCome;
   Output output_;

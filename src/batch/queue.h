@@ -1,5 +1,6 @@
-// The lines of a batch: which wait, which run, how the others have ended, and
-// what that says of the time to come. Values only: no clock, no process.
+// The job queue of a batch: tracks waiting, running and finished lines, and
+// estimates the remaining time. Pure bookkeeping, without clocks or processes.
+// Used by batch.cc.
 #ifndef SSI_BATCH_QUEUE_H_
 #define SSI_BATCH_QUEUE_H_
 
@@ -17,7 +18,7 @@ namespace ssi::batch {
 struct Counts {
   std::size_t waiting = 0;
   std::size_t running = 0;
-  std::size_t done = 0;  // well
+  std::size_t done = 0;  // succeeded
   std::size_t failed = 0;
   bool complete = false;  // no more lines will come
   [[nodiscard]] std::size_t all() const {
@@ -32,28 +33,28 @@ class Queue {
     std::string line;
   };
 
-  // A line of the file. One that is blank or a comment (#) is no job.
+  // Queues an input line, unless it is blank or a comment (#).
   void Add(std::string line);
-  // No more will come.
+  // Marks the end of the input.
   void Complete() { complete_ = true; }
-  // The next one that is to run, unless `most` do or none waits.
+  // Returns the next job, or nullopt if none waits or `most` are running.
   std::optional<Job> Start(std::size_t most, Nanos now);
-  // It could not be started yet: it is the next one again.
+  // Returns a job that could not be started to the head of the queue.
   void PutBack(std::size_t id);
-  // Of one that runs.
+  // The job must be running.
   [[nodiscard]] const std::string& LineOf(std::size_t id) const {
     return running_.at(id).line;
   }
-  // It has ended. Gives its line back.
+  // Records the job's exit and returns its line.
   std::string End(std::size_t id, bool well, Nanos now);
-  // Takes those that wait out.
+  // Removes and returns all waiting lines.
   std::vector<std::string> GiveUp();
 
   [[nodiscard]] Counts counts() const;
   [[nodiscard]] bool Over() const;
-  // Until the last has ended, where `most` run at once: as if each took as long
-  // as those before it did on average. Nothing where that cannot be told: none
-  // has ended, lines may still come, or those that run take longer.
+  // Estimates the time until the last job exits, if `most` run at once and each
+  // takes the average time so far. Returns nullopt if no job has finished, more
+  // lines may come, or all remaining jobs have exceeded the average.
   [[nodiscard]] std::optional<Nanos> TimeLeft(std::size_t most,
                                               Nanos now) const;
 
@@ -68,7 +69,7 @@ class Queue {
   std::size_t next_id_ = 0;
   std::size_t done_ = 0;
   std::size_t failed_ = 0;
-  Nanos spent_{};  // by all that have ended
+  Nanos spent_{};  // total run time of finished jobs
   bool complete_ = false;
 };
 

@@ -30,7 +30,7 @@ void RunningJobs::Signal(int signal) const {
   for (const auto& [pid, job] : jobs_) {
     ::kill(-pid, signal);
     if (signal == SIGKILL) {
-      ::kill(pid, signal);  // ssirun is not in that group; its job ends with it
+      ::kill(pid, signal);  // ssirun left the group; its job dies with it
     }
   }
 }

@@ -1,3 +1,5 @@
+// Table of the running jobs of a batch, by pid. Each job has its own process
+// group, which is signalled with kill(2). Used by batch.cc.
 #ifndef SSI_BATCH_RUNNING_JOBS_H_
 #define SSI_BATCH_RUNNING_JOBS_H_
 
@@ -15,33 +17,32 @@
 namespace ssi::batch {
 
 struct RunningJob {
-  std::size_t id = 0;   // of its line (queue.h)
-  UniqueFd long_line;   // script.h
-  Output::Job printed;  // where that is grouped
+  std::size_t id = 0;   // Queue::Job::id
+  UniqueFd long_line;   // see ScriptFor()
+  Output::Job printed;  // null unless output is grouped
   bool told_to_end = false;
 };
 
-// The processes of the lines that run, each in a group of its own.
-//
-// Owner: the batch.
+// Owner: Batch.
 class RunningJobs {
  public:
   void Add(pid_t pid, RunningJob job) { jobs_.emplace(pid, std::move(job)); }
-  // It has ended. Nothing where it is no job.
+  // Removes and returns an exited job; nullopt if `pid` is not a job.
   std::optional<RunningJob> End(pid_t pid);
   [[nodiscard]] bool empty() const { return jobs_.empty(); }
   void ForEach(const std::function<void(RunningJob&)>& function);
 
   void Signal(int signal) const;
-  // The same, and `function` hears of each first.
+  // Like Signal(), but first calls `function` on each job and sets told_to_end.
   void TellToEnd(int signal, const std::function<void(RunningJob&)>& function);
-  // What a shell has started lives on when that has ended by a signal, and may
-  // be saving its state.
+  // Returns whether a terminated job's process group still has members. A
+  // shell's children outlive it when it is killed, and may be saving their
+  // state.
   bool AnyEnds();
 
  private:
   std::map<pid_t, RunningJob> jobs_;
-  // Groups of those that were told to end and have ended.
+  // Process groups of the jobs that have exited after TellToEnd().
   std::set<pid_t> ending_;
 };
 

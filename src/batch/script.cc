@@ -30,7 +30,8 @@ bool HasBackground(std::string_view line) {
   return false;
 }
 
-// In the foreground its status counts, and signals reach it as any other.
+// Removes a trailing &, so that the command's exit status counts and signals
+// reach it as usual.
 std::string InForeground(const std::string& line) {
   const auto end = line.find_last_not_of(" \t\r");
   if (end == line.npos || end == 0 || line[end] != '&' ||
@@ -71,7 +72,7 @@ std::string Shortened(const std::string& line) {
   if (line.size() <= kMostShown) {
     return line;
   }
-  // Not in the middle of a character.
+  // Do not cut inside a UTF-8 sequence.
   std::size_t end = kMostShown;
   while (end > 0 && (static_cast<unsigned char>(line[end]) & 0xC0) == 0x80) {
     --end;

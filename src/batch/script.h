@@ -1,3 +1,5 @@
+// Turns a line of a batch into a `sh -c` invocation: picks the shell and builds
+// the script argument. Used by batch.cc.
 #ifndef SSI_BATCH_SCRIPT_H_
 #define SSI_BATCH_SCRIPT_H_
 
@@ -8,20 +10,20 @@
 
 namespace ssi::batch {
 
-// bash, where there is one: what lines are written for and tried with. Else
-// /bin/sh.
+// Returns the path of bash, which users write and test their lines with, or
+// /bin/sh if there is none.
 std::string ShellForLines();
 
-// What follows its `-c` to run `line`. One that ends in & is run without that:
-// it is over when its commands are.
+// Returns the `-c` argument that runs `line`. A trailing & is removed, so that
+// the job lasts until its commands have exited.
 //
-// The kernel takes no argument of more than 128 KiB (MAX_ARG_STRLEN), but a
-// shell reads lines of any length: a long one is put into `file`, which is to
-// be kept until the job has ended, and read from there by the same shell, with
-// the same $0 and nothing more open.
+// The kernel limits an argument to 128 KiB (MAX_ARG_STRLEN), but a shell reads
+// lines of any length. A long line is therefore put into the memfd `file`,
+// which the caller must keep open until the job exits. The shell sources it,
+// with the same $0 and no extra fds.
 Result<std::string> ScriptFor(const std::string& line, UniqueFd& file);
 
-// `line`, for a message: of a long one its beginning, and how long it is.
+// Returns `line` for a message; a long one is truncated and its size added.
 std::string Shortened(const std::string& line);
 
 }  // namespace ssi::batch

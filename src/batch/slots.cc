@@ -14,7 +14,7 @@ std::size_t SlotsOfOther(const wire::NodeStatus& node) {
   if (node.state() != "up") {
     return 0;
   }
-  // It may be full of jobs of this batch.
+  // The guests that fill the node may be jobs of this batch.
   if ((switches & balancer::kFull) != 0) {
     return std::min<std::size_t>(cpus, node.load().guests());
   }

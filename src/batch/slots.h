@@ -1,3 +1,5 @@
+// Computes the number of job slots in the cluster from the daemon's node list.
+// batch.cc uses it as the default limit on parallel jobs.
 #ifndef SSI_BATCH_SLOTS_H_
 #define SSI_BATCH_SLOTS_H_
 
@@ -8,9 +10,9 @@
 
 namespace ssi::batch {
 
-// How many jobs the cluster takes at once: one for each CPU of this node, which
-// is the first of `nodes`, and of the others that are up and take guests. With
-// `on`, that node's only. At least one.
+// Counts one slot per CPU of this node (the first of `nodes`) and of each other
+// node that is up and accepts guests. If `on` is set, counts only that node.
+// Returns at least 1.
 std::size_t SlotsOf(const wire::NodesResponse& nodes, const std::string& on);
 
 }  // namespace ssi::batch

@@ -18,7 +18,7 @@ namespace {
 
 constexpr std::size_t kAtOnce = std::size_t{64} << 10;
 
-// A file without a name in $TMPDIR.
+// Creates an unnamed file in $TMPDIR.
 Result<UniqueFd> MakeFile() {
   const char* set = ::getenv("TMPDIR");
   std::string directory = set != nullptr && *set != '\0' ? set : "/tmp";
@@ -82,7 +82,7 @@ void Spool::OnReadable() {
   on_news_();
 }
 
-// Moves what is held to the file.
+// Moves held_ to the file.
 Status Spool::Store() {
   if (!held_.empty() && !file_.valid()) {
     SSI_ASSIGN(file_, MakeFile());
@@ -115,7 +115,7 @@ void Spool::EndOfJob() {
   if (::ioctl(read_end_.get(), FIONREAD, &size) != 0 || size <= 0) {
     return;
   }
-  // As much as a pipe holds: this fits into memory, if need be.
+  // At most the capacity of a pipe, which can stay in memory if necessary.
   std::string rest(static_cast<std::size_t>(size), '\0');
   ssize_t n = ::read(read_end_.get(), rest.data(), rest.size());
   held_.append(rest, 0, static_cast<std::size_t>(std::max<ssize_t>(n, 0)));
@@ -160,7 +160,7 @@ void Spool::Drop(std::size_t size) {
   } else {
     taken_ += static_cast<off_t>(size);
     if (taken_ == stored_ && ::ftruncate(file_.get(), 0) == 0) {
-      taken_ = stored_ = 0;  // room, also for others
+      taken_ = stored_ = 0;  // frees space for other spools too
     }
   }
   TryAgain();
@@ -181,7 +181,7 @@ void KeepReading(const std::vector<UniqueFd>& pipes) {
   sigemptyset(&none);
   ::sigprocmask(SIG_SETMASK, &none, nullptr);
   (void)!::chdir("/");
-  // Who waits for the batch, or for what it has open, must not wait for this.
+  // Close all other fds, so that readers of the batch's output see EOF.
   std::ranges::sort(open, {}, &pollfd::fd);
   unsigned from = 0;
   for (const auto& pipe : open) {

@@ -1,3 +1,6 @@
+// Spool for one output stream of a batch job: drains a pipe into an unnamed
+// file in $TMPDIR (O_TMPFILE) until the output can be printed. Created by
+// `Printing` (printing.h) and read by `Output` (output.h).
 #ifndef SSI_BATCH_SPOOL_H_
 #define SSI_BATCH_SPOOL_H_
 
@@ -16,42 +19,40 @@
 
 namespace ssi::batch {
 
-// What a job has printed to one of its streams and what has not been printed
-// here yet: in a file without a name in $TMPDIR, which is there as soon as it
-// is needed. Where that takes no more, because the folder is full or a quota
-// is, the job waits in its write(2), as before a slow reader of a pipe, until
-// some of it was printed or there is room again: nothing is lost.
+// The file is created on demand. If it cannot grow (full file system or quota),
+// the job blocks in write(2), as with a slow pipe reader, until some output has
+// been printed or space becomes free. No output is lost.
 //
-// Owner:   what a job prints (Printed).
-// Threads: the loop's.
+// Owner:   `Printed`.
+// Threads: event loop thread only.
 class Spool {
  public:
-  // `on_news`, from the loop: something has come while nobody was waited for,
-  // or the job waits now.
+  // `on_news` runs on the event loop when data has arrived or the spool has
+  // become full.
   static Result<std::unique_ptr<Spool>> Make(Loop& loop,
                                              std::function<void()> on_news);
-  // For the job.
+  // Returns the job's end of the pipe.
   [[nodiscard]] UniqueFd TakeWriteEnd() { return std::move(write_end_); }
 
-  // Why the job waits, where it does.
+  // The error that keeps the spool from growing, if any.
   [[nodiscard]] const std::optional<Error>& full() const { return full_; }
-  // There may be room again.
+  // Resumes reading if the spool was full and space has become free.
   void TryAgain();
-  // The job has ended: what it has written is here now. What others write that
-  // it has left behind is not read any more.
+  // Call when the job has exited. Drains the pipe and stops reading, even if
+  // background processes still write to it.
   void EndOfJob();
-  // Reads what those write that the job has left behind. False: there are none.
+  // Resumes reading after EndOfJob(). Returns false if no writer is left.
   bool GoOn();
-  // The pipe, where they still have it.
+  // Returns the read end of the pipe if it still has writers.
   [[nodiscard]] UniqueFd Release();
-  // Text of ours, at the end.
+  // Appends a message from ssirun.
   void Append(std::string_view text);
 
-  // Some of it could not be read back from the file.
+  // True if some data could not be read back from the file.
   [[nodiscard]] bool broken() const { return broken_; }
-  // What is to be printed next; empty: there is nothing just now.
+  // Returns the next bytes to print; empty if there are none at present.
   std::string_view Next(std::size_t most);
-  // So much of it has been.
+  // Consumes `size` bytes of what Next() returned.
   void Drop(std::size_t size);
 
  private:
@@ -70,17 +71,17 @@ class Spool {
   UniqueFd read_end_;
   UniqueFd write_end_;
   UniqueFd file_;
-  off_t taken_ = 0;   // of the file: printed
-  off_t stored_ = 0;  // its end
-  std::string held_;  // comes after it, and has no room in it
+  off_t taken_ = 0;   // file offset up to which it is printed
+  off_t stored_ = 0;  // size of the file
+  std::string held_;  // later data that did not fit in the file
   std::vector<char> next_;
   std::optional<Error> full_;
   bool broken_ = false;
   std::unique_ptr<ReadWatch> watch_;
 };
 
-// Reads what others may still write into `pipes` until nobody can, in a process
-// of its own: they must not end by SIGPIPE because the batch has ended.
+// Forks a process that drains `pipes` until their last writer is gone, so that
+// the batch's exit does not kill background processes with SIGPIPE.
 void KeepReading(const std::vector<UniqueFd>& pipes);
 
 }  // namespace ssi::batch

@@ -18,7 +18,7 @@ namespace ssi::batch {
 
 namespace {
 
-// ssirun is beside the program that runs batches.
+// ssirun is in the same directory as this executable.
 std::string PathOf(const std::string& program) {
   static const std::string directory = ProgramDirectory();
   return program.starts_with('/') ? program : directory + "/" + program;
@@ -28,7 +28,7 @@ std::string PathOf(const std::string& program) {
                             const Caller& caller,
                             const std::array<int, 3>& streams, pid_t parent) {
   ::setpgid(0, 0);
-  // Whoever kills ssirun ends its job: so it ends all of them.
+  // Killing an ssirun kills its job, so killing a batch kills all its jobs.
   ::prctl(PR_SET_PDEATHSIG, SIGKILL);
   // The last two may be 1 and 2 themselves.
   if (::getppid() != parent || ::dup2(streams[0], 0) < 0 ||
@@ -51,7 +51,7 @@ Result<pid_t> StartJob(const std::vector<std::string>& arguments,
   const std::string program = PathOf(arguments[0]);
   SSI_ASSIGN(UniqueFd null, Open("/dev/null", O_RDONLY));
   pid_t parent = ::getpid();
-  // A copy of this process would cost more than a short job.
+  // fork(2) would cost more than a short job.
   // NOLINTNEXTLINE(bugprone-unsafe-functions,clang-analyzer-security.*)
   pid_t pid = ::vfork();
   if (pid < 0) {
@@ -61,7 +61,7 @@ Result<pid_t> StartJob(const std::vector<std::string>& arguments,
     BecomeJob(program.c_str(), words.data(), caller, {null.get(), out, error},
               parent);
   }
-  ::setpgid(pid, pid);  // whoever comes first
+  ::setpgid(pid, pid);  // parent and child both do this
   return pid;
 }
 

@@ -1,3 +1,5 @@
+// Spawns the process for one line of a batch, with vfork(2) and execv(3). Used
+// by batch.cc.
 #ifndef SSI_BATCH_START_JOB_H_
 #define SSI_BATCH_START_JOB_H_
 
@@ -12,15 +14,16 @@
 
 namespace ssi::batch {
 
-// What a batch has changed of itself, as its caller had it: for its jobs.
+// The signal mask and fd limit that the batch inherited. It changes both, and
+// restores them for its jobs.
 struct Caller {
   sigset_t mask{};
   rlimit files{};
 };
 
-// Executes `arguments`, of ssirun or of a program with its path, as leader of a
-// process group of its own. It reads nothing, prints to `out` and `error`, and
-// does not outlive us.
+// Executes `arguments` as the leader of a new process group. arguments[0] is
+// "ssirun" or an absolute path. The process reads /dev/null, writes to `out`
+// and `error`, and is killed when this process exits.
 Result<pid_t> StartJob(const std::vector<std::string>& arguments,
                        const Caller& caller, int out, int error);
 

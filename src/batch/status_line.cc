@@ -58,7 +58,7 @@ StatusLine::StatusLine(Shown shown)
 std::size_t StatusLine::width() const {
   winsize size{};
   bool known = terminal_ && ::ioctl(2, TIOCGWINSZ, &size) == 0;
-  // In the last column some terminals go to the next line.
+  // Some terminals wrap when the last column is written.
   return known && size.ws_col > 1 ? size.ws_col - 1U : 79;
 }
 
@@ -67,7 +67,7 @@ void StatusLine::Show(const std::string& text) {
     return;
   }
   if (terminal_) {
-    // Back to the first column, and the rest of the line is cleared.
+    // Overwrite from the first column and clear the rest of the line.
     WriteError((line_begun_ ? "\n" : "\r") + text + "\033[K");
     line_begun_ = false;
   } else {

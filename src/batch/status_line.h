@@ -1,4 +1,5 @@
-// What a person reads while a batch runs.
+// Progress display of a batch on stderr: the live status line and the texts of
+// the final summary. Used by batch.cc.
 #ifndef SSI_BATCH_STATUS_LINE_H_
 #define SSI_BATCH_STATUS_LINE_H_
 
@@ -23,11 +24,11 @@ std::string WhereKept(const std::string& path, std::size_t lines);
 // "exit 1", "signal 9", "exit 0 when told to end".
 std::string HowItEnded(int wait_status, bool told_to_end);
 
-// One line at the end of a terminal, which other output does not tear apart.
+// A status line at the bottom of a terminal, erased before other output.
 class StatusLine {
  public:
-  // kAlways: also where standard error is no terminal; each change then is a
-  // line of its own.
+  // kAlways also shows the status if stderr is not a terminal, one line per
+  // change.
   enum class Shown { kNever, kOnTerminal, kAlways };
   explicit StatusLine(Shown shown);
 
@@ -35,16 +36,16 @@ class StatusLine {
   [[nodiscard]] bool terminal() const { return terminal_; }
   [[nodiscard]] std::size_t width() const;
   void Show(const std::string& text);
-  // Before something else is written to a terminal; `ends_line`: whether that
-  // ends with a newline.
+  // Erases the status line before other output to the terminal. `ends_line`
+  // tells whether that output ends with a newline.
   void MakeRoom(bool ends_line);
-  // A line that stays.
+  // Prints a permanent line.
   void Say(const std::string& text);
 
  private:
   bool terminal_;
   bool shown_;
-  std::string text_;  // that stands there
+  std::string text_;  // currently displayed
   bool line_begun_ = false;
 };
 
