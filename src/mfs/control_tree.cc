@@ -106,7 +106,7 @@ Result<ControlTree::Kind> ControlTree::Look(const std::string& path) const {
   if (parts.empty()) {
     return Kind::kDirectory;
   }
-  // The last part is in its folder, if there is such a thing.
+  // The path exists if its parent directory lists it.
   const auto slash = path.rfind('/');
   SSI_ASSIGN(auto names,
              List(slash == std::string::npos ? "" : path.substr(0, slash)));

@@ -1,3 +1,6 @@
+// The .ssi directory of `ssictl mount`: a procfs-like view of the cluster's
+// nodes and processes, backed by requests to ssid. Called by the FUSE handlers
+// in mount.cc.
 #ifndef SSI_MFS_CONTROL_TREE_H_
 #define SSI_MFS_CONTROL_TREE_H_
 
@@ -10,24 +13,24 @@
 
 namespace ssi::mfs {
 
-// The cluster as small files:
+// The tree is:
 //
 //   nodes/NODE/{state,load,speed,cpus,memory,free,guests}
-//   processes/PID/{command,where,why,goto}   of this node's jobs
+//   processes/PID/{command,where,why,goto}   for this node's jobs
 //
-// Who writes a node's name into `goto` moves the process there; "home" brings
-// it back. Each file is made when it is opened.
+// Writing a node's name to `goto` migrates the process there; "home" brings it
+// back. A file's contents are generated when it is opened.
 //
-// Owner:   the mount.
+// Owner:   `Mounted`.
 // Threads: any.
-// Errors:  with an errno.
+// Errors:  carry an errno.
 class ControlTree {
  public:
   using Ask = std::function<Result<wire::Response>(const wire::Request&)>;
   explicit ControlTree(Ask ask) : ask_(std::move(ask)) {}
 
   enum class Kind { kDirectory, kText, kCommand };
-  // `path` without a / at either end; "": the root.
+  // `path` has no leading or trailing slash; "" is the root.
   [[nodiscard]] Result<Kind> Look(const std::string& path) const;
   [[nodiscard]] Result<std::vector<std::string>> List(
       const std::string& path) const;

@@ -19,8 +19,8 @@ namespace ssi::mfs {
 namespace {
 
 constexpr std::size_t kMostIdle = 8;
-// What a node has not acknowledged by then is lost; TCP alone would try for a
-// quarter of an hour, and who looks at a file would hang.
+// TCP_USER_TIMEOUT. By default TCP would retransmit for 15 minutes, and file
+// accesses would hang that long.
 constexpr int kPatienceMillis = 20'000;
 
 Result<std::unique_ptr<proto::BulkStream>> ConnectTo(
@@ -71,8 +71,8 @@ FarFiles::Connection FarFiles::TakeIdle() {
   return nullptr;
 }
 
-// A session lasts as long as one of its connections; what was open in one that
-// is over is gone.
+// A session lasts as long as any of its connections. Its open files are lost
+// when it ends.
 Result<FarFiles::Connection> FarFiles::Connect() {
   for (const bool again : {true, false}) {
     SSI_ASSIGN(wire::SessionOpened session, Session());
@@ -89,7 +89,7 @@ Result<FarFiles::Connection> FarFiles::Connect() {
   return Fail(ErrorCode::kGone, "no connection");
 }
 
-// With a number for one more connection.
+// Returns the session, with a fresh connection number.
 Result<wire::SessionOpened> FarFiles::Session() {
   const std::scoped_lock lock(mutex_);
   if (session_.key().empty()) {
@@ -99,7 +99,7 @@ Result<wire::SessionOpened> FarFiles::Session() {
   return session_;
 }
 
-// Another node has files with the same inodes.
+// Inode numbers of different nodes would collide.
 void FarFiles::Renumber(wire::FileAnswer& answer) const {
   auto renumber = [this](wire::FileFacts& facts) {
     facts.set_inode(NumberIn(number_, facts.inode()));

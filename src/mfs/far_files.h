@@ -1,3 +1,6 @@
+// RPC client of `ssictl mount` for the files of one node: sends each
+// wire::FileCall to that node's file host (file_host.h) over a pool of TLS
+// connections. Called by the FUSE handlers in mount.cc.
 #ifndef SSI_MFS_FAR_FILES_H_
 #define SSI_MFS_FAR_FILES_H_
 
@@ -15,16 +18,15 @@
 
 namespace ssi::mfs {
 
-// The files of one node, for this process. Each call waits for its answer, and
-// has a connection of its own while it does.
+// A call blocks until its reply arrives, and has a connection to itself.
 //
-// Owner:   the mount.
+// Owner:   `Mounted`.
 // Threads: any.
-// Errors:  of the node, as errno; EHOSTDOWN where it cannot be reached, EIO
-//          where it is not known whether the call was made.
+// Errors:  the node's errno; EHOSTDOWN if the node is unreachable; EIO if it is
+//          unknown whether the call was executed.
 class FarFiles {
  public:
-  // A new session with the node's files.
+  // Opens a new session with a file host on the node.
   using OpenSession = std::function<Result<wire::SessionOpened>()>;
   FarFiles(std::string_view node, OpenSession open)
       : number_(NumberOf(node)), open_(std::move(open)) {}
@@ -35,7 +37,7 @@ class FarFiles {
   using Connection = std::unique_ptr<proto::BulkStream>;
   Result<Connection> Connect();
   Result<wire::SessionOpened> Session();
-  // Null: none waits.
+  // Returns null if no connection is idle.
   Connection TakeIdle();
   void Renumber(wire::FileAnswer& answer) const;
 
@@ -43,7 +45,7 @@ class FarFiles {
   OpenSession open_;
   std::mutex mutex_;
   std::vector<Connection> idle_;   // guarded by mutex_
-  wire::SessionOpened session_;    // guarded by mutex_; without key: none
+  wire::SessionOpened session_;    // guarded by mutex_; no key: none
   std::uint64_t connections_ = 0;  // guarded by mutex_
 };
 

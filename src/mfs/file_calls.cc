@@ -47,7 +47,7 @@ void FactsToWire(const struct stat& info, wire::FileFacts& out) {
   TimeToWire(info.st_ctim, *out.mutable_changed());
 }
 
-// Of what a system call has said.
+// Stores errno in `answer` if the syscall failed.
 void Tell(long result, wire::FileAnswer& answer) {
   if (result < 0) {
     answer.set_error(errno);
@@ -70,7 +70,7 @@ void List(const wire::FileCall& call, wire::FileAnswer& answer) {
     struct stat info {};
     if (::fstatat(::dirfd(directory.get()), entry->d_name, &info,
                   AT_SYMLINK_NOFOLLOW) != 0) {
-      info.st_mode = DTTOIF(entry->d_type);  // it may have gone
+      info.st_mode = DTTOIF(entry->d_type);  // it may have been deleted
     }
     auto& file = *answer.add_files();
     file.set_name(entry->d_name);
@@ -157,7 +157,7 @@ int SetTimes(const wire::FileCall& call) {
                      AT_SYMLINK_NOFOLLOW);
 }
 
-// Those that only say how it went.
+// Executes the calls that return only a status.
 int Do(const wire::FileCall& call) {
   const char* path = call.path().c_str();
   const char* other = call.other().c_str();
@@ -198,8 +198,8 @@ FileCalls::File FileCalls::Find(std::uint64_t file) {
   return found == files_.end() ? nullptr : found->second;
 }
 
-// O_NONBLOCK: a fifo does not hold up the connection; its bytes are this
-// node's.
+// O_NONBLOCK keeps a FIFO from blocking the connection. Only regular files are
+// served: a FIFO's data belongs to this node.
 void FileCalls::Open(const wire::FileCall& call, wire::FileAnswer& answer) {
   auto opened = ssi::Open(
       call.path(), static_cast<int>(call.flags()) | O_NONBLOCK | O_NOCTTY,

@@ -1,3 +1,6 @@
+// Server side of `ssictl mount`: executes a wire::FileCall from another node as
+// a local syscall, with this process's credentials, and keeps the table of open
+// files. Called by the file host (file_host.cc).
 #ifndef SSI_MFS_FILE_CALLS_H_
 #define SSI_MFS_FILE_CALLS_H_
 
@@ -11,10 +14,7 @@
 
 namespace ssi::mfs {
 
-// Makes calls on this node's files for another one, as the user that this
-// process has.
-//
-// Owner:   who serves them.
+// Owner:   FileHost.
 // Threads: any.
 class FileCalls {
  public:
@@ -24,7 +24,7 @@ class FileCalls {
   using File = std::shared_ptr<const UniqueFd>;
   void Open(const wire::FileCall& call, wire::FileAnswer& answer);
   void Close(std::uint64_t file, wire::FileAnswer& answer);
-  // Null: there is none.
+  // Returns null for an unknown handle.
   File Find(std::uint64_t file);
 
   std::mutex mutex_;

@@ -29,11 +29,11 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// Without any connection: who has the mount may only be about to make the next.
+// Time to linger without connections; the client may be about to reconnect.
 constexpr Nanos kIdleLimit = 60s;
 
 // Owner:   RunFileHost.
-// Threads: the loop's, but for Serve, which has one for each connection.
+// Threads: event loop thread, except for Serve(): one thread per connection.
 class FileHost {
  public:
   explicit FileHost(UniqueFd socket)
@@ -111,7 +111,7 @@ class FileHost {
 int RunFileHost(int socket) {
   UniqueFd own(socket);
   ::fcntl(own.get(), F_SETFD, FD_CLOEXEC);
-  ::umask(0);  // what is made has its maker's
+  ::umask(0);  // the creator's umask is already applied
   KeepMemoryOfMessages();
   FileHost host(std::move(own));
   host.Run();

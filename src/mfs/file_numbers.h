@@ -1,3 +1,5 @@
+// Hashes (node, device, inode) into inode numbers that are unique within an
+// `ssictl mount`. Used by FileCalls, FarFiles and mount.cc.
 #ifndef SSI_MFS_FILE_NUMBERS_H_
 #define SSI_MFS_FILE_NUMBERS_H_
 
@@ -6,19 +8,19 @@
 
 namespace ssi::mfs {
 
-// A mount is one file system to who looks at it, whose files are known by their
-// inodes: tar takes two with the same for one. Each node has many file systems,
-// and they number their files alike.
+// The mount looks like one file system, so tar, for example, treats equal inode
+// numbers as one file. But each node has many file systems, and they all number
+// their files alike.
 
-// Spreads numbers over all 64 bits; different ones stay different.
+// A bijective mix of all 64 bits.
 constexpr std::uint64_t Spread(std::uint64_t number) {
   number = (number ^ (number >> 30)) * 0xbf58476d1ce4e5b9;
   number = (number ^ (number >> 27)) * 0x94d049bb133111eb;
   return number ^ (number >> 31);
 }
 
-// Of file `number` of file system, or node, `space`: two of one space never
-// have the same, two of different ones as good as never.
+// Combines inode `number` with its device or node, `space`. Results never
+// collide within one `space`, and almost never between two.
 constexpr std::uint64_t NumberIn(std::uint64_t space, std::uint64_t number) {
   return Spread(Spread(number) ^ Spread(~space));
 }

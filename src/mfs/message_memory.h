@@ -1,3 +1,5 @@
+// Tunes malloc with mallopt(3) for processes that constantly exchange large
+// messages. Called at startup by the FUSE client and the file host.
 #ifndef SSI_MFS_MESSAGE_MEMORY_H_
 #define SSI_MFS_MESSAGE_MEMORY_H_
 
@@ -5,8 +7,7 @@
 
 namespace ssi::mfs {
 
-// For a process that sends or gets large messages all the time: it keeps the
-// memory of those that are over. New pages would cost more than all the rest.
+// Keeps freed buffers mapped: faulting in new pages would dominate the cost.
 inline void KeepMemoryOfMessages() {
   constexpr int kMost = 64 << 20;
   ::mallopt(M_MMAP_THRESHOLD, kMost);

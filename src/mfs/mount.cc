@@ -31,7 +31,7 @@ Mounted& Here() {
   return *static_cast<Mounted*>(::fuse_get_context()->private_data);
 }
 
-// What an open file is: a file of a node, or a text of the control tree.
+// An open file: a handle on a node, or the text of a control file.
 struct OpenFile {
   std::shared_ptr<FarFiles> node;
   std::uint64_t file = 0;
@@ -101,7 +101,7 @@ struct stat StatOf(const wire::FileFacts& facts) {
   return info;
 }
 
-// Of what no node has: its path is all that it is known by.
+// Attributes of a synthetic file, whose inode number is a hash of its path.
 struct stat OwnStat(std::string_view path, mode_t mode) {
   struct stat info {};
   info.st_ino = NumberOf(path);
@@ -118,7 +118,7 @@ int ErrnoOf(const Error& error) {
   return error.sys_errno != 0 ? error.sys_errno : EIO;
 }
 
-// ---- what the kernel asks ---------------------------------------------------
+// ---- FUSE operations --------------------------------------------------------
 
 int LookAtControl(const char* path, struct stat* into) {
   const auto kind = Here().control().Look(PlaceOf(path).rest);
@@ -196,7 +196,7 @@ int ReadDirectory(const char* path, void* buffer, fuse_fill_dir_t fill,
   }
 }
 
-// One that begins with / is meant on its node: the same way from here.
+// An absolute target refers to the link's node, so it is made relative.
 int ReadLinkAt(const char* path, char* into, std::size_t size) {
   const Place place = PlaceOf(path);
   FileAnswer answer;
@@ -229,7 +229,7 @@ int OpenAt(const char* path, mode_t mode, fuse_file_info* info) {
       }
       file.text = *std::move(text);
     }
-    info->direct_io = 1;  // its size is not known before
+    info->direct_io = 1;  // the size is not known in advance
     Keep(std::move(file), info);
     return 0;
   }
@@ -239,7 +239,7 @@ int OpenAt(const char* path, mode_t mode, fuse_file_info* info) {
   FileAnswer answer;
   const int result = Make(place, call, &answer);
   if (result == 0) {
-    // Files of /proc have no size, and bytes all the same.
+    // Files in /proc report size 0 but have contents.
     info->direct_io =
         answer.facts().size() == 0 && (info->flags & O_ACCMODE) == O_RDONLY ? 1
                                                                             : 0;
@@ -280,7 +280,7 @@ int Write(const char* path, const char* from, std::size_t size, off_t offset,
   FileCall call = CallOf(FileCall::WRITE);
   call.set_offset(static_cast<std::uint64_t>(offset));
   call.set_data(from, size);
-  // As it is by now: then the node finds the end.
+  // Pass the current O_APPEND flag, so that the node finds the end of file.
   call.set_flags(static_cast<std::uint32_t>(info->flags & O_APPEND));
   FileAnswer answer;
   const int result = MakeOpen(file, call, &answer);
@@ -323,7 +323,7 @@ int SetTimes(const char* path, const timespec times[2],  // NOLINT: libfuse's
   return MakeAt(path, call);
 }
 
-// Both names are of one node.
+// Executes a call with two paths, which must be on the same node.
 int MakeBetween(const char* from, const char* to, FileCall call) {
   const Place target = PlaceOf(to);
   if (PlaceOf(from).top != target.top) {
@@ -363,7 +363,7 @@ fuse_operations Operations() {
   operations.init = [](fuse_conn_info* connection,
                        fuse_config* config) -> void* {
     connection->max_readahead = 1 << 20;
-    // Others change these files, too: nothing is believed for long.
+    // Other processes change these files too, so disable caching.
     config->attr_timeout = 0;
     config->entry_timeout = 0;
     config->negative_timeout = 0;

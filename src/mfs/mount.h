@@ -1,3 +1,6 @@
+// `ssictl mount`: a FUSE file system (libfuse) that shows the files of every
+// node of the cluster, and forwards each operation to a file host on that node.
+// Called by bin/ssictl_mount.cc.
 #ifndef SSI_MFS_MOUNT_H_
 #define SSI_MFS_MOUNT_H_
 
@@ -12,14 +15,13 @@ namespace ssi::mfs {
 struct MountOptions {
   std::string directory;
   bool foreground = false;
-  // This node's ssid; from several threads.
+  // Sends a request to the local ssid. Called from several threads.
   std::function<Result<wire::Response>(const wire::Request&)> ask;
 };
 
-// Shows the files of each node below `directory`, as FOLDER/NODE/path, and the
-// cluster itself as FOLDER/.ssi (control_tree.h), until it is unmounted. In the
-// background unless told otherwise: then only errors before that are returned,
-// and this process goes on as the mount.
+// Serves each node's files as DIRECTORY/NODE/path, and the control files as
+// DIRECTORY/.ssi (control_tree.h), until unmounted. Daemonizes unless
+// `foreground` is set; only errors before that point are returned.
 Status Mount(MountOptions options);
 
 }  // namespace ssi::mfs

@@ -1,3 +1,6 @@
+// State of one `ssictl mount`: the client for each node's top-level directory,
+// and the control tree. The FUSE handlers in mount.cc reach it through their
+// private data.
 #ifndef SSI_MFS_MOUNTED_H_
 #define SSI_MFS_MOUNTED_H_
 
@@ -14,10 +17,7 @@
 
 namespace ssi::mfs {
 
-// What stands below the folder of a mount: a folder for each node, and that of
-// the cluster itself.
-//
-// Owner:   Mount.
+// Owner:   Mount().
 // Threads: any.
 class Mounted {
  public:
@@ -26,7 +26,7 @@ class Mounted {
   explicit Mounted(ControlTree::Ask ask)
       : ask_(std::move(ask)), control_(ask_) {}
 
-  // Of one node; null: the cluster has none with that name.
+  // Returns the client for `node`, or null if the cluster has no such node.
   std::shared_ptr<FarFiles> FilesOf(const std::string& node);
   [[nodiscard]] Result<std::vector<std::string>> NodeNames() const {
     return control_.List("nodes");
@@ -40,7 +40,7 @@ class Mounted {
   std::map<std::string, std::shared_ptr<FarFiles>> nodes_;  // guarded by mutex_
 };
 
-// "/n2/home/u": "home/u" of n2.
+// A path within the mount: "/n2/home/u" is {"n2", "home/u"}.
 struct Place {
   std::string top;
   std::string rest;
