@@ -1,4 +1,6 @@
-// Helpers of the floors program.
+// Helpers and measurements of the floors benchmark (floors.cc), which times the
+// bare kernel operations that a migration and a forwarded system call consist
+// of: TCP and TLS round trips, seccomp notification, and copying memory.
 #ifndef SSI_BENCH_BENCH_H_
 #define SSI_BENCH_BENCH_H_
 
@@ -22,7 +24,7 @@ struct Cpus {
   int away = 0;
 };
 
-// Ends the program with what errno says.
+// Prints the errno message and exits.
 [[noreturn]] void Die(const char* what);
 void PinTo(int cpu);
 
@@ -41,16 +43,16 @@ class Process {
   pid_t pid_;
 };
 
-// Memory that is shared with processes made later.
+// Returns memory that is shared with children forked later.
 void* SharedMemory(std::size_t size);
 
-// Two ends of a TCP connection over loopback, as channels have them.
+// Returns both ends of a loopback TCP connection, configured like a channel.
 std::pair<UniqueFd, UniqueFd> TcpPair();
 
-// A sample each `in_row` calls of `once`; the median, in us.
+// Returns the median time of `once`, in microseconds.
 double TimeRounds(int rounds, const std::function<void()>& once);
 
-// The measurements; each prints the members of one JSON object.
+// The request and reply sizes of one forwarded call.
 struct Frames {
   std::string name;
   std::size_t request;
@@ -61,9 +63,9 @@ double TlsPingPong(const Cpus& cpus, const Frames& frames, int rounds);
 double Notification(const Cpus& cpus, std::size_t result_bytes, int rounds);
 double AgentCall(const Cpus& cpus, const std::string& call, int rounds);
 double FilteredCall(const Cpus& cpus, bool filtered, int rounds);
-// ms for `megabytes` from one process to another.
+// Returns the ms taken to stream `megabytes` from one process to another.
 double Stream(const Cpus& cpus, std::size_t megabytes);
-// ms that each command takes from fork to wait, in turns.
+// Runs the commands in turn. Returns the ms from fork to wait for each.
 std::vector<double> Spawn(const std::vector<std::vector<char*>>& commands,
                           int rounds);
 

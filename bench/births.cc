@@ -1,7 +1,7 @@
-// births ROUNDS MEGABYTES [traced]: a process with so much memory makes others.
-// Prints, as JSON, the median times of a call that is home's, of a child that
-// ends at once, and of a program that does; in microseconds. `traced`: below a
-// tracer that only looks at who is born.
+// births ROUNDS MEGABYTES [traced]: times process creation by a parent of that
+// size. Prints, as JSON, the median microseconds of a forwarded call, of
+// forking a child that exits at once, and of spawning a program that does. With
+// `traced` it runs under a tracer that only follows new processes.
 #include <signal.h>
 #include <spawn.h>
 #include <stdio.h>

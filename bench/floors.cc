@@ -1,6 +1,5 @@
-// What the machine itself charges for the steps that a move and a forwarded
-// call are made of, with nothing of ours around them: the floors that bench/run
-// compares us with.
+// Measures the bare cost of the steps of a migration and of a forwarded call,
+// without ssi. bench/run compares ssi with these lower bounds ("floors").
 //
 //   floors calls HOME_CPU AWAY_CPU ROUNDS        costs of the steps of a call
 //   floors stream HOME_CPU AWAY_CPU MB           ms to stream MB of memory

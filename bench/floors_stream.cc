@@ -1,5 +1,5 @@
-// What streaming a process's memory into another process costs with nothing
-// around it: no scan, no checksum, no zero pages left out.
+// Measures the bare cost of streaming one process's memory into another,
+// without scanning, checksums or skipping zero pages.
 #include <sys/mman.h>
 #include <sys/uio.h>
 #include <unistd.h>
@@ -98,7 +98,7 @@ void Receive(UniqueFd socket, pid_t target, std::byte* at, std::size_t size) {
 
 double Stream(const Cpus& cpus, std::size_t megabytes) {
   std::size_t size = megabytes << 20;
-  std::byte* at = MapHuge(size);  // the same place in both
+  std::byte* at = MapHuge(size);  // the same address in both
   Holder source(cpus.home, at, size, true);
   Holder target(cpus.away, at, size, false);
   auto ends = TcpPair();

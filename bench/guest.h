@@ -1,5 +1,5 @@
-// What the bench guests share. Nothing of the project is in it: what they
-// measure must be the same program everywhere.
+// Timing helpers for the benchmark programs. They use no ssi code, so that the
+// same program is measured natively and on a remote node.
 #ifndef SSI_BENCH_GUEST_H_
 #define SSI_BENCH_GUEST_H_
 
@@ -11,7 +11,7 @@
 
 namespace bench {
 
-// By the vdso, at home and away: reading the clock is no call.
+// Uses the vdso, on a remote node too, so it costs no system call.
 inline double Now() {
   timespec now{};
   ::clock_gettime(CLOCK_MONOTONIC, &now);

@@ -1,9 +1,8 @@
-// resident MB [THREADS]: fills memory with bytes that do not compress, then
-// changes 10 MB of it a second and watches the clock: the longest time in which
-// it did not run is how long a move froze it. Of its other threads one half
-// waits for a futex, one in a read. It prints its pid when it is ready; on
-// SIGUSR1 that time, in ms, and begins anew; on SIGTERM it checks its memory
-// and ends.
+// resident MB [THREADS]: measures migration downtime. Fills memory with
+// incompressible bytes, then dirties 10 MB a second and records the longest
+// time for which it did not run. Half of its other threads wait on a futex,
+// half in read(2). Prints its pid when ready. SIGUSR1 prints that time in ms
+// and resets it. SIGTERM makes it verify its memory and exit.
 #include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>

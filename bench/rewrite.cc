@@ -1,6 +1,6 @@
-// rewrite MB CHANGED SECONDS: has MB of data and changes CHANGED of them again
-// and again, until it has done what takes about that long where nobody disturbs
-// it; prints how long it took, in seconds.
+// rewrite MB CHANGED SECONDS: holds MB of data and keeps rewriting CHANGED of
+// them, for an amount of work that takes about SECONDS undisturbed. Prints the
+// elapsed seconds.
 #include <stdio.h>
 #include <stdlib.h>
 

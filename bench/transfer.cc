@@ -1,7 +1,7 @@
-// transfer read|write BLOCK CALLS FILE: so many calls on the data of a file, in
-// order and then from its begin again, the file in memory; CALLS 0: the whole
-// file once. FILE is a name, or the number of an open descriptor. Prints, as
-// JSON, the median time of a call in ns, or of the whole file the average.
+// transfer read|write BLOCK CALLS FILE: makes CALLS sequential reads or writes
+// on a cached file, wrapping around at its end. CALLS 0 means one pass over the
+// file. FILE is a path or an open fd. Prints, as JSON, the median ns per call,
+// or the mean for a whole-file pass.
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,4 +1,6 @@
-// What a simulated cluster is judged by.
+// Metrics of a simulated cluster: gossip cost, failure detection time, recovery
+// from a partition, and makespan. Used by bench/simulate.cc and the simulation
+// tests.
 #ifndef SSI_BENCH_SIMULATION_FIGURES_H_
 #define SSI_BENCH_SIMULATION_FIGURES_H_
 
@@ -16,25 +18,25 @@ struct Conditions {
 };
 
 struct GossipFigures {
-  double bytes = 0;     // that a node sends in a second
-  double mean_age = 0;  // seconds, of the loads that the policy looks at
+  double bytes = 0;     // sent per node and second
+  double mean_age = 0;  // in seconds, of the loads that the policy uses
   double p99_age = 0;
-  std::uint64_t suspicions = 0;  // of nodes that were well
+  std::uint64_t suspicions = 0;  // of healthy nodes
   std::uint64_t deaths = 0;
 };
-// Of a cluster in which nothing happens.
+// Measures an idle cluster.
 GossipFigures MeasureGossip(const Conditions& conditions, Nanos during);
 
 struct CrashFigures {
-  double first = 0;  // seconds until one node gives the other up, on average
+  double first = 0;  // mean seconds until the first node detects the crash
   double worst = 0;  // the longest of these times
-  double all = 0;    // until all do, the longest
+  double all = 0;    // longest time until all nodes detect it
 };
 // Some nodes are killed, one after the other, at most a quarter of them.
 CrashFigures MeasureCrashes(const Conditions& conditions, std::size_t crashes);
 
-// Seconds until all nodes have one view again after two halves could not talk
-// for `during`.
+// Returns the seconds until all nodes agree again after the cluster was split
+// in half for `during`.
 double MeasureHealing(const Conditions& conditions, Nanos during);
 
 struct WorkFigures {

@@ -1,3 +1,5 @@
+// Random machines and job streams: the workload of the cluster simulator. Used
+// by work.h and figures.h.
 #ifndef SSI_BENCH_SIMULATION_JOBS_H_
 #define SSI_BENCH_SIMULATION_JOBS_H_
 
@@ -16,7 +18,7 @@ struct Machine {
   double speed = 1;  // of each CPU
 };
 
-// One process that computes, on one CPU at a time.
+// A single-threaded, CPU-bound process.
 struct Job {
   Nanos start{};  // after the beginning of the stream
   std::size_t home = 0;
@@ -28,14 +30,14 @@ struct Job {
 std::vector<Machine> RandomMachines(std::size_t count, std::mt19937_64& random);
 
 struct Stream {
-  double seconds = 60;  // so long it is work for all CPUs
+  double seconds = 60;  // the total work keeps all CPUs busy this long
   double longest = 15;  // job, in seconds on a CPU of speed 1
-  double homes = 0.5;   // part of the nodes at which jobs start
+  double homes = 0.5;   // fraction of the nodes on which jobs start
 };
 
-// The jobs come in the first third of the time. Of those that have computed for
-// t, half compute for another t (Harchol-Balter and Downey, 1997), between a
-// twelfth of the longest and that.
+// Jobs arrive in the first third of the time. Half of the jobs that have run
+// for t run for another t (Harchol-Balter and Downey, 1997). Lengths range from
+// a twelfth of `longest` to `longest`.
 std::vector<Job> RandomJobs(const std::vector<Machine>& machines,
                             const Stream& stream, std::mt19937_64& random);
 

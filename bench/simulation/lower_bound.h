@@ -1,3 +1,5 @@
+// Lower bound on the makespan of preemptive scheduling on CPUs of different
+// speeds. The simulator and its tests compare the balancer with it.
 #ifndef SSI_BENCH_SIMULATION_LOWER_BOUND_H_
 #define SSI_BENCH_SIMULATION_LOWER_BOUND_H_
 
@@ -12,13 +14,13 @@ struct Released {
   double work = 0;  // seconds on a CPU of speed 1
 };
 
-// The time before which no scheduler can have done all of `jobs`, each on one
-// CPU at a time, even if it knows them all beforehand and moves them for
-// nothing. For jobs that are there from the start this time can be reached
-// (Horvath, Lam and Sethi, "A level algorithm for preemptive scheduling",
-// 1977): with works and speeds in falling order, m CPUs, it is the greatest of
+// Returns the time before which no scheduler can finish `jobs`, each on one CPU
+// at a time, even with full foresight and free migration. The bound is tight if
+// all jobs are released at the start (Horvath, Lam and Sethi, "A level
+// algorithm for preemptive scheduling", 1977). With work and speeds in
+// descending order and m CPUs, it is the maximum of
 //   (w1 + ... + wk) / (s1 + ... + sk) for k < m, and all work / all speeds.
-// Those that come at t or later cannot be done before t and this time for them.
+// Jobs released at t or later cannot finish before t plus their own bound.
 double LowerBound(std::vector<double> speeds, std::vector<Released> jobs);
 
 }  // namespace ssi::simulation

@@ -1,3 +1,5 @@
+// Runs a job stream on a simulated cluster (world.h) under the daemon's real
+// balancing policy. Used by MeasureWork() in figures.cc.
 #ifndef SSI_BENCH_SIMULATION_WORK_H_
 #define SSI_BENCH_SIMULATION_WORK_H_
 
@@ -12,10 +14,9 @@
 
 namespace ssi::simulation {
 
-// A stream of jobs on the nodes of a world. Each home decides for its own
-// processes as the daemon does, with the loads that gossip has brought it; a
-// process that moves stands still while its memory is sent. The world must not
-// run on without it.
+// Each home node places its own processes, using the loads that it has learned
+// by gossip. A migrating process is stopped while its memory is sent. The world
+// must not run after this object is destroyed.
 class Work {
  public:
   using Index = World::Index;
@@ -23,7 +24,7 @@ class Work {
   Work(World& world, const std::vector<Machine>& machines,
        std::vector<Job> jobs, std::uint64_t seed);
 
-  // Until the last one has ended, or for so long.
+  // Runs until the last job has finished, at most for `limit`.
   void Run(Nanos limit);
 
   [[nodiscard]] bool done() const { return ended_ == jobs_.size(); }
@@ -37,19 +38,19 @@ class Work {
     Index where = 0;
     double left = 0;  // seconds on a standard CPU
     double used = 0;  // CPU time
-    Nanos came{};     // 0: it began there
-    Nanos frozen{};   // until then its memory is on its way
+    Nanos came{};     // arrival time; 0 if it started there
+    Nanos frozen{};   // end of its memory transfer
   };
   struct Node {
     Machine machine;
-    double runnable = 0;  // average, as the daemon's load meter has it
+    double runnable = 0;  // averaged like the daemon's load meter
     std::vector<std::size_t>
-        guests{};                    // processes that are there, own ones too
+        guests{};                    // all processes that run here
     std::vector<std::size_t> own{};  // processes whose home it is
     std::uint64_t memory = 0;        // of its guests
     balancer::Departures departures{};
     balancer::Arrivals arrivals{};
-    Nanos busy{};  // until then it moves one
+    Nanos busy{};  // end of its current migration
   };
 
   void Step(Nanos passed);

@@ -1,3 +1,7 @@
+// Discrete-event simulator of a cluster. It runs the daemon's real membership
+// and gossip code in virtual time, on a network that drops, delays and
+// duplicates datagrams. Used by the simulation benchmark and the balancer's
+// unit tests.
 #ifndef SSI_BENCH_SIMULATION_WORLD_H_
 #define SSI_BENCH_SIMULATION_WORLD_H_
 
@@ -14,8 +18,8 @@
 namespace ssi::simulation {
 
 struct Network {
-  double loss = 0;        // part of the datagrams that never arrive
-  double duplicates = 0;  // part that arrives twice
+  double loss = 0;        // fraction of datagrams dropped
+  double duplicates = 0;  // fraction delivered twice
   Nanos least_delay = std::chrono::microseconds(100);
   Nanos most_delay = std::chrono::milliseconds(2);
 };
@@ -25,36 +29,34 @@ struct Counts {
   std::uint64_t bytes = 0;         // of datagrams, with their headers
   std::uint64_t stream_bytes = 0;  // of full states
   std::uint64_t syncs = 0;
-  std::uint64_t suspicions = 0;  // of nodes that ran and could be reached
-  std::uint64_t deaths = 0;      // such nodes that one other took for down
+  std::uint64_t suspicions = 0;  // of running, reachable nodes
+  std::uint64_t deaths = 0;      // such nodes that a peer declared down
 };
 
-// A cluster of virtual nodes in virtual time: the daemon's own membership and
-// gossip on a network that loses, delays and doubles datagrams. The same seed
-// gives the same run.
+// Runs are deterministic for a given seed.
 class World {
  public:
   using Index = std::size_t;
 
   World(std::size_t nodes, std::uint64_t seed, Network network);
 
-  // All nodes are up and know it, as after a long time.
+  // Sets up the steady state: all nodes are up and know each other.
   void Settle();
   // Node `one` starts and joins through `other`.
   void Start(Index one, Index other);
 
   void Run(Nanos until);
-  // `what` is done at that time, before anything else of that moment.
+  // Runs `what` at `time`, before any other event of that instant.
   void At(Nanos time, std::function<void()> what);
   [[nodiscard]] Nanos now() const { return now_; }
 
   void Crash(Index one);
   void Leave(Index one);
-  // The daemon stands still; what is sent to it waits, as in a socket, or is
-  // lost, as when the machine sleeps.
+  // Stops the daemon. Datagrams for it are queued, as in a socket, or with
+  // `loses` dropped, as when the machine is suspended.
   void Pause(Index one, bool loses);
   void Continue(Index one);
-  // Nodes hear only those of the same side.
+  // Partitions the network: only nodes on the same side can communicate.
   void SetSide(Index one, int side) { nodes_[one].side = side; }
   void set_network(Network network) { network_ = network; }
 
@@ -69,9 +71,9 @@ class World {
     return nodes_[one].board;
   }
   [[nodiscard]] const Counts& counts() const { return counts_; }
-  // How many of those that run take `one` for `state`.
+  // Returns how many running nodes see `one` in `state`.
   [[nodiscard]] std::size_t CountViews(Index one, balancer::State state) const;
-  // All that run know the same of the members and of their history.
+  // Returns whether all running nodes agree on the members and their history.
   [[nodiscard]] bool Agree() const;
 
   // Called for each change that a node sees.
@@ -91,7 +93,7 @@ class World {
     std::vector<balancer::Datagram> inbox;  // while it is paused
     Nanos timer = Nanos::max();
   };
-  // Something that happens later: a datagram, a timer or a call.
+  // A scheduled event: a datagram, a timer or a callback.
   struct Later {
     Nanos at{};
     std::uint64_t number = 0;
@@ -108,7 +110,7 @@ class World {
   void Deliver(Index to, const balancer::Datagram& datagram);
   void Transmit(Index from, balancer::Actions::Send& send);
   void Sync(Index one, Index other);
-  // Does what the membership of `one` wants, and sets its timer.
+  // Executes the pending membership actions of `one` and sets its timer.
   void Act(Index one);
   void Judge(Index seer, const balancer::Member& changed);
   void CountSuspicions(const balancer::Datagram& datagram, Index from);
@@ -125,7 +127,7 @@ class World {
   Counts counts_;
 };
 
-// Of the datagram on the wire, IP and UDP headers and encryption included.
+// Returns the size on the wire, including IP and UDP headers and encryption.
 std::size_t SizeOf(const balancer::Datagram& datagram);
 std::size_t SizeOf(const balancer::FullState& state);
 
