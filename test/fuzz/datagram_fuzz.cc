@@ -1,5 +1,5 @@
-// What the network can bring to a daemon: any bytes as a datagram, and any
-// message from a node that has the key.
+// Fuzzes the daemon's network input: arbitrary bytes as a datagram, and
+// arbitrary messages from a node that has the key.
 #include <cstddef>
 #include <cstdint>
 #include <span>

@@ -1,6 +1,6 @@
-// State of a process that no call of its own would miss until it is needed:
-// personality, membarrier registrations, a local descriptor table, memory
-// merging, the old vsyscall page. Argument: SECONDS.
+// Checks process state whose loss would show only when it is used: personality,
+// membarrier registrations, the LDT, KSM, and the vsyscall page. Argument:
+// SECONDS.
 #include <asm/ldt.h>
 #include <linux/membarrier.h>
 #include <setjmp.h>

@@ -1,7 +1,7 @@
-// changing_memory slowly|briskly|fast: has some 48 MB in areas that it writes
-// to, empties, protects, moves and replaces, and knows what each page holds. It
-// prints a dot when it is ready, and for each SIGUSR1 after it has checked all;
-// after SIGUSR2 it then writes all anew; SIGTERM ends it.
+// changing_memory slowly|briskly|fast: writes, discards, protects, moves and
+// replaces some 48 MB of mappings, and tracks each page's contents. Prints a
+// dot when ready, and after verifying everything on SIGUSR1. SIGUSR2 also
+// rewrites everything. SIGTERM ends it.
 #include <fcntl.h>
 #include <signal.h>
 #include <sys/mman.h>

@@ -1,6 +1,5 @@
-// Signal handlers that come in the middle of reading a clock, and last longer
-// than a hop: what they return to goes on, wherever the process is by then.
-// Argument: SECONDS.
+// Signal handlers interrupt a clock read and last longer than a hop. The read
+// must complete on whichever node the process then is. Argument: SECONDS.
 #include <pthread.h>
 #include <signal.h>
 #include <sys/time.h>

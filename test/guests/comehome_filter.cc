@@ -1,6 +1,6 @@
-// A program that judges its own calls: first by dispatching them to itself,
-// then by a seccomp filter, for good. From then on it can only be at home.
-// Argument: SECONDS.
+// Filters its own system calls, first by syscall user dispatch and then
+// permanently by seccomp. From then on it can run only at home. Argument:
+// SECONDS.
 #include <linux/filter.h>
 #include <linux/seccomp.h>
 #include <signal.h>

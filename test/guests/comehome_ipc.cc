@@ -9,7 +9,8 @@ namespace {
 
 void Semaphores() {
   const int id = SSI_OK(semget(IPC_PRIVATE, 2, IPC_CREAT | 0600));
-  // A child gives what the guest waits for; what it only lent goes back.
+  // A child posts the semaphore that the guest waits for. Its SEM_UNDO
+  // operations are reverted at its exit.
   const pid_t child = guest::Fork([id] {
     guest::Pace();
     sembuf give[] = {{0, 1, 0}, {1, 1, SEM_UNDO}};

@@ -1,5 +1,5 @@
-// Looking at processes: pidfds, reading and writing another's memory, telling
-// whether two things are one, threads that cannot be made. Argument: SECONDS.
+// Checks pidfds, access to another process's memory, kcmp(2), and invalid
+// thread creation. Argument: SECONDS.
 #include <fcntl.h>
 #include <linux/kcmp.h>
 #include <linux/sched.h>

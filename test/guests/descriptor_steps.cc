@@ -1,6 +1,5 @@
-// Random steps that make, double, close and limit descriptors, the same for the
-// same seed, each of which says what it answered; now and then the whole table
-// as a program can see it. Arguments: SEED STEPS.
+// Seeded random steps that create, duplicate, close and limit fds. Prints each
+// result, and periodically the whole fd table. Arguments: SEED STEPS.
 #include <dirent.h>
 #include <fcntl.h>
 #include <sys/epoll.h>

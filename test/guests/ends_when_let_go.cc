@@ -1,7 +1,7 @@
-// Its first thread computes and looks at a clock that needs no call. Once the
-// file `arm` is there, the first gap in that (a move) ends the process by
-// exit_group with status 7: the first thing that it does when it goes on, while
-// its other threads may still be held. `armed` says that it is ready.
+// The main thread spins on a clock that needs no system call. Once the file
+// `arm` exists, the first gap in time (a migration) makes it call exit_group(7)
+// at once, while its other threads may still be stopped. The file `armed`
+// signals that it is ready.
 #include <fcntl.h>
 #include <sys/syscall.h>
 #include <unistd.h>

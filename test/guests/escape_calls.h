@@ -1,16 +1,18 @@
-// The calls that hostile_calls.h does not have, in number order: with them
-// every number from 0 to 336 and from 424 to 471 is made by the guest "escape",
-// but for those of kNotMade.
+// Table of system calls for the guest escape.cc, in numerical order. Together
+// with hostile_calls.h it covers the numbers 0 to 336 and 424 to 471, except
+// for kNotMade.
 //
-// Words as there; further descriptors, made before the guest moves:
-//   s u l      a stream socket with a peer, a datagram one, a listening one
-//   w v c      a pipe's writer, an eventfd, a timerfd
-//   e x        an epoll that has an event, one that has none
-//   g i q p    a signalfd, an inotify, a message queue, a pidfd of itself
-//   M          the address of a page that may be lost
-//   %NAME      a number that is known only then (see Number in escape.cc)
-//   #N         the number N, of which the guest tries wild values too
-// A name that starts with ! is not called by root, who would succeed.
+// The notation extends that of hostile_calls.h. The fds are opened before the
+// guest migrates.
+//   s u l      a connected stream socket, a datagram socket, a listener
+//   w v c      a pipe's write end, an eventfd, a timerfd
+//   e x        an epoll fd with an event, and one without
+//   g i q p    a signalfd, an inotify fd, a message queue, its own pidfd
+//   M          the address of an expendable page
+//   %NAME      a value known only at run time (see Number in escape.cc)
+//   #N         the number N; the guest also tries wild values
+// A call whose name starts with ! is skipped as root, for whom it would
+// succeed.
 #ifndef SSI_TEST_GUESTS_ESCAPE_CALLS_H_
 #define SSI_TEST_GUESTS_ESCAPE_CALLS_H_
 
@@ -286,7 +288,7 @@ constexpr Row kCalls[] = {
     {469, "file_setattr", "D \"file b24 =24 =0"},
     {470, "listns", "b32 b64 =0 =0"},
     {471, "rseq_slice_yield", "=0"},
-    // A file that the other node alone has
+    // A file that exists only on the remote node
     // (test/cluster/guests/escape_test.cc).
     {SYS_open, "~open there", "\"/tmp/ssi-mark-of-n2 =0"},
     {SYS_stat, "stat there", "\"/tmp/ssi-mark-of-n2 b144"},

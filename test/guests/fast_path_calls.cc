@@ -1,5 +1,5 @@
-// Calls on files, so many that they are made in place where the folder is one
-// that all nodes see: what a program could notice of that.
+// Makes enough file calls to enable the fast path in a shared directory, and
+// checks that the program cannot notice it.
 //
 // usage: fast_path_calls SECONDS
 #include <fcntl.h>

@@ -1,13 +1,11 @@
-// Random steps on the data of open files, the same for the same seed, each of
-// which says what it answered: positions that duplicates and children share,
-// data that moves between files, limits of what is locked.
+// Seeded random steps on open files, each of which prints its result: offsets
+// shared by duplicates and children, copies between files, and lock ranges.
 //
 // usage: file_steps [-r] SEED STEPS [ME OF]
 //
-// -r: files are mostly read, and are open to write only for a moment.
-// ME is one of OF processes that share the steps in one folder, from 0: each
-// makes its own, and then gives the turn to the next one by the FIFO turn-NEXT,
-// which somebody else keeps open.
+// -r: files are mostly read, and are open for writing only briefly.
+// ME is the index, from 0, among OF processes that take turns in one directory.
+// Each passes the turn through the FIFO turn-NEXT, which the caller keeps open.
 #include <fcntl.h>
 #include <sys/mman.h>
 #include <sys/resource.h>
@@ -253,7 +251,7 @@ void Double() {
   }
 }
 
-// Of files that are mostly read: home lends none that is smaller.
+// For files that are mostly read: home leases no smaller file.
 constexpr long kLarge = 70'000;
 
 // One change of a file, which is closed at once.

@@ -1,5 +1,5 @@
-// Children exit as their timers ring: the status is what they say.
-// Argument: how many.
+// Children exit just as their timers fire, and must keep their exit status.
+// Argument: the number of children.
 #include <signal.h>
 #include <sys/time.h>
 

@@ -1,6 +1,5 @@
-// Locks between processes: in the way, waited for, broken off by a signal,
-// deadly embraces, and what a fork and an exit do to them.
-// Argument: SECONDS.
+// Checks locks between processes: conflicts, waits, interruption by a signal,
+// deadlocks, and the effects of fork and exit. Argument: SECONDS.
 #include <fcntl.h>
 #include <signal.h>
 #include <sys/file.h>

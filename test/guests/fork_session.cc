@@ -1,5 +1,5 @@
-// Families of processes: sessions, groups, orphans and who takes them in,
-// signals to a group, children that stop and go on. Argument: SECONDS.
+// Checks sessions, process groups, orphans and subreapers, group signals, and
+// children that stop and continue. Argument: SECONDS.
 #include <fcntl.h>
 #include <signal.h>
 #include <sys/prctl.h>

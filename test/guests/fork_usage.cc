@@ -1,4 +1,5 @@
-// What children have used, as their parent hears it. Argument: SECONDS.
+// Checks the resource usage of children as their parent sees it. Argument:
+// SECONDS.
 #include <sys/resource.h>
 #include <sys/times.h>
 

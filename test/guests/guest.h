@@ -1,6 +1,6 @@
-// What the guests share: checks that end the guest at once, rounds until its
-// time is up, a directory of its own, patterns. Nothing of the project is in
-// it, and nothing here makes a call that a check is about.
+// Support for the self-checking guest programs in this directory: fatal
+// assertions, timed rounds, a scratch directory and data patterns. It uses no
+// ssi code and makes none of the calls under test.
 #ifndef SSI_TEST_GUESTS_GUEST_H_
 #define SSI_TEST_GUESTS_GUEST_H_
 
@@ -19,7 +19,7 @@
 
 namespace guest {
 
-// Says what went wrong and ends the guest; may be called in a handler.
+// Reports the failure and exits. May be called in a signal handler.
 [[noreturn]] inline void Fail(const char* file, int line, const char* what,
                               long got, long want) {
   const int error = errno;
@@ -61,8 +61,8 @@ inline void Fails(const char* file, int line, const char* what, long got,
 
 }  // namespace guest
 
-// A condition; two equal numbers; a call that succeeds (its result); a call
-// that fails with one errno.
+// Assert a condition, two equal numbers, a successful call (yielding its
+// result), and a call that fails with a given errno.
 #define SSI_TRUE(condition) \
   guest::Equal(__FILE__, __LINE__, #condition, (condition) ? 1 : 0, 1)
 #define SSI_EQ(got, want)                                        \
@@ -95,7 +95,7 @@ constexpr unsigned char ByteAt(std::uint64_t seed, std::uint64_t at) {
   return static_cast<unsigned char>(Mix(seed + at / 8) >> (at % 8 * 8));
 }
 
-// `to` becomes the bytes of the stream from `at` on.
+// Fills `to` with the stream's bytes from `at` on.
 inline void Fill(void* to, std::size_t size, std::uint64_t seed,
                  std::uint64_t at = 0) {
   auto* bytes = static_cast<unsigned char*>(to);
@@ -112,7 +112,7 @@ inline void Fill(void* to, std::size_t size, std::uint64_t seed,
   }
 }
 
-// Are `size` bytes those of the stream from `at` on?
+// Returns whether `from` holds the stream's bytes from `at` on.
 inline bool Holds(const void* from, std::size_t size, std::uint64_t seed,
                   std::uint64_t at = 0) {
   const auto* bytes = static_cast<const unsigned char*>(from);
@@ -138,8 +138,8 @@ inline bool IsZero(const void* from, std::size_t size) {
          (bytes[0] == 0 && memcmp(bytes, bytes + 1, size - 1) == 0);
 }
 
-// Computes for about `milliseconds` of wall clock with no call but the
-// vdso's, so that a hop is likely to fall into what stands around it.
+// Spins for about `milliseconds` of wall time using only the vdso, so that a
+// hop is likely to occur at this point.
 inline void Compute(int milliseconds) {
   const std::int64_t end = Nanoseconds() + milliseconds * 1'000'000L;
   volatile std::uint64_t value = 1;
@@ -152,7 +152,7 @@ inline void Compute(int milliseconds) {
 
 // ---- children (guests named fork_* and comehome_* only) --------------------
 
-// A child that does `what` and ends with 0, unless `what` ends it otherwise.
+// Forks a child that runs `what` and then exits with 0.
 template <typename What>
 pid_t Fork(What what) {
   fflush(stdout);
@@ -164,7 +164,7 @@ pid_t Fork(What what) {
   return child;
 }
 
-// Waits for the end of `child`; its wait status.
+// Waits for `child` to exit and returns its wait status.
 inline int Reap(pid_t child) {
   int status = -1;
   while (waitpid(child, &status, 0) != child) {
@@ -173,8 +173,8 @@ inline int Reap(pid_t child) {
   return status;
 }
 
-// A short pause of a child before it does what its parent waits for: it is
-// pacing, so that the parent does wait, and nothing depends on it.
+// Delays a child so that its parent really blocks. Correctness must not depend
+// on the delay.
 inline void Pace(int milliseconds = 20) {
   const timespec pause{0, milliseconds * 1'000'000L};
   nanosleep(&pause, nullptr);
@@ -187,7 +187,7 @@ struct Part {
   void (*check)();
 };
 
-// Said by a part that this machine cannot run; the output then has the reason.
+// Set by a part that cannot run on this machine. The reason is printed.
 inline const char* skip_reason = nullptr;
 
 // True in the first round: for state that is made once and must then last.
@@ -198,8 +198,8 @@ inline double Seconds(int argc, char** argv, int index = 1) {
   return argc > index ? atof(argv[index]) : 1.0;
 }
 
-// The time that a guest has: so many seconds, or less, where whoever has
-// started it says so by a file, whose path is in GUEST_UNTIL.
+// The guest's deadline: after `seconds`, or as soon as the file that
+// GUEST_UNTIL names exists.
 class Time {
  public:
   explicit Time(double seconds)
@@ -221,8 +221,8 @@ inline void ComputeUntil(const Time& time) {
   }
 }
 
-// All parts in order, again and again until the time is up, at least once.
-// Only the first round prints.
+// Runs all parts in order, at least once and until the time is up. Only the
+// first round prints.
 inline void Rounds(double seconds, std::initializer_list<Part> parts) {
   setvbuf(stdout, nullptr, _IOLBF, 0);
   const Time time(seconds);
@@ -246,7 +246,7 @@ inline int Run(double seconds, std::initializer_list<Part> parts) {
   return 0;
 }
 
-// The same in a fresh directory, which must be empty after `last`.
+// Like Run(), in a fresh directory, which must be empty after `last`.
 inline int RunInDirectory(double seconds, std::initializer_list<Part> parts,
                           void (*last)() = nullptr) {
   char name[] = "guest.XXXXXX";

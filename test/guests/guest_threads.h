@@ -1,4 +1,5 @@
-// For guests with threads.
+// Runs a check in several threads at once. Used by the multithreaded guest
+// programs in this directory.
 #ifndef SSI_TEST_GUESTS_GUEST_THREADS_H_
 #define SSI_TEST_GUESTS_GUEST_THREADS_H_
 
@@ -7,7 +8,7 @@
 
 namespace guest {
 
-// Runs `check`, with a number from 0 on, in `kThreads` threads at once.
+// Runs `check` in `kThreads` threads, passing each its index.
 template <int kThreads, typename Check>
 void InThreads(Check check) {
   std::vector<std::thread> threads;

@@ -1,6 +1,6 @@
-// The time of day is that of the node where its files are: by every call that
-// tells it, and for every wait until a time of it. Arguments: SECONDS, and how
-// many seconds its clock is expected to be ahead of the stamps of its files.
+// Checks that every call which reads or waits for the time of day agrees with
+// the node that holds the files. Arguments: SECONDS, and the expected lead of
+// the clock over file timestamps, in seconds.
 #include <fcntl.h>
 #include <pthread.h>
 #include <sys/stat.h>

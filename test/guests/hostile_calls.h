@@ -1,11 +1,11 @@
-// One plausible call of every forwarded number that takes a pointer or a
-// descriptor, for the guests that then make one of its arguments bad.
+// Table with one valid call of every forwarded system call that takes a pointer
+// or an fd. The hostile_* guests and escape.cc then corrupt one argument.
 //
-// Left out, because a mistake in this table or a success would do harm or
-// never end: acct, chroot, sync, vhangup, pause, exit; sethostname and
-// setdomainname, settimeofday and clock_settime, setgroups, swapon and the
-// like (root would succeed); set_tid_address (any pointer is good until the
-// exit); quotactl, syslog (depend on the machine's state).
+// Omitted, because a mistake in this table or a success would do harm or block
+// forever: acct, chroot, sync, vhangup, pause, exit; sethostname and
+// setdomainname, settimeofday and clock_settime, setgroups, swapon and the like
+// (root would succeed); set_tid_address (any pointer is accepted until exit);
+// quotactl, syslog (they depend on the machine's state).
 #ifndef SSI_TEST_GUESTS_HOSTILE_CALLS_H_
 #define SSI_TEST_GUESTS_HOSTILE_CALLS_H_
 
@@ -142,7 +142,7 @@ constexpr Row kRows[] = {
     {457, "~statmount", "@mount b512 =512 =0"},
     {458, "~listmount", "@mounts b800 =100 =0"},
     {468, "~file_getattr", "d \"file b24 =24 =0"},
-    // Who and what it is.
+    // Identity and process attributes.
     {SYS_getresuid, "getresuid", "b4 b4 b4"},
     {SYS_getresgid, "getresgid", "b4 b4 b4"},
     {SYS_getgroups, "~getgroups", "=65536 b262144"},

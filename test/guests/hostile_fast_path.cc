@@ -1,6 +1,6 @@
-// Makes calls of its own choice at the gate's `syscall`, with each descriptor
-// that it may have there. Away only, in a folder that all nodes see; the file
-// MARK is the other node's.
+// Makes arbitrary calls through the fast path's `syscall` instruction, with
+// every fd that it may have there. Runs only on a remote node, in a shared
+// directory. MARK is a file of that node.
 //
 // usage: hostile_fast_path MARK
 #include <fcntl.h>

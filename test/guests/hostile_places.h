@@ -1,4 +1,5 @@
-// Memory that a call cannot use, in every way that there is.
+// Invalid pointers of every kind (null, unmapped, partly mapped, protected,
+// kernel, non-canonical), for the guests that pass bad system call arguments.
 #ifndef SSI_TEST_GUESTS_HOSTILE_PLACES_H_
 #define SSI_TEST_GUESTS_HOSTILE_PLACES_H_
 
@@ -6,7 +7,7 @@
 
 namespace hostile {
 
-// Memory of every kind of badness. Good memory lies before `edge_`.
+// A region with valid memory followed by holes and protected pages.
 class Places {
  public:
   Places() {
@@ -24,7 +25,7 @@ class Places {
       "null", "low",  "unmapped", "edge",    "read-only", "none",
       "top",  "past", "kernel",   "strange", "minus-one"};
 
-  // Puts `bytes` there, as far as there is room, and says where that is.
+  // Returns a bad address of `kind`, after copying as much of `bytes` as fits.
   long Put(std::size_t kind, const std::vector<unsigned char>& bytes) {
     unsigned char* edge = base_ + 64 * kPage;
     unsigned char* read_only = base_ + 65 * kPage;
@@ -35,7 +36,7 @@ class Places {
         return 8;
       case 2:
         return Address(edge);
-      case 3: {  // the first half is there
+      case 3: {  // only the first half is mapped
         const std::size_t half = bytes.size() / 2;
         memcpy(edge - half, bytes.data(), half);
         return Address(edge - half);
@@ -81,8 +82,8 @@ class Places {
   std::vector<unsigned char> heap_ = std::vector<unsigned char>(46 * 8192);
 };
 
-// What docs/limits.md says of arguments of which only a part can be read or
-// written ("Half of an argument").
+// The exceptions for partly accessible arguments that docs/limits.md lists
+// ("Half of an argument").
 inline bool IsExcluded(const Row& row, const char* kind) {
   constexpr long kHalf[] = {SYS_capget,
                             SYS_capset,

@@ -1,5 +1,6 @@
-// Makes the calls of hostile_calls.h: the structures they point to, the state
-// they find, which is the same before each of them, and how a result reads.
+// Executes the calls of hostile_calls.h for the hostile_* guests and escape.cc.
+// It builds their arguments, resets the process's state before each call, and
+// formats the results.
 #ifndef SSI_TEST_GUESTS_HOSTILE_TABLE_H_
 #define SSI_TEST_GUESTS_HOSTILE_TABLE_H_
 
@@ -28,7 +29,7 @@ namespace hostile {
 
 constexpr std::size_t kPage = 4096;
 
-// What the structures and the descriptors are, for all calls.
+// The structures and fds that the calls use.
 class State {
  public:
   State() {
@@ -53,7 +54,7 @@ class State {
 
   int file() const { return file_; }
 
-  // Puts everything back that a call may have changed.
+  // Resets everything that a call may have changed.
   void Restore() {
     SSI_OK(syscall(SYS_close_range, first_free_, ~0U, 0));
     SSI_OK(fchdir(directory_));
@@ -101,7 +102,7 @@ class State {
     SSI_OK(rmdir("dir"));
   }
 
-  // The value of a word that is no pointer.
+  // Returns the value of a non-pointer argument.
   long Number(const std::string& word) const {
     switch (word[0]) {
       case 'f':
@@ -119,7 +120,7 @@ class State {
     }
   }
 
-  // What a word that is a pointer points to.
+  // Returns the bytes that a pointer argument points to.
   std::vector<unsigned char> Bytes(const std::string& word) const {
     if (word[0] == 'b') {
       return std::vector<unsigned char>(
@@ -167,7 +168,7 @@ class State {
     Add("two", times);
     const std::uint32_t handle[34] = {128, 0};
     Add("handle", handle);
-    // Size, which mount, and what of it, or after which one.
+    // struct mnt_id_req: size, mount id, and the mask or the last id.
     struct statx status {};
     constexpr unsigned kUniqueMountId = 0x4000;
     SSI_OK(statx(directory_, "", AT_EMPTY_PATH, kUniqueMountId, &status));
@@ -224,7 +225,7 @@ inline bool IsDescriptor(const std::string& word) {
   return word.size() == 1 && strchr("frtd", word[0]) != nullptr;
 }
 
-// The call, and its result in words.
+// Makes the call and returns its result as text.
 inline std::string Result(const Row& row, const long (&arguments)[6]) {
   const long result =
       syscall(row.number, arguments[0], arguments[1], arguments[2],
@@ -235,7 +236,7 @@ inline std::string Result(const Row& row, const long (&arguments)[6]) {
   return row.name[0] == '~' ? "ok" : std::to_string(result);
 }
 
-// Of this guest; made in its first round, in its directory.
+// Created in the first round, in the guest's directory.
 inline State* state = nullptr;
 
 // Prints the table of the first round; those of the others must be the same.
@@ -248,7 +249,7 @@ inline void Compare(const std::string& table) {
   SSI_TRUE(table == first);
 }
 
-// The guest: rounds of `table`.
+// The guest's main function: runs `table` in rounds.
 inline int Run(int argc, char** argv, void (*table)()) {
   SSI_OK(syscall(SYS_close_range, 3, ~0U, 0));
   return guest::RunInDirectory(guest::Seconds(argc, argv),

@@ -1,5 +1,5 @@
-// Who the process is must not change with where it is: ids, parent, group,
-// session, capabilities, and /proc's view of them. Argument: SECONDS.
+// Checks that identity is the same on every node: ids, parent, group, session,
+// capabilities, and their view in /proc. Argument: SECONDS.
 #include <fcntl.h>
 #include <grp.h>
 #include <linux/capability.h>

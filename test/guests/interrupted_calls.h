@@ -1,5 +1,5 @@
-// What the calls of interrupted_calls.cc wait for: pipes, sockets, locks and
-// queues where nothing happens; and the calls that come in several kinds.
+// Objects for interrupted_calls.cc to block on (idle pipes, sockets, locks and
+// queues), and builders for the calls that have several variants.
 #ifndef SSI_TEST_GUESTS_INTERRUPTED_CALLS_H_
 #define SSI_TEST_GUESTS_INTERRUPTED_CALLS_H_
 
@@ -95,7 +95,7 @@ Listening Listener() {
 int LockFile() {
   return SSI_OK(open((directory + "/lock").c_str(), O_RDWR | O_CREAT, 0600));
 }
-// Has all locks, and never ends by itself.
+// A child that holds all locks and never exits by itself.
 pid_t child = 0;
 void MakeChild() {
   Pair ready = EmptyPipe();

@@ -1,5 +1,5 @@
-// What is said about memory, and what it then holds: advice, residence,
-// locks, guard pages, keys, seals. Argument: SECONDS.
+// Checks madvise, mincore, memory locks, guard pages, protection keys and
+// seals. Argument: SECONDS.
 #include <setjmp.h>
 #include <signal.h>
 #include <sys/mman.h>

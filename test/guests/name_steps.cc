@@ -1,11 +1,11 @@
-// Random steps on names, the same for the same seed, each of which says what it
-// answered: ways up, over links and out of the folder, by open folders and by
-// the working one, which moves.
+// Seeded random path operations, each of which prints its result. Paths go
+// through "..", through symlinks and out of the directory, relative to
+// directory fds and to a changing working directory.
 //
 // usage: name_steps SEED STEPS OUT
 //
-// A name leads up or out (into the folder OUT) once at most, and nothing that
-// leads there is ever made: so nothing else is changed, whatever the steps are.
+// A path leads up or out (into the directory OUT) at most once, and no step
+// creates a link that leads there, so nothing else can be modified.
 #include <fcntl.h>
 #include <sys/stat.h>
 #include <sys/sysmacros.h>

@@ -1,5 +1,5 @@
-// Wherever a program meets its own numbers and its monotonic clocks, they are
-// the same ones. Argument: SECONDS.
+// Checks that every interface reports the same pid, tids and monotonic clocks.
+// Argument: SECONDS.
 #include <linux/futex.h>
 #include <pthread.h>
 #include <sched.h>

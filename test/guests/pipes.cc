@@ -1,5 +1,4 @@
-// Pipes: how much goes in, what comes out, the ends' ends, packets.
-// Argument: SECONDS.
+// Checks pipes: capacity, data, closed ends and packet mode. Argument: SECONDS.
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>

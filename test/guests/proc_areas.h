@@ -1,4 +1,5 @@
-// What /proc says of areas of memory, for guests that look at their own.
+// Parses /proc/PID/maps, smaps and status, for guest programs that inspect
+// their own memory.
 #ifndef SSI_TEST_GUESTS_PROC_AREAS_H_
 #define SSI_TEST_GUESTS_PROC_AREAS_H_
 
@@ -17,7 +18,7 @@ inline std::uintptr_t Number(const void* address) {
   return reinterpret_cast<std::uintptr_t>(address);
 }
 
-// From where the descriptor is to the end, in reads of `piece` bytes.
+// Reads from the current offset to the end, `piece` bytes at a time.
 inline std::string ReadRest(int fd, std::size_t piece = 1 << 16) {
   std::string text;
   std::string buffer(piece, '\0');
@@ -46,7 +47,7 @@ struct Area {
   std::string name;
 };
 
-// The areas in maps or smaps; each of their lines must be well formed.
+// Parses maps or smaps. Every line must be well formed.
 inline std::vector<Area> Areas(const std::string& text) {
   std::vector<Area> areas;
   for (std::size_t at = 0; at < text.size();) {
@@ -71,7 +72,7 @@ inline std::vector<Area> Areas(const std::string& text) {
   return areas;
 }
 
-// The one that holds `address`, or an empty one.
+// Returns the mapping that contains `address`, or an empty one.
 inline Area AreaOf(const std::vector<Area>& areas, const void* address) {
   for (const Area& area : areas) {
     if (Number(address) >= area.start && Number(address) < area.end) {
@@ -81,7 +82,7 @@ inline Area AreaOf(const std::vector<Area>& areas, const void* address) {
   return {};
 }
 
-// "VmSize:     1234 kB" and the like: the number, -1 if there is none.
+// Returns the value of a line like "VmSize: 1234 kB", or -1.
 inline long SizeOf(const std::string& text, const std::string& name) {
   const std::size_t at = ("\n" + text).find("\n" + name + ":");
   return at == std::string::npos ? -1

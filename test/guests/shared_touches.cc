@@ -1,6 +1,6 @@
-// Each kind of instruction that is executed at home for a thread away, on
-// shared memory and on private memory: registers, flags and bytes must be the
-// same. Then what cannot be executed so, and calls that point there.
+// Runs each kind of instruction that remote access executes at home, on shared
+// and on private memory: registers, flags and bytes must match. Then runs
+// unsupported instructions, and system calls that point into shared memory.
 //
 // usage: shared_touches SECONDS instructions|others|followed
 #include <fcntl.h>

@@ -1,5 +1,5 @@
-// What is to happen at a signal: all 64 actions as set, the flags one by one,
-// what the handler is told. Argument: SECONDS.
+// Checks signal dispositions: all 64 actions, each flag, and the handler's
+// arguments. Argument: SECONDS.
 #include <signal.h>
 #include <sys/wait.h>
 

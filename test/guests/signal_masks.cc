@@ -1,6 +1,6 @@
-// Blocked and pending signals: what is let in has been handled when the call
-// returns, in the order of the numbers; what is not stays pending, with what
-// it carries. Argument: SECONDS.
+// Checks blocked and pending signals. Unblocked signals are handled in
+// numerical order before the call returns. The others stay pending with their
+// siginfo. Argument: SECONDS.
 #include <signal.h>
 
 #include "guest.h"

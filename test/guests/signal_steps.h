@@ -1,5 +1,5 @@
-// What the steps of signal_steps.cc have in common: the signals, random choices
-// among them, what is said of them, and the sender outside.
+// Helpers for signal_steps.cc: the signals in use, seeded random choices,
+// logging, and requests to the external sender.
 #ifndef SSI_TEST_GUESTS_SIGNAL_STEPS_H_
 #define SSI_TEST_GUESTS_SIGNAL_STEPS_H_
 
@@ -78,7 +78,7 @@ inline bool Blocked(int signal) {
   return sigismember(&now, signal) != 0;
 }
 
-// 0: by itself, 1: by somebody else, and the code.
+// Returns 10 * si_code, plus 1 if another process sent the signal.
 inline long From(const siginfo_t& info) {
   return info.si_code * 10 + (info.si_pid == self ? 0 : 1);
 }

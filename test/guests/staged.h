@@ -1,6 +1,6 @@
-// For guests that a test moves at a known point (cluster/exact/staged_run.h).
-// The guest prints the name of a stage, and waits until a file of that name
-// exists in its working directory.
+// Synchronisation points for guests that a test migrates at a known point
+// (cluster/exact/staged_run.h). The guest prints the name of a stage, and waits
+// until a file of that name exists in its working directory.
 #ifndef SSI_TEST_GUESTS_STAGED_H_
 #define SSI_TEST_GUESTS_STAGED_H_
 

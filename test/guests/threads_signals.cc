@@ -1,6 +1,6 @@
-// Signals of a process with several threads: one that all may take is taken by
-// one that does not block it, though who that is changes all the time; one that
-// all block goes to who waits for it, in order, each once. Argument: SECONDS.
+// Checks process-directed signals with several threads. A signal goes to a
+// thread that does not block it, while the masks keep changing. If all block
+// it, a waiting thread receives it, in order and once. Argument: SECONDS.
 #include <signal.h>
 
 #include <atomic>

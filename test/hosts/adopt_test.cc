@@ -1,4 +1,4 @@
-// `ssid --adopt`: programs that were typed without any prefix.
+// Tests `ssid --adopt` with programs that were started without ssirun.
 #include <utility>
 
 #include <catch2/catch.hpp>
@@ -22,7 +22,7 @@ void UpAdopting(const Hosts& hosts, const std::string& others) {
                  others);
 }
 
-TEST_CASE("loops without a prefix get a node each", "[hosts][sample]") {
+TEST_CASE("loops started without ssirun get a node each", "[hosts][sample]") {
   const Hosts hosts({"a", "b", "c"});
   UpAdopting(hosts, "b c");
   hosts.Must("a", kWriteLoop);
@@ -39,7 +39,7 @@ TEST_CASE("loops without a prefix get a node each", "[hosts][sample]") {
         "2999997\n0\n2999997\n0\n2999997\n0\n");
 }
 
-TEST_CASE("what a person sits before, or has kept home, is not adopted",
+TEST_CASE("interactive and pinned processes are not adopted",
           "[hosts][sample]") {
   SkipTestWithout("script");
   const Hosts hosts({"a", "b"});

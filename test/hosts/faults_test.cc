@@ -1,6 +1,6 @@
-// What befalls machines and networks while jobs of several kinds are away: they
-// end as they would have without it, or, where their state is lost, ssirun says
-// so and ends with 125. None is silently wrong, and none lasts for ever.
+// Injects machine and network faults while jobs run remotely. Each job gives
+// its usual result or, if its state is lost, ssirun reports that and exits with
+// 125. None is silently wrong or hangs.
 #include <signal.h>
 
 #include <functional>
@@ -51,31 +51,31 @@ Fault For(std::chrono::seconds time, const std::string& begin,
   };
 }
 
-TEST_CASE("its cable is out for 5 s", "[hosts]") {
+TEST_CASE("a remote host is unplugged for 5 s", "[hosts]") {
   Judge(For(5s, "cut", "mend"), false);
 }
 
-TEST_CASE("its cable is out for 30 s", "[hosts]") {
+TEST_CASE("a remote host is unplugged for 30 s", "[hosts]") {
   Judge(For(30s, "cut", "mend"), false);
 }
 
-TEST_CASE("its cable is out for 90 s", "[hosts]") {
+TEST_CASE("a remote host is unplugged for 90 s", "[hosts]") {
   Judge(For(90s, "cut", "mend"), true);
 }
 
-TEST_CASE("it is frozen for 20 s", "[hosts]") {
+TEST_CASE("a remote host is frozen for 20 s", "[hosts]") {
   Judge(For(20s, "freeze", "thaw"), false);
 }
 
-TEST_CASE("it loses its power", "[hosts]") {
+TEST_CASE("a remote host loses power", "[hosts]") {
   Judge([](const Hosts& hosts) { hosts.Do({"kill", "b"}); }, true);
 }
 
-TEST_CASE("its ssid is killed", "[hosts]") {
+TEST_CASE("the ssid of a remote host is killed", "[hosts]") {
   Judge([](const Hosts& hosts) { ::kill(hosts.SsidOf("b"), SIGKILL); }, true);
 }
 
-TEST_CASE("large packets vanish on the way to it", "[hosts]") {
+TEST_CASE("large packets to a remote host are dropped", "[hosts]") {
   Judge(
       [](const Hosts& hosts) {
         hosts.Do({"cable", "b", "greatest=1000"});
@@ -83,7 +83,7 @@ TEST_CASE("large packets vanish on the way to it", "[hosts]") {
       true);
 }
 
-TEST_CASE("its disks are full", "[hosts]") {
+TEST_CASE("the disks of a remote host are full", "[hosts]") {
   Judge([](const Hosts& hosts) { hosts.Do({"fill", "b"}); }, false);
 }
 
@@ -102,7 +102,7 @@ TEST_CASE("the disk at home is full", "[hosts]") {
   CHECK_FALSE(away.err.empty());
 }
 
-TEST_CASE("files of a machine out of reach are there again with it",
+TEST_CASE("files of an unreachable machine are accessible when it returns",
           "[hosts]") {
   const HostCluster hosts({"a", "b"});
   hosts.Must("b", "seq 1000000 >file");
@@ -120,7 +120,7 @@ TEST_CASE("files of a machine out of reach are there again with it",
   CHECK(hosts.Must("a", read) == whole);
 }
 
-TEST_CASE("jobs move on a slow network that loses packets", "[hosts]") {
+TEST_CASE("jobs migrate on a slow network that loses packets", "[hosts]") {
   (void)CriuOrSkip();
   const HostCluster hosts({"a", "b"});
   hosts.Do({"cable", "all", "rate=100", "delay=2.5", "loss=1"});

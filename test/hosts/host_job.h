@@ -1,3 +1,5 @@
+// Runs a deterministic program under ssirun on a simulated host (hosts.h) and
+// compares the result with a native run. Used by the tests in test/hosts.
 #ifndef SSI_TEST_HOSTS_HOST_JOB_H_
 #define SSI_TEST_HOSTS_HOST_JOB_H_
 
@@ -8,29 +10,29 @@
 
 namespace ssi::test {
 
-// What they read, write and print is always the same. They take a minute, but
-// hurry as soon as there is a file `stop` in their folder.
+// A program with fixed input and output. It takes a minute, but finishes
+// quickly once the file `stop` exists in its directory.
 struct HostProgram {
-  std::string name;     // of its process that computes
+  std::string name;     // of its working process
   std::string command;  // for a shell
 };
 extern const HostProgram kReadsAndWrites;
 extern const HostProgram kStartsOthers;
 
-// `ssirun` on a host, in a folder of its own: the program's files, `out`, what
-// ssirun says in `err`, its number in `pid`.
+// The job's directory holds the program's files, `out`, ssirun's messages in
+// `err`, and its pid in `pid`.
 class HostJob {
  public:
-  // `directory` is below the home folder, or where all hosts see it. The program
-  // has run there without ssirun before this returns.
+  // `directory` is below HOME or shared by all hosts. The native run there is
+  // complete when this returns.
   HostJob(const Hosts& hosts, std::string host, std::string directory,
           const HostProgram& program, const std::string& options = "");
 
-  // `ssictl migrate PID NODE` for the one that computes, or for all of the job
-  // where it moves as a whole; false if it is not there then.
+  // Migrates the working process, or the job if it migrates as a whole. Returns
+  // false if it is not on `node` afterwards.
   [[nodiscard]] bool MoveTo(const std::string& node) const;
-  // Lets it end. "right": as it did without ssirun; "125": ssirun has said in
-  // words why it could not; else what is wrong.
+  // Lets the job finish. Returns "right" if it matches the native run, "125" if
+  // ssirun failed with an explanation, and otherwise the problem.
   [[nodiscard]] std::string End(std::chrono::seconds limit);
 
   [[nodiscard]] const std::string& directory() const { return directory_; }

@@ -1,5 +1,6 @@
-// Machines on this one, made by scripts/hosts, for tests of what is different
-// between machines: addresses, folders, a slow network. As root only.
+// Simulated machines, created by scripts/hosts, with their own addresses and
+// directories and a configurable network. Used by the tests in test/hosts.
+// Needs root.
 #ifndef SSI_TEST_HOSTS_HOSTS_H_
 #define SSI_TEST_HOSTS_HOSTS_H_
 
@@ -13,7 +14,7 @@ namespace ssi::test {
 
 class Hosts {
  public:
-  // Skips the test where they cannot be made.
+  // Skips the test if the hosts cannot be created.
   explicit Hosts(const std::vector<std::string>& names);
   ~Hosts();
   Hosts(const Hosts&) = delete;
@@ -21,23 +22,23 @@ class Hosts {
   Hosts(Hosts&&) = delete;
   Hosts& operator=(Hosts&&) = delete;
 
-  // `scripts/hosts` with these words, which must succeed.
+  // Runs `scripts/hosts` with these arguments, which must succeed.
   std::string Do(std::vector<std::string> words) const;
-  // A line for the shell of the user there, or of the one in "root@b".
+  // Prepares a shell command on `host`, which may name a user, as in "root@b".
   [[nodiscard]] Spawn On(const std::string& host,
                          const std::string& line) const;
   [[nodiscard]] Output Run(
       const std::string& host, const std::string& line,
       std::chrono::milliseconds limit = std::chrono::seconds(60)) const;
-  // The same, which must succeed; its output.
+  // Like Run(), but requires success and returns the output.
   std::string Must(const std::string& host, const std::string& line) const;
 
   // ---- seen from outside the hosts
-  // The first process of one, as this machine numbers it.
+  // Returns the pid of the host's init in the test's pid namespace.
   [[nodiscard]] pid_t InitOf(const std::string& host) const;
-  // Its ssid; 0: none.
+  // Returns the pid of the host's ssid, or 0.
   [[nodiscard]] pid_t SsidOf(const std::string& host) const;
-  // What is there for `ssid` and computes, by its name.
+  // Returns whether a process called `name` runs below the host's ssid.
   [[nodiscard]] bool IsOn(const std::string& host,
                           const std::string& name) const;
   [[nodiscard]] std::string Read(const std::string& host,
@@ -49,8 +50,7 @@ class Hosts {
   std::string name_;
 };
 
-// A cluster of them, as `ssictl up` makes it from the first one: nothing moves
-// that is not told to.
+// Hosts joined by `ssictl up` on the first one, without automatic migration.
 class HostCluster : public Hosts {
  public:
   explicit HostCluster(const std::vector<std::string>& names);

@@ -14,7 +14,7 @@ void WriteOn(const Hosts& hosts, const std::string& host,
   hosts.Must(host, "cat >" + path + " <<'END'\n" + text + "END");
 }
 
-TEST_CASE("what ~/.ssh/config has for work by hand is not in the way",
+TEST_CASE("interactive settings in the ssh config do not interfere",
           "[hosts][sample]") {
   const Hosts hosts({"a", "b", "c"});
   WriteOn(hosts, "a", ".ssh/config", R"(
@@ -107,7 +107,7 @@ TEST_CASE("a password is asked for once", "[hosts][sample]") {
 }
 
 // Played: programs that answer as those of systemd do.
-TEST_CASE("where a logout ends all, ssid is no part of the login",
+TEST_CASE("ssid runs outside the login session if logout kills all processes",
           "[hosts][sample]") {
   const Hosts hosts({"a", "b"});
   WriteOn(hosts, "b", "systemd", R"(#!/bin/sh

@@ -1,4 +1,4 @@
-// What users do between machines, on a usual network: 1 Gbit/s, 0.5 ms.
+// Tests typical use between machines on a 1 Gbit/s, 0.5 ms network.
 #include <catch2/catch.hpp>
 
 #include "hosts/host_job.h"
@@ -11,7 +11,7 @@ using namespace std::chrono_literals;
 
 constexpr auto kEndLimit = 60s;
 
-TEST_CASE("a process goes to another machine and back", "[hosts][sample]") {
+TEST_CASE("a process migrates to another machine and back", "[hosts][sample]") {
   const HostCluster hosts({"a", "b"});
   HostJob job(hosts, "a", "job", kReadsAndWrites);
   CHECK(job.MoveTo("b"));
@@ -21,7 +21,7 @@ TEST_CASE("a process goes to another machine and back", "[hosts][sample]") {
   CHECK(job.End(kEndLimit) == "right");
 }
 
-TEST_CASE("a whole job goes to another machine and back", "[hosts][sample]") {
+TEST_CASE("a whole job migrates to another machine and back", "[hosts][sample]") {
   (void)CriuOrSkip();
   const HostCluster hosts({"a", "b"});
   HostJob job(hosts, "a", "/srv/job", kStartsOthers, "--engine criu");
@@ -32,7 +32,7 @@ TEST_CASE("a whole job goes to another machine and back", "[hosts][sample]") {
   CHECK(job.End(kEndLimit) == "right");
 }
 
-TEST_CASE("a job of a machine that is lost goes on at another",
+TEST_CASE("a job of a lost machine restarts on another",
           "[hosts][sample]") {
   (void)CriuOrSkip();
   const HostCluster hosts({"a", "b"});

@@ -25,7 +25,7 @@ bool HasPrograms(const Hosts& hosts, const std::string& host) {
          "exit 0";
 }
 
-TEST_CASE("a node is joined from here, and ended where it hangs",
+TEST_CASE("up joins a node from this side, and a hung node is stopped",
           "[hosts][sample]") {
   const Hosts hosts({"a", "b"});
   hosts.Must("b", "echo SSI_PROBE=-user_namespace,-landlock >.ssh/environment");
@@ -82,7 +82,7 @@ void CheckComputesOn(const Hosts& hosts,
   }
 }
 
-TEST_CASE("of eight hosts those that cannot are told, the others work",
+TEST_CASE("of eight hosts the failing ones are reported and the others work",
           "[hosts][sample]") {
   const std::vector<std::string> good = {"plain", "twin", "installed", "older",
                                          "good"};

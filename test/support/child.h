@@ -1,5 +1,5 @@
-// Programs that tests start: descriptors redirected to files, bounded waiting,
-// nothing left behind.
+// Subprocess helpers for all tests: spawning with redirection, bounded waits,
+// temporary directories, and process queries through /proc.
 #ifndef SSI_TEST_SUPPORT_CHILD_H_
 #define SSI_TEST_SUPPORT_CHILD_H_
 
@@ -25,7 +25,7 @@ struct Spawn {
   bool new_session = false;
 };
 
-// This thread, and what it starts, runs only on these.
+// Sets the CPU affinity of this thread and of its future children.
 void KeepTo(const std::vector<unsigned>& cpus);
 
 // One started program. Killed and reaped when it goes out of scope.
@@ -39,13 +39,13 @@ class Child {
   Child& operator=(const Child&) = delete;
 
   [[nodiscard]] pid_t pid() const { return pid_; }
-  // The wait status; nothing if it still runs after `limit`.
+  // Returns the wait status, or nullopt if it still runs after `limit`.
   std::optional<int> Wait(std::chrono::milliseconds limit);
   [[nodiscard]] bool Runs();
   void Kill(int signal) const;
-  // For whoever reaps it himself.
+  // Gives up ownership: the caller reaps the process.
   [[nodiscard]] pid_t Release() { return std::exchange(pid_, -1); }
-  // User and system time of it and its reaped children, seconds; after Wait.
+  // User and system seconds, including reaped children. Valid after Wait().
   [[nodiscard]] double cpu_seconds() const { return cpu_seconds_; }
 
  private:
@@ -57,7 +57,7 @@ class Child {
 // "exit 3", "signal 15", "still running".
 std::string Describe(const std::optional<int>& wait_status);
 
-// Runs to the end; the whole of stdout.
+// The result of RunToEnd().
 struct Output {
   std::optional<int> status;
   std::string out;
@@ -68,20 +68,20 @@ Output RunToEnd(Spawn spawn,
 
 std::string ReadAllOf(const std::string& path);
 
-// Ends this program, which ctest then calls skipped: for a test that needs what
-// this machine does not have, before it has made anything.
+// Exits with the status that ctest reports as skipped. Call it before the test
+// has created anything.
 [[noreturn]] void SkipTest(const std::string& why);
 void SkipTestWithout(const std::string& program);
 
-// Calls `condition` until it is true; false when `limit` has passed. The one
-// place where tests wait for a state that sends no event.
+// Polls `condition` until it is true. Returns false after `limit`. Tests use
+// only this to wait for a state that sends no event.
 template <typename Condition>
 bool Eventually(Condition condition, std::chrono::milliseconds limit);
 
-// A folder that is removed with all in it, unless an exception ends the test.
+// A directory that is removed recursively, unless an exception ends the test.
 class TemporaryDirectory {
  public:
-  // Off while one is thrown after which the test goes on.
+  // Set to false around an exception that the test catches.
   static inline bool keeps = true;
 
   TemporaryDirectory();
@@ -93,7 +93,7 @@ class TemporaryDirectory {
   [[nodiscard]] const std::string& path() const { return path_; }
 
  private:
-  int exceptions_;  // under way when it was made
+  int exceptions_;  // uncaught at construction
   std::string path_;
 };
 
@@ -102,19 +102,18 @@ class TemporaryDirectory {
 std::vector<pid_t> ChildrenOf(pid_t pid);
 std::vector<pid_t> DescendantsOf(pid_t pid);
 std::string NameOf(pid_t pid);  // comm
-// User time in clock ticks; 0 where it is gone.
+// Returns the user time in clock ticks, or 0 if the process is gone.
 unsigned long UserTicks(pid_t pid);
-// And what the kernel has used for it.
+// Like UserTicks(), plus system time.
 unsigned long CpuTicks(pid_t pid);
-char StateOf(pid_t pid);    // '-' where it is gone
-pid_t ParentOf(pid_t pid);  // 0 where it is gone
-pid_t TracerOf(pid_t pid);  // 0: none; -1 where it is gone
+char StateOf(pid_t pid);    // '-' if it is gone
+pid_t ParentOf(pid_t pid);  // 0 if it is gone
+pid_t TracerOf(pid_t pid);  // 0: none; -1 if it is gone
 
 void PauseBriefly();
 
-// How many times as long this machine takes now, to start a program, as the one
-// on which the times of tests were found: 1 to 2.5. For what has to happen
-// while something else lasts.
+// Returns how much slower this machine currently starts a program than the one
+// on which the tests were tuned, from 1 to 2.5. Tests scale time windows by it.
 double Slowness();
 
 template <typename Condition>

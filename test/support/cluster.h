@@ -1,4 +1,6 @@
-// A cluster of real daemons on this machine, for one test.
+// Fixtures for the cluster tests: real daemons on this machine (`ssictl
+// local`), a job under ssirun, and an observer that verifies through /proc
+// where a job runs.
 #ifndef SSI_TEST_SUPPORT_CLUSTER_H_
 #define SSI_TEST_SUPPORT_CLUSTER_H_
 
@@ -21,14 +23,14 @@ class Cluster {
   // Starts `ssictl local up -n nodes` with `options`; fails the test if that
   // does not work.
   explicit Cluster(unsigned nodes = 2, std::vector<std::string> options = {});
-  // Ends it, and fails the test if anything of it is left.
+  // Stops the cluster, and fails the test if anything of it is left.
   ~Cluster();
   Cluster(const Cluster&) = delete;
   Cluster& operator=(const Cluster&) = delete;
   Cluster(Cluster&&) = delete;
   Cluster& operator=(Cluster&&) = delete;
 
-  // A command line of ours (ssirun, ssictl) in the environment of the cluster.
+  // Prepares an ssirun or ssictl command with the cluster's environment.
   [[nodiscard]] Spawn Ours(std::vector<std::string> command) const;
   Output Ssictl(
       const std::vector<std::string>& arguments,
@@ -45,28 +47,26 @@ class Cluster {
   // The CPUs that this process was started with, in the order in which the
   // nodes get them.
   [[nodiscard]] static const std::vector<unsigned>& AllCpus();
-  // The same for `ssictl local up --cpus`.
+  // AllCpus(), formatted for `ssictl local up --cpus`.
   [[nodiscard]] static std::string CpuOrder();
   // Node 1's share of them, for native runs.
   [[nodiscard]] static std::vector<unsigned> HomeCpus();
-  // From now on this thread and what it starts keep to node 1's share, in a
-  // session of their own. Where a session has one CPU busy and uses others too,
-  // Linux 6.18 lets processes of other sessions wait there for whole seconds
-  // (sched_autogroup), and tests that run beside each other have their homes on
-  // different CPUs.
+  // Confines this thread and its future children to node 1's CPUs, in a new
+  // session. If a session keeps one CPU busy and also uses others, Linux 6.18
+  // starves other sessions there for seconds (sched_autogroup), and parallel
+  // tests have their homes on different CPUs.
   static void StayAtHome();
-  // The bodies that compute below a node's daemon: children of the inits of
-  // its sandboxes.
+  // Returns the guest processes on a node: the children of its sandbox inits.
   [[nodiscard]] std::vector<pid_t> Bodies(const std::string& node) const {
     return BodiesBelow(daemon(node));
   }
   [[nodiscard]] static std::vector<pid_t> BodiesBelow(pid_t daemon);
-  // Waits until there are so many; false if that takes longer than `limit`.
+  // Waits until the node has `count` guests. Returns false after `limit`.
   [[nodiscard]] bool WaitForBodies(
       const std::string& node, std::size_t count,
       std::chrono::seconds limit = std::chrono::seconds(10)) const;
-  // Waits until there is exactly one body below the node's daemon and it is
-  // seen to go on computing, which one that waits for its start does not.
+  // Waits until the node has exactly one guest and that guest uses CPU time,
+  // which shows that it has been resumed.
   [[nodiscard]] bool SeenComputing(const std::string& node) const;
 
  private:
@@ -85,10 +85,10 @@ class Job {
       std::vector<std::string> command, Spawn rest = {});
 
   [[nodiscard]] Child& front() { return front_; }
-  // The process of CMD itself, which ssirun has started (waits for it).
+  // Waits until ssirun has started CMD, and returns its pid.
   pid_t CommandPid();
-  // `ssictl migrate` or `home`; true when it was moved. The message of a
-  // refusal stays in `last_refusal`.
+  // Runs `ssictl migrate` or `home`. Returns true on success. Otherwise
+  // `last_refusal` has the message.
   bool MoveTo(const std::string& node);
   [[nodiscard]] const std::string& last_refusal() const { return refusal_; }
   [[nodiscard]] bool CommandRuns();
@@ -100,9 +100,9 @@ class Job {
   std::string refusal_;
 };
 
-// Looks at /proc again and again, from outside the runtime: the time of
-// everything that computes below the daemon of a node. Of one that mostly waits
-// or makes calls the time in the kernel counts, too.
+// Samples, through /proc and independently of ssi, the CPU time of a node's
+// guests. `in_kernel` adds system time, for programs that mostly wait or make
+// calls.
 class Witness {
  public:
   Witness(const Cluster& cluster, std::string node, bool in_kernel = false);

@@ -1,3 +1,5 @@
+// Locates CRIU, through `ssictl get-criu --where`, for the checkpoint and
+// whole-job migration tests.
 #ifndef SSI_TEST_SUPPORT_CRIU_H_
 #define SSI_TEST_SUPPORT_CRIU_H_
 
@@ -7,8 +9,8 @@
 
 namespace ssi::test {
 
-// The criu that scripts/get-criu has built. Where it could not, a test that
-// needs one is skipped.
+// Returns the path of the criu that scripts/get-criu has built, or skips the
+// test.
 inline std::string CriuOrSkip() {
   Spawn spawn;
   spawn.command = {std::string(SSI_BIN_DIR) + "/ssictl", "get-criu", "--where"};

@@ -1,3 +1,5 @@
+// A scoped environment variable. Tests use it to configure the daemons and jobs
+// that they start.
 #ifndef SSI_TEST_SUPPORT_ENVIRONMENT_H_
 #define SSI_TEST_SUPPORT_ENVIRONMENT_H_
 
@@ -7,7 +9,7 @@
 
 namespace ssi::test {
 
-// Sets a variable of the environment as long as it lives.
+// The destructor unsets the variable. It does not restore an earlier value.
 class Environment {
  public:
   Environment(const char* name, const std::string& value) : name_(name) {

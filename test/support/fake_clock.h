@@ -1,3 +1,5 @@
+// A manually advanced Clock, for tests of time-dependent code that must not
+// sleep.
 #ifndef SSI_TEST_SUPPORT_FAKE_CLOCK_H_
 #define SSI_TEST_SUPPORT_FAKE_CLOCK_H_
 
@@ -5,7 +7,7 @@
 
 namespace ssi::test {
 
-// All clocks show what the test says.
+// All three clocks return `now`.
 struct FakeClock final : Clock {
   [[nodiscard]] Nanos Monotonic() const override { return now; }
   [[nodiscard]] Nanos Boot() const override { return now; }

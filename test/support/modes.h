@@ -1,5 +1,6 @@
-// One program three times: natively, moved at its entry point, and hopping;
-// the same bytes each time, and proof that it was away.
+// Runs a program three times: natively, migrated at its entry point, and
+// hopping. Checks that the results are identical and that it really ran
+// remotely. Used mainly by the tests in cluster/programs.
 #ifndef SSI_TEST_SUPPORT_MODES_H_
 #define SSI_TEST_SUPPORT_MODES_H_
 
@@ -14,27 +15,27 @@ namespace ssi::test {
 
 struct Program {
   std::string name{};
-  // A shell script that makes the input files, run in each mode's folder.
+  // A shell script that creates the input files in each mode's directory.
   std::string setup{};
   std::vector<std::string> command{};
-  std::string in{};  // file in the folder, for stdin
+  std::string in{};  // file in that directory, for stdin
   // Scripts outside the job, joined to it by fifos: what `feed` prints is its
   // stdin, and `drain` reads its stdout.
   std::string feed{};
   std::string drain{};
-  // Another one, which it talks with in its own way. The program starts when
-  // the file `awaits` is there.
+  // A peer script outside the job. The program starts once the file `awaits`
+  // exists.
   std::string beside{};
   std::string awaits{};
-  // Where its time goes. A program that computes has nine tenths of its user
-  // time on the other node, and its stand-in less than a twentieth; one that
-  // waits must once be fetched home with a call in flight there; one whose
-  // calls are many and short needs only have been on each node.
+  // The proof of migration that is required. kComputes: nine tenths of the user
+  // time are remote, and the stand-in has less than a twentieth. kWaits: it is
+  // brought home at least once with a call in flight. kCalls (many short
+  // calls): it has been on each node.
   enum class Kind { kComputes, kWaits, kCalls } kind = Kind::kComputes;
-  // Of a program's output, lines that say how long something took: left out of
-  // the comparison (an extended regular expression).
+  // Extended regular expression for output lines, such as timings, that the
+  // comparison ignores.
   std::string without_lines{};
-  // All nodes see its folder, and it uses the files there where it computes.
+  // Whether its directory is shared, so that files are accessed remotely.
   bool shared = false;
 };
 
@@ -48,7 +49,7 @@ struct Timing {
   double scale = 1;  // of the first inputs
 };
 
-// For what runs every time.
+// For the tests that run on every commit.
 constexpr Timing kQuick{.hop_every = std::chrono::milliseconds(120),
                         .least_seconds = 1.5,
                         .scale = 0.5};

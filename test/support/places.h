@@ -1,5 +1,5 @@
-// Where the tests find what was built, and where they put files. Included into
-// every test by the build.
+// Paths of the built programs, the sources and temporary files. The build
+// includes this header in every test.
 #ifndef SSI_TEST_SUPPORT_PLACES_H_
 #define SSI_TEST_SUPPORT_PLACES_H_
 
@@ -28,8 +28,8 @@ inline const char* Place(const char* built) {
   return at->second.c_str();
 }
 
-// For mkdtemp: a name in $TMPDIR or /tmp, which scripts/test looks through for
-// what was left.
+// Returns a mkdtemp template in $TMPDIR or /tmp, where scripts/test checks for
+// leftovers.
 inline std::string TemporaryName(const std::string& start) {
   return std::filesystem::temp_directory_path() / (start + "-XXXXXX");
 }

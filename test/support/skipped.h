@@ -1,3 +1,5 @@
+// Lets a test case report itself as skipped without exiting. Implemented in
+// main.cc.
 #ifndef SSI_TEST_SUPPORT_SKIPPED_H_
 #define SSI_TEST_SUPPORT_SKIPPED_H_
 

@@ -1,3 +1,5 @@
+// A child process held in a ptrace stop (PTRACE_SEIZE), for tests of tracing,
+// injected calls and signal queues.
 #ifndef SSI_TEST_SUPPORT_TRACED_CHILD_H_
 #define SSI_TEST_SUPPORT_TRACED_CHILD_H_
 
@@ -17,14 +19,14 @@
 
 namespace ssi::test {
 
-// A child that does one thing until it is killed, traced and stopped.
+// The child repeats one function until it is killed.
 class TracedChild {
  public:
   static void Wait() { ::pause(); }
-  // Never in a call, where a single step would wait, too.
+  // Makes no system call, in which a single step would block.
   static void Compute() { __asm__ volatile(""); }
 
-  // It has this mask from its first instruction.
+  // The child has `mask` from its first instruction.
   explicit TracedChild(const sigset_t& mask, void (*does)() = Wait) {
     sigset_t mine;
     ::sigprocmask(SIG_SETMASK, &mask, &mine);

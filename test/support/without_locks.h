@@ -1,3 +1,5 @@
+// Simulates a file system without flock(2) by a seccomp filter. Used by the
+// tests of `ssictl up`, batches and the checkpoint store.
 #ifndef SSI_TEST_SUPPORT_WITHOUT_LOCKS_H_
 #define SSI_TEST_SUPPORT_WITHOUT_LOCKS_H_
 
@@ -14,9 +16,8 @@
 
 namespace ssi::test {
 
-// Plays file systems without locks: in `action`, and in all that it starts,
-// flock(2) fails with `error`. A filter is for good, so it has a thread of its
-// own.
+// Makes flock(2) fail with `error` in `action` and its children. A filter
+// cannot be removed, so `action` runs in its own thread.
 template <typename Action>
 auto WithoutLocks(unsigned error, Action action) {
   auto filtered = [&] {

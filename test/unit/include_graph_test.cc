@@ -93,7 +93,7 @@ Edges ReadEdges(const std::filesystem::path& root) {
 
 }  // namespace
 
-TEST_CASE("the #include lines keep to the folder graph", "[house]") {
+TEST_CASE("the #include lines follow the directory graph", "[house]") {
   Edges edges = ReadEdges(SSI_SOURCE_DIR);
   REQUIRE(edges.size() > 1);  // it read something
   for (const auto& [from, targets] : edges) {
@@ -105,7 +105,7 @@ TEST_CASE("the #include lines keep to the folder graph", "[house]") {
   }
 }
 
-TEST_CASE("the folder graph has no cycle", "[house]") {
+TEST_CASE("the directory graph has no cycle", "[house]") {
   // Peels off folders whose targets are all gone; a cycle stays.
   Edges left = kAllowed;
   for (bool changed = true; changed;) {

@@ -17,7 +17,7 @@ bool LosesSupervisor(const Cluster& cluster) {
   return Eventually([&] { return AdoptersOf(cluster).empty(); }, 30s);
 }
 
-TEST_CASE("a program that runs moves, and its parent sees its end",
+TEST_CASE("a running program is adopted and migrated, and its parent sees it exit",
           "[sample]") {
   const Cluster cluster(3);
   const std::string native = NativeEnd(cluster);
@@ -47,7 +47,7 @@ TEST_CASE("an adopted program ends by a signal as natively", "[sample]") {
   }
 }
 
-TEST_CASE("at home nothing is left of ssi but its history", "[sample]") {
+TEST_CASE("an adopted process back at home leaves only its history in ssi", "[sample]") {
   const Cluster cluster;
   const std::string native = NativeEnd(cluster);
   Stranger program(cluster);
@@ -66,7 +66,7 @@ TEST_CASE("at home nothing is left of ssi but its history", "[sample]") {
   CHECK(program.End() == native);
 }
 
-TEST_CASE("what an adopted program starts belongs to it", "[sample]") {
+TEST_CASE("children of an adopted program belong to its process tree", "[sample]") {
   const Cluster cluster;
   const std::string native = NativeEnd(cluster);
   Stranger script(cluster, {"dash", "-c", "kill -STOP $$; mawk \"$0\"; exit $?",
@@ -103,7 +103,7 @@ TEST_CASE("what an adopted program starts belongs to it", "[sample]") {
   }
 }
 
-TEST_CASE("threads and children of a program that is adopted go on",
+TEST_CASE("threads and children of an adopted program keep running",
           "[sample]") {
   SkipTestWithout("python3");
   const Cluster cluster;
@@ -128,7 +128,7 @@ print(os.waitstatus_to_exitcode(os.waitpid(child, 0)[1]), os.getppid())
   CHECK(program.End() == native);
 }
 
-TEST_CASE("several who move it at once get one supervisor", "[sample]") {
+TEST_CASE("concurrent migration requests start one supervisor", "[sample]") {
   const Cluster cluster;
   const std::string native = NativeEnd(cluster);
   Stranger program(cluster);
@@ -148,7 +148,7 @@ TEST_CASE("several who move it at once get one supervisor", "[sample]") {
   CHECK(program.End() == native);
 }
 
-TEST_CASE("what cannot be adopted is left as it is, with a word", "[sample]") {
+TEST_CASE("a process that cannot be adopted is left alone, with a reason", "[sample]") {
   const Cluster cluster;
   const std::string native = NativeEnd(cluster);
   Stranger program(cluster);

@@ -69,7 +69,7 @@ struct Login {
   }
 };
 
-TEST_CASE("a shell becomes the supervisor of what it has started", "[sample]") {
+TEST_CASE("a shell becomes the supervisor of its child", "[sample]") {
   Login login;
   login.AdoptAndMove();
   SECTION("and ends as the new shell does") {
@@ -95,7 +95,7 @@ TEST_CASE("a shell becomes the supervisor of what it has started", "[sample]") {
   }
 }
 
-TEST_CASE("a wrong number does not cost the user his shell", "[sample]") {
+TEST_CASE("a wrong pid does not cost the user the shell", "[sample]") {
   Login login;
   login.terminal.Type("exec ssirun --adopt 1\n");
   login.Sees("process 1 was not started here");
@@ -104,7 +104,7 @@ TEST_CASE("a wrong number does not cost the user his shell", "[sample]") {
   login.LetEnd();
 }
 
-TEST_CASE("a script that does it ends as its program", "[sample]") {
+TEST_CASE("a script that adopts its program exits with that program's status", "[sample]") {
   const Cluster cluster;
   const std::string native = NativeEnd(cluster);
   Stranger script(cluster, {"dash", "-c", R"(mawk "$0" & exec "$1" --adopt $!)",

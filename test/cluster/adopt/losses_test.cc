@@ -1,4 +1,4 @@
-// Adopted processes, when what serves them ends.
+// Tests adopted processes whose supervisor or node exits.
 #include <signal.h>
 
 #include <cstdlib>
@@ -19,7 +19,7 @@ void SignalSupervisor(const Cluster& cluster, int signal) {
   REQUIRE(Eventually([&] { return StateOf(supervisors[0]) == '-'; }, 30s));
 }
 
-TEST_CASE("at home it outlives its supervisor, and gets another", "[sample]") {
+TEST_CASE("an adopted process at home outlives its supervisor and gets another", "[sample]") {
   const Cluster cluster;
   const std::string native = NativeEnd(cluster);
   Stranger program(cluster);
@@ -32,7 +32,7 @@ TEST_CASE("at home it outlives its supervisor, and gets another", "[sample]") {
 }
 
 // Who comes home in such a wait is traced until it is over.
-TEST_CASE("also in a wait that began elsewhere", "[sample]") {
+TEST_CASE("an adopted process outlives its supervisor in a wait begun remotely", "[sample]") {
   SkipTestWithout("python3");
   const Cluster cluster;
   const int signal = GENERATE(SIGKILL, SIGTERM);
@@ -57,7 +57,7 @@ select.epoll().poll(600)
   CHECK(program.End() == "exit 4\n");
 }
 
-TEST_CASE("a supervisor that is told to end brings it home first", "[sample]") {
+TEST_CASE("a terminating supervisor first brings its process home", "[sample]") {
   const Cluster cluster;
   const std::string native = NativeEnd(cluster);
   Stranger program(cluster);
@@ -67,7 +67,7 @@ TEST_CASE("a supervisor that is told to end brings it home first", "[sample]") {
   CHECK(program.End() == native);
 }
 
-TEST_CASE("away it ends with its supervisor, on both nodes", "[sample]") {
+TEST_CASE("a remote adopted process dies with its supervisor on both nodes", "[sample]") {
   const Cluster cluster;
   Stranger program(cluster);
   REQUIRE(program.GoesTo("n2"));
@@ -76,7 +76,7 @@ TEST_CASE("away it ends with its supervisor, on both nodes", "[sample]") {
   CHECK(cluster.WaitForBodies("n2", 0));
 }
 
-TEST_CASE("in a freeze, too", "[sample]") {
+TEST_CASE("an adopted process dies with its supervisor during a freeze", "[sample]") {
   ::setenv("SSI_FAULT", "home.sending=stop", 1);
   const Cluster cluster;
   ::unsetenv("SSI_FAULT");
@@ -94,7 +94,7 @@ TEST_CASE("in a freeze, too", "[sample]") {
   CHECK(cluster.WaitForBodies("n2", 0));
 }
 
-TEST_CASE("one that is lost with a node says so on its standard error",
+TEST_CASE("the loss of an adopted process is reported on its standard error",
           "[sample]") {
   const Cluster cluster;
   Stranger program(cluster);
@@ -112,7 +112,7 @@ TEST_CASE("one that is lost with a node says so on its standard error",
       10s));
 }
 
-TEST_CASE("a node that leaves brings it home first", "[sample]") {
+TEST_CASE("a leaving node first brings its adopted process home", "[sample]") {
   const Cluster cluster;
   const std::string native = NativeEnd(cluster);
   Stranger program(cluster);

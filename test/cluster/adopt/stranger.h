@@ -1,3 +1,5 @@
+// Fixture for the adoption tests: a process that is started without ssirun, and
+// helpers to migrate and observe it through ssictl.
 #ifndef SSI_TEST_CLUSTER_ADOPT_STRANGER_H_
 #define SSI_TEST_CLUSTER_ADOPT_STRANGER_H_
 
@@ -10,13 +12,13 @@
 
 namespace ssi::test {
 
-// For mawk: computes until its folder has a file `go`; then prints a sum that
-// is always the same, and ends with 7.
+// A mawk program that loops until the file `go` exists in its directory, then
+// prints a fixed sum and exits with 7.
 inline constexpr const char* kSumUntilGo =
     "BEGIN {while ((getline line < \"go\") < 0) {s = 0; "
     "for (i = 0; i < 1e5; i++) s += i % 7}; print s, line; exit 7}";
 
-// A child of the test, with nothing of ssi around it.
+// A direct child of the test, started without ssi.
 class Stranger {
  public:
   explicit Stranger(const Cluster& cluster,
@@ -26,9 +28,9 @@ class Stranger {
   [[nodiscard]] Child& child() { return child_; }
   // `ssictl COMMAND PID [MORE]`.
   Output Ssictl(const std::string& command, const std::string& more = "") const;
-  // It is seen computing there, alone.
+  // Migrates the process. Returns whether it is seen running alone on `node`.
   [[nodiscard]] bool GoesTo(const std::string& node) const;
-  // Makes the file `go`. Its status, output and errors.
+  // Creates the file `go`. Returns the exit status, stdout and stderr.
   std::string End();
 
  private:
@@ -37,12 +39,12 @@ class Stranger {
   Child child_;
 };
 
-// What End() gives for kSumUntilGo that nobody has touched.
+// Returns the result of End() for an undisturbed kSumUntilGo.
 std::string NativeEnd(const Cluster& cluster);
 
 // The home supervisors that n1 has started.
 std::vector<pid_t> AdoptersOf(const Cluster& cluster);
-// How many lines of `ssictl ps` are of it.
+// Returns the number of rows for `pid` in `ssictl ps`.
 int RowsOf(const Cluster& cluster, pid_t pid);
 
 }  // namespace ssi::test

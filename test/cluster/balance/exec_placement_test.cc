@@ -1,4 +1,5 @@
-// What ends soon is spread, too: it begins where there is room.
+// Tests exec-time placement: short programs start on a node with spare
+// capacity.
 #include <algorithm>
 #include <fstream>
 #include <sstream>
@@ -39,7 +40,7 @@ std::string StatsOf(const std::string& stats, const std::string& command) {
   return stats.substr(at, stats.find(begin, at + 1) - at);
 }
 
-TEST_CASE("short programs of xargs begin on both nodes, and it stays at home") {
+TEST_CASE("short children of xargs start on both nodes while xargs stays at home") {
   Cluster cluster(2, {"--balance"});
   const std::string numbers = cluster.directory() + "/numbers";
   std::ofstream file(numbers);

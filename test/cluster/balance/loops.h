@@ -1,4 +1,5 @@
-// Loops that compute, and where they are.
+// CPU-bound mawk loops for the balancer tests, and queries for their location
+// and hop count.
 #ifndef SSI_TEST_CLUSTER_BALANCE_LOOPS_H_
 #define SSI_TEST_CLUSTER_BALANCE_LOOPS_H_
 
@@ -9,12 +10,13 @@
 
 namespace ssi::test {
 
-// mawk computes `rounds` steps and prints their sum.
+// Returns a mawk command that runs `rounds` steps and prints their sum.
 std::string Loop(long rounds);
-// Two of them as children of a shell, which end with it, each with its file.
+// Two loops, each with its own output file, as children of a shell. They exit
+// with the shell.
 Spawn TwoLoops(const Cluster& cluster, long rounds,
                std::vector<std::string> before);
-// ssirun in front of a command; with `stats`, these go to a file of that name.
+// Returns the ssirun prefix of a command. `stats` names the --stats file.
 std::vector<std::string> Ssirun(const std::string& stats = "");
 
 struct Line {
@@ -22,11 +24,11 @@ struct Line {
   std::string where;
   int hops = 0;
 };
-// The loops, as `ssictl ps` has them at home.
+// Returns the loops that `ssictl ps` lists at home.
 std::vector<Line> Loops(const Cluster& cluster);
-// The pid of the one loop that is away, or "".
+// Returns the pid of the only remote loop, or "".
 std::string OneAway(const Cluster& cluster);
-// How many hops to `node` a file of --stats has.
+// Returns the number of hops to `node` in a --stats file.
 int HopsTo(const Cluster& cluster, const std::string& stats,
            const std::string& node);
 

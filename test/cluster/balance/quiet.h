@@ -1,4 +1,5 @@
-// Whether a test has the CPUs for itself.
+// Measures CPU contention through /proc/pressure/cpu, so that balance_test.cc
+// can tell whether it had the CPUs to itself.
 #ifndef SSI_TEST_CLUSTER_BALANCE_QUIET_H_
 #define SSI_TEST_CLUSTER_BALANCE_QUIET_H_
 
@@ -6,15 +7,15 @@
 
 namespace ssi::test {
 
-// The part of the time since it was made in which something on this machine
-// that could run waited for a CPU (/proc/pressure/cpu).
+// The fraction of the time since construction in which a runnable task on this
+// machine waited for a CPU.
 class CpuWaits {
  public:
-  // Two loops on two nodes of one CPU each, with their daemons, stay below.
+  // Two loops on two single-CPU nodes, with their daemons, stay below this.
   static constexpr double kQuiet = 0.15;
 
   CpuWaits();
-  // 0 where the kernel does not tell: then nothing is forgiven.
+  // Returns 0 if the kernel does not report it, so that no failure is excused.
   [[nodiscard]] double Part() const;
 
  private:

@@ -41,7 +41,7 @@ TEST_CASE("guests leave a node that its owner needs within five seconds") {
   CHECK(job.Wait(20s));
 }
 
-TEST_CASE("or they stand still there, and go on when he is done") {
+TEST_CASE("guests can be suspended while the owner needs the node") {
   Cluster cluster(2, {"--owner", "freeze"});
   Job job(cluster, {"--on", "n2"}, {"sh", "-c", "while :; do :; done"});
   REQUIRE(cluster.SeenComputing("n2"));
@@ -79,7 +79,7 @@ double FreeOfHome(const Cluster& cluster) {
                                  : std::stod(nodes.substr(at + field.size()));
 }
 
-TEST_CASE("what grows leaves its node before that is full") {
+TEST_CASE("a growing process leaves its node before memory runs out") {
   constexpr double kSize = 256 << 20;
   Cluster cluster(2, {"--balance", "--memory", "256M"});
   // Node 2 has no CPU to offer, only memory.

@@ -1,5 +1,5 @@
-// What asks home all the time is not kept away by the balancer, whatever the
-// way between the nodes takes.
+// Tests that the balancer does not leave a process with frequent forwarded
+// calls on a remote node, whatever the link's latency.
 #include <signal.h>
 
 #include <cstdlib>
@@ -120,7 +120,7 @@ void CheckBalancerUsesNode(const Cluster& cluster) {
   CHECK(job.Wait(20s));
 }
 
-TEST_CASE("a process that waits for home away comes back soon, and stays") {
+TEST_CASE("a remote process that mostly waits for home soon returns for good") {
   int delay = GENERATE(500, 5000);
   INFO(delay << " us one way");
   SlowLink way(delay);
@@ -143,7 +143,7 @@ TEST_CASE("a process that waits for home away comes back soon, and stays") {
       Eventually([&] { return Find(cluster, "python3").hops != hops; }, 5s));
 }
 
-TEST_CASE("programs that read files are not held up by a slow way") {
+TEST_CASE("programs that read files are not delayed by a slow link") {
   int delay = GENERATE(100, 500, 5000);
   INFO(delay << " us one way");
   SlowLink way(delay);
@@ -164,12 +164,12 @@ TEST_CASE("programs that read files are not held up by a slow way") {
   CheckBalancerUsesNode(cluster);
 }
 
-TEST_CASE("what only computes uses a node behind a slow way, too") {
+TEST_CASE("a CPU-bound process also uses a node behind a slow link") {
   SlowLink way(5000);
   CheckBalancerUsesNode(Cluster(2, {"--balance"}));
 }
 
-TEST_CASE("a pipeline is not torn apart by a slow way") {
+TEST_CASE("a pipeline is not split across a slow link") {
   int delay = GENERATE(500, 5000);
   INFO(delay << " us one way");
   SlowLink way(delay);
@@ -185,7 +185,7 @@ TEST_CASE("a pipeline is not torn apart by a slow way") {
   CheckBalancerUsesNode(cluster);
 }
 
-TEST_CASE("what starts children all the time stays with them", "[sample]") {
+TEST_CASE("a process that forks constantly stays with its children", "[sample]") {
   int delay = GENERATE(0, 5000);
   INFO(delay << " us one way");
   SlowLink way(delay);

@@ -72,7 +72,7 @@ TEST_CASE("failed lines are counted and kept, and can be run again",
   CHECK(alone.Contents("still") == "kill -9 $$\n");
 }
 
-TEST_CASE("jobs run at once, and what they print is not mixed", "[sample]") {
+TEST_CASE("jobs run concurrently and their output is not interleaved", "[sample]") {
   // Each pair needs the other one to end.
   Alone alone(
       "echo 1; echo >a; cat b; echo 2\n"
@@ -85,7 +85,7 @@ TEST_CASE("jobs run at once, and what they print is not mixed", "[sample]") {
   CHECK(::access((alone.directory.path() + "/jobs.failed").c_str(), F_OK) != 0);
 }
 
-TEST_CASE("a file of jobs runs whatever it was saved with", "[sample]") {
+TEST_CASE("a job file may have CR line endings or a byte order mark", "[sample]") {
   for (const char* file :
        {"# mine\r\n\r\necho 1  \r\necho 2\r\n", "# mine\recho 1\recho 2",
         "\xEF\xBB\xBF"
@@ -133,7 +133,7 @@ TEST_CASE("a line can be longer than an argument, and is kept whole",
   CHECK(Describe(run.status) == "exit 0");
 }
 
-TEST_CASE("nothing is lost where there is no room for what jobs print",
+TEST_CASE("no output is lost when there is no space to buffer it",
           "[sample]") {
   // More than the file of each may be long, which is what a full folder says.
   Alone alone(
@@ -157,7 +157,7 @@ TEST_CASE("nothing is lost where there is no room for what jobs print",
   }
 }
 
-TEST_CASE("where the output itself is full the line is kept", "[sample]") {
+TEST_CASE("a line is kept for a rerun when the output device is full", "[sample]") {
   Alone alone("echo 1\n");
   for (const char* to : {">/dev/full", "2>/dev/full"}) {
     auto run = alone.Run({"--home", "sh", "-c",
@@ -184,7 +184,7 @@ TEST_CASE("jobs may have as many files open as the caller", "[sample]") {
   CHECK(run.out == "64\n64\n");
 }
 
-TEST_CASE("what a job leaves behind can print on", "[sample]") {
+TEST_CASE("a process that outlives its batch job can still print", "[sample]") {
   Alone alone(
       "{ cat one; echo late; : >printed; cat two; echo later; : >lives; } & :\n"
       "echo >one; until [ -e printed ]; do sleep .01; done; echo early\n");
@@ -203,7 +203,7 @@ TEST_CASE("what a job leaves behind can print on", "[sample]") {
 }
 
 TEST_CASE(
-    "lines are for bash, and what one starts in the background is its own",
+    "lines run in bash, and each owns its background processes",
     "[sample]") {
   Alone alone(
       "[[ abc == a* ]] && echo {1..3} &>braces\n"
@@ -219,7 +219,7 @@ TEST_CASE(
   CHECK(run.err.find("ssirun: exit 3: { until") != std::string::npos);
 }
 
-TEST_CASE("what is ended by a signal is to be done, whatever its status",
+TEST_CASE("a line interrupted by a signal is kept whatever its status",
           "[sample]") {
   // The second one is of a shell that ends before what it has started.
   const std::string lines =
@@ -269,7 +269,7 @@ TEST_CASE("the same file is not run twice at once", "[sample]") {
   CHECK(alone.Contents("jobs.failed") == alone.Contents("jobs"));
 }
 
-TEST_CASE("what cannot be run as a batch is refused", "[sample]") {
+TEST_CASE("an invalid batch is refused", "[sample]") {
   Alone alone("true\n");
   const std::vector<std::vector<std::string>> refused = {
       {"-S", "0", "jobs"},
@@ -293,7 +293,7 @@ TEST_CASE("what cannot be run as a batch is refused", "[sample]") {
 }
 
 TEST_CASE(
-    "ssirun -q fills the cluster; a signal ends all, and nothing is forgotten",
+    "ssirun -q fills the cluster, and a signal ends it without losing lines",
     "[sample]") {
   Cluster cluster(2, {"--balance"});
   // One more than there are CPUs.

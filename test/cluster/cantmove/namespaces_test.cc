@@ -1,5 +1,6 @@
-// Processes that live in other namespaces than ssirun: where that is about what
-// they know of themselves they stay at home, else they are right away.
+// Tests processes in other namespaces than ssirun's. They stay at home if the
+// namespace affects their own identity, and otherwise run correctly on a remote
+// node.
 #include <unistd.h>
 
 #include <fstream>
@@ -129,7 +130,7 @@ TEST_CASE("which namespaces keep a program of root's at home", "[sample]") {
   }
 }
 
-TEST_CASE("a program that makes namespaces away goes on with them at home",
+TEST_CASE("a remote program that creates namespaces continues in them at home",
           "[sample]") {
   if (!Makes({"-U"})) {
     return;

@@ -1,4 +1,5 @@
-// Two nodes with something between them that goes wrong.
+// A two-node cluster whose connections pass through a fault-injecting proxy
+// (proxy.h). Used by the tests of broken, silent and slow links.
 #ifndef SSI_TEST_CLUSTER_CHANNEL_BEHIND_PROXY_H_
 #define SSI_TEST_CLUSTER_CHANNEL_BEHIND_PROXY_H_
 
@@ -17,7 +18,7 @@ class BehindProxy {
 
   Proxy& proxy() { return proxy_; }
   Cluster& cluster() { return cluster_; }
-  // What `ssictl why` tells of a process.
+  // Returns the output of `ssictl why` for `pid`.
   [[nodiscard]] std::string Why(pid_t pid) const;
 
  private:

@@ -1,5 +1,5 @@
-// A program computes and makes calls on another node while its connection
-// breaks again and again. Nobody sees anything of it.
+// Tests that repeated connection failures are invisible to a remote program
+// that makes system calls.
 #include <fcntl.h>
 #include <signal.h>
 #include <sys/stat.h>
@@ -150,7 +150,7 @@ TEST_CASE("a connection cut at 300 random bytes", "[channel]") {
 
 // Where a move is under way when the connection breaks, either may win; the
 // program is in one place, and nothing of it is lost.
-TEST_CASE("a connection cut at random bytes of moves there and back",
+TEST_CASE("connections are cut at random bytes of migrations out and back",
           "[channel]") {
   const std::uint64_t seed = TestSeed();
   BehindProxy nodes;

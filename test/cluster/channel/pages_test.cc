@@ -1,5 +1,5 @@
-// Pages of a mapped file of home, touched on another node while the connections
-// break, and while others write to it.
+// Tests demand paging of a mapped home file while connections break and while
+// other processes write to the file.
 #include <fcntl.h>
 #include <signal.h>
 #include <sys/mman.h>
@@ -19,7 +19,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-TEST_CASE("a program touches a mapped file while its connections are cut",
+TEST_CASE("a program pages in a mapped file while its connections are cut",
           "[sample][channel]") {
   const std::uint64_t seed = TestSeed();
   constexpr unsigned kCuts = 1000;
@@ -84,7 +84,7 @@ class MappedByUs {
   char* bytes_ = nullptr;
 };
 
-TEST_CASE("a program away sees what others write to a file by a mapping",
+TEST_CASE("a remote program sees writes that others make through a mapping",
           "[sample][channel]") {
   if (::access("/dev/fuse", R_OK | W_OK) != 0) {
     SkipTest("this user may not open /dev/fuse");

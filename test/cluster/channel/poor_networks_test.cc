@@ -1,6 +1,5 @@
-// Networks that are poor for all that goes between the nodes: slow, or losing
-// large packets, as where the MTU is smaller than the nodes believe. Small ones
-// pass there, and so does each sign of life.
+// Tests networks that are slow or that drop large packets, as with a path MTU
+// black hole, where small packets and heartbeats still pass.
 #include <fcntl.h>
 #include <sched.h>
 #include <sys/stat.h>
@@ -111,7 +110,7 @@ class BlockReader {
   int go_on_ = -1;
 };
 
-TEST_CASE("large packets vanish from now on, and a program away goes on",
+TEST_CASE("a remote program continues when large packets start being dropped",
           "[channel]") {
   const OwnNetwork network;
   Cluster cluster(2, {"--grace", "60"});
@@ -129,7 +128,7 @@ TEST_CASE("large packets vanish from now on, and a program away goes on",
   CHECK(ReadAllOf(reader.spawn().err).empty());
 }
 
-TEST_CASE("programs move where large packets vanish", "[channel]") {
+TEST_CASE("programs migrate over a link that drops large packets", "[channel]") {
   const OwnNetwork network;
   Cluster cluster;
   OwnNetwork::DropLargePackets();

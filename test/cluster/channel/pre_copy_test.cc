@@ -1,4 +1,4 @@
-// Large memory is sent while its program runs, and changes it.
+// Tests pre-copy: large memory is sent while the program runs and dirties it.
 #include <linux/userfaultfd.h>
 #include <signal.h>
 #include <sys/ioctl.h>
@@ -122,16 +122,16 @@ void CheckHops(int laps) {
   program.End();
 }
 
-TEST_CASE("memory that changes meanwhile arrives there, onward and at home",
+TEST_CASE("memory dirtied during pre-copy is intact out, onward and back home",
           "[sample]") {
   CheckHops(4);
 }
 
-TEST_CASE("memory that changes meanwhile arrives many times", "[long]") {
+TEST_CASE("memory dirtied during pre-copy is intact after many migrations", "[long]") {
   CheckHops(100);
 }
 
-TEST_CASE("at 100 Mbit/s it runs while it moves, and the move can be given up",
+TEST_CASE("at 100 Mbit/s a process runs during pre-copy, which can be aborted",
           "[sample]") {
   SkipWithoutTracking();
   BehindProxy nodes({"--no-balance"});
@@ -171,8 +171,7 @@ TEST_CASE("at 100 Mbit/s it runs while it moves, and the move can be given up",
 }
 
 TEST_CASE(
-    "one that writes faster than the link carries stands still, and why says "
-    "so") {
+    "a process that dirties pages too fast is stopped, and why reports it") {
   SkipWithoutTracking();
   BehindProxy nodes({"--no-balance"});
   Changing program(nodes.cluster(), "fast");
@@ -183,7 +182,7 @@ TEST_CASE(
   program.End();
 }
 
-// ---- pages that it leaves at home -------------------------------------------
+// ---- retained pages ---------------------------------------------------------
 
 // The number in the last line that has `before`, it, and a unit; -1: none has.
 double Megabytes(const std::string& text, const std::string& before) {
@@ -261,7 +260,7 @@ TEST_CASE("pages that home still has are not sent back", "[sample]") {
   CheckRetainedPages(GENERATE(Back::kRunning, Back::kSentHome));
 }
 
-TEST_CASE("left pages that the kernel has taken are sent back", "[sample]") {
+TEST_CASE("retained pages that the kernel has reclaimed are sent back", "[sample]") {
   if (::geteuid() != 0) {
     SkipTest("only root may make the kernel take another process's pages");
   }
@@ -310,11 +309,11 @@ void CheckBrokenMoves(int moves, unsigned seed) {
   program.End();
 }
 
-TEST_CASE("moves that are given up or cut in any round lose nothing") {
+TEST_CASE("migrations aborted or cut in any pre-copy round lose nothing") {
   CheckBrokenMoves(16, 1);
 }
 
-TEST_CASE("many moves that are given up or cut lose nothing", "[long]") {
+TEST_CASE("many aborted or cut migrations lose nothing", "[long]") {
   CheckBrokenMoves(150, 2);
 }
 

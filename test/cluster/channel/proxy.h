@@ -1,5 +1,5 @@
-// What lies between two nodes and goes wrong: a port that passes connections
-// on to another one, and breaks them when it is told.
+// A fault-injecting TCP proxy between two nodes. It can cut, throttle and pause
+// connections. Tests use it through BehindProxy.
 #ifndef SSI_TEST_CLUSTER_CHANNEL_PROXY_H_
 #define SSI_TEST_CLUSTER_CHANNEL_PROXY_H_
 
@@ -16,11 +16,11 @@
 
 namespace ssi::test {
 
+// The proxy parses only the preamble, which gives a connection's purpose
+// (src/proto/preamble.h). By default it cuts only syscall channels.
+//
 // Owner:   a test, which starts a node that advertises address().
-// Threads: one of its own moves the bytes; all methods are for the test's.
-// It knows of ssi only the first bytes of a connection, which say what it is
-// for (src/proto/preamble.h): those for calls are the ones that it breaks
-// first.
+// Threads: an internal thread copies the bytes; methods are for the test's.
 class Proxy {
  public:
   Proxy();
@@ -31,33 +31,33 @@ class Proxy {
   Proxy& operator=(Proxy&&) = delete;
 
   [[nodiscard]] const std::string& address() const { return address_; }
-  // HOST:PORT where connections go on to. What came before waits for it.
+  // Sets the upstream HOST:PORT. Earlier connections wait until it is set.
   void LeadTo(const std::string& address);
 
-  // From now on connections for calls break, `cuts` times in all, each after a
-  // number of bytes (both ways together) that `seed` gives: a few, which is
-  // within its handshake, or up to `far`.
+  // Cuts syscall channels `cuts` times in total, each after a byte count (both
+  // directions together) drawn from `seed`: either within the handshake, or up
+  // to `far`.
   void CutAtRandom(unsigned cuts, std::uint64_t seed, std::uint64_t far = 4000);
-  // Those for memory, too, that are made from now on.
+  // Also cuts the bulk connections that are opened from now on.
   void AlsoMemory() { memory_too_ = true; }
   [[nodiscard]] unsigned cuts_left() const { return cuts_left_; }
-  // Each connection passes so many bytes a second, each way; 0: all.
+  // Limits each connection to `rate` bytes a second per direction; 0: no limit.
   void Slow(std::uint64_t rate) { rate_ = rate; }
-  // Passes nothing on any more, in silence, and then all of it again.
+  // Silently holds back all data while `on`.
   void Pause(bool on) { paused_ = on; }
 
  private:
   struct Side {
     int fd = -1;
-    std::string waiting;        // bytes for it
-    std::uint64_t allowed = 0;  // from it, where the way is slow
+    std::string waiting;        // bytes to send to it
+    std::uint64_t allowed = 0;  // bytes to accept from it when throttled
   };
   struct Connection {
     Side client;
     Side server;
     bool calls = false;
     std::uint64_t budget = 0;  // bytes until the cut, 0: none is planned
-    std::string first;         // of the client, until it is known what for
+    std::string first;         // the client's bytes, until the purpose is known
     bool known = false;
     bool over = false;
   };

@@ -1,5 +1,5 @@
-// The other node, or what lies between, says nothing for a while: shorter and
-// longer than the grace period.
+// Tests a node or network that is silent for less and for more than the grace
+// period.
 #include <signal.h>
 
 #include <catch2/catch.hpp>
@@ -106,7 +106,7 @@ void SignalAll(const std::vector<pid_t>& processes, int signal) {
   }
 }
 
-TEST_CASE("a node that stands still for less than the grace period",
+TEST_CASE("a node is stopped for less than the grace period",
           "[sample][channel]") {
   Cluster cluster(2, {"--grace", "12"});
   Counter counter(cluster);
@@ -125,7 +125,7 @@ TEST_CASE("a node that stands still for less than the grace period",
   counter.CheckGoesOn();
 }
 
-TEST_CASE("a node that stands still for longer than the grace period",
+TEST_CASE("a node is stopped for longer than the grace period",
           "[channel]") {
   Cluster cluster(2, {"--grace", "5"});
   Counter counter(cluster);
@@ -145,7 +145,7 @@ TEST_CASE("a node that stands still for longer than the grace period",
 }
 
 // No byte gets through, and no connection is closed.
-TEST_CASE("a network that swallows all: away it ends before home gives it up",
+TEST_CASE("on a silent network the guest is killed before home gives up",
           "[channel]") {
   BehindProxy nodes({"--grace", "6"});
   Counter counter(nodes.cluster());
@@ -159,7 +159,7 @@ TEST_CASE("a network that swallows all: away it ends before home gives it up",
   nodes.proxy().Pause(false);
 }
 
-TEST_CASE("a network that swallows all for a while", "[channel]") {
+TEST_CASE("a job survives a temporarily silent network", "[channel]") {
   BehindProxy nodes({"--grace", "20"});
   Counter counter(nodes.cluster());
   nodes.proxy().Pause(true);
@@ -175,7 +175,7 @@ TEST_CASE("a network that swallows all for a while", "[channel]") {
 
 // What home sent before it broke the connection lies there for long. The node
 // is back in time to read it, but not to be heard.
-TEST_CASE("a word that waited in a stopped node does not count as new",
+TEST_CASE("a message queued in a stopped node does not count as recent",
           "[channel]") {
   BehindProxy nodes({"--grace", "12"});
   Counter counter(nodes.cluster());
@@ -196,7 +196,7 @@ TEST_CASE("a word that waited in a stopped node does not count as new",
 }
 
 // Home hears of the end when the stand-in is stopped already.
-TEST_CASE("a process that has ended there is stopped at home",
+TEST_CASE("the stand-in is stopped after the remote process has exited",
           "[sample][channel]") {
   BehindProxy nodes;
   Job job(nodes.cluster(), {"--on", "n2"}, {"mawk", "BEGIN {for (;;) s += 1}"});
@@ -216,7 +216,7 @@ TEST_CASE("a process that has ended there is stopped at home",
 
 // The watchdog is a process of its own: the guest ends though the supervisor
 // that should end it hangs.
-TEST_CASE("a guest supervisor that hangs is not needed to end its guest",
+TEST_CASE("the watchdog kills the guest of a hung guest supervisor",
           "[channel]") {
   Cluster cluster(2, {"--grace", "5"});
   Counter counter(cluster);

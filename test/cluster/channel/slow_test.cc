@@ -1,4 +1,4 @@
-// A way that is slow, and a process that takes long to cross it.
+// Tests a long migration over a slow link.
 #include <sys/stat.h>
 
 #include <fstream>

@@ -1,5 +1,6 @@
-// Batch jobs as people run them, small: programs that nobody here wrote, whose
-// output and files are the same each time.
+// A catalogue of small, realistic batch jobs: third-party programs with
+// deterministic output and files. The checkpoint and whole-job migration tests
+// run them (interrupted_run.h).
 #ifndef SSI_TEST_CLUSTER_CHECKPOINT_BATCH_JOBS_H_
 #define SSI_TEST_CLUSTER_CHECKPOINT_BATCH_JOBS_H_
 
@@ -10,7 +11,7 @@ namespace ssi::test {
 
 struct BatchJob {
   std::string name;
-  // A shell command that fails where this machine does not have its programs.
+  // A shell command that fails if the job's programs are not installed.
   std::string available;
   std::string script;  // for bash, in an empty folder
   // Never drawn at random. Set for jobs whose programs only the long suite
@@ -19,7 +20,7 @@ struct BatchJob {
 };
 
 const std::vector<BatchJob>& BatchJobs();
-// Skips the test where its programs are missing.
+// Skips the test if the job's programs are missing.
 const BatchJob& BatchJobOrSkip(const std::string& name);
 bool IsAvailable(const BatchJob& job);
 

@@ -1,3 +1,5 @@
+// Table-driven harness for changed_world_test.cc. It changes a job's files or
+// environment between checkpoint and restart, and checks the outcome.
 #ifndef SSI_TEST_CLUSTER_CHECKPOINT_CHANGED_WORLD_H_
 #define SSI_TEST_CLUSTER_CHECKPOINT_CHANGED_WORLD_H_
 
@@ -6,18 +8,19 @@
 
 namespace ssi::test {
 
-// One thing that changes between a checkpoint and its restart. All commands are
-// for bash, and run in the job's directory $ROOT/work.
+// One change between a checkpoint and its restart. All commands are for bash,
+// and run in the job's directory $ROOT/work.
 struct Situation {
   std::string name;
   std::string setup{};
-  // It is saved where it calls `pause`. `list` prints all in its directory.
+  // The job is checkpointed where it calls `pause`. `list` prints everything in
+  // its directory.
   std::string job;
   std::string start = R"(exec "$@" >../out)";  // with ssirun as "$@"
-  bool has_old_files = false;  // those of `setup` count as older than the job
-  bool runs_on = false;        // it is killed at its end, not in its pause
+  bool has_old_files = false;  // files from `setup` predate the job
+  bool runs_on = false;        // killed at its end, not in its pause
   std::string change{};
-  // A first restart, which must change nothing and say `refusal`.
+  // A first restart, which must change nothing and print `refusal`.
   std::string refused{};
   std::string refusal{};
   std::string restart = R"(exec "$@")";

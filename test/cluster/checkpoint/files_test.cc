@@ -1,5 +1,5 @@
-// Regular files as standard streams of a job that is saved: it can go back in
-// them, and who has started it goes on where it has left them.
+// Tests regular files as standard streams of a checkpointed job. The job can
+// seek in them, and its caller continues at the offset where the job stopped.
 #include <signal.h>
 
 #include <filesystem>
@@ -81,7 +81,7 @@ class Directories {
 
 const std::string kSsirun = std::string(SSI_BIN_DIR) + "/ssirun";
 
-TEST_CASE("a job goes back in its input and output, also after a restart",
+TEST_CASE("a job can seek in its input and output, also after a restart",
           "[sample]") {
   const Directories directories;
   const std::string command = R"(exec "$@" <in >out)";
@@ -103,7 +103,7 @@ TEST_CASE("a job goes back in its input and output, also after a restart",
         ReadAllOf(directories.Path("native/out")));
 }
 
-TEST_CASE("jobs go on in a file where the one before has left it", "[sample]") {
+TEST_CASE("a job continues at the file offset that the previous job left", "[sample]") {
   const Directories directories;
   const std::string command =
       R"({ ${1+"$1"} $2 head -n 2; echo between; ${1+"$1"} $3 head -n 1;
@@ -119,7 +119,7 @@ TEST_CASE("jobs go on in a file where the one before has left it", "[sample]") {
 }
 
 // The folder of its output is gone, and a file has its name.
-TEST_CASE("a job goes on without an output that cannot be opened", "[sample]") {
+TEST_CASE("a job restarts without an output that cannot be opened", "[sample]") {
   const Directories directories;
   fs::create_directory(directories.Path("logs"));
   Child job(directories.Bash("work", R"(exec "$@" <in >../logs/out)",

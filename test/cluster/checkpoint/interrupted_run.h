@@ -1,3 +1,6 @@
+// Runs a batch job (batch_jobs.h) undisturbed, and again with a checkpoint, a
+// kill and a restart, for comparison. Used by the checkpoint and whole-job
+// migration tests.
 #ifndef SSI_TEST_CLUSTER_CHECKPOINT_INTERRUPTED_RUN_H_
 #define SSI_TEST_CLUSTER_CHECKPOINT_INTERRUPTED_RUN_H_
 
@@ -13,31 +16,30 @@
 
 namespace ssi::test {
 
-// Those whose programs are here.
+// Returns the jobs whose programs are installed, in random order.
 std::vector<BatchJob> ShuffledJobs(std::mt19937& random);
 
-// Of a batch job: its folder `work` below `directory`, `out` and `err` beside it.
+// A batch job runs in `directory`/work, with `out` and `err` next to that.
 Spawn InDirectory(const std::string& directory);
 RunResult ResultIn(const std::string& directory, const std::optional<int>& end);
 
-// A batch job as nobody disturbs it.
+// The reference run of a batch job.
 struct Undisturbed {
   explicit Undisturbed(const BatchJob& job);
   RunResult result;
   std::chrono::milliseconds lasted{};
 };
 
-// The same job with checkpoints, in a folder of its own: saved while it runs,
-// killed, restarted.
+// A run in its own directory that is checkpointed, killed and restarted.
 class InterruptedRun {
  public:
   InterruptedRun(const Cluster& cluster, const BatchJob& job);
 
-  // Starts it, saves it after `moment`, lets it go on for `more`, and kills all
-  // of it. False where it had ended before it could be saved.
+  // Starts the job, checkpoints it after `moment`, and kills all of it after
+  // `more`. Returns false if it exited before the checkpoint.
   bool SaveAndKill(std::chrono::milliseconds moment,
                    std::chrono::milliseconds more);
-  // It goes on from its checkpoint, with the files of then, to its end.
+  // Restarts the job with its files rolled back, and waits for it to exit.
   RunResult Restart(const std::string& home);
 
  private:
@@ -46,8 +48,8 @@ class InterruptedRun {
   TemporaryDirectory directory_;
 };
 
-// Saved and killed at moments that `random` gives, restarted on a node that it
-// gives, the job ends as ever. Catch2 assertions inside.
+// Checkpoints and kills the job at random times, restarts it on a random node,
+// and compares the result with `expected`. Uses Catch2 assertions.
 void CheckAtRandomMoment(const Cluster& cluster, const BatchJob& job,
                          const Undisturbed& expected, std::mt19937& random);
 

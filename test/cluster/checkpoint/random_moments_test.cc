@@ -1,10 +1,8 @@
-// Batch jobs as users run them: saved at a random moment, gone on for a random
-// time, killed, all of them, and let go on from the checkpoint, at home or with
-// another node as home. They end as they do undisturbed.
+// Realistic batch jobs are checkpointed at a random time, killed a random time
+// later, and restarted on the same or another home node. The result must equal
+// that of an undisturbed run. To repeat the timing of a failed run:
 //
 //   SSI_TEST_SEED=N random_moments_test NAME
-//
-// has the moments of a run that failed once more.
 #include <random>
 #include <vector>
 
@@ -17,7 +15,7 @@
 namespace ssi::test {
 namespace {
 
-TEST_CASE("a script ends as ever after a restart", "[sample]") {
+TEST_CASE("a script gives its usual result after a restart", "[sample]") {
   (void)CriuOrSkip();
   std::mt19937 random(TestSeed());
   const BatchJob& job = BatchJobOrSkip("script");
@@ -25,7 +23,7 @@ TEST_CASE("a script ends as ever after a restart", "[sample]") {
   CheckAtRandomMoment(cluster, job, Undisturbed(job), random);
 }
 
-TEST_CASE("jobs of some kinds end as ever after a restart") {
+TEST_CASE("several kinds of job give their usual result after a restart") {
   (void)CriuOrSkip();
   std::mt19937 random(TestSeed());
   constexpr std::size_t kKinds = 3;

@@ -1,5 +1,4 @@
-// A job on a terminal is saved, its window is closed, and it goes on on another
-// one.
+// Tests restarting a job on another terminal after its own was closed.
 #include <signal.h>
 
 #include <catch2/catch.hpp>
@@ -21,7 +20,7 @@ void See(Terminal& terminal, const std::string& text) {
   REQUIRE(seen);
 }
 
-TEST_CASE("a job on a terminal goes on on another one", "[sample]") {
+TEST_CASE("a job on a terminal restarts on another terminal", "[sample]") {
   const std::string criu = CriuOrSkip();
   Cluster cluster;
   auto environment = cluster.environment();

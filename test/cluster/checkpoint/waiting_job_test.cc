@@ -1,5 +1,5 @@
-// A move that was refused leaves a thread traced that waits with a time limit:
-// checkpoints are not to wait for the end of that.
+// A refused migration leaves a thread traced while it is in a timed wait. A
+// checkpoint must not wait for that timeout.
 #include <algorithm>
 #include <chrono>
 #include <fstream>

@@ -133,7 +133,7 @@ void CheckSeed(std::uint64_t seed, Files files, const std::string& more = "") {
   ::umount2((directory.path() + "/tree/mount").c_str(), MNT_DETACH);
 }
 
-// Runs are short, so calls are made in place from the first one.
+// Runs are short, so the fast path is used from the first call.
 void CheckSeeds(Files files, const std::string& lacking = "",
                 const std::string& more = "") {
   const Environment probes("SSI_LOCAL_PROBE", "-gate_patience" + lacking);

@@ -12,7 +12,7 @@ namespace {
 using namespace std::chrono_literals;
 
 // Opened before it leaves, and there; and in a child.
-TEST_CASE("devices that each node has are used where the program is",
+TEST_CASE("devices like /dev/null are used on the remote node",
           "[sample]") {
   Shared home(Shared::By::kHome);
   constexpr const char* kUse = R"(
@@ -42,7 +42,7 @@ exit($child && wait && $?))";
   }
 }
 
-TEST_CASE("a device gives way to what a child puts into their common table",
+TEST_CASE("a child replaces a device fd in a shared fd table",
           "[sample]") {
   const Shared home(Shared::By::kHome);
   auto run = home.cluster.Ours({std::string(SSI_BIN_DIR) + "/ssirun", "--on",
@@ -68,7 +68,7 @@ syswrite($null, 'kept'))"});
 }
 
 // The kernel ends such a read at each stop, and only a signal may.
-TEST_CASE("a long read of /dev/zero is whole, though the program moves",
+TEST_CASE("a long read of /dev/zero is not cut short by migration",
           "[sample]") {
   const Shared home(Shared::By::kHome);
   Spawn spawn;

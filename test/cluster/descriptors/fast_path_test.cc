@@ -1,4 +1,4 @@
-// Calls that are made in place, by the gate (src/files/gate).
+// Tests system calls on the fast path (src/files/fast_path).
 #include <signal.h>
 #include <sys/stat.h>
 
@@ -114,7 +114,7 @@ std::uint64_t SleepsFor(const Shared& shared, std::vector<std::string> options,
   return sleeps;
 }
 
-TEST_CASE("calls in place do not stop the program", "[sample]") {
+TEST_CASE("fast path calls do not stop the program", "[sample]") {
   const Shared shared;
   const std::string calls = R"(
 warm; open(my $f, '>', 'file') or die;
@@ -126,7 +126,7 @@ for (1 .. 3000) {
   CHECK(SleepsFor(shared, {"--no-in-place"}, calls) > 15'000);
 }
 
-TEST_CASE("who a program is, it is told in place", "[sample]") {
+TEST_CASE("identity calls are answered on the fast path", "[sample]") {
   const Shared shared;
   const std::string calls = "use POSIX; POSIX::geteuid() for 1 .. 20000";
   CHECK(SleepsFor(shared, {}, calls) < 3000);
@@ -146,7 +146,7 @@ for (1 .. 50000) { syswrite($_ % 7 ? $one : $two, "$_\n") or die; })") < 5000);
   CHECK((ReadAllOf(home.directory.path() + "/two") == want[1]));
 }
 
-TEST_CASE("what a program has written is there though it only computes",
+TEST_CASE("buffered writes reach home while the program makes no calls",
           "[sample]") {
   const Shared home(Shared::By::kHome);
   Script script(home, {}, R"(
@@ -158,7 +158,7 @@ open(my $out, '>', 'out'); syswrite($out, 'x') for 1 .. 5000; 1 while 1)");
 }
 
 // Its last line is in the other node's memory when it dies there.
-TEST_CASE("what a program has written is there though it is killed",
+TEST_CASE("buffered writes reach home when the program is killed",
           "[sample]") {
   const Shared home(Shared::By::kHome);
   Script script(home, {}, R"(
@@ -168,7 +168,7 @@ unpack('p', pack('Q', 1)))");
   CHECK(ReadAllOf(home.directory.path() + "/out").size() == 5000);
 }
 
-TEST_CASE("home hears by itself of a file that stays open", "[sample]") {
+TEST_CASE("a deferred open is reported to home if the file stays open", "[sample]") {
   const Shared shared;
   std::ofstream(shared.directory.path() + "/kept").close();
   Script script(shared, {"--dfsa-static", shared.directory.path()},
@@ -223,7 +223,7 @@ for my $i (0 .. 19) {
   }
 }
 
-TEST_CASE("a program is stopped and moved with files just opened", "[sample]") {
+TEST_CASE("a program is stopped and migrated with files just opened", "[sample]") {
   const Shared shared;
   Script script(shared, {"--dfsa-static", shared.directory.path()}, R"(
 warm; mkdir 'at-1'; my $f;
@@ -240,7 +240,7 @@ print 'good')");
   CHECK(script.End() == "good");
 }
 
-TEST_CASE("on NFS names are looked up away only where nobody changes them",
+TEST_CASE("on NFS only static directories get remote path lookup",
           "[sample]") {
   const Environment here("SSI_PROBE", "-coherence");
   const Environment there("SSI_LOCAL_PROBE", "-coherence");
@@ -261,7 +261,7 @@ for (1 .. 100) { mkdir 'new' or die; rmdir 'new' or die; })";
   CHECK(CallsOf(named.Stats(), "home", "rmdir") == 100);
 }
 
-// The sandbox has no number for that user.
+// The sandbox has no uid for that user.
 TEST_CASE("the owner of another user's file is remembered until it changes",
           "[sample]") {
   if (::geteuid() != 0) {
@@ -285,7 +285,7 @@ step 1; owner eq '1234:5678' or die for 1 .. 20000; step 2; print owner)");
   CHECK(script.End() == "4321:8765");
 }
 
-TEST_CASE("a guest at the gate reaches the shared folders and nothing else",
+TEST_CASE("the fast path gives a guest access to shared directories only",
           "[sample]") {
   const Shared shared;
   const NodeWitness node(shared.cluster, "n2");

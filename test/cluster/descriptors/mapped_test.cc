@@ -1,4 +1,4 @@
-// A large file of home that a program has mapped, and takes along.
+// Tests migration of a program that has mapped a large home file.
 #include <fcntl.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -29,7 +29,7 @@ for line in sys.stdin:
   if at >= size: break
 )";
 
-TEST_CASE("a mapped file goes to another node by the page, and as it is there",
+TEST_CASE("a mapped file is sent page by page with its current contents",
           "[sample]") {
   if (::access("/dev/fuse", R_OK | W_OK) != 0) {
     SkipTest("this user may not open /dev/fuse");

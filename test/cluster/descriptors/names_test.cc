@@ -1,5 +1,5 @@
-// Random sequences of calls on names in a folder that all nodes see, and out of
-// it: the kernel natively is the model.
+// Runs random sequences of path calls in and out of a shared directory, and
+// compares them with a native run.
 #include <filesystem>
 
 #include <catch2/catch.hpp>
@@ -44,14 +44,14 @@ void CheckSteps(const Shared& shared, Mode mode, int seed, int count) {
   CheckSameSteps(native, Make(shared, mode, seed, count));
 }
 
-TEST_CASE("random steps on names that all nodes see", "[sample]") {
+TEST_CASE("random steps on shared paths", "[sample]") {
   Shared shared;
   CheckSteps(shared, Mode::kAway, 1, 3000);
   CheckSteps(shared, Mode::kHopping, 2, 3000);
   shared.options = {"--no-in-place"};
   CheckSteps(shared, Mode::kAway, 3, 3000);
 }
-TEST_CASE("random steps on names that all nodes see, 100000 of them") {
+TEST_CASE("random steps on shared paths, 100000 of them") {
   const Shared shared;
   for (int seed = 10; seed < 20; ++seed) {
     CheckSteps(shared, Mode::kAway, seed, 5000);

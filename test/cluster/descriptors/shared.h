@@ -1,4 +1,5 @@
-// A cluster with a folder, and what --stats says of the calls in it.
+// A three-node cluster with a test directory, and accessors for the call counts
+// of --stats. Used by the file and shared memory tests.
 #ifndef SSI_TEST_CLUSTER_DESCRIPTORS_SHARED_H_
 #define SSI_TEST_CLUSTER_DESCRIPTORS_SHARED_H_
 
@@ -14,7 +15,7 @@
 
 namespace ssi::test {
 
-// A cluster, and a folder that all its nodes see, or home alone.
+// The directory is shared by all nodes, or visible only at home.
 struct Shared {
   enum class By : std::uint8_t { kAll, kHome };
   explicit Shared(By by = By::kAll)
@@ -23,8 +24,8 @@ struct Shared {
                        : std::vector<std::string>()) {}
   TemporaryDirectory directory;
   Cluster cluster;
-  std::vector<std::string> options;  // of ssirun, for the steps
-  bool mostly_reads = false;         // the steps: what is just read, home lends
+  std::vector<std::string> options;  // ssirun options for the random steps
+  bool mostly_reads = false;         // in the random steps, to exercise leases
 };
 
 inline wire::JobStats StatsOfJob(const std::string& file) {
@@ -39,12 +40,12 @@ inline wire::JobStats StatsOfJob(const std::string& file, int processes) {
   return stats;
 }
 
-// Of a job with one process.
+// For a job with one process.
 inline wire::ProcessStats StatsOf(const std::string& file) {
   return StatsOfJob(file, 1).processes(0);
 }
 
-// `name`: of one kind; empty: of all.
+// Counts the calls of a class: all, or only those called `name`.
 inline std::uint64_t CallsOf(const wire::ProcessStats& process,
                              const std::string& of_class,
                              const std::string& name = "") {

@@ -1,5 +1,5 @@
-// Files that a program uses where it computes, and what others see of that:
-// those in a folder that all nodes see, and those that home lends it.
+// Tests files that are accessed on the remote node, and their consistency for
+// other processes: files in a shared directory, and leased home files.
 #include <fcntl.h>
 #include <sys/mount.h>
 #include <sys/stat.h>
@@ -96,7 +96,7 @@ TEST_CASE("random steps on files with each mechanism off", "[sample]") {
   }
 }
 
-TEST_CASE("a program that goes on with a file that it has opened away",
+TEST_CASE("a program keeps using a file that it opened remotely",
           "[sample]") {
   Shared shared;
   const std::string directory = shared.directory.path();
@@ -133,7 +133,7 @@ TEST_CASE("a program that goes on with a file that it has opened away",
   CHECK(notified < 20'000);
 }
 
-TEST_CASE("names that all nodes see are used where the program is",
+TEST_CASE("shared paths are resolved on the remote node",
           "[sample]") {
   Shared shared;
   const std::string directory = shared.directory.path();
@@ -166,7 +166,7 @@ TEST_CASE("names that all nodes see are used where the program is",
   CHECK(CallsOf(unpack("home", "--no-dfsa"), "home", "utimensat") >= 200);
 }
 
-TEST_CASE("a file of home that stays as it is, is read where the program is",
+TEST_CASE("an unchanged home file is read on the remote node",
           "[sample]") {
   if (::access("/dev/fuse", R_OK | W_OK) != 0) {
     SkipTest("this user may not open /dev/fuse");
@@ -201,7 +201,7 @@ TEST_CASE("a file of home that stays as it is, is read where the program is",
   CHECK(CallsOf(StatsOf(directory + "/other"), "home", "read") >= 1000);
 }
 
-TEST_CASE("a program that watches a shared folder changes its names at home",
+TEST_CASE("a program that watches a shared directory modifies it at home",
           "[sample]") {
   Shared shared;
   auto run = shared.cluster.Ours({std::string(SSI_BIN_DIR) + "/ssirun", "--on",
@@ -218,7 +218,7 @@ mkdir "home-$_" for 1 .. 2000)"});
 }
 
 // By a copy that home makes, and by a name in /proc.
-TEST_CASE("where a shared file stands is seen by all ways", "[sample]") {
+TEST_CASE("a shared file's offset is the same however it is queried", "[sample]") {
   Shared shared;
   std::ofstream(shared.directory.path() + "/in") << std::string(100, 'x');
   auto run = shared.cluster.Ours({std::string(SSI_BIN_DIR) + "/ssirun", "--on",
@@ -291,7 +291,7 @@ print 'good';
   CHECK(result.out == "good");
 }
 
-TEST_CASE("a program need not wait for its writes, and hears if they are lost",
+TEST_CASE("write-behind does not block, and lost writes are reported",
           "[sample]") {
   if (::geteuid() != 0) {
     SkipTest("only root can mount a small disk");

@@ -1,6 +1,5 @@
-// Random sequences of what a program can do with its descriptors: the kernel
-// natively is the model, and the same program that is away or hops must have
-// the same table after every step.
+// Runs random sequences of fd operations. After every step a remote or hopping
+// program must have the same fd table as a native run.
 #include <algorithm>
 
 #include <catch2/catch.hpp>
@@ -46,7 +45,7 @@ TEST_CASE("random descriptors, a few thousand steps", "[sample]") {
   CheckSteps(cluster, Mode::kAway, 1, 2000);
   CheckSteps(cluster, Mode::kHopping, 2, 6000);
 }
-TEST_CASE("random descriptors, 50000 steps away") {
+TEST_CASE("random descriptors, 50000 steps on a remote node") {
   Cluster cluster;
   CheckSteps(cluster, Mode::kAway, 10, 50000);
 }

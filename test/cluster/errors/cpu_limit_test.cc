@@ -1,4 +1,4 @@
-// RLIMIT_CPU: what a program uses at home and away counts together.
+// Tests that RLIMIT_CPU applies to the sum of home and remote CPU time.
 #include <unistd.h>
 
 #include <catch2/catch.hpp>
@@ -45,7 +45,7 @@ Spawn Output(const Cluster& cluster) {
   return spawn;
 }
 
-TEST_CASE("CPU time away counts for RLIMIT_CPU", "[sample][errors]") {
+TEST_CASE("remote CPU time counts for RLIMIT_CPU", "[sample][errors]") {
   Cluster cluster;
   auto command = Limited(1, 2);
   command.emplace_back("handle");
@@ -63,7 +63,7 @@ TEST_CASE("CPU time away counts for RLIMIT_CPU", "[sample][errors]") {
   CHECK(witness.AwaySeconds() > 1.5);
 }
 
-TEST_CASE("SIGXCPU ends a program away as it does at home",
+TEST_CASE("SIGXCPU kills a remote program as it does at home",
           "[sample][errors]") {
   Cluster cluster;
   Witness witness(cluster, "n2");
@@ -73,7 +73,7 @@ TEST_CASE("SIGXCPU ends a program away as it does at home",
   CHECK(witness.AwaySeconds() > 0.5);
 }
 
-TEST_CASE("CPU time of home and away counts together", "[sample][errors]") {
+TEST_CASE("home and remote CPU time are added up", "[sample][errors]") {
   Cluster cluster;
   auto command = Limited(2, 3);
   command.emplace_back("handle");

@@ -1,4 +1,5 @@
-// Nodes whose CPUs differ: played by what SSI_PROBE takes away.
+// Tests nodes with different CPUs, simulated by masking features with
+// SSI_PROBE.
 #include <catch2/catch.hpp>
 
 #include "cluster/errors/errors_support.h"

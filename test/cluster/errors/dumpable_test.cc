@@ -1,5 +1,6 @@
-// PR_SET_DUMPABLE over moves: recorded away, in force at home, where it closes
-// the process to everybody but root, ssi included.
+// Tests PR_SET_DUMPABLE across migrations. It is only recorded on a remote
+// node. At home it takes effect and locks out everybody but root, including
+// ssi.
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -101,7 +102,7 @@ TEST_CASE("a program that makes itself undumpable", "[sample][errors]") {
   CheckUndumpable();
 }
 
-TEST_CASE("root can move an undumpable program", "[sample][errors]") {
+TEST_CASE("root can migrate an undumpable program", "[sample][errors]") {
   if (::geteuid() != 0) {
     SkipTest("needs root");
   }

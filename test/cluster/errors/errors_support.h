@@ -1,5 +1,5 @@
-// What the tests of errors share: programs with one output, and ways to start
-// them.
+// Helpers for the tests in cluster/errors: a deterministic program, and
+// functions to run it natively and under ssirun.
 #ifndef SSI_TEST_CLUSTER_ERRORS_ERRORS_SUPPORT_H_
 #define SSI_TEST_CLUSTER_ERRORS_ERRORS_SUPPORT_H_
 
@@ -13,17 +13,17 @@ namespace ssi::test {
 
 using CommandLine = std::vector<std::string>;
 
-// Computes for about a second and says one number.
+// A command that runs for about a second and prints one number.
 const CommandLine& ComputingCommand();
 
-// What it prints natively; run once a process.
+// Returns the command's native output, which is cached per process.
 const std::string& NativeOutput(const CommandLine& command);
 
-// `ssirun --on node more... command...`, to its end.
+// Runs `ssirun --on node more... command...` to completion.
 Output RunOn(const Cluster& cluster, const std::string& node,
              const CommandLine& command, const CommandLine& more = {});
 
-// Neither ssirun nor the processes that were of its job are there any more.
+// Returns whether ssirun and the given processes of its job are gone.
 bool NothingLeftOf(pid_t ssirun, const std::vector<pid_t>& of_it);
 
 }  // namespace ssi::test

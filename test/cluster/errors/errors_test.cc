@@ -1,5 +1,5 @@
-// What users see when something is wrong: clear words, the right exit status,
-// and nothing lost.
+// Tests user-visible failures: a clear message, the right exit status, and no
+// lost work.
 #include <signal.h>
 #include <sys/prctl.h>
 #include <sys/syscall.h>
@@ -49,7 +49,7 @@ TEST_CASE("without a daemon ssirun says how to start one", "[sample][errors]") {
   CHECK_THAT(run.err, Contains("start one with"));
 }
 
-TEST_CASE("an unknown node is named, with those that there are",
+TEST_CASE("the error for an unknown node lists the known nodes",
           "[sample][errors]") {
   Cluster cluster;
   auto run = RunOn(cluster, "n7", {"true"});
@@ -60,7 +60,7 @@ TEST_CASE("an unknown node is named, with those that there are",
   CHECK_THAT(migrate.err, Contains("not of a job of this node"));
 }
 
-TEST_CASE("a node that takes no guests is told, and CMD runs at home",
+TEST_CASE("a node that takes no guests is reported, and CMD runs at home",
           "[sample][errors]") {
   Cluster cluster(2, {"--ssid-option", "--no-guests"});
   auto run = RunOn(cluster, "n2", kCompute);
@@ -108,7 +108,7 @@ TEST_CASE("a process that is too large for a node is refused",
   CHECK_THAT(why.out, Contains("can move now\n"));
 }
 
-TEST_CASE("why says what a move will say", "[sample][errors]") {
+TEST_CASE("ssictl why gives the same reason as a refused migration", "[sample][errors]") {
   Cluster cluster;
   Spawn spawn;
   spawn.out = cluster.directory() + "/out";
@@ -253,7 +253,7 @@ TEST_CASE("a command that is missing or cannot be executed",
   }
 }
 
-TEST_CASE("the node dies while the program computes there",
+TEST_CASE("the node dies while the program runs there",
           "[sample][errors]") {
   Cluster cluster;
   Spawn spawn;

@@ -1,5 +1,6 @@
-// A node that a test starts itself, to join a cluster: under a limit, as
-// another build of ssid, or where the kernel lacks something.
+// An additional ssid that a test starts and joins to a cluster: under a
+// resource limit, from another build, or with a kernel feature hidden. Used
+// mainly by the error and membership tests.
 #ifndef SSI_TEST_CLUSTER_ERRORS_EXTRA_NODE_H_
 #define SSI_TEST_CLUSTER_ERRORS_EXTRA_NODE_H_
 
@@ -14,16 +15,16 @@ class ExtraNode {
  public:
   struct Plan {
     std::string name = "n2";
-    // Put before the program: something that executes it.
+    // A wrapper command that executes `program`.
     std::vector<std::string> under{};
     std::string program = std::string(SSI_BIN_DIR) + "/ssid";
     std::vector<std::string> options{};
     std::string join = "n1";
-    // Where its programs find it; empty: in a folder of its own.
+    // The daemon's runtime directory; if empty, it gets a private one.
     std::string runtime_dir{};
   };
-  // Joins `cluster`, whose key it takes. It is ended, and must be
-  // gone, when this goes out of scope.
+  // Joins `cluster` with its key. The destructor terminates the daemon and
+  // checks that it is gone.
   ExtraNode(const Cluster& cluster, const Plan& plan);
   ~ExtraNode();
   ExtraNode(const ExtraNode&) = delete;
@@ -37,7 +38,7 @@ class ExtraNode {
   [[nodiscard]] pid_t pid() const { return daemon_.pid(); }
   [[nodiscard]] std::string log() const { return ReadAllOf(log_); }
   [[nodiscard]] bool LogSays(const std::string& text) const;
-  // What computes there.
+  // Returns the pids of the guests on this node.
   [[nodiscard]] std::vector<pid_t> Bodies() const {
     return Cluster::BodiesBelow(daemon_.pid());
   }

@@ -128,12 +128,12 @@ void CheckCuts(bool way_back) {
   }
 }
 
-TEST_CASE("the connection breaks at each step of the way there",
+TEST_CASE("the connection breaks at each step of migrating out",
           "[sample][errors][faults]") {
   CheckCuts(false);
 }
 
-TEST_CASE("the connection breaks at each step of the way back",
+TEST_CASE("the connection breaks at each step of migrating home",
           "[sample][errors][faults]") {
   CheckCuts(true);
 }
@@ -265,7 +265,7 @@ TEST_CASE("a process ends while a node is asked to take it",
 
 // What it waits with at home reads its descriptors anew when it goes on: from
 // memory into which the image had come already.
-TEST_CASE("a poll goes on after a way home that was given up",
+TEST_CASE("a poll continues after an aborted migration home",
           "[sample][errors][faults]") {
   Environment fault("SSI_LOCAL_FAULT", "guest.held=cut");
   Cluster cluster;

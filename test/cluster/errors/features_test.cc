@@ -1,6 +1,5 @@
-// Kernels that lack something. `without` plays them with a filter that answers
-// as such a kernel does; one feature that a filter cannot tell is taken away
-// by SSI_PROBE.
+// Tests kernels that lack a feature. `without` simulates them with a seccomp
+// filter. SSI_PROBE hides the one feature that a filter cannot.
 #include <catch2/catch.hpp>
 
 #include "cluster/errors/errors_support.h"
@@ -39,7 +38,7 @@ void CheckRefusal(const Cluster& cluster, const std::string& id) {
                           Contains("(see " + id + " in what ssictl check"));
 }
 
-TEST_CASE("a node that lacks what guests need: named, and CMD runs at home",
+TEST_CASE("a node's missing feature is named, and CMD runs at home",
           "[sample][errors]") {
   const std::string absent = GENERATE("time_namespace", "user_namespace");
   DYNAMIC_SECTION(absent) {

@@ -1,5 +1,5 @@
-// A part of a job is lost with the node where it computed, or killed there: the
-// job has failed, whatever CMD makes of that.
+// Tests that a job fails, whatever CMD's status, when one of its processes is
+// lost with a node or killed there.
 #include <signal.h>
 
 #include <algorithm>
@@ -102,7 +102,7 @@ TEST_CASE("a pipeline of which the first command is lost has failed",
   CheckLost(kLong + " | cat", Loss::kNode, false);
 }
 
-TEST_CASE("what something on the other node kills there is lost",
+TEST_CASE("a process killed on the remote node counts as lost",
           "[sample][errors]") {
   SECTION("the first command of a pipeline") {
     CheckLost(kLong + " | cat", Loss::kBody, false);
@@ -112,7 +112,7 @@ TEST_CASE("what something on the other node kills there is lost",
   }
 }
 
-TEST_CASE("what is killed at home while it is away is not lost",
+TEST_CASE("a remote process killed from home does not count as lost",
           "[sample][errors]") {
   Cluster cluster;
   Spawn spawn;
@@ -125,7 +125,7 @@ TEST_CASE("what is killed at home while it is away is not lost",
   CHECK(CountOf(ReadAllOf(spawn.err), "lost") == 0);
 }
 
-TEST_CASE("a job has failed that ends well after a loss", "[sample][errors]") {
+TEST_CASE("a job fails after a loss even if CMD succeeds", "[sample][errors]") {
   const std::string wait = "; until test -e over; do sleep 0.02; done";
   SECTION("of a grandchild") {
     CheckLost("(" + kLong + " >out; true)" + wait, Loss::kNode, true);
@@ -143,7 +143,7 @@ CommandLine Ignoring(CommandLine words) {
 
 const std::string kSsirun = std::string(SSI_BIN_DIR) + "/ssirun";
 
-TEST_CASE("the home supervisor is killed: all of the job ends, away and here",
+TEST_CASE("killing the home supervisor kills the job on all nodes",
           "[sample][errors]") {
   Cluster cluster;
   std::string stats = cluster.directory() + "/stats";
@@ -165,7 +165,7 @@ TEST_CASE("the home supervisor is killed: all of the job ends, away and here",
                                    Contains("\"command\": \"sh -c mawk"));
 }
 
-TEST_CASE("statistics that find a full disk are said, and CMD has its status",
+TEST_CASE("a full disk for --stats is reported and CMD's status is kept",
           "[sample][errors]") {
   Cluster cluster(1);
   auto run = RunToEnd(
@@ -191,7 +191,7 @@ TEST_CASE("a job ends as CMD does where the caller ignores SIGCHLD",
   CHECK(ReadAllOf(spawn.out) == native.out);
 }
 
-TEST_CASE("daemon and ssictl hear of their children where the caller does not",
+TEST_CASE("ssid and ssictl work when the caller ignores SIGCHLD",
           "[sample][errors]") {
   Cluster cluster(1);
   auto check = RunToEnd(cluster.Ours(
@@ -209,7 +209,7 @@ TEST_CASE("daemon and ssictl hear of their children where the caller does not",
   CHECK(node.LogSays("was killed (signal 9)"));
 }
 
-TEST_CASE("a line of a batch of which a part is lost is kept",
+TEST_CASE("a batch line that loses a process is kept for a rerun",
           "[sample][errors]") {
   Cluster cluster;
   std::string lost = kLong + " | tail -n 1 >last";

@@ -34,7 +34,7 @@ bool Exists(const std::string& path) {
   return Describe(RunToEnd(test).status) == "exit 0";
 }
 
-TEST_CASE("a node without memory for the process: it goes on at home",
+TEST_CASE("a process continues at home if the target runs out of memory",
           "[sample][errors]") {
 #ifdef __SANITIZE_ADDRESS__
   test::MarkSkipped(
@@ -71,7 +71,7 @@ TEST_CASE("a node without memory for the process: it goes on at home",
 }
 
 // What it has locked never gets to a disk; there it could.
-TEST_CASE("a node that lets a process lock less than it has: it stays",
+TEST_CASE("a process stays at home if the target's memlock limit is too low",
           "[sample][errors]") {
   Cluster cluster(1);
   ExtraNode::Plan plan;

@@ -1,5 +1,5 @@
-// Nodes that refuse namespaces, each in its own way, and that have process
-// numbers and clocks of their own.
+// Tests nodes that deny namespaces in various ways and that have their own pids
+// and clocks.
 #include <catch2/catch.hpp>
 
 #include "cluster/errors/errors_support.h"

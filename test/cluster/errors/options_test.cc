@@ -1,4 +1,4 @@
-// What ssid says of options that it cannot serve with.
+// Tests ssid's messages for unusable options.
 #include <arpa/inet.h>
 #include <netinet/in.h>
 #include <sys/socket.h>

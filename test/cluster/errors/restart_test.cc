@@ -86,7 +86,7 @@ TEST_CASE("a new daemon knows the jobs that run", "[sample][errors]") {
   CheckRestart("n1", false);
 }
 
-TEST_CASE("a new daemon knows the jobs that run after its folder was removed",
+TEST_CASE("a new daemon knows the running jobs after its directory was removed",
           "[errors]") {
   CheckRestart("n1", true);
 }

@@ -1,4 +1,4 @@
-// What a test program leaves that is killed.
+// Tests that a killed test program leaves no cluster behind.
 #include <signal.h>
 #include <unistd.h>
 

@@ -1,5 +1,5 @@
-// What a migrated process does to files is seen by everyone who can know of it,
-// also by channels that do not pass through home.
+// Tests that a remote process's file operations are visible to every process
+// that can know of them, even through channels that bypass home.
 #include <sys/mount.h>
 #include <unistd.h>
 

@@ -1,4 +1,4 @@
-// What a migrated program learns of its own resources, timers and waits.
+// Tests a migrated program's view of its own resources, timers and waits.
 
 #include <catch2/catch.hpp>
 
@@ -22,7 +22,7 @@ stage("done"))"))
       .StayOnN2();
 }
 
-TEST_CASE("mlockall of future mappings survives moves", "[sample]") {
+TEST_CASE("mlockall of future mappings survives migration", "[sample]") {
   const Cluster cluster;
   StagedRun run(cluster, Python(R"(
 import ctypes, mmap
@@ -42,7 +42,7 @@ for name in "away", "done":
   run.CheckEnd();
 }
 
-TEST_CASE("a move in the middle of clone(CLONE_PTRACE) lets the child run",
+TEST_CASE("a migration during clone(CLONE_PTRACE) lets the child run",
           "[sample]") {
   const Cluster cluster;
   StagedRun run(cluster, Python(R"(
@@ -134,7 +134,7 @@ stage("done"))"));
   run.StayOnN2();
 }
 
-TEST_CASE("peak memory and CPU time survive moves", "[sample]") {
+TEST_CASE("peak memory and CPU time survive migration", "[sample]") {
   const Cluster cluster(3);
   StagedRun run(cluster, Python(R"(
 import re, resource
@@ -164,7 +164,7 @@ stage("done"))"));
   run.CheckEnd();
 }
 
-TEST_CASE("a parent learns the peak memory of a child that ends away",
+TEST_CASE("a parent learns the peak memory of a child that exits remotely",
           "[sample]") {
   const Cluster cluster;
   StagedRun(cluster, Python(R"(
@@ -176,7 +176,7 @@ stage("done"))"))
       .StayOnN2();
 }
 
-TEST_CASE("a timer that is faster than a round trip lets the program get on",
+TEST_CASE("a timer faster than a round trip does not starve the program",
           "[sample]") {
   const Environment latency("SSI_DELAY", "5000");
   const Cluster cluster;

@@ -17,7 +17,7 @@ namespace {
 using namespace std::chrono_literals;
 using Catch::Contains;
 
-TEST_CASE("execute-only memory moves there and back", "[sample]") {
+TEST_CASE("execute-only memory migrates out and back", "[sample]") {
   const Cluster cluster;
   StagedRun run(cluster, {GuestPath("special_memory"), "execute-only"});
   run.MoveTo("n2");
@@ -76,7 +76,7 @@ TEST_CASE("a guest survives the signals of a pre-empted Slurm step",
   run.CheckEnd();
 }
 
-TEST_CASE("a process that shares its address space is not moved", "[sample]") {
+TEST_CASE("a process that shares its address space is not migrated", "[sample]") {
   const std::string how = GENERATE("vfork", "clone-vm");
   const Cluster cluster;
   StagedRun run(cluster, {GuestPath("odd_processes"), how});
@@ -161,7 +161,7 @@ stage("done"))"));
   run.CheckEnd();
 }
 
-TEST_CASE("a move back to a node whose daemon is stopped is given up") {
+TEST_CASE("a migration back to a node whose daemon is stopped is aborted") {
   const Cluster cluster(2, {"--grace", "8"});
   StagedRun run(cluster, Python("stage('ready'); stage('done')"));
   run.MoveTo("n2");
@@ -191,7 +191,7 @@ stage("done"))"));
   run.CheckEnd();
 }
 
-TEST_CASE("a fork that home cannot serve is made again at home", "[sample]") {
+TEST_CASE("a fork that home cannot serve is retried at home", "[sample]") {
   const Cluster cluster;
   auto launcher = StagedRun::Ssirun();
   launcher.insert(launcher.begin(), {"env", "SSI_FAULT=home.forking=fail"});

@@ -47,7 +47,7 @@ stage("done"))",
       .StayOnN2();
 }
 
-TEST_CASE("a process moves on after a mapped file has lost its name",
+TEST_CASE("a process migrates again after a mapped file has lost its path",
           "[sample]") {
   const TemporaryDirectory shared;
   const Cluster cluster(3, {"--shared", shared.path()});
@@ -138,7 +138,7 @@ stage("done"))",
       .StayOnN2();
 }
 
-TEST_CASE("a watcher hears of one close for a file whose writer moves",
+TEST_CASE("a watcher sees one close for a file whose writer migrates",
           "[sample]") {
   const SharedDirectory shared;
   StagedRun run(shared.cluster, Python(R"(
@@ -178,14 +178,14 @@ stage("done"))",
       .StayOnN2();
 }
 
-TEST_CASE("a move puts no file into a shared directory", "[sample]") {
+TEST_CASE("a migration creates no file in a shared directory", "[sample]") {
   const SharedDirectory shared;
   const auto before = std::filesystem::last_write_time(shared.path);
   StagedRun(shared.cluster, Python("stage('ready'); stage('done')")).StayOnN2();
   CHECK((std::filesystem::last_write_time(shared.path) == before));
 }
 
-TEST_CASE("a mount that home gets while the process is away is seen",
+TEST_CASE("a remote process sees a new mount at home",
           "[sample]") {
   if (::geteuid() != 0) {
     SkipTest("needs root to mount");

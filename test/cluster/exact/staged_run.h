@@ -1,5 +1,6 @@
-// Runs a program that pauses at named stages (guests/staged.h), so that a test
-// can move it at known points and then compare it with a native run.
+// Runs a program that pauses at named stages (guests/staged.h), so that the
+// tests in cluster/exact can migrate it at known points and compare it with a
+// native run.
 #ifndef SSI_TEST_CLUSTER_EXACT_STAGED_RUN_H_
 #define SSI_TEST_CLUSTER_EXACT_STAGED_RUN_H_
 
@@ -29,13 +30,13 @@ class StagedRun {
   // The process that was started: ssirun, or the program itself.
   [[nodiscard]] pid_t pid() const { return child_->pid(); }
   [[nodiscard]] const std::string& directory() const { return directory_.path(); }
-  // The move must succeed. Proves from /proc where the program is afterwards.
+  // The migration must succeed. Verifies the new location in /proc.
   void MoveTo(const std::string& node) const;
   void Release(const std::string& stage) const;
   void Await(const std::string& stage) const;
   // Releases the stage "done", and compares output and exit status.
   void CheckEnd();
-  // The usual course: to n2 at "ready", and to its end.
+  // Migrates to n2 at "ready" and runs the program to completion.
   void FinishOnN2();
   // Waits for that stage, and proves that the program is on n2 then.
   void AwaitOnN2(const std::string& stage) const;

@@ -1,4 +1,5 @@
-// Who is explained lives as always: signals, stops, ends, and what it starts.
+// Tests that --explain does not change signals, stops, exits or child
+// processes.
 #include <signal.h>
 
 #include <set>
@@ -28,7 +29,7 @@ pid_t SupervisorOf(const Child& front) {
   return found;
 }
 
-TEST_CASE("explain: CMD's signal is ssirun's", "[sample]") {
+TEST_CASE("explain: ssirun dies of the signal that killed CMD", "[sample]") {
   TemporaryDirectory directory;
   Spawn spawn;
   spawn.command = {"sh", "-c", "kill -TERM $$"};
@@ -63,7 +64,7 @@ TEST_CASE("explain: no call fails for a signal that comes before it",
   CHECK(ReadAllOf(spawn.out) == "asks\nfailed 0\n");
 }
 
-TEST_CASE("explain: children of sh end when they like", "[sample]") {
+TEST_CASE("explain: children of sh may exit at any time", "[sample]") {
   TemporaryDirectory directory;
   Spawn spawn;
   // dash takes SIGCHLD in whatever call it is just in.
@@ -96,7 +97,7 @@ TEST_CASE("explain: an ignored signal does not end a wait", "[sample]") {
   CHECK(run.counts["epoll_wait"] == 1);
 }
 
-TEST_CASE("explain: stop and go on", "[sample]") {
+TEST_CASE("explain: stop and continue", "[sample]") {
   TemporaryDirectory directory;
   Spawn spawn;
   spawn.command = {"sh", "-c",

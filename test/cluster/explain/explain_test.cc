@@ -1,5 +1,5 @@
-// What --explain counts, against what strace counts of the same programs, and
-// what those programs print.
+// Compares the counts of --explain with those of strace, and checks the
+// programs' output.
 #include <fstream>
 #include <set>
 #include <sstream>
@@ -311,7 +311,7 @@ TEST_CASE("explain: classes and costs add up", "[sample]") {
         Approx(cost.call_seconds() + cost.data_seconds() + cost.hop_seconds()));
 }
 
-TEST_CASE("explain: the text is for people, the figures are the user's",
+TEST_CASE("explain: the text report uses the figures of --assume",
           "[sample]") {
   TemporaryDirectory directory;
   Spawn spawn;
@@ -347,7 +347,7 @@ TEST_CASE("explain: the text is for people, the figures are the user's",
   CHECK(rows.size() > 5);
 }
 
-TEST_CASE("explain: what it cannot do is said", "[sample]") {
+TEST_CASE("explain: unsupported uses are reported", "[sample]") {
   TemporaryDirectory directory;
   Spawn spawn;
   spawn.command = {"true"};

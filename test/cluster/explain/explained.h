@@ -1,4 +1,5 @@
-// Programs under `ssirun --explain`, and alone.
+// Runs programs under `ssirun --explain` and parses the report. Used by the
+// tests in cluster/explain.
 #ifndef SSI_TEST_CLUSTER_EXPLAIN_EXPLAINED_H_
 #define SSI_TEST_CLUSTER_EXPLAIN_EXPLAINED_H_
 
@@ -12,23 +13,23 @@
 
 namespace ssi::test {
 
-// `command` below `ssirun --explain options...`, on a machine without ssid.
+// Wraps `spawn` in `ssirun --explain options...`, with no ssid running.
 Spawn Explained(const TemporaryDirectory& directory, Spawn spawn,
                 const std::vector<std::string>& options = {});
 
 struct ExplainedRun {
   Output output;
   wire::Explanation explanation;
-  // Of all rows of a name together.
+  // Totals per system call name.
   std::map<std::string, std::uint64_t> counts;
   std::map<std::string, std::uint64_t> bytes;
 };
 ExplainedRun RunExplained(const TemporaryDirectory& directory, const Spawn& spawn);
 
-// Runs it in `directory`, in preparation.
+// Runs a setup script in `directory`.
 void Shell(const TemporaryDirectory& directory, const std::string& script);
 
-// The rows of one name.
+// Returns the rows for one system call.
 std::vector<wire::ExplainedCall> RowsOf(const wire::Explanation& explanation,
                                         const std::string& name);
 

@@ -1,5 +1,4 @@
-// What a run with a fault is judged by: how the program ended, and what is
-// left.
+// Checks a fault injection run: the program's exit, and leftovers.
 #include <signal.h>
 #include <sys/stat.h>
 #include <unistd.h>

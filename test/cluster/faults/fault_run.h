@@ -1,5 +1,6 @@
-// Runs one scenario on a cluster of its own and judges it. Many may run beside
-// each other in threads, so nothing here uses Catch.
+// Runs one fault injection scenario (scenario.h) on its own cluster and checks
+// the outcome. faults_table_test.cc runs many in parallel threads, so nothing
+// here uses Catch.
 #ifndef SSI_TEST_CLUSTER_FAULTS_FAULT_RUN_H_
 #define SSI_TEST_CLUSTER_FAULTS_FAULT_RUN_H_
 
@@ -18,17 +19,17 @@ namespace ssi::test {
 class FaultRun {
  public:
   explicit FaultRun(Scenario scenario);
-  // What is wrong; empty if nothing is. `must_reach`: it is wrong, too, if the
-  // move passes the step by.
+  // Returns the problems found. With `must_reach`, a migration that never
+  // reaches the step is a problem too.
   std::vector<std::string> Run(bool must_reach);
   // How CMD ended.
   [[nodiscard]] const std::string& ended() const { return ended_; }
 
-  // What the program prints without any of this.
+  // Returns the program's output in a native run.
   static std::string NativeOutput(std::size_t program);
 
  private:
-  // In the environment of all that is ours.
+  // Environment variable that marks all processes of this run.
   static constexpr const char* kMark = "SSI_FAULT_RUN";
   static constexpr std::chrono::seconds kEndLimit{60};
 
@@ -37,7 +38,7 @@ class FaultRun {
   [[nodiscard]] Spawn Ours(std::vector<std::string> command) const;
   bool Begin();
   Spawn Move(int node) const;
-  // Waits for its answer.
+  // Waits for the result of the migration request.
   void EndMove(std::optional<Child>& move);
   bool MoveToB();
   std::optional<int> Await(Child& child, std::chrono::milliseconds limit);
@@ -54,7 +55,8 @@ class FaultRun {
   void JudgeRest();
   void TakeDown();
   [[nodiscard]] std::vector<pid_t> Marked() const;
-  // Those that are neither daemons nor their reserve.
+  // Returns the marked processes other than daemons and their spare
+  // supervisors.
   [[nodiscard]] std::vector<pid_t> Strays() const;
   [[nodiscard]] std::vector<pid_t> BodiesAnywhere() const;
   [[nodiscard]] std::set<std::string> Files() const;
@@ -76,8 +78,8 @@ class FaultRun {
   std::vector<std::string> wrong_;
 };
 
-// All of them, some beside each other; a line for each that failed, with the
-// number that repeats it.
+// Result of RunAll(), which runs several scenarios at a time. `text` has a line
+// for each failure, with the number that reproduces it.
 struct Failed {
   std::string text;
   std::size_t runs = 0;

@@ -1,9 +1,9 @@
-// Each step of each way, each process of each node that takes part, each kind
-// of fault; and a thousand at random.
+// Injects each kind of fault into each participating process at each step of
+// each migration route, plus a thousand random faults.
 //
-// A random one that failed is run again, alone, by
+// To repeat a failed random scenario:
 //   SSI_FAULT_SEED=N fault_runs_test "one by its seed"
-// and one of the table by SSI_FAULT_STEP=POINT (all ways, victims and kinds).
+// SSI_FAULT_STEP=POINT repeats a step with all routes, victims and kinds.
 #include <cstdlib>
 #include <iostream>
 

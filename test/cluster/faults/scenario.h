@@ -1,5 +1,6 @@
-// One fault in one move: which step, which process of which node, what happens
-// to it; the table of all of them, and random ones from a seed.
+// Fault injection scenarios for FaultRun. A scenario names a migration step, a
+// victim process and a kind of fault. They come from an exhaustive table or
+// from a seed.
 #ifndef SSI_TEST_CLUSTER_FAULTS_SCENARIO_H_
 #define SSI_TEST_CLUSTER_FAULTS_SCENARIO_H_
 
@@ -15,19 +16,18 @@ namespace ssi::test {
 // Home is n1, B is n2, C is n3.
 enum class Route { kThere, kBack, kOnward };
 
-// Whether the process is at the source alone, whatever happens to the target
-// (kBefore); at the target alone, whatever happens to the source (kAfter); or
-// home may have, or may get, all that it needs to say GO before it learns of
-// the fault (kCommit).
+// kBefore: the process is only at the source, whatever happens to the target.
+// kAfter: it is only at the target, whatever happens to the source. kCommit:
+// home may have, or get, all it needs to send GO before it learns of the fault.
 enum class Phase { kBefore, kCommit, kAfter };
 
-// A point of base/fault.h, which a supervisor passes on a way. It is paused
-// there until the fault was done.
+// A fault point (base/fault.h) on a route. The supervisor pauses there until
+// the fault has been injected.
 struct Step {
   Route route;
   std::string_view point;
   int node;       // whose supervisor passes it
-  unsigned pass;  // 1: the first time since it began
+  unsigned pass;  // 1: the first time since it started
   Phase phase;
 };
 std::span<const Step> Steps();
@@ -47,25 +47,25 @@ struct Scenario {
   std::size_t program = 0;
   // kStopForAWhile: how long.
   std::chrono::milliseconds pause{300};
-  // Not at the step, but this long after the move was asked for; negative: at
-  // the step.
+  // If not negative, the fault comes this long after the migration request
+  // instead of at the step.
   std::chrono::milliseconds delay{-1};
-  // Where it is sent afterwards.
+  // Nodes to migrate to afterwards.
   std::vector<int> more{};
 
   [[nodiscard]] int nodes() const { return step.route == Route::kOnward ? 3 : 2; }
   [[nodiscard]] std::string Describe() const;
 };
 
-// What a program does must not depend on where it is; it ends when its input
-// does.
+// A program that behaves the same on any node and exits at the end of its
+// input.
 struct FaultProgram {
   std::string name;
   std::vector<std::string> command;
 };
 std::span<const FaultProgram> FaultPrograms();
 
-// Each step with each victim, of one way and one kind.
+// Returns every step with every victim, for one route and kind.
 std::vector<Scenario> TableOf(Route route, Kind kind);
 Scenario RandomScenario(std::uint64_t seed);
 

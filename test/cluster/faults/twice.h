@@ -1,5 +1,5 @@
-// Whether a program was ever computing at two places: seen in /proc, from
-// outside.
+// Detects a program that runs on two nodes at once, by sampling CPU time in
+// /proc. Used by FaultRun.
 #ifndef SSI_TEST_CLUSTER_FAULTS_TWICE_H_
 #define SSI_TEST_CLUSTER_FAULTS_TWICE_H_
 
@@ -16,7 +16,7 @@ namespace ssi::test {
 
 class Twice {
  public:
-  // `bodies` lists what may compute away, again and again, from a thread.
+  // `bodies` lists the guest processes. A thread calls it repeatedly.
   explicit Twice(std::function<std::vector<pid_t>()> bodies);
   ~Twice();
   Twice(const Twice&) = delete;
@@ -24,9 +24,8 @@ class Twice {
   Twice(Twice&&) = delete;
   Twice& operator=(Twice&&) = delete;
 
-  // Stops looking. Two that took turns, in words; empty if there are none: a
-  // body that has left never computes again, so once another has computed it
-  // has computed its last.
+  // Stops sampling. Describes two processes that ran alternately, or returns
+  // "". Once a successor has run, its predecessor must never run again.
   std::string Stop();
 
  private:

@@ -1,5 +1,5 @@
-// What ssictl ps and --stats say of a process, against what it is known to do
-// and what the kernel says of it.
+// Compares the figures of ssictl ps and --stats with a process's known
+// behaviour and with the kernel's accounting.
 #include <fcntl.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -182,7 +182,7 @@ double HomeSeconds(pid_t pid) {
          static_cast<double>(::sysconf(_SC_CLK_TCK));
 }
 
-TEST_CASE("hops, CPU time and calls of a process that moves", "[sample]") {
+TEST_CASE("hops, CPU time and calls of a migrating process", "[sample]") {
   Cluster cluster;
   Witness witness(cluster, "n2");
   Counting counting(cluster);
@@ -235,7 +235,7 @@ TEST_CASE("hops, CPU time and calls of a process that moves", "[sample]") {
   CHECK(CpuOn(stats, "n1") == Approx(at_home).margin(0.1));
 }
 
-TEST_CASE("a call that a move takes back counts once", "[sample]") {
+TEST_CASE("a call that a migration restarts counts once", "[sample]") {
   Cluster cluster;
   std::string stats = cluster.directory() + "/stats";
   Job job(
@@ -322,7 +322,7 @@ TEST_CASE("a call that is notified and then comes home", "[sample]") {
   CHECK(CountOf(process.calls(), "mmap", "come home").calls == 1);
 }
 
-TEST_CASE("what came home and why", "[sample]") {
+TEST_CASE("statistics list the returns home and their reasons", "[sample]") {
   Cluster cluster;
   std::string stats = cluster.directory() + "/stats";
   Job job(cluster, {"--stats", stats, "--on", "n2"},
@@ -366,7 +366,7 @@ pid_t FindPerl(pid_t front) {
 
 // The kernel tells what a process has used only until it is reaped, and that
 // does its parent.
-TEST_CASE("CPU time at home of what ends there, however it does", "[sample]") {
+TEST_CASE("home CPU time is counted however a process exits there", "[sample]") {
   for (const std::string end :
        {"", "kill 9, $$", "exec qw(mawk BEGIN{for(i=0;i<3000000;i++)s+=i})"}) {
     INFO("end: " << end);
@@ -410,7 +410,7 @@ TEST_CASE("CPU time at home of what ends there, however it does", "[sample]") {
   }
 }
 
-TEST_CASE("a process that never moves has its CPU time at home", "[sample]") {
+TEST_CASE("a process that never migrates has all its CPU time at home", "[sample]") {
   Cluster cluster;
   Counting counting(cluster);
   counting.Round();

@@ -1,4 +1,4 @@
-// Others fill the disk while a program away writes to it.
+// Other processes fill the disk while a remote program writes to it.
 #include <fcntl.h>
 #include <sys/mount.h>
 #include <sys/stat.h>
@@ -75,7 +75,7 @@ std::string EndOf(const Spawn& spawn, const SmallDisk& disk) {
   return end;
 }
 
-TEST_CASE("a result that a full disk has cut short is no success",
+TEST_CASE("a job fails if a full disk truncates its result",
           "[sample][files]") {
   if (::geteuid() != 0) {
     SkipTest("only root can mount a small disk");

@@ -1,5 +1,6 @@
-// Guests in all modes: natively first, then at home under a cluster, placed on
-// the other node, and hopping; each must do what it did natively.
+// Runs guest programs natively, at home in a cluster, on a remote node, and
+// hopping. Every mode must match the native run. Used by the tests in
+// cluster/guests.
 #ifndef SSI_TEST_CLUSTER_GUESTS_ALL_MODES_H_
 #define SSI_TEST_CLUSTER_GUESTS_ALL_MODES_H_
 
@@ -9,7 +10,7 @@
 
 namespace ssi::test {
 
-// Catch2 assertions inside.
+// Uses Catch2 assertions.
 void CheckGuests(const std::vector<GuestRun>& guests, const GuestPace& pace);
 
 }  // namespace ssi::test

@@ -1,5 +1,5 @@
-// Home's vdso goes along, whatever the kernel of the other node, and leads to
-// the local one.
+// Tests that home's vdso migrates with the process, whatever the target's
+// kernel, and jumps to the target's vdso.
 #include <unistd.h>
 
 #include <fstream>
@@ -41,7 +41,7 @@ std::string RangeOf(const std::string& line) {
   return line.substr(0, line.find(' '));
 }
 
-TEST_CASE("home's vdso is plain memory away, and the local one is aside",
+TEST_CASE("remotely home's vdso is plain memory and the local vdso is elsewhere",
           "[sample]") {
   Cluster cluster(3);
   Job job(cluster, {}, {std::string(SSI_GUEST_DIR) + "/clock_reading", "60"});
@@ -74,7 +74,7 @@ TEST_CASE("home's vdso is plain memory away, and the local one is aside",
 
 // Wherever the jumps of the carried vdso are, the handler returns to the code
 // that was there.
-TEST_CASE("a handler that came at the start of a clock returns to it elsewhere",
+TEST_CASE("a handler that interrupted a vdso entry returns to it after migration",
           "[sample]") {
   Cluster cluster(3);
   Spawn spawn;

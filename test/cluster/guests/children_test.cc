@@ -1,5 +1,5 @@
-// What a process that is away makes: children compute where it is, their
-// programs begin at home.
+// Tests children of a remote process: they run on its node, and programs that
+// they execute start at home.
 #include <signal.h>
 #include <unistd.h>
 
@@ -53,7 +53,7 @@ struct Family {
   std::vector<pid_t> children;
 };
 
-TEST_CASE("children of a process that is away compute there", "[sample]") {
+TEST_CASE("children of a remote process run on its node", "[sample]") {
   Cluster cluster;
   Witness witness(cluster, "n2");
   Family family(cluster);
@@ -79,7 +79,7 @@ TEST_CASE("children of a process that is away compute there", "[sample]") {
   CHECK(cluster.WaitForBodies("n2", 0));
 }
 
-TEST_CASE("a node that is lost ends a whole family, and says so", "[sample]") {
+TEST_CASE("losing a node kills a whole process tree and is reported", "[sample]") {
   Cluster cluster;
   Family family(cluster);
   REQUIRE(cluster.WaitForBodies("n2", 3));
@@ -92,7 +92,7 @@ TEST_CASE("a node that is lost ends a whole family, and says so", "[sample]") {
   }
 }
 
-TEST_CASE("what a process that is away executes in a child begins at home",
+TEST_CASE("a program executed by a remote child starts at home",
           "[sample]") {
   Cluster cluster;
   Spawn spawn = Family::Output(cluster);
@@ -112,7 +112,7 @@ TEST_CASE("what a process that is away executes in a child begins at home",
 }
 
 // Half of them exit, half are killed. Whoever is told of an end asks once.
-TEST_CASE("a parent at home finds the ends of which a pidfd tells",
+TEST_CASE("a parent at home can reap a child as soon as its pidfd is ready",
           "[sample]") {
   const std::string parent = R"(
 import os, select, signal, time

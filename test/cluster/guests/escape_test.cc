@@ -1,6 +1,6 @@
-// Every system call with good and with hostile arguments, by a guest that is
-// away (guests/escape.cc): what it gets is what the same calls get at home, and
-// the other node has nothing of it.
+// A remote guest (guests/escape.cc) makes every system call with valid and
+// hostile arguments. The results must equal those at home, and the remote node
+// must be unaffected.
 #include <fcntl.h>
 #include <poll.h>
 #include <sys/stat.h>

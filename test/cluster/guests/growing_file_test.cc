@@ -1,5 +1,5 @@
-// A program away has mapped more of a file than there is, and others make the
-// file longer at home.
+// A remote program has mapped beyond the end of a file, which other processes
+// then extend at home.
 #include <unistd.h>
 
 #include <fstream>
@@ -13,7 +13,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-TEST_CASE("a program away reads what others have added to a mapped file",
+TEST_CASE("a remote program reads data that others append to a mapped file",
           "[sample]") {
   Cluster cluster;
   const std::string& directory = cluster.directory();

@@ -1,4 +1,5 @@
-// test/guests/guests.list as the harness reads it: how each guest is run.
+// Parser for test/guests/guests.list, which describes how each guest program is
+// run. Used by the guest and --explain tests.
 #ifndef SSI_TEST_CLUSTER_GUESTS_GUEST_LIST_H_
 #define SSI_TEST_CLUSTER_GUESTS_GUEST_LIST_H_
 
@@ -20,10 +21,10 @@ struct GuestRun {
   }
 };
 
-// Throws std::runtime_error where a line cannot be understood.
+// Throws std::runtime_error on a malformed line.
 std::vector<GuestRun> ReadGuestList();
 
-// Those of one group, or with one word in HOW.
+// Return the guests of one group, or those with `word` in the HOW column.
 std::vector<GuestRun> GuestsOf(const std::string& group);
 std::vector<GuestRun> GuestsThatAre(const std::string& word);
 

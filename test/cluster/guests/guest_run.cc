@@ -21,8 +21,8 @@ using Clock = std::chrono::steady_clock;
 
 const std::string kSsirun = std::string(SSI_BIN_DIR) + "/ssirun";
 
-// The number that a process has in its innermost name space: at home its pid,
-// and away, where the sandbox gives it the same one.
+// The pid in the innermost pid namespace, which is the same at home and in the
+// sandbox.
 pid_t InnermostPid(pid_t pid) {
   std::istringstream status(
       ReadAllOf("/proc/" + std::to_string(pid) + "/status"));

@@ -1,5 +1,6 @@
-// One guest in one mode, driven by whoever calls Tick again and again, so
-// that several run at a time.
+// Runs one guest program in one mode (native, home, remote, hopping) for the
+// tests in cluster/guests. The caller polls Tick(), so that several guests can
+// run concurrently.
 #ifndef SSI_TEST_CLUSTER_GUESTS_GUEST_RUN_H_
 #define SSI_TEST_CLUSTER_GUESTS_GUEST_RUN_H_
 
@@ -19,7 +20,7 @@ namespace ssi::test {
 enum class GuestMode { kNative, kHome, kAway, kHopping };
 const char* NameOf(GuestMode mode);
 
-// Where their folders are: shared, all nodes see them.
+// Whether the guests' directories exist only at home or on all nodes.
 enum class GuestFiles { kAtHome, kShared };
 
 struct GuestPace {
@@ -27,14 +28,14 @@ struct GuestPace {
   std::chrono::milliseconds hop_every{250};
   // Each of thousands of calls may have to wait for a CPU, twice.
   std::chrono::milliseconds limit{120000};
-  // It is told to end once it has moved so often, or, where it does not hop,
-  // was seen away; 0: it is not told.
+  // The guest is asked to exit after this many hops or, if it does not hop,
+  // once it was seen on the remote node. 0: never.
   int enough_hops = 0;
   GuestFiles files = GuestFiles::kAtHome;
 };
 
-// What a run came to, from outside (result, witnessed, moves) and as the
-// runtime counts it (the rest, from --stats).
+// The outcome as observed from outside (`result`, `witnessed`, `moves`) and as
+// --stats reports it (the rest).
 struct GuestOutcome {
   RunResult result;
   bool witnessed = false;  // seen below n2's daemon in /proc
@@ -57,7 +58,7 @@ class GuestInMode {
   bool Tick();
   [[nodiscard]] const GuestRun& guest() const { return guest_; }
   [[nodiscard]] const GuestPace& pace() const { return pace_; }
-  // After the end.
+  // Call after the guest has exited.
   GuestOutcome Outcome();
 
  private:

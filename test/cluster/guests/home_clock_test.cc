@@ -1,6 +1,6 @@
-// ssirun --home-clock, on a node whose CLOCK_REALTIME is another one. Which is
-// played: no namespace can shift that clock, so the node answers for it by
-// itself, with what the machine has and some more (SSI_REALTIME_AHEAD).
+// Tests ssirun --home-clock on a node with a different CLOCK_REALTIME. No
+// namespace can shift that clock, so the node simulates an offset
+// (SSI_REALTIME_AHEAD).
 #include <sys/stat.h>
 
 #include <catch2/catch.hpp>

@@ -1,6 +1,6 @@
-// A process of many threads that ends as soon as its first thread goes on after
-// a move: those that it kills before they are let go are reaped, or it would
-// stay for good.
+// A multithreaded process exits as soon as its first thread resumes after a
+// migration. Threads that die before they are resumed must be reaped, or the
+// process would never go away.
 #include <sys/stat.h>
 
 #include <fstream>
@@ -19,7 +19,7 @@ bool Exists(const std::string& path) {
   return ::stat(path.c_str(), &info) == 0;
 }
 
-TEST_CASE("a process that ends as it is let go", "[sample]") {
+TEST_CASE("a process exits while its threads are being resumed", "[sample]") {
   Cluster cluster;
   constexpr int kTimes = 5;
   for (int i = 0; i < kTimes; ++i) {

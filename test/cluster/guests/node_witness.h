@@ -1,5 +1,5 @@
-// What a node of `ssictl local` has that no guest may see or change: files
-// planted in its own view of the machine, and its host name.
+// Canaries for the sandbox tests: files planted in the private view of a node
+// of `ssictl local`, and its host name. No guest may read or change them.
 #ifndef SSI_TEST_CLUSTER_GUESTS_NODE_WITNESS_H_
 #define SSI_TEST_CLUSTER_GUESTS_NODE_WITNESS_H_
 
@@ -11,15 +11,14 @@ namespace ssi::test {
 
 class NodeWitness {
  public:
-  // Plants the marks. A program of its own computes on `node` from then on: the
-  // files of the daemon itself are out of reach, those of what serves its guest
-  // are not.
+  // Plants the files. Keeps a job running on `node`, because the node's view is
+  // reachable through a guest supervisor but not through the daemon.
   NodeWitness(const Cluster& cluster, const std::string& node);
 
-  // In the folders that the node has for itself, all there is.
+  // Lists everything in the node's private directories.
   [[nodiscard]] std::string Files() const;
   [[nodiscard]] std::string HostName() const;
-  // What stands in the marks, and nowhere else.
+  // The unique content of the planted files.
   [[nodiscard]] const std::string& secret() const { return secret_; }
 
  private:
@@ -28,11 +27,10 @@ class NodeWitness {
   std::string secret_;
 };
 
-// The root folder and the sockets of the sandbox in which `body` computes.
+// Describes the root directory and the sockets of the sandbox of `body`.
 std::string SandboxOf(pid_t body);
 
-// The guest supervisor of `body`, which computes below `daemon`; -1: there is
-// none.
+// Returns the guest supervisor of `body` below `daemon`, or -1.
 pid_t SupervisorOf(pid_t daemon, pid_t body);
 
 }  // namespace ssi::test

@@ -95,7 +95,7 @@ TEST_CASE("calls after the runtime's page was unmapped") {
   CheckNumbers("unmap", 0, kEnd, 7);
 }
 
-TEST_CASE("every number of the table is tried", "[sample]") {
+TEST_CASE("every syscall number in the table is tried", "[sample]") {
   for (const auto& row : supervisor::AllCalls()) {
     CHECK(row.nr < kEnd);
   }

@@ -1,4 +1,5 @@
-// What tests of nodes without namespaces share.
+// Helpers for tests of nodes without namespaces ("plain" sandboxes), which need
+// Landlock.
 #ifndef SSI_TEST_CLUSTER_GUESTS_PLAIN_NODE_H_
 #define SSI_TEST_CLUSTER_GUESTS_PLAIN_NODE_H_
 
@@ -12,7 +13,7 @@
 
 namespace ssi::test {
 
-// Calls that may bring a process home from such a node, and from no other.
+// Calls that may bring a process home only from such a node.
 inline const std::set<std::string> kPlainVisits = {
     "futex", "futex_wait", "futex_waitv", "clock_nanosleep"};
 

@@ -1,5 +1,5 @@
-// What a program sees when what serves it dies or stops while it makes calls:
-// nothing. Its calls never fail for that, and never run on the other node.
+// Tests that a guest notices nothing when its supervisor or daemon dies or
+// stops: its calls neither fail nor execute on the remote node.
 #include <fcntl.h>
 #include <signal.h>
 #include <sys/uio.h>
@@ -139,7 +139,7 @@ TEST_CASE("a guest whose supervisor is killed sees nothing of it", "[sample]") {
 }
 
 // No pid namespace takes the guests along.
-TEST_CASE("without namespaces, too, a guest ends with what serves it",
+TEST_CASE("without namespaces a guest dies with its supervisor or sandbox init",
           "[sample]") {
   SkipTestWithoutLandlock();
   const Environment probe("SSI_LOCAL_PROBE", "-user_namespace");
@@ -188,7 +188,7 @@ void AwaitStandstill(const Busy& busy) {
       10s));
 }
 
-TEST_CASE("a guest waits while its supervisor is stopped, and goes on",
+TEST_CASE("a guest waits while its supervisor is stopped, then continues",
           "[sample]") {
   Cluster cluster;
   Busy busy(cluster, "4");
@@ -202,7 +202,7 @@ TEST_CASE("a guest waits while its supervisor is stopped, and goes on",
   CHECK_THAT(busy.out(), Contains("PASS"));
 }
 
-TEST_CASE("a guest goes on while the daemon of its node is stopped",
+TEST_CASE("a guest continues while its node's daemon is stopped",
           "[sample]") {
   Cluster cluster;
   Busy busy(cluster, "4");

@@ -1,4 +1,4 @@
-// While a program is away, the clocks of the other nodes gain on home's.
+// Tests remote clocks that run faster than home's.
 #include <fcntl.h>
 #include <signal.h>
 #include <unistd.h>
@@ -83,7 +83,7 @@ struct Run {
   Job job;
 };
 
-TEST_CASE("a program stands still until home's clock has caught up",
+TEST_CASE("a program is paused until home's clock has caught up",
           "[sample][homecoming]") {
   FastNodes nodes(2);
   Run run(nodes.cluster());
@@ -114,7 +114,7 @@ TEST_CASE("a program comes home although its clock goes back",
 }
 
 // What the clocks of the node before were ahead, those of the next one are.
-TEST_CASE("a program goes on from a node whose clock is ahead",
+TEST_CASE("a program migrates onward from a node whose clock is ahead",
           "[sample][homecoming]") {
   FastNodes nodes(3);
   Run run(nodes.cluster());
@@ -128,7 +128,7 @@ TEST_CASE("a program goes on from a node whose clock is ahead",
   CHECK(run.Err().empty());
 }
 
-TEST_CASE("a signal ends a program that stands still for a clock",
+TEST_CASE("a signal kills a program that is paused for a clock",
           "[sample][homecoming]") {
   FastNodes nodes(2);
   Run run(nodes.cluster());

@@ -1,6 +1,5 @@
-// Each step of a move that can fail does. Before GO the program stays where it
-// was and goes on computing; after it nothing can keep it from going on where
-// it is by then.
+// Fails each step of a migration in turn. Before GO the program continues at
+// the source. After GO it continues at the target.
 #include <fcntl.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -170,15 +169,15 @@ void CheckAll(bool sample) {
   }
 }
 
-TEST_CASE("some steps of a move fail", "[sample][homecoming]") {
+TEST_CASE("some steps of a migration fail", "[sample][homecoming]") {
   CheckAll(true);
 }
-TEST_CASE("each other step of a move fails", "[homecoming]") {
+TEST_CASE("each remaining step of a migration fails", "[homecoming]") {
   CheckAll(false);
 }
 
 // shmat(2) is home's: where the process computes, no memory has that number.
-TEST_CASE("a call that a process was to go home for waits for the next attempt",
+TEST_CASE("a call that needs home waits for the next migration attempt",
           "[sample][homecoming]") {
   Environment fault("SSI_LOCAL_FAULT", "n2:guest.sending#1=fail");
   Cluster cluster;

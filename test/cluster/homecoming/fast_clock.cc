@@ -1,6 +1,5 @@
-// Linked into a program in the place of the C library's: its clocks that only
-// go forward are ahead by as many seconds as stand in the file that
-// FAST_CLOCK_FILE names, an int64_t.
+// Replaces the C library's clock functions at link time. Monotonic clocks are
+// advanced by the seconds (an int64_t) in the file that FAST_CLOCK_FILE names.
 #include <fcntl.h>
 #include <sys/mman.h>
 #include <sys/syscall.h>

@@ -15,13 +15,13 @@ namespace {
 using namespace std::chrono_literals;
 using Catch::Contains;
 
-// The number that was given last.
+// The most recently allocated pid.
 int LastPid() {
   std::string text = ReadAllOf("/proc/loadavg");
   return std::stoi(text.substr(text.rfind(' ')));
 }
 
-TEST_CASE("a node that does not give a process its number says why",
+TEST_CASE("a node that cannot give a process its pid reports why",
           "[sample][homecoming]") {
   Environment probe("SSI_LOCAL_PROBE", "-pids_from_2");
   Cluster cluster;
@@ -34,7 +34,7 @@ TEST_CASE("a node that does not give a process its number says why",
   CHECK(cluster.Bodies("n2").empty());
 }
 
-TEST_CASE("a thread whose number a node does not give is made at home",
+TEST_CASE("a thread whose tid a node cannot provide is created at home",
           "[sample][homecoming]") {
   constexpr int kRoom = 1500;  // for the cluster, and for others meanwhile
   int from = LastPid() + kRoom;

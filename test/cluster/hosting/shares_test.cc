@@ -45,7 +45,7 @@ TEST_CASE("the guests of a job have a session of their own, with its share",
   }
 }
 
-TEST_CASE("of a node that has no memory left a guest ends, not the node",
+TEST_CASE("out of memory kills a guest rather than the node",
           "[sample]") {
   Cluster cluster;
   Job job(cluster, {"--on", "n2"}, kLoop);
@@ -71,7 +71,7 @@ double LargestOf(pid_t pid) {
   return kib * 1024;
 }
 
-TEST_CASE("a guest that outgrows its node goes on at home", "[sample]") {
+TEST_CASE("a guest that outgrows its node continues at home", "[sample]") {
   Cluster cluster(2, {"--ssid-option=--memory", "--ssid-option=60M"});
   Spawn spawn;
   spawn.out = cluster.directory() + "/out";

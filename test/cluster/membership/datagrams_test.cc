@@ -1,4 +1,4 @@
-// What comes by UDP and what does not.
+// Tests invalid UDP datagrams and the fallback to TCP.
 #include <catch2/catch.hpp>
 
 #include "base/loop.h"
@@ -23,7 +23,7 @@ Bytes SealedBy(const proto::Key& key, std::uint64_t says_to_be) {
   return sealer.Seal(*proto::EncodeMessage(message), 1s);
 }
 
-TEST_CASE("datagrams that are not good are dropped and counted",
+TEST_CASE("invalid datagrams are dropped and counted",
           "[sample][membership]") {
   Cluster cluster;
   auto key = proto::Key::Load(cluster.runtime_dir() + "/local/key");
@@ -63,7 +63,7 @@ TEST_CASE("datagrams that are not good are dropped and counted",
   CHECK(view.Sees("n2", "up"));
 }
 
-TEST_CASE("where UDP does not get through, it goes by TCP",
+TEST_CASE("membership falls back to TCP when UDP is blocked",
           "[sample][membership]") {
   Cluster cluster(1);
   ExtraNode deaf(

@@ -1,4 +1,4 @@
-// Daemons that come, leave, die and stand still, as the others see them.
+// Tests how peers see daemons that join, leave, die and are stopped.
 #include <signal.h>
 
 #include <catch2/catch.hpp>
@@ -25,7 +25,7 @@ std::size_t CountOf(const std::string& text, const std::string& part) {
   return count;
 }
 
-TEST_CASE("a killed node is down for all, and comes back as another one",
+TEST_CASE("a killed node is down for all and rejoins as a new incarnation",
           "[membership]") {
   Cluster cluster(3);
   std::vector<View> left = {{cluster, "n1"}, {cluster, "n2"}};
@@ -40,7 +40,7 @@ TEST_CASE("a killed node is down for all, and comes back as another one",
   CHECK(CountOf(left[2].Events(), "n3 is up: ") == 2);
 }
 
-TEST_CASE("a node that leaves says so, to those who follow the events too",
+TEST_CASE("a leaving node is announced, also to event subscribers",
           "[sample][membership]") {
   Cluster cluster;
   Spawn follow = cluster.Ours(
@@ -69,7 +69,7 @@ TEST_CASE("a node that leaves says so, to those who follow the events too",
   CHECK(follower.Runs());
 }
 
-TEST_CASE("a node that runs joins by any member", "[sample][membership]") {
+TEST_CASE("a running node joins through any member", "[sample][membership]") {
   Cluster cluster;
   Spawn alone =
       cluster.Ours({std::string(SSI_BIN_DIR) + "/ssid", "--foreground",
@@ -95,7 +95,7 @@ TEST_CASE("a node that runs joins by any member", "[sample][membership]") {
 }
 
 // The times are what is tested here.
-TEST_CASE("a node that stands still for 2 s is not given up, for 10 s it is",
+TEST_CASE("a stopped node is declared down after 10 s but not after 2 s",
           "[membership]") {
   Cluster cluster(3);
   std::vector<View> others = {{cluster, "n1"}, {cluster, "n2"}};

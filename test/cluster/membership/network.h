@@ -1,5 +1,6 @@
-// Some machines on a switch, each a network namespace of its own with a veth
-// pair to a bridge, all in one user namespace: an ordinary user may do that.
+// A virtual network for partition_test.cc. Each machine is a network namespace
+// with a veth pair to a bridge. All are in one user namespace, so no privilege
+// is needed.
 #ifndef SSI_TEST_CLUSTER_MEMBERSHIP_NETWORK_H_
 #define SSI_TEST_CLUSTER_MEMBERSHIP_NETWORK_H_
 
@@ -17,13 +18,13 @@ class Network {
   // Machines 1 to `machines`, at 10.9.0.1 and so on.
   explicit Network(unsigned machines);
 
-  // Starts `command` on one of them.
+  // Starts `spawn` on a machine.
   Child Start(unsigned machine, Spawn spawn) const;
   // Puts a machine on the other of two switches, or back.
   void Move(unsigned machine, bool other_switch) const;
 
  private:
-  // A process that keeps a namespace.
+  // A process that keeps a namespace alive.
   struct Keeper {
     std::unique_ptr<Child> process;
     std::string pid;

@@ -1,4 +1,4 @@
-// Five nodes on a network that falls apart into three and two.
+// Five nodes on a network that is partitioned into three and two.
 #include <signal.h>
 
 #include <catch2/catch.hpp>
@@ -113,7 +113,7 @@ class Five {
 };
 const std::string Five::kBin = SSI_BIN_DIR;
 
-TEST_CASE("a cluster that falls apart is one again afterwards",
+TEST_CASE("a partitioned cluster merges again",
           "[membership]") {
   Five five;
   REQUIRE(five.See(1, 5, 1, 5, "up", 20s));

@@ -1,4 +1,5 @@
-// What the nodes of a cluster know of each other, as ssictl tells it.
+// Queries each daemon's view of the cluster through ssictl. Used by the tests
+// in cluster/membership.
 #ifndef SSI_TEST_CLUSTER_MEMBERSHIP_VIEWS_H_
 #define SSI_TEST_CLUSTER_MEMBERSHIP_VIEWS_H_
 
@@ -10,11 +11,11 @@
 
 namespace ssi::test {
 
-// One ssid, by its control socket.
+// One ssid, addressed by its control socket.
 class View {
  public:
   explicit View(std::string control) : control_(std::move(control)) {}
-  // Of a node of `ssictl local`.
+  // For a node of `ssictl local`.
   View(const Cluster& cluster, const std::string& node)
       : View(node == "n1"
                  ? cluster.runtime_dir() + "/control"
@@ -31,10 +32,10 @@ class View {
   std::string control_;
 };
 
-// All of them, in the end.
+// Waits until all views show `node` in `state`.
 bool AllSee(const std::vector<View>& views, const std::string& node,
             const std::string& state, std::chrono::milliseconds limit);
-// And tell the same history.
+// Waits until all views report the same history.
 bool AllAgree(const std::vector<View>& views, std::chrono::milliseconds limit);
 
 }  // namespace ssi::test

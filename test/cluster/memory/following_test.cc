@@ -1,4 +1,5 @@
-// Shared memory whose bytes go where all its users are, and come back.
+// Tests that ownership of shared memory passes to the node where all its users
+// run, and back home.
 #include <fcntl.h>
 #include <signal.h>
 #include <sys/mman.h>
@@ -76,14 +77,14 @@ void CheckFollows(std::size_t rounds) {
              Catch::Contains("3.0 MiB of its shared memory have followed it"));
   family.CheckEnd();
 }
-TEST_CASE("litmus tests while the bytes follow their users", "[sample]") {
+TEST_CASE("litmus tests while shared memory follows its users", "[sample]") {
   CheckFollows(4);
 }
-TEST_CASE("litmus tests while the bytes follow their users, for long") {
+TEST_CASE("litmus tests while shared memory follows its users, long run") {
   CheckFollows(60);
 }
 
-TEST_CASE("litmus tests on bytes that have to stay at home", "[sample]") {
+TEST_CASE("litmus tests on shared memory that must stay at home", "[sample]") {
   const Cluster cluster;
   Family family(cluster, GENERATE("system-v", "unlinked"));
   CHECK(Eventually(
@@ -100,7 +101,7 @@ TEST_CASE("litmus tests on bytes that have to stay at home", "[sample]") {
   family.CheckEnd();
 }
 
-TEST_CASE("copies, calls, faults and locks on bytes that follow", "[sample]") {
+TEST_CASE("copies, calls, faults and locks on remotely owned memory", "[sample]") {
   const Cluster cluster(3);
   for (const Mode mode : {Mode::kAway, Mode::kHopping}) {
     INFO(NameOfMode(mode));
@@ -123,7 +124,7 @@ TEST_CASE("copies, calls, faults and locks on bytes that follow", "[sample]") {
   }
 }
 
-TEST_CASE("connections break while bytes are touched, and move", "[sample]") {
+TEST_CASE("connections break during remote accesses and ownership transfers", "[sample]") {
   constexpr std::uint64_t kSeed = 41;
   constexpr unsigned kCuts = 6;
   BehindProxy nodes;
@@ -141,12 +142,12 @@ TEST_CASE("connections break while bytes are touched, and move", "[sample]") {
   family.CheckEnd();
 }
 
-TEST_CASE("a member is killed while the others use their bytes", "[sample]") {
+TEST_CASE("a process is killed while others use the shared memory", "[sample]") {
   const Cluster cluster;
   Family family(cluster, "anonymous");
   REQUIRE(family.Gather("n2"));
   if (GENERATE(false, true)) {
-    family.Send(1, "n1");  // in mid-touch, then
+    family.Send(1, "n1");  // during a remote access, then
   }
   ::kill(family.member(0), SIGKILL);
   family.Send(1, "n1");
@@ -235,7 +236,7 @@ class DescriptorInFlight {
   alignas(cmsghdr) std::array<char, CMSG_SPACE(sizeof(int))> control_{};
 };
 
-TEST_CASE("bytes stay that somebody else can come to", "[sample]") {
+TEST_CASE("shared memory stays at home if another process can reach it", "[sample]") {
   const std::string how = GENERATE("mapped", "open", "named", "in a socket");
   INFO(how);
   const std::string name = "/dev/shm/ssi-stays-" + std::to_string(::getpid());

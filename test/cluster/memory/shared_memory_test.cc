@@ -1,4 +1,4 @@
-// Processes that share memory, which stays at home while they are away.
+// Tests remote access to shared memory that stays at home.
 #include <fstream>
 
 #include <catch2/catch.hpp>
@@ -30,7 +30,7 @@ TEST_CASE("each instruction does at home what it does natively", "[sample]") {
   CHECK(process.hops_size() == 3);  // there, home for the mmap, and back
 }
 
-TEST_CASE("what only home can do with shared memory, it does", "[sample]") {
+TEST_CASE("shared memory operations that need home are executed there", "[sample]") {
   const Cluster cluster(3);
   for (const Mode mode : {Mode::kNative, Mode::kAway, Mode::kHopping}) {
     INFO(NameOfMode(mode));
@@ -76,14 +76,14 @@ void CheckLitmus(int hops, Shared::By seen = Shared::By::kHome) {
 TEST_CASE("litmus tests on a file that all nodes see", "[sample]") {
   CheckLitmus(10, Shared::By::kAll);
 }
-TEST_CASE("litmus tests with members at home, away and hopping", "[sample]") {
+TEST_CASE("litmus tests with home, remote and hopping members", "[sample]") {
   CheckLitmus(15);
 }
-TEST_CASE("litmus tests with members at home, away and hopping, for long") {
+TEST_CASE("litmus tests with home, remote and hopping members, long run") {
   CheckLitmus(200);
 }
 
-TEST_CASE("the workers of a pool compute away", "[sample]") {
+TEST_CASE("the workers of a pool run remotely", "[sample]") {
   SkipTestWithout(kPython);
   const Cluster cluster;
   Spawn spawn;
@@ -113,7 +113,7 @@ print('good'))"},
   CHECK(ReadAllOf(spawn.out) == "good\n");
 }
 
-TEST_CASE("two outsiders and a process away write one database", "[sample]") {
+TEST_CASE("two outsiders and a remote process write one database", "[sample]") {
   SkipTestWithout(kPython);
   const Cluster cluster;
   auto python = [&cluster](const std::string& text) {

@@ -1,4 +1,5 @@
-// What the tests of shared memory have in common.
+// Helpers for the shared memory tests in cluster/memory: guest paths, a stop
+// file, and a check for resident pages through /proc/PID/smaps.
 #ifndef SSI_TEST_CLUSTER_MEMORY_SHARING_H_
 #define SSI_TEST_CLUSTER_MEMORY_SHARING_H_
 
@@ -18,10 +19,10 @@ inline const std::string kTouches =
 inline const std::string kLitmus =
     std::string(SSI_GUEST_DIR) + "/shared_litmus";
 inline constexpr const char* kPython = "/usr/bin/python3";
-// What a node maps for memory that is shared at home.
+// The file that a remote node maps in place of home's shared memory.
 inline constexpr const char* kFollowed = "/memfd:ssi-shared";
 
-// Its program has as long as it takes to say so by this file.
+// The program runs until Now() creates the file that GUEST_UNTIL names.
 struct Until {
   Until() { spawn.environment["GUEST_UNTIL"] = directory.path() + "/until"; }
   void Now() const { std::ofstream(directory.path() + "/until") << "\n"; }
@@ -35,7 +36,7 @@ inline void CheckPassed(Subject& subject) {
   CHECK_THAT(subject.out(), Catch::EndsWith("PASS\n"));
 }
 
-// By the kernel's word: how many guests of a node have pages of such a file.
+// Returns how many guests of `node` have resident pages of `file`.
 inline long GuestsWithPagesOf(const Cluster& cluster, const std::string& node,
                               const std::string& file) {
   return std::ranges::count_if(cluster.Bodies(node), [&](pid_t body) {

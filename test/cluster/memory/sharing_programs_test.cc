@@ -1,6 +1,6 @@
-// Programs that nobody here wrote, and that share memory: natively, and with
-// processes away. Each goes on until a file says that it has been seen there,
-// and prints what does not depend on how long that was.
+// Runs third-party programs that share memory, natively and with remote
+// processes. Each runs until a file signals that it was seen remotely. Its
+// output does not depend on how long that took.
 #include <filesystem>
 #include <set>
 
@@ -19,8 +19,8 @@ struct Sharing {
   bool all = true;      // else all but the oldest
   std::string pages{};  // a file whose pages they are to use there
   long guests = 1;
-  // They come home at once for their memory, so visits count in place of CPU
-  // time.
+  // They come home at once for their memory, so the test checks that they
+  // arrived instead of their remote CPU time.
   bool only_visit = false;
 };
 
@@ -138,7 +138,7 @@ with multiprocessing.Pool(2) as pool:
     repeat(lambda: [take(name) for name in pool.imap(load, range(4))]))"));
 }
 
-TEST_CASE("numpy.memmap in a folder that both nodes see", "[sample]") {
+TEST_CASE("numpy.memmap in a shared directory", "[sample]") {
   Sharing program = Python("numpy", R"(
 array = numpy.memmap('array', 'f8', 'w+', shape=1 << 18)
 def step():

@@ -132,7 +132,7 @@ TEST_CASE("files of different nodes are told apart", "[sample]") {
         ".ssi/nodes/n3/state\nup\n");
 }
 
-TEST_CASE("a process is moved by writing a file", "[sample]") {
+TEST_CASE("a process is migrated by writing a file", "[sample]") {
   if (!MayMount()) {
     SkipTest("this user may not open /dev/fuse");
   }

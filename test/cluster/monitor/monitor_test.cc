@@ -19,7 +19,7 @@ std::map<std::string, std::string> OnTerminal(const Cluster& cluster) {
   return environment;
 }
 
-TEST_CASE("keys move a process, and the terminal is as it was", "[sample]") {
+TEST_CASE("keys migrate a process, and the terminal is restored", "[sample]") {
   Cluster cluster;
   Job job(cluster, {}, {"mawk", "BEGIN {for (;;) i++}"});
   job.CommandPid();
@@ -53,7 +53,7 @@ TEST_CASE("keys move a process, and the terminal is as it was", "[sample]") {
   CHECK(terminal.printed().find("\x1b[?1049l") != std::string::npos);
 }
 
-TEST_CASE("the mouse moves a process that ssirun did not start", "[sample]") {
+TEST_CASE("the mouse migrates a process that ssirun did not start", "[sample]") {
   Cluster cluster;
   const Child program(cluster.Ours({"mawk", "BEGIN {for (;;) i++}"}));
   REQUIRE(cluster.Ssictl({"unlock", std::to_string(program.pid())}).status ==
@@ -77,7 +77,7 @@ TEST_CASE("the mouse moves a process that ssirun did not start", "[sample]") {
   CHECK(cluster.WaitForBodies("n2", 0));
 }
 
-TEST_CASE("it waits for a daemon that goes away, and says so") {
+TEST_CASE("ssimon reports a lost daemon and waits for it") {
   Cluster cluster;
   TemporaryDirectory directory;
   Terminal terminal({"ssimon", "--interval", "0.2"}, OnTerminal(cluster),

@@ -1,5 +1,5 @@
-// Programs of research clusters with their data, at home and where all nodes
-// see it.
+// Runs typical research programs with their data at home and in a shared
+// directory.
 #include <string>
 
 #include <catch2/catch.hpp>
@@ -49,7 +49,7 @@ TEST_CASE("sqlite3 with a journal", "[sample]") {
   });
 }
 
-TEST_CASE("samtools sorts, indexes and asks") {
+TEST_CASE("samtools sorts, indexes and queries") {
   CheckWhereverItIs({}, [](double scale) {
     return Program{
         .name = "samtools",

@@ -1,5 +1,5 @@
-// Programs that nobody here wrote and that do more with files than read and
-// write: attributes, access lists, copies made by the kernel, locks.
+// Runs third-party programs that use extended attributes, ACLs, in-kernel
+// copies and locks.
 #include <sys/resource.h>
 #include <sys/stat.h>
 
@@ -117,7 +117,7 @@ TEST_CASE("zip and unzip") {
 }
 
 // It is two processes, of which the first one moves.
-TEST_CASE("rsync from folder to folder") {
+TEST_CASE("rsync between directories") {
   CheckInAllModes({.least_hops = 0, .least_seconds = 0}, [](double scale) {
     return Program{
         .name = "rsync",
@@ -262,7 +262,7 @@ print(holds('high', 2000), flush=True)
 wait('over')
 )";
 
-TEST_CASE("a program away maps more files than the limit of open ones") {
+TEST_CASE("a remote program maps more files than RLIMIT_NOFILE") {
   FewFiles few(100);
   Cluster cluster;
   Spawn spawn;

@@ -1,5 +1,4 @@
-// Programs that nobody here wrote, which use System V IPC and timers while they
-// are away.
+// Runs third-party programs that use System V IPC and timers on a remote node.
 #include <catch2/catch.hpp>
 
 #include "cluster/programs/words.h"

@@ -1,4 +1,4 @@
-// Programs that nobody here wrote: the same bytes at home, away and hopping.
+// Third-party programs must give the same output at home, remotely and hopping.
 #include <catch2/catch.hpp>
 
 #include "cluster/programs/words.h"
@@ -103,7 +103,7 @@ TEST_CASE("sort with temporary files") {
   });
 }
 
-TEST_CASE("sqlite3 building and asking a database") {
+TEST_CASE("sqlite3 building and querying a database") {
   CheckInAllModes([](double scale) {
     return Program{
         .name = "sqlite3",

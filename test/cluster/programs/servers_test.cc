@@ -1,5 +1,5 @@
-// Servers that nobody here wrote, moved while clients outside the job ask them
-// without a pause: no client notices.
+// Migrates third-party servers under constant load from clients outside the
+// job. No client may notice.
 #include <signal.h>
 #include <sys/stat.h>
 
@@ -141,7 +141,7 @@ void CheckServer(const Server& server) {
   INFO(ReadAllOf(moved + "/err"));
 }
 
-TEST_CASE("redis, moved while it is asked") {
+TEST_CASE("redis migrates under load") {
   SkipTestWithout("redis-server");
   CheckServer(
       {.setup = "awk 'BEGIN {srand(5); for (i = 0; i < 400; i++) {k = \"a:\" "
@@ -187,14 +187,14 @@ for i in range(300):
 print(total.hexdigest())
 ')";
 
-TEST_CASE("memcached, moved while it is asked") {
+TEST_CASE("memcached migrates under load") {
   SkipTestWithout("memcached");
   CheckServer({.command = {"memcached", "-s", "socket", "-U", "0", "-u", "root",
                            "-t", "2"},
                .clients = kMemcachedClient});
 }
 
-TEST_CASE("node.js, moved while it is asked") {
+TEST_CASE("node.js migrates under load") {
   SkipTestWithout("node");
   CheckServer(
       {.setup = "cat >server.js <<'END'\n"
@@ -212,7 +212,7 @@ TEST_CASE("node.js, moved while it is asked") {
                   "wait $!; cat b"});
 }
 
-TEST_CASE("nginx, moved while it is asked") {
+TEST_CASE("nginx migrates under load") {
   SkipTestWithout("/usr/sbin/nginx");
   CheckServer(
       {.setup =

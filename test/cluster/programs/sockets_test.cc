@@ -1,5 +1,5 @@
-// Programs that nobody here wrote, and their sockets: each talks with a program
-// outside its job, as client or as server.
+// Runs third-party programs as socket clients or servers of a program outside
+// their job.
 #include <catch2/catch.hpp>
 
 #include "cluster/programs/words.h"

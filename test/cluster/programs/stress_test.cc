@@ -108,7 +108,7 @@ TEST_CASE("stress-ng verifies files") {
                 "rename",      "seek",   "symlink",    "sync-file", "touch",
                 "xattr"});
 }
-TEST_CASE("stress-ng verifies folders") {
+TEST_CASE("stress-ng verifies directories") {
   CheckHopping({"dir", "dirdeep", "dirmany", "getdent"});
 }
 TEST_CASE("stress-ng verifies locks") {
@@ -137,14 +137,14 @@ TEST_CASE("stress-ng verifies processes") {
   CheckHopping({"clone", "daemon", "exec", "fork", "forkheavy", "vfork",
                 "spawn", "session", "zombie", "waitcpu", "mmapfork"});
 }
-TEST_CASE("stress-ng verifies what a process has") {
+TEST_CASE("stress-ng verifies process attributes") {
   CheckHopping({"cap", "env", "get", "ioprio", "kcmp", "nice", "personality",
                 "prctl", "resources", "schedpolicy", "set", "sysinfo",
                 "procfs"});
 }
 
 // With its own memory, which it shares with its workers.
-TEST_CASE("stress-ng verifies what it shares, wherever it is") {
+TEST_CASE("stress-ng verifies its shared memory on any node") {
   SkipTestWithout("stress-ng");
   Cluster cluster(2);
   Spawn spawn = OutputTo(cluster.directory(), "cpu");

@@ -1,6 +1,5 @@
-// The tests that CPython brings along, of what it does with threads, signals,
-// time, files and waits: they find at nodes that change all the time what they
-// find at home.
+// Runs CPython's own tests of threads, signals, time, files and waits. The
+// results while hopping must equal those at home.
 #include <chrono>
 #include <cstdlib>
 #include <fstream>

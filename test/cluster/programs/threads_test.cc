@@ -1,5 +1,5 @@
-// Programs with many threads that nobody here wrote, and three small ones in
-// languages whose runtimes make them: the same bytes at home, away and hopping.
+// Multithreaded third-party programs, and three small ones in languages with
+// threaded runtimes, must give the same output at home, remotely and hopping.
 #include <chrono>
 #include <string>
 #include <thread>

@@ -1,5 +1,5 @@
-// How a program ends while it is away, as its parent sees it: natively first,
-// then the front of ssirun must end the same.
+// Tests that ssirun exits with the same wait status as the native program when
+// the program exits or is killed on a remote node.
 #include <signal.h>
 #include <sys/resource.h>
 #include <sys/wait.h>
@@ -96,7 +96,7 @@ TEST_CASE("all exit statuses") {
   CheckExits(1);
 }
 
-TEST_CASE("it exits as a signal for its handler comes", "[sample]") {
+TEST_CASE("a program exits just as a handled signal arrives", "[sample]") {
   const Cluster cluster;
   Subject subject(&cluster, Mode::kAway,
                   {std::string(SSI_GUEST_DIR) + "/fork_exits", "200"});
@@ -106,7 +106,7 @@ TEST_CASE("it exits as a signal for its handler comes", "[sample]") {
   CHECK_THAT(cluster.log("n2"), Catch::Contains("runs here"));
 }
 
-TEST_CASE("a child that is born away dies of SIGTRAP", "[sample]") {
+TEST_CASE("a child forked remotely dies of SIGTRAP", "[sample]") {
   const Cluster cluster;
   Subject subject(
       &cluster, Mode::kAway,
@@ -120,7 +120,7 @@ TEST_CASE("a child that is born away dies of SIGTRAP", "[sample]") {
   CHECK_THAT(cluster.log("n2"), Catch::Contains("runs here"));
 }
 
-TEST_CASE("it exits while a blocked signal pends", "[sample]") {
+TEST_CASE("a program exits with a blocked signal pending", "[sample]") {
   CheckScenario(
       {.command = {"perl", "-e",
                    "use POSIX; $| = 1; sigprocmask(SIG_BLOCK, POSIX::SigSet->"
@@ -136,7 +136,7 @@ TEST_CASE("it exits while a blocked signal pends", "[sample]") {
        .hopping = false});
 }
 
-TEST_CASE("it dies in the handler of one signal by another") {
+TEST_CASE("a program is killed by one signal in the handler of another") {
   CheckScenario(
       {.command = {"perl", "-e",
                    "$| = 1; $SIG{USR1} = sub {print \"handler\\n\"; kill TERM "
@@ -193,10 +193,10 @@ void CheckFaults(const std::vector<std::string>& kinds) {
     CHECK(WIFSIGNALED(status.value_or(0)));
   }
 }
-TEST_CASE("a fault ends it", "[sample]") {
+TEST_CASE("a fault kills a remote program", "[sample]") {
   CheckFaults({"SEGV", "FPE"});
 }
-TEST_CASE("a fault of the other kinds ends it") {
+TEST_CASE("the other kinds of fault kill a remote program") {
   CheckFaults({"BUS", "ILL"});
 }
 
@@ -217,7 +217,7 @@ bool AllGone(const std::vector<pid_t>& pids) {
 }
 
 // Everything of one job on both nodes is killed one by one; nothing is left.
-TEST_CASE("either half of ssirun is killed, or the stand-in, or the body",
+TEST_CASE("either half of ssirun, the stand-in or the remote process is killed",
           "[sample]") {
   Cluster cluster;
   for (std::string victim :
@@ -268,7 +268,7 @@ TEST_CASE("either half of ssirun is killed, or the stand-in, or the body",
 }
 
 // The parent is a program of its own, and only its child is moved.
-TEST_CASE("a parent at home sees a child that is away stop, go on and die",
+TEST_CASE("a parent at home sees its remote child stop, continue and die",
           "[sample]") {
   const std::string kParent = R"(
 import os, signal, sys

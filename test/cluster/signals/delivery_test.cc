@@ -142,7 +142,7 @@ TEST_CASE("a waiting read: EINTR, and restart", "[sample]") {
        .hopping = false});
 }
 
-TEST_CASE("a sleep is interrupted, and tells what is left", "[sample]") {
+TEST_CASE("an interrupted sleep reports the remaining time", "[sample]") {
   CheckScenario(
       {.command = Perl(
            "$SIG{USR1} = sub {}; $SIG{CHLD} = 'DEFAULT'; print \"ready\\n\"; "
@@ -195,7 +195,7 @@ TEST_CASE("sigsuspend and ppoll with temporary masks") {
 }
 
 // As a shell in `wait` is by its owner.
-TEST_CASE("a signal that only a temporary mask lets in ends it", "[sample]") {
+TEST_CASE("a signal unblocked only by a temporary mask kills the program", "[sample]") {
   CheckScenario({.command = Perl(
                      "sigprocmask(SIG_BLOCK, POSIX::SigSet->new(SIGTERM));"
                      "print \"ready\\n\";"

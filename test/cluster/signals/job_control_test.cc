@@ -189,7 +189,7 @@ TEST_CASE("interrupt from the terminal", "[sample]") {
   });
 }
 
-TEST_CASE("interrupt of a program that computes", "[sample]") {
+TEST_CASE("interrupt of a CPU-bound program", "[sample]") {
   CheckBothWays([](Shell& shell) {
     shell.Run("mawk 'BEGIN {print \"be\" \"gun\"; fflush(); while (1) i++}'");
     shell.Sees("begun\r\n");
@@ -230,7 +230,7 @@ TEST_CASE("suspend, jobs, fg", "[sample]") {
   });
 }
 
-TEST_CASE("a suspended program does not compute, and goes on in the background",
+TEST_CASE("a suspended program does not run, and resumes in the background",
           "[sample]") {
   CheckBothWays([](Shell& shell) {
     shell.Run(
@@ -253,7 +253,7 @@ TEST_CASE("a suspended program does not compute, and goes on in the background",
   });
 }
 
-TEST_CASE("reading in the background stops it", "[sample]") {
+TEST_CASE("reading in the background stops the job", "[sample]") {
   Check([](Shell& shell) {
     shell.Run("cat", " &");
     shell.Sees("ready> ");
@@ -271,7 +271,7 @@ TEST_CASE("reading in the background stops it", "[sample]") {
   });
 }
 
-TEST_CASE("writing in the background stops it where the terminal says so") {
+TEST_CASE("writing in the background stops the job under TOSTOP") {
   Check([](Shell& shell) {
     shell.Do("stty tostop");
     shell.Run("sh -c 'echo wri''tten; echo mo''re'", " &");

@@ -1,5 +1,5 @@
-// Signals that meet CMD before it is executed: its process is there already,
-// and what natively happens to it must happen.
+// Tests that signals which reach CMD between fork and exec have their native
+// effect.
 #include <signal.h>
 
 #include <filesystem>

@@ -1,6 +1,5 @@
-// Random sequences of what a program can do with signals, and of what others
-// send it: the kernel natively is the model, and the same program that is away
-// or hops must see exactly the same.
+// Runs random sequences of signal operations and external signals. A remote or
+// hopping program must see exactly what a native run sees.
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>

@@ -1,5 +1,5 @@
-// Each signal reaches the program once, whoever sends it and to whom: ssirun is
-// one process more that hears what is sent to many.
+// Tests that each signal reaches the program exactly once, although ssirun also
+// receives signals that are sent to many processes.
 #include <signal.h>
 
 #include <algorithm>
@@ -84,13 +84,13 @@ void CheckOnce(const Cluster& cluster, const std::vector<std::string>& before) {
   CHECK(counted.End() == "ready\nHUP 1 INT 1 QUIT 1 TERM 1 ALRM 1\n");
 }
 
-TEST_CASE("to the group, to ssirun alone, and to all one by one", "[sample]") {
+TEST_CASE("a signal to the group, to ssirun or to each process arrives once", "[sample]") {
   Cluster cluster;
   CheckOnce(cluster, {kSsirun});
   CheckOnce(cluster, {kSsirun, "--on", "n2"});
 }
 
-TEST_CASE("the same to a job in a space of its own") {
+TEST_CASE("a signal to a job in its own namespaces arrives once") {
   (void)CriuOrSkip();
   Cluster cluster;
   CheckOnce(cluster, {kSsirun, "--checkpoint", "saved"});

@@ -1,4 +1,6 @@
-// One program that tests send signals to: natively, away on n2, or hopping.
+// Runs a program natively, on n2, or hopping, so that a test can send it
+// signals and compare the runs. Used by the signal, descriptor and shared
+// memory tests.
 #ifndef SSI_TEST_CLUSTER_SIGNALS_SUBJECT_H_
 #define SSI_TEST_CLUSTER_SIGNALS_SUBJECT_H_
 
@@ -32,22 +34,22 @@ class Subject {
   Subject(Subject&&) = delete;
   Subject& operator=(Subject&&) = delete;
 
-  // The program's own pid, and the process whose parent we are.
+  // The program's own pid, and the test's direct child.
   [[nodiscard]] pid_t pid() const { return pid_; }
   [[nodiscard]] Child& child() { return job_ ? job_->front() : *child_; }
-  // Whether `count` lines `text` are in its output; waits for them. In kAway
-  // also that it is on n2 then.
+  // Waits for `count` lines `text` in the output. In kAway the program must
+  // also be on n2 then.
   bool Await(const std::string& text, int count = 1);
   void Signal(int signal) const;
   void Queue(int signal, int value) const;
-  // Raw wait status once it has ended by itself; nothing if it does not end.
+  // Waits for the exit. Returns the raw wait status, or nullopt on timeout.
   std::optional<int> End(
       std::chrono::milliseconds limit = std::chrono::seconds(20));
   [[nodiscard]] std::string out() const;
   [[nodiscard]] std::string err() const;
-  // Whether it computes on n2 now, seen in /proc below n2's daemon.
+  // Returns whether /proc shows the program below n2's daemon.
   [[nodiscard]] bool IsAway() const;
-  // Completed moves; a refusal that is not its end stays in `refused`.
+  // Completed migrations. refused() has any refusal not caused by its exit.
   [[nodiscard]] int hops() const { return hops_; }
   [[nodiscard]] std::string refused() const { return refused_; }
 
@@ -66,8 +68,8 @@ class Subject {
   std::thread hopper_;
 };
 
-// Does `drive` to the program natively, away and hopping; all must say the
-// same (stdout, stderr, raw wait status). Catch2 assertions inside.
+// CheckScenario() applies `drive` to the program in each mode, and asserts that
+// stdout, stderr and the raw wait status are the same.
 struct Scenario {
   std::vector<std::string> command{};
   std::function<void(Subject&)> drive = [](Subject&) {
@@ -77,12 +79,12 @@ struct Scenario {
 };
 void CheckScenario(const Scenario& scenario);
 
-// What a guest that makes random steps came to, and said of each.
+// The exit status and log of a guest that takes random steps.
 struct StepLog {
   std::string status;
   std::string log;
 };
-// Shows where the two part, where they do.
+// Shows the first difference between the logs, if any.
 void CheckSameSteps(const StepLog& native, const StepLog& moved);
 
 }  // namespace ssi::test

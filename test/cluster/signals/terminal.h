@@ -1,4 +1,5 @@
-// A program on a terminal of its own, driven as a user drives it.
+// Runs a program on its own pseudoterminal and drives it as a user would, like
+// expect(1). Used by the tests of job control and interactive programs.
 #ifndef SSI_TEST_CLUSTER_SIGNALS_TERMINAL_H_
 #define SSI_TEST_CLUSTER_SIGNALS_TERMINAL_H_
 
@@ -26,7 +27,7 @@ class Terminal {
   Terminal& operator=(Terminal&&) = delete;
 
   void Type(const std::string& keys) const;
-  // Whether `text` is printed, after what an earlier Await has found.
+  // Waits for `text` to be printed after the previous match.
   bool Await(const std::string& text,
              std::chrono::milliseconds limit = std::chrono::seconds(15));
   // All that was printed so far.
@@ -48,7 +49,7 @@ class Terminal {
   pid_t pid_ = -1;
   std::optional<int> status_;
   std::string printed_;
-  std::size_t found_ = 0;  // Await goes on from here
+  std::size_t found_ = 0;  // Await() resumes here
 };
 
 }  // namespace ssi::test

@@ -1,6 +1,6 @@
-// A signal that finds its process in a call that the remote has not seen yet:
-// the call was not begun. Natively it would begin after the handler, and calls
-// that do not wait never fail for it.
+// Tests a signal that interrupts a call before the guest supervisor has
+// received the notification. The call has not begun, so it must run after the
+// handler, and non-blocking calls must never fail.
 #include <signal.h>
 
 #include <catch2/catch.hpp>

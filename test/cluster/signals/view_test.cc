@@ -1,6 +1,5 @@
-// What others see of a program that is away: its stand-in in /proc, ps and
-// kill; terminal programs on their terminal; and that a program at home is
-// nobody's tracee.
+// Tests how a remote program appears from outside (/proc, ps, kill, its
+// terminal), and that a program at home is not traced.
 #include <signal.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -31,7 +30,7 @@ std::map<std::string, std::string> OnTerminal(const Cluster& cluster) {
   return environment;
 }
 
-TEST_CASE("ps and kill see the same process away as at home", "[sample]") {
+TEST_CASE("ps and kill see the same process whether it is remote or at home", "[sample]") {
   Cluster cluster;
   TemporaryDirectory directory;
   // Below a shell on a terminal: its group, session and terminal stay.
@@ -78,7 +77,7 @@ TEST_CASE("ps and kill see the same process away as at home", "[sample]") {
   CHECK(terminal.Await("st143"));
 }
 
-TEST_CASE("after it has come home strace attaches to it", "[sample]") {
+TEST_CASE("strace can attach to a process that has come home", "[sample]") {
   Cluster cluster;
   Subject subject(&cluster, Mode::kAway,
                   {"perl", "-e",
@@ -141,7 +140,7 @@ TEST_CASE("a set-uid child of a program that came home has its privilege",
   CHECK(subject.out() == "ready\n1\ndone\n");
 }
 
-TEST_CASE("with --home nothing of ours is around it", "[sample]") {
+TEST_CASE("with --home no ssi process surrounds the program", "[sample]") {
   Cluster cluster;
   Job job(cluster, {"--home"}, {"sleep", "1000"});
   pid_t pid = job.front().pid();
@@ -152,7 +151,7 @@ TEST_CASE("with --home nothing of ours is around it", "[sample]") {
   CHECK(Describe(job.front().Wait(10s)) == "signal 15");
 }
 
-TEST_CASE("by default a program at home is nobody's tracee", "[sample]") {
+TEST_CASE("by default a program at home is not traced", "[sample]") {
   Cluster cluster;
   Job job(cluster, {}, {"sleep", "1000"});
   pid_t pid = job.CommandPid();
@@ -163,7 +162,7 @@ TEST_CASE("by default a program at home is nobody's tracee", "[sample]") {
   CHECK(StateOf(pid) == '-');
 }
 
-TEST_CASE("raw keys and the terminal's settings, away", "[sample]") {
+TEST_CASE("raw keys and terminal settings work remotely", "[sample]") {
   Cluster cluster;
   TemporaryDirectory directory;
   Terminal terminal({"ssirun", "--on", "n2", "/usr/bin/python3", "-c", R"(
@@ -198,7 +197,7 @@ os.system('stty size')
   CHECK(Describe(terminal.Wait(15s)) == "exit 0");
 }
 
-TEST_CASE("less and vim on a terminal, away") {
+TEST_CASE("less and vim work on a terminal remotely") {
   Cluster cluster;
   TemporaryDirectory directory;
   std::ofstream(directory.path() + "/text") << "first line\nsecond line\n";
@@ -219,7 +218,7 @@ TEST_CASE("less and vim on a terminal, away") {
         "new line\nfirst line\nsecond line\n");
 }
 
-TEST_CASE("the terminal is hung up under a program that is away") {
+TEST_CASE("the terminal of a remote program is hung up") {
   Cluster cluster;
   TemporaryDirectory directory;
   Terminal terminal({"ssirun", "--on", "n2", "perl", "-e",

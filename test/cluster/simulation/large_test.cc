@@ -31,10 +31,10 @@ void CheckWork(std::size_t nodes) {
 
 }  // namespace
 
-TEST_CASE("a thousand nodes know each other as ten do", "[sample]") {
+TEST_CASE("gossip scales to a thousand nodes", "[sample]") {
   CheckGossip(1000);
 }
-TEST_CASE("ten thousand nodes know each other as ten do") {
+TEST_CASE("gossip scales to ten thousand nodes") {
   CheckGossip(10000);
 }
 TEST_CASE("a thousand nodes share their work") {

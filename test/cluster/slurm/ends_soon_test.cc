@@ -14,7 +14,7 @@ using Catch::Contains;
 
 const std::vector<std::string> kLoop = {"mawk", "BEGIN {for (;;) s += 1}"};
 
-TEST_CASE("ends-soon saves what has checkpoints, and names what will be lost",
+TEST_CASE("ends-soon checkpoints the jobs that it can and names the others",
           "[sample]") {
   (void)CriuOrSkip();
   Cluster cluster;
@@ -75,7 +75,7 @@ TEST_CASE("a stopped guest leaves a node that ends, and stays stopped",
   CHECK(Describe(job.front().Wait(10s)) == "exit 7");
 }
 
-TEST_CASE("guests go home at the signal, and none comes", "[sample]") {
+TEST_CASE("the warning signal sends guests home and blocks new ones", "[sample]") {
   Cluster cluster;
   Job job(cluster, {"--on", "n2"}, kLoop);
   REQUIRE(cluster.SeenComputing("n2"));

@@ -1,5 +1,5 @@
-// `ssictl up` in jobs of PBS and SGE, as far as these tell a job anything: by a
-// file of machines, which are reached by ssh.
+// Tests `ssictl up` in simulated PBS and SGE jobs, which list their machines in
+// a node file. The machines are reached by ssh.
 #include <fstream>
 
 #include <catch2/catch.hpp>

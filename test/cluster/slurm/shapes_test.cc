@@ -1,5 +1,5 @@
-// `ssictl up` in jobs of a real Slurm that ask for more than machines, and in
-// those that lose something.
+// Tests `ssictl up` in real Slurm jobs that request GPUs, several CPUs or
+// several components, and in jobs that lose a node.
 #include <signal.h>
 
 #include <filesystem>

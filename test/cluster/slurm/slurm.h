@@ -1,3 +1,5 @@
+// Fixture that runs a private Slurm installation (slurmctld, two slurmd and
+// munged) on this machine, for the tests in cluster/slurm.
 #ifndef SSI_TEST_CLUSTER_SLURM_SLURM_H_
 #define SSI_TEST_CLUSTER_SLURM_SLURM_H_
 
@@ -12,49 +14,47 @@
 
 namespace ssi::test {
 
-// A Slurm of its own with the nodes n1 and n2, both of them this machine, each
-// with one CPU, or with two CPUs and two GPUs: slurmctld, two slurmd and
-// munged, with all their files in one folder. Skips the test where that cannot
-// be: slurmd needs root.
+// The nodes n1 and n2 each have one CPU, or two CPUs and two GPUs. All files
+// are in one directory. Skips the test if Slurm cannot run: slurmd needs root.
 class Slurm {
  public:
   enum class Nodes : std::uint8_t { kSmall, kWithGpus };
 
-  // `environment`: for what is run in it.
+  // `environment` is passed to the commands that run in it.
   explicit Slurm(const std::map<std::string, std::string>& environment = {},
                  Nodes nodes = Nodes::kSmall);
-  // Ends its jobs first, and fails the test if anything of them is left.
+  // Cancels the jobs, and fails the test if they leave anything behind.
   ~Slurm();
   Slurm(const Slurm&) = delete;
   Slurm& operator=(const Slurm&) = delete;
   Slurm(Slurm&&) = delete;
   Slurm& operator=(Slurm&&) = delete;
 
-  // Where jobs are submitted: empty at first, with a home of its own beside it.
+  // The submit directory, initially empty. A private HOME is next to it.
   [[nodiscard]] const std::string& directory() const { return work_; }
-  // For a program that its user starts there.
+  // Prepares `command` as if the user had typed it in that directory.
   [[nodiscard]] Spawn Typed(std::vector<std::string> command) const;
-  // A command of Slurm or of ours, as its user types it there.
+  // Runs a Slurm or ssi command in that directory.
   Output Run(std::vector<std::string> command,
              std::chrono::milliseconds limit = std::chrono::seconds(60)) const;
-  // The same on a node of a job.
+  // Like Run(), on a node of a job.
   Output RunIn(const std::string& job, const std::string& node,
                std::vector<std::string> command) const;
-  // sbatch with these words; the number of the job.
+  // Runs sbatch with these arguments. Returns the job id.
   [[nodiscard]] std::string Submit(std::vector<std::string> words) const;
   // "RUNNING", "COMPLETED", ...
   [[nodiscard]] std::string StateOf(const std::string& job) const;
-  // The ssid of a node of a job; -1 where none runs.
+  // Returns the pid of the ssid on a node of a job, or -1.
   [[nodiscard]] static pid_t SsidOf(const std::string& job,
                                     const std::string& node);
 
  private:
-  // Skips the test, before anything is made.
+  // Skips the test if necessary, before other members are constructed.
   struct Needs {
     Needs();
   };
   void WriteConfiguration(Nodes nodes) const;
-  // What it says goes to NAME.log.
+  // Starts a daemon with its output in NAME.log.
   void Start(const std::string& name, std::vector<std::string> command);
 
   Needs needs_;

@@ -107,7 +107,7 @@ void CheckThatProgramOutlivesJob(
   }
 }
 
-TEST_CASE("a program outlives its job, by the example that is installed",
+TEST_CASE("with the installed example a program outlives its Slurm job",
           "[sample]") {
   // As #SBATCH --signal=B:USR1@... does it.
   CheckThatProgramOutlivesJob({}, 60s, [](Slurm& slurm, const auto& job) {
@@ -115,7 +115,7 @@ TEST_CASE("a program outlives its job, by the example that is installed",
   });
 }
 
-TEST_CASE("a program outlives the time that its job may take") {
+TEST_CASE("a program outlives the time limit of its Slurm job") {
   CheckThatProgramOutlivesJob({"--time=1", "--signal=B:USR1@10"}, 180s,
                               [](Slurm& /*slurm*/, const auto& /*job*/) {});
 }

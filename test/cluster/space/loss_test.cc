@@ -136,7 +136,7 @@ TEST_CASE("a job goes back to its checkpoint when a node is lost", "[sample]") {
              Catch::Contains("the job goes back to its checkpoint 1"));
 }
 
-TEST_CASE("a job that is to fail when a node is lost says how it can go on") {
+TEST_CASE("a job set to fail on node loss explains how to restart it") {
   Pipeline job("fail");
   job.Answers(2);
   job.Save();

@@ -1,5 +1,5 @@
-// A job that has a space of its own moves like any other, and outside it goes
-// by the numbers that the node has for its processes.
+// Tests that processes of a job with its own namespaces migrate normally, and
+// are addressed from outside by the node's pids.
 #include <filesystem>
 #include <fstream>
 
@@ -35,7 +35,7 @@ pid_t FindBelow(pid_t parent, const std::string& name) {
   return found;
 }
 
-TEST_CASE("a process of a job in a space moves there and back", "[sample]") {
+TEST_CASE("a process of a job with its own namespaces migrates out and back", "[sample]") {
   (void)CriuOrSkip();
   Cluster cluster;
   Spawn spawn =

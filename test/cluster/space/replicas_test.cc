@@ -1,4 +1,4 @@
-// Checkpoints that other nodes keep, and a job that goes on there.
+// Tests checkpoint replicas on other nodes, and restarting from them.
 #include <signal.h>
 
 #include <filesystem>
@@ -36,7 +36,7 @@ Output OnNode(const Cluster& cluster, const std::string& node,
   return RunToEnd(spawn);
 }
 
-TEST_CASE("a job goes on from a copy of its checkpoint on another node",
+TEST_CASE("a job restarts from a checkpoint replica on another node",
           "[sample]") {
   (void)CriuOrSkip();
   Cluster cluster(3);

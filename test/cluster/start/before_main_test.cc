@@ -20,7 +20,7 @@ Output Run(const Cluster& cluster, const std::string& what,
   return RunToEnd(spawn);
 }
 
-TEST_CASE("what a library does before its program begins", "[sample]") {
+TEST_CASE("library constructors run correctly before main", "[sample]") {
   Cluster cluster;
   const std::string ssirun = std::string(SSI_BIN_DIR) + "/ssirun";
   for (const char* what :

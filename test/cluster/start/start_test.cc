@@ -27,7 +27,7 @@ Spawn Shell(const std::string& script, Spawn spawn) {
   return spawn;
 }
 
-TEST_CASE("closed streams are closed for the command, home and away",
+TEST_CASE("closed streams stay closed for the command, at home and remotely",
           "[sample]") {
   Cluster cluster;
   auto here = cluster.Ours({});
@@ -53,7 +53,7 @@ TEST_CASE("closed streams are closed for the command, home and away",
   CHECK_THAT(ReadAllOf(cluster.directory() + "/stats"), Contains("\"hops\""));
 }
 
-TEST_CASE("with closed streams nothing of ours prints into a file",
+TEST_CASE("with closed streams ssi never prints into another file",
           "[sample]") {
   TemporaryDirectory directory;
   Spawn spawn;
@@ -126,7 +126,7 @@ std::string ProgramOf(pid_t pid) {
 }
 
 TEST_CASE(
-    "the large part of ssirun is loaded for what lasts, and only for that",
+    "ssi-job is loaded only for long-running commands",
     "[sample]") {
   Cluster cluster;
   auto here = cluster.Ours({});
@@ -150,7 +150,7 @@ TEST_CASE(
   CHECK(Describe(job.front().Wait(20s)) == "signal 15");
 }
 
-TEST_CASE("a command may end at any moment of the supervisor's change",
+TEST_CASE("a command may exit at any time while the supervisor executes ssi-job",
           "[sample]") {
   Cluster cluster;
   auto here = cluster.Ours({});
@@ -169,7 +169,7 @@ TEST_CASE("a command may end at any moment of the supervisor's change",
 }
 
 // As one of another version might.
-TEST_CASE("a daemon that does not take the job costs the command nothing",
+TEST_CASE("a daemon that rejects the job does not affect the command",
           "[sample]") {
   TemporaryDirectory directory;
   Spawn spawn;
@@ -196,7 +196,7 @@ TEST_CASE("a daemon that does not take the job costs the command nothing",
   CHECK_THAT(run.err, Contains("env runs at home"));
 }
 
-TEST_CASE("ssirun finds its large part where it is itself, or says where not",
+TEST_CASE("ssirun finds ssi-job next to itself or reports the missing path",
           "[sample]") {
   TemporaryDirectory directory;
   Spawn spawn;
@@ -219,7 +219,7 @@ TEST_CASE("ssirun finds its large part where it is itself, or says where not",
             "/ssi-job, a part of it: No such file or directory\n");
 }
 
-TEST_CASE("a process that is where it is to go is no failure", "[sample]") {
+TEST_CASE("migrating a process to its current node succeeds", "[sample]") {
   Cluster cluster;
   Job job(cluster, {"--on", "n2"}, {"sleep", "1000"});
   REQUIRE(cluster.WaitForBodies("n2", 1));
@@ -237,7 +237,7 @@ TEST_CASE("a process that is where it is to go is no failure", "[sample]") {
   CHECK(Describe(job.front().Wait(20s)) == "signal 15");
 }
 
-TEST_CASE("a job of cron finds the ssid of a login session, also after that",
+TEST_CASE("a cron job finds the ssid of a login session, also after logout",
           "[sample]") {
   TemporaryDirectory directory;
   Spawn spawn;
@@ -276,7 +276,7 @@ echo all
 }
 
 // `CMD` alone has all of them, too.
-TEST_CASE("on a cluster for trying, what is at home may use all CPUs",
+TEST_CASE("in a local trial cluster processes at home may use all CPUs",
           "[sample]") {
   Cluster cluster;  // of nodes that are as machines of their own
   auto has = [&cluster](const std::string& before) {
@@ -292,7 +292,7 @@ TEST_CASE("on a cluster for trying, what is at home may use all CPUs",
   CHECK(has("ssirun --on n2 ") == has(""));
 }
 
-TEST_CASE("messages name HOME, and no folder of others to change", "[sample]") {
+TEST_CASE("messages name HOME and never suggest changing others' directories", "[sample]") {
   TemporaryDirectory directory;
   Spawn spawn;
   spawn.directory = directory.path();

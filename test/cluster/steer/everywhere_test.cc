@@ -17,7 +17,7 @@ bool Has(const std::string& text, const std::string& part) {
   return text.find(part) != std::string::npos;
 }
 
-TEST_CASE("a process has its own name on each node that it visits",
+TEST_CASE("a process keeps its name on each node",
           "[sample]") {
   Cluster cluster(3);
   Job job(cluster, {}, {"mawk", "BEGIN {for (;;) s += 1}"});
@@ -31,7 +31,7 @@ TEST_CASE("a process has its own name on each node that it visits",
   CHECK(NameOf(job.CommandPid()) == "mawk");
 }
 
-TEST_CASE("a job is seen, moved and ended from a node that is not its home",
+TEST_CASE("a job is listed, migrated and killed from a node other than its home",
           "[sample]") {
   Cluster cluster(3);
   Job job(cluster, {}, {"mawk", "BEGIN {for (;;) s += 1}"});
@@ -63,7 +63,7 @@ TEST_CASE("a job is seen, moved and ended from a node that is not its home",
   CHECK(Describe(job.front().Wait(10s)) == "signal 2");
 }
 
-TEST_CASE("who names a process or node that is not there is told", "[sample]") {
+TEST_CASE("an unknown process or node is reported", "[sample]") {
   Cluster cluster;
   auto stranger = OnNode(cluster, "n2", {"kill", "1@n1"});
   CHECK(Describe(stranger.status) == "exit 1");
@@ -76,7 +76,7 @@ TEST_CASE("who names a process or node that is not there is told", "[sample]") {
         "exit 2");
 }
 
-TEST_CASE("a batch tells how far it is", "[sample]") {
+TEST_CASE("a batch reports its progress", "[sample]") {
   Cluster cluster;
   TemporaryDirectory directory;
   const std::string lines = directory.path() + "/lines";

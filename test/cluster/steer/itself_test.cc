@@ -1,4 +1,4 @@
-// Programs that say themselves where they want to be.
+// Tests programs that request their own migration.
 #include <signal.h>
 
 #include <fstream>
@@ -26,7 +26,7 @@ std::string OutputOfMoving(const Cluster& cluster,
   return ReadAllOf(spawn.out);
 }
 
-TEST_CASE("a program moves itself with libssi", "[sample]") {
+TEST_CASE("a program migrates itself with libssi", "[sample]") {
   Cluster cluster;
   CHECK(OutputOfMoving(cluster,
                        {std::string(SSI_GUEST_DIR) + "/steers_itself", "n2"}) ==
@@ -45,7 +45,7 @@ TEST_CASE("a program moves itself with libssi", "[sample]") {
 
 const std::string kPlacer = std::string(SSI_GUEST_DIR) + "/places_others";
 
-TEST_CASE("a program has its child go on on another node", "[sample]") {
+TEST_CASE("a program has its child continue on another node", "[sample]") {
   Cluster cluster;
   CHECK(OutputOfMoving(cluster, {kPlacer, "n2", "fork"}) ==
         "nowhere: No such file or directory\n"
@@ -69,7 +69,7 @@ TEST_CASE("a program executes another one on another node", "[sample]") {
         "the new program on n2\n");
 }
 
-TEST_CASE("a shell moves itself with ssictl", "[sample]") {
+TEST_CASE("a shell migrates itself with ssictl", "[sample]") {
   Cluster cluster;
   std::string ssictl = std::string(SSI_BIN_DIR) + "/ssictl";
   std::string script =
@@ -81,7 +81,7 @@ TEST_CASE("a shell moves itself with ssictl", "[sample]") {
   CHECK(OutputOfMoving(cluster, {"sh", "-c", script}) == "n1\nn2\nn1\n");
 }
 
-TEST_CASE("a program hears on another node that a third one leaves",
+TEST_CASE("a remote program is notified when a third node leaves",
           "[sample]") {
   Cluster cluster(3);
   Spawn spawn;

@@ -1,4 +1,5 @@
-// ssictl as somebody uses it who is logged in on another node.
+// Runs ssictl against another node of a local cluster (SSI_CONTROL), like a
+// user who is logged in there. Used mainly by the tests in cluster/steer.
 #ifndef SSI_TEST_CLUSTER_STEER_ON_NODE_H_
 #define SSI_TEST_CLUSTER_STEER_ON_NODE_H_
 

@@ -123,7 +123,7 @@ TEST_CASE("a local cluster without its first node must be ended first",
 }
 
 // Which is a shell's $!.
-TEST_CASE("the number of ssirun stands for its command", "[sample]") {
+TEST_CASE("the pid of ssirun stands for its command", "[sample]") {
   Cluster cluster;
   Job job(cluster, {}, kLoop);
   REQUIRE(job.CommandPid() > 0);
@@ -139,7 +139,7 @@ TEST_CASE("the number of ssirun stands for its command", "[sample]") {
 }
 
 // Its parent reaps it: the home supervisor is not told.
-TEST_CASE("who was away and ends at home leaves no descriptors", "[sample]") {
+TEST_CASE("a process that returns and exits at home leaks no descriptors", "[sample]") {
   constexpr int kRounds = 5;
   Cluster cluster;
   Spawn spawn;
@@ -193,7 +193,7 @@ TEST_CASE("a node that is told twice to end does so at once") {
   ::kill(supervisor, SIGCONT);
 }
 
-TEST_CASE("what does not go home in time is named") {
+TEST_CASE("guests that do not go home in time are named") {
   Cluster cluster;
   Away guest(cluster);
   const pid_t supervisor = TracerOf(guest.job().CommandPid());

@@ -1,4 +1,5 @@
-// Home folders on file systems without flock(2), like Lustre and NFS 3: played.
+// Tests home directories on simulated file systems without flock(2), like
+// Lustre and NFS 3.
 #include <cerrno>
 #include <csignal>
 #include <filesystem>
@@ -25,7 +26,7 @@ void CheckGoesOn(const Output& run) {
   CHECK(run.err.rfind("has no locks") == first);
 }
 
-TEST_CASE("up and down go on without locks", "[up][sample]") {
+TEST_CASE("up and down work without locks", "[up][sample]") {
   const TemporaryDirectory directory;
   std::ofstream(directory.path() + "/nodes")
       << ReadAllOf("/proc/sys/kernel/hostname");
@@ -42,7 +43,7 @@ TEST_CASE("up and down go on without locks", "[up][sample]") {
   CHECK_FALSE(std::filesystem::exists(directory.path() + "/run/control"));
 }
 
-TEST_CASE("a batch goes on without locks", "[up][sample]") {
+TEST_CASE("a batch works without locks", "[up][sample]") {
   const Cluster cluster(1);
   const std::string lines = cluster.directory() + "/lines";
   std::ofstream(lines) << "true\ntrue\n";
@@ -53,7 +54,7 @@ TEST_CASE("a batch goes on without locks", "[up][sample]") {
 }
 
 // The filter that plays it keeps a job from being saved.
-TEST_CASE("a job with checkpoints goes on without locks, but not twice",
+TEST_CASE("a checkpointed job works without locks but cannot run twice",
           "[up][sample]") {
   (void)CriuOrSkip();
   const Cluster cluster(1);

@@ -1,5 +1,6 @@
-// Ssh servers for tests of `ssictl up` by anybody: all are this machine, at
-// ports and with folders of their own. Machines are in test/hosts.
+// Unprivileged sshd instances for the tests of `ssictl up`. All run on this
+// machine, each with its own port and directories. test/hosts simulates
+// separate machines.
 #ifndef SSI_TEST_CLUSTER_UP_SERVERS_H_
 #define SSI_TEST_CLUSTER_UP_SERVERS_H_
 
@@ -13,24 +14,24 @@ namespace ssi::test {
 
 class Servers {
  public:
-  // Skips the test where there is no sshd.
+  // Skips the test if sshd is not installed.
   explicit Servers(const std::vector<std::string>& names);
-  // Fails the test if anything runs on one.
+  // Fails the test if a process is left on any server.
   ~Servers();
   Servers(const Servers&) = delete;
   Servers& operator=(const Servers&) = delete;
   Servers(Servers&&) = delete;
   Servers& operator=(Servers&&) = delete;
 
-  // Where no server is, with ssh set up.
+  // Prepares a command for the client side, with ssh configured.
   [[nodiscard]] Spawn AtHome(std::vector<std::string> command) const;
   [[nodiscard]] Output Ssictl(
       std::vector<std::string> arguments,
       std::chrono::milliseconds limit = std::chrono::seconds(60)) const;
 
-  // The ssid of one; 0: none. "home" is where no server is.
+  // Returns the pid of a server's ssid, or 0. "home" is the client side.
   [[nodiscard]] pid_t SsidOf(const std::string& name) const;
-  // Its own folder: cache/, run/.
+  // Returns the server's directory, which contains cache/ and run/.
   [[nodiscard]] std::string DirectoryOf(const std::string& name) const {
     return directory_.path() + "/" + name;
   }

@@ -95,7 +95,7 @@ TEST_CASE("an ssid of another cluster is left alone", "[up][sample]") {
   CHECK(Eventually([&] { return hosts.SsidOf("b") == 0; }, 10s));
 }
 
-TEST_CASE("down names what ends a local cluster", "[up][sample]") {
+TEST_CASE("down names the command that stops a local cluster", "[up][sample]") {
   const Cluster cluster(1);
   Spawn spawn = cluster.Ours({std::string(SSI_BIN_DIR) + "/ssictl", "down"});
   spawn.environment["XDG_STATE_HOME"] = cluster.directory();

@@ -1,6 +1,6 @@
-// Every call that signal(7) lists as one that waits, in a process that is away,
-// and what interrupts it: a move, a signal with a handler, one that is ignored,
-// a stop. Its result is the same as natively, and so is its time.
+// Interrupts every blocking call of signal(7) in a remote process with a
+// migration, a handled signal, an ignored signal or a stop. Result and duration
+// must match a native run.
 #include <signal.h>
 #include <sys/stat.h>
 
@@ -147,71 +147,71 @@ void Check(const Way& way, const Event& event,
   calls.Compare();
 }
 
-TEST_CASE("calls interrupted by moves onward and home", "[sample]") {
+TEST_CASE("calls interrupted by migrations onward and home", "[sample]") {
   Check({"n2", {"n3", "n1"}}, kNothing, "alone", CallsFrom(0, 3));
 }
-TEST_CASE("calls away, and a signal that is ignored") {
+TEST_CASE("remote calls and an ignored signal") {
   Check({"n2", {}}, kIgnored, "alone", CallsFrom(1, 3));
 }
 
-TEST_CASE("calls that began away, moved onward and home") {
+TEST_CASE("calls begun remotely, migrated onward and home") {
   Check({"n2", {"n3", "n1"}}, kNothing);
   Check({"n2", {}}, kIgnored);
 }
 
-TEST_CASE("calls away, and a handler with SA_RESTART") {
+TEST_CASE("remote calls and a handler with SA_RESTART") {
   Check({"n2", {}}, kHandled);
 }
-TEST_CASE("calls away, and a handler without SA_RESTART") {
+TEST_CASE("remote calls and a handler without SA_RESTART") {
   Check({"n2", {}}, kEnding);
 }
-TEST_CASE("calls away, and a stop") {
+TEST_CASE("remote calls and a stop") {
   Check({"n2", {}}, kStopped);
 }
 
-TEST_CASE("calls that began at home, away") {
+TEST_CASE("calls begun at home, migrated out") {
   for (const auto& event : {kNothing, kHandled, kEnding, kIgnored, kStopped}) {
     Check({"", {"n2"}}, event);
   }
 }
-TEST_CASE("calls that began at home, and moved onward") {
+TEST_CASE("calls begun at home, migrated out and onward") {
   for (const auto& event : {kHandled, kEnding, kIgnored, kStopped}) {
     Check({"", {"n2", "n3"}}, event);
   }
 }
-TEST_CASE("calls that began away, at home") {
+TEST_CASE("calls begun remotely, migrated home") {
   for (const auto& event : {kHandled, kEnding, kIgnored, kStopped}) {
     Check({"n2", {"n1"}}, event);
   }
 }
-TEST_CASE("calls that began away, and moved onward") {
+TEST_CASE("calls begun remotely, migrated onward") {
   for (const auto& event : {kHandled, kEnding, kIgnored, kStopped}) {
     Check({"n2", {"n3"}}, event);
   }
 }
 
-TEST_CASE("calls beside a thread, away") {
+TEST_CASE("with a second thread: remote calls") {
   for (const auto& event : {kHandled, kEnding, kIgnored, kStopped}) {
     Check({"n2", {}}, event, "threads");
   }
 }
-TEST_CASE("calls beside a thread, that began at home, away") {
+TEST_CASE("with a second thread: calls begun at home, migrated out") {
   for (const auto& event : {kNothing, kHandled, kEnding, kIgnored, kStopped}) {
     Check({"", {"n2"}}, event, "threads");
   }
 }
-TEST_CASE("calls beside a thread, that began away, at home") {
+TEST_CASE("with a second thread: calls begun remotely, migrated home") {
   for (const auto& event : {kNothing, kHandled, kEnding, kIgnored, kStopped}) {
     Check({"n2", {"n1"}}, event, "threads");
   }
 }
-TEST_CASE("calls beside a thread, that began away, and moved onward") {
+TEST_CASE("with a second thread: calls begun remotely, migrated onward") {
   for (const auto& event : {kNothing, kHandled, kEnding, kIgnored, kStopped}) {
     Check({"n2", {"n3"}}, event, "threads");
   }
 }
 
-TEST_CASE("calls beside a thread for which the process comes home") {
+TEST_CASE("calls while a second thread brings the process home") {
   for (const auto& event : {kNothing, kHandled, kEnding, kIgnored, kStopped}) {
     Check({"n2", {}}, event, "caller");
   }

@@ -1,6 +1,6 @@
-// A signal that comes in the very moment of a move, at each of its steps, while
-// the process waits in a call: it ends that call, or lets it go on, exactly as
-// natively, though the call was interrupted for the move before.
+// Sends a signal at each step of a migration while the process is blocked in a
+// call. The call must fail or restart exactly as natively, although the
+// migration has already interrupted it.
 #include <signal.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -146,13 +146,13 @@ TEST_CASE("a signal while a process that waits comes home",
           "[sample][signal_in_move]") {
   Check("eintr", kComing, kSome, 1);
 }
-TEST_CASE("a signal while a process that waits goes on to a third node",
+TEST_CASE("a signal while a blocked process migrates to a third node",
           "[sample][signal_in_move]") {
   Check("eintr", kGoingOn, kSome, 2);
 }
 
 // One that was sent to the program, as opposed to those of a debugger.
-TEST_CASE("a blocked SIGTRAP that waits goes along with its process",
+TEST_CASE("a blocked, pending SIGTRAP migrates with its process",
           "[sample][signal_in_move]") {
   Cluster cluster;
   const std::string& directory = cluster.directory();
@@ -192,7 +192,7 @@ TEST_CASE("all calls, a signal that ends them while they leave home") {
 TEST_CASE("all calls, a signal that ends them while they come home") {
   CheckAll("eintr", kComing);
 }
-TEST_CASE("all calls, a signal that ends them while they go on") {
+TEST_CASE("all calls, a signal that ends them while they migrate onward") {
   CheckAll("eintr", kGoingOn);
 }
 TEST_CASE("all calls, a signal with SA_RESTART while they leave home") {
@@ -201,7 +201,7 @@ TEST_CASE("all calls, a signal with SA_RESTART while they leave home") {
 TEST_CASE("all calls, a signal with SA_RESTART while they come home") {
   CheckAll("restart", kComing);
 }
-TEST_CASE("all calls, a signal with SA_RESTART while they go on") {
+TEST_CASE("all calls, a signal with SA_RESTART while they migrate onward") {
   CheckAll("restart", kGoingOn);
 }
 

@@ -1,6 +1,6 @@
-// Calls with a time limit that the kernel gives up when it is interrupted: one
-// that sleeps while its process moves, or while a move of it comes to nothing,
-// has what is left of its time, and gives what it gives when nobody moves it.
+// Tests calls whose timeout the kernel discards on interruption. After a
+// completed or aborted migration they must wait only for the remaining time and
+// return their native result.
 #include <fcntl.h>
 #include <signal.h>
 #include <sys/stat.h>
@@ -312,15 +312,15 @@ void GoOnWhileMoving(const Calls& alone, const Calls& threads) {
   });
 }
 
-TEST_CASE("a wait goes on with what is left of its time", "[sample]") {
+TEST_CASE("a wait resumes with its remaining time", "[sample]") {
   GoOnWhileMoving(EachSecond(kAll, 0), EachSecond(kAll, 1));
 }
-TEST_CASE("every wait goes on with what is left of its time") {
+TEST_CASE("every wait resumes with its remaining time") {
   GoOnWhileMoving(kAll, kAll);
 }
 
 // It is in restart_syscall then.
-TEST_CASE("a wait goes on that was stopped before", "[sample]") {
+TEST_CASE("a wait that was stopped earlier resumes after migration", "[sample]") {
   WithTime([](double longer) {
     Cluster cluster(2);
     Waits alone(cluster, longer, kThatGoOn, {"alone"});
@@ -336,7 +336,7 @@ TEST_CASE("a wait goes on that was stopped before", "[sample]") {
   });
 }
 
-TEST_CASE("a wait that begins away goes on with what is left") {
+TEST_CASE("a wait begun remotely resumes with its remaining time") {
   WithTime([](double longer) {
     Cluster cluster(3);
     Waits onward(cluster, longer, {"epoll_wait", "sigtimedwait", "read"},
@@ -347,7 +347,7 @@ TEST_CASE("a wait that begins away goes on with what is left") {
   });
 }
 
-TEST_CASE("a wait away ends when its process was stopped, or goes on",
+TEST_CASE("after a stop a remote wait fails or resumes as natively",
           "[sample]") {
   WithTime([](double longer) {
     Cluster cluster(2);
@@ -374,7 +374,7 @@ TEST_CASE("a wait that came home ends when its process was stopped") {
   });
 }
 
-TEST_CASE("a wait away knows nothing of a signal that is ignored") {
+TEST_CASE("an ignored signal does not affect a remote wait") {
   WithTime([](double longer) {
     Cluster cluster(2);
     Waits waits(cluster, longer, EachSecond(kAll, 0), {"later"}, "n2");
@@ -384,7 +384,7 @@ TEST_CASE("a wait away knows nothing of a signal that is ignored") {
   });
 }
 
-TEST_CASE("a wait goes on after a departure that is given up", "[sample]") {
+TEST_CASE("a wait resumes after an aborted migration", "[sample]") {
   Environment fault("SSI_LOCAL_FAULT", "guest.rebuilt=cut");
   WithTime([](double longer) {
     Cluster cluster(2);
@@ -400,7 +400,7 @@ TEST_CASE("a wait goes on after a departure that is given up", "[sample]") {
   });
 }
 
-TEST_CASE("a wait goes on after a freeze that is given up") {
+TEST_CASE("a wait resumes after an aborted freeze") {
   WithTime([](double longer) {
     Cluster cluster(2);
     Waits waits(cluster, longer, kAll, {"vfork"});

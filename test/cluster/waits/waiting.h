@@ -1,4 +1,5 @@
-// One process that makes one call that waits, natively or as a job.
+// Drives the guest interrupted_calls, which blocks in one system call, natively
+// or as a job. Used by the tests in cluster/waits.
 #ifndef SSI_TEST_CLUSTER_WAITS_WAITING_H_
 #define SSI_TEST_CLUSTER_WAITS_WAITING_H_
 
@@ -23,12 +24,12 @@ class Waiting {
   [[nodiscard]] const std::string& call() const { return call_; }
   [[nodiscard]] Job& job() { return *job_; }
   pid_t Pid() { return job_ ? job_->CommandPid() : native_->pid(); }
-  // Until it is ready, and opens its fifo.
+  // Waits until the guest is ready and opens its FIFO.
   void AwaitReady();
-  // Lets it make its call.
+  // Lets the guest make its call.
   void Release();
-  // Until it waits in its call. `bodies`: where a job is away, those there;
-  // then `native` waits in the same call.
+  // Wait until the guest blocks in its call. For a remote job, `bodies` are the
+  // guests on that node and `native` is blocked in the same call.
   void AwaitWait();
   void AwaitWaitOf(const Waiting& native, const std::vector<pid_t>& bodies);
   struct Seen {
@@ -42,10 +43,10 @@ class Waiting {
   std::string directory_;
   std::unique_ptr<Child> native_;
   std::unique_ptr<Job> job_;
-  int waits_in_ = -1;  // the number of that call
+  int waits_in_ = -1;  // syscall number
 };
 
-// Every `step`th of those that the guest has, from `first` on.
+// Returns every `step`th of the guest's calls, starting at `first`.
 std::vector<std::string> CallsFrom(std::size_t first, std::size_t step);
 
 }  // namespace ssi::test

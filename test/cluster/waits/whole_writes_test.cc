@@ -1,5 +1,5 @@
-// A write into a full pipe is not cut short by moves, nor by those that come to
-// nothing, and nothing is written twice.
+// Tests that completed and aborted migrations neither shorten nor repeat a
+// write to a full pipe.
 #include <fcntl.h>
 #include <poll.h>
 #include <sys/stat.h>
@@ -126,15 +126,15 @@ void CheckWhole(const std::string& how, const std::vector<std::string>& route,
   CHECK(reader.result().differs == -1);
 }
 
-TEST_CASE("a write of a moved process is not cut short", "[sample]") {
+TEST_CASE("a write is not cut short by migration", "[sample]") {
   CheckWhole("write", {"n2", "n3", "n2", "n1"}, true);
 }
 
-TEST_CASE("a writev of a moved process is not cut short") {
+TEST_CASE("a writev is not cut short by migration") {
   CheckWhole("writev", {"n2", "n3", "n1"}, true);
 }
 
-TEST_CASE("a write is not cut short by departures that are given up",
+TEST_CASE("a write is not cut short by aborted migrations",
           "[sample]") {
   Environment fault("SSI_LOCAL_FAULT", "guest.rebuilt=cut");
   CheckWhole("write", {"n2"}, false);

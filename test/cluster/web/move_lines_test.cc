@@ -1,4 +1,4 @@
-// What a daemon writes of moves.
+// Tests the daemon's JSON log of migrations.
 #include <catch2/catch.hpp>
 
 #include "support/cluster.h"
@@ -6,7 +6,7 @@
 namespace ssi::test {
 namespace {
 
-TEST_CASE("a line of JSON says by which numbers a process was moved",
+TEST_CASE("a JSON line records the figures behind a migration",
           "[sample]") {
   SkipTestWithout("jq");
   const TemporaryDirectory shared;

@@ -28,12 +28,12 @@ void CheckInBrowser(const std::string& what) {
   CHECK(Describe(run.status) == "exit 0");
 }
 
-TEST_CASE("processes are moved on the page by keyboard and by mouse",
+TEST_CASE("the page migrates processes by keyboard and by mouse",
           "[sample]") {
   CheckInBrowser("steering");
 }
 
-TEST_CASE("the page is for who has its link, and for every screen",
+TEST_CASE("the page requires its link and fits every screen size",
           "[sample]") {
   CheckInBrowser("guards");
 }

@@ -1,5 +1,5 @@
-// A whole job on its way, or away, when something ends: it goes on at its
-// source, or ends with a message. Never two, never silently none.
+// Tests faults during and after whole-job migration. The job continues at the
+// source or ends with a message. It never runs twice or vanishes silently.
 #include <signal.h>
 #include <stdlib.h>
 #include <sys/stat.h>
@@ -102,7 +102,7 @@ TEST_CASE("a node that does not take a whole job leaves it where it is",
   CHECK_THAT(blocked.err, Contains("n7"));
 }
 
-TEST_CASE("with --home-clock a whole job keeps away from other clocks",
+TEST_CASE("with --home-clock a whole job avoids nodes with other clocks",
           "[sample]") {
   (void)CriuOrSkip();
   ::setenv("SSI_LOCAL_REALTIME_AHEAD", "100", 1);
@@ -116,7 +116,7 @@ TEST_CASE("with --home-clock a whole job keeps away from other clocks",
   job.CheckEnd();
 }
 
-TEST_CASE("a whole job keeps away from CPUs on which it is not safe",
+TEST_CASE("a whole job avoids incompatible CPUs",
           "[sample]") {
   (void)CriuOrSkip();
   if (!__builtin_cpu_supports("avx")) {
@@ -151,7 +151,7 @@ TEST_CASE("a whole job comes home from a CPU with more features", "[sample]") {
 }
 
 // kill -9 of the host there at any moment of a move.
-TEST_CASE("a whole job survives the death of who is to take it", "[sample]") {
+TEST_CASE("a whole job survives the death of the target's job host", "[sample]") {
   (void)CriuOrSkip();
   const SharedCluster cluster(2);
   Counter job(cluster);
@@ -192,7 +192,7 @@ TEST_CASE("a whole job survives the death of who is to take it", "[sample]") {
 }
 
 // kill -9 of what stops, sends and keeps it at home.
-TEST_CASE("nothing stays where a whole job was to come", "[sample]") {
+TEST_CASE("a failed whole-job migration leaves nothing on the target", "[sample]") {
   (void)CriuOrSkip();
   const SharedCluster cluster(2);
   Counter job(cluster);
@@ -216,7 +216,7 @@ TEST_CASE("nothing stays where a whole job was to come", "[sample]") {
       kLimit));
 }
 
-TEST_CASE("what a whole job writes away survives cut connections", "[sample]") {
+TEST_CASE("the output of a remote whole job survives cut connections", "[sample]") {
   (void)CriuOrSkip();
   const TemporaryDirectory shared;
   BehindProxy between({"--shared", shared.path()});
@@ -248,7 +248,7 @@ TEST_CASE("what a whole job writes away survives cut connections", "[sample]") {
         RunToEnd(between.cluster().Ours({"seq", "300000"})).out);
 }
 
-TEST_CASE("a whole job whose node dies ends with a message, or goes back",
+TEST_CASE("a whole job whose node dies ends with a message or rolls back",
           "[sample]") {
   (void)CriuOrSkip();
   {

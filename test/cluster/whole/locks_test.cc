@@ -1,5 +1,5 @@
-// A lock on a file cannot be held at two places: a job that has one moves when
-// it is free, and does all else until then.
+// A file lock cannot be held on two nodes, so a job that holds one keeps
+// running and migrates once it has released it.
 #include <signal.h>
 
 #include <filesystem>
@@ -67,7 +67,7 @@ class Locked {
   WholeJob job_;
 };
 
-TEST_CASE("a job with a lock goes on until it can move whole", "[sample]") {
+TEST_CASE("a whole job with a lock keeps running until it can migrate", "[sample]") {
   (void)CriuOrSkip();
   SkipTestWithout("flock");
   Locked job;
@@ -87,7 +87,7 @@ TEST_CASE("a job with a lock goes on until it can move whole", "[sample]") {
   CHECK(Describe(job->front().Wait(kLimit)) == "exit 6");
 }
 
-TEST_CASE("a job that keeps its lock stays, with words, and can be ended") {
+TEST_CASE("a job that keeps its lock is refused with a reason and can be killed") {
   (void)CriuOrSkip();
   SkipTestWithout("flock");
   Locked job;

@@ -1,9 +1,8 @@
-// Jobs that move as a whole, by criu, at random moments: there, to a third
-// node, and home. They end as they do undisturbed.
+// Migrates whole jobs with CRIU at random times: out, to a third node, and
+// home. The result must equal that of an undisturbed run. To repeat the timing
+// of a failed run:
 //
 //   SSI_TEST_SEED=N whole_moves_test
-//
-// has the moments of a run that failed once more.
 #include <algorithm>
 #include <filesystem>
 #include <memory>
@@ -71,7 +70,7 @@ bool CheckJourney(const SharedCluster& cluster, const BatchJob& kind,
   return false;
 }
 
-TEST_CASE("jobs of some kinds move whole and end as ever") {
+TEST_CASE("several kinds of job migrate whole and give their usual result") {
   (void)CriuOrSkip();
   std::mt19937 random(TestSeed());
   constexpr std::size_t kKinds = 3;
@@ -85,7 +84,7 @@ TEST_CASE("jobs of some kinds move whole and end as ever") {
   CHECK(moved);
 }
 
-TEST_CASE("jobs of all kinds move whole at many moments") {
+TEST_CASE("all kinds of job migrate whole at many moments") {
   (void)CriuOrSkip();
   std::mt19937 random(TestSeed());
   const SharedCluster cluster(3);
@@ -181,7 +180,7 @@ class Wanderers {
   Child looks_;
 };
 
-TEST_CASE("whole jobs are not lost on their ways among four nodes",
+TEST_CASE("whole jobs are not lost while migrating among four nodes",
           "[sample]") {
   (void)CriuOrSkip();
   std::mt19937 random(TestSeed());
@@ -189,7 +188,7 @@ TEST_CASE("whole jobs are not lost on their ways among four nodes",
   Wanderers(random).Wander(kMoves);
 }
 
-TEST_CASE("many whole moves, and no job is lost") {
+TEST_CASE("no job is lost in many whole-job migrations") {
   (void)CriuOrSkip();
   std::mt19937 random(TestSeed());
   constexpr unsigned kMoves = 60;

@@ -1,5 +1,5 @@
-// What a job has is as it was after whole moves: the same program, moved or
-// not, says the same.
+// Tests that whole-job migration preserves a job's state: its output equals
+// that of an unmigrated run.
 #include <algorithm>
 #include <filesystem>
 #include <fstream>
@@ -103,7 +103,7 @@ cat <&5
 chmod -R u+w .
 exit 7)sh";
 
-TEST_CASE("files of a job that moves whole arrive as they were", "[sample]") {
+TEST_CASE("whole-job migration preserves files", "[sample]") {
   CheckSameMoved({{"bash", "-c", kFiles}, "bash"});
 }
 
@@ -129,7 +129,7 @@ for my $child (@children) {
   print "$?\n";
 })";
 
-TEST_CASE("ends that nobody has waited for move along", "[sample]") {
+TEST_CASE("zombies migrate with their job", "[sample]") {
   CheckSameMoved({{"perl", "-e", kChildren}, "perl"});
 }
 
@@ -146,7 +146,7 @@ while (my $accepted = $listener->accept) {
   print scalar <$accepted>;
 })";
 
-TEST_CASE("connections that nobody has accepted move along, each once",
+TEST_CASE("pending connections migrate with their job exactly once",
           "[sample]") {
   CheckSameMoved({{"perl", "-e", kNotAccepted}, "perl"});
 }
@@ -164,12 +164,12 @@ until (-e 'go') {
   system('./program') == 0 or print "$!\n";
 })";
 
-TEST_CASE("a program that a job wrote as it moved can be started", "[sample]") {
+TEST_CASE("a program that a job was writing during migration can be executed", "[sample]") {
   CheckSameMoved({{"perl", "-e", kWritesPrograms}, "perl"});
 }
 
 // Threads write to memory all the time, and check it.
-TEST_CASE("threads and their memory move whole, again and again", "[sample]") {
+TEST_CASE("threads and their memory survive repeated whole-job migrations", "[sample]") {
   const std::string guest = std::string(SSI_GUEST_DIR) + "/moving_areas";
   CheckSameMoved({{"sh", "-c",
                    R"(GUEST_UNTIL=$PWD/go "$0" 100 | while read -r line; do

@@ -1,4 +1,4 @@
-// Away as a whole, a job has the user's terminal, pipes and signals as at home.
+// Tests that a remote whole job keeps the user's terminal, pipes and signals.
 #include <signal.h>
 
 #include <algorithm>
@@ -32,7 +32,7 @@ void Move(const SharedCluster& cluster, pid_t job, const std::string& node) {
   REQUIRE(Describe(moved.status) == "exit 0");
 }
 
-TEST_CASE("a job on a terminal moves whole, and keeps it", "[sample]") {
+TEST_CASE("a whole job keeps its terminal when it migrates", "[sample]") {
   const std::string criu = CriuOrSkip();
   const SharedCluster cluster(2);
   auto environment = cluster->environment();
@@ -74,7 +74,7 @@ TEST_CASE("a job on a terminal moves whole, and keeps it", "[sample]") {
 
 // What goes through a pipe while the job moves there and back is neither lost
 // nor there twice, and it sees the end of its input.
-TEST_CASE("the input and output of a job that moves whole are complete",
+TEST_CASE("whole-job migration loses no input or output",
           "[sample]") {
   (void)CriuOrSkip();
   const SharedCluster cluster(2);
@@ -107,7 +107,7 @@ TEST_CASE("the input and output of a job that moves whole are complete",
 }
 
 // The files are there as they are at home, and the shell goes on in them.
-TEST_CASE("a whole job goes back in its input and output where it is away",
+TEST_CASE("a remote whole job can seek in its input and output",
           "[sample]") {
   (void)CriuOrSkip();
   const SharedCluster cluster(2);
@@ -137,7 +137,7 @@ TEST_CASE("a whole job goes back in its input and output where it is away",
   CHECK(ReadAllOf(path("out")) == "100\nread\n5050\n0\n0\n");
 }
 
-TEST_CASE("signals reach a job that is away whole", "[sample]") {
+TEST_CASE("signals reach a remote whole job", "[sample]") {
   (void)CriuOrSkip();
   const SharedCluster cluster(2);
   Spawn spawn;
@@ -162,7 +162,7 @@ TEST_CASE("signals reach a job that is away whole", "[sample]") {
   CHECK(ReadAllOf(spawn.err).empty());
 }
 
-TEST_CASE("a whole job that is stopped stays so, and where it is", "[sample]") {
+TEST_CASE("a stopped whole job stays stopped and does not migrate", "[sample]") {
   (void)CriuOrSkip();
   const SharedCluster cluster(2);
   Spawn spawn;
@@ -232,7 +232,7 @@ void MovePiped(const SharedCluster& cluster) {
       kLimit));
 }
 
-TEST_CASE("a whole job hears away that nobody reads its output any more",
+TEST_CASE("a remote whole job notices when its output pipe is closed",
           "[sample]") {
   (void)CriuOrSkip();
   const SharedCluster cluster(2);
@@ -246,7 +246,7 @@ TEST_CASE("a whole job hears away that nobody reads its output any more",
   CHECK(ReadAllOf(cluster.directory() + "/status") == "141\n");
 }
 
-TEST_CASE("output of a whole job that has ended away waits for its reader",
+TEST_CASE("the output of an exited remote whole job waits for its reader",
           "[sample]") {
   (void)CriuOrSkip();
   const SharedCluster cluster(2);

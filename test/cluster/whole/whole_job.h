@@ -1,3 +1,5 @@
+// Fixtures for the tests in cluster/whole: a cluster with a shared directory,
+// and a job that migrates as a whole through CRIU.
 #ifndef SSI_TEST_CLUSTER_WHOLE_WHOLE_JOB_H_
 #define SSI_TEST_CLUSTER_WHOLE_WHOLE_JOB_H_
 
@@ -8,7 +10,7 @@
 
 namespace ssi::test {
 
-// A cluster whose nodes all see one folder, where whole jobs work.
+// A cluster with a shared working directory for whole jobs.
 class SharedCluster {
  public:
   explicit SharedCluster(unsigned nodes = 2,
@@ -28,18 +30,18 @@ class WholeJob {
   WholeJob(const Cluster& cluster, Spawn spawn,
            const std::vector<std::string>& options = {});
 
-  // Its front, which is what `ssictl` names it by.
+  // The front end, whose pid identifies the job to ssictl.
   [[nodiscard]] Child& front() { return front_; }
   [[nodiscard]] std::string number() const {
     return std::to_string(front_.pid());
   }
-  // Tries again where the node has not heard of the job yet. False where the
-  // job has ended.
+  // Retries while the node does not know the job yet. Returns false if the job
+  // has exited.
   bool MoveTo(const std::string& node);
-  // The processes of the job that are below the daemon of `node`, or below
-  // ssirun for n1: by their names.
+  // Returns the names of the job's processes below the daemon of `node`, or
+  // below ssirun for n1.
   [[nodiscard]] std::vector<std::string> NamesOn(const std::string& node) const;
-  // Nothing of the job computes at home, and `name` does on `node`.
+  // Returns whether `name` runs on `node` and no part of the job runs at home.
   [[nodiscard]] bool IsOn(const std::string& node,
                           const std::string& name) const;
 
@@ -48,7 +50,7 @@ class WholeJob {
   Child front_;
 };
 
-// The processes below one that have this name.
+// Returns the descendants of `below` that have this name.
 std::vector<pid_t> Named(const std::string& name, pid_t below);
 
 }  // namespace ssi::test

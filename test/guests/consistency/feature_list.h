@@ -1,3 +1,5 @@
+// The features of the randomised consistency test (main.cc): token channels,
+// file operations and variations, with their names and weights.
 #ifndef SSI_TEST_GUESTS_CONSISTENCY_FEATURE_LIST_H_
 #define SSI_TEST_GUESTS_CONSISTENCY_FEATURE_LIST_H_
 
@@ -9,8 +11,8 @@
 
 namespace consistency {
 
-// What a run can consist of. A seed enables about half of the features, which
-// makes rare sequences of the others frequent.
+// A seed enables about half of the features, which makes otherwise rare
+// sequences of them frequent.
 enum Feature : int {
   // Channels for the token.
   kPipe,

@@ -1,3 +1,5 @@
+// Reference model of all files and processes for the consistency test
+// (main.cc). The operations compare real results with it.
 #ifndef SSI_TEST_GUESTS_CONSISTENCY_MODEL_H_
 #define SSI_TEST_GUESTS_CONSISTENCY_MODEL_H_
 
@@ -13,8 +15,8 @@
 
 namespace consistency {
 
-// The model of all files and processes. Every process replays every step on its
-// own copy, and makes system calls only in its own turns, so the model needs no
+// Every process replays every step on its own copy of the model, and makes
+// system calls only in its own turns. The model therefore needs no
 // communication that could hide a missing flush. Random must never depend on
 // `acting`.
 
@@ -28,7 +30,7 @@ constexpr long kWord = 8;
 constexpr long kSmall = 1024;
 constexpr long kLarge = 160L * 1024;
 constexpr long kSlack = 16L * 1024;  // by which a file can grow
-// The first numbers of inherited pairs of descriptors, one pair per process.
+// The first fds of the inherited pairs, one pair per process.
 constexpr int kPipes = 100;
 constexpr int kSockets = 120;
 constexpr int kMailboxes = 140;
@@ -113,16 +115,16 @@ Feature Draw(Feature first, Feature last);
 
 File* NewFile();
 Description* Describe(File* file, int flags);
-// One of a few places, so that operations meet.
+// Returns one of a few offsets, so that operations overlap.
 long SomePlace(const File* file);
 int Record(Feature what, File* file, long from = 0, long to = 0);
-// Records a write and puts its data into the buffer. Each word tells its event
-// and its place.
+// Records a write and puts its data into the buffer. Each word encodes its
+// event and its offset.
 void PrepareWrite(Feature what, File* file, long from, long count);
 // Compares the buffer with that part of the file.
 void Compare(File* file, long from, long count);
 
-// Prints the difference with the file's history, and ends all processes.
+// Prints the difference and the file's history, and kills all processes.
 [[noreturn]] void Fail(const std::string& difference);
 long Succeeded(const char* call, long result);
 void Equal(const char* call, long result, long expected);

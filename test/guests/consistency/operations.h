@@ -1,3 +1,5 @@
+// The operations and token channels of the consistency test, which main.cc
+// draws at random for the process that holds the token.
 #ifndef SSI_TEST_GUESTS_CONSISTENCY_OPERATIONS_H_
 #define SSI_TEST_GUESTS_CONSISTENCY_OPERATIONS_H_
 
@@ -8,18 +10,18 @@
 
 namespace consistency {
 
-// What the holder of the token does. Each operation updates the model in all
-// processes. To add one, give it a Feature and a case in one of the Operate
-// functions.
+// Each operation updates the model in all processes. To add one, give it a
+// Feature and a case in one of the Operate functions.
 
 // ---- descriptors.cc ----
 void OperateOnDescriptors(Feature what);
-// Closes what is in the slot.
+// Closes the slot's previous descriptor.
 void SetSlot(int slot, Description* description, long fd);
 int OpenSlot(int slot, int flags);
-// A slot whose descriptor can do what `flags` ask: an old one or a new one.
+// Returns an existing or new slot whose descriptor permits `flags`.
 int SomeSlot(int flags);
-// Leaves the descriptor of a slot in a socket alone.
+// Sends the slot's descriptor and closes it, so that it exists only in a
+// socket.
 void SendAndClose(int slot);
 // The program that kExec runs: checks position and contents of an inherited
 // descriptor.

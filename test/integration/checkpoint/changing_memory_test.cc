@@ -1,5 +1,5 @@
-// Memory that changes all the time, also right after the job goes on, is in a
-// checkpoint as it was at one moment.
+// Tests that a checkpoint is a consistent snapshot of memory that changes
+// constantly, also right after the job resumes.
 #include <chrono>
 
 #include <catch2/catch.hpp>
@@ -78,7 +78,7 @@ std::uint64_t PagesIn(const std::string& directory) {
   return size;
 }
 
-TEST_CASE("memory is saved as it was when the job stood still") {
+TEST_CASE("memory is saved as it was when the job was stopped") {
   SavedJob job(kWriters);
   const auto begin = std::chrono::steady_clock::now();
   const std::string expected = job.Undisturbed();

@@ -1,4 +1,5 @@
-// Memory that criu refuses or loses, in two processes that go on with it.
+// Tests the conversion of memory that CRIU refuses or loses, in two processes
+// that keep using it.
 #include "checkpoint/memory/conversions.h"
 
 #include <fcntl.h>

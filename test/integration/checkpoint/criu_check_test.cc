@@ -112,7 +112,7 @@ TEST_CASE("the check needs no privilege, and leaves no file", "[criu]") {
   CHECK(fs::is_empty(directory.path()));
 }
 
-TEST_CASE("a criu that only tells its version is not enough", "[criu]") {
+TEST_CASE("a criu that only prints its version fails the check", "[criu]") {
   const TemporaryDirectory directory;
   CHECK_THAT(LineWith(PlayCriu(directory, "exit 1")),
              StartsWith("degraded | ") &&
@@ -130,7 +130,7 @@ TEST_CASE("a criu that saves and does not restore is not enough", "[criu]") {
           !Contains("criu's log"));
 }
 
-TEST_CASE("a criu that hangs is ended", "[criu]") {
+TEST_CASE("a criu that hangs is killed", "[criu]") {
   const TemporaryDirectory directory;
   const std::string lock = directory.path() + "/lock";
   CHECK_THAT(LineWith(PlayCriu(directory, "exec flock " + lock + " sleep 1000")),

@@ -23,7 +23,7 @@ namespace {
 
 constexpr std::size_t kPages = 1024;
 
-// A child that is stopped, and does one step each time that it may go on.
+// A stopped child that takes one step each time it is resumed.
 class SteppingChild {
  public:
   explicit SteppingChild(const std::vector<std::function<void()>>& steps)
@@ -102,7 +102,7 @@ Pages Taken(const DirtyPageTracker& tracker, const Vma& area) {
   return InPages(written, area);
 }
 
-TEST_CASE("what a process writes to its memory is told once") {
+TEST_CASE("each dirty page is reported once") {
   std::byte* memory = Map(PROT_READ | PROT_WRITE);
   std::byte* other = Map(PROT_NONE);
   auto write = [](std::byte* where, std::size_t page) {
@@ -156,7 +156,7 @@ TEST_CASE("what a process writes to its memory is told once") {
 }
 
 // As glibc 2.42 has one below each thread's stack.
-TEST_CASE("a guard in memory is no page that was written to") {
+TEST_CASE("a guard page is not reported as dirty") {
   std::byte* memory = Map(PROT_READ | PROT_WRITE);
   const SteppingChild child(
       {[&] {
@@ -187,7 +187,7 @@ TEST_CASE("a guard in memory is no page that was written to") {
   ::munmap(memory, kPages * kPageSize);
 }
 
-TEST_CASE("where the kernel cannot tell, all counts as written") {
+TEST_CASE("without kernel support all pages count as dirty") {
   ::setenv("SSI_PROBE", "-pagemap_scan", 1);
   std::byte* memory = Map(PROT_READ | PROT_WRITE);
   const SteppingChild child({[&] {

@@ -1,4 +1,4 @@
-// Which criu is used. Programs that only tell a version play it.
+// Tests how criu is chosen, using fakes that only print a version.
 #include "checkpoint/criu/find_criu.h"
 
 #include <sys/stat.h>
@@ -58,7 +58,7 @@ TEST_CASE("the version of criu is read from what it prints", "[criu]") {
   CHECK(ToText({4, 2, 1}) == "4.2.1");
 }
 
-TEST_CASE("SSI_CRIU comes before what was built, and that before PATH",
+TEST_CASE("SSI_CRIU takes precedence over the built criu, and that over PATH",
           "[criu]") {
   test::TemporaryDirectory directory;
   fs::path root = directory.path();

@@ -1,5 +1,5 @@
-// The memory of a process as it was, while the process goes on and notices
-// nothing.
+// Tests fork snapshots, which preserve a process's memory while it keeps
+// running unaware.
 #include "checkpoint/memory/fork_snapshot.h"
 
 #include <signal.h>
@@ -29,7 +29,7 @@ Result<ForkSnapshot> KeepStill(const KeptProcess& process) {
   return ForkSnapshot::Of(process.pid());
 }
 
-TEST_CASE("a keeper has what the process had, which notices nothing") {
+TEST_CASE("a fork snapshot preserves memory without the process noticing") {
   CHECK(InSpace([]() -> std::string {
           KeptProcess process(kSize);
           auto snapshot = KeepStill(process);
@@ -52,7 +52,7 @@ TEST_CASE("a keeper has what the process had, which notices nothing") {
         }) == "right");
 }
 
-TEST_CASE("a keeper that was killed says so, and none stays") {
+TEST_CASE("a killed fork snapshot is reported and none is left behind") {
   CHECK(InSpace([]() -> std::string {
           KeptProcess process(kSize);
           {
@@ -82,7 +82,7 @@ TEST_CASE("a keeper that was killed says so, and none stays") {
 // The guest's main thread is in a restartable sequence nearly all the time.
 // What is made to make calls there must not let it go on in the middle of one
 // that was disturbed.
-TEST_CASE("a sequence that a keeper has disturbed begins again") {
+TEST_CASE("an rseq critical section interrupted by a fork snapshot restarts") {
   CHECK(test::InSpace([]() -> std::string {
           test::Spawn spawn;
           spawn.command = {std::string(SSI_GUEST_DIR) + "/rseq", "3"};

@@ -201,7 +201,7 @@ TEST_CASE("get-criu on Ubuntu asks its mirror once, and then Debian",
   machine.CheckBuilds({Below("ubuntu", kInUniverse), Below("debian", kInMain)});
 }
 
-TEST_CASE("get-criu goes on to the old versions, past a wrong file", "[criu]") {
+TEST_CASE("get-criu skips a wrong file and tries the archive of old versions", "[criu]") {
   NeedTools();
   Machine machine;
   machine.AddAptSource("near", "trixie", "Debian");
@@ -219,15 +219,15 @@ void CheckDownloadsWith(const std::string& downloader) {
   machine.CheckBuilds({Below("debian", kInMain), kOld});
 }
 
-TEST_CASE("get-criu does with curl in the place of apt", "[criu]") {
+TEST_CASE("get-criu works with curl instead of apt", "[criu]") {
   CheckDownloadsWith("curl");
 }
 
-TEST_CASE("get-criu does with wget in the place of apt", "[criu]") {
+TEST_CASE("get-criu works with wget instead of apt", "[criu]") {
   CheckDownloadsWith("wget");
 }
 
-TEST_CASE("get-criu says why each place has no source, and leaves nothing",
+TEST_CASE("get-criu reports why each mirror failed, and leaves no files",
           "[criu]") {
   NeedTools();
   const Machine machine;

@@ -1,5 +1,5 @@
-// What a user sees of a job that has a space of its own, which `--checkpoint`
-// gives it: each command runs natively first, then in one.
+// Tests the visible behaviour of a job in its own namespaces (`--checkpoint`).
+// Each command runs natively first, for comparison.
 #include <signal.h>
 #include <unistd.h>
 
@@ -20,7 +20,7 @@ using namespace std::chrono_literals;
 
 constexpr auto kLimit = 30s;
 
-// `command` in a space, or natively.
+// Runs `command` in its own namespaces, or natively.
 Spawn Command(std::vector<std::string> command, bool in_space,
               const TemporaryDirectory& directory) {
   Spawn spawn;
@@ -50,7 +50,7 @@ std::string WithoutOurs(const std::string& text) {
   return rest;
 }
 
-TEST_CASE("a job in a space of its own ends and prints as ever", "[space]") {
+TEST_CASE("a namespaced job has its native output and exit status", "[space]") {
   TemporaryDirectory directory;
   for (const char* script :
        {"echo out; echo err >&2; exit 37", "kill -TERM $$", "kill -INT $$",
@@ -68,7 +68,7 @@ TEST_CASE("a job in a space of its own ends and prints as ever", "[space]") {
   CHECK(Describe(missing.status) == "exit 127");
 }
 
-TEST_CASE("standard input reaches a job in a space, to its end", "[space]") {
+TEST_CASE("all of standard input reaches a namespaced job", "[space]") {
   TemporaryDirectory directory;
   const std::string input = directory.path() + "/input";
   Output made =
@@ -94,7 +94,7 @@ TEST_CASE("nothing of the output is lost where it is read slowly", "[space]") {
   CHECK(counted.out == "299999\n0 0\n");
 }
 
-TEST_CASE("a writer hears that nobody reads", "[space]") {
+TEST_CASE("a writer notices that its pipe has no reader", "[space]") {
   TemporaryDirectory directory;
   std::string ours = std::string(SSI_BIN_DIR) + "/ssirun --checkpoint " +
                      directory.path() + "/checkpoints";
@@ -104,7 +104,7 @@ TEST_CASE("a writer hears that nobody reads", "[space]") {
   CHECK(counted.out == "y\n141 0\n");
 }
 
-TEST_CASE("output that cannot be written is told, and is no success",
+TEST_CASE("an output error is reported and fails the job",
           "[space]") {
   TemporaryDirectory directory;
   Spawn full = Command({"sh", "-c", "echo lost"}, true, directory);
@@ -115,7 +115,7 @@ TEST_CASE("output that cannot be written is told, and is no success",
   CHECK_THAT(ReadAllOf(full.err), Catch::Contains("No space left on device"));
 }
 
-TEST_CASE("a job in a space has a folder for temporary files, and /tmp",
+TEST_CASE("a namespaced job has a temporary directory and /tmp",
           "[space]") {
   TemporaryDirectory directory;
   Output run = RunToEnd(Command(
@@ -139,7 +139,7 @@ TEST_CASE("a job in a space has a folder for temporary files, and /tmp",
   CHECK(std::filesystem::exists(directory.path() + "/kept"));
 }
 
-TEST_CASE("signals for ssirun reach a job in a space", "[space]") {
+TEST_CASE("signals for ssirun reach a namespaced job", "[space]") {
   TemporaryDirectory directory;
   Spawn spawn = Command(
       {"sh", "-c",
@@ -164,7 +164,7 @@ TEST_CASE("signals for ssirun reach a job in a space", "[space]") {
   CHECK(ReadAllOf(spawn.out) == "ready\nusr1\nterm\n");
 }
 
-TEST_CASE("a job in a space ends with ssirun, all of it", "[space]") {
+TEST_CASE("all of a namespaced job dies with ssirun", "[space]") {
   TemporaryDirectory directory;
   Child child(Command({"sh", "-c", "sleep 1000 & sleep 1000"}, true, directory));
   std::vector<pid_t> all;
@@ -182,7 +182,7 @@ TEST_CASE("a job in a space ends with ssirun, all of it", "[space]") {
   }
 }
 
-TEST_CASE("what CMD leaves behind goes on in its space", "[space]") {
+TEST_CASE("processes that outlive CMD continue in its namespaces", "[space]") {
   TemporaryDirectory directory;
   Output run = RunToEnd(
       Command({"sh", "-c",
@@ -196,8 +196,7 @@ TEST_CASE("what CMD leaves behind goes on in its space", "[space]") {
       kLimit));
 }
 
-// ---- on a terminal
-// -----------------------------------------------------------
+// ---- on a terminal ----------------------------------------------------------
 
 class Shell {
  public:
@@ -216,7 +215,7 @@ class Shell {
     Sees("ready> ");
   }
   void Line(const std::string& line) { terminal_.Type(line + "\n"); }
-  // cat, in a space, which reads what is typed from now on.
+  // Starts cat in its own namespaces. It reads all further input.
   void RunCat() {
     Line("$run sh -c 'echo re\"\"ady; exec cat'");
     Sees("\nready\r\n");
@@ -250,7 +249,7 @@ constexpr const char* kInterrupt = "\x03";
 constexpr const char* kEndOfFile = "\x04";
 constexpr const char* kSuspend = "\x1a";
 
-TEST_CASE("keys of the terminal mean for a job in a space what they mean",
+TEST_CASE("terminal control keys work for a namespaced job",
           "[space]") {
   Shell shell;
   shell.Line("stty -g > before");
@@ -276,7 +275,7 @@ TEST_CASE("keys of the terminal mean for a job in a space what they mean",
   shell.Sees("same\r\n");
 }
 
-TEST_CASE("a job in a space sees a terminal, and its size", "[space]") {
+TEST_CASE("a namespaced job sees a terminal and its size", "[space]") {
   Shell shell;
   shell.Line(
       "$run bash -c 'trap \"stty size; new=1\" WINCH; test -t 0 -a -t 1 -a -t "
@@ -288,14 +287,14 @@ TEST_CASE("a job in a space sees a terminal, and its size", "[space]") {
   shell.StatusIs("0");
 }
 
-TEST_CASE("no byte of a file is a key of the terminal", "[space]") {
+TEST_CASE("bytes from a file are never treated as terminal control keys", "[space]") {
   Shell shell;
   shell.Line("printf 'one\\003\\032two\\n' | $run tr '\\003\\032' '<>'");
   shell.Sees("one<>two\r\n");
   shell.StatusIs("0");
 }
 
-TEST_CASE("a pipeline with a job in a space is interrupted as one", "[space]") {
+TEST_CASE("a pipeline with a namespaced job is interrupted as a whole", "[space]") {
   Shell shell;
   // Not by a shell: dash loses an interrupt that comes as it starts a program.
   shell.Line("$run cat | cat");

@@ -1,5 +1,5 @@
-// What a program finds in a job's space is what it finds outside, and what criu
-// needs is there.
+// Tests that a job's namespaces look like the host to a program, and provide
+// what CRIU needs.
 #include "checkpoint/space/job_space.h"
 
 #include <fcntl.h>
@@ -73,7 +73,7 @@ std::string Outside(const std::string& script) {
   return test::RunToEnd(spawn).out;
 }
 
-TEST_CASE("numbers apart lie in the largest gap", "[space]") {
+TEST_CASE("helper pids are taken from the largest gap", "[space]") {
   constexpr pid_t kMost = 4'194'304;
   CHECK(NumberApart({}, kMost) == (kMost + 300) / 2);
   CHECK(NumberApart({1, 2, 3, 4}, 32768) == (32768 + 300) / 2);
@@ -100,7 +100,7 @@ TEST_CASE("clock offsets add up", "[space]") {
   CHECK_FALSE(OffsetsFor(now, now, ""));
 }
 
-TEST_CASE("a program in a job's space finds what is outside", "[space]") {
+TEST_CASE("a program in a job's namespaces sees the same system as outside", "[space]") {
   auto space = MakeSpace();
   for (const char* script :
        {"id -u; id -g; id -un", "pwd; echo $HOME; umask", "ls -id . / /tmp",
@@ -111,7 +111,7 @@ TEST_CASE("a program in a job's space finds what is outside", "[space]") {
   }
 }
 
-TEST_CASE("an ordinary user gets no privilege in a job's space", "[space]") {
+TEST_CASE("an ordinary user gets no privilege in a job's namespaces", "[space]") {
   if (::geteuid() == 0) {
     return;  // root has his own
   }
@@ -121,7 +121,7 @@ TEST_CASE("an ordinary user gets no privilege in a job's space", "[space]") {
                "/proc/self/status") == "4\n");
 }
 
-TEST_CASE("processes of a job's space count from 1, and see only themselves",
+TEST_CASE("a job's pid namespace starts at 1 and hides other processes",
           "[space]") {
   auto space = MakeSpace();
   CHECK(Inside(space, "echo $$ $PPID") == "2 0\n");
@@ -131,7 +131,7 @@ TEST_CASE("processes of a job's space count from 1, and see only themselves",
                           " || echo hidden") == "hidden\n");
 }
 
-TEST_CASE("files made in a job's space are the user's, and stay", "[space]") {
+TEST_CASE("files created in a job's namespaces belong to the user and persist", "[space]") {
   test::TemporaryDirectory directory;
   std::string made = directory.path() + "/made";
   {
@@ -145,7 +145,7 @@ TEST_CASE("files made in a job's space are the user's, and stay", "[space]") {
   CHECK(test::ReadAllOf(made) == "kept\n");
 }
 
-TEST_CASE("the status of a program in a job's space reaches its parent",
+TEST_CASE("an exit status reaches the parent outside the job's namespaces",
           "[space]") {
   auto space = MakeSpace();
   auto exits = space.Fork(Numbers::kNext, [] { return 37; });
@@ -158,7 +158,7 @@ TEST_CASE("the status of a program in a job's space reaches its parent",
   CHECK(Describe(Wait(*killed)) == "signal 15");
 }
 
-TEST_CASE("the clocks of a job's space go on from what they are told",
+TEST_CASE("the clocks of a job's namespaces continue from the given values",
           "[space]") {
   ClockTimes now = ClockTimes::Now();
   ClockTimes saved{now.monotonic + 100h, now.boot + 7h};
@@ -174,7 +174,7 @@ TEST_CASE("the clocks of a job's space go on from what they are told",
   CHECK(Describe(Wait(*pid)) == "exit 0");
 }
 
-TEST_CASE("with a job's space ends all that is inside", "[space]") {
+TEST_CASE("destroying a job's namespaces kills all processes in them", "[space]") {
   pid_t child = -1;
   {
     auto space = MakeSpace();
@@ -190,7 +190,7 @@ TEST_CASE("with a job's space ends all that is inside", "[space]") {
   CHECK(test::StateOf(child) == '-');
 }
 
-TEST_CASE("a job's space ends with its maker, however that ends", "[space]") {
+TEST_CASE("a job's namespaces die with their creator", "[space]") {
   MakeSpace();
   int fds[2];
   REQUIRE(::pipe2(fds, O_CLOEXEC) == 0);
@@ -221,7 +221,7 @@ TEST_CASE("a job's space ends with its maker, however that ends", "[space]") {
   ::close(fds[1]);
 }
 
-TEST_CASE("what runs apart takes no number of the job's", "[space]") {
+TEST_CASE("a helper process does not use up the job's pids", "[space]") {
   auto space = MakeSpace();
   CHECK(Inside(space, "echo $$") == "2\n");
   auto apart = std::stoi(Inside(space, "echo $$", Numbers::kApart));
@@ -240,7 +240,7 @@ TEST_CASE("what runs apart takes no number of the job's", "[space]") {
   CHECK(Inside(space, "echo $$") == "3\n");
 }
 
-TEST_CASE("a process inside can fork apart, too", "[space]") {
+TEST_CASE("a process inside the namespaces can fork a helper too", "[space]") {
   auto space = MakeSpace();
   auto pid = space.Fork(Numbers::kNext, [] {
     auto apart = ForkInto(HostPid{1}, Numbers::kApart,
@@ -255,7 +255,7 @@ TEST_CASE("a process inside can fork apart, too", "[space]") {
   CHECK(Describe(Wait(*pid)) == "exit 5");
 }
 
-TEST_CASE("criu saves a job from its space, and restores it in another",
+TEST_CASE("criu dumps a job and restores it in new namespaces",
           "[space]") {
   auto criu = FindCriu();
   if (!criu) {

@@ -1,3 +1,6 @@
+// Fixtures for the fork snapshot and dump tests in integration/checkpoint: a
+// process with known memory contents, and a runner for code in a job's
+// namespaces.
 #ifndef SSI_TEST_INTEGRATION_CHECKPOINT_KEPT_PROCESS_H_
 #define SSI_TEST_INTEGRATION_CHECKPOINT_KEPT_PROCESS_H_
 
@@ -15,27 +18,27 @@
 
 namespace ssi::test {
 
-// Does it in a space of its own, as the home supervisor; what it says.
+// Runs `does` in new namespaces, like a home supervisor. Returns its result.
 std::string InSpace(const std::function<std::string()>& does);
 
-// The keepers there.
+// Returns the fork snapshot processes in those namespaces.
 std::vector<pid_t> Snapshots();
 
-// A process full of kBefore. Once it is told to, it fills its memory anew,
-// looks for children that it does not have, and ends.
+// A process whose memory is filled with kBefore. On request it overwrites the
+// memory, checks that it has no children, and exits.
 class KeptProcess {
  public:
   static constexpr auto kBefore = std::byte{1};
 
   explicit KeptProcess(std::size_t size);
   [[nodiscard]] HostPid pid() const { return HostPid{pid_}; }
-  // Of its memory.
+  // The start of that memory.
   [[nodiscard]] std::uint64_t address() const {
     return reinterpret_cast<std::uintptr_t>(memory_.data());
   }
-  // True where it was right.
+  // Lets the process finish. Returns whether its checks passed.
   [[nodiscard]] bool GoToEnd() const;
-  // Nobody has its files any more; else this does not return.
+  // Blocks until no process holds its files open.
   [[nodiscard]] bool FilesAreClosed() const;
 
  private:

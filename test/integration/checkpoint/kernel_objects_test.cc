@@ -1,5 +1,5 @@
-// What programs have of the kernel: it is as it was, for the one that was saved
-// and goes on, and for the one that is made again from that.
+// Tests that kernel objects are preserved both for the checkpointed process and
+// for the restored one.
 #include <catch2/catch.hpp>
 
 #include "integration/checkpoint/saved_job.h"
@@ -109,7 +109,7 @@ TEST_CASE("a program on a terminal of script(1)") {
   CHECK(job.Restart() == expected);
 }
 
-TEST_CASE("the terminal of a session, open by that name") {
+TEST_CASE("a controlling terminal opened as /dev/tty") {
   CheckSaved(R"(
 child, master = pty.fork()
 if child == 0:
@@ -148,7 +148,7 @@ for pid in one, other:
 )");
 }
 
-TEST_CASE("a program does not hear that it went on") {
+TEST_CASE("a checkpointed program receives no SIGCONT") {
   CheckSaved(R"(
 heard = []
 signal.signal(signal.SIGCONT, lambda *unused: heard.append(1))
@@ -163,7 +163,7 @@ print(heard, 'right')
 }
 
 // As script(1) does, which stops when its child does.
-TEST_CASE("a program does not hear that its child was stopped") {
+TEST_CASE("a program is not notified that a checkpoint stopped its child") {
   CheckSaved(R"(
 signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGCHLD])
 child = os.fork()
@@ -235,7 +235,7 @@ print(own[0], own[4096], own[4097], own[size - 1], 'right')
 }
 
 // Saved again after it was made again.
-TEST_CASE("how a child has ended for which nobody has waited") {
+TEST_CASE("the exit status of a zombie is preserved") {
   SavedJob job(R"(exec /usr/bin/python3 -c "
 import os, time
 ends = 9, 15, 0, 3 << 8

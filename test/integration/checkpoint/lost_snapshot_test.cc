@@ -1,5 +1,5 @@
-// A checkpoint whose keepers are ended, as when memory is short, is none; the
-// job and the checkpoint before it are as they were.
+// Tests that a checkpoint fails when its fork snapshots are killed, as under
+// memory pressure, and that the job and the previous checkpoint are unharmed.
 #include <signal.h>
 
 #include <catch2/catch.hpp>
@@ -54,7 +54,7 @@ Result<std::string> SaveTwice(const std::string& directory,
                      process.GoToEnd() ? "right" : "harmed");
 }
 
-TEST_CASE("a checkpoint fails without its keepers, and harms nothing") {
+TEST_CASE("a checkpoint that loses its fork snapshots fails harmlessly") {
   auto criu = FindCriu();
   if (!criu) {
     test::SkipTest(criu.error().message);

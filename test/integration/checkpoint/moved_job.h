@@ -1,3 +1,6 @@
+// Migrates a job between two sets of namespaces on this machine, as between two
+// nodes: memory through a socket, the rest through CRIU images. Used by
+// moved_memory_test.cc.
 #ifndef SSI_TEST_INTEGRATION_CHECKPOINT_MOVED_JOB_H_
 #define SSI_TEST_INTEGRATION_CHECKPOINT_MOVED_JOB_H_
 
@@ -17,11 +20,11 @@
 
 namespace ssi::test {
 
-// A process of this program in a space of its own, which says how far it is and
-// waits to be told what comes next.
+// One side of the migration: a fork of the test in its own namespaces, which
+// reports its progress and waits for commands.
 class Side {
  public:
-  // `does` gets the descriptor for both.
+  // `does` gets the fd for reports and commands.
   explicit Side(const std::function<Status(int)>& does);
   ~Side();
   Side(const Side&) = delete;
@@ -29,10 +32,10 @@ class Side {
   Side(Side&&) = delete;
   Side& operator=(Side&&) = delete;
 
-  // What it says next; "" where it has ended.
+  // Returns the next report, or "" if the process has exited.
   [[nodiscard]] std::string Hear() const;
   void Tell(char word) const;
-  // All processes below the first one, by their numbers inside.
+  // Returns the descendants of the first process, keyed by their inner pids.
   [[nodiscard]] std::map<pid_t, pid_t> Processes() const;
 
  private:
@@ -41,21 +44,19 @@ class Side {
   UniqueFd words_;
 };
 
-// A job that moves from one space to another on this machine, as between two
-// nodes: its memory through a socket, the rest by criu's images in a folder.
 class MovedJob {
  public:
-  // `command`: a guest and its arguments; it writes something once it works.
+  // `command` is a guest that prints something once it is running.
   explicit MovedJob(std::vector<std::string> command);
 
-  // Then both are there, stopped. "" or an error in words.
+  // Leaves both copies stopped. Returns "" or an error message.
   std::string CopyThere();
-  // Of the pages of all processes, those that are not the same; "" if there are
-  // none, and some are.
+  // Describes the pages that differ between the copies. Returns "" if some were
+  // compared and all match.
   [[nodiscard]] std::string Differences() const;
-  // Bytes of criu's images, which are to have none of the large areas.
+  // Returns the size of CRIU's images, which must exclude the large mappings.
   [[nodiscard]] std::uint64_t SizeOfImages() const;
-  // Ends one of them and lets the other go on to its end: how that was, and all
+  // Kill one copy and run the other to completion. Return its status and
   // output.
   std::string GoOnThere();
   std::string GoOnHere();

@@ -1,5 +1,5 @@
-// The memory of a job that moves as a whole, most of it while the job runs, is
-// there as it was here when it was stopped.
+// Tests that after pre-copy a whole job's memory on the target equals the
+// source's at the freeze.
 #include <cstdlib>
 
 #include <catch2/catch.hpp>
@@ -14,7 +14,7 @@ constexpr const char* kRight = "exit 0\nworks\nworks\nworks\nPASS\n";
 
 constexpr std::uint64_t kMostImages = std::uint64_t{16} << 20;
 
-TEST_CASE("a job goes on with all of its memory where it was copied to") {
+TEST_CASE("a job continues on the target with all its memory") {
   // 135: criu asks for pages as it does before Linux 6.7 (its own
   // fault-injection.h).
   if (GENERATE(false, true)) {
@@ -28,7 +28,7 @@ TEST_CASE("a job goes on with all of its memory where it was copied to") {
   CHECK(job.GoOnThere() == kRight);
 }
 
-TEST_CASE("a job goes on where it was when a move is given up") {
+TEST_CASE("a job continues on the source when a migration is aborted") {
   MovedJob job({kGuest, "100"});
   REQUIRE(job.CopyThere() == "");
   CHECK(job.GoOnHere() == kRight);

@@ -1,4 +1,4 @@
-// What running programs need by name, on a node that sees something else.
+// Tests which paths a running job needs, on a node that sees different files.
 #include "checkpoint/files/needed_files.h"
 
 #include <sys/socket.h>
@@ -61,7 +61,7 @@ std::set<std::string> PathsOf(const FileQuestion& question) {
   return paths;
 }
 
-TEST_CASE("a node with the same files hinders no job") {
+TEST_CASE("a node with the same files is no obstacle") {
   test::TemporaryDirectory directory;
   std::ofstream(directory.path() + "/in") << "text";
   fs::create_directory(directory.path() + "/tmp");
@@ -83,7 +83,7 @@ TEST_CASE("a node with the same files hinders no job") {
 }
 
 // Each node has its own.
-TEST_CASE("a job that works in the top folder needs only that there is one") {
+TEST_CASE("a job working in the root directory needs only that it exists") {
   test::Spawn spawn;
   spawn.directory = "/";
   spawn.command = {"sleep", "60"};
@@ -128,7 +128,7 @@ TEST_CASE("a job is told which of its files a node does not see") {
   CHECK_FALSE(needed.Compare(answer, "n2", kLimit));
 }
 
-TEST_CASE("a home supervisor asks from the space of its job") {
+TEST_CASE("a home supervisor inquires from within its job's namespaces") {
   // Skipped where there is none, before anything is made.
   REQUIRE(test::InSpace([] { return "made"; }) == "made");
   test::TemporaryDirectory directory;
@@ -148,7 +148,7 @@ TEST_CASE("a home supervisor asks from the space of its job") {
   CHECK(std::distance(fs::directory_iterator(directory.path()), {}) == 2);
 }
 
-TEST_CASE("a socket with a name is needed by it") {
+TEST_CASE("a bound socket's path is a needed file") {
   test::SkipTestWithout("python3");
   test::TemporaryDirectory directory;
   const std::string name = directory.path() + "/socket";

@@ -12,7 +12,7 @@
 namespace ssi::checkpoint {
 namespace {
 
-TEST_CASE("criu that is not told to save a job ends, and the job goes on") {
+TEST_CASE("an unused prestarted criu exits and the job continues") {
   auto criu = FindCriu();
   if (!criu) {
     test::SkipTest(criu.error().message);

@@ -1,5 +1,4 @@
-// ssirun --restart: a job that was saved and killed goes on as what the user
-// sees of any other.
+// Tests that a job restarted by ssirun --restart behaves like any other job.
 #include <sys/resource.h>
 
 #include <chrono>
@@ -33,7 +32,7 @@ Output Restart(const SavedJob& job, const std::vector<std::string>& options) {
   return RunToEnd(spawn, 60s);
 }
 
-TEST_CASE("a job goes on by ssirun --restart", "[restart]") {
+TEST_CASE("ssirun --restart resumes a job", "[restart]") {
   SavedJob job(kCommand, "one\ntwo\nthree\n");
   REQUIRE(job.SaveAndKill(500ms, 300ms) == "saved");
   const std::string output =
@@ -55,7 +54,7 @@ TEST_CASE("a job goes on by ssirun --restart", "[restart]") {
   CHECK(ReadAllOf(output) == "one\ntwo\nthree\n100\n");
 }
 
-TEST_CASE("what a restart itself writes to has not changed", "[restart]") {
+TEST_CASE("the restart's own output file does not count as changed", "[restart]") {
   SavedJob job("read first; echo $first; sleep 4; cat; exit 7", "one\ntwo\n");
   REQUIRE(job.SaveAndKill(300ms, 100ms) == "saved");
   const std::string work =

@@ -1,6 +1,5 @@
-// Programs that are saved, killed, and let go on from the checkpoint, as far as
-// it matters to them what happened meanwhile. Real jobs are run by the tests in
-// cluster/checkpoint.
+// Tests programs that are checkpointed, killed and restarted. Realistic jobs
+// are tested in cluster/checkpoint.
 #include <signal.h>
 #include <sys/wait.h>
 #include <time.h>
@@ -113,7 +112,7 @@ TEST_CASE("a shell that reads its input bit by bit") {
       input);
 }
 
-TEST_CASE("a job finds folders, links and pipes as they were") {
+TEST_CASE("a restarted job finds directories, links and pipes unchanged") {
   SavedJob job(
       "set -e; mkdir -p a own/empty; mkfifo own/pipe; ln -s a own/link; "
       "touch begun; sleep 1; mkdir b; ln -s b c; mkfifo d; mkdir -p b/e/f; "
@@ -212,7 +211,7 @@ TEST_CASE("a job that was restarted is saved and restarted again") {
   CHECK(job.Restart() == expected);
 }
 
-TEST_CASE("a job goes on where a checkpoint does not fit") {
+TEST_CASE("a job continues when the disk is too small for a checkpoint") {
   SavedJob job(kCounter);
   const std::string expected = job.Undisturbed();
   const std::string went = job.OnFullDisk("50m");
@@ -220,7 +219,7 @@ TEST_CASE("a job goes on where a checkpoint does not fit") {
   CHECK_THAT(went, Catch::EndsWith(expected.substr(expected.find('\n'))));
 }
 
-TEST_CASE("a job finds its program as it was, whatever is there since",
+TEST_CASE("a job restarts with its original executable after that was changed",
           "[long]") {
   TemporaryDirectory programs;
   const std::string program = programs.path() + "/counter";

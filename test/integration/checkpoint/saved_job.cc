@@ -36,8 +36,8 @@ namespace {
 
 constexpr std::uint64_t kCopyLimit = 1U << 30;
 
-// The first process in a new space does it, as the home supervisor would. Then
-// all in the space is killed. What it said.
+// Runs the function in the first process of new namespaces, like a home
+// supervisor, then kills all processes in them. Returns the function's result.
 std::string InNewSpace(std::optional<checkpoint::ClockTimes> clocks,
                        const std::function<Result<std::string>()>& does) {
   auto space = JobSpace::Make(clocks);

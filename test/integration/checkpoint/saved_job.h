@@ -1,3 +1,5 @@
+// Runs a shell command in its own namespaces, and checkpoints and restores it
+// with CRIU as ssirun does. Used by the tests in integration/checkpoint.
 #ifndef SSI_TEST_INTEGRATION_CHECKPOINT_SAVED_JOB_H_
 #define SSI_TEST_INTEGRATION_CHECKPOINT_SAVED_JOB_H_
 
@@ -15,7 +17,7 @@
 
 namespace ssi::test {
 
-// How long a job is left alone: for some time, or until it has made a file.
+// How long a job runs undisturbed: for a duration, or until it creates a file.
 class Moment {
  public:
   // NOLINTNEXTLINE(google-explicit-constructor): a time is one
@@ -30,32 +32,31 @@ class Moment {
   std::string file_;
 };
 
-// A shell command as a job in namespaces of its own, saved and made again as
-// ssirun does it. Its folder has nothing in it but what it writes. The file
-// $SAVED is there once it was saved, if it is to be.
+// The job's directory contains only the files that it writes. The file $SAVED
+// appears after the checkpoint, if one is to be taken.
 class SavedJob {
  public:
   // `input` comes through a pipe, all of it at once.
   explicit SavedJob(std::string command, std::string input = "");
 
-  // How it ends, and what it writes, when nobody disturbs it.
+  // Returns the exit status and output of an uninterrupted run.
   [[nodiscard]] std::string Undisturbed() const;
 
-  // Starts it; saves it after `moment`; lets it go on for `more`; kills all of
-  // it. "saved", "ended" before it could be saved, or an error.
+  // Starts the job, checkpoints it after `moment`, and kills it after `more`.
+  // Returns "saved", "ended" if it exited too early, or an error.
   std::string SaveAndKill(const Moment& moment, const Moment& more) const;
-  // Starts it, saves it after `moment`, and lets it go on to its end. As
-  // Undisturbed(), or as SaveAndKill().
+  // Starts the job, checkpoints it after `moment`, and lets it finish. The
+  // result is like that of Undisturbed() or of SaveAndKill().
   [[nodiscard]] std::string SaveAndGoOn(const Moment& moment) const;
-  // As SaveAndKill() with the job that goes on from the newest checkpoint.
+  // Like SaveAndKill(), but starts from the newest checkpoint.
   [[nodiscard]] std::string RestartSaveAndKill(const Moment& moment,
                                                const Moment& more) const;
-  // Starts it and, once it has written something, tries to save it where only
-  // `size` ("40m") is free; lets it go on to its end: that, what the attempt
-  // has said, and its output.
+  // Starts the job and, after its first output, attempts a checkpoint with only
+  // `size` ("40m") free. Returns the job's exit status, the attempt's message
+  // and the job's output.
   [[nodiscard]] std::string OnFullDisk(const std::string& size) const;
-  // Puts its files back and lets it go on from the newest checkpoint to its
-  // end. As Undisturbed(), or an error.
+  // Rolls the files back and runs the job from the newest checkpoint to
+  // completion. The result is like that of Undisturbed(), or an error.
   [[nodiscard]] std::string Restart() const;
 
   [[nodiscard]] std::string checkpoints() const {

@@ -1,5 +1,5 @@
-// What a checkpoint has to know of a job's standard streams, and that the job
-// misses nothing by it.
+// Tests that a checkpoint records the state of the standard streams without
+// taking data from the job.
 #include "checkpoint/streams/streams.h"
 
 #include <fcntl.h>
@@ -20,7 +20,7 @@
 namespace ssi::checkpoint {
 namespace {
 
-TEST_CASE("settled streams are the same after they were told", "[streams]") {
+TEST_CASE("settled streams survive serialisation", "[streams]") {
   for (bool ended : {false, true}) {
     SettledStreams streams{
         {{0, "/in put", 5, 7, O_RDONLY}, {1, "/a\nb", 0, 0, O_APPEND, true}},
@@ -114,7 +114,7 @@ std::vector<StreamFile> Outputs(const std::string& out,
   return outputs;
 }
 
-TEST_CASE("a pump leaves out what comes again, as long as it is the same",
+TEST_CASE("a pump skips replayed output as long as it matches",
           "[streams]") {
   const std::vector<std::vector<std::string>> cases = {
       // before, again, what is written
@@ -151,7 +151,7 @@ TEST_CASE("a pump leaves out what comes again, as long as it is the same",
   }
 }
 
-TEST_CASE("what was not read of a pipe is told, and still comes", "[streams]") {
+TEST_CASE("unread pipe data is recorded and still delivered", "[streams]") {
   test::TemporaryDirectory directory;
   const std::string out = directory.path() + "/out";
   const auto files = GENERATE(Streams::Some{}, Streams::kAll);
@@ -175,7 +175,7 @@ TEST_CASE("what was not read of a pipe is told, and still comes", "[streams]") {
   CHECK(test::ReadAllOf(out) == "one\ntwo\nthree\n");
 }
 
-TEST_CASE("a file as standard input is told with the place of the job in it",
+TEST_CASE("a file on standard input is recorded with the job's offset",
           "[streams]") {
   test::TemporaryDirectory directory;
   const std::string in = directory.path() + "/in";

@@ -1,5 +1,4 @@
-// Processes of a job that talk to each other by TCP, saved, killed and let go
-// on.
+// Tests checkpoint and restart of TCP connections within a job.
 #include <netinet/in.h>
 #include <sys/socket.h>
 
@@ -212,7 +211,7 @@ for i in range(4):
 END
 exec python3 kinds.py)";
 
-TEST_CASE("connections are as they were, whatever their ends have done") {
+TEST_CASE("connections are restored in every state") {
   SavedJob job(kKinds);
   const std::string expected = job.Undisturbed();
   REQUIRE_THAT(expected, Catch::Contains("accepted [True, False, False]"));

@@ -1,5 +1,5 @@
-// A process that is stopped while it waits, as for a checkpoint, waits no
-// longer for that.
+// Tests that stopping a process for a checkpoint does not prolong its timed
+// waits.
 #include "checkpoint/processes/timed_waits.h"
 
 #include <fcntl.h>
@@ -129,7 +129,7 @@ TEST_CASE("a wait that was stopped ends at its time") {
   }
 }
 
-TEST_CASE("a wait for events goes on after a stop") {
+TEST_CASE("a wait for events resumes after a stop") {
   std::array<int, 2> pipe{};
   REQUIRE(::pipe2(pipe.data(), O_CLOEXEC) == 0);
   const UniqueFd out(pipe[0]);

@@ -91,7 +91,7 @@ std::string ReadAll(const UniqueFd& file) {
 
 }  // namespace
 
-TEST_CASE("a file that is elsewhere is read, and kept by the kernel here") {
+TEST_CASE("a remote file is read through the local page cache") {
   if (::access("/dev/fuse", R_OK | W_OK) != 0) {
     test::SkipTest("this user may not open /dev/fuse");
   }

@@ -1,5 +1,5 @@
-// What stands behind the filter where there are no namespaces: tried by a
-// process of the sandbox that has no filter.
+// Tests the Landlock layer behind the seccomp filter on nodes without
+// namespaces, using an unfiltered process in the sandbox.
 #include "remote/sandbox/landlock.h"
 
 #include <fcntl.h>

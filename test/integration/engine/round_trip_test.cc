@@ -1,5 +1,5 @@
-// A program to another place and back with both halves in one process and no
-// messages: the engine alone.
+// Tests the migration engine alone: a program goes to a sandbox and back, with
+// both sides in one process and no messages.
 #include <fcntl.h>
 #include <linux/filter.h>
 #include <signal.h>

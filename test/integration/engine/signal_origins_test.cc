@@ -48,7 +48,7 @@ TEST_CASE("a signal queued for one thread is that thread's, once", "[sample]") {
   CHECK_FALSE(origins.Taken(kSelf, Queued(SIGRTMIN, 5)));
 }
 
-TEST_CASE("some signals tell their queue themselves", "[sample]") {
+TEST_CASE("the queue of some signals follows from their siginfo", "[sample]") {
   SignalOrigins origins;
   siginfo_t info{};
   info.si_signo = SIGUSR1;
@@ -63,7 +63,7 @@ TEST_CASE("some signals tell their queue themselves", "[sample]") {
   CHECK_FALSE(origins.Taken(kSelf, info));
 }
 
-TEST_CASE("a timer's signal is the thread's that the timer was made for",
+TEST_CASE("a timer's signal belongs to the timer's target thread",
           "[sample]") {
   auto make = [](int notify) {
     sigevent event{};

@@ -52,7 +52,7 @@ struct TwoDirectories {
   }
 };
 
-TEST_CASE("a node sees what is in a common folder") {
+TEST_CASE("a node sees the files in a shared directory") {
   test::SkipWithoutMounts();
   test::TemporaryDirectory directory;
   const std::string odd = directory.path() + "/\xff odd\nname";
@@ -69,7 +69,7 @@ TEST_CASE("a node sees what is in a common folder") {
   CHECK(std::distance(fs::directory_iterator(directory.path()), {}) == 2);
 }
 
-TEST_CASE("a folder that another node shows at another place is the same") {
+TEST_CASE("a directory mounted at another path is recognised as the same") {
   test::SkipWithoutMounts();
   test::TemporaryDirectory directory;
   const std::string here = directory.path() + "/here";
@@ -86,7 +86,7 @@ TEST_CASE("a folder that another node shows at another place is the same") {
 }
 
 // As a server's disk, of which it gives the others one folder.
-TEST_CASE("a node sees a folder without what is above it") {
+TEST_CASE("a node sees a directory without its parents") {
   test::SkipWithoutMounts();
   test::TemporaryDirectory directory;
   test::TemporaryDirectory aside;
@@ -102,7 +102,7 @@ TEST_CASE("a node sees a folder without what is above it") {
         }) == "");
 }
 
-TEST_CASE("a folder of the same name can be another one") {
+TEST_CASE("a directory with the same path can be a different one") {
   test::SkipWithoutMounts();
   TwoDirectories two;
   Write(two.file, "text");
@@ -120,7 +120,7 @@ TEST_CASE("a folder of the same name can be another one") {
   CHECK(two.Ask({AskedFile::THERE, 0}) == "OTHER " + two.file + "\n");
 }
 
-TEST_CASE("a file that is removed before the answer is not missed") {
+TEST_CASE("a file removed during the inquiry is not reported as missing") {
   constexpr std::chrono::seconds kLimit{10};
   const TwoDirectories two;
   Write(two.file, "text");
@@ -135,7 +135,7 @@ TEST_CASE("a file that is removed before the answer is not missed") {
 
 // The disks of copied machines: all numbers and times of what is on them are
 // equal.
-TEST_CASE("a copied disk is another one") {
+TEST_CASE("a cloned disk counts as a different one") {
   test::SkipWithoutMounts();
   test::TemporaryDirectory directory;
   const std::string file = directory.path() + "/file";
@@ -165,7 +165,7 @@ TEST_CASE("a copied disk is another one") {
         }) == "UNPROVEN " + file + "\n");
 }
 
-TEST_CASE("what a job writes to must not be read-only elsewhere") {
+TEST_CASE("a file that a job writes must not be read-only on the target") {
   test::SkipWithoutMounts();
   test::TemporaryDirectory directory;
   const std::string file = directory.path() + "/file";

@@ -1,3 +1,5 @@
+// FUSE file systems that imitate a network file system with stale caches or a
+// dead server. Used by served_files_test.cc.
 #ifndef SSI_TEST_INTEGRATION_FS_LATE_DIRECTORY_H_
 #define SSI_TEST_INTEGRATION_FS_LATE_DIRECTORY_H_
 
@@ -6,18 +8,16 @@
 
 namespace ssi::test {
 
-// Ends the test as skipped where this user may have no FUSE file system. To be
-// called first.
+// Skips the test if this user cannot mount FUSE. Call it first.
 void SkipWithoutFuse();
 
-// Mounts over `directory` what is in `backing`, as a file server's client may show
-// it: files some time after they were made, and with other inodes. Served by a
-// thread of this process until that ends. Shows files alone, and no folder's
-// list.
+// Mounts a view of `backing` over `directory`, in which files appear `late`
+// after their creation and with different inodes. A thread serves it until the
+// process exits. It supports only files, and no directory listings.
 bool MountLate(const std::string& backing, const std::string& directory,
                std::chrono::milliseconds late);
 
-// One that nobody serves.
+// Mounts a file system that never answers.
 bool MountHanging(const std::string& directory);
 
 }  // namespace ssi::test

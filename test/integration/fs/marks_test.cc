@@ -25,7 +25,7 @@ namespace fs = std::filesystem;
 
 constexpr auto kLimit = 10s;
 
-TEST_CASE("a mark is in the first folder that takes it, and goes") {
+TEST_CASE("a marker file is created in the first writable directory and removed") {
   test::TemporaryDirectory directory;
   {
     auto marks = Marks::Make(
@@ -45,7 +45,7 @@ TEST_CASE("a mark is in the first folder that takes it, and goes") {
   CHECK(::waitpid(-1, nullptr, WNOHANG) < 0);  // no child is left
 }
 
-TEST_CASE("the mark of a killed asker goes, too") {
+TEST_CASE("the marker file of a killed inquirer is removed") {
   test::TemporaryDirectory directory;
   auto sockets = MakeSocketPair(SOCK_STREAM);
   REQUIRE(sockets);
@@ -66,7 +66,7 @@ TEST_CASE("the mark of a killed asker goes, too") {
   CHECK(test::Eventually([&] { return fs::is_empty(directory.path()); }, kLimit));
 }
 
-TEST_CASE("marks that were left behind go with the next one") {
+TEST_CASE("stale marker files are removed with the next one") {
   test::TemporaryDirectory directory;
   const std::string old = directory.path() + "/" + std::string(kMarkName) + "old";
   const std::string fresh =

@@ -1,4 +1,4 @@
-// File systems of servers: some show late what others do, some do not answer.
+// Tests network file systems that show changes late or do not answer.
 #include <unistd.h>
 
 #include <chrono>

@@ -1,5 +1,5 @@
-// Two processes that see different file systems under the same names, as two
-// nodes do.
+// Simulates two nodes by two processes with different mounts, and runs a
+// FileInquiry between them. Used by the tests in integration/fs.
 #ifndef SSI_TEST_INTEGRATION_FS_TWO_NODES_H_
 #define SSI_TEST_INTEGRATION_FS_TWO_NODES_H_
 
@@ -11,23 +11,23 @@
 
 namespace ssi::test {
 
-// Ends the test as skipped where users may not mount. To be called first.
+// Skips the test if this user cannot mount. Call it first.
 void SkipWithoutMounts();
 
-// What makes a node of a process that has mounts of its own. False: could not.
+// Sets up a node's mounts in its own namespace. Returns false on failure.
 using Mounts = std::function<bool()>;
 
-// It sees what this process does.
+// The node sees the same files as the test.
 inline bool NoMounts() {
   return true;
 }
-// Mounts `from` over `directory`; `flags` of mount(2) besides.
+// Bind-mounts `from` over `directory`, with additional mount(2) `flags`.
 bool Bind(const std::string& from, const std::string& directory,
           unsigned long flags = 0);
 bool MountMemory(const std::string& directory);
 
-// What the node `asked` lacks of what `asker` needs: a line "STATE PATH" each,
-// in the order of the paths, or what went wrong.
+// Returns the files that `asker` needs and `asked` lacks, as lines "STATE PATH"
+// sorted by path, or an error message.
 std::string AskAcross(
     const Mounts& asker, const Mounts& asked,
     const std::function<FileInquiry::Needs()>& needs,

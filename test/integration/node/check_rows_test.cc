@@ -1,5 +1,5 @@
-// The checks with rows of our own: for what a probe can do wrong, and for what
-// becomes of its answer.
+// Tests the check runner with fake probes that hang, crash or leak processes,
+// and the reporting of their results.
 #include <signal.h>
 #include <sys/prctl.h>
 #include <unistd.h>
@@ -105,7 +105,7 @@ CheckRow Row(std::string_view id, Probe probe, Need need = Need::kRequired,
 
 }  // namespace
 
-TEST_CASE("what a probe says becomes a result", "[check]") {
+TEST_CASE("a probe's output becomes a result", "[check]") {
   const std::array rows = {Row("works", Works), Row("poor", WorksPoorly),
                            Row("fails", Fails),
                            Row("optional", Fails, Need::kOptional),
@@ -129,7 +129,7 @@ TEST_CASE("what a probe says becomes a result", "[check]") {
   CHECK(UsabilityOf(results) == Usability::kNone);
 }
 
-TEST_CASE("a check that hangs is ended, with all that it made", "[check]") {
+TEST_CASE("a hung check is killed with all its descendants", "[check]") {
   const std::array rows = {Row("hangs", Hangs), Row("works", Works)};
   auto before = Children();
   auto start = SteadyClock::now();
@@ -162,7 +162,7 @@ TEST_CASE("a check leaves no process behind", "[check]") {
   CHECK_FALSE(MarkedProcessExists());
 }
 
-TEST_CASE("settings in the way are named", "[check]") {
+TEST_CASE("obstructing settings are named", "[check]") {
   // A machine like Ubuntu 24.04, then a hardened one: played, not seen.
   std::string root = ssi::test::TemporaryName("ssi-check-test");
   REQUIRE(::mkdtemp(root.data()) != nullptr);

@@ -1,4 +1,5 @@
-// What the tests of the checks share.
+// Helpers for the tests of `ssictl check` in this directory: they override
+// probes through SSI_PROBE and inspect the results.
 #ifndef SSI_TEST_INTEGRATION_NODE_CHECK_SUPPORT_H_
 #define SSI_TEST_INTEGRATION_NODE_CHECK_SUPPORT_H_
 
@@ -24,14 +25,13 @@ class Forced {
   ~Forced();
 };
 
-// The result with this id; fails the test where there is none.
+// Returns the result with this id. Fails the test if there is none.
 const CheckResult& Find(const std::vector<CheckResult>& results,
                         const std::string& id);
-// The results that are not as they should be on a machine like ours, as text;
-// "" where all are.
+// Describes the results that are unexpected on a test machine, or returns "".
 std::string NotOk(const std::vector<CheckResult>& results);
 std::set<pid_t> Children();
-// Runs `body` in a child; what it returns comes back.
+// Runs `body` in a child process and returns its result.
 std::string InChild(const std::function<std::string()>& body);
 
 }  // namespace ssi::test

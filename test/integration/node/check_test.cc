@@ -1,4 +1,4 @@
-// `ssictl check` on this machine, and on others that are played.
+// Tests `ssictl check` on this machine and on simulated ones.
 #include "node/check/check.h"
 
 #include <grp.h>
@@ -157,7 +157,7 @@ TEST_CASE("a forced absence shows, with what to do", "[check]") {
   CHECK(text.find("1 missing") != std::string::npos);
 }
 
-TEST_CASE("only what is required decides", "[check]") {
+TEST_CASE("only required checks decide the verdict", "[check]") {
   Forced forced("-pagemap_scan,-futex_waitv,-kernel");
   auto results = RunChecks();
   CHECK(Find(results, "kernel").state == CheckResult::kDegraded);

@@ -13,7 +13,7 @@ namespace {
 using namespace std::chrono_literals;
 
 // This process is the home supervisor of a shell with two loops.
-TEST_CASE("in /proc the programs of a job are found, and who started them") {
+TEST_CASE("a job's programs and their parents are found in /proc") {
   test::Spawn shell;
   const std::string loop = "mawk 'BEGIN {for (;;) s += 1}' & ";
   shell.command = {"/bin/sh", "-c", loop + loop + "wait"};

@@ -72,7 +72,7 @@ TEST_CASE("control groups, version 1") {
   CHECK(limits.memory_free == 0U);
 }
 
-TEST_CASE("pressure is the part of time that something waited") {
+TEST_CASE("pressure is the fraction of time in which a task waited") {
   CHECK(ParsePressure("some avg10=25.50 avg60=1.00 avg300=0.10 total=9\n"
                       "full avg10=3.00 avg60=0.00 avg300=0.00 total=1\n") ==
         Approx(0.255));
@@ -126,7 +126,7 @@ TEST_CASE("the speed of a CPU is measured once") {
   CHECK(SpeedOfCpu(path) < 100);
 }
 
-TEST_CASE("what has nothing to do with ssi is the owner's load") {
+TEST_CASE("processes outside ssi count as the owner's load") {
   Spawn spawn;
   spawn.command = {"sh", "-c", "while :; do :; done"};
   Child loop(spawn);
@@ -141,7 +141,7 @@ TEST_CASE("what has nothing to do with ssi is the owner's load") {
 }
 
 // A node that is a part of the machine, with the whole machine for its jobs.
-TEST_CASE("what jobs compute at home is the load of their home alone") {
+TEST_CASE("jobs running at home count only towards their home's load") {
   Files files;
   std::string name = files.root() + "/" + kSupervisorName;
   std::filesystem::create_symlink("/bin/sh", name);
@@ -169,7 +169,7 @@ TEST_CASE("what jobs compute at home is the load of their home alone") {
   }
 }
 
-TEST_CASE("what is at home keeps to its part while something is away") {
+TEST_CASE("home processes keep to their node's CPUs while others are remote") {
   const auto all = AllowedCpus();
   if (all.size() < 2) {
     return;
@@ -244,7 +244,7 @@ TEST_CASE("rates of a process are averages, and begin anew with a program") {
 }
 
 // Asked twice a second, the home of a process away finds the same time twice.
-TEST_CASE("what another node tells once a second is no pulse") {
+TEST_CASE("remote CPU time reported once a second gives a steady rate") {
   FakeClock clock;
   clock.now = 1s;  // before any process began
   ProcessMeter meter(clock);

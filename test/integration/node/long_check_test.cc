@@ -1,4 +1,4 @@
-// `ssictl check --long`, on a kernel that is played to be an older one.
+// Tests `ssictl check --long` on a simulated older kernel.
 #include <cstdlib>
 
 #include <catch2/catch.hpp>

@@ -73,7 +73,7 @@ ProcessImage Used(CpuTime process, CpuTime thread) {
   return image;
 }
 
-TEST_CASE("the C library's CPU clocks have what was used elsewhere") {
+TEST_CASE("the C library's CPU clocks include time used on other nodes") {
   OwnVdso vdso;
   REQUIRE(AddToCpuClocks(vdso.code, Used({5000s, 2000s}, {300s, 1s})));
   vdso.Use();

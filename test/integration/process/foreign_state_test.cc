@@ -231,7 +231,7 @@ TEST_CASE("handlers that were entered on another CPU return here",
   }
 }
 
-TEST_CASE("between equal CPUs nothing is touched", "[process]") {
+TEST_CASE("register state is not converted between equal CPUs", "[process]") {
   if (!CanPlay()) {
     return;
   }

@@ -20,7 +20,7 @@
 namespace ssi {
 namespace {
 
-// A process that had to go on without the SIGSTOP that it got.
+// Tests redelivery of a SIGSTOP that had to be suppressed.
 class Stopped : public test::TracedChild {
  public:
   Stopped() : TracedChild(sigset_t{}) {
@@ -50,7 +50,7 @@ class Stopped : public test::TracedChild {
   }
 };
 
-TEST_CASE("a stop is given back") {
+TEST_CASE("a suppressed stop is delivered again") {
   Stopped child;
   SECTION("in a delivery stop") {
     auto signal = DeliverStopAgain(child.tracee());
@@ -206,7 +206,7 @@ void ReadClock() {
   ::clock_gettime(CLOCK_MONOTONIC, &now);
 }
 
-TEST_CASE("a program that is taken out of a clock ignores SIGTRAP still") {
+TEST_CASE("a program stepped out of the vdso still ignores SIGTRAP") {
   WithTrap child(WithTrap::Does::kIgnores, ReadClock);
   const Tracee& tracee = child.tracee();
   auto vmas = child.Vmas();

@@ -1,5 +1,5 @@
-// The detours of a vdso that came along, in this process: a copy of its own
-// vdso, with the jumps, called at another address.
+// Tests the trampolines of a migrated vdso, on a patched copy of this process's
+// vdso at another address.
 #include "process/time/vdso.h"
 
 #include <elf.h>
@@ -40,12 +40,13 @@ Own OwnVdso() {
   return {};
 }
 
-// A copy with jumps into stubs, and the page of zeros that its time pages are,
-// before it as everywhere.
+// A copy that jumps into trampolines, preceded as usual by its time pages,
+// which are zeros.
 class Carried {
  public:
-  // `local`: what the stubs lead to. `realtime_by_call`: CLOCK_REALTIME is not
-  // read there; nor is the local vdso where they would look for it.
+  // `local` is the target of the trampolines. With `realtime_by_call`,
+  // CLOCK_REALTIME is not read there, and the local vdso is not at the address
+  // that the trampolines use.
   explicit Carried(const std::vector<std::byte>& local,
                    bool realtime_by_call = false,
                    const ClockOffsets& ahead = {}) {
@@ -154,13 +155,13 @@ void CheckOthers(const Carried& carried) {
   }
 }
 
-TEST_CASE("what came along leads to the local vdso") {
+TEST_CASE("a migrated vdso jumps to the local vdso") {
   Carried carried(OwnVdso().code);
   CheckClocks(carried);
   CheckOthers(carried);
 }
 
-TEST_CASE("stubs add to the monotonic clocks what no namespace does") {
+TEST_CASE("trampolines offset the monotonic clocks without a time namespace") {
   using namespace std::chrono_literals;
   // Nanoseconds that nearly always carry, and a time before this machine's.
   const ClockOffsets ahead{5000s + 999'999'999ns, -1s - 7ns};
@@ -217,7 +218,7 @@ TEST_CASE("where the local vdso lacks a function, the system call is made") {
 
 // That code, entered in the middle, finds zeros for time pages. Here it is all
 // of it, from its beginning.
-TEST_CASE("without detours it finds no clock, and makes the system call") {
+TEST_CASE("an unpatched migrated vdso falls back to the system call") {
   Own own = OwnVdso();
   constexpr std::size_t kTimePages = 16 * kPageSize;
   auto* base = static_cast<std::byte*>(
@@ -244,7 +245,7 @@ TEST_CASE("without detours it finds no clock, and makes the system call") {
   ::munmap(base, kTimePages + own.code.size());
 }
 
-TEST_CASE("a thread inside of what a jump replaces is noticed") {
+TEST_CASE("a thread inside the patched bytes is detected") {
   Carried carried(OwnVdso().code);
   REQUIRE(carried.detours.entries.size() >= 4);
   for (const auto& entry : carried.detours.entries) {
@@ -256,7 +257,7 @@ TEST_CASE("a thread inside of what a jump replaces is noticed") {
 }
 
 // The bytes may come from another node: whatever they are, an answer.
-TEST_CASE("what is no vdso is refused", "[sample]") {
+TEST_CASE("an invalid vdso is refused", "[sample]") {
   auto code = OwnVdso().code;
   VdsoPlaces places;
   CHECK_FALSE(FindVdsoFunctions({}));

@@ -50,7 +50,7 @@ std::vector<int> Values(const SignalList& list) {
 
 using Ints = std::vector<int>;
 
-TEST_CASE("signal order: what was put back goes before the others") {
+TEST_CASE("signal order: a requeued signal goes before the others") {
   auto order = [](auto older, auto queued) {
     return Values(WithOlderFirst(List(older), List(queued)));
   };
@@ -66,7 +66,7 @@ TEST_CASE("signal order: what was put back goes before the others") {
   CHECK(order(L{1, 1}, L{2, 1, 1}) == Ints{1, 1, 2});
 }
 
-TEST_CASE("signal order: what came later goes behind") {
+TEST_CASE("signal order: later signals go behind") {
   auto order = [](auto wanted, auto queued) {
     return Values(InOrderOf(List(wanted), List(queued)));
   };

@@ -1,4 +1,5 @@
-// A client that sends whatever it is told, as no browser would.
+// A raw HTTP client that can send requests that no browser would. Used by the
+// web server tests in this directory.
 #ifndef SSI_TEST_WEB_CLIENT_H_
 #define SSI_TEST_WEB_CLIENT_H_
 
@@ -10,7 +11,7 @@
 namespace ssi::test {
 
 UniqueFd ConnectTo(std::uint16_t port);
-// All that comes until the other side closes; fails after 10 s of silence.
+// Reads until the peer closes. Fails after 10 s of silence.
 std::string ReadToEnd(const UniqueFd& socket);
 
 struct Heard {
@@ -25,10 +26,10 @@ struct Said {
   std::string path = "/";
   std::string secret{};
   std::string host = "127.0.0.1:80";
-  std::string more{};  // header lines, each with its end
+  std::string more{};  // header lines, each with its line ending
   std::string body{};
 };
-// On a connection of its own.
+// Sends one request on a new connection.
 Heard Say(std::uint16_t port, const Said& said);
 
 }  // namespace ssi::test

@@ -73,7 +73,7 @@ TEST_CASE("one connection serves several requests") {
   CHECK(all.ends_with("\r\n\r\n/two"));
 }
 
-TEST_CASE("what is too long or no HTTP is refused in words") {
+TEST_CASE("oversized or malformed requests are refused with a message") {
   Echo echo(10s);
   auto ask = [&echo](const std::string& text) {
     auto socket = ConnectTo(echo.port());
@@ -89,7 +89,7 @@ TEST_CASE("what is too long or no HTTP is refused in words") {
   CHECK(ask("GET / HTTP/1.1\r\nHost: x\r\n\r\n") == 200);
 }
 
-TEST_CASE("who does not finish a request is turned out") {
+TEST_CASE("a client that does not finish its request is disconnected") {
   Echo echo(100ms);
   auto silent = ConnectTo(echo.port());
   auto slow = ConnectTo(echo.port());
@@ -98,7 +98,7 @@ TEST_CASE("who does not finish a request is turned out") {
   CHECK(Parse(ReadToEnd(slow)).status == 0);
 }
 
-TEST_CASE("among hundreds of connections there is one for who asks") {
+TEST_CASE("a request is served despite hundreds of open connections") {
   Echo echo(10s);
   std::vector<UniqueFd> idle;
   for (int i = 0; i < 300; ++i) {

@@ -1,5 +1,4 @@
-// Who gets what from the server of the page, over real sockets; the daemon is
-// one of the test's.
+// Tests the web server's access control over real sockets, with a fake daemon.
 #include "web/server.h"
 
 #include <atomic>
@@ -98,7 +97,7 @@ class Served {
   std::thread thread_;
 };
 
-TEST_CASE("the page is for all and holds nothing, the data for its user") {
+TEST_CASE("the page is public but the data needs a session") {
   Served served;
   auto page = Say(served.port, {});
   CHECK(page.status == 200);
@@ -136,7 +135,7 @@ TEST_CASE("a link works once, and says so") {
   CHECK(again.body.find("`ssictl web` prints a new one") != std::string::npos);
 }
 
-TEST_CASE("other names and other sites are turned away") {
+TEST_CASE("foreign host names and origins are rejected") {
   Served served;
   auto session = served.Enter();
   test::Said move{.method = "POST",
@@ -159,7 +158,7 @@ TEST_CASE("other names and other sites are turned away") {
   CHECK(served.daemon.moves == 1);
 }
 
-TEST_CASE("what takes long is answered before it is done") {
+TEST_CASE("a slow action is acknowledged before it completes") {
   Served served;
   auto session = served.Enter();
   auto heard = Say(served.port, {.method = "POST",
@@ -169,7 +168,7 @@ TEST_CASE("what takes long is answered before it is done") {
   CHECK(heard.status == 202);
 }
 
-TEST_CASE("names are told as they are") {
+TEST_CASE("names are preserved and escaped in JSON") {
   Served served;
   auto picture =
       Say(served.port, {.path = "/api/picture", .secret = served.Enter()});
@@ -179,7 +178,7 @@ TEST_CASE("names are told as they are") {
   CHECK(picture.body.find("\xc3\xa9") != std::string::npos);
 }
 
-TEST_CASE("all pages have one picture") {
+TEST_CASE("all clients share one cached cluster snapshot") {
   Served served;
   auto session = served.Enter();
   int before = served.daemon.looks;
@@ -192,7 +191,7 @@ TEST_CASE("all pages have one picture") {
   CHECK(served.daemon.looks - before < 10);
 }
 
-TEST_CASE("figures are for who has their secret, in the format he reads") {
+TEST_CASE("metrics need their secret and come in the requested format") {
   Served served;
   auto text = Say(served.port, {.path = "/metrics", .secret = "figures"});
   CHECK(text.status == 200);

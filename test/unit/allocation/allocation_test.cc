@@ -1,4 +1,4 @@
-// What batch systems tell their jobs, in words that they have used.
+// Tests the parsing of batch systems' allocations, with real samples.
 #include "up/allocation.h"
 
 #include <map>
@@ -113,7 +113,7 @@ TEST_CASE("Slurm: a step knows its job, whatever srun says of the step") {
   CHECK((*found)->nodes == (*FindAllocation(With(TwoComponents())))->nodes);
 }
 
-TEST_CASE("Slurm: nothing that shapes the steps of a job shapes ours") {
+TEST_CASE("Slurm: the job's step settings do not affect ssi's step") {
   for (const char* name :
        {"SLURM_CPUS_PER_TASK", "SRUN_CPUS_PER_TASK", "SLURM_TRES_PER_TASK",
         "SLURM_GPUS_PER_TASK", "SLURM_NTASKS_PER_TRES", "SLURM_MEM_PER_GPU",
@@ -130,7 +130,7 @@ TEST_CASE("Slurm: nothing that shapes the steps of a job shapes ours") {
   }
 }
 
-TEST_CASE("what cannot be is an error that names it") {
+TEST_CASE("an invalid allocation is an error that names the value") {
   auto said = [](const std::string& nodes, const std::string& cpus) {
     auto found = FindAllocation(With(
         {{"SLURM_JOB_NODELIST", nodes}, {"SLURM_JOB_CPUS_PER_NODE", cpus}}));
@@ -198,7 +198,7 @@ TEST_CASE("jobs that share a machine have CPUs of their own") {
   CHECK(CpusOfJob(allowed, 4, 1) == Cpus{0, 1, 8, 9});
 }
 
-TEST_CASE("ssid has of a machine what the job has of it") {
+TEST_CASE("ssid is limited to the job's share of a machine") {
   Allocation job;
   job.job = "1";
   job.nodes = {{"n1", 2, 3 * kMegabyte}, {"n2", 4, 0}};

@@ -1,5 +1,5 @@
-// What /proc tells of a process at home, and what is seen of it away, give how
-// often it would ask for home.
+// Tests the estimate of a process's forwarded call rate, from /proc at home and
+// from remote observations.
 #include "balancer/call_rates.h"
 
 #include <catch2/catch.hpp>
@@ -17,7 +17,7 @@ HomeCounts Computing() {
   return did;
 }
 
-TEST_CASE("what only computes asks for nothing") {
+TEST_CASE("a CPU-bound process has a call rate of zero") {
   CallRates call_rates;
   call_rates.AtHome(Computing());
   auto expected = call_rates.Expected(1s);
@@ -26,7 +26,7 @@ TEST_CASE("what only computes asks for nothing") {
   CHECK(expected.returns == 0);
 }
 
-TEST_CASE("reads, waits and children are known before it has been away") {
+TEST_CASE("reads, waits and children are estimated before any migration") {
   CallRates call_rates;
   HomeCounts did = Computing();
   did.cpu = 500ms;
@@ -46,7 +46,7 @@ TEST_CASE("reads, waits and children are known before it has been away") {
   CHECK(call_rates.Expected(1s).calls == Approx(6000));
 }
 
-TEST_CASE("children count for longer than they take, but not for ever") {
+TEST_CASE("forks raise the call rate for a limited time") {
   CallRates call_rates;
   HomeCounts did = Computing();
   did.children = 20;
@@ -62,7 +62,7 @@ TEST_CASE("children count for longer than they take, but not for ever") {
   CHECK(call_rates.Expected(64s).returns < 0.1);
 }
 
-TEST_CASE("time in the kernel may be calls, until that was tried") {
+TEST_CASE("system time counts as calls until it is measured remotely") {
   CallRates call_rates;
   HomeCounts did = Computing();
   did.system = 400ms;
@@ -88,7 +88,7 @@ TEST_CASE("time in the kernel may be calls, until that was tried") {
   CHECK(call_rates.Expected(200s).calls == 0);  // and is tried again
 }
 
-TEST_CASE("a guest that computes is known to, whatever was feared") {
+TEST_CASE("a remote measurement overrides a pessimistic estimate") {
   CallRates call_rates;
   HomeCounts did = Computing();
   did.system = 400ms;
@@ -102,7 +102,7 @@ TEST_CASE("a guest that computes is known to, whatever was feared") {
   CHECK(call_rates.Expected(3s).calls == 0);  // also when it is home again
 }
 
-TEST_CASE("what a program reads to begin is no habit") {
+TEST_CASE("reads at startup do not count towards the call rate") {
   HomeCounts did;
   did.time = 100ms;
   did.transfers = 300;
@@ -114,7 +114,7 @@ TEST_CASE("what a program reads to begin is no habit") {
   CHECK(CallRates::OfBeginner(did, true).calls == Approx(10000));
 }
 
-TEST_CASE("of many threads that compute, one may wait for home") {
+TEST_CASE("waiting time is shared among the CPUs of a multithreaded process") {
   CallRates call_rates;
   AwayCounts away;
   away.time = 1s;

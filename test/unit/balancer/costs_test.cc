@@ -1,4 +1,4 @@
-// What is learned of the ways between nodes.
+// Tests the learned latency and bandwidth of links between nodes.
 #include "balancer/costs.h"
 
 #include <catch2/catch.hpp>
@@ -26,7 +26,7 @@ TEST_CASE("a round trip that waited for a CPU hardly counts") {
   CHECK(way.time() > 8ms);
 }
 
-TEST_CASE("a call takes at least the way") {
+TEST_CASE("a call takes at least the link's round trip") {
   CostBook book;
   CHECK(book.Of("n2").call == Costs().call);
   CHECK(book.Of("n2").move == Costs().move);
@@ -35,12 +35,12 @@ TEST_CASE("a call takes at least the way") {
   CHECK(book.Of("n2").call == 10ms);
   CHECK(book.Of("n2").move > Costs().move + 10ms);
   CHECK(book.Of("n3").call == Costs().call);
-  // Shorter than what a call needs besides.
+  // Shorter than the fixed overhead of a call.
   book.AddRoundTrip("n2", 1us, 1h);
   CHECK(book.Of("n2").call == Costs().call);
 }
 
-TEST_CASE("small moves tell what one costs, large ones how quick the way is") {
+TEST_CASE("small migrations give the fixed cost and large ones the bandwidth") {
   CostBook book;
   for (int i = 0; i < 40; ++i) {
     book.AddMove("n2", 12ms, 1'000'000);
@@ -58,7 +58,7 @@ TEST_CASE("small moves tell what one costs, large ones how quick the way is") {
   CHECK(book.Of("n3").move == Costs().move);
 }
 
-TEST_CASE("no move is expected to be quicker than its link") {
+TEST_CASE("no migration is expected to be faster than its link") {
   CostBook book;
   book.SetCapacity("n2", 1e7);
   CHECK(book.Of("n2").SendingOf(500'000'000) == 50s);

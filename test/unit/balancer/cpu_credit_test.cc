@@ -28,7 +28,7 @@ struct Watched {
   }
 };
 
-TEST_CASE("who computes has enough after ten seconds, however many threads") {
+TEST_CASE("a busy process has enough credit after 10 s, however many threads") {
   const Nanos busy = GENERATE(1s, 8s);
   Watched watched;
   watched.Live(9, busy);
@@ -37,7 +37,7 @@ TEST_CASE("who computes has enough after ten seconds, however many threads") {
   CHECK(watched.HasEnough());
 }
 
-TEST_CASE("who mostly rests never has, however long he lives") {
+TEST_CASE("a mostly idle process never has enough credit") {
   Watched watched;
   for (int i = 0; i < 1000; ++i) {
     watched.Live(8, 1s);
@@ -46,7 +46,7 @@ TEST_CASE("who mostly rests never has, however long he lives") {
   }
 }
 
-TEST_CASE("short rests are forgiven, and a long one ends the credit") {
+TEST_CASE("short pauses keep the credit and a long one resets it") {
   Watched watched;
   for (int i = 0; i < 5; ++i) {
     watched.Live(4, 1s);
@@ -61,13 +61,13 @@ TEST_CASE("short rests are forgiven, and a long one ends the credit") {
   CHECK(watched.cpu_credit.CreditOf(7) == 1s);
 }
 
-TEST_CASE("at the first look all of a life counts") {
+TEST_CASE("the first sample counts the whole lifetime") {
   CpuCredit cpu_credit;
   cpu_credit.Look({{1, 0s, 71h}, {2, 0s, 1h}}, 72h);
   CHECK(cpu_credit.With(CpuCredit::kEnough) == std::vector<std::int32_t>{1});
 }
 
-TEST_CASE("who gets a number does not get its credit") {
+TEST_CASE("a reused pid does not inherit credit") {
   Watched watched;
   watched.Live(30, 1s);
   watched.sample = {7, watched.now, Nanos(0)};

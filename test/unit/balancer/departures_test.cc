@@ -9,7 +9,7 @@
 using namespace ssi::balancer;
 using namespace std::chrono_literals;
 
-TEST_CASE("what was just sent counts until the loads tell of it") {
+TEST_CASE("a recent migration counts until the load reports include it") {
   Choice choice;
   choice.from = "n1";
   choice.to = "n2";
@@ -44,7 +44,7 @@ TEST_CASE("what was just sent counts until the loads tell of it") {
   CHECK(views_at(21s, 15s)[1].runnable == 0);
 }
 
-TEST_CASE("what was sent and has ended counts for nothing, at once") {
+TEST_CASE("a migrated process stops counting as soon as it exits") {
   ProcessView process;
   process.work = 1;
   Departures departures;
@@ -69,7 +69,7 @@ TEST_CASE("what was sent and has ended counts for nothing, at once") {
 }
 
 TEST_CASE(
-    "a home knows that it is the one home of a node by what ended there") {
+    "a recent exit on a node shows that this is its only home") {
   NodeView node;
   node.name = "n2";
   node.age = 200ms;

@@ -24,7 +24,7 @@ Event Down(unsigned node, std::uint64_t order, unsigned by) {
 
 }  // namespace
 
-TEST_CASE("two who see the same tell one event") {
+TEST_CASE("two observers of one change produce one event") {
   History one;
   History other;
   CHECK(one.Add(Down(7, 5, 1)));
@@ -59,7 +59,7 @@ TEST_CASE("the order in which events come makes no difference") {
   CHECK(straight.NextOrder() == 1 + (History::kMost + 299) / 3 + 1);
 }
 
-TEST_CASE("news is told so often, the newest first") {
+TEST_CASE("news is gossiped a limited number of times, newest first") {
   News news;
   news.Add(Down(1, 1, 9));
   CHECK(news.Take(6, 4, 3).size() == 1);
@@ -72,7 +72,7 @@ TEST_CASE("news is told so often, the newest first") {
   CHECK(news.Take(6, 4, 3).empty());
 }
 
-TEST_CASE("a suspicion is not told any more once it is answered") {
+TEST_CASE("a refuted suspicion is no longer gossiped") {
   Event suspected = Down(1, 0, 9);
   suspected.state = State::kUp;
   suspected.reason = Reason::kSuspected;
@@ -87,7 +87,7 @@ TEST_CASE("a suspicion is not told any more once it is answered") {
   CHECK(taken[0] == refuted);
 }
 
-TEST_CASE("few events of a datagram need an address") {
+TEST_CASE("a datagram carries few events that need an address") {
   News news;
   for (unsigned i = 0; i < 6; ++i) {
     Event up = Down(i, i, i);

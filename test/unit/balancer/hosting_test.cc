@@ -44,7 +44,7 @@ TEST_CASE("the owner has his node until it has been calm for a while") {
   CHECK_FALSE(owner.Look(Of(0, 0, 1), 17s));
 }
 
-TEST_CASE("where no guest had to go, the node is open as soon as he is done") {
+TEST_CASE("a node that expelled no guest reopens as soon as the owner is done") {
   OwnerFirst owner;
   CHECK(owner.Look(Of(1, 0, 1), 10s));
   OwnerFirst::Load done = Of(0.75, 0, 1);
@@ -84,7 +84,7 @@ Answer Said(const Status& expected) {
   return expected ? Answer() : Answer(expected.error().message);
 }
 
-TEST_CASE("places are kept for what is on its way") {
+TEST_CASE("slots are reserved for incoming processes") {
   Arrivals arrivals;
   GuestLimits limits;
   limits.most_guests = 3;
@@ -99,7 +99,7 @@ TEST_CASE("places are kept for what is on its way") {
   CHECK(arrivals.count(6s) == 0);  // it never came
 }
 
-TEST_CASE("memory is kept for it, too") {
+TEST_CASE("memory is reserved for incoming processes") {
   Arrivals arrivals;
   GuestLimits limits;
   limits.memory_left = 150;
@@ -108,7 +108,7 @@ TEST_CASE("memory is kept for it, too") {
         Answer("it has 50 B left for guests, not 100 B"));
 }
 
-TEST_CASE("balancers of two homes send one at a time; a person may") {
+TEST_CASE("balancers of two homes send one at a time, unlike users") {
   Arrivals arrivals;
   CHECK(Said(arrivals.Expect(Process(1, "n1"), 0, {}, 0s)) == Answer());
   CHECK(Said(arrivals.Expect(Process(1, "n2"), 0, {}, 0s)) ==
@@ -131,8 +131,7 @@ TEST_CASE("a closed node says why") {
 }
 
 TEST_CASE(
-    "a node that will be wanted back soon gets nothing that is long on its "
-    "way") {
+    "a node that its owner may soon need refuses long transfers") {
   OwnerFirst owner;
   CHECK_FALSE(owner.ExpectedCalm(9s));
   owner.Look(Of(1, 1, 1), 10s);

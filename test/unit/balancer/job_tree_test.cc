@@ -57,7 +57,7 @@ class XargsJob {
 
 using Pids = std::vector<std::int32_t>;
 
-TEST_CASE("what somebody starts may begin elsewhere, and who starts it stays") {
+TEST_CASE("a child may start on another node while its parent stays") {
   XargsJob job;
   job.Look(1s);
   CHECK(job.tree.Beginners().empty());  // nobody has started it
@@ -71,7 +71,7 @@ TEST_CASE("what somebody starts may begin elsewhere, and who starts it stays") {
 }
 
 TEST_CASE(
-    "a program that starts others as a rule stays from its beginning on") {
+    "a program known to start others stays at home from the start") {
   XargsJob job;
   Nanos now = 1s;
   auto begin_shell = [&](std::int32_t pid) {
@@ -104,7 +104,7 @@ TEST_CASE("between fork and exec a process is no program yet") {
   CHECK(job.tree.Find(2)->Used() == 50ms);
 }
 
-TEST_CASE("one that waits for a CPU all the time is work, too") {
+TEST_CASE("a process that only waits for a CPU counts as work") {
   JobTree tree;
   Sighting waits{.pid = 2, .parent = 1, .exec = 2, .program = "cc", .age = 1s};
   tree.Look({waits}, 2s);
@@ -114,7 +114,7 @@ TEST_CASE("one that waits for a CPU all the time is work, too") {
   CHECK(tree.Work().at("") == 1);
 }
 
-TEST_CASE("what has ended tells what the next ones will use") {
+TEST_CASE("finished runs predict the CPU time of later ones") {
   XargsJob job;
   job.Learn(2s);
   auto expected = job.tree.programs().Expect("cc", 10ms);
@@ -123,7 +123,7 @@ TEST_CASE("what has ended tells what the next ones will use") {
   CHECK(InSeconds(expected.left) == Approx(0.065));
 }
 
-TEST_CASE("what is seen just after it began, and not again, was short") {
+TEST_CASE("a process seen only once, just after its start, was short") {
   XargsJob job;
   for (std::int32_t pid = 2; pid < 5; ++pid) {
     const Nanos now = pid * 1s;
@@ -135,7 +135,7 @@ TEST_CASE("what is seen just after it began, and not again, was short") {
   CHECK(job.tree.programs().Expect("cc", 0ms).left == 2ms);
 }
 
-TEST_CASE("what was away is told by its end, once") {
+TEST_CASE("a remote run is recorded once, at its exit") {
   XargsJob job;
   job.Begin(2, 1s);
   job.Look(1050ms);
@@ -163,7 +163,7 @@ TEST_CASE("what was away is told by its end, once") {
   CHECK(job.tree.programs().Expect("cc", 0s).runs == 4);
 }
 
-TEST_CASE("of one that has gone home and is not heard of nothing is kept") {
+TEST_CASE("a process that went home without a report is forgotten") {
   XargsJob job;
   job.Begin(2, 1s);
   job.Look(1050ms);
@@ -176,7 +176,7 @@ TEST_CASE("of one that has gone home and is not heard of nothing is kept") {
   CHECK(job.tree.Find(2) == nullptr);
 }
 
-TEST_CASE("after a pause nobody knows what has been used meanwhile") {
+TEST_CASE("CPU use during a gap in sampling counts as unknown") {
   XargsJob job;
   for (std::int32_t pid = 2; pid < 6; ++pid) {
     job.Begin(pid, 1s);
@@ -190,7 +190,7 @@ TEST_CASE("after a pause nobody knows what has been used meanwhile") {
 }
 
 // Programs of 10 to 500 ms, some away, at looks that come when they like.
-TEST_CASE("what is known of runs is what they have used, whatever the looks") {
+TEST_CASE("recorded runs match their CPU time for any sampling times") {
   for (unsigned seed = 0; seed < 100; ++seed) {
     INFO("seed " << seed);
     std::mt19937 random(seed);

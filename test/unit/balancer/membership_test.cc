@@ -61,7 +61,7 @@ TEST_CASE("a crash is seen by all, as one event") {
   CHECK(world.counts().deaths == 0);
 }
 
-TEST_CASE("a daemon that stands still for 2 s is not given up") {
+TEST_CASE("a daemon stopped for 2 s is not declared down") {
   for (std::uint64_t seed = 0; seed < 50; ++seed) {
     World world(2 + seed % 6, seed, {});
     world.Settle();
@@ -76,7 +76,7 @@ TEST_CASE("a daemon that stands still for 2 s is not given up") {
   }
 }
 
-TEST_CASE("a daemon that stands still for 10 s is down, then up") {
+TEST_CASE("a daemon stopped for 10 s is down, then up") {
   for (std::uint64_t seed = 0; seed < 20; ++seed) {
     World world(3 + seed % 4, seed, {});
     world.Settle();
@@ -137,7 +137,7 @@ TEST_CASE("a node that starts again is another incarnation") {
   CHECK(world.Agree());
 }
 
-TEST_CASE("both sides of a partition find together, with one history") {
+TEST_CASE("both sides of a partition merge with one history") {
   for (std::uint64_t seed = 0; seed < 20; ++seed) {
     World world(5, seed, {});
     world.Settle();

@@ -1,4 +1,4 @@
-// The policy by tables in which a person can read why.
+// Table-driven tests of the balancing policy.
 #include "balancer/policy.h"
 
 #include <random>
@@ -84,7 +84,7 @@ TEST_CASE("Choose makes the choice of Decide") {
   CHECK(pruned.to == full.to);
 }
 
-TEST_CASE("beside an owner's programs a guest has next to nothing") {
+TEST_CASE("a guest gets almost no CPU next to the owner's programs") {
   NodeView away = Node("n2", 1);
   CHECK(Chosen({Node("n1", 3), away}, {Loop(1, "n1")}) == "1 n1 -> n2");
   away.owner = 1;
@@ -98,7 +98,7 @@ TEST_CASE("one loop alone stays at home, whatever is free elsewhere") {
   CHECK(Chosen({Node("n1", 1.05), Node("n2", 0)}, {Loop(1, "n1")}) == "");
 }
 
-TEST_CASE("a difference of one process is none") {
+TEST_CASE("a load difference of one process causes no migration") {
   CHECK(Chosen({Node("n1", 3), Node("n2", 2)}, {Loop(1, "n1")}) == "");
   CHECK(Chosen({Node("n1", 4), Node("n2", 2)}, {Loop(1, "n1")}) ==
         "1 n1 -> n2");
@@ -144,21 +144,21 @@ TEST_CASE("a node whose CPU can do more than home's is the second choice") {
   CHECK(Chosen({Node("n1", 4), more, busy}, {Loop(1, "n3")}) == "1 n3 -> n2");
 }
 
-TEST_CASE("what is nice gains more by a CPU of its own, and goes first") {
+TEST_CASE("a niced process gains more from its own CPU and migrates first") {
   ProcessView nice = Loop(2, "n1");
   nice.nice = 10;
   CHECK(Chosen({Node("n1", 2), Node("n2", 0)}, {Loop(1, "n1"), nice}) ==
         "2 n1 -> n2");
 }
 
-TEST_CASE("a guest goes home when that is free, and on when another is") {
+TEST_CASE("a guest migrates home or onward to whichever node is free") {
   CHECK(Chosen({Node("n1", 0), Node("n2", 3)}, {Loop(1, "n2")}) ==
         "1 n2 -> n1");
   CHECK(Chosen({Node("n1", 3), Node("n2", 3), Node("n3", 0)},
                {Loop(1, "n2")}) == "1 n2 -> n3");
 }
 
-TEST_CASE("what has just begun or just come stays for a while") {
+TEST_CASE("a new or newly arrived process stays for a while") {
   std::vector<NodeView> nodes = {Node("n1", 2), Node("n2", 0)};
   ProcessView young = Loop(1, "n1");
   young.used = 50ms;
@@ -179,7 +179,7 @@ TEST_CASE("a process that would mostly call home stays there") {
   CHECK(Chosen({Node("n1", 1), Node("n2", 1)}, {reader}) == "1 n2 -> n1");
 }
 
-TEST_CASE("a whole job moves less often, for it stands still longer") {
+TEST_CASE("a whole job migrates less often because its downtime is longer") {
   std::vector<NodeView> nodes = {Node("n1", 2), Node("n2", 0)};
   ProcessView job = Loop(1, "n1");
   job.whole = true;
@@ -193,7 +193,7 @@ TEST_CASE("a whole job moves less often, for it stands still longer") {
   CHECK(Chosen(nodes, {job}) == "1 n1 -> n2");
 }
 
-TEST_CASE("a large process moves only if it has long to compute") {
+TEST_CASE("a large process migrates only if it has long to run") {
   std::vector<NodeView> nodes = {Node("n1", 2), Node("n2", 0)};
   ProcessView large = Loop(1, "n1");
   large.memory = 4 * kGiB;
@@ -218,7 +218,7 @@ TEST_CASE("memory outranks the CPUs") {
   CHECK(Chosen({full, busy}, {large}) == "");
 }
 
-TEST_CASE("what grows leaves before its node is full") {
+TEST_CASE("a growing process leaves before its node is full") {
   ProcessView growing = Loop(1, "n1");
   growing.memory = kGiB;
   NodeView here = Node("n1", 1);
@@ -231,7 +231,7 @@ TEST_CASE("what grows leaves before its node is full") {
   CHECK(Chosen({here, busy}, {growing}) == "");
 }
 
-TEST_CASE("what a process will need has to be free where it goes") {
+TEST_CASE("the target must have room for a process's future memory") {
   std::vector<NodeView> nodes = {Node("n1", 2), Node("n2", 0)};
   ProcessView loop = Loop(1, "n1");
   loop.need = 4 * kGiB;
@@ -240,7 +240,7 @@ TEST_CASE("what a process will need has to be free where it goes") {
   CHECK(Chosen(nodes, {loop}) == "");
 }
 
-TEST_CASE("waiting for memory is a lack of it; small processes do not help") {
+TEST_CASE("memory pressure counts as shortage, and small processes do not help") {
   NodeView thrashing = Node("n1", 1);
   thrashing.memory_pressure = 0.4;
   ProcessView large = Loop(1, "n1");
@@ -309,7 +309,7 @@ TEST_CASE("each process has its reason, with the numbers") {
   CHECK(Found(nodes, loop) == "stays: n1 keeps what it has");
 }
 
-TEST_CASE("a call costs what the way to each node takes") {
+TEST_CASE("the cost of a call is each node's latency") {
   NodeView near = Node("n2", 0.2);
   NodeView far = Node("n3", 0);
   far.costs.call = 10ms;
@@ -326,7 +326,7 @@ TEST_CASE("a call costs what the way to each node takes") {
   CHECK(Chosen({Node("n1", 2), far}, {reader}) == "");
 }
 
-TEST_CASE("what starts children all the time stays with them") {
+TEST_CASE("a process that forks constantly stays with its children") {
   std::vector<NodeView> nodes = {Node("n1", 3), Node("n2", 0)};
   ProcessView make = Loop(1, "n1");
   make.returns = 50;  // for each second of CPU time
@@ -351,14 +351,14 @@ TEST_CASE("a guest that waits for home comes back, and first") {
   CHECK(Chosen(nodes, {Loop(2, "n1"), waits}) == "1 n2 -> n1");
   CHECK(Found(nodes, waits) ==
         "to n1: it spends 80 % of its time on the way home");
-  // It would have less of a CPU there than the way leaves it.
+  // It would get less CPU time there than the latency leaves it now.
   waits.work = 0.8;
   waits.used = 10s;
   waits.home_calls = 250;
   waits.waiting = 0.2;
   nodes[0].runnable = 8;
   CHECK(Chosen(nodes, {waits}) == "");
-  // At home nobody waits for the way.
+  // At home there is no latency to wait for.
   waits.where = "n1";
   waits.work = 0.1;
   CHECK(Found(nodes, waits) == "stays: it has just come to n1");
@@ -395,7 +395,7 @@ Scene RandomScene(std::mt19937& random) {
   return made;
 }
 
-TEST_CASE("whatever the loads, who moves is better off by it") {
+TEST_CASE("for any loads a migration benefits the migrated process") {
   std::mt19937 random(1);
   int moves = 0;
   for (int round = 0; round < 500; ++round) {
@@ -469,7 +469,7 @@ TEST_CASE("a simulated cluster comes to rest, balanced") {
   CHECK(moves == kLoops * 2 / 3);
 }
 
-TEST_CASE("a large process stays until its move is a tenth of its life") {
+TEST_CASE("a large process stays until migrating costs a tenth of its age") {
   NodeView away = Node("n2", 0);
   away.costs.bytes_per_second = 100e6;
   ProcessView large = Loop(1, "n1");

@@ -11,7 +11,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-TEST_CASE("a program will use what half of those that got so far have used") {
+TEST_CASE("expected CPU time is the median of the runs that got this far") {
   ProgramBook book;
   for (Nanos used : {10ms, 10ms, 10ms, 10ms, 900ms, 700ms, 800ms}) {
     book.Add("cc1plus", {.used = used});
@@ -25,7 +25,7 @@ TEST_CASE("a program will use what half of those that got so far have used") {
   CHECK(older.runs == 3);
 }
 
-TEST_CASE("with fewer than three such runs it is what it has used so far") {
+TEST_CASE("with fewer than three runs the estimate is the time used so far") {
   ProgramBook book;
   book.Add("cc1plus", {.used = 1s});
   book.Add("cc1plus", {.used = 1s});
@@ -39,7 +39,7 @@ TEST_CASE("with fewer than three such runs it is what it has used so far") {
   CHECK(book.Expect("cc1plus", 100ms).runs == 3);
 }
 
-TEST_CASE("of a program is known whether it starts others and asks home") {
+TEST_CASE("the book records whether a program forks and calls home") {
   ProgramBook book;
   book.Add("sh", {.used = 1ms, .had_children = true});
   book.Add("sh", {.used = 1ms, .had_children = false});
@@ -76,7 +76,7 @@ TEST_CASE("a program that cannot leave is tried less and less often") {
   CHECK(book.MayLeave("db"));
 }
 
-TEST_CASE("of many programs the last ones are known") {
+TEST_CASE("the book keeps the most recent programs") {
   ProgramBook book;
   for (std::size_t i = 0; i < 2 * ProgramBook::kPrograms; ++i) {
     for (std::size_t run = 0; run < ProgramBook::kLeast; ++run) {
@@ -88,7 +88,7 @@ TEST_CASE("of many programs the last ones are known") {
         ProgramBook::kLeast);
 }
 
-TEST_CASE("whatever the runs were, half of those that count were not longer") {
+TEST_CASE("the estimate is a median for any set of runs") {
   for (unsigned seed = 0; seed < 200; ++seed) {
     INFO("seed " << seed);
     std::mt19937 random(seed);

@@ -103,7 +103,7 @@ class Schedule {
 
 }  // namespace
 
-TEST_CASE("whatever happens, all that run see the same in the end") {
+TEST_CASE("all running nodes converge under any schedule") {
   for (std::uint64_t seed = 0; seed < 300; ++seed) {
     INFO("seed " << seed);
     Schedule schedule(seed);
@@ -112,7 +112,7 @@ TEST_CASE("whatever happens, all that run see the same in the end") {
   }
 }
 
-TEST_CASE("loss, delay and standing still for 2 s kill nobody") {
+TEST_CASE("loss, delay and 2 s stops get no node declared down") {
   for (std::uint64_t seed = 0; seed < 40; ++seed) {
     INFO("seed " << seed);
     World world(4 + seed, seed, {0.1, 0.05, 100us, 100ms});

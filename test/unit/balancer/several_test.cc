@@ -49,7 +49,7 @@ std::vector<std::ptrdiff_t> Sent(const std::vector<NodeView>& nodes,
 
 using Counts = std::vector<std::ptrdiff_t>;
 
-TEST_CASE("several programs go at once, each as if the others had gone") {
+TEST_CASE("several programs migrate at once, each accounting for the others") {
   CHECK(Sent({LoadedNode("n1", 4), LoadedNode("n2", 0)}, Programs(4, 1s)) ==
         Counts{2});
   CHECK(Sent({LoadedNode("n1", 6), LoadedNode("n2", 0), LoadedNode("n3", 0)},
@@ -64,14 +64,14 @@ TEST_CASE("several programs go at once, each as if the others had gone") {
       3);
 }
 
-TEST_CASE("programs that will end before a move has paid stay") {
+TEST_CASE("programs too short to repay a migration stay") {
   CHECK(Sent({LoadedNode("n1", 4), LoadedNode("n2", 0)}, Programs(4, 5ms)) ==
         Counts{0});
   CHECK(Sent({LoadedNode("n1", 4), LoadedNode("n2", 0)}, Programs(4, 70ms))[0] >
         0);
 }
 
-TEST_CASE("nothing goes to a node that is closed, nor leaves one that keeps") {
+TEST_CASE("nothing migrates to a closed node or from one that keeps its work") {
   auto closed = LoadedNode("n2", 0);
   closed.closed = "it is full";
   CHECK(Sent({LoadedNode("n1", 4), closed}, Programs(4, 1s)) == Counts{0});

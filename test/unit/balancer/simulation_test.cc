@@ -19,7 +19,7 @@ TEST_CASE("the lower bound of known schedules") {
   CHECK(LowerBound({1, 2}, {{0, 1}, {7, 6}}) == Approx(10));
 }
 
-TEST_CASE("what a node sends does not grow with the cluster") {
+TEST_CASE("gossip traffic per node does not grow with the cluster") {
   auto small = MeasureGossip({10, 1, {0.01}}, 30s);
   auto large = MeasureGossip({100, 1, {0.01}}, 30s);
   CHECK(large.bytes == Approx(small.bytes).epsilon(0.1));

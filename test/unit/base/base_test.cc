@@ -80,7 +80,7 @@ TEST_CASE("a failed system call says what the caller can do", "[base]") {
   CHECK(ErrnoName(EINVAL) == "EINVAL");
 }
 
-TEST_CASE("what a peer said last is heard, though it had not read all",
+TEST_CASE("a peer's last message arrives although it left data unread",
           "[base]") {
   auto pair = MakeSocketPair(SOCK_SEQPACKET);
   REQUIRE(pair);
@@ -96,7 +96,7 @@ TEST_CASE("what a peer said last is heard, though it had not read all",
   CHECK(end->data.empty());
 }
 
-TEST_CASE("a peer may end while what it said last is heard", "[base]") {
+TEST_CASE("a peer may exit while its last message is being read", "[base]") {
   constexpr int kRounds = 5000;
   int heard = 0;
   for (int i = 0; i < kRounds; ++i) {
@@ -143,7 +143,7 @@ TEST_CASE("a timer that is destroyed when it was due already does nothing",
   CHECK_FALSE(fired);
 }
 
-TEST_CASE("what was to come later does not once its owner is gone", "[base]") {
+TEST_CASE("a deferred callback does not run after its owner is gone", "[base]") {
   Loop loop;
   auto later = std::make_unique<Later>(loop);
   std::string order;
@@ -205,7 +205,7 @@ TEST_CASE("a few descriptors are kept for when there are no others", "[base]") {
   CHECK(status == 0);
 }
 
-TEST_CASE("a wait is polled where those before it were quick", "[base]") {
+TEST_CASE("busy polling is used if the previous waits were short", "[base]") {
   using std::chrono::microseconds;
   BusyPoll polling;
   Nanos now(0);
@@ -235,7 +235,7 @@ TEST_CASE("a wait is polled where those before it were quick", "[base]") {
   CHECK(wait(microseconds(30)));
 }
 
-TEST_CASE("a loop that expects something serves all else meanwhile", "[base]") {
+TEST_CASE("a busy-polling loop still serves other events", "[base]") {
   Loop loop;
   for (int i = 0; i < 2; ++i) {
     loop.Expect();

@@ -49,13 +49,13 @@ std::string Common() {
   return fmt::format("/tmp/ssi-{}", ::getuid());
 }
 
-TEST_CASE("without a login session the common folder is the last one") {
+TEST_CASE("without a login session the common directory is searched last") {
   Environment environment;
   CHECK(RuntimeDirs().back() == Common());
   CHECK(ControlSocketPaths().back() == Common() + "/control");
 }
 
-TEST_CASE("the folder of a login session comes first, if it is ours") {
+TEST_CASE("the login session's directory comes first if the user owns it") {
   Environment environment;
   test::TemporaryDirectory directory;
   ::setenv("XDG_RUNTIME_DIR", directory.path().c_str(), 1);
@@ -72,7 +72,7 @@ TEST_CASE("the folder of a login session comes first, if it is ours") {
   }
 }
 
-TEST_CASE("a job of Slurm has a folder of its own on each of its machines") {
+TEST_CASE("a Slurm job has its own directory on each machine") {
   Environment environment;
   ::setenv("SLURM_JOB_ID", "12", 1);
   CHECK(RuntimeDirs().back() == Common());  // as salloc leaves its user
@@ -84,7 +84,7 @@ TEST_CASE("a job of Slurm has a folder of its own on each of its machines") {
   CHECK(RuntimeDirs().back() == Common());
 }
 
-TEST_CASE("what the user names is the only place") {
+TEST_CASE("a path given by the user is the only one searched") {
   Environment environment;
   ::setenv("XDG_RUNTIME_DIR", "/tmp", 1);
   ::setenv("SSI_RUNTIME_DIR", "/a/b", 1);
@@ -108,7 +108,7 @@ TEST_CASE("the home of the password file serves where HOME is not set") {
   CHECK(HomeNote().empty());
 }
 
-TEST_CASE("a folder that others can enter is refused, with good advice") {
+TEST_CASE("a directory that others can enter is refused with advice") {
   test::TemporaryDirectory directory;
   std::string named = directory.path() + "/named";
   std::string ours = directory.path() + "/ssi";

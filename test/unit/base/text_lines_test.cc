@@ -35,7 +35,7 @@ std::string Widened(const std::string& text, std::size_t width,
   return wide;
 }
 
-TEST_CASE("the same lines, whatever a text was saved with") {
+TEST_CASE("the lines are the same for every encoding and line ending") {
   const Lines want = {"# my jobs", "", "gzip -k 'a b.txt'", "echo last"};
   const std::string clean = "# my jobs\n\ngzip -k 'a b.txt'\necho last\n";
   auto with_ends = [&clean](const std::string& end) {
@@ -90,7 +90,7 @@ TEST_CASE("an empty file has no lines, and one line needs no end") {
   CHECK(*LinesOf("\n", 1) == Lines{""});
 }
 
-TEST_CASE("what cannot be told is an error with its line") {
+TEST_CASE("undecodable text is an error with its line number") {
   const std::vector<std::pair<std::string, std::string>> wrong = {
       {"echo a\n# two\rgzip b\n", "line 2"},
       {"gzip a\rgzip b\necho c\n", "line 1"},
@@ -110,7 +110,7 @@ TEST_CASE("what cannot be told is an error with its line") {
   }
 }
 
-TEST_CASE("a carriage return in quotes is meant") {
+TEST_CASE("a carriage return in quotes is preserved") {
   const Lines want = {"printf 'a\rb'", "awk -v \"RS=\r\" 1"};
   CHECK(*LinesOf(want[0] + "\n" + want[1] + "\n", 5) == want);
   CHECK(*LinesOf(want[0], 5) == Lines{want[0]});

@@ -12,7 +12,7 @@
 namespace ssi::batch {
 namespace {
 
-TEST_CASE("failed lines are in the file at once; without any there is none") {
+TEST_CASE("failed lines are written at once, and no file remains without any") {
   test::TemporaryDirectory directory;
   std::string path = directory.path() + "/failed";
   std::ofstream(path) << "of an earlier batch\n";
@@ -49,7 +49,7 @@ TEST_CASE("two batches do not have the same file") {
   CHECK(FailedLines::Open(path, "-"));
 }
 
-TEST_CASE("what is no file of ours is not removed") {
+TEST_CASE("a special file such as /dev/null is not removed") {
   { REQUIRE(FailedLines::Open("/dev/null", "-")); }
   CHECK(::access("/dev/null", F_OK) == 0);
 }

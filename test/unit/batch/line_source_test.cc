@@ -42,7 +42,7 @@ TEST_CASE("a file is read at once, whatever its last line ends with") {
   CHECK(read.lines == std::vector<std::string>{"one", "", long_line, "last"});
 }
 
-TEST_CASE("what is no file of lines is an error") {
+TEST_CASE("an unusable input file is an error") {
   Loop loop;
   CHECK_FALSE(LineSource::Open(loop, "/"));
   CHECK_FALSE(LineSource::Open(loop, "/no/such/file"));
@@ -53,7 +53,7 @@ TEST_CASE("what is no file of lines is an error") {
   CHECK(read.ended);
 }
 
-TEST_CASE("a file that is no text has no lines, and its error a name") {
+TEST_CASE("a binary file yields no lines and an error that names it") {
   test::TemporaryDirectory directory;
   std::string path = directory.path() + "/lines";
   std::ofstream(path) << "one\n" << std::string(5, '\0') << "\n";

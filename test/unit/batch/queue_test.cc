@@ -1,4 +1,4 @@
-// Which line runs when, and what a person is told of it.
+// Tests the scheduling of batch lines and the progress report.
 #include "batch/queue.h"
 
 #include <catch2/catch.hpp>
@@ -32,7 +32,7 @@ TEST_CASE("blank lines and comments are no jobs") {
   CHECK(queue.Start(1, 0s)->line == "echo # not all");
 }
 
-TEST_CASE("lines start in their order, no more at once than may") {
+TEST_CASE("lines start in order, up to the concurrency limit") {
   Queue queue = QueueOf(4);
   auto first = queue.Start(2, 0s);
   auto second = queue.Start(2, 0s);
@@ -52,14 +52,14 @@ TEST_CASE("lines start in their order, no more at once than may") {
   CHECK_FALSE(queue.Over());
 }
 
-TEST_CASE("one that could not be started is the next one again") {
+TEST_CASE("a line that could not be started is retried first") {
   Queue queue = QueueOf(2);
   queue.PutBack(queue.Start(1, 0s)->id);
   CHECK(queue.counts().running == 0);
   CHECK(queue.Start(1, 0s)->line == "line 0");
 }
 
-TEST_CASE("what is given up does not run") {
+TEST_CASE("abandoned lines do not run") {
   Queue queue = QueueOf(3);
   auto job = queue.Start(1, 0s);
   CHECK(queue.GiveUp() == std::vector<std::string>{"line 1", "line 2"});
@@ -75,7 +75,7 @@ TEST_CASE("an open queue is not over") {
   CHECK(queue.Over());
 }
 
-TEST_CASE("the time left is that of the lines before") {
+TEST_CASE("the remaining time is estimated from earlier lines") {
   Queue queue = QueueOf(6);
   CHECK_FALSE(queue.TimeLeft(2, 0s));  // nothing is known yet
   auto one = queue.Start(2, 0s);
@@ -91,7 +91,7 @@ TEST_CASE("the time left is that of the lines before") {
   CHECK(queue.TimeLeft(1, 30s) == 60s);
 }
 
-TEST_CASE("of what takes longer than the others nobody knows the end") {
+TEST_CASE("a line that outlasts the others has no time estimate") {
   Queue queue = QueueOf(2);
   queue.End(queue.Start(2, 0s)->id, true, 1s);
   queue.Start(2, 1s);
@@ -99,7 +99,7 @@ TEST_CASE("of what takes longer than the others nobody knows the end") {
   CHECK_FALSE(queue.TimeLeft(2, 5s));
 }
 
-TEST_CASE("the status line says it, and is no longer than the terminal") {
+TEST_CASE("the status line shows progress and fits the terminal") {
   Counts counts{79, 4, 12, 1, true};
   CHECK(StatusText(counts, 72s, 79) ==
         "96 lines: 12 done, 4 running, 1 failed, ETA 1m12s");

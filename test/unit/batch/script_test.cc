@@ -19,7 +19,7 @@ TEST_CASE("a line that ends in the background is run in the foreground") {
   CHECK(ScriptOf("a & (b) &\t") == "a & (b) " + wait);
 }
 
-TEST_CASE("all else is run as it stands") {
+TEST_CASE("other lines are run unchanged") {
   for (const char* line : {"a", "", "&", "a & b", "echo \\&", "a &&", "a |&",
                            "echo 'x &'", "a &>b", "a ;&"}) {
     CHECK(ScriptOf(line) == line);

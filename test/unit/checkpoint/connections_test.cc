@@ -38,7 +38,7 @@ const std::string kFinWait1 = "04";
 const std::string kCloseWait = "08";
 const std::string kListen = "0A";
 
-TEST_CASE("addresses are told as people write them") {
+TEST_CASE("addresses are formatted in the usual notation") {
   const auto lines = Parsed({
       Line("0200000A:C350", "0500000A:1538", kEstablished, 5),
       Line("00000000000000000000000001000000:0050", kLongNone, kListen, 6),
@@ -70,7 +70,7 @@ TEST_CASE("a server for IPv6 has a client by IPv4") {
   CHECK(ends.at(6).kind == Kind::kOfJob);
 }
 
-TEST_CASE("whoever connects with the outside is told from who is asked") {
+TEST_CASE("outgoing and accepted external connections are distinguished") {
   const std::vector<std::string> both = {
       Line(kServer, kClient, kEstablished, 5),
       Line(kClient, kServer, kEstablished, 6)};
@@ -94,7 +94,7 @@ TEST_CASE("whoever connects with the outside is told from who is asked") {
   }
 }
 
-TEST_CASE("what has changed between two looks is left out") {
+TEST_CASE("sockets that changed between two scans are left out") {
   const std::string listener = Line(kServer, kNone, kListen, 4);
   const std::string client = Line(kClient, kServer, kEstablished, 6);
   const std::string server = Line(kServer, kClient, kEstablished, 5);
@@ -106,7 +106,7 @@ TEST_CASE("what has changed between two looks is left out") {
   CHECK(LastingOf(Parsed({listener}), now).size() == 1);
 }
 
-TEST_CASE("a program that has ended is no other end") {
+TEST_CASE("the socket of an exited program is not a peer") {
   SECTION("the kernel sends the rest") {
     const auto lines = Parsed({Line(kServer, kClient, kFinWait1, 0),
                                Line(kClient, kServer, kEstablished, 6)});

@@ -38,7 +38,7 @@ void OpenIn(ProcessFacts& process, int fd, std::uint64_t inode) {
   process.files.push_back(file);
 }
 
-TEST_CASE("what criu can save is left alone") {
+TEST_CASE("mappings that criu can save are left alone") {
   auto plan = PlanConversions(
       {Process(3, {Area("/lib/libc.so", Vma::Kind::kFile, 7),
                    Area("", Vma::Kind::kAnonymous, 0),
@@ -50,7 +50,7 @@ TEST_CASE("what criu can save is left alone") {
   CHECK(plan.repairs.empty());
 }
 
-TEST_CASE("a semaphore without a name is shared memory of all who map it") {
+TEST_CASE("an unlinked semaphore becomes memory shared by all that map it") {
   auto semaphore = Area("/dev/shm/sem.x (deleted)", Vma::Kind::kShared, 7);
   auto other = Area("/dev/shm/sem.y (deleted)", Vma::Kind::kShared, 8);
   auto plan = PlanConversions(
@@ -110,7 +110,7 @@ TEST_CASE("private mappings of files without a name become memory") {
   CHECK(plan.shared.empty());
 }
 
-TEST_CASE("what is mapped and also open is mapped again afterwards") {
+TEST_CASE("a file that is mapped and open is mapped again afterwards") {
   auto memfd = Area("/memfd:x (deleted)", Vma::Kind::kShared, 7);
   ProcessFacts opener = Process(4, {});
   OpenIn(opener, 5, 7);

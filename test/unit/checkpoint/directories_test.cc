@@ -5,7 +5,7 @@
 namespace ssi::checkpoint {
 namespace {
 
-TEST_CASE("what another node sends stays below the folder for it") {
+TEST_CASE("files from another node cannot escape their directory") {
   for (const char* good : {"manifest", "criu/pages-1.img", "files/12", "..."}) {
     CHECK(IsPathBelow(good));
   }

@@ -1,4 +1,5 @@
-// A look from before a job's stop must find what a whole look finds afterwards.
+// Tests that a scan made before the job stops, once updated, equals a full scan
+// made afterwards.
 #include "checkpoint/files/early_look.h"
 
 #include <fcntl.h>
@@ -62,12 +63,12 @@ struct Looked {
   }
 };
 
-TEST_CASE("nothing has changed since an early look") {
+TEST_CASE("nothing has changed since an early scan") {
   Looked looked;
   looked.Check();
 }
 
-TEST_CASE("a file that was changed after an early look") {
+TEST_CASE("a file changes after an early scan") {
   Looked looked;
   const std::string file = looked.directory + "/a/b/two";
   SECTION("it was written") {
@@ -113,7 +114,7 @@ TEST_CASE("a file that was changed after an early look") {
   looked.Check();
 }
 
-TEST_CASE("a folder that was changed after an early look") {
+TEST_CASE("a directory changes after an early scan") {
   Looked looked;
   const std::string directory = looked.directory + "/a/b";
   SECTION("it was moved, and written to there") {
@@ -146,7 +147,7 @@ TEST_CASE("a folder that was changed after an early look") {
   looked.Check();
 }
 
-TEST_CASE("more has changed after an early look than the kernel keeps") {
+TEST_CASE("the kernel's event queue overflows after an early scan") {
   Looked looked;
   const int one =
       ::open((looked.directory + "/top").c_str(), O_WRONLY | O_CLOEXEC);
@@ -161,7 +162,7 @@ TEST_CASE("more has changed after an early look than the kernel keeps") {
 }
 
 // Of a few names, so that they meet.
-TEST_CASE("anything may happen after an early look") {
+TEST_CASE("random changes after an early scan") {
   const unsigned seed = test::TestSeed();
   std::mt19937 random(seed);
   for (int round = 0; round < 20; ++round) {

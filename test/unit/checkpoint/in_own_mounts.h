@@ -1,3 +1,5 @@
+// Runs code on a small private tmpfs, in new user and mount namespaces.
+// store_test.cc uses it to simulate a full or separate disk.
 #ifndef SSI_TEST_UNIT_CHECKPOINT_IN_OWN_MOUNTS_H_
 #define SSI_TEST_UNIT_CHECKPOINT_IN_OWN_MOUNTS_H_
 
@@ -16,8 +18,8 @@
 
 namespace ssi::test {
 
-// What `does` says in a child for which `directory` is a small disk of its own:
-// tmpfs with these options. Needs no privilege.
+// Returns the result of `does`, run in a child in which `directory` is a tmpfs
+// with `options`. Needs no privilege.
 inline std::string OnSmallDisk(const std::string& directory,
                                const std::string& options,
                                const std::function<std::string()>& does) {

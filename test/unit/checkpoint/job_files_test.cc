@@ -32,7 +32,7 @@ std::vector<std::string> Paths(const std::vector<FoundFile>& files) {
   return paths;
 }
 
-TEST_CASE("a job can have changed what is newer than its start, or open") {
+TEST_CASE("files that are open or newer than the job count as changed by it") {
   FoundFile file = File("in.dat", 1, 10 * kSecond);
   CHECK(CanBeChanged(file, 10 * kSecond));
   CHECK_FALSE(CanBeChanged(file, 60 * kSecond));
@@ -46,7 +46,7 @@ TEST_CASE("a job can have changed what is newer than its start, or open") {
   }
 }
 
-TEST_CASE("what is copied fits: open files first, then small ones") {
+TEST_CASE("copies fit the limit: open files first, then small ones") {
   FoundFile open = File("open", 60);
   open.open_for_writing = true;
   Choice choice =
@@ -55,7 +55,7 @@ TEST_CASE("what is copied fits: open files first, then small ones") {
   CHECK(Paths(choice.left_out) == std::vector<std::string>{"a"});
 }
 
-TEST_CASE("nothing differs in a folder that nobody has touched") {
+TEST_CASE("an unmodified directory has no differences") {
   Manifest manifest;
   Add(manifest, File("a", 1), JobFile::SAVED);
   Add(manifest, File("b", 2), JobFile::NONE);
@@ -84,7 +84,7 @@ TEST_CASE("each difference says whether it can be undone") {
 }
 
 // Memory is written without a trace in the time of its file.
-TEST_CASE("what is saved is looked into if it has another time, or is memory") {
+TEST_CASE("a saved file is compared if its time differs or it backs memory") {
   Manifest manifest;
   Add(manifest, File("saved", 7), JobFile::SAVED);
   const bool is_memory = GENERATE(true, false);

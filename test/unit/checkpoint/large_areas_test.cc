@@ -11,7 +11,7 @@ std::vector<MemoryRun> LargeOf(const char* maps) {
   return RunsOf(LargeAreas(*areas));
 }
 
-TEST_CASE("large are areas of 1 MB with those that they touch") {
+TEST_CASE("mappings are large from 1 MB on, counting adjacent ones") {
   const auto runs = LargeOf(
       "00100000-00180000 rw-p 00000000 00:00 0\n"
       "00180000-00200000 rw-p 00000000 00:00 0     [heap]\n"
@@ -21,7 +21,7 @@ TEST_CASE("large are areas of 1 MB with those that they touch") {
   CHECK(runs[0].size == 0x100000);
 }
 
-TEST_CASE("what criu restores itself is none") {
+TEST_CASE("mappings that criu restores itself never count as large") {
   const char* line =
       GENERATE("00100000-00900000 r--p 00000000 00:00 0\n",
                "00100000-00900000 rwxp 00000000 00:00 0\n",

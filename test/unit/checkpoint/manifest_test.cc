@@ -22,7 +22,7 @@ TEST_CASE("a manifest is read as it was written") {
   CHECK(read->SerializeAsString() == Sample().SerializeAsString());
 }
 
-TEST_CASE("its first line tells people what it is") {
+TEST_CASE("the first line of a manifest describes the file") {
   CHECK_THAT(WriteManifest(Sample()),
              Catch::StartsWith("ssi-checkpoint 1 " SSI_VERSION " "));
 }

@@ -1,4 +1,4 @@
-// What sender and receiver of a job's memory decide without a job.
+// Tests the logic of the memory sender and receiver, without a job.
 #include <cstring>
 
 #include <catch2/catch.hpp>
@@ -20,7 +20,7 @@ std::vector<MemorySender::Round> Rounds(
   return rounds;
 }
 
-TEST_CASE("memory is copied again while that leaves less") {
+TEST_CASE("pre-copy repeats while the dirty set shrinks") {
   CHECK(IsWorthAnother({}));
   CHECK(IsWorthAnother(Rounds({1000})));
   CHECK(IsWorthAnother(Rounds({1000, 200, 100})));
@@ -60,7 +60,7 @@ constexpr std::uint64_t kAt = 0x7f00'0000'0000;
 constexpr auto kPages = MemoryWord::kPages;
 constexpr auto kContents = MemoryWord::kContents;
 
-TEST_CASE("a receiver refuses what makes no sense") {
+TEST_CASE("a receiver refuses invalid input") {
   const Said pages = {{kPages, 7, kAt, 0x2000}, 0x2000};
   const MemoryFrame bad = GENERATE(
       MemoryFrame{MemoryWord{0}, 7, kAt, 0x1000},
@@ -80,7 +80,7 @@ TEST_CASE("a receiver refuses what makes no sense") {
   CHECK(Hear({pages, there, there}) == ErrorCode::kProtocol);
 }
 
-TEST_CASE("a receiver takes no more than it may, and hears of an early end") {
+TEST_CASE("a receiver enforces its limit and detects a truncated stream") {
   std::vector<Said> much;
   for (std::uint64_t i = 0; i < 3; ++i) {
     much.push_back(

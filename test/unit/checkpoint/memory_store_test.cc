@@ -10,7 +10,7 @@ namespace {
 constexpr std::uint64_t kStart = 0x7f00'0020'0000;  // of a chunk
 constexpr std::uint64_t kMegabyte = std::uint64_t{1} << 20;
 
-TEST_CASE("pages are kept by process and address, the last that came") {
+TEST_CASE("the latest page is kept for each process and address") {
   MemoryStore store(16 * kMegabyte);
   for (int value : {1, 2}) {
     auto room = store.Add(7, {kStart + kPageSize, 2 * kPageSize});

@@ -35,7 +35,7 @@ TEST_CASE("how a file is open decides what must be the same") {
         FileNeed{AskedFile::SAME, R_OK});
 }
 
-TEST_CASE("what travels with a job, or is everywhere, is not asked for") {
+TEST_CASE("files that travel with a job or exist everywhere are not needed") {
   CHECK_FALSE(NeedOf(File("pipe:[17]", S_IFIFO), kForReading));
   CHECK_FALSE(NeedOf(File("/dev/pts/3", S_IFCHR), kForWriting));
   OpenFile null = File("/dev/null", S_IFCHR);

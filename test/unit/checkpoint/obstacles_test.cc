@@ -50,7 +50,7 @@ std::string Only(const std::vector<std::string>& found) {
   return found[0];
 }
 
-TEST_CASE("an ordinary program has no hindrance") {
+TEST_CASE("an ordinary program has no obstacle") {
   ProcessFacts facts = WithFile("/dev/null", S_IFCHR, 5, ::makedev(1, 3));
   facts.tracer = kUs;
   OpenFile file;
@@ -61,7 +61,7 @@ TEST_CASE("an ordinary program has no hindrance") {
   CHECK(ObstaclesIn({facts}, {}, kUs).empty());
 }
 
-TEST_CASE("what cannot be saved is told with its process") {
+TEST_CASE("an obstacle is reported with its process") {
   auto told = [](const ProcessFacts& facts) {
     return Only(ObstaclesIn({facts}, {}, kUs));
   };
@@ -81,7 +81,7 @@ TEST_CASE("what cannot be saved is told with its process") {
   CHECK_THAT(told(facts), Contains("is traced by process 99"));
 }
 
-TEST_CASE("a connection to outside of the job is a hindrance") {
+TEST_CASE("a connection to outside the job is an obstacle") {
   Connections connections;
   ParseTcp(
       "  sl  local_address rem_address   st tx_queue rx_queue tr tm->when "
@@ -125,7 +125,7 @@ TEST_CASE("criu's first real error is found and explained") {
   CHECK(FirstError("all is well\n").empty());
 }
 
-TEST_CASE("a checkpoint goes on for the same user with the same groups") {
+TEST_CASE("a restart requires the same user and groups") {
   Manifest then;
   then.mutable_user()->set_uid(1000);
   then.mutable_user()->add_groups(44);

@@ -46,7 +46,7 @@ std::string Start() {
   return Number(0x54564319) + Number(0x56084025) + Sized(head);
 }
 
-TEST_CASE("a pagemap tells what is in the file of pages, in its order") {
+TEST_CASE("a pagemap lists the contents of the pages file in order") {
   auto map = ParsePagemap(Start() + Entry(0x10000, 2, kPresent) +
                           Entry(0x12000, 1, kPresent | 2) +
                           Entry(0x20000, 1, kPresent));
@@ -65,7 +65,7 @@ TEST_CASE("a pagemap that we do not know is refused") {
   CHECK(map.error().code == ErrorCode::kUnsupported);
 }
 
-TEST_CASE("a pagemap that we write says the same") {
+TEST_CASE("a written pagemap reads back the same") {
   auto map = ParsePagemap(
       FormatPagemap({7, {{0x10000, 0x3000}, {0x7fff'0000'0000, 0x1000}}}));
   REQUIRE(map);

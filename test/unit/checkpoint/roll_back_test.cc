@@ -130,7 +130,7 @@ TEST_CASE("a roll-back gives renamed files without a copy their names back") {
   CHECK(saved.Compare().empty());
 }
 
-TEST_CASE("files come back with mode and time, and so does their folder") {
+TEST_CASE("files and their directory are restored with mode and time") {
   SavedDirectory saved;
   const std::string directory = saved.Path("below");
   std::filesystem::create_directory(directory);
@@ -163,7 +163,7 @@ TEST_CASE("files come back with mode and time, and so does their folder") {
 }
 
 // Its time does not tell that it was written to.
-TEST_CASE("a file that is memory is put back, and nothing of it is kept") {
+TEST_CASE("a file that backs shared memory is rolled back without a backup") {
   SavedDirectory saved;
   saved.Write("shared", "then");
   const UniqueFd file = *Open(saved.Path("shared"), O_RDWR);
@@ -187,7 +187,7 @@ TEST_CASE("a file that is memory is put back, and nothing of it is kept") {
   ::munmap(memory, 4);
 }
 
-TEST_CASE("what is too large to be saved is named, and cannot be put back") {
+TEST_CASE("a file too large to save is named and cannot be rolled back") {
   SavedDirectory saved;
   saved.Write("large", std::string(1 << 20, 'x'));
   saved.Take(1000);

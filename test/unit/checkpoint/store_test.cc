@@ -145,7 +145,7 @@ TEST_CASE("a writer that is killed harms nothing, and the next one clears up") {
   CHECK(one.store().CheckFiles(1, *one.store().Read(1)));
 }
 
-TEST_CASE("a full disk is told, and the older checkpoint stays") {
+TEST_CASE("a full disk is reported and the older checkpoint is kept") {
   test::TemporaryDirectory directory;
   std::string said = test::OnSmallDisk(directory.path(), "size=1m", [&directory] {
     auto store = Store::OpenToWrite(directory.path());
@@ -183,7 +183,7 @@ TEST_CASE("a file is copied to another file system, with its holes") {
   CHECK(said == "equal");
 }
 
-TEST_CASE("a folder that cannot be written is told") {
+TEST_CASE("an unwritable directory is reported") {
   test::TemporaryDirectory directory;
   std::string said = test::OnSmallDisk(directory.path(), "size=1m", [&directory] {
     ::mount("none", directory.path().c_str(), nullptr, MS_REMOUNT | MS_RDONLY,
@@ -194,7 +194,7 @@ TEST_CASE("a folder that cannot be written is told") {
   CHECK_THAT(said, Contains("Read-only file system") && Contains("/c"));
 }
 
-TEST_CASE("a folder without a checkpoint says so") {
+TEST_CASE("a directory without a checkpoint is reported") {
   test::TemporaryDirectory directory;
   auto store = Store::OpenToRead(directory.path());
   REQUIRE_FALSE(store);
@@ -224,7 +224,7 @@ TEST_CASE("the newest checkpoints are kept, and the programs that they need") {
   CHECK(test::ReadAllOf(one.store().programs().PathOf(*fresh)) == "new");
 }
 
-TEST_CASE("of one job there is one running copy") {
+TEST_CASE("only one copy of a job can run") {
   test::TemporaryDirectory directory;
   const Runner first{"n1", 4711, 1'790'000'000};
   const Runner second{"n2", 12, 1'790'000'009};
@@ -256,7 +256,7 @@ TEST_CASE("a runner that was killed is known to the next one") {
   CHECK(running->before() == first);
 }
 
-TEST_CASE("without locks there are scratch folders, and none is taken away") {
+TEST_CASE("without locks scratch directories work and none is removed") {
   test::WithoutLocks(ENOLCK, [] {
     const auto first = ScratchDirectory::Make();
     const auto second = ScratchDirectory::Make();

@@ -36,7 +36,7 @@ std::string Migrate(const std::string& line) {
   return Shown(FromMigrate(WordsOf(line), ThreeNodes()));
 }
 
-TEST_CASE("mosrun's places") {
+TEST_CASE("mosrun's node selection options") {
   CHECK(Mosrun("make -j4") == "ssirun make -j4");
   CHECK(Mosrun("-rn1 make") == "ssirun --on n1 make");
   CHECK(Mosrun("-r n1 make") == "ssirun --on n1 make");
@@ -66,7 +66,7 @@ TEST_CASE("mosrun's other options") {
   CHECK(Mosrun("--version") == "ssirun --version");
 }
 
-TEST_CASE("what has no counterpart is not passed over") {
+TEST_CASE("an option without a counterpart is not silently ignored") {
   CHECK(Mosrun("-E make").starts_with("error: mosrun's -E has no counterpart"));
   CHECK(Mosrun("-r n9 make") == "error: no node n9 (see ssictl nodes)");
   CHECK(Mosrun("-9 make") == "error: no node 9 (see ssictl nodes)");

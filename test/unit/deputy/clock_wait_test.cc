@@ -1,5 +1,5 @@
-// A program that comes home stands still until home's clocks have caught up
-// with what it has read away.
+// Tests the pause of a returning program until home's clocks have caught up
+// with the values that it read remotely.
 #include "deputy/clock_wait.h"
 
 #include <signal.h>
@@ -15,7 +15,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-TEST_CASE("how long it stands still for a clock", "[deputy]") {
+TEST_CASE("the length of a clock wait", "[deputy]") {
   CHECK(JudgeStandstill(-3s, false) == Standstill::kOver);
   CHECK(JudgeStandstill(0s, false) == Standstill::kOver);
   CHECK(JudgeStandstill(0s, true) == Standstill::kOver);
@@ -41,7 +41,7 @@ struct Wait {
   }
 };
 
-TEST_CASE("it goes on as soon as the clocks have caught up", "[deputy]") {
+TEST_CASE("a process resumes as soon as the clocks have caught up", "[deputy]") {
   int looks = 0;
   Wait wait{[&looks] {
     return 3ms - ++looks * 1ms;
@@ -52,7 +52,7 @@ TEST_CASE("it goes on as soon as the clocks have caught up", "[deputy]") {
   CHECK(wait.back == 0s);
 }
 
-TEST_CASE("where there is nothing to wait for it does not wait for the loop",
+TEST_CASE("an unnecessary clock wait completes without the event loop",
           "[deputy]") {
   Wait wait{[] {
     return -1s;
@@ -70,7 +70,7 @@ TEST_CASE("clocks that are too far ahead go back", "[deputy]") {
   CHECK(wait.back == 75s);
 }
 
-TEST_CASE("a signal that is to end it ends the standstill", "[deputy]") {
+TEST_CASE("a fatal signal ends the clock wait", "[deputy]") {
   int looks = 0;
   Wait wait;
   wait.behind = [&] {
@@ -83,7 +83,7 @@ TEST_CASE("a signal that is to end it ends the standstill", "[deputy]") {
   CHECK(wait.back == 0s);  // nobody looks at its clocks any more
 }
 
-TEST_CASE("a standstill ends with the move that it is of", "[deputy]") {
+TEST_CASE("a clock wait is cancelled with its migration", "[deputy]") {
   Loop loop;
   bool over = false;
   {

@@ -17,7 +17,7 @@ Hop Moved(Nanos frozen) {
   return hop;
 }
 
-TEST_CASE("times frozen are of the moves that succeeded", "[history]") {
+TEST_CASE("freeze times count only successful migrations", "[history]") {
   History history;
   CHECK(history.freezes().count == 0);
   CHECK(history.freezes().max == 0ns);
@@ -38,7 +38,7 @@ TEST_CASE("times frozen are of the moves that succeeded", "[history]") {
   CHECK(history.moves().size() == 5);
 }
 
-TEST_CASE("calls of several visits add up", "[history]") {
+TEST_CASE("calls of several remote periods add up", "[history]") {
   wire::Usage usage;
   auto add = [&usage](std::uint32_t call_class, int number, std::uint64_t count,
                       std::uint64_t here) {
@@ -61,7 +61,7 @@ TEST_CASE("calls of several visits add up", "[history]") {
   CHECK(history.calls().at({CallClass::kHomeKnown, 102}).answered_there == 8);
 }
 
-TEST_CASE("a report that no remote of ours makes is cut down", "[history]") {
+TEST_CASE("an implausible report from a remote is truncated", "[history]") {
   wire::Usage usage;
   for (std::uint32_t i = 0; i < 100000; ++i) {
     auto& call = *usage.add_calls();

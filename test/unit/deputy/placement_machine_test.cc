@@ -1,5 +1,5 @@
-// Where a process is to be, decided without any process: what comes of single
-// events, and random lives in which anything may fail.
+// Tests the placement state machine with single events and with random
+// histories in which anything may fail.
 #include "deputy/placement_machine.h"
 
 #include <random>
@@ -36,7 +36,7 @@ Machine AwayOnN2() {
 }
 
 TEST_CASE(
-    "a process goes back from a call at home, and rests if it comes again") {
+    "a process returns after a call at home, and backs off on a repeat") {
   Machine machine = AwayOnN2();
   const auto* home = Find<Return>(machine.On(Needed{Execve(), 1s}));
   REQUIRE(home != nullptr);
@@ -66,7 +66,7 @@ TEST_CASE(
   CHECK(rest == 2s);
 }
 
-TEST_CASE("who calls a process home that rests there has it at once") {
+TEST_CASE("a request to come home succeeds at once during a back-off at home") {
   Machine machine = AwayOnN2();
   (void)machine.On(Needed{Execve(), 1ms});
   (void)machine.On(Moved{});
@@ -80,7 +80,7 @@ TEST_CASE("who calls a process home that rests there has it at once") {
   CHECK(machine.On(TimeUp{}).empty());
 }
 
-TEST_CASE("a move that fails leaves a process where it belonged") {
+TEST_CASE("a failed migration keeps the previous placement") {
   Machine machine = AwayOnN2();
   (void)machine.On(Asked{"n3", "test"});
   (void)machine.On(Reached{});
@@ -93,7 +93,7 @@ TEST_CASE("a move that fails leaves a process where it belonged") {
   CHECK(Find<Depart>(over)->node == "n2");
 }
 
-TEST_CASE("what a process waits for at home is tried until it is there") {
+TEST_CASE("a required return home is retried until it succeeds") {
   Machine machine = AwayOnN2();
   Actions last = machine.On(Needed{Execve(), 1s});
   bool told = false;
@@ -141,7 +141,7 @@ TEST_CASE("an attempt that is given up is not repeated at once") {
   CHECK(pause_after(broken) == first);
 }
 
-TEST_CASE("a program that was to begin elsewhere begins at home, and says so") {
+TEST_CASE("a failed remote start falls back to home and is reported") {
   Machine machine("n1");
   CHECK(Find<TraceToEntry>(machine.On(Begun{"n2"})) != nullptr);
   CHECK(machine.place() == "n2");
@@ -153,7 +153,7 @@ TEST_CASE("a program that was to begin elsewhere begins at home, and says so") {
   CHECK(machine.place() == "n1");
 }
 
-TEST_CASE("a program is told where the next one begins, and thinks again") {
+TEST_CASE("the node for the next exec can be chosen and withdrawn") {
   Machine machine("n1");
   CHECK(Find<TraceToExec>(machine.On(Chosen{"n2"})) != nullptr);
   CHECK(Find<Answer>(machine.On(Traced{})) != nullptr);
@@ -178,7 +178,7 @@ TEST_CASE("a program is told where the next one begins, and thinks again") {
   }
 }
 
-TEST_CASE("home executes a program for a process that is away") {
+TEST_CASE("home executes a program for a remote process") {
   Machine machine = AwayOnN2();
   CHECK(Find<Answer>(machine.On(Chosen{"n3"})) != nullptr);
   (void)machine.On(Executing{});
@@ -198,7 +198,7 @@ TEST_CASE("home executes a program for a process that is away") {
   }
 }
 
-TEST_CASE("who was born away belongs there, and its programs at home") {
+TEST_CASE("a child forked remotely belongs there, and its programs at home") {
   Machine machine("n1");
   CHECK(machine.On(Born{"n2"}).empty());
   CHECK(machine.place() == "n2");
@@ -397,7 +397,7 @@ class World {
   std::string needed_;  // of home, and not met yet
 };
 
-TEST_CASE("in random lives one thing happens at a time, and no need is lost") {
+TEST_CASE("in random histories actions are serial and no request is lost") {
   const auto seed = GENERATE(range(1U, 200U));
   INFO("seed " << seed);
   World world(seed);

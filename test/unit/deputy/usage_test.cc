@@ -11,7 +11,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-TEST_CASE("the more a process has used, the less often it is looked at") {
+TEST_CASE("sampling slows down as a process uses more CPU time") {
   CHECK(PauseBeforeLook({}) == 20ms);
   CHECK(PauseBeforeLook({1s, 1s}) == 20ms);
   CHECK(PauseBeforeLook({20s, 10s}) == 300ms);
@@ -23,7 +23,7 @@ void Burn(clock_t ticks) {
   }
 }
 
-TEST_CASE("what a process has used is known after its parent has reaped it") {
+TEST_CASE("a process's usage is known after its parent has reaped it") {
   constexpr auto kUsed = 50ms;
   pid_t pid = ::fork();
   REQUIRE(pid >= 0);

@@ -13,7 +13,7 @@ namespace ssi {
 namespace {
 
 // Else the fsync that comes next would be made, and say that all is well.
-TEST_CASE("a writer is not idle before its failure has been heard") {
+TEST_CASE("a writer is not idle until its failure has been reported") {
   Loop loop;
   int heard = 0;
   AsyncWriter::Hooks hooks;

@@ -1,4 +1,5 @@
-// Random steps on both halves, against a map from number to file and position.
+// Runs random steps on the home and remote halves of src/files, against a model
+// that maps each fd to a file and offset.
 #include <fcntl.h>
 #include <linux/openat2.h>
 #include <sys/socket.h>

@@ -22,7 +22,7 @@ FileTable WithThree() {
   return table;
 }
 
-TEST_CASE("of a range of numbers those that are here become home's") {
+TEST_CASE("the local fds in a range are handed back to home") {
   FileTable table = WithThree();
   CHECK(table.StateOf(5) == State::kLeased);
 
@@ -38,7 +38,7 @@ TEST_CASE("of a range of numbers those that are here become home's") {
   CHECK_FALSE(table.Has(4, supervisor::kLastNumber));
 }
 
-TEST_CASE("a child has the devices, and the filter, for itself") {
+TEST_CASE("a child has its own copy of the devices and the filter state") {
   FileTable table = WithThree();
   table.LetThrough(std::array{1, 2, 3, 5, 7});
   CHECK_FALSE(table.MayChange(FileTable::kWithPosition));
@@ -56,7 +56,7 @@ TEST_CASE("a child has the devices, and the filter, for itself") {
   CHECK_FALSE(table.MayChange(1, 1));
 }
 
-TEST_CASE("numbers that are closed one by one do not get a filter each") {
+TEST_CASE("fds closed one by one do not get a filter each") {
   FileTable table;
   table.LetThrough(std::array{1, 2, 3, 4, 5, 6, 7});
   for (int number = 1; number <= 4; ++number) {
@@ -68,7 +68,7 @@ TEST_CASE("numbers that are closed one by one do not get a filter each") {
   CHECK(table.MayChange(0, supervisor::kLastNumber));
 }
 
-TEST_CASE("writes are posted while home allows it, and is not far behind") {
+TEST_CASE("write-behind is used while home allows it and keeps up") {
   FileTable table;
   table.OnMayPost(4);  // of a file that was there before
   CHECK(table.OnWrite(4, 10) == Write::kAsk);

@@ -1,3 +1,5 @@
+// Connects the home and remote halves of src/files in one process, without a
+// guest or a network. Used by both_halves_test.cc.
 #ifndef SSI_TEST_UNIT_FILES_RIG_H_
 #define SSI_TEST_UNIT_FILES_RIG_H_
 
@@ -16,9 +18,8 @@
 
 namespace ssi::test {
 
-// Both halves of src/files, without a guest and a connection. This process is
-// the stand-in, whose descriptors are those from kFirst on; the guest's kernel
-// is a map of duplicates, and its filter a set.
+// The test process acts as the stand-in, with the fds from kFirst on. A map of
+// duplicates models the guest's fd table, and a set models its filter.
 class FilesRig final : private FileHolder,
                        private ServedSandbox,
                        private FileCaller {
@@ -35,20 +36,21 @@ class FilesRig final : private FileHolder,
   FilesRig& operator=(FilesRig&&) = delete;
 
   [[nodiscard]] const std::string& directory() const { return directory_.path(); }
-  // As the program makes it. `torn`: its wait is, once home has been asked.
+  // Makes a call as the program would. With `torn`, its wait is interrupted
+  // after the request has gone home.
   std::int64_t Call(int number, const CallArgs& args, bool torn = false);
 
-  // `lost`: of the files that go along, one that cannot be opened there.
+  // `lost` selects a migrating file that the target fails to open.
   void Leave(std::size_t lost);
   void GoOnward(std::size_t lost);
   void ComeBack();
-  // Goes on as the child, or as the parent.
+  // Continues as the child or as the parent.
   void Fork(bool as_child);
   [[nodiscard]] bool IsAway() const { return away_ != nullptr; }
-  // All writes that were not waited for are made.
+  // Waits until write-behind has drained.
   void AwaitWrites();
 
-  // Calls on data, by who has made them.
+  // Data calls, counted by how they were executed.
   struct Counts {
     int let_through = 0;
     int here = 0;
@@ -126,7 +128,7 @@ class FilesRig final : private FileHolder,
   Notification call_;
   std::optional<std::int64_t> answer_;
   Wait wait_ = Wait::kWhole;
-  bool stops_ = false;  // behind the call
+  bool stops_ = false;  // after the call
   Counts counts_;
 };
 

@@ -14,8 +14,8 @@ namespace {
 
 using Question = ServedFile::Question;
 
-// The kernel on one side, which notes what each request has got, and on the
-// other one who has the file, and answers when he is told to.
+// Fakes for both sides: a kernel that records the reply to each request, and a
+// file owner that answers on demand.
 class World : public ServedFile::Callbacks {
  public:
   void Ask(const Question& question) override { asked.push_back(question); }
@@ -63,7 +63,7 @@ std::string Text(std::size_t size) {
   return text;
 }
 
-TEST_CASE("a served file gives what is known at once, and asks for the rest") {
+TEST_CASE("a served file returns cached bytes at once and requests the rest") {
   World world;
   world.bytes = Text(300'000);
   ServedFile file(world, world.bytes.size(), world.bytes.substr(0, 10'000));
@@ -123,7 +123,7 @@ TEST_CASE("each request to a served file is answered once, whatever happens") {
   CHECK(world.got.at(4) == "errno 19");
 }
 
-TEST_CASE("a served file gives the right bytes in any order of things") {
+TEST_CASE("a served file returns the right bytes for any order of events") {
   for (unsigned seed = 1; seed <= 30; ++seed) {
     INFO("seed " << seed);
     std::mt19937 random(seed);
@@ -162,7 +162,7 @@ TEST_CASE("a served file gives the right bytes in any order of things") {
   }
 }
 
-TEST_CASE("who reads in order finds the bytes there, each asked for once") {
+TEST_CASE("sequential reads hit the read-ahead, and no byte is fetched twice") {
   World world;
   world.bytes = Text(20'000'000);
   ServedFile file(world, world.bytes.size(), "");

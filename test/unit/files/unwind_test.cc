@@ -1,4 +1,5 @@
-// The gate's real code in a child, stopped at each of its instructions in turn.
+// Runs the real fast path code in a child, and stops it at each instruction in
+// turn.
 #include "files/fast_path/unwind.h"
 
 #include <fcntl.h>
@@ -126,7 +127,7 @@ class SteppedFastPath {
   std::optional<test::TracedChild> child_;
 };
 
-TEST_CASE("a thread leaves the gate with a change made once, or not at all") {
+TEST_CASE("a thread leaves the fast path with its call made at most once") {
   SteppedFastPath fast_path;
   fast_path.CheckEachStop(SYS_mkdir, {AddressOf("new"), 0700, 3, 4, 5, 6}, 0, [&] {
     return std::filesystem::remove(fast_path.PathOf("new"));
@@ -141,7 +142,7 @@ TEST_CASE("a thread leaves the gate with a change made once, or not at all") {
                      });
 }
 
-TEST_CASE("a thread leaves the gate with the ring free") {
+TEST_CASE("a thread leaves the fast path with the write ring unlocked") {
   SteppedFastPath fast_path;
   Ring& ring = fast_path.page().ring;
   ring.holder = Ring::kIdle;
@@ -152,7 +153,7 @@ TEST_CASE("a thread leaves the gate with the ring free") {
   });
 }
 
-TEST_CASE("a thread leaves the gate with what it has opened noted") {
+TEST_CASE("a thread leaves the fast path with its open recorded") {
   SteppedFastPath fast_path;
   auto injector = fast_path.child().Inject();
   REQUIRE(injector.Call(SYS_close, {0}));

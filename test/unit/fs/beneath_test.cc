@@ -18,7 +18,7 @@ int ErrorOf(const Result<UniqueFd>& opened) {
   return opened ? 0 : opened.error().sys_errno;
 }
 
-TEST_CASE("names are found as long as they stay below the folder") {
+TEST_CASE("paths resolve as long as they stay beneath the directory") {
   const test::TemporaryDirectory directory;
   const std::filesystem::path in = directory.path() + "/in";
   std::filesystem::create_directories(in / "a/b");

@@ -34,7 +34,7 @@ TEST_CASE("a source can name a server that is the same for all nodes") {
   }
 }
 
-TEST_CASE("file systems of servers show late what others do") {
+TEST_CASE("network file systems count as showing changes late") {
   CHECK(ShowsLate("nfs4"));
   CHECK(ShowsLate("fuse.sshfs"));
   CHECK_FALSE(ShowsLate("ext4"));

@@ -48,7 +48,7 @@ struct Case {
   }
 };
 
-TEST_CASE("equal facts prove nothing but on one server") {
+TEST_CASE("equal attributes prove identity only on the same server") {
   Case one;
   CHECK_FALSE(one.Same());
 
@@ -61,7 +61,7 @@ TEST_CASE("equal facts prove nothing but on one server") {
   CHECK_FALSE(one.Same());
 }
 
-TEST_CASE("with a mark, the number of a file tells which it is") {
+TEST_CASE("with a marker file the inode number identifies a file") {
   Case one;
   one.SetMark();
   CHECK(one.Same());
@@ -85,7 +85,7 @@ TEST_CASE("with a mark, the number of a file tells which it is") {
   CHECK_FALSE(lost.Same());
 }
 
-TEST_CASE("where nodes number files themselves, the way from the mark tells") {
+TEST_CASE("with per-node inode numbers the path from the marker decides") {
   Case one;
   one.SetMark(40);
   one.marks[0]->inode = 50;
@@ -105,7 +105,7 @@ TEST_CASE("where nodes number files themselves, the way from the mark tells") {
   CHECK_FALSE(fuse.Same());
 }
 
-TEST_CASE("what is not the same may do") {
+TEST_CASE("a different file may still satisfy a weaker need") {
   Case one;
   auto judge = [&](AskedFile::Need need, bool provable = true) {
     one.file.set_need(need);
@@ -121,7 +121,7 @@ TEST_CASE("what is not the same may do") {
   CHECK(judge(AskedFile::THERE) == SeenFile::OTHER);
 }
 
-TEST_CASE("folders of paths") {
+TEST_CASE("directories of paths") {
   CHECK(DirectoryOf("/a/b/c") == "/a/b");
   CHECK(DirectoryOf("/a") == "/");
   CHECK(DirectoryOf("/") == "/");

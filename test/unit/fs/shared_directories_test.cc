@@ -16,7 +16,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-TEST_CASE("folders to share are those that somebody names, and some mounts") {
+TEST_CASE("shared directories are the named ones and certain mounts") {
   const auto mounts = ParseMounts(
       "36 35 98:0 / / rw - ext4 /dev/root rw\n"
       "37 36 0:50 / /home rw - nfs4 nas:/home rw\n"
@@ -26,7 +26,7 @@ TEST_CASE("folders to share are those that somebody names, and some mounts") {
         std::vector<std::string>{"/home", "/scratch"});
 }
 
-TEST_CASE("a file is shared by its name and its mount") {
+TEST_CASE("a file is shared according to its path and mount") {
   const SharedDirectories directories = {{"/data", 7}};
   CHECK(MayBeShared(directories, "/data/a/b"));
   CHECK_FALSE(MayBeShared(directories, "/database"));
@@ -35,7 +35,7 @@ TEST_CASE("a file is shared by its name and its mount") {
 }
 
 TEST_CASE(
-    "a folder that is seen is found by its mark, and files in it by name") {
+    "a shared directory is found by its marker, and its files by path") {
   const test::TemporaryDirectory directory;
   const std::string link = directory.path() + "/link";
   const std::string inside = directory.path() + "/inside";
@@ -76,7 +76,7 @@ TEST_CASE(
   CHECK_FALSE(OpenShared(found, fifo, look_at_fifo->inode, O_RDONLY));
 }
 
-TEST_CASE("a folder on a local disk is shared under the same kernel only") {
+TEST_CASE("a directory on a local disk is shared only under the same kernel") {
   auto question = AskForDirectories({"/dev/shm"}, 5s);
   REQUIRE(question);
   FileQuestion other = question->inquiry.question();
@@ -86,7 +86,7 @@ TEST_CASE("a folder on a local disk is shared under the same kernel only") {
   CHECK(FindDirectories(other, 5s).empty());
 }
 
-TEST_CASE("a folder that another node does not have is not found") {
+TEST_CASE("a directory that another node lacks is not found") {
   const test::TemporaryDirectory directory;
   auto question = AskForDirectories({directory.path()}, 5s, {directory.path()});
   REQUIRE(question);

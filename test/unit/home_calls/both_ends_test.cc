@@ -1,7 +1,6 @@
-// A thread that is away and its stand-in at home, with all that lies between
-// them, in random schedules. Whatever breaks, is called off or is held in
-// between: a call is made once or not at all, and a signal is handled once, in
-// its order, before the program goes on.
+// Runs a remote thread and its stand-in under random schedules. Despite
+// disconnections, cancellations and holds, a call executes at most once, and a
+// signal is handled once, in order, before the program continues.
 #include <sys/syscall.h>
 
 #include <array>

@@ -1,4 +1,4 @@
-// Calls of a process that is away, as they wait, are made, and are called off.
+// Tests how forwarded calls are queued, executed and cancelled.
 #include "home_calls/call_server.h"
 
 #include <fcntl.h>
@@ -27,7 +27,7 @@ bool IsProtocol(const Status& status) {
   return !status && status.error().code == ErrorCode::kProtocol;
 }
 
-TEST_CASE("calls and what is told are carried out in their order",
+TEST_CASE("calls and state changes are executed in order",
           "[call_server]") {
   Home home;
   home.TellMask(0, SignalBit(SIGUSR1), false);
@@ -54,7 +54,7 @@ TEST_CASE("calls and what is told are carried out in their order",
   CHECK(home.calls.counts() == std::map<int, std::uint64_t>{{SYS_flock, 1}});
 }
 
-TEST_CASE("a call that was called off is not made", "[call_server]") {
+TEST_CASE("a cancelled call is not executed", "[call_server]") {
   Home home;
   SECTION("before the agent has it") {
     home.TellMask(0, 0, false);
@@ -105,7 +105,7 @@ TEST_CASE("a cancel that comes too late finds the result on its way",
   CHECK(home.thread.InCall());
 }
 
-TEST_CASE("while the process is held a call waits unmade", "[call_server]") {
+TEST_CASE("a call is deferred while the process is held", "[call_server]") {
   Home home;
   home.calls.Hold();
   REQUIRE(home.calls.OnCall(5, false, Plain()));
@@ -152,7 +152,7 @@ TEST_CASE("while the process is held an answer waits", "[call_server]") {
   CHECK(home.said.empty());
 }
 
-TEST_CASE("what carries on a call is made while the process is held",
+TEST_CASE("the continuation of a call executes while the process is held",
           "[call_server]") {
   Home home;
   REQUIRE(home.calls.OnCall(5, false, Plain()));
@@ -165,7 +165,7 @@ TEST_CASE("what carries on a call is made while the process is held",
   CHECK(home.Next().id == 6);
 }
 
-TEST_CASE("a mask that is waited for is set at home when it is held",
+TEST_CASE("an awaited mask change is deferred while the process is held",
           "[call_server]") {
   Home home;
   home.TellMask(5, 0, true);
@@ -183,7 +183,7 @@ TEST_CASE("a mask that is waited for is set at home when it is held",
   CHECK(later.result == kRestartNoIntr);
 }
 
-TEST_CASE("a call has its temporary mask only while it is in hand",
+TEST_CASE("a temporary mask applies only while its call executes",
           "[call_server]") {
   Home home;
   supervisor::FakeMemory memory;
@@ -201,7 +201,7 @@ TEST_CASE("a call has its temporary mask only while it is in hand",
   CHECK_FALSE(home.calls.TemporaryMask());  // it waits behind what was told
 }
 
-TEST_CASE("a call that was interrupted for nothing has the rest of its time",
+TEST_CASE("a spuriously interrupted call keeps its remaining time",
           "[call_server]") {
   Home home;
   supervisor::FakeMemory memory;
@@ -249,7 +249,7 @@ TEST_CASE("the stand-in finishes a call that was interrupted when it left",
   }
 }
 
-TEST_CASE("what is queued for one thread is told before it can arrive",
+TEST_CASE("a thread-directed signal is announced before it can arrive",
           "[call_server]") {
   Home home;
   supervisor::FakeMemory memory;
@@ -268,7 +268,7 @@ TEST_CASE("what is queued for one thread is told before it can arrive",
                                 : Change{{SIGUSR1, true}, {SIGUSR1, false}}));
 }
 
-TEST_CASE("what a remote must not send is refused, and not executed",
+TEST_CASE("invalid requests from a remote are refused and not executed",
           "[call_server]") {
   Home home;
   CHECK(IsProtocol(home.calls.OnChange(0, false, {})));

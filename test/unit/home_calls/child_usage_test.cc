@@ -42,7 +42,7 @@ rusage OfChildren(ChildUsage& usage, HostPid parent) {
                      static_cast<std::uint64_t>(RUSAGE_CHILDREN), 0);
 }
 
-TEST_CASE("a parent is told what its children used away", "[home_calls]") {
+TEST_CASE("a parent sees its children's remote usage", "[home_calls]") {
   ChildUsage usage;
   usage.OnEnded(kGrandchild, {seconds(1), seconds(2)});
   const rusage waited = Wait(usage, kChild, kGrandchild);

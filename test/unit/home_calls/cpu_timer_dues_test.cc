@@ -62,7 +62,7 @@ TEST_CASE("a timer goes off once, when its time is used", "[timers]") {
   CHECK(world.At(9s).empty());
 }
 
-TEST_CASE("a timer with an interval keeps its step, whenever one looks",
+TEST_CASE("an interval timer keeps its phase whenever it is polled",
           "[timers]") {
   World world({TimerOf(2, 3ms, 10ms)});
   CHECK(world.At(5s + 4ms) == Sent{{2, 0}});
@@ -77,7 +77,7 @@ TEST_CASE("a timer with an interval keeps its step, whenever one looks",
   CHECK(left[0].interval == 10ms);
 }
 
-TEST_CASE("while its signal waits a timer counts", "[timers]") {
+TEST_CASE("a timer counts overruns while its signal is pending", "[timers]") {
   World world({TimerOf(3, 10ms, 10ms)});
   world.waits = true;
   CHECK(world.At(5s + 10ms).empty());
@@ -88,7 +88,7 @@ TEST_CASE("while its signal waits a timer counts", "[timers]") {
   CHECK(world.At(5s + 50ms) == Sent{{3, 0}});
 }
 
-TEST_CASE("one that goes off once waits for its signal to be sent",
+TEST_CASE("a one-shot timer waits until its signal can be sent",
           "[timers]") {
   World world({TimerOf(7, 10ms)});
   world.waits = true;
@@ -98,7 +98,7 @@ TEST_CASE("one that goes off once waits for its signal to be sent",
   CHECK(world.At(6s).empty());
 }
 
-TEST_CASE("each goes by its own clock", "[timers]") {
+TEST_CASE("each timer follows its own clock", "[timers]") {
   CpuTimer of_thread = TimerOf(4, 10ms, 10ms);
   of_thread.thread = HostPid{17};
   World world({of_thread, TimerOf(5, 10ms, 10ms)});
@@ -132,14 +132,14 @@ TEST_CASE("a clock that goes back a little gives no more time", "[timers]") {
   CHECK(world.Next() == 9ms);
 }
 
-TEST_CASE("one whose signal waits has gone off", "[timers]") {
+TEST_CASE("a timer whose signal is pending shows as expired", "[timers]") {
   World world({TimerOf(7, 10ms)});
   world.waits = true;
   CHECK(world.At(5s + 20ms).empty());
   CHECK(world.dues.Show(TimerOf(7, 0ns), world.Used()).left == 0ns);
 }
 
-TEST_CASE("what is overdue still has a moment left", "[timers]") {
+TEST_CASE("an overdue timer shows a minimal remaining time", "[timers]") {
   World world({TimerOf(6, 10ms)});
   world.clock = 6s;
   CHECK(world.dues.Left(world.Used())[0].left == 1ns);

@@ -1,5 +1,5 @@
-// What a program says to execve, read where it is and laid out for the agent at
-// home: both halves, the window being memory of this process.
+// Tests both halves of a forwarded execve: reading its arguments remotely, and
+// laying them out in the agent's window.
 #include "remote/guest/execution.h"
 
 #include <sys/syscall.h>
@@ -153,7 +153,7 @@ TEST_CASE("execveat keeps its directory and its flags", "[home_calls]") {
   CHECK(static_cast<int>(home.made.args[4]) == 0x1000);
 }
 
-TEST_CASE("what a program cannot read, home's kernel refuses", "[home_calls]") {
+TEST_CASE("home's kernel rejects unreadable execve arguments", "[home_calls]") {
   Program program;
   const auto path = program.Text("/bin/ls");
   const auto good = program.List({program.Text("ls")});
@@ -188,7 +188,7 @@ TEST_CASE("a process with very many arguments has to come home",
   CHECK_FALSE(program.Execve(path, program.List({big, big, big, big}), 0));
 }
 
-TEST_CASE("an execve of a peer that does not fit together is refused",
+TEST_CASE("an inconsistent execve request is refused",
           "[home_calls]") {
   SignalState state;
   auto refused = [&](const char* path, std::string_view strings,

@@ -1,5 +1,5 @@
-// The session of a process over connections that break at any byte: both ends
-// have what makes them one (proto/ledger.h).
+// An in-memory connection that can be cut at any byte. Both ends use the real
+// retransmission logic (proto/ledger.h). Used by both_ends_test.cc.
 #ifndef SSI_TEST_UNIT_HOME_CALLS_FAKE_LINE_H_
 #define SSI_TEST_UNIT_HOME_CALLS_FAKE_LINE_H_
 
@@ -38,14 +38,14 @@ class FakeLine {
 
   FakeLine() { Connect(); }
 
-  // What is under way is lost, and a new connection takes its place.
+  // Drops the bytes in flight and reconnects.
   void Cut() {
     for (End* end : {&away, &home}) {
       end->ledger.Detach();
     }
     Connect();
   }
-  // At most `most` bytes of what `from` has sent arrive.
+  // Delivers at most `most` of the bytes that `from` has sent.
   void Carry(End& from, End& to, std::size_t most) {
     std::size_t size = std::min(most, from.under_way.size());
     auto first = from.under_way.begin();

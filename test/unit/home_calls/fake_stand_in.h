@@ -1,5 +1,5 @@
-// A thread of a stand-in without a kernel: the test says what happens to it,
-// and it behaves as a traced thread in the agent does (ptrace(2), signal(7)).
+// A fake stand-in thread. The test drives it, and it behaves like a traced
+// thread that runs the agent (ptrace(2), signal(7)). Used through home_rig.h.
 #ifndef SSI_TEST_UNIT_HOME_CALLS_FAKE_STAND_IN_H_
 #define SSI_TEST_UNIT_HOME_CALLS_FAKE_STAND_IN_H_
 
@@ -17,7 +17,7 @@
 
 namespace ssi::test {
 
-// A signal with a value, as of sigqueue(3).
+// Returns the siginfo of a signal with a value, as from sigqueue(3).
 siginfo_t InfoOf(int signal, int value = 0);
 
 class FakeStandIn final : public SignalledStandIn, public AgentJobs {
@@ -31,25 +31,26 @@ class FakeStandIn final : public SignalledStandIn, public AgentJobs {
   FakeStandIn(FakeStandIn&&) = delete;
   FakeStandIn& operator=(FakeStandIn&&) = delete;
 
-  // ---- the test's ----
-  // The call that the agent was given, perhaps not begun yet.
+  // ---- test controls ----
+  // The call that the agent was given, which may not have begun yet.
   [[nodiscard]] const AgentCall& Call() const { return window_.calls()[0]; }
-  // The agent enters it. `interrupted`: what it leaves in rax where it is.
-  // `mask`: the one that it has while it waits.
+  // The agent enters the call. `interrupted` is its rax if it is interrupted,
+  // and `mask` its temporary signal mask.
   void Begin(std::int64_t interrupted = -512,
              std::optional<std::uint64_t> mask = std::nullopt);
   [[nodiscard]] bool CanBegin() const {
     return at_ == At::kBefore && state_ == State::kRuns;
   }
   [[nodiscard]] bool InCall() const { return at_ == At::kInCall; }
-  // Interrupted and let go, it loses its CPU on the way back into the call.
+  // The thread was interrupted and resumed, and is preempted before it
+  // re-enters the call.
   void LeaveForCall();
-  // The kernel is done with it: a signal that comes now finds `result` in rax.
+  // Completes the call in the kernel: a signal now finds `result` in rax.
   void Finish(std::int64_t result);
-  // It has a result, which nobody has seen yet.
+  // Returns from the call with a result that the tracer has not seen yet.
   void Return(std::int64_t result);
   void Send(const siginfo_t& info, bool of_thread = false);
-  // Its next stop, if there is one.
+  // Returns the next ptrace stop, if any.
   std::optional<Stop> TakeStop();
   // The tracer learns that the call has a result, if it has one.
   bool TakeEnd();
@@ -57,7 +58,7 @@ class FakeStandIn final : public SignalledStandIn, public AgentJobs {
   [[nodiscard]] std::uint64_t mask() const { return mask_; }
   [[nodiscard]] bool Stopped() const { return state_ != State::kRuns; }
   [[nodiscard]] bool Pends(int signal) const;
-  // The values of those that wait, in their order.
+  // Returns the values of the pending instances of `signal`, in order.
   [[nodiscard]] std::vector<int> Queued(int signal) const;
   int stops_again = 0;
   std::vector<int> delivered;  // to a process that must never get one
@@ -91,8 +92,8 @@ class FakeStandIn final : public SignalledStandIn, public AgentJobs {
  private:
   enum class At : std::uint8_t {
     kWaiting,  // for a job
-    kBefore,   // the call of one
-    kAtEntry,  // in the stop for that
+    kBefore,   // before the job's call
+    kAtEntry,  // in the syscall-entry stop
     kInCall,
     kBehind,  // with a result
   };
@@ -123,9 +124,9 @@ class FakeStandIn final : public SignalledStandIn, public AgentJobs {
   std::uint64_t mask_ = 0;
   std::deque<Waiting> queue_;
   bool interrupt_ = false;
-  bool to_syscall_ = false;  // stops there, too
+  bool to_syscall_ = false;  // also stops at system calls
   bool at_exit_ = false;     // the last stop was at the end of its call
-  int group_stop_ = 0;       // is to come, by this signal
+  int group_stop_ = 0;       // signal of a pending group stop
   Registers registers_;
   std::optional<Waiting> in_hand_;  // in its delivery stop
 };

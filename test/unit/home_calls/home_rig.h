@@ -1,4 +1,5 @@
-// What serves one thread of a process that is away, without the thread.
+// Connects a real CallServer and HomeSignals to a fake stand-in, and records
+// their output. Used by the tests in unit/home_calls.
 #ifndef SSI_TEST_UNIT_HOME_CALLS_HOME_RIG_H_
 #define SSI_TEST_UNIT_HOME_CALLS_HOME_RIG_H_
 
@@ -19,7 +20,7 @@ namespace ssi::test {
 // An address for buffers of the program.
 inline constexpr std::uint64_t kProgramBuffer = 0x10000;
 
-// A call as it comes from the other node.
+// Encodes a call as the remote node would send it.
 inline std::vector<std::byte> RequestFor(int nr, const CallArgs& args,
                                          supervisor::GuestMemory& memory) {
   supervisor::CallRequest request;
@@ -33,7 +34,7 @@ inline std::vector<std::byte> RequestFor(int nr, const CallArgs& args) {
   return RequestFor(nr, args, none);
 }
 
-// In the order in which they were sent: a reply, or a signal that is offered.
+// A message sent by home: a reply or a signal offer.
 struct Said {
   std::uint64_t id = 0;  // of the call; 0: an offer
   std::int64_t result = 0;
@@ -52,7 +53,7 @@ struct Home {
     change.mask = mask;
     Change(id, change, answer);
   }
-  // Until nothing happens by itself any more.
+  // Processes events until none is left.
   void Run() {
     for (bool on = true; on;) {
       on = thread.TakeEnd();
@@ -62,7 +63,7 @@ struct Home {
       }
     }
   }
-  // The call in hand is made, and gives `result`.
+  // Executes the current call with `result`.
   void Make(std::int64_t result) {
     thread.Begin();
     thread.Return(result);

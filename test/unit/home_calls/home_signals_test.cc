@@ -87,7 +87,7 @@ TEST_CASE("a call is not begun any more once a signal ends the process",
   CHECK(home.calls.counts().empty());
 }
 
-TEST_CASE("refused signals go back to their place, and the call goes on",
+TEST_CASE("refused signals are requeued in order and the call continues",
           "[home_signals]") {
   Home home;
   int signal = GENERATE(SIGUSR1, SIGRTMIN + 1);
@@ -151,7 +151,7 @@ TEST_CASE("ignored signals are dropped here", "[home_signals]") {
   CHECK_FALSE(home.thread.Stopped());
 }
 
-TEST_CASE("a stop signal stops the stand-in, and the call goes on behind it",
+TEST_CASE("a stop signal stops the stand-in and the call resumes afterwards",
           "[home_signals]") {
   Home home;
   WaitIn(home, 5);
@@ -167,7 +167,7 @@ TEST_CASE("a stop signal stops the stand-in, and the call goes on behind it",
   CHECK_FALSE(home.thread.Stopped());
 }
 
-TEST_CASE("what a call's own mask lets in is offered with that mask",
+TEST_CASE("a signal unblocked by a call's mask is offered with that mask",
           "[home_signals]") {
   Home home;
   home.Handle(SIGUSR1);
@@ -193,7 +193,7 @@ TEST_CASE("what a call's own mask lets in is offered with that mask",
   CHECK(home.thread.mask() == (temporary | SignalBit(SIGUSR1)));
 }
 
-TEST_CASE("a hold comes when no signal is offered, and blocks them all",
+TEST_CASE("a hold waits for outstanding offers and then blocks all signals",
           "[home_signals]") {
   Home home;
   home.Handle(SIGUSR1);
@@ -221,7 +221,7 @@ TEST_CASE("a hold comes when no signal is offered, and blocks them all",
   CHECK(held == 1);
 }
 
-TEST_CASE("while signals are held no answer lets the program go on",
+TEST_CASE("no reply resumes the program while signals are held",
           "[home_signals]") {
   Home home;
   WaitIn(home, 5);
@@ -265,7 +265,7 @@ TEST_CASE("a SIGSTOP that comes while all are held takes effect later",
   CHECK_FALSE(home.home_signals.stop_later());
 }
 
-TEST_CASE("what a call's own mask lets in while all are held goes back",
+TEST_CASE("a signal unblocked by a call's mask during a hold is requeued",
           "[home_signals]") {
   Home home;
   home.Handle(SIGUSR1);

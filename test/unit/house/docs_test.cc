@@ -1,4 +1,4 @@
-// What the documents say of the tree is so.
+// Checks the documentation against the source tree.
 #include <filesystem>
 #include <fstream>
 #include <iterator>

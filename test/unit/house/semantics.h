@@ -1,4 +1,5 @@
-// docs/semantics.md: words of people above a marker, the call table below it.
+// Regenerates the system call table in docs/semantics.md. The text above the
+// marker is handwritten. Used by write_semantics.cc and docs_test.cc.
 #ifndef SSI_TEST_UNIT_HOUSE_SEMANTICS_H_
 #define SSI_TEST_UNIT_HOUSE_SEMANTICS_H_
 
@@ -9,7 +10,7 @@
 
 namespace ssi::test {
 
-// `text` with the table of this build below its marker.
+// Returns `text` with this build's table below its marker.
 inline std::string WithTable(const std::string& text) {
   const std::string marker = "<!-- made from the call table: -->\n";
   auto at = text.find(marker);

@@ -7,7 +7,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-TEST_CASE("a job that goes on keeps what was said of its checkpoints") {
+TEST_CASE("a restarted job keeps its checkpoint settings") {
   CheckpointOptions first;
   first.every = 30s;
   first.save = {"/data"};
@@ -36,7 +36,7 @@ TEST_CASE("a job that goes on keeps what was said of its checkpoints") {
 }
 
 TEST_CASE(
-    "the command that goes on can be pasted, whatever the folder's name") {
+    "the restart command is quoted for any directory name") {
   CHECK(HowToGoOn("/saved", 0) == "");
   CHECK(HowToGoOn("/me/saved_1", 7) ==
         "; `ssirun --restart /me/saved_1 --rollback` goes on from checkpoint "

@@ -23,7 +23,7 @@ std::vector<int> Passed(FrontSignals& signals, Nanos now) {
   return passed;
 }
 
-TEST_CASE("what is sent to ssirun alone is passed on, in its order") {
+TEST_CASE("signals sent only to ssirun are forwarded in order") {
   FrontSignals signals;
   CHECK_FALSE(signals.TimeLeft(0s));
   signals.OnSignal({SIGTERM, kTool}, 1s);
@@ -34,7 +34,7 @@ TEST_CASE("what is sent to ssirun alone is passed on, in its order") {
   CHECK_FALSE(signals.TimeLeft(2s));
 }
 
-TEST_CASE("what others have had too has reached CMD") {
+TEST_CASE("a signal that others also received is not forwarded") {
   FrontSignals signals;
   signals.OnHeard({SIGINT, kTool}, 1s);
   signals.OnSignal({SIGINT, kTool}, 1s + 1ms);  // the children first
@@ -44,7 +44,7 @@ TEST_CASE("what others have had too has reached CMD") {
   CHECK(Passed(signals, 2s).empty());
 }
 
-TEST_CASE("another signal, sender or time is another matter") {
+TEST_CASE("a different signal, sender or time is not a duplicate") {
   FrontSignals signals;
   signals.OnHeard({SIGINT, kTool}, 1s);
   signals.OnSignal({SIGTERM, kTool}, 1s);
@@ -54,7 +54,7 @@ TEST_CASE("another signal, sender or time is another matter") {
   CHECK(Passed(signals, 2s) == std::vector{SIGINT});
 }
 
-TEST_CASE("a sender that is still at it is waited for, but not for ever") {
+TEST_CASE("a sender that is still running is awaited for a limited time") {
   FrontSignals signals;
   signals.OnSignal({SIGINT, kTool}, 1s);
   Nanos now = 1s + FrontSignals::kPause;

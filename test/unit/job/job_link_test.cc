@@ -14,7 +14,7 @@
 namespace ssi {
 namespace {
 
-// What a daemon is to its jobs, and no more.
+// A minimal fake daemon.
 class Daemon {
  public:
   Daemon(Loop& loop, const std::string& path) : loop_(loop) {
@@ -49,7 +49,7 @@ class Daemon {
   std::unique_ptr<MessageSocket> socket_;
 };
 
-TEST_CASE("a job finds each daemon that is started, also in a new folder") {
+TEST_CASE("a job finds each new daemon, also in a recreated directory") {
   test::TemporaryDirectory directory;
   std::string run = directory.path() + "/run";
   ::setenv("SSI_CONTROL", (run + "/control").c_str(), 1);

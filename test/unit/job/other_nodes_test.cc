@@ -71,7 +71,7 @@ TEST_CASE("a node whose CPU can do more than home's is open, with a note",
   CHECK(why.places(1).note().empty());
 }
 
-TEST_CASE("what a node has said holds until the process is smaller",
+TEST_CASE("a node's refusal holds until the process is smaller",
           "[deputy]") {
   wire::NodesResponse nodes;
   Add(nodes, "n1");

@@ -69,7 +69,7 @@ TEST_CASE("the cluster is a tree of small files") {
   CHECK(ErrorOf(tree.Read("nodes/n1")) == EISDIR);
 }
 
-TEST_CASE("who writes a node's name moves a process there") {
+TEST_CASE("writing a node's name migrates a process there") {
   Cluster cluster;
   const ControlTree tree(
       [&](const wire::Request& request) { return cluster.Answer(request); });

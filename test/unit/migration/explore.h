@@ -1,5 +1,6 @@
-// Two ways through the schedules of a World: all of them with a few faults,
-// and long random ones with many.
+// Model checker for the migration protocol. It explores the schedules of a
+// World, exhaustively with few faults or randomly with many. Used by
+// simulator_test.cc and mutation_test.cc.
 #ifndef SSI_TEST_UNIT_MIGRATION_EXPLORE_H_
 #define SSI_TEST_UNIT_MIGRATION_EXPLORE_H_
 
@@ -13,22 +14,22 @@
 namespace ssi::migration::sim {
 
 struct Report {
-  std::size_t states = 0;  // different ones
-  std::size_t ends = 0;    // different ones in which nothing is left to happen
-  std::map<Outcome, std::size_t> outcomes;  // of home, at those ends
+  std::size_t states = 0;  // distinct states
+  std::size_t ends = 0;    // distinct terminal states
+  std::map<Outcome, std::size_t> outcomes;  // home's, in those states
   std::string violation;                    // the first, or ""
-  std::string trace;                        // how it came to it
+  std::string trace;                        // the steps that led to it
 };
 
 struct Options {
   int faults = 0;
   const Mutation* mutation = nullptr;
   World::Met* met = nullptr;
-  std::string wanted;  // pass over other violations
+  std::string wanted;  // ignore other violations
 };
 
-// Every order of events with at most so many faults at any points. Stops at
-// the first violation.
+// Tries every order of events with up to `options.faults` faults at any points.
+// Stops at the first violation.
 [[nodiscard]] Report ExploreAll(Direction direction, const Options& options);
 
 // `walks` random schedules with up to `faults` faults each; walk number n has

@@ -1,5 +1,5 @@
-// Any event in any state, also what peers must not say: no machine may break
-// its own promises.
+// Feeds any event, including invalid messages, to each state machine in any
+// state, and checks its invariants.
 #include <random>
 
 #include <catch2/catch.hpp>

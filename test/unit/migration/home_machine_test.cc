@@ -57,7 +57,7 @@ TEST_CASE(
         Lines{"stop timer commit", "record place", "send GO to target"});
 }
 
-TEST_CASE("home: before FREEZE an end touches the target only", "[migration]") {
+TEST_CASE("home: an abort before FREEZE affects only the target", "[migration]") {
   HomeMachine home = Departure();
   (void)home.On(kRequest);
   SECTION("refused") {
@@ -88,7 +88,7 @@ TEST_CASE("home: before FREEZE an end touches the target only", "[migration]") {
   }
 }
 
-TEST_CASE("home: while memory is sent ahead the source has nothing to resume",
+TEST_CASE("home: during pre-copy the source has nothing to resume",
           "[migration]") {
   HomeMachine home = Departure();
   Play(home, {kRequest, kAccept});
@@ -99,7 +99,7 @@ TEST_CASE("home: while memory is sent ahead the source has nothing to resume",
                                    "finished: stayed (no)"});
 }
 
-TEST_CASE("home: between FREEZE and GO an end resumes the source",
+TEST_CASE("home: an abort between FREEZE and GO resumes the source",
           "[migration]") {
   HomeMachine home = Departure();
   Play(home, {kRequest, kAccept, PreCopied{}});
@@ -142,8 +142,7 @@ TEST_CASE("home: between FREEZE and GO an end resumes the source",
 }
 
 TEST_CASE(
-    "home: cut off from the source before HELD it is lost, but only "
-    "after the grace period",
+    "home: a source cut off before HELD is lost after the grace period",
     "[migration]") {
   HomeMachine home = Return();
   Lines lines =
@@ -160,7 +159,7 @@ TEST_CASE(
               "reset))"});
 }
 
-TEST_CASE("home: cut off from the source after HELD it goes on and saves it",
+TEST_CASE("home: the migration completes if the source is cut off after HELD",
           "[migration]") {
   HomeMachine home = Onward();
   CHECK(
@@ -220,7 +219,7 @@ TEST_CASE("home: after GO the source never resumes", "[migration]") {
   }
 }
 
-TEST_CASE("home: one move at a time", "[migration]") {
+TEST_CASE("home: one migration at a time", "[migration]") {
   HomeMachine home = Departure();
   const Event second = MoveRequested{Ask{MoveId{8}, "1", "", 1, "again"}};
   CHECK(Play(home, {kRequest, second}) ==
@@ -233,7 +232,7 @@ TEST_CASE("home: one move at a time", "[migration]") {
         Lines{"refuse abort (it is not being moved)"});
 }
 
-TEST_CASE("home: what a peer must not say ends the move before GO",
+TEST_CASE("home: an invalid message aborts the migration before GO",
           "[migration]") {
   HomeMachine home = Departure();
   (void)home.On(kRequest);

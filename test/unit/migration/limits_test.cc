@@ -11,7 +11,7 @@ using std::chrono::hours;
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 
-TEST_CASE("the watchdog away ends before home's grace period", "[migration]") {
+TEST_CASE("the remote watchdog expires before home's grace period", "[migration]") {
   for (Nanos wish : {Nanos(0), Nanos(seconds(5)), Nanos(seconds(17)),
                      kGracePeriod, Nanos(hours(48)), Nanos::max()}) {
     Nanos grace = BoundedGrace(wish);
@@ -25,7 +25,7 @@ TEST_CASE("the watchdog away ends before home's grace period", "[migration]") {
   }
 }
 
-TEST_CASE("however large a whole job is, the node that makes it again has time",
+TEST_CASE("the restore of a whole job of any size gets enough time",
           "[migration]") {
   CHECK(MakingLimit(std::uint64_t{10} << 30U) == seconds(60 + 160));
   CHECK(MakingLimit(std::numeric_limits<std::uint64_t>::max()) ==

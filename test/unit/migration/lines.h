@@ -1,4 +1,5 @@
-// What a machine did, as lines that a test compares.
+// Feeds events to a migration state machine and renders its actions as lines of
+// text, which the tests in this directory compare.
 #ifndef SSI_TEST_UNIT_MIGRATION_LINES_H_
 #define SSI_TEST_UNIT_MIGRATION_LINES_H_
 
@@ -21,7 +22,7 @@ inline Lines Read(const Actions& actions) {
   return lines;
 }
 
-// The lines of the last of several events.
+// Feeds all events and returns the lines for the last one.
 template <typename Machine>
 Lines Play(Machine& machine, const std::vector<Event>& events) {
   Lines last;

@@ -166,7 +166,7 @@ struct Departure {
                 }};
 };
 
-TEST_CASE("a mover takes both ends through a move", "[migration]") {
+TEST_CASE("a mover takes both ends through a migration", "[migration]") {
   Departure move;
   move.Begin();
   CHECK(move.steps == Steps{"check", "receive", "rebuild", "freeze", "settle",
@@ -177,7 +177,7 @@ TEST_CASE("a mover takes both ends through a move", "[migration]") {
   CHECK(move.there.mover.TargetState() == TargetMachine::State::kDone);
 }
 
-TEST_CASE("a step that fails lets it go on where it was", "[migration]") {
+TEST_CASE("a failed step resumes the process at the source", "[migration]") {
   Departure move;
   move.source.fails = "send";
   move.Begin();
@@ -189,7 +189,7 @@ TEST_CASE("a step that fails lets it go on where it was", "[migration]") {
   CHECK(std::ranges::count(move.steps, "start") == 0);
 }
 
-TEST_CASE("another checksum at the target is no move", "[migration]") {
+TEST_CASE("a checksum mismatch at the target aborts the migration", "[migration]") {
   Departure move;
   move.target.has = Checksum{8};
   move.Begin();
@@ -199,7 +199,7 @@ TEST_CASE("another checksum at the target is no move", "[migration]") {
   CHECK(std::ranges::count(move.steps, "discard") == 1);
 }
 
-TEST_CASE("the end knows when a target would not have it", "[migration]") {
+TEST_CASE("the outcome shows that the target refused", "[migration]") {
   Departure move;
   // A target that is asked for another move refuses this one.
   move.there.mover.Play(TargetMachine(MoveId{6}), move.target);
@@ -212,7 +212,7 @@ TEST_CASE("the end knows when a target would not have it", "[migration]") {
   CHECK_FALSE(move.here.mover.Plays(Role::kSource));  // it took no part
 }
 
-TEST_CASE("a timer gets the time that its place gives it", "[migration]") {
+TEST_CASE("a timer gets the duration that the mover's owner grants", "[migration]") {
   Departure move;
   move.source.hangs = true;
   move.Begin();

@@ -1,4 +1,5 @@
-// Machines that are wrong in one way each, which the simulator must find.
+// Mutants of the migration state machines, each with one bug. mutation_test.cc
+// checks that the simulator finds them all.
 #ifndef SSI_TEST_UNIT_MIGRATION_MUTATIONS_H_
 #define SSI_TEST_UNIT_MIGRATION_MUTATIONS_H_
 

@@ -1,4 +1,4 @@
-// Both ends of the offers in one process, with memory of its own.
+// Tests both ends of the page hash exchange in one process.
 #include "migration/page_hashes.h"
 
 #include <unistd.h>
@@ -27,7 +27,8 @@ MemoryRun RunOf(const Pages& pages) {
   return {reinterpret_cast<std::uint64_t>(pages.data()), kPages * kPageSize};
 }
 
-// Home has `left` of `program`, and puts what is the same into `place`.
+// Home has retained the pages `left` of `program`, and copies the matching ones
+// to `place`.
 struct Return {
   Return() {
     for (std::size_t i = 0; i < kPages; ++i) {
@@ -63,7 +64,7 @@ struct Return {
   std::future<Status> taken;
 };
 
-TEST_CASE("pages that are the same are put in place, and no others") {
+TEST_CASE("only retained pages with matching hashes are reused") {
   Return way;
   way.program[3].words.back() = 0;  // one word differs
   way.program[70] = {};             // nothing is there any more
@@ -83,7 +84,7 @@ TEST_CASE("pages that are the same are put in place, and no others") {
 }
 
 TEST_CASE(
-    "offers of what home has not left are declined, and garbage ends it") {
+    "hashes of pages not retained are declined, and garbage is an error") {
   Return way;
   const MemoryRun run = RunOf(way.program);
   const std::array<std::array<std::uint64_t, 3>, 4> offers = {
@@ -97,7 +98,7 @@ TEST_CASE(
   CHECK((way.place == Pages(kPages)));
 }
 
-TEST_CASE("a stage is refused that names places outside itself") {
+TEST_CASE("a staging area with out-of-range addresses is refused") {
   constexpr std::uint64_t kSize = StagingArea::kTable;
   constexpr std::uint64_t kAt = StagingArea::kFrom;
   auto is_taken = [](const StagingPart& middle) {

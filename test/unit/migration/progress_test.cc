@@ -10,7 +10,7 @@ using namespace std::chrono_literals;
 constexpr Nanos kLimit = 60s;
 constexpr Nanos kBegin = 1000s;
 
-TEST_CASE("what makes progress may take for ever", "[migration]") {
+TEST_CASE("a migration that makes progress never times out", "[migration]") {
   Progress progress(kBegin);
   Nanos now = kBegin;
   std::uint64_t bytes = 0;
@@ -25,7 +25,7 @@ TEST_CASE("what makes progress may take for ever", "[migration]") {
   CHECK(progress.bytes() == bytes);
 }
 
-TEST_CASE("what makes none for the limit has failed", "[migration]") {
+TEST_CASE("a migration without progress times out", "[migration]") {
   Progress progress(kBegin);
   progress.Look(300, kBegin + 1s);
   Nanos now = kBegin + 1s;
@@ -40,7 +40,7 @@ TEST_CASE("what makes none for the limit has failed", "[migration]") {
   CHECK(progress.Left(kLimit) == Progress::kLook);
 }
 
-TEST_CASE("who stood still itself blames nobody", "[migration]") {
+TEST_CASE("time in which the observer was stopped does not count", "[migration]") {
   Progress progress(kBegin);
   progress.Look(300, kBegin + 1s);
   progress.Look(300, kBegin + 10min);

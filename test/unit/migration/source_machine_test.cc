@@ -82,7 +82,7 @@ TEST_CASE("source: at home the destroyed copy is the stand-in or the process",
   }
 }
 
-TEST_CASE("source: whatever fails before HELD, it goes on and says so",
+TEST_CASE("source: any failure before HELD resumes the process and is reported",
           "[migration]") {
   SECTION("a thread does not stop") {
     SourceMachine source = After(1);
@@ -121,7 +121,7 @@ TEST_CASE("source: whatever fails before HELD, it goes on and says so",
   }
 }
 
-TEST_CASE("source: home's word counts in every state", "[migration]") {
+TEST_CASE("source: home's decision applies in every state", "[migration]") {
   for (std::size_t steps = 1; steps <= 4; ++steps) {
     SourceMachine source = After(steps);
     Lines lines = Play(source, {FromHome(Abort{kId, "user"})});
@@ -153,7 +153,7 @@ TEST_CASE("source: without home it stays frozen until the watchdog",
   }
 }
 
-TEST_CASE("source: its death is told", "[migration]") {
+TEST_CASE("source: the death of the process is reported", "[migration]") {
   for (std::size_t steps = 1; steps <= 4; ++steps) {
     SourceMachine source = After(steps);
     Lines lines = Play(source, {ProcessDied{"SIGKILL"}});
@@ -165,7 +165,7 @@ TEST_CASE("source: its death is told", "[migration]") {
         Lines{"finished: ended (SIGKILL)"});
 }
 
-TEST_CASE("source: FREEZE of another move meanwhile is answered",
+TEST_CASE("source: FREEZE for another migration is answered",
           "[migration]") {
   SourceMachine source = After(4);
   CHECK(Play(source, {FromHome(Freeze{MoveId{8}, "x"})}) ==

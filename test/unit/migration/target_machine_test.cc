@@ -47,7 +47,7 @@ TEST_CASE("target: it may refuse", "[migration]") {
               "finished: stayed (avx512 is missing)"});
 }
 
-TEST_CASE("target: before GO it discards on every bad news", "[migration]") {
+TEST_CASE("target: any failure before GO discards the copy", "[migration]") {
   for (std::size_t steps = 1; steps <= 4; ++steps) {
     for (const Event& event : std::vector<Event>{FromHome(Abort{kId, "why"}),
                                                  LinkLost{Role::kHome, "why"},
@@ -61,7 +61,7 @@ TEST_CASE("target: before GO it discards on every bad news", "[migration]") {
   }
 }
 
-TEST_CASE("target: its own failures are told after the discard",
+TEST_CASE("target: its own failures are reported after the discard",
           "[migration]") {
   for (std::size_t steps = 2; steps <= 4; ++steps) {
     TargetMachine target = After(steps);
@@ -108,7 +108,7 @@ TEST_CASE("target: after GO it runs here or nowhere", "[migration]") {
   }
 }
 
-TEST_CASE("target: an ASK of another move meanwhile is refused",
+TEST_CASE("target: ASK for another migration is refused",
           "[migration]") {
   TargetMachine target = After(2);
   CHECK(Play(target, {FromHome(Ask{MoveId{8}, "1", "", 1, "x"})}) ==

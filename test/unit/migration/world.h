@@ -1,6 +1,7 @@
-// Three nodes, their links and one process, in which the machines of a move
-// do their work without a kernel or a clock. A World is a plain value: an
-// explorer copies it, lists what may happen next, and lets one thing happen.
+// Model of three nodes, their links and one process, in which the real
+// migration state machines run without a kernel or a clock. A World is a value:
+// the model checker (explore.h) copies it, lists the possible events, and
+// applies one.
 #ifndef SSI_TEST_UNIT_MIGRATION_WORLD_H_
 #define SSI_TEST_UNIT_MIGRATION_WORLD_H_
 
@@ -29,13 +30,13 @@ constexpr std::size_t Index(Role role) {
   return static_cast<std::size_t>(role);
 }
 
-// The connections of a move. Those between roles of one node are never cut.
+// The connections of a migration. Links within one node are never cut.
 enum class Link : std::uint8_t { kHomeSource, kHomeTarget, kBulk };
 constexpr std::size_t kLinks = 3;
 constexpr std::size_t Index(Link link) {
   return static_cast<std::size_t>(link);
 }
-// Each of the first two has a home end and the other end.
+// The ends of kHomeSource and kHomeTarget.
 enum class End : std::uint8_t { kHome, kOther };
 
 inline std::pair<Role, Role> RolesOf(Link link) {
@@ -60,7 +61,7 @@ inline End EndOf(Role receiver) {
   return receiver == Role::kHome ? End::kHome : End::kOther;
 }
 
-// The work of a driver that takes time; one at a time for each role.
+// A driver's asynchronous operation. Each role has at most one.
 enum class Work : std::uint8_t {
   kNone,
   kFreeze,
@@ -77,16 +78,16 @@ enum class Work : std::uint8_t {
 enum class Copy : std::uint8_t { kNone, kRunning, kFrozen, kRebuilt };
 
 enum class ChoiceKind : std::uint8_t {
-  // What goes its way.
-  kDeliver,      // a: role to which, b: role from which
+  // Normal events.
+  kDeliver,      // a: receiving role, b: sending role
   kSeeLoss,      // a: link, b: end
   kComplete,     // a: role whose work is done
   kBreakOff,     // a: role whose work ends because the bulk link is cut
   kTimer,        // a: role
   kWatchdog,     // a: node
-  kDeputyGrace,  // home ends a process away that is out of reach
-  kDeputyKill,   // home ends a process away whose stand-in was killed
-  // What goes wrong.
+  kDeputyGrace,  // home gives up an unreachable remote process
+  kDeputyKill,   // home kills a remote process whose stand-in died
+  // Faults.
   kCut,          // a, b: nodes
   kCutBulk,      // the image's connection alone
   kKill,         // a: node
@@ -94,7 +95,7 @@ enum class ChoiceKind : std::uint8_t {
   kMismatch,     // the image is rebuilt, but differs
   kProcessDies,  // at the source; b: who learns of it first
   kStandInDies,
-  kCopyDies,  // what was rebuilt, before GO
+  kCopyDies,  // the rebuilt copy, before GO
   kUserAbort,
   kSecondMove,
   kEarlyTimer,  // a: role
@@ -111,9 +112,9 @@ constexpr bool IsFault(const Choice& choice) {
 
 struct World;
 
-// A machine that is wrong in one way: what it is told, or what it does, is
-// changed on the way. Says which role, and whether only what really happens to
-// copies is checked (else also what may be said).
+// Injects a bug into the machine of `role` by rewriting its events or actions.
+// With `physical_only` only the state of the process copies is checked, and not
+// the protocol rules.
 struct Mutation {
   std::string name;
   Role role{};
@@ -122,7 +123,7 @@ struct Mutation {
   std::function<void(const World&, const Event&, Actions&)> actions;
 };
 
-// A message on a link, or the news of an exit that a remote sends by itself.
+// A message on a link, or nullopt for a remote's exit notice.
 using Item = std::optional<Message>;
 
 struct World {
@@ -161,7 +162,7 @@ struct World {
   bool stand_in_died = false;  // its task at home
   bool ended_by_deputy = false;
 
-  // What was said and done.
+  // History of messages and actions.
   bool held_said = false;
   bool abort_read = false;  // by the source
   bool go_said = false;
@@ -178,13 +179,13 @@ struct World {
   using Met = std::set<std::tuple<Role, std::size_t, std::size_t, std::size_t>>;
   Met* met = nullptr;
 
-  void Begin();  // home is asked for the move
-  // What may happen next; with faults, also what may go wrong.
+  void Begin();  // requests the migration at home
+  // Returns the possible next events, optionally including faults.
   [[nodiscard]] std::vector<Choice> Choices(bool with_faults) const;
   void Apply(const Choice& choice);
   // Called when nothing is left to happen.
   void CheckEnd();
-  // All that decides what can happen from here on.
+  // Serialises all state that affects future behaviour.
   [[nodiscard]] std::string Fingerprint() const;
 
   [[nodiscard]] bool Lives(Role role) const {

@@ -1,4 +1,5 @@
-// A cluster for the tests of ssimon.
+// Builds sample cluster states (Model) for ssimon's key and screen tests in
+// this directory.
 #ifndef SSI_TEST_UNIT_MONITOR_CLUSTER_MODEL_H_
 #define SSI_TEST_UNIT_MONITOR_CLUSTER_MODEL_H_
 

@@ -47,7 +47,7 @@ TEST_CASE("the busiest process is first and chosen, and stays chosen") {
   CHECK(ChosenOf(model)->pid() == 77);
 }
 
-TEST_CASE("m, the beginning of a node's name and Enter move the process") {
+TEST_CASE("m, a node name prefix and Enter migrate the process") {
   Model model = SmallCluster();
   CHECK_FALSE(Type(model, "m"));
   CHECK(model.mode == Mode::kMove);
@@ -64,7 +64,7 @@ TEST_CASE("m, the beginning of a node's name and Enter move the process") {
   CHECK(model.mode == Mode::kProcesses);
 }
 
-TEST_CASE("Esc moves nothing") {
+TEST_CASE("Esc cancels a migration prompt") {
   Model model = SmallCluster();
   Type(model, "m");
   CHECK_FALSE(Press(model, {Kind::kEscape}, 10));
@@ -72,7 +72,7 @@ TEST_CASE("Esc moves nothing") {
   CHECK_FALSE(Type(model, "\n"));
 }
 
-TEST_CASE("a process that ends while its node is chosen is not moved") {
+TEST_CASE("a process that exits while its node is being chosen is not migrated") {
   Model model = SmallCluster();
   Type(model, "m");
   model.processes.mutable_processes()->DeleteSubrange(1, 1);  // 102
@@ -92,7 +92,7 @@ TEST_CASE("h, l, u and b steer processes") {
   CHECK(Type(model, "b")->has_bring());
 }
 
-TEST_CASE("a guest is its home's to steer") {
+TEST_CASE("a guest can be steered only from its home") {
   Model model = SmallCluster();
   Press(model, {Kind::kDown}, 10);
   REQUIRE(ChosenOf(model)->pid() == 77);
@@ -100,7 +100,7 @@ TEST_CASE("a guest is its home's to steer") {
   CHECK(model.message == "process 77 is a guest: its home, n2, steers it");
 }
 
-TEST_CASE("a filter shows what has its text, and chooses from that") {
+TEST_CASE("a filter shows and selects only matching rows") {
   Model model = SmallCluster();
   Type(model, "/MAKE");
   CHECK(Pids(model) == std::vector<int>{101});
@@ -127,7 +127,7 @@ TEST_CASE("without processes no key does harm") {
   CHECK(model.quit);
 }
 
-TEST_CASE("what has come of a request is told") {
+TEST_CASE("the result of a request is shown") {
   wire::Request request;
   request.mutable_move()->set_pid(7);
   wire::Response response;

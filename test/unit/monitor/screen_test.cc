@@ -40,7 +40,7 @@ TEST_CASE("screens of 80 x 24, and of others") {
   CHECK(Screen(model, 80, 24) == Expected("help"));
 }
 
-TEST_CASE("colors tell what is full, and what is away or chosen") {
+TEST_CASE("colors mark full nodes and remote or selected processes") {
   Model model = SmallCluster();
   auto lines = Render(model, 80, 24);
   CHECK(lines[2][3].style == Style::kGood);  // load of n1
@@ -77,7 +77,7 @@ Model LargeCluster() {
   return model;
 }
 
-TEST_CASE("what is chosen is on the screen, however long the lists are") {
+TEST_CASE("the selection stays visible in long lists") {
   Model model = LargeCluster();
   auto shows = [&model](const std::string& text) {
     return Screen(model, 80, 24).find(text) != std::string::npos;
@@ -106,7 +106,7 @@ TEST_CASE("trouble, messages and questions have their lines") {
         "move 102 to n1  (arrows or name, Enter moves, Esc not)");
 }
 
-TEST_CASE("ssimon --once shows all, whatever it takes") {
+TEST_CASE("ssimon --once shows all rows regardless of screen size") {
   std::string text = RenderAll(LargeCluster(), 300);
   CHECK(text.find("node50") != std::string::npos);
   CHECK(text.find("job 99\n") != std::string::npos);

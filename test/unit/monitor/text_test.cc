@@ -1,4 +1,4 @@
-// What fits into a cell, and what may come into one.
+// Tests the truncation and sanitising of text in table cells.
 #include "monitor/text.h"
 
 #include <catch2/catch.hpp>
@@ -17,7 +17,7 @@ TEST_CASE("texts are as wide as their cell") {
   CHECK(Fit("äöü", 2) == "äö");
 }
 
-TEST_CASE("a terminal is given nothing to obey") {
+TEST_CASE("control characters never reach the terminal") {
   CHECK(Printable("sh -c 'a\tb\x1b[2J\x7f'") == "sh -c 'a?b?[2J?'");
   CHECK(Printable("\xC2\x9B"
                   "31m Ä") == "??31m Ä");
@@ -31,7 +31,7 @@ TEST_CASE("a bar shows two parts of a whole") {
   CHECK(Bar(-1, 0, 4) == "[  ]");
 }
 
-TEST_CASE("columns of less interest go where there is no room") {
+TEST_CASE("less important columns are dropped on a narrow screen") {
   std::vector<Column> columns = {
       {"A", 5, false, 0}, {"B", 5, false, 2}, {"C", 5, false, 1}};
   CHECK(Fitting(columns, 17).size() == 3);

@@ -1,4 +1,4 @@
-// The balancer of a daemon, with a cluster of names and numbers.
+// Tests a daemon's balancer with a fake cluster.
 #include "node/balancing/balancing.h"
 
 #include <unistd.h>
@@ -95,7 +95,7 @@ class HomeNode {
   }
 };
 
-TEST_CASE("a new program goes where no load is, nor work of ours") {
+TEST_CASE("a new program goes to a node without load or recently placed work") {
   HomeNode node;
   CHECK(node.BestNode() == "n2");
   node.balancing.Start();
@@ -108,7 +108,7 @@ TEST_CASE("a new program goes where no load is, nor work of ours") {
   CHECK(node.BestNode() == "n2");
 }
 
-TEST_CASE("nobody looks for what begins unless there is too much, and room") {
+TEST_CASE("new programs are scanned only under overload with room elsewhere") {
   HomeNode node;
   node.balancing.Start();
   node.has_job = true;

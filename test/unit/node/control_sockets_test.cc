@@ -29,7 +29,7 @@ struct Place {
   std::string path = dir + "/control";
 };
 
-TEST_CASE("a control socket that was removed comes back, with its folder") {
+TEST_CASE("a removed control socket is recreated with its directory") {
   Place place;
   Loop loop;
   int connections = 0;
@@ -62,7 +62,7 @@ TEST_CASE("a socket that another daemon has made is left to it") {
   CHECK(ConnectUnix(place.path));
 }
 
-TEST_CASE("no socket is made where others can enter") {
+TEST_CASE("no socket is created in a directory that others can enter") {
   Place place;
   REQUIRE(::mkdir(place.dir.c_str(), 0777) == 0);
   REQUIRE(::chmod(place.dir.c_str(), 0777) == 0);

@@ -1,4 +1,4 @@
-// A node that is warned of its end, with jobs and guests of names and numbers.
+// Tests a node that is warned of its shutdown, with fake jobs and guests.
 #include "node/hosting/ending_soon.h"
 
 #include <map>
@@ -83,7 +83,7 @@ class EndingNode {
   }
 };
 
-TEST_CASE("own jobs with checkpoints are saved, and all of them are told") {
+TEST_CASE("own jobs with checkpoints are saved, and all jobs are reported") {
   EndingNode node;
   node.AddJob(1, "/saved");
   node.AddJob(2, "");
@@ -106,7 +106,7 @@ TEST_CASE("own jobs with checkpoints are saved, and all of them are told") {
   CHECK(node.told.size() == 2);
 }
 
-TEST_CASE("guests go home, unless that ends, too") {
+TEST_CASE("guests go home unless their home is ending too") {
   EndingNode node;
   node.AddGuest(7, "login");
   node.AddGuest(8, "n2");

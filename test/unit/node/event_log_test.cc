@@ -1,4 +1,4 @@
-// What people read of the membership's history.
+// Tests the user-visible log of membership events.
 #include "node/membership/event_log.h"
 
 #include <catch2/catch.hpp>
@@ -8,7 +8,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-TEST_CASE("events are told in the order of their times") {
+TEST_CASE("events are listed in time order") {
   balancer::History history;
   // Who joins late begins with a small number of order.
   for (int i : {3, 1, 2, 4}) {

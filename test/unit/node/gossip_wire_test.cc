@@ -125,7 +125,7 @@ TEST_CASE("a datagram comes out as it went in", "[node]") {
   CHECK(heard->infos.size() == Membership::kMaxIntroductions);
 }
 
-TEST_CASE("whatever there is to tell, a datagram has a limit", "[node]") {
+TEST_CASE("a datagram never exceeds its size limit", "[node]") {
   Names nodes;
   // Names as they are: all news, and most loads.
   auto heard = DecodeGossip(
@@ -144,7 +144,7 @@ TEST_CASE("whatever there is to tell, a datagram has a limit", "[node]") {
   CHECK(heard->datagram.events.size() == Membership::kMaxEvents);
 }
 
-TEST_CASE("what has no sense is no datagram", "[node]") {
+TEST_CASE("an invalid datagram is rejected", "[node]") {
   wire::Gossip good;
   good.set_from(1);
   good.add_events()->set_node(2);

@@ -15,7 +15,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-TEST_CASE("page faults of children tell of those that nobody has seen") {
+TEST_CASE("children's page faults reveal children that were never sampled") {
   HomeCounters before;
   before.pids = 1000;
   HomeCounters now;
@@ -34,7 +34,7 @@ TEST_CASE("page faults of children tell of those that nobody has seen") {
   CHECK(Since(before, now, 1s, 0).children == 500);
 }
 
-TEST_CASE("what is read from shared folders keeps no process at home") {
+TEST_CASE("reads from shared directories do not keep a process at home") {
   const test::TemporaryDirectory directory;
   const pid_t self = ::getpid();
   CHECK(HomeCounters::Read(self, {directory.path()}).shared == 0);

@@ -1,4 +1,5 @@
-// How the ways to other nodes are measured, with a clock and answers of ours.
+// Tests the measurement of links to other nodes, with a fake clock and fake
+// replies.
 #include "node/membership/link_meter.h"
 
 #include <utility>
@@ -58,7 +59,7 @@ struct Cluster {
                       }}};
 };
 
-TEST_CASE("the way to a node that comes later is measured at once") {
+TEST_CASE("the link to a new node is measured at once") {
   Cluster cluster;
   cluster.Pass(1s, false);  // it is alone
   cluster.others = {"n2"};
@@ -70,7 +71,7 @@ TEST_CASE("the way to a node that comes later is measured at once") {
   CHECK(cluster.costs.FindRoundTrip("n2").time() == 10ms);
 }
 
-TEST_CASE("a way is measured again when something is decided by it") {
+TEST_CASE("a link is measured again when a decision depends on it") {
   Cluster cluster;
   cluster.others = {"n2"};
   auto measure = [&cluster](bool needed, Nanos time) {
@@ -108,7 +109,7 @@ TEST_CASE("a node that does not answer does not keep others from being asked") {
   CHECK(cluster.asked.front() == "mute");
 }
 
-TEST_CASE("what a link carries is found out with little of its time") {
+TEST_CASE("measuring bandwidth takes little of the link's time") {
   const double rate = GENERATE(1.25e6, 12.5e6, 125e6);
   const Nanos round_trip = GENERATE(Nanos(100us), Nanos(10ms));
   Cluster cluster;
@@ -124,7 +125,7 @@ TEST_CASE("what a link carries is found out with little of its time") {
   CHECK_FALSE(cluster.meter.KnowsCapacity("n2"));
 }
 
-TEST_CASE("a link that does not carry the ballast counts as a slow one") {
+TEST_CASE("a link that fails the bandwidth probe counts as slow") {
   Cluster cluster;
   CHECK_FALSE(cluster.meter.KnowsCapacity("n2"));
   auto late = std::exchange(cluster.answer, nullptr);

@@ -187,7 +187,7 @@ TEST_CASE("nodes that join one by one all know each other", "[node]") {
   CHECK(news[news.size() - 1].reason() == "left");
 }
 
-TEST_CASE("what a datagram leaves out is not forgotten", "[node]") {
+TEST_CASE("fields that a datagram omits are not forgotten", "[node]") {
   Loop loop;
   auto nodes = Start(loop, 2);
   // This comes by datagram, after the one that introduces the node.
@@ -234,7 +234,7 @@ TEST_CASE("a request makes the connection that it needs", "[node]") {
   CHECK(answer->error().code == ErrorCode::kGone);
 }
 
-TEST_CASE("one that listens everywhere is reached where the way begins",
+TEST_CASE("a wildcard listener advertises the route's source address",
           "[node]") {
   CHECK(Reachable("0.0.0.0:7421", HostToward("127.0.0.1:9")) ==
         "127.0.0.1:7421");
@@ -243,7 +243,7 @@ TEST_CASE("one that listens everywhere is reached where the way begins",
   CHECK(HostToward("").empty());
 }
 
-TEST_CASE("the end of a job is told until it is heard", "[node]") {
+TEST_CASE("the end of a job is reported to the peer", "[node]") {
   Loop loop;
   auto nodes = Start(loop, 2);
   nodes[0]->peers().TellJobEnded("n2", "a job");
@@ -251,7 +251,7 @@ TEST_CASE("the end of a job is told until it is heard", "[node]") {
   CHECK(nodes[1]->asked[0].job_ended().job() == "a job");
 }
 
-TEST_CASE("a node whose clock was put back comes after what is known of it",
+TEST_CASE("a node whose clock was set back supersedes its old incarnation",
           "[node]") {
   Loop loop;
   auto nodes = Start(loop, 2);
@@ -289,7 +289,7 @@ TEST_CASE("nodes whose clocks were put back find each other, then the others",
 }
 
 // The first is not to go on after the second, which lives.
-TEST_CASE("a node does not take a namesake for its own past", "[node]") {
+TEST_CASE("a node does not mistake a namesake for its own old incarnation", "[node]") {
   Loop loop;
   auto nodes = Start(loop, 2);
   Node other(loop, "n2", {nodes[0]->address()});
@@ -313,7 +313,7 @@ TEST_CASE("a node does not take a namesake for its own past", "[node]") {
   CHECK(incarnation(*nodes[1]) == first);
 }
 
-TEST_CASE("two nodes of one name are told", "[node]") {
+TEST_CASE("two nodes with the same name are reported", "[node]") {
   Loop loop;
   Node first(loop, "n1", {});
   Node second(loop, "n1", {});

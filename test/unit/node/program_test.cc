@@ -7,7 +7,7 @@
 namespace ssi {
 namespace {
 
-TEST_CASE("a program is its file, and what an interpreter interprets") {
+TEST_CASE("a program is identified by its file and its interpreted script") {
   CHECK(ProgramOf("/usr/bin/gzip", {"gzip", "-9", "a"}) == "/usr/bin/gzip");
   CHECK(ProgramOf("/usr/bin/python3.11", {"python3", "-u", "fit.py", "a"}) ==
         "/usr/bin/python3.11 fit.py");
@@ -22,7 +22,7 @@ TEST_CASE("a program is its file, and what an interpreter interprets") {
 }
 
 TEST_CASE(
-    "a process has the program that it executes, and one that is gone none") {
+    "a process maps to the program that it runs, and a dead one to none") {
   std::string self = ProgramOf(::getpid());
   CHECK(self.ends_with("_test"));
   CHECK(ExecOf(::getpid()) != 0);

@@ -1,4 +1,4 @@
-// Bringing processes home, with a cluster of names and numbers.
+// Tests bringing processes home, with a fake cluster.
 #include "node/control/steering.h"
 
 #include <map>
@@ -102,7 +102,7 @@ class Node {
   }
 };
 
-TEST_CASE("bring sends for what is away, and for what would go back") {
+TEST_CASE("bring recalls remote processes and those about to leave again") {
   Node node;
   node.processes = {{1, Process(1, "away")},
                     {2, Process(2, "home")},
@@ -116,7 +116,7 @@ TEST_CASE("bring sends for what is away, and for what would go back") {
   CHECK(node.processes.contains(3));
 }
 
-TEST_CASE("what does not come is asked again until it does") {
+TEST_CASE("the recall is repeated until the process is home") {
   Node node;
   node.processes = {{1, Process(1, "away")}};
   node.stuck[1] = "it is stopped";
@@ -128,7 +128,7 @@ TEST_CASE("what does not come is asked again until it does") {
   CHECK(node.told.back().departure().stayed_size() == 0);
 }
 
-TEST_CASE("without its switch nothing is sent for any more") {
+TEST_CASE("recalls stop when the switch is turned off") {
   Node node;
   node.processes = {{1, Process(1, "away")}};
   node.stuck[1] = "it is stopped";
@@ -143,7 +143,7 @@ TEST_CASE("without its switch nothing is sent for any more") {
         "process 1 (x) on n2: it is stopped");
 }
 
-TEST_CASE("a node that leaves waits for both, but not for ever") {
+TEST_CASE("a leaving node waits a limited time for guests and its own processes") {
   Node node;
   node.processes = {{1, Process(1, "away")}, {3, Process(3, "away", true)}};
   SECTION("all go") {
@@ -163,7 +163,7 @@ TEST_CASE("a node that leaves waits for both, but not for ever") {
   CHECK(node.left == 1);
 }
 
-TEST_CASE("nobody sets what is not for people") {
+TEST_CASE("users cannot set internal switches") {
   Node node;
   wire::SwitchesRequest request;
   request.set_on(balancer::kOwner);
@@ -172,7 +172,7 @@ TEST_CASE("nobody sets what is not for people") {
   CHECK(node.steering.switches() == 0);
 }
 
-TEST_CASE("what was said of a job counts until it is measured") {
+TEST_CASE("a job's hints apply until it has been measured") {
   wire::RegisterJob job;
   job.set_memory(1000);
   balancer::ProcessView young;
@@ -201,7 +201,7 @@ TEST_CASE("what was said of a job counts until it is measured") {
   CHECK(old.used == 1min);
 }
 
-TEST_CASE("only what computes needs the memory of its job") {
+TEST_CASE("a job's memory hint applies only to its busy processes") {
   wire::RegisterJob job;
   job.set_memory(1000);
   CHECK(NeedOf(job, 1) == 1000);

@@ -14,7 +14,7 @@ CpuFit Fit(const CpuTable& home, const CpuTable& node) {
   return FitOf(CpuFeatureSet::Of(home), CpuFeatureSet::Of(node));
 }
 
-TEST_CASE("what a process may rely on is named where a node lacks it",
+TEST_CASE("a required CPU feature that a node lacks is named",
           "[process]") {
   CHECK(Lacks(OnlySse(), WithAvx()).empty());
   CHECK(Lacks(WithAvx(), OnlySse()) ==
@@ -38,7 +38,7 @@ TEST_CASE("a node's CPU is equal to home's, or more, or less", "[process]") {
   CHECK(Fit(WithAvx512(), OfAmd()) == CpuFit::kEqual);
 }
 
-TEST_CASE("what nodes tell each other shows which can do more than home",
+TEST_CASE("advertised features show which nodes exceed home's CPU",
           "[process]") {
   auto told = [](const CpuTable& table, bool shows_home = false) {
     auto features = CpuFeatureSet::Of(table);
@@ -65,7 +65,7 @@ TEST_CASE("equal CPUs with other microcode are equal", "[process]") {
   CHECK(Fit(updated, WithAvx512()) == CpuFit::kEqual);
 }
 
-TEST_CASE("an instruction that has no name yet counts, by its place",
+TEST_CASE("an unnamed CPU feature is identified by its bit position",
           "[process]") {
   CpuTable newer = WithAvx512();
   newer.rows.push_back({7, 1, 1U << 9, 0, 0, 0});

@@ -30,7 +30,7 @@ TEST_CASE("the timers of a process, as its kernel shows them", "[timers]") {
   CHECK(timers[2].silent);
 }
 
-TEST_CASE("what does not look like a timer is left out", "[timers]") {
+TEST_CASE("malformed timer entries are skipped", "[timers]") {
   CHECK(ParseTimers("").empty());
   CHECK(ParseTimers("ID: x\n").empty());
   CHECK(ParseTimers("\n\n\n\n").empty());
@@ -39,7 +39,7 @@ TEST_CASE("what does not look like a timer is left out", "[timers]") {
   CHECK(ParseTimers("ID: 1\nsignal: 34/0\nnotify: signal/pid.1\n").empty());
 }
 
-TEST_CASE("of whose CPU time a clock is", "[timers]") {
+TEST_CASE("a CPU clock id is resolved to its process or thread", "[timers]") {
   CHECK_FALSE(CpuClockOf(CLOCK_REALTIME));
   CHECK_FALSE(CpuClockOf(CLOCK_MONOTONIC));
   CHECK_FALSE(CpuClockOf(CLOCK_TAI));

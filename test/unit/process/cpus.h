@@ -1,5 +1,5 @@
-// Tables of CPUs that a test machine does not have: what they tell of their
-// features, and where they have their registers.
+// CPUID tables of several CPU models, with their feature bits and XSAVE
+// layouts. Used by the CPU compatibility tests in this directory.
 #ifndef SSI_TEST_UNIT_PROCESS_CPUS_H_
 #define SSI_TEST_UNIT_PROCESS_CPUS_H_
 
@@ -13,9 +13,9 @@ CpuTable OnlySse();
 CpuTable WithAvx();
 // Intel, first Xeon Scalable: AVX-512 and protection keys.
 CpuTable WithAvx512();
-// The same where the kernel has the keys off.
+// Like WithAvx512(), with protection keys disabled by the kernel.
 CpuTable WithoutKeys();
-// AMD, fourth generation of EPYC: the same registers at other places.
+// AMD, fourth generation of EPYC: the same registers at other offsets.
 CpuTable OfAmd();
 // Intel, fourth Xeon Scalable: AMX besides.
 CpuTable WithAmx();

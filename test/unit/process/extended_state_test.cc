@@ -81,7 +81,7 @@ std::vector<std::byte> PartOf(std::span<const std::byte> area,
   return {bytes.begin(), bytes.end()};
 }
 
-TEST_CASE("the size of the area is the CPU's", "[process]") {
+TEST_CASE("the XSAVE area has the CPU's size", "[process]") {
   CHECK(StateLayout::Of(OnlySse()).Size() == 576);
   CHECK(StateLayout::Of(WithAvx()).Size() == 832);
   CHECK(StateLayout::Of(WithAvx512()).Size() == 2696);
@@ -159,7 +159,7 @@ TEST_CASE("protection keys that nobody uses come and go with the CPU",
   CHECK(InUse(*home) == 0x203);
 }
 
-TEST_CASE("an area that is not what its layout says is refused", "[process]") {
+TEST_CASE("an XSAVE area that does not match its layout is refused", "[process]") {
   Area area(WithAvx512);
   area.With(kHigh);
   CHECK_FALSE(ConvertState(area.bytes(), StateLayout::Of(WithAvx()),
@@ -209,7 +209,7 @@ TEST_CASE("a frame without room for what is in use is refused", "[process]") {
   CHECK(frame == before);
 }
 
-TEST_CASE("what is no frame is not taken for one", "[process]") {
+TEST_CASE("an invalid signal frame is rejected", "[process]") {
   auto frame = Area(WithAvx512).OnStack();
   CHECK(IsFrameState(frame));
   CHECK_FALSE(IsFrameState(std::span(frame).first(frame.size() - 1)));

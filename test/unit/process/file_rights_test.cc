@@ -16,7 +16,7 @@ std::string StatusOf(const std::string& ids, const std::string& groups,
 const std::string kUser = "7\t7\t7\t7";
 const std::string kNone = "0000000000000000";
 
-TEST_CASE("who has the same ids, groups and capabilities may do the same") {
+TEST_CASE("equal ids, groups and capabilities give equal file rights") {
   const std::string here = StatusOf(kUser, "7 20", kNone);
   CHECK(MayDoSame(here, FileRightsIn(here)));
   CHECK_FALSE(MayDoSame(here, StatusOf("7\t8\t7\t7", "7 20", kNone)));

@@ -1,5 +1,4 @@
-// What a program away reads of its memory, from texts as the kernel writes
-// them.
+// Tests the rewriting of the /proc memory files that a remote program reads.
 #include "process/procfs/memory_text.h"
 
 #include <string>
@@ -79,7 +78,7 @@ string Smaps(const string& maps, const string& details) {
   return text;
 }
 
-TEST_CASE("maps has the names of home") {
+TEST_CASE("maps shows home's paths") {
   CHECK(MapsText(Shown()) == kShownMaps);
 }
 
@@ -102,7 +101,7 @@ TEST_CASE("smaps has the numbers of this kernel, and sizes that fit") {
   CHECK(vmas->size() == 6);
 }
 
-TEST_CASE("the sum of smaps is without what is not the program's") {
+TEST_CASE("the smaps totals exclude mappings that are not the program's") {
   string there = Smaps(kMaps, "Rss:                   4 kB\n");
   string rollup =
       "00400000-7ffd00021000 ---p 00000000 00:00 0                          "
@@ -119,7 +118,7 @@ TEST_CASE("the sum of smaps is without what is not the program's") {
             "Pss_Shmem:             0 kB\n");
 }
 
-TEST_CASE("numa_maps has the names of home") {
+TEST_CASE("numa_maps shows home's paths") {
   string there =
       "00400000 default file=/memfd:file\\040(deleted) mapped=2 N0=2\n"
       "00600000 default anon=1 dirty=1 N0=1\n"
@@ -135,7 +134,7 @@ TEST_CASE("numa_maps has the names of home") {
         "7ffd00000000 default stack anon=3 N0=3\n");
 }
 
-TEST_CASE("numbers about all of the memory") {
+TEST_CASE("totals for the whole address space") {
   HiddenMemory hidden = HiddenIn(Vmas(), Shown());
   CHECK(hidden.all == 0x7000);  // a page and this kernel's own
   CHECK(hidden.code == 0x2000);

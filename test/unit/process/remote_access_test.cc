@@ -14,7 +14,7 @@ std::size_t LengthOf(std::vector<std::uint8_t> code) {
   return length;
 }
 
-TEST_CASE("an instruction on one place in memory has its length") {
+TEST_CASE("the length of an instruction with one memory operand is decoded") {
   CHECK(LengthOf({0x8b, 0x07}) == 2);                    // mov (%rdi),%eax
   CHECK(LengthOf({0xf0, 0x48, 0x0f, 0xb1, 0x17}) == 5);  // lock cmpxchg
   CHECK(LengthOf({0x41, 0x8b, 0x04, 0x24}) == 4);        // mov (%r12),%eax
@@ -22,7 +22,7 @@ TEST_CASE("an instruction on one place in memory has its length") {
   CHECK(LengthOf({0x48, 0x81, 0xa7, 0, 1, 0, 0, 1, 2, 3, 4}) == 11);  // andq
 }
 
-TEST_CASE("no other instruction is a touch") {
+TEST_CASE("no other instruction qualifies for remote access") {
   CHECK(LengthOf({0x8b, 0xc7}) == 0);              // registers alone
   CHECK(LengthOf({0x8b, 0x05, 0, 0, 0, 0}) == 0);  // by its own place
   CHECK(LengthOf({0x8b, 0x04, 0x24}) == 0);        // (%rsp)

@@ -38,7 +38,7 @@ TEST_CASE("a thread that runs, and one that waits in no call") {
   CHECK(stopped->sp == RemoteAddr{0x7ffc00});
 }
 
-TEST_CASE("lines that are otherwise") {
+TEST_CASE("malformed syscall lines") {
   for (const char* line :
        {"", "\n", "run", "232", "232 0x3 0x4", "-1", "-1 0x1", "-1 1 2",
         "232 3 4 5 6 7 8 0x1 0x2", "232 0x1 0x2 0x3 0x4 0x5 0x6 0x7",

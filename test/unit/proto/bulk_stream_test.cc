@@ -97,7 +97,7 @@ TEST_CASE("parts leave as one piece, in any sizes", "[proto]") {
   }
 }
 
-TEST_CASE("another key is told to both ends of a stream", "[proto]") {
+TEST_CASE("a key mismatch is reported to both ends of a stream", "[proto]") {
   Streams streams(TcpPair(), 2);
   auto [mine, other] = streams.Handshake();
   for (const Status& status : {mine, other}) {

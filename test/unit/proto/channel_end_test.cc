@@ -1,5 +1,5 @@
-// How channels end: wrong keys, strangers, broken connections, and owners who
-// lose interest in the middle of a callback.
+// Tests how channels close: wrong keys, foreign peers, broken connections, and
+// destruction from within a callback.
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -17,7 +17,7 @@ using namespace test;
 
 constexpr FrameType kTest{100};
 
-TEST_CASE("another key is told to both sides", "[proto]") {
+TEST_CASE("a key mismatch is reported to both sides", "[proto]") {
   Parties both;
   both.Start(TcpPair(), TestContext(1), TestContext(2));
   REQUIRE(RunUntil(both.loop,
@@ -81,7 +81,7 @@ TEST_CASE("a peer that says nothing or hangs up does not open", "[proto]") {
   }
 }
 
-TEST_CASE("strangers are turned away", "[proto]") {
+TEST_CASE("peers that speak another protocol are rejected", "[proto]") {
   std::string http = "GET / HTTP/1.1\r\nHost: x\r\n\r\n";
   auto text = AsBytes(http);
   for (bool as_server : {true, false}) {
@@ -107,7 +107,7 @@ TEST_CASE("strangers are turned away", "[proto]") {
   }
 }
 
-TEST_CASE("a peer that closes ends the channel once, after its last words",
+TEST_CASE("a peer's close ends the channel once, after its last frames",
           "[proto]") {
   Parties both;
   both.Open(TcpPair());
@@ -280,7 +280,7 @@ TEST_CASE("an owner may close the channel in any callback", "[proto]") {
   }
 }
 
-TEST_CASE("a channel may go before it opened", "[proto]") {
+TEST_CASE("a channel may be destroyed before it has opened", "[proto]") {
   Loop loop;
   auto fds = TcpPair();
   Party client;
@@ -304,7 +304,7 @@ TEST_CASE("a channel with a full queue lets the connection go at once",
   CHECK(both.server.closed[0].code == ErrorCode::kGone);
 }
 
-TEST_CASE("writing to a broken connection is told by the loop, once",
+TEST_CASE("a write error is reported once, from the event loop",
           "[proto]") {
   Parties both;
   auto fds = UnixPair();
@@ -323,7 +323,7 @@ TEST_CASE("writing to a broken connection is told by the loop, once",
   CHECK(both.client.frames.size() == 1);
 }
 
-TEST_CASE("what is not a socket does not open", "[proto]") {
+TEST_CASE("a channel on a non-socket fails to open", "[proto]") {
   Loop loop;
   auto file = MakeMemFd("no socket");
   REQUIRE(file);

@@ -134,7 +134,7 @@ TEST_CASE("both directions at once with full sockets do not block", "[proto]") {
   }
 }
 
-TEST_CASE("what is silent hears heartbeats, which nobody else sees",
+TEST_CASE("an idle channel carries heartbeats that its owner does not see",
           "[proto]") {
   Parties both;
   both.client_limits.heartbeat = both.server_limits.heartbeat = 5ms;
@@ -149,7 +149,7 @@ TEST_CASE("what is silent hears heartbeats, which nobody else sees",
   CHECK(both.client.channel->last_received() > opened);
 }
 
-TEST_CASE("heartbeats wait while there is something else to hear", "[proto]") {
+TEST_CASE("heartbeats are suppressed while there is other traffic", "[proto]") {
   Parties both;
   both.Open(TcpPair());
   for (std::uint64_t i = 0; i < 100; ++i) {
@@ -179,7 +179,7 @@ TEST_CASE("a peer that says nothing is given up", "[proto]") {
   CHECK(both.server.channel->end() == Channel::End::kBroken);
 }
 
-TEST_CASE("silence is not what this process slept through", "[proto]") {
+TEST_CASE("time in which this process did not run does not count as silence", "[proto]") {
   // The server's bytes wait in the socket while the client's loop does not
   // run for longer than the limit: it must read before it judges.
   Parties both;

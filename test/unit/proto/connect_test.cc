@@ -79,7 +79,7 @@ TEST_CASE("one side listens, the other connects", "[proto]") {
   }
 }
 
-TEST_CASE("names are resolved, and unknown ones told", "[proto]") {
+TEST_CASE("host names are resolved and unknown ones reported", "[proto]") {
   Loop loop;
   auto listener = Listener::Make(loop, "127.0.0.1:0", [](UniqueFd) {});
   REQUIRE(listener);
@@ -97,7 +97,7 @@ TEST_CASE("names are resolved, and unknown ones told", "[proto]") {
   CHECK(result->error().code == ErrorCode::kInvalid);
 }
 
-TEST_CASE("a refused connection is told", "[proto]") {
+TEST_CASE("a refused connection is reported", "[proto]") {
   Loop loop;
   std::string address;
   {
@@ -162,7 +162,7 @@ TEST_CASE("a connector may be dropped", "[proto]") {
   loop.poll();
 }
 
-TEST_CASE("a port in use is told", "[proto]") {
+TEST_CASE("a port in use is reported", "[proto]") {
   Loop loop;
   auto first = Listener::Make(loop, "127.0.0.1:0", [](UniqueFd) {});
   REQUIRE(first);

@@ -27,7 +27,7 @@ std::optional<DatagramFault> FaultOf(DatagramOpener& opener, const Bytes& bytes,
   return opened ? std::nullopt : std::optional(opened.error());
 }
 
-TEST_CASE("a datagram is opened by who has the key, once", "[proto]") {
+TEST_CASE("a datagram can be opened once, with the right key", "[proto]") {
   Ends ends;
   Bytes message = Pattern(kMaxDatagramMessage);
   auto datagram = ends.sealer.Seal(message, 1s);
@@ -60,7 +60,7 @@ TEST_CASE("no changed bit and no cut of a datagram passes", "[proto]") {
   CHECK_FALSE(FaultOf(ends.opener, datagram));  // it is still good
 }
 
-TEST_CASE("a datagram of another protocol is told from a forged one",
+TEST_CASE("a datagram of another protocol is distinguished from a forged one",
           "[proto]") {
   Ends ends;
   auto datagram = ends.sealer.Seal(Pattern(40), 1s);
@@ -91,7 +91,7 @@ TEST_CASE("datagrams may overtake each other, but not come twice", "[proto]") {
   }
 }
 
-TEST_CASE("what an earlier incarnation has said does not come back",
+TEST_CASE("datagrams of an earlier incarnation cannot be replayed",
           "[proto]") {
   Ends ends;
   auto first = ends.sealer.Seal(Pattern(8), 1s);
@@ -108,7 +108,7 @@ TEST_CASE("what an earlier incarnation has said does not come back",
 }
 
 // As the nodes do that look for each other on their link.
-TEST_CASE("a sender whose clock was put back is heard when it has been silent",
+TEST_CASE("a sender whose clock was set back is accepted after a silence",
           "[proto]") {
   DatagramOpener opener(TestKey(1), 5s);
   DatagramSealer first(TestKey(1), kSender, 100);
@@ -130,7 +130,7 @@ TEST_CASE("a sender whose clock was put back is heard when it has been silent",
         DatagramFault::kOld);
 }
 
-TEST_CASE("the same words never look the same", "[proto]") {
+TEST_CASE("equal plaintexts never give equal ciphertexts", "[proto]") {
   std::set<Bytes> seen;
   for (int start = 0; start < 20; ++start) {
     DatagramSealer sealer(TestKey(1), kSender, 5);  // its clock was put back
@@ -142,7 +142,7 @@ TEST_CASE("the same words never look the same", "[proto]") {
   }
 }
 
-TEST_CASE("a datagram tells how long it lay in a queue", "[proto]") {
+TEST_CASE("a datagram reveals its queueing delay", "[proto]") {
   Ends ends;
   auto delay = [&](Nanos sent, Nanos now) {
     return ends.opener.Open(ends.sealer.Seal({}, sent), now)->delay;

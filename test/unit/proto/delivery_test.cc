@@ -42,7 +42,7 @@ TEST_CASE("a cut leaves TCP the time to send again", "[proto]") {
   CHECK(FailsAfter(5s, 60s).value_or(0s) > 10s);
 }
 
-TEST_CASE("what arrives, or waits for a slow reader, is no failure",
+TEST_CASE("delivered data or a slow reader is not a failure",
           "[proto]") {
   Delivery delivery;
   for (Nanos after = 0s; after < 60s; after += 1s) {

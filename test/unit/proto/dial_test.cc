@@ -15,8 +15,8 @@ namespace {
 
 using namespace test;
 
-// A node that a way with a small MTU leads to, for the first `lost` of who
-// call: what they say does not get through.
+// A node behind an MTU black hole that drops the data of the first `lost`
+// connections.
 struct FarNode {
   explicit FarNode(std::size_t lost) {
     listener = *Listener::Make(loop, "127.0.0.1:0", [this, lost](UniqueFd fd) {
@@ -59,7 +59,7 @@ struct FarNode {
   std::unique_ptr<Listener> listener;
 };
 
-TEST_CASE("a node is called once where the way is good", "[proto]") {
+TEST_CASE("a node is dialled once on a good link", "[proto]") {
   FarNode node(0);
   REQUIRE(node.Call());
   REQUIRE(node.packets.size() == 1);
@@ -73,7 +73,7 @@ TEST_CASE("where large packets vanish small ones are sent", "[proto]") {
   CHECK(node.packets[1] <= 536);
 }
 
-TEST_CASE("where nothing gets through that is said", "[proto]") {
+TEST_CASE("a link that passes nothing is reported", "[proto]") {
   FarNode node(2);
   auto result = node.Call();
   REQUIRE_FALSE(result);

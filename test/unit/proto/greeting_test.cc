@@ -74,7 +74,7 @@ TEST_CASE("a preamble changed on its way ends in TLS", "[proto]") {
   CHECK_FALSE(both.server.open());
 }
 
-TEST_CASE("a refusal reaches the connecting side in words", "[proto]") {
+TEST_CASE("a refusal reaches the connecting side with its reason", "[proto]") {
   Meeting unknown;
   unknown.Run(Preamble{}, Verdict::kUnknownSession);
   REQUIRE_FALSE(*unknown.client);
@@ -123,7 +123,7 @@ Error Meet(const std::string& text, bool connecting, bool hang_up,
   return result->error();
 }
 
-TEST_CASE("strangers, mutes and the impolite are turned away", "[proto]") {
+TEST_CASE("foreign, silent and misbehaving peers are rejected", "[proto]") {
   for (bool connecting : {false, true}) {
     CHECK(Meet("GET / HTTP/1.1\r\n\r\n", connecting, false).code ==
           ErrorCode::kProtocol);

@@ -33,7 +33,7 @@ TEST_CASE("a key goes through a pipe as a line", "[proto]") {
   CHECK(ReadFromPipe(line.substr(0, 64)));
 }
 
-TEST_CASE("a line that is no key is refused, and not told", "[proto]") {
+TEST_CASE("an invalid key line is refused without being echoed", "[proto]") {
   const std::string digits(63, 'a');
   for (const char* end : {"", "\n", "aa\n", "g\n", " \n", "aaaaaaaaaaaaaaaa"}) {
     auto key = ReadFromPipe(digits + end);

@@ -118,7 +118,7 @@ TEST_CASE("a key file that others can reach is refused", "[proto]") {
   CHECK_THAT(other.error().message, !Catch::Contains("chmod"));
 }
 
-TEST_CASE("what is not a file of ours is refused as a key", "[proto]") {
+TEST_CASE("a key path that is not a regular file is refused", "[proto]") {
   TempDir dir;
   CHECK(Key::Load(dir.File("missing")).error().sys_errno == ENOENT);
   REQUIRE(::mkfifo(dir.File("fifo").c_str(), 0600) == 0);

@@ -53,7 +53,7 @@ void CheckEnded(Ledger ledger, const std::vector<FrameHeader>& frames) {
   CHECK(last.error().code == ErrorCode::kProtocol);
 }
 
-TEST_CASE("numbers that cannot be end the session", "[ledger]") {
+TEST_CASE("impossible sequence numbers end the session", "[ledger]") {
   struct Row {
     const char* what;
     std::vector<FrameHeader> frames;
@@ -91,7 +91,7 @@ TEST_CASE("numbers that cannot be end the session", "[ledger]") {
   }
 }
 
-TEST_CASE("what comes twice is dropped", "[ledger]") {
+TEST_CASE("duplicate frames are dropped", "[ledger]") {
   Ledger ledger = Resumed(0, 3);
   CHECK(ledger.OnFrame(Numbered(2, 0)) == Ledger::Take::kDrop);
   CHECK(ledger.OnFrame(Numbered(3, 0)) == Ledger::Take::kDrop);
@@ -99,7 +99,7 @@ TEST_CASE("what comes twice is dropped", "[ledger]") {
   CHECK(ledger.received() == 4);
 }
 
-TEST_CASE("nothing waits for a first connection to be resumed", "[ledger]") {
+TEST_CASE("frames on the first connection do not wait for a resume", "[ledger]") {
   Ledger ledger;
   CHECK(ledger.Add(session::kMove, 0, 0, {}).empty());  // no connection yet
   Ledger other;
@@ -109,7 +109,7 @@ TEST_CASE("nothing waits for a first connection to be resumed", "[ledger]") {
   CHECK(other.Again().empty());  // it went out on this connection
 }
 
-TEST_CASE("what is not acknowledged is bounded, and then nothing is lost",
+TEST_CASE("unacknowledged data is bounded without losing frames",
           "[ledger]") {
   Ledger ledger(LedgerLimits{1000, 4000, 500});
   ledger.Attach();
@@ -140,7 +140,7 @@ TEST_CASE("what is not acknowledged is bounded, and then nothing is lost",
   CHECK(ledger.kept_bytes() < 4000 + 3 * (100 + kFrameHeaderSize));
 }
 
-TEST_CASE("a peer that only listens is told now and then", "[ledger]") {
+TEST_CASE("a side that only receives acknowledges periodically", "[ledger]") {
   Ledger ledger(LedgerLimits{1000, 4000, 500});
   ledger.Attach();
   REQUIRE(ledger.OnFrame(Resume(0, 0)));

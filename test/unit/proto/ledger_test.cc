@@ -410,7 +410,7 @@ TEST_CASE("a session cut at any byte to the guest loses and doubles nothing",
 
 // The second cut falls into what follows the first: the kResume of both, what
 // is sent again, and what is said then. A third follows the second.
-TEST_CASE("a session cut again while it is resumed goes on", "[ledger][long]") {
+TEST_CASE("a session survives another cut while it resumes", "[ledger][long]") {
   const Uncut& uncut = TheUncutRun();
   constexpr std::size_t kAfter = 3 * kFrameHeaderSize;
   for (auto [way, total] : {std::pair(Wire::kToHome, uncut.to_home),

@@ -36,7 +36,7 @@ TEST_CASE("bytes that are not UTF-8 do not spoil a message", "[proto]") {
   CHECK(read.request().at() == "n?");
 }
 
-TEST_CASE("messages over the limit go nowhere", "[proto]") {
+TEST_CASE("messages over the size limit are refused", "[proto]") {
   wire::Hello hello;
   hello.set_node_name(std::string(100, 'x'));
   auto bytes = EncodeMessage(hello);

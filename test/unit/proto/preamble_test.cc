@@ -94,7 +94,7 @@ TEST_CASE("the newest common version is spoken", "[proto]") {
   CHECK_FALSE(CommonVersion(mine, 9, 6));
 }
 
-TEST_CASE("each answer has its words", "[proto]") {
+TEST_CASE("each answer has a message", "[proto]") {
   Preamble mine;
   mine.version = mine.min_version = 1;
   CHECK(CheckAnswer(mine, {Verdict::kOk, 3, 1}) == 1);
@@ -135,7 +135,7 @@ TEST_CASE("garbage is never taken for a preamble or an answer", "[proto]") {
   }
 }
 
-TEST_CASE("a stranger is known by the first bytes", "[proto]") {
+TEST_CASE("a foreign protocol is recognised by its first bytes", "[proto]") {
   auto good = EncodePreamble(Sample());
   for (std::size_t size = 0; size <= good.size(); ++size) {
     CHECK(CanBecomeOurs(std::span(good).first(size)));

@@ -1,4 +1,4 @@
-// A way that takes its time, as other tests have it between their nodes.
+// Tests the artificial link delay that other tests use between their nodes.
 #include "proto/slow_link.h"
 
 #include <string>
@@ -19,7 +19,7 @@ bool RunUntil(Loop& loop, Done done) {
   return done();
 }
 
-TEST_CASE("a slow way keeps the order, and can be hurried") {
+TEST_CASE("a slow link preserves order and can be flushed") {
   Loop loop;
   SystemClock clock;
   SlowLink way(loop, 20ms);
@@ -37,7 +37,7 @@ TEST_CASE("a slow way keeps the order, and can be hurried") {
   CHECK(come == "abc");
 }
 
-TEST_CASE("what a slow way hands over may end it") {
+TEST_CASE("a slow link may be destroyed by its own callback") {
   Loop loop;
   auto way = std::make_unique<SlowLink>(loop, 1ms);
   int come = 0;

@@ -1,5 +1,5 @@
-// What the tests of proto share: connected sockets, contexts, a loop to wait
-// in, and channels that note what they are told.
+// Helpers for the tests of src/proto: connected sockets, TLS contexts, an event
+// loop runner, and channels that record their callbacks.
 #ifndef SSI_TEST_UNIT_PROTO_SUPPORT_H_
 #define SSI_TEST_UNIT_PROTO_SUPPORT_H_
 
@@ -27,7 +27,7 @@ using FdPair = std::pair<UniqueFd, UniqueFd>;
 FdPair UnixPair();
 FdPair TcpPair();
 
-// `size` bytes that depend on `seed` and on their place.
+// Returns `size` bytes that depend on `seed` and on their offset.
 Bytes Pattern(std::size_t size, unsigned seed = 1);
 std::span<const std::byte> AsBytes(const std::string& text);
 std::string AsText(std::span<const std::byte> bytes);
@@ -46,7 +46,7 @@ struct Frame {
   Bytes payload;
 };
 
-// A channel with a journal.
+// A channel with a record of its callbacks.
 struct Party {
   std::optional<Status> opened;
   std::vector<Frame> frames;
@@ -65,7 +65,7 @@ struct Parties {
   ChannelLimits client_limits;
   ChannelLimits server_limits;
 
-  // Both ends opened, over `fds`. Fails the test otherwise.
+  // Opens both ends over `fds`, or fails the test.
   void Open(FdPair fds);
   void Start(FdPair fds, const TlsContext& client_context,
              const TlsContext& server_context);

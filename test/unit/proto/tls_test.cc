@@ -78,7 +78,7 @@ TEST_CASE("a frame of one record is one write", "[proto]") {
   CHECK(both.client_wire.records == 4);
 }
 
-TEST_CASE("keys change on the way and nobody notices", "[proto]") {
+TEST_CASE("TLS key updates are transparent", "[proto]") {
   TlsTuning tuning;
   tuning.records_per_key = 3;
   Sessions both(tuning);
@@ -98,7 +98,7 @@ TEST_CASE("keys change on the way and nobody notices", "[proto]") {
   CHECK(both.client_wire.records >= 50 + 16);
 }
 
-TEST_CASE("a goodbye is told apart from a broken connection", "[proto]") {
+TEST_CASE("a clean shutdown is distinguished from a broken connection", "[proto]") {
   Sessions both;
   std::array<std::byte, 64> got{};
   both.client->SayGoodbye();

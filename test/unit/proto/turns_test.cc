@@ -1,5 +1,5 @@
-// Several stays that share a connection: whose frame goes when, in parts, and
-// who must wait.
+// Tests the multiplexing of several streams on one connection: scheduling,
+// fragmentation and flow control.
 #include "proto/turns.h"
 
 #include <map>
@@ -33,7 +33,7 @@ std::string StaysOf(Turns& turns) {
   return order;
 }
 
-TEST_CASE("stays take turns, a part each", "[proto][turns]") {
+TEST_CASE("streams take turns, one fragment each", "[proto][turns]") {
   Turns turns({.part = 10});
   Add(turns, 1, 1, Pattern(35, 1));
   Add(turns, 2, 1, Pattern(5, 2));
@@ -56,7 +56,7 @@ TEST_CASE("the connection's own frames go before all others, in order",
   CHECK(StaysOf(turns) == "1 1 ");
 }
 
-TEST_CASE("what waits of a stay that is over is not sent", "[proto][turns]") {
+TEST_CASE("queued frames of a closed stream are not sent", "[proto][turns]") {
   Turns turns({.part = 10});
   Add(turns, 1, 1, Pattern(30, 1));
   Add(turns, 2, 1, Pattern(15, 1));
@@ -69,7 +69,7 @@ TEST_CASE("what waits of a stay that is over is not sent", "[proto][turns]") {
   CHECK(turns.AllArrived(1));
 }
 
-TEST_CASE("each stay has a limit of its own", "[proto][turns]") {
+TEST_CASE("each stream has its own limit", "[proto][turns]") {
   Turns turns({.part = 100, .full_at = 100});
   Add(turns, 1, 1, Pattern(60, 1));
   CHECK_FALSE(turns.Full(1));
@@ -89,7 +89,7 @@ TEST_CASE("each stay has a limit of its own", "[proto][turns]") {
   CHECK(turns.AllArrived(1));
 }
 
-TEST_CASE("parts of more than a frame may have are refused", "[proto][turns]") {
+TEST_CASE("fragments that exceed the frame limit are refused", "[proto][turns]") {
   PartJoiner joiner;
   FrameHeader header;
   header.flags = kMoreFollows;
@@ -101,9 +101,9 @@ TEST_CASE("parts of more than a frame may have are refused", "[proto][turns]") {
   CHECK(more.error().code == ErrorCode::kProtocol);
 }
 
-// Frames of any sizes, added and sent in any order: each stay's arrive whole
-// and in its order.
-TEST_CASE("what one side adds the other side gets", "[proto][turns]") {
+// Frames of any size, added and sent in any order, arrive whole and in order
+// within each stream.
+TEST_CASE("all frames arrive whole and in order within their stream", "[proto][turns]") {
   const std::uint64_t seed = ssi::test::TestSeed();
   std::mt19937_64 random(seed);
   Turns turns({.part = 50, .full_at = 1000});

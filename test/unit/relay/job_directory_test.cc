@@ -15,7 +15,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-TEST_CASE("a job's folder goes with it, and comes again for a restart") {
+TEST_CASE("a job's directory is removed with it and recreated for a restart") {
   test::TemporaryDirectory directory;
   const std::string path = directory.path() + "/a/ssi-job-1";
   {
@@ -48,7 +48,7 @@ TEST_CASE("a job's folder goes with it, and comes again for a restart") {
   CHECK(fs::exists(directory.path() + "/precious"));
 }
 
-TEST_CASE("a job's folder that was just made, or is locked, stays") {
+TEST_CASE("a new or locked job directory is kept") {
   test::TemporaryDirectory directory;
   const char* before = std::getenv("TMPDIR");
   const std::string usual = before == nullptr ? "/tmp" : before;

@@ -5,7 +5,7 @@
 namespace ssi {
 namespace {
 
-TEST_CASE("a stream's log begins with what a checkpoint still has to come") {
+TEST_CASE("a stream's log starts with the data unread at the last checkpoint") {
   StreamLog log(100);
   CHECK(log.Text() == "");
   log.Add("one ");

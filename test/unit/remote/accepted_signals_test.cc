@@ -27,7 +27,7 @@ int Arrive(AcceptedSignals& signals, int signal) {
 
 using Numbers = std::vector<int>;
 
-TEST_CASE("of each number one signal is on its way at a time") {
+TEST_CASE("one signal of each number is in flight at a time") {
   AcceptedSignals signals;
   signals.Add(Make(kRealTime, 1));
   signals.Add(Make(kRealTime, 2));
@@ -55,7 +55,7 @@ TEST_CASE("a standard signal waits once in each queue") {
   CHECK(signals.All().empty());
 }
 
-TEST_CASE("of an ignored signal only the carrier is left, until it is lost") {
+TEST_CASE("ignoring a signal leaves only the instance in flight") {
   AcceptedSignals signals;
   signals.Add(Make(kRealTime, 1));
   signals.Add(Make(kRealTime, 2));
@@ -75,7 +75,7 @@ TEST_CASE("of an ignored signal only the carrier is left, until it is lost") {
   }
 }
 
-TEST_CASE("an ignored signal that has not set out is gone") {
+TEST_CASE("an ignored signal that is not yet in flight is dropped") {
   AcceptedSignals signals;
   signals.Add(Make(SIGUSR1, 1, true));
   signals.Add(Make(SIGUSR2, 2));

@@ -1,4 +1,4 @@
-// What home offers a thread, and what its program gets of it.
+// Tests how signals that home offers are delivered to a remote thread.
 #include "remote/calls/away_signals.h"
 
 #include <cstring>
@@ -110,7 +110,7 @@ TEST_CASE("before it runs a thread has the mask that it came with",
   CHECK(rig.Accepted());
 }
 
-TEST_CASE("a thread that waits in a call is answered for at once",
+TEST_CASE("an offer to a thread that waits in a call is answered at once",
           "[away_signals]") {
   Started rig;
   rig.Handle(SIGUSR1);
@@ -125,7 +125,7 @@ TEST_CASE("a thread that waits in a call is answered for at once",
   CHECK(rig.guest.handled == std::vector{Handled{SIGUSR1, 7, kUsr1, 0}});
 }
 
-TEST_CASE("an unblocking that home knows of lets in what it offers",
+TEST_CASE("offers are judged by a mask change that is in progress",
           "[away_signals]") {
   Started rig;
   rig.guest.mask = kUsr1;
@@ -210,7 +210,7 @@ TEST_CASE("a call's mask is taken back where its signal is gone",
   CHECK(rig.told.back().kind == Change::Kind::kMask);
 }
 
-TEST_CASE("a signal that is to stop it by now goes home with it",
+TEST_CASE("an accepted signal that would now stop the process goes home",
           "[away_signals]") {
   Started rig;
   rig.Handle(SIGTSTP);
@@ -226,7 +226,7 @@ TEST_CASE("a signal that is to stop it by now goes home with it",
   CHECK(left[0].info.si_value.sival_int == 9);
 }
 
-TEST_CASE("what was lost on its way makes room for the next",
+TEST_CASE("a signal lost in flight makes room for the next",
           "[away_signals]") {
   Started rig;
   rig.Handle(kWithValue);
@@ -252,7 +252,7 @@ TEST_CASE("a batch system's warning is not for the program", "[away_signals]") {
   CHECK(rig.guest.place() == GuestThread::Place::kRunning);
 }
 
-TEST_CASE("what another node had accepted is delivered here",
+TEST_CASE("signals accepted on the previous node are delivered",
           "[away_signals]") {
   Started rig;
   rig.Handle(SIGUSR1);

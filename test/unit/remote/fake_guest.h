@@ -1,5 +1,5 @@
-// A thread of a guest without a kernel: signals are sent to it, and its program
-// has handlers that note what they were given.
+// A fake guest thread that models signal delivery and records what its handlers
+// receive. Used by away_signals_test.cc and both_ends_test.cc.
 #ifndef SSI_TEST_UNIT_REMOTE_FAKE_GUEST_H_
 #define SSI_TEST_UNIT_REMOTE_FAKE_GUEST_H_
 
@@ -20,7 +20,7 @@ class FakeGuest final : public SignalledGuest {
  public:
   using Place = GuestThread::Place;
 
-  // What a handler saw.
+  // One invocation of a handler.
   struct Handled {
     int signal = 0;
     int value = 0;
@@ -29,7 +29,7 @@ class FakeGuest final : public SignalledGuest {
     bool operator==(const Handled&) const = default;
   };
 
-  // ---- the test's ----
+  // ---- test controls ----
   void Notify() { place_ = Place::kNotified; }
   // The call that it waits in is answered.
   void Answer() { place_ = Place::kRunning; }
@@ -37,18 +37,18 @@ class FakeGuest final : public SignalledGuest {
     mask = frames.back();
     frames.pop_back();
   }
-  // Somebody else on this node sends one.
+  // Another process on this node sends the signal.
   void SendFromHere(int signal) { pending_[signal] = SI_USER; }
-  // The kernel throws away what is on its way.
+  // The kernel discards the pending signal.
   void Lose(int signal) { pending_.erase(signal); }
-  // Until nothing happens by itself any more.
+  // Processes events until none is left.
   void Run(AwaySignals& signals) {
     while (Step(signals)) {
     }
   }
   std::uint64_t mask = 0;
   std::vector<Handled> handled;
-  std::vector<std::uint64_t> frames;    // what the handlers that run restore
+  std::vector<std::uint64_t> frames;    // saved masks of running handlers
   std::map<int, std::uint64_t> blocks;  // sa_mask
   std::vector<int> by_default;          // delivered without a handler
   bool kept = false;                    // in a stop that only home can end
@@ -131,7 +131,7 @@ class FakeGuest final : public SignalledGuest {
   Place place_ = Place::kRunning;
   bool stop_requested_ = false;
   bool stepped_ = false;
-  std::map<int, int> pending_;  // by number: who has sent it, as si_code
+  std::map<int, int> pending_;  // signal number to si_code
   siginfo_t info_{};
 };
 

@@ -1,4 +1,5 @@
-// A forwarder whose guest, home and clock are the test's.
+// Connects a real Forwarder to fake guest memory, a fake home and a fake clock.
+// Used by forwarder_test.cc and both_ends_test.cc.
 #ifndef SSI_TEST_UNIT_REMOTE_FORWARDER_RIG_H_
 #define SSI_TEST_UNIT_REMOTE_FORWARDER_RIG_H_
 
@@ -54,7 +55,7 @@ struct SentFrame {
   }
 };
 
-// What comes back of one argument.
+// The output bytes of one argument.
 struct Back {
   std::uint8_t arg = 0;
   Bytes bytes;

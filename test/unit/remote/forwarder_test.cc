@@ -1,4 +1,4 @@
-// What becomes of a call between the guest that made it and what home answers.
+// Tests the remote side of a forwarded call, from request to reply.
 #include "remote/calls/forwarder.h"
 
 #include <fcntl.h>
@@ -57,7 +57,7 @@ TEST_CASE("a large write goes home in pieces, and gives one result",
   CHECK_FALSE(away.forwarder.Outstanding());
 }
 
-TEST_CASE("a read goes on behind a full piece of a file only", "[forwarder]") {
+TEST_CASE("a read continues after a full piece only on a regular file", "[forwarder]") {
   Away away;
   away.memory->Map(kBuffer, kMaxCallData + 10);
   REQUIRE(away.Forward(SYS_read, {0, kBuffer, kMaxCallData + 10}));
@@ -75,7 +75,7 @@ TEST_CASE("a read goes on behind a full piece of a file only", "[forwarder]") {
         0x07070707);
 }
 
-TEST_CASE("a cancelled transfer ends where it is, but of a file it is whole",
+TEST_CASE("a cancelled transfer stops early, except on a regular file",
           "[forwarder]") {
   Away away;
   away.memory->Map(kBuffer, 2 * kMaxCallData);
@@ -112,7 +112,7 @@ TEST_CASE("a cancelled transfer ends where it is, but of a file it is whole",
   }
 }
 
-TEST_CASE("the rest of a transfer that a move has cut goes on behind it",
+TEST_CASE("a transfer interrupted by migration continues afterwards",
           "[forwarder]") {
   Away away;
   away.memory->Map(kBuffer, 100);
@@ -127,7 +127,7 @@ TEST_CASE("the rest of a transfer that a move has cut goes on behind it",
 }
 
 // The guest cannot be told of them, because it has no memory there.
-TEST_CASE("what home made for a guest that cannot take it is undone",
+TEST_CASE("a call is undone if the guest cannot store its result",
           "[forwarder]") {
   Away away;
   away.memory->Map(kBuffer, 64, supervisor::FakeMemory::Access::kReadOnly);
@@ -159,7 +159,7 @@ TEST_CASE("what home made for a guest that cannot take it is undone",
   CHECK(away.sent.empty());
 }
 
-TEST_CASE("an undo that was called off before it began is made again",
+TEST_CASE("an undo cancelled before it began is retried",
           "[forwarder]") {
   Away away;
   away.memory->Map(kBuffer, 64, supervisor::FakeMemory::Access::kReadOnly);
@@ -200,7 +200,7 @@ TEST_CASE("an interrupted wait is made again with what is left of its time",
   CHECK(away.Next().arg(2) == 700);
 }
 
-TEST_CASE("a wait without a limit has no rest", "[forwarder]") {
+TEST_CASE("a wait without a timeout has no remaining time", "[forwarder]") {
   Away away;
   away.memory->Map(kBuffer, sizeof(pollfd));
   REQUIRE(away.Forward(SYS_poll, {kBuffer, 1, ~std::uint64_t{0}}));
@@ -231,7 +231,7 @@ TEST_CASE("the time limit of a socket does not begin anew", "[forwarder]") {
   CHECK(away.results.back() == -EAGAIN);
 }
 
-TEST_CASE("a call that home's stand-in finishes has its results and the clock",
+TEST_CASE("a call restarted by the stand-in returns its results and the clock",
           "[forwarder]") {
   Away away;
   std::array<pollfd, 2> polled{pollfd{3, POLLIN, 0}, pollfd{4, POLLIN, 0}};
@@ -272,7 +272,7 @@ TEST_CASE("a call that home's stand-in finishes has its results and the clock",
   }
 }
 
-TEST_CASE("a read of the guest's own memory is made here, the position at home",
+TEST_CASE("the guest's own memory files are read locally, with home's offset",
           "[forwarder]") {
   Away away;
   away.memory->Map(kBuffer, 16);
@@ -293,7 +293,7 @@ TEST_CASE("a read of the guest's own memory is made here, the position at home",
   CHECK(std::memcmp(text.data(), "its own", 7) == 0);
 }
 
-TEST_CASE("a mask is told, and waits for its answer", "[forwarder]") {
+TEST_CASE("a mask change is sent home and waits for the reply", "[forwarder]") {
   Away away;
   std::uint64_t mask = SignalBit(SIGUSR1);
   away.forwarder.ChangeMask(
@@ -310,7 +310,7 @@ TEST_CASE("a mask is told, and waits for its answer", "[forwarder]") {
   CHECK(away.results == std::vector<std::int64_t>{0});
 }
 
-TEST_CASE("what is no answer is a broken protocol, and changes nothing",
+TEST_CASE("an invalid reply is a protocol error and changes nothing",
           "[forwarder]") {
   Away away;
   away.memory->Map(kBuffer, 16);

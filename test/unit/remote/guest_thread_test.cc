@@ -1,4 +1,4 @@
-// A thread of a guest that is interrupted and made to go on, with a real one.
+// Tests interrupting and resuming a guest thread, with a real traced thread.
 #include "remote/guest/guest_thread.h"
 
 #include <sys/syscall.h>
@@ -43,7 +43,7 @@ void InterruptBeforeCall(const test::TracedChild& child, std::uint64_t number) {
   REQUIRE(child.tracee().SetRegisters(registers));
 }
 
-TEST_CASE("a call is still interrupted where its thread loses the CPU before",
+TEST_CASE("a call stays interrupted if its thread is preempted before re-entry",
           "[guest_thread]") {
   test::TracedChild child{sigset_t{}};
   REQUIRE(child.tracee().Continue());
@@ -60,7 +60,7 @@ TEST_CASE("a call is still interrupted where its thread loses the CPU before",
   CHECK(after->ip() == before.ip());
 }
 
-TEST_CASE("a thread that waits for home's half of a call is not let go on",
+TEST_CASE("a thread that waits for home's half of a call is not resumed",
           "[guest_thread]") {
   test::TracedChild child{sigset_t{}};
   GuestThread thread(child.tracee(), Notifications(-1),
@@ -76,7 +76,7 @@ TEST_CASE("a thread that waits for home's half of a call is not let go on",
   CHECK_FALSE(thread.Stopped());
 }
 
-TEST_CASE("a wait that is about to go on is captured as a wait",
+TEST_CASE("a wait that is about to restart is captured as a wait",
           "[guest_thread]") {
   test::TracedChild child{sigset_t{}};
   REQUIRE(child.tracee().Continue());

@@ -8,7 +8,7 @@
 namespace ssi {
 namespace {
 
-TEST_CASE("each event in each state of a guest's life") {
+TEST_CASE("each event in each state of a guest's lifecycle") {
   using Event = LifeMachine::Event;
   // A row for each state, in their order: where start, freeze, still, settle,
   // quiet, resume and end lead, by the numbers of the states.

@@ -9,7 +9,7 @@ using namespace std::chrono_literals;
 
 constexpr std::uint64_t kMega = 1'000'000;
 
-TEST_CASE("a guest is looked at before it can have outgrown its limit",
+TEST_CASE("a guest is sampled before it can outgrow its limit",
           "[memory]") {
   CHECK(UntilMemoryIsFull(0, 400 * kMega) == 100ms);
   CHECK(UntilMemoryIsFull(200 * kMega, 400 * kMega) == 50ms);

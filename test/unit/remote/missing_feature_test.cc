@@ -1,4 +1,4 @@
-// What a node says that cannot take a process.
+// Tests the messages of a node that cannot accept a process.
 #include "remote/missing_feature.h"
 
 #include <sys/resource.h>
@@ -42,8 +42,7 @@ TEST_CASE("a process id that a node does not give", "[remote]") {
 
 // A node of an older kernel, whose first number that it does not give is 1000.
 TEST_CASE(
-    "a thread's number that a node does not give is refused when home "
-    "asks",
+    "a tid that a node cannot provide is refused when home asks",
     "[remote]") {
   ::setenv("SSI_PROBE", "-pids_from_1000", 1);
   migration::Ask ask;
@@ -65,7 +64,7 @@ TEST_CASE(
   ::unsetenv("SSI_PROBE");
 }
 
-TEST_CASE("what else can fail about a number has another hint", "[remote]") {
+TEST_CASE("other pid allocation failures get a different hint", "[remote]") {
   auto other = LacksPid(HomePid{1}, SystemError(EPERM, "clone3"));
   CHECK_THAT(other.message, Contains("ssictl check"));
   auto memory = LacksPid(HomePid{1}, SystemError(ENOMEM, "clone3"));

@@ -11,9 +11,9 @@
 namespace ssi {
 namespace {
 
-// That a clock is set, and that the machine has slept, only the kernel knows in
-// time.
-TEST_CASE("sleeps until a point in time are the kernel's", "[remote]") {
+// Only the kernel learns promptly that a clock was set or that the machine was
+// suspended.
+TEST_CASE("absolute sleeps are left to the kernel", "[remote]") {
   Loop loop;
   SystemClock clock;
   Sleeper sleeper(loop, clock, HostPid{::getpid()});

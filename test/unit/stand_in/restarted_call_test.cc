@@ -83,7 +83,7 @@ user_regs_struct InRestart(std::uint64_t orig_rax, std::uint64_t rax) {
   return raw;
 }
 
-TEST_CASE("registers go back into the call") {
+TEST_CASE("registers are rewound to restart the call") {
   constexpr auto kBlock = static_cast<std::uint64_t>(kRestartBlock);
   Registers in(InRestart(SYS_restart_syscall, kBlock));
   BackFromRestart(in, "poll_schedule_timeout");

@@ -1,4 +1,4 @@
-// A forwarded call asks for no memory once its buffers have grown.
+// Tests that a forwarded call does not allocate once its buffers have grown.
 #include <sys/syscall.h>
 
 #include <cstdlib>
@@ -71,7 +71,7 @@ struct BothSides {
   std::vector<std::byte> window;
 };
 
-TEST_CASE("calls in steady state ask for no memory", "[marshal]") {
+TEST_CASE("calls in steady state do not allocate", "[marshal]") {
   BothSides both;
   both.memory.Map(kAt, 65536);
   both.memory.Put(kAt, std::string_view("/a/path\0", 8));

@@ -1,4 +1,5 @@
-// Classic BPF as the kernel runs it for seccomp, for tests without a kernel.
+// An interpreter for the classic BPF of seccomp filters, so that filter_test.cc
+// and file_filter_test.cc can evaluate a filter without installing it.
 #ifndef SSI_TEST_UNIT_SUPERVISOR_BPF_H_
 #define SSI_TEST_UNIT_SUPERVISOR_BPF_H_
 
@@ -11,8 +12,8 @@
 
 namespace ssi::supervisor {
 
-// One step that depends only on the accumulator. Nothing for what the kernel's
-// seccomp_check_filter refuses.
+// Interpreter state. Jump() executes a jump, and returns false for an opcode
+// that the kernel's seccomp_check_filter rejects.
 struct BpfMachine {
   std::uint32_t a = 0;
   std::size_t pc = 0;
@@ -43,7 +44,7 @@ struct BpfMachine {
   }
 };
 
-// The action for a call, or nothing where the program is not valid.
+// Returns the action for a call, or nullopt if the program is invalid.
 inline std::optional<std::uint32_t> RunBpf(std::span<const sock_filter> program,
                                            const seccomp_data& data) {
   BpfMachine m;
@@ -68,8 +69,8 @@ inline std::optional<std::uint32_t> RunBpf(std::span<const sock_filter> program,
   return std::nullopt;
 }
 
-// As the kernel's seccomp_is_const_allow: whether a number is ALLOWed by
-// looking at it and the architecture alone. Such numbers skip the filter.
+// Like the kernel's seccomp_is_const_allow: returns whether the syscall number
+// and architecture alone yield ALLOW. Such calls skip the filter.
 inline bool IsConstantAllow(std::span<const sock_filter> program,
                             const seccomp_data& data) {
   BpfMachine m;

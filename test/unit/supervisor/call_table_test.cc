@@ -33,7 +33,7 @@ const std::map<int, std::string> kNewerNames = {
     {471, "rseq_slice_yield"},
 };
 
-TEST_CASE("every number up to Linux 7.0 has a row, and no other", "[table]") {
+TEST_CASE("every syscall number up to Linux 7.0 has a row, and no other", "[table]") {
   CHECK(AllCalls().size() == 385);
   for (int nr = -10; nr < 600; ++nr) {
     bool known = (nr >= 0 && nr <= 336) || (nr >= 424 && nr <= 471);
@@ -125,7 +125,7 @@ TEST_CASE("these arguments make other calls come home", "[table]") {
                  });
 }
 
-TEST_CASE("whatever comes home says why and for how long", "[table]") {
+TEST_CASE("every call that comes home has a reason and a duration", "[table]") {
   for (const CallRow& row : AllCalls()) {
     INFO(row.name);
     bool comes_home = row.call_class == CallClass::kComeHome;
@@ -139,7 +139,7 @@ TEST_CASE("whatever comes home says why and for how long", "[table]") {
   }
 }
 
-TEST_CASE("rows that run where the process computes have no arguments",
+TEST_CASE("rows of local calls describe no arguments",
           "[table]") {
   for (const CallRow& row : AllCalls()) {
     INFO(row.name);

@@ -70,7 +70,7 @@ TEST_CASE("a shared mapping that is written comes home", "[tally]") {
   CHECK(mapped(PROT_READ | PROT_WRITE, MAP_SHARED) == CallClass::kComeHome);
 }
 
-TEST_CASE("threads and processes are made away, but for some", "[tally]") {
+TEST_CASE("most threads and processes are created remotely", "[tally]") {
   auto made = [](int number, const CallArgs& args,
                  std::optional<std::uint64_t> flags) {
     CallTally tally;
@@ -90,7 +90,7 @@ TEST_CASE("threads and processes are made away, but for some", "[tally]") {
         CallClass::kComeHome);
 }
 
-TEST_CASE("home is asked once for what is remembered", "[tally]") {
+TEST_CASE("a cached result is requested from home once", "[tally]") {
   CallTally tally;
   const TallyRow& row = tally.Add(SYS_getuid, {}, kFirst);
   tally.Add(SYS_getuid, {}, kFirst);

@@ -50,14 +50,14 @@ TEST_CASE("the upper halves of ints do not matter", "[class]") {
   CHECK(ClassOf(SYS_rt_sigprocmask, {0, high, 0, 8}) == kLocalTold);
 }
 
-TEST_CASE("signals: asking is local", "[class]") {
+TEST_CASE("signals: queries are local", "[class]") {
   CHECK(ClassOf(SYS_rt_sigprocmask, {0, 0, 4096, 8}) == kLocal);
   CHECK(ClassOf(SYS_rt_sigprocmask, {0, 4096, 0, 8}) == kLocalTold);
   CHECK(ClassOf(SYS_rt_sigaction, {2, 0, 4096, 8}) == kLocal);
   CHECK(ClassOf(SYS_rt_sigaction, {2, 4096, 0, 8}) == kLocalTold);
 }
 
-TEST_CASE("futex: only a relative wait is told", "[class]") {
+TEST_CASE("futex: only a relative wait is intercepted", "[class]") {
   CHECK(ClassOf(SYS_futex, {4096, 0 | 128, 1, 4096}) == kLocalTold);
   CHECK(ClassOf(SYS_futex, {4096, 0, 1, 0}) == kLocal);
   CHECK(ClassOf(SYS_futex, {4096, 1, 1, 4096}) == kLocal);  // WAKE
@@ -166,14 +166,14 @@ TEST_CASE("ioctl goes by its request", "[class]") {
   CHECK(of(0) == kComeHome);
 }
 
-TEST_CASE("limits and personality: asking is home's alone", "[class]") {
+TEST_CASE("limits and personality: queries go only to home", "[class]") {
   CHECK(ClassOf(SYS_prlimit64, {0, 7, 0, 4096}) == kHome);
   CHECK(ClassOf(SYS_prlimit64, {0, 7, 4096, 0}) == kBoth);
   CHECK(ClassOf(SYS_personality, {0xffffffff}) == kHome);
   CHECK(ClassOf(SYS_personality, {0x0040000}) == kBoth);
 }
 
-TEST_CASE("unknown numbers come home", "[class]") {
+TEST_CASE("unknown syscall numbers come home", "[class]") {
   for (int nr :
        {-1, 337, 423, 472, 1000, 0x40000000, 0x40000001,
         std::numeric_limits<int>::min(), std::numeric_limits<int>::max()}) {

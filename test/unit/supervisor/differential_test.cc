@@ -1,7 +1,6 @@
-// Random arguments for every call that asks, or changes what a second call
-// leaves as it is: natively on one arena and
-// forwarded on another with the same bytes. Result and every byte of the arena
-// must be the same: the right bytes are written, and no others.
+// Differential test of all read-only and idempotent calls with random
+// arguments. Each runs natively on one arena and forwarded on an identical one.
+// The results and every byte of the arenas must match.
 #include <fcntl.h>
 #include <linux/sockios.h>
 #include <netinet/in.h>

@@ -1,4 +1,5 @@
-// A guest's memory for tests: ranges with their rights, anywhere.
+// A fake GuestMemory: read-only or writable ranges at arbitrary addresses. Used
+// by the unit tests of marshalling and call forwarding.
 #ifndef SSI_TEST_UNIT_SUPERVISOR_FAKE_MEMORY_H_
 #define SSI_TEST_UNIT_SUPERVISOR_FAKE_MEMORY_H_
 
@@ -17,7 +18,7 @@ class FakeMemory final : public GuestMemory {
  public:
   enum class Access { kReadOnly, kReadWrite };
 
-  // Ranges may touch each other and must not overlap.
+  // Ranges may be adjacent but must not overlap.
   void Map(std::uint64_t at, std::size_t size,
            Access access = Access::kReadWrite) {
     areas_[at] = {std::vector<std::byte>(size), access};

@@ -56,7 +56,7 @@ TEST_CASE("data calls on some descriptors are let through") {
   CHECK(LetThrough({}, *rest).size() == rest->size());
 }
 
-TEST_CASE("a further filter stops some of them again") {
+TEST_CASE("a stacked filter intercepts some of those descriptors again") {
   std::vector<int> numbers(kMostLetThrough);
   std::iota(numbers.begin(), numbers.end(), 3);
   const auto filter = StopAt(numbers, kFastPath);
@@ -74,7 +74,7 @@ TEST_CASE("a further filter stops some of them again") {
   CHECK(RunBpf(filter, at_fast_path) == SECCOMP_RET_ALLOW);
 }
 
-// Of the numbers below 500 those that fare otherwise than without the gate.
+// Returns the syscall numbers below 500 whose action the fast path changes.
 std::set<int> Passing(Reach reach, std::uint64_t ip, std::uint64_t first,
                       std::uint64_t second = F_GETFD) {
   const auto rest = BuildFilter(kOwnPage);
@@ -95,7 +95,7 @@ std::set<int> Passing(Reach reach, std::uint64_t ip, std::uint64_t first,
   return passing;
 }
 
-TEST_CASE("at the gate pass calls on files, and no others") {
+TEST_CASE("the fast path allows only file calls") {
   const std::uint64_t in = Raw(kFastPath) + 100;
   const auto data = Passing(Reach::kData, in, 3);
   CHECK(data.size() == 8);
@@ -111,7 +111,7 @@ TEST_CASE("at the gate pass calls on files, and no others") {
     CHECK_FALSE(Passing(Reach::kNames, in, 3, static_cast<unsigned>(command))
                     .contains(SYS_fcntl));
   }
-  // What the runtime lends it for a moment is out of reach.
+  // The fds that the runtime installs temporarily are out of reach.
   for (const std::uint64_t first : {1022UL, 1023UL, (1UL << 32) + 1022}) {
     CHECK(Passing(Reach::kNames, in, first) == std::set<int>{SYS_symlinkat});
   }

@@ -26,7 +26,7 @@ TEST_CASE("each row with a descriptor or a path says what it does with it") {
   }
 }
 
-TEST_CASE("what calls do with open files") {
+TEST_CASE("calls are classified by their use of open files") {
   CHECK(FileCallOf(SYS_read, {5}).number == 5);
   CHECK(FileCallOf(SYS_pwrite64).is_plain);
   CHECK_FALSE(FileCallOf(SYS_writev).is_plain);
@@ -56,7 +56,7 @@ TEST_CASE("a range of descriptors can be all, and none") {
   CHECK(FileCallOf(SYS_close_range, {5, 4, 0}).use == FileUse::kNone);
 }
 
-TEST_CASE("only what sets a limit of the size of files is one") {
+TEST_CASE("only calls that set RLIMIT_FSIZE count as file size limits") {
   CHECK(FileCallOf(SYS_setrlimit, {RLIMIT_FSIZE, 1}).use == FileUse::kLimits);
   CHECK(FileCallOf(SYS_prlimit64, {0, RLIMIT_FSIZE, 1}).use ==
         FileUse::kLimits);

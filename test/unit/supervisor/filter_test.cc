@@ -125,7 +125,7 @@ std::optional<std::uint32_t> ActionIn(const FilterProgram& filter, int nr,
 }
 
 TEST_CASE(
-    "without namespaces the rules for that come first, and then all others",
+    "rules for nodes without namespaces take precedence",
     "[filter]") {
   const Realtime realtime = GENERATE(Realtime::kNative, Realtime::kNotified);
   const auto usual = BuildFilter(kPage, realtime).value();
@@ -184,7 +184,7 @@ TEST_CASE("filter and ClassOf agree on random arguments", "[filter]") {
   SUCCEED();
 }
 
-TEST_CASE("nothing passes from our page but what passes anyway", "[filter]") {
+TEST_CASE("the runtime's page allows no additional calls", "[filter]") {
   constexpr int kGetppid = 110;
   std::uint64_t page = Raw(kPage);
   CHECK(Run(kGetppid, page, {}) == Trace(TraceReason::kFromOwnPage));
@@ -229,7 +229,7 @@ TEST_CASE("a filter for another page differs in that page alone", "[filter]") {
   CHECK(differences == 2 * 5);  // two halves, five actions
 }
 
-TEST_CASE("the filter of --explain traces what is not ALLOWed away",
+TEST_CASE("the --explain filter traces every call that is not allowed remotely",
           "[filter]") {
   FilterProgram explain = BuildExplainFilter().value();
   CHECK(explain.size() == TheFilter().size());

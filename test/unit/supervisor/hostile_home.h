@@ -1,5 +1,6 @@
-// Home against a peer that sends anything: a window between guards, and what
-// the kernel may be given of it.
+// Checks home's argument layout against malformed requests: guard bytes
+// surround the window, and every pointer that the kernel would get is
+// validated. Used by the hostile tests in this directory.
 #ifndef SSI_TEST_UNIT_SUPERVISOR_HOSTILE_HOME_H_
 #define SSI_TEST_UNIT_SUPERVISOR_HOSTILE_HOME_H_
 
@@ -58,7 +59,7 @@ inline bool IsPointer(const Arg& arg) {
   }
 }
 
-// The same of a pointer inside a struct in the window.
+// Like CheckPointers(), for a pointer inside a struct in the window.
 inline void CheckPointerIn(const More& more, std::span<const std::byte> at) {
   std::uint64_t pointer = 0;
   std::memcpy(&pointer, at.data() + more.pointer_at, sizeof(pointer));
@@ -88,7 +89,7 @@ inline void CheckRange(std::uint64_t address, std::uint64_t length) {
   }
 }
 
-// The headers that home's kernel will believe.
+// Checks the message headers that home's kernel will trust.
 inline void CheckMessages(const LaidOutCall& call, const Arg& arg, Home& home) {
   std::uint64_t count = IsArray(arg) ? call.args[arg.ref] : 1;
   std::size_t size =
@@ -109,8 +110,8 @@ inline void CheckMessages(const LaidOutCall& call, const Arg& arg, Home& home) {
   }
 }
 
-// Every pointer of an accepted call is NULL, poison or in the window, and what
-// its length argument says fits behind it.
+// Checks that every pointer of an accepted call is NULL, poison, or in the
+// window with room for its length.
 inline void CheckPointers(const LaidOutCall& call, Home& home) {
   std::span<const std::byte> window = home.Window();
   INFO(call.row->name);

@@ -11,7 +11,7 @@
 namespace ssi::supervisor {
 namespace {
 
-TEST_CASE("what a sigevent points to is checked", "[hostile]") {
+TEST_CASE("the pointer in a sigevent is checked", "[hostile]") {
   Home home;
   RequestHead head;
   head.nr = SYS_mq_notify;

@@ -1,4 +1,4 @@
-// What pointers inside of arguments lead to, from a peer that sends anything.
+// Tests the validation of nested pointers from a hostile peer.
 #include <sys/syscall.h>
 
 #include <cstring>
@@ -88,7 +88,7 @@ TEST_CASE("a struct's inner pointer and count are checked", "[hostile]") {
   CHECK_FALSE(lay());
 }
 
-TEST_CASE("what follows a struct is as much as it says", "[hostile]") {
+TEST_CASE("a struct's trailing array must match its count", "[hostile]") {
   Home home;
   std::array<std::uint32_t, 8 + 14> fiemap{};
   fiemap[6] = 1;  // fm_extent_count

@@ -15,7 +15,7 @@
 namespace ssi::supervisor {
 namespace {
 
-TEST_CASE("numbers that the table does not forward are refused", "[hostile]") {
+TEST_CASE("system calls that the table does not forward are refused", "[hostile]") {
   Home home;
   for (std::uint32_t nr = 0; nr < 600; ++nr) {
     const CallRow* row = FindCall(static_cast<int>(nr));
@@ -72,7 +72,7 @@ TEST_CASE("pointers of the peer's choice are refused", "[hostile]") {
   CHECK(home.Lay(head, {}));
 }
 
-TEST_CASE("a number never carries an unknown command's pointer", "[hostile]") {
+TEST_CASE("an integer argument cannot carry a pointer for an unknown command", "[hostile]") {
   Home home;
   RequestHead head;
   head.nr = SYS_fcntl;
@@ -87,7 +87,7 @@ TEST_CASE("a number never carries an unknown command's pointer", "[hostile]") {
   CHECK(call->args == CallArgs{});
 }
 
-TEST_CASE("lengths are the table's", "[hostile]") {
+TEST_CASE("buffer lengths must match the table", "[hostile]") {
   Home home;
   std::vector<std::byte> data(5000, std::byte{'x'});
   auto lay = [&](int nr, const CallArgs& args, std::uint8_t arg,
@@ -123,7 +123,7 @@ TEST_CASE("lengths are the table's", "[hostile]") {
   CHECK_FALSE(lay(SYS_chdir, {}, 0, kIn, 8));  // text after the NUL
 }
 
-TEST_CASE("a window that is too small is said so", "[hostile]") {
+TEST_CASE("a window that is too small is reported", "[hostile]") {
   std::vector<std::byte> small(1000);
   RequestHead head;
   head.nr = SYS_read;

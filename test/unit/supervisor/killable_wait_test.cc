@@ -8,7 +8,7 @@ namespace {
 const KernelBuild kDebian{"6.1.0-40-amd64",
                           "#1 SMP PREEMPT_DYNAMIC Debian 6.1.153-1"};
 
-TEST_CASE("a kernel's release tells whether its killable waits are mended",
+TEST_CASE("the kernel release shows whether killable waits are fixed",
           "[killable_wait]") {
   auto judge = [](const char* release) {
     return JudgeKillableWait({release, "#1 SMP"}, "");

@@ -97,7 +97,7 @@ TEST_CASE("a write sends the readable prefix", "[marshal]") {
   CHECK(f.request.head.args[1] == kPoison);
 }
 
-TEST_CASE("a large write goes on while it is full", "[marshal]") {
+TEST_CASE("a large write continues while each piece is written in full", "[marshal]") {
   Fixture f;
   f.memory.Map(kAt, 3 * kMaxCallData);
   f.In(SYS_pwrite64, {1, kAt, 2 * kMaxCallData + 5, 100});
@@ -171,7 +171,7 @@ TEST_CASE("only what home changed is written back", "[marshal]") {
   CHECK(g.memory.bytes_written == 6);
 }
 
-TEST_CASE("poll leaves to others what they do with its array", "[marshal]") {
+TEST_CASE("poll preserves concurrent changes to its array", "[marshal]") {
   Fixture f;
   f.memory.Map(kAt, 3 * sizeof(pollfd));
   std::array<pollfd, 3> fds{{{5, POLLIN, -1}, {-1, 0, 0}, {7, POLLIN, 0}}};
@@ -217,7 +217,7 @@ TEST_CASE("a struct that cannot be stored is EFAULT after the call",
   CHECK(result->undo == UndoHint{.close = {8, 9}});
 }
 
-TEST_CASE("a reply that does not belong is refused unwritten", "[marshal]") {
+TEST_CASE("a mismatched reply is refused without writing memory", "[marshal]") {
   Fixture f;
   f.memory.Map(kAt, 4096);
   f.In(SYS_read, {5, kAt, 50});
@@ -240,7 +240,7 @@ TEST_CASE("a reply that does not belong is refused unwritten", "[marshal]") {
   CHECK(f.memory.bytes_written == 0);
 }
 
-TEST_CASE("a request is reused without asking for memory", "[marshal]") {
+TEST_CASE("a request is reused without allocating", "[marshal]") {
   Fixture f;
   f.memory.Map(kAt, 100000);
   f.In(SYS_write, {1, kAt, 60000});

@@ -19,7 +19,7 @@ TEST_CASE("a small read is one piece", "[pieces]") {
   CHECK(cursor.Result() == 100);
 }
 
-TEST_CASE("a large read of a file goes on until it is short", "[pieces]") {
+TEST_CASE("a large read of a file continues until a short piece", "[pieces]") {
   PieceCursor cursor(3 * kMaxCallData, kOut);
   CHECK(cursor.Next() == kMaxCallData);
   CHECK(cursor.Advance(kMax, true));
@@ -29,13 +29,13 @@ TEST_CASE("a large read of a file goes on until it is short", "[pieces]") {
   CHECK(cursor.Result() == 2 * kMax + 10);
 }
 
-TEST_CASE("a large read of anything else ends with what came", "[pieces]") {
+TEST_CASE("a large read of a non-file returns after the first piece", "[pieces]") {
   PieceCursor cursor(3 * kMaxCallData, kOut);
   CHECK_FALSE(cursor.Advance(kMax, false));
   CHECK(cursor.Result() == kMax);
 }
 
-TEST_CASE("a write goes on while it is taken whole", "[pieces]") {
+TEST_CASE("a write continues while each piece is accepted in full", "[pieces]") {
   PieceCursor cursor(2 * kMaxCallData + 1, kIn);
   CHECK(cursor.Advance(kMax, false));
   CHECK(cursor.Advance(kMax, false));
@@ -59,7 +59,7 @@ TEST_CASE("an error counts only in the first piece", "[pieces]") {
   CHECK(later.Result() == kMax);
 }
 
-TEST_CASE("nothing is a piece too", "[pieces]") {
+TEST_CASE("a zero-length transfer is one piece", "[pieces]") {
   PieceCursor cursor(0, kIn);
   CHECK(cursor.Next() == 0);
   CHECK_FALSE(cursor.Advance(0, false));

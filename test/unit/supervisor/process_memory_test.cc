@@ -15,7 +15,7 @@ namespace {
 
 constexpr std::size_t kPage = 4096;
 
-TEST_CASE("what can be written is known before", "[memory]") {
+TEST_CASE("the writable extent is known before writing", "[memory]") {
   ProcessMemory memory(HostPid{::getpid()});
   EdgePage edge;
   RemoteAddr last{Word(edge.Last(100))};

@@ -1,6 +1,6 @@
-// A forwarded call in one process: this process is the guest, home and the
-// stand-in. Every byte goes through request, wire, window and reply as it does
-// between two nodes.
+// Executes a forwarded system call within one process, which acts as guest,
+// home and stand-in. The data takes the real path through request, wire format,
+// window and reply. Used by the tests that compare forwarded with native calls.
 #ifndef SSI_TEST_UNIT_SUPERVISOR_ROUND_TRIP_H_
 #define SSI_TEST_UNIT_SUPERVISOR_ROUND_TRIP_H_
 
@@ -33,14 +33,15 @@ requires std::is_integral_v<T> || std::is_enum_v<T> std::uint64_t Word(
   return static_cast<std::uint64_t>(static_cast<std::int64_t>(value));
 }
 
-// The call itself: a result, or -errno.
+// Makes the call natively. Returns its result or -errno.
 inline std::int64_t RawCall(int nr, const CallArgs& a) {
   errno = 0;
   long result = ::syscall(nr, a[0], a[1], a[2], a[3], a[4], a[5]);
   return result == -1 && errno != 0 ? -errno : result;
 }
 
-// This process, page by page, so that a bad address is a count and no crash.
+// This process's memory, copied page by page so that a bad address gives a
+// short count instead of a crash.
 class OwnMemory final : public GuestMemory {
  public:
   std::size_t Read(RemoteAddr from, std::span<std::byte> into) override {
@@ -122,7 +123,7 @@ class RoundTrip {
     Collect(call, result, window_, FlagsOf(call), reply);
     wire_.Clear();
     Encode(reply, wire_);
-    if (call.nr == SYS_vmsplice) {  // what it had is the pipe's now
+    if (call.nr == SYS_vmsplice) {  // the pipe now owns those pages
       ::madvise(window_.data(), window_.size(), MADV_DONTNEED);
     }
     return MarshalOut(request, DecodeReply(wire_.bytes()).value(), memory_)
@@ -143,8 +144,7 @@ class RoundTrip {
   ByteBuffer wire_;
 };
 
-// The same call natively and forwarded: same result, and errors in the same
-// order.
+// Checks that the call gives the same result or error natively and forwarded.
 inline void SameAsNative(int nr, const CallArgs& args) {
   RoundTrip call;
   std::int64_t native = RawCall(nr, args);
@@ -155,8 +155,7 @@ inline void SameAsNative(int nr, const CallArgs& args) {
   CHECK(forwarded == native);
 }
 
-// Memory that ends where it says: a page that can be used, then one that
-// cannot.
+// An accessible page followed by an inaccessible one.
 class EdgePage {
  public:
   EdgePage()
@@ -178,7 +177,7 @@ class EdgePage {
   std::byte* base_;
 };
 
-// A folder of its own, removed at the end.
+// A temporary directory, removed by the destructor.
 class TempDir {
  public:
   explicit TempDir(const std::string& parent = "")

@@ -92,7 +92,7 @@ TEST_CASE("attributes are set, read, listed and removed", "[round]") {
   CHECK(call(SYS_fremovexattr, file.fd.get(), "user.empty") == 0);
 }
 
-TEST_CASE("names and values that are bad are home's to refuse", "[round]") {
+TEST_CASE("home rejects invalid attribute names and values", "[round]") {
   Attributed file;
   RoundTrip call;
   std::string path = file.dir / "file";

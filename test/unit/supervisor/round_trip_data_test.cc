@@ -100,7 +100,7 @@ TEST_CASE("preadv2 with position -1 uses and moves the offset", "[round]") {
   CHECK(::lseek(fd.get(), 0, SEEK_CUR) == 60);
 }
 
-TEST_CASE("a pipe gives what it has", "[round]") {
+TEST_CASE("a pipe read returns the available data", "[round]") {
   RoundTrip call;
   int fds[2] = {-1, -1};
   CHECK(call(SYS_pipe2, fds, O_NONBLOCK) == 0);
@@ -146,7 +146,7 @@ TEST_CASE("bad pointers and lengths fail as natively", "[round]") {
   }
 }
 
-TEST_CASE("reads into nowhere fail as natively and are taken back", "[round]") {
+TEST_CASE("reads into bad memory fail as natively and are undone", "[round]") {
   EdgePage edge;
   RoundTrip call;
   UniqueFd file = FileWith(Pattern(10000));

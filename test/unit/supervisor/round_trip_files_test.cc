@@ -69,7 +69,7 @@ TEST_CASE("open, create, stat, rename, unlink", "[round]") {
   CHECK(call(SYS_unlinkat, AT_FDCWD, other.c_str(), 0) == 0);
 }
 
-TEST_CASE("paths that are bad are home's to refuse", "[round]") {
+TEST_CASE("home rejects invalid paths", "[round]") {
   EdgePage edge;
   TempDir dir;
   std::string longest(4095, 'x');

@@ -110,7 +110,7 @@ TEST_CASE("control data without enough room is cut", "[round]") {
   CHECK(::close(call.undo.close[1]) == 0);
 }
 
-TEST_CASE("names of messages", "[round]") {
+TEST_CASE("message addresses", "[round]") {
   RoundTrip call;
   TempDir dir;
   UniqueFd receiver(::socket(AF_UNIX, SOCK_DGRAM, 0));

@@ -113,7 +113,7 @@ TEST_CASE("pidfds", "[round]") {
   CHECK(WTERMSIG(status) == SIGKILL);
 }
 
-TEST_CASE("whether two things are one", "[round]") {
+TEST_CASE("kcmp compares kernel objects", "[round]") {
   RoundTrip call;
   auto self = Word(::getpid());
   for (std::uint64_t type : {KCMP_FILE, KCMP_VM, KCMP_FILES, KCMP_FS,

@@ -40,7 +40,7 @@ void SameBytes(int nr, CallArgs args, std::size_t index,
   CHECK(native == forwarded);
 }
 
-TEST_CASE("who and where", "[round]") {
+TEST_CASE("identity and machine queries", "[round]") {
   RoundTrip call;
   for (int nr : {SYS_getuid, SYS_geteuid, SYS_getgid, SYS_getegid, SYS_getppid,
                  SYS_getpgrp}) {
@@ -243,7 +243,7 @@ TEST_CASE("prctl by option", "[round]") {
   CHECK(call(SYS_prctl, PR_GET_NAME, edge.Bad()) == -EFAULT);
 }
 
-TEST_CASE("numbers without code answer ENOSYS", "[round]") {
+TEST_CASE("unimplemented system calls return ENOSYS", "[round]") {
   RoundTrip call;
   for (const CallRow& row : AllCalls()) {
     if (row.Has(kUnimplemented)) {

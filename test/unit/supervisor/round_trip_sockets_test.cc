@@ -165,7 +165,7 @@ TEST_CASE("bad addresses and lengths fail as natively", "[round]") {
   }
 }
 
-TEST_CASE("a new descriptor that nobody learns of is taken back", "[round]") {
+TEST_CASE("a new descriptor that cannot be returned is closed", "[round]") {
   RoundTrip call;
   UniqueFd listener(::socket(AF_INET, SOCK_STREAM, 0));
   sockaddr_in name = Bound(call, listener.get());

@@ -1,3 +1,5 @@
+// A Unix socket pair and a byte pattern, for the round trip tests of sockets
+// and messages in this directory.
 #ifndef SSI_TEST_UNIT_SUPERVISOR_SOCKET_PAIR_H_
 #define SSI_TEST_UNIT_SUPERVISOR_SOCKET_PAIR_H_
 

@@ -38,7 +38,7 @@ TEST_CASE("poll has milliseconds", "[timed]") {
   CHECK_FALSE(SetTimeLeft(f.request, 1s));
 }
 
-TEST_CASE("a sleep until a point in time has no limit that shrinks",
+TEST_CASE("an absolute sleep has no timeout to reduce",
           "[timed]") {
   Fixture f;
   f.memory.PutValue(kAt, timespec{5, 0});
@@ -98,7 +98,7 @@ TEST_CASE("at home the limit is in the window", "[timed]") {
   CHECK(TimeLeft(*call, window) == Nanos(30ms));
 }
 
-TEST_CASE("calls that run away are read in the guest", "[timed]") {
+TEST_CASE("timeouts of local calls are read from the guest's memory", "[timed]") {
   Fixture f;
   f.memory.PutValue(kAt, timespec{4, 0});
   CHECK(TimeLeft(SYS_nanosleep, {kAt, 0}, f.memory) == Nanos(4s));

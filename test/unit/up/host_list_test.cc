@@ -62,7 +62,7 @@ TEST_CASE("a host reads as it is written", "[up]") {
   }
 }
 
-TEST_CASE("what is no host is refused with a reason", "[up]") {
+TEST_CASE("an invalid host is refused with a reason", "[up]") {
   for (const char* word :
        {"-oProxyCommand=x", "me@-x", "@b", "a b", "a;b", "b:", "b:0", "b:x",
         "b:65536", "n[1-", "n]", "n[2-1]", "n[x]", "n[]", "n[1-99999999]",
@@ -115,7 +115,7 @@ TEST_CASE("host files of other programs are read", "[up]") {
   }
 }
 
-TEST_CASE("what a host file has wrong is told with its line", "[up]") {
+TEST_CASE("an error in a host file is reported with its line", "[up]") {
   for (const char* line : {"n1 slot=4", "n1 slots=0", "n1 slots=many", "n1 n2",
                            "192.168.1.7 n1", "n1 4 8", "n[1-"}) {
     auto hosts = ParseHostFile("n0\n\n" + std::string(line) + "\n");

@@ -16,7 +16,7 @@ constexpr const char* kFormOne =
     "host [::1]:2222 node=d state=by-hand\n"
     "host never state=down\n";
 
-TEST_CASE("what was kept of a cluster is read again", "[up]") {
+TEST_CASE("saved cluster state is read back", "[up]") {
   auto cluster = ParseCluster(kFormOne);
   REQUIRE(cluster);
   CHECK(cluster->is_up);
@@ -34,7 +34,7 @@ TEST_CASE("what was kept of a cluster is read again", "[up]") {
   CHECK(FormatCluster(*cluster) == kFormOne);
 }
 
-TEST_CASE("what a later release adds is left out, another form refused",
+TEST_CASE("unknown fields are ignored and another format is refused",
           "[up]") {
   auto more = ParseCluster("ssi cluster 1\ncolour blue\nhost b size=big\n");
   REQUIRE(more);
@@ -63,7 +63,7 @@ TEST_CASE("a host that is named again keeps what is known of it", "[up]") {
   CHECK(cluster.nodes[0].host.slots == 4);
 }
 
-TEST_CASE("a host that never came up is forgotten with the next others",
+TEST_CASE("a host that never came up is dropped when others are named",
           "[up]") {
   auto cluster = *ParseCluster(
       "ssi cluster 1\nhost typo state=down\nhost b state=up\nhost c\n");

@@ -18,7 +18,7 @@ std::string ValueOf(const std::vector<std::string>& options,
   return at == options.end() || at + 1 == options.end() ? "-" : *(at + 1);
 }
 
-TEST_CASE("hosts that call themselves alike get names of their own", "[up]") {
+TEST_CASE("hosts with the same host name get distinct node names", "[up]") {
   const auto hello = Hello("10.0.0.1 4 10.0.0.2 22");
   CHECK(ChooseNodeName(hello, {.name = "b"}, {}) == "vm");
   CHECK(ChooseNodeName(hello, {.name = "b"}, {"vm"}) == "b");
@@ -26,7 +26,7 @@ TEST_CASE("hosts that call themselves alike get names of their own", "[up]") {
   CHECK(ChooseNodeName(hello, {.name = "b"}, {"vm", "b", "vm-2"}) == "vm-3");
 }
 
-TEST_CASE("a node joins by the way that the login took", "[up]") {
+TEST_CASE("a node joins through the address that the login came from", "[up]") {
   KeptCluster cluster;
   const KeptCluster::Node node{.host = {.name = "b"}, .name = "b"};
   const Home home{"a", 77, "0.0.0.0:7421"};

@@ -1,5 +1,4 @@
-// The script that makes a node of a machine, run by real shells; what it starts
-// is a stand-in.
+// Runs the node setup script in real shells, with a fake ssid.
 #include "up/node_script.h"
 
 #include <signal.h>
@@ -235,7 +234,7 @@ TEST_CASE("in the foreground the script becomes ssid", "[up]") {
   CHECK(log.find("left the cluster") != std::string::npos);
 }
 
-TEST_CASE("the command has nothing that a login's shell would take", "[up]") {
+TEST_CASE("the command has no characters that a login shell would interpret", "[up]") {
   for (Task task : {Task::kStart, Task::kStartFront, Task::kInstall, Task::kEnd,
                     Task::kPurge}) {
     const std::string text = ScriptText({task, "abc"});

@@ -48,7 +48,7 @@ TEST_CASE("a password that is refused is asked for again", "[up]") {
   CHECK(Shown(passwords.Asked(PasswordOf(4, "c"))) == "other");
 }
 
-TEST_CASE("who wants a password for each host is asked for each", "[up]") {
+TEST_CASE("per-host passwords are asked for separately", "[up]") {
   Passwords passwords;
   passwords.Expect({"b", "c"});
   CHECK(Shown(passwords.Asked(PasswordOf(1, "b"))) == kForAll);

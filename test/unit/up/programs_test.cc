@@ -20,7 +20,7 @@ void Write(const fs::path& path, const std::string& bytes) {
   std::ofstream(path, std::ios::binary) << bytes;
 }
 
-TEST_CASE("what a machine gets of the programs runs there", "[up]") {
+TEST_CASE("the programs sent to a machine run there", "[up]") {
   test::TemporaryDirectory directory;
   auto programs = Programs::In(SSI_BIN_DIR);
   REQUIRE(programs);
@@ -39,7 +39,7 @@ TEST_CASE("what a machine gets of the programs runs there", "[up]") {
   }
 }
 
-TEST_CASE("the programs' folder is named by what they are", "[up]") {
+TEST_CASE("the programs' directory is named after their contents", "[up]") {
   test::TemporaryDirectory directory;
   const fs::path from = directory.path();
   for (const std::string name : kPrograms) {
@@ -81,7 +81,7 @@ TEST_CASE("programs that were cut or changed on their way are refused",
         std::string(5000, 'x') + "ssirun");
 }
 
-TEST_CASE("the programs that were started last have a name for people",
+TEST_CASE("the most recently started programs are reachable as bin",
           "[up]") {
   test::TemporaryDirectory directory;
   const std::string all = directory.path() + "/programs/";

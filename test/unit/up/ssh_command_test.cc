@@ -9,7 +9,7 @@ namespace {
 
 using Cure = SshTrouble::Cure;
 
-TEST_CASE("what ssh says is told with what to do", "[up]") {
+TEST_CASE("ssh errors are reported with advice", "[up]") {
   struct Case {
     const char* errors;
     const char* text;

@@ -6,7 +6,7 @@
 namespace ssi::web {
 namespace {
 
-TEST_CASE("a move is a person's, whatever else is said") {
+TEST_CASE("a migration from the page always counts as a user's request") {
   auto request = ParseAction(
       R"({"at": "n2", "move": {"pid": 7, "node": "n3", "asker": "BALANCER",
           "to": {"address": "elsewhere:1"}}})");
@@ -18,7 +18,7 @@ TEST_CASE("a move is a person's, whatever else is said") {
   CHECK_FALSE(request->move().has_to());
 }
 
-TEST_CASE("the page may ask what it offers") {
+TEST_CASE("the page may request the actions that it offers") {
   for (const char* json :
        {R"({"steer": {"pid": 7, "locked": true}})", R"({"why": {"pid": 7}})",
         R"({"switches": {"on": 1}})", R"({"bring": {}})", R"({"expel": {}})"}) {
@@ -27,7 +27,7 @@ TEST_CASE("the page may ask what it offers") {
   }
 }
 
-TEST_CASE("it may ask nothing else") {
+TEST_CASE("the page may request no other action") {
   for (const char* json :
        {"", "[]", "{}", "{", "null", R"({"leave": {}})", R"({"web": {}})",
         R"({"open_session": {"node": "n2"}})", R"({"job_ended": {"job": "x"}})",

@@ -69,7 +69,7 @@ test::Output Promtool(const std::string& text,
   return test::RunToEnd(spawn);
 }
 
-TEST_CASE("figures are told by line") {
+TEST_CASE("metrics are printed one per line") {
   auto text = MetricsText(MakePicture(), MetricsFormat::kText);
   INFO(text);
   CHECK(HasLine(text, "ssi_node_up{node=\"n1\"} 1"));
@@ -86,7 +86,7 @@ TEST_CASE("figures are told by line") {
   CHECK_FALSE(HasLine(text, "ssi_node_cpus{node=\"n3\"} 0"));  // it is down
 }
 
-TEST_CASE("promtool has nothing to say against them") {
+TEST_CASE("promtool accepts the metrics") {
   test::SkipTestWithout("promtool");
   test::TemporaryDirectory directory;
   auto checked = Promtool(MetricsText(MakePicture(), MetricsFormat::kText),
@@ -96,7 +96,7 @@ TEST_CASE("promtool has nothing to say against them") {
 }
 
 // The tool reads OpenMetrics where it stores samples, which need a time.
-TEST_CASE("promtool reads them as OpenMetrics") {
+TEST_CASE("promtool reads the metrics as OpenMetrics") {
   test::SkipTestWithout("promtool");
   test::TemporaryDirectory directory;
   auto text = MetricsText(MakePicture(), MetricsFormat::kOpenMetrics);
@@ -123,7 +123,7 @@ std::set<std::string> NamesIn(const std::string& text,
   return names;
 }
 
-TEST_CASE("the dashboard asks for figures that there are") {
+TEST_CASE("the dashboard queries only existing metrics") {
   std::ifstream file(std::string(SSI_SOURCE_DIR) + "/share/grafana-ssi.json");
   REQUIRE(file);
   std::string dashboard{std::istreambuf_iterator<char>(file), {}};

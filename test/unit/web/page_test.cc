@@ -10,7 +10,7 @@
 namespace ssi::web {
 namespace {
 
-TEST_CASE("what the page knows is read and told as it should be") {
+TEST_CASE("the page's data model passes its JavaScript tests") {
   test::SkipTestWithout("node");
   test::Spawn spawn;
   spawn.command = {"node", std::string(SSI_SOURCE_DIR) +

@@ -19,7 +19,7 @@ void AddNode(wire::NodesResponse& nodes, const std::string& name,
   node.set_state("up");
 }
 
-TEST_CASE("the past is told in percent, for as long as there is room") {
+TEST_CASE("load history is in percent and of bounded length") {
   Past past;
   for (std::size_t i = 0; i < Past::kLooks + 5; ++i) {
     wire::NodesResponse nodes;
@@ -37,7 +37,7 @@ TEST_CASE("the past is told in percent, for as long as there is room") {
   CHECK(*node.guests().rbegin() == 3);
 }
 
-TEST_CASE("a node that is down did nothing, one that is gone is forgotten") {
+TEST_CASE("history shows a down node as idle and drops a departed one") {
   Past past;
   wire::NodesResponse nodes;
   AddNode(nodes, "n1", 1);
