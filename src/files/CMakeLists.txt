@@ -1,4 +1,4 @@
-# The gate's code: freestanding, never sanitized, embedded below.
+# The fast path handler: freestanding, never sanitized, embedded below.
 add_executable(fast_path_code fast_path/handler.cc fast_path/handler_entry.S)
 target_include_directories(fast_path_code PRIVATE ${PROJECT_SOURCE_DIR}/src)
 target_compile_options(fast_path_code PRIVATE

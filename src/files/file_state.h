@@ -1,5 +1,6 @@
-// Who makes the calls on the data of a descriptor (file_table.h). Read by the
-// freestanding gate, too.
+// The state of a remote process's file descriptor, which determines the node
+// that executes its reads and writes. FileTable (file_table.h) maintains it;
+// the freestanding fast path handler reads it too.
 #ifndef SSI_FILES_FILE_STATE_H_
 #define SSI_FILES_FILE_STATE_H_
 
@@ -9,11 +10,11 @@ namespace ssi {
 
 enum class FileState : uint8_t {
   kHomes,
-  kWaits,   // home's; writes wait, and it was asked whether they must
-  kWriteBehind,  // home's; writes go there without an answer
+  kWaits,   // at home; write-behind is requested or refused
+  kWriteBehind,  // at home; writes are sent without waiting for a reply
   kShared,  // a file that both nodes see
-  kLeased,    // one of home that it lends, to be read
-  kDevice,  // one that each node has; without a position
+  kLeased,    // a home file, read through this node's page cache
+  kDevice,  // a device that every node has; no file offset
 };
 
 }  // namespace ssi

@@ -5,7 +5,7 @@
 
 namespace ssi {
 
-// ---- who has what -----------------------------------------------------------
+// ---- fd states --------------------------------------------------------------
 
 void FileTable::ShowIn(std::span<State> shown) {
   shown_ = shown;
@@ -75,9 +75,9 @@ bool FileTable::Has(int first, int last) const {
   });
 }
 
-// ---- what the guest's kernel has --------------------------------------------
+// ---- fds open in the guest's kernel -----------------------------------------
 
-// All but what the filter does with it.
+// Resets the entry, except for its filter state.
 FileTable::Entry& FileTable::Clear(int number) {
   Entry& entry = Set(number, State::kHomes);
   if (entry.here) {
@@ -181,8 +181,8 @@ void FileTable::LetThrough(std::span<const int> numbers) {
   }
 }
 
-// Each filter more costs every call a little: those that are closed one by one
-// do not get many.
+// Every additional filter slows every call a little, so after the first few the
+// next filter traps all remaining fds.
 bool FileTable::StopFilter(std::span<const int> numbers) {
   constexpr std::size_t kMostOneByOne = 4;
   if (std::ranges::all_of(numbers, [this](int number) {
@@ -231,7 +231,7 @@ std::uint64_t FileTable::CountNotified(int number) {
   return all;
 }
 
-// ---- writes to what is home's -----------------------------------------------
+// ---- writes to home files ---------------------------------------------------
 
 FileTable::Write FileTable::OnWrite(int number, std::uint64_t size) {
   constexpr std::uint64_t kMostBehind = std::uint64_t{512} << 10;

@@ -1,3 +1,6 @@
+// File descriptor table of a remote process, as the guest supervisor sees it.
+// Records for each fd whether its I/O runs on this node or at home, and whether
+// the seccomp filter lets it through. AwayFiles and FileCalls update it.
 #ifndef SSI_FILES_FILE_TABLE_H_
 #define SSI_FILES_FILE_TABLE_H_
 
@@ -14,106 +17,108 @@
 
 namespace ssi {
 
-// Who has each descriptor of a process that is away. Home has all of them open,
-// and gives the numbers; the state says who makes the calls on its data.
+// Home has every fd open and allocates the fd numbers. The state says which
+// node executes an fd's reads and writes.
 //
 //               first write            home allows it
 //     kHomes ───────────────> kWaits <────────────────> kWriteBehind
 //      │   ^
 //  Add │   │ Leave, Close
 //      v   │
-//     kShared, kLeased, kDevice: "here", open in the guest, with the position
+//     kShared, kLeased, kDevice: local, open in the guest, which has the offset
 //
-// What is here when the filter is made passes it (supervisor/file_filter.h).
-// Before such a number comes to mean something else, a further filter stops
-// those calls again.
+// Fds that are local when the filter is built pass it
+// (supervisor/file_filter.h). Before such an fd can refer to another file, an
+// additional filter traps its calls again.
 //
-// Pure: makes no call, and only keeps what was opened.
+// The class makes no system calls; it only holds files that others opened.
 //
 // Owner:      the guest's AwayFiles.
-// Invariants: the filter lets a number through only while it is here, or is
-//             about to be made stricter.
+// Invariants: the filter lets an fd through only while the fd is local or the
+//             filter is about to be tightened.
 class FileTable {
  public:
   using State = FileState;
-  // A duplicate of what the guest has; null: it could not be opened.
+  // A duplicate of the guest's fd; null if the file could not be opened.
   using Opened = std::shared_ptr<const UniqueFd>;
-  // Some of what is here.
+  // Selects a subset of the local files.
   struct Some {
     enum class Kind : std::uint8_t { kNone, kFile, kWithPosition, kAll };
     Kind kind = Kind::kAll;
-    int number = -1;  // kFile: one of its numbers
+    int number = -1;  // for kFile: any fd of the file
   };
   static constexpr Some kWithPosition{Some::Kind::kWithPosition, -1};
   static constexpr Some kNone{Some::Kind::kNone, -1};
   static constexpr Some kAll{Some::Kind::kAll, -1};
   static constexpr Some File(int number) { return {Some::Kind::kFile, number}; }
 
-  // From now on the states of the first numbers are kept there, too.
+  // Mirrors the states of the lowest fds into `shown` from now on.
   void ShowIn(std::span<State> shown);
 
   [[nodiscard]] State StateOf(int number) const;
   [[nodiscard]] bool IsHere(int number) const;
   [[nodiscard]] bool HasPosition(int number) const;
   [[nodiscard]] std::vector<int> NumbersOf(Some some) const;
-  // Of each file that is here one number.
+  // Returns one fd for each local file.
   [[nodiscard]] std::vector<int> Files() const;
-  // Of one that is here; as it was opened, with the numbers of now.
+  // Returns a local file as it was opened, but with its current fds.
   [[nodiscard]] const SharedFile& FileOf(int number) const {
     return entries_.at(number).here->file;
   }
   [[nodiscard]] const Opened& OpenedOf(int number) const {
     return entries_.at(number).here->opened;
   }
-  // The guest's kernel has something under one of these numbers.
+  // Whether any fd in this range is open in the guest's kernel.
   [[nodiscard]] bool Has(int first, int last) const;
 
-  // ---- what the guest's kernel has ----
-  // It has this under the numbers of `file`.
+  // ---- fds open in the guest's kernel ----
+  // Records that the guest has `opened` under the fds of `file`.
   void Add(const SharedFile& file, Opened opened);
-  // `copy` is another number of the same file.
+  // Records that `copy` is a duplicate of `number`.
   void Copy(int number, int copy);
-  // Home's from now on. The guest keeps what it has there, unseen, until the
-  // number is closed or used again.
+  // Hands these fds back to home. They stay open in the guest, hidden from the
+  // program, until they are closed or reused.
   void Leave(int first, int last);
-  // All that it keeps so is to be closed; which that is, once.
+  // Marks all hidden fds for closing. TakeToClose returns each of them once.
   void CloseLeft();
   std::vector<int> TakeToClose();
-  // It has nothing there soon: `closer` is about to make the call. Returns
-  // under which of them it had something. Unless that is to be closed for it.
+  // Records that the thread `closer` is about to close this range, and returns
+  // the fds in it that were open in the guest. If the thread cannot make the
+  // call, CloseInStop has them closed at the next ptrace stop.
   std::vector<int> Close(int first, int last, HostPid closer);
   void CloseInStop(std::span<const int> numbers);
-  // It has gone on.
+  // Records that `closer` has finished its close call.
   void EndCloses(HostPid closer);
   [[nodiscard]] bool IsBeingClosed(int number) const;
-  // Of a child with a table of its own, once nothing here has a position.
+  // Returns the table for a child with its own fd table. Files with an offset
+  // must have been handed back to home.
   [[nodiscard]] FileTable ForChild() const;
 
   // ---- the filter ----
   void LetThrough(std::span<const int> numbers);
-  // Something else may be under these numbers soon. False, and the call that
-  // does it must wait, while the kernel still uses one of them by itself.
+  // Announces that these fds may soon refer to other files. Returns false while
+  // the filter still lets one of them through; the call must then wait.
   [[nodiscard]] bool MayChange(int first, int last);
   [[nodiscard]] bool MayChange(Some some);
-  // Those that it must not any more; then it does not.
+  // Returns the fds that the filter must start to trap, and marks them trapped.
   std::vector<int> TakeStopped();
-  // One more call that was not let through. Now and then how many there were,
-  // on all files that are still here; else 0.
+  // Counts a notified call on a local file. Periodically returns the total for
+  // all files that are still local, otherwise 0.
   std::uint64_t CountNotified(int number);
 
-  // ---- writes to what is home's ----
-  // kAsk: home is to be asked now, and this write waits. So does one now and
-  // then, or home would fall far behind.
+  // ---- writes to home files ----
+  // kAsk: request write-behind from home now; this write is synchronous. So is
+  // an occasional later write, or home would fall far behind.
   enum class Write : std::uint8_t { kWait, kAsk, kPost };
   Write OnWrite(int number, std::uint64_t size);
   void CountWriteBehind(std::uint64_t size) { posted_ += size; }
   void OnMayPost(int number);
   void OnMustWait(int number);
-  // Another file may be there soon, or this one may be another kind of file.
+  // Resets the write-behind state because the files or their flags may change.
   void ForgetWrites(int first, int last);
 
  private:
-  // What the guest's kernel has under a number that is home's.
+  // Whether an fd that was handed back to home is still open in the guest.
   enum class Left : std::uint8_t { kNothing, kUnseen, kToClose };
   enum class Filter : std::uint8_t { kStops, kLetsThrough, kIsToStop };
   struct Here {
@@ -138,11 +143,11 @@ class FileTable {
   Entry& Clear(int number);
   Entry& Set(int number, State state);
 
-  std::map<int, Entry> entries_;  // what has none is home's
+  std::map<int, Entry> entries_;  // fds without an entry are at home
   std::span<State> shown_;
   std::vector<Closing> closing_;
-  std::size_t stops_ = 0;     // further filters
-  std::uint64_t posted_ = 0;  // bytes, since a write has waited
+  std::size_t stops_ = 0;     // number of additional filters
+  std::uint64_t posted_ = 0;  // bytes since the last synchronous write
 };
 
 }  // namespace ssi

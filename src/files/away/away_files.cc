@@ -105,17 +105,17 @@ void AwayFiles::OnPlaced(const std::set<int>& placed) {
   arriving_ = std::move(homes);
 }
 
-// They stand at home where the process has left them.
+// Sends home the offsets of the files that could not be installed here.
 void AwayFiles::OnStarted() {
   for (const SharedFile& file : std::exchange(arriving_, {})) {
     guest_.TellHome(NewPosition(file.numbers[0], file.position));
   }
 }
 
-// ---- birth and departure ----------------------------------------------------
+// ---- fork and departure -----------------------------------------------------
 
-// Of a file that others hold, too, home has the position. A device can stay
-// where each has a table here that says so.
+// Home keeps the offset of any file that several processes hold. A device can
+// stay local as long as each kernel fd table has its own FileTable.
 std::optional<FileTable::Some> AwayFiles::InTheWayOf(std::uint64_t flags) {
   const bool is_thread = (flags & CLONE_THREAD) != 0;
   const bool one_table = (flags & CLONE_FILES) != 0;
@@ -128,7 +128,7 @@ std::optional<FileTable::Some> AwayFiles::InTheWayOf(std::uint64_t flags) {
 void AwayFiles::BeforeClone(std::uint64_t flags) {
   deferred_.Doubt();
   if ((flags & (CLONE_THREAD | CLONE_FILES)) == CLONE_THREAD) {
-    names_.LeaveToHome();  // what the gate is given, only some would have
+    names_.LeaveToHome();  // only some threads would get the fast path's fds
     fast_path_names_.Follow();
   }
 }
@@ -167,7 +167,8 @@ std::vector<SharedFile> AwayFiles::Describe() const {
   return files;
 }
 
-// lseek would wait for another thread's read, and that for a file server.
+// Reads fdinfo: lseek would block behind another thread's read, which may be
+// waiting for a file server.
 Change AwayFiles::PositionOf(int number) const {
   const auto info = ReadFile(
       fmt::format("/proc/self/fdinfo/{}", table_.OpenedOf(number)->get()));
@@ -190,7 +191,7 @@ void AwayFiles::OnResumed() {
   }
 }
 
-// ---- what home says ---------------------------------------------------------
+// ---- frames from home -------------------------------------------------------
 
 bool AwayFiles::Takes(proto::FrameType type) {
   return type == session::kSharedFile || type == session::kOpenDirectory ||
@@ -231,7 +232,7 @@ Status AwayFiles::OnFrame(const proto::FrameHeader& header,
   } else if (header.type == session::kLeaseRevoked) {
     GiveBack(static_cast<std::uint32_t>(header.id));
   } else if (header.type == session::kMayPost && !mapper_.Busy()) {
-    // During an mmap it could be for the very file that is being mapped.
+    // During an mmap the grant could be for the very file being mapped.
     table_.OnMayPost(static_cast<int>(header.id));
   } else {
     table_.OnMustWait(static_cast<int>(header.id));
@@ -267,11 +268,11 @@ FileTable::Opened AwayFiles::OpenLeased(const SharedFile& file) {
   return AtPosition(leased_.Open(file), file);
 }
 
-// ---- files become home's ----------------------------------------------------
+// ---- handing files back to home ---------------------------------------------
 
-// What home says after this can be about what is in the file by then: no thread
-// goes on before the file is home's. One that leaves does that at home, or
-// where it goes.
+// Later messages from home may depend on the file's new contents, so no thread
+// resumes until the file has been handed back. A process that is migrating does
+// this at its destination.
 void AwayFiles::GiveBack(std::uint32_t lease) {
   if (guest_.IsFreezing()) {
     give_back_.push_back(lease);

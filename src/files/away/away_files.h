@@ -1,3 +1,7 @@
+// Remote side of a migrated process's file handling; HomeFiles is the home
+// side. Holds the fd table, leases, file mapper and fast path of one guest.
+// Guest calls it on arrival, fork and departure and for frames from home;
+// FileCalls calls it for the threads' system calls.
 #ifndef SSI_FILES_AWAY_AWAY_FILES_H_
 #define SSI_FILES_AWAY_AWAY_FILES_H_
 
@@ -24,19 +28,15 @@
 
 namespace ssi {
 
-// The files of one guest: what becomes of them when it comes, forks and leaves,
-// and what home says of them. The other half is HomeFiles; what its threads do
-// with them is FileCalls.
-//
-// What this node can open is put into the guest under the process's own
-// numbers. The positions travel with an image; home is told one before it needs
-// it.
+// Files that this node can open are installed in the guest under the process's
+// own fds. File offsets travel with the migration image, and an offset is also
+// sent to home before home needs it.
 //
 // Owner:   the guest.
-// Threads: the loop's.
+// Threads: event loop thread only.
 class AwayFiles {
  public:
-  // `directories`: that this node sees as home does.
+  // `directories` are the directories that this node shares with home.
   AwayFiles(Loop& loop, FileHolder& guest, const SharedDirectories& directories);
 
   [[nodiscard]] FileTable& table() { return table_; }
@@ -51,62 +51,62 @@ class AwayFiles {
   [[nodiscard]] const SharedDirectories& directories() const { return directories_; }
 
   // ---- arrival, in this order ----
-  // Those of an image, and what OpenAllHere made of them. Returns what the body
-  // is to have, null where that is nothing.
+  // Takes the image's files and the result of OpenAllHere for them. Returns the
+  // files to install in the local process, with null for those to skip.
   std::span<const FileTable::Opened> Arrive(
       std::vector<SharedFile> files, std::vector<FileTable::Opened> opened);
-  // All reads and writes are to be seen, by the gate or here.
+  // Makes all reads and writes go through the fast path or the supervisor.
   void LetNothingThrough() { most_let_through_ = 0; }
   [[nodiscard]] bool LetsThrough() const { return most_let_through_ != 0; }
   [[nodiscard]] std::vector<int> ToLetThrough() const;
-  // The body has these numbers. The other files are home's.
+  // Records the fds installed in the local process. Other files stay at home.
   void OnPlaced(const std::set<int>& placed);
   void OnStarted();
 
-  // ---- birth ----
+  // ---- fork ----
   struct Inherited {
     FileTable table;
     SharedNames names;
     FastPath::Inherited fast_path;
   };
-  // What has to be home's before a clone(2) with these flags.
+  // Returns the files to hand back to home before a clone(2) with these flags.
   static std::optional<FileTable::Some> InTheWayOf(std::uint64_t flags);
-  // Just before home makes it.
+  // Called just before home executes the clone.
   void BeforeClone(std::uint64_t flags);
   Inherited ForChild(std::uint64_t flags);
   void Inherit(Inherited inherited);
 
   // ---- departure ----
-  // It is about to stop for that.
+  // Called when the process is about to be frozen for migration.
   void OnFreezing();
-  // Home has yet to hear, or to say, what must be before it leaves.
+  // Whether an exchange with home must finish before the process can leave.
   [[nodiscard]] bool IsBusy() const {
     return !leaving_.empty() || mapper_.Busy();
   }
-  // With their positions of now.
+  // Returns the local files with their current offsets.
   [[nodiscard]] std::vector<SharedFile> Describe() const;
-  // Before home uses them: it executes a program.
+  // Sends the file offsets to home, which needs them for an execve.
   void TellPositions();
-  // It was about to leave, and stays.
+  // Called when a migration is aborted and the process stays on this node.
   void OnResumed();
 
-  // ---- while it computes ----
+  // ---- while the process runs ----
   static bool Takes(proto::FrameType type);
   Status OnFrame(const proto::FrameHeader& header,
                  std::span<const std::byte> payload);
-  // What home has opened under this number for the call that it has just
-  // answered, if that can be here.
+  // Returns the file that home opened as this fd in the call just answered, if
+  // home offered it for local use.
   std::optional<SharedFile> TakeOffer(std::int64_t number);
-  // Of one that home lends; null where that fails.
+  // Opens a leased file. Returns null on failure.
   FileTable::Opened OpenLeased(const SharedFile& file);
-  // Of one that is here.
+  // Returns the current offset of a local file.
   [[nodiscard]] Change PositionOf(int number) const;
-  // They are home's from now on, and home has heard of all that is untold. A
-  // read that another thread has begun moves the position when it ends, so all
-  // stand still first; `then` comes if the thread `asker`, which waits, is
-  // still there.
+  // Hands the selected files back to home and replays all deferred opens there.
+  // All threads are stopped first, because a read in progress in another thread
+  // advances the offset when it completes. Calls `then` afterwards if the
+  // waiting thread `asker` still exists.
   void Leave(FileTable::Some some, HostPid asker, std::function<void()> then);
-  // A thread has stopped, or waits in a call.
+  // Called when a thread has stopped or is waiting in a notified call.
   void OnThreadStill();
 
  private:
@@ -130,13 +130,13 @@ class AwayFiles {
   FastPathNames fast_path_names_;
   DeferredOpens deferred_;
   WriteRing ring_;
-  // Of the image; from OnPlaced on those that are home's.
+  // The image's files; after OnPlaced, only those that stay at home.
   std::vector<SharedFile> arriving_;
   std::vector<FileTable::Opened> opened_;
   std::size_t most_let_through_ = supervisor::kMostLetThrough;
   std::optional<SharedFile> offered_;
   std::vector<Leaving> leaving_;
-  std::vector<std::uint32_t> give_back_;  // if it stays
+  std::vector<std::uint32_t> give_back_;  // leases to return if it resumes
   WorkerThreads workers_;
 };
 

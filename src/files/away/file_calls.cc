@@ -29,7 +29,7 @@ using supervisor::FileUse;
 
 namespace {
 
-// Whether one of its messages has control data, which can be descriptors.
+// Whether any message of the call has control data, which can carry fds.
 bool HasControl(const Notification& call) {
   constexpr std::uint64_t kMostMessages = 1024;  // UIO_MAXIOV
   const std::uint64_t count =
@@ -54,7 +54,7 @@ FileCalls::~FileCalls() {
   }
 }
 
-// ---- whose call it is -------------------------------------------------------
+// ---- routing ----------------------------------------------------------------
 
 bool FileCalls::WaitsForFastPath(const Notification& call) {
   const FastPath::Next next = files_.fast_path().OnNotified(call, thread_);
@@ -66,13 +66,13 @@ bool FileCalls::WaitsForFastPath(const Notification& call) {
   return next != FastPath::Next::kNothing;
 }
 
-// The call comes again then.
+// Restarts the call once all threads have stopped.
 void FileCalls::AfterStillness(HostPid thread) {
   files_.Leave(FileTable::kNone, thread,
                [this] { thread_.Answer(kRestartNoIntr); });
 }
 
-// Home hears of what is untold before a call that goes there.
+// Deferred opens are replayed at home before any call is forwarded there.
 bool FileCalls::OnDeferred() {
   using supervisor::CallClass;
   const CallClass made =
@@ -113,15 +113,15 @@ bool FileCalls::Take(const Notification& call) {
   }
   files_.Leave(*some, call_.thread, [this] {
     if (does_.use == FileUse::kLeases) {
-      table_.CloseLeft();  // open here, too, there would be none
+      table_.CloseLeft();  // F_SETLEASE would fail if it is open here too
     }
     thread_.Answer(kRestartNoIntr);
   });
   return true;
 }
 
-// The thread's last call is over, whatever it was. What this one can make wrong
-// is forgotten.
+// Finishes the thread's previous call, and drops the cached state that the new
+// call may invalidate.
 void FileCalls::Follow(const Notification& call) {
   SharedNames& names = files_.names();
   table_.EndCloses(call.thread);
@@ -144,7 +144,7 @@ void FileCalls::Follow(const Notification& call) {
   if (does_.use == FileUse::kSteers) {
     names.BeginChange();
   } else if (does_.use == FileUse::kWatches) {
-    names.LeaveToHome();  // home's kernel tells only of what is done there
+    names.LeaveToHome();  // home's kernel only reports changes made there
   } else if (does_.use == FileUse::kCloses && does_.number >= 0) {
     forget(does_.number, does_.other);
   } else if (does_.use == FileUse::kCopies && does_.other >= 0) {
@@ -158,7 +158,7 @@ void FileCalls::Follow(const Notification& call) {
   files_.fast_path_names().Follow();
 }
 
-// What has to be home's first; then the call comes again.
+// Returns the files to hand back to home before the call is restarted.
 std::optional<FileTable::Some> FileCalls::InTheWay() const {
   if (table_.StateOf(does_.itself) == FileTable::State::kLeased) {
     return FileTable::File(does_.itself);
@@ -240,7 +240,7 @@ void FileCalls::Ask(Finish finish) {
   }
 }
 
-// Before the thread has its answer.
+// Hands the files back to home, then answers the thread with `result`.
 void FileCalls::Leave(FileTable::Some some, std::int64_t result) {
   if (table_.NumbersOf(some).empty()) {
     thread_.Answer(result);
@@ -256,7 +256,7 @@ void FileCalls::TellPosition(int number) {
   }
 }
 
-// Before it closes one with which others will go on.
+// Before a close, sends the offsets of files that other processes use later.
 void FileCalls::TellAwaited(int first, int last) {
   for (int number : table_.Files()) {
     if (first <= number && number <= last && table_.FileOf(number).awaited) {
@@ -265,8 +265,8 @@ void FileCalls::TellAwaited(int first, int last) {
   }
 }
 
-// Before it reads in /proc where a file stands: however the way to fdinfo goes,
-// the name there is the number.
+// Sends a file's offset to home before the process opens its fdinfo in /proc.
+// Whatever the path to that file, its last component is the fd.
 void FileCalls::TellLooker() {
   if (table_.NumbersOf(FileTable::kWithPosition).empty()) {
     return;
@@ -293,8 +293,9 @@ bool FileCalls::OnData() {
   return true;
 }
 
-// A notification costs 15 us, a way home and back some 25 ms and 1.7 ms for
-// each megabyte. Who has paid for three such ways is taken to go on so.
+// A notification costs 15 us; migrating home and back costs about 25 ms plus
+// 1.7 ms per megabyte. A process that has spent the cost of three such trips on
+// notifications is assumed to continue that way.
 bool FileCalls::IsWorthAVisit() const {
   constexpr std::uint64_t kFew = 5000;
   constexpr std::uint64_t kForMegabyte = 340;
@@ -304,8 +305,8 @@ bool FileCalls::IsWorthAVisit() const {
                             (PrivateMemoryOf(files_.guest().pid()) >> 20);
 }
 
-// As a frame without an answer (files/home/write_behind.h). False where home has
-// to be waited for.
+// Sends the write in a frame that gets no reply (files/home/write_behind.h).
+// Returns false if the write must be synchronous.
 bool FileCalls::PostWrite() {
   const bool positioned = call_.number == SYS_pwrite64;
   const std::uint64_t size = call_.args[2];
@@ -337,8 +338,8 @@ bool FileCalls::PostWrite() {
   return true;
 }
 
-// Where one of two files is home's, home moves the data, and then says where
-// the other one stands.
+// If either of the two files is at home, home copies the data and then reports
+// the new offset of the local file.
 bool FileCalls::OnMove() {
   if (table_.IsHere(does_.number) && table_.IsHere(does_.other)) {
     MakeHere();
@@ -379,7 +380,7 @@ bool FileCalls::OnFlags() {
   return true;
 }
 
-// ---- names ------------------------------------------------------------------
+// ---- paths ------------------------------------------------------------------
 
 bool FileCalls::AsksForNames() {
   const auto question = files_.names().WantsToAsk(files_.directories());
@@ -396,7 +397,7 @@ void FileCalls::BeforeOpen() {
   }
 }
 
-// False where home has to make it.
+// Returns false if home must execute the call.
 bool FileCalls::OnName() {
   // NFS keeps a removed file under another name while home has it open.
   if (call_.number == SYS_unlink || call_.number == SYS_unlinkat ||
@@ -416,7 +417,7 @@ bool FileCalls::OnName() {
   }
   workers_.Run<std::optional<NameCall::Made>>(
       [make = found->make] {
-        (void)::unshare(CLONE_FS);  // the umask is the thread's own
+        (void)::unshare(CLONE_FS);  // gives this thread its own umask
         return make();
       },
       [this, to = found->to](const auto& made) {

@@ -1,3 +1,6 @@
+// Dispatches one guest thread's system calls on files, which arrive as seccomp
+// user notifications. Each call runs locally, at home, or on both nodes.
+// AwayCalls passes every notified call through here first.
 #ifndef SSI_FILES_AWAY_FILE_CALLS_H_
 #define SSI_FILES_AWAY_FILE_CALLS_H_
 
@@ -14,12 +17,11 @@
 
 namespace ssi {
 
-// The notified calls of one thread of a guest, as far as they are on files: by
-// the call table's column (supervisor/file_use.h) and by who has the descriptor
-// (files/file_table.h).
+// The route depends on the call's FileUse in the call table
+// (supervisor/file_use.h) and on the state of its fd (files/file_table.h).
 //
 // Owner:   the thread's AwayCalls.
-// Threads: the loop's.
+// Threads: event loop thread only.
 class FileCalls {
  public:
   FileCalls(Loop& loop, AwayFiles& files, FileCaller& thread)
@@ -30,13 +32,14 @@ class FileCalls {
   FileCalls(FileCalls&&) = delete;
   FileCalls& operator=(FileCalls&&) = delete;
 
-  // Sees each call first. True where it is answered: it comes again.
+  // First step for every call. Returns true if the call will be restarted so
+  // that the fast path can be set up.
   bool WaitsForFastPath(const Notification& call);
-  // And then. False where it is one like any other.
+  // Second step. Returns false if the call needs no special handling.
   bool Take(const Notification& call);
-  // FileMapper::Begin.
+  // Passes the call to FileMapper::Begin.
   void Map(const Notification& call);
-  // Answers such a call, which home has made.
+  // Answers a call that Take() declined and home has executed.
   void OnHomeResult(std::int64_t result);
 
  private:
@@ -79,11 +82,11 @@ class FileCalls {
   AwayFiles& files_;
   FileTable& table_;
   FileCaller& thread_;
-  // The one in hand, or the last.
+  // The current or most recent call.
   Notification call_;
   supervisor::FileCall does_;
-  bool has_pending_close_ = false;  // home may not have made it yet
-  WorkerThreads workers_;                     // for what may wait for a file server
+  bool has_pending_close_ = false;  // home may not have executed it yet
+  WorkerThreads workers_;  // for work that may block on a file server
 };
 
 }  // namespace ssi

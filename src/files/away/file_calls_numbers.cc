@@ -1,4 +1,4 @@
-// The calls of a guest that give a number or take one: opens, copies, closes.
+// The part of FileCalls for calls that allocate or free fds: open, dup, close.
 #include <fcntl.h>
 #include <linux/close_range.h>
 #include <sys/syscall.h>
@@ -12,7 +12,8 @@
 
 namespace ssi {
 
-// The thread stops, and the filter is made stricter; then the call comes again.
+// If the filter lets one of these fds through, the thread stops, the filter is
+// tightened, and the call restarts.
 bool FileCalls::WaitsForFilter(int first, int last) {
   const bool waits = !table_.MayChange(first, last);
   if (waits) {
@@ -21,9 +22,9 @@ bool FileCalls::WaitsForFilter(int first, int last) {
   return waits;
 }
 
-// Whether home may close it after the process has gone on. Another thread could
-// be given the number before. Others could notice a lock, or a writer
-// (ETXTBSY), that is still there.
+// Whether home may close the fd after the process has resumed. This is unsafe
+// if another thread could be given the fd first, or if other processes could
+// notice a lingering lock or writer (ETXTBSY).
 bool FileCalls::ClosesWithoutHome() const {
   return call_.number == SYS_close && table_.IsHere(does_.number) &&
          table_.StateOf(does_.number) != FileTable::State::kLeased &&
@@ -34,8 +35,8 @@ bool FileCalls::ClosesWithoutHome() const {
          files_.guest().HasOneThread();
 }
 
-// Home's supervisor looks at the descriptor without waiting for the agent, so a
-// call at home must first flush a close that was sent ahead.
+// The home supervisor inspects the fd without waiting for the agent, so a call
+// at home must first flush any asynchronous close.
 void FileCalls::Map(const Notification& call) {
   auto map = [this, call](std::int64_t result) {
     if (IsRestart(result) || thread_.IsTorn()) {
@@ -72,10 +73,10 @@ bool FileCalls::OnClose() {
   }
   if (call_.number == SYS_close_range && call_.args[2] != 0 &&
       call_.args[2] != CLOSE_RANGE_UNSHARE) {
-    return false;  // it only marks them, or is refused
+    return false;  // it only sets close-on-exec, or is invalid
   }
-  // Another thread can be given these numbers, and use them, before the answer
-  // is here: they are home's from now on.
+  // Another thread can be given these fds and use them before the reply
+  // arrives, so they count as home fds from now on.
   for (int number : table_.NumbersOf(FileTable::kWithPosition)) {
     if (does_.number <= number && number <= does_.other) {
       TellPosition(number);
@@ -88,7 +89,7 @@ bool FileCalls::OnClose() {
 
 void FileCalls::OnClosed(const std::vector<int>& had, std::int64_t result) {
   if (IsRestart(result) || thread_.IsTorn()) {
-    table_.CloseInStop(had);  // which follows
+    table_.CloseInStop(had);  // a stop follows
     files_.deferred().Doubt();
   }
   if (result != 0 || thread_.IsTorn()) {
@@ -101,7 +102,7 @@ void FileCalls::OnClosed(const std::vector<int>& had, std::int64_t result) {
   thread_.AnswerByKernel();
 }
 
-// Home gives the number.
+// Home allocates the new fd.
 bool FileCalls::OnCopy() {
   const int copy = does_.other;
   if (WaitsForFilter(copy, copy)) {
@@ -128,13 +129,14 @@ void FileCalls::OnCopied(int copy) {
   if (table_.IsHere(number) && Put(table_.OpenedOf(number), copy)) {
     table_.Copy(number, copy);
   } else if (table_.HasPosition(number)) {
-    Leave(FileTable::File(number), copy);  // one position cannot be at both
+    Leave(FileTable::File(number), copy);  // two nodes cannot share an offset
     return;
   }
   thread_.Answer(copy);
 }
 
-// Into the guest, unless another thread is about to close that number.
+// Installs the file in the guest unless another thread is about to close that
+// fd.
 bool FileCalls::Put(const FileTable::Opened& opened, int number) {
   auto is_open = [this, number] {
     const auto path =

@@ -57,7 +57,7 @@ void FileMapper::BeginNext() {
   }
 }
 
-// The thread has its answer, or will have it.
+// Returns to idle. The thread has been or is about to be answered.
 void FileMapper::End() {
   step_ = Step::kIdle;
   thread_ = nullptr;
@@ -93,7 +93,7 @@ void FileMapper::BeginMap() {
   }
 }
 
-// A loader maps all of a file, and then each part over that.
+// The dynamic loader maps a whole file and then maps each segment over it.
 bool FileMapper::IsPartOfLast() const {
   return last_ && !Shared() && guest_.HasOneThread() &&
          (call_.args[kFlagsArgument] & MAP_FIXED) != 0 &&
@@ -102,7 +102,8 @@ bool FileMapper::IsPartOfLast() const {
          needed_.address + needed_.size <= PageUp(file_.size);
 }
 
-// It learns of each file, and of code, which it may have to patch.
+// Guest must be notified of each new file, and of executable mappings, which it
+// may have to patch.
 bool FileMapper::IsNewsToGuest() const {
   return !last_ || (call_.args[kProtArgument] & PROT_EXEC) != 0;
 }
@@ -129,7 +130,7 @@ void FileMapper::BeginAdvise() {
   }
 }
 
-// The one that says which descriptor the call is about.
+// Returns the index of the call's fd argument.
 std::size_t FileMapper::Argument() const {
   return call_.number == SYS_process_madvise ? 0 : kFdArgument;
 }
@@ -140,8 +141,8 @@ void FileMapper::AnswerByKernel() {
   thread.AnswerByKernel();
 }
 
-// The file below the mapping that mremap is about, and what it will need of
-// it. False where nothing can be missing.
+// Finds the file behind the mapping that mremap grows, and the range needed
+// from it. Returns false if no data can be missing.
 bool FileMapper::FindGrown() {
   if (std::ranges::none_of(guest_.mapped_files(), [this](const auto& file) {
         return guest_.local_files().Partial(file);
@@ -175,7 +176,7 @@ void FileMapper::Ask() {
 
 Status FileMapper::OnReply(const wire::MapFileReply& reply) {
   if (reply.id() < *id_) {
-    return {};  // for a thread that has ended
+    return {};  // for a thread that has exited
   }
   if (reply.id() != *id_ || step_ != Step::kAsking) {
     return Fail(ErrorCode::kProtocol, "map reply to no request");
@@ -194,7 +195,7 @@ Status FileMapper::OnReply(const wire::MapFileReply& reply) {
   return {};
 }
 
-// Gets what is missing of `needed_`, then lets the call be made.
+// Fetches the missing parts of `needed_`, then lets the call proceed.
 void FileMapper::Need() {
   needed_.size = needed_.address >= file_.size
                      ? 0
@@ -259,7 +260,7 @@ void FileMapper::MapZero() {
   }
 }
 
-// What this node lacks, home may have.
+// Migrates the process home, where the mapping may succeed.
 void FileMapper::GiveUp(const Error& error) {
   spdlog::warn("guest: {}", error.message);
   ComeHome(fmt::format("a file cannot be mapped there: {}", error.message));
@@ -274,14 +275,14 @@ void FileMapper::ComeHome(std::string_view reason) {
 void FileMapper::Map(int fd) {
   has_file_ = table_.IsHere(static_cast<int>(call_.args[Argument()]));
   if (has_file_ && !IsNewsToGuest()) {
-    AnswerByKernel();  // there is nothing more to learn of it
+    AnswerByKernel();  // no need to record this mapping
     return;
   }
   auto status =
       has_file_ ? Status() : thread_->AddFd(fd, supervisor::kNumberToMap);
   if (!status) {
     if (status.error().code == ErrorCode::kGone) {
-      Refuse(kRestartNoIntr);  // with the file at hand, should it come again
+      Refuse(kRestartNoIntr);  // the file is cached if the call restarts
     } else {
       GiveUp(status.error());
     }

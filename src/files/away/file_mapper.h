@@ -1,3 +1,7 @@
+// Implements mmap(2) of a home file for a remote process. Asks home which file
+// the fd refers to, fetches the data that this node lacks, and maps a local
+// file instead, using SECCOMP_IOCTL_NOTIF_ADDFD and a ptrace-injected call.
+// FileCalls starts each mapping; Guest reports the thread's stops.
 #ifndef SSI_FILES_AWAY_FILE_MAPPER_H_
 #define SSI_FILES_AWAY_FILE_MAPPER_H_
 
@@ -14,35 +18,33 @@
 
 namespace ssi {
 
-// mmap of a private file mapping while the process is away: asks home which
-// file the descriptor is, gets the bytes that this node lacks, and lets the
-// kernel make the guest's mmap on a file of this node. Unless the guest has
-// that anyway, it is given it for just that call, under a number that it cannot
-// use.
+// Unless the guest already has the file open, it gets the file for this one
+// call under a reserved fd that the program cannot use.
 //
-// Owner:   the guest's AwayFiles. One mapping at a time; the others wait.
-// Threads: the tracer's.
+// Owner:   the guest's AwayFiles. One mapping at a time; others are queued.
+// Threads: tracer thread only.
 class FileMapper {
  public:
   FileMapper(FileHolder& guest, const FileTable& table)
       : guest_(guest), table_(table) {}
 
-  // An mmap, which `thread` waits in; or an mremap: where a mapping grows over
-  // bytes of a file that have not been fetched yet, they are before the kernel
-  // makes the call; or a process_madvise of its own memory, whose pidfd is at
-  // home.
+  // Handles the call that `thread` is waiting in, which is one of:
+  // - mmap.
+  // - mremap. If the mapping grows over file data that has not been fetched,
+  //   the data is fetched before the kernel executes the call.
+  // - process_madvise on the process itself, whose pidfd is at home.
   void Begin(FileCaller& thread, const Notification& call);
-  // The guest makes another call, which may give that number to another file.
+  // Called for any other call, which may reuse the last mapped fd.
   void OnOtherCall() { last_.reset(); }
   // After mlockall(MCL_FUTURE) the kernel populates each new mapping.
   void OnLockFuture() { locks_future_ = true; }
   Status OnReply(const wire::MapFileReply& reply);
-  // A thread has stopped, behind its mmap: that is made now, unless it has
-  // been.
+  // Called when a thread has stopped after its mmap. Injects the real call
+  // unless the kernel has already executed it.
   void OnThreadStopped(HostPid thread);
-  // A thread has stopped instead of making its mmap: it is made for it.
+  // Called when a stop has interrupted a thread's mmap. Injects the call.
   void OnThreadTorn(HostPid thread);
-  // It has ended.
+  // Called when a thread has exited.
   void OnThreadGone(HostPid thread);
   [[nodiscard]] bool Busy() const { return step_ != Step::kIdle; }
 
@@ -66,7 +68,7 @@ class FileMapper {
   [[nodiscard]] bool IsNewsToGuest() const;
   std::int64_t MakeInStop();
   void Mapped(std::int64_t result);
-  // The call's answer.
+  // Answers the call with `result`.
   void Refuse(std::int64_t result);
   void GiveUp(const Error& error);
   void ComeHome(std::string_view reason);
@@ -81,19 +83,19 @@ class FileMapper {
     Notification call;
   };
   std::deque<Waiting> waiting_;
-  FileCaller* thread_ = nullptr;  // of the mapping under way
+  FileCaller* thread_ = nullptr;  // caller of the mapping in progress
   Notification call_;
-  MappedFile file_;  // id 0: it is memory, /dev/zero
+  MappedFile file_;  // id 0 for /dev/zero
   MemoryRun needed_{};
-  LocalFiles::Pin pin_;  // of file_
-  // Of what was asked for last; what comes for another is not waited for.
+  LocalFiles::Pin pin_;  // pins file_
+  // Id of the latest request. Replies to earlier requests are ignored.
   std::shared_ptr<std::uint64_t> id_ = std::make_shared<std::uint64_t>(0);
   struct Last {
     CallArgs args{};
     std::uint64_t address = 0;
   };
-  std::optional<Last> last_;  // an mmap of file_
-  bool has_file_ = false;     // the guest has it under that number anyway
+  std::optional<Last> last_;  // the previous mmap of file_
+  bool has_file_ = false;     // the fd is already open in the guest
   bool locks_future_ = false;
 };
 

@@ -68,7 +68,7 @@ class FileServer::Session {
   Status Start(UniqueFd device);
 
   std::uint64_t Add(std::uint64_t size, std::string begin, Hooks hooks);
-  // `what` gets the file, if it is there.
+  // Calls `what` with the file if it exists.
   template <typename What>
   void With(fuse_ino_t file, What what) {
     const std::scoped_lock lock(mutex_);
@@ -91,7 +91,7 @@ class FileServer::Session {
 
     [[nodiscard]] ServedFile& served() { return served_; }
     [[nodiscard]] std::shared_ptr<const Hooks> hooks() const { return hooks_; }
-    std::uint64_t lookups = 0;  // by the kernel, that it has not forgotten
+    std::uint64_t lookups = 0;  // the kernel's FUSE lookup count
 
     void Ask(const ServedFile::Question& question) override {
       hooks_->fetch(inode_, question);
@@ -119,7 +119,7 @@ class FileServer::Session {
     ServedFile served_;
   };
 
-  // In the loop, if the file is still there then.
+  // Runs the `closed` hook on the event loop if the file still exists then.
   void TellClosed(fuse_ino_t file);
   void Forget(fuse_ino_t inode, std::uint64_t lookups);
 
@@ -136,7 +136,7 @@ class FileServer::Session {
   Loop& loop_;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
   fuse_session* session_ = nullptr;
-  Pipe stop_;  // its end is the thread's
+  Pipe stop_;  // closing it stops the thread
   std::thread thread_;
 
   std::mutex mutex_;
@@ -144,7 +144,7 @@ class FileServer::Session {
   fuse_ino_t last_ = FUSE_ROOT_ID;                     // guarded by mutex_
 };
 
-// ---- what the kernel asks ---------------------------------------------------
+// ---- FUSE requests ----------------------------------------------------------
 
 template <typename What>
 void FileServer::Session::Answer(fuse_req_t request, fuse_ino_t inode,
@@ -226,7 +226,7 @@ void FileServer::Session::Forget(fuse_ino_t inode, std::uint64_t lookups) {
   });
 }
 
-// ---- its thread -------------------------------------------------------------
+// ---- FUSE thread ------------------------------------------------------------
 
 ssize_t FileServer::Session::Receive(int device, void* buffer, std::size_t size,
                                      void* session) {
@@ -236,7 +236,7 @@ ssize_t FileServer::Session::Receive(int device, void* buffer, std::size_t size,
   while (::poll(ready.data(), ready.size(), -1) < 0 && errno == EINTR) {
   }
   if (ready[1].revents != 0) {
-    errno = ENODEV;  // as if there was no mount any more
+    errno = ENODEV;  // as if unmounted
     return -1;
   }
   return ::read(device, buffer, size);
@@ -277,7 +277,7 @@ void FileServer::Session::TellClosed(fuse_ino_t file) {
   });
 }
 
-// ---- its files --------------------------------------------------------------
+// ---- served files -----------------------------------------------------------
 
 std::uint64_t FileServer::Session::Add(std::uint64_t size, std::string begin,
                                        Hooks hooks) {

@@ -1,3 +1,7 @@
+// Read-only FUSE file system that exposes leased and mapped home files to the
+// processes of a sandbox. The local page cache then serves repeated reads
+// without the supervisor. The sandbox starts it; HomeBytes and LeasedFiles add
+// and remove the files.
 #ifndef SSI_FILES_AWAY_FILE_SERVER_H_
 #define SSI_FILES_AWAY_FILE_SERVER_H_
 
@@ -14,28 +18,27 @@
 
 namespace ssi {
 
-// Files that are elsewhere and stay as they are, for the processes of a sandbox
-// to read: a FUSE file system, so that the kernel here keeps what was read, and
-// makes their calls on it without us. libfuse speaks to the kernel, in a thread
-// of its own: a call on such a file never waits for the loop.
+// The files must not change while they are served. libfuse runs in its own
+// thread, so a call on a served file never waits for the event loop.
 //
-// Owner:   the sandbox's owner, and who has files in it.
-// Threads: the loop's.
+// Owner:   shared by the sandbox's owner and the objects that added files.
+// Threads: event loop thread only, except where noted.
 class FileServer {
  public:
-  // Wants one Reply. The loop itself can be who waits, for a page of a guest's
-  // memory: so this is called by another thread, and must not wait.
+  // Must lead to exactly one Reply(). Runs on another thread and must not
+  // block, because the event loop itself may be waiting for a page of guest
+  // memory.
   using Fetch =
       std::function<void(std::uint64_t file, const ServedFile::Question&)>;
   struct Hooks {
     Fetch fetch{};
-    // Whether Replies can come now; as fetch.
+    // Whether replies can arrive now. Same thread rules as `fetch`.
     std::function<bool()> reachable{};
-    // Nobody has it open any more: see RemoveIfClosed.
+    // Called when the file is no longer open anywhere; see RemoveIfClosed.
     std::function<void()> closed{};
   };
 
-  // `device`: an open /dev/fuse, which has a mount.
+  // `device` is an open /dev/fuse that is already mounted.
   static Result<std::shared_ptr<FileServer>> Start(Loop& loop, UniqueFd device);
   ~FileServer();
   FileServer(const FileServer&) = delete;
@@ -43,21 +46,21 @@ class FileServer {
   FileServer(FileServer&&) = delete;
   FileServer& operator=(FileServer&&) = delete;
 
-  // The number that is its name in the mount. `begin`: its first bytes, as far
-  // as they are known.
+  // Adds a file and returns its id, which is also its name in the mount.
+  // `begin` holds its first bytes, as far as they are known.
   std::uint64_t Add(std::uint64_t size, std::string begin, Hooks hooks);
-  // To be called after each open: else the kernel keeps the file, and all that
-  // was read of it, when nobody has it open any more.
+  // Must be called after each open. Otherwise the kernel keeps the inode and
+  // its cached pages after the last close.
   void OnOpened(std::uint64_t file);
-  // In any thread.
+  // Thread-safe.
   void Reply(std::uint64_t file, std::uint64_t question,
              ServedFile::Answer answer);
-  // No Reply will come before the loop has done something: who is in no sandbox
-  // is not to wait for it. In any thread.
+  // Fails the pending reads of processes outside the sandbox. Used when no
+  // reply can arrive until the event loop has run. Thread-safe.
   void FailOutsiders(std::uint64_t file);
-  // What somebody still waits for fails.
+  // Removes the file and fails its pending requests.
   void Remove(std::uint64_t file);
-  // False, and it stays, where somebody has opened it again meanwhile.
+  // Returns false and keeps the file if it has been reopened meanwhile.
   bool RemoveIfClosed(std::uint64_t file);
 
  private:

@@ -110,8 +110,8 @@ Result<UniqueFd> HomeBytes::ServeMapped(const MappedFile& file) {
   return opened;
 }
 
-// This node's loop can be among those who wait for a page, and would never see
-// the next connection.
+// The event loop may be blocked on a page, and would then never accept the next
+// connection.
 void HomeBytes::OnBroken() {
   ++misses_;
   const std::scoped_lock lock(mutex_);

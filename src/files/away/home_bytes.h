@@ -1,3 +1,6 @@
+// Fetches the contents of home files for all guests of a remote job. Connects
+// PageSource, which receives the data, to the FUSE FileServer or to a memfd.
+// Used by LeasedFiles, LocalFiles and FileMapper.
 #ifndef SSI_FILES_AWAY_HOME_BYTES_H_
 #define SSI_FILES_AWAY_HOME_BYTES_H_
 
@@ -19,16 +22,14 @@
 
 namespace ssi {
 
-// The bytes of home's files, for all guests of a camp. Those of a lent file,
-// and of a large one that is mapped, come when the kernel here wants them;
-// those of a small one before it is mapped. Files that this node has need none
-// of it.
+// Leased files and large mapped files are fetched on demand; a small file is
+// fetched before it is mapped. Files that this node has are not fetched.
 //
-// Owner:   the camp. LocalFiles keeps what is mapped.
-// Threads: the loop's.
+// Owner:   the remote job. LocalFiles holds the mapped files.
+// Threads: event loop thread only.
 class HomeBytes {
  public:
-  // Home is to give the bytes of this one (WantedBytes::file).
+  // Asks home to start serving this file (WantedBytes::file).
   using Ask = std::function<void(std::uint32_t file)>;
   HomeBytes(Loop& loop, ServedSandbox& sandbox, Ask ask);
   ~HomeBytes();
@@ -37,31 +38,31 @@ class HomeBytes {
   HomeBytes(HomeBytes&&) = delete;
   HomeBytes& operator=(HomeBytes&&) = delete;
 
-  // Home gives them by this connection.
+  // Sets the connection on which home sends the data.
   void Use(std::shared_ptr<migration::BulkLink> link,
            const PageSource::Failed& failed) {
     pages_.Use(std::move(link), failed);
   }
   [[nodiscard]] bool Connected() const { return pages_.Connected(); }
 
-  // Writes that part of the file into `to`, at the same offset.
+  // Copies `part` of the file into `to`, at the same offset.
   void Fill(std::uint32_t file, const MemoryRun& part,
             const std::shared_ptr<const UniqueFd>& to,
             const std::function<void(const Status&)>& done);
 
-  // Its name at `server`. `changed` comes before any byte of a file that is not
-  // what was lent.
+  // Adds a leased file to `server` and returns its id there. If the file has
+  // changed since it was leased, `changed` runs before new data is delivered.
   std::uint64_t ServeLeased(const std::shared_ptr<FileServer>& server,
                           const SharedFile& file, std::string begin,
                           std::function<void()> changed,
                           std::function<void()> closed);
 
   Result<UniqueFd> ServeMapped(const MappedFile& file);
-  // Calls `done` once a byte of that file has come, so that the loop can read
-  // its pages.
+  // Calls `done` once a byte of the file has arrived, which shows that the
+  // event loop can read its pages.
   void WhenReachable(std::uint32_t file, const std::function<void()>& done);
-  // How often a page could not be fetched for this process, which does not wait
-  // for a connection.
+  // Counts the page fetches that failed for the supervisor itself, which does
+  // not wait for a connection.
   [[nodiscard]] std::uint64_t misses() const { return misses_; }
 
  private:
@@ -80,7 +81,7 @@ class HomeBytes {
   std::atomic<std::uint64_t> misses_{0};
   std::mutex mutex_;
   std::vector<Mapped> mapped_;  // guarded by mutex_
-  PageSource pages_;            // whose thread uses these
+  PageSource pages_;            // last: its thread uses the members above
 };
 
 }  // namespace ssi

@@ -1,3 +1,6 @@
+// Remote side of read leases (files/home/file_leases.h). Opens a leased home
+// file on the sandbox's FUSE mount, so that the guest reads it through this
+// node's page cache and only missing data comes from home. Used by AwayFiles.
 #ifndef SSI_FILES_AWAY_LEASED_FILES_H_
 #define SSI_FILES_AWAY_LEASED_FILES_H_
 
@@ -16,14 +19,12 @@
 
 namespace ssi {
 
-// Files of home that home lends a guest: the guest has them open here, and this
-// node's kernel reads them. Home brings the bytes that are not here yet.
-//
 // Owner:   the guest's AwayFiles.
-// Threads: the loop's.
+// Threads: event loop thread only.
 class LeasedFiles {
  public:
-  // `changed`: bytes of that one are about to be read that were not lent.
+  // `changed` is called with the lease id before the guest reads from a file
+  // that has changed since it was leased.
   LeasedFiles(FileHolder& guest, std::function<void(std::uint32_t)> changed)
       : guest_(guest),
         changed_(std::make_shared<const Changed>(std::move(changed))) {}
@@ -33,9 +34,9 @@ class LeasedFiles {
   LeasedFiles(LeasedFiles&&) = delete;
   LeasedFiles& operator=(LeasedFiles&&) = delete;
 
-  // One that is lent.
+  // `file` must have a lease.
   Result<UniqueFd> Open(const SharedFile& file);
-  // The first bytes of one that is about to be opened.
+  // Stores the first bytes of a file that is about to be opened.
   void OnBegin(std::uint32_t lease, std::span<const std::byte> bytes) {
     begins_[lease].assign(reinterpret_cast<const char*>(bytes.data()),
                          bytes.size());
@@ -48,8 +49,8 @@ class LeasedFiles {
   FileHolder& guest_;
   std::shared_ptr<const Changed> changed_;
   std::shared_ptr<FileServer> server_;
-  std::map<std::uint32_t, std::uint64_t> served_;  // home's numbers, and there
-  std::map<std::uint32_t, std::string> begins_;    // of those to be opened
+  std::map<std::uint32_t, std::uint64_t> served_;  // lease id -> FileServer id
+  std::map<std::uint32_t, std::string> begins_;    // lease id -> first bytes
 };
 
 }  // namespace ssi

@@ -13,8 +13,8 @@ namespace ssi {
 
 namespace {
 
-// Larger files are fetched in the part that is mapped rather than read whole
-// to be compared.
+// For larger files, the mapped range is fetched instead of reading the whole
+// file to compare hashes.
 constexpr std::uint64_t kMostHashed = std::uint64_t{256} << 20;
 
 bool Covers(const std::vector<MemoryRun>& filled, const MemoryRun& needed) {
@@ -64,7 +64,7 @@ void LocalFiles::UseHome(HomeBytes* home) {
 }
 
 Result<UniqueFd> LocalFiles::OpenServed(const MappedFile& file) {
-  // Of a smaller one all is there as soon as some of its pages would be.
+  // A smaller file is fetched whole as quickly as a few of its pages on demand.
   constexpr std::uint64_t kLeast = std::uint64_t{1} << 20;
   return serves_ && file.inode != 0 && file.size >= kLeast
              ? home_->ServeMapped(file)
@@ -80,7 +80,7 @@ Result<LocalFiles::Entry> LocalFiles::MakeEntry(const MappedFile& file) {
       return Entry{Source::kItself, *std::move(itself)};
     }
     if (file.check != FileCheck::kTimes) {
-      // Home counts on there being no copy.
+      // Home relies on this node mapping the file itself, not a copy.
       return Fail(itself.error().code,
                   "cannot open a mapped file in a shared folder: {}",
                   itself.error().message);
@@ -180,7 +180,7 @@ LocalFiles::Pin LocalFiles::PinOf(const MappedFile& file) const {
   return known == entries_.end() ? nullptr : known->second.pin;
 }
 
-// An open file of a shared folder would keep its blocks after it is removed.
+// An open file in a shared directory would keep its blocks after an unlink.
 void LocalFiles::Trim() {
   constexpr std::size_t kMaxCached = 1024;
   const bool is_full = entries_.size() > kMaxCached;

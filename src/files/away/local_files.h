@@ -1,3 +1,7 @@
+// Cache of the local files that back a guest's mappings of home files. An entry
+// is a file of this node with the same size and SHA-256, a memfd filled from
+// home, or, if large, a FUSE file fetched on demand. Used when a process
+// arrives (remote/guest_target.cc) and by FileMapper.
 #ifndef SSI_FILES_AWAY_LOCAL_FILES_H_
 #define SSI_FILES_AWAY_LOCAL_FILES_H_
 
@@ -20,41 +24,39 @@ namespace ssi {
 
 class HomeBytes;
 
-// Files of this node that have the bytes of mapped home files: this node's own
-// where size and SHA-256 agree, else memory files that home fills, or large
-// ones that are served as they are touched. Kept for the next hops of the same
-// job, so that bytes travel once.
+// Entries are kept for later hops of the same job, so that data is sent once.
 //
 // Owner:   the guest supervisor.
-// Threads: the loop's; WriteAt also from a bulk thread.
+// Threads: event loop thread only; WriteAt also on a bulk connection's thread.
 class LocalFiles {
  public:
-  // `directories`: those that this node sees as home does.
+  // `directories` are the directories that this node shares with home.
   LocalFiles(HashCache& hashes, const SharedDirectories& directories)
       : hashes_(hashes), directories_(directories) {}
 
-  // In place of any before: what that has served is of no use any more.
+  // Replaces the data source, and drops the files that the old one served.
   void UseHome(HomeBytes* home);
-  // Large files are fetched as they are touched.
+  // Enables on-demand fetching of large files.
   void ServeLarge() { serves_ = true; }
   [[nodiscard]] HomeBytes& home() const { return *home_; }
 
-  // Finds or makes the file for `file`, of which the ranges `needed` (offset
-  // and size) must be readable. True: its bytes are there already.
+  // Finds or creates the local file for `file`. `needed` lists the ranges
+  // (offset and size) that must be readable. Returns true if they already are.
   Result<bool> Prepare(const MappedFile& file,
                        const std::vector<MemoryRun>& needed);
-  // False where a file that was prepared has all its bytes here in any case.
+  // Whether a prepared file is a memfd, which may lack some of its data.
   [[nodiscard]] bool Partial(const MappedFile& file) const;
-  // Whether the pages of a prepared file are fetched when they are touched.
+  // Whether the pages of a prepared file are fetched on first access.
   [[nodiscard]] bool IsServed(const MappedFile& file) const;
-  // Of a file that was prepared.
+  // Returns the fd of a prepared file.
   [[nodiscard]] const UniqueFd* Find(const MappedFile& file) const;
-  // The same for a guest to map: what is shared at home cannot be written.
+  // Like Find(), for a guest to map: read-only if the mapping is shared at
+  // home.
   [[nodiscard]] const UniqueFd* FindToMap(const MappedFile& file) const;
-  // Bytes of a file that Prepare said are missing.
+  // Writes data that Prepare() reported as missing.
   static Status WriteAt(int fd, std::uint64_t offset,
                         std::span<const std::byte> data);
-  // After all that `needed` named has been written.
+  // Records that all ranges in `needed` have been written.
   void Filled(const MappedFile& file, const std::vector<MemoryRun>& needed);
   // Keeps a prepared file from being evicted.
   using Pin = std::shared_ptr<const void>;
@@ -63,12 +65,12 @@ class LocalFiles {
   void Trim();
 
   void MarkStale(std::uint32_t version);
-  // Whether what this node has of a prepared file may differ from home's.
+  // Whether the local copy of a prepared file may differ from home's file.
   [[nodiscard]] bool IsStale(const MappedFile& file) const;
 
  private:
-  // What makes two home files the same bytes: not the id, which is new for
-  // each process.
+  // Cache key for a home file's contents. MappedFile::id is not part of it,
+  // since it differs for each process.
   struct Identity {
     std::string path;
     std::uint64_t device;
@@ -81,15 +83,15 @@ class LocalFiles {
     auto operator<=>(const Identity&) const = default;
   };
   enum class Source : std::uint8_t {
-    kItself,  // the same file as at home, in a coherent shared folder
+    kItself,  // the same file as at home, in a coherent shared directory
     kTwin,    // a file of this node with the same contents
-    kServed,  // pages come by FUSE when they are touched
+    kServed,  // pages are fetched through FUSE on first access
     kMemory,  // a memfd that home fills
   };
   struct Entry {
     Source source = Source::kMemory;
     UniqueFd fd;
-    UniqueFd read_only{};  // of one that is shared at home
+    UniqueFd read_only{};  // only if the mapping is shared at home
     std::vector<MemoryRun> filled{};
     Pin pin = std::make_shared<char>();
   };
@@ -100,7 +102,7 @@ class LocalFiles {
 
   Result<UniqueFd> OpenServed(const MappedFile& file);
 
-  HomeBytes* home_ = nullptr;  // while there is a camp
+  HomeBytes* home_ = nullptr;  // set while the remote job exists
   bool serves_ = false;
   HashCache& hashes_;
   const SharedDirectories& directories_;

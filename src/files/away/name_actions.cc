@@ -19,7 +19,7 @@ namespace ssi::names {
 
 namespace {
 
-// What a user namespace shows for those that it does not have.
+// The overflow id, which a user namespace shows for unmapped users and groups.
 constexpr std::uint32_t kUnknownId = 65534;
 
 template <typename T>
@@ -34,14 +34,14 @@ Made Refused(const Error& error) {
              : Made({-error.sys_errno, {}});
 }
 
-// Of what a system call here has said.
+// Converts the result of a local system call.
 Made ResultOf(long result) {
   return result >= 0          ? Made({result, {}})
          : IsSureThere(errno) ? Made({-errno, {}})
                               : std::nullopt;
 }
 
-// `use` gets what the name leads to, opened with O_PATH and `how`.
+// Opens the path with O_PATH and `how`, and passes the fd to `use`.
 template <typename Use>
 Made With(const Place& place, int how, Use use) {
   if (place.at.path.empty()) {
@@ -51,7 +51,7 @@ Made With(const Place& place, int how, Use use) {
   return file ? use(file->get()) : Refused(file.error());
 }
 
-// `change` gets the folder, and the name in it.
+// Calls `change` with the parent directory and the last path component.
 template <typename Change>
 Made In(const Place& place, Change change) {
   auto name = FindNameIn(place.at);
@@ -116,8 +116,8 @@ Made ReadLink(const Place& place, std::size_t most) {
   });
 }
 
-// What `ls -l` and who copies files ask of each, mostly to hear that it is not
-// there. An access list has numbers of users, which a user namespace changes.
+// `ls -l` and copy tools ask this for every file, and the attribute is usually
+// absent. ACLs are left to home: they hold uids, which a user namespace remaps.
 Made GetAttribute(const Place& place, int how, const std::string& name,
                   std::size_t size) {
   return With(place, how, [&](int file) -> Made {
@@ -167,7 +167,7 @@ Made ChangeSize(const Place& place, off_t size) {
 }
 
 Made MakeDirectory(const Place& place, mode_t mode, mode_t mask) {
-  // Not mode & ~mask: a folder can say what is given to new ones (acl(5)).
+  // Not mode & ~mask: a directory's default ACL overrides the umask (acl(5)).
   return In(place, [=](int directory, const char* name) {
     const mode_t mine = ::umask(mask);
     const int result = ::mkdirat(directory, name, mode);
@@ -193,7 +193,7 @@ Made MakeLink(const Place& place, const std::string& target) {
 Made Rename(const Place& from, const Place& to, unsigned flags) {
   auto target = FindNameIn(to.at);
   if (!target) {
-    // What is wrong with the other name would be said first.
+    // The kernel would report an error in the source path first.
     return std::nullopt;
   }
   return In(from, [&](int directory, const char* name) {

@@ -1,7 +1,7 @@
-// What is done to a name in a folder that both nodes see, with the answers that
-// home would give. Nothing: home has to do it, and nothing has happened.
-//
-// All may wait for a file server. `how`: O_NOFOLLOW, or 0.
+// Path operations (stat, chmod, mkdir, rename, ...) that the guest supervisor
+// executes in a shared directory, with the results that home would give.
+// nullopt means that nothing was done and home must execute the call. All may
+// block on a file server. `how` is O_NOFOLLOW or 0. Used by name_calls.cc.
 #ifndef SSI_FILES_AWAY_NAME_ACTIONS_H_
 #define SSI_FILES_AWAY_NAME_ACTIONS_H_
 
@@ -19,7 +19,7 @@ namespace ssi::names {
 
 using Made = std::optional<NameCall::Made>;
 using Place = SharedNames::Place;
-using Times = std::optional<std::array<timespec, 2>>;  // nothing: now
+using Times = std::optional<std::array<timespec, 2>>;  // nullopt: now
 
 Made Look(const Place& place, int how);
 Made LookMore(const Place& place, int how, int flags, unsigned mask);
@@ -30,7 +30,7 @@ Made GetAttribute(const Place& place, int how, const std::string& name,
 Made ChangeMode(const Place& place, mode_t mode);
 Made ChangeOwner(const Place& place, int how, uid_t user, gid_t group);
 Made ChangeTimes(const Place& place, int how, const Times& times);
-// Of an open file, which the place is itself.
+// `place` must be an open file, with an empty path.
 Made ChangeSize(const Place& place, off_t size);
 Made MakeDirectory(const Place& place, mode_t mode, mode_t mask);
 Made Remove(const Place& place, int flags);

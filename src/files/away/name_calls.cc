@@ -24,7 +24,7 @@ int HowOf(std::uint64_t flags) {
   return (flags & AT_SYMLINK_NOFOLLOW) != 0 ? O_NOFOLLOW : 0;
 }
 
-// The arguments of one call. Nothing is found where home has to make it.
+// Decodes the arguments of one call. Returns nullopt if home must execute it.
 class Finder {
  public:
   Finder(const Notification& call, const SharedNames& names,
@@ -43,11 +43,11 @@ class Finder {
     return ReadPath(call_.thread, RemoteAddr{Arg(at)});
   }
   [[nodiscard]] std::optional<Place> Name(int directory, std::size_t path) const;
-  // Of an *at call, whose folder stands before the path.
+  // For an *at call, whose directory fd argument precedes the path.
   [[nodiscard]] std::optional<Place> NameAt(std::size_t directory) const {
     return Name(static_cast<int>(Arg(directory)), directory + 1);
   }
-  // Of one that also takes an open file, with no path.
+  // For a call that also accepts an fd with an empty path (AT_EMPTY_PATH).
   [[nodiscard]] std::optional<Place> NameOrFile(std::uint64_t flags) const;
   [[nodiscard]] std::optional<Place> File(int number) const;
 

@@ -1,3 +1,7 @@
+// Decodes a guest's path and metadata system calls (stat, access, rename, ...)
+// and checks whether they stay within a shared directory (DFSA). If so, the
+// guest supervisor can execute them locally (name_actions.h). Used by
+// FileCalls.
 #ifndef SSI_FILES_AWAY_NAME_CALLS_H_
 #define SSI_FILES_AWAY_NAME_CALLS_H_
 
@@ -15,19 +19,20 @@
 
 namespace ssi {
 
-// A call of a guest on names in folders that both nodes see, or on what is said
-// of an open file there: ready to be made here, by the same user.
+// A decoded call on a path or open file in a shared directory, ready to be
+// executed on this node as the same user.
 struct NameCall {
   struct Made {
     std::int64_t result = 0;
-    std::vector<std::byte> bytes;  // for the guest
+    std::vector<std::byte> bytes;  // output to copy to the guest
   };
-  // Nothing: home has to make it after all, and nothing has happened. May wait
-  // for a file server where `waits` says so; then in a thread of its own.
+  // Returns nullopt, with no side effects, if home must execute the call after
+  // all. If `waits` is set, it may block on a file server and must run on a
+  // worker thread.
   std::function<std::optional<Made>()> make;
-  RemoteAddr to{};  // of the bytes
+  RemoteAddr to{};  // guest address for the output
   bool waits = true;
-  bool only_to_look = false;  // is its folder
+  bool only_to_look = false;  // see SeenFileSystem::only_to_look
 };
 
 std::optional<NameCall> FindNameCall(const Notification& call,

@@ -1,5 +1,6 @@
-// What home has open, opened on this node, too. These may wait for a file
-// server, in any thread.
+// Reopens on the remote node the shared files and devices that a process has
+// open at home. Used when the process arrives and after a forwarded open. These
+// functions are thread-safe and may block on a file server.
 #ifndef SSI_FILES_AWAY_OPEN_HERE_H_
 #define SSI_FILES_AWAY_OPEN_HERE_H_
 
@@ -12,13 +13,13 @@
 
 namespace ssi {
 
-// At its position. Null where that fails, and for what home lends.
+// Opens `file` at its offset. Returns null on failure and for leased files.
 FileTable::Opened OpenHere(const SharedDirectories& directories,
                            const SharedFile& file);
-// Within a second, or none of them.
+// Opens all files. If that takes more than a second, every result is null.
 std::vector<FileTable::Opened> OpenAllHere(const SharedDirectories& directories,
                                            std::span<const SharedFile> files);
-// One that has been opened otherwise, put at the position of `file`.
+// Seeks an already opened file to the offset of `file`.
 FileTable::Opened AtPosition(Result<UniqueFd> opened, const SharedFile& file);
 
 }  // namespace ssi

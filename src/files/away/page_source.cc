@@ -84,7 +84,8 @@ void PageSource::Stop() {
   }
 }
 
-// So few that the socket takes them while home waits to write.
+// Limits the requests in flight so that they fit in the socket buffer while
+// home is blocked writing replies.
 bool PageSource::TakeAsked(std::uint64_t turn, std::deque<Asked>& out) {
   constexpr std::size_t kMostOut = 64;
   std::unique_lock lock(mutex_);

@@ -1,3 +1,5 @@
+// Client side of the file data protocol (files/file_bytes.h). Fetches ranges of
+// home files over a bulk connection that home establishes. Used by HomeBytes.
 #ifndef SSI_FILES_AWAY_PAGE_SOURCE_H_
 #define SSI_FILES_AWAY_PAGE_SOURCE_H_
 
@@ -15,20 +17,19 @@
 
 namespace ssi {
 
-// Fetches bytes of home's files, on a connection that home makes. What is asked
-// for while there is none waits for the next one.
+// Requests made while there is no connection wait for the next one.
 //
-// In a thread of its own: the guest supervisor's loop reads the memory of its
-// guests, so it can itself be who waits for a page.
+// Runs in its own thread because the guest supervisor's event loop reads guest
+// memory, and so may itself be blocked on a page.
 //
-// Owner:   the camp.
-// Threads: Ask and Connected in any, also while the loop waits for such a page;
-//          all else in the loop's.
+// Owner:   the remote job's HomeBytes.
+// Threads: Ask() and Connected() on any thread, even while the event loop is
+//          blocked on a page; everything else on the event loop thread.
 class PageSource {
  public:
-  // Called in the thread of the connection.
+  // Called on the connection's thread.
   using Take = std::function<void(ServedFile::Answer, bool has_changed)>;
-  // `broken`: in that thread, too, when the connection is lost.
+  // `broken` is called on the connection's thread when the connection is lost.
   explicit PageSource(std::function<void()> broken);
   ~PageSource();
   PageSource(const PageSource&) = delete;
@@ -48,7 +49,7 @@ class PageSource {
     Take take;
   };
   void Fetch(proto::BulkStream& stream, std::uint64_t turn);
-  // False: another connection has taken over.
+  // Returns false if another connection has taken over.
   bool TakeAsked(std::uint64_t turn, std::deque<Asked>& out);
   void Stop();
 
@@ -57,8 +58,8 @@ class PageSource {
 
   mutable std::mutex mutex_;
   std::condition_variable changed_;
-  std::deque<Asked> asked_;  // guarded by mutex_, as are these
-  std::uint64_t turn_ = 0;   // of the connection that is used
+  std::deque<Asked> asked_;  // guarded by mutex_, as are the members below
+  std::uint64_t turn_ = 0;   // generation of the current connection
   bool connected_ = false;
 };
 

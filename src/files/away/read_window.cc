@@ -10,9 +10,10 @@ namespace {
 constexpr std::uint64_t kFirstAhead = 256 << 10;
 constexpr std::uint64_t kMostAhead = 512 << 10;
 constexpr std::uint64_t kMostInOne = 128 << 10;
-// The kernel sends several reads at a time, and not always in their order.
+// Tolerance for sequential access: the kernel issues several reads at a time,
+// not always in order.
 constexpr std::uint64_t kAbout = 512 << 10;
-// Of what was fetched and never read.
+// Limit on data that was fetched but never read.
 constexpr std::uint64_t kMostBytes = 4 << 20;
 
 }  // namespace
@@ -24,7 +25,7 @@ void ReadWindow::Begin(const FileRange& read) {
   next_ = in_order ? std::max(next_, read.end()) : read.end();
 }
 
-// In order: of `range` what has neither come nor is on its way.
+// Returns the parts of `range` that are neither buffered nor requested, sorted.
 std::vector<FileRange> ReadWindow::Missing(const FileRange& range) const {
   std::vector<FileRange> known;
   for (const auto& [offset, piece] : pieces_) {
@@ -56,7 +57,7 @@ std::vector<FileRange> ReadWindow::Want(const FileRange& read,
   std::vector<FileRange> wanted = Missing(read);
   const std::uint64_t from = read.end();
   const std::uint64_t to = std::max(from, std::min(next_ + ahead_, end));
-  // Not a few bytes with each read.
+  // Batches readahead instead of requesting a few bytes with every read.
   const auto later = Missing({from, to - from});
   std::uint64_t bytes = 0;
   for (const auto& one : later) {

@@ -1,3 +1,6 @@
+// Readahead buffer for one file that is served through FUSE. Tracks the ranges
+// that were requested from home and the data that has arrived but has not been
+// read yet. Used by ServedFile.
 #ifndef SSI_FILES_AWAY_READ_WINDOW_H_
 #define SSI_FILES_AWAY_READ_WINDOW_H_
 
@@ -17,36 +20,34 @@ struct FileRange {
   bool operator==(const FileRange&) const = default;
 };
 
-// The bytes of one file that have been fetched and not been read yet, and those
-// that are on their way. Who reads in order finds them there: the longer that
-// goes on, the more is asked for ahead.
+// The readahead size grows for as long as reads are sequential.
 //
-// Owner:   a file of a FileServer.
+// Owner:   ServedFile.
 // Threads: one at a time.
 class ReadWindow {
  public:
-  // Somebody begins to read there.
+  // Records a new read and adjusts the readahead size.
   void Begin(const FileRange& read);
-  // What is to be asked for, so that this read can be served and the next ones
-  // are. `end`: of the file.
+  // Returns the ranges to request for this read and for readahead. `end` is the
+  // file size.
   std::vector<FileRange> Want(const FileRange& read, std::uint64_t end);
-  // What was asked for has come; fewer bytes where the file ends.
+  // Stores the data for a requested range, which is short at end of file.
   void Put(const FileRange& asked, std::string bytes);
-  // The bytes of a read, in pieces, if all of them have come.
+  // Returns the data for a read, in pieces, if all of it has arrived.
   [[nodiscard]] std::optional<std::vector<std::string_view>> Find(
       const FileRange& read) const;
-  // They have been read: who asked keeps them.
+  // Drops data that has been read; the kernel caches it from now on.
   void Drop(const FileRange& read);
-  // What has come is of no use any more.
+  // Discards all buffered data.
   void Clear();
 
  private:
   [[nodiscard]] std::vector<FileRange> Missing(const FileRange& range) const;
 
-  std::map<std::uint64_t, std::string> pieces_;   // by their offsets
+  std::map<std::uint64_t, std::string> pieces_;   // by offset
   std::map<std::uint64_t, std::uint64_t> asked_;  // offset, size
   std::uint64_t bytes_ = 0;                       // in all pieces
-  std::uint64_t next_ = 0;  // where a read in order goes on
+  std::uint64_t next_ = 0;  // offset of the next sequential read
   std::uint64_t ahead_ = 0;
 };
 

@@ -1,3 +1,6 @@
+// Request handling for one file of the FUSE FileServer. Answers the kernel's
+// reads and lseeks from a readahead buffer, and requests missing data from
+// home. Does no I/O itself; FileServer supplies the callbacks.
 #ifndef SSI_FILES_AWAY_SERVED_FILE_H_
 #define SSI_FILES_AWAY_SERVED_FILE_H_
 
@@ -11,25 +14,24 @@
 
 namespace ssi {
 
-// A regular file whose bytes are elsewhere, and stay as they are: answers the
-// kernel here, and asks for what is missing.
+// The file must be regular and must not change.
 //
-// Owner:      a FileServer.
+// Owner:      FileServer.
 // Threads:    one at a time.
-// Invariants: each request is answered once.
+// Invariants: each request is answered exactly once.
 class ServedFile {
  public:
   struct Question {
     enum class Kind : std::uint8_t { kBytes, kSeek };
     Kind kind = Kind::kBytes;
     std::uint64_t id = 0;
-    FileRange range{};  // kSeek: from its offset on
+    FileRange range{};  // kSeek uses only the offset
     int whence = 0;     // SEEK_DATA, SEEK_HOLE
   };
   struct Answer {
     int error = 0;               // errno
-    std::string bytes{};         // fewer: the file has become shorter
-    std::uint64_t position = 0;  // that kSeek has found
+    std::string bytes{};         // short if the file has shrunk
+    std::uint64_t position = 0;  // result of kSeek
   };
 
   using Request = std::uint64_t;
@@ -49,22 +51,23 @@ class ServedFile {
     virtual void Fail(Request to, int error) = 0;
   };
 
-  // `begin`: its first bytes, as far as they are known.
+  // `begin` holds the file's first bytes, as far as they are known.
   ServedFile(Callbacks& callbacks, std::uint64_t size, std::string begin);
 
-  // `outsider`: it cannot wait for a connection that is lost.
+  // `outsider`: the reader is outside the sandbox and cannot wait for a lost
+  // connection to return.
   void Read(Request by, const FileRange& range, bool outsider = false);
   void FailOutsiders(int error);
   void Seek(Request by, std::uint64_t from, int whence);
   void Reply(std::uint64_t question, Answer answer);
-  // Nothing more will come.
+  // Fails all pending requests; no more replies will arrive.
   void End(int error);
   [[nodiscard]] std::uint64_t size() const { return size_; }
 
  private:
   struct Asked {
     Question question;
-    Request by = 0;  // of kSeek
+    Request by = 0;  // for kSeek
   };
   struct Waiting {
     Request by = 0;

@@ -22,14 +22,14 @@ bool GoesUp(const std::string& path) {
          path.find("/../") != std::string::npos;
 }
 
-// As it is called by now.
+// Returns the directory's current path.
 std::string NameOf(const UniqueFd& directory) {
   return TargetOf(fmt::format("/proc/self/fd/{}", directory.get()));
 }
 
 }  // namespace
 
-// ---- finding ----------------------------------------------------------------
+// ---- resolution -------------------------------------------------------------
 
 std::optional<SharedNames::Place> SharedNames::FindFromRoot(
     const std::string& path) const {
@@ -114,7 +114,7 @@ std::optional<SharedNames::Place> SharedNames::FindOpenDirectory(
                                                  : FindFrom(directory->second, "");
 }
 
-// ---- what home says ---------------------------------------------------------
+// ---- state reported by home -------------------------------------------------
 
 std::optional<std::uint64_t> SharedNames::WantsToAsk(
     const SharedDirectories& directories) {
@@ -214,7 +214,7 @@ void SharedNames::Add(const wire::OpenDirectory& directory,
   }
 }
 
-// ---- what the guest does ----------------------------------------------------
+// ---- calls of the guest -----------------------------------------------------
 
 void SharedNames::BeginChange() {
   ++changes_;

@@ -1,3 +1,7 @@
+// Resolves a guest's paths to locations in the directories that this node
+// shares with home (DFSA). Caches the process's working directory, directory
+// fds and umask, which home reports on request. Used by name_calls.h and
+// FastPathNames to execute path calls locally.
 #ifndef SSI_FILES_AWAY_SHARED_NAMES_H_
 #define SSI_FILES_AWAY_SHARED_NAMES_H_
 
@@ -18,37 +22,34 @@
 
 namespace ssi {
 
-// A file system that both nodes see, and the numbers that it has on each.
+// A file system that both nodes see, with its device and mount ids.
 struct SeenFileSystem {
   dev_t device = 0;
   dev_t home_device = 0;
   std::uint64_t home_mount = 0;
-  bool waits = true;  // maybe, for a file server
-  // It shows changes late, and so they are home's to make.
+  bool waits = true;  // access may block on a file server
+  // Changes become visible late, so only home may make them.
   bool only_to_look = false;
-  // Nothing in the folder changes, so home can open a file later.
+  // Nothing in the directory changes, so home can open a file later.
   bool is_static = false;
 };
 
-// Where the names of a guest lead that are in folders which this node sees as
-// home does: its working folder, those that it has open, and its umask. Home
-// says all of that once it is asked; then calls on such names can be made here.
+// The home side is files/home/process_names.h. Lookups are confined to the
+// shared directory (fs/beneath.h).
 //
-// Home's side is files/home/process_names.h; name_calls.h makes the calls,
-// below the folder and never out of it (fs/beneath.h).
-//
-// Owner:      the guest. Its children begin with a copy.
-// Threads:    the loop's.
-// Invariants: finds nothing that could be wrong by now.
+// Owner:      the guest. A child starts with a copy.
+// Threads:    event loop thread only.
+// Invariants: never resolves a path from state that could be stale.
 class SharedNames {
  public:
   struct Place {
     Beneath at;
     SeenFileSystem in;
   };
-  // Of a call's arguments; nothing: it is home's.
+  // Resolves a call's directory fd and path. Returns nullopt if home must do
+  // so.
   [[nodiscard]] std::optional<Place> Find(int directory, std::string path) const;
-  // Of something that the guest has open here, under this name.
+  // Returns the location of a file that is open locally under `path`.
   [[nodiscard]] std::optional<Place> FindOpen(
       const std::string& path, std::shared_ptr<const UniqueFd> file) const;
   [[nodiscard]] std::optional<Place> FindOpenDirectory(int number) const;
@@ -58,51 +59,53 @@ class SharedNames {
   [[nodiscard]] mode_t umask() const { return umask_; }
   [[nodiscard]] bool IsWorkingDirectoryStatic() const;
 
-  // ---- what home says ----
-  // The number of the question that home is to be asked now.
+  // ---- state reported by home ----
+  // Returns a request id if the state should be requested from home now.
   std::optional<std::uint64_t> WantsToAsk(const SharedDirectories& directories);
   struct Directory {
     std::shared_ptr<const UniqueFd> opened;
-    std::uint64_t mount = 0;  // of this node's
+    std::uint64_t mount = 0;  // mount id on this node
   };
   struct Root {
     std::string path;
     Directory directory;
     SeenFileSystem in;
-    bool has_fixed_path = false;  // else absolute paths are home's
+    bool has_fixed_path = false;  // if false, home resolves absolute paths
   };
-  // Of the shared folder with exactly this path; null if it is not used.
+  // Returns the shared directory with exactly this path, or null if it is
+  // unused.
   [[nodiscard]] const Root* RootAt(const std::string& path) const;
   struct Opened {
     std::vector<Root> roots;
-    std::map<int, Directory> directories;  // by numbers
-    std::string working;            // where it is in none of the roots
+    std::map<int, Directory> directories;  // by fd
+    std::string working;            // working directory, if outside all roots
     mode_t umask = 0;
   };
-  // Opens what `names` tells of; nothing where home has to use them. May wait
-  // for a file server, in any thread.
+  // Opens the directories listed in `names`. Returns nullopt if home must
+  // resolve the paths. Thread-safe; may block on a file server.
   static std::optional<Opened> Open(const SharedDirectories& directories,
                                     const wire::Names& names);
   static std::optional<Directory> Open(const SharedDirectories& directories,
                                     const wire::OpenDirectory& directory);
   void Learn(std::uint64_t question, std::optional<Opened> opened);
-  // One that the guest has just opened: what it is here comes with Add, if
-  // nothing else is under that number by then.
+  // Registers a directory that the guest has just opened. Add() supplies its
+  // local counterpart, unless the fd has been reused by then.
   void Await(const wire::OpenDirectory& directory) {
     awaited_[directory.number()] = directory.inode();
   }
   void Add(const wire::OpenDirectory& directory, std::optional<Directory> opened);
 
-  // ---- what the guest does ----
-  // One of its calls changes how names are found, until that has ended.
+  // ---- calls of the guest ----
+  // These two bracket a call that changes path resolution, such as chdir.
   void BeginChange();
   void EndChange();
-  // Something else may be under these numbers soon.
+  // Drops these fds, which may soon refer to other files.
   void Forget(int first, int last);
   void Copy(int number, int copy);
-  // For a process that has the same now, and changes it for itself.
+  // Returns a copy for a child that does not share this state with its parent.
   [[nodiscard]] SharedNames ForChild() const;
-  // For good, as where somebody else can change all of it, too.
+  // Disables local resolution permanently, for example because another process
+  // can change the state.
   void LeaveToHome() { BeginChange(); }
 
  private:
@@ -113,13 +116,13 @@ class SharedNames {
                                               std::string path) const;
 
   State state_ = State::kUnknown;
-  std::uint64_t question_ = 0;  // the last one
-  int changes_ = 0;             // under way
-  // While home is asked: what it says of these numbers can be over.
+  std::uint64_t question_ = 0;  // id of the latest request
+  int changes_ = 0;             // calls in progress that change resolution
+  // Fd ranges dropped during a request; home's reply may be stale for them.
   std::vector<std::pair<int, int>> forgotten_;
   std::vector<Root> roots_;
   std::map<int, Directory> directories_;
-  std::map<int, std::uint64_t> awaited_;  // numbers, and inodes
+  std::map<int, std::uint64_t> awaited_;  // fd -> inode
   std::string working_;
   mode_t umask_ = 0;
 };

@@ -1,4 +1,6 @@
-// All that the files of a guest need of the guest itself (src/remote).
+// Abstract interfaces to a guest's sandbox, process and calling thread. The
+// classes in src/remote implement them, so that the remote file handling in
+// src/files does not depend on that directory.
 #ifndef SSI_FILES_AWAY_TIES_H_
 #define SSI_FILES_AWAY_TIES_H_
 
@@ -27,16 +29,16 @@ class LocalFiles;
 struct MappedFile;
 struct Vma;
 
-// The sandbox, which the guests of a camp have in common.
+// The sandbox, which all guests of a remote job share.
 class ServedSandbox {
  public:
-  // Null where this node has none: this user may not open /dev/fuse.
+  // Returns null if this user may not open /dev/fuse on this node.
   virtual std::shared_ptr<FileServer> Server() = 0;
   virtual Result<UniqueFd> OpenServed(std::uint64_t name) = 0;
   // Null until a guest has needed it.
   std::shared_ptr<const Enclosure>& enclosure() { return enclosure_; }
-  // Where a C library has made calls for the gate, by the offsets in its file.
-  using Library = std::pair<std::string, std::uint64_t>;  // path, inode here
+  // Known fast path call sites in a C library: file offset -> syscall number.
+  using Library = std::pair<std::string, std::uint64_t>;  // path, local inode
   using CallsAt = std::map<std::uint64_t, int>;
   CallsAt& PlacesIn(const Library& library) { return places_[library]; }
 
@@ -49,41 +51,41 @@ class ServedSandbox {
   std::map<Library, CallsAt> places_;
 };
 
-// The process.
+// The guest process.
 class FileHolder {
  public:
   [[nodiscard]] virtual HostPid pid() const = 0;
   [[nodiscard]] virtual bool HasThread(HostPid thread) const = 0;
   [[nodiscard]] virtual bool HasOneThread() const = 0;
-  // Of files; the kernel here knows nothing of that.
+  // Whether RLIMIT_FSIZE is set at home. The local kernel does not enforce it.
   [[nodiscard]] virtual bool IsSizeLimited() const = 0;
-  // It is about to leave this node.
+  // Whether the process is about to migrate off this node.
   [[nodiscard]] virtual bool IsFreezing() const = 0;
 
   virtual void Send(
       proto::FrameType type, std::uint64_t id,
       std::initializer_list<std::span<const std::byte>> parts) = 0;
-  // Before the next call of any thread.
+  // Home applies `change` before the next call of any thread.
   virtual void TellHome(const Change& change) = 0;
 
-  // Each thread but `spared` stops before it computes again, and makes the
-  // filter stricter then where the table wants it.
+  // Makes every thread except `spared` stop before it runs again. The filter is
+  // tightened at that stop if the FileTable requires it.
   virtual void HoldThreads(HostPid spared) = 0;
   [[nodiscard]] virtual bool IsStill() const = 0;
   virtual void ReleaseThreads() = 0;
 
-  // In a thread that is stopped.
+  // Injects a system call into a stopped thread.
   virtual Result<std::int64_t> Inject(HostPid thread, std::uint64_t number,
                                       const CallArgs& args) = 0;
-  // Null where it is no file of home's.
+  // Returns null if `vma` does not map a home file.
   [[nodiscard]] virtual const MappedFile* FileOf(const Vma& vma) const = 0;
   [[nodiscard]] virtual std::span<const MappedFile> mapped_files() const = 0;
   virtual void OnMapped(std::uint64_t address, const MappedFile& file) = 0;
   // Lets home close the data files that the process no longer has mapped.
   virtual void ReleaseUnmappedData() = 0;
-  // What it waited for has come, and not by a frame.
+  // Called when a pending file operation completes other than by a frame.
   virtual void OnFilesReady() = 0;
-  // Its filter lets the gate do that.
+  // Whether the seccomp filter lets the fast path make path calls.
   [[nodiscard]] virtual bool MayUseNames() const = 0;
 
   virtual ServedSandbox& sandbox() = 0;
@@ -94,32 +96,33 @@ class FileHolder {
   ~FileHolder() = default;
 };
 
-// One of its threads, which waits in a notified call. Each call ends by one
-// Answer, AnswerByKernel, SendHome or ComeHome.
+// A guest thread that is waiting in a notified call. Each call finishes with
+// exactly one of Answer(), AnswerByKernel, SendHome or ComeHome.
 class FileCaller {
  public:
   using Finish = std::function<void(std::int64_t result)>;
 
   virtual void Answer(std::int64_t result) = 0;
   virtual void AnswerByKernel() = 0;
-  // As all other calls.
+  // Forwards the call to home in the usual way.
   virtual void SendHome(const Notification& call) = 0;
   virtual void ComeHome(const Notification& call, std::string_view reason) = 0;
 
-  // Home makes a call for it. False: it cannot be sent.
+  // Has home execute a call for the thread. Returns false if it cannot be sent.
   [[nodiscard]] virtual bool Ask(int number, const CallArgs& args,
                                  Finish finish) = 0;
-  // Before its own next call.
+  // Home applies `change` before this thread's next call.
   virtual void Tell(const Change& change) = 0;
   virtual Status AddFd(int fd, int at) = 0;
-  // Right behind the call, or in its place.
+  // Requests a ptrace stop right after the call, or instead of it.
   virtual void RequestStop() = 0;
-  // Nothing can be done with the call any more but Answer.
+  // Whether a stop has interrupted the notification, so that only Answer()
+  // works.
   [[nodiscard]] virtual bool IsTorn() const = 0;
-  // It is the rest of a write that was cut short elsewhere.
+  // Whether the call continues a write that was cut short on another node.
   [[nodiscard]] virtual bool GoesOnWriting() const = 0;
 
-  // For --stats: it is not one that waits for home.
+  // Counts a call that did not wait for home, for --stats.
   enum class Made : std::uint8_t { kHere, kWriteBehind };
   virtual void Count(const Notification& call, Made made) = 0;
 

@@ -28,8 +28,7 @@ namespace {
 
 constexpr std::chrono::milliseconds kLongestDeferral{20};
 
-// Whether descriptors are as they were when home has made it, but for its
-// result.
+// Whether the call's effect on home's fd table, if any, can be tracked here.
 bool IsFollowed(const Notification& made, supervisor::FileUse use) {
   const int call = made.number;
   using supervisor::FileUse;
@@ -45,7 +44,7 @@ bool IsFollowed(const Notification& made, supervisor::FileUse use) {
 
 }  // namespace
 
-// ---- numbers ----------------------------------------------------------------
+// ---- fd allocation ----------------------------------------------------------
 
 void DeferredOpens::BeforeOpen() {
   if (numbers_ == Numbers::kKnown) {
@@ -90,7 +89,7 @@ void DeferredOpens::Allow() {
   }
 }
 
-// One that opens nothing any more is not looked after: its next open is
+// Polling stops for a process that no longer opens files; its next open is
 // notified.
 void DeferredOpens::OnTick(std::uint32_t opened) {
   const bool was_allowed = page_->opens_below != 0;
@@ -100,7 +99,7 @@ void DeferredOpens::OnTick(std::uint32_t opened) {
   if (was_allowed) {
     timer_.Start(kLongestDeferral, [this, now = page_->opened] { OnTick(now); });
   }
-  // What one has open that opens all the time is likely to be closed soon.
+  // A process that keeps opening files is likely to close them soon.
   const bool is_busy = page_->opened != opened;
   patience_ = is_busy && Any() ? patience_ + 1 : 0;
   if (!IsTelling() && Any() && (!is_busy || patience_ > 2)) {

@@ -1,3 +1,6 @@
+// Tracks files that the fast path has opened locally but that are not yet open
+// at home, and replays those opens there. Inspects the guest's fds with
+// pidfd_getfd(2) and /proc/PID/fdinfo. Driven by AwayFiles and FileCalls.
 #ifndef SSI_FILES_FAST_PATH_DEFERRED_OPENS_H_
 #define SSI_FILES_FAST_PATH_DEFERRED_OPENS_H_
 
@@ -16,25 +19,24 @@
 
 namespace ssi {
 
-// What the gate has opened, and home has not heard of. Home hears of it before
-// anything that could need it, and after some milliseconds; of what is closed
-// by then, never.
+// An open is replayed before any call that could depend on it, or after some
+// milliseconds. Home never learns of a file that was closed by then.
 //
-// For that the gate has to know which numbers are free at home. Home says so
-// with an open that it makes; from then on opens, copies and closes are
-// followed here, and any other call that might give or take one ends it. All
-// this only while the guest has one thread: another could be given the same
-// number.
+// The fast path must therefore know which fds are free at home. Home reports
+// them along with an open that it executes. From then on this class tracks
+// open, dup and close; any other call that might allocate or free an fd ends
+// the tracking. The guest must be single-threaded, since another thread could
+// be given the same fd.
 //
-// Only files in static folders are opened so. If one is removed all the same,
-// its descriptor fails with EBADF; it never comes to mean another file.
+// Only files in static directories are opened this way. If such a file is
+// removed anyway, its fd fails with EBADF; it never refers to another file.
 //
 // Owner:   the guest's AwayFiles.
-// Threads: the loop's.
+// Threads: event loop thread only.
 class DeferredOpens {
  public:
   struct Hooks {
-    // All threads are to stand still for Tell.
+    // Asks the owner to stop all threads and call Tell().
     std::function<void()> is_due;
     std::function<void()> told;
   };
@@ -48,25 +50,26 @@ class DeferredOpens {
 
   void OnOpen(fast_path::Page& page) { page_ = &page; }
 
-  // ---- numbers ----
-  // Before an open goes home.
+  // ---- fd allocation ----
+  // Called before an open is forwarded to home.
   void BeforeOpen();
   void Learn(const wire::TakenNumbers& numbers);
-  // Something else may be under these soon.
+  // Called when these fds may soon refer to other files.
   void Forget(int first, int last);
-  // Home has made this call.
+  // Called after home has executed `call`.
   void OnMade(const Notification& call, const supervisor::FileCall& does,
               std::int64_t result);
   void Doubt();
-  // Home has said so, and the process has made no call since that could take
-  // one.
+  // True if home reported no file locks, and the process has made no call since
+  // that could take one.
   [[nodiscard]] bool HoldsNoLocks() const {
     return numbers_ == Numbers::kKnown;
   }
 
   // ---- files ----
   [[nodiscard]] bool IsFile(int number) const;
-  // There may be some: now, or by the time that all threads stand still.
+  // Whether deferred opens may exist now or by the time all threads are
+  // stopped.
   [[nodiscard]] bool MayBeAny() const {
     return page_ != nullptr && has_opened_;
   }
@@ -75,7 +78,7 @@ class DeferredOpens {
     FileTable::Opened opened;
     SharedFile file;
   };
-  // While no thread runs.
+  // These two require that no thread is running.
   [[nodiscard]] std::optional<Found> Find(int number) const;
   void Tell();
   [[nodiscard]] bool IsTelling() const { return !telling_.empty(); }
@@ -83,7 +86,7 @@ class DeferredOpens {
 
  private:
   enum class Numbers : std::uint8_t { kUnknown, kAsked, kRefused, kKnown };
-  // How home is asked to open it.
+  // How home is asked to open the file. kNothing only occupies the fd.
   enum class Try : std::uint8_t { kByName, kByNewName, kNothing };
   struct Telling {
     Found found;
@@ -102,9 +105,9 @@ class DeferredOpens {
   Hooks hooks_;
   fast_path::Page* page_ = nullptr;
   Numbers numbers_ = Numbers::kUnknown;
-  std::uint32_t below_ = 0;  // its limit
-  int patience_ = 0;         // ticks that have found some
-  bool has_opened_ = false;  // or was allowed to
+  std::uint32_t below_ = 0;  // the process's fd limit
+  int patience_ = 0;         // consecutive ticks that found deferred opens
+  bool has_opened_ = false;  // deferred opens were enabled at some point
   std::map<int, Telling> telling_;
   Timer timer_;
 };

@@ -23,18 +23,18 @@ namespace {
 
 constexpr std::uint64_t kSizeOfPage = FastPath::kSize - SSI_FAST_PATH_CODE_SIZE;
 constexpr std::size_t kMostPlaces = 1024;
-constexpr int kDone = 1 << 30;  // with a place
+constexpr int kDone = 1 << 30;  // in seen_: the call site has been handled
 constexpr std::uint64_t kNoFile = ~std::uint64_t{0};
 constexpr std::uint64_t kNewMemory =
     MAP_PRIVATE | MAP_ANONYMOUS | MAP_FIXED_NOREPLACE;
 
-// As many notifications as it costs to begin, or to stop all threads once.
+// The cost, in notifications, of setting up or of stopping all threads once.
 int Patience() {
   static const int kCalls = IsTakenAway("gate_patience") ? 0 : 32;
   return kCalls;
 }
 
-// Their callers have room on the stack, which Go's have not.
+// Callers of these libraries have spare stack space, which Go code lacks.
 bool IsCLibrary(std::string_view path) {
   const std::string_view name = path.substr(path.rfind('/') + 1);
   return name.starts_with("libc.so") || name.starts_with("libc-2") ||
@@ -56,7 +56,7 @@ std::vector<MemoryRun> FastPath::NotOfProgram() const {
   return runs;
 }
 
-// ---- its memory -------------------------------------------------------------
+// ---- mapping the handler ----------------------------------------------------
 
 FastPath::Next FastPath::OnNotified(const Notification& call, FileCaller& thread) {
   if (state_ == State::kNone || loan_.use_count() > 1 || guest_.IsFreezing()) {
@@ -64,7 +64,7 @@ FastPath::Next FastPath::OnNotified(const Notification& call, FileCaller& thread
   }
   if (state_ == State::kLeased) {
     state_ = State::kOpen;
-    seen_.clear();  // the child may have left, and undone them
+    seen_.clear();  // the child may have left and undone the patches
     SetOpen(true);
   }
   if (!fast_path::Takes(call.number)) {
@@ -79,7 +79,7 @@ FastPath::Next FastPath::OnNotified(const Notification& call, FileCaller& thread
   return waiting_.empty() ? LookAtPlace(call) : Next::kAllStandStill;
 }
 
-// Sealed: the guest cannot take the pages from under us.
+// The memfd is sealed so that the guest cannot truncate it under our mapping.
 FastPath::Next FastPath::BeginToMap(FileCaller& thread) {
   state_ = State::kNone;
   auto file = MakeMemFd("ssi-gate", MFD_ALLOW_SEALING);
@@ -148,7 +148,8 @@ void FastPath::OnStopped(HostPid thread) {
   }
 }
 
-// Far below: neither the heap nor a mapping is likely to grow there.
+// Maps a page far below the call site, where neither the heap nor a mapping is
+// likely to grow.
 void FastPath::MapTrampolines(HostPid thread, std::uint64_t call) {
   constexpr std::uint64_t kBelow = std::uint64_t{3} << 29;
   const auto vmas = ReadVmaRanges(thread);
@@ -171,9 +172,10 @@ void FastPath::SetOpen(bool open) const {
   }
 }
 
-// ---- its places -------------------------------------------------------------
+// ---- call sites -------------------------------------------------------------
 
-// With it all places of that library that guests of the camp have called from.
+// Queues this call site, and all sites of the same library that guests of the
+// remote job have called from.
 bool FastPath::WantPlace(std::uint64_t call, int number) {
   const auto vma = VmaFinder().At(guest_.pid(), call);
   const MappedFile* file = vma ? guest_.FileOf(*vma) : nullptr;
@@ -264,7 +266,7 @@ void FastPath::Undo() {
   }
 }
 
-// ---- what it knows, and has done --------------------------------------------
+// ---- cached results and statistics ------------------------------------------
 
 void FastPath::Know(int number, std::int64_t answer) {
   CountMissed();
@@ -311,7 +313,7 @@ FastPath::Inherited FastPath::ForChild(bool shares_memory) {
           mapped_, places_, shares_memory ? loan_ : nullptr};
 }
 
-// The page that it has is its parent's.
+// Disables the child's handler, because the page that it maps is its parent's.
 void FastPath::Inherit(Inherited inherited) {
   code_ = inherited.code;
   mapped_ = inherited.mapped;

@@ -1,3 +1,7 @@
+// In-process fast path for file system calls. Patches libc's syscall sites to
+// jump to a handler (handler.cc) that is mapped into the guest, which avoids
+// the cost of a seccomp notification. This is the supervisor's side; it uses
+// ptrace and /proc/PID/mem, and is driven by FileCalls and Guest.
 #ifndef SSI_FILES_FAST_PATH_FAST_PATH_H_
 #define SSI_FILES_FAST_PATH_FAST_PATH_H_
 
@@ -14,55 +18,59 @@
 
 namespace ssi {
 
-// Calls in place: code of ours in a guest, to which the places of its C library
-// lead that make calls on files. It makes those that need nobody else, by what
-// a page says that it shares with the supervisor, at the one `syscall` that the
-// filter lets them through at (supervisor/file_filter.h). All others it leaves
-// to the program's own `syscall`, where they are notified.
+// The handler executes the calls that need neither home nor the supervisor,
+// based on a page that it shares with the supervisor. It uses the one `syscall`
+// instruction at which the filter allows them (supervisor/file_filter.h). Other
+// calls fall back to the program's own `syscall` and are notified.
 //
 //   kUnwanted ──enough calls──> kToMap ──a stop──> kOpen <──vfork──> kLeased
-//       a child begins here, with its parent's code shut; that of vfork: kNone
 //
-// A place is patched when a call from it has been notified, in this guest or in
-// another one of the camp. The program never sees any of it: a thread is taken
-// out at each stop, and the places are its own again before it moves.
+// A child starts in kUnwanted with the inherited handler disabled; a vfork
+// child starts in kNone.
+//
+// A call site is patched once a call from it has been notified, in this guest
+// or in another guest of the remote job. The program sees none of this: a
+// thread is unwound out of the handler at every stop, and the patches are
+// undone before a migration.
 //
 // Owner:      the guest's AwayFiles.
-// Threads:    the tracer's.
-// Invariants: what the program does to page or code harms only itself.
+// Threads:    tracer thread only.
+// Invariants: a program that corrupts the page or the code harms only itself.
 class FastPath {
  public:
   static constexpr std::uint64_t kSize =
       SSI_FAST_PATH_CODE_SIZE + (sizeof(fast_path::Page) + 4095) / 4096 * 4096;
 
-  // `on_open`: there is a page from now on.
+  // `on_open` is called once the shared page exists.
   FastPath(FileHolder& guest, std::function<void(fast_path::Page&)> on_open)
       : guest_(guest), on_open_(std::move(on_open)) {}
 
-  // Where it may be; without this there is none.
+  // Sets the handler's address. Without this call the fast path stays off.
   void PlaceAt(RemoteAddr code);
-  // Maps its pages, by a stopped thread, so that the program cannot put code
-  // where the filter lets calls pass.
+  // Maps the handler's address range through a stopped thread, so that the
+  // program cannot put code where the filter lets calls pass.
   Status Reserve(HostPid thread);
   [[nodiscard]] fast_path::Page* page() const { return page_.get(); }
   [[nodiscard]] std::vector<MemoryRun> NotOfProgram() const;
 
-  // A call was notified that it could have made, for so many notifications.
+  // Counts a notified call that the fast path could have handled. `cost` is in
+  // notifications.
   void CountMissed(int cost = 1) { missed_ += cost; }
-  // Sees each call first. But for kNothing that is to be made again: behind a
-  // stop, or once all threads have stood still.
+  // OnNotified sees each call first. Unless it returns kNothing, the call must
+  // be restarted after this thread, or all threads, have stopped.
   enum class Next : std::uint8_t { kNothing, kStops, kAllStandStill };
   Next OnNotified(const Notification& call, FileCaller& thread);
-  // In a stop in which calls can be injected.
+  // Called at a stop in which calls can be injected.
   void OnStopped(HostPid thread);
-  // No thread runs.
+  // Patches the queued call sites. No thread may be running.
   void PatchWaiting();
-  // In a stop in the signal path. True where it was in code of ours.
+  // Unwinds a thread out of the handler or a trampoline, at a stop in the
+  // kernel's signal path. Returns true if the thread was in such code.
   bool Leave(const Tracee& thread);
-  // Before its memory is read.
+  // Removes all patches. Call before the process's memory is captured.
   void Undo();
 
-  // What a call without arguments gives in each thread.
+  // Caches the result of a call without arguments, for all threads.
   void Know(int number, std::int64_t answer);
   void ForgetAnswers();
   void CountMade(const std::function<void(int number, FileCaller::Made,
@@ -72,7 +80,7 @@ class FastPath {
     RemoteAddr code{};
     std::uint64_t mapped = 0;
     fast_path::SyscallPatcher places;
-    std::shared_ptr<const int> loan;  // of the memory, by vfork
+    std::shared_ptr<const int> loan;  // held while vfork shares the memory
   };
   Inherited ForChild(bool shares_memory);
   void Inherit(Inherited inherited);
@@ -91,14 +99,14 @@ class FastPath {
   std::function<void(fast_path::Page&)> on_open_;
   State state_ = State::kNone;
   RemoteAddr code_{};
-  std::uint64_t mapped_ = 0;  // from there on
+  std::uint64_t mapped_ = 0;  // bytes mapped at code_
   std::shared_ptr<fast_path::Page> page_;
-  std::shared_ptr<fast_path::Page> new_page_;  // kToMap
+  std::shared_ptr<fast_path::Page> new_page_;  // only in kToMap
   std::shared_ptr<const int> loan_;
   int missed_ = 0;
   fast_path::SyscallPatcher places_;
-  std::map<std::uint64_t, int> seen_;     // `syscall`s, and how often
-  std::map<std::uint64_t, int> waiting_;  // to be patched, with their calls
+  std::map<std::uint64_t, int> seen_;     // call site -> notification count
+  std::map<std::uint64_t, int> waiting_;  // sites to patch -> syscall number
 };
 
 }  // namespace ssi

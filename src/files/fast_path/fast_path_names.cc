@@ -18,7 +18,7 @@ namespace ssi {
 
 namespace {
 
-// What a call of that kind has written, as far as it tells whose file that is.
+// Reads back the output of a stat call: at least identity, ctime and owner.
 std::optional<struct stat> StatOf(const Notification& call) {
   if (call.number == SYS_statx) {
     const auto more =
@@ -177,7 +177,7 @@ void FastPathNames::OnLost() {
   }
 }
 
-// One that has just been changed can be again within the same tick.
+// Skips recently changed files, which could change again with the same ctime.
 void FastPathNames::OnLooked(const Notification& call) {
   const auto info = AreInPlace() ? StatOf(call) : std::nullopt;
   if (!info || info->st_ctim.tv_sec + 1 >= ::time(nullptr)) {

@@ -1,3 +1,7 @@
+// Sets up the fast path for path calls. Installs fds for the shared
+// directories, the working directory and the program's open directories in the
+// guest (SECCOMP_IOCTL_NOTIF_ADDFD), all within the Enclosure, and describes
+// them in the shared page. Called by FileCalls.
 #ifndef SSI_FILES_FAST_PATH_FAST_PATH_NAMES_H_
 #define SSI_FILES_FAST_PATH_FAST_PATH_NAMES_H_
 
@@ -14,12 +18,11 @@
 
 namespace ssi {
 
-// What the gate needs to use names: the shared folders, the working folder and
-// those that the program has open, all in an enclosure. It is given what
-// SharedNames knows, while its calls are notified for the lack of it.
+// The state comes from SharedNames and is installed lazily, during the calls
+// that are notified because it is missing.
 //
 // Owner:   the guest's AwayFiles.
-// Threads: the loop's.
+// Threads: event loop thread only.
 class FastPathNames {
  public:
   FastPathNames(Loop& loop, FileHolder& guest, const SharedDirectories& directories,
@@ -27,7 +30,7 @@ class FastPathNames {
       : guest_(guest), directories_(directories), names_(names), workers_(loop) {}
 
   void OnOpen(fast_path::Page& page) { page_ = &page; }
-  // Null until the gate has used names.
+  // Null until the fast path has been set up for paths.
   [[nodiscard]] const std::shared_ptr<const Enclosure>& enclosure() const {
     return enclosure_;
   }
@@ -35,20 +38,21 @@ class FastPathNames {
     return state_ == State::kGiven && names_.AreKnown();
   }
 
-  // `thread` waits in a call on a name that may begin at `directory`.
+  // Installs any missing fds. `thread` is waiting in a call whose path may be
+  // relative to `directory`.
   void Furnish(FileCaller& thread, int directory);
-  // After each change of SharedNames but Learn.
+  // Must be called after every change to SharedNames except SharedNames::Learn.
   void Follow();
-  // The guest's kernel has closed the runtime's descriptors.
+  // Called when ssi's reserved fds have been closed in the guest.
   void OnLost();
-  // This call has succeeded, and its thread has yet to go on.
+  // Caches the file's owner after a successful stat, before the thread resumes.
   void OnLooked(const Notification& call);
 
  private:
   enum class State : std::uint8_t { kUnasked, kMaking, kMade, kGiven, kNone };
   struct Twin {
     std::weak_ptr<const UniqueFd> of;
-    std::shared_ptr<const UniqueFd> opened;  // null: not yet, or never
+    std::shared_ptr<const UniqueFd> opened;  // null if pending or failed
   };
   void Enclose();
   bool GiveRoots(FileCaller& thread);
@@ -60,7 +64,7 @@ class FastPathNames {
   fast_path::Page* page_ = nullptr;
   State state_ = State::kUnasked;
   std::shared_ptr<const Enclosure> enclosure_;
-  std::uint32_t roots_ = 0;  // that it was given
+  std::uint32_t roots_ = 0;  // number of roots installed
   std::map<int, Twin> twins_;
   WorkerThreads workers_;
 };

@@ -1,9 +1,11 @@
-// What runs in a guest in the place of a call of its C library (fast_path.h). No
-// libc, no variables, general registers only.
+// The fast path handler, which runs inside a guest in place of a libc system
+// call (fast_path.h). Freestanding: no libc, no static variables, and
+// general-purpose registers only.
 //
-// A call has at most one effect, and that comes last (Effect, FastPathStore). All
-// before it may be done again: so the tracer can take a thread out of here at
-// any instruction. Whatever is not sure is left to the program's own `syscall`.
+// A call has at most one side effect, which comes last (Effect(),
+// FastPathStore). Everything before it can be repeated, so the tracer can
+// unwind a thread at any instruction. Any doubtful case falls back to the
+// program's own `syscall`.
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -29,7 +31,7 @@ namespace ssi::fast_path {
 namespace {
 
 constexpr int64_t kAsk = kNotMade;
-// What a user namespace shows for those that it does not have.
+// The overflow id, which a user namespace shows for unmapped users and groups.
 constexpr uint32_t kUnknownId = 65534;
 
 template <typename T>
@@ -40,10 +42,10 @@ uint64_t AddressOf(const volatile void* pointer) {
   return reinterpret_cast<uint64_t>(pointer);
 }
 
-// A name, as a call of the *at kind takes it.
+// A directory fd and path, as the *at calls take them.
 struct Name {
   uint64_t directory = 0;
-  uint64_t path = 0;  // 0: it is not sure where it leads
+  uint64_t path = 0;  // 0 if it cannot be resolved locally
   bool is_static = false;
 };
 
@@ -63,13 +65,14 @@ class Call {
                  uint64_t d = 0, uint64_t e = 0) {
     return FastPathCall(a, b, c, d, e, &frame_.made, number);
   }
-  // The program's call as it is.
+  // Executes the program's call unchanged.
   int64_t Pass() {
     const int64_t result =
         Effect(frame_.number, Arg(0), Arg(1), Arg(2), Arg(3));
     return result < 0 ? kAsk : result;
   }
-  // What leads out of a folder ends with EACCES (fs/enclosure.h).
+  // Accepts only results that home would give too. A path that escapes a shared
+  // directory fails with EACCES (fs/enclosure.h).
   static int64_t IfSure(int64_t result) {
     return result >= 0 || result == -ENOENT || result == -EEXIST ||
                    result == -ENOTDIR || result == -EISDIR ||
@@ -94,11 +97,12 @@ class Call {
     return NumberOf(fd) == Number::kDirectory ||
            NumberOf(fd) == Number::kDeferredDirectory;
   }
-  // Who sees a change is to find what was written before it.
+  // A process that sees a change must also see all earlier write-behind data.
   [[nodiscard]] bool MayChange() const {
     return page_.ring.end == page_.ring.sent;
   }
-  // Home must be able to open what it has not heard of.
+  // False while there are deferred opens, which home must still be able to
+  // replay.
   [[nodiscard]] bool MayTakeAway() const;
 
   int64_t OnData();
@@ -203,7 +207,7 @@ int64_t Call::Post() {
   return result;
 }
 
-// Home never hears of it.
+// Closes a deferred open, which home then never learns of.
 int64_t Call::Close() {
   if (!IsDeferred(NumberOf(Arg(0)))) {
     return kAsk;
@@ -215,7 +219,8 @@ int64_t Call::Close() {
   return result;
 }
 
-// The one that home would give; afterwards the kernel here gives the same.
+// Returns the fd that home would allocate next, and prepares the local fd table
+// so that this kernel allocates the same one.
 int64_t Call::NextNumber() const {
   for (uint32_t at = 0; at < page_.opens_below; ++at) {
     volatile Number& number = page_.numbers[at];
@@ -237,7 +242,7 @@ int64_t Call::NextNumber() const {
   return kAsk;
 }
 
-// What it will be. To open a pipe or a device does something to it.
+// Returns the file type. Opening a FIFO or a device would have side effects.
 int64_t Call::LookBeforeOpen(Name name, uint64_t flags) const {
   struct stat info;  // NOLINT: the kernel fills it
   const int64_t result =
@@ -251,8 +256,8 @@ int64_t Call::LookBeforeOpen(Name name, uint64_t flags) const {
                                                     : kAsk;
 }
 
-// Home repeats the open later, by name, when the name may mean another file or
-// none. So outside of static folders only an open that fails is answered here.
+// Home replays the open later, when the path may refer to another file or to
+// none. So outside static directories only a failing open is answered here.
 int64_t Call::Open(Name name, uint64_t flags) {
   constexpr uint32_t kLargeFile = 0100000;
   constexpr uint32_t kKnown =
@@ -287,7 +292,7 @@ int64_t Call::Open(Name name, uint64_t flags) {
 bool Call::MayTakeAway() const {
   for (uint32_t at = 0; page_.opened != 0 && at < kFirstOwnNumber; at += 8) {
     static_assert(static_cast<int>(Number::kDeferredFile) == 5);
-    // A byte of 5 or more has its fourth bit set then.
+    // Checks eight fds at once: adding 3 sets bit 3 in any byte of 5 or more.
     const uint64_t eight =
         *At<volatile uint64_t>(AddressOf(page_.numbers + at));
     if (((eight + 0x0303030303030303) & 0x0808080808080808) != 0) {
@@ -297,7 +302,7 @@ bool Call::MayTakeAway() const {
   return true;
 }
 
-// ---- where names lead -------------------------------------------------------
+// ---- path resolution --------------------------------------------------------
 
 Name Call::FindFromRoot(const char* path) const {
   for (uint32_t i = 0; i < page_.root_count; ++i) {
@@ -368,7 +373,7 @@ void Call::SetUmask() const {
   }
 }
 
-// ---- looks ------------------------------------------------------------------
+// ---- lookups ----------------------------------------------------------------
 
 bool Call::FindOwner(uint64_t key, uint32_t& user, uint32_t& group) const {
   if (user != kUnknownId && group != kUnknownId) {
@@ -412,7 +417,7 @@ int64_t Call::Statx() const {
     return IfSure(result);
   }
   auto& info = *At<struct statx>(Arg(4));
-  // As makedev(3), for the numbers that Linux has.
+  // Like makedev(3), for the range of device numbers that Linux uses.
   const volatile Root* root =
       RootOn((info.stx_dev_minor & 0xff) | info.stx_dev_major << 8 |
              uint64_t{info.stx_dev_minor & ~0xffU} << 12);
@@ -473,7 +478,7 @@ int64_t Call::OnLook() {
 
 // ---- changes ----------------------------------------------------------------
 
-// The guest has no capability, so a set-id bit could fare otherwise at home.
+// The guest has no capabilities, so home might treat a set-id bit differently.
 int64_t Call::OnChange() {
   const bool is_file = File(Arg(0)).path != 0;
   switch (frame_.number) {
@@ -546,7 +551,7 @@ int64_t Call::Make() {
     case SYS_fcntl:
       return is_deferred && F_GETFD <= command && command <= F_GETFL ? Pass()
                                                                    : kAsk;
-    case SYS_ioctl:  // whether it is a terminal
+    case SYS_ioctl:  // isatty(3)
       return command == TCGETS &&
                      (IsShared(Arg(0)) || FileOf(Arg(0)) == FileState::kLeased)
                  ? -ENOTTY

@@ -1,5 +1,5 @@
-// The gate's code as bytes of ssid's own. SSI_FAST_PATH_CODE is its path in the
-// build folder.
+// Embeds the fast path handler's machine code in ssid. SSI_FAST_PATH_CODE is
+// the path of the binary in the build directory.
         .section .rodata
         .globl  ssi_fast_path_code
         .globl  ssi_fast_path_code_end

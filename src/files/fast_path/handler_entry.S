@@ -1,5 +1,6 @@
-// The way into the gate and out of it, and its two effects. At each instruction
-// the tracer can tell what the program's registers are (unwind.cc).
+// Entry and exit code of the fast path handler, and its two primitives with
+// side effects. The tracer can recover the program's registers at every
+// instruction (unwind.cc).
 #include "files/fast_path/shared_page.h"
 
         .section .text.head,"ax"
@@ -29,7 +30,7 @@ framed:
         mov     %rdi, SSI_FRAME_SELF(%rsp)
         mov     %rsp, %rdi
         lea     head + SSI_FAST_PATH_CODE_SIZE(%rip), %rsi
-        call    FastPathMain                // rax, and where the program goes on
+        call    FastPathMain                // returns rax and the resume ip
         movq    $0, SSI_FRAME_SELF(%rsp)
         mov     %rdx, %rcx
         mov     $0x246, %r11d           // flags, as `syscall` leaves them
@@ -42,8 +43,8 @@ framed:
 unframed:
         jmp     *%rcx
 
-// long FastPathCall(a, b, c, d, e, long* result, long number). The filter knows
-// that this is in the first page.
+// long FastPathCall(a, b, c, d, e, long* result, long number). The seccomp
+// filter relies on this being in the first page.
         .globl  FastPathCall
         .hidden FastPathCall
 FastPathCall:

@@ -1,5 +1,7 @@
-// What the gate's code in a guest and its supervisor both know (fast_path.h). Read
-// by freestanding code and by the assembler too: plain structs only.
+// Data layout shared by the fast path handler in a guest and by the guest
+// supervisor (fast_path.h): the code header, the stack frame and the shared
+// memory page. Freestanding code and the assembler include it too, so it
+// contains only plain structs.
 #ifndef SSI_FILES_FAST_PATH_SHARED_PAGE_H_
 #define SSI_FILES_FAST_PATH_SHARED_PAGE_H_
 
@@ -25,25 +27,25 @@ constexpr int kMostRoots = 16;
 constexpr int kWorkingDirectory = kFirstOwnNumber + kMostRoots;
 static_assert(kWorkingDirectory < supervisor::kNumberToMap);
 
-// With which the code begins: offsets in it.
+// Header at the start of the handler: a flag, then offsets into the code.
 struct CodeHead {
-  uint32_t is_open;   // 0: each call is left to the program at once
-  uint32_t entry;     // rcx: the program's own `syscall`
+  uint32_t is_open;   // if 0, every call falls back immediately
+  uint32_t entry;     // expects the address of the `syscall` in rcx
   uint32_t framed;    // from here on the frame is at the stack pointer
   uint32_t unframed;  // the last instruction; all registers are final
-  uint32_t called;    // behind an effect: rax is to be stored where r9 points
-  uint32_t stored;    // the same
+  uint32_t called;    // after a side effect: rax is yet to be stored at *r9
+  uint32_t stored;    // likewise
 };
 
-// On the program's stack, below its red zone.
+// The handler's frame on the program's stack, below the red zone.
 struct Frame {
   uint64_t number;
   uint64_t args[6];
   uint64_t kept[6];  // rbx, rbp, r12 to r15
-  uint64_t call;     // the program's own `syscall`
-  int64_t made;      // kNotMade, or the result of the call's one effect
-  uint64_t self;     // the complement of its address, while it is in use
-  // Where that effect opens or closes: the number, and what it is then.
+  uint64_t call;     // address of the program's own `syscall`
+  int64_t made;      // kNotMade, or the result of the one side effect
+  uint64_t self;     // complement of the frame's address while in use
+  // For an open or close: the fd, and its state afterwards.
   uint64_t marked;
   uint64_t mark;
 };
@@ -53,37 +55,38 @@ static_assert(offsetof(Frame, made) == SSI_FRAME_MADE);
 static_assert(offsetof(Frame, self) == SSI_FRAME_SELF);
 static_assert(sizeof(Frame) + 128 == SSI_FRAME_BELOW);
 
-// What home and the guest's kernel have under a number. That kernel gives the
-// lowest free one, so all that are taken below it get a plug.
+// The state of an fd at home and in the guest's kernel. The kernel allocates
+// the lowest free fd, so lower fds that are used at home get a local
+// placeholder.
 enum class Number : uint8_t {
-  kTaken,         // at home
-  kPlugged,       // and here
-  kDirectory,        // at home, and the same folder here
-  kFreed,         // at home; here something may be left
-  kFree,          // on both
-  kDeferredFile,    // opened here, and home does not know
-  kDeferredDirectory,  // the same
+  kTaken,         // in use at home
+  kPlugged,       // in use at home and occupied here
+  kDirectory,        // the same directory is open at home and here
+  kFreed,         // free at home; may still be open here
+  kFree,          // free on both nodes
+  kDeferredFile,    // open here, not yet at home
+  kDeferredDirectory,  // likewise
 };
 constexpr bool IsDeferred(Number number) {
   return number == Number::kDeferredFile || number == Number::kDeferredDirectory;
 }
 
-// A folder that both nodes see; open under kFirstOwnNumber plus its index.
+// A shared directory. Its fd is kFirstOwnNumber plus its index.
 struct Root {
   uint64_t device;
   uint64_t home_device;
-  uint64_t home_mount;  // 0: home has several of that device
-  uint32_t size;        // of its path; longer ones come first
-  bool has_fixed_path;  // else absolute paths do not lead here
-  bool is_static;       // files may be opened without home
+  uint64_t home_mount;  // 0 if home has several mounts of the device
+  uint32_t size;        // length of `path`; longer paths come first
+  bool has_fixed_path;  // if false, not used for absolute paths
+  bool is_static;       // opens may be deferred
   char path[226];
 };
 
-// What is open under kWorkingDirectory.
+// The kind of directory that is open as kWorkingDirectory.
 enum class Working : uint32_t { kNone, kShared, kStatic };
 
-// Of a file whose owner the sandbox cannot name. Any change of it changes its
-// ctime.
+// Cached owner of a file whose uid or gid is unmapped in the sandbox. The key
+// includes the ctime, which any change of owner updates.
 struct Owner {
   uint64_t key;
   uint32_t user;
@@ -101,38 +104,39 @@ constexpr size_t PlaceOf(uint64_t key) {
   return (key >> 32) % kOwners;
 }
 
-// Writes to files of home: each is this head and its bytes.
+// Header of a buffered write to a home file. The data follows.
 struct RingWrite {
   uint32_t number;
   uint32_t size;
-  uint64_t offset;  // as AsyncWrite has it
+  uint64_t offset;  // as in AsyncWrite
 };
 struct Ring {
   static constexpr uint64_t kShut = 0;
   static constexpr uint64_t kIdle = 1;
   static constexpr uint64_t kMostWrite = 16 << 10;
-  uint64_t holder;  // one of those two, or the frame of who writes
-  uint64_t end;     // of what is written
-  uint64_t sent;    // what the supervisor has taken of that
+  uint64_t holder;  // kShut, kIdle, or the address of the writer's Frame
+  uint64_t end;     // bytes written by the guest
+  uint64_t sent;    // bytes consumed by the supervisor
   unsigned char bytes[256 << 10];
 };
 
-constexpr size_t kCalls = 456;  // above the numbers of all that it makes
+constexpr size_t kCalls = 456;  // above every syscall number handled
 
-// Zeros say "ask". The supervisor trusts nothing in it.
+// Zero values make the handler fall back. The supervisor trusts nothing in the
+// page.
 struct Page {
   FileState files[kFirstOwnNumber];
   Number numbers[kFirstOwnNumber];
-  uint32_t opens_below;  // numbers that an open may give
-  uint32_t opened;       // so far
-  uint32_t root_count;   // 0 while names are not sure
+  uint32_t opens_below;  // a deferred open may return fds below this
+  uint32_t opened;       // deferred opens so far
+  uint32_t root_count;   // 0 while paths cannot be resolved locally
   Working working;
   uint32_t umask;
-  uint32_t umask_set;  // in the guest's kernel, plus 1
+  uint32_t umask_set;  // the umask in the guest's kernel, plus 1
   Root roots[kMostRoots];
-  uint64_t answers[112];  // to calls without arguments, plus 1
-  uint64_t made[kCalls];  // how many of each
-  uint64_t posted[2];     // write, pwrite64
+  uint64_t answers[112];  // results of calls without arguments, plus 1
+  uint64_t made[kCalls];  // calls handled, by syscall number
+  uint64_t posted[2];     // buffered write and pwrite64 calls
   Owner owners[kOwners];
   Ring ring;
 };

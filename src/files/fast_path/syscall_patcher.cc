@@ -34,7 +34,7 @@ Text Jump(std::uint64_t from, std::uint64_t to) {
   return code;
 }
 
-// The instruction; lea call(%rip),%rcx; jmp *entry.
+// Emits: the replaced instruction; lea call(%rip),%rcx; jmp *entry.
 Text Trampoline(Text code, std::uint64_t at, std::uint64_t call,
           std::uint64_t entry) {
   Append(code, 0x0d8d48, 3);
@@ -44,7 +44,7 @@ Text Trampoline(Text code, std::uint64_t at, std::uint64_t call,
   return code;
 }
 
-// A `ret`, and no-operations up to where the next block is aligned.
+// Finds the alignment NOPs after a nearby `ret`.
 std::optional<std::size_t> FindPadding(std::string_view code, std::size_t at) {
   constexpr std::array kLongNops = {"\xc3\x0f\x1f\x44\0\0"sv,
                                     "\xc3\x66\x0f\x1f\x44\0\0"sv,
@@ -75,8 +75,8 @@ bool Takes(int number) {
          number == SYS_getdents64 || number == SYS_getpid;
 }
 
-// What looks like such an instruction may be the end of a longer one: with a
-// prefix for r8, or a constant for the stack.
+// Matching bytes may be the tail of a longer instruction, such as one with a
+// REX prefix for r8 or one that stores a constant on the stack.
 std::optional<Shape> ShapeOf(std::span<const std::uint8_t> code, std::size_t at,
                              int number) {
   const std::string_view text(reinterpret_cast<const char*>(code.data()),

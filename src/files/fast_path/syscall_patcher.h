@@ -1,3 +1,6 @@
+// Binary patching of x86-64 syscall sites. Replaces the instruction before a
+// `syscall` with a jump to a trampoline that enters the fast path handler.
+// Writes the guest's code through /proc/PID/mem. Used by FastPath.
 #ifndef SSI_FILES_FAST_PATH_SYSCALL_PATCHER_H_
 #define SSI_FILES_FAST_PATH_SYSCALL_PATCHER_H_
 
@@ -13,39 +16,42 @@
 
 namespace ssi::fast_path {
 
-// Whether the gate can make such a call.
+// Whether the fast path can handle this syscall number.
 bool Takes(int number);
 
-// The one instruction before a `syscall`, where a jump can stand for it.
+// The instruction before a `syscall`, if a jump can replace it.
 struct Shape {
   std::size_t size = 0;
-  // One of two bytes jumps to this padding behind a `ret`, and that on.
+  // A two-byte instruction becomes a short jump to this padding after a `ret`,
+  // which holds the jump to the trampoline.
   std::optional<std::size_t> padding{};
 };
-// `code`: with a `syscall` at `at`, which has just made the call `number`.
+// `code` has a `syscall` at offset `at` that has just made the call `number`.
 std::optional<Shape> ShapeOf(std::span<const std::uint8_t> code, std::size_t at,
                              int number);
 
-// The places in a guest's code that lead to the gate, each by a stub of its
-// own. The `syscall` and all behind it stay as they are: return addresses,
-// cancellation and unwinding know nothing.
+// The patched call sites of one guest, each with its own trampoline. The
+// `syscall` and the code after it are unchanged, so return addresses, thread
+// cancellation and stack unwinding are unaffected.
 //
-// Owner: the gate. A child has a copy.
+// Owner: FastPath. A child gets a copy.
 class SyscallPatcher {
  public:
-  // A page for stubs, to be read and executed.
+  // Adds a readable and executable page for trampolines.
   void AddPage(std::uint64_t page) { pages_[page] = 0; }
   [[nodiscard]] bool HasPageFor(std::uint64_t call) const {
     return PageFor(call).has_value();
   }
   [[nodiscard]] std::vector<MemoryRun> Pages() const;
 
-  // While no thread runs. Nothing happens where the code has no known shape.
+  // No thread may be running. Does nothing if the code matches no known
+  // pattern.
   void Patch(const MemoryFile& memory, std::uint64_t call, int number,
              std::uint64_t entry);
-  // The program's code is its own again, as far as it still is what Patch left.
+  // Restores the original code wherever the patch is still intact.
   void Undo(const MemoryFile& memory) const;
-  // Where a thread is to the program that is on its way to the gate.
+  // Maps an ip in a trampoline or patched padding to the ip in the original
+  // code.
   [[nodiscard]] std::optional<RemoteAddr> OwnSiteOf(RemoteAddr ip) const;
 
  private:
@@ -56,12 +62,12 @@ class SyscallPatcher {
   };
   struct Site {
     std::uint64_t trampoline = 0;
-    std::vector<Bytes> changes;  // the instruction comes last
+    std::vector<Bytes> changes;  // the replaced instruction comes last
   };
   [[nodiscard]] std::optional<std::uint64_t> PageFor(std::uint64_t call) const;
 
-  std::map<std::uint64_t, std::size_t> pages_;  // and how much of each is used
-  std::map<std::uint64_t, Site> sites_;       // by their `syscall`
+  std::map<std::uint64_t, std::size_t> pages_;  // address -> bytes used
+  std::map<std::uint64_t, Site> sites_;       // by address of the `syscall`
 };
 
 }  // namespace ssi::fast_path

@@ -18,7 +18,7 @@ namespace ssi::fast_path {
 
 namespace {
 
-// The compiler keeps no register for it: it says itself where it is.
+// No register points to the frame, so this scans the stack for Frame::self.
 std::optional<std::uint64_t> FindFrame(HostPid thread, std::uint64_t sp) {
   std::array<std::uint64_t, 256> words{};
   const std::size_t size = ReadMemoryPrefix(
@@ -47,7 +47,8 @@ Registers Before(user_regs_struct raw, const Frame& frame, std::uint64_t at) {
   return registers;
 }
 
-// What the code would have noted behind its effect. False: there was none.
+// Completes the handler's bookkeeping after its side effect. Returns false if
+// the call has not taken effect.
 bool Finish(const Frame& frame, Page& page) {
   const bool opens = frame.number == SYS_open || frame.number == SYS_openat;
   if (!opens && frame.number != SYS_close) {
@@ -95,7 +96,8 @@ std::optional<Registers> Unwind(HostPid thread, const Registers& registers,
       .compare_exchange_strong(holder, Ring::kIdle);
   Registers out = Before(raw, *frame, *at);
   if (Finish(*frame, *page)) {
-    // Never a restart code: the kernel would make a call of the frame's choice.
+    // Never leave a restart code: the kernel would then execute whatever call
+    // the untrusted frame names.
     out.SetInterrupted(frame->number, frame->made);
     if (frame->made < 0) {
       out.FinishCall(frame->made);

@@ -1,4 +1,6 @@
-// How a stopped thread is taken out of the gate, without running it.
+// Unwinds a ptrace-stopped thread out of the fast path handler without running
+// it, by recovering the program's registers from the handler's stack frame.
+// Used by FastPath.
 #ifndef SSI_FILES_FAST_PATH_UNWIND_H_
 #define SSI_FILES_FAST_PATH_UNWIND_H_
 
@@ -12,13 +14,13 @@
 
 namespace ssi::fast_path {
 
-// As it is to be in a guest.
+// Returns the handler's machine code, ready to be copied into a guest.
 std::span<const std::byte> Code();
 
-// The registers of a thread that stands in that code, at `code`, as the program
-// has them: before its own `syscall`, or behind it where the call has had its
-// effect. Nothing where the program has wrecked the frame. `page` is null in a
-// child that has none of its own.
+// Returns the program's registers for a thread stopped in the handler, which is
+// mapped at `code`. The ip is before the program's own `syscall`, or after it
+// if the call has taken effect. Returns nullopt if the program has corrupted
+// the frame. `page` is null in a child that has no page of its own.
 std::optional<Registers> Unwind(HostPid thread, const Registers& registers,
                                 RemoteAddr code, Page* page);
 

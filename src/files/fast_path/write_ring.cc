@@ -24,7 +24,7 @@ bool WriteRing::Shut() {
          holder == Ring::kShut;
 }
 
-// It is written from its beginning again.
+// Also rewinds the ring to its start.
 void WriteRing::Offer() {
   if (ring_ == nullptr || !Shut()) {
     return;

@@ -1,3 +1,7 @@
+// Drains the buffer in the shared page where the fast path queues small writes
+// to home files. Merges contiguous writes and sends them home as write-behind
+// frames (files/home/write_behind.h). FileCalls enables it; Guest and a timer
+// flush it.
 #ifndef SSI_FILES_FAST_PATH_WRITE_RING_H_
 #define SSI_FILES_FAST_PATH_WRITE_RING_H_
 
@@ -12,25 +16,24 @@
 
 namespace ssi {
 
-// Small writes to files of home, which the gate leaves in its page. They go
-// home as posted writes do, joined where one goes on from the other: before all
-// else that the guest says, also when it has been killed, and within
-// milliseconds. While none come the ring is shut, and costs nothing.
+// Queued writes are sent within milliseconds and before any other message from
+// the guest, even if it has been killed. An idle ring is shut and costs
+// nothing.
 //
 // Owner:   the guest's AwayFiles.
-// Threads: the loop's. The guest's may write meanwhile.
+// Threads: event loop thread only. Guest threads may write concurrently.
 class WriteRing {
  public:
   WriteRing(Loop& loop, FileHolder& guest, FileTable& table)
       : guest_(guest), table_(table), timer_(loop) {}
 
   void OnOpen(fast_path::Page& page) { ring_ = &page.ring; }
-  // A write has been posted: more may follow.
+  // Opens the ring after a notified write-behind call, since more may follow.
   void Offer();
   void Empty();
 
  private:
-  // False while a thread writes.
+  // Returns false while a guest thread is writing.
   bool Shut();
   void OnTick(bool was_idle);
   void Send();
@@ -40,7 +43,7 @@ class WriteRing {
   fast_path::Ring* ring_ = nullptr;
   std::uint64_t sent_ = 0;
   std::uint64_t writes_ = 0;  // since the last tick
-  AsyncWrite head_;          // of what is being joined
+  AsyncWrite head_;          // header for joined_
   std::vector<std::byte> joined_;
   Timer timer_;
 };

@@ -25,9 +25,9 @@ struct AsyncWriter::State {
       : loop(its_loop), hooks(std::move(its_hooks)) {}
 
   void Work();
-  // `lock` is on the mutex.
+  // `lock` must hold `mutex`.
   void MakeNext(std::unique_lock<std::mutex>& lock);
-  // The error; the bytes that are left are lost.
+  // Returns 0 or an errno. On error, the remaining `left` bytes are lost.
   static int Make(const Job& job, std::size_t& left);
   void Tell(std::function<void()> what);
 
@@ -37,11 +37,11 @@ struct AsyncWriter::State {
 
   std::mutex mutex;
   std::condition_variable changed;
-  std::deque<Job> jobs;  // guarded by mutex, with the one that is being made
-  bool asked = false;    // guarded by mutex: who waits is to be told
+  std::deque<Job> jobs;  // guarded by mutex; includes the running job
+  bool asked = false;    // guarded by mutex; WhenIdle is pending
   bool over = false;     // guarded by mutex
-  unsigned deferred = 0;   // guarded by mutex: failures on their way to the loop
-  std::map<int, int> failed;  // guarded by mutex: numbers, and with what
+  unsigned deferred = 0;   // guarded by mutex; failures not yet reported
+  std::map<int, int> failed;  // guarded by mutex; fd -> errno
 };
 
 AsyncWriter::AsyncWriter(Loop& loop, Hooks hooks)
@@ -59,7 +59,8 @@ AsyncWriter::~AsyncWriter() {
   }
 }
 
-// No call of the process is made while writes wait: a number stays that file.
+// No call of the process runs while writes are queued, so the fd keeps
+// referring to the same file.
 void AsyncWriter::Write(int number, std::optional<std::uint64_t> offset,
                          std::span<const std::byte> data) {
   auto file = files_[number].lock();

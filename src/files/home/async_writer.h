@@ -1,3 +1,6 @@
+// Executes a remote process's write-behind writes at home, in order, on a
+// dedicated thread so that a slow disk does not block the event loop. Used by
+// WriteBehind.
 #ifndef SSI_FILES_HOME_ASYNC_WRITER_H_
 #define SSI_FILES_HOME_ASYNC_WRITER_H_
 
@@ -15,19 +18,16 @@
 
 namespace ssi {
 
-// Makes writes that nobody waits for, one after the other, in a thread of its
-// own: a disk may take its time.
-//
-// Owner:   WriteBehind. Its end waits for all of them.
-// Threads: the loop's.
+// Owner:   WriteBehind. The destructor waits for all queued writes.
+// Threads: event loop thread only.
 class AsyncWriter {
  public:
   struct Hooks {
-    // The file that the process has under this number.
+    // Returns a duplicate of this fd of the process.
     std::function<Result<UniqueFd>(int number)> file;
-    // From the loop: of a write to this number so many bytes are lost.
+    // Called on the event loop when `lost` bytes of a write were not written.
     std::function<void(int number, int error, std::size_t lost)> failed;
-    // All have been made; comes once after WhenIdle.
+    // Called once after WhenIdle, when all writes have completed.
     std::function<void()> idle;
   };
   AsyncWriter(Loop& loop, Hooks hooks);
@@ -37,12 +37,13 @@ class AsyncWriter {
   AsyncWriter(AsyncWriter&&) = delete;
   AsyncWriter& operator=(AsyncWriter&&) = delete;
 
-  // `number`: as the process has it. After one that has failed nothing is
-  // written to it until Forgive. Writes that wait share one descriptor.
+  // Queues a write to the process's fd `number`. After a failure, writes to
+  // that fd are dropped until Forgive(). Queued writes share one duplicate of
+  // the fd.
   void Write(int number, std::optional<std::uint64_t> offset,
              std::span<const std::byte> data);
   void Forgive(int number);
-  // All have been made, and the loop has heard of each that has failed.
+  // Whether all writes have completed and all failures have been reported.
   [[nodiscard]] bool Idle() const;
   void WhenIdle();
 

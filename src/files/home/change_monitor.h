@@ -1,3 +1,7 @@
+// Detects changes at home that invalidate what other nodes have cached: leased
+// files, mapped files, and the mounts in shared directories. Uses inotify(7)
+// and poll(2) on /proc/self/mountinfo. The deputies of a job share one
+// instance.
 #ifndef SSI_FILES_HOME_CHANGE_MONITOR_H_
 #define SSI_FILES_HOME_CHANGE_MONITOR_H_
 
@@ -15,18 +19,16 @@
 
 namespace ssi {
 
-// Notices changes at home that invalidate what other nodes have cached: lent
-// files, mapped files, and the mounts in shared directories. Check runs before
-// each reply and signal that home sends, so an invalidation arrives before any
-// news of the change. It also runs once a second, for processes that make no
-// calls.
+// Check() runs before each reply and signal that home sends, so an invalidation
+// arrives before any other evidence of the change. It also runs once a second,
+// for processes that make no calls.
 //
 // Owner:   the job.
-// Threads: the loop's.
+// Threads: event loop thread only.
 class ChangeMonitor {
  public:
-  // `invalidate` tells all nodes of a stale version, or of
-  // session::kMountsChanged.
+  // `invalidate` sends a stale version, or session::kMountsChanged, to all
+  // nodes.
   ChangeMonitor(Loop& loop, FileVersions::OnStale invalidate);
 
   [[nodiscard]] FileWatch& watch() { return watch_; }
@@ -34,12 +36,12 @@ class ChangeMonitor {
     return versions_;
   }
 
-  // A process has left home, and may use `directories`.
+  // Called when a process that may use `directories` has left home.
   void Start(const SharedDirectories& directories);
   void Check();
 
-  // A further check, which returns stale versions and runs while the result is
-  // held.
+  // An additional check that returns stale versions. It stays active while the
+  // caller holds the result of AddProbe.
   using Probe = std::function<std::vector<std::uint32_t>()>;
   [[nodiscard]] std::shared_ptr<const Probe> AddProbe(Probe probe);
 
@@ -53,7 +55,7 @@ class ChangeMonitor {
   std::vector<std::weak_ptr<const Probe>> probes_;
   SharedDirectories directories_;
   UniqueFd mountinfo_;
-  std::set<std::uint64_t> mounts_;  // above and below those folders
+  std::set<std::uint64_t> mounts_;  // mounts above and below directories_
   Timer timer_;
 };
 

@@ -21,7 +21,7 @@ namespace {
 
 using WatchedInodes = std::map<dev_t, std::set<ino_t>>;
 
-// In a line like "inotify wd:1 ino:9e7e sdev:800013 mask:800afce ...".
+// Parses a line like "inotify wd:1 ino:9e7e sdev:800013 mask:800afce ...".
 std::uint64_t HexField(std::string_view line, std::string_view name) {
   const std::size_t at = line.find(name);
   line = at == line.npos ? "" : line.substr(at + name.size());

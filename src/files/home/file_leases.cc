@@ -28,18 +28,17 @@ namespace ssi {
 
 namespace {
 
-// To lend a file costs some 0.2 ms, as much as three or four reads at home.
+// A lease costs about 0.2 ms, as much as three or four forwarded reads.
 constexpr std::int64_t kLeast = 64 << 10;
-// What it begins with is there at once.
+// This many bytes are sent along with the lease.
 constexpr std::size_t kBegin = 32 << 10;
-// Each takes one of our descriptors.
+// Each lease uses one of the supervisor's fds.
 constexpr std::size_t kMaxLeases = 256;
-// Where there are so many, it is looked which of them are still open: not with
-// each file that is opened then.
+// At the limit, scan for closed files only once in this many opens.
 constexpr int kLookEveryReads = 1024;
 
-// Whether nobody has it open to write. Of other users' files that cannot be
-// seen: those must have been left alone for a while.
+// Whether no process has the file open for writing. This cannot be tested for
+// other users' files, which must instead have been unchanged for a while.
 bool IsQuiet(const UniqueFd& file) {
   if (const auto open = IsOpenToWrite(file)) {
     return !*open;
@@ -50,11 +49,11 @@ bool IsQuiet(const UniqueFd& file) {
          std::max(info.st_mtime, info.st_ctime) + kWhile < std::time(nullptr);
 }
 
-// As much as there is in memory.
+// Reads as much of the start of the file as is in the page cache.
 std::size_t ReadBegin(const UniqueFd& file, std::span<std::byte> room) {
   iovec part{room.data(), room.size()};
   ssize_t size = ::preadv2(file.get(), &part, 1, 0, RWF_NOWAIT);
-  if (size < 0 && errno == EOPNOTSUPP) {  // tmpfs: there all is in memory
+  if (size < 0 && errno == EOPNOTSUPP) {  // tmpfs: all data is in memory
     size = ::preadv2(file.get(), &part, 1, 0, 0);
   }
   return static_cast<std::size_t>(std::max<ssize_t>(size, 0));
@@ -90,7 +89,8 @@ bool FileLeases::Grant(HostPid pid, SharedFile& file) {
       refused_ = 0;
     }
   }
-  // Opened anew: the program's own open file would live on with ours.
+  // Reopen the file: a duplicate would keep the program's open file description
+  // alive.
   auto own = Open(fmt::format("/proc/{}/fd/{}", Raw(pid), file.numbers[0]),
                   O_RDONLY | O_NONBLOCK | O_NOCTTY);
   const auto now = IdentifyFile(own ? own->get() : -1);
@@ -107,7 +107,7 @@ bool FileLeases::Grant(HostPid pid, SharedFile& file) {
   const std::uint32_t number = FileVersions::NewNumber();
   auto watched = watch_.Watch(
       *own, [this, number](FileWatch::What what) { OnUse(number, what); });
-  // A library is about to be mapped, which takes the file itself.
+  // An ELF file is about to be mapped, which needs the real file.
   if (!watched || !IsQuiet(*own) || IsElf(*own)) {
     return false;
   }

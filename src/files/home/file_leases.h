@@ -1,3 +1,6 @@
+// Home side of read leases. A lease lets a remote process read a home file
+// through its node's page cache. It is revoked when inotify(7) shows that the
+// file has been changed or opened for writing. Used by HomeFiles.
 #ifndef SSI_FILES_HOME_FILE_LEASES_H_
 #define SSI_FILES_HOME_FILE_LEASES_H_
 
@@ -18,21 +21,17 @@
 
 namespace ssi {
 
-// Files of this node that a process reads where it is, for as long as nobody
-// has them open to write. Then home has them back.
+// Unlike a kernel lease (fcntl(2)), these leases never block a writer. A kernel
+// lease is taken only to test for writers and is released at once.
 //
-// Nobody who wants to write is held up for that, as a lease would do
-// (fcntl(2)): a lease only tells whether somebody has the file open to write,
-// and is given back at once.
-//
-// There the file is opened on a FUSE mount of the camp's sandbox, which only
-// the sandbox's init can reach (files/away/file_server.h,
-// files/away/leased_files.h). By inotify home hears who else opens or changes
-// it. Before anything that home says later reaches the program, its threads
-// have stopped, and the number is home's.
+// The remote node opens the file on a FUSE mount in the remote job's sandbox,
+// which only the sandbox's init can reach (files/away/file_server.h,
+// files/away/leased_files.h). After a revocation, the program's threads are
+// stopped and the fd is handed back before any later message from home reaches
+// the program.
 //
 // Owner:   the process's HomeFiles.
-// Threads: the loop's.
+// Threads: event loop thread only.
 class FileLeases {
  public:
   using Send = std::function<void(proto::FrameType, std::uint32_t file,
@@ -40,19 +39,20 @@ class FileLeases {
   FileLeases(FileWatch& watch, Send send)
       : watch_(watch), send_(std::move(send)) {}
 
-  // Of one descriptor of the process; nothing where home has to read it, or
-  // where so little of it is left that this is faster.
+  // Returns the file behind an fd if it qualifies for a lease. Returns nullopt
+  // if home must read it, or if so little is left that reading at home is
+  // faster.
   static std::optional<SharedFile> Find(HostPid pid, int number);
-  // Of one that was found: false where it cannot be lent after all.
+  // Leases a file that Find() returned. Returns false if that is not possible.
   bool Grant(HostPid pid, SharedFile& file);
-  // How it begins.
+  // Sends the first bytes of the file.
   void TellBegin(const SharedFile& file);
-  // Which are over, to a node where the process is from now on.
+  // Resends all revocations, to the node at which the process has arrived.
   void TellOver();
   [[nodiscard]] GivenFile ToGive(std::uint32_t number) const;
-  // Lets go of the files that the process has closed.
+  // Releases the files that the process has closed.
   void DropClosed(HostPid pid);
-  // The process is home.
+  // Drops all leases when the process is back at home.
   void TakeBack() { files_.clear(); }
 
  private:
@@ -67,8 +67,8 @@ class FileLeases {
 
   FileWatch& watch_;
   Send send_;
-  std::map<std::uint32_t, File> files_;  // by our numbers
-  int refused_ = 0;                      // because there were too many
+  std::map<std::uint32_t, File> files_;  // by lease id
+  int refused_ = 0;  // requests refused because of kMaxLeases
 };
 
 }  // namespace ssi

@@ -53,10 +53,10 @@ void HomeFiles::SayOfWrites(proto::FrameType type, int number) const {
   parts_.send(type, static_cast<std::uint64_t>(number), {{}});
 }
 
-// ---- moves ------------------------------------------------------------------
+// ---- migration --------------------------------------------------------------
 
 // A writer could change a file of which the node has a copy, and announce that
-// in a shared folder. The process would find the announcement before the
+// in a shared directory. The process would see the announcement before the
 // invalidation arrives.
 bool HomeFiles::CanOvertakeInvalidation(const MappedFile& file) const {
   const SharedDirectories coherent = CoherentDirectories(parts_.directories);
@@ -93,7 +93,7 @@ bool HomeFiles::HasRenamedMapping() const {
   });
 }
 
-// The end of a loan could be overtaken in the same way.
+// A lease revocation could be overtaken too; see CanOvertakeInvalidation.
 HomeFiles::Node HomeFiles::Restrict(Node node) const {
   return {.knows_directories = node.knows_directories && why_no_dfsa_.empty(),
           .borrows = node.borrows && CoherentDirectories(parts_.directories).empty()};
@@ -137,7 +137,7 @@ std::string HomeFiles::OnBack() {
   return writes_.TakeDeferred();
 }
 
-// ---- while it is away -------------------------------------------------------
+// ---- while the process is remote --------------------------------------------
 
 void HomeFiles::OnDescriptorMade(int call, int number, Node node) {
   if (supervisor::FileCallOf(call).use != supervisor::FileUse::kOpens) {
@@ -166,7 +166,7 @@ void HomeFiles::TellNumbers() {
   }
 }
 
-// What the process has opened where it is.
+// Replays the deferred opens one at a time, then reports those that failed.
 void HomeFiles::OpenNext(wire::OpenedThere left, wire::OpenedThere failed) {
   if (left.files().empty()) {
     Transmit(session::kOpenedThere, failed);
@@ -266,10 +266,10 @@ Status HomeFiles::OnFrame(const proto::FrameHeader& header,
   return {};
 }
 
-// Write-behind is ordered only with what the process later sends to home.
+// Write-behind is ordered only with the process's later messages to home.
 // Shared memory, files in a shared directory and the process's own mapping of
-// the file do not pass through home, so a reader could hear of a write by them
-// and then find the old bytes.
+// the file bypass home, so a reader could learn of a write through them and
+// then read the old data.
 bool HomeFiles::CanOvertakeWrites(int number) const {
   const std::string link =
       fmt::format("/proc/{}/fd/{}", Raw(parts_.pid), number);
@@ -279,8 +279,8 @@ bool HomeFiles::CanOvertakeWrites(int number) const {
          parts_.mapped.Has(file.st_dev, file.st_ino);
 }
 
-// The node makes calls on the process's names itself, where it has the same
-// folders.
+// Sends the state that the node needs to execute path calls in shared
+// directories itself.
 void HomeFiles::OnAskNames(std::uint64_t question) {
   workers_.Run<wire::Names>(
       [pid = parts_.pid,

@@ -1,3 +1,7 @@
+// Home side of a migrated process's file handling; AwayFiles is the remote
+// side. Decides from /proc/PID/fd which open files the remote node may use
+// directly, and answers its requests about mappings, paths, deferred opens and
+// write-behind. Called by the deputy.
 #ifndef SSI_FILES_HOME_HOME_FILES_H_
 #define SSI_FILES_HOME_HOME_FILES_H_
 
@@ -23,38 +27,35 @@
 
 namespace ssi {
 
-// The files of one process at home, for the node where it is: which of them can
-// be there, and the answers to what that node asks. The other half is
-// AwayFiles.
-//
 // Owner:   the deputy.
-// Threads: the loop's.
+// Threads: event loop thread only.
 class HomeFiles {
  public:
   struct Parts {
     Loop& loop;
     HostPid pid{};
-    std::string name;              // of the process, for people
+    std::string name;              // process name, for messages
     HostPid front{};               // ssirun
-    const SharedDirectories& directories;  // that other nodes may see, too
-    FileWatch* watch = nullptr;    // null: no file is lent
-    bool posts_writes = false;     // it need not wait for all of its writes
+    const SharedDirectories& directories;  // candidates for DFSA
+    FileWatch* watch = nullptr;    // null disables leases
+    bool posts_writes = false;     // enables write-behind
     MappedFiles& mapped;
     HashCache& hashes;
-    // To that node.
+    // Sends a frame to the remote node.
     std::function<void(proto::FrameType, std::uint64_t id,
                        std::initializer_list<std::span<const std::byte>>)>
         send;
-    // One of its calls that no agent makes.
+    // Reports a call of the process that was executed without an agent.
     std::function<void(int call)> made;
-    // Has the stand-in open a file under its number; then `done`, if it is
-    // still there. It stays open if `is_right`.
+    // Has the stand-in open a file under the given fd, then calls `done` if the
+    // stand-in still exists. The file stays open only if `is_right` returns
+    // true.
     std::function<void(const wire::OpenedThere::File&,
                        std::function<bool()> is_right,
                        std::function<void(bool)> done)>
         open;
   };
-  // What a node has said of itself.
+  // The capabilities that a remote node has reported.
   struct Node {
     bool knows_directories = false;
     bool borrows = false;
@@ -67,37 +68,40 @@ class HomeFiles {
   HomeFiles(HomeFiles&&) = delete;
   HomeFiles& operator=(HomeFiles&&) = delete;
 
-  // Of the process, which stands still: those that it uses where it goes.
+  // Returns the files that the stopped process can use directly on `node`.
   std::vector<SharedFile> ToTakeAlong(Node node);
-  // Why it uses the shared folders through home until its next departure; empty
-  // if it does not.
+  // The reason why the process accesses the shared directories through home
+  // until its next departure; empty if it uses DFSA.
   [[nodiscard]] const std::string& why_no_dfsa() const { return why_no_dfsa_; }
   void InheritFrom(const HomeFiles& parent) {
     why_no_dfsa_ = parent.why_no_dfsa_;
   }
-  // Whether a file that it has mapped from a shared folder has been renamed or
-  // removed since. Another node could not open it.
+  // Whether a file that the process mapped from a shared directory has since
+  // been renamed or removed. Another node could not open it.
   [[nodiscard]] bool HasRenamedMapping() const;
-  // The node may not have heard all: the process was on its way there.
+  // Resends the revocations that the node may have missed during the migration.
   void OnArrived();
-  // It is home, or has executed a program. Returns WriteBehind::TakeDeferred.
+  // Called when the process is back at home or has executed a program. Returns
+  // the result of WriteBehind::TakeDeferred.
   std::string OnBack();
 
-  // A forwarded call has made it: the node hears of that before the reply.
+  // Called when a forwarded call has created an fd. Describes the file to the
+  // node ahead of the reply.
   void OnDescriptorMade(int call, int number, Node node);
-  // Now and then: a removed file keeps its blocks while it is lent.
+  // Call periodically: a removed file keeps its blocks while it is leased.
   void ReleaseClosed();
-  // Whether it is taken from a process that is not away any more.
+  // Whether this frame type is accepted from a process that is no longer
+  // remote.
   static bool TakesLate(proto::FrameType type);
-  // Other frames are ignored.
+  // Ignores frames that are not about files.
   Status OnFrame(const proto::FrameHeader& header,
                  std::span<const std::byte> payload);
-  // One that it is lent (WantedBytes::file).
+  // Returns the leased file with this id (WantedBytes::file).
   [[nodiscard]] GivenFile ToGive(std::uint32_t file) const;
   [[nodiscard]] WriteBehind& writes() { return writes_; }
 
  private:
-  // One of a descriptor that has just been opened.
+  // Returns the file behind a newly opened fd if `node` can use it directly.
   std::optional<SharedFile> Offer(int number, Node node);
   [[nodiscard]] bool CanOvertakeWrites(int number) const;
   [[nodiscard]] bool CanOvertakeInvalidation(const MappedFile& file) const;
@@ -113,7 +117,7 @@ class HomeFiles {
   void SayOfWrites(proto::FrameType type, int number) const;
 
   Parts parts_;
-  std::unique_ptr<FileLeases> leases_;  // null where none is
+  std::unique_ptr<FileLeases> leases_;  // null if leases are disabled
   WriteBehind writes_;
   bool numbers_wanted_ = false;
   std::string why_no_dfsa_;

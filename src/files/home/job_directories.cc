@@ -47,7 +47,7 @@ void JobDirectories::OnQuestion(Result<DirectoryQuestion> made) {
                    path);
     }
     directories_ = made->directories;
-    // The end of its marks can take as long as their file server wants.
+    // Removing the marker files can block on their file server.
     question = Question(new DirectoryQuestion(*std::move(made)),
                         [](const DirectoryQuestion* over) {
                           WorkerThreads::Start([over] { delete over; });

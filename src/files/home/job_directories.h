@@ -1,3 +1,7 @@
+// The directories that a job's home offers for direct access on remote nodes
+// (DFSA). Before a migration the deputy gets a query from here, with which the
+// target node checks that it sees the same directories
+// (fs/shared_directories.h).
 #ifndef SSI_FILES_HOME_JOB_DIRECTORIES_H_
 #define SSI_FILES_HOME_JOB_DIRECTORIES_H_
 
@@ -12,26 +16,25 @@
 
 namespace ssi {
 
-// The folders of a job's home whose files its processes may use where they are,
-// if that node sees the same.
-//
 // Owner:   the job.
-// Threads: the loop's; what may wait for a file server is done aside.
+// Threads: event loop thread only; work that may block on a file server runs on
+//          a worker thread.
 class JobDirectories {
  public:
-  // For other nodes, which look while somebody has it.
+  // The query for other nodes. Must be held until they have checked it.
   using Question = std::shared_ptr<const DirectoryQuestion>;
-  // Whoever asks keeps this until the answer comes, or wants none.
+  // The caller holds this until the callback has run, or drops it to cancel.
   using Asker = std::shared_ptr<std::function<void(Question)>>;
 
-  // Those that somebody has `declared`, and what is found by itself.
-  // Nobody changes the `static_ones`, which are declared by that.
+  // Offers the `declared` directories and any that are detected automatically.
+  // The `static_ones` are offered too, and are promised not to change.
   JobDirectories(Loop& loop, std::vector<std::string> declared,
              const std::vector<std::string>& static_ones);
-  // None at all.
+  // Offers no directories.
   explicit JobDirectories(Loop& loop) : workers_(loop) {}
 
-  // Null where there is nothing to ask about; perhaps at once.
+  // Calls `then`, possibly at once, with the query, or with null if there is
+  // nothing to check.
   Asker Ask(std::function<void(Question)> then);
   [[nodiscard]] const SharedDirectories& directories() const { return directories_; }
 
@@ -41,7 +44,7 @@ class JobDirectories {
   std::vector<std::string> paths_;
   std::vector<std::string> static_;
   SharedDirectories directories_;
-  bool told_ = false;  // which of them are missing
+  bool told_ = false;  // missing directories have been logged
   std::weak_ptr<const DirectoryQuestion> question_;
   std::vector<std::weak_ptr<std::function<void(Question)>>> waiting_;
   WorkerThreads workers_;

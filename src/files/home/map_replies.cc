@@ -20,8 +20,8 @@ namespace ssi {
 
 namespace {
 
-// Whether `reply` is complete: what the kernel says of such a descriptor
-// wherever it is asked (mmap(2)), or why only home can map it.
+// Returns true if `reply` is already complete: it holds the result that mmap(2)
+// gives for such an fd on any node, or the reason why only home can map it.
 bool AnswersAtOnce(const UniqueFd& fd, const struct stat& info,
                    const wire::MapFileRequest& request,
                    wire::MapFileReply& reply) {
@@ -59,7 +59,7 @@ bool AnswersAtOnce(const UniqueFd& fd, const struct stat& info,
     reply.set_come_home("memory that it shares is mapped at home");
     return true;
   }
-  // What it adds to the file is to be there when it looks (movable.cc).
+  // Data that the process appends must appear in the mapping (movable.cc).
   if ((flags & O_ACCMODE) == O_RDWR &&
       request.offset() + request.size() >
           PageUp(static_cast<std::uint64_t>(info.st_size))) {
@@ -83,7 +83,7 @@ wire::MapFileReply DescribeToMap(HostPid pid,
                    : Result<UniqueFd>(std::unexpected(pid_fd.error()));
   struct stat info {};
   if (!fd && fd.error().sys_errno != EBADF) {
-    reply.set_come_home(fd.error().message);  // our trouble, not the program's
+    reply.set_come_home(fd.error().message);  // not the program's error
     return reply;
   }
   if (!fd || ::fstat(fd->get(), &info) != 0) {
@@ -95,8 +95,8 @@ wire::MapFileReply DescribeToMap(HostPid pid,
   }
   std::string link = fmt::format("/proc/self/fd/{}", fd->get());
   const std::string path = TargetOf(link);
-  // Opened anew: the program's own open file would live on with ours, and with
-  // it its locks (flock(2)).
+  // Reopen the file: a duplicate would keep the program's open file description
+  // alive, and with it its locks (flock(2)).
   if (auto own = Open(link, O_RDONLY | O_NONBLOCK)) {
     fd = std::move(own);
   }

@@ -1,3 +1,6 @@
+// Home side of a remote mmap (files/away/file_mapper.h). Inspects the fd with
+// pidfd_getfd(2), and replies with the file's identity, an errno, or the reason
+// why the process must come home. Called by HomeFiles.
 #ifndef SSI_FILES_HOME_MAP_REPLIES_H_
 #define SSI_FILES_HOME_MAP_REPLIES_H_
 
@@ -8,8 +11,8 @@
 
 namespace ssi {
 
-// What file it is that the process maps while it is away
-// (files/away/file_mapper.h). It is added to `files`.
+// Identifies the file that the remote process is mapping and adds it to
+// `files`.
 wire::MapFileReply ReplyToMap(HostPid pid, const wire::MapFileRequest& request,
                               MappedFiles& files, HashCache& hashes);
 

@@ -24,12 +24,12 @@ namespace ssi {
 
 namespace {
 
-// One process has at most so many open on other nodes; all others are home's.
+// Limit on the files that a process opens remotely. The rest stay at home.
 constexpr std::size_t kMostFiles = 512;
 
 using Directory = std::unique_ptr<DIR, int (*)(DIR*)>;
 
-// One of /proc, which may have gone.
+// Opens a directory in /proc, which may have disappeared.
 Directory OpenDirectory(const std::string& path) {
   return {::opendir(path.c_str()), &::closedir};
 }
@@ -37,7 +37,7 @@ Directory DirectoryOfDescriptors(HostPid pid) {
   return OpenDirectory(fmt::format("/proc/{}/fd", Raw(pid)));
 }
 
-// Its entries that are numbers.
+// Returns the directory's numeric entries, sorted.
 std::vector<int> NumbersIn(const Directory& directory) {
   std::vector<int> numbers;
   while (const dirent* entry = directory ? ::readdir(directory.get()) : nullptr) {
@@ -49,7 +49,7 @@ std::vector<int> NumbersIn(const Directory& directory) {
   return numbers;
 }
 
-// What a descriptor is open on. `directory`: AT_FDCWD, or /proc/PID/fd.
+// Returns the path of an fd. `directory` is AT_FDCWD or /proc/PID/fd.
 std::string PathOf(int directory, const std::string& descriptor) {
   std::array<char, PATH_MAX> path{};
   const ssize_t size =
@@ -65,7 +65,7 @@ std::string PathOf(HostPid pid, int number) {
   return PathOf(AT_FDCWD, fmt::format("/proc/{}/fd/{}", Raw(pid), number));
 }
 
-// Descriptors of one description get together.
+// Merges fds that share an open file description into one entry.
 void Add(HostPid pid, SharedFile file, std::vector<SharedFile>& files) {
   auto same = std::ranges::find_if(files, [&](const SharedFile& known) {
     return known.inode == file.inode && known.path == file.path &&
@@ -78,8 +78,9 @@ void Add(HostPid pid, SharedFile file, std::vector<SharedFile>& files) {
   }
 }
 
-// As a shell that has opened a file for the command that it waits for (dash),
-// or a program that was given one for it (timeout).
+// Whether `other` is an ancestor that only waits for `pid` to exit, such as a
+// shell that opened a file for its command (dash) or a wrapper that inherited
+// the file (timeout).
 bool AwaitsEnd(HostPid other, HostPid pid) {
   pid_t parent = ParentOf(pid);
   while (parent > 1 && parent != Raw(other)) {
@@ -94,8 +95,8 @@ bool AwaitsEnd(HostPid other, HostPid pid) {
                   call->number == SYS_rt_sigsuspend);
 }
 
-// A descriptor that waits in a socket can be of any file. ssi's own processes
-// pass none of a program's.
+// Whether fds are queued on a socket of the process; they could refer to any
+// file. ssi's own processes never pass a program's fds.
 bool HasSomeToReceive(int process) {
   const HostPid pid{process};
   const Directory descriptors = DirectoryOfDescriptors(pid);
@@ -111,7 +112,7 @@ bool HasSomeToReceive(int process) {
   });
 }
 
-// Leaves out what `other` has, too, and may use.
+// Removes the files that `other` shares and may use.
 void LeaveOut(HostPid pid, HostPid other, bool is_front,
               std::vector<SharedFile>& files) {
   const Directory descriptors = DirectoryOfDescriptors(other);
@@ -148,7 +149,7 @@ std::optional<OpenFile> LookAtOpenFile(HostPid pid, int number,
   const auto flags = StatusNumber(*info, "flags", 8);
   const auto position = StatusNumber(*info, "pos");
   constexpr std::uint64_t kAtHome = O_PATH | O_DIRECTORY | O_ASYNC;
-  // Opened elsewhere, too, a lease would end.
+  // Opening the file a second time would break the program's fcntl(2) lease.
   const bool leased = info->find(" LEASE ") != std::string::npos;
   if (!mount || !inode || !flags || !position || (*flags & kAtHome) != 0 ||
       leased) {
@@ -230,7 +231,7 @@ std::vector<SharedFile> FindOwnFiles(
   }
   const auto others =
       files.empty() ? std::vector<int>() : NumbersIn(OpenDirectory("/proc"));
-  // Before and after: a descriptor can be received or sent during the search.
+  // Checked before and after: an fd can be received or sent during the scan.
   if (std::ranges::any_of(others, HasSomeToReceive)) {
     return {};
   }

@@ -1,4 +1,6 @@
-// The open files of a process that other nodes may see, too.
+// Inspects a process's open files through /proc/PID/fd and fdinfo, to find
+// those that a remote node can open itself. Used by HomeFiles, by the lease and
+// write-behind checks, and by `ssirun --explain`.
 #ifndef SSI_FILES_HOME_OPEN_FILES_H_
 #define SSI_FILES_HOME_OPEN_FILES_H_
 
@@ -13,31 +15,33 @@
 
 namespace ssi {
 
-// What is open under a number, if other nodes may know all of it: a file, with
-// flags and a position. Waits for no file server.
+// An open file that path, flags and offset describe completely. LookAtOpenFile
+// returns nullopt for any other fd, and never blocks on a file server.
 struct OpenFile {
   SharedFile file;
   std::uint64_t mount = 0;
 };
 std::optional<OpenFile> LookAtOpenFile(HostPid pid, int number);
 
-// Of one descriptor, which was opened by the process itself just now. Waits for
-// no file server.
+// Returns the file behind an fd that the process itself has just opened, if it
+// is in a shared directory. Never blocks on a file server.
 std::optional<SharedFile> LookAtSharedFile(HostPid pid, int number,
                                            const SharedDirectories& directories);
 
-// Of one descriptor, if it is of a device that each node has. Not /dev/null to
-// be read, which most jobs have as their input: it ends at once.
+// Returns the file behind an fd if it is a device that every node has. Skips a
+// read-only /dev/null, the standard input of most jobs, which is at EOF at
+// once.
 std::optional<SharedFile> LookAtDevice(HostPid pid, int number);
-// All of those, of a process that stands still.
+// Returns all such devices of a stopped process.
 std::vector<SharedFile> FindDevices(HostPid pid);
 
 // The descriptors of a process.
 std::vector<int> DescriptorsOf(HostPid pid);
 
-// Of a process that stands still: the files that `look` finds, of which nobody
-// else uses the descriptions before it ends. The `front`, which is ssirun, has
-// those that the process has begun with; it only uses its standard error.
+// Returns the files of a stopped process that `look` accepts and whose open
+// file descriptions no other process will use before this one exits. The
+// `front` (ssirun) shares the process's initial fds, but uses only standard
+// error.
 std::vector<SharedFile> FindOwnFiles(
     HostPid pid, HostPid front,
     const std::function<std::optional<SharedFile>(int number)>& look);

@@ -47,7 +47,7 @@ void PageGiver::Give(std::uint32_t file, GivenFile given) {
   given_.notify_all();
 }
 
-// Its first bytes can be asked for before the loop has heard of it.
+// Waits, because a request can arrive before the event loop registers the file.
 GivenFile PageGiver::Find(std::uint32_t file) {
   constexpr std::chrono::seconds kLimit{2};
   std::unique_lock lock(mutex_);
@@ -56,7 +56,8 @@ GivenFile PageGiver::Find(std::uint32_t file) {
   return found == files_.end() ? GivenFile() : found->second;
 }
 
-// A write changes the file's times before its bytes.
+// Checking after the read suffices: a write updates the timestamps before the
+// data.
 GivenBytes PageGiver::Read(const WantedBytes& wanted,
                            std::span<std::byte> into) {
   const auto mapped = mapped_->FindSource(wanted.file);
@@ -68,7 +69,8 @@ GivenBytes PageGiver::Read(const WantedBytes& wanted,
   const std::int64_t result = wanted.whence != 0
                                   ? Seek(file->get(), wanted)
                                   : ReadAt(file->get(), into, wanted.offset);
-  // A node retries after ESTALE, so a file server's own must not look the same.
+  // A node retries after our ESTALE, so a file server's ESTALE must look
+  // different.
   if (result == -ESTALE) {
     return {-EIO};
   }

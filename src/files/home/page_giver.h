@@ -1,3 +1,6 @@
+// Server side of the file data protocol (files/file_bytes.h). Answers a remote
+// job's requests for ranges of leased and mapped home files with pread(2).
+// RemoteJobLink runs it on the thread of a bulk connection.
 #ifndef SSI_FILES_HOME_PAGE_GIVER_H_
 #define SSI_FILES_HOME_PAGE_GIVER_H_
 
@@ -19,14 +22,14 @@
 namespace ssi {
 
 struct GivenFile {
-  // Gone: nobody has it mapped or lent any more.
+  // Expires when the file is no longer mapped or leased.
   std::weak_ptr<const UniqueFd> descriptor{};
   std::optional<FileIdentity> when_leased{};
 };
 
-// The files of home whose bytes a camp may ask for (files/file_bytes.h).
+// Holds the home files that one remote job may read.
 //
-// Owner:   the camp's link, and the work on its connection.
+// Owner:   shared by the RemoteJobLink and the connection's thread.
 // Threads: any.
 class PageGiver {
  public:
@@ -34,7 +37,7 @@ class PageGiver {
       : mapped_(std::move(mapped)) {}
 
   void Give(std::uint32_t file, GivenFile given);
-  // Answers until the connection breaks. Waits for disks.
+  // Answers requests until the connection breaks. Blocks on disk I/O.
   void Serve(proto::BulkStream& stream);
 
  private:

@@ -33,7 +33,7 @@ bool SharesDirectoryWith(HostPid pid, HostPid other) {
   return ::syscall(SYS_kcmp, Raw(pid), Raw(other), KCMP_FS, 0, 0) == 0;
 }
 
-// One working folder for all its threads, and for nobody else.
+// Whether all threads share one working directory and the parent does not.
 bool HasOwnDirectory(HostPid pid) {
   const auto threads = ThreadsOf(pid);
   return threads &&
@@ -45,7 +45,8 @@ bool HasOwnDirectory(HostPid pid) {
          !SharesDirectoryWith(pid, HostPid{ParentOf(pid)});
 }
 
-// Its kernel would not tell it of what it does to names on another node.
+// Home's kernel would send the process no events for its own path calls on
+// another node.
 bool WatchesNames(HostPid pid) {
   return std::ranges::any_of(DescriptorsOf(pid), [pid](int number) {
     const auto name = TargetOf(fmt::format("/proc/{}/fd/{}", Raw(pid), number));
@@ -53,7 +54,7 @@ bool WatchesNames(HostPid pid) {
   });
 }
 
-// Names mean to it what they mean to us.
+// Whether the process has the supervisor's root and mount namespace.
 bool SeesSameFiles(HostPid pid) {
   const std::string proc = fmt::format("/proc/{}", Raw(pid));
   const auto its_root = LookAtFile(proc + "/root");
@@ -68,7 +69,7 @@ bool SeesSameFiles(HostPid pid) {
 // each of them is a mount point or lies in a directory that only root can
 // change.
 bool HasFixedPath(const std::string& directory) {
-  // In a user namespace root has another number.
+  // In a user namespace root has a different uid.
   const uid_t root = LookAtFile("/").value_or(FileLook()).owner;
   for (std::string path = directory; path != "/"; path = DirectoryOf(path)) {
     const auto self = LookAtFile(path);
@@ -171,8 +172,8 @@ wire::Names DescribeNames(HostPid pid, const SharedDirectories& directories) {
   return names;
 }
 
-// To close any descriptor of a file ends the process's record locks on it, and
-// home would not hear of that.
+// Refuses if the process holds locks: closing any fd of a file releases its
+// record locks, and home would not learn of that close.
 wire::TakenNumbers DescribeNumbers(HostPid pid) {
   wire::TakenNumbers numbers;
   const auto threads = ThreadsOf(pid);

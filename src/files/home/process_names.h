@@ -1,5 +1,6 @@
-// Where the names lead that a process uses, for a node that has the same
-// folders.
+// Collects a process's path resolution state from /proc at home: working
+// directory, directory fds, umask and fds in use. HomeFiles sends it to a node
+// that shares directories with home (files/away/shared_names.h).
 #ifndef SSI_FILES_HOME_PROCESS_NAMES_H_
 #define SSI_FILES_HOME_PROCESS_NAMES_H_
 
@@ -11,16 +12,18 @@
 
 namespace ssi {
 
-// One that the process has just opened; nothing where it is no folder, or in
-// none of `directories`. Waits for no file server.
+// Describes a directory that the process has just opened. Returns nullopt if
+// the fd is not a directory within `directories`. Never blocks on a file
+// server.
 std::optional<wire::OpenDirectory> LookAtOpenDirectory(HostPid pid, int number,
                                                  const SharedDirectories& directories);
 
-// With no roots where that depends on more than can be told: the process has a
-// root of its own, or shares its working folder. May wait for a file server.
+// The result has no roots if resolution depends on state that cannot be sent,
+// as when the process has its own root or shares its working directory. May
+// block on a file server.
 wire::Names DescribeNames(HostPid pid, const SharedDirectories& directories);
 
-// Which descriptors it has, if it may open more where it is.
+// Returns the fds in use, or an empty message if opens must not be deferred.
 wire::TakenNumbers DescribeNumbers(HostPid pid);
 
 }  // namespace ssi

@@ -19,7 +19,8 @@ namespace ssi {
 
 namespace {
 
-// A disk with less than this, or a limit, may refuse the next write.
+// With less free space than this, or with a size limit, the next write may
+// fail.
 constexpr std::uint64_t kMuchRoom = std::uint64_t{256} << 20;
 
 // File systems on which a write just copies the bytes into memory.

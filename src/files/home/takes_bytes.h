@@ -1,3 +1,6 @@
+// Decides whether an fd qualifies for write-behind, from its flags, file system
+// type, free space and RLIMIT_FSIZE. Used by WriteBehind and by `ssirun
+// --explain`.
 #ifndef SSI_FILES_HOME_TAKES_BYTES_H_
 #define SSI_FILES_HOME_TAKES_BYTES_H_
 
@@ -5,8 +8,8 @@
 
 namespace ssi {
 
-// Whether a write to this descriptor of the process will take all bytes, and at
-// once: then nobody has to wait for it.
+// Whether a write to this fd of the process is expected to complete in full and
+// without blocking, so that the process need not wait for the result.
 bool TakesBytes(HostPid pid, int number);
 
 }  // namespace ssi

@@ -65,7 +65,7 @@ Status WriteBehind::OnWrite(std::span<const std::byte> payload) {
   return {};
 }
 
-// The program hears of it as soon as it asks.
+// Records the error for the program's next call on the fd.
 void WriteBehind::OnLost(int number, int error, std::size_t lost) {
   if (!lost_.contains(number)) {
     auto open = LookAtOpenFile(pid_, number);
@@ -80,7 +80,7 @@ void WriteBehind::OnLost(int number, int error, std::size_t lost) {
   spdlog::debug("{}: {} bytes of descriptor {} are lost", name_, lost, number);
 }
 
-// ---- what came after them ---------------------------------------------------
+// ---- work queued behind the writes ------------------------------------------
 
 bool WriteBehind::IsBehind() const {
   return HasWaiting() || (writer_ && !writer_->Idle());
@@ -104,9 +104,9 @@ void WriteBehind::GoOn() {
   }
 }
 
-// ---- those that were lost ---------------------------------------------------
+// ---- failed writes ----------------------------------------------------------
 
-// Other files may be under these numbers soon.
+// Clears the errors of these fds, which may soon refer to other files.
 void WriteBehind::Forget(int first, int last, Told told) {
   for (auto lost = lost_.lower_bound(first);
        lost != lost_.end() && lost->first <= last; lost = lost_.erase(lost)) {
@@ -142,7 +142,7 @@ int WriteBehind::ErrorFor(std::uint64_t id, std::span<const std::byte> payload) 
       Forget(call.number, call.number, Told::kYes);
       return error;
     case FileUse::kCloses:
-      // Few look at what close says, where a write would have failed.
+      // Counts as unreported: few programs check the result of close.
       Forget(call.number, call.other, Told::kNo);
       if (request->head.nr == SYS_close) {
         told_by_close_ = {id, error};

@@ -1,3 +1,6 @@
+// Home side of write-behind. Executes the writes that a remote process sent
+// without waiting for a reply, on fds duplicated with pidfd_getfd(2). HomeFiles
+// passes it the writes; the deputy orders later requests after them.
 #ifndef SSI_FILES_HOME_WRITE_BEHIND_H_
 #define SSI_FILES_HOME_WRITE_BEHIND_H_
 
@@ -16,48 +19,51 @@
 
 namespace ssi {
 
-// Writes that a process away has not waited for, and what came after them: that
-// is done once they have been made, as if it had waited.
+// Later requests are held back until the writes have completed, so the order is
+// the same as with synchronous writes.
 //
-// Owner:   its HomeFiles.
-// Threads: the loop's.
-// Errors:  the next call on that descriptor has them; or the job does.
+// Owner:   the process's HomeFiles.
+// Threads: event loop thread only.
+// Errors:  a failed write is reported by the next call on that fd, or else by
+//          the job.
 class WriteBehind {
  public:
   struct Hooks {
     std::function<void(int call)> made;
-    // The process is to wait for its writes to this descriptor again.
+    // Makes the process's writes to this fd synchronous again.
     std::function<void(int number)> must_wait;
   };
-  // `name`: of the process, for people.
+  // `name` is the process name, for messages.
   WriteBehind(Loop& loop, HostPid pid, std::string name, Hooks hooks)
       : loop_(loop),
         pid_(pid),
         name_(std::move(name)),
         hooks_(std::move(hooks)) {}
 
-  // Whether writes to this descriptor need not be waited for.
+  // Returns whether this fd may use write-behind.
   bool Allow(int number);
-  // A kWrite frame.
+  // Handles a kWrite frame.
   Status OnWrite(std::span<const std::byte> payload);
 
-  // Something waits already; or would have to, if it is not a write.
+  // HasWaiting: work is queued behind the writes. IsBehind: new work other than
+  // a write would have to be queued with After().
   [[nodiscard]] bool HasWaiting() const { return !after_.empty(); }
   [[nodiscard]] bool IsBehind() const;
   void After(std::function<void()> what);
 
-  // Before a forwarded call: the error of a lost write that it is to fail with
-  // instead, or 0. One that closes the file is made all the same, and its
-  // result is amended.
+  // Called before a forwarded call. Returns the errno of a failed write with
+  // which the call must fail, or 0. A close is executed anyway, and Amend()
+  // then replaces its result.
   int ErrorFor(std::uint64_t id, std::span<const std::byte> payload);
   std::int64_t Amend(std::uint64_t id, std::int64_t result);
-  // What the process was not told, or did not look for, in words; or nothing.
+  // Returns a message about a write error that the process was not given or is
+  // unlikely to have checked; empty if there is none.
   std::string TakeDeferred();
 
  private:
   struct Lost {
     int error = 0;
-    std::string what;  // for people
+    std::string what;  // message for the user
   };
   struct ToldByClose {
     std::uint64_t call = 0;
@@ -73,11 +79,11 @@ class WriteBehind {
   HostPid pid_;
   std::string name_;
   Hooks hooks_;
-  std::unique_ptr<AsyncWriter> writer_;  // once one was allowed
+  std::unique_ptr<AsyncWriter> writer_;  // created by Allow()
   std::deque<std::function<void()>> after_;
-  std::uint64_t posted_ = 0;  // bytes, since it was looked for room
-  std::map<int, Lost> lost_;  // by descriptors
-  std::string deferred_;        // the first that was never told
+  std::uint64_t posted_ = 0;  // bytes since the last free space check
+  std::map<int, Lost> lost_;  // by fd
+  std::string deferred_;        // the first unreported error
   ToldByClose told_by_close_;
 };
 
