@@ -1,4 +1,4 @@
-# Generated protobuf code: a target of its own, without our warnings.
+# Generated protobuf code is a separate target, without our warning flags.
 add_library(ssi_fs_messages STATIC)
 add_library(ssi::fs_messages ALIAS ssi_fs_messages)
 ssi_cold(ssi_fs_messages)

@@ -24,13 +24,13 @@ namespace {
 
 using SteadyTime = std::chrono::steady_clock::time_point;
 
-// NFS keeps what it knows of a folder for 3 s at least (nfs(5), acregmin).
+// NFS caches a directory's state for at least 3 s (nfs(5), acregmin).
 constexpr std::chrono::milliseconds kLateLimit{4000};
 constexpr std::chrono::milliseconds kBetweenLooks{100};
-// Some seconds of reading.
+// Hashing this much takes some seconds.
 constexpr std::uint64_t kMostHashed = std::uint64_t{2} << 30;
 
-// Paths come from another node.
+// Validates a path received from another node.
 bool IsPath(const std::string& path) {
   return path.starts_with('/') && path.find('\0') == std::string::npos;
 }
@@ -39,7 +39,7 @@ std::optional<FileLook> LookAtMark(const AskedMark& asked) {
   if (!IsPath(asked.path()) || asked.contents().empty()) {
     return std::nullopt;
   }
-  // To open a device can do something to it.
+  // Check the type first: opening a device can have side effects.
   auto seen = LookAtFile(asked.path());
   if (!seen || !S_ISREG(seen->mode)) {
     return std::nullopt;
@@ -63,7 +63,7 @@ class Answerer {
         at_(at),
         marks_(static_cast<std::size_t>(question.marks_size())) {}
 
-  // Reads no more files once it is `end`.
+  // Hashes no more files after `end`.
   FileAnswer Answer(SteadyTime end) {
     const auto late = std::chrono::steady_clock::now() + kLateLimit;
     FileAnswer answer;
@@ -82,7 +82,7 @@ class Answerer {
   }
 
  private:
-  // Leaves those in `open` that may show later as they are needed.
+  // Keeps in `open` only the files that do not match yet but may later.
   void LookAtAll(std::vector<int>& open, FileAnswer& answer) {
     for (int i = 0; i < question_.marks_size(); ++i) {
       auto& mark = marks_[static_cast<std::size_t>(i)];
@@ -124,7 +124,7 @@ class Answerer {
                : state;
   }
 
-  // Opening a folder makes NFS ask the server what is in it now (close-to-open
+  // Opening a directory makes NFS revalidate it with the server (close-to-open
   // consistency, nfs(5)).
   bool MayShowLate(const AskedFile& file) {
     std::string directory = DirectoryOf(file.path());

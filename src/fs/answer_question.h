@@ -1,3 +1,6 @@
+// Responder side of a file inquiry (file_inquiry.h). Checks whether the paths
+// in another node's query lead to the same files on this node. Used for shared
+// directories, and by the job host before a whole job migrates.
 #ifndef SSI_FS_ANSWER_QUESTION_H_
 #define SSI_FS_ANSWER_QUESTION_H_
 
@@ -8,14 +11,14 @@
 
 namespace ssi {
 
-// What this node has of the files that another one asks for (file_inquiry.h),
-// as this process sees it and may open it.
+// Checks the files with the mounts and permissions of the calling process.
 //
-// Where file systems show late what other nodes do (NFS), a file that is not
-// there yet is looked for again for some seconds. Large files are read for at
-// most half of `limit`, and kept hashes spare that the next time.
+// On file systems that show other nodes' changes late (NFS), a missing file is
+// polled for some seconds. Hashing takes at most half of `limit`, and the
+// hashes are cached for next time.
 //
-// Threads: any. kRetry where a file system does not answer in time.
+// Threads: any.
+// Errors:  kRetry if a file system does not respond in time.
 Result<FileAnswer> AnswerFileQuestion(const FileQuestion& question,
                                       std::chrono::milliseconds limit);
 

@@ -1,3 +1,6 @@
+// Path resolution confined to a directory, using openat2(2) with
+// RESOLVE_BENEATH. The guest supervisor uses it for path calls in shared
+// directories (files/away/name_actions.h), and so does Enclosure.
 #ifndef SSI_FS_BENEATH_H_
 #define SSI_FS_BENEATH_H_
 
@@ -9,26 +12,25 @@
 
 namespace ssi {
 
-// What a name leads to from a folder, as long as it stays below that: whatever
-// it is that leads out (the name, a symbolic link on the way, a mount), nothing
-// is found then.
+// A path relative to a directory. Resolution fails if the path itself, a
+// symbolic link or a mount leads out of the directory.
 struct Beneath {
   std::shared_ptr<const UniqueFd> directory{};
-  std::string path{};  // "": `directory` itself, which need not be a folder then
-  // Its beginning is what some folder was called a moment ago: where nothing is
-  // found, that can be why.
+  std::string path{};  // if empty: `directory` itself, which may be any file
+  // The path starts with a directory's path that may be stale by now, so a
+  // failed lookup is inconclusive.
   bool may_be_old = false;
 };
 
-// Whether a call on such a name would fail with the same error elsewhere, for
-// the same user: not for want of rights, which a user namespace may hide.
+// Whether the same user would get this errno on another node too. False for
+// permission errors, which a user namespace may cause.
 bool IsSureThere(int error);
 
-// Errors: of the system, where it IsSureThere; else kUnsupported.
+// Errors: the system's error if IsSureThere accepts it, else kUnsupported.
 Result<UniqueFd> OpenBeneath(const Beneath& at, int flags, unsigned mode = 0);
 
-// The folder that has the last part of the name, and that part. kUnsupported
-// where it ends with no name ("..", "/").
+// A path's parent directory and last component. FindNameIn fails with
+// kUnsupported if the path does not end in a name ("..", "/").
 struct NameIn {
   UniqueFd directory;
   std::string name;

@@ -22,8 +22,8 @@ namespace ssi {
 
 namespace {
 
-// Of a process in namespaces of its own, which has our memory and descriptors
-// and may only make system calls.
+// State of the helper process, which runs in new namespaces, shares our memory
+// and fds, and may only make system calls.
 struct Building {
   struct Part {
     const SharedDirectory* directory = nullptr;
@@ -43,7 +43,7 @@ bool Tell(const char* path, std::string_view text) {
          static_cast<ssize_t>(text.size());
 }
 
-// Where there are mounts below it, the kernel refuses.
+// The kernel refuses the bind mount if there are mounts below the directory.
 bool Bind(const Building::Part& part) {
   const char* point = part.point.c_str();
   mount_attr limits{};
@@ -55,7 +55,7 @@ bool Bind(const Building::Part& part) {
          ::mount_setattr(AT_FDCWD, point, 0, &limits, sizeof limits) == 0;
 }
 
-// /proc is a mount point that every machine has.
+// Builds the tree on /proc, a mount point that every machine has.
 int Build(void* argument) {
   Building& plan = *static_cast<Building*>(argument);
   bool good =
@@ -99,7 +99,7 @@ Status BuildApart(Building& plan) {
   const int error = pid < 0 ? errno : plan.error;
   ::pthread_sigmask(SIG_SETMASK, &before, nullptr);
   if (pid > 0) {
-    // Its namespaces take milliseconds to go.
+    // Tearing down its namespaces takes milliseconds.
     WorkerThreads::Start([pid] { ::waitpid(pid, nullptr, __WALL); });
   }
   return plan.tree < 0 ? FailErrno(error, "mount the shared folders")

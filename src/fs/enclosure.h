@@ -1,3 +1,6 @@
+// A detached mount tree (open_tree(2)) that confines path lookups to the shared
+// directories. FastPathNames gives a guest fds into it, so that the fast path
+// can make ordinary *at calls without escaping.
 #ifndef SSI_FS_ENCLOSURE_H_
 #define SSI_FS_ENCLOSURE_H_
 
@@ -12,33 +15,35 @@
 
 namespace ssi {
 
-// Shared folders, each mounted below a folder that nobody may search, in a tree
-// that is mounted nowhere. Who has no capability and a root like that folder
-// can be given them: a name that leads out, by ".." or a link, ends with
-// EACCES. So every other answer is the one that the whole tree would give.
+// Each shared directory is bind-mounted under a directory without search
+// permission. The fds are safe to give to a process that has no capabilities
+// and an equally unsearchable root: a path that escapes through ".." or a link
+// fails with EACCES. Any other result is thus the same as in the full file
+// tree.
 //
-// Left out: a folder that has mounts below it, which could be removed from
-// here. Read-only: one that shows changes late.
+// A directory with mounts below it is left out, because their mount points
+// could be removed from here. A directory that shows changes late is mounted
+// read-only.
 //
-// Threads: any. Make and Open may wait for a file server.
+// Threads: any. Make() and Open() may block on a file server.
 class Enclosure {
  public:
   struct Root {
     SharedDirectory directory;
     UniqueFd opened;
     std::uint64_t mount = 0;
-    std::string shown{};  // its name in /proc/self/fd
+    std::string shown{};  // its path in /proc/self/fd
   };
   static Result<Enclosure> Make(const SharedDirectories& directories);
 
-  // As it was made.
+  // The directories that were passed to Make().
   [[nodiscard]] const SharedDirectories& directories() const { return directories_; }
-  // Those with longer paths first.
+  // Sorted by path length, longest first.
   [[nodiscard]] const std::vector<Root>& roots() const { return roots_; }
-  // The same folder as `outside`, in here.
+  // Reopens the directory `outside` inside this tree.
   [[nodiscard]] Result<UniqueFd> Open(const UniqueFd& outside) const;
-  // What this node calls a file that was opened in here; of one that has been
-  // removed, what it was called and " (deleted)".
+  // The ordinary path on this node of a file that was opened inside this tree.
+  // For a removed file, its last path followed by " (deleted)".
   struct Named {
     const Root* root = nullptr;
     std::string path;

@@ -1,3 +1,5 @@
+// File identity from fstat(2) and SHA-256 of file contents (OpenSSL). Used by
+// HashCache, file leases and checkpoints to detect changed or identical files.
 #ifndef SSI_FS_FILE_HASH_H_
 #define SSI_FS_FILE_HASH_H_
 
@@ -10,8 +12,7 @@
 
 namespace ssi {
 
-// What identifies the contents of a file on one node as long as nobody lies
-// about its times.
+// Identifies a file's contents on one node, provided its timestamps are honest.
 struct FileIdentity {
   std::uint64_t device = 0;
   std::uint64_t inode = 0;
@@ -20,11 +21,11 @@ struct FileIdentity {
   std::int64_t ctime_ns = 0;
   auto operator<=>(const FileIdentity&) const = default;
 };
-// Of an open regular file; kInvalid for anything else.
+// `fd` must be a regular file; fails with kInvalid otherwise.
 Result<FileIdentity> IdentifyFile(int fd);
 
 constexpr std::size_t kSha256Size = 32;
-// SHA-256 of all of a file, through pread. Reads up to `size` bytes, blocks.
+// Returns the SHA-256 of the first `size` bytes of a file. Blocks in pread.
 Result<std::string> Sha256OfFile(int fd, std::uint64_t size);
 std::string Sha256Of(const void* data, std::size_t size);
 

@@ -22,15 +22,14 @@ namespace ssi {
 
 namespace {
 
-// More folders than these get no mark of their own: the inodes of their files
-// tell that they are the same.
+// Further directories get no marker; their files are matched by inode.
 constexpr std::size_t kMostMarks = 32;
 
-// The question without its marks, and where these may lie.
+// The query without its markers, and the candidate directories for them.
 struct Draft {
   FileQuestion question;
-  std::vector<dev_t> devices;         // its file systems
-  std::vector<std::uint64_t> mounts;  // of its files
+  std::vector<dev_t> devices;         // one for each file system
+  std::vector<std::uint64_t> mounts;  // one for each file
   Marks::Places places;
 };
 
@@ -56,15 +55,16 @@ AskedFile Describe(const std::string& path, const FileNeed& need,
   return file;
 }
 
-// Finds folders for marks. Programs may be reading the folder that they work
-// in, and wonder about a file that comes and goes; so a mark lies as high as it
-// can in what is the user's own. But not at the very top, which the other node
-// may have on its own disk.
+// Finds directories for marker files. A program may be listing its working
+// directory and be confused by a transient file, so a marker goes as high as
+// possible among the user's own directories. Top-level directories are avoided,
+// since the other node may have those on its own disk.
 class PlaceSearch {
  public:
   explicit PlaceSearch(LookedAt& at) : at_(at) {}
 
-  // Those above `path`, and itself, on the same mount; the best first.
+  // Returns the writable directories at or above `path` on its mount, best
+  // first.
   std::vector<std::string> Above(const std::string& path) {
     std::deque<std::string> own;
     std::vector<std::string> others;
@@ -114,13 +114,13 @@ class PlaceSearch {
   std::map<std::string, Directory> known_;
 };
 
-// `places` are above each other.
+// `places` must all be ancestors of one path.
 std::vector<std::string> NearestFirst(std::vector<std::string> places) {
   std::ranges::sort(places, std::greater(), &std::string::size);
   return places;
 }
 
-// Where users can write on most machines.
+// Directories that users can write to on most machines.
 std::vector<std::string> UsualDirectories() {
   std::vector<std::string> directories = {"/tmp", "/var/tmp"};
   for (const char* name : {"TMPDIR", "HOME"}) {
@@ -132,8 +132,8 @@ std::vector<std::string> UsualDirectories() {
   return directories;
 }
 
-// What is only read gets a mark where its file system has none: else its inode
-// tells enough, and folders of programs are left alone.
+// A file that is only read gets a marker only if its file system has none yet.
+// Otherwise its inode suffices, and program directories stay untouched.
 void FindPlaces(Draft& draft, LookedAt& at) {
   PlaceSearch search(at);
   std::set<std::string> taken;
@@ -155,8 +155,7 @@ void FindPlaces(Draft& draft, LookedAt& at) {
     }
     if (file.need() == AskedFile::SAME) {
       add(file.path());
-      // Of a disk of this node the others may see one folder alone, below that
-      // mark.
+      // A local disk may export just one directory, below that marker.
       const auto& of =
           draft.question.file_systems(static_cast<int>(file.file_system()));
       if (!NamesServer(of.source())) {
@@ -208,9 +207,10 @@ Result<Draft> MakeDraft(const FileInquiry::Needs& needs, LookedAt& at) {
   return draft;
 }
 
-// And which files they lie above.
+// Adds the markers to the query, and links each file to a marker above it.
 void AddMarks(const Marks& marks, Draft& draft) {
-  std::vector<std::pair<std::string, std::uint64_t>> directories;  // with mounts
+  // Path and mount id of each marker's directory.
+  std::vector<std::pair<std::string, std::uint64_t>> directories;
   for (const auto& mark : marks.all()) {
     auto device = std::find(draft.devices.begin(), draft.devices.end(),
                             mark ? mark->file_system : 0);
@@ -240,7 +240,7 @@ void AddMarks(const Marks& marks, Draft& draft) {
   }
 }
 
-// Whether the asker's file has this SHA-256 as well.
+// Whether the requester's file has this SHA-256 too.
 bool HasContents(const AskedFile& file, const std::string& sha256,
                  HashCache& hashes) {
   auto fd = Open(file.path(), O_RDONLY | O_NONBLOCK | O_NOCTTY);
@@ -282,7 +282,7 @@ Result<std::vector<FileInquiry::Unseen>> FileInquiry::FindUnseen(
           at.Set(file.path());
           if (seen.state() == SeenFile::MISSING &&
               ::access(file.path().c_str(), F_OK) != 0 && errno == ENOENT) {
-            continue;  // removed since the question, as a compiler's are
+            continue;  // removed since the query, like a compiler's temp files
           }
           if (seen.state() != SeenFile::HASHED) {
             unseen.push_back({file.path(), seen.state()});

@@ -1,3 +1,7 @@
+// Requester side of the check whether another node sees this node's files under
+// the same paths. Identity is proved by marker files (marks.h), and equal
+// contents by SHA-256. Used for shared directories and for the files that a
+// whole job needs (checkpoint/files/needed_files.h).
 #ifndef SSI_FS_FILE_INQUIRY_H_
 #define SSI_FS_FILE_INQUIRY_H_
 
@@ -12,32 +16,32 @@
 
 namespace ssi {
 
-// What somebody needs under a name.
+// The requirements for the file at one path.
 struct FileNeed {
   AskedFile::Need need = AskedFile::THERE;
   unsigned access = 0;  // R_OK, W_OK and X_OK of access(2)
   bool operator==(const FileNeed&) const = default;
-  bool needs_same_kernel = false;  // which can be proved without a mark
-  // Of a shared folder; passed on as they are.
+  bool needs_same_kernel = false;  // can be proved without a marker file
+  // Properties of a shared directory, passed on unchanged.
   bool shows_late = false;
   bool read_only = false;
   bool is_static = false;
 };
 
-// Whether other nodes have files of this one under the same names:
+// An inquiry has three steps:
 //
-//   Begin()              on the node that asks: question() goes to the others,
-//   AnswerFileQuestion   there (answer_question.h),
-//   FindUnseen()         on the node that asks, with each answer.
+//   Begin()              on the requester, which sends question() to others;
+//   AnswerFileQuestion   on each of those nodes (answer_question.h);
+//   FindUnseen()         on the requester, for each answer.
 //
-// Owner:      who asks. Until all have answered: what proves that file systems
-//             are the same goes with this object.
-// Threads:    one at a time; there may be others. All calls wait for disks and
-//             file servers, but not longer than their limit.
-// Errors:     kRetry where a file system does not answer.
+// Owner:      the requester, until all nodes have answered: the marker files
+//             are removed with this object.
+// Threads:    one at a time; the process may have others. All calls block on
+//             disks and file servers, but no longer than their limit.
+// Errors:     kRetry if a file system does not respond.
 class FileInquiry {
  public:
-  // By path. What has gone meanwhile is not asked for.
+  // By path. Files that no longer exist are left out of the query.
   using Needs = std::map<std::string, FileNeed>;
   static Result<FileInquiry> Begin(const Needs& needs,
                                    std::chrono::milliseconds limit);
@@ -49,8 +53,8 @@ class FileInquiry {
     SeenFile::State state{};
     bool operator==(const Unseen&) const = default;
   };
-  // What the node that answers does not have as it is needed. kProtocol for
-  // what is no answer to this question.
+  // Returns the files whose requirements the answering node does not meet.
+  // Fails with kProtocol if `answer` does not fit this query.
   [[nodiscard]] Result<std::vector<Unseen>> FindUnseen(
       const FileAnswer& answer, std::chrono::milliseconds limit) const;
 

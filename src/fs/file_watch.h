@@ -1,3 +1,6 @@
+// Wrapper around inotify(7) that reports when any process on this node opens or
+// writes a watched file. FileLeases and FileVersions use it to invalidate the
+// copies on remote nodes.
 #ifndef SSI_FS_FILE_WATCH_H_
 #define SSI_FS_FILE_WATCH_H_
 
@@ -16,23 +19,21 @@
 
 namespace ssi {
 
-// Hears what is done to files of this node, by whomever (inotify(7)).
-//
-// Owner:   the job, one.
-// Threads: the loop's.
+// Owner:   the job's ChangeMonitor.
+// Threads: event loop thread only.
 class FileWatch {
  public:
   enum class What : std::uint8_t { kOpened, kWritten };
   using Tell = std::function<void(What)>;
-  // Its end ends the watch.
+  // Releasing this handle cancels the watch.
   using Watched = std::shared_ptr<const Tell>;
   static constexpr std::uint32_t kMask = IN_OPEN | IN_MODIFY | IN_CLOSE_WRITE;
 
   explicit FileWatch(Loop& loop) : loop_(loop) {}
 
-  // `file` is open on it. `tell` comes from the loop, and from Look.
+  // Watches an open file. `tell` is called from the event loop and from Look().
   Result<Watched> Watch(const UniqueFd& file, Tell tell);
-  // Tells at once of all that has been done until now.
+  // Delivers all pending events now.
   void Look();
   // Removes the watches that nobody holds any more.
   void Prune();
@@ -44,8 +45,8 @@ class FileWatch {
   Loop& loop_;
   UniqueFd events_;
   std::optional<ReadWatch> readable_;
-  std::map<int, std::vector<std::weak_ptr<const Tell>>> files_;  // by inotify's
-                                                                 // numbers
+  // By inotify watch descriptor.
+  std::map<int, std::vector<std::weak_ptr<const Tell>>> files_;
 };
 
 }  // namespace ssi

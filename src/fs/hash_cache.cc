@@ -29,7 +29,8 @@ static_assert(sizeof(Record) == 80);
 HashCache::HashCache(const std::string& path) {
   auto file = Open(path, O_RDWR | O_CREAT | O_APPEND | O_NOFOLLOW, 0600);
   struct stat info {};
-  // Somebody else's would say that other files are equal.
+  // A cache that another user controls could claim that different files are
+  // equal.
   if (file && ::fstat(file->get(), &info) == 0 && info.st_uid == ::geteuid() &&
       (info.st_mode & 077) == 0) {
     file_ = *std::move(file);
@@ -72,7 +73,7 @@ void HashCache::Append(const FileIdentity& identity, const std::string& hash) {
   Record record{identity, {}, 0};
   std::memcpy(record.hash.data(), hash.data(), record.hash.size());
   record.check = record.Check();
-  // A full disk leaves a torn record, which its check gives away.
+  // A full disk leaves a torn record, which its checksum reveals.
   (void)!::write(file_.get(), &record, sizeof record);
 }
 
@@ -90,7 +91,7 @@ Result<std::string> HashCache::HashOf(int fd, std::uint64_t limit) {
     return known->second;
   }
   SSI_ASSIGN(std::string hash, Sha256OfFile(fd, identity.size));
-  // Only if nobody wrote to it meanwhile.
+  // Cache the hash only if the file did not change meanwhile.
   SSI_ASSIGN(FileIdentity after, IdentifyFile(fd));
   if (after == identity) {
     Append(identity, hash);

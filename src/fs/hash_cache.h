@@ -1,3 +1,6 @@
+// Persistent cache of file SHA-256 hashes, keyed by FileIdentity and stored in
+// a file that all ssi processes of one node and user share. The supervisors,
+// file inquiries and checkpoints use it to recognize identical files.
 #ifndef SSI_FS_HASH_CACHE_H_
 #define SSI_FS_HASH_CACHE_H_
 
@@ -10,25 +13,22 @@
 
 namespace ssi {
 
-// SHA-256 of files, computed once for each identity and kept in a file that
-// all runtime processes of one node and user share.
-//
-// The file is a row of fixed records, only ever appended to by single writes:
-// FileIdentity (40 bytes), SHA-256 (32), XXH64 of both (8, against a torn end).
-// It is made anew when it has grown past kMostRecords.
+// The file is a sequence of fixed-size records, each appended by a single
+// write: FileIdentity (40 bytes), SHA-256 (32), and an XXH64 of both (8) to
+// detect a torn write. It is truncated once it has grown past kMostRecords.
 //
 // Owner:   each supervisor has its own view of the file.
 // Threads: one.
-// Errors:  an unusable file is no error: hashes are then computed each time.
+// Errors:  an unusable file is not an error; hashes are then recomputed.
 class HashCache {
  public:
   static constexpr std::size_t kMostRecords = 1 << 16;
 
-  // `path` in the node's runtime folder.
+  // `path` is in the node's runtime directory.
   explicit HashCache(const std::string& path);
 
-  // Of an open regular file; computes it where it is not known. Files larger
-  // than `limit` are not hashed: kUnsupported.
+  // Returns the hash of an open regular file, computing it if necessary. Fails
+  // with kUnsupported if the file is larger than `limit`.
   Result<std::string> HashOf(int fd, std::uint64_t limit);
 
  private:

@@ -1,3 +1,5 @@
+// Classifies file systems by their statfs(2) type. Used to decide whether
+// leases, write-behind and shared mappings are safe for a file.
 #ifndef SSI_FS_LOCAL_FILE_SYSTEM_H_
 #define SSI_FS_LOCAL_FILE_SYSTEM_H_
 
@@ -10,8 +12,8 @@
 
 namespace ssi {
 
-// On these a write just copies the bytes into memory, and the kernel tells of
-// every change: nobody writes there from elsewhere.
+// Whether this is a local file system: a write only copies data into memory,
+// and the kernel reports every change because no other machine writes to it.
 inline bool IsLocal(const struct statfs& system) {
   static constexpr std::array<std::uint32_t, 4> kLocal = {
       EXT4_SUPER_MAGIC, XFS_SUPER_MAGIC, BTRFS_SUPER_MAGIC, TMPFS_MAGIC};
@@ -19,8 +21,8 @@ inline bool IsLocal(const struct statfs& system) {
          kLocal.end();
 }
 
-// On these all that have a file mapped see the same bytes at each moment, on
-// whichever node: one kernel has them, or a page is with one node at a time.
+// Whether shared mappings of a file are coherent across nodes, because either
+// one kernel holds all pages or a page is on one node at a time.
 inline bool IsMappedAlike(const struct statfs& system) {
   constexpr std::uint32_t kLustre = 0x0bd00bd0;
   constexpr std::uint32_t kGpfs = 0x47504653;

@@ -46,14 +46,14 @@ Result<FileLook> LookAtFile(const std::string& path) {
   if (!S_ISDIR(look.mode)) {
     return look;
   }
-  // The last part of a path does not mount what it names (stat(2), "NOTES").
+  // The last path component does not trigger an automount (stat(2), "NOTES").
   auto inside = Look(AT_FDCWD, (path + "/.").c_str(), 0);
   return inside ? inside : look;
 }
 
-// Nobody who wants to write is held up, as by a lease that lasts (fcntl(2)).
+// Releases the lease at once, so that it does not block writers (fcntl(2)).
 std::optional<bool> IsOpenToWrite(const UniqueFd& file) {
-  // Whoever breaks it in its short life must not end us with SIGIO.
+  // A lease break in that moment must not kill this process with SIGIO.
   (void)::fcntl(file.get(), F_SETSIG, SIGURG);
   if (::fcntl(file.get(), F_SETLEASE, F_RDLCK) == 0) {
     (void)::fcntl(file.get(), F_SETLEASE, F_UNLCK);

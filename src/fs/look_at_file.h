@@ -1,3 +1,6 @@
+// Small helpers that query a file: metadata (statx(2)), ELF magic, open writers
+// (F_SETLEASE) and link targets. Used throughout the file, stand-in and
+// checkpoint code.
 #ifndef SSI_FS_LOOK_AT_FILE_H_
 #define SSI_FS_LOOK_AT_FILE_H_
 
@@ -14,29 +17,28 @@ namespace ssi {
 
 struct FileLook {
   dev_t file_system = 0;    // st_dev
-  std::uint64_t mount = 0;  // one of this node's mounts of it
+  std::uint64_t mount = 0;  // mount id on this node
   std::uint64_t inode = 0;
   mode_t mode = 0;
   uid_t owner = 0;
-  dev_t device = 0;  // of a device file
+  dev_t device = 0;  // st_rdev
   std::uint64_t size = 0;
   std::int64_t modified_at = 0;  // ns
   std::int64_t changed_at = 0;
 };
 
-// What the name leads to, also over a symbolic link. A folder that is mounted
-// when it is needed gets mounted.
+// Returns a file's metadata. Follows symbolic links and triggers automounts.
 Result<FileLook> LookAtFile(const std::string& path);
 Result<FileLook> LookAtFile(int fd);
 
 // Whether the file is a program or a shared library.
 bool IsElf(const UniqueFd& file);
 
-// Whether somebody has it open to write, also by a mapping only; nothing where
-// that cannot be seen. `file` is open to read.
+// Whether any process has the file open for writing, even if only through a
+// mapping; nullopt if that cannot be determined. `file` must be open read-only.
 std::optional<bool> IsOpenToWrite(const UniqueFd& file);
 
-// What a symbolic link says, such as those in /proc; "" where there is none.
+// Returns the target of a symbolic link, such as one in /proc, or "" on error.
 std::string TargetOf(const std::string& link);
 
 }  // namespace ssi

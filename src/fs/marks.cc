@@ -26,13 +26,13 @@ namespace {
 using std::chrono::milliseconds;
 
 constexpr milliseconds kRemoveLimit{2000};
-constexpr time_t kLeftBehind = 3600;  // s; no question lasts so long
-// Of a folder with more entries only the first are looked at for what was left.
+constexpr time_t kLeftBehind = 3600;  // seconds; longer than any inquiry
+// The scan for stale markers stops after this many directory entries.
 constexpr int kMostEntries = 10'000;
 
-// What the guard says of each place in turn.
+// The guard's report for each marker, sent in order.
 struct Made {
-  std::int32_t directory = -1;  // which of the place's; -1: none
+  std::int32_t directory = -1;  // index of the candidate used, or -1
   std::uint64_t inode = 0;
   std::uint64_t mount = 0;
   dev_t file_system = 0;
@@ -48,9 +48,9 @@ Result<std::string> RandomText(std::size_t size) {
   return text;
 }
 
-// The process that makes the files and removes them. It is forked from one with
-// several threads, so until the files are gone it makes system calls alone:
-// everything is laid out before.
+// The process that creates and removes the markers. It is forked from a
+// multithreaded process, so it only makes system calls until the files are
+// removed; all memory is allocated beforehand.
 class Guard {
  public:
   Guard(const Marks::Places& places, const std::string& name,
@@ -69,7 +69,7 @@ class Guard {
             made.inode, made.mount, made.file_system};
   }
 
-  // `socket`: to the process `asker`, a pidfd.
+  // `socket` connects to the requesting process, and `asker` is its pidfd.
   [[noreturn]] void Run(int socket, int asker) {
     ::prctl(PR_SET_NAME, "ssi-marks");
     KeepOnly(socket, asker);
@@ -77,7 +77,7 @@ class Guard {
       made_[i] = MakeOne(paths_[i]);
       (void)::send(socket, &made_[i], sizeof made_[i], MSG_NOSIGNAL);
     }
-    // Another process may have a copy of the asker's end of the socket.
+    // Poll the pidfd too: another process may hold the requester's socket end.
     std::array<pollfd, 2> ends = {pollfd{socket, POLLIN, 0},
                                   pollfd{asker, POLLIN, 0}};
     while (::poll(ends.data(), ends.size(), -1) < 0 && errno == EINTR) {
@@ -103,7 +103,7 @@ class Guard {
     return paths_[place][static_cast<std::size_t>(made_[place].directory)].c_str();
   }
 
-  // Nothing else of the asker is held open by this.
+  // Closes all other fds and leaves the requester's working directory.
   static void KeepOnly(int one, int other) {
     const auto low = static_cast<unsigned>(std::min(one, other));
     const auto high = static_cast<unsigned>(std::max(one, other));
@@ -129,7 +129,7 @@ class Guard {
           ::write(fd, contents_.data(), contents_.size()) ==
               static_cast<ssize_t>(contents_.size()) &&
           ::statx(fd, "", AT_EMPTY_PATH, STATX_INO | STATX_MNT_ID, &info) == 0;
-      // NFS gives the server what was written now, at the latest.
+      // NFS flushes the data to the server on close at the latest.
       if (::close(fd) == 0 && written) {
         return {static_cast<std::int32_t>(i), info.stx_ino, info.stx_mnt_id,
                 ::makedev(info.stx_dev_major, info.stx_dev_minor)};
@@ -139,7 +139,8 @@ class Guard {
     return {};
   }
 
-  // Of guards that were killed. `before`: by the clock of the file system.
+  // Removes markers left by killed guards. `before` is in the file system's
+  // time.
   static void RemoveLeft(const std::string& mark, time_t before) {
     const std::string directory = mark.substr(0, mark.rfind('/') + 1);
     DIR* entries = ::opendir(directory.c_str());
@@ -164,7 +165,7 @@ class Guard {
   std::vector<Made> made_;
 };
 
-// Whether `fd` has something to read, or has ended, before `end`.
+// Whether `fd` becomes readable or hangs up before `end`.
 bool AwaitUntil(int fd, std::chrono::steady_clock::time_point end) {
   for (;;) {
     auto left =
@@ -227,7 +228,7 @@ Marks::~Marks() {
     return;
   }
   ::shutdown(socket_.get(), SHUT_WR);
-  // Its process may be reaped by others, who wait for all children.
+  // Code that waits for any child may already have reaped the guard.
   if (AwaitUntil(guard_.get(),
                  std::chrono::steady_clock::now() + kRemoveLimit)) {
     siginfo_t ended{};

@@ -1,3 +1,6 @@
+// Temporary marker files with random names and contents. Another node that
+// finds a marker has proved that it sees the same directory. Used by
+// FileInquiry.
 #ifndef SSI_FS_MARKS_H_
 #define SSI_FS_MARKS_H_
 
@@ -15,52 +18,49 @@
 
 namespace ssi {
 
-// How the names of all marks begin: nobody's data.
+// File name prefix of all markers. Such files hold no user data.
 inline constexpr std::string_view kMarkName = ".ssi-mark-";
 
 struct Mark {
   std::string path;
   std::string contents;
   std::uint64_t inode = 0;
-  std::uint64_t mount = 0;  // which of this node's, as statx(2) tells it
+  std::uint64_t mount = 0;  // mount id on this node, from statx(2)
   dev_t file_system = 0;    // st_dev
 };
 
-// Files with random names and contents, for a moment: another node that finds
-// one of them sees the same folder.
-//
-// Owner:      who asks the other node.
-// Threads:    one at a time; there may be others.
-// Invariants: a process of its own makes the files and removes them when this
-//             object, or the process that has it, is gone, however that ended.
-//             Where both are killed at once (the end of a process namespace, a
-//             power cut) files are left; who marks the same folder an hour
-//             later removes them.
-// Errors:     kRetry where a file system does not answer in time. Where no file
-//             can be made there is no mark: no error.
+// Owner:      the FileInquiry that queries the other node.
+// Threads:    one at a time; the process may have others.
+// Invariants: a guard process creates the files, and removes them when this
+//             object is destroyed or its process exits for any reason. If both
+//             processes die at once (pid namespace teardown, power failure),
+//             files remain until a marker is placed in the same directory at
+//             least an hour later.
+// Errors:     kRetry if a file system does not respond in time. A marker that
+//             cannot be created is omitted, which is not an error.
 class Marks {
  public:
-  // For each mark the folders that may have it, the best first.
+  // The candidate directories for each marker, best first.
   using Places = std::vector<std::vector<std::string>>;
   static Result<Marks> Make(const Places& places,
                             std::chrono::milliseconds limit);
   Marks() = default;
-  // Returns when the files are gone, or their file system does not answer.
+  // Waits until the files are removed or their file system times out.
   ~Marks();
   Marks(Marks&& other) noexcept = default;
   Marks& operator=(Marks&&) = delete;
   Marks(const Marks&) = delete;
   Marks& operator=(const Marks&) = delete;
 
-  // One for each of the places.
+  // Returns one entry for each element of `places`.
   [[nodiscard]] const std::vector<std::optional<Mark>>& all() const {
     return marks_;
   }
 
  private:
   std::vector<std::optional<Mark>> marks_;
-  UniqueFd guard_;   // its pidfd
-  UniqueFd socket_;  // its end is the guard's sign
+  UniqueFd guard_;   // pidfd of the guard process
+  UniqueFd socket_;  // EOF makes the guard clean up
 };
 
 }  // namespace ssi

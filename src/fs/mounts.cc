@@ -10,7 +10,7 @@ namespace ssi {
 
 namespace {
 
-// Blanks and the like are octal there: "\040".
+// mountinfo escapes white space and the like in octal: "\040".
 std::string Unescape(std::string_view text) {
   std::string out;
   while (!text.empty()) {
@@ -23,7 +23,7 @@ std::string Unescape(std::string_view text) {
   return out;
 }
 
-// Of one machine, or made so that all nodes see the same at once.
+// File systems that are local, or coherent across nodes.
 constexpr std::array<std::string_view, 22> kShowAtOnce = {
     "bcachefs", "btrfs", "ceph",    "devpts", "devtmpfs", "erofs",
     "exfat",    "ext2",  "ext3",    "ext4",   "f2fs",     "gpfs",
@@ -76,7 +76,7 @@ bool NamesServer(std::string_view source) {
     }
     source = source.substr(0, end);
   }
-  source = source.substr(source.find('@') + 1);  // from 0 where there is none
+  source = source.substr(source.find('@') + 1);  // npos + 1 is 0
   return !source.empty() && !source.starts_with("localhost") &&
          !source.starts_with("127.") && source != "[::1]" && source != "::1";
 }

@@ -1,4 +1,6 @@
-// What /proc/self/mountinfo tells of the file systems that this process sees.
+// Parses /proc/self/mountinfo and classifies file system types by their cache
+// coherence. Used to find shared directories, and by file inquiries and
+// checkpoints.
 #ifndef SSI_FS_MOUNTS_H_
 #define SSI_FS_MOUNTS_H_
 
@@ -16,20 +18,20 @@ struct MountedFileSystem {
   std::string source;   // "server:/home"
   std::string point{};  // where it is mounted: "/home"
 };
-// By the numbers of the mounts, as statx(2) tells them, too.
+// By mount id, which statx(2) reports too.
 using Mounts = std::map<std::uint64_t, MountedFileSystem>;
 
 Mounts ParseMounts(std::string_view mountinfo);
-// Waits for no file server.
+// Never blocks on a file server.
 Result<Mounts> ReadMounts();
 
-// Whether `source` names a server, the same one for each node: then what has
-// the same source is the same file system.
+// Whether `source` names a server that is the same for every node, so that
+// equal sources mean the same file system.
 bool NamesServer(std::string_view source);
-// Whether what another node does may show some seconds later.
+// Whether another node's changes may take seconds to become visible.
 bool ShowsLate(std::string_view type);
-// Whether several nodes can have it mounted, and each sees at once what another
-// one writes.
+// Whether this is a cluster file system, on which each node sees the writes of
+// the others immediately.
 bool IsOfManyNodes(std::string_view type);
 
 }  // namespace ssi

@@ -57,13 +57,13 @@ bool IsSameFile(const FileQuestion& question, const AskedFile& file,
            mounted.source == file_system.source() &&
            mounted.type == file_system.type() && HasFacts(file, here);
   }
-  // In the same folders the same way leads to the same file.
+  // From the same directory, the same relative path leads to the same file.
   const std::size_t above = file.below_mark();
   if (above > 0 && above <= marks.size() && marks[above - 1] &&
       marks[above - 1]->mount == here.mount) {
     return true;
   }
-  // Some file systems number their files on each node anew.
+  // Some file systems assign inode numbers separately on each node.
   if (here.inode != file.inode() || file_system.type().starts_with("fuse")) {
     return false;
   }

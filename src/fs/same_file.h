@@ -1,5 +1,6 @@
-// Whether what this node finds under a name is the file that another one asks
-// for. Decisions alone; answer_question.h looks.
+// Decides whether a local file is the one that another node's query describes.
+// answer_question.h inspects the files and passes in the results. Also declares
+// two widely used path helpers.
 #ifndef SSI_FS_SAME_FILE_H_
 #define SSI_FS_SAME_FILE_H_
 
@@ -14,31 +15,30 @@
 
 namespace ssi {
 
-// True for the folder itself and all below it.
+// True for the directory itself and everything below it.
 bool IsInOrBelow(const std::string& path, const std::string& directory);
-// "/a/b" of "/a/b/c", "/" of "/a".
+// Returns "/a/b" for "/a/b/c", and "/" for "/a".
 std::string DirectoryOf(const std::string& path);
 
-// Of the running kernel; empty if it cannot be read.
+// Returns the running kernel's boot id, or "" if it cannot be read.
 std::string BootId();
 
-// What this node finds under the names of a question's marks, where that has
-// the right contents.
+// For each marker of a query, its local metadata if it has the right contents.
 using FoundMarks = std::vector<std::optional<FileLook>>;
 
 bool HasMark(const FileQuestion& question, std::uint32_t file_system);
 
-// `here`: what has the name of `file`, one of the question's; `mounted`: the
-// file system that it is on here.
+// `file` is an entry of the query, `here` is the local file at its path, and
+// `mounted` is the local file's file system.
 //
-// Marks prove it. Equal inodes and times do not: copied machines have them on
-// disks that are not the same. Only where a file system has no mark do they
-// count, if its source is a server that both nodes name.
+// Markers prove identity. Equal inodes and timestamps do not, since cloned
+// machines have them on different disks. They count only for a file system
+// without a marker that both nodes mount from the same server.
 bool IsSameFile(const FileQuestion& question, const AskedFile& file,
                 const FileLook& here, const FoundMarks& marks,
                 const MountedFileSystem& mounted);
 
-// What can be said without reading the file: HASHED where its contents decide.
+// Classifies a file without reading it. Returns HASHED if its contents decide.
 SeenFile::State Judge(const AskedFile& file, const FileLook& here, bool same,
                       bool provable);
 

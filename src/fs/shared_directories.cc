@@ -21,12 +21,12 @@ namespace ssi {
 
 namespace {
 
-// How a file is used, and not how it was made.
+// The access mode and status flags, without the creation flags.
 constexpr int kFlagsOfUse =
     O_ACCMODE | O_APPEND | O_NONBLOCK | O_SYNC | O_DSYNC | O_DIRECT | O_NOATIME;
 
-// A file that has not changed for so long is the same everywhere: NFS knows
-// what is new after a minute at most (nfs(5), acregmax).
+// A file unchanged for this many seconds is the same on all nodes: NFS caches
+// attributes for at most a minute (nfs(5), acregmax).
 constexpr std::int64_t kUnchangedFor = 60;
 
 bool IsOld(const FileLook& file) {
@@ -35,7 +35,7 @@ bool IsOld(const FileLook& file) {
   return ::time(nullptr) - last / kSecond > kUnchangedFor;
 }
 
-// By the name that /proc has for what is in it.
+// Uses the canonical path, which is how /proc shows the files inside.
 Result<SharedDirectory> LookAtDirectory(const std::string& name,
                                   const Mounts& mounts) {
   std::error_code unused;
@@ -130,8 +130,9 @@ Result<DirectoryQuestion> AskForDirectories(
     return directory.shows_late && !directory.is_static && !directory.read_only;
   });
   for (const auto& directory : found.directories) {
-    // Programs would find a mark in the folder, and another kernel has no
-    // coherent view of a local disk anyway.
+    // A local directory requires the same kernel instead of a marker: programs
+    // would see the marker, and another kernel has no coherent view of a local
+    // disk anyway.
     needs[directory.path] = {AskedFile::SAME,
                           R_OK,
                           !directory.waits && !directory.is_static,
@@ -147,7 +148,7 @@ Result<DirectoryQuestion> AskForDirectories(
 SharedDirectories FindDirectories(const FileQuestion& question,
                           std::chrono::milliseconds limit) {
   auto answer = AnswerFileQuestion(question, limit);
-  // It has all that it looks at: it may be left alone.
+  // Captures by value, because the thread may be abandoned on timeout.
   auto look = [question, answer](LookedAt& at) -> Result<SharedDirectories> {
     SharedDirectories same;
     SSI_ASSIGN(Mounts mounts, ReadMounts());
@@ -182,7 +183,7 @@ Result<UniqueFd> OpenShared(const SharedDirectories& directories,
     return directory != nullptr && S_ISREG(look.mode) && look.inode == inode &&
            (!directory->shows_late || IsOld(look));
   };
-  // First by its name: to open a device can do something to it.
+  // Check by path first: opening a device can have side effects.
   SSI_ASSIGN(FileLook named, LookAtFile(path));
   if (is_same(named)) {
     SSI_ASSIGN(UniqueFd file,

@@ -1,5 +1,7 @@
-// Folders that several nodes see under the same names, so that a program can
-// use the files there wherever it computes.
+// Shared directories for direct file system access (DFSA): directories that
+// several nodes see under the same path, so that a remote process can use their
+// files without going through home. JobDirectories finds the candidates at
+// home; the guest supervisor verifies them and opens files in them.
 #ifndef SSI_FS_SHARED_DIRECTORIES_H_
 #define SSI_FS_SHARED_DIRECTORIES_H_
 
@@ -18,56 +20,59 @@ namespace ssi {
 
 struct SharedDirectory {
   std::string path;
-  std::uint64_t mount = 0;  // of this node's, as statx(2) tells it
-  // What another node writes may show some seconds later (NFS). Such a folder
-  // is shared only if it is static, or read-only on both nodes, and then only
-  // files that nobody has changed for a while.
+  std::uint64_t mount = 0;  // mount id on this node, from statx(2)
+  // Another node's writes may take seconds to become visible (NFS). Such a
+  // directory is shared only if it is static, or read-only on both nodes, and
+  // then only for files that have been unchanged for a while.
   bool shows_late = false;
-  std::uint64_t device = 0;   // of its file system, as stat(2) tells it
-  bool waits = true;          // maybe, for a file server
-  bool read_only = false;     // it is mounted so
-  bool is_static = false;     // at home: the user says that nobody changes it
+  std::uint64_t device = 0;   // st_dev
+  bool waits = true;          // access may block on a file server
+  bool read_only = false;     // mounted read-only
+  bool is_static = false;     // at home: the user declared it unchanging
   bool appends_race = false;  // O_APPEND from two nodes can overwrite (CephFS)
 
   bool operator==(const SharedDirectory&) const = default;
 };
 using SharedDirectories = std::vector<SharedDirectory>;
 
-// Whether that is in one of them by its name.
+// Whether `path` is lexically inside one of the directories.
 bool MayBeShared(const SharedDirectories& directories, const std::string& path);
-// The one that it is in, on the same mount; null: there is none.
+// Returns the directory that contains `path` on the same mount, or null.
 const SharedDirectory* FindDirectory(const SharedDirectories& directories,
                                const std::string& path, std::uint64_t mount);
 
-// Those in which changes are made and seen without passing through home.
+// Returns the directories in which changes are made and seen without passing
+// through home.
 SharedDirectories CoherentDirectories(SharedDirectories directories);
-// Whether one who looks into them may have to wait for a file server.
+// Whether access to any of the directories may block on a file server.
 bool AnyWaits(const SharedDirectories& directories);
 
-// Those that users have `declared`, and where file systems are mounted that are
-// made for it.
+// Returns the `declared` directories and the mount points of cluster file
+// systems.
 std::vector<std::string> DirectoriesToShare(
     const std::vector<std::string>& declared, const Mounts& mounts);
 
-// ---- whether another node sees the same -------------------------------------
-// All of these may wait for file servers, but not longer than `limit`.
+// ---- verification on another node -------------------------------------------
+// These functions may block on file servers, but no longer than `limit`.
 
-// The question to other nodes. They must have looked before it is destroyed.
+// The query for other nodes. It must stay alive until they have checked it.
 struct DirectoryQuestion {
-  SharedDirectories directories;             // of the node that asks
-  std::vector<std::string> missing;  // that it does not have itself
+  SharedDirectories directories;             // as the requester sees them
+  std::vector<std::string> missing;  // paths that the requester lacks
   FileInquiry inquiry;
 };
 Result<DirectoryQuestion> AskForDirectories(
     const std::vector<std::string>& paths, std::chrono::milliseconds limit,
     const std::vector<std::string>& static_paths = {});
-// On another node: those of the question that are the same there.
+// On the responding node, returns the query's directories that are the same
+// there.
 SharedDirectories FindDirectories(const FileQuestion& question,
                           std::chrono::milliseconds limit);
 
-// Opens a regular file that another node has open in one of them, with the same
-// flags. kUnsupported where there is another file, or none, or one that was
-// changed a moment ago and may show that late.
+// Opens a regular file that another node has open in a shared directory, with
+// the same flags. Fails with kUnsupported if the path leads to another file, or
+// to a recently changed one whose changes may show late. A missing file fails
+// too.
 Result<UniqueFd> OpenShared(const SharedDirectories& directories,
                             const std::string& path, std::uint64_t inode,
                             int flags);

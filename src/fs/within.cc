@@ -8,7 +8,7 @@ namespace ssi {
 
 namespace {
 
-// What the thread and who waits for it share.
+// State shared by the worker thread and the waiting caller.
 struct Shared {
   LookedAt at;
   std::mutex mutex;

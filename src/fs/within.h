@@ -1,3 +1,6 @@
+// Runs file system operations on a separate thread with a timeout, so that a
+// hung file server cannot block the caller. Used by file inquiries, shared
+// directories and checkpoints.
 #ifndef SSI_FS_WITHIN_H_
 #define SSI_FS_WITHIN_H_
 
@@ -11,7 +14,7 @@
 
 namespace ssi {
 
-// The file that a thread is looking at, for others to read.
+// The path that the worker thread is accessing, for the timeout message.
 class LookedAt {
  public:
   void Set(const std::string& path);
@@ -22,16 +25,16 @@ class LookedAt {
   std::string path_;  // guarded by mutex_
 };
 
-// Runs `work`, which looks at files, in a thread of its own, and waits for it.
+// Runs `work` on a new thread and waits for it for at most `limit`.
 //
-// Threads: any. The thread has all signals blocked. Nothing ends one that waits
-//          for a file server: after `limit` it is left alone, so `work` must
-//          own all that it uses.
-// Errors:  kRetry, with the path at which it hangs.
+// Threads: any. The new thread has all signals blocked. A thread that is
+//          blocked on a file server cannot be cancelled and is detached after
+//          `limit`, so `work` must own everything that it uses.
+// Errors:  kRetry, with the path at which the thread hangs.
 Status DoWithin(std::chrono::milliseconds limit,
                 std::function<void(LookedAt&)> work);
 
-// The same for work with a result.
+// Like DoWithin, for work that returns a result.
 template <typename T>
 Result<T> GetWithin(std::chrono::milliseconds limit,
                     std::function<Result<T>(LookedAt&)> work) {

@@ -1,3 +1,6 @@
+// Canonicalizes user-supplied directory paths, with a timeout, so that they
+// match the paths that /proc shows. ssid, ssi-job and the local cluster apply
+// it to their shared directory options.
 #ifndef SSI_FS_WITHOUT_LINKS_H_
 #define SSI_FS_WITHOUT_LINKS_H_
 
@@ -10,9 +13,8 @@
 
 namespace ssi {
 
-// Folders that a user has named, by the names that /proc has for what is in
-// them. One that does not exist, or whose file server does not answer, keeps
-// the name that it has.
+// A path that does not exist, or whose file server does not respond, is only
+// made absolute.
 inline std::vector<std::string> WithoutLinks(std::vector<std::string> directories) {
   constexpr std::chrono::seconds kLimit{1};
   for (auto& directory : directories) {
