@@ -1,8 +1,7 @@
-// What an argument of a system call is: the vocabulary of the table's rows.
-//
-// Both sides of a forwarded call work from these descriptions alone: the away
-// side reads and writes the guest's memory by them, the home side lays the
-// window out by them and refuses whatever does not fit them.
+// Descriptions of system call arguments (kind, direction, size), from which the
+// call table's rows are built. Both sides of a forwarded call (args.h) rely on
+// them alone: the remote side to read and write guest memory, and home to lay
+// out the agent's window and reject requests that do not match.
 #ifndef SSI_SUPERVISOR_ARG_H_
 #define SSI_SUPERVISOR_ARG_H_
 
@@ -12,13 +11,13 @@
 
 namespace ssi::supervisor {
 
-// The six registers, as the caller had them.
+// The six argument registers, as the caller set them.
 using CallArgs = std::array<std::uint64_t, 6>;
 
 enum class ArgKind : std::uint8_t {
-  kNone,    // beyond the arity: home gets 0, whatever the register holds
-  kInt,     // a number, passed as it is
-  kInt32,   // a number cut to 32 bits, so that it can never be a pointer
+  kNone,    // unused: home gets 0, whatever the register holds
+  kInt,     // an integer, passed unchanged
+  kInt32,   // an integer truncated to 32 bits, so never a pointer
   kFd,      // a descriptor
   kDirFd,   // a directory descriptor or AT_FDCWD
   kFlags,   // flag bits or a mode
@@ -27,36 +26,37 @@ enum class ArgKind : std::uint8_t {
   kString,  // NUL-terminated, at most `size` bytes
   kStruct,  // `size` bytes
   kArray,   // `size` bytes times the argument `ref`
-  kData,    // the bytes of a read or write: as many as `ref` says, in pieces
-  kVector,  // the same, behind an array of `ref` iovecs
+  kData,    // read or write data of length `ref`, sent in pieces
+  kVector,  // like kData, through an array of `ref` iovecs
   kBits,    // a bit map of `ref` bits, rounded up to whole longs
   kSized,   // a struct that begins with its own size as u32 (sched_attr)
-  kHandle,  // struct file_handle: 8 bytes and what its first u32 says
+  kHandle,  // struct file_handle: 8 bytes plus the length in its first u32
   kSigsetPair,  // pselect6's {const sigset_t*, size_t}
   kCapData,     // capset's data: one or two times 12 bytes, by argument 0
-  kCounted,     // as many bytes as the u32 behind the argument `ref` says
-  kTailed,      // `size` bytes, and behind them as many as they say (`more`)
-  kPointing,    // `size` bytes, with a pointer to as many as they say (`more`);
-                // where `ref` is not 0, argument `ref` has the size, or more
-  kValue,       // as many units as the int behind the argument `ref` says
+  kCounted,     // length is the u32 that argument `ref` points to
+  kTailed,      // `size` bytes, then a tail whose length they hold (`more`)
+  // `size` bytes that hold a pointer and a length (`more`). If `ref` is not 0,
+  // that argument gives the struct's size, which may be larger.
+  kPointing,
+  kValue,       // element count is the int that argument `ref` points to
   kMessages,    // struct msghdr, or `ref` times struct mmsghdr (messages.h)
-  kReceived,    // recvfrom's buffer: kData, but for what MSG_TRUNC leaves alone
+  kReceived,    // recvfrom's buffer: like kData, except with MSG_TRUNC
   kSockOption,  // by level and option in arguments 1 and 2
-  kPointers,    // has pointers to more than the table knows: comes home
+  kPointers,    // has undescribed nested pointers: the process comes home
   kIoctl,       // by the request in argument 1
   kFcntl,       // by the command in argument 1
   kPrctl,       // by the option in argument 0
   kQuota,       // by the command in the argument `ref`
   kSysfs,       // by the option in argument 0
-  kMessage,     // struct msgbuf: a long, then as many bytes as `ref` says
-  kSemaphores,  // the values of a whole set (semctl): only home knows how many
-  kSigevent,    // and what it points to, with SIGEV_THREAD (mq_notify)
-  kCountedBy,   // as many bytes as the u32 at `size` behind `ref` says
+  kMessage,     // struct msgbuf: a long, then text of length `ref`
+  kSemaphores,  // all values of a set (semctl); only home knows the count
+  kSigevent,    // struct sigevent and its SIGEV_THREAD cookie (mq_notify)
+  kCountedBy,   // length is the u32 at offset `size` in the struct `ref`
   kKdf,         // struct keyctl_kdf_params, which points to two more buffers
   kIpcCommand,  // semctl, msgctl, shmctl: by the command
   kKeyctl,      // by the operation in argument 0
   kKcmp,        // by the type in argument 2
-  kKeyVector,   // iovecs whose bytes go as one buffer, of another operation
+  kKeyVector,   // keyctl iovecs, sent as one KEYCTL_INSTANTIATE buffer
 };
 
 enum class Direction : std::uint8_t { kIn = 1, kOut = 2, kInOut = 3 };
@@ -68,41 +68,41 @@ constexpr bool ComesOut(Direction d) {
   return d != Direction::kIn;
 }
 
-// Which of the bytes that home's kernel may have written go back.
+// Which bytes of an output buffer are copied back to the guest.
 enum class OutRule : std::uint8_t {
   kNone,
-  kSuccess,         // all, where the result is not an error
-  kPositive,        // all, where the result is above 0 (wait4 found a child)
-  kResult,          // as many units of `size` as the result says
+  kSuccess,         // all, unless the result is an error
+  kPositive,        // all, if the result is above 0 (wait4 found a child)
+  kResult,          // the result times `size` bytes
   kAlways,          // all, whatever the result
-  kRevents,         // the same; of each pollfd only what the kernel writes
-  kChanged,         // the ones that differ from what was sent, always
-  kChangedQuietly,  // the same; failing to write them is no error (select)
-  kIfAllFits,       // as many as the result says, or none (keyctl)
-  kMessage,         // a long, and behind it as many as the result says
-  kSemaphores,      // the values that are there
+  kRevents,         // always, but only the revents of each pollfd
+  kChanged,         // always, but only bytes that differ from those sent
+  kChangedQuietly,  // likewise, ignoring write faults (select)
+  kIfAllFits,       // result bytes if they all fit, else none (keyctl)
+  kMessage,         // a long, followed by result bytes
+  kSemaphores,      // as many values as the set has
 };
 
-// How the argument `ref` counts.
+// The C type of the length argument `ref`.
 enum class LengthType : std::uint8_t { kSize, kInt, kUint };
 
-// What becomes of a length above `limit`.
+// How a length above `limit` is handled.
 enum class Overlong : std::uint8_t {
-  kTruncate,  // home sees the limit: it never fills or looks at more
-  kRefuse,    // home sees the length with a bad pointer: it refuses by itself
-  kPieces,    // the call is made several times (PieceCursor)
+  kTruncate,  // home gets the limit; its kernel never accesses more
+  kRefuse,    // home gets the length and a bad pointer, and fails the call
+  kPieces,    // the call is split into several (PieceCursor)
 };
 
-// What a struct counts: bytes behind it, or those that a pointer in it leads
-// to.
+// Variable-length data whose length is a field of a struct. The data follows
+// the struct, or another field points to it.
 struct More {
-  std::uint8_t count_at = 0;  // in the struct: how many units, unsigned
+  std::uint8_t count_at = 0;  // offset of the unsigned element count
   std::uint8_t count_size = 4;
-  std::uint8_t pointer_at = 0;  // in the struct
+  std::uint8_t pointer_at = 0;  // offset of the pointer
   Direction direction = Direction::kIn;
-  OutRule rule = OutRule::kNone;  // of what a pointer leads to
+  OutRule rule = OutRule::kNone;  // for the data pointed to
   std::uint32_t unit = 1;
-  std::uint32_t limit = 0;  // most bytes
+  std::uint32_t limit = 0;  // maximum size in bytes
 };
 
 struct Arg {
@@ -112,12 +112,12 @@ struct Arg {
   Overlong overlong = Overlong::kRefuse;
   LengthType length_type = LengthType::kSize;
   std::uint8_t ref = 0;     // the argument that holds the length
-  std::uint32_t size = 0;   // of the struct, or of one unit
-  std::uint32_t limit = 0;  // most bytes of an array or string
+  std::uint32_t size = 0;   // size of the struct or of one element
+  std::uint32_t limit = 0;  // maximum bytes of an array or string
   const More* more = nullptr;
 };
 
-// ---- the words that the rows are written in --------------------------------
+// ---- shorthands for the table's rows ----------------------------------------
 
 inline constexpr Arg kInt{.kind = ArgKind::kInt};
 inline constexpr Arg kInt32{.kind = ArgKind::kInt32};
@@ -127,10 +127,10 @@ inline constexpr Arg kFlags{.kind = ArgKind::kFlags};
 inline constexpr Arg kLength{.kind = ArgKind::kLength};
 inline constexpr Arg kNoArg{};
 
-// PATH_MAX. A longer one goes home as this many bytes without a NUL, so that
-// the kernel there says ENAMETOOLONG.
+// PATH_MAX. A longer path is sent as this many bytes without a NUL, so that
+// home's kernel returns ENAMETOOLONG.
 inline constexpr std::uint32_t kMaxPath = 4096;
-// A buffer for a path or a link: longer than either can be.
+// Limit for a buffer that receives a path or link target; longer than either.
 inline constexpr std::uint32_t kMaxPathBuffer = 2 * kMaxPath;
 // The kernel's signal set; any other size is EINVAL before a byte is read.
 inline constexpr std::uint32_t kSigsetSize = 8;
@@ -139,9 +139,10 @@ inline constexpr std::uint32_t kMaxSized = 4096;
 inline constexpr std::uint32_t kMaxHandle = 8 + 128;  // MAX_HANDLE_SZ
 inline constexpr std::uint32_t kMaxVectors = 1024;    // UIO_MAXIOV
 inline constexpr std::uint32_t kMaxAddress = 128;     // sockaddr_storage
-// The largest value of a socket option. What is longer is cut: no option is.
+// Limit for a socket option's value. Longer buffers are truncated, since no
+// option is that large.
 inline constexpr std::uint32_t kMaxSockOption = 64 << 10;
-// What the kernel cuts every read and write to.
+// MAX_RW_COUNT, to which the kernel truncates every read and write.
 inline constexpr std::uint64_t kMaxRwCount = 0x7ffff000;
 
 inline constexpr Arg kPath{.kind = ArgKind::kPath, .limit = kMaxPath};
@@ -164,11 +165,12 @@ constexpr Arg InOut(std::uint32_t size, OutRule rule = OutRule::kSuccess) {
           .rule = rule,
           .size = size};
 }
-// A struct of which the kernel writes only some bytes, or only sometimes.
+// A struct that the kernel writes only in part, or only sometimes.
 constexpr Arg Maybe(std::uint32_t size) {
   return InOut(size, OutRule::kChanged);
 }
-// A struct with a tail of `more`; the kernel may write both.
+// A struct followed by the data that `more` describes. The kernel may write
+// both.
 constexpr Arg Tailed(std::uint32_t size, const More& more) {
   return {.kind = ArgKind::kTailed,
           .direction = Direction::kInOut,
@@ -186,8 +188,8 @@ constexpr Arg Pointing(std::uint32_t size, const More& more,
           .size = size,
           .more = &more};
 }
-// A time limit that select and poll may count down. The kernel ignores that
-// it cannot be written.
+// A timeout that select and poll may update. The kernel ignores a fault when it
+// writes the timeout back.
 constexpr Arg TimeLimit() {
   return InOut(16, OutRule::kChangedQuietly);
 }
@@ -218,8 +220,8 @@ constexpr Arg VectorOut(std::uint8_t ref) {
   arg.length_type = LengthType::kUint;
   return arg;
 }
-// Memory behind iovecs of which only the descriptor tells whether the kernel
-// reads it or writes to it (vmsplice).
+// iovecs that the kernel either reads or writes, depending on the fd
+// (vmsplice).
 constexpr Arg VectorEither(std::uint8_t ref, std::uint32_t limit) {
   return {.kind = ArgKind::kVector,
           .direction = Direction::kInOut,
@@ -258,7 +260,7 @@ constexpr Arg ArrayInOut(std::uint8_t ref, std::uint32_t unit,
   arg.direction = Direction::kInOut;
   return arg;
 }
-// A buffer that a call fills with result-many bytes.
+// An output buffer; the call's result is the number of bytes written.
 constexpr Arg BytesOut(std::uint8_t ref, std::uint32_t limit,
                        LengthType type = LengthType::kSize) {
   return ArrayOut(ref, 1, limit, type);
@@ -266,8 +268,8 @@ constexpr Arg BytesOut(std::uint8_t ref, std::uint32_t limit,
 constexpr Arg Sigset(std::uint8_t ref) {
   return ArrayIn(ref, 1, kSigsetSize, LengthType::kSize);
 }
-// select's sets: the kernel looks at as many bits as the process can have
-// descriptors, so home may see fewer than the caller said.
+// An fd set for select. The kernel examines only as many bits as the process
+// can have fds, so home may get a smaller count than the caller passed.
 constexpr Arg FdSet(std::uint8_t ref) {
   return {.kind = ArgKind::kBits,
           .direction = Direction::kInOut,
@@ -278,12 +280,12 @@ constexpr Arg FdSet(std::uint8_t ref) {
           .size = 1,
           .limit = 64 << 10};
 }
-// A socket's address on its way in; its length is an int.
+// An input socket address, whose length is an int.
 constexpr Arg Address(std::uint8_t ref) {
   return ArrayIn(ref, 1, kMaxAddress, LengthType::kInt);
 }
-// A buffer of which the kernel says how much it filled, or had to say, in the
-// int that held its size (socklen_t).
+// An output buffer with a value-result length (socklen_t), which the kernel
+// sets to the size that it wrote or had available.
 constexpr Arg Value(std::uint8_t ref, std::uint32_t limit,
                     std::uint32_t unit = 1) {
   return {.kind = ArgKind::kValue,

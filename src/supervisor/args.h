@@ -1,22 +1,25 @@
-// The arguments of forwarded calls, in and out of two processes, by the table
-// alone. Away, in order:
+// Marshalling of forwarded system calls, driven only by the call table. The
+// remote Forwarder copies arguments out of guest memory and results back;
+// home's CallServer places them in the window that it shares with the agent.
+//
+// On the remote node, in order:
 //
 //   MarshalIn     guest memory -> CallRequest             (then it is sent)
 //   MarshalOut    reply -> guest memory, final result
-//   MarshalNext   while MarshalOut says `more`
+//   MarshalNext   while MarshalOut sets `more`
 //
 // At home:
 //
 //   LayOut        request -> window, number and registers  (then it is called)
 //   Collect       window and result -> CallReply
 //
-// What a program can do with bad pointers and lengths is decided by home's
-// kernel, in its own order of errors: an input that cannot be read goes as a
-// pointer that faults there too (kPoison, kUnmapped), NULL stays NULL. A partly
-// readable buffer of a write is sent as its readable prefix, a short write, as
-// natively. An output that cannot be written is found only after the call was
-// made: the result then is -EFAULT (or the bytes before the fault, of a read),
-// and UndoHint says what home has to take back.
+// Home's kernel judges bad pointers and lengths, so errors keep their native
+// precedence. An unreadable input is sent as a pointer that faults at home too
+// (kPoison, kUnmapped), and NULL stays NULL. A partly readable write buffer is
+// sent as its readable prefix, which gives a short write, as it would natively.
+// An unwritable output is detected only after the call. The result is then
+// -EFAULT (for a read, the bytes before the fault), and UndoHint says what home
+// must undo.
 #ifndef SSI_SUPERVISOR_ARGS_H_
 #define SSI_SUPERVISOR_ARGS_H_
 
@@ -34,24 +37,25 @@
 
 namespace ssi::supervisor {
 
-// ---- away ------------------------------------------------------------------
+// ---- remote side ------------------------------------------------------------
 
-// Fills `request` for a call that IsForwarded. Reads each byte of the guest's
-// memory once. Never fails: what cannot be read becomes home's to refuse.
+// Fills `request` for a call that IsForwarded. Reads each byte of guest memory
+// once. Never fails: home's kernel rejects unreadable arguments.
 void MarshalIn(const CallRow& row, const CallArgs& args, GuestMemory& memory,
                CallRequest& request);
 
-// What is known only now that the arguments were read: sched_setattr with a
-// real-time policy comes home. For all other calls the class is unchanged.
+// Refines the class once the arguments have been read. sched_setattr with a
+// real-time policy and socket options with nested pointers come home; all other
+// calls keep their class.
 CallClass ReclassifyMarshalled(const CallRequest& request,
                                CallClass call_class);
 
-// What home should take back because the guest cannot receive it.
+// Effects that home should undo because the guest cannot receive the output.
 struct UndoHint {
   std::int64_t seek_back =
-      0;                     // lseek(fd, -seek_back, SEEK_CUR), if it can seek
-  std::vector<int> close{};  // new descriptors that the guest never learns of
-  int timer = -1;            // a new one, of which it never learns either
+      0;                     // lseek(fd, -seek_back, SEEK_CUR), if seekable
+  std::vector<int> close{};  // new fds that the guest never learns of
+  int timer = -1;            // likewise, a new timer
   [[nodiscard]] bool Any() const {
     return seek_back != 0 || !close.empty() || timer >= 0;
   }
@@ -60,22 +64,23 @@ struct UndoHint {
 
 struct CallResult {
   std::int64_t value = 0;  // for rax, unless `more`
-  bool more = false;       // send what MarshalNext makes
+  bool more = false;       // another piece follows (MarshalNext)
   UndoHint undo{};
 };
 
-// kProtocol for a reply that does not belong to the request; nothing was
-// written then.
+// Fails with kProtocol, and writes nothing, if the reply does not match the
+// request.
 Result<CallResult> MarshalOut(CallRequest& request, const ReplyView& reply,
                               GuestMemory& memory);
 
-// The next piece of a large read or write. False: the guest's memory ends
-// here, the call is over with the value that MarshalOut gave.
+// Prepares the next piece of a large read or write. Returns false if the
+// guest's memory ends here; the call then finishes with MarshalOut's last
+// value.
 bool MarshalNext(CallRequest& request, GuestMemory& memory);
 
 // ---- home ------------------------------------------------------------------
 
-// A call as it is made: its buffers lie in the window.
+// A call that is ready to execute, with its buffers in the window.
 struct LaidOutCall {
   int nr = -1;
   CallArgs args{};
@@ -85,29 +90,29 @@ struct LaidOutCall {
   std::array<std::uint32_t, kMaxBuffers> offsets{};  // in the window
   std::array<OutRule, kMaxBuffers> rules{};
   std::array<std::uint32_t, kMaxBuffers> units{};
-  // Where the headers of messages begin in the window; 0: it has none.
+  // Offset of the message headers in the window; 0 if there are none.
   std::uint32_t message_headers = 0;
-  // A part of more that is sent: only a stream takes it so.
+  // The data is one piece of a larger send, which is valid only on a stream.
   bool needs_stream = false;
 };
 
-// Checks `request` against the table and places it into `window`, which the
-// caller sees at `address`. Fails with kProtocol, and makes no call possible,
-// for a number that is not forwarded, a pointer other than NULL, a bad one or a
-// buffer, and a length that is not the table's; with kInvalid where the window
-// is too small (kMaxWindow never is).
+// Validates `request` against the table and places it in `window`, which the
+// executing process maps at `address`. Fails with kProtocol for a call that is
+// not forwarded, a pointer that is not NULL, a bad-pointer marker or a buffer,
+// or a length that disagrees with the table. Fails with kInvalid if the window
+// is too small (kMaxWindow always suffices).
 //
-// Every pointer in `args` of the result is 0, bad, or points to a part of the
-// window that is large enough for whatever the kernel does with it.
+// Every pointer in the result's `args` is NULL, bad, or points to a part of the
+// window that is large enough for any access by the kernel.
 Result<LaidOutCall> LayOut(const RequestView& request,
                            std::span<std::byte> window, RemoteAddr address);
 
-// Home's answer to a call that turns out to be about the caller's own memory:
-// it is to be made where that is. No call has this result.
+// Home's reply to a call that turns out to target the caller's own memory, and
+// so must run on the remote node. No real call has this result.
 inline constexpr std::int64_t kMadeAway = -4096;
 
-// The reply, with spans into the window. `flags`: kRegularFile, which only
-// matters where a read was filled to the last byte.
+// Builds the reply, with spans into the window. `flags` may include
+// kRegularFile, which matters only if a read filled its whole buffer.
 void Collect(const LaidOutCall& call, std::int64_t result,
              std::span<std::byte> window, std::uint8_t flags, CallReply& reply);
 

@@ -14,8 +14,8 @@ bool AreZero(std::span<const std::uint8_t> bytes) {
   return std::ranges::all_of(bytes, [](std::uint8_t b) { return b == 0; });
 }
 
-// Copies a head with as many entries as its count says. Nothing where the
-// bytes are too short or the count too large.
+// Copies a header and its buffer entries. Fails if the input is too short or
+// the count too large.
 template <typename Head>
 Status ReadHead(std::span<const std::byte> bytes, std::size_t fixed,
                 Head& head) {
@@ -31,8 +31,8 @@ Status ReadHead(std::span<const std::byte> bytes, std::size_t fixed,
   if (bytes.size() - fixed < entries) {
     return Fail(ErrorCode::kProtocol, "a call cut in its buffers");
   }
-  // Copied as bytes: a direction that the enum does not have is still only a
-  // number here.
+  // Copied as raw bytes, so a direction may be invalid until it is checked
+  // below.
   std::memcpy(head.buffers.data(), bytes.data() + fixed, entries);
   for (const BufferEntry& entry : head.Buffers()) {
     auto direction = static_cast<std::uint8_t>(entry.direction);

@@ -1,32 +1,33 @@
-// What a forwarded call and its answer are on the wire: a fixed head and the
-// buffers' bytes, nothing else. The frame around it (length, id, thread) is
-// the channel's.
+// Wire format of a forwarded system call and its reply: a fixed header followed
+// by the buffer contents. The channel adds the enclosing frame (length, id,
+// thread). The marshalling functions in args.h produce and consume it.
 //
-// Request, little-endian, no padding beyond what is shown:
+// Request, little-endian, with no padding other than that shown:
 //
 //     0  u32 nr
 //     4  u8  number of buffers (0-8)
 //     5  u8  [3] 0
-//     8  u64 [6] arguments: numbers as the caller gave them; for a pointer
-//            0 (NULL), a bad pointer, or kInBuffer where a buffer below belongs
+//     8  u64 [6] arguments: integers as the caller gave them; for a pointer
+//            0 (NULL), a bad pointer, or kInBuffer if a buffer below belongs
 //            to it
 //    56  per buffer: u8 argument, u8 part, u8 direction, u8 0, u32 length
-//        then the bytes of the buffers that go in, in the same order
+//        then the contents of the input buffers, in the same order
 //
 // Reply:
 //
 //     0  i64 result: a value, or -errno
 //     8  u8  number of buffers (0-8)
 //     9  u8  flags
-//    10  u8  [6] 0
+//    10  u8  [2] 0
+//    12  u32 socket timeout in ms (ReplyHead::time_limit)
 //    16  per buffer as above, length = the bytes that come back
 //        then these bytes, in the same order
 //
-// Part 0 of an argument is what it points to. The others are what has a pointer
-// to it inside that: pselect6's set, a socket's filter, what a message consists
-// of (messages.h). Lengths are not believed: the home side computes each from
-// the table, or from the bytes that the kernel will believe, and refuses
-// another one.
+// Part 0 of an argument is the memory that it points to. Other parts are
+// reached through pointers inside part 0: pselect6's signal set, a socket
+// filter, the components of a message (messages.h). Home does not trust the
+// lengths. It recomputes each from the table, or from the field that the kernel
+// will use, and rejects a mismatch.
 #ifndef SSI_SUPERVISOR_CALL_PAYLOAD_H_
 #define SSI_SUPERVISOR_CALL_PAYLOAD_H_
 
@@ -49,14 +50,14 @@ namespace ssi::supervisor {
 
 struct CallRow;
 
-// Raised by every change of the bytes above or of the table that makes the
-// two sides disagree about a buffer.
+// Increment for any change to the format above, or to the table, that would
+// make the two sides disagree about a buffer.
 inline constexpr std::uint32_t kPayloadVersion = 3;
 
 inline constexpr std::size_t kMaxBuffers = 8;
 inline constexpr std::uint8_t kMaxPart = 3;
-// No call needs a larger window than this (kMaxCallData, in pieces.h, and what
-// comes with it: at most 1024 iovecs).
+// The largest window that any call needs: kMaxCallData (pieces.h) plus overhead
+// such as up to 1024 iovecs.
 inline constexpr std::size_t kMaxWindow = (std::size_t{1} << 20) + (32 << 10);
 
 struct BufferEntry {
@@ -79,22 +80,22 @@ struct RequestHead {
   [[nodiscard]] std::span<const BufferEntry> Buffers() const {
     return std::span(buffers).first(buffer_count);
   }
-  // The bytes that are sent: the entries that are not used are left out.
+  // Returns the bytes to send, without the unused entries.
   [[nodiscard]] std::span<const std::byte> Wire() const;
 };
 static_assert(sizeof(RequestHead) == 56 + kMaxBuffers * 8);
 
 enum ReplyFlags : std::uint8_t {
   kNoReplyFlags = 0,
-  // The call's descriptor is a regular file or block device: a full piece of a
-  // read is followed by the next one.
+  // The fd is a regular file or block device, so a read that fills one piece
+  // continues with the next.
   kRegularFile = 1,
-  // The call's descriptor is of a file in /proc that is about the memory of the
-  // process itself (process/procfs/own_file.h): the buffers are no argument's, but an
-  // AskedOwnFile and home's text.
+  // The fd is a /proc file that describes the process's own memory
+  // (process/procfs/own_file.h). The buffers hold an AskedOwnFile and home's
+  // text instead of arguments.
   kOfOwnFile = 2,
-  // It is a stream, and the caller waits until all is there: the same, and it
-  // goes on where a move has cut it short.
+  // A MSG_WAITALL receive on a stream. It continues as with kRegularFile, and
+  // also resumes after a migration has cut it short.
   kReceivingAll = 4,
 };
 
@@ -103,8 +104,8 @@ struct ReplyHead {
   std::uint8_t buffer_count = 0;
   std::uint8_t flags = 0;
   std::array<std::uint8_t, 2> zero{};
-  // Of an interrupted call on a socket: how long it waits at most, in
-  // milliseconds. 0: for ever, or for longer than fits.
+  // For an interrupted socket call, its timeout in milliseconds. 0 if there is
+  // none or it is too large for this field.
   std::uint32_t time_limit = 0;
   std::array<BufferEntry, kMaxBuffers> buffers{};
 
@@ -115,11 +116,11 @@ struct ReplyHead {
 };
 static_assert(sizeof(ReplyHead) == 16 + kMaxBuffers * 8);
 
-// Bytes that grow without being cleared and keep their memory from call to
-// call.
+// A growable buffer that is not zero-filled and keeps its capacity between
+// calls.
 class ByteBuffer {
  public:
-  // Appends `count` bytes of any value; earlier spans are no longer valid.
+  // Appends `count` uninitialized bytes. Invalidates earlier spans.
   std::span<std::byte> Append(std::size_t count);
   void Append(std::span<const std::byte> bytes);
   void Shrink(std::size_t size) { size_ = size; }
@@ -136,25 +137,25 @@ class ByteBuffer {
   std::size_t capacity_ = 0;
 };
 
-// A call on the away side, from MarshalIn to MarshalOut. Reused for the next
-// call of the same thread, so that no call allocates.
+// A call on the remote side, from MarshalIn to MarshalOut. Reused for the
+// thread's next call to avoid allocations.
 struct CallRequest {
   RequestHead head;
   ByteBuffer data;
 
-  // ---- stays here, never sent ----
+  // ---- local state, never sent ----
   const CallRow* row = nullptr;
   CallArgs args{};                                  // as the caller gave them
-  std::array<RemoteAddr, kMaxBuffers> guest{};      // where each buffer lies
-  std::array<std::uint32_t, kMaxBuffers> offset{};  // of its bytes in `data`
-  // Of its bytes, how many the guest really has there. Less than its length
-  // where the rest was filled with zeros.
+  std::array<RemoteAddr, kMaxBuffers> guest{};  // guest address of each buffer
+  std::array<std::uint32_t, kMaxBuffers> offset{};  // of each buffer in `data`
+  // The bytes of each buffer that were readable in the guest. Less than the
+  // buffer's length if the rest was padded.
   std::array<std::uint32_t, kMaxBuffers> readable{};
   std::vector<GuestRange> ranges;  // of a read or write, iovecs read once
   std::vector<GuestRange> slice;   // of the piece being copied
   PieceCursor pieces;
-  // Of a call with messages: those that are under way, how many were done
-  // before them, and whether others follow in the next call.
+  // For a call with socket messages: the messages in flight, the number
+  // completed before them, and whether more follow in the next request.
   std::vector<GuestMessage> messages;
   std::uint32_t messages_done = 0;
   bool more_messages = false;
@@ -170,7 +171,7 @@ struct ReplyView {
   std::span<const std::byte> data;
 };
 
-// A reply on the home side: what each buffer brings back, still in the window.
+// A reply on the home side. The output buffers are still in the window.
 struct CallReply {
   ReplyHead head;
   std::array<std::span<const std::byte>, kMaxBuffers> parts{};
@@ -181,8 +182,8 @@ struct CallReply {
 void Encode(const CallRequest& request, ByteBuffer& out);
 void Encode(const CallReply& reply, ByteBuffer& out);
 
-// kProtocol for anything that is not exactly one request or reply. Checks the
-// form only; LayOut and MarshalOut check it against the table.
+// Fail with kProtocol unless `bytes` is exactly one request or reply. Only the
+// syntax is checked; LayOut and MarshalOut validate against the table.
 Result<RequestView> DecodeRequest(std::span<const std::byte> bytes);
 Result<ReplyView> DecodeReply(std::span<const std::byte> bytes);
 

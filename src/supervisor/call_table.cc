@@ -87,14 +87,13 @@ bool Holds(const ArgRule& rule, const CallArgs& args) {
   return (static_cast<std::uint32_t>(value) & rule.mask) == rule.value;
 }
 
-// Arguments in which the caller's own pid is written as 0, the form that the
-// rules know.
+// Replaces the caller's own pid with 0, the form that the rules match.
 CallArgs WithoutOwnPid(const CallRow& row, CallArgs args, HomePid self) {
   auto first = static_cast<std::int32_t>(args[0]);
   if (row.Has(kOwnPid) && first == Raw(self)) {
     args[0] = 0;
   }
-  // clockid of a CPU clock: the complement of the pid above three bits.
+  // A CPU clock's id is the complement of the pid, shifted left by three bits.
   bool is_clock = row.nr == kClockGettime || row.nr == kClockGetres ||
                   row.nr == kClockNanosleep;
   if (is_clock && first < 0 && ~(first >> 3) == Raw(self)) {

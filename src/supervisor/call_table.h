@@ -1,24 +1,24 @@
-// The system-call table: one row per x86-64 call. The filter, the forwarder,
-// the executor, the documentation and the tests are all made from it.
+// The system call table. One row per x86-64 call says where the call runs when
+// the process is remote, and describes its arguments. The seccomp filter, the
+// forwarder, home's call server, the documentation and the tests all derive
+// from it.
 //
-// How to add a system call, or change what happens to one:
-//   1. Its row goes into the file of its family in calls/, in number order:
-//      number, kernel name, class, arguments, note. A class that depends on
-//      the arguments is a list of ArgRules; the filter and ClassOf both follow
-//      it.
-//   2. Arguments that no ArgKind describes: a new kind in arg.h, read in
-//      marshal_in.cc, checked and placed in lay_out.cc.
-//   3. ioctl requests, prctl options, fcntl and quota commands have tables of
-//      their own (ioctl_table.cc, prctl_table.cc, option_args.cc).
-//   4. A time limit: its line in timed_calls.cc. A descriptor or a path: what
-//      it does with files (file_use.h).
-//   5. Row count and the come-home lists in test/unit/supervisor/
-//      call_table_test.cc; a round trip against the kernel in
-//      round_trip_*_test.cc beside it.
-//   6. What a program can notice goes into the note: docs/semantics.md is
-//      rendered from the rows (table_docs.h).
-//   7. A change of what goes over the wire raises kPayloadVersion
-//      (call_payload.h).
+// To add a system call or change its handling:
+// 1. Put its row in the matching file in calls/, in numeric order: number,
+//    kernel name, class, arguments, note. If the class depends on the
+//    arguments, add a list of ArgRules; the filter and ClassOf both follow it.
+// 2. If no ArgKind describes an argument, add a kind to arg.h, read it in
+//    marshal_in.cc, and validate and place it in lay_out.cc.
+// 3. ioctl requests, prctl options, and fcntl and quota commands have their own
+//    tables (calls/ioctls.h, calls/prctls.h, option_args.cc).
+// 4. If the call has a timeout, add it to timed_calls.cc. If it takes an fd or
+//    a path, set its FileUse (file_use.h).
+// 5. Update the row count and the come-home lists in
+//    test/unit/supervisor/call_table_test.cc, and add a round trip against the
+//    kernel to a round_trip_*_test.cc.
+// 6. Describe any difference that a program can observe in the note;
+//    docs/semantics.md is rendered from the rows (table_docs.h).
+// 7. If the wire format changes, increment kPayloadVersion (call_payload.h).
 #ifndef SSI_SUPERVISOR_CALL_TABLE_H_
 #define SSI_SUPERVISOR_CALL_TABLE_H_
 
@@ -35,66 +35,68 @@
 
 namespace ssi::supervisor {
 
-// What happens to a call away.
+// How a call of a remote process is handled.
 enum class CallClass : std::uint8_t {
-  kLocal,       // native; where it was notified after all: CONTINUE
-  kLocalTold,   // notified + CONTINUE, then told home in order
-  kBoth,        // at home and where it computes, in one step
-  kHome,        // forwarded, executed in the home context
-  kHomeKnown,   // answered from what is known, else forwarded
+  kLocal,       // native; if notified anyway, answered with CONTINUE
+  kLocalTold,   // notified + CONTINUE, then reported to home in order
+  kBoth,        // at home and on the remote node, in one step
+  kHome,        // forwarded and executed at home
+  kHomeKnown,   // answered from cached state, else forwarded
   kSharedFile,  // native on a file that both nodes see; rows say kHome
-  kLife,        // both sides act together
-  kComeHome,    // the process is brought home first, then the call runs there
-  kAdapted,     // stopped; the kernel there makes it with other arguments
+  kLife,        // lifecycle call; both nodes act together
+  kComeHome,    // the process migrates home, then the call runs there
+  kAdapted,     // trapped, then run locally with modified arguments
 };
 
-// What the forwarder has to do beyond the class.
+// Extra handling that the forwarder must apply in addition to the class.
 enum class Special : std::uint8_t {
   kNone,
-  kMapFile,       // private file mapping: home gives the bytes, B maps them
+  kMapFile,       // private file mapping of data fetched from home
   kRemap,         // mremap: a file mapping that grows needs more bytes
-  kCpuTime,       // the sum of the CPU time used in both places
-  kDumpable,      // recorded; applied to the process when it is home again
+  kCpuTime,       // the sum of the CPU time used on both nodes
+  kDumpable,      // recorded, and applied when the process is back at home
   kRestart,       // issue the interrupted call again
   kSignalMask,    // rt_sigprocmask
   kSignalAction,  // rt_sigaction
   kSignalReturn,  // rt_sigreturn: the mask is in the frame
-  kSleep,         // its start is remembered, for the time that is left
+  kSleep,         // the start time is recorded, to compute the time left
   kUmask,
   kLimits,
   kPriority,
-  kCredentials,  // nothing to do at B: the sandbox has its own
+  kCredentials,  // no remote action: the sandbox has its own credentials
   kName,
   kNoNewPrivs,
   kPersonality,
-  kTimer,      // the CPU time that was used here is told first
-  kOwnMemory,  // of this process it is here, of another one at home
+  kTimer,      // the remote CPU time is reported first
+  kOwnMemory,  // local for the caller's own memory, otherwise at home
 };
 
-// Whether a row that comes home will always do so.
+// Whether a call that brings the process home could be supported remotely
+// later.
 enum class ComesHome : std::uint8_t { kNot, kForNow, kPermanent };
 
 enum RowFlags : std::uint32_t {
   kNoFlags = 0,
-  kPositioned = 1U << 0,     // argument 3 is the position in the file
+  kPositioned = 1U << 0,     // argument 3 is the file offset
   kConsumes = 1U << 1,       // a read that moves the offset: can be undone
   kMakesFd = 1U << 2,        // the result is a new descriptor
-  kMakesFdPair = 1U << 3,    // argument 0 receives two
-  kTemporaryMask = 1U << 4,  // has a signal mask for as long as it waits
+  kMakesFdPair = 1U << 3,    // outputs two new descriptors
+  kTemporaryMask = 1U << 4,  // sets a signal mask while it waits
   kEintrAtFreeze =
-      1U << 5,  // can answer EINTR to a freeze, with no signal (signal(7))
+      1U << 5,  // may fail with EINTR after a freeze (signal(7))
   kOwnPid = 1U << 6,            // argument 0 = own pid is the same as 0
   kUnimplemented = 1U << 7,     // ENOSYS on every x86-64 kernel
-  kPositionMinusOne = 1U << 8,  // position -1 is the file's offset
-  // Memory of another process: a full piece is followed by the next one, at
-  // the places that the argument after the next one says.
+  kPositionMinusOne = 1U << 8,  // offset -1 means the current offset
+  // Accesses another process's memory. A full piece is followed by the next, at
+  // the addresses given by the iovecs in argument 3.
   kWholePieces = 1U << 9,
-  kMakesTimer = 1U << 10,  // argument 2 receives its number
+  kMakesTimer = 1U << 10,  // argument 2 receives the timer id
 };
 
-// One step of a decision by arguments: the first rule that holds decides,
-// after all of them the row's own class does. Only the low 32 bits are
-// compared: the kernel looks at no more of any argument tested here.
+// A rule that selects the class by an argument. The first matching rule wins;
+// if none matches, the row's own class applies. Values are compared in their
+// low 32 bits, since the kernel ignores the rest for every argument tested
+// here.
 struct ArgRule {
   enum class Test : std::uint8_t { kMasked, kIsNull };
   Test test = Test::kMasked;
@@ -112,14 +114,14 @@ struct CallRow {
   std::string_view name{};
   CallClass call_class = CallClass::kComeHome;
   std::array<Arg, 6> args{};
-  std::string_view note{};  // what differs away, or why it comes home
+  std::string_view note{};  // remote differences, or why it comes home
   Special special = Special::kNone;
   ComesHome comes_home = ComesHome::kNot;
   std::uint32_t flags = kNoFlags;
   std::span<const ArgRule> rules{};
   FileUse files = FileUse::kNone;
 
-  // For rows to be written in one line each.
+  // Chainable setters, so that a row fits on one line.
   [[nodiscard]] constexpr CallRow With(Special value) const {
     CallRow row = *this;
     row.special = value;
@@ -148,12 +150,12 @@ struct CallRow {
 // Every row, in number order.
 std::span<const CallRow> AllCalls();
 
-// The row of a number, or nullptr where no x86-64 kernel up to 7.0 has one
-// (the gap 337-423, what is above 471, negative, x32).
+// Returns the row for a syscall number, or nullptr if no x86-64 kernel up to
+// 7.0 has it (337-423, above 471, negative, x32).
 const CallRow* FindCall(int nr);
 const CallRow* FindCall(std::string_view name);
 
-// What happens to one call.
+// The handling chosen for one call.
 struct Decision {
   const CallRow* row = nullptr;  // nullptr: unknown number
   CallClass call_class = CallClass::kComeHome;
@@ -162,19 +164,19 @@ struct Decision {
   std::string_view note{};
 };
 
-// By number and arguments, exactly as the filter decides. `self` is the pid of
-// the caller: calls that name it are the same as with 0 (0: not known).
+// Classifies a call exactly as the filter does. `self` is the caller's pid, or
+// 0 if unknown; a pid argument equal to it is treated like 0.
 Decision Decide(int nr, const CallArgs& args, HomePid self = HomePid{0});
 inline CallClass ClassOf(int nr, const CallArgs& args,
                          HomePid self = HomePid{0}) {
   return Decide(nr, args, self).call_class;
 }
 
-// The ioctl request or prctl option of a call that comes home because no row
-// names it; else nothing.
+// Returns the ioctl request or prctl option if the call comes home because the
+// table lacks it.
 std::optional<std::uint32_t> UnknownOption(const Decision& decision,
                                            const CallArgs& args);
-// Why such a call comes home, in words, with the number that no row names.
+// Formats the reason why a call comes home, including any unknown option.
 std::string ReasonOf(std::string_view note,
                      std::optional<std::uint32_t> unknown_option);
 
@@ -182,9 +184,9 @@ std::string ReasonOf(std::string_view note,
 // all others, whatever a peer sends.
 bool IsForwarded(const Decision& decision);
 
-// Whether home's answer to such a call of the class home, known is remembered
-// away: the user and group ids, which only the process itself can change. Not
-// the process group or session, which a parent at home may set.
+// Whether the remote node caches the result of this kHomeKnown call. True for
+// the user and group ids, which only the process itself can change. False for
+// the process group and session, which a parent at home may set.
 constexpr bool AnswerIsKept(int nr) {
   constexpr int kGetuid = 102;
   constexpr int kGetgid = 104;
@@ -194,17 +196,17 @@ constexpr bool AnswerIsKept(int nr) {
 }
 
 // ---- `ssirun --home-clock` ----
-// The row of a call that reads CLOCK_REALTIME, or sleeps until a time of it,
-// and is home's then. nullptr for any other call.
+// Returns the row for forwarding a call that reads CLOCK_REALTIME or sleeps
+// until an absolute time on it, and nullptr for any other call.
 const CallRow* FindHomeClockCall(int nr, const CallArgs& args);
-// For the filter: `row`, or the one that takes its place.
+// Returns the row that replaces `row` in the filter, or `row` itself.
 const CallRow& WithHomeClock(const CallRow& row);
 const CallRow& WithHomeClock(CallRow&& row) = delete;
 
 // ---- a sandbox without namespaces ----
-// The rules that come before those of the row with this number.
+// Returns the rules that take precedence over those of the call's row.
 std::span<const ArgRule> PlainRules(int nr);
-// What one of them says of a call; nothing where Decide holds.
+// Applies those rules. Returns nullopt if none matches and Decide() applies.
 std::optional<Decision> DecidePlain(int nr, const CallArgs& args);
 
 std::string_view NameOf(CallClass call_class);

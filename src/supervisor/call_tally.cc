@@ -24,7 +24,7 @@ void ComeHome(Decision& decision, std::string_view reason) {
   decision.note = reason;
 }
 
-// What the table leaves to the one who maps (files/away/file_mapper.cc).
+// The table leaves this decision to files/away/file_mapper.cc.
 bool SharesWritably(const Decision& decision, const CallArgs& args) {
   return decision.special == Special::kMapFile &&
          (args[3] & MAP_TYPE) == MAP_SHARED && (args[2] & PROT_WRITE) != 0;
@@ -53,8 +53,8 @@ AwayCost CallTally::CostOf(int number, const Decision& decision,
     case CallClass::kAdapted:
       return AwayCost::kNotified;
     case CallClass::kLocalTold:
-      // A mask change waits for home where it unblocks; whether it does is
-      // known only with the mask before.
+      // A mask change waits for home if it unblocks a signal, which cannot be
+      // determined without the previous mask.
       return decision.special == Special::kSignalReturn ||
                      (decision.special == Special::kSignalMask &&
                       args[0] != SIG_BLOCK)

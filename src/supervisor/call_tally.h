@@ -1,3 +1,6 @@
+// Counts the system calls of a job that runs at home, classifies them with the
+// call table, and estimates their cost on a remote node. Used by `ssirun
+// --explain` (job/explain/explainer.h).
 #ifndef SSI_SUPERVISOR_CALL_TALLY_H_
 #define SSI_SUPERVISOR_CALL_TALLY_H_
 
@@ -16,46 +19,46 @@
 
 namespace ssi::supervisor {
 
-// What a call would cost away, beyond its work.
+// The overhead that a call would have on a remote node.
 enum class AwayCost : std::uint8_t {
-  kNotified,   // answered where the process computes
-  kRoundTrip,  // home is asked
+  kNotified,   // answered on the remote node
+  kRoundTrip,  // forwarded to home
   kHops,       // the process comes home for it
 };
 
-// Where the data of a file are read or written away.
+// Where a remote process's reads and writes of a file would execute.
 enum class DataFate : std::uint8_t {
   kAsTable,
-  kThere,   // where the process computes
-  kWriteBehind,  // at home, but nobody waits for it
+  kThere,   // on the remote node
+  kWriteBehind,  // at home, asynchronously
 };
 
-// The calls of one number that have one fate.
+// Totals for the calls that have the same syscall number and handling.
 struct TallyRow {
   int number = -1;
-  std::string_view name;  // "?": a number that the table does not have
+  std::string_view name;  // "?" if the table lacks the number
   CallClass call_class = CallClass::kComeHome;
   ComesHome comes_home = ComesHome::kNot;
-  std::string_view reason;  // why it comes home; else what its row notes
-  // The ioctl request or prctl option that no row names.
+  std::string_view reason;  // why it comes home, or else the row's note
+  // The ioctl request or prctl option, if the table lacks it.
   std::optional<std::uint32_t> unknown_option;
   std::uint64_t count = 0;
   std::uint64_t round_trips = 0;
-  std::uint64_t bytes = 0;  // that reads and writes moved
+  std::uint64_t bytes = 0;  // transferred by reads and writes
 };
 
-// What the away filter would do with the calls of some processes that run at
-// home, by number and arguments, from the call table alone.
+// Classifies calls by number and arguments, as a guest's filter would.
 //
-// Owner: Explainer. A plain value: it looks at no process.
+// Owner: Explainer. A value type that never inspects a process.
 class CallTally {
  public:
-  // One call of `process`. The row stays where it is. `clone_flags`: of clone3,
-  // which has them in memory; unread, it is taken for a thread's.
+  // Counts one call of `process`. The returned reference stays valid.
+  // `clone_flags` is for clone3, which passes them in memory; without them the
+  // call is assumed to create a thread.
   TallyRow& Add(int number, const CallArgs& args, HomePid process,
                 std::optional<std::uint64_t> clone_flags = std::nullopt,
                 DataFate data = DataFate::kAsTable);
-  // A read or write counted in `row` has moved `bytes`.
+  // Records that a read or write counted in `row` has transferred `bytes`.
   static void AddMoved(TallyRow& row, std::uint64_t bytes);
 
   // By class, then number; rules give one number several rows.
@@ -68,30 +71,30 @@ class CallTally {
                   HomePid process);
 
   std::map<Key, TallyRow> rows_;
-  // Whose answer is known away by now (AnswerIsKept).
+  // The results that the remote node would have cached by now (AnswerIsKept).
   std::set<std::pair<HomePid, int>> kept_;
 };
 
-// Whether the fate of such calls depends on who makes them: `process` of Add
-// matters for no other.
+// Whether the handling of this call depends on the caller. If not, the
+// `process` argument of CallTally::Add is irrelevant.
 bool DependsOnCaller(int number);
 
-// Whether such a call is a read or write: its result says what it has moved.
+// Whether this is a read or write, whose result is the byte count transferred.
 bool MovesData(int number);
 
 struct AwayEstimate {
   std::uint64_t round_trips = 0;
-  std::uint64_t notified = 0;  // answered where it computes
+  std::uint64_t notified = 0;  // answered on the remote node
   std::uint64_t bytes = 0;
   std::uint64_t comes_home = 0;
   std::chrono::duration<double> calls{};  // round trips and notified
   std::chrono::duration<double> data{};
-  std::chrono::duration<double> hops{};  // two for each that comes home
+  std::chrono::duration<double> hops{};  // two for each call that comes home
   [[nodiscard]] std::chrono::duration<double> Sum() const {
     return calls + data + hops;
   }
 };
-// `costs`: of the way between two nodes.
+// `costs` describes the link between the two nodes.
 AwayEstimate Estimate(const CallTally& tally, const balancer::Costs& costs);
 
 }  // namespace ssi::supervisor

@@ -1,6 +1,6 @@
-// Writes the reply to one call into the guest's memory. marshal_out.cc has the
-// plain buffers and the pieces, message_replies.cc the messages of sockets.
-// Used by these two only.
+// Implementation of MarshalOut, which writes a call's reply into guest memory.
+// Internal to marshal_out.cc (plain buffers and split transfers) and
+// message_replies.cc (socket messages).
 #ifndef SSI_SUPERVISOR_DELIVERY_H_
 #define SSI_SUPERVISOR_DELIVERY_H_
 
@@ -23,12 +23,12 @@ class Delivery {
   CallResult Deliver();
 
  private:
-  // A buffer of the reply and the one of the request that it fills.
+  // Pairs a reply buffer with the request buffer that it fills.
   struct Match {
     std::size_t index = 0;  // in the request
     std::span<const std::byte> bytes;
   };
-  // How many of the bytes could be written, of those that had to be.
+  // The number of bytes written, and the number that should have been.
   struct Written {
     std::size_t bytes = 0;
     std::size_t wanted = 0;
@@ -46,14 +46,14 @@ class Delivery {
   [[nodiscard]] UndoHint UndoOf(std::int64_t lost) const;
   CallResult DeliverData(std::span<const std::byte> bytes);
 
-  // Whether a read that was filled is followed by another one.
+  // Whether a read that filled its piece continues with the next.
   [[nodiscard]] bool ReadsOn() const {
     return (reply_.head.flags & (kRegularFile | kReceivingAll)) != 0 ||
            request_.row->Has(kWholePieces);
   }
 
   // ---- messages ----
-  // What came for one message, or is left for the next ones.
+  // The data received for one message, or remaining for the following messages.
   struct Received {
     std::span<const std::byte> name;
     std::span<const std::byte> control;
@@ -69,7 +69,7 @@ class Delivery {
     from = from.subspan(count);
     return first;
   }
-  // The bytes of a part that all messages share; none where it is not there.
+  // Returns a part that all messages share; empty if it is absent.
   [[nodiscard]] std::span<const std::byte> PartOf(std::uint8_t part) const;
   [[nodiscard]] Status CheckMessages() const;
   CallResult DeliverMessages();
@@ -83,7 +83,7 @@ class Delivery {
   CallRequest& request_;
   const ReplyView& reply_;
   GuestMemory& memory_;
-  const CallRow& made_;  // of the call that was made: not always the caller's
+  const CallRow& made_;  // the call executed; may differ from the caller's
   std::array<Match, kMaxBuffers> matches_{};
   std::size_t match_count_ = 0;
 };

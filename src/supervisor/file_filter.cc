@@ -31,7 +31,7 @@ sock_filter Load(std::size_t offset) {
 sock_filter Return(std::uint32_t action) {
   return {BPF_RET | BPF_K, 0, 0, action};
 }
-// Skips so many steps where the accumulator is that, and so many else.
+// Skips `then` instructions if the accumulator equals `value`, else `other`.
 sock_filter IfEqual(std::uint32_t value, std::size_t then, std::size_t other) {
   return {BPF_JMP | BPF_JEQ | BPF_K, static_cast<std::uint8_t>(then),
           static_cast<std::uint8_t>(other), value};
@@ -41,7 +41,7 @@ sock_filter IfAbove(std::uint32_t value, std::size_t then) {
   return {BPF_JMP | BPF_JGT | BPF_K, static_cast<std::uint8_t>(then), 0, value};
 }
 
-// ALLOW for a call from that page; all others go on behind it.
+// Allows a call from `page`; other calls fall through.
 FilterProgram AllowFrom(RemoteAddr page) {
   constexpr std::size_t kIp = offsetof(seccomp_data, instruction_pointer);
   return {Load(kIp + sizeof(std::uint32_t)),
@@ -52,7 +52,7 @@ FilterProgram AllowFrom(RemoteAddr page) {
           Return(SECCOMP_RET_ALLOW)};
 }
 
-// `ending` for data calls on the numbers; all else goes on behind it.
+// Runs `ending` for data calls on these fds; other calls fall through.
 FilterProgram Head(std::span<const int> numbers, const FilterProgram& ending) {
   SSI_CHECK(numbers.size() <= kMostLetThrough);
   constexpr std::size_t kArgument = offsetof(seccomp_data, args);
@@ -101,11 +101,11 @@ FilterProgram StopAt(std::span<const int> numbers, RemoteAddr fast_path) {
   return program;
 }
 
-// The number comes first, as in all of the filter.
+// Tests the syscall number first, like the rest of the filter.
 FilterProgram LetFastPathPass(RemoteAddr fast_path, Reach reach,
                           const FilterProgram& rest) {
   constexpr std::size_t kArgument = offsetof(seccomp_data, args);
-  // The first argument of each is a descriptor, or a mask as small.
+  // The first argument of each is an fd, or an equally small umask.
   std::vector<std::uint32_t> calls = {SYS_read,   SYS_write,    SYS_pread64,
                                       SYS_lseek,  SYS_pwrite64, SYS_readv,
                                       SYS_writev, SYS_fadvise64};

@@ -1,9 +1,10 @@
-// What the filter of a guest does with reads, writes and seeks on some of its
-// descriptors, whatever it does with all others.
+// Seccomp BPF fragments that let a guest's file I/O run natively, either on
+// specific fds or from the fast path handler. Guest prepends them to the main
+// filter (filter.h), or stacks them on top of it.
 //
-// The kernel takes a descriptor from the low half of its argument. Where the
-// high half is not 0, the call goes the way of all others: so the tracer can
-// send one there.
+// The kernel takes an fd from the low half of its argument. If the high half is
+// nonzero, the per-fd rules do not match; the tracer uses this to send a call
+// to the main filter.
 #ifndef SSI_SUPERVISOR_FILE_FILTER_H_
 #define SSI_SUPERVISOR_FILE_FILTER_H_
 
@@ -14,20 +15,23 @@
 
 namespace ssi::supervisor {
 
-// More would make each call slower than a notification of the rare ones.
+// Checking more fds would slow every call by more than it costs to notify the
+// calls on the rarely used ones.
 inline constexpr std::size_t kMostLetThrough = 64;
 
-// `rest`, but that the kernel makes those calls on `numbers` natively.
+// Returns `rest`, extended to allow reads, writes and seeks on the fds
+// `numbers`.
 FilterProgram LetThrough(std::span<const int> numbers,
                          const FilterProgram& rest);
 
-// A further filter: those calls are TRACE kFile from now on, but at the gate.
+// Returns an additional filter that makes those calls TRACE kFile, except from
+// the fast path.
 FilterProgram StopAt(std::span<const int> numbers, RemoteAddr fast_path);
 
-// `rest`, but for what code in the page at `fast_path` may do natively
-// (files/fast_path/fast_path.h). A program can put its own there, so this is what any
-// guest may do: use the files that it has been given, and with kNames what it
-// reaches from those. That takes a sandbox with a root of its own.
+// LetFastPathPass extends `rest` to allow the calls of the handler in the page
+// at `fast_path` (files/fast_path/fast_path.h). A program can put its own code
+// there, so any guest can use the files that it was given and, with kNames, all
+// paths reachable from them. kNames requires a sandbox with its own root.
 enum class Reach : std::uint8_t { kData, kNames };
 FilterProgram LetFastPathPass(RemoteAddr fast_path, Reach reach,
                           const FilterProgram& rest);

@@ -13,7 +13,7 @@ namespace ssi::supervisor {
 
 namespace {
 
-// The call as its row alone tells it.
+// Derives the FileCall from the row's argument kinds alone.
 FileCall ByKinds(const CallRow& row, const CallArgs& args) {
   FileCall call{row.files};
   bool has_number = false;
@@ -47,7 +47,7 @@ FileUse UseOfCommand(const CallArgs& args) {
     case F_SETFD:
     case F_GETFL:
       return FileUse::kAtHome;
-    default:  // of locks, above all
+    default:  // mainly lock commands
       return FileUse::kControls;
   }
 }

@@ -1,5 +1,6 @@
-// What a call does with files: a column of the call table. The filter, both
-// halves of src/files, `ssirun --explain` and the documents go by it alone.
+// Classifies system calls by their effect on files; a column of the call table.
+// Used by the seccomp filter, both sides of src/files, `ssirun --explain` and
+// the generated documentation.
 #ifndef SSI_SUPERVISOR_FILE_USE_H_
 #define SSI_SUPERVISOR_FILE_USE_H_
 
@@ -11,35 +12,36 @@
 namespace ssi::supervisor {
 
 enum class FileUse : std::uint8_t {
-  kNone,    // it has no descriptor and no path
-  kAtHome,  // the same at home wherever data and position are
+  kNone,    // takes no fd and no path
+  kAtHome,  // runs at home, wherever the data and offset are
 
-  // On the data of its descriptor: made where those are.
+  // Calls on an fd's data, executed on the node that has the data.
   kReads,
   kWrites,
   kSeeks,
   kSyncs,
   kAdvises,
 
-  // On a name, or on what is said of an open file: made where that is seen.
+  // Calls on a path or on an open file's metadata, executed on a node that sees
+  // the file.
   kLooks,
   kChanges,
   kResizes,
 
-  kMoves,     // data, from one descriptor to another
-  kMaps,      // its file into memory
-  kControls,  // by a command, which may count from the position
-  kOpens,     // by a name
+  kMoves,     // copies data between two fds
+  kMaps,      // maps a file into memory
+  kControls,  // runs a command that may depend on the file offset
+  kOpens,     // opens a path
   kCloses,
-  kCopies,    // a descriptor
-  kTakes,     // one of some process, which may be the caller
-  kPasses,    // descriptors to others, maybe
-  kReceives,  // descriptors of others, maybe
-  kLimits,    // the size of files, maybe
-  kSteers,    // how names are found: by which folder, mask and rights
-  kWatches,   // names: it is to hear of what is done to them
+  kCopies,    // duplicates an fd
+  kTakes,     // duplicates an fd of any process, possibly the caller
+  kPasses,    // may send fds to other processes
+  kReceives,  // may receive fds from other processes
+  kLimits,    // may limit the file size
+  kSteers,    // affects path calls: working directory, umask, credentials
+  kWatches,   // watches paths for changes
 
-  // Of no row: what FileCallOf finds in a command.
+  // Not used in rows; FileCallOf derives these from an fcntl command.
   kSetsFlags,
   kLeases,
 };
@@ -52,22 +54,22 @@ constexpr bool IsOnNames(FileUse use) {
 }
 std::string_view NameOf(FileUse use);
 
-// Above all descriptors that a process can have.
+// Greater than any valid fd.
 inline constexpr int kLastNumber = 1 << 30;
 
-// What one call does with files, by its row and its arguments. -1: none.
+// The files that one call uses, from its row and arguments. -1 means no fd.
 struct FileCall {
   FileUse use = FileUse::kNone;
-  int number = -1;  // the descriptor that it is about
-  // kMoves: the other one. kCloses: the last one. kCopies: the copy, where the
-  // call chooses it.
+  int number = -1;  // the fd that the call operates on
+  // kMoves: the second fd. kCloses: the last fd of the range. kCopies: the new
+  // fd, if the caller chooses it.
   int other = -1;
-  // Of which it needs the file itself: its bytes and a position do not do.
+  // An fd for which the call needs the real file, not just its data and offset.
   int itself = -1;
-  int directory = -1;         // where its first name begins, if the call says so
-  std::uint64_t path = 0;  // kOpens: its address
-  // A read, write or seek with its size and place in the registers: the filter
-  // can let it through, and a write need not be waited for.
+  int directory = -1;         // the directory fd of the first path, if any
+  std::uint64_t path = 0;  // kOpens: address of the path
+  // A read, write or seek with its buffer and size in registers. The filter can
+  // let it through, and such a write can use write-behind.
   bool is_plain = false;
 };
 FileCall FileCallOf(int nr, const CallArgs& args = {});

@@ -25,8 +25,8 @@ namespace {
 using Context =
     std::unique_ptr<std::remove_pointer_t<scmp_filter_ctx>, void (*)(void*)>;
 
-// What libseccomp's tree ends in where it is not ALLOW: SECCOMP_RET_TRACE with
-// the number of a label in its data. Labels below this are actions, above it
+// A leaf of libseccomp's tree other than ALLOW is SECCOMP_RET_TRACE with a
+// label as its data. Labels below kFirstRowLabel are actions; the others are
 // rows with rules.
 constexpr std::uint16_t kLabelOfUnknown = 1;
 constexpr std::uint16_t kFirstRowLabel = 1000;
@@ -34,7 +34,7 @@ constexpr std::uint16_t kFirstRowLabel = 1000;
 struct Labels {
   std::map<std::uint16_t, std::uint32_t> actions;
   std::map<std::uint16_t, CallRow> rows;
-  std::list<std::vector<ArgRule>> joined;  // of rows with PlainRules
+  std::list<std::vector<ArgRule>> joined;  // storage for WithPlainRules
 };
 
 CallRow WithPlainRules(const CallRow& row, Labels& labels) {
@@ -221,7 +221,7 @@ FilterProgram LetVdsoRead(RemoteAddr vdso, std::uint32_t size,
   constexpr std::uint16_t kEqual = BPF_JMP | BPF_JEQ | BPF_K;
   constexpr std::uint16_t kAbove = BPF_JMP | BPF_JGT | BPF_K;
   constexpr std::uint32_t kIp = offsetof(seccomp_data, instruction_pointer);
-  // Each jump that is not 0 is to `rest`.
+  // Every nonzero jump goes to `rest`.
   FilterProgram program = {
       {kLoad, 0, 0, offsetof(seccomp_data, arch)},
       {kEqual, 0, 10, AUDIT_ARCH_X86_64},
@@ -240,7 +240,7 @@ FilterProgram LetVdsoRead(RemoteAddr vdso, std::uint32_t size,
 }
 
 Result<FilterProgram> BuildExplainFilter() {
-  // No instruction of a program lies in the page at 0.
+  // No program has code in the page at address 0.
   SSI_ASSIGN(FilterProgram program, BuildFilter(RemoteAddr{0}));
   for (sock_filter& step : program) {
     if (step.code == (BPF_RET | BPF_K) && step.k != SECCOMP_RET_ALLOW) {

@@ -1,11 +1,13 @@
-// The one seccomp filter of a guest, made from the call table.
+// Builds a guest's main seccomp BPF filter from the call table, using
+// libseccomp. The guest supervisor installs it in each arriving process;
+// `ssirun --explain` uses a variant at home.
 //
-// libseccomp makes a binary tree over the numbers, which ends either in ALLOW
-// or in a label of ours; a tail of ours takes the labels. So the number always
-// comes first: for the numbers that are ALLOWed whatever their arguments the
-// kernel finds that out once and never runs the filter again (its bitmap of
-// constant actions; 191 ns a call against 525 with the instruction pointer
-// first). What is not ALLOWed is looked at further:
+// libseccomp generates a binary tree over the syscall numbers. Each leaf is
+// ALLOW or a label that jumps into our own tail (filter_tail.h). The number is
+// thus always tested first, so the kernel can cache the unconditionally allowed
+// numbers in its constant-action bitmap and skip the filter (191 ns per call,
+// against 525 ns when the instruction pointer is tested first). Other calls are
+// examined further:
 //
 //   number -> ALLOW                                      (local)
 //          -> rules on arguments -> ALLOW
@@ -38,38 +40,39 @@ enum class TraceReason : std::uint16_t {
   kUnknown = 1,  // a number, architecture or ABI that the table does not have
   kComeHome = 2,
   kLife = 3,
-  // The call comes from our own page: the tracer lets it pass only while it is
-  // injecting on that thread. A guest can map a page of its own there.
+  // The call comes from the supervisor's injection page. The tracer allows it
+  // only while injecting into that thread, since a guest can map its own page
+  // there.
   kFromOwnPage = 4,
-  // Data of a file that the kernel was to reach natively (file_filter.h).
+  // I/O on an fd that an earlier filter let through (file_filter.h).
   kFile = 5,
   kAdapted = 6,
 };
 
 inline constexpr std::uint64_t kOwnPageSize = 4096;
 
-// Who answers calls about CLOCK_REALTIME: the kernel, natively, or whoever is
-// notified of them (FindHomeClockCall).
+// Whether calls on CLOCK_REALTIME run natively or are notified
+// (FindHomeClockCall).
 enum class Realtime : std::uint8_t { kNative, kNotified };
 
-// Whether namespaces give a guest home's numbers and monotonic clocks, or its
-// supervisor has to (PlainRules).
+// Whether namespaces give a guest home's pids and monotonic clocks, or the
+// supervisor must emulate them (PlainRules).
 enum class Identity : std::uint8_t { kNative, kPlain };
 
 // The action for a class: SECCOMP_RET_ALLOW, _USER_NOTIF, or _TRACE with its
 // reason.
 std::uint32_t ActionOf(CallClass call_class);
 
-// The filter but for the page, which each hop has elsewhere. Making it costs
-// 2.4 ms (libseccomp), so a guest supervisor makes it before a guest waits for
-// it; For() is some microseconds.
+// The filter without the injection page's address, which differs on each hop.
+// Building it takes 2.4 ms (libseccomp), so the guest supervisor does so before
+// a guest is waiting; For() takes microseconds.
 class FilterTemplate {
  public:
   static Result<FilterTemplate> Make(Realtime realtime, Identity identity);
 
-  // The filter for a guest in which our code lies in the page at `own_page`.
+  // Returns the filter for a guest whose injection page is at `own_page`.
   //
-  // The kernel gives the address *after* the syscall instruction, so our page
+  // The kernel reports the address *after* the syscall instruction, so the page
   // must not have one in its last two bytes.
   [[nodiscard]] FilterProgram For(RemoteAddr own_page) const;
 
@@ -77,26 +80,25 @@ class FilterTemplate {
   FilterTemplate() = default;
 
   FilterProgram program_;
-  // Where the two halves of the page's address are compared.
+  // Indexes of the instructions that compare the halves of the page's address.
   std::vector<std::size_t> high_;
   std::vector<std::size_t> low_;
 };
 
-// For `ssirun --explain`: the filter of a guest in which whatever is not
-// ALLOWed is TRACE, so that the tracer sees at home the calls that are not
-// local away.
+// Returns the guest filter with every action but ALLOW turned into TRACE, so
+// that `ssirun --explain` sees at home the calls that would not be local.
 Result<FilterProgram> BuildExplainFilter();
 
-// Both in one; a template is made once for the process.
+// Combines FilterTemplate::Make and For(). Each template is built only once.
 Result<FilterProgram> BuildFilter(RemoteAddr own_page,
                                   Realtime realtime = Realtime::kNative,
                                   Identity identity = Identity::kNative);
-// Makes it now, so that no guest waits for it.
+// Builds the template in advance, so that no guest waits for it.
 Status PrepareFilter(Identity identity = Identity::kNative);
 
-// `rest`, but that code in the `size` bytes at `vdso` reads the kernel's own
-// clocks by a call, as a vdso does where it has no clock source. What they lack
-// is added to its result, whichever way it came by it.
+// Returns `rest`, extended to allow clock_gettime from the `size` bytes at
+// `vdso`, which a vDSO falls back to when it has no clock source. The clock
+// offset is added to the vDSO's result either way.
 FilterProgram LetVdsoRead(RemoteAddr vdso, std::uint32_t size,
                           const FilterProgram& rest);
 

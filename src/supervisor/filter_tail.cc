@@ -85,7 +85,7 @@ void FilterTail::Finish(std::vector<std::size_t>& high,
     for (std::size_t source : sources) {
       program_[source].k = static_cast<std::uint32_t>(here - source - 1);
     }
-    // In our own page: the page's 52 upper bits, as two halves.
+    // Tests for the injection page: the upper 52 bits of the ip, in two halves.
     Emit(kLoad, kOffsetOfIp + 4);
     high.push_back(program_.size());
     Emit(kJumpIfEqual, 0, 0, 4);

@@ -1,5 +1,5 @@
-// The part of the filter behind libseccomp's tree: rules on arguments and the
-// test for our own page. Used by filter.cc only.
+// Generates the seccomp BPF code that follows libseccomp's tree: the argument
+// rules and the test for the injection page. Used only by filter.cc.
 #ifndef SSI_SUPERVISOR_FILTER_TAIL_H_
 #define SSI_SUPERVISOR_FILTER_TAIL_H_
 
@@ -25,8 +25,8 @@ class FilterTail {
   void RedirectTo(std::size_t at, std::uint32_t action);
   // Appends the rules of a row, then a jump to the action of its own class.
   void AddRules(const CallRow& row);
-  // Appends the actions, with our page at 0, and says which instructions hold
-  // the halves of its address. Nothing may be added after.
+  // Appends the actions, with 0 as the injection page's address, and returns
+  // the indexes of the instructions that hold its halves. Must be called last.
   void Finish(std::vector<std::size_t>& high, std::vector<std::size_t>& low);
 
  private:

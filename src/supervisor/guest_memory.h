@@ -1,4 +1,6 @@
-// The guest's memory as the away side of a call sees it.
+// Abstract access to guest memory, which the marshalling of forwarded calls
+// (args.h) uses on the remote side. ProcessMemory implements it for a real
+// process.
 #ifndef SSI_SUPERVISOR_GUEST_MEMORY_H_
 #define SSI_SUPERVISOR_GUEST_MEMORY_H_
 
@@ -16,12 +18,12 @@ struct GuestRange {
   std::uint64_t length = 0;
 };
 
-// Copies to and from a process that may have unmapped or protected the memory
-// at any moment. Counts instead of errors: a prefix is a normal outcome.
+// Copies to and from a process that may unmap or protect the memory at any
+// moment. Methods return byte counts instead of errors, since a partial copy is
+// a normal outcome.
 //
-// Implementations say exactly how far they came, to the byte or to the page:
-// process_vm_readv alone stops at the remote iovec that fails, so a range must
-// be handed to it page by page.
+// The counts must be exact to the byte or to the page. process_vm_readv stops
+// at the remote iovec that fails, so a range must be passed to it page by page.
 class GuestMemory {
  public:
   virtual ~GuestMemory() = default;
@@ -31,13 +33,13 @@ class GuestMemory {
   // Returns how many bytes could be written.
   virtual std::size_t Write(RemoteAddr to, std::span<const std::byte> data) = 0;
 
-  // How many of the bytes from `at` on could be written; all of them where that
-  // is not known before.
+  // Returns how many bytes from `at` are writable, or `length` if that is
+  // unknown.
   virtual std::size_t Writable(RemoteAddr at, std::size_t length);
 
-  // The same over several ranges in order, up to the first byte that fails;
-  // `into` and `data` are as long as all ranges together. An implementation
-  // may do each in one system call.
+  // Vectored versions, which process the ranges in order up to the first fault.
+  // `into` and `data` are as long as all ranges together. An implementation may
+  // use a single system call.
   virtual std::size_t ReadAll(std::span<const GuestRange> ranges,
                               std::span<std::byte> into);
   virtual std::size_t WriteAll(std::span<const GuestRange> ranges,
@@ -45,8 +47,8 @@ class GuestMemory {
   std::size_t AllWritable(std::span<const GuestRange> ranges);
 };
 
-// Sets `slice` to the bytes [offset, offset + length) of what `ranges` hold
-// one after another.
+// Sets `slice` to the bytes [offset, offset + length) of the concatenated
+// `ranges`.
 void SliceRanges(std::span<const GuestRange> ranges, std::uint64_t offset,
                  std::uint64_t length, std::vector<GuestRange>& slice);
 

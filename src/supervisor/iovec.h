@@ -1,3 +1,5 @@
+// Reads iovec arrays (readv(2)) from guest memory. Used by the marshalling code
+// for vectored I/O and socket messages.
 #ifndef SSI_SUPERVISOR_IOVEC_H_
 #define SSI_SUPERVISOR_IOVEC_H_
 
@@ -12,14 +14,14 @@
 
 namespace ssi::supervisor {
 
-// struct iovec of another process (readv(2)).
+// A struct iovec in another process.
 struct Iovec {
   std::uint64_t base;
   std::uint64_t length;
 };
 
-// Appends what `count` of them at `at`, at most kMaxVectors, point to; how many
-// could be read.
+// Reads `count` iovecs (at most kMaxVectors) at `at` and appends their ranges.
+// Returns how many were readable.
 inline std::size_t ReadVectors(GuestMemory& memory, RemoteAddr at,
                                std::size_t count,
                                std::vector<GuestRange>& ranges) {

@@ -1,5 +1,6 @@
-// Arguments of IPC calls that depend on a command, and the rules of their
-// buffers. Used by ResolveArg and by the two sides of marshalling.
+// Describes the command-dependent arguments of System V IPC, keyctl and kcmp
+// calls, and the layout of their buffers. Used by ResolveArg and by both sides
+// of marshalling.
 #ifndef SSI_SUPERVISOR_IPC_ARGS_H_
 #define SSI_SUPERVISOR_IPC_ARGS_H_
 
@@ -11,27 +12,28 @@
 
 namespace ssi::supervisor {
 
-// Of semctl, msgctl and shmctl.
+// Returns the buffer argument of semctl, msgctl or shmctl.
 Arg IpcArg(int nr, const CallArgs& args);
 Arg KeyctlArg(std::size_t index, const CallArgs& args);
 Arg KcmpArg(const CallArgs& args);
 
-// struct msgbuf before its text.
+// Size of the type field that precedes the text in struct msgbuf.
 inline constexpr std::uint32_t kMessageType = 8;
-// The values of a set of as many semaphores as there can be (SEMMSL of
-// uapi/linux/sem.h). None is above SEMVMX: this one ends them.
+// The buffer holds the values of the largest possible set (SEMMSL in
+// uapi/linux/sem.h). No value exceeds SEMVMX, so kNoSemaphore marks the end.
 inline constexpr std::uint32_t kMaxSemaphores = 32'000;
 inline constexpr std::uint32_t kSemaphoresSize = 2 * kMaxSemaphores;
 inline constexpr std::byte kNoSemaphore{0xff};
-// How many bytes of values there are.
+// Returns the size in bytes of the values before the end marker.
 std::size_t SemaphoreBytes(std::span<const std::byte> values);
 
-// struct sigevent, and what SIGEV_THREAD points to (NOTIFY_COOKIE_LEN).
+// Sizes of struct sigevent and of its SIGEV_THREAD cookie (NOTIFY_COOKIE_LEN).
 inline constexpr std::uint32_t kSigeventSize = 64;
 inline constexpr std::uint32_t kCookieSize = 32;
 bool HasCookie(std::span<const std::byte> sigevent);
 
-// struct keyctl_kdf_params: pointers to a name and to more bytes, and how many.
+// struct keyctl_kdf_params: pointers to the hash name and to other info, and
+// the length of the latter.
 struct KdfParams {
   std::uint64_t name;
   std::uint64_t other;

@@ -17,11 +17,12 @@ namespace {
 
 constexpr auto kMendedIn = std::pair(6, 18);
 
-// Before the build, in its line.
+// Line prefixes in the results file; the build follows.
 constexpr std::string_view kCleared = "sound ";
 constexpr std::string_view kRepeats = "repeats ";
 
-// Of each build one line; nodes that share this folder share it, too.
+// The results file has one line per build. Nodes that share this directory
+// share the results.
 Result<std::string> TrialsDirectory() {
   const char* cache = std::getenv("XDG_CACHE_HOME");
   std::string directory = cache != nullptr && *cache == '/' ? cache : "";

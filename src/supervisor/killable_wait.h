@@ -1,12 +1,13 @@
-// Whether the calls of guests may wait with WAIT_KILLABLE_RECV.
+// Decides whether a guest's seccomp filter may use WAIT_KILLABLE_RECV on this
+// kernel. Body consults it; `ssictl check --long` records test results.
 //
-// With that flag of a seccomp filter a signal does not break the wait for an
-// answer. From Linux 5.19 to 6.17 it does so all the same where the answer
-// comes in the same moment, and the kernel makes the call once more: it is done
-// twice (seccomp_do_user_notification, kernel/seccomp.c). Linux 6.18 is mended,
-// and so are the stable kernels of October 2025, which their numbers do not
-// tell: a distribution's are its own. So an older kernel is taken for one that
-// does it, until `ssictl check --long` has tried exactly this build.
+// With that flag, a signal does not interrupt the wait for a notification's
+// reply. In Linux 5.19 to 6.17 it still does if the reply arrives at the same
+// moment, and the kernel restarts the call, which then runs twice
+// (seccomp_do_user_notification, kernel/seccomp.c). Linux 6.18 and the stable
+// kernels of October 2025 are fixed, but a distribution's version numbers do
+// not reveal that. An older kernel is therefore assumed to have the bug until
+// `ssictl check --long` has tested that exact build.
 #ifndef SSI_SUPERVISOR_KILLABLE_WAIT_H_
 #define SSI_SUPERVISOR_KILLABLE_WAIT_H_
 
@@ -18,39 +19,38 @@
 
 namespace ssi::supervisor {
 
-// As uname(2) tells.
+// Identifies a kernel build by uname(2).
 struct KernelBuild {
   std::string release;
   std::string version;
   bool operator==(const KernelBuild&) const = default;
 
-  // SSI_PROBE=-mended_waits plays an older release.
+  // SSI_PROBE=-mended_waits simulates an older release.
   static KernelBuild Running();
-  // In one line, as `uname -rv`.
+  // Formats the build like `uname -rv`.
   [[nodiscard]] std::string Line() const;
 };
 
 enum class KillableWait {
-  kMended,   // by the kernel's release
-  kCleared,  // tried for long, and no call was repeated
-  kRepeats,  // tried for long, and one was
+  kMended,   // fixed, according to the kernel release
+  kCleared,  // the long test found no repeated call
+  kRepeats,  // the long test found a repeated call
   kUntried,  // may repeat calls
 };
 [[nodiscard]] constexpr bool IsSound(KillableWait wait) {
   return wait == KillableWait::kMended || wait == KillableWait::kCleared;
 }
 
-// `tried`: what is kept of the trials, as WithTrial writes it.
+// `tried` holds the stored test results, in WithTrial's format.
 KillableWait JudgeKillableWait(const KernelBuild& kernel,
                                std::string_view tried);
-// The same with the outcome of another trial, in place of an older one of the
-// same build.
+// Returns `tried` with a new result, which replaces any for the same build.
 std::string WithTrial(std::string_view tried, const KernelBuild& kernel,
                       bool repeats);
 
-// Of the running kernel, by what this user has kept.
+// Judges the running kernel by this user's stored results.
 KillableWait KillableWaitHere();
-// Keeps the outcome of a trial for this user.
+// Stores a test result for this user.
 Status KeepTrial(bool repeats);
 
 }  // namespace ssi::supervisor

@@ -1,4 +1,5 @@
-// The home side: a request into the window, and the reply out of it.
+// Home side of marshalling: places a request in the window and collects the
+// reply from it.
 #include <sys/syscall.h>
 
 #include <algorithm>
@@ -56,7 +57,7 @@ Result<std::uint64_t> Layout::Fill(std::size_t entry, std::size_t room,
   bool bulk = arg.overlong == Overlong::kPieces;
   auto placed = Reserve(room, align, !bulk);
   if (!placed && align > kAlign) {
-    placed = Reserve(room, kAlign, !bulk);  // rather than not at all
+    placed = Reserve(room, kAlign, !bulk);  // fall back to less alignment
   }
   SSI_ASSIGN(std::uint32_t at, std::move(placed));
   if (arg.kind == ArgKind::kSemaphores) {
@@ -74,7 +75,8 @@ Result<std::uint64_t> Layout::Fill(std::size_t entry, std::size_t room,
 
 Status Layout::CheckText(const Arg& arg,
                          std::span<const std::byte> bytes) const {
-  // Ends in its only NUL, or is too long for the kernel to look for one.
+  // The string must end in its only NUL, or be too long for the kernel to look
+  // for one.
   auto nul = std::ranges::find(bytes, std::byte{0});
   bool terminated = nul != bytes.end() && nul + 1 == bytes.end();
   if (bytes.size() > arg.limit ||
@@ -84,7 +86,7 @@ Status Layout::CheckText(const Arg& arg,
   return {};
 }
 
-// The kernel believes the count in the other argument's bytes.
+// The kernel trusts the count that the other argument points to.
 Status Layout::CheckCounted(const Arg& arg, const BufferEntry& entry) const {
   if (entry.length > arg.limit) {
     return Fail(ErrorCode::kProtocol, "a buffer of {} bytes", entry.length);
@@ -108,7 +110,7 @@ Status Layout::CheckCounted(const Arg& arg, const BufferEntry& entry) const {
   return {};
 }
 
-// The kernel believes the count in the struct.
+// The kernel trusts the count in the struct.
 bool Layout::IsTailed(const Arg& arg, const BufferEntry& entry,
                       std::span<const std::byte> bytes) {
   const More& more = *arg.more;
@@ -167,10 +169,10 @@ Status Layout::CheckLength(const Arg& arg, const BufferEntry& entry,
               entry.length == (arg.ref == 0 ? arg.size : args[arg.ref]);
       break;
     case ArgKind::kMessages:
-      right = true;  // PlaceMessages judges it
+      right = true;  // PlaceMessages validates it
       break;
     case ArgKind::kMessage: {
-      // One that is too long for the kernel has no text.
+      // A message that is too long for the kernel is sent without its text.
       std::uint64_t text = args[arg.ref];
       bool refused = text > static_cast<std::uint64_t>(INT64_MAX);
       right = entry.length == kMessageType + (refused ? 0 : text) &&
@@ -192,7 +194,7 @@ Status Layout::CheckLength(const Arg& arg, const BufferEntry& entry,
   return right ? Status{} : Refuse(entry.arg);
 }
 
-// The most that the kernel reads or writes behind such a pointer.
+// Returns the most bytes that the kernel may access through this pointer.
 std::size_t Layout::RoomFor(const Arg& arg, std::size_t length) {
   switch (arg.kind) {
     case ArgKind::kSized:
@@ -205,7 +207,7 @@ std::size_t Layout::RoomFor(const Arg& arg, std::size_t length) {
     case ArgKind::kTailed:
     case ArgKind::kPointing:
     case ArgKind::kValue:
-    case ArgKind::kCounted:  // lsm_get_self_attr may look at a whole lsm_ctx
+    case ArgKind::kCounted:  // lsm_get_self_attr may read a whole lsm_ctx
       return std::max(length, kStructRoom);
     default:
       return length;
@@ -216,7 +218,8 @@ Status Layout::PlaceVector(std::size_t index, const Arg& arg,
                            std::size_t entry) {
   SSI_ASSIGN(std::uint32_t at, Reserve(sizeof(Iovec), kAlign, true));
   std::size_t length = request_.head.buffers[entry].length;
-  // Of vmsplice the kernel keeps the pages: nothing else may be in them.
+  // The kernel keeps the pages passed to vmsplice, so they must hold nothing
+  // else.
   bool whole_pages =
       length >= kDirectLeast || arg.overlong == Overlong::kTruncate;
   SSI_ASSIGN(std::uint64_t data,
@@ -320,7 +323,7 @@ Result<LaidOutCall> Layout::Run() {
     return Fail(ErrorCode::kProtocol, "{} buffers for {}", head.buffer_count,
                 decision.row->name);
   }
-  // As much as one call carries: more may follow.
+  // The piece has the maximum size, so more may follow.
   bool sends = nr == SYS_sendto || nr == SYS_write || nr == SYS_writev;
   if (sends && call_.buffer_count > 0 &&
       call_.buffers[0].length == kMaxCallData) {

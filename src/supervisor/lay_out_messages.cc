@@ -1,5 +1,5 @@
-// The home side of calls with messages: their headers are made anew, from
-// lengths that were checked, with pointers into the window.
+// Home side of marshalling for socket messages. Rebuilds each msghdr from
+// validated lengths, with pointers into the window.
 #include <algorithm>
 #include <cstring>
 
@@ -25,8 +25,8 @@ std::size_t SizeOfHeader(const Arg& messages) {
   return IsArray(messages) ? sizeof(KernelMessages) : sizeof(KernelMessage);
 }
 
-// Whether the peer's word for what follows the data is one that there is. A
-// negative length is for the kernel to refuse.
+// Whether the peer sent a valid `rest_at`. A negative length is left for the
+// kernel to reject.
 bool RestIsAllowed(const MessageHead& head) {
   bool length = head.rest_length <= kMaxRwCount ||
                 static_cast<std::int64_t>(head.rest_length) < 0;
@@ -123,8 +123,8 @@ Status Layout::PlaceMessages(std::size_t index, const Arg& arg,
 
 namespace {
 
-// A part of which each message filled only some: what they filled is moved
-// together, as it is sent.
+// A part of which each message filled only a prefix of its share. Compacts
+// those prefixes for sending.
 class FilledPart {
  public:
   FilledPart(const LaidOutCall& call, std::uint8_t part) {
@@ -137,8 +137,8 @@ class FilledPart {
     next_ = begin_;
   }
 
-  // The next message had `room` bytes and filled `filled` of them. The window
-  // may say anything by now.
+  // The next message had `room` bytes and filled `filled` of them. Both values
+  // come from the window and are untrusted.
   void Take(std::span<std::byte> window, std::size_t room, std::size_t filled) {
     room = std::min(room, begin_ + entry_.length - next_);
     auto from = window.subspan(next_, std::min(room, filled));

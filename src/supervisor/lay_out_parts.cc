@@ -1,4 +1,4 @@
-// The home side: arguments in which there are pointers.
+// Home side of marshalling for arguments that contain pointers.
 #include <algorithm>
 #include <array>
 #include <cstring>
@@ -85,7 +85,8 @@ Status Layout::PlaceSigevent(std::size_t index, std::size_t entry) {
   return {};
 }
 
-// Its two pointers lead into one buffer: a name with its NUL, then the rest.
+// Both pointers lead into one buffer: the name with its NUL, then the other
+// info.
 Status Layout::PlaceKdf(std::size_t index, std::size_t entry) {
   Arg plain{.kind = ArgKind::kKdf};
   KdfParams params{};

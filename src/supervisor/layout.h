@@ -1,6 +1,6 @@
-// Places the buffers of one request into the window at home. lay_out.cc has the
-// plain ones, lay_out_parts.cc those that point further, lay_out_messages.cc
-// the messages of sockets. Used by these only.
+// Implementation of LayOut, which places a request's buffers in the agent's
+// window at home. Internal to lay_out.cc (plain buffers), lay_out_parts.cc
+// (nested pointers) and lay_out_messages.cc (socket messages).
 #ifndef SSI_SUPERVISOR_LAYOUT_H_
 #define SSI_SUPERVISOR_LAYOUT_H_
 
@@ -16,7 +16,8 @@ namespace ssi::supervisor {
 inline constexpr std::size_t kAlign = 16;
 inline constexpr std::size_t kDataAlign = 4096;  // for O_DIRECT
 inline constexpr std::size_t kDirectLeast = 512;
-// A driver may take a request number for another one with a larger struct.
+// Minimum room for a struct: a driver may interpret an ioctl number as another
+// request with a larger struct.
 inline constexpr std::size_t kStructRoom = 256;
 
 // Lives for one call of LayOut.
@@ -44,7 +45,7 @@ class Layout {
                        std::span<const std::byte> bytes);
   static std::size_t RoomFor(const Arg& arg, std::size_t length);
 
-  // What is left of a part that all messages share.
+  // The unassigned rest of a part that all messages share.
   struct SharedPart {
     std::uint64_t at = 0;
     std::uint64_t left = 0;
@@ -52,15 +53,16 @@ class Layout {
   Status PlaceMessages(std::size_t index, const Arg& arg, std::size_t entry);
   Result<SharedPart> PlacePart(std::size_t index, const Arg& arg,
                                std::uint8_t part, std::uint64_t empty);
-  // Takes `length` bytes of `part` for a pointer, which becomes an address.
+  // Replaces a kInBuffer `pointer` with the address of the next `length` bytes
+  // of `part`.
   static bool TakePointer(SharedPart& part, std::size_t length,
                           std::uint64_t& pointer);
 
-  // Takes `room` bytes of the window, cleared, at the next multiple of
-  // `align` of the address.
+  // Allocates `room` bytes of the window at an address aligned to `align`, and
+  // zeroes them if `clear` is set.
   Result<std::uint32_t> Reserve(std::size_t room, std::size_t align,
                                 bool clear);
-  // Records the buffer and copies in what goes in.
+  // Allocates and records a buffer, and copies its input data.
   Result<std::uint64_t> Fill(std::size_t entry, std::size_t room,
                              std::size_t align, const Arg& arg);
   std::optional<std::size_t> Find(std::size_t index, std::uint8_t part) const;
@@ -78,7 +80,7 @@ class Layout {
   LaidOutCall call_;
 };
 
-// The messages of a call that was made, behind what `reply` has already.
+// Appends the socket messages of a completed call to `reply`.
 void CollectMessages(const LaidOutCall& call, std::int64_t result,
                      std::span<std::byte> window, CallReply& reply);
 

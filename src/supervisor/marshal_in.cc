@@ -1,4 +1,5 @@
-// The away side before the call: guest memory into a request.
+// Remote side of marshalling, before the call: builds a request from guest
+// memory.
 #include <sys/syscall.h>
 
 #include <algorithm>
@@ -22,10 +23,10 @@ constexpr std::uint64_t kLargeUserEnd = (std::uint64_t{1} << 56) - kPage;
 
 }  // namespace
 
-// As the kernel's access_ok: what fails this is EFAULT before anything was
-// read or written, even for 0 bytes. Above 47 bits only a kernel with five
-// levels of page tables has anything, and only where a program asked for it:
-// such an address is believed where it can be read.
+// Mirrors the kernel's access_ok: a failing range gives EFAULT before any
+// access, even for 0 bytes. Addresses above 47 bits exist only with five-level
+// page tables and only on request, so such an address is accepted if it is
+// readable.
 bool RequestBuilder::IsUserRange(std::uint64_t address, std::uint64_t length) {
   if (address <= kUserEnd && length <= kUserEnd - address) {
     return true;
@@ -99,7 +100,7 @@ void RequestBuilder::AddAll() {
   for (std::size_t i = 0; i < args.size(); ++i) {
     Add(i, args[i]);
   }
-  // What depends on the bytes of another argument.
+  // Second pass, for arguments that depend on another argument's contents.
   for (std::size_t i = 0; i < args.size(); ++i) {
     AddSecond(i, args[i]);
   }
@@ -184,7 +185,7 @@ void RequestBuilder::AddText(std::size_t index, const Arg& arg) {
   std::size_t before = request_.data.size();
   std::uint64_t address = Pointer(index);
   std::uint64_t length = 0;
-  // To the end of each page: what follows the text need not be mapped.
+  // Read page by page: the memory after the string need not be mapped.
   while (length < arg.limit) {
     std::uint64_t at = address + length;
     std::uint64_t want = std::min(kPage - at % kPage, arg.limit - length);
@@ -213,8 +214,8 @@ void RequestBuilder::AddStruct(std::size_t index, const Arg& arg) {
     }
     return Entry(index, Direction::kOut, arg.size, 0);
   }
-  // What the kernel changes only in part need not be there as a whole, but a
-  // number in it does.
+  // A struct that the kernel changes only in part need not be fully mapped, but
+  // its first integer must be.
   std::uint64_t least = arg.rule == OutRule::kChanged
                             ? std::min<std::uint64_t>(arg.size, 4)
                             : arg.size;
@@ -233,11 +234,11 @@ void RequestBuilder::AddArray(std::size_t index, const Arg& arg) {
                                     ? std::min<std::uint64_t>(extent.bytes, 1)
                                     : extent.bytes;
   if (!IsUserRange(Pointer(index), checked)) {
-    return Refuse(index);  // epoll_wait looks even where it has no event
+    return Refuse(index);  // epoll_wait checks even if it has no event
   }
   if (arg.direction == Direction::kOut) {
-    // The position of a directory cannot be put back: what has no place to go
-    // must not be read.
+    // A directory offset cannot be rewound, so read no more entries than the
+    // guest can receive.
     int nr = request_.row->nr;
     if ((nr == SYS_getdents64 || nr == SYS_getdents) && extent.bytes > 0) {
       std::array room = {GuestRange{RemoteAddr{Pointer(index)}, extent.bytes}};
@@ -249,7 +250,7 @@ void RequestBuilder::AddArray(std::size_t index, const Arg& arg) {
     }
     return Entry(index, Direction::kOut, extent.bytes, 0);
   }
-  // select looks at 64 descriptors at least.
+  // select examines at least 64 fds.
   bool select = arg.kind == ArgKind::kBits && ComesOut(arg.direction);
   bool in_part = select || arg.rule == OutRule::kChanged;
   std::uint64_t least =
@@ -261,7 +262,7 @@ void RequestBuilder::AddArray(std::size_t index, const Arg& arg) {
 void RequestBuilder::AddData(std::size_t index, const Arg& arg) {
   std::uint64_t length = request_.args[arg.ref];
   std::uint64_t address = Pointer(index);
-  // The calls of sockets cut the length first.
+  // Socket calls truncate the length before checking the range.
   std::uint64_t judged = OfSocket() ? std::min(length, kMaxRwCount) : length;
   if (!IsUserRange(address, judged)) {
     return Refuse(index);
@@ -274,8 +275,8 @@ void RequestBuilder::AddData(std::size_t index, const Arg& arg) {
   }
 }
 
-// The kernel's order: too many (EINVAL); then one iovec after the other, each
-// unreadable (EFAULT) or of negative length (EINVAL); then the addresses
+// Follows the kernel's order of checks: too many iovecs (EINVAL); then for each
+// iovec, unreadable (EFAULT) or negative length (EINVAL); then the addresses
 // (EFAULT).
 void RequestBuilder::AddVector(std::size_t index, const Arg& arg) {
   auto count = static_cast<std::uint32_t>(request_.args[arg.ref]);
@@ -296,8 +297,8 @@ void RequestBuilder::AddVector(std::size_t index, const Arg& arg) {
       request_.head.args[arg.ref] = kMaxVectors + 1;  // EINVAL at home as well
       return Poison(index);
     }
-    // A single iovec is cut to MAX_RW_COUNT before its address is judged, one
-    // of several after.
+    // A single iovec is truncated to MAX_RW_COUNT before its address is
+    // checked; with several, the check comes first.
     std::uint64_t judged =
         count == 1 ? std::min(range.length, kMaxRwCount) : range.length;
     in_user_space = in_user_space && IsUserRange(Raw(range.address), judged);
@@ -336,7 +337,7 @@ bool RequestBuilder::AddPiece(std::size_t index, const Arg& arg) {
     length = got;
   }
   if (arg.direction == Direction::kOut && length > 0) {
-    // What has no place to go must not be taken from where it is.
+    // Consume no more data than the guest can receive.
     SliceRanges(request_.ranges, offset, length, request_.slice);
     length = memory_.AllWritable(request_.slice);
     if (length == 0) {
@@ -385,7 +386,7 @@ bool RequestBuilder::AddNext() {
   return added;
 }
 
-// What a stream takes or gives behind the first piece.
+// Adds a piece after the first of a transfer on a stream socket.
 bool RequestBuilder::AddRest(Direction direction) {
   auto rest = GoOnWith(request_.row->nr, request_.args, {});
   request_.head.nr = static_cast<std::uint32_t>(rest.nr);

@@ -1,4 +1,4 @@
-// The away side after the call: a reply into guest memory.
+// Remote side of marshalling, after the call: writes a reply into guest memory.
 #include <poll.h>
 
 #include <algorithm>
@@ -42,8 +42,8 @@ Status Delivery::Check() {
   if (made_.args[1].kind == ArgKind::kMessages) {
     return CheckMessages();
   }
-  // A read or write cannot have done more than it was asked for, and a read
-  // brings the bytes that it says.
+  // A read or write cannot transfer more than was requested, and a read's data
+  // must match its result.
   Arg data = ResolveArg(made_, 1, request_.head.args);
   std::int64_t result = reply_.head.result;
   if (data.overlong == Overlong::kPieces && result > 0) {
@@ -75,13 +75,13 @@ Delivery::Written Delivery::WriteData(std::span<const std::byte> bytes) {
   return {memory_.WriteAll(request_.slice, bytes), bytes.size()};
 }
 
-// What the kernel at home left alone is not touched here either.
+// Does not touch the bytes that home's kernel left unchanged.
 Delivery::Written Delivery::WriteChanged(const Match& match, const Arg& arg) {
   std::size_t end = match.bytes.size();
   if (arg.kind != ArgKind::kTailed) {
     return WriteChanged(match, arg, 0, end);
   }
-  // The count alone: it may have been made smaller on the way.
+  // Treat the count field separately: marshalling may have reduced it.
   std::size_t count = std::min<std::size_t>(arg.more->count_at, end);
   std::size_t behind = std::min(count + arg.more->count_size, end);
   Written all;
@@ -94,7 +94,7 @@ Delivery::Written Delivery::WriteChanged(const Match& match, const Arg& arg) {
   return all;
 }
 
-// Of the bytes [from, end) only those from the first to the last that differ.
+// Writes only the span from the first to the last changed byte in [from, end).
 Delivery::Written Delivery::WriteChanged(const Match& match, const Arg& arg,
                                          std::size_t from, std::size_t end) {
   auto sent = std::as_const(request_.data)
@@ -111,7 +111,7 @@ Delivery::Written Delivery::WriteChanged(const Match& match, const Arg& arg,
   while (match.bytes[end - 1] == sent[end - 1]) {
     --end;
   }
-  if (request_.readable[match.index] == 0) {  // what was sent was ours
+  if (request_.readable[match.index] == 0) {  // we sent modified data
     from = all_from;
     end = all_end;
   }
@@ -124,13 +124,13 @@ Delivery::Written Delivery::WriteChanged(const Match& match, const Arg& arg,
           changed.size()};
 }
 
-// All but the pointer in it, which at home was another one.
+// Writes the struct except for its pointer, which had another value at home.
 Delivery::Written Delivery::WriteAround(const Match& match,
                                         std::size_t pointer_at) {
   RemoteAddr to = request_.guest[match.index];
   std::size_t behind = pointer_at + sizeof(std::uint64_t);
   if (match.bytes.size() < behind) {
-    return {};  // home does not send half of it
+    return {};  // home never sends a partial struct
   }
   std::size_t done = memory_.Write(to, match.bytes.first(pointer_at));
   if (done == pointer_at) {
@@ -140,7 +140,7 @@ Delivery::Written Delivery::WriteAround(const Match& match,
   return {done, match.bytes.size()};
 }
 
-// The rest of the array may be another thread's work by now.
+// Writes only revents: another thread may have changed the other fields.
 Delivery::Written Delivery::WriteRevents(const Match& match) {
   constexpr std::size_t kAt = offsetof(pollfd, revents);
   constexpr std::size_t kSize = sizeof(pollfd::revents);
@@ -151,7 +151,7 @@ Delivery::Written Delivery::WriteRevents(const Match& match) {
   for (std::size_t at = kAt; at + kSize <= match.bytes.size();
        at += sizeof(pollfd)) {
     auto found = match.bytes.subspan(at, kSize);
-    // The first is written in any case: that tells whether they can be.
+    // Always write the first entry, to detect an unwritable array.
     if (at == kAt || !std::ranges::equal(found, sent.subspan(at, kSize))) {
       all.wanted += kSize;
       all.bytes += memory_.Write(request_.guest[match.index] + at, found);
@@ -187,7 +187,7 @@ UndoHint Delivery::UndoOf(std::int64_t lost) const {
   }
   std::int64_t result = reply_.head.result;
   if (result < 0) {
-    return {};  // nothing was made
+    return {};  // nothing was created
   }
   if (row.Has(kMakesFdPair) && reply_.data.size() == 2 * sizeof(int)) {
     std::vector<int> fds(2);
@@ -205,8 +205,7 @@ UndoHint Delivery::UndoOf(std::int64_t lost) const {
   return {};
 }
 
-// A read that the guest can take only in part ends there, as the kernel's copy
-// to the user does.
+// A read into a partly writable buffer stops at the fault, like copy_to_user.
 CallResult Delivery::DeliverData(std::span<const std::byte> bytes) {
   Written written = WriteData(bytes);
   std::int64_t result = reply_.head.result;
@@ -231,7 +230,7 @@ CallResult Delivery::Deliver() {
     bool written = Write(match, arg).All();
     failed = failed || (!written && arg.rule != OutRule::kChangedQuietly);
   }
-  if (failed) {  // over any other error: the kernel writes last
+  if (failed) {  // overrides other errors: the kernel copies out last
     return {.value = -EFAULT, .undo = UndoOf(0)};
   }
   if (made_.args[1].kind == ArgKind::kMessages) {

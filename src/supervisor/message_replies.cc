@@ -1,5 +1,5 @@
-// The away side after a call with messages: what home's kernel wrote into each
-// of them.
+// Remote side of marshalling for socket messages, after the call: copies the
+// output of home's kernel into each message.
 #include <sys/socket.h>
 
 #include <algorithm>
@@ -19,7 +19,7 @@ MessageHead HeadAt(std::span<const std::byte> heads, std::size_t i) {
   return head;
 }
 
-// The descriptors that came with control data.
+// Returns the fds received in control data.
 std::vector<int> DescriptorsIn(std::span<const std::byte> control) {
   constexpr int kScmPidfd = 4;
   std::vector<int> fds;
@@ -56,8 +56,8 @@ std::span<const std::byte> Delivery::PartOf(std::uint8_t part) const {
   return {};
 }
 
-// No message has more than it was asked for, and all of them together have the
-// bytes that came.
+// Checks that no message exceeds its requested size, and that the sizes add up
+// to the data received.
 Status Delivery::CheckMessages() const {
   const Arg& arg = made_.args[1];
   std::int64_t result = reply_.head.result;
@@ -96,7 +96,7 @@ bool Delivery::WriteField(const GuestMessage& message, std::size_t at,
   return memory_.Write(message.at + at, bytes) == bytes.size();
 }
 
-// As recvmsg: the data, the control data, the name, what the header says.
+// Writes in recvmsg's order: data, control data, address, header fields.
 bool Delivery::WriteReceived(const GuestMessage& message,
                              const MessageHead& got, const Received& bytes) {
   auto ranges = std::span<const GuestRange>(request_.ranges)
@@ -158,7 +158,8 @@ CallResult Delivery::DeliverMessages() {
   return out;
 }
 
-// As the kernel's loops: all were done so far, and there are others.
+// Mirrors the kernel's loops: continues if all messages so far were completed
+// and more remain.
 bool Delivery::MoreMessages(std::span<const std::byte> heads) const {
   const Arg& arg = made_.args[1];
   std::size_t count = heads.size() / sizeof(MessageHead);
@@ -176,8 +177,8 @@ bool Delivery::MoreMessages(std::span<const std::byte> heads) const {
          (waits || all);
 }
 
-// recvmmsg's time limit is looked at when a message has come. What is left of
-// it has been written.
+// recvmmsg checks its timeout after each message, and has written back the
+// remaining time.
 bool Delivery::TimeIsUp() const {
   for (const Match& match : std::span(matches_).first(match_count_)) {
     if (request_.head.buffers[match.index].arg == 4) {

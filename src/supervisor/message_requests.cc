@@ -1,10 +1,10 @@
-// The away side before a call with messages: one request for as many of them
-// as the window at home has room for.
+// Remote side of marshalling for socket messages, before the call: builds one
+// request with as many messages as fit in home's window.
 //
-// The kernel's order for each: the header (EFAULT), the name (EINVAL, EFAULT),
-// the count of iovecs (EMSGSIZE), the iovecs (EFAULT, EINVAL), the control data
-// (ENOBUFS, EFAULT), the bytes. Home's kernel finds each of them by itself, in
-// what it is given instead of the bad one.
+// The kernel checks each message in this order: header (EFAULT), address
+// (EINVAL, EFAULT), iovec count (EMSGSIZE), iovecs (EFAULT, EINVAL), control
+// data (ENOBUFS, EFAULT), data. A bad item is replaced by a substitute in which
+// home's kernel finds the same error.
 #include <sys/socket.h>
 
 #include <algorithm>
@@ -18,8 +18,7 @@ namespace ssi::supervisor {
 
 namespace {
 
-// What all messages of a call together may need. A page is left for what
-// aligning them takes.
+// Window space for all messages of a call. This leaves a page for alignment.
 constexpr std::size_t kMessagesRoom = kMaxCallData;
 
 std::size_t CostOf(const MessageHead& head) {
@@ -71,7 +70,7 @@ void RequestBuilder::AddMessages(std::size_t index, const Arg& arg) {
   } else if (left > 0) {
     Poison(index);
   } else {
-    request_.head.args[index] = 0;  // none is asked for
+    request_.head.args[index] = 0;  // no messages were requested
   }
   if (IsArray(arg)) {
     request_.head.args[arg.ref] =
@@ -82,9 +81,9 @@ void RequestBuilder::AddMessages(std::size_t index, const Arg& arg) {
   }
 }
 
-// recvmmsg waits for each message where nothing else is said. It does so here
-// once a call: interrupted behind the first one, the kernel would keep that as
-// an error of the socket.
+// By default recvmmsg waits for every message. Here each forwarded call waits
+// only for the first, because the kernel would record a later interruption as a
+// socket error.
 std::uint64_t RequestBuilder::FlagsOfNext() const {
   std::uint64_t flags = request_.args[3];
   bool only_one = (flags & MSG_WAITFORONE) != 0 && request_.messages_done > 0;
@@ -165,8 +164,8 @@ void RequestBuilder::SendMessages(std::size_t index, const Arg& arg) {
                         message.head.control);
   }
   AddPart(index, arg.direction, control, kControl);
-  // With MSG_TRUNC some sockets count the bytes and leave the buffer alone.
-  // Others say how long the message was.
+  // With MSG_TRUNC some sockets count the bytes without writing the buffer,
+  // while others return the message's full length.
   Direction direction = arg.direction;
   if (ComesOut(direction) && (flags & MSG_TRUNC) != 0) {
     direction = Direction::kInOut;
@@ -192,8 +191,8 @@ void RequestBuilder::AddPart(std::size_t index, Direction direction,
   }
 }
 
-// How many bytes of a name or of control data belong to the request: all, or
-// none where they cannot be read.
+// Returns how many bytes of an address or of control data go into the request:
+// all, or none if they are unreadable.
 std::size_t RequestBuilder::TakePart(const Arg& arg, RemoteAddr at,
                                      std::size_t length,
                                      std::uint64_t& pointer) {

@@ -1,8 +1,7 @@
-// What sendmsg, recvmsg, sendmmsg and recvmmsg point to, on the wire.
-//
-// The argument's part 0 is one MessageHead for each message. The bytes that the
-// messages have pointers to follow in three more parts, those of all messages
-// one after the other; how many belong to each, its head says.
+// Wire format for the messages of sendmsg, recvmsg, sendmmsg and recvmmsg, used
+// by both sides of marshalling (args.h). Part 0 of the argument has one
+// MessageHead per message. Three more parts hold the concatenated addresses,
+// control data and payloads; each head gives its message's share.
 #ifndef SSI_SUPERVISOR_MESSAGES_H_
 #define SSI_SUPERVISOR_MESSAGES_H_
 
@@ -29,17 +28,18 @@ struct MessageHead {
   std::uint64_t name = 0;
   std::uint64_t control = 0;
   std::uint64_t control_length = 0;
-  // Of the bytes in kMessageData. In a reply: of those that came.
+  // This message's bytes in kMessageData. In a reply, the bytes transferred.
   std::uint64_t data_length = 0;
-  // An iovec behind them: 0 (none), a bad pointer, or one of the two below.
+  // An extra iovec after the data: 0 (none), a bad pointer, kTooManyVectors or
+  // kStreamOnly.
   std::uint64_t rest_at = 0;
   std::uint64_t rest_length = 0;
-  std::int32_t name_length = 0;  // as the caller, or the kernel, says
+  std::int32_t name_length = 0;  // as given by the caller or the kernel
   std::uint32_t flags = 0;
   std::uint32_t result = 0;  // in a reply: msg_len
   std::uint32_t zero = 0;
 
-  // The bytes in kNames and kControl.
+  // This message's bytes in kNames and kControl.
   [[nodiscard]] std::size_t NameBytes() const {
     return name == kInBuffer
                ? static_cast<std::size_t>(
@@ -49,7 +49,7 @@ struct MessageHead {
   [[nodiscard]] std::size_t ControlBytes() const {
     return control == kInBuffer ? control_length : 0;
   }
-  // The same of a reply to `asked`: what of it the kernel filled.
+  // The same sizes in a reply to `asked`: the bytes that the kernel filled.
   [[nodiscard]] std::size_t NameBytesOf(const MessageHead& asked) const {
     return std::min(static_cast<std::size_t>(std::max(name_length, 0)),
                     asked.NameBytes());
@@ -60,17 +60,17 @@ struct MessageHead {
 };
 static_assert(sizeof(MessageHead) == 64);
 
-// Values of rest_at. More iovecs than the kernel takes: home passes too many.
+// Values of rest_at. The caller passed too many iovecs, so home does too.
 inline constexpr std::uint64_t kTooManyVectors = 3;
-// More bytes follow in other calls, which only a stream may take in parts.
+// More data follows in further calls, which is valid only on a stream.
 inline constexpr std::uint64_t kStreamOnly = 4;
 
-// The most control data that the kernel takes (net.core.optmem_max) and more
-// than it ever gives.
+// The most control data that the kernel accepts (net.core.optmem_max), and more
+// than it ever returns.
 inline constexpr std::size_t kMaxControl = 128 << 10;
 
-// struct msghdr and struct iovec, as home's kernel gets them; struct mmsghdr
-// has the result behind the first.
+// struct msghdr as home's kernel receives it, and struct mmsghdr, which appends
+// the result.
 struct KernelMessage {
   std::uint64_t name = 0;
   std::int32_t name_length = 0;
@@ -90,17 +90,16 @@ struct KernelMessages {
 };
 static_assert(sizeof(KernelMessages) == 64);
 
-// What each message takes of the window beside its bytes: its head, a struct
-// mmsghdr and two iovecs.
+// Window overhead per message: its head, a struct mmsghdr and two iovecs.
 inline constexpr std::size_t kMessageCost =
     sizeof(MessageHead) + sizeof(KernelMessages) + 2 * sizeof(Iovec);
 
-// A message as the away side has it until the reply comes.
+// The remote side's record of a message until the reply arrives.
 struct GuestMessage {
   RemoteAddr at{};  // of its struct msghdr
   RemoteAddr name{};
   RemoteAddr control{};
-  // Where its bytes are, in CallRequest::ranges.
+  // The message's data ranges, within CallRequest::ranges.
   std::size_t first_range = 0;
   std::size_t range_count = 0;
   MessageHead head;  // as it was sent
@@ -109,12 +108,13 @@ struct GuestMessage {
 constexpr bool IsArray(const Arg& messages) {
   return messages.ref != 0;
 }
-// recvmsg and recvmmsg write into the headers, sendmmsg how much was sent.
+// recvmsg and recvmmsg write to the headers, and sendmmsg writes the bytes
+// sent.
 constexpr Direction HeadsDirection(const Arg& messages) {
   return IsArray(messages) || ComesOut(messages.direction) ? Direction::kInOut
                                                            : Direction::kIn;
 }
-// The argument with the flags of such a call.
+// Returns the index of the call's flags argument.
 constexpr std::size_t FlagsArg(const Arg& messages) {
   return IsArray(messages) ? 3 : 2;
 }

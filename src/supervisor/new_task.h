@@ -1,5 +1,6 @@
-// What clone(2) is to make of a process that is away: one place for whoever
-// makes it there, and for whoever tells what that would cost.
+// Classifies a remote process's clone(2) flags: the call creates a thread,
+// creates a process, or can only run at home. Shared by the deputy and the
+// guest, which execute the clone, and by CallTally, which estimates its cost.
 #ifndef SSI_SUPERVISOR_NEW_TASK_H_
 #define SSI_SUPERVISOR_NEW_TASK_H_
 
@@ -17,24 +18,24 @@ namespace ssi::supervisor {
 enum class NewTask : std::uint8_t {
   kThread,
   kProcess,
-  kAtHome,  // only home can make it
+  kAtHome,  // the process must come home for the call
 };
 
-// What a thread shares with its process, and is both sides' business.
+// Resources that a thread shares with its process, on both nodes.
 inline constexpr std::uint64_t kThreadShares = CLONE_VM | CLONE_FS |
                                                CLONE_FILES | CLONE_SIGHAND |
                                                CLONE_THREAD | CLONE_SYSVSEM;
-// What a process may share with its parent at home; each has its own memory
-// there.
+// Resources that a process may share with its parent at home, where each has
+// its own memory.
 inline constexpr std::uint64_t kProcessShares =
     CLONE_FS | CLONE_FILES | CLONE_SYSVSEM | CLONE_IO | CLONE_PIDFD |
     CLONE_CLEAR_SIGHAND;
-// What the kernel does where the process computes.
+// Flags that the remote node's kernel handles.
 inline constexpr std::uint64_t kDoneThere = CLONE_SETTLS | CLONE_PARENT_SETTID |
                                             CLONE_CHILD_CLEARTID |
                                             CLONE_CHILD_SETTID;
 
-// By the flags of clone3, which have no signal in them.
+// `flags` are in clone3's format, without an exit signal.
 constexpr NewTask NewTaskOf(std::uint64_t flags) {
   constexpr std::uint64_t kNoEffect = CLONE_DETACHED;
   constexpr std::uint64_t kThread = CLONE_VM | CLONE_SIGHAND | CLONE_THREAD;
@@ -43,11 +44,12 @@ constexpr NewTask NewTaskOf(std::uint64_t flags) {
                ? NewTask::kThread
                : NewTask::kAtHome;
   }
-  // Whom it is traced by is home's business, and there that is nobody.
+  // These concern the program's own tracer at home, and it has none.
   constexpr std::uint64_t kOfTracers = CLONE_PTRACE | CLONE_UNTRACED;
   constexpr std::uint64_t kAny = kProcessShares | kDoneThere | kNoEffect |
                                  kOfTracers | CLONE_VM | CLONE_VFORK;
-  // One that shares memory for good could never be apart from its parent.
+  // A child that shares memory permanently could never be on a different node
+  // than its parent.
   const bool shares_for_good =
       (flags & (CLONE_VM | CLONE_VFORK)) == std::uint64_t{CLONE_VM};
   return (flags & ~kAny) == 0 && !shares_for_good ? NewTask::kProcess

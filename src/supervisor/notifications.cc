@@ -26,7 +26,7 @@ Result<std::optional<Notification>> Notifications::Receive() const {
   seccomp_notif raw{};
   if (::ioctl(listener_, SECCOMP_IOCTL_NOTIF_RECV, &raw) != 0) {
     if (errno == ENOENT || errno == EINTR) {
-      return std::nullopt;  // withdrawn in between
+      return std::nullopt;  // interrupted since the poll
     }
     return std::unexpected(NotificationError(errno, "receive notification"));
   }

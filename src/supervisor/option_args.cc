@@ -39,8 +39,8 @@ Arg IoctlArg(const CallArgs& args) {
   return arg;
 }
 
-// Numbers of linux/fcntl.h. A command that is not here takes a number, or is
-// one that the kernel does not know either.
+// Values from linux/fcntl.h. An unlisted command takes an integer or is unknown
+// to the kernel too.
 Arg FcntlArg(const CallArgs& args) {
   switch (Low(args[1])) {
     case 5:   // F_GETLK
@@ -98,15 +98,15 @@ Arg QuotaArg(std::uint32_t command) {
       return In(112);
     case 0x5805:  // Q_XGETQSTAT
       return Out(80);
-    case 0x5808:  // Q_XGETQSTATV: the version in it says what is wanted
+    case 0x5808:  // Q_XGETQSTATV: the version field is an input
       return InOut(160);
     default:
       return kInt32;
   }
 }
 
-// With MSG_TRUNC some sockets count the bytes and leave the buffer alone;
-// others say how long the message was.
+// With MSG_TRUNC some sockets count the bytes without writing the buffer, while
+// others return the message's full length.
 Arg ReceivedArg(const CallArgs& args) {
   if ((args[3] & MSG_TRUNC) == 0) {
     return DataOut(2);
@@ -132,7 +132,7 @@ Arg SocketOptionArg(bool sets, const CallArgs& args) {
   if (!sets) {
     return Value(4, kMaxSockOption);
   }
-  // The kernel reads what the option has, also where the length says more.
+  // The kernel reads only the option's size, even if the length is larger.
   Arg arg =
       ArrayIn(4, 1, kMaxSockOption, LengthType::kInt, Overlong::kTruncate);
   arg.rule = OutRule::kChanged;
@@ -146,7 +146,7 @@ Arg SysfsArg(std::size_t index, const CallArgs& args) {
     return index == 1 ? kPath : kNoArg;
   }
   if (option == 2) {
-    return index == 1 ? kInt : Maybe(64);  // a name of a file system type
+    return index == 1 ? kInt : Maybe(64);  // a file system type name
   }
   return kNoArg;
 }
@@ -212,8 +212,8 @@ Extent ExtentOf(const Arg& arg, const CallArgs& args) {
   if (arg.overlong == Overlong::kRefuse) {
     return {0, raw, true};
   }
-  // The last three bits stay: sched_getaffinity refuses a length that is not
-  // a multiple of 8.
+  // Keep the low three bits: sched_getaffinity rejects a length that is not a
+  // multiple of 8.
   units = arg.kind == ArgKind::kArray && arg.size == 1
               ? (most & ~7ULL) - 8 + (units & 7)
               : most;

@@ -1,4 +1,6 @@
-// Arguments whose meaning another argument decides, turned into plain ones.
+// Resolves arguments whose type depends on another argument, such as an ioctl
+// request or fcntl command, and computes buffer sizes. Used by both sides of
+// marshalling (args.h) and by table_docs.cc.
 #ifndef SSI_SUPERVISOR_OPTION_ARGS_H_
 #define SSI_SUPERVISOR_OPTION_ARGS_H_
 
@@ -12,31 +14,30 @@
 
 namespace ssi::supervisor {
 
-// Argument `index` of a call: the row's, or for an ioctl, fcntl, prctl,
-// quotactl or sysfs what its request, command or option makes of it. Only
-// numbers among `args` are looked at, so both sides come to the same answer.
+// Returns the description of argument `index`: the row's, or for calls such as
+// ioctl, fcntl, prctl, quotactl and sysfs the one that the command selects.
+// Only integer arguments are examined, so both sides get the same result.
 Arg ResolveArg(const CallRow& row, std::size_t index, const CallArgs& args);
 
-// The bytes of an array, data, vector count or bit map.
+// The size of an array or bitmap argument.
 struct Extent {
   std::uint64_t bytes = 0;
-  // What home's kernel is told as the length: the caller's, or the limit.
+  // The length passed to home's kernel: the caller's, or the limit.
   std::uint64_t length = 0;
-  // The buffer is not sent: home's kernel refuses the length by itself.
+  // The buffer is not sent, since home's kernel rejects the length anyway.
   bool refused = false;
 };
-// Not for kData and kVector, which PieceCursor cuts.
+// Not for kData and kVector, which PieceCursor splits.
 Extent ExtentOf(const Arg& arg, const CallArgs& args);
 
-// How many units the struct at the beginning of `bytes` says there are more; 0
-// where it does not hold the count.
+// Returns the element count in the struct at the start of `bytes`, or 0 if
+// `bytes` is too short to hold it.
 std::uint64_t CountIn(const More& more, std::span<const std::byte> bytes);
 
-// A length argument as the kernel reads it; negative ints are -1, sizes beyond
-// INT64_MAX are that.
+// Reads a length argument as the kernel does, clamped to [-1, INT64_MAX].
 std::int64_t LengthIn(std::uint64_t value, LengthType type);
 
-// One line of documentation for each ioctl, prctl option and fcntl command.
+// One line of documentation for an ioctl request or prctl option.
 struct OptionLine {
   std::string name;
   std::uint64_t number = 0;

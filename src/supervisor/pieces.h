@@ -1,4 +1,5 @@
-// Reads and writes larger than one call can carry are made in ordered pieces.
+// Splits a read or write that is too large for one forwarded call into ordered
+// pieces. Used by the remote side of marshalling (args.h).
 #ifndef SSI_SUPERVISOR_PIECES_H_
 #define SSI_SUPERVISOR_PIECES_H_
 
@@ -13,20 +14,20 @@ namespace ssi::supervisor {
 // that the pieces of an O_DIRECT transfer stay aligned.
 inline constexpr std::size_t kMaxCallData = (std::size_t{1} << 20) - 4096;
 
-// An errno as every system call returns it. Other negative values are results
-// (lseek in /proc/PID/mem).
+// Whether a system call result is an errno. Other negative values are valid
+// results (lseek in /proc/PID/mem).
 constexpr bool IsError(std::int64_t result) {
   return result < 0 && result >= -4095;
 }
 
-// Which bytes of a read or write come next, and when to stop so that the
-// program sees what one call would have done:
-//   a write goes on while each piece was taken whole;
-//   a read goes on while each piece was filled and the descriptor never waits
-//   (a file, a disk, /dev/zero), or it waits for all (MSG_WAITALL): of anything
-//   else (pipe, terminal, socket) a second read could wait for bytes that the
-//   first one's caller does not want;
-//   an error after the first piece is left for the next call to find.
+// Tracks the next piece of a read or write, and stops so that the program sees
+// the result of a single call:
+// - A write continues while each piece is written in full.
+// - A read continues while each piece is filled, if the fd never blocks (file,
+//   disk, /dev/zero) or the caller waits for all data (MSG_WAITALL). On a pipe,
+//   terminal or socket a second read could otherwise block when the caller's
+//   would have returned.
+// - An error after the first piece is left for the next call to report.
 class PieceCursor {
  public:
   PieceCursor() = default;
@@ -36,22 +37,22 @@ class PieceCursor {
         direction_(direction) {}
 
   [[nodiscard]] std::uint64_t total() const { return total_; }
-  // Bytes done by the pieces before: the offset of the next one.
+  // Bytes transferred so far, which is the offset of the next piece.
   [[nodiscard]] std::uint64_t done() const { return done_; }
-  // Bytes of the next piece; 0 is a piece too (a write of nothing).
+  // Returns the size of the next piece. 0 is valid (an empty write).
   [[nodiscard]] std::uint64_t Next() const {
     std::uint64_t left = total_ - done_;
     return left < most_ ? left : most_;
   }
-  // The next piece alone has room for no more than this.
+  // Limits the size of the next piece only.
   void LimitNext(std::uint64_t most) { most_ = most; }
 
-  // Some were done before: goes on behind them.
+  // Resumes after `done` bytes that were transferred earlier.
   void SkipTo(std::uint64_t done) { done_ = done < total_ ? done : total_; }
 
-  // Takes the result of the piece that Next() said. True: make the next one.
+  // Records the result of the current piece. Returns true if another follows.
   bool Advance(std::int64_t result, bool reads_on);
-  // What the program gets: the bytes so far, or the first piece's error.
+  // Returns the program's result: the bytes so far, or the first piece's error.
   [[nodiscard]] std::int64_t Result() const {
     return done_ > 0 ? static_cast<std::int64_t>(done_) : last_;
   }

@@ -23,9 +23,9 @@ std::size_t WithinPage(RemoteAddr address, std::size_t size) {
 
 }  // namespace
 
-// One call for the usual case, where all of it is there. A call that fails in
-// the middle may have moved a part of an iovec or nothing of it (the man page
-// promises neither), so the prefix is then found page by page.
+// One call suffices if the whole range is readable. A call that faults midway
+// may or may not have copied part of an iovec (the man page promises neither),
+// so the readable prefix is then found page by page.
 std::size_t ProcessMemory::Read(RemoteAddr from, std::span<std::byte> into) {
   if (ReadMemoryPrefix(pid_, from, into) == into.size()) {
     return into.size();
@@ -64,8 +64,8 @@ std::size_t ProcessMemory::Write(RemoteAddr to,
   return done;
 }
 
-// Touched by its process, or through this file, a stack grows down to there;
-// for process_vm_writev(2) it does not since Linux 6.5.
+// A stack grows on access by its process or through /proc/PID/mem, but since
+// Linux 6.5 not for process_vm_writev(2).
 bool ProcessMemory::GrowStack(RemoteAddr at) const {
   auto memory = Open(fmt::format("/proc/{}/mem", Raw(pid_)), O_RDONLY);
   std::byte byte{};
@@ -73,8 +73,8 @@ bool ProcessMemory::GrowStack(RemoteAddr at) const {
          ::pread(memory->get(), &byte, 1, static_cast<off_t>(Raw(at))) == 1;
 }
 
-// What the program may write, its mappings say: no signal and no write of
-// another thread can come in between, only another mapping.
+// Checks the mappings instead of writing, so it cannot race with a signal or
+// with another thread's store, only with a change of mappings.
 std::size_t ProcessMemory::Writable(RemoteAddr at, std::size_t length) {
   std::size_t done = 0;
   while (done < length) {

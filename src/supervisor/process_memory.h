@@ -1,3 +1,6 @@
+// GuestMemory for a real process, using process_vm_readv(2) and
+// process_vm_writev(2). Used by the guest supervisor for a guest's call
+// arguments, and at home for a stand-in's interrupted calls.
 #ifndef SSI_SUPERVISOR_PROCESS_MEMORY_H_
 #define SSI_SUPERVISOR_PROCESS_MEMORY_H_
 
@@ -7,20 +10,19 @@
 
 namespace ssi {
 
-// A guest's memory through process_vm_readv(2) and _writev(2): with the
-// protection that the guest itself has.
+// Accesses respect the process's own page protections.
 class ProcessMemory final : public supervisor::GuestMemory {
  public:
   explicit ProcessMemory(HostPid pid) : pid_(pid) {}
   std::size_t Read(RemoteAddr from, std::span<std::byte> into) override;
   std::size_t Write(RemoteAddr to, std::span<const std::byte> data) override;
   std::size_t Writable(RemoteAddr at, std::size_t length) override;
-  // What Writable does before Linux 6.11, which has PROCMAP_QUERY.
+  // Fallback for Writable() before Linux 6.11, which added PROCMAP_QUERY.
   [[nodiscard]] std::size_t WritableWithoutQuery(RemoteAddr at,
                                                  std::size_t length) const;
 
  private:
-  // Whether there is something at `at` now, or was.
+  // Grows the stack down to `at` if possible. Returns whether `at` is mapped.
   [[nodiscard]] bool GrowStack(RemoteAddr at) const;
 
   HostPid pid_;

@@ -1,8 +1,7 @@
-// Builds the request of one call out of the guest's memory. marshal_in.cc has
-// the plain arguments and the pieces, request_structs.cc the structs that say
-// their own size, request_parts.cc those that count or point to more,
-// request_ipc.cc those of IPC, message_requests.cc the messages of sockets.
-// Used by these only.
+// Implementation of MarshalIn, which builds a call's request from guest memory.
+// Internal to marshal_in.cc (plain arguments and split transfers),
+// request_structs.cc (self-sized structs), request_parts.cc (structs with tails
+// or pointers), request_ipc.cc (IPC) and message_requests.cc (socket messages).
 #ifndef SSI_SUPERVISOR_REQUEST_BUILDER_H_
 #define SSI_SUPERVISOR_REQUEST_BUILDER_H_
 
@@ -17,8 +16,8 @@
 
 namespace ssi::supervisor {
 
-// Stands for the bytes that the guest does not have behind a struct of which
-// home's kernel only writes: what it writes there is then seen as a change.
+// Pads the unmapped end of a struct that home's kernel only writes, so that a
+// write to that part shows up as a change.
 inline constexpr std::byte kFiller{0xa5};
 
 // Lives for one call of MarshalIn or MarshalNext.
@@ -29,8 +28,7 @@ class RequestBuilder {
 
   void Start(const CallRow& row, const CallArgs& args);
   void AddAll();
-  // The next piece of a call that is made in several; false where its memory is
-  // gone.
+  // Adds the next piece of a split call. Returns false if its memory is gone.
   bool AddNext();
   void AddFarRest(std::size_t index, const Arg& arg);
 
@@ -48,8 +46,8 @@ class RequestBuilder {
   void AddSigsetPair(std::size_t index);
   void AddCapData(std::size_t index);
   void AddCounted(std::size_t index, const Arg& arg);
-  // How many units the struct at `at` of the data says, `most` or fewer if the
-  // kernel only writes them.
+  // Returns the element count in the struct at offset `at` of the request data.
+  // For output elements the count is reduced to at most `most`.
   std::uint64_t CountOf(const More& more, std::uint64_t most, std::size_t at);
   void AddTailed(std::size_t index, const Arg& arg);
   void AddPointing(std::size_t index, const Arg& arg);
@@ -60,10 +58,10 @@ class RequestBuilder {
   // A piece of a read or write.
   bool AddPiece(std::size_t index, const Arg& arg);
   bool AddRest(Direction direction);
-  // Of a call that is not for sockets alone, false.
+  // Whether the call is sendto, recvfrom, sendmsg or recvmsg.
   [[nodiscard]] bool OfSocket() const;
 
-  // As many messages as one call takes, behind those that were done before.
+  // Adds as many of the remaining messages as fit in one request.
   void AddMessages(std::size_t index, const Arg& arg);
   std::optional<GuestMessage> ReadMessage(std::uint64_t at,
                                           Direction direction);
@@ -74,8 +72,8 @@ class RequestBuilder {
                std::uint8_t part);
   std::size_t TakePart(const Arg& arg, RemoteAddr at, std::size_t length,
                        std::uint64_t& pointer);
-  // Reads the bytes of a message, or looks where they can go. What is not there
-  // home gets as an iovec that is not there either.
+  // Reads a message's data, or checks that its buffers are writable. Home gets
+  // an unmapped iovec for any inaccessible rest.
   void TakeMessageData(GuestMessage& message, Direction direction);
   void AddMessage(std::size_t index, const Arg& arg);
   void AddSemaphores(std::size_t index, const Arg& arg);
@@ -84,15 +82,16 @@ class RequestBuilder {
   void AddKeyVector(std::size_t index, const Arg& arg);
   void AddKdf(std::size_t index);
 
-  // The pointer is bad: not mapped, or not even in user space.
+  // Marks the pointer as bad: unmapped, or outside user space.
   void Poison(std::size_t index);
-  // The whole range behind the pointer does not fit into user space.
+  // Marks the pointer's range as extending beyond user space.
   void Refuse(std::size_t index) { request_.head.args[index] = kPoison; }
-  // Adds a buffer whose bytes, if it goes in, are the last `length` of `data`.
+  // Adds a buffer. An input buffer's contents are the last `length` bytes of
+  // `data`.
   void Entry(std::size_t index, Direction direction, std::uint64_t length,
              std::uint64_t readable, std::uint8_t part = 0);
-  // Appends `length` bytes from `address`; returns how many there were. The
-  // rest is `filler`.
+  // Appends `length` bytes from `address`, padded with `filler`. Returns how
+  // many were readable.
   std::uint64_t Take(std::uint64_t address, std::uint64_t length,
                      std::byte filler);
   // Reads a buffer and adds it, or poisons the argument where fewer than

@@ -1,5 +1,5 @@
-// Arguments of IPC calls and keyctl whose size is not in a register, or that
-// point further.
+// Remote side of marshalling for IPC and keyctl arguments that contain pointers
+// or whose size is not in a register.
 #include <algorithm>
 #include <array>
 #include <cstring>
@@ -11,8 +11,7 @@
 
 namespace ssi::supervisor {
 
-// A length that no message can have, and a type that none may have: EINVAL
-// before the text is looked at.
+// An invalid length or type gives EINVAL before the text is read.
 void RequestBuilder::AddMessage(std::size_t index, const Arg& arg) {
   std::uint64_t length = request_.args[arg.ref];
   if (arg.direction == Direction::kOut) {
@@ -39,7 +38,7 @@ void RequestBuilder::AddMessage(std::size_t index, const Arg& arg) {
             kMessageType + length);
 }
 
-// Too few values end in one that is refused (ERANGE).
+// A short array is padded with values that the kernel rejects (ERANGE).
 void RequestBuilder::AddSemaphores(std::size_t index, const Arg& arg) {
   if (arg.direction == Direction::kOut) {
     if (!IsUserRange(Pointer(index), 0)) {
@@ -82,7 +81,7 @@ void RequestBuilder::AddCountedBy(std::size_t index, const Arg& arg) {
                 sizeof count);
   }
   if (count > arg.limit) {
-    return Poison(index);  // the kernel looks no further
+    return Poison(index);  // the kernel fails before using it
   }
   if (arg.direction == Direction::kOut) {
     return Entry(index, Direction::kOut, count, 0);
@@ -90,7 +89,7 @@ void RequestBuilder::AddCountedBy(std::size_t index, const Arg& arg) {
   TakeEntry(index, Direction::kIn, count, count);
 }
 
-// The contents, gathered: as KEYCTL_INSTANTIATE.
+// Gathers the payload and sends the call as KEYCTL_INSTANTIATE.
 void RequestBuilder::AddKeyVector(std::size_t index, const Arg& arg) {
   constexpr std::uint64_t kInstantiate = 12;
   std::uint64_t count = request_.args[arg.ref];
@@ -117,7 +116,7 @@ void RequestBuilder::AddKeyVector(std::size_t index, const Arg& arg) {
   Entry(index, Direction::kIn, size, size);
 }
 
-// Both of its buffers in one: the name with its NUL, then the other bytes.
+// Sends both buffers as one: the name with its NUL, then the other info.
 void RequestBuilder::AddKdf(std::size_t index) {
   auto params = ReadValue<KdfParams>(Pointer(index));
   if (!params) {
@@ -146,7 +145,8 @@ void RequestBuilder::AddKdf(std::size_t index) {
   }
 }
 
-// Of the iovecs that say where in another process: those behind what is done.
+// Adds the iovecs for the other process, skipping the bytes already
+// transferred.
 void RequestBuilder::AddFarRest(std::size_t index, const Arg& arg) {
   std::uint64_t count =
       std::min<std::uint64_t>(request_.args[arg.ref], kMaxVectors);

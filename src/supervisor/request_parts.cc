@@ -1,5 +1,5 @@
-// Structs that count bytes behind them, or point to some, and memory that the
-// kernel may read or write.
+// Remote side of marshalling for structs with a variable tail or an embedded
+// pointer, and for memory that the kernel may either read or write.
 #include <algorithm>
 #include <cstring>
 
@@ -8,8 +8,8 @@
 
 namespace ssi::supervisor {
 
-// What the kernel writes may be cut to what a call can carry: it then says less
-// at a time, as to a caller with less room.
+// An output count may be reduced to fit one call. The kernel then returns less
+// at a time, as it would for a smaller buffer.
 std::uint64_t RequestBuilder::CountOf(const More& more, std::uint64_t most,
                                       std::size_t at) {
   auto bytes = request_.data.bytes().subspan(at);
@@ -42,7 +42,7 @@ void RequestBuilder::AddTailed(std::size_t index, const Arg& arg) {
 void RequestBuilder::AddPointing(std::size_t index, const Arg& arg) {
   std::uint64_t length = arg.ref == 0 ? arg.size : request_.args[arg.ref];
   if (length < arg.size || length > kMaxSized) {
-    return Poison(index);  // refused by its length
+    return Poison(index);  // the kernel rejects the length
   }
   std::size_t entry = request_.head.buffer_count;
   TakeEntry(index, arg.direction, length, length);
@@ -51,10 +51,11 @@ void RequestBuilder::AddPointing(std::size_t index, const Arg& arg) {
   }
 }
 
-// Puts the bytes behind the struct of `entry`, and kInBuffer into its pointer.
+// Appends the data that the struct of `entry` points to, and sets that pointer
+// to kInBuffer.
 void RequestBuilder::AddPointed(std::size_t index, const More& more,
                                 std::size_t entry) {
-  // Later bytes may move the struct, so it is found anew each time.
+  // Appending may reallocate the data, so look up the struct each time.
   auto content = [&] {
     return request_.data.bytes().subspan(request_.offset[entry]);
   };
@@ -85,7 +86,7 @@ void RequestBuilder::AddPointed(std::size_t index, const More& more,
   }
 }
 
-// As much as there is, in one call: it may move fewer bytes than it is given.
+// Sends the readable prefix in a single call, which is allowed to be short.
 void RequestBuilder::AddMemory(std::size_t index, const Arg& arg,
                                std::uint64_t length) {
   SliceRanges(request_.ranges, 0, length, request_.slice);

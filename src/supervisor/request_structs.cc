@@ -1,4 +1,5 @@
-// Structs that say their own size, or whose size another argument's bytes say.
+// Remote side of marshalling for structs whose size is stored in the struct
+// itself or in memory that another argument points to.
 #include <algorithm>
 #include <array>
 #include <cstring>
@@ -23,7 +24,7 @@ void RequestBuilder::AddSized(std::size_t index, const Arg& arg) {
   if (*size > kMaxSized) {  // E2BIG: the kernel reads no further
     return TakeEntry(index, arg.direction, sizeof(*size), sizeof(*size));
   }
-  // sched_setattr takes 0 for the struct's first version.
+  // sched_setattr treats size 0 as the struct's first version.
   std::uint32_t length =
       *size == 0 ? kSchedAttrSizeV0 : std::max<std::uint32_t>(*size, 4);
   TakeEntry(index, arg.direction, length, *size == 0 ? 4 : length);
@@ -73,8 +74,8 @@ void RequestBuilder::AddCapData(std::size_t index) {
   TakeEntry(index, Direction::kIn, length, length);
 }
 
-// As the kernel: what the int says, and no more than any value has. It is
-// looked at only where it is not negative.
+// Like the kernel, uses the caller's length, capped at the largest possible
+// value. The buffer is accessed only if the length is not negative.
 void RequestBuilder::AddValue(std::size_t index, const Arg& arg) {
   for (std::size_t i = 0; i < request_.head.buffer_count; ++i) {
     if (request_.head.buffers[i].arg != arg.ref) {

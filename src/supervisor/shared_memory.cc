@@ -23,7 +23,8 @@ constexpr std::array<std::uint32_t, 10> kOnMemory = {
     SYS_futex,     SYS_msync,   SYS_madvise,          SYS_mlock,  SYS_mlock2,
     SYS_getrandom, SYS_mincore, SYS_remap_file_pages, kFutexWake, kFutexWait};
 
-// Few enough for a filter, each within one half of the address.
+// Merges the ranges until they are few enough for a filter, and widens any that
+// cross a 4 GiB boundary so that the address halves can be tested separately.
 std::vector<MemoryRun> Coarse(std::span<const MemoryRun> areas) {
   constexpr std::size_t kMost = 32;
   constexpr std::uint64_t kHalf = std::uint64_t{1} << 32;
@@ -97,7 +98,7 @@ FilterProgram NotifyOnMemory(std::span<const MemoryRun> areas,
        {kFrom, 0, 2, page},
        {kAbove, 1, 0, page + std::uint32_t{kOwnPageSize - 1}},
        {BPF_JMP | BPF_JA, 0, 0, static_cast<std::uint32_t>(ranges.size())}});
-  // Two of them have their addresses elsewhere.
+  // futex_waitv and futex_requeue pass their addresses in memory.
   FilterProgram program = {{kLoad, 0, 0, offsetof(seccomp_data, arch)},
                            {kEqual, 0, kOnMemory.size() + 4, AUDIT_ARCH_X86_64},
                            {kLoad, 0, 0, offsetof(seccomp_data, nr)},
@@ -126,7 +127,7 @@ const CallRow* FindHomeMemoryCall(int nr, const CallArgs& args) {
     return nr == SYS_msync ? &kSync : nullptr;
   }
   switch (static_cast<int>(args[1]) & FUTEX_CMD_MASK) {
-    case FUTEX_WAIT:  // what is left of a time from now could not be told
+    case FUTEX_WAIT:  // the rest of a relative timeout would be unknown
       return args[3] == 0 ? &kWait : nullptr;
     case FUTEX_WAIT_BITSET:
       return &kWait;

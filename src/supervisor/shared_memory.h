@@ -1,5 +1,6 @@
-// Calls of a guest whose shared memory is at home (process/tracing/remote_access.h). Guests
-// without any know nothing of this.
+// Seccomp filter prefix and table rows for calls such as futex and msync on
+// shared memory that stays at home (process/tracing/remote_access.h). Used by
+// Guest and by home's call server. Guests without such memory are unaffected.
 #ifndef SSI_SUPERVISOR_SHARED_MEMORY_H_
 #define SSI_SUPERVISOR_SHARED_MEMORY_H_
 
@@ -11,18 +12,20 @@
 
 namespace ssi::supervisor {
 
-// Where calls are counted, the number of a touch.
+// Pseudo syscall number under which remote accesses are counted.
 inline constexpr int kRemoteAccessNumber = 1 << 29;
 
-// A local call that is notified if its first argument may lie in such memory.
+// Whether this normally local call is notified when its first argument may
+// point into such memory.
 bool IsOnMemory(int nr);
-// Of those one that always is: the filter cannot see its addresses.
+// Whether such a call is always notified, as the filter cannot see its
+// addresses.
 bool IsOnListOfFutexes(int nr);
-// `rest`, but that such calls are notified. `areas`: in order of address.
+// Returns `rest`, extended to notify such calls. `areas` is sorted by address.
 FilterProgram NotifyOnMemory(std::span<const MemoryRun> areas,
                              RemoteAddr own_page, const FilterProgram& rest);
-// The row by which home makes such a call, with that address as it is: the
-// waits and wakes of futexes, and msync. nullptr for all others.
+// Returns the row with which home executes a futex wait or wake or an msync,
+// passing the address unchanged. Returns nullptr for all other calls.
 const CallRow* FindHomeMemoryCall(int nr, const CallArgs& args);
 
 }  // namespace ssi::supervisor

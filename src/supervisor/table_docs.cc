@@ -20,8 +20,8 @@ std::string ClassText(CallClass call_class, ComesHome comes_home) {
   return fmt::format("{} ({})", NameOf(call_class), NameOf(comes_home));
 }
 
-// "MSG_ZEROCOPY: come home (permanent), the kernel sends ...". Rules that
-// differ in what they test alone share one text.
+// Returns text like "MSG_ZEROCOPY: come home (permanent), the kernel sends
+// ...". Rules that differ only in their condition share one entry.
 std::string RulesText(const CallRow& row) {
   std::string text;
   std::string before;

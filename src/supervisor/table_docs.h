@@ -1,4 +1,5 @@
-// The call table as a document (docs/semantics.md).
+// Renders the call table as Markdown for docs/semantics.md. Only the tests call
+// it, to keep that document in sync with the table.
 #ifndef SSI_SUPERVISOR_TABLE_DOCS_H_
 #define SSI_SUPERVISOR_TABLE_DOCS_H_
 
@@ -6,8 +7,9 @@
 
 namespace ssi::supervisor {
 
-// Markdown: one table row per call (number, name, class, what differs away),
-// then the ioctl requests and prctl options. The same bytes on every machine.
+// Returns one table row per call (number, name, class, remote differences),
+// then the ioctl requests and prctl options. The output is the same on every
+// machine.
 std::string RenderTable();
 
 }  // namespace ssi::supervisor

@@ -1,5 +1,6 @@
-// Words for people about rows of the call table: docs/semantics.md has them.
-// Nothing here changes what happens to a call.
+// Human-readable labels and cross-references for the call table's rows, which
+// table_docs.cc renders into docs/semantics.md. They do not affect how a call
+// is handled.
 #ifndef SSI_SUPERVISOR_TABLE_WORDS_H_
 #define SSI_SUPERVISOR_TABLE_WORDS_H_
 
@@ -12,18 +13,18 @@
 
 namespace ssi::supervisor {
 
-// What a rule tests, like "MSG_ZEROCOPY". Empty where the rule's own note says
-// it.
+// Returns the name of a rule's condition, like "MSG_ZEROCOPY". Empty if the
+// rule's note already names it.
 std::string_view ConditionOf(const CallRow& row, const ArgRule& rule);
 
-// A part of docs/semantics.md that says more of some calls.
+// A section of docs/semantics.md, and the calls that link to it.
 struct MoreWords {
   std::string_view heading;
   std::vector<std::string_view> calls;
 };
 std::span<const MoreWords> AllMoreWords();
 
-// As the anchors of Markdown's headings are made: "Timed waits", "timed-waits".
+// Returns a heading's Markdown anchor: "Timed waits" gives "timed-waits".
 std::string AnchorOf(std::string_view heading);
 
 }  // namespace ssi::supervisor

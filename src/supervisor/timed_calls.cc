@@ -45,7 +45,7 @@ std::optional<Nanos> Decode(const Pair& pair, TimeUnit unit) {
   }
   std::int64_t per_second =
       unit == TimeUnit::kTimeval ? 1'000'000 : 1'000'000'000;
-  // select alone takes more than a second's worth of microseconds.
+  // Only select accepts a fraction of more than one second.
   if (unit == TimeUnit::kTimespec && pair.fraction >= per_second) {
     return std::nullopt;
   }
@@ -79,7 +79,8 @@ std::uint64_t EncodeMillis(Nanos left) {
       std::min<std::int64_t>(millis, std::numeric_limits<std::int32_t>::max()));
 }
 
-// The bytes of the limit's struct in what was marshalled, or none.
+// Returns the index of the timeout's buffer, or the buffer count if it is
+// absent.
 std::size_t IndexOf(std::span<const BufferEntry> buffers,
                     const TimedCall& call) {
   std::size_t i = 0;
@@ -111,7 +112,7 @@ std::optional<Nanos> Read(const TimedCall& call, const CallArgs& args,
   constexpr int kClockNanosleepCall = 230;
   constexpr std::uint64_t kAbsolute = 1;  // TIMER_ABSTIME
   if (call.nr == kClockNanosleepCall && (args[1] & kAbsolute) != 0) {
-    return std::nullopt;  // a point in time: the same when made again
+    return std::nullopt;  // an absolute time is the same on restart
   }
   if (call.unit == TimeUnit::kMillis) {
     return DecodeMillis(args.at(call.arg));

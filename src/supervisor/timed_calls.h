@@ -1,5 +1,6 @@
-// Calls with a time limit. A freeze, or a signal that the program ignores,
-// makes some of them start again: with the time that is left.
+// Reads and rewrites the timeout argument of blocking system calls. When a
+// freeze or an ignored signal interrupts such a call, the forwarder, the call
+// server or the stand-in code restarts it with the remaining time.
 #ifndef SSI_SUPERVISOR_TIMED_CALLS_H_
 #define SSI_SUPERVISOR_TIMED_CALLS_H_
 
@@ -24,24 +25,24 @@ struct TimedCall {
   TimeUnit unit;
 };
 
-// Where a call has its time limit; nullptr for a call that has none.
+// Returns the location of a call's timeout, or nullptr if it has none.
 //
-// Of the calls that run away (nanosleep, clock_nanosleep, futex) it is in the
-// guest's memory; clock_nanosleep with TIMER_ABSTIME and futex operations other
-// than FUTEX_WAIT have a point in time there, which needs no correction.
+// For calls that run on the remote node (nanosleep, clock_nanosleep, futex) it
+// is in guest memory. clock_nanosleep with TIMER_ABSTIME and futex operations
+// other than FUTEX_WAIT take an absolute time, which needs no correction.
 const TimedCall* TimedCallOf(int nr);
 
-// The limit of a call that was marshalled or laid out. Nothing where it waits
-// for ever, cannot be read, or is one that the kernel refuses.
+// Returns the timeout of a marshalled or laid out call, or nullopt if it is
+// infinite, unreadable or invalid.
 std::optional<Nanos> TimeLeft(const CallRequest& request);
 std::optional<Nanos> TimeLeft(const LaidOutCall& call,
                               std::span<const std::byte> window);
-// The limit in the caller's memory.
+// Reads the timeout from the caller's arguments and memory.
 std::optional<Nanos> TimeLeft(int nr, const CallArgs& args,
                               GuestMemory& memory);
 
-// Replaces the limit, rounded up to its unit; never below 0. False where the
-// call has none to replace.
+// Replaces the timeout, rounded up to its unit and at least 0. Returns false if
+// the call has none.
 bool SetTimeLeft(CallRequest& request, Nanos left);
 bool SetTimeLeft(LaidOutCall& call, std::span<std::byte> window, Nanos left);
 

@@ -62,8 +62,8 @@ PartOfTransfer GoOnWith(int nr, const CallArgs& args, const GuestRange& part) {
   }
   bool sends = SendsAll(nr);
   std::uint64_t flags = FlagsOf(nr, args);
-  // The address went with the first part. A connection that has ended since is
-  // no error yet.
+  // The address was sent with the first part. A connection that has closed
+  // since then is not yet an error.
   made[3] =
       sends ? (flags & ~std::uint64_t{MSG_FASTOPEN}) | MSG_NOSIGNAL : flags;
   return {sends ? SYS_sendto : SYS_recvfrom, made};

@@ -1,4 +1,6 @@
-// Calls that a freeze can cut short in the middle of what they transfer.
+// Identifies writes, sends and MSG_WAITALL receives that a freeze can cut
+// short, and builds the call that transfers the rest. Used by the forwarder and
+// by the stand-in code.
 #ifndef SSI_SUPERVISOR_TRANSFERS_H_
 #define SSI_SUPERVISOR_TRANSFERS_H_
 
@@ -9,18 +11,17 @@
 
 namespace ssi::supervisor {
 
-// Whether a call writes or sends until all is taken.
+// Whether the call blocks until it has written or sent all its data.
 bool SendsAll(int nr);
-// Whether a call on a stream waits until all that it asked for is there
-// (MSG_WAITALL).
+// Whether the call, on a stream, waits for all requested data (MSG_WAITALL).
 bool ReceivesAll(int nr, const CallArgs& args);
 
-// What such a call was asked to transfer; nothing for another call, and where
-// that cannot be read.
+// Returns the memory ranges that such a call transfers. Empty for other calls,
+// and if the iovecs are unreadable.
 std::vector<GuestRange> RangesOfTransfer(int nr, const CallArgs& args,
                                          GuestMemory& memory);
 
-// The call that goes on with `part` of it.
+// The call that continues a transfer with `part`.
 struct PartOfTransfer {
   int nr = -1;
   CallArgs args{};

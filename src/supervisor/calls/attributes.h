@@ -1,4 +1,5 @@
-// Extended attributes, and the access lists that are kept in them.
+// Call table rows for extended attributes (xattr(7)), which include ACLs.
+// Merged into the table by call_table.cc.
 #ifndef SSI_SUPERVISOR_CALLS_ATTRIBUTES_H_
 #define SSI_SUPERVISOR_CALLS_ATTRIBUTES_H_
 
@@ -7,8 +8,8 @@
 namespace ssi::supervisor::rows {
 
 inline constexpr Arg kXattrName = String(256);  // XATTR_NAME_MAX and its NUL
-// XATTR_SIZE_MAX and XATTR_LIST_MAX. More room than that is cut to a length
-// that the kernel still takes for the most there can be.
+// XATTR_SIZE_MAX and XATTR_LIST_MAX. A larger output buffer is truncated to a
+// length that the kernel still treats as the maximum.
 inline constexpr std::uint32_t kXattrMost = 64 << 10;
 inline constexpr Arg kXattrIn = ArrayIn(3, 1, kXattrMost, LengthType::kSize);
 constexpr Arg XattrOut(std::uint8_t ref) {

@@ -1,6 +1,6 @@
-// Calls before which the process is brought home: those that a later delivery
-// forwards (their arguments stand here already; a row changes by its class
-// alone), and those that can only ever run at home.
+// Call table rows for calls that make the process migrate home first: those
+// that a later version could forward, and those that can only ever run at home.
+// Merged into the table by call_table.cc.
 #ifndef SSI_SUPERVISOR_CALLS_COME_HOME_H_
 #define SSI_SUPERVISOR_CALLS_COME_HOME_H_
 

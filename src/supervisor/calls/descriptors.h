@@ -1,5 +1,5 @@
-// Calls on descriptors: data, positions, duplicates, locks, terminals, pipes,
-// waiting for several.
+// Call table rows for calls on file descriptors: I/O, offsets, dup, locks,
+// terminals, pipes and polling. Merged into the table by call_table.cc.
 #ifndef SSI_SUPERVISOR_CALLS_DESCRIPTORS_H_
 #define SSI_SUPERVISOR_CALLS_DESCRIPTORS_H_
 
@@ -10,7 +10,7 @@
 
 namespace ssi::supervisor::rows {
 
-// The most that a directory read or a poll array takes of the window.
+// Maximum window space for a directory read or a poll array.
 inline constexpr std::uint32_t kMaxBulk = 768 << 10;
 inline constexpr Note kInPieces =
     "above 1 MiB in pieces, each atomic by itself";
@@ -60,7 +60,7 @@ inline constexpr CallRow kDescriptorCalls[] = {
     Home(23, "select", {kLength, FdSet(0), FdSet(0), FdSet(0), TimeLimit()}),
     Home(32, "dup", {kFd}).With(kMakesFd).With(Does::kCopies),
     Home(33, "dup2", {kFd, kFd}).With(kMakesFd).With(Does::kCopies),
-    // The position is written back whatever the result.
+    // The offset is written back whatever the result.
     Home(40, "sendfile", {kFd, kFd, InOut(8, OutRule::kAlways), kInt},
          kMovesSome)
         .With(kEintrAtFreeze)

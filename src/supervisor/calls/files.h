@@ -1,5 +1,6 @@
-// Calls on paths, metadata and file systems, and on what watches them. Home's
-// names and rights count: all run in the stand-in.
+// Call table rows for paths, metadata, file systems and file watches. Home's
+// paths and permissions apply, so these calls run in the stand-in unless
+// src/files handles them. Merged into the table by call_table.cc.
 #ifndef SSI_SUPERVISOR_CALLS_FILES_H_
 #define SSI_SUPERVISOR_CALLS_FILES_H_
 

@@ -1,4 +1,5 @@
-// Who the process is: credentials, capabilities, the umask.
+// Call table rows for credentials, capabilities and the umask. Merged into the
+// table by call_table.cc.
 #ifndef SSI_SUPERVISOR_CALLS_IDENTITY_H_
 #define SSI_SUPERVISOR_CALLS_IDENTITY_H_
 
@@ -31,8 +32,8 @@ inline constexpr CallRow kIdentityCalls[] = {
     Known(120, "getresgid", {Out(4), Out(4), Out(4)}),
     Both(122, "setfsuid", {kInt}, kCreds).With(Does::kSteers),
     Both(123, "setfsgid", {kInt}, kCreds).With(Does::kSteers),
-    // The header comes back with the kernel's version where the caller's is
-    // not known; the data then is not touched.
+    // If the caller's version is unknown, the kernel writes its own into the
+    // header and leaves the data untouched.
     Home(125, "capget", {Maybe(8), Maybe(24)}),
     Both(126, "capset", {Maybe(8), Kind(ArgKind::kCapData)}, kCreds)
         .With(Does::kSteers),

@@ -1,6 +1,6 @@
-// The words that rows of ioctl requests are written in. Numbers and sizes are
-// the kernel's; test/unit/supervisor/ioctl_test.cc compares them with its
-// headers.
+// Row type and shorthands for the ioctl(2) tables in ioctls_*.h. Request
+// numbers and sizes are the kernel's; test/unit/supervisor/ioctl_test.cc checks
+// them against its headers.
 #ifndef SSI_SUPERVISOR_CALLS_IOCTL_ROWS_H_
 #define SSI_SUPERVISOR_CALLS_IOCTL_ROWS_H_
 
@@ -14,21 +14,21 @@ struct IoctlRow {
   std::uint32_t request;
   std::string_view name;
   Arg arg;  // kNoArg: the kernel ignores it
-  // The bits of the request that `request` is compared with: a family where
-  // they are not all.
+  // The bits to compare with `request`. A partial mask matches a request
+  // family.
   std::uint32_t mask = 0xffffffff;
 };
 
-// Masks of families: the size in bits 16 to 29 varies, the number in the low
-// byte too.
+// Masks for families in which the size (bits 16 to 29) varies, or both the size
+// and the number (low byte).
 inline constexpr std::uint32_t kAnySize = 0xc000ffff;
 inline constexpr std::uint32_t kAnySizeAndNumber = 0xc000ff00;
 
-// A struct of as many bytes as the request says, of which the kernel may read
-// and write some.
+// A struct of the size encoded in the request. The kernel may read and write
+// any part of it.
 inline constexpr Arg kOfItsSize = Maybe(0);
 
-// What follows a struct, or is pointed to: at most this much of the window.
+// Maximum window space for a struct's tail or for the data that it points to.
 inline constexpr std::uint32_t kMostOfIoctl = 768 << 10;
 constexpr More Behind(std::uint8_t count_at, std::uint8_t count_size,
                       std::uint32_t unit,

@@ -1,7 +1,7 @@
-// ioctl by request number: which way its argument points and how large it is.
-// A request that is not here comes home: so do those that have pointers inside
-// which no row describes, and those of devices that share memory with a
-// program (graphics, sound).
+// The merged table of forwarded ioctl(2) requests, with each argument's
+// direction and size. Used by descriptors.h and option_args.cc. An unlisted
+// request brings the process home; that covers requests with undescribed nested
+// pointers, and devices that share memory with the program (graphics, sound).
 #ifndef SSI_SUPERVISOR_CALLS_IOCTLS_H_
 #define SSI_SUPERVISOR_CALLS_IOCTLS_H_
 
@@ -16,7 +16,7 @@
 
 namespace ssi::supervisor::rows {
 
-// In request order, the families last: the first that fits counts.
+// Sorted by request, with the families last. The first match wins.
 consteval auto MergeIoctls() {
   constexpr std::size_t kExact =
       std::size(kTerminalIoctls) + std::size(kFileIoctls) +

@@ -1,5 +1,5 @@
-// ioctls of small devices and of the kernel's own descriptors: input, clocks,
-// random numbers, namespaces, processes, timers.
+// ioctl(2) rows for small devices and kernel-provided fds: input, clocks,
+// random numbers, namespaces, processes and timers. Merged by ioctls.h.
 #ifndef SSI_SUPERVISOR_CALLS_IOCTLS_DEVICES_H_
 #define SSI_SUPERVISOR_CALLS_IOCTLS_DEVICES_H_
 
@@ -91,7 +91,7 @@ inline constexpr IoctlRow kDeviceIoctls[] = {
     {0xc0045708, "WDIOC_SETPRETIMEOUT", InOut(4)},
 };
 
-// What is read of an input device has its size in its request, whatever it is.
+// Every read request for an input device encodes its buffer size.
 inline constexpr IoctlRow kIoctlFamilies[] = {
     {0x80004500, "EVIOCG*", kOfItsSize, kAnySizeAndNumber},
     {0x401845c0, "EVIOCSABS", In(24), 0xffffffc0},

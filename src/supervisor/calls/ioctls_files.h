@@ -1,4 +1,5 @@
-// ioctls of files, file systems, disks and tapes.
+// ioctl(2) rows for files, file systems, block devices and tapes. Merged into
+// one table by ioctls.h.
 #ifndef SSI_SUPERVISOR_CALLS_IOCTLS_FILES_H_
 #define SSI_SUPERVISOR_CALLS_IOCTLS_FILES_H_
 
@@ -32,7 +33,7 @@ inline constexpr IoctlRow kFileIoctls[] = {
     {0x1263, "BLKRAGET", Out(8)},
     {0x1264, "BLKFRASET", kInt},
     {0x1265, "BLKFRAGET", Out(8)},
-    // A short of a disk, an int of a SCSI device (/dev/sg*).
+    // A short for a disk, an int for a SCSI device (/dev/sg*).
     {0x1267, "BLKSECTGET", Maybe(4)},
     {0x1268, "BLKSSZGET", Out(4)},
     {0x1277, "BLKDISCARD", In(16)},
@@ -73,7 +74,7 @@ inline constexpr IoctlRow kFileIoctls[] = {
     {0x40046629, "EXT4_IOC_GETSTATE", Out(4)},
     {0x4004662b, "EXT4_IOC_CHECKPOINT", In(4)},
     {0x40049409, "FICLONE", kFd},
-    {0x40086602, "FS_IOC_SETFLAGS", In(4)},  // an int, whatever its number says
+    {0x40086602, "FS_IOC_SETFLAGS", In(4)},  // an int, despite the encoded size
     {0x40086604, "EXT4_IOC_SETVERSION", In(4)},
     {0x40086610, "EXT4_IOC_RESIZE_FS", In(8)},
     {0x40086d01, "MTIOCTOP", In(8)},

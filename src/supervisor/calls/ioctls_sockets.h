@@ -1,4 +1,5 @@
-// ioctls of sockets and network interfaces.
+// ioctl(2) rows for sockets and network interfaces (netdevice(7)). Merged into
+// one table by ioctls.h.
 #ifndef SSI_SUPERVISOR_CALLS_IOCTLS_SOCKETS_H_
 #define SSI_SUPERVISOR_CALLS_IOCTLS_SOCKETS_H_
 

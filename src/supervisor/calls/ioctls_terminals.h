@@ -1,4 +1,5 @@
-// ioctls of terminals and consoles, and those that any descriptor has.
+// ioctl(2) rows for terminals and consoles, and the generic requests that work
+// on any fd. Merged by ioctls.h.
 #ifndef SSI_SUPERVISOR_CALLS_IOCTLS_TERMINALS_H_
 #define SSI_SUPERVISOR_CALLS_IOCTLS_TERMINALS_H_
 

@@ -1,5 +1,6 @@
-// System V and POSIX IPC, and keyrings: all of it is home's. Asynchronous I/O
-// away: there is no context (io_setup comes home).
+// Call table rows for System V IPC, POSIX message queues and keyrings, which
+// all run at home, and for AIO. A remote process has no AIO context, since
+// io_setup brings it home. Merged into the table by call_table.cc.
 #ifndef SSI_SUPERVISOR_CALLS_IPC_H_
 #define SSI_SUPERVISOR_CALLS_IPC_H_
 
@@ -8,12 +9,13 @@
 
 namespace ssi::supervisor::rows {
 
-// struct sembuf. Of more than this the kernel says E2BIG (SEMOPM is 500).
+// Array of struct sembuf. The kernel fails a longer one with E2BIG (SEMOPM is
+// 500).
 inline constexpr Arg kSemOperations =
     ArrayIn(2, 6, 6 * 10'000, LengthType::kUint);
 inline constexpr Arg kIpcBuffer = Kind(ArgKind::kIpcCommand);
-// A message cannot be longer than one call carries: the kernel's own limits
-// (msgmax, msgsize_max) are 8 KiB, unless root has raised them.
+// A message must fit in one forwarded call. The kernel's own limits (msgmax,
+// msgsize_max) are 8 KiB unless root has raised them.
 inline constexpr std::uint32_t kMaxMessage = (1 << 20) - (16 << 10);
 inline constexpr Arg kMessageIn{
     .kind = ArgKind::kMessage, .ref = 2, .limit = kMaxMessage};

@@ -1,4 +1,5 @@
-// What keyctl(2)'s arguments behind the operation are, by the operation.
+// Describes the arguments of each keyctl(2) operation. Used by ipc.h and by the
+// marshalling code (ipc_args.cc, request_ipc.cc).
 #ifndef SSI_SUPERVISOR_CALLS_KEYCTLS_H_
 #define SSI_SUPERVISOR_CALLS_KEYCTLS_H_
 
@@ -11,8 +12,8 @@ namespace ssi::supervisor::rows {
 
 inline constexpr Arg kKeyType = String(32);
 inline constexpr Arg kKeyText = String(4096);  // a description, a name
-// A key's contents: up to 1 MiB less one byte, of which one call carries all
-// but the last pages.
+// The kernel allows a key payload of up to 1 MiB less one byte; a forwarded
+// call carries a few pages less.
 inline constexpr std::uint32_t kMaxKeyPayload = (1 << 20) - (16 << 10);
 constexpr Arg KeyPayload(std::uint8_t ref) {
   return ArrayIn(ref, 1, kMaxKeyPayload, LengthType::kSize);
@@ -20,8 +21,8 @@ constexpr Arg KeyPayload(std::uint8_t ref) {
 constexpr Arg KeyBytes(std::uint8_t ref, OutRule rule) {
   return ArrayOut(ref, 1, kMaxKeyPayload, LengthType::kSize, rule);
 }
-// struct keyctl_pkey_params: the lengths of the two buffers are its second and
-// third number.
+// The lengths of the two buffers are the second and third fields of struct
+// keyctl_pkey_params.
 constexpr Arg KeyOperand(std::uint32_t length_at, Direction direction) {
   bool out = direction == Direction::kOut;
   return {.kind = ArgKind::kCountedBy,

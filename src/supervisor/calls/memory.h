@@ -1,4 +1,5 @@
-// Calls on the process's own memory: native where it computes.
+// Call table rows for calls on the process's own memory, which mostly run
+// natively on the remote node. Merged into the table by call_table.cc.
 #ifndef SSI_SUPERVISOR_CALLS_MEMORY_H_
 #define SSI_SUPERVISOR_CALLS_MEMORY_H_
 
@@ -28,7 +29,7 @@ inline constexpr ArgRule kMmapRules[] = {
     If(3, 0x20, CallClass::kLocal, Special::kNone, kMapMask,
        "no type: EINVAL anywhere"),
 };
-// MADV_HWPOISON and MADV_SOFT_OFFLINE act on a page of the machine.
+// MADV_HWPOISON and MADV_SOFT_OFFLINE act on a physical page.
 inline constexpr Note kPoisons =
     "takes a page of home's machine out of service";
 inline constexpr ArgRule kMadviseRules[] = {

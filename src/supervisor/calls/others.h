@@ -1,4 +1,6 @@
-// Other processes, seen from this one: they are home's.
+// Call table rows for calls on other processes (process_vm_readv, kcmp,
+// pidfds), which refer to home's processes. Merged into the table by
+// call_table.cc.
 #ifndef SSI_SUPERVISOR_CALLS_OTHERS_H_
 #define SSI_SUPERVISOR_CALLS_OTHERS_H_
 
@@ -7,7 +9,7 @@
 
 namespace ssi::supervisor::rows {
 
-// The iovecs that say where in the other process: addresses, and no more.
+// The iovecs for the other process. Only the array is sent, not its data.
 inline constexpr Arg FarVectors(std::uint8_t ref) {
   return ArrayIn(ref, 16, 16 * kMaxVectors, LengthType::kSize);
 }

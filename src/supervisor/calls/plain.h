@@ -1,7 +1,7 @@
-// In a sandbox without namespaces the kernel has other numbers for a guest's
-// threads than the program knows, and other monotonic clocks. These rules come
-// before those of the rows: no call in which that would show is native. Those
-// that name a thread by its number are notified anyway
+// Extra rules for a sandbox without namespaces, where the kernel's tids and
+// monotonic clocks differ from those that the program knows. They precede the
+// rows' rules (PlainRules in call_table.cc) and intercept every call that would
+// reveal the difference. Calls that take a tid are notified anyway
 // (remote/calls/away_plain.cc).
 #ifndef SSI_SUPERVISOR_CALLS_PLAIN_H_
 #define SSI_SUPERVISOR_CALLS_PLAIN_H_
@@ -36,11 +36,11 @@ inline constexpr ArgRule kPlainFutexRules[] = {
     IfComesHome(1, 12, ComesHome::kForNow, kInherits, kFutexOperation),
     IfComesHome(1, 13, ComesHome::kForNow, kInherits, kFutexOperation),
     IfNull(3, CallClass::kLocal),
-    // FUTEX_WAIT_BITSET until a time of CLOCK_MONOTONIC.
+    // FUTEX_WAIT_BITSET with an absolute CLOCK_MONOTONIC timeout.
     If(1, 9, CallClass::kAdapted, Special::kNone,
        kFutexOperation | kFutexRealtime)};
 
-// A stop makes these begin again, and read their limit anew.
+// A stop makes these calls restart and read their timeout again.
 inline constexpr Note kOtherClock =
     "a node without namespaces would wait by its own clock";
 inline constexpr ArgRule kPlainWaitvRules[] = {

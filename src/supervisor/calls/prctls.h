@@ -1,4 +1,5 @@
-// prctl by option. An option that is not here comes home.
+// The class and arguments of each prctl(2) option. An unlisted option brings
+// the process home. Used by process.h and option_args.cc.
 #ifndef SSI_SUPERVISOR_CALLS_PRCTLS_H_
 #define SSI_SUPERVISOR_CALLS_PRCTLS_H_
 
@@ -14,8 +15,8 @@ struct PrctlRow {
   std::uint32_t option;
   std::string_view name;
   CallClass call_class;
-  // Arguments 1 to 4. What is kNoArg goes home as 0: so do all arguments of
-  // the options that x86 does not have (EINVAL, whatever they hold).
+  // Arguments 1 to 4. kNoArg is sent as 0, as are all arguments of the options
+  // that x86 lacks (EINVAL, whatever they hold).
   std::array<Arg, 4> args{};
   Special special = Special::kNone;
   ComesHome comes_home = ComesHome::kNot;
@@ -39,8 +40,7 @@ constexpr PrctlRow PrctlHome(std::uint32_t option, std::string_view name,
           .call_class = CallClass::kHome,
           .args = args};
 }
-// Four numbers, all of which the kernel may check to be 0, but the first is a
-// pointer.
+// A pointer followed by three integers, which the kernel may require to be 0.
 constexpr std::array<Arg, 4> FirstIs(const Arg& arg) {
   return {arg, kInt, kInt, kInt};
 }
@@ -77,7 +77,7 @@ constexpr PrctlRow PrctlDumpable(std::uint32_t option, std::string_view name) {
           .note = "recorded; takes effect when the process is home"};
 }
 
-// In option order, the two large numbers last.
+// Sorted by option.
 inline constexpr PrctlRow kPrctls[] = {
     PrctlHome(1, "PR_SET_PDEATHSIG"),
     PrctlHome(2, "PR_GET_PDEATHSIG", FirstIs(Out(4))),
@@ -140,7 +140,7 @@ inline constexpr PrctlRow kPrctls[] = {
                  "its calls would be dispatched before they are seen"),
     NotOnX86(60, "PR_PAC_SET_ENABLED_KEYS"),
     NotOnX86(61, "PR_PAC_GET_ENABLED_KEYS"),
-    // PR_SCHED_CORE_GET writes a u64; the other commands want 0 there.
+    // PR_SCHED_CORE_GET writes a u64; the other commands require 0 there.
     PrctlHome(62, "PR_SCHED_CORE", {kInt, kInt, kInt, Maybe(8)}),
     NotOnX86(63, "PR_SME_SET_VL"),
     NotOnX86(64, "PR_SME_GET_VL"),

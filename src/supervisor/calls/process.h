@@ -1,4 +1,5 @@
-// The process and its threads: ids, children, scheduling, limits, futexes.
+// Call table rows for processes and threads: ids, children, scheduling, limits
+// and futexes. Merged into the table by call_table.cc.
 #ifndef SSI_SUPERVISOR_CALLS_PROCESS_H_
 #define SSI_SUPERVISOR_CALLS_PROCESS_H_
 
@@ -8,8 +9,8 @@
 
 namespace ssi::supervisor::rows {
 
-// A CPU mask: the kernel looks at no more than its own mask's size, 1 KiB for
-// 8192 CPUs.
+// Limit for a CPU mask. The kernel accesses at most the size of its own mask,
+// which is 1 KiB for 8192 CPUs.
 inline constexpr std::uint32_t kMaxCpuMask = 8192;
 
 inline constexpr ArgRule kKnownIfPidZero[] = {
@@ -19,7 +20,7 @@ inline constexpr ArgRule kPersonalityRules[] = {If(
 inline constexpr ArgRule kPrlimitRules[] = {
     IfNull(2, CallClass::kHome, "only asks")};
 
-// SCHED_RESET_ON_FORK (0x40000000) apart.
+// The mask ignores SCHED_RESET_ON_FORK (0x40000000).
 inline constexpr Note kRealTime = "real-time scheduling cannot be kept away";
 inline constexpr std::uint32_t kPolicyMask = 0xbfffffff;
 inline constexpr ArgRule kSchedulerRules[] = {
@@ -28,8 +29,8 @@ inline constexpr ArgRule kSchedulerRules[] = {
     IfComesHome(1, 6, ComesHome::kPermanent, kRealTime, kPolicyMask),
 };
 
-// States that an image does not carry: a process that had them could not be
-// captured any more.
+// A migration image cannot hold this state, so a process that had it could no
+// longer be captured.
 inline constexpr Note kNotCarried = "a move cannot carry this state";
 inline constexpr ArgRule kArchPrctlRules[] = {
     IfComesHome(0, 0x1012, ComesHome::kForNow, kNotCarried),  // SET_CPUID
@@ -41,16 +42,16 @@ inline constexpr ArgRule kArchPrctlRules[] = {
     IfComesHome(0, 0x5004, ComesHome::kForNow, kNotCarried),
 };
 
-// FUTEX_WAIT (0) is the one operation with a relative time limit that a freeze
-// interrupts without the kernel telling how much is left.
+// FUTEX_WAIT (0) is the only operation with a relative timeout. When a freeze
+// interrupts it, the kernel does not report the remaining time.
 inline constexpr ArgRule kFutexRules[] = {
     IfNull(3, CallClass::kLocal, "no time limit"),
     If(1, 0, CallClass::kLocalTold, Special::kSleep, 0x7f,
        "FUTEX_WAIT with a time limit: its start is remembered"),
 };
 
-// Every kernel takes an area of 32 bytes. What else it takes is what it knows
-// of, and the C library has asked home's.
+// Every kernel accepts a 32-byte rseq area. Other sizes depend on the kernel,
+// and the C library chose its size for home's.
 inline constexpr ArgRule kRseqRules[] = {
     If(1, 32, CallClass::kLocal, Special::kNone, 0xffffffff, "32 bytes")};
 

@@ -1,5 +1,5 @@
-// The words that rows are written in. Only the files in calls/ and
-// call_table.cc include this.
+// constexpr helpers for writing the call table's rows and argument rules. Used
+// by the files in calls/ and by shared_memory.cc.
 #ifndef SSI_SUPERVISOR_CALLS_ROWS_H_
 #define SSI_SUPERVISOR_CALLS_ROWS_H_
 
@@ -48,8 +48,8 @@ constexpr CallRow Known(int nr, std::string_view name, const Args& args,
 constexpr CallRow Life(int nr, std::string_view name, Note note) {
   return Row(CallClass::kLife, nr, name, {}, note);
 }
-// Numbers that have a name and no code behind it on x86-64. Forwarded without
-// arguments: home's kernel says ENOSYS.
+// A call that has a name but no implementation on x86-64. It is forwarded
+// without arguments, and home's kernel returns ENOSYS.
 constexpr CallRow Nothing(int nr, std::string_view name) {
   return Row(CallClass::kHome, nr, name, {}, "not implemented on x86-64")
       .With(kUnimplemented);
@@ -60,7 +60,7 @@ constexpr CallRow ForNow(int nr, std::string_view name, const Args& args,
   row.comes_home = ComesHome::kForNow;
   return row;
 }
-// One that comes home where its rules do not say otherwise.
+// Makes a row come home permanently unless one of its rules matches.
 constexpr CallRow Else(CallRow row) {
   row.comes_home = ComesHome::kPermanent;
   return row;
@@ -73,7 +73,7 @@ constexpr CallRow Permanent(int nr, std::string_view name, Note reason) {
 
 // ---- rules -----------------------------------------------------------------
 
-// "argument `arg` is `value`" (under `mask`) makes the call `call_class`.
+// Selects `call_class` if argument `arg`, masked with `mask`, equals `value`.
 constexpr ArgRule If(std::uint8_t arg, std::uint32_t value,
                      CallClass call_class, Special special = Special::kNone,
                      std::uint32_t mask = 0xffffffff, Note note = "") {

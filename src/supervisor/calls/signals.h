@@ -1,5 +1,6 @@
-// Signals. Masks and dispositions are true where the process computes and
-// told home; pending signals and their senders are home's.
+// Call table rows for signals. The remote kernel is authoritative for masks and
+// dispositions, which are reported to home; pending signals and their senders
+// are at home. Merged into the table by call_table.cc.
 #ifndef SSI_SUPERVISOR_CALLS_SIGNALS_H_
 #define SSI_SUPERVISOR_CALLS_SIGNALS_H_
 

@@ -1,5 +1,5 @@
-// Socket options that are not just bytes: setsockopt and getsockopt take all
-// others as they are, with the caller's length.
+// Socket options whose values are not flat bytes. All others are forwarded as
+// they are, with the caller's length. Used by option_args.cc.
 #ifndef SSI_SUPERVISOR_CALLS_SOCKET_OPTIONS_H_
 #define SSI_SUPERVISOR_CALLS_SOCKET_OPTIONS_H_
 
@@ -18,14 +18,14 @@ struct SocketOption {
   Arg arg;
 };
 
-// struct sock_fprog: how many instructions, and where they are. The kernel
-// takes BPF_MAXINSNS of them.
+// struct sock_fprog: an instruction count and a pointer. The kernel accepts up
+// to BPF_MAXINSNS instructions.
 inline constexpr More kInstructions{
     .count_size = 2, .pointer_at = 8, .unit = 8, .limit = 8 * 4096};
 inline constexpr std::uint32_t kProgramSize = 16;
 inline constexpr Arg kProgram = Pointing(kProgramSize, kInstructions);
-// Their pointers lead to memory that the kernel keeps, maps or fills by rules
-// of its own.
+// For options that point to memory that the kernel keeps, maps or fills in an
+// option-specific way.
 inline constexpr Arg kInnerPointers{.kind = ArgKind::kPointers};
 
 inline constexpr SocketOption kSocketOptions[] = {

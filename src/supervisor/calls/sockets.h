@@ -1,4 +1,5 @@
-// Sockets. They are home's: its names, addresses, ports and routes count.
+// Call table rows for sockets. All sockets are at home and use its names,
+// addresses, ports and routes. Merged into the table by call_table.cc.
 #ifndef SSI_SUPERVISOR_CALLS_SOCKETS_H_
 #define SSI_SUPERVISOR_CALLS_SOCKETS_H_
 
@@ -28,7 +29,7 @@ inline constexpr ArgRule kSendtoRules[] = {FromOwnMemory(3)};
 inline constexpr ArgRule kSendmsgRules[] = {FromOwnMemory(2)};
 inline constexpr ArgRule kSendmmsgRules[] = {FromOwnMemory(3)};
 
-// The length of what a call gives, which was the size of the buffer.
+// A value-result length: the buffer's size on input, the data's size on output.
 inline constexpr Arg kValueLength = Maybe(4);
 inline constexpr Arg kName = Value(2, kMaxAddress);
 
@@ -71,7 +72,7 @@ inline constexpr CallRow kSocketCalls[] = {
     Home(50, "listen", {kFd, kInt}).With(Does::kAtHome),
     Home(51, "getsockname", {kFd, kName, kValueLength}).With(Does::kAtHome),
     Home(52, "getpeername", {kFd, kName, kValueLength}).With(Does::kAtHome),
-    // The kernel writes the descriptors before it looks at the family.
+    // The kernel writes the fds before it checks the address family.
     Home(53, "socketpair", {kInt, kInt, kInt, InOut(8, OutRule::kChanged)})
         .With(kMakesFdPair),
     Home(54, "setsockopt",

@@ -1,4 +1,6 @@
-// The machine that the process believes to be on: home's.
+// Call table rows for system-wide calls such as uname and sysinfo, which show
+// the home machine, and for unimplemented calls. Merged into the table by
+// call_table.cc.
 #ifndef SSI_SUPERVISOR_CALLS_SYSTEM_H_
 #define SSI_SUPERVISOR_CALLS_SYSTEM_H_
 

@@ -1,5 +1,6 @@
-// Clocks and sleeping. The clocks are those of the machine it computes on,
-// with MONOTONIC and BOOTTIME continued from home's by a time namespace.
+// Call table rows for clocks, timers and sleeps. The process uses the remote
+// node's clocks; a time namespace continues MONOTONIC and BOOTTIME from home's
+// values. Merged into the table by call_table.cc.
 #ifndef SSI_SUPERVISOR_CALLS_TIME_H_
 #define SSI_SUPERVISOR_CALLS_TIME_H_
 
@@ -14,7 +15,8 @@ inline constexpr Note kRealtime =
 // CPU clocks of the caller itself: clock ids -1 to -8 (pid 0 in the id).
 inline constexpr std::uint32_t kOwnCpuClock = 0xfffffff8;
 
-// Of any thread: negative, and CPUCLOCK_PERTHREAD_MASK | CPUCLOCK_SCHED.
+// CPU clock of any thread: negative, with CPUCLOCK_PERTHREAD_MASK |
+// CPUCLOCK_SCHED.
 inline constexpr std::uint32_t kThreadCpuClock = 0x80000006;
 inline constexpr std::uint32_t kCpuClockKind = 7;
 
@@ -37,7 +39,7 @@ inline constexpr ArgRule kGetResolutionRules[] = {
     If(0, 11, CallClass::kLocal),
     If(0, kOwnCpuClock, CallClass::kLocal, Special::kNone, kOwnCpuClock),
 };
-// Absolute sleeps too end by the clock that the caller reads.
+// Absolute sleeps also use the clock that the caller reads.
 inline constexpr ArgRule kSleepRules[] = {
     If(0, 0, CallClass::kLocalTold, Special::kSleep, 0xfffffffe,
        "REALTIME, MONOTONIC"),
@@ -64,7 +66,7 @@ inline constexpr CallRow kTimeCalls[] = {
     Home(159, "adjtimex", {InOut(kTimexSize, OutRule::kAlways)}),
     Home(164, "settimeofday", {In(16), In(8)}),
     Local(201, "time", kRealtime),
-    // The kernel writes the number before it looks for the clock's process.
+    // The kernel writes the timer id before it looks up the clock's process.
     Home(222, "timer_create", {kInt, In(64), InOut(4, OutRule::kChanged)},
          kCpuTimes)
         .With(kMakesTimer),
@@ -83,8 +85,8 @@ inline constexpr CallRow kTimeCalls[] = {
     Home(305, "clock_adjtime", {kInt, InOut(kTimexSize)}),
 };
 
-// With `ssirun --home-clock` these take the place of the rows above: whatever
-// is about CLOCK_REALTIME is home's (FindHomeClockCall).
+// With `ssirun --home-clock` these replace the rows above, so that all uses of
+// CLOCK_REALTIME refer to home's clock (FindHomeClockCall).
 inline constexpr ArgRule kGetOtherTimeRules[] = {
     If(0, 1, CallClass::kLocal),
     If(0, 4, CallClass::kLocal),
