@@ -1,4 +1,4 @@
-# Generated protobuf code: a target of its own, without our warnings.
+# Generated protobuf code is a separate target, without our warning flags.
 add_library(ssi_wire STATIC)
 add_library(ssi::wire ALIAS ssi_wire)
 ssi_cold(ssi_wire)
@@ -6,7 +6,7 @@ target_link_libraries(ssi_wire PUBLIC protobuf::libprotobuf ssi_sanitize)
 target_include_directories(ssi_wire SYSTEM PUBLIC ${PROJECT_BINARY_DIR}/src)
 # "proto/wire.pb.h"; .proto files import each other by bare name.
 file(MAKE_DIRECTORY ${PROJECT_BINARY_DIR}/src/proto)
-# Each of its files has the same names inside.
+# No unity build: the generated files define the same file-local names.
 set_target_properties(ssi_wire PROPERTIES UNITY_BUILD OFF)
 protobuf_generate(TARGET ssi_wire LANGUAGE cpp
   PROTOS ${CMAKE_CURRENT_SOURCE_DIR}/check.proto

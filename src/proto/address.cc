@@ -17,7 +17,8 @@ namespace {
 
 using NameFunction = int (*)(int, sockaddr*, socklen_t*);
 
-// "192.0.2.1", "2001:db8::1", "fe80::1%eth0"; nothing for a name.
+// Parses "192.0.2.1", "2001:db8::1" or "fe80::1%eth0". Returns nullopt for a
+// host name.
 std::optional<SocketAddress> ParseNumeric(const std::string& host,
                                           std::uint16_t port) {
   SocketAddress address;

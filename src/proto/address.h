@@ -1,4 +1,5 @@
-// TCP addresses: from text and back.
+// Parses, resolves and formats IPv4 and IPv6 socket addresses. Used by the
+// socket classes in this directory, node/membership and ssid's option checks.
 #ifndef SSI_PROTO_ADDRESS_H_
 #define SSI_PROTO_ADDRESS_H_
 
@@ -12,8 +13,8 @@
 
 namespace ssi::proto {
 
-// "HOST:PORT", "[V6-ADDRESS]:PORT". HOST may be empty or "*" where it is
-// listened on: all addresses.
+// "HOST:PORT" or "[V6-ADDRESS]:PORT". For listening, an empty HOST or "*" means
+// all addresses.
 struct HostPort {
   std::string host;
   std::uint16_t port = 0;
@@ -31,9 +32,9 @@ struct SocketAddress {
 
 enum class AddressUse { kConnect, kListen };
 
-// The addresses behind "HOST:PORT", at least one. Numeric ones, which are the
-// normal case, are only parsed. A name is looked up (base/name_service.h): that
-// can block this thread for seconds.
+// Resolves "HOST:PORT" to at least one address. A numeric host, the normal
+// case, is only parsed. Looking up a name (base/name_service.h) can block this
+// thread for seconds.
 Result<std::vector<SocketAddress>> ResolveAddress(const std::string& text,
                                                   AddressUse use);
 

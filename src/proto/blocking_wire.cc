@@ -16,12 +16,12 @@ namespace ssi::proto {
 
 namespace {
 
-// What is sent in one call: several records, so that both sides make fewer
-// calls and wake each other less often. Measured over loopback between two
-// CPUs (proto_test "bulk throughput"): one record at a time 1.6 GB/s, 128 KiB
-// 2.5 GB/s, 256 KiB 3.0 GB/s, 512 KiB the same.
+// Bytes per send(2). Batching records saves syscalls and wakeups on both sides.
+// Measured over loopback between two CPUs (proto_test "bulk throughput"): one
+// record at a time 1.6 GB/s, 128 KiB 2.5 GB/s, 256 KiB 3.0 GB/s, 512 KiB the
+// same.
 constexpr std::size_t kGather = std::size_t{256} << 10;
-// While something is under way it is looked whether it arrives.
+// Interval of the stall check while data is in flight.
 constexpr int kLookMs = 1000;
 
 }  // namespace
@@ -94,8 +94,8 @@ bool BlockingWire::PeerIsThere() const {
 
 void BlockingWire::Interrupt() {
   interrupted_ = true;
-  // Wakes poll(2) at once and makes recv and send fail; the descriptor stays
-  // open, so its number cannot become another file's meanwhile.
+  // Wakes poll(2) and makes recv and send fail. The fd stays open, so it cannot
+  // be reused for another file meanwhile.
   ::shutdown(socket_.get(), SHUT_RDWR);
 }
 
@@ -126,7 +126,8 @@ bool BlockingWire::WaitFor(short events) {
   return !failure_;
 }
 
-// Nobody says here that he lives: only what was sent can show it.
+// A bulk connection has no heartbeats, so only TCP acknowledgements show that
+// the peer is alive.
 void BlockingWire::CheckDelivery(const Sent& sent) {
   constexpr Nanos kLimit = std::chrono::seconds(15);
   if (delivery_.HasFailed(sent, Clock::now().time_since_epoch(), Nanos(0),
@@ -135,7 +136,7 @@ void BlockingWire::CheckDelivery(const Sent& sent) {
   }
 }
 
-// `err` 0: the end of the stream.
+// An `err` of 0 means end of stream.
 void BlockingWire::Break(int err) {
   if (interrupted_) {
     failure_ = Error{ErrorCode::kGone, "interrupted", 0};

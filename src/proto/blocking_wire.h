@@ -1,4 +1,5 @@
-// The Wire of a BulkStream: waits in the calling thread.
+// Blocking socket transport below TLS: batches outgoing records and waits with
+// poll(2) in the calling thread. Used by BulkStream.
 #ifndef SSI_PROTO_BLOCKING_WIRE_H_
 #define SSI_PROTO_BLOCKING_WIRE_H_
 
@@ -15,30 +16,30 @@ namespace ssi::proto {
 // Threads: one at a time; Interrupt() and Passed() from any.
 class BlockingWire final : public Wire {
  public:
-  // The socket is non-blocking: waiting is done by poll(2), which can have a
-  // time limit for several calls together.
+  // `socket` must be non-blocking. Waiting with poll(2) lets one deadline cover
+  // several calls.
   explicit BlockingWire(UniqueFd socket);
 
-  // 0 only with failure(). What was gathered leaves first.
+  // Flushes buffered output first. Returns 0 only if failure() is set.
   std::size_t Receive(std::span<std::byte> into) override;
-  // Gathers records; they leave when there are enough, or with Flush().
+  // Buffers records until the buffer is full or Flush() is called.
   bool Transmit(std::span<const std::byte> bytes) override;
-  void MoreFollows(bool /*on*/) override {}  // gathers anyway
+  void MoreFollows(bool /*on*/) override {}  // always buffers
   [[nodiscard]] const std::optional<Error>& failure() const override {
     return failure_;
   }
   bool Flush();
 
   using Clock = std::chrono::steady_clock;
-  // From now on, waiting ends at `deadline` with kGone.
+  // Makes later waits fail with kGone at `deadline`.
   void SetDeadline(std::optional<Clock::time_point> deadline) {
     deadline_ = deadline;
   }
-  // The other side has not ended the connection yet.
+  // True if the peer has not closed the connection.
   [[nodiscard]] bool PeerIsThere() const;
-  // Every present and future call fails with kGone.
+  // Makes all current and future calls fail with kGone.
   void Interrupt();
-  // Bytes that have come from the other side, and that it has got.
+  // Returns the bytes received plus the bytes that the peer has acknowledged.
   [[nodiscard]] std::uint64_t Passed() const;
 
  private:
@@ -50,11 +51,11 @@ class BlockingWire final : public Wire {
   std::optional<Clock::time_point> deadline_;
   std::atomic<bool> interrupted_ = false;
   std::atomic<std::uint64_t> received_ = 0;
-  std::atomic<std::uint64_t> given_ = 0;  // to the socket
+  std::atomic<std::uint64_t> given_ = 0;  // bytes written to the socket
   Delivery delivery_;
   std::unique_ptr<std::byte[]> gathered_;
   std::size_t gathered_size_ = 0;
-  bool turned_ = true;  // what comes next has not waited for the way yet
+  bool turned_ = true;  // the next read incurs the SlowLink delay
   std::optional<Error> failure_;
 };
 

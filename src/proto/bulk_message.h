@@ -1,4 +1,5 @@
-// Messages on a connection for memory. Everything here blocks.
+// Length-prefixed protobuf messages on a bulk connection. Both functions block.
+// Used for whole-job migration (job/whole) and by mfs.
 #ifndef SSI_PROTO_BULK_MESSAGE_H_
 #define SSI_PROTO_BULK_MESSAGE_H_
 
@@ -9,7 +10,6 @@
 
 namespace ssi::proto {
 
-// One message, with its length before it.
 Status SendMessage(BulkStream& stream,
                    const google::protobuf::MessageLite& message);
 Status ReceiveMessage(BulkStream& stream,

@@ -16,8 +16,8 @@ struct Ends {
 Result<Ends> MakeEnds(UniqueFd socket, const TlsContext& context,
                       TlsRole role) {
   SSI_TRY(PrepareSocket(socket.get()));
-  // Socket buffers are left to TCP's autotuning, which a fixed size turns off
-  // (tcp(7)); 1 MiB gained 5 % over loopback and would lose on longer ways.
+  // Socket buffers are left to TCP autotuning, which a fixed size disables
+  // (tcp(7)). 1 MiB gained 5% over loopback but would hurt at higher latency.
   Ends ends;
   ends.wire = std::make_unique<BlockingWire>(std::move(socket));
   SSI_ASSIGN(ends.tls,
@@ -49,9 +49,9 @@ BulkStream::~BulkStream() = default;
 
 Status BulkStream::Handshake(std::chrono::nanoseconds limit) {
   wire_->SetDeadline(BlockingWire::Clock::now() + limit);
-  // The wire waits, so this returns when it is done or failed.
+  // The wire blocks, so the handshake either completes or fails.
   auto done = tls_->Handshake();
-  Status flushed = Flush();  // our last words, also when they are an alert
+  Status flushed = Flush();  // sends the last flight, or an alert
   wire_->SetDeadline(std::nullopt);
   if (!done) {
     return std::unexpected(done.error());

@@ -1,4 +1,6 @@
-// The connection for pages: a blocking byte stream for the bulk thread.
+// The bulk connection: a blocking TLS byte stream over TCP, used from a worker
+// thread. Carries memory pages, images and file contents for migration, files,
+// job/whole and mfs.
 #ifndef SSI_PROTO_BULK_STREAM_H_
 #define SSI_PROTO_BULK_STREAM_H_
 
@@ -18,19 +20,21 @@ namespace ssi::proto {
 class BlockingWire;
 class TlsSession;
 
-// Authenticated and encrypted as a Channel is, without frames. What the bytes
-// mean, and where they end, is the business of the two users.
+// Authenticated and encrypted like a Channel, but without framing: the two ends
+// define the format.
 //
-// Owner:   outlives the bulk thread's use of it (join first).
-// Threads: Handshake, Read and Write in one thread at a time; Interrupt() and
-//          Passed() in any.
-// Errors:  kGone when the peer or the connection is gone, or after
-//          Interrupt(), or what was sent does not arrive; kDenied when the peer
-//          has another key; kProtocol. After an error every call fails.
-// Both sides must not Write more than the socket buffers hold while neither
-// reads: nobody would ever go on. A stream that is destroyed while bytes from
-// the peer are unread may take the peer's last bytes with it (TCP reset), so
-// a transfer ends with a word from its receiver.
+// Owner:   must keep it alive until the bulk thread is done with it (join
+//          first).
+// Threads: Handshake, Read and Write from one thread at a time; Interrupt() and
+//          Passed() from any.
+// Errors:  kGone if the peer or the connection is gone, after Interrupt(), or
+//          if sent data does not arrive; kDenied if the peer has a different
+//          key; kProtocol. After an error every call fails.
+//
+// The ends deadlock if both write more than the socket buffers hold while
+// neither reads. Destroying a stream with unread input causes a TCP reset,
+// which can discard the last bytes in flight, so a transfer ends with a reply
+// from its receiver.
 class BulkStream {
  public:
   // Takes a connected socket. Nothing is sent before Handshake().
@@ -44,19 +48,19 @@ class BulkStream {
   BulkStream& operator=(BulkStream&&) = delete;
   ~BulkStream();
 
-  // Once, first. kGone when it takes longer than `limit`.
+  // Call once, before any I/O. Fails with kGone after `limit`.
   Status Handshake(std::chrono::nanoseconds limit = std::chrono::seconds(5));
-  // Returns when the kernel has all of it. The parts go out as one piece.
+  // Returns once the kernel has accepted all bytes. The parts are concatenated.
   Status Write(std::span<const std::byte> bytes);
   Status Write(std::initializer_list<std::span<const std::byte>> parts);
   // Returns when all of `into` is filled.
   Status Read(std::span<std::byte> into);
   void Interrupt();
-  // Nothing has broken the connection. In no other thread's time.
+  // True if the connection has not failed. Must not run concurrently with I/O.
   [[nodiscard]] bool Good() const;
-  // The other side has not closed it, as far as is known here by now.
+  // True unless the peer is known to have closed the connection.
   [[nodiscard]] bool PeerIsThere() const;
-  // Bytes that have come from the other side, and that it has got.
+  // Returns the bytes received plus the bytes that the peer has acknowledged.
   [[nodiscard]] std::uint64_t Passed() const;
 
  private:

@@ -1,4 +1,6 @@
-// The connection for calls and control: frames over TLS on the event loop.
+// Asynchronous framed TLS connection with heartbeats, driven by the event loop.
+// Carries control traffic between daemons (node/membership/links.h) and,
+// through SteadyChannel, forwarded syscalls.
 #ifndef SSI_PROTO_CHANNEL_H_
 #define SSI_PROTO_CHANNEL_H_
 
@@ -21,30 +23,30 @@ namespace ssi::proto {
 
 struct ChannelLimits {
   Nanos handshake = std::chrono::seconds(5);
-  // A heartbeat goes out after this long in which nothing was sent.
+  // A heartbeat is sent after this long without output.
   Nanos heartbeat = std::chrono::seconds(1);
-  // The channel ends after this long in which nothing arrived. On BOOTTIME:
-  // a sleep of the machine counts.
+  // The channel closes after this long without input. Measured on
+  // CLOCK_BOOTTIME, so system suspend counts.
   Nanos silence = std::chrono::seconds(60);
 };
 
-// Owner:   whoever talks to that peer. May be destroyed at any time, also in
-//          each of its callbacks; no callback comes after.
-// Threads: the loop's only.
-// Callbacks come from the loop, never from inside Client, Server, Send or
-// Close:
-//   on_open      once: the peer has proved that it has the key, or why not.
-//                After an error nothing else comes.
-//   on_frame     for each frame in order, heartbeats excepted. The payload is
+// Owner:   the object that talks to the peer. May be destroyed at any time,
+//          even in a callback; no callback runs afterwards.
+// Threads: event loop thread only.
+//
+// Callbacks are optional. They run from the loop, never from inside Client(),
+// Server(), Send() or Close():
+//   on_open      once, with the result of authenticating the peer. No other
+//                callback follows an error.
+//   on_frame     for each frame except heartbeats, in order. The payload is
 //                valid until the callback returns.
 //   on_heartbeat for each heartbeat.
-//   on_closed    once, after a successful on_open: kGone (closed, broken,
-//                silent) or kProtocol; end() tells which. What arrived before
-//                was delivered.
-//   on_received  each time authentic bytes of the peer arrived, before the
-//                frames that they complete.
-//   on_drained   the socket has taken all that had to wait for it.
-// Any may be empty.
+//   on_closed    once, after a successful on_open: kGone (closed, broken, timed
+//                out) or kProtocol; see end(). All frames that arrived earlier
+//                have been delivered.
+//   on_received  whenever authenticated bytes arrive, before the frames that
+//                they complete.
+//   on_drained   when the send queue has become empty.
 class Channel {
  public:
   struct Callbacks {
@@ -59,17 +61,17 @@ class Channel {
 
   using Limits = ChannelLimits;
 
-  // How it ended.
+  // Why the channel closed.
   enum class End : std::uint8_t {
-    kBroken,    // by the network, by silence, or by what only looks like TLS
+    kBroken,    // network error, timeout or invalid TLS data
     kGoodbye,   // the peer closed it
-    kBadFrame,  // the peer, who has the key, broke the rules
+    kBadFrame,  // the authenticated peer violated the protocol
   };
 
   struct Counters {
     std::uint64_t frames_in = 0;  // heartbeats included
     std::uint64_t frames_out = 0;
-    std::uint64_t bytes_in = 0;  // headers included, TLS's own bytes not
+    std::uint64_t bytes_in = 0;  // with frame headers, without TLS overhead
     std::uint64_t bytes_out = 0;
   };
 
@@ -89,36 +91,35 @@ class Channel {
   Channel& operator=(Channel&&) = delete;
   ~Channel();
 
-  // After on_open only. Writes at once what the socket takes; the rest waits
-  // in memory without a bound: who can produce more than the peer reads looks
-  // at queued_bytes(). At most kMaxFrame bytes in all parts together. After
-  // the end of the connection it does nothing.
+  // Sends a frame of at most kMaxFrame payload bytes. Call only after on_open.
+  // Bytes that the socket does not accept are queued without limit, so a fast
+  // producer must watch queued_bytes(). Does nothing after the channel has
+  // closed.
   void Send(FrameType type, std::uint16_t flags, std::uint64_t id,
             std::initializer_list<std::span<const std::byte>> parts);
   void Send(FrameType type, std::uint16_t flags, std::uint64_t id,
             std::span<const std::byte> payload);
 
-  // Frames that the caller has put together, `count` of them, one after the
-  // other.
+  // Sends `count` consecutive frames that the caller has already encoded.
   void SendWhole(std::span<const std::byte> frames, std::uint64_t count);
   void SendHeartbeat();
-  // Heartbeats from now on say that this frame of the peer's has come.
+  // Sets the sequence number that later heartbeats acknowledge.
   void SetAcknowledged(std::uint64_t number);
 
-  // Says goodbye and ends without a callback. What still waits to be sent is
-  // lost, and what the peer sent and nobody read may take our last frames with
-  // it (TCP reset): end a conversation with a frame that the peer answers.
+  // Sends close_notify and closes without a callback. Queued output is lost,
+  // and unread input causes a TCP reset that can discard the last frames sent,
+  // so end an exchange with a frame that the peer answers.
   void Close();
-  // Ends without a callback and without a goodbye: what is under way is lost,
-  // and the peer takes it for a broken connection.
+  // Closes without a callback or close_notify. Data in flight is lost, and the
+  // peer sees a broken connection.
   void Break();
 
   [[nodiscard]] bool is_open() const;
-  // Once it is closed by the other side or by the network.
+  // Valid once the peer or a network error has closed the channel.
   [[nodiscard]] End end() const;
-  // Encrypted bytes that the socket has not taken.
+  // Returns the number of encrypted bytes not yet written to the socket.
   [[nodiscard]] std::size_t queued_bytes() const;
-  // When authentic bytes arrived last (on_open counts): CLOCK_BOOTTIME.
+  // Returns the CLOCK_BOOTTIME of the last authenticated input, or of on_open.
   [[nodiscard]] Nanos last_received() const;
   [[nodiscard]] const Counters& counters() const;
 

@@ -10,9 +10,9 @@ namespace ssi::proto {
 
 namespace {
 
-// One event delivers at most about this much before others have their turn.
+// Approximate number of bytes to deliver before yielding to the event loop.
 constexpr std::size_t kDrainBudget = std::size_t{4} << 20;
-// The tick never comes closer than this, whatever the limits.
+// Minimum timer interval, regardless of the limits.
 constexpr Nanos kMinTick = std::chrono::milliseconds(1);
 
 }  // namespace
@@ -33,7 +33,8 @@ void Channel::Core::Start(const TlsContext& context, TlsRole role) {
     Break(started.error());
     return;
   }
-  // The first flight leaves from the loop, so that a failure is told there.
+  // Send the first flight from the loop, so that a failure is reported from
+  // there.
   loop_.Post(Weakly(&Core::ContinueHandshake));
 }
 
@@ -83,7 +84,7 @@ void Channel::Core::Opened() {
   last_received_ = last_sent_ = clock_.Boot();
   StartTick();
   if (slow_link_) {
-    // To connect, to say what for, and TLS's handshake are a turn each.
+    // TCP connect, greeting and TLS handshake take one round trip each.
     constexpr int kTurns = 3;
     Nanos turns = 2 * kTurns * SlowLink::Delay();
     slow_link_->HandOver(Weakly(&Core::TellOpen),
@@ -162,7 +163,8 @@ void Channel::Core::Drain() {
   std::size_t drained = 0;
   while (state_ == State::kOpen) {
     if (drained >= kDrainBudget) {
-      // Not by the watch: the rest may be in TLS's buffer already.
+      // Do not rely on the read watch: the rest may already be in the TLS
+      // buffer.
       loop_.Post(Weakly(&Core::OnReadable));
       break;
     }
@@ -226,7 +228,7 @@ void Channel::Core::TellFrame(const FrameHeader& header,
   }
 }
 
-// Sees to what the socket did not take.
+// Starts waiting for writability if output is queued.
 void Channel::Core::AfterWrite() {
   if (wire_.queued() == 0 || write_watch_) [[likely]] {
     return;
@@ -237,9 +239,9 @@ void Channel::Core::AfterWrite() {
   }
 }
 
-// Waits with a duplicate, which goes again when the queue is empty: Asio leaves
-// EPOLLOUT on a descriptor once it has waited for it (epoll_reactor::start_op,
-// Boost 1.74), and then each wait for reading would end at once by "writable".
+// Waits on a duplicate fd, which is closed once the queue is empty. Asio leaves
+// EPOLLOUT set on an fd once it has waited for it (epoll_reactor::start_op,
+// Boost 1.74), which would make every later wait for input wake up at once.
 Status Channel::Core::WatchWrites() {
   SSI_ASSIGN(UniqueFd duplicate, Duplicate(wire_.fd()));
   asio::posix::stream_descriptor watch(loop_.context());
@@ -289,7 +291,7 @@ void Channel::Core::Break(Error error) {
 }
 
 void Channel::Core::OnBroken() {
-  // A peer that went away may have said something last.
+  // Deliver any frames that the peer sent before it disconnected.
   Drain();
   Fail(*broken_);
 }
@@ -304,7 +306,7 @@ void Channel::Core::StartTick() {
 
 void Channel::Core::OnTick() {
   if (clock_.Boot() - last_received_ >= limits_.silence) {
-    // Perhaps it is this process that did not run.
+    // This process may have been the one that stalled, so read first.
     Drain();
     if (clock_.Boot() - last_received_ >= limits_.silence) {
       Fail(Error{ErrorCode::kGone,
@@ -321,7 +323,7 @@ void Channel::Core::OnTick() {
     if (wire_.queued() == 0) {
       SendHeartbeat();
     } else {
-      last_sent_ = clock_.Boot();  // what waits will do as a sign of life
+      last_sent_ = clock_.Boot();  // queued data serves as a heartbeat
     }
   }
   StartTick();
@@ -343,8 +345,8 @@ void Channel::Core::FailBadFrame(Error error) {
   Fail(std::move(error));
 }
 
-// Tells the owner, which may destroy the channel in the callback: the caller
-// holds the core.
+// Notifies the owner, which may destroy the channel in the callback. The caller
+// must hold a reference to the core.
 void Channel::Core::Fail(Error error) {
   if (slow_link_ && state_ == State::kOpen) {
     slow_link_->HurryUp();
@@ -375,7 +377,7 @@ void Channel::Core::Release() {
   CloseAll();
 }
 
-// Without a word: nothing that is still under way arrives after this.
+// Closes with a TCP reset, discarding data that is still in flight.
 void Channel::Core::Abandon() {
   if (state_ != State::kClosed) {
     SendNothingMore(wire_.fd());

@@ -1,4 +1,5 @@
-// What a Channel is made of. Only channel.cc includes this.
+// Private implementation of Channel: the TLS handshake, frame I/O, heartbeats
+// and timeouts. Used only by channel.cc.
 #ifndef SSI_PROTO_CHANNEL_CORE_H_
 #define SSI_PROTO_CHANNEL_CORE_H_
 
@@ -15,8 +16,8 @@
 
 namespace ssi::proto {
 
-// Handlers that wait in the loop hold it weakly; a call in progress holds it
-// strongly, and looks at state_ after each callback.
+// Pending loop handlers hold a weak reference. A call in progress holds a
+// strong one and rechecks state_ after each callback.
 class Channel::Core final : public std::enable_shared_from_this<Core> {
  public:
   Core(Loop& loop, UniqueFd socket, Callbacks callbacks, Limits limits);
@@ -39,7 +40,7 @@ class Channel::Core final : public std::enable_shared_from_this<Core> {
  private:
   enum class State { kHandshake, kOpen, kClosed };
 
-  // A handler that calls `method` if the core still lives.
+  // Returns a handler that calls `method` if the core still exists.
   template <typename Method>
   auto Weakly(Method method) {
     return [weak = weak_from_this(), method] {
@@ -83,19 +84,20 @@ class Channel::Core final : public std::enable_shared_from_this<Core> {
   QueuedWire wire_;
   std::unique_ptr<TlsSession> tls_;  // uses wire_
   FrameReader reader_;
-  std::unique_ptr<SlowLink> slow_link_;  // of a test
+  std::unique_ptr<SlowLink> slow_link_;  // tests only
   TlsRole role_{};
   std::optional<ReadWatch> read_watch_;  // on the wire's descriptor
-  // On a duplicate of it, there only while bytes wait to be sent.
+  // Watches a duplicate of that fd, and exists only while output is queued.
   std::optional<asio::posix::stream_descriptor> write_watch_;
-  Timer timer_;  // the handshake's limit, then heartbeat and silence
+  Timer timer_;  // handshake timeout, then heartbeats and idle timeout
   Delivery delivery_;
   Nanos last_received_{};
   Nanos last_sent_{};
   Counters counters_;
   End end_ = End::kBroken;
   std::uint64_t acknowledged_ = 0;  // for heartbeats
-  // Found where no callback may come from; OnBroken() is on its way to tell.
+  // An error found where callbacks must not run. A posted OnBroken() reports
+  // it.
   std::optional<Error> broken_;
 };
 

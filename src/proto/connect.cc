@@ -12,7 +12,7 @@
 
 namespace ssi::proto {
 
-// Shared with the handlers that wait in the loop, which hold it weakly.
+// Pending loop handlers hold weak references to this.
 class Connector::State : public std::enable_shared_from_this<State> {
  public:
   State(Loop& loop, std::string name, Packets packets, Callback done)
@@ -74,7 +74,7 @@ class Connector::State : public std::enable_shared_from_this<State> {
     if (packets_ == Packets::kSmall) {
       SSI_TRY(SendSmallPackets(socket.get()));
     }
-    // connect(2): goes on by itself; the socket becomes writable at the end.
+    // connect(2) completes asynchronously and then makes the socket writable.
     if (::connect(socket.get(), address.get(), address.size) != 0 &&
         errno != EINPROGRESS) {
       return std::unexpected(
@@ -136,7 +136,7 @@ class Connector::State : public std::enable_shared_from_this<State> {
   Callback done_;  // empty once called
   Timer timer_;
   std::vector<SocketAddress> addresses_;
-  std::size_t next_ = 0;  // the address to try
+  std::size_t next_ = 0;  // index of the next address to try
   // The attempt in progress; owns the socket.
   std::optional<asio::posix::stream_descriptor> attempt_;
   Error last_error_{ErrorCode::kGone, "no address", 0};

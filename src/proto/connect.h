@@ -1,4 +1,5 @@
-// Connecting to another node.
+// Asynchronous TCP connect(2) with a timeout. Used by Dial, for the links
+// between daemons, and by up/key_check.cc.
 #ifndef SSI_PROTO_CONNECT_H_
 #define SSI_PROTO_CONNECT_H_
 
@@ -14,20 +15,19 @@
 
 namespace ssi::proto {
 
-// What a connection sends, both ways.
+// TCP segment size of a connection, in both directions.
 enum class Packets : std::uint8_t {
-  kAny,    // as large as the nodes on both ends take
-  kSmall,  // as every network on the way takes
+  kAny,    // as large as both endpoints allow
+  kSmall,  // small enough for any path MTU
 };
 
-// One connection attempt, to each address of "HOST:PORT" in turn, with one
-// time limit for all. Given up when destroyed.
+// Tries each address of "HOST:PORT" in turn, under one overall timeout.
+// Destruction cancels the attempt. The callback runs once, from the loop, and
+// may destroy the connector. The socket has been set up by PrepareSocket.
 //
-// Threads: the loop's only.
-// The callback comes once, from the loop, and may destroy the connector. The
-// socket is as PrepareSocket makes it.
-// Errors:  kInvalid (not an address, unknown name), kGone (refused, no route,
-//          time limit).
+// Threads: event loop thread only.
+// Errors:  kInvalid (bad address, unknown host), kGone (refused, no route,
+//          timeout).
 class Connector {
  public:
   using Callback = std::function<void(Result<UniqueFd>)>;

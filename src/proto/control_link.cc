@@ -64,7 +64,8 @@ void ControlLink::OnMessage(std::span<const std::byte> data) {
 }
 
 void ControlLink::OnClosed() {
-  // Not from inside its own callback; and those who waited may ask again.
+  // Defer destroying the socket, because this is its own callback. The waiters
+  // below may send new requests.
   later_.Call([socket = std::shared_ptr<MessageSocket>(std::move(socket_))] {});
   auto waiting = std::exchange(waiting_, {});
   for (const auto& [id, on_response] : waiting) {

@@ -1,3 +1,6 @@
+// Asynchronous client for the Unix control socket of the local ssid. Used by
+// programs that must not block: ssimon, ssirun's batch mode, and `ssictl up`
+// and `ssictl down`.
 #ifndef SSI_PROTO_CONTROL_LINK_H_
 #define SSI_PROTO_CONTROL_LINK_H_
 
@@ -18,21 +21,20 @@
 
 namespace ssi::proto {
 
-// Requests to the daemon of this node, by a program that must not wait for the
-// answers. It connects when it is asked, again where the daemon was gone.
+// Connects on the first request, and again after losing the daemon.
 //
 // Owner:   the program's main object.
-// Threads: the loop's.
-// Errors:  kGone where no daemon is there, or it goes before it answers;
-//          kDenied with what it says.
+// Threads: event loop thread only.
+// Errors:  kGone if no daemon runs or it exits before answering; kDenied with
+//          the daemon's error message.
 class ControlLink {
  public:
   using OnResponse = std::function<void(Result<wire::Response>)>;
 
-  // `socket_paths`: where the daemon may be (find_daemon.h).
+  // `socket_paths` lists the control sockets to try (find_daemon.h).
   ControlLink(Loop& loop, std::vector<std::string> socket_paths);
-  // `on_response` comes from the loop, unless this is destroyed first: once, or
-  // until a response does not say that there are more.
+  // Calls `on_response` from the loop for each response, up to the first
+  // without `more`. No callback runs after this object is destroyed.
   void Ask(wire::Request request, OnResponse on_response);
 
  private:

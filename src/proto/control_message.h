@@ -1,4 +1,5 @@
-// Messages of the control socket, which takes large ones only in parts.
+// Fragmentation and reassembly of messages on the control socket, which limits
+// the packet size. Used by the daemon's control server and by its clients.
 #ifndef SSI_PROTO_CONTROL_MESSAGE_H_
 #define SSI_PROTO_CONTROL_MESSAGE_H_
 
@@ -12,13 +13,14 @@
 
 namespace ssi::proto {
 
-// A response that is too large even so goes as an error: somebody waits for it.
+// Sends `message`, in fragments if necessary. A response that is too large even
+// for that is replaced by an error response, because a client is waiting.
 Status SendControl(MessageSocket& socket, const wire::JobMessage& message);
 
-// The other end of it.
+// Reassembles the messages sent by SendControl.
 class ControlReader {
  public:
-  // False: more parts are to come.
+  // Returns false if more fragments are needed.
   Result<bool> Read(std::span<const std::byte> data, wire::JobMessage& message);
 
  private:

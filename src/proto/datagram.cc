@@ -19,7 +19,7 @@ namespace {
 constexpr std::array<unsigned char, 4> kDatagramMagic = {0xf5, 's', 's', 'd'};
 constexpr std::size_t kTagSize = 16;
 constexpr std::size_t kNonceSize = 12;
-// Clocks of two machines drift apart by less than this part of the time.
+// The clocks of two machines drift apart by less than one part in this many.
 constexpr std::int64_t kDriftPart = 1000;
 
 struct DatagramHeader {
@@ -48,8 +48,8 @@ Key StreamKey(const Key& base, std::uint64_t sender, std::uint64_t incarnation,
   return base.Derive({name.data(), name.size()});
 }
 
-// One message through AES-256-GCM, either way. When it opens, `tag` is what
-// came, and false says that something was changed.
+// Encrypts or decrypts one message with AES-256-GCM. For decryption, `tag` is
+// the received tag, and false means that authentication failed.
 bool Crypt(bool seal, const Key& key, const DatagramHeader& header,
            std::span<const std::byte> in, std::byte* out, std::byte* tag) {
   using Context =
@@ -140,8 +140,8 @@ std::expected<DatagramOpener::Opened, DatagramFault> DatagramOpener::Open(
              opened.message.data(), tag.data())) {
     return std::unexpected(DatagramFault::kForged);
   }
-  // From here on a node of the cluster has made it, though it may be another
-  // one that has sent it, or sent it again.
+  // A cluster node created this datagram, but another sender may have relayed
+  // or replayed it.
   if (!same) {
     if (stream != nullptr && header.incarnation <= stream->incarnation &&
         now - stream->at < silence_) {

@@ -1,15 +1,16 @@
-// Single messages between daemons, sealed with a key made from the cluster's.
+// Authenticated encryption and replay protection for UDP datagrams between
+// daemons, with keys derived from the cluster key. Used for gossip and
+// discovery (node/membership). Layout, little endian:
 //
 //    0  magic, 4 bytes
 //    4  u16 version, u16 0
-//    8  u64 sender          these three name a stream,
-//   16  u64 incarnation     which has a key of its own
+//    8  u64 sender          these three identify a stream,
+//   16  u64 incarnation     which has its own key
 //   24  salt, 8 bytes
-//   32  u64 counter         the nonce: it and the low half
-//   40  i64 sent            of this, the sender's CLOCK_BOOTTIME
-//   48  the message, encrypted (AES-256-GCM), and 16 bytes that
-//       authenticate it and all of the above
-//                                                        all little endian
+//   32  u64 counter         nonce = counter and the low half of `sent`
+//   40  i64 sent            the sender's CLOCK_BOOTTIME
+//   48  the message, encrypted with AES-256-GCM, then a 16-byte tag
+//       that also covers the header
 #ifndef SSI_PROTO_DATAGRAM_H_
 #define SSI_PROTO_DATAGRAM_H_
 
@@ -27,15 +28,15 @@
 
 namespace ssi::proto {
 
-// Passes every network that carries IPv6 without being cut into pieces (1280,
-// RFC 8200, less the headers of IP and UDP, and some for tunnels).
+// Avoids fragmentation on any IPv6-capable network: 1280 bytes (RFC 8200) minus
+// the IP and UDP headers and a margin for tunnels.
 inline constexpr std::size_t kMaxDatagram = 1200;
 inline constexpr std::size_t kDatagramHeader = 48;
 inline constexpr std::size_t kMaxDatagramMessage =
     kMaxDatagram - kDatagramHeader - 16;
 
-// What one node says in one incarnation. No nonce is used twice: each object
-// has a salt, and so a key, of its own.
+// Encrypts the datagrams of one incarnation of a node. Each instance has its
+// own salt and thus its own key, so no nonce is reused.
 class DatagramSealer {
  public:
   DatagramSealer(const Key& cluster_key, std::uint64_t sender,
@@ -54,39 +55,38 @@ class DatagramSealer {
 
 // Why a datagram was dropped.
 enum class DatagramFault : std::uint8_t {
-  kForeign,   // not of ssi, or cut off
-  kProtocol,  // of another one
-  kForged,    // another cluster's key, or changed on the way
-  kReplayed,  // it came before, or is much older than what came
-  kOld,       // of an incarnation that has a successor, which was heard
-  kMessage,   // authentic, but nothing that this program can read
+  kForeign,   // not an ssi datagram, or truncated
+  kProtocol,  // unsupported protocol version
+  kForged,    // wrong cluster key, or modified in transit
+  kReplayed,  // duplicate, or older than the replay window
+  kOld,       // a later incarnation of the sender has been seen
+  kMessage,   // authentic, but cannot be parsed
 };
 inline constexpr std::size_t kDatagramFaults = 6;
 
-// Opens what all the others seal. It keeps a little of each of them, and
-// nothing of who does not have the key.
+// Verifies and decrypts datagrams. Keeps a little state for each authenticated
+// sender, and none for senders without the key.
 class DatagramOpener {
  public:
   struct Opened {
     std::uint64_t sender = 0;
     std::uint64_t incarnation = 0;
-    // How much longer it took than the fastest ones of late: it lay in a queue
-    // while one of the two daemons stood still.
+    // Transit time in excess of the recent minimum: time spent in a queue while
+    // one of the two daemons was stalled.
     Nanos delay{};
     std::vector<std::byte> message;
   };
 
-  // What an earlier incarnation of a sender says is believed again when its
-  // successor has been silent for `silence`: then the clock that numbers them
-  // was put back between two starts. Only for who can do with hearing old words
-  // again.
+  // Accepts an earlier incarnation of a sender again once the later one has
+  // been silent for `silence`, which means that the sender's clock was set back
+  // between two starts. Pass `silence` only if replayed messages are harmless.
   explicit DatagramOpener(const Key& cluster_key, Nanos silence = Nanos::max());
 
   std::expected<Opened, DatagramFault> Open(std::span<const std::byte> datagram,
                                             Nanos now);
 
  private:
-  // What came of one sender. Late ones are accepted up to a distance.
+  // Per-sender state. Reordered datagrams are accepted within a sliding window.
   struct Stream {
     explicit Stream(Key its_key) : key(std::move(its_key)) {}
     static constexpr std::size_t kWindow = 256;
@@ -94,9 +94,9 @@ class DatagramOpener {
     std::array<std::byte, 8> salt{};
     Key key;
     std::uint64_t newest = 0;
-    std::bitset<kWindow> seen;  // the newest first
-    Nanos fastest{};            // least difference of the two clocks
-    Nanos at{};                 // when it was looked at
+    std::bitset<kWindow> seen;  // bit 0 is `newest`
+    Nanos fastest{};            // minimum of receive time minus send time
+    Nanos at{};                 // time of the last update
 
     [[nodiscard]] bool IsNew(std::uint64_t counter) const;
     void Note(std::uint64_t counter);

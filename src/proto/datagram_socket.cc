@@ -16,7 +16,7 @@ namespace ssi::proto {
 
 namespace {
 
-// Then the rest of the loop has its turn.
+// Datagrams to read before yielding to the event loop.
 constexpr int kMostAtOnce = 64;
 
 Result<UniqueFd> UdpSocket(int family) {
@@ -28,7 +28,7 @@ Result<UniqueFd> UdpSocket(int family) {
   return socket;
 }
 
-// The links of this machine that carry multicast.
+// Returns the indexes of the multicast-capable interfaces.
 std::set<int> MulticastLinks() {
   std::set<int> links;
   ifaddrs* list = nullptr;
@@ -47,7 +47,7 @@ std::set<int> MulticastLinks() {
   return links;
 }
 
-// An IPv4 address as a socket of IPv6 takes it (RFC 4291, 2.5.5.2).
+// Returns the IPv4-mapped IPv6 address (RFC 4291, 2.5.5.2).
 SocketAddress Mapped(const SocketAddress& address) {
   sockaddr_in v4{};
   std::memcpy(&v4, &address.storage, sizeof v4);
@@ -117,7 +117,7 @@ DatagramSocket::~DatagramSocket() {
 }
 
 void DatagramSocket::Read() {
-  // One more byte than allowed: what is longer is seen to be.
+  // The extra byte reveals oversized datagrams.
   std::array<std::byte, kMaxDatagram + 1> buffer{};
   auto alive = alive_;
   for (int i = 0; i < kMostAtOnce && *alive; ++i) {

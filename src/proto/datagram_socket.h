@@ -1,3 +1,5 @@
+// Non-blocking UDP socket on the event loop, with IPv4 multicast support. Used
+// for gossip and discovery (node/membership).
 #ifndef SSI_PROTO_DATAGRAM_SOCKET_H_
 #define SSI_PROTO_DATAGRAM_SOCKET_H_
 
@@ -13,20 +15,18 @@
 
 namespace ssi::proto {
 
-// A UDP socket in the loop.
+// The callback may destroy the socket.
 //
-// Threads: the loop's only.
-// The callback may destroy it.
+// Threads: event loop thread only.
 class DatagramSocket {
  public:
   using Callback =
       std::function<void(std::span<const std::byte>, const SocketAddress&)>;
 
-  // At a numeric HOST:PORT, as Listener::address() is.
+  // Binds to a numeric HOST:PORT, such as Listener::address().
   static Result<std::unique_ptr<DatagramSocket>> Make(
       Loop& loop, const std::string& address, Callback on_datagram);
-  // Hears what is sent to a multicast group on any link of this machine, beside
-  // others who do.
+  // Joins a multicast group on all interfaces. Other processes may join it too.
   static Result<std::unique_ptr<DatagramSocket>> Join(Loop& loop,
                                                       const std::string& group,
                                                       Callback on_datagram);
@@ -39,9 +39,9 @@ class DatagramSocket {
   [[nodiscard]] Result<std::string> address() const {
     return LocalAddress(socket_.get());
   }
-  // Now or never: what a socket does not take is lost, as it may be on the way.
+  // Best effort: drops the datagram if the socket does not accept it at once.
   void Send(const SocketAddress& to, std::span<const std::byte> datagram);
-  // To a multicast group, on each link.
+  // Sends to a multicast group on every interface.
   void SendToLinks(const SocketAddress& group,
                    std::span<const std::byte> datagram);
 

@@ -13,16 +13,16 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// Connections are looked at every second.
+// A longer gap between samples is late: callers sample every second.
 constexpr Nanos kLate = 3s;
-// A packet that is only lost is sent again within this by TCP, which waits
-// twice as long each time.
+// TCP retransmits an ordinary lost packet within this time, despite its
+// exponential backoff.
 constexpr Nanos kHeardLimit = 3s;
 
 }  // namespace
 
-// tcp(7): SIOCOUTQ is what waits for its acknowledgement, with what was not
-// even sent; SIOCOUTQNSD is that alone.
+// tcp(7): SIOCOUTQ counts all unacknowledged bytes, including unsent ones.
+// SIOCOUTQNSD counts only the unsent ones.
 std::optional<Sent> LookAtSent(int socket, std::uint64_t given) {
   int queued = 0;
   int unsent = 0;
@@ -45,7 +45,7 @@ bool Delivery::HasFailed(const Sent& sent, Nanos now, Nanos heard,
     return false;
   }
   heard_for_ += heard > before ? now - before : Nanos(0);
-  // After a cut TCP waits for up to as long as that took.
+  // After an outage, TCP's backoff can last as long as the outage did.
   const Nanos deaf_for = now - since_ - heard_for_;
   return now - since_ >= limit ||
          heard_for_ >= std::max(kHeardLimit, 2 * deaf_for);

@@ -1,4 +1,6 @@
-// Whether what a connection sends arrives.
+// Detects TCP connections whose output is not being acknowledged, as with a
+// path MTU black hole. Uses the SIOCOUTQ and SIOCOUTQNSD ioctls. Called by
+// Channel and BlockingWire.
 #ifndef SSI_PROTO_DELIVERY_H_
 #define SSI_PROTO_DELIVERY_H_
 
@@ -9,32 +11,35 @@
 
 namespace ssi::proto {
 
-// What TCP knows of what was sent on a connection.
+// State of a TCP send queue.
 struct Sent {
   std::uint64_t acknowledged = 0;  // bytes
-  bool under_way = false;          // some are not acknowledged
+  bool under_way = false;          // some transmitted bytes are unacknowledged
 };
-// Of a socket that was given so many bytes. Nothing where it is not TCP.
+// Queries a socket to which `given` bytes have been written in total. Returns
+// nullopt if it is not a TCP socket.
 std::optional<Sent> LookAtSent(int socket, std::uint64_t given);
 
-// Where large packets vanish, by a smaller MTU on the way, small ones pass: the
-// peer is heard, and waits for ever. So what was sent is watched, too. What a
-// peer does not read is no part of that: it has been acknowledged, or it waits
-// here.
+// A path MTU black hole drops large packets but passes small ones, so the peer
+// looks alive while it waits forever. This class therefore monitors the output
+// as well. A peer that merely does not read is not a stall: that data is either
+// acknowledged or not yet transmitted.
 //
-// Owner:      a connection, for its time; a plain value without a clock.
-// Invariants: who looks late begins anew: it has stood still itself.
+// Owner:      one connection; a plain value without a clock.
+// Invariants: a late sample restarts the measurement, because the caller itself
+//             was stalled.
 class Delivery {
  public:
-  // Looks at `now`; the peer was heard last at `heard`. True where nothing of
-  // what is under way has arrived for `limit`, or for less while it was heard.
+  // Takes a sample at `now`. `heard` is the time of the last input from the
+  // peer. Returns true if no data in flight was acknowledged for `limit`, or
+  // for a shorter time during which input kept arriving.
   bool HasFailed(const Sent& sent, Nanos now, Nanos heard, Nanos limit);
 
  private:
   std::uint64_t acknowledged_ = 0;
   Nanos looked_{};
-  Nanos since_{};      // nothing has arrived
-  Nanos heard_for_{};  // of that time
+  Nanos since_{};      // start of the current stall
+  Nanos heard_for_{};  // part of the stall with input from the peer
 };
 
 }  // namespace ssi::proto

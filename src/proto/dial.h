@@ -1,4 +1,5 @@
-// One of the connections of a session, from the side that makes it.
+// Client side of opening a session connection: TCP connect, then the greeting.
+// Used by the reconnector, outgoing migrations and mfs.
 #ifndef SSI_PROTO_DIAL_H_
 #define SSI_PROTO_DIAL_H_
 
@@ -15,13 +16,12 @@
 
 namespace ssi::proto {
 
-// Connects to where a session was opened and greets; TLS is the business of
-// who gets the socket. Where the greeting does not get through, large packets
-// may vanish on the way: then once more, with small ones. Given up when
-// destroyed.
+// Connects to a session's address and exchanges the greeting. The caller does
+// the TLS handshake. A greeting timeout may indicate a path MTU black hole, so
+// it causes one retry with small packets. Destruction cancels the attempt. The
+// callback runs once, from the loop, and may destroy this object.
 //
-// Threads: the loop's only.
-// The callback comes once, from the loop, and may destroy this.
+// Threads: event loop thread only.
 // Errors:  those of Connector and Greeting; kProtocol (no session key).
 class Dial {
  public:

@@ -1,3 +1,5 @@
+// Finds the Unix control socket of the local ssid and checks its owner with
+// SO_PEERCRED. Used by ssirun and all other clients of the daemon.
 #ifndef SSI_PROTO_FIND_DAEMON_H_
 #define SSI_PROTO_FIND_DAEMON_H_
 
@@ -9,9 +11,9 @@
 
 namespace ssi::proto {
 
-// Connects to this user's ssid at the first of `paths` (ControlSocketPaths())
-// where one answers. A socket behind which somebody else is, is none. kGone,
-// with what to do, where nobody answers.
+// Connects to the first of `paths` (ControlSocketPaths()) that accepts,
+// skipping sockets served by another user. If there is none, fails with kGone
+// and advice for the user.
 Result<UniqueFd> ConnectToDaemon(const std::vector<std::string>& paths);
 
 }  // namespace ssi::proto

@@ -1,4 +1,5 @@
-// The unit that travels in a Channel.
+// Wire format of a frame, the unit of transfer on a Channel. Shared by the
+// channel layers in this directory and by all senders and handlers of frames.
 #ifndef SSI_PROTO_FRAME_H_
 #define SSI_PROTO_FRAME_H_
 
@@ -8,34 +9,35 @@
 
 namespace ssi::proto {
 
-// What a frame is. The channel itself only knows kHeartbeat, and a session's
-// ledger (ledger.h) kResume.
+// Channel interprets only kHeartbeat, and Ledger (ledger.h) only kResume. The
+// other types are in session_frames.h.
 enum class FrameType : std::uint16_t {
-  kHeartbeat = 1,  // empty; says that the sender lives
+  kHeartbeat = 1,  // empty; shows that the sender is alive
   kResume = 2,     // empty; the first frame on each connection of a session
 };
 
-// Precedes every payload, little endian, as it is in memory here.
+// Precedes every payload. Sent in its in-memory layout, little endian.
 //
-//   0        4      6       8    16       24             32     40
-//   | length | type | flags | id | number | acknowledged | stay | payload
+//   0        4      6       8    16       24             32       40
+//   | length | type | flags | id | number | acknowledged | stream | payload
 //
-// The numbers are a session's (ledger.h), and 0 between daemons. A stay is one
-// process's time at a node: home numbers them, and none twice in a job.
+// Sequence numbers are per session (ledger.h), and 0 between daemons. A stream
+// id identifies one remote process. Home assigns the ids and never reuses one
+// within a job.
 struct FrameHeader {
-  std::uint32_t length = 0;  // of the payload alone
+  std::uint32_t length = 0;  // payload bytes
   FrameType type{};
-  std::uint16_t flags = 0;         // the meaning belongs to the type
-  std::uint64_t id = 0;            // the meaning belongs to the type
-  std::uint64_t number = 0;        // of the frames that this side has sent
-  std::uint64_t acknowledged = 0;  // of the other side's, the last that came
-  std::uint64_t stream = 0;          // 0: of the connection as a whole
+  std::uint16_t flags = 0;         // meaning depends on the type
+  std::uint64_t id = 0;            // meaning depends on the type
+  std::uint64_t number = 0;        // sender's sequence number
+  std::uint64_t acknowledged = 0;  // last sequence number received
+  std::uint64_t stream = 0;          // 0: the connection as a whole
 };
 static_assert(sizeof(FrameHeader) == 40);
 static_assert(std::endian::native == std::endian::little);
 
-// Flag of any frame of a stay: the rest of its payload comes in the stay's next
-// one (turns.h).
+// Flag for any frame type: the payload continues in the next frame of the same
+// stream (turns.h).
 inline constexpr std::uint16_t kMoreFollows = 0x8000;
 
 inline constexpr std::size_t kFrameHeaderSize = sizeof(FrameHeader);

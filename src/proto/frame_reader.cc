@@ -58,7 +58,7 @@ Result<bool> FrameReader::Next(FrameHeader& header,
   return true;
 }
 
-// Leaves the contents at the front; the caller moves begin_ and end_.
+// Copies the contents to the front. The caller adjusts begin_ and end_.
 void FrameReader::Grow(std::size_t needed) {
   std::size_t larger = std::max({needed, kFirstCapacity, 2 * capacity_});
   auto buffer = std::make_unique_for_overwrite<std::byte[]>(larger);

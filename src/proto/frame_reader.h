@@ -1,4 +1,5 @@
-// Cuts a stream of bytes into frames.
+// Receive buffer that splits a byte stream into frames. Does no I/O itself.
+// Channel feeds it decrypted input.
 #ifndef SSI_PROTO_FRAME_READER_H_
 #define SSI_PROTO_FRAME_READER_H_
 
@@ -11,21 +12,21 @@
 
 namespace ssi::proto {
 
-// A pure buffer: the owner reads into Space(), says how much with Filled(),
-// and takes frames with Next() until there is none. It grows to the largest
-// frame seen and is used again and again.
+// The owner reads into Space(), reports the byte count with Filled(), and calls
+// Next() until no frame is left. The buffer grows to the largest frame seen and
+// is reused.
 class FrameReader {
  public:
-  // Room for at least one TLS record; larger when a large frame is under way.
-  // Spans from Next() end here.
+  // Returns room for at least one TLS record, or more if a large frame is
+  // incomplete. Invalidates the spans returned by Next().
   std::span<std::byte> Space();
   void Filled(std::size_t size);
-  // True: `header` and `payload` are the next frame, valid until Space().
-  // False: it is not complete yet. kProtocol: its length is over the limit;
-  // nothing was allocated for it.
+  // Returns true and sets `header` and `payload` (valid until Space()) if a
+  // complete frame is available. Fails with kProtocol, without allocating, if
+  // its length exceeds the limit.
   Result<bool> Next(FrameHeader& header, std::span<const std::byte>& payload);
 
-  // Bytes of a frame that is not complete.
+  // Returns the number of buffered bytes of an incomplete frame.
   [[nodiscard]] std::size_t pending() const { return end_ - begin_; }
   [[nodiscard]] std::size_t capacity() const { return capacity_; }
 
@@ -34,9 +35,9 @@ class FrameReader {
 
   std::unique_ptr<std::byte[]> buffer_;
   std::size_t capacity_ = 0;
-  std::size_t begin_ = 0;   // of the first frame that was not taken
-  std::size_t end_ = 0;     // of what was filled
-  std::size_t wanted_ = 0;  // size of that frame with header, 0: not known
+  std::size_t begin_ = 0;   // start of the first unconsumed frame
+  std::size_t end_ = 0;     // end of the buffered data
+  std::size_t wanted_ = 0;  // size of that frame with header; 0 if unknown
 };
 
 }  // namespace ssi::proto

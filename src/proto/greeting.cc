@@ -28,10 +28,10 @@ Status SendGreeting(int socket, std::span<const std::byte> head,
 
 }  // namespace
 
-// Shared with the handlers that wait in the loop, which hold it weakly.
+// Pending loop handlers hold weak references to this.
 class Greeting::State : public std::enable_shared_from_this<State> {
  public:
-  // `mine` on the connecting side only.
+  // `mine` is set only on the connecting side.
   State(Loop& loop, UniqueFd socket, std::optional<Preamble> mine,
         Callback done)
       : loop_(loop),
@@ -85,7 +85,7 @@ class Greeting::State : public std::enable_shared_from_this<State> {
 
   void OnReadable() {
     while (socket_.valid()) {
-      // Never more than the greeting: the rest is for TLS.
+      // Never read past the greeting: the rest belongs to TLS.
       const std::size_t wanted = agreed_ ? kGreetingSize : HeadSize();
       ssize_t n =
           ReceiveNow(socket_.get(), buffer_.data() + filled_, wanted - filled_);
@@ -108,7 +108,8 @@ class Greeting::State : public std::enable_shared_from_this<State> {
     }
   }
 
-  // What it says, and then the zeros of who speaks with us.
+  // Called when the header is complete, and for a compatible peer again after
+  // the zero padding.
   void OnWhole() {
     if (agreed_) {
       agreed_->socket = std::move(socket_);
@@ -135,7 +136,7 @@ class Greeting::State : public std::enable_shared_from_this<State> {
     auto version =
         CommonVersion(Preamble{}, theirs.version, theirs.min_version);
     if (!version) {
-      // Whether it still hears this does not matter to us.
+      // Best effort.
       (void)SendAnswer(socket_.get(), Verdict::kWrongVersion);
       return std::unexpected(version.error());
     }
@@ -157,13 +158,13 @@ class Greeting::State : public std::enable_shared_from_this<State> {
 
   Loop& loop_;
   UniqueFd socket_;
-  std::optional<Preamble> mine_;  // of the connecting side
+  std::optional<Preamble> mine_;  // connecting side only
   Callback done_;                 // empty once called
   Timer timer_;
   std::optional<ReadWatch> watch_;
   std::array<std::byte, kGreetingSize> buffer_{};
   std::size_t filled_ = 0;
-  std::optional<Greeted> agreed_;  // once the head has come; without the socket
+  std::optional<Greeted> agreed_;  // set after the header; lacks the socket
 };
 
 std::unique_ptr<Greeting> Greeting::Connecting(Loop& loop, UniqueFd socket,

@@ -1,4 +1,5 @@
-// The exchange of preamble and answer on a new connection, before TLS.
+// Asynchronous exchange of the plaintext preamble and answer (preamble.h) on a
+// new TCP connection, before TLS. Used by Dial and by the daemon.
 #ifndef SSI_PROTO_GREETING_H_
 #define SSI_PROTO_GREETING_H_
 
@@ -14,28 +15,28 @@
 
 namespace ssi::proto {
 
-// What a greeting leaves: a socket from which nothing beyond the greeting was
-// read, so that it can go to a Channel, a BulkStream or another process, and
-// what was agreed. TlsIdentity(preamble, version) is the identity for TLS.
+// Result of a greeting. Nothing beyond the greeting has been read from the
+// socket, so it can be handed to a Channel, a BulkStream or another process.
+// TlsIdentity(preamble, version) gives the PSK identity.
 struct Greeted {
   UniqueFd socket;
   Preamble preamble;
   std::uint16_t version = 0;
 };
 
-// A greeting takes one round trip, and what is only lost TCP repeats within the
-// first of these: after that a connection with small packets gets the second.
+// Timeouts for the first attempt and for the retry with small packets. A
+// greeting takes one round trip, and TCP retransmits an ordinary lost packet
+// within the first timeout.
 constexpr Nanos kFirstGreeting = std::chrono::milliseconds(1500);
 constexpr Nanos kGreeting = std::chrono::seconds(5);
 
-// One greeting in progress; ends without a word when destroyed.
+// A greeting in progress. Destruction cancels it silently. The callback runs
+// once, from the loop, and may destroy this object.
 //
-// Threads: the loop's only.
-// The callback comes once, from the loop, and may destroy the greeting.
-// Errors:  kGone (closed, broken, ETIMEDOUT for the time limit), kProtocol (a
-// stranger, who gets
-//          no answer), kUnsupported (versions), kDenied, kRetry (as the peer
-//          answered).
+// Threads: event loop thread only.
+// Errors:  kGone (closed, broken, or ETIMEDOUT on timeout), kProtocol (not an
+//          ssi peer; it gets no answer), kUnsupported (no common version),
+//          kDenied and kRetry (from the peer's answer).
 class Greeting {
  public:
   using Callback = std::function<void(Result<Greeted>)>;
@@ -45,9 +46,8 @@ class Greeting {
                                               const Preamble& preamble,
                                               Callback done,
                                               Nanos limit = kGreeting);
-  // The accepting side: reads the preamble. A peer of another version has its
-  // answer already when the callback comes; one whom the owner accepts or
-  // refuses gets it by SendAnswer.
+  // The accepting side: reads the preamble. A version mismatch is answered
+  // before the callback runs. Otherwise the owner answers with SendAnswer.
   static std::unique_ptr<Greeting> Accepting(Loop& loop, UniqueFd socket,
                                              Callback done,
                                              Nanos limit = kGreeting);
@@ -64,7 +64,7 @@ class Greeting {
   std::shared_ptr<State> state_;
 };
 
-// The acceptor's word. Does not wait: an answer fits any socket's buffer.
+// Sends the acceptor's verdict. Never blocks: an answer fits any socket buffer.
 Status SendAnswer(int socket, Verdict verdict);
 
 }  // namespace ssi::proto

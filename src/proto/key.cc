@@ -29,9 +29,9 @@ constexpr std::string_view kHexDigits = "0123456789abcdef";
 // Part of the protocol: see version.h.
 constexpr std::string_view kDeriveSalt = "ssi key 1";
 
-// Text of a key on its way from or to a file; wiped at the end.
+// Buffer for the contents of a key file. Wiped on destruction.
 struct FileText {
-  std::array<char, kHexSize + 3> chars{};  // one more than the longest
+  std::array<char, kHexSize + 3> chars{};  // longest valid file + 1
   FileText() = default;
   FileText(const FileText&) = delete;
   FileText& operator=(const FileText&) = delete;
@@ -76,7 +76,8 @@ Result<struct stat> CheckKeyFile(int fd, const std::string& path) {
   return info;
 }
 
-// Of what has turned out to be a key: other files are not ours to change.
+// Call only once the file is known to be a key, so that chmod is not suggested
+// for unrelated files.
 Status CheckMode(const struct stat& info, const std::string& path) {
   if ((info.st_mode & 077) != 0) {
     return Fail(ErrorCode::kDenied,
@@ -87,7 +88,7 @@ Status CheckMode(const struct stat& info, const std::string& path) {
   return {};
 }
 
-// At most the size of `text`; 0 and up is what was read.
+// Reads until `text` is full or the file ends. Returns the byte count.
 Result<std::size_t> ReadText(int fd, FileText& text, const std::string& path) {
   std::size_t size = 0;
   while (size < text.chars.size()) {
@@ -109,7 +110,7 @@ Result<std::size_t> ReadText(int fd, FileText& text, const std::string& path) {
 }  // namespace
 
 Result<Key> Key::Load(const std::string& path) {
-  // Non-blocking, so that a FIFO at that place does not hang us.
+  // O_NONBLOCK avoids hanging if the path is a FIFO.
   auto fd = Open(path, O_RDONLY | O_NONBLOCK | O_NOCTTY);
   if (!fd) {
     return std::unexpected(fd.error().WithContext("key file"));
@@ -161,7 +162,7 @@ Result<Key> Key::Generate(const std::string& path) {
     written = FailErrno(errno, "fsync {}", path);
   }
   if (!written) {
-    ::unlink(path.c_str());  // ours: O_EXCL made it
+    ::unlink(path.c_str());  // O_EXCL guarantees that we created it
     return std::unexpected(written.error().WithContext("key file " + path));
   }
   return key;

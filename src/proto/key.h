@@ -1,4 +1,6 @@
-// Secret keys: the cluster's, and one-time keys of sessions.
+// Secret keys: the cluster key and one-time session keys, with key file I/O and
+// HKDF derivation (OpenSSL). Used by the daemon, the supervisors and ssictl,
+// and as input to tls.h and datagram.h.
 #ifndef SSI_PROTO_KEY_H_
 #define SSI_PROTO_KEY_H_
 
@@ -17,15 +19,15 @@ inline constexpr std::size_t kKeySize = 32;
 
 // 32 secret bytes. Wiped when destroyed or moved from; copied only by Copy().
 //
-// File form: 64 hexadecimal digits and a newline (what Generate writes, easy
-// to carry to another node by hand), or 32 raw bytes.
+// A key file holds 64 hex digits and a newline (written by Generate(), easy to
+// copy to another node by hand), or 32 raw bytes.
 class Key {
  public:
-  // kDenied where the file is readable by others or not ours, kInvalid where
-  // it is not a key. Follows symbolic links; what they lead to is checked.
+  // Fails with kDenied if other users own or can access the file, and with
+  // kInvalid if it is not a key. Follows symlinks and checks their target.
   static Result<Key> Load(const std::string& path);
-  // Makes a new key in a new file of mode 0600. Never overwrites: kInvalid
-  // where there is something at `path`.
+  // Writes a new key to a new file with mode 0600. Fails with kInvalid if
+  // `path` exists.
   static Result<Key> Generate(const std::string& path);
   static Result<Key> Random();
   static Key FromBytes(std::span<const std::byte, kKeySize> bytes);
@@ -37,8 +39,8 @@ class Key {
   ~Key();
 
   [[nodiscard]] Key Copy() const;
-  // An independent key for `label`: HKDF-SHA256 (RFC 5869). Who has it does
-  // not learn this key nor the keys of other labels.
+  // Derives an independent key for `label` with HKDF-SHA256 (RFC 5869). The
+  // result reveals neither this key nor the keys of other labels.
   [[nodiscard]] Key Derive(std::string_view label) const;
   [[nodiscard]] std::span<const std::byte, kKeySize> bytes() const {
     return bytes_;
@@ -51,8 +53,8 @@ class Key {
   std::array<std::byte, kKeySize> bytes_{};
 };
 
-// Of a camp's key the one with which another node may send one image, to this
-// stay.
+// Derives from a remote job's key the key that lets another node send one
+// image, for the remote process `stream`.
 Key KeyForImage(const Key& remote_job, std::uint64_t stream);
 
 // HKDF-SHA256, extract and expand. `out` at most 255 * 32 bytes.

@@ -1,4 +1,5 @@
-// Keys on their way through pipes, as lines of hexadecimal digits.
+// Encodes a key as a line of hex digits for transfer through a pipe. Used by
+// `ssictl up` to hand the cluster key to `ssid --key -`.
 #ifndef SSI_PROTO_KEY_LINE_H_
 #define SSI_PROTO_KEY_LINE_H_
 
@@ -8,11 +9,11 @@
 
 namespace ssi::proto {
 
-// What a key file holds, with the newline. Secret, as the key is.
+// Returns the key in key file format, with the newline. The result is secret.
 std::string KeyLine(const Key& key);
 
-// Reads no further than the line: who sends it may keep the pipe open. `name`
-// is for messages, of which none has any of the text.
+// Does not read past the line, so the sender may keep the pipe open. `name`
+// labels error messages, which never quote the input.
 Result<Key> ReadKeyLine(int fd, const std::string& name);
 
 }  // namespace ssi::proto

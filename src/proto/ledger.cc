@@ -11,7 +11,7 @@ namespace ssi::proto {
 namespace {
 
 constexpr std::size_t kFirstKept = std::size_t{64} << 10;
-// Memory beyond this is given back when nothing is kept.
+// A larger buffer is freed when it becomes empty.
 constexpr std::size_t kKeepCapacity = std::size_t{4} << 20;
 
 FrameHeader HeaderAt(const std::byte* frame) {
@@ -31,9 +31,10 @@ std::size_t SizeOf(const FrameHeader& header) {
 void Ledger::Attach() {
   attached_ = true;
   resumed_ = false;
-  // The peer has all that was sent: what comes now is what it waits for.
+  // With nothing to retransmit, new frames need not wait for the peer's
+  // kResume.
   holding_ = kept_bytes() != 0;
-  unacknowledged_bytes_ = 0;  // Opening tells
+  unacknowledged_bytes_ = 0;  // Opening() acknowledges them
 }
 
 void Ledger::Detach() {
@@ -70,7 +71,7 @@ std::span<const std::byte> Ledger::Add(
   std::memcpy(frame, &header, sizeof header);
   std::byte* to = frame + sizeof header;
   for (auto part : parts) {
-    // (std::ranges::copy goes byte by byte here.)
+    // std::ranges::copy would copy byte by byte here.
     if (!part.empty()) {
       std::memcpy(to, part.data(), part.size());
       to += part.size();
@@ -97,12 +98,12 @@ std::span<const std::byte> Ledger::Again() {
   return {kept_.get() + begin_, end_ - begin_};
 }
 
-// Where `size` more bytes go.
+// Returns space for `size` more bytes.
 std::byte* Ledger::Room(std::size_t size) {
   if (end_ + size > capacity_) {
     const std::size_t kept = end_ - begin_;
-    // Moved to the front only where that frees half: else each frame of many
-    // would move them all.
+    // Compact only if that frees half the buffer. Otherwise every new frame
+    // could move the whole backlog.
     if (kept + size > capacity_ / 2) {
       capacity_ = std::max({2 * capacity_, kept + size, kFirstKept});
       auto larger = std::make_unique_for_overwrite<std::byte[]>(capacity_);
@@ -159,7 +160,7 @@ Status Ledger::TakeResume(const FrameHeader& header) {
   }
   SSI_TRY(TakeAcknowledged(header.acknowledged));
   resumed_ = true;
-  // Where nothing was held, what is kept now was sent on this connection.
+  // If output was not held, the buffered frames were sent on this connection.
   again_ = std::exchange(holding_, false);
   return {};
 }

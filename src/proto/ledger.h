@@ -1,5 +1,6 @@
-// The numbers of a session's frames: what makes several connections, one after
-// the other, one unbroken conversation.
+// Sequence numbers, acknowledgements and the retransmission buffer of a
+// session. Provides in-order, exactly-once delivery of frames across
+// reconnects. Used by SteadyChannel.
 #ifndef SSI_PROTO_LEDGER_H_
 #define SSI_PROTO_LEDGER_H_
 
@@ -15,38 +16,36 @@
 namespace ssi::proto {
 
 struct LedgerLimits {
-  // So much that is sent and not acknowledged, and Full() says so: who can
-  // wait with more, waits.
+  // Unacknowledged bytes at which Full() becomes true. Senders that can wait
+  // should then do so.
   std::size_t full_at = std::size_t{16} << 20;
-  // So much, and the peer does not acknowledge what it gets: an error. Above
-  // all that the calls of four thousand threads can have waiting at once.
+  // More unacknowledged bytes than this are a protocol error. Exceeds what the
+  // syscalls of 4000 threads can have outstanding at once.
   std::size_t most = std::size_t{4} << 30;
-  // So much that has arrived since the peer was told, and it is told without
-  // waiting for a frame to tell it on.
+  // Received bytes after which an acknowledgement is sent at once instead of
+  // being piggybacked on the next frame.
   std::size_t tell_after = std::size_t{4} << 20;
 };
 
-// One side of a session, as a pure model: no socket, no clock. Each frame but
-// heartbeats and kResume has a number, one more than the one before, and every
-// frame says which number of the other side was received last. What is not
-// acknowledged is kept. On each new connection both sides begin with kResume:
-// the last number received (as on every frame) and, as its id, the last one
-// sent. What the other side has not received is then sent again, before
-// anything else; what comes twice is dropped.
+// One side of a session, as a pure state machine without a socket or clock. All
+// frames except heartbeats and kResume are numbered consecutively, and every
+// frame acknowledges the last one received. Unacknowledged frames are buffered.
+// On each new connection both sides first send kResume, whose id is the last
+// number sent. Frames that the peer has missed are then retransmitted before
+// any others. Duplicates are dropped.
 //
 //   side A                                     side B
-//     Attach, write Opening      ->              Attach, write Opening
-//     OnFrame(kResume): kSendAgain, write Again  <-
-//     Add: write what it gives   ->              OnFrame: kDeliver
+//     Attach(), write Opening()  ->              Attach(), write Opening()
+//     OnFrame(kResume): kSendAgain, write Again()  <-
+//     Add(): write the result    ->              OnFrame(): kDeliver
 //
-// Owner:      a SteadyChannel (or a test), for as long as the session lives.
-// Threads:    one; a plain value that cannot be copied.
-// Invariants: acknowledged <= sent; what is kept are the frames after
-//             acknowledged, to sent, whole and in order. What OnFrame lets
-//             through has each number once, in order, whatever the
-//             connections do.
-// Errors:     kProtocol where the peer's numbers are impossible: the session
-//             cannot go on.
+// Owner:      a SteadyChannel (or a test), for the lifetime of the session.
+// Threads:    one; a plain, non-copyable value.
+// Invariants: acknowledged <= sent. The buffer holds the frames in
+//             (acknowledged, sent], complete and in order. OnFrame delivers
+//             each number once and in order, however connections fail.
+// Errors:     kProtocol if the peer's numbers are inconsistent; fatal to the
+//             session.
 class Ledger {
  public:
   enum class Take : std::uint8_t {
@@ -58,29 +57,29 @@ class Ledger {
   explicit Ledger(LedgerLimits limits = {}) : limits_(limits) {}
 
   // ---- the connection ----
-  // There is a new one. Opening() must be the first that is written to it.
+  // Starts a new connection. Opening() must be the first frame written to it.
   void Attach();
   void Detach();
-  // The other side's kResume has come: frames travel both ways.
+  // True once the peer's kResume has arrived on this connection.
   [[nodiscard]] bool Resumed() const { return attached_ && resumed_; }
-  // What is added now goes out at once.
+  // True if a frame added now can be written immediately.
   [[nodiscard]] bool Flows() const { return attached_ && !holding_; }
   [[nodiscard]] FrameHeader Opening() const;
 
   // ---- sending ----
-  // Numbers and keeps a frame. Gives it as it is to be written now, valid until
-  // the next call of this object; nothing while it must wait.
+  // Numbers and buffers a frame. Returns the bytes to write, valid until the
+  // next call on this object, or an empty span if the frame must wait.
   std::span<const std::byte> Add(
       FrameType type, std::uint16_t flags, std::uint64_t id,
       std::initializer_list<std::span<const std::byte>> parts,
       std::uint64_t stream = 0);
-  // What is to be written after kSendAgain, maybe nothing; once.
+  // Returns, once, the frames to retransmit after kSendAgain. May be empty.
   std::span<const std::byte> Again();
 
   // ---- receiving ----
   Result<Take> OnFrame(const FrameHeader& header);
-  // So much was received since the peer was told that it shall be told now, by
-  // a heartbeat. Says so once.
+  // Returns true, once, when enough has been received that a heartbeat should
+  // acknowledge it now.
   bool OwesWord();
 
   [[nodiscard]] bool Full() const { return kept_bytes() >= limits_.full_at; }
@@ -96,16 +95,16 @@ class Ledger {
 
   LedgerLimits limits_;
   bool attached_ = false;
-  bool resumed_ = false;  // this connection's kResume has come
-  bool holding_ = false;  // nothing is written before it has
-  bool again_ = false;    // all that is kept is to be written again
+  bool resumed_ = false;  // kResume has arrived on this connection
+  bool holding_ = false;  // output is held back until then
+  bool again_ = false;    // the whole buffer must be retransmitted
   std::uint64_t sent_ = 0;
   std::uint64_t acknowledged_ = 0;  // by the peer
   std::uint64_t received_ = 0;
-  std::size_t unacknowledged_bytes_ = 0;  // bytes received since we last told the peer
+  std::size_t unacknowledged_bytes_ = 0;  // received since the last ack
 
-  // Frames, one after the other, from begin_ to end_. One that is answered at
-  // once lies at the front, and so does the next.
+  // Consecutive frames in [begin_, end_). If each frame is acknowledged
+  // promptly, the next one reuses the front.
   std::unique_ptr<std::byte[]> kept_;
   std::size_t capacity_ = 0;
   std::size_t begin_ = 0;

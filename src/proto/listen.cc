@@ -15,8 +15,8 @@ namespace ssi::proto {
 
 namespace {
 
-// Between two tries to accept when there are no descriptors or no memory: long
-// enough not to burn the CPU, short enough not to look dead.
+// Retry delay when out of fds or memory: long enough not to spin, short enough
+// not to appear dead.
 constexpr auto kRetryAccept = std::chrono::milliseconds(100);
 
 Result<UniqueFd> ListenOn(const SocketAddress& address) {
@@ -25,7 +25,7 @@ Result<UniqueFd> ListenOn(const SocketAddress& address) {
   if (!socket.valid()) {
     return FailErrno(errno, "socket");
   }
-  // A daemon that starts again takes its port from connections in TIME_WAIT.
+  // Lets a restarted daemon bind its port despite connections in TIME_WAIT.
   int on = 1;
   if (::setsockopt(socket.get(), SOL_SOCKET, SO_REUSEADDR, &on, sizeof on) !=
       0) {
@@ -38,13 +38,13 @@ Result<UniqueFd> ListenOn(const SocketAddress& address) {
   return socket;
 }
 
-// accept(2): errors of the connection that was about to be accepted are
-// reported there too, and concern nobody else.
+// accept(2) also reports pending errors of the new connection. These do not
+// affect the listener.
 bool ConcernsOneConnection(int err) {
   switch (err) {
     case EINTR:
     case ECONNABORTED:
-    case EPERM:  // a firewall's word
+    case EPERM:  // rejected by a firewall
     case ENETDOWN:
     case EPROTO:
     case ENOPROTOOPT:
@@ -60,7 +60,7 @@ bool ConcernsOneConnection(int err) {
 
 }  // namespace
 
-// Shared with the call in progress, so that a callback may destroy all.
+// A call in progress holds a reference, so a callback may destroy the listener.
 class Listener::State : public std::enable_shared_from_this<State> {
  public:
   State(Loop& loop, UniqueFd socket, Callback on_connection)
@@ -85,7 +85,7 @@ class Listener::State : public std::enable_shared_from_this<State> {
 
  private:
   void AcceptAll() {
-    while (watch_) {  // the callback may end it
+    while (watch_) {  // the callback may stop the listener
       UniqueFd accepted = AcceptOne();
       if (accepted.valid()) {
         warned_ = false;
@@ -100,8 +100,8 @@ class Listener::State : public std::enable_shared_from_this<State> {
     }
   }
 
-  // Who has no other descriptor left has the spare one: what is accepted as a
-  // rule goes to another process, and then it can be kept again.
+  // On EMFILE, closes the spare fd to make room. An accepted socket is usually
+  // passed to another process, after which the spare can be reopened.
   UniqueFd AcceptOne() {
     KeepSpare();
     UniqueFd accepted = Accept();
@@ -136,7 +136,7 @@ class Listener::State : public std::enable_shared_from_this<State> {
   UniqueFd spare_;
   Callback on_connection_;
   Timer retry_;
-  bool warned_ = false;  // since the last that was accepted
+  bool warned_ = false;  // since the last successful accept
   std::optional<ReadWatch> watch_;
 };
 
@@ -144,7 +144,8 @@ Result<std::unique_ptr<Listener>> Listener::Make(Loop& loop,
                                                  const std::string& address,
                                                  Callback on_connection) {
   SSI_ASSIGN(auto addresses, ResolveAddress(address, AddressUse::kListen));
-  // Of several (a name, all of IPv4 and IPv6) the first that can be had.
+  // Use the first address that can be bound. A host name or wildcard has
+  // several.
   Result<UniqueFd> socket = Fail(ErrorCode::kInvalid, "no address");
   for (const SocketAddress& candidate : addresses) {
     socket = ListenOn(candidate);

@@ -1,4 +1,5 @@
-// Waiting for other nodes to connect.
+// Listening socket on the event loop, using accept4(2). Used by the daemon for
+// its TCP port, its control sockets and the web server.
 #ifndef SSI_PROTO_LISTEN_H_
 #define SSI_PROTO_LISTEN_H_
 
@@ -12,11 +13,10 @@
 
 namespace ssi::proto {
 
-// Accepts connections, each as PrepareSocket makes it. When the process has
-// no descriptors left it waits a little and tries again.
+// Accepts connections and sets each up with PrepareSocket. Retries after a
+// delay if the process is out of fds. The callback may destroy the listener.
 //
-// Threads: the loop's only.
-// The callback may destroy the listener.
+// Threads: event loop thread only.
 class Listener {
  public:
   using Callback = std::function<void(UniqueFd)>;
@@ -25,7 +25,7 @@ class Listener {
   static Result<std::unique_ptr<Listener>> Make(Loop& loop,
                                                 const std::string& address,
                                                 Callback on_connection);
-  // A socket that listens and does not block, of any family.
+  // Wraps a non-blocking listening socket of any address family.
   static std::unique_ptr<Listener> Of(Loop& loop, UniqueFd socket,
                                       Callback on_connection);
   Listener(const Listener&) = delete;
@@ -34,7 +34,7 @@ class Listener {
   Listener& operator=(Listener&&) = delete;
   ~Listener();
 
-  // Where it listens, with the port in numbers; empty where Of made it.
+  // Returns the bound address with its numeric port; empty if created by Of().
   [[nodiscard]] const std::string& address() const { return address_; }
 
  private:

@@ -1,4 +1,6 @@
-// Protobuf messages as payloads of frames.
+// Encodes and decodes protobuf messages, with a size limit and UTF-8 repair.
+// Used by the supervisors and the daemon for frame payloads and control
+// messages.
 #ifndef SSI_PROTO_MESSAGE_H_
 #define SSI_PROTO_MESSAGE_H_
 
@@ -14,20 +16,20 @@
 
 namespace ssi::proto {
 
-// A receiver rejects a whole message for one `string` field that is not UTF-8,
-// and texts quote users' paths. So such fields are sent as ValidUtf8 makes
-// them, here and by EncodeMessage. A path that the receiver uses belongs in a
-// `bytes` field.
+// Serializes `message`. A receiver rejects a whole message if one `string`
+// field is not UTF-8, and texts quote users' paths, so this function and
+// EncodeMessage repair such fields with ValidUtf8. A path that the receiver
+// uses belongs in a `bytes` field.
 std::string Serialize(const google::protobuf::MessageLite& message);
 
-// kInvalid where it would be over `limit`: what does not fit a frame is sent
-// another way, never in part.
+// Fails with kInvalid if the size exceeds `limit`. Messages are never
+// truncated; larger data needs another transport.
 Result<std::vector<std::byte>> EncodeMessage(
     const google::protobuf::MessageLite& message,
     std::size_t limit = kMaxFrame);
 
-// kProtocol where `bytes` are over `limit` or no such message. On failure
-// `message` is empty.
+// Fails with kProtocol if `bytes` exceeds `limit` or is malformed, leaving
+// `message` empty.
 Status DecodeMessage(std::span<const std::byte> bytes,
                      google::protobuf::MessageLite& message,
                      std::size_t limit = kMaxFrame);

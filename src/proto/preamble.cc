@@ -8,8 +8,8 @@ namespace ssi::proto {
 
 namespace {
 
-// Neither text nor a TLS record (those start with 0x16), and broken by any
-// transfer that touches line ends.
+// Neither text nor a TLS record (which starts with 0x16). Any newline
+// conversion corrupts it.
 constexpr std::array<unsigned char, kMagicSize> kMagic = {
     0xf5, 's', 's', 'i', '\r', '\n', 0x1a, 0x01};
 
@@ -91,8 +91,8 @@ Result<Preamble> DecodePreamble(std::span<const std::byte> bytes) {
   Preamble preamble{layout.version, layout.min_version,
                     static_cast<Purpose>(layout.purpose), layout.session,
                     layout.number};
-  // A later protocol may give the rest another meaning, and then says that it
-  // no longer speaks ours.
+  // A later protocol may redefine the other fields, and then raises its minimum
+  // version above ours.
   if (layout.min_version > kVersion) {
     return preamble;
   }
@@ -142,8 +142,8 @@ Result<std::uint16_t> CheckAnswer(const Preamble& mine, const Answer& answer) {
     case Verdict::kOk:
       break;
     case Verdict::kWrongVersion:
-      // Says why in most cases; a peer that refuses a version that it claims
-      // to speak falls through.
+      // CommonVersion usually gives the reason. It succeeds only if the peer
+      // refused a version that it claims to support.
       SSI_TRY(CommonVersion(mine, answer.version, answer.min_version));
       return Fail(ErrorCode::kUnsupported, "the peer refuses protocol {}",
                   RangeText(mine.min_version, mine.version));

@@ -10,9 +10,9 @@ namespace ssi::proto {
 
 namespace {
 
-// A queue that grew beyond this is given back when it is empty.
+// A larger queue is freed when it becomes empty.
 constexpr std::size_t kKeepQueue = std::size_t{1} << 20;
-// What is sent is cut off the queue's front in steps of at least this.
+// Sent bytes are removed from the queue in chunks of at least this size.
 constexpr std::size_t kCompactAt = std::size_t{1} << 20;
 
 }  // namespace
@@ -67,7 +67,7 @@ void QueuedWire::Flush() {
   }
 }
 
-// 0 when the socket is full or the connection broke.
+// Returns 0 if the socket is full or the connection is broken.
 std::size_t QueuedWire::SendSome(std::span<const std::byte> bytes) {
   ssize_t n =
       SendNow(socket_.get(), bytes.data(), bytes.size(), more_ ? MSG_MORE : 0);

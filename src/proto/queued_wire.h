@@ -1,5 +1,5 @@
-// The Wire of a Channel: a non-blocking socket and a queue for what it does
-// not take at once.
+// Non-blocking socket transport below TLS. Queues the output that send(2) does
+// not accept at once. Used by Channel.
 #ifndef SSI_PROTO_QUEUED_WIRE_H_
 #define SSI_PROTO_QUEUED_WIRE_H_
 
@@ -16,22 +16,22 @@ class QueuedWire final : public Wire {
 
   std::size_t Receive(std::span<std::byte> into) override;
   bool Transmit(std::span<const std::byte> bytes) override;
-  // TCP then waits for the next record to fill its segments (MSG_MORE).
+  // Sets MSG_MORE, so that TCP waits for the next record to fill its segments.
   void MoreFollows(bool on) override { more_ = on; }
   [[nodiscard]] const std::optional<Error>& failure() const override {
     return failure_;
   }
 
-  // Forgets that the socket was empty. After a short read Receive does not ask
-  // the kernel again until this is called.
+  // Re-enables reading. After a short read, Receive() skips recv(2) until this
+  // is called.
   void ExpectBytes() { drained_ = false; }
-  // Sends what waits, as far as the socket takes it.
+  // Sends as much of the queue as the socket accepts.
   void Flush();
   void Close() { socket_.Reset(); }
 
   [[nodiscard]] int fd() const { return socket_.get(); }
   [[nodiscard]] std::size_t queued() const { return queue_.size() - sent_; }
-  // Bytes that the socket has taken.
+  // Returns the total number of bytes written to the socket.
   [[nodiscard]] std::uint64_t given() const { return given_; }
 
  private:
@@ -40,7 +40,7 @@ class QueuedWire final : public Wire {
   UniqueFd socket_;
   bool drained_ = false;
   bool more_ = false;
-  std::vector<std::byte> queue_;  // records; the first sent_ bytes are gone
+  std::vector<std::byte> queue_;  // records; the first sent_ bytes are sent
   std::size_t sent_ = 0;
   std::uint64_t given_ = 0;
   std::optional<Error> failure_;

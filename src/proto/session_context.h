@@ -1,4 +1,5 @@
-// The encryption of a connection that the daemon hands to who serves a session.
+// Builds the TLS context for a connection that the daemon has accepted and
+// passed on. Used by the guest supervisor, the job host and the file host.
 #ifndef SSI_PROTO_SESSION_CONTEXT_H_
 #define SSI_PROTO_SESSION_CONTEXT_H_
 
@@ -14,7 +15,7 @@ inline proto::Purpose PurposeOf(const wire::GuestConnection& connection) {
   return static_cast<proto::Purpose>(connection.purpose());
 }
 
-// `key`: of its session.
+// `key` is the session key.
 Result<proto::TlsContext> ContextOf(const wire::GuestConnection& connection,
                                     const proto::Key& key);
 

@@ -78,7 +78,7 @@ void SharedChannel::SendWaiting() {
   }
 }
 
-// Not before the frame that made it is delivered.
+// Deferred until the frame that carried the acknowledgement has been delivered.
 void SharedChannel::TellRoom(std::uint64_t stream) {
   later_.Call([this, stream] {
     auto found = streams_.find(stream);
@@ -91,7 +91,7 @@ void SharedChannel::TellRoom(std::uint64_t stream) {
 
 // ---- receiving --------------------------------------------------------------
 
-// The last that happens here: who is told may destroy this.
+// The callbacks must come last, because they may destroy this object.
 void SharedChannel::OnFrame(const FrameHeader& header,
                             std::span<const std::byte> payload) {
   StreamChannel* stream = nullptr;
@@ -122,7 +122,7 @@ void SharedChannel::OnFrame(const FrameHeader& header,
   }
 }
 
-// ---- a stay's part ----------------------------------------------------------
+// ---- StreamChannel ----------------------------------------------------------
 
 StreamChannel::StreamChannel(SharedChannel& shared, std::uint64_t stream,
                          Callbacks callbacks)

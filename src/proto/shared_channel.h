@@ -1,4 +1,6 @@
-// One channel for many stays.
+// The syscall channel of a remote job: multiplexes one stream per remote
+// process over a SteadyChannel. Used by deputy/remote_job_link.h at home and by
+// remote/remote_job.h on the remote node.
 #ifndef SSI_PROTO_SHARED_CHANNEL_H_
 #define SSI_PROTO_SHARED_CHANNEL_H_
 
@@ -19,13 +21,12 @@ namespace ssi::proto {
 
 class StreamChannel;
 
-// The calls connection of a camp: a SteadyChannel whose frames belong to stays,
-// which take turns (turns.h). Frames of a stay that nobody serves here are
-// dropped: it is over.
+// Streams are scheduled round-robin (turns.h). A stream without a StreamChannel
+// at this end has finished, and its frames are dropped.
 //
-// Owner:     an end of a camp; outlives the StayChannels on it.
-// Threads:   the loop's only.
-// Callbacks: as the SteadyChannel's; on_frame is given what belongs to no stay.
+// Owner:     one end of a remote job; outlives its StreamChannels.
+// Threads:   event loop thread only.
+// Callbacks: as for SteadyChannel; on_frame receives only stream 0.
 class SharedChannel {
  public:
   using Callbacks = SteadyChannel::Callbacks;
@@ -44,13 +45,14 @@ class SharedChannel {
   void Break(const Error& why) { steady_.Break(why); }
   [[nodiscard]] bool connected() const { return steady_.connected(); }
 
-  // Of the camp itself: goes before what the stays have to say.
+  // Sends on stream 0, the remote job's own, which has priority over the
+  // others.
   void Send(FrameType type, std::uint64_t id,
             std::span<const std::byte> payload = {},
             std::span<const std::byte> more = {}) {
     SendOf({type, 0, id, 0, {}}, {payload, more});
   }
-  // A stay is over: what waits of it is not sent.
+  // Discards the unsent frames of a finished stream.
   void Drop(std::uint64_t stream) { turns_.Drop(stream); }
 
  private:
@@ -68,23 +70,23 @@ class SharedChannel {
   Callbacks callbacks_;
   SteadyChannel steady_;
   Turns turns_;
-  PartJoiner joiner_;  // of stay 0
+  PartJoiner joiner_;  // for stream 0
   std::map<std::uint64_t, StreamChannel*> streams_;
   Later later_;
 };
 
-// What one process has of it.
+// One process's stream on a SharedChannel.
 //
-// Owner:   who serves the stay at this end. May be destroyed in each of its
-//          callbacks; what it has sent still arrives.
-// Threads: the loop's only.
+// Owner:   the object that serves the remote process at this end. May be
+//          destroyed in any callback; frames already sent still arrive.
+// Threads: event loop thread only.
 class StreamChannel {
  public:
   struct Callbacks {
-    // Each frame in order, each once.
+    // Called exactly once for each frame, in order.
     std::function<void(const FrameHeader&, std::span<const std::byte>)>
         on_frame;
-    // It is not Full() any more.
+    // Called when Full() becomes false.
     std::function<void()> on_room;
   };
 
@@ -95,8 +97,8 @@ class StreamChannel {
   StreamChannel(StreamChannel&&) = delete;
   StreamChannel& operator=(StreamChannel&&) = delete;
 
-  // At most kMaxFrame bytes in all parts together. Never lost while the camp
-  // lives: who can wait looks at Full() first.
+  // Sends a frame of at most kMaxFrame payload bytes. No frame is lost while
+  // the remote job exists. Callers that can wait should check Full() first.
   void Send(FrameType type, std::uint16_t flags, std::uint64_t id,
             std::initializer_list<std::span<const std::byte>> parts) {
     shared_.SendOf({type, flags, id, stream_, {}}, parts);
@@ -105,13 +107,13 @@ class StreamChannel {
             std::span<const std::byte> payload) {
     Send(type, flags, id, {payload});
   }
-  // So much of it waits for the peer that no more should be begun.
+  // True if the stream's backlog is so large that senders should pause.
   [[nodiscard]] bool Full() const { return shared_.turns_.Full(stream_); }
-  // The peer has said that it has all.
+  // True if the peer has acknowledged all frames of this stream.
   [[nodiscard]] bool AllArrived() const {
     return shared_.turns_.AllArrived(stream_);
   }
-  // Breaks the connection that it shares, as the network might.
+  // Drops the shared connection, as a network failure would.
   void Break(const Error& why) { shared_.Break(why); }
   [[nodiscard]] std::uint64_t stream() const { return stream_; }
 

@@ -41,7 +41,7 @@ void SlowLink::Wait() {
                [this] { DeliverDue(clock_.Monotonic()); });
 }
 
-// Each may destroy this.
+// Any callback may destroy this object.
 void SlowLink::DeliverDue(Nanos now) {
   auto alive = alive_;
   while (*alive && !late_.empty() && late_.front().due <= now) {

@@ -1,4 +1,5 @@
-// A network that takes its time, for tests.
+// Simulated network latency for tests. Channel and BlockingWire use it to delay
+// their input.
 #ifndef SSI_PROTO_SLOW_LINK_H_
 #define SSI_PROTO_SLOW_LINK_H_
 
@@ -11,17 +12,17 @@
 
 namespace ssi::proto {
 
-// SSI_DELAY=MICROSECONDS in the environment of the nodes and of ssirun: what
-// comes from another node is handed over so much later than it came, in its
-// order. Without it there is no such object, and the way costs one branch.
+// With SSI_DELAY=MICROSECONDS in the environment of the nodes and of ssirun,
+// input from other nodes is delivered that much later, in order. Otherwise no
+// instance exists, and the overhead is one branch.
 //
-// Owner:   what receives. Nothing comes after it is destroyed.
-// Threads: the loop's.
+// Owner:   the receiver. Nothing is delivered after destruction.
+// Threads: event loop thread only.
 class SlowLink {
  public:
-  // One way; 0: there is no delay.
+  // Returns the one-way delay, or 0 if disabled.
   static Nanos Delay();
-  // nullptr: there is no delay.
+  // Returns nullptr if disabled.
   static std::unique_ptr<SlowLink> Make(Loop& loop);
 
   SlowLink(Loop& loop, Nanos delay) : delay_(delay), timer_(loop) {}
@@ -31,9 +32,9 @@ class SlowLink {
   SlowLink(SlowLink&&) = delete;
   SlowLink& operator=(SlowLink&&) = delete;
 
-  // `more`: later than the rest of what comes now.
+  // Schedules `deliver` after the delay plus `more`.
   void HandOver(std::function<void()> deliver, Nanos more = Nanos(0));
-  // What is under way comes at once: nothing follows it.
+  // Delivers all pending input now. Call when no more will follow.
   void HurryUp();
 
  private:

@@ -11,7 +11,7 @@ namespace ssi::proto {
 
 namespace {
 
-// A vanished peer of an idle connection is noticed after 15 + 3 * 10 s.
+// A dead peer on an idle connection is detected after 15 + 3 * 10 s.
 constexpr int kKeepIdleSeconds = 15;
 constexpr int kKeepIntervalSeconds = 10;
 constexpr int kKeepProbes = 3;
@@ -72,7 +72,7 @@ Status KeepQueueShort(int fd) {
              : Status();
 }
 
-// What fits the 576 bytes that each IPv4 network takes (RFC 879).
+// Segments fit the 576 bytes that every IPv4 network supports (RFC 879).
 Status SendSmallPackets(int fd) {
   constexpr int kSmallest = 536;
   SSI_ASSIGN(bool tcp, IsTcp(fd));

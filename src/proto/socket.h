@@ -1,4 +1,5 @@
-// Small things about stream sockets that several files here need.
+// Stream socket helpers: non-blocking send(2) and recv(2), TCP options, and
+// error conversion. Used by the connection classes in this directory.
 #ifndef SSI_PROTO_SOCKET_H_
 #define SSI_PROTO_SOCKET_H_
 
@@ -10,37 +11,36 @@
 
 namespace ssi::proto {
 
-// The error of a connection that just failed with `err`: as SystemError, but
-// always kGone, because whatever the reason, this connection will not work
-// again.
+// Like SystemError, but always with kGone: whatever `err` is, the connection
+// cannot recover.
 [[nodiscard]] Error ConnectionError(int err, std::string what);
-// The stream ended without the peer's goodbye.
+// Returns the error for an end of file without close_notify.
 [[nodiscard]] Error EndOfStream();
 
-// recv(2) over EINTR, without waiting; -1 with errno.
+// Non-blocking recv(2) that retries on EINTR. Returns -1 with errno on failure.
 ssize_t ReceiveNow(int fd, void* into, std::size_t size);
-// send(2) over EINTR, without waiting and without SIGPIPE; -1 with errno.
+// Like ReceiveNow, for send(2). Does not raise SIGPIPE.
 ssize_t SendNow(int fd, const void* from, std::size_t size, int flags = 0);
 
-// Makes a connected socket fit for us: non-blocking, close-on-exec, and where
-// it is TCP: no Nagle delay, and keepalive, which ends connections whose peer
-// vanished while nothing was being said.
+// Makes a socket non-blocking and close-on-exec. For TCP, also disables Nagle's
+// algorithm and enables keepalive to detect dead peers on idle connections.
 //
-// TCP_USER_TIMEOUT stays off: it also ends a connection whose peer lives but
-// does not read for that long (zero window; Linux 5.8, tcp_timer.c), such as a
-// guest supervisor that was stopped. Data that does not arrive is noticed by
-// Delivery (delivery.h).
+// TCP_USER_TIMEOUT stays off, because it also closes a connection whose peer is
+// alive but does not read for that long (zero window; Linux 5.8, tcp_timer.c),
+// such as a stopped guest supervisor. Instead, `Delivery` (delivery.h) detects
+// data that does not arrive.
 Status PrepareSocket(int fd);
 
-// For a socket that is not connected yet. Both ways: the peer hears of it.
+// Lowers TCP_MAXSEG. Call before connecting. The MSS is announced to the peer,
+// so it applies in both directions.
 Status SendSmallPackets(int fd);
 
-// What is written and cannot go out yet waits with us, not in the kernel (as
-// little as TCP needs, tcp(7)): what is more urgent can still go before it.
+// Sets TCP_NOTSENT_LOWAT (tcp(7)), so that unsent data queues in user space,
+// where more urgent frames can still overtake it.
 Status KeepQueueShort(int fd);
 
-// Closing it will drop what the peer has not got yet, and tell it so (TCP
-// reset): SO_LINGER of socket(7) with no time.
+// Sets SO_LINGER (socket(7)) to zero, so that close(2) discards undelivered
+// data and sends a TCP reset.
 void SendNothingMore(int fd);
 
 }  // namespace ssi::proto

@@ -7,8 +7,8 @@ namespace ssi::proto {
 
 namespace {
 
-// More strangers than this at one session wait for their turn elsewhere: each
-// has the handshake's limit to prove that it has the key.
+// Limit on unauthenticated connections per session; further ones are dropped.
+// Each holds its slot for at most the handshake timeout.
 constexpr std::size_t kMostCandidates = 4;
 
 }  // namespace
@@ -78,7 +78,7 @@ void SteadyChannel::OnOpen(Channel* candidate, const Status& status) {
 void SteadyChannel::Attach(std::unique_ptr<Channel> channel) {
   first_ = !opened_;
   if (channel_) {
-    channel_->Break();  // what it had under way comes again on the new one
+    channel_->Break();  // frames in flight will be retransmitted
   }
   channel_ = std::move(channel);
   ledger_.Attach();
@@ -165,7 +165,7 @@ void SteadyChannel::OnFrame(const FrameHeader& header,
   }
 }
 
-// False: the session has ended, and this may be destroyed.
+// Returns false if the session has ended; this object may then be destroyed.
 bool SteadyChannel::Account(const FrameHeader& header, Ledger::Take& take) {
   const std::uint64_t acknowledged = ledger_.acknowledged();
   auto taken = ledger_.OnFrame(header);
@@ -194,7 +194,7 @@ void SteadyChannel::TellReady() {
   }
 }
 
-// Not before the frame that made it is delivered.
+// Deferred until the frame that carried the acknowledgement has been delivered.
 void SteadyChannel::TellRoom() {
   later_.Call([this] {
     if (!ended_) {

@@ -1,4 +1,5 @@
-// A channel that outlives its connections.
+// Reliable frame channel that survives reconnects, built from a Channel and a
+// `Ledger`. Used by SharedChannel, and between a relay and its job host.
 #ifndef SSI_PROTO_STEADY_CHANNEL_H_
 #define SSI_PROTO_STEADY_CHANNEL_H_
 
@@ -20,28 +21,27 @@
 
 namespace ssi::proto {
 
-// Frames between the two ends of a session, over one connection after the
-// other: what one of them lost is sent again on the next (ledger.h), so that
-// the owners see nothing of it but the time that it takes. Who connects, and
-// for how long it is tried, is theirs.
+// Carries a session's frames over successive connections. Frames lost on one
+// are retransmitted on the next (ledger.h), so the owners see only a delay. The
+// owners decide which side reconnects and for how long.
 //
-// Owner:   an end of a session. May be destroyed at any time, also in each of
-//          its callbacks; no callback comes after.
-// Threads: the loop's only.
-// Callbacks come from the loop:
-//   on_open      once: the first connection is good.
-//   on_refused   a socket that was given did not become a connection.
-//   on_frame     for each frame in order, each once.
-//   on_lost      the connection broke. All is kept; what is sent meanwhile too.
-//   on_back      another one has taken its place, and what was lost is sent
-//                again. Also without on_lost, where only the peer had noticed.
-//   on_ended     once: it cannot go on, because the peer has closed it (kGone)
-//                or broke the rules (kProtocol). Nothing comes after.
-//   on_received  each time authentic bytes of the peer arrived.
-//   on_room      it is not Full() any more.
-//   on_ready     it is Ready() again.
-//   on_acknowledged  the peer has more of what was sent; must not destroy this.
-// Any may be empty.
+// Owner:   one end of a session. May be destroyed at any time, even in a
+//          callback; no callback runs afterwards.
+// Threads: event loop thread only.
+//
+// Callbacks are optional and run from the loop:
+//   on_open      once, when the first connection is authenticated.
+//   on_refused   a socket passed to Take() failed its handshake.
+//   on_frame     exactly once for each frame, in order.
+//   on_lost      the connection broke. Old and new frames stay buffered.
+//   on_back      a new connection has resumed the session and lost frames are
+//                resent. No on_lost precedes it if only the peer saw the break.
+//   on_ended     once and last: the peer closed the session (kGone) or violated
+//                the protocol (kProtocol).
+//   on_received  whenever authenticated bytes arrive.
+//   on_room      Full() became false.
+//   on_ready     Ready() became true.
+//   on_acknowledged  the peer acknowledged more frames; must not destroy this.
 class SteadyChannel {
  public:
   struct Callbacks {
@@ -58,7 +58,7 @@ class SteadyChannel {
     std::function<void()> on_acknowledged;
   };
 
-  // `silence`: after this long in which nothing came a connection is broken.
+  // A connection counts as broken after `silence` without input.
   SteadyChannel(Loop& loop, Callbacks callbacks, Nanos silence);
   ~SteadyChannel();
   SteadyChannel(const SteadyChannel&) = delete;
@@ -66,34 +66,34 @@ class SteadyChannel {
   SteadyChannel(SteadyChannel&&) = delete;
   SteadyChannel& operator=(SteadyChannel&&) = delete;
 
-  // A connected socket: takes the place of the present connection once the
-  // peer has proved that it has the key.
+  // Takes a connected socket, which replaces the current connection once the
+  // peer is authenticated.
   void Take(UniqueFd socket, const TlsContext& context, TlsRole role);
 
-  // At most kMaxFrame bytes in all parts together. Never lost while the session
-  // lives: who can wait looks at Full() first.
+  // Sends a frame of at most kMaxFrame payload bytes. No frame is lost while
+  // the session exists. Callers that can wait should check Full() first.
   void Send(FrameType type, std::uint16_t flags, std::uint64_t id,
             std::initializer_list<std::span<const std::byte>> parts,
             std::uint64_t stream = 0);
   void Send(FrameType type, std::uint16_t flags, std::uint64_t id,
             std::span<const std::byte> payload);
 
-  // Says goodbye where there is a connection, and ends without a callback.
+  // Closes the session without a callback. Sends close_notify if connected.
   void Close();
-  // Breaks the connection now, as the network might; on_lost comes later.
+  // Drops the connection, as a network failure would. on_lost runs later.
   void Break(const Error& why);
 
   [[nodiscard]] bool connected() const { return channel_ != nullptr; }
-  // So much waits for the peer that no more should be begun.
+  // True if the backlog is so large that senders should pause.
   [[nodiscard]] bool Full() const { return ledger_.Full(); }
-  // The peer has said that it has all.
+  // True if the peer has acknowledged all frames.
   [[nodiscard]] bool AllArrived() const { return ledger_.kept_bytes() == 0; }
   [[nodiscard]] bool ended() const { return ended_; }
-  // What is sent now waits for nothing.
+  // True if a frame sent now would not wait behind queued data.
   [[nodiscard]] bool Ready() const {
     return channel_ && ledger_.Flows() && channel_->queued_bytes() == 0;
   }
-  // The number of the last frame, and of the last that the peer has.
+  // Sequence numbers of the last frame sent and the last frame acknowledged.
   [[nodiscard]] std::uint64_t sent() const { return ledger_.sent(); }
   [[nodiscard]] std::uint64_t acknowledged() const {
     return ledger_.acknowledged();
@@ -109,7 +109,7 @@ class SteadyChannel {
   void TellRoom();
   void TellReady();
   void End(const Error& error);
-  // The last that a method does: the owner may destroy this.
+  // Runs a callback. Call it last, because the owner may destroy this object.
   template <typename Callback, typename... Arguments>
   void Tell(Callback Callbacks::*which, const Arguments&... arguments) {
     auto callbacks = callbacks_;
@@ -122,12 +122,12 @@ class SteadyChannel {
   std::shared_ptr<const Callbacks> callbacks_;
   ChannelLimits limits_;
   Ledger ledger_;
-  std::unique_ptr<Channel> channel_;  // the present connection
-  // Taken, and not yet proved to be the peer's.
+  std::unique_ptr<Channel> channel_;  // the current connection
+  // Connections that are not authenticated yet.
   std::vector<std::unique_ptr<Channel>> candidates_;
-  bool opened_ = false;    // once
-  bool first_ = true;      // the present connection is
-  bool was_full_ = false;  // and on_room is owed
+  bool opened_ = false;    // on_open has run
+  bool first_ = true;      // channel_ is the first connection
+  bool was_full_ = false;  // on_room is pending
   bool ended_ = false;
   Later later_;
 };

@@ -9,8 +9,8 @@ namespace ssi::proto {
 
 namespace {
 
-// All that both sides allow. Set here and not left to defaults, because
-// openssl.cnf of the machine can change those.
+// Sets all protocol options explicitly, because the machine's openssl.cnf can
+// change the defaults.
 bool Restrict(SSL_CTX* context) {
   SSL_CTX_set_options(context, SSL_OP_NO_TICKET | SSL_OP_NO_COMPRESSION |
                                    SSL_OP_NO_RENEGOTIATION);
@@ -27,9 +27,9 @@ bool Restrict(SSL_CTX* context) {
          SSL_CTX_set_recv_max_early_data(context, 0) == 1;
 }
 
-// Null where it cannot be made.
+// Returns null on failure.
 SSL_CTX* MakeContext() {
-  // The tables of old ciphers' names take a fifth of the time.
+  // Skip the legacy cipher name tables, which take a fifth of the startup time.
   OPENSSL_init_crypto(
       OPENSSL_INIT_NO_ADD_ALL_CIPHERS | OPENSSL_INIT_NO_ADD_ALL_DIGESTS,
       nullptr);
@@ -43,7 +43,8 @@ SSL_CTX* MakeContext() {
   return context;
 }
 
-// One for all keys, which its sessions bring: each would take 0.4 ms.
+// All keys share one SSL_CTX, because creating one takes 0.4 ms. Each session
+// supplies its own key.
 SSL_CTX* TheContext() {
   static SSL_CTX* const context = MakeContext();
   return context;
@@ -58,8 +59,8 @@ Result<TlsContext> TlsContext::Make(const Key& key, std::string identity,
     return Fail(ErrorCode::kUnsupported, "OpenSSL cannot do TLS 1.3: {}",
                 TakeOpenSslErrors());
   }
-  // A derived key: the raw one is never used in two ways (RFC 9257 sections
-  // 4.2 and 5).
+  // Derive the PSK, so that the raw key is never used for two purposes (RFC
+  // 9257 sections 4.2 and 5).
   Key psk = key.Derive("tls psk " + identity);
   return TlsContext(std::make_shared<const Shared>(Shared{
       TheContext(), std::move(psk), std::move(identity), std::move(key_name)}));

@@ -1,4 +1,5 @@
-// TLS 1.3 between two sides that share a key, and nothing else of TLS.
+// OpenSSL configuration for TLS 1.3 with a pre-shared key, the only mode that
+// ssi uses. Every Channel and BulkStream is created from a TlsContext.
 #ifndef SSI_PROTO_TLS_H_
 #define SSI_PROTO_TLS_H_
 
@@ -12,19 +13,17 @@
 
 namespace ssi::proto {
 
-// What both sides of a connection must agree on: an external PSK (RFC 8446
-// section 4.2.11) and the name it goes by. psk_dhe_ke with
-// TLS_AES_128_GCM_SHA256 only: no certificates, tickets, early data,
-// resumption, renegotiation or compression.
+// An external PSK (RFC 8446 section 4.2.11) and its identity, on which both
+// ends must agree. Allows only psk_dhe_ke with TLS_AES_128_GCM_SHA256: no
+// certificates, tickets, early data, resumption, renegotiation or compression.
 //
-// A value: copies are cheap and share one SSL_CTX. One context serves any
-// number of connections, as client and as server. Immutable, so any thread
-// may use it.
+// Copies are cheap and share one SSL_CTX. One context serves any number of
+// connections, as client and as server. Immutable, so any thread may use it.
 class TlsContext {
  public:
-  // The PSK is derived from `key` for this `identity`, which an observer can
-  // read (TlsIdentity in preamble.h makes one). `key_name` is for messages:
-  // "the peer has another cluster key".
+  // Derives the PSK from `key` and `identity` (see TlsIdentity in preamble.h).
+  // The identity is visible on the wire. `key_name` is used in error messages,
+  // as in "the peer has another cluster key".
   static Result<TlsContext> Make(const Key& key, std::string identity,
                                  std::string key_name = "cluster key");
 
@@ -38,10 +37,11 @@ class TlsContext {
   std::shared_ptr<const Shared> shared_;
 };
 
-// Takes everything out of OpenSSL's error queue of this thread, as words.
+// Drains this thread's OpenSSL error queue and returns it as text.
 std::string TakeOpenSslErrors();
 
-// OpenSSL builds its tables at first use, for 1 to 2 ms: now instead.
+// Initializes OpenSSL now, which would otherwise add 1 to 2 ms to its first
+// use.
 void PrepareTls();
 
 }  // namespace ssi::proto

@@ -15,16 +15,16 @@ namespace {
 // TLS_AES_128_GCM_SHA256 (RFC 8446 appendix B.4).
 constexpr std::array<unsigned char, 2> kCipher = {0x13, 0x01};
 
-// Whether an error of the handshake means that the two keys differ. The one
-// who checks the binder of the other's PSK sees the first; the other side gets
-// an alert, whose number depends on how far the acceptor came.
+// True if a handshake error means that the keys differ. The side that verifies
+// the PSK binder sees the first code. The other side gets an alert, which
+// depends on how far the acceptor got.
 bool MeansOtherKey(unsigned long code) {
   if (ERR_GET_LIB(code) != ERR_LIB_SSL) {
     return false;
   }
   switch (ERR_GET_REASON(code)) {
     case SSL_R_BINDER_DOES_NOT_VERIFY:
-    case SSL_R_CERTIFICATE_VERIFY_FAILED:  // the peer did not take our PSK
+    case SSL_R_CERTIFICATE_VERIFY_FAILED:  // the peer rejected our PSK
     case SSL_R_SSLV3_ALERT_HANDSHAKE_FAILURE:
     case SSL_R_SSLV3_ALERT_ILLEGAL_PARAMETER:
     case SSL_R_TLSV1_ALERT_DECRYPT_ERROR:
@@ -64,9 +64,9 @@ Status TlsSession::Attach(TlsRole role) {
   SSL_set_default_read_buffer_len(ssl_.get(), tuning_.read_ahead);
   if (role == TlsRole::kClient) {
     SSL_set_connect_state(ssl_.get());
-    // A server that does not take the PSK goes on with a certificate. There is
-    // none that we trust, so that handshake fails. (An accepting side of ours
-    // without PSK fails by itself: it has no certificate to go on with.)
+    // A server that rejects the PSK falls back to a certificate. No certificate
+    // is trusted, so that handshake fails. (An ssi server without the PSK fails
+    // anyway, because it has no certificate.)
     SSL_set_verify(ssl_.get(), SSL_VERIFY_PEER, nullptr);
   } else {
     SSL_set_accept_state(ssl_.get());
@@ -119,7 +119,7 @@ Status TlsSession::Write(
     left += part.size();
   }
   if (left > kMaxRecord) {
-    wire_.MoreFollows(true);  // until Put() comes to the last record
+    wire_.MoreFollows(true);  // until Put() reaches the last record
   }
   SSI_TRY(Put(head, left));
   for (auto part : parts) {
@@ -128,7 +128,7 @@ Status TlsSession::Write(
   return {};
 }
 
-// `left` counts down what is still to be put, this part included.
+// `left` counts the bytes still to write, including this part.
 Status TlsSession::Put(std::span<const std::byte> part, std::size_t& left) {
   while (!part.empty()) {
     std::size_t n = std::min(part.size(), kMaxRecord - scratch_size_);
@@ -143,7 +143,7 @@ Status TlsSession::Put(std::span<const std::byte> part, std::size_t& left) {
 }
 
 Status TlsSession::PutSome(std::span<const std::byte> bytes, bool last) {
-  // What is a record by itself leaves from where it lies.
+  // Skip the copy if the bytes form a record on their own.
   if (bytes.size() == kMaxRecord || (last && scratch_size_ == 0)) {
     return WriteRecord(bytes);
   }
@@ -159,17 +159,17 @@ Status TlsSession::WriteRecord(std::span<const std::byte> bytes) {
   if (++records_ > tuning_.records_per_key) [[unlikely]] {
     SSI_TRY(ChangeKey());
   }
-  // SSL_get_error looks into the queue, which must hold nothing older.
+  // SSL_get_error reads the error queue, which must hold no stale entries.
   ERR_clear_error();
   int returned =
       SSL_write(ssl_.get(), bytes.data(), static_cast<int>(bytes.size()));
   if (returned <= 0) [[unlikely]] {
     return std::unexpected(Failure(returned));
   }
-  return {};  // the wire takes all of it, so a success is a whole one
+  return {};  // the wire never does partial writes
 }
 
-// The peer follows by itself, and changes its own sending key when it is time.
+// Sends a KeyUpdate. The peer rotates its own sending key independently.
 Status TlsSession::ChangeKey() {
   ERR_clear_error();
   records_ = 1;
@@ -211,8 +211,8 @@ Error TlsSession::Explain(int returned) {
     goodbye_ = true;
     return Error{ErrorCode::kGone, "the peer closed the connection", 0};
   }
-  // The wire's failure comes second: an alert that arrived just before the
-  // connection ended says more than its end.
+  // Prefer a TLS error to the wire's: an alert received just before the
+  // disconnect is more informative.
   if (kind == SSL_ERROR_SYSCALL || first == 0) {
     return wire_.failure().value_or(
         Error{ErrorCode::kProtocol, "TLS: " + text, 0});
@@ -221,8 +221,8 @@ Error TlsSession::Explain(int returned) {
                open_ ? "TLS: " + text : "TLS handshake: " + text, 0};
 }
 
-// SSL_CTX_set_psk_use_session_callback(3): the session stands for the PSK; its
-// cipher's hash is the PSK's. OpenSSL takes it over.
+// Wraps the PSK in an SSL_SESSION, whose cipher selects the PSK's hash
+// (SSL_CTX_set_psk_use_session_callback(3)). OpenSSL takes ownership.
 SSL_SESSION* TlsSession::MakePskSession() {
   const SSL_CIPHER* cipher = SSL_CIPHER_find(ssl_.get(), kCipher.data());
   std::unique_ptr<SSL_SESSION, decltype(&SSL_SESSION_free)> session(
@@ -257,8 +257,8 @@ int TlsSession::FindPsk(SSL* ssl, const unsigned char* id, std::size_t id_size,
   auto offered = std::as_bytes(std::span(id, id_size));
   *session = nullptr;
   if (!std::ranges::equal(wanted, offered)) {
-    // "No such PSK": the handshake goes on without one and fails for want of
-    // a certificate.
+    // Unknown PSK: the handshake continues without one, and fails because there
+    // is no certificate.
     self->unknown_identity_ = true;
     return 1;
   }

@@ -1,4 +1,5 @@
-// One TLS connection over a Wire: the part that Channel and BulkStream share.
+// One OpenSSL connection over a Wire: PSK handshake, record I/O and key
+// updates. Shared by Channel and BulkStream.
 #ifndef SSI_PROTO_TLS_SESSION_H_
 #define SSI_PROTO_TLS_SESSION_H_
 
@@ -19,7 +20,7 @@ namespace ssi::proto {
 
 enum class TlsRole { kClient, kServer };
 
-// The plain bytes of one TLS record (RFC 8446 section 5.1).
+// Maximum plaintext size of a TLS record (RFC 8446 section 5.1).
 inline constexpr std::size_t kMaxRecord = 16384;
 
 struct TlsContext::Shared {
@@ -40,9 +41,9 @@ struct TlsTuning {
 
 // Owner:   a Channel or a BulkStream, which also owns the wire.
 // Threads: one at a time.
-// Errors:  the wire's own; kDenied when the peer has another key; kProtocol
-//          when it breaks TLS; kGone when it said goodbye. After an error
-//          every call fails with that error.
+// Errors:  those of the wire; kDenied if the peer has a different key;
+//          kProtocol for a TLS violation; kGone after close_notify. After an
+//          error every call fails with that error.
 class TlsSession {
  public:
   // `wire` must outlive the session.
@@ -55,17 +56,17 @@ class TlsSession {
   TlsSession& operator=(TlsSession&&) = delete;
   ~TlsSession() = default;
 
-  // True when it is done; false when it needs more bytes from the wire.
+  // Returns true when complete, or false if more input is needed.
   Result<bool> Handshake();
-  // What one record held, at most as much as fits; 0 when the wire has no
-  // whole record now.
+  // Reads from at most one record. Returns 0 if no complete record is
+  // available.
   Result<std::size_t> Read(std::span<std::byte> into);
-  // `head` and all parts as one piece, in as few records as can hold them.
+  // Writes `head` followed by `parts`, in as few records as possible.
   Status Write(std::span<const std::byte> head,
                std::initializer_list<std::span<const std::byte>> parts);
-  // Tells the peer that nothing more will come (close_notify).
+  // Sends close_notify.
   void SayGoodbye();
-  // It has said so. A connection that only ends has not.
+  // True if the peer sent close_notify, as opposed to just disconnecting.
   [[nodiscard]] bool peer_said_goodbye() const { return goodbye_; }
 
   // OpenSSL's callbacks.
@@ -90,12 +91,12 @@ class TlsSession {
   Wire& wire_;
   TlsTuning tuning_;
   std::unique_ptr<SSL, decltype(&SSL_free)> ssl_{nullptr, &SSL_free};
-  // Where parts that share a record are put together.
+  // Buffer for coalescing parts into one record.
   std::unique_ptr<std::byte[]> scratch_;
   std::size_t scratch_size_ = 0;
-  std::uint64_t records_ = 0;     // written under the present key
+  std::uint64_t records_ = 0;     // written under the current key
   bool open_ = false;             // the handshake is done
-  std::optional<Error> failure_;  // the first; it does not get better
+  std::optional<Error> failure_;  // first error; sticky
   bool unknown_identity_ = false;
   bool goodbye_ = false;
 };

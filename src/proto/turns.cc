@@ -40,7 +40,8 @@ std::optional<Turns::Part> Turns::Next() {
     stream.frames.pop_front();
     stream.done = 0;
   }
-  // Its next turn is after the others', but for the connection's own frames.
+  // Move the stream to the back of the queue. Stream 0 stays in front until
+  // empty.
   if (number != 0 || stream.frames.empty()) {
     turns_.pop_front();
     if (!stream.frames.empty()) {

@@ -1,4 +1,5 @@
-// Whose frames go next where many stays share one connection.
+// Round-robin scheduling, fragmentation and per-stream flow control for streams
+// that share one connection. Used by SharedChannel.
 #ifndef SSI_PROTO_TURNS_H_
 #define SSI_PROTO_TURNS_H_
 
@@ -17,27 +18,25 @@
 namespace ssi::proto {
 
 struct TurnLimits {
-  // A large frame goes in parts of at most this: so long another stay's waits.
+  // Maximum fragment size. Bounds how long a large frame delays other streams.
   std::size_t part = std::size_t{64} << 10;
-  // So much of one stay is not sent or not acknowledged, and Full() says so:
-  // who can wait with more, waits.
+  // Unsent plus unacknowledged bytes of a stream at which Full() becomes true.
+  // Senders that can wait should then do so.
   std::size_t full_at = std::size_t{16} << 20;
 };
 
-// The sending side, as a pure model: no socket, no clock. What a stay sends
-// keeps its order; stays take turns, a part each, so that one that has much to
-// say holds up nobody. Stay 0, the connection's own, goes before all.
-//
-// Large frames go in parts of 64 KiB, and each stay has a limit of its own for
-// what is under way.
+// The sending side, as a pure state machine without a socket or clock. Each
+// stream keeps its order and has its own backlog limit. Streams send one
+// fragment (up to 64 KiB) per turn, so a busy stream cannot block the others.
+// Stream 0, the connection's own, has priority.
 //
 // Owner:      a SharedChannel (or a test).
-// Invariants: between two parts of a frame no other frame of its stay comes.
+// Invariants: the fragments of a frame are consecutive within its stream.
 class Turns {
  public:
   struct Part {
     FrameType type{};
-    std::uint16_t flags = 0;  // with kMoreFollows where it is not the last
+    std::uint16_t flags = 0;  // has kMoreFollows on all but the last
     std::uint64_t id = 0;
     std::uint64_t stream = 0;
     std::span<const std::byte> payload;
@@ -45,27 +44,29 @@ class Turns {
 
   explicit Turns(TurnLimits limits = {}) : limits_(limits) {}
 
-  // Something waits to be sent.
+  // True if any frame is queued.
   [[nodiscard]] bool Waiting() const { return !turns_.empty(); }
-  // It may go as it is, where nothing waits.
+  // True if `size` needs no fragmentation. Such a frame may bypass an empty
+  // queue.
   [[nodiscard]] bool IsOnePart(std::size_t size) const {
     return size <= limits_.part;
   }
-  // Waits for its turn: of `frame` the payload is not looked at.
+  // Queues a frame with `payload`. Ignores `frame.payload`.
   void Add(const Part& frame,
            std::initializer_list<std::span<const std::byte>> payload);
-  // What is to be sent now, valid until the next call of this object.
+  // Returns the next fragment to send, valid until the next call on this
+  // object.
   std::optional<Part> Next();
-  // It has been sent under this number, greater than those before.
+  // Records a sent fragment. Sequence numbers must increase.
   void Sent(std::uint64_t stream, std::uint64_t number, std::size_t size);
-  // The peer has all to this number. Gives the stays that were full, and are
-  // not any more.
+  // Handles a cumulative acknowledgement. Returns the streams that are no
+  // longer full.
   std::vector<std::uint64_t> Acknowledged(std::uint64_t number);
-  // The stay is over: what waits of it is not sent.
+  // Discards the unsent frames of a finished stream.
   void Drop(std::uint64_t stream);
 
   [[nodiscard]] bool Full(std::uint64_t stream) const;
-  // The peer has said that it has all.
+  // True if the peer has acknowledged all frames of `stream`.
   [[nodiscard]] bool AllArrived(std::uint64_t stream) const {
     return !streams_.contains(stream);
   }
@@ -79,7 +80,7 @@ class Turns {
   };
   struct Stream {
     std::deque<Frame> frames;
-    std::size_t done = 0;     // of the first frame
+    std::size_t done = 0;     // bytes sent of the first frame
     std::size_t waiting = 0;  // bytes
     std::size_t under_way = 0;
     std::size_t count_under_way = 0;  // frames
@@ -95,17 +96,17 @@ class Turns {
   }
 
   TurnLimits limits_;
-  std::map<std::uint64_t, Stream> streams_;  // of which anything is not there yet
-  std::deque<std::uint64_t> turns_;      // stays with frames that wait
+  std::map<std::uint64_t, Stream> streams_;  // streams with a backlog
+  std::deque<std::uint64_t> turns_;      // streams with queued frames
   std::deque<UnderWay> under_way_;
-  Frame last_;  // whose last part Next has given
+  Frame last_;  // backs the final fragment returned by Next()
 };
 
-// The receiving side, for one stay: puts the parts of frames together.
+// The receiving side: reassembles the fragments of one stream.
 class PartJoiner {
  public:
-  // The whole payload, valid until the next call; nothing while more follows.
-  // kProtocol: it is larger than a frame may be.
+  // Returns the complete payload, valid until the next call, or nullopt if more
+  // fragments follow. Fails with kProtocol if it exceeds kMaxFrame.
   Result<std::optional<std::span<const std::byte>>> Take(
       const FrameHeader& header, std::span<const std::byte> payload);
 

@@ -1,4 +1,5 @@
-// The version of everything that two nodes say to each other.
+// Version range of the protocol between nodes. Checked in the connection
+// preamble, in datagrams, and by `ssictl up`.
 #ifndef SSI_PROTO_VERSION_H_
 #define SSI_PROTO_VERSION_H_
 
@@ -6,24 +7,23 @@
 
 namespace ssi::proto {
 
-// The newest protocol that this program speaks. It goes up by one in the
-// commit that changes:
+// The newest supported protocol. Increment it in any commit that changes:
 //  - the layout of a frame or of a call's arguments (frame.h and its users),
-//  - what an existing message or frame type means, or who may send it when,
-//  - the image of a process in transit,
+//  - the meaning of an existing message or frame type, or when it may be sent,
+//  - the format of a process image,
 //  - how a key or a TLS identity is derived (key.h, tls.h).
-// It stays for: a new optional protobuf field that an old peer may ignore, a
-// new frame type that is only sent after the peer's Hello said it knows it.
-// The layout of the preamble itself never changes: it is how two versions
-// find out about each other.
-#ifdef SSI_TEST_PROTOCOL  // the tests build an ssid of another one
+// No increment is needed for an optional protobuf field that old peers may
+// ignore, or for a frame type that is sent only if the peer's Hello announced
+// support. The preamble layout never changes, because version negotiation
+// depends on it.
+#ifdef SSI_TEST_PROTOCOL  // tests build an ssid with another version
 inline constexpr std::uint16_t kVersion = SSI_TEST_PROTOCOL;
 #else
 inline constexpr std::uint16_t kVersion = 10;
 #endif
 
-// The oldest protocol that this program still speaks. It goes up when the code
-// for an old one is taken out.
+// The oldest supported protocol. Raise it when removing the code for an old
+// one.
 #ifdef SSI_TEST_PROTOCOL
 inline constexpr std::uint16_t kMinVersion = SSI_TEST_PROTOCOL;
 #else

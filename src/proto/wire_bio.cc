@@ -14,7 +14,7 @@ Wire& WireOf(BIO* bio) {
   return *static_cast<Wire*>(BIO_get_data(bio));
 }
 
-// BIO_meth_new(3): as read(2), but "try again" is a flag beside -1.
+// BIO_meth_new(3): like read(2), but EAGAIN is -1 with the retry flag set.
 int ReadBio(BIO* bio, char* into, int size) {
   BIO_clear_retry_flags(bio);
   Wire& wire = WireOf(bio);
@@ -34,7 +34,7 @@ int WriteBio(BIO* bio, const char* from, int size) {
 }
 
 long ControlBio(BIO* /*bio*/, int command, long /*number*/, void* /*data*/) {
-  // libssl flushes after each handshake flight and takes 0 for a failure.
+  // libssl flushes after each handshake flight and treats 0 as a failure.
   return command == BIO_CTRL_FLUSH ? 1 : 0;
 }
 
@@ -51,7 +51,7 @@ BIO_METHOD* MakeMethod() {
 }  // namespace
 
 BIO* MakeWireBio(Wire& wire) {
-  // One for the process, as OpenSSL's own methods are; never freed.
+  // One per process, like OpenSSL's own methods. Never freed.
   static BIO_METHOD* const method = MakeMethod();
   BIO* bio = BIO_new(method);
   if (bio != nullptr) {

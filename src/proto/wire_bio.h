@@ -1,4 +1,5 @@
-// The seam between OpenSSL and a socket.
+// Custom OpenSSL BIO over an abstract transport, Wire. Used by TlsSession.
+// QueuedWire and BlockingWire implement the transport.
 #ifndef SSI_PROTO_WIRE_BIO_H_
 #define SSI_PROTO_WIRE_BIO_H_
 
@@ -12,11 +13,11 @@
 
 namespace ssi::proto {
 
-// Where a TlsSession gets and puts its records. OpenSSL's own socket BIO is
-// not used: it writes with write(2), which raises SIGPIPE on a closed
-// connection, cannot say that more is coming (MSG_MORE), and makes the caller
-// repeat a half-sent write with the same arguments. It costs nothing extra:
-// OpenSSL still reads straight into its record buffer and writes from it.
+// Transport for the records of a TlsSession. OpenSSL's socket BIO is
+// unsuitable: it uses write(2), which raises SIGPIPE on a closed connection and
+// lacks MSG_MORE, and it makes the caller repeat a partial write with the same
+// arguments. This interface adds no copy: OpenSSL still reads into and writes
+// from its record buffer.
 class Wire {
  public:
   Wire() = default;
@@ -26,19 +27,19 @@ class Wire {
   Wire(Wire&&) = delete;
   Wire& operator=(Wire&&) = delete;
 
-  // Bytes that arrived, at most as many as fit; 0 when there are none now, or
-  // when there will be none any more: then failure() is set.
+  // Returns the number of bytes read, or 0 if none are available. If no more
+  // will arrive, failure() is set.
   virtual std::size_t Receive(std::span<std::byte> into) = 0;
-  // Takes all of `bytes`, for sending now or later. False: failure() is set.
+  // Sends or queues all of `bytes`. On error, sets failure() and returns false.
   virtual bool Transmit(std::span<const std::byte> bytes) = 0;
-  // While on, another record follows at once.
+  // While `on`, hints that another record follows immediately.
   virtual void MoreFollows(bool on) = 0;
-  // Why nothing more can be received or sent; kGone at the end of the stream.
+  // Returns the error that ended the connection; kGone at end of stream.
   [[nodiscard]] virtual const std::optional<Error>& failure() const = 0;
 };
 
-// A BIO over `wire`, which must outlive it; null when out of memory. Goes to
-// SSL_set_bio or BIO_free.
+// Returns a BIO over `wire`, which must outlive it, or null if out of memory.
+// Pass the result to SSL_set_bio or BIO_free.
 BIO* MakeWireBio(Wire& wire);
 
 }  // namespace ssi::proto
