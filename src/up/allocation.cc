@@ -19,7 +19,7 @@ namespace {
 using System = Allocation::System;
 
 constexpr std::uint64_t kMegabyte = std::uint64_t{1} << 20;
-// More than any machine has; a wrong text must not fill the memory.
+// Keeps malformed input from exhausting memory. No real cluster is this large.
 constexpr unsigned kMostNodes = 100000;
 
 // "72" or "72(x2)".
@@ -38,13 +38,13 @@ Result<std::pair<unsigned, unsigned>> ParseRepeated(std::string_view part) {
   return std::pair(*value, *times);
 }
 
-// What Slurm tells of each component of a job.
+// Variables that Slurm sets for each component of a job.
 constexpr std::array kOfComponent = {"SLURM_JOB_NODELIST",
                                      "SLURM_JOB_CPUS_PER_NODE",
                                      "SLURM_MEM_PER_NODE", "SLURM_MEM_PER_CPU"};
 constexpr std::string_view kForStep = "SSI_";
 
-// What follows those names, for each component. A plain job is one.
+// Returns the variable name suffix of each component. A plain job has one.
 std::vector<std::string> ComponentsOf(const Surroundings& around) {
   std::vector<std::string> suffixes;
   for (;;) {
@@ -56,7 +56,7 @@ std::vector<std::string> ComponentsOf(const Surroundings& around) {
   }
 }
 
-// In megabytes.
+// Reads a variable in megabytes and returns bytes.
 std::uint64_t MemoryIn(const Surroundings& around, const std::string& name) {
   return ParseNumber<std::uint64_t>(around.variable(name)).value_or(0) *
          kMegabyte;
@@ -96,7 +96,8 @@ Result<Allocation> ReadSlurm(const Surroundings& around) {
     SSI_ASSIGN(auto nodes, ReadComponent(around, components[i]));
     for (auto& node : nodes) {
       node.component = i;
-      // A machine is one node, and a step has of it what one component has.
+      // A machine becomes one node, and a step gets only one component's share
+      // of it.
       if (names.insert(node.name).second) {
         found.nodes.push_back(std::move(node));
       }
@@ -105,8 +106,7 @@ Result<Allocation> ReadSlurm(const Surroundings& around) {
   return found;
 }
 
-// Of PBS a file with a name for each process that MPI would start, of SGE one
-// with a line for each machine.
+// A PBS host file has a line per MPI process, an SGE one a line per machine.
 Result<Allocation> ReadHostFile(const Surroundings& around, System system,
                                 const std::string& job,
                                 const std::string& path) {
@@ -118,7 +118,7 @@ Result<Allocation> ReadHostFile(const Surroundings& around, System system,
   if (!hosts) {
     return std::unexpected(hosts.error().WithContext(path));
   }
-  // PBS gives a process several CPUs, if it is asked to.
+  // PBS can assign several CPUs to one process.
   unsigned least = 0;
   if (system == System::kPbs) {
     least = ParseNumber<unsigned>(around.variable("NCPUS")).value_or(0);
@@ -227,7 +227,7 @@ Surroundings JobOfStep(Surroundings around) {
 }
 
 bool SameMachine(std::string_view one, std::string_view other) {
-  // Numbers with dots are addresses.
+  // Do not shorten IPv4 addresses.
   bool is_name = one.find_first_not_of("0123456789.") != std::string_view::npos;
   return one == other ||
          (is_name && !one.empty() &&
@@ -266,7 +266,8 @@ std::vector<std::string> SsidOptions(const Allocation& allocation,
   if (node == nullptr) {
     return {};
   }
-  // Nobody else has a right to what the job was given.
+  // The resources belong to the job alone, so guests need not yield to an
+  // owner.
   std::vector<std::string> options = {"--name",      node->name,
                                       "--owner",     "share",
                                       "--ends-with", allocation.Names()};
@@ -291,7 +292,8 @@ Result<std::vector<std::string>> SsidOptionsHere() {
     return std::vector<std::string>();
   }
   if (OwnGroupLimits().memory) {
-    // ssid sees that itself, and what else of the job uses it.
+    // ssid reads the cgroup limit itself, along with the rest of the job's
+    // usage.
     for (auto& node : allocation->nodes) {
       node.memory = 0;
     }

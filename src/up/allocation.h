@@ -1,3 +1,6 @@
+// Reads the current Slurm, PBS or SGE allocation from the environment and host
+// files, and derives ssid's resource options from it. Used by `ssictl up`,
+// `ssictl down`, `ssictl node` and `ssictl ends-soon`.
 #ifndef SSI_UP_ALLOCATION_H_
 #define SSI_UP_ALLOCATION_H_
 
@@ -12,69 +15,70 @@
 
 namespace ssi::up {
 
-// A machine that a batch system has given to a job, and what of it.
+// A machine in the allocation, and the job's share of it.
 struct AllocatedNode {
   std::string name;
-  unsigned cpus = 0;         // 0: not said
-  std::uint64_t memory = 0;  // bytes; 0: all, or not said
-  unsigned component = 0;    // of a job of Slurm that has several
+  unsigned cpus = 0;         // 0: unspecified
+  std::uint64_t memory = 0;  // bytes; 0: all, or unspecified
+  unsigned component = 0;    // index within a heterogeneous Slurm job
   friend bool operator==(const AllocatedNode&, const AllocatedNode&) = default;
 };
 
-// What a job of a batch system knows of itself.
+// The resources of a batch job.
 struct Allocation {
   enum class System : std::uint8_t { kSlurm, kPbs, kSge };
   System system = System::kSlurm;
-  std::string job;  // its number there
+  std::string job;  // the batch system's job id
   std::vector<AllocatedNode> nodes;
-  // The name of the machine where this runs. Slurm's salloc leaves its user on
-  // the machine where he was: that one is not among the nodes.
+  // The name of this machine. Slurm's salloc runs the shell on the submit host,
+  // which is not among `nodes`.
   std::string here;
-  bool has_components = false;  // Slurm calls such a job heterogeneous
+  bool has_components = false;  // heterogeneous Slurm job
 
-  // Nothing where it is none of them.
+  // Returns null if `name` is not in the allocation.
   [[nodiscard]] const AllocatedNode* Find(const std::string& name) const;
-  // As ExpandHostRange reads it, without blanks.
+  // Returns the node names separated by commas, as accepted by ParseHosts.
   [[nodiscard]] std::string Names() const;
 };
 
 // "Slurm", "PBS", "SGE".
 std::string_view NameOf(Allocation::System system);
 
-// Where it is read from.
+// The inputs from which an allocation is read.
 struct Surroundings {
-  std::function<std::string(const std::string&)> variable;  // empty: none
+  std::function<std::string(const std::string&)> variable;  // empty if unset
   std::function<Result<std::string>(const std::string&)> file;
-  std::string host;  // what this machine calls itself
+  std::string host;  // this machine's hostname
 };
 Surroundings OfThisProcess();
 
-// Nothing outside of a job; an error where one says what cannot be.
+// Returns nullopt outside a batch job, or an error if its description is
+// invalid.
 Result<std::optional<Allocation>> FindAllocation(const Surroundings& around);
 
-// For the environment of a step of Slurm, as "NAME=VALUE": what its job has,
-// under names of ours. srun writes into Slurm's own what the step has.
+// Returns "NAME=VALUE" entries that pass the job's Slurm variables to a step
+// under an SSI_ prefix. srun overwrites the originals with the step's values.
 std::vector<std::string> JobForStep(const Surroundings& around);
-// In such a step: the surroundings of the job, but for the name of the machine.
+// Inside such a step, restores the job's variables, except for the node name.
 Surroundings JobOfStep(Surroundings around);
 
-// Whether two names are those of one machine: "n1" and "n1.cluster.org" are.
+// True if both names refer to one machine, like "n1" and "n1.cluster.org".
 bool SameMachine(std::string_view one, std::string_view other);
 
-// "72(x2),36" as 72, 72, 36.
+// Expands "72(x2),36" to 72, 72, 36.
 Result<std::vector<unsigned>> ParsePerNode(std::string_view text);
 
-// Of the CPUs that a process may use, those that are its job's, where the batch
-// system counts them and does not bind to them. Empty: all. `place`: different
-// for those that may share a machine, which so are spread over it.
+// Picks `count` of the `allowed` CPUs, for batch systems that count CPUs but do
+// not bind jobs to them. An empty result means all. Callers that may share a
+// machine pass different values of `place` to spread over its CPUs.
 std::vector<unsigned> CpusOfJob(const std::vector<unsigned>& allowed,
                                 unsigned count, std::uint64_t place);
 
-// Of ssid on the machine `here`, so that it has what the job has of it.
-// `allowed`: the CPUs that it may use there.
+// Returns the options that limit the ssid on `allocation.here` to the job's
+// share of that machine. `allowed` lists the CPUs that it may use.
 std::vector<std::string> SsidOptions(const Allocation& allocation,
                                      const std::vector<unsigned>& allowed);
-// The same for one that this process starts; none outside of a job of Slurm.
+// Like SsidOptions, for an ssid started by this process. Empty outside Slurm.
 Result<std::vector<std::string>> SsidOptionsHere();
 
 }  // namespace ssi::up

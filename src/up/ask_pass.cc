@@ -24,8 +24,8 @@ namespace {
 constexpr const char* kAskSocket = "SSI_ASKPASS_SOCKET";
 constexpr const char* kAskHost = "SSI_ASKPASS_HOST";
 
-// A message is one of these, and a text.
-constexpr char kQuestion = 'q';  // the host, an end of line, and ssh's prompt
+// A message is one of these type bytes followed by text.
+constexpr char kQuestion = 'q';  // host, newline, ssh's prompt
 constexpr char kPrompt = 'p';
 constexpr char kTyped = 't';
 constexpr char kAnswer = 'a';
@@ -36,7 +36,7 @@ Status SendText(const UniqueFd& socket, char kind, const std::string& text) {
   return SendWithFds(socket.get(), std::as_bytes(std::span(message)), {});
 }
 
-// Empty: there is none, and none will come.
+// Returns an empty string on error or end of file.
 std::string ReceiveText(const UniqueFd& socket) {
   auto message = ReceiveWithFds(socket.get(), kLongestMessage);
   return !message || message->data.empty()
@@ -45,7 +45,8 @@ std::string ReceiveText(const UniqueFd& socket) {
                            message->data.size());
 }
 
-// Its parent first, up to a child of this process. Empty: it is none of ours.
+// Returns the ancestors of `pid`, from its parent up to a child of this
+// process. Empty if it does not descend from such a child.
 std::vector<pid_t> AncestorsOf(pid_t pid) {
   std::vector<pid_t> ancestors;
   for (;;) {
@@ -62,7 +63,8 @@ std::vector<pid_t> AncestorsOf(pid_t pid) {
   }
 }
 
-// Nothing where the user gives up, or one of `others` has something to say.
+// Reads a line. Returns nullopt on end of file, or if an fd in `others` becomes
+// readable.
 std::optional<std::string> ReadTyped(int terminal, std::array<int, 2> others) {
   std::array<pollfd, 3> watched = {
       {{terminal, POLLIN, 0}, {others[0], POLLIN, 0}, {others[1], POLLIN, 0}}};
@@ -78,7 +80,7 @@ std::optional<std::string> ReadTyped(int terminal, std::array<int, 2> others) {
   return std::nullopt;
 }
 
-// The terminal is as before, whatever ends the question.
+// Restores the terminal settings however the prompt ends.
 std::optional<std::string> AskOnTerminal(const std::string& prompt,
                                          const UniqueFd& socket) {
   auto terminal = Open("/dev/tty", O_RDWR | O_NOCTTY);
@@ -93,7 +95,7 @@ std::optional<std::string> AskOnTerminal(const std::string& prompt,
   }
   ::sigprocmask(SIG_BLOCK, &ends, nullptr);
   const UniqueFd signals(::signalfd(-1, &ends, SFD_CLOEXEC));
-  // ssh does not tell which answers are secret: all but that about a host key.
+  // ssh does not mark secret answers, so echo only host key confirmations.
   termios now = before;
   if (prompt.find("(yes/no") == std::string::npos &&
       !prompt.starts_with("Please type 'yes'")) {
@@ -130,7 +132,7 @@ Result<std::unique_ptr<AskPass>> AskPass::Start(Loop& loop,
                                                 Passwords& passwords,
                                                 std::function<void()> on_ask) {
   SSI_TRY(MakePrivateDir(RuntimeDir()));
-  // One command at a time has hosts to visit (LockCluster).
+  // A fixed path is safe: LockCluster admits one command at a time.
   std::string path = RuntimeDir() + "/ask";
   SSI_ASSIGN(UniqueFd socket, ListenUnix(path));
   std::unique_ptr<AskPass> made(
@@ -167,7 +169,7 @@ void AskPass::AwaitAsker() {
 void AskPass::Accept() {
   UniqueFd asker(::accept4(socket_.get(), nullptr, nullptr, SOCK_CLOEXEC));
   const auto peer = CredentialsOf(asker.get());
-  // Other programs of the user have no right to his password.
+  // Do not give passwords to the user's other programs.
   const auto ancestors = peer ? AncestorsOf(peer->pid) : std::vector<pid_t>();
   if (ancestors.empty()) {
     return;
@@ -195,14 +197,15 @@ void AskPass::OnMessage() {
   if (!step.answer) {
     on_ask_();
   }
-  // Where that fails, its end is the next message.
+  // If this fails, the next read sees the disconnect.
   (void)SendText(asker_, step.answer ? kAnswer : kPrompt,
                  step.answer.value_or(step.prompt));
 }
 
 std::optional<int> AnswerForSsh(int argc, char** argv) {
   const char* path = std::getenv(kAskSocket);
-  // A prompt has blanks: `ssictl nodes` in a ProxyCommand is none.
+  // A prompt contains a space or colon, unlike `ssictl nodes` in a
+  // ProxyCommand.
   if (path == nullptr || argc != 2 ||
       std::string_view(argv[1]).find_first_of(" :") == std::string_view::npos) {
     return std::nullopt;
@@ -210,7 +213,7 @@ std::optional<int> AnswerForSsh(int argc, char** argv) {
   const std::string prompt = argv[1];
   const char* kind = std::getenv("SSH_ASKPASS_PROMPT");
   if (kind != nullptr && std::string_view(kind) == "none") {
-    // Only to be shown, like that a key wants to be touched.
+    // A notice that needs no answer, such as a request to touch a security key.
     const std::string shown = "\r\033[K" + prompt + "\n";
     auto terminal = Open("/dev/tty", O_WRONLY | O_NOCTTY);
     return terminal && WriteAll(terminal->get(), shown.data(), shown.size())

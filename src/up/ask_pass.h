@@ -1,3 +1,6 @@
+// SSH_ASKPASS helper and its server, which route the prompts of all ssh
+// processes through one password cache over a Unix socket. FanOut runs the
+// server; ssictl's main() runs the helper.
 #ifndef SSI_UP_ASK_PASS_H_
 #define SSI_UP_ASK_PASS_H_
 
@@ -14,16 +17,16 @@
 
 namespace ssi::up {
 
-// Takes the questions of all ssh that this program starts, one at a time. Each
-// runs ssictl for a question (SSH_ASKPASS of ssh(1)), which comes here by a
-// socket: for the answer, or for a prompt that it shows on the terminal.
+// Serves the prompts of this program's ssh children, one at a time. For each
+// prompt ssh runs ssictl (SSH_ASKPASS in ssh(1)), which connects here and
+// receives either the answer or a prompt to show on the terminal.
 //
-// Owner:   a tour.
+// Owner:   FanOut.
 // Borrows: `passwords`.
-// Threads: the loop's.
+// Threads: event loop thread only.
 class AskPass {
  public:
-  // `on_ask`: before a prompt is shown.
+  // `on_ask` is called before a prompt is shown.
   static Result<std::unique_ptr<AskPass>> Start(Loop& loop,
                                                 Passwords& passwords,
                                                 std::function<void()> on_ask);
@@ -33,10 +36,10 @@ class AskPass {
   AskPass(AskPass&&) = delete;
   AskPass& operator=(AskPass&&) = delete;
 
-  // For the ssh that logs in to `host`, as "NAME=VALUE".
+  // Returns "NAME=VALUE" environment entries for the ssh to `host`.
   [[nodiscard]] std::vector<std::string> VariablesFor(
       const std::string& host) const;
-  // The terminal is the user's now.
+  // True while a prompt may be using the terminal.
   [[nodiscard]] bool is_asking() const { return asker_.valid(); }
 
  private:
@@ -53,11 +56,11 @@ class AskPass {
   UniqueFd asker_;
   Question question_;
   bool is_of_host_ = false;
-  std::optional<ReadWatch> watch_;  // of the asker, or for the next one
+  std::optional<ReadWatch> watch_;  // on asker_, or on socket_ when idle
 };
 
-// Where ssh has started this program for a question: answers it, and returns an
-// exit status. Nothing otherwise.
+// If ssh started this program as its askpass helper, answers the prompt and
+// returns an exit status. Otherwise returns nullopt.
 std::optional<int> AnswerForSsh(int argc, char** argv);
 
 }  // namespace ssi::up

@@ -8,7 +8,7 @@ namespace ssi::up {
 
 namespace {
 
-// Over ssh, which knows nothing of the job.
+// Spells out the allocation in `options`, because ssh is unaware of the job.
 UpOptions ForHosts(const Allocation& allocation, UpOptions options) {
   for (const auto& node : allocation.nodes) {
     if (node.name != allocation.here) {
@@ -20,7 +20,7 @@ UpOptions ForHosts(const Allocation& allocation, UpOptions options) {
   return options;
 }
 
-// A job that has this machine alone.
+// Handles a job whose only machine is this one.
 Result<bool> BringUpAlone(const UpOptions& options, Report& report) {
   SSI_ASSIGN(proto::Key key, NeedKey(report));
   SSI_TRY(NeedHome(key, options.port, report));

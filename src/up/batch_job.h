@@ -1,3 +1,5 @@
+// Entry points of `ssictl up` and `ssictl down`, which choose between srun and
+// ssh. Called by bin/ssictl_up.cc.
 #ifndef SSI_UP_BATCH_JOB_H_
 #define SSI_UP_BATCH_JOB_H_
 
@@ -8,9 +10,8 @@
 
 namespace ssi::up {
 
-// `ssictl up` and `down` as they are meant where they are typed: without a host
-// in a job of a batch system, for the machines of the job; else BringUp and
-// BringDown.
+// In a batch job and without explicit hosts, these act on the job's machines.
+// Otherwise they are the same as BringUp and BringDown.
 Result<bool> BringUpHere(const UpOptions& options, Report& report);
 Result<bool> BringDownHere(const DownOptions& options, Report& report);
 

@@ -17,16 +17,17 @@ namespace ssi::up {
 
 namespace {
 
-// The steps of `ssictl down`, one after the other.
+// The steps of `ssictl down`.
 //
 // Owner:   BringDown.
-// Threads: its loop's.
+// Threads: the thread that runs its event loop.
 class Fall {
  public:
   Fall(const DownOptions& options, Report& report)
       : options_(options), report_(report), show_(loop_) {}
 
-  // Through this machine's ssid. Those that are left need a login.
+  // Asks the nodes to leave, through the local ssid. Returns the hosts that
+  // still need an ssh login.
   std::vector<Host> LetLeave(const std::vector<KeptCluster::Node>& nodes) {
     std::set<std::string> names;
     for (const auto& node : nodes) {
@@ -60,7 +61,7 @@ class Fall {
     return left;
   }
 
-  // Where it fails is told; those hosts are returned.
+  // Runs `task` on `hosts`. Reports and returns the hosts where it failed.
   Result<std::vector<Host>> SendTo(const std::vector<Host>& hosts,
                                    NodeScript::Task task) {
     SSI_ASSIGN(Programs programs, Programs::Here());
@@ -131,7 +132,7 @@ class Fall {
   Timer show_;
 };
 
-// Those that are meant, and that this machine's `ssictl up` has started.
+// Returns the selected nodes that `ssictl up` started from this machine.
 Result<std::vector<KeptCluster::Node>> NodesToEnd(const DownOptions& options,
                                                   const KeptCluster& cluster,
                                                   const std::string& home) {
@@ -176,8 +177,8 @@ Status EndHome(const RunningSsid& ssid, double limit_seconds, Report& report) {
   return {};
 }
 
-// What is kept after it: all, for the next `ssictl up`, or without those that
-// were named.
+// Updates the saved state. Hosts that were named explicitly are removed;
+// otherwise all are kept for the next `ssictl up`.
 void Forget(const std::vector<Host>& hosts, const std::vector<Host>& failed,
             KeptCluster& cluster) {
   auto is_in = [](const std::vector<Host>& some, const Host& host) {
@@ -227,7 +228,7 @@ Result<bool> BringDown(const DownOptions& options, Report& report) {
   if (options.purge) {
     std::vector<Host> hosts;
     for (const auto& node : nodes) {
-      if (!node.name.empty()) {  // else nothing got there
+      if (!node.name.empty()) {  // otherwise nothing was copied there
         hosts.push_back(node.host);
       }
     }

@@ -1,3 +1,5 @@
+// Implements `ssictl down` for a cluster that was started over ssh. Called by
+// batch_job.cc.
 #ifndef SSI_UP_CLUSTER_DOWN_H_
 #define SSI_UP_CLUSTER_DOWN_H_
 
@@ -11,16 +13,16 @@
 namespace ssi::up {
 
 struct DownOptions {
-  std::vector<Host> hosts;    // these only, which are forgotten; empty: all
+  std::vector<Host> hosts;    // hosts to stop and forget; empty: stop all
   double limit_seconds = 60;  // for guests to go home
-  bool purge = false;         // the programs that were copied, too
+  bool purge = false;         // also remove the copied programs
   std::chrono::seconds patience{30};
   bool can_ask = false;
 };
 
-// Ends what BringUp has started: each ssid leaves the cluster, this machine's
-// last. One that does not answer is ended by ssh. True if all have ended; each
-// of the others was told to `report`.
+// Stops the nodes that BringUp started. Each ssid leaves the cluster, the local
+// one last; an unresponsive one is stopped over ssh. Returns true if all have
+// exited. Failures go to `report`.
 Result<bool> BringDown(const DownOptions& options, Report& report);
 
 }  // namespace ssi::up

@@ -18,8 +18,8 @@ namespace ssi::up {
 
 namespace {
 
-// Names of nodes that may be there: one that is down may come again as another
-// host's.
+// Returns the names of nodes that may be alive. Another host may reuse the name
+// of a node that is down.
 std::set<std::string> NamesTaken() {
   wire::Request request;
   request.mutable_nodes();
@@ -34,19 +34,19 @@ std::set<std::string> NamesTaken() {
   return names;
 }
 
-// `before`: what was known of the host, if anything.
+// `before` is the host's previous record, or null.
 KeptCluster::State StateAfterFailure(const Outcome& outcome,
                                      const KeptCluster::Node* before) {
   using State = KeptCluster::State;
   const State known = before == nullptr ? State::kNothing : before->state;
-  // Where the script says that it failed, it has left nothing of its own.
+  // A script that reports failure has left nothing running.
   return outcome.began && !outcome.line ? State::kMaybe : known;
 }
 
-// `ssictl up` from the first login on.
+// The part of `ssictl up` that logs in to the hosts.
 //
 // Owner:   BringUp.
-// Threads: its loop's.
+// Threads: the thread that runs its event loop.
 class Rise {
  public:
   Rise(const UpOptions& options, const proto::Key& key, Home home,
@@ -61,7 +61,7 @@ class Rise {
         link_(loop_, ControlSocketPaths()),
         show_(loop_) {}
 
-  // How many hosts are not up.
+  // Returns the number of hosts that are not up.
   Result<std::size_t> Run() {
     SSI_ASSIGN(programs_, Programs::Here());
     HostTask task;
@@ -109,7 +109,7 @@ class Rise {
     return FirstLine(key_, OptionsFor(cluster_, node, hello, home_));
   }
 
-  // A host keeps the name by which its user calls it, whoever comes first.
+  // Reserves the user-given names of the other hosts, whichever answers first.
   [[nodiscard]] std::set<std::string> NamesOfOthers(const Host& host) const {
     std::set<std::string> names = taken_;
     for (const auto& node : cluster_.nodes) {
@@ -120,8 +120,8 @@ class Rise {
     return names;
   }
 
-  // It serves and does not see this node: a way between the two may lead only
-  // from here to there.
+  // The remote ssid runs but does not see this node. Connections may work in
+  // only one direction, so join from here.
   void JoinThere(const NodeLine& hello, const NodeLine& seen) {
     const LoginEndpoints way = WayOf(hello);
     if (seen.rest.size() < 2 || way.to.empty()) {
@@ -129,7 +129,7 @@ class Rise {
     }
     wire::Request request;
     request.mutable_join()->set_address(Reachable(seen.rest[1], way.to));
-    link_.Ask(std::move(request), [](const auto&) {});  // the node there tells
+    link_.Ask(std::move(request), [](const auto&) {});  // the node reports back
   }
 
   void OnDone(const Host& host, const Outcome& outcome) {
@@ -189,8 +189,9 @@ class Rise {
   KeptCluster& cluster_;
   Report& report_;
   std::set<std::string> taken_;
-  std::map<std::string, std::string> hosts_of_;  // by the names of their nodes
-  std::map<std::string, std::vector<Host>> places_;  // of ssictl, outside PATH
+  std::map<std::string, std::string> hosts_of_;  // by node name
+  // Hosts by the path of their ssictl, if that is not in PATH.
+  std::map<std::string, std::vector<Host>> places_;
   std::optional<Programs> programs_;
   std::size_t failed_ = 0;
   Passwords passwords_;
@@ -200,11 +201,11 @@ class Rise {
   std::optional<FanOut> fan_out_;
 };
 
-// What is to be up from now on.
+// Returns the desired cluster: the saved one merged with `options`.
 Result<KeptCluster> ClusterFor(const UpOptions& options) {
   SSI_ASSIGN(KeptCluster cluster, LoadCluster());
   if (!options.hosts.empty()) {
-    // One that is down as a whole gives way to another.
+    // A cluster that is down is replaced rather than extended.
     cluster = cluster.is_up ? std::move(cluster) : KeptCluster();
     cluster.DropFailed(options.hosts);
   }
@@ -226,7 +227,7 @@ Result<bool> BringUp(const UpOptions& options, Report& report) {
   SSI_ASSIGN(KeptCluster cluster, ClusterFor(options));
   SSI_ASSIGN(proto::Key key, NeedKey(report));
   SSI_ASSIGN(Home home, NeedHome(key, cluster.port, report));
-  // What is interrupted can be ended all the same.
+  // Save first, so that `ssictl down` can clean up after an interrupted run.
   KeptCluster begun = cluster;
   for (auto& node : begun.nodes) {
     if (node.state == KeptCluster::State::kNothing) {

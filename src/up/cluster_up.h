@@ -1,3 +1,6 @@
+// Implements `ssictl up` over ssh: starts ssid here and on each host, copying
+// the programs if necessary. Called by batch_job.cc; slurm_up.cc shares the
+// local setup.
 #ifndef SSI_UP_CLUSTER_UP_H_
 #define SSI_UP_CLUSTER_UP_H_
 
@@ -14,19 +17,19 @@
 namespace ssi::up {
 
 struct UpOptions {
-  std::vector<Host> hosts;        // besides those that are kept
-  std::uint16_t port = 0;         // where each ssid listens; 0: at a free one
-  std::vector<std::string> ssid;  // more options for each
+  std::vector<Host> hosts;        // in addition to the saved hosts
+  std::uint16_t port = 0;         // port of each ssid; 0: any free port
+  std::vector<std::string> ssid;  // extra options for each ssid
   std::chrono::seconds patience{30};
-  bool can_ask = false;  // there is somebody at a terminal
+  bool can_ask = false;  // a terminal is available for prompts
 };
 
-// Makes this machine and the hosts one cluster, or what is missing of it. True
-// if all are up; each of the others was told to `report`.
+// Forms a cluster of this machine and the hosts, or starts its missing nodes.
+// Returns true if all are up. Failures go to `report`.
 Result<bool> BringUp(const UpOptions& options, Report& report);
 
-// Makes the key of the cluster if there is none, and starts an ssid here if
-// none runs; what it did is told.
+// NeedKey creates the cluster key if it is missing, and NeedHome starts the
+// local ssid if none runs. Both report their actions.
 Result<proto::Key> NeedKey(Report& report);
 Result<Home> NeedHome(const proto::Key& key, std::uint16_t port,
                       Report& report);

@@ -1,3 +1,5 @@
+// Converts the text of `ssictl up --ssid` into command-line arguments for ssid.
+// Used by bin/ssictl_up.cc.
 #ifndef SSI_UP_DAEMON_OPTIONS_H_
 #define SSI_UP_DAEMON_OPTIONS_H_
 
@@ -10,9 +12,9 @@
 
 namespace ssi::up {
 
-// The arguments for `ssictl up --ssid TEXT`. Options may leave out their
-// dashes, as in "accept-jobs owner=share". A word is a value if it follows an
-// option with dashes and without "=" that needs one.
+// Splits `text` into arguments. Options may omit their dashes, as in
+// "accept-jobs owner=share". A word is a value if the previous word is an
+// option that takes one and was written with dashes and without "=".
 inline std::vector<std::string> DaemonArguments(const std::string& text) {
   constexpr auto kFlags = std::to_array<std::string_view>(
       {"--weak-sandbox", "--accept-jobs", "--discover", "--foreground",

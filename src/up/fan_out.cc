@@ -10,10 +10,10 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// More processes of ssh than this at once gain nothing.
+// More concurrent ssh processes bring no speedup.
 constexpr std::size_t kMostAtOnce = 64;
-// A server that takes few logins at once (MaxStartups of sshd_config) takes the
-// others a little later.
+// Retries for servers that limit concurrent logins (MaxStartups in
+// sshd_config).
 constexpr int kTries = 4;
 constexpr auto kPause = 1s;
 constexpr std::size_t kMostShown = 4;
@@ -31,7 +31,7 @@ FanOut::FanOut(Loop& loop, const std::vector<Host>& hosts, HostTask task,
   for (const auto& host : hosts) {
     waiting_.push_back(&stops_.emplace_back(loop, host));
   }
-  // Who has a program of his own for passwords keeps it.
+  // Do not override the user's own askpass program.
   if (passwords_ != nullptr && is_ssh_recent_ &&
       std::getenv("SSH_ASKPASS_REQUIRE") == nullptr) {
     if (auto started = AskPass::Start(loop, *passwords_, hooks_.on_ask)) {
@@ -59,7 +59,7 @@ void FanOut::Begin() {
 
 void FanOut::BeginAsking() {
   if (!std::exchange(is_asking_, true)) {
-    // In the order in which the user has named them.
+    // Prompt in the order in which the user listed the hosts.
     std::vector<std::string> hosts;
     std::deque<Stop*> ordered;
     for (auto& stop : stops_) {
@@ -83,12 +83,12 @@ void FanOut::Go(Stop& stop) {
   ++stop.tries;
   SshUse use{.asks = stop.asks, .is_recent = is_ssh_recent_};
   if (ask_pass_) {
-    // Also where it is not to ask: the ssh of a jump host does not know that.
+    // Needed in batch mode too, which the ssh for a jump host does not inherit.
     use.variables = ask_pass_->VariablesFor(FormatHost(stop.host));
   }
   stop.visit = std::make_unique<HostSession>(
       loop_, stop.host, task_, use, [this, &stop](Outcome outcome) {
-        // The visit is on the stack.
+        // Defer, because the HostSession is still on the call stack.
         later_.Call([this, &stop, outcome = std::move(outcome)] {
           OnDone(stop, outcome);
         });

@@ -1,3 +1,5 @@
+// Runs one task on many hosts in parallel over ssh, with retries and password
+// prompts. Used by cluster_up.cc and cluster_down.cc.
 #ifndef SSI_UP_FAN_OUT_H_
 #define SSI_UP_FAN_OUT_H_
 
@@ -15,26 +17,25 @@
 
 namespace ssi::up {
 
-// The same errand on many hosts, all at once. Those whose ssh wants to ask its
-// user something have their turn after all others, one by one.
+// Hosts whose ssh needs to prompt the user are handled last, one at a time.
 //
-// Owner:   who has the errand.
-// Threads: the loop's.
+// Owner:   the command that runs the task.
+// Threads: event loop thread only.
 class FanOut {
  public:
   struct Hooks {
     std::function<void(const Host&, const Outcome&)> on_done;
-    std::function<void()> on_ask;  // the terminal is wanted for a question
-    std::function<void()> on_end;  // of all; may destroy the tour
+    std::function<void()> on_ask;  // a prompt needs the terminal
+    std::function<void()> on_end;  // all done; may destroy the FanOut
   };
 
-  // `passwords`: null unless there is a terminal and somebody at it; it
-  // outlives the tour.
+  // `passwords` is null if the user cannot be prompted. Otherwise it must
+  // outlive this object.
   FanOut(Loop& loop, const std::vector<Host>& hosts, HostTask task,
        Passwords* passwords, Hooks hooks);
 
-  // "3 of 8 done; b: logging in, c: starting". Empty while ssh asks: the
-  // terminal is its own then.
+  // Returns text such as "3 of 8 done; b: logging in, c: starting", or an empty
+  // string while a prompt is using the terminal.
   [[nodiscard]] std::string Progress() const;
 
  private:
@@ -58,11 +59,11 @@ class FanOut {
   Passwords* passwords_;
   bool is_ssh_recent_;
   Hooks hooks_;
-  std::unique_ptr<AskPass> ask_pass_;  // null: each ssh asks by itself
+  std::unique_ptr<AskPass> ask_pass_;  // if null, each ssh prompts by itself
   std::deque<Stop> stops_;
-  std::deque<Stop*> waiting_;  // for their first try
-  std::deque<Stop*> asking_;   // for their user
-  bool is_asking_ = false;     // their turn has come
+  std::deque<Stop*> waiting_;  // not tried yet
+  std::deque<Stop*> asking_;   // waiting to prompt the user
+  bool is_asking_ = false;     // the interactive phase has begun
   std::size_t under_way_ = 0;
   std::size_t done_ = 0;
   Later later_;

@@ -1,3 +1,5 @@
+// Exclusive flock(2) on a lock file. Serializes `ssictl up` and `ssictl down`
+// (kept_cluster.cc) and the start of ssid (start_ssid.cc).
 #ifndef SSI_UP_FILE_LOCK_H_
 #define SSI_UP_FILE_LOCK_H_
 
@@ -10,12 +12,12 @@
 namespace ssi::up {
 
 struct TurnHooks {
-  std::function<void()> on_wait{};  // somebody else has it
-  // Its file system has no locks: it is everybody's turn.
+  std::function<void()> on_wait{};  // another process holds the lock
+  // The file system does not support locks; the caller proceeds without one.
   std::function<void(const std::string& path)> on_no_locks{};
 };
-// Locks the file at `path`, which is made if it is missing, as long as the
-// descriptor is kept. Waits for who has it.
+// Locks `path`, creating it if necessary and waiting for any other holder. The
+// lock lasts until the returned fd is closed.
 Result<UniqueFd> TakeTurn(const std::string& path, const TurnHooks& hooks);
 
 }  // namespace ssi::up

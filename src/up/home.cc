@@ -1,4 +1,4 @@
-// What a cluster begins with: a key, and the ssid of this machine.
+// Local setup for `ssictl up`: the cluster key and this machine's ssid.
 #include "base/files.h"
 #include "base/paths.h"
 #include "up/cluster_up.h"

@@ -7,8 +7,8 @@ namespace ssi::up {
 
 namespace {
 
-// By the first word after `failed`; {0} is the rest of the line, {1} ssictl
-// there.
+// Keyed by the first word after `failed`. {0} is the rest of the line, and {1}
+// the path of ssictl on the host.
 struct FarTrouble {
   std::string_view kind;
   std::string_view text;

@@ -1,3 +1,5 @@
+// Turns the failures of ssh and of the node script into messages for the user.
+// Used by cluster_up.cc, cluster_down.cc and slurm_up.cc.
 #ifndef SSI_UP_HOST_ERRORS_H_
 #define SSI_UP_HOST_ERRORS_H_
 
@@ -7,7 +9,7 @@
 
 namespace ssi::up {
 
-// Why a host is not as it should be, and what to do about it.
+// Returns the cause of a host's failure and how to fix it.
 std::string ExplainFailure(const Outcome& outcome);
 
 }  // namespace ssi::up

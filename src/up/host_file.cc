@@ -1,4 +1,4 @@
-// Files of hosts as other programs have them.
+// Parses the host file formats of MPI, PBS, SGE and GNU parallel.
 #include <arpa/inet.h>
 
 #include <algorithm>
@@ -17,8 +17,8 @@ namespace {
 
 using LineWords = std::vector<std::string>;
 
-// What MPI's host files say with "KEY=VALUE" beside the slots: where on the
-// machine programs run, which is the balancer's matter here.
+// KEY=VALUE keys of MPI host files. Those in kOtherKeys control placement
+// within a machine, which is the balancer's job, and are ignored.
 constexpr std::array kSlotKeys = {"slots", "cpu", "cpus", "count"};
 constexpr std::array kMostKeys = {"max_slots", "max-slots", "slots_max",
                                   "slots-max", "cpu_max",   "cpu-max",
@@ -42,8 +42,8 @@ bool IsOneOf(const std::array<const char*, N>& keys, std::string_view key) {
   return std::ranges::find(keys, key) != keys.end();
 }
 
-// Open MPI has those of C++ besides "#". They begin where a word does: slashes
-// within one are of a link or a path.
+// Open MPI allows C++ comments as well as "#". They start only at the beginning
+// of a word, because slashes inside a word belong to a URL or a path.
 std::string WithoutComments(std::string_view line, bool& in_comment) {
   std::string kept;
   while (!line.empty()) {
@@ -67,9 +67,9 @@ std::string WithoutComments(std::string_view line, bool& in_comment) {
   return kept;
 }
 
-// With none of the blanks around "=" and before a comma's next word.
+// Splits `line` into words, ignoring spaces around "=" and ",".
 LineWords WordsOf(std::string line) {
-  // A blank that came with a text from a page of the web.
+  // No-break space, as in text pasted from a web page.
   constexpr std::string_view kHardBlank = "\xC2\xA0";
   for (auto at = line.find(kHardBlank); at != std::string::npos;
        at = line.find(kHardBlank, at)) {
@@ -158,7 +158,7 @@ bool IsAddress(const std::string& text) {
          ::inet_pton(AF_INET6, text.c_str(), &ignored) == 1;
 }
 
-// Lines that other programs understand, and that do not say which hosts.
+// Rejects lines in other programs' formats that do not select hosts.
 Status CheckNamesHosts(const LineWords& words) {
   const bool has_name = words.size() > 1 &&
                         words[1].find('=') == std::string::npos &&
@@ -188,8 +188,8 @@ Status CheckNamesHosts(const LineWords& words) {
                             : Fail(ErrorCode::kInvalid, "{}", trouble);
 }
 
-// GNU parallel: "@GROUP/CPUS/" before a login, each if it likes. Cuts them off,
-// and returns the CPUs.
+// Strips GNU parallel's optional "@GROUP/" and "CPUS/" prefixes. Returns the
+// CPU count, or 0.
 unsigned CutGroupAndCpus(std::string& word) {
   if (word.starts_with('@')) {
     const auto slash = word.find('/');
@@ -205,7 +205,8 @@ unsigned CutGroupAndCpus(std::string& word) {
   return *cpus;
 }
 
-// GNU parallel: "ssh -p 2222 me@n1", as "me@n1 port=2222". Other lines stay.
+// Rewrites GNU parallel's "ssh -p 2222 me@n1" to "me@n1 port=2222". Other lines
+// are returned unchanged.
 Result<LineWords> WithoutSsh(LineWords words) {
   const bool is_ssh = words[0] == "ssh" || words[0].ends_with("/ssh");
   if (words.size() < 2 ||
@@ -236,7 +237,7 @@ Result<LineWords> WithoutSsh(LineWords words) {
 
 Result<std::vector<Host>> ParseLine(LineWords line) {
   const unsigned cpus = CutGroupAndCpus(line[0]);
-  // A group's name, and this machine, which is of the cluster anyway.
+  // Skip a bare group name, and ":" (this machine, which is always a member).
   if (line.size() == 1 && (line[0].empty() || line[0] == ":")) {
     return std::vector<Host>();
   }
@@ -254,14 +255,14 @@ Result<std::vector<Host>> ParseLine(LineWords line) {
   return hosts;
 }
 
-// What the lines of a file add up to.
+// Accumulates the hosts from the lines of a file.
 class HostsOfFile {
  public:
   Status Take(LineWords words) {
     if (words.empty()) {
       return {};
     }
-    // Open MPI: "^n1" is not to be used, wherever else it stands.
+    // Open MPI: "^n1" excludes n1, wherever else it appears.
     const bool is_left_out = words[0].starts_with('^');
     words[0].erase(0, is_left_out ? 1 : 0);
     SSI_ASSIGN(auto found, ParseLine(std::move(words)));
@@ -290,13 +291,13 @@ class HostsOfFile {
       hosts_.push_back(host);
       return;
     }
-    // Named once for each slot, as PBS does.
+    // PBS lists a host once per slot.
     Host& known = hosts_[at->second];
     known.slots = std::max(known.slots, 1U) + std::max(host.slots, 1U);
   }
 
   std::vector<Host> hosts_;
-  std::map<std::string, std::size_t> places_;  // in hosts_
+  std::map<std::string, std::size_t> places_;  // index into hosts_
   std::vector<std::string> left_out_;
 };
 

@@ -10,8 +10,8 @@ namespace ssi::up {
 
 namespace {
 
-// From here on a number after a colon is a port: no machine has so many CPUs,
-// and no user's server listens below it.
+// A number after a colon is a port from this value up: no machine has that many
+// CPUs, and no unprivileged server listens below it.
 constexpr unsigned kFirstPort = 1024;
 
 bool IsV6Address(std::string_view text) {
@@ -20,8 +20,8 @@ bool IsV6Address(std::string_view text) {
   return ::inet_pton(AF_INET6, without_zone.c_str(), &ignored) == 1;
 }
 
-// ssh takes a name that begins with "-" for an option of its own, and other
-// characters are no part of any.
+// Rejects invalid characters, and a leading "-", which ssh would parse as an
+// option.
 Status CheckHostName(std::string_view name) {
   if (IsV6Address(name)) {
     return {};
@@ -38,7 +38,7 @@ Status CheckHostName(std::string_view name) {
   return {};
 }
 
-// `text` is what stands after the colon.
+// `text` is the part after the colon.
 Status TakeNumber(std::string_view text, bool port_only, Host& host) {
   auto number = ParseNumber<std::uint16_t>(text);
   if (!number || *number == 0) {
@@ -53,7 +53,7 @@ Status TakeNumber(std::string_view text, bool port_only, Host& host) {
   return {};
 }
 
-// Cuts the number off `text`, if there is one, and leaves the name.
+// Strips any ":NUMBER" suffix from `text` and stores the number in `host`.
 Status CutNumber(std::string_view& text, bool port_only, Host& host) {
   if (IsV6Address(text)) {
     return {};
@@ -114,7 +114,7 @@ std::string FormatHost(const Host& host) {
   if (host.port == 0) {
     return text + host.name;
   }
-  // As ParseHosts reads it: a small number alone would be slots.
+  // Without the scheme, ParseHosts would read a low port as a slot count.
   if (host.user.empty() && !is_address && host.port < kFirstPort) {
     text = "ssh://";
   }

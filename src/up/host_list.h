@@ -1,3 +1,5 @@
+// Parses host lists: command-line arguments, Slurm-style ranges and host files.
+// Used by `ssictl up`, `ssictl down` and `ssid --ends-with`.
 #ifndef SSI_UP_HOST_LIST_H_
 #define SSI_UP_HOST_LIST_H_
 
@@ -10,43 +12,43 @@
 
 namespace ssi::up {
 
-// A machine as its user names it. What is not said is left to ssh.
+// A host as specified by the user. Unset fields use ssh's defaults.
 struct Host {
   std::string user{};
-  std::string name{};  // also an address, of IPv6 without brackets
+  std::string name{};  // or an address (IPv6 without brackets)
   std::uint16_t port = 0;
-  unsigned slots = 0;  // programs that it is to take at once; 0: not said
+  unsigned slots = 0;  // maximum number of guests; 0: unspecified
 
-  // The same machine, whatever it is to take.
+  // Compares all fields except `slots`.
   [[nodiscard]] bool SameAs(const Host& other) const {
     return user == other.user && name == other.name && port == other.port;
   }
 };
 
-// "user@name:port", as far as it is said.
+// Returns "user@name:port", omitting unset parts.
 std::string FormatHost(const Host& host);
 
-// The names that one stands for as Slurm and others write it: "n[01-03,7]-ib"
-// is n01-ib, n02-ib, n03-ib and n7-ib; of several brackets each goes with each.
-// A text without brackets is itself.
+// Expands a Slurm-style range: "n[01-03,7]-ib" gives n01-ib, n02-ib, n03-ib and
+// n7-ib. Several brackets give their cross product. Text without brackets is
+// returned as is.
 Result<std::vector<std::string>> ExpandHostRange(std::string_view text);
 
-// One word of a command line: hosts with commas between them. Of each:
+// Parses a comma-separated list of hosts, each in one of these forms:
 //   NAME  USER@NAME  USER@NAME:PORT  [V6-ADDRESS]:PORT  ssh://USER@NAME:PORT
-//   NAME:NUMBER      below 1024 the slots, as MPI has it; else the port
+//   NAME:NUMBER      slots (as in MPI) if below 1024, otherwise the port
 Result<std::vector<Host>> ParseHosts(std::string_view word);
 
-// A file with a host on each line, as MPI, PBS, SGE, GNU parallel and people
-// write it:
+// Parses a file with one host per line, handwritten or in the format of MPI,
+// PBS, SGE or GNU parallel:
 //   NAME slots=4 max_slots=8
-//   ^NAME, which is left out
+//   ^NAME                      (excluded)
 //   @GROUP/4/ssh -p 2222 NAME
 //   NAME 4 queue@NAME <NULL>
-//   NAME, so many times as it has slots
-// Each machine comes once, in the order of the file. Errors name the line.
+//   NAME                       (repeated once per slot)
+// Returns each host once, in file order. Errors include the line number.
 Result<std::vector<Host>> ParseHostFile(std::string_view bytes);
 
-// Adds those that are not there yet.
+// Appends the entries of `more` that are not yet in `hosts`.
 void AddHosts(const std::vector<Host>& more, std::vector<Host>& hosts);
 
 }  // namespace ssi::up

@@ -1,4 +1,4 @@
-// Names of hosts as Slurm writes them: n[01-12,15].
+// Expands Slurm-style host ranges such as n[01-12,15].
 #include <algorithm>
 
 #include "base/files.h"
@@ -8,10 +8,10 @@ namespace ssi::up {
 
 namespace {
 
-// More than any cluster has; a mistyped range must not fill the memory.
+// Keeps a mistyped range from exhausting memory. No real cluster is this large.
 constexpr std::size_t kMostHosts = 20000;
 
-// "01-03" as 01, 02, 03: as wide as the first is written.
+// Expands "01-03" to 01, 02, 03, padded to the width of the first number.
 Result<std::vector<std::string>> ExpandNumbers(std::string_view part) {
   auto dash = part.find('-');
   auto low = part.substr(0, dash);

@@ -11,7 +11,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// ssh ends by itself once all has been said.
+// Time for ssh to exit on its own after the script's final line.
 constexpr auto kFarewell = 2s;
 
 }  // namespace

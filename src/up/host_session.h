@@ -1,3 +1,5 @@
+// Runs the node script (node_script.h) on one host over ssh and drives its line
+// protocol. Used by FanOut.
 #ifndef SSI_UP_HOST_SESSION_H_
 #define SSI_UP_HOST_SESSION_H_
 
@@ -15,40 +17,39 @@
 
 namespace ssi::up {
 
-// What a visit is for.
+// The work to do on a host.
 struct HostTask {
   NodeScript script{};
-  // The line that the script reads, once it has said `hello`.
+  // Returns the line to send after the script's `hello`.
   std::function<std::string(const Host&, const NodeLine& hello)> first_line{};
-  // The programs, asked for where a host lacks them.
+  // Returns the program archive. Called only if a host lacks the programs.
   std::function<Result<std::shared_ptr<const std::string>>()> parcel{};
   std::function<void(const Host&, const NodeLine& hello, const NodeLine& seen)>
       on_seen{};
-  // A host that says nothing for so long, and takes nothing, is given up.
+  // A host times out if it neither writes nor reads for this long.
   std::chrono::seconds patience{30};
 };
 
-// What came of it: the last line of the script, or why there is none.
+// The script's final line, or the reason why there is none.
 struct Outcome {
   std::optional<NodeLine> line{};
-  bool began = false;  // the script has read its line: something may run there
+  bool began = false;  // the script got its input, so an ssid may be running
   SshTrouble trouble{};
-  std::string ssictl = "ssictl";  // as its user has to type it there
+  std::string ssictl = "ssictl";  // how to invoke ssictl on the host
 };
 
-// One run of the script on a host, by ssh.
+// `done` runs once, from the loop, and may destroy the session.
 //
-// Owner:   the tour.
-// Threads: the loop's.
-// `done` comes once, from the loop, and may destroy the visit.
+// Owner:   FanOut.
+// Threads: event loop thread only.
 class HostSession {
  public:
   using Done = std::function<void(Outcome)>;
 
-  // A user whom ssh may ask has all the time that he needs.
+  // The login has no timeout if ssh may prompt the user.
   HostSession(Loop& loop, const Host& host, const HostTask& task, const SshUse& use,
         Done done);
-  // What it is at, for people: "connecting", "copying 40 %".
+  // Returns the current step for display, such as "logging in".
   [[nodiscard]] std::string Step() const;
   [[nodiscard]] bool is_logged_in() const { return hello_.has_value(); }
 
@@ -67,8 +68,8 @@ class HostSession {
   std::unique_ptr<SshSession> ssh_;
   std::optional<NodeLine> hello_;
   std::optional<NodeLine> last_;  // up, ended or failed
-  std::string strange_;           // the last line that is not the script's
-  std::string place_;             // of ssictl, if it was told
+  std::string strange_;           // last output line not from the script
+  std::string place_;             // path of ssictl, if reported
   std::size_t to_send_ = 0;
 };
 

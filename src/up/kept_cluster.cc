@@ -146,7 +146,7 @@ Result<KeptCluster> ParseCluster(std::string_view text) {
 }
 
 Result<std::string> ClusterPath() {
-  // A job of a batch system has a cluster that nobody knows after it.
+  // The cluster of a batch job does not outlive the job.
   SSI_ASSIGN(auto allocation, FindAllocation(OfThisProcess()));
   if (allocation) {
     return fmt::format("{}/cluster-{}", RuntimeDir(), allocation->job);
@@ -172,7 +172,7 @@ Result<KeptCluster> LoadCluster() {
 bool KeepsHosts() {
   auto cluster = LoadCluster();
   return !cluster ||
-         !cluster->nodes.empty();  // an error is told by who needs it
+         !cluster->nodes.empty();  // errors are reported later
 }
 
 Status SaveCluster(const KeptCluster& cluster) {

@@ -1,3 +1,6 @@
+// State file in which `ssictl up` records its hosts and options on the machine
+// where it ran. A later `ssictl up` reads it to repair the cluster, and `ssictl
+// down` to stop it.
 #ifndef SSI_UP_KEPT_CLUSTER_H_
 #define SSI_UP_KEPT_CLUSTER_H_
 
@@ -13,51 +16,48 @@
 
 namespace ssi::up {
 
-// What `ssictl up` remembers on the machine where it was typed, so that it can
-// repair its cluster, and `ssictl down` end it.
 struct KeptCluster {
-  // What runs on a host.
+  // Whether an ssid runs on a host.
   enum class State : std::uint8_t {
     kNothing,
-    kMaybe,  // a login was under way, and its end was not seen
+    kMaybe,  // a login started, but its outcome is unknown
     kUp,
-    kByHand,  // an ssid that was there before: not ours to end
+    kByHand,  // an ssid was already running; never stop it
   };
   struct Node {
     Host host{};
-    std::string name{};  // that it had, and is to have again
+    std::string name{};  // node name, reused on restart
     State state = State::kNothing;
   };
 
-  bool is_up = false;  // since then `ssictl down` was not said
+  bool is_up = false;  // cleared by `ssictl down`
   std::uint16_t port = 0;
   std::vector<std::string> options{};  // for each ssid
   std::vector<Node> nodes{};
 
   [[nodiscard]] Node* Find(const Host& host);
   [[nodiscard]] std::vector<Host> hosts() const;
-  // Adds those that it does not have; the others get new slots, if they have
-  // any.
+  // Adds new hosts. For known hosts, updates the slot count if one is given.
   void Add(const std::vector<Host>& more);
-  // Leaves out what does not run and is none of these: a name that was mistyped
-  // is not tried for ever.
+  // Removes hosts that are not running and not in `but`, so that a mistyped
+  // name is not retried forever.
   void DropFailed(const std::vector<Host>& but);
 };
 
-// Its file: a line "ssi cluster 1", then lines of words. Later releases must
-// read what this one has written; what they add to it is left out here.
+// The format is the line "ssi cluster 1" followed by lines of words. Later
+// releases must be able to read it. The parser ignores anything that they add.
 std::string FormatCluster(const KeptCluster& cluster);
-// kUnsupported for a file of a form that only a later release knows.
+// Fails with kUnsupported if the format version is too new.
 Result<KeptCluster> ParseCluster(std::string_view text);
 
-// The file of this machine: a home folder may be shared with others.
+// The path is per machine, because the home directory may be shared.
 Result<std::string> ClusterPath();
-// An empty one where nothing was kept.
+// Returns an empty cluster if there is no state file.
 Result<KeptCluster> LoadCluster();
-// False where there is nothing to be made up again.
+// Returns false if there are no saved hosts to restart.
 bool KeepsHosts();
 Status SaveCluster(const KeptCluster& cluster);
-// One command at a time changes it; the others wait, and say so.
+// Locks the state file. Prints a notice if it must wait for another command.
 Result<UniqueFd> LockCluster(Report& report);
 
 }  // namespace ssi::up

@@ -16,7 +16,7 @@ namespace ssi::up {
 namespace {
 
 // Owner:   CheckKeyOf, for one handshake.
-// Threads: its loop's.
+// Threads: event loop thread only.
 class Handshake {
  public:
   Handshake(Loop& loop, const std::string& address, const proto::Key& key)

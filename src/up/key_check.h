@@ -1,3 +1,5 @@
+// Tests with a TLS handshake whether a running ssid has a given cluster key.
+// Used by home.cc and node_command.cc before reusing that ssid.
 #ifndef SSI_UP_KEY_CHECK_H_
 #define SSI_UP_KEY_CHECK_H_
 
@@ -8,9 +10,9 @@
 
 namespace ssi::up {
 
-// Whether the ssid of this machine that says it listens at `address` has this
-// key: by a handshake, after which nothing is said. kDenied where it has
-// another one; other errors say that it could not be found out.
+// `address` is the address reported by the local ssid. Sends nothing after the
+// handshake. Fails with kDenied if the key differs; other errors are
+// inconclusive.
 Status CheckKeyOf(const std::string& address, const proto::Key& key);
 
 }  // namespace ssi::up

@@ -12,7 +12,7 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr auto kLookAfter = 500ms;
-// Beyond what the nodes themselves keep to.
+// Added to the timeout that the nodes enforce themselves.
 constexpr auto kGrace = 10s;
 
 }  // namespace
@@ -52,7 +52,8 @@ void LeaveAll::Ask(const std::string& node) {
   });
 }
 
-// Who hangs, or was lost, is soon down for the others, and never answers.
+// Polls the membership: a hung or lost node never answers, but is soon marked
+// down.
 void LeaveAll::Look() {
   wire::Request request;
   request.mutable_nodes();
@@ -62,9 +63,10 @@ void LeaveAll::Look() {
 
 void LeaveAll::OnNodes(const Result<wire::Response>& response) {
   if (!response) {
-    return;  // then each request has failed, too
+    return;  // the leave requests have failed too
   }
-  // One that is just leaving as asked is down as well, and its answer comes.
+  // Give up only after two polls: a node that is leaving is also marked down
+  // shortly before its answer arrives.
   std::set<std::string> silent;
   for (const auto& node : response->nodes().nodes()) {
     if (node.state() == "down") {

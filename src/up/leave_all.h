@@ -1,3 +1,5 @@
+// Graceful shutdown of a set of nodes: sends each a leave request through the
+// local ssid. Used by cluster_down.cc and slurm_down.cc.
 #ifndef SSI_UP_LEAVE_ALL_H_
 #define SSI_UP_LEAVE_ALL_H_
 
@@ -11,19 +13,18 @@
 
 namespace ssi::up {
 
-// Asks nodes to leave the cluster, through this machine's ssid, and waits until
-// they have gone: their guests go home first.
+// Waits until the nodes have sent their guests home and left.
 //
-// Owner:   the fall of a cluster.
-// Threads: the loop's.
+// Owner:   `ssictl down`.
+// Threads: event loop thread only.
 class LeaveAll {
  public:
   struct Hooks {
-    // `lost`: what was to go home first, and did not, for people.
+    // `lost` describes, for the user, the processes that failed to go home.
     std::function<void(const std::string& node,
                        const std::vector<std::string>& lost)>
         on_left;
-    // Of those that cannot be asked, or did not go, the names are given.
+    // `stayed` lists the nodes that were unreachable or did not leave.
     std::function<void(const std::set<std::string>& stayed)> on_end;
   };
 
@@ -42,9 +43,9 @@ class LeaveAll {
 
   const double limit_seconds_;
   Hooks hooks_;
-  std::set<std::string> left_;  // to go
+  std::set<std::string> left_;  // nodes that have yet to leave
   std::set<std::string> stayed_;
-  std::set<std::string> silent_;  // down, as far as was seen a look ago
+  std::set<std::string> silent_;  // nodes that were down at the last poll
   proto::ControlLink link_;
   Timer look_;
   Timer limit_;

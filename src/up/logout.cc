@@ -13,7 +13,7 @@ namespace ssi::up {
 
 namespace {
 
-// Empty where it is missing or fails.
+// Returns an empty string if the program is missing or fails.
 std::string OutputOf(const std::vector<std::string>& words) {
   auto answer = AskProgram(words);
   return answer && answer->exit_status == 0 ? answer->text : "";
@@ -47,7 +47,7 @@ bool KillsProcessesOf(std::string_view user, const std::string& settings) {
 }
 
 Logout AskWhatLogoutDoes() {
-  // pam_systemd(8) sets it in the logins that logind knows.
+  // pam_systemd(8) sets this in sessions managed by logind.
   if (std::getenv("XDG_SESSION_ID") == nullptr) {
     return Logout::kLeavesAll;
   }
@@ -62,9 +62,8 @@ Logout AskWhatLogoutDoes() {
 }
 
 std::vector<std::string> ApartFromLogin() {
-  // From systemd 253 on a scope is ended when one of its processes is killed
-  // for memory, unless it is delegated; older ones refuse OOMPolicy for a
-  // scope.
+  // Since systemd 253, an OOM kill of one process stops its whole scope unless
+  // the scope is delegated. Older versions reject OOMPolicy for scopes.
   return {"systemd-run",
           "--user",
           "--scope",

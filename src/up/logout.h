@@ -1,3 +1,6 @@
+// Detects whether systemd-logind would kill ssid at logout (using busctl and
+// loginctl), and avoids that with systemd-run. Used when starting ssid
+// (start_ssid.h).
 #ifndef SSI_UP_LOGOUT_H_
 #define SSI_UP_LOGOUT_H_
 
@@ -8,24 +11,24 @@
 
 namespace ssi::up {
 
-// What systemd's logind does with the processes of a login when it is over
-// (KillUserProcesses of logind.conf(5)).
+// How logind treats a session's processes at logout (KillUserProcesses in
+// logind.conf(5)).
 enum class Logout : std::uint8_t {
   kLeavesAll,
-  // It ends those of the login, but the user lingers: what his own systemd has
-  // goes on.
+  // Kills the session's processes, but lingering keeps the user's systemd units
+  // running.
   kEndsLogin,
-  kEndsAll,  // that, too, ends with his last login
+  kEndsAll,  // those units are also stopped at the last logout
 };
-// Of the login in which this runs.
+// Returns the policy for the current login session.
 Logout AskWhatLogoutDoes();
 
 // `settings`: KillUserProcesses, KillOnlyUsers and KillExcludeUsers, as busctl
 // prints them.
 bool KillsProcessesOf(std::string_view user, const std::string& settings);
 
-// Before a command that is to belong to the user's systemd, not to this login.
-// It keeps its process and its descriptors.
+// Returns a prefix that runs a command in a scope of the user's systemd,
+// outside this session. The command keeps its pid and fds.
 std::vector<std::string> ApartFromLogin();
 
 }  // namespace ssi::up

@@ -7,7 +7,7 @@ namespace ssi::up {
 
 namespace {
 
-// After "ready" or "missing" and the kernel.
+// Indexes into the `hello` fields, after ready|missing and the kernel version.
 constexpr std::size_t kFrom = 2;
 constexpr std::size_t kTo = 4;
 
@@ -18,7 +18,7 @@ std::string InBrackets(const std::string& address) {
 }  // namespace
 
 LoginEndpoints WayOf(const NodeLine& hello) {
-  // srun tells only where it comes from.
+  // srun provides only the source address.
   auto at = [&hello](std::size_t i) {
     return i < hello.rest.size() ? InBrackets(hello.rest[i]) : "";
   };

@@ -1,3 +1,5 @@
+// Chooses a new node's name, addresses and ssid options from the `hello` line
+// of the node script. Used by cluster_up.cc and slurm_up.cc.
 #ifndef SSI_UP_NODE_CHOICE_H_
 #define SSI_UP_NODE_CHOICE_H_
 
@@ -11,26 +13,26 @@
 
 namespace ssi::up {
 
-// The two ends of a login, as $SSH_CONNECTION tells them there: the addresses
-// by which two machines reach each other. Those of IPv6 have brackets.
+// The addresses at which the two machines reach each other, from
+// $SSH_CONNECTION on the host. IPv6 addresses are in brackets.
 struct LoginEndpoints {
   std::string from{};
   std::string to{};
 };
 LoginEndpoints WayOf(const NodeLine& hello);
 
-// A name that no other node of the cluster has: what the machine calls itself,
-// else as its user calls it, else with a number.
+// Returns a name that is not in `taken`: the hostname, else the name given by
+// the user, else the hostname with a numeric suffix.
 std::string ChooseNodeName(const NodeLine& hello, const Host& host,
                            const std::set<std::string>& taken);
 
-// The node that asks, and what it knows.
+// The node on which `ssictl up` runs.
 struct Home {
   std::string name{};
   std::uint64_t incarnation = 0;
   std::string address{};  // where its ssid listens
 };
-// For `ssictl node start` there, and its ssid.
+// Returns the options for `ssictl node start` and for ssid on the host.
 std::vector<std::string> OptionsFor(const KeptCluster& cluster,
                                     const KeptCluster::Node& node,
                                     const NodeLine& hello, const Home& home);

@@ -27,11 +27,11 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// After this the home is told where this node is, and joins from its side.
+// Delay before reporting this node's address, so that home joins from its side.
 constexpr Nanos kSeenAfter = 1s;
 constexpr int kLookEveryMs = 50;
 
-// As the script calls it.
+// Returns the same name as the script uses.
 std::string OwnHostName() {
   const char* in_slurm = std::getenv("SLURMD_NODENAME");
   return in_slurm != nullptr ? in_slurm : HostName();
@@ -50,7 +50,7 @@ int SayFailed(const char* kind, const std::string& text) {
   return 1;
 }
 
-// Of the options for ssid, those to join.
+// Returns the --join addresses among ssid's options.
 std::vector<std::string> MembersOf(const std::vector<std::string>& options) {
   std::vector<std::string> members;
   for (std::size_t i = 0; i + 1 < options.size(); ++i) {
@@ -61,10 +61,10 @@ std::vector<std::string> MembersOf(const std::vector<std::string>& options) {
   return members;
 }
 
-// How far this node sees the home.
+// Whether this node sees the home node.
 struct Sight {
   bool up = false;
-  std::string trouble{};  // why it was not joined
+  std::string trouble{};  // why the join failed
 };
 
 bool IsHome(const wire::NodeStatus& node, const NodeStart& start) {
@@ -91,7 +91,8 @@ Sight LookForHome(const NodeStart& start) {
   return sight;
 }
 
-// Until this node sees the home. Tells that in time where to look.
+// Waits until this node sees home. If that is slow or fails, reports this
+// node's address so that home can connect.
 Sight AwaitHome(const NodeStart& start, const wire::NodeInfo& self) {
   if (start.home.empty()) {
     return {.up = true};
@@ -119,9 +120,9 @@ int SayUp(const wire::NodeInfo& self, const char* how,
   return 0;
 }
 
-// The first thing without which no guest can come here; empty: none is missing.
+// Returns the first missing prerequisite for guests, or an empty string.
 std::string LackForGuests(const wire::NodeInfo& self) {
-  // Its ssid knows whether a weak sandbox will do.
+  // ssid has already decided whether a weak sandbox is acceptable.
   const bool has_sandbox = self.sandbox() != "none";
   std::vector<CheckRow> rows;
   std::ranges::copy_if(
@@ -135,7 +136,7 @@ std::string LackForGuests(const wire::NodeInfo& self) {
   return lack == results.end() ? "" : lack->what;
 }
 
-// The last steps of one that was started here and serves.
+// Finishes bringing up a newly started ssid.
 int ComeUp(const NodeStart& start) {
   auto ssid = FindSsid();
   if (!ssid || !*ssid) {
@@ -147,7 +148,7 @@ int ComeUp(const NodeStart& start) {
   }
   Sight sight = AwaitHome(start, *self);
   if (!sight.up) {
-    (void)EndSsid(**ssid, 1);  // nobody would know of it
+    (void)EndSsid(**ssid, 1);  // do not leave an orphaned node
     return SayFailed("join", sight.trouble);
   }
   return SayUp(*self, "started", LackForGuests(*self));
@@ -176,14 +177,14 @@ int TakeRunning(const NodeStart& start, const RunningSsid& ssid,
   for (const auto& member : MembersOf(start.ssid)) {
     wire::Request request;
     request.mutable_join()->set_address(member);
-    (void)AskDaemon(ControlSocketPaths(), request);  // AwaitHome tells
+    (void)AskDaemon(ControlSocketPaths(), request);  // AwaitHome checks
   }
   Sight sight = AwaitHome(start, *self);
   return sight.up ? SayUp(*self, how) : SayFailed("join", sight.trouble);
 }
 
-// Beside an ssid in the foreground: tells when it is up. Nobody's child, so
-// that ssid is not told of its end.
+// Forks a helper that reports when a foreground ssid is up. The double fork
+// keeps ssid from seeing the helper's exit.
 void TellWhenUp(const NodeStart& start, Pipe& ready, UniqueFd& lock) {
   pid_t child = ::fork();
   if (child != 0) {
@@ -193,7 +194,7 @@ void TellWhenUp(const NodeStart& start, Pipe& ready, UniqueFd& lock) {
   if (::fork() == 0) {
     ready.in.Reset();
     char byte = 0;
-    // It ends its line, or itself.
+    // Wait until ssid completes its --ready-fd line or exits.
     while (::read(ready.out.get(), &byte, 1) == 1 && byte != '\n') {
     }
     lock.Reset();
@@ -246,7 +247,7 @@ int RunNodeStart(NodeStart start) {
   }
   const Logout logout = AskWhatLogoutDoes();
   if (logout == Logout::kEndsAll) {
-    return SayFailed("logout", "KillUserProcesses");  // in a moment
+    return SayFailed("logout", "KillUserProcesses");  // would die at logout
   }
   if (auto started = StartSsid(*key, start.ssid, logout); !started) {
     return SayFailed("start", started.error().message);

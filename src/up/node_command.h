@@ -1,3 +1,6 @@
+// Implements `ssictl node start` and `ssictl node end`, which the script in
+// node_script.h runs on each host. Both print NodeLine status lines and return
+// an exit status. Called by bin/ssictl_up.cc.
 #ifndef SSI_UP_NODE_COMMAND_H_
 #define SSI_UP_NODE_COMMAND_H_
 
@@ -6,20 +9,19 @@
 
 namespace ssi::up {
 
-// What `ssictl node` does on a machine that is to be a node, started there by
-// the script of node_script.h. Each prints its lines, and returns an exit
-// status.
+// Options of `ssictl node start`.
 
 struct NodeStart {
-  bool foreground = false;  // this program becomes ssid
-  // Of the node that has asked for it: up is who sees it. Empty: who serves.
+  bool foreground = false;  // exec ssid instead of daemonizing it
+  // Name of the node that runs `ssictl up`. This node is up once it sees that
+  // node or, if empty, as soon as ssid is serving.
   std::string home;
-  std::string home_started;       // its incarnation: others may have its name
-  double limit_seconds = 15;      // until they see each other
+  std::string home_started;       // its incarnation, since names can repeat
+  double limit_seconds = 15;      // timeout for seeing that node
   std::vector<std::string> ssid;  // options
 };
-// The key comes by standard input. An ssid that runs already is taken into the
-// cluster of the home, and left as it is.
+// Reads the key from stdin. An ssid that is already running is joined to home's
+// cluster and otherwise left unchanged.
 int RunNodeStart(NodeStart start);
 
 int RunNodeEnd(double limit_seconds);

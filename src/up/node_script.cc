@@ -15,7 +15,7 @@ namespace ssi::up {
 namespace {
 
 constexpr std::string_view kMark = "ssi-node ";
-// Goes up when what `ssictl node` is told, or says, changes.
+// Increment when the input or output of `ssictl node` changes.
 constexpr int kNodeVersion = 2;
 
 constexpr std::array<std::pair<NodeLine::Word, std::string_view>, 6> kWords = {{
@@ -27,9 +27,9 @@ constexpr std::array<std::pair<NodeLine::Word, std::string_view>, 6> kWords = {{
     {NodeLine::Word::kFailed, "failed"},
 }};
 
-// csh minds "!" and ends of lines even in quotes, fish a backslash, all of them
-// a single quote: there is none of these in here. `ssi_key` is unset first: a
-// variable of the environment would stay one.
+// The script avoids characters that are special inside single quotes: "!" and
+// newline (csh), backslash (fish), and the single quote itself. `ssi_key` is
+// unset first, because an inherited variable would remain exported.
 constexpr std::string_view kBegin =
     "umask 077; set -f; unset ssi_key; n=${SLURMD_NODENAME:-$(uname -n)}; "
     "say() { echo \"ssi-node $n $*\"; }; "
@@ -52,8 +52,8 @@ constexpr std::string_view kFind =
     "${{SLURM_LAUNCH_NODE_IPADDR:-$SSH_CONNECTION}}; "
     "read -r ssi_key options || exit 1; ";
 
-// A folder beside its last place: what is there is whole, whoever else does the
-// same at the same time.
+// Unpacks into a temporary directory next to the final one, so that the final
+// one is always complete, even with concurrent installs.
 constexpr std::string_view kReceive =
     "if [ $p = missing ]; then t=$c/new-$n-$$; clean() { rm -rf \"$t\"; }; "
     "m=$(mkdir -p \"$t\" 2>&1) || fail folder $m; trap clean EXIT; "
@@ -124,13 +124,13 @@ std::string NodeLine::Rest(std::size_t from) const {
 }
 
 std::optional<NodeLine> ParseNodeLine(std::string_view line) {
-  // A profile may have printed a text without an end of line before it.
+  // A shell profile may have printed an unterminated line before the marker.
   auto at = line.find(kMark);
   if (at == std::string_view::npos) {
     return std::nullopt;
   }
   std::string text = ValidUtf8(std::string(line.substr(at + kMark.size())));
-  // It is shown on a terminal, which obeys what is below a blank.
+  // Remove control characters, because the text is shown on a terminal.
   std::ranges::replace_if(
       text,
       [](char c) { return static_cast<unsigned char>(c) < ' ' || c == 0x7F; },

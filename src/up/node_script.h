@@ -1,3 +1,6 @@
+// Generates the sh script that bootstraps a node on a machine without ssi, and
+// parses the script's status lines. HostSession runs it over ssh, and SrunStep
+// through srun.
 #ifndef SSI_UP_NODE_SCRIPT_H_
 #define SSI_UP_NODE_SCRIPT_H_
 
@@ -10,82 +13,84 @@
 
 namespace ssi::up {
 
-// How a machine that may have nothing of ssi becomes a node: whatever can run a
-// command there and give it a standard input (ssh, srun) runs this script. It
-// needs sh, cat, chmod, mkdir, rm and uname.
+// Any launcher that runs a command and feeds its stdin can run the script. It
+// needs only sh, cat, chmod, mkdir, rm and uname.
 //
-// It reads
-//   - a line: the cluster's key, which so is in no command line, no environment
-//     and on no disk there, and options (FirstLine);
-//   - the programs, up to the end (Parcel in programs.h). It reads them only
-//     where it has said `hello missing`: who cannot wait for that word sends
-//     them always.
+// Input:
+// - One line with the cluster key and options (FirstLine). This keeps the key
+//   out of the host's command lines, environment and disks.
+// - The program archive, up to end of file (Programs::Parcel). It is read only
+//   after `hello missing`; a sender that cannot wait for that always sends it.
 //
-// It prints lines, which ParseNodeLine finds among all else that a login
-// prints: first `hello`, last `up`, `ended` or `failed`.
+// Output: status lines, which ParseNodeLine picks out of other login output.
+// The first is `hello`, and the last is `up`, `ended` or `failed`.
 //
-// The first says which programs the host has, its kernel, and by which
-// addresses the two machines reach each other. The parcel is ssictl with the
-// others packed behind it, so the host needs neither tar nor a way to unpack;
-// they get a folder named by what they are, by renaming. `ssictl node start`
-// (node_command.h) then starts ssid, and says `up` once that sees the home node.
-// Where it does not, home joins it from its side.
+// `hello` reports whether the host has the programs, its kernel, and the
+// addresses at which the two machines reach each other. The archive is ssictl
+// with the other programs appended, so the host needs no tar or decompressor.
+// They are installed by renaming a directory to their hash. `ssictl node start`
+// (node_command.h) then starts ssid and prints `up` once ssid sees the home
+// node. If it does not, home joins from its side.
 //
-// `ssictl down` asks the nodes to leave, through home's ssid; only those that
-// do not answer are visited again (fan_out.h). What ran, and where, is in a small
-// file (kept_cluster.h).
+// `ssictl down` asks the nodes to leave through home's ssid, and logs in only
+// to those that do not answer (fan_out.h). A state file records the started
+// nodes (kept_cluster.h).
 struct NodeScript {
   enum class Task {
-    kStart,  // ssid goes into the background once it serves
-    // The script becomes ssid, so that it gets the signals of a batch system.
-    // It does nothing where the programs are missing, and the key comes in a
-    // line of its own, after the first one.
+    kStart,  // ssid daemonizes once it is serving
+    // The script execs ssid, so that ssid receives the batch system's signals.
+    // Does nothing if the programs are missing. The key is sent on a second
+    // line.
     kStartFront,
-    kInstall,  // only puts the programs there
-    kEnd,      // ssid leaves, or is ended where it hangs
-    kPurge,    // the programs in the cache are removed; reads nothing
+    kInstall,  // only installs the programs
+    kEnd,      // makes ssid leave, or kills it if it hangs
+    kPurge,    // removes the cached programs; reads no input
   };
   Task task = Task::kStart;
   std::string programs{};  // Programs::name()
 };
 
-// One line, for `sh -c`, without quotes that any shell would mind.
+// Returns the script as one line for `sh -c`, safe to quote in any shell.
 std::string ScriptText(const NodeScript& script);
-// The same as ssh wants it: for the shell of a login, whichever it is.
+// Returns the script as an ssh command that works with any login shell.
 std::string ScriptCommand(const NodeScript& script);
 
-// To start one. `options`: of `ssictl node start` (NodeStart in node_command.h),
-// "--", and those of ssid; none has a blank in it.
+// Returns the input line that starts a node. `options` holds the options of
+// `ssictl node start` (NodeStart in node_command.h), "--", and those of ssid.
+// None may contain a space.
 std::string FirstLine(const proto::Key& key,
                       const std::vector<std::string>& options);
-// To end one, or as the first of kStartFront: nothing secret.
+// Returns an input line without the key, to stop a node or for kStartFront.
 std::string FirstLine(const std::vector<std::string>& options);
 
+// A status line, such as
 // "ssi-node HOST hello ready 6.1.0 10.0.0.1 40112 10.0.0.2 22".
 struct NodeLine {
   enum class Word {
-    kHello,   // ready|missing KERNEL, and what there is of the address from
-              // which this was started, or $SSH_CONNECTION
-    kPlace,   // PATH of ssictl, where it is not found by its name
-    kSeen,    // NAME ADDRESS: ssid serves, and does not see the home yet
-    kUp,      // NAME ADDRESS started|running|by-hand LACK...: the last two were
-              // there before, and only of the first two `ssictl node` ends any;
-              // LACK, for people, is what it has not and guests need
-    kEnded,   // ssid is gone, or was not there, or by-hand
-    kFailed,  // KIND TEXT...: for people
+    // ready|missing KERNEL, then srun's launch address or $SSH_CONNECTION, if
+    // set
+    kHello,
+    kPlace,   // PATH of ssictl, if it is not in $PATH
+    kSeen,    // NAME ADDRESS: ssid is serving but does not see home yet
+    // NAME ADDRESS started|running|by-hand LACK...: with the last two, ssid was
+    // already running; `ssictl node` never stops a by-hand one. LACK describes
+    // a missing prerequisite for guests.
+    kUp,
+    kEnded,   // ssid has exited, was not running, or is by-hand
+    kFailed,  // KIND TEXT...: TEXT is for the user
   };
   Word word = Word::kHello;
-  std::string host;  // $SLURMD_NODENAME, or what the machine calls itself
+  std::string host;  // $SLURMD_NODENAME, or the hostname
   std::vector<std::string> rest;
 
-  [[nodiscard]] std::string Rest(std::size_t from) const;  // with blanks
+  [[nodiscard]] std::string Rest(std::size_t from) const;  // space-joined
 };
 std::optional<NodeLine> ParseNodeLine(std::string_view line);
-// Without the end of the line.
+// The result has no trailing newline.
 std::string FormatNodeLine(const NodeLine& line);
 
-// What `ssictl node version` prints: programs that are installed on a node are
-// used where this is the same as here.
+// Returns the output of `ssictl node version`. Programs already installed on a
+// host are used if this matches.
 std::string ProgramsVersion();
 
 }  // namespace ssi::up

@@ -8,8 +8,9 @@ namespace ssi::up {
 
 namespace {
 
-// OpenSSH's own, and that of PAM. It puts "(USER@HOST) " before what a server
-// asks, so that none can pose as another, or as a key.
+// Matches the password prompts of OpenSSH and PAM. ssh prefixes a server's
+// prompts with "(USER@HOST) ", so a server cannot imitate another server's
+// prompt or a key passphrase prompt.
 bool IsPassword(const std::string& prompt) {
   return prompt.starts_with('(') ? prompt.ends_with(") Password: ")
                                  : prompt.ends_with("'s password: ");
@@ -26,7 +27,8 @@ std::string Passwords::KeyOf(const Question& question) {
   if (question.prompt.starts_with("Enter passphrase for key ")) {
     return question.prompt;
   }
-  // Machines behind the ports of one have the same prompt.
+  // Include the host: machines behind different ports of one address have the
+  // same prompt.
   return IsPassword(question.prompt) ? question.host + " " + question.prompt
                                      : "";
 }
@@ -46,7 +48,7 @@ Passwords::Step Passwords::Asked(const Question& question) {
   if (MayShare(question) && is_first && shared_) {
     return Answer(question, *shared_);
   }
-  // Where the first host refuses it, it was mistyped.
+  // If the first host rejects the shared password, assume a typo and ask again.
   if (MayShare(question) && (!shared_ || shared_for_ == question.ssh)) {
     asks_for_all_ = true;
     return {.prompt = fmt::format("{}Password for {} (empty: one for each): ",

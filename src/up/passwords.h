@@ -1,3 +1,5 @@
+// In-memory cache of ssh passwords and passphrases, so that the user need not
+// retype them for each host. Does no I/O; AskPass passes the prompts to it.
 #ifndef SSI_UP_PASSWORDS_H_
 #define SSI_UP_PASSWORDS_H_
 
@@ -12,46 +14,45 @@
 
 namespace ssi::up {
 
-// What an ssh wants to know of its user.
+// A prompt from an ssh process.
 struct Question {
   pid_t ssh = -1;
-  // That it logs in to. Empty: it is a jump host's, or another on the way.
+  // The target host. Empty if the prompt is for a jump host or other
+  // intermediary.
   std::string host{};
   std::string prompt{};
 };
 
-// What the user has typed for one ssh, so that the next does not ask again.
-//
-// Owner:      who asks him, as long as a command runs.
-// Invariants: a password goes to another host than its own only where the
-//             prompt has named that one. No ssh gets an answer twice: it asks
-//             again because that was wrong. What is neither a password nor a
-//             passphrase, like a code for one login, is not kept.
+// Owner:      `ssictl up` or `ssictl down`, for the duration of the command.
+// Invariants: a password is reused for another host only if the prompt named
+//             that host. No ssh gets a cached answer twice, because a repeated
+//             prompt means that it was wrong. Other answers, such as one-time
+//             codes, are not cached.
 class Passwords {
  public:
-  // What to do about a question: one of the two is set.
+  // The reaction to a prompt. Exactly one member is set.
   struct Step {
     std::optional<std::string> answer{};
-    std::string prompt{};  // for the user; what he types goes to Typed
+    std::string prompt{};  // show this and pass the reply to Typed()
   };
 
-  // The hosts that are going to ask.
+  // Announces the hosts that are going to prompt.
   void Expect(std::vector<std::string> hosts);
   Step Asked(const Question& question);
   Step Typed(const Question& question, const std::string& text);
 
  private:
-  // Under which its answer is kept; empty: it is not.
+  // Returns the cache key, or an empty string if the answer must not be cached.
   static std::string KeyOf(const Question& question);
   [[nodiscard]] bool MayShare(const Question& question) const;
   Step Answer(const Question& question, const std::string& text);
 
-  std::vector<std::string> sharing_;  // hosts that may have one password
+  std::vector<std::string> sharing_;  // hosts that may share a password
   std::optional<std::string> shared_;
-  pid_t shared_for_ = -1;      // the ssh for which that was typed
-  bool asks_for_all_ = false;  // the last prompt does
+  pid_t shared_for_ = -1;      // the ssh for which shared_ was typed
+  bool asks_for_all_ = false;  // the last prompt was for all hosts
   std::map<std::string, std::string> kept_;
-  std::set<std::pair<pid_t, std::string>> tried_;  // by whom, which key
+  std::set<std::pair<pid_t, std::string>> tried_;  // (ssh pid, cache key)
 };
 
 }  // namespace ssi::up

@@ -30,20 +30,20 @@ namespace fs = std::filesystem;
 constexpr std::array kNames = {"ssictl", "ssid", "ssirun", "ssi-job", "ssimon"};
 constexpr std::size_t kLargest = std::size_t{1}
                                  << 30;  // with debug information
-// Most of what can be won, at a tenth of a second for all of them.
+// This zstd level gives most of the possible gain and takes 0.1 s in total.
 constexpr int kLevel = 3;
 
-// What a parcel ends with. The packed part is a line "NAME SIZE" and the bytes
-// of each program but the first, to which it refers for the code that they
-// share.
+// The end of an archive. The compressed part holds a line "NAME SIZE" and the
+// bytes of each program except the first, which serves as the zstd prefix for
+// their common code.
 struct Trailer {
   std::uint64_t first_size = 0;
   std::uint64_t packed_size = 0;
-  std::uint64_t whole_size = 0;  // of the packed part, unpacked
+  std::uint64_t whole_size = 0;  // size after decompression
   std::array<char, 8> mark = {'s', 's', 'i', 'p', 'a', 'c', 'k', '2'};
 };
 
-// Not against forgers: who can put programs there can run his own anyway.
+// Not cryptographic: anyone who can write there can already run programs.
 std::string HashOf(const std::vector<std::string_view>& texts) {
   std::unique_ptr<XXH3_state_t, decltype(&XXH3_freeState)> state(
       XXH3_createState(), &XXH3_freeState);
@@ -61,7 +61,7 @@ std::string_view BytesOf(const T& value) {
 }
 
 Status WriteProgram(const std::string& path, std::string_view bytes) {
-  // Synced: the folder is taken for whole from its renaming on.
+  // Synced, because the directory is assumed complete once it is renamed.
   return WriteFileAtomically(path, bytes, 0700);
 }
 
@@ -94,9 +94,8 @@ Result<std::string> Unpack(std::string_view first, std::string_view packed,
   return whole;
 }
 
-// How much of an ELF program a kernel loads: all but sections and what belongs
-// to them, which are behind it. `begin` has its headers; anything else is
-// `size`.
+// Returns the end of an ELF file's last segment; the kernel loads nothing
+// beyond it. `begin` holds the headers. Returns `size` for other file formats.
 std::size_t LoadedSize(std::string_view begin, std::size_t size) {
   Elf64_Ehdr header{};
   if (begin.size() < sizeof header) {
@@ -144,7 +143,7 @@ Result<std::string> ReadProgram(const std::string& path) {
   return bytes;
 }
 
-// What others have begun and never ended, for a day.
+// Removes unfinished installs that are more than a day old.
 void RemoveOldDrafts(const fs::path& directory) {
   std::error_code ignored;
   const auto old = fs::file_time_type::clock::now() - std::chrono::hours(24);
@@ -189,7 +188,7 @@ Result<std::shared_ptr<const std::string>> Programs::Parcel() {
       ZSTD_createCCtx(), &ZSTD_freeCCtx);
   ZSTD_CCtx_setParameter(context.get(), ZSTD_c_compressionLevel, kLevel);
   ZSTD_CCtx_setParameter(context.get(), ZSTD_c_checksumFlag, 1);
-  // They share much of their code, which is further apart than usual.
+  // The programs share much code, at distances beyond the default window.
   ZSTD_CCtx_setParameter(context.get(), ZSTD_c_enableLongDistanceMatching, 1);
   ZSTD_CCtx_refPrefix(context.get(), all_[0].bytes.data(),
                       all_[0].bytes.size());
@@ -235,7 +234,7 @@ Status UnpackPrograms(const std::string& from, const std::string& to) {
     SSI_TRY(WriteProgram(from + "/" + name, rest.substr(0, size)));
     rest.remove_prefix(size);
   }
-  // This program itself runs from it: another file takes its name.
+  // The running executable cannot be modified, so replace it with a new file.
   SSI_TRY(WriteProgram(first,
                        std::string_view(parcel).substr(0, trailer.first_size)));
   RemoveOldDrafts(fs::path(to).parent_path());
@@ -253,7 +252,7 @@ std::optional<std::string> NameForPeople(const std::string& directory) {
       name.native().size() != HashOf({}).size()) {
     return std::nullopt;
   }
-  // Hosts that share a home folder do the same at the same time.
+  // Hosts that share a home directory may do this concurrently.
   const fs::path link = all / "bin";
   std::error_code failed;
   if (fs::read_symlink(link, failed) != name) {

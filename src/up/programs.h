@@ -1,3 +1,6 @@
+// Packs ssi's executables into a self-extracting archive (zstd) for hosts that
+// lack them, and installs them there. Used by `ssictl up`, `ssictl down` and
+// `ssictl node`.
 #ifndef SSI_UP_PROGRAMS_H_
 #define SSI_UP_PROGRAMS_H_
 
@@ -11,18 +14,18 @@
 
 namespace ssi::up {
 
-// The programs of ssi as a machine without them gets them.
+// The executables to copy.
 class Programs {
  public:
-  // Those in `directory`, without what only debuggers read.
+  // Loads the executables in `directory`, without their debug information.
   static Result<Programs> In(const std::string& directory);
-  static Result<Programs> Here();  // beside the running one
+  static Result<Programs> Here();  // from this program's directory
 
-  // Of the folder that they are put into there: a hash of what they are.
+  // Returns the content hash, which names the install directory on a host.
   [[nodiscard]] const std::string& name() const { return name_; }
-  // All in one file, which `cat` can receive: ssictl, which runs there as it is
-  // and takes the others out of its own end (UnpackPrograms).
-  // Made when it is first asked for.
+  // Returns the archive, building it on first use. It is a single file that
+  // `cat` can receive: a runnable ssictl with the other programs appended (see
+  // UnpackPrograms).
   Result<std::shared_ptr<const std::string>> Parcel();
 
  private:
@@ -35,14 +38,13 @@ class Programs {
   std::shared_ptr<const std::string> parcel_;
 };
 
-// Of a parcel that was received as the file ssictl in the folder `from`: puts
-// all programs there, and renames the folder to `to`. Where somebody else has
-// been faster, his are as good.
+// Unpacks the archive `from`/ssictl into `from`, then renames `from` to `to`.
+// Also succeeds if a concurrent install has created `to` first.
 Status UnpackPrograms(const std::string& from, const std::string& to);
 
-// Where `directory` is one that UnpackPrograms has made: lets the link `bin`
-// beside it lead there, a name that people can keep in PATH, and returns that.
-// Nothing for programs that are installed.
+// If UnpackPrograms created `directory`, points the sibling symlink `bin` at it
+// and returns that stable path, which users can keep in PATH. Returns nullopt
+// for a regular installation.
 std::optional<std::string> NameForPeople(const std::string& directory);
 
 }  // namespace ssi::up

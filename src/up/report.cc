@@ -47,7 +47,7 @@ void Report::Progress(const std::string& text) {
   if (!shows_progress_ || text == shown_) {
     return;
   }
-  // One that is wider than the terminal could not be taken back.
+  // Truncate, because a line that wraps could not be erased.
   winsize size{};
   std::size_t width =
       ::ioctl(STDERR_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_col > 1

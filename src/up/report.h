@@ -1,3 +1,5 @@
+// Console output of `ssictl up` and `ssictl down`: permanent messages and, on a
+// terminal, a progress line below them. Created by bin/ssictl_up.cc.
 #ifndef SSI_UP_REPORT_H_
 #define SSI_UP_REPORT_H_
 
@@ -7,16 +9,13 @@
 
 namespace ssi::up {
 
-// What is told to the user while a cluster is made or ended: lines that stay,
-// and below them, on a terminal, how far it is.
-//
 // Owner: the command.
 class Report {
  public:
-  // How often progress is worth a look.
+  // Refresh interval of the progress line.
   static constexpr std::chrono::milliseconds kShowEvery{200};
 
-  // `shows_progress`: standard error is a terminal.
+  // Set `shows_progress` if stderr is a terminal.
   explicit Report(bool shows_progress) : shows_progress_(shows_progress) {}
   ~Report() { Progress(""); }
   Report(const Report&) = delete;
@@ -24,15 +23,15 @@ class Report {
   Report(Report&&) = delete;
   Report& operator=(Report&&) = delete;
 
-  // On standard output.
+  // Prints a line to stdout.
   void Line(const std::string& text);
-  // On standard error: what has not worked.
+  // Prints an error to stderr.
   void Failure(const std::string& text);
-  // That the programs are copied now, of so many bytes; only the first time.
+  // Announces, once, that `size` bytes of programs are being copied.
   void Copying(std::size_t size);
-  // That the file system of `path` has no locks; only the first time.
+  // Warns, once, that the file system of `path` does not support locks.
   void NoLocks(const std::string& path);
-  // In place of the last one; empty: nothing is shown.
+  // Replaces the progress line. An empty `text` clears it.
   void Progress(const std::string& text);
 
  private:

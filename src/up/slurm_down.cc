@@ -10,7 +10,7 @@ namespace ssi::up {
 
 namespace {
 
-// Of the job's nodes, those that are up, but the one that is asked.
+// Returns the job's nodes that are up, except the local one.
 Result<std::set<std::string>> OthersUp(const Allocation& allocation) {
   wire::Request request;
   request.mutable_nodes();
@@ -56,7 +56,7 @@ Result<bool> BringDownInSlurm(const Allocation& allocation,
   const LeaveAll leave(loop, others, options.limit_seconds, std::move(hooks));
   report.Progress(leave.Progress());
   loop.run();
-  // That of salloc's user may have been there before.
+  // Under salloc, the submit host's ssid may predate the job.
   if (IsStartedHere(*home) || !allocation.here.empty()) {
     SSI_TRY(EndSsid(*home, options.limit_seconds));
     report.Line("this machine: its ssid has ended");

@@ -23,13 +23,13 @@ namespace {
 using namespace std::chrono_literals;
 using Word = NodeLine::Word;
 
-// Slurm may run programs of the administrator on each machine first.
+// Slurm may run the administrator's prolog on each machine first.
 constexpr Nanos kHelloLimit = 90s;
 constexpr Nanos kInstallLimit = 120s;
-// Longer than `ssictl node start` waits until it sees the home.
+// Exceeds the time that `ssictl node start` waits to see home.
 constexpr Nanos kUpLimit = 30s;
 
-// The machines of one srun that have not said what is awaited of them.
+// The machines of one srun that have not yet sent the expected line.
 using Waiting = std::set<std::string>;
 
 class SlurmRise {
@@ -59,7 +59,7 @@ class SlurmRise {
   }
 
  private:
-  // By their components: a step is of one.
+  // Node names by job component. A step covers one component.
   using Components = std::map<unsigned, std::vector<std::string>>;
 
   Result<Components> Missing() const {
@@ -90,8 +90,8 @@ class SlurmRise {
                            RuntimeDir() + "/srun.log");
   }
 
-  // Until `word` has come from all, or a failure, which is told. What is left
-  // has not answered.
+  // Waits until each node in `open` sends `word` or a failure, which is
+  // reported. Nodes that did not answer remain in `open`.
   void Await(SrunStep& step, Waiting& open, Word word, Nanos limit,
              const std::function<void(const NodeLine&)>& on_line) {
     const Nanos deadline = SystemClock().Monotonic() + limit;
@@ -124,7 +124,8 @@ class SlurmRise {
     }
   }
 
-  // True if all of them are up. Without a home yet, its node is the one.
+  // Returns true if all `nodes` are up. If home_ is unset, starts the home
+  // node.
   bool StartNodes(const std::vector<std::string>& nodes) {
     good_ = true;
     auto begun = Begin(nodes);
@@ -147,7 +148,7 @@ class SlurmRise {
     return good_;
   }
 
-  // Which of them lack the programs.
+  // Starts the step and records which nodes lack the programs.
   Result<SrunStep> Begin(const std::vector<std::string>& nodes) {
     SSI_ASSIGN(SrunStep step, StartStep(nodes, NodeScript::Task::kStartFront));
     missing_.clear();
@@ -167,7 +168,7 @@ class SlurmRise {
     return step;
   }
 
-  // What fails, is told there.
+  // Ignores write errors; the nodes report any failure.
   void Copy(std::string_view bytes, SrunStep& step) {
     constexpr std::size_t kPart = std::size_t{1} << 18;
     report_.Copying(bytes.size());
@@ -214,11 +215,12 @@ class SlurmRise {
     FailAll(open, step.Trouble());
   }
 
-  // It serves, and does not reach the home: the way may lead only from here.
+  // The remote ssid runs but cannot reach home. Connections may work in only
+  // one direction, so join from here.
   static void JoinThere(const NodeLine& seen) {
     wire::Request request;
     request.mutable_join()->set_address(Reachable(seen.rest[1], seen.host));
-    (void)AskDaemon(ControlSocketPaths(), request);  // the node there tells
+    (void)AskDaemon(ControlSocketPaths(), request);  // the node reports back
   }
 
   [[nodiscard]] std::vector<std::string> OptionsOfNodes() const {
@@ -227,7 +229,7 @@ class SlurmRise {
       options = {"--home", home_->name, "--home-started",
                  std::to_string(home_->incarnation)};
     }
-    // From here on they are ssid's.
+    // The remaining options are for ssid.
     options.insert(options.end(), {"--", "--listen",
                                    fmt::format("0.0.0.0:{}", options_.port)});
     if (home_) {
@@ -244,10 +246,10 @@ class SlurmRise {
   Report& report_;
   std::optional<Programs> programs_;
   std::optional<Home> home_;
-  bool good_ = true;                  // of the nodes that are being started
-  std::vector<std::string> missing_;  // the programs are
+  bool good_ = true;  // no node of the current StartNodes() has failed
+  std::vector<std::string> missing_;  // nodes that lack the programs
   Waiting greeted_;
-  std::string way_home_;  // its address, as the nodes see it
+  std::string way_home_;  // home's address as seen by the nodes
 };
 
 }  // namespace

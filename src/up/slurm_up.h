@@ -1,3 +1,5 @@
+// Implements `ssictl up` and `ssictl down` in a Slurm allocation, using srun
+// instead of ssh. Called by batch_job.cc.
 #ifndef SSI_UP_SLURM_UP_H_
 #define SSI_UP_SLURM_UP_H_
 
@@ -9,14 +11,13 @@
 
 namespace ssi::up {
 
-// Makes the machines of a job of Slurm one cluster, or what is missing of it,
-// by srun. Its home is the one where this runs: the first of the job, or that
-// of salloc's user. True if all are up; each of the others was told to
-// `report`.
+// Forms a cluster of the job's machines, or starts its missing nodes. Home is
+// this machine: the job's first node, or the submit host under salloc. Returns
+// true if all are up. Failures go to `report`.
 Result<bool> BringUpInSlurm(const Allocation& allocation,
                             const UpOptions& options, Report& report);
 
-// Ends that: each ssid leaves the cluster, the home's last.
+// Makes each ssid leave the cluster, home's last.
 Result<bool> BringDownInSlurm(const Allocation& allocation,
                               const DownOptions& options, Report& report);
 

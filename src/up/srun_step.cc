@@ -17,11 +17,10 @@ namespace ssi::up {
 
 namespace {
 
-// srun takes most of its options from variables, too, each release more of
-// them, and a job has many that say what its own steps are to be like: they
-// would make ours smaller than the job, or not fit to one task on each machine.
-// So of Slurm's only those stay that begin like these: which job it is, its
-// nodes, and how its cluster is reached.
+// srun also reads most options from the environment, more with each release. A
+// job's settings for its own steps could make this step smaller than the job,
+// or conflict with one task per machine. So only Slurm variables with these
+// prefixes are kept: the job's identity, its nodes, and how to reach Slurm.
 constexpr std::array<std::string_view, 13> kOfTheJob = {
     "SLURM_JOB_ID",   "SLURM_JOBID",           "SLURM_JOB_NODELIST",
     "SLURM_NODELIST", "SLURM_NODE_ALIASES",    "SLURM_HET_SIZE",
@@ -30,8 +29,8 @@ constexpr std::array<std::string_view, 13> kOfTheJob = {
     "SLURM_SACK_"};
 constexpr std::array<std::string_view, 2> kOfHome = {"SSI_RUNTIME_DIR",
                                                      "SSI_CONTROL"};
-// One guest that is killed for memory is not to end the step. As a variable:
-// before Slurm 24.11, which never does that, --oom-kill-step is an error.
+// An OOM kill of one guest must not end the step. Set as a variable because
+// Slurm before 24.11, which never does that, rejects --oom-kill-step.
 constexpr const char* kOutlivesGuests = "SLURM_OOM_KILL_STEP=0";
 
 std::vector<std::string> EnvironmentOfStep(bool is_home) {
@@ -48,8 +47,8 @@ std::vector<std::string> EnvironmentOfStep(bool is_home) {
   return kept;
 }
 
-// In a session of its own: what ends this program, or stops it on a terminal,
-// is not for the cluster.
+// Spawns in a new session, so that signals which kill or stop this program on
+// its terminal do not reach the cluster.
 Result<pid_t> SpawnApart(const std::vector<std::string>& words, int input,
                          int output, bool is_home) {
   const auto environment = EnvironmentOfStep(is_home);
@@ -61,7 +60,7 @@ Result<pid_t> SpawnApart(const std::vector<std::string>& words, int input,
 }  // namespace
 
 bool IsForStep(std::string_view name) {
-  // The last are those that JobForStep has made for a job before this one.
+  // Inherited SSI_SLURM_ variables were set by JobForStep for an earlier job.
   const bool is_slurms = name.starts_with("SLURM_") ||
                          name.starts_with("SRUN_") ||
                          name.starts_with("SSI_SLURM_");
@@ -132,7 +131,7 @@ std::optional<NodeLine> SrunStep::Next(Nanos deadline) {
   constexpr int kPauseMs = 20;
   const SystemClock clock;
   for (;;) {
-    // Before the look into the log: what it has written is there then.
+    // Check for exit before reading the log, so that no final output is missed.
     if (!ended() && ::waitpid(pid_, nullptr, WNOHANG) == pid_) {
       pid_ = -1;
     }

@@ -1,3 +1,5 @@
+// Runs the node script (node_script.h) on several machines as a Slurm job step,
+// and reads its status lines from srun's log. Used by slurm_up.cc.
 #ifndef SSI_UP_SRUN_STEP_H_
 #define SSI_UP_SRUN_STEP_H_
 
@@ -15,27 +17,28 @@
 
 namespace ssi::up {
 
-// Machines of the job of Slurm in which this runs.
+// The machines of the current Slurm job on which to run a step.
 struct StepPlace {
   std::vector<std::string> nodes{};
-  std::optional<unsigned> component{};  // theirs, where the job has several
-  // The machine where this runs, whose ssid is to be where this user's
-  // $SSI_RUNTIME_DIR says; others have their own.
+  std::optional<unsigned> component{};  // for a heterogeneous job
+  // The step runs on this machine, whose ssid must use the user's
+  // $SSI_RUNTIME_DIR. Other machines use their own.
   bool is_home = false;
 };
 
-// srun with a script (node_script.h) on each of them: with all CPUs and memory
-// that the job has there, beside its other steps, and each for itself: one that
-// ends, or is lost, does not end the others.
+// Returns an srun command that runs `script` once on each machine. The step
+// gets all of the job's CPUs and memory there and overlaps other steps. A task
+// that exits or is lost does not kill the others.
 std::vector<std::string> SrunCommand(const StepPlace& place,
                                      const std::string& script);
-// Whether that srun gets this variable of the job's environment.
+// True if the environment variable `name` is passed to that srun.
 bool IsForStep(std::string_view name);
 
-// One run of it. What the scripts, and ssid after them, print goes to a log.
+// One srun invocation. The output of the scripts, and later of ssid, goes to a
+// log.
 //
-// Owner:   who starts nodes. srun lives on behind it, until the job ends: the
-//          nodes would end with it.
+// Owner:   SlurmRise. srun outlives this object until the job ends, because the
+//          nodes would exit with it.
 // Threads: one.
 class SrunStep {
  public:
@@ -43,16 +46,17 @@ class SrunStep {
                                 const std::string& script,
                                 const std::string& log_path);
 
-  // To each of the scripts.
+  // Writes to the stdin of every script.
   Status Send(std::string_view bytes);
   void EndInput() { input_.Reset(); }
-  // The next line of one of them. Nothing after `deadline` (CLOCK_MONOTONIC),
-  // or when srun has ended and all was read.
+  // Returns the next status line of any script. Returns nullopt after
+  // `deadline` (CLOCK_MONOTONIC), or once srun has exited and the log is
+  // drained.
   std::optional<NodeLine> Next(Nanos deadline);
   [[nodiscard]] bool ended() const { return pid_ < 0; }
-  // What srun has said last of an error, or why else there is no next line.
+  // Returns srun's last error, or another reason why Next() gave no line.
   [[nodiscard]] std::string Trouble() const;
-  // Ends srun, and with it what it has started.
+  // Terminates srun and its tasks.
   void End();
 
  private:
@@ -63,8 +67,8 @@ class SrunStep {
   pid_t pid_;
   UniqueFd input_;
   UniqueFd log_;
-  std::string read_;     // of the log, and no whole line yet
-  std::string trouble_;  // the last line of srun's own
+  std::string read_;     // log data not yet returned as a line
+  std::string trouble_;  // srun's last error message
 };
 
 }  // namespace ssi::up

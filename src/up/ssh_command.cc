@@ -11,17 +11,17 @@ namespace {
 
 using Cure = SshTrouble::Cure;
 
-// Against what ~/.ssh/config may have for work by hand.
+// Overrides for interactive settings in ~/.ssh/config.
 constexpr std::array kOwnOptions = {
     "ConnectTimeout=15",
-    "ClearAllForwardings=yes",  // two at once would fail
-    "RemoteCommand=none",       // ssh refuses it beside a command
-    "PermitLocalCommand=no",    // it would share the input, with the key
-    // A connection that is there is used. One of ours that others came to use
-    // would lack their forwardings, and be ended with them in it.
+    "ClearAllForwardings=yes",  // concurrent logins would conflict
+    "RemoteCommand=none",       // conflicts with a command argument
+    "PermitLocalCommand=no",    // it would share stdin, with the key
+    // Use an existing master connection, but never become one: other clients
+    // would lack their forwardings and be cut off when it closes.
     "ControlMaster=no"};
-// The same, of which an ssh before OpenSSH 8.7 knows none, and refuses each.
-// IgnoreUnknown would take the place of the user's own.
+// More overrides, which OpenSSH before 8.7 rejects. IgnoreUnknown is not used,
+// because it would replace the user's own value.
 constexpr std::array kRecentOptions = {
     "StdinNull=no", "ForkAfterAuthentication=no", "SessionType=default"};
 
@@ -35,13 +35,13 @@ void AddOptions(const std::array<const char*, N>& options,
 
 struct KnownTrouble {
   std::string_view says;
-  // {0}: the host; {1}: how to call ssh for it; {2}: the same without "ssh";
-  // {3}: as known_hosts has it.
+  // {0}: the host; {1}: its ssh command; {2}: that command without "ssh"; {3}:
+  // its name in known_hosts.
   std::string_view text;
   Cure cure = Cure::kNone;
 };
 
-// The first that fits, as ssh of OpenSSH says it (sshconnect.c, sshconnect2.c).
+// OpenSSH's messages (sshconnect.c, sshconnect2.c). The first match wins.
 constexpr std::array kKnown = {
     KnownTrouble{
         "Could not resolve hostname",
@@ -75,7 +75,7 @@ constexpr std::array kKnown = {
         "there is no way to it (no route to host): is it switched on?"},
     KnownTrouble{"Network is unreachable",
                  "there is no way to it: the network is unreachable"},
-    // More logins at once than the server, or one on the way, takes.
+    // Too many concurrent logins for the server or a jump host.
     KnownTrouble{"kex_exchange_identification",
                  "its ssh server ends the connection at once: `{1}` tries",
                  Cure::kAgain},
@@ -91,7 +91,7 @@ std::string TargetByHand(const Host& host) {
                      host.user, host.user.empty() ? "" : "@", host.name);
 }
 
-// Without what it says for the record only.
+// Returns the last line of `errors` that is not merely informational.
 std::string LastWords(std::string_view errors) {
   std::string last;
   while (!errors.empty()) {

@@ -1,3 +1,5 @@
+// Builds ssh command lines and interprets OpenSSH's error messages. Used by
+// HostSession and FanOut.
 #ifndef SSI_UP_SSH_COMMAND_H_
 #define SSI_UP_SSH_COMMAND_H_
 
@@ -9,31 +11,30 @@
 
 namespace ssi::up {
 
-// Whether the ssh in PATH is OpenSSH 8.7 or later, by what options it takes.
+// True if the ssh in PATH accepts the options added in OpenSSH 8.7.
 bool IsSshRecent();
 
 struct SshUse {
-  // It may ask its user for a password and the like, on the terminal.
+  // ssh may prompt on the terminal, for example for a password.
   bool asks = false;
   bool is_recent = true;
-  std::vector<std::string> variables{};  // for its environment
+  std::vector<std::string> variables{};  // extra environment entries
 };
-// The command line of ssh that runs `command` on `host`, whatever its user's
-// configuration has for his work by hand.
+// Returns the ssh command line that runs `command` on `host`. Overrides user
+// settings that are meant for interactive use.
 std::vector<std::string> SshCommand(const Host& host,
                                     const std::string& command,
                                     const SshUse& use);
 
-// As a person would type it: "ssh -p 2222 me@b".
+// Returns the command as a user would type it: "ssh -p 2222 me@b".
 std::string SshByHand(const Host& host);
 
-// What ssh meant by what it has said before it failed: there is nothing else to
-// know it by.
+// Diagnosis of an ssh failure from its stderr, the only available evidence.
 struct SshTrouble {
   enum class Cure {
-    kNone,   // the user has something to do first
-    kAsk,    // he could answer, if he were asked
-    kAgain,  // the same may succeed later
+    kNone,   // the user must fix something first
+    kAsk,    // retry with prompts enabled
+    kAgain,  // retry later
   };
   std::string text{};  // what is wrong and what to do
   Cure cure = Cure::kNone;

@@ -18,7 +18,7 @@ namespace ssi::up {
 
 namespace {
 
-constexpr std::size_t kMostErrors = 16384;  // a banner, and what matters last
+constexpr std::size_t kMostErrors = 16384;  // keep the tail, not the banner
 
 std::vector<std::string> EnvironmentWith(const std::vector<std::string>& more) {
   std::vector<std::string> all = more;
@@ -53,7 +53,7 @@ struct SshSession::State : std::enable_shared_from_this<SshSession::State> {
     watch(end_watch, process, &State::OnEnd);
   }
 
-  // What is there now; the end where nobody can write any more.
+  // Reads the available output. Stops watching at end of file.
   void ReadOutput() {
     if (!Take(out, output)) {
       out_watch.reset();
@@ -84,8 +84,8 @@ struct SshSession::State : std::enable_shared_from_this<SshSession::State> {
     return size < 0 && errno == EAGAIN;
   }
 
-  // A connection that ssh keeps for the next one (ControlPersist) has its
-  // standard error still: so the process tells the end, not the pipes.
+  // Triggered by the pidfd rather than by end of file, because a persistent
+  // connection (ControlPersist) keeps stderr open.
   void OnEnd() {
     end_watch.reset();
     ::waitpid(pid, nullptr, 0);
@@ -107,7 +107,7 @@ struct SshSession::State : std::enable_shared_from_this<SshSession::State> {
         return;
       }
       if (size < 0) {
-        queue.clear();  // it reads no more; why, it says itself
+        queue.clear();  // the child stopped reading and will report why
         break;
       }
       sent += static_cast<std::size_t>(size);
@@ -127,7 +127,7 @@ struct SshSession::State : std::enable_shared_from_this<SshSession::State> {
     if (!room) {
       auto copy = Duplicate(in.get());
       if (!copy) {
-        return;  // no descriptor is left: the limit of the visit ends it
+        return;  // out of fds; the HostSession will time out
       }
       room.emplace(loop.context(), copy->Release());
     }
@@ -142,16 +142,16 @@ struct SshSession::State : std::enable_shared_from_this<SshSession::State> {
 
   Loop& loop;
   Hooks hooks;
-  UniqueFd in{};  // our ends
+  UniqueFd in{};  // the parent's pipe ends
   UniqueFd out{};
   UniqueFd err{};
   pid_t pid = -1;
   UniqueFd process{};
-  bool over = false;  // nobody listens any more
+  bool over = false;  // the SshSession was destroyed
   std::string output{};
   std::string errors{};
   std::deque<std::shared_ptr<const std::string>> queue{};
-  std::size_t sent = 0;  // of the first
+  std::size_t sent = 0;  // bytes written of queue.front()
   bool input_ends = false;
   std::optional<asio::posix::stream_descriptor> room{};
   std::optional<ReadWatch> out_watch{};
@@ -198,7 +198,7 @@ SshSession::~SshSession() {
 
 void SshSession::Send(std::shared_ptr<const std::string> bytes) {
   state_->queue.push_back(std::move(bytes));
-  // Not before the caller is ready for what comes back.
+  // Defer, so that no callback runs inside this call.
   state_->loop.Post([weak = std::weak_ptr(state_)] {
     auto strong = weak.lock();
     if (strong && !strong->over) {

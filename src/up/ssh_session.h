@@ -1,3 +1,5 @@
+// Runs ssh as a child process on the event loop, with pipes for its standard
+// streams and a pidfd to detect its exit. Used by HostSession.
 #ifndef SSI_UP_SSH_SESSION_H_
 #define SSI_UP_SSH_SESSION_H_
 
@@ -11,23 +13,22 @@
 
 namespace ssi::up {
 
-// A program that was started to talk with another machine, as a rule ssh. It
-// has the terminal of this one for what it asks its user.
+// The child shares this program's terminal for prompts. Callbacks run from the
+// loop, and each may destroy the session, which terminates the child.
 //
-// Owner:   a visit.
-// Threads: the loop's.
-// The callbacks come from the loop; each may destroy the session, which ends
-// the program.
+// Owner:   HostSession.
+// Threads: event loop thread only.
 class SshSession {
  public:
   struct Hooks {
-    std::function<void(const std::string& line)> on_line;  // of its output
-    std::function<void()> on_sent;  // it has taken some of the input
-    // `errors`: all that it has said on standard error.
+    std::function<void(const std::string& line)> on_line;  // stdout
+    std::function<void()> on_sent;  // some input was written
+    // Called when the child exits. `errors` is its stderr output.
     std::function<void(const std::string& errors)> on_end;
   };
 
-  // `variables`: "NAME=VALUE", in place of those of this program.
+  // `variables` are "NAME=VALUE" entries that override the inherited
+  // environment.
   static Result<std::unique_ptr<SshSession>> Start(
       Loop& loop, const std::vector<std::string>& words,
       const std::vector<std::string>& variables, Hooks hooks);
@@ -37,9 +38,9 @@ class SshSession {
   SshSession(SshSession&&) = delete;
   SshSession& operator=(SshSession&&) = delete;
 
-  // To its input, after what was sent before. Shared: many get the same.
+  // Queues `bytes` for stdin. Many sessions can share one buffer.
   void Send(std::shared_ptr<const std::string> bytes);
-  // No more comes.
+  // Closes stdin once the queue is written.
   void EndInput();
   [[nodiscard]] std::size_t unsent() const;
 

@@ -26,7 +26,7 @@ using namespace std::chrono_literals;
 
 constexpr int kExitLimitMs = 10000;
 
-// A pipe in which the key is, to its end.
+// Returns the read end of a pipe that holds the key and then end of file.
 Result<UniqueFd> PipeWith(const proto::Key& key) {
   SSI_ASSIGN(Pipe pipe, MakePipe());
   const std::string line = proto::KeyLine(key);
@@ -34,7 +34,7 @@ Result<UniqueFd> PipeWith(const proto::Key& key) {
   return std::move(pipe.out);
 }
 
-// What a program has said last, without its name.
+// Returns the last line of `file`, without the "ssid: " prefix.
 std::string LastLine(int file) {
   auto text = ReadFile(fmt::format("/proc/self/fd/{}", file)).value_or("");
   while (text.ends_with('\n')) {

@@ -1,3 +1,5 @@
+// Finds, starts and stops this user's ssid on this machine, tracking it with a
+// pidfd. Used by `ssictl up`, `ssictl down`, `ssictl node` and `ssictl leave`.
 #ifndef SSI_UP_START_SSID_H_
 #define SSI_UP_START_SSID_H_
 
@@ -16,38 +18,36 @@
 
 namespace ssi::up {
 
-// The ssid of this user that runs on this machine.
 struct RunningSsid {
   pid_t pid = -1;
   UniqueFd process{};  // pidfd
 };
-// Nothing where none runs.
+// Returns nullopt if no ssid is running.
 Result<std::optional<RunningSsid>> FindSsid();
-// Whether it was started by the functions below, and is ours to end: its
-// command line tells. One that cannot be read (hidepid of proc(5)) is taken for
-// ours.
+// True if the command line shows that the functions below started `ssid`, so
+// that it may be stopped. Also true if that is unreadable (hidepid in proc(5)).
 bool IsStartedHere(const RunningSsid& ssid);
-// What it says of itself. kGone where it does not answer.
+// Queries `ssid` for its NodeInfo. Fails with kGone if it does not answer.
 Result<wire::NodeInfo> AskWhoItIs(const RunningSsid& ssid);
 
-// While this is held, nobody else starts an ssid by these functions: two logins
-// at once, to one machine under two names, make one node.
+// Serializes starts of ssid, so that concurrent logins to one machine under two
+// names create only one node.
 Result<UniqueFd> LockStart(const TurnHooks& hooks = {});
 
-// Starts the ssid beside this program and waits until it serves, in the
-// background. An error is what it says itself. The key goes to its standard
-// input. It is no part of this login where that would be its end.
+// Starts the ssid from this program's directory as a daemon, with the key on
+// stdin, and waits until it is serving. Errors carry ssid's own message. If
+// logout would kill it, it is started outside this login session.
 Status StartSsid(const proto::Key& key, const std::vector<std::string>& options,
                  Logout logout);
-// The same in place of this program: returns only an error. `told` gets the
-// line of --ready-fd.
+// Like StartSsid, but execs ssid and returns only on error. `told` becomes its
+// --ready-fd.
 Error BecomeSsid(const proto::Key& key, const std::vector<std::string>& options,
                  UniqueFd told);
 
-// Once it has said that it is gone, or was killed: false where it takes longer
-// to clear away than it ever should.
+// Waits for `ssid` to exit after it has left or been killed. Returns false on
+// timeout.
 bool AwaitExit(const RunningSsid& ssid);
-// Lets it leave the cluster, and ends it where it hangs.
+// Asks `ssid` to leave the cluster, and kills it if it hangs.
 Status EndSsid(const RunningSsid& ssid, double limit_seconds);
 
 }  // namespace ssi::up
