@@ -1,7 +1,7 @@
-# What the browser gets, embedded below.
+# The static files of the web UI, embedded below.
 file(GLOB page_files CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/page/*)
 
-# Boost.Beast keeps to the one file that includes it: it compiles slowly.
+# Boost.Beast compiles slowly, so ALONE confines it to one file.
 ssi_library(web COLD
   SOURCES access.cc actions.cc assets.cc connections.cc metrics.cc
           metrics_writer.cc origin.cc page_blob.S past.cc picture.cc server.cc

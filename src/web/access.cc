@@ -37,7 +37,7 @@ Result<std::string> Access::Make(Entries& entries, Nanos lives) {
   return secret;
 }
 
-// All are compared: how long that takes tells nothing.
+// Compares all entries, so that the timing reveals nothing.
 Access::Entries::iterator Access::Find(Entries& entries,
                                        std::string_view secret) {
   Nanos now = clock_.Boot();
@@ -72,7 +72,7 @@ bool Access::IsOpen(std::string_view session) {
   if (found == sessions_.end()) {
     return false;
   }
-  // The one that was used last goes last, too.
+  // Move the session to the back, so that eviction is LRU.
   Entry entry{std::move(found->secret), clock_.Boot() + kSessionLives};
   sessions_.erase(found);
   sessions_.push_back(std::move(entry));

@@ -1,3 +1,5 @@
+// Authentication for the web UI: single-use link tokens that are exchanged for
+// session tokens. Used by web::Server.
 #ifndef SSI_WEB_ACCESS_H_
 #define SSI_WEB_ACCESS_H_
 
@@ -12,24 +14,23 @@
 
 namespace ssi::web {
 
-// The secrets by which the page knows its user. That of a link works once, and
-// makes a session: who finds the link later in a history has nothing.
+// A link token works only once, so a link found later in a history is useless.
 //
-// Owner:   the server.
-// Threads: the loop's.
+// Owner:   Server.
+// Threads: event loop thread only.
 class Access {
  public:
   static constexpr Nanos kLinkLives = std::chrono::hours(1);
-  // After its last request.
+  // Counted from the session's last request.
   static constexpr Nanos kSessionLives = std::chrono::hours(24);
-  // Of each kind, the newest.
+  // Limit on links, and on sessions. The oldest is evicted.
   static constexpr std::size_t kMost = 64;
 
   explicit Access(const Clock& clock) : clock_(clock) {}
 
   Result<std::string> MakeLink();
-  // The secret of a new session. kDenied, with words for the user, where the
-  // link has been used or is too old.
+  // Exchanges a link token for a new session token. Fails with kDenied and a
+  // user-facing message if the link is used or expired.
   Result<std::string> Enter(std::string_view link);
   bool IsOpen(std::string_view session);
 
@@ -48,9 +49,9 @@ class Access {
   Entries sessions_;
 };
 
-// In hexadecimal digits, which any header and link can have.
+// Encodes `secret` as hex, which is safe in headers and URLs.
 std::string SecretText(std::span<const std::byte> secret);
-// Takes as long for any two of one length.
+// Compares in constant time for strings of equal length.
 bool IsSameSecret(std::string_view one, std::string_view other);
 
 }  // namespace ssi::web

@@ -1,4 +1,5 @@
-// What the page asks of the daemon, as JSON.
+// Parses and filters the JSON requests with which the web UI controls the
+// daemon. Used by web::Server for /api/request.
 #ifndef SSI_WEB_ACTIONS_H_
 #define SSI_WEB_ACTIONS_H_
 
@@ -9,8 +10,8 @@
 
 namespace ssi::web {
 
-// A Request of control.proto. Only what the page offers is taken, and of that
-// only what a person says: kInvalid for everything else.
+// Parses a Request of control.proto. Fails with kInvalid unless the web UI
+// offers the operation, and copies only the fields that a user may set.
 Result<wire::Request> ParseAction(const std::string& json);
 
 }  // namespace ssi::web

@@ -8,7 +8,7 @@ namespace ssi::web {
 
 namespace {
 
-// As page_blob.S lays them out.
+// Must match the table in page_blob.S.
 struct EmbeddedFile {
   const char* name;
   const char* begin;

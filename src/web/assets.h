@@ -1,4 +1,5 @@
-// The files of the page, which are part of the program.
+// Static files of the web UI, embedded in the executable by page_blob.S. Served
+// by web::Server.
 #ifndef SSI_WEB_ASSETS_H_
 #define SSI_WEB_ASSETS_H_
 
@@ -12,7 +13,7 @@ struct Asset {
   std::string_view contents;
 };
 
-// By its path, "/" being the page itself.
+// Looks up a file by URL path. "/" is index.html.
 std::optional<Asset> FindAsset(std::string_view path);
 
 }  // namespace ssi::web

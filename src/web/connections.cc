@@ -38,7 +38,7 @@ HttpRequest ReadRequest(const http::request<http::string_body>& message) {
   return request;
 }
 
-// A page that can load nothing from elsewhere and be part of no other one.
+// The headers forbid loading foreign resources and embedding the page.
 http::response<http::string_body> WriteAnswer(HttpAnswer answer) {
   http::response<http::string_body> message;
   message.result(answer.status);
@@ -58,7 +58,7 @@ http::response<http::string_body> WriteAnswer(HttpAnswer answer) {
   return message;
 }
 
-// Of an error that is the fault of what was sent; nothing for others.
+// Returns the response for a client error, or nullopt for other errors.
 std::optional<HttpAnswer> WhatWasWrong(const beast::error_code& failed) {
   if (failed == http::error::header_limit) {
     return HttpError(431, "the header is too long");
@@ -80,13 +80,13 @@ std::optional<HttpAnswer> WhatWasWrong(const beast::error_code& failed) {
 struct Connections::State {
   Handle handle;
   Nanos patience;
-  // Those that wait for a request, the one that has done so for longest first;
-  // and those that are being answered.
+  // Connections waiting for a request (longest-idle first), and connections
+  // being answered.
   std::list<std::shared_ptr<Connection>> silent;
   std::list<std::shared_ptr<Connection>> busy;
 };
 
-// Lives on in what it waits for, also when nobody counts it any more.
+// Pending operations keep a connection alive, even after it has left the lists.
 class Connections::Connection
     : public std::enable_shared_from_this<Connections::Connection> {
  public:
@@ -129,7 +129,7 @@ class Connections::Connection
       }
       return;
     }
-    stream_.expires_never();  // who answers has limits of his own
+    stream_.expires_never();  // the handler has its own timeouts
     state->silent.remove(shared_from_this());
     state->busy.push_back(shared_from_this());
     state->handle(ReadRequest(parser_->get()),

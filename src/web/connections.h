@@ -1,3 +1,5 @@
+// HTTP connection handling with Boost.Beast: parsing, keep-alive, limits and
+// security headers. Used by web::Server.
 #ifndef SSI_WEB_CONNECTIONS_H_
 #define SSI_WEB_CONNECTIONS_H_
 
@@ -10,21 +12,20 @@
 
 namespace ssi::web {
 
-// HTTP over the sockets of browsers. Anybody on this machine can connect, so
-// what one may send, how long it may take and how many there are is bounded:
-// where there are too many, the one that has been silent for longest goes.
+// Any local user can connect, so request size, request time and connection
+// count are limited. At the limit, the longest-idle connection is closed.
 //
-// Owner:   the server.
-// Threads: the loop's.
+// Owner:   Server.
+// Threads: event loop thread only.
 class Connections {
  public:
   static constexpr std::size_t kMost = 64;
   static constexpr std::size_t kMostHeader = 8192;
   static constexpr std::size_t kMostBody = 16384;
-  // For a whole request, counted from the end of the one before.
+  // Timeout for a complete request, counted from the end of the previous one.
   static constexpr Nanos kPatience = std::chrono::seconds(30);
 
-  // Gets each request, and answers it once.
+  // Request handler. Must respond exactly once.
   using Handle = std::function<void(const HttpRequest&, HttpRespond)>;
 
   Connections(Loop& loop, Handle handle, Nanos patience = kPatience);

@@ -1,4 +1,5 @@
-// What a browser asks and gets, apart from how it travels.
+// HTTP request and response types that do not depend on Boost.Beast. They are
+// the interface between Connections and Server.
 #ifndef SSI_WEB_HTTP_H_
 #define SSI_WEB_HTTP_H_
 
@@ -9,9 +10,9 @@ namespace ssi::web {
 
 struct HttpRequest {
   std::string method;
-  std::string path;    // without what follows a "?"
-  std::string host;    // of its header
-  std::string origin;  // empty: it names none
+  std::string path;    // without the query string
+  std::string host;    // Host header
+  std::string origin;  // Origin header; empty if absent
   std::string secret;  // "Authorization: Bearer SECRET"
   std::string accept;
   std::string body;
@@ -25,7 +26,7 @@ struct HttpAnswer {
 
 using HttpRespond = std::function<void(HttpAnswer)>;
 
-// {"error": text}
+// Returns a response with the body {"error": text}.
 HttpAnswer HttpError(unsigned status, const std::string& text);
 
 }  // namespace ssi::web

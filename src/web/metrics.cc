@@ -11,7 +11,7 @@ namespace {
 
 using wire::NodeStatus;
 
-// One figure of each node that is up.
+// Writes one sample for each node that is up.
 template <typename Figure>
 void OfNodes(const wire::Picture& picture, MetricsWriter& writer,
              Figure figure) {
@@ -124,7 +124,7 @@ void AddCheckpoints(const wire::Picture& picture, MetricsWriter& writer) {
       continue;
     }
     failing += checkpoints.failure().empty() ? 0U : 1U;
-    // One that has none yet would begin anew.
+    // A job without a checkpoint would restart from the beginning.
     double since =
         checkpoints.newest() > 0 ? checkpoints.taken_at() : job.started_at();
     oldest = std::min(oldest.value_or(since), since);

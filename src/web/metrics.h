@@ -1,5 +1,5 @@
-// The figures of a node and what it knows of the others, for Prometheus and
-// programs like it.
+// Exports a node's statistics and its view of the other nodes as Prometheus
+// metrics. Used for /metrics and by `ssictl metrics`.
 #ifndef SSI_WEB_METRICS_H_
 #define SSI_WEB_METRICS_H_
 
@@ -10,11 +10,11 @@
 namespace ssi::web {
 
 enum class MetricsFormat {
-  kText,         // Prometheus text 0.0.4, which all read: also node_exporter
+  kText,         // Prometheus text 0.0.4; read even by node_exporter
   kOpenMetrics,  // 1.0.0
 };
 
-// `picture` of Scope::kNode; its time is now.
+// `picture` must have Scope::kNode, and its time must be the current time.
 std::string MetricsText(const wire::Picture& picture, MetricsFormat format);
 
 }  // namespace ssi::web

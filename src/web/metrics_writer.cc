@@ -23,8 +23,8 @@ std::string Escaped(std::string_view value) {
 
 }  // namespace
 
-// A counter is called without "_total" in the head of OpenMetrics, and with it
-// in that of the older format.
+// A counter's HELP and TYPE lines omit "_total" in OpenMetrics, but include it
+// in the older format.
 void MetricsWriter::Head(std::string_view name, std::string_view type,
                          std::string_view help) {
   bool is_short = type == "counter" && format_ == MetricsFormat::kOpenMetrics;

@@ -1,3 +1,5 @@
+// Serializer for the Prometheus text and OpenMetrics exposition formats. Used
+// by metrics.cc.
 #ifndef SSI_WEB_METRICS_WRITER_H_
 #define SSI_WEB_METRICS_WRITER_H_
 
@@ -10,7 +12,7 @@
 
 namespace ssi::web {
 
-// Lines of metrics: a family, then its samples.
+// Start a metric family with Gauge() or Counter(), then add its samples.
 class MetricsWriter {
  public:
   using Labels =
@@ -19,10 +21,10 @@ class MetricsWriter {
   explicit MetricsWriter(MetricsFormat format) : format_(format) {}
 
   void Gauge(std::string_view name, std::string_view help);
-  // `name` without "_total", which its samples have.
+  // `name` omits the "_total" suffix, which is added to the samples.
   void Counter(std::string_view name, std::string_view help);
   void Sample(double value, Labels labels = {});
-  // Ends it.
+  // Finishes and returns the text.
   std::string Take();
 
  private:
@@ -30,7 +32,7 @@ class MetricsWriter {
             std::string_view help);
 
   MetricsFormat format_;
-  std::string sample_;  // the name of the family's samples
+  std::string sample_;  // sample name of the current family
   std::string text_;
 };
 

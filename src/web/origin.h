@@ -1,5 +1,6 @@
-// From where a request may come. A page of another site can make a browser send
-// requests here, and can let its own name point to 127.0.0.1 (DNS rebinding).
+// Host and Origin header checks for web::Server. Another site can make a
+// browser send requests here (CSRF), and can point its own name at 127.0.0.1
+// (DNS rebinding).
 #ifndef SSI_WEB_ORIGIN_H_
 #define SSI_WEB_ORIGIN_H_
 
@@ -7,8 +8,8 @@
 
 namespace ssi::web {
 
-// "localhost", "127.0.0.1" or "[::1]", with any port: through `ssh -L` it is
-// another one than ours.
+// Accepts "localhost", "127.0.0.1" and "[::1]" with any port, because `ssh -L`
+// can change the port.
 bool IsLoopbackHost(std::string_view host);
 // Whether a page at `origin` ("http://HOST") was loaded from `host`.
 bool IsSameOrigin(std::string_view origin, std::string_view host);

@@ -1,5 +1,5 @@
-// The files of the page as bytes of ours, so that no other file is to be found.
-// A table of name, begin and end (assets.cc).
+// Embeds the files of the web UI, so that none has to be found at run time.
+// Defines a table of name, begin and end pointers (see assets.cc).
         .macro  page_file name
         .pushsection .rodata
 1:      .asciz  "\name"

@@ -1,3 +1,5 @@
+// Load history of the nodes over the last few minutes, so that a freshly loaded
+// web UI does not start with empty charts. Sampled and served by web::Server.
 #ifndef SSI_WEB_PAST_H_
 #define SSI_WEB_PAST_H_
 
@@ -13,17 +15,14 @@
 
 namespace ssi::web {
 
-// What the nodes did in the last minutes, so that a page that is opened, or
-// loaded again, does not begin with empty charts.
-//
-// Owner:   the server.
-// Threads: the loop's.
+// Owner:   Server.
+// Threads: event loop thread only.
 class Past {
  public:
   static constexpr std::chrono::seconds kEvery{5};
   static constexpr std::size_t kLooks = 60;
 
-  // One more look at all nodes. One that is not among them is forgotten.
+  // Appends a sample for each node. Drops the history of nodes not in `nodes`.
   void Add(const wire::NodesResponse& nodes);
   [[nodiscard]] wire::Past Tell() const;
 

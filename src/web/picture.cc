@@ -71,7 +71,8 @@ void TakeAnswer(wire::Response response, wire::Picture& picture) {
   } else if (response.has_processes()) {
     auto& processes = *response.mutable_processes();
     Append(*processes.mutable_processes(), *picture.mutable_processes());
-    // Who does not answer this does not answer the others.
+    // A node that misses this request also misses the others, so list it only
+    // here.
     Append(*processes.mutable_unheard(), *picture.mutable_unheard());
   } else if (response.has_jobs()) {
     Append(*response.mutable_jobs()->mutable_jobs(), *picture.mutable_jobs());

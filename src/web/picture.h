@@ -1,4 +1,5 @@
-// All that is asked for a picture of the cluster, and for its figures.
+// Assembles a snapshot of a node or the cluster (wire::Picture) from several
+// daemon requests. Used by web::Server and by `ssictl metrics`.
 #ifndef SSI_WEB_PICTURE_H_
 #define SSI_WEB_PICTURE_H_
 
@@ -12,23 +13,23 @@
 namespace ssi::web {
 
 using Respond = std::function<void(wire::Response)>;
-// To the daemon, as ssictl asks it.
+// Sends a control request to the daemon, as ssictl would.
 using Ask = std::function<void(const wire::Request&, Respond)>;
 
 enum class Scope { kNode, kCluster };
 
 std::vector<wire::Request> QuestionsFor(Scope scope);
-// Adds what one of them has brought.
+// Merges the response to one of those requests into `picture`.
 void TakeAnswer(wire::Response response, wire::Picture& picture);
-// Asks them all; `done` comes when the last has its answer.
+// Sends all requests and calls `done` after the last response.
 void Gather(const Ask& ask, Scope scope,
             std::function<void(wire::Picture)> done);
 
-// What the page does not show goes: a large cluster has thousands of
-// processes, and the page gets them each second.
+// Removes the fields that the web UI does not show. It polls every second, and
+// a large cluster has thousands of processes.
 void Trim(wire::Picture& picture);
 
-// Without fields that are empty or 0.
+// Returns JSON without empty or zero fields.
 std::string ShortJson(const google::protobuf::Message& message);
 
 }  // namespace ssi::web

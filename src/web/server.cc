@@ -15,10 +15,11 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// Pages ask once a second; what is newer serves the next one, too.
+// Lifetime of a cached snapshot. Clients poll once a second.
 constexpr Nanos kFresh = 700ms;
-// For an answer. A move of many gigabytes takes longer: the page then sees what
-// came of it among the moves, and its few connections are free.
+// Response timeout. A migration of many gigabytes takes longer; the page then
+// finds the outcome in the list of migrations, and its few connections stay
+// free.
 constexpr Nanos kPatience = 2s;
 
 HttpAnswer Json(const google::protobuf::Message& message) {
@@ -33,7 +34,7 @@ HttpAnswer Figures(const wire::Picture& picture, bool open) {
                                             : MetricsFormat::kText)};
 }
 
-// The answer to one request: the first that there is.
+// Sends only the first response given for a request.
 struct OneAnswer {
   OneAnswer(Loop& loop, HttpRespond then)
       : respond(std::move(then)), limit(loop) {}
@@ -107,7 +108,7 @@ wire::Response Server::Invite(const wire::WebRequest& request) {
     web.set_link(fmt::format("http://127.0.0.1:{}/metrics", *port));
     web.set_secret(identity_.metrics_secret);
   } else {
-    // A browser sends no server what follows the "#".
+    // Browsers never send the URL fragment to a server.
     web.set_link(fmt::format("http://127.0.0.1:{}/#{}", *port, *link));
   }
   return response;
@@ -207,7 +208,7 @@ void Server::GivePicture(const HttpRespond& respond) {
   }
   waiting_.push_back(respond);
   if (waiting_.size() > 1) {
-    return;  // it is on its way
+    return;  // a snapshot is already being gathered
   }
   Gather(ask_, Scope::kCluster,
          [this, alive = std::weak_ptr(alive_)](wire::Picture picture) {

@@ -1,3 +1,5 @@
+// ssid's HTTP server for the web UI (`ssictl web`) and /metrics. Listens only
+// on 127.0.0.1. Created by the daemon (node/daemon.h).
 #ifndef SSI_WEB_SERVER_H_
 #define SSI_WEB_SERVER_H_
 
@@ -19,12 +21,11 @@
 
 namespace ssi::web {
 
-// The page of `ssictl web` and /metrics, on 127.0.0.1 alone. The page itself
-// holds no data; for each request for some it shows the secret of its session.
-// Nothing is gathered while no page asks, and once for all that do.
+// The static files contain no data; every data request must carry a session
+// token. Snapshots are gathered only on demand and are shared by all clients.
 //
 // Owner:   the daemon.
-// Threads: the loop's.
+// Threads: event loop thread only.
 class Server {
  public:
   struct Identity {
@@ -34,9 +35,10 @@ class Server {
 
   Server(Loop& loop, const Clock& clock, Identity identity, Ask ask);
 
-  // From now on, at this port; 0: at any, unless it serves already.
+  // Starts listening on `port`. Port 0 reuses an existing listener or picks a
+  // free port.
   Result<std::uint16_t> Listen(std::uint32_t port);
-  // A link to the page that works once, or how to get the figures.
+  // Returns a single-use link to the web UI, or the URL and token for /metrics.
   wire::Response Invite(const wire::WebRequest& request);
 
  private:
@@ -55,9 +57,9 @@ class Server {
   Access access_;
   Past past_;
   Timer look_timer_;
-  std::string picture_;  // the newest one, as JSON
+  std::string picture_;  // latest snapshot, as JSON
   Nanos picture_time_{};
-  std::vector<HttpRespond> waiting_;  // for the next one
+  std::vector<HttpRespond> waiting_;  // requests waiting for the next snapshot
   Connections connections_;
   std::map<std::uint16_t, std::unique_ptr<proto::Listener>> listeners_;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);

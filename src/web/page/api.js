@@ -1,6 +1,6 @@
-// The way to the daemon. The page asks for a new picture each second: that goes
-// through any tunnel, mends itself when it breaks, and the server keeps nothing
-// for a page that is gone. One that nobody looks at asks every ten seconds.
+// HTTP client for the daemon. The page polls for a snapshot every second, or
+// every ten seconds while hidden. Polling works through any tunnel, recovers
+// from failures, and leaves no server state behind when a page is closed.
 
 const kEvery = 1000;
 const kEveryHidden = 10000;
@@ -23,8 +23,8 @@ async function ask(path, secret, body) {
   return answer;
 }
 
-// The secret of a link is worth one session. It goes out of the address, and the
-// session is kept for when this page is loaded again.
+// Exchanges the link's single-use token for a session. Removes the token from
+// the URL, and stores the session for page reloads.
 async function enter() {
   const link = location.hash.slice(1);
   if (link) {
@@ -33,7 +33,7 @@ async function enter() {
       sessionStorage.setItem(kKey, session.secret);
     } catch (error) {
       if (!(error instanceof Refused)) {
-        throw error;  // it may be good yet
+        throw error;  // the token may still be valid
       }
       history.replaceState(null, "", location.pathname);
       if (!sessionStorage.getItem(kKey)) {
@@ -51,7 +51,7 @@ async function enter() {
 
 // Owner: the page.
 export class Api {
-  // Refused: with words for the user.
+  // Throws Refused with a message for the user.
   static async open() {
     return new Api(await enter());
   }
@@ -66,7 +66,8 @@ export class Api {
     return ask("api/past", this.session);
   }
 
-  // A Request of control.proto; its Response, or {} where that takes longer.
+  // Sends a Request of control.proto. Returns its Response, or {} if it is
+  // still in progress.
   async request(what) {
     try {
       return await ask("api/request", this.session, JSON.stringify(what));
@@ -75,8 +76,8 @@ export class Api {
     }
   }
 
-  // Calls `onPicture` with each, and `onTrouble` with what is wrong. Ends when
-  // the session does.
+  // Calls `onPicture` with each snapshot and `onTrouble` with any error text.
+  // Returns when the session ends.
   async follow(onPicture, onTrouble) {
     for (;;) {
       try {
@@ -95,7 +96,7 @@ export class Api {
     }
   }
 
-  // Until it is time for the next one.
+  // Waits until the next poll is due.
   pause() {
     return new Promise((resolve) => {
       this.wake = () => {
@@ -107,7 +108,7 @@ export class Api {
     });
   }
 
-  // Now, because something was done.
+  // Polls immediately, after a user action.
   look() {
     this.wake();
   }

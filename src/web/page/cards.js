@@ -1,18 +1,18 @@
-// The picture: a card for each node, and in it the processes that compute there.
+// The card view: one card per node, with a chip for each process running there.
 import { drawChart, makeChart } from "./chart.js";
 import { button, keep, keepFocus, make, setText } from "./dom.js";
 import { bytes, count, percent } from "./format.js";
 
-// So many a card; the list has all.
+// Chips per card. The table view lists all processes.
 const kMostChips = 60;
 const kMostSmallChips = 16;
 const kMostFlights = 12;
-// With more nodes than this they are drawn small.
+// Clusters with more nodes than this get small cards.
 const kLargeCluster = 24;
 
 const quiet = window.matchMedia("(prefers-reduced-motion: reduce)");
 
-// Small changes are not worth a change of the picture.
+// Rounds, so that small changes cause no repaint.
 function tenths(part) {
   return Math.min(1, Math.round(10 * part) / 10);
 }
@@ -39,7 +39,7 @@ function tellBusy(node, small) {
                           : `${busy} of ${count(node.cpus, "CPU")} busy`;
 }
 
-// What a node says of itself, in a few words.
+// Returns a short status text for a node.
 function tellNode(node, small) {
   if (!node.up) {
     return [node.state.replace("-", " "), node.reason].filter(Boolean).join(": ");
@@ -63,14 +63,14 @@ function tellNode(node, small) {
   return parts.join(" · ");
 }
 
-// Owner: the page. Calls `onProcess(key)` and `onNode(name)` when one is chosen,
-// and `onMore(name)` when all of a node are wanted. Of a large cluster only the
-// cards on the screen are filled.
+// Owner: the page. Calls `onProcess(key)` or `onNode(name)` on selection, and
+// `onMore(name)` to list all processes of a node. In a large cluster only the
+// visible cards are filled.
 export class Cards {
   constructor(list, hooks) {
     this.list = list;
     this.hooks = hooks;
-    this.chips = new Map();  // by the key of their process
+    this.chips = new Map();  // by process key
     this.past = null;
     this.observer = new IntersectionObserver((entries) => {
       for (const { target, isIntersecting } of entries) {
@@ -149,7 +149,7 @@ export class Cards {
     this.fillChips(parts, node);
   }
 
-  // Who is there keeps its place; who comes goes last.
+  // Existing chips keep their position; new ones are appended.
   fillChips(parts, node) {
     const most = this.small ? kMostSmallChips : kMostChips;
     let shown = parts.chips.childElementCount;
@@ -172,7 +172,7 @@ export class Cards {
     }
     setText(parts.more, left > 0 ? `and ${left} more` : "");
     parts.more.hidden = left === 0;
-    // One of them is reached by Tab, the others by arrows.
+    // Tab reaches one chip, and the arrow keys reach the others.
     if (parts.chips.tabbed?.parentNode?.parentNode !== parts.chips) {
       setTabbed(parts.chips, parts.chips.firstElementChild?.firstElementChild);
     }
@@ -187,7 +187,7 @@ export class Cards {
     return item;
   }
 
-  // Those of processes that have ended, or are where nobody looks.
+  // Removes the chips of processes that exited or migrated to a card not shown.
   dropLeft(processes) {
     const cards = this.list.elementsByKey;
     const stay = new Set(processes.filter((process) =>
@@ -205,7 +205,7 @@ export class Cards {
     }
   }
 
-  // Where those are on the screen that now change their node.
+  // Returns the screen positions of the chips that are about to change node.
   placesOf(processes) {
     const places = new Map();
     if (this.small || quiet.matches || this.list.offsetParent === null) {
@@ -220,7 +220,7 @@ export class Cards {
     return places;
   }
 
-  // And from there they fly to where they are.
+  // Animates the chips from those positions to their new ones.
   fly(places) {
     for (const [item, from] of places) {
       if (!item.isConnected) {
@@ -228,7 +228,7 @@ export class Cards {
       }
       const to = item.getBoundingClientRect();
       const way = `translate(${from.left - to.left}px, ${from.top - to.top}px)`;
-      // Nothing but `transform`: then the browser needs no layout for each frame.
+      // Animate only `transform`, which needs no layout for each frame.
       item.classList.add("flying");
       item.animate([{ transform: way }, { transform: "none" }],
         { duration: 600, easing: "ease-in-out" })

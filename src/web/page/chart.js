@@ -1,5 +1,5 @@
-// The load of a node in the last minutes, as an area; the line is where all CPUs
-// are busy.
+// Area chart of a node's load over the last few minutes. The horizontal line
+// marks the load at which all CPUs are busy.
 
 const kWidth = 120;
 const kHeight = 32;

@@ -1,5 +1,5 @@
-// Elements made and changed by their properties. Whatever comes from the cluster
-// is text here, never markup.
+// Helpers that create and update DOM elements. Data from the cluster is always
+// inserted as text, never as markup.
 
 // make("button", {class: "x", type: "button", onclick: f}, "text", element)
 export function make(tag, properties = {}, ...children) {
@@ -21,15 +21,15 @@ export function button(text, onclick, properties = {}) {
   return make("button", { type: "button", onclick, ...properties }, text);
 }
 
-// Writes only what is different: the browser then has less to lay out.
+// Skips unchanged text to avoid layout work.
 export function setText(element, text) {
   if (element.textContent !== text) {
     element.textContent = text;
   }
 }
 
-// An element that is put elsewhere loses the focus; who uses the keyboard would
-// begin anew each second.
+// Runs `change` and restores the focus. A moved element loses the focus, so
+// keyboard users would otherwise have to start over every second.
 export function keepFocus(change) {
   const focused = document.activeElement;
   change();
@@ -38,8 +38,8 @@ export function keepFocus(change) {
   }
 }
 
-// Makes the children of `parent` those of `items`, in their order, and keeps an
-// element as long as its item is there. `create` makes one, `update` fills it.
+// Syncs the children of `parent` with `items`, in order, reusing elements by
+// key. `create` builds an element and `update` fills it.
 export function keep(parent, items, keyOf, create, update) {
   const before = parent.elementsByKey ?? new Map();
   const after = new Map(items.map((item) => [keyOf(item), item]));

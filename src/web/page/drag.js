@@ -1,9 +1,9 @@
-// A process is dragged onto a node. On a touch screen a touch scrolls, and the menu
-// has the same.
+// Drag and drop of a process onto a node. On a touch screen, dragging scrolls
+// instead; the menu offers the same action.
 
-const kFar = 6;  // pixels, from which on it is no click
+const kFar = 6;  // pixels of movement that turn a click into a drag
 
-// Owner: the page. `onDrop(key, node)`.
+// Owner: the page. Calls `onDrop(key, node)` on a drop.
 export function letDrag(area, onDrop) {
   let drag = null;
 
@@ -63,7 +63,7 @@ export function letDrag(area, onDrop) {
     const card = nodeAt(event);
     const { chip } = drag;
     end();
-    // What follows is no click on what it was dropped on.
+    // Suppress the click that follows the drop.
     window.addEventListener("click", stop, { capture: true, once: true });
     setTimeout(() => window.removeEventListener("click", stop, { capture: true }));
     if (card && !card.contains(chip)) {

@@ -1,6 +1,6 @@
-// Numbers, times and commands as people read them.
+// Formats numbers, times and commands for display.
 
-// A command without the folders of its program, and not all of a long one.
+// Strips the program's directory and truncates a long command.
 export function shortCommand(command) {
   const most = 50;
   const text = (command ?? "?").replace(/^(?:[^\s/]*\/)+(?=\S)/, "");

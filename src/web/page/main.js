@@ -1,4 +1,4 @@
-// Wires the parts: each new picture goes to all that is shown of it.
+// Entry point: connects the modules and passes each snapshot to all views.
 import { Api, Refused } from "./api.js";
 import { Cards } from "./cards.js";
 import { setText } from "./dom.js";
@@ -16,7 +16,7 @@ const byId = (id) => document.getElementById(id);
 let api = null;
 let view = null;
 let past = readPast({});
-let seen = null;  // keys of the moves that were told
+let seen = null;  // keys of the migrations already announced
 
 function showTrouble(text) {
   setText(byId("trouble"), text);
@@ -24,7 +24,7 @@ function showTrouble(text) {
   document.body.classList.toggle("stale", Boolean(text));
 }
 
-// Until it has been read.
+// Shows a message for long enough to be read.
 function say(text) {
   setText(byId("outcome"), text);
   clearTimeout(say.timer);
@@ -140,14 +140,14 @@ async function start() {
 byId("as-nodes").addEventListener("click", () => showAs("nodes"));
 byId("as-list").addEventListener("click", () => showAs("list"));
 byId("find").addEventListener("input", () => {
-  // What is looked for is a process, and the list is where they are.
+  // The search is for processes, so switch to the table view.
   if (!isList() && byId("find").value) {
     showAs("list");
   } else {
     show(false);
   }
 });
-window.addEventListener("hashchange", () => location.reload());  // another link
+window.addEventListener("hashchange", () => location.reload());  // a new link
 letDrag(byId("nodes"), (key, node) => {
   const process = view.processes.find((each) => each.key === key);
   if (process) {

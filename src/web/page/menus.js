@@ -1,14 +1,14 @@
-// What can be done with a process, and with a node.
+// The action menus for a process and for a node.
 import { button, keep, make, setText } from "./dom.js";
 import { bytes, clock, count, percent } from "./format.js";
 import { kSwitches, places } from "./model.js";
 
-// With more nodes than this their list can be searched.
+// The node list gets a search field if it is longer than this.
 const kFewPlaces = 8;
 const kMostPlaces = 50;
 
-// Owner: the page. Hooks: view() gives the newest one; the others are what is to
-// be done.
+// Owner: the page. The hook view() returns the latest view; the other hooks
+// perform the actions.
 export class Menus {
   constructor(dialog, hooks) {
     this.dialog = dialog;
@@ -17,7 +17,7 @@ export class Menus {
     dialog.addEventListener("close", () => {
       this.refresh = () => {};
     });
-    // A click beside it closes it.
+    // A click on the backdrop closes the dialog.
     dialog.addEventListener("click", (event) => {
       if (event.target === dialog) {
         dialog.close();
@@ -35,7 +35,7 @@ export class Menus {
     this.dialog.showModal();
   }
 
-  // Runs `action` and closes.
+  // Returns a button that closes the dialog and runs `action`.
   act(text, action, properties = {}) {
     return button(text, () => {
       this.dialog.close();
@@ -86,7 +86,7 @@ export class Menus {
     const text = search.value.trim().toLowerCase();
     const found = all.filter((node) => node.name.toLowerCase().includes(text));
     search.hidden = all.length <= kFewPlaces;
-    // Whoever is about to press one of them wants it to stay where it is.
+    // Keep the order stable, so that buttons do not move under the pointer.
     const order = list.order ?? new Map();
     found.forEach((node) => order.set(node.name, order.get(node.name) ?? order.size));
     list.order = order;

@@ -1,9 +1,9 @@
-// What the page knows: messages of control.proto as JSON, in which fields that
-// are empty or 0 are left out and large numbers are text. Nothing here knows of a
-// browser.
+// The page's data model, built from control.proto messages in JSON form: empty
+// and zero fields are omitted, and 64-bit integers are strings. Uses no browser
+// APIs.
 import { count, shortCommand } from "./format.js";
 
-// Bits of balancer/switches.h, and the names that a node gives them.
+// The bits of balancer/switches.h, keyed by the names that nodes report.
 export const kSwitches = { block: 1, stay: 64, lstay: 128 };
 
 const byName = new Intl.Collator("en", { numeric: true }).compare;
@@ -88,7 +88,7 @@ export function summarize(view) {
   return parts.join(" · ");
 }
 
-// ---- finding and sorting ------------------------------------------------------
+// ---- finding and sorting ---------------------------------------------------
 
 export function matches(process, text) {
   const words = text.toLowerCase().split(/\s+/).filter(Boolean);
@@ -113,7 +113,7 @@ export function sorted(processes, order, down) {
     (a, b) => (down ? -1 : 1) * compare(a, b) || byName(a.key, b.key));
 }
 
-// Where a person would send a process: where most of a CPU is free, first.
+// Returns the possible target nodes, those with the most idle CPU first.
 export function places(view, process) {
   const free = (node) => node.cpus - node.busy;
   return view.nodes
@@ -121,13 +121,13 @@ export function places(view, process) {
     .sort((a, b) => free(b) - free(a) || byName(a.name, b.name));
 }
 
-// ---- moves ----------------------------------------------------------------------
+// ---- migrations ------------------------------------------------------------
 
 export function moveKey(move) {
   return `${move.home}/${move.number}/${move.hop?.time}`;
 }
 
-// Of the moves in a new picture, those that no earlier one had.
+// Returns the migrations that were in no earlier snapshot.
 export function newMoves(moves, seen) {
   return moves.filter((move) => !seen.has(moveKey(move)));
 }
@@ -139,7 +139,7 @@ function tellMove(move) {
                    : `${name} has not moved to ${hop.to}`;
 }
 
-// For those who hear the page: a few by name, many as a number.
+// Text for screen readers: names a few migrations, or counts many.
 export function tellMoves(moves) {
   const most = 3;
   if (moves.length <= most) {
@@ -148,11 +148,11 @@ export function tellMoves(moves) {
   return `${count(moves.filter((move) => move.hop?.moved).length, "process", "processes")} moved`;
 }
 
-// ---- the last minutes -------------------------------------------------------------
+// ---- load history ----------------------------------------------------------
 
 const kMostLooks = 60;
 
-// The server's Past: for each node its load, in percent of its CPUs.
+// Reads the server's Past message: each node's load, in percent of its CPUs.
 export function readPast(past) {
   return {
     every: past.every ?? 5,
@@ -161,7 +161,7 @@ export function readPast(past) {
   };
 }
 
-// Goes on with it where a look is due. True: it has changed.
+// Appends a sample if one is due. Returns true if it did.
 export function continuePast(past, view) {
   if (view.time - past.time < past.every) {
     return false;
@@ -175,7 +175,7 @@ export function continuePast(past, view) {
   return true;
 }
 
-// ---- what came of a request -------------------------------------------------------
+// ---- request outcomes ------------------------------------------------------
 
 export function tellOutcome(process, answer) {
   const move = answer.move ?? {};

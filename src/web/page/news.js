@@ -1,5 +1,5 @@
-// Beside the picture: what moved and why, the jobs with their checkpoints, the
-// batches.
+// The sidebar: recent migrations with their reasons, jobs with their
+// checkpoints, and batches.
 import { keep, make, setText } from "./dom.js";
 import { clock, count, duration, milliseconds, shortCommand } from "./format.js";
 import { moveKey } from "./model.js";

@@ -1,4 +1,4 @@
-// All processes as a table: sorted by any column, a hundred at a time.
+// The table view: all processes, sortable by any column, 100 at a time.
 import { button, keep, make, setText } from "./dom.js";
 import { bytes, count, percent } from "./format.js";
 import { sorted } from "./model.js";
@@ -15,7 +15,7 @@ const kColumns = [
   { order: "hops", title: "Moves", down: true },
 ];
 
-// Owner: the page. Calls `onProcess(key)` when one is chosen.
+// Owner: the page. Calls `onProcess(key)` when a process is selected.
 export class Table {
   constructor(section, hooks) {
     this.hooks = hooks;
@@ -55,7 +55,7 @@ export class Table {
     this.more.hidden = left === 0;
   }
 
-  // Rows do not change their places under the hand of who is about to select one.
+  // Keeps the row order fixed while the table is hovered or focused.
   inOrder(processes) {
     const order = sorted(processes, this.order.order, this.down);
     if (this.rows.matches(":hover, :focus-within")) {
