@@ -1,4 +1,4 @@
-# The macros of ncurses keep to the one file that includes it.
+# ALONE confines the ncurses macros to the one file that includes them.
 ssi_library(monitor COLD
   SOURCES feed.cc model.cc monitor.cc screen.cc tables.cc terminal.cc text.cc
   ALONE terminal.cc

@@ -1,3 +1,5 @@
+// ssimon's data source: polls the local ssid over the control socket for the
+// node and process lists, and sends the user's requests. Used by monitor.cc.
 #ifndef SSI_MONITOR_FEED_H_
 #define SSI_MONITOR_FEED_H_
 
@@ -13,23 +15,22 @@
 
 namespace ssi::monitor {
 
-// Keeps a model as new as the daemon of this node can tell, also after that was
-// gone for a while.
+// Keeps a Model up to date. Recovers if the daemon is gone for a while.
 //
-// Owner:   the monitor.
-// Threads: the loop's.
+// Owner:   Monitor, or LookOnce.
+// Threads: event loop thread only.
 class Feed {
  public:
-  // `on_news` comes after each change of `model`.
+  // `on_news` is called after each change to `model`.
   Feed(Loop& loop, const std::vector<std::string>& control_sockets,
        Model& model, std::function<void()> on_news);
 
-  // Asks for everything. What was asked before and has no answer yet is not
-  // asked again, but told as the trouble.
+  // Requests both lists. A request that is still pending is not repeated; the
+  // delay is reported in Model::trouble instead.
   void Look();
-  // What a key wants; its outcome becomes the model's message.
+  // Sends a user's request and stores the outcome in Model::message.
   void Request(const wire::Request& request);
-  // Both lists have come since the last Look, or cannot come.
+  // True once both requests of the last Look() have completed or failed.
   [[nodiscard]] bool complete() const {
     return !nodes_asked_ && !processes_asked_;
   }

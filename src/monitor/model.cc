@@ -41,12 +41,12 @@ bool ComesBefore(const wire::ProcessStatus& one,
     case Order::kPlace:
       return one.where() < other.where();
     case Order::kPid:
-      return false;  // as they are
+      return false;  // already sorted by pid
   }
   return false;
 }
 
-// `at` of `size`, as `key` moves it.
+// Returns the index after `key` moves the cursor from `at` in a list of `size`.
 std::size_t Moved(std::size_t at, std::size_t size, Key::Kind key,
                   std::size_t page) {
   std::size_t last = size == 0 ? 0 : size - 1;
@@ -94,7 +94,7 @@ void MoveInNodes(Model& model, Key key, std::size_t page) {
   }
 }
 
-// The first node whose name begins with what is typed.
+// Selects the first node whose name starts with the typed prefix.
 void TypeNode(Model& model, Key key) {
   if (key.kind == Key::Kind::kErase && !model.typed.empty()) {
     model.typed.pop_back();
@@ -110,11 +110,12 @@ void TypeNode(Model& model, Key key) {
     }
   }
   if (key.kind == Key::Kind::kCharacter) {
-    model.typed.pop_back();  // no node is called so
+    model.typed.pop_back();  // no node matches
   }
 }
 
-// For the daemon of its home: this node's own daemon, or it passes it on.
+// Returns a request addressed to the process's home node. The local daemon
+// forwards it if necessary.
 wire::Request RequestFor(const Model& model,
                          const wire::ProcessStatus& process) {
   wire::Request request;
@@ -139,7 +140,7 @@ wire::Request Lock(wire::Request request, std::int32_t pid, bool locked) {
   return request;
 }
 
-// Keys for the chosen process.
+// Handles the keys that act on the selected process.
 std::optional<wire::Request> Steer(Model& model, char key) {
   const wire::ProcessStatus* process = ChosenOf(model);
   if (process == nullptr) {
@@ -178,7 +179,7 @@ std::optional<wire::Request> PressInMove(Model& model, Key key,
       model.mode = Mode::kProcesses;
       return std::nullopt;
     case Key::Kind::kEnter: {
-      // There is one, or this mode would be over.
+      // Not null: Settle() leaves this mode if the process disappears.
       const wire::ProcessStatus& process = *ChosenOf(model);
       std::int32_t pid = process.pid();
       model.mode = Mode::kProcesses;
@@ -291,7 +292,7 @@ void Settle(Model& model) {
   auto listed = Listed(model);
   if (std::ranges::find(listed, ChosenOf(model)) == listed.end()) {
     model.chosen = listed.empty() ? "" : IdOf(*listed.front());
-    // The keys were for another one.
+    // Cancel the choice of a target, which was meant for another process.
     model.mode = model.mode == Mode::kMove ? Mode::kProcesses : model.mode;
   }
 }

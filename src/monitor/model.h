@@ -1,5 +1,6 @@
-// What ssimon knows, and what its user has chosen. Keys change it, and may make
-// a request to the daemon; no time passes in here, and nothing waits.
+// ssimon's UI state: the data from the daemon and the user's selections. Input
+// events update the state and may yield a request for the daemon. Does no I/O
+// and uses no clock. Updated by monitor.cc and feed.cc, rendered by screen.cc.
 #ifndef SSI_MONITOR_MODEL_H_
 #define SSI_MONITOR_MODEL_H_
 
@@ -25,25 +26,25 @@ struct Key {
     kEscape,
     kErase,
     kTab,
-    kClick,  // of the mouse
+    kClick,  // mouse click
   };
   Kind kind = Kind::kCharacter;
   char character = 0;
-  std::size_t line = 0;  // of the screen, for kClick
+  std::size_t line = 0;  // screen line, for kClick
 };
 
-// What a line of the screen shows.
+// The item shown on a screen line.
 struct Spot {
   enum class Kind : std::uint8_t { kNothing, kNode, kProcess };
   Kind kind = Kind::kNothing;
-  std::size_t index = 0;  // among the nodes, or the Listed
+  std::size_t index = 0;  // into the node list, or into Listed()
 };
 
 enum class Mode : std::uint8_t {
-  kProcesses,  // keys are for the list of processes
-  kNodes,      // or for that of the nodes
-  kFilter,     // a filter is typed
-  kMove,       // the node is chosen to which a process goes
+  kProcesses,  // the process list has the focus
+  kNodes,      // the node list has the focus
+  kFilter,     // typing a filter
+  kMove,       // choosing the target node of a migration
   kHelp,
 };
 
@@ -51,35 +52,36 @@ enum class Order : std::uint8_t { kCpu, kMemory, kCalls, kHops, kPlace, kPid };
 const char* NameOf(Order order);
 
 struct Model {
-  // From the daemon. Nodes: the one that was asked is the first.
+  // Data from the daemon. The local node is listed first.
   wire::NodesResponse nodes;
   wire::ProcessesResponse processes;
-  std::string trouble;  // why there is nothing newer; empty: there is
-  // From the user.
-  bool all = false;  // the processes of all nodes, not only this one's
+  std::string trouble;  // why the data is stale; empty if it is current
+  // User input.
+  bool all = false;  // show the processes of all nodes
   Mode mode = Mode::kProcesses;
   Order order = Order::kCpu;
   std::string filter;
-  std::string chosen;  // IdOf a process: it stays so wherever the list has it
+  std::string chosen;  // IdOf() the selected process; survives sorting
   std::string chosen_node;
-  std::string typed;    // the beginning of its name
-  std::string message;  // what came of the last request
+  std::string typed;    // node name prefix typed so far
+  std::string message;  // outcome of the last request
   bool quit = false;
 };
 
-// Process ids are those of a process's home.
+// Returns a cluster-wide id. A pid is unique only on its home node.
 std::string IdOf(const wire::ProcessStatus& process);
-// nullptr: there is none.
+// Returns the selected process, or nullptr.
 const wire::ProcessStatus* ChosenOf(const Model& model);
-// The processes that the filter lets through, in their order.
+// Returns the processes that match the filter, sorted.
 std::vector<const wire::ProcessStatus*> Listed(const Model& model);
-// After news: what is chosen exists, if anything does.
+// Selects the first listed process if the selected one is no longer listed.
 void Settle(Model& model);
-// `page`: how far kPageUp and kPageDown go. What the daemon is to be asked.
+// Handles a key. `page` is the step of kPageUp and kPageDown. Returns the
+// request to send to the daemon, if any.
 std::optional<wire::Request> Press(Model& model, Key key, std::size_t page);
-// One on a process and then one on a node move it there.
+// Handles a click. Clicking a process and then a node migrates the process.
 std::optional<wire::Request> Click(Model& model, Spot spot);
-// What has come of it.
+// Describes the outcome of `request` for the user.
 std::string Told(const wire::Request& request, const wire::Response& response);
 
 }  // namespace ssi::monitor

@@ -15,8 +15,8 @@ namespace ssi::monitor {
 
 namespace {
 
-// Owner:   Watch.
-// Threads: the loop's.
+// Owner:   Watch().
+// Threads: event loop thread only.
 class Monitor {
  public:
   Monitor(Loop& loop, const std::vector<std::string>& control_sockets,
@@ -85,7 +85,7 @@ class Monitor {
 
 int Watch(const std::vector<std::string>& control_sockets, Nanos interval,
           bool all) {
-  // Before ncurses: it leaves signals alone that are blocked.
+  // Block these before starting ncurses, which leaves blocked signals alone.
   (void)BlockSignals({SIGINT, SIGTERM, SIGHUP, SIGWINCH});
   auto terminal = Terminal::Open();
   if (!terminal) {

@@ -1,3 +1,5 @@
+// Entry points of ssimon: the interactive, top-like view of the cluster, and a
+// one-shot snapshot. Called by bin/ssimon.cc.
 #ifndef SSI_MONITOR_MONITOR_H_
 #define SSI_MONITOR_MONITOR_H_
 
@@ -11,11 +13,11 @@
 
 namespace ssi::monitor {
 
-// ssimon: shows the cluster until its user quits. The exit status.
+// Shows the cluster until the user quits. Returns the exit status.
 int Watch(const std::vector<std::string>& control_sockets, Nanos interval,
           bool all);
 
-// What there is to see, once; waits for the answers, `limit` at most.
+// Fetches the node and process lists once, waiting at most `limit`.
 Result<Model> LookOnce(const std::vector<std::string>& control_sockets,
                        Nanos limit, bool all);
 

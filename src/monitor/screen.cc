@@ -11,7 +11,7 @@ namespace ssi::monitor {
 
 namespace {
 
-// Title, two headings, and the line for messages.
+// Lines taken by the title, two headings and the message line.
 constexpr std::size_t kAround = 4;
 
 struct Layout {
@@ -19,8 +19,8 @@ struct Layout {
   std::size_t processes = 0;
 };
 
-// The processes get what the nodes leave, which take half at most; a list that
-// has the keys gets more.
+// Splits the screen between the lists. If both do not fit, the nodes get at
+// most half, unless their list has the focus.
 Layout Divide(const Model& model, std::size_t height) {
   std::size_t room = height > kAround ? height - kAround : 0;
   auto nodes = static_cast<std::size_t>(model.nodes.nodes_size());
@@ -86,12 +86,13 @@ Line BottomLine(const Model& model, std::size_t width) {
   return {{Fit(Printable(text), width), style}};
 }
 
-// Of the page with `room` lines that has number `at`.
+// Returns the first row of the page that contains row `at`. A page has `room`
+// rows.
 std::size_t FirstOfPage(std::size_t at, std::size_t room) {
   return room == 0 ? 0 : at / room * room;
 }
 
-// The page of `lines` that has number `at`.
+// Appends the page of `lines` that contains row `at`.
 void AddPage(std::vector<Line>& screen, std::vector<Line> lines, std::size_t at,
              std::size_t room) {
   const std::size_t first = FirstOfPage(at, room);

@@ -1,4 +1,5 @@
-// The model as lines of a screen. What draws them knows nothing of nodes.
+// Lays out ssimon's Model as styled lines, so that the terminal code needs no
+// knowledge of the cluster. Used by monitor.cc and bin/ssimon.cc.
 #ifndef SSI_MONITOR_SCREEN_H_
 #define SSI_MONITOR_SCREEN_H_
 
@@ -11,15 +12,15 @@
 
 namespace ssi::monitor {
 
-// `height` lines, each no wider than `width`.
+// Returns `height` lines, each no wider than `width`.
 std::vector<Line> Render(const Model& model, std::size_t width,
                          std::size_t height);
-// What Render has put into `line`.
+// Returns the item that Render() puts on `line`.
 Spot SpotAt(const Model& model, std::size_t width, std::size_t height,
             std::size_t line);
-// How many processes fit on it.
+// Returns the number of rows that the focused list can show.
 std::size_t PageOf(const Model& model, std::size_t height);
-// Everything, however long, for ssimon --once.
+// Renders all rows as plain text, for ssimon --once.
 std::string RenderAll(const Model& model, std::size_t width);
 
 }  // namespace ssi::monitor

@@ -14,7 +14,7 @@ namespace ssi::monitor {
 
 namespace {
 
-// By the titles of their columns.
+// Keyed by column title.
 using Cells = std::map<std::string, Piece>;
 
 Line RowOf(const std::vector<Column>& columns, const Cells& cells,
@@ -52,7 +52,7 @@ Line HeadingOf(const std::vector<Column>& columns, std::size_t width) {
   return line;
 }
 
-// As wide as the longest name, within limits.
+// Returns the length of the longest node name, clamped.
 std::size_t NameWidth(const Model& model) {
   std::size_t longest = 5;  // "PLACE"
   for (const auto& node : model.nodes.nodes()) {
@@ -65,7 +65,7 @@ Style StyleOf(double used) {
   return used > 0.95 ? Style::kBad : used > 0.75 ? Style::kBusy : Style::kGood;
 }
 
-// "up owner,stay": with what its switches say.
+// Returns the state followed by the switches, as in "up owner,stay".
 std::string StateOf(const wire::NodeStatus& node) {
   std::string text = node.state();
   for (const auto& name : node.switches()) {
@@ -76,9 +76,9 @@ std::string StateOf(const wire::NodeStatus& node) {
   return text;
 }
 
-// The bars take what the columns of figures leave.
+// The bars get the width that the other columns leave.
 std::vector<Column> NodeColumns(const Model& model, std::size_t width) {
-  constexpr std::size_t kFigures = 11 + 4 + 6 + 5 + 6 + 7;  // and blanks
+  constexpr std::size_t kFigures = 11 + 4 + 6 + 5 + 6 + 7;  // with gaps
   constexpr std::size_t kLeast = 12;
   constexpr std::size_t kMost = 32;
   std::size_t others = NameWidth(model) + kFigures;
@@ -102,7 +102,7 @@ Cells CellsOf(const wire::NodeStatus& node, std::size_t bar) {
   cells["STATE"] = {StateOf(node),
                     node.state() == "up" ? Style::kPlain : Style::kBad};
   if (node.state() == "down" || node.state() == "never-up") {
-    return cells;  // what it was like is no news
+    return cells;  // its last figures are stale
   }
   double cpus = std::max(1, node.info().cpus_size());
   double owner = std::min(load.owner(), load.runnable());
@@ -182,7 +182,7 @@ Table NodesTable(const Model& model, std::size_t width) {
     }
     Line row = RowOf(columns, CellsOf(node, bar), width, chosen);
     if (!node.reason().empty() && node.state() != "up") {
-      // Why, in the place of figures that are not there.
+      // Show the reason in place of the missing figures.
       std::string text =
           Fit(PlainText(row), NameWidth(model) + 13) + Printable(node.reason());
       row = {{Fit(text, width), chosen ? Style::kChosen : Style::kBad}};

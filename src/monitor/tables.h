@@ -1,4 +1,5 @@
-// The two lists of the screen, all of their rows.
+// Formats all rows of ssimon's node and process tables. Used by screen.cc,
+// which picks the visible rows.
 #ifndef SSI_MONITOR_TABLES_H_
 #define SSI_MONITOR_TABLES_H_
 
@@ -13,7 +14,7 @@ namespace ssi::monitor {
 struct Table {
   Line heading;
   std::vector<Line> rows;
-  std::size_t chosen = 0;  // row that must be seen
+  std::size_t chosen = 0;  // selected row; must be visible
 };
 
 Table NodesTable(const Model& model, std::size_t width);

@@ -7,7 +7,7 @@
 #include <cstdio>
 #include <cstdlib>
 
-// Else move, erase and others are macros.
+// Otherwise ncurses defines move, erase and others as macros.
 #define NCURSES_NOMACROS  // NOLINT: the library's name
 #include <curses.h>
 
@@ -17,7 +17,7 @@ namespace ssi::monitor {
 
 namespace {
 
-constexpr short kOwnColor = -1;  // of the terminal
+constexpr short kOwnColor = -1;  // the terminal's default color
 
 void DefineStyles() {
   if (::has_colors() && ::start_color() == OK) {
@@ -106,11 +106,12 @@ Result<std::unique_ptr<Terminal>> Terminal::Open() {
                 "there is to see");
   }
   (void)::setlocale(LC_ALL, "");
-  // After those of the machine, which may have none: an empty part is them.
+  // Search the bundled terminfo after the system's, which may be missing. The
+  // empty list element stands for the system directory.
   (void)::setenv("TERMINFO_DIRS",
                  (":" + ProgramDirectory() + "/../share/ssi/terminfo").c_str(), 0);
   const char* type = ::getenv("TERM");
-  // initscr would end the program.
+  // initscr would exit on failure.
   if (::newterm(nullptr, stdout, stdin) == nullptr) {
     return Fail(ErrorCode::kUnsupported,
                 "no terminal of the type TERM={} is known; try TERM=vt100, or "
@@ -124,8 +125,8 @@ Result<std::unique_ptr<Terminal>> Terminal::Open() {
   ::keypad(stdscr, true);
   ::nodelay(stdscr, true);
   ::mousemask(BUTTON1_PRESSED, nullptr);
-  ::mouseinterval(0);            // it does not wait for a second click
-  constexpr int kEscapeMs = 25;  // after it, no more of a key's sequence comes
+  ::mouseinterval(0);            // do not wait for a double click
+  constexpr int kEscapeMs = 25;  // timeout within an escape sequence
   ::set_escdelay(kEscapeMs);
   (void)::curs_set(0);
   DefineStyles();

@@ -1,3 +1,5 @@
+// ncurses wrapper that draws styled lines and reads keys and mouse clicks. Used
+// by monitor.cc.
 #ifndef SSI_MONITOR_TERMINAL_H_
 #define SSI_MONITOR_TERMINAL_H_
 
@@ -12,13 +14,13 @@
 
 namespace ssi::monitor {
 
-// The terminal of standard input and output, by ncurses. As it was when this
-// goes. One at a time.
+// The terminal on stdin and stdout. The destructor restores its state. Only one
+// instance may exist at a time.
 //
-// Owner: the monitor.
+// Owner: Watch().
 class Terminal {
  public:
-  // kUnsupported where there is none, or $TERM is not known.
+  // Fails with kUnsupported if there is no terminal or $TERM is unknown.
   static Result<std::unique_ptr<Terminal>> Open();
   ~Terminal();
   Terminal(const Terminal&) = delete;
@@ -28,12 +30,12 @@ class Terminal {
 
   [[nodiscard]] std::size_t width() const;
   [[nodiscard]] std::size_t height() const;
-  // After SIGWINCH.
+  // Rereads the window size. Call after SIGWINCH.
   void TakeSize();
   void Draw(const std::vector<Line>& lines);
-  // Everything anew: something else has written there.
+  // Forces a full repaint, for when other output has garbled the screen.
   void Redraw();
-  // The next key that was pressed, if any.
+  // Returns the next pending key, if any.
   std::optional<Key> NextKey();
 
  private:

@@ -25,7 +25,7 @@ std::string Printable(std::string_view text) {
   std::string clean(text);
   for (std::size_t i = 0; i < clean.size(); ++i) {
     auto byte = static_cast<unsigned char>(clean[i]);
-    // The controls of ISO 8859-1 are C2 80 to C2 9F in UTF-8.
+    // The C1 control characters are C2 80 to C2 9F in UTF-8.
     bool second = i > 0 && static_cast<unsigned char>(clean[i - 1]) == 0xC2 &&
                   byte >= 0x80 && byte < 0xA0;
     if (second) {

@@ -1,4 +1,5 @@
-// Pieces of lines, as wide as they are to be.
+// Fixed-width text for ssimon: styled line segments, padding, column layout and
+// bar graphs. Used by the table, screen and terminal code in this directory.
 #ifndef SSI_MONITOR_TEXT_H_
 #define SSI_MONITOR_TEXT_H_
 
@@ -25,27 +26,29 @@ struct Piece {
 };
 using Line = std::vector<Piece>;
 
-// `text` without what a terminal would obey: other users' command lines are
-// among it.
+// Replaces terminal control characters with '?'. `text` may contain other
+// users' command lines.
 std::string Printable(std::string_view text);
-// Exactly `width` characters (UTF-8), each taken to fill one cell.
+// Pads or truncates to `width` UTF-8 characters, assuming one cell for each.
 std::string Fit(std::string_view text, std::size_t width, bool right = false);
 
 struct Column {
   std::string title;
   std::size_t width = 0;
   bool right = false;
-  // Where there is no room the one with the highest rank goes first; 0 stays.
+  // If space is short, the highest rank is dropped first. Rank 0 is never
+  // dropped.
   int rank = 0;
 };
 
-// Leaves out what does not fit into `width`, with a blank between columns.
+// Drops columns until the rest, separated by spaces, fit into `width`.
 std::vector<Column> Fitting(std::vector<Column> columns, std::size_t width);
 
-// "[##|||   ]", `width` characters: two parts of a whole, one after the other.
+// Returns a stacked bar of two fractions, `width` characters wide, such as
+// "[##|||   ]".
 std::string Bar(double first, double second, std::size_t width);
 
-// The texts of a line, without blanks at its end.
+// Returns the text of `line` without styles or trailing spaces.
 std::string PlainText(const Line& line);
 
 }  // namespace ssi::monitor
