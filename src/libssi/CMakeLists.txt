@@ -1,5 +1,5 @@
-# What a user links to his own programs: C, and nothing of ours behind it.
-# ssi::ssi is the static library, ssi::shared the other one.
+# The C library that users link into their programs. It depends on no other part
+# of ssi. ssi::ssi is the static library, ssi::shared the shared one.
 add_library(ssi_c OBJECT ssi.c)
 target_include_directories(ssi_c PRIVATE ${PROJECT_SOURCE_DIR}/src)
 target_compile_definitions(ssi_c PRIVATE _GNU_SOURCE)
@@ -40,7 +40,7 @@ write_basic_package_version_file(ssi-config-version.cmake
 install(FILES ${CMAKE_CURRENT_BINARY_DIR}/ssi-config-version.cmake
         DESTINATION ${cmake_folder})
 
-# The folder may be another one than was configured, or be moved.
+# Use a relative prefix: the install directory may be overridden or moved.
 file(RELATIVE_PATH SSI_PREFIX
      ${CMAKE_INSTALL_FULL_LIBDIR}/pkgconfig ${CMAKE_INSTALL_PREFIX})
 string(REGEX REPLACE "/$" "" SSI_PREFIX "${SSI_PREFIX}")

@@ -1,5 +1,6 @@
-/* Protobuf's encoding, as far as a few fields of src/proto/control.proto need
-   it: for what must stay small, libssi and ssirun. For C and C++. */
+/* Minimal protobuf encoder and decoder for a few fields of
+   src/proto/control.proto. Used instead of libprotobuf by code that must stay
+   small: libssi and ssirun. Valid as C and C++. */
 #ifndef SSI_LIBSSI_FIELDS_H_
 #define SSI_LIBSSI_FIELDS_H_
 
@@ -15,7 +16,7 @@ struct text {
   size_t size;
 };
 
-/* What does not fit makes it overflow for good. */
+/* Output buffer. `overflow` stays set once a write does not fit. */
 struct writer {
   unsigned char data[1024];
   size_t size;
@@ -80,7 +81,7 @@ static inline bool take_varint(struct text* from, uint64_t* value) {
   return false;
 }
 
-/* The next field of a message; false at its end, or where it is malformed. */
+/* Reads the next field. Returns false at the end or on malformed input. */
 static inline bool take_field(struct text* from, struct field* field) {
   uint64_t tag = 0;
   uint64_t size = 0;
@@ -119,7 +120,7 @@ static inline bool take_field(struct text* from, struct field* field) {
   return true;
 }
 
-/* The first field `number` of a message; an empty one where it has none. */
+/* Returns the first field with `number`, or a zeroed field if there is none. */
 static inline struct field find(struct text message, unsigned number) {
   struct field field;
   while (take_field(&message, &field)) {

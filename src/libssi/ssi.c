@@ -1,5 +1,5 @@
-/* libssi: one request to ssid each, over its control socket. In C, and with
-   nothing behind it, so that a program gets nothing but these functions. */
+/* libssi: each function sends a request to ssid over its control socket. Plain
+   C without dependencies, so that linking it adds only these functions. */
 #include "libssi/ssi.h"
 
 #include <errno.h>
@@ -27,7 +27,7 @@ enum {
   kRequestSteer = 10,
   kRequestEvents = 11,
   kRequestWhere = 16,
-  kPid = 1, /* of the four below */
+  kPid = 1, /* in the move, steer and where requests */
   kMoveNode = 2,
   kMoveNextProgramOf = 7,
   kSteerLocked = 2,
@@ -44,7 +44,7 @@ enum {
   kEventReason = 5,
 };
 
-/* As a string, cut off where it does not fit. False if it was. */
+/* Copies `from` as a C string. Returns false if it was truncated. */
 static bool copy(struct text from, char *to, size_t size) {
   size_t length = from.size < size ? from.size : size - 1;
   if (length > 0) {
@@ -54,7 +54,7 @@ static bool copy(struct text from, char *to, size_t size) {
   return length == from.size;
 }
 
-/* ---- the control socket --------------------------------------------------- */
+/* ---- the control socket -------------------------------------------------- */
 
 static int fail(int error) {
   errno = error;
@@ -66,7 +66,7 @@ static int close_and_fail(int fd, int error) {
   return fail(error);
 }
 
-/* To the socket `name` in `directory`. Who is behind it must be this user. */
+/* Connects to the socket `name` in `directory`. The peer must be this user. */
 static int connect_to(const char *directory, const char *name) {
   struct sockaddr_un address = {.sun_family = AF_UNIX};
   size_t size = sizeof address.sun_path;
@@ -92,8 +92,8 @@ static int connect_to(const char *directory, const char *name) {
   return fd;
 }
 
-/* Where src/base/paths.cc has it: what the environment names, else the first
-   place of a login session or of none where it answers. */
+/* Mirrors src/base/paths.cc: uses the path from the environment if set, or else
+   tries the login session's runtime directory and then /tmp. */
 static int connect_to_ssid(void) {
   const char *control = secure_getenv("SSI_CONTROL");
   const char *runtime = secure_getenv("SSI_RUNTIME_DIR");
@@ -120,12 +120,12 @@ static int connect_to_ssid(void) {
   return fd;
 }
 
-/* Room for a response; a longer one is an error. */
+/* Response buffer. A longer response is an error. */
 struct answer {
   unsigned char data[16384];
 };
 
-/* The next response from `fd`, in `answer`. */
+/* Receives the next response from `fd`. `response` points into `answer`. */
 static int receive(int fd, struct answer *answer, struct text *response) {
   struct text message;
   ssize_t n = 0;
@@ -148,7 +148,7 @@ static int receive(int fd, struct answer *answer, struct text *response) {
   return find(*response, kResponseError).bytes.size > 0 ? fail(EIO) : 0;
 }
 
-/* Sends a request with one field. The socket, on which its responses come. */
+/* Sends a request with one field. Returns the socket for its responses. */
 static int ask(unsigned field, const struct writer *what) {
   struct writer request = {.size = 0};
   struct writer message = {.size = 0};
@@ -170,7 +170,7 @@ static int ask(unsigned field, const struct writer *what) {
   return fd;
 }
 
-/* One request, one response. */
+/* Sends a request and receives its single response. */
 static int call(unsigned field, const struct writer *what,
                 struct answer *answer, struct text *response) {
   int fd = ask(field, what);
@@ -188,7 +188,7 @@ static void put_pid(struct writer *to, pid_t pid) {
   put_number(to, kPid, (uint64_t)(pid == 0 ? getpid() : pid));
 }
 
-/* ---- the functions -------------------------------------------------------- */
+/* ---- the functions ------------------------------------------------------- */
 
 SSI_API int ssi_where(pid_t pid, char *node, size_t size) {
   struct writer what = {.size = 0};
@@ -221,8 +221,8 @@ SSI_API int ssi_migrate(pid_t pid, const char *node) {
   return call(kRequestMove, &what, &answer, &response);
 }
 
-/* The program that this thread executes next begins on `node`; NULL: it does not
-   after all. */
+/* Makes the next program that this thread executes start on `node`. NULL
+   cancels that. */
 static int choose(const char *node) {
   struct writer what = {.size = 0};
   struct answer answer;
@@ -249,7 +249,7 @@ SSI_API int ssi_rexec(const char *node, const char *path, char *const argv[],
   return fail(error);
 }
 
-/* One byte, or the end of the pipe: true for a byte. */
+/* Reads one byte. Returns false on end of file or error. */
 static bool take_byte(int fd) {
   char byte = 0;
   ssize_t n = 0;
@@ -259,7 +259,7 @@ static bool take_byte(int fd) {
   return n == 1;
 }
 
-/* The child only waits until its parent has had it moved, which may be refused. */
+/* The child waits until the parent has migrated it, and exits if that fails. */
 SSI_API pid_t ssi_rfork(const char *node) {
   int there[2];
   if (pipe2(there, O_CLOEXEC) != 0) {
@@ -306,7 +306,7 @@ SSI_API int ssi_events_fd(void) {
   struct text response;
   put_number(&what, kEventsFollow, true);
   int fd = ask(kRequestEvents, &what);
-  /* The first response is what has been, and may be longer than an answer. */
+  /* Discard the first response: it is the history, and may not fit `answer`. */
   if (fd >= 0 && receive(fd, &answer, &response) != 0 && errno != EPROTO) {
     return close_and_fail(fd, errno);
   }

@@ -1,5 +1,6 @@
-/* Programs of an ssi job that look where they are and steer themselves: see
-   ssi(3). Works at home and away; all calls are safe in threads. */
+/* Public C API that lets programs in an ssi job query and control where they
+   run; see ssi(3). Talks to the home node's ssid over its Unix socket. All
+   calls are thread-safe and work both at home and on a remote node. */
 #ifndef SSI_H_
 #define SSI_H_
 
@@ -12,30 +13,30 @@ extern "C" {
 
 /* Each returns 0, or -1 with errno:
      ECONNREFUSED  no ssid runs on the home node
-     ESRCH         the process is not of a job of this node
+     ESRCH         the process is not in a job of this node
      ENOENT        the cluster has no such node
-     EBUSY         the process cannot move now; `ssictl why PID` tells why
+     EBUSY         the process cannot migrate now; see `ssictl why PID`
    and others, see ssi(3).
    `pid` 0 is the calling process. */
 
-/* The name of the node where the process computes. ERANGE: `size` is too
-   small. */
+/* Stores the name of the node that the process runs on in `node`. Fails with
+   ERANGE if `size` is too small. */
 int ssi_where(pid_t pid, char* node, size_t size);
 
-/* Moves the process to `node`, or home if that is NULL. Returns when it is
-   there. From then on it stays there, until ssi_unlock. */
+/* Migrates the process to `node`, or home if `node` is NULL, and waits for it
+   to arrive. The process then stays there until ssi_unlock. */
 int ssi_migrate(pid_t pid, const char* node);
 
-/* fork(2) whose child goes on on `node`; returns when it is there. Where it
-   cannot get there, it has ended already: -1 with errno. */
+/* Like fork(2), but the child continues on `node`. Returns once it has arrived.
+   If the migration fails, reaps the child and returns -1 with errno. */
 pid_t ssi_rfork(const char* node);
 
-/* execve(2) of a program that begins on `node`. Returns only where that fails.
- */
+/* Like execve(2), but the program starts on `node`. Returns only on failure. */
 int ssi_rexec(const char* node, const char* path, char* const argv[],
               char* const envp[]);
 
-/* Locked, it stays where it is; unlocked, the cluster may move it. */
+/* A locked process stays on its node. The balancer may migrate an unlocked
+   one. */
 int ssi_lock(pid_t pid);
 int ssi_unlock(pid_t pid);
 
@@ -44,14 +45,15 @@ struct ssi_event {
   double time;      /* seconds since 1970 */
   char node[256];   /* its name */
   char state[32];   /* "up", "leaving", "down", ... */
-  char reason[128]; /* in words */
+  char reason[128]; /* human-readable */
 };
 
-/* A descriptor that is readable when there is an event, from now on; for
-   poll(2). The caller closes it. */
+/* Returns an fd, suitable for poll(2), that becomes readable on each new event.
+   The caller closes it. */
 int ssi_events_fd(void);
 
-/* Takes the next event from it; waits for one. ECONNRESET: ssid has ended. */
+/* Waits for the next event on `fd`. Fails with ECONNRESET if ssid has
+   exited. */
 int ssi_next_event(int fd, struct ssi_event* event);
 
 #ifdef __cplusplus
