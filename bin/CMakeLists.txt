@@ -1,5 +1,6 @@
-# The programs: mains that wire. ssi_program(<name> SOURCES more.cc DEPS ...).
-# SMALL: of these files of src alone, since what it has it pays for at each start.
+# ssi_program(<name> [SMALL] SOURCES more.cc DEPS ...) defines an executable. A
+# SMALL program is built from only the listed files of src/, because all linked
+# code adds to its startup time.
 function(ssi_program name)
   cmake_parse_arguments(PARSE_ARGV 1 arg "SMALL" "" "SOURCES;DEPS")
   if(arg_SMALL)
@@ -43,7 +44,7 @@ ssi_program(ssirun SMALL SOURCES
   proto/find_daemon.cc
   DEPS ssi_static)
 ssi_program(ssi-job SOURCES ssirun_checkpoints.cc DEPS ssi::relay ssi::batch)
-add_dependencies(ssirun ssi-job)   # which it executes
+add_dependencies(ssirun ssi-job)   # ssirun executes ssi-job
 ssi_program(ssictl
   SOURCES ssictl_ask.cc ssictl_ends_soon.cc ssictl_jobs.cc ssictl_kill.cc
           ssictl_mount.cc ssictl_steering.cc ssictl_up.cc ssictl_web.cc

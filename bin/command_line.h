@@ -1,4 +1,5 @@
-// How our programs read their command lines and complain of them.
+// Helpers around CLI11 for parsing a command line and reporting usage errors.
+// Shared by ssid, ssictl, ssimon, ssi-job and ssi-compat.
 #ifndef SSI_BIN_COMMAND_LINE_H_
 #define SSI_BIN_COMMAND_LINE_H_
 
@@ -21,8 +22,8 @@ inline std::string Complaint(const CLI::App* app, const CLI::Error& error) {
          " --help)\n";
 }
 
-// To standard output. False where that does not take all of it, which is said
-// on standard error: who reads half an answer must not take it for a whole one.
+// Writes `text` to stdout. On a short write, reports the error on stderr and
+// returns false, so that truncated output is not mistaken for complete output.
 inline bool PrintText(const std::string& program, const std::string& text) {
   auto written = WriteAll(1, text.data(), text.size());
   if (!written) {
@@ -32,8 +33,8 @@ inline bool PrintText(const std::string& program, const std::string& text) {
   return written.has_value();
 }
 
-// Runs `parse`. The exit status, if the program is to end now: because help
-// was asked for, or with `failure`.
+// Runs `parse`. Returns an exit status if the program should exit now: after
+// printing help, or `failure` after a usage error.
 template <typename Parse>
 std::optional<int> ParseCommandLine(CLI::App& app, const Parse& parse,
                                     int failure = kUsageStatus) {
@@ -51,7 +52,7 @@ std::optional<int> ParseCommandLine(CLI::App& app, const Parse& parse,
   return std::nullopt;
 }
 
-// A check of CLI11's: an empty text means that it is good.
+// CLI11 validator. Returns an empty string if `text` is valid.
 inline std::string CheckCpus(const std::string& text) {
   auto cpus = ParseCpuList(text);
   return cpus ? "" : cpus.error().message;

@@ -1,3 +1,5 @@
+// Runs the user's command with execvp(3), without starting a supervisor. Used
+// by ssirun and ssi-job for --home, and for an ssirun nested in another job.
 #ifndef SSI_BIN_EXECUTE_H_
 #define SSI_BIN_EXECUTE_H_
 
@@ -10,8 +12,8 @@
 
 namespace ssi {
 
-// --home: this process becomes the command, with nothing of ours around it. The
-// exit status where it cannot be executed, which is said.
+// Replaces this process with `command`. If that fails, prints the reason and
+// returns the exit status to use.
 inline int ExecuteHere(char* const* command) {
   ::execvp(command[0], command);
   const int error = errno;

@@ -1,6 +1,5 @@
-// The commands of MOSIX and openMosix, for people who know them: mosrun,
-// mosctl, migrate, mon and mps are links to this. It executes ssirun, ssictl or
-// ssimon.
+// Emulates the MOSIX and openMosix commands. mosrun, mosctl, migrate, mon and
+// mps are links to this program, which executes ssirun, ssictl or ssimon.
 #include <unistd.h>
 
 #include <cerrno>
@@ -30,7 +29,7 @@ int Complain(const std::string& name, const std::string& text) {
   return 1;
 }
 
-// The programs lie beside this one.
+// Executes another ssi program from this program's directory.
 int Execute(const std::string& name, compat::Command command) {
   const std::string path = ssi::ProgramDirectory() + "/" + command[0];
   auto words = ssi::ArgumentsOf(command);
@@ -60,7 +59,7 @@ compat::Nodes NodesOf(const ssi::wire::NodesResponse& response) {
   return compat::Nodes(std::move(nodes));
 }
 
-// "getload" and the like, of a node.
+// Answers a mosctl query such as "getload" for `node`.
 std::optional<std::string> FigureOf(const std::string& what,
                                     const ssi::wire::NodeStatus& node) {
   constexpr double kMegabyte = 1 << 20;
@@ -143,7 +142,7 @@ int Run(const std::string& name, const std::vector<std::string>& words) {
     (void)std::fputs(kUsage, stderr);
     return ssi::kUsageStatus;
   }
-  // Without a daemon there is one node, and ssirun says what is so then.
+  // Without a daemon there is only one node; leave it to ssirun to report that.
   const compat::Nodes nodes =
       NodesOf(AskNodes().value_or(ssi::wire::NodesResponse()));
   return Execute(

@@ -1,5 +1,5 @@
-// The large part of ssirun: all options, the home supervisor, batches. ssirun
-// executes it where it needs more than itself (ssirun.cc).
+// The full implementation of ssirun: all options, the home supervisor and batch
+// mode. The small launcher in ssirun.cc executes this program when needed.
 #include <fcntl.h>
 #include <sys/prctl.h>
 #include <sys/stat.h>
@@ -57,7 +57,7 @@ struct CommandLine {
   bool is_batch = false;
 };
 
-// What the balancer is to know of the job.
+// Adds the options that give hints to the balancer.
 void AddBalancing(CLI::App& app, CommandLine& line) {
   auto* best =
       app.add_flag("-b,--best", line.job.best,
@@ -89,7 +89,7 @@ void AddBalancing(CLI::App& app, CommandLine& line) {
   best->excludes("--on");
 }
 
-// Of the mode in which CMD is a file of lines.
+// Adds the options of batch mode, in which CMD is a file of command lines.
 void AddBatchOptions(CLI::App& app, CommandLine& line) {
   line.of_batch = {
       app.add_option("-S,--jobs", line.batch.most,
@@ -111,7 +111,7 @@ void AddBatchOptions(CLI::App& app, CommandLine& line) {
                    "is no terminal")};
 }
 
-// After all others: it goes with none that is for the start of a CMD.
+// Must follow the other options: --adopt excludes those that start a CMD.
 void AddAdopting(CLI::App& app, CommandLine& line) {
   auto* adopt =
       app.add_option("--adopt", line.adopt,
@@ -196,8 +196,8 @@ void AddOptions(CLI::App& app, CommandLine& line) {
       "found.");
 }
 
-// As they were given, but for those of the batch itself: each of its jobs is an
-// ssirun with these.
+// Returns the given options without the batch options. Each job of a batch is
+// an ssirun with these options.
 std::vector<std::string> OptionsOfJobs(const CLI::App& app,
                                        const CommandLine& line) {
   std::vector<std::string> words;
@@ -232,7 +232,7 @@ bool NextIsValue(const CLI::App& app, const std::string& word) {
   return false;
 }
 
-// It is that of a checkpoint, or runs already.
+// True if the command comes from a checkpoint or is already running.
 bool NeedsNoCommand(const std::vector<std::string>& words) {
   return std::any_of(words.begin(), words.end(), [](const auto& word) {
     const std::string name = word.substr(0, word.find('='));
@@ -240,8 +240,8 @@ bool NeedsNoCommand(const std::vector<std::string>& words) {
   });
 }
 
-// Options of ssirun end at the first word that is not one: what follows is CMD
-// with its own options. The exit status, if the program is to end now.
+// Parses ssirun's options up to the first non-option argument; the rest is CMD
+// with its own options. Returns an exit status if the program should exit now.
 std::optional<int> Parse(CLI::App& app, CommandLine& line, int argc,
                          char** argv) {
   int first = 1;
@@ -259,7 +259,7 @@ std::optional<int> Parse(CLI::App& app, CommandLine& line, int argc,
   if (command_at >= argc && NeedsNoCommand(own)) {
     own.emplace_back("");
   }
-  std::reverse(own.begin(), own.end());  // CLI11 takes them from the back
+  std::reverse(own.begin(), own.end());  // CLI11 wants reverse order
   auto ends = ssi::ParseCommandLine(
       app, [&] { app.parse(own); }, ssi::kOwnFailure);
   line.job.command.assign(argv + command_at, argv + argc);
@@ -311,7 +311,8 @@ std::optional<int> SettleSaving(CommandLine& line) {
   return std::nullopt;
 }
 
-// What options say together. The exit status, if they cannot be.
+// Cross-checks the options and derives the job's settings. Returns an exit
+// status if the options conflict.
 std::optional<int> Settle(CommandLine& line) {
   if (line.home && !line.job.on.empty()) {
     return Complain("--home and --on exclude each other");
@@ -351,7 +352,8 @@ std::optional<int> Settle(CommandLine& line) {
   return SettleSaving(line);
 }
 
-// Now, not when CMD has run for hours: the file may be impossible.
+// Opens the --stats file up front, so that a bad path is reported before CMD
+// has run for hours.
 std::optional<int> OpenStats(CommandLine& line) {
   if (line.stats_file.empty()) {
     return std::nullopt;
@@ -365,7 +367,7 @@ std::optional<int> OpenStats(CommandLine& line) {
         "the figures left out (--stats FILE CMD)?",
         line.stats_file));
   }
-  // Open until the end.
+  // Stays open until exit.
   line.job.stats_fd = ::open(line.stats_file.c_str(),
                              O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
   if (line.job.stats_fd < 0) {
@@ -375,7 +377,7 @@ std::optional<int> OpenStats(CommandLine& line) {
   return std::nullopt;
 }
 
-// What is known of a job whose home supervisor was killed.
+// Writes minimal statistics for a job whose home supervisor was killed.
 void WriteStatsOfKilled(const ssi::JobOptions& options) {
   if (options.stats_fd < 0) {
     return;
@@ -388,7 +390,7 @@ void WriteStatsOfKilled(const ssi::JobOptions& options) {
   }
 }
 
-// With these options a job of its own has nothing that the outer one has not.
+// True if no option requires a job separate from the enclosing one.
 bool NeedsNoOwnJob(const CommandLine& line) {
   const ssi::JobOptions& job = line.job;
   return !line.is_batch && !line.explain && line.stats_file.empty() &&
@@ -399,8 +401,8 @@ bool NeedsNoOwnJob(const CommandLine& line) {
          job.bound.empty() && !job.verbose && !job.debug;
 }
 
-// Becomes CMD in the job in which this process is. The exit status where CMD
-// cannot be executed; nothing where it needs a job of its own.
+// Executes CMD as part of the enclosing job, if any. Returns an exit status if
+// the exec fails, or nullopt if CMD needs a job of its own.
 std::optional<int> JoinOuterJob(const CommandLine& line) {
   if (!NeedsNoOwnJob(line) || !ssi::IsInJob()) {
     return std::nullopt;
@@ -420,7 +422,7 @@ std::optional<int> JoinOuterJob(const CommandLine& line) {
 
 int main(int argc, char** argv) {
   auto begun = ssi::TakeHandover();
-  // Who looks with ps(1) finds what was typed.
+  // Make ps(1) show the name that the user typed.
   ::prctl(PR_SET_NAME, begun ? ssi::kSupervisorName : ssi::kFrontName);
   ssi::HoldClosedStreams();
   CLI::App app(

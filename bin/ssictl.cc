@@ -1,4 +1,4 @@
-// ssictl: looks at a cluster and steers it.
+// ssictl: inspects and controls a cluster.
 #include <signal.h>
 #include <unistd.h>
 
@@ -53,7 +53,7 @@ int Init(const std::string& path) {
       return Complain(usual.error());
     }
     where = *usual;
-    // The file is for its owner alone, whoever can enter the folder.
+    // The key file is private regardless of the directory's permissions.
     auto directory = where.substr(0, where.rfind('/'));
     if (directory != where && !directory.empty()) {
       if (auto made = ssi::MakeMissingDirectories(directory); !made) {
@@ -207,7 +207,7 @@ void AddWhy(CLI::App& app, int& status) {
   });
 }
 
-// What this machine can do.
+// Adds `ssictl check`, which probes this machine's features.
 void AddChecks(CLI::App& app, int& status) {
   auto json = std::make_shared<bool>(false);
   auto* check = app.add_subcommand(
@@ -277,13 +277,13 @@ void AddCluster(CLI::App& app, int& status) {
   });
 }
 
-// The first word that should be a subcommand and is none, of which CLI11 would
-// only say that a subcommand is required.
+// Returns the first argument that should be a subcommand but is not, or null.
+// CLI11 would only report that a subcommand is required.
 const char* UnknownSubcommand(CLI::App& app, int argc, char** argv) {
   CLI::App* at = &app;
   for (int i = 1; i < argc && argv[i][0] != '-'; ++i) {
     if (at->get_subcommands([](const CLI::App*) { return true; }).empty()) {
-      return nullptr;  // its arguments
+      return nullptr;  // the rest are the subcommand's arguments
     }
     auto named = at->get_subcommands(
         [&](const CLI::App* sub) { return sub->check_name(argv[i]); });
@@ -299,7 +299,7 @@ const char* UnknownSubcommand(CLI::App& app, int argc, char** argv) {
 
 int main(int argc, char** argv) {
   ssi::HoldClosedStreams();
-  // Where the caller ignores it, how children end would be lost.
+  // An inherited SIG_IGN would discard the exit statuses of children.
   (void)::signal(SIGCHLD, SIG_DFL);
   if (auto answered = ssi::up::AnswerForSsh(argc, argv)) {
     return *answered;
@@ -335,7 +335,7 @@ int main(int argc, char** argv) {
   }
   auto ends = ssi::ParseCommandLine(app, [&app, argc, argv] {
     auto words = ssi::WithSignalOption({argv + 1, argv + argc});
-    std::ranges::reverse(words);  // as this parser takes them
+    std::ranges::reverse(words);  // CLI11 wants reverse order
     app.parse(std::move(words));
   });
   return ends.value_or(status);

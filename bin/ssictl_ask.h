@@ -1,5 +1,5 @@
-// What the subcommands of ssictl share: to ask this node's ssid, and to say
-// what came of it.
+// Helpers shared by the ssictl subcommands: sending a request to the local ssid
+// over the control socket, printing the result, and parsing PID arguments.
 #ifndef SSI_BIN_SSICTL_ASK_H_
 #define SSI_BIN_SSICTL_ASK_H_
 
@@ -14,33 +14,35 @@
 
 namespace ssi {
 
-// A process of many gigabytes takes its time, and Ctrl-C is there.
+// Timeout for slow requests. A process of many gigabytes takes long to handle,
+// and the user can press Ctrl-C.
 inline constexpr std::chrono::minutes kLongest{60};
 
-// On standard error; the exit status for it.
+// Prints `text` to stderr and returns the failure exit status.
 int Complain(const std::string& text);
 int PrintLine(const std::string& text);
-// `print` gets the answer, and makes an exit status of it.
+// Sends `request`. `print` handles the response and returns the exit status.
 int Ask(const wire::Request& request,
         const std::function<int(const wire::Response&)>& print,
         std::chrono::milliseconds limit = std::chrono::seconds(10));
 
-// A process whose home is `node`; empty: this node.
+// A process whose home is `node` (empty for this node).
 struct NamedProcess {
   std::int32_t pid = 0;
   std::string node{};
 };
-// Its name among those of all nodes, as AddProcess takes it.
+// Formats `process` as PID or PID@NODE, as accepted by AddProcess.
 std::string NameOf(const NamedProcess& process);
-// For the node that has it, without saying yet what is asked.
+// Returns a request addressed to the process's home, with no operation set.
 wire::Request RequestAbout(const NamedProcess& process);
-// An option PID, which also takes PID@NODE, and "self": the process that runs
-// ssictl.
+// Adds a PID argument. It also accepts PID@NODE, and "self" for ssictl's
+// parent.
 CLI::Option* AddProcess(CLI::App& command, NamedProcess& process);
-// Of several.
+// Like AddProcess, for a list of processes.
 CLI::Option* AddProcesses(CLI::App& command,
                           std::vector<NamedProcess>& processes);
-// Says which nodes have not answered a request to all; the exit status.
+// Reports the nodes that did not answer a cluster-wide request. Returns the
+// exit status.
 int SayUnheard(const google::protobuf::RepeatedPtrField<wire::Unheard>& nodes);
 
 }  // namespace ssi

@@ -15,11 +15,11 @@ namespace ssi {
 
 namespace {
 
-// Something runs that will be lost.
+// Exit status if a running job or guest will be lost.
 constexpr int kLossStatus = 3;
 
-// The nodes that end: those of the allocation in which this runs; outside of
-// one, or if that has no cluster, the one that is asked.
+// Returns the nodes that are about to shut down: those of the current batch
+// allocation, or the local node if there is no allocation or it has no cluster.
 Result<std::vector<std::string>> EndingNodes(bool all) {
   wire::Request request;
   request.mutable_nodes();
@@ -39,7 +39,7 @@ Result<std::vector<std::string>> EndingNodes(bool all) {
   return nodes;
 }
 
-// Of a job, or a guest that has not gone: what becomes of it.
+// Prints the fate of a job, or of a guest that has not left.
 int PrintOne(const std::string& node, const wire::JobStatus& job) {
   const auto& saved = job.checkpoints();
   const std::string name =
@@ -77,7 +77,7 @@ int Print(const std::string& node, const Result<wire::Response>& response) {
   return status;
 }
 
-// All at once: each has the same time left.
+// Notifies the nodes in parallel, because they all have the same deadline.
 int TellEndsSoon(bool all) {
   auto nodes = EndingNodes(all);
   if (!nodes) {

@@ -1,3 +1,5 @@
+// `ssictl ends-soon`, for a batch script that was warned of its time limit:
+// sends guests home and checkpoints jobs. Registered by ssictl.cc.
 #ifndef SSI_BIN_SSICTL_ENDS_SOON_H_
 #define SSI_BIN_SSICTL_ENDS_SOON_H_
 
@@ -5,8 +7,7 @@
 
 namespace ssi {
 
-// `ssictl ends-soon`: for the script of a batch system's job that was warned.
-// `status` gets its exit status.
+// Adds the subcommand. `status` receives its exit status.
 void AddEndsSoon(CLI::App& app, int& status);
 
 }  // namespace ssi

@@ -12,7 +12,7 @@
 #include "ssictl_ask.h"
 
 extern "C" {
-// ssictl_get_criu_blob.S
+// Defined in ssictl_get_criu_blob.S.
 extern const char ssi_get_criu[];      // NOLINT: assembler names
 extern const char ssi_get_criu_end[];  // NOLINT
 }
@@ -21,7 +21,7 @@ namespace ssi {
 
 namespace {
 
-// Returns only where it fails.
+// Executes the script. Returns only on failure.
 Status BecomeGetCriu(bool where) {
   SSI_ASSIGN(UniqueFd script, MakeMemFd("get-criu"));
   SSI_TRY(WriteAll(script.get(), static_cast<const char*>(ssi_get_criu),

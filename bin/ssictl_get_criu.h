@@ -1,3 +1,5 @@
+// `ssictl get-criu`: builds CRIU by running an embedded copy of
+// scripts/get-criu from a memfd. Registered by ssictl.cc.
 #ifndef SSI_BIN_SSICTL_GET_CRIU_H_
 #define SSI_BIN_SSICTL_GET_CRIU_H_
 
@@ -5,7 +7,7 @@
 
 namespace ssi {
 
-// `ssictl get-criu`: scripts/get-criu, wherever this program lies.
+// Adds the subcommand. `status` receives its exit status.
 void AddGetCriu(CLI::App& app, int& status);
 
 }  // namespace ssi

@@ -1,5 +1,5 @@
-// scripts/packages and scripts/get-criu as one script in bytes of ours: the
-// programs are often copied without anything beside them.
+// Embeds scripts/packages and scripts/get-criu as one script, because the
+// binaries are often copied without any other files.
         .section .rodata
         .globl  ssi_get_criu
         .globl  ssi_get_criu_end

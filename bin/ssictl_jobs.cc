@@ -19,7 +19,7 @@ namespace ssi {
 
 namespace {
 
-// On a terminal, once it has lasted for a second.
+// Shows the elapsed time after the first second, if stderr is a terminal.
 void TellTime(const std::stop_token& ends) {
   std::mutex mutex;
   std::condition_variable_any ended;

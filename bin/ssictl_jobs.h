@@ -1,3 +1,5 @@
+// `ssictl jobs` and `ssictl checkpoint`, the subcommands that act on whole
+// jobs. Registered by ssictl.cc.
 #ifndef SSI_BIN_SSICTL_JOBS_H_
 #define SSI_BIN_SSICTL_JOBS_H_
 
@@ -5,7 +7,7 @@
 
 namespace ssi {
 
-// The subcommands of whole jobs. `status` gets their exit status.
+// Adds the subcommands. `status` receives their exit status.
 void AddJobs(CLI::App& app, int& status);
 
 }  // namespace ssi

@@ -15,7 +15,7 @@ namespace ssi {
 
 namespace {
 
-// "9", "KILL", "SIGKILL", "kill".
+// Accepts "9", "KILL", "SIGKILL" and "kill".
 std::optional<int> ReadSignal(std::string text) {
   if (auto number = ParseNumber<int>(text)) {
     return *number >= 0 && *number <= SIGRTMAX ? number : std::nullopt;

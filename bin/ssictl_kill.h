@@ -1,3 +1,5 @@
+// `ssictl kill`: sends a signal to processes of any node's jobs, through the
+// daemons. Registered by ssictl.cc.
 #ifndef SSI_BIN_SSICTL_KILL_H_
 #define SSI_BIN_SSICTL_KILL_H_
 
@@ -8,10 +10,9 @@
 
 namespace ssi {
 
-// `ssictl kill`: a signal for processes of any node's jobs.
+// Adds the subcommand. `status` receives its exit status.
 void AddKill(CLI::App& app, int& status);
-// The words of a command line with `kill -9` and `kill -HUP`, as people know it
-// from kill(1), as `kill -s 9`.
+// Rewrites the kill(1) forms `kill -9` and `kill -HUP` to use `-s`.
 std::vector<std::string> WithSignalOption(std::vector<std::string> words);
 
 }  // namespace ssi

@@ -26,15 +26,15 @@ namespace {
 
 // ---- single processes -------------------------------------------------------
 
-// Says now and then how much of a process is there, for who waits for it. At
-// Ctrl-C it has the move given up, and ends this program once that is told.
+// Periodically prints the progress of a migration. On Ctrl-C it cancels the
+// migration, and re-raises SIGINT once the outcome has been printed.
 //
-// Threads: one of its own.
+// Threads: runs its own thread.
 class Journey {
  public:
   explicit Journey(const NamedProcess& process) {
     sigemptyset(&signals_);
-    sigaddset(&signals_, SIGRTMIN);  // it is over
+    sigaddset(&signals_, SIGRTMIN);  // stops the thread
     struct sigaction now {};
     if (::sigaction(SIGINT, nullptr, &now) == 0 && now.sa_handler != SIG_IGN) {
       sigaddset(&signals_, SIGINT);
@@ -92,11 +92,11 @@ class Journey {
 
   sigset_t signals_{};
   sigset_t before_{};
-  bool is_interrupted_ = false;  // the thread's, until it is joined
+  bool is_interrupted_ = false;  // owned by thread_ until it is joined
   std::thread thread_;
 };
 
-// To `node`; empty: home.
+// Migrates `process` to `node`, or home if `node` is empty.
 int Move(const NamedProcess& process, const std::string& node) {
   wire::Request request = RequestAbout(process);
   request.mutable_move()->set_pid(process.pid);
@@ -128,7 +128,7 @@ void AddMoves(CLI::App& app, int& status) {
       "migrate", "Move any process of yours to a node, and wait");
   AddProcess(*migrate, *process)->required();
   migrate->add_option("NODE", *node, "Of a node in ssictl nodes")->required();
-  // It always waits. Scripts that say so are right.
+  // --wait is accepted but has no effect: the command always waits.
   migrate->add_flag_callback(
       "--wait", [] {}, "Wait until it is there (always so)");
   migrate->callback(
@@ -168,7 +168,8 @@ void AddWhere(CLI::App& app, int& status) {
   AddProcess(*where, *process);
   where->callback([process, &status] {
     wire::Request request = RequestAbout(*process);
-    // By that a script knows whether it is in a job.
+    // The query for "self" fails outside a job, which lets a script test
+    // whether it is in one.
     request.set_any_process(process->pid != ::getppid());
     request.mutable_where()->set_pid(process->pid);
     status = Ask(request, [](const wire::Response& response) {
@@ -177,7 +178,7 @@ void AddWhere(CLI::App& app, int& status) {
   });
 }
 
-// ---- all of a node ----------------------------------------------------------
+// ---- whole nodes ------------------------------------------------------------
 
 void AddSwitches(CLI::App& app, int& status) {
   struct Entry {
@@ -222,8 +223,8 @@ std::string Processes(std::uint32_t count) {
   return count == 1 ? "1 process" : fmt::format("{} processes", count);
 }
 
-// Says how many have gone, each time that one more has. `done`: what is so once
-// all have.
+// Sends `request` and prints progress as each process goes home. `done`
+// describes the state once all have.
 int Depart(const wire::Request& request, const std::string& done) {
   auto response = AskDaemon(
       ControlSocketPaths(), request, kLongest, [](const wire::Response& more) {
@@ -277,7 +278,8 @@ void AddDepartures(CLI::App& app, int& status) {
     request.mutable_leave()->set_limit_seconds(*limit);
     auto ssid = up::FindSsid();
     status = Depart(request, "this node has left the cluster");
-    // What comes next may start another one, at the same address.
+    // Wait for the exit: the next command may start an ssid at the same
+    // address.
     if (ssid && *ssid && !up::AwaitExit(**ssid)) {
       status = Complain(fmt::format(
           "the ssid, process {}, has left but does not end", (*ssid)->pid));

@@ -1,3 +1,6 @@
+// The ssictl subcommands that control placement, per process (migrate, home,
+// lock, where) and per node (bring, expel, leave, stay, block and others).
+// Registered by ssictl.cc.
 #ifndef SSI_BIN_SSICTL_STEERING_H_
 #define SSI_BIN_SSICTL_STEERING_H_
 
@@ -5,8 +8,7 @@
 
 namespace ssi {
 
-// The subcommands that say where processes are to be: of single ones, and of
-// all of a node. `status` gets their exit status.
+// Adds the subcommands. `status` receives their exit status.
 void AddSteering(CLI::App& app, int& status);
 
 }  // namespace ssi

@@ -24,7 +24,7 @@ namespace ssi {
 
 namespace {
 
-// Hosts as they are named on a command line.
+// The hosts and host files given on the command line.
 struct NamedHosts {
   std::vector<std::string> words{};
   std::vector<std::string> files{};
@@ -61,13 +61,14 @@ struct NamedHosts {
   }
 };
 
-// ssh can ask somebody: there is a terminal, and it is ours to read from.
+// True if ssh can prompt the user: this process is in the foreground of a
+// controlling terminal.
 bool CanAsk() {
   UniqueFd terminal(::open("/dev/tty", O_RDWR | O_CLOEXEC | O_NOCTTY));
   return terminal.valid() && ::tcgetpgrp(terminal.get()) == ::getpgrp();
 }
 
-// Runs `command` for the hosts that are named.
+// Runs `command` with the hosts in `named`.
 template <typename Command>
 int WithHosts(const NamedHosts& named, const Command& command) {
   auto hosts = named.Read();
@@ -75,7 +76,7 @@ int WithHosts(const NamedHosts& named, const Command& command) {
     (void)Complain(hosts.error().message);
     return kUsageStatus;
   }
-  // Of a host that reads no more, ssh tells.
+  // If a host stops reading, ssh reports the reason.
   (void)::signal(SIGPIPE, SIG_IGN);
   up::Report report(::isatty(STDERR_FILENO) != 0);
   Result<bool> all = command(*std::move(hosts), report);
@@ -117,7 +118,8 @@ void AddClusterUp(CLI::App& app, int& status) {
     options->ssid = up::DaemonArguments(*more);
     options->patience = std::chrono::seconds(*patience);
     options->can_ask = CanAsk();
-    // A job of a batch system has machines; what is wrong there is told below.
+    // A batch allocation supplies its own hosts. Errors in it are reported
+    // below.
     const auto job = up::FindAllocation(up::OfThisProcess());
     if (named->words.empty() && named->files.empty() && !up::KeepsHosts() &&
         job && !*job) {
@@ -156,7 +158,8 @@ void AddClusterDown(CLI::App& app, int& status) {
   });
 }
 
-// What the script of up/node_script.h calls on a host.
+// Adds the hidden subcommands that the script in up/node_script.h runs on a
+// host.
 void AddNode(CLI::App& app, int& status) {
   auto* node = app.add_subcommand("node", "For ssictl up")->group("");
   node->require_subcommand(1);

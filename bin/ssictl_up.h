@@ -1,4 +1,6 @@
-// ssictl up, down: a cluster of several machines.
+// `ssictl up` and `ssictl down`, which start and stop a cluster of several
+// machines (src/up), and their hidden helper `ssictl node`. Registered by
+// ssictl.cc.
 #ifndef SSI_BIN_SSICTL_UP_H_
 #define SSI_BIN_SSICTL_UP_H_
 

@@ -24,18 +24,18 @@ namespace ssi {
 
 namespace {
 
-// What is on standard output is for programs, too; this is not.
+// Prints to stderr, so that stdout stays machine-readable.
 void Hint(const std::string& text) {
   (void)std::fprintf(stderr, "%s\n", text.c_str());
 }
 
-// "http://127.0.0.1:PORT/..."
+// `link` has the form "http://127.0.0.1:PORT/...".
 std::string PortOf(const std::string& link) {
   auto colon = link.rfind(':');
   return link.substr(colon + 1, link.find('/', colon) - colon - 1);
 }
 
-// It lives on after ssictl, apart from its terminal.
+// The browser gets its own session, so it outlives ssictl and its terminal.
 Status StartBrowser(const std::string& file) {
   SSI_ASSIGN(UniqueFd null, Open("/dev/null", O_RDWR));
   const int fd = null.get();
@@ -46,8 +46,8 @@ Status StartBrowser(const std::string& file) {
                        "the browser (package xdg-utils)"));
 }
 
-// All users of a machine see the arguments of its programs, and the link is a
-// secret: the browser gets a file that only its user can read.
+// The link is secret and command lines are visible to all users, so the browser
+// gets the link through a private file.
 Status OpenInBrowser(const std::string& link) {
   if (std::getenv("DISPLAY") == nullptr &&
       std::getenv("WAYLAND_DISPLAY") == nullptr) {
@@ -92,7 +92,7 @@ int TellMetrics(const wire::WebResponse& web) {
   return PrintLine(web.secret());
 }
 
-// What /metrics gives, without a server.
+// Prints the same output as /metrics, without the HTTP server.
 int PrintMetrics() {
   wire::Picture picture;
   for (const auto& question : web::QuestionsFor(web::Scope::kNode)) {

@@ -1,4 +1,5 @@
-// The subcommands web and metrics: for people, and for programs that watch.
+// `ssictl web`, which prints a link to the web UI, and `ssictl metrics`, which
+// prints Prometheus metrics. Registered by ssictl.cc.
 #ifndef SSI_BIN_SSICTL_WEB_H_
 #define SSI_BIN_SSICTL_WEB_H_
 

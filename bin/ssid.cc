@@ -26,7 +26,7 @@
 
 namespace {
 
-// CLI11 checks what it reads through these: an empty text means it is good.
+// CLI11 validators. Each returns an empty string if `text` is valid.
 std::string CheckSize(const std::string& text) {
   return ssi::ParseSize(text) ? "" : text + " is no size (like 4G)";
 }
@@ -53,7 +53,7 @@ std::string CheckNodes(const std::string& text) {
   auto nodes = ssi::up::ParseHosts(text);
   return nodes ? "" : nodes.error().message;
 }
-// Only its form: a name may come to exist later.
+// Checks only the syntax: the host name may become resolvable later.
 std::string CheckAddress(const std::string& text) {
   auto where = ssi::proto::ParseHostPort(text);
   if (!where) {
@@ -64,7 +64,7 @@ std::string CheckAddress(const std::string& text) {
              : "";
 }
 
-// The file of --config, whatever it was saved with.
+// Parses the --config file after normalizing its encoding with CleanText.
 class CleanConfig final : public CLI::ConfigTOML {
  public:
   std::vector<CLI::ConfigItem> from_config(std::istream& input) const override {
@@ -78,7 +78,7 @@ class CleanConfig final : public CLI::ConfigTOML {
   }
 };
 
-// What the node has, and what of it guests may have.
+// Unparsed options for the node's resources and the limits on guests.
 struct Resources {
   std::string cpus;
   std::string home_cpus;
@@ -138,7 +138,7 @@ void AddResources(CLI::App& app, Resources& resources,
       ->check(CheckNodes);
 }
 
-// What others may do here beyond computing in a sandbox.
+// Adds the options that allow other nodes more than running sandboxed guests.
 void AddTrust(CLI::App& app, ssi::DaemonOptions& options) {
   app.add_flag("--weak-sandbox", options.weak_sandbox,
                "Take guests also where there are neither namespaces nor "
@@ -165,7 +165,7 @@ void AddDirectories(CLI::App& app, ssi::DaemonOptions& options) {
       ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll);
 }
 
-// For who looks on: docs/watching.md.
+// Adds the monitoring options (docs/watching.md).
 void AddWatching(CLI::App& app, ssi::DaemonOptions& options) {
   app.add_option("--web-port", options.web_port,
                  "Serve the page of ssictl web, and /metrics, at this port of "
@@ -179,7 +179,7 @@ void AddWatching(CLI::App& app, ssi::DaemonOptions& options) {
       ->type_name("FILE");
 }
 
-// All of them were checked.
+// Parses `resources` into `options`. All values have been validated.
 void Take(const Resources& resources, ssi::DaemonOptions& options) {
   auto size = [](const std::string& text) {
     return text.empty() ? 0 : *ssi::ParseSize(text);
@@ -208,8 +208,8 @@ void Take(const Resources& resources, ssi::DaemonOptions& options) {
                         options.static_directories.end());
 }
 
-// Executed by ssid itself, with a socket to it: who serves the guests of one
-// job, or all of a job, or this node's files.
+// ssid re-executes itself, passing a socket, to run a guest supervisor, a job
+// host or a file host. Returns nullopt for any other command line.
 std::optional<int> RunRole(int argc, char** argv) {
   const std::string_view role = argc == 3 ? argv[1] : "";
   if (role != "guest-supervisor" && role != "job-host" && role != "file-host") {
@@ -242,12 +242,12 @@ int main(int argc, char** argv) {
   double grace = 60;
   bool no_guests = false;
   bool no_balance = false;
-  // The last one counts, so that a caller can add to a given command line.
+  // The last occurrence wins, so that a caller can append overrides.
   app.option_defaults()->multi_option_policy(CLI::MultiOptionPolicy::TakeLast);
   app.set_config("--config", "", "Read options from FILE (key = value)")
       ->type_name("FILE");
   app.config_formatter(std::make_shared<CleanConfig>());
-  app.allow_config_extras(false);  // a misspelt limit would be none
+  app.allow_config_extras(false);  // do not ignore a misspelled limit
   app.add_option("--name", options.name, "Name of this node")
       ->type_name("NAME")
       ->check(CheckName)

@@ -1,4 +1,4 @@
-// ssimon: the cluster on a terminal.
+// ssimon: a terminal monitor for the cluster.
 #include <sys/ioctl.h>
 #include <unistd.h>
 
@@ -18,7 +18,7 @@
 
 namespace {
 
-// For who reads it in a file: whole command lines.
+// Width if stdout is not a terminal, large enough for whole command lines.
 constexpr std::size_t kWide = 300;
 
 std::size_t Width() {

@@ -1,6 +1,6 @@
-// ssirun as its caller starts it. What a start costs is mostly the memory that
-// a program touches; so this one is small, does by itself what needs little,
-// and leaves the rest to ssi-job, the program beside it.
+// The ssirun launcher. Startup time depends mostly on how much memory a program
+// touches, so this program is small. It handles the simple cases itself and
+// executes ssi-job, from the same directory, for the rest.
 #include <fcntl.h>
 #include <limits.h>
 #include <signal.h>
@@ -29,8 +29,8 @@
 
 namespace {
 
-// The command in `words`, if they are nothing else; null where an option comes
-// first, or what the parser of ssi-job could take for one.
+// Returns the command if `words` holds nothing else. Returns null if the first
+// word is an option, or ssi-job's parser could take it for one.
 char** CommandAlone(char** words) {
   if (*words != nullptr && std::string_view(*words) == "--") {
     ++words;
@@ -40,7 +40,7 @@ char** CommandAlone(char** words) {
   return *words == nullptr || is_option ? nullptr : words;
 }
 
-// Of ssi-job, beside this program.
+// Returns the path of ssi-job in this program's directory.
 std::string PathOfSsiJob() {
   std::array<char, PATH_MAX> self{};
   const ssize_t size = ::readlink("/proc/self/exe", self.data(), self.size());
@@ -49,9 +49,9 @@ std::string PathOfSsiJob() {
   return std::string(path.substr(0, path.rfind('/') + 1)) + "ssi-job";
 }
 
-// The same command line, for the program that knows all of it.
+// Executes ssi-job with the same command line.
 int BecomeSsiJob(const std::string& path, char** argv) {
-  // Not one of the folder where we are, if there is no /proc to tell ours.
+  // Without /proc the path is relative. Do not run an ssi-job from the cwd.
   errno = ENOENT;
   if (path.starts_with('/')) {
     ::execv(path.c_str(), argv);
@@ -61,7 +61,7 @@ int BecomeSsiJob(const std::string& path, char** argv) {
   return ssi::kOwnFailure;
 }
 
-// Where the caller ignores it, the ends of children are told to nobody.
+// True if SIGCHLD was inherited as ignored, which discards child exit statuses.
 bool IgnoresChildren() {
   struct sigaction action {};
   return ::sigaction(SIGCHLD, nullptr, &action) == 0 &&
@@ -96,7 +96,7 @@ int main(int argc, char** argv) {
   }
   const ssi::SmallJob job{argv,        command,           ::getpid(),
                           ::getppid(), daemon->Release(), program->Release()};
-  // Without taking down what the kernel takes down faster.
+  // Skip destructors: the kernel cleans up faster.
   ::_exit(ssi::Front::Run(
       [&job](ssi::UniqueFd front, const sigset_t& mask) {
         return ssi::RunSmallSupervisor(job, std::move(front), mask);

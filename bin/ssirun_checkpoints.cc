@@ -141,7 +141,7 @@ std::optional<std::string> SettleCheckpoints(CheckpointLine& line,
     options.directory = Absolute(options.directory);
     return std::nullopt;
   }
-  // Further checkpoints go where its first ones are.
+  // New checkpoints go to the directory that the job restarts from.
   options.directory = Absolute(line.restart);
   options.restart = line.roll_back ? ChangedFiles::kRollBack
                     : line.as_is   ? ChangedFiles::kAsIs

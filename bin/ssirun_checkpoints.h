@@ -1,3 +1,5 @@
+// Parses and validates ssirun's checkpoint options (--checkpoint, --restart,
+// --engine and related ones). Used by ssi-job.cc.
 #ifndef SSI_BIN_SSIRUN_CHECKPOINTS_H_
 #define SSI_BIN_SSIRUN_CHECKPOINTS_H_
 
@@ -10,26 +12,26 @@
 
 namespace ssi {
 
-// What a command line says of checkpoints, as it says it.
+// The checkpoint options as given on the command line.
 struct CheckpointLine {
   CheckpointOptions options;
-  std::string restart;  // the folder
+  std::string restart;  // checkpoint directory
   std::string every;
   std::string save_limit;
   std::string on_loss;
   bool roll_back = false;
   bool as_is = false;
   bool new_input = false;
-  std::string engine;  // that moves the job: "home" or "criu"
+  std::string engine;  // migration engine: "home" or "criu"
 };
 
 void AddCheckpointOptions(CLI::App& app, CheckpointLine& line);
-// What they say together; `has_command`: CMD was given. What is wrong with it,
-// if anything.
+// Cross-checks the options and completes `line.options`. `has_command` is true
+// if CMD was given. Returns an error message, or nullopt.
 std::optional<std::string> SettleCheckpoints(CheckpointLine& line,
                                              bool has_command);
 
-// "90", "30s", "10m", "1.5h", "1d"; 0 is one, too.
+// Parses "90", "30s", "10m", "1.5h" or "1d". Zero is valid.
 std::optional<Nanos> ParsePeriod(std::string_view text);
 
 }  // namespace ssi
