@@ -8,7 +8,7 @@ endif()
 
 include(GNUInstallDirs)
 
-# As a part of another project (FetchContent): ssi::ssi, which needs nothing.
+# As a subproject (FetchContent), build only the dependency-free ssi::ssi.
 if(NOT PROJECT_IS_TOP_LEVEL)
   add_subdirectory(src/libssi)
   return()
@@ -25,7 +25,7 @@ set(SSI_SANITIZE "" CACHE STRING "address,undefined | thread | (empty)")
 set_property(CACHE SSI_SANITIZE PROPERTY STRINGS "" "address,undefined" "thread")
 
 if(SSI_CLANG_TIDY)
-  # Older ones cannot read std::expected and coroutines of g++ 12.
+  # Older versions cannot parse g++ 12's std::expected and coroutines.
   find_program(SSI_CLANG_TIDY_PROGRAM NAMES clang-tidy-22 REQUIRED)
 endif()
 
@@ -45,13 +45,13 @@ check_cxx_source_compiles("#include <expected>
   int main() {}" SSI_COMPILER_CAN)
 if(NOT SSI_COMPILER_CAN)
   unset(SSI_COMPILER_CAN CACHE)
-  # With a blank before it, CMake leaves it one line.
+  # The leading space keeps CMake from wrapping the message.
   message(FATAL_ERROR " ${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION} "
     "cannot build ssi: name g++ 12 or clang 19, or a newer one, in CXX")
 endif()
 
-# The programs need no library of the machine that they run on: one build serves
-# every distribution, and none waits for the dynamic loader when it starts.
+# With static linking, one build runs on every distribution, and startup skips
+# the dynamic loader.
 option(SSI_STATIC "Link the programs statically" ON)
 if(SSI_SANITIZE)
   set(SSI_STATIC OFF)   # a sanitizer's runtime is a shared library
@@ -63,7 +63,7 @@ set(OPENSSL_USE_STATIC_LIBS ON)
 find_package(Threads REQUIRED)
 find_package(Boost 1.74 REQUIRED)    # Asio; compiled once, in src/base
 find_package(Protobuf REQUIRED)
-find_package(spdlog REQUIRED)        # headers only, as of fmt
+find_package(spdlog REQUIRED)        # headers only, like fmt
 find_package(fmt REQUIRED)
 find_package(OpenSSL 3.0 REQUIRED)
 find_package(CLI11 REQUIRED)
@@ -74,7 +74,7 @@ pkg_check_modules(libxxhash REQUIRED IMPORTED_TARGET libxxhash)
 pkg_check_modules(libzstd REQUIRED IMPORTED_TARGET libzstd)
 pkg_check_modules(ncursesw REQUIRED ncursesw tinfo)
 
-# ---- flags that every target of ours gets, and generated code does not ------
+# ---- flags for all targets except generated code ----------------------------
 add_library(ssi_flags INTERFACE)
 target_compile_options(ssi_flags INTERFACE
   $<$<COMPILE_LANGUAGE:CXX,C>:-Wall;-Wextra;-Wpedantic;-Wshadow;-Wconversion>
@@ -94,8 +94,8 @@ if(SSI_SANITIZE)
     -fno-sanitize-recover=all)
   target_link_options(ssi_sanitize INTERFACE -fsanitize=${SSI_SANITIZE})
   if(SSI_SANITIZE MATCHES "address")
-    # The cluster tests start thousands of programs: with relocations and without
-    # optimization each needs half a second for that.
+    # The cluster tests start thousands of programs. As unoptimized PIEs, each
+    # would take half a second to start.
     target_compile_options(ssi_sanitize INTERFACE -O1 -g1
       $<$<NOT:$<BOOL:$<TARGET_PROPERTY:POSITION_INDEPENDENT_CODE>>>:-fno-pie>)
     target_link_options(ssi_sanitize INTERFACE
@@ -107,16 +107,18 @@ if(SSI_SANITIZE)
   endif()
 endif()
 
-# g++ collects its garbage from 600 MB on, not 128: an eighth of its time.
+# Raising g++'s garbage collection threshold from 128 MB to 600 MB saves an
+# eighth of the compile time.
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND NOT SSI_CLANG_TIDY)
   add_compile_options($<$<COMPILE_LANGUAGE:CXX>:--param=ggc-min-heapsize=600000>)
 endif()
 
-# Code for which no call and no move waits is compiled in two thirds of the time.
+# Code outside the syscall and migration paths uses -O1, which compiles in two
+# thirds of the time.
 set(SSI_COLD -O1)
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU"
    AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 13)
-  # As with -O2: else it does not take the precompiled header.
+  # Match the -O2 defaults, or g++ rejects the precompiled header.
   list(APPEND SSI_COLD -munroll-only-small-loops -mvzeroupper)
 endif()
 function(ssi_cold target)
@@ -124,9 +126,10 @@ function(ssi_cold target)
     "$<$<AND:$<COMPILE_LANGUAGE:CXX>,$<CONFIG:Release,RelWithDebInfo>>:${SSI_COLD}>")
 endfunction()
 
-# ssi_library(<name> [COLD] SOURCES a.cc b.cc DEPS ssi::x ... [ALONE b.cc]): one
-# folder, one library. ALONE: each an object of its own, for which the linker can
-# take another one (the tests' other releases).
+# ssi_library(<name> [COLD] SOURCES a.cc b.cc DEPS ssi::x ... [ALONE b.cc])
+# defines the library of one directory. ALONE sources stay out of the unity
+# build, so the linker can replace their objects (tests simulate other releases
+# that way).
 function(ssi_library name)
   cmake_parse_arguments(PARSE_ARGV 1 arg "COLD" "" "SOURCES;DEPS;ALONE")
   add_library(ssi_${name} STATIC ${arg_SOURCES})
@@ -184,7 +187,7 @@ add_subdirectory(src/node)
 add_subdirectory(src/up)
 add_subdirectory(src/mfs)
 add_subdirectory(src/libssi)
-add_subdirectory(bin programs)   # not into bin/, where the programs go
+add_subdirectory(bin programs)   # bin/ in the build tree holds the executables
 add_subdirectory(bench)
 if(BUILD_TESTING)
   add_subdirectory(test)
@@ -193,7 +196,8 @@ if(SSI_FUZZ)
   add_subdirectory(test/fuzz)
 endif()
 
-# What scripts/demo shows, and all that is installed; scripts/build builds them.
+# Targets for scripts/build: the programs of scripts/demo, and all installed
+# ones.
 add_custom_target(first DEPENDS ssid ssirun ssi-job ssictl)
 add_custom_target(installed DEPENDS first ssimon ssi-compat ssi_static ssi_shared)
 
@@ -202,7 +206,7 @@ install(FILES man/ssid.1 man/ssirun.1 man/ssictl.1 man/ssimon.1
 install(FILES man/ssi.3 DESTINATION ${CMAKE_INSTALL_MANDIR}/man3)
 install(FILES share/ssid.service DESTINATION lib/systemd/user)
 install(FILES share/grafana-ssi.json DESTINATION ${CMAKE_INSTALL_DATADIR}/ssi)
-# bash looks for them by the names of the commands.
+# bash looks up completions by command name.
 foreach(program ssid ssirun ssictl ssimon)
   install(FILES share/completion.bash RENAME ${program}
           DESTINATION ${CMAKE_INSTALL_DATADIR}/bash-completion/completions)
@@ -213,12 +217,12 @@ install(DIRECTORY docs DESTINATION ${CMAKE_INSTALL_DOCDIR})
 install(FILES share/examples/ssi.sbatch share/examples/ssi.pbs
         DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples)
 
-# For machines whose AppArmor takes the rights in users' namespaces.
+# For machines where AppArmor restricts unprivileged user namespaces.
 install(FILES share/apparmor/ssi
         DESTINATION ${CMAKE_INSTALL_DATADIR}/ssi/apparmor)
 
-# The commands of MOSIX under their own names, in a folder for who wants them:
-# others have programs of these names, too.
+# The MOSIX command names go into an opt-in directory, because other packages
+# use the same names.
 file(MAKE_DIRECTORY ${PROJECT_BINARY_DIR}/lib/ssi/compat)
 foreach(name mosrun mosctl migrate mon mps)
   file(CREATE_LINK ../../../bin/ssi-compat
@@ -227,7 +231,7 @@ foreach(name mosrun mosctl migrate mon mps)
           DESTINATION lib/ssi/compat)
 endforeach()
 
-# `cpack -G DEB` in the build folder makes ssi_VERSION_amd64.deb.
+# `cpack -G DEB` in the build directory creates ssi_VERSION_amd64.deb.
 set(CPACK_GENERATOR DEB)
 set(CPACK_PACKAGE_NAME ssi)
 set(CPACK_PACKAGE_CONTACT "ssi maintainers <ssi@example.org>")

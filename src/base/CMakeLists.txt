@@ -4,7 +4,7 @@ ssi_library(base
           taken_away.cc text_lines.cc unique_fd.cc unix_socket.cc utf8.cc wrapped.cc
   ALONE log_impl.cc
   DEPS Threads::Threads Boost::headers)
-# Both are compiled in log_impl.cc.
+# spdlog and fmt are compiled in log_impl.cc.
 set_source_files_properties(log_impl.cc PROPERTIES
   COMPILE_OPTIONS "$<$<CONFIG:Release,RelWithDebInfo>:${SSI_COLD}>")
 target_compile_definitions(ssi_base PUBLIC SPDLOG_FMT_EXTERNAL SPDLOG_COMPILED_LIB)

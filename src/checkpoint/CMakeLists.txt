@@ -1,11 +1,11 @@
-# The init of a job's space: freestanding, embedded below.
+# The init process of a job's namespaces: freestanding, embedded below.
 add_executable(job_init space/job_init.S)
 target_link_options(job_init PRIVATE
   -nostdlib -static -no-pie -Wl,--build-id=none -Wl,-z,noexecstack -s)
 set_target_properties(job_init PROPERTIES
   RUNTIME_OUTPUT_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR})
 
-# What criu loads, embedded below; it is no part of our programs.
+# A module that criu loads. Embedded below as data, not linked into ssi.
 add_library(hidden_areas MODULE criu/hidden_areas_module.cc)
 target_link_libraries(hidden_areas PRIVATE ssi_flags)
 target_compile_options(hidden_areas PRIVATE
@@ -14,7 +14,7 @@ target_link_options(hidden_areas PRIVATE -Wl,--as-needed -s)
 set_target_properties(hidden_areas PROPERTIES
   PREFIX "" LIBRARY_OUTPUT_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR})
 
-# Generated protobuf code: a target of its own, without our warnings.
+# Generated protobuf code is a separate target, without our warning flags.
 add_library(ssi_checkpoint_messages STATIC)
 add_library(ssi::checkpoint_messages ALIAS ssi_checkpoint_messages)
 ssi_cold(ssi_checkpoint_messages)
