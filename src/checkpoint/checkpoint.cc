@@ -37,7 +37,8 @@ namespace ssi::checkpoint {
 
 namespace {
 
-// Programs and libraries; what the job maps of its data counts as one, too.
+// Copies executables and libraries into the store. Privately mapped data files
+// are treated the same way.
 Status KeepProgramsOf(const std::vector<ProcessFacts>& job, Store& store,
                       Manifest& manifest) {
   std::set<std::string> paths;
@@ -62,8 +63,8 @@ std::vector<HostPid> PidsOf(const std::vector<ProcessFacts>& job) {
   return pids;
 }
 
-// Only memory whose file has no name must be converted, and needs to be known
-// better: the flags of areas cost a walk through all memory.
+// Reads full process details only if a mapping of a deleted file exists, since
+// only those need conversion. Reading VMA flags costs a walk of all memory.
 Result<std::vector<ProcessFacts>> ReadStillJob(
     const std::vector<HostPid>& processes) {
   std::vector<ProcessFacts> job;
@@ -74,7 +75,7 @@ Result<std::vector<ProcessFacts>> ReadStillJob(
                     [](const auto& area) { return area.Deleted(); })) {
       return ReadJobFacts(processes);
     }
-    if (!areas->empty()) {  // else it is still to be reaped, and nothing more
+    if (!areas->empty()) {  // otherwise a zombie
       ProcessFacts& facts = job.emplace_back();
       facts.pid = pid;
       facts.areas = *std::move(areas);
@@ -83,7 +84,7 @@ Result<std::vector<ProcessFacts>> ReadStillJob(
   return job.empty() ? ReadJobFacts(processes) : job;
 }
 
-// Below that criu has written all pages before copies are made.
+// Below this size, CRIU writes all pages faster than fork snapshots are taken.
 constexpr std::uint64_t kWorthKeeping = std::uint64_t{16} << 20;
 
 std::uint64_t MemoryOf(const std::vector<ProcessFacts>& job) {
@@ -103,7 +104,7 @@ std::vector<std::string> OutsidersOf(const Manifest& manifest) {
   return keys;
 }
 
-// Nothing where criu has written all pages.
+// Returns nullopt if CRIU has written all pages.
 Result<std::optional<LatePages>> Dump(const std::vector<ProcessFacts>& job,
                                       PreparedDump& dump) {
   std::optional<LatePages> pages;
@@ -118,14 +119,14 @@ Result<std::optional<LatePages>> Dump(const std::vector<ProcessFacts>& job,
   return pages;
 }
 
-// Large memory goes another way: criu does not see it.
+// Dumps with the large mappings hidden from CRIU; `sender` transfers them.
 Status DumpBeside(const std::vector<ProcessFacts>& job, PreparedDump& dump,
                   MemorySender& sender) {
   SSI_TRY(sender.Settle(PidsOf(job), dump));
   return dump.Dump();
 }
 
-// Empty where there is none that can be read.
+// Returns the newest manifest, or an empty one if it is missing or unreadable.
 Manifest LastOf(const Store& store) {
   auto numbers = store.Numbers();
   return numbers && !numbers->empty()
@@ -133,7 +134,7 @@ Manifest LastOf(const Store& store) {
              : Manifest();
 }
 
-// Whatever comes of it, the job can go on afterwards.
+// The job can resume afterwards, whether or not the dump succeeds.
 Result<std::optional<LatePages>> SaveMemory(
     const std::vector<ProcessFacts>& job, PreparedDump& dump,
     MemorySender* sender, Manifest& manifest) {
@@ -160,7 +161,7 @@ Result<std::optional<LatePages>> SaveMemory(
   return dumped;
 }
 
-// All that the job has written is on the disk before the checkpoint is.
+// Ensures that the job's writes reach the disk before the checkpoint does.
 Status SyncFileSystemsOf(const Manifest& manifest) {
   std::set<dev_t> synced;
   for (const auto& file : manifest.files()) {
@@ -170,7 +171,8 @@ Status SyncFileSystemsOf(const Manifest& manifest) {
         !synced.insert(info.st_dev).second) {
       continue;
     }
-    // The file itself only where that is forbidden: the job can have a lease.
+    // Open the file itself only if its directory cannot be opened: the job may
+    // hold a lease on it.
     const auto directory = std::filesystem::path(file.path()).parent_path();
     auto fd = Open(directory, O_RDONLY | O_DIRECTORY);
     if (!fd) {
@@ -186,16 +188,16 @@ Status SyncFileSystemsOf(const Manifest& manifest) {
   return {};
 }
 
-// Where the job needs all CPUs, it comes first. Of a thread that goes on with
-// other work afterwards this could not be taken back.
+// Lowers this thread's priority so that a job that needs all CPUs comes first.
+// Skips the main thread, which has other work later and could not undo it.
 void GiveWayToJob() {
   constexpr int kNice = 10;
   if (::gettid() != ::getpid()) {
-    ::setpriority(PRIO_PROCESS, 0, kNice);  // on Linux of this thread alone
+    ::setpriority(PRIO_PROCESS, 0, kNice);  // per thread on Linux
   }
 }
 
-// The pages first: until then the job's memory takes more room.
+// Writes the pages first: the fork snapshots use extra memory until then.
 Status Write(Store& store, TakenCheckpoint taken) {
   if (taken.pages) {
     SSI_TRY(taken.pages->Write());
@@ -211,7 +213,7 @@ Status Write(Store& store, TakenCheckpoint taken) {
 Status PrepareCheckpoint(Store& store, HostPid root, Manifest& about) {
   std::vector<HostPid> processes = TreeBelow(root);
   SSI_ASSIGN(auto obstacles, FindObstacles(processes, ::getpid()));
-  // What one process hands to another may be with neither for a moment.
+  // Retry: an fd passed between processes may briefly belong to neither.
   constexpr int kLooks = 3;
   for (int i = 1; i < kLooks && !obstacles.empty(); ++i) {
     processes = TreeBelow(root);
@@ -253,11 +255,11 @@ Result<TakenCheckpoint> TakeCheckpoint(Store& store, BegunCheckpoint begun,
   SaveStreams(root, streams, about);
   const std::vector<HostPid> tree = TreeBelow(root);
   SystemClock clock;
-  // Before anything else holds a process, which counts as a sleep of its own.
+  // Must precede any ptrace attach, which would count as an additional sleep.
   SSI_TRY(FindWaits(tree, LastOf(store), clock.Monotonic(), about));
   ReplaceStopNotices(tree);
   SSI_TRY(dump->JobIsStopped(OutsidersOf(about)));
-  // What is still to be reaped has a number, and nothing else.
+  // `job` omits zombies, which have a pid and nothing else.
   SSI_ASSIGN(auto job, ReadStillJob(tree));
   const std::vector<HostPid> processes = PidsOf(job);
   FindOpenTwice(processes, about);

@@ -1,18 +1,18 @@
-// Taking a checkpoint, in the order of events:
+// Checkpoints a whole job with CRIU, without privileges. Called by the home
+// supervisor to save a job (job_checkpoints.h) or to migrate it as a whole
+// (job_departure.h), and by the self-test (trial.h). The steps, in order:
 //
-//   PrepareCheckpoint   the job runs: what cannot be saved is told, and
-//                       programs are kept
-//   BeginCheckpoint     the job runs: criu gets ready, which takes longer than
-//                       to save a small job
-//   TakeCheckpoint      all its processes are stopped: files are copied into a
-//                       draft; memory, too, or it is kept as it is now
-//   FinishCheckpoint    the job runs: memory that was kept is written, the
-//                       draft is packed, synced and becomes the newest
-//                       checkpoint
+//   PrepareCheckpoint  job running: reports obstacles and copies the job's
+//                      executables and libraries into the store
+//   BeginCheckpoint    job running: starts CRIU, which takes longer than
+//                      dumping a small job
+//   TakeCheckpoint     job stopped: copies files into a draft, and dumps
+//                      memory or takes a fork snapshot of it
+//   FinishCheckpoint   job running: writes the snapshot's memory; compresses,
+//                      syncs and commits the draft as the newest checkpoint
 //
-// The caller lives in the namespaces of the job, whose first process is `root`.
-// An error in any of them leaves the job unharmed and the older checkpoints as
-// they were.
+// The caller runs in the job's namespaces; `root` is the job's first process.
+// An error in any step leaves the job and the older checkpoints intact.
 #ifndef SSI_CHECKPOINT_CHECKPOINT_H_
 #define SSI_CHECKPOINT_CHECKPOINT_H_
 
@@ -33,45 +33,47 @@
 
 namespace ssi::checkpoint {
 
-// kUnsupported with all hindrances, a line each.
+// Fails with kUnsupported if the job cannot be saved, one obstacle per line.
 Status PrepareCheckpoint(Store& store, HostPid root, Manifest& about);
 
 struct BegunCheckpoint {
   Draft draft;
-  std::unique_ptr<PreparedDump> dump;  // AwaitReady before the job is stopped
-  // Sends large memory another way, so that the images need not have it;
-  // borrowed until FinishImage. Null: they have all.
+  // Call AwaitReady before stopping the job.
+  std::unique_ptr<PreparedDump> dump;
+  // Sends large mappings separately, so that the images omit them. Borrowed
+  // until FinishImage. If null, the images contain all memory.
   MemorySender* sender = nullptr;
 };
 
-// `place`: outlives it.
+// `place` must outlive the result.
 Result<BegunCheckpoint> BeginCheckpoint(const Store& store, JobPlace& place,
                                         HostPid root);
 
 struct TakenCheckpoint {
   Draft draft;
   Manifest manifest;
-  std::optional<LatePages> pages;  // which are to be written still
+  std::optional<LatePages> pages;  // not written yet
   MemorySender* sender = nullptr;
 };
 
-// `about` has what only the caller knows: job, node, command. All
-// processes were stopped by SIGSTOP, are untraced, and stay so.
+// `about` holds the fields that only the caller knows: job, node and command.
+// All processes must be stopped by SIGSTOP and untraced; they remain so.
 Result<TakenCheckpoint> TakeCheckpoint(Store& store, BegunCheckpoint begun,
                                        HostPid root, const FilesToSave& files,
                                        const StillStreams& streams,
                                        Manifest about);
-// Begins it only now, while the job stands still.
+// As above, but calls BeginCheckpoint itself, with the job already stopped.
 Result<TakenCheckpoint> TakeCheckpoint(Store& store, JobPlace& place,
                                        HostPid root, const FilesToSave& files,
                                        const StillStreams& streams,
                                        Manifest about);
 
-// Lasts as long as the disk takes; any thread. Keeps the newest `keep`.
+// Blocks on disk I/O; may run on any thread. Keeps the newest `keep`
+// checkpoints.
 Status FinishCheckpoint(Store& store, TakenCheckpoint taken, unsigned keep);
 
-// The same for who reads it at once, while the job stands still: it waits for
-// no disk.
+// Like FinishCheckpoint, for an image that is read immediately while the job
+// stays stopped. Does not wait for the job's files to reach the disk.
 Status FinishImage(Store& store, TakenCheckpoint taken);
 
 }  // namespace ssi::checkpoint

@@ -1,4 +1,6 @@
-// Who and what a checkpoint was made by, and whether it can go on here.
+// Records the user, kernel, CPU features and CPU affinities of a checkpoint,
+// and checks whether it can be restored on this machine. Used by checkpoint.cc
+// and restart.cc, by the relay, and at both ends of a whole-job migration.
 #ifndef SSI_CHECKPOINT_MACHINE_H_
 #define SSI_CHECKPOINT_MACHINE_H_
 
@@ -10,14 +12,16 @@
 
 namespace ssi::checkpoint {
 
-// Fills in user and machine: this process's; and the CPUs that threads of the
-// job have chosen, whose numbers are in the manifest.
+// Fills in this process's user and machine, and the CPU affinity of each thread
+// in Manifest::numbers that has set its own.
 void DescribeMachine(Manifest& manifest);
 
-// criu forgets them. Where this machine has none of them, nothing changes.
+// Restores the CPU affinities, which CRIU does not. A thread is left unchanged
+// if this machine has none of its CPUs.
 void ChooseCpusAgain(const Manifest& manifest);
 
-// Why what was made by `then` cannot go on as `now`, for people. Pure.
+// Returns user-readable reasons why a checkpoint taken as `then` cannot be
+// restored as `now`. Pure.
 std::vector<std::string> WhyNotHere(const Manifest& then, const Manifest& now);
 // The same for the CPU, which WhyNotHere does not compare. Pure.
 std::optional<std::string> WhyNotOnThisCpu(const Manifest& then,

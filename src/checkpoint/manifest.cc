@@ -12,14 +12,14 @@ namespace {
 
 constexpr std::string_view kMagic = "ssi-checkpoint";
 
-// The next word of `line`, taken from it.
+// Removes and returns the first word of `line`.
 std::string_view TakeWord(std::string_view& line) {
   std::string_view word = line.substr(0, line.find(' '));
   line.remove_prefix(std::min(line.size(), word.size() + 1));
   return word;
 }
 
-// The first whose releases restart it rightly.
+// Returns the oldest format whose releases restore this checkpoint correctly.
 unsigned FormatOf(const Manifest& manifest) {
   if (manifest.knows_inputs()) {
     return 3;

@@ -1,9 +1,11 @@
-// The manifest of a checkpoint as bytes.
+// Serializes and parses a checkpoint's manifest. Used by the store and by the
+// daemon's replica store. The file format:
 //
 //   ssi-checkpoint FORMAT RELEASE SHA256-OF-THE-REST\n
 //   the message Manifest of manifest.proto
 //
-// `head -1 manifest` tells people, and every release, what it is.
+// The first line identifies the file to users (`head -1 manifest`) and to every
+// release.
 #ifndef SSI_CHECKPOINT_MANIFEST_H_
 #define SSI_CHECKPOINT_MANIFEST_H_
 
@@ -15,16 +17,16 @@
 
 namespace ssi::checkpoint {
 
-// Raised when an older release would restart a checkpoint wrongly; one that it
-// restarts rightly has the older format still. Every format up to this one can
-// be read. 2: connections between processes of the job. 3: inputs and sparse
-// files.
+// Incremented when an older release would restore a checkpoint incorrectly. A
+// checkpoint that needs no newer feature is written in the older format. All
+// formats up to this one can be read. 2: connections between processes of the
+// job. 3: inputs and sparse files.
 constexpr unsigned kManifestFormat = 3;
 
 std::string WriteManifest(const Manifest& manifest);
 
-// kInvalid for what is damaged or no manifest; kUnsupported for a later format,
-// with the release that wrote it.
+// Fails with kInvalid if the data is corrupt or not a manifest, and with
+// kUnsupported, naming the release that wrote it, if the format is newer.
 Result<Manifest> ReadManifest(std::string_view bytes);
 
 }  // namespace ssi::checkpoint

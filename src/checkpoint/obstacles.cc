@@ -17,7 +17,7 @@ struct Uses {
   std::string_view words;
 };
 
-// Descriptors of the kernel's own files, and areas, that criu does not know.
+// Anonymous-inode files that CRIU cannot dump.
 constexpr std::array kUnsavedFiles = {
     Uses{"anon_inode:[io_uring]", "uses io_uring"},
     Uses{"anon_inode:[perf_event]", "counts events of the CPU (perf)"},
@@ -52,7 +52,7 @@ class Search {
     other_ends_ = FindOtherEnds(connections.tcp, sockets_);
   }
 
-  // What the file is to the process, in words, where it cannot be saved.
+  // Returns the reason if the file cannot be saved.
   [[nodiscard]] std::optional<std::string> Judge(const OpenFile& file) const {
     for (const auto& use : kUnsavedFiles) {
       if (file.name.starts_with(use.name)) {
@@ -70,7 +70,7 @@ class Search {
     return std::nullopt;
   }
 
-  // Its address, where one from outside has connected.
+  // Returns the peer address if `file` is a connection from an external client.
   [[nodiscard]] std::optional<std::string> ClientOf(
       const OpenFile& file) const {
     const auto end = other_ends_.find(file.inode);
@@ -107,7 +107,7 @@ class Search {
   std::map<std::uint64_t, OtherEnd> other_ends_;
 };
 
-// Those that its processes have while they run.
+// Fills `job` and returns the connections that did not change meanwhile.
 Result<Connections> LastingConnections(std::span<const HostPid> processes,
                                        std::vector<ProcessFacts>& job) {
   const auto before = ReadTcp(processes.front());

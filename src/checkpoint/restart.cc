@@ -26,12 +26,12 @@ namespace ssi::checkpoint {
 
 namespace {
 
-// The images as criu reads them, for as long as it does.
+// A temporary directory with the decompressed images, for CRIU to read.
 class UnpackedImages {
  public:
   static Result<UnpackedImages> Make(const Store& store, unsigned number,
                                      const Manifest& manifest) {
-    // A name that the next writer removes where this process is killed.
+    // If this process is killed, Store::Begin removes names of this form.
     UnpackedImages images(fmt::format("{}/.{}.images", store.directory(), number));
     SSI_TRY(RemoveDirectory(images.directory_));
     if (::mkdir(images.directory_.c_str(), 0700) != 0) {
@@ -65,7 +65,8 @@ class UnpackedImages {
   std::string directory_;
 };
 
-// What criu has said is for who looks into it; its folder goes.
+// Saves CRIU's log for debugging, since the image directory is about to be
+// removed. Returns a suffix for the error message.
 std::string KeepLog(const std::string& images, const Store& store) {
   const std::string kept = store.directory() + "/restart.log";
   ::unlink(kept.c_str());

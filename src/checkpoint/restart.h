@@ -1,11 +1,12 @@
-// Letting a job go on from a checkpoint, in the order of events:
+// Restores a job from a checkpoint with CRIU. Called by RestartedJob
+// (relay/restarted_job.h) and the self-test (trial.h). The steps, in order:
 //
-//   CheckRestart    says all that speaks against it; changes nothing
-//   CompareFiles    what became of the user's files meanwhile (compare_files.h)
-//   RollBack        if the user wants it
-//   RestoreJob      makes the processes in a new place, stopped
+//   CheckRestart  reports all obstacles; changes nothing
+//   CompareFiles  finds changes to the user's files (compare_files.h)
+//   RollBack      undoes them, if the user asks for it
+//   RestoreJob    recreates the processes in new namespaces, stopped
 //
-// Then the caller lets them go on.
+// The caller then resumes the processes.
 #ifndef SSI_CHECKPOINT_RESTART_H_
 #define SSI_CHECKPOINT_RESTART_H_
 
@@ -21,15 +22,15 @@
 
 namespace ssi::checkpoint {
 
-// Why it cannot go on here. Reads every file of the checkpoint; kInvalid where
-// one is damaged.
+// Returns the reasons why the job cannot be restored here. Verifies every file
+// of the checkpoint; fails with kInvalid if one is corrupt.
 Result<std::vector<std::string>> CheckRestart(const Store& store,
                                               unsigned number,
                                               const Manifest& manifest);
 
-// Makes the job again in `place`, which is empty. Its first process, which
-// is stopped as all others. After an error nothing of it runs once the place is
-// gone.
+// Restores the job into `place`, which must be empty, and returns its first
+// process. All processes are left stopped. After an error, destroying the
+// namespaces kills any that remain.
 Result<HostPid> RestoreJob(Store& store, unsigned number,
                            const Manifest& manifest, JobPlace& place,
                            const std::vector<InheritedStream>& streams);

@@ -28,21 +28,22 @@ namespace {
 
 using TrialEnd = std::chrono::steady_clock::time_point;
 
-// Its answer has both its memory of before and its input of afterwards.
+// The output combines state from before the checkpoint with input from after
+// it.
 constexpr const char* kTrialScript =
     R"(old=$((6 * 7)); echo ready; read new; echo "$old $new")";
 constexpr std::string_view kTrialReady = "ready\n";
 constexpr std::string_view kTrialInput = "again\n";
 constexpr std::string_view kTrialAnswer = "42 again\n";
 
-// The standard streams of the shell: input, and both outputs.
+// The shell's standard streams: one pipe for input, one for both outputs.
 struct TrialStreams {
   static Result<TrialStreams> Make() {
     SSI_ASSIGN(Pipe input, MakePipe());
     SSI_ASSIGN(Pipe output, MakePipe());
     return TrialStreams{std::move(input), std::move(output)};
   }
-  // Once the shell has its ends.
+  // Call once the shell has inherited its ends.
   Status Expect(std::string_view text) {
     output.in.Reset();
     std::string said(text.size(), '\0');
@@ -99,7 +100,7 @@ Status RestoreTrial(const std::string& criu, Store& store, unsigned number,
   SSI_ASSIGN(auto streams, TrialStreams::Make());
   std::vector<InheritedStream> given;
   for (const auto& stream : manifest.streams()) {
-    // Each pipe once: standard error is that of the output.
+    // Pass each pipe once: stderr shares the pipe of stdout.
     if (stream.fd() == STDIN_FILENO) {
       given.push_back({stream.key(), streams.input.out.get()});
     } else if (stream.fd() == STDOUT_FILENO) {
@@ -114,13 +115,14 @@ Status RestoreTrial(const std::string& criu, Store& store, unsigned number,
   return streams.Expect(kTrialAnswer);
 }
 
-// The first process of a new space does it, as a home supervisor would; then
-// all in the space is killed. It says one byte, and behind it why it failed.
+// Runs `does` as the first process in new namespaces, like a home supervisor,
+// and then kills everything in them. The child reports a status byte followed
+// by the error message.
 Status InTrialSpace(std::optional<ClockTimes> clocks, TrialEnd end,
                     const std::function<Status()>& does) {
   SSI_ASSIGN(auto space, JobSpace::Make(clocks));
   SSI_ASSIGN(Pipe report, MakePipe());
-  constexpr std::size_t kLongest = 4096;  // PIPE_BUF: it comes as a whole
+  constexpr std::size_t kLongest = 4096;  // PIPE_BUF: written atomically
   SSI_TRY(space.Fork(Numbers::kNext, [&] {
     ::prctl(PR_SET_CHILD_SUBREAPER, 1);
     const Status done = does();
@@ -149,7 +151,7 @@ Status InTrialSpace(std::optional<ClockTimes> clocks, TrialEnd end,
                      : Fail(ErrorCode::kUnsupported, "{}", text.substr(1));
 }
 
-// criu's log goes with the folder of the trial: its name is of no use.
+// Strips the path of CRIU's log, which is removed with the trial's directory.
 std::unexpected<Error> TrialFailed(const char* what, const Error& error) {
   return Fail(error.code, "a process cannot be {}: {}", what,
               error.message.substr(0, error.message.find("; criu's log is")));

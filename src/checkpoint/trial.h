@@ -1,4 +1,5 @@
-// Whether checkpoints work on this machine, found by making one.
+// Self-test that checkpoints and restores a small process to find out whether
+// checkpoints work on this machine. Called by node/check/probe_criu.cc.
 #ifndef SSI_CHECKPOINT_TRIAL_H_
 #define SSI_CHECKPOINT_TRIAL_H_
 
@@ -9,13 +10,14 @@
 
 namespace ssi::checkpoint {
 
-// Saves a shell that waits for a line, by the program `criu` and all steps of a
-// job's checkpoint, and kills it. Then makes it again in another space, where
-// it must get the line and still know what it knew. Nothing is left of it.
+// Checkpoints a shell that waits for a line of input, using the executable
+// `criu` and the same steps as for a real job, and kills it. Then restores it
+// in new namespaces and verifies that it reads the line and has kept its state.
+// Leaves nothing behind.
 //
-// Threads: forks; to be called where there are no others.
-// Errors:  say which of the two has failed; also where it is not over within
-//          `limit`.
+// Threads: forks; the process must be single-threaded.
+// Errors:  state whether the dump or the restore failed. Exceeding `limit` is
+//          an error too.
 Status TryCheckpoint(const std::string& criu, std::chrono::milliseconds limit);
 
 }  // namespace ssi::checkpoint

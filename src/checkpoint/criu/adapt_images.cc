@@ -42,7 +42,7 @@ void AdaptFile(criu::NamedFile& file, const Manifest& manifest,
     file.set_path(found->second);
   } else if (file.path().starts_with("/sys/fs/cgroup/") &&
              ::access(file.path().c_str(), F_OK) != 0) {
-    // Go keeps its CPU quota open, and each batch job has its own group.
+    // Go keeps its CPU quota file open, and each batch job has its own cgroup.
     file.set_path(S_ISDIR(file.mode()) ? "/sys/fs/cgroup" : "/dev/null");
   }
   file.clear_mode();
@@ -62,7 +62,7 @@ Status AdaptImages(const std::string& images, const Manifest& manifest,
     if (!name.starts_with("core-")) {
       continue;
     }
-    // Without a list criu leaves the inherited groups alone.
+    // Without a list CRIU leaves the inherited groups alone.
     SSI_TRY(EditImage<criu::CoreEntry>(
         fmt::format("{}/{}", images, name), [](criu::CoreEntry& core) {
           if (core.thread().has_credentials()) {
@@ -72,7 +72,7 @@ Status AdaptImages(const std::string& images, const Manifest& manifest,
   }
   return EditImage<criu::FileEntry>(
       images + "/files.img", [&](criu::FileEntry& entry) {
-        // criu 4.2 saves an uninitialised owner for these, and fails to restore
+        // CRIU 4.2 saves an uninitialised owner for these, and fails to restore
         // it.
         if (entry.socket().is_unlinked()) {
           entry.mutable_socket()->clear_permissions();

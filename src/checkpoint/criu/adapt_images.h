@@ -1,3 +1,5 @@
+// Edits CRIU's core-*.img and files.img so that a restore tolerates harmless
+// changes to the environment. Called by RestoreJob.
 #ifndef SSI_CHECKPOINT_CRIU_ADAPT_IMAGES_H_
 #define SSI_CHECKPOINT_CRIU_ADAPT_IMAGES_H_
 
@@ -9,10 +11,10 @@
 
 namespace ssi::checkpoint {
 
-// Edits the unpacked images of a restart, so that criu accepts what a running
-// program would not have minded: other permissions and sizes of open files,
-// other supplementary groups, and a control group that is gone. `substitutes`
-// maps paths of the job's files to those that are opened in their place.
+// Makes CRIU accept changes that a running program would not notice: different
+// modes and sizes of open files, different supplementary groups, and a missing
+// cgroup. `images` must be decompressed. `substitutes` maps paths of the job's
+// files to the paths to open instead.
 Status AdaptImages(const std::string& images, const Manifest& manifest,
                    const std::map<std::string, std::string>& substitutes);
 

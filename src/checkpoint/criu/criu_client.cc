@@ -15,9 +15,9 @@ namespace {
 
 constexpr const char* kDumpLog = "dump.log";
 constexpr const char* kRestoreLog = "restore.log";
-// Files that the job has open and deleted are part of the images.
+// Size limit for deleted open files, which CRIU copies into the images.
 constexpr unsigned kGhostLimit = 1U << 30;
-constexpr int kWarnings = 2;  // of criu's log levels
+constexpr int kWarnings = 2;  // CRIU log level
 constexpr int kNoNetworkLock = 3;
 
 Status Send(int socket, const criu::Request& request) {
@@ -49,7 +49,7 @@ Result<criu::Answer> Receive(int socket) {
   }
 }
 
-// What it tells on the way, it wants to have noted before it goes on.
+// Acknowledges a notification; CRIU waits for this before it continues.
 Status Note(int socket) {
   criu::Request note;
   note.set_kind(criu::NOTIFY);
@@ -87,14 +87,14 @@ criu::Request MakeRequest(criu::Kind kind, const std::string& images,
   options.set_network_lock(kNoNetworkLock);
   options.set_outside_datagrams(true);
   options.set_ghost_limit(kGhostLimit);
-  // TCP connections are ours (tcp_save.h).
+  // ssi saves TCP connections itself (tcp_save.h).
   options.set_tcp_close(true);
   options.set_skip_in_flight(true);
   return request;
 }
 
-// The log has more than the answer: criu tells its first error there, also
-// where that was none.
+// Prefers the log to the reply: the reply carries CRIU's first error, even if
+// that error was harmless.
 Status Judge(const Result<criu::Answer>& answer, const std::string& log) {
   if (answer && answer->success()) {
     return {};
@@ -111,7 +111,7 @@ Status Judge(const Result<criu::Answer>& answer, const std::string& log) {
 
 }  // namespace
 
-// Who waits for criu to end has a copy of our end: to close it is not enough.
+// Closing is not enough: the process that waits for CRIU has a copy of this fd.
 CriuClient::~CriuClient() {
   ::shutdown(socket_.get(), SHUT_RDWR);
 }
@@ -122,7 +122,8 @@ Status CriuClient::PrepareDump(HostPid root, std::string images,
   criu::Request request = MakeRequest(criu::DUMP, images_, kDumpLog);
   request.mutable_options()->set_pid(Raw(root));
   request.mutable_options()->set_leave_stopped(true);
-  // It tells before it looks at the first process, and waits for the answer.
+  // CRIU sends a notification before it touches the first process, and waits
+  // for the acknowledgement.
   request.mutable_options()->set_notify(true);
   for (const auto& terminal : terminals) {
     request.mutable_options()->add_external(terminal);

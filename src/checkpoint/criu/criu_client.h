@@ -1,3 +1,6 @@
+// Client for CRIU's RPC interface: protobuf messages (criu_rpc.proto) over a
+// SOCK_SEQPACKET socket to `criu swrk`. Used by PreparedDump and
+// PreparedRestore.
 #ifndef SSI_CHECKPOINT_CRIU_CRIU_CLIENT_H_
 #define SSI_CHECKPOINT_CRIU_CRIU_CLIENT_H_
 
@@ -11,43 +14,44 @@
 
 namespace ssi::checkpoint {
 
-// One standard stream of a restored job: what its images call "pipe:[123]" is
-// descriptor `fd` of criu now.
+// A standard stream of a restored job, as for CRIU's --inherit-fd: CRIU's `fd`
+// replaces the file that the images call `key`, e.g. "pipe:[123]".
 struct InheritedStream {
   std::string key;
   int fd = -1;
 };
 
-// One request to one `criu swrk`, which ends after it.
+// Sends a single request to a `criu swrk` process, which exits afterwards. Does
+// not start that process: CRIU runs in the job's namespaces, in its own
+// session.
 //
-// Owner:   whoever takes or restarts a checkpoint. Starts no process: criu runs
-//          where the job is, in a session of its own.
-// Threads: one; a call lasts as long as criu does, and nothing ends it early: a
-//          criu that is killed in a dump can take the job with it.
-// Errors:  in words (criu_messages.h). Its log lies beside the images.
+// Owner:   PreparedDump or PreparedRestore.
+// Threads: one. Calls block until CRIU replies and cannot be cancelled: killing
+//          CRIU during a dump can kill the job.
+// Errors:  user-readable (criu_messages.h). The log is in the image directory.
 class CriuClient {
  public:
-  // `socket`: the other end of the SOCK_SEQPACKET pair that criu was given.
+  // `socket` is the peer of the SOCK_SEQPACKET socket that CRIU was given.
   explicit CriuClient(UniqueFd socket) : socket_(std::move(socket)) {}
-  // Where criu waits for our word, it ends.
+  // CRIU exits if it is waiting for a message.
   ~CriuClient();
   CriuClient(const CriuClient&) = delete;
   CriuClient& operator=(const CriuClient&) = delete;
   CriuClient(CriuClient&&) = delete;
   CriuClient& operator=(CriuClient&&) = delete;
 
-  // Lets criu get ready to write the images of the tree below `root` into the
-  // folder `images`, and returns at once. Until Dump it looks at no process.
-  // `terminals`: those of the job that were opened outside of its namespaces,
-  // "tty[8800:1a]" each.
+  // Requests a dump of the tree at `root` into the directory `images` and
+  // returns immediately. CRIU touches no process until Dump(). `terminals`
+  // lists the job's terminals that were opened outside its namespaces, e.g.
+  // "tty[8800:1a]".
   Status PrepareDump(HostPid root, std::string images,
                      const std::vector<std::string>& terminals);
-  // Returns when it is.
+  // Blocks until CRIU is ready to dump.
   Status AwaitReady();
-  // Writes them. The processes are stopped, and stay so.
+  // Writes the images. The processes must be stopped and remain so.
   Status Dump();
-  // Makes the tree again, as it was dumped: stopped. Its root is a child of the
-  // init of the space that criu runs in.
+  // Restores the tree in its dumped state, i.e. stopped. Its root becomes a
+  // child of the init of CRIU's pid namespace.
   Result<HostPid> Restore(const std::string& images,
                           const std::vector<InheritedStream>& streams);
   // 40201 is 4.2.1.
@@ -56,7 +60,7 @@ class CriuClient {
  private:
   UniqueFd socket_;
   std::string images_;  // of the dump
-  bool ready_ = false;  // it waits for our answer
+  bool ready_ = false;  // CRIU is waiting for an acknowledgement
 };
 
 }  // namespace ssi::checkpoint

@@ -8,13 +8,13 @@ namespace ssi::checkpoint {
 
 namespace {
 
-// `found` anywhere in criu's text.
+// `found` matches anywhere in CRIU's message.
 struct Meaning {
   std::string_view found;
   std::string_view words;
 };
 
-// The first that fits counts.
+// The first match wins.
 constexpr std::array kMeanings = {
     Meaning{"No space left on device", "the disk of the checkpoint is full"},
     Meaning{"suspending seccomp failed",
@@ -52,7 +52,7 @@ constexpr std::array kMeanings = {
     Meaning{"Unexpected EOF on", "the images are not complete"},
 };
 
-// Told by every criu without privileges.
+// Logged by every unprivileged CRIU run.
 constexpr std::array<std::string_view, 4> kHarmless = {
     "Failed to turn off repair mode",
     "Unexpected error: -1(Operation not permitted)", "rlimit: Can't setup",

@@ -1,4 +1,5 @@
-// What criu says, for people who do not know criu.
+// Extracts errors from CRIU's log and translates them for users who do not know
+// CRIU. Used by CriuClient.
 #ifndef SSI_CHECKPOINT_CRIU_CRIU_MESSAGES_H_
 #define SSI_CHECKPOINT_CRIU_CRIU_MESSAGES_H_
 
@@ -7,11 +8,12 @@
 
 namespace ssi::checkpoint {
 
-// The first error in a log of criu, without time, process and place in its
-// source; "" where there is none. Passes over what it says when all is well.
+// Returns the first error in a CRIU log without its timestamp, pid and source
+// location, or "" if there is none. Skips errors that successful runs log too.
 std::string FirstError(std::string_view log);
 
-// What it means and what helps; criu's own words where that is not known.
+// Returns an explanation of `error`, or CRIU's own text if it is not
+// recognized.
 std::string InPlainWords(std::string_view error);
 
 }  // namespace ssi::checkpoint

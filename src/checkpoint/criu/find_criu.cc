@@ -37,7 +37,7 @@ Result<Criu> Look(const std::string& path) {
   return Criu{path, *version};
 }
 
-// Where scripts/get-criu puts them: SSI/criu-VERSION/criu.
+// Returns the builds of scripts/get-criu: CACHE/ssi/criu-VERSION/criu.
 std::vector<std::string> Built() {
   const char* cache = std::getenv("XDG_CACHE_HOME");
   fs::path directory = cache != nullptr ? cache : "";
@@ -55,7 +55,7 @@ std::vector<std::string> Built() {
   return paths;
 }
 
-// An ordinary user's PATH seldom has the folders of administrators.
+// An ordinary user's PATH seldom includes the sbin directories.
 std::vector<std::string> Installed() {
   const char* path = std::getenv("PATH");
   std::istringstream directories(std::string(path != nullptr ? path : "") +
@@ -89,7 +89,7 @@ std::optional<CriuVersion> ParseCriuVersion(std::string_view text) {
     }
     *part = *number;
     if (dot == std::string_view::npos) {
-      // At least "4.1".
+      // The minor version is required, as in "4.1".
       return part == parts[0] ? std::nullopt : std::optional(version);
     }
     text.remove_prefix(dot + 1);

@@ -1,4 +1,5 @@
-// Which criu is used.
+// Locates a usable CRIU executable and checks its version. Called by the relay,
+// the job host, the home supervisor and the node's checks.
 #ifndef SSI_CHECKPOINT_CRIU_FIND_CRIU_H_
 #define SSI_CHECKPOINT_CRIU_FIND_CRIU_H_
 
@@ -17,12 +18,12 @@ struct CriuVersion {
   int patch = 0;
   auto operator<=>(const CriuVersion&) const = default;
 };
-// Of what `criu --version` prints.
+// Parses the output of `criu --version`.
 std::optional<CriuVersion> ParseCriuVersion(std::string_view text);
 std::string ToText(const CriuVersion& version);
 
-// Older ones do not start on current kernels, cannot work without privilege, or
-// write images in which ssi cannot leave out memory (pagemap.h).
+// Older versions do not start on current kernels, need privileges, or write
+// images from which ssi cannot omit memory (pagemap.h).
 inline constexpr CriuVersion kOldestCriu{4, 2, 0};
 
 struct Criu {
@@ -30,9 +31,9 @@ struct Criu {
   CriuVersion version;
 };
 
-// $SSI_CRIU, if that is set; else the newest that get-criu has built for this
-// user; else that of PATH. kUnsupported where there is none or it is too old:
-// the text says what was found, and the one command that brings another.
+// Returns $SSI_CRIU if set, else the newest CRIU that get-criu has built for
+// this user, else the one in PATH. Fails with kUnsupported if it is missing or
+// too old; the message states what was found and how to get another.
 Result<Criu> FindCriu();
 
 }  // namespace ssi::checkpoint

@@ -1,3 +1,6 @@
+// Hides the pages of selected mappings from CRIU through an LD_PRELOAD library
+// (hidden_areas_module.cc) that filters /proc/PID/pagemap. Used by PreparedDump
+// for the memory that LatePages or MemorySender saves.
 #ifndef SSI_CHECKPOINT_CRIU_HIDDEN_AREAS_H_
 #define SSI_CHECKPOINT_CRIU_HIDDEN_AREAS_H_
 
@@ -12,14 +15,13 @@
 
 namespace ssi::checkpoint {
 
-// Areas whose pages criu does not see, and so neither counts nor writes: who
-// saves them in another way need not wait for that, which takes longer than all
-// else in a large job. The areas themselves are in its images.
+// CRIU neither counts nor writes hidden pages, which would dominate the dump
+// time of a large job. The mappings themselves still appear in the images.
 //
-// Owner:   who has criu save a job.
+// Owner:   PreparedDump.
 // Threads: one.
-// Errors:  none where criu does not load the module that hides them, or there
-//          are too many: then it writes their pages. Its pagemap tells.
+// Errors:  none if CRIU does not load the library or the list is full. CRIU
+//          then writes the pages, as its pagemap image shows.
 class HiddenAreas {
  public:
   static Result<HiddenAreas> Make();
@@ -29,15 +31,15 @@ class HiddenAreas {
   HiddenAreas& operator=(const HiddenAreas&) = delete;
   ~HiddenAreas();
 
-  // criu is started with these descriptors, and in its environment as
-  // LD_PRELOAD and kHiddenListVariable the next two.
+  // CRIU must inherit these fds, and run with LD_PRELOAD set to module() and
+  // kHiddenListVariable set to list().
   [[nodiscard]] std::array<int, 2> descriptors() const {
     return {module_.get(), shared_.get()};
   }
   [[nodiscard]] std::string module() const;
   [[nodiscard]] std::string list() const;
 
-  // Before criu looks at the process, by its number where criu runs.
+  // Call before CRIU inspects `process`, a pid in CRIU's namespace.
   void Hide(HostPid process, const std::vector<MemoryRun>& runs);
 
  private:

@@ -1,5 +1,5 @@
-// The module for criu as bytes of ours, so that there is no second file to be
-// found. SSI_HIDDEN_AREAS is its path in the build folder.
+// Embeds the LD_PRELOAD library for CRIU, so that no second file has to be
+// located at run time. SSI_HIDDEN_AREAS is its path in the build directory.
         .section .rodata
         .globl  ssi_hidden_areas
         .globl  ssi_hidden_areas_end

@@ -1,5 +1,5 @@
-// What this program tells the module that it loads into criu (hidden_areas.h),
-// in memory that both map.
+// Layout of the shared memory through which HiddenAreas (hidden_areas.h) passes
+// address ranges to the library that it preloads into CRIU.
 #ifndef SSI_CHECKPOINT_CRIU_HIDDEN_LIST_H_
 #define SSI_CHECKPOINT_CRIU_HIDDEN_LIST_H_
 
@@ -19,7 +19,7 @@ struct HiddenList {
   Entry entries[kMost];
 };
 
-// The variable with the number of its descriptor.
+// The environment variable that holds the fd of that memory.
 inline constexpr const char* kHiddenListVariable = "SSI_HIDDEN_AREAS";
 
 }  // namespace ssi::checkpoint

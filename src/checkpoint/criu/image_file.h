@@ -1,3 +1,5 @@
+// Reads and writes the framing of CRIU's image files. Used by adapt_images.cc
+// and pagemap.cc.
 #ifndef SSI_CHECKPOINT_CRIU_IMAGE_FILE_H_
 #define SSI_CHECKPOINT_CRIU_IMAGE_FILE_H_
 
@@ -11,8 +13,8 @@
 
 namespace ssi::checkpoint {
 
-// The framing of criu's image files: this number, another for the kind of image
-// (criu/include/magic.h there), and protobuf messages.
+// An image consists of this magic number, a second one for the image type
+// (CRIU's criu/include/magic.h), and protobuf messages.
 inline constexpr std::uint32_t kImageMagic = 0x54564319;
 
 inline std::unexpected<Error> UnknownImage() {
@@ -20,7 +22,7 @@ inline std::unexpected<Error> UnknownImage() {
               "this criu writes its images in another way than 4.2");
 }
 
-// Takes numbers and messages from the front of an image.
+// Reads integers and messages sequentially from an image.
 class ImageReader {
  public:
   explicit ImageReader(std::string_view image) : rest_(image) {}
@@ -35,7 +37,7 @@ class ImageReader {
     rest_.remove_prefix(sizeof number);
     return number;
   }
-  // Each has its length before it.
+  // Reads a length-prefixed message.
   template <typename Message>
   std::optional<Message> Next() {
     auto size = Number();

@@ -13,8 +13,8 @@ namespace {
 
 constexpr const char* kVariable = "XDG_RUNTIME_DIR";
 
-// Not the user's own runtime folder: a criu with other rights gets other
-// answers.
+// Not the user's own runtime directory: a CRIU with different privileges gets
+// different results.
 std::string Directory() {
   return fmt::format("/dev/shm/ssi-{}", ::getuid());
 }

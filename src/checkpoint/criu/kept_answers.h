@@ -1,3 +1,6 @@
+// Gives CRIU a directory, through XDG_RUNTIME_DIR, for its cache of kernel
+// features (kerndat). PreparedDump and PreparedRestore set it up; the relay,
+// the job host and the self-test remove it.
 #ifndef SSI_CHECKPOINT_CRIU_KEPT_ANSWERS_H_
 #define SSI_CHECKPOINT_CRIU_KEPT_ANSWERS_H_
 
@@ -7,19 +10,19 @@
 
 namespace ssi::checkpoint {
 
-// criu asks the kernel what it can do, which takes longer than to save a small
-// job. It keeps the answers in a folder that it is told by its environment and
-// that must be in memory.
+// Probing the kernel takes CRIU longer than dumping a small job. The cache
+// directory must be on a tmpfs.
 //
-// Owner:   on the stack of who starts criu, which has it in its environment.
-// Threads: one, with no others beside it: the environment is this process's.
-// Errors:  without such a folder criu asks again.
+// Owner:   the stack of the function that starts CRIU.
+// Threads: the process must be single-threaded, since this changes its
+//          environment.
+// Errors:  none; without the directory CRIU probes again.
 class KeptAnswers {
  public:
   KeptAnswers();
   ~KeptAnswers() = default;
-  // Removes them, once a job needs no criu any more. That of another one asks
-  // again.
+  // Removes the cache once a job no longer needs CRIU. The CRIU of any other
+  // job then probes again.
   static void Forget();
   KeptAnswers(const KeptAnswers&) = delete;
   KeptAnswers& operator=(const KeptAnswers&) = delete;

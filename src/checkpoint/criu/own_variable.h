@@ -1,3 +1,5 @@
+// Scoped override of an environment variable. Used by KeptAnswers and
+// PreparedDump to pass settings to the CRIU that is started in that scope.
 #ifndef SSI_CHECKPOINT_CRIU_OWN_VARIABLE_H_
 #define SSI_CHECKPOINT_CRIU_OWN_VARIABLE_H_
 
@@ -6,11 +8,10 @@
 
 namespace ssi::checkpoint {
 
-// A variable of this process's environment that has another value for as long
-// as the object exists: for a program that is started meanwhile.
+// Sets the variable and restores its previous state on destruction.
 //
-// Owner:   on the stack of who starts it.
-// Threads: one, with no others beside it.
+// Owner:   the stack of the function that starts the program.
+// Threads: the process must be single-threaded.
 class OwnVariable {
  public:
   OwnVariable(std::string name, const std::string& value);

@@ -58,7 +58,7 @@ std::string FormatPagemap(const Pagemap& map) {
   for (const auto& run : map.runs) {
     criu::PagemapEntry entry;
     entry.set_address(run.address);
-    entry.set_few_pages(0);  // criu wants it, and reads `pages`
+    entry.set_few_pages(0);  // required, but CRIU uses `pages`
     entry.set_flags(kPresent);
     entry.set_pages(run.size / kPageSize);
     AppendMessage(entry, image);

@@ -1,4 +1,5 @@
-// Which pages criu has written of a process, and where: its pagemap-PID.img.
+// Parses and writes CRIU's pagemap-PID.img, which lists the dumped pages of a
+// process. LatePages uses it to add the pages that were hidden from CRIU.
 #ifndef SSI_CHECKPOINT_CRIU_PAGEMAP_H_
 #define SSI_CHECKPOINT_CRIU_PAGEMAP_H_
 
@@ -12,14 +13,14 @@
 namespace ssi::checkpoint {
 
 struct Pagemap {
-  unsigned number = 0;          // of the file with their contents: pages-N.img
+  unsigned number = 0;          // N of pages-N.img, which holds the contents
   std::vector<MemoryRun> runs;  // in the order of that file
 };
 
-// Pure. kUnsupported for what a criu that we know does not write.
+// Pure. Fails with kUnsupported if the format is not recognized.
 Result<Pagemap> ParsePagemap(std::string_view image);
 Result<Pagemap> ReadPagemap(const std::string& path);
-// As criu reads it.
+// Serializes `map` in CRIU's format.
 std::string FormatPagemap(const Pagemap& map);
 
 }  // namespace ssi::checkpoint

@@ -34,8 +34,8 @@ PreparedDump::~PreparedDump() {
   place_.WaitForCriu();
 }
 
-// What has outlived its parent is shown to criu as it was when that started
-// (AdoptedStrays), which is true of a job that was stopped before.
+// CRIU sees orphans as they were when it started (AdoptedStrays), which is
+// accurate only if the job was already stopped then.
 Status PreparedDump::JobIsStopped(const std::vector<std::string>& terminals) {
   const bool knows_all =
       std::ranges::all_of(terminals, [this](const auto& terminal) {
@@ -44,7 +44,7 @@ Status PreparedDump::JobIsStopped(const std::vector<std::string>& terminals) {
   if (knows_all && !HasStrays(HostPid{::getpid()}, root_)) {
     return {};
   }
-  criu_.reset();  // ends it
+  criu_.reset();  // makes CRIU exit
   return Start(terminals);
 }
 

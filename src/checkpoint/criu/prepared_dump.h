@@ -1,3 +1,6 @@
+// A CRIU process that is started ahead of a dump, while the job still runs,
+// because starting CRIU takes longer than dumping a small job. Created by
+// BeginCheckpoint; LatePages and MemorySender hide memory from it.
 #ifndef SSI_CHECKPOINT_CRIU_PREPARED_DUMP_H_
 #define SSI_CHECKPOINT_CRIU_PREPARED_DUMP_H_
 
@@ -16,17 +19,17 @@
 
 namespace ssi::checkpoint {
 
-// criu, which was started to save a job and waits for the word: it takes longer
-// to start than to save a small one.
+// CRIU waits until Dump() is called. If this object is destroyed first, CRIU
+// exits without having touched any process.
 //
-// Owner:      who saves the job, or gives it up: then criu ends before it has
-//             looked at any process.
-// Threads:    one, with no others beside it when it begins (JobPlace).
+// Owner:   BegunCheckpoint.
+// Threads: one; the process must be single-threaded when CRIU starts
+//          (JobPlace).
 class PreparedDump {
  public:
-  // The job may still run. `images`: the folder, which is there.
-  // `terminals`: those that were opened outside of its namespaces, by their
-  // keys (saved_streams.h).
+  // The job may still be running. `images` is an existing directory.
+  // `terminals` has the keys (saved_streams.h) of the terminals and files that
+  // were opened outside the job's namespaces.
   static Result<std::unique_ptr<PreparedDump>> Begin(
       JobPlace& place, HostPid root, std::string images,
       std::vector<std::string> terminals);
@@ -37,16 +40,16 @@ class PreparedDump {
   PreparedDump& operator=(PreparedDump&&) = delete;
 
   [[nodiscard]] const std::string& images() const { return images_; }
-  // Once the job is stopped: begins anew where criu was told otherwise than is
-  // so now.
+  // Call once the job is stopped. Restarts CRIU if the information that it was
+  // started with is out of date.
   Status JobIsStopped(const std::vector<std::string>& terminals);
-  // Its pages in these areas are not in the images; hidden_areas.h.
+  // Omits these pages of `process` from the images (hidden_areas.h).
   void Hide(HostPid process, const std::vector<MemoryRun>& runs) {
     hidden_.Hide(process, runs);
   }
-  // Returns when criu has nothing to do any more but to save the job.
+  // Blocks until CRIU has finished starting up.
   Status AwaitReady() { return criu_->AwaitReady(); }
-  // CriuClient::Dump: the job is stopped, and stays so.
+  // Calls CriuClient::Dump. The job must be stopped and remains so.
   Status Dump() { return criu_->Dump(); }
 
  private:

@@ -13,9 +13,9 @@ namespace ssi::checkpoint {
 
 namespace {
 
-// criu lets a restored process go with its SIGSTOP still to be delivered.
-// Whoever traced one of its threads now would get that signal, and the others
-// would run: before the job may, and without all of its memory.
+// CRIU detaches from a restored process with its SIGSTOP still pending. A
+// tracer that attached to one thread now would intercept the signal, and the
+// other threads would run too early, without all of their memory.
 Status AwaitStop(HostPid root) {
   constexpr std::chrono::microseconds kBetweenLooks{20};
   constexpr std::chrono::seconds kStopsIn{10};

@@ -1,3 +1,5 @@
+// A CRIU process that is started in the job's new namespaces and waits for a
+// restore request. Used by RestoreJob.
 #ifndef SSI_CHECKPOINT_CRIU_PREPARED_RESTORE_H_
 #define SSI_CHECKPOINT_CRIU_PREPARED_RESTORE_H_
 
@@ -13,15 +15,16 @@
 
 namespace ssi::checkpoint {
 
-// criu, which was started to make a job again and waits for its images: for one
-// that moves it is begun while the images are still written.
+// Can be started before the images are complete. CRIU exits when this object is
+// destroyed.
 //
-// Owner:      who makes the job, or gives it up: then criu ends.
-// Threads:    one, with no others beside it when it begins (JobPlace).
+// Owner:   RestoreJob.
+// Threads: one; the process must be single-threaded when CRIU starts
+//          (JobPlace).
 class PreparedRestore {
  public:
-  // `taken`: the numbers of the job's processes and threads, which is stopped:
-  // one that runs gets new ones.
+  // `taken` lists the job's pids and tids. They must come from the stopped job,
+  // since a running one allocates more.
   static Result<std::unique_ptr<PreparedRestore>> Begin(
       JobPlace& place, std::vector<InheritedStream> streams,
       const std::vector<pid_t>& taken);
@@ -31,7 +34,7 @@ class PreparedRestore {
   PreparedRestore(PreparedRestore&&) = delete;
   PreparedRestore& operator=(PreparedRestore&&) = delete;
 
-  // Once: CriuClient::Restore. criu has ended then.
+  // Calls CriuClient::Restore and waits for CRIU to exit. Call only once.
   Result<HostPid> Restore(const std::string& images);
 
  private:

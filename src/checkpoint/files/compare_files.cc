@@ -32,7 +32,8 @@ bool IsAsSaved(const Manifest& manifest, const JobFile& file) {
   return hash && *hash == stored->sha256();
 }
 
-// Returns the watched folders that exist, and adds the others to `differences`.
+// Returns the watched directories that exist, and adds the others to
+// `differences`.
 std::vector<std::string> FindWatchedDirectories(
     const Manifest& manifest, std::vector<Difference>& differences) {
   std::vector<std::string> existing;
@@ -54,7 +55,8 @@ std::vector<std::string> FindWatchedDirectories(
   return existing;
 }
 
-// Settles by the kept programs, inputs and backups what has no saved copy.
+// Resolves differences that have no saved copy, using the store's copies of
+// programs, inputs and backups.
 void UseKeptCopies(const Store& store, const Manifest& manifest,
                    std::vector<Difference>& differences) {
   std::map<std::string, const KeptProgram*> kept;
@@ -73,7 +75,7 @@ void UseKeptCopies(const Store& store, const Manifest& manifest,
     const FileState state = difference.kind == Difference::Kind::kGone
                                 ? FileState::kGone
                                 : StateOf(file, file.path());
-    // An edited script or a rebuilt program stays: the job goes on with its
+    // An edited script or a rebuilt program stays: the job resumes with its
     // copy.
     if (state == FileState::kSame ||
         (has_copy && state == FileState::kReplaced &&
@@ -106,8 +108,7 @@ Result<std::vector<Difference>> CompareFiles(const Store& store,
                                         store.directory()));
   std::ranges::move(CompareEntries(manifest, contents.others),
                     std::back_inserter(entries));
-  // A link may have taken the place of a directory; what it leads to does not
-  // count.
+  // A symbolic link may have replaced a directory; ignore the files behind it.
   std::set<std::string> former_directories;
   for (const Difference& entry : entries) {
     if (S_ISDIR(entry.other_type) &&

@@ -1,3 +1,6 @@
+// Compares the user's files with the state recorded in a checkpoint. The relay
+// calls it before a restart to plan a rollback (relay/file_plan.h) and to check
+// the job's output files.
 #ifndef SSI_CHECKPOINT_FILES_COMPARE_FILES_H_
 #define SSI_CHECKPOINT_FILES_COMPARE_FILES_H_
 
@@ -10,11 +13,11 @@
 
 namespace ssi::checkpoint {
 
-// Compares the user's files with what a checkpoint knew. Changes nothing.
+// Returns all differences. Changes nothing.
 Result<std::vector<Difference>> CompareFiles(const Store& store,
                                              const Manifest& manifest);
 
-// Whether the file has what was saved of it, and perhaps more after that.
+// Whether the saved contents are a prefix of the file's current contents.
 bool BeginsAsSaved(const Manifest& manifest, const std::string& path);
 
 }  // namespace ssi::checkpoint

@@ -16,13 +16,13 @@ namespace ssi::checkpoint {
 
 namespace {
 
-// Between two file systems of different kinds copy_file_range(2) does nothing.
+// copy_file_range(2) does not work across different file system types.
 bool NeedsOtherWay(int error) {
   return error == EXDEV || error == EINVAL || error == EOPNOTSUPP ||
          error == ENOSYS;
 }
 
-// Some of the bytes from `at` on, which becomes the place behind them.
+// Copies up to `size` bytes from offset `at`, and advances `at`.
 ssize_t CopySome(int from, int to, off_t& at, std::size_t size) {
   off_t out = at;
   ssize_t n = ::copy_file_range(from, &at, to, &out, size, 0);
@@ -32,7 +32,7 @@ ssize_t CopySome(int from, int to, off_t& at, std::size_t size) {
   return n;
 }
 
-// The bytes from `at` to `end`, which are no hole.
+// Copies the data extent [at, end).
 Status CopyRange(int from, int to, off_t at, off_t end) {
   while (at < end) {
     ssize_t n = CopySome(from, to, at, static_cast<std::size_t>(end - at));

@@ -1,3 +1,6 @@
+// Copies regular files by reflink (FICLONE) where possible, otherwise with
+// copy_file_range(2) or sendfile(2), preserving holes. Used to save files into
+// a checkpoint and to restore them from it.
 #ifndef SSI_CHECKPOINT_FILES_COPY_FILE_H_
 #define SSI_CHECKPOINT_FILES_COPY_FILE_H_
 
@@ -9,19 +12,19 @@
 namespace ssi::checkpoint {
 
 enum class CopyMethod : std::uint8_t {
-  kShared,  // both have the same blocks until one of them is written to
+  kShared,  // reflink: the blocks are shared copy-on-write
   kCopied,
 };
 
-// Makes `to`, which must not be there, a copy of the regular file `from`, with
-// its mode, times and holes. A copy that fails is removed. With kShared it
-// fails, kUnsupported, where the blocks cannot be shared.
+// Copies the regular file `from` to the new file `to`, preserving mode, times
+// and holes. Removes `to` on failure. If `at_most` is kShared and a reflink is
+// not possible, fails with kUnsupported.
 Result<CopyMethod> CopyFile(const std::string& from, const std::string& to,
                          CopyMethod at_most = CopyMethod::kCopied);
 
-// The same into a file that is there, which stays the same file: programs that
-// have it open see that it is (SQLite refuses to write where it is another
-// one). After an error its contents are neither.
+// Like CopyFile, but overwrites an existing file in place and so keeps its
+// inode (SQLite refuses to write if its open file has been replaced). After an
+// error the contents are undefined.
 Status CopyOver(const std::string& from, const std::string& to);
 
 }  // namespace ssi::checkpoint

@@ -24,14 +24,14 @@ namespace ssi::checkpoint {
 
 namespace {
 
-// Some tenths of a second.
+// Scanning this many takes a few tenths of a second.
 constexpr std::size_t kMostFiles = 100'000;
 
 std::int64_t InNanoseconds(const statx_timestamp& time) {
   return time.tv_sec * 1'000'000'000 + time.tv_nsec;
 }
 
-// Nothing where it is gone.
+// Returns nullopt if the entry is gone.
 std::optional<struct statx> LookAtEntry(int directory, const char* name,
                                         int flags = AT_SYMLINK_NOFOLLOW) {
   struct statx info {};
@@ -42,7 +42,7 @@ std::optional<struct statx> LookAtEntry(int directory, const char* name,
   return info;
 }
 
-// `directory`: the one that the entry `name` is in, whose path is `path`.
+// Adds the entry `name` of `directory`; `path` is the entry's full path.
 void AddEntry(int directory, const char* name, const std::string& path,
               std::uint64_t mount_of_directory, const struct statx& info,
               DirectoryContents& contents) {
@@ -106,7 +106,7 @@ Status DirectoryWalk::AddDirectory(const std::string& directory, int flags,
   if (!own || !entries) {
     return FailErrno(errno, "{}", directory);
   }
-  const int at = fd.Release();  // closedir's
+  const int at = fd.Release();  // closedir closes it
   while (const dirent* entry = ::readdir(entries.get())) {
     const std::string_view name = entry->d_name;
     if (name == "." || name == "..") {
@@ -153,7 +153,7 @@ Status DirectoryWalk::AddAll(const std::vector<std::string>& directories,
                           DirectoryContents& contents) const {
   for (const auto& directory : directories) {
     if (contents.others.contains(directory)) {
-      continue;  // below another one
+      continue;  // already scanned as a subdirectory
     }
     std::vector<std::string> below;
     auto added = AddDirectory(directory, 0, contents, below);

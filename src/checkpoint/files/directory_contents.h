@@ -1,4 +1,6 @@
-// All that lies in the folders of a job.
+// Recursively scans a job's directories with statx(2). Used when files are
+// saved (save_files.h, early_look.h) and when they are compared before a
+// restart (compare_files.h).
 #ifndef SSI_CHECKPOINT_FILES_DIRECTORY_CONTENTS_H_
 #define SSI_CHECKPOINT_FILES_DIRECTORY_CONTENTS_H_
 
@@ -13,32 +15,31 @@
 
 namespace ssi::checkpoint {
 
-// By path.
+// Both maps are keyed by path.
 struct DirectoryContents {
   std::map<std::string, FoundFile> files;
-  // Folders, symbolic links, named pipes and sockets.
+  // Directories, symbolic links, FIFOs and sockets.
   std::map<std::string, OtherEntry> others;
 };
 
-// Reads folders into contents.
+// Scans directories into a DirectoryContents.
 //
-// Threads: any number, each with contents of its own.
-// Errors:  what goes while this looks, or may not be read, is left out.
-//          kInvalid, with what to do, where there are more files than can be
-//          looked at while a job waits.
+// Threads: any number, each with its own DirectoryContents.
+// Errors:  entries that are unreadable or vanish during the scan are skipped.
+//          kInvalid, with advice, if there are too many files to scan while a
+//          job is stopped.
 class DirectoryWalk {
  public:
-  // Hears of each folder before it is read.
+  // Called for each directory before it is read.
   using OnDirectory = std::function<Status(int fd, const std::string& path)>;
-  // `left_out`: the folder of the checkpoints.
+  // `left_out` is the checkpoint directory, which is skipped.
   explicit DirectoryWalk(std::string left_out, OnDirectory on_directory = nullptr)
       : left_out_(std::move(left_out)), on_directory_(std::move(on_directory)) {}
 
-  // Adds what is in and below each of `directories`.
+  // Adds the contents of `directories`, recursively.
   Status AddAll(const std::vector<std::string>& directories,
                 DirectoryContents& contents) const;
-  // Puts what has the name `path` now in the place of what had it, with all
-  // below it.
+  // Rescans `path` and its subtree, replacing their old entries.
   Status LookAgain(const std::string& path, DirectoryContents& contents) const;
 
  private:

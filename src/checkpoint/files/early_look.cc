@@ -34,7 +34,7 @@ Status EarlyLook::Begin() {
     return FailErrno(errno, "inotify");
   }
   found_ = LookAtDirectories();
-  // Each folder is watched first and read then: nothing falls between.
+  // Each directory is watched before it is read, so no change is missed.
   const DirectoryWalk walk(left_out_, [this](int fd, const std::string& path) {
     return Watch(fd, path);
   });
@@ -56,7 +56,7 @@ Status EarlyLook::Watch(int fd, const std::string& path) {
   if (watch < 0) {
     return FailErrno(errno, "watch {}", path);
   }
-  // A folder that is mounted at two places has one watch.
+  // A directory that is mounted at two paths has only one watch.
   if (watched_.try_emplace(watch, path).first->second != path) {
     return Fail(ErrorCode::kUnsupported, "{} is in two places", path);
   }
@@ -77,7 +77,7 @@ bool EarlyLook::ReadChanges(std::set<std::string>& changed) const {
         return false;
       }
       if (event->len == 0) {
-        continue;  // of the folder itself: the one above it tells, too
+        continue;  // about the directory itself; its parent reports it too
       }
       if (auto directory = watched_.find(event->wd); directory != watched_.end()) {
         changed.insert((directory->second == "/" ? "" : directory->second) + "/" +
@@ -87,7 +87,7 @@ bool EarlyLook::ReadChanges(std::set<std::string>& changed) const {
   }
 }
 
-// Each once. Parents come before what is in them.
+// Rescans each path once, parents before their children.
 Status EarlyLook::LookAgainAt(const std::set<std::string>& changed) {
   const DirectoryWalk walk(left_out_);
   for (const auto& path : changed) {
@@ -125,7 +125,7 @@ std::set<std::string> EarlyLook::OtherNamesOf(
 
 Result<DirectoryContents> EarlyLook::Finish() {
   std::set<std::string> changed;
-  // The folders above them are not watched.
+  // The ancestors of these directories are not watched, so check for moves.
   const auto now = LookAtDirectories();
   const bool moved =
       !std::equal(now.begin(), now.end(), found_.begin(), found_.end(),

@@ -1,3 +1,6 @@
+// Scans a job's directories while it runs and tracks later changes with
+// inotify(7), which shortens the downtime of a checkpoint. Created by
+// job_checkpoints.cc and finished by SaveFiles.
 #ifndef SSI_CHECKPOINT_FILES_EARLY_LOOK_H_
 #define SSI_CHECKPOINT_FILES_EARLY_LOOK_H_
 
@@ -13,45 +16,43 @@
 
 namespace ssi::checkpoint {
 
-// A job's folders, looked through while it runs, so that little is left to do
-// while it stands still.
+// fanotify(7) offers unprivileged users nothing more than inotify. Comparing
+// timestamps would need a stat of every file, which is the slow part.
 //
-// The kernel tells what changes after that (inotify(7); fanotify(7) gives users
-// nothing more). Times would not do: to compare them is to look at every file
-// again, which is what lasts. A change is told of the name that was used alone,
-// so files with several names are looked at again; as memory a file changes in
-// silence, until it is closed: who saves a job knows what that has open.
-// Unnoticed stays one thing: an older file that gets a name in another folder,
-// is written by it, and is closed. The checkpoint then knows it as it was, and
-// a restart says that it was changed.
+// inotify reports a change only for the path that was used, so hard-linked
+// files are always rescanned. Writes through a mapping go unreported until the
+// file is closed, so the caller handles the files that the job has open. One
+// case is missed: an older file is linked into another directory, written
+// through that link, and closed. The checkpoint then records its old state, and
+// a restart reports it as changed.
 //
-// Owner:   who takes a checkpoint. Folders are watched until Finish().
+// Owner:   FilesToSave. The directories are watched until Finish().
 // Threads: one at a time.
 class EarlyLook {
  public:
-  // While the job runs. An error here shows again in Finish().
+  // Call while the job runs. An error here recurs in Finish().
   EarlyLook(std::vector<std::string> directories, std::string left_out);
 
-  // Once, while it stands still: as LookThrough() would find it now, but for
-  // files that are open. Where more has changed than the kernel keeps in mind,
-  // or the user may not watch so many folders, all is looked at again.
+  // Call once, with the job stopped. Returns the same as LookThrough() would,
+  // except for open files. Falls back to a full scan if the event queue
+  // overflowed or the user's watch limit was reached.
   Result<DirectoryContents> Finish();
 
  private:
   Status Begin();
   Status Watch(int fd, const std::string& path);
   [[nodiscard]] std::vector<FileLook> LookAtDirectories() const;
-  // False where not all changes are known.
+  // Returns false if events were lost.
   bool ReadChanges(std::set<std::string>& changed) const;
   Status LookAgainAt(const std::set<std::string>& changed);
-  // Other names of files that have got new ones.
+  // Returns the other hard links of the files in `changed`.
   [[nodiscard]] std::set<std::string> OtherNamesOf(
       const std::set<std::string>& changed) const;
 
   std::vector<std::string> directories_;
   std::string left_out_;
-  std::vector<FileLook> found_;  // directories_, as they were
-  UniqueFd inotify_;             // not valid: changes are not known
+  std::vector<FileLook> found_;  // initial state of directories_
+  UniqueFd inotify_;             // invalid if changes are not tracked
   std::map<int, std::string> watched_;
   DirectoryContents contents_;
 };

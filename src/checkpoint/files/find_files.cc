@@ -25,8 +25,8 @@ std::int64_t InNanoseconds(const timespec& time) {
   return std::int64_t{time.tv_sec} * 1'000'000'000 + time.tv_nsec;
 }
 
-// The name of what a descriptor is open on, if it is a regular file that still
-// has one.
+// Returns the target of a /proc/PID/fd link if it is a regular file that has
+// not been deleted.
 std::optional<std::string> NameOfFile(const fs::path& descriptor) {
   struct stat info {};
   std::error_code error;
@@ -54,7 +54,7 @@ Status AddDescriptors(const std::string& process,
 
 }  // namespace
 
-// By its flags in fdinfo (octal).
+// The flags in fdinfo are octal.
 bool IsForWriting(const std::string& process, const std::string& fd) {
   auto text = ReadFile(fmt::format("{}/fdinfo/{}", process, fd));
   auto flags = text ? StatusNumber(*text, "flags", 8) : std::nullopt;

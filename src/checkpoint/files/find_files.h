@@ -1,4 +1,6 @@
-// The files that a job has open for writing.
+// Finds the files that a job has open or mapped for writing (through /proc),
+// and provides small stat(2) helpers. Used by SaveFiles, by the rest of this
+// directory, and by the relay when it plans a restart.
 #ifndef SSI_CHECKPOINT_FILES_FIND_FILES_H_
 #define SSI_CHECKPOINT_FILES_FIND_FILES_H_
 
@@ -13,28 +15,28 @@
 
 namespace ssi::checkpoint {
 
-// Nothing where no regular file has this name.
+// Returns nullopt unless `path` is a regular file.
 std::optional<FoundFile> LookAt(const std::string& path);
 
-// In ns; 0 where the file system does not tell.
+// In ns; 0 if the file system has no birth times.
 std::int64_t BirthTime(const std::string& path);
 
 // The path itself, or its nearest ancestor that exists.
 std::string ExistingPartOf(std::string path);
-// Also a file that is to be created, with its directories.
+// Whether `path` is writable, or can be created along with its directories.
 bool CanBeWritten(const std::string& path);
 
-// Whether descriptor `fd` of `process`, a folder of /proc, was opened to write.
+// Whether `fd` of `process` ("/proc/PID") is open for writing.
 bool IsForWriting(const std::string& process, const std::string& fd);
 
-// The regular files with a name that these processes can write to.
+// The paths of the regular files that a set of processes can write to.
 struct WritableFiles {
-  std::set<std::string> open;    // by descriptors
-  std::set<std::string> memory;  // by shared mappings
+  std::set<std::string> open;    // through fds
+  std::set<std::string> memory;  // through shared mappings
 };
 Result<WritableFiles> FilesOpenForWriting(std::span<const HostPid> processes);
 
-// Whether a file there is memory in truth: /dev/shm.
+// Whether `path` is on a tmpfs, such as /dev/shm.
 bool LiesInMemory(const std::string& path);
 
 }  // namespace ssi::checkpoint

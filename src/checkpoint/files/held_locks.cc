@@ -25,7 +25,7 @@ std::string NameOf(const std::string& proc) {
 
 struct Lock {
   HostPid holder{};
-  std::string info;  // the file that shows it
+  std::string info;  // path of its fdinfo file
 };
 
 // proc_pid_fdinfo(5)
@@ -61,8 +61,8 @@ std::string Describe(const Lock& lock, std::string_view kind = "lock") {
 
 using Clock = std::chrono::steady_clock;
 
-// From call to call, and stops it at the end of the one that has let go of the
-// lock: some take it again within microseconds.
+// Steps the holder with PTRACE_SYSCALL and stops it right after the call that
+// releases the lock: some programs retake it within microseconds.
 void FollowToFree(const Lock& lock, Clock::time_point end) {
   const Tracee tracee(lock.holder);
   if (!tracee.Seize(PTRACE_O_TRACESYSGOOD)) {
@@ -80,19 +80,19 @@ void FollowToFree(const Lock& lock, Clock::time_point end) {
     const bool is_signal = stop->kind == Stop::Kind::kSignal;
     (void)tracee.StepToSyscall(is_signal ? stop->value : 0);
     auto next = tracee.WaitFor(end - Clock::now());
-    if (next && !*next) {  // it waits for something
+    if (next && !*next) {  // timed out: it is blocked
       (void)tracee.Interrupt();
       (void)tracee.Wait();
       break;
     }
     stop = next ? *next : std::nullopt;
   }
-  // Before its next instruction.
+  // Takes effect before its next instruction.
   ::kill(Raw(lock.holder), SIGSTOP);
   (void)tracee.Detach();
 }
 
-// With several threads it is left to luck.
+// Best effort for a multithreaded holder: polls until the lock is free.
 void WatchToFree(const Lock& lock, Clock::time_point end) {
   ::kill(Raw(lock.holder), SIGCONT);
   while (IsHeld(lock.info) && Clock::now() < end) {
@@ -100,7 +100,7 @@ void WatchToFree(const Lock& lock, Clock::time_point end) {
   ::kill(Raw(lock.holder), SIGSTOP);
 }
 
-// Not where it waits for a disk or a file server.
+// False if the process is blocked on a disk or a file server.
 bool StopsSoon(HostPid process) {
   constexpr std::chrono::seconds kSoon{2};
   const auto end = Clock::now() + kSoon;

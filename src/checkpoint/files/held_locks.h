@@ -1,3 +1,7 @@
+// Detects a job's file locks and leases (flock(2), fcntl(2)) through
+// /proc/PID/fdinfo, and waits for locks to be released. Called by
+// job_departure.cc: during a whole-job migration two copies of each process
+// exist, and they cannot both hold a lock.
 #ifndef SSI_CHECKPOINT_FILES_HELD_LOCKS_H_
 #define SSI_CHECKPOINT_FILES_HELD_LOCKS_H_
 
@@ -11,21 +15,19 @@
 
 namespace ssi::checkpoint {
 
-// Whether one of them holds a lock on a file just now.
+// Whether any of `processes` currently holds a file lock.
 bool IsLockHeld(std::span<const HostPid> processes);
 
-// A lease (fcntl(2), F_SETLEASE) is kept as long as its holder likes, and
-// breaks when the other copy of the job opens the file. kDenied: one has.
+// Fails with kDenied if a process holds a lease (F_SETLEASE). Leases are held
+// indefinitely, and break when the other copy of the job opens the file.
 Status CheckNoneHasLease(std::span<const HostPid> processes);
 
-// Locks on files (flock(2), fcntl(2)) that processes of a job hold: two copies
-// of a process cannot both have one. Most are held for moments only, by some
-// again and again. So each of them goes on alone until it has none, for `limit`
-// at most. All of `processes` were stopped by SIGSTOP, and are so afterwards.
+// Resumes each lock holder on its own until it holds no lock, for at most
+// `limit`. Most locks are held only briefly, though some programs take them
+// repeatedly. All `processes` must be stopped by SIGSTOP and are stopped again
+// on return. Children that a holder starts meanwhile are not stopped.
 //
-// What such a one has started meanwhile is not stopped.
-//
-// Nothing where none is left; else one of them, for people: "process 17
+// Returns nullopt if no lock remains; otherwise describes one, e.g. "process 17
 // (sqlite3) holds a lock on /data/db".
 std::optional<std::string> WaitForLocks(std::span<const HostPid> processes,
                                         std::chrono::milliseconds limit);

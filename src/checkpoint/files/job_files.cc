@@ -10,8 +10,7 @@ namespace ssi::checkpoint {
 
 namespace {
 
-// The clock of a file server is not ours, and what is saved without need does
-// no harm.
+// Allows for a file server's clock skew; saving too much is harmless.
 constexpr std::int64_t kClocksDiffer = 1'000'000'000;
 
 Difference Undoable(Difference::Kind kind, const JobFile& then) {
@@ -69,7 +68,7 @@ std::vector<Difference> FindDifferences(
     const FoundFile& file = *at->second;
     left.erase(at);
     const bool is_saved = then.copy() == JobFile::SAVED;
-    // What is written as memory leaves the time of the file as it was.
+    // Writes through a mapping do not update the mtime.
     const bool time_tells = !(is_saved && then.is_memory());
     const bool is_same =
         file.size == then.size() &&

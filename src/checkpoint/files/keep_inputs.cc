@@ -71,7 +71,7 @@ class InputSearch {
         read_.erase(stream.path());
         continue;
       }
-      // The relay reads one that the job does not have itself.
+      // If the job does not have the file open itself, the relay reads it.
       const std::string source = !IsFile(stream) && LookAt(stream.path())
                                      ? stream.path()
                                      : standard_input_;
@@ -117,7 +117,7 @@ class InputSearch {
                      });
     if (stream != streams.end() && stream->fd() == STDIN_FILENO) {
       standard_input_ = link;
-      if (stream->path().empty()) {  // deleted: the relay tells no position
+      if (stream->path().empty()) {  // deleted: the relay has no offset
         const auto info =
             ReadFile(fmt::format("{}/fdinfo/{}", process, number));
         stream->set_length(StatusNumber(info.value_or(""), "pos").value_or(0));

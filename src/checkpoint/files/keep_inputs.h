@@ -1,3 +1,6 @@
+// Saves the files that a job reads but does not write. A running process keeps
+// such a file when an editor replaces it, so a checkpoint must keep it too.
+// Called by TakeCheckpoint and FinishCheckpoint.
 #ifndef SSI_CHECKPOINT_FILES_KEEP_INPUTS_H_
 #define SSI_CHECKPOINT_FILES_KEEP_INPUTS_H_
 
@@ -10,17 +13,16 @@
 
 namespace ssi::checkpoint {
 
-// Files that a job reads and does not write. A running process keeps such a
-// file when an editor replaces it, so a checkpoint has to keep it, too.
 
-// Adds those that the stopped job has open to Manifest::programs, and what else
-// it has open by name to Manifest::open_paths. The manifest has its streams and
-// programs already.
+// Adds the stopped job's open inputs to Manifest::programs, and its other open
+// paths to Manifest::open_paths. The manifest's streams and programs must
+// already be filled in.
 Status KeepInputs(std::span<const ProcessFacts> job, KeptPrograms& kept,
                   Manifest& manifest);
 
-// While the job runs again: keeps the small files of its directories that it
-// has not changed yet, and hashes the inputs that are too large to be kept.
+// Call after the job has resumed. Backs up the small files in its directories
+// that it has not changed yet, and hashes the inputs that are too large to
+// copy.
 void BackUpAndHash(KeptPrograms& kept, Manifest& manifest);
 
 }  // namespace ssi::checkpoint

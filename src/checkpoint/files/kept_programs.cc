@@ -74,11 +74,11 @@ Result<KeptProgram> KeptPrograms::Keep(const std::string& source,
       hashes_.HashOf(fd.get(), std::numeric_limits<std::int64_t>::max()));
   std::string target = PathOf(program);
   if (!fresh_.contains(target) && ::access(target.c_str(), F_OK) != 0) {
-    ::unlink(DraftOf(target).c_str());  // of a writer that was killed
-    // By its descriptor: the name may be another file's by now.
+    ::unlink(DraftOf(target).c_str());  // left by a killed writer
+    // Copy through the fd: the path may refer to another file by now.
     SSI_TRY(
         CopyFile(fmt::format("/proc/self/fd/{}", fd.get()), DraftOf(target)));
-    // The copy must be what its name says, even if somebody was writing.
+    // The copy must match its hash even if the file was being written.
     if (IdentifyFile(fd.get()).value_or(FileIdentity()) != identity &&
         !TrimToHashed(DraftOf(target), program)) {
       ::unlink(DraftOf(target).c_str());
@@ -107,7 +107,7 @@ Status KeptPrograms::Settle() {
     return {};
   }
   SSI_ASSIGN(UniqueFd directory, Open(directory_, O_RDONLY));
-  // One wait for all of them.
+  // A single sync for all copies.
   if (::syncfs(directory.get()) != 0) {
     return FailErrno(errno, "write {} to the disk", directory_);
   }

@@ -1,3 +1,6 @@
+// Content-addressed store for the executables, libraries and inputs of a job,
+// which needs them unchanged whatever has been installed since. Part of Store;
+// filled by checkpoint.cc and keep_inputs.cc.
 #ifndef SSI_CHECKPOINT_FILES_KEPT_PROGRAMS_H_
 #define SSI_CHECKPOINT_FILES_KEPT_PROGRAMS_H_
 
@@ -14,39 +17,36 @@ namespace ssi::checkpoint {
 // Larger files are kept only if they are programs.
 inline constexpr std::uint64_t kMostKeptData = std::uint64_t{16} << 20;
 
-// Whether what a job has mapped is kept for it: programs, and data that is not
-// large.
+// Whether a file is copied: true for ELF files and for small data files.
 bool IsWorthKeeping(int fd, std::uint64_t size);
 
-// The programs, libraries and inputs of all checkpoints of one folder, each
-// once, under its SHA-256: a job needs them as they were, whatever is installed
-// since.
+// Shared by all checkpoints in a directory. Each file is stored once, named by
+// its SHA-256.
 //
 // Owner:      Store.
 // Threads:    one.
-// Invariants: a file that has its final name is complete and on the disk.
+// Invariants: a file that has its final name is complete and on disk.
 class KeptPrograms {
  public:
   explicit KeptPrograms(std::string directory);
 
-  // Keeps what lies at `source`, which the job knows as `path`. Costs a copy
-  // the first time and nothing after that. It waits for no disk: Settle() does.
-  // Large data is noted, not kept.
-  // So is any file of more than `limit` bytes.
+  // Stores the file at `source`, which the job knows as `path`. Only the first
+  // call copies it. Does not sync; Settle() does. Large data files and files
+  // over `limit` bytes are recorded but not copied.
   Result<KeptProgram> Keep(const std::string& source, const std::string& path,
                            std::uint64_t limit = UINT64_MAX);
-  // Gives one that has no copy a checksum, if it is still as it was noted.
+  // Adds a checksum to an entry without a copy, if the file is still unchanged.
   void AddChecksum(KeptProgram& file);
-  // Gives all that are new their names, once they are on the disk.
+  // Syncs the new copies and renames them to their final names.
   Status Settle();
   [[nodiscard]] std::string PathOf(const KeptProgram& program) const;
-  // Removes all whose SHA-256 is not in `used`.
+  // Removes the copies whose SHA-256 is not in `used`.
   Status RemoveOthers(const std::set<std::string>& used) const;
 
  private:
   std::string directory_;
   HashCache hashes_;
-  std::set<std::string> fresh_;  // paths that they will have
+  std::set<std::string> fresh_;  // final paths of the unsynced copies
 };
 
 }  // namespace ssi::checkpoint

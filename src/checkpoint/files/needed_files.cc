@@ -24,11 +24,11 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// More of them tell a user nothing new.
+// More lines would not help the user.
 constexpr std::size_t kMostLines = 10;
 
-// /dev/null, /dev/zero, /dev/urandom and their like. Terminals are the job's
-// own, and others cannot be saved at all (obstacles.h).
+// Major number of /dev/null, /dev/zero, /dev/urandom etc. Terminals are private
+// to the job, and other devices cannot be saved at all (obstacles.h).
 constexpr unsigned kMemoryDevices = 1;
 
 FileNeed Same(unsigned access) {
@@ -40,7 +40,7 @@ class FileSearch {
   explicit FileSearch(const std::vector<std::string>& left_out)
       : left_out_(left_out) {}
 
-  // Nothing of a process that has ended.
+  // Adds nothing for a process that has exited.
   void Add(HostPid pid) {
     const std::string process = fmt::format("/proc/{}", Raw(pid));
     auto status = ReadFile(process + "/status");
@@ -51,7 +51,7 @@ class FileSearch {
       std::error_code gone;
       const std::string directory = fs::read_symlink(process + "/" + name, gone);
       if (!gone) {
-        // The top folder is each node's own, as is all that has a name there.
+        // Each node has its own root directory, with its own entries.
         const bool writes =
             directory != "/" && ::access(directory.c_str(), W_OK) == 0;
         Add(directory,
@@ -105,14 +105,14 @@ class FileSearch {
     }
   }
 
-  // A standard stream that is the user's own descriptor: it was opened on a
-  // mount that the job does not have.
+  // Whether the fd is a standard stream inherited from the user, i.e. was
+  // opened on a mount outside the job's mount namespace.
   [[nodiscard]] bool IsFromOutside(std::string_view fdinfo) const {
     auto mount = StatusNumber(fdinfo, "mnt_id");
     return mount && !mounts_.empty() && !mounts_.contains(*mount);
   }
 
-  // Num RefCount Protocol Flags Type St Inode Path
+  // Columns of /proc/net/unix: Num RefCount Protocol Flags Type St Inode Path
   static std::map<std::uint64_t, std::string> NamesOfSockets(
       const std::string& process) {
     std::map<std::uint64_t, std::string> names;
@@ -128,7 +128,7 @@ class FileSearch {
         fields >> skipped;
       }
       std::string name;
-      // '@' begins one that is in no folder.
+      // '@' marks an abstract socket.
       if (fields >> inode && fields.get() == ' ' &&
           std::getline(fields, name) && !name.starts_with('@')) {
         names[inode] = directory / name;
@@ -144,7 +144,7 @@ class FileSearch {
     }
     for (const auto& area : *areas) {
       if (auto need = NeedOf(area)) {
-        // By the name that it will be saved with.
+        // Use the path under which it will be saved.
         Add(OtherNameOf(area).value_or(area.name), *need, true);
       }
     }
@@ -152,7 +152,7 @@ class FileSearch {
 
   const std::vector<std::string>& left_out_;
   const Mounts mounts_ = ReadMounts().value_or(Mounts());
-  NeededFiles::Use user_;  // the process that is looked at
+  NeededFiles::Use user_;  // the process being scanned
   NeededFiles::Uses uses_;
 };
 
@@ -162,8 +162,8 @@ bool CanBeCarried(const std::string& path) {
   return identity && IsWorthKeeping(fd->get(), identity->size);
 }
 
-// A program that starts has folders and files of its language open for less:
-// they are not what the job needs.
+// Files that are open for less than this do not count: a starting program
+// briefly opens the files and directories of its language runtime.
 constexpr std::chrono::milliseconds kMoment{10};
 
 }  // namespace
@@ -210,7 +210,8 @@ void Add(const std::string& path, const NeededFiles::Use& use,
   }
   NeededFiles::Use& known = at->second;
   const unsigned access = known.need.access | use.need.access;
-  // What is carried lies under its name for those who have it open, too.
+  // A file that is sent with the job appears under its path, so it also serves
+  // processes that have it open.
   const bool mapped = known.only_mapped || use.only_mapped;
   const bool only_stream = known.only_stream && use.only_stream;
   if (use.need.need > known.need.need) {
@@ -256,7 +257,7 @@ std::string Describe(const FileInquiry::Unseen& unseen,
           "{} does not see {}: only files that all nodes see can be open", node,
           what);
   }
-  // Names may have any bytes.
+  // Paths may contain any bytes.
   std::replace(line.begin(), line.end(), '\n', '?');
   return ValidUtf8(std::move(line));
 }

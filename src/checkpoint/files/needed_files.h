@@ -1,5 +1,6 @@
-// What a job needs by name on the node to which it moves as a whole: there it
-// has that node's files.
+// Lists, from /proc, the paths that a job has open or mapped, and checks that a
+// target node sees the same files. Called by job_departure.cc: after a
+// whole-job migration the job uses the target's file system.
 #ifndef SSI_CHECKPOINT_FILES_NEEDED_FILES_H_
 #define SSI_CHECKPOINT_FILES_NEEDED_FILES_H_
 
@@ -18,23 +19,22 @@
 
 namespace ssi::checkpoint {
 
-// Asks a node, before the job stops:
+// Queries the target node before the job stops:
 //
-//   NeededFiles::Ask       at the source; question() goes to the target,
-//   AnswerFileQuestion     there (fs/answer_question.h), in the namespaces in
-//                          which the job will live, or where those are made,
-//   Compare                at the source, with the answer.
+//   NeededFiles::Ask    on the source; question() is sent to the target
+//   AnswerFileQuestion  on the target (fs/answer_question.h), in the job's
+//                       future namespaces or those they are created from
+//   Compare             on the source, with the answer
 //
-// What travels with a job is not asked for: pipes, terminals, memory, files
-// without a name, /proc, and its temporary folder. Of a working
-// folder in which the user may not write it is enough that there is one, and so
-// it is of the top folder.
+// State that migrates with the job is not queried: pipes, terminals, memory,
+// deleted files, /proc and its temporary directory. The root directory, and a
+// working directory that the user cannot write to, only need to exist.
 //
-// Owner:   who moves the job; until the target has answered.
-// Threads: one at a time, beside the loop: all calls wait for disks.
+// Owner:   the migration's source, until the target has answered.
+// Threads: one worker thread at a time; all calls block on disk I/O.
 class NeededFiles {
  public:
-  // `left_out`: folders that travel with the job.
+  // `left_out` lists the directories that migrate with the job.
   static Result<NeededFiles> Ask(std::span<const HostPid> processes,
                                  const std::vector<std::string>& left_out,
                                  std::chrono::milliseconds limit);
@@ -44,26 +44,26 @@ class NeededFiles {
   }
 
   struct Comparison {
-    // Why the job cannot move there, a line each for its user.
+    // User-readable reasons why the job cannot migrate there.
     std::vector<std::string> obstacles;
-    // Programs, libraries and small data that are mapped, and that the target
-    // does not have or has others of: they can be carried along.
+    // Mapped executables, libraries and small data files that are missing or
+    // different on the target. They can be sent with the job.
     std::vector<std::string> other_programs;
-    // Standard streams that it does not see: they stay open where they are.
+    // Standard streams that the target does not see; they stay open here.
     std::vector<std::string> relayed;
   };
-  // `node`: that has answered.
+  // `node` is the node that sent `answer`.
   [[nodiscard]] Result<Comparison> Compare(
       const FileAnswer& answer, const std::string& node,
       std::chrono::milliseconds limit) const;
 
-  // One path of a job.
+  // How the job uses one path.
   struct Use {
-    HostPid pid{};  // the first that needs it so much
+    HostPid pid{};  // the first process with the strongest need
     std::string program;
     FileNeed need;
     bool only_mapped = false;
-    bool only_stream = false;  // the user's own descriptor
+    bool only_stream = false;  // only as an inherited standard stream
   };
   using Uses = std::map<std::string, Use>;
 
@@ -75,12 +75,13 @@ class NeededFiles {
   FileInquiry inquiry_;
 };
 
-// The decisions in it. Pure.
+// The functions below are the pure decision logic of NeededFiles.
 //
-// Nothing for what needs no name. `fdinfo`: as /proc/PID/fdinfo/FD has it.
+// Returns nullopt if the file needs no path. `fdinfo` is the text of
+// /proc/PID/fdinfo/FD.
 std::optional<FileNeed> NeedOf(const OpenFile& file, std::string_view fdinfo);
 std::optional<FileNeed> NeedOf(const Vma& area);
-// The stronger need of two, with what both are allowed to do.
+// Merges `use` into `uses`, keeping the stronger need and both access modes.
 void Add(const std::string& path, const NeededFiles::Use& use,
          NeededFiles::Uses& uses);
 // "n2 does not see /tmp/x (process 17, cc1plus): only files that all nodes see

@@ -32,7 +32,7 @@ std::vector<std::string> UnreachablePaths(
     } else if (now->owner != ::geteuid() &&
                ::access(open.path().c_str(),
                         S_ISREG(open.mode()) ? W_OK : F_OK) != 0) {
-      // In the job's user namespace criu overrides the modes of the user's own
+      // In the job's user namespace CRIU overrides the modes of the user's own
       // files.
       problem = "is not writable any more: ask its owner";
     }

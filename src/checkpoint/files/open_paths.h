@@ -1,3 +1,6 @@
+// Checks and recreates the directories, FIFOs and writable files that CRIU
+// reopens by path at a restart, including those outside the watched
+// directories. Called by the relay (relay/file_plan.h).
 #ifndef SSI_CHECKPOINT_FILES_OPEN_PATHS_H_
 #define SSI_CHECKPOINT_FILES_OPEN_PATHS_H_
 
@@ -10,11 +13,9 @@
 
 namespace ssi::checkpoint {
 
-// The directories, named pipes and written files that criu opens by name at a
-// restart, wherever they are.
 
-// Those that it would fail to open: a line each. `restored` are about to be put
-// back.
+// Returns a message for each path that CRIU would fail to open. Skips the paths
+// in `restored`, which are about to be rolled back.
 std::vector<std::string> UnreachablePaths(
     const Manifest& manifest, const std::set<std::string>& restored);
 

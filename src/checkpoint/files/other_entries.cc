@@ -68,7 +68,7 @@ Status MakeEntry(const OtherEntry& entry) {
   if (made != 0 && errno != EEXIST) {
     return FailErrno(errno, "make {}", entry.path());
   }
-  // The mask of this process is not the job's.
+  // This process's umask may differ from the job's.
   return S_ISLNK(entry.mode())
              ? Status()
              : SetMode(entry.path(),
@@ -114,7 +114,7 @@ Status MakeGoneEntries(const Manifest& manifest,
   for (const auto& gone : EntriesAmong(differences)) {
     if (gone.kind == Difference::Kind::kGone ||
         gone.kind == Difference::Kind::kChanged) {
-      // The watched folders themselves are not among the entries.
+      // The watched directories themselves are not among the entries.
       const auto entry = then.find(gone.path);
       SSI_TRY(MakeMissingDirectories(fs::path(gone.path).parent_path()));
       SSI_TRY(entry != then.end() ? MakeEntry(*entry->second)
@@ -127,7 +127,7 @@ Status MakeGoneEntries(const Manifest& manifest,
 Status RestoreEntryModes(const std::vector<Difference>& differences) {
   const auto entries = EntriesAmong(differences);
   for (auto at = entries.rbegin(); at != entries.rend(); ++at) {
-    // Older checkpoints do not know the modes of the watched folders.
+    // Older checkpoints lack the modes of the watched directories.
     if (at->kind != Difference::Kind::kNew && at->mode_then != 0 &&
         (S_ISDIR(at->other_type) || S_ISFIFO(at->other_type))) {
       SSI_TRY(SetMode(at->path, at->mode_then));

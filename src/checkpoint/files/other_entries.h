@@ -1,6 +1,7 @@
-// What lies in a job's folders besides regular files: folders, symbolic links,
-// named pipes and sockets. A job that runs a part of its way again must find
-// them as they were: its mkdir(1) fails where there is one already.
+// Compares and rolls back the non-regular entries of a job's directories:
+// subdirectories, symbolic links, FIFOs and sockets. A job that repeats part of
+// its work must find them as they were; its mkdir(1) fails if the directory
+// already exists. Called by CompareFiles and RollBack.
 #ifndef SSI_CHECKPOINT_FILES_OTHER_ENTRIES_H_
 #define SSI_CHECKPOINT_FILES_OTHER_ENTRIES_H_
 
@@ -14,19 +15,19 @@
 
 namespace ssi::checkpoint {
 
-// How `now` differs from what the checkpoint noted, if it noted any. kChanged
-// is another type, or another target of a link.
+// Returns how `now` differs from the checkpoint, if that recorded such entries.
+// kChanged means a different type or link target.
 std::vector<Difference> CompareEntries(
     const Manifest& manifest, const std::map<std::string, OtherEntry>& now);
 
-// Makes those that are gone or changed; the ones of other kinds of differences
-// it passes over. A socket is made by who restores the process that has it.
+// Recreates the entries that are gone or changed. Sockets are skipped: CRIU
+// creates them when it restores their process.
 Status MakeGoneEntries(const Manifest& manifest,
                        const std::vector<Difference>& differences);
-// Sets the permissions of directories and named pipes. Until then this user may
-// write into the directories that were made.
+// Restores the modes of directories and FIFOs. Until then, recreated
+// directories are writable by this user.
 Status RestoreEntryModes(const std::vector<Difference>& differences);
-// Removes those of this kind, directories only if they are empty.
+// Removes the entries whose difference is `kind`; directories only if empty.
 Status RemoveEntries(const std::vector<Difference>& differences,
                      Difference::Kind kind);
 

@@ -24,7 +24,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// This process and all above it.
+// Returns this process and its ancestors.
 std::set<pid_t> Callers() {
   std::set<pid_t> callers;
   for (pid_t pid = ::getpid(); pid > 0 && callers.insert(pid).second;) {
@@ -37,7 +37,7 @@ std::string NamespaceOf(HostPid process) {
   return TargetOf(fmt::format("/proc/{}/ns/pid", Raw(process)));
 }
 
-// Those that are bound in a folder: the last field of a line.
+// Returns the paths of bound Unix sockets: the last field of each line.
 std::set<std::string> NamesOfSockets() {
   std::set<std::string> names;
   std::istringstream lines(ReadFile("/proc/net/unix").value_or(""));
@@ -49,7 +49,7 @@ std::set<std::string> NamesOfSockets() {
   return names;
 }
 
-// Without symbolic links, as /proc tells it.
+// Resolves symbolic links in the directory part, to match paths in /proc.
 std::string RealName(const std::string& path) {
   std::error_code gone;
   const fs::path directory = fs::canonical(fs::path(path).parent_path(), gone);
@@ -68,7 +68,7 @@ std::vector<HostPid> AllProcesses() {
   return all;
 }
 
-// Those in which a program was started with this TMPDIR, but for our own.
+// Returns the other pid namespaces that have a process with this TMPDIR.
 std::set<std::string> NamespacesWith(const std::string& temporary,
                                      const std::vector<HostPid>& all) {
   const std::string own = NamespaceOf(HostPid{::getpid()});
@@ -117,7 +117,7 @@ void OtherWriters::Add(std::string name, bool is_caller) {
   }
 }
 
-// Asks no file system, for one may not answer: links and lists in /proc alone.
+// Reads only /proc, since other file systems may hang.
 void OtherWriters::LookAtProcess(HostPid process, bool is_caller) {
   const std::string its = fmt::format("/proc/{}", Raw(process));
   std::error_code gone;
@@ -143,7 +143,7 @@ void OtherWriters::Look(const std::string& temporary, HostPid job) {
   const std::set<std::string> jobs = Raw(job) > 0
                                          ? std::set{NamespaceOf(job)}
                                          : NamespacesWith(temporary, all);
-  // Its streams are held by who has made its space, and by its home end.
+  // The creator of the job's namespaces and its home end also hold its streams.
   std::set<pid_t> of_job;
   for (HostPid pid : jobs.empty() ? std::vector<HostPid>() : all) {
     if (jobs.contains(NamespaceOf(pid))) {
@@ -186,7 +186,7 @@ bool IsOpenInScript(const std::string& path) {
 bool IsOpenElsewhere(const std::string& path) {
   const std::set<pid_t> callers = Callers();
   const std::vector<HostPid> all = AllProcesses();
-  // A script that does not wait for this process alone has other children.
+  // A script that does more than wait for this process has other children.
   const auto does_more = [&](HostPid caller) {
     return std::ranges::any_of(all, [&](HostPid pid) {
       return ParentOf(pid) == Raw(caller) && !callers.contains(Raw(pid)) &&

@@ -1,3 +1,5 @@
+// Scans /proc for files that processes outside a job have open. The relay uses
+// it to avoid truncating or rolling back files that the job does not own.
 #ifndef SSI_CHECKPOINT_FILES_OTHER_WRITERS_H_
 #define SSI_CHECKPOINT_FILES_OTHER_WRITERS_H_
 
@@ -8,41 +10,41 @@
 
 namespace ssi::checkpoint {
 
-// What processes outside of a job write to, by its name: it is not the job's,
-// even if it lies in its folders, and is not put back with it. `ssirun CMD |
-// cat >out` would go on writing where `out` has been cut off.
+// The paths that processes outside the job write to. They are not rolled back
+// even if they are in the job's directories: in `ssirun CMD | cat >out`, cat
+// would keep writing past the end of the truncated file.
 //
-// Owner:   the relay, which sees them. The job does not.
+// Owner:   the relay; these processes are invisible from inside the job.
 // Threads: one.
-// Errors:  those of other users are not seen, nor who has opened and closed a
-//          file between two looks.
+// Errors:  misses other users' processes, and files that are opened and closed
+//          between two scans.
 class OtherWriters {
  public:
-  // Adds what they have open now: files, also as memory, named pipes and
-  // sockets, and the folders that they work in. `job`: a process in its
-  // namespaces; 0: it is not here. It may be on another node of this machine
-  // then, or end there: it is known by `temporary`, its TMPDIR.
+  // Adds the files, shared mappings, FIFOs, sockets and working directories
+  // that those processes currently use. `job` is a process in the job's
+  // namespaces, or 0 if the job is not on this node. It may then be running or
+  // exiting on another node of this machine, and is recognized by its TMPDIR,
+  // `temporary`.
   void Look(const std::string& temporary, HostPid job = {});
 
   [[nodiscard]] bool Have(const std::string& path) const;
-  // The same without who has started this process and waits for it, as a shell
-  // does that has the same standard output.
+  // Like Have(), but ignores this process and its ancestors, such as a waiting
+  // shell with the same stdout.
   [[nodiscard]] bool HaveBesidesCallers(const std::string& path) const;
 
  private:
   void LookAtProcess(HostPid process, bool is_caller);
   void Add(std::string name, bool is_caller);
 
-  std::map<std::string, bool> names_;  // whether only callers have it
+  std::map<std::string, bool> names_;  // true: only we or ancestors use it
 };
 
-// Whether other processes than these have `path` open: this one, who has
-// started it and waits, and its job. Takes no longer than a job may stand
-// still.
+// Whether `path` is open in any process other than this one, its waiting
+// ancestors and its job. Fast enough to call while the job is stopped.
 bool IsOpenElsewhere(const std::string& path);
 
-// Whether a script that has started this process has `path` open, and so may
-// write to it before and after. A wrapper such as timeout(1) is no script.
+// Whether a script that started this process has `path` open, and so may write
+// to it before and after. A wrapper such as timeout(1) does not count.
 bool IsOpenInScript(const std::string& path);
 
 }  // namespace ssi::checkpoint

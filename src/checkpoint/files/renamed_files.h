@@ -1,3 +1,5 @@
+// Detects files that have only been renamed since a checkpoint, so that they
+// can be rolled back without a saved copy. Called by CompareFiles and RollBack.
 #ifndef SSI_CHECKPOINT_FILES_RENAMED_FILES_H_
 #define SSI_CHECKPOINT_FILES_RENAMED_FILES_H_
 
@@ -8,8 +10,6 @@
 
 namespace ssi::checkpoint {
 
-// Files of which a checkpoint has no copy, and which have only been renamed
-// since.
 
 // Sets Difference::renamed_to, and treats those new paths as vacant. Pure.
 void FindRenames(const Manifest& manifest, const std::vector<FoundFile>& now,

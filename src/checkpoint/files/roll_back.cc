@@ -30,7 +30,8 @@ Status MakeDirectoryOf(const std::string& path) {
                : Status();
 }
 
-// A copy of the checkpoint that came from another node has its own.
+// The files of a replica from another node do not have the original mode and
+// mtime.
 Status SetModeAndTime(const Difference& difference) {
   constexpr std::int64_t kSecond = 1'000'000'000;
   const std::array<timespec, 2> times = {
@@ -63,8 +64,8 @@ class FileRollback {
     }
   }
 
-  // Secures what is there now. A file that is still the same one stays, to be
-  // overwritten in place; any other may be a link to unrelated data.
+  // Preserves the current file. If it is still the same inode it stays, to be
+  // overwritten in place; any other file may be a link to unrelated data.
   Status Clear(const Difference& difference) {
     if (difference.kind == Difference::Kind::kGone ||
         difference.kind == Difference::Kind::kMode) {
@@ -93,7 +94,7 @@ class FileRollback {
       SSI_TRY(RestoreContents(difference));
     }
     intact_[IdentityOf(difference)] = difference.path;
-    // Only the owner may set them.
+    // Only the owner may set the mode and times.
     const auto now = LookAtFile(difference.path);
     return now && now->owner != ::geteuid() ? Status()
                                             : SetModeAndTime(difference);
@@ -179,7 +180,7 @@ Result<std::string> RollBack(const Store& store, unsigned number,
   std::erase_if(differences,
                 [](const Difference& one) { return !one.can_be_undone; });
   const auto protections = UnprotectDirectories(differences);
-  // All that is in the way goes first: a name may have changed its type.
+  // Remove conflicting entries first: a path may have changed its type.
   SSI_TRY(ParkRenamed(differences));
   for (const Difference& difference : differences) {
     SSI_TRY(difference.other_type == 0 ? files.Clear(difference) : Status());

@@ -1,4 +1,5 @@
-// Puts the user's files back as a checkpoint knew them.
+// Rolls the user's files back to their state at a checkpoint. Called by the
+// relay before a restart (relay/file_plan.h).
 #ifndef SSI_CHECKPOINT_FILES_ROLL_BACK_H_
 #define SSI_CHECKPOINT_FILES_ROLL_BACK_H_
 
@@ -13,9 +14,9 @@
 
 namespace ssi::checkpoint {
 
-// Undoes each that can be undone. Nothing is lost: what was changed or new lies
-// afterwards in the folder that it tells, under its old path; "" where nothing
-// was. Can be repeated after an error.
+// Undoes every difference that can be undone. No data is lost: changed and new
+// files are preserved under their old paths in a directory, which is returned
+// ("" if there were none). Can be retried after an error.
 Result<std::string> RollBack(const Store& store, unsigned number,
                              const Manifest& manifest,
                              std::vector<Difference> differences);

@@ -15,7 +15,7 @@ namespace ssi::checkpoint {
 
 namespace {
 
-// An output that only grows needs no copy: its end is cut off at a restart.
+// An append-only output needs no copy: a restart truncates it.
 bool OnlyGrows(const std::string& path, const Manifest& manifest) {
   return std::any_of(manifest.streams().begin(), manifest.streams().end(),
                      [&path](const Stream& stream) {
@@ -24,7 +24,7 @@ bool OnlyGrows(const std::string& path, const Manifest& manifest) {
                      });
 }
 
-// What is in the job's folders, and what it has open besides.
+// Returns the contents of the job's directories plus its other writable files.
 Result<DirectoryContents> Collect(const FilesToSave& what,
                                std::span<const HostPid> processes,
                                const Manifest& manifest) {
@@ -58,14 +58,14 @@ JobFile& Note(const FoundFile& file, Manifest& manifest) {
   return noted;
 }
 
-// The user's limit is one for files.
+// Shared memory on a tmpfs is always copied; the user's limit is for files.
 CopyMethod WayFor(const FoundFile& file) {
   return file.is_memory && LiesInMemory(file.path) ? CopyMethod::kCopied
                                                    : CopyMethod::kShared;
 }
 
-// Copies files into the draft under numbers: their names may be as long as a
-// path can be.
+// Copies files into the draft under serial numbers, since their paths may
+// already be of maximum length.
 class Saver {
  public:
   Saver(std::string directory, Manifest& manifest)

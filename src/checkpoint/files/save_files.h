@@ -1,3 +1,5 @@
+// Copies the user's files that a job may have changed into a checkpoint, by
+// reflink where possible. Called by TakeCheckpoint.
 #ifndef SSI_CHECKPOINT_FILES_SAVE_FILES_H_
 #define SSI_CHECKPOINT_FILES_SAVE_FILES_H_
 
@@ -16,18 +18,18 @@
 namespace ssi::checkpoint {
 
 struct FilesToSave {
-  std::vector<std::string> directories;  // the working folder and each --save DIR
-  std::string left_out;              // the folder of the checkpoints
+  std::vector<std::string> directories;  // the cwd and each --save DIR
+  std::string left_out;              // the checkpoint directory
   std::int64_t job_started_at = 0;   // CLOCK_REALTIME, ns
-  std::uint64_t limit = 0;  // bytes that are copied; shared ones cost nothing
-  bool open_ones = true;    // also those that are open for writing elsewhere
-  // At those folders, from before the job stopped; null: there was none.
+  std::uint64_t limit = 0;  // max. bytes to copy; reflinks are free
+  bool open_ones = true;    // include files open for writing elsewhere
+  // A scan of `directories` from before the job stopped; may be null.
   std::shared_ptr<EarlyLook> early_look = nullptr;
 };
 
-// Copies what the job can have changed into the draft and notes it, and all
-// else in its folders, in `manifest`. The processes stand still. What does not
-// fit is noted as LEFT_OUT: no error.
+// Copies the files into `draft`, and records them and all other directory
+// entries in `manifest`. The processes must be stopped. Files over the limit
+// are recorded as LEFT_OUT, which is not an error.
 Status SaveFiles(const FilesToSave& what, std::span<const HostPid> processes,
                  const Draft& draft, Manifest& manifest);
 

@@ -48,7 +48,7 @@ Result<std::string> SetAside::PlaceFor(const std::string& path) {
 
 Status SetAside::Move(const std::string& path) {
   SSI_ASSIGN(const std::string to, PlaceFor(path));
-  // A file with further names would go on changing through those.
+  // A hard-linked file is copied, or it could still change through other links.
   struct stat info {};
   if (::lstat(path.c_str(), &info) == 0 && info.st_nlink == 1 &&
       std::rename(path.c_str(), to.c_str()) == 0) {

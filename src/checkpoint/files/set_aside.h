@@ -1,3 +1,5 @@
+// Preserves the user's data that a restart would overwrite or delete. Used by
+// RollBack, and by the relay before it truncates output files.
 #ifndef SSI_CHECKPOINT_FILES_SET_ASIDE_H_
 #define SSI_CHECKPOINT_FILES_SET_ASIDE_H_
 
@@ -8,22 +10,21 @@
 
 namespace ssi::checkpoint {
 
-// Where a restart puts the user's data that it displaces: DIR.rolled-back/N,
-// beside the checkpoints, so that deleting those does not delete it.
-// DIR/rolled-back links to it, or is the place itself where nothing can be
-// created beside DIR.
+// The data goes to DIR.rolled-back/N, next to the checkpoint directory DIR, so
+// that it survives the deletion of DIR. DIR/rolled-back links to it, or holds
+// the data itself if nothing can be created next to DIR.
 class SetAside {
  public:
   explicit SetAside(std::string checkpoints)
       : checkpoints_(std::move(checkpoints)) {}
   static std::string RootFor(const std::string& checkpoints);
 
-  // A free name for what is now at `path`, in a directory that exists.
+  // Returns an unused backup path for `path`, and creates its directory.
   Result<std::string> PlaceFor(const std::string& path);
   Status Move(const std::string& path);
   Status Copy(const std::string& path);
 
-  // Empty while nothing has been set aside.
+  // Empty until the first file has been backed up.
   [[nodiscard]] const std::string& directory() const { return directory_; }
 
  private:

@@ -1,3 +1,7 @@
+// Gives a restored job the executables, libraries and inputs that it had,
+// whatever has been installed or edited since, by bind-mounting or substituting
+// the store's copies. Called by RestoreJob; the relay and the job host use the
+// checks.
 #ifndef SSI_CHECKPOINT_FILES_SHOWN_PROGRAMS_H_
 #define SSI_CHECKPOINT_FILES_SHOWN_PROGRAMS_H_
 
@@ -14,36 +18,34 @@
 
 namespace ssi::checkpoint {
 
-// Gives a restored job the programs, libraries and inputs that it had, whatever
-// has been installed or edited since.
 
 enum class FileState : std::uint8_t {
-  kSame,      // in its contents
-  kGrown,     // the same file, and only appended to
-  kModified,  // the same file with other contents
-  kReplaced,  // another file has the name
+  kSame,      // same contents
+  kGrown,     // same inode, only appended to
+  kModified,  // same inode, different contents
+  kReplaced,  // different inode and contents
   kGone,
 };
-// Compares what is at `path` with what the checkpoint noted.
+// Compares the file at `path` with the checkpoint's record.
 FileState StateOf(const KeptProgram& file, const std::string& path);
-// Whether the job can go on with what is at `path`.
+// Whether the job can resume with the file at `path`.
 bool IsUsable(const KeptProgram& file, const std::string& path);
 
-// Files in use that have changed and have no intact copy: a line each.
-// `restored` are about to be put back. With `accepts_changes` an input need
-// only exist.
+// Returns a message for each file in use that has changed and has no intact
+// copy. Skips the paths in `restored`, which are about to be rolled back. With
+// `accepts_changes` an input only needs to exist.
 std::vector<std::string> ChangedData(const Store& store,
                                      const Manifest& manifest,
                                      const std::set<std::string>& restored = {},
                                      bool accepts_changes = false);
 
-// The SHA-256 of those that this node does not have under their paths: a job
-// from another node must bring them along.
+// Returns the SHA-256 of each file that is missing or different on this node. A
+// job that migrates here must send these files.
 std::vector<std::string> MissingPrograms(const Manifest& manifest);
 
-// In `place`, kept programs are mounted over those that have replaced them.
-// Inputs and what is gone are opened in the store instead, so that their names
-// stay free for the job: the result maps their paths to those of the copies.
+// Bind-mounts, in `place`, the saved programs over their replacements. Inputs
+// and deleted files are opened in the store instead, so that the job can still
+// use their paths; the result maps those paths to the copies.
 Result<std::map<std::string, std::string>> ShowPrograms(
     const Store& store, const Manifest& manifest, JobPlace& place);
 

@@ -1,3 +1,5 @@
+// Recognizes NFS "silly rename" files. Header-only, since the library preloaded
+// into CRIU uses it as well as the file scans.
 #ifndef SSI_CHECKPOINT_FILES_SILLY_NAME_H_
 #define SSI_CHECKPOINT_FILES_SILLY_NAME_H_
 
@@ -5,9 +7,9 @@
 
 namespace ssi::checkpoint {
 
-// Whether `path` is what an NFS client renames a file to that is removed while
-// it is open: ".nfs" and 24 hexadecimal digits. It vanishes with the last
-// descriptor, so a checkpoint treats the file as removed.
+// Whether `path` has the name that an NFS client gives to a file that is
+// unlinked while open: ".nfs" and 24 hexadecimal digits. The file vanishes on
+// the last close, so a checkpoint treats it as deleted.
 inline bool IsSillyName(const char* path) {
   const char* name = std::strrchr(path, '/');
   return name != nullptr && std::strncmp(name, "/.nfs", 5) == 0 &&

@@ -1,3 +1,6 @@
+// Helpers for files with large holes (lseek(2), SEEK_DATA), such as the 64 GB
+// that LMDB reserves for a few rows. Used by the file scans, by packing.cc, and
+// by the daemon when it replicates checkpoints.
 #ifndef SSI_CHECKPOINT_FILES_SPARSE_FILES_H_
 #define SSI_CHECKPOINT_FILES_SPARSE_FILES_H_
 
@@ -8,10 +11,9 @@
 
 namespace ssi::checkpoint {
 
-// Files with large holes, such as the 64 GB that LMDB reserves for a few rows.
 
-// The bytes of a file that take no space. `blocks` is st_blocks. 0 where there
-// are too few to matter: small files can lie in their inodes.
+// Returns the number of bytes in holes; `blocks` is st_blocks. Returns 0 if
+// there are too few to matter: small files may be stored in their inodes.
 std::uint64_t HolesOf(std::uint64_t size, std::uint64_t blocks);
 
 // Where the next data at or after `offset` begins; the file's size if there is

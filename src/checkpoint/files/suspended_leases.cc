@@ -20,7 +20,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// fcntl(2) of the process; what it answers, or -errno.
+// Runs fcntl(2) in the process and returns the result or -errno.
 std::int64_t Control(HeldProcess& process, int fd, int command, int argument) {
   return process.calls()
       .Call(SYS_fcntl, {static_cast<std::uint64_t>(fd),
@@ -29,7 +29,7 @@ std::int64_t Control(HeldProcess& process, int fd, int command, int argument) {
       .value_or(-ESRCH);
 }
 
-// Nothing where it has none.
+// Releases and returns the lease on `fd`; nullopt if there is none.
 std::optional<Lease> GiveUp(HostPid holder, int fd) {
   auto process = HeldProcess::Hold(holder);
   if (!process) {
@@ -52,7 +52,7 @@ std::optional<Lease> GiveUp(HostPid holder, int fd) {
 }  // namespace
 
 SuspendedLeases::SuspendedLeases(std::span<const HostPid> processes) {
-  // Of those that this process sees (proc_locks(5)). Hardly any job has one.
+  // Few jobs have leases, so check the visible locks first (proc_locks(5)).
   if (ReadFile("/proc/locks").value_or("").find(" LEASE ") ==
       std::string::npos) {
     return;

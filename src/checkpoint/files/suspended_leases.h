@@ -1,3 +1,6 @@
+// Releases a job's file leases (fcntl(2), F_SETLEASE) during a checkpoint and
+// reacquires them afterwards, by injecting system calls. Used by TakeCheckpoint
+// and RestoreJob.
 #ifndef SSI_CHECKPOINT_FILES_SUSPENDED_LEASES_H_
 #define SSI_CHECKPOINT_FILES_SUSPENDED_LEASES_H_
 
@@ -12,14 +15,13 @@ namespace ssi::checkpoint {
 
 using Leases = google::protobuf::RepeatedPtrField<Lease>;
 
-// The leases that a job has on files (fcntl(2), F_SETLEASE), which it has not
-// as long as this object exists: who opens such a file to save it, as criu
-// does, too, would wait for the job, which stands still, and a signal would end
-// that when it goes on.
+// The leases are released for the lifetime of this object. Otherwise opening a
+// leased file to save it, as CRIU does too, would block on the stopped job, and
+// the lease-break signal would kill the job when it resumes.
 //
-// Owner:      on the stack of who saves the job.
+// Owner:      TakeCheckpoint's stack.
 // Threads:    one.
-// Invariants: all processes were stopped by SIGSTOP, and stay so.
+// Invariants: all processes are stopped by SIGSTOP and remain so.
 class SuspendedLeases {
  public:
   explicit SuspendedLeases(std::span<const HostPid> processes);
@@ -35,8 +37,8 @@ class SuspendedLeases {
   Leases leases_;
 };
 
-// In a job that was restored, too. One that cannot be had, for somebody else
-// has opened the file, is broken: its holder gets the signal that says so.
+// Reacquires the leases, also in a restored job. If another process has opened
+// the file meanwhile, the holder gets its lease-break signal instead.
 void TakeAgain(const Leases& leases);
 
 }  // namespace ssi::checkpoint

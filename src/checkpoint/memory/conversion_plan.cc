@@ -12,7 +12,7 @@ namespace ssi::checkpoint {
 
 namespace {
 
-// criu takes some ten milliseconds for it.
+// CRIU needs on the order of 10 ms for this much.
 constexpr std::uint64_t kLarge = std::uint64_t{8} << 20;
 
 // Device and inode.
@@ -44,7 +44,7 @@ std::map<FileKey, Descriptor> DescriptorsOf(
   return descriptors;
 }
 
-// The numbers that a process gets for what it opens next.
+// Predicts the fds that a process will allocate next.
 class FreeDescriptors {
  public:
   explicit FreeDescriptors(const std::vector<ProcessFacts>& job) {
@@ -87,7 +87,7 @@ Repair MakeRepair(HostPid pid, const Vma& area, const Descriptor& descriptor) {
   return repair;
 }
 
-// Of files that processes map under a name which they have still.
+// Returns the remaining paths of the files that are mapped shared.
 std::map<FileKey, std::string> NamesOf(const std::vector<ProcessFacts>& job) {
   std::map<FileKey, std::string> names;
   for (const auto& process : job) {
@@ -105,13 +105,14 @@ std::map<FileKey, std::string> NamesOf(const std::vector<ProcessFacts>& job) {
   return names;
 }
 
-// Areas of one file without a name.
+// The mappings of one deleted file.
 struct NamelessFile {
   SharedAreas shared;
   std::vector<AreaOfProcess> own;  // private ones
 };
 
-// Those that have another name become conversions of `plan`.
+// Groups the mappings of deleted files by file. Shared ones whose file has
+// another hard link are added to `plan` instead.
 std::map<FileKey, NamelessFile> SortDeleted(
     const std::vector<ProcessFacts>& job, ConversionPlan& plan) {
   std::map<FileKey, NamelessFile> files;
@@ -162,7 +163,7 @@ ConversionPlan PlanConversions(const std::vector<ProcessFacts>& job) {
       std::ranges::move(file.own, std::back_inserter(plan.own));
       continue;
     }
-    // What is mapped again must be open until then.
+    // A file that is to be remapped must stay open until then.
     const bool is_put_aside =
         !file.shared.empty() &&
         (EndOf(file.shared) >= kLarge || (!is_open && !file.own.empty()));

@@ -1,5 +1,6 @@
-// Which memory of a job criu without privileges refuses, or silently saves
-// wrongly, and what is done about it. Decisions alone; conversions.h acts.
+// Plans workarounds for the mappings of deleted files and memfds, which
+// unprivileged CRIU rejects or silently saves incorrectly. Does no I/O;
+// TakeCheckpoint applies the plan through conversions.h.
 #ifndef SSI_CHECKPOINT_MEMORY_CONVERSION_PLAN_H_
 #define SSI_CHECKPOINT_MEMORY_CONVERSION_PLAN_H_
 
@@ -18,43 +19,42 @@ struct AreaOfProcess {
   Vma area;
 };
 
-// Shared memory, by all who map it.
+// All mappings of one shared memory object.
 using SharedAreas = std::vector<AreaOfProcess>;
 
-// What is not mapped while criu works.
+// Shared memory that is unmapped while CRIU runs.
 struct PutAside {
   SharedAreas areas;
-  // That the first process gets on a file with the contents, until they are
-  // mapped again; -1: they are open as it is.
+  // The fd at which the first process holds a copy of the contents until they
+  // are remapped; -1 if the file is already open.
   int fd = -1;
 };
 
-// Shared memory that was mapped under a name which was taken away since. Others
-// of the job can have the same file by `name`, or open it yet.
+// Shared memory that was mapped through a path that has since been unlinked.
+// Other processes of the job may use or later open the same file as `name`.
 struct Renamed {
   AreaOfProcess one;
   std::string name;
 };
 
 struct ConversionPlan {
-  // criu cannot open them by what /proc calls them.
+  // CRIU cannot open these by the path that /proc shows.
   std::vector<Renamed> renamed;
-  // Shared mappings of files without a name (POSIX semaphores, Python's
-  // arenas), those of one file together. criu cannot open such a file; a memfd
-  // it takes for shared memory without a file, which it saves.
+  // Shared mappings of deleted files (POSIX semaphores, Python's arenas),
+  // grouped by file. CRIU cannot open such a file, so it is replaced by a
+  // memfd, which CRIU saves as anonymous shared memory.
   std::vector<SharedAreas> shared;
-  // Large shared memory: criu reads each page of it, also where there is none,
-  // which takes seconds and makes one. Of what is open it leaves out the holes.
+  // Large shared memory. CRIU reads every page of a mapping, which takes
+  // seconds and allocates the missing ones; in an open file it skips holes.
   std::vector<PutAside> aside;
-  // Private mappings of files without a name: libraries that were replaced,
-  // which criu cannot open, and memfds, whose contents it loses. They become
-  // memory without a file.
+  // Private mappings of deleted files: replaced libraries, which CRIU cannot
+  // open, and memfds, whose contents it loses. They become anonymous memory.
   std::vector<AreaOfProcess> own;
-  // The same where others of the job can write to the file yet, which shows in
-  // all pages that the process has not written to: those alone become memory.
+  // Like `own`, but the job can still write to the file, which shows through in
+  // all unmodified pages. Only the modified pages become anonymous memory.
   std::vector<AreaOfProcess> partly_own;
-  // Mappings of what is also open: to criu, and after the first conversion,
-  // these are two things.
+  // Mappings of files that are also open. Both CRIU and the conversion split
+  // these into two unrelated objects, which must be rejoined.
   std::vector<Repair> repairs;
 };
 

@@ -28,14 +28,14 @@ namespace fs = std::filesystem;
 constexpr std::size_t kPageSize = 4096;
 constexpr std::size_t kPiece = std::size_t{1} << 20;
 
-// Takes bytes of an area, and where in it they are.
+// Receives an offset into a mapping and the bytes there.
 using TakeBytes =
     std::function<Status(std::uint64_t, std::span<const std::byte>)>;
 
-// The pages that are not zero: there were perhaps none.
+// Passes on only non-zero pages; the others may never have been allocated.
 Status TakeContents(std::uint64_t at, std::span<const std::byte> piece,
                     const TakeBytes& take) {
-  std::size_t begin = 0;  // of pages with contents
+  std::size_t begin = 0;  // start of the current run of non-zero pages
   for (std::size_t page = 0; page < piece.size(); page += kPageSize) {
     if (IsZero(piece.subspan(page, kPageSize))) {
       if (begin < page) {
@@ -48,8 +48,7 @@ Status TakeContents(std::uint64_t at, std::span<const std::byte> piece,
                               : Status();
 }
 
-// Gives all that is not zero. Pages behind the end of a file cannot be read, by
-// nobody: they are left out.
+// Reads all non-zero pages. Skips pages past EOF, which are inaccessible.
 Status ReadArea(const AreaOfProcess& from, const TakeBytes& take) {
   SSI_ASSIGN(MemoryFile memory, MemoryFile::Open(from.pid));
   std::vector<std::byte> buffer(kPiece);
@@ -69,8 +68,8 @@ Status ReadArea(const AreaOfProcess& from, const TakeBytes& take) {
   return {};
 }
 
-// Gives the pages of a private area that the process has written to, zero or
-// not: elsewhere it sees the file.
+// Reads the modified pages of a private mapping, including zero pages, since
+// the file would otherwise show through.
 Status ReadWritten(const AreaOfProcess& from, const TakeBytes& take) {
   SSI_ASSIGN(auto scanner, PageScanner::Open(from.pid));
   ScannedPages pages;
@@ -89,8 +88,8 @@ Status ReadWritten(const AreaOfProcess& from, const TakeBytes& take) {
 
 using ReadBytes = Status (*)(const AreaOfProcess&, const TakeBytes&);
 
-// Puts a private mapping of `fd`, or of no file, in the place of `one`, with
-// what `read` finds there.
+// Replaces `one` with a private mapping of `fd` (anonymous if negative) that
+// holds the data that `read` yields.
 Status MapOwn(HeldProcess& process, const AreaOfProcess& one, ReadBytes read,
               int fd) {
   const bool of_file = fd >= 0;
@@ -111,7 +110,7 @@ Status MakeOwn(const AreaOfProcess& one, ReadBytes read) {
   return MapOwn(*process, one, read, -1);
 }
 
-// The other way round.
+// Undoes MakeOwn: maps `file` again, keeping the modified pages.
 Status ShowFileAgain(const AreaOfProcess& one, const std::string& file) {
   SSI_ASSIGN(auto process, HeldProcess::Hold(one.pid));
   SSI_ASSIGN(int fd, process->Open(file, O_RDONLY));
@@ -124,7 +123,7 @@ bool Covers(const Vma& area, const Vma& other) {
          area.offset + area.size() >= other.offset + other.size();
 }
 
-// What the processes map of the file, at its places in another one.
+// Copies the mapped parts of a file to the same offsets in `fd`.
 Status Fill(int fd, const SharedAreas& areas) {
   std::uint64_t end = 0;
   for (const auto& one : areas) {
@@ -143,7 +142,7 @@ Status Fill(int fd, const SharedAreas& areas) {
     if (std::any_of(areas.begin(), one, [one](const auto& before) {
           return Covers(before.area, one->area);
         })) {
-      continue;  // those pages are there
+      continue;  // already copied
     }
     SSI_TRY(ReadArea(*one, [&write, offset = one->area.offset](std::uint64_t at,
                                                                auto bytes) {
@@ -153,14 +152,14 @@ Status Fill(int fd, const SharedAreas& areas) {
   return {};
 }
 
-// For this process and for those of the job.
+// The path is valid both in this process and in the job.
 std::string NameOf(HostPid pid, int fd) {
   return fmt::format("/proc/{}/fd/{}", Raw(pid), fd);
 }
 
 Status MapOver(HostPid pid, const Vma& area, const std::string& file) {
   SSI_ASSIGN(auto process, HeldProcess::Hold(pid));
-  // One that was opened to read only can be mapped to write by nobody.
+  // Prefer O_RDWR: a mapping of a read-only fd can never become writable.
   auto fd = process->Open(file, O_RDWR);
   if (!fd && (area.prot & PROT_WRITE) == 0) {
     fd = process->Open(file, O_RDONLY);
@@ -180,7 +179,8 @@ Status MapOverAll(const SharedAreas& areas, const std::string& file) {
   return {};
 }
 
-// A memfd of the first process, for as long as the others need to open it.
+// Moves the memory to a memfd, which the first process holds open until all
+// have mapped it.
 Status MakeSharedMemory(const SharedAreas& areas) {
   HostPid first = areas.front().pid;
   int fd = -1;
@@ -199,8 +199,7 @@ Status MakeSharedMemory(const SharedAreas& areas) {
   return done;
 }
 
-// A file with a name for as long as this object exists; in memory, where that
-// can be had.
+// A temporary file, on a tmpfs if possible, that is unlinked on destruction.
 class NamedFile {
  public:
   static Result<NamedFile> Make() {
@@ -236,7 +235,7 @@ class NamedFile {
   UniqueFd fd_;
 };
 
-// Open in the first process, complete, or not there.
+// On success the first process has a complete copy open; on failure, none.
 Status CopyAside(const PutAside& memory) {
   SSI_ASSIGN(NamedFile file, NamedFile::Make());
   SSI_TRY(Fill(file.fd(), memory.areas));
@@ -249,7 +248,7 @@ Status CopyAside(const PutAside& memory) {
   return {};
 }
 
-// Its place stays taken.
+// Keeps the address range reserved.
 Status Unmap(const AreaOfProcess& one) {
   SSI_ASSIGN(auto process, HeldProcess::Hold(one.pid));
   SSI_TRY(process->Map(RemoteAddr{one.area.start}, one.area.size(), PROT_NONE,
@@ -261,7 +260,7 @@ Status Unmap(const AreaOfProcess& one) {
 Status MakeRepair(const Repair& repair) {
   const std::string file = NameOf(HostPid{repair.fd_pid()}, repair.fd());
   if (repair.closes() && ::access(file.c_str(), F_OK) != 0) {
-    return {};  // it was not put aside
+    return {};  // the memory was never unmapped
   }
   Vma area;
   area.start = repair.address();

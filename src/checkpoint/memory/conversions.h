@@ -1,6 +1,7 @@
-// Memory that criu cannot save, or would save wrongly, made such that it can.
-// All processes of the job are stopped by SIGSTOP, and stay so; this process
-// lives in the same namespaces.
+// Replaces the mappings that CRIU cannot save correctly with equivalent ones
+// (conversion_plan.h), by injecting mmap(2) and related calls. Called by
+// TakeCheckpoint and RestoreJob from inside the job's namespaces. All processes
+// must be stopped by SIGSTOP and remain so.
 #ifndef SSI_CHECKPOINT_MEMORY_CONVERSIONS_H_
 #define SSI_CHECKPOINT_MEMORY_CONVERSIONS_H_
 
@@ -14,15 +15,17 @@
 
 namespace ssi::checkpoint {
 
-// Before files are saved: this memory is among them, and to be found by name.
+// Remaps the memory through its remaining paths. Call before SaveFiles, which
+// finds these files by path.
 Status MapByNames(const std::vector<Renamed>& areas);
 
-// The programs cannot tell the difference, so a job can go on with a part of it
-// done. Only with its repairs: what is mapped and also open is two things until
-// then.
+// The changes are invisible to the job, so it can resume after a partial
+// failure, but only after MakeRepairs: until then a file's mappings and fds
+// refer to different objects.
 Status Convert(const ConversionPlan& plan);
 
-// After a dump in the job that was dumped, and after a restore in the new one.
+// Repairs are applied to the original job after a dump, and to the new one
+// after a restore.
 using Repairs = google::protobuf::RepeatedPtrField<Repair>;
 Status MakeRepairs(const Repairs& repairs);
 

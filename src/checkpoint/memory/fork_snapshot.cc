@@ -28,15 +28,15 @@ namespace ssi::checkpoint {
 
 namespace {
 
-// At the end of the code.
+// Located at the end of the injected code.
 struct Report {
-  std::int32_t reader = 0;  // who may look at the memory of the keeper
-  std::int32_t pid = 0;     // of the keeper, or -errno
+  std::int32_t reader = 0;  // the pid that may read the snapshot
+  std::int32_t pid = 0;     // of the snapshot, or -errno
   std::int32_t ready = 0;
 };
 
-// Children of who ends go to the init of the space, which forgets them when
-// they end, and not to this process, which would take them for the job's.
+// While in scope, orphans are reparented to the namespace's init, which reaps
+// them, and not to this process, which would mistake them for part of the job.
 class OrphansForInit {
  public:
   OrphansForInit() {
@@ -53,7 +53,7 @@ class OrphansForInit {
   int mine_ = 0;
 };
 
-// Lets the process execute the code, which is at `code`; the keeper's number.
+// Runs the injected code at `code` and returns the snapshot's pid.
 Result<HostPid> Fork(HostPid process, HeldProcess& held, RemoteAddr code) {
   const RemoteAddr report_at =
       code + static_cast<std::uint64_t>(ssi_snapshot_report - ssi_snapshot_code);
@@ -62,7 +62,7 @@ Result<HostPid> Fork(HostPid process, HeldProcess& held, RemoteAddr code) {
       {static_cast<const std::byte*>(ssi_snapshot_code), ssi_snapshot_code_end}));
   SSI_TRY(WriteObject(process, report_at, Report{::getpid()}));
   const OrphansForInit orphans;
-  // Without a signal for its end the child is none that wait(2) finds.
+  // Without an exit signal, the child is invisible to a plain wait(2).
   SSI_ASSIGN(std::uint64_t child, held.MustCallAt(code, "clone", SYS_clone,
                                                   {CLONE_VM | CLONE_VFORK |
                                                    CLONE_FILES | CLONE_FS}));
@@ -106,7 +106,7 @@ Result<ForkSnapshot> ForkSnapshot::Of(HostPid process) {
   SSI_TRY(unmapped);
   SSI_TRY(
       WriteProcFile(fmt::format("/proc/{}/oom_score_adj", Raw(*pid)), "1000"));
-  // One of the job can be a reaper of orphans itself.
+  // A process of the job may itself be a subreaper.
   if (ParentOf(*pid) != Raw(kInit)) {
     return Fail(ErrorCode::kUnsupported,
                 "a process of the job takes the orphans of others");
@@ -153,7 +153,8 @@ bool ForkSnapshot::HasContents(std::uint64_t address) const {
   return contents && !contents->empty();
 }
 
-// In one piece, if the program could read it so, which is faster by far.
+// Reads directly as far as the memory is readable, which is much faster than
+// /proc/PID/mem.
 Status ForkSnapshot::Read(std::uint64_t address, std::span<std::byte> out) const {
   const std::size_t read = ReadMemoryPrefix(pid_, RemoteAddr{address}, out);
   auto rest = memory_.Read(RemoteAddr{address + read}, out.subspan(read));

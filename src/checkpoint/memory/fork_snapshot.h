@@ -1,3 +1,6 @@
+// Copy-on-write snapshot of a process's memory, taken by injecting a fork into
+// it (fork_snapshot_code.S). LatePages reads the snapshot after the job has
+// resumed.
 #ifndef SSI_CHECKPOINT_MEMORY_FORK_SNAPSHOT_H_
 #define SSI_CHECKPOINT_MEMORY_FORK_SNAPSHOT_H_
 
@@ -13,17 +16,15 @@
 
 namespace ssi::checkpoint {
 
-// The memory of a process as it was at one moment, while the process goes on
-// and changes it: a fork(2) of it, which shares all pages that neither writes
-// to, and never runs.
+// The snapshot is a process that never runs the program's code.
 //
-// Owner:      who writes a checkpoint. This process lives in the job's space.
-// Threads:    made by the tracer's, with the job stopped by SIGSTOP; then any.
-// Invariants: a child of the space's init, with no files, in a session of its
-//             own: the job neither waits for it nor sends it signals. It ends
-//             with this object, or with the space.
-// Errors:     kRetry where the kernel has ended it: it goes before
-//             all others when memory gets short.
+// Owner:      LatePages, inside the job's namespaces.
+// Threads:    created on the tracer thread, with the job stopped by SIGSTOP;
+//             then any.
+// Invariants: it is a child of the namespace's init, has no fds and has its own
+//             session, so the job neither waits for it nor signals it. It dies
+//             with this object or with the namespace.
+// Errors:     kRetry if it was killed: it is the OOM killer's first choice.
 class ForkSnapshot {
  public:
   static Result<ForkSnapshot> Of(HostPid process);
@@ -33,15 +34,15 @@ class ForkSnapshot {
   ForkSnapshot(const ForkSnapshot&) = delete;
   ForkSnapshot& operator=(const ForkSnapshot&) = delete;
 
-  // What it has: without those that a fork leaves out, and with those that it
-  // empties (madvise(2), MADV_DONTFORK and MADV_WIPEONFORK).
+  // Returns the snapshot's mappings. These exclude MADV_DONTFORK mappings and
+  // include the emptied MADV_WIPEONFORK ones (madvise(2)).
   [[nodiscard]] Result<std::vector<Vma>> Areas() const {
     return ReadVmaRanges(pid_);
   }
-  // Walks through all of its memory.
+  // Returns the populated pages of `areas`. Walks all their page tables.
   [[nodiscard]] Result<std::vector<MemoryRun>> ContentsOf(
       const std::vector<Vma>& areas) const;
-  // Whether it has a page with contents there.
+  // Whether the page at `address` is populated.
   [[nodiscard]] bool HasContents(std::uint64_t address) const;
   Status Read(std::uint64_t address, std::span<std::byte> out) const;
 
@@ -49,7 +50,7 @@ class ForkSnapshot {
   ForkSnapshot(HostPid pid, UniqueFd process, MemoryFile memory)
       : pid_(pid), process_(std::move(process)), memory_(std::move(memory)) {}
 
-  // An error where what it has said is not to be believed.
+  // Fails if the snapshot has died, which invalidates the data just read.
   [[nodiscard]] Status CheckLives() const;
 
   HostPid pid_;

@@ -1,9 +1,9 @@
-// How a process of the job makes its keeper (fork_snapshot.h), in a page of memory that
-// all three share. The process makes the first call and is stopped behind it; so
-// what follows is done by its child alone, which shares its memory, too, and
-// ends when the child of its own, the keeper, is ready.
+// Injected code that double-forks a snapshot (fork_snapshot.h). It runs in a
+// page that all three processes share. The original process is stopped after
+// the first system call, so only its CLONE_VM child runs the rest. That child
+// forks the snapshot and exits once the snapshot is ready.
 //
-// Nobody here has a stack: the three would write to the same one.
+// The code uses no stack: the three processes would write to the same one.
 
 #define SYS_RT_SIGPROCMASK 14
 #define SYS_PAUSE 34
@@ -41,7 +41,7 @@ ssi_snapshot_code:
         jz      .Lkeeper
         mov     %eax, .Lpid(%rip)
         js      .Lend
-        lea     .Lready(%rip), %rdi             // at most for the time given
+        lea     .Lready(%rip), %rdi             // wait, with a timeout
         xor     %esi, %esi                      // FUTEX_WAIT
         xor     %edx, %edx
         lea     .Llimit(%rip), %r10
@@ -52,16 +52,17 @@ ssi_snapshot_code:
         mov     $SYS_EXIT_GROUP, %eax
         syscall
 
-// It lets go of all that others could notice: files, whose readers wait for their
-// last writer; the terminal and the group that is sent signals; the name. A table
-// of its own comes first: what is closed in it is flushed to nobody.
+// The snapshot drops everything that others could notice: its fds, since
+// readers wait for the last writer; its terminal and process group, which
+// receive signals; and its name. The fd table is unshared first, so that
+// closing flushes nothing.
 .Lkeeper:
         xor     %edi, %edi
         mov     $-1, %esi
         mov     $CLOSE_RANGE_UNSHARE, %edx
         mov     $SYS_CLOSE_RANGE, %eax
         syscall
-        mov     %eax, .Lready(%rip)             // an error, as long as it is one
+        mov     %eax, .Lready(%rip)             // 0 or -errno
         test    %eax, %eax
         jnz     .Ltell
         mov     $SYS_SETSID, %eax
@@ -76,7 +77,7 @@ ssi_snapshot_code:
         lea     .Lname(%rip), %rsi
         mov     $SYS_PRCTL, %eax
         syscall
-        mov     $PR_SET_PTRACER, %edi           // where Yama lets parents only
+        mov     $PR_SET_PTRACER, %edi           // Yama may allow only ancestors
         mov     .Lreader(%rip), %esi
         mov     $SYS_PRCTL, %eax
         syscall

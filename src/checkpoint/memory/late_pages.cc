@@ -21,8 +21,8 @@ namespace {
 
 constexpr std::uint64_t kLatePiece = std::uint64_t{1} << 20;
 
-// Large areas that a keeper has with their contents: a fork can leave them out,
-// or empty them.
+// Returns the large mappings whose contents the snapshot has: a fork may omit
+// or wipe a mapping.
 Result<std::vector<Vma>> KeptAreas(HostPid process, const ForkSnapshot& snapshot) {
   SSI_ASSIGN(auto scanner, PageScanner::Open(process));
   SSI_ASSIGN(auto areas, snapshot.Areas());
@@ -41,7 +41,7 @@ Result<std::vector<Vma>> KeptAreas(HostPid process, const ForkSnapshot& snapshot
 // Where the pages of a run come from.
 struct Part {
   MemoryRun run{};
-  bool kept = false;  // else criu has written them
+  bool kept = false;  // true: the snapshot; false: CRIU's image
 };
 
 std::vector<Part> InOrder(const std::vector<MemoryRun>& written,
@@ -82,14 +82,14 @@ Result<LatePages> LatePages::Begin(const std::vector<HostPid>& job,
     SSI_ASSIGN(auto kept, KeptAreas(pid, snapshot));
     pages.processes_.push_back({pid, std::move(snapshot), std::move(kept)});
   }
-  // Last: what is hidden criu cannot write any more.
+  // Done last: once pages are hidden, CRIU can no longer write them.
   for (const auto& process : pages.processes_) {
     dump.Hide(process.pid, RunsOf(process.kept));
   }
   return pages;
 }
 
-// The largest first: what the job changes of it takes memory until then.
+// Largest first: copy-on-write uses extra memory until a snapshot is written.
 Status LatePages::Write() {
   processes_.sort([](const auto& a, const auto& b) {
     return SizeOf(RunsOf(a.kept)) > SizeOf(RunsOf(b.kept));
@@ -106,7 +106,7 @@ Status LatePages::WriteOf(const Process& process) const {
       fmt::format("{}/pagemap-{}.img", images_, Raw(process.pid));
   SSI_ASSIGN(Pagemap map, ReadPagemap(map_path));
   SSI_ASSIGN(auto contents, process.snapshot.ContentsOf(process.kept));
-  // What criu has seen after all, it has written.
+  // CRIU has already written any pages that could not be hidden.
   const auto parts = InOrder(map.runs, Without(contents, map.runs));
   const std::string pages = fmt::format("{}/pages-{}.img", images_, map.number);
   SSI_ASSIGN(UniqueFd written, Open(pages, O_RDONLY));

@@ -1,3 +1,7 @@
+// Adds the pages of a job's large mappings to CRIU's images after the job has
+// resumed, which shortens the downtime. The pages are hidden from CRIU and read
+// from fork snapshots; the result is an ordinary image. Used by TakeCheckpoint
+// and FinishCheckpoint.
 #ifndef SSI_CHECKPOINT_MEMORY_LATE_PAGES_H_
 #define SSI_CHECKPOINT_MEMORY_LATE_PAGES_H_
 
@@ -13,27 +17,26 @@
 
 namespace ssi::checkpoint {
 
-// The pages of a job's large areas in criu's images, written when the job goes
-// on again: criu does not see them, and keepers have them as they were. The
-// images are complete then, like any others.
+// Holds one fork snapshot per process until its pages are written.
 //
-// Owner:      who takes the checkpoint.
-// Threads:    one at a time: begun in the tracer's, written by any.
-// Invariants: the job must stand still from Begin until criu has saved it.
-// Errors:     leave nothing in the job; the images are of no use then.
+// Owner:      TakenCheckpoint.
+// Threads:    one at a time: Begin() on the tracer thread, Write() on any.
+// Invariants: the job must stay stopped from Begin() until CRIU has dumped it.
+// Errors:     leave the job unaffected, but the images unusable.
 class LatePages {
  public:
-  // Before criu saves the job. An error: it can write the pages itself.
+  // Call before the dump. After an error, CRIU can still write all pages
+  // itself.
   static Result<LatePages> Begin(const std::vector<HostPid>& job,
                                  PreparedDump& dump);
-  // Writes all of it, packed (packing.h), and ends the keepers.
+  // Writes all pages, compressed (packing.h), and kills the snapshots.
   Status Write();
 
  private:
   struct Process {
     HostPid pid;
     ForkSnapshot snapshot;
-    std::vector<Vma> kept;  // areas that criu has not seen
+    std::vector<Vma> kept;  // mappings hidden from CRIU
   };
 
   explicit LatePages(std::string images) : images_(std::move(images)) {}

@@ -5,7 +5,7 @@
 namespace ssi::checkpoint {
 
 Status CheckFrame(const MemoryFrame& frame) {
-  // Of programs, with page tables of five levels.
+  // End of the user address space with 5-level page tables.
   constexpr std::uint64_t kEndOfMemory = std::uint64_t{1} << 56;
   const bool pieces =
       frame.word == MemoryWord::kPages || frame.word == MemoryWord::kZeros;

@@ -1,6 +1,6 @@
-// What the source of a moving job says of its memory (memory_sender.h) and the
-// target takes (memory_receiver.h): frames, one after the other, each with a
-// head. Both ends are x86-64.
+// Wire format for the memory of a whole-job migration, from MemorySender to
+// MemoryReceiver: a sequence of frames, each starting with a MemoryFrame
+// header. Both ends are x86-64.
 #ifndef SSI_CHECKPOINT_MEMORY_MEMORY_FRAMES_H_
 #define SSI_CHECKPOINT_MEMORY_MEMORY_FRAMES_H_
 
@@ -11,27 +11,27 @@
 namespace ssi::checkpoint {
 
 enum class MemoryWord : std::uint32_t {
-  // While the job runs, and after; what is said last of a page counts:
+  // Sent during and after pre-copy; the last frame for a page wins:
   kPages = 1,  // their contents follow
   kZeros,      // pages of zeros
-  kForget,     // they are there no more
-  // In the end:
-  kContents,  // pages that the process has; all others are empty
+  kForget,     // the pages no longer exist
+  // Sent at the end:
+  kContents,  // populated pages; all others are empty
   kEnd,
 };
 
 struct MemoryFrame {
   MemoryWord word{};
-  std::int32_t process = 0;  // its number in the job's namespace
+  std::int32_t process = 0;  // pid in the job's namespace
   std::uint64_t address = 0;
   std::uint64_t size = 0;
 };
 static_assert(sizeof(MemoryFrame) == 24);
 
-// Of kPages and kZeros: they lie between two multiples of it.
+// A kPages or kZeros frame never crosses a multiple of this size.
 constexpr std::uint64_t kMostInFrame = std::uint64_t{256} << 10;
 
-// kProtocol for one that no source of ours sends.
+// Fails with kProtocol if the header is malformed.
 Status CheckFrame(const MemoryFrame& frame);
 
 }  // namespace ssi::checkpoint

@@ -46,7 +46,7 @@ std::vector<Piece> PiecesFor(
   return pieces;
 }
 
-// All but the pages that are zero: the process has none there yet.
+// Skips zero pages: the process's memory is still unpopulated there.
 Status Put(const Piece& piece) {
   const Chunk& chunk = *piece.chunk;
   for (const auto& run : piece.runs) {
@@ -69,8 +69,7 @@ Status Put(const Piece& piece) {
   return {};
 }
 
-// Side by side: the kernel makes new pages meanwhile, which takes most of the
-// time.
+// Runs in parallel, since the kernel's page allocation dominates the time.
 Status PutAll(const std::vector<Piece>& pieces) {
   constexpr std::size_t kMostThreads = 4;
   constexpr std::size_t kWorthThread = 8;  // pieces
@@ -99,7 +98,7 @@ Status PutAll(const std::vector<Piece>& pieces) {
   return status;
 }
 
-// Into huge pages all goes four times as fast (process/rebuild.cc).
+// Writing into huge pages is four times as fast (process/rebuild.cc).
 Status AskForHugePages(HostPid process,
                        const std::vector<MemoryRun>& contents) {
   constexpr std::uint64_t kWorthwhile = std::uint64_t{4} << 20;
@@ -116,7 +115,7 @@ Status AskForHugePages(HostPid process,
   }
   SSI_ASSIGN(auto held, HeldProcess::Hold(process));
   for (const auto& area : areas) {
-    // EINVAL: this kernel has none.
+    // EINVAL (no transparent huge pages) is ignored.
     SSI_TRY(held->calls().Call(SYS_madvise,
                                {area.start, area.size(), MADV_HUGEPAGE}));
   }

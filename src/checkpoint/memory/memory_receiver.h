@@ -1,3 +1,6 @@
+// Target side of the memory transfer in a whole-job migration. Buffers the
+// pages from a MemorySender and writes them into the processes that CRIU has
+// restored. Used by the job host (relay/job_host.h, relay/memory_giver.h).
 #ifndef SSI_CHECKPOINT_MEMORY_MEMORY_RECEIVER_H_
 #define SSI_CHECKPOINT_MEMORY_MEMORY_RECEIVER_H_
 
@@ -17,33 +20,32 @@
 
 namespace ssi::checkpoint {
 
-// The other end of a MemorySender: takes the memory of a job that runs
-// elsewhere, and puts it into the processes that criu has made of it here. In
-// the order of events:
+// The steps, in order:
 //
-//   Receive    until the source has sent the rest
-//   PutInto    the processes are there, stopped by SIGSTOP
+//   Receive  until the source has sent the final pages
+//   PutInto  once the processes exist, stopped by SIGSTOP
 //
-// Owner:      who makes the job here; in its space, or outside of it.
-// Threads:    Receive in any; PutInto in the tracer's, which may have no others
-//             when it forks next. `received` is for all.
-// Invariants: pages are given back here as they are put in place, so that the
-//             job's memory is needed once. Children of this process get none.
-// Errors:     kProtocol for what no source of ours sends, kDenied beyond the
-//             limit. Then the job is not to go on here.
+// Owner:      the job host. Works inside or outside the job's namespaces.
+// Threads:    Receive() and received() on any. PutInto on the tracer thread,
+//             which must be the only thread again when it next forks.
+// Invariants: buffered pages are freed as they are written, so the job's memory
+//             is needed only once. Children of this process do not inherit
+//             them.
+// Errors:     kProtocol for malformed input, kDenied above the limit. The job
+//             must not resume here after an error.
 class MemoryReceiver {
  public:
-  // Blocks until all of it is there.
+  // Blocks until the buffer is full.
   using Read = std::function<Status(std::span<std::byte>)>;
-  // `limit`: bytes that the job may need here.
+  // `limit` is the job's memory limit on this node, in bytes.
   explicit MemoryReceiver(std::uint64_t limit)
       : store_(limit), most_contents_(limit) {}
 
   Status Receive(const Read& read);
-  // `processes`: of the restored job, as this process sees them.
+  // `processes` are the restored job's pids in this process's namespace.
   Status PutInto(const std::vector<HostPid>& processes);
 
-  // Bytes, in all.
+  // Total bytes received.
   [[nodiscard]] std::uint64_t received() const { return received_; }
 
  private:

@@ -16,7 +16,7 @@ namespace ssi::checkpoint {
 
 namespace {
 
-// Less is sent in the time that it takes to stop a process.
+// Sending less than this is faster than stopping the process.
 constexpr std::uint64_t kWorthTracking = std::uint64_t{4} << 20;
 
 Status ReadPiece(HostPid pid, std::uint64_t address, std::span<std::byte> out) {
@@ -55,13 +55,13 @@ Status MemorySender::Track(const std::vector<HostPid>& processes) {
   return {};
 }
 
-// ---- while it runs ----------------------------------------------------------
+// ---- pre-copy, with the job running -----------------------------------------
 
 Result<MemorySender::Round> MemorySender::SendRound() {
   const auto begin = std::chrono::steady_clock::now();
   Round round;
   for (auto& process : processes_) {
-    // Where all counts as written, what is sent now would be sent again.
+    // Without tracking all pages count as dirty and would be sent again.
     if (process.rounds.tracks()) {
       SSI_TRY(SendWritten(process, round));
     }
@@ -80,7 +80,7 @@ Status MemorySender::SendWritten(Process& process, Round& round) {
   return {};
 }
 
-// ---- while it is stopped ----------------------------------------------------
+// ---- with the job stopped ---------------------------------------------------
 
 Status MemorySender::Settle(const std::vector<HostPid>& processes,
                             PreparedDump& dump) {
@@ -154,8 +154,8 @@ Status MemorySender::SendPages(HostPid pid, const std::vector<MemoryRun>& runs,
   return {};
 }
 
-// What is in the buffer, behind the room for a head. Where pages of zeros are
-// between others, the next head takes the place of what was sent.
+// Sends the pages in `buffer_`, split into zero and non-zero runs. Each header
+// after the first overwrites data that has already been sent.
 Status MemorySender::SendPiece(HostPid pid, std::uint64_t address,
                                std::size_t size) {
   auto is_zero = [this](std::size_t page) {

@@ -1,3 +1,6 @@
+// Source side of the memory transfer in a whole-job migration: iterative
+// pre-copy of the large mappings, with dirty pages tracked by DirtyPageTracker.
+// Driven by job_departure.cc and checkpoint.cc.
 #ifndef SSI_CHECKPOINT_MEMORY_MEMORY_SENDER_H_
 #define SSI_CHECKPOINT_MEMORY_MEMORY_SENDER_H_
 
@@ -19,57 +22,55 @@
 
 namespace ssi::checkpoint {
 
-// The large areas of a job's memory on their way to another node, most of them
-// while the job runs. In the order of events:
+// The steps, in order:
 //
-//   Track      the job is stopped (StillJob): it is noted from now on what its
-//              processes write. Again where WantsToTrack.
-//   SendRound  it runs: what was written since the last one; again while
-//              IsWorthAnother
-//   Settle     it is stopped until the move is decided, conversions are made,
-//              and criu knows that (PreparedDump::JobIsStopped)
-//   SendRest   what the target has not; criu may write its images meanwhile
+//   Track      job stopped (StillJob): starts tracking dirty pages. Repeat
+//              if WantsToTrack.
+//   SendRound  job running: sends the pages dirtied since the last round.
+//              Repeat while IsWorthAnother.
+//   Settle     job stopped until the migration is decided. Call after the
+//              conversions and PreparedDump::JobIsStopped.
+//   SendRest   sends the remaining pages; CRIU may dump concurrently
 //
-// criu is not to see those pages (hidden_areas.h).
+// These pages are hidden from CRIU (hidden_areas.h).
 //
-// Owner:      who moves the job; lives in its namespaces.
-// Threads:    Track and Settle in the tracer's; SendRound and SendRest in any,
-//             also beside it; one call at a time. `sent` is for all.
-// Invariants: the job does not change, and is whole until it is killed. With
-//             this object goes what is noted in its page tables.
-// Errors:     end the attempt; those of `write` are passed on.
+// Owner:      the migration's source, inside the job's namespaces.
+// Threads:    Track() and Settle() on the tracer thread; SendRound and SendRest
+//             on any; one call at a time. sent() is thread-safe.
+// Invariants: the job stays unchanged and complete until it is killed.
+//             Destruction removes the write protection from its page tables.
+// Errors:     abort the attempt; errors from `write` are passed on.
 class MemorySender {
  public:
-  // Blocks until all is on its way.
+  // Blocks until all data has been sent.
   using Write = std::function<Status(std::span<const std::byte>)>;
   explicit MemorySender(Write write);
 
   Status Track(const std::vector<HostPid>& processes);
-  // Whether there are processes with much memory that are not tracked. Where
-  // the kernel cannot track there are none.
+  // Whether a process with much memory has not been passed to Track() yet.
   [[nodiscard]] bool WantsToTrack(const std::vector<HostPid>& processes) const;
 
   using Round = PreCopyRound;
   Result<Round> SendRound();
 
-  // `dump`: will be without what goes this way.
+  // Selects the mappings to send and hides them from `dump`.
   Status Settle(const std::vector<HostPid>& processes, PreparedDump& dump);
-  // Bytes that were still to be sent.
+  // Returns the number of bytes that remained to be sent.
   Result<std::uint64_t> SendRest();
-  // Bytes, in all.
+  // Total bytes sent.
   [[nodiscard]] std::uint64_t sent() const { return sent_; }
 
  private:
   struct Process {
     HostPid pid{};
     PreCopyRounds rounds;
-    std::vector<Vma> areas;  // large ones, from Settle on
+    std::vector<Vma> areas;  // the large mappings; set by Settle()
   };
 
   [[nodiscard]] const Process* Find(HostPid pid) const;
   Status SendWritten(Process& process, Round& round);
   Status SendRestOf(const Process& process, std::uint64_t& rest);
-  // What cannot be read is added to `unread`.
+  // Adds unreadable ranges to `unread`.
   Status SendPages(HostPid pid, const std::vector<MemoryRun>& runs,
                    std::vector<MemoryRun>& unread);
   Status SendPiece(HostPid pid, std::uint64_t address, std::size_t size);
@@ -78,7 +79,7 @@ class MemorySender {
 
   Write write_;
   std::vector<Process> processes_;
-  std::vector<std::byte> buffer_;  // room for a head, and pages
+  std::vector<std::byte> buffer_;  // a frame header followed by pages
   std::atomic<std::uint64_t> sent_ = 0;
 };
 

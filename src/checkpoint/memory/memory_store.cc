@@ -16,9 +16,10 @@ using Flags = MemoryStore::Flags;
 
 constexpr std::uint64_t kChunk = MemoryStore::kChunk;
 constexpr std::uint64_t kBlock = 32 * kChunk;
-// Besides its pages. Who sends single pages of many chunks uses memory, too.
+// Bookkeeping overhead, so that single pages in many chunks count toward the
+// limit too.
 constexpr std::uint64_t kCostOfChunk = 256;
-// What comes first of a chunk where all of it comes.
+// The size of the first frame of a fully populated chunk.
 constexpr std::uint64_t kDense = kChunk / 8;
 
 std::uint64_t StartOf(std::uint64_t address) {
@@ -63,9 +64,8 @@ Status MemoryStore::CheckLimit() const {
                                 FormatSize(limit_));
 }
 
-// Blocks are a chunk longer than what is used of them, which begins at a
-// multiple of a huge page. Children of this process do not get them: else they
-// would hold what is given back.
+// Each block has a spare chunk for huge page alignment. MADV_DONTFORK keeps
+// children from pinning pages that are freed here.
 Status MemoryStore::MakeRoom(Chunk& chunk, bool huge) {
   auto& free = free_[huge ? 0 : 1];
   if (free.empty()) {

@@ -1,3 +1,5 @@
+// Staging area for the pre-copied pages of a whole job, held in this process's
+// anonymous memory until the job's processes exist. Used by MemoryReceiver.
 #ifndef SSI_CHECKPOINT_MEMORY_MEMORY_STORE_H_
 #define SSI_CHECKPOINT_MEMORY_MEMORY_STORE_H_
 
@@ -14,25 +16,24 @@
 
 namespace ssi::checkpoint {
 
-// Pages of a process that is not here yet, in this process's own memory: in
-// huge pages where they come densely, which the new process can use at once
-// when they are given back here. (Files on tmpfs took ten times as long to copy
-// from; mapped privately they are no memory without a file: what a program
-// drops with madvise(2) would be there again, and could not grow.)
+// Dense chunks use huge pages, which the new process can reuse as soon as they
+// are freed here. Files on a tmpfs are no alternative: copying from them took
+// ten times as long, and a private file mapping is not anonymous memory (pages
+// dropped with madvise(2) would reappear, and it could not grow).
 //
-// Owner:   who receives the memory of a job.
+// Owner:   MemoryReceiver.
 // Threads: one at a time.
-// Errors:  kDenied beyond the limit.
+// Errors:  kDenied above the limit.
 class MemoryStore {
  public:
   static constexpr std::uint64_t kChunk = std::uint64_t{2} << 20;
   using Flags = std::bitset<kChunk / kPageSize>;
   struct Chunk {
-    std::byte* data = nullptr;  // of all its pages; null: none has contents
+    std::byte* data = nullptr;  // null if no page has contents
     bool huge = false;
-    Flags there;  // what has come
-    Flags zeros;  // and of that, what is zero: not in `data`
-    Flags used;   // of `data`, ever
+    Flags there;  // pages received
+    Flags zeros;  // received zero pages; not in `data`
+    Flags used;   // pages of `data` ever written
   };
 
   // `limit`: bytes.
@@ -43,16 +44,17 @@ class MemoryStore {
   MemoryStore(MemoryStore&&) = delete;
   MemoryStore& operator=(MemoryStore&&) = delete;
 
-  // Room for pages that come now. Of one chunk, as all that is added.
+  // Returns the buffer for incoming pages. Here and in AddZeros, `run` must lie
+  // within one chunk.
   Result<std::span<std::byte>> Add(std::int32_t process, const MemoryRun& run);
   Status AddZeros(std::int32_t process, const MemoryRun& run);
   void Forget(std::int32_t process, const MemoryRun& run);
 
   [[nodiscard]] bool Has(std::int32_t process, const MemoryRun& run) const;
-  // The chunk of an address; null where nothing has come of it.
+  // Returns the chunk that contains `address`, or null if none was received.
   [[nodiscard]] const Chunk* Find(std::int32_t process,
                                   std::uint64_t address) const;
-  // Its memory is free for others; it is not to be used any more.
+  // Frees the chunk's memory. The chunk must not be used afterwards.
   static void GiveBack(const Chunk& chunk);
 
  private:
@@ -66,7 +68,7 @@ class MemoryStore {
   std::uint64_t used_ = 0;
   std::map<std::int32_t, Chunks> processes_;
   std::vector<std::span<std::byte>> blocks_;  // all memory that was mapped
-  // Of huge and of small pages: room for chunks that nobody uses.
+  // Free lists of chunk buffers: [0] huge pages, [1] small pages.
   std::vector<std::byte*> free_[2];
 };
 

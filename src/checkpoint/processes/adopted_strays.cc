@@ -27,7 +27,7 @@ std::string WithParent(std::string status, HostPid parent) {
   return status.replace(at, old.size(), std::to_string(Raw(parent)));
 }
 
-// The text of /proc/PID/stat with another last field.
+// The text of /proc/PID/stat with another exit code (the last field).
 std::string WithEnd(const std::string& stat, int end) {
   return stat.substr(0, stat.rfind(' ') + 1) + std::to_string(end) + "\n";
 }
@@ -38,7 +38,7 @@ std::string ChildrenFile(HostPid process) {
 
 }  // namespace
 
-// The file that lies over it needs no name any more then.
+// Bind-mounts a temporary file with `text` over `path`, and unlinks that file.
 Status AdoptedStrays::Cover(const std::string& path, const std::string& text) {
   std::string name = std::filesystem::temp_directory_path() / "ssi-XXXXXX";
   UniqueFd file(::mkostemp(name.data(), O_CLOEXEC));
@@ -57,8 +57,8 @@ Status AdoptedStrays::Cover(const std::string& path, const std::string& text) {
   return done;
 }
 
-// criu compares the parent of each thread. Threads end as long as the job runs:
-// before it is saved criu is started anew (HasStrays).
+// CRIU checks the parent of every thread. Threads may exit while the job runs;
+// CRIU is restarted before the dump anyway (HasStrays).
 Status AdoptedStrays::Adopt(HostPid stray, HostPid root) {
   for (HostPid thread : ThreadsOf(stray).value_or(std::vector<HostPid>())) {
     const std::string path = fmt::format("/proc/{}/status", Raw(thread));
@@ -111,7 +111,7 @@ bool HasStrays(HostPid guardian, HostPid root) {
     return true;
   }
   auto ends = HiddenEndsOf(guardian);
-  return !ends || !ends->empty();  // criu is not started after an error
+  return !ends || !ends->empty();  // on an error, StartCriu fails too
 }
 
 }  // namespace ssi::checkpoint

@@ -1,3 +1,6 @@
+// Makes a job look like a single process tree to CRIU, by bind-mounting edited
+// files over entries of /proc. Applied by SpacePlace while CRIU runs;
+// PreparedDump checks whether it is needed.
 #ifndef SSI_CHECKPOINT_PROCESSES_ADOPTED_STRAYS_H_
 #define SSI_CHECKPOINT_PROCESSES_ADOPTED_STRAYS_H_
 
@@ -10,19 +13,19 @@
 
 namespace ssi::checkpoint {
 
-// criu saves one tree. As long as this object exists, /proc of the job's
-// namespaces shows the processes that have outlived their parents as children
-// of the job's first process, and that is what they are after a restart. And it
-// shows how those have ended of whom the kernel hides it.
+// While this object exists, the job's /proc shows orphans as children of the
+// job's first process, which they really become after a restart. It also shows
+// the exit statuses that the kernel hides (hidden_ends.h).
 //
-// Owner:      who runs criu, inside, with the right to mount.
+// Owner:      CRIU's parent, which may mount in the job's namespaces.
 // Threads:    one.
-// Invariants: all of the job is stopped: what /proc says otherwise stays true.
-// Errors:     nothing is changed then.
+// Invariants: the whole job is stopped, so the rest of each edited file stays
+//             accurate.
+// Errors:     leave /proc unchanged.
 class AdoptedStrays {
  public:
-  // `guardian`: whose children they have become, as JobTreesOf has it.
-  // `ends`: HiddenEndsOf it.
+  // `guardian` is the job's subreaper, as for JobTreesOf. `ends` is the result
+  // of HiddenEndsOf.
   static Result<AdoptedStrays> Show(HostPid guardian,
                                     const std::map<HostPid, int>& ends);
   ~AdoptedStrays();
@@ -39,8 +42,8 @@ class AdoptedStrays {
   std::vector<std::string> covered_;
 };
 
-// Whether a job that is stopped has any such process, or had some when /proc
-// was changed for a criu that runs: it must be started anew then.
+// Whether the stopped job has orphans or hidden exit statuses, or had orphans
+// when the running CRIU was started. If so, CRIU must be restarted.
 bool HasStrays(HostPid guardian, HostPid root);
 
 }  // namespace ssi::checkpoint

@@ -13,7 +13,7 @@
 namespace ssi::checkpoint {
 namespace {
 
-// As much of an image as cpu_offsets.h needs.
+// Builds the parts of a ProcessImage that cpu_offsets.h needs.
 ProcessImage OutlineOf(HostPid pid) {
   ProcessImage image;
   image.pid = HomePid{Raw(pid)};

@@ -1,3 +1,5 @@
+// Carries the CPU time of a job's processes across a restart
+// (process/time/cpu_offsets.h). Called by TakeCheckpoint and RestoreJob.
 #ifndef SSI_CHECKPOINT_PROCESSES_CPU_USE_H_
 #define SSI_CHECKPOINT_PROCESSES_CPU_USE_H_
 
@@ -8,9 +10,9 @@
 
 namespace ssi::checkpoint {
 
-// Restored processes are new to the kernel, so their CPU clocks would jump back
-// to zero. These carry the time over, as for a process that comes home. The job
-// is stopped.
+// Restored processes are new to the kernel, so their CPU clocks would restart
+// at zero. The offsets are applied as for a process that migrates home. The job
+// must be stopped.
 
 void SaveCpuUse(std::span<const HostPid> processes, Manifest& manifest);
 void RestoreCpuUse(const Manifest& manifest);

@@ -21,9 +21,10 @@ namespace ssi::checkpoint {
 namespace {
 
 constexpr std::uint64_t kSpaceSize = 4096;
-// Longer than the kernel takes; somebody else may have sent a SIGCONT.
+// Longer than the kernel needs. Bounded, since another process may send
+// SIGCONT.
 constexpr std::chrono::seconds kStopsAgain{1};
-// Who yields instead, on a machine with much to do, waits for others.
+// Sleeping beats yielding, which on a busy machine waits for other tasks.
 constexpr std::chrono::microseconds kBetweenHeldLooks{20};
 
 Result<RemoteAddr> SyscallInstructionOf(HostPid pid) {
@@ -51,7 +52,7 @@ Result<std::unique_ptr<HeldProcess>> HeldProcess::HoldThread(HostPid thread) {
   SSI_ASSIGN(RemoteAddr instruction, SyscallInstructionOf(tracee.pid()));
   SSI_TRY(tracee.Seize(PTRACE_O_TRACESYSGOOD));
   auto stop = tracee.Wait();
-  // criu lets a restored process go with its SIGSTOP still to be delivered.
+  // CRIU detaches from a restored process with its SIGSTOP still pending.
   if (stop && stop->kind == Stop::Kind::kSignal && stop->value == SIGSTOP) {
     SSI_TRY(tracee.Continue(SIGSTOP));
     stop = tracee.Wait();
@@ -74,7 +75,7 @@ HeldProcess::~HeldProcess() {
     (void)injector_.Call(SYS_munmap, {Raw(space_), kSpaceSize});
   }
   if (goes_on_) {
-    // A SIGSTOP that had waited, and was kept back, is over.
+    // Drop any pending SIGSTOP that the injector has held back.
     (void)tracee_.SetRegisters(injector_.saved());
     (void)tracee_.SetSignalMask(injector_.saved_mask());
   } else {
@@ -84,9 +85,9 @@ HeldProcess::~HeldProcess() {
     (void)tracee_.SetRegisters(*after_);
   }
   (void)tracee_.Detach();
-  // Back into its stop by itself, before its next instruction
-  // (kernel/ptrace.c, __ptrace_unlink). Who looks at once, as criu does, would
-  // take it for one that runs.
+  // The thread re-enters the group stop by itself before its next instruction
+  // (kernel/ptrace.c, __ptrace_unlink). Wait for that, or an immediate check
+  // such as CRIU's would see it running.
   auto end = std::chrono::steady_clock::now() + kStopsAgain;
   while (!goes_on_ && !IsStill(tracee_.pid()) &&
          std::chrono::steady_clock::now() < end) {
@@ -116,7 +117,7 @@ Status HeldProcess::WaitIn(std::uint64_t number, const CallArgs& args) {
   if (result == kRestartBlock) {
     after_->SetInterrupted(number, result);
   } else {
-    after_->FinishCall(result);  // it had not to wait any more
+    after_->FinishCall(result);  // completed without blocking
   }
   return {};
 }
@@ -127,10 +128,10 @@ void HeldProcess::CallAgain(std::uint64_t number, const CallArgs& args) {
   after_->RewindCall(number);
 }
 
-// By default the signal does nothing but to end a stop. To set an action that
-// does nothing removes one that waits, and all are blocked here (sigaction(2)).
+// The default action of SIGCONT only ends the stop. All signals are blocked
+// here, so it stays pending, and setting SIG_DFL discards it (sigaction(2)).
 Status HeldProcess::GoOn() {
-  struct Action {  // of the kernel
+  struct Action {  // the kernel's struct sigaction
     std::uint64_t handler, flags, restorer, mask;
   };
   constexpr std::uint64_t kMaskSize = sizeof(Action::mask);

@@ -1,3 +1,6 @@
+// Attaches with ptrace(2) to a process that is stopped by SIGSTOP, and injects
+// system calls into it. Used throughout src/checkpoint to adjust mappings, fds,
+// signals and interrupted calls before and after CRIU runs.
 #ifndef SSI_CHECKPOINT_PROCESSES_HELD_PROCESS_H_
 #define SSI_CHECKPOINT_PROCESSES_HELD_PROCESS_H_
 
@@ -14,18 +17,17 @@
 
 namespace ssi::checkpoint {
 
-// A process that a SIGSTOP has stopped, made to change its own memory.
+// Attached for the lifetime of the object.
 //
-// Owner:      on the stack of whoever changes it.
-// Threads:    one, the tracer's as long as it exists.
-// Invariants: no instruction of the program is executed. When it goes, the
-//             process is stopped and untraced, as it was, if it is not to go
-//             on.
-// Errors:     kGone where the process died.
+// Owner:      the caller's stack.
+// Threads:    one, which is the tracer.
+// Invariants: no instruction of the program is executed. After destruction the
+//             process is untraced and, unless GoOn was called, stopped again.
+// Errors:     kGone if the process died.
 class HeldProcess {
  public:
   static Result<std::unique_ptr<HeldProcess>> Hold(HostPid pid);
-  // This thread of it.
+  // Attaches to a specific thread.
   static Result<std::unique_ptr<HeldProcess>> HoldThread(HostPid thread);
   ~HeldProcess();
   HeldProcess(const HeldProcess&) = delete;
@@ -33,9 +35,9 @@ class HeldProcess {
   HeldProcess(HeldProcess&&) = delete;
   HeldProcess& operator=(HeldProcess&&) = delete;
 
-  // Of the program.
+  // The program's registers at the time of attachment.
   [[nodiscard]] const Registers& registers() const { return injector_.saved(); }
-  // Puts `data` where the process can read it, until the next.
+  // Copies `data` to a scratch page in the process. Valid until the next call.
   Result<RemoteAddr> Place(std::span<const std::byte> data);
 
   Result<int> Open(const std::string& path, int flags);
@@ -45,25 +47,25 @@ class HeldProcess {
   Result<RemoteAddr> Map(RemoteAddr address, std::uint64_t length,
                          int protection, int flags, int fd,
                          std::uint64_t offset);
-  // Gives memory its protection and puts it in the place of what is at `to`, in
-  // one step.
+  // Sets the protection of the memory at `from`, then atomically moves it over
+  // `to`.
   Status Replace(RemoteAddr from, std::uint64_t length, int protection,
                  RemoteAddr to);
-  // The thread, whose registers are after a call of this number that was
-  // interrupted, goes on to wait in it. `args`: its own, but for the time.
+  // Makes the thread resume waiting in its interrupted system call `number`.
+  // `args` are the original arguments with an updated timeout.
   Status WaitIn(std::uint64_t number, const CallArgs& args);
-  // The same for a call that the kernel gives up when it is interrupted: it is
-  // made again from its beginning.
+  // Like WaitIn, for a call that the kernel does not restart: it is executed
+  // again from the beginning.
   void CallAgain(std::uint64_t number, const CallArgs& args);
 
-  // All of the process goes on when this object goes. Its program, which has a
-  // handler for SIGCONT, does not hear of it.
+  // Resumes the whole process on destruction, without running the program's
+  // SIGCONT handler.
   Status GoOn();
 
-  // For calls that have no name here.
+  // For system calls that have no wrapper here.
   [[nodiscard]] Injector& calls() { return injector_; }
-  // The same by another `syscall` than the usual one: a process that the call
-  // makes goes on behind it.
+  // Injects a call through the `syscall` instruction at `instruction`. A child
+  // that the call creates continues after that instruction.
   Result<std::uint64_t> MustCallAt(RemoteAddr instruction, const char* what,
                                    std::uint64_t number, const CallArgs& args);
 
@@ -74,8 +76,8 @@ class HeldProcess {
 
   Tracee tracee_;
   Injector injector_;
-  RemoteAddr space_{};              // a page for arguments; 0: not made yet
-  std::optional<Registers> after_;  // in the place of those that it had
+  RemoteAddr space_{};              // scratch page; 0 if not mapped yet
+  std::optional<Registers> after_;  // replace the saved registers
   bool goes_on_ = false;
 };
 

@@ -30,7 +30,7 @@ bool HasStoppedParent(HostPid zombie, HostPid guardian) {
          IsStill(HostPid{parent}) && ParentOf(zombie) == parent;
 }
 
-// As a wait status; 0 also where it has not ended with all of its threads.
+// Returns the wait status; also 0 if not all threads have exited yet.
 Result<int> AskParentOf(HostPid process) {
   const HostPid parent{ParentOf(process)};
   SSI_ASSIGN(auto held, HeldProcess::Hold(parent));

@@ -1,3 +1,6 @@
+// Obtains the exit statuses of zombies that /proc does not show, by injecting
+// waitid(2) with WNOWAIT into their parents. SpacePlace passes them to CRIU
+// through AdoptedStrays.
 #ifndef SSI_CHECKPOINT_PROCESSES_HIDDEN_ENDS_H_
 #define SSI_CHECKPOINT_PROCESSES_HIDDEN_ENDS_H_
 
@@ -8,11 +11,10 @@
 
 namespace ssi::checkpoint {
 
-// How processes of a job have ended that nobody has waited for, as wait(2) will
-// tell it, where /proc does not: the kernel hides it where a process could not
-// be dumped (prctl(2), PR_SET_DUMPABLE), and so of those that were killed and
-// that criu has made again. Their parents are asked, if they are stopped.
-// `guardian`: as JobTreesOf has it.
+// Returns wait statuses by pid. The kernel hides the status of a non-dumpable
+// process (prctl(2), PR_SET_DUMPABLE), which includes killed processes that
+// CRIU has recreated. Only stopped parents are queried. `guardian` is as for
+// JobTreesOf.
 Result<std::map<HostPid, int>> HiddenEndsOf(HostPid guardian);
 
 }  // namespace ssi::checkpoint

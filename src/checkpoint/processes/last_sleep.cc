@@ -33,7 +33,7 @@ std::optional<Nanos> MeasureAhead(std::int64_t cpu) {
       ::sched_setaffinity(0, sizeof only, &only) != 0) {
     return std::nullopt;
   }
-  ::sched_yield();  // the kernel notes that this thread runs now
+  ::sched_yield();  // updates se.exec_start
   auto text = ReadFile("/proc/thread-self/sched");
   const Nanos now = SystemClock().Monotonic();
   (void)::sched_setaffinity(0, sizeof before, &before);

@@ -1,3 +1,5 @@
+// Determines from /proc/TID/sched when a thread went to sleep. timed_waits.cc
+// uses it to compute the remaining timeout of a blocked system call.
 #ifndef SSI_CHECKPOINT_PROCESSES_LAST_SLEEP_H_
 #define SSI_CHECKPOINT_PROCESSES_LAST_SLEEP_H_
 
@@ -11,29 +13,28 @@
 
 namespace ssi::checkpoint {
 
-// What /proc/TID/sched tells of a thread: nothing where the kernel lacks
-// CONFIG_SCHED_DEBUG.
+// Fields of /proc/TID/sched, which requires CONFIG_SCHED_DEBUG.
 struct SchedText {
   Nanos ran{};               // when it last ran, by the clock of its CPU
-  std::uint64_t sleeps = 0;  // how often it has gone to sleep
+  std::uint64_t sleeps = 0;  // voluntary context switches
 };
 std::optional<SchedText> ParseSched(std::string_view text);
 std::optional<SchedText> ReadSched(HostPid thread);
 
-// Since when threads sleep, on CLOCK_MONOTONIC.
+// Converts the times at which threads went to sleep to CLOCK_MONOTONIC.
 //
-// Owner:   on the stack of who looks at some threads.
-// Threads: one. It runs for a moment on each CPU on which one of them slept:
-//          their clocks are not the same.
+// Owner:   the caller's stack.
+// Threads: one. It runs briefly on each CPU on which a thread last ran, because
+//          the scheduler clocks differ between CPUs.
 class SleepTimes {
  public:
-  // `sched`: of that thread. Never too early; on a virtual machine too late by
-  // what its host has taken from the CPU meanwhile. Nothing where this process
-  // may not use the thread's CPU.
+  // `sched` must belong to `thread`. The result is never too early; in a
+  // virtual machine it is late by the steal time since then. Returns nullopt if
+  // this process may not run on the thread's CPU.
   std::optional<Nanos> Since(HostPid thread, const SchedText& sched);
 
  private:
-  // What CLOCK_MONOTONIC is ahead of the clocks of the CPUs.
+  // CLOCK_MONOTONIC minus the scheduler clock, per CPU.
   std::map<std::int64_t, std::optional<Nanos>> ahead_;
 };
 

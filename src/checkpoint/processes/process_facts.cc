@@ -16,7 +16,7 @@ namespace fs = std::filesystem;
 
 namespace {
 
-// Not once a process has begun to end: then its files are root's.
+// False once a process has begun to exit; root then owns its files in /proc.
 bool HasMemory(HostPid pid) {
   auto status = ReadFile(fmt::format("/proc/{}/status", Raw(pid)));
   return status && StatusNumber(*status, "VmSize").has_value();
@@ -54,8 +54,8 @@ bool IsAioRing(const Vma& area) {
   return area.name.starts_with("/[aio]");
 }
 
-// glibc makes a semaphore under a name of its own, gives it the one that others
-// open it by, in the same folder, and removes the first.
+// glibc creates a semaphore under a temporary name, links it to its final name
+// in the same directory, and unlinks the first.
 std::optional<std::string> OtherNameOf(const Vma& area) {
   if (area.kind != Vma::Kind::kShared || !area.Deleted() ||
       IsKernelMemory(area) || IsAioRing(area)) {

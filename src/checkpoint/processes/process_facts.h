@@ -1,4 +1,6 @@
-// What a process of a job has, as far as a checkpoint may stumble over it.
+// Reads from /proc the properties of a process that matter for a checkpoint:
+// open files, mappings, seccomp state and tracer. This is the input for
+// obstacles.h, conversion_plan.h and the file, socket and terminal scans.
 #ifndef SSI_CHECKPOINT_PROCESSES_PROCESS_FACTS_H_
 #define SSI_CHECKPOINT_PROCESSES_PROCESS_FACTS_H_
 
@@ -21,7 +23,7 @@ struct OpenFile {
   std::string name;  // as its link in /proc/PID/fd shows it
   mode_t mode = 0;
   dev_t device = 0;       // of a device file
-  dev_t file_system = 0;  // with `inode`: which file it is
+  dev_t file_system = 0;  // with `inode`, identifies the file
   std::uint64_t inode = 0;
   std::uint64_t size = 0;
   bool deleted = false;
@@ -35,26 +37,25 @@ struct ProcessFacts {
   std::string user_namespace;  // "user:[4026531837]"
   std::vector<OpenFile> files;
   std::vector<Vma> areas;
-  // OtherNameOf them, by their addresses.
+  // The results of OtherNameOf, by start address.
   std::map<std::uint64_t, std::string> other_names;
 };
 
-// On the kernel's own file system for memory: criu takes all there for shared
-// memory without a file, and can save it.
+// Whether the mapping is on the kernel's internal shmem mount. CRIU saves all
+// such mappings as anonymous shared memory.
 bool IsKernelMemory(const Vma& area);
-// Of an AIO context (io_setup(2)), which criu knows.
+// Whether the mapping is an AIO ring (io_setup(2)), which CRIU supports.
 bool IsAioRing(const Vma& area);
 
-// Of a shared area whose name was taken away: another one that the same file
-// has still.
+// For a shared mapping whose path was unlinked, returns another hard link to
+// the file.
 std::optional<std::string> OtherNameOf(const Vma& area);
 
-// What its descriptors are open on.
 Result<std::vector<OpenFile>> ReadOpenFiles(HostPid pid);
 
-// kGone where it has ended, or is about to.
+// Fails with kGone if the process has exited or is exiting.
 Result<ProcessFacts> ReadProcessFacts(HostPid pid);
-// Of all that have not. kGone where none is left.
+// Skips processes that have exited. Fails with kGone if none is left.
 Result<std::vector<ProcessFacts>> ReadJobFacts(
     std::span<const HostPid> processes);
 

@@ -1,4 +1,5 @@
-// The processes of a job, as the /proc of its namespaces shows them.
+// Enumerates a job's processes through the /proc of its pid namespace. Used by
+// the checkpoint code and its callers in src/job/whole.
 #ifndef SSI_CHECKPOINT_PROCESSES_PROCESS_TREE_H_
 #define SSI_CHECKPOINT_PROCESSES_PROCESS_TREE_H_
 
@@ -8,15 +9,13 @@
 
 namespace ssi::checkpoint {
 
-// The first processes of the trees that a job consists of, its very first one
-// before all others: children of `guardian`, who takes care of what has
-// outlived its parent. Those of the guardian's own session are not the job's.
-// None that is still to be reaped.
+// Returns the roots of the job's process trees, oldest first. They are the
+// children of `guardian`, the job's subreaper, except for zombies and processes
+// in the subreaper's own session.
 std::vector<HostPid> JobTreesOf(HostPid guardian);
 
-// `root` and all below it, parents before their children; those that are still
-// to be reaped, too. Where `root` is a child of this process, with the other
-// trees of the job.
+// Returns `root` and its descendants, including zombies, parents first. If
+// `root` is a child of this process, includes the job's other trees.
 std::vector<HostPid> TreeBelow(HostPid root);
 
 }  // namespace ssi::checkpoint

@@ -1,3 +1,5 @@
+// Saves, checks and restores a job's resource limits with prlimit(2). Called by
+// checkpoint.cc, restart.cc and the relay.
 #ifndef SSI_CHECKPOINT_PROCESSES_RESOURCE_LIMITS_H_
 #define SSI_CHECKPOINT_PROCESSES_RESOURCE_LIMITS_H_
 
@@ -11,13 +13,13 @@
 
 namespace ssi::checkpoint {
 
-// The resource limits of a saved job. CRIU restores them in order, and silently
-// drops all from the first one on whose hard limit is lower at the restart.
+// CRIU restores limits too, but silently stops at the first one whose hard
+// limit is lower at the restart.
 
 void SaveLimits(std::span<const HostPid> processes, Manifest& manifest);
-// The limits that the job has raised to more than this login allows, in words.
+// Describes the limits that the job has raised above this login's hard limits.
 std::vector<std::string> UnmetLimits(const Manifest& manifest);
-// The same for limits where the job has taken whatever the maximum was.
+// Likewise for the limits that the job has simply raised to the maximum.
 std::vector<std::string> LimitWarnings(const Manifest& manifest);
 // Gives the restored processes as much of each as this login allows.
 Status RestoreLimits(const Manifest& manifest);

@@ -20,7 +20,7 @@ namespace ssi::checkpoint {
 
 namespace {
 
-// Nothing tells that somebody else's child has stopped.
+// Only the parent is notified of a stop, so this code polls.
 constexpr std::chrono::microseconds kBetweenStopLooks{200};
 
 bool ThreadIsStill(HostPid thread) {
@@ -34,8 +34,8 @@ bool WaitsInKernel(HostPid thread) {
   return stat && stat->state() == 'D';
 }
 
-// A child of vfork(2), which posix_spawn(3) and thus compilers use: no signal
-// but SIGKILL reaches its parent until it has executed a program.
+// Whether `process` is a vfork(2) child, as created by posix_spawn(3) and thus
+// by compilers. Only SIGKILL reaches its parent until it calls execve.
 bool IsAwaitedByParent(HostPid process) {
   const pid_t parent = ParentOf(process);
   auto threads = ThreadsOf(HostPid{parent});
@@ -44,15 +44,15 @@ bool IsAwaitedByParent(HostPid process) {
          ::syscall(SYS_kcmp, parent, Raw(process), KCMP_VM, 0, 0) == 0;
 }
 
-// `set`: a line of /proc/PID/status.
+// `set` names a signal mask in /proc/PID/status.
 bool IsIn(std::string_view set, int signal, HostPid process) {
   auto status = ReadFile(fmt::format("/proc/{}/status", Raw(process)));
   auto signals = status ? StatusNumber(*status, set, 16) : std::nullopt;
   return signals && (*signals >> (signal - 1) & 1) != 0;
 }
 
-// A program that hears of it does what it does after a pause: it draws its
-// window anew, or passes it on to others (mpirun).
+// Hides SIGCONT from programs that handle it: they would redraw their screen or
+// forward the signal (mpirun).
 void Continue(HostPid process) {
   if (IsIn("SigCgt", SIGCONT, process)) {
     auto held = HeldProcess::Hold(process);
@@ -71,8 +71,8 @@ void ContinueAll(const std::vector<HostPid>& processes) {
   }
 }
 
-// criu has made them all, and some stop a little later, or end: those that had
-// ended before.
+// After a restore, some processes take a moment to stop or, if they were
+// zombies, to exit.
 Status AwaitStill(HostPid process) {
   constexpr std::chrono::seconds kLimit{10};
   const auto end = std::chrono::steady_clock::now() + kLimit;
@@ -111,7 +111,7 @@ bool StillJob::StopMore(HostPid root) {
       stopped_.push_back(pid);
     }
   }
-  // One may have forked since they were listed, and then stopped.
+  // A process may have forked after the listing, and then stopped.
   return found || TreeBelow(root) != tree;
 }
 
@@ -133,8 +133,8 @@ StillJob::~StillJob() {
   ContinueAll(stopped_);
 }
 
-// Of a process that is stopped a second SIGSTOP stays in its queue, where the
-// next SIGCONT, whoever sends it, removes it (signal(7)). criu's is the first.
+// Marks the process with a second SIGSTOP (CRIU's is the first). It stays
+// pending until any SIGCONT discards it (signal(7)).
 Status KeepStopped(HostPid process) {
   SSI_TRY(AwaitStill(process));
   ::kill(Raw(process), SIGSTOP);

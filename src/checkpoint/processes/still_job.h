@@ -1,3 +1,6 @@
+// Stops and resumes all processes of a job with SIGSTOP and SIGCONT. Used by
+// the home supervisor around a checkpoint or a whole-job migration, and to
+// resume a restored job.
 #ifndef SSI_CHECKPOINT_PROCESSES_STILL_JOB_H_
 #define SSI_CHECKPOINT_PROCESSES_STILL_JOB_H_
 
@@ -9,17 +12,17 @@
 
 namespace ssi::checkpoint {
 
-// The processes of a job, all stopped by SIGSTOP as long as this object exists.
-// What was stopped before stays stopped afterwards.
+// Keeps the job stopped for the lifetime of the object. Processes that were
+// already stopped remain stopped afterwards.
 //
-// Owner:   on the stack of whoever takes a checkpoint.
+// Owner:   the caller that takes the checkpoint.
 // Threads: one.
-// Errors:  kRetry where a process does not stop in time: it waits in the kernel
-//          for a disk or a file server. Then all go on.
+// Errors:  kRetry if a process does not stop in time because it is blocked on a
+//          disk or a file server. All processes then resume.
 class StillJob {
  public:
   static Result<StillJob> Stop(HostPid root, std::chrono::seconds limit);
-  // They go on, children first.
+  // Resumes the processes, children first.
   ~StillJob();
   StillJob(StillJob&& other) noexcept = default;
   StillJob& operator=(StillJob&&) = delete;
@@ -28,18 +31,17 @@ class StillJob {
 
  private:
   StillJob() = default;
-  // True where a process was found that is not stopped yet.
+  // Returns true if it found a process that was not stopped yet.
   bool StopMore(HostPid root);
 
   std::vector<HostPid> stopped_;  // by us, parents first
 };
 
-// Whether all threads of a process are stopped, or have ended.
+// Whether all threads of the process are stopped or have exited.
 bool IsStill(HostPid process);
 
-// The processes of a job that was restored, which are all stopped: they go on,
-// children first, but for those that are kept.
-// False where `root` stays stopped.
+// Resumes the processes of a restored job, children first, except those passed
+// to KeepStopped. Returns false if `root` stays stopped.
 bool LetGoOn(HostPid root);
 Status KeepStopped(HostPid process);
 

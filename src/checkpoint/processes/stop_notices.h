@@ -1,3 +1,5 @@
+// Hides a checkpoint's SIGSTOP from parents in the job by replacing their
+// pending CLD_STOPPED notifications. Called by TakeCheckpoint and StillJob.
 #ifndef SSI_CHECKPOINT_PROCESSES_STOP_NOTICES_H_
 #define SSI_CHECKPOINT_PROCESSES_STOP_NOTICES_H_
 
@@ -7,11 +9,10 @@
 
 namespace ssi::checkpoint {
 
-// With a process that is stopped its parent gets a SIGCHLD, which says so. Some
-// do as their children then: script(1) stops itself. Puts one that says nothing
-// in the place of those that wait in the queues of `processes`, which are all
-// stopped: only one waits at a time, and the end of another child, which came
-// later, has none of its own.
+// Some programs react to a stopped child: script(1) stops itself. The pending
+// SIGCHLD is replaced by a neutral one rather than dropped, because the later
+// exit of another child may have been merged into it. All `processes` must be
+// stopped.
 void ReplaceStopNotices(std::span<const HostPid> processes);
 
 }  // namespace ssi::checkpoint

@@ -25,12 +25,12 @@ namespace {
 
 constexpr Nanos kForever = Nanos::max();
 
-// The calls with a restart block, those that end with EINTR instead, and which
-// argument has the time.
+// A system call that uses a restart block or fails with EINTR when stopped, and
+// the index of its timeout argument.
 struct TimedCall {
   std::uint64_t number = 0;
   std::size_t time = 0;
-  std::optional<std::size_t> left;  // where the kernel writes what is left
+  std::optional<std::size_t> left;  // argument for the remaining time
   std::int64_t interrupted = kRestartBlock;
 };
 constexpr std::array kTimedCalls = {
@@ -78,7 +78,7 @@ Nanos ReadTime(HostPid thread, std::uint64_t address) {
   return time ? InNanos(*time) : kForever;
 }
 
-// The whole time of a wait, or what is left where the kernel has told it.
+// Returns the remaining time if the kernel has written it, else the timeout.
 Nanos LimitOf(const Wait& wait, const TimedCall& call) {
   const HostPid thread{wait.thread()};
   auto time = wait.args(static_cast<int>(call.time));
@@ -101,7 +101,7 @@ Nanos After(Nanos begin, Nanos limit) {
   return limit > kForever - begin ? kForever : begin + limit;
 }
 
-// The call that a thread is in. Nothing where it is in none with a time limit.
+// Returns the thread's current system call, or nullopt if that is not timed.
 std::optional<Wait> ReadWait(HostPid thread) {
   auto seen = ReadThreadCall(thread);
   if (!seen || !seen->number ||
@@ -116,8 +116,8 @@ std::optional<Wait> ReadWait(HostPid thread) {
   return wait;
 }
 
-// The same wait, if the thread has not left it since: its stop was the next
-// sleep.
+// Returns the wait that MarkWaits recorded, if the thread has not left it
+// since, i.e. the stop was its only further sleep.
 const Wait* FindMark(const Wait& wait, const Manifest& marks) {
   const Wait* mark = FindBefore(wait, marks);
   if (mark == nullptr || mark->number() != wait.number()) {
@@ -127,8 +127,8 @@ const Wait* FindMark(const Wait& wait, const Manifest& marks) {
   return sched && sched->sleeps == mark->sleeps() + 1 ? mark : nullptr;
 }
 
-// A signal has a handler, and so ends what the thread waits in. Not to be asked
-// of one that is held: that has all signals blocked.
+// Whether a pending signal has a handler and will thus interrupt the wait. Do
+// not call while a HeldProcess is attached, which blocks all signals.
 bool IsToHandle(HostPid thread) {
   auto status = ReadFile(fmt::format("/proc/{}/status", Raw(thread)));
   auto set = [&status](std::string_view name) {
@@ -138,7 +138,7 @@ bool IsToHandle(HostPid thread) {
          0;
 }
 
-// Nothing where the thread does something else.
+// Returns nullopt if the thread is not in an interrupted timed wait.
 Result<std::optional<Wait>> FindWait(HostPid thread, const Manifest& before,
                                      const Manifest& marks, Nanos now) {
   auto wait = ReadWait(thread);
@@ -146,7 +146,7 @@ Result<std::optional<Wait>> FindWait(HostPid thread, const Manifest& before,
     return std::nullopt;
   }
   const Wait* mark = FindMark(*wait, marks);
-  // One that was made to go on before has lost its number.
+  // A call that was restarted earlier appears as restart_syscall.
   const Wait* known = FindBefore(*wait, before);
   if (wait->number() == SYS_restart_syscall && known != nullptr) {
     wait->set_number(known->number());
@@ -174,7 +174,7 @@ Result<std::optional<Wait>> FindWait(HostPid thread, const Manifest& before,
   return wait;
 }
 
-// Nothing where it is not stopped.
+// Returns the voluntary context switches, or nullopt if it is not stopped.
 std::optional<std::uint64_t> SleepsOfStopped(HostPid process) {
   auto status = ReadFile(fmt::format("/proc/{}/status", Raw(process)));
   return status && StatusField(*status, "State").starts_with('T')
@@ -182,7 +182,7 @@ std::optional<std::uint64_t> SleepsOfStopped(HostPid process) {
              : std::nullopt;
 }
 
-// Who has run since is stopped by us.
+// A process that has run since MarkPauses was stopped by the checkpoint itself.
 void DropEndedPauses(Manifest& manifest) {
   auto& pauses = *manifest.mutable_pauses();
   pauses.erase(std::remove_if(pauses.begin(), pauses.end(),
@@ -196,11 +196,11 @@ void DropEndedPauses(Manifest& manifest) {
 Status RenewWait(const Wait& wait, Nanos now) {
   const TimedCall& call = *FindTimed(wait.number());
   if (call.interrupted == -EINTR && IsToHandle(HostPid{wait.thread()})) {
-    return {};  // it has come since
+    return {};  // a signal has arrived meanwhile
   }
   SSI_ASSIGN(auto held, HeldProcess::HoldThread(HostPid{wait.thread()}));
   if (Raw(held->registers().sp()) != wait.stack()) {
-    return {};  // a signal has ended it, whose handler begins
+    return {};  // a signal handler has interrupted the wait
   }
   CallArgs args{};
   std::copy(wait.args().begin(), wait.args().end(), args.begin());
@@ -245,8 +245,8 @@ void MarkPauses(std::span<const HostPid> processes, Manifest& manifest) {
 }
 
 void MarkWaits(std::span<const HostPid> processes, Manifest& manifest) {
-  // Where CMD itself is stopped, its user has stopped the job. One who restarts
-  // it wants it to go on, as with fg(1).
+  // If CMD itself is stopped, the user has suspended the job, and a restart
+  // should resume it like fg(1).
   MarkPauses(
       SleepsOfStopped(processes.front()) ? processes.first(0) : processes,
       manifest);
@@ -254,7 +254,7 @@ void MarkWaits(std::span<const HostPid> processes, Manifest& manifest) {
   for (HostPid pid : processes) {
     auto threads = ThreadsOf(pid);
     for (HostPid thread : threads.value_or(std::vector<HostPid>())) {
-      // Before its call: what it does after that shows in the number of sleeps.
+      // Read before the call, so that any later wakeup changes the sleep count.
       auto sched = ReadSched(thread);
       auto wait = sched ? ReadWait(thread) : std::nullopt;
       const TimedCall* call = wait ? FindTimed(wait->number()) : nullptr;

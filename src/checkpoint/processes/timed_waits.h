@@ -1,10 +1,11 @@
-// Threads of a job that wait for at most some time, and processes that wait for
-// a SIGCONT.
+// Preserves across a checkpoint the timeouts of blocked system calls, and the
+// state of processes that were already stopped. Called by the home supervisor
+// before it stops the job, and by TakeCheckpoint and RestoreJob.
 //
-// What is left of it only the kernel's restart block knows, and criu makes the
-// call end with EINTR instead, in the job that it has saved too: `sleep 3600`
-// would begin anew with each checkpoint. epoll_wait ends with EINTR whenever
-// its process is stopped (signal(7)).
+// Only the kernel's restart block has the remaining time, and CRIU makes the
+// call fail with EINTR instead, even in the original job: `sleep 3600` would
+// start over at every checkpoint. epoll_wait fails with EINTR whenever its
+// process is stopped (signal(7)).
 #ifndef SSI_CHECKPOINT_PROCESSES_TIMED_WAITS_H_
 #define SSI_CHECKPOINT_PROCESSES_TIMED_WAITS_H_
 
@@ -17,23 +18,26 @@
 
 namespace ssi::checkpoint {
 
-// Notes them in `manifest` while the job runs, as late as can be: since when
-// one waits cannot be known any more once it is stopped.
+// Records the waits in `manifest`. Call as late as possible while the job runs:
+// the start time of a wait is lost once the thread is stopped.
 void MarkWaits(std::span<const HostPid> processes, Manifest& manifest);
-// After that, for a job that moves: all stopped processes stay so, CMD too.
+// For a migration, after MarkWaits: keeps all stopped processes stopped, even
+// CMD.
 void MarkPauses(std::span<const HostPid> processes, Manifest& manifest);
 
-// Once the job stands still: notes them in `manifest` in the place of what
-// MarkWaits() found, if it was called. `before`: that of the last checkpoint,
-// which knows since when one waits that was noted there.
+// Call once the job is stopped. Records the final waits in `manifest`,
+// replacing any from MarkWaits. `before` is the previous checkpoint's manifest,
+// which has the deadlines of the waits that were already in progress then.
 Status FindWaits(std::span<const HostPid> processes, const Manifest& before,
                  Nanos now, Manifest& manifest);
 
-// After criu: they go on to wait, for what is left of their time, and LetGoOn
-// leaves out who was stopped before. Nothing of a thread that is gone.
+// Call after CRIU has run. Restarts the waits with their remaining time, and
+// makes LetGoOn skip the processes that were already stopped. Ignores threads
+// that have exited.
 Status RenewWaits(const Manifest& manifest, Nanos now);
 
-// Until when a call lasts that is the one that was noted, or begins now. Pure.
+// Returns the deadline of `wait` recorded in `before`, if it has not passed,
+// else `now` + `limit`. Pure.
 Nanos EndOfWait(const Wait& wait, const Manifest& before, Nanos now,
                 Nanos limit);
 

@@ -27,7 +27,7 @@ namespace {
 constexpr std::array<std::uint8_t, 12> kShort = {0, 0, 0, 0, 0,    0,
                                                  0, 0, 0, 0, 0xff, 0xff};
 
-// "0100007F:1538": words of four bytes as this CPU has them, and the port.
+// Parses "0100007F:1538": 32-bit words in host byte order, then the port.
 TcpAddress ParseAddress(const std::string& text) {
   TcpAddress address;
   const auto colon = text.find(':');
@@ -54,13 +54,13 @@ bool IsAny(const TcpAddress& address) {
   return std::ranges::all_of(ours, [](auto byte) { return byte == 0; });
 }
 
-// A listener on :: may take what comes by IPv4, too.
+// A listener on :: may accept IPv4 connections too.
 bool ListensAt(const TcpLine& listener, const TcpAddress& address) {
   return listener.state == TCP_LISTEN && listener.own.port == address.port &&
          (IsAny(listener.own) || listener.own.host == address.host);
 }
 
-// unix(7) says nothing of it: sock_diag(7) does.
+// Documented in sock_diag(7), not in unix(7).
 struct UnixQuestion {
   nlmsghdr header;
   unix_diag_req request;
@@ -86,7 +86,7 @@ void TakeUnixSocket(const nlmsghdr* header, Connections& connections) {
   }
   const auto* socket = static_cast<const unix_diag_msg*>(NLMSG_DATA(header));
   if (socket->udiag_type == SOCK_DGRAM) {
-    return;  // made again without its peer
+    return;  // restored without its peer
   }
   const auto* attribute = reinterpret_cast<const rtattr*>(socket + 1);
   auto left = header->nlmsg_len - NLMSG_LENGTH(sizeof(unix_diag_msg));
@@ -99,7 +99,7 @@ void TakeUnixSocket(const nlmsghdr* header, Connections& connections) {
   }
 }
 
-// True once the last one has come.
+// Returns true after the last message.
 Result<bool> TakeAnswer(const char* data, std::size_t size,
                         Connections& connections) {
   const auto* header = reinterpret_cast<const nlmsghdr*>(data);
@@ -134,7 +134,7 @@ Status ReadUnixSockets(Connections& connections) {
   return {};
 }
 
-// Of a socket, by its name for people: it is in no table.
+// Checks the socket's protocol name, since no table lists MPTCP sockets.
 bool IsMultipath(HostPid pid, int fd) {
   std::array<char, 32> name{};
   const std::string path = fmt::format("/proc/{}/fd/{}", Raw(pid), fd);
@@ -143,15 +143,15 @@ bool IsMultipath(HostPid pid, int fd) {
          std::string_view(name.data()).starts_with("MPTCP");
 }
 
-// No program has accepted it yet; it has not ended it either.
+// Whether the connection has been neither accepted nor closed.
 bool WaitsToBeAccepted(const TcpLine& line) {
   return line.inode == 0 &&
          (line.state == TCP_ESTABLISHED || line.state == TCP_SYN_RECV ||
           line.state == TCP_CLOSE_WAIT);
 }
 
-// Nobody has `other` open. Where its program has ended it, the kernel sends the
-// rest.
+// Classifies a peer that no process has open. If it was closed, the kernel
+// still sends its remaining data.
 OtherEnd::Kind JudgeOwnerless(const TcpLine& other, bool listens) {
   if (!WaitsToBeAccepted(other)) {
     return OtherEnd::Kind::kGone;
@@ -159,7 +159,7 @@ OtherEnd::Kind JudgeOwnerless(const TcpLine& other, bool listens) {
   return listens ? OtherEnd::Kind::kNotAccepted : OtherEnd::Kind::kOutside;
 }
 
-// Its other end is on another machine, or has gone without a trace.
+// Classifies an unlisted peer, which is on another machine or completely gone.
 OtherEnd::Kind JudgeLonely(const TcpLine& own, bool accepted) {
   if (own.state == TCP_CLOSE_WAIT || own.state == TCP_LAST_ACK ||
       own.state == TCP_CLOSING) {
@@ -168,7 +168,7 @@ OtherEnd::Kind JudgeLonely(const TcpLine& own, bool accepted) {
   return accepted ? OtherEnd::Kind::kClient : OtherEnd::Kind::kOutside;
 }
 
-// What is connected with what, and where the job listens.
+// An index of the connections by address, and of the job's listeners.
 class Table {
  public:
   Table(std::span<const TcpLine> lines, const std::set<std::uint64_t>& job) {
@@ -221,7 +221,7 @@ std::string InWords(const TcpAddress& address) {
 void ParseTcp(std::string_view text, std::vector<TcpLine>& lines) {
   std::istringstream all{std::string(text)};
   std::string line;
-  std::getline(all, line);  // the heads of the columns
+  std::getline(all, line);  // the column headings
   while (std::getline(all, line)) {
     std::istringstream fields(line);
     std::string own;
@@ -244,7 +244,7 @@ void ParseTcp(std::string_view text, std::vector<TcpLine>& lines) {
 std::vector<TcpLine> ReadTcp(HostPid pid) {
   std::vector<TcpLine> lines;
   for (const char* name : {"tcp", "tcp6"}) {
-    // Where there is no IPv6 there is no such file.
+    // tcp6 does not exist without IPv6.
     if (auto text = ReadFile(fmt::format("/proc/{}/net/{}", Raw(pid), name))) {
       ParseTcp(*text, lines);
     }
@@ -307,7 +307,7 @@ std::map<std::uint64_t, Queue> FindQueues(std::span<const TcpLine> lines,
       continue;
     }
     const TcpLine* other = table.OtherEndOf(line);
-    // On this machine nothing is left of what has ended long ago.
+    // A local peer that was closed long ago is no longer listed.
     const bool ended = other == nullptr ? line.state == TCP_CLOSE_WAIT &&
                                               line.own.host == line.peer.host
                                         : other->inode == 0;

@@ -1,4 +1,6 @@
-// Whom the sockets of a job are connected to, and what can become of that.
+// Finds and classifies the peers of a job's TCP and Unix sockets, using
+// /proc/net/tcp and sock_diag(7). Used by obstacles.cc and by the code that
+// saves and restores TCP connections.
 #ifndef SSI_CHECKPOINT_SOCKETS_CONNECTIONS_H_
 #define SSI_CHECKPOINT_SOCKETS_CONNECTIONS_H_
 
@@ -19,12 +21,13 @@
 namespace ssi::checkpoint {
 
 struct TcpAddress {
-  // In the order of the network. 127.0.0.1 is ::ffff:127.0.0.1 here: one end of
-  // a connection may call it this, and the other that.
+  // In network byte order. IPv4 addresses are stored IPv4-mapped
+  // (::ffff:127.0.0.1), since the two ends of a connection may use different
+  // forms.
   std::array<std::uint8_t, 16> host{};
   std::uint16_t port = 0;
 
-  [[nodiscard]] bool IsShort() const;  // of IPv4
+  [[nodiscard]] bool IsShort() const;  // IPv4
   auto operator<=>(const TcpAddress&) const = default;
 };
 
@@ -35,57 +38,57 @@ std::string InWords(const TcpAddress& address);
 struct TcpLine {
   TcpAddress own;
   TcpAddress peer;
-  unsigned state = 0;       // TCP_ESTABLISHED and so on, of netinet/tcp.h
+  unsigned state = 0;       // TCP_ESTABLISHED etc. (netinet/tcp.h)
   std::uint64_t inode = 0;  // 0: no process has it open
 };
 
 struct Connections {
   std::vector<TcpLine> tcp;
-  // Sockets with several ways at once (MPTCP), which `tcp` does not have.
+  // Inodes of MPTCP sockets, which `tcp` does not list.
   std::set<std::uint64_t> multipath;
-  // By the inode of a Unix socket that keeps a connection: that of its peer.
+  // Maps the inode of each connected Unix socket to that of its peer.
   std::map<std::uint64_t, std::uint64_t> local;
 };
 
-// Of the network namespace of the job's first process; the Unix sockets are
-// those of this process's.
+// Reads the TCP sockets from the network namespace of the job's first process,
+// and the Unix sockets from that of this process.
 Result<Connections> ReadConnections(const std::vector<ProcessFacts>& job);
 
-// Adds the sockets of a text as /proc/net/tcp and tcp6 are. Pure.
+// Appends the entries of `text`, in the format of /proc/net/tcp or tcp6. Pure.
 void ParseTcp(std::string_view text, std::vector<TcpLine>& lines);
-// All of the network namespace of `pid`.
+// Returns all TCP sockets in the network namespace of `pid`.
 std::vector<TcpLine> ReadTcp(HostPid pid);
 
-// Those of `after` that were so before: between the two looks a running program
-// may have accepted one, or closed it. Pure.
+// Returns the entries of `after` that are unchanged from `before`: a running
+// program may accept or close connections between two samples. Pure.
 std::vector<TcpLine> LastingOf(std::span<const TcpLine> before,
                                std::span<const TcpLine> after);
 
-// What is at the other end of a connection of a job.
+// The peer of one of the job's connections.
 struct OtherEnd {
   enum class Kind {
     kOfJob,        // another socket of the job, `inode`
-    kNotAccepted,  // it waits at a listener of the job
-    kGone,         // nobody: what it has sent may still be on its way
-    kClient,       // a program outside, which has connected to the job
-    kOutside,      // a program outside
+    kNotAccepted,  // in the accept queue of a listener of the job
+    kGone,         // closed; its data may still be in flight
+    kClient,       // an external client of the job
+    kOutside,      // any other external program
   };
   Kind kind = Kind::kOutside;
   std::uint64_t inode = 0;
   TcpLine own;  // this end
 };
 
-// Of each socket in `job` that has a connection, by its inode. Pure.
+// Returns the peer of each connected socket in `job`, by inode. Pure.
 std::map<std::uint64_t, OtherEnd> FindOtherEnds(
     std::span<const TcpLine> lines, const std::set<std::uint64_t>& job);
 
-// How many wait at a listener to be accepted.
+// The number of connections in a listener's accept queue.
 struct Queue {
-  unsigned of_job = 0;  // or of programs that have ended since
+  unsigned of_job = 0;  // includes clients that have exited
   unsigned outside = 0;
 };
 
-// Of the listeners in `job` where any do, by their inodes. Pure.
+// Returns the non-empty accept queues of `job`, by listener inode. Pure.
 std::map<std::uint64_t, Queue> FindQueues(std::span<const TcpLine> lines,
                                           const std::set<std::uint64_t>& job);
 

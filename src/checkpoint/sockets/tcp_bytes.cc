@@ -15,7 +15,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// On one machine bytes arrive at once, unless they do not fit.
+// Local data arrives immediately unless the receive buffer is full.
 constexpr auto kArrival = 1ms;
 constexpr int kTriesToFit = 100;
 constexpr auto kGiveLimit = 10s;
@@ -27,8 +27,8 @@ Status TooMuch() {
               "connection");
 }
 
-// What waits for more, or to be acknowledged, goes now. How much has not
-// arrived even so: that does not fit.
+// Flushes corked or Nagle-delayed data and delayed ACKs. Returns the number of
+// bytes still unacknowledged, which do not fit into the receive buffer.
 std::size_t Settle(const TcpSocket& to, const TcpSocket& from) {
   constexpr SocketOption kNoDelay{IPPROTO_TCP, TCP_NODELAY};
   constexpr SocketOption kCork{IPPROTO_TCP, TCP_CORK};
@@ -46,7 +46,7 @@ std::size_t Settle(const TcpSocket& to, const TcpSocket& from) {
   return from.Unacked();
 }
 
-// It cannot be sent again: all has to fit at the other end.
+// `from` cannot resend, so the receive buffer must grow to hold everything.
 Result<std::string> MakeFit(const TcpSocket& to, const TcpSocket& from) {
   for (int i = 0; i < kTriesToFit; ++i) {
     to.MakeRoom((to.Unread() + from.Unacked()) *
@@ -59,8 +59,8 @@ Result<std::string> MakeFit(const TcpSocket& to, const TcpSocket& from) {
   return std::unexpected(TooMuch().error());
 }
 
-// Nothing can be given back before all has come, or its order would be another
-// one: so this waits as long as the kernel goes on to send.
+// Drains the connection for as long as the kernel keeps sending. Resending any
+// data before that would reorder it.
 std::string ReceiveAll(const TcpSocket& to, const TcpSocket& from) {
   std::string data;
   while (from.State() != TCP_CLOSE &&
@@ -87,11 +87,11 @@ Result<std::string> BytesBetween(const TcpSocket& to, const TcpSocket& from,
   if (ended) {
     return MakeFit(to, from);
   }
-  // Nobody can read what the sender has still. So all is received, and sent
-  // once more: the same bytes in the same order on the same connection.
+  // The send queue cannot be read. So receive everything and send it again: the
+  // same bytes in the same order on the same connection.
   std::string data = ReceiveAll(to, from);
   if (const Status given = Give(to, from, data); !given) {
-    from.Forget();  // a reset, rather than a gap that nobody notices
+    from.Forget();  // a reset is better than silent data loss
     return std::unexpected(given.error());
   }
   return data;

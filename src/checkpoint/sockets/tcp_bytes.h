@@ -1,4 +1,6 @@
-// What is on its way on a TCP connection, while nobody reads or writes there.
+// Captures and re-injects the in-flight data of a local TCP connection whose
+// processes are stopped, with ordinary socket calls. Used by tcp_save.cc,
+// tcp_join.cc and tcp_connect.cc.
 #ifndef SSI_CHECKPOINT_SOCKETS_TCP_BYTES_H_
 #define SSI_CHECKPOINT_SOCKETS_TCP_BYTES_H_
 
@@ -10,17 +12,16 @@
 
 namespace ssi::checkpoint {
 
-// All that `from` has sent and `to` has not read; both have it afterwards as
-// before. `ended`: `from` can send no more. kRetry where it does not get ready.
+// Returns all data that `from` has sent and `to` has not read, and leaves it
+// queued. `ended` means that `from` can no longer send. Fails with kRetry if
+// the data does not arrive in time.
 Result<std::string> BytesBetween(const TcpSocket& to, const TcpSocket& from,
                                  bool ended);
 
-// Sends it from `from`, so that `to` has it to read. Nothing of it is left out
-// but by an error.
+// Sends all of `data` through `from`, for `to` to read, or fails.
 Status Give(const TcpSocket& to, const TcpSocket& from, std::string_view data);
 
-// Of an end whose other one nobody has any more: returns when all that was sent
-// there has come, and that it has ended.
+// Waits until all data and the FIN of a closed peer have arrived.
 Status AwaitEnd(const TcpSocket& to);
 
 }  // namespace ssi::checkpoint

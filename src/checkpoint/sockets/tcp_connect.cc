@@ -44,8 +44,7 @@ TcpAddress LoopbackOf(const TcpAddress& address) {
   return loopback;
 }
 
-// The least time to live that a socket takes from the other end, and what the
-// other end sends with.
+// The socket options for the minimum accepted TTL and for the outgoing TTL.
 struct Hops {
   SocketOption least;
   SocketOption sent;
@@ -93,10 +92,10 @@ Status BindAgain(const TcpSocket& socket, const TcpAddress& address,
   return bound;
 }
 
-// The server asks first. Nobody listens where the client is bound, so that the
-// kernel refuses; the server does not hear of that, for it wants the highest
-// time to live, and goes on to wait. What the client sends then has it, and
-// meets the one that waits, not the listener of that port.
+// The server connects first. The client's port has no listener, so the kernel
+// replies with RST, but the server requires a TTL of 255, drops the RST and
+// stays in SYN_SENT. The client's SYN has that TTL, and matches the waiting
+// socket rather than the listener on that port.
 Status ConnectWithEachOther(const TcpSocket& server, const TcpSocket& client) {
   constexpr int kHighest = 255;
   const TcpAddress to_client = client.Own();
@@ -126,7 +125,7 @@ Status ConnectWithEachOther(const TcpSocket& server, const TcpSocket& client) {
     return FailErrno(refused, "connect {} with {} again", InWords(to_client),
                      InWords(to_server));
   }
-  // The sockets themselves have not heard of it yet.
+  // A second connect(2) marks each socket as connected.
   (void)server.Connect(to_client);
   (void)client.Connect(to_server);
   return {};

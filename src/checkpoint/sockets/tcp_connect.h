@@ -1,4 +1,6 @@
-// Connects sockets of stopped processes once more.
+// Reconnects the existing TCP sockets of stopped processes, with bind(2) and
+// connect(2) rather than the privileged TCP_REPAIR. Used by tcp_join.cc and
+// tcp_save.cc.
 #ifndef SSI_CHECKPOINT_SOCKETS_TCP_CONNECT_H_
 #define SSI_CHECKPOINT_SOCKETS_TCP_CONNECT_H_
 
@@ -11,7 +13,7 @@
 
 namespace ssi::checkpoint {
 
-// While it exists nobody waits in a call on the socket (O_NONBLOCK).
+// Sets O_NONBLOCK on a socket for the lifetime of the object.
 class WithoutWaiting {
  public:
   explicit WithoutWaiting(const TcpSocket& socket);
@@ -26,24 +28,22 @@ class WithoutWaiting {
   int flags_;
 };
 
-// Gives it an address of its own again: the old one if that can be had, else
-// another port, else one of this machine alone. `keeps_port`: whether the old
-// port will do.
+// Binds the socket to its old address if possible, else to another port, else
+// to loopback. The old port is tried only if `keeps_port`.
 Status BindAgain(const TcpSocket& socket, const TcpAddress& address,
                  bool keeps_port);
 
-// Both have an address, and nobody listens at the client's. A simultaneous open
-// (RFC 9293, 3.5): nothing is accepted, and both keep their open file
-// descriptions.
+// Connects two bound sockets by a simultaneous open (RFC 9293, 3.5), which
+// needs no accept(2), so both keep their open file descriptions. There must be
+// no listener at the client's address.
 Status ConnectWithEachOther(const TcpSocket& server, const TcpSocket& client);
 
-// Of a connection that nobody has accepted: its client connects, and sends what
-// it had sent.
-// `keeps_port`: as BindAgain.
+// Recreates a connection that had not been accepted: connects the client and
+// resends its `data`. `keeps_port` is as for BindAgain.
 Status ConnectToListener(const TcpConnection& saved, std::string_view data,
                          bool keeps_port);
 
-// Addresses in a manifest: of a TcpEnd or a TcpListener.
+// Convert to and from the address fields of a TcpEnd or a TcpListener.
 template <typename Saved>
 void SetAddress(const TcpAddress& address, Saved& saved) {
   saved.set_host(address.host.data(), address.host.size());

@@ -26,7 +26,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// How long the kernel keeps a port for what a program has closed.
+// How long a closed connection occupies its port (TIME_WAIT).
 constexpr auto kLeftOverLimit = 65s;
 constexpr auto kBetweenListens = 200ms;
 constexpr std::size_t kMostBytes = std::size_t{4} << 30;
@@ -35,7 +35,7 @@ constexpr std::size_t kMostBytes = std::size_t{4} << 30;
 int TryToListen(const TcpAddress& address) {
   auto socket = TcpSocket::Make(address.IsShort());
   if (!socket) {
-    return 0;  // the restart will tell
+    return 0;  // the restore will report it
   }
   socket->Set(kReuseAddress, 1);
   socket->Set(kReusePort, 1);
@@ -53,7 +53,7 @@ bool IsUsed(const TcpAddress& address) {
   });
 }
 
-// One of the job, or one of ours in the place of what is gone.
+// A socket of the job, or a temporary one that replaces a closed peer.
 struct JoinedEnd {
   TcpSocket socket;
   const TcpEnd* saved;
@@ -81,7 +81,7 @@ void SetOptions(const JoinedEnd& end) {
   end.socket.SetCongestion(end.saved->congestion());
 }
 
-// As what had the other end has left it.
+// Closes the temporary socket as the original peer did, with RST or FIN.
 void EndAsBefore(const JoinedEnd& gone, TcpConnection::Kind kind) {
   if (kind == TcpConnection::RESET) {
     const linger at_once{1, 0};
@@ -123,16 +123,16 @@ class Join {
   [[nodiscard]] Status Bind(const JoinedPair& pair) const;
   Status Offer(const TcpConnection& connection);
   std::string_view TakeBytes(std::uint64_t size);
-  // Another socket of this machine has this connection.
+  // Whether another socket on this machine has this address pair.
   [[nodiscard]] bool IsThere(const TcpAddress& own,
                              const TcpAddress& peer) const;
   [[nodiscard]] bool ListensAt(std::uint32_t port) const;
-  // To be accepted there.
+  // Returns the length of the job's accept queues on `port`.
   [[nodiscard]] unsigned WaitingAt(std::uint32_t port) const;
 
-  std::string_view left_;       // of the bytes of all ends, in their order
-  std::vector<TcpLine> lines_;  // what else there is on this machine
-  // Of the job.
+  std::string_view left_;       // remaining saved data, in manifest order
+  std::vector<TcpLine> lines_;  // the sockets on this machine
+  // The job's listeners.
   std::vector<std::pair<const TcpListener*, TcpSocket>> listeners_;
   std::vector<JoinedPair> pairs_;
 };
@@ -145,8 +145,7 @@ Status Join::All(const Manifest& manifest) {
       SSI_TRY(Take(connection));
     }
   }
-  // All have their ports before the first is connected: none gets that of
-  // another one.
+  // Bind all sockets before connecting any, so that none takes another's port.
   for (const auto& pair : pairs_) {
     SSI_TRY(Bind(pair));
   }
@@ -165,9 +164,10 @@ Status Join::All(const Manifest& manifest) {
   return {};
 }
 
-// What is bound next may have their ports. The same job may listen there still,
-// before it leaves this machine: were a connection offered to that one, and it
-// went on after all, it would have it twice.
+// Sets SO_REUSEPORT, so that the sockets bound next can share the listeners'
+// ports. In a migration the source copy of the job may still be listening on
+// this machine. Connections are steered away from it, or it would have them
+// twice if it resumed after all.
 Status Join::TakeListeners(const Manifest& manifest) {
   for (const auto& saved : manifest.listeners()) {
     SSI_ASSIGN(TcpSocket listener,
@@ -230,9 +230,9 @@ Status Join::Take(const TcpConnection& connection) {
   return {};
 }
 
-// The client gets another port where this connection is there already, of the
-// same job that is about to leave this machine; and where the job listens at
-// its port, for what it sends would be taken for a new connection.
+// The client gets another port if the source copy of the job still has this
+// connection on this machine. The same applies if the job listens on the
+// client's port, where the handshake would be taken for a new connection.
 Status Join::Bind(const JoinedPair& pair) const {
   const TcpAddress server = AddressOf(*pair.server.saved);
   const TcpAddress client = AddressOf(*pair.client.saved);
@@ -243,7 +243,8 @@ Status Join::Bind(const JoinedPair& pair) const {
                    !IsThere(client, server) && !ListensAt(client.port));
 }
 
-// Where others wait at that port, too, nobody can say who gets it.
+// If another program listens on the port too, either one may get the
+// connection.
 Status Join::Offer(const TcpConnection& connection) {
   const std::uint32_t port = connection.other().port();
   const unsigned before = WaitingAt(port);

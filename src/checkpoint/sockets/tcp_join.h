@@ -1,5 +1,6 @@
-// The connections of a restored job, whose processes are all stopped still: as
-// tcp_save.h has saved them.
+// Re-establishes the TCP connections that tcp_save.h saved, while the restored
+// job is still stopped. Called by RestoreJob; the relay also checks the
+// listening ports before it changes any files.
 #ifndef SSI_CHECKPOINT_SOCKETS_TCP_JOIN_H_
 #define SSI_CHECKPOINT_SOCKETS_TCP_JOIN_H_
 
@@ -10,13 +11,13 @@
 
 namespace ssi::checkpoint {
 
-// Before the job is made: whether it can listen where it did. Waits for what is
-// left of one that was killed; kDenied with who wants a port that is taken.
+// Checks, before the restore, that the job's listening addresses are available.
+// Waits for the lingering connections of a killed job. Fails with kDenied,
+// naming the job's process, if a port is taken.
 Status CheckListeners(const Manifest& manifest);
 
-// Its sockets are connected with each other again, the same ones under the same
-// numbers in all processes, with all that was on its way. Where another one has
-// the address of an end meanwhile, it gets a port that is free.
+// Reconnects the job's sockets in place, so all fds stay valid, and restores
+// the in-flight data. An end whose address is now taken gets a free port.
 Status JoinConnections(const Manifest& manifest, const std::string& images);
 
 }  // namespace ssi::checkpoint

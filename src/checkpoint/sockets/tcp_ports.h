@@ -1,3 +1,6 @@
+// Temporarily sets SO_REUSEPORT on a job's listeners, so that its restored copy
+// can bind the same ports if both nodes are on one machine. Used by
+// job_departure.cc during a whole-job migration.
 #ifndef SSI_CHECKPOINT_SOCKETS_TCP_PORTS_H_
 #define SSI_CHECKPOINT_SOCKETS_TCP_PORTS_H_
 
@@ -9,14 +12,13 @@
 
 namespace ssi::checkpoint {
 
-// While it exists a copy of the job may listen where the job does: the nodes
-// that it moves between may be on one machine.
+// Restores the previous settings on destruction.
 //
-// Owner:      who moves the job, which is stopped.
-// Errors:     none; where a port cannot be lent the copy says that it is taken.
+// Owner:  the migration's source, while the job is stopped.
+// Errors: none; if a port cannot be shared, the restore reports it as taken.
 class SharedPorts {
  public:
-  // `manifest`: of the checkpoint that was taken.
+  // `manifest` is that of the image just taken.
   explicit SharedPorts(const Manifest& manifest);
   ~SharedPorts();
   SharedPorts(const SharedPorts&) = delete;
@@ -25,7 +27,7 @@ class SharedPorts {
   SharedPorts& operator=(SharedPorts&&) = delete;
 
  private:
-  std::vector<std::pair<TcpSocket, int>> listeners_;  // and what they had
+  std::vector<std::pair<TcpSocket, int>> listeners_;  // with the old value
 };
 
 }  // namespace ssi::checkpoint

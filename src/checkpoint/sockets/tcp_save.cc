@@ -58,7 +58,7 @@ Result<HeldSockets> TcpSocketsOf(std::span<const HostPid> processes) {
   return found;
 }
 
-// It has sent its end, or cannot send.
+// Whether the socket has sent a FIN or is closed.
 bool SendsNoMore(unsigned state) {
   return state == TCP_FIN_WAIT1 || state == TCP_FIN_WAIT2 ||
          state == TCP_CLOSING || state == TCP_LAST_ACK || state == TCP_CLOSE;
@@ -108,7 +108,7 @@ class Save {
   std::string bytes_;
 };
 
-// Listeners come first: with SO_REUSEADDR they do not mind the others.
+// Listeners come first: with SO_REUSEADDR they tolerate the other sockets.
 Status Save::All(HostPid root) {
   std::set<std::uint64_t> inodes;
   for (const auto& [inode, held] : sockets_) {
@@ -154,7 +154,7 @@ Status Save::Connected(std::uint64_t inode, const HeldSocket& held,
       return inode < other.inode ? OfJob(held, sockets_.at(other.inode))
                                  : Status();  // once
     case OtherEnd::Kind::kNotAccepted:
-      return {};  // its listener has it
+      return {};  // saved with its listener
     case OtherEnd::Kind::kGone:
     case OtherEnd::Kind::kClient:
       return Left(held, &other);
@@ -213,7 +213,8 @@ Status Save::Closed(std::uint64_t inode, const HeldSocket& held) {
   return Left(held, nullptr);
 }
 
-// Null: both sides have ended it, or there was none.
+// Saves a socket without a peer in the job. `other` is null if both sides have
+// closed the connection or it never existed.
 Status Save::Left(const HeldSocket& held, const OtherEnd* other) {
   if (other != nullptr && other->kind == OtherEnd::Kind::kGone) {
     SSI_TRY(AwaitEnd(held.socket));
@@ -227,13 +228,13 @@ Status Save::Left(const HeldSocket& held, const OtherEnd* other) {
   saved.set_kind(reset ? TcpConnection::RESET : TcpConnection::ENDED);
   Add(unread, Describe(held, *saved.mutable_one()));
   TcpAddress peer = held.socket.Own();
-  peer.port = 0;  // whichever, where nobody knows any more
+  peer.port = 0;  // any port, if the peer is unknown
   SetAddress(other == nullptr ? peer : other->own.peer, *saved.mutable_other());
   return {};
 }
 
-// Accepts them all, and lets them come again, in the same order: there is no
-// other way to see what they have sent. Also those before one that fails.
+// Accepts all queued connections, which is the only way to read their data, and
+// requeues them in order. After a failure it requeues those accepted so far.
 Status Save::NotAccepted(const HeldSocket& listener) {
   const int first = manifest_.connections_size();
   const std::size_t bytes = bytes_.size();

@@ -1,6 +1,6 @@
-// Connections by TCP between processes of a job, in a checkpoint: they are
-// described in the manifest, and what is on its way lies beside the images.
-// tcp_join.h makes them again.
+// Saves the TCP connections between processes of a job, without the privileged
+// TCP_REPAIR. They are described in the manifest, and their in-flight data goes
+// into the image directory. Called by TakeCheckpoint; tcp_join.h restores them.
 #ifndef SSI_CHECKPOINT_SOCKETS_TCP_SAVE_H_
 #define SSI_CHECKPOINT_SOCKETS_TCP_SAVE_H_
 
@@ -13,13 +13,13 @@
 
 namespace ssi::checkpoint {
 
-// In the folder of the images.
+// The file in the image directory that holds the in-flight data.
 inline constexpr const char* kTcpBytesName = "tcp";
 
-// All processes are stopped, and find everything as it was. From then on their
-// sockets have SO_REUSEADDR: else what is left of a killed job would keep a
-// restart from its ports for a minute. kRetry where something does not get
-// ready, or is connected to the outside since it was looked at.
+// All processes must be stopped. Their sockets are left as they were, except
+// that SO_REUSEADDR is set: otherwise the lingering connections of a killed job
+// would block a restart for a minute. Fails with kRetry on a timeout, or if an
+// external connection has appeared since the check for obstacles.
 Status SaveConnections(std::span<const HostPid> processes,
                        const std::string& images, Manifest& manifest);
 

@@ -16,7 +16,7 @@ namespace ssi::checkpoint {
 
 namespace {
 
-// An address as the kernel takes it from a socket of one family or the other.
+// A sockaddr of either address family.
 struct KernelAddress {
   sockaddr_storage storage{};
   socklen_t size = sizeof(sockaddr_storage);
@@ -24,7 +24,7 @@ struct KernelAddress {
   sockaddr* get() { return reinterpret_cast<sockaddr*>(&storage); }
 };
 
-constexpr std::size_t kShortAt = 12;  // where IPv4 begins in the long form
+constexpr std::size_t kShortAt = 12;  // offset in an IPv4-mapped address
 
 KernelAddress ForFamily(int family, const TcpAddress& address) {
   KernelAddress result;
@@ -193,8 +193,8 @@ Result<std::string> TcpSocket::Peek() const {
   return data;
 }
 
-// The least size that wakes a reader makes the buffer larger, beyond what
-// SO_RCVBUF may. The look tells the other end of the new room.
+// Raising SO_RCVLOWAT grows the buffer beyond the limit for SO_RCVBUF. The peek
+// triggers a window update.
 void TcpSocket::MakeRoom(std::size_t size) const {
   constexpr SocketOption kLeast{SOL_SOCKET, SO_RCVLOWAT};
   const int before = Get(kLeast);
@@ -219,7 +219,7 @@ void TcpSocket::Forget() const {
 
 Status TcpSocket::Bind(const TcpAddress& address) const {
   KernelAddress to = ForFamily(Get({SOL_SOCKET, SO_DOMAIN}), address);
-  // EINVAL: it was bound before, and keeps that.
+  // EINVAL: already bound; the socket keeps its address.
   return ::bind(fd(), to.get(), to.size) == 0 || errno == EINVAL
              ? Status()
              : FailErrno(errno, "{}", InWords(address));

@@ -1,3 +1,5 @@
+// Wraps a TCP socket that is either new or duplicated from a stopped process
+// with pidfd_getfd(2). Used by the other tcp_* files in this directory.
 #ifndef SSI_CHECKPOINT_SOCKETS_TCP_SOCKET_H_
 #define SSI_CHECKPOINT_SOCKETS_TCP_SOCKET_H_
 
@@ -21,51 +23,50 @@ struct SocketOption {
 inline constexpr SocketOption kReuseAddress{SOL_SOCKET, SO_REUSEADDR};
 inline constexpr SocketOption kReusePort{SOL_SOCKET, SO_REUSEPORT};
 
-// A TCP socket of a process that stands still, or one of ours.
-//
-// Owner:      who saves or makes connections, while the job is stopped.
-// Invariants: the process notices nothing but what is done here: it is the same
-//             open file description.
-// Errors:     with the addresses, in words for people.
+// Owner:      the code that saves or restores connections, while the job is
+//             stopped.
+// Invariants: shares the open file description with the process, which notices
+//             only the operations performed here.
+// Errors:     user-readable, with the addresses.
 class TcpSocket {
  public:
   static Result<TcpSocket> Take(HostPid process, int fd);
   static Result<TcpSocket> Make(bool is_short);  // IPv4
 
   [[nodiscard]] int fd() const { return fd_.get(); }
-  // False for any other kind of socket: then nothing below holds.
+  // The methods below are valid only if this returns true.
   [[nodiscard]] bool IsTcp() const;
   [[nodiscard]] bool IsShort() const;    // IPv4
   [[nodiscard]] unsigned State() const;  // TCP_ESTABLISHED and so on
-  // Of a listener: connections that nobody has accepted yet. Accept() only
-  // where there is one.
+  // Returns the length of a listener's accept queue. Call Accept() only if it
+  // is non-zero.
   [[nodiscard]] unsigned Waiting() const;
   [[nodiscard]] Result<TcpSocket> Accept() const;
-  [[nodiscard]] std::size_t Unread() const;   // bytes that have come
-  [[nodiscard]] std::size_t Unacked() const;  // bytes that are to arrive yet
-  [[nodiscard]] short Events() const;         // of poll(2), just now
+  [[nodiscard]] std::size_t Unread() const;   // bytes in the receive queue
+  [[nodiscard]] std::size_t Unacked() const;  // bytes in the send queue
+  [[nodiscard]] short Events() const;         // current poll(2) events
   [[nodiscard]] TcpAddress Own() const;
   [[nodiscard]] TcpAddress Peer() const;
-  // Also of a connection that both sides have shut down.
+  // Like Peer(), but also works after both sides have shut down.
   [[nodiscard]] TcpAddress LastPeer() const;
 
-  // 0 where there is no such option.
+  // Returns 0 if the option does not exist.
   [[nodiscard]] int Get(SocketOption option) const;
   void Set(SocketOption option, int value) const;
   [[nodiscard]] std::string Congestion() const;
   void SetCongestion(const std::string& name) const;
 
-  // What has come, which stays there.
+  // Returns the receive queue without consuming it.
   [[nodiscard]] Result<std::string> Peek() const;
-  // Lets `size` bytes come that nobody reads.
+  // Grows the receive buffer to hold `size` bytes.
   void MakeRoom(std::size_t size) const;
 
-  // Of a listener that shares its port (SO_REUSEPORT): new connections come to
-  // the one that has begun to listen there after so many others. Nothing: to
-  // any.
+  // Steers new connections to the listener with index `after` in this socket's
+  // SO_REUSEPORT group, counted in listen(2) order. nullopt removes the
+  // steering.
   void Prefer(std::optional<unsigned> after) const;
 
-  // As if it were new, but bound.
+  // Disconnects the socket (AF_UNSPEC); it stays bound.
   void Forget() const;
   [[nodiscard]] Status Bind(const TcpAddress& address) const;
   // connect(2): 0 or its errno.

@@ -29,12 +29,11 @@ namespace fs = std::filesystem;
 
 constexpr const char* kLastNumber = "/proc/sys/kernel/ns_last_pid";
 
-// ---- what the new process says to the caller
-// ---------------------------------
+// ---- reports from the new process -------------------------------------------
 
 enum class Entry : int {
-  kMade,   // the process exists: its pid
-  kReady,  // it begins with `main`
+  kMade,   // the process exists; `pid` is set
+  kReady,  // about to call `main`
   kLook,
   kEnter,
   kDirectory,
@@ -46,20 +45,19 @@ constexpr std::array kEntryNames = {
     "make a process", "begin",          "find its namespaces", "enter it",
     "working folder", "make a process", "choose a number",     "capabilities"};
 
-// ---- entering
-// ----------------------------------------------------------------
+// ---- entering the namespaces ------------------------------------------------
 
 struct Namespace {
   const char* name;
   int flag;
 };
-// Each needs what the one before gives; with the last, /proc is the job's.
+// In this order: each depends on the previous one, and the last switches /proc.
 constexpr std::array kDoorNames = {
     Namespace{"user", CLONE_NEWUSER}, Namespace{"pid", CLONE_NEWPID},
     Namespace{"time", CLONE_NEWTIME}, Namespace{"mnt", CLONE_NEWNS}};
 
-// Those of `init` that are not this process's already: to enter one's own is an
-// error.
+// Opens the namespaces of `init` that this process is not in yet: re-entering
+// one is an error.
 Result<std::vector<std::pair<UniqueFd, int>>> FindDoors(HostPid init) {
   std::vector<std::pair<UniqueFd, int>> doors;
   for (const auto& space : kDoorNames) {
@@ -95,17 +93,16 @@ Report<Entry> Enter(HostPid init) {
     }
     moved = moved || flag == CLONE_NEWNS;
   }
-  // With the mounts come their root and no folder.
+  // Entering a mount namespace resets the working directory to its root.
   if (moved && !unknown && ::chdir(directory.c_str()) != 0) {
     return {Entry::kDirectory, errno};
   }
   return {Entry::kReady};
 }
 
-// ---- numbers
-// -----------------------------------------------------------------
+// ---- pids -------------------------------------------------------------------
 
-// Of all threads that /proc shows.
+// Returns all tids in /proc.
 std::vector<pid_t> NumbersInUse() {
   std::vector<pid_t> numbers;
   std::error_code failed;
@@ -139,10 +136,10 @@ pid_t ChooseNumber(const std::vector<pid_t>& taken) {
   return NumberApart(std::move(all), PidLimit());
 }
 
-// The numbers of a namespace, which go on where they were when this one goes.
+// Overrides the namespace's ns_last_pid and restores it on destruction.
 class OtherNumbers {
  public:
-  // Those to come follow that of this process.
+  // Makes new pids follow that of this process.
   Status Begin() {
     SSI_ASSIGN(before_, ReadFile(kLastNumber));
     return WriteProcFile(kLastNumber, std::to_string(::getpid()));
@@ -162,11 +159,11 @@ class OtherNumbers {
   std::string before_;
 };
 
-// ---- capabilities
-// ------------------------------------------------------------
+// ---- capabilities -----------------------------------------------------------
 
-// With these criu takes itself for more than it is in the space of an ordinary
-// user: it wants to be user 0, raises limits and changes the machine's network.
+// With the excluded capabilities CRIU overestimates its rights in an
+// unprivileged user namespace: it tries to become uid 0, raise limits and
+// change the host's network.
 bool IsForCriu(int capability) {
   switch (capability) {
     case CAP_SETUID:
@@ -180,8 +177,8 @@ bool IsForCriu(int capability) {
   }
 }
 
-// What is executed by a user who is not root has the ambient capabilities
-// alone; by root, all of the bounding set.
+// Across execve, a non-root user keeps only the ambient capabilities; root gets
+// the whole bounding set.
 int HandOnCapabilities() {
   __user_cap_header_struct header{_LINUX_CAPABILITY_VERSION_3, 0};
   std::array<__user_cap_data_struct, 2> data{};
@@ -199,7 +196,7 @@ int HandOnCapabilities() {
         IsForCriu(capability)
             ? ::prctl(PR_CAP_AMBIENT, PR_CAP_AMBIENT_RAISE, capability, 0, 0)
             : ::prctl(PR_CAPBSET_DROP, capability, 0, 0, 0);
-    // One that the caller's own bounding set lacks cannot be had.
+    // EPERM: the capability is not in the caller's bounding set.
     if (changed != 0 && errno != EPERM) {
       return errno;
     }
@@ -207,11 +204,10 @@ int HandOnCapabilities() {
   return 0;
 }
 
-// ---- the two processes
-// -------------------------------------------------------
+// ---- the two processes ------------------------------------------------------
 
-// Apart, `main` runs in a child of this process, which sets the numbers back
-// when that has ended.
+// With kApart, `main` runs in a child, and this process restores ns_last_pid
+// after the child exits.
 [[noreturn]] void RunInside(Numbers numbers, const std::function<int()>& main,
                             UniqueFd pipe) {
   std::optional<OtherNumbers> others;
@@ -237,16 +233,16 @@ int HandOnCapabilities() {
     ::prctl(PR_SET_PDEATHSIG, SIGKILL);
     ::_exit(main());
   }
-  // Who listens at the other end of one shall see when the caller has ended.
+  // Close the inherited fds, so that their peers notice when the caller exits.
   ::close_range(0, ~0U, 0);
   int status = child < 0 ? -1 : Reap(child);
   others.reset();
-  // Shells tell of a signal in the same way.
+  // Reports a signal as shells do.
   ::_exit(WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status));
 }
 
-// fork(2) with a parent and a number of our choice. The C library keeps the
-// number of its thread where the kernel has been told to clear it at the end.
+// Like fork(2), but with CLONE_PARENT and a chosen pid. libc caches its tid at
+// the clear_child_tid address, so the kernel is told to update it.
 pid_t ForkForParent(pid_t number) {
   std::uint64_t library_tid = 0;
   if (::prctl(PR_GET_TID_ADDRESS, &library_tid) != 0) {
@@ -260,8 +256,8 @@ pid_t ForkForParent(pid_t number) {
   return static_cast<pid_t>(::syscall(SYS_clone3, &args, sizeof args));
 }
 
-// A process enters a pid namespace only by being born there: this one enters,
-// and leaves the caller a child that was.
+// setns(2) on a pid namespace affects only children. So this intermediate
+// process enters, creates a child for the caller, and exits.
 [[noreturn]] void GoBetween(HostPid init, Numbers numbers,
                             const std::function<int()>& main,
                             const std::vector<pid_t>& taken, UniqueFd pipe) {
@@ -292,7 +288,7 @@ Status ContinuePidsAfter(pid_t last) {
 
 pid_t NumberApart(std::vector<pid_t> taken, pid_t limit) {
   constexpr pid_t kFirst =
-      300;  // where the kernel begins again after the limit
+      300;  // the first pid after wraparound
   std::erase_if(taken, [limit](pid_t number) {
     return number < kFirst || number > limit;
   });
@@ -326,7 +322,7 @@ Result<HostPid> ForkInto(HostPid init, Numbers numbers,
   pid_t made = -1;
   std::optional<Report<Entry>> failed;
   bool ready = false;
-  // The two write in any order.
+  // The two processes report in any order.
   for (Report<Entry> report; ReadAll(pipe.out.get(), &report, sizeof report);) {
     if (report.step == Entry::kMade) {
       made = report.pid;
@@ -357,7 +353,7 @@ Result<HomePid> NumberInside(HostPid pid) {
   if (at == std::string::npos) {
     return Fail(ErrorCode::kUnsupported, "/proc has no NSpid");
   }
-  // One for each namespace, the innermost last.
+  // One pid per namespace, the innermost last.
   auto end = status.find('\n', at + 1);
   auto last = status.rfind('\t', end) + 1;
   auto number =

@@ -1,4 +1,6 @@
-// Processes of this program inside a job's space.
+// Forks a child into a job's namespaces (setns(2), clone3(2)) and controls pid
+// allocation there (set_tid, ns_last_pid). JobSpace uses it to start the home
+// supervisor, and SpacePlace to start CRIU.
 #ifndef SSI_CHECKPOINT_SPACE_FORK_INTO_H_
 #define SSI_CHECKPOINT_SPACE_FORK_INTO_H_
 
@@ -13,42 +15,42 @@
 
 namespace ssi::checkpoint {
 
-inline constexpr HostPid kInit{1};  // of the space, to all who live in it
+inline constexpr HostPid kInit{1};  // as seen inside the namespace
 
-// The numbers that processes get in a space.
+// How pids are allocated for the new process and its children.
 enum class Numbers : std::uint8_t {
-  kNext,  // as the kernel gives them
-  // Far from those of the job, for criu and the helpers that it makes: a job
-  // that is restored needs its own. No signal is blocked there. When `main` has
-  // ended, the job's go on where they were.
+  kNext,  // the kernel's default
+  // Far from the job's pids, which a restore needs to be free; for CRIU and its
+  // helpers. All signals are unblocked. After `main` returns, allocation
+  // continues where it left off.
   kApart,
 };
 
-// Forks a process of this program into the space whose init is `init`: for a
-// caller that lives in it, HostPid{1}. It runs `main`, ends with what that
-// returns, and is a child of the caller, who waits for it. It has the caller's
-// descriptors and working folder, and all capabilities in the space. What it
-// executes has none of them with kNext, and with kApart those that criu needs.
-// `taken`: with kApart, numbers to keep away from besides those that are in
-// use, for a job that is to be restored.
+// Forks a process into the namespaces of `init` (HostPid{1} if the caller is
+// inside). It runs `main` and exits with the result. It is a child of the
+// caller, which must reap it, and has the caller's fds and working directory
+// and all capabilities in the user namespace. Programs that it executes get no
+// capabilities with kNext, and those that CRIU needs with kApart. With kApart,
+// `taken` lists further pids to avoid: those of a job to be restored.
 //
-// Threads: to be called where there are no others.
-// Errors:  kGone where the space has ended; else the step that failed.
+// Threads: the process must be single-threaded.
+// Errors:  kGone if the namespaces are gone; otherwise names the failed step.
 Result<HostPid> ForkInto(HostPid init, Numbers numbers,
                          const std::function<int()>& main,
                          const std::vector<pid_t>& taken = {});
 
-// Programs name scratch files by their pids, so each job's start at a random
-// place. Chosen outside of the space, whose own pid_max may be higher than
-// other nodes allow.
+// Programs name scratch files after their pids, so each job's pids start at a
+// random value. Call outside the job's pid namespace, whose own pid_max may be
+// higher than other nodes allow.
 pid_t RandomFirstPid();
-// Inside a space: the next process gets the first free id after `last`.
+// Call inside the job's namespaces. The next process gets the first free pid
+// after `last`.
 Status ContinuePidsAfter(pid_t last);
 
-// The middle of the largest gap between `taken`; `limit`: the kernel's pid_max.
+// Returns the middle of the largest gap in `taken`. `limit` is pid_max.
 pid_t NumberApart(std::vector<pid_t> taken, pid_t limit);
 
-// The number that a process inside a space has there.
+// Returns the pid of a process in its innermost pid namespace.
 Result<HomePid> NumberInside(HostPid pid);
 
 }  // namespace ssi::checkpoint

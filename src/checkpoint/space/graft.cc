@@ -79,7 +79,7 @@ Status MountGraft(const Graft& graft) {
   }
   SSI_TRY(Mirror(graft.source, staging + graft.path.substr(prefix.size())));
   SSI_TRY(MountAt("none", staging, MS_PRIVATE));
-  // What the job wrote into the tmpfs itself would vanish with it.
+  // Read-only, since files written to the tmpfs itself would vanish with it.
   (void)::chmod(staging.c_str(), 0555);
   SSI_TRY(MountAt("none", staging, MS_REMOUNT | MS_RDONLY));
   if (ancestor != "/") {

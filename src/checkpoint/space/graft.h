@@ -1,3 +1,6 @@
+// Uses a tmpfs and bind mounts to show a job a directory under a path that the
+// user cannot create. JobSpace applies it when the scratch directory of a
+// restarted job is gone (relay/scratch.h).
 #ifndef SSI_CHECKPOINT_SPACE_GRAFT_H_
 #define SSI_CHECKPOINT_SPACE_GRAFT_H_
 
@@ -8,18 +11,17 @@
 
 namespace ssi::checkpoint {
 
-// Makes a directory appear, for a job alone, under a path that the user cannot
-// create. The nearest existing ancestor is covered by a tmpfs, into which its
-// entries and the directory are bind-mounted.
+// The nearest existing ancestor of `path` is covered by a tmpfs, into which its
+// entries and `source` are bind-mounted.
 struct Graft {
   std::string path;     // as the job sees it
   std::string source;   // the real directory
-  std::string staging;  // any directory, which is covered for a moment
+  std::string staging;  // any directory; a temporary mount point
   // Paths that stay visible even if the ancestor cannot be listed.
   std::vector<std::string> needed;
 };
 
-// In a mount namespace that the caller has just made.
+// Call in a newly created mount namespace.
 Status MountGraft(const Graft& graft);
 
 }  // namespace ssi::checkpoint

@@ -1,7 +1,7 @@
-// The init of a job's space: pid 1 there. It does nothing. Orphans become its
-// children, and it was started with SIGCHLD ignored, so that the kernel reaps
-// them. Its parent-death signal ends it with its maker, and the kernel then ends
-// all in its pid namespace.
+// The init (pid 1) of a job's pid namespace. It only sleeps. It starts with
+// SIGCHLD ignored, so the kernel reaps the orphans that it inherits. Its
+// parent-death signal kills it when its creator exits, and the kernel then
+// kills all processes in the namespace.
         .globl  _start
 _start:
         mov     $34, %eax       // pause(2)

@@ -1,5 +1,5 @@
-// The program job_init as bytes of ours, so that there is no second file to be
-// found. SSI_JOB_INIT is its path in the build folder.
+// Embeds the job_init executable, so that no second file has to be located at
+// run time. SSI_JOB_INIT is its path in the build directory.
         .section .rodata
         .globl  ssi_job_init
         .globl  ssi_job_init_end

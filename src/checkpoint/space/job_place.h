@@ -1,3 +1,6 @@
+// Interface for the operations that checkpoint and restore perform in a job's
+// namespaces: running CRIU and bind-mounting files. Implemented by SpacePlace;
+// used by PreparedDump, PreparedRestore and ShowPrograms.
 #ifndef SSI_CHECKPOINT_SPACE_JOB_PLACE_H_
 #define SSI_CHECKPOINT_SPACE_JOB_PLACE_H_
 
@@ -12,20 +15,18 @@
 
 namespace ssi::checkpoint {
 
-// What a checkpoint and a restart need of the namespaces that a job lives in,
-// and this process too.
+// The calling process must be in the job's namespaces too.
 class JobPlace {
  public:
   virtual ~JobPlace() = default;
-  // Starts `criu swrk` in them, in a session of its own, with the descriptors
-  // `inherited` under their own numbers. It takes no process number that is in
-  // `taken`. The other end of its SOCK_SEQPACKET pair.
+  // Starts `criu swrk` in its own session, passing the fds `inherited` under
+  // the same numbers. CRIU uses no pid in `taken`. Returns the SOCK_SEQPACKET
+  // socket connected to it.
   virtual Result<UniqueFd> StartCriu(std::span<const int> inherited,
                                      const std::vector<pid_t>& taken) = 0;
-  // Returns when it has ended: then a job that it restored is a child of the
-  // process that takes care of the orphans there.
+  // Waits for CRIU to exit. A restored job is then a child of the subreaper.
   virtual void WaitForCriu() = 0;
-  // What the job finds under `path` from now on is the file `contents`.
+  // Makes the file `contents` appear at `path` for the job.
   virtual Status Show(const std::string& contents, const std::string& path) = 0;
 };
 

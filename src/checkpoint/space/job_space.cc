@@ -32,10 +32,10 @@ namespace ssi::checkpoint {
 
 namespace {
 
-// What the maker and the new init tell the caller: done, or why not.
+// The steps whose outcome the helper process and the new init report.
 enum class Making : int {
-  kNamespaces,  // the caller maps the users then
-  kInit,        // it exists: `pid`
+  kNamespaces,  // the caller then writes the id maps
+  kInit,        // init exists; `pid` is set
   kClocks,
   kMounts,
   kGraft,
@@ -50,8 +50,7 @@ constexpr std::array kMakingNames = {"make namespaces",
                                      "have a /proc of its own",
                                      "start its init"};
 
-// ---- in the new processes
-// ----------------------------------------------------
+// ---- in the new processes ---------------------------------------------------
 
 struct Plan {
   std::optional<ClockTimes> clocks;
@@ -59,15 +58,15 @@ struct Plan {
   std::optional<Graft> graft;
   UniqueFd program;  // of init
   Pipe reports;
-  Pipe mapped;  // a byte once the caller has mapped the users, or its end
+  Pipe mapped;  // a byte once the id maps are written, else EOF
 };
 
-// criu makes the job's own terminals again with their numbers, which others may
-// have outside, and with their owner, who must be one that the job knows. Where
-// the kernel does not allow this, a job that has some cannot be restarted.
+// Mounts a private devpts. CRIU restores the job's terminals with their
+// indexes, which may be taken outside, and their owner, which must be mapped in
+// the namespace. If the mount fails, a job with terminals cannot be restarted.
 void MountTerminals(const std::string& given) {
   if (!given.empty()) {
-    // ttyname(3) looks through /dev, too.
+    // ttyname(3) searches /dev too.
     (void)::mount(given.c_str(), "/dev/console", nullptr, MS_BIND, nullptr);
   }
   if (::mount("devpts", "/dev/pts", "devpts", MS_NOSUID | MS_NOEXEC,
@@ -86,10 +85,10 @@ void MountTerminals(const std::string& given) {
   }
   MountTerminals(plan.terminal);
   if (!Tell(pipe, Report<Making>{Making::kProc})) {
-    ::_exit(1);  // the caller had died before its death would be told
+    ::_exit(1);  // the caller died before PR_SET_PDEATHSIG
   }
   (void)::signal(SIGCHLD, SIG_IGN);
-  // No folder or file is busy because of it.
+  // Keep no directory or file busy.
   (void)::chdir("/");
   ::close_range(0, ~0U, CLOSE_RANGE_CLOEXEC);
   const char* const arguments[] = {"ssi-space", nullptr};
@@ -107,8 +106,8 @@ Status SetClocks(const ClockTimes& wanted) {
   return WriteProcFile(kOffsets, offsets);
 }
 
-// Makes the namespaces and leaves the caller an init in them. A time and a pid
-// namespace are for the children of who makes them.
+// Creates the namespaces, and their init as a child of the caller. New time and
+// pid namespaces apply only to the children of their creator.
 [[noreturn]] void MakeSpace(const Plan& plan) {
   const UniqueFd& pipe = plan.reports.in;
   if (::unshare(CLONE_NEWUSER | CLONE_NEWNS | CLONE_NEWPID | CLONE_NEWTIME) !=
@@ -120,7 +119,7 @@ Status SetClocks(const ClockTimes& wanted) {
   if (::read(plan.mapped.out.get(), &byte, 1) != 1) {
     ::_exit(1);
   }
-  // What is mounted outside later is seen inside, not the other way round.
+  // Later mounts propagate into the namespace, but not out of it.
   if (::mount("none", "/", nullptr, MS_REC | MS_SLAVE, nullptr) != 0) {
     GiveUp(pipe, Making::kMounts, errno);
   }
@@ -144,8 +143,7 @@ Status SetClocks(const ClockTimes& wanted) {
   ::_exit(0);
 }
 
-// ---- in the caller
-// -----------------------------------------------------------
+// ---- in the caller ----------------------------------------------------------
 
 Result<UniqueFd> InitProgram() {
   auto made = MakeMemFd("ssi-space", MFD_EXEC);
@@ -160,7 +158,8 @@ Result<UniqueFd> InitProgram() {
   return made;
 }
 
-// The lines of /proc/self/uid_map (user_namespaces(7)), each number as itself.
+// Returns an identity mapping for the ids in `map`, a uid_map or gid_map
+// (user_namespaces(7)).
 std::string WithoutChange(const std::string& map) {
   std::istringstream numbers(map);
   std::string lines;
@@ -173,8 +172,8 @@ std::string WithoutChange(const std::string& map) {
   return lines;
 }
 
-// Root keeps all users and groups, where it may: it works with the files of
-// others. Who is not root can have his own number alone.
+// Root maps all users and groups if it can, since it works with other users'
+// files. An ordinary user can map only their own ids.
 Status MapUsers(pid_t maker) {
   const std::string proc = fmt::format("/proc/{}/", maker);
   if (::geteuid() == 0) {
@@ -191,7 +190,7 @@ Status MapUsers(pid_t maker) {
   return WriteProcFile(proc + "uid_map", fmt::format("{0} {0} 1", ::geteuid()));
 }
 
-// Serves the maker until all pipes have closed: with init's exec, or its end.
+// Handles reports until the pipe closes, which happens when init execs or dies.
 Result<HostPid> Attend(pid_t maker, Pipe reports, Pipe mapped) {
   reports.in.Reset();
   mapped.out.Reset();
@@ -275,7 +274,7 @@ Result<HostPid> JobSpace::Fork(Numbers numbers,
   return pid;
 }
 
-// The kernel lets init go only when all that was inside has been reaped.
+// init finishes exiting only after all processes inside have been reaped.
 void JobSpace::End() {
   if (!init_fd_.valid()) {
     return;

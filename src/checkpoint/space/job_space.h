@@ -1,3 +1,6 @@
+// Creates a job's own user, pid, mount and time namespaces with unshare(2), so
+// that CRIU can dump it without privileges and restore it with the same pids.
+// Used by the relay, the job host and the node's checks.
 #ifndef SSI_CHECKPOINT_SPACE_JOB_SPACE_H_
 #define SSI_CHECKPOINT_SPACE_JOB_SPACE_H_
 
@@ -15,25 +18,21 @@
 
 namespace ssi::checkpoint {
 
-// Namespaces of a job's own for users, processes, mounts and time, so that criu
-// can save it without privilege, and its processes have the same numbers when
-// they are restored. Inside is what is outside, the user too, but for /proc,
-// which shows the job alone, and /dev/pts, which has the terminals that it
-// makes itself.
+// Files and the user id are the same inside as outside, except for /proc, which
+// shows only the job, and /dev/pts, which holds the job's own terminals.
 //
-// Owner:      who stands between the job and its user. The home supervisor is
-//             the first process inside, and so number 2; its first child, CMD,
-//             is 3, the root of what criu saves.
-// Threads:    the one that made it: with that one all inside ends.
-// Invariants: when this object or its process ends, so does all inside.
-// Errors:     kDenied or kUnsupported where the kernel or its administrator
-// does
-//             not let users have namespaces; the text says which step.
+// Owner:      the relay or the job host. The home supervisor is the first
+//             process forked inside (pid 2). Its first child, CMD, is the root
+//             of the tree that CRIU dumps.
+// Threads:    the creating thread; everything inside dies when it exits.
+// Invariants: everything inside dies with this object or its process.
+// Errors:     kDenied or kUnsupported if unprivileged namespaces are
+//             unavailable; the message names the failed step.
 class JobSpace {
  public:
-  // `clocks`: what its clocks say now, for a job that is restored; else they
-  // say what this process's do. `terminal`: that of the job's standard streams;
-  // inside its name is /dev/console.
+  // `clocks` sets the clocks for a restored job; by default they match this
+  // process's. `terminal` is that of the job's standard streams, and appears
+  // inside as /dev/console.
   static Result<JobSpace> Make(std::optional<ClockTimes> clocks = std::nullopt,
                                const Terminal* terminal = nullptr,
                                const std::optional<Graft>& graft = {});
@@ -43,13 +42,13 @@ class JobSpace {
   JobSpace& operator=(const JobSpace&) = delete;
   ~JobSpace() { End(); }
 
-  // Process 1 inside.
+  // The process that has pid 1 inside.
   [[nodiscard]] HostPid init() const { return init_; }
-  // ForkInto this one.
+  // Calls ForkInto for these namespaces.
   Result<HostPid> Fork(Numbers numbers, const std::function<int()>& main,
                        const std::vector<pid_t>& taken = {});
-  // Kills everything inside, and returns when it is gone. Reaps what Fork has
-  // made, if nobody has.
+  // Kills all processes inside and waits for them. Reaps the remaining children
+  // from Fork().
   void End();
 
  private:
@@ -57,8 +56,8 @@ class JobSpace {
       : init_(init), init_fd_(std::move(init_fd)) {}
 
   HostPid init_;
-  UniqueFd init_fd_;                // a pidfd; not valid: it has ended
-  std::vector<UniqueFd> children_;  // pidfds of what Fork has made
+  UniqueFd init_fd_;                // a pidfd; invalid after End()
+  std::vector<UniqueFd> children_;  // pidfds from Fork()
 };
 
 }  // namespace ssi::checkpoint

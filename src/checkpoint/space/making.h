@@ -1,5 +1,5 @@
-// What those share who make processes step by step: pipes, and the reports that
-// come through them.
+// Lets a forked child report the outcome of its setup steps to its parent
+// through a pipe. Used by fork_into.cc and job_space.cc.
 #ifndef SSI_CHECKPOINT_SPACE_MAKING_H_
 #define SSI_CHECKPOINT_SPACE_MAKING_H_
 
@@ -15,15 +15,15 @@
 
 namespace ssi::checkpoint {
 
-// That a step of the enum `Step` is done, or why not.
+// The outcome of one step; `Step` is an enum.
 template <typename Step>
 struct Report {
   Step step{};
   int err = 0;
-  pid_t pid = -1;  // of a process that was made
+  pid_t pid = -1;  // of a newly created process
 };
 
-// Whether somebody is there to read it.
+// Returns false if the reader is gone.
 template <typename Step>
 bool Tell(const UniqueFd& pipe, const Report<Step>& report) {
   return ::write(pipe.get(), &report, sizeof report) == sizeof report;
@@ -35,7 +35,7 @@ template <typename Step>
   ::_exit(1);
 }
 
-// Waits for a child of this process; its wait status.
+// Waits for a child and returns its wait status.
 inline int Reap(pid_t pid) {
   int status = 0;
   while (::waitpid(pid, &status, 0) < 0 && errno == EINTR) {

@@ -18,7 +18,7 @@ nanoseconds Read(clockid_t clock) {
   return seconds(time.tv_sec) + nanoseconds(time.tv_nsec);
 }
 
-// Of the line that begins with `clock`.
+// Parses the line that starts with `clock`.
 std::optional<nanoseconds> OffsetOf(const std::string& text,
                                     std::string_view clock) {
   std::istringstream words(text);
@@ -33,7 +33,7 @@ std::optional<nanoseconds> OffsetOf(const std::string& text,
   return std::nullopt;
 }
 
-// The kernel takes no negative nanoseconds.
+// The kernel rejects negative nanoseconds.
 std::string Line(std::string_view clock, nanoseconds offset) {
   auto whole = std::chrono::floor<seconds>(offset);
   return fmt::format("{} {} {}\n", clock, whole.count(),

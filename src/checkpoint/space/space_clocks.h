@@ -1,4 +1,5 @@
-// The clocks of a job's time namespace.
+// Computes the offsets for a job's time namespace, so that a restored job's
+// clocks continue from their checkpointed values. Used by JobSpace.
 #ifndef SSI_CHECKPOINT_SPACE_SPACE_CLOCKS_H_
 #define SSI_CHECKPOINT_SPACE_SPACE_CLOCKS_H_
 
@@ -10,18 +11,18 @@
 
 namespace ssi::checkpoint {
 
-// What CLOCK_MONOTONIC and CLOCK_BOOTTIME say.
+// Values of CLOCK_MONOTONIC and CLOCK_BOOTTIME.
 struct ClockTimes {
   std::chrono::nanoseconds monotonic{};
   std::chrono::nanoseconds boot{};
 
-  // To this process.
+  // As seen by this process.
   static ClockTimes Now();
 };
 
-// What to write to timens_offsets (time_namespaces(7)) of a new namespace so
-// that its clocks say `wanted` where this process's say `now`. `inherited`:
-// what that file says before, which are this process's own offsets.
+// Returns the text for the timens_offsets file (time_namespaces(7)) of a new
+// namespace whose clocks are to read `wanted` when this process's read `now`.
+// `inherited` is that file's initial text, i.e. this process's offsets.
 Result<std::string> OffsetsFor(const ClockTimes& wanted, const ClockTimes& now,
                                std::string_view inherited);
 

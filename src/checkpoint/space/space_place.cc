@@ -22,8 +22,7 @@ namespace ssi::checkpoint {
 
 namespace {
 
-// Runs to the end: the numbers that criu and its helpers use are taken for that
-// long.
+// Waits for CRIU, so that it and its helpers get separate pids until it exits.
 int RunCriu(const std::string& program, HostPid guardian,
             const std::map<HostPid, int>& ends, int socket,
             std::span<const int> inherited) {
@@ -33,8 +32,8 @@ int RunCriu(const std::string& program, HostPid guardian,
   }
   pid_t child = ::fork();
   if (child == 0) {
-    ::setsid();  // the terminal's signals are the job's
-    // Else the job would adopt it.
+    ::setsid();  // terminal signals are meant for the job
+    // Otherwise it would be reparented and count as part of the job.
     ::prctl(PR_SET_PDEATHSIG, SIGKILL);
     for (int fd : inherited) {
       ::fcntl(fd, F_SETFD, 0);
@@ -44,7 +43,7 @@ int RunCriu(const std::string& program, HostPid guardian,
             nullptr);
     ::_exit(127);
   }
-  ::close(socket);  // so that its end is seen
+  ::close(socket);  // so that the client sees CRIU exit
   int status = 0;
   while (::waitpid(child, &status, 0) < 0 && errno == EINTR) {
   }
@@ -75,7 +74,7 @@ Result<UniqueFd> SpacePlace::StartCriu(std::span<const int> inherited,
   UniqueFd ours(pair[0]);
   UniqueFd theirs(pair[1]);
   const HostPid guardian{::getpid()};
-  // Not in that process: only one can ask a parent at a time.
+  // Not in the child: a process can have only one tracer at a time.
   SSI_ASSIGN(const auto ends, HiddenEndsOf(guardian));
   auto run = [&] {
     ours.Reset();

@@ -1,3 +1,6 @@
+// Implements JobPlace for a process inside a JobSpace, running CRIU and
+// mount(2) in children created by ForkInto. Used by the home supervisor to
+// checkpoint, migrate and restore its job, and by the self-test.
 #ifndef SSI_CHECKPOINT_SPACE_SPACE_PLACE_H_
 #define SSI_CHECKPOINT_SPACE_SPACE_PLACE_H_
 
@@ -9,14 +12,12 @@
 
 namespace ssi::checkpoint {
 
-// The JobSpace in which this process lives.
-//
-// Owner:      who takes or restarts checkpoints there.
-// Threads:    one, with no others beside it (ForkInto).
-// Invariants: one criu at a time; it is reaped, here or in the end.
+// Owner:      the code that takes or restores checkpoints.
+// Threads:    the process must be single-threaded (ForkInto).
+// Invariants: one CRIU at a time; the destructor reaps it at the latest.
 class SpacePlace final : public JobPlace {
  public:
-  // `criu`: the program.
+  // `criu` is the path of the executable.
   explicit SpacePlace(std::string criu) : criu_(std::move(criu)) {}
   ~SpacePlace() override;
   SpacePlace(const SpacePlace&) = delete;
@@ -27,7 +28,7 @@ class SpacePlace final : public JobPlace {
   Result<UniqueFd> StartCriu(std::span<const int> inherited,
                              const std::vector<pid_t>& taken) override;
   Status Show(const std::string& contents, const std::string& path) override;
-  // Returns when criu has ended: then a restored job is this process's child.
+  // Waits for CRIU to exit. A restored job is then a child of this process.
   void WaitForCriu() override;
 
  private:

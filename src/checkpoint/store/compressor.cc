@@ -6,7 +6,7 @@ namespace ssi::checkpoint {
 
 namespace {
 
-// The fastest: a checkpoint is written again and again and read hardly ever.
+// The fastest level: checkpoints are written often and rarely read.
 constexpr int kLevel = 1;
 
 }  // namespace

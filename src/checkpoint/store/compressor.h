@@ -1,3 +1,5 @@
+// Streaming zstd compression into an open file. Used by packing.cc and
+// LatePages to write a checkpoint's images.
 #ifndef SSI_CHECKPOINT_STORE_COMPRESSOR_H_
 #define SSI_CHECKPOINT_STORE_COMPRESSOR_H_
 
@@ -13,13 +15,11 @@
 
 namespace ssi::checkpoint {
 
-// Packs what it is given, piece by piece, into an open file.
-//
-// Owner:   who writes the file, which it borrows.
+// Owner:   the writer of the file; the fd is borrowed.
 // Threads: one.
 class Compressor {
  public:
-  // `size`: of all that will come; the packed file tells it.
+  // `size` is the total input size, which is stored in the frame header.
   Compressor(int to, std::uint64_t size);
   Status Add(std::span<const std::byte> data) {
     return Take(data, ZSTD_e_continue);

@@ -1,4 +1,5 @@
-// Folders that are on the disk as a whole, or not there.
+// Helpers to fsync(2), list and remove directory trees. Used by the checkpoint
+// store and by the code that copies or cleans up a job's directories.
 #ifndef SSI_CHECKPOINT_STORE_DIRECTORIES_H_
 #define SSI_CHECKPOINT_STORE_DIRECTORIES_H_
 
@@ -10,16 +11,18 @@
 
 namespace ssi::checkpoint {
 
-// fsync(2) of a file or folder: of a folder, the names in it.
+// Calls fsync(2) on a file or directory; for a directory this syncs its
+// entries.
 Status SyncPath(const std::string& path);
-// Of `directory` and all folders below it, the lowest first.
+// Syncs `directory` and its subdirectories, deepest first.
 Status SyncDirectories(const std::string& directory);
-// All regular files below `directory`, by their paths below it, in order.
+// Returns the sorted relative paths of all regular files under `directory`.
 Result<std::vector<std::string>> FilesBelow(const std::string& directory);
-// Whether a name that another node has sent stays below the folder for it.
+// Whether `path`, received from another node, is relative and cannot escape its
+// directory.
 bool IsPathBelow(std::string_view path);
-// With all that is in it, also folders that their owner has closed; nothing
-// where it is not there.
+// Removes a tree, including directories that lack owner permissions. Succeeds
+// if it does not exist.
 Status RemoveDirectory(const std::string& directory);
 
 }  // namespace ssi::checkpoint

@@ -17,8 +17,8 @@ namespace ssi::checkpoint {
 
 namespace {
 
-// The user's files share their blocks with the originals, where that is
-// possible; packed they would take space of their own.
+// The user's files are reflinked where possible; compressing them would take
+// additional space.
 StoredFile::Packing PackingOf(const std::string& path) {
   return path.starts_with(fmt::format("{}/", kFilesName)) ? StoredFile::PLAIN
                                                           : StoredFile::ZSTD;
@@ -39,7 +39,7 @@ Draft::Draft(Draft&& other) noexcept
 
 Draft::~Draft() {
   if (!directory_.empty()) {
-    (void)RemoveDirectory(directory_);  // what stays, the next one removes
+    (void)RemoveDirectory(directory_);  // Store::Begin removes leftovers
   }
 }
 

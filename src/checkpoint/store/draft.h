@@ -1,3 +1,6 @@
+// A checkpoint under construction in a temporary directory, which is committed
+// atomically with fsync(2) and rename(2). Created by Store::Begin and filled by
+// TakeCheckpoint.
 #ifndef SSI_CHECKPOINT_STORE_DRAFT_H_
 #define SSI_CHECKPOINT_STORE_DRAFT_H_
 
@@ -8,17 +11,15 @@
 
 namespace ssi::checkpoint {
 
-// A checkpoint that is being written, in a folder that nobody takes for one.
-//
-// Owner:      whoever takes the checkpoint; on the stack or in its object.
-// Threads:    one at a time: it is begun while the job stands still and may be
-//             finished by another thread.
-// Invariants: until Finish() has succeeded there is no checkpoint of this
-//             number; what was written goes with the object.
-// Errors:     a full disk or a folder that cannot be written, in words.
+// Owner:      BegunCheckpoint, then TakenCheckpoint.
+// Threads:    one at a time: it is filled while the job is stopped and may be
+//             finished on another thread.
+// Invariants: the checkpoint does not exist until Finish() succeeds.
+//             Destruction removes an unfinished draft.
+// Errors:     user-readable: a full disk or an unwritable directory.
 class Draft {
  public:
-  // `directory`: where it is written. `target`: where it will be.
+  // `directory` is the temporary path and `target` the final one.
   static Result<Draft> Begin(std::string directory, std::string target);
   ~Draft();
   Draft(Draft&& other) noexcept;
@@ -27,10 +28,10 @@ class Draft {
   Draft& operator=(const Draft&) = delete;
 
   [[nodiscard]] const std::string& directory() const { return directory_; }
-  // A folder in it, made where it is missing.
+  // Returns the path of a subdirectory, creating it if needed.
   [[nodiscard]] Result<std::string> Subfolder(const std::string& name) const;
 
-  // Packs all files, adds them to the manifest, and makes it the checkpoint.
+  // Packs all files, lists them in the manifest, and commits the checkpoint.
   Status Finish(Manifest manifest);
 
  private:
@@ -41,7 +42,7 @@ class Draft {
   std::string target_;
 };
 
-// The names of what is in a checkpoint.
+// The entries of a checkpoint directory.
 inline constexpr const char* kManifestName = "manifest";
 inline constexpr const char* kImagesName = "criu";
 inline constexpr const char* kFilesName = "files";

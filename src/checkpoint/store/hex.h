@@ -1,3 +1,5 @@
+// Formats hashes as hexadecimal text. Used for the manifest's header and for
+// the file names in KeptPrograms.
 #ifndef SSI_CHECKPOINT_STORE_HEX_H_
 #define SSI_CHECKPOINT_STORE_HEX_H_
 

@@ -60,7 +60,7 @@ Status Decompress(int from, int to) {
       break;
     }
     ZSTD_inBuffer input{in.data(), size, 0};
-    // The last byte of a frame is taken once all of it has come out.
+    // zstd consumes a frame's last byte only after all output has been flushed.
     while (input.pos < input.size) {
       ZSTD_outBuffer output{out.data(), out.size(), 0};
       left = ZSTD_decompressStream(context.get(), &output, &input);
@@ -81,7 +81,7 @@ Status Sync(int fd) {
   return {};
 }
 
-// Of a file that is to stay as it is from now on.
+// The file must not change afterwards.
 Result<std::string> HashOfAll(int fd,
                               StoredFile::Packing packing = StoredFile::ZSTD) {
   SSI_ASSIGN(FileIdentity identity, IdentifyFile(fd));
@@ -96,11 +96,11 @@ Result<std::string> PackTo(int from, std::uint64_t size,
   return HashOfAll(to.get());
 }
 
-// Of a packed file, where its size is told: ZSTD_FRAMEHEADERSIZE_MAX, which the
-// library's header has for static linking only.
+// ZSTD_FRAMEHEADERSIZE_MAX, which zstd.h defines only for static linking. The
+// header holds the uncompressed size.
 constexpr std::size_t kMostOfHead = 18;
 
-// Nobody but criu and us names files there.
+// The suffix is reliable: only CRIU and ssi name the files in that directory.
 bool IsPackedImage(const std::string& path) {
   return path.starts_with(fmt::format("{}/", kImagesName)) &&
          path.ends_with(kPackedEnd);

@@ -1,5 +1,6 @@
-// The files of a checkpoint: packed when it is written, checked and unpacked
-// when it is used.
+// Compresses (zstd) and checksums (SHA-256) the files of a checkpoint, and
+// verifies and decompresses them. Used by Draft, Store, restart and rollback,
+// and by the daemon's replica store.
 #ifndef SSI_CHECKPOINT_STORE_PACKING_H_
 #define SSI_CHECKPOINT_STORE_PACKING_H_
 
@@ -11,29 +12,29 @@
 
 namespace ssi::checkpoint {
 
-// Null where the checkpoint has no file of this path.
+// Returns null if the checkpoint has no file with this path.
 const StoredFile* FindStored(const Manifest& manifest, std::string_view path);
 
-// Where a stored file lies below its checkpoint.
+// Returns the on-disk path of `file`, relative to its checkpoint.
 std::string NameOf(const StoredFile& file);
 
-// The end of the names of packed files.
+// The suffix of compressed files.
 inline constexpr std::string_view kPackedEnd = ".zst";
 
-// Replaces the file `path` below `directory` by what is kept of it, synced to the
-// disk. Reads all of it, so not while a job waits. An image of criu that was
-// packed as it was written has the name of a packed one already, and stays.
+// Replaces `path` under `directory` with its stored form and syncs it. Reads
+// the whole file, so avoid calling it while a job is stopped. An image that was
+// written compressed already has the suffix and is left as it is.
 Result<StoredFile> Pack(const std::string& directory, const std::string& path,
                         StoredFile::Packing packing);
 
-// The hash of the first `size` bytes of a file, as StoredFile has it.
+// Hashes the first `size` bytes of a file as for StoredFile::sha256.
 Result<std::string> HashAsStored(int fd, std::uint64_t size,
                                  StoredFile::Packing packing);
 
-// Fails with kInvalid where the file is not there any more as it was written.
+// Verifies the file's checksum. Fails with kInvalid if it does not match.
 Status Check(const std::string& directory, const StoredFile& file);
 
-// Checks it and writes what it was before packing to `to`, a new file.
+// Verifies the file and writes its original contents to the new file `to`.
 Status Unpack(const std::string& directory, const StoredFile& file,
               const std::string& to);
 

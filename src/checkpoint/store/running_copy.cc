@@ -34,10 +34,10 @@ std::string Describe(const std::optional<Runner>& runner) {
              : "elsewhere";
 }
 
-// A job that was killed just now has it until all of it is gone.
+// A job that has just been killed holds the lock until all of it has exited.
 constexpr std::chrono::seconds kEndsIn{3};
 
-// flock(2), with its errno.
+// Retries flock(2) for up to kEndsIn. Sets errno on failure.
 bool LockSoon(int fd) {
   constexpr std::chrono::milliseconds kBetweenTries{20};
   const auto end = std::chrono::steady_clock::now() + kEndsIn;

@@ -1,3 +1,5 @@
+// Locks a checkpoint directory with flock(2), so that only one instance of its
+// job runs at a time. Held by the relay (relay/generations.h).
 #ifndef SSI_CHECKPOINT_STORE_RUNNING_COPY_H_
 #define SSI_CHECKPOINT_STORE_RUNNING_COPY_H_
 
@@ -10,7 +12,7 @@
 
 namespace ssi::checkpoint {
 
-// Who runs the job of a folder of checkpoints, for people and other nodes.
+// Identifies the holder of the lock to users and to other nodes.
 struct Runner {
   std::string node;
   std::int32_t pid = 0;
@@ -19,15 +21,13 @@ struct Runner {
   bool operator==(const Runner&) const = default;
 };
 
-// The lock on a folder of checkpoints: of one job there is one running copy.
-//
-// Owner:      whoever runs the job, as long as it does.
+// Owner:      the relay, for as long as it runs the job.
 // Threads:    one.
-// Invariants: DIR/lock is locked (flock(2)) and names the runner. Its text is
-//             emptied in the end; one that is left is of a runner that died, or
-//             of one on a node whose locks are not seen here.
-// Errors:     kDenied with the runner's name where it is locked, or, on a file
-//             system without locks, where that process of this node is alive.
+// Invariants: DIR/lock is locked and names the holder. It is emptied on
+//             release, so leftover text is from a holder that died, or one on a
+//             node whose locks are not visible here.
+// Errors:     kDenied, naming the holder, if the file is locked or, on a file
+//             system without locks, if the holder is alive on this node.
 class RunningCopy {
  public:
   static Result<RunningCopy> Lock(const std::string& directory,
@@ -38,8 +38,8 @@ class RunningCopy {
   RunningCopy(const RunningCopy&) = delete;
   RunningCopy& operator=(const RunningCopy&) = delete;
 
-  // Who has not emptied it. On another node it may run still: that one must be
-  // asked.
+  // The previous holder, if it did not release the lock cleanly. It may still
+  // be running on another node, which only that node can tell.
   [[nodiscard]] const std::optional<Runner>& before() const { return before_; }
   // False on a file system without locks.
   [[nodiscard]] bool is_locked() const { return is_locked_; }
@@ -55,7 +55,7 @@ class RunningCopy {
   bool is_locked_;
 };
 
-// "n1 4711 1790000000"; nothing for what is otherwise.
+// Parses "n1 4711 1790000000"; returns nullopt if the text is malformed.
 std::optional<Runner> ParseRunner(std::string_view text);
 
 }  // namespace ssi::checkpoint

@@ -19,7 +19,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// On a tmpfs where the machine has the usual one, which all may use.
+// Returns the parent directory, in /dev/shm if that is writable.
 std::string Place() {
   constexpr const char* kMemory = "/dev/shm";
   const std::string parent =
@@ -27,10 +27,10 @@ std::string Place() {
   return fmt::format("{}/ssi-scratch-{}", parent, ::geteuid());
 }
 
-// Whose a folder is on a file system without locks.
+// The assumed owner of a directory on a file system without locks.
 enum class Unlockable : std::uint8_t { kOurs, kOthers };
 
-// Nothing where somebody has it, or it is gone.
+// Returns an invalid fd if the directory is already locked or gone.
 UniqueFd LockOf(const std::string& path, Unlockable unlockable) {
   struct stat locked {};
   struct stat named {};
@@ -54,14 +54,14 @@ void ScratchDirectory::RemoveLeft() {
       (void)RemoveDirectory(at->path());
     }
   }
-  ::rmdir(Place().c_str());  // where it is empty
+  ::rmdir(Place().c_str());  // only if empty
 }
 
 Result<ScratchDirectory> ScratchDirectory::Make() {
   RemoveLeft();
   const std::string place = Place();
-  // One that is not locked yet may be taken for one of a killed process, and an
-  // empty place be removed.
+  // Retry: another process may remove the new directory as stale before it is
+  // locked, or remove the empty parent.
   constexpr int kMostTries = 10;
   for (int tries = 0; tries < kMostTries; ++tries) {
     SSI_TRY(MakePrivateDir(place));

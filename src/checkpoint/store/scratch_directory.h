@@ -1,3 +1,5 @@
+// A self-deleting temporary directory, in /dev/shm if possible. Holds the image
+// at both ends of a whole-job migration, and that of the self-test.
 #ifndef SSI_CHECKPOINT_STORE_SCRATCH_DIRECTORY_H_
 #define SSI_CHECKPOINT_STORE_SCRATCH_DIRECTORY_H_
 
@@ -9,17 +11,15 @@
 
 namespace ssi::checkpoint {
 
-// A folder in memory for what is read again soon, removed with all in it.
-//
-// Owner:      whoever copies a job.
+// Owner:      the code that writes or receives the image.
 // Threads:    one.
-// Invariants: the folder is locked (flock(2)) as long as this exists. One that
-//             is not is of a process that was killed: the next one that is made
+// Invariants: the directory is locked (flock(2)) while this object exists. An
+//             unlocked one belongs to a killed process, and the next Make()
 //             removes it.
 class ScratchDirectory {
  public:
   static Result<ScratchDirectory> Make();
-  // Those of killed processes.
+  // Removes the directories left by killed processes.
   static void RemoveLeft();
   ~ScratchDirectory();
   ScratchDirectory(ScratchDirectory&& other) noexcept

@@ -35,7 +35,7 @@ Result<std::vector<std::string>> NamesIn(const std::string& directory) {
   return names;
 }
 
-// ".13.4711", also ".9.old" of one that was being removed.
+// Matches drafts (".13.4711") and partly removed checkpoints (".9.old").
 bool IsLeftover(const std::string& name) {
   auto dot = name.find('.', 1);
   return name[0] == '.' && dot != std::string::npos &&
@@ -119,7 +119,7 @@ Status Store::Prune(unsigned keep) {
   }
   numbers.resize(numbers.size() - keep);
   for (unsigned number : numbers) {
-    // Under its number it is there as a whole or not at all.
+    // Rename first, so that a numbered directory is never incomplete.
     std::string old = fmt::format("{}/.{}.old", directory_, number);
     if (::rename(PathOf(number).c_str(), old.c_str()) != 0) {
       return FailErrno(errno, "remove {}", PathOf(number));
@@ -133,7 +133,7 @@ Status Store::RemoveUnusedPrograms() {
   SSI_ASSIGN(auto numbers, Numbers());
   std::set<std::string> used;
   for (unsigned number : numbers) {
-    // One that cannot be read may need any of them.
+    // Give up on an unreadable manifest: it may need any of the programs.
     SSI_ASSIGN(Manifest manifest, Read(number));
     for (const auto& program : manifest.programs()) {
       used.insert(program.sha256());

@@ -1,3 +1,6 @@
+// Manages a job's checkpoint directory: creates, lists, verifies and prunes
+// checkpoints. Used by the home supervisor to save a job and by the relay to
+// restart it.
 #ifndef SSI_CHECKPOINT_STORE_STORE_H_
 #define SSI_CHECKPOINT_STORE_STORE_H_
 
@@ -12,40 +15,38 @@
 
 namespace ssi::checkpoint {
 
-// The checkpoints of one job, in the folder that the user has named:
+// The layout of the directory that the user has chosen:
 //
 //   12/          a complete checkpoint; the highest number is the newest
-//   .13.4711/    one that is being written, by the process 4711
-//   kept/        the programs, libraries and inputs of all of them
-//   lock         who runs the job (running_copy.h)
-//   ended        is there once the job has ended with status 0
-//   rolled-back  a link to files of the user's that were set aside
-//   (set_aside.h)
+//   .13.4711/    a checkpoint that process 4711 is writing
+//   kept/        the executables, libraries and inputs of all checkpoints
+//   lock         names the process that runs the job (running_copy.h)
+//   ended        exists once the job has exited with status 0
+//   rolled-back  links to user files displaced by a restart (set_aside.h)
 //
-// Owner:      whoever takes or restarts checkpoints.
+// Owner:      the code that takes or restores checkpoints.
 // Threads:    one.
-// Invariants: a folder with a number as its name is complete, or damaged by
-//             somebody else. Nothing that is written or fails changes another
-//             checkpoint.
-// Errors:     in words that name the folder.
+// Invariants: a numbered directory is complete, unless damaged externally.
+//             Writing a checkpoint, successfully or not, never changes another.
+// Errors:     user-readable, naming the directory.
 class Store {
  public:
-  // Makes the folder where it is missing.
+  // Creates the directory if needed.
   static Result<Store> OpenToWrite(const std::string& directory);
-  // kInvalid where no checkpoint is there.
+  // Fails with kInvalid if there is no checkpoint.
   static Result<Store> OpenToRead(const std::string& directory);
 
   [[nodiscard]] const std::string& directory() const { return directory_; }
-  // The complete ones, the newest last.
+  // Returns the numbers of the complete checkpoints, newest last.
   [[nodiscard]] Result<std::vector<unsigned>> Numbers() const;
   [[nodiscard]] std::string PathOf(unsigned number) const;
 
-  // Begins the one after the newest, and removes what writers that were killed
-  // have left: only for who holds the lock.
+  // Starts the next checkpoint and removes the leftovers of killed writers. The
+  // lock must be held.
   [[nodiscard]] Result<Draft> Begin() const;
-  // Reads and judges the manifest, not the files.
+  // Reads and validates the manifest, but not the files.
   [[nodiscard]] Result<Manifest> Read(unsigned number) const;
-  // Whether all files of it are there as they were written.
+  // Verifies the checksums of all files of the checkpoint.
   [[nodiscard]] Status CheckFiles(unsigned number,
                                   const Manifest& manifest) const;
   // Removes all but the newest `keep`, and the programs that only they needed.

@@ -29,9 +29,9 @@ namespace ssi::checkpoint {
 
 namespace {
 
-// A terminal, from the side of who has made it.
+// The master side of one of the job's terminals.
 struct Master {
-  UniqueFd fd;  // shares its flags with the job's
+  UniqueFd fd;  // shares its status flags with the job's fd
 
   static Result<Master> Of(HostPid pid, int number) {
     SSI_ASSIGN(UniqueFd process, PidFdOpen(Raw(pid)));
@@ -42,7 +42,7 @@ struct Master {
     int index = -1;
     return ::ioctl(fd.get(), TIOCGPTN, &index) == 0 ? index : -1;
   }
-  // All programs at the terminal have ended.
+  // Whether all slave fds have been closed.
   [[nodiscard]] bool HungUp() const {
     pollfd end{fd.get(), 0, 0};
     return ::poll(&end, 1, 0) > 0 && (end.revents & POLLHUP) != 0;
@@ -64,10 +64,10 @@ std::string ReadWaiting(int fd) {
   return text;
 }
 
-// What programs have written to it.
+// Drains the output that programs have written to the terminal.
 std::string TakeOutput(const Master& master) {
   const int flags = ::fcntl(master.fd.get(), F_GETFL);
-  int packets = 0;  // each with a byte before it (ioctl_tty(2), TIOCPKT)
+  int packets = 0;  // packet mode adds a byte (ioctl_tty(2), TIOCPKT)
   (void)::ioctl(master.fd.get(), TIOCGPKT, &packets);
   const int none = 0;
   (void)::ioctl(master.fd.get(), TIOCPKT, &none);
@@ -78,7 +78,7 @@ std::string TakeOutput(const Master& master) {
   return text;
 }
 
-// What was typed into it, a line that has no end yet, too.
+// Drains the pending input, including an incomplete line.
 std::string TakeInput(const UniqueFd& slave) {
   termios settings{};
   if (::tcgetattr(slave.get(), &settings) != 0) {
@@ -95,7 +95,7 @@ std::string TakeInput(const UniqueFd& slave) {
 }
 
 Status WriteTo(int fd, std::string_view text) {
-  constexpr int kLimitMs = 1000;  // as much as was there finds room
+  constexpr int kLimitMs = 1000;  // the data did fit before
   while (!text.empty()) {
     const ssize_t n = ::write(fd, text.data(), text.size());
     pollfd room{fd, POLLOUT, 0};
@@ -107,7 +107,7 @@ Status WriteTo(int fd, std::string_view text) {
   return {};
 }
 
-// With settings that leave each byte as it is, and echo none.
+// Writes with input processing and echo disabled.
 Status GiveInput(const Master& master, const UniqueFd& slave,
                  const std::string& text) {
   termios settings{};
@@ -122,7 +122,7 @@ Status GiveInput(const Master& master, const UniqueFd& slave,
   }
   ::tcsetattr(slave.get(), TCSANOW, &plain);
   const Status written = WriteTo(master.fd.get(), text);
-  // The kernel passes it on beside this thread, all at once.
+  // The kernel delivers the input asynchronously, in one batch.
   pollfd there{slave.get(), POLLIN, 0};
   constexpr int kLimitMs = 1000;
   ::poll(&there, 1, text.find('\n') == std::string::npos ? 0 : kLimitMs);
@@ -150,11 +150,11 @@ struct TerminalEnd {
   int fd = -1;
 };
 
-// The terminals of the namespaces in which this process lives.
+// The terminals in this process's namespaces.
 struct Terminals {
-  std::map<int, TerminalEnd> masters;   // by their numbers
-  std::set<int> slaves;                 // that somebody has open
-  std::vector<TerminalEnd> by_session;  // what is open as /dev/tty
+  std::map<int, TerminalEnd> masters;   // by pty index
+  std::set<int> slaves;                 // indexes of open slaves
+  std::vector<TerminalEnd> by_session;  // fds opened as /dev/tty
 };
 
 Terminals FindTerminals(std::span<const HostPid> processes) {
@@ -171,7 +171,7 @@ Terminals FindTerminals(std::span<const HostPid> processes) {
     return found;
   }
   for (HostPid pid : processes) {
-    constexpr std::size_t kTerminal = 7;  // of its session
+    constexpr std::size_t kTerminal = 7;  // tty_nr
     auto stat = StatFields::ReadThread(pid);
     if (!any && (!stat || stat->Number(kTerminal) == 0)) {
       continue;
@@ -196,7 +196,7 @@ Terminals FindTerminals(std::span<const HostPid> processes) {
   return found;
 }
 
-// The names of terminals by the sessions that they are of.
+// Maps session ids to the paths of their controlling terminals.
 std::map<pid_t, std::string> SessionsOf(const Terminals& terminals) {
   std::map<pid_t, std::string> names;
   for (const auto& [index, at] : terminals.masters) {
@@ -209,7 +209,7 @@ std::map<pid_t, std::string> SessionsOf(const Terminals& terminals) {
   return names;
 }
 
-// Puts what is open under `name` in the place of a descriptor.
+// Opens `name` in the process and dups it over the fd.
 Status OpenInstead(const TerminalEnd& at, const std::string& name) {
   SSI_ASSIGN(std::string info,
              ReadFile(fmt::format("/proc/{}/fdinfo/{}", Raw(at.pid), at.fd)));
@@ -224,8 +224,8 @@ Status OpenInstead(const TerminalEnd& at, const std::string& name) {
   return process->Close(fd);
 }
 
-// The job's first terminal is /dev/console there (job_space.h), if that could
-// be had.
+// The terminal that the job started with is /dev/console (job_space.h), if that
+// mount succeeded.
 void OpenByNames(const Terminals& terminals) {
   constexpr const char* kGiven = "/dev/console";
   struct stat given {};
@@ -235,7 +235,7 @@ void OpenByNames(const Terminals& terminals) {
   for (const auto& at : terminals.by_session) {
     auto name = names.find(::getsid(Raw(at.pid)));
     if (name != names.end() || has_given) {
-      // criu says what is wrong otherwise.
+      // If this fails, CRIU reports the problem.
       (void)OpenInstead(at, name != names.end() ? name->second : kGiven);
     }
   }
@@ -245,7 +245,7 @@ TerminalText TakeText(const Master& master, bool has_slave) {
   TerminalText text;
   text.set_output(TakeOutput(master));
   text.set_hung_up(master.HungUp());
-  // Who opens the other end before anybody has tells that it was closed.
+  // Opening and closing a slave that was never open would cause a hangup.
   if (has_slave) {
     if (auto slave = master.OpenSlave()) {
       text.set_input(TakeInput(*slave));

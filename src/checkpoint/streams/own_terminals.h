@@ -1,3 +1,5 @@
+// Saves and restores the data buffered in pseudoterminals (pty(7)) that the job
+// has created. Called by TakeCheckpoint and RestoreJob.
 #ifndef SSI_CHECKPOINT_STREAMS_OWN_TERMINALS_H_
 #define SSI_CHECKPOINT_STREAMS_OWN_TERMINALS_H_
 
@@ -9,15 +11,15 @@
 
 namespace ssi::checkpoint {
 
-// What is on its way in the terminals that a job has made itself (pty(7)). criu
-// reads it and writes it back as if somebody did so anew: lines end twice then,
-// and what was typed is echoed again. And where the program at a terminal has
-// ended, criu forgets its last words, and that nothing comes any more.
+// CRIU would write the data back through the line discipline, translating line
+// endings twice and echoing input again. If the program on a terminal has
+// exited, CRIU also loses its final output and the hangup.
 //
-// Before criu, with all of the job stopped: takes it out, into `manifest`. Who
-// has /dev/tty open, which criu cannot make again, has that terminal open then.
+// Moves the buffered data into `manifest`. Call before the dump, with the job
+// stopped. Also replaces fds for /dev/tty, which CRIU cannot restore, with fds
+// for the actual terminal.
 void TakeTerminalTexts(std::span<const HostPid> processes, Manifest& manifest);
-// After it, in the job that was saved and in the new one: puts it in again.
+// Writes the data back, after a dump or a restore.
 Status GiveTerminalTexts(const Manifest& manifest);
 
 }  // namespace ssi::checkpoint

@@ -26,8 +26,7 @@ bool IsA(int fd, mode_t type) {
   return ::fstat(fd, &info) == 0 && (info.st_mode & S_IFMT) == type;
 }
 
-// The same pipe with a mode of our own: it takes what it has room for, and does
-// not wait.
+// Reopens a pipe to get a private open file description with O_NONBLOCK.
 UniqueFd NonBlocking(UniqueFd fd) {
   if (IsA(fd.get(), S_IFIFO)) {
     if (auto again = Open(fmt::format("/proc/self/fd/{}", fd.get()),
@@ -38,7 +37,8 @@ UniqueFd NonBlocking(UniqueFd fd) {
   return fd;
 }
 
-// A file takes all. Of others, what can be written takes at least PIPE_BUF.
+// Regular files and non-blocking fds accept any size. Others accept at least
+// PIPE_BUF bytes after POLLOUT.
 std::size_t MostAtOnce(int fd) {
   bool all = IsA(fd, S_IFREG) || (::fcntl(fd, F_GETFL) & O_NONBLOCK) != 0;
   return all ? kMostRead : PIPE_BUF;
@@ -55,7 +55,7 @@ void Pump::AddTo(std::vector<pollfd>& waits, bool reads) const {
   if (!text_.empty()) {
     waits.push_back({to_.get(), POLLOUT, 0});
   } else if (from_.valid()) {
-    waits.push_back({to_.get(), 0, 0});  // tells when nobody reads it
+    waits.push_back({to_.get(), 0, 0});  // detects a closed reader
     if (reads) {
       waits.push_back({from_.get(), POLLIN, 0});
     }
@@ -88,7 +88,7 @@ void Pump::Read() {
     text_.erase(0, skipped);
     written_ += skipped;
   } else if (size == 0 || (errno != EINTR && errno != EAGAIN)) {
-    // A terminal whose other side is closed says EIO.
+    // A terminal whose other side is closed returns EIO.
     from_.Reset();
     CloseIfDone();
   }

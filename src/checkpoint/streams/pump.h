@@ -1,3 +1,5 @@
+// Copies data from one fd to another from a poll(2) loop, without blocking.
+// Streams uses one for each standard stream that the relay forwards.
 #ifndef SSI_CHECKPOINT_STREAMS_PUMP_H_
 #define SSI_CHECKPOINT_STREAMS_PUMP_H_
 
@@ -16,58 +18,56 @@
 
 namespace ssi::checkpoint {
 
-// Copies what comes on one descriptor to another. Other programs share these
-// files, so they keep their modes: it reads and writes only what takes no
-// waiting.
+// Other programs share the open files, so O_NONBLOCK is not set on them; only
+// reads and writes that cannot block are issued.
 //
-// Owner:      the relay.
+// Owner:      Streams, in the relay.
 // Threads:    one, which polls.
-// Invariants: what was read is written, in order, or there is a failure. At the
-//             end of what is read, the other one is closed; where nobody reads
-//             that any more, the first one is, so that its writer hears of it.
+// Invariants: all data read is written in order, or a failure is recorded. EOF
+//             on the source closes the destination. If the destination loses
+//             its reader, the source is closed so that its writer notices.
 class Pump {
  public:
   Pump(UniqueFd from, UniqueFd to);
 
-  // Adds what to wait for; with `reads` false only what is to be written.
+  // Appends the fds to poll; omits the source if `reads` is false.
   void AddTo(std::vector<pollfd>& waits, bool reads = true) const;
-  // Copies what can be copied now.
+  // Copies as much as is possible without blocking.
   void Run(bool reads = true);
-  // Drops what is not written yet, and closes both.
+  // Drops the unwritten data and closes both fds.
   void GiveUp();
   [[nodiscard]] bool ended() const { return !from_.valid() && text_.empty(); }
-  // Why something could not be written, once; not where nobody reads any more.
+  // Returns and clears the write error. EPIPE does not count as one.
   std::optional<Error> TakeFailure() { return std::exchange(failure_, {}); }
 
-  // How many bytes have been written, and how many there will have been when
-  // all is that is there now.
+  // written() is the total so far; Due() is its value once all currently
+  // available data has been written.
   [[nodiscard]] std::uint64_t written() const { return written_; }
   [[nodiscard]] std::uint64_t Due() const;
 
-  // Borrowed; -1 once it has ended.
+  // Borrowed; -1 once closed.
   [[nodiscard]] int from() const { return from_.get(); }
   [[nodiscard]] int to() const { return to_.get(); }
-  // What was read and is not written yet.
+  // Data that has been read but not written yet.
   [[nodiscard]] const std::string& text() const { return text_; }
-  // `text` was written before and comes again: it is left out as long as it is
-  // the same.
+  // Suppresses a replay of `text`, which was already written, for as long as
+  // the input matches it.
   void LeaveOut(std::string text) {
     left_out_ = std::move(text);
     came_again_ = 0;
   }
-  // What of that is still to come.
+  // The part of that text that has not been replayed yet.
   [[nodiscard]] std::string_view left_out() const {
     return std::string_view(left_out_).substr(came_again_);
   }
-  // Whether something else came, once.
+  // Returns and clears whether the input has diverged from that text.
   bool TakeDifference() { return std::exchange(differs_, false); }
-  // Writes `text` before all that is still to be read; if `alone`, nothing
-  // else.
+  // Writes `text` before any further input. If `alone`, closes the source.
   void Precede(const std::string& text, bool alone);
 
-  // Returns how many bytes at the start of what was read are not to be written.
+  // Returns how many leading bytes of the data read are to be dropped.
   std::function<std::size_t(std::string_view)> skip;
-  // Sees all that is read and not left out, before it is written.
+  // Receives all data that LeaveOut does not suppress, before it is written.
   std::function<void(std::string_view)> on_read;
 
  private:
@@ -78,10 +78,10 @@ class Pump {
 
   UniqueFd from_;
   UniqueFd to_;
-  std::size_t most_ = 0;  // that can be written at once without waiting
+  std::size_t most_ = 0;  // largest write that cannot block
   std::string text_;      // read and not written yet
   std::string left_out_;
-  std::size_t came_again_ = 0;  // of that
+  std::size_t came_again_ = 0;  // bytes of left_out_ matched
   bool differs_ = false;
   std::uint64_t written_ = 0;
   std::optional<Error> failure_;

@@ -26,8 +26,8 @@ bool AwaitsInput(HostPid root, const std::string& key) {
   });
 }
 
-// A file that the job has opened itself lies on one of its mounts, as this
-// process has them, too.
+// Returns "" for a file that the job opened itself. Such a file is on one of
+// the job's mounts, which this process shares.
 std::string KeyFromOutside(const std::string& name) {
   auto file = LookAtFile(name);
   auto mounts = ReadMounts();

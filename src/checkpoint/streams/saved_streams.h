@@ -1,4 +1,6 @@
-// The standard streams of a job, whose other ends are outside of it.
+// Records a job's standard streams in the manifest. Their other ends are
+// outside the job, so CRIU treats them as external. Called by checkpoint.cc;
+// the relay and the job host use the predicates when they restore the job.
 #ifndef SSI_CHECKPOINT_STREAMS_SAVED_STREAMS_H_
 #define SSI_CHECKPOINT_STREAMS_SAVED_STREAMS_H_
 
@@ -11,23 +13,24 @@
 
 namespace ssi::checkpoint {
 
-// What the relay says of them while the job stands still.
+// The relay's report on the streams of the stopped job.
 struct StillStreams {
   SettledStreams streams;
   std::string unread_input;
 };
 
-// Notes which of them are pipes or terminals, and where they lead. Where no
-// relay has told of them, they are what `root` has.
+// Records the type and target of each stream. Without a report from a relay,
+// uses the fds of `root`.
 void SaveStreams(HostPid root, const StillStreams& now, Manifest& manifest);
 
-// While the job stands still: which of them it has open at another place, too.
+// Sets Stream::open_twice for files with more than one open file description.
+// The job must be stopped.
 void FindOpenTwice(std::span<const HostPid> processes, Manifest& manifest);
 
-// Whether the job has the user's file itself.
+// Whether the job accesses the user's file directly, not through the relay.
 bool IsFile(const Stream& stream);
-// Whether criu must be told of it before a dump: a file or terminal that was
-// not opened in the job's namespaces.
+// Whether the stream must be declared external to CRIU before a dump: a file or
+// terminal that was opened outside the job's namespaces.
 bool IsFromOutside(const Stream& stream);
 
 }  // namespace ssi::checkpoint

@@ -18,7 +18,7 @@ namespace {
 
 constexpr std::string_view kPipeKey = "pipe:[";
 
-// The next word of `text`, which ends with `end`; takes it away.
+// Removes and returns the part of `text` up to the delimiter `end`.
 std::string_view Take(std::string_view& text, char end) {
   auto at = text.find(end);
   auto word = text.substr(0, at);
@@ -68,7 +68,7 @@ std::vector<int> LeaveAtHome(const std::vector<std::string>& relayed,
   return rest;
 }
 
-// Names of files can have any byte but 0.
+// Paths can contain any byte except NUL.
 std::string ToText(const SettledStreams& streams) {
   std::string text = streams.input_ended ? "ended" : "open";
   text += streams.taken ? fmt::format(":{}:{} ", streams.taken->size,

@@ -1,5 +1,6 @@
-// What a checkpoint keeps of a job's standard streams: told by the relay, which
-// has the user's ends of them, while the job stands still.
+// The state of a stopped job's standard streams, and its text encoding. The
+// relay, which holds the user's ends of the streams, sends it to the home
+// supervisor for a checkpoint or a whole-job migration.
 #ifndef SSI_CHECKPOINT_STREAMS_SETTLED_STREAMS_H_
 #define SSI_CHECKPOINT_STREAMS_SETTLED_STREAMS_H_
 
@@ -14,20 +15,21 @@
 
 namespace ssi::checkpoint {
 
-// Where a stream leads that is a file of the user's.
+// A stream that is redirected to or from a user's file.
 struct StreamFile {
   int stream = -1;  // 0, 1 or 2
   std::string path;
-  std::uint64_t at = 0;  // so far the job has read or written
+  std::uint64_t at = 0;  // the job's file offset
   std::uint64_t size = 0;
-  unsigned flags = 0;  // O_APPEND, and how it is used
-  // Others write there, too, by the same descriptor.
+  unsigned flags = 0;  // O_APPEND and the access mode
+  // Other processes also write through this open file.
   bool is_shared = false;
 
   bool operator==(const StreamFile&) const = default;
 };
 
-// The bytes that have come from a standard input that is no file or terminal.
+// The size and hash of the data read from a stdin that is neither a file nor a
+// terminal.
 struct TakenInput {
   std::uint64_t size = 0;
   std::uint64_t digest = 0;
@@ -36,11 +38,10 @@ struct TakenInput {
 
 struct SettledStreams {
   std::vector<StreamFile> files;
-  // Nothing comes on standard input any more but what was not read yet.
+  // stdin has reached EOF; only the unread data remains.
   bool input_ended = false;
-  // What the three are to the job: "pipe:[123]", "tty[8800:1a]" or
-  // "file[1d:7b]", as criu calls it. Its first process may have others in their
-  // place just now.
+  // CRIU's ids for the job's ends of the streams: "pipe:[123]", "tty[8800:1a]"
+  // or "file[1d:7b]". The first process may currently have redirected its fds.
   std::array<std::string, 3> keys{};
   std::optional<TakenInput> taken{};
 
@@ -50,16 +51,17 @@ struct SettledStreams {
 constexpr std::string_view kTerminalKey = "tty[";
 constexpr std::string_view kFileKey = "file[";
 
-// The key of what lies at `name`, a descriptor in /proc; "" for what criu opens
-// again by its name.
+// Returns the key of the pipe or terminal at `name`, a /proc/PID/fd link, or ""
+// for a file that CRIU reopens by path.
 std::string KeyOfStream(const std::string& name);
-// The same of a regular file that was opened outside of the job's mounts, where
-// criu looks for no name.
+// Returns the key of a regular file that was opened outside the job's mount
+// namespace, for which CRIU resolves no path.
 std::string KeyOfFile(const std::string& name);
 
-// For a job that moves: files stay open at home that it does not have itself,
-// or that are in `relayed`, and outputs where a place of its own would be
-// wrong, for others may write meanwhile. Which streams the others are.
+// For a migration, removes from `streams` the files that stay open at home:
+// those that the job does not access directly, those in `relayed`, and outputs
+// that others may write to, where a separate offset would be wrong. Returns the
+// fds of the remaining files.
 std::vector<int> LeaveAtHome(const std::vector<std::string>& relayed,
                              SettledStreams& streams);
 

@@ -29,7 +29,7 @@ bool SameFile(int one, int other) {
          first.st_dev == second.st_dev && first.st_ino == second.st_ino;
 }
 
-// Nothing for what is no regular file with a name.
+// Returns nullopt unless `fd` is a regular file that has not been deleted.
 std::optional<StreamFile> FileOf(int fd) {
   struct stat info {};
   std::error_code gone;
@@ -52,7 +52,7 @@ std::optional<StreamFile> FileOf(int fd) {
                     false};
 }
 
-// Whether this user can open it once more by its name.
+// Whether this user can reopen the file by path.
 bool CanBeOpenedAgain(int fd) {
   const auto file = FileOf(fd);
   if (!file) {
@@ -181,7 +181,7 @@ void Streams::Enter() const {
 }
 
 void Streams::LetGo() {
-  // Who reads an output of the user's must see its end when the job closes it.
+  // The reader of an output must see EOF when the job closes it.
   if (auto null = Open("/dev/null", O_RDWR)) {
     for (int stream : {STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO}) {
       ::dup2(null->get(), stream);
@@ -214,7 +214,7 @@ void Streams::TakeBack() const {
                output_of_[STDOUT_FILENO] == output_of_[STDERR_FILENO]) {
       ::dup2(STDOUT_FILENO, stream);
     } else if (auto unread = MakePipe()) {
-      // Who writes there must go on hearing that nobody reads it.
+      // The reader is gone, so writes must keep failing with EPIPE.
       ::dup2(unread->in.get(), stream);
     }
   }
@@ -272,7 +272,7 @@ bool Streams::Reached(const Due& due) const {
   return true;
 }
 
-// Or, of a pipe that it writes to, the other end.
+// For an output pipe, returns the read end instead.
 int Streams::JobsEnd(int stream) const {
   const auto index = static_cast<std::size_t>(stream);
   if (stream == STDIN_FILENO && jobs_[STDIN_FILENO].valid()) {
@@ -306,7 +306,7 @@ SettledStreams Streams::Settled() const {
     }
   }
   if (auto file = input_ ? FileOf(input_->from()) : std::nullopt) {
-    // What the relay has read ahead.
+    // Subtract the data that the relay has read ahead.
     file->at -= std::min<std::uint64_t>(
         file->at, Waiting(jobs_[STDIN_FILENO]) + input_->text().size());
     add(STDIN_FILENO, std::move(file));

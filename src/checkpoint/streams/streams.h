@@ -1,3 +1,6 @@
+// Gives a checkpointable job its own pipes and pseudoterminal as standard
+// streams, and forwards between them and the user's. Created by Generations and
+// driven by Relay.
 #ifndef SSI_CHECKPOINT_STREAMS_STREAMS_H_
 #define SSI_CHECKPOINT_STREAMS_STREAMS_H_
 
@@ -21,42 +24,40 @@
 
 namespace ssi::checkpoint {
 
-// As large as an ordinary user may have it: who copies is woken less often.
+// Creates a pipe of the maximum unprivileged size, to reduce wakeups.
 Result<Pipe> MakeLargePipe();
-// What is in a pipe, which keeps it (tee(2)); nothing for one that is not
-// valid.
+// Returns a pipe's contents without consuming them (tee(2)); "" if the fd is
+// invalid.
 Result<std::string> PeekAt(const UniqueFd& pipe);
 
-// The standard streams of a job. Regular files are the user's own descriptors:
-// the job can go back in them, and who has started it goes on where the job has
-// left them. All others are pipes and a terminal of the job's own, and what
-// goes through these is copied from and to the user's. An output that is a
-// terminal for the user is one for the job; standard input is one where its
-// output is, too.
+// Regular files are passed to the job directly, so that it can seek in them and
+// its caller continues at the job's final offset. All other streams are
+// forwarded. An output is a terminal for the job if it is one for the user;
+// stdin is a terminal only if stdout is too.
 //
 // Owner:   the relay, which has taken over the standard streams of ssirun.
 // Threads: one, which polls.
 class Streams {
  public:
-  using Some = std::array<bool, 3>;  // of 0, 1 and 2
+  using Some = std::array<bool, 3>;  // indexed by fd
   static constexpr Some kAll = {true, true, true};
 
-  // Out of those of this process. `files`: which of them may be the user's
-  // files. One that has no name any more, or that he may not open, never is: a
-  // job that is restored would not have it.
+  // Wraps this process's standard streams. `files` selects those that may be
+  // passed directly. A file that is deleted or that the user cannot open never
+  // is, since a restored job could not reopen it.
   static Result<Streams> Make(const Some& files = kAll);
 
-  // In the job's first process: its streams become 0, 1 and 2.
+  // Call in the job's first process: installs its ends as fds 0, 1 and 2.
   void Enter() const;
-  // In the relay, when that process has them: closes the job's ends but that of
-  // standard input, and what the relay itself has as 0, 1 and 2.
+  // Call in the relay after the fork. Closes the job's ends of the output pipes
+  // and redirects the relay's own fds 0, 1 and 2 to /dev/null.
   void LetGo();
 
-  // In the relay, when the job is gone: the standard streams of this process
-  // are the user's again.
+  // Call in the relay once the job is gone: reinstalls the user's streams as
+  // fds 0, 1 and 2.
   void TakeBack() const;
 
-  // The job reads no more.
+  // Stops forwarding input.
   void EndInput() {
     if (input_) {
       input_->GiveUp();
@@ -65,55 +66,54 @@ class Streams {
 
   void AddTo(std::vector<pollfd>& waits) const;
   void Run();
-  // What the job has written so far, and whether it has reached the user.
+  // WhatIsDue returns how much the job has written so far; Reached() checks
+  // whether that much has been delivered to the user.
   using Due = std::array<std::uint64_t, 3>;
   [[nodiscard]] Due WhatIsDue() const;
   [[nodiscard]] bool Reached(const Due& due) const;
-  // While the job stands still and all that is due has been written.
+  // The job must be stopped and all its output delivered.
   [[nodiscard]] SettledStreams Settled() const;
-  // What has come on standard input and was not read by the job, which still
-  // gets it.
+  // Returns the input that the job has not read yet, without consuming it.
   [[nodiscard]] Result<std::string> UnreadInput() const;
-  // Which are the user's files.
+  // The streams that are passed directly as files.
   [[nodiscard]] const Some& files() const { return files_; }
-  // Whether it can be read again.
+  // Whether the input can be read again.
   [[nodiscard]] bool InputIsFile() const;
   [[nodiscard]] static bool IsFile(int fd);
   [[nodiscard]] bool input_ended() const {
     return input_ && input_->from() < 0;
   }
-  // Nothing is read from the user until the opposite is said.
+  // Pauses or resumes reading from the user.
   void HoldInput(bool held) { held_ = held; }
-  // For a job that is restored: what it had not read comes first, and nothing
-  // after it if its input had ended.
+  // For a restored job: delivers its unread input first, then EOF if `ended`.
   void BeginInputWith(const std::string& unread, bool ended) {
     if (input_) {
       input_->Precede(unread, ended);
     }
   }
 
-  // Before BeginInputWith of an input that had ended: discards what comes, so
-  // that its writer does not die of SIGPIPE.
+  // Discards new input, so that its writer does not die of SIGPIPE. Call before
+  // BeginInputWith for an input that had ended.
   Status DrainInput();
 
-  // Why some of the output is lost, once.
+  // Returns and clears the error that caused a loss of output.
   std::optional<Error> TakeFailure();
 
-  // Null where the job has none.
+  // Null if the job has no terminal.
   [[nodiscard]] Terminal* terminal() {
     return terminal_ ? &*terminal_ : nullptr;
   }
   [[nodiscard]] const Terminal* terminal() const {
     return terminal_ ? &*terminal_ : nullptr;
   }
-  // Whether the user types into it, and another program has the keys just now.
+  // Whether stdin is a terminal with another process group in the foreground.
   [[nodiscard]] bool InBackground() const;
-  // All that comes on standard input is told before the job has it.
+  // Sets a callback that sees all input before the job does.
   void HearInput(std::function<void(std::string_view)> on_input);
 
-  // The outputs that are copied, from 0: stdout and stderr can be one.
+  // The forwarded outputs; stdout and stderr may share one.
   [[nodiscard]] std::vector<Pump>& outputs() { return outputs_; }
-  // The first stream that one of them is.
+  // Returns the lowest fd that uses outputs()[output].
   [[nodiscard]] int StreamOf(std::size_t output) const {
     return output_of_[STDOUT_FILENO] == output ? STDOUT_FILENO : STDERR_FILENO;
   }
@@ -126,19 +126,19 @@ class Streams {
   [[nodiscard]] bool IsTerminal(std::size_t output) const {
     return terminal_ && output == 0;
   }
-  // Where it is copied to; null: nothing is.
+  // Returns null if the stream is not forwarded.
   [[nodiscard]] const Pump* OutputOf(int stream) const;
 
   std::optional<Terminal> terminal_;
-  std::array<UniqueFd, 3> jobs_;  // not valid: the terminal
-  Some files_{};                  // which of these are the user's
-  std::optional<Pump> input_;     // nothing: it is a file
+  std::array<UniqueFd, 3> jobs_;  // the job's ends; invalid: the terminal
+  Some files_{};                  // which of them are the user's files
+  std::optional<Pump> input_;     // nullopt if stdin is a file
   std::vector<Pump> outputs_;
   std::optional<Pump> drain_;
   static constexpr std::size_t kNone = ~std::size_t{0};
   std::array<std::size_t, 3> output_of_{kNone, kNone, kNone};
   bool held_ = false;
-  int typed_ = -1;  // the user's terminal, where that is standard input
+  int typed_ = -1;  // the user's stdin, if it is a terminal
 };
 
 }  // namespace ssi::checkpoint

@@ -23,7 +23,7 @@ Result<Terminal> Terminal::Make(int user, bool keys) {
   termios settings{};
   if (::tcgetattr(user, &settings) == 0) {
     if (!keys) {
-      // The user's terminal, which stays as it is, ends the lines.
+      // The user's terminal is not raw and translates line endings itself.
       settings.c_oflag &= ~static_cast<tcflag_t>(OPOST);
     }
     ::tcsetattr(slave.get(), TCSANOW, &settings);
@@ -73,7 +73,7 @@ bool Terminal::Suspends(std::string_view input) {
     early_ += input;
     return false;
   }
-  termios settings{};  // of the master: those of the job's side
+  termios settings{};  // the master reports the slave's settings
   return *group_ > 0 && ::tcgetattr(master_.get(), &settings) == 0 &&
          (settings.c_lflag & ISIG) != 0 &&
          settings.c_cc[VSUSP] != _POSIX_VDISABLE &&

@@ -1,3 +1,5 @@
+// A job's own pseudoterminal (pty(7)), paired with the user's terminal that
+// displays it. Used by Streams in the relay and by HostStreams in the job host.
 #ifndef SSI_CHECKPOINT_STREAMS_TERMINAL_H_
 #define SSI_CHECKPOINT_STREAMS_TERMINAL_H_
 
@@ -13,17 +15,17 @@
 
 namespace ssi::checkpoint {
 
-// The terminal of a job's own, and the user's, on which that is shown. While
-// the job is in its foreground the user's is raw: keys go to the job's
-// terminal, whose settings are the job's, and which makes signals of them.
+// While the job is in the foreground, the user's terminal is in raw mode.
+// Keystrokes go to the job's terminal, which applies the job's settings and
+// generates signals.
 //
-// Owner:      the relay.
-// Invariants: the user's terminal has its own settings whenever the relay's
-//             process group is not in its foreground, and after GiveBack.
+// Owner:      Streams or HostStreams.
+// Invariants: the user's terminal has its original settings whenever the
+//             relay's process group is in the background, and after GiveBack.
 class Terminal {
  public:
-  // `user`: a descriptor of the user's. `keys`: whether the job reads
-  // them; else its terminal is only written to.
+  // `user` is an fd for the user's terminal. If `keys` is false, the job's
+  // terminal is used only for output.
   static Result<Terminal> Make(int user, bool keys);
   Terminal(Terminal&&) = default;
   Terminal& operator=(Terminal&&) = delete;
@@ -35,17 +37,18 @@ class Terminal {
   // The job's side.
   [[nodiscard]] const UniqueFd& slave() const { return slave_; }
 
-  // Makes the user's terminal raw if it is this process group's just now, and
-  // gives the job's the same size.
+  // Puts the user's terminal into raw mode if this process group is in the
+  // foreground, and copies its window size.
   void Take();
   void GiveBack();
   [[nodiscard]] bool raw() const { return saved_.has_value(); }
   void CopySize() const;
-  // Whether `input` has the key that stops a program, and CMD's process group
-  // is to have it.
+  // Whether `input` contains the suspend character (VSUSP) while CMD's process
+  // group is in the foreground.
   [[nodiscard]] bool Suspends(std::string_view input);
-  // That group is `group`, as this process knows it; 0: none of this terminal.
-  // True where Suspends() was asked before, and would have been.
+  // Sets CMD's process group, as seen by this process; 0 if it is not on this
+  // terminal. Returns true if input passed to Suspends() earlier should suspend
+  // it.
   [[nodiscard]] bool SetGroup(pid_t group);
 
  private:
@@ -59,13 +62,13 @@ class Terminal {
   bool keys_;
   UniqueFd master_;
   UniqueFd slave_;
-  std::optional<termios> saved_;  // the user's, while that is raw
+  std::optional<termios> saved_;  // the user's settings, while raw
   std::optional<pid_t> group_;    // CMD's
-  std::string early_;             // typed before that was known
+  std::string early_;             // input from before SetGroup
 };
 
 // Whether this process may read from the terminal `fd`: its group is in the
-// foreground, or it is not the terminal of its session.
+// foreground, or it is not the controlling terminal.
 bool InForeground(int fd);
 
 }  // namespace ssi::checkpoint
