@@ -26,7 +26,7 @@ std::string Lines(const std::vector<std::string>& lines) {
   return fmt::format("\n  {}", fmt::join(lines, "\n  "));
 }
 
-// More of them tell a user nothing new.
+// Truncates the list, since more lines would not help the user.
 std::string SomeLines(const std::vector<Difference>& differences) {
   constexpr std::size_t kMost = 20;
   std::vector<std::string> lines;
@@ -40,7 +40,7 @@ std::string SomeLines(const std::vector<Difference>& differences) {
   return Lines(lines);
 }
 
-// Takes those for which `is_one` holds out of `all`.
+// Removes and returns the elements of `all` that satisfy `is_one`.
 template <typename IsOne>
 std::vector<Difference> Take(std::vector<Difference>& all, IsOne is_one) {
   auto rest = std::stable_partition(all.begin(), all.end(), is_one);
@@ -61,7 +61,7 @@ bool HasNoCopy(const Difference& difference) {
   return !difference.can_be_undone;
 }
 
-// A rollback overrides the permissions of what the user owns.
+// A rollback overrides the permissions of files that the user owns.
 bool IsOutOfReach(const Difference& difference) {
   const std::string path = difference.kind == Difference::Kind::kNew
                                ? DirectoryOf(difference.path)
@@ -72,9 +72,9 @@ bool IsOutOfReach(const Difference& difference) {
          !(look && look->owner == ::geteuid());
 }
 
-// Files that are older than the checkpoint and were not in its folders. If the
-// job has fetched them it will look for them where they were, which nobody
-// knows.
+// Returns the files that predate the checkpoint but were not in its
+// directories. If the job moved them here, it will look for them at their old
+// paths, which are unknown.
 std::vector<Difference> MovedIn(const Manifest& manifest,
                                 std::vector<Difference> differences) {
   constexpr std::int64_t kClockSkew = 1'000'000'000;
@@ -96,7 +96,7 @@ std::vector<Difference> MovedIn(const Manifest& manifest,
   });
 }
 
-// Takes out of `differences` what needs no word of the user's.
+// Removes from `differences` those that need no decision by the user.
 void PlanUnasked(const Manifest& manifest, ChangedFiles changed,
                  const checkpoint::OtherWriters& others,
                  std::vector<Difference>& differences, FilePlan& plan) {

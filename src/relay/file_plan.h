@@ -1,3 +1,6 @@
+// Plans and applies a restart's changes to the user's files, according to
+// --rollback and --as-is. Called by Generations and RestartedJob before the
+// processes are restored.
 #ifndef SSI_RELAY_FILE_PLAN_H_
 #define SSI_RELAY_FILE_PLAN_H_
 
@@ -14,24 +17,24 @@
 
 namespace ssi {
 
-// What a restart will do to the user's files. All refusals come from planning,
-// which changes nothing.
+// All refusals happen during planning, which changes nothing.
 struct FilePlan {
-  // Put back in any case: the job's temporary files, outputs and shared memory.
+  // Restored without --rollback: the job's temporary files, outputs and shared
+  // memory.
   std::vector<checkpoint::Difference> unasked;
   std::vector<checkpoint::Difference> rolled_back;
   std::vector<std::string> notices;
-  // Inputs of which there is no copy may have changed.
+  // Whether inputs without a copy are allowed to have changed.
   bool accepts_changes = false;
 
-  // The paths whose contents will be as they were.
+  // Returns the paths whose contents will be restored.
   [[nodiscard]] std::set<std::string> Restored() const;
 };
 
 // The notice for a directory that a restart has had to create.
 std::string MadeAnew(const std::string& path);
 
-// What `others` write to stays as it is.
+// Files that `others` write to are left unchanged.
 Result<FilePlan> PlanFiles(const checkpoint::Store& store,
                            const checkpoint::Manifest& manifest,
                            ChangedFiles changed,

@@ -38,10 +38,10 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// criu makes a job again that is there as files; or a node answers.
+// Timeouts for CRIU to restore a job from its images, and for a node to answer.
 constexpr Nanos kThereLimit = 10min;
 constexpr Nanos kConnectLimit = 15s;
-// For who has left to answer who has asked for it.
+// Time for the old generation to answer the migration request.
 constexpr Nanos kLeaveLimit = 2s;
 constexpr Nanos kKnownLimit = 2s;
 constexpr Nanos kYieldLimit = 10s;  // the kernel frees a job's memory
@@ -61,7 +61,7 @@ Result<std::optional<checkpoint::RunningCopy>> LockCheckpoints(
   return std::optional(std::move(copy));
 }
 
-// What the lock does not rule out.
+// Warns if the lock cannot rule out a second instance of the job.
 void TellOfLock(const checkpoint::RunningCopy& copy, const std::string& directory,
                 const UniqueFd& front) {
   if (!copy.is_locked()) {
@@ -86,7 +86,7 @@ std::string WithoutName(std::string_view line) {
                                                 : line);
 }
 
-// Until the job is there, stopped; or why it is not.
+// Waits until the job is restored and stopped, or returns why it is not.
 Status AwaitRestored(const UniqueFd& socket, const UniqueFd& front,
                      Nanos limit) {
   std::string said;
@@ -94,7 +94,7 @@ Status AwaitRestored(const UniqueFd& socket, const UniqueFd& front,
   const Nanos end = clock.Monotonic() + limit;
   for (;;) {
     std::array<pollfd, 2> wait = {pollfd{socket.get(), POLLIN, 0},
-                                  pollfd{front.get(), 0, 0}};  // its end alone
+                                  pollfd{front.get(), 0, 0}};  // hangup only
     const Nanos left = end - clock.Monotonic();
     const int ready = left > Nanos(0)
                           ? ::poll(wait.data(), wait.size(), Milliseconds(left))
@@ -149,7 +149,7 @@ Generations::~Generations() {
 
 Status Generations::Run(JobOptions options, const UniqueFd& front,
                   const sigset_t& mask) {
-  SSI_ASSIGN(auto criu, checkpoint::FindCriu());  // now, not at the first one
+  SSI_ASSIGN(auto criu, checkpoint::FindCriu());  // fail early
   SSI_ASSIGN(UniqueFd proc, Open("/proc", O_RDONLY | O_DIRECTORY));
   options.node_proc = proc.get();
   SSI_ASSIGN(auto copy, LockCheckpoints(options.checkpoints));
@@ -159,7 +159,7 @@ Status Generations::Run(JobOptions options, const UniqueFd& front,
   Generations generations(std::move(options), front, mask, criu.path);
   SSI_TRY(generations.Prepare());
   SSI_ASSIGN(Life first, generations.BeginHere());
-  // One that starts CMD does not wait for it, and may have ended by now.
+  // A supervisor that starts CMD does not wait for kGo, and may have exited.
   if (generations.restarted_) {
     SSI_TRY(Go(first));
   }
@@ -187,9 +187,8 @@ Status Generations::Prepare() {
   return {};
 }
 
-// Where others write, too, nothing can be cut off when the job goes back: then
-// the relay has to know what has come before. Standard error is everybody's,
-// mostly.
+// An automatic restart cannot truncate a file that others also write to, so the
+// relay must forward and log that output. stderr is usually shared.
 checkpoint::Streams::Some Generations::OwnFiles() const {
   auto files = restarted_ ? FilesAmong(restarted_->manifest())
                           : checkpoint::Streams::kAll;
@@ -291,7 +290,7 @@ Result<Generations::Life> Generations::BeginHere() {
 }
 
 Result<Generations::Life> Generations::BeginAway(const wire::JobMoved& moved) {
-  // The others are pipes there.
+  // The other streams are pipes on the remote node.
   checkpoint::Streams::Some files{};
   for (std::size_t stream = 0; stream < files.size(); ++stream) {
     files.at(stream) =
@@ -346,7 +345,7 @@ Status Generations::Go(const Life& life) {
   return SendWithFds(life.socket.get(), std::as_bytes(std::span(&go, 1)), {});
 }
 
-// Who speaks for the job connects to the daemon before it says anything.
+// The supervisor or home end connects to the daemon before its first message.
 void Generations::AwaitKnown(const Life& life) {
   pollfd speaks{life.socket.get(), POLLIN, 0};
   ::poll(&speaks, 1, Milliseconds(kKnownLimit));
@@ -359,7 +358,8 @@ void Generations::End(Life& life, Relay& relay) {
     return;
   }
   if (relay.moved()) {
-    // If it has not ended yet: a job that is stopped there ends by itself.
+    // Kill the home end if it still runs; the stopped remote job exits by
+    // itself.
     (void)::syscall(SYS_pidfd_send_signal, life.process.get(), SIGKILL, nullptr,
                     0);
   }
@@ -424,7 +424,7 @@ Result<std::optional<Generations::Life>> Generations::RunOne(Life life) {
     }
   }
   End(life, relay);
-  // Of a move or a checkpoint that was under way.
+  // Clean up after an interrupted migration or checkpoint.
   checkpoint::ScratchDirectory::RemoveLeft();
   relay.Finish();
   if (next) {
@@ -446,7 +446,7 @@ Result<Generations::Life> Generations::GoBack(const Relay& last) {
   files_ = last.files();
   options_.checkpoints.restart = ChangedFiles::kRollBack;
   auto prepared = PrepareNext();
-  // Not before: standard error may be a file that was put back.
+  // Not earlier: stderr may be a file that has just been rolled back.
   SayByFront(front_, fmt::format("ssirun: {}\n", *last.goes_back()));
   SSI_TRY(prepared);
   SSI_ASSIGN(Life again, BeginHere());

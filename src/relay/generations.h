@@ -1,3 +1,6 @@
+// Top-level loop of the relay process: runs a job in its own namespaces,
+// restarts it from checkpoints, and follows its whole-job migrations. Called by
+// RunInSpace.
 #ifndef SSI_RELAY_GENERATIONS_H_
 #define SSI_RELAY_GENERATIONS_H_
 
@@ -21,19 +24,19 @@
 
 namespace ssi {
 
-// A job in a space of its own, from its start to its end: one life after the
-// other, each in a new space here or on another node. The next one begins from
-// a checkpoint, where the last was lost; or where that stands still, and all of
-// it has been made again elsewhere.
+// A generation is one instance of the job, in new namespaces on this node or
+// another. The next one starts from a checkpoint if the current one is lost, or
+// from the image of a migration while the current one is stopped.
 //
-// Owner:      the relay's main.
+// Owner:      the relay's main function.
 // Threads:    one.
-// Invariants: of two lives at most one runs. Until the next one is there the
-//             last can go on.
+// Invariants: at most one generation runs at a time. A generation can resume
+//             until its successor exists.
 class Generations {
  public:
-  // Returns when the job has ended. `front`: the socket to the front; `mask`:
-  // the signal mask of ssirun's caller. An error: it could not begin or go on.
+  // Returns when the job has exited, or with an error if it could not start or
+  // resume. `front` is the socket to the front end; `mask` is the signal mask
+  // of ssirun's caller.
   static Status Run(JobOptions options, const UniqueFd& front,
                     const sigset_t& mask);
   ~Generations();
@@ -44,10 +47,10 @@ class Generations {
 
  private:
   struct Life {
-    std::optional<checkpoint::JobSpace> space;  // nothing: on another node
-    HostPid speaker{};                          // for the job here
+    std::optional<checkpoint::JobSpace> space;  // nullopt if remote
+    HostPid speaker{};                          // home supervisor or home end
     UniqueFd process;                           // its pidfd
-    UniqueFd socket;                            // to it
+    UniqueFd socket;                            // connected to it
     checkpoint::Streams streams;
   };
 
@@ -56,32 +59,32 @@ class Generations {
   Status Prepare();
   Status PrepareNext();
   Status MakeTemporaryDirectory(const TellUser& tell);
-  // The user's, and those that are the job's streams.
+  // Prepares the user's files and the standard streams for a restart.
   Status SettleFiles(const TellUser& tell);
-  // `first_fd`: 1 where standard input is settled already.
+  // `first_fd` is 1 if stdin is already set up.
   Status SettleStreams(int first_fd, const TellUser& tell);
   Result<checkpoint::Streams> MakeStreams();
-  // Which of the streams the job may have itself, where they are files.
+  // Returns the streams that the job may access directly if they are files.
   [[nodiscard]] checkpoint::Streams::Some OwnFiles() const;
-  // A process that is to have the job's streams and one end of a socket.
+  // Forks a child that gets the job's streams and one end of a socket pair.
   Status Fork(Life& life, const std::function<int(UniqueFd socket)>& main);
   Result<Life> BeginHere();
   Result<Life> BeginAway(const wire::JobMoved& moved);
-  // The life that has been sent to where `moved` says. It is stopped.
+  // Sets up the generation that has migrated as `moved` describes; it is
+  // stopped.
   Result<Life> Follow(const wire::JobMoved& moved);
-  // Lets it go on.
+  // Resumes the generation.
   static Status Go(const Life& life);
-  // Returns when the job's node knows it by this life: until then by the last.
+  // Waits until the generation has replaced its predecessor in the daemon.
   static void AwaitKnown(const Life& life);
-  // Until nothing of it runs any more.
+  // Terminates the generation and waits for its processes.
   static void End(Life& life, Relay& relay);
   void TellStats(wire::JobStats stats) const;
-  // The life after this one, if there is to be one.
+  // Runs a generation and returns its successor, if any.
   Result<std::optional<Life>> RunOne(Life life);
-  // The one that begins where `last`, which has ended, had its newest
-  // checkpoint.
+  // Starts a generation from the newest checkpoint after `last` was lost.
   Result<Life> GoBack(const Relay& last);
-  // `cut`: which outputs end again where they did.
+  // `cut` marks the outputs that were truncated to their checkpointed size.
   Status LeaveOutWhatComesAgain(const checkpoint::Streams::Some& cut);
 
   JobOptions options_;
@@ -92,13 +95,13 @@ class Generations {
   std::optional<RestartedJob> restarted_;
   StreamLogs logs_;
   std::optional<checkpoint::Graft> scratch_;
-  std::optional<InputDigest> input_digest_;  // nothing for a terminal
-  OutputTails shared_logs_;  // until the streams of a restart are made
+  std::optional<InputDigest> input_digest_;  // nullopt for a terminal
+  OutputTails shared_logs_;  // consumed by MakeStreams
   checkpoint::OtherWriters others_;
   Nanos began_ = SystemClock().Monotonic();
   bool went_back_ = false;
   bool input_ended_ = false;
-  checkpoint::Streams::Some files_{};  // as the life had them that was lost
+  checkpoint::Streams::Some files_{};  // of the lost generation
 };
 
 }  // namespace ssi

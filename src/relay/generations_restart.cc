@@ -1,4 +1,4 @@
-// Prepares files and streams for a life that begins from a checkpoint.
+// Prepares files and streams for a generation that starts from a checkpoint.
 
 #include <unistd.h>
 
@@ -15,11 +15,11 @@
 
 namespace ssi {
 
-// From the newest checkpoint.
+// Uses the newest checkpoint.
 Status Generations::PrepareNext() {
   const CheckpointOptions& from = options_.checkpoints;
   SSI_ASSIGN(restarted_, RestartedJob::Choose(from.directory));
-  // A job that goes back has started on this CPU, whichever node has saved it.
+  // An automatically restarted job began on this CPU, whichever node saved it.
   if (!went_back_) {
     checkpoint::Manifest here;
     checkpoint::DescribeMachine(here);
@@ -29,7 +29,7 @@ Status Generations::PrepareNext() {
     }
   }
   options_.saving = SettingsOf(from, restarted_->settings());
-  // Told afterwards: standard error may be a file whose end is cut off.
+  // Print the messages afterwards: stderr may be a file that gets truncated.
   std::vector<std::string> lines;
   const Status settled =
       SettleFiles([&lines](const auto& line) { lines.push_back(line); });
@@ -56,7 +56,7 @@ Status Generations::MakeTemporaryDirectory(const TellUser& tell) {
   }
   options_.saving.set_scratch(scratch_ ? scratch_->source : "");
   if (temporary_) {
-    return {};  // it goes back, and has it
+    return {};  // an automatic restart reuses it
   }
   const std::string& directory = restarted_->manifest().temporary_directory();
   const bool is_missing =
@@ -91,7 +91,7 @@ Status Generations::SettleFiles(const TellUser& tell) {
                            front_, tell));
   }
   std::ranges::for_each(LimitWarnings(manifest), tell);
-  // Up to here nothing of the user's has been changed.
+  // No user file has been changed up to this point.
   SSI_TRY(ApplyFilePlan(plan, store, restarted_->number(), manifest, tell));
   if (!input.empty()) {
     SSI_TRY(ResumeInputFile(manifest, input));
@@ -107,8 +107,8 @@ Status Generations::SettleStreams(int first_fd, const TellUser& tell) {
   SSI_ASSIGN(OutputTails logs,
              SecureTails(manifest, options_.saving, others_, aside));
   if (went_back_) {
-    // The streams are still what they were, and the relay knows what it has
-    // copied.
+    // The streams are unchanged, and the relay has logged the data it
+    // forwarded.
     SSI_ASSIGN(auto cut, GoOnInFiles(manifest, first_fd, others_, logs,
                                      [](const auto& /*line*/) {}));
     return LeaveOutWhatComesAgain(cut);

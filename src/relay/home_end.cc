@@ -34,7 +34,7 @@ std::string KeyOf(const UniqueFd& stream) {
   return checkpoint::KeyOfStream(fmt::format("/proc/self/fd/{}", stream.get()));
 }
 
-// What the user must have had before the relay hears of it.
+// Whether pending output must be delivered before this message.
 bool ComesAfterOutput(Kind kind) {
   return kind == Kind::kSettle || kind == Kind::kMoved || IsEnd(kind);
 }
@@ -84,14 +84,14 @@ Status HomeEnd::Start(Streams streams) {
 
 // ---- the streams ------------------------------------------------------------
 
-// As the job has them there: two that are one file are one stream.
+// As on the remote node, two outputs that are the same file share one stream.
 void HomeEnd::CarryStreams(Streams streams) {
   auto terminal = std::find_if(
       streams.begin(), streams.end(),
       [](const UniqueFd& stream) { return ::isatty(stream.get()) == 1; });
   if (terminal != streams.end()) {
-    // Its size is told by a signal to who is in its foreground. Keys are for
-    // the terminal that the job has there.
+    // Become the foreground group to receive SIGWINCH. Use raw mode, since the
+    // job's remote terminal interprets the keystrokes.
     ::setsid();
     (void)::ioctl(terminal->get(), TIOCSCTTY, 0);
     termios settings{};
@@ -124,7 +124,7 @@ void HomeEnd::CarryStreams(Streams streams) {
   }
 }
 
-// Who has started the job goes on there.
+// Applies the job's file offset, so that ssirun's caller continues from there.
 void HomeEnd::OnPlace(std::uint64_t stream,
                       std::span<const std::byte> payload) {
   std::int64_t place = 0;
@@ -142,7 +142,7 @@ void HomeEnd::TellWindow() {
   }
 }
 
-// ---- the other end ----------------------------------------------------------
+// ---- the job host -----------------------------------------------------------
 
 void HomeEnd::Connect() {
   JobHostLink::Hooks hooks;
@@ -211,7 +211,7 @@ void HomeEnd::OnMessage(std::string text) {
     return;
   }
   if (kind == Kind::kSettle) {
-    streams_.Hold(true);  // what is read later the relay counts as unread
+    streams_.Hold(true);  // the relay counts later input as unread
   } else if (kind == Kind::kGoingOn) {
     streams_.Hold(false);
   }
@@ -235,9 +235,9 @@ void HomeEnd::Pass() {
   }
 }
 
-// By what its home supervisor would do where a part of it is lost.
+// Handles the loss as the home supervisor handles that of a remote process.
 void HomeEnd::OnLost(const std::string& reason) {
-  if (over_) {  // what it has told is still being written
+  if (over_) {  // its last output is still being written
     session_.reset();
     return;
   }

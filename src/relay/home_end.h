@@ -1,3 +1,7 @@
+// The home end: a process on the home node that acts as a proxy for the home
+// supervisor while the whole job runs on another node. It forwards streams,
+// messages and daemon requests to the job host (job_host.h). Forked by
+// Generations.
 #ifndef SSI_RELAY_HOME_END_H_
 #define SSI_RELAY_HOME_END_H_
 
@@ -23,28 +27,26 @@
 
 namespace ssi {
 
-// What is known at home of a job that is away as a whole.
+// The home node's information about a job that has migrated as a whole.
 struct AwayJob {
   wire::JobMoved where;
   pid_t front = -1;  // ssirun
   std::vector<std::string> command;
-  std::string checkpoints;  // their folder; empty: there are none
-  bool goes_back = false;   // to the newest, where its node is lost
+  std::string checkpoints;  // checkpoint directory; may be empty
+  bool goes_back = false;   // restart automatically if the node is lost
   bool verbose = false;
   bool debug = false;
 };
 
-// At home, in the place of a job's home supervisor while all of the job is on
-// another node: to the relay what that one is, to this node's daemon the job.
-// All that is said goes on to the other end (job_host.h).
+// Appears to the relay as the home supervisor, and to the daemon as the job.
 //
-// Owner:   its main, a child of the relay.
-// Threads: the loop's.
+// Owner:   RunHomeEnd, in a child of the relay.
+// Threads: event loop thread only.
 class HomeEnd {
  public:
   using Streams = std::array<UniqueFd, 3>;
 
-  // `relay`: the socket to it.
+  // `relay` is the socket to the relay.
   HomeEnd(Loop& loop, AwayJob job, UniqueFd relay);
   ~HomeEnd() = default;
   HomeEnd(const HomeEnd&) = delete;
@@ -87,14 +89,14 @@ class HomeEnd {
   std::unique_ptr<JobLink> link_;
   std::unique_ptr<JobHostLink> session_;
   StreamTunnel streams_;
-  UniqueFd terminal_;  // of the streams, if one is one
-  Streams files_;      // those that the job has there itself
-  // From there, until what was written before it is at the user's.
+  UniqueFd terminal_;  // valid if a stream is a terminal
+  Streams files_;      // files that the remote job accesses directly
+  // Messages from the job host, held until the preceding output is delivered.
   std::vector<std::string> messages_;
-  bool over_ = false;  // nothing more comes from there
+  bool over_ = false;  // the job host will send nothing more
 };
 
-// main of that process, whose standard streams are the job's.
+// Main function of the home end. Its standard streams must be the job's.
 int RunHomeEnd(AwayJob job, UniqueFd relay);
 
 }  // namespace ssi

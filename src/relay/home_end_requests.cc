@@ -1,5 +1,5 @@
-// What the daemon asks of a job that is away as a whole: most of it the home
-// supervisor answers there.
+// Handles the daemon's requests for a job that has migrated as a whole. Most
+// are forwarded to the home supervisor on the remote node.
 #include <cerrno>
 #include <utility>
 
@@ -20,7 +20,7 @@ wire::RegisterJob HomeEnd::Registration() const {
   return job;
 }
 
-// Without one the job is away all the same.
+// The remote job keeps running even without a daemon here.
 void HomeEnd::ConnectDaemon() {
   JobLink::Hooks hooks;
   hooks.on_request = [this](const wire::Request& request) {
@@ -48,7 +48,7 @@ void HomeEnd::OnRequest(const wire::Request& request) {
   }
 }
 
-// Home alone decides where it goes.
+// Only the home node decides where the job migrates.
 void HomeEnd::OpenSession(const wire::Request& request) {
   const std::string& home = registered_.node();
   wire::Request move = request;
@@ -85,7 +85,7 @@ void HomeEnd::Forward(const wire::Request& request) {
       {std::as_bytes(std::span(&message, 1)), std::as_bytes(std::span(text))});
 }
 
-// There it is a job of that node's, with numbers of its own.
+// The remote node treats the job as its own, so its ids must be translated.
 void HomeEnd::OnResponse(std::string_view text) {
   wire::Response response;
   if (!proto::DecodeMessage(std::as_bytes(std::span(text)), response)) {
@@ -94,7 +94,7 @@ void HomeEnd::OnResponse(std::string_view text) {
   const std::string& home = registered_.node();
   if (response.has_processes()) {
     auto& all = *response.mutable_processes()->mutable_processes();
-    // The first one stands for all; the others are known there.
+    // The first process represents the job; the remote node lists the others.
     if (all.size() > 1) {
       all.DeleteSubrange(1, all.size() - 1);
     }

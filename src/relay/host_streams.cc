@@ -35,7 +35,7 @@ Result<HostStreams> HostStreams::Make(const checkpoint::Manifest& manifest) {
   if (std::any_of(as.begin(), as.end(), [](const std::string& key) {
         return key.starts_with(kTerminalKey);
       })) {
-    // Its settings come with the job.
+    // The terminal's settings are restored with the job.
     SSI_ASSIGN(UniqueFd null, Open("/dev/null", O_RDWR));
     SSI_ASSIGN(auto terminal,
                checkpoint::Terminal::Make(
@@ -72,7 +72,7 @@ Status HostStreams::OpenFiles(const checkpoint::Manifest& manifest) {
 
 Status HostStreams::Connect(const std::array<std::string, 3>& as) {
   if (files_[STDIN_FILENO]) {
-    // The job's own.
+    // The job reads the file directly.
   } else if (as[STDIN_FILENO].starts_with(kTerminalKey)) {
     SSI_ASSIGN(input_, Duplicate(terminal_->master().get()));
   } else {
@@ -134,7 +134,7 @@ std::map<int, std::int64_t> HostStreams::Places() const {
     const int file = jobs_.at(At(stream)).get();
     if (files_.at(At(stream))) {
       if (stream != STDIN_FILENO) {
-        ::fsync(file);  // a file server has it then
+        ::fsync(file);  // flush to the file server
       }
       places[stream] = ::lseek(file, 0, SEEK_CUR);
     }

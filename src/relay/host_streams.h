@@ -1,3 +1,5 @@
+// Creates the standard streams of a job that has migrated to this node as a
+// whole. Used by JobHost.
 #ifndef SSI_RELAY_HOST_STREAMS_H_
 #define SSI_RELAY_HOST_STREAMS_H_
 
@@ -19,40 +21,40 @@
 
 namespace ssi {
 
-// The standard streams of a job on a node where it is away as a whole: pipes,
-// and a terminal, where it has them at home; files that the node sees, too, at
-// the job's places in them.
+// Pipes and a pseudoterminal mirror those at home. Files that this node also
+// sees are reopened at the job's offsets.
 //
-// Owner:   the job host.
+// Owner:   JobHost.
 // Threads: one.
 class HostStreams {
  public:
-  // As those of the job that `manifest` is of.
+  // Creates streams that match those in `manifest`.
   static Result<HostStreams> Make(const checkpoint::Manifest& manifest);
 
-  // In the job's first process: they become 0, 1 and 2.
+  // Call in the job's first process: installs its ends as fds 0, 1 and 2.
   void Enter() const;
-  // In the host, when that process has them.
+  // Call in the job host after the fork: closes the job's ends of the output
+  // pipes.
   void LetGo();
 
-  // The host's ends of what is no file: of standard input, and of each output
-  // by the first stream that it is. For once.
+  // Release the job host's ends of the streams that are not files. Outputs are
+  // keyed by their lowest fd. Call only once.
   UniqueFd TakeInput() { return std::move(input_); }
   std::map<int, UniqueFd> TakeOutputs() { return std::move(outputs_); }
 
-  // Where the job is in each file, by the stream; what it has written is on the
-  // way to the other nodes.
+  // Returns the offset of each file by fd, and syncs the outputs so that other
+  // nodes see the data.
   [[nodiscard]] std::map<int, std::int64_t> Places() const;
-  // What home says of the streams while the job stands still, by what is so
-  // here.
+  // Updates home's report on the stopped job's streams with the local keys,
+  // offsets and sizes.
   void Correct(checkpoint::SettledStreams& settled) const;
 
-  // "pipe:[123]", "tty[8800:1a]" or "file[1d:7b]" of each.
+  // CRIU's id for each stream: "pipe:[123]", "tty[8800:1a]" or "file[1d:7b]".
   [[nodiscard]] const std::array<std::string, 3>& keys() const { return keys_; }
-  // What the job has not read of its standard input.
+  // Returns the input that the job has not read yet.
   [[nodiscard]] Result<std::string> Unread() const;
   void SetWindow(const winsize& size) const;
-  // Null where the job has none.
+  // Null if the job has no terminal.
   [[nodiscard]] checkpoint::Terminal* terminal() {
     return terminal_ ? &*terminal_ : nullptr;
   }
@@ -63,7 +65,7 @@ class HostStreams {
   Status Connect(const std::array<std::string, 3>& as);
 
   std::optional<checkpoint::Terminal> terminal_;
-  std::array<UniqueFd, 3> jobs_;  // not valid: the terminal
+  std::array<UniqueFd, 3> jobs_;  // the job's ends; invalid: the terminal
   std::array<bool, 3> files_{};   // which of these are files
   UniqueFd input_;
   std::map<int, UniqueFd> outputs_;

@@ -20,7 +20,7 @@ namespace {
 
 constexpr std::string_view kName = "ssi-job-";
 
-// Until then its job may still be wanted again.
+// Until then the user may still want to restart its job.
 constexpr time_t kOldEnough = time_t{7} * 86400;
 
 void RemoveUnlocked(const std::string& directory) {
@@ -78,7 +78,7 @@ Result<JobDirectory> JobDirectory::Make() {
 }
 
 Result<JobDirectory> JobDirectory::MakeAgain(const std::string& path) {
-  // A damaged manifest must not cost anybody a folder.
+  // A corrupt manifest must not cause the removal of an unrelated directory.
   if (!std::filesystem::path(path).filename().native().starts_with(kName)) {
     return Fail(ErrorCode::kInvalid, "{} is no temporary folder of a job",
                 path);

@@ -1,3 +1,5 @@
+// The private TMPDIR of a checkpointable job. A restored job gets the same path
+// again. Created by Generations and JobHost.
 #ifndef SSI_RELAY_JOB_DIRECTORY_H_
 #define SSI_RELAY_JOB_DIRECTORY_H_
 
@@ -9,22 +11,20 @@
 
 namespace ssi {
 
-// The TMPDIR of a job that is saved: a folder of its own, which is removed with
-// all in it. A job that goes on has the one of its checkpoint, by the same
-// name.
+// The directory is removed with its contents on destruction.
 //
-// Owner:      the relay's main.
+// Owner:      Generations or JobHost.
 // Threads:    one.
-// Invariants: the folder is locked (flock(2)). One that is not is of a relay
-//             that was killed; after a week the next one that is made beside it
-//             removes it.
+// Invariants: the directory is locked (flock(2)). An unlocked one belongs to a
+//             killed relay; after a week, a Make() in the same parent removes
+//             it.
 class JobDirectory {
  public:
   // $TMPDIR or /tmp, without symbolic links.
   static std::string Parent();
-  // Below that.
+  // Creates a new directory in Parent().
   static Result<JobDirectory> Make();
-  // `path`: what path() was once. What a killed relay has left there stays.
+  // Recreates an earlier path(). Files left there by a killed relay are kept.
   static Result<JobDirectory> MakeAgain(const std::string& path);
   ~JobDirectory();
   JobDirectory(JobDirectory&& other) noexcept
@@ -38,10 +38,10 @@ class JobDirectory {
   JobDirectory& operator=(const JobDirectory&) = delete;
 
   [[nodiscard]] const std::string& path() const { return path_; }
-  // After a refused restart: what was in it stays for the next attempt.
+  // Call after a refused restart, to keep the contents for the next attempt.
   void KeepContents();
-  // False where another relay has it, on a node that sees the same folder: then
-  // it is that one that removes it.
+  // False if another relay, on a node that sees the same directory, holds the
+  // lock. That relay then removes it.
   [[nodiscard]] bool is_ours() const { return lock_.valid(); }
 
  private:

@@ -40,13 +40,12 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// From the answer that the job is there until home takes it: home has less
-// time.
+// Time for home to claim a restored job. Home's own timeout is shorter.
 constexpr Nanos kUnclaimedLimit = 60s;
-// Who has asked for a host connects at once, unless it has ended.
+// The source connects immediately unless it has exited.
 constexpr Nanos kHostConnectLimit = 8s;
 constexpr std::chrono::milliseconds kFilesLimit = 20s;
-// For the sender to have read why not, before this closes.
+// Time for the source to read the error before the connection closes.
 constexpr Nanos kReadLimit = 500ms;
 
 std::uint64_t MemoryOfMachine() {
@@ -54,10 +53,10 @@ std::uint64_t MemoryOfMachine() {
          static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE));
 }
 
-// No namespace shifts CLOCK_REALTIME, and nobody is between such a job and the
-// kernel. `then`: what it showed where the job is, just now.
+// No namespace offsets CLOCK_REALTIME, and the job's system calls are not
+// intercepted. `then` is the time that the source has just reported.
 std::optional<std::string> WhyNotByClock(Nanos then) {
-  constexpr Nanos kSame = 250ms;  // and the way of the offer
+  constexpr Nanos kSame = 250ms;  // includes the offer's latency
   const Nanos ahead =
       SystemClock().Real() + GuestRealtime::For(false).ahead - then;
   if (ahead <= kSame && ahead >= -kSame) {
@@ -69,7 +68,7 @@ std::optional<std::string> WhyNotByClock(Nanos then) {
       std::abs(InSeconds(ahead)), ahead > Nanos(0) ? "ahead of" : "behind");
 }
 
-// What speaks against a job that runs still.
+// Returns the reasons to refuse a job that is still running on the source.
 std::vector<std::string> WhyNotHere(const checkpoint::Manifest& about,
                                     const wire::JobTerms& terms,
                                     bool comes_home) {
@@ -94,7 +93,7 @@ std::vector<std::string> WhyNotHere(const checkpoint::Manifest& about,
 
 }  // namespace
 
-// What has come, read beside the loop.
+// The incoming job, received on a worker thread.
 struct JobHost::Arrival {
   Arrival(checkpoint::ScratchDirectory in, std::uint64_t limit)
       : directory(std::move(in)), memory(limit) {}
@@ -106,7 +105,7 @@ struct JobHost::Arrival {
     return Fail(ErrorCode::kDenied, "refused: {}", reason);
   }
 
-  // Returns when all of it is there, or was refused.
+  // Returns when the job has been completely received, or refused.
   Status Receive(proto::BulkStream& stream) {
     wire::JobOffer offer;
     SSI_TRY(ReceiveMessage(stream, offer));
@@ -228,14 +227,14 @@ Status JobHost::OnConnection(const wire::GuestConnection& connection,
     if (opened) {
       Receive();
     } else {
-      // Who has called may call again (proto/dial.h); timer_ ends this.
+      // The peer may reconnect (proto/dial.h) until timer_ expires.
       spdlog::debug("job host: {}", opened.error().message);
     }
   });
   return {};
 }
 
-// ---- the job comes ----------------------------------------------------------
+// ---- receiving the job ------------------------------------------------------
 
 void JobHost::Receive() {
   auto directory = checkpoint::ScratchDirectory::Make();
@@ -246,7 +245,7 @@ void JobHost::Receive() {
   arrival_ = std::make_shared<Arrival>(
       *std::move(directory),
       setup_.memory_limit() != 0 ? setup_.memory_limit() : MemoryOfMachine());
-  timer_.Stop();  // the sender has its own limits, and closes then
+  timer_.Stop();  // the source closes on its own timeouts
   auto status = std::make_shared<Status>();
   link_.Run(
       [status, arrival = arrival_](proto::BulkStream& stream) {
@@ -276,7 +275,7 @@ void JobHost::KeepForRelay() {
   link_.Run(
       [arrived](proto::BulkStream& stream) {
         std::byte more{};
-        // Nothing more comes, until the sender has ended.
+        // No more data follows; the read returns when the source exits.
         if (SendMessage(stream, arrived)) {
           (void)stream.Read(std::span(&more, 1));
         }
@@ -286,7 +285,7 @@ void JobHost::KeepForRelay() {
 
 void JobHost::Make() {
   state_ = State::kMaking;
-  link_.Join();  // for what is forked
+  link_.Join();  // forking requires a single thread
   if (auto begun = Begin(); !begun) {
     wire::JobArrived arrived;
     arrived.set_error(begun.error().message);
@@ -294,13 +293,13 @@ void JobHost::Make() {
   }
 }
 
-// The supervisor says then how it went.
+// The supervisor reports the outcome later.
 Status JobHost::Begin() {
   SSI_ASSIGN(auto criu, checkpoint::FindCriu());
   SSI_ASSIGN(job_, RestartedJob::Choose(arrival_->directory.path()));
   SSI_TRY(job_->EnterWorkingDirectory());
   SSI_ASSIGN(temporary_, job_->MakeTemporaryDirectory());
-  if (temporary_->is_ours()) {  // else both nodes see the one that it has
+  if (temporary_->is_ours()) {  // else both nodes share the directory
     SSI_TRY(GiveShape(temporary_->path(),
                       fmt::format("{}/{}", arrival_->directory.path(), kShapeName),
                       [this] { return job_->SettleFiles(); }));
@@ -370,7 +369,7 @@ Status JobHost::Begin() {
 
 void JobHost::Answer(const wire::JobArrived& arrived) {
   if (!arrived.error().empty()) {
-    // Before the job goes on where it was: nothing of it may be left here.
+    // This copy must be gone before the job resumes on the source.
     state_ = State::kOver;
     if (space_) {
       space_->End();
@@ -383,7 +382,8 @@ void JobHost::Answer(const wire::JobArrived& arrived) {
   link_.Run(
       [arrived, is_here](proto::BulkStream& stream) {
         std::byte more{};
-        // Nothing more comes, until the sender has ended or given up.
+        // No more data follows; the read returns when the source exits or gives
+        // up.
         if (SendMessage(stream, arrived) && is_here) {
           (void)stream.Read(std::span(&more, 1));
         }
@@ -398,7 +398,7 @@ void JobHost::Answer(const wire::JobArrived& arrived) {
 }
 
 int RunJobHost(int daemon) {
-  // Dies with the daemon, and the job with it: a node is its ssid.
+  // Die with the daemon, taking the job along: without ssid there is no node.
   ::prctl(PR_SET_PDEATHSIG, SIGKILL);
   ::prctl(PR_SET_NAME, "ssi-job-host");
   (void)BlockSignals(

@@ -1,3 +1,7 @@
+// The job host: the target process of a whole-job migration. It receives the
+// image, restores it with CRIU in new namespaces, and tunnels the job's streams
+// and messages to the home end (home_end.h). The daemon executes one per
+// migration (bin/ssid.cc).
 #ifndef SSI_RELAY_JOB_HOST_H_
 #define SSI_RELAY_JOB_HOST_H_
 
@@ -33,17 +37,16 @@
 
 namespace ssi {
 
-// On the node where a job is away as a whole: makes it again in a space of its
-// own, with a home supervisor in it that is home to its processes there, and
-// carries its streams and messages from and to its home (home_end.h). Where the
-// job comes home, it only takes what has been sent, for the relay.
+// The restored job gets its own home supervisor, so this node acts as home for
+// its processes. When a job returns home, the job host only receives the image,
+// and the relay restores it.
 //
-// Owner:      its main; executed by the daemon, one for each move.
-// Threads:    the loop's, and one beside it for what is received.
-// Invariants: the job makes no step before home has said so. It ends with this
-//             process, with the daemon, and when home cannot be reached for the
-//             grace period.
-// Errors:     before that, to who sends the job.
+// Owner:      RunJobHost.
+// Threads:    the event loop thread, plus a worker thread for receiving.
+// Invariants: the job does not run until home sends kGo. It dies with this
+//             process or the daemon, or when home is unreachable for the grace
+//             period.
+// Errors:     are reported to the source until the job runs.
 class JobHost {
  public:
   JobHost(Loop& loop, UniqueFd daemon);
@@ -56,26 +59,26 @@ class JobHost {
  private:
   enum class State {
     kExpecting,  // the job runs elsewhere
-    kMaking,     // it has come, and is made again
-    kStopped,    // it is there; home decides
+    kMaking,     // received; being restored
+    kStopped,    // restored; waiting for home's decision
     kRunning,
-    kOver,  // it has ended; home is to hear all of it
+    kOver,  // exited; flushing to home
   };
   struct Arrival;
 
   void OnDaemon(std::span<const std::byte> data, std::vector<UniqueFd> fds);
   Status OnConnection(const wire::GuestConnection& connection, UniqueFd socket);
 
-  // ---- the job comes
+  // ---- receiving the job
   void Receive();
   void Make();
   Status Begin();
   void Answer(const wire::JobArrived& arrived);
   void KeepForRelay();
 
-  // ---- its home supervisor here
+  // ---- the local home supervisor
   void OnSupervisor(std::span<const std::byte> data);
-  // It has ended, and nothing that it said is unheard.
+  // Acts once the supervisor has exited and all its messages have been read.
   void OnSupervisorOver();
   void Tell(const FrontMessage& message, std::string_view text = {},
             std::vector<UniqueFd> fds = {});
@@ -105,28 +108,28 @@ class JobHost {
   std::unique_ptr<MemoryGiver> asked_for_memory_;  // by the relay
   migration::BulkLink link_;
   std::unique_ptr<proto::SteadyChannel> channel_;
-  bool open_ = false;  // the channel, once
+  bool open_ = false;  // the channel has opened at least once
   std::unique_ptr<Watchdog> watchdog_;
-  Nanos heard_{};  // of home: BOOTTIME
+  Nanos heard_{};  // last contact with home, CLOCK_BOOTTIME
 
   std::optional<RestartedJob> job_;
   std::optional<JobDirectory> temporary_;
   std::optional<HostStreams> streams_;
   std::optional<checkpoint::JobSpace> space_;
-  std::unique_ptr<MessageSocket> supervisor_;  // null: nothing more is said
+  std::unique_ptr<MessageSocket> supervisor_;  // null once closed
   HostPid supervisor_pid_{};
-  UniqueFd supervisor_process_;  // a pidfd; not valid: ended
+  UniqueFd supervisor_process_;  // a pidfd; invalid after exit
   std::unique_ptr<ReadWatch> supervisor_end_;
-  std::string said_;  // by it before there was a job
-  // For it, from its home, before that has said GO: it listens for nothing else
-  // until then.
+  std::string said_;  // its log during the restore
+  // Messages from home that arrived before kGo. The supervisor accepts nothing
+  // else until then.
   std::vector<std::string> early_;
-  std::string unread_;  // that home has, of the job's input
+  std::string unread_;  // unread input that is buffered at home
   StreamTunnel tunnel_;
   Timer timer_;
 };
 
-// main of that process; `daemon` is the socket to the daemon.
+// Main function of the job host. `daemon` is the socket to the daemon.
 int RunJobHost(int daemon);
 
 }  // namespace ssi

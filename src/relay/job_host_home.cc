@@ -1,4 +1,5 @@
-// A job host between the job's home and its home supervisor here.
+// The part of JobHost that forwards between the job's home node and the local
+// home supervisor.
 #include <sys/ioctl.h>
 #include <unistd.h>
 
@@ -29,7 +30,7 @@ std::string_view TextOf(std::span<const std::byte> bytes) {
 
 }  // namespace
 
-// ---- its home supervisor here -----------------------------------------------
+// ---- the local home supervisor ----------------------------------------------
 
 void JobHost::OnSupervisor(std::span<const std::byte> data) {
   if (data.size() < sizeof(FrontMessage)) {
@@ -57,9 +58,9 @@ void JobHost::OnSupervisor(std::span<const std::byte> data) {
         terminal != nullptr && terminal->SetGroup(message.value)) {
       Suspend();
     }
-    message.value = 0;  // a number of this node's
+    message.value = 0;  // the pid is valid only on this node
   } else if (message.kind == Kind::kSettle || IsEnd(message.kind)) {
-    tunnel_.ReadAll();  // what it has written comes first
+    tunnel_.ReadAll();  // send pending output first
     TellPlaces();
   }
   std::vector<std::byte> whole(data.begin(), data.end());
@@ -133,7 +134,7 @@ void JobHost::TakeCalls(UniqueFd socket, const proto::TlsContext& context) {
         migration::SilenceFor(InNanos(setup_.grace_seconds())));
   }
   if (state_ == State::kExpecting || state_ == State::kMaking) {
-    return;  // nothing is there yet that home could take
+    return;  // there is no job for home to claim yet
   }
   channel_->Take(std::move(socket), context, proto::TlsRole::kServer);
 }
@@ -145,7 +146,7 @@ void JobHost::Send(proto::FrameType type, std::uint64_t stream,
   }
 }
 
-// Its watchdog is there for a host that hangs.
+// The watchdog covers the case that this process hangs.
 void JobHost::WatchHome() {
   const Nanos grace = InNanos(setup_.grace_seconds());
   if (clock_.Boot() - heard_ > migration::GuestEndFor(grace)) {
@@ -172,7 +173,7 @@ void JobHost::OnFrame(const proto::FrameHeader& header,
     std::memcpy(&size, payload.data(), sizeof size);
     streams_->SetWindow(size);
   } else if (header.type == kTunnelClosed) {
-    supervisor_.reset();  // it sees that its front is gone
+    supervisor_.reset();  // it sees its front end as gone
     OnSupervisorOver();
   }
 }
@@ -198,12 +199,13 @@ void JobHost::OnMessage(std::span<const std::byte> payload) {
   }
 }
 
-// Home has told of the user's ends; the job's are here, and some of its input.
+// Completes home's report on the streams with the job's ends and the input that
+// is buffered here.
 void JobHost::OnSettled(const FrontMessage& message, std::string_view text) {
   auto settled = checkpoint::ParseSettledStreams(text);
   auto unread = streams_->Unread();
   if (!settled || !unread) {
-    return;  // the supervisor gives up then
+    return;  // the supervisor then gives up
   }
   *unread += tunnel_.Unwritten(STDIN_FILENO);
   for (auto& file : settled->files) {
@@ -228,7 +230,7 @@ void JobHost::TellPlaces() {
   }
 }
 
-// As the relay does where the job is at home.
+// Handles the suspend character, as the relay does for a local job.
 void JobHost::OnTyped(std::string_view typed) {
   if (auto* terminal = streams_->terminal();
       terminal != nullptr && terminal->Suspends(typed)) {

@@ -1,3 +1,5 @@
+// The home node's side of the reconnecting TLS channel to a job host
+// (job_host.h). Used by HomeEnd.
 #ifndef SSI_RELAY_JOB_HOST_LINK_H_
 #define SSI_RELAY_JOB_HOST_LINK_H_
 
@@ -13,13 +15,12 @@
 
 namespace ssi {
 
-// Home's end of the channel to the job host that has all of a job.
+// `opened` is called once; if it reports an error, no other hook follows.
+// `closed` is called at most once, when the job is dead or cannot be reached
+// before it dies. Both may destroy this object.
 //
-// Owner:   the home end.
-// Threads: the loop's.
-// `opened` comes once; after an error nothing else does. `closed` at most once,
-// when the job is dead, or cannot be reached before it is. Both may destroy
-// this.
+// Owner:   HomeEnd.
+// Threads: event loop thread only.
 class JobHostLink {
  public:
   struct Hooks {
@@ -34,7 +35,7 @@ class JobHostLink {
   JobHostLink(Loop& loop, const Clock& clock, const wire::SessionOpened& where,
               Nanos grace, Hooks hooks);
 
-  // What is sent while the connection is lost is kept for the next one.
+  // Frames sent while disconnected are queued for the next connection.
   [[nodiscard]] proto::SteadyChannel& channel() { return channel_; }
 
  private:

@@ -48,7 +48,7 @@ MemoryGiver::MemoryGiver(Loop& loop, UniqueFd listener,
       memory_(memory),
       watch_(loop, listener_.get(), [this] { OnRelay(); }) {}
 
-// The folder is this user's alone.
+// Only this user can access the socket's directory.
 void MemoryGiver::OnRelay() {
   UniqueFd relay(::accept4(listener_.get(), nullptr, nullptr, SOCK_CLOEXEC));
   pid_t supervisor = 0;

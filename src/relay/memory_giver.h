@@ -1,5 +1,7 @@
-// The large memory of a job that has come, for processes that criu has made of
-// it: they are stopped, and below its home supervisor.
+// Writes the pre-copied memory of a migrated job into its restored processes,
+// the stopped descendants of its home supervisor. The job host does this
+// directly, or on the relay's request over a Unix socket when the job returns
+// home.
 #ifndef SSI_RELAY_MEMORY_GIVER_H_
 #define SSI_RELAY_MEMORY_GIVER_H_
 
@@ -13,17 +15,17 @@
 
 namespace ssi {
 
-// In the process that has received it. Blocks.
+// Call in the process that received the memory. Blocks.
 Status GiveMemory(checkpoint::MemoryReceiver& memory, HostPid supervisor);
 
-// Where a relay asks for it that makes the job again itself: a socket beside
-// the files of the job's image.
+// Returns the path of the socket, in the image directory, on which the relay
+// requests the memory.
 std::string MemorySocketIn(const std::string& directory);
 
-// Answers there, once.
+// Serves the relay's single request on that socket.
 //
-// Owner:   a job host whose job comes home.
-// Threads: the loop's, which stands still while it gives.
+// Owner:   a JobHost whose job returns home.
+// Threads: event loop thread, which blocks while the memory is written.
 class MemoryGiver {
  public:
   MemoryGiver(Loop& loop, UniqueFd listener,
@@ -37,7 +39,7 @@ class MemoryGiver {
   ReadWatch watch_;
 };
 
-// In the relay. Returns when the processes have it.
+// Call in the relay. Returns once the processes have their memory.
 Status AskForMemory(const std::string& directory, HostPid supervisor);
 
 }  // namespace ssi

@@ -18,7 +18,7 @@ using FrontKind = FrontMessage::Kind;
 
 constexpr std::size_t kMostRelayed = std::size_t{64} << 10;
 
-// Nothing tells that a shell has given the terminal to this process group.
+// No event signals that this process group is now in the foreground, so poll.
 constexpr int kLookForKeysMs = 200;
 
 std::string WithReturns(std::string_view text) {
@@ -29,7 +29,7 @@ std::string WithReturns(std::string_view text) {
   return lines;
 }
 
-// One message, or nothing where the other side has ended.
+// Returns one message, or nullopt if the peer has closed.
 std::optional<std::string> Hear(const UniqueFd& socket) {
   auto received = ReceiveWithFds(socket.get(), kMostRelayed);
   if (!received || received->data.size() < sizeof(FrontMessage)) {
@@ -83,7 +83,7 @@ bool Relay::SupervisorLives() const {
 
 void Relay::Run() {
   while (!goes_back_ && !moved_) {
-    // Asked once: one that ends now must end the wait.
+    // Check only once: an exit after this point must wake the poll.
     const bool lives = SupervisorLives();
     if (!lives && !supervisor_.valid() && !pending_) {
       return;
@@ -131,7 +131,8 @@ void Relay::OnFront() {
   }
   auto bytes = Hear(front_);
   if (!bytes) {
-    // It has ended, as CMD has, or was killed: the supervisor knows which.
+    // The front end has exited with CMD or was killed; the supervisor knows
+    // which.
     LeaveTerminal(Stage::kOver);
     front_.Reset();
     supervisor_.Reset();
@@ -143,7 +144,7 @@ void Relay::OnFront() {
   if (message.kind == FrontKind::kAwake && stage_ == Stage::kStopped) {
     stage_ = Stage::kRunning;
   }
-  // The job's own terminal tells of its size.
+  // The job's own terminal already generates SIGWINCH.
   bool told = streams_.terminal() != nullptr && message.value == SIGWINCH &&
               message.kind == FrontKind::kGroupSignal;
   if (!told) {
@@ -158,12 +159,12 @@ bool Relay::SupervisorSpeaks() {
   const bool lives = SupervisorLives();
   const bool speaks = IsReadable(supervisor_.get());
   if (!speaks && !lives) {
-    supervisor_.Reset();  // others may have its end open still
+    supervisor_.Reset();  // other processes may still hold its end
   }
   return speaks;
 }
 
-// What becomes of the job's life here. False for all else.
+// Handles checkpoint, restart and migration messages. Returns false for others.
 bool Relay::OnLife(FrontKind kind, std::string text) {
   if (kind == FrontKind::kSaved) {
     if (logs_ != nullptr) {
@@ -176,7 +177,7 @@ bool Relay::OnLife(FrontKind kind, std::string text) {
     }
   } else if (kind == FrontKind::kGoBack) {
     goes_back_ = std::move(text);
-    // Before they are closed, for the job has ended.
+    // Do this before the job's exit closes the streams.
     input_ended_ = streams_.input_ended();
     streams_.TakeBack();
   } else if (kind == FrontKind::kMoved) {
@@ -220,7 +221,7 @@ void Relay::OnSupervisor() {
     }
   } else if (message.kind == FrontKind::kStopped) {
     LeaveTerminal(Stage::kStopped);
-    // On a terminal as a shell's own jobs stop.
+    // On a terminal, stop with SIGTSTP like any other shell job.
     bool suspended = message.value == SIGSTOP && streams_.terminal() != nullptr;
     TellFront(front_, FrontKind::kStopped, suspended ? SIGTSTP : message.value);
   } else if (OnLife(message.kind, bytes->substr(sizeof message))) {
@@ -297,8 +298,8 @@ void Relay::LeaveTerminal(Stage stage) {
   }
 }
 
-// What the user has had since the checkpoint does not come again, as long as
-// the job writes the same.
+// Suppresses output that the user has received since the checkpoint, for as
+// long as the job repeats it exactly.
 void Relay::BeginLogs() {
   if (logs_ == nullptr) {
     return;

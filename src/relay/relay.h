@@ -1,3 +1,6 @@
+// The poll(2) loop of the relay, which sits outside a job's namespaces between
+// the front end and the home supervisor. It forwards their messages and the
+// standard streams. Generations runs one for each generation of the job.
 #ifndef SSI_RELAY_RELAY_H_
 #define SSI_RELAY_RELAY_H_
 
@@ -22,121 +25,121 @@
 
 namespace ssi {
 
-// What a job that may go back needs of its streams, where it does not have the
-// user's files itself. Of the outputs, standard output comes first.
+// Logs of the forwarded streams, for an automatic restart. `outputs` holds
+// stdout, then stderr.
 struct StreamLogs {
   static constexpr std::size_t kMost = std::size_t{64} << 20;
   StreamLog input{kMost};
   std::array<StreamLog, 2> outputs{StreamLog(kMost), StreamLog(kMost)};
-  // What the user has had of them and the job writes again.
+  // Output that the user has already received and that the job will repeat.
   std::array<std::string, 2> come_again;
 };
 
-// Stands between the front of ssirun and a home supervisor that is in a job's
-// space, and is to each what the other would be: hands on what they say, copies
-// the standard streams, and does for the supervisor what can be done only from
-// outside.
+// Appears to each side as the other, and performs for the supervisor the tasks
+// that are possible only from outside the namespaces.
 //
-// Owner:      its main, RunInSpace.
+// Owner:      Generations.
 // Threads:    one.
-// Invariants: what CMD has written has reached the user before the front hears
-//             that it has ended. The user's terminal is his own again before
-//             the front stops or ends.
+// Invariants: CMD's output reaches the user before the front end learns of its
+//             exit. The user's terminal settings are restored before the front
+//             end stops or exits.
 class Relay {
  public:
-  // `supervisor`: the socket to it; `process`: its pidfd, borrowed. `logs`:
-  // null where the job never goes back.
+  // `supervisor` is the socket to the supervisor, and `process` its borrowed
+  // pidfd. `logs` is null if the job never restarts automatically.
   Relay(UniqueFd front, UniqueFd supervisor, int process,
         checkpoint::Streams streams, StreamLogs* logs);
 
-  // Until the supervisor has ended; the front may have done so long before. Or
-  // until the job is to go on elsewhere.
+  // Runs until the supervisor exits (the front end may exit long before), or
+  // until the job is to continue in a new generation.
   void Run();
-  // All of it has been made again there, and stands still here, too. The
-  // answer is Stay() or Leave().
+  // Set once the job has arrived on the target and is still stopped here. The
+  // caller must answer with Stay() or Leave().
   [[nodiscard]] const std::optional<wire::JobMoved>& moved() const {
     return moved_;
   }
-  // The standard streams of this process are the user's until then.
+  // Until then, reinstalls the user's streams as this process's fds 0, 1 and 2.
   void LendStreams();
-  // It goes on here: Run().
+  // Aborts the migration; call Run() again.
   void Stay(const std::string& reason);
-  // Before Leave(): returns when the job has ended here, or after `limit`.
+  // Before Leave(): kills the source copy and waits for that, at most `limit`.
   void Yield(Nanos limit);
-  // Returns when the supervisor has told who asked for it, or after `limit`.
+  // Commits the migration. Waits at most `limit` for the supervisor to answer
+  // the requester and exit.
   void Leave(Nanos limit);
-  // The supervisor has no front any more.
+  // Closes the socket; the supervisor sees its front end as gone.
   void LetGoOfSupervisor() { supervisor_.Reset(); }
-  // Why the job is to be ended and to go on from its newest checkpoint, for the
-  // user to read; nothing where it has ended. Then the standard streams of this
-  // process are the user's again.
+  // The user-readable reason to kill the job and restart it from its newest
+  // checkpoint; nullopt if it has exited. If set, this process's standard
+  // streams are the user's again.
   [[nodiscard]] const std::optional<std::string>& goes_back() const {
     return goes_back_;
   }
   [[nodiscard]] bool input_ended() const { return input_ended_; }
-  // Which streams the job had itself.
+  // The streams that the job accessed directly as files.
   [[nodiscard]] const checkpoint::Streams::Some& files() const {
     return streams_.files();
   }
-  // CMD has ended with status 0.
+  // Whether CMD exited with status 0.
   [[nodiscard]] bool ended_well() const { return ended_well_; }
-  // The job is gone: hands on what it has left in its pipes.
+  // Call once the job is gone: forwards the output left in its pipes.
   void Finish();
 
-  // Hears what a job that was away has done, before the front hears of its end.
+  // Receives a migrated job's statistics before the front end learns of its
+  // exit.
   std::function<void(wire::JobStats)> on_stats;
-  // There is a new checkpoint.
+  // Called after each completed checkpoint.
   std::function<void()> on_saved;
-  // Borrowed; null where standard input is a terminal.
+  // Borrowed; null if stdin is a terminal.
   InputDigest* input_digest = nullptr;
 
  private:
-  // Whose the user's terminal is.
+  // Determines the current owner of the user's terminal.
   enum class Stage {
-    kRunning,  // the job's, while it is in the foreground
-    kStopped,  // the user's, until the front is awake again
-    kOver,     // CMD has ended
+    kRunning,  // the job, while it is in the foreground
+    kStopped,  // the user, until the front end resumes
+    kOver,     // CMD has exited
   };
 
   [[nodiscard]] bool SupervisorLives() const;
   void Wait(bool supervisor_lives);
   void OnSignals();
   void OnFront();
-  // False, too, where nothing will come any more.
+  // Whether a message is ready. Also false once no more can arrive.
   bool SupervisorSpeaks();
   void OnSupervisor();
   bool OnLife(FrontMessage::Kind kind, std::string text);
-  // The end of CMD waits until its output has been written, and so does the
-  // answer to kSettle.
+  // Reports CMD's exit, or answers kSettle, once pending output has been
+  // written.
   void Forward();
   void TellSettled(std::int32_t number);
   void OnInput(std::string_view input);
   void Suspend();
   void BeginLogs();
   void SettleLogs(const std::string& unread);
-  // Of an output that is copied, by the stream that it is.
+  // Maps a forwarded output to its index in StreamLogs.
   [[nodiscard]] std::size_t LogOf(std::size_t output) const {
     return streams_.StreamOf(output) == STDOUT_FILENO ? 0 : 1;
   }
   void LeaveTerminal(Stage stage);
   void Hold(bool held);
 
-  UniqueFd front_;       // not valid: it has ended, or hears no more
-  UniqueFd supervisor_;  // the same
+  UniqueFd front_;       // invalid once the peer has exited or closed
+  UniqueFd supervisor_;  // likewise
   int process_;
   UniqueFd signals_;
   checkpoint::Streams streams_;
   Stage stage_ = Stage::kRunning;
-  // A kSettle, or an end for the front: to be answered when `due_` is written.
+  // A kSettle or an exit message, deferred until `due_` has been written.
   std::optional<FrontMessage> pending_;
   checkpoint::Streams::Due due_{};
-  bool lost_ = false;  // some of the output
+  bool lost_ = false;  // some output was lost
   StreamLogs* logs_;
   std::optional<std::string> goes_back_;
   std::optional<wire::JobMoved> moved_;
-  // The job stands still, and may go on elsewhere: what the user sends waits.
+  // The job is stopped and may migrate, so the user's input and signals wait.
   bool held_ = false;
-  bool input_ended_ = false;  // when it was to go back
+  bool input_ended_ = false;  // at the time of kGoBack
   bool ended_well_ = false;
 };
 

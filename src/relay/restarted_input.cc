@@ -169,7 +169,7 @@ Result<std::string> FindInputFile(const checkpoint::Store& store,
 
 Status ResumeInputFile(const checkpoint::Manifest& manifest,
                        const std::string& path) {
-  // Whoever has given it goes on where the job leaves it.
+  // Keep an inherited fd, so that the caller continues at the job's offset.
   if (path != kGivenInput) {
     SSI_ASSIGN(const UniqueFd file, Open(path, O_RDONLY));
     ::dup2(file.get(), STDIN_FILENO);

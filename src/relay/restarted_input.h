@@ -1,3 +1,6 @@
+// Positions the stdin of a restarted job (fd 0 of the relay) where the
+// checkpoint left off: it seeks in a file, or skips and verifies the consumed
+// part of a pipe. Called by Generations; Relay updates the digest.
 #ifndef SSI_RELAY_RESTARTED_INPUT_H_
 #define SSI_RELAY_RESTARTED_INPUT_H_
 
@@ -12,9 +15,8 @@
 
 namespace ssi {
 
-// The standard input of a restarted job: descriptor 0 of the relay.
 
-// Counts and hashes what has come from a pipe.
+// Counts and hashes the data read from a pipe.
 class InputDigest {
  public:
   InputDigest();
@@ -26,18 +28,18 @@ class InputDigest {
   std::shared_ptr<State> state_;
 };
 
-// A pipe has to deliver the same bytes again. Reads those that the job has had
-// into `digest`, and refuses if they differ. Gives up if `front` is told to
-// end.
+// A pipe must deliver the same bytes again. Reads the part that the job had
+// consumed into `digest`, and fails if it differs. Aborts if the front end
+// receives a termination signal.
 Status SkipTakenInput(const checkpoint::Manifest& manifest, InputDigest& digest,
                       const UniqueFd& front, const TellUser& say);
 
-// The path of a file that will have the job's input once `plan` is applied;
-// empty where the checkpoint has noted no such file.
+// Returns the path of a file that will hold the job's input once `plan` is
+// applied, or "" if the checkpoint recorded no such file.
 Result<std::string> FindInputFile(const checkpoint::Store& store,
                                   const checkpoint::Manifest& manifest,
                                   const FilePlan& plan);
-// Makes that file standard input, at the job's position.
+// Opens that file as stdin, at the job's offset.
 Status ResumeInputFile(const checkpoint::Manifest& manifest,
                        const std::string& path);
 

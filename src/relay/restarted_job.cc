@@ -28,10 +28,10 @@ using checkpoint::Manifest;
 using checkpoint::Store;
 
 checkpoint::Runner ThisRunner() {
-  return {NodeName(), ::getppid(), ::time(nullptr)};  // ssirun's, the front
+  return {NodeName(), ::getppid(), ::time(nullptr)};  // the front end
 }
 
-// Is there once the job has ended well: nobody needs its checkpoints any more.
+// This file marks a successful exit; the checkpoints are then no longer needed.
 std::string EndOf(const std::string& directory) {
   return directory + "/ended";
 }
@@ -66,7 +66,7 @@ void NoteEnd(const std::string& directory) {
 }
 
 Result<checkpoint::RunningCopy> BeginNextCopy(const std::string& directory) {
-  SSI_TRY(Store::OpenToRead(directory));  // there must be one
+  SSI_TRY(Store::OpenToRead(directory));  // requires a checkpoint
   SSI_ASSIGN(auto copy, checkpoint::RunningCopy::Lock(directory, ThisRunner()));
   ::unlink(EndOf(directory).c_str());
   return copy;
@@ -142,9 +142,9 @@ Status RestartedJob::GiveInput(checkpoint::Streams& streams) const {
   return {};
 }
 
-// criu takes a file that it is given under its name without the first letter as
-// it is: the user's own descriptor, with its position. One under its whole name
-// it opens once more for each place where the job had it open.
+// If the key lacks its first character, CRIU uses the inherited fd itself, with
+// its offset. With the full key, CRIU reopens the file for each open file
+// description that the job had.
 Result<std::string> RestartedJob::KeyFor(const checkpoint::Stream& stream,
                                          int now) const {
   if (!checkpoint::IsFile(stream)) {
@@ -169,7 +169,7 @@ Result<pid_t> RestartedJob::Restore(const std::string& criu) {
   std::vector<UniqueFd> kept;
   std::vector<checkpoint::InheritedStream> streams;
   for (const auto& stream : manifest_.streams()) {
-    // criu has its own 0, 1 and 2.
+    // CRIU has its own fds 0, 1 and 2.
     SSI_ASSIGN(UniqueFd copy, Duplicate(stream.fd()));
     SSI_ASSIGN(std::string key, KeyFor(stream, copy.get()));
     streams.push_back({std::move(key), copy.get()});
@@ -178,7 +178,7 @@ Result<pid_t> RestartedJob::Restore(const std::string& criu) {
   checkpoint::SpacePlace place(criu);
   SSI_ASSIGN(HostPid root,
              RestoreJob(store_, number_, manifest_, place, streams));
-  // A new space would count from 3, like every other one.
+  // Otherwise new pids would start at 3, as in every other job's namespace.
   (void)checkpoint::ContinuePidsAfter(
       manifest_.numbers().empty() ? Raw(root)
                                   : std::ranges::max(manifest_.numbers()));

@@ -1,3 +1,6 @@
+// Selects, validates and restores the newest checkpoint of a job, and locks its
+// checkpoint directory. Used by Generations for restarts, and by Generations
+// and JobHost for the image of a whole-job migration.
 #ifndef SSI_RELAY_RESTARTED_JOB_H_
 #define SSI_RELAY_RESTARTED_JOB_H_
 
@@ -23,31 +26,31 @@
 
 namespace ssi {
 
-// This machine, as the lock of a running copy names it.
+// Returns the host name, as recorded in the RunningCopy lock.
 std::string NodeName();
 
-// Of a job, one copy runs at a time. The first one needs a folder without
-// checkpoints, or with those of a job that has ended well, which go then; the
-// next ones need one with.
+// Both take the job's lock. BeginFirstCopy, for a new job, requires a directory
+// without checkpoints, or with those of a successfully finished job, which it
+// removes. BeginNextCopy, for a restart, requires a checkpoint.
 Result<checkpoint::RunningCopy> BeginFirstCopy(const std::string& directory);
 Result<checkpoint::RunningCopy> BeginNextCopy(const std::string& directory);
-// The job has ended with status 0.
+// Records that the job has exited with status 0.
 void NoteEnd(const std::string& directory);
 
-// The newest checkpoint of a job that is to go on: judged and prepared outside
-// its space, restored inside.
+// The checkpoint is validated and prepared outside the job's namespaces, and
+// restored inside them.
 //
-// Owner:   the relay's main, which holds the job's RunningCopy.
+// Owner:   Generations, which holds the job's RunningCopy, or JobHost.
 // Threads: one.
-// Errors:  in words, before any file of the user's has been changed but by
-//          kRollBack.
+// Errors:  user-readable, and reported before any user file is changed other
+//          than by kRollBack.
 class RestartedJob {
  public:
-  // Refuses where it cannot go on here.
+  // Fails if the job cannot be restored here.
   static Result<RestartedJob> Choose(const std::string& directory);
   // Before SettleFiles(), which fills it.
   [[nodiscard]] Result<JobDirectory> MakeTemporaryDirectory() const;
-  // For a job that has moved as a whole, and brings its temporary files along.
+  // Restores the temporary files of a job that has migrated as a whole.
   [[nodiscard]] Status SettleFiles() const;
   // From now on manifest() has the real paths (scratch.h).
   void UseScratch(const checkpoint::Graft& scratch);
@@ -65,13 +68,13 @@ class RestartedJob {
   [[nodiscard]] const checkpoint::Settings& settings() const {
     return manifest_.settings();
   }
-  // This process has the job's then.
+  // Changes this process's working directory to the job's.
   [[nodiscard]] Status EnterWorkingDirectory() const;
-  // What the job had not read comes first: not for a file in which it goes on.
+  // Queues the job's unread input, unless it resumes reading from a file.
   Status GiveInput(checkpoint::Streams& streams) const;
-  // In the home supervisor, whose standard streams are the job's. Its first
-  // process, which is a child of this one, stopped as all others. `criu`: the
-  // program.
+  // Call in the home supervisor, whose standard streams are the job's. Returns
+  // the job's first process, a child of this one; all processes are stopped.
+  // `criu` is the path of the executable.
   Result<pid_t> Restore(const std::string& criu);
 
  private:
@@ -80,14 +83,15 @@ class RestartedJob {
       : store_(std::move(store)),
         number_(number),
         manifest_(std::move(manifest)) {}
-  // By which criu gives the job `now` in the place of what it had.
+  // Returns the key with which CRIU substitutes the fd `now` for `stream`.
   [[nodiscard]] Result<std::string> KeyFor(const checkpoint::Stream& stream,
                                            int now) const;
 
   checkpoint::Store store_;
   unsigned number_;
   checkpoint::Manifest manifest_;
-  // With the paths that the job sees, where they are not the real ones.
+  // The manifest with the paths that the job sees, if they are not the real
+  // ones.
   std::optional<checkpoint::Manifest> inside_;
 };
 

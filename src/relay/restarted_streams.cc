@@ -39,16 +39,16 @@ Result<UniqueFd> OpenAgain(const Stream& stream) {
   if (stream.fd() == STDIN_FILENO) {
     return Open(stream.path(), static_cast<int>(stream.flags()) & O_ACCMODE);
   }
-  std::error_code unused;  // to open it fails then
+  std::error_code unused;  // the open below reports failures
   std::filesystem::create_directories(
       std::filesystem::path(stream.path()).parent_path(), unused);
-  // Older checkpoints know no flags.
+  // Older checkpoints have no flags.
   const int flags =
       stream.flags() != 0 ? static_cast<int>(stream.flags()) : O_WRONLY;
   return Open(stream.path(), flags | O_CREAT, 0666);
 }
 
-// Standard error is the other output once more: 2>&1.
+// Whether `stream` is stderr and a duplicate of stdout (2>&1).
 bool IsOutputToo(const Manifest& manifest, const Stream& stream) {
   const Stream* output = StreamOf(manifest, STDOUT_FILENO);
   return stream.fd() == STDERR_FILENO && output != nullptr &&
@@ -56,7 +56,7 @@ bool IsOutputToo(const Manifest& manifest, const Stream& stream) {
          IsSameFile(STDOUT_FILENO, stream.path());
 }
 
-// The user has said nothing, and the job's file is out of reach.
+// Handles a file that cannot be opened and that the user has not replaced.
 Status GoOnWithout(const Manifest& manifest, const Stream& stream,
                    const Error& why, const TellUser& say) {
   if (stream.fd() != STDIN_FILENO) {
@@ -77,7 +77,7 @@ Status GoOnWithout(const Manifest& manifest, const Stream& stream,
                     stream.path(), why.message);
 }
 
-// At most as much as a log can plausibly have gained.
+// Reads at most as much as a log can plausibly have grown.
 Result<std::string> ReadTail(const Stream& stream) {
   constexpr std::uint64_t kMost = std::uint64_t{64} << 20;
   const std::uint64_t from =
@@ -90,8 +90,8 @@ Result<std::string> ReadTail(const Stream& stream) {
   return tail;
 }
 
-// Whether the file ends again where it did. The front may have the same
-// descriptor, and go on there, too.
+// Seeks to the job's offset and returns whether the file was truncated. The
+// front end may share the open file, and then continues there too.
 Result<bool> GoToPlace(const Stream& stream, bool is_others) {
   struct stat info {};
   if (::fstat(stream.fd(), &info) != 0) {
@@ -113,7 +113,7 @@ Result<bool> GoToPlace(const Stream& stream, bool is_others) {
   return cuts;
 }
 
-// As above; also where the rest goes elsewhere.
+// Like GoToPlace, but also handles reopening and redirection elsewhere.
 Result<bool> GoOnIn(const Manifest& manifest, const Stream& stream,
                     const checkpoint::OtherWriters& others,
                     const OutputTails& logs, const TellUser& say) {
@@ -197,7 +197,7 @@ OutputNow JudgeOutput(const Manifest& manifest, const Difference& difference,
     }
   }
   if (its == nullptr) {
-    // What this ssirun writes to is the user's word.
+    // The user has explicitly chosen the output files of this ssirun.
     return IsSameFile(STDOUT_FILENO, difference.path) ||
                    IsSameFile(STDERR_FILENO, difference.path)
                ? OutputNow::kSettled
@@ -231,7 +231,8 @@ Result<OutputTails> SecureTails(const Manifest& manifest,
     if (tail.empty()) {
       continue;
     }
-    // Binary data is no log, nor is a file in which the job has gone back.
+    // A file is not a log if it is binary or the job has seeked backwards in
+    // it.
     const bool is_at_end =
         (stream.flags() & O_APPEND) != 0 || stream.length() >= stream.size();
     if (is_at_end && !tail.contains('\0') &&

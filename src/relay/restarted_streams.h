@@ -1,6 +1,6 @@
-// The standard streams of a job that goes on from a checkpoint, where they are
-// files: it goes on in the ones that it had, at the place where it was, if the
-// user has said nothing else or names them again.
+// Reopens, truncates and positions the files that were a restarted job's
+// standard streams. The job continues in them at its saved offsets unless the
+// user redirects a stream elsewhere. Used by Generations and PlanFiles.
 #ifndef SSI_RELAY_RESTARTED_STREAMS_H_
 #define SSI_RELAY_RESTARTED_STREAMS_H_
 
@@ -17,47 +17,47 @@
 
 namespace ssi {
 
-// For lines that the user is to read.
+// Prints a line for the user.
 using TellUser = std::function<void(const std::string&)>;
 
-// Null where the job had none of this number.
+// Returns null if the manifest has no stream for `fd`.
 const checkpoint::Stream* StreamOf(const checkpoint::Manifest& manifest,
                                    int fd);
-// Whether this process has a terminal or /dev/null there: the user has named
-// nothing.
+// Whether this process's `stream` is a terminal or /dev/null, i.e. the user has
+// not redirected it.
 bool IsUnsaid(int stream);
 
-// Which of them the job had open itself.
+// Returns the streams that the job accessed directly as files.
 checkpoint::Streams::Some FilesAmong(const checkpoint::Manifest& manifest);
 
-// What becomes of a file that is not as the checkpoint knew it.
+// How a restart treats a changed file that may be one of the job's outputs.
 enum class OutputNow : std::uint8_t {
-  kNone,     // it is no output: others decide
-  kSettled,  // its end is cut off, or nobody goes on in it
+  kNone,     // not an output; the general rules apply
+  kSettled,  // will be truncated, or is no longer used
   kPutBack,
 };
 OutputNow JudgeOutput(const checkpoint::Manifest& manifest,
                       const checkpoint::Difference& difference,
                       const checkpoint::OtherWriters& others);
 
-// What has been added to output files since the checkpoint, by their paths.
+// The data appended to output files since the checkpoint, by path.
 using OutputTails = std::map<std::string, std::string>;
-// Returns those of shared logs (shared_log.h). Copies the others, which are
-// about to be cut off, to `aside`.
+// Returns the tails of shared logs (shared_log.h). Copies the other tails,
+// which are about to be truncated, to `aside`.
 Result<OutputTails> SecureTails(const checkpoint::Manifest& manifest,
                                 const checkpoint::Settings& settings,
                                 const checkpoint::OtherWriters& others,
                                 checkpoint::SetAside& aside);
 
-// In the relay, whose 0, 1 and 2 they are then, from `first_fd` on. Which
-// outputs end again where they did: not `logs`, nor one that others have open
-// to write.
+// Installs the files as the relay's fds `first_fd` to 2. Returns which outputs
+// were truncated to their checkpointed size; `logs` and files that others have
+// open for writing are not.
 Result<checkpoint::Streams::Some> GoOnInFiles(
     const checkpoint::Manifest& manifest, int first_fd,
     const checkpoint::OtherWriters& others, const OutputTails& logs,
     const TellUser& say);
 
-// Whether the rest of the job's input comes from what the checkpoint has of it.
+// Whether the job's unread input must be replayed from the checkpoint.
 bool NeedsSavedInput(const checkpoint::Manifest& manifest);
 
 }  // namespace ssi

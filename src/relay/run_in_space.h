@@ -1,3 +1,6 @@
+// Main function of the relay process. bin/ssi-job.cc calls it instead of
+// RunHomeSupervisor for a job that needs its own namespaces, because it is
+// checkpointed or migrates as a whole.
 #ifndef SSI_RELAY_RUN_IN_SPACE_H_
 #define SSI_RELAY_RUN_IN_SPACE_H_
 
@@ -8,12 +11,11 @@
 
 namespace ssi {
 
-// In the place of RunHomeSupervisor, for a job that is to be saved: makes a
-// space for it, has its home supervisor run there, and is its relay until it
-// has ended. `front`: the socket to the front; `mask`: the signal mask of
-// ssirun's caller.
+// Creates the namespaces, runs the home supervisor in them, and relays until
+// the job exits. `front` is the socket to the front end; `mask` is the signal
+// mask of ssirun's caller.
 //
-// The job's TMPDIR is a folder of its own, which is removed at its end.
+// The job gets a private TMPDIR, which is removed when it exits.
 int RunInSpace(JobOptions options, UniqueFd front, const sigset_t& mask);
 
 }  // namespace ssi

@@ -55,7 +55,7 @@ Result<std::optional<checkpoint::Graft>> FindScratch(
   checkpoint::Graft graft;
   graft.path = temporary.parent_path();
   graft.source = JobDirectory::Parent();
-  // The job may have had its old one to itself, and /tmp is everybody's.
+  // The old directory may have been private to the job, whereas /tmp is shared.
   const auto look = LookAtFile(graft.source);
   if (!look || look->owner != ::geteuid() || (look->mode & S_ISVTX) != 0) {
     graft.source += "/scratch-of-" + temporary.filename().native();
@@ -73,7 +73,7 @@ Result<std::optional<checkpoint::Graft>> FindScratch(
 
 checkpoint::Manifest WithRealPaths(checkpoint::Manifest manifest,
                                    const checkpoint::Graft& scratch) {
-  // The last relay opened the standard streams by the real paths of its time.
+  // The previous relay opened the standard streams by its own real paths.
   const std::string& last = manifest.settings().scratch();
   const bool last_is_gone = ::access(last.c_str(), F_OK) != 0;
   VisitPaths(manifest, [&](std::string& path) {

@@ -1,3 +1,8 @@
+// Replaces the missing scratch directory of a restarted job; used by
+// Generations and RestartedJob. Batch systems give each allocation a $TMPDIR
+// that users cannot recreate. The job has the old path in its memory, so the
+// new directory is mounted there (graft.h). The relay stays outside and uses
+// the real path.
 #ifndef SSI_RELAY_SCRATCH_H_
 #define SSI_RELAY_SCRATCH_H_
 
@@ -10,12 +15,8 @@
 
 namespace ssi {
 
-// Batch systems give each allocation its own $TMPDIR, which users cannot create
-// again once it is gone. A restarted job has the old path in its memory, so it
-// is shown the new directory under that path. The relay stays outside and uses
-// the real one.
 
-// Nothing where the job's own scratch directory exists or can be created.
+// Returns nullopt if the job's own scratch directory exists or can be created.
 Result<std::optional<checkpoint::Graft>> FindScratch(
     const checkpoint::Manifest& manifest, const std::string& checkpoints);
 

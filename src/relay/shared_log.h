@@ -1,3 +1,7 @@
+// Handles an output file that the job's script or other programs also write to.
+// A restart cannot tell who wrote the lines added since the checkpoint, so it
+// does not truncate the file, and suppresses the lines that the job repeats.
+// Used by Generations.
 #ifndef SSI_RELAY_SHARED_LOG_H_
 #define SSI_RELAY_SHARED_LOG_H_
 
@@ -9,23 +13,18 @@
 
 namespace ssi {
 
-// A job's standard output can be a log that its script and other programs write
-// to as well. A restart cannot tell whose lines have come since the checkpoint,
-// so it cuts nothing off, and leaves out those that the job writes a second
-// time.
 
-// Adds the outputs of this process that are such logs to Settings::shared_logs.
-// `last`: the checkpoint from which the job goes on, or an empty one.
+// Adds this process's outputs that are such logs to Settings::shared_logs.
+// `last` is the manifest that the job resumes from, or an empty one.
 void NoteSharedLogs(const checkpoint::Manifest& last,
                     checkpoint::Settings& settings);
 
-// Matches the job's output against the end of the log, in order, until a line
-// of it is not there. Pure.
+// Matches the job's output against the log's tail, in order, up to the first
+// line that is missing. Pure.
 class RepeatedLines {
  public:
   explicit RepeatedLines(std::string tail) : tail_(std::move(tail)) {}
-  // How many bytes at the start of the next piece of output the log has
-  // already.
+  // Returns how many leading bytes of `output` the log already contains.
   std::size_t operator()(std::string_view output);
 
  private:

@@ -1,3 +1,6 @@
+// Records the data that has passed through a standard stream since the newest
+// checkpoint. After an automatic restart, the relay uses it to replay input and
+// to suppress repeated output.
 #ifndef SSI_RELAY_STREAM_LOG_H_
 #define SSI_RELAY_STREAM_LOG_H_
 
@@ -8,22 +11,18 @@
 
 namespace ssi {
 
-// What has gone through one of a job's standard streams since its newest
-// checkpoint. A job that goes back there needs its input once more, and its
-// output comes again.
-//
-// Owner:      the relay.
-// Invariants: holds at most `limit` bytes; beyond, Text() has nothing until the
-//             next checkpoint.
+// Owner:      the relay (StreamLogs).
+// Invariants: holds at most `limit` bytes. After an overflow, Text() returns
+//             nullopt until the next checkpoint.
 class StreamLog {
  public:
   explicit StreamLog(std::size_t limit) : limit_(limit) {}
 
   void Add(std::string_view text);
-  // The job stands still for a checkpoint; `still` belongs to what comes after
-  // it: input that it has not read yet, output that is to come again.
+  // Call when the job stops for a checkpoint. `still` is data that belongs
+  // after the checkpoint: unread input, or output that has yet to be repeated.
   void OnSettled(std::string still);
-  // That checkpoint is the newest one.
+  // Call when that checkpoint has been committed.
   void OnSaved();
   [[nodiscard]] const std::optional<std::string>& Text() const {
     return since_saved_;

@@ -12,7 +12,7 @@ namespace ssi {
 
 namespace {
 
-// As much as the pipes of a job in its own space hold.
+// The capacity of the job's pipes (MakeLargePipe).
 constexpr std::uint64_t kMaxInFlight = std::uint64_t{1} << 20;
 constexpr std::size_t kPiece = std::size_t{64} << 10;
 
@@ -181,7 +181,7 @@ bool StreamTunnel::OnFrame(const proto::FrameHeader& header,
   if (header.type != kTunnelEnd) {
     return false;
   }
-  EndSource(stream);  // nobody reads it there any more
+  EndSource(stream);  // the remote reader is gone
   if (auto sink = sinks_.find(stream); sink != sinks_.end()) {
     sink->second.ended = true;
     WriteSome(stream);

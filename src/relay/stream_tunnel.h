@@ -1,3 +1,6 @@
+// Carries the standard streams of a job that has migrated as a whole over the
+// channel between HomeEnd and JobHost, with flow control. Also defines the
+// frame types of that channel.
 #ifndef SSI_RELAY_STREAM_TUNNEL_H_
 #define SSI_RELAY_STREAM_TUNNEL_H_
 
@@ -19,25 +22,24 @@
 
 namespace ssi {
 
-// The frames between a relay at home and the job host of a job that is away.
 inline constexpr proto::FrameType kTunnelMessage{16};  // FrontMessage and text
 inline constexpr proto::FrameType kTunnelData{17};     // id: the stream
-inline constexpr proto::FrameType kTunnelTaken{18};    // id: the stream; u64
+inline constexpr proto::FrameType kTunnelTaken{18};    // id: stream; u64: acked
 inline constexpr proto::FrameType kTunnelEnd{19};      // id: the stream
-inline constexpr proto::FrameType kTunnelWindow{20};   // winsize of the user's
-inline constexpr proto::FrameType kTunnelUnread{21};   // before a kSettled
-inline constexpr proto::FrameType kTunnelClosed{22};   // nobody listens there
-inline constexpr proto::FrameType kTunnelLeave{23};    // text: why it must go
-// id: a stream that the job has there as a file; u64: its place in it.
+inline constexpr proto::FrameType kTunnelWindow{20};   // the user's winsize
+inline constexpr proto::FrameType kTunnelUnread{21};   // input, before kSettled
+inline constexpr proto::FrameType kTunnelClosed{22};   // local peer is gone
+inline constexpr proto::FrameType kTunnelLeave{23};    // text: eviction reason
+// id: a stream that the remote job has open as a file; u64: its offset.
 inline constexpr proto::FrameType kTunnelPlace{24};
 
-// What goes through the standard streams of a job that is away: at one end of
-// the connection bytes are read, at the other written, in order, and no more is
-// under way than a pipe would hold.
+// Bytes read at one end are written in order at the other. No more is in flight
+// than a pipe would hold.
 //
-// Owner:   the process at that end of the connection.
-// Threads: the loop's.
-// Errors:  where nobody reads an output any more, its writer hears of it.
+// Owner:   HomeEnd or JobHost.
+// Threads: event loop thread only.
+// Errors:  if a stream loses its reader, its source is closed so that the
+//          writer notices.
 class StreamTunnel {
  public:
   using Send = std::function<void(proto::FrameType, std::uint64_t stream,
@@ -50,45 +52,45 @@ class StreamTunnel {
   StreamTunnel(StreamTunnel&&) = delete;
   StreamTunnel& operator=(StreamTunnel&&) = delete;
 
-  // What comes on `from` goes to the other end as `stream`.
+  // Sends the data from `from` to the peer as `stream`.
   void Read(std::uint64_t stream, UniqueFd from);
-  // What comes from there as `stream` goes to `to`, after `first`.
+  // Writes `first`, then the peer's data for `stream`, to `to`.
   void Write(std::uint64_t stream, UniqueFd to, std::string first = {});
-  // True where the frame was one of these.
+  // Returns true if it handled the frame.
   bool OnFrame(const proto::FrameHeader& header,
                std::span<const std::byte> payload);
 
-  // Sends all that is there to be read now, whatever is under way.
+  // Sends all currently readable data, ignoring flow control.
   void ReadAll();
-  // Whether all that has come is written.
+  // Whether all received data has been written.
   [[nodiscard]] bool AllWritten() const;
-  // Called each time that this becomes so.
+  // Called whenever AllWritten becomes true.
   std::function<void()> on_all_written;
-  // Sees what comes as an input before it is written.
+  // Sees received data before it is written.
   std::function<void(std::string_view)> on_data;
 
-  // Reads nothing until the opposite is said.
+  // Pauses or resumes reading.
   void Hold(bool held);
-  // Of a stream that is written to.
+  // Returns the received data of `stream` that has not been written yet.
   [[nodiscard]] std::string_view Unwritten(std::uint64_t stream) const;
 
  private:
   using Descriptor = asio::posix::stream_descriptor;
   struct Source {
-    std::shared_ptr<Descriptor> from;  // null: it has ended
+    std::shared_ptr<Descriptor> from;  // null after EOF
     std::uint64_t under_way = 0;
     bool waits = false;
   };
   struct Sink {
-    std::shared_ptr<Descriptor> to;  // null: nobody reads it any more
+    std::shared_ptr<Descriptor> to;  // null once closed
     std::string text;
-    bool ended = false;  // nothing comes after it
+    bool ended = false;  // EOF follows `text`
     bool waits = false;
   };
 
   std::shared_ptr<Descriptor> Own(UniqueFd fd);
   void WaitToRead(std::uint64_t stream);
-  // False where there is nothing to read now.
+  // Returns false if no data is available.
   bool ReadSome(std::uint64_t stream);
   void EndSource(std::uint64_t stream);
   void WriteSome(std::uint64_t stream);
