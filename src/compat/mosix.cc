@@ -82,7 +82,7 @@ std::optional<Command> FromMosctl(const std::string& word) {
   constexpr std::array kSame = {"stay",  "nostay",  "lstay", "nolstay",
                                 "block", "noblock", "quiet", "noquiet",
                                 "expel", "bring"};
-  // "-stay" ends "stay", as "nostay" does.
+  // "-stay" is a synonym for "nostay".
   const std::string meant =
       word.starts_with('-') ? "no" + word.substr(1) : word;
   return std::ranges::find(kSame, meant) == kSame.end()

@@ -1,5 +1,6 @@
-// The commands of MOSIX and openMosix in those of ssi. Nothing is executed
-// here.
+// Translates MOSIX and openMosix command lines (mosrun, migrate, mosctl) into
+// ssirun and ssictl command lines. Called by bin/ssi-compat.cc, which executes
+// the result.
 #ifndef SSI_COMPAT_MOSIX_H_
 #define SSI_COMPAT_MOSIX_H_
 
@@ -17,19 +18,20 @@ struct Node {
   bool up = false;
 };
 
-// The nodes of a cluster, and their numbers: the places of their names in the
-// alphabet, from 1. So all nodes count alike.
+// The nodes of a cluster, numbered from 1 in alphabetical order, so that all
+// nodes agree on the numbers.
 class Nodes {
  public:
-  // This node first.
+  // The local node must come first.
   explicit Nodes(std::vector<Node> nodes);
 
   [[nodiscard]] const std::string& home() const { return home_; }
-  // By number, name or IP address; nullptr: there is none.
+  // Finds a node by number, name or IP address. Returns null if there is none.
   [[nodiscard]] const Node* Find(const std::string& what) const;
   [[nodiscard]] std::optional<std::size_t> NumberOf(
       const std::string& name) const;
-  // "1-3,5" as names; kInvalid where one is none.
+  // Expands a list such as "1-3,5" to names. Fails with kInvalid on an unknown
+  // node.
   [[nodiscard]] Result<std::vector<std::string>> InList(
       const std::string& list) const;
   [[nodiscard]] const std::vector<Node>& all() const { return nodes_; }
@@ -39,7 +41,7 @@ class Nodes {
   std::string home_;
 };
 
-// A program of ssi with its arguments.
+// An ssi program and its arguments.
 using Command = std::vector<std::string>;
 
 // `random`: picks one of the nodes of -j.
@@ -47,7 +49,7 @@ Result<Command> FromMosrun(const std::vector<std::string>& words,
                            const Nodes& nodes, std::size_t random);
 Result<Command> FromMigrate(const std::vector<std::string>& words,
                             const Nodes& nodes);
-// Of those that steer; nothing for one that only asks for a figure.
+// Translates a control command. Returns nullopt for others, such as queries.
 std::optional<Command> FromMosctl(const std::string& word);
 
 }  // namespace ssi::compat

@@ -8,8 +8,8 @@ namespace ssi::compat {
 
 namespace {
 
-// What they ask for is so here anyway, or is advice that is not needed: the
-// balancer measures.
+// Ignored options: they request ssi's default behavior, or give hints that the
+// balancer does not need because it measures.
 constexpr std::string_view kWithoutEffect = "efGklnqQstTuwz";
 
 bool IsNumber(const std::string& text) {
@@ -18,7 +18,7 @@ bool IsNumber(const std::string& text) {
   });
 }
 
-// Takes the options of mosrun one by one.
+// Parses and translates the options of mosrun.
 class MosrunOptions {
  public:
   MosrunOptions(const std::vector<std::string>& words, const Nodes& nodes,
@@ -35,7 +35,7 @@ class MosrunOptions {
   }
 
  private:
-  // Behind the letter, or the next word.
+  // Returns an option's value: the rest of `word`, or the next argument.
   std::string ValueOf(const std::string& word) {
     constexpr std::size_t kLetter = 2;
     if (word.size() > kLetter) {
@@ -59,7 +59,7 @@ class MosrunOptions {
 
   Status Take(const std::string& word) {
     const char letter = word[1];
-    if (letter == '-') {  // of ssirun itself, like --help
+    if (letter == '-') {  // an option of ssirun, such as --help
       Add({word});
       return {};
     }
@@ -72,7 +72,7 @@ class MosrunOptions {
     return TakeProgramOption(letter, word);
   }
 
-  // Where the program is to be.
+  // Handles the placement options; returns nullopt for others.
   std::optional<Status> TakePlace(char letter, const std::string& word) {
     switch (letter) {
       case 'r':
@@ -141,7 +141,7 @@ class MosrunOptions {
                   "shows what there is",
                   word);
     }
-    // "-t 30" of openMosix, "-t" of MOSIX: no program is called 30.
+    // Accept both openMosix's "-t 30" and MOSIX's "-t": no program is named 30.
     if (at_ + 1 < words_.size() && IsNumber(words_[at_ + 1])) {
       ++at_;
     }
@@ -174,7 +174,7 @@ class MosrunOptions {
   Command command_ = {"ssirun"};
   std::optional<Node> place_;
   bool stays_ = false;     // -L
-  bool anywhere_ = false;  // -F: also where that node is not up
+  bool anywhere_ = false;  // -F: run even if that node is down
   bool lines_ = false;     // -S
 };
 
