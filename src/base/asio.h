@@ -1,5 +1,5 @@
-// The one door to Boost.Asio, for the few files that need more of it than
-// base/loop.h has.
+// The single include point for Boost.Asio, for the few files that need more of
+// it than base/loop.h exposes (such as proto/channel_core.h).
 #ifndef SSI_BASE_ASIO_H_
 #define SSI_BASE_ASIO_H_
 

@@ -1,3 +1,5 @@
+// Runs a short-lived program and captures its standard output, like popen(3)
+// without a shell. Used to query external tools such as getent, ssh and criu.
 #ifndef SSI_BASE_ASK_PROGRAM_H_
 #define SSI_BASE_ASK_PROGRAM_H_
 
@@ -8,13 +10,13 @@
 
 namespace ssi {
 
-// What a program prints that ends soon, such as one that is asked for its
-// version. Its errors are not shown.
+// The result of running a program. Its standard error is discarded.
 struct ProgramAnswer {
   std::string text;
-  int exit_status = 0;  // as a shell shows it
+  int exit_status = 0;  // 128 + N if killed by signal N
 };
-// `words`: its path, or a name that is looked for in PATH, and its arguments.
+// Runs a program and waits for it to exit. `words` is its argv; the first
+// element is a path, or a name that is searched for in PATH.
 Result<ProgramAnswer> AskProgram(const std::vector<std::string>& words);
 
 }  // namespace ssi

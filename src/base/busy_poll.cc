@@ -5,8 +5,8 @@
 namespace ssi {
 
 namespace {
-// One quick wait says little: a program that makes two calls now and then would
-// be polled for in vain each time.
+// One short wait is not enough evidence: a program that occasionally makes two
+// syscalls in a row would cause useless polling each time.
 constexpr int kEnoughInRow = 2;
 }  // namespace
 

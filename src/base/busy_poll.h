@@ -1,3 +1,5 @@
+// Adaptive busy-polling policy: decides whether the event loop should spin or
+// sleep while it waits for an event. Used by Loop::RunEagerly().
 #ifndef SSI_BASE_BUSY_POLL_H_
 #define SSI_BASE_BUSY_POLL_H_
 
@@ -7,23 +9,22 @@
 
 namespace ssi {
 
-// Whether it is worth looking for an event again and again instead of sleeping
-// until it comes: a sleep and a wake-up across CPUs cost 10 to 60 us, which is
-// as much as all else that a forwarded call takes. As hypervisors do for a CPU
-// that halts (Documentation/virt/kvm/halt-polling.rst), it goes by how long the
-// waits before have taken.
+// Sleeping and being woken from another CPU costs 10 to 60 us, as much as all
+// the rest of a forwarded syscall. As in KVM's halt polling
+// (Documentation/virt/kvm/halt-polling.rst), the decision is based on the
+// duration of the previous waits.
 //
-// Pure: all times are the caller's, of one clock that does not go back.
+// Reads no clock: the caller supplies all times, from one monotonic clock.
 class BusyPoll {
  public:
-  // A wait is polled for this long at most.
+  // Maximum time spent polling in one wait.
   static constexpr Nanos kLongest = std::chrono::microseconds(100);
 
-  // From now on something is awaited that may come soon.
+  // Marks the start of a wait for an event that may arrive soon.
   void Begin(Nanos now) { since_ = now; }
-  // It has come; nothing happens where nothing was awaited.
+  // Marks the arrival of the event. No-op if no wait is in progress.
   void End(Nanos now);
-  // Whether to look again, rather than to sleep.
+  // Returns true if the caller should poll again rather than sleep.
   [[nodiscard]] bool Worthwhile(Nanos now) const;
 
  private:

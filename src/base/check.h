@@ -1,5 +1,5 @@
-// Assertions that stay on in release, for our own bugs only: never for input
-// from a peer, a user or a guest.
+// Assertions that stay enabled in release builds. Use them for internal bugs
+// only, never to validate input from a peer, a user or a guest.
 #ifndef SSI_BASE_CHECK_H_
 #define SSI_BASE_CHECK_H_
 

@@ -1,4 +1,6 @@
-// Time and randomness come in through these, so that tests own both.
+// Clocks (clock_gettime(2)), time conversions and random numbers
+// (getrandom(2)), used throughout ssi. Clock is an interface so that tests can
+// control time.
 #ifndef SSI_BASE_CLOCK_H_
 #define SSI_BASE_CLOCK_H_
 
@@ -27,7 +29,7 @@ constexpr Nanos InNanos(const timeval& value) {
   return std::chrono::seconds(value.tv_sec) +
          std::chrono::microseconds(value.tv_usec);
 }
-// Messages tell durations in seconds.
+// Protocol messages express durations in seconds.
 constexpr Nanos InNanos(double seconds) {
   return std::chrono::duration_cast<Nanos>(
       std::chrono::duration<double>(seconds));
@@ -41,7 +43,7 @@ class Clock {
   virtual ~Clock() = default;
   // CLOCK_MONOTONIC of this process's time namespace.
   [[nodiscard]] virtual Nanos Monotonic() const = 0;
-  // CLOCK_BOOTTIME: goes on while the machine sleeps.
+  // CLOCK_BOOTTIME, which keeps counting while the machine is suspended.
   [[nodiscard]] virtual Nanos Boot() const = 0;
   // CLOCK_REALTIME since the epoch.
   [[nodiscard]] virtual Nanos Real() const = 0;
@@ -56,13 +58,13 @@ class SystemClock final : public Clock {
 
 // CLOCK_MONOTONIC_COARSE: CLOCK_MONOTONIC at the last tick.
 Nanos MonotonicCoarse();
-// Lets this thread sleep until `behind` gives no more than 0; fails at more
-// than a second.
+// Sleeps until `behind` returns zero or less. Fails if it returns one second or
+// more.
 Status SleepWhileBehind(const std::function<Nanos()>& behind);
 
 // Fills `out` from getrandom(2).
 Status RandomBytes(std::span<std::byte> out);
-// A random number that is never 0, for ids. Aborts where getrandom fails.
+// Returns a nonzero random number for use as an id. Aborts if getrandom fails.
 std::uint64_t RandomId();
 
 }  // namespace ssi

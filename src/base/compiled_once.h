@@ -1,11 +1,13 @@
-// Templates of libraries that log_impl.cc compiles for all files.
+// Extern declarations of library templates that log_impl.cc instantiates once
+// for all translation units. Included by precompiled.h.
 #ifndef SSI_BASE_COMPILED_ONCE_H_
 #define SSI_BASE_COMPILED_ONCE_H_
 
 #include <fmt/format.h>
 
-// All of fmt's formatting, which each line that logs asks for: 77 KB of code,
-// two thirds of the time that a usual file takes. fmt 10 says so itself.
+// fmt's formatting core, which every log statement instantiates: 77 KB of code
+// and two thirds of a typical file's compile time. fmt 10 has this declaration
+// itself.
 #if FMT_VERSION < 100000
 extern template void fmt::detail::vformat_to<char>(fmt::detail::buffer<char>&,
                                                    fmt::string_view,

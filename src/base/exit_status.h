@@ -1,9 +1,11 @@
+// Exit statuses that ssirun returns when it has none from its command. Used by
+// the front end, the home supervisor and batch mode.
 #ifndef SSI_BASE_EXIT_STATUS_H_
 #define SSI_BASE_EXIT_STATUS_H_
 
 namespace ssi {
 
-// ssirun's where it is not that of its command; those of env(1) and nohup(1).
+// The values are those of env(1) and nohup(1).
 inline constexpr int kOwnFailure = 125;
 inline constexpr int kCannotExecute = 126;
 inline constexpr int kNotFound = 127;

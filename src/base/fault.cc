@@ -15,45 +15,45 @@ namespace ssi::fault {
 namespace {
 
 constexpr std::array kPoints = std::to_array<std::string_view>({
-    // In the guest supervisor, in the order of a move to it and back.
-    "guest.asked",       // ASK has come
-    "guest.accepting",   // before ACCEPT is said
-    "guest.image",       // the image has come, nothing is built
-    "guest.contents",    // built; its memory is being filled
-    "guest.rebuilt",     // all is there, before READY
-    "guest.starting",    // GO has come
-    "guest.started",     // it runs, before RUNNING is said
-    "guest.call",        // the first call is being forwarded
-    "guest.onward",      // it is to connect to the node that comes next
-    "guest.freezing",    // FREEZE has come
+    // In the guest supervisor, in the order of a migration there and back.
+    "guest.asked",       // ASK received
+    "guest.accepting",   // before sending ACCEPT
+    "guest.image",       // image received, nothing built yet
+    "guest.contents",    // process built; its memory is being filled
+    "guest.rebuilt",     // rebuild complete, before sending READY
+    "guest.starting",    // GO received
+    "guest.started",     // process running, before sending RUNNING
+    "guest.call",        // the first syscall is being forwarded
+    "guest.onward",      // about to connect to the next node
+    "guest.freezing",    // FREEZE received
     "guest.sending",     // frozen, before the image is sent
     "guest.held",        // the image is sent, before HELD
-    "guest.destroying",  // home has it, before the copy is destroyed
-    // In the home supervisor, in the order of a move.
+    "guest.destroying",  // before the source's copy is destroyed
+    // In the home supervisor, in the order of a migration.
     "home.opening",        // before a node is asked for a session
-    "home.connecting",     // it has opened one, before the connections are made
+    "home.connecting",     // session opened, before connecting
     "home.onward",         // before the source is told to connect to the target
     "home.asking",         // before ASK
     "home.freezing",       // before FREEZE, or before it freezes the process
     "home.sending",        // frozen, before the image is sent
-    "home.receiving",      // before the image comes
-    "home.arrived",        // it has come, before the stand-in is refilled
+    "home.receiving",      // before receiving the image
+    "home.arrived",        // image received, before refilling the stand-in
     "home.refilled",       // the image is in the stand-in
-    "home.registers",      // the states of its threads are tried there
-    "home.committing",     // before the place is written down and GO is said
-    "home.starting",       // GO is said, before it runs at home
-    "home.clocks",         // whether clocks read away are ahead of home's
-    "home.leaving_agent",  // its agent is unmapped
-    "home.emptying",       // it runs there, before the stand-in is emptied
-    "home.unmapping",      // its memory is unmapped
-    "home.finished",       // the move is over
+    "home.registers",      // trial restore of the threads' registers
+    "home.committing",     // before recording the location and sending GO
+    "home.starting",       // GO sent, before resuming at home
+    "home.clocks",         // check for remote clocks ahead of home's
+    "home.leaving_agent",  // unmapping the agent
+    "home.emptying",       // running remotely, before emptying the stand-in
+    "home.unmapping",      // unmapping the stand-in's memory
+    "home.finished",       // the migration is over
     "home.forking",        // the child of a migrated process gets its agent
 });
 
 struct Armed {
   std::string point;
   std::string action;
-  unsigned pass = 0;  // 0: each one
+  unsigned pass = 0;  // 0: every pass
 };
 
 const Armed& TheArmed() {
@@ -87,7 +87,7 @@ Action Hit(std::string_view point) {
     return Action::kNone;
   }
   if (armed.action == "kill") {
-    // The node: its daemon, and this process, which does the daemon's work.
+    // Simulates the death of the node: kills its daemon and this process.
     ::kill(::getppid(), SIGKILL);
     ::kill(::getpid(), SIGKILL);
   }

@@ -1,9 +1,10 @@
-// Named places where a test can make things go wrong.
+// Fault injection points for tests, placed along the migration code of the
+// deputy and the guest supervisor.
 //
-// SSI_FAULT=POINT[#PASS]=ACTION in the environment of one process tree arms one
-// point, at each passing or at that one alone; without it each costs one
-// branch. Points and actions are listed in fault.cc, and the tests walk that
-// list.
+// SSI_FAULT=POINT[#PASS]=ACTION in the environment of a process tree arms one
+// point, on every pass or only on pass number PASS. Without it a point costs
+// one branch. fault.cc lists the points and actions; the tests iterate over
+// that list.
 #ifndef SSI_BASE_FAULT_H_
 #define SSI_BASE_FAULT_H_
 
@@ -14,21 +15,21 @@
 
 namespace ssi::fault {
 
-// What the one who passes the point must do.
+// The fault that the caller must simulate.
 enum class Action {
   kNone,
   kFail,  // this step fails
   kCut,   // the connection breaks
 };
 
-// Passes the point. Action kill ends this process and its parent with SIGKILL
-// and does not return; action stop stops this process.
+// Evaluates a fault point. The action "kill" sends SIGKILL to this process and
+// its parent and does not return; "stop" raises SIGSTOP.
 Action Hit(std::string_view point);
 
-// The same for a step that can fail: an error where it is to.
+// Like Hit(), but returns an error if the action is "fail".
 Status Try(std::string_view point);
 
-// Every point that there is.
+// Returns the names of all fault points.
 std::span<const std::string_view> Points();
 
 }  // namespace ssi::fault

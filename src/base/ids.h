@@ -1,5 +1,5 @@
-// Numbers that cross a boundary have types of their own, which do not turn
-// into each other.
+// Strong types for addresses, pids and ids that cross a process or node
+// boundary, so that the compiler rejects mix-ups. Used throughout ssi.
 #ifndef SSI_BASE_IDS_H_
 #define SSI_BASE_IDS_H_
 
@@ -19,10 +19,10 @@ constexpr RemoteAddr operator+(RemoteAddr address, std::uint64_t offset) {
   return RemoteAddr{Raw(address) + offset};
 }
 
-// A process id as this process sees it (the "host" of a sandbox).
+// A pid in this process's pid namespace (the "host" of a sandbox).
 enum class HostPid : pid_t {};
-// The pid of the job's process on its home node, which is also what it sees
-// of itself wherever it runs.
+// The pid of a job's process on its home node. The process sees this pid as its
+// own wherever it runs.
 enum class HomePid : pid_t {};
 
 constexpr pid_t Raw(HostPid pid) {

@@ -80,8 +80,8 @@ class FileSink final
 }  // namespace
 
 void LogToStderr(const std::string& program, LogLevel level) {
-  // The _st sinks: one thread logs; the two helper threads report to it and
-  // never log themselves.
+  // A single-threaded (_st) sink is enough: only one thread logs, and helper
+  // threads report to it.
   auto sink = std::make_shared<spdlog::sinks::stderr_sink_st>();
   Install(std::make_shared<spdlog::logger>(program, std::move(sink)), level,
           "%n: %v");

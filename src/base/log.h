@@ -1,5 +1,6 @@
-// The log of each program: one place that says why. Uses spdlog directly;
-// this only sets it up.
+// Sets up spdlog's default logger; other code then calls spdlog directly.
+// Called at startup by the daemon, the guest supervisor, the job host and the
+// supervisor of adopted processes.
 #ifndef SSI_BASE_LOG_H_
 #define SSI_BASE_LOG_H_
 
@@ -14,9 +15,9 @@ enum class LogLevel { kDebug, kInfo, kWarning };
 // Log lines of `program` go to stderr as "PROGRAM: text". SSI_LOG=debug in the
 // environment lowers the level.
 void LogToStderr(const std::string& program, LogLevel level);
-// Appends to `path`, with time and process id on each line; standard output and
-// error of this process go there, too. A file that was removed or renamed is
-// made anew.
+// Appends log lines to `path`, each with a timestamp and pid, and redirects
+// this process's standard output and error there. The file is recreated if it
+// is removed or renamed.
 Status LogToFile(const std::string& program, const std::string& path,
                  LogLevel level);
 

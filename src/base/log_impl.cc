@@ -1,5 +1,5 @@
-// The code of spdlog and fmt, compiled once, as their own libraries do: those
-// are only there to be linked dynamically.
+// Compiles the code of spdlog and fmt once, as their own libraries do. Those
+// libraries are only available for dynamic linking.
 #include <fmt/format-inl.h>
 #include <spdlog/common-inl.h>
 #include <spdlog/details/backtracer-inl.h>
@@ -18,7 +18,7 @@
 #include <spdlog/spdlog-inl.h>
 
 namespace fmt::detail {
-#if FMT_VERSION < 110000  // from then on it is no template
+#if FMT_VERSION < 110000  // no longer a template in fmt 11
 template void vformat_to<char>(buffer<char>&, string_view, format_args,
                                locale_ref);
 #endif

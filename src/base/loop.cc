@@ -18,7 +18,7 @@ Loop::Work::~Work() {
   context_.get_executor().on_work_finished();
 }
 
-// 1: the number of threads that run it.
+// The 1 is Asio's concurrency hint: one thread runs the loop.
 Loop::Loop() : context_(std::make_unique<asio::io_context>(1)) {}
 
 Loop::~Loop() = default;
@@ -93,7 +93,7 @@ ReadWatch::~ReadWatch() {
 void ReadWatch::Stop() {
   if (!state_->stopped) {
     state_->stopped = true;
-    (void)state_->descriptor.release();  // ours to watch, not to close
+    (void)state_->descriptor.release();  // the fd is not ours to close
   }
 }
 
@@ -142,8 +142,8 @@ void Timer::Start(std::chrono::nanoseconds delay,
   });
 }
 
-// One that has expired and waits for its turn in the loop is not cancelled by
-// the end of alarm_.
+// Destroying alarm_ does not cancel a handler that has already expired and is
+// queued on the loop.
 Timer::~Timer() {
   Stop();
 }

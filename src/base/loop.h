@@ -1,5 +1,7 @@
-// The event loop of a process: Asio's io_context in one thread, and the two
-// kinds of events that Asio has no object for.
+// The single-threaded event loop of an ssi process: a wrapper of Asio's
+// io_context, with fd watches, timers, deferred calls and signals
+// (signalfd(2)). Used by the daemon, the supervisors and the relay, among
+// others.
 #ifndef SSI_BASE_LOOP_H_
 #define SSI_BASE_LOOP_H_
 
@@ -22,10 +24,11 @@ class io_context;  // NOLINT: Asio's name
 
 namespace ssi {
 
-// Asio's headers stay behind it: they cost each file that reads them seconds.
+// Hides Asio's headers, which add seconds of compile time to every file that
+// includes them.
 class Loop {
  public:
-  // While there is one, the loop does not end for want of work.
+  // Keeps the loop from returning for lack of work while this object exists.
   class Work {
    public:
     explicit Work(Loop& loop);
@@ -46,10 +49,10 @@ class Loop {
   Loop(Loop&&) = delete;
   Loop& operator=(Loop&&) = delete;
 
-  // Calls `action` from the loop, soon. Any thread may ask for that.
+  // Queues `action` to run on the loop. Thread-safe.
   void Post(std::move_only_function<void()> action);
 
-  // As those of io_context.
+  // These forward to io_context.
   std::size_t run();
   std::size_t run_one();
   std::size_t run_for(Nanos limit);
@@ -62,11 +65,11 @@ class Loop {
   // For Asio's own objects (base/asio.h).
   boost::asio::io_context& context() { return *context_; }
 
-  // Something that may come soon is awaited from now on, and has come.
+  // Mark the start and the end of a wait for an event that may arrive soon.
   void Expect() { polling_.Begin(clock_.Monotonic()); }
   void Came() { polling_.End(clock_.Monotonic()); }
-  // As run(), but does not sleep where what is expected comes sooner than a
-  // wake-up (busy_poll.h).
+  // Like run(), but busy-polls when the expected event is likely to arrive
+  // sooner than a wake-up would take (busy_poll.h).
   void RunEagerly();
 
  private:
@@ -75,11 +78,12 @@ class Loop {
   BusyPoll polling_;
 };
 
-// Calls `on_ready` each time a descriptor that someone else owns is readable.
+// Calls `on_ready` each time an fd is readable. Does not own the fd. The
+// callback may destroy the watch.
 //
-// Owner:   whoever owns the descriptor; destroy or Stop() before closing it.
-// Threads: the loop's only.
-// The callback may destroy the watch.
+// Owner:   the owner of the fd, which must destroy or Stop() the watch before
+//          closing it.
+// Threads: event loop thread only.
 class ReadWatch {
  public:
   ReadWatch(Loop& loop, int fd, std::function<void()> on_ready);
@@ -118,9 +122,8 @@ class Timer {
   std::shared_ptr<bool> running_;  // false once stopped or fired
 };
 
-// Calls actions soon, in their order and from the loop: for what may not happen
-// on the stack that asks for it. Those still to come when this is destroyed do
-// not.
+// Defers actions to the event loop, in order, for work that must not run on the
+// caller's stack. Destruction cancels the pending actions.
 class Later {
  public:
   explicit Later(Loop& loop) : loop_(loop) {}
@@ -136,8 +139,8 @@ class Later {
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 
-// The signals of this process as events. The constructor does not block them:
-// call BlockSignals first, at the start of main, before any thread exists.
+// Delivers this process's signals as loop events. It does not block them: call
+// BlockSignals at the start of main, before any thread exists.
 class SignalSource {
  public:
   static Result<std::unique_ptr<SignalSource>> Make(
@@ -154,7 +157,7 @@ class SignalSource {
   ReadWatch watch_;
 };
 
-// Blocks `signals` in this thread and returns the mask that was in force.
+// Blocks `signals` in this thread and returns the previous mask.
 sigset_t BlockSignals(std::initializer_list<int> signals);
 
 }  // namespace ssi

@@ -109,7 +109,7 @@ void MessageSocket::Flush(const std::shared_ptr<State>& state) {
       }
       return;
     }
-    state->queue.pop_front();  // sent; or the peer is gone, which is read next
+    state->queue.pop_front();  // sent, or the next read sees the peer gone
   }
 }
 

@@ -1,3 +1,6 @@
+// Asynchronous messaging with fd passing (SCM_RIGHTS) over a Unix
+// SOCK_SEQPACKET socket. Connects the processes of one machine: the daemon, its
+// control clients, the supervisors and the front end.
 #ifndef SSI_BASE_MESSAGE_SOCKET_H_
 #define SSI_BASE_MESSAGE_SOCKET_H_
 
@@ -15,13 +18,11 @@
 
 namespace ssi {
 
-// Messages with descriptors between processes of one machine, on the loop,
-// over a SOCK_SEQPACKET socket.
-//
-// Owner:   whoever talks to that peer; may be destroyed in its callbacks.
-// Threads: the loop's.
-// Errors:  on_closed comes once, from the loop, when the peer is gone or sends
-//          more than kMaxMessage; never after destruction.
+// Owner:   the object that talks to the peer; it may destroy the socket from
+//          within a callback.
+// Threads: event loop thread only.
+// Errors:  on_closed is called once, from the loop, when the peer disconnects
+//          or sends more than kMaxMessage; never after destruction.
 class MessageSocket {
  public:
   // Under the default send buffer (net.core.wmem_default, 208 KiB).
@@ -37,7 +38,8 @@ class MessageSocket {
   MessageSocket(MessageSocket&&) = delete;
   MessageSocket& operator=(MessageSocket&&) = delete;
 
-  // Sends or queues. The descriptors are taken. kInvalid over kMaxMessage.
+  // Sends or queues a message and takes ownership of `fds`. Returns kInvalid if
+  // `data` is empty or larger than kMaxMessage.
   Status Send(std::span<const std::byte> data, std::vector<UniqueFd> fds = {});
   [[nodiscard]] int fd() const;
 

@@ -15,7 +15,7 @@ namespace ssi {
 
 namespace {
 
-// A line for each kind of socket: "192.0.2.1  STREAM host".
+// getent prints one line per socket type: "192.0.2.1  STREAM host".
 std::vector<std::string> FirstWords(const std::string& text) {
   std::vector<std::string> words;
   std::istringstream lines(text);

@@ -1,3 +1,5 @@
+// Host and user lookups, done by running getent(1). Called by proto/address.cc
+// and paths.cc.
 #ifndef SSI_BASE_NAME_SERVICE_H_
 #define SSI_BASE_NAME_SERVICE_H_
 
@@ -8,15 +10,14 @@
 
 namespace ssi {
 
-// Names as this machine resolves them, by getent(1): nsswitch.conf(5) may name
-// services whose libraries only fit the machine's own C library, which these
-// programs do not use.
+// getent is needed because nsswitch.conf(5) may name NSS modules that only work
+// with the machine's own C library, which ssi's static programs do not use.
 
-// The addresses of a host in numbers, best first; at least one. It can take
-// seconds.
+// Returns the numeric addresses of a host, best first; at least one. May block
+// for seconds.
 Result<std::vector<std::string>> AddressesOfHost(const std::string& name);
-// Also without getent, where the password file has it. Empty: this user has
-// none.
+// Returns the user's home directory, or "" if there is none. Falls back to
+// /etc/passwd if getent fails.
 std::string HomeOfThisUser();
 
 }  // namespace ssi

@@ -1,12 +1,13 @@
-// Programs that are linked statically cannot load libraries: one that was made
-// for another C library would crash them. OpenSSL asks for it where a machine's
-// openssl.cnf names providers; it hears that there are none, and does without.
+// Stubs that disable dynamic loading. A library built for another C library
+// would crash a statically linked program. OpenSSL tries to load the providers
+// named in the machine's openssl.cnf; it continues without them when that
+// fails.
 #include <dlfcn.h>
 #include <netdb.h>
 
 extern "C" {
 
-// By --wrap: of any use of the name itself the linker warns.
+// Uses --wrap because the linker warns about any reference to dlopen itself.
 // NOLINTNEXTLINE(bugprone-reserved-identifier, readability-identifier-naming)
 void* __wrap_dlopen(const char* /*file*/, int /*mode*/) noexcept {
   return nullptr;
@@ -24,8 +25,8 @@ char* dlerror() noexcept {
 int dladdr(const void* /*address*/, Dl_info* /*info*/) noexcept {
   return 0;
 }
-// For functions of OpenSSL and Asio that nobody here calls: name_service.h
-// looks up names.
+// Referenced only by OpenSSL and Asio functions that ssi never calls. Names are
+// resolved by name_service.h.
 hostent* gethostbyname(const char* /*name*/) {
   return nullptr;
 }

@@ -1,3 +1,5 @@
+// Recognizes file systems that do not support flock(2). Used by the checkpoint
+// store, batch mode and `ssictl up`.
 #ifndef SSI_BASE_NO_LOCKS_H_
 #define SSI_BASE_NO_LOCKS_H_
 
@@ -5,12 +7,11 @@
 
 namespace ssi {
 
-// Whether this errno of flock(2) says that the file system has no locks, and
-// not that somebody has this one: ENOSYS of Lustre without its option flock,
-// ENOLCK of NFS 3 without lockd, the others of FUSE and of cluster file
-// systems.
+// Returns true if this errno from flock(2) means that locks are unsupported
+// rather than that the lock is held: ENOSYS on Lustre without the flock option,
+// ENOLCK on NFSv3 without lockd, the others on FUSE and cluster file systems.
 constexpr bool MeansNoLocks(int error) {
-  constexpr int kNotSupportedInKernel = 524;  // ENOTSUPP, which leaks out
+  constexpr int kNotSupportedInKernel = 524;  // ENOTSUPP leaks to user space
   return error == ENOSYS || error == ENOLCK || error == EOPNOTSUPP ||
          error == kNotSupportedInKernel;
 }

@@ -24,14 +24,14 @@ std::string NameOf(const std::string& path) {
   return path.substr(path.rfind('/') + 1);
 }
 
-// One that ssi has made, and not a folder that somebody has named for it.
+// Returns true if ssi chose the name of this directory, rather than the user.
 bool IsMadeForSsi(const std::string& path) {
   std::string name = NameOf(path);
   return name == "ssi" || name == fmt::format("ssi-{}", ::getuid()) ||
          path == JobDir();
 }
 
-// Whether a folder of a login session can be used by this user.
+// Returns true if this user can use the runtime directory of a login session.
 bool IsOfThisUser(const std::string& directory) {
   struct stat info {};
   if (directory.empty() || directory[0] != '/') {
@@ -40,8 +40,8 @@ bool IsOfThisUser(const std::string& directory) {
   if (::stat(directory.c_str(), &info) == 0) {
     return S_ISDIR(info.st_mode) && info.st_uid == ::getuid();
   }
-  // Not there yet, and it can be made; those of /run are made at a login, and
-  // by nobody else.
+  // A missing directory is usable if it can be created. Those in /run are only
+  // created by a login.
   std::string parent = directory.substr(0, directory.rfind('/') + 1);
   return errno == ENOENT && !directory.starts_with("/run/") &&
          ::access(parent.c_str(), W_OK | X_OK) == 0;
@@ -71,7 +71,7 @@ std::vector<std::string> RuntimeDirs() {
 
 std::string JobDir() {
   std::string job = FromEnvironment("SLURM_JOB_ID");
-  // Not where salloc was typed: that machine is none of the job's.
+  // Unset on the machine where salloc was run, which is not part of the job.
   std::string node = FromEnvironment("SLURMD_NODENAME");
   if (job.empty() || node.empty() || (job + node).find('/') != job.npos) {
     return "";

@@ -1,4 +1,5 @@
-// Where the files of a node live.
+// Locations of ssi's own files: runtime directory, control socket, cluster key
+// and state directory. Used by the daemon and the command-line tools.
 #ifndef SSI_BASE_PATHS_H_
 #define SSI_BASE_PATHS_H_
 
@@ -9,49 +10,52 @@
 
 namespace ssi {
 
-// The folders in which the ssid of this user may have its files, likeliest
-// first: $SSI_RUNTIME_DIR alone if that is set, else $XDG_RUNTIME_DIR/ssi,
-// /run/user/UID/ssi and /tmp/ssi-UID. A job of cron has none of these variables
-// and must find the ssid of a login session, and a session one that cron has
-// started. The folder of a login session is only named while it is there and
-// this user's: `su` and `sudo` hand on that of somebody else.
-// A job of Slurm has an ssid of its own on each of its machines, since others
-// of this user's may be there, too: JobDir() alone.
+// Returns the candidate runtime directories of this user's ssid, likeliest
+// first: only $SSI_RUNTIME_DIR if that is set, else $XDG_RUNTIME_DIR/ssi,
+// /run/user/UID/ssi and /tmp/ssi-UID. There are several because a cron job,
+// which has none of these variables, must find the ssid of a login session, and
+// vice versa. A login session's directory is only listed if this user can use
+// it: `su` and `sudo` pass on another user's.
+//
+// Inside a Slurm job the only candidate is JobDir(). Each Slurm job has its own
+// ssid on each machine, because other jobs of the user may run there too.
 std::vector<std::string> RuntimeDirs();
-// The first of them: for an ssid that starts here.
+// Returns the first of RuntimeDirs(), which a newly started ssid uses.
 std::string RuntimeDir();
 
-// /tmp/ssi-UID-slurm-JOB-NODE on a machine of a job of Slurm; else empty. The
-// ssid that has it removes it at its end: nobody else comes after the job.
+// Returns /tmp/ssi-UID-slurm-JOB-NODE on a machine of a Slurm job, else "". The
+// ssid removes this directory when it exits, since nothing uses it after the
+// job.
 std::string JobDir();
 
-// Where the ssid of this user may have its control socket: $SSI_CONTROL, or
-// `control` in each of the RuntimeDirs().
+// Returns the candidate paths of the control socket of this user's ssid:
+// $SSI_CONTROL, or `control` in each of the RuntimeDirs().
 std::vector<std::string> ControlSocketPaths();
-// The first of them: for an ssid that starts here.
+// Returns the first of ControlSocketPaths(), which a newly started ssid uses.
 std::string ControlSocketPath();
 
-// $HOME, or the home of the password file. kInvalid where neither is there.
+// Returns $HOME, or the directory in the user's passwd entry; kInvalid if there
+// is neither.
 Result<std::string> HomeDir();
-// For messages about a file below HomeDir(): "" or why it is there.
+// Returns a note for messages about a file below HomeDir() that explains the
+// fallback to the passwd entry, or "" if $HOME is set.
 std::string HomeNote();
 // The cluster key: $SSI_KEY, or $XDG_CONFIG_HOME/ssi/key, or
 // ~/.config/ssi/key.
 Result<std::string> DefaultKeyPath();
-// What a node keeps for long: $XDG_STATE_HOME/ssi, or ~/.local/state/ssi.
+// A node's persistent state: $XDG_STATE_HOME/ssi, or ~/.local/state/ssi.
 Result<std::string> StateDir();
 
-// Makes `path` and its parents, where they are missing; the last with mode
-// 0700.
+// Like `mkdir -p`. The last component is created with mode 0700.
 Status MakeMissingDirectories(const std::string& path);
-// The same, and refuses a last one that belongs to someone else or that others
-// can enter.
+// MakeMissingDirectories() followed by CheckPrivateDir().
 Status MakePrivateDir(const std::string& path);
-// Whether it is such a folder: only then what is in it can be trusted.
+// Fails unless `path` is a directory that this user owns and nobody else can
+// access. Only then can its contents be trusted.
 Status CheckPrivateDir(const std::string& path);
 
-// The folder with this program, where the others are, too; beside it are
-// lib/ssi and share/ssi.
+// Returns the directory of this executable, which also holds the other ssi
+// programs. lib/ssi and share/ssi are in its parent.
 std::string ProgramDirectory();
 
 }  // namespace ssi

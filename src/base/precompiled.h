@@ -1,5 +1,5 @@
-// The headers that nearly every source reads, compiled once for all of them.
-// Never included by hand: each file still includes what it uses.
+// Precompiled header with the headers that nearly every source file needs.
+// Never include it by hand: each file still includes what it uses.
 #ifndef SSI_BASE_PRECOMPILED_H_
 #define SSI_BASE_PRECOMPILED_H_
 

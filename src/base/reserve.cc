@@ -15,12 +15,12 @@ namespace {
 
 constexpr int kNone = -1;
 
-// A file of /proc is open at a time in each thread, and the loop can read one
-// while it lists a folder; two more for a second thread.
+// Two for the event loop, which may read a /proc file while it lists a
+// directory, and two for a second thread.
 std::array<std::atomic<int>, 4> reserve = {kNone, kNone, kNone, kNone};
 std::atomic<bool> keeps = false;
 
-// What was taken comes back as soon as there is room.
+// Reopens the reserved fds that were released, as far as the limit allows.
 void Refill() {
   for (auto& place : reserve) {
     if (place.load() != kNone) {
@@ -58,8 +58,8 @@ void RaiseFileLimit() {
   }
 }
 
-// Counts from the top, where the free numbers are. The lowest free one says
-// nothing: it may be the only hole in a full table.
+// Counts from the top, where the free fds are. The lowest free fd is no
+// indicator: it may be the only hole in a full table.
 Status CheckDescriptorHeadroom() {
   constexpr rlim_t kHeadroom = 64;
   rlimit limit{};

@@ -1,4 +1,6 @@
-// Descriptors that are kept for when there are no others.
+// A reserve of spare file descriptors that lets short-lived opens succeed at
+// RLIMIT_NOFILE, and related checks of that limit. The home and guest
+// supervisors keep a reserve; ReadFile() draws on it.
 #ifndef SSI_BASE_RESERVE_H_
 #define SSI_BASE_RESERVE_H_
 
@@ -10,21 +12,21 @@
 
 namespace ssi {
 
-// From now on this process has a few. For those that must go on looking into
-// /proc whatever happens: who cannot see that a process has ended waits for it
-// for ever. Once, when all other descriptors have been let go of.
+// Sets a few fds aside, for a process that must always be able to read /proc:
+// if it cannot see that a process has exited, it waits forever. Call once,
+// after closing all other fds.
 void KeepReserve();
 
-// As many open files as this process may have: for those that keep the files
-// that others map.
+// Raises the soft RLIMIT_NOFILE to the hard limit, for processes that keep open
+// the files that others have mapped.
 void RaiseFileLimit();
 
-// Fails when so few descriptors are left that no further work should be taken
-// on: what has been begun needs some to be finished.
+// Fails when so few fds are left that no new work should be accepted, because
+// work in progress needs some to finish.
 Status CheckDescriptorHeadroom();
 
-// For a descriptor that is closed again soon: at the limit of open files `take`
-// gets the place of one of the reserve. Any thread.
+// Obtains an fd that the caller will close soon. If `take` fails with EMFILE or
+// ENFILE, closes a reserved fd and retries. Thread-safe.
 Result<UniqueFd> TakeBriefly(const std::function<Result<UniqueFd>()>& take);
 Result<UniqueFd> OpenBriefly(const std::string& path, int flags);
 

@@ -34,7 +34,7 @@ Error Error::WithContext(std::string_view context) const {
 }
 
 Error SystemError(int err, std::string what) {
-  // strerrordesc_np (glibc 2.32) is thread-safe and takes no locale.
+  // strerrordesc_np (glibc 2.32) is thread-safe and independent of the locale.
   const char* text = ::strerrordesc_np(err);
   return Error{
       CodeOf(err),

@@ -1,4 +1,5 @@
-// Errors as values. Every function of ours that can fail returns Result<T>.
+// Errors as values, based on std::expected, with macros that propagate them.
+// Every ssi function that can fail returns Result<T> or Status.
 #ifndef SSI_BASE_RESULT_H_
 #define SSI_BASE_RESULT_H_
 
@@ -12,8 +13,8 @@
 
 namespace ssi {
 
-// What the caller can do about an error; the text is for people, and UTF-8
-// whatever names are in it.
+// Classifies an error by how the caller can react. Error::message is meant for
+// people and is always valid UTF-8, whatever paths it contains.
 enum class ErrorCode {
   kGone,         // the process or peer is dead or its connection closed
   kRetry,        // nothing happened; the same call may succeed later
@@ -29,7 +30,7 @@ struct Error {
   std::string message;
   int sys_errno = 0;  // the errno behind it, or 0
 
-  // "context: message", for a caller that knows more than the callee.
+  // Returns a copy whose message is "context: message".
   [[nodiscard]] Error WithContext(std::string_view context) const;
 };
 

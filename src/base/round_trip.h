@@ -1,4 +1,5 @@
-// How long a question takes to another node, with its answer.
+// Smoothed estimate of the round-trip time (RTT) to another node. Used by the
+// load balancer (balancer/costs.h).
 #ifndef SSI_BASE_ROUND_TRIP_H_
 #define SSI_BASE_ROUND_TRIP_H_
 
@@ -8,18 +9,18 @@
 
 namespace ssi {
 
-// Smoothed: a shorter one counts at once, a longer one by and by. What comes on
-// top of the way is mostly a wait for a CPU.
+// A shorter sample replaces the estimate at once; a longer one is averaged in.
+// Time above the network latency is mostly spent waiting for a CPU.
 class RoundTrip {
  public:
   void Add(Nanos time, Nanos now) {
-    constexpr int kNewPart = 8;  // as TCP has it (RFC 6298)
+    constexpr int kNewPart = 8;  // as in TCP (RFC 6298)
     time_ = !known() || time < time_ ? time : time_ + (time - time_) / kNewPart;
     at_ = now;
   }
   [[nodiscard]] bool known() const { return at_ != Nanos(0); }
   [[nodiscard]] Nanos time() const { return time_; }
-  [[nodiscard]] Nanos at() const { return at_; }  // of the newest
+  [[nodiscard]] Nanos at() const { return at_; }  // latest sample's time
 
  private:
   Nanos time_{};

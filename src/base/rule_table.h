@@ -1,5 +1,5 @@
-// How state machines are written: as a table of rules, one a line, that says in
-// which state which event goes to which handler.
+// Transition tables for state machines: each rule maps a state and an event to
+// a handler. Used by migration/transitions.h and deputy/placement_machine.h.
 #ifndef SSI_BASE_RULE_TABLE_H_
 #define SSI_BASE_RULE_TABLE_H_
 
@@ -10,16 +10,16 @@
 
 namespace ssi {
 
-// An event without its contents: which alternative of the machine's events, and
-// of those that have kinds, which kind.
+// The type of an event without its payload: the index in the machine's event
+// variant, and the subtype for events that have one.
 struct EventKey {
   std::size_t event = 0;
   std::size_t part = 0;
   constexpr bool operator==(const EventKey&) const = default;
 };
 
-// The position of T among the alternatives of a variant; their number if it is
-// not one of them.
+// Returns the index of T among the alternatives of a variant, or the number of
+// alternatives if T is not one of them.
 template <typename T, typename... Ts>
 consteval std::size_t PositionIn(std::type_identity<std::variant<Ts...>>) {
   std::size_t position = 0;
@@ -38,7 +38,7 @@ struct RuleOf {
   void (*run)(Machine&, const Event&, Actions&);
 };
 
-// No state has two rules for one event.
+// Returns true if no state has two rules for the same event.
 template <typename Rules>
 constexpr bool AreUnique(const Rules& rules) {
   for (std::size_t i = 0; i < rules.size(); ++i) {

@@ -1,3 +1,5 @@
+// POSIX shell quoting. Used mainly for the commands that messages suggest, so
+// that users can paste them.
 #ifndef SSI_BASE_SHELL_WORD_H_
 #define SSI_BASE_SHELL_WORD_H_
 
@@ -6,7 +8,7 @@
 
 namespace ssi {
 
-// `text` as one word of a shell: for commands in messages, which people paste.
+// Returns `text` as a single shell word, quoted if necessary.
 inline std::string ShellWord(std::string_view text) {
   constexpr std::string_view kPlain =
       "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789"

@@ -1,3 +1,6 @@
+// Starts child processes with posix_spawnp(3), and builds argv arrays for
+// callers that execute a program themselves. Used by the daemon, job startup
+// and the command-line tools.
 #ifndef SSI_BASE_SPAWN_H_
 #define SSI_BASE_SPAWN_H_
 
@@ -12,19 +15,20 @@
 
 namespace ssi {
 
-// The words of a command as execve(2) takes them. They must outlive it.
+// Returns a null-terminated argv for execve(2). `words` must outlive it.
 std::vector<char*> ArgumentsOf(const std::vector<std::string>& words);
 
 struct SpawnOptions {
-  std::array<int, 3> streams{};  // its standard input, output and error
-  std::string program{};         // empty: the first word, looked for in PATH
-  // Apart from this program's terminal, and from what ends all that runs there.
+  std::array<int, 3> streams{};  // the child's stdin, stdout and stderr
+  std::string program{};         // empty: search PATH for argv[0]
+  // Starts a new session (setsid(2)), which detaches the child from this
+  // terminal and its signals.
   bool own_session = false;
   char* const* environment = environ;
 };
 
-// A child with signals as programs expect them, whatever this one ignores or
-// blocks.
+// Starts a child with an empty signal mask and the default action for SIGPIPE,
+// regardless of this process's settings.
 Result<pid_t> Spawn(const std::vector<std::string>& words,
                     const SpawnOptions& options);
 

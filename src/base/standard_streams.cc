@@ -17,7 +17,7 @@ void HoldClosedStreams() {
   for (;;) {
     int fd = ::open("/dev/null", O_RDWR | O_CLOEXEC);
     if (fd < 0) {
-      fd = ::open("/", O_PATH | O_CLOEXEC);  // a place without devices
+      fd = ::open("/", O_PATH | O_CLOEXEC);  // a root without /dev/null
     }
     if (fd < 0 || fd > STDERR_FILENO) {
       ::close(fd);

@@ -1,14 +1,14 @@
-// Programs that are started with standard input, output or error closed.
+// Protects a program that is started with standard input, output or error
+// closed. Called from the main functions in bin/.
 #ifndef SSI_BASE_STANDARD_STREAMS_H_
 #define SSI_BASE_STANDARD_STREAMS_H_
 
 namespace ssi {
 
-// First in main: whatever is opened, or arrives over a socket, would otherwise
-// get the number of a stream that is closed, and then be read or printed to.
-// /dev/null takes such a number: what we print there nobody has asked for. It
-// is gone in what this program executes: a command finds its streams as the
-// caller left them.
+// Opens /dev/null on each closed standard fd. Call it first in main: otherwise
+// a file that is opened or received over a socket could get that fd and be used
+// as the stream. The placeholders are close-on-exec, so an executed command
+// finds the streams as the caller left them.
 void HoldClosedStreams();
 
 // Whether the stream `fd` was open when this program was started.

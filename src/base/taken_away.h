@@ -1,3 +1,5 @@
+// Test hook that simulates a machine without certain CPU or kernel features.
+// Consulted by `ssictl check` and by the code that uses those features.
 #ifndef SSI_BASE_TAKEN_AWAY_H_
 #define SSI_BASE_TAKEN_AWAY_H_
 
@@ -8,8 +10,8 @@
 
 namespace ssi {
 
-// What SSI_PROBE=-NAME,-NAME in the environment takes away, so that tests can
-// play a machine without it: flags of the CPU, and the ids of `ssictl check`.
+// Returns the features that SSI_PROBE=-NAME,-NAME in the environment disables.
+// A name is a CPU flag or an id from `ssictl check`.
 std::set<std::string, std::less<>> TakenAway();
 bool IsTakenAway(std::string_view name);
 

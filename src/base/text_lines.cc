@@ -10,7 +10,7 @@ namespace ssi {
 namespace {
 
 constexpr std::string_view kMark = "\xEF\xBB\xBF";
-constexpr char kDosEnd = '\x1A';  // Ctrl-Z, where DOS ended a file
+constexpr char kDosEnd = '\x1A';  // Ctrl-Z, the DOS end-of-file marker
 
 struct Wide {
   std::string_view start;
@@ -18,7 +18,7 @@ struct Wide {
   bool big_first;
 };
 using namespace std::string_view_literals;
-// UTF-32 before UTF-16, whose mark it begins with.
+// UTF-32 comes first because its byte order mark starts with that of UTF-16.
 constexpr std::array kMarks = {
     Wide{"\xFF\xFE\0\0"sv, 4, false},
     Wide{"\0\0\xFE\xFF"sv, 4, true},
@@ -47,9 +47,9 @@ void AppendUtf8(std::string& to, std::uint32_t code) {
   }
 }
 
-// Whether a shell would take a CR in `line` for a part of a word, or leave it
-// out with a comment: then it is an end of line that somebody else has written.
-// In quotes it may be meant.
+// Returns true if `line` has a CR that a shell would treat as part of a word or
+// a comment. Such a CR is another system's line ending, whereas a quoted CR may
+// be intentional.
 bool HasStrayReturn(std::string_view line) {
   if (line.find('\r') == std::string_view::npos) {
     return false;
@@ -85,10 +85,11 @@ bool HasStrayReturn(std::string_view line) {
 
 }  // namespace
 
-// False where more bytes are needed to tell.
+// Detects the encoding. Returns false if more bytes are needed.
 bool TextLines::Detect(bool all) {
   constexpr std::size_t kEnough = 4;
-  // A short line of a terminal is not kept waiting: no zero, and no mark.
+  // Do not delay a short line typed at a terminal, which starts with neither a
+  // NUL nor a byte order mark.
   bool plain = raw_.size() > 1 && raw_[0] != '\0' && raw_[1] != '\0' &&
                raw_[0] != '\xFF' && raw_[0] != '\xFE';
   if (raw_.size() < kEnough && !all && !plain) {
@@ -104,7 +105,7 @@ bool TextLines::Detect(bool all) {
       return true;
     }
   }
-  // Without a mark: two characters of ASCII, each with a zero.
+  // UTF-16 without a byte order mark: two ASCII characters, each with a NUL.
   if (raw_.size() >= kEnough) {
     auto is_zero = [this](std::size_t i) {
       return raw_[i] == '\0';
@@ -120,7 +121,7 @@ bool TextLines::Detect(bool all) {
   return true;
 }
 
-// Moves what is whole from raw_ to text_.
+// Decodes the complete characters of raw_ into text_.
 Status TextLines::Decode(bool all) {
   if (encoding_ == Encoding::kBytes) {
     text_ += std::exchange(raw_, {});
@@ -140,7 +141,7 @@ Status TextLines::Decode(bool all) {
     std::size_t size = width_;
     if (width_ == 2 && code >= 0xD800 && code < 0xDC00) {
       if (at + 2 * width_ > raw_.size()) {
-        break;  // its second half is to come
+        break;  // the low surrogate has not arrived yet
       }
       std::uint32_t second = unit(at + width_);
       if (second >= 0xDC00 && second < 0xE000) {
@@ -167,7 +168,7 @@ Status TextLines::Decode(bool all) {
 
 Status TextLines::Give(std::string_view line) {
   ++lines_;
-  while (line.starts_with(kMark)) {  // in the middle where files were joined
+  while (line.starts_with(kMark)) {  // also mid-file, after concatenation
     line.remove_prefix(kMark.size());
   }
   while (line.ends_with('\r')) {

@@ -1,4 +1,6 @@
-// Text as people save it, on every system, as clean lines.
+// Splits user-written text files into lines, whatever their line endings and
+// Unicode encoding. Used by ssid, batch mode and the host file parser of
+// `ssictl up`.
 #ifndef SSI_BASE_TEXT_LINES_H_
 #define SSI_BASE_TEXT_LINES_H_
 
@@ -11,21 +13,20 @@
 
 namespace ssi {
 
-// Takes the bytes of a file as they come and gives its lines, without their
-// ends: LF, CR LF or, in a file that has no LF, CR; the last one may have none.
-// What says how the text is encoded is not part of it: byte order marks, and
-// the zeros of UTF-16 and UTF-32, of which UTF-8 is made. All other bytes stay
-// as they are: they may be the name of a file.
+// Consumes a file incrementally and reports its lines without their
+// terminators: LF, CR LF or, in a file without any LF, CR. The last line may be
+// unterminated. Byte order marks are removed, and UTF-16 and UTF-32 are
+// converted to UTF-8. All other bytes are preserved, because they may be part
+// of a path.
 //
-// Errors: what is no text, and what cannot be told, with the number of the
-// line.
+// Errors: binary or ambiguous input is reported with its line number.
 class TextLines {
  public:
   explicit TextLines(std::function<void(std::string)> on_line)
       : on_line_(std::move(on_line)) {}
 
   Status Add(std::string_view bytes);
-  // The file has ended.
+  // Call at end of file.
   Status End();
 
  private:
@@ -38,15 +39,15 @@ class TextLines {
 
   std::function<void(std::string)> on_line_;
   Encoding encoding_ = Encoding::kUnknown;
-  std::size_t width_ = 1;  // of a unit, in bytes
+  std::size_t width_ = 1;  // code unit size in bytes
   bool big_first_ = false;
   std::string raw_;       // not decoded yet
-  std::string text_;      // a line that has begun
-  std::size_t seen_ = 0;  // of text_: it has no LF
+  std::string text_;      // the current incomplete line
+  std::size_t seen_ = 0;  // prefix of text_ known to have no LF
   std::size_t lines_ = 0;
 };
 
-// The whole of a text with LF at the end of each line.
+// Decodes a whole text as TextLines does, and ends each line with LF.
 Result<std::string> CleanText(std::string_view bytes);
 
 }  // namespace ssi

@@ -1,3 +1,5 @@
+// RAII owner of a file descriptor, and wrappers of the syscalls that create fds
+// (always close-on-exec), read and write them. Used throughout ssi.
 #ifndef SSI_BASE_UNIQUE_FD_H_
 #define SSI_BASE_UNIQUE_FD_H_
 
@@ -7,8 +9,8 @@
 
 namespace ssi {
 
-// The one owner of a file descriptor. Move-only; does not turn into an int or
-// a bool by itself, so that it cannot be mistaken for one.
+// Move-only. Has no implicit conversion to int or bool, so that it cannot be
+// mistaken for either.
 class UniqueFd {
  public:
   UniqueFd() = default;
@@ -25,8 +27,8 @@ class UniqueFd {
   [[nodiscard]] int get() const { return fd_; }
   [[nodiscard]] bool valid() const { return fd_ >= 0; }
   [[nodiscard]] int Release() { return std::exchange(fd_, -1); }
-  // Closes what it holds. EINTR counts as closed (close(2)); EBADF is a double
-  // close, a bug of ours, and aborts.
+  // Closes the current fd. EINTR counts as closed (close(2)); EBADF means a
+  // double close, which is a bug, and aborts.
   void Reset(int fd = -1);
 
  private:
@@ -42,8 +44,8 @@ Result<UniqueFd> Duplicate(int fd);
 // memfd_create(2) with MFD_CLOEXEC.
 Result<UniqueFd> MakeMemFd(const char* name, unsigned extra_flags = 0);
 struct Pipe {
-  UniqueFd out;  // to read from
-  UniqueFd in;   // to write to
+  UniqueFd out;  // read end
+  UniqueFd in;   // write end
 };
 // pipe2(2) with O_CLOEXEC.
 Result<Pipe> MakePipe(int extra_flags = 0);
@@ -52,8 +54,8 @@ Result<UniqueFd> PidFdOpen(int pid);
 Result<UniqueFd> PidFdGetFd(int pid_fd, int target_fd);
 Status SetNonBlocking(int fd, bool on);
 
-// Reads or writes all of it, over EINTR and short counts. ReadAll fails with
-// kGone on an early end of file.
+// Read or write exactly `size` bytes, retrying after EINTR and short counts.
+// ReadAll fails with kGone on a premature end of file.
 Status ReadAll(int fd, void* data, std::size_t size);
 Status WriteAll(int fd, const void* data, std::size_t size);
 

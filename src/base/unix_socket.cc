@@ -31,9 +31,9 @@ Result<sockaddr_un> AddressOf(const std::string& path) {
   return address;
 }
 
-// A peer that ends without having read all gives ECONNRESET, once, before what
-// it said last (net/unix/af_unix.c, unix_release_sock): at any call, also
-// between a look at a message and its receipt.
+// A peer that closes with unread data causes one ECONNRESET, reported before
+// its last messages (net/unix/af_unix.c, unix_release_sock). This can hit any
+// call, even between peeking at a message and receiving it, so retry once.
 Result<std::size_t> Receive(const char* name,
                             const std::function<ssize_t()>& call) {
   bool reset = false;
@@ -83,7 +83,7 @@ Status SendWithFds(int socket, std::span<const std::byte> data,
       if (static_cast<std::size_t>(n) == data.size()) {
         return {};
       }
-      // A stream socket took a part: the descriptors went with it.
+      // Partial write on a stream socket; the fds went with the first part.
       vector.iov_base = static_cast<char*>(vector.iov_base) + n;
       vector.iov_len -= static_cast<std::size_t>(n);
       data = data.subspan(static_cast<std::size_t>(n));
@@ -99,7 +99,7 @@ Status SendWithFds(int socket, std::span<const std::byte> data,
 
 Result<ReceivedMessage> ReceiveWithFds(int socket, std::size_t limit) {
   ReceivedMessage received;
-  // Room for the message that is there, not for the largest.
+  // Size the buffer for the pending message rather than for the limit.
   SSI_ASSIGN(std::size_t size, Receive("recv", [socket] {
                return ::recv(socket, nullptr, 0, MSG_PEEK | MSG_TRUNC);
              }));

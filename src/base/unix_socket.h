@@ -1,4 +1,6 @@
-// Unix sockets that carry descriptors.
+// Unix domain socket helpers (unix(7)): fd passing with SCM_RIGHTS, listening,
+// connecting and SO_PEERCRED. Used by MessageSocket, and directly by the front
+// end, the supervisors and the daemon.
 #ifndef SSI_BASE_UNIX_SOCKET_H_
 #define SSI_BASE_UNIX_SOCKET_H_
 
@@ -30,10 +32,10 @@ struct ReceivedMessage {
 // Receives one message of at most `limit` bytes.
 Result<ReceivedMessage> ReceiveWithFds(int socket, std::size_t limit);
 
-// Sockets with a name keep message borders (SOCK_SEQPACKET).
+// Pathname sockets preserve message boundaries (SOCK_SEQPACKET).
 //
-// A listening socket at `path`, mode 0600; replaces a stale one that nobody
-// listens on, fails with kDenied where somebody does.
+// ListenUnix binds to `path` with mode 0600. It replaces a stale socket, and
+// fails with kDenied if another process is listening there.
 Result<UniqueFd> ListenUnix(const std::string& path);
 Result<UniqueFd> ConnectUnix(const std::string& path);
 

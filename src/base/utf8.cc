@@ -8,7 +8,8 @@ namespace ssi {
 
 namespace {
 
-// Bytes of the character that `text` begins with; 0: it is none (RFC 3629).
+// Returns the length in bytes of the first character of `text`, or 0 if it is
+// invalid (RFC 3629).
 std::size_t FirstCharacter(std::string_view text) {
   auto byte = [text](std::size_t i) -> unsigned {
     return i < text.size() ? static_cast<unsigned char>(text[i]) : 0;

@@ -1,4 +1,5 @@
-// Work that may wait, in threads beside a loop.
+// Runs blocking work on worker threads and delivers the results on the event
+// loop. Used mainly by src/files for file system access that may block.
 #ifndef SSI_BASE_WORKER_THREADS_H_
 #define SSI_BASE_WORKER_THREADS_H_
 
@@ -12,14 +13,15 @@
 
 namespace ssi {
 
-// With all signals blocked: they are for the loop's thread.
+// Starts a thread with all signals blocked; signals belong to the event loop
+// thread.
 Result<std::thread> StartQuietThread(std::function<void()> work);
 
-// Work that nobody ends, such as looking at the files of a server: its thread
-// is left alone, so it must own all that it uses.
+// Runs work that cannot be cancelled, such as access to a file server. Each
+// thread is detached, so the work must own everything it uses.
 //
-// Owner:   who wants to know what came of it.
-// Threads: the loop's.
+// Owner:   the consumer of the results.
+// Threads: event loop thread only.
 class WorkerThreads {
  public:
   explicit WorkerThreads(Loop& loop) : loop_(loop) {}
@@ -29,8 +31,8 @@ class WorkerThreads {
   WorkerThreads(WorkerThreads&&) = delete;
   WorkerThreads& operator=(WorkerThreads&&) = delete;
 
-  // `then` gets the result of `work` in the loop, unless this is destroyed
-  // first.
+  // Runs `work` on a new thread and passes its result to `then` on the event
+  // loop, unless this object is destroyed first.
   template <typename T>
   void Run(std::function<T()> work, std::function<void(T)> then) {
     Start([&loop = loop_, alive = alive_, work = std::move(work),
@@ -44,7 +46,7 @@ class WorkerThreads {
     });
   }
 
-  // Here and now where there is no thread to be had.
+  // Runs `work` on a detached thread, or inline if no thread can be created.
   static void Start(const std::function<void()>& work);
 
  private:
@@ -52,7 +54,7 @@ class WorkerThreads {
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 
-// By `workers` where it `waits`, else at once.
+// Runs `work` on `workers` if it may block (`waits`), otherwise inline.
 template <typename T>
 void RunWhere(bool waits, WorkerThreads& workers, std::function<T()> work,
               std::function<void(T)> then) {

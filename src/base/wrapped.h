@@ -1,4 +1,5 @@
-// Text for people who look at a terminal of 80 columns.
+// Text formatting for an 80-column terminal: word wrapping and durations. Used
+// for the output of ssictl, ssimon, batch mode and `ssirun --explain`.
 #ifndef SSI_BASE_WRAPPED_H_
 #define SSI_BASE_WRAPPED_H_
 
@@ -8,9 +9,8 @@
 
 namespace ssi {
 
-// The words of `text`, which blanks separate, in lines that fit: the first
-// behind `head`, the others below its end. A word that is too long for a line
-// stays whole.
+// Wraps `text` at spaces. The first line starts with `head`; the others are
+// indented by its width. A word that is too long for a line is not split.
 std::string Wrapped(const std::string& head, std::string_view text);
 
 // "45s", "3m05s", "2h10m", "4d03h": rounded to the nearest second.
