@@ -1,36 +1,38 @@
-// What a machine of a move wants done. The driver (mover.h) carries the actions
-// of one event out in their order, and answers those that take time by an
-// event.
+// Actions: the outputs of the three migration state machines. The driver
+// (mover.h) executes the actions of one event in order, and reports the
+// completion of asynchronous actions with an event (events.h).
 //
 // Rules for a driver:
-//  * Send to a role of the same process goes into a queue that is worked off
-//    after the current list of actions, never from inside it.
-//  * A link that is lost swallows what is sent to it.
-//  * "-> X or StepFailed": one of them, once, unless an action below it in
-//    this file (ResumeHere, DestroyCopy, DiscardRebuild) came first: it
-//    cancels the work. An answer that was already under way is ignored.
-//  * A machine may be deleted after its own Finished, not before: on a
-//    departure home finishes before the local source has read DESTROY. What
-//    comes for a machine that is gone is dropped, by its MoveId.
-//  * A node may have slept (BOOTTIME shows it): before StartHere and ResumeHere
-//    away, look whether the watchdog's time is over, and say that first.
+// * A Send to a role in the same process is queued, and delivered after the
+//   current list of actions, never from inside it.
+// * Messages sent on a lost link are dropped.
+// * "-> X or StepFailed" means that exactly one of these events follows, unless
+//   ResumeHere, DestroyCopy or DiscardRebuild cancels the work first. A
+//   completion that was already in flight is then ignored.
+// * A machine may be deleted only after its own Finished: on a departure, home
+//   finishes before the local source has read DESTROY. Events for a deleted
+//   machine are recognized by their MoveId and dropped.
+// * A node may have been suspended (CLOCK_BOOTTIME shows it). Before StartHere
+//   and ResumeHere on a remote node, check whether the watchdog has expired,
+//   and report that first.
 //
-// Who has what:
-//   departure  the deputy has HomeMachine and SourceMachine(kHere), the node of
-//              the target TargetMachine from ASK on.
-//   return     the deputy has HomeMachine and TargetMachine, made with
-//              the request; the guest supervisor SourceMachine(kElsewhere) from
-//              FREEZE on.
-//   onward     HomeMachine alone at home, the others kElsewhere.
-// The end of the move is home's Finished:
-//   kMoved   the deputy's rules for a remote hold again, at the new place (on a
-//            return: for a process at home); also for a stand-in that was
-//            killed meanwhile.
-//   kStayed  the rules hold again at the old place.
-//   kEnded   its exit is reported as always; a remote that still runs without
-//            its stand-in is ended as always.
-//   kLost    the stand-in, or what is left of the process at home, is killed;
-//            the user reads the reason; exit status 125.
+// Owners of the machines:
+//   departure  The deputy has HomeMachine and SourceMachine(kHere). The target
+//              node has TargetMachine from ASK on.
+//   return     The deputy has HomeMachine and TargetMachine, created with the
+//              request. The guest supervisor has SourceMachine(kElsewhere)
+//              from FREEZE on.
+//   onward     Only HomeMachine is at home; the others are kElsewhere.
+//
+// Home's Finished ends the migration:
+//   kMoved   The deputy resumes normal operation for the new location (remote,
+//            or home after a return). That includes handling a stand-in that
+//            was killed in the meantime.
+//   kStayed  The deputy resumes normal operation for the old location.
+//   kEnded   The exit is reported as usual. A remote that still runs without
+//            its stand-in is killed as usual.
+//   kLost    The stand-in, or the remains of the process at home, is killed.
+//            The user is shown the reason; the exit status is 125.
 #ifndef SSI_MIGRATION_ACTIONS_H_
 #define SSI_MIGRATION_ACTIONS_H_
 
@@ -58,38 +60,39 @@ struct StartTimer {
 struct StopTimer {
   TimerKind kind{};
 };
-// Something that should not happen did, and is ignored: for the log.
+// Logs an unexpected event that was ignored.
 struct Note {
   std::string text;
 };
-// The last action of a machine, exactly once for each that took part. Home's
-// is the end of the move; the outcome of the others is what each knows.
+// The last action of a machine, emitted exactly once by each that took part.
+// Home's ends the migration; the outcome of the others is only their local
+// view.
 struct Finished {
   Outcome outcome{};
   std::string reason;
-  // Home's: kTarget where that node would not have it, or could not.
+  // Set by home only: kTarget if the target refused the process or failed.
   Role by = Role::kHome;
 };
 
 // ---- home -------------------------------------------------------------------
 
-// The source sends large memory while the process runs (pre_copy.h), until home
-// has finished. -> PreCopied or StepFailed.
+// Has the source pre-copy memory while the process runs (pre_copy.h), at most
+// until home finishes. -> PreCopied or StepFailed.
 struct StartPreCopy {};
-// The process is at the target from now on, whatever happens: calls and
-// signals go there. Comes just before GO is sent.
+// The commit point: the process is now at the target, whatever happens, and
+// syscalls and signals are routed accordingly. Emitted just before GO is sent.
 struct RecordPlace {};
 // Close the connection to this role's node with linger 0; no LinkLost follows.
 struct BreakLink {
   Role peer{};
   std::string reason;
 };
-// Tell the one who asked for a (second) move.
+// Reject a second migration request.
 struct RefuseMove {
   MoveId move{};
   std::string reason;
 };
-// Tell the user that the move can not be taken back.
+// Tell the user that the migration can no longer be aborted.
 struct RefuseAbort {
   std::string reason;
 };
@@ -104,32 +107,34 @@ struct CancelHomeCalls {};
 struct SendImage {
   std::string route;
 };
-// Let it go on here, from whatever the freeze had reached.
+// Resume the process here, however far the freeze had progressed.
 struct ResumeHere {
   std::string reason;
 };
-// Home is here and it runs elsewhere: the frozen process becomes its stand-in.
+// The source is home and the process now runs remotely: turn the frozen copy
+// into its stand-in.
 struct EmptyStandIn {};
-// Destroy the frozen copy. Where home is here that ends the process itself.
+// Destroy the frozen copy. If the source is home, this kills the process
+// itself.
 struct DestroyCopy {
   std::string reason;
 };
 
 // ---- target -----------------------------------------------------------------
 
-// Version, features, memory, policy. -> Admitted or Rejected.
+// Check version, CPU features, memory and policy. -> Admitted or Rejected.
 struct CheckAsk {
   Ask ask;
 };
-// -> ImageArrived or StepFailed. May rebuild already while it comes.
+// -> ImageArrived or StepFailed. The rebuild may overlap with the transfer.
 struct ReceiveImage {};
-// -> Rebuilt or StepFailed; StepFailed also later, if what was rebuilt dies
-// before StartHere.
+// -> Rebuilt or StepFailed. StepFailed may also follow later, if the rebuilt
+// process dies before StartHere.
 struct BeginRebuild {};
-// From here on it may compute. -> Started or StepFailed.
+// Let the process run. -> Started or StepFailed.
 struct StartHere {};
-// Free all that was received or rebuilt, and what the ask reserved. Where home
-// is here: empty the stand-in again.
+// Free everything that was received, rebuilt, or reserved for the ASK. If the
+// target is home, empty the stand-in again.
 struct DiscardRebuild {
   std::string reason;
 };

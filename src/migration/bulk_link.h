@@ -1,3 +1,6 @@
+// Event loop interface to a bulk connection, the blocking TLS stream that
+// carries memory between nodes. Used by both ends of a process or whole-job
+// migration, and by files/away/page_source.h.
 #ifndef SSI_MIGRATION_BULK_LINK_H_
 #define SSI_MIGRATION_BULK_LINK_H_
 
@@ -11,13 +14,12 @@
 
 namespace ssi::migration {
 
-// A connection for memory and the blocking work on it, of which there is one
-// piece at a time, in a thread of its own.
+// Runs one blocking operation on the stream at a time, in its own thread. Each
+// callback is called once, from the loop, and may destroy this object. It is
+// not called if the operation was cancelled.
 //
-// Owner:   one end of a session. Destroying it breaks off what is under way.
-// Threads: the loop's; `work` runs in the bulk thread.
-// Callbacks come once, from the loop, and may destroy this; not at all where
-// the work was broken off.
+// Owner:   one end of a session. Destruction cancels the running operation.
+// Threads: event loop thread; `work` runs in the bulk thread.
 class BulkLink {
  public:
   explicit BulkLink(Loop& loop) : loop_(loop) {}
@@ -27,35 +29,37 @@ class BulkLink {
   BulkLink(BulkLink&&) = delete;
   BulkLink& operator=(BulkLink&&) = delete;
 
-  // Takes a stream, in place of any before, and makes its handshake.
+  // Takes ownership of `stream`, replacing any previous one, and performs the
+  // handshake.
   void Open(std::unique_ptr<proto::BulkStream> stream,
             std::function<void(Status)> opened);
   void Run(std::function<void(proto::BulkStream&)> work,
            std::function<void()> done);
-  // Run for work that lasts as long as the connection, and so must never fall
-  // back to the event loop.
+  // Like Run(), for work that lasts as long as the connection and so must never
+  // fall back to the event loop.
   Status RunInThread(std::function<void(proto::BulkStream&)> work,
                      std::function<void()> done);
-  // Breaks off what is under way, if anything is; the stream is of no use then.
-  // False where there was nothing.
+  // Cancels the running operation, which makes the stream unusable. Returns
+  // false if none was running.
   bool Stop();
-  // Where nothing is under way: no thread of it is left, for who forks.
+  // Joins the last operation's thread so that the caller can fork. The link
+  // must be idle.
   void Join() { task_.reset(); }
-  // Calls `then` once it is good: now, or when a stream has been opened.
+  // Calls `then` as soon as Good() is true: now, or after a successful Open().
   void WhenGood(std::function<void()> then);
-  // It is of no use from now on; what is under way goes on to its end.
+  // Marks the link unusable. A running operation continues to completion.
   void Spoil() { good_ = false; }
 
-  // Its handshake is done, and nothing has broken it.
+  // Returns true if the handshake is done and the stream is intact.
   [[nodiscard]] bool Good() const { return good_; }
   [[nodiscard]] bool Busy() const { return busy_; }
-  // It had a stream, which is of no use any more.
+  // Returns true if the link has a stream that is no longer usable.
   [[nodiscard]] bool Spent() const { return stream_ && !good_ && !busy_; }
-  // Bytes that have passed it, both ways.
+  // Returns the number of bytes transferred in both directions.
   [[nodiscard]] std::uint64_t Passed() const {
     return stream_ ? stream_->Passed() : 0;
   }
-  // Good, and the other side has not closed it meanwhile.
+  // Returns true if the link is good and idle, and the peer has not closed it.
   [[nodiscard]] bool StillGood() const {
     return good_ && !busy_ && stream_->PeerIsThere();
   }

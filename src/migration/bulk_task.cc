@@ -9,7 +9,7 @@ namespace ssi::migration {
 BulkTask::BulkTask(Loop& loop, const std::function<void()>& work,
                    std::function<void()> done)
     : alive_(std::make_shared<bool>(true)) {
-  // The loop must not run out of work while this one is under way.
+  // Keep the loop from returning while this task runs.
   auto keep = std::make_shared<Loop::Work>(loop);
   auto finish = [&loop, keep, alive = alive_, done = std::move(done)] {
     loop.Post([keep, alive, done] {
@@ -26,7 +26,7 @@ BulkTask::BulkTask(Loop& loop, const std::function<void()>& work,
     thread_ = *std::move(thread);
     ::pthread_setname_np(thread_.native_handle(), "ssi-bulk");
   } else {
-    // No memory or number for a thread: the loop waits for the work then.
+    // Out of memory or tids: run the work on the loop, which blocks it.
     loop.Post([keep, alive = alive_, work, finish] {
       if (*alive) {
         work();

@@ -1,3 +1,6 @@
+// The bulk thread: a joinable worker thread that runs one blocking operation
+// and reports completion on the event loop. Used by BulkLink, by job
+// checkpoints and by the replica store.
 #ifndef SSI_MIGRATION_BULK_TASK_H_
 #define SSI_MIGRATION_BULK_TASK_H_
 
@@ -9,13 +12,12 @@
 
 namespace ssi::migration {
 
-// The bulk thread: one piece of blocking work beside the loop.
-//
-// Owner:   who wants the work done. To end it early, interrupt what it blocks
-//          on (BulkStream::Interrupt), then destroy it: it joins.
-// Threads: `work` runs in a thread of its own, with all signals blocked (in the
-//          loop where the system has no thread for it); `done` in the loop,
-//          unless this is destroyed first.
+// Owner:   the requester of the work. To cancel, interrupt the blocking call
+//          (BulkStream::Interrupt) and destroy the task, which joins the
+//          thread.
+// Threads: `work` runs in its own thread with all signals blocked, or on the
+//          loop if no thread can be created. `done` runs on the loop, unless
+//          the task is destroyed first.
 class BulkTask {
  public:
   BulkTask(Loop& loop, const std::function<void()>& work,
@@ -29,7 +31,7 @@ class BulkTask {
   [[nodiscard]] bool HasThread() const { return thread_.joinable(); }
 
  private:
-  std::shared_ptr<bool> alive_;  // read and written by the loop's thread only
+  std::shared_ptr<bool> alive_;  // event loop thread only
   std::thread thread_;
 };
 

@@ -1,4 +1,5 @@
-// What must agree between two nodes beyond the protocol.
+// The version string that two nodes must share, beyond the protocol version, to
+// migrate a process. Home sends it in ASK; remote/admission.cc checks it.
 #ifndef SSI_MIGRATION_COMPATIBILITY_H_
 #define SSI_MIGRATION_COMPATIBILITY_H_
 
@@ -7,7 +8,7 @@
 
 namespace ssi::migration {
 
-// ssi's own version, the image format, and the version of call payloads.
+// Combines the versions of ssi, of the image format and of syscall payloads.
 std::string CaptureVersion(std::uint32_t payload_version);
 
 }  // namespace ssi::migration

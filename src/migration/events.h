@@ -1,5 +1,6 @@
-// What happens to the machines of a move. Made from frames
-// and timers, and by the ends of the move (mover.h) as their work is done.
+// Events: the inputs of the three migration state machines. They originate from
+// received frames, from timers, and from the endpoints (mover.h) when those
+// complete an action.
 #ifndef SSI_MIGRATION_EVENTS_H_
 #define SSI_MIGRATION_EVENTS_H_
 
@@ -11,93 +12,94 @@
 
 namespace ssi::migration {
 
-// At most one runs at each machine.
+// A machine runs at most one timer. The comments say what each waits for.
 enum class TimerKind : std::uint8_t {
   kAsk,     // home: ACCEPT
-  kCommit,  // home: READY and HELD; runs only while nothing happens
+  kCommit,  // home: READY and HELD; counts only time without progress
   kStart,   // home: RUNNING
-  kGrace,   // home: at its end what runs out of reach is dead for certain; may
-            // be counted from the loss of the link
+  // Home: certain death of an unreachable process; may be counted from the loss
+  // of the link.
+  kGrace,
   kFreeze,  // source: all threads stopped
   kSettle,  // source: no home call outstanding
 };
 
 // ---- any role ---------------------------------------------------------------
 
-// A message of this move, or one that names another. Never after LinkLost of
-// that peer.
+// A message arrived, possibly for another migration. Never follows a LinkLost
+// for the same peer.
 struct Received {
   Role from{};
   Message message;
 };
 
-// The link to the node of that role is broken on this side: nothing more will
-// come, and what was sent and has not arrived will not (the socket is closed
-// with linger 0 first). Only to home, and only from source and target to home;
-// what breaks between those two is StepFailed.
+// This side has closed the link to that role's node. Nothing more will be
+// received, and sent data that has not arrived never will (the socket is first
+// closed with linger 0). Applies only to links with home at one end; a failure
+// between source and target is a StepFailed.
 struct LinkLost {
   Role peer{};
   std::string reason;
 };
 
-// A timer that was started and not stopped. `detail`, for kFreeze and kSettle:
-// which thread sits in which call.
+// A timer expired. For kFreeze and kSettle, `detail` says which thread is
+// blocked in which syscall.
 struct TimerFired {
   TimerKind kind{};
   std::string detail;
 };
 
-// Away only: the standing watchdog of the remote has ended, and has killed the
-// sandbox. May come at any time, with or without LinkLost before.
+// Remote nodes only: the watchdog has expired and killed the sandbox. May occur
+// at any time, with or without a preceding LinkLost.
 struct WatchdogEnded {
   std::string reason;
 };
 
-// The work that the last action asked for can not be done (cantmove, out of
-// memory, the image broke off, the rebuilt process was killed, ...).
+// The last action failed (a cantmove reason, out of memory, a truncated image,
+// the rebuilt process was killed, ...).
 struct StepFailed {
   std::string reason;
 };
 
 // ---- home -------------------------------------------------------------------
 
-// By the user or the balancer. `ask.move` is the id of the request.
+// The user or the balancer requests a migration, identified by `ask.move`.
 struct MoveRequested {
   Ask ask;
 };
 
-// What was worth sending while it runs has been sent; it is ready for FREEZE.
+// Pre-copy has finished; the source is ready for FREEZE.
 struct PreCopied {};
 
-// By the user (`ssictl home` meanwhile), or a job that ends.
+// The user cancels the migration (with `ssictl home`), or the job is exiting.
 struct AbortRequested {
   std::string reason;
 };
 
-// Home has learned that the process is over: the stand-in was killed, or the
-// remote's exit came in the usual way.
+// Home has learned that the process is dead: the stand-in was killed, or the
+// remote's exit was reported normally.
 struct ProcessGone {
   std::string reason;
 };
 
 // ---- source -----------------------------------------------------------------
 
-// All threads stopped, nothing of it computes.
+// All threads are stopped.
 struct Frozen {};
 // No home call is outstanding; completed ones are answered and applied.
 struct HomeCallsSettled {};
-// All of the image is handed to the bulk connection.
+// The whole image has been written to the bulk connection.
 struct ImageSent {
   Checksum checksum{};
 };
-// The process ended at the source, running or frozen.
+// The process died at the source, while running or frozen.
 struct ProcessDied {
   std::string reason;
 };
 
 // ---- target -----------------------------------------------------------------
 
-// The node takes the process; the image is awaited along `route`.
+// The node accepts the process and expects the image via `route`.
 struct Admitted {
   std::string route;
 };
@@ -105,11 +107,11 @@ struct Rejected {
   std::string reason;
 };
 struct ImageArrived {};
-// All of it is in place, checked, and can be started by one step.
+// The process is fully restored and verified; a single step will start it.
 struct Rebuilt {
   Checksum checksum{};
 };
-// It computes. Before any of its home calls is forwarded.
+// The process is running. Precedes its first forwarded syscall.
 struct Started {};
 
 using Event =

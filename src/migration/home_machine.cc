@@ -15,8 +15,9 @@ std::string Seconds(Nanos limit) {
       "{} s", std::chrono::duration_cast<std::chrono::seconds>(limit).count());
 }
 
-// How long nothing may happen: the process stands still meanwhile, however long
-// a link may be away by its user's wish.
+// Returns the time allowed without progress. Capped at the default grace period
+// even if the user chose a longer one, because the process is stopped
+// meanwhile.
 Nanos StandstillOf(const Move& move) {
   return std::min(move.grace, kGracePeriod);
 }
@@ -116,8 +117,8 @@ void HomeMachine::OnMoveRequested(const MoveRequested& request, Actions& out) {
   Ask ask = request.ask;
   ask.move = move_.id;
   state_ = State::kAsking;
-  // In this order: what home reads to describe the process is not the target's
-  // time.
+  // Send first: the time that home spends describing the process must not count
+  // against the target.
   out.push_back(Send{Role::kTarget, std::move(ask)});
   timer_.Start(TimerKind::kAsk, kAskLimit, out);
 }
@@ -197,7 +198,7 @@ void HomeMachine::TryToCommit(Actions& out) {
   state_ = State::kStarting;
   out.push_back(RecordPlace{});
   out.push_back(Send{Role::kTarget, Go{move_.id}});
-  // At home a start ends in Started or StepFailed; no link can hide it.
+  // A start at home needs no timer: no link can lose its Started or StepFailed.
   if (move_.direction != Direction::kReturn) {
     timer_.Start(TimerKind::kStart, StandstillOf(move_), out);
   }
@@ -235,7 +236,7 @@ void HomeMachine::OnCommitLimit(const TimerFired& fired, Actions& out) {
 void HomeMachine::OnAbortRequested(const AbortRequested& request,
                                    Actions& out) {
   if (source_lost_) {
-    // The source only waits for its watchdog now: going on is all there is.
+    // The source's watchdog will kill its copy, so the migration must continue.
     out.push_back(RefuseAbort{
         fmt::format("the link to {} is lost, it can only go on to {}",
                     move_.source, move_.target)});
@@ -257,7 +258,7 @@ void HomeMachine::OnLinkLost(const LinkLost& lost, Actions& out) {
   }
   source_lost_ = true;
   if (held_) {
-    return;  // it can not resume without us: wait for READY, and commit
+    return;  // the source cannot resume on its own: await READY and commit
   }
   std::string reason = fmt::format("the link to {}, where it was, was lost: {}",
                                    move_.source, lost.reason);
@@ -320,7 +321,7 @@ void HomeMachine::OnStartLimit(const TimerFired& /*fired*/, Actions& out) {
 
 void HomeMachine::OnLinkLostAfterGo(const LinkLost& lost, Actions& out) {
   if (lost.peer == Role::kSource) {
-    source_lost_ = true;  // its watchdog destroys the copy that it holds
+    source_lost_ = true;  // its watchdog destroys the frozen copy
     return;
   }
   if (state_ == State::kStarting) {
@@ -349,13 +350,13 @@ void HomeMachine::OnLateAbort(const AbortRequested& /*request*/, Actions& out) {
   }
 }
 
-// The move goes on to its end; the deputy then ends what runs at the target,
-// as it does for any remote whose stand-in was killed.
+// The migration runs to completion. The deputy then kills the process at the
+// target, as it does for any remote whose stand-in was killed.
 void HomeMachine::OnGoneAfterGo(const ProcessGone& gone, Actions& /*out*/) {
   gone_ = gone.reason;
 }
 
-// ---- the ends --------------------------------------------------------------
+// ---- completion ------------------------------------------------------------
 
 void HomeMachine::AwaitEnd(State state, std::string reason, Actions& out) {
   state_ = state;
@@ -384,8 +385,7 @@ void HomeMachine::OnGraceWithoutTarget(const TimerFired& /*fired*/,
              out);
 }
 
-// After GO and without a running copy: the one that the source holds must not
-// run again.
+// GO was sent but no copy is running. The source's copy must not run again.
 void HomeMachine::FinishLost(const std::string& reason, Actions& out) {
   timer_.Stop(out);
   const Outcome outcome = gone_ ? Outcome::kEnded : Outcome::kLost;

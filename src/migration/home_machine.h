@@ -1,3 +1,7 @@
+// State machine of the home role, the coordinator of a migration's two-phase
+// commit: it asks the target, has the source frozen, commits and reports the
+// outcome. It does no I/O; Mover drives it for the deputy. See messages.h for
+// the protocol.
 #ifndef SSI_MIGRATION_HOME_MACHINE_H_
 #define SSI_MIGRATION_HOME_MACHINE_H_
 
@@ -20,62 +24,60 @@ namespace ssi::migration {
 enum class Direction : std::uint8_t {
   kDeparture,  // the source
   kReturn,     // the target
-  kOnward,     // neither: from one node away to another
+  kOnward,     // neither: from one remote node to another
 };
 
 struct Move {
   MoveId id{};
   Direction direction{};
-  std::string source;  // the names of the nodes, for people
+  std::string source;  // node names, for messages
   std::string target;
-  Nanos grace = kGracePeriod;  // bounded to what limits.h allows
+  Nanos grace = kGracePeriod;  // clamped by BoundedGrace()
 };
 
-// The role of a move that decides: asks, freezes, commits, and says how it
-// ended. See messages.h for the protocol.
+// If a connection breaks before GO, the migration is aborted at once and the
+// process resumes at the source; ABORT is delivered on the next connection.
+// After GO the migration is committed: home has recorded the new location and
+// waits for RUNNING on the next connection, and only then empties a stand-in. A
+// return takes its irreversible steps (queueing in the stand-in the signals
+// that were accepted remotely) only after HELD, immediately before GO.
 //
-// A move whose connection breaks before GO is given up at once, and the process
-// goes on at the source; ABORT waits for the next connection. After GO it
-// stands: home has written down the new place, and waits for RUNNING on the
-// next connection; only then is a stand-in emptied. A return takes its last
-// steps, which cannot be taken back (the stand-in is given the signals that
-// were accepted away), only once HELD has come, and says GO in the same breath.
-//
-// From one node away to another it goes directly:
+// Between two remote nodes the image travels directly:
 //
 //             home: deputy, stand-in
-//              |  stay         |  stay
-//    calls,    |               |    ASK, READY, GO,
-//    FREEZE,   |               |    from GO on calls
+//              |  RemoteLink   |  RemoteLink
+//    syscalls, |               |    ASK, READY, GO,
+//    FREEZE,   |               |    syscalls after GO
 //    HELD      v               v
 //             B ===== image ===> C
 //
-// Home announces a stay at C, and hands B the address and a key that is good
-// for this one image. B connects while the process still runs (outbound.h).
-// From the freeze to GO every signal waits at home and no call is begun or
-// answered; then the deputy's threads serve C instead of B. GO is said once C
-// has been offered what can be delivered, so that a signal that a call has
-// raised on B is handled on C before the next instruction. B's copy is
-// destroyed after RUNNING. If B cannot reach C, or C refuses, it goes on at B.
+// Home announces a remote process to C, and gives B the address and a key that
+// is valid for this one image. B connects while the process still runs
+// (outbound.h). From the freeze until GO, signals are held at home and no
+// syscall is started or answered; then the deputy's threads serve C instead of
+// B. GO is sent after C has been offered the deliverable signals, so that a
+// signal raised by a syscall on B is handled on C before the next instruction.
+// B's copy is destroyed after RUNNING. If B cannot reach C, or C refuses, the
+// process continues on B.
 //
-// Owner:      the deputy, one for each move, until Finished.
+// Owner:      the deputy, one per migration, until Finished.
 // Threads:    none of its own; a plain value.
-// Invariants: GO is said at most once, after READY and HELD with the same
-//             checksum and no ABORT before; no ABORT after it. Exactly one
-//             Finished after a MoveRequested. At most one timer runs.
-// Errors:     a message that no rule takes is a protocol error: before GO it
-//             ends the move, after GO it is noted. Events that come too late
-//             are noted.
+// Invariants: GO is sent at most once, after READY and HELD with the same
+//             checksum, and is neither preceded nor followed by ABORT. Exactly
+//             one Finished follows a MoveRequested. At most one timer runs.
+// Errors:     a message that matches no rule is a protocol error: before GO it
+//             aborts the migration, after GO it is logged. Late events are
+//             logged.
 class HomeMachine {
  public:
   enum class State : std::uint8_t {
-    kIdle,       // nobody has asked for the move yet
+    kIdle,       // no migration requested yet
     kAsking,     // ASK is sent; nothing has changed anywhere
-    kPreCopying,      // memory is sent, while the process runs as ever
+    kPreCopying,      // memory is being sent while the process runs
     kGathering,  // FREEZE is sent; waits for READY and HELD
     kStarting,   // GO is sent; waits for RUNNING
-    kCutOff,     // before GO, without the source: waits for its end
-    kUncertain,  // after GO, without the target: waits for its end
+    kCutOff,     // source lost before GO; waits out the grace period
+    kUncertain,  // target lost after GO; waits out the grace period
     kDone,
   };
 
@@ -86,9 +88,9 @@ class HomeMachine {
   [[nodiscard]] Actions On(const Event& event);
 
   [[nodiscard]] State state() const { return state_; }
-  // All that decides what it does next, for logs and for the simulator.
+  // Formats all state that affects behavior, for logs and for the simulator.
   [[nodiscard]] std::string Describe() const;
-  // What it takes in which state.
+  // Returns the transition table.
   [[nodiscard]] static std::span<const Rule<HomeMachine>> Rules();
 
  private:
@@ -119,10 +121,10 @@ class HomeMachine {
   void OnGraceWithoutTarget(const TimerFired& fired, Actions& out);
 
   void Unexpected(const Event& event, Actions& out);
-  // Tells the target to discard, if it can be told.
+  // Sends ABORT to the target, if it is reachable.
   void DropTarget(const std::string& reason, Actions& out);
-  // Gives up before GO, the target being out of it: the source resumes; where
-  // it can not be told, waits for its end.
+  // Aborts before GO, once the target has been dealt with. The source resumes
+  // the process; if it is unreachable, waits out the grace period instead.
   void ReturnToSource(const std::string& reason, Actions& out);
   void TryToCommit(Actions& out);
   void AwaitEnd(State state, std::string reason, Actions& out);
@@ -137,7 +139,7 @@ class HomeMachine {
   std::optional<Checksum> held_;
   bool source_lost_ = false;
   bool target_lost_ = false;
-  std::optional<std::string> gone_;  // the process is over at home, and why
+  std::optional<std::string> gone_;  // why the process died, if it has
   std::string reason_;               // kCutOff, kUncertain: what happened
   Role ended_by_ = Role::kHome;
 };

@@ -21,10 +21,9 @@ namespace ssi::migration {
 
 namespace {
 
-// XXH3 over what shows a slip in our own bookkeeping: where everything belongs,
-// in order, and a word of each page. That every byte arrives as it was sent is
-// TLS's business, which has an authenticator over each record; a second sum
-// over all of them was a tenth of the time that a large process stood still.
+// XXH3 checksum that catches bookkeeping bugs. It covers the addresses and
+// offsets, in order, and one word of each page. TLS already authenticates every
+// byte; a second full checksum costs a tenth of a large process's downtime.
 class Sum {
  public:
   Sum() : state_(XXH3_createState()) { XXH3_64bits_reset(state_); }
@@ -33,7 +32,7 @@ class Sum {
   Sum& operator=(const Sum&) = delete;
   Sum(Sum&&) = delete;
   Sum& operator=(Sum&&) = delete;
-  // A record: what says where its contents belong, and these.
+  // Adds a record: its addresses or offset (`place`) and its contents.
   void Add(std::span<const std::byte> place,
            std::span<const std::byte> contents) {
     XXH3_64bits_update(state_, place.data(), place.size());
@@ -72,7 +71,8 @@ class Sender {
                        {std::as_bytes(std::span(bytes))});
   }
 
-  // Pages that the receiver has are taken out of `memory`.
+  // Reads the ids of the files that the receiver wants, and removes the pages
+  // that it already has from `memory`.
   Result<std::vector<std::uint32_t>> Wanted(CapturedMemory& memory) {
     SSI_ASSIGN(Record answer, ReadRecord(stream_, buffer_));
     if (answer.type == RecordType::kLeft) {
@@ -283,7 +283,7 @@ class Receiver {
   const std::vector<MemoryRun>& contents_;
   const Destination& destination_;
   PageWriter writer_;
-  Status written_;  // as far as that went
+  Status written_;  // the first write error, if any
   Sum sum_;
   std::vector<std::byte> buffer_;
 };

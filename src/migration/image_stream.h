@@ -1,15 +1,17 @@
-// An image over the bulk connection: what the two bulk threads say.
+// Transfers a process image, with its pages and mapped files, over the bulk
+// connection. The source and target endpoints (in deputy/ and remote/) call
+// these blocking functions from their bulk threads.
 //
 //   sender                                   receiver
 //     | kImage: wire::Image -------------------> |
-//     | <------ kWanted: ids of mapped files     |   whose bytes it lacks
-//     | kFile: bytes of one of them -----------> |   any number
-//     | kPages: runs, and their bytes ---------> |   any number
+//     | <------ kWanted: ids of mapped files     |   whose contents it lacks
+//     | kFile: contents of one of them --------> |   repeated
+//     | kPages: runs and their contents -------> |   repeated
 //     | kEnd: checksum ------------------------> |
-//     | <----------------- kGot: its checksum    |   all of it is in place
+//     | <----------------- kGot: its checksum    |   everything is written
 //
 // Each record is a u32 type, a u32 length and that many bytes, little endian.
-// Large memory may have come before (pre_copy.h).
+// Pre-copy records may precede the image (pre_copy.h).
 #ifndef SSI_MIGRATION_IMAGE_STREAM_H_
 #define SSI_MIGRATION_IMAGE_STREAM_H_
 
@@ -27,11 +29,11 @@
 
 namespace ssi::migration {
 
-// Where the bytes of a mapped file come from, at the sender.
+// Tells the sender where to read the contents of a mapped file.
 struct FileSource {
   std::uint32_t id = 0;
   int fd = -1;                    // read from here, or
-  std::vector<MemoryRun> memory;  // from these areas of the process,
+  std::vector<MemoryRun> memory;  // from these mappings of the process,
   std::vector<std::uint64_t> at;  // which lie at these offsets of the file
   std::vector<MemoryRun> ranges;  // fd: which ranges are mapped
 };
@@ -41,46 +43,46 @@ struct SendResult {
   std::uint64_t bytes = 0;  // of pages and files
 };
 
-// Of the pages that it announces.
+// Returns the total size of the pages that the image announces.
 std::uint64_t SizeOfPages(const CapturedProcess& captured);
 
-// `fd` tells where the bytes of a mapped file are here, or -1: then they are
-// read from the process.
+// `fd` returns a local fd for a mapped file, or -1 if its contents must be read
+// from the process's memory.
 std::vector<FileSource> FileSourcesOf(
     const CapturedProcess& captured,
     const std::function<int(const MappedFile&)>& fd);
 
-// Sends an image whose process `from` is frozen. Blocks; for a bulk thread.
-// kGone where the stream breaks or the process dies.
+// Sends the image of the frozen process `from`. Returns kGone if the stream
+// breaks or the process dies.
 Result<SendResult> StreamImage(proto::BulkStream& stream,
                                const CapturedProcess& captured, HostPid from,
                                const std::vector<FileSource>& files,
                                PreCopySender* pre_copy = nullptr);
 
-// The receiver's steps, each blocking, for a bulk thread. Between the first
-// and the second the process is built.
+// The receiver's first step: reads the image or the start of a pre-copy. The
+// process is built between reading the image and ReadContents().
 using Beginning = std::variant<CapturedProcess, PreCopy>;
 Result<Beginning> ReadBeginning(proto::BulkStream& stream);
-// Where nothing is to come ahead of it any more.
+// Like ReadBeginning(), when the next record must be the image.
 Result<CapturedProcess> ReadImage(proto::BulkStream& stream);
 
 struct Destination {
   HostPid process{};
-  bool nowhere = false;  // read all the same, and forget
-  // Pages here may lie behind the end of a file that has been truncated. The
-  // kernel discards those, private copies too, so it is no error if they cannot
-  // be written.
+  bool nowhere = false;  // read the pages but discard them
+  // These pages may lie beyond the end of a truncated file. The kernel discards
+  // such pages, even private copies, so failing to write them is not an error.
   std::vector<MemoryRun> maybe_truncated;
   std::vector<std::uint32_t> wanted;  // file ids
-  StagingArea left{};                       // pages that it has (page_hashes.h)
+  StagingArea left{};                       // retained pages (page_hashes.h)
   // Writes bytes of a wanted file.
   std::function<Status(std::uint32_t id, std::uint64_t offset,
                        std::span<const std::byte>)>
       write_file;
 };
-// All contents into the process. `contents` is what the image announced: pages
-// outside of it are a protocol error. Where they cannot be written the rest is
-// read all the same, so that the stream can carry another image later.
+// Receives all pages and file contents into the process. Pages outside
+// `contents`, the runs that the image announced, are a protocol error. After a
+// write error the rest is still read, so that the stream can carry another
+// image later.
 Result<Checksum> ReadContents(proto::BulkStream& stream,
                               const std::vector<MemoryRun>& contents,
                               const Destination& destination);

@@ -11,8 +11,8 @@ namespace {
 
 using std::chrono::nanoseconds;
 
-// User space of x86-64 with four-level paging ends here; with five levels
-// nothing is above it unless a program asks for it by name.
+// End of x86-64 user space with four-level paging. With five levels nothing is
+// mapped above it unless a program explicitly requests such an address.
 constexpr std::uint64_t kUserEnd = std::uint64_t{1} << 47;
 
 template <typename T>
@@ -184,7 +184,7 @@ Result<ThreadImage> ThreadFromWire(const wire::Thread& in) {
   return thread;
 }
 
-// Contents must be whole pages inside areas, in order.
+// Contents must be whole pages inside mappings, in ascending order.
 bool ContentsFit(const CapturedProcess& captured) {
   std::uint64_t after = 0;
   auto area = captured.image.areas.begin();
@@ -352,7 +352,7 @@ void SharedFileToWire(const SharedFile& file, wire::SharedFile& out) {
 }
 
 Result<SharedFile> SharedFileFromWire(const wire::SharedFile& in) {
-  constexpr std::uint32_t kMostNumber = 1 << 30;  // fs.nr_open is below
+  constexpr std::uint32_t kMostNumber = 1 << 30;  // exceeds fs.nr_open
   SharedFile file;
   for (std::uint32_t number : in.numbers()) {
     if (number >= kMostNumber) {
@@ -469,7 +469,7 @@ Result<CapturedProcess> FromWire(const wire::Image& in) {
                          nanoseconds(in.cpu_system_ns())};
   for (const auto& thread : in.threads()) {
     SSI_ASSIGN(auto made, ThreadFromWire(thread));
-    // The first one first, then in order: none twice.
+    // The leader first, then ascending tids, which rules out duplicates.
     bool ordered = image.threads.empty()
                        ? made.tid == image.pid
                        : made.tid != image.pid &&

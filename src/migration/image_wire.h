@@ -1,4 +1,6 @@
-// Images between processes and their form on the wire (proto/image.proto).
+// Converts process images to and from protobuf (proto/image.proto), validating
+// incoming ones. Used by image_stream.cc, and by the deputy and src/files for
+// single file descriptions.
 #ifndef SSI_MIGRATION_IMAGE_WIRE_H_
 #define SSI_MIGRATION_IMAGE_WIRE_H_
 
@@ -8,19 +10,20 @@
 
 namespace ssi::migration {
 
-// Raised by every change that the other side must know of.
+// Increment on every change that the peer must know about.
 inline constexpr std::uint32_t kImageFormat = 8;
 
-// More areas than the kernel's default limit (vm.max_map_count 65530) make no
-// process, whatever a peer says.
+// Bounds on a peer's image. The kernel's default limit on mappings
+// (vm.max_map_count) is 65530.
 inline constexpr int kMostAreas = 1 << 17;
 inline constexpr int kMostThreads = 1 << 15;
 
 void ToWire(const CapturedProcess& captured, wire::Image& out);
-// Checks everything that later steps rely on: order, alignment and bounds of
-// areas and contents, that contents lie inside areas, one thread, sizes of
-// registers and tables. kProtocol otherwise. Of the memory only `contents` is
-// there: the rest matters to who reads the pages.
+// Validates everything that later steps rely on: order, alignment and bounds of
+// mappings and contents, that contents lie inside mappings, that there is a
+// thread, and the sizes of registers and tables. Returns kProtocol otherwise.
+// Only `contents` is set in the CapturedMemory; its other fields matter only to
+// the sender.
 Result<CapturedProcess> FromWire(const wire::Image& in);
 
 void FileToWire(const MappedFile& file, wire::MappedFile& out);

@@ -1,4 +1,6 @@
-// Every duration of a move, with its reason.
+// Timeouts of a migration and of the link to a remote process, each with its
+// rationale. Used by the state machines, the supervisors and whole-job
+// migration.
 #ifndef SSI_MIGRATION_LIMITS_H_
 #define SSI_MIGRATION_LIMITS_H_
 
@@ -10,67 +12,70 @@
 
 namespace ssi::migration {
 
-// Home: ASK to ACCEPT. The target checks versions and free memory and makes a
-// sandbox: milliseconds. It is extended while the node shows signs of life.
+// Home: from ASK to ACCEPT. The target checks versions and free memory and
+// creates a sandbox, which takes milliseconds. Extended while the node shows
+// signs of life.
 constexpr Nanos kAskLimit = std::chrono::seconds(5);
 
-// Source: until all threads have stopped. 60 threads take 0.75 ms; one that
-// takes longer than this sits in an uninterruptible call.
+// Source: until all threads have stopped. 60 threads take 0.75 ms; a thread
+// that exceeds this limit is in an uninterruptible syscall.
 constexpr Nanos kFreezeLimit = std::chrono::milliseconds(200);
 
-// What is added for a thread that waits for a CPU: it computes nothing then,
-// so nothing is lost by waiting. More than 200 ms were seen at a load of 4 a
-// CPU.
+// Extra time for a thread that is waiting for a CPU. It makes no progress
+// meanwhile, so waiting costs nothing. Delays over 200 ms were seen at a load
+// of 4 per CPU.
 constexpr Nanos kStarvedLimit = std::chrono::seconds(1);
 
-// Source: until all outstanding home calls are cancelled or answered. One
-// round trip, and a call at home that can not be interrupted shows here.
+// Source: until all outstanding home calls are cancelled or answered. This
+// takes one round trip, unless a syscall at home is uninterruptible.
 constexpr Nanos kSettleLimit = std::chrono::seconds(1);
 
-// From FREEZE until READY and HELD have come, and from GO to RUNNING, there is
-// no limit but the grace period without any progress (progress.h).
+// From FREEZE to READY and HELD, and from GO to RUNNING, the only limit is a
+// grace period without progress (progress.h).
 
-// Home ends a process past this time without a link to it (user's choice).
+// Home kills a process after this long without a link to it. The user can
+// override this default.
 constexpr Nanos kGracePeriod = std::chrono::seconds(60);
 
-// A whole job: the other node says nothing while it makes the processes again
-// and puts their memory in place. Before that the rule above holds.
+// Whole-job migration: the time that the target may be silent while it restores
+// the processes and their memory. Until then the progress rule above applies.
 constexpr Nanos MakingLimit(std::uint64_t size) {
   constexpr std::uint64_t kSlowestBytesPerSecond = std::uint64_t{64} << 20U;
-  // Capped: `size` is a number from outside, and nanoseconds overflow.
+  // Capped because `size` is external input and nanoseconds could overflow.
   constexpr std::uint64_t kMostSeconds = 3600;
   return kGracePeriod + std::chrono::seconds(std::min(
                             size / kSlowestBytesPerSecond, kMostSeconds));
 }
 
-// Two clocks may differ by 2 %, and what was sent last may be 2 s under way.
+// Clock rates may differ by 2 %, and the last message may be in transit for 2
+// s.
 constexpr Nanos kTransitMargin = std::chrono::seconds(2);
 
-// Less would leave the watchdog no time to see that a link is only slow; more
-// is not a number that was meant, and would overflow below.
+// A shorter period would not let the watchdog tell a slow link from a dead one.
+// A longer one is surely unintended, and would overflow below.
 constexpr Nanos kShortestGrace = std::chrono::seconds(5);
 constexpr Nanos kLongestGrace = std::chrono::hours(24 * 365);
-// The grace period that home and watchdog both use, for one that was wished.
+// Clamps a requested grace period. Home and the watchdog both use the result.
 constexpr Nanos BoundedGrace(Nanos wish) {
   return std::clamp(wish, kShortestGrace, kLongestGrace);
 }
 
-// When the watchdog away ends the process, counted from the last message that
-// it received: early enough that home, which counts the grace period from the
-// moment when nothing more can arrive there, finds it dead.
+// Returns the time after the last received message at which the remote watchdog
+// kills the process. The process is then dead before home's grace period ends,
+// which starts when nothing that home sent can still arrive.
 constexpr Nanos WatchdogFor(Nanos grace) {
   return (BoundedGrace(grace) - kTransitMargin) * 100 / 102;
 }
 
-// When the guest supervisor itself ends a process, counted alike: before its
-// watchdog, which is there for one that hangs.
+// Likewise for the guest supervisor. It acts before its watchdog, which only
+// covers a hung supervisor.
 constexpr Nanos GuestEndFor(Nanos grace) {
   return WatchdogFor(grace) * 9 / 10;
 }
 
-// A connection on which nothing has come for this long is broken: each side
-// says something every second. Short of the grace period, so that there is time
-// to make another one.
+// Returns the idle time after which a connection counts as broken; each side
+// sends something every second. Shorter than the grace period, to leave time to
+// reconnect.
 constexpr Nanos SilenceFor(Nanos grace) {
   return std::clamp<Nanos>(BoundedGrace(grace) / 4, std::chrono::seconds(3),
                            std::chrono::seconds(15));

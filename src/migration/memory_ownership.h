@@ -1,21 +1,22 @@
-// The bytes of shared memory are in one place, its *seat*: at home, or in the
-// camp where all its users are. What home (deputy/shared_memory_owners.h) and a camp
-// (remote/memory/remote_job_memory.h) say to each other for that:
+// Ownership protocol for shared memory. The contents of a shared object reside
+// on one *owner node*: home, or the remote job that holds all its users. Spoken
+// between deputy/shared_memory_owners.h and remote/memory/remote_job_memory.h:
 //
-//   camp                                  home
-//     | kWants, kNeeds ---------------------> |  looks who uses it
+//   remote job                            home
+//     | kWants, kNeeds ---------------------> |  finds the object's users
 //     | <----------------------------- kStays |  or:
 //     | <------------------------------ kGoes |
-//     |   (its users stand still)             |
+//     |   (the users are stopped)             |
 //     | kMore ------------------------------> |
-//     | <------------------- kBytes..., kUpTo |  again and again, until kAll
-//     |   (they go on)                        |
-//     | <----------------------------- kComes |  one of them is to leave
-//     |   (they stand still; the bytes go the other way)
+//     | <------------------- kBytes..., kUpTo |  repeated until kAll
+//     |   (the users resume)                  |
+//     | <----------------------------- kComes |  a user is about to leave
+//     |   (the users are stopped; the contents are transferred back)
 //     | <----------------------------- kStays |
-//     |   (they go on)                        |
+//     |   (the users resume)                  |
 //
-// kGone ends all that at any time: the camp has no user any more, or no room.
+// kGone ends the exchange at any point: the remote job has no user left, or no
+// room.
 #ifndef SSI_MIGRATION_MEMORY_OWNERSHIP_H_
 #define SSI_MIGRATION_MEMORY_OWNERSHIP_H_
 
@@ -30,13 +31,13 @@
 
 namespace ssi::migration {
 
-// What is mapped shared, as /proc/PID/maps shows it at home.
+// Identifies the object behind a shared mapping, as in /proc/PID/maps at home.
 struct SharedObject {
   enum class Kind : std::uint64_t {
     kOther,  // a file
-    // Only this kind follows its users, because only fork(2) passes it on.
-    // Other memory can be reached at any time: by a name, by an id, or by a
-    // descriptor that waits in a socket.
+    // Only this kind migrates with its users, because only fork(2) passes it
+    // on. Other memory can be reached at any time: by path, by id, or through
+    // an fd queued in a socket.
     kAnonymous,
     kSystemV,  // `inode` is its id
   };
@@ -50,22 +51,22 @@ struct SharedObject {
   auto operator<=>(const SharedObject&) const = default;
 };
 
-// How the payload of a kOwnership frame begins, as it is in memory. The frame's id
-// is the camp's number for the seat.
+// Header of the payload of a kOwnership frame, in its in-memory layout. The
+// frame's id is the remote job's id for the shared object.
 struct OwnershipMessage {
   enum class Kind : std::uint64_t {
     kWants,
-    kNeeds,  // a thread waits, and comes home if they stay
+    kNeeds,  // a thread is blocked, and returns home on kStays
     kGone,
     kStays,
     kGoes,  // up to `offset`
     kComes,
     kMore,   // from `offset` on
-    kBytes,  // they follow, for `offset`
-    kUpTo,   // what has not come before `offset` is as the receiver has it
-    kAll,    // the same, and `offset` is the end
+    kBytes,  // the contents at `offset` follow
+    kUpTo,   // unsent ranges below `offset` are already correct
+    kAll,    // like kUpTo, and `offset` is the end
   };
-  // Of bytes, for one kMore.
+  // Maximum number of bytes per kMore.
   static constexpr std::uint64_t kMost = 1 << 20;
 
   Kind kind{};
@@ -75,10 +76,11 @@ struct OwnershipMessage {
 
 using SendOwnership = std::function<void(std::uint64_t ownership, const OwnershipMessage& word,
                                    std::span<const std::byte> bytes)>;
-// Leaves the bytes in `payload`.
+// Parses the header and removes it from `payload`, leaving the contents.
 Result<OwnershipMessage> OnOwnershipMessage(std::span<const std::byte>& payload);
 
-// To read the bytes makes all their pages, also those that were never used.
+// Returns the size limit for migrating a shared object. Reading an object
+// allocates all its pages, even those never used.
 std::uint64_t LargestToFollow();
 
 }  // namespace ssi::migration

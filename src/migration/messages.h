@@ -1,44 +1,48 @@
-// The messages of a move, and its protocol.
+// The migration protocol, a two-phase commit that home coordinates, and its
+// messages. The state machines of the three roles exchange them; move_wire.h
+// serializes them.
 //
 //        HOME                       SOURCE                      TARGET
 //         | ASK ----------------------------------------------> |
 //         | <------------------------------- ACCEPT (or REFUSE) |
-//         | (send ahead) ----------> | == large memory (bulk) > |
+//         | (start pre-copy) ------> | == large memory (bulk) > |
 //         | FREEZE ----------------> |                          |
 //         |                freeze, cancel home calls            |
 //         |                          | ===== image (bulk) ====> |
 //         | <------------------ HELD |                       rebuild
 //         | <-------------------------------------------- READY |
 //   checksums equal?                 |                          |
-//   record the place                 |                          |
+//   record the location              |                          |
 //         | GO -----------------------------------------------> |
 //         |                          |                        start
 //         | <------------------------------------------ RUNNING |
 //         | DESTROY ---------------> |                          |
 //
-// Before GO, whatever fails: it resumes at the source, the target discards.
-//   * The source gives up by itself only before HELD, and says RESUMED, after
-//     which it never says HELD. After HELD only home's ABORT resumes it.
-//   * The target gives up by itself at any time before GO reaches it, and
-//     says FAILED, after which it never starts.
-//   * Home gives up by ABORT to both. After GO it never sends ABORT.
-// After GO it runs at the target only, or is lost with a message.
+// On any failure before GO, the source resumes the process and the target
+// discards its copy.
+// * The source may abort on its own only before HELD. It sends RESUMED, and
+//   never HELD afterwards. After HELD only home's ABORT resumes the process.
+// * The target may abort on its own until GO reaches it. It sends FAILED, and
+//   never starts the process afterwards.
+// * Home aborts by sending ABORT to both. It never does so after GO.
+// After GO the process runs only at the target, or is reported as lost.
 //
-// Home may be the source (a departure) or the target (a return); then the two
-// roles send each other the same messages, over a queue inside the process.
+// Home may be the source (a departure) or the target (a return). The two roles
+// then exchange the same messages over an in-process queue.
 //
-// A link that breaks stays broken for the rest of the move. Who then may act:
-//   home - source, before HELD arrived: GO can never be said. The source keeps
-//     the frozen process for its watchdog to end; home counts the grace period
-//     and reports the loss only when it is over, which is after the watchdog.
-//   home - source, after HELD arrived: the source can not resume without home,
-//     so home goes on to GO, which saves the process. The watchdog destroys
-//     the source's copy.
-//   home - target, before GO: ABORT to the source; the target discards.
-//   home - target, after GO: nobody can know whether GO arrived. The source
-//     never resumes; home reports the loss after the grace period.
-//   source - target: the image does not arrive whole, so one of the two fails.
-// Home dies: nobody is left to say GO or ABORT; watchdogs end what is away.
+// A broken link stays broken for the rest of the migration:
+// * Home - source, before HELD arrived: GO can never be sent. The source keeps
+//   the process frozen until its watchdog kills it. Home reports the loss after
+//   the grace period, which outlasts the watchdog.
+// * Home - source, after HELD arrived: the source cannot resume without home,
+//   so home proceeds to GO, which saves the process. The watchdog destroys the
+//   source's copy.
+// * Home - target, before GO: ABORT to the source; the target discards.
+// * Home - target, after GO: home cannot know whether GO arrived. The source
+//   never resumes; home reports the loss after the grace period.
+// * Source - target: the image arrives incomplete, so one of the two fails.
+// If home dies, neither GO nor ABORT is sent, and the watchdogs kill the remote
+// copies.
 #ifndef SSI_MIGRATION_MESSAGES_H_
 #define SSI_MIGRATION_MESSAGES_H_
 
@@ -55,27 +59,27 @@ enum class Role : std::uint8_t { kHome, kSource, kTarget };
 // Whether home is in the same process as a source or target.
 enum class HomeIs : std::uint8_t { kHere, kElsewhere };
 
-// Of the whole image: what the source read, what the target has.
+// Checksum of the whole image, computed by both source and target.
 enum class Checksum : std::uint64_t {};
 constexpr std::uint64_t Raw(Checksum sum) {
   return static_cast<std::uint64_t>(sum);
 }
 
-// How a move ended.
+// The fate of the process at the end of a migration.
 enum class Outcome : std::uint8_t {
-  kMoved,   // it runs at the target
-  kStayed,  // it is where it was; the reason says why it did not move
-  kLost,    // it is nowhere: the job ends with the reason, exit status 125
-  kEnded,   // it ended by itself or was killed; its exit goes the usual way
+  kMoved,   // runs at the target
+  kStayed,  // remains at the source; the reason says why
+  kLost,    // no copy is left: the job exits with the reason and status 125
+  kEnded,   // exited or was killed; the exit is reported as usual
 };
 
-// Home to target: would you take it? Nothing changes anywhere yet.
+// Home to target: requests admission of the process. Nothing changes yet.
 struct Ask {
   MoveId move{};
   std::string version;     // of ssi and of the capture format; opaque here
   std::string features;    // home's CPU (process/cpu/cpu_table.h); opaque here
   std::uint64_t size = 0;  // bytes that will be sent, at most
-  std::string reason;      // why it is to move, for the target's log
+  std::string reason;      // why it migrates, for the target's log
   bool operator==(const Ask&) const = default;
 };
 
@@ -94,7 +98,7 @@ struct Refuse {
   bool operator==(const Refuse&) const = default;
 };
 
-// Home to source: freeze it and send its image along `route`.
+// Home to source: freeze the process and send its image via `route`.
 struct Freeze {
   MoveId move{};
   std::string route;
@@ -109,15 +113,15 @@ struct Held {
   bool operator==(const Held&) const = default;
 };
 
-// Source to home, only before HELD: it did not freeze or could not be sent,
-// and goes on here. HELD will not come.
+// Source to home, only before HELD: the freeze or the transfer failed, and the
+// process continues at the source. HELD will not follow.
 struct Resumed {
   MoveId move{};
   std::string reason;
   bool operator==(const Resumed&) const = default;
 };
 
-// Source to home: the process has ended at the source during the move.
+// Source to home: the process died at the source during the migration.
 struct Died {
   MoveId move{};
   std::string reason;
@@ -131,27 +135,27 @@ struct Ready {
   bool operator==(const Ready&) const = default;
 };
 
-// Target to home: it will not run here; nothing of it is left here.
+// Target to home: the process will not run here, and its copy is discarded.
 struct Failed {
   MoveId move{};
   std::string reason;
   bool operator==(const Failed&) const = default;
 };
 
-// Home to target: start it. From here on it runs at the target only.
+// Home to target: start the process. From now on it runs only at the target.
 struct Go {
   MoveId move{};
   bool operator==(const Go&) const = default;
 };
 
-// Target to home: it runs. Sent before the first home call of the process.
+// Target to home: the process is running. Sent before its first home call.
 struct Running {
   MoveId move{};
   bool operator==(const Running&) const = default;
 };
 
-// Home to source or target, before GO: the move is given up. The source
-// resumes, the target discards.
+// Home to source or target, before GO: the migration is aborted. The source
+// resumes the process; the target discards its copy.
 struct Abort {
   MoveId move{};
   std::string reason;
@@ -159,7 +163,7 @@ struct Abort {
 };
 
 // Home to source: destroy your copy, because the process runs at the target
-// (kMoved), was lost after GO (kLost) or has ended (kEnded).
+// (kMoved), was lost after GO (kLost) or has exited (kEnded).
 struct Destroy {
   MoveId move{};
   Outcome why = Outcome::kMoved;
@@ -177,7 +181,7 @@ using Message = std::variant<Ask, Accept, Refuse, Freeze, Held, Resumed, Died,
 [[nodiscard]] const char* NameOf(Role role);
 [[nodiscard]] const char* NameOf(Outcome outcome);
 [[nodiscard]] const char* NameOf(const Message& message);
-// For logs: the name and what matters in it.
+// Formats the message's name and main fields for logs.
 [[nodiscard]] std::string Describe(const Message& message);
 
 }  // namespace ssi::migration

@@ -70,7 +70,7 @@ Result<Message> MessageFrom(const wire::Move& in) {
   MoveId move{in.move()};
   switch (in.what_case()) {
     case wire::Move::kAsk:
-      // Cut, it would be the table of another CPU.
+      // Reject rather than truncate: a truncated table describes another CPU.
       if (in.ask().features().size() > kMostCpuText) {
         break;
       }
@@ -104,7 +104,7 @@ Result<Message> MessageFrom(const wire::Move& in) {
       }
       return Destroy{move, static_cast<Outcome>(in.destroy().why()),
                      Cut(in.destroy().reason())};
-    case wire::Move::kRounds:  // no machine hears of it
+    case wire::Move::kRounds:  // not for the state machines
     case wire::Move::WHAT_NOT_SET:
       break;
   }

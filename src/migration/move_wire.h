@@ -1,4 +1,5 @@
-// The messages of a move and their form on the wire (proto/session.proto).
+// Converts migration messages (messages.h) to and from protobuf
+// (proto/session.proto). Used by the deputy and by RemoteProcess.
 #ifndef SSI_MIGRATION_MOVE_WIRE_H_
 #define SSI_MIGRATION_MOVE_WIRE_H_
 
@@ -8,7 +9,7 @@
 
 namespace ssi::migration {
 
-// `details` goes with an Ask and is ignored with anything else.
+// `details` is sent with an Ask and ignored for other messages.
 void ToWire(Role from, const Message& message, const wire::AskDetails& details,
             wire::Move& out);
 
@@ -16,8 +17,8 @@ struct ReceivedMove {
   Role from{};
   Message message;
 };
-// kProtocol for a kind, role or text that is not allowed. The texts of a peer
-// for people are cut to kMostText bytes.
+// Returns kProtocol for an invalid kind, role or text. Human-readable texts
+// from the peer are truncated to kMostText bytes.
 Result<ReceivedMove> FromWire(const wire::Move& in);
 
 inline constexpr std::size_t kMostText = 1024;

@@ -1,3 +1,6 @@
+// Driver of the migration state machines on one node: it queues their events,
+// runs their timers, and dispatches their actions to the endpoint interfaces
+// below. Used by HomeMove at home and by RemoteProcess on a remote node.
 #ifndef SSI_MIGRATION_MOVER_H_
 #define SSI_MIGRATION_MOVER_H_
 
@@ -18,22 +21,24 @@
 
 namespace ssi::migration {
 
-// The process that leaves, where it is: what SourceMachine asks for, with the
-// answers that actions.h names.
+// The source endpoint. Executes SourceMachine's actions on the departing
+// process and responds with the events that actions.h lists.
 class SourceEnd {
  public:
   virtual ~SourceEnd() = default;
   virtual void Freeze() = 0;
-  // Ends or awaits its calls at home.
+  // Cancels or awaits the process's outstanding home calls.
   virtual void Settle() = 0;
   virtual void SendImage() = 0;
   virtual void Resume(const std::string& reason) = 0;
   virtual void Destroy(const std::string& reason) = 0;
-  // It runs elsewhere, and home is here: what stands in for it overrides this.
+  // Called at home once the process runs remotely. Home's endpoint overrides
+  // it.
   virtual void BecomeStandIn() { Destroy("it runs elsewhere"); }
 };
 
-// The process that arrives, where it is to be: what TargetMachine asks for.
+// The target endpoint. Executes TargetMachine's actions on the arriving
+// process.
 class TargetEnd {
  public:
   virtual ~TargetEnd() = default;
@@ -44,7 +49,7 @@ class TargetEnd {
   virtual void Discard(const std::string& reason) = 0;
 };
 
-// What home does as the one that decides.
+// The coordinator's endpoint. Executes HomeMachine's actions.
 class HomeEnd {
  public:
   virtual ~HomeEnd() = default;
@@ -54,29 +59,26 @@ class HomeEnd {
   virtual void RefuseAbort(const std::string& reason) = 0;
 };
 
-// Drives the machines of those roles of moves that are at this place: queues
-// their events, runs their timers, and has their actions carried out.
-//
-// Owner:      the deputy's HomeMove, or the remote, with the ends.
-// Threads:    the loop's.
-// Invariants: an event waits until the actions of the one before are carried
-//             out, also one that an action itself causes. What comes for a
-//             role that has finished is dropped.
+// Owner:      HomeMove or RemoteProcess, which also own the endpoints.
+// Threads:    event loop thread only.
+// Invariants: an event is delivered only after all actions of the previous one
+//             have run, even if one of them caused it. Events for a finished
+//             role are dropped.
 class Mover {
  public:
-  // The place where it works.
+  // Callbacks into the owner.
   class Site {
    public:
     virtual ~Site() = default;
-    // To a role at another node. A link that is lost swallows it.
+    // Sends a message to a role on another node. Dropped if the link is lost.
     virtual void Transmit(Role from, Role to, const Message& message) = 0;
     virtual void OnNote(const std::string& text) = 0;
-    // This role has finished and is played no more. May not destroy the mover.
+    // Reports that `role` has finished. Must not destroy the Mover.
     virtual void OnFinished(Role role, const Finished& finished) = 0;
-    // How much longer a timer with this limit is to run that has run for
-    // `waited`; zero or less: it has ended.
+    // Returns how much longer a timer with this `limit` should run after
+    // `waited`. Zero or less means that it has expired.
     virtual Nanos TimeLeft(TimerKind kind, Nanos limit, Nanos waited) = 0;
-    // Which thread sits in which call, where one holds the move up.
+    // Describes the thread and syscall that delay the migration, if any.
     virtual std::string WhereItIs() = 0;
   };
 
@@ -87,16 +89,16 @@ class Mover {
   Mover(Mover&&) = delete;
   Mover& operator=(Mover&&) = delete;
 
-  // A role is played here from now on. The end must outlive this.
+  // Starts driving a role on this node. `end` must outlive this object.
   void Play(HomeMachine machine, HomeEnd& end);
   void Play(const SourceMachine& machine, SourceEnd& end);
   void Play(const TargetMachine& machine, TargetEnd& end);
 
   void Feed(Role role, Event event);
 
-  // Whether it is played here and has not finished.
+  // Returns true if `role` is driven here and has not finished.
   [[nodiscard]] bool Plays(Role role) const;
-  // The state of the target's role; kDone where it is not played here.
+  // Returns the target machine's state, or kDone if there is none here.
   [[nodiscard]] TargetMachine::State TargetState() const;
 
  private:

@@ -29,7 +29,7 @@ void Outbound::Open(proto::Dial::Dialed dialed) {
 }
 
 void Outbound::Report(Status status) {
-  // It may destroy this.
+  // The callback may destroy this object.
   auto report = std::move(report_);
   report(std::move(status));
 }

@@ -1,3 +1,6 @@
+// Client side of a bulk connection: dials a remote job and performs the TLS
+// handshake. Used by home (deputy/remote_job_link.h), and by the source of a
+// migration between two remote nodes (remote/guest_source.h).
 #ifndef SSI_MIGRATION_OUTBOUND_H_
 #define SSI_MIGRATION_OUTBOUND_H_
 
@@ -13,14 +16,12 @@
 
 namespace ssi::migration {
 
-// A connection for memory to a camp, from the side that makes it: home, or the
-// node that a process leaves for the one with the camp.
-//
-// Owner:   who sends or gets images. Destroying it breaks off what is under
-// way. Threads: the loop's.
+// Owner:   the sender or receiver of images. Destruction cancels the running
+//          operation.
+// Threads: event loop thread only.
 class Outbound {
  public:
-  // `ready` comes once: it can be used, or not, and why.
+  // Calls `ready` once, when the connection is usable or has failed.
   Outbound(Loop& loop, const wire::SessionOpened& where, proto::Purpose purpose,
            std::function<void(Status)> ready);
   ~Outbound() = default;

@@ -13,7 +13,7 @@ namespace ssi::migration {
 
 namespace {
 
-// Each costs a round trip.
+// Memory covered by one kOffer record, each of which costs a round trip.
 constexpr std::uint64_t kInOneOffer = std::uint64_t{32} << 20;
 constexpr std::size_t kPiece = PageReader::kBatchSize;
 
@@ -30,8 +30,8 @@ Offer OfferOf(std::uint64_t address, std::span<const std::byte> page,
   return {address, hash.low64, hash.high64};
 }
 
-// Without pages of zeros, which are not sent anyway, and those that have just
-// been unmapped.
+// Hashes the pages of `runs`. Skips zero pages, which are never sent, and pages
+// that have just been unmapped.
 std::vector<Offer> OffersOf(HostPid from, const std::vector<MemoryRun>& runs,
                             std::uint64_t seed) {
   std::vector<Offer> offers;
@@ -89,7 +89,7 @@ class Taker {
   }
 
  private:
-  // Of pages that follow each other, and are written at once.
+  // Compares consecutive pages and copies the matching ones in a single write.
   Status Take(std::span<const Offer> offers, std::span<std::byte> answers) {
     const MemoryRun run{offers.front().address, offers.size() * kPageSize};
     const StagingPart* from = left_.PartWith(run);
@@ -106,7 +106,7 @@ class Taker {
         answers[i] = std::byte{1};
         is_any = true;
       } else {
-        std::ranges::fill(page, std::byte{0});  // as all that is not sent
+        std::ranges::fill(page, std::byte{0});  // unsent pages are zero
       }
     }
     const MemoryRun place{to->PlaceOf(run.address), run.size};
@@ -135,7 +135,7 @@ Result<std::vector<MemoryRun>> OfferPages(proto::BulkStream& stream,
   auto runs = Common(
       pages, Together(ArrayOf<MemoryRun>(payload.subspan(sizeof seed)), {}));
   std::vector<MemoryRun> there;
-  // The next one is made while the receiver looks at the last.
+  // The next batch is hashed while the receiver checks the previous one.
   std::vector<Offer> last;
   std::size_t next = 0;
   do {

@@ -1,14 +1,15 @@
-// Pages that home still has (process/memory/retained_pages.h) are not sent back. Before it
-// answers kStaging or kImage, such a receiver says so:
+// Page deduplication for a process that returns home: pages that home has
+// retained (process/memory/retained_pages.h) are not sent again. pre_copy.cc
+// and image_stream.cc run this exchange before the reply to kStaging or kImage:
 //
-//   sender                                   receiver
-//     | <-------- kLeft: a seed, and which areas |
-//     | kOffer: pages, with their hashes ------> |   any number; the same ones
-//     | <------- kGot: a byte each, 1: not needed|   it copies into their place
-//     | kOffer: none --------------------------> |
+// 1. The receiver sends kLeft: a hash seed and the retained ranges.
+// 2. The sender sends kOffer: addresses and hashes of pages.
+// 3. The receiver copies the matching pages into place and replies with kGot:
+//    one byte per page, 1 if it is not needed.
+// 4. Steps 2 and 3 repeat until an empty kOffer.
 //
-// By hashes (XXH3, 128 bits), so that nothing has to watch the process while it
-// is away, nor the kernel, which takes left pages without a word.
+// Comparing hashes (128-bit XXH3) avoids tracking the process's writes while it
+// is remote, and copes with the kernel reclaiming retained pages silently.
 #ifndef SSI_MIGRATION_PAGE_HASHES_H_
 #define SSI_MIGRATION_PAGE_HASHES_H_
 
@@ -21,16 +22,17 @@
 
 namespace ssi::migration {
 
-// The sender's part, after kLeft with `payload`: those of `pages` of the
-// process `from` that need not be sent. With `enough` it ends early.
+// Sender side, after a kLeft record with `payload`. Returns the subset of
+// `pages` of process `from` that need not be sent. Setting `enough` stops it
+// early.
 Result<std::vector<MemoryRun>> OfferPages(proto::BulkStream& stream,
                                           std::span<const std::byte> payload,
                                           HostPid from,
                                           const std::vector<MemoryRun>& pages,
                                           const std::atomic<bool>& enough);
 
-// The receiver's; nothing without left pages. They are in the process `in`, and
-// `places` says where there each page may be put. Blocks.
+// Receiver side; a no-op without retained pages. `left` locates them in process
+// `in`, and `places` gives each page's destination in that process. Blocks.
 Status TakeOffers(proto::BulkStream& stream, HostPid in, const StagingArea& left,
                   const StagingArea& places);
 

@@ -18,7 +18,7 @@ namespace ssi::migration {
 
 namespace {
 
-// Between two looks whether to go on.
+// Bytes sent between two checks of whether to continue.
 constexpr std::uint64_t kAtOnce = std::uint64_t{2} << 20;
 
 struct StagingHeader {
@@ -49,7 +49,7 @@ std::string PreCopyOutcome::Describe() const {
       spared == 0 ? "" : "; home still had " + FormatSize(spared));
 }
 
-// ---- while it runs ----------------------------------------------------------
+// ---- while the process runs -------------------------------------------------
 
 Result<bool> PreCopySender::Begin(proto::BulkStream& stream) {
   if (!rounds_.tracks()) {
@@ -71,7 +71,7 @@ Result<bool> PreCopySender::Begin(proto::BulkStream& stream) {
   std::vector<std::byte> buffer;
   SSI_ASSIGN(Record answer, ReadRecord(stream, buffer));
   if (answer.type == RecordType::kLeft) {
-    // Marked before they are looked at: what changes then is sent later.
+    // Write-protect before hashing, so that later changes are sent afterwards.
     const auto all = rounds_.Take().written;
     SSI_ASSIGN(sent_, OfferPages(stream, answer.payload, rounds_.pid(),
                                  Common(all, staging.Runs()), expedited_));
@@ -108,7 +108,8 @@ std::uint64_t PreCopySender::WrittenSince() const {
   return pages ? SizeOf(pages->written) : 0;
 }
 
-// Of a program that writes again what has just been sent, all would go twice.
+// Gives up if the program keeps dirtying the pages just sent, since everything
+// would be sent twice.
 Result<bool> PreCopySender::SendRound(proto::BulkStream& stream,
                                     std::vector<MemoryRun> written) {
   const std::vector<MemoryRun> before =
@@ -135,7 +136,7 @@ Result<bool> PreCopySender::SendRound(proto::BulkStream& stream,
   return true;
 }
 
-// Zeros are sent where something else may have been.
+// Zero pages are sent too if an earlier round may have sent other contents.
 Status PreCopySender::SendSome(proto::BulkStream& stream,
                              const CapturedMemory& some) {
   PageReader reader(rounds_.pid(), some);
@@ -155,7 +156,7 @@ Status PreCopySender::SendSome(proto::BulkStream& stream,
   }
 }
 
-// ---- when it stands still ---------------------------------------------------
+// ---- after the freeze -------------------------------------------------------
 
 bool PreCopySender::IsTracked(const Vma& vma) const {
   return outcome_.rounds != 0 && vma.kind == Vma::Kind::kAnonymous;

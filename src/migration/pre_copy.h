@@ -1,12 +1,14 @@
-// Large memory goes ahead of its process, in rounds while that computes, on the
-// connection by which the image will come (image_stream.h):
+// Iterative pre-copy: sends large mappings in rounds while the process runs, on
+// the bulk connection that later carries the image (image_stream.h). Called by
+// the source and target endpoints in deputy/ and remote/. For the staging area
+// see process/memory/staging_area.h.
 //
 //   sender                                   receiver
-//     | kStaging: where it is to be put ---------> |   (process/memory/staging_area.h)
-//     | <--------------- kGot: whether it can be |   if not, that was all
-//     | kPages --------------------------------> |   any number
+//     | kStaging: staging area layout ---------> |
+//     | <----------- kGot: whether it was mapped |   if not, pre-copy ends
+//     | kPages --------------------------------> |   repeated
 //     |   (the process is frozen)                |
-//     | kStaged: what of that is good ---------> |
+//     | kStaged: the ranges still valid -------> |
 #ifndef SSI_MIGRATION_PRE_COPY_H_
 #define SSI_MIGRATION_PRE_COPY_H_
 
@@ -23,45 +25,48 @@
 
 namespace ssi::migration {
 
-// Less is sent in about the time that it takes to stop a process twice.
+// Minimum size for pre-copy. Less memory can be sent in about the time that it
+// takes to stop a process twice.
 inline constexpr std::uint64_t kWorthRounds = std::uint64_t{32} << 20;
 
-// Callers also leave one out that shares memory: the others may write into its
-// own, too (process_vm_writev), which is not always seen.
+// Returns true if pre-copy is worthwhile. Callers also exclude a process that
+// shares memory: its peers may write to its private memory too
+// (process_vm_writev), which dirty tracking does not always detect.
 bool IsWorthRounds(HostPid pid);
 
-// What came of the rounds.
+// Statistics of a pre-copy.
 struct PreCopyOutcome {
   std::uint64_t rounds = 0;
   std::uint64_t sent = 0;    // bytes
-  std::uint64_t spared = 0;  // that the receiver had (page_hashes.h)
-  std::uint64_t outrun = 0;  // not 0: so much is left, as it writes so fast
+  std::uint64_t spared = 0;  // bytes the receiver had (page_hashes.h)
+  std::uint64_t outrun = 0;  // dirty bytes left if it did not converge
 
-  // For its history; empty where there were none.
+  // Returns a line for the process's history; empty if there were no rounds.
   [[nodiscard]] std::string Describe() const;
 };
 
-// Owner:   the source of a move, and its work on the connection.
-// Threads: one at a time; Hurry in any.
+// Owner:   shared by the migration's source and its bulk work.
+// Threads: one at a time; Expedite() from any thread.
 class PreCopySender {
  public:
   PreCopySender(HomePid number, PreCopyRounds rounds)
       : number_(number), rounds_(std::move(rounds)) {}
 
-  // Until another round would not make the stop shorter.
+  // Sends rounds until another one would not reduce the downtime.
   Status SendRounds(proto::BulkStream& stream);
-  // No more is sent before the process stands still.
+  // Cuts pre-copy short: nothing more is sent until the process is frozen.
   void Expedite() { expedited_ = true; }
   [[nodiscard]] const PreCopyOutcome& outcome() const { return outcome_; }
-  // /proc may show a userfaultfd for it that is ours.
+  // Returns true if a userfaultfd that /proc shows for `vma` may be ours.
   [[nodiscard]] bool IsTracked(const Vma& vma) const;
-  // The process stands still: what is left to be sent.
+  // Call once the process is frozen. Returns the memory that remains to be
+  // sent.
   Result<CapturedMemory> End(proto::BulkStream& stream,
                              const CapturedProcess& captured);
 
  private:
   Result<bool> Begin(proto::BulkStream& stream);
-  // False where it is given up.
+  // Returns false if the round was abandoned.
   Result<bool> SendRound(proto::BulkStream& stream,
                          std::vector<MemoryRun> written);
   Status SendSome(proto::BulkStream& stream, const CapturedMemory& some);
@@ -69,21 +74,22 @@ class PreCopySender {
 
   HomePid number_;
   PreCopyRounds rounds_;
-  StagingArea staging_;                  // no parts: the receiver has none
-  std::vector<MemoryRun> sent_;  // or was to be
+  StagingArea staging_;                  // empty if the receiver has none
+  std::vector<MemoryRun> sent_;  // sent or scheduled for sending
   PreCopyOutcome outcome_;
   std::atomic<bool> expedited_{false};
 };
 
-// What a receiver hears first.
+// The contents of the kStaging record, which starts a pre-copy.
 struct PreCopy {
   HomePid number{};
-  RemoteAddr site{};  // the process has room for an agent there
+  RemoteAddr site{};  // a free address range for an agent
   StagingArea staging;
 };
 Result<PreCopy> TakeAhead(std::span<const std::byte> payload);
-// `into`: has the stage; nothing: none can be made. Blocks until the process
-// stands still; its image is next.
+// Receives pre-copied pages. `into` is the process that holds the staging area,
+// or nullopt if none could be mapped. Blocks until the source process is
+// frozen; its image follows.
 Result<Staged> ReadPreCopy(proto::BulkStream& stream, const StagingArea& staging,
                          std::optional<HostPid> into);
 

@@ -1,3 +1,6 @@
+// Stall detector for migrations. A transfer that makes progress has no time
+// limit, however large the process or slow the link. Used by deputy/home_move.h
+// and job/whole/job_departure.h.
 #ifndef SSI_MIGRATION_PROGRESS_H_
 #define SSI_MIGRATION_PROGRESS_H_
 
@@ -9,19 +12,17 @@
 
 namespace ssi::migration {
 
-// Whether a move gets on, however large the process and slow the link: there is
-// no limit of time on what makes progress.
-//
-// Owner:      who decides when a move has failed; a plain value.
-// Invariants: who looks late has stood still itself, and blames nobody.
+// Owner:      the object that times out the migration; a plain value.
+// Invariants: a late sample means that the caller itself was stalled, and
+//             restarts the stall time.
 class Progress {
  public:
-  // To be looked at so often.
+  // The sampling interval.
   static constexpr Nanos kLook = std::chrono::seconds(1);
 
   explicit Progress(Nanos now) : looked_(now), last_(now) {}
 
-  // So many bytes have come across by now.
+  // Records the total number of bytes transferred so far.
   void Look(std::uint64_t bytes, Nanos now) {
     constexpr int kLate = 3;
     if (bytes > bytes_ || now - looked_ > kLate * kLook) {
@@ -30,14 +31,14 @@ class Progress {
     bytes_ = std::max(bytes_, bytes);
     looked_ = now;
   }
-  // A step that has no bytes is done.
+  // Records progress that transfers no bytes.
   void Step(Nanos now) { last_ = now; }
 
   [[nodiscard]] std::uint64_t bytes() const { return bytes_; }
-  // For how long nothing has happened.
+  // Returns the time without progress, as of the last sample.
   [[nodiscard]] Nanos Standstill() const { return looked_ - last_; }
-  // Until the next look where it may take `limit` without progress; none: it
-  // has failed.
+  // Returns the time until the next sample, or zero if the stall has reached
+  // `limit`.
   [[nodiscard]] Nanos Left(Nanos limit) const {
     return std::clamp(limit - Standstill(), Nanos(0), kLook);
   }

@@ -10,13 +10,13 @@ namespace ssi::migration {
 
 namespace {
 
-// `run` lies inside the runs of `contents`, which are in order.
+// Returns true if `contents`, which is sorted, covers `run`.
 bool Announced(const std::vector<MemoryRun>& contents, const MemoryRun& run) {
   auto at = std::partition_point(
       contents.begin(), contents.end(), [&run](const MemoryRun& known) {
         return known.address + known.size <= run.address;
       });
-  // Neighbouring runs of two areas may be one run of the reader's.
+  // The reader may have merged adjacent runs of two mappings into one.
   std::uint64_t from = run.address;
   std::uint64_t end = run.address + run.size;
   if (end < from) {

@@ -1,4 +1,5 @@
-// What image_stream.h, pre_copy.h and page_hashes.h send.
+// Type-length-value framing of the records on a bulk connection. Shared by the
+// protocols of image_stream.h, pre_copy.h and page_hashes.h.
 #ifndef SSI_MIGRATION_RECORDS_H_
 #define SSI_MIGRATION_RECORDS_H_
 
@@ -32,7 +33,7 @@ struct RecordHead {
   std::uint32_t length = 0;
 };
 
-// An image of 130,000 areas with their contents' runs stays below this.
+// Enough for an image of 130,000 mappings with the runs of their contents.
 inline constexpr std::size_t kMostImage = std::size_t{64} << 20;
 
 template <typename T>
@@ -48,15 +49,15 @@ std::vector<T> ArrayOf(std::span<const std::byte> bytes) {
   return all;
 }
 
-// Of three parts at most.
+// The payload is the concatenation of at most three `parts`.
 Status WriteRecord(proto::BulkStream& stream, RecordType type,
                    std::initializer_list<std::span<const std::byte>> parts);
 Status WritePages(proto::BulkStream& stream, const PageBatch& batch);
-// Of a kPages record. Pages outside of `announced` are a protocol error.
+// Parses a kPages record. Pages outside `announced` are a protocol error.
 Result<PageBatch> TakePages(std::span<const std::byte> payload,
                             const std::vector<MemoryRun>& announced);
 
-// It lies in `buffer`.
+// `payload` points into the buffer passed to ReadRecord().
 struct Record {
   RecordType type{};
   std::span<const std::byte> payload;

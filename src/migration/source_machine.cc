@@ -102,7 +102,7 @@ void SourceMachine::Unexpected(const Event& event, Actions& out) {
   }
 }
 
-// ---- the way to HELD -------------------------------------------------------
+// ---- up to HELD ------------------------------------------------------------
 
 void SourceMachine::OnFreeze(const Freeze& freeze, Actions& out) {
   state_ = State::kFreezing;
@@ -142,8 +142,8 @@ void SourceMachine::OnStepFailed(const StepFailed& failed, Actions& out) {
   GiveUp(failed.reason, out);
 }
 
-// Home has no HELD and now never gets one, so it can not say GO: no need to
-// wait for its ABORT.
+// Home will never receive HELD and so cannot send GO. There is no need to wait
+// for its ABORT.
 void SourceMachine::GiveUp(std::string reason, Actions& out) {
   timer_.Stop(out);
   out.push_back(ResumeHere{reason});
@@ -151,7 +151,7 @@ void SourceMachine::GiveUp(std::string reason, Actions& out) {
   Finish(Outcome::kStayed, std::move(reason), out);
 }
 
-// ---- home's word -----------------------------------------------------------
+// ---- home's decision -------------------------------------------------------
 
 void SourceMachine::OnAbort(const Abort& abort, Actions& out) {
   timer_.Stop(out);
@@ -175,8 +175,8 @@ void SourceMachine::OnDestroy(const Destroy& destroy, Actions& out) {
 
 // ---- without home ----------------------------------------------------------
 
-// It stays frozen, also where HELD was not said: it could not make home calls
-// and will be ended soon, so what it would still do could only be half done.
+// The process stays frozen even if HELD was not sent. It could not make home
+// calls and will soon be killed, so any further work would be left half done.
 void SourceMachine::OnLinkLost(const LinkLost& lost, Actions& out) {
   state_ = State::kCutOff;
   timer_.Stop(out);
@@ -189,10 +189,10 @@ void SourceMachine::OnWatchdog(const WatchdogEnded& ended, Actions& out) {
   Finish(Outcome::kLost, ended.reason, out);
 }
 
-// ---- its death -------------------------------------------------------------
+// ---- death of the process --------------------------------------------------
 
-// After HELD it may have been told too late: if home has said GO by now, the
-// process lives at the target and this was a copy only.
+// After HELD, DIED may arrive too late: if home has already sent GO, the
+// process lives at the target and only a copy has died.
 void SourceMachine::OnDied(const ProcessDied& died, Actions& out) {
   out.push_back(Send{Role::kHome, Died{move_, died.reason}});
   OnDiedCutOff(died, out);

@@ -1,3 +1,6 @@
+// State machine of a migration's source role: it freezes the process, sends its
+// image, and holds the frozen copy until home decides. It does no I/O; Mover
+// drives it. See messages.h for the protocol.
 #ifndef SSI_MIGRATION_SOURCE_MACHINE_H_
 #define SSI_MIGRATION_SOURCE_MACHINE_H_
 
@@ -13,25 +16,23 @@
 
 namespace ssi::migration {
 
-// The role of a move that has the process: freezes it, sends its image, holds
-// it until home has decided. See messages.h for the protocol.
-//
-// Owner:      the guest supervisor from FREEZE on, or the deputy, one for each
-//             move, until Finished.
+// Owner:      the guest supervisor from FREEZE on, or the deputy; one per
+//             migration, until Finished.
 // Threads:    none of its own; a plain value.
-// Invariants: after HELD nothing but ABORT from home resumes the process.
-//             Exactly one Finished after FREEZE. At most one timer runs.
-// Errors:     a message that no rule takes is a protocol error: before HELD
-//             the process resumes and home is told, after it it is noted.
+// Invariants: after HELD only ABORT from home resumes the process. Exactly one
+//             Finished follows FREEZE. At most one timer runs.
+// Errors:     a message that matches no rule is a protocol error: before HELD
+//             the process resumes and home is notified; after HELD it is
+//             logged.
 class SourceMachine {
  public:
   enum class State : std::uint8_t {
     kRunning,   // before FREEZE
-    kFreezing,  // its threads are being stopped
+    kFreezing,  // the threads are being stopped
     kSettling,  // frozen; home calls are being cancelled
-    kSending,   // frozen; the image is on its way
-    kHeld,      // frozen, HELD is said: home decides
-    kCutOff,    // frozen as far as it came, without home, to its end
+    kSending,   // frozen; the image is being sent
+    kHeld,      // frozen; HELD is sent and home decides
+    kCutOff,    // home is lost; stays (partly) frozen until killed
     kDone,
   };
 
@@ -41,7 +42,7 @@ class SourceMachine {
 
   [[nodiscard]] State state() const { return state_; }
   [[nodiscard]] std::string Describe() const;
-  // What it takes in which state.
+  // Returns the transition table.
   [[nodiscard]] static std::span<const Rule<SourceMachine>> Rules();
 
  private:
@@ -61,7 +62,7 @@ class SourceMachine {
 
   void Unexpected(const Event& event, Actions& out);
   void Ignore(const Event& event, Actions& out);
-  // Before HELD: gives the move up without asking.
+  // Aborts the migration unilaterally. Only allowed before HELD.
   void GiveUp(std::string reason, Actions& out);
   void Finish(Outcome outcome, std::string reason, Actions& out);
 

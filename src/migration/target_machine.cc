@@ -80,7 +80,7 @@ void TargetMachine::Unexpected(const Event& event, Actions& out) {
   }
 }
 
-// ---- the way to READY ------------------------------------------------------
+// ---- up to READY -----------------------------------------------------------
 
 void TargetMachine::OnAsk(const Ask& ask, Actions& out) {
   state_ = State::kChecking;
@@ -109,7 +109,7 @@ void TargetMachine::OnRebuilt(const Rebuilt& rebuilt, Actions& out) {
   out.push_back(Send{Role::kHome, Ready{move_, rebuilt.checksum}});
 }
 
-// ---- ends before GO --------------------------------------------------------
+// ---- failures before GO ----------------------------------------------------
 
 void TargetMachine::OnStepFailed(const StepFailed& failed, Actions& out) {
   TellFailed(Outcome::kStayed, failed.reason, out);
@@ -119,7 +119,7 @@ void TargetMachine::OnAbort(const Abort& abort, Actions& out) {
   Discard(Outcome::kStayed, abort.reason, out);
 }
 
-// GO has not come and now can not come.
+// GO has not arrived and no longer can.
 void TargetMachine::OnLinkLost(const LinkLost& lost, Actions& out) {
   Discard(Outcome::kStayed, lost.reason, out);
 }
@@ -143,33 +143,30 @@ void TargetMachine::TellFailed(Outcome outcome, const std::string& reason,
 
 // ---- after GO --------------------------------------------------------------
 //
-// From here on nothing may lose the process but the loss of its node. So what
-// can fail is done before READY, or tried then, or the process can do without:
+// From here on, only the loss of its node may lose the process. Every step that
+// can fail is therefore done or rehearsed before READY, or is optional:
 //
-//   memory, mappings, protections, limits, signal actions, timers:
-//     made before READY.
-//   registers, XSAVE area, signal masks:
-//     away set before READY; at home tried before READY, then the stand-in's
-//     own again, and set after GO.
-//   clocks that it has read elsewhere:
-//     away its sandbox goes on from them; at home it stands still until they
-//     have caught up, for a minute at most, and then they go back, which is
-//     said.
-//   signals that were accepted and not delivered:
-//     away sent before READY; at home queued before READY, where one that the
-//     kernel refuses is lost, which is said.
-//   a call that goes on after GO with what is left of its time:
-//     away its supervisor knows what is left; at home it is begun anew with
-//     what is left and, where that is refused, made from its start.
-//   the agent's pages:
-//     away they stay; at home they are unmapped and, where that is refused,
-//     stay in nobody's way.
-//   it runs:
-//     PTRACE_CONT away, PTRACE_DETACH at home.
+// * Memory, mappings, protections, limits, signal actions, timers: restored
+//   before READY.
+// * Registers, XSAVE area, signal masks: on a remote node, set before READY. At
+//   home, set as a trial before READY, reverted to the stand-in's own, and set
+//   again after GO.
+// * Clock values read elsewhere: a remote sandbox's clocks continue from them.
+//   At home the process stays stopped until the clocks have caught up, for at
+//   most a minute; after that they jump back, which is reported.
+// * Signals accepted but not delivered: on a remote node, sent before READY. At
+//   home, queued before READY; a signal that the kernel rejects is lost, which
+//   is reported.
+// * A syscall that continues after GO with its remaining timeout: the guest
+//   supervisor tracks the remainder. At home the syscall is reissued with the
+//   remainder or, if that fails, restarted from the beginning.
+// * The agent's pages: on a remote node they stay. At home they are unmapped
+//   or, if that fails, left in place harmlessly.
+// * Resuming: PTRACE_CONT on a remote node, PTRACE_DETACH at home.
 //
-// Where it was, its copy is killed; a stand-in at home is emptied step by step,
-// whichever fail, and memory that stays is unmapped before it comes home.
-// test/cluster/homecoming lets each step fail.
+// The source's copy is killed. A stand-in at home is emptied step by step,
+// ignoring failures; leftover memory is unmapped before the process returns.
+// test/cluster/homecoming injects a failure into each step.
 
 void TargetMachine::OnGo(const Go& /*go*/, Actions& out) {
   state_ = State::kStarting;
@@ -185,8 +182,8 @@ void TargetMachine::OnStartFailed(const StepFailed& failed, Actions& out) {
   TellFailed(Outcome::kLost, failed.reason, out);
 }
 
-// It runs here or nowhere; the standing watchdog counts for it from now on, as
-// for any remote.
+// The process runs here or nowhere. From now on the watchdog covers it like any
+// other remote.
 void TargetMachine::OnLinkLostAfterGo(const LinkLost& lost, Actions& out) {
   out.push_back(Note{"starts without home: " + lost.reason});
 }

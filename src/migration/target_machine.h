@@ -1,3 +1,6 @@
+// State machine of a migration's target role: it receives the image, rebuilds
+// the process, and starts it when home sends GO. It does no I/O; Mover drives
+// it. See messages.h for the protocol.
 #ifndef SSI_MIGRATION_TARGET_MACHINE_H_
 #define SSI_MIGRATION_TARGET_MACHINE_H_
 
@@ -12,26 +15,24 @@
 
 namespace ssi::migration {
 
-// The role of a move that gets the process: takes the image, rebuilds it,
-// starts it on home's word. See messages.h for the protocol.
-//
-// Owner:      the guest supervisor made for ASK, or the deputy, one for each
-//             move, until Finished.
+// Owner:      the guest supervisor that receives ASK, or the deputy; one per
+//             migration, until Finished.
 // Threads:    none of its own; a plain value.
-// Invariants: StartHere only after GO; GO only counts after READY, and never
-//             after FAILED. Exactly one Finished after ASK. No timer: home says
-//             when it is given up, and without home the watchdog ends it.
-// Errors:     a message that no rule takes is a protocol error: before GO all
-//             is discarded and home is told, after it it is noted.
+// Invariants: StartHere only follows GO. GO is only valid after READY, and
+//             never after FAILED. Exactly one Finished follows ASK. There is no
+//             timer: home decides when to abort, or the watchdog if home is
+//             lost.
+// Errors:     a message that matches no rule is a protocol error: before GO the
+//             copy is discarded and home is notified; after GO it is logged.
 class TargetMachine {
  public:
   enum class State : std::uint8_t {
     kIdle,        // before ASK
-    kChecking,    // the node decides whether it takes the process
-    kReceiving,   // ACCEPT is said; the image comes
-    kRebuilding,  // all of it is here
-    kReady,       // READY is said; waits for GO
-    kStarting,    // GO has come: it runs, here or nowhere
+    kChecking,    // the node decides whether to admit the process
+    kReceiving,   // ACCEPT is sent; receiving the image
+    kRebuilding,  // the image has arrived
+    kReady,       // READY is sent; waits for GO
+    kStarting,    // GO received: the process runs here or nowhere
     kDone,
   };
 
@@ -41,7 +42,7 @@ class TargetMachine {
 
   [[nodiscard]] State state() const { return state_; }
   [[nodiscard]] std::string Describe() const;
-  // What it takes in which state.
+  // Returns the transition table.
   [[nodiscard]] static std::span<const Rule<TargetMachine>> Rules();
 
  private:
@@ -62,7 +63,7 @@ class TargetMachine {
 
   void Unexpected(const Event& event, Actions& out);
   void Ignore(const Event& event, Actions& out);
-  // Discards everything; TellFailed also says so to home.
+  // Discards everything; TellFailed also sends FAILED to home.
   void Discard(Outcome outcome, const std::string& reason, Actions& out);
   void TellFailed(Outcome outcome, const std::string& reason, Actions& out);
   void Finish(Outcome outcome, std::string reason, Actions& out);

@@ -1,4 +1,6 @@
-// The one timer that a machine of a move may have running.
+// Tracks the single timer that a migration state machine may have running, and
+// emits the actions that start and stop it. Used by HomeMachine and
+// SourceMachine.
 #ifndef SSI_MIGRATION_TIMER_SLOT_H_
 #define SSI_MIGRATION_TIMER_SLOT_H_
 
@@ -9,9 +11,9 @@
 
 namespace ssi::migration {
 
-// Owner:      a machine, by value.
-// Invariants: StartTimer and StopTimer come out in pairs, unless it fires; a
-//             new start stops what ran before.
+// Owner:      a state machine, by value.
+// Invariants: each StartTimer is paired with a StopTimer unless the timer
+//             fires. Start() stops the previous timer.
 class TimerSlot {
  public:
   void Start(TimerKind kind, Nanos limit, Actions& out) {
@@ -25,8 +27,8 @@ class TimerSlot {
       running_.reset();
     }
   }
-  // Takes note that it fired. False if `kind` does not run: its end was under
-  // way when it was stopped.
+  // Records that the timer fired. Returns false if `kind` is not running, which
+  // happens when its expiry raced with Stop().
   [[nodiscard]] bool Fired(TimerKind kind) {
     if (running_ != kind) {
       return false;

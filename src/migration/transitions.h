@@ -1,5 +1,5 @@
-// The rule table (base/rule_table.h) of the three machines. Used by their
-// sources only.
+// Helpers that build and match the transition tables (base/rule_table.h) of
+// HomeMachine, SourceMachine and TargetMachine. Not used elsewhere.
 #ifndef SSI_MIGRATION_TRANSITIONS_H_
 #define SSI_MIGRATION_TRANSITIONS_H_
 
@@ -15,13 +15,13 @@
 
 namespace ssi::migration {
 
-// Messages and timers have kinds.
+// The key's subtype is the message type or the timer kind.
 [[nodiscard]] EventKey KeyOf(const Event& event);
 
 template <typename Machine>
 using Rule = RuleOf<Machine, Event, Actions>;
 
-// What a handler takes: an event, or a message that was received.
+// Deduces from a handler's signature the event or received message it handles.
 template <auto kHandler>
 struct Handler;
 template <typename M, typename T, void (M::*kHandler)(const T&, Actions&)>
@@ -45,13 +45,13 @@ struct Handler<kHandler> {
   }
 };
 
-// In this state, this handler takes the event that it is written for.
+// Returns the rule that calls kHandler for its event in state kState.
 template <auto kState, auto kHandler>
 constexpr auto In() {
   using H = Handler<kHandler>;
   return Rule<typename H::Machine>{kState, H::Key(), &H::Run};
 }
-// The same for the end of one kind of timer.
+// Like In(), for the expiry of one kind of timer.
 template <auto kState, TimerKind kKind, auto kHandler>
 constexpr auto InTimer() {
   using H = Handler<kHandler>;
@@ -62,12 +62,12 @@ constexpr auto InTimer() {
       &H::Run};
 }
 
-// True for a message of another move.
+// Returns true for a message that belongs to another migration.
 [[nodiscard]] bool IsOfAnother(const Event& event, MoveId move);
-// And for a timer that was stopped when its end was under way already. Else a
-// timer's end is noted in `timer`.
+// Like IsOfAnother(), and also true for the expiry of a timer that was already
+// stopped. Records a valid expiry in `timer`.
 [[nodiscard]] bool IsStale(const Event& event, MoveId move, TimerSlot& timer);
-// True where the peer's message has not the sender that its kind must have.
+// Returns true for a message from a role that may not send it.
 [[nodiscard]] bool HasWrongSender(const Event& event);
 
 }  // namespace ssi::migration
