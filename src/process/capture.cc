@@ -49,9 +49,9 @@ Status CaptureRseq(const Tracee& tracee, ThreadImage& thread) {
   return AbortSequence(tracee, thread.rseq, thread.registers);
 }
 
-// Before Linux 5.13 a tracer cannot learn where a thread's rseq area is, and
-// the kernel would go on writing there. To register one at a bad address fails
-// with EINVAL if there is one already, and else with EFAULT.
+// Before Linux 5.13 a tracer cannot find a thread's rseq area, and the kernel
+// would keep writing to it. Probe for one: registering a bad address fails with
+// EINVAL if an area is already registered, and with EFAULT otherwise.
 Status CheckRseqIsKnown(CallRunner& runner, const ThreadImage& thread) {
   constexpr std::uint64_t kKernelAddress = 0xffff'8000'0000'0000;
   std::array<AgentCall, 1> probe = {
@@ -64,8 +64,8 @@ Status CheckRseqIsKnown(CallRunner& runner, const ThreadImage& thread) {
                     "GLIBC_TUNABLES=glibc.pthread.rseq=0");
 }
 
-// Only a new mapping shows what mlockall(2) has set: a locked page cannot be
-// discarded.
+// Detects the flags of mlockall(2), which only show on a new mapping: a locked
+// page cannot be discarded.
 Result<std::int64_t> ProbeFutureLocks(CallRunner& runner) {
   std::array<AgentCall, 1> map = {
       {{SYS_mmap,
@@ -140,8 +140,9 @@ Status CaptureLimits(HostPid pid, ProcessImage& image) {
   return {};
 }
 
-// Registers of a thread that lost its CPU right before restart_syscall(2),
-// which only the kernel makes: as if the wait had just been interrupted.
+// If the thread was preempted just before restart_syscall(2), which only the
+// kernel issues, rewrites its registers as if the wait had just been
+// interrupted.
 void BackIntoWait(HostPid pid, Registers& registers) {
   constexpr std::size_t kLength = 2;  // of a syscall instruction
   if (!registers.InCall() && registers.result() == SYS_restart_syscall &&
@@ -162,7 +163,7 @@ Result<ThreadImage> CaptureThread(const Tracee& tracee, HomePid tid) {
   SSI_ASSIGN(thread.signal_mask, tracee.GetSignalMask());
   SSI_TRY(CaptureRseq(tracee, thread));
   SSI_TRY(CaptureRobustList(tracee.pid(), thread));
-  // Each thread has its own. Where it cannot be read, it stays the default.
+  // The personality is per thread. If it cannot be read, the default is kept.
   auto personality =
       ReadFile(fmt::format("/proc/{}/personality", Raw(tracee.pid())));
   if (personality) {
@@ -209,8 +210,8 @@ Status CaptureByCalls(CallRunner& runner, ProcessImage& image) {
                      0});
   }
   calls.push_back({SYS_prctl, {PR_GET_DUMPABLE}, 0});
-  // Of one thread: the others have it from whoever made them. Away it can be
-  // the runtime that has done so.
+  // Checks one thread only; the others inherit the setting from their creator.
+  // On a remote node ssi itself may have disabled CPUID.
   calls.push_back({SYS_arch_prctl, {kArchGetCpuid}, 0});
   SSI_TRY(runner.Run(calls));
   if (calls.back().result == 0) {
@@ -239,8 +240,9 @@ Result<std::int64_t> AllocatedKeys(CallRunner& runner) {
       (ecx & kOspke) == 0) {
     return -1;
   }
-  // The page after the last one: never mapped. For an allocated key that is the
-  // error, for another one the key is (mm/mprotect.c, do_mprotect_pkey).
+  // The page past the end of user space is never mapped. pkey_mprotect on it
+  // fails with ENOMEM for an allocated key, and with EINVAL for any other
+  // (mm/mprotect.c, do_mprotect_pkey).
   constexpr std::uint64_t kNowhere = 0x7fff'ffff'f000;
   constexpr std::uint64_t kMostKeys = 15;
   std::vector<AgentCall> calls;
@@ -263,7 +265,7 @@ struct StateCall {
   CallArgs args;
   std::int64_t ProcessStates::*member;
 };
-// What the program can set anew wherever it is; an error is "not known".
+// Settings that the program can change on any node. An error means "unknown".
 const std::array kStateCalls = {
     StateCall{SYS_prctl, {PR_GET_THP_DISABLE}, &ProcessStates::thp_disable},
     StateCall{SYS_prctl, {PR_GET_TIMERSLACK}, &ProcessStates::timer_slack},
@@ -283,8 +285,8 @@ Status CaptureStates(CallRunner& runner, ProcessStates& states) {
   for (std::size_t i = 0; i < kStateCalls.size(); ++i) {
     states.*kStateCalls[i].member = std::max(calls[i].result, std::int64_t{-1});
   }
-  // Before Linux 6.3 the kernel does not tell. One too many does no harm, one
-  // too few ends programs.
+  // The query needs Linux 6.3. Without it assume all registrations: an extra
+  // one is harmless, whereas a missing one makes programs abort.
   if (calls[kStateCalls.size() - 1].result == -EINVAL) {
     states.membarrier = kAllPrivateBarriers;
   }
@@ -296,17 +298,17 @@ Status CaptureStates(CallRunner& runner, ProcessStates& states) {
   return {};
 }
 
-// The local descriptor table, which next to no program has. The kernel says
-// neither its size nor what of it is in use.
+// Captures the local descriptor table (LDT), which very few programs have. The
+// kernel reports neither its size nor which entries are in use.
 Status CaptureDescriptors(CallRunner& runner, ProcessImage& image) {
-  constexpr std::size_t kMost = 3968;  // fits into the page of a body
+  constexpr std::size_t kMost = 3968;  // fits in a Body's scratch page
   constexpr std::uint64_t kRead = 0;
   std::array<AgentCall, 1> call = {
       AgentCall{SYS_modify_ldt, {kRead, Raw(runner.space()), kMost}, 0}};
   SSI_TRY(runner.Run(call));
   image.descriptors.clear();
   if (call[0].result <= 0) {
-    return {};  // none, or a kernel without any
+    return {};  // no LDT, or no kernel support
   }
   image.descriptors.resize(kMost / sizeof(std::uint64_t));
   SSI_TRY(runner.Get(0, std::as_writable_bytes(std::span(image.descriptors))));
@@ -377,8 +379,8 @@ void AddUnregister(CallBatch& batch, const ThreadImage& thread) {
 void AddRegister(CallBatch& batch, const ThreadImage& thread) {
   batch.Add("set_tid_address", SYS_set_tid_address, {thread.clear_child_tid});
   const RseqConfiguration& rseq = thread.rseq;
-  // Of two the kernel refuses one: the first for a length that it does not
-  // know, else the second, because the first was taken.
+  // The kernel rejects exactly one of the two registrations: the first if it
+  // does not support that length, otherwise the second as a duplicate.
   const bool longer = rseq.area != 0 && rseq.size != kRseqFirstSize;
   if (longer && !IsTakenAway("rseq_lengths")) {
     batch.Add("rseq", SYS_rseq, {rseq.area, rseq.size, 0, rseq.signature},

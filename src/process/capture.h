@@ -1,4 +1,6 @@
-// Reading the user context of a stopped process into an image.
+// Captures the user context of a stopped process into an image (CRIU's "dump"),
+// using ptrace(2), /proc and syscalls injected into the process. Called by the
+// stand-in at home and by Body on a remote node.
 #ifndef SSI_PROCESS_CAPTURE_H_
 #define SSI_PROCESS_CAPTURE_H_
 
@@ -17,39 +19,42 @@ namespace ssi {
 
 Result<std::string> ReadThreadName(HostPid tid);
 
-// What ptrace tells of a stopped thread, without executing anything in it. To
-// be called before the first injected call, because of the following.
+// Captures the state of a stopped thread that is readable without executing
+// anything in it. `tracee` must be stopped in the signal delivery path.
 //
-// A restartable sequence (rseq(2)) must not go on where another CPU's data may
-// be under it: a thread inside one gets its ip set to the abort handler, as the
-// kernel does at a migration, in the image and in the tracee. `tracee` is
-// stopped in the signal path.
+// Call this before the first injected syscall. A restartable sequence (rseq(2))
+// must not continue on another CPU's data, so a thread inside one gets its ip
+// set to the abort handler, in the image and in the tracee, as the kernel does
+// when it changes a thread's CPU.
 Result<ThreadImage> CaptureThread(const Tracee& tracee, HomePid tid);
 
-// /proc/PID/stat, auxv and status: layout (all but brk), limits, names.
-// `living`: a thread that has not exited, which shows the memory; the threads
-// of the image are those of this machine.
+// Captures the memory layout (except brk), limits and names from
+// /proc/PID/stat, auxv and status. `living` is a thread that has not exited, so
+// that /proc shows the memory. The image's tids must be valid on this machine.
 Status CaptureFromProc(HostPid living, ProcessImage& image);
 
-// What only calls of the process itself can tell: brk, the signal actions,
-// prctl states.
+// Captures the state that only the process itself can query: brk, the signal
+// actions and the prctl settings.
 Status CaptureByCalls(CallRunner& runner, ProcessImage& image);
-// The same for a process whose actions and states the caller has followed:
-// only brk and what the program can set unseen.
+// Like CaptureByCalls(), for a caller that already tracks the actions and
+// settings: captures only brk and the state that can change unobserved.
 Status CaptureMovingParts(CallRunner& runner, ProcessImage& image);
 
-// Which protection keys are allocated, a bit for each; -1 without such keys.
+// Returns a bit mask of the allocated protection keys, or -1 if they are
+// unsupported.
 Result<std::int64_t> AllocatedKeys(CallRunner& runner);
 
-// What only calls of each thread itself can tell: its alternate stack, its tid
-// address, its TSC mode. `space`: kThreadAnswers bytes of its memory.
+// Queries for the state that only the thread itself can read: its alternate
+// signal stack, clear-child-tid address and TSC mode. `space` is kThreadAnswers
+// bytes of scratch memory in the process.
 constexpr std::size_t kThreadAnswers = 64;
 std::array<AgentCall, 3> ThreadQuestions(RemoteAddr space);
 Status TakeThreadAnswers(CallRunner& runner, std::span<const AgentCall> answers,
                          ThreadImage& thread);
 
-// The calls by which a thread unregisters rseq, robust list and tid address, so
-// that its memory can be unmapped; or registers them again.
+// Append the syscalls with which a thread unregisters its rseq area, robust
+// list and tid address, so that its memory can be unmapped, or registers them
+// again.
 void AddUnregister(CallBatch& batch, const ThreadImage& thread);
 void AddRegister(CallBatch& batch, const ThreadImage& thread);
 

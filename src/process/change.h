@@ -1,4 +1,6 @@
-// What the process changed of itself where it computes, and home must follow.
+// A state change that a remote process made locally and that home must replay
+// in the stand-in. Sent by the guest supervisor (remote/calls, files/away) and
+// applied by home_calls/call_server.h.
 #ifndef SSI_PROCESS_CHANGE_H_
 #define SSI_PROCESS_CHANGE_H_
 
@@ -8,8 +10,8 @@
 
 namespace ssi {
 
-// The payload of a kChange frame, as it is in memory. Carried out in the order
-// of arrival, before any later call of the same thread.
+// The payload of a kChange frame, in its in-memory layout. Applied in order of
+// arrival, before any later syscall of the same thread.
 struct Change {
   enum class Kind : std::uint32_t {
     kMask = 1,      // the signal mask is `mask`

@@ -1,6 +1,7 @@
-// The user context of a process as plain values: everything that makes it
-// compute, nothing of where it lives. Memory contents are not in here; they
-// travel beside it.
+// The process image: the user context of a process (mappings, registers, signal
+// state, limits) as plain values, independent of its node. Memory contents are
+// transferred separately. capture.h fills an image, migration/image_wire.h
+// serializes it, and rebuild.h restores it.
 #ifndef SSI_PROCESS_IMAGE_H_
 #define SSI_PROCESS_IMAGE_H_
 
@@ -24,8 +25,8 @@
 
 namespace ssi {
 
-// How /proc/PID/maps shows a mapped file at home. The device can be another one
-// than the file's own (btrfs).
+// A mapped file's identity in /proc/PID/maps at home. The device may differ
+// from the file's st_dev (btrfs).
 struct FileInMaps {
   std::uint64_t device = 0;
   std::uint64_t inode = 0;
@@ -44,21 +45,22 @@ enum class FileCheck : std::uint8_t {
 
 // A file of the home node that the process maps privately.
 struct MappedFile {
-  std::uint32_t id = 0;  // unique in the life of the job, never 0
+  std::uint32_t id = 0;  // unique within the job, never 0
   std::string path;      // as /proc/PID/maps shows it at home
   std::uint64_t device = 0;
   std::uint64_t inode = 0;
   std::uint64_t size = 0;
   std::int64_t mtime_ns = 0;
   std::int64_t ctime_ns = 0;
-  std::string sha256;  // of all of it; empty where it cannot be opened
+  std::string sha256;  // of the whole file; empty if it cannot be opened
   // Mapped MAP_SHARED, read-only.
   bool shared = false;
   FileInMaps in_maps;
-  // Memory that it shares with others: no byte of it leaves home. With `shared`
-  // it can only be read.
+  // Memory shared with other processes, whose contents stay at home. Read-only
+  // if `shared` is also set.
   bool at_home = false;
-  // Unless it is a file that other nodes may map too (IsMappedAlike).
+  // The exception to `at_home`: other nodes may map the file directly
+  // (IsMappedAlike).
   bool is_mapped_alike = false;
   std::uint32_t version = 0;  // of its contents; the same for all processes
   FileCheck check = FileCheck::kTimes;
@@ -66,33 +68,34 @@ struct MappedFile {
   bool operator==(const MappedFile&) const = default;
 };
 
-// A regular file that the process has open, alone, and that other nodes see
-// under the same name, or that home lends it to read; or a device that each
-// node has. Home has it open as long as it is away; its data and position are
-// where the process is.
+// An open file whose I/O runs on the process's current node: a regular file
+// that only this process has open and that is either visible to other nodes
+// under the same path or leased for reading, or a device that every node has.
+// Home keeps it open while the process is remote, but the file position travels
+// with the process.
 struct SharedFile {
-  std::vector<std::int32_t> numbers;  // of descriptors that share a position
+  std::vector<std::int32_t> numbers;  // fds that share a file position
   std::string path;
   std::uint64_t inode = 0;
-  std::int32_t flags = 0;  // as F_GETFL has them
+  std::int32_t flags = 0;  // as returned by F_GETFL
   std::int64_t position = 0;
-  std::uint32_t lease = 0;  // home's number for it; 0: the nodes see it
+  std::uint32_t lease = 0;  // home's lease id; 0: visible to the nodes
   std::uint64_t leased_size = 0;
-  // By others, too, who wait for the process to end: home must know the
-  // position then.
+  // Also open in processes that are waiting for this one to exit. Home must
+  // know the position by then.
   bool awaited = false;
   Device device = Device::kNone;
 
   bool operator==(const SharedFile&) const = default;
 };
 
-// An area of memory, and what to map there.
+// A mapping and its backing.
 struct ImageArea {
   enum class Source : std::uint8_t {
     kAnonymous,
     kFile,  // MAP_PRIVATE of MappedFile `file` at `offset`
-    // The stand-in keeps its own mapping at home, because its file cannot be
-    // opened again or is mapped shared; away it is a private copy.
+    // The stand-in keeps the original mapping at home, because its file cannot
+    // be reopened or is mapped shared. A remote node has a private copy.
     kKept,
     kVdso,
     kVvar,
@@ -100,7 +103,7 @@ struct ImageArea {
   Vma vma;
   Source source = Source::kAnonymous;
   std::uint32_t file = 0;     // kFile: MappedFile::id
-  std::uint64_t kept_at = 0;  // kKept: where the stand-in has it
+  std::uint64_t kept_at = 0;  // kKept: its address in the stand-in
 };
 
 struct MemoryLayout {
@@ -118,14 +121,14 @@ struct MemoryLayout {
   std::vector<std::byte> auxv;
 };
 
-// A system call that was interrupted by the freeze and has a time limit that
-// began before it. `registers` of the thread show the call with kRestartBlock.
+// A syscall that the freeze interrupted while its timeout was running. The
+// thread's `registers` show it with kRestartBlock.
 struct PendingCall {
   std::uint64_t number = 0;
   CallArgs args{};
-  std::chrono::nanoseconds left{};  // of the time limit; negative: none
-  // Not 0: a write that the freeze has cut short after so many bytes. Its
-  // thread's registers say that it is over and gave that number.
+  std::chrono::nanoseconds left{};  // remaining timeout; negative: none
+  // If nonzero, the freeze cut a write short after this many bytes. The
+  // thread's registers show the syscall as having returned that count.
   std::uint64_t done = 0;
 };
 
@@ -136,13 +139,13 @@ struct CpuTime {
 
 struct QueuedSignal {
   siginfo_t info{};
-  bool of_thread = false;  // in the thread's own queue, not in the process's
+  bool of_thread = false;  // thread-directed, not process-directed
 };
 
 struct ThreadImage {
   HomePid tid{};
-  // The first thread of a process may end before the others; it keeps its
-  // number until they do. Then nothing else of it matters.
+  // The thread group leader may exit before the other threads, and keeps its
+  // tid until they do. Its other fields are then meaningless.
   bool exited = false;
   Registers registers;
   std::vector<std::byte> extended_state;
@@ -153,14 +156,14 @@ struct ThreadImage {
   std::uint64_t clear_child_tid = 0;
   RseqConfiguration rseq{};
   std::optional<PendingCall> pending;
-  // Taken from the queues at home, and not delivered where it was frozen.
+  // Signals dequeued at home but not yet delivered at the time of the freeze.
   std::vector<QueuedSignal> undelivered;
-  CpuTime cpu_elsewhere;  // used where it was before
+  CpuTime cpu_elsewhere;  // CPU time used on previous nodes
   std::string name;       // comm; empty: leave alone
   // -1: leave alone.
   std::int64_t personality = -1;
   std::int64_t tsc_mode = -1;  // PR_SET_TSC
-  int nice = 0;                // of a thread, as setpriority(2) has it
+  int nice = 0;                // per thread, as for setpriority(2)
 };
 
 struct ResourceLimit {
@@ -169,8 +172,8 @@ struct ResourceLimit {
 };
 constexpr std::size_t kLimitCount = 16;  // RLIM_NLIMITS
 
-// Process-wide states that prctl and its kind hold. -1: not known or not on
-// this kernel, leave alone.
+// Process-wide settings of prctl(2) and similar syscalls. -1 means unknown or
+// unsupported by the kernel; such a setting is not restored.
 struct ProcessStates {
   std::int64_t dumpable = -1;
   std::int64_t thp_disable = -1;
@@ -179,12 +182,12 @@ struct ProcessStates {
   std::int64_t membarrier = -1;
   std::int64_t no_new_privs = -1;
   std::int64_t extended_features = -1;  // ARCH_GET_XCOMP_PERM
-  std::int64_t protection_keys = -1;    // a bit for each that is allocated
+  std::int64_t protection_keys = -1;    // bit mask of allocated keys
   std::int64_t future_locks = -1;       // MCL_FUTURE and MCL_ONFAULT
 };
 
-// Values of the clocks that the process may have read: no clock may show it
-// less after a move.
+// The latest clock values that the process may have read. It must not see
+// smaller ones after a migration.
 struct ClockFloor {
   std::chrono::nanoseconds monotonic{};
   std::chrono::nanoseconds boot{};
@@ -199,23 +202,24 @@ struct ProcessImage {
   MemoryLayout layout;
   SignalActions actions{};
   ProcessStates states;
-  std::vector<std::uint64_t> descriptors;  // the LDT; empty: it has none
-  std::vector<std::byte> vdso;             // its code, of the kernel at home
-  CpuTable home_cpu;                       // what CPUID says at home
+  std::vector<std::uint64_t> descriptors;  // the LDT; empty if there is none
+  std::vector<std::byte> vdso;             // code of the home kernel's vDSO
+  CpuTable home_cpu;                       // CPUID results at home
   std::uint32_t home_cpu_count = 0;        // ConfiguredCpus() there
-  // Of the registers on its stacks: that of the node where it was captured.
+  // XSAVE layout of the capturing node, which the signal frames on the stacks
+  // also use.
   StateLayout state_layout;
   std::array<ResourceLimit, kLimitCount> limits{};
   ClockFloor clock_floor;
-  // The same of CLOCK_MONOTONIC_COARSE, which goes in steps of a tick.
+  // The floor of CLOCK_MONOTONIC_COARSE, which advances in ticks.
   std::chrono::nanoseconds coarse_floor{};
-  CpuTime cpu_elsewhere;       // used where it was before, all hops together
+  CpuTime cpu_elsewhere;       // CPU time used on all previous nodes
   std::uint64_t peak_rss = 0;  // in bytes, on the nodes since it left home
-  // The first one first, whose tid is the pid, then in order of tid.
+  // The leader (whose tid is the pid) first, then in order of tid.
   std::vector<ThreadImage> threads;
 };
 
-// An image and which memory goes with it.
+// An image and the memory ranges that must be sent with it.
 struct CapturedProcess {
   ProcessImage image;
   CapturedMemory memory;

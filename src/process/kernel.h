@@ -1,6 +1,6 @@
-// Kernel interfaces that Debian 12's headers (Linux 6.1) do not have yet, with
-// the version that brought each. Whether the running kernel has one is found
-// by trying (features.h), never from its version.
+// x86-64 kernel ABI constants and structures that glibc or Debian 12's headers
+// (Linux 6.1) lack, with the version that introduced each. Used throughout ssi.
+// Support in the running kernel is detected by probing, never by version.
 #ifndef SSI_PROCESS_KERNEL_H_
 #define SSI_PROCESS_KERNEL_H_
 
@@ -12,7 +12,7 @@
 
 namespace ssi {
 
-// What its calls want as the size of a set of signals.
+// The sigsetsize argument of the rt_sig* syscalls.
 constexpr std::uint64_t kSigsetSize = 8;
 
 constexpr std::uint64_t kPageSize = 4096;
@@ -23,7 +23,8 @@ constexpr std::uint64_t PageUp(std::uint64_t address) {
   return PageDown(address + kPageSize - 1);
 }
 
-// include/linux/errno.h: what a call interrupted for a restart leaves in rax.
+// include/linux/errno.h: restart codes that an interrupted syscall leaves in
+// rax.
 constexpr std::int64_t kRestartSys = -512;     // restart, or EINTR
 constexpr std::int64_t kRestartNoIntr = -513;  // always restart
 constexpr std::int64_t kRestartNoHand = -514;  // restart if no handler runs
@@ -97,7 +98,7 @@ struct RseqConfiguration {
 };
 static_assert(sizeof(RseqConfiguration) == 24);
 constexpr int kRseqFlagUnregister = 1;
-// The length of an area that every kernel takes.
+// The original size of struct rseq, which every kernel accepts.
 constexpr std::uint32_t kRseqFirstSize = 32;
 
 // The kernel's struct sigaction of x86-64 (arch/x86/include/asm/signal.h);

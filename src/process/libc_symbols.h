@@ -1,3 +1,6 @@
+// Locates the shared C library in another process and resolves its ELF dynamic
+// symbols through /proc/PID/mem. Used by cpu/cpu_numbers.cc and
+// time/usage_calls.cc, which patch libc functions.
 #ifndef SSI_PROCESS_LIBC_SYMBOLS_H_
 #define SSI_PROCESS_LIBC_SYMBOLS_H_
 
@@ -12,12 +15,12 @@ namespace ssi {
 
 // Whether `file` is the shared C library, mapped privately.
 bool IsLibc(const MappedFile& file);
-// The area with its code; null without one.
+// Returns the C library's executable mapping, or null.
 const Vma* FindLibcCode(const ProcessImage& image);
 
 struct LibcFunction {
   std::uint64_t address = 0;
-  std::uint64_t size = 0;  // 0: there is none
+  std::uint64_t size = 0;  // 0: not found
 };
 
 // Looks `name` up in the dynamic symbols (DT_GNU_HASH) of the C library that

@@ -28,8 +28,8 @@ constexpr std::uint64_t kMapDroppable = 8;       // Linux 6.11
 constexpr std::uint64_t kPrSetVma = 0x53564d41;  // Linux 5.17
 constexpr std::uint64_t kPrSetVmaAnonName = 0;
 constexpr std::uint64_t kNoFile = ~std::uint64_t{0};
-// From this size on, filling huge pages pays: 11 GB/s into them were measured,
-// against 2.6 into small ones.
+// Minimum size for using huge pages. Filling them was measured at 11 GB/s,
+// against 2.6 GB/s for small pages.
 constexpr std::uint64_t kHugeWorthwhile = std::uint64_t{4} << 20;
 
 bool IsMapped(const ImageArea& area) {
@@ -37,7 +37,7 @@ bool IsMapped(const ImageArea& area) {
          area.source == ImageArea::Source::kFile;
 }
 
-// Bytes of `contents`, in order of address, that lie in [start, end).
+// Returns how many bytes of the sorted `contents` lie in [start, end).
 std::uint64_t BytesWithin(const std::vector<MemoryRun>& contents,
                           std::uint64_t start, std::uint64_t end) {
   auto at = std::partition_point(
@@ -51,8 +51,9 @@ std::uint64_t BytesWithin(const std::vector<MemoryRun>& contents,
   return bytes;
 }
 
-// Under PR_SET_MDWE, which a stand-in may have already, an area cannot become
-// executable later; its contents are then written through /proc/PID/mem.
+// Under PR_SET_MDWE, which a stand-in may already have, a mapping cannot become
+// executable later. Executable mappings therefore get their final protection at
+// once, and are filled through /proc/PID/mem.
 int TemporaryProt(const ImageArea& area, bool has_contents) {
   if (area.source == ImageArea::Source::kKept) {
     return -1;
@@ -75,9 +76,9 @@ std::uint64_t MapFlags(const ImageArea& area) {
   return flags;
 }
 
-// The kernel refuses a call that maps more than the machine has (heuristic
-// overcommit, mm/util.c), though not one call after the other for areas that
-// become one. A stack grows by itself, and is mapped whole.
+// Returns the most to map in one mmap. Heuristic overcommit (mm/util.c) rejects
+// a single request larger than the machine's memory, but allows several that
+// merge into one VMA. A stack that grows down is mapped whole.
 std::uint64_t MostAtOnce(const Vma& vma) {
   constexpr std::uint64_t kLeast = std::uint64_t{64} << 20;
   struct sysinfo machine {};
@@ -105,7 +106,7 @@ constexpr std::array kAdvices = {Advice{kVmaHuge, MADV_HUGEPAGE},
 void AddAdvice(CallBatch& batch, const Vma& vma) {
   for (const auto& advice : kAdvices) {
     if (vma.Has(advice.flag)) {
-      // EINVAL: a kernel without that advice (KSM, THP off); a hint only.
+      // Only a hint, so tolerate EINVAL from a kernel without KSM or THP.
       batch.Add(
           "madvise", SYS_madvise,
           {vma.start, vma.size(), static_cast<std::uint64_t>(advice.advice)},
@@ -114,7 +115,8 @@ void AddAdvice(CallBatch& batch, const Vma& vma) {
   }
 }
 
-// Programs give names to anonymous memory (PR_SET_VMA); a kernel may have none.
+// Restores the name of an anonymous mapping (PR_SET_VMA), if the kernel
+// supports names.
 Status AddName(CallBatch& batch, const Vma& vma) {
   constexpr std::string_view kBefore = "[anon:";
   if (vma.kind != Vma::Kind::kAnonymous || !vma.name.starts_with(kBefore)) {
@@ -129,9 +131,9 @@ Status AddName(CallBatch& batch, const Vma& vma) {
   return {};
 }
 
-// The protection key that the program has given an area; 0 for none. The kernel
-// gives execute-only memory a key of its own, which pkey_alloc never returns
-// (pkeys(7)). The target's kernel does so again.
+// Returns the protection key that the program assigned to a mapping, or 0. The
+// kernel gives execute-only memory a key of its own, which pkey_alloc never
+// returns (pkeys(7)). The target's kernel will do the same.
 int ProgramKeyOf(const Vma& vma, const ProcessStates& states) {
   const bool is_allocated =
       (states.protection_keys >> vma.protection_key & 1) != 0;
@@ -152,9 +154,10 @@ void AddFinalProtection(CallBatch& batch, const ImageArea& area, int key,
   AddAdvice(batch, vma);
 }
 
-// No node takes a process whose locks its limit forbids (RLIMIT_MEMLOCK). At
-// home the program may have lowered its own since: then it stays without, for a
-// process is worth more than its locks.
+// Restores memory locks, ignoring failures. A remote node does not admit a
+// process whose locks exceed its RLIMIT_MEMLOCK. At home the program may have
+// lowered its own limit since locking; losing the locks is then better than
+// losing the process.
 Status LockAgain(CallRunner& runner, const ProcessImage& image) {
   std::vector<AgentCall> calls;
   for (const auto& area : image.areas) {
@@ -168,8 +171,8 @@ Status LockAgain(CallRunner& runner, const ProcessImage& image) {
   return runner.Run(calls);
 }
 
-// In the place of ordinary memory that is mapped and still empty. A kernel
-// before Linux 6.11 refuses that; there the memory is merely never dropped.
+// Replaces the still empty ordinary mappings with MAP_DROPPABLE ones. This
+// fails before Linux 6.11, where the memory is then simply never dropped.
 Status MakeDroppable(CallRunner& runner, const ProcessImage& image,
                      const std::vector<MemoryRun>& contents) {
   std::vector<AgentCall> calls;
@@ -188,9 +191,9 @@ Status MakeDroppable(CallRunner& runner, const ProcessImage& image,
   return runner.Run(calls);
 }
 
-// Protection keys are numbers that pkey_alloc gives in order: take them until
-// all are there that the program has, then give back those that it has not.
-// (In the stand-in, those of when it left are allocated still.)
+// pkey_alloc returns keys in ascending order, so allocate until all of the
+// program's keys exist, then free the extra ones. (A stand-in still has the
+// keys from when the process left.)
 Status AllocateKeys(CallRunner& runner, const ProcessImage& image) {
   std::int64_t wanted = std::max<std::int64_t>(image.states.protection_keys, 0);
   for (const auto& area : image.areas) {
@@ -261,8 +264,8 @@ Status MapAreas(CallRunner& runner, const ProcessImage& image,
   // First, because mapping execute-only memory takes the lowest free key.
   SSI_TRY(AllocateKeys(runner, image));
   CallBatch batch(runner);
-  // What it locks is locked again, area by area; a stand-in's own mlockall of
-  // earlier must not lock what the program has long unlocked.
+  // Locks are restored per mapping later. An earlier mlockall in the stand-in
+  // must not lock memory that the program has since unlocked.
   batch.Add("munlockall", SYS_munlockall, {});
   for (const auto& area : image.areas) {
     if (!IsMapped(area)) {
@@ -304,18 +307,18 @@ Status FinishAreas(CallRunner& runner, const ProcessImage& image,
   CallBatch batch(runner);
   for (const auto& area : image.areas) {
     bool kept = area.source == ImageArea::Source::kKept &&
-                !area.vma.Has(kVmaSealed);  // that is as it will always be
+                !area.vma.Has(kVmaSealed);  // a sealed one cannot change
     if (IsMapped(area) || kept) {
-      // A kept one may have any protection by now: set whatever it should be.
+      // A kept mapping may have any protection by now, so always set it.
       AddFinalProtection(
           batch, area, ProgramKeyOf(area.vma, image.states),
           kept || BytesWithin(contents, area.vma.start, area.vma.end) != 0);
       SSI_TRY(AddName(batch, area.vma));
     }
   }
-  // Before the locks: the kernel installs none in locked memory.
+  // Before the locks: the kernel installs no guard pages in locked memory.
   for (const auto& guard : image.guards) {
-    // EPERM: in sealed memory, where they are still.
+    // EPERM: the memory is sealed and still has its guard pages.
     batch.Add("guard pages", SYS_madvise,
               {guard.address, guard.size, kMadvGuardInstall}, EPERM);
   }
@@ -333,7 +336,7 @@ Status FinishAreas(CallRunner& runner, const ProcessImage& image,
 
 namespace {
 
-// The local descriptor table: the kernel takes descriptors in parts only.
+// Restores the LDT. modify_ldt(2) only accepts descriptors split into fields.
 Status RestoreDescriptors(CallRunner& runner, const ProcessImage& image) {
   struct UserDesc {  // user_desc of asm/ldt.h, its bit fields as one word
     std::uint32_t entry;
@@ -370,7 +373,7 @@ Status RestoreStates(CallRunner& runner, const ProcessImage& image,
                      const SignalActions& current) {
   CallBatch batch(runner);
   for (std::size_t i = 0; i < kSignalCount; ++i) {
-    // That of SIGTRAP may have been lost to a trap of ours.
+    // One of our own traps may have reset the action for SIGTRAP.
     if (image.actions[i] != current[i] || i + 1 == SIGTRAP) {
       SSI_ASSIGN(RemoteAddr at, batch.PlaceObject(image.actions[i]));
       batch.Add("rt_sigaction", SYS_rt_sigaction,
@@ -379,7 +382,7 @@ Status RestoreStates(CallRunner& runner, const ProcessImage& image,
   }
   const ProcessStates& states = image.states;
   if (states.thp_disable >= 0) {
-    // Bit 0 says whether, the others are the flags that it was set with.
+    // Bit 0 is the setting; the other bits are the flags it was set with.
     auto state = static_cast<std::uint64_t>(states.thp_disable);
     batch.Add("PR_SET_THP_DISABLE", SYS_prctl,
               {PR_SET_THP_DISABLE, state & 1, state & ~std::uint64_t{1}, 0, 0});
@@ -396,16 +399,16 @@ Status RestoreStates(CallRunner& runner, const ProcessImage& image,
   if (states.mdwe > 0) {
     batch.Add("PR_SET_MDWE", SYS_prctl,
               {PR_SET_MDWE, static_cast<std::uint64_t>(states.mdwe), 0, 0, 0},
-              EPERM);  // set already: it cannot be taken back
+              EPERM);  // already set, which is irreversible
   }
   for (int bit = 0; states.membarrier > 0 && bit < 16; ++bit) {
     if ((states.membarrier >> bit & 1) != 0) {
       batch.Add("membarrier", SYS_membarrier, {std::uint64_t{1} << bit, 0, 0},
-                EINVAL);  // a kind that this kernel has not
+                EINVAL);  // a command that this kernel lacks
     }
   }
-  // Before the registers themselves: AMX (18), the only one so far that a
-  // process must ask for.
+  // Must precede restoring the registers. AMX (18) is so far the only XSAVE
+  // component that a process has to request.
   constexpr int kTileData = 18;
   constexpr std::uint64_t kArchReqXcompPerm = 0x1023;
   if (states.extended_features > 0 &&

@@ -1,5 +1,6 @@
-// Making a process from an image, by calls that it executes itself: in the
-// empty sandbox of another node, or in the stand-in at home.
+// Restores a process from an image (CRIU's "restore") by having it execute
+// mmap(2), prctl(2) and other syscalls itself. Called by Body for an empty
+// process in a remote sandbox, and by the stand-in at home.
 #ifndef SSI_PROCESS_REBUILD_H_
 #define SSI_PROCESS_REBUILD_H_
 
@@ -14,41 +15,41 @@
 
 namespace ssi {
 
-// Tells the descriptor number, in the process under construction, of a mapped
-// file, and how it is mapped there. The caller makes the descriptor and closes
-// it after MapAreas.
+// The fd of a mapped file in the process being rebuilt, and how to map it. The
+// caller opens the fd and closes it after MapAreas.
 struct FileToMap {
   int number = -1;
   bool shared = false;
 };
 using FileNumber = std::function<Result<FileToMap>(std::uint32_t file_id)>;
 
-// Maps every area but vdso, vvar and kept ones, writable where contents will
-// follow (`contents`: the runs that will be written, in order of address).
+// Creates all mappings except the vDSO, vvar and kKept ones. They are left
+// writable where `contents`, the sorted runs still to be written, requires it.
 Status MapAreas(CallRunner& runner, const ProcessImage& image,
                 const std::vector<MemoryRun>& contents,
                 const FileNumber& file_number);
 
-// After the contents: final protections, advice, locks, guard pages; brk and
-// the layout that /proc shows; seals last.
+// Call after writing the contents. Applies the final protections, madvise
+// flags, guard pages and locks, then brk and the layout that /proc shows, and
+// finally the seals.
 Status FinishAreas(CallRunner& runner, const ProcessImage& image,
                    const std::vector<MemoryRun>& contents);
 
-// Signal actions and prctl states. Only those actions are set that differ from
-// `current`: setting an action to what it is already can discard a pending
-// signal.
+// Restores the signal actions and prctl settings. Skips actions that equal
+// `current`, because even a redundant sigaction can discard a pending signal.
 Status RestoreStates(CallRunner& runner, const ProcessImage& image,
                      const SignalActions& current);
 
-// The calls by which a thread restores its own: alternate stack, tid address,
-// robust list, rseq and name.
+// Appends the syscalls with which a thread restores its own alternate stack,
+// tid address, robust list, rseq area and name.
 Status AddThreadStates(CallBatch& batch, const ThreadImage& thread);
 
-// Registers, extended state and mask of a stopped thread. It may then run.
+// Restores the registers, XSAVE state and signal mask of a stopped thread,
+// which is then ready to run.
 Status RestoreThread(const Tracee& tracee, const ThreadImage& thread);
 
-// The ranges of `vmas` that a rebuilt process does not have: everything but
-// the kernel's pages and `keep` (in order of address), as ranges to unmap.
+// Returns the ranges of `vmas` to unmap before a rebuild: everything except the
+// kernel's special mappings and `keep`, which must be sorted by address.
 std::vector<MemoryRun> RangesToUnmap(const std::vector<Vma>& vmas,
                                      const std::vector<MemoryRun>& keep);
 Status UnmapRanges(CallRunner& runner, const std::vector<MemoryRun>& ranges);

@@ -1,4 +1,5 @@
-// The robust locks of a thread (set_robust_list(2)).
+// Reads the robust futex list (set_robust_list(2)) of a thread in another
+// process. Used by the guest supervisor and the stand-in.
 #ifndef SSI_PROCESS_ROBUST_LIST_H_
 #define SSI_PROCESS_ROBUST_LIST_H_
 
@@ -15,7 +16,7 @@ struct RobustList {
   std::uint64_t pending;      // an entry that is being added or removed
 };
 
-// Whether it holds one, or is about to take one.
+// Returns true if the thread holds a robust lock or is about to acquire one.
 inline bool UsesRobustLock(HostPid thread, std::uint64_t head) {
   const auto list = ReadObject<RobustList>(thread, RemoteAddr{head});
   return list && (list->first != head || list->pending != 0);

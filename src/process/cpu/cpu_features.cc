@@ -17,8 +17,8 @@ struct Word {
   std::uint32_t leaf;
   std::uint32_t subleaf;
   Source source;
-  // Bits without a name in the table below that count all the same, since they
-  // will be instructions of CPUs to come.
+  // Bits that count although the table below has no name for them, because
+  // future CPUs will use them for new instructions.
   std::uint32_t nameless;
 };
 constexpr std::uint32_t kAvx10Leaf = 0x24;
@@ -28,10 +28,12 @@ constexpr std::array<Word, CpuFeatureSet::kWords> kWordTable = {{
     {0x7, 0, Source::kEbx, 0},
     {0x7, 0, Source::kEcx, 0},
     {0x7, 0, Source::kEdx, 0},
-    // But for kernels: LASS, the performance counters, FRED, LKGS, WRMSRNS, NMI
-    // sources, HRESET, LAM, MSRLIST, INVD. But for speed: fast string moves.
+    // Excluded as kernel-only: LASS, the performance counters, FRED, LKGS,
+    // WRMSRNS, NMI sources, HRESET, LAM, MSRLIST, INVD. Excluded as speedups:
+    // fast string moves.
     {0x7, 1, Source::kEax, 0x3301'e200},
-    // But for kernels: UINTR timers, user MSRs, CET. But for speed: PREFETCHI.
+    // Excluded as kernel-only: UINTR timers, user MSRs, CET. Excluded as a
+    // speedup: PREFETCHI.
     {0x7, 1, Source::kEdx, 0xfe00'02cf},
     {0xd, 1, Source::kEax, 0},
     {0x1e, 1, Source::kEax, 0xffff'ffff},  // kinds of AMX
@@ -103,7 +105,7 @@ constexpr std::array kFeatures = {
     Feature{10, 30, "3dnowext"}, Feature{10, 31, "3dnow"},
     // Leaf 0x80000008, EBX.
     Feature{11, 0, "clzero"}, Feature{11, 4, "rdpru"},
-    // XCR0: what the kernel saves for a program.
+    // XCR0: the register sets that the kernel has enabled.
     Feature{12, 2, "AVX registers"}, Feature{12, 5, "AVX-512 registers"},
     Feature{12, 6, "AVX-512 registers"}, Feature{12, 7, "AVX-512 registers"},
     Feature{12, 18, "AMX registers"}, Feature{12, 19, "APX registers"},
@@ -112,9 +114,10 @@ constexpr std::array kFeatures = {
     // A bit for each version of AVX10.
     Feature{14, 0, "avx10.1"}, Feature{14, 1, "avx10.2"}};
 
-// In no x86-64 level, without registers of their own, and never decoded as
-// something else by a CPU that lacks them (as lzcnt is). misalignsse is a mode
-// in MXCSR, which no compiler or C library sets.
+// Features that a node may lack. They are in no x86-64 microarchitecture level,
+// have no registers of their own, and are never decoded as something else by a
+// CPU without them (as lzcnt is). misalignsse is an MXCSR mode that no compiler
+// or C library sets.
 constexpr auto kDispensable =
     std::to_array<std::string_view>({"3dnow",
                                      "3dnowext",
@@ -147,7 +150,7 @@ constexpr auto kDispensable =
                                      "vpclmulqdq",
                                      "xop"});
 
-// Null where it is none of CPUID's.
+// Returns null if `source` is not a CPUID register.
 std::uint32_t* RegisterOf(Source source, CpuidRow& row) {
   switch (source) {
     case Source::kEax:
@@ -170,12 +173,12 @@ std::uint32_t ValueOf(const Word& word, const CpuTable& table) {
   }
   CpuidRow row = table.Answer(word.leaf, word.subleaf);
   if (word.leaf == kAvx10Leaf) {
-    return (1U << std::min(row.ebx & 0xff, 16U)) - 1;  // it tells the version
+    return (1U << std::min(row.ebx & 0xff, 16U)) - 1;  // EBX holds the version
   }
   return *RegisterOf(word.source, row);
 }
 
-// The bits of a word that count.
+// Returns the bits of a feature word that are compared.
 std::uint32_t MaskOf(std::size_t word) {
   std::uint32_t mask = kWordTable[word].nameless;
   for (const auto& feature : kFeatures) {

@@ -1,3 +1,6 @@
+// CPU compatibility between nodes: extracts the features visible to programs
+// from CPUID, XCR0 and AT_HWCAP2, and compares them with home's. Used by the
+// balancer, the deputy and checkpoints to decide where a process can run.
 #ifndef SSI_PROCESS_CPU_CPU_FEATURES_H_
 #define SSI_PROCESS_CPU_CPU_FEATURES_H_
 
@@ -13,10 +16,10 @@
 
 namespace ssi {
 
-// What a program can find out about a CPU and then rely on: instructions, and
-// the registers that the kernel has enabled. Nothing of what only kernels use,
-// or of what only makes the same instructions faster: two equal CPUs may differ
-// in that by their microcode.
+// The features that a program can detect and then rely on: instructions, and
+// the registers that the kernel has enabled. Kernel-only features and pure
+// speedups are excluded, because identical CPUs may differ in those by
+// microcode.
 class CpuFeatureSet {
  public:
   static constexpr std::size_t kWords = 15;
@@ -24,21 +27,21 @@ class CpuFeatureSet {
   CpuFeatureSet() = default;
   static CpuFeatureSet Of(const CpuTable& table);
 
-  // Short, for what nodes tell each other all the time; nothing where `text` is
-  // none.
+  // A compact encoding for the status that nodes exchange regularly. From()
+  // returns nullopt for malformed text.
   [[nodiscard]] std::string ToText() const;
   static std::optional<CpuFeatureSet> From(std::string_view text);
 
-  // Those of this one that `other` lacks, by name.
+  // Returns the names of the features in this set that `other` lacks.
   [[nodiscard]] std::vector<std::string> Beyond(
       const CpuFeatureSet& other) const;
 
-  // Those of them without which a guest cannot even begin on `node`. For the
-  // others it gets a SIGILL if it does use one, and comes home.
+  // Returns the subset of Beyond() without which a guest cannot start on
+  // `node`. If it uses one of the others, it gets SIGILL and returns home.
   [[nodiscard]] std::vector<std::string> RequiredBeyond(
       const CpuFeatureSet& node) const;
 
-  // Guests there see home's CPU, whatever the node's can do besides
+  // The node can show guests home's CPUID and hide its own extra features
   // (cpuid_trap.h).
   bool shows_home = false;
 
@@ -48,30 +51,30 @@ class CpuFeatureSet {
   std::array<std::uint32_t, kWords> words_{};
 };
 
-// The reason with which a guest then comes home. It is not sent to that node
-// again.
+// The reason given when a guest returns home after such a SIGILL. It is not
+// sent to that node again.
 inline constexpr std::string_view kLacksInstruction =
     "it uses an instruction that the CPU there lacks";
 
-// Takes away the features with these names, as /proc/cpuinfo has them.
+// Clears the features with these /proc/cpuinfo names from `table`.
 void TakeAway(const std::set<std::string, std::less<>>& names, CpuTable& table);
 
-// This node's CPU. SSI_PROBE=-NAME,... in the environment takes some features
-// away, for the tests of a node with another one.
+// Returns this node's CPU. Tests can simulate another CPU by disabling features
+// with SSI_PROBE=-NAME,... in the environment.
 CpuTable CpuHere();
-// The same, as home tells it when it asks whether a node takes a process.
+// Returns CpuHere() as text, as home sends it in ASK.
 std::string CpuFeatures();
 
-// How a node's CPU suits a process whose home has another one.
+// How a node's CPU compares with that of a process's home.
 enum class CpuFit : std::uint8_t {
   kEqual,
-  // It has more than home, and can hide that only by patching the program.
+  // It has extra features, and can hide them only by patching the program.
   kMore,
-  kLess,  // it cannot run what has begun at home
+  kLess,  // it lacks required features of home
 };
 CpuFit FitOf(const CpuFeatureSet& home, const CpuFeatureSet& node);
-// Of a node that is kMore: those that home lacks, by name. Both as ToText() has
-// them; of what is no such text nothing is known.
+// Returns the names of the extra features of a kMore node. Both arguments come
+// from ToText(); the result is empty if either is malformed.
 std::vector<std::string> MoreThanHome(std::string_view home,
                                       std::string_view node);
 

@@ -1,3 +1,6 @@
+// Patches a guest's sched_getcpu(3), through /proc/PID/mem, so that it only
+// returns CPU numbers that are valid at home. capture.cc records home's CPU
+// count; remote/body/body.cc applies the patch.
 #ifndef SSI_PROCESS_CPU_CPU_NUMBERS_H_
 #define SSI_PROCESS_CPU_CPU_NUMBERS_H_
 

@@ -13,7 +13,7 @@ namespace ssi {
 
 namespace {
 
-// CPUID leaves come in ranges, each of which begins with its own end.
+// CPUID leaves come in ranges; the first leaf of each reports the last.
 constexpr std::array kRanges = {0U, 0x4000'0000U, 0x8000'0000U};
 constexpr std::uint32_t kMostOfRange = 0xff;
 
@@ -21,11 +21,11 @@ constexpr std::uint32_t kMostOfRange = 0xff;
 // appendix E).
 enum class Subleaves : std::uint8_t {
   kNone,
-  kCounted,  // EAX of the first is the number of the last
+  kCounted,  // EAX of subleaf 0 is the last subleaf
   kTyped,    // until one whose type, in EAX bits 0 to 4, is 0
   kLevels,   // until one whose type, in ECX bits 8 to 15, is 0
   kBits,     // one for each bit of a mask: 64 at most
-  kFew,      // not told; never more than four
+  kFew,      // not reported; never more than four
 };
 struct LeafRule {
   std::uint32_t leaf;
@@ -118,7 +118,7 @@ CpuTable ReadThisCpu() {
   return table;
 }
 
-// ---- text: numbers of a row with commas, rows with semicolons ---------------
+// ---- text format: commas between numbers, semicolons after rows -------------
 
 template <typename T>
 std::optional<T> TakeNumber(std::string_view& text, char end) {
@@ -134,7 +134,7 @@ std::vector<CpuidRow> ReadCpuid(const Cpuid& cpuid) {
   std::vector<CpuidRow> rows;
   for (std::uint32_t first : kRanges) {
     std::uint32_t last = cpuid(first, 0).eax;
-    // A range that is not there answers as another one does.
+    // An unimplemented range returns the data of another leaf.
     if (last < first || last - first > kMostOfRange) {
       continue;
     }
@@ -154,8 +154,8 @@ CpuidRow CpuTable::Answer(std::uint32_t leaf, std::uint32_t subleaf) const {
   }
   CpuidRow answer{leaf, subleaf};
   if (SubleavesOf(leaf) == Subleaves::kLevels) {
-    // Beyond the last level too, it says which one was asked for, and which CPU
-    // answers.
+    // Even beyond the last level, ECX echoes the requested level and EDX
+    // identifies the CPU.
     const auto first = std::ranges::find(
         rows, leaf, [](const CpuidRow& row) { return row.leaf; });
     answer.ecx = first == rows.end() ? 0 : subleaf & 0xff;

@@ -1,5 +1,6 @@
-// What a CPU says of itself, as a value: so that another node can compare it,
-// answer for it, and lay registers out as it does.
+// A snapshot of a CPU's CPUID leaves, XCR0 and AT_HWCAP2. Nodes exchange it to
+// compare features (cpu_features.h), emulate CPUID (cpuid_trap.h) and convert
+// XSAVE layouts (extended_state.h).
 #ifndef SSI_PROCESS_CPU_CPU_TABLE_H_
 #define SSI_PROCESS_CPU_CPU_TABLE_H_
 
@@ -13,7 +14,7 @@
 
 namespace ssi {
 
-// What the CPUID instruction gives for one pair of EAX and ECX.
+// The output of the CPUID instruction for one leaf (EAX) and subleaf (ECX).
 struct CpuidRow {
   std::uint32_t leaf = 0;
   std::uint32_t subleaf = 0;  // 0 where the leaf has none
@@ -26,33 +27,33 @@ struct CpuidRow {
 };
 
 struct CpuTable {
-  std::vector<CpuidRow> rows;  // in order; without those that are all zero
+  std::vector<CpuidRow> rows;  // sorted; all-zero rows are omitted
   std::uint64_t xcr0 = 0;    // which extended registers the kernel has enabled
-  std::uint64_t hwcap2 = 0;  // AT_HWCAP2: what it lets programs do besides
+  std::uint64_t hwcap2 = 0;  // AT_HWCAP2: other features that it has enabled
 
-  // What the instruction gives a program, also for a leaf that is not there.
+  // Returns the output of CPUID, also for a leaf that is not in the table.
   [[nodiscard]] CpuidRow Answer(std::uint32_t leaf,
                                 std::uint32_t subleaf) const;
 
   bool operator==(const CpuTable&) const = default;
 };
 
-// Of one pair of EAX and ECX.
+// Executes or simulates CPUID for one leaf and subleaf.
 using Cpuid =
     std::function<CpuidRow(std::uint32_t leaf, std::uint32_t subleaf)>;
-// All rows that `cpuid` has.
+// Enumerates all leaves and subleaves of `cpuid`.
 std::vector<CpuidRow> ReadCpuid(const Cpuid& cpuid);
 
-// Of this machine; read once, since each of some hundred instructions can be a
-// trap into a hypervisor.
+// Returns this machine's table. It is cached, because each of the hundred or so
+// CPUID instructions may trap into a hypervisor.
 const CpuTable& ThisCpu();
 
-// As text, for a message to another node.
+// Serializes a table for a message to another node.
 std::string ToText(const CpuTable& table);
-// kProtocol where it is none, or longer than any is.
+// Parses the output of ToText(). Returns kProtocol if malformed or too long.
 Result<CpuTable> CpuTableFrom(std::string_view text);
-// Of each row 9 bytes for each of its six numbers; the largest CPUs known have
-// less than 150.
+// The largest known CPUs have fewer than 150 rows. A row takes up to 9 bytes
+// for each of its six numbers.
 constexpr std::size_t kMostCpuRows = 512;
 constexpr std::size_t kMostCpuText = (kMostCpuRows + 1) * 6 * 9;
 

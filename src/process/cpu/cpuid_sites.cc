@@ -10,7 +10,8 @@ namespace {
 // Decodings from different starts converge within a few instructions.
 constexpr std::size_t kLookBack = 512;
 
-// One of 15 successive bytes begins a real instruction.
+// Decodes from 15 consecutive offsets, one of which must start a real
+// instruction.
 bool StartsInstruction(std::string_view code, std::size_t site) {
   const std::size_t first = site - std::min(site, kLookBack);
   for (std::size_t start = first; start < first + kMaxInstructionLength;
@@ -30,8 +31,8 @@ bool IsMove(unsigned opcode) {
   return opcode == 0x89 || opcode == 0x8b;
 }
 
-// About a third of the instructions in random bytes, and nearly all in
-// programs.
+// These opcodes make up about a third of the instructions decoded from random
+// bytes, and nearly all of those in programs.
 bool IsCommon(unsigned opcode) {
   constexpr std::string_view kOthers =
       "\x01\x09\x0d\x21\x25\x29\x31\x39\x3d\x80\x81\x83\x84\x85\x87\x88\x8d"
@@ -53,8 +54,8 @@ bool SelectsLeaf(std::string_view code, std::size_t site) {
          (before[at + 4] == 0 || before[at + 4] == '\x80');
 }
 
-// Looks for a run of instructions that has the site well inside. The moves rule
-// out text and filler.
+// Searches for a run of common instructions with the site well inside it.
+// Requiring some `mov`s rules out text and filler.
 bool IsInOrdinaryCode(std::string_view code, std::size_t site) {
   constexpr int kRun = 48;
   const bool selects_leaf = SelectsLeaf(code, site);

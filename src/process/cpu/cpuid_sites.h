@@ -9,11 +9,11 @@
 
 namespace ssi {
 
-// Returns their offsets. The bytes 0f a2 also occur inside other instructions,
-// and in constant data, where a patch would corrupt the program. So they count
-// only if every way of decoding the preceding bytes starts an instruction
-// there, and the instructions around them are those of ordinary integer code.
-// In doubt they do not.
+// Returns the offsets of the CPUID instructions. The bytes 0f a2 also occur
+// inside other instructions and in constant data, where a patch would corrupt
+// the program. So they count only if every decoding of the preceding bytes
+// starts an instruction there, and the surrounding instructions look like
+// ordinary integer code. Doubtful matches are skipped.
 std::vector<std::size_t> FindCpuidSites(std::string_view code);
 
 }  // namespace ssi

@@ -12,8 +12,8 @@ constexpr std::size_t kHeader = 512;  // XSTATE_BV, XCOMP_BV
 constexpr unsigned kFirstPart = 2;    // 0 and 1: x87 and SSE
 constexpr unsigned kProtectionKeys = 9;
 constexpr unsigned kTiles = 18;
-// What a program without keys of its own has (init_pkru_value, arch/x86/mm/
-// pkeys.c): nothing but key 0 may be used.
+// The default PKRU value (init_pkru_value, arch/x86/mm/pkeys.c), which allows
+// access through key 0 only.
 constexpr std::uint32_t kNoKeys = 0x5555'5554;
 
 template <typename T>
@@ -50,7 +50,7 @@ const char* NameOf(unsigned part) {
   }
 }
 
-// As if never written: nothing is lost without it.
+// Returns true if a component is in its initial state and can be dropped.
 bool IsInitial(unsigned part, std::span<const std::byte> bytes) {
   if (part == kProtectionKeys && bytes.size() >= sizeof kNoKeys &&
       TakeFrom<std::uint32_t>(bytes, 0) == kNoKeys) {
@@ -60,7 +60,8 @@ bool IsInitial(unsigned part, std::span<const std::byte> bytes) {
       bytes, [](std::byte byte) { return byte == std::byte{}; });
 }
 
-// `from`, and after it the registers that a program without any has there.
+// Copies the components in use. PKRU gets its default value if only `to` has
+// it.
 Status CopyParts(std::span<const std::byte> area, const StateLayout& from,
                  const StateLayout& to, std::span<std::byte> out) {
   auto in_use = TakeFrom<std::uint64_t>(area, kHeader);
@@ -160,7 +161,7 @@ Status ConvertFrameState(std::span<std::byte> area, const StateLayout& from,
   auto in_use = TakeFrom<std::uint64_t>(area, kHeader);
   StateLayout fitting;
   for (const auto& part : to.parts) {
-    // The kernel has a place for tiles only of a thread that has used them.
+    // The kernel reserves space for tiles only if the thread has used them.
     bool wanted = part.number != kTiles || (in_use >> kTiles & 1) != 0;
     if (wanted && part.offset + part.size <= room) {
       fitting.parts.push_back(part);

@@ -1,5 +1,6 @@
-// The registers that XSAVE knows, and where each CPU has them in memory: the
-// same register can be at another place, or nowhere, on another node.
+// Converts XSAVE areas between CPUs: a state component may be at another offset
+// on another node, or missing. Handles both ptrace's NT_X86_XSTATE and the area
+// in a signal frame. Used by foreign_state.h and linker_save_area.cc.
 #ifndef SSI_PROCESS_CPU_EXTENDED_STATE_H_
 #define SSI_PROCESS_CPU_EXTENDED_STATE_H_
 
@@ -22,14 +23,14 @@ struct StatePart {
   bool operator==(const StatePart&) const = default;
 };
 
-// Where a node has them. x87 and SSE are at the same place on all.
+// A node's XSAVE layout. x87 and SSE are at the same offsets on all CPUs.
 struct StateLayout {
   std::vector<StatePart> parts;
 
-  // By leaf 0xd, of what the kernel has enabled.
+  // Reads the components that the kernel has enabled from CPUID leaf 0xd.
   static StateLayout Of(const CpuTable& table);
   [[nodiscard]] const StatePart* Find(unsigned number) const;
-  // Of an area with all of them, as NT_X86_XSTATE has it.
+  // Returns the size of an NT_X86_XSTATE area with all components.
   [[nodiscard]] std::size_t Size() const;
   // XCR0.
   [[nodiscard]] std::uint64_t Features() const;
@@ -37,18 +38,18 @@ struct StateLayout {
   bool operator==(const StateLayout&) const = default;
 };
 
-// An area of NT_X86_XSTATE, from one node to another. The kernel takes it only
-// in exactly its own layout. kUnsupported, with the name of the registers,
-// where some hold values that the other node has no place for.
+// Converts an NT_X86_XSTATE area to another layout; the kernel only accepts
+// exactly its own. Returns kUnsupported, naming the registers, if a component
+// is in use that `to` lacks.
 Result<std::vector<std::byte>> ConvertState(std::span<const std::byte> area,
                                             const StateLayout& from,
                                             const StateLayout& to);
 
-// What the kernel writes into the area of a signal frame, at kFrameBytes
-// (struct _fpx_sw_bytes, uapi/asm/sigcontext.h).
+// The metadata that the kernel writes at offset kFrameBytes of a signal frame's
+// XSAVE area (struct _fpx_sw_bytes, uapi/asm/sigcontext.h).
 struct FrameBytes {
   std::uint32_t magic = 0;
-  std::uint32_t extended_size = 0;  // the room that the area has, and kMagicEnd
+  std::uint32_t extended_size = 0;  // allocated size, including kMagicEnd
   std::uint64_t features = 0;
   std::uint32_t size = 0;  // of the area; kMagicEnd follows
   std::uint32_t padding[7] = {};
@@ -60,14 +61,13 @@ constexpr std::uint32_t kMagicEnd = 0x46505845;    // FP_XSTATE_MAGIC2
 constexpr std::size_t kLeastState = 576;           // x87, SSE and the header
 constexpr std::size_t kMostState = 16384;
 
-// Whether `area` begins with the area of a signal frame, all of which is in it.
+// Returns true if `area` starts with the complete XSAVE area of a signal frame.
 bool IsFrameState(std::span<const std::byte> area);
 
-// The same for the area of a signal frame, in its place on the stack. Left in
-// another layout, rt_sigreturn would take what is there for other registers, or
-// forget all but x87 and SSE, without any error (arch/x86/kernel/fpu/signal.c).
-// Its room does not grow: kUnsupported too where that is too small for what is
-// in use.
+// Converts the XSAVE area of a signal frame in place. Given a foreign layout,
+// rt_sigreturn would silently load the wrong registers, or drop all but x87 and
+// SSE (arch/x86/kernel/fpu/signal.c). The area cannot grow, so this also
+// returns kUnsupported if the components in use do not fit.
 Status ConvertFrameState(std::span<std::byte> area, const StateLayout& from,
                          const StateLayout& to);
 

@@ -20,7 +20,7 @@ namespace ssi {
 
 namespace {
 
-constexpr std::uint64_t kAlignment = 64;  // of the area of a frame
+constexpr std::uint64_t kAlignment = 64;  // of a frame's XSAVE area
 
 std::uint64_t WordAt(std::span<const std::byte> bytes, std::size_t at) {
   std::uint64_t word = 0;
@@ -28,15 +28,15 @@ std::uint64_t WordAt(std::span<const std::byte> bytes, std::size_t at) {
   return word;
 }
 
-// A frame begins below its area, which its context points to: struct
-// rt_sigframe, and up to 24 bytes for its alignment (get_sigframe and
+// A frame lies below the XSAVE area that its context points to: struct
+// rt_sigframe plus up to 24 bytes of alignment (get_sigframe and
 // align_sigframe, arch/x86/kernel/signal.c).
 constexpr std::uint64_t kFrameSize =
     kFrameContext + kContextMask + sizeof(std::uint64_t) + sizeof(siginfo_t);
 constexpr std::uint64_t kMostBelow = kFrameSize + 24;
 
-// The stack pointer that the frame of the area at `state` goes back to; nothing
-// where there is no such frame.
+// Returns the stack pointer saved in the frame whose XSAVE area is at `state`,
+// or nullopt if there is no such frame.
 std::optional<std::uint64_t> InterruptedStack(HostPid pid,
                                               std::uint64_t state) {
   std::vector<std::byte> below(kMostBelow);
@@ -52,8 +52,8 @@ std::optional<std::uint64_t> InterruptedStack(HostPid pid,
   return std::nullopt;
 }
 
-// One thread's search. Reads piece by piece, each with what an area at its end
-// can reach into.
+// Scans stacks for signal frames. Reads in chunks that overlap by the maximum
+// size of an XSAVE area.
 class FrameSearch {
  public:
   FrameSearch(HostPid pid, const std::vector<ImageArea>& areas,
@@ -78,7 +78,7 @@ class FrameSearch {
     if (area == areas_.end()) {
       return;
     }
-    // What is above the lowest address so far has been looked at.
+    // Everything above the lowest address so far has already been scanned.
     auto [looked, first] = looked_.try_emplace(area->vma.start, area->vma.end);
     std::uint64_t end = looked->second;
     looked->second = std::min(end, sp);
@@ -115,7 +115,7 @@ class FrameSearch {
   const std::vector<ImageArea>& areas_;
   const std::vector<MemoryRun>& contents_;
   std::vector<std::uint64_t> stacks_;
-  std::map<std::uint64_t, std::uint64_t> looked_;  // by the start of an area
+  std::map<std::uint64_t, std::uint64_t> looked_;  // keyed by mapping start
   std::set<std::uint64_t> found_;
   std::vector<std::byte> piece_;
 };
@@ -134,8 +134,8 @@ Status ConvertFrame(HostPid pid, std::uint64_t address, const StateLayout& from,
   return WriteMemory(pid, RemoteAddr{address}, area);
 }
 
-// Where the frames of this node are larger than home's, a handler may not fit
-// onto the stack that the program has made for it: the kernel would end it.
+// If this node's signal frames are larger than home's, they may not fit on the
+// program's alternate signal stack, and the kernel would kill it.
 Status CheckSignalStack(const ThreadImage& thread,
                         const AuxiliaryVector& home) {
   constexpr std::uint32_t kDisabled = 2;  // SS_DISABLE

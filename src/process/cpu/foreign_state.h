@@ -1,5 +1,6 @@
-// What an image brings from a node with another CPU: registers that are laid
-// out as there, in the image and on the stacks of its threads.
+// Adapts a process that arrives from a CPU with another XSAVE layout: converts
+// the registers in the image and in the signal frames on its stacks. Called on
+// the target by migration/image_stream.cc, Body and the stand-in.
 #ifndef SSI_PROCESS_CPU_FOREIGN_STATE_H_
 #define SSI_PROCESS_CPU_FOREIGN_STATE_H_
 
@@ -13,19 +14,19 @@
 
 namespace ssi {
 
-// The frames of the signal handlers that are under way, by the addresses of
-// their registers: what `sp`, a thread's stack pointer, has above it, and the
-// stacks that were interrupted. Only `contents` are looked at, which hold
-// everything that was ever written.
+// Returns the addresses of the XSAVE areas of a thread's active signal frames.
+// Scans the stack above `sp`, and the stacks that those handlers interrupted.
+// Only reads `contents`, which covers every page that was ever written.
 std::vector<std::uint64_t> FindFrameStates(
     HostPid pid, const std::vector<ImageArea>& areas,
     const std::vector<MemoryRun>& contents, std::uint64_t sp);
 
-// Lays the registers of all threads out for `here`. An error says, in words,
-// what this node has no place for; then the process must not start here.
+// Converts the XSAVE state of all threads to the layout `here`. On failure the
+// message names the state that does not fit, and the process must not start on
+// this node.
 Status AdaptRegisters(ProcessImage& image, const StateLayout& here);
-// The same for the frames of handlers, in the memory of process `pid`, which
-// has the contents already. Costs nothing where both nodes are alike.
+// Converts the signal frames in process `pid`, whose memory must already be
+// filled. No-op if both nodes have the same layout.
 Status AdaptFrames(const ProcessImage& image,
                    const std::vector<MemoryRun>& contents, HostPid pid,
                    const StateLayout& here);

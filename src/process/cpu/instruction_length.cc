@@ -106,7 +106,7 @@ class LengthDecoder {
     return 0;
   }
 
-  // With its SIB byte and displacement.
+  // Also skips the SIB byte and the displacement.
   void SkipModRm() {
     const unsigned modrm = Take();
     const unsigned mod = modrm >> 6U;

@@ -13,7 +13,7 @@ constexpr std::size_t kMaxInstructionLength = 15;
 constexpr unsigned kTwoByteOpcodes = 0x100;
 
 struct Instruction {
-  std::size_t length = 0;  // at least 1, also of an invalid one
+  std::size_t length = 0;  // at least 1, even if invalid
   unsigned opcode = 0;
 };
 

@@ -12,11 +12,11 @@
 namespace ssi {
 namespace {
 
-// mov $MASK, %eax; xor %edx, %edx; and a little later the instruction that uses
-// it.
+// Size of `mov $MASK, %eax; xor %edx, %edx`.
 constexpr std::size_t kMaskLoadSize = 7;
 
-// The offset of that instruction, or npos if `code` does not begin so.
+// If `code` starts with a mask load, returns the offset of the instruction that
+// uses the mask, otherwise npos.
 std::size_t FindMaskUse(std::string_view code) {
   constexpr std::size_t kFarthest = 128;
   std::size_t use = std::string_view::npos;
@@ -31,7 +31,7 @@ std::size_t FindMaskUse(std::string_view code) {
   return use;
 }
 
-// Returns how many there are.
+// Returns the number of masks patched.
 Result<int> NarrowIn(const MemoryFile& memory, const Vma& linker,
                      ProcessImage& image) {
   std::string code(linker.size(), '\0');

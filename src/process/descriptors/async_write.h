@@ -1,4 +1,6 @@
-// A write that a process away does not wait for.
+// Wire format of write-behind: a write that a remote process sends home without
+// waiting for the result. Sent by files/fast_path/write_ring.h and
+// files/away/file_calls.cc, and applied by files/home/write_behind.cc.
 #ifndef SSI_PROCESS_DESCRIPTORS_ASYNC_WRITE_H_
 #define SSI_PROCESS_DESCRIPTORS_ASYNC_WRITE_H_
 
@@ -6,15 +8,15 @@
 
 namespace ssi {
 
-// How the payload of a kWrite frame begins, as it is in memory; then come the
-// bytes.
+// Header of the payload of a kWrite frame, in its in-memory layout. The data
+// follows.
 struct AsyncWrite {
   static constexpr std::uint64_t kAtPosition = ~std::uint64_t{0};
-  static constexpr std::uint64_t kMost = 64000;  // bytes: they go in one part
+  static constexpr std::uint64_t kMost = 64000;  // max bytes, sent in one part
 
   std::int32_t number = -1;  // the descriptor
   std::uint32_t zero = 0;
-  std::uint64_t offset = kAtPosition;  // where the file stands, or pwrite's
+  std::uint64_t offset = kAtPosition;  // or the offset of a pwrite
 };
 static_assert(sizeof(AsyncWrite) == 16);
 

@@ -17,7 +17,7 @@ namespace ssi {
 bool MayShareDescription(HeldDescriptor one, HeldDescriptor other) {
   const long order = ::syscall(SYS_kcmp, Raw(one.process), Raw(other.process),
                                KCMP_FILE, one.number, other.number);
-  // One that has gone meanwhile shares nothing.
+  // A process or fd that has disappeared shares nothing.
   return order == 0 || (order < 0 && errno != ESRCH && errno != EBADF);
 }
 

@@ -1,4 +1,6 @@
-// The open files of other processes: what open(2) calls descriptions.
+// Compares and repositions the open file descriptions (see open(2)) of other
+// processes, using kcmp(2) and pidfd_getfd(2). Used by files/home, the deputy
+// and checkpoints.
 #ifndef SSI_PROCESS_DESCRIPTORS_DESCRIPTIONS_H_
 #define SSI_PROCESS_DESCRIPTORS_DESCRIPTIONS_H_
 
@@ -13,15 +15,16 @@ struct HeldDescriptor {
   int number = -1;
 };
 
-// Whether two descriptors share a position, by one open(2). True also where the
-// kernel does not say.
+// Returns true if two fds refer to the same open file description, or if the
+// kernel cannot tell.
 bool MayShareDescription(HeldDescriptor one, HeldDescriptor other);
 
-// Whether all threads of a process have one table of descriptors, which neither
-// its parent nor a child has.
+// Returns true if all threads of a process share one fd table, and neither its
+// parent nor a child shares it.
 bool HasOneTable(HostPid process);
 
-// As its own lseek(2) would. Nothing where it has no such file any more.
+// Sets the file position as lseek(2) in the process would. No-op if the fd is
+// no longer open.
 void SetPosition(HeldDescriptor file, std::int64_t position);
 
 }  // namespace ssi

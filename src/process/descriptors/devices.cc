@@ -44,7 +44,7 @@ bool OwnsDevices() {
   return kOwns;
 }
 
-// /dev for its owner: mounted once more, read-only.
+// Returns a read-only clone of the /dev mount, for a user who owns the devices.
 int ReadOnlyDevices() {
   static const UniqueFd kTree = [] {
     UniqueFd tree(::open_tree(
@@ -77,8 +77,8 @@ Device DeviceOf(HostPid thread, int number) {
   const std::string link = fmt::format("/proc/{}/fd/{}", Raw(thread), number);
   struct stat info {};
   std::error_code none;
-  // By its name first: a file's server may not answer. One of ReadOnlyDevices
-  // shows no /dev before it.
+  // Check the path first, because stat may block on a file server. A device
+  // opened through ReadOnlyDevices has no /dev prefix.
   const auto name = std::filesystem::read_symlink(link, none);
   const bool may_be =
       name.native().starts_with("/dev/") || name.parent_path() == "/";
@@ -111,7 +111,7 @@ bool FillIsCutShort(HostPid thread, const Registers& registers) {
   if (!registers.InCall() || registers.result() <= 0) {
     return false;
   }
-  // Of one call, however much it asks for (read(2), NOTES).
+  // The most that one syscall transfers (read(2), NOTES).
   constexpr std::uint64_t kMost = 0x7ffff000;
   auto lacks = [&registers, kMost](std::uint64_t wanted) {
     return static_cast<std::uint64_t>(registers.result()) <

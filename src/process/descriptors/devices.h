@@ -1,5 +1,6 @@
-// The devices that are the same on every machine: null(4), zero, full(4),
-// random(4) and urandom. They have no position, and keep nothing.
+// Identifies and opens the stateless devices that behave the same on every
+// machine: null(4), zero, full(4), random(4) and urandom. src/files gives a
+// remote process its node's own instead of forwarding their I/O home.
 #ifndef SSI_PROCESS_DESCRIPTORS_DEVICES_H_
 #define SSI_PROCESS_DESCRIPTORS_DEVICES_H_
 
@@ -12,7 +13,7 @@
 
 namespace ssi {
 
-// By their minor numbers.
+// The values are the minor device numbers.
 enum class Device : std::uint8_t {
   kNone = 0,
   kNull = 3,
@@ -22,17 +23,19 @@ enum class Device : std::uint8_t {
   kUrandom = 9,
 };
 
-// kNone for all other numbers.
+// Returns kNone for any other minor number.
 Device DeviceWith(std::uint32_t minor);
-// What a thread has open under a number. Waits for no file server.
+// Returns the device that a thread has open as fd `number`. Never blocks on a
+// file server.
 Device DeviceOf(HostPid thread, int number);
-// This machine's. `flags`: as F_GETFL has them.
+// Opens this machine's device. `flags` is as returned by F_GETFL.
 Result<UniqueFd> OpenDevice(Device device, int flags);
-// Who is given one of those cannot change its mode or owner.
+// Returns true if an fd from OpenDevice() cannot be used to change the device's
+// mode or owner.
 bool AreDevicesSafe();
 
-// At a signal-path stop: the stop has ended a getrandom(2) or a read of such a
-// device in the middle, where only a signal may.
+// Returns true if a stop in the signal delivery path has cut short a
+// getrandom(2) or a read of such a device, which natively only a signal can do.
 bool FillIsCutShort(HostPid thread, const Registers& registers);
 
 }  // namespace ssi

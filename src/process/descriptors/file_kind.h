@@ -1,3 +1,6 @@
+// Determines the file type of another process's fd with stat(2) on
+// /proc/TID/fd. Used by home_calls/call_descriptor.cc and
+// stand_in/cut_short.cc.
 #ifndef SSI_PROCESS_DESCRIPTORS_FILE_KIND_H_
 #define SSI_PROCESS_DESCRIPTORS_FILE_KIND_H_
 
@@ -7,13 +10,13 @@
 
 namespace ssi {
 
-// What a descriptor of another process, or of a thread of one, is of: its
-// st_mode, for S_ISSOCK and its like (inode(7)). 0 where there is none. Opens
-// nothing, so it never waits.
+// Returns the st_mode of a thread's fd, for S_ISSOCK and similar macros
+// (inode(7)), or 0 if it is not open. Does not open the file, which could
+// block.
 mode_t FileKind(HostPid thread, int fd);
 
-// Whether a read of it never waits for more: a regular file, a disk, or one of
-// the kernel's memory devices (/dev/zero, /dev/urandom).
+// Returns true if a read never waits for more data: the fd is a regular file, a
+// block device, or a memory device such as /dev/zero or /dev/urandom.
 bool NeverWaits(HostPid thread, int fd);
 
 }  // namespace ssi

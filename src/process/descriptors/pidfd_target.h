@@ -1,3 +1,5 @@
+// Resolves a pidfd held by another process to its target, through
+// /proc/PID/fdinfo. Used by home_calls for forwarded syscalls on pidfds.
 #ifndef SSI_PROCESS_DESCRIPTORS_PIDFD_TARGET_H_
 #define SSI_PROCESS_DESCRIPTORS_PIDFD_TARGET_H_
 
@@ -7,15 +9,14 @@
 
 namespace ssi {
 
-// Whom a pidfd means.
+// The process or thread that a pidfd refers to.
 struct PidFdTarget {
   HostPid process{};
-  HostPid thread{};        // the same, or the one that it was opened for
+  HostPid thread{};        // equals `process` unless `of_thread`
   bool of_thread = false;  // PIDFD_THREAD: signals go to that thread alone
 };
 
-// Of a descriptor of another process, by /proc/PID/fdinfo. Nothing where it is
-// no pidfd, or of a process that is gone.
+// Returns nullopt if `fd` is not a pidfd or its target is gone.
 std::optional<PidFdTarget> TargetOfPidFd(HostPid owner, int fd);
 
 }  // namespace ssi

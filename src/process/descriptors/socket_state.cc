@@ -15,7 +15,7 @@ namespace ssi {
 
 namespace {
 
-// connect(2) alone cannot be made again.
+// connect(2) is omitted because it cannot be reissued.
 constexpr std::array<std::uint64_t, 8> kReceive = {
     SYS_read,     SYS_readv,  SYS_recvfrom, SYS_recvmsg,
     SYS_recvmmsg, SYS_accept, SYS_accept4,  SYS_splice};
@@ -33,7 +33,7 @@ std::optional<int> OptionOf(std::uint64_t number) {
 // An option of a socket of another process.
 template <typename T>
 std::optional<T> OptionValue(HostPid thread, int fd, int option) {
-  // Closing a duplicate of anything else can wait.
+  // Closing a duplicate of any other file type could block.
   if (!S_ISSOCK(FileKind(thread, fd))) {
     return std::nullopt;
   }

@@ -1,3 +1,6 @@
+// Reads the type and timeouts of another process's socket, using pidfd_getfd(2)
+// and getsockopt(2). Used by the stand-in for interrupted syscalls, and by
+// home_calls/call_descriptor.cc.
 #ifndef SSI_PROCESS_DESCRIPTORS_SOCKET_STATE_H_
 #define SSI_PROCESS_DESCRIPTORS_SOCKET_STATE_H_
 
@@ -9,16 +12,15 @@
 
 namespace ssi {
 
-// How long a system call of a thread of another process on its socket `fd`
-// waits at most: SO_RCVTIMEO or SO_SNDTIMEO (socket(7)). Nothing where it waits
-// for ever, is no such call or no socket, or cannot be looked at.
+// Returns the timeout of syscall `number` on a thread's socket `fd`:
+// SO_RCVTIMEO or SO_SNDTIMEO (socket(7)). Returns nullopt if there is no
+// timeout, the syscall does not use one, or `fd` is not an accessible socket.
 std::optional<Nanos> SocketTimeout(HostPid thread, std::uint64_t number,
                                    int fd);
 
-// Whether it is a socket that gives and takes bytes without borders between
-// them.
+// Returns true if `fd` is a SOCK_STREAM socket.
 bool IsStreamSocket(HostPid thread, int fd);
-// Whether it is a socket that keeps what each call sends apart.
+// Returns true if `fd` is a socket that preserves message boundaries.
 bool KeepsBorders(HostPid thread, int fd);
 
 }  // namespace ssi

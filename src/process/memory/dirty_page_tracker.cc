@@ -20,8 +20,8 @@ namespace ssi {
 
 namespace {
 
-// uapi/linux/userfaultfd.h (Linux 6.7): writes go on by themselves, and are
-// noted in the page tables.
+// UFFD_FEATURE_WP_ASYNC (uapi/linux/userfaultfd.h, Linux 6.7): the kernel
+// resolves write faults itself and records them in the page tables.
 constexpr std::uint64_t kWriteProtectAsync = std::uint64_t{1} << 15;
 
 // uapi/linux/fs.h (Linux 6.7), for PAGEMAP_SCAN.
@@ -38,8 +38,8 @@ void Append(const PageRegion& region, std::vector<MemoryRun>& runs) {
   }
 }
 
-// The category of guards (MADV_GUARD_INSTALL); 0 before Linux 6.15, which
-// cannot tell them.
+// Returns the scan category of guard pages (MADV_GUARD_INSTALL), or 0 before
+// Linux 6.15, which lacks it.
 std::uint64_t GuardCategory() {
   static const std::uint64_t known = [] {
     auto pagemap = Open("/proc/self/pagemap", O_RDONLY);
@@ -60,8 +60,8 @@ std::uint64_t GuardCategory() {
   return known;
 }
 
-// Of the pages that have contents. Without those that are the kernel's page of
-// zeros, guards, and those that only have a mark of ours.
+// Returns a scan for populated pages. It excludes the shared zero page, guard
+// pages, and entries that only hold our write-protect marker.
 PagemapScanArg ForContents(const Vma& area) {
   PagemapScanArg scan{};
   scan.size = sizeof scan;
@@ -78,7 +78,7 @@ Status ScanEach(int pagemap, PagemapScanArg scan,
   std::array<PageRegion, 512> regions;
   scan.vec = reinterpret_cast<std::uint64_t>(regions.data());
   scan.vec_len = regions.size();
-  // One call can end early though the vector has room (seen on 6.18).
+  // One ioctl can return early although the vector has room (seen on 6.18).
   while (scan.start < scan.end) {
     const int count = ::ioctl(pagemap, kPagemapScan, &scan);
     if (count < 0) {
@@ -92,8 +92,8 @@ Status ScanEach(int pagemap, PagemapScanArg scan,
   return {};
 }
 
-// Whether all pages that have contents were marked before. An area that was
-// mapped or moved since was not.
+// Returns true if all populated pages are already tracked. A mapping created or
+// moved since the last scan is not.
 bool IsKnown(int pagemap, const Vma& area) {
   PagemapScanArg scan = ForContents(area);
   scan.category_mask |= kPageIsProtectable;
@@ -112,13 +112,14 @@ bool IsKnown(int pagemap, const Vma& area) {
   return true;
 }
 
-// Marks the pages, and tells which were written to since they were marked.
+// Write-protects the pages, and appends those that were dirty.
 Status Mark(int pagemap, const Vma& area, std::vector<MemoryRun>& written) {
   PagemapScanArg scan = ForContents(area);
   scan.flags = kProtectMatching | kCheckProtectable;
   scan.category_mask |= kPageIsWritten;
   scan.return_mask = kPageIsWritten;
-  // In pieces, so that nobody waits long; over a gap they grow.
+  // Work in chunks so that the lock is held briefly. The chunks grow while they
+  // find nothing.
   constexpr std::uint64_t kPiece = std::uint64_t{64} << 20;
   for (std::uint64_t piece = kPiece; scan.start < area.end;
        scan.start = scan.end) {
@@ -169,9 +170,9 @@ Result<DirtyPageTracker> DirtyPageTracker::Begin(Injector& calls, HostPid pid) {
   return DirtyPageTracker(pid, *std::move(userfault));
 }
 
-// The program may have mapped something else there by now. To register a part
-// of a mapping cuts it in two, and its mremap would fail: so the neighbours are
-// looked at just before, and after.
+// The program may have changed the mapping by now. Registering part of a VMA
+// splits it, which would make the program's mremap fail, so check the
+// neighbouring VMAs just before and after.
 bool DirtyPageTracker::Register(const Vma& area) const {
   if (!tracks()) {
     return false;
@@ -197,7 +198,8 @@ bool DirtyPageTracker::Register(const Vma& area) const {
 
 Status DirtyPageTracker::Take(const Vma& area,
                           std::vector<MemoryRun>& written) const {
-  // Opened each time: it shows the memory that the process had then.
+  // Reopened each time, because the fd stays bound to the address space that
+  // the process had at open.
   SSI_ASSIGN(UniqueFd pagemap, OpenPagemap(pid_));
   std::vector<MemoryRun> found;
   if (tracks() && IsKnown(pagemap.get(), area) &&
@@ -205,15 +207,15 @@ Status DirtyPageTracker::Take(const Vma& area,
     written.insert(written.end(), found.begin(), found.end());
     return {};
   }
-  // Before Linux 6.13 memory that was moved keeps marks which mean nothing any
-  // more. So all counts that there is, and not what Mark says.
+  // Before Linux 6.13, memory moved by mremap keeps stale write-protect bits.
+  // So ignore the result of Mark() and report all populated pages.
   if (Register(area)) {
     (void)Mark(pagemap.get(), area, found);
   }
   return AddContents(pid_, area, written);
 }
 
-// For this question alone the kernel has a short way (pagemap_scan_pmd_entry).
+// The kernel has a shortcut for exactly this query (pagemap_scan_pmd_entry).
 void DirtyPageTracker::AddUnmarked(const Vma& area,
                                std::vector<MemoryRun>& runs) const {
   PagemapScanArg scan{};

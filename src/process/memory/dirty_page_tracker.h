@@ -1,3 +1,6 @@
+// Dirty page tracking for a running process, using asynchronous userfaultfd(2)
+// write protection and the PAGEMAP_SCAN ioctl (Linux 6.7). The stand-in and
+// Body start a tracker; PreCopyRounds queries it.
 #ifndef SSI_PROCESS_MEMORY_DIRTY_PAGE_TRACKER_H_
 #define SSI_PROCESS_MEMORY_DIRTY_PAGE_TRACKER_H_
 
@@ -12,41 +15,40 @@
 
 namespace ssi {
 
-// Which pages of a process were written to since the last look, while it runs:
-// by the program, or by the kernel for it. The first write to a page after a
-// look takes 2 us longer.
+// Detects writes by the program and by the kernel on its behalf. The first
+// write to a page after each Take() costs an extra 2 us.
 //
-// Owner:      who copies the memory of a process that goes on.
-// Threads:    begun in the tracer's, with the process stopped; then one at a
-//             time, any.
-// Invariants: the process has no descriptor of it. Marks in its page tables go
-//             with this object.
-// Errors:     none where the kernel cannot tell (before Linux 6.7), or the
-//             process has executed another program: then all counts as written.
+// Owner:      the code that pre-copies the process's memory.
+// Threads:    Begin() on the tracer thread, with the process stopped; then any
+//             thread, one at a time.
+// Invariants: the process holds no fd for the userfaultfd. Destroying this
+//             object removes the write protection.
+// Errors:     none if tracking is unavailable (before Linux 6.7) or the process
+//             has called exec; all pages then count as dirty.
 class DirtyPageTracker {
  public:
-  // One that cannot tell.
+  // Creates a tracker that reports all pages as dirty.
   explicit DirtyPageTracker(HostPid pid) : pid_(pid) {}
-  // `calls`: into the process, which is stopped.
+  // Starts tracking. `calls` injects syscalls into the stopped process.
   static Result<DirtyPageTracker> Begin(Injector& calls, HostPid pid);
 
-  // Whether the kernel can tell.
+  // Returns true if the kernel tracks writes.
   [[nodiscard]] bool tracks() const { return userfault_.valid(); }
 
-  // The pages of private memory without a file that have contents and were
-  // written to since the last Take, or were never taken; appends, in order of
-  // address. A page that is written to meanwhile is in this answer or in the
-  // next, or in both. What was dropped is in none.
+  // Appends, in address order, the populated pages of a private anonymous
+  // mapping that are dirty since the last Take() or were never reported, and
+  // write-protects them. A page written concurrently is reported by this call,
+  // the next, or both. Discarded pages are not reported.
   Status Take(const Vma& area, std::vector<MemoryRun>& written) const;
 
   struct Pages {
-    std::vector<MemoryRun> contents;  // all that have some
-    std::vector<MemoryRun> written;   // those of them that Take would give
+    std::vector<MemoryRun> contents;  // all populated pages
+    std::vector<MemoryRun> written;   // the subset that Take() would report
   };
-  // Takes nothing. For a process that is stopped.
+  // Scans without write-protecting. Meant for a stopped process.
   Status Look(const Vma& area, Pages& pages) const;
-  // All but the pages that are known to be as they were taken, also some
-  // without contents; appends. Ten times as quick as Look.
+  // Appends all pages that may be dirty, including some unpopulated ones. Ten
+  // times faster than Look().
   void AddUnmarked(const Vma& area, std::vector<MemoryRun>& runs) const;
 
  private:
@@ -55,7 +57,7 @@ class DirtyPageTracker {
   [[nodiscard]] bool Register(const Vma& area) const;
 
   HostPid pid_;
-  UniqueFd userfault_;  // not valid: the kernel cannot tell
+  UniqueFd userfault_;  // invalid if tracking is unavailable
 };
 
 }  // namespace ssi

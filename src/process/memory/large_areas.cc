@@ -27,7 +27,7 @@ std::vector<Vma> LargeAreas(const std::vector<Vma>& areas) {
       ++at;
       continue;
     }
-    // One that grows while its writes are tracked does so in pieces.
+    // A mapping that grows while it is tracked becomes several adjacent VMAs.
     auto end = std::next(at);
     while (end != areas.end() && IsPlain(*end) &&
            end->start == std::prev(end)->end) {

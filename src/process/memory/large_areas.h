@@ -1,3 +1,6 @@
+// Selects the large anonymous mappings that are worth transferring separately
+// from the image. Used by pre-copy, the staging area, retained pages and
+// checkpoint/memory.
 #ifndef SSI_PROCESS_MEMORY_LARGE_AREAS_H_
 #define SSI_PROCESS_MEMORY_LARGE_AREAS_H_
 
@@ -8,9 +11,9 @@
 
 namespace ssi {
 
-// The areas of a process that are worth a way of their own beside its
-// image: private, without a file, to read and write, 1 MB with those that they
-// touch; not the stack, on which criu needs its pages. Pure.
+// Returns the private, anonymous, read-write mappings that span at least 1 MB
+// together with adjacent ones. Excludes the stack, whose pages CRIU needs.
+// Pure.
 std::vector<Vma> LargeAreas(const std::vector<Vma>& areas);
 
 std::vector<MemoryRun> RunsOf(const std::vector<Vma>& areas);

@@ -1,4 +1,6 @@
-// The memory of another process.
+// Reads and writes the memory of another process, using process_vm_readv(2),
+// process_vm_writev(2) and /proc/PID/mem. Used by both supervisors and by
+// checkpoints.
 #ifndef SSI_PROCESS_MEMORY_MEMORY_H_
 #define SSI_PROCESS_MEMORY_MEMORY_H_
 
@@ -16,20 +18,20 @@
 
 namespace ssi {
 
-// How many bytes could be read from `address` on, up to out.size(): the
-// readable prefix, as the process itself could read it (process_vm_readv(2)
-// keeps to the protection of the areas). 0 also where the process is gone.
+// Transfer as many bytes from `address` on as the process itself could access
+// (process_vm_readv(2) honors page protections), and return that count. Return
+// 0 if the process is gone.
 std::size_t ReadMemoryPrefix(HostPid pid, RemoteAddr address,
                              std::span<std::byte> out);
 std::size_t WriteMemoryPrefix(HostPid pid, RemoteAddr address,
                               std::span<const std::byte> data);
-// All of it, or an error (EFAULT's text where a part cannot be reached).
+// Transfer all bytes or fail, with EFAULT if a part is inaccessible.
 Status ReadMemory(HostPid pid, RemoteAddr address, std::span<std::byte> out);
 Status WriteMemory(HostPid pid, RemoteAddr address,
                    std::span<const std::byte> data);
 
-// A text that ends with NUL, as a system call reads a path; nothing where that
-// would be EFAULT or ENAMETOOLONG.
+// Reads a NUL-terminated path as a syscall would. Returns nullopt where that
+// would fail with EFAULT or ENAMETOOLONG.
 std::optional<std::string> ReadPath(HostPid pid, RemoteAddr address);
 
 template <typename T>
@@ -47,10 +49,10 @@ requires std::is_trivially_copyable_v<T> Status WriteObject(HostPid pid,
   return WriteMemory(pid, address, std::as_bytes(std::span(&value, 1)));
 }
 
-// /proc/PID/mem: reads and writes whatever the protection of the areas (the
-// kernel's FOLL_FORCE, which a tracer has). For code pages and PROT_NONE areas.
+// Access through /proc/PID/mem, which lets a tracer ignore page protections
+// (FOLL_FORCE). For code pages and PROT_NONE mappings.
 //
-// Threads: any; the file keeps the right it was opened with.
+// Threads: any; permissions are only checked at open.
 class MemoryFile {
  public:
   static Result<MemoryFile> Open(HostPid pid);
@@ -63,24 +65,25 @@ class MemoryFile {
   UniqueFd fd_;
 };
 
-// A run of bytes of another process, and where the bytes are in a buffer.
+// A contiguous range of bytes (a "run") in another process.
 struct MemoryRun {
   std::uint64_t address;
   std::uint64_t size;
 };
 
-// Reads `runs` one after the other into `out`, whose size is their sum, in as
-// few calls as the kernel takes (1024 pieces each).
+// Reads `runs` back to back into `out`, whose size must be their sum, with as
+// few syscalls as possible (1024 iovecs each).
 Status ReadRuns(HostPid pid, std::span<const MemoryRun> runs,
                 std::span<std::byte> out);
 Status WriteRuns(HostPid pid, std::span<const MemoryRun> runs,
                  std::span<const std::byte> data);
 
-// Which memory of a process travels; all in order of address.
+// The memory of a process that must be sent. All lists are sorted by address.
 struct CapturedMemory {
   std::vector<MemoryRun> contents;
-  std::vector<MemoryRun> unreadable;  // parts of it without PROT_READ
-  // Parts of it in mappings of files: a page of zeros there hides the file.
+  std::vector<MemoryRun> unreadable;  // the subset without PROT_READ
+  // The subset in file mappings. Zero pages there must be sent too, because
+  // they hide the file's contents.
   std::vector<MemoryRun> over_files;
 };
 

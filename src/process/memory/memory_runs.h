@@ -1,4 +1,6 @@
-// Sets of pages, as runs in order of address that do not touch. Pure.
+// Set operations on address ranges. A set is a vector of non-adjacent runs
+// sorted by address. Pure; used by the memory transfer code of migration and
+// checkpoints.
 #ifndef SSI_PROCESS_MEMORY_MEMORY_RUNS_H_
 #define SSI_PROCESS_MEMORY_MEMORY_RUNS_H_
 
@@ -9,16 +11,17 @@
 
 namespace ssi {
 
-// What of `from` is not in `cut`.
+// Returns the difference `from` - `cut`.
 std::vector<MemoryRun> Without(const std::vector<MemoryRun>& from,
                                const std::vector<MemoryRun>& cut);
-// What is in both.
+// Returns the intersection.
 std::vector<MemoryRun> Common(const std::vector<MemoryRun>& one,
                               const std::vector<MemoryRun>& other);
-// What is in either.
+// Returns the union, with adjacent runs merged.
 std::vector<MemoryRun> Together(const std::vector<MemoryRun>& one,
                                 const std::vector<MemoryRun>& other);
-// Takes `most` bytes at most off `runs`, from `next` on.
+// Removes and returns up to `most` bytes of `runs`, starting at index `next`,
+// which it advances.
 std::vector<MemoryRun> TakeSome(std::vector<MemoryRun>& runs, std::size_t& next,
                                 std::uint64_t most);
 std::uint64_t SizeOf(const std::vector<MemoryRun>& runs);

@@ -1,3 +1,6 @@
+// Reads the pages of another process in batches for sending, using
+// process_vm_readv(2). Used by the senders of images, pre-copy rounds, shared
+// memory and whole jobs.
 #ifndef SSI_PROCESS_MEMORY_PAGE_READER_H_
 #define SSI_PROCESS_MEMORY_PAGE_READER_H_
 
@@ -13,25 +16,26 @@
 
 namespace ssi {
 
-// Pieces of memory and their contents, one after the other.
+// Runs of memory and their concatenated contents.
 struct PageBatch {
   std::vector<MemoryRun> runs;
   std::span<const std::byte> data;  // valid until the next call of Next
 };
 
-// Reads the pages that must travel, in batches, and leaves out those that are
-// all zero and lie over no file: the other side has zeros there already.
+// Skips zero pages outside file mappings, because the receiver's memory is
+// already zero there.
 //
-// Threads: any one; the process must stay stopped (or parked in its agent).
+// Threads: any single thread; the process must stay stopped (or parked in its
+//          agent).
 class PageReader {
  public:
   // process_vm_readv is fastest at 256 KiB to 1 MiB; the smaller one
   // stays in the cache for the checksum and the encryption.
   static constexpr std::size_t kBatchSize = std::size_t{256} << 10;
 
-  // What is unreadable comes through /proc/PID/mem.
+  // Pages without PROT_READ are read through /proc/PID/mem.
   PageReader(HostPid pid, const CapturedMemory& memory);
-  // The next batch; nothing at the end.
+  // Returns the next batch, or nullopt at the end.
   Result<std::optional<PageBatch>> Next();
   [[nodiscard]] std::uint64_t bytes_read() const { return bytes_read_; }
 
@@ -54,11 +58,11 @@ class PageReader {
   std::uint64_t bytes_read_ = 0;
 };
 
-// Of `contents`, in order of address, which parts are special.
+// Finds the unreadable and the file-backed parts of the sorted `contents`.
 CapturedMemory SortContents(const std::vector<Vma>& vmas,
                             std::vector<MemoryRun> contents);
 
-// True where all of it is zero.
+// Returns true if all bytes are zero.
 bool IsZero(std::span<const std::byte> data);
 
 }  // namespace ssi

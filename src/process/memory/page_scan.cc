@@ -69,8 +69,8 @@ Status PageScanner::ScanByIoctl(const Vma& vma, ScannedPages& pages,
   }
   scan.max_pages = enough;
   scan.return_mask = kPageIsGuard;
-  // One call can end early though the vector has room (seen on 6.18), so loop
-  // on walk_end.
+  // One ioctl can return early although the vector has room (seen on 6.18), so
+  // loop on walk_end.
   while (scan.start < scan.end) {
     int count = ::ioctl(fd_.get(), kPagemapScan, &scan);
     if (count < 0 && errno == EINVAL && scan.return_mask != 0) {
@@ -103,7 +103,7 @@ bool PageScanner::LargeAndEmpty(const Vma& vma) const {
   if (!text) {
     return false;
   }
-  // The area's lines, up to VmFlags, which is the last (proc_pid_smaps(5)).
+  // The mapping's lines end with VmFlags (proc_pid_smaps(5)).
   std::string_view rest(*text);
   auto begin = rest.find(fmt::format("{:08x}-{:08x} ", vma.start, vma.end));
   if (begin == std::string_view::npos) {

@@ -1,4 +1,6 @@
-// Which pages of a process have contents that must travel.
+// Finds the populated private pages of a process, which a migration must send.
+// Reads /proc/PID/pagemap, with PAGEMAP_SCAN (Linux 6.7) or entry by entry.
+// Used when capturing a process, by DirtyPageTracker and by checkpoints.
 #ifndef SSI_PROCESS_MEMORY_PAGE_SCAN_H_
 #define SSI_PROCESS_MEMORY_PAGE_SCAN_H_
 
@@ -14,23 +16,21 @@
 namespace ssi {
 
 struct ScannedPages {
-  std::vector<MemoryRun> contents;  // own pages, present or swapped
+  std::vector<MemoryRun> contents;  // private pages, present or swapped
   std::vector<MemoryRun> guards;    // lightweight guard pages (Linux 6.13)
 };
 
-// Reads /proc/PID/pagemap, by PAGEMAP_SCAN (Linux 6.7) or page by page.
-//
-// Threads: any. Needs no stopped process, but only a stopped one gives an
-// answer that is still true when it is used.
+// Threads: any. The process may be running, but the result only stays valid if
+//          it is stopped.
 class PageScanner {
  public:
   enum class Method { kBest, kPagemapRead };
   static Result<PageScanner> Open(HostPid pid, Method method = Method::kBest);
 
-  // The pages of `vma` that belong to the process alone: of anonymous memory
-  // all that were ever touched, of a private file mapping those that were
-  // written to. Pages that map the kernel's zero page are left out. Appends.
-  // `enough`: it may end with so many; 0: all of them.
+  // Appends the private pages of `vma`: all touched pages of an anonymous
+  // mapping, or the modified pages of a private file mapping. Skips pages that
+  // map the kernel's zero page. If `enough` is nonzero, may stop after that
+  // many pages.
   Status Scan(const Vma& vma, ScannedPages& pages,
               std::uint64_t enough = 0) const;
 
@@ -40,8 +40,8 @@ class PageScanner {
   Status ScanByIoctl(const Vma& vma, ScannedPages& pages,
                      std::uint64_t enough) const;
   Status ScanByRead(const Vma& vma, ScannedPages& pages) const;
-  // Where nothing of a large area is in memory or swapped: page by page that
-  // would take seconds for a terabyte, of which programs reserve many.
+  // Returns true if a large mapping has no resident or swapped page. Reading
+  // its entries would take seconds per terabyte, and programs reserve many.
   [[nodiscard]] bool LargeAndEmpty(const Vma& vma) const;
 
   UniqueFd fd_;

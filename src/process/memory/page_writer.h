@@ -1,3 +1,6 @@
+// Writes received pages into a process that is being rebuilt, using
+// process_vm_writev(2) or /proc/PID/mem. Used by the receivers in
+// src/migration.
 #ifndef SSI_PROCESS_MEMORY_PAGE_WRITER_H_
 #define SSI_PROCESS_MEMORY_PAGE_WRITER_H_
 
@@ -10,14 +13,12 @@
 
 namespace ssi {
 
-// Writes pages into a process under construction.
-//
-// Threads: any one.
+// Threads: any single thread.
 class PageWriter {
  public:
   explicit PageWriter(HostPid pid) : pid_(pid) {}
-  // Into writable areas directly; into others through /proc/PID/mem, which
-  // makes private copies of file pages as a debugger does.
+  // Writes directly into writable mappings, and into others through
+  // /proc/PID/mem, which copies file pages on write as it does for a debugger.
   Status Write(std::span<const MemoryRun> runs,
                std::span<const std::byte> data);
 

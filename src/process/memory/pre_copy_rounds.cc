@@ -10,14 +10,14 @@ PreCopyRounds::Changes PreCopyRounds::Take() {
   const auto areas =
       LargeAreas(ReadVmaRanges(pid_).value_or(std::vector<Vma>()));
   const std::vector<MemoryRun> before = std::exchange(areas_, RunsOf(areas));
-  // /proc can show a change of areas half done: what seems to be gone may have
-  // its marks still.
+  // /proc may show a half-finished change of the mappings, so a range that
+  // seems unmapped may still exist and be write-protected.
   Changes changes{Without(before, areas_), {}};
   Owe(changes.gone);
   std::vector<MemoryRun> written;
   for (const Vma& area : areas) {
     if (!tracker_.Take(area, written)) {
-      Owe(areas_);  // or it has ended
+      Owe(areas_);  // or the process has exited
       return changes;
     }
   }
@@ -55,7 +55,8 @@ std::vector<MemoryRun> PreCopyRounds::WrittenOf(
 
 bool IsWorthAnother(const std::vector<PreCopyRound>& rounds) {
   constexpr std::size_t kMostRounds = 20;
-  // What is sent in a moment. The next round finds about as much.
+  // Small enough to send almost instantly. Another round would find about as
+  // much.
   constexpr std::uint64_t kLittle = std::uint64_t{4} << 20;
   if (rounds.empty()) {
     return true;
@@ -64,7 +65,8 @@ bool IsWorthAnother(const std::vector<PreCopyRound>& rounds) {
   if (last <= kLittle || rounds.size() >= kMostRounds) {
     return false;
   }
-  // The first one sends all; the next one what was written in that time.
+  // The first round sends everything, the second the pages dirtied meanwhile.
+  // Later rounds must shrink.
   return rounds.size() < 3 || last < rounds[rounds.size() - 2].written / 10 * 8;
 }
 

@@ -1,3 +1,7 @@
+// Bookkeeping for iterative pre-copy: determines which pages of a process's
+// large mappings must be sent in each round and after the freeze. Used by
+// migration/pre_copy.h, and by checkpoint/memory/memory_sender.h for each
+// process of a whole job.
 #ifndef SSI_PROCESS_MEMORY_PRE_COPY_ROUNDS_H_
 #define SSI_PROCESS_MEMORY_PRE_COPY_ROUNDS_H_
 
@@ -10,32 +14,30 @@
 
 namespace ssi {
 
-// What of the large areas of a process has to be copied, round after round
-// while it runs, and at last when it stands still: for a process that moves,
-// and for each of a whole job.
-//
-// Owner:   who copies.
+// Owner:   the sender.
 // Threads: any, one at a time.
 class PreCopyRounds {
  public:
   PreCopyRounds(HostPid pid, DirtyPageTracker tracker)
       : pid_(pid), tracker_(std::move(tracker)) {}
   [[nodiscard]] HostPid pid() const { return pid_; }
-  // Else all counts as written each time.
+  // If false, all pages count as dirty in every round.
   [[nodiscard]] bool tracks() const { return tracker_.tracks(); }
 
   struct Changes {
-    std::vector<MemoryRun> gone;  // areas
+    std::vector<MemoryRun> gone;  // unmapped ranges
     std::vector<MemoryRun> written;
   };
-  // Since the last time; at first all that has contents.
+  // Returns the changes since the last call; initially all populated pages.
   Changes Take();
-  // Of that, what has not been copied after all.
+  // Marks runs as dirty again, for example because they were not sent after
+  // all.
   void Owe(const std::vector<MemoryRun>& runs);
-  // `written`: what Take would give. Exact where the process stands still.
+  // Scans without starting a round; `written` is what Take() would report.
+  // Exact if the process is stopped.
   [[nodiscard]] Result<DirtyPageTracker::Pages> Rest(
       const std::vector<Vma>& areas) const;
-  // The same where `contents` of these areas are known.
+  // Returns only the dirty pages, for a caller that knows the populated ones.
   [[nodiscard]] std::vector<MemoryRun> WrittenOf(
       const std::vector<Vma>& areas,
       const std::vector<MemoryRun>& contents) const;
@@ -44,14 +46,14 @@ class PreCopyRounds {
   HostPid pid_;
   DirtyPageTracker tracker_;
   std::vector<MemoryRun> areas_;  // as they were last seen
-  std::vector<MemoryRun> owed_;  // counts as written, whatever the tracker says
+  std::vector<MemoryRun> owed_;  // dirty regardless of the tracker
 };
 
 struct PreCopyRound {
   std::uint64_t written = 0;  // bytes, since the last round
   std::chrono::nanoseconds took{};
 };
-// Whether one more round makes the stop shorter. Pure.
+// Returns true if another round would reduce the downtime. Pure.
 bool IsWorthAnother(const std::vector<PreCopyRound>& rounds);
 
 }  // namespace ssi

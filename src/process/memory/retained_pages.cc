@@ -15,11 +15,12 @@ namespace ssi {
 
 namespace {
 
-// Below the stages, one of which is made beside them.
+// Below the range for staging areas, since both can exist at once.
 constexpr std::uint64_t kFrom = 0x1800'0000'0000;
 constexpr std::size_t kMostAreas = 256;
 
-// Each at the same place in a page table, so that whole tables move.
+// Keeps each mapping's offset within a page table, so that mremap moves whole
+// tables.
 StagingArea PlacesFor(const std::vector<Vma>& vmas, const std::vector<Vma>& areas) {
   std::uint64_t room = 0;
   for (const Vma& area : areas) {

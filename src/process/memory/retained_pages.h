@@ -1,8 +1,8 @@
-// The large areas of a process that has gone away, as they were then. Its
-// stand-in has them at a place of their own, and has told the kernel that it
-// may take them whenever memory is wanted (MADV_FREE): so any page may read as
-// zeros. What is the same when the process returns need not be sent
-// (migration/page_hashes.h).
+// Retained pages: when a process leaves home, its stand-in (the caller) keeps
+// the large mappings as a cache. They are moved to a separate address range
+// with mremap(2) and marked MADV_FREE, so the kernel may reclaim them and any
+// page may read as zeros. Pages that are unchanged when the process returns
+// need not be sent (migration/page_hashes.h).
 #ifndef SSI_PROCESS_MEMORY_RETAINED_PAGES_H_
 #define SSI_PROCESS_MEMORY_RETAINED_PAGES_H_
 
@@ -13,15 +13,17 @@
 
 namespace ssi {
 
-// Moves them there, but for areas that have something of `needed`. Returns
-// where they are; no parts where nothing is left.
+// Retains the large mappings that do not overlap `needed`. Returns their new
+// addresses; the result has no parts if nothing was retained.
 StagingArea LeavePages(CallRunner& runner, const std::vector<Vma>& vmas,
                  const std::vector<MemoryRun>& needed);
 
-// Then it is a stand-in, and what memory it seems to have is as good as free.
+// Returns true for a stand-in with retained pages, whose apparent memory use is
+// effectively free memory.
 bool HasRetainedPages(HostPid pid);
 
-// Whether address space costs the process nothing: no limit counts it.
+// Returns true if no rlimit or strict overcommit counts the process's address
+// space.
 bool HasFreeAddressSpace(HostPid pid);
 
 }  // namespace ssi

@@ -87,7 +87,7 @@ const StagingPart* StagingArea::PartWith(const MemoryRun& run) const {
              : nullptr;
 }
 
-// A stand-in may make a child meanwhile.
+// MADV_DONTFORK, because a stand-in may fork during the pre-copy.
 std::vector<AgentCall> StagingArea::CallsToMake() const {
   const MemoryRun whole = Whole();
   std::vector<AgentCall> calls = {

@@ -1,6 +1,7 @@
-// Memory that has come before its process: it is put into the process that is
-// to be, at a place of its own, and moved from there to where it belongs. That
-// moves page tables, and no page.
+// Staging area for pre-copied pages. The target keeps them in a separate
+// address range of the destination process until the final image arrives, then
+// moves them into place with mremap(2), which moves page tables and copies no
+// pages. Used by migration/pre_copy.h, Body and the stand-in.
 #ifndef SSI_PROCESS_MEMORY_STAGING_AREA_H_
 #define SSI_PROCESS_MEMORY_STAGING_AREA_H_
 
@@ -12,7 +13,8 @@
 
 namespace ssi {
 
-// As it goes between nodes.
+// Maps a range of the program to its staging address `at`. Also the wire
+// format.
 struct StagingPart {
   MemoryRun run{};  // in the program
   std::uint64_t at = 0;
@@ -30,15 +32,17 @@ struct StagingPart {
 struct StagingArea {
   static constexpr std::size_t kMostParts = 16;
   static constexpr std::uint64_t kFrom = 0x2000'0000'0000;  // 32 TiB
-  // What one page table maps.
+  // The memory covered by one page table.
   static constexpr std::uint64_t kTable = std::uint64_t{2} << 20;
-  // For the large areas of a process, with room to grow; `contents`: of these.
-  // Pure. Without parts where there is no place for it.
+  // Lays out a staging area for the large mappings of a process, with room for
+  // growth; `contents` are their populated pages. The result has no parts if no
+  // address range is free. Pure.
   static StagingArea For(const std::vector<Vma>& vmas,
                    const std::vector<MemoryRun>& contents);
 
-  std::vector<StagingPart> parts;  // in order, here and there
-  // As For makes them: whole pages, in order, one after the other.
+  std::vector<StagingPart> parts;  // sorted by both addresses
+  // Validates the parts: page-aligned, sorted and staged contiguously, as For()
+  // creates them.
   [[nodiscard]] bool IsSound() const;
   [[nodiscard]] MemoryRun Whole() const;
   [[nodiscard]] std::vector<MemoryRun> Runs() const;  // in the program
@@ -49,13 +53,14 @@ struct StagingArea {
   }
 };
 
-// What is of use of it when the process stands still.
+// The staged ranges that are still valid once the process is frozen.
 struct Staged {
   std::vector<MemoryRun> areas;
-  std::vector<MemoryRun> stale;  // pages in these that are empty by now
+  std::vector<MemoryRun> stale;  // pages in them that were since discarded
 };
 
-// After MapAreas, before the rest of the contents. The stage is gone then.
+// Moves the staged pages into place and unmaps the staging area. Call after
+// MapAreas and before writing the remaining contents.
 Status TakeStaged(CallRunner& runner, const StagingArea& staging, const Staged& staged,
                   const ProcessImage& image);
 

@@ -85,11 +85,11 @@ bool MayPinReadBuffers(HostPid pid) {
   EachNumber(
       ::open((proc + "/fdinfo").c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC),
       [&](int, int fd) { any = any || MayPin(proc, fd, mountinfo); });
-  // EachNumber leaves out 0, which is no pid.
+  // EachNumber skips 0, which is not a valid pid.
   return any || MayPin(proc, STDIN_FILENO, mountinfo);
 }
 
-// Nothing if they are unknown.
+// Returns the buffers of the thread's current read, or nullopt if unknown.
 std::optional<std::vector<iovec>> ReadBuffersOf(HostPid thread) {
   const auto call = ReadThreadCall(thread);
   if (call && call->running) {
@@ -97,7 +97,7 @@ std::optional<std::vector<iovec>> ReadBuffersOf(HostPid thread) {
   }
   std::vector<iovec> buffers;
   if (!call) {
-    return buffers;  // it has ended
+    return buffers;  // the thread has exited
   }
   if (call->number == SYS_read || call->number == SYS_pread64) {
     buffers.push_back({reinterpret_cast<void*>(call->args[1]), call->args[2]});

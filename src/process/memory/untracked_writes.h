@@ -1,6 +1,7 @@
-// Writes that dirty-page tracking (dirty_page_tracker.h) cannot see. Once the kernel
-// has pinned a page, it writes there without consulting the page table, so a
-// page that is write-protected in between changes without becoming dirty.
+// Handles writes that dirty page tracking (dirty_page_tracker.h) cannot see.
+// Once the kernel has pinned a page, it writes there without consulting the
+// page table, so a page that is write-protected in between changes without
+// becoming dirty. Used by the tracker, the pre-copy code and memory.cc.
 #ifndef SSI_PROCESS_MEMORY_UNTRACKED_WRITES_H_
 #define SSI_PROCESS_MEMORY_UNTRACKED_WRITES_H_
 
@@ -16,11 +17,11 @@ namespace ssi {
 // Hold it shared to write into another process, exclusive to write-protect.
 std::shared_mutex& MarksLock();
 
-// The pages that reads in progress may have pinned. Reads pin their buffers
-// with O_DIRECT, and on file systems that bypass the page cache by themselves,
-// as FUSE and Lustre do. Nothing if such a file is open and a thread is
-// running, because its call cannot be seen: then any page may be pinned. Waits
-// for no file server.
+// Returns the pages that reads in progress may have pinned. Reads pin their
+// buffers with O_DIRECT, and on file systems that bypass the page cache by
+// themselves, as FUSE and Lustre do. Returns nullopt (any page may be pinned)
+// if such a file is open and a thread is running, because its syscall cannot be
+// seen. Never blocks on a file server.
 std::optional<std::vector<MemoryRun>> PinnedPages(HostPid pid);
 
 }  // namespace ssi

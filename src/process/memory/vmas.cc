@@ -32,7 +32,7 @@ constexpr std::array kFlagNames = {
     FlagName{"rr", kVmaRandomRead},  FlagName{"sr", kVmaSequential},
     FlagName{"ss", kVmaShadowStack}, FlagName{"lf", kVmaLockOnFault}};
 
-// The next word of `text`, which loses it and the blanks before it.
+// Consumes and returns the next word of `text`, skipping leading blanks.
 std::string_view NextWord(std::string_view& text) {
   text.remove_prefix(std::min(text.find_first_not_of(" \t"), text.size()));
   auto end = std::min(text.find_first_of(" \t"), text.size());
@@ -66,7 +66,7 @@ Vma::Kind KindOf(const Vma& vma, bool shared) {
   if (shared) {
     return Vma::Kind::kShared;
   }
-  // Private, /dev/zero is memory: the kernel's own mmap_zero makes it so.
+  // A private mapping of /dev/zero is anonymous (mmap_zero in the kernel).
   if (vma.inode != 0 && vma.name != "/dev/zero") {
     return Vma::Kind::kFile;
   }
@@ -76,8 +76,8 @@ Vma::Kind KindOf(const Vma& vma, bool shared) {
   return anonymous ? Vma::Kind::kAnonymous : Vma::Kind::kOther;
 }
 
-// "55d0-55d1 r-xp 00001000 fe:00 1234   /path": the first line of an area.
-// Nothing if `line` is another line.
+// Parses the first line of a mapping; nullopt for any other line. Example:
+//   55d0-55d1 r-xp 00001000 fe:00 1234   /path
 std::optional<Vma> ParseHeader(std::string_view line) {
   auto range = NextWord(line);
   auto dash = range.find('-');
@@ -154,14 +154,14 @@ Result<std::vector<Vma>> ReadVmas(HostPid pid) {
 Result<std::vector<Vma>> ReadVmaRanges(HostPid pid) {
   SSI_ASSIGN(std::string text,
              ReadFile(fmt::format("/proc/{}/maps", Raw(pid))));
-  return ParseSmaps(text);  // the same lines, and nothing between them
+  return ParseSmaps(text);  // maps has the header lines of smaps
 }
 
 std::optional<std::uint64_t> FindFree(const std::vector<Vma>& vmas,
                                       std::uint64_t size, std::uint64_t from,
                                       std::uint64_t limit) {
-  // A stack area may grow down by the largest RLIMIT_STACK that is common, and
-  // the kernel keeps 256 guard pages below it (mm/mmap.c, stack_guard_gap).
+  // A stack may grow down by the largest common RLIMIT_STACK, and the kernel
+  // keeps 256 guard pages below it (mm/mmap.c, stack_guard_gap).
   constexpr std::uint64_t kStackRoom = std::uint64_t{1} << 30;
   std::uint64_t at = PageUp(from);
   for (const auto& vma : vmas) {

@@ -1,4 +1,6 @@
-// The memory areas of a process, as /proc/PID/smaps tells them.
+// Reads the mappings (VMAs) of a process from /proc/PID/smaps, /proc/PID/maps
+// or the PROCMAP_QUERY ioctl, and searches them. Used by all code that captures
+// or changes an address space.
 #ifndef SSI_PROCESS_MEMORY_VMAS_H_
 #define SSI_PROCESS_MEMORY_VMAS_H_
 
@@ -43,11 +45,11 @@ struct Vma {
   enum class Kind : std::uint8_t {
     kAnonymous,  // private, no file
     kFile,       // private mapping of a file
-    kShared,     // MAP_SHARED of a file, a memfd or nothing
+    kShared,     // MAP_SHARED: a file, a memfd or anonymous
     kVdso,
     kVvar,  // [vvar] and [vvar_vclock]: time pages of the kernel
     kVsyscall,
-    kOther,  // [uprobes] and what comes
+    kOther,  // [uprobes] and future special mappings
   };
   std::uint64_t start = 0;
   std::uint64_t end = 0;
@@ -63,42 +65,42 @@ struct Vma {
 
   [[nodiscard]] std::uint64_t size() const { return end - start; }
   [[nodiscard]] bool Has(VmaFlag flag) const { return (flags & flag) != 0; }
-  // The path of a file mapping whose file has been unlinked ends so.
+  // Returns true if the mapped file has been unlinked.
   [[nodiscard]] bool Deleted() const { return name.ends_with(" (deleted)"); }
 };
 
-// Parses the text of /proc/PID/smaps. Pure. kProtocol for what is not smaps.
+// Parses the text of /proc/PID/smaps; kProtocol if it is malformed. Pure.
 Result<std::vector<Vma>> ParseSmaps(std::string_view text);
-// Of a process or thread. A group leader that has exited shows nothing: ask a
-// living thread.
+// `pid` may be any thread. An exited group leader shows no mappings, so pass a
+// live thread.
 Result<std::vector<Vma>> ReadVmas(HostPid pid);
-// The same without flags and protection keys, from /proc/PID/maps: smaps walks
-// all page tables for its numbers and is ten times as dear, more for a large
-// process.
+// Like ReadVmas() without flags and protection keys, from /proc/PID/maps. smaps
+// walks all page tables for its statistics and is ten times slower, or more for
+// a large process.
 Result<std::vector<Vma>> ReadVmaRanges(HostPid pid);
 
-// One area at a time, of one address space, without name and flags: from Linux
-// 6.11 on that takes a microsecond.
+// Looks up single mappings of one address space, without name and flags. With
+// PROCMAP_QUERY (Linux 6.11) a lookup takes a microsecond.
 class VmaFinder {
  public:
-  // Nothing: nothing is mapped there, or `thread` is gone.
+  // Returns nullopt if `address` is unmapped or `thread` is gone.
   std::optional<Vma> At(HostPid thread, std::uint64_t address) const;
-  // The same, but kUnsupported where all of them would have to be read.
+  // Like At(), but returns kUnsupported rather than reading all mappings.
   Result<std::optional<Vma>> Query(HostPid thread, std::uint64_t address) const;
 
  private:
   mutable UniqueFd maps_;
 };
 
-// The lowest address from `from` on, a multiple of the page size, where `size`
-// bytes are free and no stack may grow into; nothing below `limit`.
+// Returns the lowest page-aligned address at or above `from` with `size` free
+// bytes that no stack can grow into, or nullopt if there is none below `limit`.
 std::optional<std::uint64_t> FindFree(const std::vector<Vma>& vmas,
                                       std::uint64_t size, std::uint64_t from,
                                       std::uint64_t limit);
-// What of `vma` lies in none of `runs`, which are in order of address.
+// Returns the parts of `vma` outside `runs`, which must be sorted by address.
 std::vector<Vma> PartsOutside(const Vma& vma,
                               const std::vector<MemoryRun>& runs);
-// The area that contains `address`, or null.
+// Returns the mapping that contains `address`, or null.
 const Vma* FindVma(const std::vector<Vma>& vmas, std::uint64_t address);
 
 }  // namespace ssi

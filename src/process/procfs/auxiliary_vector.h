@@ -1,3 +1,5 @@
+// Reads the ELF auxiliary vector of a process from /proc/PID/auxv. Used by the
+// daemon's balancing code, the stand-in and cpu/foreign_state.cc.
 #ifndef SSI_PROCESS_PROCFS_AUXILIARY_VECTOR_H_
 #define SSI_PROCESS_PROCFS_AUXILIARY_VECTOR_H_
 
@@ -8,15 +10,16 @@
 
 namespace ssi {
 
-// The numbers of /proc/PID/auxv by the types of getauxval(3).
+// Entries are looked up by the AT_* types of getauxval(3).
 class AuxiliaryVector {
  public:
-  // Empty where it cannot be read.
+  // Returns an empty vector if the file cannot be read.
   static AuxiliaryVector Read(HostPid pid);
   explicit AuxiliaryVector(std::string text);
 
-  // 0: it has none, or not yet: an exec first empties it, and then fills it in
-  // the order of create_elf_tables (fs/binfmt_elf.c).
+  // Returns 0 if the entry is missing, possibly only for now: exec clears the
+  // vector and then fills it in the order of create_elf_tables
+  // (fs/binfmt_elf.c).
   [[nodiscard]] std::uint64_t Value(std::uint64_t type) const;
 
  private:

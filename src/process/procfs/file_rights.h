@@ -1,4 +1,6 @@
-// By what a user may do with files, as /proc/TID/status tells it.
+// Extracts and compares the credentials that govern file access (uids, gids,
+// groups, capabilities), as /proc/TID/status shows them. Used by src/files
+// before a remote node accesses a shared directory directly.
 #ifndef SSI_PROCESS_PROCFS_FILE_RIGHTS_H_
 #define SSI_PROCESS_PROCFS_FILE_RIGHTS_H_
 
@@ -7,12 +9,12 @@
 
 namespace ssi {
 
-// Those lines of it.
+// Returns the credential lines of a status text.
 std::string FileRightsIn(std::string_view status);
 
-// Whether what this process (`here`) may do with a file of a file system that
-// both see, one on another node (`there`) may do, too. A process in a user
-// namespace does not know all its groups by number.
+// Returns true if a process on another node (`there`) may do everything on a
+// shared file system that this process (`here`) may do. Groups that are
+// unmapped in this process's user namespace match any gid.
 bool MayDoSame(std::string_view here, std::string_view there);
 
 }  // namespace ssi

@@ -19,7 +19,7 @@ namespace ssi {
 
 namespace {
 
-// The next line of `text`, which loses it; with its end.
+// Consumes and returns the next line of `text`, including its newline.
 std::string_view NextLine(std::string_view& text) {
   auto line = text.substr(0, text.find('\n'));
   line = text.substr(0, std::min(line.size() + 1, text.size()));
@@ -47,7 +47,7 @@ std::string Header(const Vma& vma, std::string_view name) {
 
 // ---- smaps ------------------------------------------------------------------
 
-// "Rss:                 132 kB": what stands behind the name, if it is a size.
+// A parsed line such as "Rss: 132 kB".
 struct Size {
   std::string_view name;
   std::uint64_t kilobytes = 0;
@@ -69,7 +69,7 @@ std::string SizeLine(std::string_view name, std::uint64_t kilobytes) {
   return fmt::format("{:<16}{:8} kB\n", fmt::format("{}:", name), kilobytes);
 }
 
-// What follows the header of each area, by its address.
+// Returns the lines after each mapping's header, keyed by start address.
 std::map<std::uint64_t, std::string_view> ReadDetails(std::string_view smaps) {
   std::map<std::uint64_t, std::string_view> details;
   std::string_view* last = nullptr;
@@ -90,8 +90,8 @@ std::map<std::uint64_t, std::string_view> ReadDetails(std::string_view smaps) {
   return details;
 }
 
-// Of an area that the kernel has made one with pages that are not the
-// program's, no number is above its size.
+// Caps each figure at the size of the shown mapping, which the kernel may have
+// merged with pages that are not the program's.
 std::string DetailsText(const ShownArea& area, std::string_view details) {
   std::string text;
   std::uint64_t size = area.vma.size() >> 10;
@@ -116,7 +116,8 @@ bool IsShown(std::span<const ShownArea> areas, std::uint64_t start) {
 
 // ---- status and stat --------------------------------------------------------
 
-// A line of status about memory, with a value of its own; nothing for others.
+// Returns the value to show for a memory line of status; nullopt for other
+// lines.
 std::optional<std::uint64_t> StatusSize(std::string_view name,
                                         std::uint64_t home,
                                         std::string_view there,
@@ -149,17 +150,18 @@ std::optional<std::uint64_t> StatusSize(std::string_view name,
   if (name == "VmLib") {
     return without(name, hidden.code);
   }
-  // Away a file can be a memory file, and memory is never shared.
+  // On a remote node a mapped file may be a memfd, so RssShmem counts as
+  // RssFile.
   if (name == "RssFile") {
     return number("RssFile") + number("RssShmem");
   }
   return name == "RssShmem" ? std::optional<std::uint64_t>(0) : std::nullopt;
 }
 
-// Fields of /proc/PID/stat and statm, by the numbers of proc(5).
+// Edits the fields of /proc/PID/stat and statm, numbered as in proc(5).
 class Fields {
  public:
-  // `first`: the number of the one that begins at `from`.
+  // `first` is the number of the field that starts at offset `from`.
   Fields(std::string text, std::size_t from, std::size_t first)
       : text_(std::move(text)), from_(from), first_(first) {}
   void Set(std::size_t field, std::uint64_t value) {
@@ -204,7 +206,7 @@ std::string SmapsText(std::span<const ShownArea> areas,
 
 std::string SmapsRollupText(std::span<const ShownArea> areas,
                             std::string_view smaps, std::string_view rollup) {
-  // Of what is not shown.
+  // Totals of the hidden mappings.
   std::map<std::string, std::uint64_t, std::less<>> hidden;
   for (auto [start, details] : ReadDetails(smaps)) {
     bool shown = IsShown(areas, start);
@@ -235,7 +237,7 @@ std::string SmapsRollupText(std::span<const ShownArea> areas,
     std::uint64_t value = entry->kilobytes;
     value -= std::min(value, hidden[std::string(entry->name)]);
     if (entry->name == "Pss_File") {
-      value += shared;  // away a file can be a memory file
+      value += shared;  // remotely a file may be a memfd
     } else if (entry->name == "Pss_Shmem") {
       value = 0;
     }
@@ -259,14 +261,14 @@ std::string NumaMapsText(std::span<const ShownArea> areas,
   for (const auto& area : areas) {
     auto line = lines.find(area.from);
     if (line == lines.end()) {
-      continue;  // [vsyscall], or one that is new
+      continue;  // [vsyscall], or a new mapping
     }
     std::string rest(line->second);
     constexpr std::string_view kFile = " file=";
     if (auto at = rest.find(kFile); at != std::string::npos) {
       std::string name = area.vma.inode == 0 ? "" : std::string(kFile);
       for (char c : area.vma.inode == 0 ? "" : area.vma.name) {
-        // Newlines are written so in maps already (seq_file_path).
+        // Newlines are already escaped this way in maps (seq_file_path).
         bool plain = c != ' ' && c != '\t' && c != '=';
         name += plain ? std::string(1, c) : fmt::format("\\{:03o}", c);
       }
@@ -303,7 +305,7 @@ std::string StatmText(std::string_view there, const HiddenMemory& hidden) {
   StatFields numbers(fmt::format("() {}", there));
   Fields fields{std::string(there), 0, 1};
   auto reduce = [&](std::size_t field, std::uint64_t bytes) {
-    constexpr std::size_t kBefore = 2;  // a first one is number 3 of stat
+    constexpr std::size_t kBefore = 2;  // StatFields numbers from 3
     std::uint64_t value = numbers.Unsigned(field + kBefore).value_or(0);
     fields.Set(field, value - std::min(value, bytes / kPageSize));
   };
@@ -342,7 +344,7 @@ std::string StatusText(std::string_view home, std::string_view there,
   while (!home.empty()) {
     auto line = NextLine(home);
     if (line.starts_with("TracerPid:")) {
-      text += "TracerPid:\t0\n";  // who is away is traced by nobody else
+      text += "TracerPid:\t0\n";  // a remote has no tracer but ssi
       continue;
     }
     auto entry = ReadSize(line);

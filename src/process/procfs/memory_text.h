@@ -1,5 +1,6 @@
-// The texts of /proc in which a process finds its memory, made from those of
-// the kernel where it computes and of its stand-in at home. Pure.
+// Synthesizes the /proc/PID files that describe a remote process's memory
+// (maps, smaps, stat, status and others) from the remote kernel's text and that
+// of the stand-in at home. Pure; used by remote/guest/own_files.h.
 #ifndef SSI_PROCESS_PROCFS_MEMORY_TEXT_H_
 #define SSI_PROCESS_PROCFS_MEMORY_TEXT_H_
 
@@ -14,14 +15,14 @@
 
 namespace ssi {
 
-// An area as the program is to see it: under the names of home.
+// A mapping as the program should see it, with home's path.
 struct ShownArea {
   Vma vma;
-  // Where the area begins whose numbers it has, in the kernel's text.
+  // Start address of the entry in the kernel's text that has its statistics.
   std::uint64_t from = 0;
 };
 
-// The areas in order of address; `smaps` and the others: the kernel's text.
+// `areas` must be sorted by address. The other arguments are the kernel's text.
 std::string MapsText(std::span<const ShownArea> areas);
 std::string SmapsText(std::span<const ShownArea> areas, std::string_view smaps);
 std::string NumaMapsText(std::span<const ShownArea> areas,
@@ -29,8 +30,8 @@ std::string NumaMapsText(std::span<const ShownArea> areas,
 std::string SmapsRollupText(std::span<const ShownArea> areas,
                             std::string_view smaps, std::string_view rollup);
 
-// What of the memory there is not the program's, in bytes, as the kernel counts
-// it (vm_stat_account, mm/mmap.c).
+// Bytes mapped in the guest that do not belong to the program, classified as
+// the kernel does (vm_stat_account, mm/mmap.c).
 struct HiddenMemory {
   std::uint64_t all = 0;
   std::uint64_t code = 0;
@@ -41,7 +42,7 @@ HiddenMemory HiddenIn(std::span<const Vma> vmas,
                       std::span<const ShownArea> areas);
 
 std::string StatmText(std::string_view there, const HiddenMemory& hidden);
-// `cpu_time`: used away.
+// `cpu_time` is the time used on remote nodes.
 std::string StatText(std::string_view home, std::string_view there,
                      const HiddenMemory& hidden, const CpuTime& cpu_time);
 std::string StatusText(std::string_view home, std::string_view there,

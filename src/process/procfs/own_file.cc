@@ -14,7 +14,7 @@ struct Name {
   std::string_view name;
   OwnFile file;
 };
-// auxv is not here: the stand-in has it as it was.
+// auxv is omitted because the stand-in's is still correct.
 constexpr std::array kNames = {Name{"maps", OwnFile::kMaps},
                                Name{"smaps", OwnFile::kSmaps},
                                Name{"numa_maps", OwnFile::kNumaMaps},

@@ -1,5 +1,6 @@
-// The files of /proc in which a process finds its own memory. While it is away
-// they are answered where it computes.
+// Recognizes the /proc/PID files that describe a process's own memory. While it
+// is remote, home detects access to them (home_calls/own_file_calls.h) and the
+// guest supervisor serves it (remote/guest/own_file_access.h).
 #ifndef SSI_PROCESS_PROCFS_OWN_FILE_H_
 #define SSI_PROCESS_PROCFS_OWN_FILE_H_
 
@@ -12,16 +13,16 @@ namespace ssi {
 
 enum class OwnFile : std::uint8_t {
   kNone,
-  // Text of one or more lines for each area.
+  // Text with one or more lines per mapping.
   kMaps,
   kSmaps,
   kNumaMaps,
-  // Text about all of it.
+  // Text about the whole process.
   kSmapsRollup,
   kStatm,
   kStat,
   kStatus,
-  // Bytes at positions.
+  // Raw bytes, accessed by offset.
   kMemory,
   kPagemap,
   kCommandLine,
@@ -30,25 +31,26 @@ enum class OwnFile : std::uint8_t {
 };
 inline constexpr std::uint8_t kOwnFileCount = 13;
 
-// What `path` is, as a link in /proc/PID/fd shows it, to the process `pid`:
-// "/proc/12/maps", "/proc/12/task/13/maps". `thread`: 13, or 0.
+// FindOwnFile classifies `path`, the target of a link in /proc/PID/fd, for
+// process `pid`. `thread` is 13 for "/proc/12/task/13/maps" and 0 for
+// "/proc/12/maps".
 struct OwnFileName {
   OwnFile file = OwnFile::kNone;
   std::int32_t thread = 0;
 };
 OwnFileName FindOwnFile(std::string_view path, HostPid pid);
 
-// Home's numbers and words are right in these, but for some of them.
+// Returns true if home's text is correct except for a few fields.
 constexpr bool IsPartlyOfHome(OwnFile file) {
   return file == OwnFile::kStat || file == OwnFile::kStatus;
 }
 
-// Home's answer to a read or write of such a file: that it is made where the
-// process computes, as it is in memory. Behind it is home's own text, where it
-// IsPartlyOfHome.
+// Home's reply to a read or write of such a file, in its in-memory layout: it
+// asks the remote node to perform the access. Home's own text follows if
+// IsPartlyOfHome is true.
 struct AskedOwnFile {
   OwnFile file = OwnFile::kNone;
-  std::uint8_t moves = 0;  // the descriptor's position, by what is done
+  std::uint8_t moves = 0;  // the access advances the file position
   std::uint16_t zero = 0;
   std::int32_t thread = 0;
   std::int64_t position = 0;

@@ -1,3 +1,6 @@
+// Reads and raises a process's peak resident set size (VmHWM), so that it
+// survives migration. The guest supervisor reads it; stand_in/stand_in_end.cc
+// raises the stand-in's with injected syscalls.
 #ifndef SSI_PROCESS_PROCFS_PEAK_RSS_H_
 #define SSI_PROCESS_PROCFS_PEAK_RSS_H_
 
@@ -9,13 +12,13 @@
 
 namespace ssi {
 
-// The peak resident set size of a process (VmHWM), in bytes; 0 if it has ended.
+// Returns the peak RSS in bytes, or 0 if the process has exited.
 std::uint64_t PeakRssOf(HostPid pid);
 
-// Raises that figure to `peak`, so that getrusage, wait4 and /proc report what
-// the process has used on other nodes. No call sets it, but a page counts once
-// for each mapping: a few megabytes are mapped many times over for a moment.
-// Stops at this node's memory size.
+// Raises the peak RSS to `peak`, so that getrusage, wait4 and /proc include the
+// usage on other nodes. No syscall sets it, but a page counts once per mapping,
+// so a few megabytes are briefly mapped many times over. Capped at this node's
+// memory size.
 Status RaisePeakRss(Injector& injector, HostPid pid, std::uint64_t peak);
 
 }  // namespace ssi

@@ -1,3 +1,5 @@
+// Reads a process's private and locked memory sizes from /proc/TID/status. Used
+// to estimate the size of migrations and checkpoints, and for statistics.
 #ifndef SSI_PROCESS_PROCFS_PRIVATE_MEMORY_H_
 #define SSI_PROCESS_PROCFS_PRIVATE_MEMORY_H_
 
@@ -7,10 +9,10 @@
 
 namespace ssi {
 
-// The bytes of its own that a process has in memory or in swap, which a move
-// would send; by /proc/TID/status of a thread that lives, 0 where it is gone.
+// Returns the anonymous memory in RAM or swap, in bytes, which a migration
+// would send. `thread` must be a live thread; returns 0 if it is gone.
 std::uint64_t PrivateMemoryOf(HostPid thread);
-// Those that it has locked (mlock(2)), in the same way.
+// Likewise for locked memory (mlock(2)).
 std::uint64_t LockedMemoryOf(HostPid thread);
 
 }  // namespace ssi

@@ -1,3 +1,5 @@
+// Iterates over the numeric entries (pids, tids, fds) of a /proc directory.
+// Used by the daemon and the home supervisor to scan processes.
 #ifndef SSI_PROCESS_PROCFS_PROC_NUMBERS_H_
 #define SSI_PROCESS_PROCFS_PROC_NUMBERS_H_
 
@@ -9,8 +11,8 @@
 
 namespace ssi {
 
-// Calls `each` with every name of a folder of /proc that is a number. Takes the
-// descriptor; a negative one is an empty folder.
+// Calls `each(dirfd, n)` for every positive numeric entry n. Takes ownership of
+// `directory`; a negative fd counts as an empty directory.
 template <typename Each>
 void EachNumber(int directory, const Each& each) {
   if (directory < 0) {

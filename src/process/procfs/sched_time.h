@@ -1,3 +1,6 @@
+// Reads the time that threads have spent running or runnable from
+// /proc/PID/task/TID/schedstat (Documentation/scheduler/sched-stats.rst). Used
+// mainly by the daemon to measure load.
 #ifndef SSI_PROCESS_PROCFS_SCHED_TIME_H_
 #define SSI_PROCESS_PROCFS_SCHED_TIME_H_
 
@@ -10,11 +13,10 @@
 
 namespace ssi {
 
-// How long a thread has computed or waited for a CPU so far, from
-// /proc/PID/task/TID/schedstat (Documentation/scheduler/sched-stats.rst).
-// `tasks`: the folder. Nothing for a thread that has ended.
+// Returns a thread's CPU time plus its time waiting for a CPU, or nullopt if it
+// has exited. `tasks` is an fd for /proc/PID/task.
 std::optional<Nanos> BusyTimeOf(int tasks, pid_t thread);
-// Of all threads that a process has now.
+// Returns the sum over the current threads of a process.
 Nanos BusyTimeOf(HostPid process);
 
 }  // namespace ssi

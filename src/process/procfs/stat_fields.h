@@ -1,3 +1,5 @@
+// Parser for /proc/PID/stat (proc_pid_stat(5)). Used wherever ssi needs the
+// state, parent or times of a process.
 #ifndef SSI_PROCESS_PROCFS_STAT_FIELDS_H_
 #define SSI_PROCESS_PROCFS_STAT_FIELDS_H_
 
@@ -13,17 +15,17 @@
 
 namespace ssi {
 
-// The numbers of /proc/PID/stat by the field numbers of proc(5), from 4 on.
+// Fields are numbered as in proc(5). The numeric ones start at 4.
 class StatFields {
  public:
   static Result<StatFields> Read(HostPid pid);
-  // Of one thread; Read adds up those of its process.
+  // Reads a single thread's values, whereas Read() gives process totals.
   static Result<StatFields> ReadThread(HostPid thread);
   explicit StatFields(std::string text);
 
   [[nodiscard]] std::optional<std::int64_t> Number(std::size_t field) const;
   [[nodiscard]] std::optional<std::uint64_t> Unsigned(std::size_t field) const;
-  // Of one that counts ticks of the clock; 0 where there is none.
+  // Converts a field that counts clock ticks. Returns 0 if it is missing.
   [[nodiscard]] Nanos Time(std::size_t field) const;
   // Fields 14 and 15.
   [[nodiscard]] Nanos user_time() const;
@@ -34,7 +36,7 @@ class StatFields {
   [[nodiscard]] char state() const;
   // Field 4.
   [[nodiscard]] pid_t parent() const;
-  // When it began, on CLOCK_BOOTTIME, to a tick.
+  // The start time on CLOCK_BOOTTIME, with the resolution of a tick.
   [[nodiscard]] std::optional<Nanos> started() const;
   // Field 2, without its parentheses.
   [[nodiscard]] std::string_view name() const;
@@ -43,10 +45,10 @@ class StatFields {
   [[nodiscard]] std::string_view Field(std::size_t field) const;
 
   std::string text_;
-  std::size_t name_end_ = 0;  // of the last ')', which may be in the name too
+  std::size_t name_end_ = 0;  // the last ')'; the name may contain others
 };
 
-// 0 where the process is gone.
+// Returns 0 if the process is gone.
 pid_t ParentOf(HostPid pid);
 
 }  // namespace ssi

@@ -1,3 +1,5 @@
+// Parser for the "Name: value" lines of /proc/TID/status (proc_pid_status(5))
+// and of similar files such as fdinfo. Used throughout ssi.
 #ifndef SSI_PROCESS_PROCFS_STATUS_TEXT_H_
 #define SSI_PROCESS_PROCFS_STATUS_TEXT_H_
 
@@ -7,12 +9,11 @@
 
 namespace ssi {
 
-// The text of /proc/TID/status (proc_pid_status(5)), and what stands in it
-// behind a field's name, blanks left out; "" where there is no such line.
-// `name` is without the colon.
+// Returns the value of the field `name` (given without the colon), with leading
+// blanks removed, or "" if there is no such line.
 std::string_view StatusField(std::string_view status, std::string_view name);
 
-// Its first number.
+// Returns the first number in the value of a field.
 std::optional<std::uint64_t> StatusNumber(std::string_view status,
                                           std::string_view name, int base = 10);
 

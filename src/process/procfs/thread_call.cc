@@ -8,7 +8,7 @@ namespace ssi {
 
 namespace {
 
-// The next word of the line, which it takes away.
+// Consumes and returns the next word of `line`.
 std::string_view TakeWord(std::string_view& line) {
   auto size = std::min(line.find(' '), line.size());
   auto word = line.substr(0, size);

@@ -1,3 +1,6 @@
+// Reads the syscall that a thread is blocked in from /proc/TID/syscall
+// (proc(5)). This needs ptrace permission, but no ptrace stop. Used by the
+// freeze code, the guest supervisor and checkpoints.
 #ifndef SSI_PROCESS_PROCFS_THREAD_CALL_H_
 #define SSI_PROCESS_PROCFS_THREAD_CALL_H_
 
@@ -10,18 +13,16 @@
 
 namespace ssi {
 
-// What a thread does, as /proc/TID/syscall tells (proc(5)): it may be anyone's
-// that this process may trace, and need not be stopped.
 struct ThreadCall {
-  bool running = false;                 // and nothing more is known
-  std::optional<std::uint64_t> number;  // nothing: it waits in no call
-  CallArgs args{};                      // of the call
+  bool running = false;                 // if so, the other fields are unset
+  std::optional<std::uint64_t> number;  // nullopt: not blocked in a syscall
+  CallArgs args{};
   RemoteAddr sp{};
 };
 
-// Nothing where the thread is gone.
+// Returns nullopt if the thread is gone.
 std::optional<ThreadCall> ReadThreadCall(HostPid thread);
-// The line of that file; nothing for one that is otherwise.
+// Parses the contents of that file. Returns nullopt if they are malformed.
 std::optional<ThreadCall> ParseThreadCall(std::string_view line);
 
 }  // namespace ssi

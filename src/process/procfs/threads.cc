@@ -46,7 +46,7 @@ Result<std::vector<HostPid>> ThreadsOf(HostPid pid) {
 
 std::vector<pid_t> ChildrenOf(pid_t pid) {
   std::vector<pid_t> children;
-  // Each thread has its own.
+  // Each thread has its own list of children.
   auto threads = ThreadsOf(HostPid{pid});
   for (HostPid thread : threads.value_or(std::vector<HostPid>())) {
     auto text =
@@ -60,8 +60,8 @@ std::vector<pid_t> ChildrenOf(pid_t pid) {
 }
 
 bool IsProcess(HostPid pid) {
-  // A process is the first thread of itself, also when it has ended (tgkill(2)
-  // looks for a thread in a group, then at the permission).
+  // Only a leader, even a zombie, has tid == tgid. tgkill(2) looks the thread
+  // up before it checks permission.
   return ::tgkill(Raw(pid), Raw(pid), 0) == 0 || errno == EPERM;
 }
 

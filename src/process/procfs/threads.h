@@ -1,3 +1,5 @@
+// Lists the threads and children of a process and checks whether they are
+// alive, through /proc/PID/task. Used throughout ssi.
 #ifndef SSI_PROCESS_PROCFS_THREADS_H_
 #define SSI_PROCESS_PROCFS_THREADS_H_
 
@@ -8,26 +10,24 @@
 
 namespace ssi {
 
-// The threads of a process, the first one first, then in order of their
-// numbers; one that has exited, but is not reaped, included. They come and go
-// while this looks, unless all are stopped.
+// Returns the threads of a process, including zombies: the leader first, then
+// in order of tid. The list is racy unless all threads are stopped.
 Result<std::vector<HostPid>> ThreadsOf(HostPid pid);
 
-// Of all its threads. Empty where the process is gone.
+// Returns the children of all its threads; empty if the process is gone.
 std::vector<pid_t> ChildrenOf(pid_t pid);
 
-// Whether a number is a process's, not another thread's; also of one that is
-// still to be reaped.
+// Returns true if `pid` is a thread group leader, even a zombie.
 bool IsProcess(HostPid pid);
 
-// The process of a thread; the thread itself where that cannot be known.
+// Returns the thread group id, or `thread` itself if that cannot be read.
 HostPid ProcessOf(HostPid thread);
 
-// The first thread that has not exited: it shows the memory and all else that
-// is the process's in /proc.
+// Returns the first thread that has not exited. /proc shows the memory and
+// other process-wide state only for such a thread.
 HostPid LivingThread(HostPid pid);
 
-// Whether it is there no more, or only to be reaped.
+// Returns true if the thread is gone or a zombie.
 bool HasExited(HostPid thread);
 
 }  // namespace ssi

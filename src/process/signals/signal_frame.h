@@ -1,6 +1,7 @@
-// Where the kernel puts things into the frame of a signal handler, which it
-// finds again in rt_sigreturn (arch/x86/kernel/signal_64.c, struct
-// rt_sigframe): the handler's return address, then struct ucontext.
+// Offsets in the x86-64 signal frame that rt_sigreturn(2) restores
+// (arch/x86/kernel/signal_64.c, struct rt_sigframe): the handler's return
+// address, then struct ucontext. Used by the guest supervisor and
+// cpu/foreign_state.cc.
 #ifndef SSI_PROCESS_SIGNALS_SIGNAL_FRAME_H_
 #define SSI_PROCESS_SIGNALS_SIGNAL_FRAME_H_
 
@@ -11,12 +12,12 @@
 
 namespace ssi {
 
-// From the stack pointer at the handler's entry. At its rt_sigreturn, which
-// finds the return address popped, the stack pointer is that of the context.
+// Offset of the ucontext from the stack pointer at handler entry. At
+// rt_sigreturn the return address has been popped, so the offset is 0.
 constexpr std::uint64_t kFrameContext = 8;
 
-// In the context: the mask to be in force afterwards, where it goes on and with
-// which stack, and where the other registers are.
+// Offsets in the ucontext: the saved signal mask, ip and sp, and the pointer to
+// the XSAVE area.
 constexpr std::uint64_t kContextMask = offsetof(ucontext_t, uc_sigmask);
 constexpr std::uint64_t kContextIp =
     offsetof(ucontext_t, uc_mcontext.gregs) + REG_RIP * sizeof(greg_t);
@@ -24,7 +25,7 @@ constexpr std::uint64_t kContextSp =
     offsetof(ucontext_t, uc_mcontext.gregs) + REG_RSP * sizeof(greg_t);
 constexpr std::uint64_t kContextState =
     offsetof(ucontext_t, uc_mcontext.fpregs);
-static_assert(kContextMask == 8 + 8 + 24 + 256);  // the C library's is longer
+static_assert(kContextMask == 8 + 8 + 24 + 256);  // libc's struct is longer
 
 }  // namespace ssi
 

@@ -22,7 +22,7 @@ namespace ssi {
 
 namespace {
 
-// How often it is done anew because more were sent meanwhile.
+// Maximum number of attempts while new signals keep arriving.
 constexpr int kMostRounds = 8;
 
 // Padding included: the kernel clears it (copy_siginfo_to_user).
@@ -95,7 +95,8 @@ Result<SignalList> PeekQueue(HostPid pid, std::optional<int> signal,
   }
 }
 
-// A timer's signal is the timer's own: taken, it is sent anew.
+// A timer's signal belongs to the timer: dequeuing it lets the timer send
+// another.
 bool OfTimer(const SignalList& list) {
   return std::any_of(list.begin(), list.end(), [](const siginfo_t& info) {
     return info.si_code == SI_TIMER;
@@ -108,8 +109,8 @@ bool AllQueueable(const Task& task, const SignalList& of_process) {
       [&task](const siginfo_t& info) { return CanQueue(task, info, false); });
 }
 
-// Not where the limit was lowered since they were queued. "SigQ: used/limit"
-// counts those of all processes of its user.
+// Returns false if RLIMIT_SIGPENDING has been lowered below the number of
+// queued signals. "SigQ: used/limit" counts those of all the user's processes.
 bool FitAgain(HostPid pid) {
   auto status = ReadFile(fmt::format("/proc/{}/status", Raw(pid)));
   std::string_view line = status ? StatusField(*status, "SigQ") : "";
@@ -122,15 +123,14 @@ bool FitAgain(HostPid pid) {
   return used && limit && *used <= *limit;
 }
 
-// Takes signals of one number from the queues of a stopped process, and queues
-// them again.
+// Dequeues the instances of one signal in a stopped process, and requeues them.
 class Requeuer {
  public:
   Requeuer(InjectingRunner& runner, const Task& task, int signal)
       : runner_(runner), task_(task), signal_(signal) {}
 
   Status Reorder(const QueuedSignals& now, const QueuedSignals& wanted) {
-    // The thread's are taken first, whichever are asked for.
+    // rt_sigtimedwait always drains the thread's queue first.
     std::size_t count = now.of_thread.size();
     if (!SameSignals(now.of_process, wanted.of_process)) {
       count += now.of_process.size();
@@ -140,7 +140,7 @@ class Requeuer {
     Remaining processes(now.of_process);
     QueuedSignals sorted;
     for (const auto& info : taken) {
-      // One that is in neither was sent to the thread in this moment.
+      // A signal in neither list has just been sent to the thread.
       bool of_process = !threads.TakeFirst(info) && processes.TakeFirst(info);
       (of_process ? sorted.of_process : sorted.of_thread).push_back(info);
     }
@@ -168,7 +168,7 @@ class Requeuer {
                     0}};
       SSI_TRY(runner_.Run(call));
       if (call[0].result != signal_) {
-        break;  // something else takes them too (signalfd)
+        break;  // another consumer took it (signalfd)
       }
       siginfo_t info{};
       SSI_TRY(runner_.Get(0, std::as_writable_bytes(std::span(&info, 1))));

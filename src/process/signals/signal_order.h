@@ -1,7 +1,7 @@
-// The order of real-time signals: those of one number and one queue are
-// delivered in the order in which they were sent (signal(7)). What was taken
-// from a queue and is put back goes behind what was sent later; here it gets
-// its place again.
+// Preserves the order of real-time signals, which is FIFO per signal number and
+// queue (signal(7)). A signal that ssi dequeues and puts back lands behind
+// newer ones; these functions restore its position, using PTRACE_PEEKSIGINFO
+// and injected syscalls. Used by the signal code of both supervisors.
 #ifndef SSI_PROCESS_SIGNALS_SIGNAL_ORDER_H_
 #define SSI_PROCESS_SIGNALS_SIGNAL_ORDER_H_
 
@@ -20,7 +20,7 @@ constexpr int kFirstRealTime = 32;
 
 using SignalList = std::vector<siginfo_t>;
 
-// Signals of one number, in order, by the queue in which they are.
+// The pending instances of one signal, in order, for each of the two queues.
 struct QueuedSignals {
   SignalList of_thread;
   SignalList of_process;
@@ -32,32 +32,32 @@ struct Task {
   HostPid thread{};
 };
 
-// Adds the call by which a thread queues a signal to itself; in its own queue,
-// with any siginfo, or in the process's. For the latter a thread that is not
-// the first one needs a siginfo that anybody may send: CanQueue
+// Appends the syscall with which a thread queues a signal to itself. Its own
+// queue accepts any siginfo. For the process's queue, a thread other than the
+// leader needs a siginfo that any process may send, which CanQueue checks
 // (do_rt_tgsigqueueinfo and rt_sigqueueinfo, kernel/signal.c).
 Status AddToQueue(CallBatch& batch, const Task& task, const siginfo_t& info,
                   bool of_thread);
 bool CanQueue(const Task& task, const siginfo_t& info, bool of_thread);
 
-// `queued`, where `older` were added last, with these in front. Of equal ones
-// the last are meant; what is not there is left out.
+// Returns `queued` with `older`, which were requeued last, moved to the front.
+// Among duplicates the last ones are moved. Entries of `older` that are not in
+// `queued` are ignored.
 SignalList WithOlderFirst(const SignalList& older, const SignalList& queued);
-// `queued` in the order of `wanted`; others, which came later, behind them.
+// Returns `queued` in the order of `wanted`, followed by any newer signals.
 SignalList InOrderOf(const SignalList& wanted, const SignalList& queued);
 bool SameSignals(const SignalList& a, const SignalList& b);
 
-// Of a stopped thread; takes nothing away.
+// Reads the queues of a stopped thread without dequeuing anything.
 Result<QueuedSignals> PeekQueued(HostPid thread, int signal);
-// Those of all numbers in its own queue.
+// Likewise for all signals in the thread's own queue.
 Result<SignalList> PeekOwnQueue(HostPid thread);
 
-// In a stopped thread, while all of its process block all signals: moves
-// `older`, which are already in its queues, before all others of this number.
-// Leaves the order as it is where a signal could not be taken and queued again
-// as it was: one of a timer, one beyond RLIMIT_SIGPENDING, one that CanQueue
-// denies. One that is sent meanwhile may come to stand before older ones for a
-// moment.
+// Moves `older`, which are already queued, ahead of all other instances of
+// `signal`. The thread must be stopped, and all threads of its process must
+// block all signals. Does nothing if a signal could not be requeued unchanged:
+// a timer's, one beyond RLIMIT_SIGPENDING, or one that CanQueue rejects. A
+// signal sent concurrently may briefly precede older ones.
 Status PutInFront(InjectingRunner& runner, const Task& task, int signal,
                   const QueuedSignals& older);
 

@@ -21,7 +21,7 @@ std::optional<SignalQueues> ReadSignalQueues(HostPid thread) {
   if (!own || !shared || !blocked || !ignored || !caught) {
     return std::nullopt;
   }
-  // By their default action (signal(7)).
+  // Signals that are ignored by default (signal(7)).
   constexpr std::uint64_t kByDefault = SignalBit(SIGCHLD) | SignalBit(SIGURG) |
                                        SignalBit(SIGWINCH) | SignalBit(SIGCONT);
   return SignalQueues{*own | *shared, *blocked,

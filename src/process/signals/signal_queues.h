@@ -1,3 +1,5 @@
+// Reads a thread's pending, blocked, ignored and caught signal sets from
+// /proc/TID/status, without stopping it. Used by the signal and tracing code.
 #ifndef SSI_PROCESS_SIGNALS_SIGNAL_QUEUES_H_
 #define SSI_PROCESS_SIGNALS_SIGNAL_QUEUES_H_
 
@@ -11,13 +13,12 @@
 
 namespace ssi {
 
-// Of a thread, which need not be stopped.
 struct SignalQueues {
   std::uint64_t pending = 0;  // in the thread's queue or the process's
-  // In force now: the temporary mask while a call has one, where
-  // PTRACE_GETSIGMASK tells the one that comes back.
+  // The current mask. During a syscall with a temporary mask this is that mask,
+  // whereas PTRACE_GETSIGMASK returns the one to be restored.
   std::uint64_t blocked = 0;
-  // Natively dropped as it is sent; a traced thread gets to see it.
+  // Normally discarded when sent, but queued for a traced thread.
   std::uint64_t ignored = 0;
   std::uint64_t caught = 0;  // by a handler
 
@@ -27,16 +28,17 @@ struct SignalQueues {
   [[nodiscard]] bool AnyDeliverable() const {
     return (pending & ~blocked) != 0;
   }
-  // One that would be there without a tracer.
+  // Returns true if a deliverable signal would also be pending without a
+  // tracer.
   [[nodiscard]] bool AnyNative() const {
     return (pending & ~blocked & ~ignored) != 0;
   }
   [[nodiscard]] bool Ignores(int signal) const {
     return (ignored & SignalBit(signal)) != 0;
   }
-  // One that will end it, or that asks it to end, once `mask` is what it
-  // blocks: by the default action, or by a handler for what people and batch
-  // systems send for that.
+  // Returns true if a pending signal not in `mask` will kill the process by its
+  // default action, or is one that users and batch systems send to request
+  // termination, even if it has a handler.
   [[nodiscard]] bool AnyToEndIt(std::uint64_t mask) const {
     constexpr std::uint64_t kAsking = SignalBit(SIGHUP) | SignalBit(SIGINT) |
                                       SignalBit(SIGQUIT) | SignalBit(SIGTERM) |
@@ -47,7 +49,7 @@ struct SignalQueues {
     return (pending & ~mask & ~ignored & (kAsking | ~(caught | kStopping))) !=
            0;
   }
-  // One of a fault of its own, deliverable.
+  // Returns true if a synchronous fault signal is deliverable.
   [[nodiscard]] bool AnyFault() const {
     constexpr std::uint64_t kFaults = SignalBit(SIGSEGV) | SignalBit(SIGBUS) |
                                       SignalBit(SIGILL) | SignalBit(SIGTRAP) |
@@ -56,9 +58,10 @@ struct SignalQueues {
   }
 };
 
-// From /proc/TID/status; nothing where the thread is gone.
+// Returns nullopt if the thread is gone.
 std::optional<SignalQueues> ReadSignalQueues(HostPid thread);
-// Whether it would natively have been dropped; false where the thread is gone.
+// Returns true if `signal` would be discarded without a tracer; false if the
+// thread is gone.
 bool Ignores(HostPid thread, int signal);
 
 }  // namespace ssi

@@ -7,8 +7,8 @@ namespace {
 // sa_flags bits as the kernel has them (uapi/asm-generic/signal-defs.h).
 constexpr std::uint64_t kNoDefer = 0x40000000;
 constexpr std::uint64_t kResetHandler = 0x80000000;
-// All that the kernel keeps (UAPI_SA_FLAGS); with NOCLDSTOP, NOCLDWAIT,
-// SIGINFO, EXPOSE_TAGBITS, RESTORER, ONSTACK, RESTART.
+// All flags that the kernel keeps (UAPI_SA_FLAGS): those above plus NOCLDSTOP,
+// NOCLDWAIT, SIGINFO, EXPOSE_TAGBITS, RESTORER, ONSTACK and RESTART.
 constexpr std::uint64_t kKnownFlags = 0x1c000807 | kNoDefer | kResetHandler;
 
 bool IsSignal(int signal) {

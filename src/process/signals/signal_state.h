@@ -1,3 +1,6 @@
+// A pure model of the kernel's signal actions and masks (sigaction(2),
+// sigprocmask(2)). The home and guest supervisors each maintain one for a
+// migrated process. A property test checks it against the kernel.
 #ifndef SSI_PROCESS_SIGNALS_SIGNAL_STATE_H_
 #define SSI_PROCESS_SIGNALS_SIGNAL_STATE_H_
 
@@ -23,24 +26,22 @@ enum class DefaultAction : std::uint8_t {
 };
 DefaultAction DefaultActionOf(int signal);
 
-// Whether a signal with this siginfo lies in the queue of one thread, which the
-// kernel empties before that of the process: those of tgkill(2).
+// Returns true if the signal was sent by tgkill(2) and so is in a thread's
+// queue, which the kernel drains before the process's.
 bool IsThreadDirected(const siginfo_t& info);
 
-// What SIGKILL and SIGSTOP are exempt from, in a mask.
+// The signals that no mask can block.
 constexpr std::uint64_t kNeverBlocked = SignalBit(SIGKILL) | SignalBit(SIGSTOP);
 
-// The mask of a thread after rt_sigprocmask(how, set); nothing where the
-// kernel says EINVAL.
+// Returns a thread's mask after rt_sigprocmask(how, set), or nullopt if the
+// kernel would return EINVAL.
 std::optional<std::uint64_t> MaskAfter(std::uint64_t mask, int how,
                                        std::uint64_t set);
 
-// The signal actions of a process, and what they make of a thread's mask, as a
-// model that both ends of a moved process follow: pure, checked against the
-// kernel by a property test.
+// The signal actions of a process, and their effect on a thread's mask.
 //
-// Where the process computes, the kernel holds the truth; this is what is
-// known of it elsewhere, and what decides about a signal without asking.
+// The kernel of the node where the process runs is authoritative. This copy
+// lets a supervisor decide about a signal without querying it.
 class SignalState {
  public:
   SignalState() = default;
@@ -55,13 +56,14 @@ class SignalState {
   [[nodiscard]] bool Stops(int signal) const;
   [[nodiscard]] bool HasHandler(int signal) const;
 
-  // rt_sigaction(signal, action): false where the kernel says EINVAL.
+  // Applies rt_sigaction(signal, action). Returns false if the kernel would
+  // return EINVAL.
   bool SetAction(int signal, const KernelSigaction& action);
-  // What has a handler gets its default action, as by CLONE_CLEAR_SIGHAND.
+  // Resets handled signals to their default action, like CLONE_CLEAR_SIGHAND.
   void ResetHandlers();
-  // A thread enters the handler of `signal`: its mask then, by SA_NODEFER and
-  // sa_mask; SA_RESETHAND changes the action. `under` is its mask while the
-  // signal came in, the temporary one where a call had one.
+  // Models entry into the handler of `signal`: applies SA_RESETHAND and returns
+  // the thread's new mask, according to SA_NODEFER and sa_mask. `under` is the
+  // mask at delivery, which may be a syscall's temporary mask.
   std::uint64_t EnterHandler(int signal, std::uint64_t under);
 
  private:
@@ -72,7 +74,7 @@ class SignalState {
   SignalActions actions_{};
 };
 
-// One thread's part of it: the actions of its process, and its own mask.
+// A thread's view: the actions of its process and its own mask.
 struct ThreadSignals {
   SignalState& process;
   std::uint64_t mask = 0;

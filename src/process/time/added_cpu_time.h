@@ -1,4 +1,6 @@
-// CPU time added to what a kernel has said that knows only a part of it.
+// Adds the CPU time used on other nodes to the raw results of getrusage(2),
+// times(2) and clock_gettime(2), since each kernel only knows its own part.
+// Used by both supervisors and by usage_calls.cc.
 #ifndef SSI_PROCESS_TIME_ADDED_CPU_TIME_H_
 #define SSI_PROCESS_TIME_ADDED_CPU_TIME_H_
 
@@ -10,11 +12,11 @@
 
 namespace ssi {
 
-// Each does nothing where there are too few bytes.
+// Each function is a no-op if `bytes` is too short.
 
-// ru_utime and ru_stime, with which a struct rusage begins.
+// Adds to ru_utime and ru_stime, the first fields of a struct rusage.
 void AddToRusage(std::span<std::byte> bytes, const CpuTime& more);
-// Two fields of a struct tms: for the user, then for the system.
+// Adds to two adjacent fields of a struct tms: user time, then system time.
 void AddToTicks(std::span<std::byte> bytes, const CpuTime& more);
 void AddToTimespec(std::span<std::byte> bytes, Nanos more);
 

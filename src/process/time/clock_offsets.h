@@ -1,3 +1,6 @@
+// Offsets of the monotonic and boot-time clocks, as in time_namespaces(7). The
+// guest's sandbox applies them, or else its vDSO trampolines (vdso.h) and
+// remote/calls do.
 #ifndef SSI_PROCESS_TIME_CLOCK_OFFSETS_H_
 #define SSI_PROCESS_TIME_CLOCK_OFFSETS_H_
 
@@ -9,7 +12,7 @@
 
 namespace ssi {
 
-// How far the clocks that a time namespace can shift are ahead of others.
+// A positive offset puts a clock ahead.
 struct ClockOffsets {
   Nanos monotonic{};
   Nanos boot{};
@@ -29,7 +32,7 @@ struct ClockOffsets {
   bool operator==(const ClockOffsets&) const = default;
 };
 
-// Its nanoseconds are never negative.
+// tv_nsec of the result is never negative.
 constexpr timespec TimespecOf(Nanos time) {
   const auto seconds = std::chrono::floor<std::chrono::seconds>(time);
   return {seconds.count(), (time - seconds).count()};

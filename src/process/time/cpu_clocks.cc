@@ -20,8 +20,8 @@ namespace {
 
 using PageBytes = std::span<std::byte>;
 
-// What we put at the end of the vdso, into the zeros that fill its last page:
-// the code of cpu_clocks_code.S, and its table.
+// The block that we put into the zero padding at the end of the vDSO: the code
+// of cpu_clocks_code.S, and its table.
 constexpr std::size_t kBlockSize = 768;
 constexpr std::size_t kClockTableAt = 192;
 struct Entry {
@@ -36,7 +36,7 @@ constexpr std::size_t kMostEntries =
 constexpr std::array kClockCall = {
     std::byte{0xb8}, std::byte{0xe4}, std::byte{0},   std::byte{0},
     std::byte{0},    std::byte{0x0f}, std::byte{0x05}};
-constexpr std::byte kJump{0xe9};  // with 32 bits of distance, as long as `mov`
+constexpr std::byte kJump{0xe9};  // jmp rel32, the same length as the `mov`
 
 std::span<const std::byte> ClockCode() {
   return {static_cast<const std::byte*>(ssi_cpu_clocks),
@@ -49,16 +49,16 @@ bool IsChanged(std::span<const std::byte> vdso) {
                             vdso.last(kBlockSize).first(ClockCode().size()));
 }
 
-// `at`: where the distance stands, which counts from behind it.
+// Writes the rel32 displacement at offset `at` for a jump to offset `to`.
 void PutDistance(PageBytes vdso, std::size_t at, std::size_t to) {
   auto distance = static_cast<std::int32_t>(static_cast<std::int64_t>(to) -
                                             static_cast<std::int64_t>(at + 4));
   std::memcpy(&vdso[at], &distance, sizeof distance);
 }
 
-// The `syscall` stays where it is: a handler may return to it.
+// The `syscall` instruction is kept, because a signal handler may return to it.
 Status Change(PageBytes vdso) {
-  // The ELF file, of which we see no end, may end with some zeros of its own.
+  // A margin: the ELF file, whose size is unknown, may itself end in zeros.
   constexpr std::size_t kOfFile = 64;
   if (vdso.size() < kBlockSize + kOfFile ||
       std::ranges::any_of(vdso.last(kBlockSize + kOfFile),
@@ -88,7 +88,8 @@ enum class ClockKind : std::uint8_t {
   kThread = 6
 };
 
-// The clock as clock_getcpuclockid(3) and pthread_getcpuclockid(3) name it.
+// Encodes the clock id as clock_getcpuclockid(3) and pthread_getcpuclockid(3)
+// do.
 Entry EntryOf(HomePid id, ClockKind kind, const CpuTime& used) {
   constexpr std::int64_t kSecond = 1'000'000'000;
   std::int64_t sum = (used.user + used.system).count();

@@ -1,8 +1,10 @@
-// The CPU clocks of a process that is at home and has used CPU time elsewhere.
-// The kernel does not know of that time, and at home nobody is there to answer
-// in its place. But C libraries read these clocks by way of the vdso, which
-// only makes the system call for them; and a process's copy of the vdso is its
-// own. Pure.
+// Patches the vDSO so that the CPU clocks of a process at home include the time
+// that it used on other nodes. Pure; used by cpu_offsets.cc and the stand-in.
+//
+// The kernel does not know of that time, and no supervisor intercepts syscalls
+// at home. But C libraries read these clocks through the vDSO, which falls back
+// to the syscall for them, and each process can have a private copy of the
+// vDSO.
 #ifndef SSI_PROCESS_TIME_CPU_CLOCKS_H_
 #define SSI_PROCESS_TIME_CPU_CLOCKS_H_
 
@@ -14,26 +16,27 @@
 
 namespace ssi {
 
-// Changes home's vdso so that it adds what process and threads of the image
-// have used elsewhere, in place of what it has added so far. There is room for
-// the threads that have used most. What the vdso reads by itself it reads as
-// before. kUnsupported, and nothing is changed, where there is no room behind
-// the code of this kernel, or the call is not found in it.
+// Patches a copy of home's vDSO to add the `cpu_elsewhere` of the image and of
+// its threads, replacing any previous offsets. If the table is too small, the
+// threads with the most time are kept. Clocks that the vDSO reads itself are
+// unaffected. Returns kUnsupported, and changes nothing, if this kernel's vDSO
+// has no free space at its end or the syscall is not found in it.
 Status AddToCpuClocks(std::span<std::byte> vdso, const ProcessImage& image);
 
 // The reverse: sets `cpu_elsewhere` of the image and of its threads to what the
 // vdso adds for their ids.
 void ReadCpuClocks(std::span<const std::byte> vdso, ProcessImage& image);
 
-// What it does there is one act, which must not be left in the middle: it began
-// with the kernel's answer. `at`: an offset in the vdso.
+// Returns true if offset `at` of the vDSO is in the added code. A thread must
+// not migrate from there, because it holds a result of the local kernel.
 bool IsInCpuClocks(std::span<const std::byte> vdso, std::size_t at);
 
-// Where the table of those times is. Its first word is not 0 while they are
-// added.
+// Returns the address of the offset table. Its first word is nonzero while the
+// offsets apply.
 RemoteAddr CpuClockTableIn(const Vma& vdso);
 
-// For a vdso that goes along: away the answers are whole.
+// Clears the table in a vDSO that migrates with its process. On a remote node
+// the syscall's result is already complete.
 void AddNothingToCpuClocks(std::span<std::byte> vdso);
 
 }  // namespace ssi

@@ -1,16 +1,15 @@
-// What home's vdso does for a clock that it does not read itself, in a process
-// that has used CPU time elsewhere (cpu_clocks.h): the system call, and then what
-// the table has for that clock. It stands in place of `mov $228, %eax; syscall`,
-// so it keeps every register that `syscall` keeps.
+// Trampoline for the syscall fallback of clock_gettime in home's vDSO, in a
+// process that has used CPU time elsewhere (cpu_clocks.h). It executes the
+// syscall and adds the table's offset for that clock. It replaces `mov $228,
+// %eax; syscall`, so it preserves every register that `syscall` does.
 //
 //   edi   the clock              rsi   struct timespec *
-//   rdx   its entry in the table, or the last one, which is empty
+//   rdx   its entry in the table, or the empty last entry
 //
-// The table is asked for the clock by the name that clock_getcpuclockid(3)
-// gives it, with the number of the process or thread in it: so a child, which
-// has a copy of all this, finds nothing. A thread that is to move finishes this
-// first (leave_vdso.h); only one whose signal handler runs meanwhile can come
-// back here elsewhere, where the table is empty.
+// The table is keyed by the ids of clock_getcpuclockid(3), which contain the
+// pid or tid, so a forked child finds no entry in its copy. A thread finishes
+// this code before it migrates (leave_vdso.h). Only a thread that is in a
+// signal handler can resume it on another node, where the table is empty.
 
 #define SYS_GETPID 39
 #define SYS_GETTID 186
@@ -30,7 +29,7 @@ ssi_cpu_clocks:
         mov     %edi, %eax
         cmp     $2, %edi                        // CLOCK_PROCESS_CPUTIME_ID
         je      .Lprocess
-        cmp     $-6, %edi                       // its other name
+        cmp     $-6, %edi                       // its id for pid 0
         je      .Lprocess
         cmp     $3, %edi                        // CLOCK_THREAD_CPUTIME_ID
         je      .Lthread
@@ -73,7 +72,7 @@ ssi_cpu_clocks:
 .Lend:
         pop     %rdx
         lea     128(%rsp), %rsp
-        .byte   0xe9                            // jmp to behind the `syscall`
+        .byte   0xe9                            // jmp past the `syscall`
 ssi_cpu_clocks_back:
         .long   0
         .org    ssi_cpu_clocks + 192

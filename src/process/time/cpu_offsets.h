@@ -1,3 +1,7 @@
+// Reads and installs the CPU time offsets of a stopped process: the time that
+// it adds to its kernel's count (cpu_clocks.h, usage_calls.h). Writes through
+// /proc/PID/mem. Used when a process leaves or returns home, and by
+// checkpoints.
 #ifndef SSI_PROCESS_TIME_CPU_OFFSETS_H_
 #define SSI_PROCESS_TIME_CPU_OFFSETS_H_
 
@@ -6,9 +10,8 @@
 
 namespace ssi {
 
-// The CPU time that a stopped process adds to what its kernel has counted
-// (cpu_clocks.h and usage_calls.h). Of the image these use pid, threads, areas,
-// files and `cpu_elsewhere`. `living`: a thread of the process.
+// Both use only the image's pid, threads, areas, files and `cpu_elsewhere`.
+// `living` is a live thread of the process.
 
 Status ReadCpuOffsets(HostPid living, ProcessImage& image);
 Status WriteCpuOffsets(HostPid living, const ProcessImage& image,

@@ -14,13 +14,13 @@ namespace ssi {
 
 namespace {
 
-// `stat`: of the same task, for the split.
+// Splits `sum` into user and system time, using the same task's `stat`.
 CpuTime Split(std::chrono::nanoseconds sum, const StatFields& stat) {
   constexpr std::size_t kUser = 14;
   constexpr std::size_t kSystem = 15;
   auto user = stat.Number(kUser).value_or(0);
   auto system = stat.Number(kSystem).value_or(0);
-  // By the ratio of the two, so that they never exceed the exact sum.
+  // Use only their ratio, so that the parts never exceed the exact sum.
   auto ticks = user + system;
   auto share =
       ticks == 0 ? sum
@@ -45,7 +45,7 @@ Result<CpuTime> CpuTimeOf(HostPid pid) {
   return Split(InNanos(total), stat);
 }
 
-// By /proc/TID/schedstat: its clock answers only to its own process
+// Uses schedstat because only its own process can read a thread's CPU clock
 // (kernel/time/posix-cpu-timers.c, pid_for_clock).
 std::optional<std::uint64_t> TimeOnCpu(HostPid thread) {
   auto text = ReadFile(fmt::format("/proc/{}/schedstat", Raw(thread)));

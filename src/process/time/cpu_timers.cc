@@ -29,7 +29,7 @@ std::string_view TakeLine(std::string_view& text) {
   return line;
 }
 
-// What stands behind `name`; nothing where that is not how it begins.
+// Returns `text` without the prefix `name`, or "" if it lacks that prefix.
 std::string_view Behind(std::string_view name, std::string_view text) {
   return text.starts_with(name) ? text.substr(name.size()) : "";
 }
@@ -120,7 +120,7 @@ Result<std::optional<CpuTimer>> CpuTimerOf(const TimerLine& line,
     of = Raw(threads[0]);
   }
   if (of == 0) {
-    // The kernel shows the thread that made it nowhere.
+    // The kernel does not expose which thread created a timer.
     return Fail(ErrorCode::kUnsupported,
                 "it has a timer on the CPU time of one of its threads, and it "
                 "cannot be seen of which");

@@ -1,5 +1,7 @@
-// Timers that go by CPU time: of setitimer(2), and of timer_create(2) with a
-// CPU clock.
+// Reads, stops and rearms a process's CPU-time timers: those of setitimer(2),
+// and those of timer_create(2) on a CPU clock. Uses /proc/PID/timers and
+// syscalls executed in the process. Called by the stand-in and by home_calls,
+// which emulates these timers while the process is remote.
 #ifndef SSI_PROCESS_TIME_CPU_TIMERS_H_
 #define SSI_PROCESS_TIME_CPU_TIMERS_H_
 
@@ -31,19 +33,19 @@ struct TimerLine {
   pid_t to_thread = 0;      // SIGEV_THREAD_ID; 0: for the process
   clockid_t clock = 0;
 };
-// What is not as expected is left out.
+// Skips malformed entries.
 std::vector<TimerLine> ParseTimers(std::string_view text);
-// None where the process is gone.
+// Returns an empty list if the process is gone.
 std::vector<TimerLine> ReadTimers(HostPid process);
 
-// Whose CPU time a clock measures, and which part.
+// A decoded CPU clock id.
 struct CpuClock {
-  pid_t id = 0;  // of the process or thread; 0: the caller's own
+  pid_t id = 0;  // pid or tid; 0: the caller
   bool thread = false;
   bool user_only = false;
   bool operator==(const CpuClock&) const = default;
 };
-// Nothing for a clock that is none of CPU time (MAKE_PROCESS_CPUCLOCK of
+// Returns nullopt if `clock` is not a CPU clock (MAKE_PROCESS_CPUCLOCK in
 // include/linux/posix-timers_types.h).
 std::optional<CpuClock> CpuClockOf(clockid_t clock);
 
@@ -51,36 +53,37 @@ struct CpuTimer {
   enum class Of : std::uint8_t { kVirtual, kProfile, kPosix };
   Of of = Of::kPosix;
   bool user_only = false;
-  HostPid thread{};                 // of whose time; 0: of the whole process
-  std::chrono::nanoseconds left{};  // 0: it stands still
-  std::chrono::nanoseconds interval{};  // 0: once
-  TimerLine line;                       // of a POSIX timer; else its signal
+  HostPid thread{};                 // the measured thread; 0: the whole process
+  std::chrono::nanoseconds left{};  // 0: disarmed
+  std::chrono::nanoseconds interval{};  // 0: one-shot
+  TimerLine line;                       // an interval timer sets only `signal`
 };
 
-// The timer that such a line is of, unless that is none on CPU time of this
-// process. `maker`: the thread that made it, if known; else kUnsupported, with
-// words for a person, where it is of that thread's time.
+// Returns the timer for `line`, or nullopt if it does not measure this
+// process's CPU time. `maker` is the thread that created it, or 0 if unknown.
+// Returns kUnsupported, with a message for the user, if the timer measures its
+// creator and that thread cannot be determined.
 Result<std::optional<CpuTimer>> CpuTimerOf(const TimerLine& line,
                                            HostPid process, HostPid maker);
 
-// Up to the next microsecond: 0 would stop a timer.
+// Rounds up to a microsecond, because 0 would disarm a timer.
 timeval InTimeval(std::chrono::nanoseconds value);
 
-// The signal of a POSIX timer, when it is not the kernel that sends it. It is
-// marked where a program does not look (si_sys_private of the kernel's
-// siginfo_t): unlike the kernel's own it does not depend on the timer.
+// Builds the siginfo for a POSIX timer signal that ssi sends in the kernel's
+// place. Unlike the kernel's, it is not tied to the timer. It carries a marker
+// in a field that programs do not read (si_sys_private).
 siginfo_t TimerSignal(const TimerLine& timer, int overrun);
 bool IsMarked(const siginfo_t& info);
 void RemoveMark(siginfo_t& info);
 
-// Those of a process, by calls of its own: the POSIX ones, and the interval
-// timers that run. kUnsupported, with words for a person, where it cannot be
-// told of which thread's time one is.
+// Returns a process's POSIX CPU timers and its armed interval timers. Returns
+// kUnsupported, with a message for the user, if the thread that a timer
+// measures cannot be determined.
 Result<std::vector<CpuTimer>> ReadCpuTimers(CallRunner& runner,
                                             HostPid process);
 
-// Sets them to `left` and `interval`, or stops them. A signal that a POSIX
-// timer has queued is lost by that (posixtimer_deliver_signal,
+// Arm the timers with `left` and `interval`, or disarm them. Either discards a
+// signal that a POSIX timer has queued (posixtimer_deliver_signal,
 // kernel/signal.c).
 Status ArmCpuTimers(CallRunner& runner, std::span<const CpuTimer> timers);
 Status StopCpuTimers(CallRunner& runner, std::span<const CpuTimer> timers);

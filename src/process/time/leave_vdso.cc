@@ -18,13 +18,13 @@ namespace ssi {
 
 namespace {
 
-// Reading a clock is less than a hundred instructions, and as many again each
-// time that the time page is updated meanwhile: every 1 to 10 ms by the kernel,
-// but on a virtual machine whose clock is its host's by each step itself.
+// Reading a clock takes fewer than a hundred instructions, and starts over
+// whenever the time page is updated. The kernel does that every 1 to 10 ms, but
+// in a virtual machine that uses its host's clock every single step does.
 constexpr int kMostSteps = 10'000;
 
-// The vdso's code, while the thread is in it and not before a `syscall` of its
-// own.
+// A copy of the vDSO's code. Reads() is true if `ip` is inside it and not at
+// one of its original `syscall` instructions.
 class Vdso {
  public:
   static Result<Vdso> Read(HostPid pid, const Vma& vma) {
@@ -50,14 +50,15 @@ class Vdso {
   std::vector<std::byte> code_;
 };
 
-// Signals that came to a thread while it made its steps: for afterwards.
+// Signals intercepted while stepping, to be requeued afterwards.
 struct Taken {
   bool stop = false;              // a SIGSTOP
   std::optional<siginfo_t> trap;  // a SIGTRAP that was sent to the program
 };
 
-// No clock makes a call that a guest's filter stops: the program has put code
-// of its own there. The call is not made, and it faults.
+// No clock function executes a syscall that a guest's filter traps, so the
+// program has put its own code there. Skips the syscall and makes the thread
+// fault.
 Status FaultInstead(const Tracee& tracee) {
   SSI_ASSIGN(auto registers, tracee.GetRegisters());
   registers.SkipCall(-ENOSYS);
@@ -65,8 +66,8 @@ Status FaultInstead(const Tracee& tracee) {
   return tracee.SetRegisters(registers);
 }
 
-// Waits for the trap of a thread that was let go. False where it stopped for
-// something else. `go_on` lets it go again.
+// Waits for a resumed thread to trap. Returns false if it stopped for another
+// signal. `go_on` resumes it after unrelated stops.
 template <typename GoOn>
 Result<bool> AfterTrap(const Tracee& tracee, Taken& taken, const GoOn& go_on) {
   for (;;) {
@@ -77,14 +78,14 @@ Result<bool> AfterTrap(const Tracee& tracee, Taken& taken, const GoOn& go_on) {
     }
     if (stop.kind == Stop::Kind::kSignal && stop.value == SIGTRAP) {
       if (IsSentTrap(tracee, stop)) {
-        // Its own trap, if that came later, is lost: of a number only one
-        // waits.
+        // If the step's own trap came later it is lost, because only one
+        // SIGTRAP can be pending.
         SSI_ASSIGN(taken.trap, tracee.GetSignalInfo());
       }
       return true;
     }
     if (stop.kind == Stop::Kind::kSignal && stop.value != SIGSTOP) {
-      // A bad pointer for the result: it faults again where it goes on.
+      // A bad result pointer. The thread will fault again when it resumes.
       return false;
     }
     if (stop.kind == Stop::Kind::kSeccomp) {
@@ -100,9 +101,9 @@ Result<bool> Step(const Tracee& tracee, Taken& taken) {
   return AfterTrap(tracee, taken, [&] { return tracee.SingleStep(); });
 }
 
-// Where a function that loops returns to, out of all that `goes_on`. It has set
-// its frame pointer before any loop: the kernel's vdso is compiled to have one
-// (arch/x86/entry/vdso/Makefile, -fno-omit-frame-pointer).
+// Returns the first return address on the stack for which `goes_on` is false. A
+// function sets its frame pointer before any loop, because the vDSO is built
+// with -fno-omit-frame-pointer (arch/x86/entry/vdso/Makefile).
 std::optional<RemoteAddr> ReturnOf(HostPid pid, const Registers& registers,
                                    const GoesOn& goes_on) {
   struct Frame {
@@ -124,8 +125,8 @@ std::optional<RemoteAddr> ReturnOf(HostPid pid, const Registers& registers,
   return std::nullopt;
 }
 
-// Lets the thread run until it comes to `address`, where a trap waits for it
-// meanwhile. False where it stopped for something else.
+// Runs the thread to a temporary breakpoint at `address`. Returns false if it
+// stopped for another signal.
 Result<bool> RunTo(const Tracee& tracee, RemoteAddr address, Taken& taken) {
   constexpr std::array kTrap = {std::byte{0xcc}};  // int3
   SSI_ASSIGN(auto memory, MemoryFile::Open(tracee.pid()));
@@ -154,7 +155,7 @@ Result<bool> RunTo(const Tracee& tracee, RemoteAddr address, Taken& taken) {
 Status StepWhile(const Tracee& tracee, const GoesOn& goes_on) {
   SSI_ASSIGN(auto registers, tracee.GetRegisters());
   SSI_ASSIGN(std::uint64_t mask, tracee.GetSignalMask());
-  // A fault that is blocked would reset its handler.
+  // A fault whose signal is blocked would reset that signal's handler.
   SSI_TRY(tracee.SetSignalMask(kAllSignals &
                                ~(SignalBit(SIGSEGV) | SignalBit(SIGBUS))));
   Taken taken;
@@ -162,7 +163,7 @@ Status StepWhile(const Tracee& tracee, const GoesOn& goes_on) {
   std::set<RemoteAddr> seen;
   for (bool stepped = true;
        stepped && goes_on(registers.ip()) && steps < kMostSteps; ++steps) {
-    // In a loop that may never end as long as we watch.
+    // A repeated ip means a loop, which may never finish under single-stepping.
     auto back = seen.insert(registers.ip()).second
                     ? std::nullopt
                     : ReturnOf(tracee.pid(), registers, goes_on);
@@ -194,7 +195,7 @@ Status LeaveVdso(const Tracee& tracee, const std::vector<Vma>& vmas) {
     if (!vdso.InCpuClocks(registers.ip())) {
       return {};
     }
-    // None of its calls waits: it is over.
+    // None of the patch's syscalls blocks, so this one has completed.
     registers.FinishCall(registers.result());
     SSI_TRY(tracee.SetRegisters(registers));
   }

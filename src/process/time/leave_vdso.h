@@ -1,3 +1,5 @@
+// Single-steps a stopped thread out of the vDSO (PTRACE_SINGLESTEP) before it
+// is captured. Called by the stand-in and by remote/body/carried_vdso.cc.
 #ifndef SSI_PROCESS_TIME_LEAVE_VDSO_H_
 #define SSI_PROCESS_TIME_LEAVE_VDSO_H_
 
@@ -10,19 +12,19 @@
 
 namespace ssi {
 
-// Lets a stopped thread finish a clock that it is reading in the vdso, step by
-// step, before it is captured: that code is in the middle of time pages that
-// are others elsewhere. Outside of a time namespace the second one is not there
-// (SIGBUS); where the vdso leads to another one they are zeros.
-// Stops before a `syscall` of the vdso, which depends on nothing, unless it is
-// one that we have put there (cpu_clocks.h). Signals stay pending meanwhile.
-// The thread is stopped again afterwards, as before. kRetry where it takes too
-// long.
+// Lets a stopped thread finish reading a clock in the vDSO. That code depends
+// on the vvar time pages, which differ on another node: outside a time
+// namespace the second page is missing (SIGBUS), and where the vDSO is
+// redirected to another they are zeros.
+//
+// Stops early at a `syscall` instruction, which does not depend on them, unless
+// it is in our own patch (cpu_clocks.h). Signals stay pending, and the thread
+// is stopped again on return. Returns kRetry if it takes too many steps.
 Status LeaveVdso(const Tracee& tracee, const std::vector<Vma>& vmas);
 
-// The same for any code: lets a stopped thread make steps while `goes_on` says
-// so of where it is. Out of a loop it runs by itself, to where that code
-// returns to. Ends early where it faults.
+// The general form: single-steps a stopped thread while `goes_on` is true for
+// its ip. If the code loops, lets it run freely to its return address. Stops
+// early on a fault.
 using GoesOn = std::function<bool(RemoteAddr ip)>;
 Status StepWhile(const Tracee& tracee, const GoesOn& goes_on);
 

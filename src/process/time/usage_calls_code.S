@@ -1,15 +1,16 @@
-// Stands in for `mov $NUMBER, %eax; syscall` in the C library's getrusage and
-// times (usage_calls.h), and keeps every register that `syscall` keeps.
+// Trampolines that replace `mov $NUMBER, %eax; syscall` in the C library's
+// getrusage and times (usage_calls.h). They preserve every register that
+// `syscall` does.
 //
-// The offsets apply only while the vdso's table of CPU clocks is filled, which is
-// at home, and not in a forked child. If the table has changed by the end, the
-// process has moved in between, and the call is made again.
+// The offsets apply only while the vDSO's table of CPU clocks is filled, which
+// is at home, and not in a forked child. If the table has changed by the end,
+// the process has migrated in between, and the syscall is repeated.
 
 #define SYS_GETPID 39
 #define SYS_GETRUSAGE 98
 #define SYS_TIMES 100
 
-// Goes on at 2 unless the offsets apply. Leaves the result on the stack.
+// Jumps to label 2 unless the offsets apply. Leaves the result on the stack.
 .macro  begin number
         lea     -128(%rsp), %rsp                // the function's red zone
         push    %rdx

@@ -24,7 +24,7 @@ constexpr std::size_t kMostSymbols = 1024;
 // movabs $address, %rax; jmp *%rax
 constexpr std::uint64_t kJumpSize = 12;
 constexpr std::uint64_t kTrampolineSize = 192;
-// Behind the stubs: for each clock a timespec that is added to it.
+// After the trampolines comes a table with a timespec offset for each clock.
 constexpr std::uint64_t kTableAt = 2048;
 
 template <typename T>
@@ -53,10 +53,10 @@ struct SymbolTable {
   std::uint64_t strings = 0;
   std::uint64_t hash = 0;  // 0: none
 
-  // The table of hashes tells it. Without one: the names follow, as linkers
-  // lay it out.
+  // Returns the number of symbols from DT_HASH. Without it, assumes the usual
+  // linker layout, in which the strings follow the symbols.
   [[nodiscard]] std::size_t Count(Bytes code) const {
-    constexpr std::uint64_t kChains = 4;  // behind the number of buckets
+    constexpr std::uint64_t kChains = 4;  // nchain follows nbucket
     auto chains =
         hash == 0 ? std::nullopt : At<std::uint32_t>(code, hash + kChains);
     std::uint64_t between =
@@ -65,7 +65,7 @@ struct SymbolTable {
   }
 };
 
-// It is linked for address 0, so addresses in it are offsets.
+// The vDSO is linked at address 0, so its addresses are offsets.
 std::optional<SymbolTable> FindSymbolTable(Bytes code) {
   auto header = At<Elf64_Ehdr>(code, 0);
   if (!header || std::memcmp(header->e_ident, ELFMAG, SELFMAG) != 0 ||
@@ -102,15 +102,16 @@ std::optional<SymbolTable> FindSymbolTable(Bytes code) {
                                                   : std::optional(table);
 }
 
-// ---- stubs ------------------------------------------------------------------
+// ---- trampolines ------------------------------------------------------------
 
-// What its stub does with a call.
+// How a function's trampoline handles a call.
 enum class Method : std::uint8_t {
-  kAlways,    // on into the local vdso
-  kRealtime,  // the same, for what is about CLOCK_REALTIME
-  kByClock,   // that, for the clocks that the vdso reads
-  kCall,      // the system call. The local function keeps its state in memory
-              // that the program has laid out for the kernel at home
+  kAlways,    // jumps to the local vDSO
+  kRealtime,  // likewise, unless CLOCK_REALTIME differs
+  kByClock,   // likewise, for the clocks that the vDSO can read
+  // Always uses the syscall, because the local function would keep its state in
+  // memory that the program has laid out for home's kernel.
+  kCall,
 };
 struct Detour {
   std::string_view name;
@@ -125,7 +126,8 @@ constexpr std::array kDetours = {
     Detour{"getcpu", SYS_getcpu, Method::kAlways},
     Detour{"getrandom", SYS_getrandom, Method::kCall}};
 
-// Of these also the system call is answered natively (supervisor/calls/time.h).
+// For these clocks the syscall is also executed locally
+// (supervisor/calls/time.h).
 constexpr std::uint32_t kClocks =
     1U << CLOCK_REALTIME | 1U << CLOCK_MONOTONIC | 1U << CLOCK_MONOTONIC_RAW |
     1U << CLOCK_REALTIME_COARSE | 1U << CLOCK_MONOTONIC_COARSE |
@@ -155,7 +157,7 @@ class Code {
     return Put({0x48, 0xb8}).Number(address).Put({0xff, 0xe0});
   }
   [[nodiscard]] std::size_t size() const { return bytes_.size(); }
-  // For a short jump over it and `more` bytes.
+  // Returns the displacement of a short jump over this code and `more` bytes.
   [[nodiscard]] unsigned char Past(std::size_t more = 0) const {
     return static_cast<unsigned char>(size() + more);
   }
@@ -170,7 +172,8 @@ struct Trampoline {
   std::uint64_t call = 0;  // the offset of `syscall`
 };
 
-// clock_gettime at `local`, and then what `table` has for that clock.
+// Emits code that calls clock_gettime at `local` and adds the clock's offset
+// from `table`.
 Code CallAndAdd(std::uint64_t local, std::uint64_t table) {
   constexpr std::int32_t kSecond = 1'000'000'000;
   Code carry;
@@ -186,8 +189,8 @@ Code CallAndAdd(std::uint64_t local, std::uint64_t table) {
   add.Put({0x72, carry.Past()}).Put(carry);     // jb
   add.Put({0x4c, 0x89, 0x46, 8});               // mov %r8, 8(%rsi)
   add.Put({0x48, 0x01, 0x0e});                  // add %rcx, (%rsi)
-  // With a frame, as the vdso's functions: who leads a thread out of them finds
-  // by it where they return to (leave_vdso.cc).
+  // Set up a frame like the vDSO's own functions: leave_vdso.cc follows the
+  // frame pointers to find the return address.
   Code code;
   code.Put({0x55, 0x48, 0x89, 0xe5});  // push %rbp; mov %rsp, %rbp
   code.Put({0x57, 0x56});              // push %rdi; push %rsi
@@ -206,8 +209,8 @@ Code TableOf(const ClockOffsets& ahead) {
   return table;
 }
 
-// `local`: the function's address, or 0. `clocks`: that it reads. `table`: of
-// what is added to them, or 0.
+// `local` is the local function's address, or 0. `clocks` is the mask of clocks
+// that it may read. `table` is the address of the offset table, or 0.
 Trampoline MakeTrampoline(const Detour& detour, std::uint64_t local, std::uint32_t clocks,
               std::uint64_t table) {
   Trampoline trampoline;
@@ -225,8 +228,8 @@ Trampoline MakeTrampoline(const Detour& detour, std::uint64_t local, std::uint32
              local != 0) {
     code.JumpTo(local);
   } else if (detour.method == Method::kCall) {
-    // getrandom asked for the shape of its state, which only the vdso has:
-    // that there is none. A C library then makes the call.
+    // Only the vDSO can answer getrandom's query for its state parameters. Fail
+    // that query, so that the C library falls back to the syscall.
     code.Put({0x49, 0x83, 0xf8, 0xff});            // cmp $-1, %r8
     code.Put({0x75, 8});                           // jne the call
     code.Put({0x48, 0xc7, 0xc0}).Number(-ENOSYS);  // mov $-ENOSYS, %rax

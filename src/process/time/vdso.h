@@ -1,5 +1,6 @@
-// The vdso as plain bytes: what can be called in it, and what to change in one
-// that came along from another kernel. Pure.
+// Parses a vDSO image (vdso(7)), and generates the patches that redirect home's
+// vDSO, which migrates with the process, to the local kernel's, like CRIU's
+// vDSO proxy. Pure; used by remote/body/carried_vdso.h.
 #ifndef SSI_PROCESS_TIME_VDSO_H_
 #define SSI_PROCESS_TIME_VDSO_H_
 
@@ -21,41 +22,41 @@ struct VdsoFunction {
   std::uint64_t size = 0;
 };
 
-// In order of offset, each once. kProtocol for what is no vdso: the bytes may
-// come from another node.
+// Returns each function once, in order of offset. The bytes may come from
+// another node; returns kProtocol if they are not a vDSO.
 Result<std::vector<VdsoFunction>> FindVdsoFunctions(
     std::span<const std::byte> code);
 
-// A vdso works with its own kernel's time pages only. Away, where the kernel is
-// another one, each function of the vdso that came along begins with a jump
-// into a page of stubs, and from there on into the vdso of that kernel. A stub
-// makes the system call by itself where there is no such function, and where
-// the call is not answered on that node alone: no thread ever waits for home
-// inside of the local vdso.
+// A vDSO only works with its own kernel's time pages. On a node with another
+// kernel, each function of the carried (home's) vDSO starts with a jump into a
+// page of trampolines, which lead to the local vDSO. A trampoline executes the
+// syscall itself if the local function is missing, or if the node cannot answer
+// on its own. So no thread ever waits for home inside the local vDSO.
 struct VdsoDetours {
   struct Entry {
-    RemoteAddr function;  // in the vdso that came along
-    RemoteAddr call;      // the `syscall` of its stub, with `ret` behind it;
-                          // the stack is as it was at `function`
+    RemoteAddr function;  // in the carried vDSO
+    // The trampoline's `syscall`, followed by `ret`. The stack there is the
+    // same as at `function`.
+    RemoteAddr call;
   };
-  std::vector<std::byte> code;   // that came along, with the jumps
+  std::vector<std::byte> code;   // the carried vDSO, patched
   std::vector<std::byte> trampolines;  // a page
   std::vector<Entry> entries;
 
-  // Whether a thread that stands at `ip` would find other code than it had
-  // before: inside of what a jump has replaced.
+  // Returns true if `ip` is in the middle of the bytes that a jump has
+  // replaced.
   [[nodiscard]] bool Torn(RemoteAddr ip) const;
 };
 
 // How the program's clocks differ from those of the local vdso.
 struct VdsoClocks {
-  // CLOCK_REALTIME is another one: its readers make the system call.
+  // CLOCK_REALTIME differs, so reading it must use the syscall.
   bool realtime_by_call = false;
-  // What the stubs add, where no time namespace does.
+  // Offsets that the trampolines add if there is no time namespace.
   ClockOffsets ahead{};
 };
 
-// Where each of them will be.
+// The addresses of both vDSOs and of the trampolines in the process.
 struct VdsoPlaces {
   RemoteAddr carried{};
   RemoteAddr trampolines{};

@@ -32,7 +32,7 @@ Status AbortSequence(const Tracee& tracee, const RseqConfiguration& rseq,
   auto section =
       ReadObject<RseqCriticalSection>(tracee.pid(), RemoteAddr{section_at});
   if (!section) {
-    return {};  // the kernel would kill it with SIGSEGV; that is its own affair
+    return {};  // the program's own bug; the kernel would send SIGSEGV
   }
   if (Raw(registers.ip()) - section->start_ip < section->post_commit_offset) {
     registers.set_ip(RemoteAddr{section->abort_ip});

@@ -1,3 +1,6 @@
+// Aborts the restartable sequence (rseq(2)) that a stopped thread is in. The
+// kernel would do so on resume, but forgets to once the thread has executed an
+// injected syscall. Called by capture.cc and the Injector.
 #ifndef SSI_PROCESS_TRACING_ABORT_SEQUENCE_H_
 #define SSI_PROCESS_TRACING_ABORT_SEQUENCE_H_
 
@@ -8,10 +11,8 @@
 
 namespace ssi {
 
-// A stopped thread that is inside a restartable sequence (rseq(2)) goes on at
-// its abort handler: in the tracee, and in `registers`, which are its own. The
-// kernel would see to that, but forgets it once the thread has made a call for
-// us.
+// If the thread is inside a critical section, sets its ip to the abort handler,
+// both in the tracee and in `registers`, which must be its current registers.
 Status AbortSequence(const Tracee& tracee, const RseqConfiguration& rseq,
                      Registers& registers);
 

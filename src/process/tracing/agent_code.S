@@ -1,12 +1,12 @@
-// The agent (agent_window.h says what it is for). Offsets are those of
-// WindowHead and AgentCall.
+// The agent's code (see agent_window.h). The offsets are those of WindowHead
+// and AgentCall.
 //
-//   rbx   the window              r12d  the newest job that is finished
-//   r13   the call under way      r14d  how many are left
+//   rbx   the window              r12d  the latest job taken
+//   r13   the current syscall     r14d  the number of syscalls left
 //
-// The kernel keeps all of these over `syscall` (it clobbers rcx and r11 only).
-// No stack: rsp is 0. A signal handler never runs here: every signal stops for
-// the tracer first, which delivers none.
+// The kernel preserves all of these across `syscall` (it clobbers only rcx and
+// r11). There is no stack: rsp is 0. A signal handler never runs here, because
+// the tracer intercepts every signal and delivers none.
 
 #define POSTED 0
 #define DONE   4
@@ -44,7 +44,7 @@ ssi_agent_code:
         mov     %eax, %r12d
         mov     COUNT(%rbx), %r14d
         lea     CALLS(%rbx), %r13
-.Lnext:                                         // of one or more
+.Lnext:                                         // at least one syscall
         mov     0(%r13), %rax
         cmp     $RUNS_INSTRUCTION, %rax
         je      .Linstruction
@@ -55,9 +55,10 @@ ssi_agent_code:
         mov     40(%r13), %r8
         mov     48(%r13), %r9
         syscall
-ssi_agent_in_call:                              // where a call returns to
-        // From here on to .Lwait a job of one call has made it: the tracer tells
-        // by the place alone whether it must be made again (SkipCall).
+// The return address of a requested syscall. From here until the jump to
+// .Lwait, a single-syscall job has executed it, so the ip alone tells the
+// tracer whether it is still to be executed (SkipCall).
+ssi_agent_in_call:
         mov     %rax, 56(%r13)
         add     $CALL_SIZE, %r13
         dec     %r14d
@@ -81,9 +82,10 @@ ssi_agent_in_call:                              // where a call returns to
         syscall
         jmp     .Lwait
 
-// A job of its own. The data begin with the program's flags and registers
-// (Touch::State), and the address of its instruction, which a `ret` follows.
-// Meanwhile rsp is all that is ours.
+// A job that executes one instruction of the program. The data area starts with
+// the program's flags and registers (RemoteAccess::State) and the address of
+// the instruction, which is followed by `ret`. Meanwhile the agent owns only
+// rsp.
 .Linstruction:
         lea     DATA(%rbx), %rsp
         lea     .Lbehind(%rip), %rax

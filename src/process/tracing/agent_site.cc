@@ -17,9 +17,9 @@ namespace ssi {
 
 namespace {
 
-// Makes the windows' memfd inside the tracee and opens it: the other way round
-// fails under Yama. Its name is "", read from the padding of the
-// vdso's ELF header, so nothing is written into the tracee.
+// Creates the windows' memfd in the tracee and opens it from here; the reverse
+// fails under Yama. Its name is "", taken from the padding of the vDSO's ELF
+// header, so nothing is written into the tracee.
 Result<UniqueFd> MakeWindowMemory(const Tracee& tracee, Injector& injector,
                                   const std::vector<Vma>& vmas,
                                   std::size_t windows, std::uint64_t& number) {
@@ -34,7 +34,7 @@ Result<UniqueFd> MakeWindowMemory(const Tracee& tracee, Injector& injector,
   SSI_ASSIGN(number,
              injector.MustCall("memfd_create", SYS_memfd_create,
                                {vdso->start + kElfPadding, MFD_CLOEXEC}));
-  // By /proc, which knows threads too: the first one may have exited.
+  // Through /proc, which works for any thread: the leader may have exited.
   SSI_ASSIGN(
       UniqueFd memory,
       Open(fmt::format("/proc/{}/fd/{}", Raw(tracee.pid()), number), O_RDWR));
@@ -80,7 +80,8 @@ Result<AgentSite> AgentSite::Map(const UniqueFd& memory, RemoteAddr code,
   if (base == MAP_FAILED) {
     return FailErrno(errno, "map the windows of an agent");
   }
-  // A part of a huge page could not be renewed. Without any this is EINVAL.
+  // RenewData could not replace part of a huge page. Fails with EINVAL on a
+  // kernel without huge pages.
   (void)::madvise(base, windows * kWindowSize, MADV_NOHUGEPAGE);
   return AgentSite(static_cast<std::byte*>(base), code, windows);
 }
@@ -138,8 +139,8 @@ Result<AgentSite> PlantSite(const Tracee& tracee, Injector& injector,
 Status StartAgent(const Tracee& tracee, const Registers& registers,
                   const AgentSite& site, const AgentWindow& window) {
   SSI_TRY(tracee.SetRegisters(registers.ForJump(site.code(), window.remote())));
-  // It makes no steps of ours: where all other signals wait, a SIGTRAP does
-  // too.
+  // The agent is not single-stepped, so if all other signals are blocked, block
+  // SIGTRAP too.
   SSI_ASSIGN(std::uint64_t mask, tracee.GetSignalMask());
   if ((mask | SignalBit(SIGKILL) | SignalBit(SIGSTOP)) == kAllSignals) {
     SSI_TRY(tracee.SetSignalMask(mask | SignalBit(SIGTRAP)));
@@ -163,15 +164,15 @@ Status AwaitAgentStop(const Tracee& tracee, bool& stop_pending) {
       return {};
     }
     if (stop.kind == Stop::Kind::kGroupStop) {
-      // So an interrupt shows in a process that is stopped already, each time
-      // anew (kernel/signal.c, do_jobctl_trap).
+      // In a process that is already stopped, every interrupt is reported as a
+      // group-stop (kernel/signal.c, do_jobctl_trap).
       stop_pending = true;
       return {};
     }
     if (stop.kind == Stop::Kind::kSignal && stop.value == SIGSTOP) {
       stop_pending = true;
     }
-    // Every trap takes a pending interrupt away (kernel/signal.c, ptrace_stop).
+    // Every trap clears a pending interrupt (kernel/signal.c, ptrace_stop).
     SSI_TRY(tracee.Interrupt());
     SSI_TRY(IsSentTrap(tracee, stop) ? HoldTrap(tracee) : tracee.Continue());
   }

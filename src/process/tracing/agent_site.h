@@ -1,3 +1,7 @@
+// Installs, starts, stops and removes the agent (agent_window.h) in a traced
+// process, much as CRIU infects a task with its parasite. The *site* is the
+// agent's address range: a code page followed by the windows, which are a
+// shared memfd. Used by the stand-in and by Body.
 #ifndef SSI_PROCESS_TRACING_AGENT_SITE_H_
 #define SSI_PROCESS_TRACING_AGENT_SITE_H_
 
@@ -14,27 +18,27 @@
 
 namespace ssi {
 
-// Where the agent of a process is: a page of code, and behind it windows.
 constexpr std::uint64_t kAgentCodeSize = kPageSize;
 constexpr std::uint64_t SiteSize(std::size_t windows) {
   return kAgentCodeSize + windows * kWindowSize;
 }
 
-// Addresses that the kernel's mmap, the usual allocators, Go's arenas and the
-// sanitizers' shadows leave alone. The site is looked for from the first on.
+// An address range that the kernel's mmap, the usual allocators, Go's arenas
+// and the sanitizers' shadow memory leave unused. The site takes its lowest
+// free part.
 constexpr std::uint64_t kSiteFrom = 0x3000'0000'0000;   // 48 TiB
 constexpr std::uint64_t kSiteLimit = 0x5000'0000'0000;  // 80 TiB
 
-// Code and windows in a process, and our end of the windows.
+// The site in a process, and the supervisor's own mapping of its windows.
 //
-// Owner:      whoever planted it, or built the process with it.
-// Threads:    the tracer's.
-// Invariants: the windows stay mapped here, and where they are, as long as this
-//             lives. Untouched ones cost address space only.
+// Owner:      the object that installed the site or built the process with it.
+// Threads:    tracer thread only.
+// Invariants: the windows stay mapped at the same local address for this
+//             object's lifetime. Unused windows cost only address space.
 class AgentSite {
  public:
-  // `memory`: a memfd of windows * kWindowSize, which the process has mapped
-  // behind the code at `code`.
+  // `memory` is a memfd of windows * kWindowSize bytes, which the process has
+  // mapped after the code page at `code`.
   static Result<AgentSite> Map(const UniqueFd& memory, RemoteAddr code,
                                std::size_t windows);
   AgentSite(AgentSite&& other) noexcept;
@@ -50,7 +54,7 @@ class AgentSite {
   [[nodiscard]] std::atomic<std::uint32_t>& alarm_word() const {
     return AgentWindow::AlarmOf(base_);
   }
-  // The process has moved all of it.
+  // Records that the process has remapped the whole site to `code`.
   void MoveTo(RemoteAddr code);
 
  private:
@@ -62,24 +66,23 @@ class AgentSite {
   std::vector<AgentWindow> windows_;
 };
 
-// Plants a site into a process, by calls of a stopped thread; nothing runs in
-// it yet. An error leaves the process without it.
+// Maps a site into a process by injecting syscalls into a stopped thread. Does
+// not start the agent. On error the process is left without a site.
 Result<AgentSite> PlantSite(const Tracee& tracee, Injector& injector,
                             const std::vector<Vma>& vmas, std::size_t windows);
 
-// Lets a stopped thread run in the agent, with the signal mask that it has.
-// `registers`: its own, of which the rest stays.
+// Resumes a stopped thread in the agent, with its current signal mask.
+// `registers` supplies the values of the registers that the agent does not set.
 Status StartAgent(const Tracee& tracee, const Registers& registers,
                   const AgentSite& site, const AgentWindow& window);
 
-// Stops a thread that runs in its agent: it is in an interrupt stop afterwards.
-// `stop_pending` is set if a SIGSTOP came meanwhile. In two halves for many
-// threads, which stop side by side: Tracee::Interrupt, then AwaitAgentStop.
+// Stops a thread that runs the agent, leaving it in a PTRACE_INTERRUPT stop.
+// Sets `stop_pending` if a SIGSTOP arrived meanwhile. To stop many threads in
+// parallel, call Tracee::Interrupt on each and then AwaitAgentStop.
 Status StopAgent(const Tracee& tracee, bool& stop_pending);
 Status AwaitAgentStop(const Tracee& tracee, bool& stop_pending);
 
-// Unmaps a site, by calls at the injector's instruction, which must lie
-// elsewhere.
+// Unmaps a site. The injector's `syscall` instruction must lie outside it.
 Status UnmapSite(Injector& injector, const AgentSite& site);
 
 }  // namespace ssi

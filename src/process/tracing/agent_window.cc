@@ -94,7 +94,7 @@ std::optional<Registers> AgentWindow::SkipCall(const Registers& registers,
                                                std::int64_t result) const {
   std::uint64_t in_call = Raw(code) + AgentInCallOffset();
   user_regs_struct raw = registers.raw();
-  // r12d is the job that it has taken (agent_code.S).
+  // r12d holds the job that the agent has taken (agent_code.S).
   bool taken = static_cast<std::uint32_t>(raw.r12) == job_;
   if (Done() || (taken && raw.rip >= in_call)) {
     return std::nullopt;
@@ -115,9 +115,9 @@ bool AgentWindow::ArmWaiter() {
   if (!Done()) {
     return true;
   }
-  // Done in between: whether the agent saw the arming or not, the caller takes
-  // the result now. If it did, a wake-up is still to come, maybe in the middle
-  // of the next job: then that must be armed again.
+  // The job completed concurrently, and the caller takes the result now. If the
+  // agent saw the flag, a stale wake-up will follow, possibly during the next
+  // job, which must then be armed again.
   head()->armed.store(static_cast<std::uint32_t>(Armed::kNobody),
                       std::memory_order_seq_cst);
   return false;

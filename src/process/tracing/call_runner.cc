@@ -14,8 +14,8 @@ namespace ssi {
 namespace {
 using namespace std::chrono_literals;
 
-// How often a running agent's process is looked at for an end or a stop; and
-// after a stop, which others may follow.
+// Intervals for polling the tracee for an exit or a stop while the agent runs.
+// The shorter one applies after a stop, since more may follow.
 constexpr auto kLookPeriod = 2ms;
 constexpr auto kStopPeriod = 20us;
 }  // namespace
@@ -52,7 +52,7 @@ Status AgentRunner::Finish(std::span<AgentCall> calls) {
   return {};
 }
 
-// Whether it had stopped; then it goes on.
+// Resumes the tracee and returns true if it had stopped.
 Result<bool> AgentRunner::LookAtTracee(StopStorm& storm) {
   SSI_ASSIGN(auto stop, tracee_.WaitFor(0ns));
   if (!stop) {

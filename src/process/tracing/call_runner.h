@@ -1,5 +1,6 @@
-// Executing batches of system calls in another process, in the two ways that
-// there are: through an agent, or by injection into a stopped one.
+// Executes batches of syscalls in another process, either through its agent
+// (agent_window.h) or by ptrace injection (injector.h). Used by capture.h,
+// rebuild.h and the other code that reads or restores process state.
 #ifndef SSI_PROCESS_TRACING_CALL_RUNNER_H_
 #define SSI_PROCESS_TRACING_CALL_RUNNER_H_
 
@@ -19,21 +20,22 @@ class StopStorm;
 class CallRunner {
  public:
   virtual ~CallRunner() = default;
-  // Executes the calls in order, all of them whatever they answer, and fills
-  // in their results (-errno for failures). An Error means that the process is
-  // gone or out of control, not that a call failed.
+  // Executes all syscalls in order, even after a failure, and fills in their
+  // results (-errno on failure). An Error means that the process is gone or out
+  // of control, not that a syscall failed.
   virtual Status Run(std::span<AgentCall> calls) = 0;
-  // Memory of the process for what the calls point to.
+  // Scratch memory in the process for the syscalls' pointer arguments.
   [[nodiscard]] virtual RemoteAddr space() const = 0;
   [[nodiscard]] virtual std::size_t space_size() const = 0;
   virtual Status Put(std::size_t offset, std::span<const std::byte> data) = 0;
   virtual Status Get(std::size_t offset, std::span<std::byte> out) = 0;
 };
 
-// Through an agent that runs, with all signals blocked.
+// Uses a running agent that has all signals blocked.
 //
-// Owner:   whoever captures or rebuilds; borrows tracee and window.
-// Threads: the tracer's.
+// Owner:   the code that captures or rebuilds. Borrows the tracee and the
+//          window.
+// Threads: tracer thread only.
 class AgentRunner final : public CallRunner {
  public:
   AgentRunner(const Tracee& tracee, AgentWindow& window)
@@ -48,13 +50,13 @@ class AgentRunner final : public CallRunner {
   Status Put(std::size_t offset, std::span<const std::byte> data) override;
   Status Get(std::size_t offset, std::span<std::byte> out) override;
 
-  // Run in two halves, for one batch, so that the agents of several threads
-  // work side by side. kGone, and nothing is done, where an earlier job is not
-  // over: its agent died in it.
+  // The two halves of Run() for one batch, so that the agents of several
+  // threads can work in parallel. If an earlier job is unfinished, the agent
+  // died in it: nothing is executed and Finish() returns kGone.
   void Start(std::span<const AgentCall> calls);
   Status Finish(std::span<AgentCall> calls);
 
-  // A SIGSTOP that came while the agent worked; it was kept back.
+  // Returns true if a SIGSTOP arrived during a job and was suppressed.
   [[nodiscard]] bool stop_pending() const { return stop_pending_; }
 
  private:
@@ -66,7 +68,7 @@ class AgentRunner final : public CallRunner {
   bool stop_pending_ = false;
 };
 
-// By single steps in a stopped process; `space` is writable memory there.
+// Injects syscalls into a stopped process; `space` is writable memory there.
 class InjectingRunner final : public CallRunner {
  public:
   InjectingRunner(Injector& injector, HostPid pid, RemoteAddr space,
@@ -93,17 +95,17 @@ class CallBatch {
   // that does not count as a failure, 0 for none.
   void Add(const char* what, std::uint64_t number, const CallArgs& args,
            int tolerated = 0);
-  // Copies `data` into the space and returns its address there. Runs what is
-  // collected first where the space is full, so one call's data must be placed
-  // as one piece.
+  // Copies `data` into the scratch memory and returns its address there.
+  // Flushes first if that is full, so all data of one syscall must be placed in
+  // one piece.
   Result<RemoteAddr> Place(std::span<const std::byte> data);
   template <typename T>
   Result<RemoteAddr> PlaceObject(const T& value) {
     return Place(std::as_bytes(std::span(&value, 1)));
   }
-  // Runs what is collected; fails with the first call that failed.
+  // Runs the collected syscalls and returns the first failure.
   Status Flush();
-  // For whoever runs them: what is collected, and the judgement of the results.
+  // For callers that run the syscalls themselves: Judge() checks the results.
   [[nodiscard]] std::span<AgentCall> calls() { return calls_; }
   [[nodiscard]] Status Judge() const;
 

@@ -17,10 +17,9 @@ namespace ssi {
 
 namespace {
 
-// A step over the call ends in a SIGTRAP. Where the program has one waiting, or
-// ignores it, that would be taken for the step's, or lose the program's action:
-// then SIGTRAP is blocked, and the calls are followed by their own stops, which
-// takes half as long again.
+// Single-stepping over a syscall raises SIGTRAP. A pending SIGTRAP of the
+// program would be mistaken for it, and SIG_IGN would be reset. In those cases
+// block SIGTRAP and use syscall stops instead, which takes 50 % longer.
 std::uint64_t MaskForCalls(const Tracee& tracee) {
   auto queues = ReadSignalQueues(tracee.pid());
   bool in_use = queues && (queues->Pends(SIGTRAP) || queues->Ignores(SIGTRAP));
@@ -37,7 +36,7 @@ Result<Stop> NextStop(const Tracee& tracee, bool& stop_pending,
   if (stop.kind == Stop::Kind::kSignal && stop.value == SIGSTOP) {
     stop_pending = true;
   } else if (stop.kind == Stop::Kind::kSignal && stop.value != SIGTRAP) {
-    // A fault of the call's own making: ours are chosen not to have any.
+    // The syscall itself faulted, which the ones that we inject never should.
     return Fail(ErrorCode::kSystem, "signal {} during an injected call",
                 stop.value);
   }
@@ -47,7 +46,8 @@ Result<Stop> NextStop(const Tracee& tracee, bool& stop_pending,
   return stop;
 }
 
-// Through a call by its two stops, and on into the signal path.
+// Runs a syscall through its entry and exit stops, then into the signal
+// delivery path.
 Status RunToResult(const Tracee& tracee, bool& stop_pending,
                    std::uint64_t& cloned) {
   SSI_TRY(tracee.StepToSyscall());
@@ -67,13 +67,14 @@ Status RunToResult(const Tracee& tracee, bool& stop_pending,
 Result<Injector> Injector::Begin(const Tracee& tracee,
                                  RemoteAddr syscall_instruction) {
   SSI_ASSIGN(auto saved, tracee.GetRegisters());
-  // No sequence has a system call in it.
+  // An rseq critical section never contains a syscall.
   if (!saved.InCall()) {
     (void)AbortSequence(tracee, tracee.GetRseq().value_or(RseqConfiguration{}),
                         saved);
   }
   SSI_ASSIGN(auto mask, tracee.GetSignalMask());
-  // Without a mask a SIGWINCH makes the stop after a step a delivery stop.
+  // Without a mask, a signal such as SIGWINCH would turn the stop after a step
+  // into its signal-delivery-stop.
   SSI_TRY(tracee.SetSignalMask(MaskForCalls(tracee)));
   return Injector(tracee, syscall_instruction, saved, mask);
 }
@@ -86,15 +87,15 @@ Status Injector::RunToTrap() {
       if (!IsSentTrap(tracee_, stop)) {
         return {};
       }
-      // It has just come: back with it. The trap of the step is lost where that
-      // came later, for of one number only one waits.
+      // A SIGTRAP for the program has just arrived: requeue it. If the step's
+      // own trap came later it is lost, because only one can be pending.
       SSI_TRY(EnterDelivery(tracee_, SIGTRAP, stop_pending_));
       SSI_ASSIGN(auto registers, tracee_.GetRegisters());
       return registers.ip() == instruction_
                  ? RunToResult(tracee_, stop_pending_, cloned_)
                  : Status();
     }
-    // Seccomp stops, our own earlier INTERRUPT, clone events: go on.
+    // Continue past seccomp stops, our own earlier INTERRUPT and clone events.
     storm.OnStop(tracee_);
     SSI_TRY(tracee_.SingleStep());
   }
@@ -117,8 +118,8 @@ Result<std::int64_t> Injector::Call(std::uint64_t number,
 Result<HostPid> Injector::CloneThread(std::uint64_t number,
                                       const CallArgs& args) {
   cloned_ = 0;
-  // A stop that pends ends it before it begins (copy_process, kernel/fork.c);
-  // made again, it has been taken.
+  // A pending stop makes clone fail with ERESTARTNOINTR (copy_process,
+  // kernel/fork.c). The stop is consumed by the time of the retry.
   constexpr int kMostTries = 16;
   for (int i = 0; i < kMostTries; ++i) {
     SSI_ASSIGN(std::int64_t result, Call(number, args));
@@ -164,12 +165,12 @@ Result<std::int64_t> Injector::CallAndInterrupt(std::uint64_t number,
     SSI_ASSIGN(Stop stop, NextStop(tracee_, stop_pending_, cloned_));
     if (stop.kind == Stop::Kind::kSyscall) {
       if (entered) {
-        break;  // its exit stop
+        break;  // the syscall-exit-stop
       }
       entered = true;
-      // Pends until the call has begun to wait, or is over. Then its exit stop
-      // comes, which takes the interrupt away: "any trap clears pending STOP
-      // trap" (kernel/signal.c, ptrace_stop; tried on 6.18).
+      // The interrupt stays pending until the syscall blocks or completes. The
+      // syscall-exit-stop then clears it: "any trap clears pending STOP trap"
+      // (kernel/signal.c, ptrace_stop; tested on 6.18).
       SSI_TRY(tracee_.Interrupt());
     }
     storm.OnStop(tracee_);
@@ -186,7 +187,7 @@ Status Injector::End() {
 
 std::uint64_t Injector::KeepBlocked() {
   if (std::exchange(stop_pending_, false)) {
-    // Its siginfo is gone, but for SIGSTOP nobody can see it.
+    // The siginfo is lost, but a program cannot see that of SIGSTOP.
     StopAgain(tracee_.pid());
   }
   return mask_;

@@ -1,3 +1,6 @@
+// Syscall injection with ptrace(2), like rr's AutoRemoteSyscalls: executes
+// single syscalls in a stopped tracee, then restores its registers and signal
+// mask. Used by the supervisors and by checkpoints when no agent is running.
 #ifndef SSI_PROCESS_TRACING_INJECTOR_H_
 #define SSI_PROCESS_TRACING_INJECTOR_H_
 
@@ -10,51 +13,49 @@
 
 namespace ssi {
 
-// Executes single system calls in a stopped tracee and puts its registers and
-// signal mask back.
-//
-// Owner:      on the stack of whoever works on the tracee.
-// Threads:    the tracer's.
-// Invariants: between construction and End() every signal but SIGKILL and
-//             SIGSTOP is blocked in the tracee. A SIGSTOP that comes in between
-//             is kept back and sent again by End().
-// Errors:     kGone where the tracee died; then it must not be touched again.
+// Owner:      the caller, on its stack.
+// Threads:    tracer thread only.
+// Invariants: between Begin() and End(), signals are blocked in the tracee
+//             (kAllSignals). A SIGSTOP that arrives meanwhile is suppressed,
+//             and resent by End().
+// Errors:     kGone if the tracee died; it must not be used again.
 class Injector {
  public:
   // `syscall_instruction`: the address of a `syscall` (0f 05) in the tracee.
   static Result<Injector> Begin(const Tracee& tracee,
                                 RemoteAddr syscall_instruction);
 
-  // The kernel's answer: a result, or -errno. A RET_TRACE of the tracee's
-  // filter is passed.
+  // Returns the syscall's result or -errno. Continues through a
+  // SECCOMP_RET_TRACE stop from the tracee's filter.
   Result<std::int64_t> Call(std::uint64_t number, const CallArgs& args);
-  // The same, but an -errno becomes an Error that names `what`.
+  // Like Call(), but turns -errno into an Error that names `what`.
   Result<std::uint64_t> MustCall(const char* what, std::uint64_t number,
                                  const CallArgs& args);
 
-  // clone or clone3 of a thread; the tracee is traced with TRACECLONE. The new
-  // one is on its way to its first stop.
+  // Creates a thread with clone or clone3; needs PTRACE_O_TRACECLONE. The new
+  // thread may not have reached its first stop yet.
   Result<HostPid> CloneThread(std::uint64_t number, const CallArgs& args);
 
-  // Begun in the delivery stop of `signal`: hands it back to the kernel, which
-  // puts it on its queue again, behind what is there.
+  // If Begin() was called in the signal-delivery-stop of `signal`, returns that
+  // signal to the kernel, which appends it to its queue.
   Status HandBack(int signal);
 
-  // A call that blocks: made, and interrupted at once. What the kernel leaves
-  // in rax: a restart code, or a result where it did not block. The caller sets
-  // the registers afterwards.
+  // Starts a blocking syscall and interrupts it at once. Returns rax: a restart
+  // code, or the result if it did not block. The caller must set the registers
+  // afterwards.
   Result<std::int64_t> CallAndInterrupt(std::uint64_t number,
                                         const CallArgs& args);
 
-  // Registers and mask as they were; it stays stopped, in the signal path.
+  // Restores the registers and the mask. The tracee stays stopped in the signal
+  // delivery path.
   Status End();
-  // Leaves the registers as they are now (the caller sets its own) and tells
-  // the mask that was in force; all signals stay blocked.
+  // An alternative to End() for a caller that sets its own registers. Leaves
+  // all signals blocked and returns the original mask.
   [[nodiscard]] std::uint64_t KeepBlocked();
 
   [[nodiscard]] const Registers& saved() const { return saved_; }
   [[nodiscard]] std::uint64_t saved_mask() const { return mask_; }
-  // A SIGSTOP was kept back, and not sent again yet.
+  // Returns true if a SIGSTOP was suppressed and has not been resent yet.
   [[nodiscard]] bool stop_pending() const { return stop_pending_; }
 
  private:

@@ -1,3 +1,6 @@
+// The x86-64 general registers of a stopped thread (ptrace's user_regs_struct),
+// with operations to inspect, skip, replace and restart its syscall. Used by
+// all code that handles ptrace stops, and stored in images.
 #ifndef SSI_PROCESS_TRACING_REGISTERS_H_
 #define SSI_PROCESS_TRACING_REGISTERS_H_
 
@@ -15,15 +18,14 @@ namespace ssi {
 // The six arguments of a system call, in the kernel's order.
 using CallArgs = std::array<std::uint64_t, 6>;
 
-// The general registers of a stopped thread, by what they mean to a system
-// call. Only this class knows orig_rax.
+// Only this class accesses orig_rax.
 //
-// A thread that was stopped while it was in a system call shows that call's
-// number, and in result() one of the restart codes of kernel.h or a result.
-// When such a thread runs on from a stop inside the kernel's signal path (an
-// interrupt or a signal stop, not a seccomp stop), the kernel itself restarts
-// the call or makes it EINTR, exactly as it would have without us
-// (arch/x86/kernel/signal.c, arch_do_signal_or_restart).
+// A thread that was stopped inside a syscall shows its number, and in result()
+// either a restart code (kernel.h) or its result. When the thread resumes from
+// a stop in the kernel's signal delivery path (an interrupt or signal stop, not
+// a seccomp stop), the kernel restarts the syscall or fails it with EINTR,
+// exactly as without a tracer (arch/x86/kernel/signal.c,
+// arch_do_signal_or_restart).
 class Registers {
  public:
   Registers() = default;
@@ -32,7 +34,7 @@ class Registers {
   [[nodiscard]] bool InCall() const {
     return static_cast<std::int64_t>(raw_.orig_rax) >= 0;
   }
-  // Of the call it is in, or was stopped at the entry of.
+  // The number of the syscall that the thread is in or is entering.
   [[nodiscard]] std::uint64_t call_number() const { return raw_.orig_rax; }
   [[nodiscard]] CallArgs args() const {
     return {raw_.rdi, raw_.rsi, raw_.rdx, raw_.r10, raw_.r8, raw_.r9};
@@ -47,7 +49,7 @@ class Registers {
   [[nodiscard]] RemoteAddr sp() const { return RemoteAddr{raw_.rsp}; }
   void set_ip(RemoteAddr address) { raw_.rip = Raw(address); }
 
-  // What may hold an address: the instruction pointer and the general ones.
+  // Calls `change` on rip and on each general register except rsp.
   template <typename Change>
   void ForEachAddress(const Change& change) {
     for (auto* value :
@@ -58,26 +60,27 @@ class Registers {
     }
   }
 
-  // Makes the thread, which is at the instruction after `syscall`, execute
-  // that call again, as if it had not begun it.
+  // Rewinds a thread that is just past `syscall`, so that it executes the
+  // syscall again from the start.
   void RewindCall(std::uint64_t number) {
     raw_.rax = number;
     raw_.rip -= kSyscallLength;
     raw_.orig_rax = kNoCall;
   }
-  // The kernel has set the thread up to execute `number` instead of the call
-  // that was interrupted, which it still counts as in
+  // Returns true if the kernel has set the thread up to execute `number` in
+  // place of the interrupted syscall, which orig_rax still shows
   // (arch_do_signal_or_restart, arch/x86/kernel/signal.c).
   [[nodiscard]] bool AboutToRestart(std::uint64_t number) const {
     return InCall() && raw_.rax == number;
   }
-  // The same of the call before the instruction `after`. Where the thread lost
-  // its CPU right before that call, the kernel counts it as in none.
+  // Likewise for the `syscall` that precedes address `after`. Also works if the
+  // thread was preempted just before it, when orig_rax shows no syscall.
   [[nodiscard]] bool AboutToRestart(std::uint64_t number,
                                     RemoteAddr after) const {
     return raw_.rax == number && raw_.rip + kSyscallLength == Raw(after);
   }
-  // Takes that back: interrupted just now with restart code `code`.
+  // Undoes that setup, as if the syscall had just been interrupted with restart
+  // code `code`.
   void BackIntoCall(std::int64_t code) {
     if (!InCall()) {
       raw_.orig_rax = raw_.rax;
@@ -91,7 +94,7 @@ class Registers {
     raw_.orig_rax = kNoCall;
     raw_.rax = static_cast<std::uint64_t>(result);
   }
-  // Of a call that is to be made again: with other arguments.
+  // Changes the arguments of a syscall that will be restarted.
   void SetArgs(const CallArgs& args) {
     raw_.rdi = args[0];
     raw_.rsi = args[1];
@@ -100,17 +103,19 @@ class Registers {
     raw_.r8 = args[4];
     raw_.r9 = args[5];
   }
-  // At a seccomp stop: another call is made instead.
+  // At a seccomp stop: substitutes another syscall.
   void ReplaceCall(std::uint64_t number, const CallArgs& args) {
     raw_.orig_rax = number;
     SetArgs(args);
   }
-  // Afterwards, in whoever came out of that call: as if it had been its own.
+  // After ReplaceCall(), in each thread that returns from the substitute:
+  // restores the original arguments.
   void ReturnTo(const Registers& before) {
     SetArgs(before.args());
     raw_.orig_rax = kNoCall;
   }
-  // At a signal-path stop: the interrupted call is over and gave `result`.
+  // At a stop in the signal delivery path: completes the interrupted syscall
+  // with `result`.
   void FinishCall(std::int64_t result) { SkipCall(result); }
   // As if a call had been interrupted just now with restart code `code`.
   void SetInterrupted(std::uint64_t number, std::int64_t code) {
@@ -123,7 +128,7 @@ class Registers {
                                   std::uint64_t number,
                                   const CallArgs& args) const;
   // Registers for jumping to `entry` with rbx = `argument`, no stack and no
-  // call under way.
+  // syscall in progress.
   [[nodiscard]] Registers ForJump(RemoteAddr entry, RemoteAddr argument) const;
 
   [[nodiscard]] const user_regs_struct& raw() const { return raw_; }
@@ -131,8 +136,8 @@ class Registers {
     return std::as_bytes(std::span(&raw_, 1));
   }
 
-  // Of one that is at the instruction after `syscall`: for executing another
-  // call there.
+  // For a thread that is just past `syscall`: registers for executing another
+  // syscall with that instruction.
   [[nodiscard]] Registers ForOtherCall(std::uint64_t number,
                                        const CallArgs& args) const {
     return ForCall(RemoteAddr{raw_.rip - kSyscallLength}, number, args);

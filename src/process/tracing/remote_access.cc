@@ -21,13 +21,13 @@ struct Opcodes {
   enum class Immediate : std::uint8_t { kNone, kByte, kFull };
   unsigned first;
   unsigned last;
-  // Where the middle of the ModRM byte is more of the opcode: which of its
-  // values are meant, as bits. 0: it is a register.
+  // If the reg field of ModRM extends the opcode, a bit mask of its allowed
+  // values. 0 if it names a register.
   unsigned kinds = 0;
   Immediate immediate = Immediate::kNone;
 };
 using enum Opcodes::Immediate;
-constexpr unsigned kTwo = 0x100;  // behind 0f
+constexpr unsigned kTwo = 0x100;  // after the 0f escape
 constexpr std::array<Opcodes, 28> kOpcodes = {{
     {0x63, 0x63},                             // movsxd
     {0x69, 0x69, 0, kFull},                   // imul
@@ -70,8 +70,8 @@ std::optional<Opcodes> Find(unsigned opcode, unsigned kind) {
   return found == kOpcodes.end() ? std::nullopt : std::optional(*found);
 }
 
-// What follows the ModRM byte for its operand; nothing where that is a
-// register, or goes by the stack pointer or the instruction's place.
+// Returns the size of the SIB byte and the displacement, or nullopt if the
+// operand is a register or is relative to rsp or rip.
 std::optional<std::size_t> SizeOfAddress(unsigned modrm, unsigned index,
                                          unsigned rex) {
   const unsigned mode = modrm >> 6;

@@ -22,8 +22,8 @@ bool IsToStop(HostPid thread) {
 
 constexpr std::uint64_t kEverySignal = ~std::uint64_t{0};
 
-// A signal that nobody sends: Linux has no use for the first. One that waits
-// already would melt into it.
+// Picks a dummy signal that programs do not normally send; Linux never uses
+// SIGSTKFLT. It must not be pending already, or the two would merge.
 int CarrierFor(HostPid thread) {
   constexpr std::array kUnused = {SIGSTKFLT, SIGPWR, SIGXFSZ};
   auto queues = ReadSignalQueues(thread);
@@ -63,7 +63,7 @@ void StopAgain(HostPid thread) {
 
 Result<int> DeliverStopAgain(const Tracee& thread) {
   SSI_ASSIGN(std::uint64_t mask, thread.GetSignalMask());
-  bool stop_pending = false;  // the same, whether one or two
+  bool stop_pending = false;  // a second SIGSTOP changes nothing
   SSI_TRY(EnterDelivery(thread, 0, stop_pending));
   bool stops = IsToStop(thread.pid());
   SSI_TRY(thread.SetSignalMask(mask));
@@ -75,7 +75,7 @@ bool IsSentTrap(const Tracee& thread, const Stop& stop) {
     return false;
   }
   auto info = thread.GetSignalInfo();
-  return info && info->si_code <= SI_USER;  // a trap's is above
+  return info && info->si_code <= SI_USER;  // real traps have a positive code
 }
 
 Status HoldTrap(const Tracee& thread) {

@@ -1,3 +1,6 @@
+// Gives back signals, mainly SIGSTOP and SIGTRAP, that the tracer intercepted
+// while it ran a thread for its own purposes. Built on ptrace's
+// signal-delivery-stops. Used by the Injector, the agent code and the stand-in.
 #ifndef SSI_PROCESS_TRACING_STOP_AGAIN_H_
 #define SSI_PROCESS_TRACING_STOP_AGAIN_H_
 
@@ -9,35 +12,34 @@
 
 namespace ssi {
 
-// A SIGSTOP that was taken from a process, because one of its threads had to
-// run, is given back by one of these: not if a SIGCONT came later. All threads
-// have been stopped or have blocked all signals since, so that it still pends.
+// The next two functions give back a suppressed SIGSTOP, unless a SIGCONT
+// arrived later. Such a SIGCONT is still pending, because all threads have been
+// stopped or have blocked all signals since.
 
-// Sends it again. A SIGCONT that comes in this very moment is lost: a stop
+// Resends SIGSTOP. A SIGCONT that races with this is lost, because a stop
 // signal discards it (signal(7)).
 void StopAgain(HostPid thread);
 
-// What `thread`, which is in a ptrace stop, is to go on with: SIGSTOP or 0. No
-// SIGCONT is lost: the thread is in a delivery stop now, and one that comes
-// before the SIGSTOP acts takes it back (kernel/signal.c, ptrace_signal).
+// Returns the signal to resume the ptrace-stopped `thread` with: SIGSTOP or 0.
+// No SIGCONT is lost: the thread is left in a signal-delivery-stop, where a
+// SIGCONT still cancels the SIGSTOP (kernel/signal.c, ptrace_signal).
 Result<int> DeliverStopAgain(const Tracee& thread);
 
-// From any stop of `thread`, with `signal` on its way, into the delivery stop
-// of a signal of ours, before the next instruction. All are blocked from here
-// on; so `signal` goes back to the queue that it came from. `stop_pending` is
-// set where a SIGSTOP was taken.
+// Resumes `thread` from any stop with `signal`, and brings it into the
+// signal-delivery-stop of a dummy signal before its next instruction. All
+// signals are blocked from then on, so `signal` returns to its queue. Sets
+// `stop_pending` if a SIGSTOP was suppressed.
 Status EnterDelivery(const Tracee& thread, int signal, bool& stop_pending);
 
-// SIGTRAP is left unblocked for steps and breakpoints of ours (tracee.h), but
-// one can also be sent to the program, which may block it. In a delivery stop:
-// whether it is that one.
+// Returns true if `stop` delivers a SIGTRAP that was sent to the program. We
+// leave SIGTRAP unblocked for our steps and breakpoints (tracee.h), even if the
+// program blocks it.
 bool IsSentTrap(const Tracee& thread, const Stop& stop);
-// Then: it goes back to its queue and stays there, blocked. From there `thread`
-// runs on.
+// Blocks and requeues such a SIGTRAP, and resumes `thread`.
 Status HoldTrap(const Tracee& thread);
 
-// Puts a signal that was taken from `thread`, which is in a ptrace stop, back
-// onto its queue. All are blocked from here on.
+// Requeues a signal that was taken from the ptrace-stopped `thread`. All
+// signals are blocked from then on.
 Status QueueAgain(const Tracee& thread, const siginfo_t& info,
                   bool& stop_pending);
 

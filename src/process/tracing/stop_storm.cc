@@ -15,7 +15,7 @@ void StopStorm::OnStop(const Tracee& tracee) {
   if (++stops_ % kMany != 0) {
     return;
   }
-  // Of the two, each takes the other from the queues: the last one is there.
+  // Each of the two signals discards the other, so only the latest is queued.
   for (int signal : {SIGCONT, SIGSTOP}) {
     if (auto queued = PeekQueued(tracee.pid(), signal)) {
       HoldSenders(queued->of_process);
@@ -24,9 +24,9 @@ void StopStorm::OnStop(const Tracee& tracee) {
   }
 }
 
-// Its threads that run: one that sleeps is none of them, and some calls would
-// end by the interrupt. That they stop need not be awaited: each sends one more
-// signal at most.
+// Holds only the sender's running threads: a sleeping one is not sending, and
+// the interrupt would abort some syscalls. There is no need to wait for them to
+// stop, since each sends at most one more signal.
 void StopStorm::HoldSenders(const SignalList& signals) {
   for (const siginfo_t& info : signals) {
     if (info.si_code != SI_USER && info.si_code != SI_TKILL) {
@@ -44,7 +44,7 @@ void StopStorm::HoldSenders(const SignalList& signals) {
   }
 }
 
-// Only a stopped one can be let go.
+// PTRACE_DETACH needs a stopped tracee.
 StopStorm::~StopStorm() {
   constexpr auto kSlice = std::chrono::milliseconds(20);
   for (const Tracee& sender : held_) {

@@ -1,3 +1,6 @@
+// Prevents a livelock when a tracee is flooded with SIGSTOP and SIGCONT, by
+// briefly stopping the sender with PTRACE_SEIZE. Used by the wait loops of
+// injector.cc, call_runner.cc and stop_again.cc.
 #ifndef SSI_PROCESS_TRACING_STOP_STORM_H_
 #define SSI_PROCESS_TRACING_STOP_STORM_H_
 
@@ -9,18 +12,15 @@
 
 namespace ssi {
 
-// Gets a traced thread on to its next instruction although its process is
-// stopped and continued without a pause.
+// Each SIGCONT schedules another trap for a seized thread, even during a trap
+// (kernel/signal.c: prepare_signal, ptrace_trap_notify), and the thread does
+// not return to user mode while one is pending. A sender in a tight loop always
+// outruns a tracer and tracee that take turns. The sender, which may be any
+// process, is therefore held with ptrace, which it does not notice. If it
+// cannot be traced, the wait has no bound.
 //
-// Each SIGCONT is one more trap for a seized thread, also while it is in a trap
-// (kernel/signal.c: prepare_signal, ptrace_trap_notify), and it does not return
-// to its program with one to come. Who sends them in a tight loop is always
-// faster than two processes that take turns. So the sender is held for the
-// moment, by ptrace, which it does not notice; it may be any process. One that
-// may not be traced goes on, and the wait lasts as long as luck has it.
-//
-// Owner:   on the stack of whoever waits for the thread, for one wait.
-// Threads: the tracer's.
+// Owner:   the waiting function, on its stack, for one wait.
+// Threads: tracer thread only.
 class StopStorm {
  public:
   StopStorm() = default;
@@ -30,7 +30,7 @@ class StopStorm {
   StopStorm(StopStorm&&) = delete;
   StopStorm& operator=(StopStorm&&) = delete;
 
-  // In each stop that is not the one waited for, before it goes on.
+  // Call at each stop other than the awaited one, before resuming the tracee.
   void OnStop(const Tracee& tracee);
 
  private:

@@ -36,8 +36,8 @@ Status Do(const char* name, int request, HostPid pid, std::uint64_t address,
   return {};
 }
 
-// What waitid says of a stop: its status is the upper part of waitpid's word,
-// event and signal.
+// For a stop, waitid's si_status is the upper part of waitpid's status: event
+// and signal.
 Stop StopOf(const siginfo_t& info) {
   constexpr int kStopped = 0x7f;
   return DecodeWaitStatus((info.si_status << 8) | kStopped);
@@ -94,14 +94,14 @@ Result<std::optional<Stop>> Tracee::TakeStop(int extra_flags) const {
   if (info.si_code == CLD_KILLED || info.si_code == CLD_DUMPED) {
     return Stop{Stop::Kind::kKilled, info.si_status, info.si_status};
   }
-  // The stop before its end is one already, and as little taken here.
+  // PTRACE_EVENT_EXIT counts as an exit, and likewise is not consumed here.
   if (Stop stop = StopOf(info); stop.kind == Stop::Kind::kExiting) {
     return Stop{Stop::Kind::kExited, 0, stop.raw};
   }
   info = {};
   if (::waitid(P_PID, id, &info, WSTOPPED | __WALL | WNOHANG) != 0 ||
       info.si_pid == 0) {
-    return std::nullopt;  // killed in between: look again
+    return std::nullopt;  // killed in between: poll again
   }
   return StopOf(info);
 }
@@ -119,8 +119,8 @@ Result<std::optional<Stop>> Tracee::WaitFor(
     std::chrono::nanoseconds limit) const {
   timespec start{};
   ::clock_gettime(CLOCK_MONOTONIC, &start);
-  // A SIGCHLD that is taken here may be another child's, or of a later event of
-  // this one: the loop gets it back.
+  // A SIGCHLD consumed here may be for another child or for a later event, so
+  // raise it again for the event loop.
   bool taken = false;
   auto give_back = [&taken] {
     if (taken) {
@@ -145,8 +145,8 @@ Result<std::optional<Stop>> Tracee::WaitFor(
       return std::nullopt;
     }
     auto left = limit - passed;
-    // A SIGCHLD can be lost to an earlier one that is still pending, so look
-    // again at least every 10 ms.
+    // A SIGCHLD can merge with an earlier one that is still pending, so poll at
+    // least every 10 ms.
     left = std::min(left, std::chrono::nanoseconds(10'000'000));
     timespec wait{left.count() / 1'000'000'000, left.count() % 1'000'000'000};
     taken |= ::sigtimedwait(&child, nullptr, &wait) == SIGCHLD;
@@ -185,8 +185,8 @@ Result<std::uint64_t> Tracee::GetSignalMask() const {
   return mask;
 }
 
-// kAllSignals leaves SIGTRAP open for traps of ours. One that was sent to the
-// program and waits would come through then, so it is blocked with the others.
+// kAllSignals leaves SIGTRAP unblocked for our traps. If the program has a
+// SIGTRAP pending, block it too so that it is not delivered.
 Status Tracee::SetSignalMask(std::uint64_t mask) const {
   if (mask == kAllSignals) {
     auto queues = ReadSignalQueues(pid_);

@@ -1,3 +1,5 @@
+// A thin wrapper of ptrace(2) and waitid(2) for one seized thread, with errors
+// as values. Used by both supervisors and by checkpoints.
 #ifndef SSI_PROCESS_TRACING_TRACEE_H_
 #define SSI_PROCESS_TRACING_TRACEE_H_
 
@@ -17,13 +19,10 @@
 
 namespace ssi {
 
-// One traced thread: ptrace(2) with errors as values.
-//
-// Owner:   whoever traces it. A value: copying it does not trace twice.
-// Threads: only the thread that seized may call anything here (ptrace is bound
-//          to it).
-// Errors:  kGone where the thread is dead or not stopped (ESRCH is both); the
-//          caller stops touching it, its end arrives through waiting.
+// Owner:   the tracer. A plain value: copying it does not attach again.
+// Threads: only the thread that called Seize(), to which ptrace is bound.
+// Errors:  kGone if the thread is dead or not stopped (ESRCH means either). The
+//          caller must stop using it; its exit is reported by waiting.
 class Tracee {
  public:
   explicit Tracee(HostPid pid) : pid_(pid) {}
@@ -31,21 +30,21 @@ class Tracee {
 
   Status Seize(unsigned long options) const;
   Status Interrupt() const;
-  // Lets it run on, with `signal` delivered (0: none).
+  // Resumes the thread and delivers `signal` (0: none).
   Status Continue(int signal = 0) const;
-  // Keeps it in its group-stop while its parent sees the truth.
+  // PTRACE_LISTEN: keeps the thread in its group-stop, as its parent expects.
   Status Listen() const;
   Status StepToSyscall(int signal = 0) const;
   Status SingleStep(int signal = 0) const;
   Status Detach(int signal = 0) const;
   Status SetOptions(unsigned long options) const;
 
-  // Blocks until this thread changes state. An end is reported but not reaped:
-  // reaping is the event loop's, in one place, which must not miss the status.
+  // Blocks until the thread changes state. An exit is reported but not reaped:
+  // only the event loop reaps, so that it never misses a status.
   Result<Stop> Wait() const;
-  // The same with a limit; nothing when it passes. Needs SIGCHLD blocked in
-  // this thread; may take a SIGCHLD that was meant for the event loop, which
-  // must look for other children afterwards.
+  // Like Wait(), but returns nullopt after `limit`. SIGCHLD must be blocked in
+  // this thread. A SIGCHLD consumed here is raised again for the event loop,
+  // which must then check all children.
   Result<std::optional<Stop>> WaitFor(std::chrono::nanoseconds limit) const;
 
   Result<Registers> GetRegisters() const;
@@ -57,11 +56,12 @@ class Tracee {
   Status SetSignalMask(std::uint64_t mask) const;
   Result<siginfo_t> GetSignalInfo() const;
   Status SetSignalInfo(const siginfo_t& info) const;
-  // {0,...} area where none is registered; kUnsupported before Linux 5.13.
+  // `area` is 0 if none is registered. Returns kUnsupported before Linux 5.13.
   Result<RseqConfiguration> GetRseq() const;
-  // Whether its calls can be turned into SIGSYS for itself (prctl(2),
-  // PR_SET_SYSCALL_USER_DISPATCH), ours among them. Never before Linux 6.4,
-  // which does not tell.
+  // Returns true if syscall user dispatch is on (prctl(2),
+  // PR_SET_SYSCALL_USER_DISPATCH), which can turn the thread's syscalls,
+  // including injected ones, into SIGSYS. Always false before Linux 6.4, which
+  // cannot report it.
   Result<bool> HasUserDispatch() const;
   Result<std::uint64_t> GetEventMessage() const;
   // At a syscall or seccomp stop: which call, or its result (Linux 5.3).
@@ -73,9 +73,9 @@ class Tracee {
   HostPid pid_;
 };
 
-// All but SIGTRAP, which our own steps and traps raise: where it is blocked the
-// kernel, to force it through, takes the program's action for it away
-// (kernel/signal.c, force_sig_info_to_task).
+// All signals except SIGTRAP, which our steps and breakpoints raise. If it were
+// blocked, the kernel would reset the program's action for it in order to force
+// delivery (kernel/signal.c, force_sig_info_to_task).
 constexpr std::uint64_t kAllSignals = ~(std::uint64_t{1} << (5 - 1));
 
 }  // namespace ssi

@@ -36,7 +36,8 @@ Status TrapAction::Restore() const {
 
 Status TrapAction::Call(std::size_t argument, KernelSigaction& action) const {
   SSI_ASSIGN(auto registers, tracee_.GetRegisters());
-  // Below its stack, which need not be free: Go's stacks lie beside other data.
+  // Use memory below the stack, and restore it afterwards: Go's stacks are
+  // adjacent to other data.
   const RemoteAddr at{(Raw(registers.sp()) - kRedZone - sizeof action) &
                       ~std::uint64_t{7}};
   SSI_ASSIGN(auto was, ReadObject<KernelSigaction>(tracee_.pid(), at));
@@ -44,7 +45,8 @@ Status TrapAction::Call(std::size_t argument, KernelSigaction& action) const {
   CallArgs args = {SIGTRAP, 0, 0, kSigsetSize};
   args[argument] = Raw(at);
   SSI_ASSIGN(auto injector, Injector::Begin(tracee_, instruction_));
-  // By the call's own stops: the trap of a step would undo it at once.
+  // Block SIGTRAP so that the Injector uses syscall stops. A single step would
+  // reset the action again.
   SSI_TRY(tracee_.SetSignalMask(kAllSignals | SignalBit(SIGTRAP)));
   auto made = injector.MustCall("rt_sigaction", SYS_rt_sigaction, args);
   SSI_TRY(injector.End());

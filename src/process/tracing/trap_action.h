@@ -1,3 +1,5 @@
+// Saves and restores an ignored SIGTRAP's action around single-stepping, with
+// injected rt_sigaction(2) calls. Used by time/leave_vdso.cc.
 #ifndef SSI_PROCESS_TRACING_TRAP_ACTION_H_
 #define SSI_PROCESS_TRACING_TRAP_ACTION_H_
 
@@ -9,22 +11,21 @@
 
 namespace ssi {
 
-// What a program that ignores SIGTRAP has set for it. The trap of a single step
-// or a breakpoint sets that back to the default action, which ends it
-// (force_sig_info_to_task, kernel/signal.c).
+// If a program ignores SIGTRAP, a single step or breakpoint resets the action
+// to the default, which is fatal (force_sig_info_to_task, kernel/signal.c).
 class TrapAction {
  public:
-  // Of a stopped thread, before it makes steps. `syscall_instruction`: as for
-  // an Injector.
+  // Call on a stopped thread before stepping it. `syscall_instruction` is as
+  // for an Injector.
   static Result<TrapAction> Read(const Tracee& tracee,
                                  RemoteAddr syscall_instruction);
-  // After them.
+  // Call after stepping.
   Status Restore() const;
 
  private:
   TrapAction(const Tracee& tracee, RemoteAddr syscall_instruction)
       : tracee_(tracee), instruction_(syscall_instruction) {}
-  // rt_sigaction with `action` where its pointer number `argument` leads to.
+  // Injects rt_sigaction with `action` as argument 1 (act) or 2 (oldact).
   Status Call(std::size_t argument, KernelSigaction& action) const;
 
   Tracee tracee_;

@@ -1,3 +1,5 @@
+// Decodes waitpid(2) statuses of seized tracees into the stop types of
+// ptrace(2). Used by Tracee and by the other code that waits for tracees.
 #ifndef SSI_PROCESS_TRACING_WAIT_STATUS_H_
 #define SSI_PROCESS_TRACING_WAIT_STATUS_H_
 
@@ -5,15 +7,14 @@
 
 namespace ssi {
 
-// What a status word of waitpid(2) says about a seized tracee. The one decoder
-// of those bits.
+// A decoded wait status. No other code should interpret those bits.
 struct Stop {
   enum class Kind {
     kExited,       // value = exit code
     kKilled,       // value = signal
     kSignal,       // signal-delivery-stop; value = signal
     kGroupStop,    // stopped by a stop signal; value = that signal
-    kInterrupted,  // after PTRACE_INTERRUPT, SIGCONT, or a new child's first
+    kInterrupted,  // PTRACE_INTERRUPT, SIGCONT, or a new child's first stop
     kSyscall,      // syscall-entry or -exit stop (TRACESYSGOOD)
     kSeccomp,      // SECCOMP_RET_TRACE
     kExec,
