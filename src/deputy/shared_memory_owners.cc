@@ -66,7 +66,7 @@ SharedMemoryOwners::SharedMemoryOwners(Loop& loop, const Clock& clock,
 void SharedMemoryOwners::OnWord(std::uint64_t number,
                          std::span<const std::byte> payload) {
   using Kind = OwnershipMessage::Kind;
-  const auto word = migration::OnOwnershipMessage(payload);
+  const auto word = migration::ParseOwnershipMessage(payload);
   const bool asks =
       word && (word->kind == Kind::kWants || word->kind == Kind::kNeeds);
   if (asks && ownerships_.try_emplace(number, loop_, word->object).second) {

@@ -23,7 +23,7 @@ SharedObject SharedObject::Of(const Vma& vma) {
   return Of(makedev(vma.device_major, vma.device_minor), vma.inode, vma.name);
 }
 
-Result<OwnershipMessage> OnOwnershipMessage(std::span<const std::byte>& payload) {
+Result<OwnershipMessage> ParseOwnershipMessage(std::span<const std::byte>& payload) {
   OwnershipMessage word;
   if (payload.size() < sizeof word) {
     return Fail(ErrorCode::kProtocol, "a short word of shared memory");

@@ -102,14 +102,14 @@ Status RemoteJob::Connect(const wire::GuestConnection& connection, UniqueFd sock
   return {};
 }
 
-Status RemoteJob::OnImageConnection(std::uint64_t remote_process, UniqueFd socket,
+Status RemoteJob::OnImageConnection(std::uint64_t stream, UniqueFd socket,
                                const wire::GuestConnection& connection) {
-  auto found = processes_.find(remote_process);
+  auto found = processes_.find(stream);
   if (found == processes_.end()) {
     return Fail(ErrorCode::kDenied, "an image for no process");
   }
   SSI_ASSIGN(auto context,
-             ContextOf(connection, proto::KeyForImage(key_, remote_process)));
+             ContextOf(connection, proto::KeyForImage(key_, stream)));
   return found->second.remote_process->TakeImage(std::move(socket), context);
 }
 

@@ -73,7 +73,7 @@ class RemoteJob {
   Status OnBorn(std::uint64_t number, std::span<const std::byte> payload);
   void SayUnborn(std::uint64_t number);
   RemoteProcess& AddProcess(std::uint64_t number, std::int32_t pid, RemoteProcess::FirstImage first);
-  Status OnImageConnection(std::uint64_t remote_process, UniqueFd socket,
+  Status OnImageConnection(std::uint64_t stream, UniqueFd socket,
                            const wire::GuestConnection& connection);
   void OnProcessEnded(std::uint64_t number);
   void OnReceived();

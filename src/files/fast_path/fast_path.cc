@@ -62,7 +62,7 @@ FastPath::Next FastPath::OnNotified(const Notification& call, FileCaller& thread
   if (state_ == State::kNone || loan_.use_count() > 1 || guest_.IsFreezing()) {
     return Next::kNothing;
   }
-  if (state_ == State::kLeased) {
+  if (state_ == State::kVforked) {
     state_ = State::kOpen;
     seen_.clear();  // the child may have left and undone the patches
     SetOpen(true);
@@ -307,7 +307,7 @@ FastPath::Inherited FastPath::ForChild(bool shares_memory) {
     loan_ = std::make_shared<const int>();
   }
   if (shares_memory && state_ == State::kOpen) {
-    state_ = State::kLeased;
+    state_ = State::kVforked;
   }
   return {state_ == State::kNone && mapped_ == 0 ? RemoteAddr{} : code_,
           mapped_, places_, shares_memory ? loan_ : nullptr};

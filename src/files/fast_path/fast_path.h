@@ -23,7 +23,7 @@ namespace ssi {
 // instruction at which the filter allows them (supervisor/file_filter.h). Other
 // calls fall back to the program's own `syscall` and are notified.
 //
-//   kUnwanted ──enough calls──> kToMap ──a stop──> kOpen <──vfork──> kLeased
+//   kUnwanted ──enough calls──> kToMap ──a stop──> kOpen <──vfork──> kVforked
 //
 // A child starts in kUnwanted with the inherited handler disabled; a vfork
 // child starts in kNone.
@@ -86,7 +86,7 @@ class FastPath {
   void Inherit(Inherited inherited);
 
  private:
-  enum class State : std::uint8_t { kNone, kUnwanted, kToMap, kOpen, kLeased };
+  enum class State : std::uint8_t { kNone, kUnwanted, kToMap, kOpen, kVforked };
   Next BeginToMap(FileCaller& thread);
   Status Map(HostPid thread);
   Status MapAt(HostPid thread, const CallArgs& args);

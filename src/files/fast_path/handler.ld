@@ -1,9 +1,9 @@
-/* The gate as bytes that run at any address; its page lies behind them. */
+/* Links the handler as position-independent bytes, followed by its page. */
 SECTIONS {
   . = 0;
   .text : { *(.text.head) *(.text*) *(.rodata*) }
   .data : { *(.data*) *(.bss*) }
-  ASSERT(SIZEOF(.data) == 0, "the gate has no variables")
-  ASSERT(. <= 16384, "the gate is larger than SSI_GATE_CODE_SIZE")
+  ASSERT(SIZEOF(.data) == 0, "the handler has no variables")
+  ASSERT(. <= 16384, "the handler is larger than SSI_FAST_PATH_CODE_SIZE")
   /DISCARD/ : { *(.note*) *(.comment) *(.eh_frame*) }
 }

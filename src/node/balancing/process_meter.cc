@@ -155,7 +155,7 @@ void ProcessMeter::CountAsked(const wire::ProcessStatus& process, Nanos now,
   did.cpus = known.rates.cpu;
   did.calls = asked.calls - std::min(before.calls, asked.calls);
   did.returns = asked.returns - std::min(before.returns, asked.returns);
-  did.way = static_cast<std::int64_t>(did.calls) * costs.call +
+  did.link = static_cast<std::int64_t>(did.calls) * costs.call +
             static_cast<std::int64_t>(2 * did.returns) *
                 costs.MoveOf(process.memory());
   known.rates.call_rates.Away(did, InNanos(known.rates.used));

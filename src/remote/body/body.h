@@ -127,7 +127,7 @@ class Body {
   Result<CapturedProcess> Capture(ProcessImage followed);
   // Undoes the effects of Capture(), successful or not, so that the process can
   // resume here. The threads remain stopped.
-  void RemoteProcess();
+  void UndoCapture();
 
   // In the seccomp stop of a clone, creates a thread that the program sees as
   // `tid`. Leaves both threads stopped at the syscall's return with all signals

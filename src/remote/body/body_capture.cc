@@ -77,7 +77,7 @@ Result<CapturedProcess> Body::Capture(ProcessImage followed) {
   return captured;
 }
 
-void Body::RemoteProcess() {
+void Body::UndoCapture() {
   if (cpuid_patches_) {
     (void)cpuid_patches_->Restore(living());
   }

@@ -23,9 +23,9 @@ bool AwayCalls::OnSharedMemory(const Notification& call) {
   current_ = &counts_[{supervisor::CallClass::kHome, call.number}];
   ++current_->calls;
   if (use.bytes <= Bytes::kAtHome && SendOnMemory(call)) {
-    areas.remote_job().Want(*use.ownership);
+    areas.job_memory().Want(*use.ownership);
   } else if (use.bytes == Bytes::kMoving ||
-             (use.bytes == Bytes::kAtHome && areas.remote_job().Need(*use.ownership))) {
+             (use.bytes == Bytes::kAtHome && areas.job_memory().Need(*use.ownership))) {
     parts_.thread.AddHold(GuestThread::kHoldMemory);
     Answer(kRestartNoIntr);
   } else {

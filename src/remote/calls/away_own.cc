@@ -47,7 +47,7 @@ bool AwayCalls::AnsweredHere(const Notification& call,
 bool AwayCalls::CopiedHere(const Notification& call) {
   const bool copies = call.number == SYS_process_vm_readv ||
                       call.number == SYS_process_vm_writev;
-  const auto other = copies ? parts_.shared_areas.remote_job().FindUser(
+  const auto other = copies ? parts_.shared_areas.job_memory().FindUser(
                                   HomePid{static_cast<pid_t>(call.args[0])})
                             : std::nullopt;
   const auto copied = other ? CopyBetween(call, *other) : std::nullopt;

@@ -90,7 +90,7 @@ Result<Sandbox*> Guest::EnterSandbox() {
   return sandbox;
 }
 
-Status Guest::MakeStagingArea(const migration::Ahead& ahead,
+Status Guest::MakeStagingArea(const migration::PreCopy& ahead,
                         const ClockOffsets& shift) {
   shift_ = shift;
   SSI_ASSIGN(Sandbox * sandbox, EnterSandbox());
@@ -326,7 +326,7 @@ void Guest::Resume() {
       (void)LeaveSeccompStop(*task);  // it will request the return again
     }
   }
-  body_->RemoteProcess();
+  body_->UndoCapture();
   Drop(GuestThread::kHoldHome);
   if (recalled_for_) {
     Recall(*std::exchange(recalled_for_, std::nullopt));

@@ -157,7 +157,7 @@ bool Guest::OnRemoteAccess(GuestTask& task) {
   } else if (use.bytes != Bytes::kAtHome) {
     ComeHomeForSignal(task, "it has a fault in its shared memory");
   } else if (length == 0 || is_robust || SweepsMemory(task, address)) {
-    if (shared_areas_.remote_job().Need(*use.ownership)) {
+    if (shared_areas_.job_memory().Need(*use.ownership)) {
       task.thread.AddHold(GuestThread::kHoldMemory);
       task.thread.LeaveStop();
     } else {
@@ -182,7 +182,7 @@ bool Guest::OnRemoteAccess(GuestTask& task) {
     // Answer waiting signal offers now: the stop requested for them will not
     // come, and the agent is blocked until it has the answer.
     task.away_signals.OnCallTaken();
-    shared_areas_.remote_job().Want(*use.ownership);
+    shared_areas_.job_memory().Want(*use.ownership);
   }
   return true;
 }

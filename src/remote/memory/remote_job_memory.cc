@@ -159,7 +159,7 @@ bool RemoteJobMemory::Need(Ownership& ownership) {
 Status RemoteJobMemory::OnWord(std::uint64_t number,
                           std::span<const std::byte> payload) {
   using Kind = OwnershipMessage::Kind;
-  SSI_ASSIGN(const OwnershipMessage word, migration::OnOwnershipMessage(payload));
+  SSI_ASSIGN(const OwnershipMessage word, migration::ParseOwnershipMessage(payload));
   const auto found = ownerships_.find(number);
   if (found == ownerships_.end() || found->second.state == State::kOfBoth) {
     return {};

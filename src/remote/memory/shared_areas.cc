@@ -53,7 +53,7 @@ Status SharedAreas::Join(const ProcessImage& image, Sharer& user) {
     const auto file =
         std::ranges::find(image.files, area.file, &MappedFile::id);
     if (file != image.files.end() && file->at_home) {
-      SSI_ASSIGN(RemoteJobMemory::Ownership * ownership, remote_job_.Join(*file, user));
+      SSI_ASSIGN(RemoteJobMemory::Ownership * ownership, job_memory_.Join(*file, user));
       areas_.push_back({{area.vma.start, area.vma.size()}, file->id, ownership});
     }
   }

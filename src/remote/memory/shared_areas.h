@@ -34,9 +34,9 @@ class SharedAreas {
     RemoteJobMemory::Ownership* ownership = nullptr;
   };
 
-  explicit SharedAreas(RemoteJobMemory& remote_job) : remote_job_(remote_job) {}
+  explicit SharedAreas(RemoteJobMemory& job_memory) : job_memory_(job_memory) {}
   Status Join(const ProcessImage& image, Sharer& user);
-  [[nodiscard]] RemoteJobMemory& remote_job() const { return remote_job_; }
+  [[nodiscard]] RemoteJobMemory& job_memory() const { return job_memory_; }
   // Returns the fd to map for one of the image's files.
   [[nodiscard]] Result<UniqueFd> Open(const MappedFile& file) const;
 
@@ -64,7 +64,7 @@ class SharedAreas {
   static void AddMessages(const Notification& call,
                           std::vector<std::uint64_t>& pointers);
 
-  RemoteJobMemory& remote_job_;
+  RemoteJobMemory& job_memory_;
   std::vector<Area> areas_;
   VmaFinder vmas_;
 };

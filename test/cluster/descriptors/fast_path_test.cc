@@ -34,13 +34,13 @@ void CheckCalls(const Shared& shared, Mode mode, const std::string& seconds) {
          CallsOf(StatsOfJob(stats), "shared file", "mkdir") > 0));
 }
 
-TEST_CASE("a program notices nothing of calls in place", "[sample]") {
+TEST_CASE("a program notices nothing of the fast path", "[sample]") {
   const Shared shared;
   CheckCalls(shared, Mode::kNative, "0");
   CheckCalls(shared, Mode::kAway, "0");
   CheckCalls(shared, Mode::kHopping, "2");
 }
-TEST_CASE("a program notices nothing of calls in place, for a minute") {
+TEST_CASE("a program notices nothing of the fast path, for a minute") {
   const Shared shared;
   CheckCalls(shared, Mode::kAway, "30");
   CheckCalls(shared, Mode::kHopping, "30");

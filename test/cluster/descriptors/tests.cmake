@@ -25,5 +25,5 @@ ssi_test(fast_path_test LABEL cluster TIMEOUT 300
           cluster/signals/subject.cc
   DEPS ssi_test_support ssi::proto GUESTS fast_path_calls hostile_fast_path)
 add_dependencies(fast_path_test ssid ssirun ssictl)
-ssi_test_older_kernel(fast_path_test cluster 300 SPEC "*nothing of calls in place")
+ssi_test_older_kernel(fast_path_test cluster 300 SPEC "*nothing of the fast path")
 ssi_test_older_kernel(fast_path_test long 300 SPEC "*for a minute")

@@ -79,7 +79,7 @@ TEST_CASE("system time counts as calls until it is measured remotely") {
   AwayCounts away;
   away.time = 250ms;
   away.calls = 200;
-  away.way = 200ms;
+  away.link = 200ms;
   call_rates.Away(away, 11s);
   CHECK(call_rates.waiting() == Approx(0.8));
   CHECK(call_rates.Seen(11s).calls == Approx(4000));
@@ -120,7 +120,7 @@ TEST_CASE("waiting time is shared among the CPUs of a multithreaded process") {
   away.time = 1s;
   away.cpus = 4;
   away.calls = 900;
-  away.way = 900ms;
+  away.link = 900ms;
   call_rates.Away(away, 10s);
   CHECK(call_rates.waiting() == Approx(0.225));
   CHECK(call_rates.Seen(10s).calls == Approx(900 / 3.1));
