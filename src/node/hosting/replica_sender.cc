@@ -94,6 +94,7 @@ void ReplicaSender::NextNode(const Shared& transfer) {
 }
 
 void ReplicaSender::Leave(const Shared& transfer, const std::string& failure) {
+  transfer->file.Reset();
   transfer->response.mutable_copy()->set_failure(
       fmt::format("{}: {}", transfer->node, failure));
   NextNode(transfer);
@@ -179,7 +180,6 @@ void ReplicaSender::NextPart(const Shared& transfer) {
   ssize_t size = ::pread(transfer->file.get(), data.data(), data.size(),
                          static_cast<off_t>(transfer->offset));
   if (size < 0) {
-    transfer->file.Reset();
     Leave(transfer, SystemError(errno, "read " + next.source).message);
     return;
   }

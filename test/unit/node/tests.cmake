@@ -10,5 +10,5 @@ ssi_test(control_sockets_test LABEL unit
   SOURCES unit/node/control_sockets_test.cc
   DEPS ssi::node ssi_test_support)
 ssi_test(replica_store_test LABEL unit
-  SOURCES unit/node/replica_store_test.cc
+  SOURCES unit/node/replica_store_test.cc unit/node/replica_sender_test.cc
   DEPS ssi::node ssi_test_support)
