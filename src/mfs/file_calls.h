@@ -9,6 +9,7 @@
 #include <memory>
 #include <mutex>
 
+#include "base/clock.h"
 #include "base/unique_fd.h"
 #include "proto/files.pb.h"
 
@@ -29,7 +30,9 @@ class FileCalls {
 
   std::mutex mutex_;
   std::map<std::uint64_t, File> files_;  // guarded by mutex_
-  std::uint64_t last_ = 0;               // guarded by mutex_
+  // Starts at random, so that a handle from a previous file host fails with
+  // EBADF instead of naming another file. Guarded by mutex_.
+  std::uint64_t last_ = RandomId() / 2;
 };
 
 }  // namespace ssi::mfs
