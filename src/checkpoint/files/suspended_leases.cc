@@ -45,7 +45,7 @@ std::optional<Lease> GiveUp(HostPid holder, int fd) {
   lease.set_pid(Raw(holder));
   lease.set_fd(fd);
   lease.set_type(static_cast<int>(type));
-  lease.set_signal(signal > 0 ? static_cast<int>(signal) : SIGIO);
+  lease.set_signal(signal > 0 ? static_cast<int>(signal) : 0);
   return lease;
 }
 
@@ -83,9 +83,13 @@ SuspendedLeases::~SuspendedLeases() {
 void TakeAgain(const Leases& leases) {
   for (const auto& lease : leases) {
     auto process = HeldProcess::Hold(HostPid{lease.pid()});
-    if (process &&
-        Control(**process, lease.fd(), F_SETLEASE, lease.type()) != 0) {
-      ::kill(lease.pid(), lease.signal());
+    if (!process) {
+      continue;
+    }
+    // Releasing a lease resets the file's signal.
+    Control(**process, lease.fd(), F_SETSIG, lease.signal());
+    if (Control(**process, lease.fd(), F_SETLEASE, lease.type()) != 0) {
+      ::kill(lease.pid(), lease.signal() != 0 ? lease.signal() : SIGIO);
     }
   }
 }

@@ -186,8 +186,10 @@ TEST_CASE("a lease on a file that is saved") {
   CheckSaved(R"(
 file = os.open('leased', os.O_RDWR | os.O_CREAT, 0o600)
 os.write(file, b'contents')
+fcntl.fcntl(file, fcntl.F_SETSIG, signal.SIGUSR2)
 fcntl.fcntl(file, fcntl.F_SETLEASE, fcntl.F_WRLCK)
 await_saved()
+assert fcntl.fcntl(file, fcntl.F_GETSIG) == signal.SIGUSR2
 print(fcntl.fcntl(file, fcntl.F_GETLEASE) == fcntl.F_WRLCK, 'right')
 )");
 }
