@@ -30,7 +30,7 @@ std::optional<Nanos> ParsePeriod(std::string_view text) {
   double number = -1;
   const char* end = text.data() + text.size();
   auto [at, error] = std::from_chars(text.data(), end, number);
-  if (text.empty() || error != std::errc() || at != end || number < 0 ||
+  if (text.empty() || error != std::errc() || at != end || !(number >= 0) ||
       number * unit > kLongest) {
     return std::nullopt;
   }

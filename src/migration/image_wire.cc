@@ -191,7 +191,7 @@ bool ContentsFit(const CapturedProcess& captured) {
   auto end = captured.image.areas.end();
   for (const auto& run : captured.memory.contents) {
     if (run.address < after || run.size == 0 || run.address % kPageSize != 0 ||
-        run.size % kPageSize != 0 || run.size > kUserEnd - run.address) {
+        run.size % kPageSize != 0 || run.address > kUserEnd || run.size > kUserEnd - run.address) {
       return false;
     }
     after = run.address + run.size;

@@ -119,7 +119,7 @@ void AddAdvice(CallBatch& batch, const Vma& vma) {
 // supports names.
 Status AddName(CallBatch& batch, const Vma& vma) {
   constexpr std::string_view kBefore = "[anon:";
-  if (vma.kind != Vma::Kind::kAnonymous || !vma.name.starts_with(kBefore)) {
+  if (vma.kind != Vma::Kind::kAnonymous || !vma.name.starts_with(kBefore) || !vma.name.ends_with(']')) {
     return {};
   }
   std::string name = vma.name.substr(kBefore.size());

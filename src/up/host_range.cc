@@ -27,8 +27,8 @@ Result<std::vector<std::string>> ExpandNumbers(std::string_view part) {
                 kMostHosts);
   }
   std::vector<std::string> numbers;
-  for (auto number = *first; number <= *last; ++number) {
-    numbers.push_back(fmt::format("{:0{}}", number, low.size()));
+  for (std::uint64_t i = 0; i <= *last - *first; ++i) {
+ numbers.push_back(fmt::format("{:0{}}", *first + i, low.size()));
   }
   return numbers;
 }

@@ -147,7 +147,7 @@ bool IsFrameState(std::span<const std::byte> area) {
   auto bytes = TakeFrom<FrameBytes>(area, kFrameBytes);
   return bytes.magic == kMagicBegin && bytes.size >= kLeastState &&
          bytes.extended_size <= area.size() &&
-         bytes.size <= bytes.extended_size - sizeof kMagicEnd &&
+         bytes.size + sizeof kMagicEnd <= bytes.extended_size &&
          TakeFrom<std::uint32_t>(area, bytes.size) == kMagicEnd;
 }
 

@@ -207,7 +207,7 @@ Status CarriedVdso::LeaveSpare(const Tracee& tracee,
   auto bytes = std::as_writable_bytes(found);
   if (!ReadMemory(tracee.pid(), RemoteAddr{sp}, bytes)) {
     found =
-        found.first((PageDown(sp) + kPageSize - sp) / sizeof(std::uint64_t));
+        found.first(std::min(size, PageDown(sp) + kPageSize - sp) / sizeof(std::uint64_t));
     SSI_TRY(ReadMemory(tracee.pid(), RemoteAddr{sp},
                        std::as_writable_bytes(found)));
   }
