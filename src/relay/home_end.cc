@@ -136,7 +136,7 @@ void HomeEnd::OnPlace(std::uint64_t stream,
 
 void HomeEnd::TellWindow() {
   winsize size{};
-  if (terminal_.valid() && ::ioctl(terminal_.get(), TIOCGWINSZ, &size) == 0) {
+  if (session_ && terminal_.valid() && ::ioctl(terminal_.get(), TIOCGWINSZ, &size) == 0) {
     session_->channel().Send(kTunnelWindow, 0, 0,
                              std::as_bytes(std::span(&size, 1)));
   }
