@@ -31,6 +31,7 @@ void Halt::Begin(const std::string& reason, std::function<Status()> prepare,
 
 void Halt::StopAll(const Status& together) {
   if (!together) {
+ LetGo();
     std::exchange(then_, nullptr)(std::unexpected(together.error()));
     return;
   }
