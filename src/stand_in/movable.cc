@@ -103,7 +103,7 @@ std::optional<std::string> WhyStatusForbids(HostPid thread,
       ids.remove_prefix(std::min(end + 1, ids.size()));
     }
   }
-  int policy = ::sched_getscheduler(Raw(thread));
+  int policy = ::sched_getscheduler(Raw(thread)) & ~SCHED_RESET_ON_FORK;
   if (policy == SCHED_FIFO || policy == SCHED_RR || policy == SCHED_DEADLINE) {
     return "it has a real-time scheduling policy";
   }
