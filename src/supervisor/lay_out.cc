@@ -68,7 +68,8 @@ Result<std::uint64_t> Layout::Fill(std::size_t entry, std::size_t room,
   call_.buffers[i] = request_.head.buffers[entry];
   call_.offsets[i] = at;
   call_.rules[i] = arg.rule;
-  call_.units[i] = arg.size;
+  // For kCountedBy, `size` is a field's offset and the result counts bytes.
+  call_.units[i] = arg.kind == ArgKind::kCountedBy ? 1 : arg.size;
   ++consumed_;
   return address_ + at;
 }
