@@ -59,9 +59,8 @@ Status AwaitAnswer(int socket, std::chrono::milliseconds limit) {
                   "or has no descriptors left; its log says more",
                   kReadLimit.count());
     }
-    limit = limit < 0ms ? limit : limit - kReadLimit;
-  }
-  if (!IsReady(socket, limit)) {
+    }
+ if (!IsReady(socket, limit > kReadLimit ? limit - kReadLimit : limit)) {
     return Fail(ErrorCode::kGone, "ssid did not answer within {} s",
                 limit.count() / 1000);
   }
