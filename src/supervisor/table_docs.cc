@@ -60,7 +60,7 @@ std::string Difference(const CallRow& row) {
   }
   for (const MoreWords& more : AllMoreWords()) {
     if (std::ranges::find(more.calls, row.name) != more.calls.end()) {
-      add(fmt::format("[{}](#{})", more.heading, AnchorOf(more.heading)));
+      add(fmt::format("[{}](semantics.md#{})", more.heading, AnchorOf(more.heading)));
     }
   }
   return text;
@@ -69,7 +69,7 @@ std::string Difference(const CallRow& row) {
 std::string OptionTable(std::string_view title,
                         const std::vector<OptionLine>& lines) {
   std::string text = fmt::format(
-      "\n### {}\n\n| number | name | class | what differs "
+      "\n## {}\n\n| number | name | class | what differs "
       "|\n|---|---|---|---|\n",
       title);
   for (const OptionLine& line : lines) {

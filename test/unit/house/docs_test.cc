@@ -32,8 +32,8 @@ std::vector<fs::path> Documents() {
   return documents;
 }
 
-TEST_CASE("docs/semantics.md is made from the call table", "[house]") {
-  std::string text = TextOf(fs::path(SSI_SOURCE_DIR) / "docs/semantics.md");
+TEST_CASE("docs/system-calls.md is made from the call table", "[house]") {
+  std::string text = TextOf(fs::path(SSI_SOURCE_DIR) / "docs/system-calls.md");
   // Otherwise: cmake --build build/dev --target semantics.
   CHECK(text == WithTable(text));
 }

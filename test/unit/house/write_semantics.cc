@@ -1,4 +1,4 @@
-// Brings the table in docs/semantics.md (argument 1) up to date; target
+// Brings the table in docs/system-calls.md (argument 1) up to date; target
 // `semantics`.
 #include <fstream>
 #include <iostream>
