@@ -1,14 +1,14 @@
-# Completion of ssid, ssirun, ssictl and ssimon for bash. What they take is read
-# from their own --help, so that it fits the release that is installed.
+# Bash completion for ssid, ssirun, ssictl and ssimon. Options and subcommands
+# are parsed from --help, so they match the installed release.
 
-# The options that the command "$@" has.
+# Prints the options of the command "$@".
 _ssi_options() {
   "$@" --help 2>/dev/null |
     sed -nE 's/^  (-[^ {:=]*).*/\1/p' | tr ',' '\n'
 }
 
-# Tells whether option $1 of the command in the other arguments takes a value:
-# then --help has a word in capitals behind it.
+# Succeeds if option $1 of the command in the other arguments takes a value,
+# which --help shows as an upper-case word after it.
 _ssi_takes_value() {
   local option=$1
   shift
@@ -26,7 +26,7 @@ _ssi_processes() {
   ssictl ps 2>/dev/null | awk '$1 ~ /^[0-9]+$/ {print $1}'
 }
 
-# The value of option $1, of which $2 is there.
+# Completes the value of option $1 from the prefix $2.
 _ssi_value() {
   case $1 in
     -r | --on | -j | --near) mapfile -t COMPREPLY < <(compgen -W "$(_ssi_nodes)" -- "$2") ;;
@@ -37,7 +37,7 @@ _ssi_value() {
 
 _ssirun() {
   local word=${COMP_WORDS[COMP_CWORD]} at=1 before
-  # What stands before CMD is ssirun's.
+  # The arguments before CMD belong to ssirun.
   while ((at < COMP_CWORD)) && [[ ${COMP_WORDS[at]} == -* ]]; do
     before=${COMP_WORDS[at]}
     at=$((at + 1))
@@ -84,7 +84,7 @@ _ssictl() {
   mapfile -t COMPREPLY < <(compgen -W "$choice" -- "$word")
 }
 
-# ssid and ssimon.
+# Completes ssid and ssimon.
 _ssi_plain() {
   local word=${COMP_WORDS[COMP_CWORD]} before=${COMP_WORDS[COMP_CWORD - 1]}
   if [[ $before == -* ]] && _ssi_takes_value "$before" "$1"; then

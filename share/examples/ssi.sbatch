@@ -1,6 +1,6 @@
 #!/bin/bash
-# A program that takes longer than a job may: before the time is over it is
-# saved, and the job is queued again, where it goes on.
+# Runs a program for longer than the time limit: takes a checkpoint shortly
+# before the limit, and requeues the job, which then resumes from it.
 #
 #     sbatch ssi.sbatch
 #
@@ -11,11 +11,11 @@
 #SBATCH --requeue
 #SBATCH --open-mode=append
 
-# The files of the program have a folder of their own: they are saved with it.
+# Give the program its own directory, whose files are part of each checkpoint.
 saved=$PWD/saved-$SLURM_JOB_ID
 mkdir -p "run-$SLURM_JOB_ID" && cd "run-$SLURM_JOB_ID" || exit
 
-# All machines of this job are one cluster from here on.
+# Join the allocated machines into a cluster.
 ssictl up || exit
 
 if compgen -G "$saved/[0-9]*" >/dev/null; then
@@ -31,5 +31,5 @@ save_and_queue() {
 }
 trap save_and_queue USR1
 
-wait "$program"  # until it has ended, or the warning comes
+wait "$program"  # returns when the program exits or the warning arrives
 wait "$program" && rm -r "$saved"
