@@ -1,68 +1,123 @@
-"""The tables of a run: all rows for bench/README.md, some for docs/benchmarks.md."""
+"""Renders the results of bench/run as Markdown tables.
 
-# What users are shown, in this order.
-FOR_USERS = (
-    "computing, home", "computing, away", "getppid at home",
-    "gettid away (a local call)", "getppid away (forwarded)",
-    "pread64 away (forwarded)", "getppid under strace -f",
-    "node.js away, a request",
-    "read of 4096 B, shared file", "read of 4096 B, opened away",
-    "read of 4096 B, home's file", "read of 4096 B, home's, by calls",
-    "read of 4096 B, home's, 16 MB once", "write of 4096 B, shared file",
-    "write of 4096 B, home's file", "write of 4096 B, home's, 16 MB once",
-    "write to /dev/null, away", "stat, ours", "untar of 500 files, away",
-    "git status of 500 files, away", "import numpy, away",
-    "small process, whole move", "64 threads, whole move",
-    "64 MB there, stands still", "1024 MB there, stands still",
-    "1024 MB there, whole move", "1024 MB back, whole move",
-    "4096 MB there, stands still",
-    "ssirun true", "ssirun --on n2 true", "a line of ssirun -q",
-    "fork, exit and wait, away", "a program from away",
-    "two loops of 4 s, two nodes", "two awk loops, two nodes",
-    "xargs -P4, 200 of 0.5 s, two nodes",
-    "xargs -P4, 200 of 0.1 s, two nodes", "make -j4, 24 files, two nodes",
-    "a touch of shared memory", "Pool(4), tasks of 0.1 s, two nodes",
-    "two that start children, 5 ms", "two with 500 MB, 5 ms",
-    "64 MB saved, stands still", "1024 MB saved, stands still",
-    "saved every 10 s, 1 GB, 1024 MB change",
-    "64 MB moved whole, stands still", "1024 MB moved whole, stands still")
+bench/README.md gets every row with its budget; docs/benchmarks.md gets a
+selection with plain labels.
+"""
+import pathlib
+from typing import TypedDict
+
+
+class Machine(TypedDict):
+    cpu: str
+    cores: int
+    kernel: str
+    user: str
+    time: str
+    load: list[float]
+
+
+class Row(TypedDict):
+    what: str
+    ours: float
+    unit: str
+    against: str
+    reference: float
+    ratio: float | None
+    budget: str
+    verdict: str
+
+
+# The rows of docs/benchmarks.md, in order: key -> (label, baseline).
+FOR_USERS: dict[str, tuple[str, str]] = {
+    "xargs -P4, 200 of 0.5 s, two nodes":
+        ("200 tasks of 0.5 s (`xargs -P4`) on two nodes", "one node"),
+    "make -j4, 24 files, two nodes":
+        ("24 C++ files (`make -j4`) on two nodes", "one node"),
+    "getppid at home":
+        ("System call on the home node", "native"),
+    "computing, away":
+        ("Guest: computation", "native"),
+    "read of 4096 B, shared file":
+        ("Guest: 4 KB read in a shared directory", "native"),
+    "read of 4096 B, home's file":
+        ("Guest: 4 KB read from the home node, cached", "native"),
+    "read of 4096 B, home's, by calls":
+        ("Guest: 4 KB read from the home node, forwarded", "native"),
+    "write of 4096 B, home's file":
+        ("Guest: 4 KB write to the home node", "native"),
+    "import numpy, away":
+        ("Guest: `import numpy`", "native"),
+    "git status of 500 files, away":
+        ("Guest: `git status` of 500 files", "native"),
+    "untar of 500 files, away":
+        ("Guest: untar of 500 files", "native"),
+    "ssirun --on n2 true":
+        ("Running `true` on another node", "native"),
+    "1024 MB there, stands still":
+        ("Migrating a 1 GB process: downtime", "copying 1 GB over TLS"),
+    "1024 MB there, whole move":
+        ("Migrating a 1 GB process: total time", "copying 1 GB over TLS"),
+    "1024 MB moved whole, stands still":
+        ("Migrating a whole 1 GB job: downtime", "CRIU dump, copy, restore"),
+    "1024 MB saved, stands still":
+        ("Checkpoint of a 1 GB job: downtime", "CRIU dump"),
+}
 BEGIN, END = "<!-- bench/run --docs -->\n", "<!-- end -->"
 
 
-def figures(row):
-    ratio = "" if row["ratio"] is None else f"{row['ratio']:.2f}"
-    return (f"| {row['what']} | {row['ours']:.4g} {row['unit']} | "
-            f"{row['against']}: {row['reference']:.4g} | {ratio} |")
+def table_line(*cells: str) -> str:
+    return f"| {' | '.join(cells)} |"
 
 
-def page(machine, table, notes):
+def ratio(row: Row) -> str:
+    return "" if row["ratio"] is None else f"{row['ratio']:.2f}"
+
+
+def duration(value: float, unit: str) -> str:
+    number = f"{value:.0f}" if value >= 100 else f"{value:.3g}"
+    return f"{number} {'µs' if unit == 'us' else unit}"
+
+
+def page(machine: Machine, lines: list[str]) -> str:
     head = (f"{machine['cpu']}, {machine['cores']} cores, Linux "
             f"{machine['kernel']}, {machine['user']}, {machine['time']}, "
             f"load {min(machine['load']):.1f}-{max(machine['load']):.1f}.")
-    return "\n".join([head, "", *table, "",
-                      *(f"- {text}" for text in notes)]) + "\n"
+    return "\n".join([head, "", *lines]) + "\n"
 
 
-def with_budgets(machine, rows, notes):
+def with_budgets(machine: Machine, rows: list[Row], notes: list[str]) -> str:
     return page(machine, [
         "| what | ours | against | ratio | budget | |",
         "|---|---|---|---|---|---|",
-        *(f"{figures(row)} {row['budget']} | {row['verdict']} |"
-          for row in rows)], notes)
+        *(table_line(row["what"], f"{row['ours']:.4g} {row['unit']}",
+                     f"{row['against']}: {row['reference']:.4g}", ratio(row),
+                     row["budget"], row["verdict"]) for row in rows),
+        "", *(f"- {text}" for text in notes)])
 
 
-def for_users(machine, rows, notes):
-    # Of a row with several references the first.
-    by_name = {row["what"]: row for row in reversed(rows)}
+def user_line(label: str, baseline: str, row: Row | None) -> str:
+    if row is None:
+        return table_line(label, "not measured", "", "")
+    return table_line(label, duration(row["ours"], row["unit"]),
+                      f"{baseline}: {duration(row['reference'], row['unit'])}",
+                      ratio(row))
+
+
+def for_users(machine: Machine, rows: list[Row]) -> str:
+    # If a key has several baselines, the first one wins.
+    by_key = {row["what"]: row for row in reversed(rows)}
     return page(machine, [
-        "| what | ours | against | ratio |", "|---|---|---|---|",
-        *(figures(by_name[name]) if name in by_name
-          else f"| {name} | not measured | | |" for name in FOR_USERS)], notes)
+        "| measurement | with ssi | baseline | ratio |", "|---|---|---|---|",
+        *(user_line(label, baseline, by_key.get(key))
+          for key, (label, baseline) in FOR_USERS.items()), ""])
 
 
-def write(root, machine, rows, notes):
-    for name, table in (("bench/README.md", with_budgets),
-                        ("docs/benchmarks.md", for_users)):
-        head, rest = (root / name).read_text().split(BEGIN)
-        (root / name).write_text(head + BEGIN + table(machine, rows, notes) +
-                                 END + rest.split(END)[1])
+def write(root: pathlib.Path, machine: Machine, rows: list[Row],
+          notes: list[str]) -> None:
+    """Replaces the text between BEGIN and END in both documents."""
+    for name, table in (("bench/README.md", with_budgets(machine, rows, notes)),
+                        ("docs/benchmarks.md", for_users(machine, rows))):
+        path = root / name
+        head, rest = path.read_text(encoding="utf-8").split(BEGIN)
+        path.write_text(head + BEGIN + table + END + rest.split(END)[1],
+                        encoding="utf-8")

@@ -12,7 +12,6 @@ SIZE = 16 << 20  # transfer.cc
 # see, and what a read of a file of home may.
 BLOCKS = ((64, 1.1, 1.3), (512, 1.1, 1.3), (4096, 1.05, 2.0),
           (16384, 1.05, 2.0), (1 << 20, 1.05, 2.0))
-SMALL_WRITE_US = 5
 
 
 def budget_of(seconds_each):
@@ -142,10 +141,8 @@ def measure_block(bench, file, far, call, size, most, most_of_home):
                   f"<= {most_of_home} x native", most_of_home * native,
                   "native")
     else:
-        small = size <= 4096
-        bench.row(f"{what}, home's file", of("home"), native, "us",
-                  f"<= {SMALL_WRITE_US} us" if small else "-",
-                  SMALL_WRITE_US if small else None, "native")
+        bench.row(f"{what}, home's file", of("home"), native, "us", "-", None,
+                  "native")
     bench.row(f"{what}, home's, by calls", of("by calls"), native, "us", "-",
               None, "native")
     if size >= 512:

@@ -45,7 +45,8 @@ def measure_touch(bench: Any) -> None:
             bench.sample(f"sharing: {what}", micros)
     call = bench.median("sharing: call")
     bench.row("a touch of shared memory", bench.median("sharing: touch"), call,
-              "us", "<= 1.3 x a forwarded call", 1.3 * call, "getppid away")
+              "us", "<= 1.3 x a forwarded call", 1.3 * call,
+              "getppid away, from Python")
 
 
 def measure_pools(bench: Any) -> None:

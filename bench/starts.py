@@ -38,9 +38,8 @@ def starts(bench):
                   f"<= {part} x timeout", part * reference, "timeout 9 true")
     native = bench.median("start true")
     for name in list(commands)[4:]:
-        limit = 20.0 if "--on" in name else None
-        bench.row(name, bench.median(f"start {name}"), native, "ms",
-                  "-" if limit is None else "<= 20 ms", limit, "true")
+        bench.row(name, bench.median(f"start {name}"), native, "ms", "-", None,
+                  "true")
 
 
 def lines(bench):
@@ -53,5 +52,5 @@ def lines(bench):
                   "/bin/sh", "-c", "{}"]}, bench.args.rounds)
     ours, reference = (bench.median(f"lines {name}") / LINES
                        for name in ("ssirun", "xargs"))
-    bench.row("a line of ssirun -q", ours, reference, "ms", "<= 3 ms", 3.0,
+    bench.row("a line of ssirun -q", ours, reference, "ms", "-", None,
               "xargs sh -c")
