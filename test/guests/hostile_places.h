@@ -83,7 +83,7 @@ class Places {
 };
 
 // The exceptions for partly accessible arguments that docs/limits.md lists
-// ("Half of an argument").
+// ("Partly accessible arguments").
 inline bool IsExcluded(const Row& row, const char* kind) {
   constexpr long kHalf[] = {SYS_capget,
                             SYS_capset,
