@@ -10,7 +10,7 @@
 #include <filesystem>
 #include <system_error>
 
-#include "base/taken_away.h"
+#include "base/disabled_features.h"
 #include "fs/answer_question.h"
 #include "fs/local_file_system.h"
 #include "fs/look_at_file.h"
@@ -51,7 +51,7 @@ Result<SharedDirectory> LookAtDirectory(const std::string& name,
       path,
       look.mount,
       mounted == mounts.end() || ShowsLate(mounted->second.type) ||
-          IsTakenAway("coherence"),
+          IsFeatureDisabled("coherence"),
       look.file_system,
       !is_local,
       (system.f_flags & ST_RDONLY) != 0,

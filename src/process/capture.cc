@@ -13,7 +13,7 @@
 #include <cstring>
 
 #include "base/files.h"
-#include "base/taken_away.h"
+#include "base/disabled_features.h"
 #include "process/tracing/abort_sequence.h"
 #include "process/cpu/cpu_features.h"
 #include "process/cpu/cpu_numbers.h"
@@ -382,7 +382,7 @@ void AddRegister(CallBatch& batch, const ThreadImage& thread) {
   // The kernel rejects exactly one of the two registrations: the first if it
   // does not support that length, otherwise the second as a duplicate.
   const bool longer = rseq.area != 0 && rseq.size != kRseqFirstSize;
-  if (longer && !IsTakenAway("rseq_lengths")) {
+  if (longer && !IsFeatureDisabled("rseq_lengths")) {
     batch.Add("rseq", SYS_rseq, {rseq.area, rseq.size, 0, rseq.signature},
               EINVAL);
   }

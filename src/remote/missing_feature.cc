@@ -5,7 +5,7 @@
 #include <cerrno>
 
 #include "base/files.h"
-#include "base/taken_away.h"
+#include "base/disabled_features.h"
 #include "remote/sandbox/sandbox.h"
 
 namespace ssi {
@@ -14,7 +14,7 @@ namespace {
 
 std::optional<std::int32_t> PlayedPidMax() {
   constexpr std::string_view kPlayed = "pids_from_";
-  for (const auto& name : TakenAway()) {
+  for (const auto& name : DisabledFeatures()) {
     if (name.starts_with(kPlayed)) {
       return ParseNumber<std::int32_t>(
           std::string_view(name).substr(kPlayed.size()));

@@ -9,7 +9,7 @@
 
 #include "base/files.h"
 #include "base/paths.h"
-#include "base/taken_away.h"
+#include "base/disabled_features.h"
 
 namespace ssi::supervisor {
 
@@ -45,7 +45,7 @@ KernelBuild KernelBuild::Running() {
   utsname names{};
   ::uname(&names);
   KernelBuild kernel{names.release, names.version};
-  if (IsTakenAway("mended_waits")) {
+  if (IsFeatureDisabled("mended_waits")) {
     kernel.release = "6.17.0-played";
   }
   return kernel;

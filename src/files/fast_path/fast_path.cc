@@ -11,7 +11,7 @@
 
 #include <spdlog/spdlog.h>
 
-#include "base/taken_away.h"
+#include "base/disabled_features.h"
 #include "files/fast_path/unwind.h"
 #include "process/image.h"
 #include "process/kernel.h"
@@ -30,7 +30,7 @@ constexpr std::uint64_t kNewMemory =
 
 // The cost, in notifications, of setting up or of stopping all threads once.
 int Patience() {
-  static const int kCalls = IsTakenAway("gate_patience") ? 0 : 32;
+  static const int kCalls = IsFeatureDisabled("gate_patience") ? 0 : 32;
   return kCalls;
 }
 

@@ -4,7 +4,7 @@
 #include <map>
 #include <set>
 
-#include "base/taken_away.h"
+#include "base/disabled_features.h"
 #include "node/check/check_child.h"
 #include "node/check/check_table.h"
 #include "node/check/obstacles.h"
@@ -80,7 +80,7 @@ CheckResult ResultOf(const CheckRow& row, const Result<Probed>& found,
 
 std::vector<CheckResult> RunChecks(std::span<const CheckRow> rows,
                                    std::chrono::milliseconds limit) {
-  Ids forced = TakenAway();
+  Ids forced = DisabledFeatures();
   Absent absent;
   std::vector<CheckResult> results;
   for (const auto& row : rows) {

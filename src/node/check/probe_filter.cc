@@ -20,7 +20,7 @@
 #include <cstring>
 #include <functional>
 
-#include "base/taken_away.h"
+#include "base/disabled_features.h"
 #include "base/unique_fd.h"
 #include "base/unix_socket.h"
 #include "node/check/check.h"
@@ -140,7 +140,7 @@ bool MakeNumberedCalls(std::uint64_t count) {
   constexpr suseconds_t kPeriod = 1000;
   const itimerval timer{{0, kPeriod}, {0, kPeriod}};
   ::setitimer(ITIMER_REAL, &timer, nullptr);
-  if (IsTakenAway("single_calls")) {
+  if (IsFeatureDisabled("single_calls")) {
     ::syscall(SYS_getppid, 1);
   }
   for (std::uint64_t i = 1; i <= count; ++i) {

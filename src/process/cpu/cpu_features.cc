@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "base/files.h"
-#include "base/taken_away.h"
+#include "base/disabled_features.h"
 
 namespace ssi {
 
@@ -259,7 +259,7 @@ std::vector<std::string> CpuFeatureSet::RequiredBeyond(
   return names;
 }
 
-void TakeAway(const std::set<std::string, std::less<>>& names,
+void RemoveCpuFeatures(const std::set<std::string, std::less<>>& names,
               CpuTable& table) {
   for (const auto& feature : kFeatures) {
     const Word& word = kWordTable[feature.word];
@@ -277,8 +277,8 @@ void TakeAway(const std::set<std::string, std::less<>>& names,
 
 CpuTable CpuHere() {
   CpuTable table = ThisCpu();
-  TakeAway(TakenAway(), table);
-  if (IsTakenAway("extended_registers")) {
+  RemoveCpuFeatures(DisabledFeatures(), table);
+  if (IsFeatureDisabled("extended_registers")) {
     constexpr std::uint64_t kX87AndSse = 3;
     table.xcr0 &= kX87AndSse;
   }

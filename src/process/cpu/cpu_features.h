@@ -57,7 +57,7 @@ inline constexpr std::string_view kLacksInstruction =
     "it uses an instruction that the CPU there lacks";
 
 // Clears the features with these /proc/cpuinfo names from `table`.
-void TakeAway(const std::set<std::string, std::less<>>& names, CpuTable& table);
+void RemoveCpuFeatures(const std::set<std::string, std::less<>>& names, CpuTable& table);
 
 // Returns this node's CPU. Tests can simulate another CPU by disabling features
 // with SSI_PROBE=-NAME,... in the environment.

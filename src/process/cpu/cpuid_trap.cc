@@ -6,7 +6,7 @@
 
 #include <span>
 
-#include "base/taken_away.h"
+#include "base/disabled_features.h"
 #include "process/cpu/cpu_features.h"
 #include "process/memory/memory.h"
 
@@ -17,7 +17,7 @@ bool CpuidTrap::Works() {
     bool works = ::syscall(SYS_arch_prctl, kArchSetCpuid, 0) == 0;
     return works && ::syscall(SYS_arch_prctl, kArchSetCpuid, 1) == 0;
   }();
-  return kWorks && !IsTakenAway("cpuid");
+  return kWorks && !IsFeatureDisabled("cpuid");
 }
 
 std::optional<CpuidTrap> CpuidTrap::For(const CpuTable& home) {

@@ -11,7 +11,7 @@
 #include <functional>
 #include <mutex>
 
-#include "base/taken_away.h"
+#include "base/disabled_features.h"
 #include "process/kernel.h"
 #include "process/memory/page_scan.h"
 #include "process/memory/untracked_writes.h"
@@ -151,7 +151,7 @@ Result<UniqueFd> OpenPagemap(HostPid pid) {
 
 Result<DirtyPageTracker> DirtyPageTracker::Begin(Injector& calls, HostPid pid) {
   DirtyPageTracker without(pid);
-  if (IsTakenAway("pagemap_scan")) {
+  if (IsFeatureDisabled("pagemap_scan")) {
     return without;
   }
   SSI_ASSIGN(std::int64_t made,

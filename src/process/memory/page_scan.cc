@@ -8,7 +8,7 @@
 #include <cerrno>
 
 #include "base/files.h"
-#include "base/taken_away.h"
+#include "base/disabled_features.h"
 #include "process/kernel.h"
 
 namespace ssi {
@@ -36,7 +36,7 @@ Result<PageScanner> PageScanner::Open(HostPid pid, Method method) {
              ssi::Open(fmt::format("/proc/{}/pagemap", Raw(pid)), O_RDONLY));
   return PageScanner(
       std::move(fd), pid,
-      IsTakenAway("pagemap_scan") ? Method::kPagemapRead : method);
+      IsFeatureDisabled("pagemap_scan") ? Method::kPagemapRead : method);
 }
 
 Status PageScanner::Scan(const Vma& vma, ScannedPages& pages,

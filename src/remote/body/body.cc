@@ -16,7 +16,7 @@
 #include <cstring>
 
 #include "base/fault.h"
-#include "base/taken_away.h"
+#include "base/disabled_features.h"
 #include "process/tracing/agent_site.h"
 #include "process/tracing/call_runner.h"
 #include "process/capture.h"
@@ -304,7 +304,7 @@ Status Body::InstallFilter(Sandbox& sandbox, InjectingRunner& runner,
     return calls[0].result;
   };
   std::int64_t made = -EINVAL;
-  if (!IsTakenAway("wait_killable") &&
+  if (!IsFeatureDisabled("wait_killable") &&
       supervisor::IsSound(supervisor::KillableWaitHere())) {
     SSI_ASSIGN(made, install(SECCOMP_FILTER_FLAG_WAIT_KILLABLE_RECV));
   }

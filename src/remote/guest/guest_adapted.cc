@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <cerrno>
 
-#include "base/taken_away.h"
+#include "base/disabled_features.h"
 #include "process/kernel.h"
 #include "process/memory/memory.h"
 #include "remote/calls/sleeper.h"
@@ -51,7 +51,7 @@ void Guest::OnAdaptedCall(GuestTask& task, const Registers& registers) {
 // Returns nullopt if the program has removed the scratch page.
 std::optional<CallArgs> Guest::Adapt(const Registers& registers) const {
   CallArgs args = registers.args();
-  if (registers.call_number() == SYS_rseq && IsTakenAway("rseq_lengths")) {
+  if (registers.call_number() == SYS_rseq && IsFeatureDisabled("rseq_lengths")) {
     args[1] = 0;  // rejected like an unsupported length
   }
   // The kernel will reject a timeout that cannot be read here.

@@ -11,7 +11,7 @@
 #include <spdlog/spdlog.h>
 
 #include "base/check.h"
-#include "base/taken_away.h"
+#include "base/disabled_features.h"
 #include "files/away/local_files.h"
 #include "fs/local_file_system.h"
 #include "fs/look_at_file.h"
@@ -29,7 +29,7 @@ constexpr Nanos kFirstPause = 200ms;
 constexpr Nanos kLongestPause = 10s;
 
 bool MayFollow(const SharedObject& object) {
-  static const bool kFollows = !IsTakenAway("memory_follows");
+  static const bool kFollows = !IsFeatureDisabled("memory_follows");
   return kFollows && object.kind == SharedObject::Kind::kAnonymous;
 }
 

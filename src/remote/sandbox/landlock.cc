@@ -7,7 +7,7 @@
 #include <cerrno>
 #include <cstdint>
 
-#include "base/taken_away.h"
+#include "base/disabled_features.h"
 
 namespace ssi {
 
@@ -27,7 +27,7 @@ UniqueFd Forbid(const LandlockRights& rights) {
 }  // namespace
 
 Result<UniqueFd> LandlockRulesForNothing() {
-  if (IsTakenAway("landlock")) {
+  if (IsFeatureDisabled("landlock")) {
     return FailErrno(EOPNOTSUPP, "Landlock");
   }
   LandlockRights rights = {kRightsOfFirstLandlock, 0, 0};

@@ -13,7 +13,7 @@
 #include <string>
 
 #include "base/files.h"
-#include "base/taken_away.h"
+#include "base/disabled_features.h"
 #include "base/unix_socket.h"
 #include "process/tracing/agent_site.h"
 #include "remote/sandbox/sandbox_protocol.h"
@@ -113,7 +113,7 @@ Result<ReceivedMessage> Sandbox::Ask(const InitRequest& request,
 }
 
 Status Sandbox::SetClockOffsets(const ClockOffsets& offsets) {
-  if (IsTakenAway("time_namespace")) {
+  if (IsFeatureDisabled("time_namespace")) {
     return FailErrno(EINVAL, "sandbox: make a time namespace");
   }
   InitRequest request{};
@@ -126,7 +126,7 @@ Status Sandbox::SetClockOffsets(const ClockOffsets& offsets) {
 
 Result<SpawnedProcess> Sandbox::Spawn(HomePid pid, RemoteAddr code) {
   const bool numbered = HasNamespaces(kind_);
-  if (numbered && IsTakenAway("set_tid")) {
+  if (numbered && IsFeatureDisabled("set_tid")) {
     return FailErrno(EINVAL, "sandbox: make process {}", Raw(pid));
   }
   SSI_ASSIGN(UniqueFd memory, MakeMemFd("ssi-window"));

@@ -119,7 +119,7 @@ TEST_CASE("CPUID is found in code, but not in operands or data", "[process]") {
 
 TEST_CASE("a program sees another CPU, and its own faults", "[process]") {
   CpuTable table = ThisCpu();
-  TakeAway({"avx2", "avx512f"}, table);
+  RemoveCpuFeatures({"avx2", "avx512f"}, table);
   table.rows.push_back({0x99, 0, 1, 2, 3, 4});
   CHECK(RunUnder(CpuidTrap(table, CpuidTrap::kPatched), table, true) ==
         -SIGSEGV);

@@ -92,7 +92,7 @@ TEST_CASE("features as text", "[process]") {
 
 TEST_CASE("features can be taken away by name", "[process]") {
   CpuTable less = WithAvx();
-  TakeAway({"avx2", "unknown", "AVX registers"}, less);
+  RemoveCpuFeatures({"avx2", "unknown", "AVX registers"}, less);
   CHECK(Lacks(WithAvx(), less) == std::vector<std::string>{"avx2"});
 }
 

@@ -1,11 +1,11 @@
-#include "base/taken_away.h"
+#include "base/disabled_features.h"
 
 #include <cstdlib>
 #include <sstream>
 
 namespace ssi {
 
-std::set<std::string, std::less<>> TakenAway() {
+std::set<std::string, std::less<>> DisabledFeatures() {
   std::set<std::string, std::less<>> names;
   const char* probe = std::getenv("SSI_PROBE");
   std::istringstream stream(probe == nullptr ? "" : probe);
@@ -17,8 +17,8 @@ std::set<std::string, std::less<>> TakenAway() {
   return names;
 }
 
-bool IsTakenAway(std::string_view name) {
-  return TakenAway().contains(name);
+bool IsFeatureDisabled(std::string_view name) {
+  return DisabledFeatures().contains(name);
 }
 
 }  // namespace ssi
