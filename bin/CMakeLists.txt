@@ -20,7 +20,7 @@ function(ssi_program name)
     target_link_libraries(${name} PRIVATE CLI11::CLI11)
     if(SSI_STATIC)
       target_sources(${name} PRIVATE
-                     ${PROJECT_SOURCE_DIR}/src/base/no_loading.cc
+                     ${PROJECT_SOURCE_DIR}/src/base/no_dlopen.cc
                      ${PROJECT_SOURCE_DIR}/src/base/unwind_table.cc)
       target_link_options(${name} PRIVATE
         LINKER:--eh-frame-hdr,--wrap=__register_frame_info
@@ -35,8 +35,8 @@ endfunction()
 
 ssi_program(ssid DEPS ssi::node ssi::mfs ssi::relay ssi::up)
 ssi_program(ssirun SMALL SOURCES
-  base/ask_program.cc base/check.cc base/clock.cc base/cpus.cc base/files.cc
-  base/name_service.cc base/paths.cc base/reserve.cc base/result.cc base/spawn.cc
+  base/program_output.cc base/check.cc base/clock.cc base/cpus.cc base/files.cc
+  base/name_service.cc base/paths.cc base/fd_reserve.cc base/result.cc base/spawn.cc
   base/standard_streams.cc base/unique_fd.cc base/unix_socket.cc base/utf8.cc
   job/front/front.cc job/front/front_signals.cc job/front/front_witness.cc job/startup/handover.cc
   job/startup/outer_job.cc job/processes.cc job/startup/small_supervisor.cc

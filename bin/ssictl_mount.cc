@@ -7,7 +7,7 @@
 #include <system_error>
 #include <utility>
 
-#include "base/ask_program.h"
+#include "base/program_output.h"
 #include "base/paths.h"
 #include "mfs/mount.h"
 #include "node/control/control_client.h"
@@ -34,7 +34,7 @@ int Mount(const std::string& directory, bool foreground) {
 }
 
 int Unmount(const std::string& directory) {
-  const auto done = AskProgram({"fusermount3", "-u", directory});
+  const auto done = CaptureProgramOutput({"fusermount3", "-u", directory});
   if (!done) {
     return Complain(done.error().message);
   }

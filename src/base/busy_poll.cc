@@ -7,7 +7,7 @@ namespace ssi {
 namespace {
 // One short wait is not enough evidence: a program that occasionally makes two
 // syscalls in a row would cause useless polling each time.
-constexpr int kEnoughInRow = 2;
+constexpr int kMinShortWaits = 2;
 }  // namespace
 
 void BusyPoll::End(Nanos now) {
@@ -15,12 +15,12 @@ void BusyPoll::End(Nanos now) {
     return;
   }
   bool quick = now - *since_ <= kLongest;
-  quick_in_row_ = quick ? std::min(quick_in_row_ + 1, kEnoughInRow) : 0;
+  quick_in_row_ = quick ? std::min(quick_in_row_ + 1, kMinShortWaits) : 0;
   since_.reset();
 }
 
-bool BusyPoll::Worthwhile(Nanos now) const {
-  return since_ && quick_in_row_ >= kEnoughInRow && now - *since_ < kLongest;
+bool BusyPoll::ShouldPoll(Nanos now) const {
+  return since_ && quick_in_row_ >= kMinShortWaits && now - *since_ < kLongest;
 }
 
 }  // namespace ssi

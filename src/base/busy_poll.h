@@ -1,5 +1,5 @@
 // Adaptive busy-polling policy: decides whether the event loop should spin or
-// sleep while it waits for an event. Used by Loop::RunEagerly().
+// sleep while it waits for an event. Used by Loop::RunWithBusyPoll().
 #ifndef SSI_BASE_BUSY_POLL_H_
 #define SSI_BASE_BUSY_POLL_H_
 
@@ -25,7 +25,7 @@ class BusyPoll {
   // Marks the arrival of the event. No-op if no wait is in progress.
   void End(Nanos now);
   // Returns true if the caller should poll again rather than sleep.
-  [[nodiscard]] bool Worthwhile(Nanos now) const;
+  [[nodiscard]] bool ShouldPoll(Nanos now) const;
 
  private:
   std::optional<Nanos> since_;

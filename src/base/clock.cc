@@ -34,9 +34,9 @@ Nanos MonotonicCoarse() {
 }
 
 Status SleepWhileBehind(const std::function<Nanos()>& behind) {
-  constexpr Nanos kMost = std::chrono::seconds(1);
+  constexpr Nanos kMaxLag = std::chrono::seconds(1);
   for (Nanos left{}; (left = behind()) > Nanos(0);) {
-    if (left >= kMost) {
+    if (left >= kMaxLag) {
       return Fail(ErrorCode::kUnsupported, "the clocks differ by {} ms",
                   left / std::chrono::milliseconds(1));
     }

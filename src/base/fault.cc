@@ -56,7 +56,7 @@ struct Armed {
   unsigned pass = 0;  // 0: every pass
 };
 
-const Armed& TheArmed() {
+const Armed& ArmedFault() {
   static const Armed kArmed = [] {
     Armed armed;
     const char* text = std::getenv("SSI_FAULT");
@@ -78,7 +78,7 @@ const Armed& TheArmed() {
 }  // namespace
 
 Action Hit(std::string_view point) {
-  const Armed& armed = TheArmed();
+  const Armed& armed = ArmedFault();
   if (armed.point.empty() || armed.point != point) {
     return Action::kNone;
   }

@@ -57,7 +57,7 @@ class FileSink final
   void sink_it_(const spdlog::details::log_msg& message) override {
     spdlog::memory_buf_t line;
     formatter_->format(message, line);
-    if (!Stands()) {
+    if (!IsStillAtPath()) {
       (void)OpenFile();
     }
     (void)WriteAll(file_.get(), line.data(), line.size());
@@ -65,7 +65,7 @@ class FileSink final
   void flush_() override {}
 
  private:
-  [[nodiscard]] bool Stands() const {
+  [[nodiscard]] bool IsStillAtPath() const {
     struct stat of_file {};
     struct stat of_path {};
     return ::fstat(file_.get(), &of_file) == 0 &&

@@ -63,9 +63,9 @@ void Loop::restart() {
   context_->restart();
 }
 
-void Loop::RunEagerly() {
+void Loop::RunWithBusyPoll() {
   while (!stopped()) {
-    if (polling_.Worthwhile(clock_.Monotonic())) {
+    if (polling_.ShouldPoll(clock_.Monotonic())) {
       poll();
     } else {
       run_one();

@@ -67,10 +67,10 @@ class Loop {
 
   // Mark the start and the end of a wait for an event that may arrive soon.
   void Expect() { polling_.Begin(clock_.Monotonic()); }
-  void Came() { polling_.End(clock_.Monotonic()); }
+  void EventArrived() { polling_.End(clock_.Monotonic()); }
   // Like run(), but busy-polls when the expected event is likely to arrive
   // sooner than a wake-up would take (busy_poll.h).
-  void RunEagerly();
+  void RunWithBusyPoll();
 
  private:
   std::unique_ptr<boost::asio::io_context> context_;

@@ -8,7 +8,7 @@
 
 #include <fmt/format.h>
 
-#include "base/ask_program.h"
+#include "base/program_output.h"
 #include "base/files.h"
 
 namespace ssi {
@@ -45,9 +45,9 @@ PasswordLine ReadPasswordLine(const std::string& line) {
 }  // namespace
 
 Result<std::vector<std::string>> AddressesOfHost(const std::string& name) {
-  SSI_ASSIGN(auto answer, AskProgram({"getent", "ahosts", name}));
-  constexpr int kNoSuchKey = 127;
-  if (answer.exit_status == kNoSuchKey) {
+  SSI_ASSIGN(auto answer, CaptureProgramOutput({"getent", "ahosts", name}));
+  constexpr int kCommandNotFound = 127;
+  if (answer.exit_status == kCommandNotFound) {
     return Fail(ErrorCode::kUnsupported,
                 "host \"{}\": there is no getent here to look up names; write "
                 "its address in numbers",
@@ -62,7 +62,7 @@ Result<std::vector<std::string>> AddressesOfHost(const std::string& name) {
 
 std::string HomeOfThisUser() {
   const std::string user = std::to_string(::getuid());
-  auto answer = AskProgram({"getent", "passwd", user});
+  auto answer = CaptureProgramOutput({"getent", "passwd", user});
   if (answer && answer->exit_status == 0) {
     return ReadPasswordLine(answer->text).home;
   }

@@ -9,7 +9,7 @@
 #include <filesystem>
 
 #include "base/name_service.h"
-#include "base/shell_word.h"
+#include "base/shell_quote.h"
 
 namespace ssi {
 
@@ -28,11 +28,11 @@ std::string NameOf(const std::string& path) {
 bool IsMadeForSsi(const std::string& path) {
   std::string name = NameOf(path);
   return name == "ssi" || name == fmt::format("ssi-{}", ::getuid()) ||
-         path == JobDir();
+         path == SlurmJobDir();
 }
 
 // Returns true if this user can use the runtime directory of a login session.
-bool IsOfThisUser(const std::string& directory) {
+bool IsUsableSessionDir(const std::string& directory) {
   struct stat info {};
   if (directory.empty() || directory[0] != '/') {
     return false;
@@ -53,23 +53,23 @@ std::vector<std::string> RuntimeDirs() {
   if (auto dir = FromEnvironment("SSI_RUNTIME_DIR"); !dir.empty()) {
     return {dir};
   }
-  if (auto dir = JobDir(); !dir.empty()) {
+  if (auto dir = SlurmJobDir(); !dir.empty()) {
     return {dir};
   }
   std::vector<std::string> dirs;
   std::string usual = fmt::format("/run/user/{}", ::getuid());
   std::string session = FromEnvironment("XDG_RUNTIME_DIR");
-  if (IsOfThisUser(session)) {
+  if (IsUsableSessionDir(session)) {
     dirs.push_back(session + "/ssi");
   }
-  if (session != usual && IsOfThisUser(usual)) {
+  if (session != usual && IsUsableSessionDir(usual)) {
     dirs.push_back(usual + "/ssi");
   }
   dirs.push_back(fmt::format("/tmp/ssi-{}", ::getuid()));
   return dirs;
 }
 
-std::string JobDir() {
+std::string SlurmJobDir() {
   std::string job = FromEnvironment("SLURM_JOB_ID");
   // Unset on the machine where salloc was run, which is not part of the job.
   std::string node = FromEnvironment("SLURMD_NODENAME");
@@ -77,9 +77,9 @@ std::string JobDir() {
     return "";
   }
   // The path of a socket has 107 characters at most (unix(7)).
-  constexpr std::size_t kMostOfName = 50;
+  constexpr std::size_t kMaxNodeNameLength = 50;
   return fmt::format("/tmp/ssi-{}-slurm-{}-{}", ::getuid(), job,
-                     node.substr(0, kMostOfName));
+                     node.substr(0, kMaxNodeNameLength));
 }
 
 std::string RuntimeDir() {
@@ -172,7 +172,7 @@ Status CheckPrivateDir(const std::string& path) {
     return Fail(ErrorCode::kDenied,
                 "{} must be a folder that nobody but you can enter ({})", path,
                 IsMadeForSsi(path)
-                    ? "chmod 700 " + ShellWord(path)
+                    ? "chmod 700 " + ShellQuote(path)
                     : fmt::format("{}/ssi would be one: ssi makes it", path));
   }
   return {};

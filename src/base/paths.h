@@ -17,7 +17,7 @@ namespace ssi {
 // vice versa. A login session's directory is only listed if this user can use
 // it: `su` and `sudo` pass on another user's.
 //
-// Inside a Slurm job the only candidate is JobDir(). Each Slurm job has its own
+// Inside a Slurm job the only candidate is SlurmJobDir(). Each Slurm job has its own
 // ssid on each machine, because other jobs of the user may run there too.
 std::vector<std::string> RuntimeDirs();
 // Returns the first of RuntimeDirs(), which a newly started ssid uses.
@@ -26,7 +26,7 @@ std::string RuntimeDir();
 // Returns /tmp/ssi-UID-slurm-JOB-NODE on a machine of a Slurm job, else "". The
 // ssid removes this directory when it exits, since nothing uses it after the
 // job.
-std::string JobDir();
+std::string SlurmJobDir();
 
 // Returns the candidate paths of the control socket of this user's ssid:
 // $SSI_CONTROL, or `control` in each of the RuntimeDirs().

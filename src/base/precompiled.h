@@ -34,6 +34,6 @@
 #include <google/protobuf/unknown_field_set.h>
 #include <spdlog/spdlog.h>
 
-#include "base/compiled_once.h"
+#include "base/extern_templates.h"
 
 #endif  // SSI_BASE_PRECOMPILED_H_

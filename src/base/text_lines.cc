@@ -9,17 +9,17 @@ namespace ssi {
 
 namespace {
 
-constexpr std::string_view kMark = "\xEF\xBB\xBF";
+constexpr std::string_view kUtf8Bom = "\xEF\xBB\xBF";
 constexpr char kDosEnd = '\x1A';  // Ctrl-Z, the DOS end-of-file marker
 
 struct Wide {
   std::string_view start;
   std::size_t width;
-  bool big_first;
+  bool big_endian;
 };
 using namespace std::string_view_literals;
 // UTF-32 comes first because its byte order mark starts with that of UTF-16.
-constexpr std::array kMarks = {
+constexpr std::array kWideBoms = {
     Wide{"\xFF\xFE\0\0"sv, 4, false},
     Wide{"\0\0\xFE\xFF"sv, 4, true},
     Wide{"\xFF\xFE"sv, 2, false},
@@ -96,11 +96,11 @@ bool TextLines::Detect(bool all) {
     return false;
   }
   encoding_ = Encoding::kBytes;
-  for (const auto& mark : kMarks) {
+  for (const auto& mark : kWideBoms) {
     if (raw_.starts_with(mark.start)) {
       encoding_ = Encoding::kWide;
       width_ = mark.width;
-      big_first_ = mark.big_first;
+      big_endian_ = mark.big_endian;
       raw_.erase(0, mark.start.size());
       return true;
     }
@@ -115,7 +115,7 @@ bool TextLines::Detect(bool all) {
     if (small || big) {
       encoding_ = Encoding::kWide;
       width_ = 2;
-      big_first_ = big;
+      big_endian_ = big;
     }
   }
   return true;
@@ -130,7 +130,7 @@ Status TextLines::Decode(bool all) {
   auto unit = [this](std::size_t at) {
     std::uint32_t value = 0;
     for (std::size_t i = 0; i < width_; ++i) {
-      std::size_t from = at + (big_first_ ? i : width_ - 1 - i);
+      std::size_t from = at + (big_endian_ ? i : width_ - 1 - i);
       value = value << 8 | static_cast<unsigned char>(raw_[from]);
     }
     return value;
@@ -166,10 +166,10 @@ Status TextLines::Decode(bool all) {
   return {};
 }
 
-Status TextLines::Give(std::string_view line) {
+Status TextLines::EmitLine(std::string_view line) {
   ++lines_;
-  while (line.starts_with(kMark)) {  // also mid-file, after concatenation
-    line.remove_prefix(kMark.size());
+  while (line.starts_with(kUtf8Bom)) {  // also mid-file, after concatenation
+    line.remove_prefix(kUtf8Bom.size());
   }
   while (line.ends_with('\r')) {
     line.remove_suffix(1);
@@ -192,7 +192,7 @@ Status TextLines::TakeLines() {
   std::size_t begin = 0;
   for (auto end = text_.find('\n', seen_); end != std::string::npos;
        end = text_.find('\n', begin)) {
-    SSI_TRY(Give(std::string_view(text_).substr(begin, end - begin)));
+    SSI_TRY(EmitLine(std::string_view(text_).substr(begin, end - begin)));
     begin = end + 1;
   }
   text_.erase(0, begin);
@@ -223,10 +223,10 @@ Status TextLines::End() {
   bool by_return = lines_ == 0 && HasStrayReturn(rest);
   while (by_return && !rest.empty()) {
     auto end = std::min(rest.find('\r'), rest.size());
-    SSI_TRY(Give(rest.substr(0, end)));
+    SSI_TRY(EmitLine(rest.substr(0, end)));
     rest.remove_prefix(std::min(end + 1, rest.size()));
   }
-  return rest.empty() ? Status() : Give(rest);
+  return rest.empty() ? Status() : EmitLine(rest);
 }
 
 Result<std::string> CleanText(std::string_view bytes) {

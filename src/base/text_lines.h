@@ -35,12 +35,12 @@ class TextLines {
   bool Detect(bool all);
   Status Decode(bool all);
   Status TakeLines();
-  Status Give(std::string_view line);
+  Status EmitLine(std::string_view line);
 
   std::function<void(std::string)> on_line_;
   Encoding encoding_ = Encoding::kUnknown;
   std::size_t width_ = 1;  // code unit size in bytes
-  bool big_first_ = false;
+  bool big_endian_ = false;
   std::string raw_;       // not decoded yet
   std::string text_;      // the current incomplete line
   std::size_t seen_ = 0;  // prefix of text_ known to have no LF

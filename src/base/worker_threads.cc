@@ -7,7 +7,7 @@
 
 namespace ssi {
 
-Result<std::thread> StartQuietThread(std::function<void()> work) {
+Result<std::thread> StartThreadWithSignalsBlocked(std::function<void()> work) {
   sigset_t all;
   sigset_t old;
   sigfillset(&all);
@@ -27,7 +27,7 @@ Result<std::thread> StartQuietThread(std::function<void()> work) {
 }
 
 void WorkerThreads::Start(const std::function<void()>& work) {
-  if (auto thread = StartQuietThread(work)) {
+  if (auto thread = StartThreadWithSignalsBlocked(work)) {
     thread->detach();
   } else {
     work();

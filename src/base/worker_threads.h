@@ -15,7 +15,7 @@ namespace ssi {
 
 // Starts a thread with all signals blocked; signals belong to the event loop
 // thread.
-Result<std::thread> StartQuietThread(std::function<void()> work);
+Result<std::thread> StartThreadWithSignalsBlocked(std::function<void()> work);
 
 // Runs work that cannot be cancelled, such as access to a file server. Each
 // thread is detached, so the work must own everything it uses.
@@ -56,7 +56,7 @@ class WorkerThreads {
 
 // Runs `work` on `workers` if it may block (`waits`), otherwise inline.
 template <typename T>
-void RunWhere(bool waits, WorkerThreads& workers, std::function<T()> work,
+void RunMaybeBlocking(bool waits, WorkerThreads& workers, std::function<T()> work,
               std::function<void(T)> then) {
   if (waits) {
     workers.Run<T>(std::move(work), std::move(then));

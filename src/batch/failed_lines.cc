@@ -7,7 +7,7 @@
 
 #include <cerrno>
 
-#include "base/no_locks.h"
+#include "base/flock_support.h"
 
 namespace ssi::batch {
 
@@ -37,7 +37,7 @@ Status FailedLines::OpenAlone() {
                   "another ssirun keeps its lines in {}: do they run already?",
                   path_);
     }
-    lacks_lock_ = MeansNoLocks(error);
+    lacks_lock_ = IsFlockUnsupported(error);
     if (::stat(path_.c_str(), &of_path) == 0 && AreSame(of_file, of_path)) {
       if (::ftruncate(file.get(), 0) != 0) {
         return FailErrno(errno, "{}", path_);

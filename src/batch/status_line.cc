@@ -7,7 +7,7 @@
 #include <fmt/format.h>
 
 #include "base/unique_fd.h"
-#include "base/wrapped.h"
+#include "base/text_format.h"
 
 namespace ssi::batch {
 

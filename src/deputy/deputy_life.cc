@@ -18,7 +18,7 @@
 
 #include <spdlog/spdlog.h>
 
-#include "base/reserve.h"
+#include "base/fd_reserve.h"
 #include "deputy/deputy.h"
 #include "home_calls/life_jobs.h"
 #include "process/kernel.h"

@@ -3,7 +3,7 @@
 
 #include <spdlog/spdlog.h>
 
-#include "base/reserve.h"
+#include "base/fd_reserve.h"
 #include "deputy/deputy.h"
 #include "process/cpu/cpu_features.h"
 #include "supervisor/call_table.h"

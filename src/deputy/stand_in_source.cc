@@ -12,7 +12,7 @@
 #include <spdlog/spdlog.h>
 
 #include "base/fault.h"
-#include "base/reserve.h"
+#include "base/fd_reserve.h"
 #include "migration/image_stream.h"
 #include "process/time/cpu_offsets.h"
 #include "process/time/cpu_time.h"

@@ -37,7 +37,7 @@ Status DoWithin(std::chrono::milliseconds limit,
     shared->done = true;
     shared->changed.notify_one();
   };
-  SSI_ASSIGN(std::thread thread, StartQuietThread(std::move(look)));
+  SSI_ASSIGN(std::thread thread, StartThreadWithSignalsBlocked(std::move(look)));
   std::unique_lock lock(shared->mutex);
   if (shared->changed.wait_for(lock, limit, [&] { return shared->done; })) {
     lock.unlock();

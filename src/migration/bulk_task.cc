@@ -18,7 +18,7 @@ BulkTask::BulkTask(Loop& loop, const std::function<void()>& work,
       }
     });
   };
-  auto thread = StartQuietThread([work, finish] {
+  auto thread = StartThreadWithSignalsBlocked([work, finish] {
     work();
     finish();
   });

@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "base/wrapped.h"
+#include "base/text_format.h"
 
 namespace ssi::monitor {
 

@@ -8,7 +8,7 @@
 
 #include "base/clock.h"
 #include "base/files.h"
-#include "base/wrapped.h"
+#include "base/text_format.h"
 
 namespace ssi::monitor {
 

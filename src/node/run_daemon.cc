@@ -149,7 +149,7 @@ int RunDaemon(DaemonOptions options) {
     spdlog::error("{}", status.error().message);
     return 1;
   }
-  if (auto dir = JobDir(); !dir.empty() && dir == RuntimeDir()) {
+  if (auto dir = SlurmJobDir(); !dir.empty() && dir == RuntimeDir()) {
     std::error_code ignored;
     std::filesystem::remove_all(dir, ignored);
   }

@@ -17,7 +17,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
-#include "base/shell_word.h"
+#include "base/shell_quote.h"
 #include "base/unique_fd.h"
 
 namespace ssi::proto {
@@ -83,7 +83,7 @@ Status CheckMode(const struct stat& info, const std::string& path) {
     return Fail(ErrorCode::kDenied,
                 "key file {} is open to other users (mode {:04o}); run: "
                 "chmod 600 {}",
-                path, info.st_mode & 07777, ShellWord(path));
+                path, info.st_mode & 07777, ShellQuote(path));
   }
   return {};
 }

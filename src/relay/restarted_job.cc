@@ -11,7 +11,7 @@
 #include <iterator>
 
 #include "base/files.h"
-#include "base/shell_word.h"
+#include "base/shell_quote.h"
 #include "checkpoint/files/job_files.h"
 #include "checkpoint/restart.h"
 #include "checkpoint/space/fork_into.h"
@@ -55,7 +55,7 @@ Result<checkpoint::RunningCopy> BeginFirstCopy(const std::string& directory) {
                 "{} has checkpoints of another job. `ssirun --restart {} "
                 "--rollback` goes on with that one; a new job needs a folder "
                 "of its own",
-                directory, ShellWord(directory));
+                directory, ShellQuote(directory));
   }
   ::unlink(EndOf(directory).c_str());
   return copy;

@@ -11,7 +11,7 @@
 #include "base/files.h"
 #include "base/log.h"
 #include "base/paths.h"
-#include "base/reserve.h"
+#include "base/fd_reserve.h"
 #include "process/procfs/private_memory.h"
 #include "proto/key.h"
 #include "proto/message.h"
@@ -326,7 +326,7 @@ int RunGuestSupervisor(int daemon) {
       {SIGCHLD, SIGPIPE, SIGINT, SIGTERM, SIGHUP, SIGUSR1, SIGUSR2});
   LogToStderr("ssid guests", LogLevel::kInfo);
   RaiseFileLimit();
-  KeepReserve();
+  ReserveSpareFds();
   Loop loop;
   GuestSupervisor supervisor(loop, UniqueFd(daemon));
   if (auto status = supervisor.Start(); !status) {
@@ -334,7 +334,7 @@ int RunGuestSupervisor(int daemon) {
     return 1;
   }
   const Loop::Work work(loop);
-  loop.RunEagerly();
+  loop.RunWithBusyPoll();
   return 0;
 }
 

@@ -5,7 +5,7 @@
 
 #include <cerrno>
 
-#include "base/no_locks.h"
+#include "base/flock_support.h"
 
 namespace ssi::up {
 
@@ -14,7 +14,7 @@ Result<UniqueFd> TakeTurn(const std::string& path, const TurnHooks& hooks) {
   for (int how = LOCK_EX | LOCK_NB; ::flock(lock.get(), how) != 0;
        how = LOCK_EX) {
     const int error = errno;
-    if (MeansNoLocks(error)) {
+    if (IsFlockUnsupported(error)) {
       if (hooks.on_no_locks) {
         hooks.on_no_locks(path);
       }

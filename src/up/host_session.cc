@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/shell_word.h"
+#include "base/shell_quote.h"
 
 namespace ssi::up {
 
@@ -134,7 +134,7 @@ void HostSession::End(Outcome outcome) {
   limit_.Stop();
   ssh_.reset();
   if (!place_.empty()) {
-    outcome.ssictl = ShellWord(place_);
+    outcome.ssictl = ShellQuote(place_);
   }
   if (auto done = std::exchange(done_, nullptr)) {
     done(std::move(outcome));

@@ -7,7 +7,7 @@
 
 #include <fmt/format.h>
 
-#include "base/ask_program.h"
+#include "base/program_output.h"
 
 namespace ssi::up {
 
@@ -15,7 +15,7 @@ namespace {
 
 // Returns an empty string if the program is missing or fails.
 std::string OutputOf(const std::vector<std::string>& words) {
-  auto answer = AskProgram(words);
+  auto answer = CaptureProgramOutput(words);
   return answer && answer->exit_status == 0 ? answer->text : "";
 }
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <array>
 
-#include "base/ask_program.h"
+#include "base/program_output.h"
 
 namespace ssi::up {
 
@@ -114,7 +114,7 @@ bool IsSshRecent() {
   std::vector<std::string> words = {"ssh"};
   AddOptions(kRecentOptions, words);
   words.emplace_back("-V");
-  const auto answer = AskProgram(words);
+  const auto answer = CaptureProgramOutput(words);
   return answer && answer->exit_status == 0;
 }
 

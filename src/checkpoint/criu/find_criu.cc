@@ -10,7 +10,7 @@
 #include <sstream>
 #include <vector>
 
-#include "base/ask_program.h"
+#include "base/program_output.h"
 #include "base/files.h"
 #include "base/paths.h"
 #include "checkpoint/space/making.h"
@@ -24,7 +24,7 @@ namespace fs = std::filesystem;
 constexpr const char* kHowToGetIt = "run `ssictl get-criu`";
 
 Result<Criu> Look(const std::string& path) {
-  SSI_ASSIGN(auto answer, AskProgram({path, "--version"}));
+  SSI_ASSIGN(auto answer, CaptureProgramOutput({path, "--version"}));
   auto version = ParseCriuVersion(answer.text);
   if (!version) {
     return Fail(ErrorCode::kUnsupported, "{} does not tell its version", path);

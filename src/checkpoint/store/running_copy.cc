@@ -13,8 +13,8 @@
 #include <fmt/chrono.h>
 
 #include "base/files.h"
-#include "base/no_locks.h"
-#include "base/shell_word.h"
+#include "base/flock_support.h"
+#include "base/shell_quote.h"
 
 namespace ssi::checkpoint {
 
@@ -76,7 +76,7 @@ Result<RunningCopy> RunningCopy::Lock(const std::string& directory,
   std::string path = directory + "/lock";
   SSI_ASSIGN(UniqueFd file, Open(path, O_RDWR | O_CREAT, 0600));
   const bool is_locked = LockSoon(file.get());
-  if (!is_locked && !MeansNoLocks(errno)) {
+  if (!is_locked && !IsFlockUnsupported(errno)) {
     if (errno != EWOULDBLOCK) {
       return FailErrno(errno, "lock {}", path);
     }
@@ -89,7 +89,7 @@ Result<RunningCopy> RunningCopy::Lock(const std::string& directory,
     return Fail(ErrorCode::kDenied,
                 "the job of {} runs already, {}; if that process is another "
                 "program by now: `rm {}`",
-                directory, Describe(before), ShellWord(path));
+                directory, Describe(before), ShellQuote(path));
   }
   std::string text =
       fmt::format("{} {} {}\n", runner.node, runner.pid, runner.started_at);

@@ -9,7 +9,7 @@
 #include <cerrno>
 #include <filesystem>
 
-#include "base/no_locks.h"
+#include "base/flock_support.h"
 #include "base/paths.h"
 #include "checkpoint/store/directories.h"
 
@@ -38,7 +38,7 @@ UniqueFd LockOf(const std::string& path, Unlockable unlockable) {
   const bool ours =
       lock &&
       (::flock(lock->get(), LOCK_EX | LOCK_NB) == 0 ||
-       (unlockable == Unlockable::kOurs && MeansNoLocks(errno))) &&
+       (unlockable == Unlockable::kOurs && IsFlockUnsupported(errno))) &&
       ::fstat(lock->get(), &locked) == 0 &&
       ::lstat(path.c_str(), &named) == 0 && locked.st_ino == named.st_ino;
   return ours ? *std::move(lock) : UniqueFd();

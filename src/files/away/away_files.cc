@@ -247,7 +247,7 @@ std::optional<SharedFile> AwayFiles::TakeOffer(std::int64_t number) {
 
 void AwayFiles::OnOpenDirectory(const wire::OpenDirectory& directory) {
   names_.Await(directory);
-  RunWhere<std::optional<SharedNames::Directory>>(
+  RunMaybeBlocking<std::optional<SharedNames::Directory>>(
       AnyWaits(directories_), workers_,
       [directories = directories_, directory] {
         return SharedNames::Open(directories, directory);
@@ -256,7 +256,7 @@ void AwayFiles::OnOpenDirectory(const wire::OpenDirectory& directory) {
 }
 
 void AwayFiles::OnNames(std::uint64_t question, const wire::Names& names) {
-  RunWhere<std::optional<SharedNames::Opened>>(
+  RunMaybeBlocking<std::optional<SharedNames::Opened>>(
       AnyWaits(directories_), workers_,
       [directories = directories_, names] { return SharedNames::Open(directories, names); },
       [this, question](auto opened) {

@@ -261,7 +261,7 @@ Status FileServer::Session::Start(UniqueFd device) {
   }
   (void)device.Release();
   SSI_ASSIGN(thread_,
-             StartQuietThread([this] { (void)::fuse_session_loop(session_); }));
+             StartThreadWithSignalsBlocked([this] { (void)::fuse_session_loop(session_); }));
   return {};
 }
 

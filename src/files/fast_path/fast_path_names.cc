@@ -59,7 +59,7 @@ void FastPathNames::Enclose() {
     return;
   }
   state_ = State::kMaking;
-  RunWhere<Made>(
+  RunMaybeBlocking<Made>(
       AnyWaits(directories_), workers_,
       [directories = directories_]() -> Made {
         auto made = Enclosure::Make(directories);
@@ -114,7 +114,7 @@ bool FastPathNames::Give(FileCaller& thread, int directory, int at) {
   const Opened outside = place->at.directory;
   if (twins_[directory].of.lock() != outside) {
     twins_[directory] = {outside, nullptr};
-    RunWhere<Opened>(
+    RunMaybeBlocking<Opened>(
         place->in.waits, workers_,
         [enclosure = enclosure_, outside]() -> Opened {
           auto opened = enclosure->Open(*outside);

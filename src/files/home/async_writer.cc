@@ -75,7 +75,7 @@ void AsyncWriter::Write(int number, std::optional<std::uint64_t> offset,
   }
   state_->changed.notify_one();
   if (!thread_.joinable()) {
-    if (auto thread = StartQuietThread([state = state_] { state->Work(); })) {
+    if (auto thread = StartThreadWithSignalsBlocked([state = state_] { state->Work(); })) {
       thread_ = *std::move(thread);
     } else {
       std::unique_lock lock(state_->mutex);

@@ -17,7 +17,7 @@
 #include <fmt/format.h>
 
 #include "base/files.h"
-#include "base/reserve.h"
+#include "base/fd_reserve.h"
 #include "files/home/open_files.h"
 #include "fs/local_file_system.h"
 #include "fs/look_at_file.h"

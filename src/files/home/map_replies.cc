@@ -11,7 +11,7 @@
 
 #include <fmt/format.h>
 
-#include "base/reserve.h"
+#include "base/fd_reserve.h"
 #include "fs/look_at_file.h"
 #include "migration/image_wire.h"
 #include "process/kernel.h"

@@ -7,7 +7,7 @@
 
 #include <spdlog/spdlog.h>
 
-#include "base/reserve.h"
+#include "base/fd_reserve.h"
 #include "files/home/open_files.h"
 #include "files/home/takes_bytes.h"
 #include "process/descriptors/async_write.h"
@@ -30,7 +30,7 @@ bool WriteBehind::Allow(int number) {
     AsyncWriter::Hooks hooks;
     hooks.file =
         [from = std::make_shared<UniqueFd>(*std::move(process))](int file) {
-          return TakeBriefly([&] { return PidFdGetFd(from->get(), file); });
+          return AcquireShortLivedFd([&] { return PidFdGetFd(from->get(), file); });
         };
     hooks.failed = [this](int file, int error, std::size_t lost) {
       OnLost(file, error, lost);

@@ -13,7 +13,7 @@
 #include "base/exit_status.h"
 #include "base/log.h"
 #include "base/paths.h"
-#include "base/reserve.h"
+#include "base/fd_reserve.h"
 #include "job/home_supervisor.h"
 #include "process/procfs/stat_fields.h"
 #include "process/procfs/threads.h"
@@ -36,7 +36,7 @@ int Supervise(const JobOptions& options, Launch launch,
   ::prctl(PR_SET_NAME, kSupervisorName);
   LetGoOfFiles(launch.descriptors(), Stderr::kKeep);
   RaiseFileLimit();
-  KeepReserve();
+  ReserveSpareFds();
   Loop loop;
   HomeSupervisor job(loop, options, UniqueFd());
   const Loop::Work work(loop);
@@ -45,7 +45,7 @@ int Supervise(const JobOptions& options, Launch launch,
   }
   serves();
   (void)!::chdir("/");  // do not keep a file system busy
-  loop.RunEagerly();
+  loop.RunWithBusyPoll();
   ::_exit(options.adopted ? 0 : job.ExitStatus());
 }
 

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "base/files.h"
-#include "base/wrapped.h"
+#include "base/text_format.h"
 
 namespace ssi {
 
@@ -106,7 +106,7 @@ std::string ComeHomeTable(const wire::Explanation& from) {
   std::string text;
   for (const auto& call : MostFirst(from)) {
     if (!call.comes_home().empty()) {
-      text += Wrapped(fmt::format("{:>10} {:<22} ", call.count(), call.name()),
+      text += WrapText(fmt::format("{:>10} {:<22} ", call.count(), call.name()),
                       fmt::format("{} ({})", call.reason(), call.comes_home()));
     }
   }
@@ -220,7 +220,7 @@ std::string ExplanationText(const wire::Explanation& explanation) {
   text += ComeHomeTable(explanation) + "\n";
   text += EstimateText(explanation.cost()) + "\n";
   for (const auto& note : explanation.notes()) {
-    text += Wrapped("- ", note);
+    text += WrapText("- ", note);
   }
   return text;
 }

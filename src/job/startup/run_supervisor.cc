@@ -9,7 +9,7 @@
 #include <span>
 
 #include "base/exit_status.h"
-#include "base/reserve.h"
+#include "base/fd_reserve.h"
 #include "base/unix_socket.h"
 #include "job/front/front_log.h"
 #include "job/home_supervisor.h"
@@ -85,7 +85,7 @@ int RunHomeSupervisor(JobOptions options, UniqueFd front,
   }
   LetGoOfFiles(keep, Stderr::kLetGo);
   RaiseFileLimit();  // CMD, forked earlier, keeps its limit
-  KeepReserve();
+  ReserveSpareFds();
   std::optional<ShownFiles> shown;
   if (options.InOwnSpace()) {
     shown.emplace();
@@ -103,7 +103,7 @@ int RunHomeSupervisor(JobOptions options, UniqueFd front,
   if (auto failed = job.Start(*std::move(launch))) {
     return *failed;
   }
-  loop.RunEagerly();
+  loop.RunWithBusyPoll();
   // Nothing is left to flush, and the kernel cleans up faster than destructors.
   ::_exit(0);
 }

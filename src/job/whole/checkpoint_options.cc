@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "base/shell_word.h"
+#include "base/shell_quote.h"
 
 namespace ssi {
 
@@ -37,7 +37,7 @@ std::string HowToGoOn(const std::string& directory, unsigned last) {
                    : fmt::format(
                          "; `ssirun --restart {} --rollback` goes on from "
                          "checkpoint {}",
-                         ShellWord(directory), last);
+                         ShellQuote(directory), last);
 }
 
 }  // namespace ssi

@@ -12,8 +12,8 @@
 #include <google/protobuf/util/json_util.h>
 
 #include "base/files.h"
-#include "base/shell_word.h"
-#include "base/wrapped.h"
+#include "base/shell_quote.h"
+#include "base/text_format.h"
 #include "node/options.h"
 
 namespace ssi {
@@ -124,13 +124,13 @@ std::string CallsText(const wire::ProcessStats& stats) {
     return "";
   }
   std::string text =
-      Wrapped("    calls away: ",
+      WrapText("    calls away: ",
               fmt::format("{} ({} answered there)", classes, answered));
   if (stats.home_calls_size() > 0) {
-    text += Wrapped("    made at home: ", MostFrequent(stats.home_calls()));
+    text += WrapText("    made at home: ", MostFrequent(stats.home_calls()));
   }
   for (const auto& call : stats.came_home()) {
-    text += Wrapped(
+    text += WrapText(
         "    came home: ",
         fmt::format("{} {}: {}", call.name(), call.count(), call.reason()));
   }
@@ -145,9 +145,9 @@ std::string StatsText(const wire::ProcessStatus& process) {
                        cpu.empty() ? "" : ", ", node.node(), node.user(),
                        node.system());
   }
-  std::string text = Wrapped("    CPU: ", cpu);
+  std::string text = WrapText("    CPU: ", cpu);
   if (stats.freeze().count() > 0) {
-    text += Wrapped(kHead, fmt::format("{} hop{}, {}", process.hops(),
+    text += WrapText(kHead, fmt::format("{} hop{}, {}", process.hops(),
                                        process.hops() == 1 ? "" : "s",
                                        FreezeText(stats.freeze())));
   }
@@ -262,7 +262,7 @@ std::string JobsTable(const wire::JobsResponse& jobs, Names names) {
         advice += fmt::format(
             "{} is down: `ssirun --restart {}` lets its job go on here, if it "
             "does not run there any more\n",
-            job.home(), ShellWord(kept.folder()));
+            job.home(), ShellQuote(kept.folder()));
       }
       continue;
     }
@@ -281,21 +281,21 @@ std::string ProcessesText(const wire::ProcessesResponse& processes,
                           Names names) {
   std::string text;
   for (const auto& process : processes.processes()) {
-    text += Wrapped(NameOf(process, names) + "  ", process.command());
+    text += WrapText(NameOf(process, names) + "  ", process.command());
     text +=
-        Wrapped(kHead, fmt::format("{} on {}, home {}, job {}",
+        WrapText(kHead, fmt::format("{} on {}, home {}, job {}",
                                    StateOf(process), process.where(),
                                    process.home(), process.job().substr(0, 8)));
     if (process.guest()) {
-      text += Wrapped(kHead, fmt::format("CPU: {} {:.2f} s", process.where(),
+      text += WrapText(kHead, fmt::format("CPU: {} {:.2f} s", process.where(),
                                          process.cpu_away()));
       continue;
     }
     text += process.has_stats()
                 ? StatsText(process)
-                : Wrapped(kHead, "(too many processes to tell more of each)");
+                : WrapText(kHead, "(too many processes to tell more of each)");
     if (!process.last().empty()) {
-      text += Wrapped("    last: ", process.last());
+      text += WrapText("    last: ", process.last());
     }
   }
   return text;
@@ -330,9 +330,9 @@ std::string PlacesText(const wire::WhyResponse& why) {
   }
   std::string text = closed.empty() || !why.cantmove().empty()
                          ? ""
-                         : Wrapped("  not everywhere: ", closed);
+                         : WrapText("  not everywhere: ", closed);
   for (const auto& [note, nodes] : noted) {
-    text += Wrapped("  ", fmt::format("{}: {}", nodes, note));
+    text += WrapText("  ", fmt::format("{}: {}", nodes, note));
   }
   return text;
 }
@@ -345,7 +345,7 @@ std::string ExpectationText(const wire::Expectation& expected) {
                 "the median of {} of this job's runs of {} that got "
                 "this far",
                 expected.runs(), expected.program());
-  return Wrapped("", fmt::format("expected to use {:.2g} s of a CPU: {}",
+  return WrapText("", fmt::format("expected to use {:.2g} s of a CPU: {}",
                                  expected.seconds(), source));
 }
 
@@ -359,7 +359,7 @@ std::string DecisionsText(const wire::WhyResponse& why) {
     text += fmt::format("{}  {}{}\n", ClockTime(decision.time()),
                         decision.text(), times);
     if (!decision.nodes().empty()) {
-      text += Wrapped("    costs: ", CostsText(decision));
+      text += WrapText("    costs: ", CostsText(decision));
     }
   }
   return text;

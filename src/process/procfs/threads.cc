@@ -12,7 +12,7 @@
 #include <fmt/format.h>
 
 #include "base/files.h"
-#include "base/reserve.h"
+#include "base/fd_reserve.h"
 #include "process/procfs/stat_fields.h"
 #include "process/procfs/status_text.h"
 
@@ -20,7 +20,7 @@ namespace ssi {
 
 Result<std::vector<HostPid>> ThreadsOf(HostPid pid) {
   std::string path = fmt::format("/proc/{}/task", Raw(pid));
-  auto directory = OpenBriefly(path, O_RDONLY | O_DIRECTORY);
+  auto directory = OpenShortLived(path, O_RDONLY | O_DIRECTORY);
   if (!directory) {
     int error = directory.error().sys_errno;
     return FailErrno(error == ENOENT ? ESRCH : error, "threads of {}",

@@ -137,7 +137,7 @@ void Forwarder::Cancel() {
 
 Status Forwarder::OnReply(std::uint64_t id,
                           std::span<const std::byte> payload) {
-  loop_.Came();
+  loop_.EventArrived();
   if (!Outstanding() || id != id_) {
     return Fail(ErrorCode::kProtocol, "reply {} to no call", id);
   }

@@ -9,7 +9,7 @@
 
 #include <spdlog/spdlog.h>
 
-#include "base/reserve.h"
+#include "base/fd_reserve.h"
 #include "process/kernel.h"
 #include "process/procfs/threads.h"
 #include "remote/body/robust_locks.h"

@@ -18,7 +18,7 @@
 #include "base/busy_poll.h"
 #include "base/files.h"
 #include "base/loop.h"
-#include "base/reserve.h"
+#include "base/fd_reserve.h"
 #include "base/result.h"
 #include "base/unique_fd.h"
 #include "base/unix_socket.h"
@@ -173,25 +173,25 @@ int UseReserve() {
   few.rlim_cur = 64;
   ::setrlimit(RLIMIT_NOFILE, &few);
   take_all();
-  if (OpenBriefly("/dev/null", O_RDONLY)) {
+  if (OpenShortLived("/dev/null", O_RDONLY)) {
     return 1;  // there is none yet
   }
   all.resize(all.size() / 2);
-  KeepReserve();
+  ReserveSpareFds();
   for (int round = 0; round < 3; ++round) {
     take_all();
-    auto one = OpenBriefly("/dev/null", O_RDONLY);
-    auto other = OpenBriefly("/dev/zero", O_RDONLY);
+    auto one = OpenShortLived("/dev/null", O_RDONLY);
+    auto other = OpenShortLived("/dev/zero", O_RDONLY);
     if (!one || !other) {
       return 2;
     }
     // Where there is room again the next one fills the reserve.
     all.resize(all.size() - 8);
-    if (!OpenBriefly("/dev/null", O_RDONLY)) {
+    if (!OpenShortLived("/dev/null", O_RDONLY)) {
       return 3;
     }
   }
-  auto missing = OpenBriefly("/no/such/file", O_RDONLY);
+  auto missing = OpenShortLived("/no/such/file", O_RDONLY);
   return !missing && missing.error().sys_errno == ENOENT ? 0 : 4;
 }
 
@@ -211,20 +211,20 @@ TEST_CASE("busy polling is used if the previous waits were short", "[base]") {
   Nanos now(0);
   auto wait = [&](microseconds time) {
     polling.Begin(now);
-    bool polled = polling.Worthwhile(now);
+    bool polled = polling.ShouldPoll(now);
     now += time;
     polling.End(now);
     return polled;
   };
-  CHECK_FALSE(polling.Worthwhile(now));
+  CHECK_FALSE(polling.ShouldPoll(now));
   CHECK_FALSE(wait(microseconds(30)));
   CHECK_FALSE(wait(microseconds(30)));
   CHECK(wait(microseconds(30)));
-  CHECK_FALSE(polling.Worthwhile(now));  // nothing is awaited
+  CHECK_FALSE(polling.ShouldPoll(now));  // nothing is awaited
 
   polling.Begin(now);
-  CHECK(polling.Worthwhile(now + BusyPoll::kLongest - Nanos(1)));
-  CHECK_FALSE(polling.Worthwhile(now + BusyPoll::kLongest));
+  CHECK(polling.ShouldPoll(now + BusyPoll::kLongest - Nanos(1)));
+  CHECK_FALSE(polling.ShouldPoll(now + BusyPoll::kLongest));
   now += microseconds(500);
   polling.End(now);
   CHECK_FALSE(wait(microseconds(30)));
@@ -239,7 +239,7 @@ TEST_CASE("a busy-polling loop still serves other events", "[base]") {
   Loop loop;
   for (int i = 0; i < 2; ++i) {
     loop.Expect();
-    loop.Came();
+    loop.EventArrived();
   }
   loop.Expect();
   std::string order;
@@ -251,7 +251,7 @@ TEST_CASE("a busy-polling loop still serves other events", "[base]") {
     loop.stop();
   });
   const Loop::Work work(loop);
-  loop.RunEagerly();
+  loop.RunWithBusyPoll();
   CHECK(order == "ab");
 }
 

@@ -4,7 +4,7 @@
 #include <catch2/catch.hpp>
 
 #include "balancer/switches.h"
-#include "base/wrapped.h"
+#include "base/text_format.h"
 #include "batch/slots.h"
 #include "batch/status_line.h"
 

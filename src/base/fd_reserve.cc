@@ -1,4 +1,4 @@
-#include "base/reserve.h"
+#include "base/fd_reserve.h"
 
 #include <fcntl.h>
 #include <sys/resource.h>
@@ -37,7 +37,7 @@ void Refill() {
   }
 }
 
-bool GiveOneBack() {
+bool ReleaseSpareFd() {
   for (auto& place : reserve) {
     int fd = place.exchange(kNone);
     if (fd != kNone) {
@@ -76,12 +76,12 @@ Status CheckDescriptorHeadroom() {
               limit.rlim_cur);
 }
 
-void KeepReserve() {
+void ReserveSpareFds() {
   keeps = true;
   Refill();
 }
 
-Result<UniqueFd> TakeBriefly(const std::function<Result<UniqueFd>()>& take) {
+Result<UniqueFd> AcquireShortLivedFd(const std::function<Result<UniqueFd>()>& take) {
   if (keeps) {
     Refill();
   }
@@ -89,14 +89,14 @@ Result<UniqueFd> TakeBriefly(const std::function<Result<UniqueFd>()>& take) {
     auto fd = take();
     bool full = !fd && (fd.error().sys_errno == EMFILE ||
                         fd.error().sys_errno == ENFILE);
-    if (!full || !GiveOneBack()) {
+    if (!full || !ReleaseSpareFd()) {
       return fd;
     }
   }
 }
 
-Result<UniqueFd> OpenBriefly(const std::string& path, int flags) {
-  return TakeBriefly([&path, flags] { return Open(path, flags); });
+Result<UniqueFd> OpenShortLived(const std::string& path, int flags) {
+  return AcquireShortLivedFd([&path, flags] { return Open(path, flags); });
 }
 
 }  // namespace ssi

@@ -1,7 +1,7 @@
 // Recognizes file systems that do not support flock(2). Used by the checkpoint
 // store, batch mode and `ssictl up`.
-#ifndef SSI_BASE_NO_LOCKS_H_
-#define SSI_BASE_NO_LOCKS_H_
+#ifndef SSI_BASE_FLOCK_SUPPORT_H_
+#define SSI_BASE_FLOCK_SUPPORT_H_
 
 #include <cerrno>
 
@@ -10,7 +10,7 @@ namespace ssi {
 // Returns true if this errno from flock(2) means that locks are unsupported
 // rather than that the lock is held: ENOSYS on Lustre without the flock option,
 // ENOLCK on NFSv3 without lockd, the others on FUSE and cluster file systems.
-constexpr bool MeansNoLocks(int error) {
+constexpr bool IsFlockUnsupported(int error) {
   constexpr int kNotSupportedInKernel = 524;  // ENOTSUPP leaks to user space
   return error == ENOSYS || error == ENOLCK || error == EOPNOTSUPP ||
          error == kNotSupportedInKernel;
@@ -18,4 +18,4 @@ constexpr bool MeansNoLocks(int error) {
 
 }  // namespace ssi
 
-#endif  // SSI_BASE_NO_LOCKS_H_
+#endif  // SSI_BASE_FLOCK_SUPPORT_H_

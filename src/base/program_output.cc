@@ -1,4 +1,4 @@
-#include "base/ask_program.h"
+#include "base/program_output.h"
 
 #include <fcntl.h>
 #include <sys/wait.h>
@@ -14,20 +14,20 @@ namespace ssi {
 
 namespace {
 
-constexpr std::size_t kMostText = 65536;
+constexpr std::size_t kMaxOutputSize = 65536;
 
 }  // namespace
 
-Result<ProgramAnswer> AskProgram(const std::vector<std::string>& words) {
+Result<ProgramOutput> CaptureProgramOutput(const std::vector<std::string>& words) {
   SSI_ASSIGN(Pipe pipe, MakePipe());
   SSI_ASSIGN(UniqueFd null, Open("/dev/null", O_RDWR));
   SSI_ASSIGN(
       pid_t child,
       Spawn(words, {.streams = {null.get(), pipe.in.get(), null.get()}}));
   pipe.in.Reset();
-  ProgramAnswer answer;
+  ProgramOutput answer;
   std::array<char, 4096> part{};
-  for (ssize_t size = 1; size != 0 && answer.text.size() < kMostText;) {
+  for (ssize_t size = 1; size != 0 && answer.text.size() < kMaxOutputSize;) {
     size = ::read(pipe.out.get(), part.data(), part.size());
     if (size > 0) {
       answer.text.append(part.data(), static_cast<std::size_t>(size));

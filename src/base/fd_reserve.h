@@ -1,8 +1,8 @@
 // A reserve of spare file descriptors that lets short-lived opens succeed at
 // RLIMIT_NOFILE, and related checks of that limit. The home and guest
 // supervisors keep a reserve; ReadFile() draws on it.
-#ifndef SSI_BASE_RESERVE_H_
-#define SSI_BASE_RESERVE_H_
+#ifndef SSI_BASE_FD_RESERVE_H_
+#define SSI_BASE_FD_RESERVE_H_
 
 #include <functional>
 #include <string>
@@ -15,7 +15,7 @@ namespace ssi {
 // Sets a few fds aside, for a process that must always be able to read /proc:
 // if it cannot see that a process has exited, it waits forever. Call once,
 // after closing all other fds.
-void KeepReserve();
+void ReserveSpareFds();
 
 // Raises the soft RLIMIT_NOFILE to the hard limit, for processes that keep open
 // the files that others have mapped.
@@ -27,9 +27,9 @@ Status CheckDescriptorHeadroom();
 
 // Obtains an fd that the caller will close soon. If `take` fails with EMFILE or
 // ENFILE, closes a reserved fd and retries. Thread-safe.
-Result<UniqueFd> TakeBriefly(const std::function<Result<UniqueFd>()>& take);
-Result<UniqueFd> OpenBriefly(const std::string& path, int flags);
+Result<UniqueFd> AcquireShortLivedFd(const std::function<Result<UniqueFd>()>& take);
+Result<UniqueFd> OpenShortLived(const std::string& path, int flags);
 
 }  // namespace ssi
 
-#endif  // SSI_BASE_RESERVE_H_
+#endif  // SSI_BASE_FD_RESERVE_H_

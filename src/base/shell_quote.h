@@ -1,7 +1,7 @@
 // POSIX shell quoting. Used mainly for the commands that messages suggest, so
 // that users can paste them.
-#ifndef SSI_BASE_SHELL_WORD_H_
-#define SSI_BASE_SHELL_WORD_H_
+#ifndef SSI_BASE_SHELL_QUOTE_H_
+#define SSI_BASE_SHELL_QUOTE_H_
 
 #include <string>
 #include <string_view>
@@ -9,7 +9,7 @@
 namespace ssi {
 
 // Returns `text` as a single shell word, quoted if necessary.
-inline std::string ShellWord(std::string_view text) {
+inline std::string ShellQuote(std::string_view text) {
   constexpr std::string_view kPlain =
       "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789"
       "_-+.,:/@%=";
@@ -26,4 +26,4 @@ inline std::string ShellWord(std::string_view text) {
 
 }  // namespace ssi
 
-#endif  // SSI_BASE_SHELL_WORD_H_
+#endif  // SSI_BASE_SHELL_QUOTE_H_

@@ -1,4 +1,4 @@
-#include "base/reserve.h"
+#include "base/fd_reserve.h"
 
 #include <fcntl.h>
 #include <sys/resource.h>

@@ -1,7 +1,7 @@
 // Extern declarations of library templates that log_impl.cc instantiates once
 // for all translation units. Included by precompiled.h.
-#ifndef SSI_BASE_COMPILED_ONCE_H_
-#define SSI_BASE_COMPILED_ONCE_H_
+#ifndef SSI_BASE_EXTERN_TEMPLATES_H_
+#define SSI_BASE_EXTERN_TEMPLATES_H_
 
 #include <fmt/format.h>
 
@@ -15,4 +15,4 @@ extern template void fmt::detail::vformat_to<char>(fmt::detail::buffer<char>&,
                                                    fmt::detail::locale_ref);
 #endif
 
-#endif  // SSI_BASE_COMPILED_ONCE_H_
+#endif  // SSI_BASE_EXTERN_TEMPLATES_H_

@@ -1,4 +1,4 @@
-#include "base/wrapped.h"
+#include "base/text_format.h"
 
 #include <algorithm>
 
@@ -6,7 +6,7 @@
 
 namespace ssi {
 
-std::string Wrapped(const std::string& head, std::string_view text) {
+std::string WrapText(const std::string& head, std::string_view text) {
   constexpr std::size_t kWidth = 79;
   std::string lines = head;
   std::size_t column = head.size();
