@@ -81,7 +81,7 @@ HomeMove::HomeMove(HomePlaces& places, HomeProcess& process, Plan plan,
       mover_(places.loop, *this),
       go_timer_(places.loop),
       later_(places.loop) {
-  mover_.Play(
+  mover_.AddRole(
       migration::HomeMachine(MoveOf(id_, plan_, places.node, places.grace)),
       *this);
   auto tell = [this](Role role) {
@@ -93,11 +93,11 @@ HomeMove::HomeMove(HomePlaces& places, HomeProcess& process, Plan plan,
     source_.emplace(
         places_, process_, figures_,
         StandInSource::Hooks{tell(Role::kSource), hooks_.away, hooks_.resumed});
-    mover_.Play(migration::SourceMachine(id_, HomeIs::kHere), *source_);
+    mover_.AddRole(migration::SourceMachine(id_, HomeIs::kHere), *source_);
   } else if (plan_.direction == Direction::kReturn) {
     target_.emplace(places_, process_, figures_, plan_.node,
                     StandInTarget::Hooks{tell(Role::kTarget), hooks_.home});
-    mover_.Play(migration::TargetMachine(id_), *target_);
+    mover_.AddRole(migration::TargetMachine(id_), *target_);
   }
 }
 
@@ -433,8 +433,8 @@ void HomeMove::OnFinished(Role role, const migration::Finished& finished) {
       process_.session->EndMove();
     }
   }
-  if (outcome_ && !mover_.Plays(Role::kSource) &&
-      !mover_.Plays(Role::kTarget)) {
+  if (outcome_ && !mover_.HasActiveRole(Role::kSource) &&
+      !mover_.HasActiveRole(Role::kTarget)) {
     // Deferred, because the hook destroys this object.
     later_.Call([told = hooks_.finished, end = *outcome_] { told(end); });
   }

@@ -15,7 +15,7 @@
 #include "deputy/home_process.h"
 #include "deputy/stand_in_source.h"
 #include "deputy/stand_in_target.h"
-#include "migration/mover.h"
+#include "migration/migration_driver.h"
 #include "migration/progress.h"
 #include "proto/session.pb.h"
 
@@ -26,7 +26,7 @@ namespace ssi {
 //
 // Owner:      Deputy, until `finished` is called.
 // Threads:    tracer thread only.
-class HomeMove : private migration::HomeEnd, private migration::Mover::Site {
+class HomeMove : private migration::HomeEnd, private migration::MigrationDriver::Site {
  public:
   struct Plan {
     migration::Direction direction{};
@@ -100,12 +100,12 @@ class HomeMove : private migration::HomeEnd, private migration::Mover::Site {
   void BreakLink(Role peer) override;
   void RefuseAbort(const std::string& reason) override;
 
-  // ---- migration::Mover::Site ----
+  // ---- migration::MigrationDriver::Site ----
   void Transmit(Role from, Role to, const migration::Message& message) override;
   void OnNote(const std::string& text) override;
   void OnFinished(Role role, const migration::Finished& finished) override;
   Nanos TimeLeft(migration::TimerKind kind, Nanos limit, Nanos waited) override;
-  std::string WhereItIs() override { return HowFar(); }
+  std::string DescribeBlocker() override { return HowFar(); }
 
   // Returns the role of the link's peer.
   [[nodiscard]] Role PeerAt(Link link) const;
@@ -133,7 +133,7 @@ class HomeMove : private migration::HomeEnd, private migration::Mover::Site {
   std::uint64_t passed_before_ = 0;  // otherwise: BulkPassed() at the start
   std::optional<StandInSource> source_;  // departure only
   std::optional<StandInTarget> target_;  // return only
-  migration::Mover mover_;
+  migration::MigrationDriver mover_;
   std::optional<migration::Finished> outcome_;
   enum class Rounds : std::uint8_t { kNone, kUnderWay, kOver };
   Rounds rounds_ = Rounds::kNone;

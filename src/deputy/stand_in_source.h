@@ -10,13 +10,13 @@
 
 #include "deputy/home_process.h"
 #include "migration/pre_copy.h"
-#include "migration/mover.h"
+#include "migration/migration_driver.h"
 
 namespace ssi {
 
 // Owner:   HomeMove.
 // Threads: tracer thread only.
-class StandInSource : public migration::SourceEnd {
+class StandInSource : public migration::SourceEndpoint {
  public:
   struct Hooks {
     std::function<void(migration::Event)> tell;  // feeds the SourceMachine

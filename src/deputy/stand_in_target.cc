@@ -303,7 +303,7 @@ void StandInTarget::FinishRebuild() {
 // GO has been sent, so the process is here or dead. It remains in the agent
 // until the clocks have caught up, and is then resumed, which fails only if it
 // has died.
-void StandInTarget::StartIt() {
+void StandInTarget::StartProcess() {
   (void)fault::Hit("home.starting");
   if (process_.threads.StopLater()) {
     process_.stand_in->StopLater();

@@ -12,7 +12,7 @@
 
 #include "base/clock.h"
 #include "deputy/home_process.h"
-#include "migration/mover.h"
+#include "migration/migration_driver.h"
 #include "process/image.h"
 #include "process/memory/staging_area.h"
 
@@ -26,7 +26,7 @@ namespace ssi {
 //
 // Owner:   HomeMove.
 // Threads: tracer thread only.
-class StandInTarget : public migration::TargetEnd {
+class StandInTarget : public migration::TargetEndpoint {
  public:
   struct Hooks {
     std::function<void(migration::Event)> tell;  // feeds the TargetMachine
@@ -51,7 +51,7 @@ class StandInTarget : public migration::TargetEnd {
   void Check(const migration::Ask& ask) override;
   void Receive() override;
   void Rebuild() override;
-  void StartIt() override;
+  void StartProcess() override;
   void Discard(const std::string& reason) override;
 
  private:

@@ -1,5 +1,5 @@
 // Actions: the outputs of the three migration state machines. The driver
-// (mover.h) executes the actions of one event in order, and reports the
+// (migration_driver.h) executes the actions of one event in order, and reports the
 // completion of asynchronous actions with an event (events.h).
 //
 // Rules for a driver:

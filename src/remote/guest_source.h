@@ -10,7 +10,7 @@
 #include <string>
 
 #include "migration/image_stream.h"
-#include "migration/mover.h"
+#include "migration/migration_driver.h"
 #include "migration/outbound.h"
 #include "remote/away_process.h"
 
@@ -18,7 +18,7 @@ namespace ssi {
 
 // Owner:   RemoteProcess, which reuses it for successive migrations.
 // Threads: tracer thread only.
-class GuestSource : public migration::SourceEnd {
+class GuestSource : public migration::SourceEndpoint {
  public:
   struct Hooks {
     std::function<void(migration::Event)> tell;  // feeds the SourceMachine

@@ -291,7 +291,7 @@ void GuestTarget::Rebuild() {
   hooks_.tell(migration::Rebuilt{checksum_});
 }
 
-void GuestTarget::StartIt() {
+void GuestTarget::StartProcess() {
   (void)process_.Pass("guest.starting");
   process_.guest->Start();
   spdlog::info("{}: process {} of {} runs here ({})", process_.name,

@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "migration/image_stream.h"
-#include "migration/mover.h"
+#include "migration/migration_driver.h"
 #include "proto/session.pb.h"
 #include "remote/away_process.h"
 
@@ -20,7 +20,7 @@ namespace ssi {
 
 // Owner:   RemoteProcess, which reuses it for successive arrivals.
 // Threads: tracer thread only.
-class GuestTarget : public migration::TargetEnd {
+class GuestTarget : public migration::TargetEndpoint {
  public:
   struct Hooks {
     std::function<void(migration::Event)> tell;  // feeds the TargetMachine
@@ -42,7 +42,7 @@ class GuestTarget : public migration::TargetEnd {
   void Check(const migration::Ask& ask) override;
   void Receive() override;
   void Rebuild() override;
-  void StartIt() override;
+  void StartProcess() override;
   void Discard(const std::string& reason) override;
 
  private:

@@ -164,8 +164,8 @@ void RemoteProcess::OnLost(const Error& error) {
   if (state != State::kReady && state != State::kStarting) {
     mover_.Feed(Role::kTarget, migration::LinkLost{Role::kHome, error.message});
   }
-  if (!process_.guest && !mover_.Plays(Role::kTarget) &&
-      !mover_.Plays(Role::kSource)) {
+  if (!process_.guest && !mover_.HasActiveRole(Role::kTarget) &&
+      !mover_.HasActiveRole(Role::kSource)) {
     EndProcess(error.message);
   }
 }
@@ -215,7 +215,7 @@ Status RemoteProcess::OnMoveFrame(std::span<const std::byte> payload) {
   if (received.from != Role::kHome) {
     return Fail(ErrorCode::kProtocol, "a move not from home");
   }
-  const bool moves = mover_.Plays(Role::kTarget) || mover_.Plays(Role::kSource);
+  const bool moves = mover_.HasActiveRole(Role::kTarget) || mover_.HasActiveRole(Role::kSource);
   const MoveId id = migration::MoveOf(received.message);
   if (move.has_ask()) {
     if (process_.guest || moves) {
@@ -225,11 +225,11 @@ Status RemoteProcess::OnMoveFrame(std::span<const std::byte> payload) {
     process_.home_node = details.home();
     process_.command = details.command();
     target_.Begin(details);
-    mover_.Play(migration::TargetMachine(id), target_);
+    mover_.AddRole(migration::TargetMachine(id), target_);
   } else if (move.has_freeze() && HasGuest() && !Leaves()) {
     source_.Begin(move.freeze().onward() ? GuestSource::Route::kOnward
                                          : GuestSource::Route::kHome);
-    mover_.Play(migration::SourceMachine(id, migration::HomeIs::kElsewhere),
+    mover_.AddRole(migration::SourceMachine(id, migration::HomeIs::kElsewhere),
                 source_);
   }
   Feed(migration::Received{received.from, std::move(received.message)});
@@ -254,7 +254,7 @@ Status RemoteProcess::OnOnward(std::span<const std::byte> payload) {
 }
 
 void RemoteProcess::Feed(migration::Event event) {
-  mover_.Feed(mover_.Plays(Role::kTarget) ? Role::kTarget : Role::kSource,
+  mover_.Feed(mover_.HasActiveRole(Role::kTarget) ? Role::kTarget : Role::kSource,
               std::move(event));
 }
 
@@ -290,8 +290,8 @@ Nanos RemoteProcess::TimeLeft(migration::TimerKind kind, Nanos limit, Nanos wait
   return starved ? migration::kStarvedLimit : limit - waited;
 }
 
-std::string RemoteProcess::WhereItIs() {
-  return process_.guest ? process_.guest->WhereItIs() : "";
+std::string RemoteProcess::DescribeBlocker() {
+  return process_.guest ? process_.guest->DescribeBlocker() : "";
 }
 
 // ---- the guest --------------------------------------------------------------

@@ -12,7 +12,7 @@
 
 #include "base/clock.h"
 #include "base/loop.h"
-#include "migration/mover.h"
+#include "migration/migration_driver.h"
 #include "proto/control.pb.h"
 #include "proto/session.pb.h"
 #include "proto/shared_channel.h"
@@ -25,7 +25,7 @@ namespace ssi {
 
 // Owner:   RemoteJob, until `ended` is called.
 // Threads: tracer thread only.
-class RemoteProcess : private migration::Mover::Site {
+class RemoteProcess : private migration::MigrationDriver::Site {
  public:
   // The sender of the first image: home, or a third node that opens its own
   // connection.
@@ -75,7 +75,7 @@ class RemoteProcess : private migration::Mover::Site {
   void OnInvalidate(std::uint32_t version);
   [[nodiscard]] bool HasGuest() const;
   // Returns whether a migration from this node is in progress.
-  [[nodiscard]] bool Leaves() const { return mover_.Plays(Role::kSource); }
+  [[nodiscard]] bool Leaves() const { return mover_.HasActiveRole(Role::kSource); }
   // Guest properties for process listings.
   [[nodiscard]] std::int32_t home_pid() const { return process_.home_pid; }
   [[nodiscard]] const std::string& home_node() const {
@@ -87,12 +87,12 @@ class RemoteProcess : private migration::Mover::Site {
  private:
   using Role = migration::Role;
 
-  // ---- migration::Mover::Site ----
+  // ---- migration::MigrationDriver::Site ----
   void Transmit(Role from, Role to, const migration::Message& message) override;
   void OnNote(const std::string& text) override;
   void OnFinished(Role role, const migration::Finished& finished) override;
   Nanos TimeLeft(migration::TimerKind kind, Nanos limit, Nanos waited) override;
-  std::string WhereItIs() override;
+  std::string DescribeBlocker() override;
 
   void OnFrame(const proto::FrameHeader& header,
                std::span<const std::byte> payload);
@@ -120,7 +120,7 @@ class RemoteProcess : private migration::Mover::Site {
   AwayProcess process_;
   GuestSource source_;
   GuestTarget target_;
-  migration::Mover mover_;
+  migration::MigrationDriver mover_;
   MemoryLinks& memories_;
   RemoteJobMemory& shared_;
   bool image_expected_;  // from a third node

@@ -417,7 +417,7 @@ void Guest::OnRoom() {
   }
 }
 
-std::string Guest::WhereItIs() const {
+std::string Guest::DescribeBlocker() const {
   for (const auto& [here, task] : tasks_) {
     if (task->vfork) {
       return fmt::format(

@@ -150,7 +150,7 @@ class Guest final : private FileHolder, private Sharer {
   // CPU.
   [[nodiscard]] bool WaitsForCpu() const;
   // Describes the thread that blocks a freeze, for the error message.
-  [[nodiscard]] std::string WhereItIs() const;
+  [[nodiscard]] std::string DescribeBlocker() const;
   [[nodiscard]] wire::Usage Usage() const;
   // Like Usage(), without the memory size, which is slow to read.
   [[nodiscard]] wire::Usage Counted() const;

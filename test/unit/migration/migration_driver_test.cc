@@ -1,5 +1,5 @@
 // Two movers, as home and another node have them, and the links between them.
-#include "migration/mover.h"
+#include "migration/migration_driver.h"
 
 #include <algorithm>
 #include <functional>
@@ -16,7 +16,7 @@ namespace {
 using Steps = std::vector<std::string>;
 
 // Says at once that all is done, but for what a test lets fail or hang.
-class Source : public SourceEnd {
+class Source : public SourceEndpoint {
  public:
   Source(Steps& steps, std::function<void(Event)> tell)
       : steps_(steps), tell_(std::move(tell)) {}
@@ -49,7 +49,7 @@ class Source : public SourceEnd {
   std::function<void(Event)> tell_;
 };
 
-class Target : public TargetEnd {
+class Target : public TargetEndpoint {
  public:
   Target(Steps& steps, std::function<void(Event)> tell)
       : steps_(steps), tell_(std::move(tell)) {}
@@ -59,7 +59,7 @@ class Target : public TargetEnd {
   void Check(const Ask& /*ask*/) override { Do("check", Admitted{"way"}); }
   void Receive() override { Do("receive", ImageArrived{}); }
   void Rebuild() override { Do("rebuild", Rebuilt{has}); }
-  void StartIt() override { Do("start", Started{}); }
+  void StartProcess() override { Do("start", Started{}); }
   void Discard(const std::string& /*reason*/) override {
     steps_.emplace_back("discard");
   }
@@ -75,12 +75,12 @@ class Target : public TargetEnd {
 };
 
 // A place whose messages go to the mover of the other one.
-class Place : public Mover::Site {
+class Place : public MigrationDriver::Site {
  public:
   Place(Loop& loop, Steps& steps) : mover(loop, *this), steps_(steps) {}
 
-  Mover mover;
-  Mover* other = nullptr;
+  MigrationDriver mover;
+  MigrationDriver* other = nullptr;
   std::optional<Finished> finished;
 
   void Transmit(Role from, Role to, const Message& message) override {
@@ -104,7 +104,7 @@ class Place : public Mover::Site {
     asked_for_time.push_back(waited);
     return waited == Nanos(0) ? kShort : waited == kShort ? kMore : Nanos(0);
   }
-  std::string WhereItIs() override { return "in read"; }
+  std::string DescribeBlocker() override { return "in read"; }
 
   static constexpr Nanos kShort = std::chrono::milliseconds(1);
   static constexpr Nanos kMore = std::chrono::milliseconds(2);
@@ -142,9 +142,9 @@ struct Departure {
     move.direction = Direction::kDeparture;
     move.source = "n1";
     move.target = "n2";
-    here.mover.Play(HomeMachine(move), decider);
-    here.mover.Play(SourceMachine(kMove, HomeIs::kHere), source);
-    there.mover.Play(TargetMachine(kMove), target);
+    here.mover.AddRole(HomeMachine(move), decider);
+    here.mover.AddRole(SourceMachine(kMove, HomeIs::kHere), source);
+    there.mover.AddRole(TargetMachine(kMove), target);
   }
 
   void Begin() {
@@ -172,8 +172,8 @@ TEST_CASE("a mover takes both ends through a migration", "[migration]") {
   CHECK(move.steps == Steps{"check", "receive", "rebuild", "freeze", "settle",
                             "send", "record", "start", "target moved",
                             "home moved", "stand in", "source moved"});
-  CHECK_FALSE(move.here.mover.Plays(Role::kHome));
-  CHECK_FALSE(move.here.mover.Plays(Role::kSource));
+  CHECK_FALSE(move.here.mover.HasActiveRole(Role::kHome));
+  CHECK_FALSE(move.here.mover.HasActiveRole(Role::kSource));
   CHECK(move.there.mover.TargetState() == TargetMachine::State::kDone);
 }
 
@@ -202,14 +202,14 @@ TEST_CASE("a checksum mismatch at the target aborts the migration", "[migration]
 TEST_CASE("the outcome shows that the target refused", "[migration]") {
   Departure move;
   // A target that is asked for another move refuses this one.
-  move.there.mover.Play(TargetMachine(MoveId{6}), move.target);
+  move.there.mover.AddRole(TargetMachine(MoveId{6}), move.target);
   Ask other;
   other.move = MoveId{6};
   move.there.mover.Feed(Role::kTarget, Received{Role::kHome, other});
   move.Begin();
   REQUIRE(move.here.finished);
   CHECK(move.here.finished->by == Role::kTarget);
-  CHECK_FALSE(move.here.mover.Plays(Role::kSource));  // it took no part
+  CHECK_FALSE(move.here.mover.HasActiveRole(Role::kSource));  // it took no part
 }
 
 TEST_CASE("a timer gets the duration that the mover's owner grants", "[migration]") {

@@ -1,8 +1,8 @@
 // Driver of the migration state machines on one node: it queues their events,
 // runs their timers, and dispatches their actions to the endpoint interfaces
 // below. Used by HomeMove at home and by RemoteProcess on a remote node.
-#ifndef SSI_MIGRATION_MOVER_H_
-#define SSI_MIGRATION_MOVER_H_
+#ifndef SSI_MIGRATION_MIGRATION_DRIVER_H_
+#define SSI_MIGRATION_MIGRATION_DRIVER_H_
 
 #include <deque>
 #include <map>
@@ -23,9 +23,9 @@ namespace ssi::migration {
 
 // The source endpoint. Executes SourceMachine's actions on the departing
 // process and responds with the events that actions.h lists.
-class SourceEnd {
+class SourceEndpoint {
  public:
-  virtual ~SourceEnd() = default;
+  virtual ~SourceEndpoint() = default;
   virtual void Freeze() = 0;
   // Cancels or awaits the process's outstanding home calls.
   virtual void Settle() = 0;
@@ -39,13 +39,13 @@ class SourceEnd {
 
 // The target endpoint. Executes TargetMachine's actions on the arriving
 // process.
-class TargetEnd {
+class TargetEndpoint {
  public:
-  virtual ~TargetEnd() = default;
+  virtual ~TargetEndpoint() = default;
   virtual void Check(const Ask& ask) = 0;
   virtual void Receive() = 0;
   virtual void Rebuild() = 0;
-  virtual void StartIt() = 0;
+  virtual void StartProcess() = 0;
   virtual void Discard(const std::string& reason) = 0;
 };
 
@@ -64,7 +64,7 @@ class HomeEnd {
 // Invariants: an event is delivered only after all actions of the previous one
 //             have run, even if one of them caused it. Events for a finished
 //             role are dropped.
-class Mover {
+class MigrationDriver {
  public:
   // Callbacks into the owner.
   class Site {
@@ -73,36 +73,36 @@ class Mover {
     // Sends a message to a role on another node. Dropped if the link is lost.
     virtual void Transmit(Role from, Role to, const Message& message) = 0;
     virtual void OnNote(const std::string& text) = 0;
-    // Reports that `role` has finished. Must not destroy the Mover.
+    // Reports that `role` has finished. Must not destroy the MigrationDriver.
     virtual void OnFinished(Role role, const Finished& finished) = 0;
     // Returns how much longer a timer with this `limit` should run after
     // `waited`. Zero or less means that it has expired.
     virtual Nanos TimeLeft(TimerKind kind, Nanos limit, Nanos waited) = 0;
     // Describes the thread and syscall that delay the migration, if any.
-    virtual std::string WhereItIs() = 0;
+    virtual std::string DescribeBlocker() = 0;
   };
 
-  Mover(Loop& loop, Site& site) : loop_(loop), site_(site) {}
-  ~Mover() = default;
-  Mover(const Mover&) = delete;
-  Mover& operator=(const Mover&) = delete;
-  Mover(Mover&&) = delete;
-  Mover& operator=(Mover&&) = delete;
+  MigrationDriver(Loop& loop, Site& site) : loop_(loop), site_(site) {}
+  ~MigrationDriver() = default;
+  MigrationDriver(const MigrationDriver&) = delete;
+  MigrationDriver& operator=(const MigrationDriver&) = delete;
+  MigrationDriver(MigrationDriver&&) = delete;
+  MigrationDriver& operator=(MigrationDriver&&) = delete;
 
   // Starts driving a role on this node. `end` must outlive this object.
-  void Play(HomeMachine machine, HomeEnd& end);
-  void Play(const SourceMachine& machine, SourceEnd& end);
-  void Play(const TargetMachine& machine, TargetEnd& end);
+  void AddRole(HomeMachine machine, HomeEnd& end);
+  void AddRole(const SourceMachine& machine, SourceEndpoint& end);
+  void AddRole(const TargetMachine& machine, TargetEndpoint& end);
 
   void Feed(Role role, Event event);
 
   // Returns true if `role` is driven here and has not finished.
-  [[nodiscard]] bool Plays(Role role) const;
+  [[nodiscard]] bool HasActiveRole(Role role) const;
   // Returns the target machine's state, or kDone if there is none here.
   [[nodiscard]] TargetMachine::State TargetState() const;
 
  private:
-  struct Carrier;
+  struct ActionDispatcher;
   template <typename Machine, typename End>
   struct Part {
     std::optional<Machine> machine;  // until it has finished
@@ -122,8 +122,8 @@ class Mover {
   Loop& loop_;
   Site& site_;
   Part<HomeMachine, HomeEnd> home_;
-  Part<SourceMachine, SourceEnd> source_;
-  Part<TargetMachine, TargetEnd> target_;
+  Part<SourceMachine, SourceEndpoint> source_;
+  Part<TargetMachine, TargetEndpoint> target_;
   struct Queued {
     Role to;
     Event event;
@@ -135,4 +135,4 @@ class Mover {
 
 }  // namespace ssi::migration
 
-#endif  // SSI_MIGRATION_MOVER_H_
+#endif  // SSI_MIGRATION_MIGRATION_DRIVER_H_

@@ -1,24 +1,24 @@
-#include "migration/mover.h"
+#include "migration/migration_driver.h"
 
 #include <algorithm>
 #include <variant>
 
 namespace ssi::migration {
 
-void Mover::Play(HomeMachine machine, HomeEnd& end) {
+void MigrationDriver::AddRole(HomeMachine machine, HomeEnd& end) {
   home_ = {std::move(machine), &end};
 }
 
-void Mover::Play(const SourceMachine& machine, SourceEnd& end) {
+void MigrationDriver::AddRole(const SourceMachine& machine, SourceEndpoint& end) {
   source_ = {machine, &end};
 }
 
-void Mover::Play(const TargetMachine& machine, TargetEnd& end) {
+void MigrationDriver::AddRole(const TargetMachine& machine, TargetEndpoint& end) {
   target_ = {machine, &end};
 }
 
 template <typename Self, typename Act>
-auto Mover::With(Self& mover, Role role, const Act& act) {
+auto MigrationDriver::With(Self& mover, Role role, const Act& act) {
   switch (role) {
     case Role::kSource:
       return act(mover.source_);
@@ -30,24 +30,24 @@ auto Mover::With(Self& mover, Role role, const Act& act) {
   return act(mover.home_);
 }
 
-bool Mover::Plays(Role role) const {
+bool MigrationDriver::HasActiveRole(Role role) const {
   return With(*this, role,
               [](const auto& part) { return part.machine.has_value(); });
 }
 
-bool Mover::IsHere(Role role) const {
+bool MigrationDriver::IsHere(Role role) const {
   return With(*this, role,
               [](const auto& part) { return part.end != nullptr; });
 }
 
-TargetMachine::State Mover::TargetState() const {
+TargetMachine::State MigrationDriver::TargetState() const {
   return target_.machine ? target_.machine->state()
                          : TargetMachine::State::kDone;
 }
 
 // ---- events -----------------------------------------------------------------
 
-void Mover::Feed(Role role, Event event) {
+void MigrationDriver::Feed(Role role, Event event) {
   queue_.push_back({role, std::move(event)});
   if (draining_) {
     return;
@@ -61,7 +61,7 @@ void Mover::Feed(Role role, Event event) {
   draining_ = false;
 }
 
-void Mover::Deliver(Role role, const Event& event) {
+void MigrationDriver::Deliver(Role role, const Event& event) {
   With(*this, role, [&](auto& part) {
     if (part.machine) {
       Carry(role, part.machine->On(event));
@@ -69,7 +69,7 @@ void Mover::Deliver(Role role, const Event& event) {
   });
 }
 
-void Mover::Send(Role from, Role to, const Message& message) {
+void MigrationDriver::Send(Role from, Role to, const Message& message) {
   if (IsHere(to)) {
     Feed(to, Received{from, message});
   } else {
@@ -79,8 +79,8 @@ void Mover::Send(Role from, Role to, const Message& message) {
 
 // ---- actions ----------------------------------------------------------------
 
-struct Mover::Carrier {
-  Mover& mover;
+struct MigrationDriver::ActionDispatcher {
+  MigrationDriver& mover;
   Role role;
 
   void operator()(const migration::Send& send) const {
@@ -127,19 +127,19 @@ struct Mover::Carrier {
   }
   void operator()(const ReceiveImage&) const { mover.target_.end->Receive(); }
   void operator()(const BeginRebuild&) const { mover.target_.end->Rebuild(); }
-  void operator()(const StartHere&) const { mover.target_.end->StartIt(); }
+  void operator()(const StartHere&) const { mover.target_.end->StartProcess(); }
   void operator()(const DiscardRebuild& discard) const {
     mover.target_.end->Discard(discard.reason);
   }
 };
 
-void Mover::Carry(Role role, const Actions& actions) {
+void MigrationDriver::Carry(Role role, const Actions& actions) {
   for (const auto& action : actions) {
-    std::visit(Carrier{*this, role}, action);
+    std::visit(ActionDispatcher{*this, role}, action);
   }
 }
 
-void Mover::StartTimer(Role role, TimerKind kind, Nanos limit, Nanos waited) {
+void MigrationDriver::StartTimer(Role role, TimerKind kind, Nanos limit, Nanos waited) {
   const Nanos left = std::max(Nanos(0), site_.TimeLeft(kind, limit, waited));
   auto& timer = timers_[{role, kind}];
   timer = std::make_unique<Timer>(loop_);
@@ -147,12 +147,12 @@ void Mover::StartTimer(Role role, TimerKind kind, Nanos limit, Nanos waited) {
     if (site_.TimeLeft(kind, limit, all) > Nanos(0)) {
       StartTimer(role, kind, limit, all);
     } else {
-      Feed(role, TimerFired{kind, site_.WhereItIs()});
+      Feed(role, TimerFired{kind, site_.DescribeBlocker()});
     }
   });
 }
 
-void Mover::Finish(Role role, const Finished& finished) {
+void MigrationDriver::Finish(Role role, const Finished& finished) {
   With(*this, role, [](auto& part) { part.machine.reset(); });
   // A source that was never frozen took no part.
   if (role == Role::kHome && source_.machine &&
