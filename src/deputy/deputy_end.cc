@@ -31,7 +31,7 @@ Status Deputy::OnExit(std::span<const std::byte> payload) {
     std::string why =
         exit.reason().empty()
             ? "something there has killed it, maybe for want of memory"
-            : exit.reason().substr(0, migration::kMostText);
+            : exit.reason().substr(0, migration::kMaxPeerText);
     ReportLoss(why);
   }
   if (!exit.killed() && exit.code() == 0) {

@@ -230,7 +230,7 @@ Status Deputy::OnComeHome(std::span<const std::byte> payload) {
     process_.unfit_nodes.insert(Where());
   }
   need.returns = come.returns();
-  need.reason = come.reason().substr(0, migration::kMostText);
+  need.reason = come.reason().substr(0, migration::kMaxPeerText);
   NeedSoon();
   Feed(placement::Needed{std::move(need), usage_.SinceArrival()});
   return {};

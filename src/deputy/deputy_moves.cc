@@ -86,7 +86,7 @@ Status Deputy::OnOnwardReady(std::span<const std::byte> payload) {
       !process_.other_session->Open()) {
     GiveUpOnward(ready.error().empty()
                      ? fmt::format("the connection to {} is lost", next_.node)
-                     : ready.error().substr(0, migration::kMostText),
+                     : ready.error().substr(0, migration::kMaxPeerText),
                  placement::Obstacle::kNode);
     return {};
   }

@@ -143,9 +143,9 @@ Status HomeMove::OnFrame(Link link, std::span<const std::byte> payload) {
     if (wire_move.move() == Raw(id_) && PeerAt(link) == Role::kSource) {
       OnPreCopied(
           sent.error().empty()
-              ? Result<std::string>(sent.note().substr(0, migration::kMostText))
+              ? Result<std::string>(sent.note().substr(0, migration::kMaxPeerText))
               : Fail(ErrorCode::kGone, "{}",
-                     sent.error().substr(0, migration::kMostText)));
+                     sent.error().substr(0, migration::kMaxPeerText)));
     }
     return {};
   }
@@ -356,7 +356,7 @@ void HomeMove::DescribeAsk(wire::AskDetails& details) {
 
 // ---- actions of the state machines ------------------------------------------
 
-void HomeMove::RecordPlace() {
+void HomeMove::RecordLocation() {
   (void)fault::Hit("home.committing");
   if (IsOnward()) {
     hooks_.switched();
@@ -450,7 +450,7 @@ void HomeMove::KeepHop(const migration::Finished& finished) {
   hop_.frozen = figures_.froze == Nanos(0) ? Nanos(0) : now - figures_.froze;
   // With large memory, some pages are sent twice (pre-copy) and some not at all
   // (retained pages).
-  const bool is_counted = target_ && figures_.bytes >= migration::kWorthRounds;
+  const bool is_counted = target_ && figures_.bytes >= migration::kMinPreCopyBytes;
   hop_.bytes = is_counted ? Passed() : figures_.bytes;
   process_.history.Add(hop_);
 }

@@ -96,7 +96,7 @@ class HomeMove : private migration::HomeEnd, private migration::MigrationDriver:
 
   // ---- migration::HomeEnd ----
   void StartPreCopy() override;
-  void RecordPlace() override;
+  void RecordLocation() override;
   void BreakLink(Role peer) override;
   void RefuseAbort(const std::string& reason) override;
 

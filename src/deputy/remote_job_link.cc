@@ -29,7 +29,7 @@ RemoteJobLink::RemoteJobLink(Places places, std::string node, std::function<void
       empty_(std::move(empty)),
       line_(places_.loop, places_.clock, places_.grace, LineHooks()),
       channel_(places_.loop, ChannelCallbacks(),
-               migration::SilenceFor(places_.grace)),
+               migration::IdleTimeoutFor(places_.grace)),
       ownerships_(places_.loop, places_.clock, places_.users, node_,
              [this](auto ownership, const auto& word, auto bytes) {
                channel_.Send(proto::session::kOwnership, ownership,
@@ -186,7 +186,7 @@ RemoteJobLink::Memory RemoteJobLink::MakeMemory(std::function<void(Status)> read
   wire::SessionOpened where = line_.where();
   where.set_number(++memories_);
   return {memories_,
-          std::make_unique<migration::Outbound>(
+          std::make_unique<migration::BulkClient>(
               places_.loop, where, proto::Purpose::kBulk, std::move(ready))};
 }
 

@@ -19,7 +19,7 @@
 #include "deputy/reconnector.h"
 #include "deputy/shared_memory_owners.h"
 #include "files/home/page_giver.h"
-#include "migration/outbound.h"
+#include "migration/bulk_client.h"
 #include "proto/control.pb.h"
 #include "proto/shared_channel.h"
 
@@ -77,7 +77,7 @@ class RemoteJobLink : public std::enable_shared_from_this<RemoteJobLink> {
   // A bulk connection and the id that both ends know it by.
   struct Memory {
     std::uint64_t number = 0;
-    std::unique_ptr<migration::Outbound> way;
+    std::unique_ptr<migration::BulkClient> way;
   };
 
   // `empty` is called when the link has been idle for too long or has failed.

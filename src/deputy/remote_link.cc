@@ -95,7 +95,7 @@ void RemoteLink::OnEntered(std::span<const std::byte> payload) {
     FailToOpen(Error{entered.refusal() == wire::REFUSAL_ANOTHER
                          ? ErrorCode::kRetry
                          : ErrorCode::kDenied,
-                     entered.error().substr(0, migration::kMostText), 0});
+                     entered.error().substr(0, migration::kMaxPeerText), 0});
   } else if (state_ == State::kEntering) {
     remote_job_->NoteBorrows(entered.borrows());
     state_ = State::kEntered;
@@ -120,7 +120,7 @@ void RemoteLink::OnFrame(const proto::FrameHeader& header,
     wire::Left left;
     auto status = proto::DecodeMessage(payload, left);
     Fail(Error{ErrorCode::kGone,
-               status ? left.reason().substr(0, migration::kMostText)
+               status ? left.reason().substr(0, migration::kMaxPeerText)
                       : status.error().message,
                0});
   } else if (Open()) {
@@ -208,7 +208,7 @@ void RemoteLink::StopBulk() {
 void RemoteLink::SpoilBulk() {
   StopBulk();
   if (memory_) {
-    memory_->way->link().Spoil();
+    memory_->way->link().MarkBroken();
   }
 }
 
@@ -221,7 +221,7 @@ void RemoteLink::OnLost(const Error& error) {
   }
   if (memory_) {
     // Whatever broke the syscall channel may have broken this one too.
-    memory_->way->link().Spoil();
+    memory_->way->link().MarkBroken();
   }
   auto lost = hooks_.lost;
   lost(error);

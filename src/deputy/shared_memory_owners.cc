@@ -158,7 +158,7 @@ bool SharedMemoryOwners::FindPart(Ownership& ownership) const {
     }
   }
   ownership.part = {begin, end - begin};
-  return !users.empty() && end <= migration::LargestToFollow() &&
+  return !users.empty() && end <= migration::MaxMigratableSharedSize() &&
          std::ranges::all_of(users, [&](const MemoryUser* user) {
            return user->WayTo(node_) == MemoryUser::Presence::kThere &&
                   !user->NeedsOrderThroughHome() &&

@@ -51,7 +51,7 @@ void StandInSource::StartPreCopy(
     return vma.kind == Vma::Kind::kShared && (vma.prot & PROT_WRITE) != 0;
   };
   const bool is_worth =
-      !process_.found.stopped && migration::IsWorthRounds(process_.pid) &&
+      !process_.found.stopped && migration::IsWorthPreCopy(process_.pid) &&
       std::ranges::none_of(
           ReadVmaRanges(process_.pid).value_or(std::vector<Vma>()), shares);
   // If the process cannot be stopped, Freeze() hits the same error and reports
@@ -222,7 +222,7 @@ void StandInSource::BecomeStandIn() {
   // them takes less than this.
   constexpr Nanos kWorthLeaving = std::chrono::seconds(1);
   const bool leaves =
-      places_.has_room && figures_.bytes >= migration::kWorthRounds &&
+      places_.has_room && figures_.bytes >= migration::kMinPreCopyBytes &&
       places_.clock.Monotonic() - figures_.began >= kWorthLeaving;
   // A failure is harmless: leftover mappings are unused, and Refill() rescans.
   auto emptied = process_.stand_in->Empty(leaves ? StandIn::Pages::kLeft

@@ -79,10 +79,10 @@ void StandInTarget::Check(const migration::Ask& /*ask*/) {
 
 void StandInTarget::Receive() {
   (void)fault::Hit("home.receiving");
-  auto first = std::make_shared<Result<migration::Beginning>>();
+  auto first = std::make_shared<Result<migration::FirstRecord>>();
   process_.session->RunBulk(
       [first](proto::BulkStream& bulk) {
-        *first = migration::ReadBeginning(bulk);
+        *first = migration::ReadFirstRecord(bulk);
       },
       [this, first] {
         if (!*first) {
@@ -113,7 +113,7 @@ void StandInTarget::MakeStagingArea(int tries) {
         const bool is_used = !wanted.expired() && StagingArea::IsMade(calls);
         if (is_used) {
           pre_copy_->staged.emplace();
-          TakeOffers();
+          MatchPageHashes();
           return;
         }
         if (calls[0].result > 0) {
@@ -135,7 +135,7 @@ bool StandInTarget::HasLink() {
 
 // Also unmaps the retained pages. That is slow too, so it is done while the
 // process still runs.
-void StandInTarget::TakeOffers() {
+void StandInTarget::MatchPageHashes() {
   if (!HasLink()) {
     return;
   }
@@ -143,7 +143,7 @@ void StandInTarget::TakeOffers() {
   process_.session->RunBulk(
       [taken, pid = process_.pid, left = process_.stand_in->left(),
        staging = pre_copy_->staging](proto::BulkStream& bulk) {
-        *taken = migration::TakeOffers(bulk, pid, left, staging);
+        *taken = migration::MatchPageHashes(bulk, pid, left, staging);
       },
       [this, taken] {
         if (!*taken) {
@@ -245,7 +245,7 @@ void StandInTarget::ReadContents(CapturedProcess image,
                                  const Status& refilled) {
   migration::Destination destination;
   destination.process = process_.stand_in->living();
-  destination.nowhere = !refilled;
+  destination.discard_pages = !refilled;
   destination.maybe_truncated = BehindFileEnds(image.image, process_.files);
   destination.left = refilled ? process_.stand_in->left() : StagingArea();
   auto checksum = std::make_shared<Result<migration::Checksum>>();

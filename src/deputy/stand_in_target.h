@@ -59,7 +59,7 @@ class StandInTarget : public migration::TargetEndpoint {
   void MakeStagingArea(int tries);
   // Returns whether both connections work. If not, fails the migration.
   bool HasLink();
-  void TakeOffers();
+  void MatchPageHashes();
   void ReadPreCopy(std::optional<HostPid> into);
   void OnImage(Result<CapturedProcess> image);
   void TakeImage();

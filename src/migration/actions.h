@@ -81,7 +81,7 @@ struct Finished {
 struct StartPreCopy {};
 // The commit point: the process is now at the target, whatever happens, and
 // syscalls and signals are routed accordingly. Emitted just before GO is sent.
-struct RecordPlace {};
+struct RecordLocation {};
 // Close the connection to this role's node with linger 0; no LinkLost follows.
 struct BreakLink {
   Role peer{};
@@ -140,7 +140,7 @@ struct DiscardRebuild {
 };
 
 using Action =
-    std::variant<Send, StartTimer, StopTimer, Note, Finished, RecordPlace,
+    std::variant<Send, StartTimer, StopTimer, Note, Finished, RecordLocation,
                  BreakLink, RefuseMove, RefuseAbort, FreezeProcess,
                  CancelHomeCalls, SendImage, ResumeHere, EmptyStandIn,
                  DestroyCopy, CheckAsk, ReceiveImage, BeginRebuild, StartHere,

@@ -48,13 +48,13 @@ class BulkLink {
   // Calls `then` as soon as Good() is true: now, or after a successful Open().
   void WhenGood(std::function<void()> then);
   // Marks the link unusable. A running operation continues to completion.
-  void Spoil() { good_ = false; }
+  void MarkBroken() { good_ = false; }
 
   // Returns true if the handshake is done and the stream is intact.
   [[nodiscard]] bool Good() const { return good_; }
   [[nodiscard]] bool Busy() const { return busy_; }
   // Returns true if the link has a stream that is no longer usable.
-  [[nodiscard]] bool Spent() const { return stream_ && !good_ && !busy_; }
+  [[nodiscard]] bool IsBroken() const { return stream_ && !good_ && !busy_; }
   // Returns the number of bytes transferred in both directions.
   [[nodiscard]] std::uint64_t Passed() const {
     return stream_ ? stream_->Passed() : 0;

@@ -18,7 +18,7 @@ std::string Seconds(Nanos limit) {
 // Returns the time allowed without progress. Capped at the default grace period
 // even if the user chose a longer one, because the process is stopped
 // meanwhile.
-Nanos StandstillOf(const Move& move) {
+Nanos StallLimitOf(const Move& move) {
   return std::min(move.grace, kGracePeriod);
 }
 
@@ -134,7 +134,7 @@ void HomeMachine::OnSecondRequest(const MoveRequested& request, Actions& out) {
 void HomeMachine::OnAccept(const Accept& accept, Actions& out) {
   state_ = State::kPreCopying;
   route_ = accept.route;
-  timer_.Start(TimerKind::kCommit, StandstillOf(move_), out);
+  timer_.Start(TimerKind::kCommit, StallLimitOf(move_), out);
   out.push_back(StartPreCopy{});
 }
 
@@ -196,11 +196,11 @@ void HomeMachine::TryToCommit(Actions& out) {
   }
   timer_.Stop(out);
   state_ = State::kStarting;
-  out.push_back(RecordPlace{});
+  out.push_back(RecordLocation{});
   out.push_back(Send{Role::kTarget, Go{move_.id}});
   // A start at home needs no timer: no link can lose its Started or StepFailed.
   if (move_.direction != Direction::kReturn) {
-    timer_.Start(TimerKind::kStart, StandstillOf(move_), out);
+    timer_.Start(TimerKind::kStart, StallLimitOf(move_), out);
   }
 }
 
@@ -227,7 +227,7 @@ void HomeMachine::OnCommitLimit(const TimerFired& fired, Actions& out) {
                   held_    ? move_.target + " did not go on to rebuild it"
                   : ready_ ? move_.source + " did not say that it holds it"
                            : "nothing of its image came across",
-                  Seconds(StandstillOf(move_)),
+                  Seconds(StallLimitOf(move_)),
                   fired.detail.empty() ? "" : ": ", fired.detail);
   DropTarget(reason, out);
   ReturnToSource(reason, out);
@@ -313,7 +313,7 @@ void HomeMachine::OnStartFailed(const Failed& failed, Actions& out) {
 
 void HomeMachine::OnStartLimit(const TimerFired& /*fired*/, Actions& out) {
   std::string reason = fmt::format("{} did not say within {} that it runs",
-                                   move_.target, Seconds(StandstillOf(move_)));
+                                   move_.target, Seconds(StallLimitOf(move_)));
   out.push_back(BreakLink{Role::kTarget, reason});
   target_lost_ = true;
   AwaitEnd(State::kUncertain, reason, out);

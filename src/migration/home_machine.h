@@ -53,7 +53,7 @@ struct Move {
 //
 // Home announces a remote process to C, and gives B the address and a key that
 // is valid for this one image. B connects while the process still runs
-// (outbound.h). From the freeze until GO, signals are held at home and no
+// (bulk_client.h). From the freeze until GO, signals are held at home and no
 // syscall is started or answered; then the deputy's threads serve C instead of
 // B. GO is sent after C has been offered the deliverable signals, so that a
 // signal raised by a syscall on B is handled on C before the next instruction.

@@ -64,7 +64,7 @@ class Sender {
     wire::Image image;
     ToWire(captured, image);
     std::string bytes;
-    if (!image.SerializeToString(&bytes) || bytes.size() > kMostImage) {
+    if (!image.SerializeToString(&bytes) || bytes.size() > kMaxImageSize) {
       return Fail(ErrorCode::kUnsupported, "the image is too large");
     }
     return WriteRecord(stream_, RecordType::kImage,
@@ -75,9 +75,9 @@ class Sender {
   // that it already has from `memory`.
   Result<std::vector<std::uint32_t>> Wanted(CapturedMemory& memory) {
     SSI_ASSIGN(Record answer, ReadRecord(stream_, buffer_));
-    if (answer.type == RecordType::kLeft) {
+    if (answer.type == RecordType::kRetained) {
       SSI_ASSIGN(const auto there,
-                 OfferPages(stream_, answer.payload, from_,
+                 SendPageHashes(stream_, answer.payload, from_,
                             Without(Together(memory.contents, {}),
                                     Together(memory.unreadable, {})),
                             false));
@@ -120,7 +120,7 @@ class Sender {
     RecordHead head;
     Checksum got{};
     SSI_TRY(stream_.Read(std::as_writable_bytes(std::span(&head, 1))));
-    if (head.type != RecordType::kGot || head.length != sizeof got) {
+    if (head.type != RecordType::kAck || head.length != sizeof got) {
       return Fail(ErrorCode::kProtocol, "bulk: no word of the receiver");
     }
     SSI_TRY(stream_.Read(std::as_writable_bytes(std::span(&got, 1))));
@@ -211,9 +211,9 @@ class Receiver {
 
  private:
   Status Pages(std::span<const std::byte> payload) {
-    SSI_ASSIGN(const PageBatch batch, TakePages(payload, contents_));
+    SSI_ASSIGN(const PageBatch batch, ParsePagesRecord(payload, contents_));
     sum_.Add(std::as_bytes(std::span(batch.runs)), batch.data);
-    if (written_ && !destination_.nowhere) {
+    if (written_ && !destination_.discard_pages) {
       written_ = writer_.Write(batch.runs, batch.data);
       if (!written_ && !destination_.maybe_truncated.empty()) {
         written_ = WriteEachPage(batch);
@@ -273,7 +273,7 @@ class Receiver {
     if (mine != theirs) {
       return Fail(ErrorCode::kProtocol, "bulk: the checksum differs");
     }
-    RecordHead head{RecordType::kGot, sizeof mine};
+    RecordHead head{RecordType::kAck, sizeof mine};
     SSI_TRY(stream_.Write({BytesOf(head), BytesOf(mine)}));
     SSI_TRY(written_);
     return mine;
@@ -346,11 +346,11 @@ Result<SendResult> StreamImage(proto::BulkStream& stream,
   return sent;
 }
 
-Result<Beginning> ReadBeginning(proto::BulkStream& stream) {
+Result<FirstRecord> ReadFirstRecord(proto::BulkStream& stream) {
   std::vector<std::byte> buffer;
   SSI_ASSIGN(const Record record, ReadRecord(stream, buffer));
   if (record.type == RecordType::kStaging) {
-    return TakeAhead(record.payload);
+    return ParseStagingRecord(record.payload);
   }
   wire::Image image;
   if (record.type != RecordType::kImage ||
@@ -364,7 +364,7 @@ Result<Beginning> ReadBeginning(proto::BulkStream& stream) {
 }
 
 Result<CapturedProcess> ReadImage(proto::BulkStream& stream) {
-  SSI_ASSIGN(Beginning first, ReadBeginning(stream));
+  SSI_ASSIGN(FirstRecord first, ReadFirstRecord(stream));
   if (auto* image = std::get_if<CapturedProcess>(&first)) {
     return std::move(*image);
   }
@@ -381,7 +381,7 @@ Result<Checksum> ReadContents(proto::BulkStream& stream,
       places.parts.push_back({run, run.address});
     }
   }
-  SSI_TRY(TakeOffers(stream, destination.process, destination.left, places));
+  SSI_TRY(MatchPageHashes(stream, destination.process, destination.left, places));
   RecordHead head{RecordType::kWanted,
                   static_cast<std::uint32_t>(destination.wanted.size() * 4)};
   SSI_TRY(stream.Write(

@@ -8,7 +8,7 @@
 //     | kFile: contents of one of them --------> |   repeated
 //     | kPages: runs and their contents -------> |   repeated
 //     | kEnd: checksum ------------------------> |
-//     | <----------------- kGot: its checksum    |   everything is written
+//     | <----------------- kAck: its checksum    |   everything is written
 //
 // Each record is a u32 type, a u32 length and that many bytes, little endian.
 // Pre-copy records may precede the image (pre_copy.h).
@@ -61,14 +61,14 @@ Result<SendResult> StreamImage(proto::BulkStream& stream,
 
 // The receiver's first step: reads the image or the start of a pre-copy. The
 // process is built between reading the image and ReadContents().
-using Beginning = std::variant<CapturedProcess, PreCopy>;
-Result<Beginning> ReadBeginning(proto::BulkStream& stream);
-// Like ReadBeginning(), when the next record must be the image.
+using FirstRecord = std::variant<CapturedProcess, PreCopy>;
+Result<FirstRecord> ReadFirstRecord(proto::BulkStream& stream);
+// Like ReadFirstRecord(), when the next record must be the image.
 Result<CapturedProcess> ReadImage(proto::BulkStream& stream);
 
 struct Destination {
   HostPid process{};
-  bool nowhere = false;  // read the pages but discard them
+  bool discard_pages = false;  // read the pages but discard them
   // These pages may lie beyond the end of a truncated file. The kernel discards
   // such pages, even private copies, so failing to write them is not an error.
   std::vector<MemoryRun> maybe_truncated;

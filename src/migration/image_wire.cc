@@ -77,9 +77,9 @@ Result<ImageArea> AreaFromWire(const wire::Area& in, std::uint64_t after) {
   bool placed = area.vma.start >= after && area.vma.start < area.vma.end &&
                 area.vma.end <= kUserEnd && area.vma.start % kPageSize == 0 &&
                 area.vma.end % kPageSize == 0 && in.offset() % kPageSize == 0;
-  constexpr std::uint32_t kMostKeys = 15;
+  constexpr std::uint32_t kMaxProtectionKey = 15;
   constexpr std::uint32_t kAllProt = 7;
-  if (!placed || in.prot() > kAllProt || in.protection_key() > kMostKeys ||
+  if (!placed || in.prot() > kAllProt || in.protection_key() > kMaxProtectionKey ||
       in.source() > static_cast<std::uint32_t>(ImageArea::Source::kVvar)) {
     return Fail(ErrorCode::kProtocol, "image: bad area at {:#x}", in.start());
   }
@@ -268,8 +268,8 @@ Result<StateLayout> StateLayoutFrom(
     const google::protobuf::RepeatedPtrField<wire::StatePart>& in) {
   StateLayout layout;
   for (const auto& part : in) {
-    constexpr unsigned kMostParts = 64;
-    if (part.number() < 2 || part.number() >= kMostParts ||
+    constexpr unsigned kMaxXsaveComponents = 64;
+    if (part.number() < 2 || part.number() >= kMaxXsaveComponents ||
         layout.Find(part.number()) != nullptr || part.size() > kMostState ||
         part.offset() < kLeastState || part.offset() > kMostState) {
       return Fail(ErrorCode::kProtocol, "image: bad registers {}",
@@ -352,10 +352,10 @@ void SharedFileToWire(const SharedFile& file, wire::SharedFile& out) {
 }
 
 Result<SharedFile> SharedFileFromWire(const wire::SharedFile& in) {
-  constexpr std::uint32_t kMostNumber = 1 << 30;  // exceeds fs.nr_open
+  constexpr std::uint32_t kFdLimit = 1 << 30;  // exceeds fs.nr_open
   SharedFile file;
   for (std::uint32_t number : in.numbers()) {
-    if (number >= kMostNumber) {
+    if (number >= kFdLimit) {
       return Fail(ErrorCode::kProtocol, "a file with number {}", number);
     }
     file.numbers.push_back(static_cast<std::int32_t>(number));
@@ -418,8 +418,8 @@ Result<CapturedProcess> FromWire(const wire::Image& in) {
     return Fail(ErrorCode::kUnsupported, "image format {}, this is {}",
                 in.format(), kImageFormat);
   }
-  if (in.pid() <= 0 || in.areas_size() > kMostAreas || in.threads_size() < 1 ||
-      in.threads_size() > kMostThreads) {
+  if (in.pid() <= 0 || in.areas_size() > kMaxImageAreas || in.threads_size() < 1 ||
+      in.threads_size() > kMaxImageThreads) {
     return Fail(ErrorCode::kProtocol, "image: {} areas, {} threads",
                 in.areas_size(), in.threads_size());
   }
@@ -440,14 +440,14 @@ Result<CapturedProcess> FromWire(const wire::Image& in) {
     image.shared_files.push_back(std::move(made));
   }
   image.guards = RunsFromWire(in.guards());
-  constexpr int kMostDescriptors = 8192;
-  if (in.descriptors_size() > kMostDescriptors) {
+  constexpr int kMaxLdtEntries = 8192;
+  if (in.descriptors_size() > kMaxLdtEntries) {
     return Fail(ErrorCode::kProtocol, "image: {} descriptors",
                 in.descriptors_size());
   }
   image.descriptors.assign(in.descriptors().begin(), in.descriptors().end());
-  constexpr std::size_t kMostVdso = 1 << 16;
-  if (in.vdso().size() > kMostVdso) {
+  constexpr std::size_t kMaxVdsoSize = 1 << 16;
+  if (in.vdso().size() > kMaxVdsoSize) {
     return Fail(ErrorCode::kProtocol, "image: a vdso of {} bytes",
                 in.vdso().size());
   }

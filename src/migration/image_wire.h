@@ -15,8 +15,8 @@ inline constexpr std::uint32_t kImageFormat = 8;
 
 // Bounds on a peer's image. The kernel's default limit on mappings
 // (vm.max_map_count) is 65530.
-inline constexpr int kMostAreas = 1 << 17;
-inline constexpr int kMostThreads = 1 << 15;
+inline constexpr int kMaxImageAreas = 1 << 17;
+inline constexpr int kMaxImageThreads = 1 << 15;
 
 void ToWire(const CapturedProcess& captured, wire::Image& out);
 // Validates everything that later steps rely on: order, alignment and bounds of

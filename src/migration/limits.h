@@ -39,12 +39,12 @@ constexpr Nanos kGracePeriod = std::chrono::seconds(60);
 
 // Whole-job migration: the time that the target may be silent while it restores
 // the processes and their memory. Until then the progress rule above applies.
-constexpr Nanos MakingLimit(std::uint64_t size) {
+constexpr Nanos JobRestoreLimit(std::uint64_t size) {
   constexpr std::uint64_t kSlowestBytesPerSecond = std::uint64_t{64} << 20U;
   // Capped because `size` is external input and nanoseconds could overflow.
-  constexpr std::uint64_t kMostSeconds = 3600;
+  constexpr std::uint64_t kMaxSeconds = 3600;
   return kGracePeriod + std::chrono::seconds(std::min(
-                            size / kSlowestBytesPerSecond, kMostSeconds));
+                            size / kSlowestBytesPerSecond, kMaxSeconds));
 }
 
 // Clock rates may differ by 2 %, and the last message may be in transit for 2
@@ -53,30 +53,30 @@ constexpr Nanos kTransitMargin = std::chrono::seconds(2);
 
 // A shorter period would not let the watchdog tell a slow link from a dead one.
 // A longer one is surely unintended, and would overflow below.
-constexpr Nanos kShortestGrace = std::chrono::seconds(5);
-constexpr Nanos kLongestGrace = std::chrono::hours(24 * 365);
+constexpr Nanos kMinGrace = std::chrono::seconds(5);
+constexpr Nanos kMaxGrace = std::chrono::hours(24 * 365);
 // Clamps a requested grace period. Home and the watchdog both use the result.
 constexpr Nanos BoundedGrace(Nanos wish) {
-  return std::clamp(wish, kShortestGrace, kLongestGrace);
+  return std::clamp(wish, kMinGrace, kMaxGrace);
 }
 
 // Returns the time after the last received message at which the remote watchdog
 // kills the process. The process is then dead before home's grace period ends,
 // which starts when nothing that home sent can still arrive.
-constexpr Nanos WatchdogFor(Nanos grace) {
+constexpr Nanos WatchdogTimeoutFor(Nanos grace) {
   return (BoundedGrace(grace) - kTransitMargin) * 100 / 102;
 }
 
 // Likewise for the guest supervisor. It acts before its watchdog, which only
 // covers a hung supervisor.
-constexpr Nanos GuestEndFor(Nanos grace) {
-  return WatchdogFor(grace) * 9 / 10;
+constexpr Nanos GuestTimeoutFor(Nanos grace) {
+  return WatchdogTimeoutFor(grace) * 9 / 10;
 }
 
 // Returns the idle time after which a connection counts as broken; each side
 // sends something every second. Shorter than the grace period, to leave time to
 // reconnect.
-constexpr Nanos SilenceFor(Nanos grace) {
+constexpr Nanos IdleTimeoutFor(Nanos grace) {
   return std::clamp<Nanos>(BoundedGrace(grace) / 4, std::chrono::seconds(3),
                            std::chrono::seconds(15));
 }

@@ -33,7 +33,7 @@ Result<OwnershipMessage> ParseOwnershipMessage(std::span<const std::byte>& paylo
   return word;
 }
 
-std::uint64_t LargestToFollow() {
+std::uint64_t MaxMigratableSharedSize() {
   constexpr int kPart = 8;
   struct sysinfo machine {};
   return ::sysinfo(&machine) == 0

@@ -81,7 +81,7 @@ Result<OwnershipMessage> ParseOwnershipMessage(std::span<const std::byte>& paylo
 
 // Returns the size limit for migrating a shared object. Reading an object
 // allocates all its pages, even those never used.
-std::uint64_t LargestToFollow();
+std::uint64_t MaxMigratableSharedSize();
 
 }  // namespace ssi::migration
 

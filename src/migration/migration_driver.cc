@@ -98,7 +98,7 @@ struct MigrationDriver::ActionDispatcher {
   }
 
   void operator()(const StartPreCopy&) const { mover.home_.end->StartPreCopy(); }
-  void operator()(const RecordPlace&) const { mover.home_.end->RecordPlace(); }
+  void operator()(const RecordLocation&) const { mover.home_.end->RecordLocation(); }
   void operator()(const BreakLink& link) const {
     mover.home_.end->BreakLink(link.peer);
   }

@@ -54,7 +54,7 @@ class HomeEnd {
  public:
   virtual ~HomeEnd() = default;
   virtual void StartPreCopy() = 0;
-  virtual void RecordPlace() = 0;
+  virtual void RecordLocation() = 0;
   virtual void BreakLink(Role peer) = 0;
   virtual void RefuseAbort(const std::string& reason) = 0;
 };

@@ -7,7 +7,7 @@ namespace ssi::migration {
 namespace {
 
 std::string Cut(const std::string& text) {
-  return text.substr(0, kMostText);
+  return text.substr(0, kMaxPeerText);
 }
 
 struct Writer {

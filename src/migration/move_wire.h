@@ -18,10 +18,10 @@ struct ReceivedMove {
   Message message;
 };
 // Returns kProtocol for an invalid kind, role or text. Human-readable texts
-// from the peer are truncated to kMostText bytes.
+// from the peer are truncated to kMaxPeerText bytes.
 Result<ReceivedMove> FromWire(const wire::Move& in);
 
-inline constexpr std::size_t kMostText = 1024;
+inline constexpr std::size_t kMaxPeerText = 1024;
 
 }  // namespace ssi::migration
 

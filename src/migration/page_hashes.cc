@@ -13,18 +13,18 @@ namespace ssi::migration {
 
 namespace {
 
-// Memory covered by one kOffer record, each of which costs a round trip.
-constexpr std::uint64_t kInOneOffer = std::uint64_t{32} << 20;
+// Memory covered by one kPageHashes record, each of which costs a round trip.
+constexpr std::uint64_t kBytesPerHashBatch = std::uint64_t{32} << 20;
 constexpr std::size_t kPiece = PageReader::kBatchSize;
 
-struct Offer {
+struct PageHash {
   std::uint64_t address = 0;
   std::uint64_t low = 0;
   std::uint64_t high = 0;
-  bool operator==(const Offer&) const = default;
+  bool operator==(const PageHash&) const = default;
 };
 
-Offer OfferOf(std::uint64_t address, std::span<const std::byte> page,
+PageHash HashPage(std::uint64_t address, std::span<const std::byte> page,
               std::uint64_t seed) {
   const auto hash = XXH3_128bits_withSeed(page.data(), page.size(), seed);
   return {address, hash.low64, hash.high64};
@@ -32,9 +32,9 @@ Offer OfferOf(std::uint64_t address, std::span<const std::byte> page,
 
 // Hashes the pages of `runs`. Skips zero pages, which are never sent, and pages
 // that have just been unmapped.
-std::vector<Offer> OffersOf(HostPid from, const std::vector<MemoryRun>& runs,
+std::vector<PageHash> HashPages(HostPid from, const std::vector<MemoryRun>& runs,
                             std::uint64_t seed) {
-  std::vector<Offer> offers;
+  std::vector<PageHash> offers;
   std::vector<std::byte> buffer(kPiece);
   for (const MemoryRun& run : runs) {
     for (std::uint64_t done = 0; done < run.size; done += kPiece) {
@@ -44,7 +44,7 @@ std::vector<Offer> OffersOf(HostPid from, const std::vector<MemoryRun>& runs,
       for (std::size_t at = 0; at + kPageSize <= size; at += kPageSize) {
         const auto page = std::span(buffer).subspan(at, kPageSize);
         if (!IsZero(page)) {
-          offers.push_back(OfferOf(run.address + done + at, page, seed));
+          offers.push_back(HashPage(run.address + done + at, page, seed));
         }
       }
     }
@@ -53,11 +53,11 @@ std::vector<Offer> OffersOf(HostPid from, const std::vector<MemoryRun>& runs,
 }
 
 // Appends the pages that need not be sent.
-Status ReadAnswer(proto::BulkStream& stream, const std::vector<Offer>& offers,
+Status ReadAnswer(proto::BulkStream& stream, const std::vector<PageHash>& offers,
                   std::vector<MemoryRun>& there) {
   std::vector<std::byte> buffer;
   SSI_ASSIGN(const Record answer, ReadRecord(stream, buffer));
-  if (answer.type != RecordType::kGot ||
+  if (answer.type != RecordType::kAck ||
       answer.payload.size() != offers.size()) {
     return Fail(ErrorCode::kProtocol, "bulk: no answer to an offer");
   }
@@ -69,13 +69,13 @@ Status ReadAnswer(proto::BulkStream& stream, const std::vector<Offer>& offers,
   return {};
 }
 
-class Taker {
+class HashMatcher {
  public:
-  Taker(HostPid in, const StagingArea& left, const StagingArea& places)
+  HashMatcher(HostPid in, const StagingArea& left, const StagingArea& places)
       : in_(in), left_(left), places_(places), writer_(in), buffer_(kPiece) {}
   [[nodiscard]] std::uint64_t seed() const { return seed_; }
 
-  Result<std::vector<std::byte>> Answer(std::span<const Offer> offers) {
+  Result<std::vector<std::byte>> Answer(std::span<const PageHash> offers) {
     std::vector<std::byte> answers(offers.size());
     for (std::size_t begin = 0, end = 0; begin < offers.size(); begin = end) {
       do {
@@ -90,7 +90,7 @@ class Taker {
 
  private:
   // Compares consecutive pages and copies the matching ones in a single write.
-  Status Take(std::span<const Offer> offers, std::span<std::byte> answers) {
+  Status Take(std::span<const PageHash> offers, std::span<std::byte> answers) {
     const MemoryRun run{offers.front().address, offers.size() * kPageSize};
     const StagingPart* from = left_.PartWith(run);
     const StagingPart* to = places_.PartWith(run);
@@ -102,7 +102,7 @@ class Taker {
     bool is_any = false;
     for (std::size_t i = 0; i < offers.size(); ++i) {
       const auto page = pages.subspan(i * kPageSize, kPageSize);
-      if (OfferOf(offers[i].address, page, seed_) == offers[i]) {
+      if (HashPage(offers[i].address, page, seed_) == offers[i]) {
         answers[i] = std::byte{1};
         is_any = true;
       } else {
@@ -123,7 +123,7 @@ class Taker {
 
 }  // namespace
 
-Result<std::vector<MemoryRun>> OfferPages(proto::BulkStream& stream,
+Result<std::vector<MemoryRun>> SendPageHashes(proto::BulkStream& stream,
                                           std::span<const std::byte> payload,
                                           HostPid from,
                                           const std::vector<MemoryRun>& pages,
@@ -136,42 +136,42 @@ Result<std::vector<MemoryRun>> OfferPages(proto::BulkStream& stream,
       pages, Together(ArrayOf<MemoryRun>(payload.subspan(sizeof seed)), {}));
   std::vector<MemoryRun> there;
   // The next batch is hashed while the receiver checks the previous one.
-  std::vector<Offer> last;
+  std::vector<PageHash> last;
   std::size_t next = 0;
   do {
-    std::vector<Offer> offers;
+    std::vector<PageHash> offers;
     while (offers.empty() && next < runs.size() && !enough) {
-      offers = OffersOf(from, TakeSome(runs, next, kInOneOffer), seed);
+      offers = HashPages(from, TakeSome(runs, next, kBytesPerHashBatch), seed);
     }
     SSI_TRY(last.empty() ? Status() : ReadAnswer(stream, last, there));
     last = std::move(offers);
-    SSI_TRY(WriteRecord(stream, RecordType::kOffer,
+    SSI_TRY(WriteRecord(stream, RecordType::kPageHashes,
                         {std::as_bytes(std::span(last))}));
   } while (!last.empty());
   return Together(there, {});
 }
 
-Status TakeOffers(proto::BulkStream& stream, HostPid in, const StagingArea& left,
+Status MatchPageHashes(proto::BulkStream& stream, HostPid in, const StagingArea& left,
                   const StagingArea& places) {
   if (left.parts.empty()) {
     return {};
   }
-  Taker taker(in, left, places);
+  HashMatcher taker(in, left, places);
   const std::vector<MemoryRun> runs = left.Runs();
-  SSI_TRY(WriteRecord(stream, RecordType::kLeft,
+  SSI_TRY(WriteRecord(stream, RecordType::kRetained,
                       {BytesOf(taker.seed()), std::as_bytes(std::span(runs))}));
   std::vector<std::byte> buffer;
   for (;;) {
     SSI_ASSIGN(const Record record, ReadRecord(stream, buffer));
-    if (record.type != RecordType::kOffer) {
+    if (record.type != RecordType::kPageHashes) {
       return Fail(ErrorCode::kProtocol, "bulk: no offer");
     }
     if (record.payload.empty()) {
       return {};
     }
     SSI_ASSIGN(const auto answers,
-               taker.Answer(ArrayOf<Offer>(record.payload)));
-    SSI_TRY(WriteRecord(stream, RecordType::kGot, {answers}));
+               taker.Answer(ArrayOf<PageHash>(record.payload)));
+    SSI_TRY(WriteRecord(stream, RecordType::kAck, {answers}));
   }
 }
 

@@ -3,10 +3,10 @@
 // and image_stream.cc run this exchange before the reply to kStaging or kImage:
 //
 // 1. The receiver sends kLeft: a hash seed and the retained ranges.
-// 2. The sender sends kOffer: addresses and hashes of pages.
-// 3. The receiver copies the matching pages into place and replies with kGot:
+// 2. The sender sends kPageHashes: addresses and hashes of pages.
+// 3. The receiver copies the matching pages into place and replies with kAck:
 //    one byte per page, 1 if it is not needed.
-// 4. Steps 2 and 3 repeat until an empty kOffer.
+// 4. Steps 2 and 3 repeat until an empty kPageHashes.
 //
 // Comparing hashes (128-bit XXH3) avoids tracking the process's writes while it
 // is remote, and copes with the kernel reclaiming retained pages silently.
@@ -25,7 +25,7 @@ namespace ssi::migration {
 // Sender side, after a kLeft record with `payload`. Returns the subset of
 // `pages` of process `from` that need not be sent. Setting `enough` stops it
 // early.
-Result<std::vector<MemoryRun>> OfferPages(proto::BulkStream& stream,
+Result<std::vector<MemoryRun>> SendPageHashes(proto::BulkStream& stream,
                                           std::span<const std::byte> payload,
                                           HostPid from,
                                           const std::vector<MemoryRun>& pages,
@@ -33,7 +33,7 @@ Result<std::vector<MemoryRun>> OfferPages(proto::BulkStream& stream,
 
 // Receiver side; a no-op without retained pages. `left` locates them in process
 // `in`, and `places` gives each page's destination in that process. Blocks.
-Status TakeOffers(proto::BulkStream& stream, HostPid in, const StagingArea& left,
+Status MatchPageHashes(proto::BulkStream& stream, HostPid in, const StagingArea& left,
                   const StagingArea& places);
 
 }  // namespace ssi::migration

@@ -19,7 +19,7 @@ namespace ssi::migration {
 namespace {
 
 // Bytes sent between two checks of whether to continue.
-constexpr std::uint64_t kAtOnce = std::uint64_t{2} << 20;
+constexpr std::uint64_t kBytesPerCheck = std::uint64_t{2} << 20;
 
 struct StagingHeader {
   std::int64_t number = 0;
@@ -28,8 +28,8 @@ struct StagingHeader {
 
 }  // namespace
 
-bool IsWorthRounds(HostPid pid) {
-  return PrivateMemoryOf(pid) >= kWorthRounds && !HasExited(pid) &&
+bool IsWorthPreCopy(HostPid pid) {
+  return PrivateMemoryOf(pid) >= kMinPreCopyBytes && !HasExited(pid) &&
          PinnedPages(pid).has_value();
 }
 
@@ -58,7 +58,7 @@ Result<bool> PreCopySender::Begin(proto::BulkStream& stream) {
   const auto vmas = ReadVmaRanges(rounds_.pid()).value_or(std::vector<Vma>());
   const auto pages = rounds_.Rest(LargeAreas(vmas));
   const auto site = FindFree(vmas, SiteSize(1), kSiteFrom, kSiteLimit);
-  if (!pages || !site || SizeOf(pages->contents) < kWorthRounds / 2) {
+  if (!pages || !site || SizeOf(pages->contents) < kMinPreCopyBytes / 2) {
     return false;
   }
   StagingArea staging = StagingArea::For(vmas, pages->contents);
@@ -70,16 +70,16 @@ Result<bool> PreCopySender::Begin(proto::BulkStream& stream) {
                        std::as_bytes(std::span(staging.parts))}));
   std::vector<std::byte> buffer;
   SSI_ASSIGN(Record answer, ReadRecord(stream, buffer));
-  if (answer.type == RecordType::kLeft) {
+  if (answer.type == RecordType::kRetained) {
     // Write-protect before hashing, so that later changes are sent afterwards.
     const auto all = rounds_.Take().written;
-    SSI_ASSIGN(sent_, OfferPages(stream, answer.payload, rounds_.pid(),
+    SSI_ASSIGN(sent_, SendPageHashes(stream, answer.payload, rounds_.pid(),
                                  Common(all, staging.Runs()), expedited_));
     rounds_.Owe(Without(all, sent_));
     outcome_.spared = SizeOf(sent_);
     SSI_ASSIGN(answer, ReadRecord(stream, buffer));
   }
-  if (answer.type != RecordType::kGot) {
+  if (answer.type != RecordType::kAck) {
     return Fail(ErrorCode::kProtocol, "bulk: no word of the receiver");
   }
   staging_ = answer.payload.empty() ? StagingArea() : std::move(staging);
@@ -95,14 +95,14 @@ Status PreCopySender::SendRounds(proto::BulkStream& stream) {
     SSI_ASSIGN(goes_on, SendRound(stream, Common(written, staging_.Runs())));
     ++outcome_.rounds;
   }
-  if (goes_on && done.back().written > kWorthRounds) {
-    const std::uint64_t rest = WrittenSince();
-    outcome_.outrun = rest > kWorthRounds ? rest : 0;
+  if (goes_on && done.back().written > kMinPreCopyBytes) {
+    const std::uint64_t rest = DirtyBytes();
+    outcome_.outrun = rest > kMinPreCopyBytes ? rest : 0;
   }
   return {};
 }
 
-std::uint64_t PreCopySender::WrittenSince() const {
+std::uint64_t PreCopySender::DirtyBytes() const {
   const auto vmas = ReadVmaRanges(rounds_.pid()).value_or(std::vector<Vma>());
   const auto pages = rounds_.Rest(LargeAreas(vmas));
   return pages ? SizeOf(pages->written) : 0;
@@ -118,9 +118,9 @@ Result<bool> PreCopySender::SendRound(proto::BulkStream& stream,
   std::uint64_t done = 0;
   std::uint64_t look_at = all / 4;
   for (std::size_t next = 0; next < written.size();) {
-    const bool looks = done >= look_at && all >= kWorthRounds;
+    const bool looks = done >= look_at && all >= kMinPreCopyBytes;
     look_at += looks ? all / 4 : 0;
-    if (looks && WrittenSince() >= all / 10 * 8) {
+    if (looks && DirtyBytes() >= all / 10 * 8) {
       outcome_.outrun = all;
     }
     if (expedited_ || outcome_.outrun != 0) {
@@ -128,7 +128,7 @@ Result<bool> PreCopySender::SendRound(proto::BulkStream& stream,
           {written.begin() + static_cast<std::ptrdiff_t>(next), written.end()});
       return false;
     }
-    CapturedMemory some{TakeSome(written, next, kAtOnce), {}, {}};
+    CapturedMemory some{TakeSome(written, next, kBytesPerCheck), {}, {}};
     some.over_files = Common(some.contents, before);
     done += SizeOf(some.contents);
     SSI_TRY(SendSome(stream, some));
@@ -197,7 +197,7 @@ Result<CapturedMemory> PreCopySender::End(proto::BulkStream& stream,
 
 // ---- the receiver -----------------------------------------------------------
 
-Result<PreCopy> TakeAhead(std::span<const std::byte> payload) {
+Result<PreCopy> ParseStagingRecord(std::span<const std::byte> payload) {
   if (payload.size() < sizeof(StagingHeader) + sizeof(StagingPart) ||
       payload.size() >
           sizeof(StagingHeader) + StagingArea::kMostParts * sizeof(StagingPart)) {
@@ -218,14 +218,14 @@ Result<PreCopy> TakeAhead(std::span<const std::byte> payload) {
 Result<Staged> ReadPreCopy(proto::BulkStream& stream, const StagingArea& staging,
                          std::optional<HostPid> into) {
   const std::byte yes{1};
-  SSI_TRY(WriteRecord(stream, RecordType::kGot,
+  SSI_TRY(WriteRecord(stream, RecordType::kAck,
                       {BytesOf(yes).first(into ? 1 : 0)}));
   PageWriter writer(into.value_or(HostPid{}));
   std::vector<std::byte> buffer;
   while (into) {
     SSI_ASSIGN(const Record record, ReadRecord(stream, buffer));
     if (record.type == RecordType::kPages) {
-      SSI_ASSIGN(const auto batch, TakePages(record.payload, {staging.Whole()}));
+      SSI_ASSIGN(const auto batch, ParsePagesRecord(record.payload, {staging.Whole()}));
       SSI_TRY(writer.Write(batch.runs, batch.data));
       continue;
     }

@@ -5,7 +5,7 @@
 //
 //   sender                                   receiver
 //     | kStaging: staging area layout ---------> |
-//     | <----------- kGot: whether it was mapped |   if not, pre-copy ends
+//     | <----------- kAck: whether it was mapped |   if not, pre-copy ends
 //     | kPages --------------------------------> |   repeated
 //     |   (the process is frozen)                |
 //     | kStaged: the ranges still valid -------> |
@@ -27,12 +27,12 @@ namespace ssi::migration {
 
 // Minimum size for pre-copy. Less memory can be sent in about the time that it
 // takes to stop a process twice.
-inline constexpr std::uint64_t kWorthRounds = std::uint64_t{32} << 20;
+inline constexpr std::uint64_t kMinPreCopyBytes = std::uint64_t{32} << 20;
 
 // Returns true if pre-copy is worthwhile. Callers also exclude a process that
 // shares memory: its peers may write to its private memory too
 // (process_vm_writev), which dirty tracking does not always detect.
-bool IsWorthRounds(HostPid pid);
+bool IsWorthPreCopy(HostPid pid);
 
 // Statistics of a pre-copy.
 struct PreCopyOutcome {
@@ -70,7 +70,7 @@ class PreCopySender {
   Result<bool> SendRound(proto::BulkStream& stream,
                          std::vector<MemoryRun> written);
   Status SendSome(proto::BulkStream& stream, const CapturedMemory& some);
-  [[nodiscard]] std::uint64_t WrittenSince() const;
+  [[nodiscard]] std::uint64_t DirtyBytes() const;
 
   HomePid number_;
   PreCopyRounds rounds_;
@@ -86,7 +86,7 @@ struct PreCopy {
   RemoteAddr site{};  // a free address range for an agent
   StagingArea staging;
 };
-Result<PreCopy> TakeAhead(std::span<const std::byte> payload);
+Result<PreCopy> ParseStagingRecord(std::span<const std::byte> payload);
 // Receives pre-copied pages. `into` is the process that holds the staging area,
 // or nullopt if none could be mapped. Blocks until the source process is
 // frozen; its image follows.

@@ -36,11 +36,11 @@ class Progress {
 
   [[nodiscard]] std::uint64_t bytes() const { return bytes_; }
   // Returns the time without progress, as of the last sample.
-  [[nodiscard]] Nanos Standstill() const { return looked_ - last_; }
+  [[nodiscard]] Nanos StallTime() const { return looked_ - last_; }
   // Returns the time until the next sample, or zero if the stall has reached
   // `limit`.
   [[nodiscard]] Nanos Left(Nanos limit) const {
-    return std::clamp(limit - Standstill(), Nanos(0), kLook);
+    return std::clamp(limit - StallTime(), Nanos(0), kLook);
   }
 
  private:

@@ -52,7 +52,7 @@ Status WritePages(proto::BulkStream& stream, const PageBatch& batch) {
       {BytesOf(count), std::as_bytes(std::span(batch.runs)), batch.data});
 }
 
-Result<PageBatch> TakePages(std::span<const std::byte> payload,
+Result<PageBatch> ParsePagesRecord(std::span<const std::byte> payload,
                             const std::vector<MemoryRun>& announced) {
   std::uint32_t count = 0;
   if (payload.size() < sizeof count) {
@@ -84,14 +84,14 @@ Result<Record> ReadRecord(proto::BulkStream& stream,
                           std::vector<std::byte>& buffer) {
   // A batch of the reader, its runs (at worst one for each page), and the
   // count.
-  constexpr std::size_t kMostRecord =
+  constexpr std::size_t kMaxRecordSize =
       PageReader::kBatchSize +
       PageReader::kBatchSize / kPageSize * sizeof(MemoryRun) + 64;
   RecordHead head;
   SSI_TRY(stream.Read(std::as_writable_bytes(std::span(&head, 1))));
   const bool is_large =
       head.type == RecordType::kImage || head.type == RecordType::kStaged;
-  if (head.length > (is_large ? kMostImage : kMostRecord)) {
+  if (head.length > (is_large ? kMaxImageSize : kMaxRecordSize)) {
     return Fail(ErrorCode::kProtocol, "bulk: record of {} bytes", head.length);
   }
   buffer.resize(std::max<std::size_t>(buffer.size(), head.length));

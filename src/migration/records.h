@@ -21,11 +21,11 @@ enum class RecordType : std::uint32_t {
   kFile = 3,
   kPages = 4,
   kEnd = 5,
-  kGot = 6,
+  kAck = 6,
   kStaging = 7,
   kStaged = 8,
-  kLeft = 9,
-  kOffer = 10,
+  kRetained = 9,
+  kPageHashes = 10,
 };
 
 struct RecordHead {
@@ -34,7 +34,7 @@ struct RecordHead {
 };
 
 // Enough for an image of 130,000 mappings with the runs of their contents.
-inline constexpr std::size_t kMostImage = std::size_t{64} << 20;
+inline constexpr std::size_t kMaxImageSize = std::size_t{64} << 20;
 
 template <typename T>
 std::span<const std::byte> BytesOf(const T& value) {
@@ -54,7 +54,7 @@ Status WriteRecord(proto::BulkStream& stream, RecordType type,
                    std::initializer_list<std::span<const std::byte>> parts);
 Status WritePages(proto::BulkStream& stream, const PageBatch& batch);
 // Parses a kPages record. Pages outside `announced` are a protocol error.
-Result<PageBatch> TakePages(std::span<const std::byte> payload,
+Result<PageBatch> ParsePagesRecord(std::span<const std::byte> payload,
                             const std::vector<MemoryRun>& announced);
 
 // `payload` points into the buffer passed to ReadRecord().

@@ -48,7 +48,7 @@ std::span<const Rule<TargetMachine>> TargetMachine::Rules() {
 Actions TargetMachine::On(const Event& event) {
   Actions out;
   const auto* rule = FindRule(Rules(), state_, KeyOf(event));
-  if (IsOfAnother(event, move_)) {
+  if (IsForOtherMigration(event, move_)) {
     Ignore(event, out);
   } else if (rule == nullptr || HasWrongSender(event)) {
     Unexpected(event, out);
@@ -74,7 +74,7 @@ void TargetMachine::Unexpected(const Event& event, Actions& out) {
   bool before_go = state_ != State::kIdle && state_ != State::kStarting &&
                    state_ != State::kDone;
   if (std::holds_alternative<Received>(event) && before_go) {
-    TellFailed(Outcome::kStayed, "protocol error: " + text, out);
+    SendFailed(Outcome::kStayed, "protocol error: " + text, out);
   } else {
     out.push_back(Note{"unexpected: " + text});
   }
@@ -112,7 +112,7 @@ void TargetMachine::OnRebuilt(const Rebuilt& rebuilt, Actions& out) {
 // ---- failures before GO ----------------------------------------------------
 
 void TargetMachine::OnStepFailed(const StepFailed& failed, Actions& out) {
-  TellFailed(Outcome::kStayed, failed.reason, out);
+  SendFailed(Outcome::kStayed, failed.reason, out);
 }
 
 void TargetMachine::OnAbort(const Abort& abort, Actions& out) {
@@ -134,7 +134,7 @@ void TargetMachine::Discard(Outcome outcome, const std::string& reason,
   Finish(outcome, reason, out);
 }
 
-void TargetMachine::TellFailed(Outcome outcome, const std::string& reason,
+void TargetMachine::SendFailed(Outcome outcome, const std::string& reason,
                                Actions& out) {
   out.push_back(DiscardRebuild{reason});
   out.push_back(Send{Role::kHome, Failed{move_, reason}});
@@ -179,7 +179,7 @@ void TargetMachine::OnStarted(const Started& /*started*/, Actions& out) {
 }
 
 void TargetMachine::OnStartFailed(const StepFailed& failed, Actions& out) {
-  TellFailed(Outcome::kLost, failed.reason, out);
+  SendFailed(Outcome::kLost, failed.reason, out);
 }
 
 // The process runs here or nowhere. From now on the watchdog covers it like any

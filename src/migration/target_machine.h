@@ -63,9 +63,9 @@ class TargetMachine {
 
   void Unexpected(const Event& event, Actions& out);
   void Ignore(const Event& event, Actions& out);
-  // Discards everything; TellFailed also sends FAILED to home.
+  // Discards everything; SendFailed also sends FAILED to home.
   void Discard(Outcome outcome, const std::string& reason, Actions& out);
-  void TellFailed(Outcome outcome, const std::string& reason, Actions& out);
+  void SendFailed(Outcome outcome, const std::string& reason, Actions& out);
   void Finish(Outcome outcome, std::string reason, Actions& out);
 
   MoveId move_;

@@ -12,7 +12,7 @@ EventKey KeyOf(const Event& event) {
   return {event.index(), 0};
 }
 
-bool IsOfAnother(const Event& event, MoveId move) {
+bool IsForOtherMigration(const Event& event, MoveId move) {
   const auto* received = std::get_if<Received>(&event);
   return received != nullptr && MoveOf(received->message) != move;
 }
@@ -21,7 +21,7 @@ bool IsStale(const Event& event, MoveId move, TimerSlot& timer) {
   if (const auto* fired = std::get_if<TimerFired>(&event)) {
     return !timer.Fired(fired->kind);
   }
-  return IsOfAnother(event, move);
+  return IsForOtherMigration(event, move);
 }
 
 bool HasWrongSender(const Event& event) {

@@ -311,7 +311,7 @@ Status JobHost::Begin() {
   space_.emplace(std::move(space));
   SSI_ASSIGN(
       watchdog_,
-      Watchdog::Start(migration::WatchdogFor(InNanos(setup_.grace_seconds()))));
+      Watchdog::Start(migration::WatchdogTimeoutFor(InNanos(setup_.grace_seconds()))));
   heard_ = clock_.Boot();
   watchdog_->Heard(heard_);
   SSI_ASSIGN(UniqueFd init, PidFdOpen(Raw(space_->init())));

@@ -131,7 +131,7 @@ void JobHost::TakeCalls(UniqueFd socket, const proto::TlsContext& context) {
     };
     channel_ = std::make_unique<proto::SteadyChannel>(
         loop_, std::move(callbacks),
-        migration::SilenceFor(InNanos(setup_.grace_seconds())));
+        migration::IdleTimeoutFor(InNanos(setup_.grace_seconds())));
   }
   if (state_ == State::kExpecting || state_ == State::kMaking) {
     return;  // there is no job for home to claim yet
@@ -149,7 +149,7 @@ void JobHost::Send(proto::FrameType type, std::uint64_t stream,
 // The watchdog covers the case that this process hangs.
 void JobHost::WatchHome() {
   const Nanos grace = InNanos(setup_.grace_seconds());
-  if (clock_.Boot() - heard_ > migration::GuestEndFor(grace)) {
+  if (clock_.Boot() - heard_ > migration::GuestTimeoutFor(grace)) {
     spdlog::error("job {} ends here: its home is out of reach", setup_.job());
     End("its home is out of reach");
     return;

@@ -11,7 +11,7 @@ JobHostLink::JobHostLink(Loop& loop, const Clock& clock,
                          Hooks hooks)
     : hooks_(std::move(hooks)),
       line_(loop, clock, grace, LineHooks()),
-      channel_(loop, ChannelCallbacks(), migration::SilenceFor(grace)) {
+      channel_(loop, ChannelCallbacks(), migration::IdleTimeoutFor(grace)) {
   line_.Begin(where);
 }
 

@@ -23,12 +23,12 @@ void GuestSource::Connect(const wire::SessionOpened& where,
     ready(passed);
     return;
   }
-  outbound_ = std::make_unique<migration::Outbound>(
+  outbound_ = std::make_unique<migration::BulkClient>(
       process_.places.loop, where, proto::Purpose::kImage, std::move(ready));
 }
 
 bool GuestSource::WithLink(std::function<void(migration::BulkLink&)> then) {
-  if (route_ == Route::kHome && !process_.memory->Spent()) {
+  if (route_ == Route::kHome && !process_.memory->IsBroken()) {
     process_.memory->WhenGood(
         [this, then = std::move(then)] { then(*process_.memory); });
     return true;
@@ -61,7 +61,7 @@ void GuestSource::OnRounds(const wire::Move& move) {
   if (word == wire::Rounds::SEND && !pre_copy_) {
     move_ = move.move();
     Begin(move.rounds().onward() ? Route::kOnward : Route::kHome);
-    process_.guest->IsWorthRounds() ? Track(0) : SaySent({});
+    process_.guest->IsWorthPreCopy() ? Track(0) : SaySent({});
   } else if (word == wire::Rounds::STOP) {
     Close();
   } else if (pre_copy_) {

@@ -11,7 +11,7 @@
 
 #include "migration/image_stream.h"
 #include "migration/migration_driver.h"
-#include "migration/outbound.h"
+#include "migration/bulk_client.h"
 #include "remote/away_process.h"
 
 namespace ssi {
@@ -68,7 +68,7 @@ class GuestSource : public migration::SourceEndpoint {
   AwayProcess& process_;
   Hooks hooks_;
   Route route_ = Route::kHome;
-  std::unique_ptr<migration::Outbound> outbound_;
+  std::unique_ptr<migration::BulkClient> outbound_;
   std::uint64_t sent_bytes_ = 0;
   std::uint64_t move_ = 0;  // id of the migration being pre-copied
   std::shared_ptr<migration::PreCopySender> pre_copy_;

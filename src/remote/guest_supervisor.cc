@@ -133,7 +133,7 @@ Status GuestSupervisor::OnSetup(const wire::GuestSetup& setup) {
   job_ = setup.job();
   if (!watchdog_) {
     SSI_ASSIGN(watchdog_,
-               Watchdog::Start(migration::WatchdogFor(policy_.grace)));
+               Watchdog::Start(migration::WatchdogTimeoutFor(policy_.grace)));
     hashes_ = std::make_unique<HashCache>(RuntimeDir() + "/hashes");
     files_ = std::make_unique<LocalFiles>(*hashes_, directories_);
     EndIfIdle();

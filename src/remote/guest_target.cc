@@ -21,7 +21,7 @@ namespace {
 
 constexpr std::chrono::milliseconds kDirectoriesLimit{1000};
 
-std::vector<HomePid> NumbersOf(const migration::Beginning& first) {
+std::vector<HomePid> NumbersOf(const migration::FirstRecord& first) {
   if (const auto* pre_copy = std::get_if<migration::PreCopy>(&first)) {
     return {pre_copy->number};
   }
@@ -110,7 +110,7 @@ void GuestTarget::PrepareSandbox() {
 // ---- the image and its memory -----------------------------------------------
 
 void GuestTarget::Receive() {
-  if (process_.memory->Spent()) {
+  if (process_.memory->IsBroken()) {
     Fail(Error{ErrorCode::kGone, "the connection for its memory is lost", 0});
     return;
   }
@@ -133,9 +133,9 @@ void GuestTarget::ReadImage(const std::optional<StagingArea>& pre_copy) {
   const auto into =
       process_.guest ? std::optional(process_.guest->pid()) : std::nullopt;
   auto read = [arrived, pre_copy,
-               into](proto::BulkStream& bulk) -> Result<migration::Beginning> {
+               into](proto::BulkStream& bulk) -> Result<migration::FirstRecord> {
     if (!pre_copy) {
-      return migration::ReadBeginning(bulk);
+      return migration::ReadFirstRecord(bulk);
     }
     SSI_ASSIGN(arrived->staged, migration::ReadPreCopy(bulk, *pre_copy, into));
     return migration::ReadImage(bulk);
@@ -214,7 +214,7 @@ void GuestTarget::OnImage(Arrived arrived) {
     return;
   }
   first_ =
-      std::make_shared<const migration::Beginning>(*std::move(arrived.first));
+      std::make_shared<const migration::FirstRecord>(*std::move(arrived.first));
   // The pids may still be in use if the process left this node a moment ago.
   process_.places.sandbox.WhenFree(
       NumbersOf(*first_), [this, weak = std::weak_ptr(first_)] {

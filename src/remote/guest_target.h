@@ -54,7 +54,7 @@ class GuestTarget : public migration::TargetEndpoint {
   // `pre_copy` is set if pre-copied pages precede the image.
   void ReadImage(const std::optional<StagingArea>& pre_copy);
   struct Arrived {
-    Result<migration::Beginning> first;
+    Result<migration::FirstRecord> first;
     Staged staged;
     std::vector<FileTable::Opened> opened;  // the image's shared files
   };
@@ -70,7 +70,7 @@ class GuestTarget : public migration::TargetEndpoint {
   Hooks hooks_;
   std::optional<wire::AskDetails> details_;  // during an arrival
   ClockOffsets shift_;
-  std::shared_ptr<const migration::Beginning> first_;  // until the Body exists
+  std::shared_ptr<const migration::FirstRecord> first_;  // until the Body exists
   Staged staged_;
   std::vector<FileTable::Opened> opened_;
   std::vector<std::pair<MappedFile, std::vector<MemoryRun>>> filling_;

@@ -29,7 +29,7 @@ RemoteJob::RemoteJob(AwayPlaces places, std::string job, proto::Key key, Hooks h
       key_(std::move(key)),
       hooks_(std::move(hooks)),
       channel_(places.loop, ChannelCallbacks(),
-               migration::SilenceFor(places.policy.grace)),
+               migration::IdleTimeoutFor(places.policy.grace)),
       memories_(places.loop),
       bytes_(places.loop, places.sandbox,
              [this](std::uint32_t file) {
@@ -255,7 +255,7 @@ void RemoteJob::OnProcessEnded(std::uint64_t number) {
 // connection since.
 void RemoteJob::OnReceived() {
   heard_at_ = std::max(heard_at_, looked_before_);
-  if (SinceHeard() > migration::GuestEndFor(places_.policy.grace)) {
+  if (SinceHeard() > migration::GuestTimeoutFor(places_.policy.grace)) {
     WatchHome();
     return;
   }
@@ -271,7 +271,7 @@ void RemoteJob::WatchHome() {
     return;
   }
   looked_before_ = std::exchange(looked_at_, places_.clock.Boot());
-  const Nanos limit = migration::GuestEndFor(places_.policy.grace);
+  const Nanos limit = migration::GuestTimeoutFor(places_.policy.grace);
   if (SinceHeard() > limit) {
     End(Error{ErrorCode::kGone,
               fmt::format("nothing was heard from home for {:.1f} s",

@@ -29,7 +29,7 @@ namespace ssi {
 //
 // Owner:      GuestSupervisor, until `ended` is called.
 // Threads:    tracer thread only.
-// Invariants: if home is silent for too long (migration::GuestEndFor), the
+// Invariants: if home is silent for too long (migration::GuestTimeoutFor), the
 //             guests are killed before home declares them lost.
 class RemoteJob {
  public:

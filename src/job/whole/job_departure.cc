@@ -414,7 +414,7 @@ void JobDeparture::Send() {
   const wire::JobHistory history = to_.history();
   wire::JobTerms terms = plan_.terms;
   *terms.mutable_history() = history;
-  AwaitProgress(migration::MakingLimit(MemoryBelow(root_)),
+  AwaitProgress(migration::JobRestoreLimit(MemoryBelow(root_)),
                 "did not make the job again in time");
   Work(
       [image = image_, node = to_.node, terms = std::move(terms),

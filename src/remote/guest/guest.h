@@ -107,8 +107,8 @@ class Guest final : private FileHolder, private Sharer {
   // `tracked` in it. That stop may never come. Another call, also with null,
   // replaces the callback.
   void Track(std::function<void(Result<DirtyPageTracker>)> tracked);
-  [[nodiscard]] bool IsWorthRounds() const {
-    return !shared_areas_.Any() && migration::IsWorthRounds(body_->pid());
+  [[nodiscard]] bool IsWorthPreCopy() const {
+    return !shared_areas_.Any() && migration::IsWorthPreCopy(body_->pid());
   }
   // Stops the process. `frozen` is called when no thread runs user code. After
   // Settle(), `settled` is called when no forwarded syscall is outstanding.

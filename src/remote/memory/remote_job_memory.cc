@@ -173,7 +173,7 @@ Status RemoteJobMemory::OnWord(std::uint64_t number,
     Settle(ownership, State::kAtHome);
   } else if (word.kind == Kind::kGoes && ownership.state == State::kAsked) {
     ownership.size = word.offset;
-    ownership.size > migration::LargestToFollow() ? GiveUp(ownership)
+    ownership.size > migration::MaxMigratableSharedSize() ? GiveUp(ownership)
                                              : Hold(ownership, State::kToArrive);
   } else if (word.kind == Kind::kComes && ownership.state == State::kHere) {
     Hold(ownership, State::kToLeave);

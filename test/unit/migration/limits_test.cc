@@ -15,7 +15,7 @@ TEST_CASE("the remote watchdog expires before home's grace period", "[migration]
   for (Nanos wish : {Nanos(0), Nanos(seconds(5)), Nanos(seconds(17)),
                      kGracePeriod, Nanos(hours(48)), Nanos::max()}) {
     Nanos grace = BoundedGrace(wish);
-    Nanos watchdog = WatchdogFor(wish);
+    Nanos watchdog = WatchdogTimeoutFor(wish);
     CHECK(watchdog > seconds(2));  // it survives a lost heartbeat or two
     // The worst: home's clock 1 % fast, the other 1 % slow, and the last
     // message 1.9 s under way after home closed the connection.
@@ -27,8 +27,8 @@ TEST_CASE("the remote watchdog expires before home's grace period", "[migration]
 
 TEST_CASE("the restore of a whole job of any size gets enough time",
           "[migration]") {
-  CHECK(MakingLimit(std::uint64_t{10} << 30U) == seconds(60 + 160));
-  CHECK(MakingLimit(std::numeric_limits<std::uint64_t>::max()) ==
+  CHECK(JobRestoreLimit(std::uint64_t{10} << 30U) == seconds(60 + 160));
+  CHECK(JobRestoreLimit(std::numeric_limits<std::uint64_t>::max()) ==
         seconds(60 + 3600));
 }
 

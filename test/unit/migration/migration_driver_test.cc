@@ -118,7 +118,7 @@ class Decider : public HomeEnd {
  public:
   explicit Decider(Steps& steps) : steps_(steps) {}
   void StartPreCopy() override {}
-  void RecordPlace() override { steps_.emplace_back("record"); }
+  void RecordLocation() override { steps_.emplace_back("record"); }
   void BreakLink(Role peer) override {
     steps_.push_back(std::string("break link to ") + NameOf(peer));
   }

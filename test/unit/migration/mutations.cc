@@ -93,7 +93,7 @@ void DestroyWithGo(const World& /*world*/, const Event& /*event*/,
 void ForgetPlace(const World& /*world*/, const Event& /*event*/,
                  Actions& actions) {
   std::erase_if(actions, [](const Action& action) {
-    return std::holds_alternative<RecordPlace>(action);
+    return std::holds_alternative<RecordLocation>(action);
   });
 }
 

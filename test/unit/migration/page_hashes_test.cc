@@ -42,12 +42,12 @@ struct Return {
         *proto::BulkStream::Server(std::move(far), proto::test::TestContext());
     taken = std::async(std::launch::async, [this]() -> Status {
       SSI_TRY(home->Handshake());
-      return TakeOffers(*home, HostPid{::getpid()},
+      return MatchPageHashes(*home, HostPid{::getpid()},
                         {{{RunOf(program), RunOf(left).address}}},
                         {{{RunOf(program), RunOf(place).address}}});
     });
     REQUIRE(away->Handshake());
-    REQUIRE(Read().type == RecordType::kLeft);
+    REQUIRE(Read().type == RecordType::kRetained);
   }
   Record Read() {
     last = ReadRecord(*away, buffer).value_or(Record());
@@ -70,7 +70,7 @@ TEST_CASE("only retained pages with matching hashes are reused") {
   way.program[70] = {};             // nothing is there any more
   way.left[99] = {};                // the kernel has taken it
   const auto there =
-      OfferPages(*way.away, way.last.payload, HostPid{::getpid()},
+      SendPageHashes(*way.away, way.last.payload, HostPid{::getpid()},
                  {RunOf(way.program)}, false);
   REQUIRE(there);
   CHECK(way.taken.get());
@@ -89,7 +89,7 @@ TEST_CASE(
   const MemoryRun run = RunOf(way.program);
   const std::array<std::array<std::uint64_t, 3>, 4> offers = {
       {{0}, {~std::uint64_t{0}}, {run.address + run.size}, {run.address + 1}}};
-  REQUIRE(WriteRecord(*way.away, RecordType::kOffer, {BytesOf(offers)}));
+  REQUIRE(WriteRecord(*way.away, RecordType::kPageHashes, {BytesOf(offers)}));
   CHECK(ArrayOf<char>(way.Read().payload) == std::vector<char>(4));
   REQUIRE(WriteRecord(*way.away, RecordType::kImage, {}));
   const Status taken = way.taken.get();
@@ -108,7 +108,7 @@ TEST_CASE("a staging area with out-of-range addresses is refused") {
     } record{.parts = {{{{kSize, kSize}, kAt},
                         middle,
                         {{8 * kSize, kSize}, kAt + 2 * kSize}}}};
-    return TakeAhead(BytesOf(record)).has_value();
+    return ParseStagingRecord(BytesOf(record)).has_value();
   };
   CHECK(is_taken({{4 * kSize, kSize}, kAt + kSize}));
   CHECK_FALSE(is_taken({{4 * kSize, kSize}, 0x400000}));

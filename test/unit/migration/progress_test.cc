@@ -34,7 +34,7 @@ TEST_CASE("a migration without progress times out", "[migration]") {
     progress.Look(300, now);
   }
   CHECK(now == kBegin + 1s + kLimit);
-  CHECK(progress.Standstill() == kLimit);
+  CHECK(progress.StallTime() == kLimit);
   // A step without bytes counts, too.
   progress.Step(now);
   CHECK(progress.Left(kLimit) == Progress::kLook);

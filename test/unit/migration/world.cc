@@ -109,7 +109,7 @@ void World::Do(Role role, const Finished& end) {
 void World::Do(Role role, const StartPreCopy& /*send*/) {
   work[Index(role)] = Work::kStartPreCopy;
 }
-void World::Do(Role /*role*/, const RecordPlace& /*record*/) {
+void World::Do(Role /*role*/, const RecordLocation& /*record*/) {
   place = Role::kTarget;
 }
 void World::Do(Role role, const BreakLink& broken) {

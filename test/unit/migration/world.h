@@ -224,7 +224,7 @@ struct World {
   void Do(Role role, const StopTimer& stop);
   void Do(Role role, const Finished& end);
   void Do(Role role, const StartPreCopy& send);
-  void Do(Role role, const RecordPlace& record);
+  void Do(Role role, const RecordLocation& record);
   void Do(Role role, const BreakLink& broken);
   void Do(Role role, const FreezeProcess& freeze);
   void Do(Role role, const CancelHomeCalls& cancel);

@@ -1,10 +1,10 @@
-#include "migration/outbound.h"
+#include "migration/bulk_client.h"
 
 #include <utility>
 
 namespace ssi::migration {
 
-Outbound::Outbound(Loop& loop, const wire::SessionOpened& where,
+BulkClient::BulkClient(Loop& loop, const wire::SessionOpened& where,
                    proto::Purpose purpose, std::function<void(Status)> ready)
     : link_(loop), report_(std::move(ready)) {
   dial_ =
@@ -17,7 +17,7 @@ Outbound::Outbound(Loop& loop, const wire::SessionOpened& where,
       });
 }
 
-void Outbound::Open(proto::Dial::Dialed dialed) {
+void BulkClient::Open(proto::Dial::Dialed dialed) {
   auto stream =
       proto::BulkStream::Client(std::move(dialed.socket), dialed.context);
   if (!stream) {
@@ -28,7 +28,7 @@ void Outbound::Open(proto::Dial::Dialed dialed) {
              [this](Status status) { Report(std::move(status)); });
 }
 
-void Outbound::Report(Status status) {
+void BulkClient::Report(Status status) {
   // The callback may destroy this object.
   auto report = std::move(report_);
   report(std::move(status));

@@ -1,8 +1,8 @@
 // Client side of a bulk connection: dials a remote job and performs the TLS
 // handshake. Used by home (deputy/remote_job_link.h), and by the source of a
 // migration between two remote nodes (remote/guest_source.h).
-#ifndef SSI_MIGRATION_OUTBOUND_H_
-#define SSI_MIGRATION_OUTBOUND_H_
+#ifndef SSI_MIGRATION_BULK_CLIENT_H_
+#define SSI_MIGRATION_BULK_CLIENT_H_
 
 #include <functional>
 #include <memory>
@@ -19,16 +19,16 @@ namespace ssi::migration {
 // Owner:   the sender or receiver of images. Destruction cancels the running
 //          operation.
 // Threads: event loop thread only.
-class Outbound {
+class BulkClient {
  public:
   // Calls `ready` once, when the connection is usable or has failed.
-  Outbound(Loop& loop, const wire::SessionOpened& where, proto::Purpose purpose,
+  BulkClient(Loop& loop, const wire::SessionOpened& where, proto::Purpose purpose,
            std::function<void(Status)> ready);
-  ~Outbound() = default;
-  Outbound(const Outbound&) = delete;
-  Outbound& operator=(const Outbound&) = delete;
-  Outbound(Outbound&&) = delete;
-  Outbound& operator=(Outbound&&) = delete;
+  ~BulkClient() = default;
+  BulkClient(const BulkClient&) = delete;
+  BulkClient& operator=(const BulkClient&) = delete;
+  BulkClient(BulkClient&&) = delete;
+  BulkClient& operator=(BulkClient&&) = delete;
 
   [[nodiscard]] BulkLink& link() { return link_; }
 
@@ -43,4 +43,4 @@ class Outbound {
 
 }  // namespace ssi::migration
 
-#endif  // SSI_MIGRATION_OUTBOUND_H_
+#endif  // SSI_MIGRATION_BULK_CLIENT_H_
