@@ -55,7 +55,7 @@ Status CaptureRseq(const Tracee& tracee, ThreadImage& thread) {
 Status CheckRseqIsKnown(CallRunner& runner, const ThreadImage& thread) {
   constexpr std::uint64_t kKernelAddress = 0xffff'8000'0000'0000;
   std::array<AgentCall, 1> probe = {
-      {{SYS_rseq, {kKernelAddress, kRseqFirstSize, 0, 0}, 0}}};
+      {{SYS_rseq, {kKernelAddress, kRseqOriginalSize, 0, 0}, 0}}};
   SSI_TRY(thread.rseq.area == 0 ? runner.Run(probe) : Status());
   return probe[0].result != -EINVAL
              ? Status()
@@ -143,7 +143,7 @@ Status CaptureLimits(HostPid pid, ProcessImage& image) {
 // If the thread was preempted just before restart_syscall(2), which only the
 // kernel issues, rewrites its registers as if the wait had just been
 // interrupted.
-void BackIntoWait(HostPid pid, Registers& registers) {
+void UndoPendingRestart(HostPid pid, Registers& registers) {
   constexpr std::size_t kLength = 2;  // of a syscall instruction
   if (!registers.InCall() && registers.result() == SYS_restart_syscall &&
       FindSyscallInstruction(pid, Raw(registers.ip()),
@@ -158,7 +158,7 @@ Result<ThreadImage> CaptureThread(const Tracee& tracee, HomePid tid) {
   ThreadImage thread;
   thread.tid = tid;
   SSI_ASSIGN(thread.registers, tracee.GetRegisters());
-  BackIntoWait(tracee.pid(), thread.registers);
+  UndoPendingRestart(tracee.pid(), thread.registers);
   SSI_ASSIGN(thread.extended_state, tracee.GetExtendedState());
   SSI_ASSIGN(thread.signal_mask, tracee.GetSignalMask());
   SSI_TRY(CaptureRseq(tracee, thread));
@@ -201,7 +201,7 @@ Status CaptureByCalls(CallRunner& runner, ProcessImage& image) {
       std::ranges::find(image.threads, false, &ThreadImage::exited);
   SSI_TRY(living != image.threads.end() ? CheckRseqIsKnown(runner, *living)
                                         : Status());
-  SSI_TRY(CaptureMovingParts(runner, image));
+  SSI_TRY(CaptureUntrackedState(runner, image));
   constexpr std::uint64_t kSlot = sizeof(KernelSigaction);
   std::vector<AgentCall> calls;
   for (std::uint64_t i = 0; i < kSignalCount; ++i) {
@@ -244,9 +244,9 @@ Result<std::int64_t> AllocatedKeys(CallRunner& runner) {
   // fails with ENOMEM for an allocated key, and with EINVAL for any other
   // (mm/mprotect.c, do_mprotect_pkey).
   constexpr std::uint64_t kNowhere = 0x7fff'ffff'f000;
-  constexpr std::uint64_t kMostKeys = 15;
+  constexpr std::uint64_t kMaxProtectionKey = 15;
   std::vector<AgentCall> calls;
-  for (std::uint64_t key = 1; key <= kMostKeys; ++key) {
+  for (std::uint64_t key = 1; key <= kMaxProtectionKey; ++key) {
     calls.push_back(
         {SYS_pkey_mprotect, {kNowhere, kPageSize, PROT_NONE, key}, 0});
   }
@@ -300,17 +300,17 @@ Status CaptureStates(CallRunner& runner, ProcessStates& states) {
 
 // Captures the local descriptor table (LDT), which very few programs have. The
 // kernel reports neither its size nor which entries are in use.
-Status CaptureDescriptors(CallRunner& runner, ProcessImage& image) {
-  constexpr std::size_t kMost = 3968;  // fits in a Body's scratch page
+Status CaptureLdt(CallRunner& runner, ProcessImage& image) {
+  constexpr std::size_t kMaxLdtBytes = 3968;  // fits in a Body's scratch page
   constexpr std::uint64_t kRead = 0;
   std::array<AgentCall, 1> call = {
-      AgentCall{SYS_modify_ldt, {kRead, Raw(runner.space()), kMost}, 0}};
+      AgentCall{SYS_modify_ldt, {kRead, Raw(runner.space()), kMaxLdtBytes}, 0}};
   SSI_TRY(runner.Run(call));
   image.descriptors.clear();
   if (call[0].result <= 0) {
     return {};  // no LDT, or no kernel support
   }
-  image.descriptors.resize(kMost / sizeof(std::uint64_t));
+  image.descriptors.resize(kMaxLdtBytes / sizeof(std::uint64_t));
   SSI_TRY(runner.Get(0, std::as_writable_bytes(std::span(image.descriptors))));
   return image.descriptors.back() == 0
              ? Status()
@@ -320,11 +320,11 @@ Status CaptureDescriptors(CallRunner& runner, ProcessImage& image) {
 
 }  // namespace
 
-Status CaptureMovingParts(CallRunner& runner, ProcessImage& image) {
+Status CaptureUntrackedState(CallRunner& runner, ProcessImage& image) {
   image.state_layout = StateLayout::Of(ThisCpu());
   SSI_TRY(CaptureStates(runner, image.states));
   SSI_ASSIGN(image.states.future_locks, ProbeFutureLocks(runner));
-  SSI_TRY(CaptureDescriptors(runner, image));
+  SSI_TRY(CaptureLdt(runner, image));
   std::array<AgentCall, 1> calls = {AgentCall{SYS_brk, {0}, 0}};
   SSI_TRY(runner.Run(calls));
   image.layout.brk = static_cast<std::uint64_t>(calls[0].result);
@@ -336,14 +336,14 @@ constexpr std::uint64_t kTidAnswer = 32;
 constexpr std::uint64_t kTscAnswer = 40;
 }  // namespace
 
-std::array<AgentCall, 3> ThreadQuestions(RemoteAddr space) {
+std::array<AgentCall, 3> ThreadStateQueries(RemoteAddr space) {
   return {
       AgentCall{SYS_sigaltstack, {0, Raw(space)}, 0},
       AgentCall{SYS_prctl, {PR_GET_TID_ADDRESS, Raw(space + kTidAnswer)}, 0},
       AgentCall{SYS_prctl, {PR_GET_TSC, Raw(space + kTscAnswer)}, 0}};
 }
 
-Status TakeThreadAnswers(CallRunner& runner, std::span<const AgentCall> answers,
+Status ReadThreadStateResults(CallRunner& runner, std::span<const AgentCall> answers,
                          ThreadImage& thread) {
   for (const auto& answer : answers) {
     if (answer.result != 0) {
@@ -381,13 +381,13 @@ void AddRegister(CallBatch& batch, const ThreadImage& thread) {
   const RseqConfiguration& rseq = thread.rseq;
   // The kernel rejects exactly one of the two registrations: the first if it
   // does not support that length, otherwise the second as a duplicate.
-  const bool longer = rseq.area != 0 && rseq.size != kRseqFirstSize;
+  const bool longer = rseq.area != 0 && rseq.size != kRseqOriginalSize;
   if (longer && !IsFeatureDisabled("rseq_lengths")) {
     batch.Add("rseq", SYS_rseq, {rseq.area, rseq.size, 0, rseq.signature},
               EINVAL);
   }
   if (rseq.area != 0) {
-    batch.Add("rseq", SYS_rseq, {rseq.area, kRseqFirstSize, 0, rseq.signature},
+    batch.Add("rseq", SYS_rseq, {rseq.area, kRseqOriginalSize, 0, rseq.signature},
               longer ? EINVAL : 0);
   }
   if (thread.robust_list != 0) {

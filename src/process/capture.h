@@ -38,18 +38,18 @@ Status CaptureFromProc(HostPid living, ProcessImage& image);
 Status CaptureByCalls(CallRunner& runner, ProcessImage& image);
 // Like CaptureByCalls(), for a caller that already tracks the actions and
 // settings: captures only brk and the state that can change unobserved.
-Status CaptureMovingParts(CallRunner& runner, ProcessImage& image);
+Status CaptureUntrackedState(CallRunner& runner, ProcessImage& image);
 
 // Returns a bit mask of the allocated protection keys, or -1 if they are
 // unsupported.
 Result<std::int64_t> AllocatedKeys(CallRunner& runner);
 
 // Queries for the state that only the thread itself can read: its alternate
-// signal stack, clear-child-tid address and TSC mode. `space` is kThreadAnswers
+// signal stack, clear-child-tid address and TSC mode. `space` is kThreadQueryBytes
 // bytes of scratch memory in the process.
-constexpr std::size_t kThreadAnswers = 64;
-std::array<AgentCall, 3> ThreadQuestions(RemoteAddr space);
-Status TakeThreadAnswers(CallRunner& runner, std::span<const AgentCall> answers,
+constexpr std::size_t kThreadQueryBytes = 64;
+std::array<AgentCall, 3> ThreadStateQueries(RemoteAddr space);
+Status ReadThreadStateResults(CallRunner& runner, std::span<const AgentCall> answers,
                          ThreadImage& thread);
 
 // Append the syscalls with which a thread unregisters its rseq area, robust

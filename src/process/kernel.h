@@ -99,7 +99,7 @@ struct RseqConfiguration {
 static_assert(sizeof(RseqConfiguration) == 24);
 constexpr int kRseqFlagUnregister = 1;
 // The original size of struct rseq, which every kernel accepts.
-constexpr std::uint32_t kRseqFirstSize = 32;
+constexpr std::uint32_t kRseqOriginalSize = 32;
 
 // The kernel's struct sigaction of x86-64 (arch/x86/include/asm/signal.h);
 // glibc's has another layout.

@@ -30,7 +30,7 @@ constexpr std::uint64_t kPrSetVmaAnonName = 0;
 constexpr std::uint64_t kNoFile = ~std::uint64_t{0};
 // Minimum size for using huge pages. Filling them was measured at 11 GB/s,
 // against 2.6 GB/s for small pages.
-constexpr std::uint64_t kHugeWorthwhile = std::uint64_t{4} << 20;
+constexpr std::uint64_t kMinHugePageBytes = std::uint64_t{4} << 20;
 
 bool IsMapped(const ImageArea& area) {
   return area.source == ImageArea::Source::kAnonymous ||
@@ -79,15 +79,15 @@ std::uint64_t MapFlags(const ImageArea& area) {
 // Returns the most to map in one mmap. Heuristic overcommit (mm/util.c) rejects
 // a single request larger than the machine's memory, but allows several that
 // merge into one VMA. A stack that grows down is mapped whole.
-std::uint64_t MostAtOnce(const Vma& vma) {
-  constexpr std::uint64_t kLeast = std::uint64_t{64} << 20;
+std::uint64_t MaxMmapSize(const Vma& vma) {
+  constexpr std::uint64_t kMinChunk = std::uint64_t{64} << 20;
   struct sysinfo machine {};
-  if (vma.size() <= kLeast || vma.Has(kVmaGrowsDown) ||
+  if (vma.size() <= kMinChunk || vma.Has(kVmaGrowsDown) ||
       ::sysinfo(&machine) != 0) {
     return vma.size();
   }
   std::uint64_t half = std::uint64_t{machine.totalram} * machine.mem_unit / 2;
-  return std::max(kLeast, half / kLeast * kLeast);
+  return std::max(kMinChunk, half / kMinChunk * kMinChunk);
 }
 
 struct Advice {
@@ -158,7 +158,7 @@ void AddFinalProtection(CallBatch& batch, const ImageArea& area, int key,
 // process whose locks exceed its RLIMIT_MEMLOCK. At home the program may have
 // lowered its own limit since locking; losing the locks is then better than
 // losing the process.
-Status LockAgain(CallRunner& runner, const ProcessImage& image) {
+Status RestoreMemoryLocks(CallRunner& runner, const ProcessImage& image) {
   std::vector<AgentCall> calls;
   for (const auto& area : image.areas) {
     const Vma& vma = area.vma;
@@ -260,7 +260,7 @@ Status RestoreLayout(CallRunner& runner, const MemoryLayout& layout) {
 
 Status MapAreas(CallRunner& runner, const ProcessImage& image,
                 const std::vector<MemoryRun>& contents,
-                const FileNumber& file_number) {
+                const FileToMapLookup& file_number) {
   // First, because mapping execute-only memory takes the lowest free key.
   SSI_TRY(AllocateKeys(runner, image));
   CallBatch batch(runner);
@@ -285,14 +285,14 @@ Status MapAreas(CallRunner& runner, const ProcessImage& image,
     }
     std::uint64_t bytes = BytesWithin(contents, vma.start, vma.end);
     auto prot = static_cast<std::uint64_t>(TemporaryProt(area, bytes != 0));
-    const std::uint64_t most = MostAtOnce(vma);
+    const std::uint64_t most = MaxMmapSize(vma);
     for (std::uint64_t done = 0; done < vma.size(); done += most) {
       batch.Add("mmap", SYS_mmap,
                 {vma.start + done, std::min(most, vma.size() - done), prot,
                  flags, fd, offset + done});
     }
     if (area.source == ImageArea::Source::kAnonymous &&
-        bytes >= kHugeWorthwhile && bytes * 10 >= vma.size() * 9 &&
+        bytes >= kMinHugePageBytes && bytes * 10 >= vma.size() * 9 &&
         !vma.Has(kVmaNoHuge)) {
       batch.Add("madvise", SYS_madvise, {vma.start, vma.size(), MADV_HUGEPAGE},
                 EINVAL);
@@ -323,7 +323,7 @@ Status FinishAreas(CallRunner& runner, const ProcessImage& image,
               {guard.address, guard.size, kMadvGuardInstall}, EPERM);
   }
   SSI_TRY(batch.Flush());
-  SSI_TRY(LockAgain(runner, image));
+  SSI_TRY(RestoreMemoryLocks(runner, image));
   SSI_TRY(RestoreLayout(runner, image.layout));
   for (const auto& area : image.areas) {
     if (IsMapped(area) && area.vma.Has(kVmaSealed)) {
@@ -337,7 +337,7 @@ Status FinishAreas(CallRunner& runner, const ProcessImage& image,
 namespace {
 
 // Restores the LDT. modify_ldt(2) only accepts descriptors split into fields.
-Status RestoreDescriptors(CallRunner& runner, const ProcessImage& image) {
+Status RestoreLdt(CallRunner& runner, const ProcessImage& image) {
   struct UserDesc {  // user_desc of asm/ldt.h, its bit fields as one word
     std::uint32_t entry;
     std::uint32_t base;
@@ -417,7 +417,7 @@ Status RestoreStates(CallRunner& runner, const ProcessImage& image,
               {kArchReqXcompPerm, kTileData});
   }
   SSI_TRY(batch.Flush());
-  return RestoreDescriptors(runner, image);
+  return RestoreLdt(runner, image);
 }
 
 Status AddThreadStates(CallBatch& batch, const ThreadImage& thread) {

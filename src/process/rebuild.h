@@ -21,13 +21,13 @@ struct FileToMap {
   int number = -1;
   bool shared = false;
 };
-using FileNumber = std::function<Result<FileToMap>(std::uint32_t file_id)>;
+using FileToMapLookup = std::function<Result<FileToMap>(std::uint32_t file_id)>;
 
 // Creates all mappings except the vDSO, vvar and kKept ones. They are left
 // writable where `contents`, the sorted runs still to be written, requires it.
 Status MapAreas(CallRunner& runner, const ProcessImage& image,
                 const std::vector<MemoryRun>& contents,
-                const FileNumber& file_number);
+                const FileToMapLookup& file_number);
 
 // Call after writing the contents. Applies the final protections, madvise
 // flags, guard pages and locks, then brk and the layout that /proc shows, and

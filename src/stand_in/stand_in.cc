@@ -279,14 +279,14 @@ Result<bool> StandIn::CaptureArea(ImageArea& area, MappedFiles& files,
 
 Status StandIn::CaptureThreads() {
   SSI_TRY(RunInAll([](StandInThread& thread, CallBatch& batch) -> Status {
-    for (const auto& call : ThreadQuestions(thread.window->remote_data())) {
+    for (const auto& call : ThreadStateQueries(thread.window->remote_data())) {
       batch.Add("state of a thread", call.number, call.args);
     }
     return {};
   }));
   for (const auto& thread : threads_) {
     AgentRunner runner = RunnerOf(*thread);
-    SSI_TRY(TakeThreadAnswers(runner, {}, thread->image));
+    SSI_TRY(ReadThreadStateResults(runner, {}, thread->image));
   }
   return {};
 }

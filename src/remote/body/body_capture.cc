@@ -40,9 +40,9 @@ Status Body::CaptureThreads(const std::vector<Vma>& vmas, ProcessImage& image) {
     }
     SSI_ASSIGN(auto injector, Injector::Begin(tracee, instruction));
     InjectingRunner runner(injector, here, own_space(), kPageSize);
-    auto questions = ThreadQuestions(own_space());
+    auto questions = ThreadStateQueries(own_space());
     SSI_TRY(runner.Run(questions));
-    SSI_TRY(TakeThreadAnswers(runner, questions, thread));
+    SSI_TRY(ReadThreadStateResults(runner, questions, thread));
     SSI_TRY(injector.End());
     image.threads.push_back(std::move(thread));
     return {};
@@ -67,7 +67,7 @@ Result<CapturedProcess> Body::Capture(ProcessImage followed) {
     SSI_ASSIGN(RemoteAddr instruction, OwnSyscall());
     SSI_ASSIGN(auto injector, Injector::Begin(Tracee(living()), instruction));
     InjectingRunner runner(injector, living(), own_space(), kPageSize);
-    SSI_TRY(CaptureMovingParts(runner, image));
+    SSI_TRY(CaptureUntrackedState(runner, image));
     // Keep home's value: 0 selects the default, which differs between the two
     // processes.
     image.states.timer_slack = -1;

@@ -55,7 +55,7 @@ std::optional<HostPid> Body::Find(HomePid tid) const {
 }
 
 void Body::SetRseqSize(HostPid thread, std::uint32_t size) {
-  if (size <= kRseqFirstSize) {
+  if (size <= kRseqOriginalSize) {
     rseq_sizes_.erase(thread);
   } else {
     rseq_sizes_[thread] = size;

@@ -81,9 +81,9 @@ std::int64_t Guest::AdaptResult(GuestTask& task, const Registers& before,
   CallArgs args = before.args();
   const auto size = static_cast<std::uint32_t>(args[1]);
   const bool ends = (args[2] & kRseqFlagUnregister) != 0;
-  if (result == -EINVAL && size > kRseqFirstSize) {
+  if (result == -EINVAL && size > kRseqOriginalSize) {
     constexpr std::uint64_t kSlicesOn = 2;  // only a hint; since Linux 7
-    args[1] = kRseqFirstSize;
+    args[1] = kRseqOriginalSize;
     args[2] &= ~kSlicesOn;
     result =
         body_->Inject(task.thread.tracee(), SYS_rseq, args).value_or(result);
