@@ -88,9 +88,9 @@ std::optional<std::string> WhyNotOnThisCpu(const Manifest& then,
   if (!origin || !here) {
     return std::nullopt;
   }
-  auto missing = CpuFeatureSet::Of(*origin).Beyond(CpuFeatureSet::Of(*here));
+  auto missing = CpuFeatureSet::Of(*origin).MissingFrom(CpuFeatureSet::Of(*here));
   if (!missing.empty()) {
-    return fmt::format("the CPU here lacks {}", ssi::InWords(missing));
+    return fmt::format("the CPU here lacks {}", ssi::FormatFeatureList(missing));
   }
   auto overflowing = OverflowingRegisters(*origin, *here, CpuidShows::kTarget);
   if (!overflowing.empty()) {
@@ -98,7 +98,7 @@ std::optional<std::string> WhyNotOnThisCpu(const Manifest& then,
         "the CPU here has more registers than the one the job ran on ({}), and "
         "saving them could overwrite the job's stack; use a machine with the "
         "same kind of CPU as before",
-        ssi::InWords(overflowing));
+        ssi::FormatFeatureList(overflowing));
   }
   return std::nullopt;
 }

@@ -40,13 +40,13 @@ std::string WhyNotTo(const wire::NodeStatus& node, const Wanderer& process) {
 }
 
 std::string NoteOfCpu(const wire::NodeInfo& home, const wire::NodeInfo& node) {
-  auto more = MoreThanHome(home.cpu_features(), node.cpu_features());
+  auto more = ExtraCpuFeatures(home.cpu_features(), node.cpu_features());
   return more.empty()
              ? ""
              : fmt::format(
                    "the second choice: its CPU can do more than home's ({}), "
                    "and code that is generated there may rely on that",
-                   InWords(more));
+                   FormatFeatureList(more));
 }
 
 }  // namespace

@@ -359,7 +359,7 @@ Result<FirstRecord> ReadFirstRecord(proto::BulkStream& stream) {
     return Fail(ErrorCode::kProtocol, "bulk: no image");
   }
   SSI_ASSIGN(auto captured, FromWire(image));
-  SSI_TRY(AdaptRegisters(captured.image, StateLayout::Of(ThisCpu())));
+  SSI_TRY(AdaptRegisters(captured.image, XsaveLayout::Of(ThisCpu())));
   return captured;
 }
 

@@ -138,7 +138,7 @@ Result<ThreadImage> ThreadFromWire(const wire::Thread& in) {
   thread.tid = HomePid{in.tid()};
   user_regs_struct registers{};
   if (in.tid() <= 0 || !FromBytes(in.registers(), registers) ||
-      in.extended_state().size() > kMostState) {
+      in.extended_state().size() > kMaxXsaveSize) {
     return Fail(ErrorCode::kProtocol, "image: bad thread {}", in.tid());
   }
   thread.registers = Registers(registers);
@@ -264,14 +264,14 @@ void TablesToWire(const ProcessImage& image, wire::Image& out) {
   }
 }
 
-Result<StateLayout> StateLayoutFrom(
+Result<XsaveLayout> StateLayoutFrom(
     const google::protobuf::RepeatedPtrField<wire::StatePart>& in) {
-  StateLayout layout;
+  XsaveLayout layout;
   for (const auto& part : in) {
     constexpr unsigned kMaxXsaveComponents = 64;
     if (part.number() < 2 || part.number() >= kMaxXsaveComponents ||
-        layout.Find(part.number()) != nullptr || part.size() > kMostState ||
-        part.offset() < kLeastState || part.offset() > kMostState) {
+        layout.Find(part.number()) != nullptr || part.size() > kMaxXsaveSize ||
+        part.offset() < kMinXsaveSize || part.offset() > kMaxXsaveSize) {
       return Fail(ErrorCode::kProtocol, "image: bad registers {}",
                   part.number());
     }

@@ -71,7 +71,7 @@ Result<Message> MessageFrom(const wire::Move& in) {
   switch (in.what_case()) {
     case wire::Move::kAsk:
       // Reject rather than truncate: a truncated table describes another CPU.
-      if (in.ask().features().size() > kMostCpuText) {
+      if (in.ask().features().size() > kMaxCpuText) {
         break;
       }
       return Ask{move, Cut(in.ask().version()), in.ask().features(),

@@ -321,7 +321,7 @@ Status CaptureLdt(CallRunner& runner, ProcessImage& image) {
 }  // namespace
 
 Status CaptureUntrackedState(CallRunner& runner, ProcessImage& image) {
-  image.state_layout = StateLayout::Of(ThisCpu());
+  image.state_layout = XsaveLayout::Of(ThisCpu());
   SSI_TRY(CaptureStates(runner, image.states));
   SSI_ASSIGN(image.states.future_locks, ProbeFutureLocks(runner));
   SSI_TRY(CaptureLdt(runner, image));

@@ -208,7 +208,7 @@ struct ProcessImage {
   std::uint32_t home_cpu_count = 0;        // ConfiguredCpus() there
   // XSAVE layout of the capturing node, which the signal frames on the stacks
   // also use.
-  StateLayout state_layout;
+  XsaveLayout state_layout;
   std::array<ResourceLimit, kLimitCount> limits{};
   ClockFloor clock_floor;
   // The floor of CLOCK_MONOTONIC_COARSE, which advances in ticks.

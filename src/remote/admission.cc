@@ -51,9 +51,9 @@ std::optional<std::string> ReasonOfCpu(const CpuTable& home,
                                        const GuestPolicy& policy) {
   CpuTable here = CpuHere();
   auto missing =
-      CpuFeatureSet::Of(home).RequiredBeyond(CpuFeatureSet::Of(here));
+      CpuFeatureSet::Of(home).RequiredMissingFrom(CpuFeatureSet::Of(here));
   if (!missing.empty()) {
-    return fmt::format("the CPU of {} lacks {}", policy.node, InWords(missing));
+    return fmt::format("the CPU of {} lacks {}", policy.node, FormatFeatureList(missing));
   }
   // The linker will be made to save only home's registers (linker_save_mask.h).
   here.xcr0 &= home.xcr0;
@@ -63,7 +63,7 @@ std::optional<std::string> ReasonOfCpu(const CpuTable& home,
         "the CPU of {0} has more registers than home's ({1}), and saving them "
         "could overwrite the program's stack; start the program on a machine "
         "like {0}",
-        policy.node, InWords(overflowing));
+        policy.node, FormatFeatureList(overflowing));
   }
   return std::nullopt;
 }

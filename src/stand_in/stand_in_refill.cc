@@ -320,7 +320,7 @@ Status StandIn::FinishRefill(const SignalActions& current,
                              std::span<const CpuTimer> timers, Libc libc) {
   SSI_TRY(UnmapLeft());
   SSI_TRY(AdaptFrames(incoming_.image, incoming_.memory.contents, living(),
-                      StateLayout::Of(ThisCpu())));
+                      XsaveLayout::Of(ThisCpu())));
   (void)ShowCpuTime(libc);  // else CPU clocks jump back (docs/limits.md)
   AgentRunner runner = RunnerOf(first());
   SSI_TRY(FinishAreas(runner, incoming_.image, incoming_.memory.contents));

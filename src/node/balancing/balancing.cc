@@ -132,7 +132,7 @@ std::vector<balancer::NodeView> Balancing::ViewNodes(
     if (node.age() <= oldest || std::ranges::any_of(processes, is_there)) {
       views.push_back(ViewOf(node, views.empty(), costs_));
       views.back().more_than_home =
-          !MoreThanHome(home_cpu, node.info().cpu_features()).empty();
+          !ExtraCpuFeatures(home_cpu, node.info().cpu_features()).empty();
     }
   }
   departures_.Count(views, clock_.Boot());

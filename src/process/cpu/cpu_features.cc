@@ -232,7 +232,7 @@ std::optional<CpuFeatureSet> CpuFeatureSet::From(std::string_view text) {
   return features;
 }
 
-std::vector<std::string> CpuFeatureSet::Beyond(
+std::vector<std::string> CpuFeatureSet::MissingFrom(
     const CpuFeatureSet& other) const {
   std::vector<std::string> names;
   for (std::size_t i = 0; i < kWords; ++i) {
@@ -250,9 +250,9 @@ std::vector<std::string> CpuFeatureSet::Beyond(
   return names;
 }
 
-std::vector<std::string> CpuFeatureSet::RequiredBeyond(
+std::vector<std::string> CpuFeatureSet::RequiredMissingFrom(
     const CpuFeatureSet& node) const {
-  auto names = Beyond(node);
+  auto names = MissingFrom(node);
   std::erase_if(names, [](const std::string& name) {
     return std::ranges::count(kDispensable, name) > 0;
   });
@@ -290,23 +290,23 @@ std::string CpuFeatures() {
 }
 
 CpuFit FitOf(const CpuFeatureSet& home, const CpuFeatureSet& node) {
-  if (!home.RequiredBeyond(node).empty()) {
+  if (!home.RequiredMissingFrom(node).empty()) {
     return CpuFit::kLess;
   }
-  return node.shows_home || node.Beyond(home).empty() ? CpuFit::kEqual
+  return node.shows_home || node.MissingFrom(home).empty() ? CpuFit::kEqual
                                                       : CpuFit::kMore;
 }
 
-std::vector<std::string> MoreThanHome(std::string_view home,
+std::vector<std::string> ExtraCpuFeatures(std::string_view home,
                                       std::string_view node) {
   auto of_home = CpuFeatureSet::From(home);
   auto of_node = CpuFeatureSet::From(node);
   return of_home && of_node && FitOf(*of_home, *of_node) == CpuFit::kMore
-             ? of_node->Beyond(*of_home)
+             ? of_node->MissingFrom(*of_home)
              : std::vector<std::string>();
 }
 
-std::string InWords(const std::vector<std::string>& features) {
+std::string FormatFeatureList(const std::vector<std::string>& features) {
   constexpr std::size_t kNamed = 3;
   std::size_t named = features.size() == kNamed + 1 ? features.size() : kNamed;
   std::string text;

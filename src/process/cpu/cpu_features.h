@@ -33,12 +33,12 @@ class CpuFeatureSet {
   static std::optional<CpuFeatureSet> From(std::string_view text);
 
   // Returns the names of the features in this set that `other` lacks.
-  [[nodiscard]] std::vector<std::string> Beyond(
+  [[nodiscard]] std::vector<std::string> MissingFrom(
       const CpuFeatureSet& other) const;
 
-  // Returns the subset of Beyond() without which a guest cannot start on
+  // Returns the subset of MissingFrom() without which a guest cannot start on
   // `node`. If it uses one of the others, it gets SIGILL and returns home.
-  [[nodiscard]] std::vector<std::string> RequiredBeyond(
+  [[nodiscard]] std::vector<std::string> RequiredMissingFrom(
       const CpuFeatureSet& node) const;
 
   // The node can show guests home's CPUID and hide its own extra features
@@ -75,11 +75,11 @@ enum class CpuFit : std::uint8_t {
 CpuFit FitOf(const CpuFeatureSet& home, const CpuFeatureSet& node);
 // Returns the names of the extra features of a kMore node. Both arguments come
 // from ToText(); the result is empty if either is malformed.
-std::vector<std::string> MoreThanHome(std::string_view home,
+std::vector<std::string> ExtraCpuFeatures(std::string_view home,
                                       std::string_view node);
 
 // "avx512f, avx512dq and 5 more".
-std::string InWords(const std::vector<std::string>& features);
+std::string FormatFeatureList(const std::vector<std::string>& features);
 
 }  // namespace ssi
 

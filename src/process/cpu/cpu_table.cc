@@ -15,7 +15,7 @@ namespace {
 
 // CPUID leaves come in ranges; the first leaf of each reports the last.
 constexpr std::array kRanges = {0U, 0x4000'0000U, 0x8000'0000U};
-constexpr std::uint32_t kMostOfRange = 0xff;
+constexpr std::uint32_t kMaxLeavesPerRange = 0xff;
 
 // How many sub-leaves a leaf has (Intel SDM volume 2, CPUID; AMD APM volume 3,
 // appendix E).
@@ -63,22 +63,22 @@ bool IsEmpty(const CpuidRow& row) {
 
 // Whether `row` is the last one of its leaf.
 bool IsLast(const CpuidRow& first, const CpuidRow& row) {
-  constexpr std::uint32_t kMostCounted = 32;
-  constexpr std::uint32_t kMostBits = 64;
-  constexpr std::uint32_t kMostFew = 4;
+  constexpr std::uint32_t kMaxCounted = 32;
+  constexpr std::uint32_t kMaxBits = 64;
+  constexpr std::uint32_t kMaxFew = 4;
   switch (SubleavesOf(row.leaf)) {
     case Subleaves::kNone:
       return true;
     case Subleaves::kCounted:
-      return row.subleaf >= std::min(first.eax, kMostCounted);
+      return row.subleaf >= std::min(first.eax, kMaxCounted);
     case Subleaves::kTyped:
-      return (row.eax & 0x1f) == 0 || row.subleaf == kMostCounted;
+      return (row.eax & 0x1f) == 0 || row.subleaf == kMaxCounted;
     case Subleaves::kLevels:
-      return (row.ecx >> 8 & 0xff) == 0 || row.subleaf == kMostCounted;
+      return (row.ecx >> 8 & 0xff) == 0 || row.subleaf == kMaxCounted;
     case Subleaves::kBits:
-      return row.subleaf + 1 == kMostBits;
+      return row.subleaf + 1 == kMaxBits;
     case Subleaves::kFew:
-      return row.subleaf + 1 == kMostFew;
+      return row.subleaf + 1 == kMaxFew;
   }
   return true;
 }
@@ -98,7 +98,7 @@ void ReadLeaf(const Cpuid& cpuid, std::uint32_t leaf,
   }
 }
 
-CpuidRow AskCpu(std::uint32_t leaf, std::uint32_t subleaf) {
+CpuidRow ExecuteCpuid(std::uint32_t leaf, std::uint32_t subleaf) {
   CpuidRow row{leaf, subleaf};
   __cpuid_count(leaf, subleaf, row.eax, row.ebx, row.ecx, row.edx);
   return row;
@@ -106,7 +106,7 @@ CpuidRow AskCpu(std::uint32_t leaf, std::uint32_t subleaf) {
 
 CpuTable ReadThisCpu() {
   CpuTable table;
-  table.rows = ReadCpuid(AskCpu);
+  table.rows = ReadCpuid(ExecuteCpuid);
   table.hwcap2 = ::getauxval(AT_HWCAP2);
   constexpr std::uint32_t kOsxsave = 1U << 27;  // XGETBV works
   if ((table.Answer(1, 0).ecx & kOsxsave) != 0) {
@@ -135,7 +135,7 @@ std::vector<CpuidRow> ReadCpuid(const Cpuid& cpuid) {
   for (std::uint32_t first : kRanges) {
     std::uint32_t last = cpuid(first, 0).eax;
     // An unimplemented range returns the data of another leaf.
-    if (last < first || last - first > kMostOfRange) {
+    if (last < first || last - first > kMaxLeavesPerRange) {
       continue;
     }
     for (std::uint32_t leaf = first; leaf <= last; ++leaf) {
@@ -182,7 +182,7 @@ Result<CpuTable> CpuTableFrom(std::string_view text) {
   auto bad = [] {
     return Fail(ErrorCode::kProtocol, "the table of a CPU cannot be read");
   };
-  if (text.size() > kMostCpuText) {
+  if (text.size() > kMaxCpuText) {
     return bad();
   }
   CpuTable table;
@@ -206,7 +206,7 @@ Result<CpuTable> CpuTableFrom(std::string_view text) {
     const auto& [leaf, subleaf, eax, ebx, ecx, edx] = numbers;
     table.rows.push_back({leaf, subleaf, eax, ebx, ecx, edx});
   }
-  return table.rows.size() <= kMostCpuRows ? Result<CpuTable>(std::move(table))
+  return table.rows.size() <= kMaxCpuRows ? Result<CpuTable>(std::move(table))
                                            : bad();
 }
 

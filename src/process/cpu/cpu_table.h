@@ -54,8 +54,8 @@ std::string ToText(const CpuTable& table);
 Result<CpuTable> CpuTableFrom(std::string_view text);
 // The largest known CPUs have fewer than 150 rows. A row takes up to 9 bytes
 // for each of its six numbers.
-constexpr std::size_t kMostCpuRows = 512;
-constexpr std::size_t kMostCpuText = (kMostCpuRows + 1) * 6 * 9;
+constexpr std::size_t kMaxCpuRows = 512;
+constexpr std::size_t kMaxCpuText = (kMaxCpuRows + 1) * 6 * 9;
 
 }  // namespace ssi
 

@@ -62,8 +62,8 @@ bool IsInitial(unsigned part, std::span<const std::byte> bytes) {
 
 // Copies the components in use. PKRU gets its default value if only `to` has
 // it.
-Status CopyParts(std::span<const std::byte> area, const StateLayout& from,
-                 const StateLayout& to, std::span<std::byte> out) {
+Status CopyParts(std::span<const std::byte> area, const XsaveLayout& from,
+                 const XsaveLayout& to, std::span<std::byte> out) {
   auto in_use = TakeFrom<std::uint64_t>(area, kHeader);
   std::uint64_t kept = in_use & 3;
   for (unsigned number = kFirstPart; number < 64; ++number) {
@@ -94,9 +94,9 @@ Status CopyParts(std::span<const std::byte> area, const StateLayout& from,
 
 }  // namespace
 
-StateLayout StateLayout::Of(const CpuTable& table) {
+XsaveLayout XsaveLayout::Of(const CpuTable& table) {
   constexpr std::uint32_t kLeaf = 0xd;
-  StateLayout layout;
+  XsaveLayout layout;
   for (unsigned number = kFirstPart; number < 63; ++number) {
     CpuidRow row = table.Answer(kLeaf, number);
     if ((table.xcr0 >> number & 1) != 0 && row.eax != 0) {
@@ -106,20 +106,20 @@ StateLayout StateLayout::Of(const CpuTable& table) {
   return layout;
 }
 
-const StatePart* StateLayout::Find(unsigned number) const {
+const StatePart* XsaveLayout::Find(unsigned number) const {
   auto part = std::ranges::find(parts, number, &StatePart::number);
   return part == parts.end() ? nullptr : &*part;
 }
 
-std::size_t StateLayout::Size() const {
-  std::size_t size = kLeastState;
+std::size_t XsaveLayout::Size() const {
+  std::size_t size = kMinXsaveSize;
   for (const auto& part : parts) {
     size = std::max<std::size_t>(size, part.offset + part.size);
   }
   return size;
 }
 
-std::uint64_t StateLayout::Features() const {
+std::uint64_t XsaveLayout::Features() const {
   std::uint64_t features = 3;
   for (const auto& part : parts) {
     features |= std::uint64_t{1} << part.number;
@@ -128,38 +128,38 @@ std::uint64_t StateLayout::Features() const {
 }
 
 Result<std::vector<std::byte>> ConvertState(std::span<const std::byte> area,
-                                            const StateLayout& from,
-                                            const StateLayout& to) {
-  if (area.size() < kLeastState || to.Size() > kMostState) {
+                                            const XsaveLayout& from,
+                                            const XsaveLayout& to) {
+  if (area.size() < kMinXsaveSize || to.Size() > kMaxXsaveSize) {
     return Fail(ErrorCode::kProtocol, "registers of {} bytes", area.size());
   }
   std::vector<std::byte> out(to.Size());
-  std::ranges::copy(area.first(kFrameBytes), out.begin());
-  PutInto(out, kFrameBytes, to.Features());  // as the kernel does for debuggers
+  std::ranges::copy(area.first(kFpxSwBytesOffset), out.begin());
+  PutInto(out, kFpxSwBytesOffset, to.Features());  // as the kernel does for debuggers
   SSI_TRY(CopyParts(area, from, to, out));
   return out;
 }
 
 bool IsFrameState(std::span<const std::byte> area) {
-  if (area.size() < kLeastState + sizeof kMagicEnd) {
+  if (area.size() < kMinXsaveSize + sizeof kMagicEnd) {
     return false;
   }
-  auto bytes = TakeFrom<FrameBytes>(area, kFrameBytes);
-  return bytes.magic == kMagicBegin && bytes.size >= kLeastState &&
+  auto bytes = TakeFrom<FpxSwBytes>(area, kFpxSwBytesOffset);
+  return bytes.magic == kMagicBegin && bytes.size >= kMinXsaveSize &&
          bytes.extended_size <= area.size() &&
          bytes.size + sizeof kMagicEnd <= bytes.extended_size &&
          TakeFrom<std::uint32_t>(area, bytes.size) == kMagicEnd;
 }
 
-Status ConvertFrameState(std::span<std::byte> area, const StateLayout& from,
-                         const StateLayout& to) {
+Status ConvertFrameState(std::span<std::byte> area, const XsaveLayout& from,
+                         const XsaveLayout& to) {
   if (!IsFrameState(area)) {
     return Fail(ErrorCode::kProtocol, "not the registers of a signal frame");
   }
-  auto bytes = TakeFrom<FrameBytes>(area, kFrameBytes);
+  auto bytes = TakeFrom<FpxSwBytes>(area, kFpxSwBytesOffset);
   std::size_t room = bytes.extended_size - sizeof kMagicEnd;
   auto in_use = TakeFrom<std::uint64_t>(area, kHeader);
-  StateLayout fitting;
+  XsaveLayout fitting;
   for (const auto& part : to.parts) {
     // The kernel reserves space for tiles only if the thread has used them.
     bool wanted = part.number != kTiles || (in_use >> kTiles & 1) != 0;
@@ -171,7 +171,7 @@ Status ConvertFrameState(std::span<std::byte> area, const StateLayout& from,
              ConvertState(area.first(bytes.size), from, fitting));
   bytes.features = fitting.Features();
   bytes.size = static_cast<std::uint32_t>(converted.size());
-  PutInto(std::span(converted), kFrameBytes, bytes);
+  PutInto(std::span(converted), kFpxSwBytesOffset, bytes);
   std::ranges::copy(converted, area.begin());
   PutInto(area, converted.size(), kMagicEnd);
   return {};

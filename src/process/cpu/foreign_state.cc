@@ -33,17 +33,17 @@ std::uint64_t WordAt(std::span<const std::byte> bytes, std::size_t at) {
 // align_sigframe, arch/x86/kernel/signal.c).
 constexpr std::uint64_t kFrameSize =
     kFrameContext + kContextMask + sizeof(std::uint64_t) + sizeof(siginfo_t);
-constexpr std::uint64_t kMostBelow = kFrameSize + 24;
+constexpr std::uint64_t kMaxFrameDistance = kFrameSize + 24;
 
 // Returns the stack pointer saved in the frame whose XSAVE area is at `state`,
 // or nullopt if there is no such frame.
 std::optional<std::uint64_t> InterruptedStack(HostPid pid,
                                               std::uint64_t state) {
-  std::vector<std::byte> below(kMostBelow);
-  if (!ReadMemory(pid, RemoteAddr{state - kMostBelow}, below)) {
+  std::vector<std::byte> below(kMaxFrameDistance);
+  if (!ReadMemory(pid, RemoteAddr{state - kMaxFrameDistance}, below)) {
     return std::nullopt;
   }
-  for (std::size_t at = 0; at <= kMostBelow - kFrameSize; at += 8) {
+  for (std::size_t at = 0; at <= kMaxFrameDistance - kFrameSize; at += 8) {
     auto context = std::span(below).subspan(at + kFrameContext);
     if (WordAt(context, kContextState) == state) {
       return WordAt(context, kContextSp);
@@ -65,13 +65,13 @@ class FrameSearch {
     while (!stacks_.empty()) {
       std::uint64_t next = stacks_.back();
       stacks_.pop_back();
-      LookAbove(next);
+      ScanAbove(next);
     }
   }
   [[nodiscard]] const std::set<std::uint64_t>& found() const { return found_; }
 
  private:
-  void LookAbove(std::uint64_t sp) {
+  void ScanAbove(std::uint64_t sp) {
     auto area = std::ranges::find_if(areas_, [sp](const ImageArea& one) {
       return one.vma.start <= sp && sp < one.vma.end;
     });
@@ -79,24 +79,24 @@ class FrameSearch {
       return;
     }
     // Everything above the lowest address so far has already been scanned.
-    auto [looked, first] = looked_.try_emplace(area->vma.start, area->vma.end);
+    auto [looked, first] = scanned_from_.try_emplace(area->vma.start, area->vma.end);
     std::uint64_t end = looked->second;
     looked->second = std::min(end, sp);
     for (const auto& run : contents_) {
       std::uint64_t from = std::max(run.address, sp);
       std::uint64_t to = std::min(run.address + run.size, end);
       for (; from < to; from += kPiece) {
-        LookAt(from, std::min(to, from + kPiece), area->vma.end);
+        ScanRange(from, std::min(to, from + kPiece), area->vma.end);
       }
     }
   }
 
-  void LookAt(std::uint64_t from, std::uint64_t to, std::uint64_t stack_end) {
+  void ScanRange(std::uint64_t from, std::uint64_t to, std::uint64_t stack_end) {
     std::uint64_t begin = (from + kAlignment - 1) / kAlignment * kAlignment;
     if (begin >= to) {
       return;
     }
-    piece_.resize(std::min(to + kMostState, stack_end) - begin);
+    piece_.resize(std::min(to + kMaxXsaveSize, stack_end) - begin);
     piece_.resize(ReadMemoryPrefix(pid_, RemoteAddr{begin}, piece_));
     for (std::uint64_t at = 0; at < to - begin && at < piece_.size();
          at += kAlignment) {
@@ -115,15 +115,15 @@ class FrameSearch {
   const std::vector<ImageArea>& areas_;
   const std::vector<MemoryRun>& contents_;
   std::vector<std::uint64_t> stacks_;
-  std::map<std::uint64_t, std::uint64_t> looked_;  // keyed by mapping start
+  std::map<std::uint64_t, std::uint64_t> scanned_from_;  // keyed by mapping start
   std::set<std::uint64_t> found_;
   std::vector<std::byte> piece_;
 };
 
-Status ConvertFrame(HostPid pid, std::uint64_t address, const StateLayout& from,
-                    const StateLayout& to) {
+Status ConvertFrame(HostPid pid, std::uint64_t address, const XsaveLayout& from,
+                    const XsaveLayout& to) {
   SSI_ASSIGN(auto bytes,
-             ReadObject<FrameBytes>(pid, RemoteAddr{address + kFrameBytes}));
+             ReadObject<FpxSwBytes>(pid, RemoteAddr{address + kFpxSwBytesOffset}));
   std::vector<std::byte> area(bytes.extended_size);
   SSI_TRY(ReadMemory(pid, RemoteAddr{address}, area));
   auto converted = ConvertFrameState(area, from, to);
@@ -163,7 +163,7 @@ std::vector<std::uint64_t> FindFrameStates(
   return {search.found().begin(), search.found().end()};
 }
 
-Status AdaptRegisters(ProcessImage& image, const StateLayout& here) {
+Status AdaptRegisters(ProcessImage& image, const XsaveLayout& here) {
   if (image.state_layout == here) {
     return {};
   }
@@ -182,7 +182,7 @@ Status AdaptRegisters(ProcessImage& image, const StateLayout& here) {
 
 Status AdaptFrames(const ProcessImage& image,
                    const std::vector<MemoryRun>& contents, HostPid pid,
-                   const StateLayout& here) {
+                   const XsaveLayout& here) {
   if (image.state_layout == here) {
     return {};
   }

@@ -24,12 +24,12 @@ std::vector<std::uint64_t> FindFrameStates(
 // Converts the XSAVE state of all threads to the layout `here`. On failure the
 // message names the state that does not fit, and the process must not start on
 // this node.
-Status AdaptRegisters(ProcessImage& image, const StateLayout& here);
+Status AdaptRegisters(ProcessImage& image, const XsaveLayout& here);
 // Converts the signal frames in process `pid`, whose memory must already be
 // filled. No-op if both nodes have the same layout.
 Status AdaptFrames(const ProcessImage& image,
                    const std::vector<MemoryRun>& contents, HostPid pid,
-                   const StateLayout& here);
+                   const XsaveLayout& here);
 
 }  // namespace ssi
 

@@ -33,7 +33,7 @@ bool HasXsavec(const CpuTable& cpu) {
 }
 
 // XSAVE stores every enabled component, at a fixed offset.
-bool XsaveOverflows(const StateLayout& origin, const StateLayout& target) {
+bool XsaveOverflows(const XsaveLayout& origin, const XsaveLayout& target) {
   return std::ranges::any_of(kSavedByLinker, [&](const SavedComponent& saved) {
     const StatePart* part = target.Find(saved.number);
     return part != nullptr && part->offset + part->size > origin.Size();
@@ -42,7 +42,7 @@ bool XsaveOverflows(const StateLayout& origin, const StateLayout& target) {
 
 // XSAVEC packs the enabled components, and stores only those in use. An unused
 // component still takes its space, and so shifts the later ones.
-bool XsavecOverflows(const StateLayout& origin, const StateLayout& target,
+bool XsavecOverflows(const XsaveLayout& origin, const XsaveLayout& target,
                      CpuidShows cpuid_shows) {
   std::size_t reserved = 0;
   std::size_t end = 0;
@@ -73,8 +73,8 @@ std::vector<std::string> OverflowingRegisters(const CpuTable& origin,
   if (origin.xcr0 == 0) {
     return {};  // the linker uses FXSAVE, whose size is fixed
   }
-  const StateLayout from = StateLayout::Of(origin);
-  const StateLayout to = StateLayout::Of(target);
+  const XsaveLayout from = XsaveLayout::Of(origin);
+  const XsaveLayout to = XsaveLayout::Of(target);
   if (HasXsavec(origin) ? !XsavecOverflows(from, to, cpuid_shows)
                         : !XsaveOverflows(from, to)) {
     return {};

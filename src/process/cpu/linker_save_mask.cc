@@ -65,11 +65,11 @@ Result<int> NarrowIn(const MemoryFile& memory, const Vma& linker,
 
 Status NarrowSaveMasks(HostPid pid, ProcessImage& image) {
   // A signal frame with AVX-512 takes 3.6 KB.
-  constexpr std::uint64_t kLeastSignalStack = 8192;
+  constexpr std::uint64_t kMinSignalStack = 8192;
   const bool has_small_stack =
       std::ranges::any_of(image.threads, [](const ThreadImage& thread) {
         return thread.alternate_stack.size != 0 &&
-               thread.alternate_stack.size < kLeastSignalStack;
+               thread.alternate_stack.size < kMinSignalStack;
       });
   SSI_ASSIGN(const auto memory, MemoryFile::Open(pid));
   int found = 0;
@@ -82,9 +82,9 @@ Status NarrowSaveMasks(HostPid pid, ProcessImage& image) {
       found += sites;
     }
   }
-  constexpr int kLeastSites =
+  constexpr int kMinSites =
       4;  // save and restore, with XSAVE and with XSAVEC
-  if (found < kLeastSites || has_small_stack) {
+  if (found < kMinSites || has_small_stack) {
     return Fail(ErrorCode::kUnsupported,
                 "this CPU has more registers than home's, and saving them "
                 "could overwrite the stack of a program {}; start it on a "

@@ -107,7 +107,7 @@ void Body::WriteNumber(const clone_args& args, HostPid made,
 
 Status Body::MakeThreads(Injector& injector) {
   SSI_TRY(AdaptFrames(incoming_.image, incoming_.memory.contents, pid(),
-                      StateLayout::Of(ThisCpu())));
+                      XsaveLayout::Of(ThisCpu())));
   if (auto trap = CpuidTrap::For(incoming_.image.home_cpu)) {
     SSI_TRY(trap->Arm(injector));
   }

@@ -50,7 +50,7 @@ bool MayRunAtHome(Body& body, const Tracee& tracee, const CpuTable& home,
                   const ThreadSignals& signals) {
   const auto info = tracee.GetSignalInfo();
   if (!info || info->si_code <= 0 ||
-      CpuFeatureSet::Of(home).Beyond(CpuFeatureSet::Of(CpuHere())).empty()) {
+      CpuFeatureSet::Of(home).MissingFrom(CpuFeatureSet::Of(CpuHere())).empty()) {
     return false;
   }
   TakeBack(SIGILL, body, tracee, signals);

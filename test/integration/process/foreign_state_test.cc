@@ -22,16 +22,16 @@ namespace {
 
 constexpr unsigned kAvxPart = 2;
 
-StateLayout Here() {
-  return StateLayout::Of(ThisCpu());
+XsaveLayout Here() {
+  return XsaveLayout::Of(ThisCpu());
 }
 
 constexpr unsigned kMaskPart = 5;
 
 // A CPU with its AVX registers 64 bytes further on. There is none, but one with
 // AVX-512 registers at other places, where this one is an Intel or an AMD CPU.
-StateLayout Elsewhere() {
-  StateLayout layout = Here();
+XsaveLayout Elsewhere() {
+  XsaveLayout layout = Here();
   for (auto& part : layout.parts) {
     if (part.number == kAvxPart) {
       part.offset += 64;
@@ -53,7 +53,7 @@ TEST_CASE("the kernel has registers where CPUID says", "[process]") {
   REQUIRE(state);
   CHECK(state->size() == Here().Size());
   std::uint64_t features = 0;  // as the kernel tells debuggers
-  std::memcpy(&features, state->data() + kFrameBytes, sizeof features);
+  std::memcpy(&features, state->data() + kFpxSwBytesOffset, sizeof features);
   CHECK(features == Here().Features());
   CHECK(features == ThisCpu().xcr0);
 }
@@ -64,7 +64,7 @@ TEST_CASE("the kernel takes registers only after they are converted",
     return;
   }
   TracedChild child(sigset_t{});
-  StateLayout other{{{kAvxPart, 640, 256}}};
+  XsaveLayout other{{{kAvxPart, 640, 256}}};
   std::vector<std::byte> area(other.Size());
   std::uint64_t in_use = 1U << kAvxPart;
   std::memcpy(area.data() + 512, &in_use, sizeof in_use);
@@ -180,7 +180,7 @@ class InHandlers {
                            Raw(image.threads[0].registers.sp()));
   }
   // As if it had come from there in the middle of its handlers.
-  void PlayFrom(const StateLayout& there) {
+  void PlayFrom(const XsaveLayout& there) {
     for (std::uint64_t address : Frames()) {
       std::vector<std::byte> area(Here().Size() + sizeof kMagicEnd);
       REQUIRE(ReadMemory(HostPid{pid_}, RemoteAddr{address}, area));
@@ -246,8 +246,8 @@ TEST_CASE("register state is not converted between equal CPUs", "[process]") {
 TEST_CASE("a stack for handlers must have room for this CPU's registers",
           "[process]") {
   InHandlers child;
-  child.image.state_layout = StateLayout{};
-  child.image.threads[0].extended_state.resize(kLeastState);
+  child.image.state_layout = XsaveLayout{};
+  child.image.threads[0].extended_state.resize(kMinXsaveSize);
   child.image.threads[0].alternate_stack = {.sp = 4096, .flags = 0, .size = 1};
   auto refused = child.Adapt();
   REQUIRE_FALSE(refused);

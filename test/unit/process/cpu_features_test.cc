@@ -8,7 +8,7 @@ namespace ssi::test {
 namespace {
 
 std::vector<std::string> Lacks(const CpuTable& home, const CpuTable& node) {
-  return CpuFeatureSet::Of(home).Beyond(CpuFeatureSet::Of(node));
+  return CpuFeatureSet::Of(home).MissingFrom(CpuFeatureSet::Of(node));
 }
 CpuFit Fit(const CpuTable& home, const CpuTable& node) {
   return FitOf(CpuFeatureSet::Of(home), CpuFeatureSet::Of(node));
@@ -22,12 +22,12 @@ TEST_CASE("a required CPU feature that a node lacks is named",
                                  "AVX registers"});
   CHECK(Lacks(WithAvx512(), WithoutKeys()) ==
         std::vector<std::string>{"ospke"});
-  CHECK(InWords(Lacks(WithAmx(), WithAvx512())) ==
+  CHECK(FormatFeatureList(Lacks(WithAmx(), WithAvx512())) ==
         "amx_bf16, amx_tile, amx_int8 and AMX registers");
-  CHECK(InWords(Lacks(WithAvx512(), WithAvx())) ==
+  CHECK(FormatFeatureList(Lacks(WithAvx512(), WithAvx())) ==
         "avx512f, avx512dq, avx512cd and 4 more");
-  CHECK(InWords({"a"}) == "a");
-  CHECK(InWords({"a", "b"}) == "a and b");
+  CHECK(FormatFeatureList({"a"}) == "a");
+  CHECK(FormatFeatureList({"a", "b"}) == "a and b");
 }
 
 TEST_CASE("a node's CPU is equal to home's, or more, or less", "[process]") {
@@ -45,13 +45,13 @@ TEST_CASE("advertised features show which nodes exceed home's CPU",
     features.shows_home = shows_home;
     return features.ToText();
   };
-  CHECK(MoreThanHome(told(WithAvx()), told(WithAvx())).empty());
-  CHECK(InWords(MoreThanHome(told(WithAvx()), told(WithAvx512()))) ==
+  CHECK(ExtraCpuFeatures(told(WithAvx()), told(WithAvx())).empty());
+  CHECK(FormatFeatureList(ExtraCpuFeatures(told(WithAvx()), told(WithAvx512()))) ==
         "avx512f, avx512dq, avx512cd and 4 more");
   // Its guests see home's CPU; and what lacks something refuses.
-  CHECK(MoreThanHome(told(WithAvx()), told(WithAvx512(), true)).empty());
-  CHECK(MoreThanHome(told(WithAvx512()), told(WithAvx())).empty());
-  CHECK(MoreThanHome("", told(WithAvx512())).empty());
+  CHECK(ExtraCpuFeatures(told(WithAvx()), told(WithAvx512(), true)).empty());
+  CHECK(ExtraCpuFeatures(told(WithAvx512()), told(WithAvx())).empty());
+  CHECK(ExtraCpuFeatures("", told(WithAvx512())).empty());
 }
 
 TEST_CASE("equal CPUs with other microcode are equal", "[process]") {
@@ -135,7 +135,7 @@ TEST_CASE("a table travels whole, or not at all", "[process]") {
     CHECK(*back == table);
   }
   CpuTable large;
-  large.rows.assign(kMostCpuRows, {~0U, ~0U, ~0U, ~0U, ~0U, ~0U});
+  large.rows.assign(kMaxCpuRows, {~0U, ~0U, ~0U, ~0U, ~0U, ~0U});
   large.xcr0 = large.hwcap2 = ~std::uint64_t{0};
   REQUIRE(CpuTableFrom(ToText(large)));
   large.rows.push_back({1});

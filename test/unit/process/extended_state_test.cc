@@ -25,8 +25,8 @@ using Cpu = CpuTable (*)();
 class Area {
  public:
   explicit Area(Cpu cpu)
-      : layout_(StateLayout::Of(cpu())), bytes_(layout_.Size()) {
-    for (std::size_t i = 0; i < kFrameBytes; ++i) {
+      : layout_(XsaveLayout::Of(cpu())), bytes_(layout_.Size()) {
+    for (std::size_t i = 0; i < kFpxSwBytesOffset; ++i) {
       bytes_[i] = static_cast<std::byte>(i);
     }
     Use(3);
@@ -47,10 +47,10 @@ class Area {
   // As the kernel puts it onto a stack.
   [[nodiscard]] std::vector<std::byte> OnStack() const {
     auto frame = bytes_;
-    FrameBytes bytes{kMagicBegin, static_cast<std::uint32_t>(frame.size() + 4),
+    FpxSwBytes bytes{kMagicBegin, static_cast<std::uint32_t>(frame.size() + 4),
                      layout_.Features(),
                      static_cast<std::uint32_t>(frame.size())};
-    std::memcpy(frame.data() + kFrameBytes, &bytes, sizeof bytes);
+    std::memcpy(frame.data() + kFpxSwBytesOffset, &bytes, sizeof bytes);
     frame.resize(frame.size() + 4);
     std::memcpy(frame.data() + frame.size() - 4, &kMagicEnd, 4);
     return frame;
@@ -64,7 +64,7 @@ class Area {
     header |= bits;
     std::memcpy(bytes_.data() + 512, &header, sizeof header);
   }
-  StateLayout layout_;
+  XsaveLayout layout_;
   std::vector<std::byte> bytes_;
 };
 
@@ -75,27 +75,27 @@ std::uint64_t InUse(std::span<const std::byte> area) {
 }
 
 std::vector<std::byte> PartOf(std::span<const std::byte> area,
-                              const StateLayout& layout, unsigned number) {
+                              const XsaveLayout& layout, unsigned number) {
   const StatePart* part = layout.Find(number);
   auto bytes = area.subspan(part->offset, part->size);
   return {bytes.begin(), bytes.end()};
 }
 
 TEST_CASE("the XSAVE area has the CPU's size", "[process]") {
-  CHECK(StateLayout::Of(OnlySse()).Size() == 576);
-  CHECK(StateLayout::Of(WithAvx()).Size() == 832);
-  CHECK(StateLayout::Of(WithAvx512()).Size() == 2696);
-  CHECK(StateLayout::Of(WithoutKeys()).Size() == 2688);
-  CHECK(StateLayout::Of(OfAmd()).Size() == 2440);
-  CHECK(StateLayout::Of(WithAmx()).Size() == 11008);
-  CHECK(StateLayout::Of(WithAmx()).Features() == 0x602e7);
+  CHECK(XsaveLayout::Of(OnlySse()).Size() == 576);
+  CHECK(XsaveLayout::Of(WithAvx()).Size() == 832);
+  CHECK(XsaveLayout::Of(WithAvx512()).Size() == 2696);
+  CHECK(XsaveLayout::Of(WithoutKeys()).Size() == 2688);
+  CHECK(XsaveLayout::Of(OfAmd()).Size() == 2440);
+  CHECK(XsaveLayout::Of(WithAmx()).Size() == 11008);
+  CHECK(XsaveLayout::Of(WithAmx()).Features() == 0x602e7);
 }
 
 TEST_CASE("registers that both CPUs have keep their values", "[process]") {
   Cpu from_cpu = GENERATE(as<Cpu>(), WithAvx512, OfAmd, WithAmx);
   Cpu to_cpu = GENERATE(as<Cpu>(), WithAvx512, OfAmd, WithAmx);
-  auto from = StateLayout::Of(from_cpu());
-  auto to = StateLayout::Of(to_cpu());
+  auto from = XsaveLayout::Of(from_cpu());
+  auto to = XsaveLayout::Of(to_cpu());
   Area area(from_cpu);
   area.With(kAvx, std::byte{1})
       .With(kMask, std::byte{2})
@@ -106,7 +106,7 @@ TEST_CASE("registers that both CPUs have keep their values", "[process]") {
   REQUIRE(there);
   CHECK(there->size() == to.Size());
   CHECK(InUse(*there) == 0x2e7);
-  CHECK(std::equal(there->begin(), there->begin() + kFrameBytes,
+  CHECK(std::equal(there->begin(), there->begin() + kFpxSwBytesOffset,
                    area.bytes().begin()));
   for (unsigned part : {kAvx, kMask, kUpper, kHigh, kKeys}) {
     CHECK(PartOf(*there, to, part) == PartOf(area.bytes(), from, part));
@@ -130,8 +130,8 @@ TEST_CASE("registers that a CPU lacks must not be in use", "[process]") {
        {WithAmx, kTiles, WithAvx512, "AMX registers"},
        {WithAvx512, kKeys, WithoutKeys, "memory protection keys"}}));
   CAPTURE(name);
-  auto had = StateLayout::Of(from());
-  auto has = StateLayout::Of(to());
+  auto had = XsaveLayout::Of(from());
+  auto has = XsaveLayout::Of(to());
   auto refused = ConvertState(Area(from).With(part).bytes(), had, has);
   REQUIRE_FALSE(refused);
   CHECK(refused.error().code == ErrorCode::kUnsupported);
@@ -147,28 +147,28 @@ TEST_CASE("protection keys that nobody uses come and go with the CPU",
           "[process]") {
   auto away =
       ConvertState(Area(WithAvx512).WithKeys(kNoKeys).bytes(),
-                   StateLayout::Of(WithAvx512()), StateLayout::Of(WithAvx()));
+                   XsaveLayout::Of(WithAvx512()), XsaveLayout::Of(WithAvx()));
   REQUIRE(away);
   CHECK(away->size() == 832);
-  auto home = ConvertState(*away, StateLayout::Of(WithAvx()),
-                           StateLayout::Of(WithAvx512()));
+  auto home = ConvertState(*away, XsaveLayout::Of(WithAvx()),
+                           XsaveLayout::Of(WithAvx512()));
   REQUIRE(home);
-  CHECK(PartOf(*home, StateLayout::Of(WithAvx512()), kKeys) ==
+  CHECK(PartOf(*home, XsaveLayout::Of(WithAvx512()), kKeys) ==
         PartOf(Area(WithAvx512).WithKeys(kNoKeys).bytes(),
-               StateLayout::Of(WithAvx512()), kKeys));
+               XsaveLayout::Of(WithAvx512()), kKeys));
   CHECK(InUse(*home) == 0x203);
 }
 
 TEST_CASE("an XSAVE area that does not match its layout is refused", "[process]") {
   Area area(WithAvx512);
   area.With(kHigh);
-  CHECK_FALSE(ConvertState(area.bytes(), StateLayout::Of(WithAvx()),
-                           StateLayout::Of(OfAmd())));
+  CHECK_FALSE(ConvertState(area.bytes(), XsaveLayout::Of(WithAvx()),
+                           XsaveLayout::Of(OfAmd())));
   auto cut = std::span(area.bytes()).first(1700);
-  CHECK_FALSE(ConvertState(cut, StateLayout::Of(WithAvx512()),
-                           StateLayout::Of(OfAmd())));
-  CHECK_FALSE(ConvertState(cut.first(500), StateLayout::Of(WithAvx512()),
-                           StateLayout::Of(OfAmd())));
+  CHECK_FALSE(ConvertState(cut, XsaveLayout::Of(WithAvx512()),
+                           XsaveLayout::Of(OfAmd())));
+  CHECK_FALSE(ConvertState(cut.first(500), XsaveLayout::Of(WithAvx512()),
+                           XsaveLayout::Of(OfAmd())));
 }
 
 // ---- signal frames ----------------------------------------------------------
@@ -176,8 +176,8 @@ TEST_CASE("an XSAVE area that does not match its layout is refused", "[process]"
 TEST_CASE("the frame of a handler goes to another CPU and back", "[process]") {
   Cpu from_cpu = GENERATE(as<Cpu>(), WithAvx, WithoutKeys, WithAvx512, OfAmd);
   Cpu to_cpu = GENERATE(as<Cpu>(), WithAvx, WithoutKeys, WithAvx512, OfAmd);
-  auto from = StateLayout::Of(from_cpu());
-  auto to = StateLayout::Of(to_cpu());
+  auto from = XsaveLayout::Of(from_cpu());
+  auto to = XsaveLayout::Of(to_cpu());
   Area area(from_cpu);
   area.With(kAvx);
   auto original = area.OnStack();
@@ -187,12 +187,12 @@ TEST_CASE("the frame of a handler goes to another CPU and back", "[process]") {
   CHECK(IsFrameState(frame));
   CHECK(frame.size() == original.size());
   CHECK(PartOf(frame, to, kAvx) == PartOf(original, from, kAvx));
-  FrameBytes bytes;
-  std::memcpy(&bytes, frame.data() + kFrameBytes, sizeof bytes);
+  FpxSwBytes bytes;
+  std::memcpy(&bytes, frame.data() + kFpxSwBytesOffset, sizeof bytes);
   CHECK(bytes.size <= to.Size());
   CHECK((bytes.features & ~to.Features()) == 0);
   REQUIRE(ConvertFrameState(frame, to, from));
-  std::memcpy(&bytes, frame.data() + kFrameBytes, sizeof bytes);
+  std::memcpy(&bytes, frame.data() + kFpxSwBytesOffset, sizeof bytes);
   CHECK(bytes.size == from.Size());
   CHECK(bytes.features == from.Features());
   CHECK(PartOf(frame, from, kAvx) == PartOf(original, from, kAvx));
@@ -202,8 +202,8 @@ TEST_CASE("a frame without room for what is in use is refused", "[process]") {
   // 2440 bytes, and the last registers would end at 2688.
   auto frame = Area(OfAmd).With(kHigh).OnStack();
   auto before = frame;
-  auto refused = ConvertFrameState(frame, StateLayout::Of(OfAmd()),
-                                   StateLayout::Of(WithAvx512()));
+  auto refused = ConvertFrameState(frame, XsaveLayout::Of(OfAmd()),
+                                   XsaveLayout::Of(WithAvx512()));
   REQUIRE_FALSE(refused);
   CHECK_THAT(refused.error().message, Contains("AVX-512 registers"));
   CHECK(frame == before);
@@ -213,7 +213,7 @@ TEST_CASE("an invalid signal frame is rejected", "[process]") {
   auto frame = Area(WithAvx512).OnStack();
   CHECK(IsFrameState(frame));
   CHECK_FALSE(IsFrameState(std::span(frame).first(frame.size() - 1)));
-  for (std::size_t at : {kFrameBytes, kFrameBytes + 16, frame.size() - 1}) {
+  for (std::size_t at : {kFpxSwBytesOffset, kFpxSwBytesOffset + 16, frame.size() - 1}) {
     auto other = frame;
     other[at] ^= std::byte{1};
     CHECK_FALSE(IsFrameState(other));
