@@ -6,7 +6,7 @@
 #include "deputy/deputy.h"
 #include "migration/image_wire.h"
 #include "migration/move_wire.h"
-#include "process/descriptors/descriptions.h"
+#include "process/descriptors/file_descriptions.h"
 #include "proto/message.h"
 #include "proto/session_frames.h"
 

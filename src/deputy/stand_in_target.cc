@@ -12,7 +12,7 @@
 #include "migration/image_stream.h"
 #include "migration/page_hashes.h"
 #include "process/time/cpu_time.h"
-#include "process/descriptors/descriptions.h"
+#include "process/descriptors/file_descriptions.h"
 
 namespace ssi {
 

@@ -32,7 +32,7 @@ std::optional<std::int64_t> RefusedByDescriptor(HostPid process, HostPid caller,
       return supervisor::kMadeAway;  // advice about its own memory
     }
   }
-  if (call.needs_stream && KeepsBorders(caller, DescriptorOf(call))) {
+  if (call.needs_stream && KeepsMessageBoundaries(caller, DescriptorOf(call))) {
     return -EMSGSIZE;  // a message cannot be split
   }
   return std::nullopt;

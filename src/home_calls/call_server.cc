@@ -10,7 +10,7 @@
 #include <spdlog/spdlog.h>
 
 #include "home_calls/call_descriptor.h"
-#include "process/descriptors/descriptions.h"
+#include "process/descriptors/file_descriptions.h"
 #include "process/kernel.h"
 #include "process/memory/memory.h"
 #include "supervisor/call_table.h"

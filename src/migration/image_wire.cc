@@ -367,7 +367,7 @@ Result<SharedFile> SharedFileFromWire(const wire::SharedFile& in) {
   file.lease = in.lease();
   file.leased_size = in.leased_size();
   file.awaited = in.awaited();
-  file.device = DeviceWith(in.device());
+  file.device = DeviceFromMinor(in.device());
   if (file.numbers.empty() || !file.path.starts_with('/') ||
       file.path.find('\0') != std::string::npos || file.position < 0) {
     return Fail(ErrorCode::kProtocol, "a bad open file");

@@ -3,7 +3,7 @@ ssi_library(process
           procfs/auxiliary_vector.cc tracing/call_runner.cc capture.cc time/cpu_clocks.cc
           time/cpu_offsets.cc cpu/cpu_numbers.cc libc_symbols.cc
           time/cpu_clocks_code.S cpu/cpu_features.cc cpu/cpu_table.cc time/cpu_time.cc
-          time/cpu_timers.cc cpu/cpuid_trap.cc descriptors/descriptions.cc descriptors/devices.cc
+          time/cpu_timers.cc cpu/cpuid_trap.cc descriptors/file_descriptions.cc descriptors/devices.cc
           cpu/extended_state.cc descriptors/file_kind.cc procfs/file_rights.cc
           cpu/foreign_state.cc tracing/injector.cc time/leave_vdso.cc cpu/linker_save_area.cc
           cpu/linker_save_mask.cc cpu/cpuid_sites.cc cpu/instruction_length.cc

@@ -18,7 +18,7 @@ bool CutShort(HostPid thread, const Registers& registers) {
   }
   const auto* row =
       supervisor::FindCall(static_cast<int>(registers.call_number()));
-  return FillIsCutShort(thread, registers) ||
+  return IsDeviceReadCutShort(thread, registers) ||
          (registers.result() == -EINTR && row != nullptr &&
           row->Has(supervisor::kEintrAtFreeze));
 }

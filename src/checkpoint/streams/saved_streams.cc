@@ -11,7 +11,7 @@
 #include "checkpoint/processes/process_tree.h"
 #include "fs/look_at_file.h"
 #include "fs/mounts.h"
-#include "process/descriptors/descriptions.h"
+#include "process/descriptors/file_descriptions.h"
 
 namespace ssi::checkpoint {
 

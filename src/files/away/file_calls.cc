@@ -310,7 +310,7 @@ bool FileCalls::IsWorthAVisit() const {
 bool FileCalls::PostWrite() {
   const bool positioned = call_.number == SYS_pwrite64;
   const std::uint64_t size = call_.args[2];
-  if (size == 0 || size > AsyncWrite::kMost || thread_.GoesOnWriting() ||
+  if (size == 0 || size > AsyncWrite::kMaxWriteSize || thread_.GoesOnWriting() ||
       (positioned && static_cast<std::int64_t>(call_.args[3]) < 0)) {
     return false;
   }

@@ -79,7 +79,7 @@ void WriteRing::Empty() {
                                    : head_.offset + joined_.size();
     if (joined_.empty() || static_cast<int>(write.number) != head_.number ||
         write.offset != next ||
-        joined_.size() + bytes.size() > AsyncWrite::kMost) {
+        joined_.size() + bytes.size() > AsyncWrite::kMaxWriteSize) {
       Send();
       head_.number = static_cast<int>(write.number);
       head_.offset = write.offset;

@@ -14,7 +14,7 @@
 #include "files/home/process_names.h"
 #include "fs/same_file.h"
 #include "migration/image_wire.h"
-#include "process/descriptors/descriptions.h"
+#include "process/descriptors/file_descriptions.h"
 #include "process/procfs/status_text.h"
 #include "process/procfs/threads.h"
 #include "proto/message.h"
@@ -209,7 +209,7 @@ std::optional<SharedFile> HomeFiles::Offer(int number, Node node) {
     return file;
   }
   auto device = LookAtDevice(pid, number);
-  return device && HasOneTable(pid) ? device : std::nullopt;
+  return device && HasPrivateFdTable(pid) ? device : std::nullopt;
 }
 
 void HomeFiles::ReleaseClosed() {

@@ -14,7 +14,7 @@
 #include <fmt/format.h>
 
 #include "base/files.h"
-#include "process/descriptors/descriptions.h"
+#include "process/descriptors/file_descriptions.h"
 #include "process/procfs/stat_fields.h"
 #include "process/procfs/status_text.h"
 #include "process/procfs/thread_call.h"
@@ -214,7 +214,7 @@ std::vector<SharedFile> FindDevices(HostPid pid) {
       Add(pid, *std::move(file), files);
     }
   }
-  return files.empty() || HasOneTable(pid) ? files : std::vector<SharedFile>();
+  return files.empty() || HasPrivateFdTable(pid) ? files : std::vector<SharedFile>();
 }
 
 std::vector<SharedFile> FindOwnFiles(
@@ -226,7 +226,7 @@ std::vector<SharedFile> FindOwnFiles(
       Add(pid, *std::move(file), files);
     }
   }
-  if (!files.empty() && !HasOneTable(pid)) {
+  if (!files.empty() && !HasPrivateFdTable(pid)) {
     return {};
   }
   const auto others =

@@ -18,7 +18,7 @@
 #include "fs/look_at_file.h"
 #include "fs/mounts.h"
 #include "fs/same_file.h"
-#include "process/descriptors/descriptions.h"
+#include "process/descriptors/file_descriptions.h"
 #include "process/procfs/file_rights.h"
 #include "process/procfs/stat_fields.h"
 #include "process/procfs/status_text.h"
@@ -178,7 +178,7 @@ wire::TakenNumbers DescribeNumbers(HostPid pid) {
   wire::TakenNumbers numbers;
   const auto threads = ThreadsOf(pid);
   rlimit limit{};
-  if (!threads || threads->size() != 1 || !HasOneTable(pid) ||
+  if (!threads || threads->size() != 1 || !HasPrivateFdTable(pid) ||
       ::prlimit(Raw(pid), RLIMIT_NOFILE, nullptr, &limit) != 0) {
     return {};
   }

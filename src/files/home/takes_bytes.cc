@@ -13,7 +13,7 @@
 
 #include "files/home/open_files.h"
 #include "fs/local_file_system.h"
-#include "process/descriptors/descriptions.h"
+#include "process/descriptors/file_descriptions.h"
 
 namespace ssi {
 
@@ -49,7 +49,7 @@ bool TakesBytes(HostPid pid, int number) {
       ::stat(path.c_str(), &info) != 0) {
     return false;
   }
-  return S_ISREG(info.st_mode) && info.st_nlink > 0 && HasOneTable(pid) &&
+  return S_ISREG(info.st_mode) && info.st_nlink > 0 && HasPrivateFdTable(pid) &&
          HasNoSizeLimit(pid) && ::statfs(path.c_str(), &system) == 0 &&
          TakesBytesAlways(system);
 }

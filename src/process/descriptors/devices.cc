@@ -32,7 +32,7 @@ constexpr std::array kNamedDevices = {
 
 Device DeviceIn(const struct stat& info) {
   return S_ISCHR(info.st_mode) && major(info.st_rdev) == MEM_MAJOR
-             ? DeviceWith(minor(info.st_rdev))
+             ? DeviceFromMinor(minor(info.st_rdev))
              : Device::kNone;
 }
 
@@ -66,7 +66,7 @@ bool AreDevicesSafe() {
   return !OwnsDevices() || ReadOnlyDevices() >= 0;
 }
 
-Device DeviceWith(std::uint32_t minor) {
+Device DeviceFromMinor(std::uint32_t minor) {
   const auto* found = std::ranges::find_if(kNamedDevices, [minor](auto one) {
     return static_cast<std::uint32_t>(one.device) == minor;
   });
@@ -107,15 +107,15 @@ Result<UniqueFd> OpenDevice(Device device, int flags) {
   return opened;
 }
 
-bool FillIsCutShort(HostPid thread, const Registers& registers) {
+bool IsDeviceReadCutShort(HostPid thread, const Registers& registers) {
   if (!registers.InCall() || registers.result() <= 0) {
     return false;
   }
   // The most that one syscall transfers (read(2), NOTES).
-  constexpr std::uint64_t kMost = 0x7ffff000;
-  auto lacks = [&registers, kMost](std::uint64_t wanted) {
+  constexpr std::uint64_t kMaxTransfer = 0x7ffff000;
+  auto lacks = [&registers, kMaxTransfer](std::uint64_t wanted) {
     return static_cast<std::uint64_t>(registers.result()) <
-           std::min(wanted, kMost);
+           std::min(wanted, kMaxTransfer);
   };
   const CallArgs args = registers.args();
   switch (registers.call_number()) {

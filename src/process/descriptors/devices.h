@@ -24,7 +24,7 @@ enum class Device : std::uint8_t {
 };
 
 // Returns kNone for any other minor number.
-Device DeviceWith(std::uint32_t minor);
+Device DeviceFromMinor(std::uint32_t minor);
 // Returns the device that a thread has open as fd `number`. Never blocks on a
 // file server.
 Device DeviceOf(HostPid thread, int number);
@@ -36,7 +36,7 @@ bool AreDevicesSafe();
 
 // Returns true if a stop in the signal delivery path has cut short a
 // getrandom(2) or a read of such a device, which natively only a signal can do.
-bool FillIsCutShort(HostPid thread, const Registers& registers);
+bool IsDeviceReadCutShort(HostPid thread, const Registers& registers);
 
 }  // namespace ssi
 

@@ -66,7 +66,7 @@ bool IsStreamSocket(HostPid thread, int fd) {
   return OptionValue<int>(thread, fd, SO_TYPE) == SOCK_STREAM;
 }
 
-bool KeepsBorders(HostPid thread, int fd) {
+bool KeepsMessageBoundaries(HostPid thread, int fd) {
   auto type = OptionValue<int>(thread, fd, SO_TYPE);
   return type && *type != SOCK_STREAM;
 }

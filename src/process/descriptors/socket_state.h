@@ -21,7 +21,7 @@ std::optional<Nanos> SocketTimeout(HostPid thread, std::uint64_t number,
 // Returns true if `fd` is a SOCK_STREAM socket.
 bool IsStreamSocket(HostPid thread, int fd);
 // Returns true if `fd` is a socket that preserves message boundaries.
-bool KeepsBorders(HostPid thread, int fd);
+bool KeepsMessageBoundaries(HostPid thread, int fd);
 
 }  // namespace ssi
 

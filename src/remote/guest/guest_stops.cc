@@ -203,7 +203,7 @@ void Guest::OnInterrupted(GuestTask& task) {
   files_.fast_path().Leave(tracee);
   NoteStop(task);
   auto registers = tracee.GetRegisters();
-  if (registers && FillIsCutShort(tracee.pid(), *registers)) {
+  if (registers && IsDeviceReadCutShort(tracee.pid(), *registers)) {
     registers->RewindCall(registers->call_number());
     (void)tracee.SetRegisters(*registers);
   }

@@ -1,4 +1,4 @@
-#include "process/descriptors/descriptions.h"
+#include "process/descriptors/file_descriptions.h"
 
 #include <linux/kcmp.h>
 #include <sys/syscall.h>
@@ -21,7 +21,7 @@ bool MayShareDescription(HeldDescriptor one, HeldDescriptor other) {
   return order == 0 || (order < 0 && errno != ESRCH && errno != EBADF);
 }
 
-bool HasOneTable(HostPid process) {
+bool HasPrivateFdTable(HostPid process) {
   auto has_it = [process](pid_t other) {
     return other == Raw(process) ||
            ::syscall(SYS_kcmp, Raw(process), other, KCMP_FILES, 0, 0) == 0;

@@ -1,8 +1,8 @@
 // Compares and repositions the open file descriptions (see open(2)) of other
 // processes, using kcmp(2) and pidfd_getfd(2). Used by files/home, the deputy
 // and checkpoints.
-#ifndef SSI_PROCESS_DESCRIPTORS_DESCRIPTIONS_H_
-#define SSI_PROCESS_DESCRIPTORS_DESCRIPTIONS_H_
+#ifndef SSI_PROCESS_DESCRIPTORS_FILE_DESCRIPTIONS_H_
+#define SSI_PROCESS_DESCRIPTORS_FILE_DESCRIPTIONS_H_
 
 #include <cstdint>
 
@@ -21,7 +21,7 @@ bool MayShareDescription(HeldDescriptor one, HeldDescriptor other);
 
 // Returns true if all threads of a process share one fd table, and neither its
 // parent nor a child shares it.
-bool HasOneTable(HostPid process);
+bool HasPrivateFdTable(HostPid process);
 
 // Sets the file position as lseek(2) in the process would. No-op if the fd is
 // no longer open.
@@ -29,4 +29,4 @@ void SetPosition(HeldDescriptor file, std::int64_t position);
 
 }  // namespace ssi
 
-#endif  // SSI_PROCESS_DESCRIPTORS_DESCRIPTIONS_H_
+#endif  // SSI_PROCESS_DESCRIPTORS_FILE_DESCRIPTIONS_H_
