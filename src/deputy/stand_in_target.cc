@@ -107,10 +107,10 @@ void StandInTarget::MakeStagingArea(int tries) {
     return;
   }
   process_.threads.MakeCalls(
-      pre_copy_->staging.CallsToMake(),
+      pre_copy_->staging.SetupCalls(),
       [this, &threads = process_.threads, whole = pre_copy_->staging.Whole(),
        wanted = std::weak_ptr(pre_copy_)](std::span<const AgentCall> calls) {
-        const bool is_used = !wanted.expired() && StagingArea::IsMade(calls);
+        const bool is_used = !wanted.expired() && StagingArea::SetupSucceeded(calls);
         if (is_used) {
           pre_copy_->staged.emplace();
           MatchPageHashes();
@@ -235,7 +235,7 @@ Status StandInTarget::BeginRefill(const CapturedProcess& image) {
   }
   SSI_TRY(process_.stand_in->Refill(image, process_.files));
   return pre_copy_ && pre_copy_->staged
-             ? process_.stand_in->TakeStaged(pre_copy_->staging, *pre_copy_->staged)
+             ? process_.stand_in->MoveStagedIntoPlace(pre_copy_->staging, *pre_copy_->staged)
              : Status();
 }
 

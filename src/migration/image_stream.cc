@@ -78,10 +78,10 @@ class Sender {
     if (answer.type == RecordType::kRetained) {
       SSI_ASSIGN(const auto there,
                  SendPageHashes(stream_, answer.payload, from_,
-                            Without(Together(memory.contents, {}),
-                                    Together(memory.unreadable, {})),
+                            SubtractRuns(UniteRuns(memory.contents, {}),
+                                    UniteRuns(memory.unreadable, {})),
                             false));
-      memory.contents = Without(Together(memory.contents, {}), there);
+      memory.contents = SubtractRuns(UniteRuns(memory.contents, {}), there);
       SSI_ASSIGN(answer, ReadRecord(stream_, buffer_));
     }
     if (answer.type != RecordType::kWanted || answer.payload.size() % 4 != 0) {
@@ -376,8 +376,8 @@ Result<Checksum> ReadContents(proto::BulkStream& stream,
                               const Destination& destination) {
   StagingArea places;
   if (!destination.left.parts.empty()) {
-    for (const MemoryRun& run : Common(Together(contents, {}),
-                                       Together(destination.left.Runs(), {}))) {
+    for (const MemoryRun& run : IntersectRuns(UniteRuns(contents, {}),
+                                       UniteRuns(destination.left.Runs(), {}))) {
       places.parts.push_back({run, run.address});
     }
   }

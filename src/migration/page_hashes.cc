@@ -92,11 +92,11 @@ class HashMatcher {
   // Compares consecutive pages and copies the matching ones in a single write.
   Status Take(std::span<const PageHash> offers, std::span<std::byte> answers) {
     const MemoryRun run{offers.front().address, offers.size() * kPageSize};
-    const StagingPart* from = left_.PartWith(run);
-    const StagingPart* to = places_.PartWith(run);
+    const StagingPart* from = left_.PartContaining(run);
+    const StagingPart* to = places_.PartContaining(run);
     const auto pages = std::span(buffer_).first(run.size);
     if (from == nullptr || to == nullptr ||
-        !ReadMemory(in_, RemoteAddr{from->PlaceOf(run.address)}, pages)) {
+        !ReadMemory(in_, RemoteAddr{from->StagedAddressOf(run.address)}, pages)) {
       return {};
     }
     bool is_any = false;
@@ -109,7 +109,7 @@ class HashMatcher {
         std::ranges::fill(page, std::byte{0});  // unsent pages are zero
       }
     }
-    const MemoryRun place{to->PlaceOf(run.address), run.size};
+    const MemoryRun place{to->StagedAddressOf(run.address), run.size};
     return is_any ? writer_.Write({&place, 1}, pages) : Status();
   }
 
@@ -132,8 +132,8 @@ Result<std::vector<MemoryRun>> SendPageHashes(proto::BulkStream& stream,
     return Fail(ErrorCode::kProtocol, "bulk: no list of left pages");
   }
   const std::uint64_t seed = ArrayOf<std::uint64_t>(payload).front();
-  auto runs = Common(
-      pages, Together(ArrayOf<MemoryRun>(payload.subspan(sizeof seed)), {}));
+  auto runs = IntersectRuns(
+      pages, UniteRuns(ArrayOf<MemoryRun>(payload.subspan(sizeof seed)), {}));
   std::vector<MemoryRun> there;
   // The next batch is hashed while the receiver checks the previous one.
   std::vector<PageHash> last;
@@ -141,14 +141,14 @@ Result<std::vector<MemoryRun>> SendPageHashes(proto::BulkStream& stream,
   do {
     std::vector<PageHash> offers;
     while (offers.empty() && next < runs.size() && !enough) {
-      offers = HashPages(from, TakeSome(runs, next, kBytesPerHashBatch), seed);
+      offers = HashPages(from, PopRuns(runs, next, kBytesPerHashBatch), seed);
     }
     SSI_TRY(last.empty() ? Status() : ReadAnswer(stream, last, there));
     last = std::move(offers);
     SSI_TRY(WriteRecord(stream, RecordType::kPageHashes,
                         {std::as_bytes(std::span(last))}));
   } while (!last.empty());
-  return Together(there, {});
+  return UniteRuns(there, {});
 }
 
 Status MatchPageHashes(proto::BulkStream& stream, HostPid in, const StagingArea& left,

@@ -74,8 +74,8 @@ Result<bool> PreCopySender::Begin(proto::BulkStream& stream) {
     // Write-protect before hashing, so that later changes are sent afterwards.
     const auto all = rounds_.Take().written;
     SSI_ASSIGN(sent_, SendPageHashes(stream, answer.payload, rounds_.pid(),
-                                 Common(all, staging.Runs()), expedited_));
-    rounds_.Owe(Without(all, sent_));
+                                 IntersectRuns(all, staging.Runs()), expedited_));
+    rounds_.MarkDirty(SubtractRuns(all, sent_));
     outcome_.spared = SizeOf(sent_);
     SSI_ASSIGN(answer, ReadRecord(stream, buffer));
   }
@@ -89,10 +89,10 @@ Result<bool> PreCopySender::Begin(proto::BulkStream& stream) {
 Status PreCopySender::SendRounds(proto::BulkStream& stream) {
   SSI_ASSIGN(bool goes_on, Begin(stream));
   std::vector<PreCopyRound> done;
-  while (goes_on && IsWorthAnother(done)) {
+  while (goes_on && IsWorthAnotherRound(done)) {
     const auto written = rounds_.Take().written;
     done.push_back({SizeOf(written)});
-    SSI_ASSIGN(goes_on, SendRound(stream, Common(written, staging_.Runs())));
+    SSI_ASSIGN(goes_on, SendRound(stream, IntersectRuns(written, staging_.Runs())));
     ++outcome_.rounds;
   }
   if (goes_on && done.back().written > kMinPreCopyBytes) {
@@ -113,7 +113,7 @@ std::uint64_t PreCopySender::DirtyBytes() const {
 Result<bool> PreCopySender::SendRound(proto::BulkStream& stream,
                                     std::vector<MemoryRun> written) {
   const std::vector<MemoryRun> before =
-      std::exchange(sent_, Together(sent_, written));
+      std::exchange(sent_, UniteRuns(sent_, written));
   const std::uint64_t all = SizeOf(written);
   std::uint64_t done = 0;
   std::uint64_t look_at = all / 4;
@@ -124,12 +124,12 @@ Result<bool> PreCopySender::SendRound(proto::BulkStream& stream,
       outcome_.outrun = all;
     }
     if (expedited_ || outcome_.outrun != 0) {
-      rounds_.Owe(
+      rounds_.MarkDirty(
           {written.begin() + static_cast<std::ptrdiff_t>(next), written.end()});
       return false;
     }
-    CapturedMemory some{TakeSome(written, next, kBytesPerCheck), {}, {}};
-    some.over_files = Common(some.contents, before);
+    CapturedMemory some{PopRuns(written, next, kBytesPerCheck), {}, {}};
+    some.over_files = IntersectRuns(some.contents, before);
     done += SizeOf(some.contents);
     SSI_TRY(SendSome(stream, some));
   }
@@ -143,13 +143,13 @@ Status PreCopySender::SendSome(proto::BulkStream& stream,
   for (;;) {
     auto batch = reader.Next();
     if (!batch) {
-      rounds_.Owe(some.contents);  // it has just been unmapped
+      rounds_.MarkDirty(some.contents);  // it has just been unmapped
     }
     if (!batch || !*batch) {
       return {};
     }
     for (MemoryRun& run : (*batch)->runs) {
-      run.address = staging_.PartWith(run)->PlaceOf(run.address);
+      run.address = staging_.PartContaining(run)->StagedAddressOf(run.address);
     }
     SSI_TRY(WritePages(stream, **batch));
     outcome_.sent += (*batch)->data.size();
@@ -176,14 +176,14 @@ Result<CapturedMemory> PreCopySender::End(proto::BulkStream& stream,
   std::erase_if(areas, [this](const Vma& vma) {
     return vma.Has(kVmaGrowsDown) || vma.Has(kVmaDroppable) ||
            vma.Has(kVmaSealed) ||
-           staging_.PartWith({vma.start, vma.size()}) == nullptr;
+           staging_.PartContaining({vma.start, vma.size()}) == nullptr;
   });
-  const auto contents = Together(rest.contents, {});
-  const auto there = Common(sent_, RunsOf(areas));
-  const auto stale = Without(there, contents);
-  const auto written = rounds_.WrittenOf(areas, Common(there, contents));
-  rest.contents = Without(contents, Without(there, written));
-  rest.over_files = Together(rest.over_files, written);
+  const auto contents = UniteRuns(rest.contents, {});
+  const auto there = IntersectRuns(sent_, RunsOf(areas));
+  const auto stale = SubtractRuns(there, contents);
+  const auto written = rounds_.DirtyPagesOf(areas, IntersectRuns(there, contents));
+  rest.contents = SubtractRuns(contents, SubtractRuns(there, written));
+  rest.over_files = UniteRuns(rest.over_files, written);
   std::vector<MemoryRun> taken;
   for (const Vma& vma : areas) {
     taken.push_back({vma.start, vma.size()});
@@ -200,7 +200,7 @@ Result<CapturedMemory> PreCopySender::End(proto::BulkStream& stream,
 Result<PreCopy> ParseStagingRecord(std::span<const std::byte> payload) {
   if (payload.size() < sizeof(StagingHeader) + sizeof(StagingPart) ||
       payload.size() >
-          sizeof(StagingHeader) + StagingArea::kMostParts * sizeof(StagingPart)) {
+          sizeof(StagingHeader) + StagingArea::kMaxStagingParts * sizeof(StagingPart)) {
     return Fail(ErrorCode::kProtocol, "bulk: a stage of {} bytes",
                 payload.size());
   }

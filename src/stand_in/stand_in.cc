@@ -341,7 +341,7 @@ Result<CapturedProcess> StandIn::Capture(MappedFiles& files) {
   SSI_TRY(CheckSharedMemory(image));
   SSI_TRY(CaptureVdso(image));
   image.guards = std::move(pages.guards);
-  captured.memory = SortContents(vmas_, std::move(pages.contents));
+  captured.memory = ClassifyContents(vmas_, std::move(pages.contents));
   shown_ = {WholePages(image.layout.arg_start, image.layout.env_end)};
   if (image.layout.env_end <= image.layout.arg_start ||
       shown_[0].size > kMaxShown) {
@@ -421,9 +421,9 @@ Status StandIn::Empty(Pages pages) {
       bytes.clear();  // a call may wait with a bad pointer
     }
   }
-  if (pages == Pages::kLeft && all && HasFreeAddressSpace(pid_)) {
+  if (pages == Pages::kLeft && all && HasUnlimitedAddressSpace(pid_)) {
     AgentRunner runner = RunnerOf(first());
-    left_ = LeavePages(runner, vmas_, Together(RangesToKeep(), {}));
+    left_ = RetainPages(runner, vmas_, UniteRuns(RangesToKeep(), {}));
     stop_pending_ |= runner.stop_pending();
   }
   note(UnmapRest(vmas_));

@@ -152,7 +152,7 @@ class StandIn {
   Status Refill(const CapturedProcess& incoming, const MappedFiles& files);
   // After Refill(): moves the pre-copied pages from the staging area into
   // place.
-  Status TakeStaged(const StagingArea& staging, const Staged& staged);
+  Status MoveStagedIntoPlace(const StagingArea& staging, const Staged& staged);
   // Unmaps what Refill mapped.
   Status AbortRefill();
   // Whether the process's libc may be patched (process/time/usage_calls.h).

@@ -123,8 +123,8 @@ std::vector<MemoryRun> StandIn::GiveUpLeft() {
   if (left_.parts.empty()) {
     return {};
   }
-  return Without({std::exchange(left_, {}).Whole()},
-                 Together(RangesToKeep(), {}));
+  return SubtractRuns({std::exchange(left_, {}).Whole()},
+                 UniteRuns(RangesToKeep(), {}));
 }
 
 Status StandIn::UnmapLeft() {

@@ -125,7 +125,7 @@ Status StandIn::Refill(const CapturedProcess& incoming,
     return Overlaps(area.vma, left.address, left.address + left.size);
   };
   if (left.size != 0 &&
-      (!unmapped_ || !HasFreeAddressSpace(pid_) ||
+      (!unmapped_ || !HasUnlimitedAddressSpace(pid_) ||
        std::ranges::any_of(incoming.image.areas, is_in_the_way))) {
     SSI_TRY(UnmapLeft());
   }
@@ -174,9 +174,9 @@ Status StandIn::Refill(const CapturedProcess& incoming,
   return mapped;
 }
 
-Status StandIn::TakeStaged(const StagingArea& staging, const Staged& staged) {
+Status StandIn::MoveStagedIntoPlace(const StagingArea& staging, const Staged& staged) {
   AgentRunner runner = RunnerOf(first());
-  Status taken = ssi::TakeStaged(runner, staging, staged, incoming_.image);
+  Status taken = ssi::MoveStagedIntoPlace(runner, staging, staged, incoming_.image);
   stop_pending_ |= runner.stop_pending();
   return taken;
 }

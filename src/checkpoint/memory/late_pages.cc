@@ -107,7 +107,7 @@ Status LatePages::WriteOf(const Process& process) const {
   SSI_ASSIGN(Pagemap map, ReadPagemap(map_path));
   SSI_ASSIGN(auto contents, process.snapshot.ContentsOf(process.kept));
   // CRIU has already written any pages that could not be hidden.
-  const auto parts = InOrder(map.runs, Without(contents, map.runs));
+  const auto parts = InOrder(map.runs, SubtractRuns(contents, map.runs));
   const std::string pages = fmt::format("{}/pages-{}.img", images_, map.number);
   SSI_ASSIGN(UniqueFd written, Open(pages, O_RDONLY));
   SSI_ASSIGN(UniqueFd file, Open(fmt::format("{}{}", pages, kPackedEnd),

@@ -105,7 +105,7 @@ Status AskForHugePages(HostPid process,
   SSI_ASSIGN(auto areas, ReadVmas(process));
   std::erase_if(areas, [&contents](const Vma& area) {
     const std::uint64_t size =
-        SizeOf(Common({{area.start, area.size()}}, contents));
+        SizeOf(IntersectRuns({{area.start, area.size()}}, contents));
     return area.kind != Vma::Kind::kAnonymous || area.Has(kVmaNoHuge) ||
            area.Has(kVmaHuge) || size < kWorthwhile ||
            size / 9 < area.size() / 10;

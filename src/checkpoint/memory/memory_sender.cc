@@ -76,7 +76,7 @@ Status MemorySender::SendWritten(Process& process, Round& round) {
   round.written += SizeOf(written);
   std::vector<MemoryRun> unread;
   SSI_TRY(SendPages(process.pid, written, unread));
-  process.rounds.Owe(unread);
+  process.rounds.MarkDirty(unread);
   return {};
 }
 
@@ -146,7 +146,7 @@ Status MemorySender::SendPages(HostPid pid, const std::vector<MemoryRun>& runs,
       if (ReadPiece(pid, at, pages)) {
         SSI_TRY(SendPiece(pid, at, size));
       } else {
-        unread = Together(unread, {{at, size}});
+        unread = UniteRuns(unread, {{at, size}});
       }
       at = next;
     }

@@ -27,7 +27,7 @@ namespace ssi::checkpoint {
 //   Track      job stopped (StillJob): starts tracking dirty pages. Repeat
 //              if WantsToTrack.
 //   SendRound  job running: sends the pages dirtied since the last round.
-//              Repeat while IsWorthAnother.
+//              Repeat while IsWorthAnotherRound.
 //   Settle     job stopped until the migration is decided. Call after the
 //              conversions and PreparedDump::JobIsStopped.
 //   SendRest   sends the remaining pages; CRIU may dump concurrently

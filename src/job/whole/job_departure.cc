@@ -288,7 +288,7 @@ void JobDeparture::PreCopyMemory() {
         return {};
       },
       [this] {
-        if (IsWorthAnother(image_->rounds)) {
+        if (IsWorthAnotherRound(image_->rounds)) {
           PreCopyMemory();
         } else {
           StopJob();

@@ -94,7 +94,7 @@ Status ScanEach(int pagemap, PagemapScanArg scan,
 
 // Returns true if all populated pages are already tracked. A mapping created or
 // moved since the last scan is not.
-bool IsKnown(int pagemap, const Vma& area) {
+bool IsFullyTracked(int pagemap, const Vma& area) {
   PagemapScanArg scan = ForContents(area);
   scan.category_mask |= kPageIsProtectable;
   scan.category_inverted |= kPageIsProtectable;
@@ -113,7 +113,7 @@ bool IsKnown(int pagemap, const Vma& area) {
 }
 
 // Write-protects the pages, and appends those that were dirty.
-Status Mark(int pagemap, const Vma& area, std::vector<MemoryRun>& written) {
+Status WriteProtect(int pagemap, const Vma& area, std::vector<MemoryRun>& written) {
   PagemapScanArg scan = ForContents(area);
   scan.flags = kProtectMatching | kCheckProtectable;
   scan.category_mask |= kPageIsWritten;
@@ -125,7 +125,7 @@ Status Mark(int pagemap, const Vma& area, std::vector<MemoryRun>& written) {
        scan.start = scan.end) {
     scan.end = std::min(area.end, scan.start / kPiece * kPiece + piece);
     piece *= 2;
-    const std::scoped_lock alone(MarksLock());
+    const std::scoped_lock alone(WriteProtectLock());
     SSI_TRY(ScanEach(pagemap, scan, [&](const PageRegion& region) {
       Append(region, written);
       piece = kPiece;
@@ -202,21 +202,21 @@ Status DirtyPageTracker::Take(const Vma& area,
   // the process had at open.
   SSI_ASSIGN(UniqueFd pagemap, OpenPagemap(pid_));
   std::vector<MemoryRun> found;
-  if (tracks() && IsKnown(pagemap.get(), area) &&
-      Mark(pagemap.get(), area, found)) {
+  if (tracks() && IsFullyTracked(pagemap.get(), area) &&
+      WriteProtect(pagemap.get(), area, found)) {
     written.insert(written.end(), found.begin(), found.end());
     return {};
   }
   // Before Linux 6.13, memory moved by mremap keeps stale write-protect bits.
-  // So ignore the result of Mark() and report all populated pages.
+  // So ignore the result of WriteProtect() and report all populated pages.
   if (Register(area)) {
-    (void)Mark(pagemap.get(), area, found);
+    (void)WriteProtect(pagemap.get(), area, found);
   }
   return AddContents(pid_, area, written);
 }
 
 // The kernel has a shortcut for exactly this query (pagemap_scan_pmd_entry).
-void DirtyPageTracker::AddUnmarked(const Vma& area,
+void DirtyPageTracker::AddPossiblyDirty(const Vma& area,
                                std::vector<MemoryRun>& runs) const {
   PagemapScanArg scan{};
   scan.size = sizeof scan;

@@ -49,7 +49,7 @@ class DirtyPageTracker {
   Status Look(const Vma& area, Pages& pages) const;
   // Appends all pages that may be dirty, including some unpopulated ones. Ten
   // times faster than Look().
-  void AddUnmarked(const Vma& area, std::vector<MemoryRun>& runs) const;
+  void AddPossiblyDirty(const Vma& area, std::vector<MemoryRun>& runs) const;
 
  private:
   DirtyPageTracker(HostPid pid, UniqueFd userfault)

@@ -47,7 +47,7 @@ std::vector<MemoryRun> RunsOf(const std::vector<Vma>& areas) {
   for (const auto& area : areas) {
     runs.push_back({area.start, area.size()});
   }
-  return Together(runs, {});
+  return UniteRuns(runs, {});
 }
 
 }  // namespace ssi

@@ -76,7 +76,7 @@ std::size_t WriteMemoryPrefix(HostPid pid, RemoteAddr address,
   }
   iovec mine{const_cast<std::byte*>(data.data()), data.size()};
   iovec remote{RemotePointer(Raw(address)), data.size()};
-  const std::shared_lock unmarked(MarksLock());
+  const std::shared_lock unmarked(WriteProtectLock());
   ssize_t n = ::process_vm_writev(Raw(pid), &mine, 1, &remote, 1, 0);
   return n < 0 ? 0 : static_cast<std::size_t>(n);
 }
@@ -111,7 +111,7 @@ Status ReadRuns(HostPid pid, std::span<const MemoryRun> runs,
 
 Status WriteRuns(HostPid pid, std::span<const MemoryRun> runs,
                  std::span<const std::byte> data) {
-  const std::shared_lock unmarked(MarksLock());
+  const std::shared_lock unmarked(WriteProtectLock());
   return MoveRuns(pid, runs, {const_cast<std::byte*>(data.data()), data.size()},
                   Direction::kWrite);
 }

@@ -20,7 +20,7 @@ void Append(const MemoryRun& run, std::vector<MemoryRun>& runs) {
 
 }  // namespace
 
-std::vector<MemoryRun> Without(const std::vector<MemoryRun>& from,
+std::vector<MemoryRun> SubtractRuns(const std::vector<MemoryRun>& from,
                                const std::vector<MemoryRun>& cut) {
   std::vector<MemoryRun> left;
   auto next_cut = cut.begin();
@@ -43,7 +43,7 @@ std::vector<MemoryRun> Without(const std::vector<MemoryRun>& from,
   return left;
 }
 
-std::vector<MemoryRun> Common(const std::vector<MemoryRun>& one,
+std::vector<MemoryRun> IntersectRuns(const std::vector<MemoryRun>& one,
                               const std::vector<MemoryRun>& other) {
   std::vector<MemoryRun> common;
   for (auto a = one.begin(), b = other.begin();
@@ -63,7 +63,7 @@ std::vector<MemoryRun> Common(const std::vector<MemoryRun>& one,
   return common;
 }
 
-std::vector<MemoryRun> Together(const std::vector<MemoryRun>& one,
+std::vector<MemoryRun> UniteRuns(const std::vector<MemoryRun>& one,
                                 const std::vector<MemoryRun>& other) {
   std::vector<MemoryRun> sorted;
   std::ranges::merge(one, other, std::back_inserter(sorted), {},
@@ -75,7 +75,7 @@ std::vector<MemoryRun> Together(const std::vector<MemoryRun>& one,
   return together;
 }
 
-std::vector<MemoryRun> TakeSome(std::vector<MemoryRun>& runs, std::size_t& next,
+std::vector<MemoryRun> PopRuns(std::vector<MemoryRun>& runs, std::size_t& next,
                                 std::uint64_t most) {
   std::vector<MemoryRun> some;
   while (most > 0 && next < runs.size()) {

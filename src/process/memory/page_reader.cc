@@ -23,7 +23,7 @@ bool IsZero(std::span<const std::byte> data) {
              0;
 }
 
-CapturedMemory SortContents(const std::vector<Vma>& vmas,
+CapturedMemory ClassifyContents(const std::vector<Vma>& vmas,
                             std::vector<MemoryRun> contents) {
   CapturedMemory memory;
   auto run = contents.begin();
@@ -48,7 +48,7 @@ CapturedMemory SortContents(const std::vector<Vma>& vmas,
 
 PageReader::PageReader(HostPid pid, const CapturedMemory& memory)
     : pid_(pid),
-      readable_(Without(memory.contents, memory.unreadable)),
+      readable_(SubtractRuns(memory.contents, memory.unreadable)),
       unreadable_(memory.unreadable),
       over_files_(memory.over_files),
       buffer_(kBatchSize) {}

@@ -59,7 +59,7 @@ class PageReader {
 };
 
 // Finds the unreadable and the file-backed parts of the sorted `contents`.
-CapturedMemory SortContents(const std::vector<Vma>& vmas,
+CapturedMemory ClassifyContents(const std::vector<Vma>& vmas,
                             std::vector<MemoryRun> contents);
 
 // Returns true if all bytes are zero.

@@ -12,24 +12,24 @@ PreCopyRounds::Changes PreCopyRounds::Take() {
   const std::vector<MemoryRun> before = std::exchange(areas_, RunsOf(areas));
   // /proc may show a half-finished change of the mappings, so a range that
   // seems unmapped may still exist and be write-protected.
-  Changes changes{Without(before, areas_), {}};
-  Owe(changes.gone);
+  Changes changes{SubtractRuns(before, areas_), {}};
+  MarkDirty(changes.gone);
   std::vector<MemoryRun> written;
   for (const Vma& area : areas) {
     if (!tracker_.Take(area, written)) {
-      Owe(areas_);  // or the process has exited
+      MarkDirty(areas_);  // or the process has exited
       return changes;
     }
   }
-  changes.written = Together(written, Common(owed_, areas_));
-  owed_ = Without(owed_, areas_);
+  changes.written = UniteRuns(written, IntersectRuns(forced_dirty_, areas_));
+  forced_dirty_ = SubtractRuns(forced_dirty_, areas_);
   const auto pinned = PinnedPages(pid_);
-  Owe(pinned ? Common(*pinned, changes.written) : changes.written);
+  MarkDirty(pinned ? IntersectRuns(*pinned, changes.written) : changes.written);
   return changes;
 }
 
-void PreCopyRounds::Owe(const std::vector<MemoryRun>& runs) {
-  owed_ = Together(owed_, runs);
+void PreCopyRounds::MarkDirty(const std::vector<MemoryRun>& runs) {
+  forced_dirty_ = UniteRuns(forced_dirty_, runs);
 }
 
 Result<DirtyPageTracker::Pages> PreCopyRounds::Rest(
@@ -38,31 +38,31 @@ Result<DirtyPageTracker::Pages> PreCopyRounds::Rest(
   for (const Vma& area : areas) {
     SSI_TRY(tracker_.Look(area, pages));
   }
-  pages.contents = Together(pages.contents, {});
-  pages.written = Together(pages.written, Common(pages.contents, owed_));
+  pages.contents = UniteRuns(pages.contents, {});
+  pages.written = UniteRuns(pages.written, IntersectRuns(pages.contents, forced_dirty_));
   return pages;
 }
 
-std::vector<MemoryRun> PreCopyRounds::WrittenOf(
+std::vector<MemoryRun> PreCopyRounds::DirtyPagesOf(
     const std::vector<Vma>& areas,
     const std::vector<MemoryRun>& contents) const {
   std::vector<MemoryRun> unmarked;
   for (const Vma& area : areas) {
-    tracker_.AddUnmarked(area, unmarked);
+    tracker_.AddPossiblyDirty(area, unmarked);
   }
-  return Common(contents, Together(unmarked, owed_));
+  return IntersectRuns(contents, UniteRuns(unmarked, forced_dirty_));
 }
 
-bool IsWorthAnother(const std::vector<PreCopyRound>& rounds) {
-  constexpr std::size_t kMostRounds = 20;
+bool IsWorthAnotherRound(const std::vector<PreCopyRound>& rounds) {
+  constexpr std::size_t kMaxRounds = 20;
   // Small enough to send almost instantly. Another round would find about as
   // much.
-  constexpr std::uint64_t kLittle = std::uint64_t{4} << 20;
+  constexpr std::uint64_t kConvergedBytes = std::uint64_t{4} << 20;
   if (rounds.empty()) {
     return true;
   }
   const std::uint64_t last = rounds.back().written;
-  if (last <= kLittle || rounds.size() >= kMostRounds) {
+  if (last <= kConvergedBytes || rounds.size() >= kMaxRounds) {
     return false;
   }
   // The first round sends everything, the second the pages dirtied meanwhile.

@@ -32,13 +32,13 @@ class PreCopyRounds {
   Changes Take();
   // Marks runs as dirty again, for example because they were not sent after
   // all.
-  void Owe(const std::vector<MemoryRun>& runs);
+  void MarkDirty(const std::vector<MemoryRun>& runs);
   // Scans without starting a round; `written` is what Take() would report.
   // Exact if the process is stopped.
   [[nodiscard]] Result<DirtyPageTracker::Pages> Rest(
       const std::vector<Vma>& areas) const;
   // Returns only the dirty pages, for a caller that knows the populated ones.
-  [[nodiscard]] std::vector<MemoryRun> WrittenOf(
+  [[nodiscard]] std::vector<MemoryRun> DirtyPagesOf(
       const std::vector<Vma>& areas,
       const std::vector<MemoryRun>& contents) const;
 
@@ -46,7 +46,7 @@ class PreCopyRounds {
   HostPid pid_;
   DirtyPageTracker tracker_;
   std::vector<MemoryRun> areas_;  // as they were last seen
-  std::vector<MemoryRun> owed_;  // dirty regardless of the tracker
+  std::vector<MemoryRun> forced_dirty_;  // dirty regardless of the tracker
 };
 
 struct PreCopyRound {
@@ -54,7 +54,7 @@ struct PreCopyRound {
   std::chrono::nanoseconds took{};
 };
 // Returns true if another round would reduce the downtime. Pure.
-bool IsWorthAnother(const std::vector<PreCopyRound>& rounds);
+bool IsWorthAnotherRound(const std::vector<PreCopyRound>& rounds);
 
 }  // namespace ssi
 

@@ -17,11 +17,11 @@ namespace {
 
 // Below the range for staging areas, since both can exist at once.
 constexpr std::uint64_t kFrom = 0x1800'0000'0000;
-constexpr std::size_t kMostAreas = 256;
+constexpr std::size_t kMaxRetainedAreas = 256;
 
 // Keeps each mapping's offset within a page table, so that mremap moves whole
 // tables.
-StagingArea PlacesFor(const std::vector<Vma>& vmas, const std::vector<Vma>& areas) {
+StagingArea LayOutRetained(const std::vector<Vma>& vmas, const std::vector<Vma>& areas) {
   std::uint64_t room = 0;
   for (const Vma& area : areas) {
     room += area.size() + StagingArea::kTable;
@@ -39,18 +39,18 @@ StagingArea PlacesFor(const std::vector<Vma>& vmas, const std::vector<Vma>& area
 
 }  // namespace
 
-StagingArea LeavePages(CallRunner& runner, const std::vector<Vma>& vmas,
+StagingArea RetainPages(CallRunner& runner, const std::vector<Vma>& vmas,
                  const std::vector<MemoryRun>& needed) {
   std::vector<Vma> areas = LargeAreas(vmas);
   std::erase_if(areas, [&needed](const Vma& area) {
     return (area.flags & (kVmaLocked | kVmaSealed | kVmaGrowsDown |
                           kVmaDroppable | kVmaHugeTlb)) != 0 ||
-           !Common(needed, {{area.start, area.size()}}).empty();
+           !IntersectRuns(needed, {{area.start, area.size()}}).empty();
   });
-  while (areas.size() > kMostAreas) {
+  while (areas.size() > kMaxRetainedAreas) {
     areas.erase(std::ranges::min_element(areas, {}, &Vma::size));
   }
-  StagingArea left = PlacesFor(vmas, areas);
+  StagingArea left = LayOutRetained(vmas, areas);
   CallBatch batch(runner);
   for (const auto& [run, at, is_dense] : left.parts) {
     batch.Add(
@@ -77,7 +77,7 @@ bool HasRetainedPages(HostPid pid) {
       [](const Vma& vma) { return vma.start - kFrom < StagingArea::kTable; });
 }
 
-bool HasFreeAddressSpace(HostPid pid) {
+bool HasUnlimitedAddressSpace(HostPid pid) {
   auto is_unlimited = [pid](auto resource) {
     rlimit limit{};
     return ::prlimit(Raw(pid), resource, nullptr, &limit) == 0 &&

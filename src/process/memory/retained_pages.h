@@ -15,7 +15,7 @@ namespace ssi {
 
 // Retains the large mappings that do not overlap `needed`. Returns their new
 // addresses; the result has no parts if nothing was retained.
-StagingArea LeavePages(CallRunner& runner, const std::vector<Vma>& vmas,
+StagingArea RetainPages(CallRunner& runner, const std::vector<Vma>& vmas,
                  const std::vector<MemoryRun>& needed);
 
 // Returns true for a stand-in with retained pages, whose apparent memory use is
@@ -24,7 +24,7 @@ bool HasRetainedPages(HostPid pid);
 
 // Returns true if no rlimit or strict overcommit counts the process's address
 // space.
-bool HasFreeAddressSpace(HostPid pid);
+bool HasUnlimitedAddressSpace(HostPid pid);
 
 }  // namespace ssi
 

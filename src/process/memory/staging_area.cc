@@ -13,11 +13,11 @@ namespace ssi {
 
 namespace {
 
-constexpr std::uint64_t kLeastRoom = std::uint64_t{256} << 20;
+constexpr std::uint64_t kMinHeadroom = std::uint64_t{256} << 20;
 
 MemoryRun WithRoom(const MemoryRun& run) {
   constexpr std::uint64_t kTable = StagingArea::kTable;
-  const std::uint64_t room = std::max(kLeastRoom, run.size / 2);
+  const std::uint64_t room = std::max(kMinHeadroom, run.size / 2);
   const std::uint64_t begin = run.address - std::min(run.address, room);
   const std::uint64_t end = run.address + run.size + room;
   return {begin / kTable * kTable, (end / kTable - begin / kTable) * kTable};
@@ -30,19 +30,19 @@ StagingArea StagingArea::For(const std::vector<Vma>& vmas,
   const std::vector<MemoryRun> large = RunsOf(LargeAreas(vmas));
   std::vector<MemoryRun> runs;
   for (const MemoryRun& run : large) {
-    runs = Together(runs, {WithRoom(run)});
+    runs = UniteRuns(runs, {WithRoom(run)});
   }
   auto used = [&contents](const MemoryRun& run) {
-    return SizeOf(Common(contents, {run}));
+    return SizeOf(IntersectRuns(contents, {run}));
   };
-  while (runs.size() > kMostParts) {
+  while (runs.size() > kMaxStagingParts) {
     runs.erase(std::ranges::min_element(runs, {}, used));
   }
   const auto free = FindFree(vmas, SizeOf(runs) + kTable, kFrom, kSiteFrom);
   StagingArea staging;
   std::uint64_t at = (free.value_or(0) + kTable - 1) / kTable * kTable;
   for (const MemoryRun& run : free ? runs : std::vector<MemoryRun>()) {
-    const bool is_dense = used(run) * 10 >= SizeOf(Common(large, {run})) * 9;
+    const bool is_dense = used(run) * 10 >= SizeOf(IntersectRuns(large, {run})) * 9;
     staging.parts.push_back({run, at, is_dense ? 1U : 0U});
     at += run.size;
   }
@@ -50,12 +50,12 @@ StagingArea StagingArea::For(const std::vector<Vma>& vmas,
 }
 
 bool StagingArea::IsSound() const {
-  constexpr std::uint64_t kMost = std::uint64_t{1} << 57;
+  constexpr std::uint64_t kAddressLimit = std::uint64_t{1} << 57;
   std::uint64_t end = 0;
   std::uint64_t at = Whole().address;
   for (const auto& [run, place, is_dense] : parts) {
     const std::uint64_t bits = run.address | run.size | place;
-    if (bits >= kMost || bits % kPageSize != 0 || run.address < end ||
+    if (bits >= kAddressLimit || bits % kPageSize != 0 || run.address < end ||
         place != at) {
       return false;
     }
@@ -78,7 +78,7 @@ std::vector<MemoryRun> StagingArea::Runs() const {
   return runs;
 }
 
-const StagingPart* StagingArea::PartWith(const MemoryRun& run) const {
+const StagingPart* StagingArea::PartContaining(const MemoryRun& run) const {
   const auto after = std::ranges::upper_bound(
       parts, run.address, {},
       [](const StagingPart& part) { return part.run.address; });
@@ -88,7 +88,7 @@ const StagingPart* StagingArea::PartWith(const MemoryRun& run) const {
 }
 
 // MADV_DONTFORK, because a stand-in may fork during the pre-copy.
-std::vector<AgentCall> StagingArea::CallsToMake() const {
+std::vector<AgentCall> StagingArea::SetupCalls() const {
   const MemoryRun whole = Whole();
   std::vector<AgentCall> calls = {
       {SYS_mmap,
@@ -108,7 +108,7 @@ std::vector<AgentCall> StagingArea::CallsToMake() const {
   return calls;
 }
 
-Status TakeStaged(CallRunner& runner, const StagingArea& staging, const Staged& staged,
+Status MoveStagedIntoPlace(CallRunner& runner, const StagingArea& staging, const Staged& staged,
                   const ProcessImage& image) {
   const MemoryRun whole = staging.Whole();
   if (std::ranges::any_of(image.areas, [&whole](const ImageArea& area) {
@@ -121,13 +121,13 @@ Status TakeStaged(CallRunner& runner, const StagingArea& staging, const Staged& 
   CallBatch batch(runner);
   batch.Add("madvise", SYS_madvise, {whole.address, whole.size, MADV_DOFORK});
   for (const MemoryRun& area : staged.areas) {
-    const StagingPart* part = staging.PartWith(area);
+    const StagingPart* part = staging.PartContaining(area);
     if (part == nullptr) {
       return Fail(ErrorCode::kProtocol, "nothing has come for {:#x}",
                   area.address);
     }
     batch.Add("mremap", SYS_mremap,
-              {part->PlaceOf(area.address), area.size, area.size,
+              {part->StagedAddressOf(area.address), area.size, area.size,
                MREMAP_MAYMOVE | MREMAP_FIXED, area.address});
   }
   for (const MemoryRun& run : staged.stale) {

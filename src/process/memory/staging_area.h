@@ -24,13 +24,13 @@ struct StagingPart {
     return some.size <= run.size &&
            some.address - run.address <= run.size - some.size;
   }
-  [[nodiscard]] std::uint64_t PlaceOf(std::uint64_t address) const {
+  [[nodiscard]] std::uint64_t StagedAddressOf(std::uint64_t address) const {
     return at + (address - run.address);
   }
 };
 
 struct StagingArea {
-  static constexpr std::size_t kMostParts = 16;
+  static constexpr std::size_t kMaxStagingParts = 16;
   static constexpr std::uint64_t kFrom = 0x2000'0000'0000;  // 32 TiB
   // The memory covered by one page table.
   static constexpr std::uint64_t kTable = std::uint64_t{2} << 20;
@@ -46,9 +46,9 @@ struct StagingArea {
   [[nodiscard]] bool IsSound() const;
   [[nodiscard]] MemoryRun Whole() const;
   [[nodiscard]] std::vector<MemoryRun> Runs() const;  // in the program
-  [[nodiscard]] const StagingPart* PartWith(const MemoryRun& run) const;
-  [[nodiscard]] std::vector<AgentCall> CallsToMake() const;
-  static bool IsMade(std::span<const AgentCall> calls) {
+  [[nodiscard]] const StagingPart* PartContaining(const MemoryRun& run) const;
+  [[nodiscard]] std::vector<AgentCall> SetupCalls() const;
+  static bool SetupSucceeded(std::span<const AgentCall> calls) {
     return calls[0].result > 0 && calls[2].result == 0;
   }
 };
@@ -61,7 +61,7 @@ struct Staged {
 
 // Moves the staged pages into place and unmaps the staging area. Call after
 // MapAreas and before writing the remaining contents.
-Status TakeStaged(CallRunner& runner, const StagingArea& staging, const Staged& staged,
+Status MoveStagedIntoPlace(CallRunner& runner, const StagingArea& staging, const Staged& staged,
                   const ProcessImage& image);
 
 }  // namespace ssi

@@ -114,7 +114,7 @@ std::optional<std::vector<iovec>> ReadBuffersOf(HostPid thread) {
 
 }  // namespace
 
-std::shared_mutex& MarksLock() {
+std::shared_mutex& WriteProtectLock() {
   static std::shared_mutex lock;
   return lock;
 }
@@ -136,7 +136,7 @@ std::optional<std::vector<MemoryRun>> PinnedPages(HostPid pid) {
       const std::uint64_t end =
           PageUp(address + std::min<std::uint64_t>(buffer.iov_len, kMaxRead));
       if (begin < end) {
-        pages = Together(pages, {{begin, end - begin}});
+        pages = UniteRuns(pages, {{begin, end - begin}});
       }
     }
   }

@@ -15,7 +15,7 @@
 namespace ssi {
 
 // Hold it shared to write into another process, exclusive to write-protect.
-std::shared_mutex& MarksLock();
+std::shared_mutex& WriteProtectLock();
 
 // Returns the pages that reads in progress may have pinned. Reads pin their
 // buffers with O_DIRECT, and on file systems that bypass the page cache by

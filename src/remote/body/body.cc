@@ -121,9 +121,9 @@ Result<Body> Body::Spawn(Sandbox& sandbox, HomePid number, RemoteAddr code) {
 }
 
 Status Body::MakeStagingArea(const StagingArea& staging) {
-  std::vector<AgentCall> calls = staging.CallsToMake();
+  std::vector<AgentCall> calls = staging.SetupCalls();
   SSI_TRY(AgentRunner(tracee_, site_->window(0)).Run(calls));
-  if (!StagingArea::IsMade(calls)) {
+  if (!StagingArea::SetupSucceeded(calls)) {
     return Fail(ErrorCode::kUnsupported, "no room for what comes ahead");
   }
   staging_ = staging;
@@ -196,7 +196,7 @@ Status Body::MapContents(const LocalFile& local_file, const VdsoClocks& clocks,
   const MemoryRun site{Raw(own_page_), site_->size()};
   const bool has_staging = !staging_.parts.empty();
   SSI_TRY(UnmapRanges(
-      runner, RangesToUnmap(now, has_staging ? Together({site}, {staging_.Whole()})
+      runner, RangesToUnmap(now, has_staging ? UniteRuns({site}, {staging_.Whole()})
                                            : std::vector{site})));
   SSI_ASSIGN(auto vdso, CarriedVdso::Place(runner, pid(), now, incoming_.image,
                                            site, clocks));
@@ -217,7 +217,7 @@ Status Body::MapContents(const LocalFile& local_file, const VdsoClocks& clocks,
   };
   SSI_TRY(
       MapAreas(runner, incoming_.image, incoming_.memory.contents, number_of));
-  SSI_TRY(has_staging ? TakeStaged(runner, staging_, staged, incoming_.image)
+  SSI_TRY(has_staging ? MoveStagedIntoPlace(runner, staging_, staged, incoming_.image)
                     : Status());
   return LearnFiles();
 }

@@ -151,7 +151,7 @@ Status Body::CaptureAreas(const std::vector<Vma>& vmas,
               return a.address < b.address;
             });
   image.guards = std::move(pages.guards);
-  captured.memory = SortContents(vmas, std::move(pages.contents));
+  captured.memory = ClassifyContents(vmas, std::move(pages.contents));
   return {};
 }
 

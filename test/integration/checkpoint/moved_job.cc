@@ -116,7 +116,7 @@ std::vector<pid_t> ReadNumbers(const std::string& file) {
 // Most of the memory.
 Status SendWhileItRuns(HostPid root, MemorySender& sender) {
   std::vector<MemorySender::Round> rounds;
-  while (IsWorthAnother(rounds)) {
+  while (IsWorthAnotherRound(rounds)) {
     if (const auto processes = LivingOf(root); sender.WantsToTrack(processes)) {
       SSI_ASSIGN(auto still, checkpoint::StillJob::Stop(root, 10s));
       SSI_TRY(sender.Track(LivingOf(root)));

@@ -122,7 +122,7 @@ TEST_CASE("a page that a pending read has pinned is sent again") {
   ::waitpid(child, nullptr, WUNTRACED);
   const std::vector<MemoryRun> buffer = {
       {reinterpret_cast<std::uint64_t>(area), kReadSize}};
-  CHECK(Without(buffer, rounds.Take().written).empty());
+  CHECK(SubtractRuns(buffer, rounds.Take().written).empty());
 
   ::kill(child, SIGKILL);
   ::waitpid(child, nullptr, 0);

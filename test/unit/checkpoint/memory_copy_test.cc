@@ -21,12 +21,12 @@ std::vector<MemorySender::Round> Rounds(
 }
 
 TEST_CASE("pre-copy repeats while the dirty set shrinks") {
-  CHECK(IsWorthAnother({}));
-  CHECK(IsWorthAnother(Rounds({1000})));
-  CHECK(IsWorthAnother(Rounds({1000, 200, 100})));
-  CHECK(!IsWorthAnother(Rounds({1000, 2})));
-  CHECK(!IsWorthAnother(Rounds({1000, 200, 190})));
-  CHECK(!IsWorthAnother(Rounds({0})));
+  CHECK(IsWorthAnotherRound({}));
+  CHECK(IsWorthAnotherRound(Rounds({1000})));
+  CHECK(IsWorthAnotherRound(Rounds({1000, 200, 100})));
+  CHECK(!IsWorthAnotherRound(Rounds({1000, 2})));
+  CHECK(!IsWorthAnotherRound(Rounds({1000, 200, 190})));
+  CHECK(!IsWorthAnotherRound(Rounds({0})));
 }
 
 struct Said {

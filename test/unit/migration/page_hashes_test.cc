@@ -78,7 +78,7 @@ TEST_CASE("only retained pages with matching hashes are reused") {
   for (std::size_t i = 0; i < kPages; ++i) {
     const bool is_same = i != 3 && i != 70 && i != 99;
     const MemoryRun page{RunOf(way.program).address + i * kPageSize, kPageSize};
-    CHECK(Common(*there, {page}).empty() != is_same);
+    CHECK(IntersectRuns(*there, {page}).empty() != is_same);
     CHECK((way.place[i] == (is_same ? way.program[i] : Page())));
   }
 }
