@@ -7,7 +7,7 @@
 #include <ranges>
 #include <vector>
 
-#include "process/procfs/proc_numbers.h"
+#include "process/procfs/numeric_entries.h"
 #include "process/procfs/threads.h"
 
 namespace ssi {
@@ -32,7 +32,7 @@ std::optional<HostPid> FindOtherUser(const SharedObject& object,
     return HostPid{};
   }
   std::vector<HostPid> all;
-  EachNumber(::open("/proc", O_RDONLY | O_DIRECTORY | O_CLOEXEC),
+  ForEachNumericEntry(::open("/proc", O_RDONLY | O_DIRECTORY | O_CLOEXEC),
              [&](int, pid_t pid) { all.push_back(HostPid{pid}); });
   std::erase(all, HostPid{::getpid()});
   if (suspect != HostPid{}) {

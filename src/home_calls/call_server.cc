@@ -265,7 +265,7 @@ bool CallServer::KeepTime(Registers& registers) {
 void CallServer::FinishOwnFile(AgentWindow& window) {
   CallReply& reply = call_.reply;
   reply = {};
-  AskedOwnFile& asked = *call_.asked;
+  OwnFileRequest& asked = *call_.asked;
   if (OwnFileCalls::Allowed(window, asked, reply.head.result)) {
     reply.head.result = 0;
     reply.head.flags = supervisor::kOfOwnFile;

@@ -155,7 +155,7 @@ class CallServer {
     std::optional<std::int64_t> refused;  // result, if not executed
     std::optional<std::int64_t> waited;   // restart code, if it blocked
     std::optional<std::uint64_t> mask;    // temporary signal mask
-    std::optional<AskedOwnFile> asked;    // the remote completes it
+    std::optional<OwnFileRequest> asked;    // the remote completes it
     bool restart = false;
     supervisor::CallReply reply;
     std::vector<std::byte> restart_bytes;

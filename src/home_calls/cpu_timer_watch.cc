@@ -90,7 +90,7 @@ bool CpuTimerWatch::Send(const CpuTimer& timer, int overrun) const {
   HostPid to =
       line.to_thread != 0 ? HostPid{line.to_thread} : LivingThread(process_);
   auto queues = ReadSignalQueues(to);
-  if (!queues || queues->Pends(line.signal)) {
+  if (!queues || queues->IsPending(line.signal)) {
     return false;
   }
   siginfo_t info = TimerSignal(line, overrun);

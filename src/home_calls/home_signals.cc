@@ -174,7 +174,7 @@ void HomeSignals::PutBack(int signal) {
 
 void HomeSignals::Requeue(int signal, std::uint64_t mask) {
   auto queues = thread_.Queues();
-  if (signal >= kFirstRealTime && queues && queues->Pends(signal)) {
+  if (signal >= kFirstRealTime && queues && queues->IsPending(signal)) {
     auto status = thread_.RequeueInFront(signal);
     if (!status && status.error().code != ErrorCode::kGone) {
       spdlog::error("stand-in: signal {}: {}", signal, status.error().message);

@@ -61,7 +61,7 @@ OwnFileName OwnFileCalls::Find(HostPid process, HostPid thread,
 std::size_t OwnFileCalls::Prepare(HostPid process, HostPid thread,
                                   const supervisor::LaidOutCall& call,
                                   AgentWindow& window,
-                                  std::optional<AskedOwnFile>& asked) {
+                                  std::optional<OwnFileRequest>& asked) {
   asked.reset();
   const FileUse use = call.row->files;
   const bool seeks = use == FileUse::kSeeks;
@@ -90,8 +90,8 @@ std::size_t OwnFileCalls::Prepare(HostPid process, HostPid thread,
   if (call.buffer_count == 0 || call.buffers[0].length == 0 || position < 0) {
     return 1;
   }
-  asked = AskedOwnFile{found.file, own_position, 0, found.thread, position};
-  std::uint64_t size = IsPartlyOfHome(found.file) ? kMostText : 1;
+  asked = OwnFileRequest{found.file, own_position, 0, found.thread, position};
+  std::uint64_t size = NeedsHomeText(found.file) ? kMostText : 1;
   if (found.file == OwnFile::kPagemap) {
     size = sizeof(std::uint64_t);  // the minimum read size
   }
@@ -101,7 +101,7 @@ std::size_t OwnFileCalls::Prepare(HostPid process, HostPid thread,
   return 2;
 }
 
-bool OwnFileCalls::Allowed(AgentWindow& window, AskedOwnFile& asked,
+bool OwnFileCalls::Allowed(AgentWindow& window, OwnFileRequest& asked,
                            std::int64_t& result) {
   result = window.calls()[1].result;
   if (IsRestart(window.calls()[0].result) || IsRestart(result)) {
@@ -117,9 +117,9 @@ bool OwnFileCalls::Allowed(AgentWindow& window, AskedOwnFile& asked,
 }
 
 std::size_t OwnFileCalls::TextSize(const AgentWindow& window,
-                                   const AskedOwnFile& asked) {
+                                   const OwnFileRequest& asked) {
   std::int64_t size = window.calls()[1].result;
-  return IsPartlyOfHome(asked.file) && size > 0 &&
+  return NeedsHomeText(asked.file) && size > 0 &&
                  size <= static_cast<std::int64_t>(kMostText)
              ? static_cast<std::size_t>(size)
              : 0;

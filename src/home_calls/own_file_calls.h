@@ -28,15 +28,15 @@ class OwnFileCalls {
   // the resulting number of calls. Sets `asked` if `call` was replaced.
   std::size_t Prepare(HostPid process, HostPid thread,
                       const supervisor::LaidOutCall& call, AgentWindow& window,
-                      std::optional<AskedOwnFile>& asked);
+                      std::optional<OwnFileRequest>& asked);
   // Evaluates the replacement calls. Returns true if the remote node is to
   // complete the program's call, false if it is finished with `result`.
-  static bool Allowed(AgentWindow& window, AskedOwnFile& asked,
+  static bool Allowed(AgentWindow& window, OwnFileRequest& asked,
                       std::int64_t& result);
   // Returns the size of home's version of the file, which is in the window
   // after Allowed().
   static std::size_t TextSize(const AgentWindow& window,
-                              const AskedOwnFile& asked);
+                              const OwnFileRequest& asked);
   // Invalidates the classification of fds that a finished call may have
   // created.
   void Learn(const supervisor::LaidOutCall& call, std::int64_t result);

@@ -4,7 +4,7 @@ ssi_library(process
           time/cpu_offsets.cc cpu/cpu_numbers.cc libc_symbols.cc
           time/cpu_clocks_code.S cpu/cpu_features.cc cpu/cpu_table.cc time/cpu_time.cc
           time/cpu_timers.cc cpu/cpuid_trap.cc descriptors/file_descriptions.cc descriptors/devices.cc
-          cpu/extended_state.cc descriptors/file_kind.cc procfs/file_rights.cc
+          cpu/extended_state.cc descriptors/file_kind.cc procfs/file_credentials.cc
           cpu/foreign_state.cc tracing/injector.cc time/leave_vdso.cc cpu/linker_save_area.cc
           cpu/linker_save_mask.cc cpu/cpuid_sites.cc cpu/instruction_length.cc
           memory/memory.cc memory/large_areas.cc memory/retained_pages.cc memory/pre_copy_rounds.cc memory/staging_area.cc

@@ -12,7 +12,7 @@
 
 #include "fs/local_file_system.h"
 #include "fs/look_at_file.h"
-#include "process/procfs/proc_numbers.h"
+#include "process/procfs/numeric_entries.h"
 #include "process/memory/vmas.h"
 
 namespace ssi {
@@ -23,7 +23,7 @@ namespace {
 bool IsWriter(pid_t pid, const std::string& path) {
   const std::string descriptors = fmt::format("/proc/{}/fd", pid);
   bool found = false;
-  EachNumber(::open(descriptors.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC),
+  ForEachNumericEntry(::open(descriptors.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC),
              [&](int, int number) {
                const std::string link =
                    fmt::format("{}/{}", descriptors, number);
@@ -69,7 +69,7 @@ bool HasWriters(const UniqueFd& file) {
     return false;
   }
   bool found = false;
-  EachNumber(::open("/proc", O_RDONLY | O_DIRECTORY | O_CLOEXEC),
+  ForEachNumericEntry(::open("/proc", O_RDONLY | O_DIRECTORY | O_CLOEXEC),
              [&](int, pid_t pid) { found = found || IsWriter(pid, path); });
   return found;
 }

@@ -19,7 +19,7 @@
 #include "base/unique_fd.h"
 #include "migration/limits.h"
 #include "process/kernel.h"
-#include "process/procfs/proc_numbers.h"
+#include "process/procfs/numeric_entries.h"
 #include "process/procfs/stat_fields.h"
 #include "process/procfs/status_text.h"
 #include "process/procfs/threads.h"
@@ -281,7 +281,7 @@ std::optional<std::string> WhySharedAddressSpaceForbids(HostPid pid) {
       }
     }
   };
-  EachNumber(::open("/proc", O_RDONLY | O_DIRECTORY | O_CLOEXEC), check);
+  ForEachNumericEntry(::open("/proc", O_RDONLY | O_DIRECTORY | O_CLOEXEC), check);
   return why;
 }
 

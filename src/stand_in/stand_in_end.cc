@@ -96,7 +96,7 @@ Nanos StandIn::ClocksBehind(const Clock& clock) const {
 bool StandIn::IsToEnd() const {
   return std::ranges::any_of(threads_, [](const auto& thread) {
     auto queues = ReadSignalQueues(thread->tid());
-    return queues && queues->AnyToEndIt(thread->image.signal_mask);
+    return queues && queues->AnyTerminating(thread->image.signal_mask);
   });
 }
 

@@ -44,7 +44,7 @@ Status StandIn::StopTimers() {
 Result<bool> StandIn::KernelHasQueued(StandInThread& thread,
                                       const TimerLine& timer) {
   auto queues = ReadSignalQueues(thread.tid());
-  if (!queues || !queues->Pends(timer.signal)) {
+  if (!queues || !queues->IsPending(timer.signal)) {
     return false;
   }
   SSI_TRY(StopAgent(thread.tracee, stop_pending_));

@@ -91,7 +91,7 @@ enum ReplyFlags : std::uint8_t {
   // continues with the next.
   kRegularFile = 1,
   // The fd is a /proc file that describes the process's own memory
-  // (process/procfs/own_file.h). The buffers hold an AskedOwnFile and home's
+  // (process/procfs/own_file.h). The buffers hold an OwnFileRequest and home's
   // text instead of arguments.
   kOfOwnFile = 2,
   // A MSG_WAITALL receive on a stream. It continues as with kRegularFile, and

@@ -11,7 +11,7 @@
 #include "base/files.h"
 #include "fs/look_at_file.h"
 #include "fs/same_file.h"
-#include "process/procfs/file_rights.h"
+#include "process/procfs/file_credentials.h"
 
 namespace ssi {
 
@@ -146,7 +146,7 @@ std::optional<SharedNames::Directory> SharedNames::Open(
 std::optional<SharedNames::Opened> SharedNames::Open(
     const SharedDirectories& directories, const wire::Names& names) {
   const auto status = ReadFile("/proc/self/status");
-  if (!status || !MayDoSame(*status, names.rights())) {
+  if (!status || !HasSameFileAccess(*status, names.rights())) {
     return std::nullopt;
   }
   Opened opened;

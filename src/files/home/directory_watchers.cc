@@ -14,7 +14,7 @@
 #include "fs/file_watch.h"
 #include "fs/look_at_file.h"
 #include "fs/within.h"
-#include "process/procfs/proc_numbers.h"
+#include "process/procfs/numeric_entries.h"
 
 namespace ssi {
 namespace {
@@ -71,7 +71,7 @@ bool MayContain(const std::string& directory, const std::set<ino_t>& inodes) {
 
 bool AreWatched(const SharedDirectories& directories) {
   WatchedInodes watched;
-  EachNumber(::open("/proc", O_RDONLY | O_DIRECTORY | O_CLOEXEC),
+  ForEachNumericEntry(::open("/proc", O_RDONLY | O_DIRECTORY | O_CLOEXEC),
              [&watched](int, pid_t pid) { AddWatchesOf(pid, watched); });
   auto search = [directories, watched](LookedAt&) -> Result<bool> {
     return std::ranges::any_of(directories, [&](const SharedDirectory& directory) {

@@ -19,7 +19,7 @@
 #include "fs/mounts.h"
 #include "fs/same_file.h"
 #include "process/descriptors/file_descriptions.h"
-#include "process/procfs/file_rights.h"
+#include "process/procfs/file_credentials.h"
 #include "process/procfs/stat_fields.h"
 #include "process/procfs/status_text.h"
 #include "process/procfs/threads.h"
@@ -144,7 +144,7 @@ wire::Names DescribeNames(HostPid pid, const SharedDirectories& directories) {
     return names;
   }
   names.set_umask(static_cast<std::uint32_t>(*umask));
-  names.set_rights(FileRightsIn(*status));
+  names.set_rights(FileCredentialsIn(*status));
   for (const auto& directory : WithoutMountsBelow(directories)) {
     auto* root = names.add_roots();
     root->set_path(directory.path);

@@ -15,7 +15,7 @@
 
 #include "base/unique_fd.h"
 #include "job/processes.h"
-#include "process/procfs/proc_numbers.h"
+#include "process/procfs/numeric_entries.h"
 #include "process/procfs/sched_time.h"
 #include "process/procfs/stat_fields.h"
 
@@ -59,7 +59,7 @@ bool TakesKeys(pid_t pid, const StatFields& stat) {
 // Compares paths, because stat(2) could block on a file server.
 bool MakesTerminals(pid_t pid) {
   bool found = false;
-  EachNumber(OpenProcDirectory(fmt::format("/proc/{}/fd", pid)),
+  ForEachNumericEntry(OpenProcDirectory(fmt::format("/proc/{}/fd", pid)),
              [&found](int directory, int number) {
                std::array<char, 16> name{};
                (void)!::readlinkat(directory, std::to_string(number).c_str(),
@@ -76,7 +76,7 @@ std::vector<balancer::CpuCredit::Sample> ActiveProcesses::Look() {
   const uid_t me = ::geteuid();
   std::vector<balancer::CpuCredit::Sample> samples;
   auto before = std::exchange(used_, {});
-  EachNumber(OpenProcDirectory("/proc"), [&](int proc, pid_t pid) {
+  ForEachNumericEntry(OpenProcDirectory("/proc"), [&](int proc, pid_t pid) {
     struct stat info {};
     if (::fstatat(proc, std::to_string(pid).c_str(), &info, 0) != 0 ||
         info.st_uid != me) {

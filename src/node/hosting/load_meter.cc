@@ -9,7 +9,7 @@
 #include <fmt/format.h>
 
 #include "node/adopting/employer.h"
-#include "process/procfs/proc_numbers.h"
+#include "process/procfs/numeric_entries.h"
 #include "process/procfs/sched_time.h"
 #include "process/procfs/stat_fields.h"
 
@@ -64,10 +64,10 @@ LoadMeter::Busy LoadMeter::Count(Nanos passed, bool first,
     busy.owner += here && employer.kind == Employer::Kind::kOwner ? part : 0;
   };
   int proc = ::open("/proc", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  EachNumber(proc, [&](int directory, pid_t pid) {
+  ForEachNumericEntry(proc, [&](int directory, pid_t pid) {
     std::array<char, 32> path{};
     *fmt::format_to_n(path.data(), path.size() - 1, "{}/task", pid).out = '\0';
-    EachNumber(
+    ForEachNumericEntry(
         ::openat(directory, path.data(), O_RDONLY | O_DIRECTORY | O_CLOEXEC),
         [&](int tasks, pid_t thread) { look_at(pid, tasks, thread); });
   });

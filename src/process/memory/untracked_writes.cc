@@ -15,7 +15,7 @@
 #include "base/files.h"
 #include "process/kernel.h"
 #include "process/memory/memory_runs.h"
-#include "process/procfs/proc_numbers.h"
+#include "process/procfs/numeric_entries.h"
 #include "process/procfs/status_text.h"
 #include "process/procfs/thread_call.h"
 #include "process/procfs/threads.h"
@@ -82,10 +82,10 @@ bool MayPinReadBuffers(HostPid pid) {
   const std::string mountinfo = ReadFile(proc + "/mountinfo").value_or("") +
                                 ReadFile("/proc/self/mountinfo").value_or("");
   bool any = false;
-  EachNumber(
+  ForEachNumericEntry(
       ::open((proc + "/fdinfo").c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC),
       [&](int, int fd) { any = any || MayPin(proc, fd, mountinfo); });
-  // EachNumber skips 0, which is not a valid pid.
+  // ForEachNumericEntry skips 0, which is not a valid pid.
   return any || MayPin(proc, STDIN_FILENO, mountinfo);
 }
 

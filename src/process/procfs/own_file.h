@@ -41,21 +41,21 @@ struct OwnFileName {
 OwnFileName FindOwnFile(std::string_view path, HostPid pid);
 
 // Returns true if home's text is correct except for a few fields.
-constexpr bool IsPartlyOfHome(OwnFile file) {
+constexpr bool NeedsHomeText(OwnFile file) {
   return file == OwnFile::kStat || file == OwnFile::kStatus;
 }
 
 // Home's reply to a read or write of such a file, in its in-memory layout: it
 // asks the remote node to perform the access. Home's own text follows if
-// IsPartlyOfHome is true.
-struct AskedOwnFile {
+// NeedsHomeText is true.
+struct OwnFileRequest {
   OwnFile file = OwnFile::kNone;
   std::uint8_t moves = 0;  // the access advances the file position
   std::uint16_t zero = 0;
   std::int32_t thread = 0;
   std::int64_t position = 0;
 };
-static_assert(sizeof(AskedOwnFile) == 16);
+static_assert(sizeof(OwnFileRequest) == 16);
 
 }  // namespace ssi
 

@@ -8,7 +8,7 @@
 
 #include <fmt/format.h>
 
-#include "process/procfs/proc_numbers.h"
+#include "process/procfs/numeric_entries.h"
 
 namespace ssi {
 
@@ -33,7 +33,7 @@ std::optional<Nanos> BusyTimeOf(int tasks, pid_t thread) {
 
 Nanos BusyTimeOf(HostPid process) {
   Nanos sum{};
-  EachNumber(::open(fmt::format("/proc/{}/task", Raw(process)).c_str(),
+  ForEachNumericEntry(::open(fmt::format("/proc/{}/task", Raw(process)).c_str(),
                     O_RDONLY | O_DIRECTORY | O_CLOEXEC),
              [&sum](int tasks, pid_t thread) {
                sum += BusyTimeOf(tasks, thread).value_or(Nanos(0));

@@ -23,7 +23,7 @@ namespace ssi {
 namespace {
 
 // Maximum number of attempts while new signals keep arriving.
-constexpr int kMostRounds = 8;
+constexpr int kMaxAttempts = 8;
 
 // Padding included: the kernel clears it (copy_siginfo_to_user).
 bool Equal(const siginfo_t& a, const siginfo_t& b) {
@@ -97,7 +97,7 @@ Result<SignalList> PeekQueue(HostPid pid, std::optional<int> signal,
 
 // A timer's signal belongs to the timer: dequeuing it lets the timer send
 // another.
-bool OfTimer(const SignalList& list) {
+bool HasTimerSignal(const SignalList& list) {
   return std::any_of(list.begin(), list.end(), [](const siginfo_t& info) {
     return info.si_code == SI_TIMER;
   });
@@ -111,7 +111,7 @@ bool AllQueueable(const Task& task, const SignalList& of_process) {
 
 // Returns false if RLIMIT_SIGPENDING has been lowered below the number of
 // queued signals. "SigQ: used/limit" counts those of all the user's processes.
-bool FitAgain(HostPid pid) {
+bool FitsSigpendingLimit(HostPid pid) {
   auto status = ReadFile(fmt::format("/proc/{}/status", Raw(pid)));
   std::string_view line = status ? StatusField(*status, "SigQ") : "";
   auto slash = line.find('/');
@@ -264,13 +264,13 @@ Status PutInFront(InjectingRunner& runner, const Task& task, int signal,
   QueuedSignals wanted{WithOlderFirst(older.of_thread, now.of_thread),
                        WithOlderFirst(older.of_process, now.of_process)};
   Requeuer requeuer(runner, task, signal);
-  for (int round = 0; round < kMostRounds; ++round) {
+  for (int round = 0; round < kMaxAttempts; ++round) {
     QueuedSignals next{InOrderOf(wanted.of_thread, now.of_thread),
                        InOrderOf(wanted.of_process, now.of_process)};
     bool right = SameSignals(next.of_thread, now.of_thread) &&
                  SameSignals(next.of_process, now.of_process);
-    if (right || OfTimer(now.of_thread) || OfTimer(now.of_process) ||
-        !FitAgain(task.thread) || !AllQueueable(task, now.of_process)) {
+    if (right || HasTimerSignal(now.of_thread) || HasTimerSignal(now.of_process) ||
+        !FitsSigpendingLimit(task.thread) || !AllQueueable(task, now.of_process)) {
       return {};
     }
     SSI_TRY(requeuer.Reorder(now, next));

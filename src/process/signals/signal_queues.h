@@ -22,7 +22,7 @@ struct SignalQueues {
   std::uint64_t ignored = 0;
   std::uint64_t caught = 0;  // by a handler
 
-  [[nodiscard]] bool Pends(int signal) const {
+  [[nodiscard]] bool IsPending(int signal) const {
     return (pending & SignalBit(signal)) != 0;
   }
   [[nodiscard]] bool AnyDeliverable() const {
@@ -39,7 +39,7 @@ struct SignalQueues {
   // Returns true if a pending signal not in `mask` will kill the process by its
   // default action, or is one that users and batch systems send to request
   // termination, even if it has a handler.
-  [[nodiscard]] bool AnyToEndIt(std::uint64_t mask) const {
+  [[nodiscard]] bool AnyTerminating(std::uint64_t mask) const {
     constexpr std::uint64_t kAsking = SignalBit(SIGHUP) | SignalBit(SIGINT) |
                                       SignalBit(SIGQUIT) | SignalBit(SIGTERM) |
                                       SignalBit(SIGXCPU);

@@ -22,7 +22,7 @@ namespace {
 // block SIGTRAP and use syscall stops instead, which takes 50 % longer.
 std::uint64_t MaskForCalls(const Tracee& tracee) {
   auto queues = ReadSignalQueues(tracee.pid());
-  bool in_use = queues && (queues->Pends(SIGTRAP) || queues->Ignores(SIGTRAP));
+  bool in_use = queues && (queues->IsPending(SIGTRAP) || queues->Ignores(SIGTRAP));
   return in_use ? kAllSignals | SignalBit(SIGTRAP) : kAllSignals;
 }
 

@@ -17,7 +17,7 @@ namespace {
 
 bool IsToStop(HostPid thread) {
   auto queues = ReadSignalQueues(thread);
-  return queues && !queues->Pends(SIGCONT);
+  return queues && !queues->IsPending(SIGCONT);
 }
 
 constexpr std::uint64_t kEverySignal = ~std::uint64_t{0};
@@ -28,7 +28,7 @@ int CarrierFor(HostPid thread) {
   constexpr std::array kUnused = {SIGSTKFLT, SIGPWR, SIGXFSZ};
   auto queues = ReadSignalQueues(thread);
   auto free = std::find_if(kUnused.begin(), kUnused.end(), [&](int signal) {
-    return !queues || !queues->Pends(signal);
+    return !queues || !queues->IsPending(signal);
   });
   return free == kUnused.end() ? kUnused[0] : *free;
 }

@@ -190,7 +190,7 @@ Result<std::uint64_t> Tracee::GetSignalMask() const {
 Status Tracee::SetSignalMask(std::uint64_t mask) const {
   if (mask == kAllSignals) {
     auto queues = ReadSignalQueues(pid_);
-    mask |= queues && queues->Pends(SIGTRAP) ? SignalBit(SIGTRAP) : 0;
+    mask |= queues && queues->IsPending(SIGTRAP) ? SignalBit(SIGTRAP) : 0;
   }
   return Do("SETSIGMASK", PTRACE_SETSIGMASK, pid_, sizeof mask,
             PointerValue(&mask));

@@ -160,7 +160,7 @@ void AwaySignals::DropLost() {
   }
   bool lost = false;
   for (int signal : on_way) {
-    if (!queues->Pends(signal)) {
+    if (!queues->IsPending(signal)) {
       accepted_.Lose(signal);
       lost = true;
     }

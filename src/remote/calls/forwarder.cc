@@ -223,7 +223,7 @@ Status Forwarder::TakeCallReply(const ReplyView& given) {
 // Performs a read or write of a /proc file that describes the guest's own
 // memory. Home has authorized it and keeps the file position.
 Status Forwarder::MakeHere(const ReplyView& allowed) {
-  AskedOwnFile asked;
+  OwnFileRequest asked;
   auto head = allowed.head.Buffers();
   if (head.size() != 2 || head[0].length != sizeof asked ||
       request_.head.buffer_count == 0) {

@@ -18,11 +18,11 @@ class OwnFileAccess {
   virtual ~OwnFileAccess() = default;
 
   // Returns the number of bytes stored in `out`, or -errno. `home` is the
-  // stand-in's version of the file, if IsPartlyOfHome().
-  virtual std::int64_t Read(const AskedOwnFile& asked, std::string_view home,
+  // stand-in's version of the file, if NeedsHomeText().
+  virtual std::int64_t Read(const OwnFileRequest& asked, std::string_view home,
                             std::span<std::byte> out) = 0;
   [[nodiscard]] virtual std::int64_t Write(
-      const AskedOwnFile& asked, std::span<const std::byte> data) const = 0;
+      const OwnFileRequest& asked, std::span<const std::byte> data) const = 0;
 };
 
 }  // namespace ssi

@@ -37,7 +37,7 @@ std::string OwnFiles::PathOf(std::string_view name) const {
   return fmt::format("/proc/{}/{}", Raw(parts_.body.living()), name);
 }
 
-std::int64_t OwnFiles::Read(const AskedOwnFile& asked, std::string_view home,
+std::int64_t OwnFiles::Read(const OwnFileRequest& asked, std::string_view home,
                             std::span<std::byte> out) {
   switch (asked.file) {
     case OwnFile::kMemory: {
@@ -58,7 +58,7 @@ std::int64_t OwnFiles::Read(const AskedOwnFile& asked, std::string_view home,
   }
 }
 
-std::int64_t OwnFiles::Write(const AskedOwnFile& asked,
+std::int64_t OwnFiles::Write(const OwnFileRequest& asked,
                              std::span<const std::byte> data) const {
   bool memory = asked.file == OwnFile::kMemory;
   std::size_t size = data.size();
@@ -121,7 +121,7 @@ std::int64_t OwnFiles::ReadPages(std::int64_t position,
 
 // ---- text files -------------------------------------------------------------
 
-std::int64_t OwnFiles::ReadText(const AskedOwnFile& asked,
+std::int64_t OwnFiles::ReadText(const OwnFileRequest& asked,
                                 std::string_view home,
                                 std::span<std::byte> out) {
   auto known = std::find_if(texts_.begin(), texts_.end(), [&](const auto& one) {
@@ -152,7 +152,7 @@ std::int64_t OwnFiles::ReadText(const AskedOwnFile& asked,
   return n;
 }
 
-Result<std::string> OwnFiles::MakeText(const AskedOwnFile& asked,
+Result<std::string> OwnFiles::MakeText(const OwnFileRequest& asked,
                                        std::string_view home) const {
   switch (asked.file) {
     case OwnFile::kStatm:
@@ -183,7 +183,7 @@ Result<std::string> OwnFiles::MakeAreas(OwnFile file) const {
   return SmapsRollupText(Shown(vmas), smaps, rollup);
 }
 
-Result<std::string> OwnFiles::MakeNumbers(const AskedOwnFile& asked,
+Result<std::string> OwnFiles::MakeNumbers(const OwnFileRequest& asked,
                                           std::string_view home) const {
   SSI_ASSIGN(auto vmas, ReadVmaRanges(parts_.body.living()));
   HiddenMemory hidden = HiddenIn(vmas, Shown(vmas));

@@ -33,10 +33,10 @@ class OwnFiles final : public OwnFileAccess {
   };
   explicit OwnFiles(Parts parts) : parts_(std::move(parts)) {}
 
-  std::int64_t Read(const AskedOwnFile& asked, std::string_view home,
+  std::int64_t Read(const OwnFileRequest& asked, std::string_view home,
                     std::span<std::byte> out) override;
   [[nodiscard]] std::int64_t Write(
-      const AskedOwnFile& asked,
+      const OwnFileRequest& asked,
       std::span<const std::byte> data) const override;
 
  private:
@@ -48,14 +48,14 @@ class OwnFiles final : public OwnFileAccess {
     std::string text;
   };
 
-  std::int64_t ReadText(const AskedOwnFile& asked, std::string_view home,
+  std::int64_t ReadText(const OwnFileRequest& asked, std::string_view home,
                         std::span<std::byte> out);
   [[nodiscard]] std::int64_t ReadPages(std::int64_t position,
                                        std::span<std::byte> out) const;
-  [[nodiscard]] Result<std::string> MakeText(const AskedOwnFile& asked,
+  [[nodiscard]] Result<std::string> MakeText(const OwnFileRequest& asked,
                                              std::string_view home) const;
   [[nodiscard]] Result<std::string> MakeAreas(OwnFile file) const;
-  [[nodiscard]] Result<std::string> MakeNumbers(const AskedOwnFile& asked,
+  [[nodiscard]] Result<std::string> MakeNumbers(const OwnFileRequest& asked,
                                                 std::string_view home) const;
   [[nodiscard]] std::vector<ShownArea> Shown(
       const std::vector<Vma>& vmas) const;

@@ -30,10 +30,10 @@ class Stopped : public test::TracedChild {
     Next(Stop::Kind::kSignal);
   }
   void Send(int signal) const { ::kill(Raw(pid()), signal); }
-  [[nodiscard]] bool Pends(int signal) const {
+  [[nodiscard]] bool IsPending(int signal) const {
     auto queues = ReadSignalQueues(pid());
     REQUIRE(queues);
-    return queues->Pends(signal);
+    return queues->IsPending(signal);
   }
   // Goes on with `signal`: whether it is stopped then, or gets its SIGCONT.
   [[nodiscard]] bool StopsBy(int signal) const {
@@ -59,7 +59,7 @@ TEST_CASE("a suppressed stop is delivered again") {
   }
   SECTION("through the queue") {
     StopAgain(child.pid());
-    CHECK(child.Pends(SIGSTOP));
+    CHECK(child.IsPending(SIGSTOP));
   }
 }
 
@@ -68,7 +68,7 @@ TEST_CASE("a process that was continued meanwhile is not stopped again") {
   SECTION("continued before") {
     child.Send(SIGCONT);
     StopAgain(child.pid());
-    CHECK(child.Pends(SIGCONT));
+    CHECK(child.IsPending(SIGCONT));
     auto signal = DeliverStopAgain(child.tracee());
     REQUIRE(signal);
     CHECK(*signal == 0);
@@ -130,7 +130,7 @@ TEST_CASE("injected calls leave a SIGTRAP of the program alone") {
   SECTION("one that waits") {
     WithTrap child(WithTrap::Does::kBlocks);
     MakeCalls(child.Inject());
-    CHECK(child.Queues().Pends(SIGTRAP));
+    CHECK(child.Queues().IsPending(SIGTRAP));
     CHECK(child.Queues().blocked == SignalBit(SIGTRAP));
   }
   SECTION("one that comes in between") {
@@ -139,11 +139,11 @@ TEST_CASE("injected calls leave a SIGTRAP of the program alone") {
     REQUIRE(child.tracee().Continue());
     child.Next(Stop::Kind::kSignal);  // is taken from it here
     REQUIRE(child.tracee().SetSignalMask(SignalBit(SIGTRAP)));
-    CHECK_FALSE(child.Queues().Pends(SIGTRAP));
+    CHECK_FALSE(child.Queues().IsPending(SIGTRAP));
     Injector injector = child.Inject();
     child.Send();
     MakeCalls(injector);
-    CHECK(child.Queues().Pends(SIGTRAP));
+    CHECK(child.Queues().IsPending(SIGTRAP));
   }
   SECTION("one that is ignored") {
     WithTrap child(WithTrap::Does::kIgnores);
@@ -158,7 +158,7 @@ TEST_CASE("a thread that is parked keeps a SIGTRAP that waits") {
   REQUIRE(child.tracee().Interrupt());
   REQUIRE(child.tracee().Continue());
   child.Next(Stop::Kind::kInterrupted);
-  CHECK(child.Queues().Pends(SIGTRAP));
+  CHECK(child.Queues().IsPending(SIGTRAP));
 }
 
 TEST_CASE("single steps leave a SIGTRAP that waits alone") {
@@ -171,7 +171,7 @@ TEST_CASE("single steps leave a SIGTRAP that waits alone") {
     return address != registers->ip() || ++steps <= 4;
   }));
   CHECK(steps > 4);
-  CHECK(child.Queues().Pends(SIGTRAP));
+  CHECK(child.Queues().IsPending(SIGTRAP));
   CHECK(child.Queues().blocked == SignalBit(SIGTRAP));
 }
 

@@ -101,9 +101,9 @@ TEST_CASE("which signals are to end a process", "[deputy]") {
   SignalQueues queues;
   auto ends = [&queues](int signal, std::uint64_t mask = 0) {
     queues.pending = SignalBit(signal);
-    return queues.AnyToEndIt(mask);
+    return queues.AnyTerminating(mask);
   };
-  CHECK_FALSE(queues.AnyToEndIt(0));
+  CHECK_FALSE(queues.AnyTerminating(0));
   CHECK(ends(SIGTERM));
   CHECK(ends(SIGUSR1));
   CHECK(ends(SIGALRM));

@@ -146,7 +146,7 @@ void FakeStandIn::Send(const siginfo_t& info, bool of_thread) {
   }
 }
 
-bool FakeStandIn::Pends(int signal) const {
+bool FakeStandIn::IsPending(int signal) const {
   return !Queued(signal).empty();
 }
 

@@ -57,7 +57,7 @@ class FakeStandIn final : public SignalledStandIn, public AgentJobs {
 
   [[nodiscard]] std::uint64_t mask() const { return mask_; }
   [[nodiscard]] bool Stopped() const { return state_ != State::kRuns; }
-  [[nodiscard]] bool Pends(int signal) const;
+  [[nodiscard]] bool IsPending(int signal) const;
   // Returns the values of the pending instances of `signal`, in order.
   [[nodiscard]] std::vector<int> Queued(int signal) const;
   int stops_again = 0;

@@ -43,7 +43,7 @@ TEST_CASE("an accepted signal ends the call, whose answer comes behind it",
   home.Answer(offer, true);
   CHECK(home.Next().result == kRestartSys);
   CHECK(home.thread.delivered.empty());
-  CHECK_FALSE(home.thread.Pends(SIGUSR1));
+  CHECK_FALSE(home.thread.IsPending(SIGUSR1));
   // What the handler blocks is blocked here at once.
   CHECK(home.thread.mask() == (SignalBit(SIGUSR1) | SignalBit(SIGUSR2)));
 }
@@ -137,7 +137,7 @@ TEST_CASE("one signal is offered at a time", "[home_signals]") {
   CHECK(home.said.empty());
   home.Answer(first, true);
   CHECK(ValueOf(home.Next().offer) == 3);  // the handler of the first blocks 2
-  CHECK(home.thread.Pends(SIGUSR2));
+  CHECK(home.thread.IsPending(SIGUSR2));
 }
 
 TEST_CASE("ignored signals are dropped here", "[home_signals]") {
@@ -210,7 +210,7 @@ TEST_CASE("a hold waits for outstanding offers and then blocks all signals",
   CHECK(home.home_signals.held());
   home.thread.Send(InfoOf(SIGTERM, 2));
   home.Run();
-  CHECK(home.thread.Pends(SIGTERM));
+  CHECK(home.thread.IsPending(SIGTERM));
   // The call has ended before, or its answer waits for the remote.
   home.home_signals.OnCancel(5);
   CHECK(home.Next().id == 5);
@@ -293,7 +293,7 @@ TEST_CASE("a process that has ended there answers no offer", "[home_signals]") {
   home.home_signals.GiveUpOffer();
   CHECK_FALSE(home.thread.Stopped());
   home.Answer(offer, false, 0);  // too late
-  CHECK_FALSE(home.thread.Pends(SIGUSR1));
+  CHECK_FALSE(home.thread.IsPending(SIGUSR1));
 }
 
 }  // namespace

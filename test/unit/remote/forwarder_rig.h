@@ -24,14 +24,14 @@ namespace ssi::test {
 using Bytes = std::vector<std::byte>;
 
 struct FakeOwnFiles final : OwnFileAccess {
-  std::int64_t Read(const AskedOwnFile&, std::string_view,
+  std::int64_t Read(const OwnFileRequest&, std::string_view,
                     std::span<std::byte> out) override {
     std::size_t size = std::min(out.size(), text.size());
     std::memcpy(out.data(), text.data(), size);
     return static_cast<std::int64_t>(size);
   }
   [[nodiscard]] std::int64_t Write(
-      const AskedOwnFile&, std::span<const std::byte> data) const override {
+      const OwnFileRequest&, std::span<const std::byte> data) const override {
     return static_cast<std::int64_t>(data.size());
   }
   std::string text = "its own";

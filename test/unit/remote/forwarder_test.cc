@@ -277,7 +277,7 @@ TEST_CASE("the guest's own memory files are read locally, with home's offset",
   Away away;
   away.memory->Map(kBuffer, 16);
   REQUIRE(away.Forward(SYS_read, {3, kBuffer, 16}));
-  AskedOwnFile asked{OwnFile::kMaps, 1, 0, 0, 100};
+  OwnFileRequest asked{OwnFile::kMaps, 1, 0, 0, 100};
   REQUIRE(away.Reply(away.Next().id, 0, {{0, BytesOf(asked)}, {1, {}}},
                      supervisor::kOfOwnFile));
   auto seek = away.Next();

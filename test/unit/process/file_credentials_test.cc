@@ -1,4 +1,4 @@
-#include "process/procfs/file_rights.h"
+#include "process/procfs/file_credentials.h"
 
 #include <string>
 
@@ -18,21 +18,21 @@ const std::string kNone = "0000000000000000";
 
 TEST_CASE("equal ids, groups and capabilities give equal file rights") {
   const std::string here = StatusOf(kUser, "7 20", kNone);
-  CHECK(MayDoSame(here, FileRightsIn(here)));
-  CHECK_FALSE(MayDoSame(here, StatusOf("7\t8\t7\t7", "7 20", kNone)));
-  CHECK_FALSE(MayDoSame(here, StatusOf(kUser, "7", kNone)));
-  CHECK_FALSE(MayDoSame(here, StatusOf(kUser, "7 21", kNone)));
-  CHECK_FALSE(MayDoSame(here, StatusOf(kUser, "7 20", "0000000000000002")));
-  CHECK_FALSE(MayDoSame("", ""));
+  CHECK(HasSameFileAccess(here, FileCredentialsIn(here)));
+  CHECK_FALSE(HasSameFileAccess(here, StatusOf("7\t8\t7\t7", "7 20", kNone)));
+  CHECK_FALSE(HasSameFileAccess(here, StatusOf(kUser, "7", kNone)));
+  CHECK_FALSE(HasSameFileAccess(here, StatusOf(kUser, "7 21", kNone)));
+  CHECK_FALSE(HasSameFileAccess(here, StatusOf(kUser, "7 20", "0000000000000002")));
+  CHECK_FALSE(HasSameFileAccess("", ""));
 }
 
 TEST_CASE("rights that are not about files do not count") {
   const std::string resource = "0000000001000000";
-  CHECK(MayDoSame(StatusOf(kUser, "", kNone), StatusOf(kUser, "", resource)));
+  CHECK(HasSameFileAccess(StatusOf(kUser, "", kNone), StatusOf(kUser, "", resource)));
 }
 
 TEST_CASE("groups that a user namespace hides are taken for those of home") {
-  CHECK(MayDoSame(StatusOf(kUser, "7 65534", kNone),
+  CHECK(HasSameFileAccess(StatusOf(kUser, "7 65534", kNone),
                   StatusOf(kUser, "7 20", kNone)));
 }
 

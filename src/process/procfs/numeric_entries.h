@@ -1,7 +1,7 @@
 // Iterates over the numeric entries (pids, tids, fds) of a /proc directory.
 // Used by the daemon and the home supervisor to scan processes.
-#ifndef SSI_PROCESS_PROCFS_PROC_NUMBERS_H_
-#define SSI_PROCESS_PROCFS_PROC_NUMBERS_H_
+#ifndef SSI_PROCESS_PROCFS_NUMERIC_ENTRIES_H_
+#define SSI_PROCESS_PROCFS_NUMERIC_ENTRIES_H_
 
 #include <dirent.h>
 #include <sys/types.h>
@@ -14,7 +14,7 @@ namespace ssi {
 // Calls `each(dirfd, n)` for every positive numeric entry n. Takes ownership of
 // `directory`; a negative fd counts as an empty directory.
 template <typename Each>
-void EachNumber(int directory, const Each& each) {
+void ForEachNumericEntry(int directory, const Each& each) {
   if (directory < 0) {
     return;
   }
@@ -28,4 +28,4 @@ void EachNumber(int directory, const Each& each) {
 
 }  // namespace ssi
 
-#endif  // SSI_PROCESS_PROCFS_PROC_NUMBERS_H_
+#endif  // SSI_PROCESS_PROCFS_NUMERIC_ENTRIES_H_

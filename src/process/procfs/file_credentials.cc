@@ -1,4 +1,4 @@
-#include "process/procfs/file_rights.h"
+#include "process/procfs/file_credentials.h"
 
 #include <linux/capability.h>
 
@@ -37,7 +37,7 @@ std::vector<std::uint32_t> NumbersIn(std::string_view status,
 
 }  // namespace
 
-std::string FileRightsIn(std::string_view status) {
+std::string FileCredentialsIn(std::string_view status) {
   std::string lines;
   for (std::string_view name : kLines) {
     lines += name;
@@ -48,7 +48,7 @@ std::string FileRightsIn(std::string_view status) {
   return lines;
 }
 
-bool MayDoSame(std::string_view here, std::string_view there) {
+bool HasSameFileAccess(std::string_view here, std::string_view there) {
   constexpr std::uint32_t kUnknown = 65534;  // user_namespaces(7)
   return !NumbersIn(here, "Uid").empty() &&
          NumbersIn(here, "Uid") == NumbersIn(there, "Uid") &&
