@@ -23,7 +23,7 @@
 #include "home_calls/life_jobs.h"
 #include "process/kernel.h"
 #include "process/procfs/stat_fields.h"
-#include "process/tracing/stop_again.h"
+#include "process/tracing/signal_requeue.h"
 #include "proto/message.h"
 #include "proto/session_frames.h"
 #include "supervisor/new_task.h"

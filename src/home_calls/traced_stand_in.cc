@@ -3,7 +3,7 @@
 #include "process/tracing/call_runner.h"
 #include "process/tracing/injector.h"
 #include "process/signals/signal_order.h"
-#include "process/tracing/stop_again.h"
+#include "process/tracing/signal_requeue.h"
 
 namespace ssi {
 
@@ -20,7 +20,7 @@ Status TracedStandIn::RequeueInFront(int signal) {
       auto injector,
       Injector::Begin(parts_.thread,
                       parts_.agent_code + (AgentInCallOffset() - kLength)));
-  SSI_TRY(injector.HandBack(signal));
+  SSI_TRY(injector.RequeueCurrentSignal(signal));
   SSI_ASSIGN(auto after, PeekQueued(tid(), signal));
   // A siginfo does not always tell its queue.
   bool of_thread = after.of_thread.size() > before.of_thread.size();

@@ -12,8 +12,8 @@ ssi_library(process
           procfs/memory_text.cc procfs/own_file.cc memory/page_reader.cc memory/page_scan.cc memory/page_writer.cc
           procfs/peak_rss.cc descriptors/pidfd_target.cc procfs/private_memory.cc rebuild.cc tracing/registers.cc
           procfs/sched_time.cc signals/signal_order.cc signals/signal_queues.cc signals/signal_state.cc descriptors/socket_state.cc
-          procfs/stat_fields.cc procfs/status_text.cc tracing/stop_again.cc tracing/stop_storm.cc
+          procfs/stat_fields.cc procfs/status_text.cc tracing/signal_requeue.cc tracing/stop_storm.cc
           procfs/thread_call.cc procfs/threads.cc tracing/remote_access.cc tracing/tracee.cc tracing/trap_action.cc time/vdso.cc memory/vmas.cc
           time/usage_calls.cc time/usage_calls_code.S
-          tracing/wait_status.cc memory/untracked_writes.cc memory/dirty_page_tracker.cc tracing/abort_sequence.cc
+          tracing/wait_status.cc memory/untracked_writes.cc memory/dirty_page_tracker.cc tracing/abort_rseq.cc
   DEPS ssi::base)

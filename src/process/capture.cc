@@ -14,7 +14,7 @@
 
 #include "base/files.h"
 #include "base/disabled_features.h"
-#include "process/tracing/abort_sequence.h"
+#include "process/tracing/abort_rseq.h"
 #include "process/cpu/cpu_features.h"
 #include "process/cpu/cpu_numbers.h"
 #include "process/tracing/injector.h"
@@ -46,7 +46,7 @@ Status CaptureRseq(const Tracee& tracee, ThreadImage& thread) {
     return std::unexpected(rseq.error());
   }
   thread.rseq = *rseq;
-  return AbortSequence(tracee, thread.rseq, thread.registers);
+  return AbortRseq(tracee, thread.rseq, thread.registers);
 }
 
 // Before Linux 5.13 a tracer cannot find a thread's rseq area, and the kernel
@@ -148,7 +148,7 @@ void UndoPendingRestart(HostPid pid, Registers& registers) {
   if (!registers.InCall() && registers.result() == SYS_restart_syscall &&
       FindSyscallInstruction(pid, Raw(registers.ip()),
                              Raw(registers.ip()) + kLength)) {
-    registers.BackIntoCall(kRestartBlock);
+    registers.UndoRestart(kRestartBlock);
   }
 }
 

@@ -73,7 +73,7 @@ std::optional<int> HeldWait::OnStop(const Tracee& tracee, const Stop& stop,
 
 std::optional<int> HeldWait::OnEntry(const Tracee& tracee, Nanos now) {
   auto registers = tracee.GetRegisters();
-  if (!registers || !registers->InThis(left_.call.number, left_.call.args)) {
+  if (!registers || !registers->IsInCallWith(left_.call.number, left_.call.args)) {
     return 0;  // a signal handler ran first
   }
   in_call_ = true;

@@ -28,7 +28,7 @@ struct WaitLeft {
   // Returns whether a stopped thread with these registers will restart the
   // wait.
   [[nodiscard]] bool IsMadeAgain(const Registers& registers) const {
-    return registers.InThis(call.number, call.args) &&
+    return registers.IsInCallWith(call.number, call.args) &&
            registers.result() == kRestartNoHand;
   }
 };

@@ -54,7 +54,7 @@ std::uint64_t RestartedCall(const CallArgs& args, std::string_view place) {
 
 void BackFromRestart(Registers& registers, std::string_view place) {
   if (registers.AboutToRestart(SYS_restart_syscall)) {
-    registers.BackIntoCall(kRestartBlock);
+    registers.UndoRestart(kRestartBlock);
   }
   if (registers.InCall() && registers.call_number() == SYS_restart_syscall &&
       IsRestart(registers.result())) {

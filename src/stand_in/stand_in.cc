@@ -13,7 +13,7 @@
 #include "process/memory/retained_pages.h"
 #include "process/memory/memory_runs.h"
 #include "process/memory/page_reader.h"
-#include "process/tracing/stop_again.h"
+#include "process/tracing/signal_requeue.h"
 #include "stand_in/cut_short.h"
 #include "stand_in/trace_options.h"
 
@@ -127,7 +127,7 @@ Status StandIn::Plant(std::vector<Vma> vmas) {
 
 Status StandIn::PlantMore(const Tracee& tracee, Injector& injector,
                           const std::vector<Vma>& vmas, std::size_t threads) {
-  SSI_ASSIGN(auto site, PlantSite(tracee, injector, vmas, WindowsFor(threads)));
+  SSI_ASSIGN(auto site, InstallAgentSite(tracee, injector, vmas, WindowsFor(threads)));
   sites_.push_back(std::make_unique<AgentSite>(std::move(site)));
   return {};
 }
@@ -215,7 +215,7 @@ Status StandIn::RunInAll(const Calls& calls) {
   for (auto& work : all) {
     Status ended = work->runner.Finish(work->batch.calls());
     if (ended) {
-      ended = work->batch.Judge();
+      ended = work->batch.CheckResults();
     }
     stop_pending_ |= work->runner.stop_pending();
     if (status && !ended) {
@@ -379,7 +379,7 @@ Status StandIn::CaptureVdso(ProcessImage& image) const {
     if (vma.kind == Vma::Kind::kVdso) {
       image.vdso.resize(vma.size());
       SSI_TRY(ReadMemory(living(), RemoteAddr{vma.start}, image.vdso));
-      AddNothingToCpuClocks(image.vdso);
+      ClearCpuClockOffsets(image.vdso);
     }
   }
   return {};
@@ -465,7 +465,7 @@ Status StandIn::Serve(const MaskOf& mask_of) {
 // Returns the signal to resume the first thread with, so that a deferred stop
 // takes effect; 0 if there is none.
 Result<int> StandIn::TakeStop() {
-  return std::exchange(stop_pending_, false) ? DeliverStopAgain(first().tracee)
+  return std::exchange(stop_pending_, false) ? RedeliverSigstop(first().tracee)
                                              : 0;
 }
 

@@ -11,7 +11,7 @@
 #include "base/fault.h"
 #include "process/procfs/peak_rss.h"
 #include "process/signals/signal_queues.h"
-#include "process/tracing/stop_again.h"
+#include "process/tracing/signal_requeue.h"
 #include "stand_in/cut_short.h"
 #include "stand_in/stand_in.h"
 #include "stand_in/traced_run.h"

@@ -29,7 +29,7 @@ struct Entry {
   std::uint32_t nanoseconds = 0;
   std::int64_t seconds = 0;
 };
-constexpr std::size_t kMostEntries =
+constexpr std::size_t kMaxEntries =
     (kBlockSize - kClockTableAt) / sizeof(Entry) - 1;
 
 // mov $SYS_clock_gettime, %eax; syscall
@@ -43,14 +43,14 @@ std::span<const std::byte> ClockCode() {
           static_cast<std::size_t>(ssi_cpu_clocks_back - ssi_cpu_clocks)};
 }
 
-bool IsChanged(std::span<const std::byte> vdso) {
+bool IsPatched(std::span<const std::byte> vdso) {
   return vdso.size() > kBlockSize &&
          std::ranges::equal(ClockCode(),
                             vdso.last(kBlockSize).first(ClockCode().size()));
 }
 
 // Writes the rel32 displacement at offset `at` for a jump to offset `to`.
-void PutDistance(PageBytes vdso, std::size_t at, std::size_t to) {
+void PutRel32(PageBytes vdso, std::size_t at, std::size_t to) {
   auto distance = static_cast<std::int32_t>(static_cast<std::int64_t>(to) -
                                             static_cast<std::int64_t>(at + 4));
   std::memcpy(&vdso[at], &distance, sizeof distance);
@@ -75,9 +75,9 @@ Status Change(PageBytes vdso) {
   auto at = static_cast<std::size_t>(call.begin() - vdso.begin());
   std::size_t block = vdso.size() - kBlockSize;
   std::ranges::copy(ClockCode(), vdso.last(kBlockSize).begin());
-  PutDistance(vdso, block + ClockCode().size(), at + kClockCall.size());
+  PutRel32(vdso, block + ClockCode().size(), at + kClockCall.size());
   vdso[at] = kJump;
-  PutDistance(vdso, at + 1, block);
+  PutRel32(vdso, at + 1, block);
   return {};
 }
 
@@ -102,7 +102,7 @@ Entry EntryOf(HomePid id, ClockKind kind, const CpuTime& used) {
 }  // namespace
 
 Status AddToCpuClocks(PageBytes vdso, const ProcessImage& image) {
-  if (!IsChanged(vdso)) {
+  if (!IsPatched(vdso)) {
     SSI_TRY(Change(vdso));
   }
   std::vector<Entry> table;
@@ -117,16 +117,16 @@ Status AddToCpuClocks(PageBytes vdso, const ProcessImage& image) {
                {EntryOf(image.pid, ClockKind::kProcess, image.cpu_elsewhere),
                 EntryOf(image.pid, ClockKind::kUserTime,
                         {image.cpu_elsewhere.user, {}})});
-  table.resize(std::min(table.size(), kMostEntries));
-  AddNothingToCpuClocks(vdso);
+  table.resize(std::min(table.size(), kMaxEntries));
+  ClearCpuClockOffsets(vdso);
   std::ranges::copy(std::as_bytes(std::span(table)),
                     vdso.last(kBlockSize - kClockTableAt).begin());
   return {};
 }
 
 void ReadCpuClocks(std::span<const std::byte> vdso, ProcessImage& image) {
-  std::array<Entry, kMostEntries> table{};
-  if (IsChanged(vdso)) {
+  std::array<Entry, kMaxEntries> table{};
+  if (IsPatched(vdso)) {
     std::memcpy(table.data(), vdso.last(kBlockSize - kClockTableAt).data(),
                 sizeof table);
   }
@@ -146,15 +146,15 @@ void ReadCpuClocks(std::span<const std::byte> vdso, ProcessImage& image) {
 }
 
 bool IsInCpuClocks(std::span<const std::byte> vdso, std::size_t at) {
-  return IsChanged(vdso) && at < vdso.size() && vdso.size() - at <= kBlockSize;
+  return IsPatched(vdso) && at < vdso.size() && vdso.size() - at <= kBlockSize;
 }
 
 RemoteAddr CpuClockTableIn(const Vma& vdso) {
   return RemoteAddr{vdso.end - kBlockSize + kClockTableAt};
 }
 
-void AddNothingToCpuClocks(PageBytes vdso) {
-  if (IsChanged(vdso)) {
+void ClearCpuClockOffsets(PageBytes vdso) {
+  if (IsPatched(vdso)) {
     std::ranges::fill(vdso.last(kBlockSize - kClockTableAt), std::byte{});
   }
 }

@@ -37,7 +37,7 @@ RemoteAddr CpuClockTableIn(const Vma& vdso);
 
 // Clears the table in a vDSO that migrates with its process. On a remote node
 // the syscall's result is already complete.
-void AddNothingToCpuClocks(std::span<std::byte> vdso);
+void ClearCpuClockOffsets(std::span<std::byte> vdso);
 
 }  // namespace ssi
 

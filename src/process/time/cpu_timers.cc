@@ -30,17 +30,17 @@ std::string_view TakeLine(std::string_view& text) {
 }
 
 // Returns `text` without the prefix `name`, or "" if it lacks that prefix.
-std::string_view Behind(std::string_view name, std::string_view text) {
+std::string_view AfterPrefix(std::string_view name, std::string_view text) {
   return text.starts_with(name) ? text.substr(name.size()) : "";
 }
 
 bool TakeTimer(std::string_view& text, TimerLine& timer) {
-  auto id = ParseNumber<int>(Behind("ID: ", TakeLine(text)));
-  auto signal = Behind("signal: ", TakeLine(text));  // "34/00007f0012345678"
+  auto id = ParseNumber<int>(AfterPrefix("ID: ", TakeLine(text)));
+  auto signal = AfterPrefix("signal: ", TakeLine(text));  // "34/00007f0012345678"
   auto slash = signal.find('/');
   auto number = ParseNumber<int>(signal.substr(0, slash));
-  auto notify = Behind("notify: ", TakeLine(text));  // "signal/tid.4711"
-  auto clock = ParseNumber<clockid_t>(Behind("ClockID: ", TakeLine(text)));
+  auto notify = AfterPrefix("notify: ", TakeLine(text));  // "signal/tid.4711"
+  auto clock = ParseNumber<clockid_t>(AfterPrefix("ClockID: ", TakeLine(text)));
   if (!id || !number || slash == std::string_view::npos || !clock ||
       notify.empty()) {
     return false;

@@ -11,7 +11,7 @@
 #include "process/tracing/injector.h"
 #include "process/kernel.h"
 #include "process/memory/memory.h"
-#include "process/tracing/stop_again.h"
+#include "process/tracing/signal_requeue.h"
 #include "process/tracing/trap_action.h"
 
 namespace ssi {
@@ -21,7 +21,7 @@ namespace {
 // Reading a clock takes fewer than a hundred instructions, and starts over
 // whenever the time page is updated. The kernel does that every 1 to 10 ms, but
 // in a virtual machine that uses its host's clock every single step does.
-constexpr int kMostSteps = 10'000;
+constexpr int kMaxSteps = 10'000;
 
 // A copy of the vDSO's code. Reads() is true if `ip` is inside it and not at
 // one of its original `syscall` instructions.
@@ -51,7 +51,7 @@ class Vdso {
 };
 
 // Signals intercepted while stepping, to be requeued afterwards.
-struct Taken {
+struct InterceptedSignals {
   bool stop = false;              // a SIGSTOP
   std::optional<siginfo_t> trap;  // a SIGTRAP that was sent to the program
 };
@@ -67,9 +67,9 @@ Status FaultInstead(const Tracee& tracee) {
 }
 
 // Waits for a resumed thread to trap. Returns false if it stopped for another
-// signal. `go_on` resumes it after unrelated stops.
-template <typename GoOn>
-Result<bool> AfterTrap(const Tracee& tracee, Taken& taken, const GoOn& go_on) {
+// signal. `resume` resumes it after unrelated stops.
+template <typename ResumeFunction>
+Result<bool> AfterTrap(const Tracee& tracee, InterceptedSignals& taken, const ResumeFunction& resume) {
   for (;;) {
     SSI_ASSIGN(Stop stop, tracee.Wait());
     if (stop.Dead()) {
@@ -92,20 +92,20 @@ Result<bool> AfterTrap(const Tracee& tracee, Taken& taken, const GoOn& go_on) {
       SSI_TRY(FaultInstead(tracee));
     }
     taken.stop |= stop.kind == Stop::Kind::kSignal;
-    SSI_TRY(go_on());
+    SSI_TRY(resume());
   }
 }
 
-Result<bool> Step(const Tracee& tracee, Taken& taken) {
+Result<bool> Step(const Tracee& tracee, InterceptedSignals& taken) {
   SSI_TRY(tracee.SingleStep());
   return AfterTrap(tracee, taken, [&] { return tracee.SingleStep(); });
 }
 
-// Returns the first return address on the stack for which `goes_on` is false. A
+// Returns the first return address on the stack for which `should_step` is false. A
 // function sets its frame pointer before any loop, because the vDSO is built
 // with -fno-omit-frame-pointer (arch/x86/entry/vdso/Makefile).
 std::optional<RemoteAddr> ReturnOf(HostPid pid, const Registers& registers,
-                                   const GoesOn& goes_on) {
+                                   const StepPredicate& should_step) {
   struct Frame {
     std::uint64_t caller = 0;
     RemoteAddr back{};
@@ -117,7 +117,7 @@ std::optional<RemoteAddr> ReturnOf(HostPid pid, const Registers& registers,
     if (!frame) {
       break;
     }
-    if (!goes_on(frame->back)) {
+    if (!should_step(frame->back)) {
       return frame->back;
     }
     at = frame->caller;
@@ -127,7 +127,7 @@ std::optional<RemoteAddr> ReturnOf(HostPid pid, const Registers& registers,
 
 // Runs the thread to a temporary breakpoint at `address`. Returns false if it
 // stopped for another signal.
-Result<bool> RunTo(const Tracee& tracee, RemoteAddr address, Taken& taken) {
+Result<bool> RunTo(const Tracee& tracee, RemoteAddr address, InterceptedSignals& taken) {
   constexpr std::array kTrap = {std::byte{0xcc}};  // int3
   SSI_ASSIGN(auto memory, MemoryFile::Open(tracee.pid()));
   std::array<std::byte, 1> code{};
@@ -152,33 +152,33 @@ Result<bool> RunTo(const Tracee& tracee, RemoteAddr address, Taken& taken) {
 
 }  // namespace
 
-Status StepWhile(const Tracee& tracee, const GoesOn& goes_on) {
+Status StepWhile(const Tracee& tracee, const StepPredicate& should_step) {
   SSI_ASSIGN(auto registers, tracee.GetRegisters());
   SSI_ASSIGN(std::uint64_t mask, tracee.GetSignalMask());
   // A fault whose signal is blocked would reset that signal's handler.
   SSI_TRY(tracee.SetSignalMask(kAllSignals &
                                ~(SignalBit(SIGSEGV) | SignalBit(SIGBUS))));
-  Taken taken;
+  InterceptedSignals taken;
   int steps = 0;
   std::set<RemoteAddr> seen;
   for (bool stepped = true;
-       stepped && goes_on(registers.ip()) && steps < kMostSteps; ++steps) {
+       stepped && should_step(registers.ip()) && steps < kMaxSteps; ++steps) {
     // A repeated ip means a loop, which may never finish under single-stepping.
     auto back = seen.insert(registers.ip()).second
                     ? std::nullopt
-                    : ReturnOf(tracee.pid(), registers, goes_on);
+                    : ReturnOf(tracee.pid(), registers, should_step);
     SSI_ASSIGN(stepped,
                back ? RunTo(tracee, *back, taken) : Step(tracee, taken));
     SSI_ASSIGN(registers, tracee.GetRegisters());
   }
   if (taken.trap) {
-    SSI_TRY(QueueAgain(tracee, *taken.trap, taken.stop));
+    SSI_TRY(RequeueSignal(tracee, *taken.trap, taken.stop));
   }
   if (taken.stop) {
     StopAgain(tracee.pid());
   }
   SSI_TRY(tracee.SetSignalMask(mask));
-  if (steps == kMostSteps) {
+  if (steps == kMaxSteps) {
     return Fail(ErrorCode::kRetry, "it does not finish reading a clock");
   }
   return {};

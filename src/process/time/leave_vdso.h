@@ -22,11 +22,11 @@ namespace ssi {
 // is stopped again on return. Returns kRetry if it takes too many steps.
 Status LeaveVdso(const Tracee& tracee, const std::vector<Vma>& vmas);
 
-// The general form: single-steps a stopped thread while `goes_on` is true for
+// The general form: single-steps a stopped thread while `should_step` is true for
 // its ip. If the code loops, lets it run freely to its return address. Stops
 // early on a fault.
-using GoesOn = std::function<bool(RemoteAddr ip)>;
-Status StepWhile(const Tracee& tracee, const GoesOn& goes_on);
+using StepPredicate = std::function<bool(RemoteAddr ip)>;
+Status StepWhile(const Tracee& tracee, const StepPredicate& should_step);
 
 }  // namespace ssi
 

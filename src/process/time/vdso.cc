@@ -20,7 +20,7 @@ namespace {
 
 using Bytes = std::span<const std::byte>;
 
-constexpr std::size_t kMostSymbols = 1024;
+constexpr std::size_t kMaxSymbols = 1024;
 // movabs $address, %rax; jmp *%rax
 constexpr std::uint64_t kJumpSize = 12;
 constexpr std::uint64_t kTrampolineSize = 192;
@@ -61,7 +61,7 @@ struct SymbolTable {
         hash == 0 ? std::nullopt : At<std::uint32_t>(code, hash + kChains);
     std::uint64_t between =
         strings > symbols ? (strings - symbols) / sizeof(Elf64_Sym) : 0;
-    return std::min<std::uint64_t>(chains.value_or(between), kMostSymbols);
+    return std::min<std::uint64_t>(chains.value_or(between), kMaxSymbols);
   }
 };
 
@@ -282,7 +282,7 @@ Result<std::vector<VdsoFunction>> FindVdsoFunctions(Bytes code) {
 }
 
 Result<VdsoDetours> MakeDetours(Bytes carried, Bytes local,
-                                const VdsoPlaces& places) {
+                                const VdsoAddresses& places) {
   SSI_ASSIGN(auto functions, FindVdsoFunctions(carried));
   SSI_ASSIGN(auto there, FindVdsoFunctions(local));
   VdsoDetours detours;
@@ -318,7 +318,7 @@ Result<VdsoDetours> MakeDetours(Bytes carried, Bytes local,
   return detours;
 }
 
-bool VdsoDetours::Torn(RemoteAddr ip) const {
+bool VdsoDetours::IsInsideJump(RemoteAddr ip) const {
   return std::any_of(entries.begin(), entries.end(), [ip](const Entry& entry) {
     std::uint64_t at = Raw(ip) - Raw(entry.function);
     return at > 0 && at < kJumpSize;

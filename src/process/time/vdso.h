@@ -45,7 +45,7 @@ struct VdsoDetours {
 
   // Returns true if `ip` is in the middle of the bytes that a jump has
   // replaced.
-  [[nodiscard]] bool Torn(RemoteAddr ip) const;
+  [[nodiscard]] bool IsInsideJump(RemoteAddr ip) const;
 };
 
 // How the program's clocks differ from those of the local vdso.
@@ -57,7 +57,7 @@ struct VdsoClocks {
 };
 
 // The addresses of both vDSOs and of the trampolines in the process.
-struct VdsoPlaces {
+struct VdsoAddresses {
   RemoteAddr carried{};
   RemoteAddr trampolines{};
   RemoteAddr local{};
@@ -65,7 +65,7 @@ struct VdsoPlaces {
 };
 Result<VdsoDetours> MakeDetours(std::span<const std::byte> carried,
                                 std::span<const std::byte> local,
-                                const VdsoPlaces& places);
+                                const VdsoAddresses& places);
 
 }  // namespace ssi
 

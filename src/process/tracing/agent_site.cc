@@ -11,7 +11,7 @@
 #include <utility>
 
 #include "process/memory/memory.h"
-#include "process/tracing/stop_again.h"
+#include "process/tracing/signal_requeue.h"
 
 namespace ssi {
 
@@ -115,7 +115,7 @@ void AgentSite::MoveTo(RemoteAddr code) {
   }
 }
 
-Result<AgentSite> PlantSite(const Tracee& tracee, Injector& injector,
+Result<AgentSite> InstallAgentSite(const Tracee& tracee, Injector& injector,
                             const std::vector<Vma>& vmas, std::size_t windows) {
   auto code = FindFree(vmas, SiteSize(windows), kSiteFrom, kSiteLimit);
   if (!code) {

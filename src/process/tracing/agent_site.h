@@ -68,7 +68,7 @@ class AgentSite {
 
 // Maps a site into a process by injecting syscalls into a stopped thread. Does
 // not start the agent. On error the process is left without a site.
-Result<AgentSite> PlantSite(const Tracee& tracee, Injector& injector,
+Result<AgentSite> InstallAgentSite(const Tracee& tracee, Injector& injector,
                             const std::vector<Vma>& vmas, std::size_t windows);
 
 // Resumes a stopped thread in the agent, with its current signal mask.

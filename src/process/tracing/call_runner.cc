@@ -16,7 +16,7 @@ using namespace std::chrono_literals;
 
 // Intervals for polling the tracee for an exit or a stop while the agent runs.
 // The shorter one applies after a stop, since more may follow.
-constexpr auto kLookPeriod = 2ms;
+constexpr auto kPollPeriod = 2ms;
 constexpr auto kStopPeriod = 20us;
 }  // namespace
 
@@ -45,15 +45,15 @@ Status AgentRunner::Finish(std::span<AgentCall> calls) {
   }
   StopStorm storm;
   bool stopped = false;
-  while (!window_.WaitDone(stopped ? kStopPeriod : kLookPeriod)) {
-    SSI_ASSIGN(stopped, LookAtTracee(storm));
+  while (!window_.WaitDone(stopped ? kStopPeriod : kPollPeriod)) {
+    SSI_ASSIGN(stopped, PollTracee(storm));
   }
   std::copy_n(window_.calls().begin(), calls.size(), calls.begin());
   return {};
 }
 
 // Resumes the tracee and returns true if it had stopped.
-Result<bool> AgentRunner::LookAtTracee(StopStorm& storm) {
+Result<bool> AgentRunner::PollTracee(StopStorm& storm) {
   SSI_ASSIGN(auto stop, tracee_.WaitFor(0ns));
   if (!stop) {
     return false;
@@ -133,7 +133,7 @@ Result<RemoteAddr> CallBatch::Place(std::span<const std::byte> data) {
   return at;
 }
 
-Status CallBatch::Judge() const {
+Status CallBatch::CheckResults() const {
   for (std::size_t i = 0; i < calls_.size(); ++i) {
     std::int64_t result = calls_[i].result;
     if (result < 0 && result > -4096 && -result != entries_[i].tolerated) {
@@ -146,7 +146,7 @@ Status CallBatch::Judge() const {
 Status CallBatch::Flush() {
   Status status = runner_.Run(calls_);
   if (status) {
-    status = Judge();
+    status = CheckResults();
   }
   calls_.clear();
   entries_.clear();

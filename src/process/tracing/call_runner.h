@@ -60,7 +60,7 @@ class AgentRunner final : public CallRunner {
   [[nodiscard]] bool stop_pending() const { return stop_pending_; }
 
  private:
-  Result<bool> LookAtTracee(StopStorm& storm);
+  Result<bool> PollTracee(StopStorm& storm);
 
   Tracee tracee_;
   AgentWindow& window_;
@@ -105,9 +105,9 @@ class CallBatch {
   }
   // Runs the collected syscalls and returns the first failure.
   Status Flush();
-  // For callers that run the syscalls themselves: Judge() checks the results.
+  // For callers that run the syscalls themselves: CheckResults() checks the results.
   [[nodiscard]] std::span<AgentCall> calls() { return calls_; }
-  [[nodiscard]] Status Judge() const;
+  [[nodiscard]] Status CheckResults() const;
 
  private:
   struct Entry {

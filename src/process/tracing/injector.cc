@@ -7,10 +7,10 @@
 #include <algorithm>
 #include <utility>
 
-#include "process/tracing/abort_sequence.h"
+#include "process/tracing/abort_rseq.h"
 #include "process/memory/memory.h"
 #include "process/signals/signal_queues.h"
-#include "process/tracing/stop_again.h"
+#include "process/tracing/signal_requeue.h"
 #include "process/tracing/stop_storm.h"
 
 namespace ssi {
@@ -69,7 +69,7 @@ Result<Injector> Injector::Begin(const Tracee& tracee,
   SSI_ASSIGN(auto saved, tracee.GetRegisters());
   // An rseq critical section never contains a syscall.
   if (!saved.InCall()) {
-    (void)AbortSequence(tracee, tracee.GetRseq().value_or(RseqConfiguration{}),
+    (void)AbortRseq(tracee, tracee.GetRseq().value_or(RseqConfiguration{}),
                         saved);
   }
   SSI_ASSIGN(auto mask, tracee.GetSignalMask());
@@ -120,8 +120,8 @@ Result<HostPid> Injector::CloneThread(std::uint64_t number,
   cloned_ = 0;
   // A pending stop makes clone fail with ERESTARTNOINTR (copy_process,
   // kernel/fork.c). The stop is consumed by the time of the retry.
-  constexpr int kMostTries = 16;
-  for (int i = 0; i < kMostTries; ++i) {
+  constexpr int kMaxTries = 16;
+  for (int i = 0; i < kMaxTries; ++i) {
     SSI_ASSIGN(std::int64_t result, Call(number, args));
     if (result == kRestartNoIntr) {
       continue;
@@ -139,7 +139,7 @@ Result<HostPid> Injector::CloneThread(std::uint64_t number,
   return HostPid{static_cast<pid_t>(cloned_)};
 }
 
-Status Injector::HandBack(int signal) {
+Status Injector::RequeueCurrentSignal(int signal) {
   SSI_TRY(EnterDelivery(tracee_, signal, stop_pending_));
   return tracee_.SetSignalMask(MaskForCalls(tracee_));
 }

@@ -38,7 +38,7 @@ class Injector {
 
   // If Begin() was called in the signal-delivery-stop of `signal`, returns that
   // signal to the kernel, which appends it to its queue.
-  Status HandBack(int signal);
+  Status RequeueCurrentSignal(int signal);
 
   // Starts a blocking syscall and interrupts it at once. Returns rax: a restart
   // code, or the result if it did not block. The caller must set the registers

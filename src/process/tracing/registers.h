@@ -39,7 +39,7 @@ class Registers {
   [[nodiscard]] CallArgs args() const {
     return {raw_.rdi, raw_.rsi, raw_.rdx, raw_.r10, raw_.r8, raw_.r9};
   }
-  [[nodiscard]] bool InThis(std::uint64_t number, const CallArgs& args) const {
+  [[nodiscard]] bool IsInCallWith(std::uint64_t number, const CallArgs& args) const {
     return InCall() && call_number() == number && this->args() == args;
   }
   [[nodiscard]] std::int64_t result() const {
@@ -81,7 +81,7 @@ class Registers {
   }
   // Undoes that setup, as if the syscall had just been interrupted with restart
   // code `code`.
-  void BackIntoCall(std::int64_t code) {
+  void UndoRestart(std::int64_t code) {
     if (!InCall()) {
       raw_.orig_rax = raw_.rax;
     }

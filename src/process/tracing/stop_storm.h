@@ -1,6 +1,6 @@
 // Prevents a livelock when a tracee is flooded with SIGSTOP and SIGCONT, by
 // briefly stopping the sender with PTRACE_SEIZE. Used by the wait loops of
-// injector.cc, call_runner.cc and stop_again.cc.
+// injector.cc, call_runner.cc and signal_requeue.cc.
 #ifndef SSI_PROCESS_TRACING_STOP_STORM_H_
 #define SSI_PROCESS_TRACING_STOP_STORM_H_
 

@@ -223,7 +223,7 @@ Status CarriedVdso::LeaveSpare(const Tracee& tracee,
 
 Status CarriedVdso::Enter(const Tracee& tracee) const {
   SSI_ASSIGN(auto registers, tracee.GetRegisters());
-  if (!detours_.Torn(registers.ip())) {
+  if (!detours_.IsInsideJump(registers.ip())) {
     return {};
   }
   registers.set_ip(registers.ip() + ToSpare());

@@ -80,7 +80,7 @@ class CarriedVdso {
   }
   // In the block, or in the middle of a jump into it.
   [[nodiscard]] bool InDetour(RemoteAddr ip) const {
-    return InBlock(Raw(ip)) || detours_.Torn(ip);
+    return InBlock(Raw(ip)) || detours_.IsInsideJump(ip);
   }
   [[nodiscard]] bool InSpare(std::uint64_t address) const {
     return address - spare_.address < spare_.size;

@@ -106,7 +106,7 @@ void AwayCalls::MakeRenumbered() {
   const Tracee& tracee = parts_.thread.tracee();
   auto registers = tracee.GetRegisters();
   if (!registers || !IsRestart(registers->result()) ||
-      !registers->InThis(static_cast<std::uint64_t>(call->number),
+      !registers->IsInCallWith(static_cast<std::uint64_t>(call->number),
                          call->args)) {
     return;
   }

@@ -56,8 +56,8 @@ void AwayCalls::OnThreadStopped() {
   auto registers = parts_.thread.tracee().GetRegisters();
   const PendingCall& call = began_->call;
   // It is restart_syscall if a stop signal has interrupted the wait before.
-  bool waits = registers && (registers->InThis(call.number, call.args) ||
-                             registers->InThis(SYS_restart_syscall, call.args));
+  bool waits = registers && (registers->IsInCallWith(call.number, call.args) ||
+                             registers->IsInCallWith(SYS_restart_syscall, call.args));
   if (waits && registers->result() == kRestartBlock) {
     registers->FinishCall(-ETIMEDOUT);
     (void)parts_.thread.tracee().SetRegisters(*registers);
@@ -133,7 +133,7 @@ std::optional<PendingCall> AwayCalls::CutOf(Registers& registers) {
     return rest_;
   }
   const auto& cut = parts_.forwarder.cut();
-  bool over = cut && registers.InThis(cut->number, cut->args) &&
+  bool over = cut && registers.IsInCallWith(cut->number, cut->args) &&
               registers.result() == static_cast<std::int64_t>(cut->done);
   return over ? cut : std::nullopt;
 }
@@ -155,7 +155,7 @@ bool AwayCalls::FinishRest(Registers& registers) const {
   }
   bool before = registers.raw().rax == rest_->number;
   if (before) {
-    registers.BackIntoCall(done);
+    registers.UndoRestart(done);
   }
   return before;
 }

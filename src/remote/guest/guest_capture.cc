@@ -72,7 +72,7 @@ std::optional<PendingCall> Guest::PendingOf(GuestTask& task,
       IsRestart(registers.result())) {
     waits.SetInterrupted(SYS_restart_syscall, kRestartBlock);
   } else if (registers.AboutToRestart(SYS_restart_syscall)) {
-    waits.BackIntoCall(kRestartBlock);
+    waits.UndoRestart(kRestartBlock);
   }
   auto pending = task.calls.PendingOf(waits);
   if (pending) {
@@ -100,7 +100,7 @@ void Guest::TakePending(CapturedProcess& captured) {
     task->calls.SetPending(thread.pending);
     if (!thread.pending &&
         thread.registers.AboutToRestart(SYS_restart_syscall)) {
-      thread.registers.BackIntoCall(kRestartBlock);
+      thread.registers.UndoRestart(kRestartBlock);
     }
     if (thread.registers.InCall() &&
         thread.registers.result() == kRestartBlock && !thread.pending) {

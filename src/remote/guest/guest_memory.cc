@@ -58,7 +58,7 @@ void EndFutexWait(const Tracee& tracee, const SharedAreas& areas) {
     return;
   }
   if (registers->AboutToRestart(SYS_restart_syscall)) {
-    registers->BackIntoCall(kRestartBlock);
+    registers->UndoRestart(kRestartBlock);
   }
   const std::uint64_t number = registers->call_number();
   const int command = static_cast<int>(registers->args()[1]) & FUTEX_CMD_MASK;

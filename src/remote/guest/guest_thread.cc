@@ -129,7 +129,7 @@ bool GuestThread::StaysInterrupted() {
   }
   const std::int64_t code = interrupted_->code;
   if (registers->AboutToRestart(interrupted_->number, interrupted_->after)) {
-    registers->BackIntoCall(code);
+    registers->UndoRestart(code);
     return tracee_.SetRegisters(*registers).has_value();
   }
   if (!registers->InCall()) {

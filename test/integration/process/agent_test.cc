@@ -26,7 +26,7 @@ class WithAgent : public test::TracedChild {
  public:
   WithAgent() : TracedChild(sigset_t{}) {
     auto injector = Inject();
-    auto site = PlantSite(tracee(), injector, Vmas(), 2);
+    auto site = InstallAgentSite(tracee(), injector, Vmas(), 2);
     REQUIRE(site);
     site_.emplace(*std::move(site));
     (void)injector.KeepBlocked();

@@ -94,7 +94,7 @@ TEST_CASE("the C library's CPU clocks include time used on other nodes") {
   vdso.Use();
   CHECK(Seconds(CLOCK_PROCESS_CPUTIME_ID) / 100 == 90);
   CHECK(Seconds(CLOCK_THREAD_CPUTIME_ID) < 100);
-  AddNothingToCpuClocks(vdso.code);
+  ClearCpuClockOffsets(vdso.code);
   vdso.Use();
   CHECK(Seconds(CLOCK_PROCESS_CPUTIME_ID) < 100);
 }
@@ -136,7 +136,7 @@ TEST_CASE("a vdso without room or without the call stays as it is") {
   CHECK_FALSE(AddToCpuClocks(empty, {}));
   CHECK(empty == std::vector<std::byte>(vdso.code.size()));
   CHECK_FALSE(AddToCpuClocks({}, {}));
-  AddNothingToCpuClocks(before);
+  ClearCpuClockOffsets(before);
   CHECK(full == before);
 }
 

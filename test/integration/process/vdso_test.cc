@@ -249,17 +249,17 @@ TEST_CASE("a thread inside the patched bytes is detected") {
   Carried carried(OwnVdso().code);
   REQUIRE(carried.detours.entries.size() >= 4);
   for (const auto& entry : carried.detours.entries) {
-    CHECK_FALSE(carried.detours.Torn(entry.function));
-    CHECK(carried.detours.Torn(entry.function + 1));
-    CHECK(carried.detours.Torn(entry.function + 11));
-    CHECK_FALSE(carried.detours.Torn(entry.function + 12));
+    CHECK_FALSE(carried.detours.IsInsideJump(entry.function));
+    CHECK(carried.detours.IsInsideJump(entry.function + 1));
+    CHECK(carried.detours.IsInsideJump(entry.function + 11));
+    CHECK_FALSE(carried.detours.IsInsideJump(entry.function + 12));
   }
 }
 
 // The bytes may come from another node: whatever they are, an answer.
 TEST_CASE("an invalid vdso is refused", "[sample]") {
   auto code = OwnVdso().code;
-  VdsoPlaces places;
+  VdsoAddresses places;
   CHECK_FALSE(FindVdsoFunctions({}));
   CHECK_FALSE(MakeDetours(std::vector<std::byte>(100), code, places));
   for (std::size_t at = 0; at < 0x800; ++at) {

@@ -151,7 +151,7 @@ TEST_CASE("signal order: a signal at its delivery is handed back") {
   REQUIRE(info);
   CHECK(info->si_value.sival_int == 1);
   auto injector = child.Inject();
-  REQUIRE(injector.HandBack(kSignal));
+  REQUIRE(injector.RequeueCurrentSignal(kSignal));
   auto [of_thread, of_process] = child.Queued();
   // Linux before 5.17 puts it on the thread's queue, whichever it came from.
   bool is_of_thread = of_thread.size() > (to_thread ? 2U : 0U);

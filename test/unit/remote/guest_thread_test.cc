@@ -55,7 +55,7 @@ TEST_CASE("a call stays interrupted if its thread is preempted before re-entry",
   CHECK(thread.OnStopped());
   auto after = child.tracee().GetRegisters();
   REQUIRE(after);
-  CHECK(after->InThis(SYS_pause, before.args()));
+  CHECK(after->IsInCallWith(SYS_pause, before.args()));
   CHECK(after->result() == before.result());
   CHECK(after->ip() == before.ip());
 }

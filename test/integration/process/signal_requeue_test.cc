@@ -1,4 +1,4 @@
-#include "process/tracing/stop_again.h"
+#include "process/tracing/signal_requeue.h"
 
 #include <linux/filter.h>
 #include <linux/seccomp.h>
@@ -53,7 +53,7 @@ class Stopped : public test::TracedChild {
 TEST_CASE("a suppressed stop is delivered again") {
   Stopped child;
   SECTION("in a delivery stop") {
-    auto signal = DeliverStopAgain(child.tracee());
+    auto signal = RedeliverSigstop(child.tracee());
     REQUIRE(signal);
     CHECK(child.StopsBy(*signal));
   }
@@ -69,13 +69,13 @@ TEST_CASE("a process that was continued meanwhile is not stopped again") {
     child.Send(SIGCONT);
     StopAgain(child.pid());
     CHECK(child.IsPending(SIGCONT));
-    auto signal = DeliverStopAgain(child.tracee());
+    auto signal = RedeliverSigstop(child.tracee());
     REQUIRE(signal);
     CHECK(*signal == 0);
     CHECK_FALSE(child.StopsBy(*signal));
   }
   SECTION("continued before the stop acts") {
-    auto signal = DeliverStopAgain(child.tracee());
+    auto signal = RedeliverSigstop(child.tracee());
     REQUIRE(signal);
     CHECK(*signal == SIGSTOP);
     child.Send(SIGCONT);

@@ -1,4 +1,4 @@
-#include "process/tracing/stop_again.h"
+#include "process/tracing/signal_requeue.h"
 
 #include <signal.h>
 #include <sys/syscall.h>
@@ -15,7 +15,7 @@ namespace ssi {
 
 namespace {
 
-bool IsToStop(HostPid thread) {
+bool ShouldStillStop(HostPid thread) {
   auto queues = ReadSignalQueues(thread);
   return queues && !queues->IsPending(SIGCONT);
 }
@@ -56,16 +56,16 @@ Status EnterDelivery(const Tracee& thread, int signal, bool& stop_pending) {
 }
 
 void StopAgain(HostPid thread) {
-  if (IsToStop(thread)) {
+  if (ShouldStillStop(thread)) {
     ::kill(Raw(thread), SIGSTOP);
   }
 }
 
-Result<int> DeliverStopAgain(const Tracee& thread) {
+Result<int> RedeliverSigstop(const Tracee& thread) {
   SSI_ASSIGN(std::uint64_t mask, thread.GetSignalMask());
   bool stop_pending = false;  // a second SIGSTOP changes nothing
   SSI_TRY(EnterDelivery(thread, 0, stop_pending));
-  bool stops = IsToStop(thread.pid());
+  bool stops = ShouldStillStop(thread.pid());
   SSI_TRY(thread.SetSignalMask(mask));
   return stops ? SIGSTOP : 0;
 }
@@ -83,7 +83,7 @@ Status HoldTrap(const Tracee& thread) {
   return thread.Continue(SIGTRAP);
 }
 
-Status QueueAgain(const Tracee& thread, const siginfo_t& info,
+Status RequeueSignal(const Tracee& thread, const siginfo_t& info,
                   bool& stop_pending) {
   SSI_TRY(EnterDelivery(thread, 0, stop_pending));
   SSI_TRY(thread.SetSignalInfo(info));

@@ -1,4 +1,4 @@
-#include "process/tracing/abort_sequence.h"
+#include "process/tracing/abort_rseq.h"
 
 #include "process/memory/memory.h"
 
@@ -19,7 +19,7 @@ static_assert(sizeof(RseqCriticalSection) == 32);
 
 }  // namespace
 
-Status AbortSequence(const Tracee& tracee, const RseqConfiguration& rseq,
+Status AbortRseq(const Tracee& tracee, const RseqConfiguration& rseq,
                      Registers& registers) {
   if (rseq.area == 0) {
     return {};

@@ -1,8 +1,8 @@
 // Gives back signals, mainly SIGSTOP and SIGTRAP, that the tracer intercepted
 // while it ran a thread for its own purposes. Built on ptrace's
 // signal-delivery-stops. Used by the Injector, the agent code and the stand-in.
-#ifndef SSI_PROCESS_TRACING_STOP_AGAIN_H_
-#define SSI_PROCESS_TRACING_STOP_AGAIN_H_
+#ifndef SSI_PROCESS_TRACING_SIGNAL_REQUEUE_H_
+#define SSI_PROCESS_TRACING_SIGNAL_REQUEUE_H_
 
 #include <signal.h>
 
@@ -23,7 +23,7 @@ void StopAgain(HostPid thread);
 // Returns the signal to resume the ptrace-stopped `thread` with: SIGSTOP or 0.
 // No SIGCONT is lost: the thread is left in a signal-delivery-stop, where a
 // SIGCONT still cancels the SIGSTOP (kernel/signal.c, ptrace_signal).
-Result<int> DeliverStopAgain(const Tracee& thread);
+Result<int> RedeliverSigstop(const Tracee& thread);
 
 // Resumes `thread` from any stop with `signal`, and brings it into the
 // signal-delivery-stop of a dummy signal before its next instruction. All
@@ -40,9 +40,9 @@ Status HoldTrap(const Tracee& thread);
 
 // Requeues a signal that was taken from the ptrace-stopped `thread`. All
 // signals are blocked from then on.
-Status QueueAgain(const Tracee& thread, const siginfo_t& info,
+Status RequeueSignal(const Tracee& thread, const siginfo_t& info,
                   bool& stop_pending);
 
 }  // namespace ssi
 
-#endif  // SSI_PROCESS_TRACING_STOP_AGAIN_H_
+#endif  // SSI_PROCESS_TRACING_SIGNAL_REQUEUE_H_
