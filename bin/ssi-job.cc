@@ -34,7 +34,7 @@
 #include "job/startup/run_supervisor.h"
 #include "job/stats.h"
 #include "libssi/ssi.h"
-#include "relay/run_in_space.h"
+#include "relay/run_relay.h"
 #include "ssirun_checkpoints.h"
 
 namespace {
@@ -471,7 +471,7 @@ int main(int argc, char** argv) {
   options.front = ::getpid();
   const bool in_space =
       options.moves_whole || !options.checkpoints.directory.empty();
-  const auto supervise = in_space ? ssi::RunInSpace : ssi::RunHomeSupervisor;
+  const auto supervise = in_space ? ssi::RunRelay : ssi::RunHomeSupervisor;
   return ssi::Front::Run(
       [&options, supervise](ssi::UniqueFd front, const sigset_t& mask) {
         return supervise(options, std::move(front), mask);

@@ -58,7 +58,7 @@ ssi_library(checkpoint COLD
     obstacles.cc
     files/job_files.cc
     space/job_init_blob.S
-    space/job_space.cc
+    space/job_namespaces.cc
     memory/fork_snapshot.cc
     memory/fork_snapshot_code.S
     criu/kept_answers.cc
@@ -101,8 +101,8 @@ ssi_library(checkpoint COLD
     store/scratch_directory.cc
     streams/settled_streams.cc
     files/shown_programs.cc
-    space/space_clocks.cc
-    space/space_place.cc
+    space/time_namespace.cc
+    space/namespace_criu_launcher.cc
     processes/still_job.cc
     processes/stop_notices.cc
     store/store.cc

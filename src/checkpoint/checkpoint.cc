@@ -227,7 +227,7 @@ Status PrepareCheckpoint(Store& store, HostPid root, Manifest& about) {
   return store.programs().Settle();
 }
 
-Result<BegunCheckpoint> BeginCheckpoint(const Store& store, JobPlace& place,
+Result<BegunCheckpoint> BeginCheckpoint(const Store& store, CriuLauncher& place,
                                         HostPid root) {
   SSI_ASSIGN(Draft draft, store.Begin());
   Manifest now;
@@ -238,7 +238,7 @@ Result<BegunCheckpoint> BeginCheckpoint(const Store& store, JobPlace& place,
   return BegunCheckpoint{std::move(draft), std::move(dump), nullptr};
 }
 
-Result<TakenCheckpoint> TakeCheckpoint(Store& store, JobPlace& place,
+Result<TakenCheckpoint> TakeCheckpoint(Store& store, CriuLauncher& place,
                                        HostPid root, const FilesToSave& files,
                                        const StillStreams& streams,
                                        Manifest about) {

@@ -26,7 +26,7 @@
 #include "checkpoint/manifest.pb.h"
 #include "checkpoint/memory/late_pages.h"
 #include "checkpoint/memory/memory_sender.h"
-#include "checkpoint/space/job_place.h"
+#include "checkpoint/space/criu_launcher.h"
 #include "checkpoint/store/draft.h"
 #include "checkpoint/store/store.h"
 #include "checkpoint/streams/saved_streams.h"
@@ -46,7 +46,7 @@ struct BegunCheckpoint {
 };
 
 // `place` must outlive the result.
-Result<BegunCheckpoint> BeginCheckpoint(const Store& store, JobPlace& place,
+Result<BegunCheckpoint> BeginCheckpoint(const Store& store, CriuLauncher& place,
                                         HostPid root);
 
 struct TakenCheckpoint {
@@ -63,7 +63,7 @@ Result<TakenCheckpoint> TakeCheckpoint(Store& store, BegunCheckpoint begun,
                                        const StillStreams& streams,
                                        Manifest about);
 // As above, but calls BeginCheckpoint itself, with the job already stopped.
-Result<TakenCheckpoint> TakeCheckpoint(Store& store, JobPlace& place,
+Result<TakenCheckpoint> TakeCheckpoint(Store& store, CriuLauncher& place,
                                        HostPid root, const FilesToSave& files,
                                        const StillStreams& streams,
                                        Manifest about);

@@ -91,7 +91,7 @@ Result<std::vector<std::string>> CheckRestart(const Store& store,
 }
 
 Result<HostPid> RestoreJob(Store& store, unsigned number,
-                           const Manifest& manifest, JobPlace& place,
+                           const Manifest& manifest, CriuLauncher& place,
                            const std::vector<InheritedStream>& streams) {
   SSI_TRY(CheckListeners(manifest));
   SSI_ASSIGN(const auto substitutes, ShowPrograms(store, manifest, place));

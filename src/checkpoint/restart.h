@@ -17,7 +17,7 @@
 #include "base/result.h"
 #include "checkpoint/criu/criu_client.h"
 #include "checkpoint/manifest.pb.h"
-#include "checkpoint/space/job_place.h"
+#include "checkpoint/space/criu_launcher.h"
 #include "checkpoint/store/store.h"
 
 namespace ssi::checkpoint {
@@ -32,7 +32,7 @@ Result<std::vector<std::string>> CheckRestart(const Store& store,
 // process. All processes are left stopped. After an error, destroying the
 // namespaces kills any that remain.
 Result<HostPid> RestoreJob(Store& store, unsigned number,
-                           const Manifest& manifest, JobPlace& place,
+                           const Manifest& manifest, CriuLauncher& place,
                            const std::vector<InheritedStream>& streams);
 
 }  // namespace ssi::checkpoint

@@ -18,8 +18,8 @@
 #include "checkpoint/criu/kept_answers.h"
 #include "checkpoint/processes/still_job.h"
 #include "checkpoint/restart.h"
-#include "checkpoint/space/job_space.h"
-#include "checkpoint/space/space_place.h"
+#include "checkpoint/space/job_namespaces.h"
+#include "checkpoint/space/namespace_criu_launcher.h"
 #include "checkpoint/store/scratch_directory.h"
 
 namespace ssi::checkpoint {
@@ -80,7 +80,7 @@ Status SaveTrial(const std::string& criu, Store& store) {
   SSI_ASSIGN(auto streams, TrialStreams::Make());
   SSI_ASSIGN(HostPid root, StartTrialShell(streams));
   SSI_TRY(streams.Expect(kTrialReady));
-  SpacePlace place(criu);
+  NamespaceCriuLauncher place(criu);
   Manifest unused;
   SSI_TRY(PrepareCheckpoint(store, root, unused));
   SSI_ASSIGN(auto begun, BeginCheckpoint(store, place, root));
@@ -107,7 +107,7 @@ Status RestoreTrial(const std::string& criu, Store& store, unsigned number,
       given.push_back({stream.key(), streams.output.in.get()});
     }
   }
-  SpacePlace place(criu);
+  NamespaceCriuLauncher place(criu);
   SSI_ASSIGN(HostPid root, RestoreJob(store, number, manifest, place, given));
   LetGoOn(root);
   SSI_TRY(
@@ -120,7 +120,7 @@ Status RestoreTrial(const std::string& criu, Store& store, unsigned number,
 // by the error message.
 Status InTrialSpace(std::optional<ClockTimes> clocks, TrialEnd end,
                     const std::function<Status()>& does) {
-  SSI_ASSIGN(auto space, JobSpace::Make(clocks));
+  SSI_ASSIGN(auto space, JobNamespaces::Make(clocks));
   SSI_ASSIGN(Pipe report, MakePipe());
   constexpr std::size_t kLongest = 4096;  // PIPE_BUF: written atomically
   SSI_TRY(space.Fork(Numbers::kNext, [&] {

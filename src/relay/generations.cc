@@ -262,7 +262,7 @@ Status Generations::Fork(Life& life, const std::function<int(UniqueFd)>& main) {
 
 Result<Generations::Life> Generations::BeginHere() {
   SSI_ASSIGN(auto streams, MakeStreams());
-  SSI_ASSIGN(auto space, checkpoint::JobSpace::Make(
+  SSI_ASSIGN(auto space, checkpoint::JobNamespaces::Make(
                              restarted_ ? std::optional(restarted_->Clocks())
                                         : std::nullopt,
                              streams.terminal(), scratch_));

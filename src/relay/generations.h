@@ -1,6 +1,6 @@
 // Top-level loop of the relay process: runs a job in its own namespaces,
 // restarts it from checkpoints, and follows its whole-job migrations. Called by
-// RunInSpace.
+// RunRelay.
 #ifndef SSI_RELAY_GENERATIONS_H_
 #define SSI_RELAY_GENERATIONS_H_
 
@@ -14,7 +14,7 @@
 #include "base/result.h"
 #include "base/unique_fd.h"
 #include "checkpoint/files/other_writers.h"
-#include "checkpoint/space/job_space.h"
+#include "checkpoint/space/job_namespaces.h"
 #include "checkpoint/streams/streams.h"
 #include "job/job_options.h"
 #include "proto/whole.pb.h"
@@ -47,7 +47,7 @@ class Generations {
 
  private:
   struct Life {
-    std::optional<checkpoint::JobSpace> space;  // nullopt if remote
+    std::optional<checkpoint::JobNamespaces> space;  // nullopt if remote
     HostPid speaker{};                          // home supervisor or home end
     UniqueFd process;                           // its pidfd
     UniqueFd socket;                            // connected to it

@@ -7,7 +7,7 @@
 #include <algorithm>
 #include <cerrno>
 
-#include "checkpoint/space/making.h"
+#include "checkpoint/space/setup_report.h"
 #include "checkpoint/streams/saved_streams.h"
 #include "checkpoint/streams/streams.h"
 

@@ -307,7 +307,7 @@ Status JobHost::Begin() {
   SSI_ASSIGN(auto streams, HostStreams::Make(job_->manifest()));
   streams_.emplace(std::move(streams));
   SSI_ASSIGN(auto space,
-             checkpoint::JobSpace::Make(job_->Clocks(), streams_->terminal()));
+             checkpoint::JobNamespaces::Make(job_->Clocks(), streams_->terminal()));
   space_.emplace(std::move(space));
   SSI_ASSIGN(
       watchdog_,

@@ -20,7 +20,7 @@
 #include "base/loop.h"
 #include "base/message_socket.h"
 #include "base/result.h"
-#include "checkpoint/space/job_space.h"
+#include "checkpoint/space/job_namespaces.h"
 #include "checkpoint/store/scratch_directory.h"
 #include "job/front/front.h"
 #include "migration/bulk_link.h"
@@ -115,7 +115,7 @@ class JobHost {
   std::optional<RestartedJob> job_;
   std::optional<JobDirectory> temporary_;
   std::optional<HostStreams> streams_;
-  std::optional<checkpoint::JobSpace> space_;
+  std::optional<checkpoint::JobNamespaces> space_;
   std::unique_ptr<MessageSocket> supervisor_;  // null once closed
   HostPid supervisor_pid_{};
   UniqueFd supervisor_process_;  // a pidfd; invalid after exit

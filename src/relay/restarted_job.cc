@@ -15,7 +15,7 @@
 #include "checkpoint/files/job_files.h"
 #include "checkpoint/restart.h"
 #include "checkpoint/space/fork_into.h"
-#include "checkpoint/space/space_place.h"
+#include "checkpoint/space/namespace_criu_launcher.h"
 #include "checkpoint/streams/saved_streams.h"
 #include "relay/file_plan.h"
 #include "relay/scratch.h"
@@ -175,7 +175,7 @@ Result<pid_t> RestartedJob::Restore(const std::string& criu) {
     streams.push_back({std::move(key), copy.get()});
     kept.push_back(std::move(copy));
   }
-  checkpoint::SpacePlace place(criu);
+  checkpoint::NamespaceCriuLauncher place(criu);
   SSI_ASSIGN(HostPid root,
              RestoreJob(store_, number_, manifest_, place, streams));
   // Otherwise new pids would start at 3, as in every other job's namespace.

@@ -16,7 +16,7 @@
 #include "checkpoint/files/other_writers.h"
 #include "checkpoint/manifest.pb.h"
 #include "checkpoint/space/graft.h"
-#include "checkpoint/space/space_clocks.h"
+#include "checkpoint/space/time_namespace.h"
 #include "checkpoint/store/running_copy.h"
 #include "checkpoint/store/store.h"
 #include "checkpoint/streams/streams.h"

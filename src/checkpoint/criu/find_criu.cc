@@ -13,7 +13,7 @@
 #include "base/program_output.h"
 #include "base/files.h"
 #include "base/paths.h"
-#include "checkpoint/space/making.h"
+#include "checkpoint/space/setup_report.h"
 
 namespace ssi::checkpoint {
 

@@ -10,7 +10,7 @@
 namespace ssi::checkpoint {
 
 Result<std::unique_ptr<PreparedDump>> PreparedDump::Begin(
-    JobPlace& place, HostPid root, std::string images,
+    CriuLauncher& place, HostPid root, std::string images,
     std::vector<std::string> terminals) {
   SSI_ASSIGN(HiddenAreas hidden, HiddenAreas::Make());
   std::unique_ptr<PreparedDump> dump(

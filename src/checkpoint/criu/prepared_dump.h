@@ -14,7 +14,7 @@
 #include "base/unique_fd.h"
 #include "checkpoint/criu/criu_client.h"
 #include "checkpoint/criu/hidden_areas.h"
-#include "checkpoint/space/job_place.h"
+#include "checkpoint/space/criu_launcher.h"
 #include "process/memory/memory.h"
 
 namespace ssi::checkpoint {
@@ -24,14 +24,14 @@ namespace ssi::checkpoint {
 //
 // Owner:   BegunCheckpoint.
 // Threads: one; the process must be single-threaded when CRIU starts
-//          (JobPlace).
+//          (CriuLauncher).
 class PreparedDump {
  public:
   // The job may still be running. `images` is an existing directory.
   // `terminals` has the keys (saved_streams.h) of the terminals and files that
   // were opened outside the job's namespaces.
   static Result<std::unique_ptr<PreparedDump>> Begin(
-      JobPlace& place, HostPid root, std::string images,
+      CriuLauncher& place, HostPid root, std::string images,
       std::vector<std::string> terminals);
   ~PreparedDump();
   PreparedDump(const PreparedDump&) = delete;
@@ -53,7 +53,7 @@ class PreparedDump {
   Status Dump() { return criu_->Dump(); }
 
  private:
-  PreparedDump(JobPlace& place, HostPid root, std::string images,
+  PreparedDump(CriuLauncher& place, HostPid root, std::string images,
                HiddenAreas hidden)
       : place_(place),
         root_(root),
@@ -61,7 +61,7 @@ class PreparedDump {
         hidden_(std::move(hidden)) {}
   Status Start(std::vector<std::string> terminals);
 
-  JobPlace& place_;
+  CriuLauncher& place_;
   HostPid root_;
   std::string images_;
   HiddenAreas hidden_;

@@ -35,7 +35,7 @@ Status AwaitStop(HostPid root) {
 }  // namespace
 
 Result<std::unique_ptr<PreparedRestore>> PreparedRestore::Begin(
-    JobPlace& place, std::vector<InheritedStream> streams,
+    CriuLauncher& place, std::vector<InheritedStream> streams,
     const std::vector<pid_t>& taken) {
   std::vector<int> inherited;
   std::ranges::transform(streams, std::back_inserter(inherited),

@@ -11,7 +11,7 @@
 #include "base/ids.h"
 #include "base/result.h"
 #include "checkpoint/criu/criu_client.h"
-#include "checkpoint/space/job_place.h"
+#include "checkpoint/space/criu_launcher.h"
 
 namespace ssi::checkpoint {
 
@@ -20,13 +20,13 @@ namespace ssi::checkpoint {
 //
 // Owner:   RestoreJob.
 // Threads: one; the process must be single-threaded when CRIU starts
-//          (JobPlace).
+//          (CriuLauncher).
 class PreparedRestore {
  public:
   // `taken` lists the job's pids and tids. They must come from the stopped job,
   // since a running one allocates more.
   static Result<std::unique_ptr<PreparedRestore>> Begin(
-      JobPlace& place, std::vector<InheritedStream> streams,
+      CriuLauncher& place, std::vector<InheritedStream> streams,
       const std::vector<pid_t>& taken);
   ~PreparedRestore();
   PreparedRestore(const PreparedRestore&) = delete;
@@ -38,10 +38,10 @@ class PreparedRestore {
   Result<HostPid> Restore(const std::string& images);
 
  private:
-  PreparedRestore(JobPlace& place, std::vector<InheritedStream> streams)
+  PreparedRestore(CriuLauncher& place, std::vector<InheritedStream> streams)
       : place_(place), streams_(std::move(streams)) {}
 
-  JobPlace& place_;
+  CriuLauncher& place_;
   std::vector<InheritedStream> streams_;
   std::optional<CriuClient> criu_;
 };

@@ -89,7 +89,7 @@ std::vector<std::string> MissingPrograms(const Manifest& manifest) {
 }
 
 Result<std::map<std::string, std::string>> ShowPrograms(
-    const Store& store, const Manifest& manifest, JobPlace& place) {
+    const Store& store, const Manifest& manifest, CriuLauncher& place) {
   std::map<std::string, std::string> substitutes;
   for (const KeptProgram& file : manifest.programs()) {
     if (!IsOpenedByCriu(file) || !IsKept(file) || IsUsable(file, file.path())) {

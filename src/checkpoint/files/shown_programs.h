@@ -13,7 +13,7 @@
 
 #include "base/result.h"
 #include "checkpoint/manifest.pb.h"
-#include "checkpoint/space/job_place.h"
+#include "checkpoint/space/criu_launcher.h"
 #include "checkpoint/store/store.h"
 
 namespace ssi::checkpoint {
@@ -47,7 +47,7 @@ std::vector<std::string> MissingPrograms(const Manifest& manifest);
 // and deleted files are opened in the store instead, so that the job can still
 // use their paths; the result maps those paths to the copies.
 Result<std::map<std::string, std::string>> ShowPrograms(
-    const Store& store, const Manifest& manifest, JobPlace& place);
+    const Store& store, const Manifest& manifest, CriuLauncher& place);
 
 }  // namespace ssi::checkpoint
 

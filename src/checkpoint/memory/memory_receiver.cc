@@ -177,7 +177,7 @@ Status MemoryReceiver::AddContents(const MemoryFrame& frame) {
 Status MemoryReceiver::PutInto(const std::vector<HostPid>& processes) {
   std::map<std::int32_t, HostPid> by_number;
   for (HostPid pid : processes) {
-    SSI_ASSIGN(HomePid number, NumberInside(pid));
+    SSI_ASSIGN(HomePid number, NamespacePidOf(pid));
     by_number.emplace(Raw(number), pid);
   }
   std::vector<Piece> all;

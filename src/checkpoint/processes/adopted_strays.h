@@ -1,5 +1,5 @@
 // Makes a job look like a single process tree to CRIU, by bind-mounting edited
-// files over entries of /proc. Applied by SpacePlace while CRIU runs;
+// files over entries of /proc. Applied by NamespaceCriuLauncher while CRIU runs;
 // PreparedDump checks whether it is needed.
 #ifndef SSI_CHECKPOINT_PROCESSES_ADOPTED_STRAYS_H_
 #define SSI_CHECKPOINT_PROCESSES_ADOPTED_STRAYS_H_

@@ -1,5 +1,5 @@
 // Obtains the exit statuses of zombies that /proc does not show, by injecting
-// waitid(2) with WNOWAIT into their parents. SpacePlace passes them to CRIU
+// waitid(2) with WNOWAIT into their parents. NamespaceCriuLauncher passes them to CRIU
 // through AdoptedStrays.
 #ifndef SSI_CHECKPOINT_PROCESSES_HIDDEN_ENDS_H_
 #define SSI_CHECKPOINT_PROCESSES_HIDDEN_ENDS_H_

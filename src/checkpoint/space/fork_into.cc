@@ -19,7 +19,7 @@
 
 #include "base/files.h"
 #include "base/unique_fd.h"
-#include "checkpoint/space/making.h"
+#include "checkpoint/space/setup_report.h"
 
 namespace ssi::checkpoint {
 
@@ -27,18 +27,18 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr const char* kLastNumber = "/proc/sys/kernel/ns_last_pid";
+constexpr const char* kLastPidPath = "/proc/sys/kernel/ns_last_pid";
 
 // ---- reports from the new process -------------------------------------------
 
 enum class Entry : int {
   kMade,   // the process exists; `pid` is set
   kReady,  // about to call `main`
-  kLook,
+  kOpenNamespaces,
   kEnter,
   kDirectory,
   kMake,
-  kNumbers,
+  kChoosePid,
   kCapabilities,
 };
 constexpr std::array kEntryNames = {
@@ -52,43 +52,43 @@ struct Namespace {
   int flag;
 };
 // In this order: each depends on the previous one, and the last switches /proc.
-constexpr std::array kDoorNames = {
+constexpr std::array kNamespaceOrder = {
     Namespace{"user", CLONE_NEWUSER}, Namespace{"pid", CLONE_NEWPID},
     Namespace{"time", CLONE_NEWTIME}, Namespace{"mnt", CLONE_NEWNS}};
 
 // Opens the namespaces of `init` that this process is not in yet: re-entering
 // one is an error.
-Result<std::vector<std::pair<UniqueFd, int>>> FindDoors(HostPid init) {
-  std::vector<std::pair<UniqueFd, int>> doors;
-  for (const auto& space : kDoorNames) {
+Result<std::vector<std::pair<UniqueFd, int>>> OpenNamespaces(HostPid init) {
+  std::vector<std::pair<UniqueFd, int>> namespace_fds;
+  for (const auto& space : kNamespaceOrder) {
     SSI_ASSIGN(
-        UniqueFd door,
+        UniqueFd namespace_fd,
         Open(fmt::format("/proc/{}/ns/{}", Raw(init), space.name), O_RDONLY));
     struct stat its {};
     struct stat ours {};
-    if (::fstat(door.get(), &its) != 0 ||
+    if (::fstat(namespace_fd.get(), &its) != 0 ||
         ::stat(fmt::format("/proc/self/ns/{}", space.name).c_str(), &ours) !=
             0) {
       return FailErrno(errno, "/proc/self/ns/{}", space.name);
     }
     if (its.st_ino != ours.st_ino || its.st_dev != ours.st_dev) {
-      doors.emplace_back(std::move(door), space.flag);
+      namespace_fds.emplace_back(std::move(namespace_fd), space.flag);
     }
   }
-  return doors;
+  return namespace_fds;
 }
 
 // kReady, if there is no error.
 Report<Entry> Enter(HostPid init) {
-  auto doors = FindDoors(init);
-  if (!doors) {
-    return {Entry::kLook, doors.error().sys_errno};
+  auto namespace_fds = OpenNamespaces(init);
+  if (!namespace_fds) {
+    return {Entry::kOpenNamespaces, namespace_fds.error().sys_errno};
   }
   std::error_code unknown;
   const fs::path directory = fs::current_path(unknown);
   bool moved = false;
-  for (const auto& [door, flag] : *doors) {
-    if (::setns(door.get(), flag) != 0) {
+  for (const auto& [namespace_fd, flag] : *namespace_fds) {
+    if (::setns(namespace_fd.get(), flag) != 0) {
       return {Entry::kEnter, errno};
     }
     moved = moved || flag == CLONE_NEWNS;
@@ -103,7 +103,7 @@ Report<Entry> Enter(HostPid init) {
 // ---- pids -------------------------------------------------------------------
 
 // Returns all tids in /proc.
-std::vector<pid_t> NumbersInUse() {
+std::vector<pid_t> PidsInUse() {
   std::vector<pid_t> numbers;
   std::error_code failed;
   for (fs::directory_iterator at("/proc", failed), end; !failed && at != end;
@@ -130,30 +130,30 @@ pid_t PidLimit() {
       .value_or(kUsualLimit);
 }
 
-pid_t ChooseNumber(const std::vector<pid_t>& taken) {
-  std::vector<pid_t> all = NumbersInUse();
+pid_t ChoosePid(const std::vector<pid_t>& taken) {
+  std::vector<pid_t> all = PidsInUse();
   all.insert(all.end(), taken.begin(), taken.end());
-  return NumberApart(std::move(all), PidLimit());
+  return PidInLargestGap(std::move(all), PidLimit());
 }
 
 // Overrides the namespace's ns_last_pid and restores it on destruction.
-class OtherNumbers {
+class ScopedLastPid {
  public:
   // Makes new pids follow that of this process.
   Status Begin() {
-    SSI_ASSIGN(before_, ReadFile(kLastNumber));
-    return WriteProcFile(kLastNumber, std::to_string(::getpid()));
+    SSI_ASSIGN(before_, ReadFile(kLastPidPath));
+    return WriteProcFile(kLastPidPath, std::to_string(::getpid()));
   }
-  ~OtherNumbers() {
+  ~ScopedLastPid() {
     if (!before_.empty()) {
-      (void)WriteProcFile(kLastNumber, before_);
+      (void)WriteProcFile(kLastPidPath, before_);
     }
   }
-  OtherNumbers() = default;
-  OtherNumbers(const OtherNumbers&) = delete;
-  OtherNumbers& operator=(const OtherNumbers&) = delete;
-  OtherNumbers(OtherNumbers&&) = delete;
-  OtherNumbers& operator=(OtherNumbers&&) = delete;
+  ScopedLastPid() = default;
+  ScopedLastPid(const ScopedLastPid&) = delete;
+  ScopedLastPid& operator=(const ScopedLastPid&) = delete;
+  ScopedLastPid(ScopedLastPid&&) = delete;
+  ScopedLastPid& operator=(ScopedLastPid&&) = delete;
 
  private:
   std::string before_;
@@ -179,7 +179,7 @@ bool IsForCriu(int capability) {
 
 // Across execve, a non-root user keeps only the ambient capabilities; root gets
 // the whole bounding set.
-int HandOnCapabilities() {
+int PassCapabilitiesToExec() {
   __user_cap_header_struct header{_LINUX_CAPABILITY_VERSION_3, 0};
   std::array<__user_cap_data_struct, 2> data{};
   if (::syscall(SYS_capget, &header, data.data()) != 0) {
@@ -210,13 +210,13 @@ int HandOnCapabilities() {
 // after the child exits.
 [[noreturn]] void RunInside(Numbers numbers, const std::function<int()>& main,
                             UniqueFd pipe) {
-  std::optional<OtherNumbers> others;
+  std::optional<ScopedLastPid> others;
   if (numbers == Numbers::kApart) {
     others.emplace();
     if (auto begun = others->Begin(); !begun) {
-      GiveUp(pipe, Entry::kNumbers, begun.error().sys_errno);
+      GiveUp(pipe, Entry::kChoosePid, begun.error().sys_errno);
     }
-    if (int err = HandOnCapabilities(); err != 0) {
+    if (int err = PassCapabilitiesToExec(); err != 0) {
       GiveUp(pipe, Entry::kCapabilities, err);
     }
   }
@@ -258,14 +258,14 @@ pid_t ForkForParent(pid_t number) {
 
 // setns(2) on a pid namespace affects only children. So this intermediate
 // process enters, creates a child for the caller, and exits.
-[[noreturn]] void GoBetween(HostPid init, Numbers numbers,
+[[noreturn]] void RunIntermediate(HostPid init, Numbers numbers,
                             const std::function<int()>& main,
                             const std::vector<pid_t>& taken, UniqueFd pipe) {
   if (auto entered = Enter(init); entered.step != Entry::kReady) {
     GiveUp(pipe, entered.step, entered.err);
   }
   pid_t child =
-      ForkForParent(numbers == Numbers::kApart ? ChooseNumber(taken) : 0);
+      ForkForParent(numbers == Numbers::kApart ? ChoosePid(taken) : 0);
   if (child == 0) {
     RunInside(numbers, main, std::move(pipe));
   }
@@ -283,10 +283,10 @@ pid_t RandomFirstPid() {
 }
 
 Status ContinuePidsAfter(pid_t last) {
-  return WriteProcFile(kLastNumber, std::to_string(last));
+  return WriteProcFile(kLastPidPath, std::to_string(last));
 }
 
-pid_t NumberApart(std::vector<pid_t> taken, pid_t limit) {
+pid_t PidInLargestGap(std::vector<pid_t> taken, pid_t limit) {
   constexpr pid_t kFirst =
       300;  // the first pid after wraparound
   std::erase_if(taken, [limit](pid_t number) {
@@ -316,7 +316,7 @@ Result<HostPid> ForkInto(HostPid init, Numbers numbers,
   }
   if (between == 0) {
     pipe.out.Reset();
-    GoBetween(init, numbers, main, taken, std::move(pipe.in));
+    RunIntermediate(init, numbers, main, taken, std::move(pipe.in));
   }
   pipe.in.Reset();
   pid_t made = -1;
@@ -346,7 +346,7 @@ Result<HostPid> ForkInto(HostPid init, Numbers numbers,
                    kEntryNames.at(static_cast<std::size_t>(failed->step)));
 }
 
-Result<HomePid> NumberInside(HostPid pid) {
+Result<HomePid> NamespacePidOf(HostPid pid) {
   SSI_ASSIGN(std::string status,
              ReadFile(fmt::format("/proc/{}/status", Raw(pid))));
   auto at = status.find("\nNSpid:");

@@ -1,6 +1,6 @@
 // Forks a child into a job's namespaces (setns(2), clone3(2)) and controls pid
-// allocation there (set_tid, ns_last_pid). JobSpace uses it to start the home
-// supervisor, and SpacePlace to start CRIU.
+// allocation there (set_tid, ns_last_pid). JobNamespaces uses it to start the home
+// supervisor, and NamespaceCriuLauncher to start CRIU.
 #ifndef SSI_CHECKPOINT_SPACE_FORK_INTO_H_
 #define SSI_CHECKPOINT_SPACE_FORK_INTO_H_
 
@@ -48,10 +48,10 @@ pid_t RandomFirstPid();
 Status ContinuePidsAfter(pid_t last);
 
 // Returns the middle of the largest gap in `taken`. `limit` is pid_max.
-pid_t NumberApart(std::vector<pid_t> taken, pid_t limit);
+pid_t PidInLargestGap(std::vector<pid_t> taken, pid_t limit);
 
 // Returns the pid of a process in its innermost pid namespace.
-Result<HomePid> NumberInside(HostPid pid);
+Result<HomePid> NamespacePidOf(HostPid pid);
 
 }  // namespace ssi::checkpoint
 

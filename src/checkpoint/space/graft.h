@@ -1,5 +1,5 @@
 // Uses a tmpfs and bind mounts to show a job a directory under a path that the
-// user cannot create. JobSpace applies it when the scratch directory of a
+// user cannot create. JobNamespaces applies it when the scratch directory of a
 // restarted job is gone (relay/scratch.h).
 #ifndef SSI_CHECKPOINT_SPACE_GRAFT_H_
 #define SSI_CHECKPOINT_SPACE_GRAFT_H_

@@ -224,7 +224,7 @@ Status OpenInstead(const TerminalEnd& at, const std::string& name) {
   return process->Close(fd);
 }
 
-// The terminal that the job started with is /dev/console (job_space.h), if that
+// The terminal that the job started with is /dev/console (job_namespaces.h), if that
 // mount succeeded.
 void OpenByNames(const Terminals& terminals) {
   constexpr const char* kGiven = "/dev/console";

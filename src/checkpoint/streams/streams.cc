@@ -11,7 +11,7 @@
 #include <utility>
 
 #include "checkpoint/files/other_writers.h"
-#include "checkpoint/space/making.h"
+#include "checkpoint/space/setup_report.h"
 #include "fs/look_at_file.h"
 
 namespace ssi::checkpoint {

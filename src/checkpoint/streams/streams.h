@@ -17,7 +17,7 @@
 
 #include "base/result.h"
 #include "base/unique_fd.h"
-#include "checkpoint/space/making.h"
+#include "checkpoint/space/setup_report.h"
 #include "checkpoint/streams/pump.h"
 #include "checkpoint/streams/settled_streams.h"
 #include "checkpoint/streams/terminal.h"

@@ -16,7 +16,7 @@
 #include "base/result.h"
 #include "checkpoint/checkpoint.h"
 #include "checkpoint/files/save_files.h"
-#include "checkpoint/space/space_place.h"
+#include "checkpoint/space/namespace_criu_launcher.h"
 #include "checkpoint/store/store.h"
 #include "checkpoint/streams/saved_streams.h"
 #include "job/whole/halt.h"
@@ -108,7 +108,7 @@ class JobCheckpoints {
   checkpoint::Store store_;
   Halt& halt_;
   std::function<void()> made_;
-  checkpoint::SpacePlace place_;
+  checkpoint::NamespaceCriuLauncher place_;
   std::vector<OnTaken> asked_;  // waiting for the current checkpoint
   std::optional<checkpoint::BegunCheckpoint> begun_;
   std::optional<checkpoint::TakenCheckpoint> copied_;

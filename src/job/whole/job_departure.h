@@ -16,7 +16,7 @@
 #include "base/loop.h"
 #include "base/result.h"
 #include "checkpoint/checkpoint.h"
-#include "checkpoint/space/space_place.h"
+#include "checkpoint/space/namespace_criu_launcher.h"
 #include "checkpoint/store/scratch_directory.h"
 #include "checkpoint/store/store.h"
 #include "job/whole/halt.h"
@@ -112,7 +112,7 @@ class JobDeparture {
   HostPid root_;
   Halt& halt_;
   std::function<void(const wire::JobMoved&)> arrived_;
-  checkpoint::SpacePlace place_;
+  checkpoint::NamespaceCriuLauncher place_;
   State state_ = State::kFree;
   Destination to_;
   OnEnd end_;

@@ -11,7 +11,7 @@
 #include "base/files.h"
 #include "base/paths.h"
 #include "checkpoint/criu/find_criu.h"
-#include "checkpoint/space/job_space.h"
+#include "checkpoint/space/job_namespaces.h"
 #include "checkpoint/trial.h"
 #include "node/check/obstacles.h"
 
@@ -24,7 +24,7 @@ constexpr std::chrono::milliseconds kTrialLimit =
     kCheckLimit - std::chrono::milliseconds(500);
 
 Status TryJobSpace() {
-  auto space = checkpoint::JobSpace::Make();
+  auto space = checkpoint::JobNamespaces::Make();
   if (space) {
     return {};
   }

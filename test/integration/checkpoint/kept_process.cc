@@ -12,7 +12,7 @@
 
 #include <catch2/catch.hpp>
 
-#include "checkpoint/space/job_space.h"
+#include "checkpoint/space/job_namespaces.h"
 #include "support/child.h"
 
 namespace ssi::test {
@@ -25,7 +25,7 @@ constexpr int kRight = 7;  // its exit status
 }  // namespace
 
 std::string InSpace(const std::function<std::string()>& does) {
-  auto space = checkpoint::JobSpace::Make();
+  auto space = checkpoint::JobNamespaces::Make();
   if (!space) {
     SkipTest(space.error().message);
   }

@@ -7,7 +7,7 @@
 #include "checkpoint/checkpoint.h"
 #include "checkpoint/criu/find_criu.h"
 #include "checkpoint/processes/still_job.h"
-#include "checkpoint/space/space_place.h"
+#include "checkpoint/space/namespace_criu_launcher.h"
 #include "integration/checkpoint/kept_process.h"
 #include "support/child.h"
 
@@ -18,7 +18,7 @@ constexpr std::size_t kMemory = std::size_t{64} << 20;
 constexpr unsigned kKeep = 3;
 
 // `meanwhile`: when the job goes on, and its memory is not written yet.
-Status Save(Store& store, JobPlace& place, HostPid root,
+Status Save(Store& store, CriuLauncher& place, HostPid root,
             const std::function<void()>& meanwhile) {
   Manifest unused;
   SSI_TRY(PrepareCheckpoint(store, root, unused));
@@ -43,7 +43,7 @@ void KillSnapshots() {
 Result<std::string> SaveTwice(const std::string& directory,
                               const std::string& criu) {
   test::KeptProcess process(kMemory);
-  SpacePlace place(criu);
+  NamespaceCriuLauncher place(criu);
   SSI_ASSIGN(auto store, Store::OpenToWrite(directory));
   SSI_TRY(Save(store, place, process.pid(), [] {}));
   auto second = Save(store, place, process.pid(), KillSnapshots);

@@ -24,7 +24,7 @@
 #include "checkpoint/memory/memory_sender.h"
 #include "checkpoint/processes/process_tree.h"
 #include "checkpoint/processes/still_job.h"
-#include "checkpoint/space/space_place.h"
+#include "checkpoint/space/namespace_criu_launcher.h"
 #include "process/procfs/threads.h"
 
 namespace ssi::test {
@@ -52,8 +52,8 @@ char Listen(int words) {
   return ::recv(words, &word, 1, 0) == 1 ? word : '\0';
 }
 
-checkpoint::JobSpace MakeSpace() {
-  auto space = checkpoint::JobSpace::Make();
+checkpoint::JobNamespaces MakeSpace() {
+  auto space = checkpoint::JobNamespaces::Make();
   if (!space) {
     SkipTest(space.error().message);
   }
@@ -223,7 +223,7 @@ void Side::Tell(char word) const {
 std::map<pid_t, pid_t> Side::Processes() const {
   std::map<pid_t, pid_t> processes;
   for (pid_t pid : DescendantsOf(first_)) {
-    if (auto number = checkpoint::NumberInside(HostPid{pid})) {
+    if (auto number = checkpoint::NamespacePidOf(HostPid{pid})) {
       processes.emplace(Raw(*number), pid);
     }
   }
@@ -251,7 +251,7 @@ Status MovedJob::Leave(int words) {
   });
   SSI_TRY(SendWhileItRuns(root, sender));
   SSI_ASSIGN(auto criu, checkpoint::FindCriu());
-  checkpoint::SpacePlace place(criu.path);
+  checkpoint::NamespaceCriuLauncher place(criu.path);
   SSI_ASSIGN(auto dump, checkpoint::PreparedDump::Begin(
                             place, root, directory_.path() + "/images", {}));
   SSI_TRY(dump->AwaitReady());
@@ -273,7 +273,7 @@ Status MovedJob::Arrive(int words) {
     return ReadAll(to_.get(), data.data(), data.size());
   }));
   SSI_ASSIGN(auto program, checkpoint::FindCriu());
-  checkpoint::SpacePlace place(program.path);
+  checkpoint::NamespaceCriuLauncher place(program.path);
   SSI_ASSIGN(auto criu,
              checkpoint::PreparedRestore::Begin(
                  place, {}, ReadNumbers(directory_.path() + "/numbers")));

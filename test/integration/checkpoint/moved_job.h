@@ -15,7 +15,7 @@
 
 #include "base/result.h"
 #include "base/unique_fd.h"
-#include "checkpoint/space/job_space.h"
+#include "checkpoint/space/job_namespaces.h"
 #include "support/child.h"
 
 namespace ssi::test {
@@ -39,7 +39,7 @@ class Side {
   [[nodiscard]] std::map<pid_t, pid_t> Processes() const;
 
  private:
-  checkpoint::JobSpace space_;
+  checkpoint::JobNamespaces space_;
   pid_t first_ = -1;
   UniqueFd words_;
 };

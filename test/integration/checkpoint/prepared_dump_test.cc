@@ -5,7 +5,7 @@
 
 #include "checkpoint/criu/find_criu.h"
 #include "checkpoint/criu/kept_answers.h"
-#include "checkpoint/space/space_place.h"
+#include "checkpoint/space/namespace_criu_launcher.h"
 #include "integration/checkpoint/kept_process.h"
 #include "support/child.h"
 
@@ -20,7 +20,7 @@ TEST_CASE("an unused prestarted criu exits and the job continues") {
   const test::TemporaryDirectory images;
   CHECK(test::InSpace([&]() -> std::string {
           const test::KeptProcess process(std::size_t{1} << 20);
-          SpacePlace place(criu->path);
+          NamespaceCriuLauncher place(criu->path);
           {
             auto dump =
                 PreparedDump::Begin(place, process.pid(), images.path(), {});

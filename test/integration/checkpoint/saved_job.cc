@@ -24,12 +24,12 @@
 #include "checkpoint/processes/still_job.h"
 #include "checkpoint/processes/timed_waits.h"
 #include "checkpoint/restart.h"
-#include "checkpoint/space/job_space.h"
-#include "checkpoint/space/space_place.h"
+#include "checkpoint/space/job_namespaces.h"
+#include "checkpoint/space/namespace_criu_launcher.h"
 
 namespace ssi::test {
 
-using checkpoint::JobSpace;
+using checkpoint::JobNamespaces;
 using namespace std::chrono_literals;
 
 namespace {
@@ -40,7 +40,7 @@ constexpr std::uint64_t kCopyLimit = 1U << 30;
 // supervisor, then kills all processes in them. Returns the function's result.
 std::string InNewSpace(std::optional<checkpoint::ClockTimes> clocks,
                        const std::function<Result<std::string>()>& does) {
-  auto space = JobSpace::Make(clocks);
+  auto space = JobNamespaces::Make(clocks);
   if (!space) {
     return space.error().message;
   }
@@ -129,7 +129,7 @@ Result<std::string> UnreadInputOf(pid_t process) {
 
 // Nothing where the job has ended by itself.
 Result<std::optional<checkpoint::TakenCheckpoint>> TakeWhileStill(
-    checkpoint::Store& store, checkpoint::JobPlace& place, pid_t child,
+    checkpoint::Store& store, checkpoint::CriuLauncher& place, pid_t child,
     const checkpoint::FilesToSave& files) {
   const HostPid root{child};
   SSI_ASSIGN(auto begun, checkpoint::BeginCheckpoint(store, place, root));
@@ -154,7 +154,7 @@ Result<std::string> Criu() {
 // "saved", and then it goes on for `more`; or "ended".
 Result<std::string> SaveAfter(const Moment& moment, const Moment& more,
                               checkpoint::Store& store,
-                              checkpoint::JobPlace& place, pid_t child,
+                              checkpoint::CriuLauncher& place, pid_t child,
                               checkpoint::FilesToSave files) {
   checkpoint::Manifest unused;
   auto prepared = checkpoint::PrepareCheckpoint(store, HostPid{child}, unused);
@@ -209,7 +209,7 @@ std::string SavedJob::SaveAndKill(const Moment& moment,
   return InNewSpace(std::nullopt, [&]() -> Result<std::string> {
     SSI_ASSIGN(std::string criu, Criu());
     SSI_ASSIGN(auto store, checkpoint::Store::OpenToWrite(checkpoints()));
-    checkpoint::SpacePlace place(criu);
+    checkpoint::NamespaceCriuLauncher place(criu);
     const std::int64_t begin = SystemClock().Real().count();
     pid_t child = StartShell(command_, Work(), input_, Saved());
     return SaveAfter(moment, more, store, place, child,
@@ -222,7 +222,7 @@ std::string SavedJob::SaveAndGoOn(const Moment& moment) const {
   std::string end = InNewSpace(std::nullopt, [&]() -> Result<std::string> {
     SSI_ASSIGN(std::string criu, Criu());
     SSI_ASSIGN(auto store, checkpoint::Store::OpenToWrite(checkpoints()));
-    checkpoint::SpacePlace place(criu);
+    checkpoint::NamespaceCriuLauncher place(criu);
     const std::int64_t begin = SystemClock().Real().count();
     pid_t child = StartShell(command_, Work(), input_, Saved());
     SSI_ASSIGN(std::string saved,
@@ -243,7 +243,7 @@ std::string SavedJob::OnFullDisk(const std::string& size) const {
     }
     SSI_ASSIGN(std::string criu, Criu());
     SSI_ASSIGN(auto store, checkpoint::Store::OpenToWrite(checkpoints()));
-    checkpoint::SpacePlace place(criu);
+    checkpoint::NamespaceCriuLauncher place(criu);
     pid_t child = StartShell(command_, Work(), input_, Saved());
     const bool began =
         Eventually([&] { return !ReadAllOf(Work() + "/output").empty(); },
@@ -278,7 +278,7 @@ std::string SavedJob::GoOn(
     }
     SSI_ASSIGN(auto differences, checkpoint::CompareFiles(*store, *manifest));
     SSI_TRY(checkpoint::RollBack(*store, number, *manifest, differences));
-    checkpoint::SpacePlace place(criu);
+    checkpoint::NamespaceCriuLauncher place(criu);
     const UniqueFd in = PipeWith(manifest->unread_input());
     REQUIRE(manifest->streams_size() == 1);
     const std::vector<checkpoint::InheritedStream> streams = {

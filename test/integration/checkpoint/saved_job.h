@@ -11,7 +11,7 @@
 #include <string>
 
 #include "base/result.h"
-#include "checkpoint/space/job_place.h"
+#include "checkpoint/space/criu_launcher.h"
 #include "checkpoint/store/store.h"
 #include "support/child.h"
 
@@ -67,7 +67,7 @@ class SavedJob {
  private:
   struct Restored {
     checkpoint::Store& store;
-    checkpoint::JobPlace& place;
+    checkpoint::CriuLauncher& place;
     pid_t root;
     std::int64_t started_at;
   };

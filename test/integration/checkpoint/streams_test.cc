@@ -14,7 +14,7 @@
 
 #include <catch2/catch.hpp>
 
-#include "checkpoint/space/making.h"
+#include "checkpoint/space/setup_report.h"
 #include "support/child.h"
 
 namespace ssi::checkpoint {

@@ -12,7 +12,7 @@ ssi_test(criu_check_test LABEL integration
   SOURCES integration/checkpoint/criu_check_test.cc
   DEPS ssi::node ssi_test_support)
 ssi_test(job_space_test LABEL integration
-  SOURCES integration/checkpoint/job_space_test.cc
+  SOURCES integration/checkpoint/job_namespaces_test.cc
   DEPS ssi::checkpoint ssi_test_support)
 ssi_test(job_in_space_test LABEL integration TIMEOUT 120
   SOURCES integration/checkpoint/job_in_space_test.cc

@@ -1,7 +1,7 @@
 // Lets a forked child report the outcome of its setup steps to its parent
-// through a pipe. Used by fork_into.cc and job_space.cc.
-#ifndef SSI_CHECKPOINT_SPACE_MAKING_H_
-#define SSI_CHECKPOINT_SPACE_MAKING_H_
+// through a pipe. Used by fork_into.cc and job_namespaces.cc.
+#ifndef SSI_CHECKPOINT_SPACE_SETUP_REPORT_H_
+#define SSI_CHECKPOINT_SPACE_SETUP_REPORT_H_
 
 #include <fcntl.h>
 #include <sys/types.h>
@@ -45,4 +45,4 @@ inline int Reap(pid_t pid) {
 
 }  // namespace ssi::checkpoint
 
-#endif  // SSI_CHECKPOINT_SPACE_MAKING_H_
+#endif  // SSI_CHECKPOINT_SPACE_SETUP_REPORT_H_

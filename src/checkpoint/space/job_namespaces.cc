@@ -1,4 +1,4 @@
-#include "checkpoint/space/job_space.h"
+#include "checkpoint/space/job_namespaces.h"
 
 #include <fcntl.h>
 #include <linux/sched.h>
@@ -16,7 +16,7 @@
 #include <utility>
 
 #include "base/files.h"
-#include "checkpoint/space/making.h"
+#include "checkpoint/space/setup_report.h"
 
 extern "C" {
 // job_init_blob.S
@@ -33,7 +33,7 @@ namespace ssi::checkpoint {
 namespace {
 
 // The steps whose outcome the helper process and the new init report.
-enum class Making : int {
+enum class SetupStep : int {
   kNamespaces,  // the caller then writes the id maps
   kInit,        // init exists; `pid` is set
   kClocks,
@@ -42,7 +42,7 @@ enum class Making : int {
   kProc,
   kExecute,
 };
-constexpr std::array kMakingNames = {"make namespaces",
+constexpr std::array kSetupStepNames = {"make namespaces",
                                      "make its first process",
                                      "set its clocks",
                                      "have mounts",
@@ -81,10 +81,10 @@ void MountTerminals(const std::string& given) {
   ::setsid();
   if (::mount("proc", "/proc", "proc", MS_NOSUID | MS_NODEV | MS_NOEXEC,
               nullptr) != 0) {
-    GiveUp(pipe, Making::kProc, errno);
+    GiveUp(pipe, SetupStep::kProc, errno);
   }
   MountTerminals(plan.terminal);
-  if (!Tell(pipe, Report<Making>{Making::kProc})) {
+  if (!Tell(pipe, Report<SetupStep>{SetupStep::kProc})) {
     ::_exit(1);  // the caller died before PR_SET_PDEATHSIG
   }
   (void)::signal(SIGCHLD, SIG_IGN);
@@ -95,7 +95,7 @@ void MountTerminals(const std::string& given) {
   const char* const environment[] = {nullptr};
   ::syscall(SYS_execveat, plan.program.get(), "", arguments, environment,
             AT_EMPTY_PATH);
-  GiveUp(pipe, Making::kExecute, errno);
+  GiveUp(pipe, SetupStep::kExecute, errno);
 }
 
 Status SetClocks(const ClockTimes& wanted) {
@@ -108,28 +108,28 @@ Status SetClocks(const ClockTimes& wanted) {
 
 // Creates the namespaces, and their init as a child of the caller. New time and
 // pid namespaces apply only to the children of their creator.
-[[noreturn]] void MakeSpace(const Plan& plan) {
+[[noreturn]] void CreateNamespaces(const Plan& plan) {
   const UniqueFd& pipe = plan.reports.in;
   if (::unshare(CLONE_NEWUSER | CLONE_NEWNS | CLONE_NEWPID | CLONE_NEWTIME) !=
       0) {
-    GiveUp(pipe, Making::kNamespaces, errno);
+    GiveUp(pipe, SetupStep::kNamespaces, errno);
   }
-  (void)Tell(pipe, Report<Making>{Making::kNamespaces});
+  (void)Tell(pipe, Report<SetupStep>{SetupStep::kNamespaces});
   char byte = 0;
   if (::read(plan.mapped.out.get(), &byte, 1) != 1) {
     ::_exit(1);
   }
   // Later mounts propagate into the namespace, but not out of it.
   if (::mount("none", "/", nullptr, MS_REC | MS_SLAVE, nullptr) != 0) {
-    GiveUp(pipe, Making::kMounts, errno);
+    GiveUp(pipe, SetupStep::kMounts, errno);
   }
   if (auto grafted = plan.graft ? MountGraft(*plan.graft) : Status();
       !grafted) {
-    GiveUp(pipe, Making::kGraft, grafted.error().sys_errno);
+    GiveUp(pipe, SetupStep::kGraft, grafted.error().sys_errno);
   }
   if (plan.clocks) {
     if (auto set = SetClocks(*plan.clocks); !set) {
-      GiveUp(pipe, Making::kClocks, set.error().sys_errno);
+      GiveUp(pipe, SetupStep::kClocks, set.error().sys_errno);
     }
   }
   clone_args args{};
@@ -138,7 +138,7 @@ Status SetClocks(const ClockTimes& wanted) {
   if (init == 0) {
     BecomeInit(plan);
   }
-  (void)Tell(pipe, Report<Making>{Making::kInit, init < 0 ? errno : 0,
+  (void)Tell(pipe, Report<SetupStep>{SetupStep::kInit, init < 0 ? errno : 0,
                                   static_cast<pid_t>(init)});
   ::_exit(0);
 }
@@ -160,7 +160,7 @@ Result<UniqueFd> InitProgram() {
 
 // Returns an identity mapping for the ids in `map`, a uid_map or gid_map
 // (user_namespaces(7)).
-std::string WithoutChange(const std::string& map) {
+std::string IdentityMapOf(const std::string& map) {
   std::istringstream numbers(map);
   std::string lines;
   std::uint64_t inside = 0;
@@ -179,8 +179,8 @@ Status MapUsers(pid_t maker) {
   if (::geteuid() == 0) {
     SSI_ASSIGN(std::string users, ReadFile("/proc/self/uid_map"));
     SSI_ASSIGN(std::string groups, ReadFile("/proc/self/gid_map"));
-    if (WriteProcFile(proc + "gid_map", WithoutChange(groups)) &&
-        WriteProcFile(proc + "uid_map", WithoutChange(users))) {
+    if (WriteProcFile(proc + "gid_map", IdentityMapOf(groups)) &&
+        WriteProcFile(proc + "uid_map", IdentityMapOf(users))) {
       return {};
     }
   }
@@ -191,22 +191,22 @@ Status MapUsers(pid_t maker) {
 }
 
 // Handles reports until the pipe closes, which happens when init execs or dies.
-Result<HostPid> Attend(pid_t maker, Pipe reports, Pipe mapped) {
+Result<HostPid> AwaitInit(pid_t maker, Pipe reports, Pipe mapped) {
   reports.in.Reset();
   mapped.out.Reset();
   pid_t init = -1;
   Status status;
-  for (Report<Making> report;
+  for (Report<SetupStep> report;
        ReadAll(reports.out.get(), &report, sizeof report);) {
     if (report.err != 0) {
       status =
           FailErrno(report.err,
                     "this machine does not let the job {} (`ssictl check` "
                     "tells more)",
-                    kMakingNames.at(static_cast<std::size_t>(report.step)));
-    } else if (report.step == Making::kInit) {
+                    kSetupStepNames.at(static_cast<std::size_t>(report.step)));
+    } else if (report.step == SetupStep::kInit) {
       init = report.pid;
-    } else if (report.step == Making::kNamespaces) {
+    } else if (report.step == SetupStep::kNamespaces) {
       status = MapUsers(maker);
       char byte = 0;
       if (status) {
@@ -236,7 +236,7 @@ void Await(const UniqueFd& process) {
 
 }  // namespace
 
-Result<JobSpace> JobSpace::Make(std::optional<ClockTimes> clocks,
+Result<JobNamespaces> JobNamespaces::Make(std::optional<ClockTimes> clocks,
                                 const Terminal* terminal,
                                 const std::optional<Graft>& graft) {
   Plan plan;
@@ -257,15 +257,15 @@ Result<JobSpace> JobSpace::Make(std::optional<ClockTimes> clocks,
   if (maker == 0) {
     plan.reports.out.Reset();
     plan.mapped.in.Reset();
-    MakeSpace(plan);
+    CreateNamespaces(plan);
   }
   SSI_ASSIGN(HostPid init,
-             Attend(maker, std::move(plan.reports), std::move(plan.mapped)));
+             AwaitInit(maker, std::move(plan.reports), std::move(plan.mapped)));
   SSI_ASSIGN(UniqueFd init_fd, PidFdOpen(Raw(init)));
-  return JobSpace(init, std::move(init_fd));
+  return JobNamespaces(init, std::move(init_fd));
 }
 
-Result<HostPid> JobSpace::Fork(Numbers numbers,
+Result<HostPid> JobNamespaces::Fork(Numbers numbers,
                                const std::function<int()>& main,
                                const std::vector<pid_t>& taken) {
   SSI_ASSIGN(HostPid pid, ForkInto(init_, numbers, main, taken));
@@ -275,7 +275,7 @@ Result<HostPid> JobSpace::Fork(Numbers numbers,
 }
 
 // init finishes exiting only after all processes inside have been reaped.
-void JobSpace::End() {
+void JobNamespaces::End() {
   if (!init_fd_.valid()) {
     return;
   }

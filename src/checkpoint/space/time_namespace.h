@@ -1,7 +1,7 @@
 // Computes the offsets for a job's time namespace, so that a restored job's
-// clocks continue from their checkpointed values. Used by JobSpace.
-#ifndef SSI_CHECKPOINT_SPACE_SPACE_CLOCKS_H_
-#define SSI_CHECKPOINT_SPACE_SPACE_CLOCKS_H_
+// clocks continue from their checkpointed values. Used by JobNamespaces.
+#ifndef SSI_CHECKPOINT_SPACE_TIME_NAMESPACE_H_
+#define SSI_CHECKPOINT_SPACE_TIME_NAMESPACE_H_
 
 #include <chrono>
 #include <string>
@@ -28,4 +28,4 @@ Result<std::string> OffsetsFor(const ClockTimes& wanted, const ClockTimes& now,
 
 }  // namespace ssi::checkpoint
 
-#endif  // SSI_CHECKPOINT_SPACE_SPACE_CLOCKS_H_
+#endif  // SSI_CHECKPOINT_SPACE_TIME_NAMESPACE_H_

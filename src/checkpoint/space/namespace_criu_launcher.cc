@@ -1,4 +1,4 @@
-#include "checkpoint/space/space_place.h"
+#include "checkpoint/space/namespace_criu_launcher.h"
 
 #include <fcntl.h>
 #include <signal.h>
@@ -52,18 +52,18 @@ int RunCriu(const std::string& program, HostPid guardian,
 
 }  // namespace
 
-SpacePlace::~SpacePlace() {
+NamespaceCriuLauncher::~NamespaceCriuLauncher() {
   WaitForCriu();
 }
 
-void SpacePlace::WaitForCriu() {
+void NamespaceCriuLauncher::WaitForCriu() {
   if (auto criu = std::exchange(running_, std::nullopt)) {
     while (::waitpid(Raw(*criu), nullptr, 0) < 0 && errno == EINTR) {
     }
   }
 }
 
-Result<UniqueFd> SpacePlace::StartCriu(std::span<const int> inherited,
+Result<UniqueFd> NamespaceCriuLauncher::StartCriu(std::span<const int> inherited,
                                        const std::vector<pid_t>& taken) {
   WaitForCriu();
   std::array<int, 2> pair{};
@@ -84,7 +84,7 @@ Result<UniqueFd> SpacePlace::StartCriu(std::span<const int> inherited,
   return ours;
 }
 
-Status SpacePlace::Show(const std::string& contents, const std::string& path) {
+Status NamespaceCriuLauncher::Show(const std::string& contents, const std::string& path) {
   SSI_ASSIGN(HostPid child, ForkInto(kInit, Numbers::kApart, [&] {
                return ::mount(contents.c_str(), path.c_str(), nullptr, MS_BIND,
                               nullptr) == 0

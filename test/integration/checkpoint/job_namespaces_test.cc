@@ -1,6 +1,6 @@
 // Tests that a job's namespaces look like the host to a program, and provide
 // what CRIU needs.
-#include "checkpoint/space/job_space.h"
+#include "checkpoint/space/job_namespaces.h"
 
 #include <fcntl.h>
 #include <signal.h>
@@ -26,8 +26,8 @@ using test::Describe;
 
 constexpr auto kLimit = 20s;
 
-JobSpace MakeSpace(std::optional<ClockTimes> clocks = std::nullopt) {
-  auto space = JobSpace::Make(clocks);
+JobNamespaces MakeSpace(std::optional<ClockTimes> clocks = std::nullopt) {
+  auto space = JobNamespaces::Make(clocks);
   if (!space) {
     test::SkipTest(space.error().message);
   }
@@ -51,7 +51,7 @@ int Wait(HostPid pid) {
 }
 
 // Runs a shell script inside; what it prints.
-std::string Inside(JobSpace& space, const std::string& script,
+std::string Inside(JobNamespaces& space, const std::string& script,
                    Numbers numbers = Numbers::kNext) {
   test::TemporaryDirectory directory;
   std::string out = directory.path() + "/out";
@@ -75,12 +75,12 @@ std::string Outside(const std::string& script) {
 
 TEST_CASE("helper pids are taken from the largest gap", "[space]") {
   constexpr pid_t kMost = 4'194'304;
-  CHECK(NumberApart({}, kMost) == (kMost + 300) / 2);
-  CHECK(NumberApart({1, 2, 3, 4}, 32768) == (32768 + 300) / 2);
+  CHECK(PidInLargestGap({}, kMost) == (kMost + 300) / 2);
+  CHECK(PidInLargestGap({1, 2, 3, 4}, 32768) == (32768 + 300) / 2);
   // A job that has used nearly all: before it is more room than behind it.
-  CHECK(NumberApart({30000, 30001}, 32768) == (30000 + 300) / 2);
-  CHECK(NumberApart({300, 10000, 20000, 32767}, 32768) > 20000);
-  CHECK(NumberApart({40000}, 32768) < 32768);
+  CHECK(PidInLargestGap({30000, 30001}, 32768) == (30000 + 300) / 2);
+  CHECK(PidInLargestGap({300, 10000, 20000, 32767}, 32768) > 20000);
+  CHECK(PidInLargestGap({40000}, 32768) < 32768);
 }
 
 TEST_CASE("clock offsets add up", "[space]") {
@@ -196,7 +196,7 @@ TEST_CASE("a job's namespaces die with their creator", "[space]") {
   REQUIRE(::pipe2(fds, O_CLOEXEC) == 0);
   pid_t maker = ::fork();
   if (maker == 0) {
-    auto space = JobSpace::Make();
+    auto space = JobNamespaces::Make();
     auto pid = space->Fork(Numbers::kNext, [] {
       return Execute({"sleep", "1000"});
     });
@@ -265,7 +265,7 @@ TEST_CASE("criu dumps a job and restores it in new namespaces",
   const std::string images = directory.path() + "/images";
   const std::string out = directory.path() + "/out";
   std::filesystem::create_directory(images);
-  auto run_criu = [&](JobSpace& space, std::vector<std::string> command) {
+  auto run_criu = [&](JobNamespaces& space, std::vector<std::string> command) {
     command.insert(command.begin(), criu->path);
     command.insert(command.end(),
                    {"-D", images, "--unprivileged", "-o", "criu.log", "-v2"});

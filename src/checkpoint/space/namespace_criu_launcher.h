@@ -1,29 +1,29 @@
-// Implements JobPlace for a process inside a JobSpace, running CRIU and
+// Implements CriuLauncher for a process inside a JobNamespaces, running CRIU and
 // mount(2) in children created by ForkInto. Used by the home supervisor to
 // checkpoint, migrate and restore its job, and by the self-test.
-#ifndef SSI_CHECKPOINT_SPACE_SPACE_PLACE_H_
-#define SSI_CHECKPOINT_SPACE_SPACE_PLACE_H_
+#ifndef SSI_CHECKPOINT_SPACE_NAMESPACE_CRIU_LAUNCHER_H_
+#define SSI_CHECKPOINT_SPACE_NAMESPACE_CRIU_LAUNCHER_H_
 
 #include <optional>
 #include <string>
 
 #include "base/ids.h"
-#include "checkpoint/space/job_place.h"
+#include "checkpoint/space/criu_launcher.h"
 
 namespace ssi::checkpoint {
 
 // Owner:      the code that takes or restores checkpoints.
 // Threads:    the process must be single-threaded (ForkInto).
 // Invariants: one CRIU at a time; the destructor reaps it at the latest.
-class SpacePlace final : public JobPlace {
+class NamespaceCriuLauncher final : public CriuLauncher {
  public:
   // `criu` is the path of the executable.
-  explicit SpacePlace(std::string criu) : criu_(std::move(criu)) {}
-  ~SpacePlace() override;
-  SpacePlace(const SpacePlace&) = delete;
-  SpacePlace& operator=(const SpacePlace&) = delete;
-  SpacePlace(SpacePlace&&) = delete;
-  SpacePlace& operator=(SpacePlace&&) = delete;
+  explicit NamespaceCriuLauncher(std::string criu) : criu_(std::move(criu)) {}
+  ~NamespaceCriuLauncher() override;
+  NamespaceCriuLauncher(const NamespaceCriuLauncher&) = delete;
+  NamespaceCriuLauncher& operator=(const NamespaceCriuLauncher&) = delete;
+  NamespaceCriuLauncher(NamespaceCriuLauncher&&) = delete;
+  NamespaceCriuLauncher& operator=(NamespaceCriuLauncher&&) = delete;
 
   Result<UniqueFd> StartCriu(std::span<const int> inherited,
                              const std::vector<pid_t>& taken) override;
@@ -38,4 +38,4 @@ class SpacePlace final : public JobPlace {
 
 }  // namespace ssi::checkpoint
 
-#endif  // SSI_CHECKPOINT_SPACE_SPACE_PLACE_H_
+#endif  // SSI_CHECKPOINT_SPACE_NAMESPACE_CRIU_LAUNCHER_H_

@@ -1,4 +1,4 @@
-#include "checkpoint/space/space_clocks.h"
+#include "checkpoint/space/time_namespace.h"
 
 #include <time.h>
 

@@ -1,8 +1,8 @@
 // Main function of the relay process. bin/ssi-job.cc calls it instead of
 // RunHomeSupervisor for a job that needs its own namespaces, because it is
 // checkpointed or migrates as a whole.
-#ifndef SSI_RELAY_RUN_IN_SPACE_H_
-#define SSI_RELAY_RUN_IN_SPACE_H_
+#ifndef SSI_RELAY_RUN_RELAY_H_
+#define SSI_RELAY_RUN_RELAY_H_
 
 #include <signal.h>
 
@@ -16,8 +16,8 @@ namespace ssi {
 // mask of ssirun's caller.
 //
 // The job gets a private TMPDIR, which is removed when it exits.
-int RunInSpace(JobOptions options, UniqueFd front, const sigset_t& mask);
+int RunRelay(JobOptions options, UniqueFd front, const sigset_t& mask);
 
 }  // namespace ssi
 
-#endif  // SSI_RELAY_RUN_IN_SPACE_H_
+#endif  // SSI_RELAY_RUN_RELAY_H_

@@ -1,4 +1,4 @@
-#include "relay/run_in_space.h"
+#include "relay/run_relay.h"
 
 #include <sys/prctl.h>
 
@@ -7,7 +7,7 @@
 
 namespace ssi {
 
-int RunInSpace(JobOptions options, UniqueFd front, const sigset_t& mask) {
+int RunRelay(JobOptions options, UniqueFd front, const sigset_t& mask) {
   ::prctl(PR_SET_NAME, "ssi-relay");
   if (auto ran = Generations::Run(std::move(options), front, mask); !ran) {
     SayByFront(front, fmt::format("ssirun: {}\n", ran.error().message));

@@ -1,8 +1,8 @@
 // Creates a job's own user, pid, mount and time namespaces with unshare(2), so
 // that CRIU can dump it without privileges and restore it with the same pids.
 // Used by the relay, the job host and the node's checks.
-#ifndef SSI_CHECKPOINT_SPACE_JOB_SPACE_H_
-#define SSI_CHECKPOINT_SPACE_JOB_SPACE_H_
+#ifndef SSI_CHECKPOINT_SPACE_JOB_NAMESPACES_H_
+#define SSI_CHECKPOINT_SPACE_JOB_NAMESPACES_H_
 
 #include <functional>
 #include <optional>
@@ -13,7 +13,7 @@
 #include "base/unique_fd.h"
 #include "checkpoint/space/fork_into.h"
 #include "checkpoint/space/graft.h"
-#include "checkpoint/space/space_clocks.h"
+#include "checkpoint/space/time_namespace.h"
 #include "checkpoint/streams/terminal.h"
 
 namespace ssi::checkpoint {
@@ -28,19 +28,19 @@ namespace ssi::checkpoint {
 // Invariants: everything inside dies with this object or its process.
 // Errors:     kDenied or kUnsupported if unprivileged namespaces are
 //             unavailable; the message names the failed step.
-class JobSpace {
+class JobNamespaces {
  public:
   // `clocks` sets the clocks for a restored job; by default they match this
   // process's. `terminal` is that of the job's standard streams, and appears
   // inside as /dev/console.
-  static Result<JobSpace> Make(std::optional<ClockTimes> clocks = std::nullopt,
+  static Result<JobNamespaces> Make(std::optional<ClockTimes> clocks = std::nullopt,
                                const Terminal* terminal = nullptr,
                                const std::optional<Graft>& graft = {});
-  JobSpace(JobSpace&& other) noexcept = default;
-  JobSpace& operator=(JobSpace&&) = delete;
-  JobSpace(const JobSpace&) = delete;
-  JobSpace& operator=(const JobSpace&) = delete;
-  ~JobSpace() { End(); }
+  JobNamespaces(JobNamespaces&& other) noexcept = default;
+  JobNamespaces& operator=(JobNamespaces&&) = delete;
+  JobNamespaces(const JobNamespaces&) = delete;
+  JobNamespaces& operator=(const JobNamespaces&) = delete;
+  ~JobNamespaces() { End(); }
 
   // The process that has pid 1 inside.
   [[nodiscard]] HostPid init() const { return init_; }
@@ -52,7 +52,7 @@ class JobSpace {
   void End();
 
  private:
-  JobSpace(HostPid init, UniqueFd init_fd)
+  JobNamespaces(HostPid init, UniqueFd init_fd)
       : init_(init), init_fd_(std::move(init_fd)) {}
 
   HostPid init_;
@@ -62,4 +62,4 @@ class JobSpace {
 
 }  // namespace ssi::checkpoint
 
-#endif  // SSI_CHECKPOINT_SPACE_JOB_SPACE_H_
+#endif  // SSI_CHECKPOINT_SPACE_JOB_NAMESPACES_H_

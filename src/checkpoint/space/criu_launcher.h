@@ -1,8 +1,8 @@
 // Interface for the operations that checkpoint and restore perform in a job's
-// namespaces: running CRIU and bind-mounting files. Implemented by SpacePlace;
+// namespaces: running CRIU and bind-mounting files. Implemented by NamespaceCriuLauncher;
 // used by PreparedDump, PreparedRestore and ShowPrograms.
-#ifndef SSI_CHECKPOINT_SPACE_JOB_PLACE_H_
-#define SSI_CHECKPOINT_SPACE_JOB_PLACE_H_
+#ifndef SSI_CHECKPOINT_SPACE_CRIU_LAUNCHER_H_
+#define SSI_CHECKPOINT_SPACE_CRIU_LAUNCHER_H_
 
 #include <sys/types.h>
 
@@ -16,9 +16,9 @@
 namespace ssi::checkpoint {
 
 // The calling process must be in the job's namespaces too.
-class JobPlace {
+class CriuLauncher {
  public:
-  virtual ~JobPlace() = default;
+  virtual ~CriuLauncher() = default;
   // Starts `criu swrk` in its own session, passing the fds `inherited` under
   // the same numbers. CRIU uses no pid in `taken`. Returns the SOCK_SEQPACKET
   // socket connected to it.
@@ -32,4 +32,4 @@ class JobPlace {
 
 }  // namespace ssi::checkpoint
 
-#endif  // SSI_CHECKPOINT_SPACE_JOB_PLACE_H_
+#endif  // SSI_CHECKPOINT_SPACE_CRIU_LAUNCHER_H_
