@@ -115,7 +115,7 @@ ssi_library(checkpoint COLD
     sockets/tcp_socket.cc
     streams/terminal.cc
     processes/timed_waits.cc
-    trial.cc
+    self_test.cc
   DEPS ssi::base ssi::checkpoint_messages ssi::fs ssi::process PkgConfig::libzstd)
 set_source_files_properties(space/job_init_blob.S PROPERTIES
   COMPILE_DEFINITIONS "SSI_JOB_INIT=\"${CMAKE_CURRENT_BINARY_DIR}/job_init\""

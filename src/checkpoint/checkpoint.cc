@@ -65,7 +65,7 @@ std::vector<HostPid> PidsOf(const std::vector<ProcessFacts>& job) {
 
 // Reads full process details only if a mapping of a deleted file exists, since
 // only those need conversion. Reading VMA flags costs a walk of all memory.
-Result<std::vector<ProcessFacts>> ReadStillJob(
+Result<std::vector<ProcessFacts>> ReadStoppedJob(
     const std::vector<HostPid>& processes) {
   std::vector<ProcessFacts> job;
   for (HostPid pid : processes) {
@@ -85,7 +85,7 @@ Result<std::vector<ProcessFacts>> ReadStillJob(
 }
 
 // Below this size, CRIU writes all pages faster than fork snapshots are taken.
-constexpr std::uint64_t kWorthKeeping = std::uint64_t{16} << 20;
+constexpr std::uint64_t kMinSnapshotBytes = std::uint64_t{16} << 20;
 
 std::uint64_t MemoryOf(const std::vector<ProcessFacts>& job) {
   return std::accumulate(job.begin(), job.end(), std::uint64_t{0},
@@ -94,7 +94,7 @@ std::uint64_t MemoryOf(const std::vector<ProcessFacts>& job) {
                          });
 }
 
-std::vector<std::string> OutsidersOf(const Manifest& manifest) {
+std::vector<std::string> ExternalStreamKeys(const Manifest& manifest) {
   std::vector<std::string> keys;
   for (const auto& stream : manifest.streams()) {
     if (IsFromOutside(stream)) {
@@ -108,7 +108,7 @@ std::vector<std::string> OutsidersOf(const Manifest& manifest) {
 Result<std::optional<LatePages>> Dump(const std::vector<ProcessFacts>& job,
                                       PreparedDump& dump) {
   std::optional<LatePages> pages;
-  if (MemoryOf(job) >= kWorthKeeping) {
+  if (MemoryOf(job) >= kMinSnapshotBytes) {
     if (auto begun = LatePages::Begin(PidsOf(job), dump)) {
       pages.emplace(*std::move(begun));
     } else {
@@ -120,14 +120,14 @@ Result<std::optional<LatePages>> Dump(const std::vector<ProcessFacts>& job,
 }
 
 // Dumps with the large mappings hidden from CRIU; `sender` transfers them.
-Status DumpBeside(const std::vector<ProcessFacts>& job, PreparedDump& dump,
+Status DumpWithSender(const std::vector<ProcessFacts>& job, PreparedDump& dump,
                   MemorySender& sender) {
   SSI_TRY(sender.Settle(PidsOf(job), dump));
   return dump.Dump();
 }
 
 // Returns the newest manifest, or an empty one if it is missing or unreadable.
-Manifest LastOf(const Store& store) {
+Manifest NewestManifest(const Store& store) {
   auto numbers = store.Numbers();
   return numbers && !numbers->empty()
              ? store.Read(numbers->back()).value_or(Manifest())
@@ -142,7 +142,7 @@ Result<std::optional<LatePages>> SaveMemory(
     if (sender == nullptr) {
       return Dump(job, dump);
     }
-    SSI_TRY(DumpBeside(job, dump, *sender));
+    SSI_TRY(DumpWithSender(job, dump, *sender));
     return std::nullopt;
   };
   ConversionPlan plan = PlanConversions(job);
@@ -190,7 +190,7 @@ Status SyncFileSystemsOf(const Manifest& manifest) {
 
 // Lowers this thread's priority so that a job that needs all CPUs comes first.
 // Skips the main thread, which has other work later and could not undo it.
-void GiveWayToJob() {
+void LowerThreadPriority() {
   constexpr int kNice = 10;
   if (::gettid() != ::getpid()) {
     ::setpriority(PRIO_PROCESS, 0, kNice);  // per thread on Linux
@@ -234,7 +234,7 @@ Result<BegunCheckpoint> BeginCheckpoint(const Store& store, CriuLauncher& place,
   SaveStreams(root, {}, now);
   SSI_ASSIGN(std::string images, draft.Subfolder(kImagesName));
   SSI_ASSIGN(auto dump, PreparedDump::Begin(place, root, std::move(images),
-                                            OutsidersOf(now)));
+                                            ExternalStreamKeys(now)));
   return BegunCheckpoint{std::move(draft), std::move(dump), nullptr};
 }
 
@@ -256,11 +256,11 @@ Result<TakenCheckpoint> TakeCheckpoint(Store& store, BegunCheckpoint begun,
   const std::vector<HostPid> tree = TreeBelow(root);
   SystemClock clock;
   // Must precede any ptrace attach, which would count as an additional sleep.
-  SSI_TRY(FindWaits(tree, LastOf(store), clock.Monotonic(), about));
+  SSI_TRY(FindWaits(tree, NewestManifest(store), clock.Monotonic(), about));
   ReplaceStopNotices(tree);
-  SSI_TRY(dump->JobIsStopped(OutsidersOf(about)));
+  SSI_TRY(dump->JobIsStopped(ExternalStreamKeys(about)));
   // `job` omits zombies, which have a pid and nothing else.
-  SSI_ASSIGN(auto job, ReadStillJob(tree));
+  SSI_ASSIGN(auto job, ReadStoppedJob(tree));
   const std::vector<HostPid> processes = PidsOf(job);
   FindOpenTwice(processes, about);
   about.set_taken_at(static_cast<std::uint64_t>(clock.Real().count()));
@@ -293,7 +293,7 @@ Result<TakenCheckpoint> TakeCheckpoint(Store& store, BegunCheckpoint begun,
 }
 
 Status FinishCheckpoint(Store& store, TakenCheckpoint taken, unsigned keep) {
-  GiveWayToJob();
+  LowerThreadPriority();
   auto written = Write(store, std::move(taken));
   if (!written && written.error().sys_errno == ENOSPC) {
     return Fail(ErrorCode::kSystem, "the disk of the checkpoint is full ({})",

@@ -1,6 +1,6 @@
 // Checkpoints a whole job with CRIU, without privileges. Called by the home
 // supervisor to save a job (job_checkpoints.h) or to migrate it as a whole
-// (job_departure.h), and by the self-test (trial.h). The steps, in order:
+// (job_departure.h), and by the self-test (self_test.h). The steps, in order:
 //
 //   PrepareCheckpoint  job running: reports obstacles and copies the job's
 //                      executables and libraries into the store

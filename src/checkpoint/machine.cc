@@ -21,7 +21,7 @@ std::set<unsigned> GroupsOf(const User& user) {
   return {user.groups().begin(), user.groups().end()};
 }
 
-void NoteChosenCpus(Manifest& manifest) {
+void SaveCpuAffinity(Manifest& manifest) {
   const std::vector<unsigned> usual = AllowedCpus();
   for (pid_t thread : manifest.numbers()) {
     const std::vector<unsigned> cpus = CpusOf(thread);
@@ -35,7 +35,7 @@ void NoteChosenCpus(Manifest& manifest) {
 
 }  // namespace
 
-void ChooseCpusAgain(const Manifest& manifest) {
+void RestoreCpuAffinity(const Manifest& manifest) {
   for (const auto& chosen : manifest.chosen_cpus()) {
     SetCpus(chosen.thread(),
             std::vector<unsigned>(chosen.cpus().begin(), chosen.cpus().end()));
@@ -55,7 +55,7 @@ void DescribeMachine(Manifest& manifest) {
   ::uname(&names);
   manifest.mutable_machine()->set_kernel(names.release);
   manifest.mutable_machine()->set_cpu_features(CpuFeatures());
-  NoteChosenCpus(manifest);
+  SaveCpuAffinity(manifest);
 }
 
 std::vector<std::string> WhyNotHere(const Manifest& then, const Manifest& now) {

@@ -18,7 +18,7 @@ void DescribeMachine(Manifest& manifest);
 
 // Restores the CPU affinities, which CRIU does not. A thread is left unchanged
 // if this machine has none of its CPUs.
-void ChooseCpusAgain(const Manifest& manifest);
+void RestoreCpuAffinity(const Manifest& manifest);
 
 // Returns user-readable reasons why a checkpoint taken as `then` cannot be
 // restored as `now`. Pure.

@@ -53,14 +53,14 @@ class Search {
   }
 
   // Returns the reason if the file cannot be saved.
-  [[nodiscard]] std::optional<std::string> Judge(const OpenFile& file) const {
+  [[nodiscard]] std::optional<std::string> FileObstacle(const OpenFile& file) const {
     for (const auto& use : kUnsavedFiles) {
       if (file.name.starts_with(use.name)) {
         return fmt::format("{}, which criu cannot save", use.words);
       }
     }
     if (S_ISSOCK(file.mode)) {
-      return JudgeSocket(file.inode);
+      return SocketObstacle(file.inode);
     }
     if (S_ISBLK(file.mode) ||
         (S_ISCHR(file.mode) && !IsKnownDevice(file.device))) {
@@ -81,7 +81,7 @@ class Search {
   }
 
  private:
-  [[nodiscard]] std::optional<std::string> JudgeSocket(
+  [[nodiscard]] std::optional<std::string> SocketObstacle(
       std::uint64_t inode) const {
     if (auto tcp = other_ends_.find(inode);
         tcp != other_ends_.end() &&
@@ -108,7 +108,7 @@ class Search {
 };
 
 // Fills `job` and returns the connections that did not change meanwhile.
-Result<Connections> LastingConnections(std::span<const HostPid> processes,
+Result<Connections> ReadStableConnections(std::span<const HostPid> processes,
                                        std::vector<ProcessFacts>& job) {
   const auto before = ReadTcp(processes.front());
   SSI_ASSIGN(job, ReadJobFacts(processes));
@@ -117,7 +117,7 @@ Result<Connections> LastingConnections(std::span<const HostPid> processes,
   return connections;
 }
 
-std::optional<std::string> JudgeArea(const Vma& area) {
+std::optional<std::string> MappingObstacle(const Vma& area) {
   if (area.name.starts_with("/SYSV")) {
     return "uses System V shared memory, which is not saved yet";
   }
@@ -162,12 +162,12 @@ std::vector<std::string> ObstaclesIn(const std::vector<ProcessFacts>& job,
       add("has namespaces of its own, which criu cannot save");
     }
     for (const auto& file : process.files) {
-      if (auto words = search.Judge(file)) {
+      if (auto words = search.FileObstacle(file)) {
         add(*words);
       }
     }
     for (const auto& area : process.areas) {
-      if (auto words = JudgeArea(area)) {
+      if (auto words = MappingObstacle(area)) {
         add(*words);
       }
     }
@@ -178,14 +178,14 @@ std::vector<std::string> ObstaclesIn(const std::vector<ProcessFacts>& job,
 Result<std::vector<std::string>> FindObstacles(
     std::span<const HostPid> processes, pid_t own_tracer) {
   std::vector<ProcessFacts> job;
-  SSI_ASSIGN(Connections connections, LastingConnections(processes, job));
+  SSI_ASSIGN(Connections connections, ReadStableConnections(processes, job));
   return ObstaclesIn(job, connections, own_tracer);
 }
 
 Result<std::vector<std::string>> FindClients(
     std::span<const HostPid> processes) {
   std::vector<ProcessFacts> job;
-  SSI_ASSIGN(Connections connections, LastingConnections(processes, job));
+  SSI_ASSIGN(Connections connections, ReadStableConnections(processes, job));
   const Search search(job, connections);
   std::vector<std::string> found;
   for (const auto& process : job) {

@@ -106,7 +106,7 @@ Result<HostPid> RestoreJob(Store& store, unsigned number,
                 KeepLog(images.directory(), store));
   }
   SSI_TRY(JoinConnections(manifest, images.directory()));
-  ChooseCpusAgain(manifest);
+  RestoreCpuAffinity(manifest);
   RestoreCpuUse(manifest);
   SSI_TRY(RestoreLimits(manifest));
   SSI_TRY(MakeRepairs(manifest.repairs()));

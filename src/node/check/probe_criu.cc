@@ -12,7 +12,7 @@
 #include "base/paths.h"
 #include "checkpoint/criu/find_criu.h"
 #include "checkpoint/space/job_namespaces.h"
-#include "checkpoint/trial.h"
+#include "checkpoint/self_test.h"
 #include "node/check/obstacles.h"
 
 namespace ssi::probes {

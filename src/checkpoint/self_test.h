@@ -1,7 +1,7 @@
 // Self-test that checkpoints and restores a small process to find out whether
 // checkpoints work on this machine. Called by node/check/probe_criu.cc.
-#ifndef SSI_CHECKPOINT_TRIAL_H_
-#define SSI_CHECKPOINT_TRIAL_H_
+#ifndef SSI_CHECKPOINT_SELF_TEST_H_
+#define SSI_CHECKPOINT_SELF_TEST_H_
 
 #include <chrono>
 #include <string>
@@ -22,4 +22,4 @@ Status TryCheckpoint(const std::string& criu, std::chrono::milliseconds limit);
 
 }  // namespace ssi::checkpoint
 
-#endif  // SSI_CHECKPOINT_TRIAL_H_
+#endif  // SSI_CHECKPOINT_SELF_TEST_H_

@@ -1,4 +1,4 @@
-#include "checkpoint/trial.h"
+#include "checkpoint/self_test.h"
 
 #include <fcntl.h>
 #include <poll.h>
@@ -118,7 +118,7 @@ Status RestoreTrial(const std::string& criu, Store& store, unsigned number,
 // Runs `does` as the first process in new namespaces, like a home supervisor,
 // and then kills everything in them. The child reports a status byte followed
 // by the error message.
-Status InTrialSpace(std::optional<ClockTimes> clocks, TrialEnd end,
+Status RunInNewNamespaces(std::optional<ClockTimes> clocks, TrialEnd end,
                     const std::function<Status()>& does) {
   SSI_ASSIGN(auto space, JobNamespaces::Make(clocks));
   SSI_ASSIGN(Pipe report, MakePipe());
@@ -160,7 +160,7 @@ std::unexpected<Error> TrialFailed(const char* what, const Error& error) {
 Status SaveAndRestore(const std::string& criu, TrialEnd end) {
   SSI_ASSIGN(auto directory, ScratchDirectory::Make());
   SSI_ASSIGN(auto store, Store::OpenToWrite(directory.path()));
-  if (auto saved = InTrialSpace(std::nullopt, end,
+  if (auto saved = RunInNewNamespaces(std::nullopt, end,
                                 [&] { return SaveTrial(criu, store); });
       !saved) {
     return TrialFailed("saved", saved.error());
@@ -169,7 +169,7 @@ Status SaveAndRestore(const std::string& criu, TrialEnd end) {
   SSI_ASSIGN(auto manifest, store.Read(kFirst));
   const ClockTimes clocks{Nanos(manifest.clocks().monotonic()),
                           Nanos(manifest.clocks().boottime())};
-  if (auto restored = InTrialSpace(
+  if (auto restored = RunInNewNamespaces(
           clocks, end,
           [&] { return RestoreTrial(criu, store, kFirst, manifest); });
       !restored) {
