@@ -61,7 +61,7 @@ ssi_library(checkpoint COLD
     space/job_namespaces.cc
     memory/fork_snapshot.cc
     memory/fork_snapshot_code.S
-    criu/kept_answers.cc
+    criu/kerndat_cache.cc
     files/kept_programs.cc
     files/keep_inputs.cc
     files/open_paths.cc
@@ -83,7 +83,7 @@ ssi_library(checkpoint COLD
     files/other_entries.cc
     files/other_writers.cc
     streams/own_terminals.cc
-    criu/own_variable.cc
+    criu/scoped_env_var.cc
     store/packing.cc
     criu/pagemap.cc
     criu/prepared_dump.cc

@@ -15,7 +15,7 @@
 
 #include "base/unique_fd.h"
 #include "checkpoint/checkpoint.h"
-#include "checkpoint/criu/kept_answers.h"
+#include "checkpoint/criu/kerndat_cache.h"
 #include "checkpoint/processes/still_job.h"
 #include "checkpoint/restart.h"
 #include "checkpoint/space/job_namespaces.h"
@@ -182,7 +182,7 @@ Status SaveAndRestore(const std::string& criu, TrialEnd end) {
 
 Status TryCheckpoint(const std::string& criu, std::chrono::milliseconds limit) {
   Status tried = SaveAndRestore(criu, std::chrono::steady_clock::now() + limit);
-  KeptAnswers::Forget();
+  KerndatCache::Forget();
   return tried;
 }
 

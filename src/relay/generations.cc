@@ -21,7 +21,7 @@
 #include "base/exit_status.h"
 #include "base/unix_socket.h"
 #include "checkpoint/criu/find_criu.h"
-#include "checkpoint/criu/kept_answers.h"
+#include "checkpoint/criu/kerndat_cache.h"
 #include "checkpoint/store/running_copy.h"
 #include "checkpoint/store/scratch_directory.h"
 #include "fs/look_at_file.h"
@@ -140,7 +140,7 @@ Generations::Generations(JobOptions options, const UniqueFd& front, const sigset
       criu_(std::move(criu)) {}
 
 Generations::~Generations() {
-  checkpoint::KeptAnswers::Forget();
+  checkpoint::KerndatCache::Forget();
   temporary_.reset();
   if (scratch_ && scratch_->source != JobDirectory::Parent()) {
     ::rmdir(scratch_->source.c_str());  // unless the job has results there

@@ -18,7 +18,7 @@
 #include "base/log.h"
 #include "base/unix_socket.h"
 #include "checkpoint/criu/find_criu.h"
-#include "checkpoint/criu/kept_answers.h"
+#include "checkpoint/criu/kerndat_cache.h"
 #include "checkpoint/files/shown_programs.h"
 #include "checkpoint/machine.h"
 #include "checkpoint/memory/memory_receiver.h"
@@ -178,7 +178,7 @@ JobHost::~JobHost() {
   if (space_) {
     space_->End();
   }
-  checkpoint::KeptAnswers::Forget();
+  checkpoint::KerndatCache::Forget();
 }
 
 void JobHost::End(const std::string& reason) {

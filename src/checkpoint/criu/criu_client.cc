@@ -50,7 +50,7 @@ Result<criu::Answer> Receive(int socket) {
 }
 
 // Acknowledges a notification; CRIU waits for this before it continues.
-Status Note(int socket) {
+Status AckNotification(int socket) {
   criu::Request note;
   note.set_kind(criu::NOTIFY);
   note.set_notify_success(true);
@@ -63,7 +63,7 @@ Result<criu::Answer> Await(int socket) {
     if (answer.kind() != criu::NOTIFY) {
       return answer;
     }
-    SSI_TRY(Note(socket));
+    SSI_TRY(AckNotification(socket));
   }
 }
 
@@ -95,7 +95,7 @@ criu::Request MakeRequest(criu::Kind kind, const std::string& images,
 
 // Prefers the log to the reply: the reply carries CRIU's first error, even if
 // that error was harmless.
-Status Judge(const Result<criu::Answer>& answer, const std::string& log) {
+Status CheckCriuReply(const Result<criu::Answer>& answer, const std::string& log) {
   if (answer && answer->success()) {
     return {};
   }
@@ -106,7 +106,7 @@ Status Judge(const Result<criu::Answer>& answer, const std::string& log) {
   }
   return error.empty() && !answer
              ? Status(std::unexpected(answer.error()))
-             : Fail(ErrorCode::kUnsupported, "{}", InPlainWords(error));
+             : Fail(ErrorCode::kUnsupported, "{}", ExplainCriuError(error));
 }
 
 }  // namespace
@@ -137,13 +137,13 @@ Status CriuClient::AwaitReady() {
   }
   auto answer = Receive(socket_.get());
   ready_ = answer && answer->kind() == criu::NOTIFY;
-  return ready_ ? Status() : Judge(answer, images_ + "/" + kDumpLog);
+  return ready_ ? Status() : CheckCriuReply(answer, images_ + "/" + kDumpLog);
 }
 
 Status CriuClient::Dump() {
   SSI_TRY(AwaitReady());
-  SSI_TRY(Note(socket_.get()));
-  return Judge(Await(socket_.get()), images_ + "/" + kDumpLog);
+  SSI_TRY(AckNotification(socket_.get()));
+  return CheckCriuReply(Await(socket_.get()), images_ + "/" + kDumpLog);
 }
 
 Result<HostPid> CriuClient::Restore(
@@ -155,7 +155,7 @@ Result<HostPid> CriuClient::Restore(
     inherited.set_fd(stream.fd);
   }
   auto answer = Ask(socket_.get(), request);
-  SSI_TRY(Judge(answer, images + "/" + kRestoreLog));
+  SSI_TRY(CheckCriuReply(answer, images + "/" + kRestoreLog));
   return HostPid{answer->restored().pid()};
 }
 

@@ -87,7 +87,7 @@ std::string FirstError(std::string_view log) {
   return "";
 }
 
-std::string InPlainWords(std::string_view error) {
+std::string ExplainCriuError(std::string_view error) {
   if (error.empty()) {
     return "criu failed and did not say why";
   }

@@ -14,7 +14,7 @@ std::string FirstError(std::string_view log);
 
 // Returns an explanation of `error`, or CRIU's own text if it is not
 // recognized.
-std::string InPlainWords(std::string_view error);
+std::string ExplainCriuError(std::string_view error);
 
 }  // namespace ssi::checkpoint
 

@@ -23,7 +23,7 @@ namespace fs = std::filesystem;
 
 constexpr const char* kHowToGetIt = "run `ssictl get-criu`";
 
-Result<Criu> Look(const std::string& path) {
+Result<Criu> CheckCriuVersion(const std::string& path) {
   SSI_ASSIGN(auto answer, CaptureProgramOutput({path, "--version"}));
   auto version = ParseCriuVersion(answer.text);
   if (!version) {
@@ -38,7 +38,7 @@ Result<Criu> Look(const std::string& path) {
 }
 
 // Returns the builds of scripts/get-criu: CACHE/ssi/criu-VERSION/criu.
-std::vector<std::string> Built() {
+std::vector<std::string> BuiltCriuPaths() {
   const char* cache = std::getenv("XDG_CACHE_HOME");
   fs::path directory = cache != nullptr ? cache : "";
   if (!directory.is_absolute()) {
@@ -56,7 +56,7 @@ std::vector<std::string> Built() {
 }
 
 // An ordinary user's PATH seldom includes the sbin directories.
-std::vector<std::string> Installed() {
+std::vector<std::string> InstalledCriuPaths() {
   const char* path = std::getenv("PATH");
   std::istringstream directories(std::string(path != nullptr ? path : "") +
                              ":/usr/local/sbin:/usr/sbin");
@@ -106,14 +106,14 @@ std::string ToText(const CriuVersion& version) {
 Result<Criu> FindCriu() {
   if (const char* named = std::getenv("SSI_CRIU");
       named != nullptr && *named != '\0') {
-    auto criu = Look(named);
+    auto criu = CheckCriuVersion(named);
     return criu ? criu
                 : Fail(ErrorCode::kUnsupported, "SSI_CRIU: {}",
                        criu.error().message);
   }
   std::optional<Criu> newest;
-  for (const auto& path : Built()) {
-    auto criu = Look(path);
+  for (const auto& path : BuiltCriuPaths()) {
+    auto criu = CheckCriuVersion(path);
     if (criu && (!newest || criu->version > newest->version)) {
       newest = *criu;
     }
@@ -122,11 +122,11 @@ Result<Criu> FindCriu() {
     return *newest;
   }
   std::string found = "there is no criu";
-  for (const auto& path : Installed()) {
+  for (const auto& path : InstalledCriuPaths()) {
     if (::access(path.c_str(), X_OK) != 0) {
       continue;
     }
-    auto criu = Look(path);
+    auto criu = CheckCriuVersion(path);
     if (criu) {
       return criu;
     }

@@ -53,7 +53,7 @@ std::string HiddenAreas::list() const {
 
 void HiddenAreas::Hide(HostPid process, const std::vector<MemoryRun>& runs) {
   for (const auto& run : runs) {
-    if (list_->count < HiddenList::kMost) {
+    if (list_->count < HiddenList::kMaxEntries) {
       list_->entries[list_->count] = {Raw(process), run.address,
                                       run.address + run.size};
       ++list_->count;

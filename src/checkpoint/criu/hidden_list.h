@@ -13,10 +13,10 @@ struct HiddenList {
     std::uint64_t start;
     std::uint64_t end;
   };
-  static constexpr std::uint64_t kMost = 4096;
+  static constexpr std::uint64_t kMaxEntries = 4096;
 
   std::uint64_t count;
-  Entry entries[kMost];
+  Entry entries[kMaxEntries];
 };
 
 // The environment variable that holds the fd of that memory.

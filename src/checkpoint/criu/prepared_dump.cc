@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "checkpoint/criu/kept_answers.h"
+#include "checkpoint/criu/kerndat_cache.h"
 #include "checkpoint/processes/adopted_strays.h"
 
 namespace ssi::checkpoint {
@@ -20,9 +20,9 @@ Result<std::unique_ptr<PreparedDump>> PreparedDump::Begin(
 }
 
 Status PreparedDump::Start(std::vector<std::string> terminals) {
-  const KeptAnswers answers;
-  const OwnVariable module("LD_PRELOAD", hidden_.module());
-  const OwnVariable list(kHiddenListVariable, hidden_.list());
+  const KerndatCache answers;
+  const ScopedEnvVar module("LD_PRELOAD", hidden_.module());
+  const ScopedEnvVar list(kHiddenListVariable, hidden_.list());
   SSI_ASSIGN(UniqueFd socket, place_.StartCriu(hidden_.descriptors(), {}));
   criu_.emplace(std::move(socket));
   terminals_ = std::move(terminals);

@@ -5,7 +5,7 @@
 #include <iterator>
 #include <thread>
 
-#include "checkpoint/criu/kept_answers.h"
+#include "checkpoint/criu/kerndat_cache.h"
 #include "checkpoint/processes/process_tree.h"
 #include "checkpoint/processes/still_job.h"
 
@@ -17,16 +17,16 @@ namespace {
 // tracer that attached to one thread now would intercept the signal, and the
 // other threads would run too early, without all of their memory.
 Status AwaitStop(HostPid root) {
-  constexpr std::chrono::microseconds kBetweenLooks{20};
-  constexpr std::chrono::seconds kStopsIn{10};
-  const auto end = std::chrono::steady_clock::now() + kStopsIn;
+  constexpr std::chrono::microseconds kStopPollPeriod{20};
+  constexpr std::chrono::seconds kRestoreStopTimeout{10};
+  const auto end = std::chrono::steady_clock::now() + kRestoreStopTimeout;
   for (HostPid process : TreeBelow(root)) {
     while (!IsStill(process)) {
       if (std::chrono::steady_clock::now() > end) {
         return Fail(ErrorCode::kSystem, "restored process {} is not stopped",
                     Raw(process));
       }
-      std::this_thread::sleep_for(kBetweenLooks);
+      std::this_thread::sleep_for(kStopPollPeriod);
     }
   }
   return {};
@@ -42,7 +42,7 @@ Result<std::unique_ptr<PreparedRestore>> PreparedRestore::Begin(
                          &InheritedStream::fd);
   std::unique_ptr<PreparedRestore> restore(
       new PreparedRestore(place, std::move(streams)));
-  const KeptAnswers answers;
+  const KerndatCache answers;
   SSI_ASSIGN(UniqueFd socket, place.StartCriu(inherited, taken));
   restore->criu_.emplace(std::move(socket));
   return restore;

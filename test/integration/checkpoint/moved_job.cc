@@ -17,7 +17,7 @@
 #include <catch2/catch.hpp>
 
 #include "checkpoint/criu/find_criu.h"
-#include "checkpoint/criu/kept_answers.h"
+#include "checkpoint/criu/kerndat_cache.h"
 #include "checkpoint/criu/prepared_dump.h"
 #include "checkpoint/criu/prepared_restore.h"
 #include "checkpoint/memory/memory_receiver.h"
@@ -207,7 +207,7 @@ Side::Side(const std::function<Status(int)>& does) : space_(MakeSpace()) {
 
 Side::~Side() {
   space_.End();
-  checkpoint::KeptAnswers::Forget();
+  checkpoint::KerndatCache::Forget();
 }
 
 std::string Side::Hear() const {

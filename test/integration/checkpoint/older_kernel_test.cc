@@ -5,7 +5,7 @@
 
 #include <catch2/catch.hpp>
 
-#include "checkpoint/criu/kept_answers.h"
+#include "checkpoint/criu/kerndat_cache.h"
 #include "integration/checkpoint/saved_job.h"
 #include "support/criu.h"
 #include "support/environment.h"
@@ -26,7 +26,7 @@ TEST_CASE("a job is saved and restarted on a kernel without PAGEMAP_SCAN") {
   const Environment filtered("SSI_CRIU", criu);
   // All CRIU processes of a user share their cached kernel probes, which is why
   // this case runs alone.
-  checkpoint::KeptAnswers::Forget();
+  checkpoint::KerndatCache::Forget();
 
   const SavedJob job(
       "text=$(seq 200000); echo >begun; "

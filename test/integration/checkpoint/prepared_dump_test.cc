@@ -4,7 +4,7 @@
 #include <catch2/catch.hpp>
 
 #include "checkpoint/criu/find_criu.h"
-#include "checkpoint/criu/kept_answers.h"
+#include "checkpoint/criu/kerndat_cache.h"
 #include "checkpoint/space/namespace_criu_launcher.h"
 #include "integration/checkpoint/kept_process.h"
 #include "support/child.h"
@@ -32,7 +32,7 @@ TEST_CASE("an unused prestarted criu exits and the job continues") {
           }
           return process.GoToEnd() ? "right" : "the process was harmed";
         }) == "right");
-  KeptAnswers::Forget();
+  KerndatCache::Forget();
 }
 
 }  // namespace

@@ -17,7 +17,7 @@
 #include "base/clock.h"
 #include "checkpoint/checkpoint.h"
 #include "checkpoint/criu/find_criu.h"
-#include "checkpoint/criu/kept_answers.h"
+#include "checkpoint/criu/kerndat_cache.h"
 #include "checkpoint/files/roll_back.h"
 #include "checkpoint/files/shown_programs.h"
 #include "checkpoint/processes/process_tree.h"
@@ -64,7 +64,7 @@ std::string InNewSpace(std::optional<checkpoint::ClockTimes> clocks,
   }
   ::close(pipe[0]);
   space->End();
-  checkpoint::KeptAnswers::Forget();
+  checkpoint::KerndatCache::Forget();
   ::waitpid(Raw(*child), nullptr, 0);
   return said;
 }

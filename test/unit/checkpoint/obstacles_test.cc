@@ -119,9 +119,9 @@ TEST_CASE("criu's first real error is found and explained") {
       "size 31 (expect 26)\n"
       "(00.004600) Error (criu/cr-restore.c:2): Restoring FAILED.\n";
   CHECK(FirstError(kLog) == "File data.txt has bad size 31 (expect 26)");
-  CHECK_THAT(InPlainWords(FirstError(kLog)),
+  CHECK_THAT(ExplainCriuError(FirstError(kLog)),
              Contains("another length now") && Contains("data.txt"));
-  CHECK(InPlainWords("Something new") == "criu: Something new");
+  CHECK(ExplainCriuError("Something new") == "criu: Something new");
   CHECK(FirstError("all is well\n").empty());
 }
 

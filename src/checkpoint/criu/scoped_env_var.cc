@@ -1,4 +1,4 @@
-#include "checkpoint/criu/own_variable.h"
+#include "checkpoint/criu/scoped_env_var.h"
 
 #include <stdlib.h>
 
@@ -6,7 +6,7 @@
 
 namespace ssi::checkpoint {
 
-OwnVariable::OwnVariable(std::string name, const std::string& value)
+ScopedEnvVar::ScopedEnvVar(std::string name, const std::string& value)
     : name_(std::move(name)) {
   if (const char* before = ::getenv(name_.c_str())) {
     before_ = before;
@@ -14,7 +14,7 @@ OwnVariable::OwnVariable(std::string name, const std::string& value)
   ::setenv(name_.c_str(), value.c_str(), 1);
 }
 
-OwnVariable::~OwnVariable() {
+ScopedEnvVar::~ScopedEnvVar() {
   if (before_) {
     ::setenv(name_.c_str(), before_->c_str(), 1);
   } else {

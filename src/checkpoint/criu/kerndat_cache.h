@@ -1,12 +1,12 @@
 // Gives CRIU a directory, through XDG_RUNTIME_DIR, for its cache of kernel
 // features (kerndat). PreparedDump and PreparedRestore set it up; the relay,
 // the job host and the self-test remove it.
-#ifndef SSI_CHECKPOINT_CRIU_KEPT_ANSWERS_H_
-#define SSI_CHECKPOINT_CRIU_KEPT_ANSWERS_H_
+#ifndef SSI_CHECKPOINT_CRIU_KERNDAT_CACHE_H_
+#define SSI_CHECKPOINT_CRIU_KERNDAT_CACHE_H_
 
 #include <optional>
 
-#include "checkpoint/criu/own_variable.h"
+#include "checkpoint/criu/scoped_env_var.h"
 
 namespace ssi::checkpoint {
 
@@ -17,22 +17,22 @@ namespace ssi::checkpoint {
 // Threads: the process must be single-threaded, since this changes its
 //          environment.
 // Errors:  none; without the directory CRIU probes again.
-class KeptAnswers {
+class KerndatCache {
  public:
-  KeptAnswers();
-  ~KeptAnswers() = default;
+  KerndatCache();
+  ~KerndatCache() = default;
   // Removes the cache once a job no longer needs CRIU. The CRIU of any other
   // job then probes again.
   static void Forget();
-  KeptAnswers(const KeptAnswers&) = delete;
-  KeptAnswers& operator=(const KeptAnswers&) = delete;
-  KeptAnswers(KeptAnswers&&) = delete;
-  KeptAnswers& operator=(KeptAnswers&&) = delete;
+  KerndatCache(const KerndatCache&) = delete;
+  KerndatCache& operator=(const KerndatCache&) = delete;
+  KerndatCache(KerndatCache&&) = delete;
+  KerndatCache& operator=(KerndatCache&&) = delete;
 
  private:
-  std::optional<OwnVariable> directory_;
+  std::optional<ScopedEnvVar> directory_;
 };
 
 }  // namespace ssi::checkpoint
 
-#endif  // SSI_CHECKPOINT_CRIU_KEPT_ANSWERS_H_
+#endif  // SSI_CHECKPOINT_CRIU_KERNDAT_CACHE_H_

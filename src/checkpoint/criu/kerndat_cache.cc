@@ -1,4 +1,4 @@
-#include "checkpoint/criu/kept_answers.h"
+#include "checkpoint/criu/kerndat_cache.h"
 
 #include <unistd.h>
 
@@ -21,14 +21,14 @@ std::string Directory() {
 
 }  // namespace
 
-KeptAnswers::KeptAnswers() {
+KerndatCache::KerndatCache() {
   const std::string directory = Directory();
   if (MakePrivateDir(directory)) {
     directory_.emplace(kVariable, directory);
   }
 }
 
-void KeptAnswers::Forget() {
+void KerndatCache::Forget() {
   (void)RemoveDirectory(Directory());
 }
 
