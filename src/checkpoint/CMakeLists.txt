@@ -44,7 +44,7 @@ ssi_library(checkpoint COLD
     criu/adapt_images.cc
     criu/criu_messages.cc
     store/draft.cc
-    files/early_look.cc
+    files/directory_prescan.cc
     criu/find_criu.cc
     files/find_files.cc
     files/directory_contents.cc
@@ -65,7 +65,7 @@ ssi_library(checkpoint COLD
     files/kept_programs.cc
     files/keep_inputs.cc
     files/open_paths.cc
-    files/set_aside.cc
+    files/rollback_backup.cc
     files/sparse_files.cc
     processes/cpu_use.cc
     space/graft.cc
@@ -100,7 +100,7 @@ ssi_library(checkpoint COLD
     streams/saved_streams.cc
     store/scratch_directory.cc
     streams/settled_streams.cc
-    files/shown_programs.cc
+    files/restore_programs.cc
     space/time_namespace.cc
     space/namespace_criu_launcher.cc
     processes/still_job.cc

@@ -283,7 +283,7 @@ Result<TakenCheckpoint> TakeCheckpoint(Store& store, BegunCheckpoint begun,
   const SuspendedLeases leases(processes);
   *about.mutable_leases() = leases.all();
   SSI_TRY(SaveFiles(files, processes, draft, about));
-  if (files.open_ones) {
+  if (files.include_open_files) {
     SSI_TRY(KeepInputs(job, store.programs(), about));
   }
   SSI_TRY(SaveConnections(processes, dump->images(), about));

@@ -11,7 +11,7 @@
 #include "checkpoint/criu/prepared_restore.h"
 #include "checkpoint/files/copy_file.h"
 #include "checkpoint/files/suspended_leases.h"
-#include "checkpoint/files/shown_programs.h"
+#include "checkpoint/files/restore_programs.h"
 #include "checkpoint/machine.h"
 #include "checkpoint/memory/conversions.h"
 #include "checkpoint/processes/cpu_use.h"
@@ -94,7 +94,7 @@ Result<HostPid> RestoreJob(Store& store, unsigned number,
                            const Manifest& manifest, CriuLauncher& place,
                            const std::vector<InheritedStream>& streams) {
   SSI_TRY(CheckListeners(manifest));
-  SSI_ASSIGN(const auto substitutes, ShowPrograms(store, manifest, place));
+  SSI_ASSIGN(const auto substitutes, RestorePrograms(store, manifest, place));
   SSI_ASSIGN(auto images, UnpackedImages::Make(store, number, manifest));
   SSI_TRY(AdaptImages(images.directory(), manifest, substitutes));
   SSI_ASSIGN(auto criu, PreparedRestore::Begin(place, streams,
@@ -111,7 +111,7 @@ Result<HostPid> RestoreJob(Store& store, unsigned number,
   SSI_TRY(RestoreLimits(manifest));
   SSI_TRY(MakeRepairs(manifest.repairs()));
   SSI_TRY(GiveTerminalTexts(manifest));
-  TakeAgain(manifest.leases());
+  ReacquireLeases(manifest.leases());
   SSI_TRY(RenewWaits(manifest, SystemClock().Monotonic()));
   return root;
 }

@@ -12,7 +12,7 @@
 #include "checkpoint/files/find_files.h"
 #include "checkpoint/files/open_paths.h"
 #include "checkpoint/files/roll_back.h"
-#include "checkpoint/files/shown_programs.h"
+#include "checkpoint/files/restore_programs.h"
 #include "fs/look_at_file.h"
 #include "fs/same_file.h"
 
@@ -86,7 +86,7 @@ std::vector<Difference> MovedIn(const Manifest& manifest,
     if (!manifest.knows_inputs() || one.kind != Difference::Kind::kNew) {
       return false;
     }
-    const auto file = checkpoint::LookAt(one.path);
+    const auto file = checkpoint::StatRegularFile(one.path);
     const std::int64_t born = checkpoint::BirthTime(one.path);
     std::error_code gone;
     return file && born != 0 &&
@@ -107,11 +107,11 @@ void PlanUnasked(const Manifest& manifest, ChangedFiles changed,
         IsInOrBelow(one.path, manifest.temporary_directory());
     const OutputNow output = JudgeOutput(manifest, one, others);
     one.is_disposable =
-        is_temporary || (one.is_memory && checkpoint::LiesInMemory(one.path));
+        is_temporary || (one.is_memory && checkpoint::IsOnTmpfs(one.path));
     if (!is_temporary && output == OutputNow::kSettled) {
       continue;
     }
-    if (!is_temporary && output == OutputNow::kNone && others.Have(one.path)) {
+    if (!is_temporary && output == OutputNow::kNone && others.AnyWritesTo(one.path)) {
       theirs.push_back(std::move(one));
     } else if (one.is_disposable || output == OutputNow::kPutBack ||
                (one.is_memory && changed != ChangedFiles::kAsIs)) {

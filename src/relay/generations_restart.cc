@@ -103,7 +103,7 @@ Status Generations::SettleFiles(const TellUser& tell) {
 Status Generations::SettleStreams(int first_fd, const TellUser& tell) {
   const checkpoint::Manifest& manifest = restarted_->manifest();
   NoteSharedLogs(manifest, options_.saving);
-  checkpoint::SetAside aside(options_.checkpoints.directory);
+  checkpoint::RollbackBackup aside(options_.checkpoints.directory);
   SSI_ASSIGN(OutputTails logs,
              SecureTails(manifest, options_.saving, others_, aside));
   if (went_back_) {

@@ -19,7 +19,7 @@
 #include "base/unix_socket.h"
 #include "checkpoint/criu/find_criu.h"
 #include "checkpoint/criu/kerndat_cache.h"
-#include "checkpoint/files/shown_programs.h"
+#include "checkpoint/files/restore_programs.h"
 #include "checkpoint/machine.h"
 #include "checkpoint/memory/memory_receiver.h"
 #include "fs/answer_question.h"

@@ -13,7 +13,7 @@
 #include <xxhash.h>
 
 #include "base/files.h"
-#include "checkpoint/files/shown_programs.h"
+#include "checkpoint/files/restore_programs.h"
 #include "job/front/front.h"
 
 namespace ssi {

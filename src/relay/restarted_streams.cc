@@ -149,7 +149,7 @@ Result<bool> GoOnIn(const Manifest& manifest, const Stream& stream,
     }
     ::dup2(file->get(), stream.fd());
   }
-  const bool is_others = others.HaveBesidesCallers(stream.path());
+  const bool is_others = others.NonAncestorsWriteTo(stream.path());
   if (is_others && stream.fd() != STDIN_FILENO) {
     say(fmt::format("{} stays as it is, for others write to it, too",
                     stream.path()));
@@ -204,7 +204,7 @@ OutputNow JudgeOutput(const Manifest& manifest, const Difference& difference,
                : OutputNow::kNone;
   }
   if (!goes_on || !checkpoint::CanBeWritten(difference.path) ||
-      others.HaveBesidesCallers(difference.path) ||
+      others.NonAncestorsWriteTo(difference.path) ||
       checkpoint::BeginsAsSaved(manifest, difference.path)) {
     return OutputNow::kSettled;
   }
@@ -220,11 +220,11 @@ OutputNow JudgeOutput(const Manifest& manifest, const Difference& difference,
 Result<OutputTails> SecureTails(const Manifest& manifest,
                                 const checkpoint::Settings& settings,
                                 const checkpoint::OtherWriters& others,
-                                checkpoint::SetAside& aside) {
+                                checkpoint::RollbackBackup& aside) {
   OutputTails logs;
   for (const Stream& stream : manifest.streams()) {
     if (stream.fd() == STDIN_FILENO || !GoesOnIn(stream) ||
-        others.HaveBesidesCallers(stream.path())) {
+        others.NonAncestorsWriteTo(stream.path())) {
       continue;
     }
     std::string tail = ReadTail(stream).value_or("");
@@ -239,7 +239,7 @@ Result<OutputTails> SecureTails(const Manifest& manifest,
         std::ranges::count(settings.shared_logs(), stream.path()) > 0) {
       logs[stream.path()] = std::move(tail);
     } else {
-      SSI_ASSIGN(const std::string copy, aside.PlaceFor(stream.path()));
+      SSI_ASSIGN(const std::string copy, aside.BackupPathFor(stream.path()));
       SSI_TRY(WriteFileAtomically(copy, tail, 0600));
     }
   }

@@ -11,7 +11,7 @@
 #include "base/result.h"
 #include "checkpoint/files/job_files.h"
 #include "checkpoint/files/other_writers.h"
-#include "checkpoint/files/set_aside.h"
+#include "checkpoint/files/rollback_backup.h"
 #include "checkpoint/manifest.pb.h"
 #include "checkpoint/streams/streams.h"
 
@@ -47,7 +47,7 @@ using OutputTails = std::map<std::string, std::string>;
 Result<OutputTails> SecureTails(const checkpoint::Manifest& manifest,
                                 const checkpoint::Settings& settings,
                                 const checkpoint::OtherWriters& others,
-                                checkpoint::SetAside& aside);
+                                checkpoint::RollbackBackup& aside);
 
 // Installs the files as the relay's fds `first_fd` to 2. Returns which outputs
 // were truncated to their checkpointed size; `logs` and files that others have

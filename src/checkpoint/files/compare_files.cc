@@ -13,7 +13,7 @@
 #include "checkpoint/files/directory_contents.h"
 #include "checkpoint/files/other_entries.h"
 #include "checkpoint/files/renamed_files.h"
-#include "checkpoint/files/shown_programs.h"
+#include "checkpoint/files/restore_programs.h"
 #include "checkpoint/store/packing.h"
 #include "fs/same_file.h"
 
@@ -104,7 +104,7 @@ bool BeginsAsSaved(const Manifest& manifest, const std::string& path) {
 Result<std::vector<Difference>> CompareFiles(const Store& store,
                                              const Manifest& manifest) {
   std::vector<Difference> entries;
-  SSI_ASSIGN(auto contents, LookThrough(FindWatchedDirectories(manifest, entries),
+  SSI_ASSIGN(auto contents, ScanDirectories(FindWatchedDirectories(manifest, entries),
                                         store.directory()));
   std::ranges::move(CompareEntries(manifest, contents.others),
                     std::back_inserter(entries));
@@ -121,7 +121,7 @@ Result<std::vector<Difference>> CompareFiles(const Store& store,
   for (const JobFile& file : manifest.files()) {
     if (!contents.files.contains(file.path()) &&
         !former_directories.contains(DirectoryOf(file.path()))) {
-      if (auto found = LookAt(file.path())) {
+      if (auto found = StatRegularFile(file.path())) {
         now.push_back(*std::move(found));
       }
     }

@@ -17,7 +17,7 @@ namespace ssi::checkpoint {
 namespace {
 
 // copy_file_range(2) does not work across different file system types.
-bool NeedsOtherWay(int error) {
+bool NeedsSendfile(int error) {
   return error == EXDEV || error == EINVAL || error == EOPNOTSUPP ||
          error == ENOSYS;
 }
@@ -26,7 +26,7 @@ bool NeedsOtherWay(int error) {
 ssize_t CopySome(int from, int to, off_t& at, std::size_t size) {
   off_t out = at;
   ssize_t n = ::copy_file_range(from, &at, to, &out, size, 0);
-  if (n < 0 && NeedsOtherWay(errno) && ::lseek(to, at, SEEK_SET) == at) {
+  if (n < 0 && NeedsSendfile(errno) && ::lseek(to, at, SEEK_SET) == at) {
     n = ::sendfile(to, from, &at, size);
   }
   return n;

@@ -14,7 +14,7 @@
 #include <climits>
 
 #include "base/unique_fd.h"
-#include "checkpoint/files/set_aside.h"
+#include "checkpoint/files/rollback_backup.h"
 #include "checkpoint/files/silly_name.h"
 #include "checkpoint/files/sparse_files.h"
 #include "fs/marks.h"
@@ -25,14 +25,14 @@ namespace ssi::checkpoint {
 namespace {
 
 // Scanning this many takes a few tenths of a second.
-constexpr std::size_t kMostFiles = 100'000;
+constexpr std::size_t kMaxScannedFiles = 100'000;
 
 std::int64_t InNanoseconds(const statx_timestamp& time) {
   return time.tv_sec * 1'000'000'000 + time.tv_nsec;
 }
 
 // Returns nullopt if the entry is gone.
-std::optional<struct statx> LookAtEntry(int directory, const char* name,
+std::optional<struct statx> StatEntry(int directory, const char* name,
                                         int flags = AT_SYMLINK_NOFOLLOW) {
   struct statx info {};
   if (::statx(directory, name, flags | AT_NO_AUTOMOUNT,
@@ -55,7 +55,7 @@ void AddEntry(int directory, const char* name, const std::string& path,
     file.mode = info.stx_mode & 07777U;
     file.inode = info.stx_ino;
     file.holes = HolesOf(file.size, info.stx_blocks);
-    file.has_other_places =
+    file.has_other_paths =
         info.stx_nlink > 1 || info.stx_mnt_id != mount_of_directory;
     contents.files.insert_or_assign(path, std::move(file));
     return;
@@ -83,11 +83,11 @@ void RemoveBelow(const std::string& path, Entries& entries) {
 
 }  // namespace
 
-bool DirectoryWalk::LeavesOut(const std::string& path) const {
+bool DirectoryWalk::SkipsPath(const std::string& path) const {
   return IsSillyName(path.c_str()) ||
          (!left_out_.empty() && path.starts_with(left_out_) &&
           (IsInOrBelow(path, left_out_) ||
-           IsInOrBelow(path, SetAside::RootFor(left_out_)))) ||
+           IsInOrBelow(path, RollbackBackup::RootFor(left_out_)))) ||
          std::string_view(path)
              .substr(path.rfind('/') + 1)
              .starts_with(kMarkName);
@@ -100,7 +100,7 @@ Status DirectoryWalk::AddDirectory(const std::string& directory, int flags,
   if (on_directory_) {
     SSI_TRY(on_directory_(fd.get(), directory));
   }
-  auto own = LookAtEntry(fd.get(), "", AT_EMPTY_PATH);
+  auto own = StatEntry(fd.get(), "", AT_EMPTY_PATH);
   std::unique_ptr<DIR, int (*)(DIR*)> entries(::fdopendir(fd.get()),
                                               &::closedir);
   if (!own || !entries) {
@@ -114,7 +114,7 @@ Status DirectoryWalk::AddDirectory(const std::string& directory, int flags,
     }
     std::string path = directory == "/" ? "/" : directory + "/";
     path += name;
-    auto info = LeavesOut(path) ? std::nullopt : LookAtEntry(at, entry->d_name);
+    auto info = SkipsPath(path) ? std::nullopt : StatEntry(at, entry->d_name);
     if (!info) {
       continue;
     }
@@ -139,11 +139,11 @@ Status DirectoryWalk::AddBelow(const std::string& directory,
     if (!added && !gone) {
       return added;
     }
-    if (contents.files.size() > kMostFiles) {
+    if (contents.files.size() > kMaxScannedFiles) {
       return Fail(ErrorCode::kInvalid,
                   "more than {} files are below {}: start the job in a folder "
                   "of its own",
-                  kMostFiles, directory);
+                  kMaxScannedFiles, directory);
     }
   }
   return {};
@@ -167,15 +167,15 @@ Status DirectoryWalk::AddAll(const std::vector<std::string>& directories,
   return {};
 }
 
-Status DirectoryWalk::LookAgain(const std::string& path,
+Status DirectoryWalk::RescanPath(const std::string& path,
                              DirectoryContents& contents) const {
-  if (LeavesOut(path)) {
+  if (SkipsPath(path)) {
     return {};
   }
   RemoveBelow(path, contents.files);
   RemoveBelow(path, contents.others);
-  auto info = LookAtEntry(AT_FDCWD, path.c_str());
-  auto directory = LookAtEntry(AT_FDCWD, DirectoryOf(path).c_str(), 0);
+  auto info = StatEntry(AT_FDCWD, path.c_str());
+  auto directory = StatEntry(AT_FDCWD, DirectoryOf(path).c_str(), 0);
   if (!info || !directory) {
     return {};
   }
@@ -183,7 +183,7 @@ Status DirectoryWalk::LookAgain(const std::string& path,
   return S_ISDIR(info->stx_mode) ? AddBelow(path, contents) : Status();
 }
 
-Result<DirectoryContents> LookThrough(const std::vector<std::string>& directories,
+Result<DirectoryContents> ScanDirectories(const std::vector<std::string>& directories,
                                    const std::string& left_out) {
   DirectoryContents contents;
   SSI_TRY(DirectoryWalk(left_out).AddAll(directories, contents));

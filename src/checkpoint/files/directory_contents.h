@@ -1,5 +1,5 @@
 // Recursively scans a job's directories with statx(2). Used when files are
-// saved (save_files.h, early_look.h) and when they are compared before a
+// saved (save_files.h, directory_prescan.h) and when they are compared before a
 // restart (compare_files.h).
 #ifndef SSI_CHECKPOINT_FILES_DIRECTORY_CONTENTS_H_
 #define SSI_CHECKPOINT_FILES_DIRECTORY_CONTENTS_H_
@@ -40,10 +40,10 @@ class DirectoryWalk {
   Status AddAll(const std::vector<std::string>& directories,
                 DirectoryContents& contents) const;
   // Rescans `path` and its subtree, replacing their old entries.
-  Status LookAgain(const std::string& path, DirectoryContents& contents) const;
+  Status RescanPath(const std::string& path, DirectoryContents& contents) const;
 
  private:
-  [[nodiscard]] bool LeavesOut(const std::string& path) const;
+  [[nodiscard]] bool SkipsPath(const std::string& path) const;
   Status AddBelow(const std::string& directory, DirectoryContents& contents) const;
   Status AddDirectory(const std::string& directory, int flags,
                    DirectoryContents& contents,
@@ -53,7 +53,7 @@ class DirectoryWalk {
   OnDirectory on_directory_;
 };
 
-Result<DirectoryContents> LookThrough(const std::vector<std::string>& directories,
+Result<DirectoryContents> ScanDirectories(const std::vector<std::string>& directories,
                                    const std::string& left_out);
 
 }  // namespace ssi::checkpoint

@@ -61,13 +61,13 @@ bool IsForWriting(const std::string& process, const std::string& fd) {
   return flags && (*flags & O_ACCMODE) != O_RDONLY && (*flags & O_PATH) == 0;
 }
 
-bool LiesInMemory(const std::string& path) {
+bool IsOnTmpfs(const std::string& path) {
   struct statfs system {};
   return ::statfs(fs::path(path).parent_path().c_str(), &system) == 0 &&
          system.f_type == TMPFS_MAGIC;
 }
 
-std::optional<FoundFile> LookAt(const std::string& path) {
+std::optional<FoundFile> StatRegularFile(const std::string& path) {
   struct stat info {};
   if (::lstat(path.c_str(), &info) != 0 || !S_ISREG(info.st_mode) ||
       IsSillyName(path.c_str())) {
@@ -113,7 +113,7 @@ Result<WritableFiles> FilesOpenForWriting(std::span<const HostPid> processes) {
     SSI_ASSIGN(auto vmas, ReadVmaRanges(pid));
     for (const auto& vma : vmas) {
       if (vma.kind == Vma::Kind::kShared && (vma.prot & PROT_WRITE) != 0 &&
-          !vma.Deleted() && LookAt(vma.name)) {
+          !vma.Deleted() && StatRegularFile(vma.name)) {
         files.memory.insert(vma.name);
       }
     }

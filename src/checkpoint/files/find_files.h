@@ -16,7 +16,7 @@
 namespace ssi::checkpoint {
 
 // Returns nullopt unless `path` is a regular file.
-std::optional<FoundFile> LookAt(const std::string& path);
+std::optional<FoundFile> StatRegularFile(const std::string& path);
 
 // In ns; 0 if the file system has no birth times.
 std::int64_t BirthTime(const std::string& path);
@@ -37,7 +37,7 @@ struct WritableFiles {
 Result<WritableFiles> FilesOpenForWriting(std::span<const HostPid> processes);
 
 // Whether `path` is on a tmpfs, such as /dev/shm.
-bool LiesInMemory(const std::string& path);
+bool IsOnTmpfs(const std::string& path);
 
 }  // namespace ssi::checkpoint
 

@@ -63,7 +63,7 @@ using Clock = std::chrono::steady_clock;
 
 // Steps the holder with PTRACE_SYSCALL and stops it right after the call that
 // releases the lock: some programs retake it within microseconds.
-void FollowToFree(const Lock& lock, Clock::time_point end) {
+void StepUntilUnlocked(const Lock& lock, Clock::time_point end) {
   const Tracee tracee(lock.holder);
   if (!tracee.Seize(PTRACE_O_TRACESYSGOOD)) {
     return;
@@ -93,7 +93,7 @@ void FollowToFree(const Lock& lock, Clock::time_point end) {
 }
 
 // Best effort for a multithreaded holder: polls until the lock is free.
-void WatchToFree(const Lock& lock, Clock::time_point end) {
+void PollUntilUnlocked(const Lock& lock, Clock::time_point end) {
   ::kill(Raw(lock.holder), SIGCONT);
   while (IsHeld(lock.info) && Clock::now() < end) {
   }
@@ -131,7 +131,7 @@ std::optional<std::string> WaitForLocks(std::span<const HostPid> processes,
   auto lock = FindLock(processes);
   while (lock && Clock::now() < end) {
     auto threads = ThreadsOf(lock->holder);
-    (threads && threads->size() == 1 ? FollowToFree : WatchToFree)(*lock, end);
+    (threads && threads->size() == 1 ? StepUntilUnlocked : PollUntilUnlocked)(*lock, end);
     if (!StopsSoon(lock->holder)) {
       return Describe(*lock);
     }

@@ -11,7 +11,7 @@ namespace ssi::checkpoint {
 namespace {
 
 // Allows for a file server's clock skew; saving too much is harmless.
-constexpr std::int64_t kClocksDiffer = 1'000'000'000;
+constexpr std::int64_t kMaxClockSkew = 1'000'000'000;
 
 Difference Undoable(Difference::Kind kind, const JobFile& then) {
   Difference difference;
@@ -30,9 +30,9 @@ Difference Undoable(Difference::Kind kind, const JobFile& then) {
 
 }  // namespace
 
-bool CanBeChanged(const FoundFile& file, std::int64_t started_at) {
+bool MayHaveChanged(const FoundFile& file, std::int64_t started_at) {
   return file.open_for_writing || std::max(file.modified_at, file.changed_at) >=
-                                      started_at - kClocksDiffer;
+                                      started_at - kMaxClockSkew;
 }
 
 Choice ChooseWithin(std::vector<FoundFile> files, std::uint64_t limit) {

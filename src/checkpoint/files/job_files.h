@@ -23,13 +23,13 @@ struct FoundFile {
   bool open_for_writing = false;
   bool is_memory = false;  // mapped shared and writable
   // Hard-linked or bind-mounted, so a watch on its directory may miss changes.
-  bool has_other_places = false;
+  bool has_other_paths = false;
   std::uint64_t holes = 0;  // bytes that a copy skips
   bool operator==(const FoundFile&) const = default;
 };
 
 // Whether a job that started at `started_at` may have changed the file.
-bool CanBeChanged(const FoundFile& file, std::int64_t started_at);
+bool MayHaveChanged(const FoundFile& file, std::int64_t started_at);
 
 // The files that cannot be reflinked, split so that `copied` fits into `limit`
 // bytes. Open files come first, then the smallest.

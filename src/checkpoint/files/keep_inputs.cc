@@ -25,7 +25,7 @@ namespace {
 // For inputs, which are copied while the job is stopped, and again for backups.
 constexpr std::uint64_t kCopyBudget = std::uint64_t{64} << 20;
 constexpr std::uint64_t kHashBudget = std::uint64_t{1} << 30;
-constexpr std::size_t kMostBackups = 1000;
+constexpr std::size_t kMaxBackups = 1000;
 
 bool IsOrdinaryPath(const std::string& path) {
   return path.starts_with('/') && !IsInOrBelow(path, "/proc") &&
@@ -72,7 +72,7 @@ class InputSearch {
         continue;
       }
       // If the job does not have the file open itself, the relay reads it.
-      const std::string source = !IsFile(stream) && LookAt(stream.path())
+      const std::string source = !IsFile(stream) && StatRegularFile(stream.path())
                                      ? stream.path()
                                      : standard_input_;
       if (::access(source.c_str(), R_OK) == 0 &&
@@ -127,7 +127,7 @@ class InputSearch {
   }
 
   void AddFile(const std::string& path, bool is_written) {
-    const auto file = LookAt(path);
+    const auto file = StatRegularFile(path);
     if (file && is_written) {
       others_[path] = S_IFREG | file->mode;
     } else if (file) {
@@ -163,13 +163,13 @@ std::vector<const JobFile*> BackupCandidates(const Manifest& manifest) {
   }
   std::vector<const JobFile*> files;
   for (const JobFile& file : manifest.files()) {
-    if (file.copy() == JobFile::NONE && file.size() <= kMostKeptData &&
+    if (file.copy() == JobFile::NONE && file.size() <= kMaxKeptDataSize &&
         !in_use.contains(file.path())) {
       files.push_back(&file);
     }
   }
   std::ranges::stable_sort(files, {}, &JobFile::size);
-  files.resize(std::min(files.size(), kMostBackups));
+  files.resize(std::min(files.size(), kMaxBackups));
   return files;
 }
 

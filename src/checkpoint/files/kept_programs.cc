@@ -47,7 +47,7 @@ std::string DraftOf(const std::string& path) {
 }  // namespace
 
 bool IsWorthKeeping(int fd, std::uint64_t size) {
-  return size <= kMostKeptData || IsProgram(fd);
+  return size <= kMaxKeptDataSize || IsProgram(fd);
 }
 
 KeptPrograms::KeptPrograms(std::string directory)

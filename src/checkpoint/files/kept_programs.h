@@ -15,7 +15,7 @@
 namespace ssi::checkpoint {
 
 // Larger files are kept only if they are programs.
-inline constexpr std::uint64_t kMostKeptData = std::uint64_t{16} << 20;
+inline constexpr std::uint64_t kMaxKeptDataSize = std::uint64_t{16} << 20;
 
 // Whether a file is copied: true for ELF files and for small data files.
 bool IsWorthKeeping(int fd, std::uint64_t size);

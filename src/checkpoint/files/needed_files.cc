@@ -25,7 +25,7 @@ namespace {
 namespace fs = std::filesystem;
 
 // More lines would not help the user.
-constexpr std::size_t kMostLines = 10;
+constexpr std::size_t kMaxObstacleLines = 10;
 
 // Major number of /dev/null, /dev/zero, /dev/urandom etc. Terminals are private
 // to the job, and other devices cannot be saved at all (obstacles.h).
@@ -164,7 +164,7 @@ bool CanBeCarried(const std::string& path) {
 
 // Files that are open for less than this do not count: a starting program
 // briefly opens the files and directories of its language runtime.
-constexpr std::chrono::milliseconds kMoment{10};
+constexpr std::chrono::milliseconds kMinOpenTime{10};
 
 }  // namespace
 
@@ -276,7 +276,7 @@ Result<NeededFiles> NeededFiles::Ask(std::span<const HostPid> processes,
                  return search.Take();
                };
                const Uses before = look();
-               std::this_thread::sleep_for(kMoment);
+               std::this_thread::sleep_for(kMinOpenTime);
                Uses now = look();
                std::erase_if(now, [&before](const auto& use) {
                  return !before.contains(use.first);
@@ -303,7 +303,7 @@ Result<NeededFiles::Comparison> NeededFiles::Compare(
       comparison.relayed.push_back(file.path);
     } else if (use.only_mapped && CanBeCarried(file.path)) {
       comparison.other_programs.push_back(file.path);
-    } else if (comparison.obstacles.size() < kMostLines) {
+    } else if (comparison.obstacles.size() < kMaxObstacleLines) {
       comparison.obstacles.push_back(Describe(file, use, node));
     } else {
       ++more;

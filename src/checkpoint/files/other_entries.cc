@@ -108,7 +108,7 @@ std::vector<Difference> CompareEntries(
   return differences;
 }
 
-Status MakeGoneEntries(const Manifest& manifest,
+Status RecreateEntries(const Manifest& manifest,
                        const std::vector<Difference>& differences) {
   const auto then = EntriesOf(manifest);
   for (const auto& gone : EntriesAmong(differences)) {

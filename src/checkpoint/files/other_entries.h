@@ -22,7 +22,7 @@ std::vector<Difference> CompareEntries(
 
 // Recreates the entries that are gone or changed. Sockets are skipped: CRIU
 // creates them when it restores their process.
-Status MakeGoneEntries(const Manifest& manifest,
+Status RecreateEntries(const Manifest& manifest,
                        const std::vector<Difference>& differences);
 // Restores the modes of directories and FIFOs. Until then, recreated
 // directories are writable by this user.

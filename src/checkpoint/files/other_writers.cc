@@ -25,7 +25,7 @@ namespace {
 namespace fs = std::filesystem;
 
 // Returns this process and its ancestors.
-std::set<pid_t> Callers() {
+std::set<pid_t> SelfAndAncestors() {
   std::set<pid_t> callers;
   for (pid_t pid = ::getpid(); pid > 0 && callers.insert(pid).second;) {
     pid = ParentOf(HostPid{pid});
@@ -118,7 +118,7 @@ void OtherWriters::Add(std::string name, bool is_caller) {
 }
 
 // Reads only /proc, since other file systems may hang.
-void OtherWriters::LookAtProcess(HostPid process, bool is_caller) {
+void OtherWriters::ScanProcess(HostPid process, bool is_caller) {
   const std::string its = fmt::format("/proc/{}", Raw(process));
   std::error_code gone;
   for (fs::directory_iterator at(its + "/fd", gone), end; !gone && at != end;
@@ -138,7 +138,7 @@ void OtherWriters::LookAtProcess(HostPid process, bool is_caller) {
 }
 
 void OtherWriters::Look(const std::string& temporary, HostPid job) {
-  const std::set<pid_t> callers = Callers();
+  const std::set<pid_t> callers = SelfAndAncestors();
   const std::vector<HostPid> all = AllProcesses();
   const std::set<std::string> jobs = Raw(job) > 0
                                          ? std::set{NamespaceOf(job)}
@@ -153,7 +153,7 @@ void OtherWriters::Look(const std::string& temporary, HostPid job) {
   for (HostPid pid : all) {
     const bool is_caller = callers.contains(Raw(pid));
     if (is_caller || (!of_job.contains(Raw(pid)) && !IsBelowThisProcess(pid))) {
-      LookAtProcess(pid, is_caller);
+      ScanProcess(pid, is_caller);
     }
   }
   for (const auto& name : NamesOfSockets()) {
@@ -161,11 +161,11 @@ void OtherWriters::Look(const std::string& temporary, HostPid job) {
   }
 }
 
-bool OtherWriters::Have(const std::string& path) const {
+bool OtherWriters::AnyWritesTo(const std::string& path) const {
   return names_.contains(RealName(path));
 }
 
-bool OtherWriters::HaveBesidesCallers(const std::string& path) const {
+bool OtherWriters::NonAncestorsWriteTo(const std::string& path) const {
   auto its = names_.find(RealName(path));
   return its != names_.end() && !its->second;
 }
@@ -174,7 +174,7 @@ bool IsOpenInScript(const std::string& path) {
   const std::string own = ReadFile("/proc/self/cmdline").value_or("");
   const std::string arguments =
       own.substr(std::min(own.find('\0'), own.size()));
-  return std::ranges::any_of(Callers(), [&](pid_t caller) {
+  return std::ranges::any_of(SelfAndAncestors(), [&](pid_t caller) {
     const std::string process = fmt::format("/proc/{}", caller);
     const bool is_wrapper =
         ReadFile(process + "/cmdline").value_or("").ends_with(arguments) &&
@@ -184,7 +184,7 @@ bool IsOpenInScript(const std::string& path) {
 }
 
 bool IsOpenElsewhere(const std::string& path) {
-  const std::set<pid_t> callers = Callers();
+  const std::set<pid_t> callers = SelfAndAncestors();
   const std::vector<HostPid> all = AllProcesses();
   // A script that does more than wait for this process has other children.
   const auto does_more = [&](HostPid caller) {

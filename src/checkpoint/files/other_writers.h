@@ -27,13 +27,13 @@ class OtherWriters {
   // `temporary`.
   void Look(const std::string& temporary, HostPid job = {});
 
-  [[nodiscard]] bool Have(const std::string& path) const;
-  // Like Have(), but ignores this process and its ancestors, such as a waiting
+  [[nodiscard]] bool AnyWritesTo(const std::string& path) const;
+  // Like AnyWritesTo(), but ignores this process and its ancestors, such as a waiting
   // shell with the same stdout.
-  [[nodiscard]] bool HaveBesidesCallers(const std::string& path) const;
+  [[nodiscard]] bool NonAncestorsWriteTo(const std::string& path) const;
 
  private:
-  void LookAtProcess(HostPid process, bool is_caller);
+  void ScanProcess(HostPid process, bool is_caller);
   void Add(std::string name, bool is_caller);
 
   std::map<std::string, bool> names_;  // true: only we or ancestors use it

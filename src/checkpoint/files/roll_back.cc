@@ -14,7 +14,7 @@
 #include "checkpoint/files/find_files.h"
 #include "checkpoint/files/other_entries.h"
 #include "checkpoint/files/renamed_files.h"
-#include "checkpoint/files/set_aside.h"
+#include "checkpoint/files/rollback_backup.h"
 #include "checkpoint/store/packing.h"
 #include "fs/look_at_file.h"
 #include "fs/same_file.h"
@@ -71,7 +71,7 @@ class FileRollback {
         difference.kind == Difference::Kind::kMode) {
       return {};
     }
-    const auto now = LookAt(difference.path);
+    const auto now = StatRegularFile(difference.path);
     if (!now) {
       return {};
     }
@@ -128,7 +128,7 @@ class FileRollback {
       return {};
     }
     SSI_ASSIGN(const std::string copy, CopyOf(difference));
-    if (LookAt(difference.path)) {
+    if (StatRegularFile(difference.path)) {
       return CopyOver(copy, difference.path);
     }
     SSI_TRY(CopyFile(copy, difference.path));
@@ -150,7 +150,7 @@ class FileRollback {
 
   std::string checkpoint_;
   const Manifest& manifest_;
-  SetAside aside_;
+  RollbackBackup aside_;
   std::map<Identity, std::string> intact_;
 };
 
@@ -187,7 +187,7 @@ Result<std::string> RollBack(const Store& store, unsigned number,
   }
   SSI_TRY(RemoveEntries(differences, Difference::Kind::kNew));
   SSI_TRY(RemoveEntries(differences, Difference::Kind::kChanged));
-  SSI_TRY(MakeGoneEntries(manifest, differences));
+  SSI_TRY(RecreateEntries(manifest, differences));
   for (const Difference& difference : differences) {
     SSI_TRY(difference.other_type == 0 ? files.Restore(difference) : Status());
   }

@@ -16,7 +16,7 @@ namespace ssi::checkpoint {
 namespace {
 
 // An append-only output needs no copy: a restart truncates it.
-bool OnlyGrows(const std::string& path, const Manifest& manifest) {
+bool IsAppendOnlyOutput(const std::string& path, const Manifest& manifest) {
   return std::any_of(manifest.streams().begin(), manifest.streams().end(),
                      [&path](const Stream& stream) {
                        return stream.path() == path &&
@@ -28,17 +28,17 @@ bool OnlyGrows(const std::string& path, const Manifest& manifest) {
 Result<DirectoryContents> Collect(const FilesToSave& what,
                                std::span<const HostPid> processes,
                                const Manifest& manifest) {
-  SSI_ASSIGN(auto contents, what.early_look
-                                ? what.early_look->Finish()
-                                : LookThrough(what.directories, what.left_out));
-  if (!what.open_ones) {
+  SSI_ASSIGN(auto contents, what.prescan
+                                ? what.prescan->Finish()
+                                : ScanDirectories(what.directories, what.left_out));
+  if (!what.include_open_files) {
     return contents;
   }
   SSI_ASSIGN(auto open, FilesOpenForWriting(processes));
   std::set<std::string> paths = open.open;
   paths.insert(open.memory.begin(), open.memory.end());
   for (const auto& path : paths) {
-    if (auto file = LookAt(path); file && !OnlyGrows(path, manifest)) {
+    if (auto file = StatRegularFile(path); file && !IsAppendOnlyOutput(path, manifest)) {
       file->open_for_writing = true;
       file->is_memory = open.memory.contains(path);
       contents.files.insert_or_assign(path, *std::move(file));
@@ -59,8 +59,8 @@ JobFile& Note(const FoundFile& file, Manifest& manifest) {
 }
 
 // Shared memory on a tmpfs is always copied; the user's limit is for files.
-CopyMethod WayFor(const FoundFile& file) {
-  return file.is_memory && LiesInMemory(file.path) ? CopyMethod::kCopied
+CopyMethod CopyMethodFor(const FoundFile& file) {
+  return file.is_memory && IsOnTmpfs(file.path) ? CopyMethod::kCopied
                                                    : CopyMethod::kShared;
 }
 
@@ -105,9 +105,9 @@ Status SaveFiles(const FilesToSave& what, std::span<const HostPid> processes,
   Saver saver(directory, manifest);
   std::vector<FoundFile> to_copy;
   for (const auto& [path, file] : contents.files) {
-    if (!CanBeChanged(file, what.job_started_at)) {
+    if (!MayHaveChanged(file, what.job_started_at)) {
       Note(file, manifest);
-    } else if (!saver.Save(file, WayFor(file))) {
+    } else if (!saver.Save(file, CopyMethodFor(file))) {
       to_copy.push_back(file);
     }
   }

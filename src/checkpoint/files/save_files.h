@@ -11,7 +11,7 @@
 
 #include "base/ids.h"
 #include "base/result.h"
-#include "checkpoint/files/early_look.h"
+#include "checkpoint/files/directory_prescan.h"
 #include "checkpoint/manifest.pb.h"
 #include "checkpoint/store/draft.h"
 
@@ -22,9 +22,9 @@ struct FilesToSave {
   std::string left_out;              // the checkpoint directory
   std::int64_t job_started_at = 0;   // CLOCK_REALTIME, ns
   std::uint64_t limit = 0;  // max. bytes to copy; reflinks are free
-  bool open_ones = true;    // include files open for writing elsewhere
+  bool include_open_files = true;    // include files open for writing elsewhere
   // A scan of `directories` from before the job stopped; may be null.
-  std::shared_ptr<EarlyLook> early_look = nullptr;
+  std::shared_ptr<DirectoryPrescan> prescan = nullptr;
 };
 
 // Copies the files into `draft`, and records them and all other directory

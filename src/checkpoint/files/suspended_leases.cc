@@ -21,7 +21,7 @@ namespace {
 namespace fs = std::filesystem;
 
 // Runs fcntl(2) in the process and returns the result or -errno.
-std::int64_t Control(HeldProcess& process, int fd, int command, int argument) {
+std::int64_t InjectFcntl(HeldProcess& process, int fd, int command, int argument) {
   return process.calls()
       .Call(SYS_fcntl, {static_cast<std::uint64_t>(fd),
                         static_cast<std::uint64_t>(command),
@@ -30,15 +30,15 @@ std::int64_t Control(HeldProcess& process, int fd, int command, int argument) {
 }
 
 // Releases and returns the lease on `fd`; nullopt if there is none.
-std::optional<Lease> GiveUp(HostPid holder, int fd) {
+std::optional<Lease> ReleaseLease(HostPid holder, int fd) {
   auto process = HeldProcess::Hold(holder);
   if (!process) {
     return std::nullopt;
   }
-  const std::int64_t type = Control(**process, fd, F_GETLEASE, 0);
-  const std::int64_t signal = Control(**process, fd, F_GETSIG, 0);
+  const std::int64_t type = InjectFcntl(**process, fd, F_GETLEASE, 0);
+  const std::int64_t signal = InjectFcntl(**process, fd, F_GETSIG, 0);
   if ((type != F_RDLCK && type != F_WRLCK) ||
-      Control(**process, fd, F_SETLEASE, F_UNLCK) != 0) {
+      InjectFcntl(**process, fd, F_SETLEASE, F_UNLCK) != 0) {
     return std::nullopt;
   }
   Lease lease;
@@ -69,7 +69,7 @@ SuspendedLeases::SuspendedLeases(std::span<const HostPid> processes) {
                      std::string::npos) {
         continue;
       }
-      if (auto lease = GiveUp(pid, *fd)) {
+      if (auto lease = ReleaseLease(pid, *fd)) {
         *leases_.Add() = *std::move(lease);
       }
     }
@@ -77,18 +77,18 @@ SuspendedLeases::SuspendedLeases(std::span<const HostPid> processes) {
 }
 
 SuspendedLeases::~SuspendedLeases() {
-  TakeAgain(leases_);
+  ReacquireLeases(leases_);
 }
 
-void TakeAgain(const Leases& leases) {
+void ReacquireLeases(const Leases& leases) {
   for (const auto& lease : leases) {
     auto process = HeldProcess::Hold(HostPid{lease.pid()});
     if (!process) {
       continue;
     }
     // Releasing a lease resets the file's signal.
-    Control(**process, lease.fd(), F_SETSIG, lease.signal());
-    if (Control(**process, lease.fd(), F_SETLEASE, lease.type()) != 0) {
+    InjectFcntl(**process, lease.fd(), F_SETSIG, lease.signal());
+    if (InjectFcntl(**process, lease.fd(), F_SETLEASE, lease.type()) != 0) {
       ::kill(lease.pid(), lease.signal() != 0 ? lease.signal() : SIGIO);
     }
   }

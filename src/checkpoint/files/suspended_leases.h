@@ -39,7 +39,7 @@ class SuspendedLeases {
 
 // Reacquires the leases, also in a restored job. If another process has opened
 // the file meanwhile, the holder gets its lease-break signal instead.
-void TakeAgain(const Leases& leases);
+void ReacquireLeases(const Leases& leases);
 
 }  // namespace ssi::checkpoint
 

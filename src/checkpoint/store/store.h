@@ -22,7 +22,7 @@ namespace ssi::checkpoint {
 //   kept/        the executables, libraries and inputs of all checkpoints
 //   lock         names the process that runs the job (running_copy.h)
 //   ended        exists once the job has exited with status 0
-//   rolled-back  links to user files displaced by a restart (set_aside.h)
+//   rolled-back  links to user files displaced by a restart (rollback_backup.h)
 //
 // Owner:      the code that takes or restores checkpoints.
 // Threads:    one.

@@ -4,7 +4,7 @@
 
 #include <spdlog/spdlog.h>
 
-#include "checkpoint/files/early_look.h"
+#include "checkpoint/files/directory_prescan.h"
 #include "checkpoint/obstacles.h"
 #include "checkpoint/processes/process_tree.h"
 #include "checkpoint/processes/timed_waits.h"
@@ -57,7 +57,7 @@ void JobCheckpoints::Take(OnTaken taken) {
         checkpoint::Manifest unused;
         SSI_TRY(checkpoint::PrepareCheckpoint(store_, plan_.root, unused));
         TellClients();
-        plan_.files.early_look = std::make_shared<checkpoint::EarlyLook>(
+        plan_.files.prescan = std::make_shared<checkpoint::DirectoryPrescan>(
             plan_.files.directories, plan_.files.left_out);
         return {};
       },
@@ -166,7 +166,7 @@ unsigned JobCheckpoints::Last() const {
 
 void JobCheckpoints::End(const Status& status) {
   begun_.reset();
-  plan_.files.early_look.reset();
+  plan_.files.prescan.reset();
   const unsigned last = Last();
   Result<Taken> result = taken_;
   if (status) {

@@ -341,7 +341,7 @@ void JobDeparture::Copy(const Result<checkpoint::StillStreams>& streams) {
   checkpoint::FilesToSave files;
   files.directories = {plan_.about.temporary_directory()};
   files.limit = std::numeric_limits<std::uint64_t>::max();
-  files.open_ones = false;
+  files.include_open_files = false;
   files.job_started_at = plan_.job_started_at;
   checkpoint::StillStreams still = *streams;
   image_->own_files = checkpoint::LeaveAtHome(image_->relayed, still.streams);

@@ -34,15 +34,15 @@ std::vector<std::string> Paths(const std::vector<FoundFile>& files) {
 
 TEST_CASE("files that are open or newer than the job count as changed by it") {
   FoundFile file = File("in.dat", 1, 10 * kSecond);
-  CHECK(CanBeChanged(file, 10 * kSecond));
-  CHECK_FALSE(CanBeChanged(file, 60 * kSecond));
+  CHECK(MayHaveChanged(file, 10 * kSecond));
+  CHECK_FALSE(MayHaveChanged(file, 60 * kSecond));
   SECTION("open for writing") {
     file.open_for_writing = true;
-    CHECK(CanBeChanged(file, 60 * kSecond));
+    CHECK(MayHaveChanged(file, 60 * kSecond));
   }
   SECTION("unpacked with an old time") {
     file.changed_at = 61 * kSecond;
-    CHECK(CanBeChanged(file, 60 * kSecond));
+    CHECK(MayHaveChanged(file, 60 * kSecond));
   }
 }
 

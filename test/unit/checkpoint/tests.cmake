@@ -1,5 +1,5 @@
 ssi_test(checkpoint_store_test LABEL unit
-  SOURCES unit/checkpoint/early_look_test.cc
+  SOURCES unit/checkpoint/directory_prescan_test.cc
           unit/checkpoint/directories_test.cc
           unit/checkpoint/format_test.cc
           unit/checkpoint/job_files_test.cc

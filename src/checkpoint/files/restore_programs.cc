@@ -1,4 +1,4 @@
-#include "checkpoint/files/shown_programs.h"
+#include "checkpoint/files/restore_programs.h"
 
 #include <fcntl.h>
 #include <unistd.h>
@@ -27,7 +27,7 @@ FileState StateOf(const KeptProgram& file, const std::string& path) {
   const auto fd = Open(path, O_RDONLY | O_NONBLOCK | O_NOCTTY);
   const auto now = fd ? IdentifyFile(fd->get()) : std::unexpected(fd.error());
   if (!now) {
-    return LookAt(path) ? FileState::kReplaced : FileState::kGone;
+    return StatRegularFile(path) ? FileState::kReplaced : FileState::kGone;
   }
   // Inode numbers are reused at once.
   const bool is_same_file =
@@ -88,7 +88,7 @@ std::vector<std::string> MissingPrograms(const Manifest& manifest) {
   return missing;
 }
 
-Result<std::map<std::string, std::string>> ShowPrograms(
+Result<std::map<std::string, std::string>> RestorePrograms(
     const Store& store, const Manifest& manifest, CriuLauncher& place) {
   std::map<std::string, std::string> substitutes;
   for (const KeptProgram& file : manifest.programs()) {

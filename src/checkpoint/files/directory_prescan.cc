@@ -1,4 +1,4 @@
-#include "checkpoint/files/early_look.h"
+#include "checkpoint/files/directory_prescan.h"
 
 #include <sys/inotify.h>
 #include <sys/stat.h>
@@ -21,19 +21,19 @@ constexpr std::uint32_t kLost = IN_Q_OVERFLOW | IN_UNMOUNT;
 
 }  // namespace
 
-EarlyLook::EarlyLook(std::vector<std::string> directories, std::string left_out)
+DirectoryPrescan::DirectoryPrescan(std::vector<std::string> directories, std::string left_out)
     : directories_(std::move(directories)), left_out_(std::move(left_out)) {
   if (!Begin()) {
     inotify_.Reset();
   }
 }
 
-Status EarlyLook::Begin() {
+Status DirectoryPrescan::Begin() {
   inotify_ = UniqueFd(::inotify_init1(IN_CLOEXEC | IN_NONBLOCK));
   if (!inotify_.valid()) {
     return FailErrno(errno, "inotify");
   }
-  found_ = LookAtDirectories();
+  found_ = StatDirectories();
   // Each directory is watched before it is read, so no change is missed.
   const DirectoryWalk walk(left_out_, [this](int fd, const std::string& path) {
     return Watch(fd, path);
@@ -41,7 +41,7 @@ Status EarlyLook::Begin() {
   return walk.AddAll(directories_, contents_);
 }
 
-std::vector<FileLook> EarlyLook::LookAtDirectories() const {
+std::vector<FileLook> DirectoryPrescan::StatDirectories() const {
   std::vector<FileLook> looks;
   for (const auto& directory : directories_) {
     looks.push_back(LookAtFile(directory).value_or(FileLook()));
@@ -49,7 +49,7 @@ std::vector<FileLook> EarlyLook::LookAtDirectories() const {
   return looks;
 }
 
-Status EarlyLook::Watch(int fd, const std::string& path) {
+Status DirectoryPrescan::Watch(int fd, const std::string& path) {
   const int watch = ::inotify_add_watch(
       inotify_.get(), fmt::format("/proc/self/fd/{}", fd).c_str(),
       kChanges | IN_ONLYDIR);
@@ -63,7 +63,7 @@ Status EarlyLook::Watch(int fd, const std::string& path) {
   return {};
 }
 
-bool EarlyLook::ReadChanges(std::set<std::string>& changed) const {
+bool DirectoryPrescan::ReadChanges(std::set<std::string>& changed) const {
   alignas(inotify_event) std::array<char, 65536> buffer;
   for (;;) {
     const ssize_t n = ::read(inotify_.get(), buffer.data(), buffer.size());
@@ -88,7 +88,7 @@ bool EarlyLook::ReadChanges(std::set<std::string>& changed) const {
 }
 
 // Rescans each path once, parents before their children.
-Status EarlyLook::LookAgainAt(const std::set<std::string>& changed) {
+Status DirectoryPrescan::RescanPaths(const std::set<std::string>& changed) {
   const DirectoryWalk walk(left_out_);
   for (const auto& path : changed) {
     const std::string directory = DirectoryOf(path);
@@ -97,18 +97,18 @@ Status EarlyLook::LookAgainAt(const std::set<std::string>& changed) {
         std::find(directories_.begin(), directories_.end(), directory) != directories_.end() ||
         (known != contents_.others.end() && S_ISDIR(known->second.mode()));
     if (is_there) {
-      SSI_TRY(walk.LookAgain(path, contents_));
+      SSI_TRY(walk.RescanPath(path, contents_));
     }
   }
   return {};
 }
 
-std::set<std::string> EarlyLook::OtherNamesOf(
+std::set<std::string> DirectoryPrescan::OtherLinksOf(
     const std::set<std::string>& changed) const {
   std::set<std::uint64_t> inodes;
   for (const auto& path : changed) {
     auto file = contents_.files.find(path);
-    if (file != contents_.files.end() && file->second.has_other_places) {
+    if (file != contents_.files.end() && file->second.has_other_paths) {
       inodes.insert(file->second.inode);
     }
   }
@@ -123,10 +123,10 @@ std::set<std::string> EarlyLook::OtherNamesOf(
   return names;
 }
 
-Result<DirectoryContents> EarlyLook::Finish() {
+Result<DirectoryContents> DirectoryPrescan::Finish() {
   std::set<std::string> changed;
   // The ancestors of these directories are not watched, so check for moves.
-  const auto now = LookAtDirectories();
+  const auto now = StatDirectories();
   const bool moved =
       !std::equal(now.begin(), now.end(), found_.begin(), found_.end(),
                   [](const FileLook& one, const FileLook& other) {
@@ -135,15 +135,15 @@ Result<DirectoryContents> EarlyLook::Finish() {
   const bool known = inotify_.valid() && !moved && ReadChanges(changed);
   inotify_.Reset();
   if (!known) {
-    return LookThrough(directories_, left_out_);
+    return ScanDirectories(directories_, left_out_);
   }
   for (const auto& [path, file] : contents_.files) {
-    if (file.has_other_places) {
+    if (file.has_other_paths) {
       changed.insert(path);
     }
   }
-  SSI_TRY(LookAgainAt(changed));
-  SSI_TRY(LookAgainAt(OtherNamesOf(changed)));
+  SSI_TRY(RescanPaths(changed));
+  SSI_TRY(RescanPaths(OtherLinksOf(changed)));
   return std::move(contents_);
 }
 

@@ -1,4 +1,4 @@
-#include "checkpoint/files/set_aside.h"
+#include "checkpoint/files/rollback_backup.h"
 
 #include <sys/stat.h>
 #include <unistd.h>
@@ -13,12 +13,12 @@
 
 namespace ssi::checkpoint {
 
-std::string SetAside::RootFor(const std::string& checkpoints) {
+std::string RollbackBackup::RootFor(const std::string& checkpoints) {
   return checkpoints.substr(0, checkpoints.find_last_not_of('/') + 1) +
          ".rolled-back";
 }
 
-Status SetAside::MakeDirectory() {
+Status RollbackBackup::MakeDirectory() {
   const std::string inside = checkpoints_ + "/rolled-back";
   std::string root = RootFor(checkpoints_);
   if (MakeMissingDirectories(root) && CheckPrivateDir(root)) {
@@ -38,7 +38,7 @@ Status SetAside::MakeDirectory() {
   return {};
 }
 
-Result<std::string> SetAside::PlaceFor(const std::string& path) {
+Result<std::string> RollbackBackup::BackupPathFor(const std::string& path) {
   if (directory_.empty()) {
     SSI_TRY(MakeDirectory());
   }
@@ -46,8 +46,8 @@ Result<std::string> SetAside::PlaceFor(const std::string& path) {
   return directory_ + path;
 }
 
-Status SetAside::Move(const std::string& path) {
-  SSI_ASSIGN(const std::string to, PlaceFor(path));
+Status RollbackBackup::Move(const std::string& path) {
+  SSI_ASSIGN(const std::string to, BackupPathFor(path));
   // A hard-linked file is copied, or it could still change through other links.
   struct stat info {};
   if (::lstat(path.c_str(), &info) == 0 && info.st_nlink == 1 &&
@@ -59,8 +59,8 @@ Status SetAside::Move(const std::string& path) {
                                      : FailErrno(errno, "remove {}", path);
 }
 
-Status SetAside::Copy(const std::string& path) {
-  SSI_ASSIGN(const std::string to, PlaceFor(path));
+Status RollbackBackup::Copy(const std::string& path) {
+  SSI_ASSIGN(const std::string to, BackupPathFor(path));
   SSI_TRY(CopyFile(path, to));
   return {};
 }

@@ -1,6 +1,6 @@
 // Tests that a scan made before the job stops, once updated, equals a full scan
 // made afterwards.
-#include "checkpoint/files/early_look.h"
+#include "checkpoint/files/directory_prescan.h"
 
 #include <fcntl.h>
 #include <sys/mman.h>
@@ -31,7 +31,7 @@ std::string Text(const DirectoryContents& contents) {
   for (const auto& [path, file] : contents.files) {
     text +=
         fmt::format("{} {} {} {} {:o} {}\n", path, file.size, file.modified_at,
-                    file.changed_at, file.mode, file.has_other_places);
+                    file.changed_at, file.mode, file.has_other_paths);
   }
   for (const auto& [path, entry] : contents.others) {
     text += fmt::format("{} {:o} {}\n", path, entry.mode(), entry.target());
@@ -44,7 +44,7 @@ struct Looked {
   test::TemporaryDirectory temporary;
   std::string directory = temporary.path() + "/work";
   std::string left_out = directory + "/checkpoints";
-  std::optional<EarlyLook> look;
+  std::optional<DirectoryPrescan> look;
 
   Looked() {
     for (const char* below : {"/a/b/c", "/a/d", "/checkpoints"}) {
@@ -57,7 +57,7 @@ struct Looked {
   }
   void Check() {
     auto found = look->Finish();
-    auto now = LookThrough({directory}, left_out);
+    auto now = ScanDirectories({directory}, left_out);
     REQUIRE((found && now));
     CHECK(Text(*found) == Text(*now));
   }

@@ -1,7 +1,7 @@
 // Preserves the user's data that a restart would overwrite or delete. Used by
 // RollBack, and by the relay before it truncates output files.
-#ifndef SSI_CHECKPOINT_FILES_SET_ASIDE_H_
-#define SSI_CHECKPOINT_FILES_SET_ASIDE_H_
+#ifndef SSI_CHECKPOINT_FILES_ROLLBACK_BACKUP_H_
+#define SSI_CHECKPOINT_FILES_ROLLBACK_BACKUP_H_
 
 #include <string>
 #include <utility>
@@ -13,14 +13,14 @@ namespace ssi::checkpoint {
 // The data goes to DIR.rolled-back/N, next to the checkpoint directory DIR, so
 // that it survives the deletion of DIR. DIR/rolled-back links to it, or holds
 // the data itself if nothing can be created next to DIR.
-class SetAside {
+class RollbackBackup {
  public:
-  explicit SetAside(std::string checkpoints)
+  explicit RollbackBackup(std::string checkpoints)
       : checkpoints_(std::move(checkpoints)) {}
   static std::string RootFor(const std::string& checkpoints);
 
   // Returns an unused backup path for `path`, and creates its directory.
-  Result<std::string> PlaceFor(const std::string& path);
+  Result<std::string> BackupPathFor(const std::string& path);
   Status Move(const std::string& path);
   Status Copy(const std::string& path);
 
@@ -36,4 +36,4 @@ class SetAside {
 
 }  // namespace ssi::checkpoint
 
-#endif  // SSI_CHECKPOINT_FILES_SET_ASIDE_H_
+#endif  // SSI_CHECKPOINT_FILES_ROLLBACK_BACKUP_H_

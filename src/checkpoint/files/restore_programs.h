@@ -2,8 +2,8 @@
 // whatever has been installed or edited since, by bind-mounting or substituting
 // the store's copies. Called by RestoreJob; the relay and the job host use the
 // checks.
-#ifndef SSI_CHECKPOINT_FILES_SHOWN_PROGRAMS_H_
-#define SSI_CHECKPOINT_FILES_SHOWN_PROGRAMS_H_
+#ifndef SSI_CHECKPOINT_FILES_RESTORE_PROGRAMS_H_
+#define SSI_CHECKPOINT_FILES_RESTORE_PROGRAMS_H_
 
 #include <cstdint>
 #include <map>
@@ -46,9 +46,9 @@ std::vector<std::string> MissingPrograms(const Manifest& manifest);
 // Bind-mounts, in `place`, the saved programs over their replacements. Inputs
 // and deleted files are opened in the store instead, so that the job can still
 // use their paths; the result maps those paths to the copies.
-Result<std::map<std::string, std::string>> ShowPrograms(
+Result<std::map<std::string, std::string>> RestorePrograms(
     const Store& store, const Manifest& manifest, CriuLauncher& place);
 
 }  // namespace ssi::checkpoint
 
-#endif  // SSI_CHECKPOINT_FILES_SHOWN_PROGRAMS_H_
+#endif  // SSI_CHECKPOINT_FILES_RESTORE_PROGRAMS_H_

@@ -1,8 +1,8 @@
 // Scans a job's directories while it runs and tracks later changes with
 // inotify(7), which shortens the downtime of a checkpoint. Created by
 // job_checkpoints.cc and finished by SaveFiles.
-#ifndef SSI_CHECKPOINT_FILES_EARLY_LOOK_H_
-#define SSI_CHECKPOINT_FILES_EARLY_LOOK_H_
+#ifndef SSI_CHECKPOINT_FILES_DIRECTORY_PRESCAN_H_
+#define SSI_CHECKPOINT_FILES_DIRECTORY_PRESCAN_H_
 
 #include <map>
 #include <set>
@@ -28,12 +28,12 @@ namespace ssi::checkpoint {
 //
 // Owner:   FilesToSave. The directories are watched until Finish().
 // Threads: one at a time.
-class EarlyLook {
+class DirectoryPrescan {
  public:
   // Call while the job runs. An error here recurs in Finish().
-  EarlyLook(std::vector<std::string> directories, std::string left_out);
+  DirectoryPrescan(std::vector<std::string> directories, std::string left_out);
 
-  // Call once, with the job stopped. Returns the same as LookThrough() would,
+  // Call once, with the job stopped. Returns the same as ScanDirectories() would,
   // except for open files. Falls back to a full scan if the event queue
   // overflowed or the user's watch limit was reached.
   Result<DirectoryContents> Finish();
@@ -41,12 +41,12 @@ class EarlyLook {
  private:
   Status Begin();
   Status Watch(int fd, const std::string& path);
-  [[nodiscard]] std::vector<FileLook> LookAtDirectories() const;
+  [[nodiscard]] std::vector<FileLook> StatDirectories() const;
   // Returns false if events were lost.
   bool ReadChanges(std::set<std::string>& changed) const;
-  Status LookAgainAt(const std::set<std::string>& changed);
+  Status RescanPaths(const std::set<std::string>& changed);
   // Returns the other hard links of the files in `changed`.
-  [[nodiscard]] std::set<std::string> OtherNamesOf(
+  [[nodiscard]] std::set<std::string> OtherLinksOf(
       const std::set<std::string>& changed) const;
 
   std::vector<std::string> directories_;
@@ -59,4 +59,4 @@ class EarlyLook {
 
 }  // namespace ssi::checkpoint
 
-#endif  // SSI_CHECKPOINT_FILES_EARLY_LOOK_H_
+#endif  // SSI_CHECKPOINT_FILES_DIRECTORY_PRESCAN_H_
