@@ -71,7 +71,7 @@ ssi_library(checkpoint COLD
     space/graft.cc
     
     processes/last_sleep.cc
-    memory/late_pages.cc
+    memory/snapshot_pages.cc
     files/suspended_leases.cc
     machine.cc
     manifest.cc

@@ -105,11 +105,11 @@ std::vector<std::string> ExternalStreamKeys(const Manifest& manifest) {
 }
 
 // Returns nullopt if CRIU has written all pages.
-Result<std::optional<LatePages>> Dump(const std::vector<ProcessFacts>& job,
+Result<std::optional<SnapshotPages>> Dump(const std::vector<ProcessFacts>& job,
                                       PreparedDump& dump) {
-  std::optional<LatePages> pages;
+  std::optional<SnapshotPages> pages;
   if (MemoryOf(job) >= kMinSnapshotBytes) {
-    if (auto begun = LatePages::Begin(PidsOf(job), dump)) {
+    if (auto begun = SnapshotPages::Begin(PidsOf(job), dump)) {
       pages.emplace(*std::move(begun));
     } else {
       spdlog::debug("criu writes all memory itself: {}", begun.error().message);
@@ -135,10 +135,10 @@ Manifest NewestManifest(const Store& store) {
 }
 
 // The job can resume afterwards, whether or not the dump succeeds.
-Result<std::optional<LatePages>> SaveMemory(
+Result<std::optional<SnapshotPages>> SaveMemory(
     const std::vector<ProcessFacts>& job, PreparedDump& dump,
     MemorySender* sender, Manifest& manifest) {
-  auto dump_it = [&]() -> Result<std::optional<LatePages>> {
+  auto dump_it = [&]() -> Result<std::optional<SnapshotPages>> {
     if (sender == nullptr) {
       return Dump(job, dump);
     }
@@ -279,7 +279,7 @@ Result<TakenCheckpoint> TakeCheckpoint(Store& store, BegunCheckpoint begun,
   SaveLimits(processes, about);
   SaveCpuUse(processes, about);
   SSI_TRY(KeepProgramsOf(job, store, about));
-  SSI_TRY(MapByNames(PlanConversions(job).renamed));
+  SSI_TRY(RemapByPath(PlanConversions(job).renamed));
   const SuspendedLeases leases(processes);
   *about.mutable_leases() = leases.all();
   SSI_TRY(SaveFiles(files, processes, draft, about));

@@ -24,7 +24,7 @@
 #include "checkpoint/criu/prepared_dump.h"
 #include "checkpoint/files/save_files.h"
 #include "checkpoint/manifest.pb.h"
-#include "checkpoint/memory/late_pages.h"
+#include "checkpoint/memory/snapshot_pages.h"
 #include "checkpoint/memory/memory_sender.h"
 #include "checkpoint/space/criu_launcher.h"
 #include "checkpoint/store/draft.h"
@@ -52,7 +52,7 @@ Result<BegunCheckpoint> BeginCheckpoint(const Store& store, CriuLauncher& place,
 struct TakenCheckpoint {
   Draft draft;
   Manifest manifest;
-  std::optional<LatePages> pages;  // not written yet
+  std::optional<SnapshotPages> pages;  // not written yet
   MemorySender* sender = nullptr;
 };
 

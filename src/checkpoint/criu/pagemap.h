@@ -1,5 +1,5 @@
 // Parses and writes CRIU's pagemap-PID.img, which lists the dumped pages of a
-// process. LatePages uses it to add the pages that were hidden from CRIU.
+// process. SnapshotPages uses it to add the pages that were hidden from CRIU.
 #ifndef SSI_CHECKPOINT_CRIU_PAGEMAP_H_
 #define SSI_CHECKPOINT_CRIU_PAGEMAP_H_
 

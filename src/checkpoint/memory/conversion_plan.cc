@@ -67,7 +67,7 @@ class FreeDescriptors {
   std::map<HostPid, std::set<int>> taken_;
 };
 
-std::uint64_t EndOf(const SharedAreas& areas) {
+std::uint64_t EndOf(const SharedMappingGroup& areas) {
   std::uint64_t end = 0;
   for (const auto& one : areas) {
     end = std::max(end, one.area.offset + one.area.size());
@@ -106,16 +106,16 @@ std::map<FileKey, std::string> NamesOf(const std::vector<ProcessFacts>& job) {
 }
 
 // The mappings of one deleted file.
-struct NamelessFile {
-  SharedAreas shared;
-  std::vector<AreaOfProcess> own;  // private ones
+struct DeletedFileMappings {
+  SharedMappingGroup shared;
+  std::vector<ProcessMapping> own;  // private ones
 };
 
 // Groups the mappings of deleted files by file. Shared ones whose file has
 // another hard link are added to `plan` instead.
-std::map<FileKey, NamelessFile> SortDeleted(
+std::map<FileKey, DeletedFileMappings> SortDeleted(
     const std::vector<ProcessFacts>& job, ConversionPlan& plan) {
-  std::map<FileKey, NamelessFile> files;
+  std::map<FileKey, DeletedFileMappings> files;
   const auto names = NamesOf(job);
   for (const auto& process : job) {
     for (const auto& area : process.areas) {
@@ -134,7 +134,7 @@ std::map<FileKey, NamelessFile> SortDeleted(
   return files;
 }
 
-void PlanShared(SharedAreas areas, const Descriptor& descriptor, bool is_open,
+void PlanShared(SharedMappingGroup areas, const Descriptor& descriptor, bool is_open,
                 bool is_put_aside, ConversionPlan& plan) {
   for (const auto& one : areas) {
     if (is_open || is_put_aside) {

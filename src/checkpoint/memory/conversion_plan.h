@@ -14,17 +14,17 @@
 
 namespace ssi::checkpoint {
 
-struct AreaOfProcess {
+struct ProcessMapping {
   HostPid pid{};
   Vma area;
 };
 
 // All mappings of one shared memory object.
-using SharedAreas = std::vector<AreaOfProcess>;
+using SharedMappingGroup = std::vector<ProcessMapping>;
 
 // Shared memory that is unmapped while CRIU runs.
-struct PutAside {
-  SharedAreas areas;
+struct UnmappedMemory {
+  SharedMappingGroup areas;
   // The fd at which the first process holds a copy of the contents until they
   // are remapped; -1 if the file is already open.
   int fd = -1;
@@ -33,7 +33,7 @@ struct PutAside {
 // Shared memory that was mapped through a path that has since been unlinked.
 // Other processes of the job may use or later open the same file as `name`.
 struct Renamed {
-  AreaOfProcess one;
+  ProcessMapping one;
   std::string name;
 };
 
@@ -43,16 +43,16 @@ struct ConversionPlan {
   // Shared mappings of deleted files (POSIX semaphores, Python's arenas),
   // grouped by file. CRIU cannot open such a file, so it is replaced by a
   // memfd, which CRIU saves as anonymous shared memory.
-  std::vector<SharedAreas> shared;
+  std::vector<SharedMappingGroup> shared;
   // Large shared memory. CRIU reads every page of a mapping, which takes
   // seconds and allocates the missing ones; in an open file it skips holes.
-  std::vector<PutAside> aside;
+  std::vector<UnmappedMemory> aside;
   // Private mappings of deleted files: replaced libraries, which CRIU cannot
   // open, and memfds, whose contents it loses. They become anonymous memory.
-  std::vector<AreaOfProcess> own;
+  std::vector<ProcessMapping> own;
   // Like `own`, but the job can still write to the file, which shows through in
   // all unmodified pages. Only the modified pages become anonymous memory.
-  std::vector<AreaOfProcess> partly_own;
+  std::vector<ProcessMapping> partly_own;
   // Mappings of files that are also open. Both CRIU and the conversion split
   // these into two unrelated objects, which must be rejoined.
   std::vector<Repair> repairs;

@@ -49,7 +49,7 @@ Status TakeContents(std::uint64_t at, std::span<const std::byte> piece,
 }
 
 // Reads all non-zero pages. Skips pages past EOF, which are inaccessible.
-Status ReadArea(const AreaOfProcess& from, const TakeBytes& take) {
+Status ReadArea(const ProcessMapping& from, const TakeBytes& take) {
   SSI_ASSIGN(MemoryFile memory, MemoryFile::Open(from.pid));
   std::vector<std::byte> buffer(kPiece);
   for (std::uint64_t at = 0; at < from.area.size();) {
@@ -70,7 +70,7 @@ Status ReadArea(const AreaOfProcess& from, const TakeBytes& take) {
 
 // Reads the modified pages of a private mapping, including zero pages, since
 // the file would otherwise show through.
-Status ReadWritten(const AreaOfProcess& from, const TakeBytes& take) {
+Status ReadWritten(const ProcessMapping& from, const TakeBytes& take) {
   SSI_ASSIGN(auto scanner, PageScanner::Open(from.pid));
   ScannedPages pages;
   SSI_TRY(scanner.Scan(from.area, pages));
@@ -86,11 +86,11 @@ Status ReadWritten(const AreaOfProcess& from, const TakeBytes& take) {
   return {};
 }
 
-using ReadBytes = Status (*)(const AreaOfProcess&, const TakeBytes&);
+using ReadBytes = Status (*)(const ProcessMapping&, const TakeBytes&);
 
 // Replaces `one` with a private mapping of `fd` (anonymous if negative) that
 // holds the data that `read` yields.
-Status MapOwn(HeldProcess& process, const AreaOfProcess& one, ReadBytes read,
+Status RemapPrivate(HeldProcess& process, const ProcessMapping& one, ReadBytes read,
               int fd) {
   const bool of_file = fd >= 0;
   SSI_ASSIGN(RemoteAddr fresh,
@@ -105,16 +105,16 @@ Status MapOwn(HeldProcess& process, const AreaOfProcess& one, ReadBytes read,
                          RemoteAddr{one.area.start});
 }
 
-Status MakeOwn(const AreaOfProcess& one, ReadBytes read) {
+Status MakeAnonymous(const ProcessMapping& one, ReadBytes read) {
   SSI_ASSIGN(auto process, HeldProcess::Hold(one.pid));
-  return MapOwn(*process, one, read, -1);
+  return RemapPrivate(*process, one, read, -1);
 }
 
-// Undoes MakeOwn: maps `file` again, keeping the modified pages.
-Status ShowFileAgain(const AreaOfProcess& one, const std::string& file) {
+// Undoes MakeAnonymous: maps `file` again, keeping the modified pages.
+Status RemapFilePrivate(const ProcessMapping& one, const std::string& file) {
   SSI_ASSIGN(auto process, HeldProcess::Hold(one.pid));
   SSI_ASSIGN(int fd, process->Open(file, O_RDONLY));
-  SSI_TRY(MapOwn(*process, one, ReadWritten, fd));
+  SSI_TRY(RemapPrivate(*process, one, ReadWritten, fd));
   return process->Close(fd);
 }
 
@@ -124,7 +124,7 @@ bool Covers(const Vma& area, const Vma& other) {
 }
 
 // Copies the mapped parts of a file to the same offsets in `fd`.
-Status Fill(int fd, const SharedAreas& areas) {
+Status Fill(int fd, const SharedMappingGroup& areas) {
   std::uint64_t end = 0;
   for (const auto& one : areas) {
     end = std::max(end, one.area.offset + one.area.size());
@@ -172,7 +172,7 @@ Status MapOver(HostPid pid, const Vma& area, const std::string& file) {
   return process->Close(*fd);
 }
 
-Status MapOverAll(const SharedAreas& areas, const std::string& file) {
+Status MapOverAll(const SharedMappingGroup& areas, const std::string& file) {
   for (const auto& one : areas) {
     SSI_TRY(MapOver(one.pid, one.area, file));
   }
@@ -181,7 +181,7 @@ Status MapOverAll(const SharedAreas& areas, const std::string& file) {
 
 // Moves the memory to a memfd, which the first process holds open until all
 // have mapped it.
-Status MakeSharedMemory(const SharedAreas& areas) {
+Status MakeSharedMemory(const SharedMappingGroup& areas) {
   HostPid first = areas.front().pid;
   int fd = -1;
   {
@@ -236,7 +236,7 @@ class NamedFile {
 };
 
 // On success the first process has a complete copy open; on failure, none.
-Status CopyAside(const PutAside& memory) {
+Status CopyToOpenFile(const UnmappedMemory& memory) {
   SSI_ASSIGN(NamedFile file, NamedFile::Make());
   SSI_TRY(Fill(file.fd(), memory.areas));
   SSI_ASSIGN(auto process, HeldProcess::Hold(memory.areas.front().pid));
@@ -249,7 +249,7 @@ Status CopyAside(const PutAside& memory) {
 }
 
 // Keeps the address range reserved.
-Status Unmap(const AreaOfProcess& one) {
+Status Unmap(const ProcessMapping& one) {
   SSI_ASSIGN(auto process, HeldProcess::Hold(one.pid));
   SSI_TRY(process->Map(RemoteAddr{one.area.start}, one.area.size(), PROT_NONE,
                        MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE | MAP_FIXED,
@@ -268,13 +268,13 @@ Status MakeRepair(const Repair& repair) {
   area.offset = repair.offset();
   area.prot = static_cast<std::uint8_t>(repair.protection());
   return repair.is_private()
-             ? ShowFileAgain({HostPid{repair.pid()}, area}, file)
+             ? RemapFilePrivate({HostPid{repair.pid()}, area}, file)
              : MapOver(HostPid{repair.pid()}, area, file);
 }
 
 }  // namespace
 
-Status MapByNames(const std::vector<Renamed>& areas) {
+Status RemapByPath(const std::vector<Renamed>& areas) {
   for (const auto& [one, name] : areas) {
     SSI_TRY(MapOver(one.pid, one.area, name));
   }
@@ -283,17 +283,17 @@ Status MapByNames(const std::vector<Renamed>& areas) {
 
 Status Convert(const ConversionPlan& plan) {
   for (const auto& one : plan.own) {
-    SSI_TRY(MakeOwn(one, ReadArea));
+    SSI_TRY(MakeAnonymous(one, ReadArea));
   }
   for (const auto& one : plan.partly_own) {
-    SSI_TRY(MakeOwn(one, ReadWritten));
+    SSI_TRY(MakeAnonymous(one, ReadWritten));
   }
   for (const auto& areas : plan.shared) {
     SSI_TRY(MakeSharedMemory(areas));
   }
   for (const auto& memory : plan.aside) {
     if (memory.fd >= 0) {
-      SSI_TRY(CopyAside(memory));
+      SSI_TRY(CopyToOpenFile(memory));
     }
     for (const auto& one : memory.areas) {
       SSI_TRY(Unmap(one));

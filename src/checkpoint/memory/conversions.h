@@ -17,7 +17,7 @@ namespace ssi::checkpoint {
 
 // Remaps the memory through its remaining paths. Call before SaveFiles, which
 // finds these files by path.
-Status MapByNames(const std::vector<Renamed>& areas);
+Status RemapByPath(const std::vector<Renamed>& areas);
 
 // The changes are invisible to the job, so it can resume after a partial
 // failure, but only after MakeRepairs: until then a file's mappings and fds

@@ -121,7 +121,7 @@ ForkSnapshot::~ForkSnapshot() {
   }
 }
 
-Status ForkSnapshot::CheckLives() const {
+Status ForkSnapshot::CheckAlive() const {
   return HasEnded(process_, 0)
              ? Fail(ErrorCode::kRetry,
                     "memory is short: the copy of a process that the "
@@ -140,7 +140,7 @@ Result<std::vector<MemoryRun>> ForkSnapshot::ContentsOf(
     return {};
   };
   const Status scanned = scan();
-  SSI_TRY(CheckLives());
+  SSI_TRY(CheckAlive());
   SSI_TRY(scanned);
   return std::move(pages.contents);
 }
@@ -158,7 +158,7 @@ bool ForkSnapshot::HasContents(std::uint64_t address) const {
 Status ForkSnapshot::Read(std::uint64_t address, std::span<std::byte> out) const {
   const std::size_t read = ReadMemoryPrefix(pid_, RemoteAddr{address}, out);
   auto rest = memory_.Read(RemoteAddr{address + read}, out.subspan(read));
-  SSI_TRY(CheckLives());
+  SSI_TRY(CheckAlive());
   return rest;
 }
 

@@ -1,5 +1,5 @@
 // Copy-on-write snapshot of a process's memory, taken by injecting a fork into
-// it (fork_snapshot_code.S). LatePages reads the snapshot after the job has
+// it (fork_snapshot_code.S). SnapshotPages reads the snapshot after the job has
 // resumed.
 #ifndef SSI_CHECKPOINT_MEMORY_FORK_SNAPSHOT_H_
 #define SSI_CHECKPOINT_MEMORY_FORK_SNAPSHOT_H_
@@ -18,7 +18,7 @@ namespace ssi::checkpoint {
 
 // The snapshot is a process that never runs the program's code.
 //
-// Owner:      LatePages, inside the job's namespaces.
+// Owner:      SnapshotPages, inside the job's namespaces.
 // Threads:    created on the tracer thread, with the job stopped by SIGSTOP;
 //             then any.
 // Invariants: it is a child of the namespace's init, has no fds and has its own
@@ -51,7 +51,7 @@ class ForkSnapshot {
       : pid_(pid), process_(std::move(process)), memory_(std::move(memory)) {}
 
   // Fails if the snapshot has died, which invalidates the data just read.
-  [[nodiscard]] Status CheckLives() const;
+  [[nodiscard]] Status CheckAlive() const;
 
   HostPid pid_;
   UniqueFd process_;  // a pidfd

@@ -10,7 +10,7 @@
 
 namespace ssi::checkpoint {
 
-enum class MemoryWord : std::uint32_t {
+enum class MemoryFrameType : std::uint32_t {
   // Sent during and after pre-copy; the last frame for a page wins:
   kPages = 1,  // their contents follow
   kZeros,      // pages of zeros
@@ -21,7 +21,7 @@ enum class MemoryWord : std::uint32_t {
 };
 
 struct MemoryFrame {
-  MemoryWord word{};
+  MemoryFrameType word{};
   std::int32_t process = 0;  // pid in the job's namespace
   std::uint64_t address = 0;
   std::uint64_t size = 0;
@@ -29,7 +29,7 @@ struct MemoryFrame {
 static_assert(sizeof(MemoryFrame) == 24);
 
 // A kPages or kZeros frame never crosses a multiple of this size.
-constexpr std::uint64_t kMostInFrame = std::uint64_t{256} << 10;
+constexpr std::uint64_t kMaxMemoryFrameBytes = std::uint64_t{256} << 10;
 
 // Fails with kProtocol if the header is malformed.
 Status CheckFrame(const MemoryFrame& frame);

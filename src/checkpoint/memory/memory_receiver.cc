@@ -65,14 +65,14 @@ Status Put(const Piece& piece) {
       page = std::max(end, page + 1);
     }
   }
-  MemoryStore::GiveBack(chunk);
+  MemoryStore::FreeChunk(chunk);
   return {};
 }
 
 // Runs in parallel, since the kernel's page allocation dominates the time.
 Status PutAll(const std::vector<Piece>& pieces) {
-  constexpr std::size_t kMostThreads = 4;
-  constexpr std::size_t kWorthThread = 8;  // pieces
+  constexpr std::size_t kMaxWriterThreads = 4;
+  constexpr std::size_t kMinPiecesPerThread = 8;  // pieces
   std::atomic<std::size_t> next = 0;
   std::mutex mutex;
   Status status;
@@ -86,7 +86,7 @@ Status PutAll(const std::vector<Piece>& pieces) {
     }
   };
   const std::size_t count =
-      std::min({kMostThreads, pieces.size() / kWorthThread,
+      std::min({kMaxWriterThreads, pieces.size() / kMinPiecesPerThread,
                 std::size_t{std::thread::hardware_concurrency()}});
   {
     std::vector<std::jthread> others;
@@ -130,7 +130,7 @@ Status MemoryReceiver::Receive(const Read& read) {
     SSI_TRY(read(std::as_writable_bytes(std::span(&frame, 1))));
     SSI_TRY(CheckFrame(frame));
     received_ += sizeof frame;
-    if (frame.word == MemoryWord::kEnd) {
+    if (frame.word == MemoryFrameType::kEnd) {
       return {};
     }
     SSI_TRY(Take(frame, read));
@@ -140,20 +140,20 @@ Status MemoryReceiver::Receive(const Read& read) {
 Status MemoryReceiver::Take(const MemoryFrame& frame, const Read& read) {
   const MemoryRun run{frame.address, frame.size};
   switch (frame.word) {
-    case MemoryWord::kPages: {
+    case MemoryFrameType::kPages: {
       SSI_ASSIGN(auto pages, store_.Add(frame.process, run));
       SSI_TRY(read(pages));
       received_ += pages.size();
       return {};
     }
-    case MemoryWord::kZeros:
+    case MemoryFrameType::kZeros:
       return store_.AddZeros(frame.process, run);
-    case MemoryWord::kForget:
+    case MemoryFrameType::kForget:
       store_.Forget(frame.process, run);
       return {};
-    case MemoryWord::kContents:
+    case MemoryFrameType::kContents:
       return AddContents(frame);
-    case MemoryWord::kEnd:
+    case MemoryFrameType::kEnd:
       break;
   }
   return {};
@@ -163,13 +163,13 @@ Status MemoryReceiver::AddContents(const MemoryFrame& frame) {
   auto& runs = contents_[frame.process];
   const std::uint64_t end =
       runs.empty() ? 0 : runs.back().address + runs.back().size;
-  if (frame.address < end || frame.size > most_contents_ ||
+  if (frame.address < end || frame.size > contents_budget_ ||
       !store_.Has(frame.process, {frame.address, frame.size})) {
     return Fail(ErrorCode::kProtocol,
                 "pages of process {} have not come with the others",
                 frame.process);
   }
-  most_contents_ -= frame.size;
+  contents_budget_ -= frame.size;
   runs.push_back({frame.address, frame.size});
   return {};
 }

@@ -39,7 +39,7 @@ class MemoryReceiver {
   using Read = std::function<Status(std::span<std::byte>)>;
   // `limit` is the job's memory limit on this node, in bytes.
   explicit MemoryReceiver(std::uint64_t limit)
-      : store_(limit), most_contents_(limit) {}
+      : store_(limit), contents_budget_(limit) {}
 
   Status Receive(const Read& read);
   // `processes` are the restored job's pids in this process's namespace.
@@ -53,7 +53,7 @@ class MemoryReceiver {
   Status AddContents(const MemoryFrame& frame);
 
   MemoryStore store_;
-  std::uint64_t most_contents_;
+  std::uint64_t contents_budget_;
   std::map<std::int32_t, std::vector<MemoryRun>> contents_;
   std::atomic<std::uint64_t> received_ = 0;
 };

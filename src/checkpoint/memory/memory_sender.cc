@@ -31,7 +31,7 @@ Status ReadPiece(HostPid pid, std::uint64_t address, std::span<std::byte> out) {
 }  // namespace
 
 MemorySender::MemorySender(Write write)
-    : write_(std::move(write)), buffer_(sizeof(MemoryFrame) + kMostInFrame) {}
+    : write_(std::move(write)), buffer_(sizeof(MemoryFrame) + kMaxMemoryFrameBytes) {}
 
 const MemorySender::Process* MemorySender::Find(HostPid pid) const {
   auto found = std::ranges::find(processes_, pid, &Process::pid);
@@ -63,16 +63,16 @@ Result<MemorySender::Round> MemorySender::SendRound() {
   for (auto& process : processes_) {
     // Without tracking all pages count as dirty and would be sent again.
     if (process.rounds.tracks()) {
-      SSI_TRY(SendWritten(process, round));
+      SSI_TRY(SendDirtyPages(process, round));
     }
   }
   round.took = std::chrono::steady_clock::now() - begin;
   return round;
 }
 
-Status MemorySender::SendWritten(Process& process, Round& round) {
+Status MemorySender::SendDirtyPages(Process& process, Round& round) {
   const auto [gone, written] = process.rounds.Take();
-  SSI_TRY(SendHeads(MemoryWord::kForget, process.pid, gone));
+  SSI_TRY(SendHeaders(MemoryFrameType::kForget, process.pid, gone));
   round.written += SizeOf(written);
   std::vector<MemoryRun> unread;
   SSI_TRY(SendPages(process.pid, written, unread));
@@ -105,7 +105,7 @@ Result<std::uint64_t> MemorySender::SendRest() {
   for (const auto& process : processes_) {
     SSI_TRY(SendRestOf(process, rest));
   }
-  const MemoryFrame end{MemoryWord::kEnd};
+  const MemoryFrame end{MemoryFrameType::kEnd};
   SSI_TRY(write_(std::as_bytes(std::span(&end, 1))));
   return rest;
 }
@@ -119,12 +119,12 @@ Status MemorySender::SendRestOf(const Process& process, std::uint64_t& rest) {
     return Fail(ErrorCode::kSystem, "memory of process {} cannot be read",
                 Raw(process.pid));
   }
-  return SendHeads(MemoryWord::kContents, process.pid, pages.contents);
+  return SendHeaders(MemoryFrameType::kContents, process.pid, pages.contents);
 }
 
 // ---- frames -----------------------------------------------------------------
 
-Status MemorySender::SendHeads(MemoryWord word, HostPid pid,
+Status MemorySender::SendHeaders(MemoryFrameType word, HostPid pid,
                                const std::vector<MemoryRun>& runs) {
   std::vector<MemoryFrame> frames;
   frames.reserve(runs.size());
@@ -140,7 +140,7 @@ Status MemorySender::SendPages(HostPid pid, const std::vector<MemoryRun>& runs,
     const std::uint64_t end = run.address + run.size;
     for (std::uint64_t at = run.address; at < end;) {
       const std::uint64_t next =
-          std::min(end, at / kMostInFrame * kMostInFrame + kMostInFrame);
+          std::min(end, at / kMaxMemoryFrameBytes * kMaxMemoryFrameBytes + kMaxMemoryFrameBytes);
       const std::size_t size = next - at;
       auto pages = std::span(buffer_).subspan(sizeof(MemoryFrame), size);
       if (ReadPiece(pid, at, pages)) {
@@ -168,7 +168,7 @@ Status MemorySender::SendPiece(HostPid pid, std::uint64_t address,
     while (end < size && is_zero(end) == zero) {
       end += kPageSize;
     }
-    const MemoryFrame head{zero ? MemoryWord::kZeros : MemoryWord::kPages,
+    const MemoryFrame head{zero ? MemoryFrameType::kZeros : MemoryFrameType::kPages,
                            Raw(pid), address + begin, end - begin};
     std::memcpy(buffer_.data() + begin, &head, sizeof head);
     const std::size_t sent = sizeof head + (zero ? 0 : end - begin);

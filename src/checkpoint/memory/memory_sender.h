@@ -68,13 +68,13 @@ class MemorySender {
   };
 
   [[nodiscard]] const Process* Find(HostPid pid) const;
-  Status SendWritten(Process& process, Round& round);
+  Status SendDirtyPages(Process& process, Round& round);
   Status SendRestOf(const Process& process, std::uint64_t& rest);
   // Adds unreadable ranges to `unread`.
   Status SendPages(HostPid pid, const std::vector<MemoryRun>& runs,
                    std::vector<MemoryRun>& unread);
   Status SendPiece(HostPid pid, std::uint64_t address, std::size_t size);
-  Status SendHeads(MemoryWord word, HostPid pid,
+  Status SendHeaders(MemoryFrameType word, HostPid pid,
                    const std::vector<MemoryRun>& runs);
 
   Write write_;

@@ -66,7 +66,7 @@ Status MemoryStore::CheckLimit() const {
 
 // Each block has a spare chunk for huge page alignment. MADV_DONTFORK keeps
 // children from pinning pages that are freed here.
-Status MemoryStore::MakeRoom(Chunk& chunk, bool huge) {
+Status MemoryStore::AllocateChunk(Chunk& chunk, bool huge) {
   auto& free = free_[huge ? 0 : 1];
   if (free.empty()) {
     void* made = ::mmap(nullptr, kBlock + kChunk, PROT_READ | PROT_WRITE,
@@ -96,7 +96,7 @@ Result<std::span<std::byte>> MemoryStore::Add(std::int32_t process,
   const Flags pages = FlagsOf(run, start);
   used_ -= CostOf(chunk);
   if (chunk.data == nullptr) {
-    SSI_TRY(MakeRoom(chunk, run.size >= kDense));
+    SSI_TRY(AllocateChunk(chunk, run.size >= kDense));
   }
   chunk.there |= pages;
   chunk.zeros &= ~pages;
@@ -114,7 +114,7 @@ Status MemoryStore::AddZeros(std::int32_t process, const MemoryRun& run) {
   return CheckLimit();
 }
 
-void MemoryStore::GiveBack(const Chunk& chunk) {
+void MemoryStore::FreeChunk(const Chunk& chunk) {
   if (chunk.data != nullptr) {
     ::madvise(chunk.data, kChunk, MADV_DONTNEED);
   }
@@ -136,7 +136,7 @@ void MemoryStore::Forget(std::int32_t process, const MemoryRun& run) {
     }
     used_ -= CostOf(chunk);
     if (chunk.data != nullptr) {
-      GiveBack(chunk);
+      FreeChunk(chunk);
       free_[chunk.huge ? 0 : 1].push_back(chunk.data);
     }
     at = chunks.erase(at);

@@ -55,13 +55,13 @@ class MemoryStore {
   [[nodiscard]] const Chunk* Find(std::int32_t process,
                                   std::uint64_t address) const;
   // Frees the chunk's memory. The chunk must not be used afterwards.
-  static void GiveBack(const Chunk& chunk);
+  static void FreeChunk(const Chunk& chunk);
 
  private:
   using Chunks = std::map<std::uint64_t, Chunk>;  // by address
 
   Chunk& ChunkFor(std::int32_t process, std::uint64_t address);
-  Status MakeRoom(Chunk& chunk, bool huge);
+  Status AllocateChunk(Chunk& chunk, bool huge);
   [[nodiscard]] Status CheckLimit() const;
 
   std::uint64_t limit_;

@@ -1,5 +1,5 @@
 // Streaming zstd compression into an open file. Used by packing.cc and
-// LatePages to write a checkpoint's images.
+// SnapshotPages to write a checkpoint's images.
 #ifndef SSI_CHECKPOINT_STORE_COMPRESSOR_H_
 #define SSI_CHECKPOINT_STORE_COMPRESSOR_H_
 

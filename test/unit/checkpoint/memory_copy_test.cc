@@ -57,18 +57,18 @@ ErrorCode Hear(const std::vector<Said>& all) {
 }
 
 constexpr std::uint64_t kAt = 0x7f00'0000'0000;
-constexpr auto kPages = MemoryWord::kPages;
-constexpr auto kContents = MemoryWord::kContents;
+constexpr auto kPages = MemoryFrameType::kPages;
+constexpr auto kContents = MemoryFrameType::kContents;
 
 TEST_CASE("a receiver refuses invalid input") {
   const Said pages = {{kPages, 7, kAt, 0x2000}, 0x2000};
   const MemoryFrame bad = GENERATE(
-      MemoryFrame{MemoryWord{0}, 7, kAt, 0x1000},
-      MemoryFrame{MemoryWord{6}, 7, kAt, 0x1000},
+      MemoryFrame{MemoryFrameType{0}, 7, kAt, 0x1000},
+      MemoryFrame{MemoryFrameType{6}, 7, kAt, 0x1000},
       MemoryFrame{kPages, 0, kAt, 0x1000}, MemoryFrame{kPages, 7, kAt, 0},
       MemoryFrame{kPages, 7, kAt + 8, 0x1000},
       MemoryFrame{kPages, 7, kAt, 0x1001},
-      MemoryFrame{kPages, 7, kAt + 0x1000, kMostInFrame},
+      MemoryFrame{kPages, 7, kAt + 0x1000, kMaxMemoryFrameBytes},
       MemoryFrame{kPages, 7, ~std::uint64_t{0xfff}, 0x1000},
       MemoryFrame{kContents, 7, 0x1000, std::uint64_t{1} << 56},
       // Pages that have not come, or come twice.
@@ -84,7 +84,7 @@ TEST_CASE("a receiver enforces its limit and detects a truncated stream") {
   std::vector<Said> much;
   for (std::uint64_t i = 0; i < 3; ++i) {
     much.push_back(
-        {{kPages, 7, kAt + i * 2 * kMiB, kMostInFrame}, kMostInFrame});
+        {{kPages, 7, kAt + i * 2 * kMiB, kMaxMemoryFrameBytes}, kMaxMemoryFrameBytes});
   }
   CHECK(Hear(much) == ErrorCode::kDenied);
   CHECK(Hear({{{kPages, 7, kAt, 0x2000}, 0x1000}}) == ErrorCode::kGone);

@@ -1,4 +1,4 @@
-#include "checkpoint/memory/late_pages.h"
+#include "checkpoint/memory/snapshot_pages.h"
 
 #include <fcntl.h>
 #include <unistd.h>
@@ -19,11 +19,11 @@ namespace ssi::checkpoint {
 
 namespace {
 
-constexpr std::uint64_t kLatePiece = std::uint64_t{1} << 20;
+constexpr std::uint64_t kSnapshotReadSize = std::uint64_t{1} << 20;
 
 // Returns the large mappings whose contents the snapshot has: a fork may omit
 // or wipe a mapping.
-Result<std::vector<Vma>> KeptAreas(HostPid process, const ForkSnapshot& snapshot) {
+Result<std::vector<Vma>> SnapshotMappings(HostPid process, const ForkSnapshot& snapshot) {
   SSI_ASSIGN(auto scanner, PageScanner::Open(process));
   SSI_ASSIGN(auto areas, snapshot.Areas());
   std::vector<Vma> kept;
@@ -60,10 +60,10 @@ std::vector<Part> InOrder(const std::vector<MemoryRun>& written,
 
 Status Pack(const std::vector<Part>& parts, int written, const ForkSnapshot& snapshot,
             Compressor& packed) {
-  std::vector<std::byte> buffer(kLatePiece);
+  std::vector<std::byte> buffer(kSnapshotReadSize);
   for (const auto& [run, kept] : parts) {
-    for (std::uint64_t at = 0; at < run.size; at += kLatePiece) {
-      auto data = std::span(buffer).first(std::min(kLatePiece, run.size - at));
+    for (std::uint64_t at = 0; at < run.size; at += kSnapshotReadSize) {
+      auto data = std::span(buffer).first(std::min(kSnapshotReadSize, run.size - at));
       SSI_TRY(kept ? snapshot.Read(run.address + at, data)
                    : ReadAll(written, data.data(), data.size()));
       SSI_TRY(packed.Add(data));
@@ -74,12 +74,12 @@ Status Pack(const std::vector<Part>& parts, int written, const ForkSnapshot& sna
 
 }  // namespace
 
-Result<LatePages> LatePages::Begin(const std::vector<HostPid>& job,
+Result<SnapshotPages> SnapshotPages::Begin(const std::vector<HostPid>& job,
                                    PreparedDump& dump) {
-  LatePages pages(dump.images());
+  SnapshotPages pages(dump.images());
   for (HostPid pid : job) {
     SSI_ASSIGN(ForkSnapshot snapshot, ForkSnapshot::Of(pid));
-    SSI_ASSIGN(auto kept, KeptAreas(pid, snapshot));
+    SSI_ASSIGN(auto kept, SnapshotMappings(pid, snapshot));
     pages.processes_.push_back({pid, std::move(snapshot), std::move(kept)});
   }
   // Done last: once pages are hidden, CRIU can no longer write them.
@@ -90,7 +90,7 @@ Result<LatePages> LatePages::Begin(const std::vector<HostPid>& job,
 }
 
 // Largest first: copy-on-write uses extra memory until a snapshot is written.
-Status LatePages::Write() {
+Status SnapshotPages::Write() {
   processes_.sort([](const auto& a, const auto& b) {
     return SizeOf(RunsOf(a.kept)) > SizeOf(RunsOf(b.kept));
   });
@@ -101,7 +101,7 @@ Status LatePages::Write() {
   return {};
 }
 
-Status LatePages::WriteOf(const Process& process) const {
+Status SnapshotPages::WriteOf(const Process& process) const {
   const std::string map_path =
       fmt::format("{}/pagemap-{}.img", images_, Raw(process.pid));
   SSI_ASSIGN(Pagemap map, ReadPagemap(map_path));

@@ -2,8 +2,8 @@
 // resumed, which shortens the downtime. The pages are hidden from CRIU and read
 // from fork snapshots; the result is an ordinary image. Used by TakeCheckpoint
 // and FinishCheckpoint.
-#ifndef SSI_CHECKPOINT_MEMORY_LATE_PAGES_H_
-#define SSI_CHECKPOINT_MEMORY_LATE_PAGES_H_
+#ifndef SSI_CHECKPOINT_MEMORY_SNAPSHOT_PAGES_H_
+#define SSI_CHECKPOINT_MEMORY_SNAPSHOT_PAGES_H_
 
 #include <list>
 #include <string>
@@ -23,11 +23,11 @@ namespace ssi::checkpoint {
 // Threads:    one at a time: Begin() on the tracer thread, Write() on any.
 // Invariants: the job must stay stopped from Begin() until CRIU has dumped it.
 // Errors:     leave the job unaffected, but the images unusable.
-class LatePages {
+class SnapshotPages {
  public:
   // Call before the dump. After an error, CRIU can still write all pages
   // itself.
-  static Result<LatePages> Begin(const std::vector<HostPid>& job,
+  static Result<SnapshotPages> Begin(const std::vector<HostPid>& job,
                                  PreparedDump& dump);
   // Writes all pages, compressed (packing.h), and kills the snapshots.
   Status Write();
@@ -39,7 +39,7 @@ class LatePages {
     std::vector<Vma> kept;  // mappings hidden from CRIU
   };
 
-  explicit LatePages(std::string images) : images_(std::move(images)) {}
+  explicit SnapshotPages(std::string images) : images_(std::move(images)) {}
   [[nodiscard]] Status WriteOf(const Process& process) const;
 
   std::string images_;
@@ -48,4 +48,4 @@ class LatePages {
 
 }  // namespace ssi::checkpoint
 
-#endif  // SSI_CHECKPOINT_MEMORY_LATE_PAGES_H_
+#endif  // SSI_CHECKPOINT_MEMORY_SNAPSHOT_PAGES_H_
