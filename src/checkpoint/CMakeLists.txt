@@ -32,7 +32,7 @@ protobuf_generate(TARGET ssi_checkpoint_messages LANGUAGE cpp
 
 ssi_library(checkpoint COLD
   SOURCES
-    processes/adopted_strays.cc
+    processes/proc_overlay.cc
     checkpoint.cc
     store/compressor.cc
     sockets/connections.cc
@@ -54,7 +54,7 @@ ssi_library(checkpoint COLD
     processes/held_process.cc
     criu/hidden_areas.cc
     criu/hidden_areas_blob.S
-    processes/hidden_ends.cc
+    processes/zombie_status.cc
     obstacles.cc
     files/job_files.cc
     space/job_init_blob.S
@@ -103,7 +103,7 @@ ssi_library(checkpoint COLD
     files/restore_programs.cc
     space/time_namespace.cc
     space/namespace_criu_launcher.cc
-    processes/still_job.cc
+    processes/stopped_job.cc
     processes/stop_notices.cc
     store/store.cc
     streams/streams.cc

@@ -16,7 +16,7 @@
 #include "base/unique_fd.h"
 #include "checkpoint/checkpoint.h"
 #include "checkpoint/criu/kerndat_cache.h"
-#include "checkpoint/processes/still_job.h"
+#include "checkpoint/processes/stopped_job.h"
 #include "checkpoint/restart.h"
 #include "checkpoint/space/job_namespaces.h"
 #include "checkpoint/space/namespace_criu_launcher.h"
@@ -85,7 +85,7 @@ Status SaveTrial(const std::string& criu, Store& store) {
   SSI_TRY(PrepareCheckpoint(store, root, unused));
   SSI_ASSIGN(auto begun, BeginCheckpoint(store, place, root));
   SSI_TRY(begun.dump->AwaitReady());
-  SSI_ASSIGN(auto still, StillJob::Stop(root, std::chrono::seconds(1)));
+  SSI_ASSIGN(auto still, StoppedJob::Stop(root, std::chrono::seconds(1)));
   SSI_ASSIGN(auto taken,
              TakeCheckpoint(store, std::move(begun), root, {}, {}, {}));
   return FinishCheckpoint(store, std::move(taken), 1);
@@ -109,7 +109,7 @@ Status RestoreTrial(const std::string& criu, Store& store, unsigned number,
   }
   NamespaceCriuLauncher place(criu);
   SSI_ASSIGN(HostPid root, RestoreJob(store, number, manifest, place, given));
-  LetGoOn(root);
+  ResumeRestoredJob(root);
   SSI_TRY(
       WriteAll(streams.input.in.get(), kTrialInput.data(), kTrialInput.size()));
   return streams.Expect(kTrialAnswer);

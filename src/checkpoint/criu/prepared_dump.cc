@@ -5,7 +5,7 @@
 #include <algorithm>
 
 #include "checkpoint/criu/kerndat_cache.h"
-#include "checkpoint/processes/adopted_strays.h"
+#include "checkpoint/processes/proc_overlay.h"
 
 namespace ssi::checkpoint {
 
@@ -34,14 +34,14 @@ PreparedDump::~PreparedDump() {
   place_.WaitForCriu();
 }
 
-// CRIU sees orphans as they were when it started (AdoptedStrays), which is
+// CRIU sees orphans as they were when it started (ProcOverlay), which is
 // accurate only if the job was already stopped then.
 Status PreparedDump::JobIsStopped(const std::vector<std::string>& terminals) {
   const bool knows_all =
       std::ranges::all_of(terminals, [this](const auto& terminal) {
         return std::ranges::find(terminals_, terminal) != terminals_.end();
       });
-  if (knows_all && !HasStrays(HostPid{::getpid()}, root_)) {
+  if (knows_all && !NeedsProcOverlay(HostPid{::getpid()}, root_)) {
     return {};
   }
   criu_.reset();  // makes CRIU exit

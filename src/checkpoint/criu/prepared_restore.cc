@@ -7,7 +7,7 @@
 
 #include "checkpoint/criu/kerndat_cache.h"
 #include "checkpoint/processes/process_tree.h"
-#include "checkpoint/processes/still_job.h"
+#include "checkpoint/processes/stopped_job.h"
 
 namespace ssi::checkpoint {
 
@@ -21,7 +21,7 @@ Status AwaitStop(HostPid root) {
   constexpr std::chrono::seconds kRestoreStopTimeout{10};
   const auto end = std::chrono::steady_clock::now() + kRestoreStopTimeout;
   for (HostPid process : TreeBelow(root)) {
-    while (!IsStill(process)) {
+    while (!IsStoppedOrGone(process)) {
       if (std::chrono::steady_clock::now() > end) {
         return Fail(ErrorCode::kSystem, "restored process {} is not stopped",
                     Raw(process));

@@ -8,7 +8,7 @@
 #include <fmt/format.h>
 
 #include "base/files.h"
-#include "checkpoint/processes/still_job.h"
+#include "checkpoint/processes/stopped_job.h"
 #include "process/procfs/threads.h"
 #include "process/tracing/tracee.h"
 
@@ -104,7 +104,7 @@ void PollUntilUnlocked(const Lock& lock, Clock::time_point end) {
 bool StopsSoon(HostPid process) {
   constexpr std::chrono::seconds kSoon{2};
   const auto end = Clock::now() + kSoon;
-  while (!IsStill(process)) {
+  while (!IsStoppedOrGone(process)) {
     if (Clock::now() > end) {
       return false;
     }

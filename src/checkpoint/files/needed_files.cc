@@ -145,7 +145,7 @@ class FileSearch {
     for (const auto& area : *areas) {
       if (auto need = NeedOf(area)) {
         // Use the path under which it will be saved.
-        Add(OtherNameOf(area).value_or(area.name), *need, true);
+        Add(OtherLinkOf(area).value_or(area.name), *need, true);
       }
     }
   }

@@ -93,8 +93,8 @@ std::map<FileKey, std::string> NamesOf(const std::vector<ProcessFacts>& job) {
   for (const auto& process : job) {
     for (const auto& area : process.areas) {
       if (area.kind == Vma::Kind::kShared && area.inode != 0) {
-        auto other = process.other_names.find(area.start);
-        if (other != process.other_names.end()) {
+        auto other = process.other_links.find(area.start);
+        if (other != process.other_links.end()) {
           names.emplace(KeyOf(area), other->second);
         } else if (!area.Deleted()) {
           names.emplace(KeyOf(area), area.name);

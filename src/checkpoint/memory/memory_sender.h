@@ -24,7 +24,7 @@ namespace ssi::checkpoint {
 
 // The steps, in order:
 //
-//   Track      job stopped (StillJob): starts tracking dirty pages. Repeat
+//   Track      job stopped (StoppedJob): starts tracking dirty pages. Repeat
 //              if WantsToTrack.
 //   SendRound  job running: sends the pages dirtied since the last round.
 //              Repeat while IsWorthAnotherRound.

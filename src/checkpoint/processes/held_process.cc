@@ -10,7 +10,7 @@
 #include <span>
 #include <thread>
 
-#include "checkpoint/processes/still_job.h"
+#include "checkpoint/processes/stopped_job.h"
 #include "process/kernel.h"
 #include "process/memory/memory.h"
 #include "process/procfs/threads.h"
@@ -20,12 +20,12 @@ namespace ssi::checkpoint {
 
 namespace {
 
-constexpr std::uint64_t kSpaceSize = 4096;
+constexpr std::uint64_t kScratchPageSize = 4096;
 // Longer than the kernel needs. Bounded, since another process may send
 // SIGCONT.
-constexpr std::chrono::seconds kStopsAgain{1};
+constexpr std::chrono::seconds kRestopTimeout{1};
 // Sleeping beats yielding, which on a busy machine waits for other tasks.
-constexpr std::chrono::microseconds kBetweenHeldLooks{20};
+constexpr std::chrono::microseconds kHeldPollInterval{20};
 
 Result<RemoteAddr> SyscallInstructionOf(HostPid pid) {
   SSI_ASSIGN(auto areas, ReadVmaRanges(pid));
@@ -71,10 +71,10 @@ Result<std::unique_ptr<HeldProcess>> HeldProcess::HoldThread(HostPid thread) {
 }
 
 HeldProcess::~HeldProcess() {
-  if (Raw(space_) != 0) {
-    (void)injector_.Call(SYS_munmap, {Raw(space_), kSpaceSize});
+  if (Raw(scratch_page_) != 0) {
+    (void)injector_.Call(SYS_munmap, {Raw(scratch_page_), kScratchPageSize});
   }
-  if (goes_on_) {
+  if (resumes_) {
     // Drop any pending SIGSTOP that the injector has held back.
     (void)tracee_.SetRegisters(injector_.saved());
     (void)tracee_.SetSignalMask(injector_.saved_mask());
@@ -88,23 +88,23 @@ HeldProcess::~HeldProcess() {
   // The thread re-enters the group stop by itself before its next instruction
   // (kernel/ptrace.c, __ptrace_unlink). Wait for that, or an immediate check
   // such as CRIU's would see it running.
-  auto end = std::chrono::steady_clock::now() + kStopsAgain;
-  while (!goes_on_ && !IsStill(tracee_.pid()) &&
+  auto end = std::chrono::steady_clock::now() + kRestopTimeout;
+  while (!resumes_ && !IsStoppedOrGone(tracee_.pid()) &&
          std::chrono::steady_clock::now() < end) {
-    std::this_thread::sleep_for(kBetweenHeldLooks);
+    std::this_thread::sleep_for(kHeldPollInterval);
   }
 }
 
 Result<RemoteAddr> HeldProcess::Place(std::span<const std::byte> data) {
-  if (data.size() > kSpaceSize) {
+  if (data.size() > kScratchPageSize) {
     return Fail(ErrorCode::kInvalid, "{} bytes are too many", data.size());
   }
-  if (Raw(space_) == 0) {
-    SSI_ASSIGN(space_, Map(RemoteAddr{0}, kSpaceSize, PROT_READ | PROT_WRITE,
+  if (Raw(scratch_page_) == 0) {
+    SSI_ASSIGN(scratch_page_, Map(RemoteAddr{0}, kScratchPageSize, PROT_READ | PROT_WRITE,
                            MAP_PRIVATE | MAP_ANONYMOUS, -1, 0));
   }
-  SSI_TRY(WriteMemory(tracee_.pid(), space_, data));
-  return space_;
+  SSI_TRY(WriteMemory(tracee_.pid(), scratch_page_, data));
+  return scratch_page_;
 }
 
 Result<RemoteAddr> HeldProcess::PlaceText(const std::string& text) {
@@ -130,7 +130,7 @@ void HeldProcess::CallAgain(std::uint64_t number, const CallArgs& args) {
 
 // The default action of SIGCONT only ends the stop. All signals are blocked
 // here, so it stays pending, and setting SIG_DFL discards it (sigaction(2)).
-Status HeldProcess::GoOn() {
+Status HeldProcess::ResumeSilently() {
   struct Action {  // the kernel's struct sigaction
     std::uint64_t handler, flags, restorer, mask;
   };
@@ -141,7 +141,7 @@ Status HeldProcess::GoOn() {
   SSI_TRY(injector_.MustCall("sigaction", SYS_rt_sigaction,
                              {SIGCONT, Raw(none), Raw(programs), kMaskSize}));
   ::kill(Raw(ProcessOf(tracee_.pid())), SIGCONT);
-  goes_on_ = true;
+  resumes_ = true;
   SSI_TRY(injector_.MustCall("sigaction", SYS_rt_sigaction,
                              {SIGCONT, Raw(none), 0, kMaskSize}));
   SSI_TRY(injector_.MustCall("sigaction", SYS_rt_sigaction,

@@ -22,7 +22,7 @@ namespace ssi::checkpoint {
 // Owner:      the caller's stack.
 // Threads:    one, which is the tracer.
 // Invariants: no instruction of the program is executed. After destruction the
-//             process is untraced and, unless GoOn was called, stopped again.
+//             process is untraced and, unless ResumeSilently was called, stopped again.
 // Errors:     kGone if the process died.
 class HeldProcess {
  public:
@@ -60,7 +60,7 @@ class HeldProcess {
 
   // Resumes the whole process on destruction, without running the program's
   // SIGCONT handler.
-  Status GoOn();
+  Status ResumeSilently();
 
   // For system calls that have no wrapper here.
   [[nodiscard]] Injector& calls() { return injector_; }
@@ -76,9 +76,9 @@ class HeldProcess {
 
   Tracee tracee_;
   Injector injector_;
-  RemoteAddr space_{};              // scratch page; 0 if not mapped yet
+  RemoteAddr scratch_page_{};              // scratch page; 0 if not mapped yet
   std::optional<Registers> after_;  // replace the saved registers
-  bool goes_on_ = false;
+  bool resumes_ = false;
 };
 
 }  // namespace ssi::checkpoint

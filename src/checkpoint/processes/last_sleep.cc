@@ -23,7 +23,7 @@ std::string_view FieldOf(std::string_view text, std::string_view name) {
   return text.substr(from, text.find('\n', from) - from);
 }
 
-std::optional<Nanos> MeasureAhead(std::int64_t cpu) {
+std::optional<Nanos> MeasureSchedClockOffset(std::int64_t cpu) {
   cpu_set_t before;
   cpu_set_t only;
   CPU_ZERO(&only);
@@ -72,7 +72,7 @@ std::optional<Nanos> SleepTimes::Since(HostPid thread, const SchedText& sched) {
   }
   auto [ahead, is_new] = ahead_.try_emplace(*cpu);
   if (is_new) {
-    ahead->second = MeasureAhead(*cpu);
+    ahead->second = MeasureSchedClockOffset(*cpu);
   }
   return ahead->second ? std::optional(sched.ran + *ahead->second)
                        : std::nullopt;

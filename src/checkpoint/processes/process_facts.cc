@@ -36,8 +36,8 @@ Result<ProcessFacts> ReadFacts(HostPid pid) {
   SSI_ASSIGN(facts.files, ReadOpenFiles(pid));
   SSI_ASSIGN(facts.areas, ReadVmas(pid));
   for (const auto& area : facts.areas) {
-    if (auto name = OtherNameOf(area)) {
-      facts.other_names.emplace(area.start, *std::move(name));
+    if (auto name = OtherLinkOf(area)) {
+      facts.other_links.emplace(area.start, *std::move(name));
     }
   }
   return facts;
@@ -56,7 +56,7 @@ bool IsAioRing(const Vma& area) {
 
 // glibc creates a semaphore under a temporary name, links it to its final name
 // in the same directory, and unlinks the first.
-std::optional<std::string> OtherNameOf(const Vma& area) {
+std::optional<std::string> OtherLinkOf(const Vma& area) {
   if (area.kind != Vma::Kind::kShared || !area.Deleted() ||
       IsKernelMemory(area) || IsAioRing(area)) {
     return std::nullopt;

@@ -37,8 +37,8 @@ struct ProcessFacts {
   std::string user_namespace;  // "user:[4026531837]"
   std::vector<OpenFile> files;
   std::vector<Vma> areas;
-  // The results of OtherNameOf, by start address.
-  std::map<std::uint64_t, std::string> other_names;
+  // The results of OtherLinkOf, by start address.
+  std::map<std::uint64_t, std::string> other_links;
 };
 
 // Whether the mapping is on the kernel's internal shmem mount. CRIU saves all
@@ -49,7 +49,7 @@ bool IsAioRing(const Vma& area);
 
 // For a shared mapping whose path was unlinked, returns another hard link to
 // the file.
-std::optional<std::string> OtherNameOf(const Vma& area);
+std::optional<std::string> OtherLinkOf(const Vma& area);
 
 Result<std::vector<OpenFile>> ReadOpenFiles(HostPid pid);
 

@@ -1,5 +1,5 @@
 // Hides a checkpoint's SIGSTOP from parents in the job by replacing their
-// pending CLD_STOPPED notifications. Called by TakeCheckpoint and StillJob.
+// pending CLD_STOPPED notifications. Called by TakeCheckpoint and StoppedJob.
 #ifndef SSI_CHECKPOINT_PROCESSES_STOP_NOTICES_H_
 #define SSI_CHECKPOINT_PROCESSES_STOP_NOTICES_H_
 

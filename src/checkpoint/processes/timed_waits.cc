@@ -12,7 +12,7 @@
 #include "base/files.h"
 #include "checkpoint/processes/held_process.h"
 #include "checkpoint/processes/last_sleep.h"
-#include "checkpoint/processes/still_job.h"
+#include "checkpoint/processes/stopped_job.h"
 #include "process/kernel.h"
 #include "process/memory/memory.h"
 #include "process/procfs/status_text.h"
@@ -48,7 +48,7 @@ const TimedCall* FindTimed(std::uint64_t number) {
   return found == kTimedCalls.end() ? nullptr : found;
 }
 
-bool IsUntilTime(const Wait& wait) {
+bool HasAbsoluteTimeout(const Wait& wait) {
   constexpr std::uint64_t kOptions = FUTEX_PRIVATE_FLAG | FUTEX_CLOCK_REALTIME;
   return wait.number() == SYS_futex &&
          (wait.args(1) & ~kOptions) == FUTEX_WAIT_BITSET;
@@ -93,7 +93,7 @@ Nanos LimitOf(const Wait& wait, const TimedCall& call) {
   return ReadTime(thread, time);
 }
 
-bool KernelTellsTime(const Wait& wait, const TimedCall& call) {
+bool ReportsRemainingTime(const Wait& wait, const TimedCall& call) {
   return call.left && wait.args(static_cast<int>(*call.left)) != 0;
 }
 
@@ -129,7 +129,7 @@ const Wait* FindMark(const Wait& wait, const Manifest& marks) {
 
 // Whether a pending signal has a handler and will thus interrupt the wait. Do
 // not call while a HeldProcess is attached, which blocks all signals.
-bool IsToHandle(HostPid thread) {
+bool HasPendingHandler(HostPid thread) {
   auto status = ReadFile(fmt::format("/proc/{}/status", Raw(thread)));
   auto set = [&status](std::string_view name) {
     return StatusNumber(status.value_or(""), name, 16).value_or(0);
@@ -155,7 +155,7 @@ Result<std::optional<Wait>> FindWait(HostPid thread, const Manifest& before,
   if (call == nullptr) {
     return std::nullopt;
   }
-  if (call->interrupted == -EINTR && IsToHandle(thread)) {
+  if (call->interrupted == -EINTR && HasPendingHandler(thread)) {
     return std::nullopt;
   }
   SSI_ASSIGN(auto held, HeldProcess::HoldThread(thread));
@@ -164,12 +164,12 @@ Result<std::optional<Wait>> FindWait(HostPid thread, const Manifest& before,
   }
   const Nanos limit = LimitOf(*wait, *call);
   const Manifest none;
-  if (KernelTellsTime(*wait, *call)) {
-    wait->set_until(EndOfWait(*wait, none, now, limit).count());
+  if (ReportsRemainingTime(*wait, *call)) {
+    wait->set_until(DeadlineOfWait(*wait, none, now, limit).count());
   } else if (mark != nullptr) {
     wait->set_until(mark->until());
   } else {
-    wait->set_until(EndOfWait(*wait, before, now, limit).count());
+    wait->set_until(DeadlineOfWait(*wait, before, now, limit).count());
   }
   return wait;
 }
@@ -195,7 +195,7 @@ void DropEndedPauses(Manifest& manifest) {
 
 Status RenewWait(const Wait& wait, Nanos now) {
   const TimedCall& call = *FindTimed(wait.number());
-  if (call.interrupted == -EINTR && IsToHandle(HostPid{wait.thread()})) {
+  if (call.interrupted == -EINTR && HasPendingHandler(HostPid{wait.thread()})) {
     return {};  // a signal has arrived meanwhile
   }
   SSI_ASSIGN(auto held, HeldProcess::HoldThread(HostPid{wait.thread()}));
@@ -205,7 +205,7 @@ Status RenewWait(const Wait& wait, Nanos now) {
   CallArgs args{};
   std::copy(wait.args().begin(), wait.args().end(), args.begin());
   const Nanos left = std::max(Nanos(1), Nanos(wait.until()) - now);
-  const bool until_then = !IsUntilTime(wait) && Nanos(wait.until()) != kForever;
+  const bool until_then = !HasAbsoluteTimeout(wait) && Nanos(wait.until()) != kForever;
   if (until_then && HasMillis(call)) {
     args[call.time] = static_cast<std::uint64_t>(
         std::chrono::ceil<std::chrono::milliseconds>(left).count());
@@ -224,7 +224,7 @@ Status RenewWait(const Wait& wait, Nanos now) {
 
 }  // namespace
 
-Nanos EndOfWait(const Wait& wait, const Manifest& before, Nanos now,
+Nanos DeadlineOfWait(const Wait& wait, const Manifest& before, Nanos now,
                 Nanos limit) {
   const Wait* known = FindBefore(wait, before);
   if (known != nullptr && Nanos(known->until()) > now) {

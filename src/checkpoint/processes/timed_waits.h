@@ -32,13 +32,13 @@ Status FindWaits(std::span<const HostPid> processes, const Manifest& before,
                  Nanos now, Manifest& manifest);
 
 // Call after CRIU has run. Restarts the waits with their remaining time, and
-// makes LetGoOn skip the processes that were already stopped. Ignores threads
+// makes ResumeRestoredJob skip the processes that were already stopped. Ignores threads
 // that have exited.
 Status RenewWaits(const Manifest& manifest, Nanos now);
 
 // Returns the deadline of `wait` recorded in `before`, if it has not passed,
 // else `now` + `limit`. Pure.
-Nanos EndOfWait(const Wait& wait, const Manifest& before, Nanos now,
+Nanos DeadlineOfWait(const Wait& wait, const Manifest& before, Nanos now,
                 Nanos limit);
 
 }  // namespace ssi::checkpoint

@@ -14,8 +14,8 @@
 #include <map>
 #include <utility>
 
-#include "checkpoint/processes/adopted_strays.h"
-#include "checkpoint/processes/hidden_ends.h"
+#include "checkpoint/processes/proc_overlay.h"
+#include "checkpoint/processes/zombie_status.h"
 #include "checkpoint/space/fork_into.h"
 
 namespace ssi::checkpoint {
@@ -26,7 +26,7 @@ namespace {
 int RunCriu(const std::string& program, HostPid guardian,
             const std::map<HostPid, int>& ends, int socket,
             std::span<const int> inherited) {
-  auto strays = AdoptedStrays::Show(guardian, ends);
+  auto strays = ProcOverlay::Show(guardian, ends);
   if (!strays) {
     return 1;
   }
@@ -75,7 +75,7 @@ Result<UniqueFd> NamespaceCriuLauncher::StartCriu(std::span<const int> inherited
   UniqueFd theirs(pair[1]);
   const HostPid guardian{::getpid()};
   // Not in the child: a process can have only one tracer at a time.
-  SSI_ASSIGN(const auto ends, HiddenEndsOf(guardian));
+  SSI_ASSIGN(const auto ends, HiddenExitStatuses(guardian));
   auto run = [&] {
     ours.Reset();
     return RunCriu(criu_, guardian, ends, theirs.Release(), inherited);

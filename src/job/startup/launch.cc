@@ -14,7 +14,7 @@
 
 #include "base/exit_status.h"
 #include "base/spawn.h"
-#include "checkpoint/processes/still_job.h"
+#include "checkpoint/processes/stopped_job.h"
 #include "job/startup/exec_error.h"
 #include "process/tracing/tracee.h"
 #include "stand_in/traced_run.h"
@@ -120,7 +120,7 @@ Result<Launch::Outcome> Launch::Go(pid_t front, const OnState& on_state) {
   if (state_ != State::kWaits) {
     if (state_ == State::kStands) {
       const int change =
-          checkpoint::LetGoOn(HostPid{pid_}) ? WCONTINUED : WSTOPPED;
+          checkpoint::ResumeRestoredJob(HostPid{pid_}) ? WCONTINUED : WSTOPPED;
       // Consume the event. If reported, it would cause a SIGCONT for the front
       // end, which would discard a pending Ctrl-Z.
       siginfo_t ours{};

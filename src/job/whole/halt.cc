@@ -41,7 +41,7 @@ void Halt::StopAll(const Status& together) {
     return;
   }
   since_ = clock_.Monotonic();
-  auto still = checkpoint::StillJob::Stop(root_, kStopLimit);
+  auto still = checkpoint::StoppedJob::Stop(root_, kStopLimit);
   if (!still) {
     LetGo();
     std::exchange(then_, nullptr)(std::unexpected(still.error()));
@@ -74,7 +74,7 @@ Status Halt::Pause(const std::function<Status()>& look) const {
   if (!gathering_.AreTogether()) {
     return {};
   }
-  SSI_ASSIGN(auto still, checkpoint::StillJob::Stop(root_, kStopLimit));
+  SSI_ASSIGN(auto still, checkpoint::StoppedJob::Stop(root_, kStopLimit));
   return look();
 }
 

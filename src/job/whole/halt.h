@@ -13,7 +13,7 @@
 #include "base/ids.h"
 #include "base/loop.h"
 #include "base/result.h"
-#include "checkpoint/processes/still_job.h"
+#include "checkpoint/processes/stopped_job.h"
 #include "checkpoint/streams/saved_streams.h"
 #include "job/whole/gathering.h"
 
@@ -80,7 +80,7 @@ class Halt {
   std::function<Status()> prepare_;
   std::function<void()> postponed_;
   OnStill then_;
-  std::optional<checkpoint::StillJob> still_;
+  std::optional<checkpoint::StoppedJob> still_;
   Nanos since_{};
   // Sequence number of the last settle_streams request, to ignore late replies.
   std::uint32_t asked_ = 0;

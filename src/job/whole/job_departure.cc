@@ -18,7 +18,7 @@
 #include "checkpoint/memory/memory_sender.h"
 #include "checkpoint/processes/process_facts.h"
 #include "checkpoint/processes/process_tree.h"
-#include "checkpoint/processes/still_job.h"
+#include "checkpoint/processes/stopped_job.h"
 #include "checkpoint/processes/timed_waits.h"
 #include "checkpoint/sockets/tcp_ports.h"
 #include "checkpoint/store/directories.h"
@@ -373,7 +373,7 @@ bool JobDeparture::WaitsForLock() {
   constexpr std::chrono::milliseconds kAlone{200};
   auto lock = checkpoint::WaitForLocks(checkpoint::TreeBelow(root_), kAlone);
   if (!lock &&
-      std::ranges::all_of(checkpoint::TreeBelow(root_), checkpoint::IsStill)) {
+      std::ranges::all_of(checkpoint::TreeBelow(root_), checkpoint::IsStoppedOrGone)) {
     return false;
   }
   lock_ = lock.value_or("a process that held a lock has started another one");

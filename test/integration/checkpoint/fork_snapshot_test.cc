@@ -10,7 +10,7 @@
 
 #include <catch2/catch.hpp>
 
-#include "checkpoint/processes/still_job.h"
+#include "checkpoint/processes/stopped_job.h"
 #include "integration/checkpoint/kept_process.h"
 #include "support/child.h"
 
@@ -25,7 +25,7 @@ constexpr std::size_t kSize = std::size_t{2} << 20;
 
 Result<ForkSnapshot> KeepStill(const KeptProcess& process) {
   SSI_ASSIGN(auto still,
-             StillJob::Stop(process.pid(), std::chrono::seconds(9)));
+             StoppedJob::Stop(process.pid(), std::chrono::seconds(9)));
   return ForkSnapshot::Of(process.pid());
 }
 
@@ -91,7 +91,7 @@ TEST_CASE("an rseq critical section interrupted by a fork snapshot restarts") {
           int kept = 0;
           while (guest.Runs()) {
             auto still =
-                StillJob::Stop(HostPid{guest.pid()}, std::chrono::seconds(9));
+                StoppedJob::Stop(HostPid{guest.pid()}, std::chrono::seconds(9));
             kept += still && ForkSnapshot::Of(HostPid{guest.pid()}) ? 1 : 0;
           }
           return kept < 10

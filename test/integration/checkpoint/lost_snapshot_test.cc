@@ -6,7 +6,7 @@
 
 #include "checkpoint/checkpoint.h"
 #include "checkpoint/criu/find_criu.h"
-#include "checkpoint/processes/still_job.h"
+#include "checkpoint/processes/stopped_job.h"
 #include "checkpoint/space/namespace_criu_launcher.h"
 #include "integration/checkpoint/kept_process.h"
 #include "support/child.h"
@@ -23,7 +23,7 @@ Status Save(Store& store, CriuLauncher& place, HostPid root,
   Manifest unused;
   SSI_TRY(PrepareCheckpoint(store, root, unused));
   auto take = [&]() -> Result<TakenCheckpoint> {
-    SSI_ASSIGN(auto still, StillJob::Stop(root, std::chrono::seconds(20)));
+    SSI_ASSIGN(auto still, StoppedJob::Stop(root, std::chrono::seconds(20)));
     return TakeCheckpoint(store, place, root, {}, {}, {});
   };
   SSI_ASSIGN(auto taken, take());

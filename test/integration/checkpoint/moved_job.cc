@@ -23,7 +23,7 @@
 #include "checkpoint/memory/memory_receiver.h"
 #include "checkpoint/memory/memory_sender.h"
 #include "checkpoint/processes/process_tree.h"
-#include "checkpoint/processes/still_job.h"
+#include "checkpoint/processes/stopped_job.h"
 #include "checkpoint/space/namespace_criu_launcher.h"
 #include "process/procfs/threads.h"
 
@@ -118,7 +118,7 @@ Status SendWhileItRuns(HostPid root, MemorySender& sender) {
   std::vector<MemorySender::Round> rounds;
   while (IsWorthAnotherRound(rounds)) {
     if (const auto processes = LivingOf(root); sender.WantsToTrack(processes)) {
-      SSI_ASSIGN(auto still, checkpoint::StillJob::Stop(root, 10s));
+      SSI_ASSIGN(auto still, checkpoint::StoppedJob::Stop(root, 10s));
       SSI_TRY(sender.Track(LivingOf(root)));
     }
     SSI_ASSIGN(auto round, sender.SendRound());
@@ -256,7 +256,7 @@ Status MovedJob::Leave(int words) {
                             place, root, directory_.path() + "/images", {}));
   SSI_TRY(dump->AwaitReady());
   {
-    SSI_ASSIGN(auto still, checkpoint::StillJob::Stop(root, 10s));
+    SSI_ASSIGN(auto still, checkpoint::StoppedJob::Stop(root, 10s));
     NoteNumbers(root, directory_.path() + "/numbers");
     SSI_TRY(SendTheRest(root, sender, *dump));
     Say(words, "left");
@@ -282,7 +282,7 @@ Status MovedJob::Arrive(int words) {
   SSI_TRY(memory.PutInto(LivingOf(root)));
   Say(words, "there");
   Listen(words);
-  checkpoint::LetGoOn(root);
+  checkpoint::ResumeRestoredJob(root);
   Say(words, EndOf(root));
   return {};
 }

@@ -16,7 +16,7 @@
 #include <catch2/catch.hpp>
 
 #include "base/cpus.h"
-#include "checkpoint/processes/still_job.h"
+#include "checkpoint/processes/stopped_job.h"
 #include "checkpoint/store/store.h"
 #include "integration/checkpoint/saved_job.h"
 #include "support/seed.h"
@@ -281,7 +281,7 @@ TEST_CASE("a job is stopped while a process starts another one") {
   std::vector<pid_t> all = {parent, ChildrenOf(parent).at(0)};
   {
     auto still =
-        checkpoint::StillJob::Stop(HostPid{parent}, std::chrono::seconds(10));
+        checkpoint::StoppedJob::Stop(HostPid{parent}, std::chrono::seconds(10));
     INFO((still ? "" : still.error().message));
     CHECK(still);
     for (pid_t pid : all) {

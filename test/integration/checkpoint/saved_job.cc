@@ -21,7 +21,7 @@
 #include "checkpoint/files/roll_back.h"
 #include "checkpoint/files/restore_programs.h"
 #include "checkpoint/processes/process_tree.h"
-#include "checkpoint/processes/still_job.h"
+#include "checkpoint/processes/stopped_job.h"
 #include "checkpoint/processes/timed_waits.h"
 #include "checkpoint/restart.h"
 #include "checkpoint/space/job_namespaces.h"
@@ -136,7 +136,7 @@ Result<std::optional<checkpoint::TakenCheckpoint>> TakeWhileStill(
   checkpoint::Manifest about;
   checkpoint::MarkWaits(checkpoint::TreeBelow(root), about);
   SSI_ASSIGN(auto still,
-             checkpoint::StillJob::Stop(root, std::chrono::seconds(10)));
+             checkpoint::StoppedJob::Stop(root, std::chrono::seconds(10)));
   if (HasEnded(child)) {
     return std::nullopt;
   }
@@ -285,7 +285,7 @@ std::string SavedJob::GoOn(
         {manifest->streams(0).key(), in.get()}};
     SSI_ASSIGN(HostPid root, checkpoint::RestoreJob(*store, number, *manifest,
                                                     place, streams));
-    checkpoint::LetGoOn(root);
+    checkpoint::ResumeRestoredJob(root);
     return then({*store, place, Raw(root), manifest->job_started_at()});
   });
 }

@@ -69,7 +69,7 @@ TEST_CASE("a file that has another name keeps it") {
     job.push_back(Process(4, {Area("/dev/shm/sem.x", Vma::Kind::kShared, 7)}));
   }
   SECTION("which nobody uses yet") {
-    job[0].other_names.emplace(made.start, "/dev/shm/sem.x");
+    job[0].other_links.emplace(made.start, "/dev/shm/sem.x");
   }
   auto plan = PlanConversions(job);
   CHECK(plan.shared.empty());

@@ -27,18 +27,18 @@ TEST_CASE(
     "a wait ends when it would have, however many checkpoints there are") {
   Manifest before;
   *before.add_waits() = Poll(3, seconds(160));
-  CHECK(EndOfWait(Poll(3, {}), before, seconds(110), seconds(60)) ==
+  CHECK(DeadlineOfWait(Poll(3, {}), before, seconds(110), seconds(60)) ==
         seconds(160));
   SECTION("one that begins now") {
-    CHECK(EndOfWait(Poll(4, {}), before, seconds(110), seconds(60)) ==
+    CHECK(DeadlineOfWait(Poll(4, {}), before, seconds(110), seconds(60)) ==
           seconds(170));
   }
   SECTION("the same call again, later") {
-    CHECK(EndOfWait(Poll(3, {}), before, seconds(200), seconds(60)) ==
+    CHECK(DeadlineOfWait(Poll(3, {}), before, seconds(200), seconds(60)) ==
           seconds(260));
   }
   SECTION("without an end") {
-    CHECK(EndOfWait(Poll(4, {}), before, seconds(110), Nanos::max()) ==
+    CHECK(DeadlineOfWait(Poll(4, {}), before, seconds(110), Nanos::max()) ==
           Nanos::max());
   }
 }

@@ -1,8 +1,8 @@
 // Obtains the exit statuses of zombies that /proc does not show, by injecting
 // waitid(2) with WNOWAIT into their parents. NamespaceCriuLauncher passes them to CRIU
-// through AdoptedStrays.
-#ifndef SSI_CHECKPOINT_PROCESSES_HIDDEN_ENDS_H_
-#define SSI_CHECKPOINT_PROCESSES_HIDDEN_ENDS_H_
+// through ProcOverlay.
+#ifndef SSI_CHECKPOINT_PROCESSES_ZOMBIE_STATUS_H_
+#define SSI_CHECKPOINT_PROCESSES_ZOMBIE_STATUS_H_
 
 #include <map>
 
@@ -15,8 +15,8 @@ namespace ssi::checkpoint {
 // process (prctl(2), PR_SET_DUMPABLE), which includes killed processes that
 // CRIU has recreated. Only stopped parents are queried. `guardian` is as for
 // JobTreesOf.
-Result<std::map<HostPid, int>> HiddenEndsOf(HostPid guardian);
+Result<std::map<HostPid, int>> HiddenExitStatuses(HostPid guardian);
 
 }  // namespace ssi::checkpoint
 
-#endif  // SSI_CHECKPOINT_PROCESSES_HIDDEN_ENDS_H_
+#endif  // SSI_CHECKPOINT_PROCESSES_ZOMBIE_STATUS_H_

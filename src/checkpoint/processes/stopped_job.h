@@ -1,8 +1,8 @@
 // Stops and resumes all processes of a job with SIGSTOP and SIGCONT. Used by
 // the home supervisor around a checkpoint or a whole-job migration, and to
 // resume a restored job.
-#ifndef SSI_CHECKPOINT_PROCESSES_STILL_JOB_H_
-#define SSI_CHECKPOINT_PROCESSES_STILL_JOB_H_
+#ifndef SSI_CHECKPOINT_PROCESSES_STOPPED_JOB_H_
+#define SSI_CHECKPOINT_PROCESSES_STOPPED_JOB_H_
 
 #include <chrono>
 #include <vector>
@@ -19,18 +19,18 @@ namespace ssi::checkpoint {
 // Threads: one.
 // Errors:  kRetry if a process does not stop in time because it is blocked on a
 //          disk or a file server. All processes then resume.
-class StillJob {
+class StoppedJob {
  public:
-  static Result<StillJob> Stop(HostPid root, std::chrono::seconds limit);
+  static Result<StoppedJob> Stop(HostPid root, std::chrono::seconds limit);
   // Resumes the processes, children first.
-  ~StillJob();
-  StillJob(StillJob&& other) noexcept = default;
-  StillJob& operator=(StillJob&&) = delete;
-  StillJob(const StillJob&) = delete;
-  StillJob& operator=(const StillJob&) = delete;
+  ~StoppedJob();
+  StoppedJob(StoppedJob&& other) noexcept = default;
+  StoppedJob& operator=(StoppedJob&&) = delete;
+  StoppedJob(const StoppedJob&) = delete;
+  StoppedJob& operator=(const StoppedJob&) = delete;
 
  private:
-  StillJob() = default;
+  StoppedJob() = default;
   // Returns true if it found a process that was not stopped yet.
   bool StopMore(HostPid root);
 
@@ -38,13 +38,13 @@ class StillJob {
 };
 
 // Whether all threads of the process are stopped or have exited.
-bool IsStill(HostPid process);
+bool IsStoppedOrGone(HostPid process);
 
 // Resumes the processes of a restored job, children first, except those passed
 // to KeepStopped. Returns false if `root` stays stopped.
-bool LetGoOn(HostPid root);
+bool ResumeRestoredJob(HostPid root);
 Status KeepStopped(HostPid process);
 
 }  // namespace ssi::checkpoint
 
-#endif  // SSI_CHECKPOINT_PROCESSES_STILL_JOB_H_
+#endif  // SSI_CHECKPOINT_PROCESSES_STOPPED_JOB_H_

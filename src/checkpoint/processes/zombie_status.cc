@@ -1,4 +1,4 @@
-#include "checkpoint/processes/hidden_ends.h"
+#include "checkpoint/processes/zombie_status.h"
 
 #include <signal.h>
 #include <sys/syscall.h>
@@ -8,7 +8,7 @@
 
 #include "checkpoint/processes/held_process.h"
 #include "checkpoint/processes/process_tree.h"
-#include "checkpoint/processes/still_job.h"
+#include "checkpoint/processes/stopped_job.h"
 #include "process/memory/memory.h"
 #include "process/procfs/stat_fields.h"
 
@@ -16,18 +16,18 @@ namespace ssi::checkpoint {
 
 namespace {
 
-bool HidesItsEnd(HostPid process) {
+bool HidesExitStatus(HostPid process) {
   constexpr std::size_t kExitCode = 52;
   auto stat = StatFields::Read(process);
   return stat && stat->state() == 'Z' && stat->Number(kExitCode) == 0;
 }
 
 // This is also asked while the job runs, when the zombie may be reaped at any
-// time. IsStill is true of a process that is gone, so the parent is read again.
+// time. IsStoppedOrGone is true of a process that is gone, so the parent is read again.
 bool HasStoppedParent(HostPid zombie, HostPid guardian) {
   const pid_t parent = ParentOf(zombie);
   return parent != 0 && HostPid{parent} != guardian &&
-         IsStill(HostPid{parent}) && ParentOf(zombie) == parent;
+         IsStoppedOrGone(HostPid{parent}) && ParentOf(zombie) == parent;
 }
 
 // Returns the wait status; also 0 if not all threads have exited yet.
@@ -55,12 +55,12 @@ Result<int> AskParentOf(HostPid process) {
 
 }  // namespace
 
-Result<std::map<HostPid, int>> HiddenEndsOf(HostPid guardian) {
+Result<std::map<HostPid, int>> HiddenExitStatuses(HostPid guardian) {
   std::map<HostPid, int> ends;
   std::set<HostPid> seen;
   for (HostPid root : JobTreesOf(guardian)) {
     for (HostPid pid : TreeBelow(root)) {
-      if (seen.insert(pid).second && HidesItsEnd(pid) &&
+      if (seen.insert(pid).second && HidesExitStatus(pid) &&
           HasStoppedParent(pid, guardian)) {
         SSI_ASSIGN(const int end, AskParentOf(pid));
         if (end != 0) {

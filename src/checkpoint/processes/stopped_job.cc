@@ -1,4 +1,4 @@
-#include "checkpoint/processes/still_job.h"
+#include "checkpoint/processes/stopped_job.h"
 
 #include <linux/kcmp.h>
 #include <signal.h>
@@ -21,9 +21,9 @@ namespace ssi::checkpoint {
 namespace {
 
 // Only the parent is notified of a stop, so this code polls.
-constexpr std::chrono::microseconds kBetweenStopLooks{200};
+constexpr std::chrono::microseconds kStopPollInterval{200};
 
-bool ThreadIsStill(HostPid thread) {
+bool ThreadIsStoppedOrGone(HostPid thread) {
   auto stat = StatFields::ReadThread(thread);
   return !stat || stat->state() == 'T' || stat->state() == 'Z' ||
          stat->state() == 'X';
@@ -36,7 +36,7 @@ bool WaitsInKernel(HostPid thread) {
 
 // Whether `process` is a vfork(2) child, as created by posix_spawn(3) and thus
 // by compilers. Only SIGKILL reaches its parent until it calls execve.
-bool IsAwaitedByParent(HostPid process) {
+bool IsVforkChild(HostPid process) {
   const pid_t parent = ParentOf(process);
   auto threads = ThreadsOf(HostPid{parent});
   return threads &&
@@ -56,7 +56,7 @@ bool IsIn(std::string_view set, int signal, HostPid process) {
 void Continue(HostPid process) {
   if (IsIn("SigCgt", SIGCONT, process)) {
     auto held = HeldProcess::Hold(process);
-    if (held && (*held)->GoOn()) {
+    if (held && (*held)->ResumeSilently()) {
       return;
     }
   }
@@ -73,32 +73,32 @@ void ContinueAll(const std::vector<HostPid>& processes) {
 
 // After a restore, some processes take a moment to stop or, if they were
 // zombies, to exit.
-Status AwaitStill(HostPid process) {
+Status AwaitGroupStop(HostPid process) {
   constexpr std::chrono::seconds kLimit{10};
   const auto end = std::chrono::steady_clock::now() + kLimit;
-  while (!IsStill(process)) {
+  while (!IsStoppedOrGone(process)) {
     if (std::chrono::steady_clock::now() > end) {
       return Fail(ErrorCode::kRetry, "process {} does not stop", Raw(process));
     }
-    std::this_thread::sleep_for(kBetweenStopLooks);
+    std::this_thread::sleep_for(kStopPollInterval);
   }
   return {};
 }
 
 }  // namespace
 
-bool IsStill(HostPid process) {
+bool IsStoppedOrGone(HostPid process) {
   auto threads = ThreadsOf(process);
   return !threads ||
-         std::all_of(threads->begin(), threads->end(), ThreadIsStill);
+         std::all_of(threads->begin(), threads->end(), ThreadIsStoppedOrGone);
 }
 
-bool StillJob::StopMore(HostPid root) {
+bool StoppedJob::StopMore(HostPid root) {
   bool found = false;
   const std::vector<HostPid> tree = TreeBelow(root);
   for (HostPid pid : tree) {
-    const bool awaited = IsAwaitedByParent(pid);
-    if (!awaited && IsStill(pid)) {
+    const bool awaited = IsVforkChild(pid);
+    if (!awaited && IsStoppedOrGone(pid)) {
       continue;
     }
     found = true;
@@ -115,8 +115,8 @@ bool StillJob::StopMore(HostPid root) {
   return found || TreeBelow(root) != tree;
 }
 
-Result<StillJob> StillJob::Stop(HostPid root, std::chrono::seconds limit) {
-  StillJob job;
+Result<StoppedJob> StoppedJob::Stop(HostPid root, std::chrono::seconds limit) {
+  StoppedJob job;
   auto end = std::chrono::steady_clock::now() + limit;
   while (job.StopMore(root)) {
     if (std::chrono::steady_clock::now() > end) {
@@ -124,27 +124,27 @@ Result<StillJob> StillJob::Stop(HostPid root, std::chrono::seconds limit) {
                   "a process of the job waits in the kernel and cannot be "
                   "stopped");
     }
-    std::this_thread::sleep_for(kBetweenStopLooks);
+    std::this_thread::sleep_for(kStopPollInterval);
   }
   return job;
 }
 
-StillJob::~StillJob() {
+StoppedJob::~StoppedJob() {
   ContinueAll(stopped_);
 }
 
 // Marks the process with a second SIGSTOP (CRIU's is the first). It stays
 // pending until any SIGCONT discards it (signal(7)).
 Status KeepStopped(HostPid process) {
-  SSI_TRY(AwaitStill(process));
+  SSI_TRY(AwaitGroupStop(process));
   ::kill(Raw(process), SIGSTOP);
   return {};
 }
 
-bool LetGoOn(HostPid root) {
+bool ResumeRestoredJob(HostPid root) {
   auto processes = TreeBelow(root);
   std::erase_if(processes, [](HostPid pid) {
-    return AwaitStill(pid) && IsIn("ShdPnd", SIGSTOP, pid);
+    return AwaitGroupStop(pid) && IsIn("ShdPnd", SIGSTOP, pid);
   });
   ContinueAll(processes);
   return std::ranges::count(processes, root) > 0;

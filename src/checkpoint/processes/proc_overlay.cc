@@ -1,4 +1,4 @@
-#include "checkpoint/processes/adopted_strays.h"
+#include "checkpoint/processes/proc_overlay.h"
 
 #include <stdlib.h>
 #include <sys/mount.h>
@@ -11,7 +11,7 @@
 
 #include "base/files.h"
 #include "base/unique_fd.h"
-#include "checkpoint/processes/hidden_ends.h"
+#include "checkpoint/processes/zombie_status.h"
 #include "checkpoint/processes/process_tree.h"
 #include "process/procfs/status_text.h"
 #include "process/procfs/threads.h"
@@ -39,7 +39,7 @@ std::string ChildrenFile(HostPid process) {
 }  // namespace
 
 // Bind-mounts a temporary file with `text` over `path`, and unlinks that file.
-Status AdoptedStrays::Cover(const std::string& path, const std::string& text) {
+Status ProcOverlay::Cover(const std::string& path, const std::string& text) {
   std::string name = std::filesystem::temp_directory_path() / "ssi-XXXXXX";
   UniqueFd file(::mkostemp(name.data(), O_CLOEXEC));
   if (!file.valid()) {
@@ -58,9 +58,9 @@ Status AdoptedStrays::Cover(const std::string& path, const std::string& text) {
 }
 
 // CRIU checks the parent of every thread. Threads may exit while the job runs;
-// CRIU is restarted before the dump anyway (HasStrays).
-Status AdoptedStrays::Adopt(HostPid stray, HostPid root) {
-  for (HostPid thread : ThreadsOf(stray).value_or(std::vector<HostPid>())) {
+// CRIU is restarted before the dump anyway (NeedsProcOverlay).
+Status ProcOverlay::Adopt(HostPid orphan, HostPid root) {
+  for (HostPid thread : ThreadsOf(orphan).value_or(std::vector<HostPid>())) {
     const std::string path = fmt::format("/proc/{}/status", Raw(thread));
     auto status = ReadFile(path);
     auto covered = status ? Cover(path, WithParent(*std::move(status), root))
@@ -72,9 +72,9 @@ Status AdoptedStrays::Adopt(HostPid stray, HostPid root) {
   return {};
 }
 
-Result<AdoptedStrays> AdoptedStrays::Show(HostPid guardian,
+Result<ProcOverlay> ProcOverlay::Show(HostPid guardian,
                                           const std::map<HostPid, int>& ends) {
-  AdoptedStrays adopted;
+  ProcOverlay adopted;
   for (const auto& [pid, end] : ends) {
     const std::string path = fmt::format("/proc/{}/stat", Raw(pid));
     SSI_ASSIGN(std::string stat, ReadFile(path));
@@ -87,21 +87,21 @@ Result<AdoptedStrays> AdoptedStrays::Show(HostPid guardian,
   const HostPid root = trees.front();
   const std::string children = ChildrenFile(root);
   SSI_ASSIGN(std::string all, ReadFile(children));
-  for (auto stray = trees.begin() + 1; stray != trees.end(); ++stray) {
-    SSI_TRY(adopted.Adopt(*stray, root));
-    all += fmt::format("{} ", Raw(*stray));
+  for (auto orphan = trees.begin() + 1; orphan != trees.end(); ++orphan) {
+    SSI_TRY(adopted.Adopt(*orphan, root));
+    all += fmt::format("{} ", Raw(*orphan));
   }
   SSI_TRY(adopted.Cover(children, all));
   return adopted;
 }
 
-AdoptedStrays::~AdoptedStrays() {
+ProcOverlay::~ProcOverlay() {
   for (const auto& path : covered_) {
     ::umount2(path.c_str(), MNT_DETACH);
   }
 }
 
-bool HasStrays(HostPid guardian, HostPid root) {
+bool NeedsProcOverlay(HostPid guardian, HostPid root) {
   struct stat proc {};
   struct stat children {};
   const bool covered = ::stat("/proc", &proc) == 0 &&
@@ -110,7 +110,7 @@ bool HasStrays(HostPid guardian, HostPid root) {
   if (covered || JobTreesOf(guardian).size() > 1) {
     return true;
   }
-  auto ends = HiddenEndsOf(guardian);
+  auto ends = HiddenExitStatuses(guardian);
   return !ends || !ends->empty();  // on an error, StartCriu fails too
 }
 
