@@ -109,7 +109,7 @@ ssi_library(checkpoint COLD
     streams/streams.cc
     sockets/tcp_bytes.cc
     sockets/tcp_connect.cc
-    sockets/tcp_join.cc
+    sockets/tcp_restore.cc
     sockets/tcp_ports.cc
     sockets/tcp_save.cc
     sockets/tcp_socket.cc

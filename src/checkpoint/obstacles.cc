@@ -49,7 +49,7 @@ class Search {
         }
       }
     }
-    other_ends_ = FindOtherEnds(connections.tcp, sockets_);
+    other_ends_ = FindTcpPeers(connections.tcp, sockets_);
   }
 
   // Returns the reason if the file cannot be saved.
@@ -75,7 +75,7 @@ class Search {
       const OpenFile& file) const {
     const auto end = other_ends_.find(file.inode);
     return S_ISSOCK(file.mode) && end != other_ends_.end() &&
-                   end->second.kind == OtherEnd::Kind::kClient
+                   end->second.kind == TcpPeer::Kind::kClient
                ? std::optional(InWords(end->second.own.peer))
                : std::nullopt;
   }
@@ -85,7 +85,7 @@ class Search {
       std::uint64_t inode) const {
     if (auto tcp = other_ends_.find(inode);
         tcp != other_ends_.end() &&
-        tcp->second.kind == OtherEnd::Kind::kOutside) {
+        tcp->second.kind == TcpPeer::Kind::kOutside) {
       return fmt::format("is connected to {}, which would not come along",
                          InWords(tcp->second.own.peer));
     }
@@ -104,7 +104,7 @@ class Search {
 
   const Connections& connections_;
   std::set<std::uint64_t> sockets_;
-  std::map<std::uint64_t, OtherEnd> other_ends_;
+  std::map<std::uint64_t, TcpPeer> other_ends_;
 };
 
 // Fills `job` and returns the connections that did not change meanwhile.
@@ -113,7 +113,7 @@ Result<Connections> ReadStableConnections(std::span<const HostPid> processes,
   const auto before = ReadTcp(processes.front());
   SSI_ASSIGN(job, ReadJobFacts(processes));
   SSI_ASSIGN(Connections connections, ReadConnections(job));
-  connections.tcp = LastingOf(before, connections.tcp);
+  connections.tcp = StableConnections(before, connections.tcp);
   return connections;
 }
 

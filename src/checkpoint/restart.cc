@@ -17,7 +17,7 @@
 #include "checkpoint/processes/cpu_use.h"
 #include "checkpoint/processes/resource_limits.h"
 #include "checkpoint/processes/timed_waits.h"
-#include "checkpoint/sockets/tcp_join.h"
+#include "checkpoint/sockets/tcp_restore.h"
 #include "checkpoint/store/directories.h"
 #include "checkpoint/store/packing.h"
 #include "checkpoint/streams/own_terminals.h"
@@ -105,7 +105,7 @@ Result<HostPid> RestoreJob(Store& store, unsigned number,
     return Fail(root.error().code, "{}{}", root.error().message,
                 KeepLog(images.directory(), store));
   }
-  SSI_TRY(JoinConnections(manifest, images.directory()));
+  SSI_TRY(RestoreConnections(manifest, images.directory()));
   RestoreCpuAffinity(manifest);
   RestoreCpuUse(manifest);
   SSI_TRY(RestoreLimits(manifest));

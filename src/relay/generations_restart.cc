@@ -6,7 +6,7 @@
 
 #include "checkpoint/machine.h"
 #include "checkpoint/processes/resource_limits.h"
-#include "checkpoint/sockets/tcp_join.h"
+#include "checkpoint/sockets/tcp_restore.h"
 #include "fs/same_file.h"
 #include "relay/file_plan.h"
 #include "relay/generations.h"

@@ -24,7 +24,7 @@ namespace ssi::checkpoint {
 
 namespace {
 
-constexpr std::array<std::uint8_t, 12> kShort = {0, 0, 0, 0, 0,    0,
+constexpr std::array<std::uint8_t, 12> kIpv4MappedPrefix = {0, 0, 0, 0, 0,    0,
                                                  0, 0, 0, 0, 0xff, 0xff};
 
 // Parses "0100007F:1538": 32-bit words in host byte order, then the port.
@@ -35,7 +35,7 @@ TcpAddress ParseAddress(const std::string& text) {
   if (words != 1 && words != 4) {
     return address;
   }
-  std::ranges::copy(kShort, address.host.begin());
+  std::ranges::copy(kIpv4MappedPrefix, address.host.begin());
   for (std::size_t i = 0; i < words; ++i) {
     const auto word =
         ParseNumber<std::uint32_t>(text.substr(8 * i, 8), 16).value_or(0);
@@ -48,8 +48,8 @@ TcpAddress ParseAddress(const std::string& text) {
 
 bool IsAny(const TcpAddress& address) {
   std::span<const std::uint8_t> ours = address.host;
-  if (address.IsShort()) {
-    ours = ours.subspan(kShort.size());
+  if (address.IsIpv4()) {
+    ours = ours.subspan(kIpv4MappedPrefix.size());
   }
   return std::ranges::all_of(ours, [](auto byte) { return byte == 0; });
 }
@@ -152,20 +152,20 @@ bool WaitsToBeAccepted(const TcpLine& line) {
 
 // Classifies a peer that no process has open. If it was closed, the kernel
 // still sends its remaining data.
-OtherEnd::Kind JudgeOwnerless(const TcpLine& other, bool listens) {
+TcpPeer::Kind ClassifyOrphanedPeer(const TcpLine& other, bool listens) {
   if (!WaitsToBeAccepted(other)) {
-    return OtherEnd::Kind::kGone;
+    return TcpPeer::Kind::kGone;
   }
-  return listens ? OtherEnd::Kind::kNotAccepted : OtherEnd::Kind::kOutside;
+  return listens ? TcpPeer::Kind::kNotAccepted : TcpPeer::Kind::kOutside;
 }
 
 // Classifies an unlisted peer, which is on another machine or completely gone.
-OtherEnd::Kind JudgeLonely(const TcpLine& own, bool accepted) {
+TcpPeer::Kind ClassifyUnlistedPeer(const TcpLine& own, bool accepted) {
   if (own.state == TCP_CLOSE_WAIT || own.state == TCP_LAST_ACK ||
       own.state == TCP_CLOSING) {
-    return OtherEnd::Kind::kGone;
+    return TcpPeer::Kind::kGone;
   }
-  return accepted ? OtherEnd::Kind::kClient : OtherEnd::Kind::kOutside;
+  return accepted ? TcpPeer::Kind::kClient : TcpPeer::Kind::kOutside;
 }
 
 // An index of the connections by address, and of the job's listeners.
@@ -203,17 +203,17 @@ class Table {
 
 }  // namespace
 
-bool TcpAddress::IsShort() const {
-  return std::equal(kShort.begin(), kShort.end(), host.begin());
+bool TcpAddress::IsIpv4() const {
+  return std::equal(kIpv4MappedPrefix.begin(), kIpv4MappedPrefix.end(), host.begin());
 }
 
 std::string InWords(const TcpAddress& address) {
   std::array<char, INET6_ADDRSTRLEN> out{};
-  const bool is_short = address.IsShort();
-  ::inet_ntop(is_short ? AF_INET : AF_INET6,
-              address.host.data() + (is_short ? kShort.size() : 0), out.data(),
+  const bool is_ipv4 = address.IsIpv4();
+  ::inet_ntop(is_ipv4 ? AF_INET : AF_INET6,
+              address.host.data() + (is_ipv4 ? kIpv4MappedPrefix.size() : 0), out.data(),
               out.size());
-  return is_short ? fmt::format("{}:{}", out.data(), address.port)
+  return is_ipv4 ? fmt::format("{}:{}", out.data(), address.port)
                   : fmt::format("[{}]:{}", out.data(), address.port);
 }
 
@@ -252,7 +252,7 @@ std::vector<TcpLine> ReadTcp(HostPid pid) {
   return lines;
 }
 
-std::vector<TcpLine> LastingOf(std::span<const TcpLine> before,
+std::vector<TcpLine> StableConnections(std::span<const TcpLine> before,
                                std::span<const TcpLine> after) {
   const Table then(before, {});
   const Table now(after, {});
@@ -269,28 +269,28 @@ std::vector<TcpLine> LastingOf(std::span<const TcpLine> before,
   return lasting;
 }
 
-std::map<std::uint64_t, OtherEnd> FindOtherEnds(
+std::map<std::uint64_t, TcpPeer> FindTcpPeers(
     std::span<const TcpLine> lines, const std::set<std::uint64_t>& job) {
   const Table table(lines, job);
-  std::map<std::uint64_t, OtherEnd> ends;
+  std::map<std::uint64_t, TcpPeer> ends;
   for (const auto& line : lines) {
     if (line.state == TCP_LISTEN || line.state == TCP_CLOSE ||
         !job.contains(line.inode)) {
       continue;
     }
-    OtherEnd& end = ends[line.inode];
+    TcpPeer& end = ends[line.inode];
     end.own = line;
     const TcpLine* other = table.OtherEndOf(line);
     const bool accepted = table.ListenerAt(line.own) != nullptr;
     if (other == nullptr) {
-      end.kind = JudgeLonely(line, accepted);
+      end.kind = ClassifyUnlistedPeer(line, accepted);
     } else if (other->inode == 0) {
-      end.kind = JudgeOwnerless(*other, table.ListenerAt(line.peer) != nullptr);
+      end.kind = ClassifyOrphanedPeer(*other, table.ListenerAt(line.peer) != nullptr);
     } else if (other != &line && job.contains(other->inode)) {
-      end.kind = OtherEnd::Kind::kOfJob;
+      end.kind = TcpPeer::Kind::kOfJob;
       end.inode = other->inode;
     } else if (accepted) {
-      end.kind = OtherEnd::Kind::kClient;
+      end.kind = TcpPeer::Kind::kClient;
     }
   }
   return ends;

@@ -27,7 +27,7 @@ struct TcpAddress {
   std::array<std::uint8_t, 16> host{};
   std::uint16_t port = 0;
 
-  [[nodiscard]] bool IsShort() const;  // IPv4
+  [[nodiscard]] bool IsIpv4() const;  // IPv4
   auto operator<=>(const TcpAddress&) const = default;
 };
 
@@ -61,11 +61,11 @@ std::vector<TcpLine> ReadTcp(HostPid pid);
 
 // Returns the entries of `after` that are unchanged from `before`: a running
 // program may accept or close connections between two samples. Pure.
-std::vector<TcpLine> LastingOf(std::span<const TcpLine> before,
+std::vector<TcpLine> StableConnections(std::span<const TcpLine> before,
                                std::span<const TcpLine> after);
 
 // The peer of one of the job's connections.
-struct OtherEnd {
+struct TcpPeer {
   enum class Kind {
     kOfJob,        // another socket of the job, `inode`
     kNotAccepted,  // in the accept queue of a listener of the job
@@ -79,7 +79,7 @@ struct OtherEnd {
 };
 
 // Returns the peer of each connected socket in `job`, by inode. Pure.
-std::map<std::uint64_t, OtherEnd> FindOtherEnds(
+std::map<std::uint64_t, TcpPeer> FindTcpPeers(
     std::span<const TcpLine> lines, const std::set<std::uint64_t>& job);
 
 // The number of connections in a listener's accept queue.

@@ -18,7 +18,7 @@ using namespace std::chrono_literals;
 // Local data arrives immediately unless the receive buffer is full.
 constexpr auto kArrival = 1ms;
 constexpr int kTriesToFit = 100;
-constexpr auto kGiveLimit = 10s;
+constexpr auto kResendTimeout = 10s;
 constexpr std::size_t kMoreRoom = std::size_t{256} << 10;
 
 Status TooMuch() {
@@ -29,7 +29,7 @@ Status TooMuch() {
 
 // Flushes corked or Nagle-delayed data and delayed ACKs. Returns the number of
 // bytes still unacknowledged, which do not fit into the receive buffer.
-std::size_t Settle(const TcpSocket& to, const TcpSocket& from) {
+std::size_t FlushConnection(const TcpSocket& to, const TcpSocket& from) {
   constexpr SocketOption kNoDelay{IPPROTO_TCP, TCP_NODELAY};
   constexpr SocketOption kCork{IPPROTO_TCP, TCP_CORK};
   const int no_delay = from.Get(kNoDelay);
@@ -49,9 +49,9 @@ std::size_t Settle(const TcpSocket& to, const TcpSocket& from) {
 // `from` cannot resend, so the receive buffer must grow to hold everything.
 Result<std::string> MakeFit(const TcpSocket& to, const TcpSocket& from) {
   for (int i = 0; i < kTriesToFit; ++i) {
-    to.MakeRoom((to.Unread() + from.Unacked()) *
+    to.GrowReceiveBuffer((to.Unread() + from.Unacked()) *
                 static_cast<std::size_t>(i + 2));
-    if (Settle(to, from) == 0) {
+    if (FlushConnection(to, from) == 0) {
       return to.Peek();
     }
     std::this_thread::sleep_for(kArrival);
@@ -64,7 +64,7 @@ Result<std::string> MakeFit(const TcpSocket& to, const TcpSocket& from) {
 std::string ReceiveAll(const TcpSocket& to, const TcpSocket& from) {
   std::string data;
   while (from.State() != TCP_CLOSE &&
-         (Settle(to, from) > 0 || to.Unread() > 0)) {
+         (FlushConnection(to, from) > 0 || to.Unread() > 0)) {
     const std::size_t before = data.size();
     data.resize(before + to.Unread());
     const ssize_t n = ::recv(to.fd(), data.data() + before,
@@ -79,9 +79,9 @@ std::string ReceiveAll(const TcpSocket& to, const TcpSocket& from) {
 
 }  // namespace
 
-Result<std::string> BytesBetween(const TcpSocket& to, const TcpSocket& from,
+Result<std::string> PeekInFlightData(const TcpSocket& to, const TcpSocket& from,
                                  bool ended) {
-  if (Settle(to, from) == 0) {
+  if (FlushConnection(to, from) == 0) {
     return to.Peek();
   }
   if (ended) {
@@ -90,16 +90,16 @@ Result<std::string> BytesBetween(const TcpSocket& to, const TcpSocket& from,
   // The send queue cannot be read. So receive everything and send it again: the
   // same bytes in the same order on the same connection.
   std::string data = ReceiveAll(to, from);
-  if (const Status given = Give(to, from, data); !given) {
-    from.Forget();  // a reset is better than silent data loss
+  if (const Status given = ResendData(to, from, data); !given) {
+    from.Disconnect();  // a reset is better than silent data loss
     return std::unexpected(given.error());
   }
   return data;
 }
 
-Status Give(const TcpSocket& to, const TcpSocket& from, std::string_view data) {
+Status ResendData(const TcpSocket& to, const TcpSocket& from, std::string_view data) {
   const std::size_t total = data.size();
-  const auto end = std::chrono::steady_clock::now() + kGiveLimit;
+  const auto end = std::chrono::steady_clock::now() + kResendTimeout;
   for (std::size_t tries = 1; !data.empty(); ++tries) {
     const ssize_t n = ::send(from.fd(), data.data(), data.size(),
                              MSG_DONTWAIT | MSG_NOSIGNAL);
@@ -108,27 +108,27 @@ Status Give(const TcpSocket& to, const TcpSocket& from, std::string_view data) {
       continue;
     }
     if (n < 0 && errno != EAGAIN) {
-      return FailErrno(errno, "send to {}", InWords(to.Own()));
+      return FailErrno(errno, "send to {}", InWords(to.BoundAddress()));
     }
     if (std::chrono::steady_clock::now() > end) {
       return Fail(ErrorCode::kSystem,
                   "{} of {} bytes that were on their way to {} do not fit",
-                  data.size(), total, InWords(to.Own()));
+                  data.size(), total, InWords(to.BoundAddress()));
     }
-    to.MakeRoom(total + kMoreRoom * tries);
+    to.GrowReceiveBuffer(total + kMoreRoom * tries);
     std::this_thread::sleep_for(kArrival);
   }
   return {};
 }
 
-Status AwaitEnd(const TcpSocket& to) {
+Status AwaitPeerClose(const TcpSocket& to) {
   for (int i = 0; i < kTriesToFit; ++i) {
     const unsigned state = to.State();
     if (state == TCP_CLOSE || state == TCP_CLOSE_WAIT ||
         state == TCP_LAST_ACK || state == TCP_CLOSING) {
       return {};
     }
-    to.MakeRoom(to.Unread() * 2 + kMoreRoom * static_cast<std::size_t>(i));
+    to.GrowReceiveBuffer(to.Unread() * 2 + kMoreRoom * static_cast<std::size_t>(i));
     std::this_thread::sleep_for(kArrival);
   }
   return TooMuch();

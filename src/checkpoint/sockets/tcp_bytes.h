@@ -1,6 +1,6 @@
 // Captures and re-injects the in-flight data of a local TCP connection whose
 // processes are stopped, with ordinary socket calls. Used by tcp_save.cc,
-// tcp_join.cc and tcp_connect.cc.
+// tcp_restore.cc and tcp_connect.cc.
 #ifndef SSI_CHECKPOINT_SOCKETS_TCP_BYTES_H_
 #define SSI_CHECKPOINT_SOCKETS_TCP_BYTES_H_
 
@@ -15,14 +15,14 @@ namespace ssi::checkpoint {
 // Returns all data that `from` has sent and `to` has not read, and leaves it
 // queued. `ended` means that `from` can no longer send. Fails with kRetry if
 // the data does not arrive in time.
-Result<std::string> BytesBetween(const TcpSocket& to, const TcpSocket& from,
+Result<std::string> PeekInFlightData(const TcpSocket& to, const TcpSocket& from,
                                  bool ended);
 
 // Sends all of `data` through `from`, for `to` to read, or fails.
-Status Give(const TcpSocket& to, const TcpSocket& from, std::string_view data);
+Status ResendData(const TcpSocket& to, const TcpSocket& from, std::string_view data);
 
 // Waits until all data and the FIN of a closed peer have arrived.
-Status AwaitEnd(const TcpSocket& to);
+Status AwaitPeerClose(const TcpSocket& to);
 
 }  // namespace ssi::checkpoint
 

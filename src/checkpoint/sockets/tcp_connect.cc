@@ -18,17 +18,17 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr auto kBetweenStates = 1ms;
-constexpr auto kMeetLimit = 300ms;
+constexpr auto kStatePollInterval = 1ms;
+constexpr auto kHandshakeTimeout = 300ms;
 constexpr int kTries = 5;
 
 bool AwaitConnected(const TcpSocket& socket) {
-  const auto end = std::chrono::steady_clock::now() + kMeetLimit;
+  const auto end = std::chrono::steady_clock::now() + kHandshakeTimeout;
   while (socket.State() != TCP_ESTABLISHED) {
     if (std::chrono::steady_clock::now() > end) {
       return false;
     }
-    std::this_thread::sleep_for(kBetweenStates);
+    std::this_thread::sleep_for(kStatePollInterval);
   }
   return true;
 }
@@ -36,7 +36,7 @@ bool AwaitConnected(const TcpSocket& socket) {
 TcpAddress LoopbackOf(const TcpAddress& address) {
   TcpAddress loopback;
   loopback.port = address.port;
-  if (address.IsShort()) {
+  if (address.IsIpv4()) {
     loopback.host = {0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff, 127, 0, 0, 1};
   } else {
     loopback.host.back() = 1;
@@ -45,36 +45,36 @@ TcpAddress LoopbackOf(const TcpAddress& address) {
 }
 
 // The socket options for the minimum accepted TTL and for the outgoing TTL.
-struct Hops {
+struct TtlOptions {
   SocketOption least;
   SocketOption sent;
 };
 
-Hops HopsOf(const TcpAddress& address) {
-  return address.IsShort() ? Hops{{IPPROTO_IP, IP_MINTTL}, {IPPROTO_IP, IP_TTL}}
-                           : Hops{{IPPROTO_IPV6, IPV6_MINHOPCOUNT},
+TtlOptions TtlOptionsOf(const TcpAddress& address) {
+  return address.IsIpv4() ? TtlOptions{{IPPROTO_IP, IP_MINTTL}, {IPPROTO_IP, IP_TTL}}
+                           : TtlOptions{{IPPROTO_IPV6, IPV6_MINHOPCOUNT},
                                   {IPPROTO_IPV6, IPV6_UNICAST_HOPS}};
 }
 
 }  // namespace
 
-WithoutWaiting::WithoutWaiting(const TcpSocket& socket)
+ScopedNonBlocking::ScopedNonBlocking(const TcpSocket& socket)
     : fd_(socket.fd()), flags_(::fcntl(fd_, F_GETFL)) {
   ::fcntl(fd_, F_SETFL, flags_ | O_NONBLOCK);
 }
 
-WithoutWaiting::~WithoutWaiting() {
+ScopedNonBlocking::~ScopedNonBlocking() {
   if (fd_ >= 0) {
     ::fcntl(fd_, F_SETFL, flags_);
   }
 }
 
-WithoutWaiting::WithoutWaiting(WithoutWaiting&& other) noexcept
+ScopedNonBlocking::ScopedNonBlocking(ScopedNonBlocking&& other) noexcept
     : fd_(std::exchange(other.fd_, -1)), flags_(other.flags_) {}
 
 Status BindAgain(const TcpSocket& socket, const TcpAddress& address,
                  bool keeps_port) {
-  socket.Forget();
+  socket.Disconnect();
   socket.Set(kReuseAddress, 1);
   Status bound;
   for (TcpAddress at : {address, LoopbackOf(address)}) {
@@ -96,11 +96,11 @@ Status BindAgain(const TcpSocket& socket, const TcpAddress& address,
 // replies with RST, but the server requires a TTL of 255, drops the RST and
 // stays in SYN_SENT. The client's SYN has that TTL, and matches the waiting
 // socket rather than the listener on that port.
-Status ConnectWithEachOther(const TcpSocket& server, const TcpSocket& client) {
+Status SimultaneousOpen(const TcpSocket& server, const TcpSocket& client) {
   constexpr int kHighest = 255;
-  const TcpAddress to_client = client.Own();
-  const TcpAddress to_server = server.Own();
-  const Hops hops = HopsOf(to_server);
+  const TcpAddress to_client = client.BoundAddress();
+  const TcpAddress to_server = server.BoundAddress();
+  const TtlOptions hops = TtlOptionsOf(to_server);
   const int sent = client.Get(hops.sent);
   server.Set(hops.least, kHighest);
   client.Set(hops.sent, kHighest);
@@ -108,9 +108,9 @@ Status ConnectWithEachOther(const TcpSocket& server, const TcpSocket& client) {
   bool met = false;
   for (int i = 0; i < kTries && !met; ++i) {
     if (i > 0) {
-      std::this_thread::sleep_for(kMeetLimit);
-      server.Forget();
-      client.Forget();
+      std::this_thread::sleep_for(kHandshakeTimeout);
+      server.Disconnect();
+      client.Disconnect();
     }
     refused = server.Connect(to_client);
     if (refused == EINPROGRESS) {
@@ -136,16 +136,16 @@ Status ConnectToListener(const TcpConnection& saved, std::string_view data,
   const TcpEnd& one = saved.one();
   const TcpAddress listener = AddressOf(saved.other());
   SSI_ASSIGN(TcpSocket client,
-             one.pid() == 0 ? TcpSocket::Make(listener.IsShort())
+             one.pid() == 0 ? TcpSocket::Make(listener.IsIpv4())
                             : TcpSocket::Take(HostPid{one.pid()}, one.fd()));
-  const WithoutWaiting now(client);
+  const ScopedNonBlocking now(client);
   SSI_TRY(BindAgain(client, AddressOf(one), keeps_port));
   const int refused = client.Connect(listener);
   if ((refused != 0 && refused != EINPROGRESS) || !AwaitConnected(client)) {
     return FailErrno(refused, "connect to {} again", InWords(listener));
   }
   (void)client.Connect(listener);
-  SSI_TRY(Give(client, client, data));
+  SSI_TRY(ResendData(client, client, data));
   if (one.sends_no_more()) {
     ::shutdown(client.fd(), SHUT_WR);
   }

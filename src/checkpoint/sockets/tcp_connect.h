@@ -1,5 +1,5 @@
 // Reconnects the existing TCP sockets of stopped processes, with bind(2) and
-// connect(2) rather than the privileged TCP_REPAIR. Used by tcp_join.cc and
+// connect(2) rather than the privileged TCP_REPAIR. Used by tcp_restore.cc and
 // tcp_save.cc.
 #ifndef SSI_CHECKPOINT_SOCKETS_TCP_CONNECT_H_
 #define SSI_CHECKPOINT_SOCKETS_TCP_CONNECT_H_
@@ -14,14 +14,14 @@
 namespace ssi::checkpoint {
 
 // Sets O_NONBLOCK on a socket for the lifetime of the object.
-class WithoutWaiting {
+class ScopedNonBlocking {
  public:
-  explicit WithoutWaiting(const TcpSocket& socket);
-  ~WithoutWaiting();
-  WithoutWaiting(WithoutWaiting&& other) noexcept;
-  WithoutWaiting& operator=(WithoutWaiting&&) = delete;
-  WithoutWaiting(const WithoutWaiting&) = delete;
-  WithoutWaiting& operator=(const WithoutWaiting&) = delete;
+  explicit ScopedNonBlocking(const TcpSocket& socket);
+  ~ScopedNonBlocking();
+  ScopedNonBlocking(ScopedNonBlocking&& other) noexcept;
+  ScopedNonBlocking& operator=(ScopedNonBlocking&&) = delete;
+  ScopedNonBlocking(const ScopedNonBlocking&) = delete;
+  ScopedNonBlocking& operator=(const ScopedNonBlocking&) = delete;
 
  private:
   int fd_;  // -1: moved from
@@ -36,7 +36,7 @@ Status BindAgain(const TcpSocket& socket, const TcpAddress& address,
 // Connects two bound sockets by a simultaneous open (RFC 9293, 3.5), which
 // needs no accept(2), so both keep their open file descriptions. There must be
 // no listener at the client's address.
-Status ConnectWithEachOther(const TcpSocket& server, const TcpSocket& client);
+Status SimultaneousOpen(const TcpSocket& server, const TcpSocket& client);
 
 // Recreates a connection that had not been accepted: connects the client and
 // resends its `data`. `keeps_port` is as for BindAgain.

@@ -72,7 +72,7 @@ std::string NameOf(HostPid pid) {
 TcpEnd& Describe(const HeldSocket& held, TcpEnd& end) {
   end.set_pid(Raw(held.pid));
   end.set_fd(held.fd);
-  SetAddress(held.socket.Own(), end);
+  SetAddress(held.socket.BoundAddress(), end);
   end.set_sends_no_more(SendsNoMore(held.socket.State()));
   for (const auto& option : kKeptOptions) {
     TcpOption& kept = *end.add_options();
@@ -95,10 +95,10 @@ class Save {
  private:
   void Listener(const HeldSocket& held);
   Status Connected(std::uint64_t inode, const HeldSocket& held,
-                   const OtherEnd& other);
+                   const TcpPeer& other);
   Status OfJob(const HeldSocket& one, const HeldSocket& other);
   Status Closed(std::uint64_t inode, const HeldSocket& held);
-  Status Left(const HeldSocket& held, const OtherEnd* other);
+  Status Left(const HeldSocket& held, const TcpPeer* other);
   Status NotAccepted(const HeldSocket& listener);
   Status Accept(const HeldSocket& listener);
   void Add(std::string_view unread, TcpEnd& end);
@@ -118,7 +118,7 @@ Status Save::All(HostPid root) {
     }
   }
   const auto lines = ReadTcp(root);
-  const auto other_ends = FindOtherEnds(lines, inodes);
+  const auto other_ends = FindTcpPeers(lines, inodes);
   for (const auto& [inode, held] : sockets_) {
     if (held.socket.State() == TCP_LISTEN) {
       continue;
@@ -142,7 +142,7 @@ Status Save::All(HostPid root) {
 }
 
 Status Save::Connected(std::uint64_t inode, const HeldSocket& held,
-                       const OtherEnd& other) {
+                       const TcpPeer& other) {
   if ((held.socket.Events() & POLLPRI) != 0) {
     return Fail(ErrorCode::kRetry,
                 "process {} ({}) has urgent data on a connection, which is not "
@@ -150,15 +150,15 @@ Status Save::Connected(std::uint64_t inode, const HeldSocket& held,
                 Raw(held.pid), NameOf(held.pid));
   }
   switch (other.kind) {
-    case OtherEnd::Kind::kOfJob:
+    case TcpPeer::Kind::kOfJob:
       return inode < other.inode ? OfJob(held, sockets_.at(other.inode))
                                  : Status();  // once
-    case OtherEnd::Kind::kNotAccepted:
+    case TcpPeer::Kind::kNotAccepted:
       return {};  // saved with its listener
-    case OtherEnd::Kind::kGone:
-    case OtherEnd::Kind::kClient:
+    case TcpPeer::Kind::kGone:
+    case TcpPeer::Kind::kClient:
       return Left(held, &other);
-    case OtherEnd::Kind::kOutside:
+    case TcpPeer::Kind::kOutside:
       break;
   }
   return Fail(ErrorCode::kRetry,
@@ -171,7 +171,7 @@ void Save::Listener(const HeldSocket& held) {
   TcpListener& listener = *manifest_.add_listeners();
   listener.set_pid(Raw(held.pid));
   listener.set_fd(held.fd);
-  SetAddress(held.socket.Own(), listener);
+  SetAddress(held.socket.BoundAddress(), listener);
   listener.set_program(NameOf(held.pid));
   listener.set_reuses_port(held.socket.Get(kReusePort) != 0);
 }
@@ -186,10 +186,10 @@ Status Save::OfJob(const HeldSocket& one, const HeldSocket& other) {
   TcpEnd& first = Describe(one, *saved.mutable_one());
   TcpEnd& second = Describe(other, *saved.mutable_other());
   SSI_ASSIGN(std::string to_one,
-             BytesBetween(one.socket, other.socket, second.sends_no_more()));
+             PeekInFlightData(one.socket, other.socket, second.sends_no_more()));
   Add(to_one, first);
   SSI_ASSIGN(std::string to_other,
-             BytesBetween(other.socket, one.socket, first.sends_no_more()));
+             PeekInFlightData(other.socket, one.socket, first.sends_no_more()));
   Add(to_other, second);
   return {};
 }
@@ -203,8 +203,8 @@ Status Save::Closed(std::uint64_t inode, const HeldSocket& held) {
   const TcpAddress peer = held.socket.LastPeer();
   if (peer.port != 0 && has_ended(held.socket)) {
     for (const auto& [its_inode, other] : sockets_) {
-      if (its_inode != inode && other.socket.Own() == peer &&
-          other.socket.LastPeer() == held.socket.Own() &&
+      if (its_inode != inode && other.socket.BoundAddress() == peer &&
+          other.socket.LastPeer() == held.socket.BoundAddress() &&
           has_ended(other.socket)) {
         return inode < its_inode ? OfJob(held, other) : Status();  // once
       }
@@ -215,9 +215,9 @@ Status Save::Closed(std::uint64_t inode, const HeldSocket& held) {
 
 // Saves a socket without a peer in the job. `other` is null if both sides have
 // closed the connection or it never existed.
-Status Save::Left(const HeldSocket& held, const OtherEnd* other) {
-  if (other != nullptr && other->kind == OtherEnd::Kind::kGone) {
-    SSI_TRY(AwaitEnd(held.socket));
+Status Save::Left(const HeldSocket& held, const TcpPeer* other) {
+  if (other != nullptr && other->kind == TcpPeer::Kind::kGone) {
+    SSI_TRY(AwaitPeerClose(held.socket));
   }
   const bool reset = (held.socket.Events() & POLLERR) != 0;
   SSI_ASSIGN(std::string unread, held.socket.Peek());
@@ -227,7 +227,7 @@ Status Save::Left(const HeldSocket& held, const OtherEnd* other) {
   TcpConnection& saved = *manifest_.add_connections();
   saved.set_kind(reset ? TcpConnection::RESET : TcpConnection::ENDED);
   Add(unread, Describe(held, *saved.mutable_one()));
-  TcpAddress peer = held.socket.Own();
+  TcpAddress peer = held.socket.BoundAddress();
   peer.port = 0;  // any port, if the peer is unknown
   SetAddress(other == nullptr ? peer : other->own.peer, *saved.mutable_other());
   return {};
@@ -239,7 +239,7 @@ Status Save::NotAccepted(const HeldSocket& listener) {
   const int first = manifest_.connections_size();
   const std::size_t bytes = bytes_.size();
   Status status;
-  while (status && listener.socket.Waiting() > 0) {
+  while (status && listener.socket.AcceptQueueLength() > 0) {
     status = Accept(listener);
   }
   std::string_view left = std::string_view(bytes_).substr(bytes);
@@ -256,19 +256,19 @@ Status Save::NotAccepted(const HeldSocket& listener) {
 Status Save::Accept(const HeldSocket& listener) {
   SSI_ASSIGN(TcpSocket accepted, listener.socket.Accept());
   const TcpAddress from = accepted.Peer();
-  const TcpAddress at = accepted.Own();
+  const TcpAddress at = accepted.BoundAddress();
   TcpConnection& saved = *manifest_.add_connections();
   saved.set_kind(TcpConnection::NOT_ACCEPTED);
   SetAddress(at, *saved.mutable_other());
   TcpEnd& client = *saved.mutable_one();
   const auto of_job = std::ranges::find_if(sockets_, [&](const auto& its) {
     return its.second.socket.State() != TCP_LISTEN &&
-           its.second.socket.Own() == from && its.second.socket.Peer() == at;
+           its.second.socket.BoundAddress() == from && its.second.socket.Peer() == at;
   });
   if (of_job == sockets_.end()) {
     SetAddress(from, client);
     client.set_sends_no_more(true);
-    if (auto ended = AwaitEnd(accepted); !ended) {
+    if (auto ended = AwaitPeerClose(accepted); !ended) {
       manifest_.mutable_connections()->RemoveLast();
       return ended;
     }
@@ -277,7 +277,7 @@ Status Save::Accept(const HeldSocket& listener) {
     return {};
   }
   Describe(of_job->second, client);
-  SSI_ASSIGN(std::string unread, BytesBetween(accepted, of_job->second.socket,
+  SSI_ASSIGN(std::string unread, PeekInFlightData(accepted, of_job->second.socket,
                                               client.sends_no_more()));
   Add(unread, client);
   return {};

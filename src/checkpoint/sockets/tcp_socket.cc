@@ -24,14 +24,14 @@ struct KernelAddress {
   sockaddr* get() { return reinterpret_cast<sockaddr*>(&storage); }
 };
 
-constexpr std::size_t kShortAt = 12;  // offset in an IPv4-mapped address
+constexpr std::size_t kIpv4Offset = 12;  // offset in an IPv4-mapped address
 
 KernelAddress ForFamily(int family, const TcpAddress& address) {
   KernelAddress result;
   result.storage.ss_family = static_cast<sa_family_t>(family);
   if (family == AF_INET) {
     auto* in = reinterpret_cast<sockaddr_in*>(&result.storage);
-    std::memcpy(&in->sin_addr, &address.host[kShortAt], sizeof in->sin_addr);
+    std::memcpy(&in->sin_addr, &address.host[kIpv4Offset], sizeof in->sin_addr);
     in->sin_port = htons(address.port);
     result.size = sizeof *in;
   } else {
@@ -47,8 +47,8 @@ TcpAddress FromKernel(KernelAddress& from) {
   TcpAddress address;
   if (from.storage.ss_family == AF_INET) {
     const auto* in = reinterpret_cast<sockaddr_in*>(&from.storage);
-    address.host[kShortAt - 1] = address.host[kShortAt - 2] = 0xff;
-    std::memcpy(&address.host[kShortAt], &in->sin_addr, sizeof in->sin_addr);
+    address.host[kIpv4Offset - 1] = address.host[kIpv4Offset - 2] = 0xff;
+    std::memcpy(&address.host[kIpv4Offset], &in->sin_addr, sizeof in->sin_addr);
     address.port = ntohs(in->sin_port);
   } else if (from.storage.ss_family == AF_INET6) {
     const auto* in = reinterpret_cast<sockaddr_in6*>(&from.storage);
@@ -80,19 +80,19 @@ Result<TcpSocket> TcpSocket::Take(HostPid process, int fd) {
   return TcpSocket(std::move(taken));
 }
 
-Result<TcpSocket> TcpSocket::Make(bool is_short) {
-  UniqueFd fd(::socket(is_short ? AF_INET : AF_INET6,
+Result<TcpSocket> TcpSocket::Make(bool is_ipv4) {
+  UniqueFd fd(::socket(is_ipv4 ? AF_INET : AF_INET6,
                        SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
   return fd.valid() ? Result<TcpSocket>(TcpSocket(std::move(fd)))
                     : FailErrno(errno, "make a socket");
 }
 
 bool TcpSocket::IsTcp() const {
-  return (IsShort() || Get({SOL_SOCKET, SO_DOMAIN}) == AF_INET6) &&
+  return (IsIpv4() || Get({SOL_SOCKET, SO_DOMAIN}) == AF_INET6) &&
          Get({SOL_SOCKET, SO_PROTOCOL}) == IPPROTO_TCP;
 }
 
-bool TcpSocket::IsShort() const {
+bool TcpSocket::IsIpv4() const {
   return Get({SOL_SOCKET, SO_DOMAIN}) == AF_INET;
 }
 
@@ -100,14 +100,14 @@ unsigned TcpSocket::State() const {
   return InfoOf(fd()).tcpi_state;
 }
 
-unsigned TcpSocket::Waiting() const {
+unsigned TcpSocket::AcceptQueueLength() const {
   return InfoOf(fd()).tcpi_unacked;
 }
 
 Result<TcpSocket> TcpSocket::Accept() const {
   UniqueFd accepted(::accept4(fd(), nullptr, nullptr, SOCK_CLOEXEC));
   return accepted.valid() ? Result<TcpSocket>(TcpSocket(std::move(accepted)))
-                          : FailErrno(errno, "accept at {}", InWords(Own()));
+                          : FailErrno(errno, "accept at {}", InWords(BoundAddress()));
 }
 
 std::size_t TcpSocket::Unread() const {
@@ -124,7 +124,7 @@ short TcpSocket::Events() const {
   return poll.revents;
 }
 
-TcpAddress TcpSocket::Own() const {
+TcpAddress TcpSocket::BoundAddress() const {
   KernelAddress address;
   ::getsockname(fd(), address.get(), &address.size);
   return FromKernel(address);
@@ -139,7 +139,7 @@ TcpAddress TcpSocket::Peer() const {
 // SO_PEERNAME takes no more than the exact size of the address.
 TcpAddress TcpSocket::LastPeer() const {
   KernelAddress address;
-  address.size = IsShort() ? sizeof(sockaddr_in) : sizeof(sockaddr_in6);
+  address.size = IsIpv4() ? sizeof(sockaddr_in) : sizeof(sockaddr_in6);
   ::getsockopt(fd(), SOL_SOCKET, SO_PEERNAME, address.get(), &address.size);
   return FromKernel(address);
 }
@@ -195,7 +195,7 @@ Result<std::string> TcpSocket::Peek() const {
 
 // Raising SO_RCVLOWAT grows the buffer beyond the limit for SO_RCVBUF. The peek
 // triggers a window update.
-void TcpSocket::MakeRoom(std::size_t size) const {
+void TcpSocket::GrowReceiveBuffer(std::size_t size) const {
   constexpr SocketOption kLeast{SOL_SOCKET, SO_RCVLOWAT};
   const int before = Get(kLeast);
   // That has no effect once the program has set SO_RCVBUF, unless its lock is
@@ -211,7 +211,7 @@ void TcpSocket::MakeRoom(std::size_t size) const {
   (void)::recv(fd(), &one, 1, MSG_PEEK | MSG_DONTWAIT);
 }
 
-void TcpSocket::Forget() const {
+void TcpSocket::Disconnect() const {
   sockaddr nothing{};
   nothing.sa_family = AF_UNSPEC;
   (void)::connect(fd(), &nothing, sizeof nothing);

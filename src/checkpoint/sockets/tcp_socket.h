@@ -31,21 +31,21 @@ inline constexpr SocketOption kReusePort{SOL_SOCKET, SO_REUSEPORT};
 class TcpSocket {
  public:
   static Result<TcpSocket> Take(HostPid process, int fd);
-  static Result<TcpSocket> Make(bool is_short);  // IPv4
+  static Result<TcpSocket> Make(bool is_ipv4);  // IPv4
 
   [[nodiscard]] int fd() const { return fd_.get(); }
   // The methods below are valid only if this returns true.
   [[nodiscard]] bool IsTcp() const;
-  [[nodiscard]] bool IsShort() const;    // IPv4
+  [[nodiscard]] bool IsIpv4() const;    // IPv4
   [[nodiscard]] unsigned State() const;  // TCP_ESTABLISHED and so on
   // Returns the length of a listener's accept queue. Call Accept() only if it
   // is non-zero.
-  [[nodiscard]] unsigned Waiting() const;
+  [[nodiscard]] unsigned AcceptQueueLength() const;
   [[nodiscard]] Result<TcpSocket> Accept() const;
   [[nodiscard]] std::size_t Unread() const;   // bytes in the receive queue
   [[nodiscard]] std::size_t Unacked() const;  // bytes in the send queue
   [[nodiscard]] short Events() const;         // current poll(2) events
-  [[nodiscard]] TcpAddress Own() const;
+  [[nodiscard]] TcpAddress BoundAddress() const;
   [[nodiscard]] TcpAddress Peer() const;
   // Like Peer(), but also works after both sides have shut down.
   [[nodiscard]] TcpAddress LastPeer() const;
@@ -59,7 +59,7 @@ class TcpSocket {
   // Returns the receive queue without consuming it.
   [[nodiscard]] Result<std::string> Peek() const;
   // Grows the receive buffer to hold `size` bytes.
-  void MakeRoom(std::size_t size) const;
+  void GrowReceiveBuffer(std::size_t size) const;
 
   // Steers new connections to the listener with index `after` in this socket's
   // SO_REUSEPORT group, counted in listen(2) order. nullopt removes the
@@ -67,7 +67,7 @@ class TcpSocket {
   void Prefer(std::optional<unsigned> after) const;
 
   // Disconnects the socket (AF_UNSPEC); it stays bound.
-  void Forget() const;
+  void Disconnect() const;
   [[nodiscard]] Status Bind(const TcpAddress& address) const;
   // connect(2): 0 or its errno.
   [[nodiscard]] int Connect(const TcpAddress& address) const;

@@ -38,7 +38,7 @@ namespace ssi {
 // written from fork snapshots, which share their pages with the job
 // (checkpoint/memory/fork_snapshot.h). criu restores TCP sockets unconnected;
 // ssi handles connections within the job (checkpoint/sockets/tcp_save.h,
-// tcp_join.h). Standard streams that are regular files are declared to criu as
+// tcp_restore.h). Standard streams that are regular files are declared to criu as
 // external (checkpoint/streams/streams.h).
 //
 // Owner:      JobInSpace, while CMD runs.

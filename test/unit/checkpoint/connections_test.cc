@@ -5,7 +5,7 @@
 namespace ssi::checkpoint {
 namespace {
 
-using Kind = OtherEnd::Kind;
+using Kind = TcpPeer::Kind;
 
 // A line as /proc/net/tcp has it, from what matters in it.
 std::string Line(const std::string& own, const std::string& peer,
@@ -51,7 +51,7 @@ TEST_CASE("addresses are formatted in the usual notation") {
 
 TEST_CASE("two sockets of a job are one connection") {
   const auto ends =
-      FindOtherEnds(Parsed({Line(kServer, kNone, kListen, 4),
+      FindTcpPeers(Parsed({Line(kServer, kNone, kListen, 4),
                             Line(kServer, kClient, kEstablished, 5),
                             Line(kClient, kServer, kEstablished, 6)}),
                     {4, 5, 6});
@@ -63,7 +63,7 @@ TEST_CASE("two sockets of a job are one connection") {
 
 TEST_CASE("a server for IPv6 has a client by IPv4") {
   const auto ends =
-      FindOtherEnds(Parsed({Line(kClient, kServer, kEstablished, 6),
+      FindTcpPeers(Parsed({Line(kClient, kServer, kEstablished, 6),
                             Line(kLongServer, kLongClient, kEstablished, 5)}),
                     {5, 6});
   CHECK(ends.at(5).kind == Kind::kOfJob);
@@ -75,22 +75,22 @@ TEST_CASE("outgoing and accepted external connections are distinguished") {
       Line(kServer, kClient, kEstablished, 5),
       Line(kClient, kServer, kEstablished, 6)};
   SECTION("a client of another program") {
-    CHECK(FindOtherEnds(Parsed(both), {6}).at(6).kind == Kind::kOutside);
+    CHECK(FindTcpPeers(Parsed(both), {6}).at(6).kind == Kind::kOutside);
   }
   SECTION("a server without a listener") {
-    CHECK(FindOtherEnds(Parsed(both), {5}).at(5).kind == Kind::kOutside);
+    CHECK(FindTcpPeers(Parsed(both), {5}).at(5).kind == Kind::kOutside);
   }
   SECTION("a server") {
     auto lines = both;
     lines.push_back(Line("00000000:1F90", kNone, kListen, 4));
-    CHECK(FindOtherEnds(Parsed(lines), {4, 5}).at(5).kind == Kind::kClient);
+    CHECK(FindTcpPeers(Parsed(lines), {4, 5}).at(5).kind == Kind::kClient);
   }
   SECTION("of another machine") {
     const auto lines =
         Parsed({Line("0200000A:1F90", "0500000A:C350", kEstablished, 5),
                 Line(kLongNone.substr(0, 33) + "1F90", kLongNone, kListen, 4)});
-    CHECK(FindOtherEnds(lines, {4, 5}).at(5).kind == Kind::kClient);
-    CHECK(FindOtherEnds(lines, {5}).at(5).kind == Kind::kOutside);
+    CHECK(FindTcpPeers(lines, {4, 5}).at(5).kind == Kind::kClient);
+    CHECK(FindTcpPeers(lines, {5}).at(5).kind == Kind::kOutside);
   }
 }
 
@@ -100,21 +100,21 @@ TEST_CASE("sockets that changed between two scans are left out") {
   const std::string server = Line(kServer, kClient, kEstablished, 5);
   const std::string not_accepted = Line(kServer, kClient, kEstablished, 0);
   const auto now = Parsed({listener, client, server});
-  CHECK(LastingOf(now, now).size() == 3);
+  CHECK(StableConnections(now, now).size() == 3);
   // The inode of the server's end is of a file that nobody has seen yet.
-  CHECK(LastingOf(Parsed({listener, client, not_accepted}), now).size() == 1);
-  CHECK(LastingOf(Parsed({listener}), now).size() == 1);
+  CHECK(StableConnections(Parsed({listener, client, not_accepted}), now).size() == 1);
+  CHECK(StableConnections(Parsed({listener}), now).size() == 1);
 }
 
 TEST_CASE("the socket of an exited program is not a peer") {
   SECTION("the kernel sends the rest") {
     const auto lines = Parsed({Line(kServer, kClient, kFinWait1, 0),
                                Line(kClient, kServer, kEstablished, 6)});
-    CHECK(FindOtherEnds(lines, {6}).at(6).kind == Kind::kGone);
+    CHECK(FindTcpPeers(lines, {6}).at(6).kind == Kind::kGone);
   }
   SECTION("nothing is left of it") {
     const auto lines = Parsed({Line(kClient, kServer, kCloseWait, 6)});
-    CHECK(FindOtherEnds(lines, {6}).at(6).kind == Kind::kGone);
+    CHECK(FindTcpPeers(lines, {6}).at(6).kind == Kind::kGone);
   }
 }
 
@@ -124,14 +124,14 @@ TEST_CASE("a connection may wait for its listener") {
       Line(kClient, kServer, kEstablished, 6)};
   SECTION("within the job") {
     const auto lines = Parsed(waiting);
-    CHECK(FindOtherEnds(lines, {4, 6}).at(6).kind == Kind::kNotAccepted);
+    CHECK(FindTcpPeers(lines, {4, 6}).at(6).kind == Kind::kNotAccepted);
     const auto queues = FindQueues(lines, {4, 6});
     REQUIRE(queues.size() == 1);
     CHECK(queues.at(4).of_job == 1);
     CHECK(queues.at(4).outside == 0);
   }
   SECTION("at that of another program") {
-    CHECK(FindOtherEnds(Parsed(waiting), {6}).at(6).kind == Kind::kOutside);
+    CHECK(FindTcpPeers(Parsed(waiting), {6}).at(6).kind == Kind::kOutside);
   }
   SECTION("of another program") {
     CHECK(FindQueues(Parsed(waiting), {4}).at(4).outside == 1);

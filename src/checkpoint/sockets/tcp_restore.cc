@@ -1,4 +1,4 @@
-#include "checkpoint/sockets/tcp_join.h"
+#include "checkpoint/sockets/tcp_restore.h"
 
 #include <netinet/in.h>
 #include <netinet/tcp.h>
@@ -27,13 +27,13 @@ namespace {
 using namespace std::chrono_literals;
 
 // How long a closed connection occupies its port (TIME_WAIT).
-constexpr auto kLeftOverLimit = 65s;
+constexpr auto kTimeWaitTimeout = 65s;
 constexpr auto kBetweenListens = 200ms;
-constexpr std::size_t kMostBytes = std::size_t{4} << 30;
+constexpr std::size_t kMaxTcpBytes = std::size_t{4} << 30;
 
 // 0, or the errno of listening there.
 int TryToListen(const TcpAddress& address) {
-  auto socket = TcpSocket::Make(address.IsShort());
+  auto socket = TcpSocket::Make(address.IsIpv4());
   if (!socket) {
     return 0;  // the restore will report it
   }
@@ -54,24 +54,24 @@ bool IsUsed(const TcpAddress& address) {
 }
 
 // A socket of the job, or a temporary one that replaces a closed peer.
-struct JoinedEnd {
+struct RestoredEnd {
   TcpSocket socket;
   const TcpEnd* saved;
   std::string_view unread;
-  WithoutWaiting now;
+  ScopedNonBlocking now;
 
-  JoinedEnd(TcpSocket its, const TcpEnd& end, std::string_view bytes)
+  RestoredEnd(TcpSocket its, const TcpEnd& end, std::string_view bytes)
       : socket(std::move(its)), saved(&end), unread(bytes), now(socket) {}
   [[nodiscard]] bool IsOfJob() const { return saved->pid() != 0; }
 };
 
-struct JoinedPair {
+struct RestoredPair {
   TcpConnection::Kind kind;
-  JoinedEnd server;
-  JoinedEnd client;
+  RestoredEnd server;
+  RestoredEnd client;
 };
 
-void SetOptions(const JoinedEnd& end) {
+void SetOptions(const RestoredEnd& end) {
   for (const auto& option : end.saved->options()) {
     const SocketOption which{option.level(), option.name()};
     if (end.socket.Get(which) != option.value()) {
@@ -82,7 +82,7 @@ void SetOptions(const JoinedEnd& end) {
 }
 
 // Closes the temporary socket as the original peer did, with RST or FIN.
-void EndAsBefore(const JoinedEnd& gone, TcpConnection::Kind kind) {
+void EndAsBefore(const RestoredEnd& gone, TcpConnection::Kind kind) {
   if (kind == TcpConnection::RESET) {
     const linger at_once{1, 0};
     ::setsockopt(gone.socket.fd(), SOL_SOCKET, SO_LINGER, &at_once,
@@ -92,16 +92,16 @@ void EndAsBefore(const JoinedEnd& gone, TcpConnection::Kind kind) {
   }
 }
 
-Status Connect(const JoinedPair& pair) {
-  SSI_TRY(ConnectWithEachOther(pair.server.socket, pair.client.socket));
-  SSI_TRY(Give(pair.server.socket, pair.client.socket, pair.server.unread));
-  SSI_TRY(Give(pair.client.socket, pair.server.socket, pair.client.unread));
-  for (const JoinedEnd* end : {&pair.server, &pair.client}) {
+Status Connect(const RestoredPair& pair) {
+  SSI_TRY(SimultaneousOpen(pair.server.socket, pair.client.socket));
+  SSI_TRY(ResendData(pair.server.socket, pair.client.socket, pair.server.unread));
+  SSI_TRY(ResendData(pair.client.socket, pair.server.socket, pair.client.unread));
+  for (const RestoredEnd* end : {&pair.server, &pair.client}) {
     if (!end->IsOfJob()) {
       EndAsBefore(*end, pair.kind);
     }
   }
-  for (const JoinedEnd* end : {&pair.server, &pair.client}) {
+  for (const RestoredEnd* end : {&pair.server, &pair.client}) {
     if (end->IsOfJob()) {
       if (end->saved->sends_no_more() && pair.kind != TcpConnection::RESET) {
         ::shutdown(end->socket.fd(), SHUT_WR);
@@ -112,15 +112,15 @@ Status Connect(const JoinedPair& pair) {
   return {};
 }
 
-class Join {
+class TcpRestorer {
  public:
-  explicit Join(const std::string& bytes) : left_(bytes) {}
+  explicit TcpRestorer(const std::string& bytes) : left_(bytes) {}
   Status All(const Manifest& manifest);
 
  private:
   Status TakeListeners(const Manifest& manifest);
   Status Take(const TcpConnection& connection);
-  [[nodiscard]] Status Bind(const JoinedPair& pair) const;
+  [[nodiscard]] Status Bind(const RestoredPair& pair) const;
   Status Offer(const TcpConnection& connection);
   std::string_view TakeBytes(std::uint64_t size);
   // Whether another socket on this machine has this address pair.
@@ -134,10 +134,10 @@ class Join {
   std::vector<TcpLine> lines_;  // the sockets on this machine
   // The job's listeners.
   std::vector<std::pair<const TcpListener*, TcpSocket>> listeners_;
-  std::vector<JoinedPair> pairs_;
+  std::vector<RestoredPair> pairs_;
 };
 
-Status Join::All(const Manifest& manifest) {
+Status TcpRestorer::All(const Manifest& manifest) {
   lines_ = ReadTcp(HostPid{::getpid()});
   SSI_TRY(TakeListeners(manifest));
   for (const auto& connection : manifest.connections()) {
@@ -168,7 +168,7 @@ Status Join::All(const Manifest& manifest) {
 // ports. In a migration the source copy of the job may still be listening on
 // this machine. Connections are steered away from it, or it would have them
 // twice if it resumed after all.
-Status Join::TakeListeners(const Manifest& manifest) {
+Status TcpRestorer::TakeListeners(const Manifest& manifest) {
   for (const auto& saved : manifest.listeners()) {
     SSI_ASSIGN(TcpSocket listener,
                TcpSocket::Take(HostPid{saved.pid()}, saved.fd()));
@@ -184,44 +184,44 @@ Status Join::TakeListeners(const Manifest& manifest) {
   return {};
 }
 
-bool Join::IsThere(const TcpAddress& own, const TcpAddress& peer) const {
+bool TcpRestorer::IsThere(const TcpAddress& own, const TcpAddress& peer) const {
   return std::ranges::any_of(lines_, [&](const TcpLine& line) {
     return line.inode != 0 && line.own == own && line.peer == peer;
   });
 }
 
-bool Join::ListensAt(std::uint32_t port) const {
+bool TcpRestorer::ListensAt(std::uint32_t port) const {
   return std::ranges::any_of(listeners_, [port](const auto& listener) {
     return listener.first->port() == port;
   });
 }
 
-unsigned Join::WaitingAt(std::uint32_t port) const {
+unsigned TcpRestorer::WaitingAt(std::uint32_t port) const {
   unsigned waiting = 0;
   for (const auto& [saved, listener] : listeners_) {
-    waiting += saved->port() == port ? listener.Waiting() : 0;
+    waiting += saved->port() == port ? listener.AcceptQueueLength() : 0;
   }
   return waiting;
 }
 
-std::string_view Join::TakeBytes(std::uint64_t size) {
+std::string_view TcpRestorer::TakeBytes(std::uint64_t size) {
   const std::string_view bytes = left_.substr(0, size);
   left_.remove_prefix(bytes.size());
   return bytes;
 }
 
-Status Join::Take(const TcpConnection& connection) {
+Status TcpRestorer::Take(const TcpConnection& connection) {
   SSI_ASSIGN(TcpSocket one, TcpSocket::Take(HostPid{connection.one().pid()},
                                             connection.one().fd()));
   const bool is_whole = connection.kind() == TcpConnection::BOTH;
   SSI_ASSIGN(TcpSocket other,
              is_whole ? TcpSocket::Take(HostPid{connection.other().pid()},
                                         connection.other().fd())
-                      : TcpSocket::Make(one.IsShort()));
+                      : TcpSocket::Make(one.IsIpv4()));
   const std::string_view to_one = TakeBytes(connection.one().unread());
   const std::string_view to_other = TakeBytes(connection.other().unread());
-  JoinedEnd first(std::move(one), connection.one(), to_one);
-  JoinedEnd second(std::move(other), connection.other(), to_other);
+  RestoredEnd first(std::move(one), connection.one(), to_one);
+  RestoredEnd second(std::move(other), connection.other(), to_other);
   if (ListensAt(connection.one().port())) {
     pairs_.push_back({connection.kind(), std::move(first), std::move(second)});
   } else {
@@ -233,7 +233,7 @@ Status Join::Take(const TcpConnection& connection) {
 // The client gets another port if the source copy of the job still has this
 // connection on this machine. The same applies if the job listens on the
 // client's port, where the handshake would be taken for a new connection.
-Status Join::Bind(const JoinedPair& pair) const {
+Status TcpRestorer::Bind(const RestoredPair& pair) const {
   const TcpAddress server = AddressOf(*pair.server.saved);
   const TcpAddress client = AddressOf(*pair.client.saved);
   pair.server.socket.Set(kReusePort, 1);
@@ -245,7 +245,7 @@ Status Join::Bind(const JoinedPair& pair) const {
 
 // If another program listens on the port too, either one may get the
 // connection.
-Status Join::Offer(const TcpConnection& connection) {
+Status TcpRestorer::Offer(const TcpConnection& connection) {
   const std::uint32_t port = connection.other().port();
   const unsigned before = WaitingAt(port);
   SSI_TRY(ConnectToListener(
@@ -260,7 +260,7 @@ Status Join::Offer(const TcpConnection& connection) {
 }  // namespace
 
 Status CheckListeners(const Manifest& manifest) {
-  const auto end = std::chrono::steady_clock::now() + kLeftOverLimit;
+  const auto end = std::chrono::steady_clock::now() + kTimeWaitTimeout;
   for (const auto& listener : manifest.listeners()) {
     const TcpAddress address = AddressOf(listener);
     int error = 0;
@@ -284,16 +284,16 @@ Status CheckListeners(const Manifest& manifest) {
   return {};
 }
 
-Status JoinConnections(const Manifest& manifest, const std::string& images) {
+Status RestoreConnections(const Manifest& manifest, const std::string& images) {
   if (manifest.connections().empty() && manifest.listeners().empty()) {
     return {};
   }
   const std::string file = images + "/" + kTcpBytesName;
   std::string bytes;
   if (::access(file.c_str(), F_OK) == 0) {
-    SSI_ASSIGN(bytes, ReadFile(file, kMostBytes));
+    SSI_ASSIGN(bytes, ReadFile(file, kMaxTcpBytes));
   }
-  return Join(bytes).All(manifest);
+  return TcpRestorer(bytes).All(manifest);
 }
 
 }  // namespace ssi::checkpoint

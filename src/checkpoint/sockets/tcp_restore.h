@@ -1,8 +1,8 @@
 // Re-establishes the TCP connections that tcp_save.h saved, while the restored
 // job is still stopped. Called by RestoreJob; the relay also checks the
 // listening ports before it changes any files.
-#ifndef SSI_CHECKPOINT_SOCKETS_TCP_JOIN_H_
-#define SSI_CHECKPOINT_SOCKETS_TCP_JOIN_H_
+#ifndef SSI_CHECKPOINT_SOCKETS_TCP_RESTORE_H_
+#define SSI_CHECKPOINT_SOCKETS_TCP_RESTORE_H_
 
 #include <string>
 
@@ -18,8 +18,8 @@ Status CheckListeners(const Manifest& manifest);
 
 // Reconnects the job's sockets in place, so all fds stay valid, and restores
 // the in-flight data. An end whose address is now taken gets a free port.
-Status JoinConnections(const Manifest& manifest, const std::string& images);
+Status RestoreConnections(const Manifest& manifest, const std::string& images);
 
 }  // namespace ssi::checkpoint
 
-#endif  // SSI_CHECKPOINT_SOCKETS_TCP_JOIN_H_
+#endif  // SSI_CHECKPOINT_SOCKETS_TCP_RESTORE_H_
