@@ -95,7 +95,7 @@ ssi_library(checkpoint COLD
     files/roll_back.cc
     files/renamed_files.cc
     processes/resource_limits.cc
-    store/running_copy.cc
+    store/job_lock.cc
     files/save_files.cc
     streams/saved_streams.cc
     store/scratch_directory.cc

@@ -232,7 +232,7 @@ Result<BegunCheckpoint> BeginCheckpoint(const Store& store, CriuLauncher& place,
   SSI_ASSIGN(Draft draft, store.Begin());
   Manifest now;
   SaveStreams(root, {}, now);
-  SSI_ASSIGN(std::string images, draft.Subfolder(kImagesName));
+  SSI_ASSIGN(std::string images, draft.Subdirectory(kImagesName));
   SSI_ASSIGN(auto dump, PreparedDump::Begin(place, root, std::move(images),
                                             ExternalStreamKeys(now)));
   return BegunCheckpoint{std::move(draft), std::move(dump), nullptr};

@@ -22,7 +22,7 @@
 #include "base/unix_socket.h"
 #include "checkpoint/criu/find_criu.h"
 #include "checkpoint/criu/kerndat_cache.h"
-#include "checkpoint/store/running_copy.h"
+#include "checkpoint/store/job_lock.h"
 #include "checkpoint/store/scratch_directory.h"
 #include "fs/look_at_file.h"
 #include "job/whole/directory_metadata.h"
@@ -51,18 +51,18 @@ int Milliseconds(Nanos time) {
       std::chrono::duration_cast<std::chrono::milliseconds>(time).count());
 }
 
-Result<std::optional<checkpoint::RunningCopy>> LockCheckpoints(
+Result<std::optional<checkpoint::JobLock>> LockCheckpoints(
     const CheckpointOptions& wanted) {
   if (wanted.directory.empty()) {
     return std::nullopt;
   }
-  SSI_ASSIGN(auto copy, wanted.restart ? BeginNextCopy(wanted.directory)
-                                       : BeginFirstCopy(wanted.directory));
+  SSI_ASSIGN(auto copy, wanted.restart ? LockForRestart(wanted.directory)
+                                       : LockForNewJob(wanted.directory));
   return std::optional(std::move(copy));
 }
 
 // Warns if the lock cannot rule out a second instance of the job.
-void TellOfLock(const checkpoint::RunningCopy& copy, const std::string& directory,
+void TellOfLock(const checkpoint::JobLock& copy, const std::string& directory,
                 const UniqueFd& front) {
   if (!copy.is_locked()) {
     SayByFront(front,
@@ -425,13 +425,13 @@ Result<std::optional<Generations::Life>> Generations::RunOne(Life life) {
   }
   End(life, relay);
   // Clean up after an interrupted migration or checkpoint.
-  checkpoint::ScratchDirectory::RemoveLeft();
+  checkpoint::ScratchDirectory::RemoveStale();
   relay.Finish();
   if (next) {
     return next;
   }
   if (relay.ended_well() && !options_.checkpoints.directory.empty()) {
-    NoteEnd(options_.checkpoints.directory);
+    MarkJobFinished(options_.checkpoints.directory);
   }
   if (!relay.goes_back()) {
     return std::nullopt;

@@ -27,12 +27,12 @@ namespace {
 using checkpoint::Manifest;
 using checkpoint::Store;
 
-checkpoint::Runner ThisRunner() {
+checkpoint::JobLockHolder ThisLockHolder() {
   return {NodeName(), ::getppid(), ::time(nullptr)};  // the front end
 }
 
 // This file marks a successful exit; the checkpoints are then no longer needed.
-std::string EndOf(const std::string& directory) {
+std::string FinishedMarkerPath(const std::string& directory) {
   return directory + "/ended";
 }
 
@@ -44,11 +44,11 @@ std::string NodeName() {
   return name.data();
 }
 
-Result<checkpoint::RunningCopy> BeginFirstCopy(const std::string& directory) {
+Result<checkpoint::JobLock> LockForNewJob(const std::string& directory) {
   SSI_ASSIGN(auto store, Store::OpenToWrite(directory));
-  SSI_ASSIGN(auto copy, checkpoint::RunningCopy::Lock(directory, ThisRunner()));
+  SSI_ASSIGN(auto copy, checkpoint::JobLock::Lock(directory, ThisLockHolder()));
   SSI_ASSIGN(auto numbers, store.Numbers());
-  if (!numbers.empty() && ::access(EndOf(directory).c_str(), F_OK) == 0) {
+  if (!numbers.empty() && ::access(FinishedMarkerPath(directory).c_str(), F_OK) == 0) {
     SSI_TRY(store.Prune(0));
   } else if (!numbers.empty()) {
     return Fail(ErrorCode::kInvalid,
@@ -57,18 +57,18 @@ Result<checkpoint::RunningCopy> BeginFirstCopy(const std::string& directory) {
                 "of its own",
                 directory, ShellQuote(directory));
   }
-  ::unlink(EndOf(directory).c_str());
+  ::unlink(FinishedMarkerPath(directory).c_str());
   return copy;
 }
 
-void NoteEnd(const std::string& directory) {
-  (void)Open(EndOf(directory), O_WRONLY | O_CREAT, 0600);
+void MarkJobFinished(const std::string& directory) {
+  (void)Open(FinishedMarkerPath(directory), O_WRONLY | O_CREAT, 0600);
 }
 
-Result<checkpoint::RunningCopy> BeginNextCopy(const std::string& directory) {
+Result<checkpoint::JobLock> LockForRestart(const std::string& directory) {
   SSI_TRY(Store::OpenToRead(directory));  // requires a checkpoint
-  SSI_ASSIGN(auto copy, checkpoint::RunningCopy::Lock(directory, ThisRunner()));
-  ::unlink(EndOf(directory).c_str());
+  SSI_ASSIGN(auto copy, checkpoint::JobLock::Lock(directory, ThisLockHolder()));
+  ::unlink(FinishedMarkerPath(directory).c_str());
   return copy;
 }
 

@@ -17,7 +17,7 @@
 #include "checkpoint/manifest.pb.h"
 #include "checkpoint/space/graft.h"
 #include "checkpoint/space/time_namespace.h"
-#include "checkpoint/store/running_copy.h"
+#include "checkpoint/store/job_lock.h"
 #include "checkpoint/store/store.h"
 #include "checkpoint/streams/streams.h"
 #include "job/whole/checkpoint_options.h"
@@ -26,21 +26,21 @@
 
 namespace ssi {
 
-// Returns the host name, as recorded in the RunningCopy lock.
+// Returns the host name, as recorded in the JobLock lock.
 std::string NodeName();
 
-// Both take the job's lock. BeginFirstCopy, for a new job, requires a directory
+// Both take the job's lock. LockForNewJob, for a new job, requires a directory
 // without checkpoints, or with those of a successfully finished job, which it
-// removes. BeginNextCopy, for a restart, requires a checkpoint.
-Result<checkpoint::RunningCopy> BeginFirstCopy(const std::string& directory);
-Result<checkpoint::RunningCopy> BeginNextCopy(const std::string& directory);
+// removes. LockForRestart, for a restart, requires a checkpoint.
+Result<checkpoint::JobLock> LockForNewJob(const std::string& directory);
+Result<checkpoint::JobLock> LockForRestart(const std::string& directory);
 // Records that the job has exited with status 0.
-void NoteEnd(const std::string& directory);
+void MarkJobFinished(const std::string& directory);
 
 // The checkpoint is validated and prepared outside the job's namespaces, and
 // restored inside them.
 //
-// Owner:   Generations, which holds the job's RunningCopy, or JobHost.
+// Owner:   Generations, which holds the job's JobLock, or JobHost.
 // Threads: one.
 // Errors:  user-readable, and reported before any user file is changed other
 //          than by kRollBack.

@@ -101,7 +101,7 @@ Status SaveFiles(const FilesToSave& what, std::span<const HostPid> processes,
     *manifest.add_others() = std::move(entry);
   }
   manifest.set_knows_others(true);
-  SSI_ASSIGN(auto directory, draft.Subfolder(kFilesName));
+  SSI_ASSIGN(auto directory, draft.Subdirectory(kFilesName));
   Saver saver(directory, manifest);
   std::vector<FoundFile> to_copy;
   for (const auto& [path, file] : contents.files) {

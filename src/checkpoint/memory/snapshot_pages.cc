@@ -110,7 +110,7 @@ Status SnapshotPages::WriteOf(const Process& process) const {
   const auto parts = InOrder(map.runs, SubtractRuns(contents, map.runs));
   const std::string pages = fmt::format("{}/pages-{}.img", images_, map.number);
   SSI_ASSIGN(UniqueFd written, Open(pages, O_RDONLY));
-  SSI_ASSIGN(UniqueFd file, Open(fmt::format("{}{}", pages, kPackedEnd),
+  SSI_ASSIGN(UniqueFd file, Open(fmt::format("{}{}", pages, kCompressedSuffix),
                                  O_WRONLY | O_CREAT | O_EXCL, 0600));
   map.runs.clear();
   std::ranges::transform(parts, std::back_inserter(map.runs), &Part::run);

@@ -43,7 +43,7 @@ Draft::~Draft() {
   }
 }
 
-Result<std::string> Draft::Subfolder(const std::string& name) const {
+Result<std::string> Draft::Subdirectory(const std::string& name) const {
   std::string directory = directory_ + "/" + name;
   if (::mkdir(directory.c_str(), 0700) != 0 && errno != EEXIST) {
     return FailErrno(errno, "make {}", directory);

@@ -29,7 +29,7 @@ class Draft {
 
   [[nodiscard]] const std::string& directory() const { return directory_; }
   // Returns the path of a subdirectory, creating it if needed.
-  [[nodiscard]] Result<std::string> Subfolder(const std::string& name) const;
+  [[nodiscard]] Result<std::string> Subdirectory(const std::string& name) const;
 
   // Packs all files, lists them in the manifest, and commits the checkpoint.
   Status Finish(Manifest manifest);

@@ -98,21 +98,21 @@ Result<std::string> PackTo(int from, std::uint64_t size,
 
 // ZSTD_FRAMEHEADERSIZE_MAX, which zstd.h defines only for static linking. The
 // header holds the uncompressed size.
-constexpr std::size_t kMostOfHead = 18;
+constexpr std::size_t kMaxZstdHeaderSize = 18;
 
 // The suffix is reliable: only CRIU and ssi name the files in that directory.
 bool IsPackedImage(const std::string& path) {
   return path.starts_with(fmt::format("{}/", kImagesName)) &&
-         path.ends_with(kPackedEnd);
+         path.ends_with(kCompressedSuffix);
 }
 
 Result<StoredFile> TakePacked(const std::string& directory,
                               const std::string& path) {
   StoredFile file;
-  file.set_path(path.substr(0, path.size() - kPackedEnd.size()));
+  file.set_path(path.substr(0, path.size() - kCompressedSuffix.size()));
   file.set_packing(StoredFile::ZSTD);
   SSI_ASSIGN(UniqueFd fd, Open(directory + "/" + path, O_RDONLY | O_NOFOLLOW));
-  std::array<char, kMostOfHead> head{};
+  std::array<char, kMaxZstdHeaderSize> head{};
   SSI_ASSIGN(std::size_t read, ReadSome(fd.get(), head));
   file.set_size(ZSTD_getFrameContentSize(head.data(), read));
   SSI_TRY(Sync(fd.get()));
@@ -133,7 +133,7 @@ const StoredFile* FindStored(const Manifest& manifest, std::string_view path) {
 
 std::string NameOf(const StoredFile& file) {
   return file.packing() == StoredFile::ZSTD
-             ? fmt::format("{}{}", file.path(), kPackedEnd)
+             ? fmt::format("{}{}", file.path(), kCompressedSuffix)
              : file.path();
 }
 

@@ -19,7 +19,7 @@ const StoredFile* FindStored(const Manifest& manifest, std::string_view path);
 std::string NameOf(const StoredFile& file);
 
 // The suffix of compressed files.
-inline constexpr std::string_view kPackedEnd = ".zst";
+inline constexpr std::string_view kCompressedSuffix = ".zst";
 
 // Replaces `path` under `directory` with its stored form and syncs it. Reads
 // the whole file, so avoid calling it while a job is stopped. An image that was

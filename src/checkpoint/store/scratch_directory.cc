@@ -20,7 +20,7 @@ namespace {
 namespace fs = std::filesystem;
 
 // Returns the parent directory, in /dev/shm if that is writable.
-std::string Place() {
+std::string ScratchParent() {
   constexpr const char* kMemory = "/dev/shm";
   const std::string parent =
       ::access(kMemory, W_OK | X_OK) == 0 ? kMemory : RuntimeDir();
@@ -46,24 +46,24 @@ UniqueFd LockOf(const std::string& path, Unlockable unlockable) {
 
 }  // namespace
 
-void ScratchDirectory::RemoveLeft() {
+void ScratchDirectory::RemoveStale() {
   std::error_code error;
-  for (fs::directory_iterator at(Place(), error), end; !error && at != end;
+  for (fs::directory_iterator at(ScratchParent(), error), end; !error && at != end;
        at.increment(error)) {
     if (LockOf(at->path(), Unlockable::kOthers).valid()) {
       (void)RemoveDirectory(at->path());
     }
   }
-  ::rmdir(Place().c_str());  // only if empty
+  ::rmdir(ScratchParent().c_str());  // only if empty
 }
 
 Result<ScratchDirectory> ScratchDirectory::Make() {
-  RemoveLeft();
-  const std::string place = Place();
+  RemoveStale();
+  const std::string place = ScratchParent();
   // Retry: another process may remove the new directory as stale before it is
   // locked, or remove the empty parent.
-  constexpr int kMostTries = 10;
-  for (int tries = 0; tries < kMostTries; ++tries) {
+  constexpr int kMaxAttempts = 10;
+  for (int tries = 0; tries < kMaxAttempts; ++tries) {
     SSI_TRY(MakePrivateDir(place));
     std::string path = place + "/XXXXXX";
     const bool made = ::mkdtemp(path.data()) != nullptr;
@@ -83,7 +83,7 @@ Result<ScratchDirectory> ScratchDirectory::Make() {
 ScratchDirectory::~ScratchDirectory() {
   if (!path_.empty()) {
     (void)RemoveDirectory(path_);
-    ::rmdir(Place().c_str());
+    ::rmdir(ScratchParent().c_str());
   }
 }
 

@@ -20,7 +20,7 @@ class ScratchDirectory {
  public:
   static Result<ScratchDirectory> Make();
   // Removes the directories left by killed processes.
-  static void RemoveLeft();
+  static void RemoveStale();
   ~ScratchDirectory();
   ScratchDirectory(ScratchDirectory&& other) noexcept
       : path_(std::exchange(other.path_, "")), lock_(std::move(other.lock_)) {}

@@ -12,7 +12,7 @@
 
 #include "checkpoint/files/copy_file.h"
 #include "checkpoint/store/packing.h"
-#include "checkpoint/store/running_copy.h"
+#include "checkpoint/store/job_lock.h"
 #include "checkpoint/store/scratch_directory.h"
 #include "support/child.h"
 #include "support/without_locks.h"
@@ -38,7 +38,7 @@ void WriteTo(const std::string& path, const std::string& contents) {
 
 Status TakeOne(const Store& store, const std::string& contents) {
   SSI_ASSIGN(Draft draft, store.Begin());
-  SSI_ASSIGN(std::string images, draft.Subfolder(kImagesName));
+  SSI_ASSIGN(std::string images, draft.Subdirectory(kImagesName));
   WriteTo(images + "/pages-1.img", contents);
   Manifest manifest;
   manifest.set_job("7");
@@ -226,32 +226,32 @@ TEST_CASE("the newest checkpoints are kept, and the programs that they need") {
 
 TEST_CASE("only one copy of a job can run") {
   test::TemporaryDirectory directory;
-  const Runner first{"n1", 4711, 1'790'000'000};
-  const Runner second{"n2", 12, 1'790'000'009};
+  const JobLockHolder first{"n1", 4711, 1'790'000'000};
+  const JobLockHolder second{"n2", 12, 1'790'000'009};
   {
-    auto running = RunningCopy::Lock(directory.path(), first);
+    auto running = JobLock::Lock(directory.path(), first);
     REQUIRE(running);
     CHECK_FALSE(running->before());
-    auto refused = RunningCopy::Lock(directory.path(), second);
+    auto refused = JobLock::Lock(directory.path(), second);
     REQUIRE_FALSE(refused);
     CHECK_THAT(refused.error().message,
                Contains("runs already, on n1 as process 4711"));
   }
-  auto running = RunningCopy::Lock(directory.path(), second);
+  auto running = JobLock::Lock(directory.path(), second);
   REQUIRE(running);
   CHECK_FALSE(running->before());
 }
 
 TEST_CASE("a runner that was killed is known to the next one") {
   test::TemporaryDirectory directory;
-  const Runner first{"n1", 4711, 1'790'000'000};
+  const JobLockHolder first{"n1", 4711, 1'790'000'000};
   pid_t child = ::fork();
   if (child == 0) {
-    auto running = RunningCopy::Lock(directory.path(), first);
+    auto running = JobLock::Lock(directory.path(), first);
     ::kill(::getpid(), SIGKILL);
   }
   ::waitpid(child, nullptr, 0);
-  auto running = RunningCopy::Lock(directory.path(), {"n1", 12, 1'790'000'009});
+  auto running = JobLock::Lock(directory.path(), {"n1", 12, 1'790'000'009});
   REQUIRE(running);
   CHECK(running->before() == first);
 }

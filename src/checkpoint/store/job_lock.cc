@@ -1,4 +1,4 @@
-#include "checkpoint/store/running_copy.h"
+#include "checkpoint/store/job_lock.h"
 
 #include <fcntl.h>
 #include <signal.h>
@@ -20,14 +20,14 @@ namespace ssi::checkpoint {
 
 namespace {
 
-std::optional<Runner> ReadRunner(int fd) {
+std::optional<JobLockHolder> ReadJobLockHolder(int fd) {
   std::array<char, 512> text{};
   ssize_t n = ::pread(fd, text.data(), text.size(), 0);
   return n <= 0 ? std::nullopt
-                : ParseRunner({text.data(), static_cast<std::size_t>(n)});
+                : ParseJobLockHolder({text.data(), static_cast<std::size_t>(n)});
 }
 
-std::string Describe(const std::optional<Runner>& runner) {
+std::string Describe(const std::optional<JobLockHolder>& runner) {
   return runner
              ? fmt::format("on {} as process {}, since {:%F %T}", runner->node,
                            runner->pid, fmt::localtime(runner->started_at))
@@ -35,12 +35,12 @@ std::string Describe(const std::optional<Runner>& runner) {
 }
 
 // A job that has just been killed holds the lock until all of it has exited.
-constexpr std::chrono::seconds kEndsIn{3};
+constexpr std::chrono::seconds kJobLockTimeout{3};
 
-// Retries flock(2) for up to kEndsIn. Sets errno on failure.
-bool LockSoon(int fd) {
+// Retries flock(2) for up to kJobLockTimeout. Sets errno on failure.
+bool LockWithRetry(int fd) {
   constexpr std::chrono::milliseconds kBetweenTries{20};
-  const auto end = std::chrono::steady_clock::now() + kEndsIn;
+  const auto end = std::chrono::steady_clock::now() + kJobLockTimeout;
   for (;;) {
     if (::flock(fd, LOCK_EX | LOCK_NB) == 0) {
       return true;
@@ -54,7 +54,7 @@ bool LockSoon(int fd) {
 
 }  // namespace
 
-std::optional<Runner> ParseRunner(std::string_view text) {
+std::optional<JobLockHolder> ParseJobLockHolder(std::string_view text) {
   auto first = text.find(' ');
   auto last = text.rfind(' ');
   if (first == std::string_view::npos || first == last ||
@@ -68,22 +68,22 @@ std::optional<Runner> ParseRunner(std::string_view text) {
   if (!pid || !started_at) {
     return std::nullopt;
   }
-  return Runner{std::string(text.substr(0, first)), *pid, *started_at};
+  return JobLockHolder{std::string(text.substr(0, first)), *pid, *started_at};
 }
 
-Result<RunningCopy> RunningCopy::Lock(const std::string& directory,
-                                      const Runner& runner) {
+Result<JobLock> JobLock::Lock(const std::string& directory,
+                                      const JobLockHolder& runner) {
   std::string path = directory + "/lock";
   SSI_ASSIGN(UniqueFd file, Open(path, O_RDWR | O_CREAT, 0600));
-  const bool is_locked = LockSoon(file.get());
+  const bool is_locked = LockWithRetry(file.get());
   if (!is_locked && !IsFlockUnsupported(errno)) {
     if (errno != EWOULDBLOCK) {
       return FailErrno(errno, "lock {}", path);
     }
     return Fail(ErrorCode::kDenied, "the job of {} runs already, {}", directory,
-                Describe(ReadRunner(file.get())));
+                Describe(ReadJobLockHolder(file.get())));
   }
-  auto before = ReadRunner(file.get());
+  auto before = ReadJobLockHolder(file.get());
   if (!is_locked && before && before->node == runner.node && before->pid > 0 &&
       before->pid != runner.pid && ::kill(before->pid, 0) == 0) {
     return Fail(ErrorCode::kDenied,
@@ -97,10 +97,10 @@ Result<RunningCopy> RunningCopy::Lock(const std::string& directory,
     return FailErrno(errno, "write {}", path);
   }
   SSI_TRY(WriteAll(file.get(), text.data(), text.size()));
-  return RunningCopy(std::move(file), std::move(before), is_locked);
+  return JobLock(std::move(file), std::move(before), is_locked);
 }
 
-RunningCopy::~RunningCopy() {
+JobLock::~JobLock() {
   if (file_.valid()) {
     (void)!::ftruncate(file_.get(), 0);
   }

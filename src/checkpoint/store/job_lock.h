@@ -1,7 +1,7 @@
 // Locks a checkpoint directory with flock(2), so that only one instance of its
 // job runs at a time. Held by the relay (relay/generations.h).
-#ifndef SSI_CHECKPOINT_STORE_RUNNING_COPY_H_
-#define SSI_CHECKPOINT_STORE_RUNNING_COPY_H_
+#ifndef SSI_CHECKPOINT_STORE_JOB_LOCK_H_
+#define SSI_CHECKPOINT_STORE_JOB_LOCK_H_
 
 #include <cstdint>
 #include <optional>
@@ -13,12 +13,12 @@
 namespace ssi::checkpoint {
 
 // Identifies the holder of the lock to users and to other nodes.
-struct Runner {
+struct JobLockHolder {
   std::string node;
   std::int32_t pid = 0;
   std::int64_t started_at = 0;  // CLOCK_REALTIME, s
 
-  bool operator==(const Runner&) const = default;
+  bool operator==(const JobLockHolder&) const = default;
 };
 
 // Owner:      the relay, for as long as it runs the job.
@@ -28,36 +28,36 @@ struct Runner {
 //             node whose locks are not visible here.
 // Errors:     kDenied, naming the holder, if the file is locked or, on a file
 //             system without locks, if the holder is alive on this node.
-class RunningCopy {
+class JobLock {
  public:
-  static Result<RunningCopy> Lock(const std::string& directory,
-                                  const Runner& runner);
-  ~RunningCopy();
-  RunningCopy(RunningCopy&&) noexcept = default;
-  RunningCopy& operator=(RunningCopy&&) = delete;
-  RunningCopy(const RunningCopy&) = delete;
-  RunningCopy& operator=(const RunningCopy&) = delete;
+  static Result<JobLock> Lock(const std::string& directory,
+                                  const JobLockHolder& runner);
+  ~JobLock();
+  JobLock(JobLock&&) noexcept = default;
+  JobLock& operator=(JobLock&&) = delete;
+  JobLock(const JobLock&) = delete;
+  JobLock& operator=(const JobLock&) = delete;
 
   // The previous holder, if it did not release the lock cleanly. It may still
   // be running on another node, which only that node can tell.
-  [[nodiscard]] const std::optional<Runner>& before() const { return before_; }
+  [[nodiscard]] const std::optional<JobLockHolder>& before() const { return before_; }
   // False on a file system without locks.
   [[nodiscard]] bool is_locked() const { return is_locked_; }
 
  private:
-  RunningCopy(UniqueFd file, std::optional<Runner> before, bool is_locked)
+  JobLock(UniqueFd file, std::optional<JobLockHolder> before, bool is_locked)
       : file_(std::move(file)),
         before_(std::move(before)),
         is_locked_(is_locked) {}
 
   UniqueFd file_;
-  std::optional<Runner> before_;
+  std::optional<JobLockHolder> before_;
   bool is_locked_;
 };
 
 // Parses "n1 4711 1790000000"; returns nullopt if the text is malformed.
-std::optional<Runner> ParseRunner(std::string_view text);
+std::optional<JobLockHolder> ParseJobLockHolder(std::string_view text);
 
 }  // namespace ssi::checkpoint
 
-#endif  // SSI_CHECKPOINT_STORE_RUNNING_COPY_H_
+#endif  // SSI_CHECKPOINT_STORE_JOB_LOCK_H_
