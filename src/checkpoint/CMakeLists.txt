@@ -82,7 +82,7 @@ ssi_library(checkpoint COLD
     files/needed_files.cc
     files/other_entries.cc
     files/other_writers.cc
-    streams/own_terminals.cc
+    streams/pty_buffers.cc
     criu/scoped_env_var.cc
     store/packing.cc
     criu/pagemap.cc

@@ -29,7 +29,7 @@
 #include "checkpoint/processes/stop_notices.h"
 #include "checkpoint/processes/timed_waits.h"
 #include "checkpoint/sockets/tcp_save.h"
-#include "checkpoint/streams/own_terminals.h"
+#include "checkpoint/streams/pty_buffers.h"
 #include "process/procfs/private_memory.h"
 #include "process/procfs/threads.h"
 
@@ -147,11 +147,11 @@ Result<std::optional<SnapshotPages>> SaveMemory(
   };
   ConversionPlan plan = PlanConversions(job);
   manifest.mutable_repairs()->Assign(plan.repairs.begin(), plan.repairs.end());
-  TakeTerminalTexts(PidsOf(job), manifest);
+  SavePtyBuffers(PidsOf(job), manifest);
   auto converted = Convert(plan);
   auto dumped = converted ? dump_it() : std::unexpected(converted.error());
   auto repaired = MakeRepairs(manifest.repairs());
-  auto given = GiveTerminalTexts(manifest);
+  auto given = RestorePtyBuffers(manifest);
   auto renewed = RenewWaits(manifest, SystemClock().Monotonic());
   if (dumped) {
     SSI_TRY(repaired);
@@ -240,7 +240,7 @@ Result<BegunCheckpoint> BeginCheckpoint(const Store& store, CriuLauncher& place,
 
 Result<TakenCheckpoint> TakeCheckpoint(Store& store, CriuLauncher& place,
                                        HostPid root, const FilesToSave& files,
-                                       const StillStreams& streams,
+                                       const StoppedStreams& streams,
                                        Manifest about) {
   SSI_ASSIGN(auto begun, BeginCheckpoint(store, place, root));
   return TakeCheckpoint(store, std::move(begun), root, files, streams,
@@ -249,7 +249,7 @@ Result<TakenCheckpoint> TakeCheckpoint(Store& store, CriuLauncher& place,
 
 Result<TakenCheckpoint> TakeCheckpoint(Store& store, BegunCheckpoint begun,
                                        HostPid root, const FilesToSave& files,
-                                       const StillStreams& streams,
+                                       const StoppedStreams& streams,
                                        Manifest about) {
   auto& [draft, dump, sender] = begun;
   SaveStreams(root, streams, about);

@@ -60,12 +60,12 @@ struct TakenCheckpoint {
 // All processes must be stopped by SIGSTOP and untraced; they remain so.
 Result<TakenCheckpoint> TakeCheckpoint(Store& store, BegunCheckpoint begun,
                                        HostPid root, const FilesToSave& files,
-                                       const StillStreams& streams,
+                                       const StoppedStreams& streams,
                                        Manifest about);
 // As above, but calls BeginCheckpoint itself, with the job already stopped.
 Result<TakenCheckpoint> TakeCheckpoint(Store& store, CriuLauncher& place,
                                        HostPid root, const FilesToSave& files,
-                                       const StillStreams& streams,
+                                       const StoppedStreams& streams,
                                        Manifest about);
 
 // Blocks on disk I/O; may run on any thread. Keeps the newest `keep`

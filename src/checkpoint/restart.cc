@@ -20,7 +20,7 @@
 #include "checkpoint/sockets/tcp_restore.h"
 #include "checkpoint/store/directories.h"
 #include "checkpoint/store/packing.h"
-#include "checkpoint/streams/own_terminals.h"
+#include "checkpoint/streams/pty_buffers.h"
 
 namespace ssi::checkpoint {
 
@@ -110,7 +110,7 @@ Result<HostPid> RestoreJob(Store& store, unsigned number,
   RestoreCpuUse(manifest);
   SSI_TRY(RestoreLimits(manifest));
   SSI_TRY(MakeRepairs(manifest.repairs()));
-  SSI_TRY(GiveTerminalTexts(manifest));
+  SSI_TRY(RestorePtyBuffers(manifest));
   ReacquireLeases(manifest.leases());
   SSI_TRY(RenewWaits(manifest, SystemClock().Monotonic()));
   return root;

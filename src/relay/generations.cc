@@ -189,7 +189,7 @@ Status Generations::Prepare() {
 
 // An automatic restart cannot truncate a file that others also write to, so the
 // relay must forward and log that output. stderr is usually shared.
-checkpoint::Streams::Some Generations::OwnFiles() const {
+checkpoint::Streams::FdFlags Generations::OwnFiles() const {
   auto files = restarted_ ? FilesAmong(restarted_->manifest())
                           : checkpoint::Streams::kAll;
   if (options_.saving.goes_back()) {
@@ -291,7 +291,7 @@ Result<Generations::Life> Generations::BeginHere() {
 
 Result<Generations::Life> Generations::BeginAway(const wire::JobMoved& moved) {
   // The other streams are pipes on the remote node.
-  checkpoint::Streams::Some files{};
+  checkpoint::Streams::FdFlags files{};
   for (std::size_t stream = 0; stream < files.size(); ++stream) {
     files.at(stream) =
         std::ranges::find(moved.files(), static_cast<int>(stream)) !=

@@ -65,7 +65,7 @@ class Generations {
   Status SettleStreams(int first_fd, const TellUser& tell);
   Result<checkpoint::Streams> MakeStreams();
   // Returns the streams that the job may access directly if they are files.
-  [[nodiscard]] checkpoint::Streams::Some OwnFiles() const;
+  [[nodiscard]] checkpoint::Streams::FdFlags OwnFiles() const;
   // Forks a child that gets the job's streams and one end of a socket pair.
   Status Fork(Life& life, const std::function<int(UniqueFd socket)>& main);
   Result<Life> BeginHere();
@@ -85,7 +85,7 @@ class Generations {
   // Starts a generation from the newest checkpoint after `last` was lost.
   Result<Life> GoBack(const Relay& last);
   // `cut` marks the outputs that were truncated to their checkpointed size.
-  Status LeaveOutWhatComesAgain(const checkpoint::Streams::Some& cut);
+  Status LeaveOutWhatComesAgain(const checkpoint::Streams::FdFlags& cut);
 
   JobOptions options_;
   const UniqueFd& front_;
@@ -101,7 +101,7 @@ class Generations {
   Nanos began_ = SystemClock().Monotonic();
   bool went_back_ = false;
   bool input_ended_ = false;
-  checkpoint::Streams::Some files_{};  // of the lost generation
+  checkpoint::Streams::FdFlags files_{};  // of the lost generation
 };
 
 }  // namespace ssi

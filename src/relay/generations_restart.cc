@@ -123,7 +123,7 @@ Status Generations::SettleStreams(int first_fd, const TellUser& tell) {
   return {};
 }
 
-Status Generations::LeaveOutWhatComesAgain(const checkpoint::Streams::Some& cut) {
+Status Generations::LeaveOutWhatComesAgain(const checkpoint::Streams::FdFlags& cut) {
   for (std::size_t i = 0; i < logs_.outputs.size(); ++i) {
     const std::size_t stream = i + STDOUT_FILENO;
     const auto& before = logs_.outputs.at(i).Text();

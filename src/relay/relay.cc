@@ -74,7 +74,7 @@ Relay::Relay(UniqueFd front, UniqueFd supervisor, int process,
       streams_(std::move(streams)),
       logs_(logs) {
   BeginLogs();
-  streams_.HearInput([this](std::string_view text) { OnInput(text); });
+  streams_.SetInputObserver([this](std::string_view text) { OnInput(text); });
 }
 
 bool Relay::SupervisorLives() const {
@@ -179,7 +179,7 @@ bool Relay::OnLife(FrontKind kind, std::string text) {
     goes_back_ = std::move(text);
     // Do this before the job's exit closes the streams.
     input_ended_ = streams_.input_ended();
-    streams_.TakeBack();
+    streams_.RestoreUserStreams();
   } else if (kind == FrontKind::kMoved) {
     moved_.emplace();
     if (!moved_->ParseFromString(text)) {
@@ -229,10 +229,10 @@ void Relay::OnSupervisor() {
   } else if (message.kind == FrontKind::kSettle) {
     Hold(true);
     pending_ = message;
-    due_ = streams_.WhatIsDue();
+    due_ = streams_.OutputTotals();
   } else if (IsEnd(message.kind)) {
     pending_ = message;
-    due_ = streams_.WhatIsDue();
+    due_ = streams_.OutputTotals();
     streams_.EndInput();
   } else if (message.kind == FrontKind::kLog &&
              streams_.terminal() != nullptr && streams_.terminal()->raw()) {
@@ -294,7 +294,7 @@ void Relay::TellSettled(std::int32_t number) {
 void Relay::LeaveTerminal(Stage stage) {
   stage_ = stage;
   if (streams_.terminal() != nullptr) {
-    streams_.terminal()->GiveBack();
+    streams_.terminal()->RestoreSettings();
   }
 }
 
@@ -307,7 +307,7 @@ void Relay::BeginLogs() {
   auto& outputs = streams_.outputs();
   for (std::size_t i = 0; i < outputs.size(); ++i) {
     StreamLog& log = logs_->outputs.at(LogOf(i));
-    outputs[i].LeaveOut(std::exchange(logs_->come_again.at(LogOf(i)), {}));
+    outputs[i].SuppressReplay(std::exchange(logs_->come_again.at(LogOf(i)), {}));
     outputs[i].on_read = [&log](std::string_view text) {
       log.Add(text);
     };
@@ -346,7 +346,7 @@ void Relay::Hold(bool held) {
 
 void Relay::LendStreams() {
   LeaveTerminal(stage_);
-  streams_.TakeBack();
+  streams_.RestoreUserStreams();
 }
 
 void Relay::Stay(const std::string& reason) {
@@ -374,7 +374,7 @@ void Relay::Finish() {
   if (!goes_back_) {
     streams_.EndInput();
   }
-  due_ = streams_.WhatIsDue();
+  due_ = streams_.OutputTotals();
   while (!streams_.Reached(due_)) {
     std::vector<pollfd> waits;
     streams_.AddTo(waits);

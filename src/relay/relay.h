@@ -77,7 +77,7 @@ class Relay {
   }
   [[nodiscard]] bool input_ended() const { return input_ended_; }
   // The streams that the job accessed directly as files.
-  [[nodiscard]] const checkpoint::Streams::Some& files() const {
+  [[nodiscard]] const checkpoint::Streams::FdFlags& files() const {
     return streams_.files();
   }
   // Whether CMD exited with status 0.

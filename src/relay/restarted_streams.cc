@@ -176,8 +176,8 @@ const Stream* StreamOf(const Manifest& manifest, int fd) {
   return nullptr;
 }
 
-checkpoint::Streams::Some FilesAmong(const Manifest& manifest) {
-  checkpoint::Streams::Some files{};
+checkpoint::Streams::FdFlags FilesAmong(const Manifest& manifest) {
+  checkpoint::Streams::FdFlags files{};
   for (std::size_t fd = 0; fd < files.size(); ++fd) {
     const Stream* stream = StreamOf(manifest, static_cast<int>(fd));
     files.at(fd) = stream != nullptr && checkpoint::IsFile(*stream);
@@ -246,11 +246,11 @@ Result<OutputTails> SecureTails(const Manifest& manifest,
   return logs;
 }
 
-Result<checkpoint::Streams::Some> GoOnInFiles(
+Result<checkpoint::Streams::FdFlags> GoOnInFiles(
     const Manifest& manifest, int first_fd,
     const checkpoint::OtherWriters& others, const OutputTails& logs,
     const TellUser& say) {
-  checkpoint::Streams::Some cut{};
+  checkpoint::Streams::FdFlags cut{};
   for (const auto& stream : manifest.streams()) {
     if (stream.fd() >= first_fd && stream.fd() <= STDERR_FILENO) {
       SSI_ASSIGN(cut.at(static_cast<std::size_t>(stream.fd())),

@@ -28,7 +28,7 @@ const checkpoint::Stream* StreamOf(const checkpoint::Manifest& manifest,
 bool IsUnsaid(int stream);
 
 // Returns the streams that the job accessed directly as files.
-checkpoint::Streams::Some FilesAmong(const checkpoint::Manifest& manifest);
+checkpoint::Streams::FdFlags FilesAmong(const checkpoint::Manifest& manifest);
 
 // How a restart treats a changed file that may be one of the job's outputs.
 enum class OutputNow : std::uint8_t {
@@ -52,7 +52,7 @@ Result<OutputTails> SecureTails(const checkpoint::Manifest& manifest,
 // Installs the files as the relay's fds `first_fd` to 2. Returns which outputs
 // were truncated to their checkpointed size; `logs` and files that others have
 // open for writing are not.
-Result<checkpoint::Streams::Some> GoOnInFiles(
+Result<checkpoint::Streams::FdFlags> GoOnInFiles(
     const checkpoint::Manifest& manifest, int first_fd,
     const checkpoint::OtherWriters& others, const OutputTails& logs,
     const TellUser& say);

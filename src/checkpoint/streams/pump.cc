@@ -14,7 +14,7 @@ namespace ssi::checkpoint {
 
 namespace {
 
-constexpr std::size_t kMostRead = std::size_t{64} << 10;
+constexpr std::size_t kMaxPumpRead = std::size_t{64} << 10;
 
 short EventsOf(int fd, short events) {
   pollfd wait{fd, events, 0};
@@ -39,9 +39,9 @@ UniqueFd NonBlocking(UniqueFd fd) {
 
 // Regular files and non-blocking fds accept any size. Others accept at least
 // PIPE_BUF bytes after POLLOUT.
-std::size_t MostAtOnce(int fd) {
+std::size_t MaxWriteSize(int fd) {
   bool all = IsA(fd, S_IFREG) || (::fcntl(fd, F_GETFL) & O_NONBLOCK) != 0;
-  return all ? kMostRead : PIPE_BUF;
+  return all ? kMaxPumpRead : PIPE_BUF;
 }
 
 }  // namespace
@@ -49,7 +49,7 @@ std::size_t MostAtOnce(int fd) {
 Pump::Pump(UniqueFd from, UniqueFd to)
     : from_(std::move(from)),
       to_(NonBlocking(std::move(to))),
-      most_(MostAtOnce(to_.get())) {}
+      max_write_(MaxWriteSize(to_.get())) {}
 
 void Pump::AddTo(std::vector<pollfd>& waits, bool reads) const {
   if (!text_.empty()) {
@@ -76,11 +76,11 @@ void Pump::Run(bool reads) {
 }
 
 void Pump::Read() {
-  std::array<char, kMostRead> buffer;
+  std::array<char, kMaxPumpRead> buffer;
   ssize_t size = ::read(from_.get(), buffer.data(), buffer.size());
   if (size > 0) {
     text_.assign(buffer.data(), static_cast<std::size_t>(size));
-    DropWhatCameBefore();
+    DropReplayed();
     if (on_read && !text_.empty()) {
       on_read(text_);
     }
@@ -94,14 +94,14 @@ void Pump::Read() {
   }
 }
 
-void Pump::DropWhatCameBefore() {
+void Pump::DropReplayed() {
   const std::string_view before = left_out();
   auto [end, unused] =
       std::mismatch(text_.begin(), text_.end(), before.begin(), before.end());
   const auto same = static_cast<std::size_t>(end - text_.begin());
-  came_again_ += same;
+  replayed_ += same;
   if (same < text_.size() && same < before.size()) {
-    LeaveOut("");
+    SuppressReplay("");
     differs_ = true;
   }
   text_.erase(0, same);
@@ -110,7 +110,7 @@ void Pump::DropWhatCameBefore() {
 
 void Pump::Write() {
   ssize_t size =
-      ::write(to_.get(), text_.data(), std::min(text_.size(), most_));
+      ::write(to_.get(), text_.data(), std::min(text_.size(), max_write_));
   if (size >= 0) {
     written_ += static_cast<std::uint64_t>(size);
     text_.erase(0, static_cast<std::size_t>(size));

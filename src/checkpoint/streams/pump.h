@@ -52,13 +52,13 @@ class Pump {
   [[nodiscard]] const std::string& text() const { return text_; }
   // Suppresses a replay of `text`, which was already written, for as long as
   // the input matches it.
-  void LeaveOut(std::string text) {
+  void SuppressReplay(std::string text) {
     left_out_ = std::move(text);
-    came_again_ = 0;
+    replayed_ = 0;
   }
   // The part of that text that has not been replayed yet.
   [[nodiscard]] std::string_view left_out() const {
-    return std::string_view(left_out_).substr(came_again_);
+    return std::string_view(left_out_).substr(replayed_);
   }
   // Returns and clears whether the input has diverged from that text.
   bool TakeDifference() { return std::exchange(differs_, false); }
@@ -67,21 +67,21 @@ class Pump {
 
   // Returns how many leading bytes of the data read are to be dropped.
   std::function<std::size_t(std::string_view)> skip;
-  // Receives all data that LeaveOut does not suppress, before it is written.
+  // Receives all data that SuppressReplay does not suppress, before it is written.
   std::function<void(std::string_view)> on_read;
 
  private:
   void Read();
-  void DropWhatCameBefore();
+  void DropReplayed();
   void Write();
   void CloseIfDone();
 
   UniqueFd from_;
   UniqueFd to_;
-  std::size_t most_ = 0;  // largest write that cannot block
+  std::size_t max_write_ = 0;  // largest write that cannot block
   std::string text_;      // read and not written yet
   std::string left_out_;
-  std::size_t came_again_ = 0;  // bytes of left_out_ matched
+  std::size_t replayed_ = 0;  // bytes of left_out_ matched
   bool differs_ = false;
   std::uint64_t written_ = 0;
   std::optional<Error> failure_;

@@ -37,7 +37,7 @@ std::string KeyFromOutside(const std::string& name) {
 
 }  // namespace
 
-void SaveStreams(HostPid root, const StillStreams& now, Manifest& manifest) {
+void SaveStreams(HostPid root, const StoppedStreams& now, Manifest& manifest) {
   const auto& keys = now.streams.keys;
   const bool told = std::any_of(keys.begin(), keys.end(),
                                 [](const auto& key) { return !key.empty(); });

@@ -14,14 +14,14 @@
 namespace ssi::checkpoint {
 
 // The relay's report on the streams of the stopped job.
-struct StillStreams {
+struct StoppedStreams {
   SettledStreams streams;
   std::string unread_input;
 };
 
 // Records the type and target of each stream. Without a report from a relay,
 // uses the fds of `root`.
-void SaveStreams(HostPid root, const StillStreams& now, Manifest& manifest);
+void SaveStreams(HostPid root, const StoppedStreams& now, Manifest& manifest);
 
 // Sets Stream::open_twice for files with more than one open file description.
 // The job must be stopped.

@@ -101,7 +101,7 @@ Result<std::string> PeekAt(const UniqueFd& pipe) {
   return text;
 }
 
-Result<Streams> Streams::Make(const Some& files) {
+Result<Streams> Streams::Make(const FdFlags& files) {
   Streams streams;
   for (std::size_t stream = 0; stream < files.size(); ++stream) {
     const int user = static_cast<int>(stream);
@@ -199,7 +199,7 @@ const Pump* Streams::OutputOf(int stream) const {
   return output == kNone ? nullptr : &outputs_.at(output);
 }
 
-void Streams::TakeBack() const {
+void Streams::RestoreUserStreams() const {
   if (!input_ended()) {
     ::dup2(input_ ? input_->from() : jobs_[STDIN_FILENO].get(), STDIN_FILENO);
   }
@@ -256,7 +256,7 @@ void Streams::Run() {
   }
 }
 
-Streams::Due Streams::WhatIsDue() const {
+Streams::Due Streams::OutputTotals() const {
   Due due{};
   std::transform(outputs_.begin(), outputs_.end(), due.begin(),
                  [](const Pump& output) { return output.Due(); });
@@ -346,7 +346,7 @@ std::optional<Error> Streams::TakeFailure() {
   return std::nullopt;
 }
 
-void Streams::HearInput(std::function<void(std::string_view)> on_input) {
+void Streams::SetInputObserver(std::function<void(std::string_view)> on_input) {
   if (input_) {
     input_->on_read = std::move(on_input);
   }

@@ -39,13 +39,13 @@ Result<std::string> PeekAt(const UniqueFd& pipe);
 // Threads: one, which polls.
 class Streams {
  public:
-  using Some = std::array<bool, 3>;  // indexed by fd
-  static constexpr Some kAll = {true, true, true};
+  using FdFlags = std::array<bool, 3>;  // indexed by fd
+  static constexpr FdFlags kAll = {true, true, true};
 
   // Wraps this process's standard streams. `files` selects those that may be
   // passed directly. A file that is deleted or that the user cannot open never
   // is, since a restored job could not reopen it.
-  static Result<Streams> Make(const Some& files = kAll);
+  static Result<Streams> Make(const FdFlags& files = kAll);
 
   // Call in the job's first process: installs its ends as fds 0, 1 and 2.
   void Enter() const;
@@ -55,7 +55,7 @@ class Streams {
 
   // Call in the relay once the job is gone: reinstalls the user's streams as
   // fds 0, 1 and 2.
-  void TakeBack() const;
+  void RestoreUserStreams() const;
 
   // Stops forwarding input.
   void EndInput() {
@@ -66,17 +66,17 @@ class Streams {
 
   void AddTo(std::vector<pollfd>& waits) const;
   void Run();
-  // WhatIsDue returns how much the job has written so far; Reached() checks
+  // OutputTotals returns how much the job has written so far; Reached() checks
   // whether that much has been delivered to the user.
   using Due = std::array<std::uint64_t, 3>;
-  [[nodiscard]] Due WhatIsDue() const;
+  [[nodiscard]] Due OutputTotals() const;
   [[nodiscard]] bool Reached(const Due& due) const;
   // The job must be stopped and all its output delivered.
   [[nodiscard]] SettledStreams Settled() const;
   // Returns the input that the job has not read yet, without consuming it.
   [[nodiscard]] Result<std::string> UnreadInput() const;
   // The streams that are passed directly as files.
-  [[nodiscard]] const Some& files() const { return files_; }
+  [[nodiscard]] const FdFlags& files() const { return files_; }
   // Whether the input can be read again.
   [[nodiscard]] bool InputIsFile() const;
   [[nodiscard]] static bool IsFile(int fd);
@@ -109,7 +109,7 @@ class Streams {
   // Whether stdin is a terminal with another process group in the foreground.
   [[nodiscard]] bool InBackground() const;
   // Sets a callback that sees all input before the job does.
-  void HearInput(std::function<void(std::string_view)> on_input);
+  void SetInputObserver(std::function<void(std::string_view)> on_input);
 
   // The forwarded outputs; stdout and stderr may share one.
   [[nodiscard]] std::vector<Pump>& outputs() { return outputs_; }
@@ -131,7 +131,7 @@ class Streams {
 
   std::optional<Terminal> terminal_;
   std::array<UniqueFd, 3> jobs_;  // the job's ends; invalid: the terminal
-  Some files_{};                  // which of them are the user's files
+  FdFlags files_{};                  // which of them are the user's files
   std::optional<Pump> input_;     // nullopt if stdin is a file
   std::vector<Pump> outputs_;
   std::optional<Pump> drain_;

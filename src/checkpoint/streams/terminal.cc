@@ -46,7 +46,7 @@ void Terminal::Take() {
   ::tcsetattr(user_.get(), TCSANOW, &settings);
 }
 
-void Terminal::GiveBack() {
+void Terminal::RestoreSettings() {
   if (saved_) {
     ::tcsetattr(user_.get(), TCSANOW, &*saved_);
     saved_.reset();

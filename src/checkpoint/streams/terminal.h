@@ -21,7 +21,7 @@ namespace ssi::checkpoint {
 //
 // Owner:      Streams or HostStreams.
 // Invariants: the user's terminal has its original settings whenever the
-//             relay's process group is in the background, and after GiveBack.
+//             relay's process group is in the background, and after RestoreSettings.
 class Terminal {
  public:
   // `user` is an fd for the user's terminal. If `keys` is false, the job's
@@ -31,7 +31,7 @@ class Terminal {
   Terminal& operator=(Terminal&&) = delete;
   Terminal(const Terminal&) = delete;
   Terminal& operator=(const Terminal&) = delete;
-  ~Terminal() { GiveBack(); }
+  ~Terminal() { RestoreSettings(); }
 
   [[nodiscard]] const UniqueFd& master() const { return master_; }
   // The job's side.
@@ -40,7 +40,7 @@ class Terminal {
   // Puts the user's terminal into raw mode if this process group is in the
   // foreground, and copies its window size.
   void Take();
-  void GiveBack();
+  void RestoreSettings();
   [[nodiscard]] bool raw() const { return saved_.has_value(); }
   void CopySize() const;
   // Whether `input` contains the suspend character (VSUSP) while CMD's process

@@ -52,14 +52,14 @@ void Halt::StopAll(const Status& together) {
     Tell(Fail(ErrorCode::kRetry, "nobody reads what the job has written"));
   });
   hooks_.settle_streams(
-      [this, asked = ++asked_](Result<checkpoint::StillStreams> streams) {
+      [this, asked = ++asked_](Result<checkpoint::StoppedStreams> streams) {
         if (then_ && asked == asked_) {
           Tell(std::move(streams));
         }
       });
 }
 
-void Halt::Tell(Result<checkpoint::StillStreams> streams) {
+void Halt::Tell(Result<checkpoint::StoppedStreams> streams) {
   timer_.Stop();
   if (streams && postponed_) {
     streams = Fail(ErrorCode::kRetry, "the job is to be stopped");

@@ -31,11 +31,11 @@ class Halt {
     Gathering::Deputies deputies;
     // Reports the state of the job's streams once all its output has reached
     // the user. May never call back.
-    std::function<void(std::function<void(Result<checkpoint::StillStreams>)>)>
+    std::function<void(std::function<void(Result<checkpoint::StoppedStreams>)>)>
         settle_streams;
     std::function<void()> going_on;  // the job has resumed
   };
-  using OnStill = std::function<void(Result<checkpoint::StillStreams>)>;
+  using OnStill = std::function<void(Result<checkpoint::StoppedStreams>)>;
 
   // `home` is this node's name, `root` the pid of CMD.
   Halt(Loop& loop, const Clock& clock, const std::string& home, HostPid root,
@@ -70,7 +70,7 @@ class Halt {
 
  private:
   void StopAll(const Status& together);
-  void Tell(Result<checkpoint::StillStreams> streams);
+  void Tell(Result<checkpoint::StoppedStreams> streams);
   void LetGo();
 
   const Clock& clock_;

@@ -112,7 +112,7 @@ Status JobCheckpoints::Prepare() {
   return {};
 }
 
-void JobCheckpoints::Copy(const Result<checkpoint::StillStreams>& streams) {
+void JobCheckpoints::Copy(const Result<checkpoint::StoppedStreams>& streams) {
   if (!streams) {
     End(std::unexpected(streams.error()));
     return;

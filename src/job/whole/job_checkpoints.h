@@ -96,7 +96,7 @@ class JobCheckpoints {
   void Work(std::function<Status()> work, std::function<void()> then);
   void StopJob();
   Status Prepare();
-  void Copy(const Result<checkpoint::StillStreams>& streams);
+  void Copy(const Result<checkpoint::StoppedStreams>& streams);
   void Write();
   void End(const Status& status);
   void TellClients();

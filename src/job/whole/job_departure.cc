@@ -328,7 +328,7 @@ Status JobDeparture::Prepare() {
   return {};
 }
 
-void JobDeparture::Copy(const Result<checkpoint::StillStreams>& streams) {
+void JobDeparture::Copy(const Result<checkpoint::StoppedStreams>& streams) {
   if (!streams) {
     state_ = State::kAsking;  // the job has already resumed
     GiveUp(streams.error());
@@ -343,7 +343,7 @@ void JobDeparture::Copy(const Result<checkpoint::StillStreams>& streams) {
   files.limit = std::numeric_limits<std::uint64_t>::max();
   files.include_open_files = false;
   files.job_started_at = plan_.job_started_at;
-  checkpoint::StillStreams still = *streams;
+  checkpoint::StoppedStreams still = *streams;
   image_->own_files = checkpoint::LeaveAtHome(image_->relayed, still.streams);
   auto taken = checkpoint::TakeCheckpoint(
       image_->store, *std::exchange(image_->begun, std::nullopt), root_, files,

@@ -95,7 +95,7 @@ class JobDeparture {
   void PreCopyMemory();
   void StopJob();
   Status Prepare();
-  void Copy(const Result<checkpoint::StillStreams>& streams);
+  void Copy(const Result<checkpoint::StoppedStreams>& streams);
   // Returns true if a process holds a file lock and does not release it while
   // the others are stopped. The job then resumes until the lock is free.
   bool WaitsForLock();

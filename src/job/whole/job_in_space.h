@@ -59,7 +59,7 @@ class JobInSpace {
  private:
   // For a stopped job: reports the stream state to save in a checkpoint, once
   // all output has reached the user.
-  using OnSettled = std::function<void(Result<checkpoint::StillStreams>)>;
+  using OnSettled = std::function<void(Result<checkpoint::StoppedStreams>)>;
   void SettleStreams(OnSettled on_settled);
   [[nodiscard]] checkpoint::Manifest About() const;
   [[nodiscard]] std::int64_t JobStartedAt() const;  // CLOCK_REALTIME, ns

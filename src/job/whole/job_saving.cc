@@ -176,7 +176,7 @@ void JobInSpace::OnStreamsSettled(std::int32_t number, std::string_view text,
                     "what the job has not read of its input cannot be kept"));
   } else {
     on_settled(
-        checkpoint::StillStreams{*std::move(streams), *std::move(unread)});
+        checkpoint::StoppedStreams{*std::move(streams), *std::move(unread)});
   }
 }
 

@@ -140,7 +140,7 @@ Result<std::optional<checkpoint::TakenCheckpoint>> TakeWhileStill(
   if (HasEnded(child)) {
     return std::nullopt;
   }
-  checkpoint::StillStreams streams;
+  checkpoint::StoppedStreams streams;
   SSI_ASSIGN(streams.unread_input, UnreadInputOf(child));
   return checkpoint::TakeCheckpoint(store, std::move(begun), root, files,
                                     streams, std::move(about));

@@ -42,7 +42,7 @@ TEST_CASE("settled streams survive serialisation", "[streams]") {
 // looks at its streams. `files`: those that it may have itself. To be run in a
 // process of its own: takes 0, 1 and 2.
 std::string Relay(const std::string& script, UniqueFd input,
-                  const std::string& out, const Streams::Some& files,
+                  const std::string& out, const Streams::FdFlags& files,
                   const std::function<std::string(Streams&)>& when_stopped) {
   UniqueFd output(::open(out.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600));
   ::dup2(input.get(), STDIN_FILENO);
@@ -67,7 +67,7 @@ std::string Relay(const std::string& script, UniqueFd input,
     streams->Run();
     test::PauseBriefly();
     if (WIFSTOPPED(status)) {
-      for (auto due = streams->WhatIsDue(); !streams->Reached(due);) {
+      for (auto due = streams->OutputTotals(); !streams->Reached(due);) {
         streams->Run();
       }
       bad = when_stopped(*streams);
@@ -75,7 +75,7 @@ std::string Relay(const std::string& script, UniqueFd input,
       status = 0;
     }
   }
-  for (auto due = streams->WhatIsDue(); !streams->Reached(due);) {
+  for (auto due = streams->OutputTotals(); !streams->Reached(due);) {
     streams->Run();
   }
   return bad;
@@ -106,7 +106,7 @@ constexpr const char* kScript = "read a; echo $a; kill -STOP $$; cat";
 
 // Both outputs are one file, of which four bytes are written.
 std::vector<StreamFile> Outputs(const std::string& out,
-                                const Streams::Some& files) {
+                                const Streams::FdFlags& files) {
   std::vector<StreamFile> outputs = {{1, out, 4, 4, O_WRONLY}};
   if (files[1]) {
     outputs.push_back({2, out, 4, 4, O_WRONLY});
@@ -130,7 +130,7 @@ TEST_CASE("a pump skips replayed output as long as it matches",
     auto to = MakePipe();
     REQUIRE((from && to));
     checkpoint::Pump pump(std::move(from->out), std::move(to->in));
-    pump.LeaveOut(each[0]);
+    pump.SuppressReplay(each[0]);
     // In pieces, as they come.
     for (char c : each[1]) {
       REQUIRE(::write(from->in.get(), &c, 1) == 1);
@@ -154,7 +154,7 @@ TEST_CASE("a pump skips replayed output as long as it matches",
 TEST_CASE("unread pipe data is recorded and still delivered", "[streams]") {
   test::TemporaryDirectory directory;
   const std::string out = directory.path() + "/out";
-  const auto files = GENERATE(Streams::Some{}, Streams::kAll);
+  const auto files = GENERATE(Streams::FdFlags{}, Streams::kAll);
   CHECK(InChild([&]() -> std::string {
           int fds[2];
           if (::pipe2(fds, O_CLOEXEC) != 0 ||
@@ -185,7 +185,7 @@ TEST_CASE("a file on standard input is recorded with the job's offset",
   while (text.size() < std::size_t{4} << 20) {
     text += "some more of it\n";
   }
-  const auto files = GENERATE(Streams::Some{}, Streams::kAll);
+  const auto files = GENERATE(Streams::FdFlags{}, Streams::kAll);
   CHECK(InChild([&]() -> std::string {
           UniqueFd file(::open(in.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
           if (!WriteAll(file.get(), text.data(), text.size()) ||

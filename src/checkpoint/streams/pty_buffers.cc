@@ -1,4 +1,4 @@
-#include "checkpoint/streams/own_terminals.h"
+#include "checkpoint/streams/pty_buffers.h"
 
 #include <fcntl.h>
 #include <poll.h>
@@ -267,7 +267,7 @@ Status GiveText(const TerminalText& text) {
 
 }  // namespace
 
-void TakeTerminalTexts(std::span<const HostPid> processes, Manifest& manifest) {
+void SavePtyBuffers(std::span<const HostPid> processes, Manifest& manifest) {
   manifest.clear_terminals();
   const Terminals terminals = FindTerminals(processes);
   OpenByNames(terminals);
@@ -281,7 +281,7 @@ void TakeTerminalTexts(std::span<const HostPid> processes, Manifest& manifest) {
   }
 }
 
-Status GiveTerminalTexts(const Manifest& manifest) {
+Status RestorePtyBuffers(const Manifest& manifest) {
   Status status;
   for (const auto& text : manifest.terminals()) {
     if (auto given = GiveText(text); status && !given) {

@@ -1,7 +1,7 @@
 // Saves and restores the data buffered in pseudoterminals (pty(7)) that the job
 // has created. Called by TakeCheckpoint and RestoreJob.
-#ifndef SSI_CHECKPOINT_STREAMS_OWN_TERMINALS_H_
-#define SSI_CHECKPOINT_STREAMS_OWN_TERMINALS_H_
+#ifndef SSI_CHECKPOINT_STREAMS_PTY_BUFFERS_H_
+#define SSI_CHECKPOINT_STREAMS_PTY_BUFFERS_H_
 
 #include <span>
 
@@ -18,10 +18,10 @@ namespace ssi::checkpoint {
 // Moves the buffered data into `manifest`. Call before the dump, with the job
 // stopped. Also replaces fds for /dev/tty, which CRIU cannot restore, with fds
 // for the actual terminal.
-void TakeTerminalTexts(std::span<const HostPid> processes, Manifest& manifest);
+void SavePtyBuffers(std::span<const HostPid> processes, Manifest& manifest);
 // Writes the data back, after a dump or a restore.
-Status GiveTerminalTexts(const Manifest& manifest);
+Status RestorePtyBuffers(const Manifest& manifest);
 
 }  // namespace ssi::checkpoint
 
-#endif  // SSI_CHECKPOINT_STREAMS_OWN_TERMINALS_H_
+#endif  // SSI_CHECKPOINT_STREAMS_PTY_BUFFERS_H_
