@@ -28,11 +28,11 @@ std::string Lines(const std::vector<std::string>& lines) {
 
 // Truncates the list, since more lines would not help the user.
 std::string SomeLines(const std::vector<Difference>& differences) {
-  constexpr std::size_t kMost = 20;
+  constexpr std::size_t kMaxListedFiles = 20;
   std::vector<std::string> lines;
   for (const auto& difference : differences) {
-    if (lines.size() == kMost) {
-      lines.push_back(fmt::format("and {} more", differences.size() - kMost));
+    if (lines.size() == kMaxListedFiles) {
+      lines.push_back(fmt::format("and {} more", differences.size() - kMaxListedFiles));
       break;
     }
     lines.push_back(Describe(difference));
@@ -62,7 +62,7 @@ bool HasNoCopy(const Difference& difference) {
 }
 
 // A rollback overrides the permissions of files that the user owns.
-bool IsOutOfReach(const Difference& difference) {
+bool IsUnwritable(const Difference& difference) {
   const std::string path = difference.kind == Difference::Kind::kNew
                                ? DirectoryOf(difference.path)
                                : difference.path;
@@ -97,7 +97,7 @@ std::vector<Difference> MovedIn(const Manifest& manifest,
 }
 
 // Removes from `differences` those that need no decision by the user.
-void PlanUnasked(const Manifest& manifest, ChangedFiles changed,
+void PlanAlwaysRestored(const Manifest& manifest, ChangedFiles changed,
                  const checkpoint::OtherWriters& others,
                  std::vector<Difference>& differences, FilePlan& plan) {
   std::vector<Difference> theirs;
@@ -105,17 +105,17 @@ void PlanUnasked(const Manifest& manifest, ChangedFiles changed,
     const bool is_temporary =
         !manifest.temporary_directory().empty() &&
         IsInOrBelow(one.path, manifest.temporary_directory());
-    const OutputNow output = JudgeOutput(manifest, one, others);
+    const OutputAction output = ChooseOutputAction(manifest, one, others);
     one.is_disposable =
         is_temporary || (one.is_memory && checkpoint::IsOnTmpfs(one.path));
-    if (!is_temporary && output == OutputNow::kSettled) {
+    if (!is_temporary && output == OutputAction::kSettled) {
       continue;
     }
-    if (!is_temporary && output == OutputNow::kNone && others.AnyWritesTo(one.path)) {
+    if (!is_temporary && output == OutputAction::kNone && others.AnyWritesTo(one.path)) {
       theirs.push_back(std::move(one));
-    } else if (one.is_disposable || output == OutputNow::kPutBack ||
+    } else if (one.is_disposable || output == OutputAction::kPutBack ||
                (one.is_memory && changed != ChangedFiles::kAsIs)) {
-      plan.unasked.push_back(std::move(one));
+      plan.always_restored.push_back(std::move(one));
     } else {
       differences.push_back(std::move(one));
     }
@@ -147,7 +147,7 @@ Status PlanRollback(const Manifest& manifest,
   for (const Difference& one : differences) {
     if (std::ranges::count(manifest.watched_directories(), one.path) > 0 &&
         one.kind == Difference::Kind::kGone) {
-      plan.notices.push_back(MadeAnew(one.path));
+      plan.notices.push_back(RecreatedNotice(one.path));
     }
   }
   plan.rolled_back = std::move(differences);
@@ -156,13 +156,13 @@ Status PlanRollback(const Manifest& manifest,
 
 }  // namespace
 
-std::string MadeAnew(const std::string& path) {
+std::string RecreatedNotice(const std::string& path) {
   return path + " was missing and has been made anew";
 }
 
 std::set<std::string> FilePlan::Restored() const {
   std::set<std::string> paths;
-  for (const auto* list : {&unasked, &rolled_back}) {
+  for (const auto* list : {&always_restored, &rolled_back}) {
     for (const Difference& one : *list) {
       paths.insert(one.path);
     }
@@ -181,8 +181,8 @@ Result<FilePlan> PlanFiles(const checkpoint::Store& store,
   auto modes = Take(differences, [](const Difference& one) {
     return one.kind == Difference::Kind::kMode;
   });
-  PlanUnasked(manifest, changed, others, differences, plan);
-  const auto lost = Take(plan.unasked, HasNoCopy);
+  PlanAlwaysRestored(manifest, changed, others, differences, plan);
+  const auto lost = Take(plan.always_restored, HasNoCopy);
   if (!plan.accepts_changes) {
     SSI_TRY(
         RefuseIfAny(lost,
@@ -195,12 +195,12 @@ Result<FilePlan> PlanFiles(const checkpoint::Store& store,
         RefuseIfAny(differences, "files are not as the checkpoint knew them",
                     "--rollback puts them back, --as-is goes on with them"));
   } else if (changed != ChangedFiles::kAsIs) {
-    std::erase_if(modes, IsOutOfReach);
+    std::erase_if(modes, IsUnwritable);
     std::ranges::move(modes, std::back_inserter(differences));
     SSI_TRY(PlanRollback(manifest, std::move(differences), plan));
   }
   SSI_TRY(
-      RefuseIfAny(Take(plan.rolled_back, IsOutOfReach),
+      RefuseIfAny(Take(plan.rolled_back, IsUnwritable),
                   "this user may not put these files back",
                   "Restart on a machine where their directories are writable"));
   const auto restored = plan.Restored();
@@ -216,8 +216,8 @@ Result<FilePlan> PlanFiles(const checkpoint::Store& store,
 
 Status ApplyFilePlan(const FilePlan& plan, const checkpoint::Store& store,
                      unsigned number, const Manifest& manifest,
-                     const TellUser& say) {
-  std::vector<Difference> all = plan.unasked;
+                     const NoticePrinter& say) {
+  std::vector<Difference> all = plan.always_restored;
   all.insert(all.end(), plan.rolled_back.begin(), plan.rolled_back.end());
   SSI_ASSIGN(const std::string aside,
              RollBack(store, number, manifest, std::move(all)));
@@ -228,7 +228,7 @@ Status ApplyFilePlan(const FilePlan& plan, const checkpoint::Store& store,
   }
   SSI_ASSIGN(const auto made, RecreateOpenPaths(manifest));
   for (const std::string& path : made) {
-    say(MadeAnew(path));
+    say(RecreatedNotice(path));
   }
   return {};
 }

@@ -21,7 +21,7 @@ namespace ssi {
 struct FilePlan {
   // Restored without --rollback: the job's temporary files, outputs and shared
   // memory.
-  std::vector<checkpoint::Difference> unasked;
+  std::vector<checkpoint::Difference> always_restored;
   std::vector<checkpoint::Difference> rolled_back;
   std::vector<std::string> notices;
   // Whether inputs without a copy are allowed to have changed.
@@ -32,7 +32,7 @@ struct FilePlan {
 };
 
 // The notice for a directory that a restart has had to create.
-std::string MadeAnew(const std::string& path);
+std::string RecreatedNotice(const std::string& path);
 
 // Files that `others` write to are left unchanged.
 Result<FilePlan> PlanFiles(const checkpoint::Store& store,
@@ -42,7 +42,7 @@ Result<FilePlan> PlanFiles(const checkpoint::Store& store,
 
 Status ApplyFilePlan(const FilePlan& plan, const checkpoint::Store& store,
                      unsigned number, const checkpoint::Manifest& manifest,
-                     const TellUser& say);
+                     const NoticePrinter& say);
 
 }  // namespace ssi
 

@@ -29,7 +29,7 @@
 #include "job/startup/run_supervisor.h"
 #include "job/stats.h"
 #include "relay/home_end.h"
-#include "relay/memory_giver.h"
+#include "relay/memory_server.h"
 #include "relay/shared_log.h"
 
 namespace ssi {
@@ -39,11 +39,11 @@ namespace {
 using namespace std::chrono_literals;
 
 // Timeouts for CRIU to restore a job from its images, and for a node to answer.
-constexpr Nanos kThereLimit = 10min;
+constexpr Nanos kRestoreTimeout = 10min;
 constexpr Nanos kConnectLimit = 15s;
 // Time for the old generation to answer the migration request.
 constexpr Nanos kLeaveLimit = 2s;
-constexpr Nanos kKnownLimit = 2s;
+constexpr Nanos kRegisterTimeout = 2s;
 constexpr Nanos kYieldLimit = 10s;  // the kernel frees a job's memory
 
 int Milliseconds(Nanos time) {
@@ -62,7 +62,7 @@ Result<std::optional<checkpoint::JobLock>> LockCheckpoints(
 }
 
 // Warns if the lock cannot rule out a second instance of the job.
-void TellOfLock(const checkpoint::JobLock& copy, const std::string& directory,
+void WarnAboutLock(const checkpoint::JobLock& copy, const std::string& directory,
                 const UniqueFd& front) {
   if (!copy.is_locked()) {
     SayByFront(front,
@@ -154,18 +154,18 @@ Status Generations::Run(JobOptions options, const UniqueFd& front,
   options.node_proc = proc.get();
   SSI_ASSIGN(auto copy, LockCheckpoints(options.checkpoints));
   if (copy) {
-    TellOfLock(*copy, options.checkpoints.directory, front);
+    WarnAboutLock(*copy, options.checkpoints.directory, front);
   }
   Generations generations(std::move(options), front, mask, criu.path);
   SSI_TRY(generations.Prepare());
-  SSI_ASSIGN(Life first, generations.BeginHere());
+  SSI_ASSIGN(Generation first, generations.StartLocal());
   // A supervisor that starts CMD does not wait for kGo, and may have exited.
   if (generations.restarted_) {
     SSI_TRY(Go(first));
   }
-  std::optional<Life> life(std::move(first));
+  std::optional<Generation> life(std::move(first));
   while (life) {
-    Life now = *std::exchange(life, std::nullopt);
+    Generation now = *std::exchange(life, std::nullopt);
     SSI_ASSIGN(auto next, generations.RunOne(std::move(now)));
     if (next) {
       life.emplace(*std::move(next));
@@ -219,7 +219,7 @@ Result<checkpoint::Streams> Generations::MakeStreams() {
       streams.outputs()[i].skip = RepeatedLines(log->second);
     }
   }
-  if (restarted_ && !went_back_) {
+  if (restarted_ && !auto_restarted_) {
     SSI_TRY(restarted_->GiveInput(streams));
   } else if (restarted_ && !streams.InputIsFile()) {
     if (!logs_.input.Text()) {
@@ -232,7 +232,7 @@ Result<checkpoint::Streams> Generations::MakeStreams() {
   return streams;
 }
 
-Status Generations::Fork(Life& life, const std::function<int(UniqueFd)>& main) {
+Status Generations::Fork(Generation& life, const std::function<int(UniqueFd)>& main) {
   SSI_ASSIGN(auto sockets, MakeSocketPair(SOCK_SEQPACKET));
   const pid_t first_pid = checkpoint::RandomFirstPid();
   auto begin = [&] {
@@ -242,7 +242,7 @@ Status Generations::Fork(Life& life, const std::function<int(UniqueFd)>& main) {
     life.streams.Enter();
     return main(std::move(sockets.second));
   };
-  HostPid& pid = life.speaker;
+  HostPid& pid = life.child_pid;
   if (life.space) {
     SSI_ASSIGN(pid, life.space->Fork(checkpoint::Numbers::kNext, begin));
   } else {
@@ -260,7 +260,7 @@ Status Generations::Fork(Life& life, const std::function<int(UniqueFd)>& main) {
   return {};
 }
 
-Result<Generations::Life> Generations::BeginHere() {
+Result<Generations::Generation> Generations::StartLocal() {
   SSI_ASSIGN(auto streams, MakeStreams());
   SSI_ASSIGN(auto space, checkpoint::JobNamespaces::Make(
                              restarted_ ? std::optional(restarted_->Clocks())
@@ -272,7 +272,7 @@ Result<Generations::Life> Generations::BeginHere() {
                "of other users as nobody's; set-uid programs have no effect\n");
   }
   TellFront(front_, FrontMessage::Kind::kApart, 0);
-  Life life{std::move(space), {}, {}, {}, std::move(streams)};
+  Generation life{std::move(space), {}, {}, {}, std::move(streams)};
   JobOptions options = options_;
   if (restarted_) {
     options.restore = [this] {
@@ -284,12 +284,12 @@ Result<Generations::Life> Generations::BeginHere() {
     return RunHomeSupervisor(std::move(options), std::move(socket), mask_);
   }));
   if (restarted_) {
-    SSI_TRY(AwaitRestored(life.socket, front_, kThereLimit));
+    SSI_TRY(AwaitRestored(life.socket, front_, kRestoreTimeout));
   }
   return life;
 }
 
-Result<Generations::Life> Generations::BeginAway(const wire::JobMoved& moved) {
+Result<Generations::Generation> Generations::StartRemote(const wire::JobMoved& moved) {
   // The other streams are pipes on the remote node.
   checkpoint::Streams::FdFlags files{};
   for (std::size_t stream = 0; stream < files.size(); ++stream) {
@@ -298,8 +298,8 @@ Result<Generations::Life> Generations::BeginAway(const wire::JobMoved& moved) {
         moved.files().end();
   }
   SSI_ASSIGN(auto streams, checkpoint::Streams::Make(files));
-  Life life{std::nullopt, {}, {}, {}, std::move(streams)};
-  AwayJob away;
+  Generation life{std::nullopt, {}, {}, {}, std::move(streams)};
+  MigratedJob away;
   away.where = moved;
   away.front = options_.front;
   away.command = options_.command;
@@ -315,10 +315,10 @@ Result<Generations::Life> Generations::BeginAway(const wire::JobMoved& moved) {
   return life;
 }
 
-Result<Generations::Life> Generations::Follow(const wire::JobMoved& moved) {
+Result<Generations::Generation> Generations::Follow(const wire::JobMoved& moved) {
   options_.history = moved.history();
   if (moved.directory().empty()) {
-    return BeginAway(moved);
+    return StartRemote(moved);
   }
   SSI_ASSIGN(auto back, RestartedJob::Choose(moved.directory()));
   if (scratch_) {
@@ -329,9 +329,9 @@ Result<Generations::Life> Generations::Follow(const wire::JobMoved& moved) {
                     [&back] { return back.SettleFiles(); }));
   options_.checkpoints.job_started_at = back.started_at();
   auto before = std::exchange(restarted_, std::move(back));
-  went_back_ = false;
-  auto life = BeginHere();
-  auto given = life ? AskForMemory(moved.directory(), life->speaker)
+  auto_restarted_ = false;
+  auto life = StartLocal();
+  auto given = life ? RequestMemory(moved.directory(), life->child_pid)
                     : std::unexpected(life.error());
   if (!given) {
     restarted_ = std::move(before);
@@ -340,19 +340,19 @@ Result<Generations::Life> Generations::Follow(const wire::JobMoved& moved) {
   return life;
 }
 
-Status Generations::Go(const Life& life) {
+Status Generations::Go(const Generation& life) {
   const FrontMessage go{FrontMessage::Kind::kGo, 0};
   return SendWithFds(life.socket.get(), std::as_bytes(std::span(&go, 1)), {});
 }
 
 // The supervisor or home end connects to the daemon before its first message.
-void Generations::AwaitKnown(const Life& life) {
+void Generations::AwaitRegistered(const Generation& life) {
   pollfd speaks{life.socket.get(), POLLIN, 0};
-  ::poll(&speaks, 1, Milliseconds(kKnownLimit));
+  ::poll(&speaks, 1, Milliseconds(kRegisterTimeout));
 }
 
-void Generations::End(Life& life, Relay& relay) {
-  relay.LetGoOfSupervisor();
+void Generations::End(Generation& life, Relay& relay) {
+  relay.CloseSupervisorSocket();
   if (life.space) {
     life.space->End();
     return;
@@ -370,7 +370,7 @@ void Generations::End(Life& life, Relay& relay) {
   }
 }
 
-void Generations::TellStats(wire::JobStats stats) const {
+void Generations::ReportStats(wire::JobStats stats) const {
   if (options_.stats_fd < 0) {
     return;
   }
@@ -384,14 +384,14 @@ void Generations::TellStats(wire::JobStats stats) const {
   }
 }
 
-Result<std::optional<Generations::Life>> Generations::RunOne(Life life) {
+Result<std::optional<Generations::Generation>> Generations::RunOne(Generation life) {
   SSI_ASSIGN(UniqueFd to_front, Duplicate(front_.get()));
   Relay relay(std::move(to_front), std::move(life.socket), life.process.get(),
               std::move(life.streams),
               options_.saving.goes_back() ? &logs_ : nullptr);
   relay.input_digest = input_digest_ ? &*input_digest_ : nullptr;
   relay.on_stats = [this](wire::JobStats stats) {
-    TellStats(std::move(stats));
+    ReportStats(std::move(stats));
   };
   relay.on_saved = [this, &life] {
     if (options_.saving.goes_back()) {
@@ -400,7 +400,7 @@ Result<std::optional<Generations::Life>> Generations::RunOne(Life life) {
     }
   };
   relay.Run();
-  std::optional<Life> next;
+  std::optional<Generation> next;
   while (relay.moved() && !next) {
     relay.LendStreams();
     auto there = Follow(*relay.moved());
@@ -419,7 +419,7 @@ Result<std::optional<Generations::Life>> Generations::RunOne(Life life) {
                    fmt::format("ssirun: {}\n",
                                options_.history.lines().rbegin()->text()));
       }
-      AwaitKnown(*next);
+      AwaitRegistered(*next);
       relay.Leave(kLeaveLimit);
     }
   }
@@ -436,12 +436,12 @@ Result<std::optional<Generations::Life>> Generations::RunOne(Life life) {
   if (!relay.goes_back()) {
     return std::nullopt;
   }
-  SSI_ASSIGN(Life again, GoBack(relay));
+  SSI_ASSIGN(Generation again, AutoRestart(relay));
   return std::optional(std::move(again));
 }
 
-Result<Generations::Life> Generations::GoBack(const Relay& last) {
-  went_back_ = true;
+Result<Generations::Generation> Generations::AutoRestart(const Relay& last) {
+  auto_restarted_ = true;
   input_ended_ = last.input_ended();
   files_ = last.files();
   options_.checkpoints.restart = ChangedFiles::kRollBack;
@@ -449,7 +449,7 @@ Result<Generations::Life> Generations::GoBack(const Relay& last) {
   // Not earlier: stderr may be a file that has just been rolled back.
   SayByFront(front_, fmt::format("ssirun: {}\n", *last.goes_back()));
   SSI_TRY(prepared);
-  SSI_ASSIGN(Life again, BeginHere());
+  SSI_ASSIGN(Generation again, StartLocal());
   SSI_TRY(Go(again));
   return again;
 }

@@ -46,9 +46,9 @@ class Generations {
   Generations& operator=(Generations&&) = delete;
 
  private:
-  struct Life {
+  struct Generation {
     std::optional<checkpoint::JobNamespaces> space;  // nullopt if remote
-    HostPid speaker{};                          // home supervisor or home end
+    HostPid child_pid{};                          // home supervisor or home end
     UniqueFd process;                           // its pidfd
     UniqueFd socket;                            // connected to it
     checkpoint::Streams streams;
@@ -58,34 +58,34 @@ class Generations {
         std::string criu);
   Status Prepare();
   Status PrepareNext();
-  Status MakeTemporaryDirectory(const TellUser& tell);
+  Status MakeTemporaryDirectory(const NoticePrinter& tell);
   // Prepares the user's files and the standard streams for a restart.
-  Status SettleFiles(const TellUser& tell);
+  Status SettleFiles(const NoticePrinter& tell);
   // `first_fd` is 1 if stdin is already set up.
-  Status SettleStreams(int first_fd, const TellUser& tell);
+  Status SettleStreams(int first_fd, const NoticePrinter& tell);
   Result<checkpoint::Streams> MakeStreams();
   // Returns the streams that the job may access directly if they are files.
   [[nodiscard]] checkpoint::Streams::FdFlags OwnFiles() const;
   // Forks a child that gets the job's streams and one end of a socket pair.
-  Status Fork(Life& life, const std::function<int(UniqueFd socket)>& main);
-  Result<Life> BeginHere();
-  Result<Life> BeginAway(const wire::JobMoved& moved);
+  Status Fork(Generation& life, const std::function<int(UniqueFd socket)>& main);
+  Result<Generation> StartLocal();
+  Result<Generation> StartRemote(const wire::JobMoved& moved);
   // Sets up the generation that has migrated as `moved` describes; it is
   // stopped.
-  Result<Life> Follow(const wire::JobMoved& moved);
+  Result<Generation> Follow(const wire::JobMoved& moved);
   // Resumes the generation.
-  static Status Go(const Life& life);
+  static Status Go(const Generation& life);
   // Waits until the generation has replaced its predecessor in the daemon.
-  static void AwaitKnown(const Life& life);
+  static void AwaitRegistered(const Generation& life);
   // Terminates the generation and waits for its processes.
-  static void End(Life& life, Relay& relay);
-  void TellStats(wire::JobStats stats) const;
+  static void End(Generation& life, Relay& relay);
+  void ReportStats(wire::JobStats stats) const;
   // Runs a generation and returns its successor, if any.
-  Result<std::optional<Life>> RunOne(Life life);
+  Result<std::optional<Generation>> RunOne(Generation life);
   // Starts a generation from the newest checkpoint after `last` was lost.
-  Result<Life> GoBack(const Relay& last);
+  Result<Generation> AutoRestart(const Relay& last);
   // `cut` marks the outputs that were truncated to their checkpointed size.
-  Status LeaveOutWhatComesAgain(const checkpoint::Streams::FdFlags& cut);
+  Status SuppressRepeatedOutput(const checkpoint::Streams::FdFlags& cut);
 
   JobOptions options_;
   const UniqueFd& front_;
@@ -99,7 +99,7 @@ class Generations {
   OutputTails shared_logs_;  // consumed by MakeStreams
   checkpoint::OtherWriters others_;
   Nanos began_ = SystemClock().Monotonic();
-  bool went_back_ = false;
+  bool auto_restarted_ = false;
   bool input_ended_ = false;
   checkpoint::Streams::FdFlags files_{};  // of the lost generation
 };

@@ -20,7 +20,7 @@ Status Generations::PrepareNext() {
   const CheckpointOptions& from = options_.checkpoints;
   SSI_ASSIGN(restarted_, RestartedJob::Choose(from.directory));
   // An automatically restarted job began on this CPU, whichever node saved it.
-  if (!went_back_) {
+  if (!auto_restarted_) {
     checkpoint::Manifest here;
     checkpoint::DescribeMachine(here);
     if (auto why = checkpoint::WhyNotOnThisCpu(restarted_->manifest(), here)) {
@@ -36,7 +36,7 @@ Status Generations::PrepareNext() {
   for (const auto& line : lines) {
     SayByFront(front_, fmt::format("ssirun: {}\n", line));
   }
-  if (!settled && temporary_ && !went_back_) {
+  if (!settled && temporary_ && !auto_restarted_) {
     temporary_->KeepContents();
   }
   SSI_TRY(settled);
@@ -46,7 +46,7 @@ Status Generations::PrepareNext() {
   return {};
 }
 
-Status Generations::MakeTemporaryDirectory(const TellUser& tell) {
+Status Generations::MakeTemporaryDirectory(const NoticePrinter& tell) {
   if (!temporary_) {
     SSI_ASSIGN(scratch_, FindScratch(restarted_->manifest(),
                                      options_.checkpoints.directory));
@@ -66,12 +66,12 @@ Status Generations::MakeTemporaryDirectory(const TellUser& tell) {
     tell(fmt::format("{} is gone: the job finds {} under that name",
                      scratch_->path, scratch_->source));
   } else if (is_missing) {
-    tell(MadeAnew(DirectoryOf(directory)));
+    tell(RecreatedNotice(DirectoryOf(directory)));
   }
   return {};
 }
 
-Status Generations::SettleFiles(const TellUser& tell) {
+Status Generations::SettleFiles(const NoticePrinter& tell) {
   SSI_TRY(MakeTemporaryDirectory(tell));
   const checkpoint::Store& store = restarted_->store();
   const checkpoint::Manifest& manifest = restarted_->manifest();
@@ -85,7 +85,7 @@ Status Generations::SettleFiles(const TellUser& tell) {
   if (!new_input) {
     SSI_ASSIGN(input, FindInputFile(store, manifest, plan));
   }
-  if (!new_input && !went_back_) {
+  if (!new_input && !auto_restarted_) {
     InputDigest unused;
     SSI_TRY(SkipTakenInput(manifest, input_digest_ ? *input_digest_ : unused,
                            front_, tell));
@@ -100,18 +100,18 @@ Status Generations::SettleFiles(const TellUser& tell) {
       new_input || !input.empty() ? STDOUT_FILENO : STDIN_FILENO, tell);
 }
 
-Status Generations::SettleStreams(int first_fd, const TellUser& tell) {
+Status Generations::SettleStreams(int first_fd, const NoticePrinter& tell) {
   const checkpoint::Manifest& manifest = restarted_->manifest();
   NoteSharedLogs(manifest, options_.saving);
   checkpoint::RollbackBackup aside(options_.checkpoints.directory);
   SSI_ASSIGN(OutputTails logs,
              SecureTails(manifest, options_.saving, others_, aside));
-  if (went_back_) {
+  if (auto_restarted_) {
     // The streams are unchanged, and the relay has logged the data it
     // forwarded.
-    SSI_ASSIGN(auto cut, GoOnInFiles(manifest, first_fd, others_, logs,
+    SSI_ASSIGN(auto cut, ResumeStreamFiles(manifest, first_fd, others_, logs,
                                      [](const auto& /*line*/) {}));
-    return LeaveOutWhatComesAgain(cut);
+    return SuppressRepeatedOutput(cut);
   }
   for (const auto& [path, tail] : logs) {
     tell(path +
@@ -119,11 +119,11 @@ Status Generations::SettleStreams(int first_fd, const TellUser& tell) {
          "the job repeats exactly are left out");
   }
   shared_logs_ = std::move(logs);
-  SSI_TRY(GoOnInFiles(manifest, first_fd, others_, shared_logs_, tell));
+  SSI_TRY(ResumeStreamFiles(manifest, first_fd, others_, shared_logs_, tell));
   return {};
 }
 
-Status Generations::LeaveOutWhatComesAgain(const checkpoint::Streams::FdFlags& cut) {
+Status Generations::SuppressRepeatedOutput(const checkpoint::Streams::FdFlags& cut) {
   for (std::size_t i = 0; i < logs_.outputs.size(); ++i) {
     const std::size_t stream = i + STDOUT_FILENO;
     const auto& before = logs_.outputs.at(i).Text();
@@ -133,7 +133,7 @@ Status Generations::LeaveOutWhatComesAgain(const checkpoint::Streams::FdFlags& c
                   "more what its output has already{}",
                   HowToGoOn(options_.checkpoints.directory, restarted_->number()));
     }
-    logs_.come_again.at(i) = cut.at(stream) ? "" : *before;
+    logs_.repeated_output.at(i) = cut.at(stream) ? "" : *before;
   }
   return {};
 }

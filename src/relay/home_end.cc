@@ -52,7 +52,7 @@ std::string Joined(const FrontMessage& message, std::string_view text) {
 
 }  // namespace
 
-HomeEnd::HomeEnd(Loop& loop, AwayJob job, UniqueFd relay)
+HomeEnd::HomeEnd(Loop& loop, MigratedJob job, UniqueFd relay)
     : loop_(loop),
       job_(std::move(job)),
       relay_(
@@ -67,7 +67,7 @@ HomeEnd::HomeEnd(Loop& loop, AwayJob job, UniqueFd relay)
         }
       }) {}
 
-void HomeEnd::SayToRelay(Kind kind, int value, std::string_view text) {
+void HomeEnd::SendToRelay(Kind kind, int value, std::string_view text) {
   const std::string message = Joined({kind, value}, text);
   (void)relay_.Send(std::as_bytes(std::span(message)));
 }
@@ -75,17 +75,17 @@ void HomeEnd::SayToRelay(Kind kind, int value, std::string_view text) {
 Status HomeEnd::Start(Streams streams) {
   ConnectDaemon();
   Connect();
-  CarryStreams(std::move(streams));
+  TunnelStreams(std::move(streams));
   SSI_ASSIGN(signals_,
              SignalSource::Make(loop_, {SIGWINCH},
-                                [this](const auto&) { TellWindow(); }));
+                                [this](const auto&) { SendWindowSize(); }));
   return {};
 }
 
 // ---- the streams ------------------------------------------------------------
 
 // As on the remote node, two outputs that are the same file share one stream.
-void HomeEnd::CarryStreams(Streams streams) {
+void HomeEnd::TunnelStreams(Streams streams) {
   auto terminal = std::find_if(
       streams.begin(), streams.end(),
       [](const UniqueFd& stream) { return ::isatty(stream.get()) == 1; });
@@ -125,7 +125,7 @@ void HomeEnd::CarryStreams(Streams streams) {
 }
 
 // Applies the job's file offset, so that ssirun's caller continues from there.
-void HomeEnd::OnPlace(std::uint64_t stream,
+void HomeEnd::OnFileOffset(std::uint64_t stream,
                       std::span<const std::byte> payload) {
   std::int64_t place = 0;
   if (stream < files_.size() && payload.size() == sizeof place) {
@@ -134,7 +134,7 @@ void HomeEnd::OnPlace(std::uint64_t stream,
   }
 }
 
-void HomeEnd::TellWindow() {
+void HomeEnd::SendWindowSize() {
   winsize size{};
   if (session_ && terminal_.valid() && ::ioctl(terminal_.get(), TIOCGWINSZ, &size) == 0) {
     session_->channel().Send(kTunnelWindow, 0, 0,
@@ -148,13 +148,13 @@ void HomeEnd::Connect() {
   JobHostLink::Hooks hooks;
   hooks.opened = [this](const Status& opened) {
     if (!opened) {
-      SayToRelay(
+      SendToRelay(
           Kind::kFailed, kOwnFailure,
           opened.error().WithContext("node " + job_.where.node()).message);
       loop_.stop();
       return;
     }
-    TellWindow();
+    SendWindowSize();
   };
   hooks.on_frame = [this](const proto::FrameHeader& header,
                           std::span<const std::byte> payload) {
@@ -189,8 +189,8 @@ void HomeEnd::OnFrame(const proto::FrameHeader& header,
   }
   if (header.type == kTunnelMessage && payload.size() >= sizeof(FrontMessage)) {
     OnMessage({reinterpret_cast<const char*>(payload.data()), payload.size()});
-  } else if (header.type == kTunnelPlace) {
-    OnPlace(header.id, payload);
+  } else if (header.type == kTunnelOffset) {
+    OnFileOffset(header.id, payload);
   } else if (header.type == kTunnelClosed) {
     over_ = true;
     Pass();
@@ -250,12 +250,12 @@ void HomeEnd::OnLost(const std::string& reason) {
     last = numbers && !numbers->empty() ? numbers->back() : 0;
   }
   if (last > 0 && job_.goes_back) {
-    SayToRelay(
+    SendToRelay(
         Kind::kGoBack, 0,
         fmt::format("{}; the job goes back to its checkpoint {}", loss, last));
   } else {
     spdlog::error("{}{}", loss, HowToGoOn(job_.checkpoints, last));
-    SayToRelay(Kind::kFailed, kOwnFailure);
+    SendToRelay(Kind::kFailed, kOwnFailure);
   }
   over_ = true;
   session_.reset();
@@ -271,12 +271,12 @@ void HomeEnd::OnRelay(std::span<const std::byte> data,
   }
   auto& channel = session_->channel();
   if (!fds.empty()) {
-    constexpr std::size_t kMost = proto::kMaxFrame;
+    constexpr std::size_t kMaxChunkBytes = proto::kMaxFrame;
     auto unread = ReadFile(fmt::format("/proc/self/fd/{}", fds.front().get()));
     std::string_view rest = unread ? std::string_view(*unread) : "";
-    for (; !rest.empty(); rest.remove_prefix(std::min(kMost, rest.size()))) {
+    for (; !rest.empty(); rest.remove_prefix(std::min(kMaxChunkBytes, rest.size()))) {
       channel.Send(kTunnelUnread, 0, 0,
-                   std::as_bytes(std::span(rest.substr(0, kMost))));
+                   std::as_bytes(std::span(rest.substr(0, kMaxChunkBytes))));
     }
   }
   channel.Send(kTunnelMessage, 0, 0, data);
@@ -290,7 +290,7 @@ void HomeEnd::OnRelayClosed() {
   }
 }
 
-int RunHomeEnd(AwayJob job, UniqueFd relay) {
+int RunHomeEnd(MigratedJob job, UniqueFd relay) {
   ::prctl(PR_SET_PDEATHSIG, SIGKILL);
   ::prctl(PR_SET_NAME, "ssi-home-end");
   (void)BlockSignals({SIGWINCH, SIGPIPE, SIGINT, SIGTERM, SIGHUP, SIGTSTP,
@@ -310,10 +310,10 @@ int RunHomeEnd(AwayJob job, UniqueFd relay) {
                                     : Wordy::kNo;
   HomeEnd end(loop, std::move(job), std::move(relay));
   LogToFront(
-      [&end](std::string_view line) { end.SayToRelay(Kind::kLog, 0, line); },
+      [&end](std::string_view line) { end.SendToRelay(Kind::kLog, 0, line); },
       wordy);
   if (auto started = end.Start(std::move(streams)); !started) {
-    end.SayToRelay(Kind::kFailed, kOwnFailure, started.error().message);
+    end.SendToRelay(Kind::kFailed, kOwnFailure, started.error().message);
   } else {
     const Loop::Work work(loop);
     loop.run();

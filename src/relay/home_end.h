@@ -28,7 +28,7 @@
 namespace ssi {
 
 // The home node's information about a job that has migrated as a whole.
-struct AwayJob {
+struct MigratedJob {
   wire::JobMoved where;
   pid_t front = -1;  // ssirun
   std::vector<std::string> command;
@@ -47,7 +47,7 @@ class HomeEnd {
   using Streams = std::array<UniqueFd, 3>;
 
   // `relay` is the socket to the relay.
-  HomeEnd(Loop& loop, AwayJob job, UniqueFd relay);
+  HomeEnd(Loop& loop, MigratedJob job, UniqueFd relay);
   ~HomeEnd() = default;
   HomeEnd(const HomeEnd&) = delete;
   HomeEnd& operator=(const HomeEnd&) = delete;
@@ -56,12 +56,12 @@ class HomeEnd {
 
   // `streams`: the job's ends of its standard streams.
   Status Start(Streams streams);
-  void SayToRelay(FrontMessage::Kind kind, int value,
+  void SendToRelay(FrontMessage::Kind kind, int value,
                   std::string_view text = {});
 
  private:
-  void CarryStreams(Streams streams);
-  void OnPlace(std::uint64_t stream, std::span<const std::byte> payload);
+  void TunnelStreams(Streams streams);
+  void OnFileOffset(std::uint64_t stream, std::span<const std::byte> payload);
   void Connect();
   void ConnectDaemon();
   void OnRelay(std::span<const std::byte> data,
@@ -71,7 +71,7 @@ class HomeEnd {
                std::span<const std::byte> payload);
   void OnMessage(std::string text);
   void Pass();
-  void TellWindow();
+  void SendWindowSize();
   void OnLost(const std::string& reason);
 
   void OnRequest(const wire::Request& request);
@@ -82,7 +82,7 @@ class HomeEnd {
 
   Loop& loop_;
   SystemClock clock_;
-  AwayJob job_;
+  MigratedJob job_;
   wire::Registered registered_;
   MessageSocket relay_;
   std::unique_ptr<SignalSource> signals_;
@@ -97,7 +97,7 @@ class HomeEnd {
 };
 
 // Main function of the home end. Its standard streams must be the job's.
-int RunHomeEnd(AwayJob job, UniqueFd relay);
+int RunHomeEnd(MigratedJob job, UniqueFd relay);
 
 }  // namespace ssi
 

@@ -128,7 +128,7 @@ Result<std::string> HostStreams::Unread() const {
                               : checkpoint::PeekAt(jobs_[STDIN_FILENO]);
 }
 
-std::map<int, std::int64_t> HostStreams::Places() const {
+std::map<int, std::int64_t> HostStreams::FileOffsets() const {
   std::map<int, std::int64_t> places;
   for (int stream : {STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO}) {
     const int file = jobs_.at(At(stream)).get();
@@ -144,7 +144,7 @@ std::map<int, std::int64_t> HostStreams::Places() const {
 
 void HostStreams::Correct(checkpoint::SettledStreams& settled) const {
   settled.keys = keys_;
-  const auto places = Places();
+  const auto places = FileOffsets();
   for (auto& file : settled.files) {
     struct stat info {};
     if (auto place = places.find(file.stream);

@@ -44,7 +44,7 @@ class HostStreams {
 
   // Returns the offset of each file by fd, and syncs the outputs so that other
   // nodes see the data.
-  [[nodiscard]] std::map<int, std::int64_t> Places() const;
+  [[nodiscard]] std::map<int, std::int64_t> FileOffsets() const;
   // Updates home's report on the stopped job's streams with the local keys,
   // offsets and sizes.
   void Correct(checkpoint::SettledStreams& settled) const;

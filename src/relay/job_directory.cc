@@ -33,7 +33,7 @@ void RemoveUnlocked(const std::string& directory) {
   }
 }
 
-void RemoveThoseOfKilled(const std::string& beside) {
+void RemoveStaleDirectories(const std::string& beside) {
   std::error_code error;
   for (std::filesystem::directory_iterator at(beside, error), end;
        !error && at != end; at.increment(error)) {
@@ -69,7 +69,7 @@ void JobDirectory::KeepContents() {
 
 Result<JobDirectory> JobDirectory::Make() {
   std::string path = Parent();
-  RemoveThoseOfKilled(path);
+  RemoveStaleDirectories(path);
   path += fmt::format("/{}XXXXXX", kName);
   if (::mkdtemp(path.data()) == nullptr) {
     return FailErrno(errno, "a temporary folder for the job, {}", path);

@@ -215,7 +215,7 @@ Status JobHost::OnConnection(const wire::GuestConnection& connection,
                              UniqueFd socket) {
   SSI_ASSIGN(auto context, ContextOf(connection, *key_));
   if (PurposeOf(connection) == proto::Purpose::kCalls) {
-    TakeCalls(std::move(socket), context);
+    AcceptHomeChannel(std::move(socket), context);
     return {};
   }
   if (state_ != State::kExpecting) {
@@ -269,7 +269,7 @@ void JobHost::KeepForRelay() {
   if (!socket) {
     arrived.set_error(socket.error().message);
   } else {
-    asked_for_memory_ = std::make_unique<MemoryGiver>(loop_, *std::move(socket),
+    memory_server_ = std::make_unique<MemoryServer>(loop_, *std::move(socket),
                                                       arrival_->memory);
   }
   link_.Run(

@@ -30,7 +30,7 @@
 #include "proto/whole.pb.h"
 #include "relay/host_streams.h"
 #include "relay/job_directory.h"
-#include "relay/memory_giver.h"
+#include "relay/memory_server.h"
 #include "relay/restarted_job.h"
 #include "relay/stream_tunnel.h"
 #include "remote/sandbox/watchdog.h"
@@ -84,7 +84,7 @@ class JobHost {
             std::vector<UniqueFd> fds = {});
 
   // ---- home
-  void TakeCalls(UniqueFd socket, const proto::TlsContext& context);
+  void AcceptHomeChannel(UniqueFd socket, const proto::TlsContext& context);
   void Send(proto::FrameType type, std::uint64_t stream,
             std::span<const std::byte> payload);
   void OnFrame(const proto::FrameHeader& header,
@@ -93,9 +93,9 @@ class JobHost {
   void OnSettled(const FrontMessage& message, std::string_view text);
   void OnTyped(std::string_view typed);
   void Suspend();
-  void TellPlaces();
+  void SendFileOffsets();
   void WatchHome();
-  void EndIfToldAll();
+  void ExitIfFlushed();
   void End(const std::string& reason);
 
   Loop& loop_;
@@ -105,7 +105,7 @@ class JobHost {
   std::optional<proto::Key> key_;
   State state_ = State::kExpecting;
   std::shared_ptr<Arrival> arrival_;
-  std::unique_ptr<MemoryGiver> asked_for_memory_;  // by the relay
+  std::unique_ptr<MemoryServer> memory_server_;  // by the relay
   migration::BulkLink link_;
   std::unique_ptr<proto::SteadyChannel> channel_;
   bool open_ = false;  // the channel has opened at least once
@@ -120,7 +120,7 @@ class JobHost {
   HostPid supervisor_pid_{};
   UniqueFd supervisor_process_;  // a pidfd; invalid after exit
   std::unique_ptr<ReadWatch> supervisor_end_;
-  std::string said_;  // its log during the restore
+  std::string restore_log_;  // its log during the restore
   // Messages from home that arrived before kGo. The supervisor accepts nothing
   // else until then.
   std::vector<std::string> early_;

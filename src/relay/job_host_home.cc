@@ -22,7 +22,7 @@ namespace {
 using namespace std::chrono_literals;
 using Kind = FrontMessage::Kind;
 
-constexpr Nanos kLookForHome = 500ms;
+constexpr Nanos kHomeCheckInterval = 500ms;
 
 std::string_view TextOf(std::span<const std::byte> bytes) {
   return {reinterpret_cast<const char*>(bytes.data()), bytes.size()};
@@ -42,14 +42,14 @@ void JobHost::OnSupervisor(std::span<const std::byte> data) {
   if (state_ == State::kMaking) {
     if (message.kind == Kind::kRestored) {
       wire::JobArrived arrived;
-      if (auto given = GiveMemory(arrival_->memory, supervisor_pid_); !given) {
+      if (auto given = InstallMemory(arrival_->memory, supervisor_pid_); !given) {
         arrived.set_error(given.error().message);
       } else {
         state_ = State::kStopped;
       }
       Answer(arrived);
     } else if (message.kind == Kind::kLog) {
-      said_ += text;
+      restore_log_ += text;
     }
     return;
   }
@@ -61,7 +61,7 @@ void JobHost::OnSupervisor(std::span<const std::byte> data) {
     message.value = 0;  // the pid is valid only on this node
   } else if (message.kind == Kind::kSettle || IsEnd(message.kind)) {
     tunnel_.ReadAll();  // send pending output first
-    TellPlaces();
+    SendFileOffsets();
   }
   std::vector<std::byte> whole(data.begin(), data.end());
   std::memcpy(whole.data(), &message, sizeof message);
@@ -74,15 +74,15 @@ void JobHost::OnSupervisorOver() {
   }
   if (state_ == State::kMaking) {
     wire::JobArrived arrived;
-    arrived.set_error(said_.empty() ? "the job could not be made again"
-                                    : said_.substr(0, said_.find('\n')));
+    arrived.set_error(restore_log_.empty() ? "the job could not be made again"
+                                    : restore_log_.substr(0, restore_log_.find('\n')));
     Answer(arrived);
     return;
   }
   state_ = State::kOver;
   tunnel_.ReadAll();
   Send(kTunnelClosed, 0, {});
-  EndIfToldAll();
+  ExitIfFlushed();
 }
 
 void JobHost::Tell(const FrontMessage& message, std::string_view text,
@@ -97,7 +97,7 @@ void JobHost::Tell(const FrontMessage& message, std::string_view text,
 
 // ---- home -------------------------------------------------------------------
 
-void JobHost::TakeCalls(UniqueFd socket, const proto::TlsContext& context) {
+void JobHost::AcceptHomeChannel(UniqueFd socket, const proto::TlsContext& context) {
   if (!channel_) {
     proto::SteadyChannel::Callbacks callbacks;
     callbacks.on_open = [this] {
@@ -124,7 +124,7 @@ void JobHost::TakeCalls(UniqueFd socket, const proto::TlsContext& context) {
     callbacks.on_received = [this] {
       heard_ = clock_.Boot();
       watchdog_->Heard(heard_);
-      EndIfToldAll();
+      ExitIfFlushed();
     };
     callbacks.on_ended = [this](const Error& error) {
       End(error.message);
@@ -154,7 +154,7 @@ void JobHost::WatchHome() {
     End("its home is out of reach");
     return;
   }
-  timer_.Start(kLookForHome, [this] { WatchHome(); });
+  timer_.Start(kHomeCheckInterval, [this] { WatchHome(); });
 }
 
 void JobHost::OnFrame(const proto::FrameHeader& header,
@@ -223,9 +223,9 @@ void JobHost::OnSettled(const FrontMessage& message, std::string_view text) {
   Tell(message, ToText(*settled), std::move(fds));
 }
 
-void JobHost::TellPlaces() {
-  for (const auto& [stream, place] : streams_->Places()) {
-    Send(kTunnelPlace, static_cast<std::uint64_t>(stream),
+void JobHost::SendFileOffsets() {
+  for (const auto& [stream, place] : streams_->FileOffsets()) {
+    Send(kTunnelOffset, static_cast<std::uint64_t>(stream),
          std::as_bytes(std::span(&place, 1)));
   }
 }
@@ -242,7 +242,7 @@ void JobHost::Suspend() {
   Tell({Kind::kGroupSignal, SIGTSTP});
 }
 
-void JobHost::EndIfToldAll() {
+void JobHost::ExitIfFlushed() {
   if (state_ == State::kOver && channel_ && channel_->AllArrived()) {
     End("the job has ended");
   }

@@ -10,12 +10,12 @@ JobHostLink::JobHostLink(Loop& loop, const Clock& clock,
                          const wire::SessionOpened& where, Nanos grace,
                          Hooks hooks)
     : hooks_(std::move(hooks)),
-      line_(loop, clock, grace, LineHooks()),
+      reconnector_(loop, clock, grace, ReconnectorHooks()),
       channel_(loop, ChannelCallbacks(), migration::IdleTimeoutFor(grace)) {
-  line_.Begin(where);
+  reconnector_.Begin(where);
 }
 
-Reconnector::Hooks JobHostLink::LineHooks() {
+Reconnector::Hooks JobHostLink::ReconnectorHooks() {
   Reconnector::Hooks hooks;
   hooks.take = [this](UniqueFd socket, const proto::TlsContext& context) {
     channel_.Take(std::move(socket), context, proto::TlsRole::kClient);
@@ -39,7 +39,7 @@ Reconnector::Hooks JobHostLink::LineHooks() {
 }
 
 proto::SteadyChannel::Callbacks JobHostLink::ChannelCallbacks() {
-  auto callbacks = line_.Callbacks();
+  auto callbacks = reconnector_.Callbacks();
   callbacks.on_frame = hooks_.on_frame;
   return callbacks;
 }

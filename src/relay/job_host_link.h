@@ -39,12 +39,12 @@ class JobHostLink {
   [[nodiscard]] proto::SteadyChannel& channel() { return channel_; }
 
  private:
-  Reconnector::Hooks LineHooks();
+  Reconnector::Hooks ReconnectorHooks();
   proto::SteadyChannel::Callbacks ChannelCallbacks();
 
   Hooks hooks_;
   bool open_ = false;
-  Reconnector line_;
+  Reconnector reconnector_;
   proto::SteadyChannel channel_;
 };
 

@@ -16,10 +16,10 @@ namespace {
 
 using FrontKind = FrontMessage::Kind;
 
-constexpr std::size_t kMostRelayed = std::size_t{64} << 10;
+constexpr std::size_t kMaxRelayedBytes = std::size_t{64} << 10;
 
 // No event signals that this process group is now in the foreground, so poll.
-constexpr int kLookForKeysMs = 200;
+constexpr int kForegroundPollMs = 200;
 
 std::string WithReturns(std::string_view text) {
   std::string lines;
@@ -31,7 +31,7 @@ std::string WithReturns(std::string_view text) {
 
 // Returns one message, or nullopt if the peer has closed.
 std::optional<std::string> Hear(const UniqueFd& socket) {
-  auto received = ReceiveWithFds(socket.get(), kMostRelayed);
+  auto received = ReceiveWithFds(socket.get(), kMaxRelayedBytes);
   if (!received || received->data.size() < sizeof(FrontMessage)) {
     return std::nullopt;
   }
@@ -55,7 +55,7 @@ bool IsReadable(int fd, Nanos within = {}) {
                 static_cast<int>(within / std::chrono::milliseconds(1))) > 0;
 }
 
-UniqueFd HearSignals() {
+UniqueFd MakeRelaySignalFd() {
   sigset_t set;
   sigemptyset(&set);
   sigaddset(&set, SIGWINCH);
@@ -70,21 +70,21 @@ Relay::Relay(UniqueFd front, UniqueFd supervisor, int process,
     : front_(std::move(front)),
       supervisor_(std::move(supervisor)),
       process_(process),
-      signals_(HearSignals()),
+      signals_(MakeRelaySignalFd()),
       streams_(std::move(streams)),
       logs_(logs) {
   BeginLogs();
   streams_.SetInputObserver([this](std::string_view text) { OnInput(text); });
 }
 
-bool Relay::SupervisorLives() const {
+bool Relay::SupervisorIsAlive() const {
   return !IsReadable(process_);  // pidfd_open(2)
 }
 
 void Relay::Run() {
   while (!goes_back_ && !moved_) {
     // Check only once: an exit after this point must wake the poll.
-    const bool lives = SupervisorLives();
+    const bool lives = SupervisorIsAlive();
     if (!lives && !supervisor_.valid() && !pending_) {
       return;
     }
@@ -113,7 +113,7 @@ void Relay::Wait(bool supervisor_lives) {
   }
   streams_.AddTo(waits);
   ::poll(waits.data(), waits.size(),
-         streams_.InBackground() ? kLookForKeysMs : -1);
+         streams_.InBackground() ? kForegroundPollMs : -1);
 }
 
 void Relay::OnSignals() {
@@ -152,11 +152,11 @@ void Relay::OnFront() {
   }
 }
 
-bool Relay::SupervisorSpeaks() {
+bool Relay::SupervisorHasMessage() {
   if (!supervisor_.valid() || pending_) {
     return false;
   }
-  const bool lives = SupervisorLives();
+  const bool lives = SupervisorIsAlive();
   const bool speaks = IsReadable(supervisor_.get());
   if (!speaks && !lives) {
     supervisor_.Reset();  // other processes may still hold its end
@@ -165,7 +165,7 @@ bool Relay::SupervisorSpeaks() {
 }
 
 // Handles checkpoint, restart and migration messages. Returns false for others.
-bool Relay::OnLife(FrontKind kind, std::string text) {
+bool Relay::OnGenerationMessage(FrontKind kind, std::string text) {
   if (kind == FrontKind::kSaved) {
     if (logs_ != nullptr) {
       logs_->input.OnSaved();
@@ -199,7 +199,7 @@ bool Relay::OnLife(FrontKind kind, std::string text) {
 }
 
 void Relay::OnSupervisor() {
-  if (!SupervisorSpeaks()) {
+  if (!SupervisorHasMessage()) {
     return;
   }
   auto bytes = Hear(supervisor_);
@@ -224,7 +224,7 @@ void Relay::OnSupervisor() {
     // On a terminal, stop with SIGTSTP like any other shell job.
     bool suspended = message.value == SIGSTOP && streams_.terminal() != nullptr;
     TellFront(front_, FrontKind::kStopped, suspended ? SIGTSTP : message.value);
-  } else if (OnLife(message.kind, bytes->substr(sizeof message))) {
+  } else if (OnGenerationMessage(message.kind, bytes->substr(sizeof message))) {
     return;
   } else if (message.kind == FrontKind::kSettle) {
     Hold(true);
@@ -260,7 +260,7 @@ void Relay::Forward() {
     return;
   }
   if (pending_->kind == FrontKind::kSettle) {
-    TellSettled(std::exchange(pending_, std::nullopt)->value);
+    SendSettled(std::exchange(pending_, std::nullopt)->value);
     return;
   }
   LeaveTerminal(Stage::kOver);
@@ -272,7 +272,7 @@ void Relay::Forward() {
   pending_.reset();
 }
 
-void Relay::TellSettled(std::int32_t number) {
+void Relay::SendSettled(std::int32_t number) {
   auto unread = streams_.UnreadInput();
   if (logs_ != nullptr && unread) {
     SettleLogs(*unread);
@@ -307,7 +307,7 @@ void Relay::BeginLogs() {
   auto& outputs = streams_.outputs();
   for (std::size_t i = 0; i < outputs.size(); ++i) {
     StreamLog& log = logs_->outputs.at(LogOf(i));
-    outputs[i].SuppressReplay(std::exchange(logs_->come_again.at(LogOf(i)), {}));
+    outputs[i].SuppressReplay(std::exchange(logs_->repeated_output.at(LogOf(i)), {}));
     outputs[i].on_read = [&log](std::string_view text) {
       log.Add(text);
     };
@@ -384,7 +384,7 @@ void Relay::Finish() {
   LeaveTerminal(Stage::kOver);
   for (std::size_t i = 0; logs_ != nullptr && i < streams_.outputs().size();
        ++i) {
-    logs_->come_again.at(LogOf(i)) = streams_.outputs()[i].left_out();
+    logs_->repeated_output.at(LogOf(i)) = streams_.outputs()[i].left_out();
   }
 }
 

@@ -32,7 +32,7 @@ struct StreamLogs {
   StreamLog input{kMost};
   std::array<StreamLog, 2> outputs{StreamLog(kMost), StreamLog(kMost)};
   // Output that the user has already received and that the job will repeat.
-  std::array<std::string, 2> come_again;
+  std::array<std::string, 2> repeated_output;
 };
 
 // Appears to each side as the other, and performs for the supervisor the tasks
@@ -68,7 +68,7 @@ class Relay {
   // the requester and exit.
   void Leave(Nanos limit);
   // Closes the socket; the supervisor sees its front end as gone.
-  void LetGoOfSupervisor() { supervisor_.Reset(); }
+  void CloseSupervisorSocket() { supervisor_.Reset(); }
   // The user-readable reason to kill the job and restart it from its newest
   // checkpoint; nullopt if it has exited. If set, this process's standard
   // streams are the user's again.
@@ -101,18 +101,18 @@ class Relay {
     kOver,     // CMD has exited
   };
 
-  [[nodiscard]] bool SupervisorLives() const;
+  [[nodiscard]] bool SupervisorIsAlive() const;
   void Wait(bool supervisor_lives);
   void OnSignals();
   void OnFront();
   // Whether a message is ready. Also false once no more can arrive.
-  bool SupervisorSpeaks();
+  bool SupervisorHasMessage();
   void OnSupervisor();
-  bool OnLife(FrontMessage::Kind kind, std::string text);
+  bool OnGenerationMessage(FrontMessage::Kind kind, std::string text);
   // Reports CMD's exit, or answers kSettle, once pending output has been
   // written.
   void Forward();
-  void TellSettled(std::int32_t number);
+  void SendSettled(std::int32_t number);
   void OnInput(std::string_view input);
   void Suspend();
   void BeginLogs();

@@ -91,7 +91,7 @@ checkpoint::TakenInput InputDigest::Taken() const {
 }
 
 Status SkipTakenInput(const checkpoint::Manifest& manifest, InputDigest& digest,
-                      const UniqueFd& front, const TellUser& say) {
+                      const UniqueFd& front, const NoticePrinter& say) {
   const checkpoint::Stream* stream = StreamOf(manifest, STDIN_FILENO);
   if (manifest.input_ended() || stream == nullptr) {
     return {};
@@ -108,7 +108,7 @@ Status SkipTakenInput(const checkpoint::Manifest& manifest, InputDigest& digest,
   constexpr const char* kAdvice =
       "Give it the same input again, as in `COMMAND | ssirun --restart DIR`. "
       "With --new-input, standard input is taken as what follows";
-  if (IsUnsaid(STDIN_FILENO)) {
+  if (IsUnredirected(STDIN_FILENO)) {
     // srun and ssh give a pipe to programs that never read it.
     if (input.size() == 0 && !input.is_awaited()) {
       say("the job's input was a pipe that had delivered nothing yet; now it "

@@ -32,7 +32,7 @@ class InputDigest {
 // consumed into `digest`, and fails if it differs. Aborts if the front end
 // receives a termination signal.
 Status SkipTakenInput(const checkpoint::Manifest& manifest, InputDigest& digest,
-                      const UniqueFd& front, const TellUser& say);
+                      const UniqueFd& front, const NoticePrinter& say);
 
 // Returns the path of a file that will hold the job's input once `plan` is
 // applied, or "" if the checkpoint recorded no such file.

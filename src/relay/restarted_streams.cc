@@ -31,8 +31,8 @@ bool IsSameFile(int fd, const std::string& path) {
          its.st_dev == other.st_dev && its.st_ino == other.st_ino;
 }
 
-bool GoesOnIn(const Stream& stream) {
-  return IsSameFile(stream.fd(), stream.path()) || IsUnsaid(stream.fd());
+bool ResumesInFile(const Stream& stream) {
+  return IsSameFile(stream.fd(), stream.path()) || IsUnredirected(stream.fd());
 }
 
 Result<UniqueFd> OpenAgain(const Stream& stream) {
@@ -57,8 +57,8 @@ bool IsOutputToo(const Manifest& manifest, const Stream& stream) {
 }
 
 // Handles a file that cannot be opened and that the user has not replaced.
-Status GoOnWithout(const Manifest& manifest, const Stream& stream,
-                   const Error& why, const TellUser& say) {
+Status ResumeWithoutFile(const Manifest& manifest, const Stream& stream,
+                   const Error& why, const NoticePrinter& say) {
   if (stream.fd() != STDIN_FILENO) {
     say(
         fmt::format("the job's {} was {}, which cannot be opened ({}): the "
@@ -79,12 +79,12 @@ Status GoOnWithout(const Manifest& manifest, const Stream& stream,
 
 // Reads at most as much as a log can plausibly have grown.
 Result<std::string> ReadTail(const Stream& stream) {
-  constexpr std::uint64_t kMost = std::uint64_t{64} << 20;
+  constexpr std::uint64_t kMaxTailBytes = std::uint64_t{64} << 20;
   const std::uint64_t from =
       stream.has_size() ? stream.size() : stream.length();
   SSI_ASSIGN(const UniqueFd file, Open(stream.path(), O_RDONLY | O_NONBLOCK));
   SSI_ASSIGN(const FileLook look, LookAtFile(file.get()));
-  std::string tail(std::min(kMost, std::max(look.size, from) - from), '\0');
+  std::string tail(std::min(kMaxTailBytes, std::max(look.size, from) - from), '\0');
   ::lseek(file.get(), static_cast<off_t>(from), SEEK_SET);
   SSI_TRY(ReadAll(file.get(), tail.data(), tail.size()));
   return tail;
@@ -92,7 +92,7 @@ Result<std::string> ReadTail(const Stream& stream) {
 
 // Seeks to the job's offset and returns whether the file was truncated. The
 // front end may share the open file, and then continues there too.
-Result<bool> GoToPlace(const Stream& stream, bool is_others) {
+Result<bool> SeekToSavedOffset(const Stream& stream, bool is_others) {
   struct stat info {};
   if (::fstat(stream.fd(), &info) != 0) {
     return FailErrno(errno, "{}", stream.path());
@@ -113,14 +113,14 @@ Result<bool> GoToPlace(const Stream& stream, bool is_others) {
   return cuts;
 }
 
-// Like GoToPlace, but also handles reopening and redirection elsewhere.
-Result<bool> GoOnIn(const Manifest& manifest, const Stream& stream,
+// Like SeekToSavedOffset, but also handles reopening and redirection elsewhere.
+Result<bool> ResumeStreamFile(const Manifest& manifest, const Stream& stream,
                     const checkpoint::OtherWriters& others,
-                    const OutputTails& logs, const TellUser& say) {
+                    const OutputTails& logs, const NoticePrinter& say) {
   if (stream.path().empty()) {
     const bool is_missed = stream.fd() == STDIN_FILENO &&
                            checkpoint::IsFile(stream) &&
-                           !manifest.input_ended() && IsUnsaid(STDIN_FILENO);
+                           !manifest.input_ended() && IsUnredirected(STDIN_FILENO);
     return is_missed
                ? Fail(ErrorCode::kInvalid,
                       "the job's input was deleted before it had read all of "
@@ -128,12 +128,12 @@ Result<bool> GoOnIn(const Manifest& manifest, const Stream& stream,
                : Result<bool>(false);
   }
   if (!IsSameFile(stream.fd(), stream.path())) {
-    if (!IsUnsaid(stream.fd())) {
+    if (!IsUnredirected(stream.fd())) {
       const bool is_copy =
           stream.fd() == STDIN_FILENO &&
           checkpoint::Streams::IsFile(STDIN_FILENO) &&
           LookAtFile(STDIN_FILENO).value_or(FileLook()).size == stream.size();
-      return is_copy ? GoToPlace(stream, false) : false;
+      return is_copy ? SeekToSavedOffset(stream, false) : false;
     }
     const std::string directory =
         std::filesystem::path(stream.path()).parent_path();
@@ -141,11 +141,11 @@ Result<bool> GoOnIn(const Manifest& manifest, const Stream& stream,
     auto file = IsOutputToo(manifest, stream) ? Duplicate(STDOUT_FILENO)
                                               : OpenAgain(stream);
     if (!file) {
-      SSI_TRY(GoOnWithout(manifest, stream, file.error(), say));
+      SSI_TRY(ResumeWithoutFile(manifest, stream, file.error(), say));
       return false;
     }
     if (!had_directory) {
-      say(MadeAnew(directory));
+      say(RecreatedNotice(directory));
     }
     ::dup2(file->get(), stream.fd());
   }
@@ -154,12 +154,12 @@ Result<bool> GoOnIn(const Manifest& manifest, const Stream& stream,
     say(fmt::format("{} stays as it is, for others write to it, too",
                     stream.path()));
   }
-  return GoToPlace(stream, is_others || logs.contains(stream.path()));
+  return SeekToSavedOffset(stream, is_others || logs.contains(stream.path()));
 }
 
 }  // namespace
 
-bool IsUnsaid(int stream) {
+bool IsUnredirected(int stream) {
   struct stat its {};
   struct stat null {};
   return ::isatty(stream) == 1 ||
@@ -185,7 +185,7 @@ checkpoint::Streams::FdFlags FilesAmong(const Manifest& manifest) {
   return files;
 }
 
-OutputNow JudgeOutput(const Manifest& manifest, const Difference& difference,
+OutputAction ChooseOutputAction(const Manifest& manifest, const Difference& difference,
                       const checkpoint::OtherWriters& others) {
   const Stream* its = nullptr;
   bool goes_on = false;
@@ -193,28 +193,28 @@ OutputNow JudgeOutput(const Manifest& manifest, const Difference& difference,
     const Stream* stream = StreamOf(manifest, fd);
     if (stream != nullptr && stream->path() == difference.path) {
       its = stream;
-      goes_on = goes_on || GoesOnIn(*stream);
+      goes_on = goes_on || ResumesInFile(*stream);
     }
   }
   if (its == nullptr) {
     // The user has explicitly chosen the output files of this ssirun.
     return IsSameFile(STDOUT_FILENO, difference.path) ||
                    IsSameFile(STDERR_FILENO, difference.path)
-               ? OutputNow::kSettled
-               : OutputNow::kNone;
+               ? OutputAction::kSettled
+               : OutputAction::kNone;
   }
   if (!goes_on || !checkpoint::CanBeWritten(difference.path) ||
       others.NonAncestorsWriteTo(difference.path) ||
       checkpoint::BeginsAsSaved(manifest, difference.path)) {
-    return OutputNow::kSettled;
+    return OutputAction::kSettled;
   }
   const bool has_grown = difference.kind == Difference::Kind::kChanged &&
                          difference.size_now >= its->length();
   const bool is_empty = difference.size_now == 0;
   if (difference.can_be_undone && (has_grown || is_empty)) {
-    return OutputNow::kPutBack;
+    return OutputAction::kPutBack;
   }
-  return has_grown ? OutputNow::kSettled : OutputNow::kNone;
+  return has_grown ? OutputAction::kSettled : OutputAction::kNone;
 }
 
 Result<OutputTails> SecureTails(const Manifest& manifest,
@@ -223,7 +223,7 @@ Result<OutputTails> SecureTails(const Manifest& manifest,
                                 checkpoint::RollbackBackup& aside) {
   OutputTails logs;
   for (const Stream& stream : manifest.streams()) {
-    if (stream.fd() == STDIN_FILENO || !GoesOnIn(stream) ||
+    if (stream.fd() == STDIN_FILENO || !ResumesInFile(stream) ||
         others.NonAncestorsWriteTo(stream.path())) {
       continue;
     }
@@ -246,15 +246,15 @@ Result<OutputTails> SecureTails(const Manifest& manifest,
   return logs;
 }
 
-Result<checkpoint::Streams::FdFlags> GoOnInFiles(
+Result<checkpoint::Streams::FdFlags> ResumeStreamFiles(
     const Manifest& manifest, int first_fd,
     const checkpoint::OtherWriters& others, const OutputTails& logs,
-    const TellUser& say) {
+    const NoticePrinter& say) {
   checkpoint::Streams::FdFlags cut{};
   for (const auto& stream : manifest.streams()) {
     if (stream.fd() >= first_fd && stream.fd() <= STDERR_FILENO) {
       SSI_ASSIGN(cut.at(static_cast<std::size_t>(stream.fd())),
-                 GoOnIn(manifest, stream, others, logs, say));
+                 ResumeStreamFile(manifest, stream, others, logs, say));
     }
   }
   return cut;
@@ -263,7 +263,7 @@ Result<checkpoint::Streams::FdFlags> GoOnInFiles(
 bool NeedsSavedInput(const Manifest& manifest) {
   const Stream* input = StreamOf(manifest, STDIN_FILENO);
   return input == nullptr || input->path().empty() ||
-         (manifest.input_ended() && IsUnsaid(STDIN_FILENO));
+         (manifest.input_ended() && IsUnredirected(STDIN_FILENO));
 }
 
 }  // namespace ssi

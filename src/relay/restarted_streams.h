@@ -18,25 +18,25 @@
 namespace ssi {
 
 // Prints a line for the user.
-using TellUser = std::function<void(const std::string&)>;
+using NoticePrinter = std::function<void(const std::string&)>;
 
 // Returns null if the manifest has no stream for `fd`.
 const checkpoint::Stream* StreamOf(const checkpoint::Manifest& manifest,
                                    int fd);
 // Whether this process's `stream` is a terminal or /dev/null, i.e. the user has
 // not redirected it.
-bool IsUnsaid(int stream);
+bool IsUnredirected(int stream);
 
 // Returns the streams that the job accessed directly as files.
 checkpoint::Streams::FdFlags FilesAmong(const checkpoint::Manifest& manifest);
 
 // How a restart treats a changed file that may be one of the job's outputs.
-enum class OutputNow : std::uint8_t {
+enum class OutputAction : std::uint8_t {
   kNone,     // not an output; the general rules apply
   kSettled,  // will be truncated, or is no longer used
   kPutBack,
 };
-OutputNow JudgeOutput(const checkpoint::Manifest& manifest,
+OutputAction ChooseOutputAction(const checkpoint::Manifest& manifest,
                       const checkpoint::Difference& difference,
                       const checkpoint::OtherWriters& others);
 
@@ -52,10 +52,10 @@ Result<OutputTails> SecureTails(const checkpoint::Manifest& manifest,
 // Installs the files as the relay's fds `first_fd` to 2. Returns which outputs
 // were truncated to their checkpointed size; `logs` and files that others have
 // open for writing are not.
-Result<checkpoint::Streams::FdFlags> GoOnInFiles(
+Result<checkpoint::Streams::FdFlags> ResumeStreamFiles(
     const checkpoint::Manifest& manifest, int first_fd,
     const checkpoint::OtherWriters& others, const OutputTails& logs,
-    const TellUser& say);
+    const NoticePrinter& say);
 
 // Whether the job's unread input must be replayed from the checkpoint.
 bool NeedsSavedInput(const checkpoint::Manifest& manifest);

@@ -42,7 +42,7 @@ void StreamTunnel::Write(std::uint64_t stream, UniqueFd to,
 void StreamTunnel::WaitToRead(std::uint64_t stream) {
   Source& source = sources_.at(stream);
   if (source.waits || held_ || !source.from ||
-      source.under_way >= kMaxInFlight) {
+      source.in_flight >= kMaxInFlight) {
     return;
   }
   source.waits = true;
@@ -70,7 +70,7 @@ bool StreamTunnel::ReadSome(std::uint64_t stream) {
       ::read(source.from->native_handle(), piece.data(), piece.size());
   if (size > 0) {
     const auto count = static_cast<std::size_t>(size);
-    source.under_way += count;
+    source.in_flight += count;
     send_(kTunnelData, stream, std::span(piece).first(count));
     return true;
   }
@@ -145,7 +145,7 @@ void StreamTunnel::WriteSome(std::uint64_t stream) {
   }
   sink.text.erase(0, taken);
   if (taken > 0) {
-    send_(kTunnelTaken, stream, std::as_bytes(std::span(&taken, 1)));
+    send_(kTunnelAck, stream, std::as_bytes(std::span(&taken, 1)));
   }
   if (broken) {
     sink.text.clear();
@@ -169,11 +169,11 @@ bool StreamTunnel::OnFrame(const proto::FrameHeader& header,
     return true;
   }
   auto source = sources_.find(stream);
-  if (header.type == kTunnelTaken) {
+  if (header.type == kTunnelAck) {
     std::uint64_t taken = 0;
     if (payload.size() == sizeof taken && source != sources_.end()) {
       std::memcpy(&taken, payload.data(), sizeof taken);
-      source->second.under_way -= std::min(taken, source->second.under_way);
+      source->second.in_flight -= std::min(taken, source->second.in_flight);
       WaitToRead(stream);
     }
     return true;

@@ -24,14 +24,14 @@ namespace ssi {
 
 inline constexpr proto::FrameType kTunnelMessage{16};  // FrontMessage and text
 inline constexpr proto::FrameType kTunnelData{17};     // id: the stream
-inline constexpr proto::FrameType kTunnelTaken{18};    // id: stream; u64: acked
+inline constexpr proto::FrameType kTunnelAck{18};    // id: stream; u64: acked
 inline constexpr proto::FrameType kTunnelEnd{19};      // id: the stream
 inline constexpr proto::FrameType kTunnelWindow{20};   // the user's winsize
 inline constexpr proto::FrameType kTunnelUnread{21};   // input, before kSettled
 inline constexpr proto::FrameType kTunnelClosed{22};   // local peer is gone
 inline constexpr proto::FrameType kTunnelLeave{23};    // text: eviction reason
 // id: a stream that the remote job has open as a file; u64: its offset.
-inline constexpr proto::FrameType kTunnelPlace{24};
+inline constexpr proto::FrameType kTunnelOffset{24};
 
 // Bytes read at one end are written in order at the other. No more is in flight
 // than a pipe would hold.
@@ -78,7 +78,7 @@ class StreamTunnel {
   using Descriptor = asio::posix::stream_descriptor;
   struct Source {
     std::shared_ptr<Descriptor> from;  // null after EOF
-    std::uint64_t under_way = 0;
+    std::uint64_t in_flight = 0;
     bool waits = false;
   };
   struct Sink {

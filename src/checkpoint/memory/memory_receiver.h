@@ -1,6 +1,6 @@
 // Target side of the memory transfer in a whole-job migration. Buffers the
 // pages from a MemorySender and writes them into the processes that CRIU has
-// restored. Used by the job host (relay/job_host.h, relay/memory_giver.h).
+// restored. Used by the job host (relay/job_host.h, relay/memory_server.h).
 #ifndef SSI_CHECKPOINT_MEMORY_MEMORY_RECEIVER_H_
 #define SSI_CHECKPOINT_MEMORY_MEMORY_RECEIVER_H_
 

@@ -1,4 +1,4 @@
-#include "relay/memory_giver.h"
+#include "relay/memory_server.h"
 
 #include <sys/socket.h>
 
@@ -34,7 +34,7 @@ std::vector<HostPid> LivingBelow(HostPid supervisor) {
 
 }  // namespace
 
-Status GiveMemory(checkpoint::MemoryReceiver& memory, HostPid supervisor) {
+Status InstallMemory(checkpoint::MemoryReceiver& memory, HostPid supervisor) {
   return memory.PutInto(LivingBelow(supervisor));
 }
 
@@ -42,14 +42,14 @@ std::string MemorySocketIn(const std::string& directory) {
   return directory + "/memory";
 }
 
-MemoryGiver::MemoryGiver(Loop& loop, UniqueFd listener,
+MemoryServer::MemoryServer(Loop& loop, UniqueFd listener,
                          checkpoint::MemoryReceiver& memory)
     : listener_(std::move(listener)),
       memory_(memory),
       watch_(loop, listener_.get(), [this] { OnRelay(); }) {}
 
 // Only this user can access the socket's directory.
-void MemoryGiver::OnRelay() {
+void MemoryServer::OnRelay() {
   UniqueFd relay(::accept4(listener_.get(), nullptr, nullptr, SOCK_CLOEXEC));
   pid_t supervisor = 0;
   auto asked = relay.valid() ? ReceiveWithFds(relay.get(), sizeof supervisor)
@@ -58,17 +58,17 @@ void MemoryGiver::OnRelay() {
     return;
   }
   std::memcpy(&supervisor, asked->data.data(), sizeof supervisor);
-  auto given = GiveMemory(memory_, HostPid{supervisor});
+  auto given = InstallMemory(memory_, HostPid{supervisor});
   const std::string answer = given ? "given" : given.error().message;
   (void)SendWithFds(relay.get(), std::as_bytes(std::span(answer)), {});
 }
 
-Status AskForMemory(const std::string& directory, HostPid supervisor) {
-  constexpr std::size_t kMostWords = 4096;
+Status RequestMemory(const std::string& directory, HostPid supervisor) {
+  constexpr std::size_t kMaxReplyBytes = 4096;
   SSI_ASSIGN(UniqueFd socket, ConnectUnix(MemorySocketIn(directory)));
   const pid_t pid = Raw(supervisor);
   SSI_TRY(SendWithFds(socket.get(), std::as_bytes(std::span(&pid, 1)), {}));
-  SSI_ASSIGN(auto answer, ReceiveWithFds(socket.get(), kMostWords));
+  SSI_ASSIGN(auto answer, ReceiveWithFds(socket.get(), kMaxReplyBytes));
   const std::string words(reinterpret_cast<const char*>(answer.data.data()),
                           answer.data.size());
   return words == "given"

@@ -2,8 +2,8 @@
 // the stopped descendants of its home supervisor. The job host does this
 // directly, or on the relay's request over a Unix socket when the job returns
 // home.
-#ifndef SSI_RELAY_MEMORY_GIVER_H_
-#define SSI_RELAY_MEMORY_GIVER_H_
+#ifndef SSI_RELAY_MEMORY_SERVER_H_
+#define SSI_RELAY_MEMORY_SERVER_H_
 
 #include <string>
 
@@ -16,7 +16,7 @@
 namespace ssi {
 
 // Call in the process that received the memory. Blocks.
-Status GiveMemory(checkpoint::MemoryReceiver& memory, HostPid supervisor);
+Status InstallMemory(checkpoint::MemoryReceiver& memory, HostPid supervisor);
 
 // Returns the path of the socket, in the image directory, on which the relay
 // requests the memory.
@@ -26,9 +26,9 @@ std::string MemorySocketIn(const std::string& directory);
 //
 // Owner:   a JobHost whose job returns home.
 // Threads: event loop thread, which blocks while the memory is written.
-class MemoryGiver {
+class MemoryServer {
  public:
-  MemoryGiver(Loop& loop, UniqueFd listener,
+  MemoryServer(Loop& loop, UniqueFd listener,
               checkpoint::MemoryReceiver& memory);
 
  private:
@@ -40,8 +40,8 @@ class MemoryGiver {
 };
 
 // Call in the relay. Returns once the processes have their memory.
-Status AskForMemory(const std::string& directory, HostPid supervisor);
+Status RequestMemory(const std::string& directory, HostPid supervisor);
 
 }  // namespace ssi
 
-#endif  // SSI_RELAY_MEMORY_GIVER_H_
+#endif  // SSI_RELAY_MEMORY_SERVER_H_
