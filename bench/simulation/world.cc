@@ -191,8 +191,8 @@ void World::Sync(Index one, Index other) {
   if (!Reaches(one, other) || nodes_[other].paused) {
     return;
   }
-  FullState ours = nodes_[one].membership->Everything();
-  FullState theirs = nodes_[other].membership->Everything();
+  FullState ours = nodes_[one].membership->GetFullState();
+  FullState theirs = nodes_[other].membership->GetFullState();
   ++counts_.syncs;
   counts_.stream_bytes += SizeOf(ours) + SizeOf(theirs);
   nodes_[one].membership->Merge(theirs, Now(), actions_);

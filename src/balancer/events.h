@@ -72,7 +72,7 @@ struct Event {
 };
 
 // Returns whether the event is shown to users and kept in the history.
-constexpr bool IsForPeople(Reason reason) {
+constexpr bool IsUserVisible(Reason reason) {
   return reason != Reason::kSuspected && reason != Reason::kRefuted;
 }
 // Returns whether the encoder must add the node's name and address, because the

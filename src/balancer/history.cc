@@ -7,7 +7,7 @@ namespace ssi::balancer {
 
 namespace {
 
-auto PlaceOf(const Event& event) {
+auto SortKey(const Event& event) {
   return std::tuple(event.order, event.by, event.node, event.version,
                     event.state);
 }
@@ -38,16 +38,16 @@ void History::Erase(std::vector<Event>::const_iterator event) {
 }
 
 bool History::Add(const Event& event) {
-  if (events_.size() == kMost && PlaceOf(event) < PlaceOf(events_.front())) {
+  if (events_.size() == kMost && SortKey(event) < SortKey(events_.front())) {
     return false;  // it would be evicted at once
   }
   if (const Event* known = Find(event.node, event.version, event.state)) {
-    if (PlaceOf(*known) <= PlaceOf(event)) {
+    if (SortKey(*known) <= SortKey(event)) {
       return false;
     }
     Erase(events_.begin() + (known - events_.data()));
   }
-  auto place = std::ranges::upper_bound(events_, PlaceOf(event), {}, PlaceOf);
+  auto place = std::ranges::upper_bound(events_, SortKey(event), {}, SortKey);
   events_.insert(place, event);
   digest_ += DigestOf(event);
   if (events_.size() > kMost) {

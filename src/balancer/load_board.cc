@@ -20,7 +20,7 @@ void LoadBoard::Put(const Entry& entry) {
   auto place = std::ranges::lower_bound(entries_, entry.measured,
                                         std::greater<>(), &Entry::measured);
   entries_.insert(place, entry);
-  if (entries_.size() > kPlaces) {
+  if (entries_.size() > kMaxLoads) {
     entries_.pop_back();
   }
 }

@@ -50,7 +50,7 @@ class LoadBoard {
   // ten nodes and with thousands.
   static constexpr std::size_t kWindow = 8;
   // Number of loads kept.
-  static constexpr std::size_t kPlaces = 128;
+  static constexpr std::size_t kMaxLoads = 128;
   // Number of newest entries considered as migration targets. This many are
   // fresh in a cluster of any size.
   static constexpr std::size_t kCandidates = 32;

@@ -58,7 +58,7 @@ void MemberTable::Add(std::vector<Member> members) {
                              &Member::node);
 }
 
-const Member* MemberTable::NextInTurn(const Random& random) {
+const Member* MemberTable::NextProbeTarget(const Random& random) {
   // At most the rest of one round and all of another.
   for (std::size_t tries = 2 * members_.size(); tries > 0; --tries) {
     if (turn_.left == 0 || turn_.size != members_.size()) {
@@ -72,7 +72,7 @@ const Member* MemberTable::NextInTurn(const Random& random) {
   return nullptr;
 }
 
-std::vector<NodeId> MemberTable::Some(
+std::vector<NodeId> MemberTable::PickRandom(
     std::size_t most, const Random& random,
     const std::function<bool(const Member&)>& fits) const {
   constexpr std::size_t kLooks = 64;

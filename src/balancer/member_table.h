@@ -43,10 +43,10 @@ class MemberTable {
 
   // Returns the next probe target, or nullptr if there is none. Each pass
   // visits every member that is not down once, in a new random order.
-  [[nodiscard]] const Member* NextInTurn(const Random& random);
+  [[nodiscard]] const Member* NextProbeTarget(const Random& random);
   // Returns up to `most` distinct random members that satisfy `fits`. Examines
   // at most 64, so the cost does not depend on the cluster size.
-  [[nodiscard]] std::vector<NodeId> Some(
+  [[nodiscard]] std::vector<NodeId> PickRandom(
       std::size_t most, const Random& random,
       const std::function<bool(const Member&)>& fits) const;
 

@@ -3,14 +3,14 @@
 #include <algorithm>
 #include <tuple>
 
-#include "balancer/membership_times.h"
+#include "balancer/membership_timeouts.h"
 
 namespace ssi::balancer {
 
 namespace {
 
 // Of two reports about a member, the one with the greater key wins.
-auto WeightOf(const Member& member) {
+auto PrecedenceOf(const Member& member) {
   int rank = member.state == State::kDown ? 2 : member.silent ? 1 : 0;
   return std::tuple(member.version(), rank);
 }
@@ -36,7 +36,7 @@ Membership::Membership(NodeId self, std::uint64_t incarnation, Random random,
     : Membership(Member{self, incarnation, 0, State::kComingUp, false},
                  std::move(random), now) {
   Actions nobody_yet;
-  Say(State::kComingUp, Reason::kStarted, now, nobody_yet);
+  PublishOwnEvent(State::kComingUp, Reason::kStarted, now, nobody_yet);
 }
 
 std::uint64_t Membership::digest() const {
@@ -45,7 +45,7 @@ std::uint64_t Membership::digest() const {
 
 // ---- this node --------------------------------------------------------------
 
-void Membership::Say(State state, Reason reason, Moment now, Actions& actions) {
+void Membership::PublishOwnEvent(State state, Reason reason, Moment now, Actions& actions) {
   self_.state = state;
   ++self_.round;
   Event event{self_.node, self_.version(),      state,   reason,
@@ -58,16 +58,16 @@ void Membership::Say(State state, Reason reason, Moment now, Actions& actions) {
 }
 
 void Membership::Announce(State state, Moment now, Actions& actions) {
-  Say(state,
+  PublishOwnEvent(state,
       state == State::kUp        ? Reason::kReady
       : state == State::kLeaving ? Reason::kAsked
                                  : Reason::kLeft,
       now, actions);
-  TellSome(actions);
+  GossipNow(actions);
 }
 
 // Refutes a false or just outdated report about this node.
-void Membership::HearOfSelf(const Member& told, Moment now, Actions& actions) {
+void Membership::OnReportAboutSelf(const Member& told, Moment now, Actions& actions) {
   if (self_.state == State::kDown) {
     return;
   }
@@ -76,7 +76,7 @@ void Membership::HearOfSelf(const Member& told, Moment now, Actions& actions) {
     self_.incarnation = told.incarnation + 1;
     self_.round = 0;
     returned_ = 0;
-    Say(State::kComingUp, Reason::kStarted, now, actions);
+    PublishOwnEvent(State::kComingUp, Reason::kStarted, now, actions);
     return;
   }
   if (told.incarnation < self_.incarnation || !told.silent) {
@@ -86,20 +86,20 @@ void Membership::HearOfSelf(const Member& told, Moment now, Actions& actions) {
     // Refute even an outdated report, because it is in the history.
     if (told.round >= returned_) {
       self_.round = std::max(self_.round, told.round);
-      Say(self_.state, Reason::kReturned, now, actions);
-      TellSome(actions);
+      PublishOwnEvent(self_.state, Reason::kReturned, now, actions);
+      GossipNow(actions);
     }
   } else if (told.round >= self_.round) {
     self_.round = told.round;
-    slow_until_ = now.boot + kSlow;
-    Say(self_.state, Reason::kRefuted, now, actions);
+    slow_until_ = now.boot + kSlowModeDuration;
+    PublishOwnEvent(self_.state, Reason::kRefuted, now, actions);
   }
 }
 
 // ---- other nodes ------------------------------------------------------------
 
 void Membership::Record(const Event& event, Actions& actions) {
-  if (IsForPeople(event.reason) && history_.Add(event)) {
+  if (IsUserVisible(event.reason) && history_.Add(event)) {
     actions.events.push_back(event);
   }
 }
@@ -113,25 +113,25 @@ bool Membership::Learn(const Member& told, Moment now, Actions& actions) {
     return true;
   }
   Member known = *found;
-  if (WeightOf(told) <= WeightOf(known)) {
+  if (PrecedenceOf(told) <= PrecedenceOf(known)) {
     return false;
   }
   Member next = told;
-  Doubt* doubt = FindDoubt(told.node);
+  Suspicion* doubt = FindSuspicion(told.node);
   if (told.silent && told.state == State::kDown &&
       known.state != State::kDown &&
-      (!known.silent || (doubt != nullptr && doubt->hearsay))) {
+      (!known.silent || (doubt != nullptr && doubt->second_hand))) {
     if (doubt != nullptr && doubt->version == told.version()) {
       return false;
     }
     next.state = known.state;
-    std::erase_if(doubts_,
-                  [&](const Doubt& old) { return old.node == told.node; });
-    doubts_.push_back(
-        {told.node, told.version(), now.boot, now.boot + kHearsay, true});
+    std::erase_if(suspicions_,
+                  [&](const Suspicion& old) { return old.node == told.node; });
+    suspicions_.push_back(
+        {told.node, told.version(), now.boot, now.boot + kSecondHandTimeout, true});
   } else if (!next.silent || next.state == State::kDown) {
-    std::erase_if(doubts_,
-                  [&](const Doubt& old) { return old.node == told.node; });
+    std::erase_if(suspicions_,
+                  [&](const Suspicion& old) { return old.node == told.node; });
   }
   table_.Set(next);
   if (next.state != known.state || next.incarnation != known.incarnation) {
@@ -152,7 +152,7 @@ void Membership::Hear(const Event& event, Moment now, Actions& actions) {
     if (news) {
       news_.Add(event);
     }
-    HearOfSelf(AsMember(event), now, actions);
+    OnReportAboutSelf(AsMember(event), now, actions);
   } else if (Learn(AsMember(event), now, actions) || news) {
     news_.Add(event);
   }
@@ -180,7 +180,7 @@ void Membership::Receive(const Datagram& datagram, Moment now,
       OnAck(datagram, now.boot, actions);
       break;
     case Datagram::Kind::kPingFor:
-      PassOn(datagram, now, actions);
+      RelayPing(datagram, now, actions);
       break;
   }
   if (was_down) {
@@ -206,13 +206,13 @@ void Membership::CompareDigests(const Datagram& datagram, Moment now,
     return;
   }
   bool quiet = news_.size() == 0 && datagram.events.empty();
-  if (quiet || news_.size() > kMuchNews ||
-      now.boot - std::max(agreed_, synced_) > kSyncAnyway) {
+  if (quiet || news_.size() > kMaxGossipBacklog ||
+      now.boot - std::max(agreed_, synced_) > kForcedSyncInterval) {
     Sync(datagram.from, now, actions);
   }
 }
 
-FullState Membership::Everything() const {
+FullState Membership::GetFullState() const {
   FullState state{{table_.members().begin(), table_.members().end()},
                   history_.events()};
   state.members.push_back(self_);
@@ -223,7 +223,7 @@ void Membership::Merge(const FullState& other, Moment now, Actions& actions) {
   for (const auto& event : other.history) {
     Record(event, actions);
     if (event.node == self_.node) {
-      HearOfSelf(AsMember(event), now, actions);
+      OnReportAboutSelf(AsMember(event), now, actions);
     }
   }
   bool joins = table_.members().empty();
@@ -231,7 +231,7 @@ void Membership::Merge(const FullState& other, Moment now, Actions& actions) {
   strangers.reserve(joins ? other.members.size() : 0);
   for (const auto& told : other.members) {
     if (told.node == self_.node) {
-      HearOfSelf(told, now, actions);
+      OnReportAboutSelf(told, now, actions);
     } else if (table_.Find(told.node) == nullptr) {
       strangers.push_back(told);
     } else {
@@ -242,7 +242,7 @@ void Membership::Merge(const FullState& other, Moment now, Actions& actions) {
                          strangers.end());
   table_.Add(std::move(strangers));
   if (joins) {
-    TellSome(actions);
+    GossipNow(actions);
   }
 }
 

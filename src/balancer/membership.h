@@ -120,7 +120,7 @@ class Membership {
   void Receive(const Datagram& datagram, Moment now, Actions& actions);
 
   // Full state exchange. A node joins by doing this with any member.
-  [[nodiscard]] FullState Everything() const;
+  [[nodiscard]] FullState GetFullState() const;
   void Merge(const FullState& other, Moment now, Actions& actions);
 
   // Announces this node's new state: kUp, kLeaving or, finally, kDown.
@@ -147,29 +147,29 @@ class Membership {
     bool helped = false;
   };
   // A suspected member, which is pinged repeatedly and declared down at `end`.
-  struct Doubt {
+  struct Suspicion {
     NodeId node{};
     Version version;
     Nanos again{};
     Nanos end{};
-    bool hearsay =
+    bool second_hand =
         false;  // based only on other nodes' reports
   };
   // An indirect probe made on behalf of another node.
   struct Relay {
     NodeId asker{};
-    std::uint32_t askers_number = 0;
+    std::uint32_t requester_sequence = 0;
     std::uint32_t number = 0;
     Nanos end{};
   };
 
   // ---- event handling (membership.cc)
   void Hear(const Event& event, Moment now, Actions& actions);
-  void HearOfSelf(const Member& told, Moment now, Actions& actions);
+  void OnReportAboutSelf(const Member& told, Moment now, Actions& actions);
   bool Learn(const Member& told, Moment now, Actions& actions);
   void Record(const Event& event, Actions& actions);
   // Publishes a new event about this node.
-  void Say(State state, Reason reason, Moment now, Actions& actions);
+  void PublishOwnEvent(State state, Reason reason, Moment now, Actions& actions);
   void CompareDigests(const Datagram& datagram, Moment now, Actions& actions);
   void Sync(NodeId with, Moment now, Actions& actions);
 
@@ -177,20 +177,20 @@ class Membership {
   void Ping(NodeId node, std::uint32_t number, Actions& actions);
   // Gossips pending events to a few members at once (to all, in a small
   // cluster).
-  void TellSome(Actions& actions);
+  void GossipNow(Actions& actions);
   void Send(Datagram::Kind kind, NodeId to, NodeId about, std::uint32_t number,
             Actions& actions);
-  [[nodiscard]] std::vector<Event> NewsFor(NodeId to);
+  [[nodiscard]] std::vector<Event> EventsFor(NodeId to);
   void OnAck(const Datagram& ack, Nanos now, Actions& actions);
-  void PassOn(const Datagram& ping_for, Moment now, Actions& actions);
-  void AskNext(Moment now, Actions& actions);
-  void AskForHelp(Probe& probe, Actions& actions);
+  void RelayPing(const Datagram& ping_for, Moment now, Actions& actions);
+  void ProbeNext(Moment now, Actions& actions);
+  void ProbeIndirectly(Probe& probe, Actions& actions);
   void Suspect(NodeId node, Moment now, Actions& actions);
-  void Insist(Moment now, Actions& actions);
-  void GiveUp(const Doubt& doubt, Moment now, Actions& actions);
+  void ProbeSuspects(Moment now, Actions& actions);
+  void GiveUp(const Suspicion& doubt, Moment now, Actions& actions);
   void OnLate(Nanos late, Nanos now);
-  [[nodiscard]] Nanos Patient(Nanos wait, Nanos now) const;
-  [[nodiscard]] Doubt* FindDoubt(NodeId node);
+  [[nodiscard]] Nanos ScaleTimeout(Nanos wait, Nanos now) const;
+  [[nodiscard]] Suspicion* FindSuspicion(NodeId node);
 
   Member self_;
   std::uint32_t returned_ = 0;  // the round of its last kReturned
@@ -199,7 +199,7 @@ class Membership {
   History history_;
   News news_;
   std::vector<Probe> probes_;
-  std::vector<Doubt> doubts_;
+  std::vector<Suspicion> suspicions_;
   std::vector<Relay> relays_;
   std::uint32_t number_ = 0;
   Nanos next_period_{};

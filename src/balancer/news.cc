@@ -11,7 +11,7 @@ void News::Add(const Event& event) {
   std::erase_if(items_, [&](const Item& item) {
     const Event& old = item.event;
     return old.node == event.node &&
-           ((!IsForPeople(old.reason) && old.version <= event.version) ||
+           ((!IsUserVisible(old.reason) && old.version <= event.version) ||
             (old.version == event.version && old.state == event.state));
   });
   items_.insert(items_.begin(), Item{event});

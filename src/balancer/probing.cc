@@ -4,13 +4,13 @@
 #include <bit>
 
 #include "balancer/membership.h"
-#include "balancer/membership_times.h"
+#include "balancer/membership_timeouts.h"
 
 namespace ssi::balancer {
 
 namespace {
 
-bool IsThere(const Member& member) {
+bool IsResponsive(const Member& member) {
   return member.state != State::kDown && !member.silent;
 }
 
@@ -18,7 +18,7 @@ bool IsThere(const Member& member) {
 
 // ---- datagrams --------------------------------------------------------------
 
-std::vector<Event> Membership::NewsFor(NodeId to) {
+std::vector<Event> Membership::EventsFor(NodeId to) {
   std::vector<Event> events;
   // If the receiver is suspected or believed down, tell it that first.
   const Member* member = table_.Find(to);
@@ -40,16 +40,16 @@ std::vector<Event> Membership::NewsFor(NodeId to) {
 void Membership::Send(Datagram::Kind kind, NodeId to, NodeId about,
                       std::uint32_t number, Actions& actions) {
   actions.send.push_back(
-      {to, {kind, self_.node, about, number, digest(), NewsFor(to), {}}});
+      {to, {kind, self_.node, about, number, digest(), EventsFor(to), {}}});
 }
 
 void Membership::Ping(NodeId node, std::uint32_t number, Actions& actions) {
   Send(Datagram::Kind::kPing, node, node, number, actions);
 }
 
-void Membership::TellSome(Actions& actions) {
-  constexpr std::size_t kSome = 8;
-  for (NodeId node : table_.Some(kSome, random_, IsThere)) {
+void Membership::GossipNow(Actions& actions) {
+  constexpr std::size_t kFanout = 8;
+  for (NodeId node : table_.PickRandom(kFanout, random_, IsResponsive)) {
     Ping(node, ++number_, actions);
   }
 }
@@ -60,21 +60,21 @@ void Membership::OnAck(const Datagram& ack, Nanos now, Actions& actions) {
   });
   // The member is alive despite the reports. Extend the deadline while it
   // spreads its own refutation.
-  if (Doubt* doubt = FindDoubt(ack.about)) {
-    doubt->end = now + kGiveUp;
-    doubt->hearsay = true;
+  if (Suspicion* doubt = FindSuspicion(ack.about)) {
+    doubt->end = now + kSuspicionTimeout;
+    doubt->second_hand = true;
   }
   std::erase_if(relays_, [&](const Relay& relay) {
     if (relay.number != ack.number) {
       return false;
     }
-    Send(Datagram::Kind::kAck, relay.asker, ack.about, relay.askers_number,
+    Send(Datagram::Kind::kAck, relay.asker, ack.about, relay.requester_sequence,
          actions);
     return true;
   });
 }
 
-void Membership::PassOn(const Datagram& ping_for, Moment now,
+void Membership::RelayPing(const Datagram& ping_for, Moment now,
                         Actions& actions) {
   constexpr std::size_t kMost = 64;
   std::erase_if(relays_,
@@ -83,13 +83,13 @@ void Membership::PassOn(const Datagram& ping_for, Moment now,
     return;
   }
   relays_.push_back(
-      {ping_for.from, ping_for.number, ++number_, now.boot + 2 * kSuspect});
+      {ping_for.from, ping_for.number, ++number_, now.boot + 2 * kAckTimeout});
   Ping(ping_for.about, number_, actions);
 }
 
 // ---- time -------------------------------------------------------------------
 
-Nanos Membership::Patient(Nanos wait, Nanos now) const {
+Nanos Membership::ScaleTimeout(Nanos wait, Nanos now) const {
   return now < slow_until_ ? 2 * wait : wait;
 }
 
@@ -101,7 +101,7 @@ Nanos Membership::Next() const {
   for (const auto& probe : probes_) {
     next = std::min(next, probe.helped ? probe.end : probe.help);
   }
-  for (const auto& doubt : doubts_) {
+  for (const auto& doubt : suspicions_) {
     next = std::min({next, doubt.again, doubt.end});
   }
   return next;
@@ -110,10 +110,10 @@ Nanos Membership::Next() const {
 // This node was stalled, not the others: their acks may be queued in the
 // socket.
 void Membership::OnLate(Nanos late, Nanos now) {
-  slow_until_ = now + kSlow;
+  slow_until_ = now + kSlowModeDuration;
   probes_.clear();
-  for (auto& doubt : doubts_) {
-    doubt.end = std::max(doubt.end + late, now + 2 * kSuspect);
+  for (auto& doubt : suspicions_) {
+    doubt.end = std::max(doubt.end + late, now + 2 * kAckTimeout);
   }
 }
 
@@ -122,13 +122,13 @@ void Membership::Tick(Moment now, Actions& actions) {
   if (late < Nanos(0)) {
     return;
   }
-  if (late > kLate) {
+  if (late > kStallThreshold) {
     OnLate(late, now.boot);
   }
   std::vector<NodeId> silent;
   for (auto& probe : probes_) {
     if (!probe.helped && probe.help <= now.boot) {
-      AskForHelp(probe, actions);
+      ProbeIndirectly(probe, actions);
     }
     if (probe.end <= now.boot) {
       silent.push_back(probe.node);
@@ -139,22 +139,22 @@ void Membership::Tick(Moment now, Actions& actions) {
   for (NodeId node : silent) {
     Suspect(node, now, actions);
   }
-  Insist(now, actions);
+  ProbeSuspects(now, actions);
   if (next_period_ <= now.boot) {
     next_period_ = std::max(next_period_ + kPeriod, now.boot + kPeriod / 2);
-    AskNext(now, actions);
+    ProbeNext(now, actions);
   }
 }
 
-void Membership::AskNext(Moment now, Actions& actions) {
-  if (const Member* next = table_.NextInTurn(random_)) {
+void Membership::ProbeNext(Moment now, Actions& actions) {
+  if (const Member* next = table_.NextProbeTarget(random_)) {
     probes_.push_back({next->node, ++number_,
-                       now.boot + Patient(kHelp, now.boot),
-                       now.boot + Patient(kSuspect, now.boot)});
+                       now.boot + ScaleTimeout(kIndirectProbeDelay, now.boot),
+                       now.boot + ScaleTimeout(kAckTimeout, now.boot)});
     Ping(next->node, number_, actions);
   }
   if (random_() % kRetry == 0) {
-    for (NodeId node : table_.Some(1, random_, [](const Member& member) {
+    for (NodeId node : table_.PickRandom(1, random_, [](const Member& member) {
            return member.state == State::kDown && member.silent;
          })) {
       Ping(node, ++number_, actions);
@@ -162,12 +162,12 @@ void Membership::AskNext(Moment now, Actions& actions) {
   }
 }
 
-void Membership::AskForHelp(Probe& probe, Actions& actions) {
+void Membership::ProbeIndirectly(Probe& probe, Actions& actions) {
   probe.helped = true;
   Ping(probe.node, probe.number, actions);
   for (NodeId helper :
-       table_.Some(kHelpers, random_, [&](const Member& member) {
-         return IsThere(member) && member.node != probe.node;
+       table_.PickRandom(kIndirectProbes, random_, [&](const Member& member) {
+         return IsResponsive(member) && member.node != probe.node;
        })) {
     Send(Datagram::Kind::kPingFor, helper, probe.node, probe.number, actions);
   }
@@ -175,35 +175,35 @@ void Membership::AskForHelp(Probe& probe, Actions& actions) {
 
 // ---- suspicion --------------------------------------------------------------
 
-Membership::Doubt* Membership::FindDoubt(NodeId node) {
-  auto found = std::ranges::find(doubts_, node, &Doubt::node);
-  return found == doubts_.end() ? nullptr : &*found;
+Membership::Suspicion* Membership::FindSuspicion(NodeId node) {
+  auto found = std::ranges::find(suspicions_, node, &Suspicion::node);
+  return found == suspicions_.end() ? nullptr : &*found;
 }
 
 void Membership::Suspect(NodeId node, Moment now, Actions& actions) {
   const Member* member = table_.Find(node);
   if (member == nullptr || member->state == State::kDown ||
-      FindDoubt(node) != nullptr) {
+      FindSuspicion(node) != nullptr) {
     return;
   }
-  doubts_.push_back({node, member->version(), now.boot,
-                     now.boot + Patient(kGiveUp, now.boot), false});
+  suspicions_.push_back({node, member->version(), now.boot,
+                     now.boot + ScaleTimeout(kSuspicionTimeout, now.boot), false});
   if (!member->silent) {
     Hear({node, member->version(), member->state, Reason::kSuspected,
           self_.node, 0, now.real},
          now, actions);
     // Nodes that know of the suspicion accept a later "down" event at once.
-    TellSome(actions);
+    GossipNow(actions);
   }
 }
 
-void Membership::Insist(Moment now, Actions& actions) {
-  std::vector<Doubt> over;
-  for (auto& doubt : doubts_) {
+void Membership::ProbeSuspects(Moment now, Actions& actions) {
+  std::vector<Suspicion> over;
+  for (auto& doubt : suspicions_) {
     if (doubt.end <= now.boot) {
       over.push_back(doubt);
     } else if (doubt.again <= now.boot) {
-      doubt.again = now.boot + kInsist;
+      doubt.again = now.boot + kSuspectPingInterval;
       Ping(doubt.node, ++number_, actions);
     }
   }
@@ -212,9 +212,9 @@ void Membership::Insist(Moment now, Actions& actions) {
   }
 }
 
-void Membership::GiveUp(const Doubt& doubt, Moment now, Actions& actions) {
-  std::erase_if(doubts_,
-                [&](const Doubt& old) { return old.node == doubt.node; });
+void Membership::GiveUp(const Suspicion& doubt, Moment now, Actions& actions) {
+  std::erase_if(suspicions_,
+                [&](const Suspicion& old) { return old.node == doubt.node; });
   const Member* member = table_.Find(doubt.node);
   if (member->version() != doubt.version || !member->silent) {
     return;
@@ -227,7 +227,7 @@ void Membership::GiveUp(const Doubt& doubt, Moment now, Actions& actions) {
                                       now.real};
   Hear(event, now, actions);
   if (told == nullptr) {
-    TellSome(actions);
+    GossipNow(actions);
   }
 }
 

@@ -244,7 +244,7 @@ void Peers::List(wire::NodesResponse& nodes) const {
   }
   std::map<balancer::NodeId, balancer::Load> loads;
   for (const auto& aged :
-       board_.Newest(balancer::LoadBoard::kPlaces, clock_.Boot())) {
+       board_.Newest(balancer::LoadBoard::kMaxLoads, clock_.Boot())) {
     loads.emplace(aged.node, aged.load);
   }
   std::vector<wire::NodeStatus> others;

@@ -281,7 +281,7 @@ void Peers::OnFrame(const std::string& node, const proto::FrameHeader& header,
 }
 
 void Peers::SendState(const std::string& node, bool yours_too) {
-  auto frames = EncodeState(membership_.Everything(), [this](NodeId member) {
+  auto frames = EncodeState(membership_.GetFullState(), [this](NodeId member) {
     return InfoOfNode(member);
   });
   for (const auto& frame : frames) {

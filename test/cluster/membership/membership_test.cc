@@ -13,7 +13,7 @@ using namespace std::chrono_literals;
 using Catch::Contains;
 
 // A killed node is given up 5 s after the first question that it does not
-// answer (src/balancer/membership_times.h); the rest is for a busy machine.
+// answer (src/balancer/membership_timeouts.h); the rest is for a busy machine.
 constexpr auto kGivenUp = 20s;
 
 std::size_t CountOf(const std::string& text, const std::string& part) {

@@ -46,14 +46,14 @@ TEST_CASE("a datagram takes its sender's load and the newest of others") {
 
 TEST_CASE("a board keeps the newest, none of itself, none of the future") {
   LoadBoard board(NodeId{1});
-  for (unsigned node = 0; node < 2 * LoadBoard::kPlaces; ++node) {
+  for (unsigned node = 0; node < 2 * LoadBoard::kMaxLoads; ++node) {
     board.Merge({Aged(node, std::chrono::seconds(node))}, 1000s);
   }
   auto known = board.Newest(1000, 1000s);
-  CHECK(known.size() == LoadBoard::kPlaces);
-  CHECK(known.back().node == NodeId{LoadBoard::kPlaces});
+  CHECK(known.size() == LoadBoard::kMaxLoads);
+  CHECK(known.back().node == NodeId{LoadBoard::kMaxLoads});
   CHECK(known[1].node == NodeId{2});
   board.Merge({Aged(5000, -1s)}, 1000s);
   board.Forget(NodeId{2});
-  CHECK(board.Newest(1000, 1000s).size() == LoadBoard::kPlaces - 1);
+  CHECK(board.Newest(1000, 1000s).size() == LoadBoard::kMaxLoads - 1);
 }

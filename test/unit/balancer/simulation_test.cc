@@ -3,7 +3,7 @@
 
 #include <catch2/catch.hpp>
 
-#include "balancer/membership_times.h"
+#include "balancer/membership_timeouts.h"
 #include "simulation/figures.h"
 #include "simulation/lower_bound.h"
 

@@ -1,7 +1,7 @@
 // Periods and timeouts of the SWIM failure detector. Private to the
 // implementation of Membership (membership.cc, probing.cc).
-#ifndef SSI_BALANCER_MEMBERSHIP_TIMES_H_
-#define SSI_BALANCER_MEMBERSHIP_TIMES_H_
+#ifndef SSI_BALANCER_MEMBERSHIP_TIMEOUTS_H_
+#define SSI_BALANCER_MEMBERSHIP_TIMEOUTS_H_
 
 #include "base/clock.h"
 
@@ -12,26 +12,26 @@ using namespace std::chrono_literals;
 // Each node pings one member per period.
 constexpr Nanos kPeriod = 1s;
 // Delay before an unanswered ping is repeated, directly and through helpers.
-constexpr Nanos kHelp = 300ms;
-constexpr std::size_t kHelpers = 3;
+constexpr Nanos kIndirectProbeDelay = 300ms;
+constexpr std::size_t kIndirectProbes = 3;
 // Time without an ack before a member is suspected.
-constexpr Nanos kSuspect = 1s;
+constexpr Nanos kAckTimeout = 1s;
 // Ping interval for a suspected member.
-constexpr Nanos kInsist = 250ms;
+constexpr Nanos kSuspectPingInterval = 250ms;
 // Time before a suspected member is declared down. A daemon that stalls for 2 s
 // thus has 3 s left to answer. A killed daemon is down 5 s after the first
 // ping, which comes after 1.6 s on average (SWIM, section 3) and after 10 s
 // once in 20,000 cases.
-constexpr Nanos kGiveUp = 4s;
+constexpr Nanos kSuspicionTimeout = 4s;
 // If other nodes declare a member down that seemed healthy here, this node
 // pings it for this long before it agrees.
-constexpr Nanos kHearsay = 2s;
+constexpr Nanos kSecondHandTimeout = 2s;
 
 // A node whose timers fire this late was stalled itself, so missing acks say
 // nothing about the other nodes.
-constexpr Nanos kLate = 500ms;
+constexpr Nanos kStallThreshold = 500ms;
 // How long a node doubles its timeouts after it stalled or was suspected.
-constexpr Nanos kSlow = 10s;
+constexpr Nanos kSlowModeDuration = 10s;
 
 // A node that went down without leaving is pinged once in this many periods, on
 // average, so that a partition heals.
@@ -41,9 +41,9 @@ constexpr std::uint64_t kRetry = 8;
 // explain the difference, if too much is pending, or if the difference
 // persists.
 constexpr Nanos kSyncPause = 2s;
-constexpr Nanos kSyncAnyway = 60s;
-constexpr std::size_t kMuchNews = 50;
+constexpr Nanos kForcedSyncInterval = 60s;
+constexpr std::size_t kMaxGossipBacklog = 50;
 
 }  // namespace ssi::balancer
 
-#endif  // SSI_BALANCER_MEMBERSHIP_TIMES_H_
+#endif  // SSI_BALANCER_MEMBERSHIP_TIMEOUTS_H_
