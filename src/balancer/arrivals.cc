@@ -11,7 +11,7 @@ constexpr double kMostWork = 1000;  // threads of one process
 // Minimum ratio of the expected time on this node to the transfer time. At a
 // ratio of four, a process that runs twice as fast here just breaks even on the
 // two transfers.
-constexpr double kStayOfWays = 10;
+constexpr double kMinResidenceToTransferRatio = 10;
 }  // namespace
 
 void Arrivals::Forget(Nanos now) {
@@ -26,7 +26,7 @@ Status Arrivals::Expect(const Arrival& arrival, unsigned guests,
   if (!limits.closed.empty()) {
     return Fail(ErrorCode::kDenied, "{}", limits.closed);
   }
-  if (limits.most_guests != 0 && guests + count(now) >= limits.most_guests) {
+  if (limits.guest_limit != 0 && guests + count(now) >= limits.guest_limit) {
     return Fail(ErrorCode::kDenied, "it has {} guests and takes no more",
                 guests + count(now));
   }
@@ -39,7 +39,7 @@ Status Arrivals::Expect(const Arrival& arrival, unsigned guests,
     }
   }
   if (limits.time_left &&
-      kStayOfWays * arrival.seconds > InSeconds(*limits.time_left)) {
+      kMinResidenceToTransferRatio * arrival.seconds > InSeconds(*limits.time_left)) {
     return Fail(ErrorCode::kDenied,
                 "it may be wanted back in {:.0f} s, and the memory takes "
                 "{:.1f} s each way",
@@ -73,7 +73,7 @@ double Arrivals::work(Nanos now) {
   Forget(now);
   double sum = 0;
   for (const auto& one : expected_) {
-    sum += kJustSent * one.arrival.work;
+    sum += kInTransitFactor * one.arrival.work;
   }
   return sum;
 }

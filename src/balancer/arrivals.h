@@ -26,7 +26,7 @@ struct Arrival {
 // A node's limits on guests.
 struct GuestLimits {
   std::string closed;        // why guests are refused; empty if accepted
-  unsigned most_guests = 0;  // 0: no limit
+  unsigned guest_limit = 0;  // 0: no limit
   // Memory available to guests: the unused part of their common limit, or of
   // the node's memory.
   std::optional<std::uint64_t> memory_left;
@@ -43,7 +43,7 @@ class Arrivals {
  public:
   // Factor by which the load of a process in transit is overstated, because
   // others may be in transit too (MOSIX does the same).
-  static constexpr double kJustSent = 1.3;
+  static constexpr double kInTransitFactor = 1.3;
   // A reservation expires after this time.
   static constexpr Nanos kLimit = std::chrono::seconds(5);
 

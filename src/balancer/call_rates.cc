@@ -11,12 +11,12 @@ namespace {
 using namespace std::chrono_literals;
 
 // Weight of the newest sample in a moving average.
-constexpr double kNewest = 0.6;
+constexpr double kRateSmoothing = 0.6;
 // CPU usage below this is too small to extrapolate rates from.
 constexpr double kLeastCpu = 0.01;
 // Decay constant of the child count, in CPU seconds. Programs start children in
 // bursts.
-constexpr double kMemory = 10;
+constexpr double kChildDecaySeconds = 10;
 
 // A short syscall such as stat(2) and a page fault take about the same time.
 // System time not explained by faults may be syscalls, or the zeroing of huge
@@ -25,19 +25,19 @@ constexpr double kMemory = 10;
 constexpr double kShortCall = 1e-6;
 constexpr double kFault = 1e-6;
 constexpr double kTicks = 0.015;
-constexpr double kBeginning = 0.05;
+constexpr double kStartupSystemTime = 0.05;
 // Reads and writes attributed to startup (loading libraries and modules).
-constexpr std::uint64_t kTransfersOfBeginning = 500;
+constexpr std::uint64_t kStartupTransfers = 500;
 
 // A trial migration shows whether the system time was syscalls. It is allowed
-// once the program has used kAttempt of CPU time, which makes it relatively
+// once the program has used kTrialCpuTime of CPU time, which makes it relatively
 // cheap. The result is valid for at least as long, and longer the later it was
 // measured, so the total cost of all trials stays small.
-constexpr Nanos kAttempt = 10s;
-constexpr int kSeenHolds = 10;
+constexpr Nanos kTrialCpuTime = 10s;
+constexpr int kValidityFactor = 10;
 
 void Smooth(double& average, double latest) {
-  average += (latest - average) * kNewest;
+  average += (latest - average) * kRateSmoothing;
 }
 
 }  // namespace
@@ -52,7 +52,7 @@ void CallRates::AtHome(const HomeCounts& did) {
   now.cpu = cpu / time;
   now.calls = static_cast<double>(std::max(did.transfers, did.waits)) / time;
   now.guessed =
-      std::max(0.0, InSeconds(did.system) - (recent_ ? kTicks : kBeginning) -
+      std::max(0.0, InSeconds(did.system) - (recent_ ? kTicks : kStartupSystemTime) -
                         kFault * static_cast<double>(did.faults)) /
       kShortCall / time;
   now.bytes = static_cast<double>(did.bytes) / time;
@@ -64,16 +64,16 @@ void CallRates::AtHome(const HomeCounts& did) {
   } else {
     recent_ = now;
   }
-  double left = std::exp(-cpu / kMemory);
+  double left = std::exp(-cpu / kChildDecaySeconds);
   children_ = children_ * left + static_cast<double>(did.children);
   cpu_ = cpu_ * left + cpu;
 }
 
-CallRates::Rates CallRates::OfBeginner(HomeCounts did, bool is_known) {
+CallRates::Rates CallRates::OfNewProcess(HomeCounts did, bool is_known) {
   did.time = std::max<Nanos>(10ms, did.time);
   did.cpu = did.time;  // not rounded to ticks
-  did.transfers -= std::min(did.transfers, kTransfersOfBeginning);
-  did.waits -= std::min(did.waits, kTransfersOfBeginning);
+  did.transfers -= std::min(did.transfers, kStartupTransfers);
+  did.waits -= std::min(did.waits, kStartupTransfers);
   // Do not infer syscalls from system time for a known program.
   did.system = is_known ? Nanos(0) : did.system;
   CallRates call_rates;
@@ -81,7 +81,7 @@ CallRates::Rates CallRates::OfBeginner(HomeCounts did, bool is_known) {
   return call_rates.Expected(did.cpu);
 }
 
-void CallRates::Away(const AwayCounts& did, Nanos used) {
+void CallRates::Away(const RemoteCounts& did, Nanos used) {
   double time = InSeconds(did.time);
   if (time <= 0) {
     return;
@@ -121,11 +121,11 @@ CallRates::Rates CallRates::Expected(Nanos used) const {
   }
   expected.returns = children_ / std::max(kLeastCpu, cpu_);
   bool holds = away_ && used - away_->used <
-                            std::max(kAttempt, kSeenHolds * away_->used);
+                            std::max(kTrialCpuTime, kValidityFactor * away_->used);
   if (holds) {
     expected.calls = std::max(expected.calls, away_->rates.calls);
     expected.returns = std::max(expected.returns, away_->rates.returns);
-  } else if (recent_ && used < kAttempt) {
+  } else if (recent_ && used < kTrialCpuTime) {
     expected.calls = std::max(
         expected.calls, recent_->guessed / std::max(kLeastCpu, recent_->cpu));
   }

@@ -24,7 +24,7 @@ struct HomeCounts {
 };
 
 // Activity of a remote process since the last sample, as observed at home.
-struct AwayCounts {
+struct RemoteCounts {
   Nanos time{};
   double cpus = 1;            // CPUs it can use at once
   std::uint64_t calls = 0;    // syscalls forwarded home
@@ -41,7 +41,7 @@ class CallRates {
  public:
   void AtHome(const HomeCounts& did);
   // `used`: CPU time of the program so far.
-  void Away(const AwayCounts& did, Nanos used);
+  void Away(const RemoteCounts& did, Nanos used);
 
   struct Rates {
     double calls = 0;
@@ -52,7 +52,7 @@ class CallRates {
   [[nodiscard]] Rates Expected(Nanos used) const;
   // Like Expected(), for a process sampled for the first time. `did` covers its
   // whole lifetime, and `did.time` is CPU time.
-  static Rates OfBeginner(HomeCounts did, bool is_known);
+  static Rates OfNewProcess(HomeCounts did, bool is_known);
   // Returns the rates of a remote process.
   [[nodiscard]] Rates Seen(Nanos used) const {
     return away_ && !arrived_ ? away_->rates : Expected(used);

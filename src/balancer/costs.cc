@@ -18,13 +18,13 @@ constexpr Nanos kMostMove = 5s;
 constexpr double kLeastRate = 1e5;
 constexpr double kMostRate = 20e9;
 
-double Mixed(double average, double latest) {
+double Smoothed(double average, double latest) {
   return average + (latest - average) * kNewPart;
 }
 
 }  // namespace
 
-void CostBook::AddMove(const std::string& node, Nanos time,
+void LinkCostTable::AddMove(const std::string& node, Nanos time,
                        std::uint64_t bytes) {
   if (time < kLeastMove) {
     return;  // the process was already there
@@ -32,8 +32,8 @@ void CostBook::AddMove(const std::string& node, Nanos time,
   Costs known = Of(node);
   if (bytes < kSmall) {
     links_[node].move =
-        Mixed(InSeconds(known.move),
-              InSeconds(std::clamp<Nanos>(time - known.SendingOf(bytes),
+        Smoothed(InSeconds(known.move),
+              InSeconds(std::clamp<Nanos>(time - known.TransferTime(bytes),
                                           kLeastMove, kMostMove)));
     return;
   }
@@ -43,15 +43,15 @@ void CostBook::AddMove(const std::string& node, Nanos time,
   // Average times, not rates: an average of rates would take too long to
   // converge on a slow link.
   auto& learned = links_[node].bytes_per_second;
-  learned = 1 / Mixed(1 / learned.value_or(rate), 1 / rate);
+  learned = 1 / Smoothed(1 / learned.value_or(rate), 1 / rate);
 }
 
-RoundTrip CostBook::FindRoundTrip(const std::string& node) const {
+RoundTrip LinkCostTable::FindRoundTrip(const std::string& node) const {
   auto found = links_.find(node);
   return found == links_.end() ? RoundTrip() : found->second.round_trip;
 }
 
-Costs CostBook::Of(const std::string& node) const {
+Costs LinkCostTable::Of(const std::string& node) const {
   Costs costs;
   auto found = links_.find(node);
   if (found == links_.end()) {

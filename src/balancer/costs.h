@@ -25,11 +25,11 @@ struct Costs {
   Nanos move = std::chrono::milliseconds(30);
   double bytes_per_second = 500e6;
 
-  [[nodiscard]] Nanos SendingOf(std::uint64_t bytes) const {
+  [[nodiscard]] Nanos TransferTime(std::uint64_t bytes) const {
     return InNanos(static_cast<double>(bytes) / bytes_per_second);
   }
-  [[nodiscard]] Nanos MoveOf(std::uint64_t bytes) const {
-    return move + SendingOf(bytes);
+  [[nodiscard]] Nanos MigrationTime(std::uint64_t bytes) const {
+    return move + TransferTime(bytes);
   }
 };
 
@@ -42,7 +42,7 @@ struct Costs {
 //
 // Owner:   the daemon.
 // Threads: none of its own; a plain value.
-class CostBook {
+class LinkCostTable {
  public:
   // Records that `node` answered a ping within `time`.
   void AddRoundTrip(const std::string& node, Nanos time, Nanos now) {

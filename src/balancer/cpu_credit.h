@@ -18,7 +18,7 @@ namespace ssi::balancer {
 // time never earns any.
 class CpuCredit {
  public:
-  static constexpr Nanos kEnough = std::chrono::seconds(10);
+  static constexpr Nanos kAdoptionThreshold = std::chrono::seconds(10);
   // Cap on the credit, and thus the longest idle period that it outlasts.
   static constexpr Nanos kMost = std::chrono::seconds(60);
 

@@ -14,16 +14,16 @@ namespace {
 // Time constant of the load averages, which give each new sample a weight of
 // 0.6 twice a second (node/hosting/load_meter.h). Too little correction sends
 // too many processes at once; too much sends them back.
-constexpr Nanos kAverage = std::chrono::milliseconds(700);
+constexpr Nanos kLoadTimeConstant = std::chrono::milliseconds(700);
 // Entries expire after this time. A load that old belongs to a node that has
 // not been heard from since.
-constexpr Nanos kLongest = std::chrono::seconds(10);
+constexpr Nanos kMaxEntryAge = std::chrono::seconds(10);
 
 // Returns the fraction of a change that is missing from a load measured
 // `before` later.
-double Missing(Nanos before) {
+double UnreportedFraction(Nanos before) {
   return std::exp(-std::chrono::duration<double>(before) /
-                  std::chrono::duration<double>(kAverage));
+                  std::chrono::duration<double>(kLoadTimeConstant));
 }
 
 }  // namespace
@@ -54,17 +54,17 @@ void Departures::End(std::int32_t pid, const std::string& node, double work,
 
 // If one of our processes exited there shortly before the node reported, then
 // its single home node is this one.
-bool Departures::IsOursAlone(const NodeView& node, Nanos now) const {
+bool Departures::HostsOnlyOurJobs(const NodeView& node, Nanos now) const {
   return node.one_home && std::ranges::any_of(sent_, [&](const Sent& sent) {
            const Nanos before = now - node.age - sent.at;
            return sent.from == node.name && sent.to.empty() &&
-                  before > Nanos(0) && before < kAverage;
+                  before > Nanos(0) && before < kLoadTimeConstant;
          });
 }
 
 void Departures::Count(std::vector<NodeView>& views, Nanos now) {
   std::erase_if(sent_,
-                [now](const Sent& sent) { return now - sent.at > kLongest; });
+                [now](const Sent& sent) { return now - sent.at > kMaxEntryAge; });
   if (sent_.empty()) {
     return;
   }
@@ -73,10 +73,10 @@ void Departures::Count(std::vector<NodeView>& views, Nanos now) {
     named.emplace(view.name, &view);
   }
   for (const auto& sent : sent_) {
-    double more = sent.ended ? 1 : Arrivals::kJustSent;
+    double more = sent.ended ? 1 : Arrivals::kInTransitFactor;
     auto memory = static_cast<double>(sent.ended ? 0 : sent.memory);
     auto missing = [&](const NodeView& view) {
-      return Missing(std::max(Nanos(0), now - view.age - sent.at));
+      return UnreportedFraction(std::max(Nanos(0), now - view.age - sent.at));
     };
     if (auto to = named.find(sent.to); to != named.end()) {
       NodeView& view = *to->second;

@@ -26,7 +26,7 @@ class Departures {
   void Count(std::vector<NodeView>& views, Nanos now);
   // Returns whether only this home node has work on `node`. If so, its own
   // count is more accurate than the reported load.
-  [[nodiscard]] bool IsOursAlone(const NodeView& node, Nanos now) const;
+  [[nodiscard]] bool HostsOnlyOurJobs(const NodeView& node, Nanos now) const;
 
  private:
   struct Sent {

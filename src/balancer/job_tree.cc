@@ -14,9 +14,9 @@ using namespace std::chrono_literals;
 constexpr Nanos kLeastTime = 20ms;
 // After a longer gap between samples, the CPU time of the processes that exited
 // during the gap is unknown.
-constexpr Nanos kLongestPause = 1s;
+constexpr Nanos kMaxSampleGap = 1s;
 // How long to wait for the exit report of a process that has run remotely.
-constexpr Nanos kLastWord = 5s;
+constexpr Nanos kExitReportTimeout = 5s;
 
 double Part(Nanos time, Nanos of) {
   return InSeconds(time) / InSeconds(of);
@@ -24,7 +24,7 @@ double Part(Nanos time, Nanos of) {
 
 }  // namespace
 
-void JobTree::Update(const Sighting& seen, Nanos now) {
+void JobTree::Update(const ProcessSample& seen, Nanos now) {
   auto [found, is_new] = members_.try_emplace(seen.pid);
   Member& member = found->second;
   member.parent = seen.parent;
@@ -60,10 +60,10 @@ void JobTree::Update(const Sighting& seen, Nanos now) {
 bool JobTree::End(Member& member, Nanos now) {
   if (member.was_away && !member.ended) {
     member.gone = member.gone == Nanos(0) ? now : member.gone;
-    return now - member.gone > kLastWord;
+    return now - member.gone > kExitReportTimeout;
   }
   Nanos passed = now - member.at;
-  if (!member.program.empty() && !member.ended && passed < kLongestPause) {
+  if (!member.program.empty() && !member.ended && passed < kMaxSampleGap) {
     // On average it ran for half of the interval. But a process sampled just
     // after its start was, on average, halfway through its life.
     const double more =
@@ -74,13 +74,13 @@ bool JobTree::End(Member& member, Nanos now) {
   return true;
 }
 
-void JobTree::Look(const std::vector<Sighting>& seen, Nanos now) {
+void JobTree::Look(const std::vector<ProcessSample>& seen, Nanos now) {
   std::set<std::int32_t> there;
-  begins_ = false;
-  for (const Sighting& one : seen) {
+  has_pending_exec_ = false;
+  for (const ProcessSample& one : seen) {
     there.insert(one.pid);
     Update(one, now);
-    begins_ = begins_ || members_[one.pid].program.empty();
+    has_pending_exec_ = has_pending_exec_ || members_[one.pid].program.empty();
   }
   for (auto at = members_.begin(); at != members_.end();) {
     bool over = !there.contains(at->first) && End(at->second, now);
@@ -101,7 +101,7 @@ void JobTree::Place(std::int32_t pid, const std::string& node, double work) {
   }
 }
 
-void JobTree::OnEnded(std::int32_t pid, ProgramBook::Run run) {
+void JobTree::OnEnded(std::int32_t pid, ProgramStats::Run run) {
   auto found = members_.find(pid);
   if (found == members_.end()) {
     return;
@@ -131,7 +131,7 @@ bool JobTree::HasChildren(const Member& member) const {
   return member.has_children || programs_.HasChildren(member.program);
 }
 
-std::vector<std::int32_t> JobTree::Beginners() const {
+std::vector<std::int32_t> JobTree::PlacementCandidates() const {
   std::vector<std::int32_t> pids;
   for (const auto& [pid, member] : members_) {
     if (!member.program.empty() && !member.was_away && !member.ended &&

@@ -1,5 +1,5 @@
 // Tracks the process tree of one job across samples, and records how its
-// programs behave (program_book.h). The daemon's JobTrees feeds it from /proc
+// programs behave (program_stats.h). The daemon's JobTrees feeds it from /proc
 // so that short-lived programs can be placed right after exec.
 #ifndef SSI_BALANCER_JOB_TREE_H_
 #define SSI_BALANCER_JOB_TREE_H_
@@ -9,13 +9,13 @@
 #include <string>
 #include <vector>
 
-#include "balancer/program_book.h"
+#include "balancer/program_stats.h"
 #include "base/clock.h"
 
 namespace ssi::balancer {
 
 // One sample of a job's process, taken at home.
-struct Sighting {
+struct ProcessSample {
   std::int32_t pid = 0;
   std::int32_t parent = 0;
   // Changes with each exec; 0 if currently unreadable.
@@ -55,11 +55,11 @@ class JobTree {
   };
 
   // Takes a sample of all existing processes, parents before children.
-  void Look(const std::vector<Sighting>& seen, Nanos now);
+  void Look(const std::vector<ProcessSample>& seen, Nanos now);
   // Records that the process is on `node` (empty: at home) with load `work`.
   void Place(std::int32_t pid, const std::string& node, double work);
   // Records the exit of a process that has run remotely.
-  void OnEnded(std::int32_t pid, ProgramBook::Run run);
+  void OnEnded(std::int32_t pid, ProgramStats::Run run);
   void OnAttempt(std::int32_t pid, bool left);
 
   // Returns nullptr if the process is not in this job.
@@ -68,22 +68,22 @@ class JobTree {
   [[nodiscard]] bool HasChildren(const Member& member) const;
   // Returns the candidates for placement: childless processes that have
   // executed a program, have a parent in the job, and have never migrated.
-  [[nodiscard]] std::vector<std::int32_t> Beginners() const;
+  [[nodiscard]] std::vector<std::int32_t> PlacementCandidates() const;
   // Returns whether any process has yet to call exec.
-  [[nodiscard]] bool begins() const { return begins_; }
+  [[nodiscard]] bool has_pending_exec() const { return has_pending_exec_; }
   // Returns the runnable threads per node. The home node's name is empty.
   [[nodiscard]] std::map<std::string, double> Work() const;
-  [[nodiscard]] const ProgramBook& programs() const { return programs_; }
+  [[nodiscard]] const ProgramStats& programs() const { return programs_; }
 
  private:
-  void Update(const Sighting& seen, Nanos now);
+  void Update(const ProcessSample& seen, Nanos now);
   // Handles a process that has vanished from the samples. Returns true if no
   // further report about it is expected.
   bool End(Member& member, Nanos now);
 
-  ProgramBook programs_;
+  ProgramStats programs_;
   std::map<std::int32_t, Member> members_;
-  bool begins_ = false;
+  bool has_pending_exec_ = false;
 };
 
 }  // namespace ssi::balancer

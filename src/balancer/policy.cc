@@ -15,7 +15,7 @@ namespace ssi::balancer {
 namespace {
 
 // Nodes whose costs differ by less than this factor are tied.
-constexpr double kNear = 1.05;
+constexpr double kTieFactor = 1.05;
 
 // Returns one of the cheapest candidates, selected by `chance`, or nullptr if
 // there are none.
@@ -28,7 +28,7 @@ const Candidate* Cheapest(const std::vector<const Candidate*>& candidates,
       (*std::ranges::min_element(candidates, {}, &Candidate::cost))->cost;
   auto near = candidates;
   std::erase_if(near, [least](const Candidate* one) {
-    return one->cost > least * kNear;
+    return one->cost > least * kTieFactor;
   });
   return near[chance % near.size()];
 }
@@ -61,13 +61,13 @@ class Chooser {
  private:
   [[nodiscard]] const NodeView* FindNode(const std::string& name) const;
   // Returns whether the process spends much of its time waiting for home.
-  [[nodiscard]] bool Waits(const ProcessView& process) const;
-  [[nodiscard]] double Saved(const ProcessView& process, const Candidate& here,
+  [[nodiscard]] bool WaitsForHome(const ProcessView& process) const;
+  [[nodiscard]] double SecondsSaved(const ProcessView& process, const Candidate& here,
                              const Candidate& there) const;
   // Returns the time needed to transfer the process's memory.
   [[nodiscard]] Nanos Sending(const ProcessView& process,
                               const Candidate& there) const {
-    return CostsTo(process, there).SendingOf(process.memory);
+    return CostsTo(process, there).TransferTime(process.memory);
   }
   [[nodiscard]] const Costs& CostsTo(const ProcessView& process,
                                      const Candidate& there) const;
@@ -75,7 +75,7 @@ class Chooser {
                                 const Candidate& here,
                                 const Candidate& there) const;
   // The speedup required for any migration, and the extra factor for `there`.
-  [[nodiscard]] double LeastGain(const ProcessView& process) const;
+  [[nodiscard]] double MinGain(const ProcessView& process) const;
   [[nodiscard]] double RiskOf(const ProcessView& process,
                               const Candidate& there) const;
   [[nodiscard]] std::vector<Candidate> RateNodes(
@@ -99,7 +99,7 @@ class Chooser {
   std::size_t chance_;
   Rater rater_;
   Decision decision_;
-  double most_ = 0;  // value of the best choice so far
+  double best_value_ = 0;  // value of the best choice so far
   std::map<std::tuple<double, double, int>, double> speed_bounds_;
 };
 
@@ -108,25 +108,25 @@ const NodeView* Chooser::FindNode(const std::string& name) const {
   return found == named_.end() ? nullptr : found->second;
 }
 
-bool Chooser::Waits(const ProcessView& process) const {
-  return process.where != home_ && process.waiting > settings_.most_waiting;
+bool Chooser::WaitsForHome(const ProcessView& process) const {
+  return process.where != home_ && process.waiting > settings_.max_waiting;
 }
 
 // Returns how many seconds earlier the process would finish on `there`, net of
 // the migration.
-double Chooser::Saved(const ProcessView& process, const Candidate& here,
+double Chooser::SecondsSaved(const ProcessView& process, const Candidate& here,
                       const Candidate& there) const {
   // A process that has mostly waited has used little CPU time, but will use
   // more.
   Nanos left = process.expected.value_or(process.used);
   double expected =
-      InSeconds(Waits(process) ? std::max(left, settings_.least_used) : left);
+      InSeconds(WaitsForHome(process) ? std::max(left, settings_.min_cpu_time) : left);
   // The processes left behind gain as much again. For a known program, they
   // belong to the same job.
   const double gainers = process.expected ? 2 : 1;
   return gainers * (expected / here.speed - expected / there.speed) -
-         InSeconds(CostsTo(process, there).MoveOf(process.memory)) -
-         (process.whole ? InSeconds(settings_.least_move_of_whole) : 0);
+         InSeconds(CostsTo(process, there).MigrationTime(process.memory)) -
+         (process.whole ? InSeconds(settings_.min_whole_job_downtime) : 0);
 }
 
 // Returns the link costs of the target, or of the source if the target is home.
@@ -138,35 +138,35 @@ const Costs& Chooser::CostsTo(const ProcessView& process,
 bool Chooser::IsTooEarly(const ProcessView& process, const Candidate& here,
                          const Candidate& there) const {
   const double lived = InSeconds(process.used) / here.speed;
-  const Nanos allowed = std::max(settings_.never_at_stake,
-                                 InNanos(settings_.most_at_stake * lived));
-  return !process.expected && !Waits(process) &&
+  const Nanos allowed = std::max(settings_.always_allowed_transfer,
+                                 InNanos(settings_.max_transfer_fraction * lived));
+  return !process.expected && !WaitsForHome(process) &&
          Sending(process, there) > allowed;
 }
 
-double Chooser::LeastGain(const ProcessView& process) const {
-  return Waits(process) ? settings_.least_gain_of_waiting
-                        : settings_.least_gain;
+double Chooser::MinGain(const ProcessView& process) const {
+  return WaitsForHome(process) ? settings_.min_gain_when_waiting
+                        : settings_.min_gain;
 }
 
 double Chooser::RiskOf(const ProcessView& process,
                        const Candidate& there) const {
-  return FindNode(there.node)->more_than_home &&
-                 !FindNode(process.where)->more_than_home
-             ? settings_.risk_of_more
+  return FindNode(there.node)->has_extra_cpu_features &&
+                 !FindNode(process.where)->has_extra_cpu_features
+             ? settings_.extra_features_penalty
              : 1;
 }
 
 void Chooser::Propose(Finding& finding, const ProcessView& process,
                       const Candidate& there, std::string why, double worth) {
-  finding.kind = Finding::Kind::kGoes;
+  finding.kind = Finding::Kind::kShouldMigrate;
   finding.to = there.node;
   finding.why = std::move(why);
-  if (!decision_.choice || worth > most_) {
-    most_ = worth;
+  if (!decision_.choice || worth > best_value_) {
+    best_value_ = worth;
     decision_.choice =
         Choice{process.pid, process.where, there.node, finding.why,
-               rater_.Crowded(process, *FindNode(process.where))};
+               rater_.IsShortOfMemory(process, *FindNode(process.where))};
   }
 }
 
@@ -189,13 +189,13 @@ void Chooser::JudgeByMemory(const ProcessView& process, const NodeView& here,
   Propose(
       finding, process, *there, fmt::format("{} is short of memory", here.name),
       static_cast<double>(process.Needs()) +
-          std::max(0.0, process.growth) * InSeconds(settings_.memory_ahead));
+          std::max(0.0, process.growth) * InSeconds(settings_.memory_horizon));
 }
 
 void Chooser::JudgeBySpeed(const ProcessView& process, Finding& finding) {
   const Candidate& here =
       *std::ranges::find(finding.nodes, process.where, &Candidate::node);
-  bool waits = Waits(process);
+  bool waits = WaitsForHome(process);
   std::vector<const Candidate*> better;
   const Candidate* fastest = nullptr;
   for (const auto& one : finding.nodes) {
@@ -205,8 +205,8 @@ void Chooser::JudgeBySpeed(const ProcessView& process, Finding& finding) {
     if (fastest == nullptr || one.speed > fastest->speed) {
       fastest = &one;
     }
-    if (one.speed >= here.speed * LeastGain(process) * RiskOf(process, one) &&
-        Saved(process, here, one) > 0 && !IsTooEarly(process, here, one)) {
+    if (one.speed >= here.speed * MinGain(process) * RiskOf(process, one) &&
+        SecondsSaved(process, here, one) > 0 && !IsTooEarly(process, here, one)) {
       better.push_back(&one);
     }
   }
@@ -216,13 +216,13 @@ void Chooser::JudgeBySpeed(const ProcessView& process, Finding& finding) {
     return;
   }
   // Outranks the migrations that only gain speed.
-  constexpr double kAtOnce = 1e6;
+  constexpr double kUrgencyBonus = 1e6;
   Propose(finding, process, *there,
           waits ? fmt::format("it spends {:.0f} % of its time on the way home",
                               100 * std::min(1.0, process.waiting))
                 : fmt::format("balance: {:.2f} of a CPU there, {:.2f} here",
                               there->speed, here.speed),
-          Saved(process, here, *there) + (waits ? kAtOnce : 0));
+          SecondsSaved(process, here, *there) + (waits ? kUrgencyBonus : 0));
 }
 
 std::string Chooser::WhyHere(const ProcessView& process, const Candidate& here,
@@ -230,7 +230,7 @@ std::string Chooser::WhyHere(const ProcessView& process, const Candidate& here,
   if (fastest == nullptr) {
     return "no other node can take it";
   }
-  double least = here.speed * LeastGain(process);
+  double least = here.speed * MinGain(process);
   std::string text =
       fmt::format("{:.2f} of a CPU here, {:.2f} on {}, {}", here.speed,
                   fastest->speed, fastest->node,
@@ -262,27 +262,27 @@ Finding Chooser::Judge(const ProcessView& process, const NodeView& here) {
   using Kind = Finding::Kind;
   Finding finding;
   finding.pid = process.pid;
-  bool crowded = rater_.Crowded(process, here);
-  bool waits = Waits(process);
+  bool crowded = rater_.IsShortOfMemory(process, here);
+  bool waits = WaitsForHome(process);
   if (here.keeps) {
     finding.kind = Kind::kKept;
     finding.why = fmt::format("{} keeps what it has", here.name);
     return finding;
   }
   const Nanos residence =
-      process.whole ? settings_.residence_of_whole : settings_.residence;
+      process.whole ? settings_.whole_job_residence : settings_.residence;
   if (!waits && process.settled < residence) {
-    finding.kind = Kind::kJustCame;
+    finding.kind = Kind::kJustArrived;
     finding.why = fmt::format("it has just come to {}", here.name);
     return finding;
   }
-  if (!crowded && !waits && process.work < settings_.least_work) {
+  if (!crowded && !waits && process.work < settings_.min_work) {
     finding.kind = Kind::kIdle;
     finding.why = "it hardly computes";
     return finding;
   }
   if (!crowded && !waits && !process.expected &&
-      process.used < settings_.least_used) {
+      process.used < settings_.min_cpu_time) {
     finding.kind = Kind::kYoung;
     finding.why = "it has only begun to compute";
     return finding;
@@ -321,18 +321,18 @@ double Chooser::SpeedBound(const ProcessView& process) {
   return bound->second;
 }
 
-// An upper bound on Saved, against the best move so far.
+// An upper bound on SecondsSaved, against the best move so far.
 bool Chooser::CanWin(const ProcessView& process, const NodeView& here) {
-  if (Waits(process) || process.expected || rater_.Crowded(process, here)) {
+  if (WaitsForHome(process) || process.expected || rater_.IsShortOfMemory(process, here)) {
     return true;
   }
   const double speed = rater_.Speed(process, here);
   const double bound = SpeedBound(process);
   const double left = InSeconds(process.used);
   const double gain = left / speed - left / bound;
-  return bound >= speed * LeastGain(process) && gain > most_ &&
+  return bound >= speed * MinGain(process) && gain > best_value_ &&
          std::ranges::any_of(nodes_, [&](const NodeView& node) {
-           return gain - InSeconds(node.costs.MoveOf(process.memory)) > most_;
+           return gain - InSeconds(node.costs.MigrationTime(process.memory)) > best_value_;
          });
 }
 
@@ -382,7 +382,7 @@ std::string Place(const std::vector<NodeView>& nodes,
   }
   const Candidate* best = Cheapest(open, Draw(random));
   bool home_too = best == nullptr ||
-                  (at_home != nullptr && at_home->cost <= best->cost * kNear);
+                  (at_home != nullptr && at_home->cost <= best->cost * kTieFactor);
   return home_too ? home : best->node;
 }
 

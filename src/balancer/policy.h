@@ -37,7 +37,7 @@ struct NodeView {
   bool one_home = false;  // all jobs on it have the same home node
   // Guests there see CPU features that home lacks. Code that they load may
   // select instructions that keep them from resuming at home.
-  bool more_than_home = false;
+  bool has_extra_cpu_features = false;
   Costs costs{};  // of the link between home and this node
 };
 
@@ -53,7 +53,7 @@ struct ProcessView {
   // balancing", 1997).
   Nanos used{};
   // Remaining CPU time according to earlier runs of the program
-  // (program_book.h).
+  // (program_stats.h).
   std::optional<Nanos> expected{};
   std::uint64_t memory = 0;  // bytes that a migration transfers
   // Memory requirement declared by the user. Its current node already accounts
@@ -81,32 +81,32 @@ struct ProcessView {
 
 struct Settings {
   // Minimum speedup for a migration, so that noise in the loads triggers none.
-  double least_gain = 1.15;
+  double min_gain = 1.15;
   // A process that waits for home for more than this fraction of its time
   // migrates without delay, and for a smaller speedup.
-  double most_waiting = 0.05;
-  double least_gain_of_waiting = 1.05;
+  double max_waiting = 0.05;
+  double min_gain_when_waiting = 1.05;
   // Extra speedup required of a node with CPU features that home lacks.
-  double risk_of_more = 1.5;
+  double extra_features_penalty = 1.5;
   // Observation time before the first migration, and after each migration.
-  Nanos least_used = std::chrono::milliseconds(100);
+  Nanos min_cpu_time = std::chrono::milliseconds(100);
   Nanos residence = std::chrono::seconds(2);
   // A whole job has a longer downtime per migration, by at least
-  // least_move_of_whole.
-  Nanos residence_of_whole = std::chrono::seconds(10);
-  Nanos least_move_of_whole = std::chrono::milliseconds(250);
-  double least_work = 0.3;
+  // min_whole_job_downtime.
+  Nanos whole_job_residence = std::chrono::seconds(10);
+  Nanos min_whole_job_downtime = std::chrono::milliseconds(250);
+  double min_work = 0.3;
   // A process may exit right after it migrates. Limiting the memory transfer to
   // this fraction of its run time so far bounds the loss of any job.
-  double most_at_stake = 0.1;
+  double max_transfer_fraction = 0.1;
   // Always allowed: any migration takes this long.
-  Nanos never_at_stake = std::chrono::milliseconds(50);
-  // A node is short of memory if its usage exceeds the fraction crowded_memory,
-  // now or within memory_ahead. That takes precedence over CPU load. A process
-  // smaller than the fraction least_memory does not help by leaving.
-  double crowded_memory = 0.9;
-  Nanos memory_ahead = std::chrono::seconds(3);
-  double least_memory = 0.01;
+  Nanos always_allowed_transfer = std::chrono::milliseconds(50);
+  // A node is short of memory if its usage exceeds the fraction max_memory_usage,
+  // now or within memory_horizon. That takes precedence over CPU load. A process
+  // smaller than the fraction min_memory_fraction does not help by leaving.
+  double max_memory_usage = 0.9;
+  Nanos memory_horizon = std::chrono::seconds(3);
+  double min_memory_fraction = 0.01;
   double memory_pressure = 0.2;
 };
 
@@ -130,10 +130,10 @@ struct Candidate {
 // The verdict on one process, for display.
 struct Finding {
   enum class Kind : std::uint8_t {
-    kGoes,      // should migrate to `to`
+    kShouldMigrate,      // should migrate to `to`
     kIdle,      // uses hardly any CPU
     kYoung,     // has used too little CPU time so far
-    kJustCame,  // migrated recently
+    kJustArrived,  // migrated recently
     kKept,      // the user has disabled migration from its node
     kBestHere,  // no node gains enough to justify a migration
   };

@@ -30,7 +30,7 @@ double WorkOn(const ProcessView& process, const NodeView& node) {
 
 }  // namespace
 
-Room RoomForGuests(const NodeView& node, double threads) {
+Room GuestCapacity(const NodeView& node, double threads) {
   constexpr double kLeast = 0.1;
   const double first = node.shares ? 0 : std::min(threads, node.owner);
   return {std::max(kLeast * node.cpus, node.cpus - first), threads - first};
@@ -48,7 +48,7 @@ Rater::Rater(const std::vector<NodeView>& nodes, const std::string& home,
   even_load_ = std::max(1.0, capacity > 0 ? runnable / capacity : 0);
 }
 
-Rater::Link Rater::WayOf(const ProcessView& process,
+Rater::Link Rater::LinkOverhead(const ProcessView& process,
                         const NodeView& node) const {
   if (node.name == home_) {
     return {};
@@ -57,7 +57,7 @@ Rater::Link Rater::WayOf(const ProcessView& process,
   // A return home takes two hops. A hop never costs less than between idle
   // nodes: the process needs a CPU at home, and it left because those were
   // contended.
-  Nanos hop = std::max(costs.MoveOf(process.memory), Costs().move);
+  Nanos hop = std::max(costs.MigrationTime(process.memory), Costs().move);
   return {process.home_calls * InSeconds(costs.call),
           process.home_bytes / costs.bytes_per_second,
           process.returns * 2 * InSeconds(hop)};
@@ -66,7 +66,7 @@ Rater::Link Rater::WayOf(const ProcessView& process,
 std::string Rater::Obstacle(const ProcessView& process,
                              const NodeView& node) const {
   constexpr double kNothing = 0.1;
-  Link link = WayOf(process, node);
+  Link link = LinkOverhead(process, node);
   if (link.Sum() < kNothing) {
     return "";
   }
@@ -81,7 +81,7 @@ double Rater::Growth(const ProcessView& process) const {
   // Only growth beyond the declared requirement, which is already counted.
   double soon =
       static_cast<double>(process.memory) +
-      std::max(0.0, process.growth) * InSeconds(settings_.memory_ahead);
+      std::max(0.0, process.growth) * InSeconds(settings_.memory_horizon);
   return std::max(0.0, soon - static_cast<double>(process.Needs()));
 }
 
@@ -100,30 +100,30 @@ double Rater::Cost(const ProcessView& process, const NodeView& node) const {
     used -= process.where == node.name ? own : 0;
     cost += marginal(std::max(0.0, used), own);
   }
-  cost *= node.more_than_home ? settings_.risk_of_more : 1;
-  return cost * (1 + WayOf(process, node).Sum());
+  cost *= node.has_extra_cpu_features ? settings_.extra_features_penalty : 1;
+  return cost * (1 + LinkOverhead(process, node).Sum());
 }
 
 double Rater::Speed(const ProcessView& process, const NodeView& node) const {
   const double load = LoadWithout(process, node);
   const auto [cpus, others] =
-      node.name == home_ ? Room{node.cpus, load} : RoomForGuests(node, load);
+      node.name == home_ ? Room{node.cpus, load} : GuestCapacity(node, load);
   double work = WorkOn(process, node);
   double weight = NiceWeight(process.nice);
   double share = others + work <= cpus
                      ? 1
                      : std::min(1.0, cpus * weight / (others + weight * work));
   double computing = node.speed * share;
-  return computing / (1 + computing * WayOf(process, node).Sum());
+  return computing / (1 + computing * LinkOverhead(process, node).Sum());
 }
 
-bool Rater::Crowded(const ProcessView& process, const NodeView& node) const {
+bool Rater::IsShortOfMemory(const ProcessView& process, const NodeView& node) const {
   auto total = static_cast<double>(node.memory_total);
   auto left = static_cast<double>(node.memory_free) - Growth(process);
   return total > 0 &&
          static_cast<double>(process.Needs()) + Growth(process) >=
-             total * settings_.least_memory &&
-         (left < total * (1 - settings_.crowded_memory) ||
+             total * settings_.min_memory_fraction &&
+         (left < total * (1 - settings_.max_memory_usage) ||
           node.memory_pressure > settings_.memory_pressure);
 }
 
@@ -143,7 +143,7 @@ std::string Rater::WhyNot(const ProcessView& process,
   auto total = static_cast<double>(node.memory_total);
   auto left = static_cast<double>(node.memory_free) -
               static_cast<double>(process.Needs()) - Growth(process);
-  return total > 0 && left < total * (1 - settings_.crowded_memory)
+  return total > 0 && left < total * (1 - settings_.max_memory_usage)
              ? "it would be short of memory"
              : "";
 }

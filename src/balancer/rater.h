@@ -18,7 +18,7 @@ struct Room {
   double cpus = 1;
   double threads = 0;
 };
-Room RoomForGuests(const NodeView& node, double threads);
+Room GuestCapacity(const NodeView& node, double threads);
 
 // Owner:   one decision; the constructor's arguments must outlive it.
 // Threads: none of its own; a plain value.
@@ -34,7 +34,7 @@ class Rater {
   }
   // Returns whether the node is short of memory, or soon will be as this
   // process grows.
-  [[nodiscard]] bool Crowded(const ProcessView& process,
+  [[nodiscard]] bool IsShortOfMemory(const ProcessView& process,
                              const NodeView& node) const;
   // Returns the expected speed on `node`; 1 is a dedicated reference CPU.
   [[nodiscard]] double Speed(const ProcessView& process,
@@ -52,7 +52,7 @@ class Rater {
     double returns = 0;
     [[nodiscard]] double Sum() const { return calls + bytes + returns; }
   };
-  [[nodiscard]] Link WayOf(const ProcessView& process,
+  [[nodiscard]] Link LinkOverhead(const ProcessView& process,
                           const NodeView& node) const;
   [[nodiscard]] double Cost(const ProcessView& process,
                             const NodeView& node) const;

@@ -78,17 +78,17 @@ void Adoptions::Look() {
 }
 
 Nanos Adoptions::AdoptByRule() {
-  constexpr Nanos kEnough = balancer::CpuCredit::kEnough;
+  constexpr Nanos kAdoptionThreshold = balancer::CpuCredit::kAdoptionThreshold;
   const Nanos now = clock_.Boot();
   std::erase_if(passed_over_, [now](auto one) { return one.second <= now; });
   Nanos next = kLookForStrangers;
   expects_ = false;
-  for (pid_t pid : cpu_credit_.With(kEnough / 2)) {
+  for (pid_t pid : cpu_credit_.With(kAdoptionThreshold / 2)) {
     if (passed_over_.contains(pid) || HeadOf(pid) != 0 ||
         EmployerOf(pid).kind != Employer::Kind::kOwner) {
       continue;
     }
-    const Nanos missing = kEnough - cpu_credit_.CreditOf(pid);
+    const Nanos missing = kAdoptionThreshold - cpu_credit_.CreditOf(pid);
     if (missing > Nanos(0)) {
       expects_ = true;
       next = std::clamp(missing, kLookForAlmost, next);

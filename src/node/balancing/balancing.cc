@@ -49,7 +49,7 @@ ExecPlacement::Hooks Balancing::BeginningHooks() {
     return ViewOpenNodes({});
   };
   hooks.is_ours_alone = [this](const balancer::NodeView& node) {
-    return departures_.IsOursAlone(node, clock_.Boot());
+    return departures_.HostsOnlyOurJobs(node, clock_.Boot());
   };
   hooks.is_newly_crowded = [this] {
     return crowd_.IsNews();
@@ -131,7 +131,7 @@ std::vector<balancer::NodeView> Balancing::ViewNodes(
     };
     if (node.age() <= oldest || std::ranges::any_of(processes, is_there)) {
       views.push_back(ViewOf(node, views.empty(), costs_));
-      views.back().more_than_home =
+      views.back().has_extra_cpu_features =
           !ExtraCpuFeatures(home_cpu, node.info().cpu_features()).empty();
     }
   }
@@ -168,7 +168,7 @@ void Balancing::Measure(wire::ProcessesResponse& processes) {
   std::map<std::string, ProcessMeter::Node> nodes;
   for (const auto& node : known.nodes()) {
     const auto view = ViewOf(node, nodes.empty(), costs_);
-    const auto room = balancer::RoomForGuests(view, view.runnable);
+    const auto room = balancer::GuestCapacity(view, view.runnable);
     nodes[view.name] = {std::max(1.0, room.threads / room.cpus), view.costs};
   }
   meter_.Look(processes, [&nodes](const std::string& name) {
@@ -188,7 +188,7 @@ std::optional<balancer::ProcessView> Balancing::View(
   balancer::ProcessView view = ViewOf(process, *rates);
   Nanos now = clock_.Boot();
   const Known& known = known_[process.pid()];
-  bool waits = view.waiting > balancer::Settings().most_waiting;
+  bool waits = view.waiting > balancer::Settings().max_waiting;
   bool paused = now < known.not_again;
   // A process that keeps returning home for syscalls is usually "moving".
   if ((process.state() == "moving" && !waits) ||
@@ -312,7 +312,7 @@ void Balancing::Move(const balancer::Choice& choice,
   moving_[choice.pid] = {process,
                          choice.for_memory
                              ? Nanos(0)
-                             : costs_.Of(choice.to).SendingOf(process.memory)};
+                             : costs_.Of(choice.to).TransferTime(process.memory)};
   departures_.Add(choice, process, clock_.Boot());
   Place(choice.pid, Away(choice.to), process.work);
   hooks_.move(move, [this, choice,

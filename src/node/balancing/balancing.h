@@ -133,7 +133,7 @@ class Balancing {
   // miss newly started processes.
   std::map<std::string, double> own_work_;
   ProcessMeter meter_;
-  balancer::CostBook costs_;
+  balancer::LinkCostTable costs_;
   LinkMeter link_meter_;
   std::map<std::int32_t, Known> known_;
   struct Moving {

@@ -43,7 +43,7 @@ void Decisions::Add(const balancer::Finding& finding,
 
 void Decisions::AddRefusal(const std::string& text, Nanos real) {
   // This entry matches no finding, so the next finding starts a new entry.
-  Entry entry{balancer::Finding::Kind::kGoes, text, {}};
+  Entry entry{balancer::Finding::Kind::kShouldMigrate, text, {}};
   entry.decision.set_time(InSeconds(real));
   entry.decision.set_text(text);
   Push(std::move(entry));

@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "balancer/call_rates.h"
-#include "balancer/several.h"
+#include "balancer/decide_several.h"
 #include "node/balancing/home_counters.h"
 #include "node/balancing/job_hints.h"
 #include "process/procfs/private_memory.h"
@@ -94,7 +94,7 @@ void ExecPlacement::Look() {
 
 balancer::ProcessView ExecPlacement::View(
     std::int32_t pid, const balancer::JobTree::Member& member,
-    const balancer::ProgramBook& programs) const {
+    const balancer::ProgramStats& programs) const {
   balancer::ProcessView view;
   view.pid = pid;
   view.work = member.work;
@@ -105,7 +105,7 @@ balancer::ProcessView ExecPlacement::View(
   }
   view.memory = PrivateMemoryOf(HostPid{pid});
   view.settled = Nanos::max();
-  const auto asks = balancer::CallRates::OfBeginner(
+  const auto asks = balancer::CallRates::OfNewProcess(
       Since({}, HomeCounters::Read(pid, hooks_.shared), member.used, 0),
       view.expected.has_value());
   view.home_calls = std::max(programs.HomeCalls(member.program), asks.calls);
@@ -132,7 +132,7 @@ bool ExecPlacement::Decide(std::vector<balancer::NodeView> nodes) {
   const std::string home = nodes.front().name;
   std::vector<balancer::ProcessView> views;
   for (const auto& [job, tree] : trees_.trees()) {
-    for (std::int32_t pid : tree.Beginners()) {
+    for (std::int32_t pid : tree.PlacementCandidates()) {
       if (hooks_.is_free(pid)) {
         auto& view =
             views.emplace_back(View(pid, *tree.Find(pid), tree.programs()));

@@ -24,8 +24,8 @@ namespace ssi {
 //   last scan, and only below processes known to have children. Scanning uses
 //   at most a twentieth of a CPU.
 // - Across scans, balancer/job_tree.h tracks which processes have children, and
-//   balancer/program_book.h predicts run times from the job's earlier runs.
-// - The policy chooses several migrations (balancer/several.h). Recent
+//   balancer/program_stats.h predicts run times from the job's earlier runs.
+// - The policy chooses several migrations (balancer/decide_several.h). Recent
 //   migrations and exits correct the other nodes' reported loads
 //   (balancer/departures.h).
 //
@@ -72,7 +72,7 @@ class ExecPlacement {
   bool Decide(std::vector<balancer::NodeView> nodes);
   [[nodiscard]] balancer::ProcessView View(
       std::int32_t pid, const balancer::JobTree::Member& member,
-      const balancer::ProgramBook& programs) const;
+      const balancer::ProgramStats& programs) const;
 
   const Clock& clock_;
   Hooks hooks_;

@@ -20,8 +20,8 @@ using namespace std::chrono_literals;
 // Interval of full scans, which also check childless processes for children.
 constexpr Nanos kClosely = 250ms;
 
-balancer::Sighting SightingOf(pid_t pid, pid_t parent, Nanos now) {
-  balancer::Sighting seen;
+balancer::ProcessSample SightingOf(pid_t pid, pid_t parent, Nanos now) {
+  balancer::ProcessSample seen;
   seen.pid = pid;
   seen.parent = parent;
   seen.exec = ExecOf(pid);
@@ -42,12 +42,12 @@ bool IsOfAnother(pid_t pid, const JobTrees::Jobs& jobs) {
 
 }  // namespace
 
-std::vector<balancer::Sighting> JobTrees::See(const Head& head,
+std::vector<balancer::ProcessSample> JobTrees::See(const Head& head,
                                               const Jobs& jobs,
                                               const balancer::JobTree& tree,
                                               bool closely) const {
   Nanos now = clock_.Boot();
-  std::vector<balancer::Sighting> all;
+  std::vector<balancer::ProcessSample> all;
   std::map<pid_t, std::uint64_t> execs;
   auto add = [&](pid_t parent, const std::vector<pid_t>& children) {
     for (pid_t pid : children) {
@@ -84,12 +84,12 @@ std::vector<balancer::Sighting> JobTrees::See(const Head& head,
 
 bool JobTrees::Look(const Jobs& jobs) {
   Nanos now = clock_.Boot();
-  bool begins = std::ranges::any_of(
-      trees_, [](const auto& entry) { return entry.second.begins(); });
+  bool has_pending_exec = std::ranges::any_of(
+      trees_, [](const auto& entry) { return entry.second.has_pending_exec(); });
   bool closely = now - closely_ >= kClosely;
   std::uint64_t last = LastPid();
   bool is_new = std::exchange(last_pid_, last) != last || last == 0;
-  if (!is_new && !begins && !closely) {
+  if (!is_new && !has_pending_exec && !closely) {
     return false;
   }
   closely_ = closely ? now : closely_;

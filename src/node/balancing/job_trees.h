@@ -49,7 +49,7 @@ class JobTrees {
   [[nodiscard]] std::map<std::string, double> Work() const;
 
  private:
-  [[nodiscard]] std::vector<balancer::Sighting> See(
+  [[nodiscard]] std::vector<balancer::ProcessSample> See(
       const Head& head, const Jobs& jobs, const balancer::JobTree& tree,
       bool closely) const;
 

@@ -150,14 +150,14 @@ void ProcessMeter::CountAsked(const wire::ProcessStatus& process, Nanos now,
   if (before.at == Nanos(0)) {
     return;
   }
-  balancer::AwayCounts did;
+  balancer::RemoteCounts did;
   did.time = now - before.at;
   did.cpus = known.rates.cpu;
   did.calls = asked.calls - std::min(before.calls, asked.calls);
   did.returns = asked.returns - std::min(before.returns, asked.returns);
   did.link = static_cast<std::int64_t>(did.calls) * costs.call +
             static_cast<std::int64_t>(2 * did.returns) *
-                costs.MoveOf(process.memory());
+                costs.MigrationTime(process.memory());
   known.rates.call_rates.Away(did, InNanos(known.rates.used));
 }
 

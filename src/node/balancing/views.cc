@@ -22,7 +22,7 @@ std::string WhyNot(const wire::NodeStatus& node) {
 }  // namespace
 
 balancer::NodeView ViewOf(const wire::NodeStatus& node, bool self,
-                          const balancer::CostBook& costs) {
+                          const balancer::LinkCostTable& costs) {
   balancer::NodeView view;
   view.name = node.info().name();
   view.age = InNanos(node.age());

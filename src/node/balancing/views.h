@@ -12,7 +12,7 @@ namespace ssi {
 
 // `self` is true for the local node.
 balancer::NodeView ViewOf(const wire::NodeStatus& node, bool self,
-                          const balancer::CostBook& costs);
+                          const balancer::LinkCostTable& costs);
 balancer::ProcessView ViewOf(const wire::ProcessStatus& process,
                              const ProcessMeter::Rates& rates);
 

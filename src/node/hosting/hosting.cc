@@ -95,7 +95,7 @@ void Hosting::ReadMemory() {
 void Hosting::Look() {
   ReadMemory();
   cpu_pressure_ = PressureOf("cpu");
-  balancer::OwnerFirst::Load load;
+  balancer::OwnerPriority::Load load;
   load.owner = meter_.owner();
   load.owner_now = meter_.owner_now();
   load.runnable = meter_.runnable();
@@ -105,7 +105,7 @@ void Hosting::Look() {
   most_guests_ = options_.max_guests;
   if (options_.owner != OwnerRule::kShare) {
     owner_.Look(load, clock_.Boot());
-    unsigned room = balancer::OwnerFirst::Room(load);
+    unsigned room = balancer::OwnerPriority::Room(load);
     if (room != 0 && (most_guests_ == 0 || room < most_guests_)) {
       most_guests_ = room;
     }
@@ -127,7 +127,7 @@ void Hosting::SetLimits() {
                                     balancer::kHours | balancer::kLeaving;
   balancer::GuestLimits limits;
   limits.closed = balancer::WhyClosed(Switches() & kClosed);
-  limits.most_guests = most_guests_;
+  limits.guest_limit = most_guests_;
   limits.memory_left = MemoryLeft();
   if (std::uint64_t most = options_.guest_memory; most != 0) {
     most -= most / 10;  // keeps evicted guests from returning at once
@@ -135,7 +135,7 @@ void Hosting::SetLimits() {
         std::min(MemoryLeft(), most - std::min(guests_.memory(), most));
   }
   limits.time_left = LeftOf(options_.hours, clock_.Real());
-  if (const auto calm = owner_.ExpectedCalm(clock_.Boot())) {
+  if (const auto calm = owner_.ExpectedIdleTime(clock_.Boot())) {
     limits.time_left = std::min(*calm, limits.time_left.value_or(*calm));
   }
   guests_.SetLimits(limits);

@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "balancer/owner.h"
+#include "balancer/owner_priority.h"
 #include "base/clock.h"
 #include "base/loop.h"
 #include "node/hosting/guest_hosts.h"
@@ -65,7 +65,7 @@ class Hosting {
   Hooks hooks_;
   Timer timer_;
   LoadMeter meter_;
-  balancer::OwnerFirst owner_;
+  balancer::OwnerPriority owner_;
   double speed_ = 1;
   double cpus_ = 1;
   std::uint64_t memory_total_ = 0;

@@ -1,6 +1,6 @@
 // Measures the round-trip time to each other node and, before a large
 // migration, the bandwidth, by timing requests between daemons. Balancing runs
-// it to fill its balancer::CostBook.
+// it to fill its balancer::LinkCostTable.
 #ifndef SSI_NODE_MEMBERSHIP_LINK_METER_H_
 #define SSI_NODE_MEMBERSHIP_LINK_METER_H_
 
@@ -32,7 +32,7 @@ class LinkMeter {
   };
 
   // Stores the measurements in `costs`.
-  LinkMeter(const Clock& clock, balancer::CostBook& costs, Hooks hooks)
+  LinkMeter(const Clock& clock, balancer::LinkCostTable& costs, Hooks hooks)
       : clock_(clock), costs_(costs), hooks_(std::move(hooks)) {}
 
   // Call periodically. Pings are more frequent if `needed`, that is, while
@@ -58,7 +58,7 @@ class LinkMeter {
   void Ask(const std::string& node, bool counts);
 
   const Clock& clock_;
-  balancer::CostBook& costs_;
+  balancer::LinkCostTable& costs_;
   Hooks hooks_;
   std::map<std::string, Nanos> asked_;  // last ping, answered or not
   std::optional<Nanos> waits_since_;    // send time of the pending ping

@@ -25,7 +25,7 @@ TEST_CASE("a job's programs and their parents are found in /proc") {
   CHECK(test::Eventually(
       [&] {
         trees.Look(jobs);
-        loops = trees.trees().at("j").Beginners();
+        loops = trees.trees().at("j").PlacementCandidates();
         return loops.size() == 2;
       },
       10s));

@@ -76,7 +76,7 @@ TEST_CASE("system time counts as calls until it is measured remotely") {
   CHECK(call_rates.Expected(11s).calls == 0);
   // There it did what was feared.
   call_rates.Arrive();
-  AwayCounts away;
+  RemoteCounts away;
   away.time = 250ms;
   away.calls = 200;
   away.link = 200ms;
@@ -94,7 +94,7 @@ TEST_CASE("a remote measurement overrides a pessimistic estimate") {
   did.system = 400ms;
   call_rates.AtHome(did);
   call_rates.Arrive();
-  AwayCounts away;
+  RemoteCounts away;
   away.time = 1s;
   call_rates.Away(away, 2s);
   CHECK(call_rates.waiting() == 0);
@@ -106,17 +106,17 @@ TEST_CASE("reads at startup do not count towards the call rate") {
   HomeCounts did;
   did.time = 100ms;
   did.transfers = 300;
-  CHECK(CallRates::OfBeginner(did, false).calls == 0);
+  CHECK(CallRates::OfNewProcess(did, false).calls == 0);
   did.transfers = 1500;
-  CHECK(CallRates::OfBeginner(did, false).calls == Approx(10000));
+  CHECK(CallRates::OfNewProcess(did, false).calls == Approx(10000));
   did.system = 90ms;
-  CHECK(CallRates::OfBeginner(did, false).calls == Approx(400000));
-  CHECK(CallRates::OfBeginner(did, true).calls == Approx(10000));
+  CHECK(CallRates::OfNewProcess(did, false).calls == Approx(400000));
+  CHECK(CallRates::OfNewProcess(did, true).calls == Approx(10000));
 }
 
 TEST_CASE("waiting time is shared among the CPUs of a multithreaded process") {
   CallRates call_rates;
-  AwayCounts away;
+  RemoteCounts away;
   away.time = 1s;
   away.cpus = 4;
   away.calls = 900;

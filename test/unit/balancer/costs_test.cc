@@ -27,7 +27,7 @@ TEST_CASE("a round trip that waited for a CPU hardly counts") {
 }
 
 TEST_CASE("a call takes at least the link's round trip") {
-  CostBook book;
+  LinkCostTable book;
   CHECK(book.Of("n2").call == Costs().call);
   CHECK(book.Of("n2").move == Costs().move);
   CHECK_FALSE(book.FindRoundTrip("n2").known());
@@ -41,7 +41,7 @@ TEST_CASE("a call takes at least the link's round trip") {
 }
 
 TEST_CASE("small migrations give the fixed cost and large ones the bandwidth") {
-  CostBook book;
+  LinkCostTable book;
   for (int i = 0; i < 40; ++i) {
     book.AddMove("n2", 12ms, 1'000'000);
   }
@@ -52,16 +52,16 @@ TEST_CASE("small migrations give the fixed cost and large ones the bandwidth") {
   }
   Costs known = book.Of("n2");
   CHECK(known.bytes_per_second == Approx(1e8).epsilon(0.01));
-  CHECK(InSeconds(known.MoveOf(200'000'000)) == Approx(2.01).epsilon(0.01));
+  CHECK(InSeconds(known.MigrationTime(200'000'000)) == Approx(2.01).epsilon(0.01));
   book.AddMove("n2", 1us, 0);  // it was there already
   CHECK(InSeconds(book.Of("n2").move) == Approx(0.010).epsilon(0.01));
   CHECK(book.Of("n3").move == Costs().move);
 }
 
 TEST_CASE("no migration is expected to be faster than its link") {
-  CostBook book;
+  LinkCostTable book;
   book.SetCapacity("n2", 1e7);
-  CHECK(book.Of("n2").SendingOf(500'000'000) == 50s);
+  CHECK(book.Of("n2").TransferTime(500'000'000) == 50s);
   book.SetCapacity("n2", 1e10);
   CHECK(book.Of("n2").bytes_per_second == Costs().bytes_per_second);
   // One slow move is believed at once.

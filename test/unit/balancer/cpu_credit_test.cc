@@ -24,7 +24,7 @@ struct Watched {
     }
   }
   [[nodiscard]] bool HasEnough() const {
-    return !cpu_credit.With(CpuCredit::kEnough).empty();
+    return !cpu_credit.With(CpuCredit::kAdoptionThreshold).empty();
   }
 };
 
@@ -64,7 +64,7 @@ TEST_CASE("short pauses keep the credit and a long one resets it") {
 TEST_CASE("the first sample counts the whole lifetime") {
   CpuCredit cpu_credit;
   cpu_credit.Look({{1, 0s, 71h}, {2, 0s, 1h}}, 72h);
-  CHECK(cpu_credit.With(CpuCredit::kEnough) == std::vector<std::int32_t>{1});
+  CHECK(cpu_credit.With(CpuCredit::kAdoptionThreshold) == std::vector<std::int32_t>{1});
 }
 
 TEST_CASE("a reused pid does not inherit credit") {

@@ -31,13 +31,13 @@ TEST_CASE("a recent migration counts until the load reports include it") {
   };
   auto at_once = views_at(10s);
   CHECK(at_once[0].runnable == Approx(2));
-  CHECK(at_once[1].runnable == Approx(Arrivals::kJustSent));
+  CHECK(at_once[1].runnable == Approx(Arrivals::kInTransitFactor));
   CHECK(at_once[1].memory_free == 50);
   CHECK(at_once[2].runnable == 0);
   // The average here has it soon; the load of n2 may be from before.
   auto soon = views_at(10'700ms, 1s);
   CHECK(soon[0].runnable == Approx(3 - std::exp(-1)));
-  CHECK(soon[1].runnable == Approx(Arrivals::kJustSent));
+  CHECK(soon[1].runnable == Approx(Arrivals::kInTransitFactor));
   auto later = views_at(13s);
   CHECK(later[0].runnable > 2.98);
   CHECK(later[1].runnable < 0.02);
@@ -75,11 +75,11 @@ TEST_CASE(
   node.age = 200ms;
   node.one_home = true;
   Departures departures;
-  CHECK_FALSE(departures.IsOursAlone(node, 10s));
+  CHECK_FALSE(departures.HostsOnlyOurJobs(node, 10s));
   departures.End(1, "n2", 1, 10s);
-  CHECK_FALSE(departures.IsOursAlone(node, 10100ms));  // it spoke before that
-  CHECK(departures.IsOursAlone(node, 10500ms));
-  CHECK_FALSE(departures.IsOursAlone(node, 15s));  // it may be another by now
+  CHECK_FALSE(departures.HostsOnlyOurJobs(node, 10100ms));  // it spoke before that
+  CHECK(departures.HostsOnlyOurJobs(node, 10500ms));
+  CHECK_FALSE(departures.HostsOnlyOurJobs(node, 15s));  // it may be another by now
   node.one_home = false;
-  CHECK_FALSE(departures.IsOursAlone(node, 10500ms));
+  CHECK_FALSE(departures.HostsOnlyOurJobs(node, 10500ms));
 }

@@ -2,16 +2,16 @@
 #include <catch2/catch.hpp>
 
 #include "balancer/arrivals.h"
-#include "balancer/owner.h"
+#include "balancer/owner_priority.h"
 
 namespace ssi::balancer {
 namespace {
 
 using namespace std::chrono_literals;
 
-OwnerFirst::Load Of(double owner, double others, double cpus,
+OwnerPriority::Load Of(double owner, double others, double cpus,
                     double pressure = 0) {
-  OwnerFirst::Load load;
+  OwnerPriority::Load load;
   load.owner = owner;
   load.owner_now = owner;
   load.runnable = owner + others;
@@ -21,8 +21,8 @@ OwnerFirst::Load Of(double owner, double others, double cpus,
   return load;
 }
 
-bool Needs(const OwnerFirst::Load& load) {
-  return OwnerFirst().Look(load, 1s);
+bool Needs(const OwnerPriority::Load& load) {
+  return OwnerPriority().Look(load, 1s);
 }
 
 TEST_CASE("the owner needs a node where he would have to share a CPU") {
@@ -36,7 +36,7 @@ TEST_CASE("the owner needs a node where he would have to share a CPU") {
 }
 
 TEST_CASE("the owner has his node until it has been calm for a while") {
-  OwnerFirst owner;
+  OwnerPriority owner;
   CHECK(owner.Look(Of(1, 1, 1), 10s));
   CHECK(owner.Look(Of(0, 0, 1), 11s));
   CHECK(owner.Look(Of(0.3, 0, 1), 12s));  // half of what began it holds it
@@ -45,18 +45,18 @@ TEST_CASE("the owner has his node until it has been calm for a while") {
 }
 
 TEST_CASE("a node that expelled no guest reopens as soon as the owner is done") {
-  OwnerFirst owner;
+  OwnerPriority owner;
   CHECK(owner.Look(Of(1, 0, 1), 10s));
-  OwnerFirst::Load done = Of(0.75, 0, 1);
+  OwnerPriority::Load done = Of(0.75, 0, 1);
   done.owner_now = 0;
   CHECK_FALSE(owner.Look(done, 11s));
 }
 
 TEST_CASE("there is room for guests that share no CPU with the owner") {
   auto room = [](double owner, double others, unsigned guests) {
-    OwnerFirst::Load load = Of(owner, others, 4);
+    OwnerPriority::Load load = Of(owner, others, 4);
     load.guests = guests;
-    return OwnerFirst::Room(load);
+    return OwnerPriority::Room(load);
   };
   CHECK(room(0.2, 8, 8) == 0);  // he reads: as many as may come
   CHECK(room(1, 0, 0) == 3);
@@ -87,12 +87,12 @@ Answer Said(const Status& expected) {
 TEST_CASE("slots are reserved for incoming processes") {
   Arrivals arrivals;
   GuestLimits limits;
-  limits.most_guests = 3;
+  limits.guest_limit = 3;
   CHECK(Said(arrivals.Expect(Process(1, "n1"), 1, limits, 0s)) == Answer());
   CHECK(Said(arrivals.Expect(Process(2, "n1"), 1, limits, 0s)) == Answer());
   CHECK(Said(arrivals.Expect(Process(3, "n1"), 1, limits, 0s)) ==
         Answer("it has 3 guests and takes no more"));
-  CHECK(arrivals.work(0s) == Approx(2 * Arrivals::kJustSent));
+  CHECK(arrivals.work(0s) == Approx(2 * Arrivals::kInTransitFactor));
   arrivals.Settle("job of n1", 1);
   CHECK(arrivals.count(0s) == 1);
   CHECK(arrivals.memory(0s) == 100);
@@ -132,12 +132,12 @@ TEST_CASE("a closed node says why") {
 
 TEST_CASE(
     "a node that its owner may soon need refuses long transfers") {
-  OwnerFirst owner;
-  CHECK_FALSE(owner.ExpectedCalm(9s));
+  OwnerPriority owner;
+  CHECK_FALSE(owner.ExpectedIdleTime(9s));
   owner.Look(Of(1, 1, 1), 10s);
   owner.Look(Of(0, 0, 1), 40s);
   GuestLimits limits;
-  limits.time_left = owner.ExpectedCalm(40s);
+  limits.time_left = owner.ExpectedIdleTime(40s);
   Arrivals arrivals;
   Arrival arrival = Process(1, "n1");
   arrival.seconds = 4;

@@ -22,7 +22,7 @@ class XargsJob {
     began_[pid] = now;
   }
   void Execute(std::int32_t pid, const std::string& program) {
-    auto& one = *std::ranges::find(all_, pid, &Sighting::pid);
+    auto& one = *std::ranges::find(all_, pid, &ProcessSample::pid);
     one.program = program;
     one.exec = ++execs_;
   }
@@ -49,7 +49,7 @@ class XargsJob {
   JobTree tree;
 
  private:
-  std::vector<Sighting> all_{
+  std::vector<ProcessSample> all_{
       {.pid = 1, .parent = 0, .exec = 1, .program = "xargs"}};
   std::map<std::int32_t, Nanos> began_;
   std::uint64_t execs_ = 1;
@@ -60,14 +60,14 @@ using Pids = std::vector<std::int32_t>;
 TEST_CASE("a child may start on another node while its parent stays") {
   XargsJob job;
   job.Look(1s);
-  CHECK(job.tree.Beginners().empty());  // nobody has started it
+  CHECK(job.tree.PlacementCandidates().empty());  // nobody has started it
   job.Begin(2, 1s);
   job.Begin(3, 1s);
   job.Look(1050ms);
-  CHECK(job.tree.Beginners() == Pids{2, 3});
+  CHECK(job.tree.PlacementCandidates() == Pids{2, 3});
   job.Begin(4, 1060ms, 3);
   job.Look(1100ms);
-  CHECK(job.tree.Beginners() == Pids{2, 4});
+  CHECK(job.tree.PlacementCandidates() == Pids{2, 4});
 }
 
 TEST_CASE(
@@ -78,7 +78,7 @@ TEST_CASE(
     job.Begin(pid, now);
     job.Execute(pid, "sh");
     job.Look(now += 50ms);
-    return job.tree.Beginners() == Pids{pid};
+    return job.tree.PlacementCandidates() == Pids{pid};
   };
   CHECK(begin_shell(2));
   job.Begin(3, now, 2);
@@ -94,19 +94,19 @@ TEST_CASE("between fork and exec a process is no program yet") {
   job.Begin(2, 1s);
   job.Execute(2, "");
   job.Look(1050ms);
-  CHECK(job.tree.begins());
-  CHECK(job.tree.Beginners().empty());
+  CHECK(job.tree.has_pending_exec());
+  CHECK(job.tree.PlacementCandidates().empty());
   job.Execute(2, "cc");
   job.Look(1100ms);
-  CHECK_FALSE(job.tree.begins());
-  CHECK(job.tree.Beginners() == Pids{2});
+  CHECK_FALSE(job.tree.has_pending_exec());
+  CHECK(job.tree.PlacementCandidates() == Pids{2});
   // What it used before is not the new program's.
   CHECK(job.tree.Find(2)->Used() == 50ms);
 }
 
 TEST_CASE("a process that only waits for a CPU counts as work") {
   JobTree tree;
-  Sighting waits{.pid = 2, .parent = 1, .exec = 2, .program = "cc", .age = 1s};
+  ProcessSample waits{.pid = 2, .parent = 1, .exec = 2, .program = "cc", .age = 1s};
   tree.Look({waits}, 2s);
   CHECK(tree.Work().at("") == 0);
   waits.runs = true;
@@ -140,7 +140,7 @@ TEST_CASE("a remote run is recorded once, at its exit") {
   job.Begin(2, 1s);
   job.Look(1050ms);
   job.tree.Place(2, "n2", 1);
-  CHECK(job.tree.Beginners().empty());
+  CHECK(job.tree.PlacementCandidates().empty());
   CHECK(job.tree.Work().at("n2") == 1);
   job.Look(1100ms);
   SECTION("it is told first") {
@@ -216,7 +216,7 @@ TEST_CASE("recorded runs match their CPU time for any sampling times") {
         return ended;
       });
       job.Look(now);
-      auto beginners = job.tree.Beginners();
+      auto beginners = job.tree.PlacementCandidates();
       for (std::int32_t beginner : beginners) {
         CHECK(ends.contains(beginner));
         CHECK(job.tree.Find(beginner)->where.empty());

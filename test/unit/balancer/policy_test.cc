@@ -128,7 +128,7 @@ TEST_CASE("a slow node is no help unless home is fuller still") {
 // A library that is loaded there may choose instructions that home lacks.
 TEST_CASE("a node whose CPU can do more than home's is the second choice") {
   NodeView more = Node("n2", 0);
-  more.more_than_home = true;
+  more.has_extra_cpu_features = true;
   CHECK(Chosen({Node("n1", 2), more, Node("n3", 0.3)}, {Loop(1, "n1")}) ==
         "1 n1 -> n3");
   // Where there is no other one, it must be worth it.
@@ -140,7 +140,7 @@ TEST_CASE("a node whose CPU can do more than home's is the second choice") {
         "0.67 of a CPU here, 1.00 on n2, whose CPU can do more than home's");
   // What is on such a node already loses nothing by another one.
   NodeView busy = Node("n3", 2);
-  busy.more_than_home = true;
+  busy.has_extra_cpu_features = true;
   CHECK(Chosen({Node("n1", 4), more, busy}, {Loop(1, "n3")}) == "1 n3 -> n2");
 }
 
@@ -414,7 +414,7 @@ TEST_CASE("for any loads a migration benefits the migrated process") {
     auto at = [&found](const std::string& node) {
       return *std::ranges::find(found.nodes, node, &Candidate::node);
     };
-    CHECK(found.kind == Finding::Kind::kGoes);
+    CHECK(found.kind == Finding::Kind::kShouldMigrate);
     CHECK(found.to == choice.to);
     CHECK(choice.to != choice.from);
     CHECK(choice.to != scene.loops[index].refused[0]);

@@ -32,7 +32,7 @@ struct Cluster {
   }
 
   test::FakeClock clock;
-  balancer::CostBook costs;
+  balancer::LinkCostTable costs;
   std::vector<std::string> others;
   std::vector<std::string> asked;
   std::size_t probe_payload = 0;

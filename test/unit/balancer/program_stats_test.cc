@@ -1,4 +1,4 @@
-#include "balancer/program_book.h"
+#include "balancer/program_stats.h"
 
 #include <algorithm>
 #include <random>
@@ -12,7 +12,7 @@ namespace {
 using namespace std::chrono_literals;
 
 TEST_CASE("expected CPU time is the median of the runs that got this far") {
-  ProgramBook book;
+  ProgramStats book;
   for (Nanos used : {10ms, 10ms, 10ms, 10ms, 900ms, 700ms, 800ms}) {
     book.Add("cc1plus", {.used = used});
   }
@@ -26,7 +26,7 @@ TEST_CASE("expected CPU time is the median of the runs that got this far") {
 }
 
 TEST_CASE("with fewer than three runs the estimate is the time used so far") {
-  ProgramBook book;
+  ProgramStats book;
   book.Add("cc1plus", {.used = 1s});
   book.Add("cc1plus", {.used = 1s});
   for (const char* program : {"cc1plus", "as"}) {
@@ -40,7 +40,7 @@ TEST_CASE("with fewer than three runs the estimate is the time used so far") {
 }
 
 TEST_CASE("the book records whether a program forks and calls home") {
-  ProgramBook book;
+  ProgramStats book;
   book.Add("sh", {.used = 1ms, .had_children = true});
   book.Add("sh", {.used = 1ms, .had_children = false});
   CHECK_FALSE(book.HasChildren("sh"));
@@ -56,7 +56,7 @@ TEST_CASE("the book records whether a program forks and calls home") {
 }
 
 TEST_CASE("a program that cannot leave is tried less and less often") {
-  ProgramBook book;
+  ProgramStats book;
   auto runs_until_next = [&book] {
     int runs = 0;
     for (; !book.MayLeave("db"); ++runs) {
@@ -77,15 +77,15 @@ TEST_CASE("a program that cannot leave is tried less and less often") {
 }
 
 TEST_CASE("the book keeps the most recent programs") {
-  ProgramBook book;
-  for (std::size_t i = 0; i < 2 * ProgramBook::kPrograms; ++i) {
-    for (std::size_t run = 0; run < ProgramBook::kLeast; ++run) {
+  ProgramStats book;
+  for (std::size_t i = 0; i < 2 * ProgramStats::kPrograms; ++i) {
+    for (std::size_t run = 0; run < ProgramStats::kMinRuns; ++run) {
       book.Add(std::to_string(i), {.used = 1s});
     }
   }
   CHECK(book.Expect("0", 0s).runs == 0);
-  CHECK(book.Expect(std::to_string(2 * ProgramBook::kPrograms - 1), 0s).runs ==
-        ProgramBook::kLeast);
+  CHECK(book.Expect(std::to_string(2 * ProgramStats::kPrograms - 1), 0s).runs ==
+        ProgramStats::kMinRuns);
 }
 
 TEST_CASE("the estimate is a median for any set of runs") {
@@ -95,19 +95,19 @@ TEST_CASE("the estimate is a median for any set of runs") {
     auto below = [&random](int most) {
       return std::uniform_int_distribution(0, most - 1)(random);
     };
-    ProgramBook book;
+    ProgramStats book;
     std::vector<Nanos> runs;
     for (int count = below(100); count > 0; --count) {
       runs.emplace_back(std::chrono::milliseconds(below(50)));
       book.Add("x", {.used = runs.back()});
     }
-    if (runs.size() > ProgramBook::kRuns) {
-      runs.erase(runs.begin(), runs.end() - ProgramBook::kRuns);
+    if (runs.size() > ProgramStats::kRuns) {
+      runs.erase(runs.begin(), runs.end() - ProgramStats::kRuns);
     }
     Nanos used = std::chrono::milliseconds(below(50));
     std::erase_if(runs, [used](Nanos run) { return run < used; });
     auto expected = book.Expect("x", used);
-    if (runs.size() < ProgramBook::kLeast) {
+    if (runs.size() < ProgramStats::kMinRuns) {
       CHECK(expected.runs == 0);
       CHECK(expected.left == used);
       continue;

@@ -1,8 +1,8 @@
 // Chooses several simultaneous migrations by running the policy (policy.h)
 // repeatedly, each time as if the earlier choices had been carried out. Called
 // by ExecPlacement.
-#ifndef SSI_BALANCER_SEVERAL_H_
-#define SSI_BALANCER_SEVERAL_H_
+#ifndef SSI_BALANCER_DECIDE_SEVERAL_H_
+#define SSI_BALANCER_DECIDE_SEVERAL_H_
 
 #include <cstddef>
 #include <string>
@@ -23,4 +23,4 @@ Moves DecideSeveral(const std::vector<NodeView>& nodes,
 
 }  // namespace ssi::balancer
 
-#endif  // SSI_BALANCER_SEVERAL_H_
+#endif  // SSI_BALANCER_DECIDE_SEVERAL_H_

@@ -1,4 +1,4 @@
-#include "balancer/owner.h"
+#include "balancer/owner_priority.h"
 
 #include <algorithm>
 
@@ -11,7 +11,7 @@ constexpr double kLeastLoad = 0.4;
 constexpr double kPressure = 0.2;
 
 // `part` scales the thresholds.
-bool Busy(const OwnerFirst::Load& load, double part) {
+bool Busy(const OwnerPriority::Load& load, double part) {
   // Assume that at least one guest wants to run here.
   double others = std::max(1.0, load.runnable - load.owner);
   return (load.owner >= kLeastLoad * part &&
@@ -21,7 +21,7 @@ bool Busy(const OwnerFirst::Load& load, double part) {
 
 }  // namespace
 
-unsigned OwnerFirst::Room(const Load& load) {
+unsigned OwnerPriority::Room(const Load& load) {
   if (load.owner < kLeastLoad) {
     return 0;
   }
@@ -29,7 +29,7 @@ unsigned OwnerFirst::Room(const Load& load) {
   return static_cast<unsigned>(std::max(1.0, load.cpus + kLeastLoad - others));
 }
 
-bool OwnerFirst::Look(const Load& load, Nanos now) {
+bool OwnerPriority::Look(const Load& load, Nanos now) {
   // Hysteresis: half of the triggering load sustains the state.
   constexpr double kHalf = 0.5;
   if (!needs_) {
@@ -41,7 +41,7 @@ bool OwnerFirst::Look(const Load& load, Nanos now) {
   if (Busy(load, needs_ ? kHalf : 1) && !over) {
     needs_ = true;
     busy_at_ = now;
-  } else if (over || ExpectedCalm(now) >= kCalm) {
+  } else if (over || ExpectedIdleTime(now) >= kCalm) {
     needs_ = false;
   }
   return needs_;

@@ -1,11 +1,11 @@
-#include "balancer/program_book.h"
+#include "balancer/program_stats.h"
 
 #include <algorithm>
 #include <vector>
 
 namespace ssi::balancer {
 
-ProgramBook::Program& ProgramBook::At(const std::string& program) {
+ProgramStats::Program& ProgramStats::At(const std::string& program) {
   auto [found, is_new] = programs_.try_emplace(program);
   found->second.last = ++added_;
   if (is_new && programs_.size() > kPrograms) {
@@ -15,7 +15,7 @@ ProgramBook::Program& ProgramBook::At(const std::string& program) {
   return found->second;
 }
 
-void ProgramBook::Add(const std::string& program, const Run& run) {
+void ProgramStats::Add(const std::string& program, const Run& run) {
   Program& known = At(program);
   known.runs.push_back(run);
   if (known.runs.size() > kRuns) {
@@ -24,14 +24,14 @@ void ProgramBook::Add(const std::string& program, const Run& run) {
   known.pause -= known.pause > 0 ? 1 : 0;
 }
 
-void ProgramBook::AddAttempt(const std::string& program, bool left) {
+void ProgramStats::AddAttempt(const std::string& program, bool left) {
   constexpr unsigned kMost = 6;  // doublings
   Program& known = At(program);
   known.refusals = left ? 0 : std::min(known.refusals + 1, kMost);
   known.pause = left ? 0 : 1U << known.refusals;
 }
 
-Expectation ProgramBook::Expect(const std::string& program, Nanos used) const {
+Expectation ProgramStats::Expect(const std::string& program, Nanos used) const {
   std::vector<Nanos> as_far;
   auto found = programs_.find(program);
   if (found != programs_.end()) {
@@ -41,7 +41,7 @@ Expectation ProgramBook::Expect(const std::string& program, Nanos used) const {
       }
     }
   }
-  if (as_far.size() < kLeast) {
+  if (as_far.size() < kMinRuns) {
     return {used, 0};
   }
   auto middle = as_far.begin() + std::ssize(as_far) / 2;
@@ -49,7 +49,7 @@ Expectation ProgramBook::Expect(const std::string& program, Nanos used) const {
   return {*middle - used, static_cast<unsigned>(as_far.size())};
 }
 
-bool ProgramBook::HasChildren(const std::string& program) const {
+bool ProgramStats::HasChildren(const std::string& program) const {
   auto found = programs_.find(program);
   if (found == programs_.end()) {
     return false;
@@ -58,7 +58,7 @@ bool ProgramBook::HasChildren(const std::string& program) const {
   return 2 * std::ranges::count_if(runs, &Run::had_children) > std::ssize(runs);
 }
 
-double ProgramBook::HomeCalls(const std::string& program) const {
+double ProgramStats::HomeCalls(const std::string& program) const {
   auto found = programs_.find(program);
   if (found == programs_.end()) {
     return 0;
@@ -72,7 +72,7 @@ double ProgramBook::HomeCalls(const std::string& program) const {
   return away > Nanos(0) ? calls / InSeconds(away) : 0;
 }
 
-bool ProgramBook::MayLeave(const std::string& program) const {
+bool ProgramStats::MayLeave(const std::string& program) const {
   auto found = programs_.find(program);
   return found == programs_.end() || found->second.pause == 0;
 }

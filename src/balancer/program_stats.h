@@ -1,8 +1,8 @@
 // Per-job statistics on finished runs of each program, which predict the CPU
 // time and the syscall rate of the next runs. JobTree records them for the
 // placement of short-lived programs.
-#ifndef SSI_BALANCER_PROGRAM_BOOK_H_
-#define SSI_BALANCER_PROGRAM_BOOK_H_
+#ifndef SSI_BALANCER_PROGRAM_STATS_H_
+#define SSI_BALANCER_PROGRAM_STATS_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -24,10 +24,10 @@ struct Expectation {
 
 // Owner:   JobTree.
 // Threads: none of its own; a plain value.
-class ProgramBook {
+class ProgramStats {
  public:
   // Minimum number of runs for a prediction.
-  static constexpr std::size_t kLeast = 3;
+  static constexpr std::size_t kMinRuns = 3;
   // Only the latest runs of a program and the latest programs of a job are
   // kept.
   static constexpr std::size_t kRuns = 64;
@@ -70,4 +70,4 @@ class ProgramBook {
 
 }  // namespace ssi::balancer
 
-#endif  // SSI_BALANCER_PROGRAM_BOOK_H_
+#endif  // SSI_BALANCER_PROGRAM_STATS_H_

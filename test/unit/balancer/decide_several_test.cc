@@ -1,4 +1,4 @@
-#include "balancer/several.h"
+#include "balancer/decide_several.h"
 
 #include <algorithm>
 

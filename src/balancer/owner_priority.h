@@ -1,8 +1,8 @@
 // Decides when guests must yield a node to its owner, that is, to the workload
 // that does not belong to ssi. The daemon's Hosting feeds it load samples and
 // acts on the result.
-#ifndef SSI_BALANCER_OWNER_H_
-#define SSI_BALANCER_OWNER_H_
+#ifndef SSI_BALANCER_OWNER_PRIORITY_H_
+#define SSI_BALANCER_OWNER_PRIORITY_H_
 
 #include <optional>
 
@@ -17,7 +17,7 @@ namespace ssi::balancer {
 //
 // Owner:   the daemon.
 // Threads: none of its own; a plain value.
-class OwnerFirst {
+class OwnerPriority {
  public:
   struct Load {
     // Runnable threads that do not belong to ssi: recent average and current
@@ -36,7 +36,7 @@ class OwnerFirst {
   [[nodiscard]] bool needs() const { return needs_; }
   // Predicts that the owner remains idle for as long again as so far. Returns
   // nullopt if the owner has never needed the node.
-  [[nodiscard]] std::optional<Nanos> ExpectedCalm(Nanos now) const {
+  [[nodiscard]] std::optional<Nanos> ExpectedIdleTime(Nanos now) const {
     return busy_at_ ? std::optional(now - *busy_at_) : std::nullopt;
   }
   // Returns how many guests fit without sharing a CPU with the owner, or 0 if
@@ -52,4 +52,4 @@ class OwnerFirst {
 
 }  // namespace ssi::balancer
 
-#endif  // SSI_BALANCER_OWNER_H_
+#endif  // SSI_BALANCER_OWNER_PRIORITY_H_
