@@ -12,7 +12,7 @@ ssi_library(node COLD
           check/probe_trace.cc balancing/process_meter.cc balancing/program.cc membership/reach.cc hosting/replica_sender.cc
           hosting/replica_store.cc hosting/replicas.cc run_daemon.cc membership/self.cc
           hosting/session_hosts.cc hosting/sessions.cc hosting/speed.cc control/steering.cc membership/link_meter.cc balancing/exec_placement.cc
-          check/probe_criu.cc adopting/adopted_past.cc adopting/adopters.cc adopting/adoptions.cc adopting/employer.cc adopting/strangers.cc
+          check/probe_criu.cc adopting/adoption_history.cc adopting/supervisor_launcher.cc adopting/adoptions.cc adopting/process_origin.cc adopting/active_processes.cc
   ALONE membership/links.cc membership/self.cc
   DEPS ssi::balancer ssi::base ssi::checkpoint ssi::fs ssi::migration ssi::process ssi::proto
        ssi::supervisor ssi::remote ssi::job ssi::web)

@@ -59,7 +59,7 @@ Status Daemon::Start() {
                                                [](const std::string&) {});
   Peers::Hooks peer_hooks;
   peer_hooks.load = [this] {
-    return ToldLoad();
+    return AdvertisedLoad();
   };
   peer_hooks.on_request = [this](const wire::Request& request,
                                  const Respond& respond) {
@@ -148,7 +148,7 @@ Status Daemon::StartDiscovery() {
 }
 
 // Returns the load as advertised to other nodes.
-wire::NodeLoad Daemon::ToldLoad() const {
+wire::NodeLoad Daemon::AdvertisedLoad() const {
   auto load = Load();
   if ((load.switches() & balancer::kQuiet) != 0) {
     auto switches = load.switches();
@@ -178,7 +178,7 @@ wire::NodesResponse Daemon::Nodes() {
 }
 
 bool Daemon::HasJobs() const {
-  return adoptions_->Cares() || !control_->jobs().empty();
+  return adoptions_->NeedsBalancing() || !control_->jobs().empty();
 }
 
 void Daemon::StartHosting() {
@@ -343,15 +343,15 @@ void Daemon::OnSignal(const signalfd_siginfo& info) {
       if (!first_sigterm_ || clock_.Monotonic() - *first_sigterm_ >
                                  std::chrono::milliseconds(500)) {
         first_sigterm_ = clock_.Monotonic();
-        OnEndSignal();
+        OnTerminationSignal();
       }
       return;
     default:
-      OnEndSignal();
+      OnTerminationSignal();
   }
 }
 
-void Daemon::OnEndSignal() {
+void Daemon::OnTerminationSignal() {
   if (steering_->leaving()) {
     spdlog::warn("told to end a second time: at once");
     loop_.stop();

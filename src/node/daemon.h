@@ -33,7 +33,7 @@
 #include "node/membership/discovery.h"
 #include "node/membership/peers.h"
 #include "node/options.h"
-#include "node/repeats.h"
+#include "node/log_deduplicator.h"
 #include "proto/greeting.h"
 #include "proto/key.h"
 #include "proto/listen.h"
@@ -76,13 +76,13 @@ class Daemon {
   [[nodiscard]] std::string AddressForJob(std::int32_t pid) const;
   void AskToMove(wire::Request request, Respond respond);
   // Opens a session for a process or a job that migrates to this node.
-  wire::Response OpenHere(const wire::OpenSession& open);
+  wire::Response OpenLocalSession(const wire::OpenSession& open);
   [[nodiscard]] Result<wire::SessionOpened> OpenForJob(
       const wire::OpenSession& open) const;
   wire::Response OpenFiles();
   void OnJobEnded(const std::string& job);
   [[nodiscard]] wire::NodeLoad Load() const;
-  [[nodiscard]] wire::NodeLoad ToldLoad() const;
+  [[nodiscard]] wire::NodeLoad AdvertisedLoad() const;
   wire::NodesResponse Nodes();
   // Returns whether the balancer has processes to manage.
   [[nodiscard]] bool HasJobs() const;
@@ -95,7 +95,7 @@ class Daemon {
   void StartSteering();
   void StartEndingSoon();
   void OnSignal(const signalfd_siginfo& info);
-  void OnEndSignal();
+  void OnTerminationSignal();
   void Leave(const wire::LeaveRequest& request, Respond respond);
 
   Loop& loop_;
@@ -128,7 +128,7 @@ class Daemon {
   BatchList batches_;
   // For each job of this node, the nodes where it has or had guests.
   std::map<std::string, std::set<std::string>> hosts_of_;
-  Repeats repeats_;
+  LogDeduplicator repeats_;
 };
 
 // The main function of ssid after option parsing: loads the key, daemonizes

@@ -276,7 +276,7 @@ void Daemon::OnPeerRequest(const wire::Request& request,
     return;
   }
   if (request.has_open_session()) {
-    respond(OpenHere(request.open_session()));
+    respond(OpenLocalSession(request.open_session()));
   } else if (ClusterRequests::MayComeFromPeers(request)) {
     wire::Request here = request;
     here.set_at(options_.name);

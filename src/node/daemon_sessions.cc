@@ -61,7 +61,7 @@ void Daemon::OnGreeted(proto::Greeted greeted) {
 
 // ---- sessions ---------------------------------------------------------------
 
-wire::Response Daemon::OpenHere(const wire::OpenSession& open) {
+wire::Response Daemon::OpenLocalSession(const wire::OpenSession& open) {
   auto opened = open.whole() ? OpenForJob(open) : guests_->Open(open);
   wire::Response response;
   if (opened) {

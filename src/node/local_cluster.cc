@@ -62,13 +62,13 @@ std::uint64_t StartTime(pid_t pid) {
 }
 
 // The listed pids get killed, so no other user must be able to write the list.
-Result<std::string> ReadOwn(const std::string& directory) {
+Result<std::string> ReadTrustedList(const std::string& directory) {
   SSI_TRY(CheckPrivateDir(directory));
   return ReadFile(ListPath(directory));
 }
 
 Result<std::vector<Entry>> ReadList(const std::string& directory) {
-  auto text = ReadOwn(directory);
+  auto text = ReadTrustedList(directory);
   if (!text) {
     return Fail(ErrorCode::kGone,
                 "no local cluster is up (ssictl local up starts one)");
@@ -85,9 +85,9 @@ Result<std::vector<Entry>> ReadList(const std::string& directory) {
 
 // Tries all runtime directories: the cluster may have been started in a login
 // session while this process is a cron job.
-std::string DirectoryThatIsUp() {
+std::string FindClusterDirectory() {
   for (const auto& dir : RuntimeDirs()) {
-    if (ReadOwn(dir + "/local")) {
+    if (ReadTrustedList(dir + "/local")) {
       return dir + "/local";
     }
   }
@@ -340,7 +340,7 @@ Status WaitUntilJoined(const std::vector<Entry>& entries) {
               Directory());
 }
 
-void EndNodes(const std::vector<Entry>& entries) {
+void TerminateNodes(const std::vector<Entry>& entries) {
   for (int signal : {SIGTERM, SIGTERM, SIGKILL}) {
     for (const auto& entry : entries) {
       if (Runs(entry)) {
@@ -410,7 +410,7 @@ Result<std::vector<LocalNode>> LocalUp(const LocalOptions& options) {
     status = WaitUntilJoined(entries);
   }
   if (!status) {
-    EndNodes(entries);
+    TerminateNodes(entries);
     ::unlink(ListPath(Directory()).c_str());
     return std::unexpected(status.error());
   }
@@ -423,9 +423,9 @@ Result<std::vector<LocalNode>> LocalUp(const LocalOptions& options) {
 }
 
 Status LocalDown() {
-  std::string directory = DirectoryThatIsUp();
+  std::string directory = FindClusterDirectory();
   SSI_ASSIGN(auto entries, ReadList(directory));
-  EndNodes(entries);
+  TerminateNodes(entries);
   // A killed daemon leaves its socket behind.
   for (const auto& entry : entries) {
     ::unlink(entry.node.control.c_str());
@@ -435,7 +435,7 @@ Status LocalDown() {
 }
 
 Result<std::vector<LocalNode>> LocalStatus() {
-  SSI_ASSIGN(auto entries, ReadList(DirectoryThatIsUp()));
+  SSI_ASSIGN(auto entries, ReadList(FindClusterDirectory()));
   std::vector<LocalNode> nodes;
   for (const auto& entry : entries) {
     nodes.push_back(entry.node);

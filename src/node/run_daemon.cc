@@ -26,7 +26,7 @@ namespace {
 // Forks. The parent waits until the child is ready or fails, and exits
 // accordingly. Returns, in the child only, the pipe on which to report
 // readiness.
-UniqueFd GoIntoBackground() {
+UniqueFd Daemonize() {
   std::array<int, 2> fds{};
   if (::pipe2(fds.data(), O_CLOEXEC) != 0) {
     return UniqueFd();
@@ -139,7 +139,7 @@ int RunDaemon(DaemonOptions options) {
       spdlog::error("{}", status.error().message);
       return 1;
     }
-    background = GoIntoBackground();
+    background = Daemonize();
   }
   // An inherited SIG_IGN would discard the exit statuses of children.
   (void)::signal(SIGCHLD, SIG_DFL);

@@ -12,7 +12,7 @@
 
 #include "job/whole/open_host.h"
 #include "job/stats.h"
-#include "node/adopting/employer.h"
+#include "node/adopting/process_origin.h"
 #include "node/control/job_requests.h"
 #include "process/procfs/threads.h"
 #include "stand_in/movable.h"
@@ -24,10 +24,10 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr Nanos kLookForStrangers = 1s;
-constexpr Nanos kLookForAlmost = 200ms;  // while a process is about to qualify
+constexpr Nanos kAdoptionScanInterval = 1s;
+constexpr Nanos kFastAdoptionScanInterval = 200ms;  // while a process is about to qualify
 // Retry interval for a CPU-bound process that cannot be adopted at present.
-constexpr Nanos kPassOver = 10s;
+constexpr Nanos kAdoptionRetryInterval = 10s;
 
 wire::Response ProcessStays(const std::string& node, const std::string& why) {
   wire::Response response = StaysWhereItIs(node, why, EBUSY);
@@ -43,7 +43,7 @@ Adoptions::Adoptions(Loop& loop, const Clock& clock, std::string node,
       node_(std::move(node)),
       jobs_(jobs),
       adopts_(std::move(adopts)),
-      adopters_(loop),
+      launcher_(loop),
       timer_(loop) {
   timer_.Start(Nanos(0), [this] { Look(); });
 }
@@ -60,10 +60,10 @@ void Adoptions::Look() {
   }
   std::erase_if(known_,
                 [](const auto& one) { return !one.second.process.Lives(); });
-  std::erase_if(asked_why_, [this](pid_t pid) {
-    return !adopters_.IsStarting(pid) && jobs_.JobOf(pid).empty();
+  std::erase_if(query_only_, [this](pid_t pid) {
+    return !launcher_.IsStarting(pid) && jobs_.JobOf(pid).empty();
   });
-  std::erase_if(families_, [this, adopts](const auto& one) {
+  std::erase_if(adopted_trees_, [this, adopts](const auto& one) {
     const auto& [pid, family] = one;
     if (!family.head.Lives()) {
       return true;
@@ -80,26 +80,26 @@ void Adoptions::Look() {
 Nanos Adoptions::AdoptByRule() {
   constexpr Nanos kAdoptionThreshold = balancer::CpuCredit::kAdoptionThreshold;
   const Nanos now = clock_.Boot();
-  std::erase_if(passed_over_, [now](auto one) { return one.second <= now; });
-  Nanos next = kLookForStrangers;
+  std::erase_if(skipped_until_, [now](auto one) { return one.second <= now; });
+  Nanos next = kAdoptionScanInterval;
   expects_ = false;
   for (pid_t pid : cpu_credit_.With(kAdoptionThreshold / 2)) {
-    if (passed_over_.contains(pid) || HeadOf(pid) != 0 ||
-        EmployerOf(pid).kind != Employer::Kind::kOwner) {
+    if (skipped_until_.contains(pid) || HeadOf(pid) != 0 ||
+        ClassifyProcess(pid).kind != ProcessOrigin::Kind::kOwner) {
       continue;
     }
     const Nanos missing = kAdoptionThreshold - cpu_credit_.CreditOf(pid);
     if (missing > Nanos(0)) {
       expects_ = true;
-      next = std::clamp(missing, kLookForAlmost, next);
+      next = std::clamp(missing, kFastAdoptionScanInterval, next);
       continue;
     }
-    auto why = WhyLeftAlone(pid);
+    auto why = WhyNotAutoMigrated(pid);
     why =
         why ? why : WhyNotMovable(HostPid{pid}, BaselineOfThisProcess(), false);
     if (why || pid == 1) {
       spdlog::debug("process {} is not adopted: {}", pid, why.value_or("init"));
-      passed_over_[pid] = now + kPassOver;
+      skipped_until_[pid] = now + kAdoptionRetryInterval;
     } else {
       Adopt(pid, By::kRule);
     }
@@ -110,36 +110,36 @@ Nanos Adoptions::AdoptByRule() {
 void Adoptions::Adopt(pid_t pid, By by) {
   const pid_t head = HeadOf(pid);
   if (head == pid) {
-    families_.at(pid).by = by;
-  } else if (head == 0 || families_.at(head).by == By::kRule) {
+    adopted_trees_.at(pid).by = by;
+  } else if (head == 0 || adopted_trees_.at(head).by == By::kRule) {
     spdlog::info("process {} ({}) is adopted", pid, CommandOf(pid));
-    families_.emplace(
-        pid, Family{OneProcess(pid), by, fmt::format("{:016x}", RandomId())});
+    adopted_trees_.emplace(
+        pid, AdoptedTree{OneProcess(pid), by, fmt::format("{:016x}", RandomId())});
   }
 }
 
 pid_t Adoptions::HeadOf(pid_t pid) const {
-  if (families_.empty()) {
+  if (adopted_trees_.empty()) {
     return 0;
   }
   std::vector<pid_t> all;
-  for (const auto& [head, family] : families_) {
+  for (const auto& [head, family] : adopted_trees_) {
     all.push_back(head);
   }
-  const pid_t head = EmployerOf(pid, all).head;
-  return families_.contains(head) ? head : 0;
+  const pid_t head = ClassifyProcess(pid, all).head;
+  return adopted_trees_.contains(head) ? head : 0;
 }
 
 std::map<std::string, pid_t> Adoptions::heads() const {
   std::map<std::string, pid_t> heads;
-  for (const auto& [head, family] : families_) {
+  for (const auto& [head, family] : adopted_trees_) {
     heads[family.id] = head;
   }
   return heads;
 }
 
 std::string Adoptions::OnRegister(const wire::RegisterJob& job) {
-  if (!adopters_.IsStarting(job.front())) {
+  if (!launcher_.IsStarting(job.front())) {
     Adopt(job.front(), By::kPerson);  // by an earlier daemon
     return "";
   }
@@ -149,13 +149,13 @@ std::string Adoptions::OnRegister(const wire::RegisterJob& job) {
              : "";
 }
 
-AdoptedPast& Adoptions::PastOf(pid_t pid) {
+AdoptionHistory& Adoptions::HistoryOf(pid_t pid) {
   return known_.try_emplace(pid, Known{OneProcess(pid)}).first->second.past;
 }
 
 void Adoptions::OnParting(const wire::Parting& parting) {
   for (const auto& past : parting.processes()) {
-    PastOf(past.process().pid()).Add(past);
+    HistoryOf(past.process().pid()).Add(past);
   }
 }
 
@@ -164,7 +164,7 @@ void Adoptions::OnParting(const wire::Parting& parting) {
 std::optional<wire::Response> Adoptions::Refuse(
     pid_t pid, const wire::Request& request) const {
   const auto* job = jobs_.RegistrationOf(jobs_.JobOf(pid));
-  if ((job != nullptr && !asked_why_.contains(job->front())) ||
+  if ((job != nullptr && !query_only_.contains(job->front())) ||
       HeadOf(pid) != 0 ||
       (known_.contains(pid) && known_.at(pid).process.Lives())) {
     return std::nullopt;
@@ -185,39 +185,39 @@ std::optional<wire::Response> Adoptions::Refuse(
                          EPERM);
   }
   // Refuse ssi's own processes, guests, and the jobs of other daemons.
-  return EmployerOf(pid).kind == Employer::Kind::kOwner
+  return ClassifyProcess(pid).kind == ProcessOrigin::Kind::kOwner
              ? std::nullopt
              : std::optional(NoSuchProcess(pid));
 }
 
-bool Adoptions::GoesAway(const wire::Request& request) const {
+bool Adoptions::TargetsRemoteNode(const wire::Request& request) const {
   return !request.move().node().empty() && request.move().node() != node_;
 }
 
 // Records the user's instructions for a process, which outlast its supervisor.
-void Adoptions::NoteWish(pid_t pid, const wire::Request& request) {
+void Adoptions::RecordUserIntent(pid_t pid, const wire::Request& request) {
   const auto* job = jobs_.RegistrationOf(jobs_.JobOf(pid));
-  if (GoesAway(request)) {
-    asked_why_.erase(job != nullptr ? job->front() : pid);
+  if (TargetsRemoteNode(request)) {
+    query_only_.erase(job != nullptr ? job->front() : pid);
   } else if (job == nullptr && HeadOf(pid) == 0) {
-    asked_why_.insert(pid);
+    query_only_.insert(pid);
   }
   if (request.has_steer()) {
-    PastOf(pid).SetLocked(request.steer().locked());
+    HistoryOf(pid).SetLocked(request.steer().locked());
     if (!request.steer().locked()) {
       Adopt(pid, By::kPerson);
     }
   } else if (request.has_move() && request.move().next_program_of() == 0 &&
              request.move().asker() == wire::MoveRequest::PERSON) {
-    PastOf(pid).SetLocked(true);
+    HistoryOf(pid).SetLocked(true);
   }
 }
 
 std::optional<std::string> Adoptions::WhyBalancerMayNot(pid_t pid) const {
-  const auto family = families_.find(pid);
-  return family != families_.end() && family->second.by == By::kPerson
+  const auto family = adopted_trees_.find(pid);
+  return family != adopted_trees_.end() && family->second.by == By::kPerson
              ? std::nullopt
-             : WhyLeftAlone(pid);
+             : WhyNotAutoMigrated(pid);
 }
 
 wire::Response Adoptions::AnswerAtHome(pid_t pid,
@@ -245,8 +245,8 @@ void Adoptions::Ask(pid_t pid, const wire::Request& request,
     respond(ErrorResponse(fmt::format("process {}: {}", pid, *why), EPERM));
     return;
   }
-  NoteWish(pid, request);
-  const bool by_balancer = GoesAway(request) && request.move().asker() ==
+  RecordUserIntent(pid, request);
+  const bool by_balancer = TargetsRemoteNode(request) && request.move().asker() ==
                                                     wire::MoveRequest::BALANCER;
   if (auto why = by_balancer ? WhyBalancerMayNot(pid) : std::nullopt) {
     respond(ProcessStays(request.move().node(), *why));
@@ -274,10 +274,10 @@ void Adoptions::Ask(pid_t pid, const wire::Request& request,
           OnAnswer(pid, request, *response);
           respond(*std::move(response));
         });
-  } else if (GoesAway(request) || request.has_why() ||
+  } else if (TargetsRemoteNode(request) || request.has_why() ||
              request.has_checkpoint()) {
     const pid_t head = HeadOf(pid);
-    adopters_.Start(head != 0 ? head : pid, again);
+    launcher_.Start(head != 0 ? head : pid, again);
   } else {
     respond(AnswerAtHome(pid, request));
   }
@@ -329,9 +329,9 @@ void Adoptions::Complete(const wire::ProcessesRequest& wanted,
     }
   }
   auto is_anothers = [this](pid_t pid) {
-    return families_.contains(pid) || IsOurs(pid);
+    return adopted_trees_.contains(pid) || IsOurs(pid);
   };
-  for (const auto& [head, family] : families_) {
+  for (const auto& [head, family] : adopted_trees_) {
     if (of_jobs.contains(head) || !family.head.Lives()) {
       continue;
     }

@@ -18,9 +18,9 @@
 #include "base/clock.h"
 #include "base/loop.h"
 #include "job/processes.h"
-#include "node/adopting/adopted_past.h"
-#include "node/adopting/adopters.h"
-#include "node/adopting/strangers.h"
+#include "node/adopting/adoption_history.h"
+#include "node/adopting/supervisor_launcher.h"
+#include "node/adopting/active_processes.h"
 #include "node/control/control_server.h"
 #include "proto/control.pb.h"
 
@@ -64,18 +64,18 @@ class Adoptions {
   [[nodiscard]] std::map<std::string, pid_t> heads() const;
   // Returns whether a process is adopted or soon will be, so that the balancer
   // needs the nodes' loads.
-  [[nodiscard]] bool Cares() const { return !families_.empty() || expects_; }
+  [[nodiscard]] bool NeedsBalancing() const { return !adopted_trees_.empty() || expects_; }
 
  private:
   enum class By : std::uint8_t { kPerson, kRule };
-  struct Family {
+  struct AdoptedTree {
     OneProcess head;
     By by;
     std::string id;
   };
   struct Known {
     OneProcess process;
-    AdoptedPast past{};
+    AdoptionHistory past{};
   };
 
   void Look();
@@ -84,9 +84,9 @@ class Adoptions {
   void Adopt(pid_t pid, By by);
   // Returns the root of the adopted tree that contains `pid`, or 0.
   [[nodiscard]] pid_t HeadOf(pid_t pid) const;
-  AdoptedPast& PastOf(pid_t pid);
-  void NoteWish(pid_t pid, const wire::Request& request);
-  [[nodiscard]] bool GoesAway(const wire::Request& request) const;
+  AdoptionHistory& HistoryOf(pid_t pid);
+  void RecordUserIntent(pid_t pid, const wire::Request& request);
+  [[nodiscard]] bool TargetsRemoteNode(const wire::Request& request) const;
   [[nodiscard]] std::optional<std::string> WhyBalancerMayNot(pid_t pid) const;
   [[nodiscard]] wire::Response AnswerAtHome(pid_t pid,
                                             const wire::Request& request) const;
@@ -98,15 +98,15 @@ class Adoptions {
   std::string node_;
   ControlServer& jobs_;
   std::function<bool()> adopts_;
-  Adopters adopters_;
-  std::map<pid_t, Family> families_;  // by root pid
+  SupervisorLauncher launcher_;
+  std::map<pid_t, AdoptedTree> adopted_trees_;  // by root pid
   std::map<pid_t, Known> known_;
   // Processes that have a supervisor only to answer a query, which does not
   // adopt them.
-  std::set<pid_t> asked_why_;
+  std::set<pid_t> query_only_;
   ActiveProcesses active_;
   balancer::CpuCredit cpu_credit_;
-  std::map<pid_t, Nanos> passed_over_;  // skipped until this time
+  std::map<pid_t, Nanos> skipped_until_;  // skipped until this time
   bool expects_ = false;
   Timer timer_;
 };

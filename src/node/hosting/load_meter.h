@@ -26,7 +26,7 @@ class LoadMeter {
 
   // Call about twice a second. `closely` enables the thread scan, without which
   // the owner's load is unknown. `heads` are the roots of this node's jobs
-  // (employer.h).
+  // (process_origin.h).
   void Look(Nanos now, bool closely, const std::vector<pid_t>& heads);
   [[nodiscard]] double runnable() const { return runnable_; }
   // The owner's part of the load over the last two seconds: all threads except

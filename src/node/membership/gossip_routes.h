@@ -14,7 +14,7 @@
 #include "base/clock.h"
 #include "base/loop.h"
 #include "node/membership/gossip_wire.h"
-#include "node/repeats.h"
+#include "node/log_deduplicator.h"
 #include "proto/datagram.h"
 #include "proto/datagram_socket.h"
 #include "proto/key.h"
@@ -79,7 +79,7 @@ class GossipRoutes {
   std::map<balancer::NodeId, Route> routes_;
   balancer::NodeId answering_{};  // sender during OnLinkMessage()
   Counts dropped_{};
-  Repeats repeats_;
+  LogDeduplicator repeats_;
 };
 
 const char* NameOf(proto::DatagramFault fault);

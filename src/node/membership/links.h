@@ -15,7 +15,7 @@
 #include "base/clock.h"
 #include "base/loop.h"
 #include "base/result.h"
-#include "node/repeats.h"
+#include "node/log_deduplicator.h"
 #include "proto/channel.h"
 #include "proto/connect.h"
 #include "proto/control.pb.h"
@@ -104,7 +104,7 @@ class Links {
   };
   std::map<std::uint64_t, Waiting> waiting_;
   std::uint64_t next_id_ = 1;
-  Repeats repeats_;
+  LogDeduplicator repeats_;
 };
 
 }  // namespace ssi

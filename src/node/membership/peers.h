@@ -19,7 +19,7 @@
 #include "node/membership/event_log.h"
 #include "node/membership/gossip_routes.h"
 #include "node/membership/links.h"
-#include "node/repeats.h"
+#include "node/log_deduplicator.h"
 #include "proto/control.pb.h"
 #include "proto/greeting.h"
 #include "proto/key.h"
@@ -143,7 +143,7 @@ class Peers {
   std::uint64_t own_past_ = 0;     // incarnations up to this were our own
   std::string gone_from_;          // address where no namesake was found
   Nanos exchanged_{};              // last sync with an unknown sender
-  Repeats repeats_;
+  LogDeduplicator repeats_;
   Timer timer_;
   Timer tick_;
 };

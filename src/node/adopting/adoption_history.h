@@ -1,14 +1,14 @@
 // Accumulates the history and statistics of an adopted process across its
 // successive home supervisors, each of which knows only its own lifetime.
 // Adoptions keeps one per process.
-#ifndef SSI_NODE_ADOPTING_ADOPTED_PAST_H_
-#define SSI_NODE_ADOPTING_ADOPTED_PAST_H_
+#ifndef SSI_NODE_ADOPTING_ADOPTION_HISTORY_H_
+#define SSI_NODE_ADOPTING_ADOPTION_HISTORY_H_
 
 #include "proto/control.pb.h"
 
 namespace ssi {
 
-class AdoptedPast {
+class AdoptionHistory {
  public:
   // Adds the final report of an exiting supervisor.
   void Add(wire::WhyResponse parting);
@@ -25,4 +25,4 @@ class AdoptedPast {
 
 }  // namespace ssi
 
-#endif  // SSI_NODE_ADOPTING_ADOPTED_PAST_H_
+#endif  // SSI_NODE_ADOPTING_ADOPTION_HISTORY_H_

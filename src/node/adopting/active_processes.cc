@@ -1,4 +1,4 @@
-#include "node/adopting/strangers.h"
+#include "node/adopting/active_processes.h"
 
 #include <fcntl.h>
 #include <signal.h>
@@ -34,14 +34,14 @@ int OpenProcDirectory(const std::string& path) {
 }
 
 // A shell with job control ignores SIGTTOU in order to hand over its terminal.
-bool ControlsJobs(pid_t pid, const StatFields& stat) {
+bool IsJobControlShell(pid_t pid, const StatFields& stat) {
   const auto ignored = stat.Unsigned(kStatIgnored).value_or(0);
   return stat.Number(kStatTerminal) != 0 && stat.Number(kStatGroup) == pid &&
          (ignored & (1U << (SIGTTOU - 1))) != 0;
 }
 
 // Returns whether the process is in the foreground of a noncanonical terminal.
-bool TakesKeys(pid_t pid, const StatFields& stat) {
+bool ReadsRawTerminal(pid_t pid, const StatFields& stat) {
   const std::string input = fmt::format("/proc/{}/fd/0", pid);
   struct stat info {};
   if (stat.Number(kStatGroup) != stat.Number(kStatForeground) ||
@@ -57,7 +57,7 @@ bool TakesKeys(pid_t pid, const StatFields& stat) {
 
 // Detects pty masters, as held by tmux, screen, sshd and terminal emulators.
 // Compares paths, because stat(2) could block on a file server.
-bool MakesTerminals(pid_t pid) {
+bool HoldsPtyMaster(pid_t pid) {
   bool found = false;
   ForEachNumericEntry(OpenProcDirectory(fmt::format("/proc/{}/fd", pid)),
              [&found](int directory, int number) {
@@ -97,7 +97,7 @@ std::vector<balancer::CpuCredit::Sample> ActiveProcesses::Look() {
   return samples;
 }
 
-std::optional<std::string> WhyLeftAlone(pid_t pid) {
+std::optional<std::string> WhyNotAutoMigrated(pid_t pid) {
   const auto stat = StatFields::ReadThread(HostPid{pid});
   if (!stat) {
     return "it has ended";
@@ -105,13 +105,13 @@ std::optional<std::string> WhyLeftAlone(pid_t pid) {
   if (IsKeptHome(pid)) {
     return "it was started by ssirun --home";
   }
-  if (ControlsJobs(pid, *stat)) {
+  if (IsJobControlShell(pid, *stat)) {
     return "it is an interactive shell";
   }
-  if (TakesKeys(pid, *stat)) {
+  if (ReadsRawTerminal(pid, *stat)) {
     return "it reads the keys of a terminal";
   }
-  if (MakesTerminals(pid)) {
+  if (HoldsPtyMaster(pid)) {
     return "it serves terminals";
   }
   return std::nullopt;

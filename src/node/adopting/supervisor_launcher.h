@@ -1,7 +1,7 @@
 // Spawns the home supervisors of adopted processes (job/adoption/adopting.h)
 // and waits for them to register. Used by Adoptions.
-#ifndef SSI_NODE_ADOPTING_ADOPTERS_H_
-#define SSI_NODE_ADOPTING_ADOPTERS_H_
+#ifndef SSI_NODE_ADOPTING_SUPERVISOR_LAUNCHER_H_
+#define SSI_NODE_ADOPTING_SUPERVISOR_LAUNCHER_H_
 
 #include <sys/types.h>
 
@@ -22,11 +22,11 @@ namespace ssi {
 //
 // Owner:   Adoptions.
 // Threads: event loop thread only.
-class Adopters {
+class SupervisorLauncher {
  public:
   using OnStarted = std::function<void(const Status&)>;
 
-  explicit Adopters(Loop& loop) : loop_(loop) {}
+  explicit SupervisorLauncher(Loop& loop) : loop_(loop) {}
 
   // Calls `then` once the supervisor has registered or reported an error.
   void Start(pid_t head, OnStarted then);
@@ -41,7 +41,7 @@ class Adopters {
     std::vector<OnStarted> waiting;
   };
   Status Spawn(pid_t head);
-  void OnWords(pid_t head);
+  void OnStderr(pid_t head);
 
   Loop& loop_;
   std::map<pid_t, Starting> starting_;
@@ -49,4 +49,4 @@ class Adopters {
 
 }  // namespace ssi
 
-#endif  // SSI_NODE_ADOPTING_ADOPTERS_H_
+#endif  // SSI_NODE_ADOPTING_SUPERVISOR_LAUNCHER_H_

@@ -1,7 +1,7 @@
 // Scans /proc for this user's active processes and recognizes interactive ones.
 // Adoptions uses it to find candidates for automatic adoption.
-#ifndef SSI_NODE_ADOPTING_STRANGERS_H_
-#define SSI_NODE_ADOPTING_STRANGERS_H_
+#ifndef SSI_NODE_ADOPTING_ACTIVE_PROCESSES_H_
+#define SSI_NODE_ADOPTING_ACTIVE_PROCESSES_H_
 
 #include <sys/types.h>
 
@@ -32,8 +32,8 @@ class ActiveProcesses {
 // of an interactive program would feel the network latency at every keystroke.
 // Such programs are recognized by their use of the terminal, not by name, since
 // a shell script may be CPU-bound.
-std::optional<std::string> WhyLeftAlone(pid_t pid);
+std::optional<std::string> WhyNotAutoMigrated(pid_t pid);
 
 }  // namespace ssi
 
-#endif  // SSI_NODE_ADOPTING_STRANGERS_H_
+#endif  // SSI_NODE_ADOPTING_ACTIVE_PROCESSES_H_

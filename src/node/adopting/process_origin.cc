@@ -1,4 +1,4 @@
-#include "node/adopting/employer.h"
+#include "node/adopting/process_origin.h"
 
 #include <signal.h>
 
@@ -10,8 +10,8 @@
 
 namespace ssi {
 
-Employer EmployerOf(pid_t pid, const std::vector<pid_t>& heads) {
-  using Kind = Employer::Kind;
+ProcessOrigin ClassifyProcess(pid_t pid, const std::vector<pid_t>& heads) {
+  using Kind = ProcessOrigin::Kind;
   constexpr int kDeepest = 1000;
   constexpr std::uint64_t kKernelThread = 0x0020'0000;  // PF_KTHREAD
   for (int i = 0; i < kDeepest && pid > 1; ++i) {

@@ -1,4 +1,4 @@
-#include "node/adopting/adopted_past.h"
+#include "node/adopting/adoption_history.h"
 
 #include <algorithm>
 #include <utility>
@@ -20,12 +20,12 @@ void PutBefore(Items older, Items& newer, int most) {
 
 }  // namespace
 
-void AdoptedPast::Add(wire::WhyResponse parting) {
+void AdoptionHistory::Add(wire::WhyResponse parting) {
   AddTo(parting);
   all_ = std::move(parting);
 }
 
-void AdoptedPast::AddTo(wire::ProcessStatus& process) const {
+void AdoptionHistory::AddTo(wire::ProcessStatus& process) const {
   const wire::ProcessStatus& past = all_.process();
   process.set_steered(process.steered() || past.steered());
   process.set_hops(process.hops() + past.hops());
@@ -41,7 +41,7 @@ void AdoptedPast::AddTo(wire::ProcessStatus& process) const {
   }
 }
 
-void AdoptedPast::AddTo(wire::WhyResponse& why) const {
+void AdoptionHistory::AddTo(wire::WhyResponse& why) const {
   AddTo(*why.mutable_process());
   PutBefore(all_.history(), *why.mutable_history(), kMostPastLines);
 }

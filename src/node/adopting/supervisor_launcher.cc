@@ -1,4 +1,4 @@
-#include "node/adopting/adopters.h"
+#include "node/adopting/supervisor_launcher.h"
 
 #include <fcntl.h>
 #include <unistd.h>
@@ -14,7 +14,7 @@
 
 namespace ssi {
 
-void Adopters::Start(pid_t head, OnStarted then) {
+void SupervisorLauncher::Start(pid_t head, OnStarted then) {
   if (auto spawned = IsStarting(head) ? Status() : Spawn(head); !spawned) {
     then(spawned);
     return;
@@ -22,7 +22,7 @@ void Adopters::Start(pid_t head, OnStarted then) {
   starting_.at(head).waiting.push_back(std::move(then));
 }
 
-Status Adopters::Spawn(pid_t head) {
+Status SupervisorLauncher::Spawn(pid_t head) {
   SSI_ASSIGN(UniqueFd null, Open("/dev/null", O_RDWR));
   SSI_ASSIGN(Pipe words, MakePipe());
   SSI_TRY(SetNonBlocking(words.out.get(), true));
@@ -34,11 +34,11 @@ Status Adopters::Spawn(pid_t head) {
   Starting& starting = starting_[head];
   starting.words = std::move(words.out);
   starting.watch = std::make_unique<ReadWatch>(loop_, starting.words.get(),
-                                               [this, head] { OnWords(head); });
+                                               [this, head] { OnStderr(head); });
   return {};
 }
 
-void Adopters::OnWords(pid_t head) {
+void SupervisorLauncher::OnStderr(pid_t head) {
   std::array<char, 1024> bytes{};
   const ssize_t size =
       ::read(starting_.at(head).words.get(), bytes.data(), bytes.size() - 1);

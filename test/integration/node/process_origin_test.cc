@@ -1,4 +1,4 @@
-#include "node/adopting/employer.h"
+#include "node/adopting/process_origin.h"
 
 #include <sched.h>
 #include <sys/mount.h>
@@ -32,12 +32,12 @@ TEST_CASE("a process whose ancestors are hidden belongs to its owner") {
     if (!BecomeUserUnderHidepid() || StateOf(::getppid()) != '-') {
       ::_exit(2);
     }
-    ::_exit(EmployerOf(::getpid()).kind == Employer::Kind::kOwner ? 0 : 1);
+    ::_exit(ClassifyProcess(::getpid()).kind == ProcessOrigin::Kind::kOwner ? 0 : 1);
   }
   int status = 0;
   REQUIRE(::waitpid(child, &status, 0) == child);
   CHECK(Describe(status) == "exit 0");
-  CHECK(EmployerOf(child).kind == Employer::Kind::kSsi);  // it has ended
+  CHECK(ClassifyProcess(child).kind == ProcessOrigin::Kind::kSsi);  // it has ended
 }
 
 }  // namespace

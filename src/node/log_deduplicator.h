@@ -1,7 +1,7 @@
 // Suppresses repeated log messages, so that an error that recurs every second
 // is logged once. Used by the daemon and its membership code.
-#ifndef SSI_NODE_REPEATS_H_
-#define SSI_NODE_REPEATS_H_
+#ifndef SSI_NODE_LOG_DEDUPLICATOR_H_
+#define SSI_NODE_LOG_DEDUPLICATOR_H_
 
 #include <algorithm>
 #include <deque>
@@ -9,7 +9,7 @@
 
 namespace ssi {
 
-class Repeats {
+class LogDeduplicator {
  public:
   // Returns false if `text` is one of the last few distinct messages.
   bool IsNew(const std::string& text) {
@@ -31,4 +31,4 @@ class Repeats {
 
 }  // namespace ssi
 
-#endif  // SSI_NODE_REPEATS_H_
+#endif  // SSI_NODE_LOG_DEDUPLICATOR_H_
