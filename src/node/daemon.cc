@@ -26,7 +26,7 @@ Daemon::Daemon(Loop& loop, DaemonOptions options, proto::Key key)
     : loop_(loop),
       options_(std::move(options)),
       key_(std::move(key)),
-      home_share_(options_.cpus, options_.home_cpus),
+      home_affinity_(options_.cpus, options_.home_cpus),
       moves_(options_.name),
       batches_(options_.name) {}
 
@@ -116,7 +116,7 @@ Status Daemon::Start() {
 // configured.
 Status Daemon::StartWeb() {
   if (!options_.log_moves.empty()) {
-    SSI_ASSIGN(move_lines_, MoveLines::Open(options_.log_moves));
+    SSI_ASSIGN(migration_log_file_, MigrationLogFile::Open(options_.log_moves));
   }
   web_ = std::make_unique<web::Server>(
       loop_, clock_,
@@ -262,7 +262,7 @@ void Daemon::StartBalancing() {
   SetProcessHooks(hooks);
   hooks.processes = [this, list = hooks.processes](Respond respond) {
     list([this, respond = std::move(respond)](wire::Response response) {
-      home_share_.Look(response.processes());
+      home_affinity_.Look(response.processes());
       respond(std::move(response));
     });
   };

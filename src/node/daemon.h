@@ -17,9 +17,9 @@
 #include "base/result.h"
 #include "node/adopting/adoptions.h"
 #include "node/balancing/balancing.h"
-#include "node/balancing/home_share.h"
-#include "node/balancing/move_lines.h"
-#include "node/balancing/move_log.h"
+#include "node/balancing/home_affinity.h"
+#include "node/balancing/migration_log_file.h"
+#include "node/balancing/migration_log.h"
 #include "node/control/batch_list.h"
 #include "node/control/cluster_requests.h"
 #include "node/control/control_server.h"
@@ -122,9 +122,9 @@ class Daemon {
   std::unique_ptr<Balancing> balancing_;
   std::unique_ptr<ClusterRequests> cluster_;
   std::unique_ptr<web::Server> web_;
-  HomeShare home_share_;
-  MoveLog moves_;
-  std::optional<MoveLines> move_lines_;
+  HomeAffinity home_affinity_;
+  MigrationLog moves_;
+  std::optional<MigrationLogFile> migration_log_file_;
   BatchList batches_;
   // For each job of this node, the nodes where it has or had guests.
   std::map<std::string, std::set<std::string>> hosts_of_;

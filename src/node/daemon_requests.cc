@@ -124,8 +124,8 @@ wire::Response Daemon::SendSignal(const wire::Request& request) const {
 
 void Daemon::OnMoveMade(const wire::MoveMade& made) {
   moves_.Add(made);
-  if (move_lines_) {
-    move_lines_->Add(made, options_.name, balancing_->ReasonOf(made.pid()));
+  if (migration_log_file_) {
+    migration_log_file_->Add(made, options_.name, balancing_->ReasonOf(made.pid()));
   }
   spdlog::debug("process {} ({}) {} {} -> {}: {}", made.pid(), made.command(),
                 made.hop().moved() ? "moved" : "has not moved",

@@ -32,7 +32,7 @@ struct LocalOptions {
   bool weak_sandbox = false;
   // CPUs to divide among the nodes, in this order, as if they were separate
   // machines. If empty, all allowed CPUs are divided, and programs at home may
-  // use all of them (home_share.h).
+  // use all of them (home_affinity.h).
   std::vector<unsigned> cpus;
   std::string ssid{};  // path; empty: next to this program
   // Additional ssid options for nodes 2 and up.

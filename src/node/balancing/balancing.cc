@@ -19,14 +19,14 @@ using namespace std::chrono_literals;
 
 constexpr Nanos kTick = 250ms;
 // Interval while a process has just started.
-constexpr Nanos kSoon = 150ms;
+constexpr Nanos kNewProcessTick = 150ms;
 // The same, if the node has also just become overloaded.
-constexpr Nanos kAtOnce = 30ms;
+constexpr Nanos kOverloadTick = 30ms;
 // Sampling uses at most a tenth of a CPU.
-constexpr int kPart = 10;
+constexpr int kTickBudgetFactor = 10;
 // Retry interval for bringing back a remote process that waits for home,
 // regardless of the backoff.
-constexpr Nanos kInsist = 1s;
+constexpr Nanos kReturnRetryInterval = 1s;
 
 }  // namespace
 
@@ -37,22 +37,22 @@ Balancing::Balancing(Loop& loop, const Clock& clock, Hooks hooks)
       meter_(clock, hooks_.shared),
       link_meter_(clock, costs_, {hooks_.nodes, hooks_.greet}),
       random_(RandomId()),
-      exec_placement_(loop, clock, BeginningHooks()),
-      crowd_(loop, clock, {hooks_.has_jobs, [this] {
+      exec_placement_(loop, clock, ExecPlacementHooks()),
+      overload_(loop, clock, {hooks_.has_jobs, [this] {
                              Tick();
                            }}) {}
 
-ExecPlacement::Hooks Balancing::BeginningHooks() {
+ExecPlacement::Hooks Balancing::ExecPlacementHooks() {
   ExecPlacement::Hooks hooks;
   hooks.shared = hooks_.shared;
   hooks.nodes = [this] {
     return ViewOpenNodes({});
   };
-  hooks.is_ours_alone = [this](const balancer::NodeView& node) {
+  hooks.hosts_only_our_jobs = [this](const balancer::NodeView& node) {
     return departures_.HostsOnlyOurJobs(node, clock_.Boot());
   };
-  hooks.is_newly_crowded = [this] {
-    return crowd_.IsNews();
+  hooks.is_newly_overloaded = [this] {
+    return overload_.IsNewlyOverloaded();
   };
   hooks.jobs = hooks_.heads;
   hooks.job = hooks_.job;
@@ -61,7 +61,7 @@ ExecPlacement::Hooks Balancing::BeginningHooks() {
     return !moving_.contains(pid) &&
            (known == known_.end() ||
             (!known->second.steered &&
-             clock_.Boot() >= known->second.not_again));
+             clock_.Boot() >= known->second.retry_after));
   };
   hooks.found = [this](const balancer::Finding& finding,
                        const balancer::ProcessView& process) {
@@ -69,7 +69,7 @@ ExecPlacement::Hooks Balancing::BeginningHooks() {
   };
   hooks.move = [this](const balancer::Choice& choice,
                       const balancer::ProcessView& process) {
-    if (IsPriced(choice, process)) {
+    if (IsCostKnown(choice, process)) {
       Move(choice, process, [](bool) {});
     }
   };
@@ -81,12 +81,12 @@ ExecPlacement::Hooks Balancing::BeginningHooks() {
 
 void Balancing::OnJob() {
   if (tick_.running()) {
-    crowd_.Begin();
+    overload_.Begin();
   }
 }
 
 void Balancing::Start() {
-  crowd_.set_cpus(ViewOf(hooks_.nodes().nodes(0), true, costs_).cpus);
+  overload_.set_cpus(ViewOf(hooks_.nodes().nodes(0), true, costs_).cpus);
   tick_.Start(kTick, [this] { Tick(); });
 }
 
@@ -109,8 +109,8 @@ void Balancing::Tick() {
   hooks_.processes([this, begin](wire::Response response) {
     busy_ = false;
     bool soon = Look(std::move(*response.mutable_processes()));
-    const Nanos next = !soon ? kTick : crowd_.IsNews() ? kAtOnce : kSoon;
-    tick_.Start(std::max(next, kPart * (clock_.Boot() - begin)),
+    const Nanos next = !soon ? kTick : overload_.IsNewlyOverloaded() ? kOverloadTick : kNewProcessTick;
+    tick_.Start(std::max(next, kTickBudgetFactor * (clock_.Boot() - begin)),
                 [this] { Tick(); });
   });
 }
@@ -189,11 +189,11 @@ std::optional<balancer::ProcessView> Balancing::View(
   Nanos now = clock_.Boot();
   const Known& known = known_[process.pid()];
   bool waits = view.waiting > balancer::Settings().max_waiting;
-  bool paused = now < known.not_again;
+  bool paused = now < known.retry_after;
   // A process that keeps returning home for syscalls is usually "moving".
   if ((process.state() == "moving" && !waits) ||
       (paused && known.refused.empty() &&
-       (!waits || now - known.tried < kInsist))) {
+       (!waits || now - known.tried < kReturnRetryInterval))) {
     return std::nullopt;
   }
   view.settled = rates->came == Nanos(0) ? Nanos::max() : now - rates->came;
@@ -215,14 +215,14 @@ void Balancing::Count(const wire::ProcessStatus& process,
   bool sent = !rates.measured && process.where() != process.home();
   own_work_[process.where()] += sent ? 1 : rates.work;
   if (const auto* job = hooks_.job(process.job())) {
-    std::uint64_t need = NeedOf(*job, rates.work);
+    std::uint64_t need = DeclaredMemory(*job, rates.work);
     known_[process.pid()].need = need;
     bool here = process.where() == process.home();
     promised_ += here ? need - std::min(need, process.memory()) : 0;
   }
 }
 
-void Balancing::CountWhereItIs(const wire::ProcessStatus& process,
+void Balancing::AccountToNode(const wire::ProcessStatus& process,
                                const ProcessMeter::Rates& rates) {
   if (!moving_.contains(process.pid())) {
     Place(process.pid(), rates.place == process.home() ? "" : rates.place,
@@ -248,7 +248,7 @@ bool Balancing::Look(wire::ProcessesResponse processes) {
     known_[process.pid()].steered = process.steered();
     if (const auto* rates = meter_.Find(process)) {
       young = young || !rates->measured;
-      CountWhereItIs(process, *rates);
+      AccountToNode(process, *rates);
     }
     if (auto view = View(process)) {
       views.push_back(*std::move(view));
@@ -271,7 +271,7 @@ bool Balancing::Decide(const std::vector<balancer::NodeView>& nodes,
     return std::ranges::find(processes, pid, &balancer::ProcessView::pid);
   };
   if (decision.choice &&
-      !IsPriced(*decision.choice, *find(decision.choice->pid))) {
+      !IsCostKnown(*decision.choice, *find(decision.choice->pid))) {
     return true;
   }
   for (const auto& finding : decision.findings) {
@@ -293,7 +293,7 @@ bool Balancing::Decide(const std::vector<balancer::NodeView>& nodes,
       });
 }
 
-bool Balancing::IsPriced(const balancer::Choice& choice,
+bool Balancing::IsCostKnown(const balancer::Choice& choice,
                          const balancer::ProcessView& process) {
   // Anything smaller takes at most a third of a second at 100 Mbit/s.
   constexpr std::uint64_t kLarge = std::uint64_t{4} << 20;
@@ -321,7 +321,7 @@ void Balancing::Move(const balancer::Choice& choice,
     if (moved) {
       OnMoved(choice, response);
     } else {
-      OnStayed(choice, response);
+      OnMigrationFailed(choice, response);
     }
     moving_.erase(choice.pid);
     then(moved || response.move().refusal() == wire::REFUSAL_ANOTHER);
@@ -347,7 +347,7 @@ void Balancing::OnMoved(const balancer::Choice& choice,
   }
 }
 
-void Balancing::OnStayed(const balancer::Choice& choice,
+void Balancing::OnMigrationFailed(const balancer::Choice& choice,
                          const wire::Response& response) {
   departures_.Cancel(choice.pid);
   Place(choice.pid, Away(choice.from), moving_[choice.pid].process.work);
@@ -363,7 +363,7 @@ void Balancing::OnStayed(const balancer::Choice& choice,
     // Back off exponentially. If only this node refused, others remain
     // eligible.
     bool refused = refusal == wire::REFUSAL_OF_NODE;
-    if (!refused || clock_.Boot() >= known.not_again) {
+    if (!refused || clock_.Boot() >= known.retry_after) {
       known.refused.clear();
     }
     if (refused) {
@@ -371,7 +371,7 @@ void Balancing::OnStayed(const balancer::Choice& choice,
     }
     known.tried = clock_.Boot();
     known.pause = std::clamp<Nanos>(2 * known.pause, 1s, 5min);
-    known.not_again = clock_.Boot() + known.pause;
+    known.retry_after = clock_.Boot() + known.pause;
   }
   auto* tree = exec_placement_.trees().Find(choice.pid);
   if (tree != nullptr && refusal == wire::REFUSAL_OF_PROCESS) {
@@ -402,7 +402,7 @@ void Balancing::OnEnded(const wire::ProcessEnded& ended) {
   if (!member.where.empty()) {
     departures_.End(ended.pid(), member.where, member.work, clock_.Boot());
     own_work_[member.where] -= member.work;
-    exec_placement_.OnRoom();
+    exec_placement_.OnRemoteExit();
   }
   tree->OnEnded(ended.pid(), {.used = InNanos(ended.cpu()),
                               .away = InNanos(ended.cpu_away()),

@@ -17,8 +17,8 @@
 #include "base/clock.h"
 #include "base/loop.h"
 #include "node/balancing/exec_placement.h"
-#include "node/balancing/crowd_watch.h"
-#include "node/balancing/decisions.h"
+#include "node/balancing/overload_detector.h"
+#include "node/balancing/decision_log.h"
 #include "node/balancing/process_meter.h"
 #include "node/membership/link_meter.h"
 #include "proto/control.pb.h"
@@ -80,19 +80,19 @@ class Balancing {
  private:
   struct Known {
     Nanos tried{};      // time of the last failed migration
-    Nanos not_again{};  // end of the backoff after it
+    Nanos retry_after{};  // end of the backoff after it
     Nanos pause{};
     std::vector<std::string> refused;   // nodes under backoff; empty: all
     std::optional<std::uint64_t> need;  // NeedOf(), once sampled
     bool steered = false;               // placed by the user
-    Decisions decisions;
+    DecisionLog decisions;
   };
 
   void Tick();
   // Returns true if a process has just started and should be sampled again
   // soon.
   bool Look(wire::ProcessesResponse processes);
-  void CountWhereItIs(const wire::ProcessStatus& process,
+  void AccountToNode(const wire::ProcessStatus& process,
                       const ProcessMeter::Rates& rates);
   // Adds the process's load and declared memory to the totals.
   void Count(const wire::ProcessStatus& process,
@@ -108,14 +108,14 @@ class Balancing {
               const std::vector<balancer::ProcessView>& processes);
   // Returns whether the cost of the migration is known. If not, a measurement
   // is under way.
-  bool IsPriced(const balancer::Choice& choice,
+  bool IsCostKnown(const balancer::Choice& choice,
                 const balancer::ProcessView& process);
-  ExecPlacement::Hooks BeginningHooks();
+  ExecPlacement::Hooks ExecPlacementHooks();
   void Move(const balancer::Choice& choice,
             const balancer::ProcessView& process,
             std::function<void(bool again)> then);
   void OnMoved(const balancer::Choice& choice, const wire::Response& response);
-  void OnStayed(const balancer::Choice& choice, const wire::Response& response);
+  void OnMigrationFailed(const balancer::Choice& choice, const wire::Response& response);
   // Reports the node (empty: home) and the load of a process to ExecPlacement.
   void Place(std::int32_t pid, const std::string& node, double work);
   // Returns `node`, or an empty string if it is the home node.
@@ -144,7 +144,7 @@ class Balancing {
   balancer::Departures departures_;
   std::mt19937_64 random_;
   ExecPlacement exec_placement_;
-  CrowdWatch crowd_;
+  OverloadDetector overload_;
 };
 
 }  // namespace ssi

@@ -19,14 +19,14 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr Nanos kExecPlacementInterval = 50ms;
-constexpr Nanos kEagerly = 2ms;
+constexpr Nanos kEagerScanInterval = 2ms;
 // Scans use at most a twentieth of a CPU, averaged over kBurst.
-constexpr int kPartOfLooks = 20;
+constexpr int kScanBudgetFactor = 20;
 constexpr Nanos kBurst = 100ms;
 // Maximum number of migrations started per scan.
 constexpr std::size_t kMovesAtOnce = 8;
 // Margin by which the load must exceed the CPU count, since loads are noisy.
-constexpr double kLeastMore = 0.25;
+constexpr double kOverloadMargin = 0.25;
 
 // Returns the CPU time of the calling thread.
 Nanos CpuTimeNow() {
@@ -50,21 +50,21 @@ void ExecPlacement::Consider() {
   }
 }
 
-void ExecPlacement::OnRoom() {
+void ExecPlacement::OnRemoteExit() {
   eager_until_ = clock_.Boot() + kExecPlacementInterval;
-  LookAgain();
+  ScheduleScan();
 }
 
-void ExecPlacement::LookAgain() {
+void ExecPlacement::ScheduleScan() {
   const Nanos now = clock_.Boot();
-  timer_.Start(std::max(now < eager_until_ ? kEagerly : kExecPlacementInterval,
+  timer_.Start(std::max(now < eager_until_ ? kEagerScanInterval : kExecPlacementInterval,
                         not_before_ - now),
                [this] { Look(); });
 }
 
 // The home node's load is corrected for the processes that left, but not for
 // those that started in their place.
-bool ExecPlacement::IsWorthLooking(
+bool ExecPlacement::ShouldScan(
     const std::vector<balancer::NodeView>& nodes) const {
   const auto& home = nodes.front();
   auto work = trees_.Work();
@@ -74,22 +74,22 @@ bool ExecPlacement::IsWorthLooking(
     all += threads;
   }
   return std::any_of(nodes.begin() + 1, nodes.end(), IsOpen) && !home.keeps &&
-         (all >= home.cpus + kLeastMore || clock_.Boot() < eager_until_ ||
-          hooks_.is_newly_crowded());
+         (all >= home.cpus + kOverloadMargin || clock_.Boot() < eager_until_ ||
+          hooks_.is_newly_overloaded());
 }
 
 void ExecPlacement::Look() {
   const Nanos before = CpuTimeNow();
   auto nodes = hooks_.nodes();
-  if (!IsWorthLooking(nodes)) {
+  if (!ShouldScan(nodes)) {
     return;
   }
   if (trees_.Look(hooks_.jobs()) && Decide(std::move(nodes))) {
     eager_until_ = {};
   }
   not_before_ = std::max(not_before_, clock_.Boot() - kBurst) +
-                kPartOfLooks * (CpuTimeNow() - before);
-  LookAgain();
+                kScanBudgetFactor * (CpuTimeNow() - before);
+  ScheduleScan();
 }
 
 balancer::ProcessView ExecPlacement::View(
@@ -123,7 +123,7 @@ void ExecPlacement::CorrectLoads(std::vector<balancer::NodeView>& nodes) const {
   for (auto& node : std::span(nodes).subspan(1)) {
     const double known = node.owner + work[node.name];
     node.runnable =
-        hooks_.is_ours_alone(node) ? known : std::max(node.runnable, known);
+        hooks_.hosts_only_our_jobs(node) ? known : std::max(node.runnable, known);
   }
 }
 

@@ -37,8 +37,8 @@ class ExecPlacement {
     // Returns the current view of the nodes, this one first.
     std::function<std::vector<balancer::NodeView>()> nodes;
     // Returns whether no other home node has work on the node.
-    std::function<bool(const balancer::NodeView&)> is_ours_alone;
-    std::function<bool()> is_newly_crowded;  // regardless of the load average
+    std::function<bool(const balancer::NodeView&)> hosts_only_our_jobs;
+    std::function<bool()> is_newly_overloaded;  // regardless of the load average
     // Returns the jobs whose processes migrate individually.
     std::function<JobTrees::Jobs()> jobs;
     // Returns a job's registration, or nullptr if it has exited.
@@ -58,15 +58,15 @@ class ExecPlacement {
   // Call periodically. Starts polling if that is worthwhile.
   void Consider();
   // Called when a remote process has exited.
-  void OnRoom();
+  void OnRemoteExit();
   [[nodiscard]] JobTrees& trees() { return trees_; }
   [[nodiscard]] const JobTrees& trees() const { return trees_; }
 
  private:
-  [[nodiscard]] bool IsWorthLooking(
+  [[nodiscard]] bool ShouldScan(
       const std::vector<balancer::NodeView>& nodes) const;
   void Look();
-  void LookAgain();
+  void ScheduleScan();
   void CorrectLoads(std::vector<balancer::NodeView>& nodes) const;
   // Returns whether any migration was chosen.
   bool Decide(std::vector<balancer::NodeView> nodes);

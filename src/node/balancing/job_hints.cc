@@ -18,14 +18,14 @@ constexpr double kAllCalls = 1e6;
 }  // namespace
 
 // The requirement does not apply to a shell that merely waits for the program.
-std::uint64_t NeedOf(const wire::RegisterJob& job, double work) {
+std::uint64_t DeclaredMemory(const wire::RegisterJob& job, double work) {
   constexpr double kComputes = 0.1;
   return work >= kComputes ? job.memory() : 0;
 }
 
 void ApplyHints(const wire::RegisterJob& job, balancer::ProcessView& process) {
   process.near.assign(job.near().begin(), job.near().end());
-  process.need = NeedOf(job, process.work);
+  process.need = DeclaredMemory(job, process.work);
   if (process.used >= kMeasured) {
     return;
   }

@@ -15,7 +15,7 @@ void ApplyHints(const wire::RegisterJob& job, balancer::ProcessView& process);
 
 // Returns the declared memory requirement for a process of the job that has
 // `work` runnable threads, or 0 if there is none.
-std::uint64_t NeedOf(const wire::RegisterJob& job, double work);
+std::uint64_t DeclaredMemory(const wire::RegisterJob& job, double work);
 
 }  // namespace ssi
 

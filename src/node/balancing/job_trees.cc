@@ -18,13 +18,13 @@ namespace {
 using namespace std::chrono_literals;
 
 // Interval of full scans, which also check childless processes for children.
-constexpr Nanos kClosely = 250ms;
+constexpr Nanos kFullScanInterval = 250ms;
 
-balancer::ProcessSample SightingOf(pid_t pid, pid_t parent, Nanos now) {
+balancer::ProcessSample ReadProcessSample(pid_t pid, pid_t parent, Nanos now) {
   balancer::ProcessSample seen;
   seen.pid = pid;
   seen.parent = parent;
-  seen.exec = ExecOf(pid);
+  seen.exec = ExecIdOf(pid);
   seen.busy = BusyTimeOf(HostPid{pid});
   auto stat = StatFields::Read(HostPid{pid});
   seen.runs = stat && stat->state() == 'R';
@@ -42,7 +42,7 @@ bool IsOfAnother(pid_t pid, const JobTrees::Jobs& jobs) {
 
 }  // namespace
 
-std::vector<balancer::ProcessSample> JobTrees::See(const Head& head,
+std::vector<balancer::ProcessSample> JobTrees::SampleJob(const Head& head,
                                               const Jobs& jobs,
                                               const balancer::JobTree& tree,
                                               bool closely) const {
@@ -59,7 +59,7 @@ std::vector<balancer::ProcessSample> JobTrees::See(const Head& head,
         all.push_back({.pid = pid, .parent = parent});
         continue;
       }
-      auto seen = SightingOf(pid, parent, now);
+      auto seen = ReadProcessSample(pid, parent, now);
       bool same = known != nullptr && seen.exec == known->exec;
       bool own = seen.exec != 0 && seen.exec != execs[parent];
       seen.program = same ? known->program : own ? ProgramOf(pid) : "";
@@ -86,19 +86,19 @@ bool JobTrees::Look(const Jobs& jobs) {
   Nanos now = clock_.Boot();
   bool has_pending_exec = std::ranges::any_of(
       trees_, [](const auto& entry) { return entry.second.has_pending_exec(); });
-  bool closely = now - closely_ >= kClosely;
+  bool closely = now - last_full_scan_ >= kFullScanInterval;
   std::uint64_t last = LastPid();
   bool is_new = std::exchange(last_pid_, last) != last || last == 0;
   if (!is_new && !has_pending_exec && !closely) {
     return false;
   }
-  closely_ = closely ? now : closely_;
+  last_full_scan_ = closely ? now : last_full_scan_;
   std::erase_if(trees_, [&jobs](const auto& entry) {
     return !jobs.contains(entry.first);
   });
   for (const auto& [job, head] : jobs) {
     auto& tree = trees_[job];
-    tree.Look(See(head, jobs, tree, closely), clock_.Boot());
+    tree.Look(SampleJob(head, jobs, tree, closely), clock_.Boot());
   }
   return true;
 }

@@ -49,14 +49,14 @@ class JobTrees {
   [[nodiscard]] std::map<std::string, double> Work() const;
 
  private:
-  [[nodiscard]] std::vector<balancer::ProcessSample> See(
+  [[nodiscard]] std::vector<balancer::ProcessSample> SampleJob(
       const Head& head, const Jobs& jobs, const balancer::JobTree& tree,
       bool closely) const;
 
   const Clock& clock_;
   std::map<std::string, balancer::JobTree> trees_;
   std::uint64_t last_pid_ = 0;
-  Nanos closely_{};  // time of the last full scan
+  Nanos last_full_scan_{};  // time of the last full scan
 };
 
 }  // namespace ssi

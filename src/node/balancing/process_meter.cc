@@ -18,10 +18,10 @@ using namespace std::chrono_literals;
 constexpr Nanos kLeastTime = 400ms;
 constexpr Nanos kFirstTime = 100ms;
 // The rate of forwarded syscalls needs a shorter interval.
-constexpr Nanos kAskedTime = 200ms;
+constexpr Nanos kForwardingSampleTime = 200ms;
 // A process that repeatedly returns home for syscalls remains there for up to
 // two seconds each time.
-constexpr Nanos kLongestVisit = 3s;
+constexpr Nanos kMaxTemporaryReturn = 3s;
 // Weight of the newest sample in a moving average.
 constexpr double kNewPart = 0.6;
 
@@ -40,7 +40,7 @@ Nanos StartOf(std::int32_t pid, Nanos now) {
 
 // Returns whether the local /proc reflects the entry's activity. It does not
 // for an entry that represents a whole job.
-bool IsSeen(const wire::ProcessStatus& process) {
+bool IsVisibleInProc(const wire::ProcessStatus& process) {
   return process.state() == "home" && process.whole() == 0;
 }
 
@@ -53,7 +53,7 @@ Nanos AgeOf(const wire::ProcessStatus& process) {
 
 // The list does not say whether a process is at home only for a syscall. That
 // is inferred if it was remote before and its count of returns has grown.
-std::string ProcessMeter::PlaceOf(const wire::ProcessStatus& process, Nanos now,
+std::string ProcessMeter::AssignedNode(const wire::ProcessStatus& process, Nanos now,
                                   Known& known) {
   const std::string& before = known.rates.place;
   bool left = !process.guest() && process.where() == process.home() &&
@@ -65,7 +65,7 @@ std::string ProcessMeter::PlaceOf(const wire::ProcessStatus& process, Nanos now,
   if (process.came_home() > known.asked.returns) {
     known.left = now;
   }
-  return known.left != Nanos(0) && now - known.left < kLongestVisit
+  return known.left != Nanos(0) && now - known.left < kMaxTemporaryReturn
              ? before
              : process.where();
 }
@@ -80,7 +80,7 @@ void ProcessMeter::OnSentHome(std::int32_t pid) {
 
 ProcessMeter::Counted ProcessMeter::Count(const wire::ProcessStatus& process,
                                           Nanos now) const {
-  bool home = IsSeen(process);
+  bool home = IsVisibleInProc(process);
   Counted counted;
   counted.at = now - AgeOf(process);
   counted.cpu = process.cpu_home() + process.cpu_away();
@@ -99,7 +99,7 @@ void ProcessMeter::Begin(const wire::ProcessStatus& process, Nanos now,
                          Known& known) const {
   known.where = process.where();
   known.state = process.state();
-  known.program = ExecOf(process.pid());
+  known.program = ExecIdOf(process.pid());
   known.counted = Count(process, now);
   Nanos start = StartOf(process.pid(), now);
   if (start < now) {
@@ -139,11 +139,11 @@ void ProcessMeter::Measure(const Counted& before, const Counted& now, bool home,
   }
 }
 
-void ProcessMeter::CountAsked(const wire::ProcessStatus& process, Nanos now,
+void ProcessMeter::CountForwarded(const wire::ProcessStatus& process, Nanos now,
                               const balancer::Costs& costs, Known& known) {
-  Asked asked{now, process.home_calls(), process.came_home()};
-  Asked before = known.asked;
-  if (before.at != Nanos(0) && now - before.at < kAskedTime) {
+  ForwardingCounters asked{now, process.home_calls(), process.came_home()};
+  ForwardingCounters before = known.asked;
+  if (before.at != Nanos(0) && now - before.at < kForwardingSampleTime) {
     return;
   }
   known.asked = asked;
@@ -172,18 +172,18 @@ void ProcessMeter::CountChild(const wire::ProcessStatus& process) {
 
 bool ProcessMeter::IsNewProgram(const wire::ProcessStatus& process,
                                 Known& known) {
-  auto program = ExecOf(process.pid());
+  auto program = ExecIdOf(process.pid());
   return program != 0 && std::exchange(known.program, program) != program;
 }
 
-void ProcessMeter::LookAt(const wire::ProcessStatus& process,
+void ProcessMeter::SampleProcess(const wire::ProcessStatus& process,
                           const FindNode& node) {
   Nanos now = clock_.Boot();
-  bool home = IsSeen(process);
+  bool home = IsVisibleInProc(process);
   auto [entry, is_new] = known_.try_emplace(Key(process.job(), process.pid()));
   Known& known = entry->second;
   known.look = looks_;
-  std::string place = PlaceOf(process, now, known);
+  std::string place = AssignedNode(process, now, known);
   known.rates.place = place;
   if (is_new && home) {
     Begin(process, now, known);
@@ -195,7 +195,7 @@ void ProcessMeter::LookAt(const wire::ProcessStatus& process,
     known.asked = {};
   }
   if (!process.guest() && place != process.home()) {
-    CountAsked(process, now, node(place).costs, known);
+    CountForwarded(process, now, node(place).costs, known);
     if (place != process.where()) {
       known.where = place;
       return;  // home for a syscall; measured on its assigned node
@@ -233,7 +233,7 @@ void ProcessMeter::Look(wire::ProcessesResponse& processes,
                         const FindNode& node) {
   ++looks_;
   for (auto& process : *processes.mutable_processes()) {
-    LookAt(process, node);
+    SampleProcess(process, node);
     if (const Rates* rates = Find(process)) {
       process.set_cpu(rates->cpu);
       process.set_calls_per_second(process.state() == "home" ? 0

@@ -67,7 +67,7 @@ class ProcessMeter {
   };
   // Counters of a remote process that home knows at once. Its node reports the
   // others later.
-  struct Asked {
+  struct ForwardingCounters {
     Nanos at{};
     std::uint64_t calls = 0;
     std::uint64_t returns = 0;
@@ -79,25 +79,25 @@ class ProcessMeter {
     double cpu_before = 0;       // CPU time before the last exec
     std::uint64_t children = 0;  // new since the last measurement
     Counted counted;
-    Asked asked;
+    ForwardingCounters asked;
     Rates rates;
     Nanos left{};  // when it last returned home for a syscall
     unsigned look = 0;
   };
   using Key = std::pair<std::string, std::int32_t>;  // job, pid at home
 
-  static std::string PlaceOf(const wire::ProcessStatus& process, Nanos now,
+  static std::string AssignedNode(const wire::ProcessStatus& process, Nanos now,
                              Known& known);
   [[nodiscard]] Counted Count(const wire::ProcessStatus& process,
                               Nanos now) const;
   void Begin(const wire::ProcessStatus& process, Nanos now, Known& known) const;
   static void Measure(const Counted& before, const Counted& now, bool home,
                       double crowd, Known& known);
-  static void CountAsked(const wire::ProcessStatus& process, Nanos now,
+  static void CountForwarded(const wire::ProcessStatus& process, Nanos now,
                          const balancer::Costs& costs, Known& known);
   static bool IsNewProgram(const wire::ProcessStatus& process, Known& known);
   void CountChild(const wire::ProcessStatus& process);
-  void LookAt(const wire::ProcessStatus& process, const FindNode& node);
+  void SampleProcess(const wire::ProcessStatus& process, const FindNode& node);
 
   const Clock& clock_;
   std::vector<std::string> shared_;

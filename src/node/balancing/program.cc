@@ -36,7 +36,7 @@ bool IsInterpreter(std::string_view file) {
   return std::ranges::find(kInterpreters, name) != kInterpreters.end();
 }
 
-std::vector<std::string> WordsOf(pid_t pid) {
+std::vector<std::string> ReadCmdline(pid_t pid) {
   std::vector<std::string> arguments;
   auto text = ReadFile(fmt::format("/proc/{}/cmdline", pid));
   std::string_view rest = text ? std::string_view(*text) : "";
@@ -51,7 +51,7 @@ std::vector<std::string> WordsOf(pid_t pid) {
 }  // namespace
 
 // With ASLR, the address of the AT_RANDOM bytes differs for each exec.
-std::uint64_t ExecOf(pid_t pid) {
+std::uint64_t ExecIdOf(pid_t pid) {
   auto vector = AuxiliaryVector::Read(HostPid{pid});
   std::uint64_t random = vector.Value(AT_RANDOM);
   // Without ASLR, different programs at least have different entry points.
@@ -78,7 +78,7 @@ std::string ProgramOf(pid_t pid) {
   return size <= 0 ? ""
                    : ProgramOf(std::string(file.data(),
                                            static_cast<std::size_t>(size)),
-                               WordsOf(pid));
+                               ReadCmdline(pid));
 }
 
 std::string ShortProgram(const std::string& program) {

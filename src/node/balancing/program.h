@@ -14,7 +14,7 @@ namespace ssi {
 
 // Returns a value that changes with each exec. A forked child has its parent's
 // value until it calls exec. Returns 0 if unreadable or during an exec.
-std::uint64_t ExecOf(pid_t pid);
+std::uint64_t ExecIdOf(pid_t pid);
 
 // Returns a key that identifies runs of the same program: the executable's path
 // plus, for an interpreter, the first non-option argument. Empty if the process

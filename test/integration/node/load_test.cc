@@ -9,7 +9,7 @@
 
 #include "base/cpus.h"
 #include "job/processes.h"
-#include "node/balancing/home_share.h"
+#include "node/balancing/home_affinity.h"
 #include "node/balancing/process_meter.h"
 #include "node/hosting/group_limits.h"
 #include "node/hosting/hours.h"
@@ -193,7 +193,7 @@ TEST_CASE("home processes keep to their node's CPUs while others are remote") {
   other.set_pid(::getpid());
   other.set_home("n1");
   other.set_where("n1");
-  HomeShare share({all[0]}, all);
+  HomeAffinity share({all[0]}, all);
   share.Look(list);
   CHECK(has() == before);
   other.set_where("n2");

@@ -25,11 +25,11 @@ TEST_CASE(
     "a process maps to the program that it runs, and a dead one to none") {
   std::string self = ProgramOf(::getpid());
   CHECK(self.ends_with("_test"));
-  CHECK(ExecOf(::getpid()) != 0);
-  CHECK(ExecOf(::getpid()) != ExecOf(::getppid()));
+  CHECK(ExecIdOf(::getpid()) != 0);
+  CHECK(ExecIdOf(::getpid()) != ExecIdOf(::getppid()));
   constexpr pid_t kNobody = 1 << 30;
   CHECK(ProgramOf(kNobody).empty());
-  CHECK(ExecOf(kNobody) == 0);
+  CHECK(ExecIdOf(kNobody) == 0);
 }
 
 }  // namespace

@@ -204,8 +204,8 @@ TEST_CASE("a job's hints apply until it has been measured") {
 TEST_CASE("a job's memory hint applies only to its busy processes") {
   wire::RegisterJob job;
   job.set_memory(1000);
-  CHECK(NeedOf(job, 1) == 1000);
-  CHECK(NeedOf(job, 0) == 0);
+  CHECK(DeclaredMemory(job, 1) == 1000);
+  CHECK(DeclaredMemory(job, 0) == 0);
   balancer::ProcessView shell;  // waits for the program
   shell.memory = 10;
   ApplyHints(job, shell);

@@ -1,4 +1,4 @@
-#include "node/balancing/move_lines.h"
+#include "node/balancing/migration_log_file.h"
 
 #include <fcntl.h>
 
@@ -49,15 +49,15 @@ Status AppendLine(const std::string& path, const std::string& line) {
 
 }  // namespace
 
-Result<MoveLines> MoveLines::Open(const std::string& path) {
+Result<MigrationLogFile> MigrationLogFile::Open(const std::string& path) {
   // The daemon may change its working directory.
   std::error_code failed;
-  MoveLines lines(std::filesystem::absolute(path, failed));
+  MigrationLogFile lines(std::filesystem::absolute(path, failed));
   SSI_TRY(AppendLine(lines.path_, ""));
   return lines;
 }
 
-void MoveLines::Add(const wire::MoveMade& made, const std::string& home,
+void MigrationLogFile::Add(const wire::MoveMade& made, const std::string& home,
                     const std::optional<wire::Decision>& decision) {
   auto added = AppendLine(path_, AsJsonLine(LineOf(made, home, decision)));
   if (!added && !std::exchange(failing_, true)) {

@@ -1,8 +1,8 @@
 // Adjusts the CPU affinity (sched_setaffinity(2)) of processes at home when
 // several nodes share one machine (`ssictl local up`). The daemon calls it with
 // each process list that the balancer fetches.
-#ifndef SSI_NODE_BALANCING_HOME_SHARE_H_
-#define SSI_NODE_BALANCING_HOME_SHARE_H_
+#ifndef SSI_NODE_BALANCING_HOME_AFFINITY_H_
+#define SSI_NODE_BALANCING_HOME_AFFINITY_H_
 
 #include <sys/types.h>
 
@@ -20,12 +20,12 @@ namespace ssi {
 //
 // Owner:   the daemon.
 // Threads: event loop thread only.
-class HomeShare {
+class HomeAffinity {
  public:
   using Cpus = std::vector<unsigned>;
 
   // `share` is this node's CPUs; `all` is the CPUs allowed when not confined.
-  HomeShare(Cpus share, const Cpus& all)
+  HomeAffinity(Cpus share, const Cpus& all)
       : share_(std::move(share)), needed_(share_ != all) {}
 
   // Updates the affinities. `processes` lists parents before children.
@@ -39,4 +39,4 @@ class HomeShare {
 
 }  // namespace ssi
 
-#endif  // SSI_NODE_BALANCING_HOME_SHARE_H_
+#endif  // SSI_NODE_BALANCING_HOME_AFFINITY_H_

@@ -1,4 +1,4 @@
-#include "node/balancing/crowd_watch.h"
+#include "node/balancing/overload_detector.h"
 
 #include <fcntl.h>
 #include <unistd.h>
@@ -14,16 +14,16 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr Nanos kWhileCalm = 20ms;
-constexpr Nanos kWhileCrowded = 100ms;
+constexpr Nanos kCalmPollInterval = 20ms;
+constexpr Nanos kOverloadPollInterval = 100ms;
 // Time without overload before the state returns to kCalm.
-constexpr Nanos kLull = 300ms;
+constexpr Nanos kOverloadHoldTime = 300ms;
 // Time until the load average shows an overload (hosting/load_meter.h).
-constexpr Nanos kNews = 1500ms;
+constexpr Nanos kLoadAverageLag = 1500ms;
 
 // Returns the runnable count (3 in "0.08 0.12 0.09 3/412 7310") minus the
 // caller.
-int OthersThatRun(const UniqueFd& counts) {
+int OtherRunnableThreads(const UniqueFd& counts) {
   std::array<char, 128> room{};
   const ssize_t size = ::pread(counts.get(), room.data(), room.size(), 0);
   std::string_view text(room.data(), size > 0 ? static_cast<size_t>(size) : 0);
@@ -33,36 +33,36 @@ int OthersThatRun(const UniqueFd& counts) {
 
 }  // namespace
 
-void CrowdWatch::Begin() {
+void OverloadDetector::Begin() {
   if (!counts_.valid()) {
     counts_ = Open("/proc/loadavg", O_RDONLY).value_or(UniqueFd());
   }
   if (!timer_.running()) {
     state_ = State::kCalm;
-    timer_.Start(kWhileCalm, [this] { Look(); });
+    timer_.Start(kCalmPollInterval, [this] { Look(); });
   }
 }
 
-bool CrowdWatch::IsNews() const {
-  return state_ == State::kCrowded && clock_.Boot() - since_ < kNews;
+bool OverloadDetector::IsNewlyOverloaded() const {
+  return state_ == State::kOverloaded && clock_.Boot() - since_ < kLoadAverageLag;
 }
 
-void CrowdWatch::Look() {
+void OverloadDetector::Look() {
   if (!hooks_.is_wanted()) {
     state_ = State::kCalm;
     return;
   }
   const Nanos now = clock_.Boot();
   const State before = state_;
-  if (OthersThatRun(counts_) > cpus_) {
+  if (OtherRunnableThreads(counts_) > cpus_) {
     seen_ = now;
-    state_ = before == State::kCalm ? State::kSeenOnce : State::kCrowded;
-  } else if (before != State::kCrowded || now - seen_ > kLull) {
+    state_ = before == State::kCalm ? State::kSeenOnce : State::kOverloaded;
+  } else if (before != State::kOverloaded || now - seen_ > kOverloadHoldTime) {
     state_ = State::kCalm;
   }
-  timer_.Start(state_ == State::kCrowded ? kWhileCrowded : kWhileCalm,
+  timer_.Start(state_ == State::kOverloaded ? kOverloadPollInterval : kCalmPollInterval,
                [this] { Look(); });
-  if (state_ == State::kCrowded && before != State::kCrowded) {
+  if (state_ == State::kOverloaded && before != State::kOverloaded) {
     since_ = now;
     hooks_.crowded();
   }

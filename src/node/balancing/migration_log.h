@@ -1,7 +1,7 @@
 // In-memory log of the latest migrations of this home node's processes, with
 // running totals. The daemon answers `moves` requests from it.
-#ifndef SSI_NODE_BALANCING_MOVE_LOG_H_
-#define SSI_NODE_BALANCING_MOVE_LOG_H_
+#ifndef SSI_NODE_BALANCING_MIGRATION_LOG_H_
+#define SSI_NODE_BALANCING_MIGRATION_LOG_H_
 
 #include <deque>
 #include <string>
@@ -10,9 +10,9 @@
 
 namespace ssi {
 
-class MoveLog {
+class MigrationLog {
  public:
-  explicit MoveLog(std::string node) : node_(std::move(node)) {}
+  explicit MigrationLog(std::string node) : node_(std::move(node)) {}
 
   void Add(wire::MoveMade made);
   [[nodiscard]] wire::MovesResponse Last() const;
@@ -25,4 +25,4 @@ class MoveLog {
 
 }  // namespace ssi
 
-#endif  // SSI_NODE_BALANCING_MOVE_LOG_H_
+#endif  // SSI_NODE_BALANCING_MIGRATION_LOG_H_

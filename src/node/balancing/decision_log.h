@@ -1,7 +1,7 @@
 // Log of the balancer's latest findings on one process. Balancing keeps it for
 // `ssictl why`; the decisions themselves are made in balancer/policy.h.
-#ifndef SSI_NODE_BALANCING_DECISIONS_H_
-#define SSI_NODE_BALANCING_DECISIONS_H_
+#ifndef SSI_NODE_BALANCING_DECISION_LOG_H_
+#define SSI_NODE_BALANCING_DECISION_LOG_H_
 
 #include <cstddef>
 #include <deque>
@@ -13,7 +13,7 @@
 namespace ssi {
 
 // Repeated findings are merged into one entry with the latest figures.
-class Decisions {
+class DecisionLog {
  public:
   static constexpr std::size_t kMost = 8;
   static constexpr std::size_t kMostNodes = 8;  // per entry, the cheapest
@@ -37,4 +37,4 @@ class Decisions {
 
 }  // namespace ssi
 
-#endif  // SSI_NODE_BALANCING_DECISIONS_H_
+#endif  // SSI_NODE_BALANCING_DECISION_LOG_H_

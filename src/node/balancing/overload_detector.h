@@ -1,8 +1,8 @@
 // Detects CPU overload within about 20 ms, long before the load average shows
 // it, by polling the count of runnable threads in /proc/loadavg. Balancing uses
 // it to react at once.
-#ifndef SSI_NODE_BALANCING_CROWD_WATCH_H_
-#define SSI_NODE_BALANCING_CROWD_WATCH_H_
+#ifndef SSI_NODE_BALANCING_OVERLOAD_DETECTOR_H_
+#define SSI_NODE_BALANCING_OVERLOAD_DETECTOR_H_
 
 #include <functional>
 
@@ -17,23 +17,23 @@ namespace ssi {
 //
 // Owner:   Balancing.
 // Threads: event loop thread only.
-class CrowdWatch {
+class OverloadDetector {
  public:
   struct Hooks {
     std::function<bool()> is_wanted;  // polling stops when false
     std::function<void()> crowded;    // called when an overload begins
   };
-  CrowdWatch(Loop& loop, const Clock& clock, Hooks hooks)
+  OverloadDetector(Loop& loop, const Clock& clock, Hooks hooks)
       : clock_(clock), hooks_(std::move(hooks)), timer_(loop) {}
 
   void set_cpus(double cpus) { cpus_ = cpus; }
   // Starts polling, unless it is already running.
   void Begin();
   // Returns whether the overload is so recent that the load may not show it.
-  [[nodiscard]] bool IsNews() const;
+  [[nodiscard]] bool IsNewlyOverloaded() const;
 
  private:
-  enum class State : std::uint8_t { kCalm, kSeenOnce, kCrowded };
+  enum class State : std::uint8_t { kCalm, kSeenOnce, kOverloaded };
   void Look();
 
   const Clock& clock_;
@@ -42,10 +42,10 @@ class CrowdWatch {
   UniqueFd counts_;
   double cpus_ = 1;
   State state_ = State::kCalm;
-  Nanos since_{};  // start of kCrowded
+  Nanos since_{};  // start of kOverloaded
   Nanos seen_{};   // last sample that showed overload
 };
 
 }  // namespace ssi
 
-#endif  // SSI_NODE_BALANCING_CROWD_WATCH_H_
+#endif  // SSI_NODE_BALANCING_OVERLOAD_DETECTOR_H_

@@ -1,4 +1,4 @@
-#include "node/balancing/decisions.h"
+#include "node/balancing/decision_log.h"
 
 #include <algorithm>
 
@@ -6,7 +6,7 @@
 
 namespace ssi {
 
-void Decisions::Push(Entry entry) {
+void DecisionLog::Push(Entry entry) {
   bool again = !entries_.empty() && entries_.back().kind == entry.kind &&
                entries_.back().to == entry.to;
   entry.decision.set_times(again ? entries_.back().decision.times() + 1 : 1);
@@ -19,7 +19,7 @@ void Decisions::Push(Entry entry) {
   }
 }
 
-void Decisions::Add(const balancer::Finding& finding,
+void DecisionLog::Add(const balancer::Finding& finding,
                     const balancer::ProcessView& process, Nanos real) {
   Entry entry{finding.kind, finding.to, {}};
   auto& decision = entry.decision;
@@ -41,7 +41,7 @@ void Decisions::Add(const balancer::Finding& finding,
   Push(std::move(entry));
 }
 
-void Decisions::AddRefusal(const std::string& text, Nanos real) {
+void DecisionLog::AddRefusal(const std::string& text, Nanos real) {
   // This entry matches no finding, so the next finding starts a new entry.
   Entry entry{balancer::Finding::Kind::kShouldMigrate, text, {}};
   entry.decision.set_time(InSeconds(real));
@@ -49,7 +49,7 @@ void Decisions::AddRefusal(const std::string& text, Nanos real) {
   Push(std::move(entry));
 }
 
-void Decisions::List(wire::WhyResponse& why) const {
+void DecisionLog::List(wire::WhyResponse& why) const {
   for (const auto& entry : entries_) {
     *why.add_decisions() = entry.decision;
   }

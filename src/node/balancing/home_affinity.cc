@@ -1,4 +1,4 @@
-#include "node/balancing/home_share.h"
+#include "node/balancing/home_affinity.h"
 
 #include <algorithm>
 #include <utility>
@@ -21,7 +21,7 @@ void EachThread(pid_t pid, const Each& each) {
 
 }  // namespace
 
-void HomeShare::Look(const wire::ProcessesResponse& processes) {
+void HomeAffinity::Look(const wire::ProcessesResponse& processes) {
   if (!needed_) {
     return;
   }

@@ -1,7 +1,7 @@
 // Appends one line of JSON per migration (MoveLine in page.proto) to a log
 // file. The daemon uses it for `ssid --log-moves`.
-#ifndef SSI_NODE_BALANCING_MOVE_LINES_H_
-#define SSI_NODE_BALANCING_MOVE_LINES_H_
+#ifndef SSI_NODE_BALANCING_MIGRATION_LOG_FILE_H_
+#define SSI_NODE_BALANCING_MIGRATION_LOG_FILE_H_
 
 #include <optional>
 #include <string>
@@ -16,17 +16,17 @@ namespace ssi {
 //
 // Owner:   the daemon.
 // Threads: event loop thread only.
-class MoveLines {
+class MigrationLogFile {
  public:
   // Fails if `path` is not writable.
-  static Result<MoveLines> Open(const std::string& path);
+  static Result<MigrationLogFile> Open(const std::string& path);
 
   // `decision` is set if the balancer initiated the migration.
   void Add(const wire::MoveMade& made, const std::string& home,
            const std::optional<wire::Decision>& decision);
 
  private:
-  explicit MoveLines(std::string path) : path_(std::move(path)) {}
+  explicit MigrationLogFile(std::string path) : path_(std::move(path)) {}
 
   std::string path_;
   bool failing_ = false;  // a warning has been logged
@@ -34,4 +34,4 @@ class MoveLines {
 
 }  // namespace ssi
 
-#endif  // SSI_NODE_BALANCING_MOVE_LINES_H_
+#endif  // SSI_NODE_BALANCING_MIGRATION_LOG_FILE_H_

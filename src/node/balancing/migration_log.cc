@@ -1,4 +1,4 @@
-#include "node/balancing/move_log.h"
+#include "node/balancing/migration_log.h"
 
 namespace ssi {
 
@@ -8,7 +8,7 @@ constexpr std::size_t kMostMoves = 200;
 
 }  // namespace
 
-void MoveLog::Add(wire::MoveMade made) {
+void MigrationLog::Add(wire::MoveMade made) {
   made.set_home(node_);
   if (made.hop().moved()) {
     totals_.set_moved(totals_.moved() + 1);
@@ -25,7 +25,7 @@ void MoveLog::Add(wire::MoveMade made) {
   }
 }
 
-wire::MovesResponse MoveLog::Last() const {
+wire::MovesResponse MigrationLog::Last() const {
   wire::MovesResponse last;
   for (const auto& made : moves_) {
     *last.add_moves() = made;
