@@ -7,7 +7,7 @@ ssi_library(node COLD
           check/obstacles.cc balancing/home_counters.cc balancing/home_affinity.cc hosting/hosting.cc hosting/hours.cc
           balancing/job_hints.cc hosting/job_hosts.cc control/job_requests.cc balancing/job_trees.cc membership/links.cc hosting/load_meter.cc
           local_cluster.cc local_view.cc balancing/migration_log_file.cc balancing/migration_log.cc options.cc membership/peers.cc membership/peers_gossip.cc
-          control/printing.cc check/probe_family.cc check/probe_filter.cc check/probe_helper.cc
+          control/printing.cc check/probe_processes.cc check/probe_filter.cc check/probe_helper.cc
           check/probe_machine.cc check/probe_memory.cc check/probe_sandbox.cc check/probe_tls.cc
           check/probe_trace.cc balancing/process_meter.cc balancing/program.cc membership/reach.cc hosting/replica_sender.cc
           hosting/replica_store.cc hosting/replicas.cc run_daemon.cc membership/self.cc

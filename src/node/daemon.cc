@@ -69,7 +69,7 @@ Status Daemon::Start() {
     guests_->OnNodeDown(node);
   };
   peer_hooks.events = [this](const wire::EventsResponse& news) {
-    control_->TellFollowers(news);
+    control_->NotifySubscribers(news);
   };
   peers_ = std::make_unique<Peers>(loop_, clock_, key_, self_,
                                    std::move(peer_hooks));

@@ -13,7 +13,7 @@ Result<Probed> Memory();
 Result<Probed> OpenFiles();
 Result<Probed> Processes();
 Result<Probed> ClockSource();
-Result<Probed> HiddenCpu();
+Result<Probed> CpuidFaulting();
 
 // probe_sandbox.cc
 Result<Probed> UserNamespace();
@@ -23,11 +23,11 @@ Result<Probed> WholeSandbox();
 Result<Probed> ChosenPid();
 Result<Probed> TimeNamespace();
 Result<Probed> TraceInside();
-Result<Probed> ServedFiles();
+Result<Probed> FuseFiles();
 
 // probe_trace.cc
 Result<Probed> TraceChild();
-Result<Probed> TraceStranger();
+Result<Probed> TraceNonChild();
 Result<Probed> SignalMask();
 Result<Probed> ExtendedState();
 Result<Probed> RestartableSequences();
@@ -43,20 +43,20 @@ Result<Probed> PageTableScan();
 Result<Probed> DirtyTracking();
 Result<Probed> MemoryLayout();
 Result<Probed> MovedVdso();
-Result<Probed> ExecutedMemory();
+Result<Probed> ExecutableMemfd();
 
 // probe_filter.cc
 Result<Probed> NotifiedCall();
 Result<Probed> ContinuedCall();
-Result<Probed> GivenDescriptor();
+Result<Probed> SeccompAddFd();
 Result<Probed> KillableWait();
 Result<Probed> TracedCall();
 Result<Probed> GuestFilter();
 
-// probe_family.cc
+// probe_processes.cc
 Result<Probed> Subreaper();
 Result<Probed> ChildrenFile();
-Result<Probed> ManyFutexes();
+Result<Probed> FutexWaitv();
 Result<Probed> PassedDescriptor();
 
 // probe_tls.cc

@@ -22,52 +22,52 @@ using enum Need;
 constexpr std::array kSandboxRows = {
     CheckRow{"user_namespace", "user namespaces",
              "the strongest sandbox; checkpoints", kOptional, "",
-             kHindersNamespaces, probes::UserNamespace,
+             kBlocksNamespaces, probes::UserNamespace,
              "Guests get a sandbox without namespaces; there are no "
              "checkpoints and no whole jobs. Let users make user namespaces; "
              "in a container, a chroot or a batch job ask whoever set it up."},
     CheckRow{"namespaces", "pid, mount, net, ipc, uts namespaces",
              "a guest sees nothing of this node", kOptional, "user_namespace",
-             kHindersNamespaces, probes::Namespaces,
+             kBlocksNamespaces, probes::Namespaces,
              "Guests get a weaker sandbox. Raise user.max_*_namespaces where "
              "the error is ENOSPC; use a kernel that has them where it is "
              "EINVAL."},
     CheckRow{"mount", "mounts inside a user namespace",
              "guests get an empty root", kOptional, "user_namespace",
-             kHindersNamespaces, probes::Mount,
+             kBlocksNamespaces, probes::Mount,
              "Guests get a sandbox without namespaces. Where a security module "
              "or a container refuses capabilities inside user namespaces, "
              "allow them for ssi."},
     CheckRow{"exec_memfd", "execution of a file in memory",
-             "a sandbox's first process", kForGuests, "", kHindersMemoryFiles,
-             probes::ExecutedMemory,
+             "a sandbox's first process", kForGuests, "", kBlocksMemfds,
+             probes::ExecutableMemfd,
              "This node takes no guests. Allow memfds that can be executed "
              "(memfd_create with MFD_EXEC)."},
     CheckRow{"sandbox", "a whole sandbox", "the place where guests live",
-             kForGuests, "exec_memfd", kHindersMemoryFiles,
+             kForGuests, "exec_memfd", kBlocksMemfds,
              probes::WholeSandbox,
              "Without namespaces guests compute as fast, but getpid and gettid "
              "cost as much as a call home, and files of home are read by such "
              "calls. Without Landlock, too (Linux 5.13; landlock in lsm= at "
              "boot), this node takes guests only with ssid --weak-sandbox."},
     CheckRow{"set_tid", "a chosen process id (set_tid)",
-             "a guest keeps its pid", kForGuests, "sandbox", kHindersNamespaces,
+             "a guest keeps its pid", kForGuests, "sandbox", kBlocksNamespaces,
              probes::ChosenPid,
              "This node takes no guests. Use Linux 5.9 or newer built with "
              "CONFIG_CHECKPOINT_RESTORE."},
     CheckRow{"time_namespace", "clock offsets (time namespaces)",
              "a guest's clocks go on from home's", kOptional, "mount",
-             kHindersNamespaces, probes::TimeNamespace,
+             kBlocksNamespaces, probes::TimeNamespace,
              "Guests get a sandbox without namespaces. Use a kernel built with "
              "CONFIG_TIME_NS."},
     CheckRow{"trace_inside", "tracing into a sandbox",
              "the guest supervisor works from outside", kForGuests, "set_tid",
-             kHindersTracing, probes::TraceInside,
+             kBlocksTracing, probes::TraceInside,
              "This node takes no guests. Allow ptrace of own processes below "
              "the tracer."},
     CheckRow{"file_server", "a file system of one's own (FUSE)",
              "files of home are read at full speed", kOptional, "sandbox",
-             kNoObstacle, probes::ServedFiles,
+             kNoObstacle, probes::FuseFiles,
              "Guests read files of their home by a call there each time. Let "
              "users make namespaces, and open /dev/fuse: mode 0666, as udev "
              "gives it."}};
@@ -76,45 +76,45 @@ constexpr std::array kSandboxRows = {
 
 constexpr std::array kTraceRows = {
     CheckRow{"trace_child", "ptrace of an own child",
-             "a process is stopped to be moved", kRequired, "", kHindersTracing,
+             "a process is stopped to be moved", kRequired, "", kBlocksTracing,
              probes::TraceChild,
              "Nothing can move. Allow ptrace of own children."},
     CheckRow{
         "trace_other", "ptrace of processes that are no child",
         "moving what ssirun did not start", kOptional, "trace_child",
-        kHindersTracing | kHindersStrangers, probes::TraceStranger,
+        kBlocksTracing | kBlocksNonChildTracing, probes::TraceNonChild,
         "Only what ssirun has started can move. For another program, "
         "type `exec ssirun --adopt PID` in the shell that has started it."},
     CheckRow{"signal_mask", "setting another's signal mask",
              "no signal disturbs an injected call", kRequired, "trace_child",
-             kHindersTracing, probes::SignalMask,
+             kBlocksTracing, probes::SignalMask,
              "Nothing can move. Use Linux 5.14 or newer."},
     CheckRow{"extended_state", "vector registers (XSAVE)", "they travel along",
-             kRequired, "trace_child", kHindersTracing, probes::ExtendedState,
+             kRequired, "trace_child", kBlocksTracing, probes::ExtendedState,
              "Nothing can move. Use a machine and a kernel with XSAVE (no "
              "noxsave at boot)."},
     CheckRow{"rseq", "finding restartable sequences",
              "the C library's area travels along", kRequired, "trace_child",
-             kHindersTracing, probes::RestartableSequences,
+             kBlocksTracing, probes::RestartableSequences,
              "Processes with glibc 2.35 or newer cannot move. Use "
              "Linux 5.13 or newer."},
     CheckRow{"injection", "a system call in another's name",
              "the agent is planted this way", kRequired, "trace_child",
-             kHindersTracing, probes::InjectedCall,
+             kBlocksTracing, probes::InjectedCall,
              "Nothing can move. Use a kernel with a vdso (no vdso=0 at boot)."},
     CheckRow{"process_memory", "another's memory, read and written",
-             "images and buffers of calls", kRequired, "", kHindersTracing,
+             "images and buffers of calls", kRequired, "", kBlocksTracing,
              probes::ForeignMemory,
              "Nothing can move. Use a kernel built with "
              "CONFIG_CROSS_MEMORY_ATTACH and allow process_vm_readv."},
     CheckRow{"code_write", "writing another's read-only pages",
              "the agent's code is never writable", kRequired, "trace_child",
-             kHindersTracing | kHindersCodeWrites, probes::CodeWrite,
+             kBlocksTracing | kBlocksCodeWrites, probes::CodeWrite,
              "Nothing can move. Use a kernel that lets a tracer write through "
              "/proc/PID/mem (CONFIG_PROC_MEM_ALWAYS_FORCE or _FORCE_PTRACE)."},
     CheckRow{"pidfd_getfd", "taking another's descriptor",
              "home sees the files of its processes", kForHome, "",
-             kHindersTracing, probes::ForeignDescriptor,
+             kBlocksTracing, probes::ForeignDescriptor,
              "Nothing of this machine can leave it; guests can come. Allow "
              "pidfd_getfd and kcmp: in Docker by --cap-add SYS_PTRACE."},
     CheckRow{"proc_fd", "descriptors by name in /proc",
@@ -156,36 +156,36 @@ constexpr std::array kMemoryRows = {
 constexpr std::array kFilterRows = {
     CheckRow{"seccomp_notify", "seccomp notifications",
              "calls of guests are answered by home", kForGuests, "",
-             kHindersFilters, probes::NotifiedCall,
+             kBlocksSeccomp, probes::NotifiedCall,
              "This node takes no guests. Use a kernel built with "
              "CONFIG_SECCOMP_FILTER."},
     CheckRow{"seccomp_continue", "letting a notified call go on",
              "calls that are local, but told home", kForGuests,
-             "seccomp_notify", kHindersFilters, probes::ContinuedCall,
+             "seccomp_notify", kBlocksSeccomp, probes::ContinuedCall,
              "This node takes no guests. Use Linux 5.5 or newer."},
     CheckRow{"seccomp_addfd", "giving a caller a descriptor",
              "files are mapped and opened for guests", kForGuests,
-             "seccomp_notify", kHindersFilters, probes::GivenDescriptor,
+             "seccomp_notify", kBlocksSeccomp, probes::SeccompAddFd,
              "This node takes no guests. Use Linux 5.9 or newer."},
     CheckRow{"wait_killable", "notified calls that signals do not break",
              "one stop less for each signal", kOptional, "seccomp_notify",
-             kHindersFilters, probes::KillableWait,
+             kBlocksSeccomp, probes::KillableWait,
              "A signal for a guest that waits in a call costs two more stops. "
              "Use Linux 6.18 or newer, or an older one from 5.19 on that "
              "`ssictl check --long` has cleared."},
     CheckRow{"seccomp_trace", "seccomp stops for a tracer",
              "calls that bring a process home", kForGuests, "trace_child",
-             kHindersFilters | kHindersTracing, probes::TracedCall,
+             kBlocksSeccomp | kBlocksTracing, probes::TracedCall,
              "This node takes no guests. Allow ptrace and seccomp filters."},
     CheckRow{"guest_filter", "the filter of guests",
              "nothing runs here that belongs to home", kForGuests,
-             "seccomp_notify", kHindersFilters, probes::GuestFilter,
+             "seccomp_notify", kBlocksSeccomp, probes::GuestFilter,
              "This node takes no guests. Is libseccomp 2.5 or newer "
              "installed?"}};
 
 // ---- processes and sockets --------------------------------------------------
 
-constexpr std::array kFamilyRows = {
+constexpr std::array kProcessRows = {
     CheckRow{"subreaper", "adoption of orphans (subreaper)",
              "no process of a job gets lost", kRequired, "", kNoObstacle,
              probes::Subreaper, "Jobs cannot be kept together. Use Linux."},
@@ -196,7 +196,7 @@ constexpr std::array kFamilyRows = {
              "CONFIG_PROC_CHILDREN, with /proc mounted."},
     CheckRow{"futex_waitv", "waiting for many futexes (Linux 5.16)",
              "many calls at home at once", kOptional, "", kNoObstacle,
-             probes::ManyFutexes,
+             probes::FutexWaitv,
              "With several processes away, a call that blocks at home can be "
              "answered 2 ms late. Use Linux 5.16 or newer."},
     CheckRow{"unix_sockets", "descriptors through Unix sockets",
@@ -234,7 +234,7 @@ constexpr std::array kMachineRows = {
              "unstable: see the kernel's log."},
     CheckRow{"cpuid_trap", "hiding this CPU from guests",
              "they see home's, and choose code for it", kOptional, "",
-             kNoObstacle, probes::HiddenCpu,
+             kNoObstacle, probes::CpuidFaulting,
              "Nothing is wrong where all nodes have equal CPUs. Else ssi "
              "patches the programs of guests instead, which misses generated "
              "code and makes moves slower."},
@@ -258,7 +258,7 @@ constexpr auto Join(const std::array<CheckRow, Sizes>&... parts) {
 }
 
 constexpr auto kRows = Join(kSandboxRows, kTraceRows, kMemoryRows, kFilterRows,
-                            kFamilyRows, kMachineRows);
+                            kProcessRows, kMachineRows);
 
 }  // namespace
 

@@ -49,55 +49,55 @@ struct Setting {
 
 constexpr std::array kSettings = {
     // Debian's own switch.
-    Setting{kHindersNamespaces, "/proc/sys/kernel/unprivileged_userns_clone",
+    Setting{kBlocksNamespaces, "/proc/sys/kernel/unprivileged_userns_clone",
             IsZero,
             "kernel.unprivileged_userns_clone is 0: as root, "
             "sysctl kernel.unprivileged_userns_clone=1."},
     // Ubuntu 23.10 and newer: unshare works, but gives no capabilities.
-    Setting{kHindersNamespaces,
+    Setting{kBlocksNamespaces,
             "/proc/sys/kernel/apparmor_restrict_unprivileged_userns", IsOne,
             "kernel.apparmor_restrict_unprivileged_userns is 1: as root, give "
             "ssi an AppArmor profile with the rule \"userns,\", or "
             "sysctl kernel.apparmor_restrict_unprivileged_userns=0."},
     // RHEL 7's way of forbidding them; also in hardening guides.
-    Setting{kHindersNamespaces, "/proc/sys/user/max_user_namespaces", IsZero,
+    Setting{kBlocksNamespaces, "/proc/sys/user/max_user_namespaces", IsZero,
             "user.max_user_namespaces is 0: as root, raise it with sysctl."},
-    Setting{kHindersNamespaces, "/proc/sys/user/max_pid_namespaces", IsZero,
+    Setting{kBlocksNamespaces, "/proc/sys/user/max_pid_namespaces", IsZero,
             "user.max_pid_namespaces is 0: as root, raise it with sysctl."},
-    Setting{kHindersNamespaces, "/proc/sys/user/max_mnt_namespaces", IsZero,
+    Setting{kBlocksNamespaces, "/proc/sys/user/max_mnt_namespaces", IsZero,
             "user.max_mnt_namespaces is 0: as root, raise it with sysctl."},
-    Setting{kHindersNamespaces, "/proc/sys/user/max_net_namespaces", IsZero,
+    Setting{kBlocksNamespaces, "/proc/sys/user/max_net_namespaces", IsZero,
             "user.max_net_namespaces is 0: as root, raise it with sysctl."},
-    Setting{kHindersNamespaces, "/proc/sys/user/max_ipc_namespaces", IsZero,
+    Setting{kBlocksNamespaces, "/proc/sys/user/max_ipc_namespaces", IsZero,
             "user.max_ipc_namespaces is 0: as root, raise it with sysctl."},
-    Setting{kHindersNamespaces, "/proc/sys/user/max_uts_namespaces", IsZero,
+    Setting{kBlocksNamespaces, "/proc/sys/user/max_uts_namespaces", IsZero,
             "user.max_uts_namespaces is 0: as root, raise it with sysctl."},
-    Setting{kHindersNamespaces, "/proc/sys/user/max_time_namespaces", IsZero,
+    Setting{kBlocksNamespaces, "/proc/sys/user/max_time_namespaces", IsZero,
             "user.max_time_namespaces is 0: as root, raise it with sysctl."},
     // Documentation/admin-guide/LSM/Yama.rst.
-    Setting{kHindersStrangers, "/proc/sys/kernel/yama/ptrace_scope", IsOne,
+    Setting{kBlocksNonChildTracing, "/proc/sys/kernel/yama/ptrace_scope", IsOne,
             "kernel.yama.ptrace_scope is 1, which allows only processes below "
             "the tracer; 0 allows all of the same user."},
-    Setting{kHindersTracing | kHindersStrangers,
+    Setting{kBlocksTracing | kBlocksNonChildTracing,
             "/proc/sys/kernel/yama/ptrace_scope", IsTwo,
             "kernel.yama.ptrace_scope is 2, for administrators only: as root, "
             "sysctl kernel.yama.ptrace_scope=1."},
-    Setting{kHindersTracing | kHindersStrangers,
+    Setting{kBlocksTracing | kBlocksNonChildTracing,
             "/proc/sys/kernel/yama/ptrace_scope", IsThree,
             "kernel.yama.ptrace_scope is 3, which only a reboot without it "
             "can undo."},
-    Setting{kHindersTracing | kHindersStrangers,
+    Setting{kBlocksTracing | kBlocksNonChildTracing,
             "/sys/fs/selinux/booleans/deny_ptrace", IsOne,
             "SELinux forbids tracing: as root, setsebool deny_ptrace 0."},
-    Setting{kHindersFilters, "/proc/sys/kernel/seccomp/actions_avail",
+    Setting{kBlocksSeccomp, "/proc/sys/kernel/seccomp/actions_avail",
             LacksNotifications,
             "kernel.seccomp.actions_avail has no user_notif."},
-    Setting{kHindersFilters, "/proc/sys/kernel/seccomp/actions_avail",
+    Setting{kBlocksSeccomp, "/proc/sys/kernel/seccomp/actions_avail",
             LacksTrace, "kernel.seccomp.actions_avail has no trace."},
     // 1 only changes the default, which we do not rely on.
-    Setting{kHindersMemoryFiles, "/proc/sys/vm/memfd_noexec", IsTwo,
+    Setting{kBlocksMemfds, "/proc/sys/vm/memfd_noexec", IsTwo,
             "vm.memfd_noexec is 2: as root, sysctl vm.memfd_noexec=1."},
-    Setting{kHindersCodeWrites, "/proc/cmdline", ForbidsCodeWrites,
+    Setting{kBlocksCodeWrites, "/proc/cmdline", ForbidsCodeWrites,
             "The kernel was started with proc_mem.force_override=never: use "
             "ptrace or always."},
     Setting{~0U, "/proc/self/status", HasFilter,

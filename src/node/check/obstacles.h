@@ -11,12 +11,12 @@ namespace ssi {
 // Bit mask of the features that a setting affects.
 enum Obstacle : unsigned {
   kNoObstacle = 0,
-  kHindersNamespaces = 1U << 0,
-  kHindersTracing = 1U << 1,
-  kHindersStrangers = 1U << 2,  // tracing of non-descendants
-  kHindersFilters = 1U << 3,
-  kHindersMemoryFiles = 1U << 4,
-  kHindersCodeWrites = 1U << 5,
+  kBlocksNamespaces = 1U << 0,
+  kBlocksTracing = 1U << 1,
+  kBlocksNonChildTracing = 1U << 2,  // tracing of non-descendants
+  kBlocksSeccomp = 1U << 3,
+  kBlocksMemfds = 1U << 4,
+  kBlocksCodeWrites = 1U << 5,
 };
 
 // Describes the active settings that affect any of `concerns`, each with a

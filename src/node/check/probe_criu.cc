@@ -101,7 +101,7 @@ std::string AdviseOnCriu(const Error& error) {
 std::string AdviseOnNamespaces(const std::string& programs,
                                const std::string& root) {
   const std::string settings =
-      ObstaclesInForce(kHindersNamespaces | kHindersMemoryFiles, root);
+      ObstaclesInForce(kBlocksNamespaces | kBlocksMemfds, root);
   std::string advice =
       "Whole jobs and checkpoints need namespaces of their own, which users "
       "may not make here. " +

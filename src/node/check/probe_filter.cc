@@ -194,7 +194,7 @@ Result<Probed> ContinuedCall() {
   return notified.Finish();
 }
 
-Result<Probed> GivenDescriptor() {
+Result<Probed> SeccompAddFd() {
   constexpr int kNumber = 200;
   SSI_ASSIGN(auto notified, Notified::Make(0, [] {
                std::uint64_t value = 0;

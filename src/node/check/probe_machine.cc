@@ -191,7 +191,7 @@ Result<Probed> ClockSource() {
   return Probed{std::move(source)};
 }
 
-Result<Probed> HiddenCpu() {
+Result<Probed> CpuidFaulting() {
   if (!CpuidTrap::Works()) {
     return Fail(ErrorCode::kUnsupported,
                 "arch_prctl(ARCH_SET_CPUID): this CPU, or the virtual machine, "

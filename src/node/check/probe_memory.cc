@@ -267,7 +267,7 @@ Result<Probed> MovedVdso() {
   return Probed{};
 }
 
-Result<Probed> ExecutedMemory() {
+Result<Probed> ExecutableMemfd() {
   auto file = MakeMemFd("ssi-check", MFD_EXEC);
   if (!file && file.error().sys_errno == EINVAL) {
     file = MakeMemFd("ssi-check");  // before 6.3 all are executable

@@ -235,7 +235,7 @@ Result<Probed> TraceInside() {
   return Probed{};
 }
 
-Result<Probed> ServedFiles() {
+Result<Probed> FuseFiles() {
   SSI_TRY(Open("/dev/fuse", O_RDWR));
   SSI_ASSIGN(auto sandbox, Strongest());
   SSI_ASSIGN(UniqueFd device, sandbox.TakeFileDevice());

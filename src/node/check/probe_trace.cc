@@ -55,7 +55,7 @@ Result<RemoteAddr> SyscallInstruction(HostPid pid) {
 }
 
 // Returns the address of an object, which is the same in a forked helper.
-RemoteAddr PlaceOf(const void* object) {
+RemoteAddr RemoteAddressOf(const void* object) {
   return RemoteAddr{reinterpret_cast<std::uint64_t>(object)};
 }
 
@@ -69,7 +69,7 @@ Result<Probed> TraceChild() {
 }
 
 // Starts two children, one of which traces the other.
-Result<Probed> TraceStranger() {
+Result<Probed> TraceNonChild() {
   SSI_ASSIGN(auto target, Helper::StartIdle());
   HostPid pid = target.pid();
   SSI_ASSIGN(auto tracer, Helper::Start([pid](int) -> int {
@@ -136,7 +136,7 @@ Result<Probed> InjectedCall() {
 Result<Probed> ForeignMemory() {
   std::uint64_t object = kWord;
   SSI_ASSIGN(auto helper, Helper::StartIdle());
-  RemoteAddr at = PlaceOf(&object);
+  RemoteAddr at = RemoteAddressOf(&object);
   SSI_ASSIGN(auto read, ReadObject<std::uint64_t>(helper.pid(), at));
   if (read != kWord) {
     return Fail(ErrorCode::kUnsupported, "other bytes were read");
@@ -158,8 +158,8 @@ Result<Probed> CodeWrite() {
   SSI_ASSIGN(auto stopped, Stopped::Make());
   HostPid pid = stopped.helper.pid();
   SSI_ASSIGN(auto file, MemoryFile::Open(pid));
-  SSI_TRY(file.Write(PlaceOf(page), std::as_bytes(std::span(&kWord, 1))));
-  SSI_ASSIGN(auto read, ReadObject<std::uint64_t>(pid, PlaceOf(page)));
+  SSI_TRY(file.Write(RemoteAddressOf(page), std::as_bytes(std::span(&kWord, 1))));
+  SSI_ASSIGN(auto read, ReadObject<std::uint64_t>(pid, RemoteAddressOf(page)));
   if (read != kWord) {
     return Fail(ErrorCode::kUnsupported, "the page did not change");
   }

@@ -197,7 +197,7 @@ std::vector<std::string> ControlServer::jobs() const {
 }
 
 // Sends one response per event, because libssi reads one at a time.
-void ControlServer::TellFollowers(const wire::EventsResponse& news) {
+void ControlServer::NotifySubscribers(const wire::EventsResponse& news) {
   for (const auto& event : news.events()) {
     wire::JobMessage message;
     *message.mutable_response()->mutable_events()->add_events() = event;

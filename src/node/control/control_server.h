@@ -52,7 +52,7 @@ class ControlServer {
   [[nodiscard]] std::string JobOf(pid_t pid) const;
   [[nodiscard]] std::vector<std::string> jobs() const;
   // Sends events to all clients that have subscribed to them.
-  void TellFollowers(const wire::EventsResponse& news);
+  void NotifySubscribers(const wire::EventsResponse& news);
   // Returns a job's registration, or nullptr if it has exited.
   [[nodiscard]] const wire::RegisterJob* RegistrationOf(
       const std::string& job) const;

@@ -16,7 +16,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr auto kLookAtSockets = 1s;
+constexpr auto kSocketCheckInterval = 1s;
 constexpr int kPause = 5;
 
 // Creates the socket's directory but not its parent: a login session's
@@ -47,13 +47,13 @@ Result<std::unique_ptr<ControlSockets>> ControlSockets::Listen(
 
 ControlSockets::~ControlSockets() {
   for (const auto& place : places_) {
-    if (Stands(place)) {
+    if (IsIntact(place)) {
       ::unlink(place.path.c_str());
     }
   }
 }
 
-bool ControlSockets::Stands(const Place& place) {
+bool ControlSockets::IsIntact(const Place& place) {
   struct stat info {};
   return place.listener != nullptr && ::lstat(place.path.c_str(), &info) == 0 &&
          info.st_dev == place.device && info.st_ino == place.inode;
@@ -78,7 +78,7 @@ Status ControlSockets::Make(Place& place) {
 // exits.
 void ControlSockets::Look() {
   for (auto& place : places_) {
-    if (Stands(place) || place.pause-- > 0) {
+    if (IsIntact(place) || place.pause-- > 0) {
       continue;
     }
     bool had = place.listener != nullptr;
@@ -89,7 +89,7 @@ void ControlSockets::Look() {
                    place.path);
     }
   }
-  look_.Start(kLookAtSockets, [this] { Look(); });
+  poll_timer_.Start(kSocketCheckInterval, [this] { Look(); });
 }
 
 }  // namespace ssi

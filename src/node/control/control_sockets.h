@@ -50,15 +50,15 @@ class ControlSockets {
   };
 
   ControlSockets(Loop& loop, OnConnection on_connection)
-      : loop_(loop), on_connection_(std::move(on_connection)), look_(loop) {}
-  static bool Stands(const Place& place);
+      : loop_(loop), on_connection_(std::move(on_connection)), poll_timer_(loop) {}
+  static bool IsIntact(const Place& place);
   Status Make(Place& place);
   void Look();
 
   Loop& loop_;
   OnConnection on_connection_;
   std::vector<Place> places_;
-  Timer look_;
+  Timer poll_timer_;
 };
 
 }  // namespace ssi

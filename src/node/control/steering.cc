@@ -14,14 +14,14 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr Nanos kLookEvery = 100ms;
+constexpr Nanos kSteeringPollInterval = 100ms;
 // Repeat the request, because a guest that was still in transit missed it.
-constexpr int kLooksToAskAgain = 10;
+constexpr int kPollsPerEvictionRequest = 10;
 // A failed attempt may cause a long downtime, so retries back off to once a
 // minute.
-constexpr int kLongestPause = 600;
+constexpr int kMaxBackoffPolls = 600;
 // Switches that the user can set. The others follow from options or node state.
-constexpr std::uint32_t kOfPeople = balancer::kStay | balancer::kLocalStay |
+constexpr std::uint32_t kUserSwitches = balancer::kStay | balancer::kLocalStay |
                                     balancer::kQuiet | balancer::kNoGuests |
                                     balancer::kAdopt;
 
@@ -30,7 +30,7 @@ constexpr std::uint32_t kOfPeople = balancer::kStay | balancer::kLocalStay |
 Steering::Steering(Loop& loop, Hooks hooks, std::uint32_t switches)
     : hooks_(std::move(hooks)),
       switches_(switches),
-      look_timer_(loop),
+      poll_timer_(loop),
       limit_timer_(loop) {}
 
 bool Steering::leaving() const {
@@ -40,7 +40,7 @@ bool Steering::leaving() const {
 void Steering::Set(const wire::SwitchesRequest& request,
                    const Respond& respond) {
   wire::Response response;
-  if (((request.on() | request.off()) & ~kOfPeople) != 0) {
+  if (((request.on() | request.off()) & ~kUserSwitches) != 0) {
     response.set_error("this ssid does not know the switch");
     response.set_code(EINVAL);
   } else {
@@ -85,23 +85,23 @@ void Steering::Begin(Departure departure) {
 }
 
 void Steering::Look() {
-  if (looking_ || departures_.empty()) {
+  if (polling_ || departures_.empty()) {
     return;
   }
-  looking_ = true;
+  polling_ = true;
   bool guests = false;
   for (const auto& departure : departures_) {
     guests = guests || departure.guests;
   }
-  if (guests && looks_ % kLooksToAskAgain == 0) {
+  if (guests && looks_ % kPollsPerEvictionRequest == 0) {
     hooks_.ask_guests_to_leave(leaving() ? "its node leaves the cluster"
                                          : "its node sends all guests home");
   }
   ++looks_;
   hooks_.processes([this](const wire::Response& response) {
-    looking_ = false;
+    polling_ = false;
     OnProcesses(response.processes());
-    look_timer_.Start(kLookEvery, [this] { Look(); });
+    poll_timer_.Start(kSteeringPollInterval, [this] { Look(); });
   });
 }
 
@@ -194,7 +194,7 @@ void Steering::Send(const wire::ProcessStatus& process) {
     refusal.why =
         answer.error().empty() ? answer.move().reason() : answer.error();
     refusal.left = refusal.pause;
-    refusal.pause = std::min(2 * refusal.pause, kLongestPause);
+    refusal.pause = std::min(2 * refusal.pause, kMaxBackoffPolls);
   });
 }
 

@@ -80,7 +80,7 @@ class Steering {
   Hooks hooks_;
   std::uint32_t switches_;
   std::list<Departure> departures_;
-  bool looking_ = false;
+  bool polling_ = false;
   // This node's processes with a pending request to return, those that are home
   // for good, and the reasons why others have not returned.
   std::set<std::int32_t> asked_;
@@ -92,7 +92,7 @@ class Steering {
   };
   std::map<std::int32_t, Refusal> refusals_;
   int looks_ = 0;
-  Timer look_timer_;
+  Timer poll_timer_;
   Timer limit_timer_;
 };
 

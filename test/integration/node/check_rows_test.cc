@@ -176,12 +176,12 @@ TEST_CASE("obstructing settings are named", "[check]") {
   set("/proc/sys/kernel/yama/ptrace_scope", "1");
   set("/proc/sys/user/max_user_namespaces", "96365");
   set("/proc/self/status", "Name:\tx\nSeccomp:\t0\nSeccomp_filters:\t0");
-  auto namespaces = ObstaclesInForce(kHindersNamespaces, root);
+  auto namespaces = ObstaclesInForce(kBlocksNamespaces, root);
   CHECK(namespaces.find("apparmor_restrict_unprivileged_userns=0") !=
         std::string::npos);
   CHECK(namespaces.find("max_user") == std::string::npos);
-  CHECK(ObstaclesInForce(kHindersTracing, root).empty());
-  CHECK(ObstaclesInForce(kHindersStrangers, root).find("ptrace_scope is 1") !=
+  CHECK(ObstaclesInForce(kBlocksTracing, root).empty());
+  CHECK(ObstaclesInForce(kBlocksNonChildTracing, root).find("ptrace_scope is 1") !=
         std::string::npos);
 
   set("/proc/sys/kernel/unprivileged_userns_clone", "0");

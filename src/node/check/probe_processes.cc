@@ -70,7 +70,7 @@ Result<Probed> ChildrenFile() {
 }
 
 // Sleeps on two words at once, one of which another process changes.
-Result<Probed> ManyFutexes() {
+Result<Probed> FutexWaitv() {
   using Words = std::array<std::atomic<std::uint32_t>, 2>;
   void* memory = ::mmap(nullptr, sizeof(Words), PROT_READ | PROT_WRITE,
                         MAP_SHARED | MAP_ANONYMOUS, -1, 0);
