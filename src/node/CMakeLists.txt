@@ -2,8 +2,8 @@ ssi_library(node COLD
   SOURCES balancing/balancing.cc control/batch_list.cc hosting/busy_cpus.cc check/check.cc check/check_child.cc check/check_report.cc
           check/check_table.cc control/cluster_requests.cc control/control_client.cc control/control_server.cc control/control_sockets.cc
           daemon.cc daemon_requests.cc daemon_sessions.cc balancing/overload_detector.cc balancing/views.cc balancing/decision_log.cc membership/discovery.cc
-          hosting/ending_soon.cc membership/event_log.cc
-          membership/gossip_routes.cc membership/gossip_wire.cc hosting/group_limits.cc hosting/guest_hosts.cc
+          hosting/preemption_handler.cc membership/event_log.cc
+          membership/gossip_routes.cc membership/gossip_wire.cc hosting/cgroup_limits.cc hosting/guest_hosts.cc
           check/obstacles.cc balancing/home_counters.cc balancing/home_affinity.cc hosting/hosting.cc hosting/hours.cc
           balancing/job_hints.cc hosting/job_hosts.cc control/job_requests.cc balancing/job_trees.cc membership/links.cc hosting/load_meter.cc
           local_cluster.cc local_view.cc balancing/migration_log_file.cc balancing/migration_log.cc options.cc membership/peers.cc membership/peers_gossip.cc

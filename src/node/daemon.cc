@@ -49,7 +49,7 @@ Status Daemon::Start() {
   guest_hooks.is_up = [this](const std::string& node) {
     return node == options_.name || peers_->IsUp(node);
   };
-  guest_hooks.look_at_limits = [this] {
+  guest_hooks.refresh_limits = [this] {
     hosting_->SetLimits();
   };
   guests_ = std::make_unique<GuestHosts>(loop_, clock_, options_,
@@ -105,7 +105,7 @@ Status Daemon::Start() {
   }
   guests_->Prepare();
   StartBalancing();
-  StartEndingSoon();
+  StartPreemptionHandler();
   SSI_TRY(StartWeb());  // last: it queries the nodes at once
   spdlog::info("node {} serves at {}, control socket {}", options_.name,
                listener_->address(), ControlSocketPath());
@@ -282,7 +282,7 @@ void Daemon::StartSteering() {
     job_hosts_->AskToLeave(reason);
   };
   hooks.knows_guests = [this] {
-    return guests_->KnowsAsked();
+    return guests_->IsGuestListCurrent();
   };
   hooks.leaving = [this] {
     peers_->SayLeaving();
@@ -299,20 +299,20 @@ void Daemon::StartSteering() {
           (options_.adopt ? std::uint32_t{balancer::kAdopt} : 0U));
 }
 
-void Daemon::StartEndingSoon() {
-  EndingSoon::Hooks hooks;
+void Daemon::StartPreemptionHandler() {
+  PreemptionHandler::Hooks hooks;
   hooks.take_no_more_guests = [this] {
     wire::SwitchesRequest block;
     block.set_on(balancer::kNoGuests);
     steering_->Set(block, [](const auto&) {});
   };
   hooks.ask_guests_to_leave = [this](const std::string& reason,
-                                     const std::vector<std::string>& but_of) {
-    guests_->AskToLeave(reason, but_of);
-    job_hosts_->AskToLeave(reason, but_of);
+                                     const std::vector<std::string>& exempt_homes) {
+    guests_->AskToLeave(reason, exempt_homes);
+    job_hosts_->AskToLeave(reason, exempt_homes);
   };
   hooks.knows_guests = [this] {
-    return guests_->KnowsAsked();
+    return guests_->IsGuestListCurrent();
   };
   hooks.processes = [this](Respond respond) {
     requests_->List({}, std::move(respond));
@@ -325,7 +325,7 @@ void Daemon::StartEndingSoon() {
     request.mutable_checkpoint()->set_pid(pid);
     requests_->Ask(pid, request, std::move(respond));
   };
-  ending_soon_ = std::make_unique<EndingSoon>(
+  preemption_ = std::make_unique<PreemptionHandler>(
       loop_, options_.name, options_.ends_with, std::move(hooks));
 }
 
@@ -336,7 +336,7 @@ void Daemon::OnSignal(const signalfd_siginfo& info) {
       return;
     case SIGUSR1:  // batch systems warn their jobs with these
     case SIGUSR2:
-      ending_soon_->Begin([](const auto&) {});
+      preemption_->Begin([](const auto&) {});
       return;
     case SIGTERM:
       // Slurm sends SIGTERM twice, up to 80 ms apart. A human is slower.

@@ -25,7 +25,7 @@
 #include "node/control/control_server.h"
 #include "node/control/job_requests.h"
 #include "node/control/steering.h"
-#include "node/hosting/ending_soon.h"
+#include "node/hosting/preemption_handler.h"
 #include "node/hosting/guest_hosts.h"
 #include "node/hosting/hosting.h"
 #include "node/hosting/job_hosts.h"
@@ -93,7 +93,7 @@ class Daemon {
   void SetProcessHooks(Hooks& hooks);
   void StartBalancing();
   void StartSteering();
-  void StartEndingSoon();
+  void StartPreemptionHandler();
   void OnSignal(const signalfd_siginfo& info);
   void OnTerminationSignal();
   void Leave(const wire::LeaveRequest& request, Respond respond);
@@ -116,7 +116,7 @@ class Daemon {
   std::unique_ptr<Adoptions> adoptions_;
   std::unique_ptr<JobRequests> requests_;
   std::unique_ptr<Steering> steering_;
-  std::unique_ptr<EndingSoon> ending_soon_;
+  std::unique_ptr<PreemptionHandler> preemption_;
   std::unique_ptr<Hosting> hosting_;
   std::unique_ptr<Replicas> replicas_;
   std::unique_ptr<Balancing> balancing_;

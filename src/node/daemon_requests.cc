@@ -249,7 +249,7 @@ void Daemon::OnRequest(const wire::Request& request, Respond respond) {
       respond(OpenFiles());
       return;
     case wire::Request::kEndsSoon:
-      ending_soon_->Begin(std::move(respond));
+      preemption_->Begin(std::move(respond));
       return;
     case wire::Request::kJobEnded:
     case wire::Request::kReplica:

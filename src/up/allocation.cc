@@ -9,7 +9,7 @@
 
 #include "base/cpus.h"
 #include "base/files.h"
-#include "node/hosting/group_limits.h"
+#include "node/hosting/cgroup_limits.h"
 #include "up/host_list.h"
 
 namespace ssi::up {
@@ -291,7 +291,7 @@ Result<std::vector<std::string>> SsidOptionsHere() {
   if (!allocation || allocation->system != System::kSlurm) {
     return std::vector<std::string>();
   }
-  if (OwnGroupLimits().memory) {
+  if (OwnCgroupLimits().memory) {
     // ssid reads the cgroup limit itself, along with the rest of the job's
     // usage.
     for (auto& node : allocation->nodes) {

@@ -63,7 +63,7 @@ void GuestHosts::Prepare() {
 Result<std::shared_ptr<GuestHosts::Host>> GuestHosts::Start() {
   SSI_ASSIGN(auto sockets, MakeSocketPair(SOCK_SEQPACKET));
   SSI_ASSIGN(pid_t pid,
-             StartOwn("guest-supervisor", std::move(sockets.second)));
+             SpawnSelf("guest-supervisor", std::move(sockets.second)));
   auto host = std::make_shared<Host>();
   host->pid = pid;
   host->socket = std::make_unique<MessageSocket>(
@@ -128,7 +128,7 @@ void GuestHosts::SetUp(const Host& host) {
 }
 
 Status GuestHosts::Admit(const balancer::Arrival& arrival) {
-  hooks_.look_at_limits();
+  hooks_.refresh_limits();
   auto expected = arrivals_.Expect(arrival, guests(), limits_, clock_.Boot());
   if (!expected) {
     return Fail(expected.error().code, "{}",
@@ -320,15 +320,15 @@ void GuestHosts::List(wire::ProcessesResponse& list) const {
   }
 }
 
-bool GuestHosts::KnowsAsked() const {
+bool GuestHosts::IsGuestListCurrent() const {
   return std::ranges::none_of(hosts_,
                               [](const auto& host) { return host->asked; });
 }
 
 void GuestHosts::AskToLeave(const std::string& reason,
-                            const std::vector<std::string>& but_of) {
+                            const std::vector<std::string>& exempt_homes) {
   for (const auto& host : hosts_) {
-    if (std::ranges::find(but_of, host->home) != but_of.end()) {
+    if (std::ranges::find(exempt_homes, host->home) != exempt_homes.end()) {
       continue;
     }
     host->asked = true;

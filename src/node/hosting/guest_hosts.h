@@ -33,7 +33,7 @@ class GuestHosts {
     // Whether a node of the cluster can be reached.
     std::function<bool(const std::string& node)> is_up;
     // Called before each admission; must call SetLimits().
-    std::function<void()> look_at_limits;
+    std::function<void()> refresh_limits;
   };
   GuestHosts(Loop& loop, const Clock& clock, const DaemonOptions& options,
              Hooks hooks);
@@ -58,11 +58,11 @@ class GuestHosts {
   void OnNodeDown(const std::string& node);
   // Call after SIGCHLD.
   void Reap();
-  // Asks all guests to return home, except those from the nodes in `but_of`.
+  // Asks all guests to return home, except those from the nodes in `exempt_homes`.
   void AskToLeave(const std::string& reason,
-                  const std::vector<std::string>& but_of = {});
+                  const std::vector<std::string>& exempt_homes = {});
   // Returns whether List() includes all guests that were asked to leave.
-  [[nodiscard]] bool KnowsAsked() const;
+  [[nodiscard]] bool IsGuestListCurrent() const;
 
   // Sets the limits for new guests. Closing the node evicts no guest.
   void SetLimits(balancer::GuestLimits limits);

@@ -9,7 +9,7 @@
 #include "balancer/switches.h"
 #include "base/cpus.h"
 #include "job/processes.h"
-#include "node/hosting/group_limits.h"
+#include "node/hosting/cgroup_limits.h"
 #include "node/hosting/speed.h"
 #include "node/membership/self.h"
 #include "process/memory/retained_pages.h"
@@ -21,9 +21,9 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr Nanos kEvery = 500ms;
+constexpr Nanos kLoadSampleInterval = 500ms;
 // Interval for repeating an eviction request, in case it failed.
-constexpr Nanos kAskAgain = 2s;
+constexpr Nanos kEvictionRetryInterval = 2s;
 // If less than this fraction of the memory for guests is free, the largest
 // guest is evicted. Its home node should react earlier (balancer/policy.h).
 constexpr double kLeastFree = 0.05;
@@ -63,7 +63,7 @@ Hosting::Hosting(Loop& loop, const Clock& clock, const DaemonOptions& options,
       cpus_(static_cast<double>(
           (options.cpus.empty() ? AllowedCpus() : options.cpus).size())),
       memory_total_(MemoryTotal(options)) {
-  auto limits = OwnGroupLimits();
+  auto limits = OwnCgroupLimits();
   if (limits.cpus && *limits.cpus < cpus_) {
     // Model a CPU quota as slower CPUs, not as fewer.
     speed_ *= *limits.cpus / cpus_;
@@ -73,7 +73,7 @@ Hosting::Hosting(Loop& loop, const Clock& clock, const DaemonOptions& options,
 }
 
 void Hosting::Later() {
-  timer_.Start(kEvery, [this] {
+  timer_.Start(kLoadSampleInterval, [this] {
     bool owner = options_.owner != OwnerRule::kShare && guests_.guests() > 0;
     meter_.Look(clock_.Boot(), hooks_.wanted() || owner, hooks_.heads());
     Look();
@@ -102,17 +102,17 @@ void Hosting::Look() {
   load.cpus = cpus_;
   load.memory_pressure = memory_pressure_;
   load.guests = guests_.guests();
-  most_guests_ = options_.max_guests;
+  guest_limit_ = options_.max_guests;
   if (options_.owner != OwnerRule::kShare) {
     owner_.Look(load, clock_.Boot());
     unsigned room = balancer::OwnerPriority::Room(load);
-    if (room != 0 && (most_guests_ == 0 || room < most_guests_)) {
-      most_guests_ = room;
+    if (room != 0 && (guest_limit_ == 0 || room < guest_limit_)) {
+      guest_limit_ = room;
     }
   }
   SetLimits();
-  PutOwnerFirst();
-  KeepMemory();
+  EnforceOwnerPriority();
+  EnforceMemoryLimit();
 }
 
 // Returns the free memory that is not reserved for processes already here.
@@ -127,14 +127,14 @@ void Hosting::SetLimits() {
                                     balancer::kHours | balancer::kLeaving;
   balancer::GuestLimits limits;
   limits.closed = balancer::WhyClosed(Switches() & kClosed);
-  limits.guest_limit = most_guests_;
+  limits.guest_limit = guest_limit_;
   limits.memory_left = MemoryLeft();
   if (std::uint64_t most = options_.guest_memory; most != 0) {
     most -= most / 10;  // keeps evicted guests from returning at once
     limits.memory_left =
         std::min(MemoryLeft(), most - std::min(guests_.memory(), most));
   }
-  limits.time_left = LeftOf(options_.hours, clock_.Real());
+  limits.time_left = TimeLeftInWindow(options_.hours, clock_.Real());
   if (const auto calm = owner_.ExpectedIdleTime(clock_.Boot())) {
     limits.time_left = std::min(*calm, limits.time_left.value_or(*calm));
   }
@@ -147,7 +147,7 @@ bool Hosting::HasSpareMemory() const {
   return options_.ends_with.empty() && MemoryLeft() > memory_total_ / 4;
 }
 
-void Hosting::PutOwnerFirst() {
+void Hosting::EnforceOwnerPriority() {
   std::uint32_t now = Switches();
   bool owner = (now & balancer::kOwner) != 0;
   bool freeze = owner && options_.owner == OwnerRule::kFreeze;
@@ -156,7 +156,7 @@ void Hosting::PutOwnerFirst() {
     frozen_ = freeze;
   }
   bool leave = (owner && !freeze) || (now & balancer::kHours) != 0;
-  if (leave && guests_.guests() > 0 && clock_.Boot() - asked_ >= kAskAgain) {
+  if (leave && guests_.guests() > 0 && clock_.Boot() - asked_ >= kEvictionRetryInterval) {
     asked_ = clock_.Boot();
     std::string why =
         balancer::WhyClosed(now & (balancer::kOwner | balancer::kHours));
@@ -165,14 +165,14 @@ void Hosting::PutOwnerFirst() {
   }
 }
 
-void Hosting::KeepMemory() {
+void Hosting::EnforceMemoryLimit() {
   std::uint64_t guests = guests_.memory();
   auto most = static_cast<double>(options_.guest_memory);
   bool full = static_cast<double>(memory_free_) <
               kLeastFree * static_cast<double>(memory_total_);
   bool too_much =
       most > 0 && static_cast<double>(guests) > (1 - kLeastFree) * most;
-  if (guests > 0 && (full || too_much) && clock_.Boot() - asked_ >= kAskAgain) {
+  if (guests > 0 && (full || too_much) && clock_.Boot() - asked_ >= kEvictionRetryInterval) {
     asked_ = clock_.Boot();
     guests_.AskLargestToLeave(
         fmt::format("{} has no memory left for it", options_.name));
@@ -196,9 +196,9 @@ std::uint32_t Hosting::Switches() {
   if (!Within(options_.hours, clock_.Real())) {
     bits |= balancer::kHours;
   }
-  if (most_guests_ != 0 &&
+  if (guest_limit_ != 0 &&
       guests_.guests() + guests_.arrivals().count(clock_.Boot()) >=
-          most_guests_) {
+          guest_limit_) {
     bits |= balancer::kFull;
   }
   return bits;

@@ -54,8 +54,8 @@ class Hosting {
   void Later();
   void Look();
   void ReadMemory();
-  void PutOwnerFirst();
-  void KeepMemory();
+  void EnforceOwnerPriority();
+  void EnforceMemoryLimit();
   [[nodiscard]] std::uint32_t Switches();
   [[nodiscard]] std::uint64_t MemoryLeft() const;
 
@@ -72,7 +72,7 @@ class Hosting {
   std::uint64_t memory_free_ = 0;
   double cpu_pressure_ = 0;
   double memory_pressure_ = 0;
-  unsigned most_guests_ = 0;  // from options and owner load; 0: no limit
+  unsigned guest_limit_ = 0;  // from options and owner load; 0: no limit
   Nanos asked_{};             // time of the last eviction request
   bool frozen_ = false;
 };

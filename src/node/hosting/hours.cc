@@ -32,7 +32,7 @@ Result<Hours> ParseHours(const std::string& text) {
   return Hours{from, to};
 }
 
-std::optional<Nanos> LeftOf(const Hours& hours, Nanos real) {
+std::optional<Nanos> TimeLeftInWindow(const Hours& hours, Nanos real) {
   if (hours.to - hours.from == kDay) {
     return std::nullopt;
   }

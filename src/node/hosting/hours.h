@@ -24,7 +24,7 @@ Result<Hours> ParseHours(const std::string& text);
 bool Within(const Hours& hours, Nanos real);
 // Returns the time from `real`, which is in the window, to its end, ignoring
 // clock changes. Returns nullopt if the window never ends.
-std::optional<Nanos> LeftOf(const Hours& hours, Nanos real);
+std::optional<Nanos> TimeLeftInWindow(const Hours& hours, Nanos real);
 
 }  // namespace ssi
 

@@ -30,11 +30,11 @@ void JobHosts::EndJob(const std::string& job) {
 }
 
 void JobHosts::AskToLeave(const std::string& reason,
-                          const std::vector<std::string>& but_of) {
+                          const std::vector<std::string>& exempt_homes) {
   wire::GuestMessage message;
   message.mutable_leave()->set_reason(reason);
   for (const auto& [id, job] : jobs_) {
-    if (std::ranges::find(but_of, job.home()) == but_of.end()) {
+    if (std::ranges::find(exempt_homes, job.home()) == exempt_homes.end()) {
       hosts_.Send(id, message);
     }
   }

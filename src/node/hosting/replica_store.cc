@@ -30,10 +30,10 @@ constexpr std::string_view kPrograms = "kept/";
 
 // Temporary paths, which the next writer removes if this one is killed
 // (checkpoint/store/store.h).
-std::string ComingOf(const std::string& job, unsigned number) {
+std::string IncomingPath(const std::string& job, unsigned number) {
   return fmt::format("{}/.{}.coming", job, number);
 }
-std::string ProgramsComingOf(const std::string& job, unsigned number) {
+std::string IncomingProgramsPath(const std::string& job, unsigned number) {
   return fmt::format("{}/.{}.programs", job, number);
 }
 
@@ -41,7 +41,7 @@ Result<std::vector<std::string>> Begin(const std::string& job, unsigned number,
                                        const wire::ReplicaBegin& begin) {
   SSI_ASSIGN(auto store, Store::OpenToWrite(job));
   for (const auto& directory :
-       {ComingOf(job, number), ProgramsComingOf(job, number)}) {
+       {IncomingPath(job, number), IncomingProgramsPath(job, number)}) {
     SSI_TRY(checkpoint::RemoveDirectory(directory));
     SSI_TRY(MakeMissingDirectories(directory));
   }
@@ -64,9 +64,9 @@ Status WritePart(const std::string& job, unsigned number,
     return Fail(ErrorCode::kProtocol, "a file {}", part.path());
   }
   const bool program = part.path().starts_with(kPrograms);
-  const std::string path = program ? ProgramsComingOf(job, number) + "/" +
+  const std::string path = program ? IncomingProgramsPath(job, number) + "/" +
                                          part.path().substr(kPrograms.size())
-                                   : ComingOf(job, number) + "/" + part.path();
+                                   : IncomingPath(job, number) + "/" + part.path();
   SSI_TRY(MakeMissingDirectories(std::filesystem::path(path).parent_path()));
   SSI_ASSIGN(UniqueFd file,
              Open(path, O_WRONLY | O_CREAT, program ? 0700 : 0600));
@@ -98,16 +98,16 @@ Status TakeProgram(Store& store, const checkpoint::KeptProgram& program,
   return {};
 }
 
-Status CheckAndName(const std::string& job, unsigned number, unsigned keep) {
+Status VerifyAndCommit(const std::string& job, unsigned number, unsigned keep) {
   SSI_ASSIGN(auto store, Store::OpenToWrite(job));
-  const std::string coming = ComingOf(job, number);
+  const std::string coming = IncomingPath(job, number);
   SSI_ASSIGN(std::string bytes,
              ReadFile(coming + "/" + checkpoint::kManifestName));
   SSI_ASSIGN(Manifest manifest, checkpoint::ReadManifest(bytes));
   for (const auto& file : manifest.stored()) {
     SSI_TRY(checkpoint::Check(coming, file));
   }
-  const std::string programs = ProgramsComingOf(job, number);
+  const std::string programs = IncomingProgramsPath(job, number);
   for (const auto& program : manifest.programs()) {
     SSI_TRY(TakeProgram(store, program, programs));
   }
@@ -178,7 +178,7 @@ void ReplicaStore::Complete(const std::string& job, unsigned number,
   task = std::make_unique<migration::BulkTask>(
       loop_,
       [status, job, number, keep] {
-        *status = CheckAndName(job, number, std::max(1U, keep));
+        *status = VerifyAndCommit(job, number, std::max(1U, keep));
       },
       [this, job, status, respond] {
         tasks_.erase(job);

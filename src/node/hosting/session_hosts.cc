@@ -12,7 +12,7 @@ namespace ssi {
 Result<wire::SessionOpened> SessionHosts::Open(const wire::GuestSetup& setup) {
   SSI_ASSIGN(auto opened, NewSession());
   SSI_ASSIGN(auto sockets, MakeSocketPair(SOCK_SEQPACKET));
-  SSI_TRY(StartOwn(role_, std::move(sockets.second)));
+  SSI_TRY(SpawnSelf(role_, std::move(sockets.second)));
   const std::string id = opened.session();
   hosts_[id] = std::make_unique<MessageSocket>(
       loop_, std::move(sockets.first), [](const auto&, const auto&) {},

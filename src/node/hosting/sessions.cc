@@ -43,7 +43,7 @@ double GraceFor(const DaemonOptions& options,
              : std::min(own, static_cast<double>(request.grace_seconds()));
 }
 
-Result<pid_t> StartOwn(const char* role, UniqueFd socket) {
+Result<pid_t> SpawnSelf(const char* role, UniqueFd socket) {
   const std::string number = std::to_string(socket.get());
   const pid_t pid = ::fork();
   if (pid < 0) {

@@ -29,7 +29,7 @@ double GraceFor(const DaemonOptions& options, const wire::OpenSession& request);
 wire::GuestMessage ConnectionOf(const proto::Greeted& greeted);
 
 // Executes this program in a child, in `role`, and passes it `socket`.
-Result<pid_t> StartOwn(const char* role, UniqueFd socket);
+Result<pid_t> SpawnSelf(const char* role, UniqueFd socket);
 
 }  // namespace ssi
 

@@ -10,7 +10,7 @@
 #include "base/clock.h"
 #include "base/cpus.h"
 #include "base/files.h"
-#include "node/hosting/group_limits.h"
+#include "node/hosting/cgroup_limits.h"
 #include "process/cpu/cpu_features.h"
 #include "process/cpu/cpuid_trap.h"
 #include "proto/version.h"
@@ -80,12 +80,12 @@ std::uint64_t MemoryTotal(const DaemonOptions& options) {
     return options.memory_size;
   }
   std::uint64_t machine = MemInfo("MemTotal:");
-  return std::min(machine, OwnGroupLimits().memory.value_or(machine));
+  return std::min(machine, OwnCgroupLimits().memory.value_or(machine));
 }
 
 std::uint64_t MemoryFree() {
   std::uint64_t machine = MemInfo("MemAvailable:");
-  return std::min(machine, OwnGroupLimits().memory_free.value_or(machine));
+  return std::min(machine, OwnCgroupLimits().memory_free.value_or(machine));
 }
 
 double LoadAverage() {

@@ -11,7 +11,7 @@
 #include "job/processes.h"
 #include "node/balancing/home_affinity.h"
 #include "node/balancing/process_meter.h"
-#include "node/hosting/group_limits.h"
+#include "node/hosting/cgroup_limits.h"
 #include "node/hosting/hours.h"
 #include "node/hosting/load_meter.h"
 #include "node/hosting/speed.h"
@@ -48,12 +48,12 @@ TEST_CASE("control groups, version 2: the tightest of all levels counts") {
   files.Write("/a/memory.stat",
               "anon 1\ninactive_file " + std::to_string(20 * kMiB) + "\n");
   files.Write("/a/b/memory.max", "max\n");
-  auto limits = LimitsOfGroups("0::/a/b\n", files.root());
+  auto limits = ReadCgroupLimits("0::/a/b\n", files.root());
   CHECK(limits.cpus == 1.5);
   CHECK(limits.memory == 100 * kMiB);
   CHECK(limits.memory_free == 50 * kMiB);
-  CHECK_FALSE(LimitsOfGroups("0::/\n", files.root()).cpus);
-  CHECK_FALSE(LimitsOfGroups("nonsense\n", files.root()).memory);
+  CHECK_FALSE(ReadCgroupLimits("0::/\n", files.root()).cpus);
+  CHECK_FALSE(ReadCgroupLimits("nonsense\n", files.root()).memory);
 }
 
 TEST_CASE("control groups, version 1") {
@@ -65,7 +65,7 @@ TEST_CASE("control groups, version 1") {
   files.Write("/memory/memory.limit_in_bytes", "9223372036854771712\n");
   files.Write("/memory/b/memory.limit_in_bytes", std::to_string(kMiB) + "\n");
   files.Write("/memory/b/memory.usage_in_bytes", std::to_string(2 * kMiB));
-  auto limits = LimitsOfGroups("4:memory:/b\n3:cpu,cpuacct:/a\n1:name=x:/\n",
+  auto limits = ReadCgroupLimits("4:memory:/b\n3:cpu,cpuacct:/a\n1:name=x:/\n",
                                files.root());
   CHECK(limits.cpus == 0.5);
   CHECK(limits.memory == kMiB);
@@ -101,9 +101,9 @@ TEST_CASE("hours of the day go over midnight") {
   parts.tm_hour = 22;
   parts.tm_min = 15;
   const std::chrono::seconds evening(::mktime(&parts));
-  CHECK(LeftOf(*hours, evening) == std::chrono::minutes(9 * 60 + 45));
-  CHECK(LeftOf(*ParseHours("20-24"), evening) == std::chrono::minutes(105));
-  CHECK_FALSE(LeftOf({}, evening));
+  CHECK(TimeLeftInWindow(*hours, evening) == std::chrono::minutes(9 * 60 + 45));
+  CHECK(TimeLeftInWindow(*ParseHours("20-24"), evening) == std::chrono::minutes(105));
+  CHECK_FALSE(TimeLeftInWindow({}, evening));
   for (const char* wrong : {"", "8", "8-8", "-1-5", "8-25", "24-3", "a-b"}) {
     CHECK_FALSE(ParseHours(wrong));
   }

@@ -1,4 +1,4 @@
-#include "node/hosting/group_limits.h"
+#include "node/hosting/cgroup_limits.h"
 
 #include <algorithm>
 #include <functional>
@@ -37,7 +37,7 @@ void Tighten(std::optional<T>& limit, T value) {
 }
 
 // Reclaimable page cache counts as free.
-void TightenMemory(GroupLimits& limits, std::optional<std::uint64_t> most,
+void TightenMemory(CgroupLimits& limits, std::optional<std::uint64_t> most,
                    std::optional<std::uint64_t> used, std::uint64_t cached) {
   // cgroup v1 represents "no limit" by a huge number.
   constexpr std::uint64_t kNone = std::uint64_t{1} << 60;
@@ -49,7 +49,7 @@ void TightenMemory(GroupLimits& limits, std::optional<std::uint64_t> most,
   Tighten(limits.memory_free, *most - std::min(held, *most));
 }
 
-void ReadVersion2(const std::string& directory, GroupLimits& limits) {
+void ReadVersion2(const std::string& directory, CgroupLimits& limits) {
   auto text = ReadFile(directory + "/cpu.max");
   std::istringstream stream(text ? *text : "");  // "QUOTA PERIOD"
   double quota = 0;
@@ -62,7 +62,7 @@ void ReadVersion2(const std::string& directory, GroupLimits& limits) {
                 StatIn(directory + "/memory.stat", "inactive_file"));
 }
 
-void ReadCpuVersion1(const std::string& directory, GroupLimits& limits) {
+void ReadCpuVersion1(const std::string& directory, CgroupLimits& limits) {
   auto quota = FirstNumber(directory + "/cpu.cfs_quota_us");
   auto period = FirstNumber(directory + "/cpu.cfs_period_us");
   if (quota && period && *period > 0) {
@@ -71,7 +71,7 @@ void ReadCpuVersion1(const std::string& directory, GroupLimits& limits) {
   }
 }
 
-void ReadMemoryVersion1(const std::string& directory, GroupLimits& limits) {
+void ReadMemoryVersion1(const std::string& directory, CgroupLimits& limits) {
   TightenMemory(limits, FirstNumber(directory + "/memory.limit_in_bytes"),
                 FirstNumber(directory + "/memory.usage_in_bytes"),
                 StatIn(directory + "/memory.stat", "total_inactive_file"));
@@ -100,8 +100,8 @@ bool HasController(const std::string& controllers, const std::string& one) {
 
 }  // namespace
 
-GroupLimits LimitsOfGroups(const std::string& groups, const std::string& root) {
-  GroupLimits limits;
+CgroupLimits ReadCgroupLimits(const std::string& groups, const std::string& root) {
+  CgroupLimits limits;
   std::istringstream lines(groups);  // "NUMBER:CONTROLLERS:PATH"
   for (std::string line; std::getline(lines, line);) {
     auto first = line.find(':');
@@ -124,9 +124,9 @@ GroupLimits LimitsOfGroups(const std::string& groups, const std::string& root) {
   return limits;
 }
 
-GroupLimits OwnGroupLimits() {
+CgroupLimits OwnCgroupLimits() {
   auto groups = ReadFile("/proc/self/cgroup");
-  return groups ? LimitsOfGroups(*groups) : GroupLimits();
+  return groups ? ReadCgroupLimits(*groups) : CgroupLimits();
 }
 
 double ParsePressure(const std::string& text) {

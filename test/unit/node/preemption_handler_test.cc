@@ -1,5 +1,5 @@
 // Tests a node that is warned of its shutdown, with fake jobs and guests.
-#include "node/hosting/ending_soon.h"
+#include "node/hosting/preemption_handler.h"
 
 #include <map>
 
@@ -27,7 +27,7 @@ class EndingNode {
     guest.set_home(home);
     guest.set_guest(true);
   }
-  EndingSoon::Respond Told() {
+  PreemptionHandler::Respond Told() {
     return [this](const wire::Response& response) {
       told.push_back(response.jobs());
     };
@@ -48,13 +48,13 @@ class EndingNode {
   bool closed = false;
   std::vector<std::string> not_asked;  // homes
   int times_asked = 0;
-  std::map<std::int32_t, EndingSoon::Respond> being_saved;
+  std::map<std::int32_t, PreemptionHandler::Respond> being_saved;
   std::vector<wire::JobsResponse> told;
-  EndingSoon ending{loop, "n1", {"n1", "n2"}, MakeHooks(), limit};
+  PreemptionHandler ending{loop, "n1", {"n1", "n2"}, MakeHooks(), limit};
 
  private:
-  EndingSoon::Hooks MakeHooks() {
-    EndingSoon::Hooks hooks;
+  PreemptionHandler::Hooks MakeHooks() {
+    PreemptionHandler::Hooks hooks;
     hooks.take_no_more_guests = [this] {
       closed = true;
     };
@@ -66,17 +66,17 @@ class EndingNode {
     hooks.knows_guests = [] {
       return true;
     };
-    hooks.processes = [this](const EndingSoon::Respond& respond) {
+    hooks.processes = [this](const PreemptionHandler::Respond& respond) {
       wire::Response response;
       *response.mutable_processes() = processes;
       respond(std::move(response));
     };
-    hooks.jobs = [this](const EndingSoon::Respond& respond) {
+    hooks.jobs = [this](const PreemptionHandler::Respond& respond) {
       wire::Response response;
       *response.mutable_jobs() = jobs;
       respond(std::move(response));
     };
-    hooks.save = [this](std::int32_t pid, EndingSoon::Respond respond) {
+    hooks.save = [this](std::int32_t pid, PreemptionHandler::Respond respond) {
       being_saved[pid] = std::move(respond);
     };
     return hooks;

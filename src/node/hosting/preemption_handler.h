@@ -1,8 +1,8 @@
 // Handles a preemption notice, such as a batch system's warning that the
 // allocation is about to expire: sends guests home and checkpoints this node's
 // jobs. The daemon triggers it on SIGUSR1, SIGUSR2 or a request from ssictl.
-#ifndef SSI_NODE_HOSTING_ENDING_SOON_H_
-#define SSI_NODE_HOSTING_ENDING_SOON_H_
+#ifndef SSI_NODE_HOSTING_PREEMPTION_HANDLER_H_
+#define SSI_NODE_HOSTING_PREEMPTION_HANDLER_H_
 
 #include <cstdint>
 #include <functional>
@@ -20,7 +20,7 @@ namespace ssi {
 //
 // Owner:   the daemon.
 // Threads: event loop thread only.
-class EndingSoon {
+class PreemptionHandler {
  public:
   using Respond = std::function<void(wire::Response)>;
   struct Hooks {
@@ -42,7 +42,7 @@ class EndingSoon {
   // same batch job. Their guests remain here: at home they would have no more
   // time and less capacity. `limit` is the time allowed for the other guests to
   // leave.
-  EndingSoon(Loop& loop, std::string node, std::vector<std::string> homes,
+  PreemptionHandler(Loop& loop, std::string node, std::vector<std::string> homes,
              Hooks hooks, Nanos limit = std::chrono::seconds(30));
 
   // Responds, when done, with the checkpoint status of this node's jobs and the
@@ -52,9 +52,9 @@ class EndingSoon {
  private:
   void Save();
   void OnSaved();
-  void LookForGuests();
+  void PollGuests();
   void OnProcesses(const wire::ProcessesResponse& processes);
-  [[nodiscard]] bool IsToGo(const wire::ProcessStatus& process) const;
+  [[nodiscard]] bool MustLeave(const wire::ProcessStatus& process) const;
   void EndIfComplete();
   void Answer(wire::JobsResponse jobs);
 
@@ -63,13 +63,13 @@ class EndingSoon {
   Hooks hooks_;
   std::vector<Respond> asked_;
   std::size_t being_saved_ = 0;
-  int most_looks_;
+  int max_polls_;
   int looks_ = 0;
-  bool looks_for_guests_ = false;
+  bool polling_guests_ = false;
   std::vector<wire::ProcessStatus> guests_;  // still to leave
   Timer timer_;
 };
 
 }  // namespace ssi
 
-#endif  // SSI_NODE_HOSTING_ENDING_SOON_H_
+#endif  // SSI_NODE_HOSTING_PREEMPTION_HANDLER_H_

@@ -1,8 +1,8 @@
 // Reads the CPU and memory limits of this process's cgroups (v1 and v2), and
 // pressure stall information (PSI). The daemon and `ssictl up` use them to
 // determine a node's capacity.
-#ifndef SSI_NODE_HOSTING_GROUP_LIMITS_H_
-#define SSI_NODE_HOSTING_GROUP_LIMITS_H_
+#ifndef SSI_NODE_HOSTING_CGROUP_LIMITS_H_
+#define SSI_NODE_HOSTING_CGROUP_LIMITS_H_
 
 #include <cstdint>
 #include <optional>
@@ -10,7 +10,7 @@
 
 namespace ssi {
 
-struct GroupLimits {
+struct CgroupLimits {
   std::optional<double> cpus;  // CPU quota, in CPUs
   std::optional<std::uint64_t> memory;
   std::optional<std::uint64_t> memory_free;
@@ -19,9 +19,9 @@ struct GroupLimits {
 // Returns the tightest limits among the cgroups and their ancestors. `groups`
 // is the content of /proc/self/cgroup; `root` is where the hierarchies are
 // mounted.
-GroupLimits LimitsOfGroups(const std::string& groups,
+CgroupLimits ReadCgroupLimits(const std::string& groups,
                            const std::string& root = "/sys/fs/cgroup");
-GroupLimits OwnGroupLimits();
+CgroupLimits OwnCgroupLimits();
 
 // Returns the fraction of the last ten seconds in which some task stalled on
 // `resource` ("cpu" or "memory"): the maximum over the machine and this cgroup.
@@ -32,4 +32,4 @@ double ParsePressure(const std::string& text);
 
 }  // namespace ssi
 
-#endif  // SSI_NODE_HOSTING_GROUP_LIMITS_H_
+#endif  // SSI_NODE_HOSTING_CGROUP_LIMITS_H_

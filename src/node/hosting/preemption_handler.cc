@@ -1,4 +1,4 @@
-#include "node/hosting/ending_soon.h"
+#include "node/hosting/preemption_handler.h"
 
 #include <algorithm>
 #include <utility>
@@ -11,11 +11,11 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr Nanos kLookForGuestsEvery = 100ms;
+constexpr Nanos kGuestPollInterval = 100ms;
 // Repeat the request, because a guest that was still in transit missed it.
-constexpr int kLooksToAskGuestsAgain = 20;
+constexpr int kPollsPerLeaveRequest = 20;
 // Guests can still arrive until Hosting next reads the switches (hosting.cc).
-constexpr int kLeastLooks = 8;
+constexpr int kMinPolls = 8;
 
 void LogJob(const wire::JobStatus& job) {
   const auto& saved = job.checkpoints();
@@ -33,15 +33,15 @@ void LogJob(const wire::JobStatus& job) {
 
 }  // namespace
 
-EndingSoon::EndingSoon(Loop& loop, std::string node,
+PreemptionHandler::PreemptionHandler(Loop& loop, std::string node,
                        std::vector<std::string> homes, Hooks hooks, Nanos limit)
     : node_(std::move(node)),
       homes_(std::move(homes)),
       hooks_(std::move(hooks)),
-      most_looks_(static_cast<int>(limit / kLookForGuestsEvery)),
+      max_polls_(static_cast<int>(limit / kGuestPollInterval)),
       timer_(loop) {}
 
-void EndingSoon::Begin(Respond respond) {
+void PreemptionHandler::Begin(Respond respond) {
   asked_.push_back(std::move(respond));
   if (asked_.size() > 1) {
     return;
@@ -50,14 +50,14 @@ void EndingSoon::Begin(Respond respond) {
       "this machine will soon be taken away: guests go home, jobs are saved");
   hooks_.take_no_more_guests();
   looks_ = 0;
-  looks_for_guests_ = true;
+  polling_guests_ = true;
   // Hold an extra count until all jobs have been asked.
   being_saved_ = 1;
   Save();
-  LookForGuests();
+  PollGuests();
 }
 
-void EndingSoon::Save() {
+void PreemptionHandler::Save() {
   hooks_.jobs([this](const wire::Response& response) {
     for (const auto& job : response.jobs().jobs()) {
       if (job.home() == node_ && !job.checkpoints().folder().empty()) {
@@ -70,18 +70,18 @@ void EndingSoon::Save() {
   });
 }
 
-void EndingSoon::OnSaved() {
+void PreemptionHandler::OnSaved() {
   --being_saved_;
   EndIfComplete();
 }
 
-bool EndingSoon::IsToGo(const wire::ProcessStatus& process) const {
+bool PreemptionHandler::MustLeave(const wire::ProcessStatus& process) const {
   return process.guest() &&
          std::ranges::find(homes_, process.home()) == homes_.end();
 }
 
-void EndingSoon::LookForGuests() {
-  if (looks_ % kLooksToAskGuestsAgain == 0) {
+void PreemptionHandler::PollGuests() {
+  if (looks_ % kPollsPerLeaveRequest == 0) {
     hooks_.ask_guests_to_leave("its node will soon be taken away", homes_);
   }
   ++looks_;
@@ -90,28 +90,28 @@ void EndingSoon::LookForGuests() {
   });
 }
 
-void EndingSoon::OnProcesses(const wire::ProcessesResponse& processes) {
+void PreemptionHandler::OnProcesses(const wire::ProcessesResponse& processes) {
   guests_.clear();
   std::ranges::copy_if(processes.processes(), std::back_inserter(guests_),
-                       [this](const auto& process) { return IsToGo(process); });
-  bool gone = guests_.empty() && looks_ >= kLeastLooks && hooks_.knows_guests();
-  if (gone || looks_ >= most_looks_) {
-    looks_for_guests_ = false;
+                       [this](const auto& process) { return MustLeave(process); });
+  bool gone = guests_.empty() && looks_ >= kMinPolls && hooks_.knows_guests();
+  if (gone || looks_ >= max_polls_) {
+    polling_guests_ = false;
     EndIfComplete();
     return;
   }
-  timer_.Start(kLookForGuestsEvery, [this] { LookForGuests(); });
+  timer_.Start(kGuestPollInterval, [this] { PollGuests(); });
 }
 
-void EndingSoon::EndIfComplete() {
-  if (being_saved_ == 0 && !looks_for_guests_) {
+void PreemptionHandler::EndIfComplete() {
+  if (being_saved_ == 0 && !polling_guests_) {
     hooks_.jobs([this](wire::Response response) {
       Answer(std::move(*response.mutable_jobs()));
     });
   }
 }
 
-void EndingSoon::Answer(wire::JobsResponse jobs) {
+void PreemptionHandler::Answer(wire::JobsResponse jobs) {
   auto& all = *jobs.mutable_jobs();
   all.erase(
       std::remove_if(all.begin(), all.end(),
