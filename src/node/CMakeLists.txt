@@ -9,7 +9,7 @@ ssi_library(node COLD
           local_cluster.cc local_view.cc balancing/migration_log_file.cc balancing/migration_log.cc options.cc membership/peers.cc membership/peers_gossip.cc
           control/printing.cc check/probe_processes.cc check/probe_filter.cc check/probe_helper.cc
           check/probe_machine.cc check/probe_memory.cc check/probe_sandbox.cc check/probe_tls.cc
-          check/probe_trace.cc balancing/process_meter.cc balancing/program.cc membership/reach.cc hosting/replica_sender.cc
+          check/probe_trace.cc balancing/process_meter.cc balancing/program.cc membership/reachable_address.cc hosting/replica_sender.cc
           hosting/replica_store.cc hosting/replicas.cc run_daemon.cc membership/self.cc
           hosting/session_hosts.cc hosting/sessions.cc hosting/speed.cc control/steering.cc membership/link_meter.cc balancing/exec_placement.cc
           check/probe_criu.cc adopting/adoption_history.cc adopting/supervisor_launcher.cc adopting/adoptions.cc adopting/process_origin.cc adopting/active_processes.cc

@@ -231,7 +231,7 @@ void Daemon::StartBalancing() {
   hooks.has_jobs = [this] {
     return !steering_->leaving() && peers_->AnyUp() && HasJobs();
   };
-  hooks.greet = [this](const std::string& node, std::size_t probe_payload,
+  hooks.send_ping = [this](const std::string& node, std::size_t probe_payload,
                        std::function<void()> answered) {
     wire::Request request;
     request.mutable_status()->mutable_probe_payload()->resize(probe_payload);
@@ -285,10 +285,10 @@ void Daemon::StartSteering() {
     return guests_->IsGuestListCurrent();
   };
   hooks.leaving = [this] {
-    peers_->SayLeaving();
+    peers_->AnnounceLeaving();
   };
   hooks.left = [this] {
-    peers_->SayGoodbye();
+    peers_->AnnounceDown();
     spdlog::info("left the cluster");
     // Stop only after the messages just queued.
     loop_.Post([this] { loop_.stop(); });

@@ -8,7 +8,7 @@
 #include "balancer/switches.h"
 #include "base/files.h"
 #include "node/daemon.h"
-#include "node/membership/reach.h"
+#include "node/membership/reachable_address.h"
 
 namespace ssi {
 
@@ -177,7 +177,7 @@ void Daemon::AskToMove(wire::Request request, Respond respond) {
 
 void Daemon::OnJobEnded(const std::string& job) {
   for (const auto& node : hosts_of_[job]) {
-    peers_->TellJobEnded(node, job);
+    peers_->NotifyJobEnded(node, job);
   }
   hosts_of_.erase(job);
 }

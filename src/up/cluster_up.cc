@@ -8,7 +8,7 @@
 #include "base/clock.h"
 #include "base/paths.h"
 #include "node/control/control_client.h"
-#include "node/membership/reach.h"
+#include "node/membership/reachable_address.h"
 #include "proto/control_link.h"
 #include "up/host_errors.h"
 #include "up/programs.h"

@@ -4,7 +4,7 @@
 #include <optional>
 #include <utility>
 
-#include "node/membership/reach.h"
+#include "node/membership/reachable_address.h"
 #include "proto/channel.h"
 #include "proto/connect.h"
 #include "proto/greeting.h"

@@ -1,7 +1,7 @@
 #include "up/node_choice.h"
 
 #include "node/membership/gossip_wire.h"
-#include "node/membership/reach.h"
+#include "node/membership/reachable_address.h"
 
 namespace ssi::up {
 

@@ -6,7 +6,7 @@
 
 #include "base/check.h"
 #include "node/membership/gossip_wire.h"
-#include "node/membership/reach.h"
+#include "node/membership/reachable_address.h"
 #include "proto/datagram.h"
 #include "proto/message.h"
 

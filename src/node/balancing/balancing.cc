@@ -35,7 +35,7 @@ Balancing::Balancing(Loop& loop, const Clock& clock, Hooks hooks)
       hooks_(std::move(hooks)),
       tick_(loop),
       meter_(clock, hooks_.shared),
-      link_meter_(clock, costs_, {hooks_.nodes, hooks_.greet}),
+      link_meter_(clock, costs_, {hooks_.nodes, hooks_.send_ping}),
       random_(RandomId()),
       exec_placement_(loop, clock, ExecPlacementHooks()),
       overload_(loop, clock, {hooks_.has_jobs, [this] {

@@ -44,7 +44,7 @@ class Balancing {
     std::function<bool()> has_jobs;
     std::function<void(Respond)> processes;
     std::function<void(const wire::MoveRequest&, Respond)> move;
-    LinkMeter::Greet greet;
+    LinkMeter::SendPing send_ping;
     // Returns a job's registration, or nullptr if it has exited.
     std::function<const wire::RegisterJob*(const std::string& job)> job;
     // Returns the roots of the jobs whose processes migrate individually.

@@ -2,7 +2,7 @@
 
 #include "balancer/events.h"
 #include "node/membership/gossip_wire.h"
-#include "node/membership/reach.h"
+#include "node/membership/reachable_address.h"
 #include "proto/address.h"
 #include "proto/message.h"
 
@@ -15,11 +15,11 @@ using namespace std::chrono_literals;
 // An administratively scoped group (RFC 2365). The TTL is 1, so routers do not
 // forward it. The port differs from ssid's listening port.
 constexpr const char* kGroup = "239.255.74.21:7420";
-constexpr Nanos kCallEvery = 1s;
+constexpr Nanos kAnnounceInterval = 1s;
 // A node that is silent for this long has exited or found peers. Replayed
 // announcements are harmless: they only lead to a mutually authenticated
 // connection.
-constexpr Nanos kSilence = 5 * kCallEvery;
+constexpr Nanos kSilence = 5 * kAnnounceInterval;
 // Members wait a random time, so that the first one admits the new node and the
 // others learn of it before their turn.
 constexpr std::int64_t kMostDelay = Nanos(500ms).count();
@@ -54,7 +54,7 @@ Discovery::Discovery(Loop& loop, const Clock& clock, const proto::Key& key,
       join_(loop) {}
 
 void Discovery::Tick() {
-  tick_.Start(kCallEvery, [this] { Tick(); });
+  tick_.Start(kAnnounceInterval, [this] { Tick(); });
   if (!hooks_.is_alone()) {
     return;
   }

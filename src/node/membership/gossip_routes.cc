@@ -2,7 +2,7 @@
 
 #include <spdlog/spdlog.h>
 
-#include "node/membership/reach.h"
+#include "node/membership/reachable_address.h"
 
 namespace ssi {
 
@@ -56,7 +56,7 @@ Status GossipRoutes::Listen(const std::string& address) {
   return {};
 }
 
-void GossipRoutes::SpeakAs(NodeId self, std::uint64_t incarnation) {
+void GossipRoutes::SetSenderIdentity(NodeId self, std::uint64_t incarnation) {
   sealer_ =
       std::make_unique<proto::DatagramSealer>(key_, Raw(self), incarnation);
 }

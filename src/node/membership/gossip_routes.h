@@ -32,7 +32,7 @@ class GossipRoutes {
  public:
   struct Hooks {
     // `address` is the UDP source; empty if the message came on a connection.
-    std::function<void(HeardGossip, const std::string& address)> on_gossip;
+    std::function<void(DecodedGossip, const std::string& address)> on_gossip;
     std::function<void(balancer::NodeId, std::span<const std::byte>)> by_link;
   };
   using Counts = std::array<std::uint64_t, proto::kDatagramFaults>;
@@ -44,7 +44,7 @@ class GossipRoutes {
   Status Listen(const std::string& address);
   // Sets the sender's identity. Call before sending and for each new
   // incarnation.
-  void SpeakAs(balancer::NodeId self, std::uint64_t incarnation);
+  void SetSenderIdentity(balancer::NodeId self, std::uint64_t incarnation);
   // Sets the address that a node advertises.
   void SetAddress(balancer::NodeId node, const std::string& name,
                   const std::string& address);

@@ -216,14 +216,14 @@ std::vector<std::byte> EncodeGossip(const balancer::Datagram& datagram,
   return bytes ? *std::move(bytes) : std::vector<std::byte>();
 }
 
-std::optional<HeardGossip> DecodeGossip(std::span<const std::byte> bytes) {
+std::optional<DecodedGossip> DecodeGossip(std::span<const std::byte> bytes) {
   wire::Gossip in;
   if (!proto::DecodeMessage(bytes, in) ||
       in.kind() >
           static_cast<std::uint32_t>(balancer::Datagram::Kind::kPingFor)) {
     return std::nullopt;
   }
-  HeardGossip heard;
+  DecodedGossip heard;
   auto& datagram = heard.datagram;
   datagram.kind = static_cast<balancer::Datagram::Kind>(in.kind());
   datagram.from = NodeId{in.from()};
@@ -281,9 +281,9 @@ std::vector<std::vector<std::byte>> EncodeState(
   return frames;
 }
 
-std::optional<HeardState> DecodeState(std::span<const std::byte> bytes) {
+std::optional<DecodedState> DecodeState(std::span<const std::byte> bytes) {
   wire::ClusterState in;
-  HeardState heard;
+  DecodedState heard;
   if (!proto::DecodeMessage(bytes, in) ||
       !GetAll(in.history(), heard.state.history) ||
       !std::ranges::all_of(in.infos(), IsGoodInfo)) {

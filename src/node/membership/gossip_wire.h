@@ -30,22 +30,22 @@ using InfoOf = std::function<const wire::NodeInfo*(balancer::NodeId)>;
 std::vector<std::byte> EncodeGossip(const balancer::Datagram& datagram,
                                     const InfoOf& info_of, std::size_t limit);
 
-struct HeardGossip {
+struct DecodedGossip {
   balancer::Datagram datagram;
   std::vector<wire::NodeInfo> infos;  // of the nodes that it introduces
 };
 // Returns nullopt if a field is missing or invalid.
-std::optional<HeardGossip> DecodeGossip(std::span<const std::byte> bytes);
+std::optional<DecodedGossip> DecodeGossip(std::span<const std::byte> bytes);
 
 // Splits the state into messages that each fit into a frame.
 std::vector<std::vector<std::byte>> EncodeState(
     const balancer::FullState& state, const InfoOf& info_of);
 
-struct HeardState {
+struct DecodedState {
   balancer::FullState state;
   std::vector<wire::NodeInfo> infos;
 };
-std::optional<HeardState> DecodeState(std::span<const std::byte> bytes);
+std::optional<DecodedState> DecodeState(std::span<const std::byte> bytes);
 
 }  // namespace ssi
 

@@ -12,29 +12,29 @@ namespace {
 using namespace std::chrono_literals;
 
 // A node that does not answer within this time is skipped.
-constexpr Nanos kGreetingLost = 1s;
+constexpr Nanos kPingTimeout = 1s;
 // Intervals between pings once every node has been pinged.
-constexpr Nanos kOften = 1s;
-constexpr Nanos kSeldom = 10s;
+constexpr Nanos kActivePingInterval = 1s;
+constexpr Nanos kIdlePingInterval = 10s;
 
 constexpr std::size_t kFirstProbeBytes = std::size_t{64} << 10;
 constexpr std::size_t kMaxProbeBytes = std::size_t{16} << 20;
 // Larger requests would each need fresh pages, which is slower than a fast
 // link.
-constexpr std::size_t kInOneQuestion = std::size_t{32} << 10;
+constexpr std::size_t kProbeChunkBytes = std::size_t{32} << 10;
 // A probe that times out is counted as having taken this long.
 constexpr Nanos kProbeTimeout = 5s;
-constexpr Nanos kCapacityHolds = 5min;
+constexpr Nanos kCapacityLifetime = 5min;
 
 }  // namespace
 
 void LinkMeter::Look(bool needed) {
   Nanos now = clock_.Boot();
-  if (weighing_ && now - weighing_->sent >= kProbeTimeout) {
-    EndWeighing();
+  if (probe_ && now - probe_->sent >= kProbeTimeout) {
+    FinishProbe();
   }
-  Nanos pause = needed ? kOften : kSeldom;
-  if (weighing_ || (waits_since_ && now - *waits_since_ < kGreetingLost) ||
+  Nanos pause = needed ? kActivePingInterval : kIdlePingInterval;
+  if (probe_ || (waits_since_ && now - *waits_since_ < kPingTimeout) ||
       (knew_all_ && now - *knew_all_ < pause)) {
     return;
   }
@@ -69,7 +69,7 @@ std::string LinkMeter::Next() const {
 void LinkMeter::Ask(const std::string& node, bool counts) {
   Nanos sent = clock_.Boot();
   waits_since_ = sent;
-  hooks_.greet(node, 0, [this, node, counts, sent] {
+  hooks_.send_ping(node, 0, [this, node, counts, sent] {
     if (waits_since_ != sent) {
       return;  // too late
     }
@@ -86,52 +86,52 @@ void LinkMeter::Ask(const std::string& node, bool counts) {
 // ---- bandwidth --------------------------------------------------------------
 
 bool LinkMeter::KnowsCapacity(const std::string& node) {
-  const auto last = weighed_.find(node);
-  if (last != weighed_.end() && clock_.Boot() - last->second < kCapacityHolds) {
+  const auto last = probed_at_.find(node);
+  if (last != probed_at_.end() && clock_.Boot() - last->second < kCapacityLifetime) {
     return true;
   }
-  if (!weighing_) {
-    Weigh(node, kFirstProbeBytes);
+  if (!probe_) {
+    SendBandwidthProbe(node, kFirstProbeBytes);
   }
   return false;
 }
 
 // Requests are answered in order, so only the last response matters.
-void LinkMeter::Weigh(const std::string& node, std::size_t bytes) {
+void LinkMeter::SendBandwidthProbe(const std::string& node, std::size_t bytes) {
   const Nanos sent = clock_.Boot();
-  weighing_ = Weighing{node, bytes, sent};
-  for (; bytes > kInOneQuestion; bytes -= kInOneQuestion) {
-    hooks_.greet(node, kInOneQuestion, [] {});
+  probe_ = BandwidthProbe{node, bytes, sent};
+  for (; bytes > kProbeChunkBytes; bytes -= kProbeChunkBytes) {
+    hooks_.send_ping(node, kProbeChunkBytes, [] {});
   }
-  hooks_.greet(node, bytes, [this, sent] {
-    if (weighing_ && weighing_->sent == sent) {
-      OnWeighed();
+  hooks_.send_ping(node, bytes, [this, sent] {
+    if (probe_ && probe_->sent == sent) {
+      OnProbeAnswered();
     }
   });
 }
 
 // The probe must outlast TCP slow start (a few round trips) and a daemon's
 // scheduling delay (a few milliseconds).
-void LinkMeter::OnWeighed() {
+void LinkMeter::OnProbeAnswered() {
   constexpr int kTrips = 4;
-  const Weighing last = *weighing_;
+  const BandwidthProbe last = *probe_;
   const Nanos enough = 40ms + kTrips * costs_.FindRoundTrip(last.node).time();
   if (clock_.Boot() - last.sent < enough && last.bytes < kMaxProbeBytes) {
-    Weigh(last.node, 2 * last.bytes);
+    SendBandwidthProbe(last.node, 2 * last.bytes);
   } else {
-    EndWeighing();
+    FinishProbe();
   }
 }
 
-void LinkMeter::EndWeighing() {
-  const Weighing last = *std::exchange(weighing_, std::nullopt);
+void LinkMeter::FinishProbe() {
+  const BandwidthProbe last = *std::exchange(probe_, std::nullopt);
   const Nanos now = clock_.Boot();
   const Nanos took = std::max<Nanos>(
       1ms, now - last.sent - costs_.FindRoundTrip(last.node).time());
   const double rate = static_cast<double>(last.bytes) / InSeconds(took);
   spdlog::info("the link to {} carries {:.1f} MB/s", last.node, rate / 1e6);
   costs_.SetCapacity(last.node, rate);
-  weighed_[last.node] = now;
+  probed_at_[last.node] = now;
 }
 
 }  // namespace ssi

@@ -23,12 +23,12 @@ class LinkMeter {
  public:
   // Sends a request with `probe_payload` bytes to a node's daemon. Calls
   // `answered` on a response, and never on failure.
-  using Greet = std::function<void(const std::string& node, std::size_t probe_payload,
+  using SendPing = std::function<void(const std::string& node, std::size_t probe_payload,
                                    std::function<void()> answered)>;
   struct Hooks {
     // All nodes, this one first.
     std::function<wire::NodesResponse()> nodes;
-    Greet greet;
+    SendPing send_ping;
   };
 
   // Stores the measurements in `costs`.
@@ -45,14 +45,14 @@ class LinkMeter {
  private:
   // A bandwidth probe. The payload doubles until it takes long enough to
   // measure.
-  struct Weighing {
+  struct BandwidthProbe {
     std::string node;
     std::size_t bytes = 0;
     Nanos sent{};
   };
-  void Weigh(const std::string& node, std::size_t bytes);
-  void OnWeighed();
-  void EndWeighing();
+  void SendBandwidthProbe(const std::string& node, std::size_t bytes);
+  void OnProbeAnswered();
+  void FinishProbe();
   // Returns the node pinged least recently; empty if there is no other node.
   [[nodiscard]] std::string Next() const;
   void Ask(const std::string& node, bool counts);
@@ -63,8 +63,8 @@ class LinkMeter {
   std::map<std::string, Nanos> asked_;  // last ping, answered or not
   std::optional<Nanos> waits_since_;    // send time of the pending ping
   std::optional<Nanos> knew_all_;       // last time no new node was left
-  std::optional<Weighing> weighing_;
-  std::map<std::string, Nanos> weighed_;
+  std::optional<BandwidthProbe> probe_;
+  std::map<std::string, Nanos> probed_at_;
 };
 
 }  // namespace ssi

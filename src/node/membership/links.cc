@@ -6,7 +6,7 @@
 #include <spdlog/spdlog.h>
 
 #include "node/membership/gossip_wire.h"
-#include "node/membership/reach.h"
+#include "node/membership/reachable_address.h"
 #include "proto/address.h"
 #include "proto/message.h"
 #include "proto/session_frames.h"
@@ -24,7 +24,7 @@ constexpr Nanos kSilence = 10s;
 // Longer than a user's pause between two commands.
 constexpr Nanos kIdle = 60s;
 // Time allowed for the last response to be delivered before closing.
-constexpr Nanos kLastWords = 1s;
+constexpr Nanos kCloseLinger = 1s;
 // Limit on the actions queued for a connection that is being established.
 constexpr std::size_t kMostActions = 64;
 
@@ -217,7 +217,7 @@ void Links::Tick() {
     if (link->ours() && unused > kIdle && !link->closing) {
       link->closing = true;
       link->Send(session::kGoodbye, 0, {});
-    } else if (!link->ours() && link->closing && unused > kLastWords) {
+    } else if (!link->ours() && link->closing && unused > kCloseLinger) {
       link->channel->Close();
       std::erase(links_, link);
     }
@@ -247,7 +247,7 @@ void Links::OnFrame(const LinkPointer& link, const proto::FrameHeader& header,
   }
 }
 
-std::string Links::TextOfNamesake(const std::string& name) {
+std::string Links::NameConflictMessage(const std::string& name) {
   return fmt::format("another node has this one's name, {}", name);
 }
 
@@ -262,7 +262,7 @@ void Links::OnHello(const LinkPointer& link,
   if (info.name() == self_.name()) {
     bool itself = info.incarnation() == self_.incarnation();
     OnLost(link, {ErrorCode::kDenied,
-                  itself ? kItself : TextOfNamesake(self_.name()), 0});
+                  itself ? kItself : NameConflictMessage(self_.name()), 0});
     return;
   }
   const std::string& wanted = link->target.node;

@@ -51,7 +51,7 @@ class Links {
   // The error message for a connection to this very node, which is not a
   // failure.
   static constexpr const char* kItself = "that is this node itself";
-  static std::string TextOfNamesake(const std::string& name);
+  static std::string NameConflictMessage(const std::string& name);
 
   // `self` is sent to peers and must outlive this object.
   Links(Loop& loop, const Clock& clock, const proto::Key& cluster_key,

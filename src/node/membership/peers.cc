@@ -4,7 +4,7 @@
 
 #include <spdlog/spdlog.h>
 
-#include "node/membership/reach.h"
+#include "node/membership/reachable_address.h"
 
 namespace ssi {
 
@@ -14,9 +14,9 @@ using namespace std::chrono_literals;
 using balancer::Member;
 using balancer::State;
 
-constexpr Nanos kLookAfter = 1s;  // idle connections and retries
+constexpr Nanos kMaintenanceInterval = 1s;  // idle connections and retries
 
-bool IsThere(const Member& member) {
+bool IsLiveMember(const Member& member) {
   return member.state != State::kDown && member.state != State::kNeverUp;
 }
 
@@ -33,7 +33,7 @@ Peers::Peers(Loop& loop, const Clock& clock, const proto::Key& cluster_key,
       board_(id_),
       log_([this](balancer::NodeId node) { return InfoOfNode(node); }),
       routes_(loop, clock, cluster_key,
-              {[this](HeardGossip heard, const std::string& address) {
+              {[this](DecodedGossip heard, const std::string& address) {
                  OnGossip(std::move(heard), address);
                },
                [this](balancer::NodeId to, std::span<const std::byte> message) {
@@ -48,7 +48,7 @@ Peers::Peers(Loop& loop, const Clock& clock, const proto::Key& cluster_key,
               }}),
       timer_(loop),
       tick_(loop) {
-  routes_.SpeakAs(id_, self_.incarnation());
+  routes_.SetSenderIdentity(id_, self_.incarnation());
 }
 
 Peers::~Peers() = default;
@@ -72,13 +72,13 @@ void Peers::Start(const std::string& address,
 }
 
 void Peers::Tick() {
-  tick_.Start(kLookAfter, [this] { Tick(); });
+  tick_.Start(kMaintenanceInterval, [this] { Tick(); });
   links_.Tick();
   RepeatEndedJobs();
   bool alone = !AnyUp();
-  for (const auto& [address, wanted] : std::map(wanted_)) {
+  for (const auto& [address, wanted] : std::map(join_targets_)) {
     if (!wanted.trying && (alone || !wanted.reached)) {
-      TryWanted(address, [](const Status&) {});
+      TryJoin(address, [](const Status&) {});
     }
   }
 }
@@ -86,22 +86,22 @@ void Peers::Tick() {
 // ---- joining ----------------------------------------------------------------
 
 void Peers::Join(const std::string& address, OnDone done) {
-  wanted_.try_emplace(address);
-  TryWanted(address, std::move(done));
+  join_targets_.try_emplace(address);
+  TryJoin(address, std::move(done));
 }
 
-void Peers::TryWanted(const std::string& address, OnDone done) {
-  wanted_[address].trying = true;
+void Peers::TryJoin(const std::string& address, OnDone done) {
+  join_targets_[address].trying = true;
   links_.Open({"", address}, [this, address, done = std::move(done)](
                                  const Result<std::string>& node) {
-    wanted_[address].trying = false;
+    join_targets_[address].trying = false;
     // A join list shared by all nodes includes this node too.
     if (node || node.error().message == Links::kItself) {
-      wanted_[address].reached = true;
-      wanted_[address].error.clear();
+      join_targets_[address].reached = true;
+      join_targets_[address].error.clear();
       repeats_.Forget();  // log future failures again
     } else {
-      wanted_[address].error = node.error().message;
+      join_targets_[address].error = node.error().message;
       if (repeats_.IsNew(address + node.error().message)) {
         spdlog::warn("{}: {}", address, node.error().message);
       }
@@ -133,7 +133,7 @@ void Peers::Ask(const std::string& node, wire::Request request,
                      node, Names()));
     return;
   }
-  if (!IsThere(*member)) {
+  if (!IsLiveMember(*member)) {
     on_response(
         Fail(ErrorCode::kGone, "node {} is down: {}", node, ReasonOf(*member)));
     return;
@@ -148,7 +148,7 @@ void Peers::Ask(const std::string& node, wire::Request request,
              });
 }
 
-void Peers::TellJobEnded(const std::string& node, const std::string& job) {
+void Peers::NotifyJobEnded(const std::string& node, const std::string& job) {
   auto id = balancer::IdOf(node);
   if (auto peer = peers_.find(id); peer != peers_.end()) {
     peer->second.ended_jobs.insert(job);
@@ -168,9 +168,9 @@ void Peers::TellJobEnded(const std::string& node, const std::string& job) {
 void Peers::RepeatEndedJobs() {
   for (const auto& [id, peer] : peers_) {
     const Member* member = membership_.Find(id);
-    if (member != nullptr && IsThere(*member)) {
+    if (member != nullptr && IsLiveMember(*member)) {
       for (const auto& job : std::set(peer.ended_jobs)) {
-        TellJobEnded(peer.info.name(), job);
+        NotifyJobEnded(peer.info.name(), job);
       }
     }
   }
@@ -180,11 +180,11 @@ void Peers::RepeatEndedJobs() {
 
 bool Peers::IsUp(const std::string& node) const {
   const Member* member = membership_.Find(balancer::IdOf(node));
-  return member != nullptr && IsThere(*member);
+  return member != nullptr && IsLiveMember(*member);
 }
 
 bool Peers::AnyUp() const {
-  return std::ranges::any_of(membership_.members(), IsThere);
+  return std::ranges::any_of(membership_.members(), IsLiveMember);
 }
 
 std::set<std::string> Peers::Up() const {
@@ -268,7 +268,7 @@ void Peers::List(wire::NodesResponse& nodes) const {
   for (auto& status : others) {
     *nodes.add_nodes() = std::move(status);
   }
-  for (const auto& [address, wanted] : wanted_) {
+  for (const auto& [address, wanted] : join_targets_) {
     if (!wanted.reached && !wanted.error.empty()) {
       auto& status = *nodes.add_nodes();
       status.mutable_info()->set_name(address);  // its name is unknown

@@ -58,9 +58,9 @@ class Peers {
   void Join(const std::string& address, OnDone done);
   void Accept(proto::Greeted greeted) { links_.Accept(std::move(greeted)); }
   // Announces that this node is shutting down and sending its guests home.
-  void SayLeaving() { Announce(balancer::State::kLeaving); }
+  void AnnounceLeaving() { Announce(balancer::State::kLeaving); }
   // Announces that this node is down.
-  void SayGoodbye() { Announce(balancer::State::kDown); }
+  void AnnounceDown() { Announce(balancer::State::kDown); }
 
   using OnResponse = Links::OnResponse;
   // Sends a request. Fails with kInvalid for an unknown node and kGone for a
@@ -70,7 +70,7 @@ class Peers {
   // Reports that a job's supervisor is gone, so that its guests do not keep
   // running on `node`. Repeated, whenever the node is reachable, until
   // acknowledged.
-  void TellJobEnded(const std::string& node, const std::string& job);
+  void NotifyJobEnded(const std::string& node, const std::string& job);
 
   [[nodiscard]] bool IsUp(const std::string& node) const;
   [[nodiscard]] bool AnyUp() const;
@@ -91,7 +91,7 @@ class Peers {
     Nanos heard{};                     // time of its newest report
     std::set<std::string> ended_jobs;  // not yet acknowledged
   };
-  struct Wanted {
+  struct JoinTarget {
     bool reached = false;
     bool trying = false;
     std::string error;  // of the last attempt
@@ -101,25 +101,25 @@ class Peers {
   [[nodiscard]] balancer::Moment Now() const;
   void Announce(balancer::State state);
   void BecomeUp();
-  void Do(balancer::Actions actions);
+  void ApplyActions(balancer::Actions actions);
   void OnChange(const balancer::Member& member);
   void SendByLink(balancer::NodeId to, std::span<const std::byte> message);
-  void OnGossip(HeardGossip heard, const std::string& address);
+  void OnGossip(DecodedGossip heard, const std::string& address);
   void OnFrame(const std::string& node, const proto::FrameHeader& header,
                std::span<const std::byte> payload);
   void SendState(const std::string& node, bool yours_too);
   void Exchange(const Links::Target& target);
   void Learn(const wire::NodeInfo& info, bool from_itself);
-  [[nodiscard]] bool IsOfNamesake(balancer::NodeId node,
+  [[nodiscard]] bool IsNameConflict(balancer::NodeId node,
                                   std::uint64_t incarnation);
-  void OnAnswerThere(std::uint64_t incarnation, const std::string& address,
+  void OnNameConflictChecked(std::uint64_t incarnation, const std::string& address,
                      const Result<std::string>& there);
   [[nodiscard]] const wire::NodeInfo* InfoOfNode(balancer::NodeId node) const;
   void SetTimer();
 
   // ---- the rest (peers.cc)
   void Tick();
-  void TryWanted(const std::string& address, OnDone done);
+  void TryJoin(const std::string& address, OnDone done);
   void RepeatEndedJobs();
   [[nodiscard]] const Peer* FindPeer(const std::string& node) const;
   [[nodiscard]] std::string ReasonOf(const balancer::Member& member) const;
@@ -135,12 +135,12 @@ class Peers {
   GossipRoutes routes_;
   Links links_;
   std::map<balancer::NodeId, Peer> peers_;
-  std::map<std::string, Wanted> wanted_;  // addresses of --join
+  std::map<std::string, JoinTarget> join_targets_;  // addresses of --join
   bool joined_ = false;                   // others know this incarnation
   // Address of the later incarnation that others know under this node's name.
   std::string namesake_address_;
-  std::uint64_t asked_there_ = 0;  // the last incarnation checked there
-  std::uint64_t own_past_ = 0;     // incarnations up to this were our own
+  std::uint64_t checked_incarnation_ = 0;  // the last incarnation checked there
+  std::uint64_t max_own_incarnation_ = 0;     // incarnations up to this were our own
   std::string gone_from_;          // address where no namesake was found
   Nanos exchanged_{};              // last sync with an unknown sender
   LogDeduplicator repeats_;

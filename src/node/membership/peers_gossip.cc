@@ -4,7 +4,7 @@
 #include <spdlog/spdlog.h>
 
 #include "node/membership/peers.h"
-#include "node/membership/reach.h"
+#include "node/membership/reachable_address.h"
 #include "proto/session_frames.h"
 
 namespace ssi {
@@ -21,7 +21,7 @@ using balancer::NodeId;
 using balancer::State;
 
 // Minimum interval between state exchanges with unknown senders.
-constexpr Nanos kStrangersPause = 1s;
+constexpr Nanos kUnknownSenderSyncInterval = 1s;
 
 }  // namespace
 
@@ -48,14 +48,14 @@ void Peers::SetTimer() {
   timer_.Start(std::max(Nanos(0), next - clock_.Boot()), [this] {
     Actions actions;
     membership_.Tick(Now(), actions);
-    Do(std::move(actions));
+    ApplyActions(std::move(actions));
   });
 }
 
 void Peers::Announce(State state) {
   Actions actions;
   membership_.Announce(state, Now(), actions);
-  Do(std::move(actions));
+  ApplyActions(std::move(actions));
 }
 
 void Peers::BecomeUp() {
@@ -64,12 +64,12 @@ void Peers::BecomeUp() {
   }
 }
 
-void Peers::Do(Actions actions) {
+void Peers::ApplyActions(Actions actions) {
   // Others knew a later incarnation: the clock was set back between two starts.
   bool renewed = membership_.self().incarnation != self_.incarnation();
   if (renewed) {
     self_.set_incarnation(membership_.self().incarnation);
-    routes_.SpeakAs(id_, self_.incarnation());
+    routes_.SetSenderIdentity(id_, self_.incarnation());
   }
   if (!actions.send.empty()) {
     board_.SetOwn(ToLoad(hooks_.load(), self_), clock_.Boot());
@@ -175,26 +175,26 @@ void Peers::Learn(const wire::NodeInfo& info, bool from_itself) {
 // incarnation; or another node has the same name and has displaced this one.
 // Timestamps cannot distinguish the cases, so connect to the reported address.
 // Returns true if the report is to be ignored.
-bool Peers::IsOfNamesake(NodeId node, std::uint64_t incarnation) {
+bool Peers::IsNameConflict(NodeId node, std::uint64_t incarnation) {
   if (node != id_ || !joined_ || incarnation <= self_.incarnation() ||
-      incarnation <= own_past_) {
+      incarnation <= max_own_incarnation_) {
     return false;
   }
-  if (incarnation > asked_there_ && !namesake_address_.empty()) {
-    asked_there_ = incarnation;
+  if (incarnation > checked_incarnation_ && !namesake_address_.empty()) {
+    checked_incarnation_ = incarnation;
     links_.Open({"", namesake_address_},
                 [this, incarnation, address = namesake_address_](
                     const Result<std::string>& there) {
-                  OnAnswerThere(incarnation, address, there);
+                  OnNameConflictChecked(incarnation, address, there);
                 });
   }
   return true;
 }
 
-void Peers::OnAnswerThere(std::uint64_t incarnation, const std::string& address,
+void Peers::OnNameConflictChecked(std::uint64_t incarnation, const std::string& address,
                           const Result<std::string>& there) {
   std::string why = there ? "" : there.error().message;
-  std::string namesake = Links::TextOfNamesake(self_.name());
+  std::string namesake = Links::NameConflictMessage(self_.name());
   bool itself = why == Links::kItself;
   // A dead daemon creates no new incarnations. If the same address appears
   // again, the namesake is alive but reachable only by the other nodes.
@@ -202,13 +202,13 @@ void Peers::OnAnswerThere(std::uint64_t incarnation, const std::string& address,
     spdlog::error("{}: the others do not see this one any more", namesake);
     return;
   }
-  own_past_ = std::max(own_past_, incarnation);  // the report will recur
+  max_own_incarnation_ = std::max(max_own_incarnation_, incarnation);  // the report will recur
   gone_from_ = itself ? "" : address;
 }
 
 // ---- incoming messages ------------------------------------------------------
 
-void Peers::OnGossip(HeardGossip heard, const std::string& address) {
+void Peers::OnGossip(DecodedGossip heard, const std::string& address) {
   NodeId from = heard.datagram.from;
   if (from == id_) {
     return;
@@ -225,7 +225,7 @@ void Peers::OnGossip(HeardGossip heard, const std::string& address) {
   }
   std::erase_if(heard.datagram.events, [this](const Event& event) {
     return InfoOfNode(event.node) == nullptr ||
-           IsOfNamesake(event.node, event.version.incarnation);
+           IsNameConflict(event.node, event.version.incarnation);
   });
   Nanos now = clock_.Boot();
   for (const auto& aged : heard.datagram.loads) {
@@ -236,10 +236,10 @@ void Peers::OnGossip(HeardGossip heard, const std::string& address) {
   board_.Merge(heard.datagram.loads, now);
   Actions actions;
   membership_.Receive(heard.datagram, Now(), actions);
-  Do(std::move(actions));
+  ApplyActions(std::move(actions));
   // An unknown sender knows this node from before a restart.
   if (membership_.Find(from) == nullptr && !address.empty() &&
-      now - exchanged_ > kStrangersPause) {
+      now - exchanged_ > kUnknownSenderSyncInterval) {
     exchanged_ = now;
     Exchange({"", address});
   }
@@ -266,15 +266,15 @@ void Peers::OnFrame(const std::string& node, const proto::FrameHeader& header,
   }
   std::erase_if(heard->state.members, [this](const Member& member) {
     return InfoOfNode(member.node) == nullptr ||
-           IsOfNamesake(member.node, member.incarnation);
+           IsNameConflict(member.node, member.incarnation);
   });
   std::erase_if(heard->state.history, [this](const Event& event) {
-    return IsOfNamesake(event.node, event.version.incarnation);
+    return IsNameConflict(event.node, event.version.incarnation);
   });
   Actions actions;
   membership_.Merge(heard->state, Now(), actions);
   joined_ = true;
-  Do(std::move(actions));
+  ApplyActions(std::move(actions));
   if ((header.flags & session::kYoursToo) != 0) {
     SendState(node, false);
   }

@@ -79,7 +79,7 @@ class HomeNode {
     hooks.move = [](const wire::MoveRequest&, const Balancing::Respond&) {
       FAIL("one process on a node of its own is as well off as it can be");
     };
-    hooks.greet = [](const std::string& node, std::size_t,
+    hooks.send_ping = [](const std::string& node, std::size_t,
                      const std::function<void()>& answered) {
       CHECK(node == "n2");
       answered();

@@ -50,7 +50,7 @@ struct Cluster {
                         }
                         return nodes;
                       },
-                  .greet =
+                  .send_ping =
                       [this](const std::string& node, std::size_t bytes,
                              std::function<void()> answered) {
                         asked.push_back(node);

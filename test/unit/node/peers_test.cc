@@ -9,7 +9,7 @@
 #include <spdlog/sinks/ostream_sink.h>
 #include <spdlog/spdlog.h>
 
-#include "node/membership/reach.h"
+#include "node/membership/reachable_address.h"
 #include "proto/listen.h"
 
 namespace ssi {
@@ -176,8 +176,8 @@ TEST_CASE("nodes that join one by one all know each other", "[node]") {
     return list.nodes(1).load().runnable() == 7.5;
   }));
   // The last word of one is heard by all.
-  nodes[2]->peers().SayLeaving();
-  nodes[2]->peers().SayGoodbye();
+  nodes[2]->peers().AnnounceLeaving();
+  nodes[2]->peers().AnnounceDown();
   CHECK(RunUntil(loop, [&] {
     return nodes[0]->StateOf("n3") == "down" &&
            nodes[4]->StateOf("n3") == "down";
@@ -246,7 +246,7 @@ TEST_CASE("a wildcard listener advertises the route's source address",
 TEST_CASE("the end of a job is reported to the peer", "[node]") {
   Loop loop;
   auto nodes = Start(loop, 2);
-  nodes[0]->peers().TellJobEnded("n2", "a job");
+  nodes[0]->peers().NotifyJobEnded("n2", "a job");
   CHECK(RunUntil(loop, [&] { return nodes[1]->asked.size() == 1; }));
   CHECK(nodes[1]->asked[0].job_ended().job() == "a job");
 }

@@ -1,4 +1,4 @@
-#include "node/membership/reach.h"
+#include "node/membership/reachable_address.h"
 
 #include <sys/socket.h>
 

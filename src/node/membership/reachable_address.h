@@ -1,8 +1,8 @@
 // Helpers that turn a node's listening address, which may be a wildcard, into
 // an address that other nodes can connect to. Used by the daemon and `ssictl
 // up`.
-#ifndef SSI_NODE_MEMBERSHIP_REACH_H_
-#define SSI_NODE_MEMBERSHIP_REACH_H_
+#ifndef SSI_NODE_MEMBERSHIP_REACHABLE_ADDRESS_H_
+#define SSI_NODE_MEMBERSHIP_REACHABLE_ADDRESS_H_
 
 #include <string>
 
@@ -22,4 +22,4 @@ std::string HostToward(const std::string& address);
 
 }  // namespace ssi
 
-#endif  // SSI_NODE_MEMBERSHIP_REACH_H_
+#endif  // SSI_NODE_MEMBERSHIP_REACHABLE_ADDRESS_H_
