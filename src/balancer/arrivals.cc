@@ -7,7 +7,7 @@
 namespace ssi::balancer {
 
 namespace {
-constexpr double kMostWork = 1000;  // threads of one process
+constexpr double kMaxWork = 1000;  // threads of one process
 // Minimum ratio of the expected time on this node to the transfer time. At a
 // ratio of four, a process that runs twice as fast here just breaks even on the
 // two transfers.
@@ -54,7 +54,7 @@ Status Arrivals::Expect(const Arrival& arrival, unsigned guests,
   expected_.push_back({arrival, now});
   // The value comes from the home node and is not trusted.
   double& work = expected_.back().arrival.work;
-  work = work > 0 ? std::min(work, kMostWork) : 0;
+  work = work > 0 ? std::min(work, kMaxWork) : 0;
   return {};
 }
 

@@ -13,7 +13,7 @@ using namespace std::chrono_literals;
 // Weight of the newest sample in a moving average.
 constexpr double kRateSmoothing = 0.6;
 // CPU usage below this is too small to extrapolate rates from.
-constexpr double kLeastCpu = 0.01;
+constexpr double kMinCpu = 0.01;
 // Decay constant of the child count, in CPU seconds. Programs start children in
 // bursts.
 constexpr double kChildDecaySeconds = 10;
@@ -91,7 +91,7 @@ void CallRates::Away(const RemoteCounts& did, Nanos used) {
   double waiting = std::min(1.0, link / cpus);
   // The remote node reports CPU time late, so use an upper bound: the time not
   // spent waiting for home.
-  double cpu = std::max(kLeastCpu, cpus - std::min(cpus, link));
+  double cpu = std::max(kMinCpu, cpus - std::min(cpus, link));
   Rates now;
   now.calls = static_cast<double>(did.calls) / time / cpu;
   now.returns = static_cast<double>(did.returns) / time / cpu;
@@ -115,11 +115,11 @@ void CallRates::Arrive() {
 CallRates::Rates CallRates::Expected(Nanos used) const {
   Rates expected;
   if (recent_) {
-    double cpu = std::max(kLeastCpu, recent_->cpu);
+    double cpu = std::max(kMinCpu, recent_->cpu);
     expected.calls = recent_->calls / cpu;
     expected.bytes = recent_->bytes / cpu;
   }
-  expected.returns = children_ / std::max(kLeastCpu, cpu_);
+  expected.returns = children_ / std::max(kMinCpu, cpu_);
   bool holds = away_ && used - away_->used <
                             std::max(kTrialCpuTime, kValidityFactor * away_->used);
   if (holds) {
@@ -127,7 +127,7 @@ CallRates::Rates CallRates::Expected(Nanos used) const {
     expected.returns = std::max(expected.returns, away_->rates.returns);
   } else if (recent_ && used < kTrialCpuTime) {
     expected.calls = std::max(
-        expected.calls, recent_->guessed / std::max(kLeastCpu, recent_->cpu));
+        expected.calls, recent_->guessed / std::max(kMinCpu, recent_->cpu));
   }
   return expected;
 }

@@ -13,10 +13,10 @@ constexpr double kNewPart = 0.25;
 // Smaller migrations measure the fixed cost, larger ones the bandwidth.
 constexpr std::uint64_t kSmall = 16 << 20;
 // Bounds on a single measurement, which may be an outlier.
-constexpr Nanos kLeastMove = 1ms;
-constexpr Nanos kMostMove = 5s;
-constexpr double kLeastRate = 1e5;
-constexpr double kMostRate = 20e9;
+constexpr Nanos kMinMove = 1ms;
+constexpr Nanos kMaxMove = 5s;
+constexpr double kMinRate = 1e5;
+constexpr double kMaxRate = 20e9;
 
 double Smoothed(double average, double latest) {
   return average + (latest - average) * kNewPart;
@@ -26,7 +26,7 @@ double Smoothed(double average, double latest) {
 
 void LinkCostTable::AddMove(const std::string& node, Nanos time,
                        std::uint64_t bytes) {
-  if (time < kLeastMove) {
+  if (time < kMinMove) {
     return;  // the process was already there
   }
   Costs known = Of(node);
@@ -34,12 +34,12 @@ void LinkCostTable::AddMove(const std::string& node, Nanos time,
     links_[node].move =
         Smoothed(InSeconds(known.move),
               InSeconds(std::clamp<Nanos>(time - known.TransferTime(bytes),
-                                          kLeastMove, kMostMove)));
+                                          kMinMove, kMaxMove)));
     return;
   }
   Nanos sending = std::max<Nanos>(time - known.move, time / 10);
   const double rate = std::clamp(
-      static_cast<double>(bytes) / InSeconds(sending), kLeastRate, kMostRate);
+      static_cast<double>(bytes) / InSeconds(sending), kMinRate, kMaxRate);
   // Average times, not rates: an average of rates would take too long to
   // converge on a slow link.
   auto& learned = links_[node].bytes_per_second;
@@ -66,7 +66,7 @@ Costs LinkCostTable::Of(const std::string& node) const {
       known.move ? InNanos(*known.move) : costs.move + kTurns * round_trip;
   costs.bytes_per_second =
       std::min(known.bytes_per_second.value_or(costs.bytes_per_second),
-               known.capacity.value_or(kMostRate));
+               known.capacity.value_or(kMaxRate));
   return costs;
 }
 

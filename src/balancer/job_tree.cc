@@ -11,7 +11,7 @@ using namespace std::chrono_literals;
 
 // Start times have a resolution of 10 ms. A process younger than this is
 // assumed to be CPU-bound.
-constexpr Nanos kLeastTime = 20ms;
+constexpr Nanos kMinTime = 20ms;
 // After a longer gap between samples, the CPU time of the processes that exited
 // during the gap is unknown.
 constexpr Nanos kMaxSampleGap = 1s;
@@ -41,7 +41,7 @@ void JobTree::Update(const ProcessSample& seen, Nanos now) {
     member.has_children = false;
   }
   Nanos passed = is_new ? seen.age : now - member.at;
-  if (passed < kLeastTime) {
+  if (passed < kMinTime) {
     if (!is_new) {
       return;
     }

@@ -7,26 +7,26 @@ namespace ssi::balancer {
 namespace {
 
 // A lower load is background noise, such as incoming mail.
-constexpr double kLeastLoad = 0.4;
+constexpr double kMinLoad = 0.4;
 constexpr double kPressure = 0.2;
 
 // `part` scales the thresholds.
 bool Busy(const OwnerPriority::Load& load, double part) {
   // Assume that at least one guest wants to run here.
   double others = std::max(1.0, load.runnable - load.owner);
-  return (load.owner >= kLeastLoad * part &&
-          load.owner + others > load.cpus + kLeastLoad * part) ||
+  return (load.owner >= kMinLoad * part &&
+          load.owner + others > load.cpus + kMinLoad * part) ||
          load.memory_pressure > kPressure * part;
 }
 
 }  // namespace
 
 unsigned OwnerPriority::Room(const Load& load) {
-  if (load.owner < kLeastLoad) {
+  if (load.owner < kMinLoad) {
     return 0;
   }
   double others = std::max(load.owner, load.runnable - load.guests);
-  return static_cast<unsigned>(std::max(1.0, load.cpus + kLeastLoad - others));
+  return static_cast<unsigned>(std::max(1.0, load.cpus + kMinLoad - others));
 }
 
 bool OwnerPriority::Look(const Load& load, Nanos now) {
@@ -36,7 +36,7 @@ bool OwnerPriority::Look(const Load& load, Nanos now) {
     had_guests_ = false;
   }
   had_guests_ = had_guests_ || load.guests > 0;
-  bool over = !had_guests_ && load.owner_now < kLeastLoad &&
+  bool over = !had_guests_ && load.owner_now < kMinLoad &&
               load.memory_pressure <= kPressure;
   if (Busy(load, needs_ ? kHalf : 1) && !over) {
     needs_ = true;

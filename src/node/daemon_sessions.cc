@@ -16,14 +16,14 @@ namespace {
 
 // Limit on unidentified connections; further ones are dropped. Each has five
 // seconds to identify itself.
-constexpr std::size_t kMostGreetings = 64;
+constexpr std::size_t kMaxGreetings = 64;
 
 }  // namespace
 
 // ---- the port ---------------------------------------------------------------
 
 void Daemon::OnConnection(UniqueFd socket) {
-  if (greetings_.size() >= kMostGreetings) {
+  if (greetings_.size() >= kMaxGreetings) {
     return;
   }
   auto greeting = std::make_shared<std::unique_ptr<proto::Greeting>>();

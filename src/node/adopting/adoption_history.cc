@@ -8,8 +8,8 @@ namespace ssi {
 namespace {
 
 // The same limits as a job uses.
-constexpr int kMostPastLines = 200;
-constexpr int kMostPastHops = 20;
+constexpr int kMaxPastLines = 200;
+constexpr int kMaxPastHops = 20;
 
 template <typename Items>
 void PutBefore(Items older, Items& newer, int most) {
@@ -37,13 +37,13 @@ void AdoptionHistory::AddTo(wire::ProcessStatus& process) const {
   }
   if (process.has_stats()) {
     PutBefore(past.stats().hops(), *process.mutable_stats()->mutable_hops(),
-              kMostPastHops);
+              kMaxPastHops);
   }
 }
 
 void AdoptionHistory::AddTo(wire::WhyResponse& why) const {
   AddTo(*why.mutable_process());
-  PutBefore(all_.history(), *why.mutable_history(), kMostPastLines);
+  PutBefore(all_.history(), *why.mutable_history(), kMaxPastLines);
 }
 
 }  // namespace ssi

@@ -254,8 +254,8 @@ void Adoptions::Ask(pid_t pid, const wire::Request& request,
   }
   // Retry, because a supervisor may exit just as the request is sent.
   auto again = [this, pid, request, respond, tries](const Status& last) {
-    constexpr int kMostTries = 4;
-    if (tries < kMostTries && (last || last.error().code == ErrorCode::kGone)) {
+    constexpr int kMaxTries = 4;
+    if (tries < kMaxTries && (last || last.error().code == ErrorCode::kGone)) {
       Ask(pid, request, respond, tries + 1);
     } else {
       respond(ErrorResponse(

@@ -30,7 +30,7 @@ void DecisionLog::Add(const balancer::Finding& finding,
   decision.set_work(process.work);
   decision.set_memory(process.memory);
   decision.set_calls(process.home_calls);
-  for (std::size_t i = 0; i < std::min(kMostNodes, finding.nodes.size()); ++i) {
+  for (std::size_t i = 0; i < std::min(kMaxNodes, finding.nodes.size()); ++i) {
     const auto& candidate = finding.nodes[i];
     auto& node = *decision.add_nodes();
     node.set_node(candidate.node);

@@ -16,7 +16,7 @@ namespace ssi {
 class DecisionLog {
  public:
   static constexpr std::size_t kMost = 8;
-  static constexpr std::size_t kMostNodes = 8;  // per entry, the cheapest
+  static constexpr std::size_t kMaxNodes = 8;  // per entry, the cheapest
 
   void Add(const balancer::Finding& finding,
            const balancer::ProcessView& process, Nanos real);

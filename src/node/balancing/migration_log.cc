@@ -4,7 +4,7 @@ namespace ssi {
 
 namespace {
 
-constexpr std::size_t kMostMoves = 200;
+constexpr std::size_t kMaxMoves = 200;
 
 }  // namespace
 
@@ -20,7 +20,7 @@ void MigrationLog::Add(wire::MoveMade made) {
   }
   made.set_number(totals_.moved() + totals_.stayed());
   moves_.push_back(std::move(made));
-  if (moves_.size() > kMostMoves) {
+  if (moves_.size() > kMaxMoves) {
     moves_.pop_front();
   }
 }

@@ -15,7 +15,7 @@ namespace {
 using namespace std::chrono_literals;
 
 // Minimum measurement interval, because the kernel accounts in ticks.
-constexpr Nanos kLeastTime = 400ms;
+constexpr Nanos kMinTime = 400ms;
 constexpr Nanos kFirstTime = 100ms;
 // The rate of forwarded syscalls needs a shorter interval.
 constexpr Nanos kForwardingSampleTime = 200ms;
@@ -204,7 +204,7 @@ void ProcessMeter::SampleProcess(const wire::ProcessStatus& process,
   bool same = known.where == place && known.state == process.state();
   known.where = place;
   if (same && now - AgeOf(process) - known.counted.at <
-                  (known.rates.measured ? kLeastTime : kFirstTime)) {
+                  (known.rates.measured ? kMinTime : kFirstTime)) {
     known.rates.used =
         process.cpu_home() + process.cpu_away() - known.cpu_before;
     return;

@@ -24,7 +24,7 @@ constexpr std::array<std::string_view, 26> kInterpreters = {
     "guile",      "java",         "julia", "ksh",  "lua",     "mawk",   "node",
     "octave-cli", "original-awk", "perl",  "php",  "pypy",    "python", "ruby",
     "sh",         "tclsh",        "wish",  "yash", "zsh"};
-constexpr std::size_t kMostArgument = 200;
+constexpr std::size_t kMaxArgument = 200;
 
 std::string_view FileNameOf(std::string_view file) {
   return file.substr(file.rfind('/') + 1);
@@ -68,7 +68,7 @@ std::string ProgramOf(const std::string& file,
       [](const std::string& argument) { return !argument.starts_with('-'); });
   return first == arguments.end()
              ? file
-             : file + ' ' + first->substr(0, kMostArgument);
+             : file + ' ' + first->substr(0, kMaxArgument);
 }
 
 std::string ProgramOf(pid_t pid) {

@@ -26,7 +26,7 @@ constexpr Nanos kLoadSampleInterval = 500ms;
 constexpr Nanos kEvictionRetryInterval = 2s;
 // If less than this fraction of the memory for guests is free, the largest
 // guest is evicted. Its home node should react earlier (balancer/policy.h).
-constexpr double kLeastFree = 0.05;
+constexpr double kMinFree = 0.05;
 
 std::uint64_t MemoryOf(const std::vector<pid_t>& heads) {
   auto is_head = [&heads](pid_t pid) {
@@ -169,9 +169,9 @@ void Hosting::EnforceMemoryLimit() {
   std::uint64_t guests = guests_.memory();
   auto most = static_cast<double>(options_.guest_memory);
   bool full = static_cast<double>(memory_free_) <
-              kLeastFree * static_cast<double>(memory_total_);
+              kMinFree * static_cast<double>(memory_total_);
   bool too_much =
-      most > 0 && static_cast<double>(guests) > (1 - kLeastFree) * most;
+      most > 0 && static_cast<double>(guests) > (1 - kMinFree) * most;
   if (guests > 0 && (full || too_much) && clock_.Boot() - asked_ >= kEvictionRetryInterval) {
     asked_ = clock_.Boot();
     guests_.AskLargestToLeave(

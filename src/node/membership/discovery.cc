@@ -22,7 +22,7 @@ constexpr Nanos kAnnounceInterval = 1s;
 constexpr Nanos kSilence = 5 * kAnnounceInterval;
 // Members wait a random time, so that the first one admits the new node and the
 // others learn of it before their turn.
-constexpr std::int64_t kMostDelay = Nanos(500ms).count();
+constexpr std::int64_t kMaxDelay = Nanos(500ms).count();
 
 }  // namespace
 
@@ -81,7 +81,7 @@ void Discovery::OnDatagram(std::span<const std::byte> datagram,
   std::string address =
       Reachable(info.address(), HostOf(proto::FormatAddress(from)));
   Nanos delay(
-      std::uniform_int_distribution<std::int64_t>(0, kMostDelay)(random_));
+      std::uniform_int_distribution<std::int64_t>(0, kMaxDelay)(random_));
   join_.Start(delay, [this, name = info.name(), address] {
     if (!hooks_.knows(name)) {
       hooks_.join(address);

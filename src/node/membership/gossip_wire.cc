@@ -63,8 +63,8 @@ std::optional<balancer::State> StateOf(std::uint32_t value) {
 std::optional<balancer::Event> Get(const wire::GossipEvent& in) {
   auto state = StateOf(in.state());
   // Leave the Lamport clock room to advance.
-  constexpr auto kMostOrder = std::numeric_limits<std::uint64_t>::max() / 2;
-  if (!state || in.order() > kMostOrder ||
+  constexpr auto kMaxOrder = std::numeric_limits<std::uint64_t>::max() / 2;
+  if (!state || in.order() > kMaxOrder ||
       in.reason() > static_cast<std::uint32_t>(balancer::Reason::kRefuted)) {
     return std::nullopt;
   }

@@ -26,7 +26,7 @@ constexpr Nanos kIdle = 60s;
 // Time allowed for the last response to be delivered before closing.
 constexpr Nanos kCloseLinger = 1s;
 // Limit on the actions queued for a connection that is being established.
-constexpr std::size_t kMostActions = 64;
+constexpr std::size_t kMaxActions = 64;
 
 }  // namespace
 
@@ -84,7 +84,7 @@ void Links::With(const Target& target, Action action) {
   if (!link) {
     link = Connect(target);
   }
-  if (link->actions.size() >= kMostActions) {
+  if (link->actions.size() >= kMaxActions) {
     action(Fail(ErrorCode::kGone, "no connection to {} yet", target.address));
     return;
   }
