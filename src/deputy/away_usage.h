@@ -23,7 +23,7 @@ class AwayUsage {
  public:
   // `ask` requests a CPU time report from the node, and returns false if the
   // request cannot be sent.
-  AwayUsage(HomePlaces& places, HomeProcess& process, std::function<bool()> ask)
+  AwayUsage(HomeContext& places, HomeProcess& process, std::function<bool()> ask)
       : places_(places), process_(process), ask_(std::move(ask)) {}
 
   // Records that the process has just arrived on a node.
@@ -56,7 +56,7 @@ class AwayUsage {
   // Returns the value of the timer's CPU clock: home plus remote time.
   [[nodiscard]] Nanos UsedOn(const CpuTimer& timer) const;
 
-  HomePlaces& places_;
+  HomeContext& places_;
   HomeProcess& process_;
   std::function<bool()> ask_;
   Nanos arrived_{};

@@ -6,7 +6,7 @@
 
 namespace ssi {
 
-Deputy::Deputy(HomePlaces& places, HostPid pid, std::string command,
+Deputy::Deputy(HomeContext& places, HostPid pid, std::string command,
                Hooks hooks)
     : places_(places),
       hooks_(std::move(hooks)),
@@ -26,7 +26,7 @@ Deputy::Deputy(HomePlaces& places, HostPid pid, std::string command,
       fmt::format("process {} ({})", Raw(pid), process_.command), places.front,
       places.directories->directories(),
       places.leases_files ? &places.changes->watch() : nullptr,
-      places.posts_writes, process_.files, places.hashes,
+      places.write_behind_enabled, process_.files, places.hashes,
       [this](auto type, auto id, auto parts) { SendToRemote(type, id, parts); },
       [this](int call) {
         process_.history.CountHomeCalls({{call, 1}});

@@ -65,7 +65,7 @@ class Deputy final : private MemoryUser {
   };
   using OnMoved = std::function<void(const MoveResult&)>;
 
-  Deputy(HomePlaces& places, HostPid pid, std::string command, Hooks hooks);
+  Deputy(HomeContext& places, HostPid pid, std::string command, Hooks hooks);
   ~Deputy();
   Deputy(const Deputy&) = delete;
   Deputy& operator=(const Deputy&) = delete;
@@ -97,7 +97,7 @@ class Deputy final : private MemoryUser {
   // Returns whether any thread of the process is traced, including during a
   // departure.
   [[nodiscard]] bool Traced() const {
-    return run_ != nullptr || process_.Lingers() ||
+    return run_ != nullptr || process_.HasTracedThreads() ||
            process_.stand_in.has_value();
   }
 
@@ -236,7 +236,7 @@ class Deputy final : private MemoryUser {
   void SendReply(std::uint64_t id, const supervisor::CallReply& reply);
   HomeSignals::Hooks SignalHooks();
 
-  // ---- deputy_life.cc ----
+  // ---- deputy_lifecycle.cc ----
   Status OnLife(std::span<const std::byte> payload);
   void AnswerLife(std::uint64_t request, std::int64_t result);
   void AnswerComeHome(std::uint64_t request, const std::string& reason);
@@ -299,7 +299,7 @@ class Deputy final : private MemoryUser {
   // calls `then`, unless the process has exited or changed state meanwhile.
   void WithMemoryHome(std::function<void()> then);
 
-  HomePlaces& places_;
+  HomeContext& places_;
   Hooks hooks_;
   HomeProcess process_;
   placement::Machine placement_;

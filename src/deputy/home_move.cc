@@ -70,7 +70,7 @@ void DescribeMappedFiles(HomeProcess& process, HashCache& hashes,
 
 }  // namespace
 
-HomeMove::HomeMove(HomePlaces& places, HomeProcess& process, Plan plan,
+HomeMove::HomeMove(HomeContext& places, HomeProcess& process, Plan plan,
                    Hooks hooks)
     : places_(places),
       process_(process),

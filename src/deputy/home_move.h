@@ -51,7 +51,7 @@ class HomeMove : private migration::HomeEnd, private migration::MigrationDriver:
     std::function<void(const migration::Finished&)> finished;
   };
 
-  HomeMove(HomePlaces& places, HomeProcess& process, Plan plan, Hooks hooks);
+  HomeMove(HomeContext& places, HomeProcess& process, Plan plan, Hooks hooks);
   ~HomeMove() override;
   HomeMove(const HomeMove&) = delete;
   HomeMove& operator=(const HomeMove&) = delete;
@@ -122,12 +122,12 @@ class HomeMove : private migration::HomeEnd, private migration::MigrationDriver:
   void DescribeAsk(wire::AskDetails& details);
   void KeepHop(const migration::Finished& finished);
 
-  HomePlaces& places_;
+  HomeContext& places_;
   HomeProcess& process_;
   Plan plan_;
   Hooks hooks_;
   MoveId id_;
-  MoveFigures figures_;
+  MoveStats figures_;
   migration::Progress progress_;
   std::uint64_t passed_ = 0;  // onward: bytes reported by the source
   std::uint64_t passed_before_ = 0;  // otherwise: BulkPassed() at the start

@@ -1,6 +1,6 @@
 // Per-job and per-process state at home, shared by Deputy and its parts
 // (HomeMove, StandInSource, StandInTarget, AwayUsage). The job (job/job.h) owns
-// the HomePlaces; each Deputy owns one HomeProcess.
+// the HomeContext; each Deputy owns one HomeProcess.
 #ifndef SSI_DEPUTY_HOME_PROCESS_H_
 #define SSI_DEPUTY_HOME_PROCESS_H_
 
@@ -35,7 +35,7 @@ namespace ssi {
 
 // Services and settings of the home supervisor, common to all processes of the
 // job.
-struct HomePlaces {
+struct HomeContext {
   Loop& loop;
   const Clock& clock;
   Waiter& waiter;
@@ -50,7 +50,7 @@ struct HomePlaces {
   std::unique_ptr<ChangeMonitor> changes;
   bool leases_files = false;
   // Enables write-behind.
-  bool posts_writes = false;
+  bool write_behind_enabled = false;
   bool in_place = false;  // enables the fast path
   bool has_room = false;  // for retained pages, as the daemon last reported
   ChildUsage children{};
@@ -97,13 +97,13 @@ struct HomeProcess {
   [[nodiscard]] HomeFiles::Node NodeForFiles() const {
     return {session->KnowsDirectories(), session->Borrows()};
   }
-  [[nodiscard]] bool Lingers() const {
+  [[nodiscard]] bool HasTracedThreads() const {
     return found.stopped || !found.running.empty();
   }
 };
 
 // Measurements of a migration, for its history entry.
-struct MoveFigures {
+struct MoveStats {
   Nanos began{};  // the monotonic clock
   Nanos froze{};
   std::uint64_t bytes = 0;  // of pages and files; expected, then actual

@@ -24,7 +24,7 @@ class StandInSource : public migration::SourceEndpoint {
     std::function<void()> resumed;
   };
 
-  StandInSource(HomePlaces& places, HomeProcess& process, MoveFigures& figures,
+  StandInSource(HomeContext& places, HomeProcess& process, MoveStats& figures,
                 Hooks hooks)
       : places_(places),
         process_(process),
@@ -49,9 +49,9 @@ class StandInSource : public migration::SourceEndpoint {
   Status Prepare();
   void Complete(CapturedProcess& captured);
 
-  HomePlaces& places_;
+  HomeContext& places_;
   HomeProcess& process_;
-  MoveFigures& figures_;
+  MoveStats& figures_;
   Hooks hooks_;
   std::shared_ptr<migration::PreCopySender> pre_copy_;
   UniqueFd tracked_;  // pidfd; guards against pid reuse during a long pre-copy

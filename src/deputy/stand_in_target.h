@@ -34,7 +34,7 @@ class StandInTarget : public migration::TargetEndpoint {
   };
 
   // `node` is the source node.
-  StandInTarget(HomePlaces& places, HomeProcess& process, MoveFigures& figures,
+  StandInTarget(HomeContext& places, HomeProcess& process, MoveStats& figures,
                 std::string node, Hooks hooks)
       : places_(places),
         process_(process),
@@ -69,9 +69,9 @@ class StandInTarget : public migration::TargetEndpoint {
   void FinishRebuild();
   void LetItGo(Nanos since, Nanos back);
 
-  HomePlaces& places_;
+  HomeContext& places_;
   HomeProcess& process_;
-  MoveFigures& figures_;
+  MoveStats& figures_;
   std::string node_;
   Hooks hooks_;
 

@@ -16,7 +16,7 @@
 
 namespace ssi {
 
-// Owner:   HomePlaces; shared by all processes of the job.
+// Owner:   HomeContext; shared by all processes of the job.
 // Threads: event loop thread only.
 class ChildUsage {
  public:

@@ -1,6 +1,6 @@
 // Agent jobs for lifecycle calls. The stand-in executes clone3(2), exit(2) or
 // execve(2) before the remote does, so that pids and errors are those of the
-// home kernel. Used by deputy/deputy_life.cc and HomeThreads.
+// home kernel. Used by deputy/deputy_lifecycle.cc and HomeThreads.
 #ifndef SSI_HOME_CALLS_LIFE_JOBS_H_
 #define SSI_HOME_CALLS_LIFE_JOBS_H_
 

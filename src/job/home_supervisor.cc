@@ -189,7 +189,7 @@ std::optional<int> HomeSupervisor::Start(Launch launch) {
       std::make_unique<ChangeMonitor>(job_.loop, [this](std::uint32_t version) {
         job_.places->remote_jobs->Invalidate(version);
       });
-  job_.places = std::make_unique<HomePlaces>(HomePlaces{
+  job_.places = std::make_unique<HomeContext>(HomeContext{
       job_.loop, job_.clock, *waiter_, *hashes_, BaselineOfThisProcess(),
       registered_.node().empty() ? "home" : registered_.node(), grace,
       job_.options.home_clock,

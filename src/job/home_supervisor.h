@@ -78,7 +78,7 @@ class HomeSupervisor {
   void BringAllHome();
   void Part();
 
-  // Declared before job_, whose HomePlaces borrows them.
+  // Declared before job_, whose HomeContext borrows them.
   std::unique_ptr<Waiter> waiter_;
   std::unique_ptr<HashCache> hashes_;
   Job job_;

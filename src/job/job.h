@@ -37,7 +37,7 @@ struct Job {
   Nanos started_real = clock.Real();
   std::unique_ptr<FrontLink> front;
   std::unique_ptr<JobLink> link;       // null: not registered
-  std::unique_ptr<HomePlaces> places;  // set before CMD starts
+  std::unique_ptr<HomeContext> places;  // set before CMD starts
   pid_t main = -1;                     // CMD
   std::optional<int> main_status;      // CMD's wait status
 };

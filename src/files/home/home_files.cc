@@ -250,7 +250,7 @@ Status HomeFiles::OnFrame(const proto::FrameHeader& header,
     parts_.mapped.Remove(static_cast<std::uint32_t>(header.id));
   } else if (header.type == session::kAskToPost) {
     const int number = static_cast<int>(header.id);
-    const bool allowed = parts_.posts_writes && !CanOvertakeWrites(number) &&
+    const bool allowed = parts_.write_behind_enabled && !CanOvertakeWrites(number) &&
                          writes_.Allow(number);
     SayOfWrites(allowed ? session::kMayPost : session::kMustWait, number);
   } else if (header.type == session::kAskNames) {

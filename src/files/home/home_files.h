@@ -38,7 +38,7 @@ class HomeFiles {
     HostPid front{};               // ssirun
     const SharedDirectories& directories;  // candidates for DFSA
     FileWatch* watch = nullptr;    // null disables leases
-    bool posts_writes = false;     // enables write-behind
+    bool write_behind_enabled = false;     // enables write-behind
     MappedFiles& mapped;
     HashCache& hashes;
     // Sends a frame to the remote node.
