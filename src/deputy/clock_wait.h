@@ -16,24 +16,24 @@
 
 namespace ssi {
 
-constexpr Nanos kLongestStandstill = std::chrono::minutes(1);
+constexpr Nanos kMaxClockWait = std::chrono::minutes(1);
 
-enum class Standstill : std::uint8_t {
+enum class ClockWaitState : std::uint8_t {
   kOver,     // the clocks have caught up
-  kLasts,    // check again later
+  kWaiting,    // check again later
   kGivenUp,  // resume although the clocks go backwards
 };
 // `behind`: how far home's clocks lag behind the values that the process has
-// read. `to_end`: a signal is pending that kills the process or asks it to
+// read. `is_terminating`: a signal is pending that kills the process or asks it to
 // terminate, so clocks no longer matter.
-constexpr Standstill JudgeStandstill(Nanos behind, bool to_end) {
+constexpr ClockWaitState DecideClockWait(Nanos behind, bool is_terminating) {
   if (behind <= Nanos(0)) {
-    return Standstill::kOver;
+    return ClockWaitState::kOver;
   }
   // Do not start a wait that would time out: the clocks would still go
   // backwards afterwards.
-  return to_end || behind > kLongestStandstill ? Standstill::kGivenUp
-                                               : Standstill::kLasts;
+  return is_terminating || behind > kMaxClockWait ? ClockWaitState::kGivenUp
+                                               : ClockWaitState::kWaiting;
 }
 
 // Waits for the clocks without blocking the event loop.
@@ -45,7 +45,7 @@ class ClockWait : public std::enable_shared_from_this<ClockWait> {
  public:
   struct Hooks {
     std::function<Nanos()> behind;
-    std::function<bool()> to_end;
+    std::function<bool()> is_terminating;
     // Called once when the process may resume, synchronously if no wait is
     // needed. `back` is how far its clocks go backwards: usually 0, and always
     // 0 if it is about to terminate.

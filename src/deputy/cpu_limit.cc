@@ -13,13 +13,13 @@ namespace {
 using namespace std::chrono_literals;
 
 // A process at home can change its limit at any time without us noticing.
-constexpr Nanos kLookEvery = 500ms;
-constexpr Nanos kLeastWait = 4ms;  // about one kernel tick
+constexpr Nanos kPollInterval = 500ms;
+constexpr Nanos kMinWait = 4ms;  // about one kernel tick
 constexpr Nanos kReportLimit = 1s;
 
 Nanos InNanos(rlim_t seconds) {
-  constexpr rlim_t kMost = rlim_t{1} << 32;
-  return std::chrono::seconds(std::min(seconds, kMost));
+  constexpr rlim_t kMaxSeconds = rlim_t{1} << 32;
+  return std::chrono::seconds(std::min(seconds, kMaxSeconds));
 }
 
 }  // namespace
@@ -30,7 +30,7 @@ CpuLimit::CpuLimit(Loop& loop, const Clock& clock, HostPid pid, Hooks hooks)
       hooks_(std::move(hooks)),
       timer_(loop),
       reported_at_(clock.Monotonic()) {
-  LookAgainIn(0ms);
+  ScheduleCheck(0ms);
 }
 
 Nanos CpuLimit::Known() const {
@@ -38,7 +38,7 @@ Nanos CpuLimit::Known() const {
   return hooks_.used_away() + (here ? here->user + here->system : Nanos(0));
 }
 
-void CpuLimit::LookAgainIn(Nanos wait) {
+void CpuLimit::ScheduleCheck(Nanos wait) {
   timer_.Start(wait, [this] { Check(); });
 }
 
@@ -55,7 +55,7 @@ void CpuLimit::Check() {
     return;  // the process has exited
   }
   if (limit.rlim_cur == RLIM_INFINITY) {
-    LookAgainIn(kLookEvery);
+    ScheduleCheck(kPollInterval);
     return;
   }
   Nanos used = Known();
@@ -69,11 +69,11 @@ void CpuLimit::Check() {
   Nanos left = next - used - since;
   if (left <= 0ms && !asked_ && hooks_.ask()) {
     asked_ = true;
-    LookAgainIn(kReportLimit);
+    ScheduleCheck(kReportLimit);
     return;
   }
   asked_ = false;
-  LookAgainIn(std::clamp(left, kLeastWait, kLookEvery));
+  ScheduleCheck(std::clamp(left, kMinWait, kPollInterval));
 }
 
 // Mirrors the kernel's check_process_timers().
@@ -85,7 +85,7 @@ void CpuLimit::Reach(const rlimit& limit, Nanos used) {
   ::kill(Raw(pid_), SIGXCPU);
   rlimit later{limit.rlim_cur + 1, limit.rlim_max};
   (void)::prlimit(Raw(pid_), RLIMIT_CPU, &later, nullptr);
-  LookAgainIn(kLeastWait);
+  ScheduleCheck(kMinWait);
 }
 
 }  // namespace ssi

@@ -39,7 +39,7 @@ class CpuLimit {
   void Check();
   // Returns the known CPU time, summed over all nodes.
   [[nodiscard]] Nanos Known() const;
-  void LookAgainIn(Nanos wait);
+  void ScheduleCheck(Nanos wait);
   void Reach(const rlimit& limit, Nanos used);
 
   const Clock& clock_;

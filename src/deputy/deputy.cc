@@ -77,12 +77,12 @@ std::string Deputy::Where() const {
                                              : places_.node;
 }
 
-bool Deputy::OnItsWay() const {
+bool Deputy::InTransit() const {
   return !moved_ && placement_.IsUnderWay();
 }
 
 std::string Deputy::Place() const {
-  return placement_.Visits() || OnItsWay() ? placement_.place() : Where();
+  return placement_.Visits() || InTransit() ? placement_.place() : Where();
 }
 
 std::optional<std::string> Deputy::WhyNotMovable() const {
@@ -106,7 +106,7 @@ AwayCallCounts Deputy::AwayCalls() const {
   return usage_.Calls();
 }
 
-bool Deputy::TakeAsker(OnMoved moved) {
+bool Deputy::RegisterRequest(OnMoved moved) {
   if (moved_) {
     moved({.reason = "a move is under way already",
            .refusal = wire::REFUSAL_OF_PROCESS});
@@ -159,15 +159,15 @@ void Deputy::MoveViaHome(const std::string& node, const std::string& reason,
 
 void Deputy::MoveDirectly(const std::string& node, const std::string& reason,
                           OnMoved moved) {
-  if (TakeAsker(std::move(moved))) {
+  if (RegisterRequest(std::move(moved))) {
     Feed(placement::Asked{node, reason});
   }
 }
 
 void Deputy::PlaceNextProgram(HostPid thread, const std::string& node,
                               OnMoved moved) {
-  if (TakeAsker(std::move(moved))) {
-    next_by_ = thread;
+  if (RegisterRequest(std::move(moved))) {
+    exec_thread_ = thread;
     Feed(placement::Chosen{node});
   }
 }

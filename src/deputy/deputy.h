@@ -76,7 +76,7 @@ class Deputy final : private MemoryUser {
   void Move(const std::string& node, const std::string& reason, OnMoved moved);
   // Aborts the current migration unless it is committed. The requester receives
   // `reason`.
-  void GiveUpMove(const std::string& reason);
+  void AbortMove(const std::string& reason);
   // Makes the next program that `thread` executes start on `node`, or on the
   // current node if `node` is empty. Calls `moved` as soon as that is arranged.
   void PlaceNextProgram(HostPid thread, const std::string& node, OnMoved moved);
@@ -93,7 +93,7 @@ class Deputy final : private MemoryUser {
   // Called when the process has exited, before it is reaped.
   void OnEnded();
   // Called when the Waiter sees an agent complete a syscall.
-  void OnAlarm();
+  void PollAgents();
   // Returns whether any thread of the process is traced, including during a
   // departure.
   [[nodiscard]] bool Traced() const {
@@ -104,20 +104,20 @@ class Deputy final : private MemoryUser {
   // Detaches from the threads at home that are traced only to time out a wait.
   // Adds those waits and their deadlines to `waits` for the caller to take
   // over.
-  void LetGoOfWaits(std::map<HostPid, WaitLeft>& waits);
+  void HandOverWaits(std::map<HostPid, WaitLeft>& waits);
 
   [[nodiscard]] bool Away() const { return process_.Away(); }
   [[nodiscard]] bool Moving() const { return move_ != nullptr; }
-  // Returns whether a migration is requested or in progress, or OnItsWay().
+  // Returns whether a migration is requested or in progress, or InTransit().
   [[nodiscard]] bool Unsettled() const {
-    return moved_ || Moving() || OnItsWay();
+    return moved_ || Moving() || InTransit();
   }
   // Describes the remote accesses to shared memory for the user. Empty if there
   // is nothing to report.
-  [[nodiscard]] std::string HowItTouches() const;
+  [[nodiscard]] std::string DescribeRemoteAccesses() const;
   // Describes the progress of the current migration.
-  [[nodiscard]] std::string HowFar() const {
-    return move_ ? move_->HowFar() : "";
+  [[nodiscard]] std::string DescribeProgress() const {
+    return move_ ? move_->DescribeProgress() : "";
   }
   [[nodiscard]] std::string Where() const;
   // Returns the assigned node. During a temporary return home, this is the node
@@ -125,7 +125,7 @@ class Deputy final : private MemoryUser {
   [[nodiscard]] std::string Place() const;
   // Returns whether the process is in a transition that nobody requested, such
   // as a temporary return home, and can soon be migrated again.
-  [[nodiscard]] bool OnItsWay() const;
+  [[nodiscard]] bool InTransit() const;
   [[nodiscard]] std::optional<std::string> WhyNotMovable() const;
   [[nodiscard]] HostPid pid() const override { return process_.pid; }
   [[nodiscard]] const std::string& command() const { return process_.command; }
@@ -166,14 +166,14 @@ class Deputy final : private MemoryUser {
   void Do(const placement::TellOfStart& tell);
   void Do(const placement::TellOfWait& tell);
   void LeaveHome();
-  void GiveUpDeparture(const std::string& reason,
+  void AbortDeparture(const std::string& reason,
                        placement::Obstacle obstacle);
   // Registers `moved` as the pending request. If another one is pending, calls
   // `moved` with a refusal and returns false.
-  bool TakeAsker(OnMoved moved);
-  void MakeRun(HostPid thread, TracedRun::Until until);
+  bool RegisterRequest(OnMoved moved);
+  void CreateTracedRun(HostPid thread, TracedRun::Until until);
   void OnTracedRunDone(TracedRun::Result result);
-  [[nodiscard]] bool EndsLikeRemote() const {
+  [[nodiscard]] bool IsMirroringExit() const {
     return placement_.state() == State::kEnding;
   }
   [[nodiscard]] bool Ended() const {
@@ -190,7 +190,7 @@ class Deputy final : private MemoryUser {
   // Returns true unless `node` is the peer of the process's primary link.
   [[nodiscard]] bool IsOther(const std::string& node) const;
   void PrepareOnward();
-  void GiveUpOnward(const std::string& reason, placement::Obstacle obstacle);
+  void AbortOnward(const std::string& reason, placement::Obstacle obstacle);
   Status OnOnwardReady(std::span<const std::byte> payload);
   void ReturnWithBulk();
   [[nodiscard]] bool NeedsDetour(const std::string& node) const;
@@ -201,7 +201,7 @@ class Deputy final : private MemoryUser {
   void LeaveNode();
   // Marks the current or upcoming migration as urgent: the process is blocked
   // until it completes.
-  void NeedSoon();
+  void MarkUrgent();
   void BeginMove();
   void OnMoveFinished(const migration::Finished& finished);
   void AfterMove(migration::Direction direction);
@@ -220,7 +220,7 @@ class Deputy final : private MemoryUser {
                      std::span<const std::byte> payload);
   Status OnExit(std::span<const std::byte> payload);
   void ReportLoss(const std::string& why);
-  void EndLike(const wire::Exit& exit);
+  void MirrorExit(const wire::Exit& exit);
 
   [[nodiscard]] std::vector<HostPid> TracedThreads() const;
   void OnStop(HostPid thread, const Stop& stop);
@@ -237,26 +237,26 @@ class Deputy final : private MemoryUser {
   HomeSignals::Hooks SignalHooks();
 
   // ---- deputy_lifecycle.cc ----
-  Status OnLife(std::span<const std::byte> payload);
-  void AnswerLife(std::uint64_t request, std::int64_t result);
+  Status OnLifecycleRequest(std::span<const std::byte> payload);
+  void SendLifecycleReply(std::uint64_t request, std::int64_t result);
   void AnswerComeHome(std::uint64_t request, const std::string& reason);
   Status BeginThread(HomeThread& by, const wire::LifeRequest& request);
-  void OnThreadMade(std::uint64_t request, std::int64_t result,
+  void OnThreadCreated(std::uint64_t request, std::int64_t result,
                     std::uint64_t mask);
   Status Execute(HomeThread& by, const wire::LifeRequest& request);
   Status BeginProcess(HomeThread& by, const wire::LifeRequest& request);
-  struct Birth {
+  struct ForkInfo {
     std::uint64_t request = 0;
     std::uint64_t flags = 0;  // CLONE_* flags
     std::uint64_t mask = 0;   // signal mask of the forking thread
     int pid_fd = -1;
   };
-  Status BeBorn(const Deputy& parent, const Birth& birth);
+  Status InitAsChild(const Deputy& parent, const ForkInfo& birth);
   Status EndUnborn(HomeThread& by, const wire::LifeRequest& request);
   void OnNotExecuted(std::uint64_t request, std::int64_t result);
   void OnExecuted();
 
-  void AwaitLeaderEnd();
+  void AwaitLeaderExit();
   void WatchEnd();
   void ReapUnknown();
   Status OnComeHome(std::span<const std::byte> payload);
@@ -288,7 +288,7 @@ class Deputy final : private MemoryUser {
   void Note(std::string text) override;
 
   // ---- deputy_memory.cc ----
-  [[nodiscard]] Presence WayTo(const std::string& node) const override;
+  [[nodiscard]] Presence PresenceOn(const std::string& node) const override;
   void Expedite() override;
   [[nodiscard]] bool NeedsOrderThroughHome() const override {
     return !process_.open_files->why_no_dfsa().empty();
@@ -310,7 +310,7 @@ class Deputy final : private MemoryUser {
   HomeMove::Plan next_;  // the migration being prepared
   JobDirectories::Asker directories_asked_;
 
-  HostPid next_by_{};  // the thread that will call execve
+  HostPid exec_thread_{};  // the thread that will call execve
   // The thread whose execve the stand-in is executing.
   std::optional<HostPid> executing_;
 
@@ -325,7 +325,7 @@ class Deputy final : private MemoryUser {
   Later poll_agents_{places_.loop};
   Timer wait_timer_;
   Later later_;
-  int end_looks_ = 0;  // remaining polls
+  int exit_polls_left_ = 0;  // remaining polls
   AwayUsage usage_;
   std::shared_ptr<const ChangeMonitor::Probe> kept_probe_;
   std::shared_ptr<const bool> alive_ = std::make_shared<const bool>();

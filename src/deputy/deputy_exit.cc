@@ -37,7 +37,7 @@ Status Deputy::OnExit(std::span<const std::byte> payload) {
   if (!exit.killed() && exit.code() == 0) {
     ReportDeferred(process_.open_files->writes().TakeDeferred());
   }
-  EndLike(exit);
+  MirrorExit(exit);
   return {};
 }
 
@@ -52,7 +52,7 @@ void Deputy::ReportLoss(const std::string& why) {
 
 // Makes the stand-in exit the way the remote did, so that the kernel itself
 // notifies the parent and provides the wait status.
-void Deputy::EndLike(const wire::Exit& exit) {
+void Deputy::MirrorExit(const wire::Exit& exit) {
   Feed(placement::EndsThere{});
   WatchEnd();
   process_.threads.GiveUpOffers();  // or the threads would never stop

@@ -31,7 +31,7 @@ Status OnSignalAnswer(HomeProcess& process,
 
 // Returns the target pid of a process_vm_readv or process_vm_writev request,
 // and 0 for other syscalls.
-HostPid MemoryOfOther(std::span<const std::byte> payload) {
+HostPid ProcessVmTarget(std::span<const std::byte> payload) {
   std::uint32_t number = 0;  // the first field of a request
   if (payload.size() < sizeof number) {
     return {};
@@ -124,7 +124,7 @@ Status Deputy::OnCall(HomeThread& thread, const proto::FrameHeader& header,
     return {};
   }
   const bool following = (header.flags & session::kFollowing) != 0;
-  if (const HostPid other = MemoryOfOther(payload);
+  if (const HostPid other = ProcessVmTarget(payload);
       other != HostPid{} && other != process_.pid) {
     auto then = [this, tid = thread.tid, id = header.id, following,
                  copy = std::vector(payload.begin(), payload.end())] {
@@ -162,7 +162,7 @@ Status Deputy::HandleFrame(const proto::FrameHeader& header,
     }
   }
   if (header.type == session::kLife && process_.Away()) {
-    return OnLife(payload);
+    return OnLifecycleRequest(payload);
   }
   if (header.type == session::kMove) {
     return move_ ? move_->OnFrame(HomeMove::Link::kOfProcess, payload)
@@ -231,7 +231,7 @@ Status Deputy::OnComeHome(std::span<const std::byte> payload) {
   }
   need.returns = come.returns();
   need.reason = come.reason().substr(0, migration::kMaxPeerText);
-  NeedSoon();
+  MarkUrgent();
   Feed(placement::Needed{std::move(need), usage_.SinceArrival()});
   return {};
 }

@@ -50,12 +50,12 @@ std::unique_ptr<AgentJob> UndoFork(HomeThread& parent, HostPid child,
 
 }  // namespace
 
-Status Deputy::OnLife(std::span<const std::byte> payload) {
+Status Deputy::OnLifecycleRequest(std::span<const std::byte> payload) {
   wire::LifeRequest request;
   SSI_TRY(proto::DecodeMessage(payload, request));
   auto* thread = process_.threads.Find(HostPid{request.thread()});
   if (thread == nullptr || thread->life || Ended()) {
-    AnswerLife(request.id(), -ESRCH);
+    SendLifecycleReply(request.id(), -ESRCH);
     return {};
   }
   switch (request.what_case()) {
@@ -63,7 +63,7 @@ Status Deputy::OnLife(std::span<const std::byte> payload) {
       thread->ending = request.id();
       thread->life = EndThreadJob(request.end_thread().code());
       if (thread->tid == process_.pid) {
-        AwaitLeaderEnd();
+        AwaitLeaderExit();
       }
       break;
     case wire::LifeRequest::kNewThread:
@@ -95,7 +95,7 @@ void Deputy::AnswerComeHome(std::uint64_t request, const std::string& reason) {
   Transmit(session::kLifeReply, reply);
 }
 
-void Deputy::AnswerLife(std::uint64_t request, std::int64_t result) {
+void Deputy::SendLifecycleReply(std::uint64_t request, std::int64_t result) {
   wire::LifeReply reply;
   reply.set_id(request);
   reply.set_result(result);
@@ -112,13 +112,13 @@ Status Deputy::BeginThread(HomeThread& by, const wire::LifeRequest& request) {
   auto made = [this, id = request.id(), tid = by.tid](auto result, int) {
     HomeThread& maker = *process_.threads.Find(tid);
     maker.life.reset();
-    OnThreadMade(id, result, maker.signals.mask);
+    OnThreadCreated(id, result, maker.signals.mask);
   };
   by.life = NewTaskJob({flags, 0}, by.signals, std::move(made));
   return {};
 }
 
-void Deputy::OnThreadMade(std::uint64_t request, std::int64_t result,
+void Deputy::OnThreadCreated(std::uint64_t request, std::int64_t result,
                           std::uint64_t mask) {
   if (result > 0) {
     HostPid made{static_cast<pid_t>(result)};
@@ -135,7 +135,7 @@ void Deputy::OnThreadMade(std::uint64_t request, std::int64_t result,
       result = -EAGAIN;
     }
   }
-  AnswerLife(request, result);
+  SendLifecycleReply(request, result);
 }
 
 // ---- processes --------------------------------------------------------------
@@ -151,12 +151,12 @@ Status Deputy::BeginProcess(HomeThread& by, const wire::LifeRequest& request) {
     HomeThread& parent = *process_.threads.Find(tid);
     parent.life.reset();
     if (result <= 0) {
-      AnswerLife(id, result);
+      SendLifecycleReply(id, result);
       return;
     }
     const HostPid child{static_cast<pid_t>(result)};
     parent.child_pid_fd = pid_fd;
-    const Status born = hooks_.born(child).BeBorn(
+    const Status born = hooks_.born(child).InitAsChild(
         *this, {id, flags, parent.signals.mask, pid_fd});
     if (!born) {
       parent.life = UndoFork(parent, child, [this, id, born](std::int64_t) {
@@ -172,7 +172,7 @@ Status Deputy::BeginProcess(HomeThread& by, const wire::LifeRequest& request) {
 
 // The parent's agent has just forked this process. The node is notified only
 // once the child has its own agent, so that a failure can still be undone.
-Status Deputy::BeBorn(const Deputy& parent, const Birth& birth) {
+Status Deputy::InitAsChild(const Deputy& parent, const ForkInfo& birth) {
   auto forked = parent.process_.stand_in->Forked(process_.pid, birth.mask);
   if (!forked) {
     process_.found.running.insert(process_.pid);  // ours to reap
@@ -224,7 +224,7 @@ Status Deputy::EndUnborn(HomeThread& by, const wire::LifeRequest& request) {
     return Fail(ErrorCode::kProtocol, "{} is no child of it", Raw(child));
   }
   by.life = UndoFork(by, child, [this, id = request.id()](std::int64_t result) {
-    AnswerLife(id, result);
+    SendLifecycleReply(id, result);
   });
   return {};
 }
@@ -240,8 +240,8 @@ Status Deputy::Execute(HomeThread& by, const wire::LifeRequest& request) {
   }
   if (placement_.state() != State::kAway || process_.threads.Offers()) {
     // The process is about to migrate, or must handle a signal first.
-    NeedSoon();
-    AnswerLife(id, kRestartNoIntr);
+    MarkUrgent();
+    SendLifecycleReply(id, kRestartNoIntr);
     return {};
   }
   SSI_ASSIGN(by.life,
@@ -258,7 +258,7 @@ Status Deputy::Execute(HomeThread& by, const wire::LifeRequest& request) {
 void Deputy::OnNotExecuted(std::uint64_t request, std::int64_t result) {
   process_.threads.Find(*std::exchange(executing_, std::nullopt))->life.reset();
   process_.threads.OfferAgain();
-  AnswerLife(request, result);
+  SendLifecycleReply(request, result);
   Feed(placement::NotExecuted{});
 }
 

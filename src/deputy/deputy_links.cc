@@ -97,7 +97,7 @@ void Deputy::OnSessionLost(const std::string& node, const Error& error) {
   if (move_ || (process_.Away() && !other)) {
     Note(fmt::format("connection to {} lost, reconnecting", node));
   }
-  GiveUpMove(
+  AbortMove(
       fmt::format("the connection to {} was lost: {}", node, error.message));
   if (other) {
     return;  // keep the link until kEnded arrives or it closes

@@ -6,7 +6,7 @@
 
 namespace ssi {
 
-MemoryUser::Presence Deputy::WayTo(const std::string& node) const {
+MemoryUser::Presence Deputy::PresenceOn(const std::string& node) const {
   const State state = placement_.state();
   if (state == State::kAway) {
     return Where() == node ? Presence::kThere : Presence::kElsewhere;
@@ -50,7 +50,7 @@ void Deputy::WithMemoryHome(std::function<void()> then) {
   }
 }
 
-std::string Deputy::HowItTouches() const {
+std::string Deputy::DescribeRemoteAccesses() const {
   const auto remote_accesses = process_.threads.Counts()[supervisor::kRemoteAccessNumber];
   if (!Away() || !process_.session) {
     return "";

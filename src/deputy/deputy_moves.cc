@@ -47,14 +47,14 @@ void Deputy::LeaveNode() {
   });
 }
 
-void Deputy::NeedSoon() {
+void Deputy::MarkUrgent() {
   next_.is_needed = true;
   if (move_) {
     move_->Expedite();
   }
 }
 
-void Deputy::GiveUpMove(const std::string& reason) {
+void Deputy::AbortMove(const std::string& reason) {
   if (move_ && !move_->Over()) {
     move_->GiveUp(reason);
   }
@@ -69,7 +69,7 @@ void Deputy::PrepareOnward() {
   }
   auto where = proto::EncodeMessage(process_.other_session->where());
   if (!where || !process_.Away() || !process_.session) {
-    GiveUpOnward("it is away no more", placement::Obstacle::kProcess);
+    AbortOnward("it is away no more", placement::Obstacle::kProcess);
     return;
   }
   (void)fault::Hit("home.onward");
@@ -84,7 +84,7 @@ Status Deputy::OnOnwardReady(std::span<const std::byte> payload) {
   }
   if (!ready.error().empty() || !process_.other_session ||
       !process_.other_session->Open()) {
-    GiveUpOnward(ready.error().empty()
+    AbortOnward(ready.error().empty()
                      ? fmt::format("the connection to {} is lost", next_.node)
                      : ready.error().substr(0, migration::kMaxPeerText),
                  placement::Obstacle::kNode);
@@ -96,7 +96,7 @@ Status Deputy::OnOnwardReady(std::span<const std::byte> payload) {
   return {};
 }
 
-void Deputy::GiveUpOnward(const std::string& reason,
+void Deputy::AbortOnward(const std::string& reason,
                           placement::Obstacle obstacle) {
   Note(fmt::format("not moved to {}: {}", next_.node, reason));
   DropOtherSession();

@@ -85,16 +85,16 @@ void Deputy::Do(const placement::Depart& depart) {
   next_.node = depart.node;
   next_.reason = depart.reason;
   if (auto why = WhyNotMovable()) {
-    GiveUpDeparture(*why, placement::Obstacle::kProcess);
+    AbortDeparture(*why, placement::Obstacle::kProcess);
     return;
   }
   if (process_.unfit_nodes.contains(depart.node)) {
-    GiveUpDeparture(std::string(kLacksInstruction),
+    AbortDeparture(std::string(kLacksInstruction),
                     placement::Obstacle::kNode);
     return;
   }
   if (const Status room = CheckDescriptorHeadroom(); !room) {
-    GiveUpDeparture(room.error().message, placement::Obstacle::kProcess);
+    AbortDeparture(room.error().message, placement::Obstacle::kProcess);
     return;
   }
   OpenSession(
@@ -105,7 +105,7 @@ void Deputy::Do(const placement::Depart& depart) {
         if (status) {
           AskForDirectories(*process_.session, [this] { LeaveHome(); });
         } else {
-          GiveUpDeparture(status.error().message, ObstacleOf(status.error()));
+          AbortDeparture(status.error().message, ObstacleOf(status.error()));
         }
       });
 }
@@ -117,11 +117,11 @@ void Deputy::LeaveHome() {
   if (process_.session && process_.session->Open()) {
     BeginMove();
   } else {
-    GiveUpDeparture("the connection is lost", placement::Obstacle::kNode);
+    AbortDeparture("the connection is lost", placement::Obstacle::kNode);
   }
 }
 
-void Deputy::GiveUpDeparture(const std::string& reason,
+void Deputy::AbortDeparture(const std::string& reason,
                              placement::Obstacle obstacle) {
   Note(fmt::format("not moved to {}: {}", next_.node, reason));
   if (process_.found.stopped) {
@@ -179,7 +179,7 @@ void Deputy::Do(const placement::GoOn& go_on) {
         if (status) {
           AskForDirectories(*process_.other_session, [this] { PrepareOnward(); });
         } else {
-          GiveUpOnward(status.error().message, ObstacleOf(status.error()));
+          AbortOnward(status.error().message, ObstacleOf(status.error()));
         }
       });
 }
@@ -187,17 +187,17 @@ void Deputy::Do(const placement::GoOn& go_on) {
 // ---- at home ----------------------------------------------------------------
 
 void Deputy::Do(const placement::TraceToEntry& /*trace*/) {
-  MakeRun(process_.pid, TracedRun::Until::kEntry);
+  CreateTracedRun(process_.pid, TracedRun::Until::kEntry);
   run_->Begin();
 }
 
 // The process is running. Its other threads stay untraced, since the exec kills
 // them.
 void Deputy::Do(const placement::TraceToExec& /*trace*/) {
-  const Tracee tracee(next_by_);
+  const Tracee tracee(exec_thread_);
   auto status = tracee.Seize(kHomeOptions);
   if (status) {
-    MakeRun(next_by_, TracedRun::Until::kEntry);
+    CreateTracedRun(exec_thread_, TracedRun::Until::kEntry);
     status = tracee.Interrupt();
   }
   if (status) {
@@ -224,13 +224,13 @@ void Deputy::Do(const placement::TraceCall& trace) {
                                    *trace.need.call, places_.clock.Monotonic());
   process_.stand_in.reset();
   WatchWaits();
-  MakeRun(thread, TracedRun::Until::kCallOver);
+  CreateTracedRun(thread, TracedRun::Until::kCallOver);
   if (!held) {
     run_->Begin();
   }
 }
 
-void Deputy::MakeRun(HostPid thread, TracedRun::Until until) {
+void Deputy::CreateTracedRun(HostPid thread, TracedRun::Until until) {
   run_ = std::make_unique<TracedRun>(
       Tracee(thread), process_.pid, until,
       [this](TracedRun::Result result) { OnTracedRunDone(result); });

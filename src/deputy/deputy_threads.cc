@@ -27,7 +27,7 @@ namespace {
 constexpr int kExitStop = SIGTRAP | PTRACE_EVENT_EXIT << 8;
 
 // Distinguishes that stop from a real exit; Tracee reports both as dead.
-bool IsAboutToEnd(const Stop& stop) {
+bool IsExitStop(const Stop& stop) {
   return DecodeWaitStatus(stop.raw).kind == Stop::Kind::kExiting;
 }
 
@@ -103,7 +103,7 @@ HomeSignals::Hooks Deputy::SignalHooks() {
 // sender wakes next runs its handler first. The offer must therefore precede
 // the reply.
 void Deputy::OfferSentSignal(HostPid sender, HostPid receiver) {
-  if (placement_.state() != State::kAway || executing_ || EndsLikeRemote()) {
+  if (placement_.state() != State::kAway || executing_ || IsMirroringExit()) {
     return;
   }
   for (const HostPid tid : TracedThreads()) {
@@ -133,7 +133,7 @@ void Deputy::AwaitOffer(HomeThread& thread) {
     }
     if (*stop) {
       thread.home_signals.OnStop(**stop);
-      poll_agents_.Call([this] { OnAlarm(); });
+      poll_agents_.Call([this] { PollAgents(); });
     }
   }
 }
@@ -181,13 +181,13 @@ void Deputy::AddThread(const StandInThread& thread) {
 
 // Polls, because the exit of the thread group leader is not reported while
 // other threads exist (delay_group_leader, include/linux/sched/signal.h).
-void Deputy::AwaitLeaderEnd() {
+void Deputy::AwaitLeaderExit() {
   constexpr Nanos kLook = std::chrono::milliseconds(1);
   leader_timer_.Start(kLook, [this] {
     if (HasExited(process_.pid)) {
       OnThreadEnded(process_.pid);
     } else {
-      AwaitLeaderEnd();
+      AwaitLeaderExit();
     }
   });
 }
@@ -202,7 +202,7 @@ void Deputy::OnThreadEnded(HostPid thread) {
     auto ending = home->ending;
     process_.threads.Remove(thread);
     if (ending) {
-      AnswerLife(*ending, 0);
+      SendLifecycleReply(*ending, 0);
     }
   }
 }
@@ -212,7 +212,7 @@ void Deputy::OnThreadEnded(HostPid thread) {
 // until we find and reap it.
 void Deputy::WatchEnd() {
   constexpr int kLooks = 140;
-  end_looks_ = kLooks;
+  exit_polls_left_ = kLooks;
   if (!end_timer_.running()) {
     ReapUnknown();
   }
@@ -221,7 +221,7 @@ void Deputy::WatchEnd() {
 void Deputy::ReapUnknown() {
   // Such a thread usually exits at once, but later on a busy machine.
   constexpr int kRareLooks = 100;
-  auto pause = std::chrono::milliseconds(end_looks_ > kRareLooks ? 5 : 100);
+  auto pause = std::chrono::milliseconds(exit_polls_left_ > kRareLooks ? 5 : 100);
   auto there = ThreadsOf(process_.pid);
   auto known = TracedThreads();
   for (HostPid thread : there.value_or(std::vector<HostPid>())) {
@@ -236,7 +236,7 @@ void Deputy::ReapUnknown() {
       (void)Tracee(thread).Continue();
     }
   }
-  if (!Ended() && end_looks_-- > 0) {
+  if (!Ended() && exit_polls_left_-- > 0) {
     end_timer_.Start(pause, [this] { ReapUnknown(); });
   }
 }
@@ -277,7 +277,7 @@ bool Deputy::PollStops() {
         continue;
       }
       if (thread == process_.pid) {
-        exits = IsAboutToEnd(**stop);
+        exits = IsExitStop(**stop);
         if (!exits) {
           return true;
         }
@@ -309,7 +309,7 @@ bool Deputy::PollStops() {
   return alone;
 }
 
-void Deputy::OnAlarm() {
+void Deputy::PollAgents() {
   process_.threads.Poll();
 }
 
@@ -335,9 +335,9 @@ void Deputy::OnStop(HostPid thread, const Stop& stop) {
     return;
   }
   auto* home = process_.threads.Find(thread);
-  if (home != nullptr && !EndsLikeRemote()) {
+  if (home != nullptr && !IsMirroringExit()) {
     home->home_signals.OnStop(stop);
-    OnAlarm();
+    PollAgents();
     return;
   }
   OnStopAtHome(tracee, stop);
@@ -352,19 +352,19 @@ void Deputy::LetGo(HostPid thread, int signal) {
 
 void Deputy::OnStopAtHome(const Tracee& tracee, const Stop& stop) {
   int signal = stop.kind == Stop::Kind::kSignal ? stop.value : 0;
-  if (process_.found.Holds(tracee.pid()) && !EndsLikeRemote()) {
+  if (process_.found.Holds(tracee.pid()) && !IsMirroringExit()) {
     OnHeldStop(tracee, stop);
     return;
   }
-  if (stop.kind == Stop::Kind::kInterrupted && !EndsLikeRemote()) {
+  if (stop.kind == Stop::Kind::kInterrupted && !IsMirroringExit()) {
     (void)MendCutShort(tracee);
   }
-  if (process_.found.running.erase(tracee.pid()) != 0 && !EndsLikeRemote()) {
+  if (process_.found.running.erase(tracee.pid()) != 0 && !IsMirroringExit()) {
     LetGo(tracee.pid(), signal);
     hooks_.changed();
     return;
   }
-  if (process_.stand_in && signal == SIGSTOP && !EndsLikeRemote()) {
+  if (process_.stand_in && signal == SIGSTOP && !IsMirroringExit()) {
     process_.stand_in->StopLater();
     signal = 0;
   }
@@ -372,7 +372,7 @@ void Deputy::OnStopAtHome(const Tracee& tracee, const Stop& stop) {
   // are not mapped here. The leader unblocks only the signal that is to kill
   // it.
   const bool is_too_late =
-      EndsLikeRemote() && (tracee.pid() != process_.pid || signal == SIGSTOP);
+      IsMirroringExit() && (tracee.pid() != process_.pid || signal == SIGSTOP);
   (void)tracee.Continue(is_too_late ? 0 : signal);
 }
 

@@ -30,7 +30,7 @@ void Deputy::EndWaits() {
   WatchWaits();
 }
 
-void Deputy::LetGoOfWaits(std::map<HostPid, WaitLeft>& waits) {
+void Deputy::HandOverWaits(std::map<HostPid, WaitLeft>& waits) {
   for (auto& [thread, wait] : process_.found.waits) {
     if (waits.insert_or_assign(thread, wait.left()).second) {
       wait.LetGo(Tracee(thread));

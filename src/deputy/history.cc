@@ -21,7 +21,7 @@ void History::Add(const Hop& hop) {
   if (hop.moved) {
     ++moved_;
   }
-  if (moves_.size() < kMostMoves) {
+  if (moves_.size() < kMaxMoves) {
     moves_.push_back(hop);
   }
   Note(hop.at, hop.moved
@@ -36,7 +36,7 @@ void History::Add(const Hop& hop) {
 
 void History::Note(Nanos at, std::string text) {
   lines_.push_back({at, ValidUtf8(std::move(text))});  // may contain paths
-  if (lines_.size() > kMostLines) {
+  if (lines_.size() > kMaxLines) {
     lines_.pop_front();
   }
 }

@@ -45,7 +45,7 @@ class History {
   void Add(const Hop& hop);
   void Note(Nanos at, std::string text);
   void CountComeHome(int number, const std::string& reason) {
-    bool many = came_home_.size() >= kMostReasons;
+    bool many = came_home_.size() >= kMaxReasons;
     ++came_home_[{number, many ? "for several reasons" : reason}];
   }
   void CountHomeCalls(const std::map<int, std::uint64_t>& calls);
@@ -86,9 +86,9 @@ class History {
   [[nodiscard]] CpuTime CpuAway() const;
 
  private:
-  static constexpr std::size_t kMostLines = 200;
-  static constexpr std::size_t kMostMoves = 10000;
-  static constexpr std::size_t kMostReasons = 500;
+  static constexpr std::size_t kMaxLines = 200;
+  static constexpr std::size_t kMaxMoves = 10000;
+  static constexpr std::size_t kMaxReasons = 500;
 
   unsigned moved_ = 0;
   std::vector<Hop> moves_;

@@ -43,7 +43,7 @@ migration::Move MoveOf(MoveId id, const HomeMove::Plan& plan,
 }
 
 // Returns the highest tid of the process, or 0 if the threads cannot be listed.
-std::int32_t HighestNumber(HostPid pid) {
+std::int32_t HighestTid(HostPid pid) {
   auto threads = ThreadsOf(pid);
   return threads && !threads->empty() ? Raw(std::ranges::max(*threads)) : 0;
 }
@@ -203,17 +203,17 @@ void HomeMove::StartPreCopy() {
   } else if (plan_.is_needed) {
     OnPreCopied("");
   } else {
-    TellSource(wire::Rounds::SEND);
+    SendPreCopyCommand(wire::Rounds::SEND);
   }
 }
 
 void HomeMove::Expedite() {
   if (!std::exchange(plan_.is_needed, true) && rounds_ == Rounds::kUnderWay) {
-    TellSource(wire::Rounds::EXPEDITE);
+    SendPreCopyCommand(wire::Rounds::EXPEDITE);
   }
 }
 
-void HomeMove::TellSource(wire::Rounds::Word word) {
+void HomeMove::SendPreCopyCommand(wire::Rounds::Word word) {
   wire::Move move;
   move.set_move(Raw(id_));
   move.mutable_rounds()->set_word(word);
@@ -286,8 +286,8 @@ void HomeMove::Transmit(Role from, Role to, const migration::Message& message) {
     figures_.froze = places_.clock.Monotonic();
   }
   if (std::holds_alternative<migration::Go>(message) && IsOnward() &&
-      decision_ != Decision::kGoSaid) {
-    OfferFirst();
+      decision_ != Decision::kGoSent) {
+    OfferSignalsThenGo();
     return;
   }
   wire::AskDetails details;
@@ -308,17 +308,17 @@ void HomeMove::Transmit(Role from, Role to, const migration::Message& message) {
 
 // A signal raised by a syscall whose result is in the image must be delivered
 // before the next instruction, so offer pending signals before sending GO.
-void HomeMove::OfferFirst() {
+void HomeMove::OfferSignalsThenGo() {
   constexpr Nanos kMost = 2s;
-  go_timer_.Start(kMost, [this] { SayGo(); });
+  go_timer_.Start(kMost, [this] { SendGo(); });
   process_.threads.ReleaseAndOffer([this] {
     // Deferred, so as not to run in the last thread's stop handler.
-    go_timer_.Start(Nanos(0), [this] { SayGo(); });
+    go_timer_.Start(Nanos(0), [this] { SendGo(); });
   });
 }
 
-void HomeMove::SayGo() {
-  if (std::exchange(decision_, Decision::kGoSaid) != Decision::kGoSaid) {
+void HomeMove::SendGo() {
+  if (std::exchange(decision_, Decision::kGoSent) != Decision::kGoSent) {
     Transmit(Role::kHome, Role::kTarget, migration::Go{id_});
   }
 }
@@ -330,7 +330,7 @@ void HomeMove::DescribeAsk(wire::AskDetails& details) {
       static_cast<std::uint32_t>(::sysconf(_SC_NPROCESSORS_CONF)));
   details.set_home_clock(places_.home_clock);
   details.set_in_place(places_.in_place);
-  details.set_highest_pid(HighestNumber(process_.pid));
+  details.set_highest_pid(HighestTid(process_.pid));
   details.set_locked(LockedMemoryOf(LivingThread(process_.pid)));
   if (plan_.directories) {
     details.set_directories(plan_.directories->inquiry.question().SerializeAsString());
@@ -384,7 +384,7 @@ std::uint64_t HomeMove::Passed() const {
   return passed - std::min(passed, passed_before_);
 }
 
-std::string HomeMove::HowFar() const {
+std::string HomeMove::DescribeProgress() const {
   const std::uint64_t all =
       IsOnward() || figures_.bytes == 0 ? plan_.size : figures_.bytes;
   if (rounds_ == Rounds::kNone || all == 0) {
@@ -425,9 +425,9 @@ Nanos HomeMove::TimeLeft(migration::TimerKind kind, Nanos limit, Nanos waited) {
 void HomeMove::OnFinished(Role role, const migration::Finished& finished) {
   if (role == Role::kHome) {
     outcome_ = finished;
-    KeepHop(finished);
+    RecordHop(finished);
     if (decision_ == Decision::kOpen && rounds_ != Rounds::kNone) {
-      TellSource(wire::Rounds::STOP);
+      SendPreCopyCommand(wire::Rounds::STOP);
     }
     if (hop_.moved && !IsOnward() && process_.session) {
       process_.session->EndMove();
@@ -440,7 +440,7 @@ void HomeMove::OnFinished(Role role, const migration::Finished& finished) {
   }
 }
 
-void HomeMove::KeepHop(const migration::Finished& finished) {
+void HomeMove::RecordHop(const migration::Finished& finished) {
   hop_.moved = finished.outcome == migration::Outcome::kMoved;
   if (!hop_.moved) {
     hop_.reason = finished.reason;

@@ -84,7 +84,7 @@ class HomeMove : private migration::HomeEnd, private migration::MigrationDriver:
   [[nodiscard]] const Plan& plan() const { return plan_; }
   // Returns e.g. "12.0 MiB of 1.5 GiB have come across"; empty before the
   // transfer starts.
-  [[nodiscard]] std::string HowFar() const;
+  [[nodiscard]] std::string DescribeProgress() const;
   // Returns whether the outcome is decided. Later events do not affect it.
   [[nodiscard]] bool Over() const { return outcome_.has_value(); }
   [[nodiscard]] const std::optional<migration::Finished>& outcome() const {
@@ -105,7 +105,7 @@ class HomeMove : private migration::HomeEnd, private migration::MigrationDriver:
   void OnNote(const std::string& text) override;
   void OnFinished(Role role, const migration::Finished& finished) override;
   Nanos TimeLeft(migration::TimerKind kind, Nanos limit, Nanos waited) override;
-  std::string DescribeBlocker() override { return HowFar(); }
+  std::string DescribeBlocker() override { return DescribeProgress(); }
 
   // Returns the role of the link's peer.
   [[nodiscard]] Role PeerAt(Link link) const;
@@ -113,14 +113,14 @@ class HomeMove : private migration::HomeEnd, private migration::MigrationDriver:
   [[nodiscard]] bool IsOnward() const {
     return plan_.direction == migration::Direction::kOnward;
   }
-  void TellSource(wire::Rounds::Word word);
+  void SendPreCopyCommand(wire::Rounds::Word word);
   void OnPreCopied(const Result<std::string>& note);
-  void OfferFirst();
-  void SayGo();
+  void OfferSignalsThenGo();
+  void SendGo();
   // Returns the bytes transferred on the bulk connection in this migration.
   [[nodiscard]] std::uint64_t Passed() const;
   void DescribeAsk(wire::AskDetails& details);
-  void KeepHop(const migration::Finished& finished);
+  void RecordHop(const migration::Finished& finished);
 
   HomeContext& places_;
   HomeProcess& process_;
@@ -138,7 +138,7 @@ class HomeMove : private migration::HomeEnd, private migration::MigrationDriver:
   enum class Rounds : std::uint8_t { kNone, kUnderWay, kOver };
   Rounds rounds_ = Rounds::kNone;
   // Progress of the commit.
-  enum class Decision : std::uint8_t { kOpen, kPlaceRecorded, kGoSaid };
+  enum class Decision : std::uint8_t { kOpen, kPlaceRecorded, kGoSent };
   Decision decision_ = Decision::kOpen;
   bool link_lost_ = false;  // permanently
   Timer go_timer_;

@@ -21,12 +21,12 @@ using namespace std::chrono_literals;
 using migration::OwnershipMessage;
 using migration::SharedObject;
 
-// How long a request waits for other users of the object: kForOthers if the
-// requester is blocked, in case they are migrated next, and kForBound if they
+// How long a request waits for other users of the object: kWaitForOthers if the
+// requester is blocked, in case they are migrated next, and kWaitForEnRoute if they
 // are already en route.
-constexpr Nanos kForOthers = 100ms;
-constexpr Nanos kForBound = 1s;
-constexpr Nanos kLookAgain = 5ms;
+constexpr Nanos kWaitForOthers = 100ms;
+constexpr Nanos kWaitForEnRoute = 1s;
+constexpr Nanos kRescanInterval = 5ms;
 
 std::vector<Vma> MappingsOf(const MemoryUser& user,
                             const SharedObject& object) {
@@ -106,7 +106,7 @@ void SharedMemoryOwners::Judge(std::uint64_t number) {
   Ownership& ownership = ownerships_.at(number);
   std::set<HostPid> there;
   for (const MemoryUser* user : *users_) {
-    if (user->WayTo(node_) == MemoryUser::Presence::kThere) {
+    if (user->PresenceOn(node_) == MemoryUser::Presence::kThere) {
       there.insert(user->pid());
     }
   }
@@ -129,17 +129,17 @@ void SharedMemoryOwners::OnJudged(std::uint64_t number, std::optional<HostPid> o
     return;
   }
   const HostPid late = suspects_[ownership.object] = other.value_or(HostPid{});
-  Nanos patience = ownership.is_needed && late != HostPid{} ? kForOthers : 0ms;
+  Nanos patience = ownership.is_needed && late != HostPid{} ? kWaitForOthers : 0ms;
   for (MemoryUser* user : *users_) {
     if (user->pid() == late &&
-        user->WayTo(node_) != MemoryUser::Presence::kElsewhere) {
-      patience = kForBound;
+        user->PresenceOn(node_) != MemoryUser::Presence::kElsewhere) {
+      patience = kWaitForEnRoute;
       user->Expedite();
       break;
     }
   }
   if (clock_.Monotonic() - ownership.asked < patience) {
-    ownership.timer.Start(kLookAgain, [this, number] { Judge(number); });
+    ownership.timer.Start(kRescanInterval, [this, number] { Judge(number); });
   } else {
     End(number);
   }
@@ -160,7 +160,7 @@ bool SharedMemoryOwners::FindPart(Ownership& ownership) const {
   ownership.part = {begin, end - begin};
   return !users.empty() && end <= migration::MaxMigratableSharedSize() &&
          std::ranges::all_of(users, [&](const MemoryUser* user) {
-           return user->WayTo(node_) == MemoryUser::Presence::kThere &&
+           return user->PresenceOn(node_) == MemoryUser::Presence::kThere &&
                   !user->NeedsOrderThroughHome() &&
                   WholeMapping(*user, ownership.object, ownership.part);
          });
@@ -212,7 +212,7 @@ void SharedMemoryOwners::SendMore(std::uint64_t number, std::uint64_t offset) {
       user->Note(fmt::format("{} of its shared memory have followed it to {}",
                              FormatSize(ownership.part.size), node_));
     }
-    CallBack(number);
+    RecallIfWanted(number);
   }
 }
 
@@ -255,13 +255,13 @@ void SharedMemoryOwners::BringHome(const MemoryUser& user,
         !MappingsOf(user, ownership.object).empty()) {
       ++*left;
       ownership.when_home.emplace_back(count);
-      CallBack(number);
+      RecallIfWanted(number);
     }
   }
   count();
 }
 
-void SharedMemoryOwners::CallBack(std::uint64_t number) {
+void SharedMemoryOwners::RecallIfWanted(std::uint64_t number) {
   Ownership& ownership = ownerships_.at(number);
   if (ownership.state == State::kThere && !ownership.when_home.empty()) {
     ownership.state = State::kComing;

@@ -28,7 +28,7 @@ class MemoryUser {
  public:
   enum class Presence : std::uint8_t { kElsewhere, kEnRoute, kThere };
   [[nodiscard]] virtual HostPid pid() const = 0;
-  [[nodiscard]] virtual Presence WayTo(const std::string& node) const = 0;
+  [[nodiscard]] virtual Presence PresenceOn(const std::string& node) const = 0;
   // Skips the usual delay before the process goes back to its node.
   virtual void Expedite() = 0;
   // Returns whether the process's communication must be ordered through home,
@@ -94,7 +94,7 @@ class SharedMemoryOwners {
   void SendMore(std::uint64_t number, std::uint64_t offset);
   void Write(const Ownership& ownership, std::uint64_t offset,
              std::span<const std::byte> bytes) const;
-  void CallBack(std::uint64_t number);
+  void RecallIfWanted(std::uint64_t number);
   void End(std::uint64_t number);
 
   Loop& loop_;

@@ -220,10 +220,10 @@ void StandInSource::BecomeStandIn() {
   const StandIn& stand_in = *process_.stand_in;
   // Retained pages show up as used memory, which is not worthwhile if resending
   // them takes less than this.
-  constexpr Nanos kWorthLeaving = std::chrono::seconds(1);
+  constexpr Nanos kMinTimeToRetain = std::chrono::seconds(1);
   const bool leaves =
       places_.has_room && figures_.bytes >= migration::kMinPreCopyBytes &&
-      places_.clock.Monotonic() - figures_.began >= kWorthLeaving;
+      places_.clock.Monotonic() - figures_.began >= kMinTimeToRetain;
   // A failure is harmless: leftover mappings are unused, and Refill() rescans.
   auto emptied = process_.stand_in->Empty(leaves ? StandIn::Pages::kLeft
                                                  : StandIn::Pages::kFreed);

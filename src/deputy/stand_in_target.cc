@@ -18,11 +18,11 @@ namespace ssi {
 
 namespace {
 
-void TellOfClocks(HomeProcess& process, const std::string& node,
+void ReportClockWait(HomeProcess& process, const std::string& node,
                   const Clock& clock, Nanos since, Nanos back) {
-  constexpr Nanos kWorthALine = std::chrono::milliseconds(100);
+  constexpr Nanos kLogThreshold = std::chrono::milliseconds(100);
   Nanos stood = clock.Monotonic() - since;
-  if (stood >= kWorthALine) {
+  if (stood >= kLogThreshold) {
     process.history.Note(
         clock.Real(),
         fmt::format("stood still for {:.1f} s: the clock of {} was ahead",
@@ -39,7 +39,7 @@ void TellOfClocks(HomeProcess& process, const std::string& node,
 
 // Returns the mapped ranges beyond the end of their files. The size of a file
 // that is reachable only through the stand-in's mapping is unknown.
-std::vector<MemoryRun> BehindFileEnds(const ProcessImage& image,
+std::vector<MemoryRun> RangesPastEof(const ProcessImage& image,
                                       const MappedFiles& files) {
   std::vector<MemoryRun> tails;
   for (const ImageArea& area : image.areas) {
@@ -99,10 +99,10 @@ void StandInTarget::Receive() {
 // Needs an idle agent. If all threads remain blocked in syscalls, does without
 // a staging area: downtime costs such a process nothing.
 void StandInTarget::MakeStagingArea(int tries) {
-  constexpr int kMostTries = 100;
+  constexpr int kMaxTries = 100;
   if (!process_.threads.IsAnyIdle()) {
     timer_.Start(std::chrono::milliseconds(2), [this, tries] {
-      tries < kMostTries ? MakeStagingArea(tries + 1) : ReadPreCopy(std::nullopt);
+      tries < kMaxTries ? MakeStagingArea(tries + 1) : ReadPreCopy(std::nullopt);
     });
     return;
   }
@@ -246,7 +246,7 @@ void StandInTarget::ReadContents(CapturedProcess image,
   migration::Destination destination;
   destination.process = process_.stand_in->living();
   destination.discard_pages = !refilled;
-  destination.maybe_truncated = BehindFileEnds(image.image, process_.files);
+  destination.maybe_truncated = RangesPastEof(image.image, process_.files);
   destination.left = refilled ? process_.stand_in->left() : StagingArea();
   auto checksum = std::make_shared<Result<migration::Checksum>>();
   figures_.bytes = migration::SizeOfPages(image);
@@ -316,19 +316,19 @@ void StandInTarget::StartProcess() {
   ClockWait::Hooks hooks;
   hooks.behind = [this, &stand_in] {
     bool far = fault::Hit("home.clocks") == fault::Action::kFail;
-    return far ? 2 * kLongestStandstill : stand_in.ClocksBehind(places_.clock);
+    return far ? 2 * kMaxClockWait : stand_in.ClocksBehind(places_.clock);
   };
-  hooks.to_end = [&stand_in] {
+  hooks.is_terminating = [&stand_in] {
     return stand_in.IsToEnd();
   };
   hooks.over = [this, since = places_.clock.Monotonic()](Nanos back) {
-    LetItGo(since, back);
+    ResumeProcess(since, back);
   };
   ClockWait::Begin(timer_, std::move(hooks));
 }
 
-void StandInTarget::LetItGo(Nanos since, Nanos back) {
-  TellOfClocks(process_, node_, places_.clock, since, back);
+void StandInTarget::ResumeProcess(Nanos since, Nanos back) {
+  ReportClockWait(process_, node_, places_.clock, since, back);
   if (auto status = process_.stand_in->Resume(); !status) {
     Fail(status.error());
     return;

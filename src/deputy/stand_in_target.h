@@ -67,7 +67,7 @@ class StandInTarget : public migration::TargetEndpoint {
   void LearnCpu(const ProcessImage& image);
   void ReadContents(CapturedProcess image, const Status& refilled);
   void FinishRebuild();
-  void LetItGo(Nanos since, Nanos back);
+  void ResumeProcess(Nanos since, Nanos back);
 
   HomeContext& places_;
   HomeProcess& process_;

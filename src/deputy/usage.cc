@@ -34,7 +34,7 @@ constexpr Nanos kLongest = 1s;
 constexpr int kPart = 100;
 }  // namespace
 
-Nanos PauseBeforeLook(const CpuTime& used) {
+Nanos SampleInterval(const CpuTime& used) {
   return std::clamp((used.user + used.system) / kPart, kShortest, kLongest);
 }
 
@@ -63,7 +63,7 @@ CpuTime HomeUsage::Used() {
 }
 
 void HomeUsage::Look() {
-  look_.Start(PauseBeforeLook(Used()), [this] { Look(); });
+  look_.Start(SampleInterval(Used()), [this] { Look(); });
 }
 
 void HomeUsage::OnEnded() {

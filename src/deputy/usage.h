@@ -25,7 +25,7 @@ AwayCallCounts CallsOf(const wire::Usage& usage);
 
 // Returns the sampling interval for a process that has used `used`. If it exits
 // between samples, the error is 1% or negligibly small.
-Nanos PauseBeforeLook(const CpuTime& used);
+Nanos SampleInterval(const CpuTime& used);
 
 // Tracks a process's CPU time at home, so that it is known even after its
 // parent has reaped it; the kernel reports the final value only to the parent.

@@ -167,7 +167,7 @@ std::optional<int> HomeSupervisor::Start(Launch launch) {
   }
   auto waiter = Waiter::Make(job_.loop, [this] {
     for (const auto& [pid, deputy] : members_.deputies()) {
-      deputy->OnAlarm();
+      deputy->PollAgents();
     }
   });
   auto signals = SignalSource::Make(job_.loop, {SIGCHLD},

@@ -93,7 +93,7 @@ void JobMembers::OfferSentSignal(HostPid sender, Task receiver) {
 bool JobMembers::BringHome(pid_t pid, std::function<void()> then, int tries) {
   auto found = deputies_.find(pid);
   if (found == deputies_.end() ||
-      (!found->second->Away() && !found->second->OnItsWay())) {
+      (!found->second->Away() && !found->second->InTransit())) {
     return false;
   }
   auto look_again = [this, pid, then = std::move(then), tries] {
@@ -229,7 +229,7 @@ wire::ProcessStatus JobMembers::StatusOf(pid_t pid) const {
     if (!deputy.history().lines().empty()) {
       status.set_last(deputy.history().lines().back().text);
     }
-    if (const std::string far = deputy.HowFar(); !far.empty()) {
+    if (const std::string far = deputy.DescribeProgress(); !far.empty()) {
       status.set_last(far);
     }
   }

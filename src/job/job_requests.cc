@@ -200,7 +200,7 @@ void JobRequests::OnMoveRequest(const wire::Request& request, int tries) {
   const bool by_person = request.move().asker() == wire::MoveRequest::PERSON;
   const Deputy& deputy = members_.DeputyOf(pid);
   const bool busy =
-      space_.IsHeld() || (by_person ? deputy.Unsettled() : deputy.OnItsWay());
+      space_.IsHeld() || (by_person ? deputy.Unsettled() : deputy.InTransit());
   if (busy && tries < kMostTries) {
     After(job_.loop, kPause,
           [this, request, tries] { OnMoveRequest(request, tries + 1); });
@@ -284,7 +284,7 @@ void JobRequests::OnSteerRequest(const wire::Request& request) {
   } else if (request.steer().locked()) {
     members_.Steer(pid);
     if (wished_.contains(pid)) {
-      members_.DeputyOf(pid).GiveUpMove("its user has given the move up");
+      members_.DeputyOf(pid).AbortMove("its user has given the move up");
     }
   } else {
     members_.SetFree(pid);
@@ -323,7 +323,7 @@ void JobRequests::OnWhyRequest(const wire::Request& request) {
   }
   Deputy& deputy = members_.DeputyOf(pid);
   AddHistory(deputy.history(), why);
-  for (const std::string& now : {deputy.HowItTouches(), deputy.HowFar()}) {
+  for (const std::string& now : {deputy.DescribeRemoteAccesses(), deputy.DescribeProgress()}) {
     if (!now.empty()) {
       auto& entry = *why.add_history();
       entry.set_time(InSeconds(job_.clock.Real()));

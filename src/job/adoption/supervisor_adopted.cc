@@ -73,7 +73,7 @@ void HomeSupervisor::BringAllHome() {
       deputy->Move(job_.node(), kToEnd, [](const Deputy::MoveResult&) {});
     } else {
       std::map<HostPid, WaitLeft> longer_now;
-      deputy->LetGoOfWaits(longer_now);
+      deputy->HandOverWaits(longer_now);
     }
   }
 }

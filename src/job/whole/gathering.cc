@@ -15,7 +15,7 @@ constexpr Nanos kLimit = 60s;
 
 // Excludes a process that is home only temporarily, between two calls.
 bool IsHome(const Deputy& deputy) {
-  return !deputy.Away() && !deputy.Moving() && !deputy.OnItsWay() &&
+  return !deputy.Away() && !deputy.Moving() && !deputy.InTransit() &&
          deputy.Place() == deputy.Where();
 }
 
@@ -83,7 +83,7 @@ void Gathering::Call(Deputy& deputy) {
   // A process traced at home is only finishing a syscall (TracedAtHome), but a
   // wait can take arbitrarily long.
   if (IsHome(deputy)) {
-    deputy.LetGoOfWaits(waits_);
+    deputy.HandOverWaits(waits_);
     return;
   }
   if (std::exchange(called_[pid], true)) {

@@ -16,25 +16,25 @@ namespace {
 using namespace std::chrono_literals;
 
 TEST_CASE("the length of a clock wait", "[deputy]") {
-  CHECK(JudgeStandstill(-3s, false) == Standstill::kOver);
-  CHECK(JudgeStandstill(0s, false) == Standstill::kOver);
-  CHECK(JudgeStandstill(0s, true) == Standstill::kOver);
-  CHECK(JudgeStandstill(1ns, false) == Standstill::kLasts);
-  CHECK(JudgeStandstill(60s, false) == Standstill::kLasts);
-  CHECK(JudgeStandstill(60s + 1ns, false) == Standstill::kGivenUp);
-  CHECK(JudgeStandstill(1ns, true) == Standstill::kGivenUp);
+  CHECK(DecideClockWait(-3s, false) == ClockWaitState::kOver);
+  CHECK(DecideClockWait(0s, false) == ClockWaitState::kOver);
+  CHECK(DecideClockWait(0s, true) == ClockWaitState::kOver);
+  CHECK(DecideClockWait(1ns, false) == ClockWaitState::kWaiting);
+  CHECK(DecideClockWait(60s, false) == ClockWaitState::kWaiting);
+  CHECK(DecideClockWait(60s + 1ns, false) == ClockWaitState::kGivenUp);
+  CHECK(DecideClockWait(1ns, true) == ClockWaitState::kGivenUp);
 }
 
 struct Wait {
   std::function<Nanos()> behind;
-  bool to_end = false;
+  bool is_terminating = false;
   Loop loop{};
   Timer timer{loop};
   std::optional<Nanos> back{};
 
   void Begin() {
     ClockWait::Begin(timer,
-                     {[this] { return behind(); }, [this] { return to_end; },
+                     {[this] { return behind(); }, [this] { return is_terminating; },
                       [this](Nanos by) {
                         back = by;
                       }});
@@ -74,7 +74,7 @@ TEST_CASE("a fatal signal ends the clock wait", "[deputy]") {
   int looks = 0;
   Wait wait;
   wait.behind = [&] {
-    wait.to_end = ++looks == 2;
+    wait.is_terminating = ++looks == 2;
     return Nanos(40s);
   };
   wait.Begin();

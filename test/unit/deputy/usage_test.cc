@@ -12,10 +12,10 @@ namespace {
 using namespace std::chrono_literals;
 
 TEST_CASE("sampling slows down as a process uses more CPU time") {
-  CHECK(PauseBeforeLook({}) == 20ms);
-  CHECK(PauseBeforeLook({1s, 1s}) == 20ms);
-  CHECK(PauseBeforeLook({20s, 10s}) == 300ms);
-  CHECK(PauseBeforeLook({24h, 0s}) == 1s);
+  CHECK(SampleInterval({}) == 20ms);
+  CHECK(SampleInterval({1s, 1s}) == 20ms);
+  CHECK(SampleInterval({20s, 10s}) == 300ms);
+  CHECK(SampleInterval({24h, 0s}) == 1s);
 }
 
 void Burn(clock_t ticks) {
