@@ -163,8 +163,8 @@ class Deputy final : private MemoryUser {
   void Do(const placement::StartTimer& start);
   void Do(const placement::StopTimer& stop);
   void Do(const placement::Answer& answer);
-  void Do(const placement::TellOfStart& tell);
-  void Do(const placement::TellOfWait& tell);
+  void Do(const placement::WarnStartsAtHome& tell);
+  void Do(const placement::WarnCannotReturn& tell);
   void LeaveHome();
   void AbortDeparture(const std::string& reason,
                        placement::Obstacle obstacle);

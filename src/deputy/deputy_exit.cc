@@ -53,7 +53,7 @@ void Deputy::ReportLoss(const std::string& why) {
 // Makes the stand-in exit the way the remote did, so that the kernel itself
 // notifies the parent and provides the wait status.
 void Deputy::MirrorExit(const wire::Exit& exit) {
-  Feed(placement::EndsThere{});
+  Feed(placement::RemoteExited{});
   WatchEnd();
   process_.threads.GiveUpOffers();  // or the threads would never stop
   auto status = exit.killed() ? process_.stand_in->DieBySignal(exit.code())

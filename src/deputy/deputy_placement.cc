@@ -287,11 +287,11 @@ void Deputy::Do(const placement::Answer& answer) {
   }
 }
 
-void Deputy::Do(const placement::TellOfStart& tell) {
+void Deputy::Do(const placement::WarnStartsAtHome& tell) {
   spdlog::warn("{} runs at home: {}", process_.command, tell.reason);
 }
 
-void Deputy::Do(const placement::TellOfWait& tell) {
+void Deputy::Do(const placement::WarnCannotReturn& tell) {
   spdlog::warn(
       "process {} ({}) is to come home: {}; it could not: {}; it goes on "
       "trying",

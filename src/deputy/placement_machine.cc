@@ -53,7 +53,7 @@ std::span<const Machine::Rule> Machine::Rules() {
       In<S::kDeparting, &M::Departed>(),
       In<S::kDeparting, &M::StayedHome>(),
       In<S::kDeparting, &M::OnNeeded>(),
-      In<S::kDeparting, &M::OnEndsThere>(),
+      In<S::kDeparting, &M::OnRemoteExited>(),
 
       In<S::kAway, &M::AskedAway>(),
       In<S::kAway, &M::ChosenAway>(),
@@ -61,14 +61,14 @@ std::span<const Machine::Rule> Machine::Rules() {
       In<S::kAway, &M::OnCanLeave>(),
       In<S::kAway, &M::TryAgain>(),
       In<S::kAway, &M::OnExecuting>(),
-      In<S::kAway, &M::OnEndsThere>(),
+      In<S::kAway, &M::OnRemoteExited>(),
 
       In<S::kExecuting, &M::AskedWhileBusy>(),
       In<S::kExecuting, &M::ChosenWhileBusy>(),
       In<S::kExecuting, &M::OnExecuted>(),
       In<S::kExecuting, &M::OnNotExecuted>(),
       In<S::kExecuting, &M::OnNeeded>(),
-      In<S::kExecuting, &M::OnEndsThere>(),
+      In<S::kExecuting, &M::OnRemoteExited>(),
 
       In<S::kReturning, &M::AskedWhileBusy>(),
       In<S::kReturning, &M::ChosenWhileBusy>(),
@@ -76,14 +76,14 @@ std::span<const Machine::Rule> Machine::Rules() {
       In<S::kReturning, &M::StayedAway>(),
       In<S::kReturning, &M::OnNotNow>(),
       In<S::kReturning, &M::OnNeeded>(),
-      In<S::kReturning, &M::OnEndsThere>(),
+      In<S::kReturning, &M::OnRemoteExited>(),
       In<S::kReaching, &M::AskedWhileBusy>(),
       In<S::kReaching, &M::ChosenWhileBusy>(),
       In<S::kReaching, &M::OnReached>(),
       In<S::kReaching, &M::StayedAway>(),
       In<S::kReaching, &M::OnNotNow>(),
       In<S::kReaching, &M::OnNeeded>(),
-      In<S::kReaching, &M::OnEndsThere>(),
+      In<S::kReaching, &M::OnRemoteExited>(),
 
       In<S::kMovingOn, &M::AskedWhileBusy>(),
       In<S::kMovingOn, &M::ChosenWhileBusy>(),
@@ -91,7 +91,7 @@ std::span<const Machine::Rule> Machine::Rules() {
       In<S::kMovingOn, &M::MovedOn>(),
       In<S::kMovingOn, &M::StayedAway>(),
       In<S::kMovingOn, &M::OnNeeded>(),
-      In<S::kMovingOn, &M::OnEndsThere>(),
+      In<S::kMovingOn, &M::OnRemoteExited>(),
 
       In<S::kVisiting, &M::AskedWhileTraced>(),
       In<S::kVisiting, &M::ChosenWhileTraced>(),
@@ -102,7 +102,7 @@ std::span<const Machine::Rule> Machine::Rules() {
       In<S::kResting, &M::Rested>(),
 
       // Other requests are answered by OnEnded().
-      In<S::kEnding, &M::MovedToItsEnd>(),
+      In<S::kEnding, &M::MovedWhileExiting>(),
       In<S::kEnded, &M::AskedTooLate>(),
       In<S::kEnded, &M::ChosenWhileBusy>(),
   };
@@ -143,7 +143,7 @@ bool Machine::IsUnderWay() const {
   }
 }
 
-bool Machine::Visits() const {
+bool Machine::IsHomeTemporarily() const {
   return state_ == State::kExpecting || state_ == State::kBeginning ||
          state_ == State::kVisiting || state_ == State::kResting;
 }
@@ -268,7 +268,7 @@ void Machine::StayedHome(const Stayed& stayed, Actions& out) {
   state_ = State::kHome;
   place_ = home_;
   if (cause_ == Cause::kAtStart) {
-    out.push_back(TellOfStart{stayed.reason});
+    out.push_back(WarnStartsAtHome{stayed.reason});
   }
   out.push_back(
       Answer{Answer::Outcome::kStayed, stayed.reason, stayed.obstacle});

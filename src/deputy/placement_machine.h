@@ -94,7 +94,7 @@ struct Executed {
 };
 struct NotExecuted {};
 // The remote has exited, and the stand-in is made to exit the same way.
-struct EndsThere {};
+struct RemoteExited {};
 // The process was lost with its node and must be killed at home.
 struct Lost {
   std::string reason;
@@ -104,7 +104,7 @@ struct Ended {};
 using Event =
     std::variant<Asked, Begun, Born, Chosen, Traced, RunOver, LetGo, Reached,
                  Switched, Moved, Stayed, NotNow, CanLeave, Needed, TimeUp,
-                 Executing, Executed, NotExecuted, EndsThere, Lost, Ended>;
+                 Executing, Executed, NotExecuted, RemoteExited, Lost, Ended>;
 
 // ---- actions ----------------------------------------------------------------
 
@@ -151,18 +151,18 @@ struct Answer {
 };
 // Warn the user that a program starts at home instead of on the chosen node.
 // `--on` has no requester that would receive an Answer.
-struct TellOfStart {
+struct WarnStartsAtHome {
   std::string reason;
 };
 // Warn the user that the process needs to return home but cannot.
-struct TellOfWait {
+struct WarnCannotReturn {
   std::string need;
   std::string reason;
 };
 
 using Action = std::variant<Depart, Return, GoOn, TraceToEntry, TraceToExec,
                             EndTrace, TraceCall, LetRun, LetBegin, StartTimer,
-                            StopTimer, Answer, TellOfStart, TellOfWait>;
+                            StopTimer, Answer, WarnStartsAtHome, WarnCannotReturn>;
 using Actions = std::vector<Action>;
 
 // A process is at home, remote, migrating, at home for one syscall, or traced
@@ -207,7 +207,7 @@ class Machine {
   // traced run) and can soon migrate again.
   [[nodiscard]] bool IsUnderWay() const;
   // Returns whether the process is at home only temporarily.
-  [[nodiscard]] bool Visits() const;
+  [[nodiscard]] bool IsHomeTemporarily() const;
   // Returns whether the process is exiting, lost or gone.
   [[nodiscard]] bool IsOver() const;
 
@@ -241,7 +241,7 @@ class Machine {
   void Departed(const Moved& moved, Actions& out);
   void Returned(const Moved& moved, Actions& out);
   void MovedOn(const Moved& moved, Actions& out);
-  void MovedToItsEnd(const Moved& moved, Actions& out);
+  void MovedWhileExiting(const Moved& moved, Actions& out);
   void StayedHome(const Stayed& stayed, Actions& out);
   void StayedAway(const Stayed& stayed, Actions& out);
   void OnNotNow(const NotNow& not_now, Actions& out);
@@ -253,7 +253,7 @@ class Machine {
   void OnExecuted(const Executed& executed, Actions& out);
   void OnNotExecuted(const NotExecuted& not_executed, Actions& out);
   void Rested(const TimeUp& time_up, Actions& out);
-  void OnEndsThere(const EndsThere& ends, Actions& out);
+  void OnRemoteExited(const RemoteExited& ends, Actions& out);
   void OnLost(const Lost& lost, Actions& out);
   void OnEnded(const Ended& ended, Actions& out);
 
@@ -265,9 +265,9 @@ class Machine {
   // Starts a return home if a Need is pending.
   void MeetNeed(Actions& out);
   // Updates the backoff for a process that needs home `away` after it left.
-  void ComeAgain(Nanos away);
+  void UpdateBackoff(Nanos away);
   // Applies `next_` at an exec.
-  void BelongToNext();
+  void ApplyNextPlacement();
 
   std::string home_;
   State state_ = State::kHome;

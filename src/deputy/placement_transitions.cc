@@ -23,10 +23,10 @@ constexpr Nanos kLongestRest = 2s;
 constexpr Nanos kLongestRecallRest = 5min;
 // Backoff between attempts to bring a waiting process home. Each attempt may
 // cause a long downtime.
-constexpr Nanos kFirstAgain = 200ms;
-constexpr Nanos kLongestAgain = 1min;
+constexpr Nanos kMinRetryDelay = 200ms;
+constexpr Nanos kMaxRetryDelay = 1min;
 // The user is warned after this many failed attempts.
-constexpr int kTold = 5;
+constexpr int kFailuresBeforeWarning = 5;
 
 bool Executes(const Need& need) {
   return need.call == SYS_execve || need.call == SYS_execveat;
@@ -39,13 +39,13 @@ bool Executes(const Need& need) {
 void Machine::OnNeeded(const Needed& needed, Actions& /*out*/) {
   need_ = needed.need;
   failures_ = 0;
-  ComeAgain(needed.away);
+  UpdateBackoff(needed.away);
   if (needed.away > kLongestRecallRest) {
     recall_rest_ = Nanos(0);
   }
 }
 
-void Machine::ComeAgain(Nanos away) {
+void Machine::UpdateBackoff(Nanos away) {
   rest_ = away > kBounce ? Nanos(0)
                          : std::clamp(rest_ * 2, kFirstRest, kLongestRest);
 }
@@ -84,7 +84,7 @@ void Machine::OnExecuting(const Executing& /*executing*/, Actions& out) {
   out.push_back(StopTimer{});
 }
 
-void Machine::BelongToNext() {
+void Machine::ApplyNextPlacement() {
   place_ = next_.value_or(place_);
   next_.reset();
 }
@@ -93,14 +93,14 @@ void Machine::BelongToNext() {
 // their Need is void.
 void Machine::OnExecuted(const Executed& executed, Actions& out) {
   at_ = home_;
-  BelongToNext();
+  ApplyNextPlacement();
   need_.reset();
   if (place_ == home_) {
     state_ = State::kHome;
     out.push_back(LetBegin{});
     return;
   }
-  ComeAgain(executed.away);
+  UpdateBackoff(executed.away);
   state_ = State::kVisiting;
   out.push_back(TraceToEntry{});
 }
@@ -117,7 +117,7 @@ void Machine::Returned(const Moved& /*moved*/, Actions& out) {
   again_ = Nanos(0);
   auto need = std::exchange(need_, std::nullopt);
   if (for_need_ && need && Executes(*need)) {
-    BelongToNext();
+    ApplyNextPlacement();
   }
   if (for_need_ && need && need->call && place_ != home_) {
     state_ = State::kVisiting;
@@ -172,10 +172,10 @@ void Machine::MovedOn(const Moved& /*moved*/, Actions& out) {
 void Machine::StayedAway(const Stayed& stayed, Actions& out) {
   state_ = State::kAway;
   if (need_) {
-    if (++failures_ == kTold) {
-      out.push_back(TellOfWait{need_->reason, stayed.reason});
+    if (++failures_ == kFailuresBeforeWarning) {
+      out.push_back(WarnCannotReturn{need_->reason, stayed.reason});
     }
-    again_ = std::clamp(2 * again_, kFirstAgain, kLongestAgain);
+    again_ = std::clamp(2 * again_, kMinRetryDelay, kMaxRetryDelay);
     out.push_back(StartTimer{again_});
   }
   out.push_back(
@@ -189,12 +189,12 @@ void Machine::OnNotNow(const NotNow& not_now, Actions& out) {
 
 // ---- exit -------------------------------------------------------------------
 
-void Machine::OnEndsThere(const EndsThere& /*ends*/, Actions& out) {
+void Machine::OnRemoteExited(const RemoteExited& /*ends*/, Actions& out) {
   state_ = State::kEnding;
   out.push_back(StopTimer{});
 }
 
-void Machine::MovedToItsEnd(const Moved& /*moved*/, Actions& out) {
+void Machine::MovedWhileExiting(const Moved& /*moved*/, Actions& out) {
   out.push_back(Answer{Answer::Outcome::kMoved});
 }
 

@@ -104,7 +104,7 @@ TEST_CASE("a required return home is retried until it succeeds") {
       last = machine.On(CanLeave{});
     } else {
       const auto stayed = machine.On(Stayed{"broken", Obstacle::kProcess});
-      told = told || Find<TellOfWait>(stayed) != nullptr;
+      told = told || Find<WarnCannotReturn>(stayed) != nullptr;
       REQUIRE(Find<StartTimer>(stayed) != nullptr);
       last = machine.On(TimeUp{});
     }
@@ -147,8 +147,8 @@ TEST_CASE("a failed remote start falls back to home and is reported") {
   CHECK(machine.place() == "n2");
   CHECK(Find<Depart>(machine.On(RunOver{})) != nullptr);
   const auto stayed = machine.On(Stayed{"it is full", Obstacle::kNode});
-  REQUIRE(Find<TellOfStart>(stayed) != nullptr);
-  CHECK(Find<TellOfStart>(stayed)->reason == "it is full");
+  REQUIRE(Find<WarnStartsAtHome>(stayed) != nullptr);
+  CHECK(Find<WarnStartsAtHome>(stayed)->reason == "it is full");
   CHECK(machine.state() == S::kHome);
   CHECK(machine.place() == "n1");
 }
@@ -388,8 +388,8 @@ class World {
   }
   void Do(const StopTimer& /*stop*/) { timer_ = false; }
   void Do(const Answer& /*answer*/) { answered = asked; }
-  void Do(const TellOfStart& /*tell*/) {}
-  void Do(const TellOfWait& /*tell*/) {}
+  void Do(const WarnStartsAtHome& /*tell*/) {}
+  void Do(const WarnCannotReturn& /*tell*/) {}
 
   std::mt19937 random_;
   Work work_ = Work::kNone;
