@@ -116,7 +116,7 @@ void HomeMove::Begin() {
   figures_.began = places_.clock.Monotonic();
   if (!IsOnward()) {
     process_.session->BeginMove();
-    passed_before_ = process_.session->BulkPassed();
+    passed_before_ = process_.session->BulkBytes();
   }
   migration::Move move = MoveOf(id_, plan_, places_.node, places_.grace);
   hop_.from = move.source;
@@ -380,7 +380,7 @@ std::uint64_t HomeMove::Passed() const {
   if (IsOnward() || !process_.session) {
     return passed_;
   }
-  const std::uint64_t passed = process_.session->BulkPassed();
+  const std::uint64_t passed = process_.session->BulkBytes();
   return passed - std::min(passed, passed_before_);
 }
 

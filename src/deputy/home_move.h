@@ -130,7 +130,7 @@ class HomeMove : private migration::HomeEnd, private migration::MigrationDriver:
   MoveStats figures_;
   migration::Progress progress_;
   std::uint64_t passed_ = 0;  // onward: bytes reported by the source
-  std::uint64_t passed_before_ = 0;  // otherwise: BulkPassed() at the start
+  std::uint64_t passed_before_ = 0;  // otherwise: BulkBytes() at the start
   std::optional<StandInSource> source_;  // departure only
   std::optional<StandInTarget> target_;  // return only
   migration::MigrationDriver mover_;

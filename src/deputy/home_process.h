@@ -95,7 +95,7 @@ struct HomeProcess {
   [[nodiscard]] bool Away() const { return !threads.empty(); }
   // Returns the file capabilities of the primary link's node.
   [[nodiscard]] HomeFiles::Node NodeForFiles() const {
-    return {session->KnowsDirectories(), session->Borrows()};
+    return {session->KnowsDirectories(), session->SupportsLeases()};
   }
   [[nodiscard]] bool HasTracedThreads() const {
     return found.stopped || !found.running.empty();

@@ -17,7 +17,7 @@ constexpr Nanos kFirstPause = 50ms;
 constexpr Nanos kLongestPause = 2s;
 // The grace period is polled because it uses CLOCK_BOOTTIME, which advances
 // during suspend, while timers do not.
-constexpr Nanos kGraceLook = 500ms;
+constexpr Nanos kGracePollInterval = 500ms;
 // If the node's port refuses connections for this long, its ssid and guests are
 // gone. A single refusal is not enough, since the port may be forwarded.
 constexpr Nanos kRefusedLimit = 1s;
@@ -29,7 +29,7 @@ Reconnector::Reconnector(Loop& loop, const Clock& clock, Nanos grace, Hooks hook
       clock_(clock),
       grace_(migration::BoundedGrace(grace)),
       hooks_(std::move(hooks)),
-      again_timer_(loop),
+      retry_timer_(loop),
       grace_timer_(loop) {}
 
 proto::SteadyChannel::Callbacks Reconnector::Callbacks() {
@@ -117,7 +117,7 @@ void Reconnector::TryAgain(const Error& error) {
               fmt::format("its ssid is gone ({})", error.message), 0});
     return;
   }
-  again_timer_.Start(pause_, [this] { Connect(); });
+  retry_timer_.Start(pause_, [this] { Connect(); });
   pause_ = std::clamp(2 * pause_, kFirstPause, kLongestPause);
 }
 
@@ -135,13 +135,13 @@ void Reconnector::WatchGrace() {
               0});
     return;
   }
-  grace_timer_.Start(std::min(left, kGraceLook), [this] { WatchGrace(); });
+  grace_timer_.Start(std::min(left, kGracePollInterval), [this] { WatchGrace(); });
 }
 
 void Reconnector::OnBack() {
   state_ = State::kOpen;
   Nanos after = clock_.Boot() - down_at_;
-  again_timer_.Stop();
+  retry_timer_.Stop();
   grace_timer_.Stop();
   auto back = hooks_.back;
   back(after);
@@ -149,7 +149,7 @@ void Reconnector::OnBack() {
 
 void Reconnector::Stop() {
   state_ = State::kOver;
-  again_timer_.Stop();
+  retry_timer_.Stop();
   grace_timer_.Stop();
   dial_.reset();
 }
@@ -159,7 +159,7 @@ void Reconnector::End(const Error& error) {
     return;
   }
   state_ = State::kOver;
-  again_timer_.Stop();
+  retry_timer_.Stop();
   grace_timer_.Stop();
   auto over = hooks_.over;
   over(Error(error));

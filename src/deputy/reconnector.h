@@ -97,7 +97,7 @@ class Reconnector {
   std::string lost_why_;
   Nanos pause_{};                    // before the next attempt
   std::optional<Nanos> refused_at_;  // first of consecutive ECONNREFUSED
-  Timer again_timer_;
+  Timer retry_timer_;
   Timer grace_timer_;
 };
 

@@ -19,7 +19,7 @@ using namespace std::chrono_literals;
 // An empty remote job is kept this long for reuse.
 constexpr Nanos kEmptyLimit = 10s;
 // Maximum size of the pool of bulk connections.
-constexpr std::size_t kMostIdle = 8;
+constexpr std::size_t kMaxIdle = 8;
 
 }  // namespace
 
@@ -27,7 +27,7 @@ RemoteJobLink::RemoteJobLink(Places places, std::string node, std::function<void
     : places_(std::move(places)),
       node_(std::move(node)),
       empty_(std::move(empty)),
-      line_(places_.loop, places_.clock, places_.grace, LineHooks()),
+      line_(places_.loop, places_.clock, places_.grace, ReconnectorHooks()),
       channel_(places_.loop, ChannelCallbacks(),
                migration::IdleTimeoutFor(places_.grace)),
       ownerships_(places_.loop, places_.clock, places_.users, node_,
@@ -48,10 +48,10 @@ void RemoteJobLink::Join(Member& member) {
 
 void RemoteJobLink::Part(Member& member) {
   members_.erase(&member);
-  WatchEmptiness();
+  StartIdleTimer();
 }
 
-void RemoteJobLink::WatchEmptiness() {
+void RemoteJobLink::StartIdleTimer() {
   if (members_.empty() && line_.state() != Reconnector::State::kOver) {
     empty_timer_.Start(kEmptyLimit, [this] { End(); });
   }
@@ -98,7 +98,7 @@ void RemoteJobLink::OnAsked(const Result<wire::SessionOpened>& where) {
   ConnectPages();
 }
 
-Reconnector::Hooks RemoteJobLink::LineHooks() {
+Reconnector::Hooks RemoteJobLink::ReconnectorHooks() {
   Reconnector::Hooks hooks;
   hooks.take = [this](UniqueFd socket, const proto::TlsContext& context) {
     channel_.Take(std::move(socket), context, proto::TlsRole::kClient);
@@ -139,7 +139,7 @@ proto::SharedChannel::Callbacks RemoteJobLink::ChannelCallbacks() {
 // Whatever broke the syscall channel may have broken the bulk connections too.
 void RemoteJobLink::OnLost(const Error& error) {
   for (auto& memory : std::exchange(idle_, {})) {
-    DropMemory(std::move(memory));
+    DropBulk(std::move(memory));
   }
   Tell([&](Member& member) { member.OnLost(error); });
 }
@@ -152,7 +152,7 @@ void RemoteJobLink::End() {
   channel_.Close();
   idle_.clear();
   pages_timer_.Stop();
-  pages_way_.reset();
+  page_connection_.reset();
   empty_();
 }
 
@@ -170,36 +170,36 @@ wire::SessionOpened RemoteJobLink::WhereForImage(std::uint64_t stream) const {
 
 // ---- bulk connections -------------------------------------------------------
 
-std::optional<RemoteJobLink::Memory> RemoteJobLink::TakeMemory() {
+std::optional<RemoteJobLink::Memory> RemoteJobLink::TakeIdleBulk() {
   while (!idle_.empty()) {
     Memory memory = std::move(idle_.back());
     idle_.pop_back();
     if (memory.way->link().StillGood()) {
       return memory;
     }
-    DropMemory(std::move(memory));
+    DropBulk(std::move(memory));
   }
   return std::nullopt;
 }
 
-RemoteJobLink::Memory RemoteJobLink::MakeMemory(std::function<void(Status)> ready) {
+RemoteJobLink::Memory RemoteJobLink::OpenBulk(std::function<void(Status)> ready) {
   wire::SessionOpened where = line_.where();
-  where.set_number(++memories_);
-  return {memories_,
+  where.set_number(++last_bulk_id_);
+  return {last_bulk_id_,
           std::make_unique<migration::BulkClient>(
               places_.loop, where, proto::Purpose::kBulk, std::move(ready))};
 }
 
-void RemoteJobLink::KeepMemory(Memory memory) {
-  if (Connected() && idle_.size() < kMostIdle) {
+void RemoteJobLink::PoolBulk(Memory memory) {
+  if (Connected() && idle_.size() < kMaxIdle) {
     idle_.push_back(std::move(memory));
   } else {
-    DropMemory(std::move(memory));
+    DropBulk(std::move(memory));
   }
 }
 
 // NOLINTNEXTLINE(performance-unnecessary-value-param): it ends here
-void RemoteJobLink::DropMemory(Memory memory) {
+void RemoteJobLink::DropBulk(Memory memory) {
   channel_.Send(proto::session::kDropMemory, memory.number);
 }
 
@@ -216,10 +216,10 @@ void RemoteJobLink::OnNeedBytes(std::uint32_t file) {
 // Called again as soon as the connection breaks, since a guest may be waiting
 // for a page.
 void RemoteJobLink::ConnectPages() {
-  if (pages_way_) {
-    DropMemory(*std::exchange(pages_way_, std::nullopt));
+  if (page_connection_) {
+    DropBulk(*std::exchange(page_connection_, std::nullopt));
   }
-  pages_way_ = MakeMemory([this](const Status& connected) {
+  page_connection_ = OpenBulk([this](const Status& connected) {
     const Status status = connected ? ServePages() : connected;
     if (!status) {
       spdlog::debug("node {}: connection for pages: {}", node_,
@@ -231,10 +231,10 @@ void RemoteJobLink::ConnectPages() {
 }
 
 Status RemoteJobLink::ServePages() {
-  SSI_TRY(pages_way_->way->link().RunInThread(
+  SSI_TRY(page_connection_->way->link().RunInThread(
       [pages = pages_](proto::BulkStream& stream) { pages->Serve(stream); },
       [this] { OnPagesLost(); }));
-  channel_.Send(proto::session::kPages, pages_way_->number);
+  channel_.Send(proto::session::kPages, page_connection_->number);
   return {};
 }
 

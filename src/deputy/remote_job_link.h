@@ -110,30 +110,30 @@ class RemoteJobLink : public std::enable_shared_from_this<RemoteJobLink> {
   // through the node's daemon, and a guest's page fault must not depend on
   // that.
   [[nodiscard]] bool ServesPages() const {
-    return pages_way_ && pages_way_->way->link().Good();
+    return page_connection_ && page_connection_->way->link().Good();
   }
 
   // Whether the node has been asked which of home's directories it shares.
   [[nodiscard]] bool knows_directories() const { return knows_directories_; }
   void NoteDirectories() { knows_directories_ = true; }
   // Whether the node supports leased files.
-  [[nodiscard]] bool borrows() const { return borrows_; }
-  void NoteBorrows(bool borrows) { borrows_ = borrows; }
+  [[nodiscard]] bool borrows() const { return supports_leases_; }
+  void SetSupportsLeases(bool borrows) { supports_leases_ = borrows; }
 
   // Returns an address and a derived key that let a third node send one image
   // to `stream`, and nothing else.
   [[nodiscard]] wire::SessionOpened WhereForImage(std::uint64_t stream) const;
 
-  // TakeMemory() returns an idle bulk connection, if any. MakeMemory() opens a
+  // TakeIdleBulk() returns an idle bulk connection, if any. OpenBulk() opens a
   // new one and reports the result to `ready`.
-  std::optional<Memory> TakeMemory();
-  Memory MakeMemory(std::function<void(Status)> ready);
+  std::optional<Memory> TakeIdleBulk();
+  Memory OpenBulk(std::function<void(Status)> ready);
   // Return a bulk connection to the pool, or close it.
-  void KeepMemory(Memory memory);
-  void DropMemory(Memory memory);
+  void PoolBulk(Memory memory);
+  void DropBulk(Memory memory);
 
  private:
-  Reconnector::Hooks LineHooks();
+  Reconnector::Hooks ReconnectorHooks();
   proto::SharedChannel::Callbacks ChannelCallbacks();
   void OnAsked(const Result<wire::SessionOpened>& where);
   void OnLost(const Error& error);
@@ -142,7 +142,7 @@ class RemoteJobLink : public std::enable_shared_from_this<RemoteJobLink> {
   Status ServePages();
   void OnPagesLost();
   void End();
-  void WatchEmptiness();
+  void StartIdleTimer();
   // Calls `what` for each member, skipping those that leave meanwhile.
   void Tell(const std::function<void(Member&)>& what);
 
@@ -154,11 +154,11 @@ class RemoteJobLink : public std::enable_shared_from_this<RemoteJobLink> {
   SharedMemoryOwners ownerships_;
   std::set<Member*> members_;
   bool knows_directories_ = false;
-  bool borrows_ = false;
-  std::uint64_t memories_ = 0;  // bulk connections opened so far
+  bool supports_leases_ = false;
+  std::uint64_t last_bulk_id_ = 0;  // bulk connections opened so far
   std::vector<Memory> idle_;
   std::shared_ptr<PageGiver> pages_;
-  std::optional<Memory> pages_way_;
+  std::optional<Memory> page_connection_;
   Timer pages_timer_;
   Timer empty_timer_;
 };

@@ -35,7 +35,7 @@ class RemoteJobLinks {
   // Sends kInvalidate to all remote jobs, ahead of any queued frames.
   void Invalidate(std::uint32_t version);
   // Returns a new stream id. Ids are never reused.
-  std::uint64_t NewStream() { return ++stays_; }
+  std::uint64_t NewStream() { return ++last_stream_id_; }
   void DescribeTo(wire::Enter& enter) const { describe_(enter); }
   [[nodiscard]] MemoryUsers& users() const { return *places_.users; }
   [[nodiscard]] Loop& loop() const { return places_.loop; }
@@ -43,7 +43,7 @@ class RemoteJobLinks {
  private:
   RemoteJobLink::Places places_;
   Describe describe_;
-  std::uint64_t stays_ = 0;
+  std::uint64_t last_stream_id_ = 0;
   std::map<std::string, std::shared_ptr<RemoteJobLink>> remote_jobs_;
 };
 

@@ -58,7 +58,7 @@ RemoteLink::~RemoteLink() {
   when_renewed_ = nullptr;
   StopBulk();
   Leave();  // before another process can reuse the bulk connection
-  PutMemoryBack();
+  ReleaseBulk();
 }
 
 // ---- admission --------------------------------------------------------------
@@ -75,7 +75,7 @@ void RemoteLink::OnReachable() {
         }
       });
   if (first_ == FirstImage::kOfHome) {
-    GetMemory();
+    AcquireBulk();
   }
 }
 
@@ -97,14 +97,14 @@ void RemoteLink::OnEntered(std::span<const std::byte> payload) {
                          : ErrorCode::kDenied,
                      entered.error().substr(0, migration::kMaxPeerText), 0});
   } else if (state_ == State::kEntering) {
-    remote_job_->NoteBorrows(entered.borrows());
+    remote_job_->SetSupportsLeases(entered.borrows());
     state_ = State::kEntered;
     CheckOpen();
   }
 }
 
 void RemoteLink::CheckOpen() {
-  const bool whole = HasMemory() || first_ == FirstImage::kOfOther;
+  const bool whole = HasBulk() || first_ == FirstImage::kOfOther;
   if (state_ == State::kEntered && whole && remote_job_->ServesPages()) {
     state_ = State::kOpen;
     auto opened = hooks_.opened;
@@ -131,13 +131,13 @@ void RemoteLink::OnFrame(const proto::FrameHeader& header,
 
 // ---- bulk connection --------------------------------------------------------
 
-void RemoteLink::GetMemory() {
-  PutMemoryBack();
-  memory_ = remote_job_->TakeMemory();
+void RemoteLink::AcquireBulk() {
+  ReleaseBulk();
+  memory_ = remote_job_->TakeIdleBulk();
   const bool there = memory_.has_value();
   if (!there) {
     memory_ =
-        remote_job_->MakeMemory([this](const Status& status) { OnMemory(status); });
+        remote_job_->OpenBulk([this](const Status& status) { OnBulkConnected(status); });
   }
   channel_.Send(frames::kMemory, 0, memory_->number,
                 std::span<const std::byte>());
@@ -146,19 +146,19 @@ void RemoteLink::GetMemory() {
   }
 }
 
-void RemoteLink::PutMemoryBack() {
+void RemoteLink::ReleaseBulk() {
   if (!memory_) {
     return;
   }
   auto memory = *std::exchange(memory_, std::nullopt);
   if (clean_ && memory.way->link().StillGood()) {
-    remote_job_->KeepMemory(std::move(memory));
+    remote_job_->PoolBulk(std::move(memory));
   } else {
-    remote_job_->DropMemory(std::move(memory));
+    remote_job_->DropBulk(std::move(memory));
   }
 }
 
-void RemoteLink::OnMemory(const Status& status) {
+void RemoteLink::OnBulkConnected(const Status& status) {
   if (status) {
     EndRenewal();
     CheckOpen();
@@ -173,10 +173,10 @@ void RemoteLink::OnMemory(const Status& status) {
 
 void RemoteLink::RenewBulk() {
   const bool busy = memory_ && memory_->way->link().Busy();
-  if (Connected() && !HasMemory() && !renewing_ && !busy) {
+  if (Connected() && !HasBulk() && !renewing_ && !busy) {
     renewing_ = true;
     clean_ = true;
-    GetMemory();
+    AcquireBulk();
   }
 }
 
@@ -205,7 +205,7 @@ void RemoteLink::StopBulk() {
   }
 }
 
-void RemoteLink::SpoilBulk() {
+void RemoteLink::InvalidateBulk() {
   StopBulk();
   if (memory_) {
     memory_->way->link().MarkBroken();

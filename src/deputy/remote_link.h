@@ -69,12 +69,12 @@ class RemoteLink : private RemoteJobLink::Member {
   [[nodiscard]] SharedMemoryOwners& ownerships() { return remote_job_->ownerships(); }
   [[nodiscard]] bool KnowsDirectories() const { return remote_job_->knows_directories(); }
   void NoteDirectories() { remote_job_->NoteDirectories(); }
-  [[nodiscard]] bool Borrows() const { return remote_job_->borrows(); }
+  [[nodiscard]] bool SupportsLeases() const { return remote_job_->borrows(); }
   // True while connected or reconnecting.
   [[nodiscard]] bool Open() const { return state_ == State::kOpen; }
   [[nodiscard]] bool Connected() const { return Open() && remote_job_->Connected(); }
   // Returns whether both connections work, as a migration requires.
-  [[nodiscard]] bool Whole() const { return Connected() && HasMemory(); }
+  [[nodiscard]] bool Whole() const { return Connected() && HasBulk(); }
   // Returns whether the peer has received all frames.
   [[nodiscard]] bool AllArrived() const { return channel_.AllArrived(); }
   // Replaces an unusable bulk connection; Whole() shows when that has
@@ -95,12 +95,12 @@ class RemoteLink : private RemoteJobLink::Member {
   // Cancels the running work, if any, which makes the connection unusable.
   void StopBulk();
   // Returns the bytes transferred on the bulk connection, in both directions.
-  [[nodiscard]] std::uint64_t BulkPassed() const {
+  [[nodiscard]] std::uint64_t BulkBytes() const {
     return memory_ ? memory_->way->link().Passed() : 0;
   }
   // Like StopBulk(), but also invalidates an idle connection, which has unread
   // data.
-  void SpoilBulk();
+  void InvalidateBulk();
 
  private:
   enum class State : std::uint8_t {
@@ -121,16 +121,16 @@ class RemoteLink : private RemoteJobLink::Member {
     return hooks_.to_give(file);
   }
 
-  [[nodiscard]] bool HasMemory() const {
+  [[nodiscard]] bool HasBulk() const {
     return memory_ && memory_->way->link().Good();
   }
   proto::StreamChannel::Callbacks ChannelCallbacks();
   void OnFrame(const proto::FrameHeader& header,
                std::span<const std::byte> payload);
   void OnEntered(std::span<const std::byte> payload);
-  void GetMemory();
-  void PutMemoryBack();
-  void OnMemory(const Status& status);
+  void AcquireBulk();
+  void ReleaseBulk();
+  void OnBulkConnected(const Status& status);
   void EndRenewal();
   void CheckOpen();
   void Fail(const Error& error);

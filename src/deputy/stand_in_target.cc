@@ -347,7 +347,7 @@ void StandInTarget::Discard(const std::string& /*reason*/) {
   image_.reset();
   if (process_.session) {
     if (contents_follow) {
-      process_.session->SpoilBulk();
+      process_.session->InvalidateBulk();
     } else {
       process_.session->StopBulk();
     }

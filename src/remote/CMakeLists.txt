@@ -27,7 +27,7 @@ ssi_library(remote
           memory/copy_between.cc
           body/cpuid_patches.cc
           guest/guest_usage.cc body/hidden_faults.cc missing_feature.cc sandbox/landlock.cc
-          memory_links.cc guest/own_files.cc remote_process.cc body/robust_locks.cc sandbox/sandbox.cc
+          bulk_link_table.cc guest/own_files.cc remote_process.cc body/robust_locks.cc sandbox/sandbox.cc
           sandbox/sandbox_blob.S sandbox/sandbox_kind.cc sandbox/sandbox_start.cc
           sandbox/shared_sandbox.cc calls/sleeper.cc guest/traced_guest.cc sandbox/watchdog.cc
   ALONE guest_supervisor.cc

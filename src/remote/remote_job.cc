@@ -30,7 +30,7 @@ RemoteJob::RemoteJob(AwayPlaces places, std::string job, proto::Key key, Hooks h
       hooks_(std::move(hooks)),
       channel_(places.loop, ChannelCallbacks(),
                migration::IdleTimeoutFor(places.policy.grace)),
-      memories_(places.loop),
+      bulk_links_(places.loop),
       bytes_(places.loop, places.sandbox,
              [this](std::uint32_t file) {
                channel_.Send(proto::session::kNeedBytes, file);
@@ -96,7 +96,7 @@ Status RemoteJob::Connect(const wire::GuestConnection& connection, UniqueFd sock
   }
   SSI_ASSIGN(auto context, ContextOf(connection, key_));
   if (PurposeOf(connection) == proto::Purpose::kBulk) {
-    return memories_.Connect(connection.number(), std::move(socket), context);
+    return bulk_links_.Connect(connection.number(), std::move(socket), context);
   }
   channel_.Take(std::move(socket), context, proto::TlsRole::kServer);
   return {};
@@ -134,7 +134,7 @@ void RemoteJob::OnFrame(const proto::FrameHeader& header,
   } else if (header.type == proto::session::kInvalidate) {
     OnInvalidate(static_cast<std::uint32_t>(header.id));
   } else if (header.type == proto::session::kDropMemory) {
-    memories_.Drop(header.id);
+    bulk_links_.Drop(header.id);
   } else {
     status = Fail(ErrorCode::kProtocol, "frame type {} for no process",
                   static_cast<unsigned>(header.type));
@@ -145,7 +145,7 @@ void RemoteJob::OnFrame(const proto::FrameHeader& header,
 }
 
 Status RemoteJob::OnPages(std::uint64_t number) {
-  SSI_ASSIGN(auto link, memories_.Get(number));
+  SSI_ASSIGN(auto link, bulk_links_.Get(number));
   bytes_.Use(std::move(link), [this](const Error& error) { End(error); });
   return {};
 }
@@ -191,7 +191,7 @@ RemoteProcess& RemoteJob::AddProcess(std::uint64_t number, std::int32_t pid,
   member.pid = pid;
   member.remote_process = std::make_unique<RemoteProcess>(
       places_, fmt::format("job {} process {}", job_, pid),
-      RemoteProcess::Callbacks{channel_, number, memories_, shared_, first},
+      RemoteProcess::Callbacks{channel_, number, bulk_links_, shared_, first},
       RemoteProcess::Hooks{hooks_.arrived, [this, number] {
                     OnProcessEnded(number);
                   }});

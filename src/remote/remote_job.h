@@ -18,7 +18,7 @@
 #include "proto/control.pb.h"
 #include "proto/key.h"
 #include "proto/shared_channel.h"
-#include "remote/memory_links.h"
+#include "remote/bulk_link_table.h"
 #include "remote/remote_process.h"
 
 namespace ssi {
@@ -87,7 +87,7 @@ class RemoteJob {
   proto::Key key_;
   Hooks hooks_;
   proto::SharedChannel channel_;
-  MemoryLinks memories_;
+  BulkLinkTable bulk_links_;
   HomeBytes bytes_;
   RemoteJobMemory shared_;
   std::map<std::uint64_t, Member> processes_;

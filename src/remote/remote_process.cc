@@ -53,7 +53,7 @@ RemoteProcess::RemoteProcess(AwayPlaces places, std::string name, const Callback
                  SendUsage();
                }}),
       mover_(places.loop, *this),
-      memories_(callbacks.memories),
+      bulk_links_(callbacks.memories),
       shared_(callbacks.shared),
       image_expected_(callbacks.first == FirstImage::kOfOther),
       usage_timer_(places.loop),
@@ -93,8 +93,8 @@ Status RemoteProcess::TakeImage(UniqueFd socket, const proto::TlsContext& contex
 
 // Switches to another bulk connection. The previous one is broken or has
 // delivered its image.
-Status RemoteProcess::OnMemory(std::uint64_t number) {
-  SSI_ASSIGN(process_.memory, memories_.Get(number));
+Status RemoteProcess::OnBulkAssigned(std::uint64_t number) {
+  SSI_ASSIGN(process_.memory, bulk_links_.Get(number));
   image_expected_ = false;
   return {};
 }
@@ -119,7 +119,7 @@ Status RemoteProcess::HandleFrame(const proto::FrameHeader& header,
     return OnMoveFrame(payload);
   }
   if (header.type == session::kMemory) {
-    return OnMemory(header.id);
+    return OnBulkAssigned(header.id);
   }
   if (header.type == session::kEnd) {
     SendUsage();

@@ -19,7 +19,7 @@
 #include "remote/away_process.h"
 #include "remote/guest_source.h"
 #include "remote/guest_target.h"
-#include "remote/memory_links.h"
+#include "remote/bulk_link_table.h"
 
 namespace ssi {
 
@@ -33,7 +33,7 @@ class RemoteProcess : private migration::MigrationDriver::Site {
   struct Callbacks {
     proto::SharedChannel& channel;
     std::uint64_t stream;
-    MemoryLinks& memories;
+    BulkLinkTable& memories;
     RemoteJobMemory& shared;
     FirstImage first;
   };
@@ -100,7 +100,7 @@ class RemoteProcess : private migration::MigrationDriver::Site {
                      std::span<const std::byte> payload);
   Status OnMoveFrame(std::span<const std::byte> payload);
   Status OnOnward(std::span<const std::byte> payload);
-  Status OnMemory(std::uint64_t number);
+  Status OnBulkAssigned(std::uint64_t number);
   void EndProcess(const std::string& reason);
   // Passes `event` to the current migration's state machine, if any.
   void Feed(migration::Event event);
@@ -121,7 +121,7 @@ class RemoteProcess : private migration::MigrationDriver::Site {
   GuestSource source_;
   GuestTarget target_;
   migration::MigrationDriver mover_;
-  MemoryLinks& memories_;
+  BulkLinkTable& bulk_links_;
   RemoteJobMemory& shared_;
   bool image_expected_;  // from a third node
   Terms terms_;

@@ -1,8 +1,8 @@
 // Table of the bulk connections that home has opened to this remote job, keyed
 // by the ids that home assigns. RemoteJob adds connections as they arrive;
 // RemoteProcess looks up the one that home has assigned to its process.
-#ifndef SSI_REMOTE_MEMORY_LINKS_H_
-#define SSI_REMOTE_MEMORY_LINKS_H_
+#ifndef SSI_REMOTE_BULK_LINK_TABLE_H_
+#define SSI_REMOTE_BULK_LINK_TABLE_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -19,9 +19,9 @@ namespace ssi {
 
 // Owner:   RemoteJob.
 // Threads: event loop thread only.
-class MemoryLinks {
+class BulkLinkTable {
  public:
-  explicit MemoryLinks(Loop& loop) : loop_(loop) {}
+  explicit BulkLinkTable(Loop& loop) : loop_(loop) {}
 
   // Returns the link, even if it is not connected yet. Fails with kProtocol if
   // home opens too many.
@@ -39,4 +39,4 @@ class MemoryLinks {
 
 }  // namespace ssi
 
-#endif  // SSI_REMOTE_MEMORY_LINKS_H_
+#endif  // SSI_REMOTE_BULK_LINK_TABLE_H_

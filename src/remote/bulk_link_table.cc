@@ -1,4 +1,4 @@
-#include "remote/memory_links.h"
+#include "remote/bulk_link_table.h"
 
 #include <utility>
 
@@ -6,7 +6,7 @@
 
 namespace ssi {
 
-Result<std::shared_ptr<migration::BulkLink>> MemoryLinks::Get(
+Result<std::shared_ptr<migration::BulkLink>> BulkLinkTable::Get(
     std::uint64_t number) {
   // One per process on this node, plus some idle ones.
   constexpr std::size_t kMost = 65536;
@@ -21,7 +21,7 @@ Result<std::shared_ptr<migration::BulkLink>> MemoryLinks::Get(
   return link;
 }
 
-Status MemoryLinks::Connect(std::uint64_t number, UniqueFd socket,
+Status BulkLinkTable::Connect(std::uint64_t number, UniqueFd socket,
                             const proto::TlsContext& context) {
   SSI_ASSIGN(auto link, Get(number));
   if (link->Good()) {
