@@ -32,7 +32,7 @@ std::uint64_t MemInfo(std::string_view field) {
   return kib.value_or(0) << 10;
 }
 
-std::optional<std::string> ReasonOfMemory(std::uint64_t size,
+std::optional<std::string> MemoryRefusal(std::uint64_t size,
                                           const GuestPolicy& policy) {
   if (policy.memory_limit != 0 && size > policy.memory_limit) {
     return fmt::format("it needs {}, and {} gives a guest {}", FormatSize(size),
@@ -47,7 +47,7 @@ std::optional<std::string> ReasonOfMemory(std::uint64_t size,
   return std::nullopt;
 }
 
-std::optional<std::string> ReasonOfCpu(const CpuTable& home,
+std::optional<std::string> CpuRefusal(const CpuTable& home,
                                        const GuestPolicy& policy) {
   CpuTable here = CpuHere();
   auto missing =
@@ -70,9 +70,9 @@ std::optional<std::string> ReasonOfCpu(const CpuTable& home,
 
 void WarnOfClock(const wire::AskDetails& details, const GuestPolicy& policy) {
   using namespace std::chrono_literals;
-  constexpr Nanos kWorthALine = 50ms;  // a time daemon keeps it below that
+  constexpr Nanos kLogThreshold = 50ms;  // a time daemon keeps it below that
   Nanos difference = SystemClock().Real() - Nanos(details.realtime_ns());
-  if (difference > kWorthALine || difference < -kWorthALine) {
+  if (difference > kLogThreshold || difference < -kLogThreshold) {
     spdlog::warn("{}: the clock of {} differs by {} ms from this node's",
                  policy.node, details.home(), difference / 1ms);
   }
@@ -95,10 +95,10 @@ std::optional<std::string> ReasonToRefuse(const migration::Ask& ask,
   if (!home) {
     return fmt::format("{}: {}", policy.node, home.error().message);
   }
-  if (auto reason = ReasonOfCpu(*home, policy)) {
+  if (auto reason = CpuRefusal(*home, policy)) {
     return reason;
   }
-  if (auto reason = ReasonOfMemory(ask.size, policy)) {
+  if (auto reason = MemoryRefusal(ask.size, policy)) {
     return reason;
   }
   bool numbered =
@@ -110,10 +110,10 @@ std::optional<std::string> ReasonToRefuse(const migration::Ask& ask,
     return fmt::format("all CPU numbers of {} are beyond home's", policy.node);
   }
   if (auto reason =
-          ReasonOfPids(HomePid{details.highest_pid()}, policy.sandbox)) {
+          PidRefusal(HomePid{details.highest_pid()}, policy.sandbox)) {
     return reason;
   }
-  if (auto reason = ReasonOfLocks(details.locked(), MostLocked())) {
+  if (auto reason = MemlockRefusal(details.locked(), RaiseMemlockLimit())) {
     return reason;
   }
   if (!details.home_clock()) {

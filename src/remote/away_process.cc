@@ -7,7 +7,7 @@
 
 namespace ssi {
 
-AwayProcess::AwayProcess(AwayPlaces its_places, std::string its_name,
+AwayProcess::AwayProcess(RemoteContext its_places, std::string its_name,
                          proto::SharedChannel& shared, std::uint64_t stream,
                          proto::StreamChannel::Callbacks callbacks)
     : places(its_places),

@@ -22,7 +22,7 @@
 namespace ssi {
 
 // Services and settings of the guest supervisor, common to all its processes.
-struct AwayPlaces {
+struct RemoteContext {
   Loop& loop;
   const Clock& clock;
   LocalFiles& files;
@@ -34,7 +34,7 @@ struct AwayPlaces {
 
 // This node's state for one process from another home node.
 struct AwayProcess {
-  AwayProcess(AwayPlaces its_places, std::string its_name,
+  AwayProcess(RemoteContext its_places, std::string its_name,
               proto::SharedChannel& shared, std::uint64_t stream,
               proto::StreamChannel::Callbacks callbacks);
 
@@ -44,7 +44,7 @@ struct AwayProcess {
   // or returns an error.
   Status Pass(const char* point);
 
-  AwayPlaces places;
+  RemoteContext places;
   std::string name;  // for the log
   proto::StreamChannel channel;
   // The bulk connection for the process's image. Never null.

@@ -46,7 +46,7 @@ void GuestSource::Close() {
   if (process_.guest) {
     process_.guest->Track(nullptr);
   }
-  if (const auto link = std::exchange(ahead_by_, nullptr)) {
+  if (const auto link = std::exchange(pre_copy_link_, nullptr)) {
     link->WhenGood(nullptr);
     link->Stop();
   }
@@ -56,40 +56,40 @@ void GuestSource::Close() {
 
 // ---- pre-copy ---------------------------------------------------------------
 
-void GuestSource::OnRounds(const wire::Move& move) {
+void GuestSource::OnPreCopyCommand(const wire::Move& move) {
   const wire::Rounds::Word word = move.rounds().word();
   if (word == wire::Rounds::SEND && !pre_copy_) {
     move_ = move.move();
     Begin(move.rounds().onward() ? Route::kOnward : Route::kHome);
-    process_.guest->IsWorthPreCopy() ? Track(0) : SaySent({});
+    process_.guest->IsWorthPreCopy() ? Track(0) : ReportPreCopyDone({});
   } else if (word == wire::Rounds::STOP) {
     Close();
   } else if (pre_copy_) {
     pre_copy_->Expedite();
   } else if (timer_.running()) {
-    SaySent({});
+    ReportPreCopyDone({});
   }
 }
 
 // Starts dirty page tracking. Skips pre-copy if all threads remain blocked in
 // syscalls: downtime costs such a process nothing.
 void GuestSource::Track(int tries) {
-  constexpr int kMostTries = 10;
+  constexpr int kMaxTries = 10;
   timer_.Start(std::chrono::milliseconds(10), [this, tries] {
-    tries < kMostTries ? Track(tries + 1) : SaySent({});
+    tries < kMaxTries ? Track(tries + 1) : ReportPreCopyDone({});
   });
   process_.guest->Track([this](Result<DirtyPageTracker> tracker) {
     timer_.Stop();
     if (!tracker) {
-      SaySent({});
+      ReportPreCopyDone({});
       return;
     }
     pre_copy_ = std::make_shared<migration::PreCopySender>(
         HomePid{process_.home_pid},
         PreCopyRounds(process_.guest->pid(), *std::move(tracker)));
-    ahead_by_ = route_ == Route::kHome ? process_.memory : nullptr;
+    pre_copy_link_ = route_ == Route::kHome ? process_.memory : nullptr;
     if (!WithLink([this](migration::BulkLink& link) { SendRounds(link); })) {
-      SaySent(ssi::Fail(ErrorCode::kGone, "{}", kLinkLost));
+      ReportPreCopyDone(ssi::Fail(ErrorCode::kGone, "{}", kLinkLost));
     }
   });
 }
@@ -98,10 +98,10 @@ void GuestSource::SendRounds(migration::BulkLink& link) {
   auto status = std::make_shared<Status>();
   link.Run([status, pre_copy = pre_copy_](
                proto::BulkStream& bulk) { *status = pre_copy->SendRounds(bulk); },
-           [this, status] { SaySent(*status); });
+           [this, status] { ReportPreCopyDone(*status); });
 }
 
-void GuestSource::SaySent(const Status& status) {
+void GuestSource::ReportPreCopyDone(const Status& status) {
   timer_.Stop();
   process_.guest->Track(nullptr);
   wire::Move move;

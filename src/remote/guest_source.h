@@ -38,7 +38,7 @@ class GuestSource : public migration::SourceEndpoint {
   void Begin(Route route) { route_ = route; }
   // Handles a pre-copy command, which home sends before FREEZE
   // (migration/pre_copy.h).
-  void OnRounds(const wire::Move& move);
+  void OnPreCopyCommand(const wire::Move& move);
   // Releases the resources of a finished migration.
   void Close();
   // Bytes transferred to the onward target so far.
@@ -61,7 +61,7 @@ class GuestSource : public migration::SourceEndpoint {
   bool WithLink(std::function<void(migration::BulkLink&)> then);
   void Track(int tries);
   void SendRounds(migration::BulkLink& link);
-  void SaySent(const Status& status);
+  void ReportPreCopyDone(const Status& status);
   void Stream(migration::BulkLink& link);
   void OnSent(const Result<migration::SendResult>& sent);
 
@@ -74,7 +74,7 @@ class GuestSource : public migration::SourceEndpoint {
   std::shared_ptr<migration::PreCopySender> pre_copy_;
   // The bulk connection to home that pre-copy uses. Home may assign another one
   // meanwhile.
-  std::shared_ptr<migration::BulkLink> ahead_by_;
+  std::shared_ptr<migration::BulkLink> pre_copy_link_;
   Timer timer_;  // runs until a thread has stopped to start dirty tracking
 };
 

@@ -16,7 +16,7 @@
 #include "proto/key.h"
 #include "proto/message.h"
 #include "proto/tls.h"
-#include "remote/memory_room.h"
+#include "remote/memory_poll_interval.h"
 #include "remote/sandbox/cpu_share.h"
 #include "supervisor/filter.h"
 
@@ -54,8 +54,8 @@ GuestSupervisor::~GuestSupervisor() {
   remote_job_.reset();
 }
 
-std::map<std::uint64_t, RemoteJob::Member>& GuestSupervisor::Stays() {
-  return remote_job_ ? remote_job_->stays() : none_;
+std::map<std::uint64_t, RemoteJob::Member>& GuestSupervisor::RemoteProcesses() {
+  return remote_job_ ? remote_job_->remote_processes() : none_;
 }
 
 Status GuestSupervisor::Start() {
@@ -99,7 +99,7 @@ void GuestSupervisor::OnMessage(std::span<const std::byte> data,
       }
       break;
     case wire::GuestMessage::kLeave:
-      for (auto& [id, member] : Stays()) {
+      for (auto& [id, member] : RemoteProcesses()) {
         if (message.leave().pid() == 0 || message.leave().pid() == member.pid) {
           member.remote_process->AskToLeave(message.leave().reason());
         }
@@ -107,7 +107,7 @@ void GuestSupervisor::OnMessage(std::span<const std::byte> data,
       Report();  // tells the daemon which guests are here
       break;
     case wire::GuestMessage::kFreeze:
-      for (auto& [id, member] : Stays()) {
+      for (auto& [id, member] : RemoteProcesses()) {
         member.remote_process->FreezeGuest(message.freeze().frozen() || member.too_large);
       }
       break;
@@ -136,7 +136,7 @@ Status GuestSupervisor::OnSetup(const wire::GuestSetup& setup) {
                Watchdog::Start(migration::WatchdogTimeoutFor(policy_.grace)));
     hashes_ = std::make_unique<HashCache>(RuntimeDir() + "/hashes");
     files_ = std::make_unique<LocalFiles>(*hashes_, directories_);
-    EndIfIdle();
+    ExitIfIdle();
   }
   return {};
 }
@@ -158,7 +158,7 @@ Status GuestSupervisor::OnSession(const wire::GuestSession& session) {
     *message.mutable_arrival() = arrival;
     Send(message);
     Report();  // also starts the periodic reports
-    KeepMemory();
+    EnforceMemoryLimit();
   };
   hooks.arrived = [this] {
     Report();
@@ -175,7 +175,7 @@ Status GuestSupervisor::OnSession(const wire::GuestSession& session) {
   sandbox_ =
       std::make_unique<SharedSandbox>(loop_, *watchdog_, policy_.sandbox);
   remote_job_ = std::make_unique<RemoteJob>(
-      AwayPlaces{loop_, clock_, *files_, directories_, policy_, *watchdog_,
+      RemoteContext{loop_, clock_, *files_, directories_, policy_, *watchdog_,
                  *sandbox_},
       job_, proto::Key::FromBytes(bytes.first<proto::kKeySize>()),
       std::move(hooks));
@@ -200,17 +200,17 @@ void GuestSupervisor::OnRemoteJobEnded() {
   message.mutable_ended()->set_session(session_);
   Send(message);
   Report();
-  EndIfIdle();
+  ExitIfIdle();
 }
 
-void GuestSupervisor::EndIfIdle() {
+void GuestSupervisor::ExitIfIdle() {
   if (!remote_job_) {
     idle_timer_.Start(kIdleLimit, [this] { loop_.stop(); });
   }
 }
 
 void GuestSupervisor::OnChildSignal() {
-  for (auto& [id, member] : Stays()) {
+  for (auto& [id, member] : RemoteProcesses()) {
     member.remote_process->PollStops();
   }
   if (sandbox_) {
@@ -220,9 +220,9 @@ void GuestSupervisor::OnChildSignal() {
 
 // Applies the guests' low CPU share, unless it would delay a guest that is
 // leaving (Guest::Freeze).
-void GuestSupervisor::KeepShares() {
+void GuestSupervisor::EnforceCpuShare() {
   const bool leaves = std::ranges::any_of(
-      Stays(), [](const auto& one) { return one.second.remote_process->Leaves(); });
+      RemoteProcesses(), [](const auto& one) { return one.second.remote_process->Leaves(); });
   if (sandbox_ && !leaves && !policy_.equal_shares) {
     sandbox_->SetNice(kNiceOfGuests);
   }
@@ -254,12 +254,12 @@ void GuestSupervisor::SendHome(RemoteJob::Member& member,
   member.remote_process->AskToLeave(reason);
 }
 
-void GuestSupervisor::KeepMemory() {
-  if (policy_.memory_limit == 0 || Stays().empty()) {
+void GuestSupervisor::EnforceMemoryLimit() {
+  if (policy_.memory_limit == 0 || RemoteProcesses().empty()) {
     return;
   }
   Nanos next = kReportPeriod;
-  for (auto& [id, member] : Stays()) {
+  for (auto& [id, member] : RemoteProcesses()) {
     if (!member.remote_process->HasGuest()) {
       member.too_large = false;  // left over from an earlier guest
       member.here = {};
@@ -276,7 +276,7 @@ void GuestSupervisor::KeepMemory() {
       next = std::min(next, UntilMemoryIsFull(memory, policy_.memory_limit));
     }
   }
-  memory_timer_.Start(next, [this] { KeepMemory(); });
+  memory_timer_.Start(next, [this] { EnforceMemoryLimit(); });
 }
 
 void GuestSupervisor::Send(const wire::GuestMessage& message) {
@@ -288,7 +288,7 @@ void GuestSupervisor::Send(const wire::GuestMessage& message) {
 void GuestSupervisor::Report() {
   wire::GuestMessage message;
   auto* list = message.mutable_processes();
-  for (auto& [id, member] : Stays()) {
+  for (auto& [id, member] : RemoteProcesses()) {
     const RemoteProcess& remote_process = *member.remote_process;
     if (!remote_process.HasGuest()) {
       continue;
@@ -310,8 +310,8 @@ void GuestSupervisor::Report() {
     process.set_busy_away(InSeconds(Nanos(usage.busy_ns())));
   }
   Send(message);
-  KeepShares();
-  if (!Stays().empty()) {
+  EnforceCpuShare();
+  if (!RemoteProcesses().empty()) {
     report_timer_.Start(kReportPeriod, [this] { Report(); });
   }
 }

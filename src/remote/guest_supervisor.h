@@ -46,15 +46,15 @@ class GuestSupervisor {
   Status OnConnection(const wire::GuestConnection& connection, UniqueFd socket);
   void OnRemoteJobEnded();
   // Returns the remote processes by stream id; empty without a remote job.
-  [[nodiscard]] std::map<std::uint64_t, RemoteJob::Member>& Stays();
+  [[nodiscard]] std::map<std::uint64_t, RemoteJob::Member>& RemoteProcesses();
   void OnChildSignal();
-  void KeepShares();
-  void KeepMemory();
+  void EnforceCpuShare();
+  void EnforceMemoryLimit();
   [[nodiscard]] static std::uint64_t MemoryOf(RemoteJob::Member& member);
   void SendHome(RemoteJob::Member& member, std::uint64_t memory) const;
   void Report();
   void Send(const wire::GuestMessage& message);
-  void EndIfIdle();
+  void ExitIfIdle();
 
   Loop& loop_;
   SystemClock clock_;

@@ -55,12 +55,12 @@ void GuestTarget::Begin(const wire::AskDetails& details) {
 
 void GuestTarget::End() {
   details_.reset();
-  looking_.reset();
+  directory_probe_.reset();
   first_.reset();
 }
 
 void GuestTarget::Check(const migration::Ask& ask) {
-  const AwayPlaces& places = process_.places;
+  const RemoteContext& places = process_.places;
   auto passed = process_.Pass("guest.asked");
   auto refused = passed ? ReasonToRefuse(ask, *details_, places.policy)
                         : std::optional(passed.error().message);
@@ -75,8 +75,8 @@ void GuestTarget::Check(const migration::Ask& ask) {
     Admit();
     return;
   }
-  looking_.emplace(process_.places.loop);
-  looking_->Run<SharedDirectories>(
+  directory_probe_.emplace(process_.places.loop);
+  directory_probe_->Run<SharedDirectories>(
       [question = std::move(question)] {
         return FindDirectories(question, kDirectoriesLimit);
       },
@@ -87,7 +87,7 @@ void GuestTarget::Check(const migration::Ask& ask) {
 }
 
 void GuestTarget::Admit() {
-  const AwayPlaces& places = process_.places;
+  const RemoteContext& places = process_.places;
   // Check the local copies of the files while the process still runs at home.
   for (const auto& file : details_->files()) {
     if (!file.sha256().empty()) {
@@ -190,7 +190,7 @@ Status GuestTarget::PrepareFiles(const CapturedProcess& image,
 
 // The source's clocks at the freeze give a second lower bound for the offset.
 // The larger bound had less latency and is more accurate.
-void GuestTarget::LearnShift(const ClockFloor& frozen) {
+void GuestTarget::RefineClockOffsets(const ClockFloor& frozen) {
   const Clock& clock = process_.places.clock;
   shift_.monotonic =
       std::max(shift_.monotonic, frozen.monotonic - clock.Monotonic());
@@ -200,7 +200,7 @@ void GuestTarget::LearnShift(const ClockFloor& frozen) {
 Status GuestTarget::Build(const CapturedProcess& image,
                           migration::Destination& destination) {
   SSI_TRY(PrepareFiles(image, destination));
-  LearnShift(image.image.clock_floor);
+  RefineClockOffsets(image.image.clock_floor);
   SSI_TRY(process_.guest->Build(image, shift_, std::move(opened_), staged_));
   return process_.Pass("guest.contents");
 }

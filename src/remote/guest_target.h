@@ -63,7 +63,7 @@ class GuestTarget : public migration::TargetEndpoint {
                migration::Destination& destination);
   Status PrepareFiles(const CapturedProcess& image,
                       migration::Destination& destination);
-  void LearnShift(const ClockFloor& frozen);
+  void RefineClockOffsets(const ClockFloor& frozen);
   void OnContents(const Result<migration::Checksum>& checksum);
 
   AwayProcess& process_;
@@ -79,7 +79,7 @@ class GuestTarget : public migration::TargetEndpoint {
   // rebuild reads and patches the process's code.
   std::shared_ptr<const std::uint32_t> served_code_;
   Later later_;
-  std::optional<WorkerThreads> looking_;  // probes home's directories
+  std::optional<WorkerThreads> directory_probe_;  // probes home's directories
 };
 
 }  // namespace ssi

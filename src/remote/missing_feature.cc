@@ -12,7 +12,7 @@ namespace ssi {
 
 namespace {
 
-std::optional<std::int32_t> PlayedPidMax() {
+std::optional<std::int32_t> SimulatedPidMax() {
   constexpr std::string_view kPlayed = "pids_from_";
   for (const auto& name : DisabledFeatures()) {
     if (name.starts_with(kPlayed)) {
@@ -27,7 +27,7 @@ bool CanMake(HomePid pid, SandboxKind kind) {
   if (!HasNamespaces(kind)) {
     return true;  // the kernel never sees this pid
   }
-  if (IsPlayedBeyond(pid)) {
+  if (ExceedsSimulatedPidMax(pid)) {
     return false;
   }
   // Other failures are better reported when the guest is built.
@@ -39,7 +39,7 @@ bool CanMake(HomePid pid, SandboxKind kind) {
 
 }  // namespace
 
-Error Lacks(std::string_view check_id, const Error& error) {
+Error WithCheckHint(std::string_view check_id, const Error& error) {
   bool other = error.sys_errno == ENOMEM || error.sys_errno == EAGAIN ||
                error.code == ErrorCode::kGone;
   return other
@@ -51,7 +51,7 @@ Error Lacks(std::string_view check_id, const Error& error) {
 }
 
 std::int32_t PidMax() {
-  if (auto played = PlayedPidMax()) {
+  if (auto played = SimulatedPidMax()) {
     return *played;
   }
   auto text = ReadFile("/proc/sys/kernel/pid_max");
@@ -61,37 +61,37 @@ std::int32_t PidMax() {
               : 0;
 }
 
-bool IsPlayedBeyond(HomePid pid) {
-  auto played = PlayedPidMax();
+bool ExceedsSimulatedPidMax(HomePid pid) {
+  auto played = SimulatedPidMax();
   return played && Raw(pid) >= *played;
 }
 
-std::optional<std::string> ReasonOfPids(HomePid highest, std::int32_t pid_max,
+std::optional<std::string> PidRefusal(HomePid highest, std::int32_t pid_max,
                                         const std::function<bool()>& can_make) {
   if (pid_max <= 0 || Raw(highest) < pid_max || can_make()) {
     return std::nullopt;
   }
-  constexpr std::int32_t kMost = 4 << 20;  // PID_MAX_LIMIT with 64 bits
+  constexpr std::int32_t kPidMaxLimit = 4 << 20;  // PID_MAX_LIMIT with 64 bits
   return fmt::format(
       "it has process id {} at home, and there kernel.pid_max is {}: set it as "
       "high as home's (sysctl -w kernel.pid_max={})",
-      Raw(highest), pid_max, kMost);
+      Raw(highest), pid_max, kPidMaxLimit);
 }
 
-std::optional<std::string> ReasonOfPids(HomePid highest, SandboxKind kind) {
-  return ReasonOfPids(highest, PidMax(),
+std::optional<std::string> PidRefusal(HomePid highest, SandboxKind kind) {
+  return PidRefusal(highest, PidMax(),
                       [highest, kind] { return CanMake(highest, kind); });
 }
 
-Error LacksPid(HomePid pid, const Error& error) {
+Error ExplainPidError(HomePid pid, const Error& error) {
   auto refused = error.sys_errno == EINVAL
-                     ? ReasonOfPids(pid, PidMax(), [] { return false; })
+                     ? PidRefusal(pid, PidMax(), [] { return false; })
                      : std::nullopt;
   return refused ? Error{ErrorCode::kUnsupported, *refused, EINVAL}
-                 : Lacks("set_tid", error);
+                 : WithCheckHint("set_tid", error);
 }
 
-std::uint64_t MostLocked() {
+std::uint64_t RaiseMemlockLimit() {
   rlimit limit{};
   ::getrlimit(RLIMIT_MEMLOCK, &limit);
   if (limit.rlim_cur < limit.rlim_max) {
@@ -101,7 +101,7 @@ std::uint64_t MostLocked() {
   return limit.rlim_cur;
 }
 
-std::optional<std::string> ReasonOfLocks(std::uint64_t locked,
+std::optional<std::string> MemlockRefusal(std::uint64_t locked,
                                          std::uint64_t most) {
   if (locked <= most) {
     return std::nullopt;

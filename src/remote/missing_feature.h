@@ -19,7 +19,7 @@ namespace ssi {
 // Returns `error` with a pointer to the line of `ssictl check` that explains
 // the missing feature. Errors for lack of memory or processes, or for a dead
 // process, are returned unchanged.
-Error Lacks(std::string_view check_id, const Error& error);
+Error WithCheckHint(std::string_view check_id, const Error& error);
 
 // ---- process ids ------------------------------------------------------------
 //
@@ -29,27 +29,27 @@ Error Lacks(std::string_view check_id, const Error& error);
 // Returns kernel.pid_max, or 0 if it is unreadable. SSI_PROBE=-pids_from_N
 // simulates an older kernel with a pid_max of N.
 std::int32_t PidMax();
-bool IsPlayedBeyond(HomePid pid);
+bool ExceedsSimulatedPidMax(HomePid pid);
 
 // Returns why a process whose highest tid is `highest` cannot run on a node
 // with this `pid_max`. `can_make` tests whether a sandbox allows that tid
 // anyway.
-std::optional<std::string> ReasonOfPids(HomePid highest, std::int32_t pid_max,
+std::optional<std::string> PidRefusal(HomePid highest, std::int32_t pid_max,
                                         const std::function<bool()>& can_make);
 // The same for this node. In case of doubt, tries to create such a process.
-std::optional<std::string> ReasonOfPids(HomePid highest, SandboxKind kind);
+std::optional<std::string> PidRefusal(HomePid highest, SandboxKind kind);
 
 // Explains a failure to create a process or thread with id `pid`.
-Error LacksPid(HomePid pid, const Error& error);
+Error ExplainPidError(HomePid pid, const Error& error);
 
 // ---- locked memory ----------------------------------------------------------
 
 // Raises RLIMIT_MEMLOCK to the hard limit, so that guests inherit it, and
 // returns that limit.
-std::uint64_t MostLocked();
+std::uint64_t RaiseMemlockLimit();
 // Returns a refusal if `locked` exceeds `most`. The process relies on that
 // memory never being swapped out, and would not learn that it could be.
-std::optional<std::string> ReasonOfLocks(std::uint64_t locked,
+std::optional<std::string> MemlockRefusal(std::uint64_t locked,
                                          std::uint64_t most);
 
 }  // namespace ssi

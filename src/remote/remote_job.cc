@@ -20,10 +20,10 @@ namespace {
 using namespace std::chrono_literals;
 // Interval of the check for home's silence. It is polled because it uses
 // CLOCK_BOOTTIME, which advances during suspend, while timers do not.
-constexpr Nanos kHomeLook = 200ms;
+constexpr Nanos kHomeCheckInterval = 200ms;
 }  // namespace
 
-RemoteJob::RemoteJob(AwayPlaces places, std::string job, proto::Key key, Hooks hooks)
+RemoteJob::RemoteJob(RemoteContext places, std::string job, proto::Key key, Hooks hooks)
     : places_(places),
       job_(std::move(job)),
       key_(std::move(key)),
@@ -41,8 +41,8 @@ RemoteJob::RemoteJob(AwayPlaces places, std::string job, proto::Key key, Hooks h
                               std::as_bytes(std::span(&word, 1)), bytes);
               }),
       heard_at_(places.clock.Boot()),
-      looked_at_(heard_at_),
-      looked_before_(heard_at_),
+      last_check_(heard_at_),
+      previous_check_(heard_at_),
       home_timer_(places.loop),
       later_(places.loop) {
   places_.files.UseHome(&bytes_);
@@ -214,12 +214,12 @@ Status RemoteJob::OnBorn(std::uint64_t number, std::span<const std::byte> payloa
     AddProcess(number, born.node_pid(), RemoteProcess::FirstImage::kOfHome)
         .Begin(*std::move(child), *parent->second.remote_process);
   } else if (child.error().code != ErrorCode::kRetry) {
-    SayUnborn(number);
+    ReportForkFailed(number);
   }
   return {};
 }
 
-void RemoteJob::SayUnborn(std::uint64_t number) {
+void RemoteJob::ReportForkFailed(std::uint64_t number) {
   wire::Exit exit;
   exit.set_killed(true);
   exit.set_code(SIGKILL);
@@ -254,7 +254,7 @@ void RemoteJob::OnProcessEnded(std::uint64_t number) {
 // this process was stopped, that is long ago, and home may have given up on the
 // connection since.
 void RemoteJob::OnReceived() {
-  heard_at_ = std::max(heard_at_, looked_before_);
+  heard_at_ = std::max(heard_at_, previous_check_);
   if (SinceHeard() > migration::GuestTimeoutFor(places_.policy.grace)) {
     WatchHome();
     return;
@@ -270,7 +270,7 @@ void RemoteJob::WatchHome() {
   if (over_) {
     return;
   }
-  looked_before_ = std::exchange(looked_at_, places_.clock.Boot());
+  previous_check_ = std::exchange(last_check_, places_.clock.Boot());
   const Nanos limit = migration::GuestTimeoutFor(places_.policy.grace);
   if (SinceHeard() > limit) {
     End(Error{ErrorCode::kGone,
@@ -279,7 +279,7 @@ void RemoteJob::WatchHome() {
               0});
     return;
   }
-  home_timer_.Start(kHomeLook, [this] { WatchHome(); });
+  home_timer_.Start(kHomeCheckInterval, [this] { WatchHome(); });
 }
 
 void RemoteJob::End(const Error& error) {

@@ -51,7 +51,7 @@ class RemoteJob {
     bool known = false;
   };
 
-  RemoteJob(AwayPlaces places, std::string job, proto::Key key, Hooks hooks);
+  RemoteJob(RemoteContext places, std::string job, proto::Key key, Hooks hooks);
   ~RemoteJob();
   RemoteJob(const RemoteJob&) = delete;
   RemoteJob& operator=(const RemoteJob&) = delete;
@@ -61,7 +61,7 @@ class RemoteJob {
   // Takes a connection that has passed the greeting.
   Status Connect(const wire::GuestConnection& connection, UniqueFd socket);
   void Admit(const wire::GuestAdmission& admission);
-  [[nodiscard]] std::map<std::uint64_t, Member>& stays() { return processes_; }
+  [[nodiscard]] std::map<std::uint64_t, Member>& remote_processes() { return processes_; }
 
  private:
   proto::SharedChannel::Callbacks ChannelCallbacks();
@@ -71,7 +71,7 @@ class RemoteJob {
   void OnInvalidate(std::uint32_t version);
   Status OnEnter(std::uint64_t number, std::span<const std::byte> payload);
   Status OnBorn(std::uint64_t number, std::span<const std::byte> payload);
-  void SayUnborn(std::uint64_t number);
+  void ReportForkFailed(std::uint64_t number);
   RemoteProcess& AddProcess(std::uint64_t number, std::int32_t pid, RemoteProcess::FirstImage first);
   Status OnImageConnection(std::uint64_t stream, UniqueFd socket,
                            const wire::GuestConnection& connection);
@@ -82,7 +82,7 @@ class RemoteJob {
   void End(const Error& error);
   void Tell(const std::function<void(RemoteProcess&)>& what);
 
-  AwayPlaces places_;
+  RemoteContext places_;
   std::string job_;
   proto::Key key_;
   Hooks hooks_;
@@ -93,8 +93,8 @@ class RemoteJob {
   std::map<std::uint64_t, Member> processes_;
   bool over_ = false;
   Nanos heard_at_;       // BOOTTIME of the last data from home
-  Nanos looked_at_;      // last liveness check
-  Nanos looked_before_;  // the check before that
+  Nanos last_check_;      // last liveness check
+  Nanos previous_check_;  // the check before that
   Timer home_timer_;
   Later later_;
 };

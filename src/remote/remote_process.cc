@@ -23,7 +23,7 @@ constexpr Nanos kFirstUsage = 100ms;
 constexpr Nanos kUsagePeriod = 1s;
 }  // namespace
 
-RemoteProcess::RemoteProcess(AwayPlaces places, std::string name, const Callbacks& callbacks, Hooks hooks)
+RemoteProcess::RemoteProcess(RemoteContext places, std::string name, const Callbacks& callbacks, Hooks hooks)
     : hooks_(std::move(hooks)),
       process_(places, std::move(name), callbacks.channel, callbacks.stream,
                {[this](const proto::FrameHeader& header,
@@ -207,7 +207,7 @@ Status RemoteProcess::OnMoveFrame(std::span<const std::byte> payload) {
   SSI_TRY(proto::DecodeMessage(payload, move));
   if (move.has_rounds()) {
     if (HasGuest() && !Leaves()) {
-      source_.OnRounds(move);
+      source_.OnPreCopyCommand(move);
     }
     return {};
   }
@@ -312,7 +312,7 @@ void RemoteProcess::Begin(Guest::Child child, const RemoteProcess& parent) {
   usage_timer_.Start(usage_period_, [this] { SendUsage(); });
 }
 
-void RemoteProcess::MakeGuest(Terms terms) {
+void RemoteProcess::MakeGuest(GuestOptions terms) {
   usage_period_ = kFirstUsage;
   terms_ = terms;
   Guest::Hooks hooks;
@@ -337,7 +337,7 @@ void RemoteProcess::MakeGuest(Terms terms) {
   hooks.settled = [this] {
     mover_.Feed(Role::kSource, migration::HomeCallsSettled{});
   };
-  const AwayPlaces& places = process_.places;
+  const RemoteContext& places = process_.places;
   process_.guest = std::make_unique<Guest>(
       Guest::Places{places.loop, places.clock, process_.channel, places.files,
                     places.sandbox, shared_, places.directories,

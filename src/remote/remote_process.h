@@ -44,7 +44,7 @@ class RemoteProcess : private migration::MigrationDriver::Site {
     // Called once, from the event loop. Must destroy this object.
     std::function<void()> ended;
   };
-  RemoteProcess(AwayPlaces places, std::string name, const Callbacks& callbacks, Hooks hooks);
+  RemoteProcess(RemoteContext places, std::string name, const Callbacks& callbacks, Hooks hooks);
   ~RemoteProcess() override;
   RemoteProcess(const RemoteProcess&) = delete;
   RemoteProcess& operator=(const RemoteProcess&) = delete;
@@ -106,11 +106,11 @@ class RemoteProcess : private migration::MigrationDriver::Site {
   void Feed(migration::Event event);
 
   // The job's command-line options that affect a guest.
-  struct Terms {
+  struct GuestOptions {
     bool home_clock = false;
     bool in_place = false;
   };
-  void MakeGuest(Terms terms);
+  void MakeGuest(GuestOptions terms);
   void DropGuest();
   void SendUsage();
 
@@ -124,7 +124,7 @@ class RemoteProcess : private migration::MigrationDriver::Site {
   BulkLinkTable& bulk_links_;
   RemoteJobMemory& shared_;
   bool image_expected_;  // from a third node
-  Terms terms_;
+  GuestOptions terms_;
   Timer usage_timer_;
   Nanos usage_period_{};
   Later later_;

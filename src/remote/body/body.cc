@@ -109,7 +109,7 @@ Result<Body> Body::Build(
 Result<Body> Body::Spawn(Sandbox& sandbox, HomePid number, RemoteAddr code) {
   auto spawned = sandbox.Spawn(number, code);
   if (!spawned) {
-    return std::unexpected(LacksPid(number, spawned.error()));
+    return std::unexpected(ExplainPidError(number, spawned.error()));
   }
   SpawnedProcess made = *std::move(spawned);
   Body body(Tracee(made.pid), std::move(made.pid_fd), number, code,
@@ -137,8 +137,8 @@ Status Body::Fill(const CapturedProcess& incoming, const LocalFile& local_file,
   for (const auto& thread : incoming.image.threads) {
     highest = std::max(highest, thread.tid);
   }
-  if (HasNamespaces(sandbox_) && IsPlayedBeyond(highest)) {
-    return std::unexpected(LacksPid(highest, SystemError(EINVAL, "set_tid")));
+  if (HasNamespaces(sandbox_) && ExceedsSimulatedPidMax(highest)) {
+    return std::unexpected(ExplainPidError(highest, SystemError(EINVAL, "set_tid")));
   }
   if (incoming.image.pid != number_) {
     return Fail(ErrorCode::kProtocol, "the image is of another process");
@@ -314,7 +314,7 @@ Status Body::InstallFilter(Sandbox& sandbox, InjectingRunner& runner,
   }
   if (made < 0) {
     return std::unexpected(
-        Lacks("guest_filter",
+        WithCheckHint("guest_filter",
               SystemError(static_cast<int>(-made), "seccomp filter")));
   }
   SSI_ASSIGN(UniqueFd listener, GiveFile(runner, static_cast<int>(made)));

@@ -123,7 +123,7 @@ Status Body::MakeThreads(Injector& injector) {
     SSI_ASSIGN(const CloneCall call, PlaceClone(at, args, thread.tid));
     auto made = injector.CloneThread(call.number, call.args);
     if (!made) {
-      return std::unexpected(Lacks("set_tid", made.error()));
+      return std::unexpected(WithCheckHint("set_tid", made.error()));
     }
     threads_[thread.tid] = *made;
     Tracee tracee(*made);

@@ -76,7 +76,7 @@ Guest::~Guest() {
 Result<Sandbox*> Guest::EnterSandbox() {
   auto sandbox = places_.sandbox.Get();
   if (!sandbox) {
-    return std::unexpected(Lacks("sandbox", sandbox.error()));
+    return std::unexpected(WithCheckHint("sandbox", sandbox.error()));
   }
   if (IsPlain()) {
     return sandbox;  // its vdso and AwayCalls add the shift
@@ -85,7 +85,7 @@ Result<Sandbox*> Guest::EnterSandbox() {
   auto status = (*sandbox)->SetClockOffsets(
       {own.monotonic + shift_.monotonic, own.boot + shift_.boot});
   if (!status) {
-    return std::unexpected(Lacks("time_namespace", status.error()));
+    return std::unexpected(WithCheckHint("time_namespace", status.error()));
   }
   return sandbox;
 }
@@ -103,7 +103,7 @@ Status Guest::Build(const CapturedProcess& incoming, const ClockOffsets& shift,
                     std::vector<FileTable::Opened> opened,
                     const Staged& staged) {
   // The process may have locked more memory since ASK, or on its previous node.
-  if (auto reason = ReasonOfLocks(LockedBytes(incoming.image), MostLocked())) {
+  if (auto reason = MemlockRefusal(LockedBytes(incoming.image), RaiseMemlockLimit())) {
     return std::unexpected(Error{ErrorCode::kUnsupported, *reason, 0});
   }
   // An existing Body's clock offsets are fixed; Start() waits out any lag.

@@ -294,7 +294,7 @@ void Guest::MakeThread(GuestTask& task, HomePid tid) {
   // For tests: the kernel rejects tid 0 just like a tid above pid_max.
   auto made =
       body_->CloneThread(tracee, *before, ArgsOf(task.here(), *before),
-                         !IsPlain() && IsPlayedBeyond(tid) ? HomePid{0} : tid);
+                         !IsPlain() && ExceedsSimulatedPidMax(tid) ? HomePid{0} : tid);
   (void)tracee.SetSignalMask(*mask);
   if (!made) {
     if (made.error().code == ErrorCode::kProtocol) {

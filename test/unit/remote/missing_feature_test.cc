@@ -27,12 +27,12 @@ TEST_CASE("a process id that a node does not give", "[remote]") {
     };
   };
   // Nothing is tried for a number that every kernel takes.
-  CHECK_FALSE(ReasonOfPids(HomePid{32767}, 32768, can_make(false)));
-  CHECK_FALSE(ReasonOfPids(HomePid{99999}, 0, can_make(false)));
+  CHECK_FALSE(PidRefusal(HomePid{32767}, 32768, can_make(false)));
+  CHECK_FALSE(PidRefusal(HomePid{99999}, 0, can_make(false)));
   CHECK(tried == 0);
   // Linux 6.14 and newer: a sandbox has a range of its own.
-  CHECK_FALSE(ReasonOfPids(HomePid{32768}, 32768, can_make(true)));
-  auto reason = ReasonOfPids(HomePid{32768}, 32768, can_make(false));
+  CHECK_FALSE(PidRefusal(HomePid{32768}, 32768, can_make(true)));
+  auto reason = PidRefusal(HomePid{32768}, 32768, can_make(false));
   CHECK(tried == 2);
   REQUIRE(reason);
   CHECK_THAT(*reason, Contains("process id 32768") &&
@@ -65,17 +65,17 @@ TEST_CASE(
 }
 
 TEST_CASE("other pid allocation failures get a different hint", "[remote]") {
-  auto other = LacksPid(HomePid{1}, SystemError(EPERM, "clone3"));
+  auto other = ExplainPidError(HomePid{1}, SystemError(EPERM, "clone3"));
   CHECK_THAT(other.message, Contains("ssictl check"));
-  auto memory = LacksPid(HomePid{1}, SystemError(ENOMEM, "clone3"));
+  auto memory = ExplainPidError(HomePid{1}, SystemError(ENOMEM, "clone3"));
   CHECK_THAT(memory.message, !Contains("ssictl check"));
 }
 
 TEST_CASE("locked memory needs a node that allows as much", "[remote]") {
-  CHECK_FALSE(ReasonOfLocks(0, 0));
-  CHECK_FALSE(ReasonOfLocks(8 << 20, 8 << 20));
-  CHECK_FALSE(ReasonOfLocks(std::uint64_t{1} << 40, RLIM_INFINITY));
-  auto reason = ReasonOfLocks(64 << 20, 8 << 20);
+  CHECK_FALSE(MemlockRefusal(0, 0));
+  CHECK_FALSE(MemlockRefusal(8 << 20, 8 << 20));
+  CHECK_FALSE(MemlockRefusal(std::uint64_t{1} << 40, RLIM_INFINITY));
+  auto reason = MemlockRefusal(64 << 20, 8 << 20);
   REQUIRE(reason);
   CHECK_THAT(*reason, Contains("locked 64") && Contains("may lock 8") &&
                           Contains("RLIMIT_MEMLOCK"));

@@ -1,4 +1,4 @@
-#include "remote/memory_room.h"
+#include "remote/memory_poll_interval.h"
 
 #include <catch2/catch.hpp>
 

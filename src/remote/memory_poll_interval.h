@@ -1,7 +1,7 @@
 // Polling interval for the per-guest memory limit: the closer a guest is to the
 // limit, the sooner GuestSupervisor checks it again.
-#ifndef SSI_REMOTE_MEMORY_ROOM_H_
-#define SSI_REMOTE_MEMORY_ROOM_H_
+#ifndef SSI_REMOTE_MEMORY_POLL_INTERVAL_H_
+#define SSI_REMOTE_MEMORY_POLL_INTERVAL_H_
 
 #include <algorithm>
 #include <cstdint>
@@ -23,4 +23,4 @@ constexpr Nanos UntilMemoryIsFull(std::uint64_t memory, std::uint64_t limit) {
 
 }  // namespace ssi
 
-#endif  // SSI_REMOTE_MEMORY_ROOM_H_
+#endif  // SSI_REMOTE_MEMORY_POLL_INTERVAL_H_
