@@ -48,7 +48,7 @@ void FastPath::PlaceAt(RemoteAddr code) {
   state_ = State::kUnwanted;
 }
 
-std::vector<MemoryRun> FastPath::NotOfProgram() const {
+std::vector<MemoryRun> FastPath::RuntimeRanges() const {
   auto runs = places_.Pages();
   if (mapped_ != 0) {
     runs.push_back({Raw(code_), mapped_});

@@ -51,7 +51,7 @@ class FastPath {
   // program cannot put code where the filter lets calls pass.
   Status Reserve(HostPid thread);
   [[nodiscard]] fast_path::Page* page() const { return page_.get(); }
-  [[nodiscard]] std::vector<MemoryRun> NotOfProgram() const;
+  [[nodiscard]] std::vector<MemoryRun> RuntimeRanges() const;
 
   // Counts a notified call that the fast path could have handled. `cost` is in
   // notifications.

@@ -1,5 +1,5 @@
 // Single-steps a stopped thread out of the vDSO (PTRACE_SINGLESTEP) before it
-// is captured. Called by the stand-in and by remote/body/carried_vdso.cc.
+// is captured. Called by the stand-in and by remote/body/vdso_proxy.cc.
 #ifndef SSI_PROCESS_TIME_LEAVE_VDSO_H_
 #define SSI_PROCESS_TIME_LEAVE_VDSO_H_
 

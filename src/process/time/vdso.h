@@ -1,6 +1,6 @@
 // Parses a vDSO image (vdso(7)), and generates the patches that redirect home's
 // vDSO, which migrates with the process, to the local kernel's, like CRIU's
-// vDSO proxy. Pure; used by remote/body/carried_vdso.h.
+// vDSO proxy. Pure; used by remote/body/vdso_proxy.h.
 #ifndef SSI_PROCESS_TIME_VDSO_H_
 #define SSI_PROCESS_TIME_VDSO_H_
 

@@ -198,7 +198,7 @@ Status Body::MapContents(const LocalFile& local_file, const VdsoClocks& clocks,
   SSI_TRY(UnmapRanges(
       runner, RangesToUnmap(now, has_staging ? UniteRuns({site}, {staging_.Whole()})
                                            : std::vector{site})));
-  SSI_ASSIGN(auto vdso, CarriedVdso::Place(runner, pid(), now, incoming_.image,
+  SSI_ASSIGN(auto vdso, VdsoProxy::Place(runner, pid(), now, incoming_.image,
                                            site, clocks));
   vdso_.emplace(std::move(vdso));
   std::map<std::uint32_t, FileToMap> numbers;
@@ -331,7 +331,7 @@ Status Body::LeaveAgent(Injector& injector) {
                             {Raw(site_->window(0).remote()), kWindowSize}));
   SSI_TRY(
       injector.MustCall("mmap of our page", SYS_mmap,
-                        {Raw(own_space()), kPageSize, PROT_READ | PROT_WRITE,
+                        {Raw(scratch_page()), kPageSize, PROT_READ | PROT_WRITE,
                          MAP_PRIVATE | MAP_ANONYMOUS | MAP_FIXED_NOREPLACE,
                          ~std::uint64_t{0}, 0}));
   site_.reset();
@@ -361,7 +361,7 @@ Status Body::AdaptCodeToCpu() {
   return {};
 }
 
-Status Body::HideCpuFrom(std::uint64_t address) {
+Status Body::PatchCpuidAt(std::uint64_t address) {
   if (!cpuid_patches_) {
     return {};
   }
@@ -401,7 +401,7 @@ Status Body::Finish(Sandbox& sandbox, std::span<const sock_filter> filter) {
   SSI_TRY(LeaveAgent(injector));
   (void)injector.KeepBlocked();
   if (incoming_.image.threads[0].exited) {
-    SSI_TRY(EndLeader());
+    SSI_TRY(ExitLeader());
   }
   return SetThreads();
 }
@@ -452,7 +452,7 @@ Result<std::int64_t> Body::Inject(const Tracee& tracee, std::uint64_t number,
                                   std::span<std::byte> out) {
   SSI_ASSIGN(RemoteAddr instruction, OwnSyscall());
   if (!in.empty()) {
-    SSI_TRY(WriteMemory(living(), own_space(), in));
+    SSI_TRY(WriteMemory(living(), scratch_page(), in));
   }
   SSI_ASSIGN(auto injector, Injector::Begin(tracee, instruction));
   auto result = injector.Call(number, args);
@@ -461,7 +461,7 @@ Result<std::int64_t> Body::Inject(const Tracee& tracee, std::uint64_t number,
   }
   SSI_TRY(injector.End());
   if (!out.empty()) {
-    SSI_TRY(ReadMemory(living(), own_space(), out));
+    SSI_TRY(ReadMemory(living(), scratch_page(), out));
   }
   return result;
 }

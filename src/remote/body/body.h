@@ -28,7 +28,7 @@
 #include "process/memory/staging_area.h"
 #include "process/tracing/tracee.h"
 #include "process/memory/dirty_page_tracker.h"
-#include "remote/body/carried_vdso.h"
+#include "remote/body/vdso_proxy.h"
 #include "remote/body/cpuid_patches.h"
 #include "remote/guest/guest_thread.h"
 #include "remote/sandbox/sandbox.h"
@@ -96,11 +96,11 @@ class Body {
   [[nodiscard]] bool leader_exited() const { return leader_exited_; }
   [[nodiscard]] HomePid number() const { return number_; }
   // Returns whether this is the home id of the process or one of its threads.
-  [[nodiscard]] bool HasNumber(HomePid number) const {
+  [[nodiscard]] bool HasTid(HomePid number) const {
     return number == number_ || threads_.contains(number);
   }
   // Returns the listener that init holds, unless other processes share it.
-  [[nodiscard]] Sandbox::Held OnlyHeldForIt() const {
+  [[nodiscard]] Sandbox::Held ExclusiveListener() const {
     return filter_.use_count() == 1 ? filter_->held : Sandbox::Held{};
   }
   // Maps a home tid to the local tid.
@@ -152,7 +152,7 @@ class Body {
   }
 
   // The copy of home's vdso. Valid after Build.
-  [[nodiscard]] const CarriedVdso& vdso() const { return *vdso_; }
+  [[nodiscard]] const VdsoProxy& vdso() const { return *vdso_; }
 
   // Executes one syscall in a stopped thread, from the runtime's code page.
   Result<std::int64_t> Inject(const Tracee& tracee, std::uint64_t number,
@@ -162,20 +162,20 @@ class Body {
   // Starts dirty page tracking by injecting syscalls into a stopped thread.
   Result<DirtyPageTracker> Track(const Tracee& tracee);
   // The scratch page, which holds `in` and `out` of Inject().
-  [[nodiscard]] RemoteAddr own_space() const { return own_page_ + kPageSize; }
+  [[nodiscard]] RemoteAddr scratch_page() const { return own_page_ + kPageSize; }
 
   // Call after the guest has mapped home file `file` at `address`. Records the
   // local device and inode from /proc/PID/maps, for FileOf().
   Status LearnFile(std::uint64_t address, std::uint32_t file);
   // Patches CPUID in a new mapping. After an error the guest must not run here.
-  Status HideCpuFrom(std::uint64_t address);
+  Status PatchCpuidAt(std::uint64_t address);
   // Returns the id of the home file that `vma` maps.
   [[nodiscard]] std::optional<std::uint32_t> FileOf(const Vma& vma) const;
   // Returns the memory ranges that belong to the runtime, sorted by address.
-  [[nodiscard]] std::vector<MemoryRun> NotOfProgram() const;
+  [[nodiscard]] std::vector<MemoryRun> RuntimeRanges() const;
   // Registers a source of further such ranges.
-  void AlsoNotOfProgram(std::function<std::vector<MemoryRun>()> more) {
-    more_of_ours_ = std::move(more);
+  void SetExtraRuntimeRanges(std::function<std::vector<MemoryRun>()> more) {
+    extra_runtime_ranges_ = std::move(more);
   }
 
  private:
@@ -203,19 +203,19 @@ class Body {
                        std::span<const sock_filter> filter);
   Status LeaveAgent(Injector& injector);
   Status SetThreads();
-  Status EndLeader();
+  Status ExitLeader();
   static Result<HostPid> RunClone(const Tracee& tracee, bool entered);
   struct CloneCall {
     std::uint64_t number = 0;
     CallArgs args{};
   };
   // Builds the clone or clone3 call, writing its argument struct to `at`.
-  [[nodiscard]] Result<CloneCall> PlaceClone(RemoteAddr at, clone_args args,
+  [[nodiscard]] Result<CloneCall> PrepareClone(RemoteAddr at, clone_args args,
                                              HomePid tid) const;
   static Result<std::int64_t> MakeClone(const Tracee& tracee,
                                         const Registers& before,
                                         const CloneCall& call, HostPid& made);
-  void WriteNumber(const clone_args& args, HostPid made, HomePid tid) const;
+  void WriteTid(const clone_args& args, HostPid made, HomePid tid) const;
   Result<HostPid> Clone(const Tracee& tracee, const Registers& before,
                         const clone_args& args, HomePid tid);
   Status LeaveVdso(const Tracee& tracee, const std::vector<Vma>& vmas);
@@ -248,7 +248,7 @@ class Body {
   };
   std::shared_ptr<const Filter> filter_;
   GuestThread::Wait wait_ = GuestThread::Wait::kKillable;
-  std::optional<CarriedVdso> vdso_;   // from Build on
+  std::optional<VdsoProxy> vdso_;   // from Build on
   std::vector<HostPid> out_of_vdso_;  // threads that Capture moved out of it
   bool leader_exited_ = false;
   std::map<HomePid, HostPid> threads_;           // without the leader
@@ -268,7 +268,7 @@ class Body {
   // Shared files between Build and Finish: the temporary fd and the final fds.
   std::vector<std::pair<int, std::vector<std::int32_t>>> taken_files_;
   std::set<int> placed_files_;
-  std::function<std::vector<MemoryRun>()> more_of_ours_;
+  std::function<std::vector<MemoryRun>()> extra_runtime_ranges_;
 };
 
 }  // namespace ssi

@@ -14,7 +14,7 @@ namespace ssi {
 Status Body::LeaveVdso(const Tracee& tracee, const std::vector<Vma>& vmas) {
   SSI_TRY(vdso_->Leave(tracee));
   out_of_vdso_.push_back(tracee.pid());
-  SSI_ASSIGN(bool awaited, vdso_->IsAwaited(tracee, vmas));
+  SSI_ASSIGN(bool awaited, vdso_->HasSignalFrameInBlock(tracee, vmas));
   return awaited ? Fail(ErrorCode::kRetry,
                         "a handler of a fault in a clock of this node is "
                         "under way")
@@ -39,8 +39,8 @@ Status Body::CaptureThreads(const std::vector<Vma>& vmas, ProcessImage& image) {
       thread.rseq.size = size->second;
     }
     SSI_ASSIGN(auto injector, Injector::Begin(tracee, instruction));
-    InjectingRunner runner(injector, here, own_space(), kPageSize);
-    auto questions = ThreadStateQueries(own_space());
+    InjectingRunner runner(injector, here, scratch_page(), kPageSize);
+    auto questions = ThreadStateQueries(scratch_page());
     SSI_TRY(runner.Run(questions));
     SSI_TRY(ReadThreadStateResults(runner, questions, thread));
     SSI_TRY(injector.End());
@@ -66,7 +66,7 @@ Result<CapturedProcess> Body::Capture(ProcessImage followed) {
   {
     SSI_ASSIGN(RemoteAddr instruction, OwnSyscall());
     SSI_ASSIGN(auto injector, Injector::Begin(Tracee(living()), instruction));
-    InjectingRunner runner(injector, living(), own_space(), kPageSize);
+    InjectingRunner runner(injector, living(), scratch_page(), kPageSize);
     SSI_TRY(CaptureUntrackedState(runner, image));
     // Keep home's value: 0 selects the default, which differs between the two
     // processes.
@@ -86,12 +86,12 @@ void Body::UndoCapture() {
   }
 }
 
-std::vector<MemoryRun> Body::NotOfProgram() const {
+std::vector<MemoryRun> Body::RuntimeRanges() const {
   std::vector<MemoryRun> runs = {{Raw(own_page_), kOwnSize}};
-  auto carried = vdso_->NotOfProgram();
+  auto carried = vdso_->RuntimeRanges();
   runs.insert(runs.end(), carried.begin(), carried.end());
-  if (more_of_ours_) {
-    std::ranges::copy(more_of_ours_(), std::back_inserter(runs));
+  if (extra_runtime_ranges_) {
+    std::ranges::copy(extra_runtime_ranges_(), std::back_inserter(runs));
   }
   std::sort(runs.begin(), runs.end(),
             [](const MemoryRun& a, const MemoryRun& b) {
@@ -131,7 +131,7 @@ Status Body::CaptureAreas(const std::vector<Vma>& vmas,
                           CapturedProcess& captured) {
   ProcessImage& image = captured.image;
   SSI_ASSIGN(auto scanner, PageScanner::Open(living()));
-  auto others = NotOfProgram();
+  auto others = RuntimeRanges();
   ScannedPages pages;
   image.areas.clear();
   for (const auto& vma : vmas) {

@@ -32,7 +32,7 @@ struct Placed {
 };
 
 // With these flags the kernel stores its own tid in user memory.
-constexpr std::uint64_t kWritesNumber =
+constexpr std::uint64_t kSetTidFlags =
     CLONE_PARENT_SETTID | CLONE_CHILD_SETTID;
 
 Result<Stop> NextStop(const Tracee& tracee) {
@@ -72,13 +72,13 @@ void Body::Forget(HomePid tid) {
 // Choosing the tid requires namespaces and clone3. Otherwise prefer clone if it
 // supports the flags: containers allow it, and no other thread can modify its
 // arguments.
-Result<Body::CloneCall> Body::PlaceClone(RemoteAddr at, clone_args args,
+Result<Body::CloneCall> Body::PrepareClone(RemoteAddr at, clone_args args,
                                          HomePid tid) const {
   if (HasNamespaces(sandbox_)) {
     args.set_tid = Raw(at) + offsetof(Placed, tid);
     args.set_tid_size = 1;
   } else {
-    args.flags &= ~kWritesNumber;
+    args.flags &= ~kSetTidFlags;
   }
   if (!HasNamespaces(sandbox_) && args.flags >> 32 == 0) {
     const std::uint64_t top =
@@ -93,7 +93,7 @@ Result<Body::CloneCall> Body::PlaceClone(RemoteAddr at, clone_args args,
 
 // Emulates CLONE_*_SETTID with the home tid, before either thread resumes. Like
 // the kernel, ignores bad addresses.
-void Body::WriteNumber(const clone_args& args, HostPid made,
+void Body::WriteTid(const clone_args& args, HostPid made,
                        HomePid tid) const {
   if ((args.flags & CLONE_PARENT_SETTID) != 0) {
     (void)WriteObject(living(), RemoteAddr{args.parent_tid}, Raw(tid));
@@ -120,7 +120,7 @@ Status Body::MakeThreads(Injector& injector) {
     }
     clone_args args{};
     args.flags = kThreadFlags;
-    SSI_ASSIGN(const CloneCall call, PlaceClone(at, args, thread.tid));
+    SSI_ASSIGN(const CloneCall call, PrepareClone(at, args, thread.tid));
     auto made = injector.CloneThread(call.number, call.args);
     if (!made) {
       return std::unexpected(WithCheckHint("set_tid", made.error()));
@@ -140,11 +140,11 @@ void Body::AdaptRseq(HostPid here, const RseqConfiguration& rseq) {
     return;
   }
   SetRseqSize(here, rseq.size);
-  constexpr std::uint32_t kOfSlices = 3U << 4;
+  constexpr std::uint32_t kSliceExtensionFlags = 3U << 4;
   const RemoteAddr at{rseq.area + 16};  // flags in uapi/linux/rseq.h
   auto flags = ReadObject<std::uint32_t>(here, at);
-  if (flags && (*flags & kOfSlices) != 0) {
-    (void)WriteObject(here, at, *flags & ~kOfSlices);
+  if (flags && (*flags & kSliceExtensionFlags) != 0) {
+    (void)WriteObject(here, at, *flags & ~kSliceExtensionFlags);
   }
 }
 
@@ -164,7 +164,7 @@ Status Body::RestoreThreadStates(const Tracee& tracee, RemoteAddr instruction,
 
 // Exits the leader, which had already exited at the source but was needed to
 // create the other threads.
-Status Body::EndLeader() {
+Status Body::ExitLeader() {
   SSI_ASSIGN(RemoteAddr instruction, OwnSyscall());
   SSI_ASSIGN(auto registers, tracee_.GetRegisters());
   SSI_TRY(tracee_.SetRegisters(registers.ForCall(instruction, SYS_exit, {0})));
@@ -236,7 +236,7 @@ Result<std::int64_t> Body::MakeClone(const Tracee& tracee,
 Result<HostPid> Body::Clone(const Tracee& tracee, const Registers& before,
                             const clone_args& args, HomePid tid) {
   SSI_TRY(OwnSyscall());  // verifies the runtime's code page
-  SSI_ASSIGN(const CloneCall call, PlaceClone(own_space(), args, tid));
+  SSI_ASSIGN(const CloneCall call, PrepareClone(scratch_page(), args, tid));
   SSI_TRY(tracee.SetSignalMask(kAllSignals));
   HostPid made{};
   SSI_ASSIGN(std::int64_t result, MakeClone(tracee, before, call, made));
@@ -262,7 +262,7 @@ Result<HostPid> Body::Clone(const Tracee& tracee, const Registers& before,
   Tracee child(made);
   SSI_TRY(NextStop(child));
   if (plain) {
-    WriteNumber(args, made, tid);
+    WriteTid(args, made, tid);
   }
   SSI_ASSIGN(Registers registers, child.GetRegisters());
   registers.ReturnTo(before);

@@ -14,7 +14,7 @@ namespace {
 
 // If a thread blocks or ignores a fault signal, the kernel unblocks it and
 // resets its action (force_sig_info_to_task, kernel/signal.c). Undoes that.
-void TakeBack(int signal, Body& body, const Tracee& tracee,
+void UndoForcedSignal(int signal, Body& body, const Tracee& tracee,
               const ThreadSignals& signals) {
   bool blocked = (signals.mask & SignalBit(signal)) != 0;
   if (blocked) {
@@ -25,14 +25,14 @@ void TakeBack(int signal, Body& body, const Tracee& tracee,
         signals.process.actions()[static_cast<std::size_t>(signal - 1)];
     (void)body.Inject(
         tracee, SYS_rt_sigaction,
-        {static_cast<std::uint64_t>(signal), Raw(body.own_space()), 0, 8},
+        {static_cast<std::uint64_t>(signal), Raw(body.scratch_page()), 0, 8},
         std::as_bytes(std::span(&action, 1)));
   }
 }
 
 }  // namespace
 
-bool AnswersCpuid(Body& body, const Tracee& tracee, const CpuTable& home,
+bool EmulateCpuid(Body& body, const Tracee& tracee, const CpuTable& home,
                   const ThreadSignals& signals) {
   auto info = tracee.GetSignalInfo();
   if (!info || info->si_code != SI_KERNEL) {
@@ -42,7 +42,7 @@ bool AnswersCpuid(Body& body, const Tracee& tracee, const CpuTable& home,
   if (!trap || !trap->Answer(tracee).value_or(false)) {
     return false;
   }
-  TakeBack(SIGSEGV, body, tracee, signals);
+  UndoForcedSignal(SIGSEGV, body, tracee, signals);
   return true;
 }
 
@@ -53,7 +53,7 @@ bool MayRunAtHome(Body& body, const Tracee& tracee, const CpuTable& home,
       CpuFeatureSet::Of(home).MissingFrom(CpuFeatureSet::Of(CpuHere())).empty()) {
     return false;
   }
-  TakeBack(SIGILL, body, tracee, signals);
+  UndoForcedSignal(SIGILL, body, tracee, signals);
   return true;
 }
 
@@ -70,17 +70,17 @@ bool MayBeInFile(Body& body, const Tracee& tracee,
   if (vma == nullptr || !body.FileOf(*vma)) {
     return false;
   }
-  TakeBack(SIGBUS, body, tracee, signals);
+  UndoForcedSignal(SIGBUS, body, tracee, signals);
   return true;
 }
 
-bool ForgivesFault(Body& body, const Tracee& tracee,
+bool SuppressFault(Body& body, const Tracee& tracee,
                    const ThreadSignals& signals) {
   const auto info = tracee.GetSignalInfo();
   const bool is_fault = info && info->si_code > 0 &&
                         (info->si_signo == SIGSEGV || info->si_signo == SIGBUS);
   if (is_fault) {
-    TakeBack(info->si_signo, body, tracee, signals);
+    UndoForcedSignal(info->si_signo, body, tracee, signals);
   }
   return is_fault;
 }

@@ -15,7 +15,7 @@ namespace ssi {
 // the caller must suppress the signal.
 
 // For SIGSEGV: emulates a faulting CPUID with the values of home's CPU.
-bool AnswersCpuid(Body& body, const Tracee& tracee, const CpuTable& home,
+bool EmulateCpuid(Body& body, const Tracee& tracee, const CpuTable& home,
                   const ThreadSignals& signals);
 
 // For SIGILL: returns whether home's CPU may support the instruction.
@@ -30,7 +30,7 @@ bool MayBeInFile(Body& body, const Tracee& tracee,
 // For a thread that faulted on a program pointer in the fast path and has been
 // moved out of it; the real syscall will return EFAULT. Returns false if the
 // signal is not a memory fault.
-bool ForgivesFault(Body& body, const Tracee& tracee,
+bool SuppressFault(Body& body, const Tracee& tracee,
                    const ThreadSignals& signals);
 
 }  // namespace ssi

@@ -59,7 +59,7 @@ class AwayCalls final : private FileCaller {
     std::function<void(int number, std::string_view reason)> come_home;
     // See Guest::Recall.
     std::function<void(const std::string& reason)> recall;
-    // See CarriedVdso::IsMidFunction.
+    // See VdsoProxy::IsMidFunction.
     std::function<bool(RemoteAddr ip)> is_in_home_vdso;
     // Reports the CPU time to home, ahead of a syscall on CPU-time timers.
     std::function<void()> tell_cpu_time;

@@ -197,7 +197,7 @@ Status Guest::Finish() {
 void Guest::MakeParts() {
   signal_state_ = SignalState(followed_.actions);
   files_.OnPlaced(body_->placed_files());
-  body_->AlsoNotOfProgram([this] { return files_.fast_path().NotOfProgram(); });
+  body_->SetExtraRuntimeRanges([this] { return files_.fast_path().RuntimeRanges(); });
   if (!calls_) {
     calls_ =
         std::make_shared<CallListener>(places_.loop, body_->listener().get());

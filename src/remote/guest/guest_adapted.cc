@@ -62,10 +62,10 @@ std::optional<CallArgs> Guest::Adapt(const Registers& registers) const {
     // The kernel copies the deadline before the next stop, so the scratch page
     // can be reused afterwards.
     const Nanos limit = std::max(Nanos(0), *until - shift_.monotonic);
-    if (!WriteObject(body_->living(), body_->own_space(), TimespecOf(limit))) {
+    if (!WriteObject(body_->living(), body_->scratch_page(), TimespecOf(limit))) {
       return std::nullopt;
     }
-    args[3] = Raw(body_->own_space());
+    args[3] = Raw(body_->scratch_page());
   }
   return args;
 }

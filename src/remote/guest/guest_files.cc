@@ -91,12 +91,12 @@ Status Guest::StopFileCalls(GuestTask& task) {
   std::vector<std::byte> placed(sizeof program + code.size());
   program.len = static_cast<unsigned short>(filter.size());
   program.filter =
-      reinterpret_cast<sock_filter*>(Raw(body_->own_space()) + sizeof program);
+      reinterpret_cast<sock_filter*>(Raw(body_->scratch_page()) + sizeof program);
   std::memcpy(placed.data(), &program, sizeof program);
   std::memcpy(placed.data() + sizeof program, code.data(), code.size());
   auto made = body_->Inject(task.thread.tracee(), SYS_seccomp,
                             {SECCOMP_SET_MODE_FILTER, SECCOMP_FILTER_FLAG_TSYNC,
-                             Raw(body_->own_space())},
+                             Raw(body_->scratch_page())},
                             placed);
   if (!made) {
     return std::unexpected(made.error());

@@ -24,7 +24,7 @@ void Guest::OnMapped(std::uint64_t address, const MappedFile& file) {
   if (const auto learned = body_->LearnFile(address, file.id); !learned) {
     spdlog::error("guest: {}", learned.error().message);
   }
-  if (const auto hidden = body_->HideCpuFrom(address); !hidden) {
+  if (const auto hidden = body_->PatchCpuidAt(address); !hidden) {
     Recall(hidden.error().message);
   }
   if (places_.files.IsStale(file)) {

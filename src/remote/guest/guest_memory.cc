@@ -145,7 +145,7 @@ bool Guest::OnRemoteAccess(GuestTask& task) {
   if (use.bytes == Bytes::kNotShared) {
     return false;
   }
-  (void)ForgivesFault(*body_, tracee, task.signals);
+  (void)SuppressFault(*body_, tracee, task.signals);
   RemoteAccess remote_access{StateOf(*before)};
   const std::size_t size =
       ProcessMemory(task.here())

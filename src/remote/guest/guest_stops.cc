@@ -132,9 +132,9 @@ void Guest::OnSignalStop(GuestTask& task, int signal) {
   const Tracee& tracee = task.thread.tracee();
   const bool was_at_fast_path = files_.fast_path().Leave(tracee);
   NoteStop(task);
-  if ((was_at_fast_path && ForgivesFault(*body_, tracee, task.signals)) ||
+  if ((was_at_fast_path && SuppressFault(*body_, tracee, task.signals)) ||
       (signal == SIGSEGV &&
-       AnswersCpuid(*body_, tracee, followed_.home_cpu, task.signals))) {
+       EmulateCpuid(*body_, tracee, followed_.home_cpu, task.signals))) {
     task.thread.GoOn();
   } else if (signal == SIGILL &&
              MayRunAtHome(*body_, tracee, followed_.home_cpu, task.signals)) {

@@ -84,7 +84,7 @@ std::int64_t OwnFiles::Write(const OwnFileRequest& asked,
 std::size_t OwnFiles::Reachable(std::int64_t position, std::size_t size) const {
   auto start = static_cast<std::uint64_t>(position);
   const auto& kernel = parts_.body.vdso().areas();
-  for (const auto& run : parts_.body.NotOfProgram()) {
+  for (const auto& run : parts_.body.RuntimeRanges()) {
     bool code = std::any_of(kernel.begin(), kernel.end(), [&run](auto& area) {
       return area.vma.start == run.address &&
              area.source == ImageArea::Source::kVdso;
@@ -101,7 +101,7 @@ std::int64_t OwnFiles::ReadPages(std::int64_t position,
                                  std::span<std::byte> out) const {
   constexpr std::uint64_t kFrame = (std::uint64_t{1} << 55) - 1;
   std::int64_t n = ReadAt(PathOf("pagemap"), position, out);
-  auto others = parts_.body.NotOfProgram();
+  auto others = parts_.body.RuntimeRanges();
   std::uint64_t page =
       static_cast<std::uint64_t>(position) / sizeof(std::uint64_t) * kPageSize;
   auto got = out.first(static_cast<std::size_t>(std::max<std::int64_t>(n, 0)));
@@ -202,7 +202,7 @@ Result<std::string> OwnFiles::MakeNumbers(const OwnFileRequest& asked,
 
 std::vector<ShownArea> OwnFiles::Shown(const std::vector<Vma>& vmas) const {
   std::vector<ShownArea> areas;
-  auto others = parts_.body.NotOfProgram();
+  auto others = parts_.body.RuntimeRanges();
   for (const auto& vma : vmas) {
     for (auto& part : PartsOutside(vma, others)) {
       NameAsAtHome(part);

@@ -60,7 +60,7 @@ void SharedSandbox::End(Body body) {
 bool SharedSandbox::Free(const std::vector<HomePid>& numbers) const {
   return std::ranges::none_of(ending_, [&](const Body& body) {
     return std::ranges::any_of(
-        numbers, [&](HomePid number) { return body.HasNumber(number); });
+        numbers, [&](HomePid number) { return body.HasTid(number); });
   });
 }
 
@@ -91,7 +91,7 @@ void SharedSandbox::Poll() {
     }
     // Release the listener if no process uses the filter any more.
     if (sandbox_) {
-      sandbox_->LetGo(body->OnlyHeldForIt());
+      sandbox_->LetGo(body->ExclusiveListener());
     }
     body = ending_.erase(body);
   }

@@ -1,4 +1,4 @@
-#include "remote/body/carried_vdso.h"
+#include "remote/body/vdso_proxy.h"
 
 #include <sys/mman.h>
 #include <sys/syscall.h>
@@ -85,7 +85,7 @@ Result<std::uint64_t> SpanOf(const std::vector<ImageArea>& areas) {
 
 }  // namespace
 
-Result<CarriedVdso> CarriedVdso::Place(CallRunner& runner, HostPid pid,
+Result<VdsoProxy> VdsoProxy::Place(CallRunner& runner, HostPid pid,
                                        const std::vector<Vma>& now,
                                        const ProcessImage& image,
                                        const MemoryRun& own,
@@ -97,7 +97,7 @@ Result<CarriedVdso> CarriedVdso::Place(CallRunner& runner, HostPid pid,
   if (vdso == nullptr || vdso->size() != image.vdso.size()) {
     return Fail(ErrorCode::kProtocol, "image: no vdso");
   }
-  CarriedVdso carried;
+  VdsoProxy carried;
   for (const auto& area : image.areas) {
     if (OfKernel(area.vma)) {
       carried.areas_.push_back(area);
@@ -128,7 +128,7 @@ Result<CarriedVdso> CarriedVdso::Place(CallRunner& runner, HostPid pid,
 }
 
 // Never writable: code is written through /proc/PID/mem.
-Status CarriedVdso::MakeBlock(CallRunner& runner,
+Status VdsoProxy::MakeBlock(CallRunner& runner,
                               const std::vector<Vma>& kernel) {
   CallBatch batch(runner);
   for (const auto& vma : kernel) {
@@ -151,7 +151,7 @@ Status CarriedVdso::MakeBlock(CallRunner& runner,
   return batch.Flush();
 }
 
-Status CarriedVdso::Leave(const Tracee& tracee) const {
+Status VdsoProxy::Leave(const Tracee& tracee) const {
   SSI_ASSIGN(auto registers, tracee.GetRegisters());
   if (InDetour(registers.ip())) {
     return LeaveBlock(tracee, registers);
@@ -160,7 +160,7 @@ Status CarriedVdso::Leave(const Tracee& tracee) const {
                                       : Status();
 }
 
-Status CarriedVdso::LeaveBlock(const Tracee& tracee,
+Status VdsoProxy::LeaveBlock(const Tracee& tracee,
                                Registers registers) const {
   if (registers.InCall()) {
     // The thread stopped at the exit of a syscall that completed or must
@@ -194,7 +194,7 @@ Status CarriedVdso::LeaveBlock(const Tracee& tracee,
 // Relocates pointers into the spare: in registers, and return addresses on the
 // stack. None of them can be program data, since the program never learns an
 // address in the spare.
-Status CarriedVdso::LeaveSpare(const Tracee& tracee,
+Status VdsoProxy::LeaveSpare(const Tracee& tracee,
                                Registers registers) const {
   registers.ForEachAddress([this](unsigned long long& value) {
     value -= InSpare(value) ? ToSpare() : 0;
@@ -221,7 +221,7 @@ Status CarriedVdso::LeaveSpare(const Tracee& tracee,
   return tracee.SetRegisters(registers);
 }
 
-Status CarriedVdso::Enter(const Tracee& tracee) const {
+Status VdsoProxy::Enter(const Tracee& tracee) const {
   SSI_ASSIGN(auto registers, tracee.GetRegisters());
   if (!detours_.IsInsideJump(registers.ip())) {
     return {};
@@ -230,7 +230,7 @@ Status CarriedVdso::Enter(const Tracee& tracee) const {
   return tracee.SetRegisters(registers);
 }
 
-bool CarriedVdso::IsMidFunction(RemoteAddr ip) const {
+bool VdsoProxy::IsMidFunction(RemoteAddr ip) const {
   return std::ranges::any_of(areas_,
                              [ip](const ImageArea& area) {
                                return Raw(ip) - area.vma.start <
@@ -241,7 +241,7 @@ bool CarriedVdso::IsMidFunction(RemoteAddr ip) const {
          });
 }
 
-std::vector<MemoryRun> CarriedVdso::NotOfProgram() const {
+std::vector<MemoryRun> VdsoProxy::RuntimeRanges() const {
   std::vector<MemoryRun> runs = {block_, spare_};
   for (const auto& area : areas_) {
     runs.push_back({area.vma.start, area.vma.size()});
@@ -250,7 +250,7 @@ std::vector<MemoryRun> CarriedVdso::NotOfProgram() const {
 }
 
 // Scans the stack for a signal frame's consecutive RIP, EFLAGS and CS.
-Result<bool> CarriedVdso::IsAwaited(const Tracee& tracee,
+Result<bool> VdsoProxy::HasSignalFrameInBlock(const Tracee& tracee,
                                     const std::vector<Vma>& vmas) const {
   SSI_ASSIGN(auto registers, tracee.GetRegisters());
   constexpr std::uint64_t kDeep = 64 << 10;

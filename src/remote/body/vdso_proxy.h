@@ -1,8 +1,8 @@
 // vdso(7) proxy for a guest. Keeps a copy of home's vdso at the address that
 // the program knows, and patches its entry points to jump through trampolines
 // into this node's vdso. Body sets it up during the restore.
-#ifndef SSI_REMOTE_BODY_CARRIED_VDSO_H_
-#define SSI_REMOTE_BODY_CARRIED_VDSO_H_
+#ifndef SSI_REMOTE_BODY_VDSO_PROXY_H_
+#define SSI_REMOTE_BODY_VDSO_PROXY_H_
 
 #include <span>
 #include <vector>
@@ -33,10 +33,10 @@ namespace ssi {
 // Threads:    tracer thread only.
 // Invariants: after Place() the process has no other vdso or vvar pages. The
 //             program can unmap or modify any of them, but harms only itself.
-class CarriedVdso {
+class VdsoProxy {
  public:
   // `own` is the range of the other runtime pages, which must be avoided.
-  static Result<CarriedVdso> Place(CallRunner& runner, HostPid pid,
+  static Result<VdsoProxy> Place(CallRunner& runner, HostPid pid,
                                    const std::vector<Vma>& now,
                                    const ProcessImage& image,
                                    const MemoryRun& own,
@@ -56,7 +56,7 @@ class CarriedVdso {
   [[nodiscard]] bool IsMidFunction(RemoteAddr ip) const;
 
   // Returns the memory ranges that this class has mapped.
-  [[nodiscard]] std::vector<MemoryRun> NotOfProgram() const;
+  [[nodiscard]] std::vector<MemoryRun> RuntimeRanges() const;
   // This node's vdso and vvar pages.
   [[nodiscard]] MemoryRun local() const {
     return {block_.address + kPageSize, block_.size - kPageSize};
@@ -67,11 +67,11 @@ class CarriedVdso {
   // Returns whether a signal frame of the stopped thread returns into the
   // block. Only the handler of a fault in the local vdso does. `vmas` are the
   // process's mappings.
-  [[nodiscard]] Result<bool> IsAwaited(const Tracee& tracee,
+  [[nodiscard]] Result<bool> HasSignalFrameInBlock(const Tracee& tracee,
                                        const std::vector<Vma>& vmas) const;
 
  private:
-  CarriedVdso() = default;
+  VdsoProxy() = default;
   Status MakeBlock(CallRunner& runner, const std::vector<Vma>& kernel);
   Status LeaveBlock(const Tracee& tracee, Registers registers) const;
   Status LeaveSpare(const Tracee& tracee, Registers registers) const;
@@ -97,4 +97,4 @@ class CarriedVdso {
 
 }  // namespace ssi
 
-#endif  // SSI_REMOTE_BODY_CARRIED_VDSO_H_
+#endif  // SSI_REMOTE_BODY_VDSO_PROXY_H_
