@@ -14,13 +14,13 @@ void AcceptedSignals::Add(const QueuedSignal& signal) {
   }
 }
 
-std::vector<int> AcceptedSignals::SetOut() {
+std::vector<int> AcceptedSignals::TakeCarriersToSend() {
   bool own = std::any_of(queued_.begin(), queued_.end(), [](const auto& entry) {
     return entry.first.of_thread;
   });
   std::vector<int> carriers;
   for (const auto& [queue, infos] : queued_) {
-    if (queue.of_thread == own && on_way_.emplace(queue.signal, queue).second) {
+    if (queue.of_thread == own && in_flight_.emplace(queue.signal, queue).second) {
       carriers.push_back(queue.signal);
     }
   }
@@ -28,12 +28,12 @@ std::vector<int> AcceptedSignals::SetOut() {
 }
 
 std::optional<siginfo_t> AcceptedSignals::Arrive(int signal) {
-  auto carried = on_way_.find(signal);
-  if (carried == on_way_.end()) {
+  auto carried = in_flight_.find(signal);
+  if (carried == in_flight_.end()) {
     return std::nullopt;
   }
   auto queue = queued_.find(carried->second);
-  on_way_.erase(carried);
+  in_flight_.erase(carried);
   siginfo_t info = queue->second.front();
   queue->second.pop_front();
   if (queue->second.empty()) {
@@ -43,10 +43,10 @@ std::optional<siginfo_t> AcceptedSignals::Arrive(int signal) {
 }
 
 void AcceptedSignals::Ignore(int signal) {
-  auto carried = on_way_.find(signal);
+  auto carried = in_flight_.find(signal);
   for (bool of_thread : {true, false}) {
     Queue queue{signal, of_thread};
-    if (carried == on_way_.end() || carried->second != queue) {
+    if (carried == in_flight_.end() || carried->second != queue) {
       queued_.erase(queue);
     } else {
       queued_.at(queue).resize(1);
@@ -58,10 +58,10 @@ void AcceptedSignals::Lose(int signal) {
   (void)Arrive(signal);
 }
 
-std::vector<int> AcceptedSignals::OnWay() const {
+std::vector<int> AcceptedSignals::InFlight() const {
   std::vector<int> signals;
-  signals.reserve(on_way_.size());
-  for (const auto& [signal, queue] : on_way_) {
+  signals.reserve(in_flight_.size());
+  for (const auto& [signal, queue] : in_flight_) {
     signals.push_back(signal);
   }
   return signals;

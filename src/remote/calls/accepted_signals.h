@@ -25,7 +25,7 @@ class AcceptedSignals {
   // As in the kernel, a standard signal that is already queued is dropped.
   void Add(const QueuedSignal& signal);
   // Returns the carriers to send now, and marks them as in flight.
-  std::vector<int> SetOut();
+  std::vector<int> TakeCarriersToSend();
   // Returns the siginfo for a delivered carrier, or nullopt if none was sent.
   std::optional<siginfo_t> Arrive(int signal);
   // Drops the queued instances of a signal that is now ignored. The carrier in
@@ -34,10 +34,10 @@ class AcceptedSignals {
   // Drops the signal whose carrier the kernel has discarded.
   void Lose(int signal);
 
-  [[nodiscard]] bool OnWay(int signal) const {
-    return on_way_.contains(signal);
+  [[nodiscard]] bool InFlight(int signal) const {
+    return in_flight_.contains(signal);
   }
-  [[nodiscard]] std::vector<int> OnWay() const;
+  [[nodiscard]] std::vector<int> InFlight() const;
   // Returns all signals in delivery order.
   [[nodiscard]] std::vector<QueuedSignal> All() const;
 
@@ -50,7 +50,7 @@ class AcceptedSignals {
   };
 
   std::map<Queue, std::deque<siginfo_t>> queued_;
-  std::map<int, Queue> on_way_;  // by signal number
+  std::map<int, Queue> in_flight_;  // by signal number
 };
 
 }  // namespace ssi

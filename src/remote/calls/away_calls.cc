@@ -36,7 +36,7 @@ bool IsSame(const KernelSigaction& before, const KernelSigaction& after) {
 
 // Returns whether the limit applies on the node that holds the memory. The
 // other limits matter only at home.
-bool AppliesWhereItComputes(std::uint64_t resource) {
+bool IsMemoryLimit(std::uint64_t resource) {
   return resource == RLIMIT_AS || resource == RLIMIT_DATA ||
          resource == RLIMIT_STACK || resource == RLIMIT_MEMLOCK;
 }
@@ -124,7 +124,7 @@ void AwayCalls::Count(const Notification& call, Made made) {
 
 bool AwayCalls::Ask(int number, const CallArgs& args, Finish finish) {
   Before before;
-  before.is_sequel = number == SYS_lseek;  // file position after a transfer
+  before.is_follow_up = number == SYS_lseek;  // file position after a transfer
   return parts_.forwarder.Forward(*supervisor::FindCall(number), args,
                                   std::move(finish), {}, before);
 }
@@ -356,7 +356,7 @@ void AwayCalls::ApplyLimits(const Notification& call) {
     return;
   }
   parts_.followed.limits[resource] = {limit->rlim_cur, limit->rlim_max};
-  if (AppliesWhereItComputes(resource)) {
+  if (IsMemoryLimit(resource)) {
     (void)::prlimit(Raw(parts_.guest), static_cast<__rlimit_resource>(resource),
                     &*limit, nullptr);
   }

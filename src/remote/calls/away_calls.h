@@ -98,14 +98,14 @@ class AwayCalls final : private FileCaller {
   std::optional<PendingCall> PendingOf(const Registers& registers);
   // Returns the progress of a partially completed write and updates `registers`
   // to match. Call at a freeze.
-  std::optional<PendingCall> CutOf(Registers& registers);
+  std::optional<PendingCall> PartialTransferOf(Registers& registers);
   // Call in a ptrace stop, before resuming. Completes a wait that has timed
   // out.
   void OnThreadStopped();
   // Sets the syscall that was interrupted on the previous node.
   void SetPending(std::optional<PendingCall> pending) { pending_ = pending; }
   // Sets the partial write from the previous node that is about to be reissued.
-  void SetRest(const PendingCall& rest) { rest_ = rest; }
+  void SetPartialTransfer(const PendingCall& rest) { rest_ = rest; }
   // Call in a signal-delivery stop. A partial write returns its short count
   // instead of continuing, as it would natively.
   void BeforeSignal();
@@ -138,9 +138,9 @@ class AwayCalls final : private FileCaller {
   void Both(const Notification& call, const supervisor::Decision& decision);
   void Home(const Notification& call, const supervisor::Decision& decision);
   bool OnRealtime(const Notification& call);
-  [[nodiscard]] std::int64_t PlayRealtime(const Notification& call) const;
+  [[nodiscard]] std::int64_t SimulateRealtime(const Notification& call) const;
   void WaitByHomeClock(const Notification& call);
-  void RestoreLimit();
+  void RestoreDeadline();
   bool AnsweredHere(const Notification& call,
                     const supervisor::Decision& decision);
 
@@ -152,9 +152,9 @@ class AwayCalls final : private FileCaller {
   // ---- away_plain.cc ----
   bool OnPlain(const Notification& call);
   bool SleepUntil(const Notification& call);
-  [[nodiscard]] std::optional<CallArgs> Renumbered(
+  [[nodiscard]] std::optional<CallArgs> TranslatePidArgs(
       const Notification& call) const;
-  void MakeRenumbered();
+  void InjectTranslated();
 
   // ---- FileCaller ----
   void Answer(std::int64_t result) override;
@@ -180,8 +180,8 @@ class AwayCalls final : private FileCaller {
   void Restart(const Notification& call);
   std::optional<PendingCall> TakePending(const CallArgs& args);
   // Requests a return home for an interrupted wait that only home can resume.
-  void GoOnAtHome(const PendingCall& pending);
-  bool FinishRest(Registers& registers) const;
+  void ResumeAtHome(const PendingCall& pending);
+  bool FinishPartialTransfer(Registers& registers) const;
 
   void CpuClock(const Notification& call, const supervisor::Decision& decision);
   void AddPeakRss(int number, std::span<std::byte> bytes) const;
@@ -212,11 +212,11 @@ class AwayCalls final : private FileCaller {
   std::uint64_t missed_ = 0;  // missed pages at the start of this syscall
   // The program's original futex deadline (home's clock), while it is
   // overwritten with the local equivalent.
-  struct ChangedLimit {
+  struct SavedDeadline {
     RemoteAddr at{};
     timespec before{};
   };
-  std::optional<ChangedLimit> changed_limit_;
+  std::optional<SavedDeadline> saved_deadline_;
   std::optional<Notification> to_renumber_;  // for the next stop
   bool time_is_up_ = false;
   bool uses_shared_memory_ = false;

@@ -56,7 +56,7 @@ bool AwayCalls::SendOnMemory(const Notification& call) {
 // Then the thread sleeps for the difference, and makes the call again.
 void AwayCalls::OnFutexTimeout(const Notification& call) {
   const auto deadline =
-      ReadTimeLimit(parts_.thread_id, RemoteAddr{call.args[3]});
+      ReadTimeout(parts_.thread_id, RemoteAddr{call.args[3]});
   Nanos left{};
   if (deadline && (call.args[1] & FUTEX_CLOCK_REALTIME) == 0) {
     left = parts_.forwarder.Until(*deadline);

@@ -27,7 +27,7 @@ Nanos ShownBy(clockid_t clock, const ClockOffsets& ahead) {
 }  // namespace
 
 bool AwayCalls::OnPlain(const Notification& call) {
-  if (Renumbered(call)) {
+  if (TranslatePidArgs(call)) {
     current_ = &counts_[{CallClass::kAdapted, call.number}];
     *current_ += {1, 1};
     if (call.number == SYS_clock_nanosleep) {
@@ -75,7 +75,7 @@ bool AwayCalls::OnPlain(const Notification& call) {
 
 // Returns translated arguments for a local syscall that refers to the process
 // or one of its threads by home id, which means another process to this kernel.
-std::optional<CallArgs> AwayCalls::Renumbered(const Notification& call) const {
+std::optional<CallArgs> AwayCalls::TranslatePidArgs(const Notification& call) const {
   CallArgs args = call.args;
   if (call.number == SYS_clock_getres || call.number == SYS_clock_nanosleep) {
     const auto clock = CpuClockOf(static_cast<clockid_t>(args[0]));
@@ -97,9 +97,9 @@ std::optional<CallArgs> AwayCalls::Renumbered(const Notification& call) const {
 }
 
 // Injects the translated syscall. On failure, the original one restarts.
-void AwayCalls::MakeRenumbered() {
+void AwayCalls::InjectTranslated() {
   const auto call = std::exchange(to_renumber_, std::nullopt);
-  const auto args = call ? Renumbered(*call) : std::nullopt;
+  const auto args = call ? TranslatePidArgs(*call) : std::nullopt;
   if (!args) {
     return;
   }
@@ -122,7 +122,7 @@ bool AwayCalls::SleepUntil(const Notification& call) {
       (clock != CLOCK_MONOTONIC && clock != CLOCK_BOOTTIME)) {
     return false;
   }
-  auto until = ReadTimeLimit(parts_.thread_id, RemoteAddr{call.args[2]});
+  auto until = ReadTimeout(parts_.thread_id, RemoteAddr{call.args[2]});
   if (!until) {
     return false;  // the kernel refuses it
   }

@@ -52,7 +52,7 @@ bool AwayCalls::OnRealtime(const Notification& call) {
     Sleep(call);
   } else {
     ++current_->answered_here;
-    Answer(PlayRealtime(call));
+    Answer(SimulateRealtime(call));
   }
   return true;
 }
@@ -65,8 +65,8 @@ bool AwayCalls::OnRealtime(const Notification& call) {
 void AwayCalls::WaitByHomeClock(const Notification& call) {
   RemoteAddr at{call.args[3]};
   auto limit = ReadObject<timespec>(parts_.thread_id, at);
-  constexpr std::int64_t kMostSeconds = std::int64_t{1} << 33;
-  if (!limit || limit->tv_sec < 0 || limit->tv_sec > kMostSeconds ||
+  constexpr std::int64_t kMaxSeconds = std::int64_t{1} << 33;
+  if (!limit || limit->tv_sec < 0 || limit->tv_sec > kMaxSeconds ||
       !parts_.realtime.of_home || parts_.thread.Torn()) {
     ByKernel();
     return;
@@ -89,7 +89,7 @@ void AwayCalls::WaitByHomeClock(const Notification& call) {
       return;
     }
     if (result == 0) {
-      changed_limit_ = {at, before};
+      saved_deadline_ = {at, before};
       parts_.thread.RequestStop();
     }
     parts_.thread.AnswerByKernel();
@@ -100,13 +100,13 @@ void AwayCalls::WaitByHomeClock(const Notification& call) {
                                  to_local);
 }
 
-void AwayCalls::RestoreLimit() {
-  if (auto changed = std::exchange(changed_limit_, std::nullopt)) {
+void AwayCalls::RestoreDeadline() {
+  if (auto changed = std::exchange(saved_deadline_, std::nullopt)) {
     (void)WriteObject(parts_.thread_id, changed->at, changed->before);
   }
 }
 
-std::int64_t AwayCalls::PlayRealtime(const Notification& call) const {
+std::int64_t AwayCalls::SimulateRealtime(const Notification& call) const {
   Nanos now = parts_.clock.Real() + parts_.realtime.ahead;
   constexpr std::int64_t kSecond = 1'000'000'000;
   std::int64_t seconds = now.count() / kSecond;

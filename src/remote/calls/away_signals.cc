@@ -139,18 +139,18 @@ void AwaySignals::SendToThread(const QueuedSignal& signal) {
 }
 
 void AwaySignals::SendNext() {
-  for (int signal : accepted_.SetOut()) {
+  for (int signal : accepted_.TakeCarriersToSend()) {
     thread_.Send(signal);
   }
 }
 
 bool AwaySignals::OnIgnored(int signal) {
   accepted_.Ignore(signal);
-  return accepted_.OnWay(signal);
+  return accepted_.InFlight(signal);
 }
 
 void AwaySignals::DropLost() {
-  auto on_way = accepted_.OnWay();
+  auto on_way = accepted_.InFlight();
   if (on_way.empty()) {
     return;
   }
@@ -166,14 +166,14 @@ void AwaySignals::DropLost() {
     }
   }
   if (lost) {
-    TellMask();
+    ReportMask();
     SendNext();
   }
 }
 
 // In a carrier's delivery stop, substitutes the original siginfo and sends the
 // next carrier. Returns false if the signal did not come from home.
-bool AwaySignals::Unload(int signal) {
+bool AwaySignals::RestoreSiginfo(int signal) {
   auto carrier = thread_.Info();
   if (!carrier || carrier->si_code != SI_TKILL) {
     return false;  // dying, a real fault, or sent on this node
@@ -188,7 +188,7 @@ bool AwaySignals::Unload(int signal) {
 
 // Some batch systems send these signals to all processes of a batch job before
 // killing it. They are meant for the node's ssid, which sends the guests home.
-bool AwaySignals::IsWarning(int signal) const {
+bool AwaySignals::IsBatchWarning(int signal) const {
   if (signal != SIGUSR1 && signal != SIGUSR2 && signal != SIGTERM &&
       signal != SIGCONT) {
     return false;
@@ -217,7 +217,7 @@ std::uint64_t AwaySignals::MaskWhenDelivered() const {
   return mask;
 }
 
-void AwaySignals::TellMask() {
+void AwaySignals::ReportMask() {
   Change mask;
   mask.kind = Change::Kind::kMask;
   mask.mask = MaskWhenDelivered();
@@ -228,7 +228,7 @@ void AwaySignals::EnterHandler(int signal, std::uint64_t under) {
   KernelSigaction before =
       signals_.process.actions()[static_cast<std::size_t>(signal - 1)];
   signals_.mask = signals_.process.EnterHandler(signal, under);
-  TellMask();
+  ReportMask();
   const KernelSigaction& after =
       signals_.process.actions()[static_cast<std::size_t>(signal - 1)];
   if (after != before) {  // SA_RESETHAND
@@ -256,9 +256,9 @@ bool AwaySignals::OnDeliveryStop(int signal) {
     JudgeWaiting();
     return true;
   }
-  bool of_home = Unload(signal);
+  bool of_home = RestoreSiginfo(signal);
   DropLost();
-  const bool of_node = !of_home && IsWarning(signal);
+  const bool of_node = !of_home && IsBatchWarning(signal);
   if (!of_node && signals_.process.HasHandler(signal)) {
     DeliverToHandler(signal);
   } else if (of_node || signals_.process.Ignored(signal)) {
@@ -306,7 +306,7 @@ void AwaySignals::DeliverToHandler(int signal) {
 }
 
 void AwaySignals::DropIgnored() {
-  TellMask();
+  ReportMask();
   if (temporary_ && temporary_->step == Temporary::Step::kWaitDelivery) {
     GoToDelivery();  // other signals that the temporary mask admits
   }

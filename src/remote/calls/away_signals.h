@@ -90,7 +90,7 @@ class AwaySignals {
   // Returns accepted but undelivered signals, which migrate with the thread.
   [[nodiscard]] std::vector<QueuedSignal> Undelivered() const;
   // Queues the undelivered signals from the previous node.
-  void TakeUp(const std::vector<QueuedSignal>& undelivered) {
+  void RestoreUndelivered(const std::vector<QueuedSignal>& undelivered) {
     for (const auto& signal : undelivered) {
       SendToThread(signal);
     }
@@ -110,11 +110,11 @@ class AwaySignals {
   void Refuse(const Offer& offer, std::uint64_t mask);
   void SendToThread(const QueuedSignal& signal);
   void SendNext();
-  bool Unload(int signal);
-  [[nodiscard]] bool IsWarning(int signal) const;
+  bool RestoreSiginfo(int signal);
+  [[nodiscard]] bool IsBatchWarning(int signal) const;
   void BeforeHandler();
   void EnterHandler(int signal, std::uint64_t under);
-  void TellMask();
+  void ReportMask();
   void DeliverToHandler(int signal);
   void DropIgnored();
   bool KeepForHome();

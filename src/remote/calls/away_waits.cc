@@ -48,8 +48,8 @@ void AwayCalls::Sleep(const Notification& call) {
 
 // The timeout has no effect if the thread has been woken meanwhile.
 void AwayCalls::OnThreadStopped() {
-  RestoreLimit();
-  MakeRenumbered();
+  RestoreDeadline();
+  InjectTranslated();
   if (!std::exchange(time_is_up_, false) || !began_) {
     return;
   }
@@ -101,11 +101,11 @@ void AwayCalls::Restart(const Notification& call) {
     parts_.sleeper.GoOn(*pending, finish);
   } else if (!away || !parts_.forwarder.Forward(*row, pending->args, finish, {},
                                                 {.left = pending->left})) {
-    GoOnAtHome(*pending);
+    ResumeAtHome(*pending);
   }
 }
 
-void AwayCalls::GoOnAtHome(const PendingCall& pending) {
+void AwayCalls::ResumeAtHome(const PendingCall& pending) {
   pending_ = pending;
   Notification call;
   call.number = static_cast<int>(pending.number);
@@ -128,8 +128,8 @@ std::optional<PendingCall> AwayCalls::PendingOf(const Registers& registers) {
   return std::nullopt;
 }
 
-std::optional<PendingCall> AwayCalls::CutOf(Registers& registers) {
-  if (rest_ && FinishRest(registers)) {
+std::optional<PendingCall> AwayCalls::PartialTransferOf(Registers& registers) {
+  if (rest_ && FinishPartialTransfer(registers)) {
     return rest_;
   }
   const auto& cut = parts_.forwarder.cut();
@@ -140,7 +140,7 @@ std::optional<PendingCall> AwayCalls::CutOf(Registers& registers) {
 
 // Completes a partial write with its short count, if it has not been reissued
 // yet or the reissued syscall was interrupted.
-bool AwayCalls::FinishRest(Registers& registers) const {
+bool AwayCalls::FinishPartialTransfer(Registers& registers) const {
   if (registers.args() != rest_->args) {
     return false;
   }
@@ -161,13 +161,13 @@ bool AwayCalls::FinishRest(Registers& registers) const {
 }
 
 void AwayCalls::BeforeSignal() {
-  RestoreLimit();
+  RestoreDeadline();
   if (!rest_) {
     return;
   }
   const Tracee& tracee = parts_.thread.tracee();
   auto registers = tracee.GetRegisters();
-  if (registers && FinishRest(*registers)) {
+  if (registers && FinishPartialTransfer(*registers)) {
     (void)tracee.SetRegisters(*registers);
     rest_.reset();
   }

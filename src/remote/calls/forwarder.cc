@@ -67,7 +67,7 @@ bool Forwarder::Forward(const supervisor::CallRow& row, const CallArgs& args,
   adjust_ = std::move(adjust);
   limit_ = by_socket ? before.left : supervisor::TimeLeft(request_);
   started_ = clock_.Boot();
-  of_file_ = before.is_sequel;
+  of_file_ = before.is_follow_up;
   if (by_socket) {
     // The socket at home would apply its full timeout again.
     time_limit_.Start(*before.left, [this] {
@@ -122,7 +122,7 @@ void Forwarder::ForwardRemoteAccess(
     std::function<void(const std::optional<RemoteAccess::State>&)> then) {
   SSI_CHECK(!finish_, "a touch while a call is under way");
   finish_ = [this, then = std::move(then)](std::int64_t) {
-    then(touched_);
+    then(access_result_);
   };
   kind_ = Kind::kRemoteAccess;
   Ask(proto::session::kRemoteAccess, 0, {std::as_bytes(std::span(&remote_access, 1))});
@@ -144,7 +144,7 @@ Status Forwarder::OnReply(std::uint64_t id,
   SSI_ASSIGN(auto reply, supervisor::DecodeReply(payload));
   bool further = kind_ == Kind::kUndo || kind_ == Kind::kMove;
   if (further && IsRestart(reply.head.result)) {
-    SendFurther();  // cancelled before it was executed
+    SendFollowUp();  // cancelled before it was executed
     return {};
   }
   switch (kind_) {
@@ -156,9 +156,9 @@ Status Forwarder::OnReply(std::uint64_t id,
       End(reply.head.result);
       return {};
     case Kind::kRemoteAccess:
-      touched_.reset();
-      if (reply.data.size() == sizeof *touched_) {
-        std::memcpy(&touched_.emplace(), reply.data.data(), reply.data.size());
+      access_result_.reset();
+      if (reply.data.size() == sizeof *access_result_) {
+        std::memcpy(&access_result_.emplace(), reply.data.data(), reply.data.size());
       }
       End(0);
       return {};
@@ -212,7 +212,7 @@ Status Forwarder::TakeCallReply(const ReplyView& given) {
     Undo(result.undo, result.value);
     return {};
   }
-  NoteCut(of_file);
+  RecordPartialTransfer(of_file);
   if (given.head.time_limit > 0 && !limit_) {
     limit_ = std::chrono::milliseconds(given.head.time_limit);
   }
@@ -261,7 +261,7 @@ Status Forwarder::MakeHere(const ReplyView& allowed) {
   if (asked.moves == 0 || made_.head.result <= 0) {
     return TakeCallReply(made_);
   }
-  BeginFurther(Kind::kMove, "lseek",
+  BeginFollowUp(Kind::kMove, "lseek",
                {request_.args[0],
                 static_cast<std::uint64_t>(asked.position + made_.head.result),
                 SEEK_SET});
@@ -270,7 +270,7 @@ Status Forwarder::MakeHere(const ReplyView& allowed) {
 
 // Records a partial transfer for resumption, since natively only a signal would
 // cut it short.
-void Forwarder::NoteCut(bool of_file) {
+void Forwarder::RecordPartialTransfer(bool of_file) {
   int number = request_.row->nr;
   const auto& pieces = request_.pieces;
   bool goes_on = receives_all_ || (supervisor::SendsAll(number) && !of_file);
@@ -378,20 +378,20 @@ void Forwarder::Undo(const UndoHint& undo, std::int64_t result) {
 void Forwarder::SendUndo(const char* name, const CallArgs& args,
                          std::int64_t result) {
   undo_result_ = result;
-  BeginFurther(Kind::kUndo, name, args);
+  BeginFollowUp(Kind::kUndo, name, args);
 }
 
 // Sends a follow-up syscall that completes the program's own.
-void Forwarder::BeginFurther(Kind kind, const char* name,
+void Forwarder::BeginFollowUp(Kind kind, const char* name,
                              const CallArgs& args) {
-  supervisor::MarshalIn(*supervisor::FindCall(name), args, *memory_, further_);
+  supervisor::MarshalIn(*supervisor::FindCall(name), args, *memory_, follow_up_);
   kind_ = kind;
-  SendFurther();
+  SendFollowUp();
 }
 
-void Forwarder::SendFurther() {
+void Forwarder::SendFollowUp() {
   Ask(proto::session::kCall, proto::session::kFollowing,
-      {further_.head.Wire(), further_.data.bytes()});
+      {follow_up_.head.Wire(), follow_up_.data.bytes()});
 }
 
 }  // namespace ssi

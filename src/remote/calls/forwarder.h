@@ -28,7 +28,7 @@ struct Before {
   std::uint64_t done = 0;     // bytes already transferred
   // The syscall completes one that home has executed, so neither a signal nor a
   // migration may cancel it.
-  bool is_sequel = false;
+  bool is_follow_up = false;
 };
 
 // Owner:      GuestTask. One syscall at a time, since the thread blocks in it.
@@ -132,11 +132,11 @@ class Forwarder {
   Status TakeRestartReply(const supervisor::ReplyView& reply);
   void End(std::int64_t result);
   void NoteTimeLeft();
-  void NoteCut(bool of_file);
+  void RecordPartialTransfer(bool of_file);
   void Undo(const supervisor::UndoHint& undo, std::int64_t result);
   void SendUndo(const char* name, const CallArgs& args, std::int64_t result);
-  void BeginFurther(Kind kind, const char* name, const CallArgs& args);
-  void SendFurther();
+  void BeginFollowUp(Kind kind, const char* name, const CallArgs& args);
+  void SendFollowUp();
 
   Loop& loop_;
   HomePid tid_;
@@ -149,12 +149,12 @@ class Forwarder {
   Timer time_limit_;  // socket timeout of a syscall that began elsewhere
   bool time_is_up_ = false;
   supervisor::CallRequest request_;
-  supervisor::CallRequest further_;  // kUndo, kMove
+  supervisor::CallRequest follow_up_;  // kUndo, kMove
   std::vector<std::byte> adjusted_;
   Finish finish_;
   Adjust adjust_;
   Kind kind_ = Kind::kCall;
-  std::optional<RemoteAccess::State> touched_;  // kRemoteAccess
+  std::optional<RemoteAccess::State> access_result_;  // kRemoteAccess
   PendingCall restarting_;               // kRestart
   std::int64_t undo_result_ = 0;         // kUndo
   // The result of a local access to the guest's own /proc files, in the form of

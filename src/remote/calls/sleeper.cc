@@ -25,14 +25,14 @@ bool IsCommonClock(std::uint64_t clock) {
 
 }  // namespace
 
-std::optional<Nanos> ReadTimeLimit(HostPid thread, RemoteAddr at) {
+std::optional<Nanos> ReadTimeout(HostPid thread, RemoteAddr at) {
   auto value = ReadObject<timespec>(thread, at);
   if (!value || value->tv_sec < 0 || value->tv_nsec < 0 ||
       value->tv_nsec >= 1'000'000'000) {
     return std::nullopt;
   }
-  constexpr std::int64_t kMostSeconds = std::int64_t{1} << 32;  // 136 years
-  value->tv_sec = std::min<std::int64_t>(value->tv_sec, kMostSeconds);
+  constexpr std::int64_t kMaxSeconds = std::int64_t{1} << 32;  // 136 years
+  value->tv_sec = std::min<std::int64_t>(value->tv_sec, kMaxSeconds);
   return InNanos(*value);
 }
 
@@ -47,7 +47,7 @@ bool Sleeper::Begin(int number, const CallArgs& args, Finish finish) {
     // restarts absolute sleeps exactly.
     return false;
   }
-  auto time = ReadTimeLimit(guest_, RemoteAddr{simple ? args[0] : args[2]});
+  auto time = ReadTimeout(guest_, RemoteAddr{simple ? args[0] : args[2]});
   if (!time) {
     return false;
   }
@@ -78,7 +78,7 @@ void Sleeper::Interrupt(InterruptedBy by) {
   timer_.Stop();
   Nanos left = std::max(Nanos(0), end_ - clock_.Monotonic());
   auto done = std::exchange(finish_, nullptr);
-  if (!WriteRest(left) && by == InterruptedBy::kSignal) {
+  if (!WriteRemaining(left) && by == InterruptedBy::kSignal) {
     done(-EFAULT);
     return;
   }
@@ -87,7 +87,7 @@ void Sleeper::Interrupt(InterruptedBy by) {
   done(kRestartBlock);
 }
 
-bool Sleeper::WriteRest(Nanos left) {
+bool Sleeper::WriteRemaining(Nanos left) {
   RemoteAddr at{call_.number == SYS_nanosleep ? call_.args[1] : call_.args[3]};
   return Raw(at) == 0 || WriteObject(guest_, at, TimespecOf(left));
 }

@@ -16,7 +16,7 @@ namespace ssi {
 
 // Reads a timespec from a thread. Returns nullopt if the kernel would reject
 // it.
-std::optional<Nanos> ReadTimeLimit(HostPid thread, RemoteAddr at);
+std::optional<Nanos> ReadTimeout(HostPid thread, RemoteAddr at);
 
 // The thread waits in its seccomp notification, so the sleep can be interrupted
 // at any moment with the remaining time known exactly.
@@ -46,7 +46,7 @@ class Sleeper {
 
  private:
   void Start(Nanos left, Finish finish);
-  [[nodiscard]] bool WriteRest(Nanos left);
+  [[nodiscard]] bool WriteRemaining(Nanos left);
 
   Timer timer_;
   const Clock& clock_;

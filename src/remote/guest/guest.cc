@@ -211,11 +211,11 @@ void Guest::MakeParts() {
       auto& task = AddTask(thread.tid, Tracee(*body_->Find(thread.tid)),
                            thread.signal_mask);
       if (thread.pending && thread.pending->done > 0) {
-        task.calls.SetRest(*thread.pending);
+        task.calls.SetPartialTransfer(*thread.pending);
       } else {
         task.calls.SetPending(thread.pending);
       }
-      task.away_signals.TakeUp(thread.undelivered);
+      task.away_signals.RestoreUndelivered(thread.undelivered);
     }
   }
 }

@@ -56,7 +56,7 @@ std::optional<CallArgs> Guest::Adapt(const Registers& registers) const {
   }
   // The kernel will reject a timeout that cannot be read here.
   const auto until = registers.call_number() == SYS_futex
-                         ? ReadTimeLimit(body_->living(), RemoteAddr{args[3]})
+                         ? ReadTimeout(body_->living(), RemoteAddr{args[3]})
                          : std::nullopt;
   if (until) {
     // The kernel copies the deadline before the next stop, so the scratch page

@@ -92,7 +92,7 @@ void Guest::TakePending(CapturedProcess& captured) {
     }
     thread.undelivered = task->away_signals.Undelivered();
     thread.cpu_elsewhere = task->calls.UsedByThread();
-    if (auto cut = task->calls.CutOf(thread.registers)) {
+    if (auto cut = task->calls.PartialTransferOf(thread.registers)) {
       thread.pending = cut;
       continue;
     }

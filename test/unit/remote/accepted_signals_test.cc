@@ -32,10 +32,10 @@ TEST_CASE("one signal of each number is in flight at a time") {
   signals.Add(Make(kRealTime, 1));
   signals.Add(Make(kRealTime, 2));
   signals.Add(Make(SIGUSR1, 3));
-  CHECK(signals.SetOut() == Numbers{SIGUSR1, kRealTime});
-  CHECK(signals.SetOut().empty());
+  CHECK(signals.TakeCarriersToSend() == Numbers{SIGUSR1, kRealTime});
+  CHECK(signals.TakeCarriersToSend().empty());
   CHECK(Arrive(signals, kRealTime) == 1);
-  CHECK(signals.SetOut() == Numbers{kRealTime});
+  CHECK(signals.TakeCarriersToSend() == Numbers{kRealTime});
   CHECK(Arrive(signals, kRealTime) == 2);
   CHECK(Arrive(signals, kRealTime) == -1);
   CHECK(signals.All().size() == 1);
@@ -48,9 +48,9 @@ TEST_CASE("a standard signal waits once in each queue") {
   signals.Add(Make(SIGUSR1, 3, true));
   CHECK(signals.All().size() == 2);
   // The thread's own comes first.
-  CHECK(signals.SetOut() == Numbers{SIGUSR1});
+  CHECK(signals.TakeCarriersToSend() == Numbers{SIGUSR1});
   CHECK(Arrive(signals, SIGUSR1) == 3);
-  CHECK(signals.SetOut() == Numbers{SIGUSR1});
+  CHECK(signals.TakeCarriersToSend() == Numbers{SIGUSR1});
   CHECK(Arrive(signals, SIGUSR1) == 1);
   CHECK(signals.All().empty());
 }
@@ -60,17 +60,17 @@ TEST_CASE("ignoring a signal leaves only the instance in flight") {
   signals.Add(Make(kRealTime, 1));
   signals.Add(Make(kRealTime, 2));
   signals.Add(Make(SIGUSR1, 3));
-  signals.SetOut();
+  signals.TakeCarriersToSend();
   signals.Ignore(kRealTime);
-  REQUIRE(signals.OnWay(kRealTime));
+  REQUIRE(signals.InFlight(kRealTime));
   CHECK(signals.All().size() == 2);
   signals.Lose(kRealTime);
-  CHECK_FALSE(signals.OnWay(kRealTime));
+  CHECK_FALSE(signals.InFlight(kRealTime));
   CHECK(signals.All().size() == 1);
 
   SECTION("one that comes later sets out") {
     signals.Add(Make(kRealTime, 4));
-    CHECK(signals.SetOut() == Numbers{kRealTime});
+    CHECK(signals.TakeCarriersToSend() == Numbers{kRealTime});
     CHECK(Arrive(signals, kRealTime) == 4);
   }
 }
@@ -79,10 +79,10 @@ TEST_CASE("an ignored signal that is not yet in flight is dropped") {
   AcceptedSignals signals;
   signals.Add(Make(SIGUSR1, 1, true));
   signals.Add(Make(SIGUSR2, 2));
-  CHECK(signals.SetOut() == Numbers{SIGUSR1});
+  CHECK(signals.TakeCarriersToSend() == Numbers{SIGUSR1});
   signals.Ignore(SIGUSR2);
   CHECK(Arrive(signals, SIGUSR1) == 1);
-  CHECK(signals.SetOut().empty());
+  CHECK(signals.TakeCarriersToSend().empty());
 }
 
 }  // namespace

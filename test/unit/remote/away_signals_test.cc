@@ -259,7 +259,7 @@ TEST_CASE("signals accepted on the previous node are delivered",
   siginfo_t info{};
   info.si_signo = SIGUSR1;
   info.si_value.sival_int = 5;
-  rig.signals.TakeUp({{info, true}});
+  rig.signals.RestoreUndelivered({{info, true}});
   rig.Run();
   CHECK(rig.guest.handled == std::vector{Handled{SIGUSR1, 5, kUsr1, 0}});
 }
