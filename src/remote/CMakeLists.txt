@@ -18,9 +18,9 @@ ssi_library(remote
           calls/away_own.cc calls/away_plain.cc away_process.cc calls/away_realtime.cc
           calls/away_signals.cc
           calls/away_waits.cc body/body.cc body/body_capture.cc body/body_files.cc body/body_threads.cc
-          guest/call_listener.cc remote_job.cc body/vdso_proxy.cc sandbox/cpu_share.cc guest/execution.cc
+          guest/call_listener.cc remote_job.cc body/vdso_proxy.cc sandbox/cpu_share.cc guest/exec_arguments.cc
           calls/forwarder.cc guest/guest.cc guest/guest_adapted.cc guest/guest_capture.cc
-          guest/guest_files.cc guest/guest_life.cc guest_source.cc guest/guest_stops.cc
+          guest/guest_files.cc guest/guest_lifecycle.cc guest_source.cc guest/guest_stops.cc
           guest_supervisor.cc guest_target.cc guest/guest_task.cc guest/guest_tasks.cc
           guest/guest_thread.cc guest/guest_mappings.cc
           guest/guest_memory.cc memory/shared_areas.cc memory/remote_job_memory.cc

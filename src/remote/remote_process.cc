@@ -149,7 +149,7 @@ Status RemoteProcess::HandleFrame(const proto::FrameHeader& header,
   } else if (header.type == session::kLifeReply) {
     wire::LifeReply reply;
     SSI_TRY(proto::DecodeMessage(payload, reply));
-    return process_.guest->OnLifeReply(reply);
+    return process_.guest->OnLifecycleReply(reply);
   } else {
     return Fail(ErrorCode::kProtocol, "frame type {}",
                 static_cast<unsigned>(header.type));
@@ -387,7 +387,7 @@ void RemoteProcess::AskToLeave(const std::string& reason) {
 
 void RemoteProcess::FreezeGuest(bool frozen) {
   if (HasGuest()) {
-    process_.guest->StandBack(frozen);
+    process_.guest->SetPaused(frozen);
   }
 }
 

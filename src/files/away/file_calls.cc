@@ -227,7 +227,7 @@ void FileCalls::OnHomeResult(std::int64_t result) {
 void FileCalls::MakeHere() {
   files_.fast_path().CountMissed();
   thread_.Count(call_, FileCaller::Made::kHere);
-  thread_.AnswerByKernel();
+  thread_.ContinueInKernel();
 }
 
 void FileCalls::Ask(Finish finish) {

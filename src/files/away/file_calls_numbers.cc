@@ -99,7 +99,7 @@ void FileCalls::OnClosed(const std::vector<int>& had, std::int64_t result) {
   if (does_.other >= supervisor::kFirstOwnNumber) {
     files_.fast_path_names().OnLost();
   }
-  thread_.AnswerByKernel();
+  thread_.ContinueInKernel();
 }
 
 // Home allocates the new fd.

@@ -111,7 +111,7 @@ bool FileMapper::IsNewsToGuest() const {
 void FileMapper::BeginRemap() {
   last_.reset();
   if (call_.args[2] <= call_.args[1] || !FindGrown()) {
-    AnswerByKernel();
+    ContinueInKernel();
   } else if (file_.inode == 0) {
     ComeHome("it extends a mapping of a deleted file");
   } else {
@@ -135,10 +135,10 @@ std::size_t FileMapper::Argument() const {
   return call_.number == SYS_process_madvise ? 0 : kFdArgument;
 }
 
-void FileMapper::AnswerByKernel() {
+void FileMapper::ContinueInKernel() {
   FileCaller& thread = *thread_;
   End();
-  thread.AnswerByKernel();
+  thread.ContinueInKernel();
 }
 
 // Finds the file behind the mapping that mremap grows, and the range needed
@@ -239,7 +239,7 @@ void FileMapper::OnFetched(const Status& status) {
 
 void FileMapper::Done() {
   if (call_.number == SYS_mremap) {
-    AnswerByKernel();
+    ContinueInKernel();
   } else if (guest_.local_files().IsServed(file_) &&
              (locks_future_ || (call_.args[kFlagsArgument] &
                                 (MAP_POPULATE | MAP_LOCKED)) != 0)) {
@@ -275,7 +275,7 @@ void FileMapper::ComeHome(std::string_view reason) {
 void FileMapper::Map(int fd) {
   has_file_ = table_.IsHere(static_cast<int>(call_.args[Argument()]));
   if (has_file_ && !IsNewsToGuest()) {
-    AnswerByKernel();  // no need to record this mapping
+    ContinueInKernel();  // no need to record this mapping
     return;
   }
   auto status =
@@ -291,7 +291,7 @@ void FileMapper::Map(int fd) {
   step_ = Step::kMapping;
   thread_->RequestStop();
   if (!thread_->IsTorn() && has_file_) {
-    thread_->AnswerByKernel();
+    thread_->ContinueInKernel();
   } else if (!thread_->IsTorn()) {
     thread_->Answer(-ENOMEM);
   }

@@ -72,7 +72,7 @@ class FileMapper {
   void Refuse(std::int64_t result);
   void GiveUp(const Error& error);
   void ComeHome(std::string_view reason);
-  void AnswerByKernel();
+  void ContinueInKernel();
   [[nodiscard]] bool Shared() const;
 
   FileHolder& guest_;

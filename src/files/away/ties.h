@@ -97,13 +97,13 @@ class FileHolder {
 };
 
 // A guest thread that is waiting in a notified call. Each call finishes with
-// exactly one of Answer(), AnswerByKernel, SendHome or ComeHome.
+// exactly one of Answer(), ContinueInKernel, SendHome or ComeHome.
 class FileCaller {
  public:
   using Finish = std::function<void(std::int64_t result)>;
 
   virtual void Answer(std::int64_t result) = 0;
-  virtual void AnswerByKernel() = 0;
+  virtual void ContinueInKernel() = 0;
   // Forwards the call to home in the usual way.
   virtual void SendHome(const Notification& call) = 0;
   virtual void ComeHome(const Notification& call, std::string_view reason) = 0;

@@ -94,7 +94,7 @@ void AwayCalls::OnCall(const Notification& call) {
 
 void AwayCalls::ByKernel() {
   ++current_->answered_here;
-  parts_.thread.AnswerByKernel();
+  parts_.thread.ContinueInKernel();
 }
 
 void AwayCalls::Answer(std::int64_t result) {
@@ -108,9 +108,9 @@ void AwayCalls::Answer(std::int64_t result) {
   parts_.thread.Answer(result);
 }
 
-void AwayCalls::AnswerByKernel() {
+void AwayCalls::ContinueInKernel() {
   parts_.signals.BeforeAnswer();
-  parts_.thread.AnswerByKernel();
+  parts_.thread.ContinueInKernel();
 }
 
 void AwayCalls::Count(const Notification& call, Made made) {
@@ -240,7 +240,7 @@ void AwayCalls::ChangeMask(std::uint64_t mask,
       return;
     }
     before();
-    parts_.thread.AnswerByKernel();
+    parts_.thread.ContinueInKernel();
   });
 }
 
@@ -339,7 +339,7 @@ void AwayCalls::AfterBoth(const Notification& call, Special special,
       break;
     default:
       // Thread name, personality, prctl state: repeat the syscall locally.
-      AnswerByKernel();
+      ContinueInKernel();
       return;
   }
   Answer(result);

@@ -158,7 +158,7 @@ class AwayCalls final : private FileCaller {
 
   // ---- FileCaller ----
   void Answer(std::int64_t result) override;
-  void AnswerByKernel() override;
+  void ContinueInKernel() override;
   void SendHome(const Notification& call) override;
   bool Ask(int number, const CallArgs& args, Finish finish) override;
   void Tell(const Change& change) override { hooks_.tell(change); }

@@ -92,7 +92,7 @@ void AwayCalls::WaitByHomeClock(const Notification& call) {
       saved_deadline_ = {at, before};
       parts_.thread.RequestStop();
     }
-    parts_.thread.AnswerByKernel();
+    parts_.thread.ContinueInKernel();
   };
   const auto* row =
       supervisor::FindHomeClockCall(SYS_clock_gettime, {CLOCK_REALTIME});

@@ -111,7 +111,7 @@ void AwaySignals::Judge(const Offer& offer) {
     hooks_.interrupt_local();
   }
   // A guest that is paused for the node's owner must still be killable.
-  if (thread_.StandsBack()) {
+  if (thread_.IsPausedForOwner()) {
     thread_.RunToSignal();
   }
 }

@@ -43,7 +43,7 @@ void AwayCalls::Sleep(const Notification& call) {
         PendingCall{static_cast<std::uint64_t>(call.number), call.args, *left},
         parts_.clock.Boot()};
   }
-  parts_.thread.AnswerByKernel();
+  parts_.thread.ContinueInKernel();
 }
 
 // The timeout has no effect if the thread has been woken meanwhile.
@@ -85,7 +85,7 @@ void AwayCalls::Restart(const Notification& call) {
     Answer(result);
   };
   if (!pending) {
-    parts_.thread.AnswerByKernel();  // the local kernel's own wait, if any
+    parts_.thread.ContinueInKernel();  // the local kernel's own wait, if any
     return;
   }
   if (pending->left < Nanos(0)) {

@@ -21,7 +21,7 @@ class SignalledGuest {
 
   // ---- in any state ----
   [[nodiscard]] virtual GuestThread::Place place() const = 0;
-  [[nodiscard]] virtual bool StandsBack() const = 0;
+  [[nodiscard]] virtual bool IsPausedForOwner() const = 0;
   // Returns nullopt if the thread is dying, or may have dequeued a signal whose
   // delivery stop has not been handled yet.
   [[nodiscard]] virtual std::optional<SignalQueues> Queues() const = 0;

@@ -125,21 +125,21 @@ Status Guest::Build(const CapturedProcess& incoming, const ClockOffsets& shift,
       thread.registers.RewindCall(thread.pending->number);
     }
   }
-  followed_ = incoming_.image;
+  tracked_image_ = incoming_.image;
   PinMappedFiles();
-  SSI_TRY(shared_areas_.Join(followed_, *this));
+  SSI_TRY(shared_areas_.Join(tracked_image_, *this));
   if (shared_areas_.Any()) {
     files_.LetNothingThrough();  // a buffer could be in shared memory
   }
   SSI_ASSIGN(Sandbox * sandbox, body_ ? places_.sandbox.Get() : EnterSandbox());
   UniqueFd shared;
   auto local_file = [&](std::uint32_t id) -> Result<const UniqueFd*> {
-    const auto file = std::ranges::find(followed_.files, id, &MappedFile::id);
-    if (file != followed_.files.end() && file->at_home) {
+    const auto file = std::ranges::find(tracked_image_.files, id, &MappedFile::id);
+    if (file != tracked_image_.files.end() && file->at_home) {
       SSI_ASSIGN(shared, shared_areas_.Open(*file));
       return &shared;
     }
-    const UniqueFd* found = file == followed_.files.end()
+    const UniqueFd* found = file == tracked_image_.files.end()
                                 ? nullptr
                                 : places_.files.FindToMap(*file);
     if (found == nullptr) {
@@ -147,7 +147,7 @@ Status Guest::Build(const CapturedProcess& incoming, const ClockOffsets& shift,
     }
     return found;
   };
-  const auto files = files_.Arrive(std::exchange(followed_.shared_files, {}),
+  const auto files = files_.Arrive(std::exchange(tracked_image_.shared_files, {}),
                                    std::move(opened));
   const VdsoClocks clocks{
       places_.realtime.By() == supervisor::Realtime::kNotified,
@@ -187,15 +187,15 @@ Status Guest::Finish() {
   MakeParts();
   SSI_TRY(places_.in_place ? files_.fast_path().Reserve(tasks_.begin()->first)
                            : Status());
-  SSI_TRY(ApplyLimits(body_->pid(), followed_));
-  if (followed_.states.future_locks > 0) {
+  SSI_TRY(ApplyLimits(body_->pid(), tracked_image_));
+  if (tracked_image_.states.future_locks > 0) {
     files_.mapper().OnLockFuture();
   }
   return StopFileCalls(*tasks_.begin()->second);
 }
 
 void Guest::MakeParts() {
-  signal_state_ = SignalState(followed_.actions);
+  signal_state_ = SignalState(tracked_image_.actions);
   files_.OnPlaced(body_->placed_files());
   body_->SetExtraRuntimeRanges([this] { return files_.fast_path().RuntimeRanges(); });
   if (!calls_) {
@@ -203,10 +203,10 @@ void Guest::MakeParts() {
         std::make_shared<CallListener>(places_.loop, body_->listener().get());
   }
   own_files_.emplace(
-      OwnFiles::Parts{*body_, followed_, [this](std::int32_t thread) {
+      OwnFiles::Parts{*body_, tracked_image_, [this](std::int32_t thread) {
                         return UsedAwayBy(thread);
                       }});
-  for (const auto& thread : followed_.threads) {
+  for (const auto& thread : tracked_image_.threads) {
     if (!thread.exited) {
       auto& task = AddTask(thread.tid, Tracee(*body_->Find(thread.tid)),
                            thread.signal_mask);
@@ -225,9 +225,9 @@ void Guest::MakeParts() {
 // the freeze.
 void Guest::Start() {
   (void)SleepWhileBehind([this] {
-    const ClockFloor& floor = followed_.clock_floor;
+    const ClockFloor& floor = tracked_image_.clock_floor;
     return std::max(
-        {followed_.coarse_floor - MonotonicCoarse() - shift_.monotonic,
+        {tracked_image_.coarse_floor - MonotonicCoarse() - shift_.monotonic,
          floor.monotonic - places_.clock.Monotonic() - shift_.monotonic,
          floor.boot - places_.clock.Boot() - shift_.boot});
   });
@@ -348,9 +348,9 @@ void Guest::Destroy() {
   if (body_) {
     number = {body_->number()};
     places_.sandbox.End(*std::exchange(body_, std::nullopt));
-    if (over_for_parent_) {
+    if (wake_vfork_parent_) {
       places_.sandbox.WhenFree(number,
-                               std::exchange(over_for_parent_, nullptr));
+                               std::exchange(wake_vfork_parent_, nullptr));
     }
   }
   if (shared_areas_.Any()) {
@@ -395,8 +395,8 @@ void Guest::OnContinue() {
   Drop(GuestThread::kHoldJobStop);
 }
 
-void Guest::StandBack(bool still) {
-  if (((holds_of_all_ & GuestThread::kHoldOwner) != 0) == still) {
+void Guest::SetPaused(bool still) {
+  if (((process_holds_ & GuestThread::kHoldOwner) != 0) == still) {
     return;
   }
   if (still) {

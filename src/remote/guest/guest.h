@@ -25,7 +25,7 @@
 #include "remote/body/body.h"
 #include "remote/guest/call_listener.h"
 #include "remote/guest/guest_task.h"
-#include "remote/guest/life_machine.h"
+#include "remote/guest/lifecycle_machine.h"
 #include "remote/guest/own_files.h"
 #include "remote/sandbox/shared_sandbox.h"
 #include "supervisor/new_task.h"
@@ -123,12 +123,12 @@ class Guest final : private FileHolder, private Sharer {
   Status OnFileFrame(const proto::FrameHeader& header,
                      std::span<const std::byte> payload);
   Status OnReply(std::uint64_t id, std::span<const std::byte> payload);
-  Status OnLifeReply(const wire::LifeReply& reply);
+  Status OnLifecycleReply(const wire::LifeReply& reply);
   Status OnSignal(const wire::SignalOffer& offer);
   void OnStop();
   void OnContinue();
   // Pauses the guest while the node's owner needs the CPUs, or resumes it.
-  void StandBack(bool still);
+  void SetPaused(bool still);
 
   // The channel can accept frames again.
   void OnRoom();
@@ -161,7 +161,7 @@ class Guest final : private FileHolder, private Sharer {
   [[nodiscard]] wire::Usage UsedCpu() const;
   [[nodiscard]] std::uint64_t PeakRss() const;
   [[nodiscard]] CpuTime UsedAwayBy(std::int32_t thread) const;
-  using Life = LifeMachine::Event;
+  using Life = LifecycleMachine::Event;
   using Tasks = std::map<HostPid, std::unique_ptr<GuestTask>>;
 
   [[nodiscard]] bool IsPlain() const {
@@ -194,7 +194,7 @@ class Guest final : private FileHolder, private Sharer {
                               const CallArgs& args) override;
   [[nodiscard]] const MappedFile* FileOf(const Vma& vma) const override;
   [[nodiscard]] std::span<const MappedFile> mapped_files() const override {
-    return followed_.files;
+    return tracked_image_.files;
   }
   void OnFilesReady() override { CheckFrozen(); }
   LocalFiles& local_files() override { return places_.files; }
@@ -241,22 +241,22 @@ class Guest final : private FileHolder, private Sharer {
                                          const Registers& before,
                                          std::int64_t result);
 
-  // ---- guest_life.cc ----
-  void OnLifeCall(GuestTask& task, const Registers& registers);
+  // ---- guest_lifecycle.cc ----
+  void OnLifecycleCall(GuestTask& task, const Registers& registers);
   bool WaitsForDeferred(GuestTask& task, const Registers& registers);
   void BeginNewTask(GuestTask& task, const Registers& registers);
   void BeginExecution(GuestTask& task, const Registers& registers);
   void BeginEndThread(GuestTask& task, std::uint64_t code);
   void MakeThread(GuestTask& task, HomePid tid);
-  static void EndLifeCall(GuestTask& task, std::uint64_t number,
+  static void FinishLifecycleCall(GuestTask& task, std::uint64_t number,
                           std::int64_t result);
   std::function<void()> AwaitChild(GuestTask& task);
-  void UndoChild(GuestTask& task, const LifeCall& life, HomePid pid,
+  void UndoChild(GuestTask& task, const LifecycleCall& life, HomePid pid,
                  const Error& error);
   void EndTask(GuestTask& task);
   void OnTaskEnded(HostPid here);
-  void AskHome(GuestTask& task, LifeCall::Kind kind, wire::LifeRequest request);
-  void AwaitLeaderEnd();
+  void AskHome(GuestTask& task, LifecycleCall::Kind kind, wire::LifeRequest request);
+  void AwaitLeaderExit();
 
   void CheckFrozen();
   // Returns whether a thread is waiting for a vfork child, which blocks
@@ -275,7 +275,7 @@ class Guest final : private FileHolder, private Sharer {
   ClockOffsets shift_;
   std::optional<Body> body_;
   CapturedProcess incoming_;
-  ProcessImage followed_;
+  ProcessImage tracked_image_;
   SignalState signal_state_;
 
   // Created by MakeParts() once the Body exists.
@@ -288,15 +288,15 @@ class Guest final : private FileHolder, private Sharer {
   std::optional<std::string> recalled_for_;
   Tasks tasks_;
   std::uint64_t life_requests_ = 0;
-  AwayCalls::Counts counts_of_ended_;  // of exited threads
+  AwayCalls::Counts exited_thread_counts_;  // of exited threads
   Timer leader_timer_;
 
-  LifeMachine life_;
+  LifecycleMachine life_;
   Later later_;
-  std::uint32_t holds_of_all_ = 0;  // GuestThread::Hold; for new threads too
+  std::uint32_t process_holds_ = 0;  // GuestThread::Hold; for new threads too
   // Kinds of clone that have failed on this node and now force a return home.
   std::set<supervisor::NewTask> made_at_home_;
-  std::function<void()> over_for_parent_;
+  std::function<void()> wake_vfork_parent_;
   std::function<void(Result<DirtyPageTracker>)> tracked_;
 };
 

@@ -19,7 +19,7 @@ supervisor::Decision Guest::DecideHere(const Registers& registers) const {
   auto plain = IsPlain() ? supervisor::DecidePlain(number, registers.args())
                          : std::nullopt;
   return plain ? *plain
-               : supervisor::Decide(number, registers.args(), followed_.pid);
+               : supervisor::Decide(number, registers.args(), tracked_image_.pid);
 }
 
 // Called in the seccomp stop. Afterwards the thread is handled as if it had

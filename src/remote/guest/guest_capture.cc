@@ -48,13 +48,13 @@ Result<CapturedProcess> Guest::Capture() {
     }
   }
   files_.fast_path().Undo();
-  ProcessImage known = followed_;
+  ProcessImage known = tracked_image_;
   known.areas.clear();
   known.actions = signal_state_.actions();  // as set here
   known.shared_files = files_.Describe();
   SSI_ASSIGN(CpuTime here, CpuTimeOf(body_->pid()));
   SSI_ASSIGN(auto captured, body_->Capture(std::move(known)));
-  captured.image.cpu_elsewhere = followed_.cpu_elsewhere + here;
+  captured.image.cpu_elsewhere = tracked_image_.cpu_elsewhere + here;
   captured.image.peak_rss = PeakRss();
   TakePending(captured);
   captured.image.clock_floor = {places_.clock.Monotonic() + shift_.monotonic,

@@ -23,7 +23,7 @@ bool Guest::HasOneThread() const {
 }
 
 bool Guest::IsSizeLimited() const {
-  return followed_.limits[RLIMIT_FSIZE].soft !=
+  return tracked_image_.limits[RLIMIT_FSIZE].soft !=
          static_cast<std::uint64_t>(RLIM_INFINITY);
 }
 
@@ -43,8 +43,8 @@ Result<std::int64_t> Guest::Inject(HostPid thread, std::uint64_t number,
 
 const MappedFile* Guest::FileOf(const Vma& vma) const {
   const auto file = std::ranges::find(
-      followed_.files, body_->FileOf(vma).value_or(0), &MappedFile::id);
-  return file == followed_.files.end() ? nullptr : &*file;
+      tracked_image_.files, body_->FileOf(vma).value_or(0), &MappedFile::id);
+  return file == tracked_image_.files.end() ? nullptr : &*file;
 }
 
 bool Guest::MayUseNames() const {
@@ -52,7 +52,7 @@ bool Guest::MayUseNames() const {
 }
 
 void Guest::HoldThreads(HostPid spared) {
-  holds_of_all_ |= GuestThread::kHoldFiles;
+  process_holds_ |= GuestThread::kHoldFiles;
   for (auto& [here, task] : tasks_) {
     if (here != spared) {
       task->thread.AddHold(GuestThread::kHoldFiles);

@@ -12,14 +12,14 @@
 namespace ssi {
 
 void Guest::PinMappedFiles() {
-  for (const MappedFile& file : followed_.files) {
+  for (const MappedFile& file : tracked_image_.files) {
     pins_[file.id] = places_.files.PinOf(file);
   }
 }
 
 void Guest::OnMapped(std::uint64_t address, const MappedFile& file) {
   if (pins_.emplace(file.id, places_.files.PinOf(file)).second) {
-    followed_.files.push_back(file);
+    tracked_image_.files.push_back(file);
   }
   if (const auto learned = body_->LearnFile(address, file.id); !learned) {
     spdlog::error("guest: {}", learned.error().message);
@@ -37,7 +37,7 @@ void Guest::OnMapped(std::uint64_t address, const MappedFile& file) {
 // the event loop.
 std::set<std::uint32_t> Guest::UnmappedFiles() const {
   std::set<std::uint32_t> unmapped;
-  for (const MappedFile& file : followed_.files) {
+  for (const MappedFile& file : tracked_image_.files) {
     if (!file.at_home) {
       unmapped.insert(file.id);
     }
@@ -60,12 +60,12 @@ void Guest::ReleaseUnmappedData() {
   };
   // Home may have just named one of these files in its reply to an mmap.
   if (!life_.Lives() || life_.IsLeaving() || files_.mapper().Busy() ||
-      std::ranges::none_of(followed_.files, is_data)) {
+      std::ranges::none_of(tracked_image_.files, is_data)) {
     return;
   }
   for (const std::uint32_t id : UnmappedFiles()) {
     files_.mapper().OnOtherCall();
-    std::erase_if(followed_.files,
+    std::erase_if(tracked_image_.files,
                   [id](const MappedFile& file) { return file.id == id; });
     pins_.erase(id);
     Send(proto::session::kUnmapped, id, {{}});
@@ -75,7 +75,7 @@ void Guest::ReleaseUnmappedData() {
 
 void Guest::RecallIfStale() {
   std::optional<std::set<std::uint32_t>> unmapped;
-  for (const MappedFile& file : followed_.files) {
+  for (const MappedFile& file : tracked_image_.files) {
     if (recalled_for_ || !places_.files.IsStale(file)) {
       continue;
     }

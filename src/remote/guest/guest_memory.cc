@@ -123,8 +123,8 @@ void Guest::OnMemorySettled() {
 }
 
 std::optional<HostPid> Guest::IfItIs(HomePid pid) const {
-  return pid == followed_.pid && life_.Lives() && !life_.IsLeaving() &&
-                 followed_.states.dumpable != 0
+  return pid == tracked_image_.pid && life_.Lives() && !life_.IsLeaving() &&
+                 tracked_image_.states.dumpable != 0
              ? std::optional(body_->living())
              : std::nullopt;
 }

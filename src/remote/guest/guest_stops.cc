@@ -21,7 +21,7 @@ namespace {
 
 // Returns whether `call` makes the process ignore a signal that is in flight to
 // one of its threads.
-bool ThrowsSignalsAway(const Notification& call, const SignalState& signals,
+bool DiscardsSignals(const Notification& call, const SignalState& signals,
                        const auto& tasks) {
   auto signal = static_cast<int>(call.args[0]);
   if (call.number != SYS_rt_sigaction || !signals.Ignored(signal)) {
@@ -58,7 +58,7 @@ void Guest::OnCall(const Notification& call) {
 void Guest::TakeCall(GuestTask& task, const Notification& call) {
   task.touched.clear();
   task.calls.OnCall(call);
-  if (ThrowsSignalsAway(call, signal_state_, tasks_)) {
+  if (DiscardsSignals(call, signal_state_, tasks_)) {
     task.thread.RequestStop();  // to find out which were discarded
   }
   task.away_signals.OnCallTaken();
@@ -134,10 +134,10 @@ void Guest::OnSignalStop(GuestTask& task, int signal) {
   NoteStop(task);
   if ((was_at_fast_path && SuppressFault(*body_, tracee, task.signals)) ||
       (signal == SIGSEGV &&
-       EmulateCpuid(*body_, tracee, followed_.home_cpu, task.signals))) {
+       EmulateCpuid(*body_, tracee, tracked_image_.home_cpu, task.signals))) {
     task.thread.GoOn();
   } else if (signal == SIGILL &&
-             MayRunAtHome(*body_, tracee, followed_.home_cpu, task.signals)) {
+             MayRunAtHome(*body_, tracee, tracked_image_.home_cpu, task.signals)) {
     ComeHomeForSignal(task, std::string(kLacksInstruction));
   } else if (signal == SIGBUS && OnRemoteAccess(task)) {
     // The thread resumes when the access is complete.
@@ -244,7 +244,7 @@ void Guest::OnSeccompStop(GuestTask& task) {
   using supervisor::TraceReason;
   switch (static_cast<TraceReason>(*reason)) {
     case TraceReason::kLife:
-      OnLifeCall(task, *registers);
+      OnLifecycleCall(task, *registers);
       return;
     case TraceReason::kAdapted:
       OnAdaptedCall(task, *registers);
@@ -298,8 +298,8 @@ void Guest::EndWith(wire::Exit exit) {
       migration::SharedFileToWire(file, *exit.add_files());
     }
   }
-  if (!exit.killed() && over_for_parent_) {
-    std::exchange(over_for_parent_, nullptr)();  // the child never runs again
+  if (!exit.killed() && wake_vfork_parent_) {
+    std::exchange(wake_vfork_parent_, nullptr)();  // the child never runs again
   }
   hooks_.exited(exit);
 }

@@ -23,7 +23,7 @@ namespace ssi {
 
 // A lifecycle call in progress. A clone or thread exit is executed first at
 // home and then here; an exec only at home.
-struct LifeCall {
+struct LifecycleCall {
   enum class Kind : std::uint8_t {
     kNewThread,
     kNewProcess,
@@ -73,7 +73,7 @@ struct GuestTask {
   AwaySignals away_signals;
   AwayCalls calls;
   bool in_seccomp_stop = false;
-  std::optional<LifeCall> life;
+  std::optional<LifecycleCall> life;
   std::shared_ptr<HostPid> vfork;  // set while waiting for a vfork child
   // Addresses of the thread's remote accesses since its last syscall.
   std::set<std::uint64_t> touched;

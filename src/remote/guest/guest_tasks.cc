@@ -90,7 +90,7 @@ GuestTask& Guest::AddTask(HomePid tid, const Tracee& tracee,
       body_->pid(), tid,
       GuestThread(tracee, calls_->notifications(), body_->wait()),
       signal_state_, mask, std::move(forwarder), SignalHooks(tid, here),
-      CallHooks(tid, here), followed_, places_.realtime,
+      CallHooks(tid, here), tracked_image_, places_.realtime,
       IsPlain() ? std::optional(shift_) : std::nullopt, files_, shared_areas_});
   if (life_.Lives()) {
     task->away_signals.OnStarting();
@@ -112,14 +112,14 @@ GuestTask* Guest::FindTask(HomePid tid) const {
 }
 
 void Guest::Hold(GuestThread::Hold hold) {
-  holds_of_all_ |= hold;
+  process_holds_ |= hold;
   for (auto& [here, task] : tasks_) {
     task->thread.AddHold(hold);
   }
 }
 
 void Guest::Drop(GuestThread::Hold hold) {
-  holds_of_all_ &= ~static_cast<std::uint32_t>(hold);
+  process_holds_ &= ~static_cast<std::uint32_t>(hold);
   for (auto& [here, task] : tasks_) {
     task->thread.DropHold(hold);
   }

@@ -75,7 +75,7 @@ bool GuestThread::OnStopped() {
   place_ = Place::kStopped;
   // "Any trap clears pending STOP trap" (kernel/signal.c, ptrace_stop).
   interrupt_requested_ = false;
-  TakeMarkOff();
+  ClearMark();
   return interrupted_ && StaysInterrupted();
 }
 
@@ -101,7 +101,7 @@ void GuestThread::StopIfMarked() {
 }
 
 // The program must see its registers unchanged.
-void GuestThread::TakeMarkOff() {
+void GuestThread::ClearMark() {
   auto registers = std::exchange(marked_, false)
                        ? tracee_.GetRegisters()
                        : Result<Registers>(Fail(ErrorCode::kGone, ""));
@@ -205,7 +205,7 @@ void GuestThread::Answer(std::int64_t result) {
   }
 }
 
-void GuestThread::AnswerByKernel() {
+void GuestThread::ContinueInKernel() {
   SSI_CHECK(place_ == Place::kNotified, "answer to nothing");
   StopIfMarked();
   if (Torn()) {

@@ -76,7 +76,7 @@ class GuestThread {
   void DropHold(Hold hold);
   [[nodiscard]] bool Held() const { return holds_ != 0; }
   // Returns whether the thread is stopped only because of kHoldOwner.
-  [[nodiscard]] bool StandsBack() const {
+  [[nodiscard]] bool IsPausedForOwner() const {
     return Stopped() && holds_ == kHoldOwner && !before_call_;
   }
 
@@ -102,7 +102,7 @@ class GuestThread {
   // requested.
   void Answer(std::int64_t result);
   // Lets the kernel execute the syscall. A torn one is restarted instead.
-  void AnswerByKernel();
+  void ContinueInKernel();
   Status AddFd(int fd, int at);
   // Resumes from a stop and delivers `signal`, unless the thread is held.
   void GoOn(int signal = 0);
@@ -125,7 +125,7 @@ class GuestThread {
     std::int64_t code = 0;
   };
   void StopIfMarked();
-  void TakeMarkOff();
+  void ClearMark();
   static Interrupted InterruptedIn(std::uint64_t number, const CallArgs& args,
                                    std::int64_t code);
   bool StaysInterrupted();

@@ -30,7 +30,7 @@ CpuTime Guest::UsedAwayBy(std::int32_t thread) const {
 }
 
 std::uint64_t Guest::PeakRss() const {
-  return std::max(followed_.peak_rss,
+  return std::max(tracked_image_.peak_rss,
                   body_ && !tasks_.empty() ? PeakRssOf(body_->living()) : 0);
 }
 
@@ -63,7 +63,7 @@ wire::Usage Guest::Usage() const {
 wire::Usage Guest::Counted() const {
   wire::Usage usage = UsedCpu();
   usage.set_peak_rss(PeakRss());
-  auto counts = counts_of_ended_;
+  auto counts = exited_thread_counts_;
   for (const auto& [here, task] : tasks_) {
     for (const auto& [key, counted] : task->calls.counts()) {
       counts[key] += counted;

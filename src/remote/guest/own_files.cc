@@ -144,8 +144,8 @@ std::int64_t OwnFiles::ReadText(const OwnFileRequest& asked,
   auto n = std::min(size - from, static_cast<std::int64_t>(out.size()));
   std::memcpy(out.data(), text.text.data() + from, static_cast<std::size_t>(n));
   text.next = asked.position + n;
-  constexpr std::size_t kMostTexts = 8;
-  if (texts_.size() == kMostTexts) {
+  constexpr std::size_t kMaxTexts = 8;
+  if (texts_.size() == kMaxTexts) {
     texts_.pop_front();
   }
   texts_.push_back(std::move(text));
@@ -158,13 +158,13 @@ Result<std::string> OwnFiles::MakeText(const OwnFileRequest& asked,
     case OwnFile::kStatm:
     case OwnFile::kStat:
     case OwnFile::kStatus:
-      return MakeNumbers(asked, home);
+      return FormatStats(asked, home);
     default:
-      return MakeAreas(asked.file);
+      return FormatMaps(asked.file);
   }
 }
 
-Result<std::string> OwnFiles::MakeAreas(OwnFile file) const {
+Result<std::string> OwnFiles::FormatMaps(OwnFile file) const {
   if (file == OwnFile::kMaps) {
     SSI_ASSIGN(auto vmas, ReadVmaRanges(parts_.body.living()));
     return MapsText(Shown(vmas));
@@ -183,7 +183,7 @@ Result<std::string> OwnFiles::MakeAreas(OwnFile file) const {
   return SmapsRollupText(Shown(vmas), smaps, rollup);
 }
 
-Result<std::string> OwnFiles::MakeNumbers(const OwnFileRequest& asked,
+Result<std::string> OwnFiles::FormatStats(const OwnFileRequest& asked,
                                           std::string_view home) const {
   SSI_ASSIGN(auto vmas, ReadVmaRanges(parts_.body.living()));
   HiddenMemory hidden = HiddenIn(vmas, Shown(vmas));
@@ -205,7 +205,7 @@ std::vector<ShownArea> OwnFiles::Shown(const std::vector<Vma>& vmas) const {
   auto others = parts_.body.RuntimeRanges();
   for (const auto& vma : vmas) {
     for (auto& part : PartsOutside(vma, others)) {
-      NameAsAtHome(part);
+      ApplyHomeIdentity(part);
       areas.push_back({std::move(part), vma.start});
     }
   }
@@ -228,7 +228,7 @@ std::vector<ShownArea> OwnFiles::Shown(const std::vector<Vma>& vmas) const {
   return areas;
 }
 
-void OwnFiles::NameAsAtHome(Vma& vma) const {
+void OwnFiles::ApplyHomeIdentity(Vma& vma) const {
   if (vma.inode == 0) {
     vma.offset = vma.kind == Vma::Kind::kVsyscall ? vma.offset : 0;
     return;

@@ -54,12 +54,12 @@ class OwnFiles final : public OwnFileAccess {
                                        std::span<std::byte> out) const;
   [[nodiscard]] Result<std::string> MakeText(const OwnFileRequest& asked,
                                              std::string_view home) const;
-  [[nodiscard]] Result<std::string> MakeAreas(OwnFile file) const;
-  [[nodiscard]] Result<std::string> MakeNumbers(const OwnFileRequest& asked,
+  [[nodiscard]] Result<std::string> FormatMaps(OwnFile file) const;
+  [[nodiscard]] Result<std::string> FormatStats(const OwnFileRequest& asked,
                                                 std::string_view home) const;
   [[nodiscard]] std::vector<ShownArea> Shown(
       const std::vector<Vma>& vmas) const;
-  void NameAsAtHome(Vma& vma) const;
+  void ApplyHomeIdentity(Vma& vma) const;
   [[nodiscard]] std::size_t Reachable(std::int64_t position,
                                       std::size_t size) const;
   [[nodiscard]] std::string PathOf(std::string_view name) const;

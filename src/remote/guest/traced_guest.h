@@ -18,8 +18,8 @@ class TracedGuest final : public SignalledGuest {
   [[nodiscard]] GuestThread::Place place() const override {
     return thread_.place();
   }
-  [[nodiscard]] bool StandsBack() const override {
-    return thread_.StandsBack();
+  [[nodiscard]] bool IsPausedForOwner() const override {
+    return thread_.IsPausedForOwner();
   }
   [[nodiscard]] std::optional<SignalQueues> Queues() const override;
   void RequestStop() override { thread_.RequestStop(); }

@@ -239,7 +239,7 @@ void FilesRig::Answer(std::int64_t result) {
   stops_ |= IsRestart(result) || IsTorn();
 }
 
-void FilesRig::AnswerByKernel() {
+void FilesRig::ContinueInKernel() {
   Answer(IsTorn() ? kRestartNoIntr : ByGuestKernel(call_.number, call_.args));
 }
 

@@ -101,7 +101,7 @@ class FilesRig final : private FileHolder,
   }
 
   void Answer(std::int64_t result) override;
-  void AnswerByKernel() override;
+  void ContinueInKernel() override;
   void SendHome(const Notification& call) override;
   void ComeHome(const Notification& call, std::string_view reason) override;
   bool Ask(int number, const CallArgs& args, Finish finish) override;

@@ -1,6 +1,6 @@
 // Tests both halves of a forwarded execve: reading its arguments remotely, and
 // laying them out in the agent's window.
-#include "remote/guest/execution.h"
+#include "remote/guest/exec_arguments.h"
 
 #include <sys/syscall.h>
 #include <sys/user.h>
@@ -61,7 +61,7 @@ class Program {
     raw.rdi = path;
     raw.rsi = args;
     raw.rdx = environment;
-    return ReadExecution(memory_, Registers(raw));
+    return ReadExecArguments(memory_, Registers(raw));
   }
   std::optional<wire::Execute> Execveat(int directory, std::uint64_t path,
                                         std::uint64_t args, int flags) {
@@ -71,7 +71,7 @@ class Program {
     raw.rsi = path;
     raw.rdx = args;
     raw.r8 = static_cast<unsigned long long>(flags);
-    return ReadExecution(memory_, Registers(raw));
+    return ReadExecArguments(memory_, Registers(raw));
   }
 
  private:

@@ -55,7 +55,7 @@ class FakeGuest final : public SignalledGuest {
 
   // ---- as SignalledGuest ----
   [[nodiscard]] Place place() const override { return place_; }
-  [[nodiscard]] bool StandsBack() const override { return false; }
+  [[nodiscard]] bool IsPausedForOwner() const override { return false; }
   [[nodiscard]] std::optional<SignalQueues> Queues() const override {
     SignalQueues queues;
     queues.blocked = mask;

@@ -13,7 +13,7 @@
 #include "process/kernel.h"
 #include "process/procfs/threads.h"
 #include "remote/body/robust_locks.h"
-#include "remote/guest/execution.h"
+#include "remote/guest/exec_arguments.h"
 #include "remote/guest/guest.h"
 #include "remote/missing_feature.h"
 #include "supervisor/call_table.h"
@@ -97,7 +97,7 @@ ProcessImage ImageOfChild(const ProcessImage& parent,
 
 // ---- lifecycle calls --------------------------------------------------------
 
-void Guest::OnLifeCall(GuestTask& task, const Registers& registers) {
+void Guest::OnLifecycleCall(GuestTask& task, const Registers& registers) {
   std::uint64_t code = registers.args()[0];
   constexpr std::uint64_t kCodeMask = 0xff;
   switch (registers.call_number()) {
@@ -135,15 +135,15 @@ bool Guest::WaitsForDeferred(GuestTask& task, const Registers& registers) {
   if (waits) {
     files_.Leave(FileTable::kNone, task.here(),
                  [this, here = task.here(), registers] {
-                   OnLifeCall(*FindTask(here), registers);
+                   OnLifecycleCall(*FindTask(here), registers);
                  });
   }
   return waits;
 }
 
-void Guest::AskHome(GuestTask& task, LifeCall::Kind kind,
+void Guest::AskHome(GuestTask& task, LifecycleCall::Kind kind,
                     wire::LifeRequest request) {
-  task.life = LifeCall{kind, ++life_requests_, 0};
+  task.life = LifecycleCall{kind, ++life_requests_, 0};
   request.set_id(task.life->request);
   hooks_.life(request);
   CheckFrozen();
@@ -198,8 +198,8 @@ void Guest::BeginNewTask(GuestTask& task, const Registers& registers) {
     process.set_exit_signal(static_cast<std::int32_t>(args->exit_signal));
   }
   AskHome(task,
-          kind == NewTask::kThread ? LifeCall::Kind::kNewThread
-                                   : LifeCall::Kind::kNewProcess,
+          kind == NewTask::kThread ? LifecycleCall::Kind::kNewThread
+                                   : LifecycleCall::Kind::kNewProcess,
           std::move(request));
   task.life->number = registers.call_number();
 }
@@ -211,11 +211,11 @@ void Guest::BeginExecution(GuestTask& task, const Registers& registers) {
     return !entry.second->away_signals.Undelivered().empty();
   });
   if (signalled) {
-    EndLifeCall(task, registers.call_number(), kRestartNoIntr);
+    FinishLifecycleCall(task, registers.call_number(), kRestartNoIntr);
     return;
   }
   ProcessMemory memory(task.here());
-  auto call = ReadExecution(memory, registers);
+  auto call = ReadExecArguments(memory, registers);
   if (!call) {
     ComeHome(task, static_cast<int>(registers.call_number()),
              "its arguments are very long");
@@ -227,7 +227,7 @@ void Guest::BeginExecution(GuestTask& task, const Registers& registers) {
   wire::LifeRequest request;
   request.set_thread(Raw(task.tid));
   *request.mutable_execute() = *std::move(call);
-  AskHome(task, LifeCall::Kind::kExecute, std::move(request));
+  AskHome(task, LifecycleCall::Kind::kExecute, std::move(request));
   task.life->number = registers.call_number();
 }
 
@@ -235,10 +235,10 @@ void Guest::BeginEndThread(GuestTask& task, std::uint64_t code) {
   wire::LifeRequest request;
   request.set_thread(Raw(task.tid));
   request.mutable_end_thread()->set_code(static_cast<std::int32_t>(code));
-  AskHome(task, LifeCall::Kind::kEndThread, std::move(request));
+  AskHome(task, LifecycleCall::Kind::kEndThread, std::move(request));
 }
 
-Status Guest::OnLifeReply(const wire::LifeReply& reply) {
+Status Guest::OnLifecycleReply(const wire::LifeReply& reply) {
   auto found =
       std::find_if(tasks_.begin(), tasks_.end(), [&reply](const auto& entry) {
         const auto& life = entry.second->life;
@@ -248,17 +248,17 @@ Status Guest::OnLifeReply(const wire::LifeReply& reply) {
     return {};  // the thread has exited
   }
   GuestTask& task = *found->second;
-  LifeCall life = *std::exchange(task.life, std::nullopt);
-  if (life.kind == LifeCall::Kind::kEndThread) {
+  LifecycleCall life = *std::exchange(task.life, std::nullopt);
+  if (life.kind == LifecycleCall::Kind::kEndThread) {
     EndTask(task);
-  } else if (life.kind == LifeCall::Kind::kNewThread && reply.result() > 0) {
+  } else if (life.kind == LifecycleCall::Kind::kNewThread && reply.result() > 0) {
     MakeThread(task, HomePid{static_cast<pid_t>(reply.result())});
   } else if (!reply.come_home().empty()) {
     ComeHome(task, static_cast<int>(life.number), reply.come_home());
   } else {
-    EndLifeCall(
+    FinishLifecycleCall(
         task, life.number,
-        life.kind == LifeCall::Kind::kUndo ? life.result : reply.result());
+        life.kind == LifecycleCall::Kind::kUndo ? life.result : reply.result());
   }
   CheckFrozen();
   return {};
@@ -266,7 +266,7 @@ Status Guest::OnLifeReply(const wire::LifeReply& reply) {
 
 // Completes the syscall in its seccomp stop. kRestartNoIntr restarts it: a
 // pending stop aborts a clone before it starts (copy_process, kernel/fork.c).
-void Guest::EndLifeCall(GuestTask& task, std::uint64_t number,
+void Guest::FinishLifecycleCall(GuestTask& task, std::uint64_t number,
                         std::int64_t result) {
   if (auto registers = task.thread.tracee().GetRegisters()) {
     if (result == kRestartNoIntr) {
@@ -312,7 +312,7 @@ void Guest::MakeThread(GuestTask& task, HomePid tid) {
     wire::LifeRequest request;
     request.set_thread(Raw(tid));
     request.mutable_end_thread();
-    AskHome(task, LifeCall::Kind::kUndo, std::move(request));
+    AskHome(task, LifecycleCall::Kind::kUndo, std::move(request));
     task.life->result = result;
     task.life->number = before->call_number();
     return;
@@ -322,7 +322,7 @@ void Guest::MakeThread(GuestTask& task, HomePid tid) {
   auto& added = AddTask(tid, child, task.signals.mask);
   for (const auto hold : {GuestThread::kHoldJobStop, GuestThread::kHoldOwner,
                           GuestThread::kHoldFiles, GuestThread::kHoldMemory}) {
-    if ((holds_of_all_ & hold) != 0) {
+    if ((process_holds_ & hold) != 0) {
       added.thread.AddHold(hold);
     }
   }
@@ -343,7 +343,7 @@ Result<Guest::Child> Guest::MakeChild(const wire::Born& born) {
     return ssi::Fail(ErrorCode::kGone, "its parent has ended");
   }
   GuestTask& task = *found->second;
-  const LifeCall life = *std::exchange(task.life, std::nullopt);
+  const LifecycleCall life = *std::exchange(task.life, std::nullopt);
   const HomePid pid{born.pid()};
   const Tracee& tracee = task.thread.tracee();
   SSI_ASSIGN(auto before, tracee.GetRegisters());
@@ -372,11 +372,11 @@ Result<Guest::Child> Guest::MakeChild(const wire::Born& born) {
     (void)WriteObject(task.here(), RemoteAddr{args->pidfd}, number);
   }
   Child child{*std::move(body),
-              ImageOfChild(followed_, signal_state_.actions(), pid,
+              ImageOfChild(tracked_image_, signal_state_.actions(), pid,
                            task.signals.mask, args->flags),
               shift_,
               calls_,
-              (holds_of_all_ & GuestThread::kHoldOwner) != 0,
+              (process_holds_ & GuestThread::kHoldOwner) != 0,
               files_.ForChild(args->flags),
               nullptr};
   if ((args->flags & CLONE_VFORK) != 0) {
@@ -404,27 +404,27 @@ std::function<void()> Guest::AwaitChild(GuestTask& task) {
 
 // The fork failed on this node. Has home remove its child, then repeats the
 // syscall at home.
-void Guest::UndoChild(GuestTask& task, const LifeCall& life, HomePid pid,
+void Guest::UndoChild(GuestTask& task, const LifecycleCall& life, HomePid pid,
                       const Error& error) {
-  spdlog::info("process {}: no child can be made here: {}", Raw(followed_.pid),
+  spdlog::info("process {}: no child can be made here: {}", Raw(tracked_image_.pid),
                error.message);
   made_at_home_.insert(supervisor::NewTask::kProcess);
   wire::LifeRequest request;
   request.set_thread(Raw(task.tid));
   request.mutable_end_unborn()->set_pid(Raw(pid));
-  AskHome(task, LifeCall::Kind::kUndo, std::move(request));
+  AskHome(task, LifecycleCall::Kind::kUndo, std::move(request));
   task.life->result = kRestartNoIntr;
   task.life->number = life.number;
 }
 
 void Guest::Begin(Child child) {
   shift_ = child.shift;
-  followed_ = std::move(child.followed);
-  followed_.peak_rss = 0;
+  tracked_image_ = std::move(child.followed);
+  tracked_image_.peak_rss = 0;
   PinMappedFiles();
-  (void)shared_areas_.Join(followed_, *this);  // the objects already exist
+  (void)shared_areas_.Join(tracked_image_, *this);  // the objects already exist
   calls_ = std::move(child.calls);
-  over_for_parent_ = std::move(child.over);
+  wake_vfork_parent_ = std::move(child.over);
   body_.emplace(std::move(child.body));
   files_.Inherit(std::move(child.files));
   life_.Feed(Life::kStart);
@@ -450,13 +450,13 @@ void Guest::EndTask(GuestTask& task) {
   }
   task.thread.RunToEnd();
   if (task.here() == body_->pid()) {
-    AwaitLeaderEnd();
+    AwaitLeaderExit();
   }
 }
 
 // Polls, because wait(2) does not report the leader's exit while other threads
 // exist.
-void Guest::AwaitLeaderEnd() {
+void Guest::AwaitLeaderExit() {
   constexpr Nanos kLook = std::chrono::milliseconds(1);
   leader_timer_.Start(kLook, [this] {
     if (!body_ || life_.IsOver()) {
@@ -465,7 +465,7 @@ void Guest::AwaitLeaderEnd() {
     if (HasExited(body_->pid())) {
       OnTaskEnded(body_->pid());
     } else {
-      AwaitLeaderEnd();
+      AwaitLeaderExit();
     }
   });
 }
@@ -477,7 +477,7 @@ void Guest::OnTaskEnded(HostPid here) {
   }
   files_.mapper().OnThreadGone(found->first);
   for (const auto& [key, counted] : found->second->calls.counts()) {
-    counts_of_ended_[key] += counted;
+    exited_thread_counts_[key] += counted;
   }
   auto undelivered = found->second->away_signals.Undelivered();
   body_->Forget(found->second->tid);

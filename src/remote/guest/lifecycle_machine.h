@@ -1,7 +1,7 @@
 // State machine for a guest's life cycle: built, running, the stages of a
 // freeze, and exited. It does no I/O. Used by Guest.
-#ifndef SSI_REMOTE_GUEST_LIFE_MACHINE_H_
-#define SSI_REMOTE_GUEST_LIFE_MACHINE_H_
+#ifndef SSI_REMOTE_GUEST_LIFECYCLE_MACHINE_H_
+#define SSI_REMOTE_GUEST_LIFECYCLE_MACHINE_H_
 
 #include <cstdint>
 
@@ -15,7 +15,7 @@ namespace ssi {
 //
 // End leads from every state to kOver, and Freeze restarts a freeze in
 // progress. Other events are ignored.
-class LifeMachine {
+class LifecycleMachine {
  public:
   enum class State : std::uint8_t {
     kBuilt,
@@ -81,4 +81,4 @@ class LifeMachine {
 
 }  // namespace ssi
 
-#endif  // SSI_REMOTE_GUEST_LIFE_MACHINE_H_
+#endif  // SSI_REMOTE_GUEST_LIFECYCLE_MACHINE_H_

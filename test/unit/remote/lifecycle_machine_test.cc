@@ -1,4 +1,4 @@
-#include "remote/guest/life_machine.h"
+#include "remote/guest/lifecycle_machine.h"
 
 #include <array>
 #include <string>
@@ -9,7 +9,7 @@ namespace ssi {
 namespace {
 
 TEST_CASE("each event in each state of a guest's lifecycle") {
-  using Event = LifeMachine::Event;
+  using Event = LifecycleMachine::Event;
   // A row for each state, in their order: where start, freeze, still, settle,
   // quiet, resume and end lead, by the numbers of the states.
   const std::array<std::string, 7> want = {"1000006", "1211116", "2232216",
@@ -17,11 +17,11 @@ TEST_CASE("each event in each state of a guest's lifecycle") {
                                            "6666666"};
   const std::array way = {Event::kStart,  Event::kFreeze, Event::kStill,
                           Event::kSettle, Event::kQuiet,  Event::kEnd};
-  LifeMachine life;
+  LifecycleMachine life;
   for (std::size_t state = 0; state < want.size(); ++state) {
     std::string found;
     for (int event = 0; event <= static_cast<int>(Event::kEnd); ++event) {
-      LifeMachine next = life;
+      LifecycleMachine next = life;
       const bool has_moved = next.Feed(static_cast<Event>(event));
       CHECK(has_moved == (next.state() != life.state()));
       found += std::to_string(static_cast<int>(next.state()));

@@ -1,4 +1,4 @@
-#include "remote/guest/execution.h"
+#include "remote/guest/exec_arguments.h"
 
 #include <sys/syscall.h>
 
@@ -15,7 +15,7 @@ namespace {
 
 // Size limit including the pointers, set by the agent's window
 // (agent_window.h).
-constexpr std::size_t kMost = 1'000'000;
+constexpr std::size_t kMaxBytes = 1'000'000;
 
 // Reads a page at a time: arguments lie close together.
 class Reader {
@@ -49,7 +49,7 @@ class Reader {
     return pointer;
   }
 
-  // Appends the string at `at` without its NUL, stopping once kMost is
+  // Appends the string at `at` without its NUL, stopping once kMaxBytes is
   // exceeded. Returns false if it is unreadable.
   bool Append(std::uint64_t at, std::string& to) {
     for (;;) {
@@ -60,7 +60,7 @@ class Reader {
       if (there.empty()) {
         return false;
       }
-      if (end != there.end() || to.size() > kMost) {
+      if (end != there.end() || to.size() > kMaxBytes) {
         return true;
       }
       at += size;
@@ -79,12 +79,12 @@ struct List {
   bool bad = false;  // the array or a string is unreadable
 };
 
-// Appends a null-terminated array of strings, up to kMost. A null `list` counts
+// Appends a null-terminated array of strings, up to kMaxBytes. A null `list` counts
 // as empty.
 List AppendAll(Reader& pointers, Reader& reader, std::uint64_t list,
                std::string& strings) {
   List read;
-  while (list != 0 && strings.size() + read.count * sizeof(list) <= kMost) {
+  while (list != 0 && strings.size() + read.count * sizeof(list) <= kMaxBytes) {
     auto pointer = pointers.Pointer(list + read.count * sizeof(list));
     if (pointer == 0) {
       break;
@@ -103,7 +103,7 @@ List AppendAll(Reader& pointers, Reader& reader, std::uint64_t list,
 
 }  // namespace
 
-std::optional<wire::Execute> ReadExecution(supervisor::GuestMemory& memory,
+std::optional<wire::Execute> ReadExecArguments(supervisor::GuestMemory& memory,
                                            const Registers& registers) {
   wire::Execute call;
   CallArgs args = registers.args();
@@ -124,7 +124,7 @@ std::optional<wire::Execute> ReadExecution(supervisor::GuestMemory& memory,
       AppendAll(pointers, reader, args.at(path + 2), strings);
   const std::size_t count = std::size_t{arguments.count} + environment.count;
   if (call.path().size() + strings.size() + count * sizeof(std::uint64_t) >
-      kMost) {
+      kMaxBytes) {
     return std::nullopt;
   }
   call.set_arguments(arguments.count);
