@@ -128,7 +128,7 @@ proto::SharedChannel::Callbacks RemoteJobLink::ChannelCallbacks() {
   callbacks.on_frame = [this](const proto::FrameHeader& header,
                               std::span<const std::byte> payload) {
     if (header.type == proto::session::kOwnership) {
-      ownerships_.OnWord(header.id, payload);
+      ownerships_.HandleMessage(header.id, payload);
     } else if (header.type == proto::session::kNeedBytes) {
       OnNeedBytes(static_cast<std::uint32_t>(header.id));
     }

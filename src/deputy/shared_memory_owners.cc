@@ -61,9 +61,9 @@ SharedMemoryOwners::SharedMemoryOwners(Loop& loop, const Clock& clock,
       clock_(clock),
       users_(std::move(users)),
       node_(std::move(node)),
-      say_(std::move(say)) {}
+      send_message_(std::move(say)) {}
 
-void SharedMemoryOwners::OnWord(std::uint64_t number,
+void SharedMemoryOwners::HandleMessage(std::uint64_t number,
                          std::span<const std::byte> payload) {
   using Kind = OwnershipMessage::Kind;
   const auto word = migration::ParseOwnershipMessage(payload);
@@ -88,7 +88,7 @@ void SharedMemoryOwners::OnWord(std::uint64_t number,
   } else if (word->kind == Kind::kBytes && comes) {
     Write(ownership, word->offset, payload);
   } else if (word->kind == Kind::kUpTo && comes) {
-    say_(number, {Kind::kMore, word->offset}, {});
+    send_message_(number, {Kind::kMore, word->offset}, {});
   }
 }
 
@@ -124,7 +124,7 @@ void SharedMemoryOwners::OnJudged(std::uint64_t number, std::optional<HostPid> o
   Ownership& ownership = ownerships_.at(number);
   if (!other && FindPart(ownership)) {
     ownership.state = State::kGoing;
-    say_(number, {OwnershipMessage::Kind::kGoes, ownership.part.address + ownership.part.size},
+    send_message_(number, {OwnershipMessage::Kind::kGoes, ownership.part.address + ownership.part.size},
          {});
     return;
   }
@@ -198,12 +198,12 @@ void SharedMemoryOwners::SendMore(std::uint64_t number, std::uint64_t offset) {
       last += kPageSize;
     }
     if (last > at) {
-      say_(number, {OwnershipMessage::Kind::kBytes, offset + at},
+      send_message_(number, {OwnershipMessage::Kind::kBytes, offset + at},
            std::span(bytes).subspan(at, last - at));
     }
   }
   offset += bytes.size();
-  say_(number,
+  send_message_(number,
        {offset < end ? OwnershipMessage::Kind::kUpTo : OwnershipMessage::Kind::kAll, offset},
        {});
   if (offset >= end) {
@@ -265,14 +265,14 @@ void SharedMemoryOwners::RecallIfWanted(std::uint64_t number) {
   Ownership& ownership = ownerships_.at(number);
   if (ownership.state == State::kThere && !ownership.when_home.empty()) {
     ownership.state = State::kComing;
-    say_(number, {OwnershipMessage::Kind::kComes}, {});
+    send_message_(number, {OwnershipMessage::Kind::kComes}, {});
   }
 }
 
 void SharedMemoryOwners::End(std::uint64_t number) {
   const auto waiting = std::move(ownerships_.at(number).when_home);
   ownerships_.erase(number);
-  say_(number, {OwnershipMessage::Kind::kStays}, {});
+  send_message_(number, {OwnershipMessage::Kind::kStays}, {});
   for (const auto& then : waiting) {
     then();
   }

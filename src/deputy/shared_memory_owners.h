@@ -61,7 +61,7 @@ class SharedMemoryOwners {
               std::shared_ptr<const MemoryUsers> users, std::string node,
               migration::SendOwnership say);
 
-  void OnWord(std::uint64_t number, std::span<const std::byte> payload);
+  void HandleMessage(std::uint64_t number, std::span<const std::byte> payload);
   // Recalls all objects that `user` maps, before it leaves the node. Calls
   // `then`, possibly synchronously, once they are home.
   void BringHome(const MemoryUser& user, std::function<void()> then);
@@ -101,7 +101,7 @@ class SharedMemoryOwners {
   const Clock& clock_;
   std::shared_ptr<const MemoryUsers> users_;
   std::string node_;
-  migration::SendOwnership say_;
+  migration::SendOwnership send_message_;
   std::map<std::uint64_t, Ownership> ownerships_;
   // Last blocking process.
   std::map<migration::SharedObject, HostPid> suspects_;

@@ -23,8 +23,8 @@ ssi_library(remote
           guest/guest_files.cc guest/guest_lifecycle.cc guest_source.cc guest/guest_stops.cc
           guest_supervisor.cc guest_target.cc guest/guest_task.cc guest/guest_tasks.cc
           guest/guest_thread.cc guest/guest_mappings.cc
-          guest/guest_memory.cc memory/shared_areas.cc memory/remote_job_memory.cc
-          memory/copy_between.cc
+          guest/guest_memory.cc memory/shared_mappings.cc memory/remote_job_memory.cc
+          memory/process_vm_copy.cc
           body/cpuid_patches.cc
           guest/guest_usage.cc body/hidden_faults.cc missing_feature.cc sandbox/landlock.cc
           bulk_link_table.cc guest/own_files.cc remote_process.cc body/robust_locks.cc sandbox/sandbox.cc

@@ -224,7 +224,7 @@ void GuestSupervisor::EnforceCpuShare() {
   const bool leaves = std::ranges::any_of(
       RemoteProcesses(), [](const auto& one) { return one.second.remote_process->Leaves(); });
   if (sandbox_ && !leaves && !policy_.equal_shares) {
-    sandbox_->SetNice(kNiceOfGuests);
+    sandbox_->SetNice(kGuestNice);
   }
 }
 

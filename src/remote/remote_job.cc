@@ -128,7 +128,7 @@ void RemoteJob::OnFrame(const proto::FrameHeader& header,
       found->second.remote_process->Leave();
     }
   } else if (header.type == proto::session::kOwnership) {
-    status = shared_.OnWord(header.id, payload);
+    status = shared_.HandleMessage(header.id, payload);
   } else if (header.type == proto::session::kPages) {
     status = OnPages(header.id);
   } else if (header.type == proto::session::kInvalidate) {

@@ -25,7 +25,7 @@
 #include "remote/calls/signal_starvation.h"
 #include "remote/calls/sleeper.h"
 #include "remote/guest/guest_thread.h"
-#include "remote/memory/shared_areas.h"
+#include "remote/memory/shared_mappings.h"
 #include "supervisor/call_table.h"
 
 namespace ssi {
@@ -51,7 +51,7 @@ class AwayCalls final : private FileCaller {
     // Set in a sandbox without namespaces: the guest's clock offsets.
     std::optional<ClockOffsets> plain;
     AwayFiles& files;  // shared by all threads
-    const SharedAreas& shared_areas;
+    const SharedMappings& shared_areas;
   };
   struct Hooks {
     std::function<void(const Change&)> tell;

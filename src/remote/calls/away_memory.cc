@@ -10,14 +10,14 @@ namespace ssi {
 
 // Returns false if the syscall needs no special handling.
 bool AwayCalls::OnSharedMemory(const Notification& call) {
-  using Bytes = SharedAreas::Bytes;
-  const SharedAreas& areas = parts_.shared_areas;
-  const SharedAreas::Use use = areas.UseBy(call);
+  using Bytes = SharedMappings::Bytes;
+  const SharedMappings& areas = parts_.shared_areas;
+  const SharedMappings::Use use = areas.UseBy(call);
   uses_shared_memory_ =
       use.bytes != Bytes::kNotShared ||
       (uses_shared_memory_ && call.number == SYS_restart_syscall);
   if (use.bytes <
-      (call.number == SYS_futex ? Bytes::kOfBoth : Bytes::kAtHome)) {
+      (call.number == SYS_futex ? Bytes::kCoherent : Bytes::kAtHome)) {
     return false;
   }
   current_ = &counts_[{supervisor::CallClass::kHome, call.number}];

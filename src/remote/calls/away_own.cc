@@ -6,7 +6,7 @@
 #include <cerrno>
 
 #include "remote/calls/away_calls.h"
-#include "remote/memory/copy_between.h"
+#include "remote/memory/process_vm_copy.h"
 
 namespace ssi {
 
@@ -50,7 +50,7 @@ bool AwayCalls::CopiedHere(const Notification& call) {
   const auto other = copies ? parts_.shared_areas.job_memory().FindUser(
                                   HomePid{static_cast<pid_t>(call.args[0])})
                             : std::nullopt;
-  const auto copied = other ? CopyBetween(call, *other) : std::nullopt;
+  const auto copied = other ? EmulateProcessVmCopy(call, *other) : std::nullopt;
   if (copied) {
     ++current_->answered_here;
     Answer(*copied);

@@ -256,7 +256,7 @@ void Guest::Freeze() {
   ReleaseUnmappedData();
   life_.Feed(Life::kFreeze);
   // On a busy node, the guests' low CPU share would delay every stop.
-  SetNiceOfSession(body_->pid(), 0);
+  SetAutogroupNice(body_->pid(), 0);
   Hold(GuestThread::kHoldMove);
   files_.OnFreezing();
   for (const auto& call : std::exchange(waiting_calls_, {})) {
@@ -290,7 +290,7 @@ void Guest::Settle() {
 
 void Guest::CheckFrozen() {
   files_.OnThreadStill();
-  if (shared_areas_.AnyMoves()) {
+  if (shared_areas_.AnyInTransit()) {
     places_.memory.OnStill();
   }
   if (!life_.IsLeaving() || tasks_.empty()) {

@@ -40,7 +40,7 @@ namespace ssi {
 //             to the memory of pid().
 // Invariants: the program runs only between Start and Freeze, or after Resume.
 // Errors:     a failed Build or Finish leaves nothing that could run.
-class Guest final : private FileHolder, private Sharer {
+class Guest final : private FileHolder, private SharedMemoryUser {
  public:
   struct Hooks {
     // The process has died or called exit. No thread runs any more.
@@ -225,10 +225,10 @@ class Guest final : private FileHolder, private Sharer {
 
   // ---- guest_memory.cc ----
   void HoldForMemory() override;
-  [[nodiscard]] bool IsStillForMemory() const override;
+  [[nodiscard]] bool IsStoppedForMemory() const override;
   void OnMemoryLeaves() override;
   void OnMemorySettled() override;
-  [[nodiscard]] std::optional<HostPid> IfItIs(HomePid pid) const override;
+  [[nodiscard]] std::optional<HostPid> ThreadIfPid(HomePid pid) const override;
   [[nodiscard]] bool CanHostMemory() const override { return !IsPlain(); }
   bool OnRemoteAccess(GuestTask& task);
 
@@ -283,7 +283,7 @@ class Guest final : private FileHolder, private Sharer {
   std::deque<Notification> waiting_calls_;  // for room in the channel
   std::optional<OwnFiles> own_files_;
   AwayFiles files_;
-  SharedAreas shared_areas_;
+  SharedMappings shared_areas_;
   std::map<std::uint32_t, LocalFiles::Pin> pins_;  // by MappedFile::id
   std::optional<std::string> recalled_for_;
   Tasks tasks_;

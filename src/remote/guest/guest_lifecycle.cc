@@ -432,7 +432,7 @@ void Guest::Begin(Child child) {
   if (child.owner_first) {
     Hold(GuestThread::kHoldOwner);
   }
-  if (shared_areas_.AnyMoves()) {
+  if (shared_areas_.AnyInTransit()) {
     HoldForMemory();
   }
   RecallIfStale();

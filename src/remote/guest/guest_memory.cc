@@ -52,7 +52,7 @@ bool SweepsMemory(GuestTask& task, std::uint64_t address) {
 // Otherwise the kernel would resume the wait through restart_syscall, unseen,
 // on an empty file. A wait with a relative timeout gets a spurious wakeup,
 // which futex(2) allows.
-void EndFutexWait(const Tracee& tracee, const SharedAreas& areas) {
+void EndFutexWait(const Tracee& tracee, const SharedMappings& areas) {
   auto registers = tracee.GetRegisters();
   if (!registers || !areas.Had(registers->args()[0])) {
     return;
@@ -89,7 +89,7 @@ void Guest::HoldForMemory() {
   }
 }
 
-bool Guest::IsStillForMemory() const {
+bool Guest::IsStoppedForMemory() const {
   return !life_.IsOver() && std::ranges::all_of(tasks_, [](const auto& entry) {
     const GuestTask& task = *entry.second;
     return task.thread.Stopped()
@@ -117,12 +117,12 @@ void Guest::OnMemoryLeaves() {
 }
 
 void Guest::OnMemorySettled() {
-  if (!shared_areas_.AnyMoves()) {
+  if (!shared_areas_.AnyInTransit()) {
     Drop(GuestThread::kHoldMemory);
   }
 }
 
-std::optional<HostPid> Guest::IfItIs(HomePid pid) const {
+std::optional<HostPid> Guest::ThreadIfPid(HomePid pid) const {
   return pid == tracked_image_.pid && life_.Lives() && !life_.IsLeaving() &&
                  tracked_image_.states.dumpable != 0
              ? std::optional(body_->living())
@@ -133,7 +133,7 @@ std::optional<HostPid> Guest::IfItIs(HomePid pid) const {
 
 // Handles a SIGBUS stop. Returns false if the fault is not in shared memory.
 bool Guest::OnRemoteAccess(GuestTask& task) {
-  using Bytes = SharedAreas::Bytes;
+  using Bytes = SharedMappings::Bytes;
   const Tracee& tracee = task.thread.tracee();
   const auto info = tracee.GetSignalInfo();
   const auto before = tracee.GetRegisters();
@@ -141,7 +141,7 @@ bool Guest::OnRemoteAccess(GuestTask& task) {
     return false;
   }
   const auto address = reinterpret_cast<std::uint64_t>(info->si_addr);
-  const SharedAreas::Use use = shared_areas_.At(task.here(), address);
+  const SharedMappings::Use use = shared_areas_.At(task.here(), address);
   if (use.bytes == Bytes::kNotShared) {
     return false;
   }

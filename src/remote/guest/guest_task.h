@@ -53,7 +53,7 @@ struct GuestTask {
     GuestRealtime realtime;
     std::optional<ClockOffsets> plain;
     AwayFiles& files;
-    const SharedAreas& shared_areas;
+    const SharedMappings& shared_areas;
   };
   explicit GuestTask(Parts parts);
 

@@ -41,7 +41,7 @@ int AccessOf(const MappedFile& file) {
 
 // ---- users ------------------------------------------------------------------
 
-std::optional<UniqueFd> RemoteJobMemory::OpenOfBoth(const MappedFile& file) const {
+std::optional<UniqueFd> RemoteJobMemory::OpenCoherent(const MappedFile& file) const {
   if (!file.is_mapped_alike || !MayBeShared(directories_, file.path)) {
     return std::nullopt;
   }
@@ -59,7 +59,7 @@ std::optional<UniqueFd> RemoteJobMemory::OpenOfBoth(const MappedFile& file) cons
 }
 
 Result<RemoteJobMemory::Ownership*> RemoteJobMemory::Join(const MappedFile& file,
-                                           Sharer& user) {
+                                           SharedMemoryUser& user) {
   const auto object =
       SharedObject::Of(file.in_maps.device, file.in_maps.inode, file.path);
   auto found = std::ranges::find_if(ownerships_, [&object](const auto& entry) {
@@ -67,10 +67,10 @@ Result<RemoteJobMemory::Ownership*> RemoteJobMemory::Join(const MappedFile& file
   });
   if (found == ownerships_.end()) {
     Ownership ownership{++numbers_, object};
-    ownership.may_follow = user.CanHostMemory() && MayFollow(object);
-    if (auto same = user.CanHostMemory() ? OpenOfBoth(file) : std::nullopt) {
+    ownership.may_migrate = user.CanHostMemory() && MayFollow(object);
+    if (auto same = user.CanHostMemory() ? OpenCoherent(file) : std::nullopt) {
       ownership.file = *std::move(same);
-      ownership.state = State::kOfBoth;
+      ownership.state = State::kCoherent;
     } else {
       SSI_ASSIGN(ownership.file, MakeMemFd("ssi-shared"));
     }
@@ -91,7 +91,7 @@ Result<UniqueFd> RemoteJobMemory::Open(const Ownership& ownership, const MappedF
 }
 
 // A dying process still counts: the kernel has yet to update its robust locks.
-std::function<void()> RemoteJobMemory::Part(Sharer& user) {
+std::function<void()> RemoteJobMemory::Part(SharedMemoryUser& user) {
   std::vector<std::uint64_t> left;
   for (auto& [number, ownership] : ownerships_) {
     if (ownership.users.erase(&user) != 0) {
@@ -111,8 +111,8 @@ std::function<void()> RemoteJobMemory::Part(Sharer& user) {
 void RemoteJobMemory::OnGone(std::uint64_t number) {
   Ownership& ownership = ownerships_.at(number);
   if (--ownership.dying == 0 && ownership.users.empty()) {
-    if (ownership.state != State::kAtHome && ownership.state != State::kOfBoth) {
-      say_(number, {OwnershipMessage::Kind::kGone}, {});
+    if (ownership.state != State::kAtHome && ownership.state != State::kCoherent) {
+      send_message_(number, {OwnershipMessage::Kind::kGone}, {});
     }
     ownerships_.erase(number);
   }
@@ -121,8 +121,8 @@ void RemoteJobMemory::OnGone(std::uint64_t number) {
 
 std::optional<HostPid> RemoteJobMemory::FindUser(HomePid pid) const {
   for (const auto& [number, ownership] : ownerships_) {
-    for (const Sharer* user : ownership.users) {
-      if (const auto thread = user->IfItIs(pid)) {
+    for (const SharedMemoryUser* user : ownership.users) {
+      if (const auto thread = user->ThreadIfPid(pid)) {
         return thread;
       }
     }
@@ -134,11 +134,11 @@ std::optional<HostPid> RemoteJobMemory::FindUser(HomePid pid) const {
 
 void RemoteJobMemory::Ask(Ownership& ownership, OwnershipMessage::Kind how) {
   ownership.state = State::kAsked;
-  say_(ownership.number, {how, 0, ownership.object}, {});
+  send_message_(ownership.number, {how, 0, ownership.object}, {});
 }
 
 void RemoteJobMemory::Want(Ownership& ownership) {
-  if (ownership.state == State::kAtHome && ownership.may_follow &&
+  if (ownership.state == State::kAtHome && ownership.may_migrate &&
       (!ownership.refused || clock_.Monotonic() - *ownership.refused > ownership.pause)) {
     Ask(ownership, OwnershipMessage::Kind::kWants);
   }
@@ -149,19 +149,19 @@ bool RemoteJobMemory::Need(Ownership& ownership) {
       ownership.refused && clock_.Monotonic() - *ownership.refused < kFirstPause;
   const bool asks =
       ownership.state == State::kAsked ||
-      (ownership.state == State::kAtHome && ownership.may_follow && !is_refused);
+      (ownership.state == State::kAtHome && ownership.may_migrate && !is_refused);
   if (asks) {
     Ask(ownership, OwnershipMessage::Kind::kNeeds);
   }
   return asks;
 }
 
-Status RemoteJobMemory::OnWord(std::uint64_t number,
+Status RemoteJobMemory::HandleMessage(std::uint64_t number,
                           std::span<const std::byte> payload) {
   using Kind = OwnershipMessage::Kind;
   SSI_ASSIGN(const OwnershipMessage word, migration::ParseOwnershipMessage(payload));
   const auto found = ownerships_.find(number);
-  if (found == ownerships_.end() || found->second.state == State::kOfBoth) {
+  if (found == ownerships_.end() || found->second.state == State::kCoherent) {
     return {};
   }
   Ownership& ownership = found->second;
@@ -189,7 +189,7 @@ Status RemoteJobMemory::OnWord(std::uint64_t number,
 
 void RemoteJobMemory::Hold(Ownership& ownership, State state) {
   ownership.state = state;
-  for (Sharer* user : ownership.users) {
+  for (SharedMemoryUser* user : ownership.users) {
     user->HoldForMemory();
   }
   OnStill();
@@ -200,16 +200,16 @@ void RemoteJobMemory::OnStill() {
     const bool waits =
         ownership.state == State::kToArrive || ownership.state == State::kToLeave;
     if (!waits || ownership.dying != 0 ||
-        !std::ranges::all_of(ownership.users, &Sharer::IsStillForMemory)) {
+        !std::ranges::all_of(ownership.users, &SharedMemoryUser::IsStoppedForMemory)) {
       continue;
     }
     if (ownership.state == State::kToArrive) {
       ownership.state = State::kArriving;
-      say_(number, {OwnershipMessage::Kind::kMore}, {});
+      send_message_(number, {OwnershipMessage::Kind::kMore}, {});
       continue;
     }
     ownership.state = State::kLeaving;
-    std::ranges::for_each(ownership.users, &Sharer::OnMemoryLeaves);
+    std::ranges::for_each(ownership.users, &SharedMemoryUser::OnMemoryLeaves);
     SendMore(ownership, 0);
   }
 }
@@ -218,7 +218,7 @@ void RemoteJobMemory::OnArriving(Ownership& ownership, const OwnershipMessage& w
                             std::span<const std::byte> bytes) {
   const int file = ownership.file.get();
   if (word.kind == OwnershipMessage::Kind::kUpTo) {
-    say_(ownership.number, {OwnershipMessage::Kind::kMore, word.offset}, {});
+    send_message_(ownership.number, {OwnershipMessage::Kind::kMore, word.offset}, {});
   } else if (word.kind == OwnershipMessage::Kind::kAll) {
     ::ftruncate(file, static_cast<off_t>(ownership.size)) == 0
         ? Settle(ownership, State::kHere)
@@ -237,7 +237,7 @@ void RemoteJobMemory::GiveUp(Ownership& ownership) {
                ownership.size);
   SSI_CHECK(::ftruncate(ownership.file.get(), 0) == 0, "empty shared memory");
   ownership.state = State::kAsked;
-  say_(ownership.number, {OwnershipMessage::Kind::kGone}, {});
+  send_message_(ownership.number, {OwnershipMessage::Kind::kGone}, {});
 }
 
 // Skips holes: those pages were zero at home and still are.
@@ -247,7 +247,7 @@ void RemoteJobMemory::SendMore(Ownership& ownership, std::uint64_t offset) {
   for (std::uint64_t sent = 0; sent < OwnershipMessage::kMost; sent += bytes.size()) {
     const off_t data = ::lseek(file, static_cast<off_t>(offset), SEEK_DATA);
     if (data < 0) {
-      say_(ownership.number, {OwnershipMessage::Kind::kAll, ownership.size}, {});
+      send_message_(ownership.number, {OwnershipMessage::Kind::kAll, ownership.size}, {});
       return;
     }
     offset = static_cast<std::uint64_t>(data);
@@ -257,10 +257,10 @@ void RemoteJobMemory::SendMore(Ownership& ownership, std::uint64_t offset) {
     SSI_CHECK(
         ::pread(file, bytes.data(), bytes.size(), data) == std::ssize(bytes),
         "read shared memory");
-    say_(ownership.number, {OwnershipMessage::Kind::kBytes, offset}, bytes);
+    send_message_(ownership.number, {OwnershipMessage::Kind::kBytes, offset}, bytes);
     offset += bytes.size();
   }
-  say_(ownership.number, {OwnershipMessage::Kind::kUpTo, offset}, {});
+  send_message_(ownership.number, {OwnershipMessage::Kind::kUpTo, offset}, {});
 }
 
 void RemoteJobMemory::Settle(Ownership& ownership, State state) {
@@ -268,7 +268,7 @@ void RemoteJobMemory::Settle(Ownership& ownership, State state) {
     SSI_CHECK(::ftruncate(ownership.file.get(), 0) == 0, "empty shared memory");
   }
   ownership.state = state;
-  std::ranges::for_each(ownership.users, &Sharer::OnMemorySettled);
+  std::ranges::for_each(ownership.users, &SharedMemoryUser::OnMemorySettled);
 }
 
 }  // namespace ssi

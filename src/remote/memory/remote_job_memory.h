@@ -1,7 +1,7 @@
 // The remote node's side of shared memory ownership
 // (migration/memory_ownership.h). Backs each shared object with a memfd, and
 // requests its contents from home or returns them. Guests use it through
-// SharedAreas; the peer at home is SharedMemoryOwners.
+// SharedMappings; the peer at home is SharedMemoryOwners.
 #ifndef SSI_REMOTE_MEMORY_REMOTE_JOB_MEMORY_H_
 #define SSI_REMOTE_MEMORY_REMOTE_JOB_MEMORY_H_
 
@@ -22,25 +22,25 @@
 namespace ssi {
 
 // A guest that shares memory.
-class Sharer {
+class SharedMemoryUser {
  public:
   // Stops all threads and cancels syscalls that point into shared memory.
   virtual void HoldForMemory() = 0;
-  [[nodiscard]] virtual bool IsStillForMemory() const = 0;
+  [[nodiscard]] virtual bool IsStoppedForMemory() const = 0;
   // The guest is stopped, and an object is about to return home.
   virtual void OnMemoryLeaves() = 0;
   // Home has refused a request, or a transfer has completed.
   virtual void OnMemorySettled() = 0;
   // Returns a live thread if this guest is process `pid` and runs here.
-  [[nodiscard]] virtual std::optional<HostPid> IfItIs(HomePid pid) const = 0;
+  [[nodiscard]] virtual std::optional<HostPid> ThreadIfPid(HomePid pid) const = 0;
   // Returns false if the local kernel's tids and clocks differ from the
   // program's. It would not release a robust lock whose holder dies, and would
   // time out futex waits wrongly, so the memory must stay at home.
   [[nodiscard]] virtual bool CanHostMemory() const = 0;
 
  protected:
-  Sharer() = default;
-  ~Sharer() = default;
+  SharedMemoryUser() = default;
+  ~SharedMemoryUser() = default;
 };
 
 // The memory that a remote job's guests share with each other or with processes
@@ -63,16 +63,16 @@ class RemoteJobMemory {
     kHere,
     kToLeave,  // waiting for the users to stop
     kLeaving,
-    kOfBoth,  // mapped directly on both nodes; final
+    kCoherent,  // mapped directly on both nodes; final
   };
   struct Ownership {
     std::uint64_t number = 0;
     migration::SharedObject object;
     State state = State::kAtHome;
-    bool may_follow = false;
+    bool may_migrate = false;
     UniqueFd file{};
     std::uint64_t size = 0;  // valid from kToArrive on
-    std::set<Sharer*> users{};
+    std::set<SharedMemoryUser*> users{};
     int dying = 0;  // users killed but not yet reaped
     // Time of home's last refusal, and the backoff until the next request.
     std::optional<Nanos> refused{};
@@ -86,14 +86,14 @@ class RemoteJobMemory {
 
   RemoteJobMemory(const Clock& clock, const SharedDirectories& directories,
              migration::SendOwnership say)
-      : clock_(clock), directories_(directories), say_(std::move(say)) {}
+      : clock_(clock), directories_(directories), send_message_(std::move(say)) {}
 
   // Registers `user` for the object. The entry lives until all users have left.
-  Result<Ownership*> Join(const MappedFile& file, Sharer& user);
+  Result<Ownership*> Join(const MappedFile& file, SharedMemoryUser& user);
   // Returns an fd for one mapping of the object.
   static Result<UniqueFd> Open(const Ownership& ownership, const MappedFile& file);
   // Unregisters `user`. Call the returned function once its process is reaped.
-  std::function<void()> Part(Sharer& user);
+  std::function<void()> Part(SharedMemoryUser& user);
   [[nodiscard]] std::optional<HostPid> FindUser(HomePid pid) const;
 
   // Requests ownership after a remote access, subject to backoff.
@@ -103,10 +103,10 @@ class RemoteJobMemory {
   bool Need(Ownership& ownership);
   // Call when a user may have stopped.
   void OnStill();
-  Status OnWord(std::uint64_t number, std::span<const std::byte> payload);
+  Status HandleMessage(std::uint64_t number, std::span<const std::byte> payload);
 
  private:
-  [[nodiscard]] std::optional<UniqueFd> OpenOfBoth(
+  [[nodiscard]] std::optional<UniqueFd> OpenCoherent(
       const MappedFile& file) const;
   void Ask(Ownership& ownership, migration::OwnershipMessage::Kind how);
   void Hold(Ownership& ownership, State state);
@@ -119,7 +119,7 @@ class RemoteJobMemory {
 
   const Clock& clock_;
   const SharedDirectories& directories_;
-  migration::SendOwnership say_;
+  migration::SendOwnership send_message_;
   std::map<std::uint64_t, Ownership> ownerships_;
   std::uint64_t numbers_ = 0;
   std::shared_ptr<const bool> alive_ = std::make_shared<const bool>();

@@ -6,7 +6,7 @@
 
 namespace ssi {
 
-void SetNiceOfSession(HostPid process, int nice) {
+void SetAutogroupNice(HostPid process, int nice) {
   auto file = fmt::format("/proc/{}/autogroup", Raw(process));
   std::string wanted = std::to_string(nice);
   auto now = ReadFile(file);  // "/autogroup-139 nice 10"

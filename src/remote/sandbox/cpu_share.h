@@ -14,12 +14,12 @@ namespace ssi {
 // node's owner keeps more than half against nine jobs. The supervisor is
 // outside that session, since it must be able to send guests home from a busy
 // node. With `--owner share`, guests keep the normal weight.
-inline constexpr int kNiceOfGuests = 10;
+inline constexpr int kGuestNice = 10;
 
 // Sets the autogroup nice value of a process's session. The kernel allows ten
 // unprivileged changes per second, system-wide. A refusal is ignored; the
 // caller may call again later.
-void SetNiceOfSession(HostPid process, int nice);
+void SetAutogroupNice(HostPid process, int nice);
 
 }  // namespace ssi
 

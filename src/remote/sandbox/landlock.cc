@@ -26,7 +26,7 @@ UniqueFd Forbid(const LandlockRights& rights) {
 
 }  // namespace
 
-Result<UniqueFd> LandlockRulesForNothing() {
+Result<UniqueFd> CreateDenyAllRuleset() {
   if (IsFeatureDisabled("landlock")) {
     return FailErrno(EOPNOTSUPP, "Landlock");
   }

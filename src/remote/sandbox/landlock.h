@@ -11,7 +11,7 @@ namespace ssi {
 // Returns a ruleset that denies everything this kernel can restrict: file
 // access by path, TCP ports (Linux 6.7), and signals and abstract sockets
 // outside the domain (6.12). Open fds are not affected.
-Result<UniqueFd> LandlockRulesForNothing();
+Result<UniqueFd> CreateDenyAllRuleset();
 
 // Permanently restricts this thread and its descendants. Requires no_new_privs.
 // Makes only a syscall; on failure returns false and sets errno.

@@ -10,27 +10,27 @@ namespace ssi {
 
 namespace {
 
-struct KindInWords {
+struct KindDescription {
   SandboxKind kind;
   std::string_view name;
   std::string_view meaning;
 };
 
-constexpr std::array kKindsInWords = {
-    KindInWords{SandboxKind::kNamespaces, "namespaces",
+constexpr std::array kKindDescriptions = {
+    KindDescription{SandboxKind::kNamespaces, "namespaces",
                 "behind the filter is an empty world"},
-    KindInWords{SandboxKind::kFewNamespaces, "few-namespaces",
+    KindDescription{SandboxKind::kFewNamespaces, "few-namespaces",
                 "behind the filter is no file and no process, but this node's "
                 "network"},
-    KindInWords{SandboxKind::kLandlock, "landlock",
+    KindDescription{SandboxKind::kLandlock, "landlock",
                 "no namespaces; behind the filter Landlock keeps guests from "
                 "the contents of your files and from your processes"},
-    KindInWords{SandboxKind::kFilter, "filter",
+    KindDescription{SandboxKind::kFilter, "filter",
                 "no namespaces and no Landlock; nothing but the filter keeps "
                 "guests from your account"}};
 
-const KindInWords& InWords(SandboxKind kind) {
-  return kKindsInWords.at(static_cast<std::size_t>(kind));
+const KindDescription& InWords(SandboxKind kind) {
+  return kKindDescriptions.at(static_cast<std::size_t>(kind));
 }
 
 // Also tests the time namespace, which is otherwise created only for a guest.
@@ -47,8 +47,8 @@ std::string_view NameOf(SandboxKind kind) {
 
 std::optional<SandboxKind> SandboxKindNamed(std::string_view name) {
   const auto* found =
-      std::ranges::find(kKindsInWords, name, &KindInWords::name);
-  return found == kKindsInWords.end() ? std::nullopt
+      std::ranges::find(kKindDescriptions, name, &KindDescription::name);
+  return found == kKindDescriptions.end() ? std::nullopt
                                       : std::optional(found->kind);
 }
 
@@ -58,7 +58,7 @@ std::string_view MeaningOf(SandboxKind kind) {
 
 Result<SandboxKind> StrongestSandbox(SandboxKind weakest) {
   Error last;
-  for (const KindInWords& one : kKindsInWords) {
+  for (const KindDescription& one : kKindDescriptions) {
     auto made = TrySandbox(one.kind);
     if (made) {
       return one.kind;

@@ -76,7 +76,7 @@ void SharedSandbox::WhenFree(std::vector<HomePid> numbers,
 
 void SharedSandbox::SetNice(int nice) const {
   if (sandbox_) {
-    SetNiceOfSession(sandbox_->init_pid(), nice);
+    SetAutogroupNice(sandbox_->init_pid(), nice);
   }
 }
 

@@ -45,10 +45,10 @@ void KillAll(const std::vector<UniqueFd>& sandboxes, const char* why) {
 // the parent-death signals. Killing the inits that early would close the last
 // listeners while guests still run, and they would get ENOSYS. This process is
 // reparented only after those steps, so wait for that.
-void WaitForTheEndOf(pid_t supervisor) {
-  constexpr int kMostLooks = 1000;
+void WaitForExitOf(pid_t supervisor) {
+  constexpr int kMaxPolls = 1000;
   constexpr timespec kPause{0, 2'000'000};
-  for (int i = 0; i < kMostLooks && ::getppid() == supervisor; ++i) {
+  for (int i = 0; i < kMaxPolls && ::getppid() == supervisor; ++i) {
     ::nanosleep(&kPause, nullptr);
   }
 }
@@ -62,13 +62,13 @@ void WaitForTheEndOf(pid_t supervisor) {
   sigfillset(&all);
   ::sigprocmask(SIG_SETMASK, &all, nullptr);
   std::vector<UniqueFd> sandboxes;
-  constexpr int kLookMs = 500;
+  constexpr int kPollMs = 500;
   for (;;) {
     pollfd ready{socket.get(), POLLIN, 0};
-    if (::poll(&ready, 1, kLookMs) > 0) {
+    if (::poll(&ready, 1, kPollMs) > 0) {
       auto message = ReceiveWithFds(socket.get(), 1);
       if (!message || message->data.empty()) {
-        WaitForTheEndOf(supervisor);
+        WaitForExitOf(supervisor);
         KillAll(sandboxes, "its guest supervisor is gone");
         ::_exit(0);
       }

@@ -31,7 +31,7 @@ std::int64_t CallInSandbox(SpawnedProcess& process, std::uint64_t number,
 }
 
 TEST_CASE("Landlock keeps a guest from its user's files and processes") {
-  if (!LandlockRulesForNothing()) {
+  if (!CreateDenyAllRuleset()) {
     test::SkipTest("this kernel has no Landlock");
   }
   const SandboxKind kind =

@@ -166,7 +166,7 @@ TEST_CASE("only required checks decide the verdict", "[check]") {
 
 TEST_CASE("a machine without user namespaces takes guests behind Landlock",
           "[check]") {
-  if (!LandlockRulesForNothing()) {
+  if (!CreateDenyAllRuleset()) {
     test::SkipTest("this kernel has no Landlock");
   }
   Forced forced("-user_namespace");

@@ -1,4 +1,4 @@
-#include "remote/memory/copy_between.h"
+#include "remote/memory/process_vm_copy.h"
 
 #include <sys/syscall.h>
 
@@ -41,7 +41,7 @@ std::optional<Side> SideOf(const Notification& call, std::size_t at,
 
 }  // namespace
 
-std::optional<std::int64_t> CopyBetween(const Notification& call,
+std::optional<std::int64_t> EmulateProcessVmCopy(const Notification& call,
                                         HostPid other) {
   auto to = SideOf(call, 1, call.thread);
   auto from = SideOf(call, 3, other);

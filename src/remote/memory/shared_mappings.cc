@@ -1,4 +1,4 @@
-#include "remote/memory/shared_areas.h"
+#include "remote/memory/shared_mappings.h"
 
 #include <sys/mman.h>
 #include <sys/socket.h>
@@ -13,7 +13,7 @@ namespace ssi {
 
 namespace {
 
-constexpr std::uint64_t kMostParts = 1024;  // UIO_MAXIOV
+constexpr std::uint64_t kMaxIovecs = 1024;  // UIO_MAXIOV
 
 std::uint64_t AddressIn(const void* pointer) {
   return reinterpret_cast<std::uint64_t>(pointer);
@@ -48,7 +48,7 @@ bool ChangesMappings(const Notification& call) {
 
 }  // namespace
 
-Status SharedAreas::Join(const ProcessImage& image, Sharer& user) {
+Status SharedMappings::Join(const ProcessImage& image, SharedMemoryUser& user) {
   for (const ImageArea& area : image.areas) {
     const auto file =
         std::ranges::find(image.files, area.file, &MappedFile::id);
@@ -60,25 +60,25 @@ Status SharedAreas::Join(const ProcessImage& image, Sharer& user) {
   return {};
 }
 
-Result<UniqueFd> SharedAreas::Open(const MappedFile& file) const {
+Result<UniqueFd> SharedMappings::Open(const MappedFile& file) const {
   const auto area = std::ranges::find(areas_, file.id, &Area::file);
   return area == areas_.end()
              ? Fail(ErrorCode::kProtocol, "file {} is not mapped", file.id)
              : RemoteJobMemory::Open(*area->ownership, file);
 }
 
-bool SharedAreas::AnyMoves() const {
+bool SharedMappings::AnyInTransit() const {
   return std::ranges::any_of(
       areas_, [](const Area& area) { return area.ownership->IsMoving(); });
 }
 
-std::vector<MemoryRun> SharedAreas::Runs() const {
+std::vector<MemoryRun> SharedMappings::Runs() const {
   std::vector<MemoryRun> runs;
   std::ranges::transform(areas_, std::back_inserter(runs), &Area::run);
   return runs;
 }
 
-const SharedAreas::Area* SharedAreas::Find(std::uint64_t address) const {
+const SharedMappings::Area* SharedMappings::Find(std::uint64_t address) const {
   const auto behind = std::ranges::upper_bound(
       areas_, address, {}, [](const Area& area) { return area.run.address; });
   return behind != areas_.begin() &&
@@ -87,7 +87,7 @@ const SharedAreas::Area* SharedAreas::Find(std::uint64_t address) const {
              : nullptr;
 }
 
-SharedAreas::Use SharedAreas::At(HostPid thread, std::uint64_t address) const {
+SharedMappings::Use SharedMappings::At(HostPid thread, std::uint64_t address) const {
   using State = RemoteJobMemory::State;
   const Area* area = Find(address);
   const auto vma = area != nullptr ? vmas_.At(thread, address) : std::nullopt;
@@ -97,15 +97,15 @@ SharedAreas::Use SharedAreas::At(HostPid thread, std::uint64_t address) const {
   const State state = area->ownership->state;
   return {area->ownership->IsMoving()    ? Bytes::kMoving
           : state == State::kHere   ? Bytes::kHere
-          : state == State::kOfBoth ? Bytes::kOfBoth
+          : state == State::kCoherent ? Bytes::kCoherent
                                     : Bytes::kAtHome,
           area->ownership};
 }
 
-void SharedAreas::AddVector(HostPid thread, std::uint64_t at,
+void SharedMappings::AddVector(HostPid thread, std::uint64_t at,
                             std::uint64_t count,
                             std::vector<std::uint64_t>& pointers) {
-  std::vector<iovec> parts(std::min(count, kMostParts));
+  std::vector<iovec> parts(std::min(count, kMaxIovecs));
   ReadMemoryPrefix(thread, RemoteAddr{at},
                    std::as_writable_bytes(std::span(parts)));
   pointers.push_back(at);
@@ -114,10 +114,10 @@ void SharedAreas::AddVector(HostPid thread, std::uint64_t at,
   }
 }
 
-void SharedAreas::AddMessages(const Notification& call,
+void SharedMappings::AddMessages(const Notification& call,
                               std::vector<std::uint64_t>& pointers) {
   const bool is_one = call.number == SYS_sendmsg || call.number == SYS_recvmsg;
-  const std::uint64_t count = is_one ? 1 : std::min(call.args[2], kMostParts);
+  const std::uint64_t count = is_one ? 1 : std::min(call.args[2], kMaxIovecs);
   for (std::uint64_t i = 0; i < count; ++i) {
     if (const auto one = ReadObject<msghdr>(
             call.thread, RemoteAddr{call.args[1] + i * sizeof(mmsghdr)})) {
@@ -129,7 +129,7 @@ void SharedAreas::AddMessages(const Notification& call,
   }
 }
 
-SharedAreas::Use SharedAreas::UseBy(const Notification& call) const {
+SharedMappings::Use SharedMappings::UseBy(const Notification& call) const {
   using supervisor::ArgKind;
   const auto* row = supervisor::FindCall(call.number);
   if (row == nullptr ||

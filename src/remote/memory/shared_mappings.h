@@ -1,8 +1,8 @@
 // A guest's shared memory mappings. Finds out whether an address or a syscall's
 // arguments refer to shared memory, and which node owns it
 // (remote_job_memory.h). Used by AwayCalls and by Guest's SIGBUS handling.
-#ifndef SSI_REMOTE_MEMORY_SHARED_AREAS_H_
-#define SSI_REMOTE_MEMORY_SHARED_AREAS_H_
+#ifndef SSI_REMOTE_MEMORY_SHARED_MAPPINGS_H_
+#define SSI_REMOTE_MEMORY_SHARED_MAPPINGS_H_
 
 #include <cstdint>
 #include <vector>
@@ -18,13 +18,13 @@ namespace ssi {
 //
 // Owner:   Guest.
 // Threads: tracer thread only.
-class SharedAreas {
+class SharedMappings {
  public:
   // Ordered from least to most restrictive for a syscall.
   enum class Bytes : std::uint8_t {
     kNotShared,
     kHere,
-    kOfBoth,  // mapped on both nodes, but futex waits are at home
+    kCoherent,  // mapped on both nodes, but futex waits are at home
     kAtHome,
     kMoving,
     kOnlyHome,  // for any owner: the syscall changes the mappings
@@ -34,14 +34,14 @@ class SharedAreas {
     RemoteJobMemory::Ownership* ownership = nullptr;
   };
 
-  explicit SharedAreas(RemoteJobMemory& job_memory) : job_memory_(job_memory) {}
-  Status Join(const ProcessImage& image, Sharer& user);
+  explicit SharedMappings(RemoteJobMemory& job_memory) : job_memory_(job_memory) {}
+  Status Join(const ProcessImage& image, SharedMemoryUser& user);
   [[nodiscard]] RemoteJobMemory& job_memory() const { return job_memory_; }
   // Returns the fd to map for one of the image's files.
   [[nodiscard]] Result<UniqueFd> Open(const MappedFile& file) const;
 
   [[nodiscard]] bool Any() const { return !areas_.empty(); }
-  [[nodiscard]] bool AnyMoves() const;
+  [[nodiscard]] bool AnyInTransit() const;
   // These two describe the mappings at the time of arrival.
   [[nodiscard]] std::vector<MemoryRun> Runs() const;
   [[nodiscard]] bool Had(std::uint64_t address) const {
@@ -71,4 +71,4 @@ class SharedAreas {
 
 }  // namespace ssi
 
-#endif  // SSI_REMOTE_MEMORY_SHARED_AREAS_H_
+#endif  // SSI_REMOTE_MEMORY_SHARED_MAPPINGS_H_
