@@ -247,7 +247,7 @@ bool FastPath::Leave(const Tracee& thread) {
     const auto out = fast_path::Unwind(thread.pid(), *registers, code_, page());
     return out && thread.SetRegisters(*out);
   }
-  const auto own = places_.OwnPlaceOf(registers->ip());
+  const auto own = places_.OwnSiteOf(registers->ip());
   if (!own || *own == registers->ip()) {
     return false;
   }
