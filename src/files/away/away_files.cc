@@ -32,7 +32,7 @@ Change NewPosition(int number, std::int64_t position) {
 
 }  // namespace
 
-AwayFiles::AwayFiles(Loop& loop, FileHolder& guest,
+AwayFiles::AwayFiles(Loop& loop, GuestProcessInterface& guest,
                      const SharedDirectories& directories)
     : guest_(guest),
       directories_(directories),

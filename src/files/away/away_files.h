@@ -17,7 +17,7 @@
 #include "files/away/leased_files.h"
 #include "files/away/file_mapper.h"
 #include "files/away/shared_names.h"
-#include "files/away/ties.h"
+#include "files/away/guest_interfaces.h"
 #include "files/file_table.h"
 #include "files/fast_path/fast_path.h"
 #include "files/fast_path/deferred_opens.h"
@@ -37,7 +37,7 @@ namespace ssi {
 class AwayFiles {
  public:
   // `directories` are the directories that this node shares with home.
-  AwayFiles(Loop& loop, FileHolder& guest, const SharedDirectories& directories);
+  AwayFiles(Loop& loop, GuestProcessInterface& guest, const SharedDirectories& directories);
 
   [[nodiscard]] FileTable& table() { return table_; }
   [[nodiscard]] SharedNames& names() { return names_; }
@@ -47,7 +47,7 @@ class AwayFiles {
   [[nodiscard]] FastPathNames& fast_path_names() { return fast_path_names_; }
   [[nodiscard]] DeferredOpens& deferred() { return deferred_; }
   [[nodiscard]] WriteRing& ring() { return ring_; }
-  [[nodiscard]] FileHolder& guest() { return guest_; }
+  [[nodiscard]] GuestProcessInterface& guest() { return guest_; }
   [[nodiscard]] const SharedDirectories& directories() const { return directories_; }
 
   // ---- arrival, in this order ----
@@ -120,7 +120,7 @@ class AwayFiles {
   void OnNames(std::uint64_t question, const wire::Names& names);
   void GiveBack(std::uint32_t lease);
 
-  FileHolder& guest_;
+  GuestProcessInterface& guest_;
   const SharedDirectories& directories_;
   FileTable table_;
   SharedNames names_;

@@ -226,7 +226,7 @@ void FileCalls::OnHomeResult(std::int64_t result) {
 
 void FileCalls::MakeHere() {
   files_.fast_path().CountMissed();
-  thread_.Count(call_, FileCaller::Made::kHere);
+  thread_.Count(call_, GuestThreadInterface::Made::kHere);
   thread_.ContinueInKernel();
 }
 
@@ -310,7 +310,7 @@ bool FileCalls::IsWorthAVisit() const {
 bool FileCalls::PostWrite() {
   const bool positioned = call_.number == SYS_pwrite64;
   const std::uint64_t size = call_.args[2];
-  if (size == 0 || size > AsyncWrite::kMaxWriteSize || thread_.GoesOnWriting() ||
+  if (size == 0 || size > AsyncWrite::kMaxWriteSize || thread_.IsResumedWrite() ||
       (positioned && static_cast<std::int64_t>(call_.args[3]) < 0)) {
     return false;
   }
@@ -333,7 +333,7 @@ bool FileCalls::PostWrite() {
                       {std::as_bytes(std::span(&head, 1)), data});
   files_.fast_path().CountMissed();
   files_.ring().Offer();
-  thread_.Count(call_, FileCaller::Made::kWriteBehind);
+  thread_.Count(call_, GuestThreadInterface::Made::kWriteBehind);
   thread_.Answer(static_cast<std::int64_t>(size));
   return true;
 }
@@ -434,7 +434,7 @@ bool FileCalls::TakeMade(RemoteAddr to,
     return false;
   }
   files_.fast_path().CountMissed();
-  thread_.Count(call_, FileCaller::Made::kHere);
+  thread_.Count(call_, GuestThreadInterface::Made::kHere);
   const bool written =
       made->bytes.empty() || WriteMemory(call_.thread, to, made->bytes);
   if (written && made->result == 0) {

@@ -12,7 +12,7 @@
 #include "base/loop.h"
 #include "files/away/away_files.h"
 #include "files/away/name_calls.h"
-#include "files/away/ties.h"
+#include "files/away/guest_interfaces.h"
 #include "supervisor/file_use.h"
 
 namespace ssi {
@@ -24,7 +24,7 @@ namespace ssi {
 // Threads: event loop thread only.
 class FileCalls {
  public:
-  FileCalls(Loop& loop, AwayFiles& files, FileCaller& thread)
+  FileCalls(Loop& loop, AwayFiles& files, GuestThreadInterface& thread)
       : files_(files), table_(files.table()), thread_(thread), workers_(loop) {}
   ~FileCalls();
   FileCalls(const FileCalls&) = delete;
@@ -43,7 +43,7 @@ class FileCalls {
   void OnHomeResult(std::int64_t result);
 
  private:
-  using Finish = FileCaller::Finish;
+  using Finish = GuestThreadInterface::Finish;
 
   void Follow(const Notification& call);
   [[nodiscard]] std::optional<FileTable::Some> InTheWay() const;
@@ -81,7 +81,7 @@ class FileCalls {
 
   AwayFiles& files_;
   FileTable& table_;
-  FileCaller& thread_;
+  GuestThreadInterface& thread_;
   // The current or most recent call.
   Notification call_;
   supervisor::FileCall does_;

@@ -37,7 +37,7 @@ bool FileMapper::Shared() const {
   return (call_.args[kFlagsArgument] & MAP_TYPE) == MAP_SHARED;
 }
 
-void FileMapper::Begin(FileCaller& thread, const Notification& call) {
+void FileMapper::Begin(GuestThreadInterface& thread, const Notification& call) {
   waiting_.push_back({&thread, call});
   BeginNext();
 }
@@ -136,7 +136,7 @@ std::size_t FileMapper::Argument() const {
 }
 
 void FileMapper::ContinueInKernel() {
-  FileCaller& thread = *thread_;
+  GuestThreadInterface& thread = *thread_;
   End();
   thread.ContinueInKernel();
 }
@@ -267,7 +267,7 @@ void FileMapper::GiveUp(const Error& error) {
 }
 
 void FileMapper::ComeHome(std::string_view reason) {
-  FileCaller& thread = *thread_;
+  GuestThreadInterface& thread = *thread_;
   End();
   thread.ComeHome(call_, reason);
 }
@@ -344,7 +344,7 @@ void FileMapper::Mapped(std::int64_t result) {
 }
 
 void FileMapper::Refuse(std::int64_t result) {
-  FileCaller& thread = *thread_;
+  GuestThreadInterface& thread = *thread_;
   End();
   thread.Answer(result);
 }

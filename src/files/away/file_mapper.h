@@ -11,7 +11,7 @@
 #include <optional>
 
 #include "files/away/local_files.h"
-#include "files/away/ties.h"
+#include "files/away/guest_interfaces.h"
 #include "files/file_table.h"
 #include "process/image.h"
 #include "proto/session.pb.h"
@@ -25,7 +25,7 @@ namespace ssi {
 // Threads: tracer thread only.
 class FileMapper {
  public:
-  FileMapper(FileHolder& guest, const FileTable& table)
+  FileMapper(GuestProcessInterface& guest, const FileTable& table)
       : guest_(guest), table_(table) {}
 
   // Handles the call that `thread` is waiting in, which is one of:
@@ -33,7 +33,7 @@ class FileMapper {
   // - mremap. If the mapping grows over file data that has not been fetched,
   //   the data is fetched before the kernel executes the call.
   // - process_madvise on the process itself, whose pidfd is at home.
-  void Begin(FileCaller& thread, const Notification& call);
+  void Begin(GuestThreadInterface& thread, const Notification& call);
   // Called for any other call, which may reuse the last mapped fd.
   void OnOtherCall() { last_.reset(); }
   // After mlockall(MCL_FUTURE) the kernel populates each new mapping.
@@ -75,15 +75,15 @@ class FileMapper {
   void ContinueInKernel();
   [[nodiscard]] bool Shared() const;
 
-  FileHolder& guest_;
+  GuestProcessInterface& guest_;
   const FileTable& table_;
   Step step_ = Step::kIdle;
   struct Waiting {
-    FileCaller* thread = nullptr;
+    GuestThreadInterface* thread = nullptr;
     Notification call;
   };
   std::deque<Waiting> waiting_;
-  FileCaller* thread_ = nullptr;  // caller of the mapping in progress
+  GuestThreadInterface* thread_ = nullptr;  // caller of the mapping in progress
   Notification call_;
   MappedFile file_;  // id 0 for /dev/zero
   MemoryRun needed_{};

@@ -10,7 +10,7 @@
 
 namespace ssi {
 
-HomeBytes::HomeBytes(Loop& loop, ServedSandbox& sandbox, Ask ask)
+HomeBytes::HomeBytes(Loop& loop, SandboxInterface& sandbox, Ask ask)
     : loop_(loop),
       sandbox_(sandbox),
       ask_(std::move(ask)),

@@ -17,7 +17,7 @@
 #include "base/unique_fd.h"
 #include "files/away/file_server.h"
 #include "files/away/page_source.h"
-#include "files/away/ties.h"
+#include "files/away/guest_interfaces.h"
 #include "process/image.h"
 
 namespace ssi {
@@ -31,7 +31,7 @@ class HomeBytes {
  public:
   // Asks home to start serving this file (WantedBytes::file).
   using Ask = std::function<void(std::uint32_t file)>;
-  HomeBytes(Loop& loop, ServedSandbox& sandbox, Ask ask);
+  HomeBytes(Loop& loop, SandboxInterface& sandbox, Ask ask);
   ~HomeBytes();
   HomeBytes(const HomeBytes&) = delete;
   HomeBytes& operator=(const HomeBytes&) = delete;
@@ -76,7 +76,7 @@ class HomeBytes {
   void OnBroken();
 
   Loop& loop_;
-  ServedSandbox& sandbox_;
+  SandboxInterface& sandbox_;
   Ask ask_;
   std::atomic<std::uint64_t> misses_{0};
   std::mutex mutex_;

@@ -14,7 +14,7 @@
 #include "base/result.h"
 #include "base/unique_fd.h"
 #include "files/away/file_server.h"
-#include "files/away/ties.h"
+#include "files/away/guest_interfaces.h"
 #include "process/image.h"
 
 namespace ssi {
@@ -25,7 +25,7 @@ class LeasedFiles {
  public:
   // `changed` is called with the lease id before the guest reads from a file
   // that has changed since it was leased.
-  LeasedFiles(FileHolder& guest, std::function<void(std::uint32_t)> changed)
+  LeasedFiles(GuestProcessInterface& guest, std::function<void(std::uint32_t)> changed)
       : guest_(guest),
         changed_(std::make_shared<const Changed>(std::move(changed))) {}
   ~LeasedFiles();
@@ -46,7 +46,7 @@ class LeasedFiles {
   using Changed = std::function<void(std::uint32_t)>;
   void OnClosed(std::uint32_t lease);
 
-  FileHolder& guest_;
+  GuestProcessInterface& guest_;
   std::shared_ptr<const Changed> changed_;
   std::shared_ptr<FileServer> server_;
   std::map<std::uint32_t, std::uint64_t> served_;  // lease id -> FileServer id

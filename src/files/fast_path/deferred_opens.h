@@ -11,7 +11,7 @@
 #include <optional>
 #include <string>
 
-#include "files/away/ties.h"
+#include "files/away/guest_interfaces.h"
 #include "files/file_table.h"
 #include "files/fast_path/fast_path_names.h"
 #include "proto/session.pb.h"
@@ -40,7 +40,7 @@ class DeferredOpens {
     std::function<void()> is_due;
     std::function<void()> told;
   };
-  DeferredOpens(Loop& loop, FileHolder& guest, FileTable& table,
+  DeferredOpens(Loop& loop, GuestProcessInterface& guest, FileTable& table,
               const FastPathNames& names, Hooks hooks)
       : guest_(guest),
         table_(table),
@@ -99,7 +99,7 @@ class DeferredOpens {
   void Take(int number, const Telling& told);
   void TryAgain();
 
-  FileHolder& guest_;
+  GuestProcessInterface& guest_;
   FileTable& table_;
   const FastPathNames& names_;
   Hooks hooks_;

@@ -58,7 +58,7 @@ std::vector<MemoryRun> FastPath::RuntimeRanges() const {
 
 // ---- mapping the handler ----------------------------------------------------
 
-FastPath::Next FastPath::OnNotified(const Notification& call, FileCaller& thread) {
+FastPath::Next FastPath::OnNotified(const Notification& call, GuestThreadInterface& thread) {
   if (state_ == State::kNone || loan_.use_count() > 1 || guest_.IsFreezing()) {
     return Next::kNothing;
   }
@@ -80,7 +80,7 @@ FastPath::Next FastPath::OnNotified(const Notification& call, FileCaller& thread
 }
 
 // The memfd is sealed so that the guest cannot truncate it under our mapping.
-FastPath::Next FastPath::BeginToMap(FileCaller& thread) {
+FastPath::Next FastPath::BeginToMap(GuestThreadInterface& thread) {
   state_ = State::kNone;
   auto file = MakeMemFd("ssi-gate", MFD_ALLOW_SEALING);
   if (!file || ::ftruncate(file->get(), kSizeOfPage) != 0 ||
@@ -183,7 +183,7 @@ bool FastPath::WantPlace(std::uint64_t call, int number) {
       !IsCLibrary(file->path)) {
     return false;
   }
-  auto& known = guest_.sandbox().PlacesIn({file->path, vma->inode});
+  auto& known = guest_.sandbox().CallSitesIn({file->path, vma->inode});
   if (known.size() < kMostPlaces) {
     known[call - vma->start + vma->offset] = number;
   }
@@ -283,7 +283,7 @@ void FastPath::ForgetAnswers() {
 }
 
 void FastPath::CountMade(
-    const std::function<void(int number, FileCaller::Made,
+    const std::function<void(int number, GuestThreadInterface::Made,
                              std::uint64_t count)>& count) const {
   for (int number = 0; page_ && number < int{fast_path::kCalls}; ++number) {
     const std::uint64_t all = page_->made[number];
@@ -292,10 +292,10 @@ void FastPath::CountMade(
                       : number == SYS_pwrite64 ? page_->posted[1]
                                                : 0);
     if (posted != 0) {
-      count(number, FileCaller::Made::kWriteBehind, posted);
+      count(number, GuestThreadInterface::Made::kWriteBehind, posted);
     }
     if (all != posted) {
-      count(number, FileCaller::Made::kHere, all - posted);
+      count(number, GuestThreadInterface::Made::kHere, all - posted);
     }
   }
 }

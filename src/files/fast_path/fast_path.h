@@ -11,7 +11,7 @@
 #include <memory>
 #include <vector>
 
-#include "files/away/ties.h"
+#include "files/away/guest_interfaces.h"
 #include "files/fast_path/syscall_patcher.h"
 #include "files/fast_path/shared_page.h"
 #include "process/tracing/tracee.h"
@@ -42,7 +42,7 @@ class FastPath {
       SSI_FAST_PATH_CODE_SIZE + (sizeof(fast_path::Page) + 4095) / 4096 * 4096;
 
   // `on_open` is called once the shared page exists.
-  FastPath(FileHolder& guest, std::function<void(fast_path::Page&)> on_open)
+  FastPath(GuestProcessInterface& guest, std::function<void(fast_path::Page&)> on_open)
       : guest_(guest), on_open_(std::move(on_open)) {}
 
   // Sets the handler's address. Without this call the fast path stays off.
@@ -59,7 +59,7 @@ class FastPath {
   // OnNotified sees each call first. Unless it returns kNothing, the call must
   // be restarted after this thread, or all threads, have stopped.
   enum class Next : std::uint8_t { kNothing, kStops, kAllStandStill };
-  Next OnNotified(const Notification& call, FileCaller& thread);
+  Next OnNotified(const Notification& call, GuestThreadInterface& thread);
   // Called at a stop in which calls can be injected.
   void OnStopped(HostPid thread);
   // Patches the queued call sites. No thread may be running.
@@ -73,7 +73,7 @@ class FastPath {
   // Caches the result of a call without arguments, for all threads.
   void Know(int number, std::int64_t answer);
   void ForgetAnswers();
-  void CountMade(const std::function<void(int number, FileCaller::Made,
+  void CountMade(const std::function<void(int number, GuestThreadInterface::Made,
                                           std::uint64_t count)>& count) const;
 
   struct Inherited {
@@ -87,7 +87,7 @@ class FastPath {
 
  private:
   enum class State : std::uint8_t { kNone, kUnwanted, kToMap, kOpen, kVforked };
-  Next BeginToMap(FileCaller& thread);
+  Next BeginToMap(GuestThreadInterface& thread);
   Status Map(HostPid thread);
   Status MapAt(HostPid thread, const CallArgs& args);
   void SetOpen(bool open) const;
@@ -95,7 +95,7 @@ class FastPath {
   bool WantPlace(std::uint64_t call, int number);
   void MapTrampolines(HostPid thread, std::uint64_t call);
 
-  FileHolder& guest_;
+  GuestProcessInterface& guest_;
   std::function<void(fast_path::Page&)> on_open_;
   State state_ = State::kNone;
   RemoteAddr code_{};

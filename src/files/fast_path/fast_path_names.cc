@@ -72,7 +72,7 @@ void FastPathNames::Enclose() {
       take);
 }
 
-bool FastPathNames::GiveRoots(FileCaller& thread) {
+bool FastPathNames::GiveRoots(GuestThreadInterface& thread) {
   roots_ = 0;
   const std::span roots(page_->roots);
   for (const Enclosure::Root& root : enclosure_->roots()) {
@@ -105,7 +105,7 @@ bool FastPathNames::GiveRoots(FileCaller& thread) {
   return true;
 }
 
-bool FastPathNames::Give(FileCaller& thread, int directory, int at) {
+bool FastPathNames::Give(GuestThreadInterface& thread, int directory, int at) {
   const auto place = names_.FindOpenDirectory(directory);
   if (!place) {
     return false;
@@ -135,8 +135,8 @@ bool FastPathNames::Give(FileCaller& thread, int directory, int at) {
   return given;
 }
 
-void FastPathNames::Furnish(FileCaller& thread, int directory) {
-  if (page_ == nullptr || !names_.AreKnown() || !guest_.MayUseNames()) {
+void FastPathNames::Furnish(GuestThreadInterface& thread, int directory) {
+  if (page_ == nullptr || !names_.AreKnown() || !guest_.AllowsPathCalls()) {
     return;
   }
   if (state_ == State::kUnasked) {

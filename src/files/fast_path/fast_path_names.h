@@ -12,7 +12,7 @@
 
 #include "base/worker_threads.h"
 #include "files/away/shared_names.h"
-#include "files/away/ties.h"
+#include "files/away/guest_interfaces.h"
 #include "files/fast_path/shared_page.h"
 #include "fs/enclosure.h"
 
@@ -25,7 +25,7 @@ namespace ssi {
 // Threads: event loop thread only.
 class FastPathNames {
  public:
-  FastPathNames(Loop& loop, FileHolder& guest, const SharedDirectories& directories,
+  FastPathNames(Loop& loop, GuestProcessInterface& guest, const SharedDirectories& directories,
             const SharedNames& names)
       : guest_(guest), directories_(directories), names_(names), workers_(loop) {}
 
@@ -40,7 +40,7 @@ class FastPathNames {
 
   // Installs any missing fds. `thread` is waiting in a call whose path may be
   // relative to `directory`.
-  void Furnish(FileCaller& thread, int directory);
+  void Furnish(GuestThreadInterface& thread, int directory);
   // Must be called after every change to SharedNames except SharedNames::Learn.
   void Follow();
   // Called when ssi's reserved fds have been closed in the guest.
@@ -55,10 +55,10 @@ class FastPathNames {
     std::shared_ptr<const UniqueFd> opened;  // null if pending or failed
   };
   void Enclose();
-  bool GiveRoots(FileCaller& thread);
-  bool Give(FileCaller& thread, int directory, int at);
+  bool GiveRoots(GuestThreadInterface& thread);
+  bool Give(GuestThreadInterface& thread, int directory, int at);
 
-  FileHolder& guest_;
+  GuestProcessInterface& guest_;
   const SharedDirectories& directories_;
   const SharedNames& names_;
   fast_path::Page* page_ = nullptr;

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "base/loop.h"
-#include "files/away/ties.h"
+#include "files/away/guest_interfaces.h"
 #include "files/file_table.h"
 #include "files/fast_path/shared_page.h"
 #include "process/descriptors/async_write.h"
@@ -24,7 +24,7 @@ namespace ssi {
 // Threads: event loop thread only. Guest threads may write concurrently.
 class WriteRing {
  public:
-  WriteRing(Loop& loop, FileHolder& guest, FileTable& table)
+  WriteRing(Loop& loop, GuestProcessInterface& guest, FileTable& table)
       : guest_(guest), table_(table), timer_(loop) {}
 
   void OnOpen(fast_path::Page& page) { ring_ = &page.ring; }
@@ -38,7 +38,7 @@ class WriteRing {
   void OnTick(bool was_idle);
   void Send();
 
-  FileHolder& guest_;
+  GuestProcessInterface& guest_;
   FileTable& table_;
   fast_path::Ring* ring_ = nullptr;
   std::uint64_t sent_ = 0;

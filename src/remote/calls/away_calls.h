@@ -33,7 +33,7 @@ namespace ssi {
 // Owner:      GuestTask. Borrows everything in Parts.
 // Threads:    tracer thread only.
 // Invariants: every notification is answered exactly once.
-class AwayCalls final : private FileCaller {
+class AwayCalls final : private GuestThreadInterface {
  public:
   struct Parts {
     GuestThread& thread;
@@ -156,7 +156,7 @@ class AwayCalls final : private FileCaller {
       const Notification& call) const;
   void InjectTranslated();
 
-  // ---- FileCaller ----
+  // ---- GuestThreadInterface ----
   void Answer(std::int64_t result) override;
   void ContinueInKernel() override;
   void SendHome(const Notification& call) override;
@@ -165,7 +165,7 @@ class AwayCalls final : private FileCaller {
   Status AddFd(int fd, int at) override { return parts_.thread.AddFd(fd, at); }
   void RequestStop() override { parts_.thread.RequestStop(); }
   [[nodiscard]] bool IsTorn() const override { return parts_.thread.Torn(); }
-  [[nodiscard]] bool GoesOnWriting() const override {
+  [[nodiscard]] bool IsResumedWrite() const override {
     return rest_.has_value();
   }
   void Count(const Notification& call, Made made) override;

@@ -177,7 +177,7 @@ Status Guest::Finish() {
     static_assert(Body::kOwnSize + FastPath::kSize < kWindowSize);
     filter = supervisor::LetFastPathPass(
         body_->fast_path(),
-        MayUseNames() ? supervisor::Reach::kNames : supervisor::Reach::kData,
+        AllowsPathCalls() ? supervisor::Reach::kNames : supervisor::Reach::kData,
         filter);
     files_.fast_path().PlaceAt(body_->fast_path());
   }

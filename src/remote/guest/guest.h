@@ -40,7 +40,7 @@ namespace ssi {
 //             to the memory of pid().
 // Invariants: the program runs only between Start and Freeze, or after Resume.
 // Errors:     a failed Build or Finish leaves nothing that could run.
-class Guest final : private FileHolder, private SharedMemoryUser {
+class Guest final : private GuestProcessInterface, private SharedMemoryUser {
  public:
   struct Hooks {
     // The process has died or called exit. No thread runs any more.
@@ -198,8 +198,8 @@ class Guest final : private FileHolder, private SharedMemoryUser {
   }
   void OnFilesReady() override { CheckFrozen(); }
   LocalFiles& local_files() override { return places_.files; }
-  [[nodiscard]] bool MayUseNames() const override;
-  ServedSandbox& sandbox() override { return places_.sandbox; }
+  [[nodiscard]] bool AllowsPathCalls() const override;
+  SandboxInterface& sandbox() override { return places_.sandbox; }
   Status StopFileCalls(GuestTask& task);
   void CloseLeftFiles(const GuestTask& task);
   void OnFileCall(GuestTask& task, const Registers& registers);

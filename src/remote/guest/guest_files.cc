@@ -1,4 +1,4 @@
-// Guest: the FileHolder interface, and the seccomp filters for local fds.
+// Guest: the GuestProcessInterface interface, and the seccomp filters for local fds.
 #include <linux/seccomp.h>
 #include <sys/resource.h>
 #include <sys/syscall.h>
@@ -47,7 +47,7 @@ const MappedFile* Guest::FileOf(const Vma& vma) const {
   return file == tracked_image_.files.end() ? nullptr : &*file;
 }
 
-bool Guest::MayUseNames() const {
+bool Guest::AllowsPathCalls() const {
   return !IsPlain() && AreDevicesSafe();
 }
 

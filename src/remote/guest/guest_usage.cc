@@ -70,13 +70,13 @@ wire::Usage Guest::Counted() const {
     }
   }
   files_.fast_path().CountMade(
-      [&counts](int number, FileCaller::Made made, std::uint64_t count) {
+      [&counts](int number, GuestThreadInterface::Made made, std::uint64_t count) {
         const auto* row = supervisor::FindCall(number);
         const bool is_known =
             supervisor::AnswerIsKept(number) || number == SYS_getpid;
         using supervisor::CallClass;
         counts[{is_known ? CallClass::kHomeKnown
-                : made == FileCaller::Made::kHere || row == nullptr
+                : made == GuestThreadInterface::Made::kHere || row == nullptr
                     ? CallClass::kSharedFile
                     : row->call_class,
                 number}] += {count, count};

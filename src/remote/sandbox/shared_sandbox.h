@@ -15,7 +15,7 @@
 #include "base/loop.h"
 #include "base/result.h"
 #include "files/away/file_server.h"
-#include "files/away/ties.h"
+#include "files/away/guest_interfaces.h"
 #include "remote/body/body.h"
 #include "remote/sandbox/sandbox.h"
 #include "remote/sandbox/watchdog.h"
@@ -26,7 +26,7 @@ namespace ssi {
 // Threads:    tracer thread only.
 // Invariants: only the destructor blocks until a process exits. Killing a Body
 //             leaves the sandbox running.
-class SharedSandbox final : public ServedSandbox {
+class SharedSandbox final : public SandboxInterface {
  public:
   SharedSandbox(Loop& loop, Watchdog& watchdog, SandboxKind kind)
       : loop_(loop), watchdog_(watchdog), kind_(kind) {}

@@ -141,10 +141,10 @@ void FilesRig::Stop() {
 
 void FilesRig::NewGuest() {
   calls_.reset();
-  away_ = std::make_unique<AwayFiles>(loop_, static_cast<FileHolder&>(*this),
+  away_ = std::make_unique<AwayFiles>(loop_, static_cast<GuestProcessInterface&>(*this),
                                       directories_);
   calls_ = std::make_unique<FileCalls>(loop_, *away_,
-                                       static_cast<FileCaller&>(*this));
+                                       static_cast<GuestThreadInterface&>(*this));
 }
 
 void FilesRig::Arrive(std::vector<SharedFile> files, std::size_t lost) {

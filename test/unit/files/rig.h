@@ -20,9 +20,9 @@ namespace ssi::test {
 
 // The test process acts as the stand-in, with the fds from kFirst on. A map of
 // duplicates models the guest's fd table, and a set models its filter.
-class FilesRig final : private FileHolder,
-                       private ServedSandbox,
-                       private FileCaller {
+class FilesRig final : private GuestProcessInterface,
+                       private SandboxInterface,
+                       private GuestThreadInterface {
  public:
   static constexpr int kFirst = 200;
   static constexpr int kLast = 211;
@@ -93,8 +93,8 @@ class FilesRig final : private FileHolder,
   void OnFilesReady() override {}
   LocalFiles& local_files() override { return local_; }
   void ReleaseUnmappedData() override {}
-  [[nodiscard]] bool MayUseNames() const override { return false; }
-  ServedSandbox& sandbox() override { return *this; }
+  [[nodiscard]] bool AllowsPathCalls() const override { return false; }
+  SandboxInterface& sandbox() override { return *this; }
   std::shared_ptr<FileServer> Server() override { return nullptr; }
   Result<UniqueFd> OpenServed(std::uint64_t /*name*/) override {
     return Fail(ErrorCode::kUnsupported, "no server");
@@ -109,7 +109,7 @@ class FilesRig final : private FileHolder,
   Status AddFd(int fd, int at) override;
   void RequestStop() override { stops_ = true; }
   [[nodiscard]] bool IsTorn() const override { return wait_ == Wait::kTorn; }
-  [[nodiscard]] bool GoesOnWriting() const override { return false; }
+  [[nodiscard]] bool IsResumedWrite() const override { return false; }
   void Count(const Notification& call, Made made) override;
 
   enum class Wait : std::uint8_t { kWhole, kToBeTorn, kTorn };

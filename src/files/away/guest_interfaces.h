@@ -1,8 +1,8 @@
 // Abstract interfaces to a guest's sandbox, process and calling thread. The
 // classes in src/remote implement them, so that the remote file handling in
 // src/files does not depend on that directory.
-#ifndef SSI_FILES_AWAY_TIES_H_
-#define SSI_FILES_AWAY_TIES_H_
+#ifndef SSI_FILES_AWAY_GUEST_INTERFACES_H_
+#define SSI_FILES_AWAY_GUEST_INTERFACES_H_
 
 #include <cstdint>
 #include <functional>
@@ -30,7 +30,7 @@ struct MappedFile;
 struct Vma;
 
 // The sandbox, which all guests of a remote job share.
-class ServedSandbox {
+class SandboxInterface {
  public:
   // Returns null if this user may not open /dev/fuse on this node.
   virtual std::shared_ptr<FileServer> Server() = 0;
@@ -39,20 +39,20 @@ class ServedSandbox {
   std::shared_ptr<const Enclosure>& enclosure() { return enclosure_; }
   // Known fast path call sites in a C library: file offset -> syscall number.
   using Library = std::pair<std::string, std::uint64_t>;  // path, local inode
-  using CallsAt = std::map<std::uint64_t, int>;
-  CallsAt& PlacesIn(const Library& library) { return places_[library]; }
+  using CallSites = std::map<std::uint64_t, int>;
+  CallSites& CallSitesIn(const Library& library) { return places_[library]; }
 
  protected:
-  ServedSandbox() = default;
-  ~ServedSandbox() = default;
+  SandboxInterface() = default;
+  ~SandboxInterface() = default;
 
  private:
   std::shared_ptr<const Enclosure> enclosure_;
-  std::map<Library, CallsAt> places_;
+  std::map<Library, CallSites> places_;
 };
 
 // The guest process.
-class FileHolder {
+class GuestProcessInterface {
  public:
   [[nodiscard]] virtual HostPid pid() const = 0;
   [[nodiscard]] virtual bool HasThread(HostPid thread) const = 0;
@@ -86,19 +86,19 @@ class FileHolder {
   // Called when a pending file operation completes other than by a frame.
   virtual void OnFilesReady() = 0;
   // Whether the seccomp filter lets the fast path make path calls.
-  [[nodiscard]] virtual bool MayUseNames() const = 0;
+  [[nodiscard]] virtual bool AllowsPathCalls() const = 0;
 
-  virtual ServedSandbox& sandbox() = 0;
+  virtual SandboxInterface& sandbox() = 0;
   virtual LocalFiles& local_files() = 0;
 
  protected:
-  FileHolder() = default;
-  ~FileHolder() = default;
+  GuestProcessInterface() = default;
+  ~GuestProcessInterface() = default;
 };
 
 // A guest thread that is waiting in a notified call. Each call finishes with
 // exactly one of Answer(), ContinueInKernel, SendHome or ComeHome.
-class FileCaller {
+class GuestThreadInterface {
  public:
   using Finish = std::function<void(std::int64_t result)>;
 
@@ -120,17 +120,17 @@ class FileCaller {
   // works.
   [[nodiscard]] virtual bool IsTorn() const = 0;
   // Whether the call continues a write that was cut short on another node.
-  [[nodiscard]] virtual bool GoesOnWriting() const = 0;
+  [[nodiscard]] virtual bool IsResumedWrite() const = 0;
 
   // Counts a call that did not wait for home, for --stats.
   enum class Made : std::uint8_t { kHere, kWriteBehind };
   virtual void Count(const Notification& call, Made made) = 0;
 
  protected:
-  FileCaller() = default;
-  ~FileCaller() = default;
+  GuestThreadInterface() = default;
+  ~GuestThreadInterface() = default;
 };
 
 }  // namespace ssi
 
-#endif  // SSI_FILES_AWAY_TIES_H_
+#endif  // SSI_FILES_AWAY_GUEST_INTERFACES_H_
