@@ -26,13 +26,13 @@ ssi_library(files_away
   SOURCES file_table.cc away/away_files.cc away/leased_files.cc
           away/file_calls.cc away/file_calls_numbers.cc
           away/file_server.cc away/local_files.cc
-          away/name_actions.cc away/name_calls.cc away/open_here.cc
+          away/path_operations.cc away/path_calls.cc away/open_here.cc
           away/page_source.cc away/read_window.cc away/served_file.cc
           away/home_bytes.cc away/file_mapper.cc
-          away/shared_names.cc fast_path/syscall_patcher.cc fast_path/handler_blob.S
-          fast_path/fast_path.cc fast_path/fast_path_names.cc fast_path/deferred_opens.cc fast_path/unwind.cc
+          away/shared_paths.cc fast_path/syscall_patcher.cc fast_path/handler_blob.S
+          fast_path/fast_path.cc fast_path/fast_path_directories.cc fast_path/deferred_opens.cc fast_path/unwind.cc
           fast_path/write_ring.cc
-  ALONE away/name_actions.cc away/name_calls.cc
+  ALONE away/path_operations.cc away/path_calls.cc
   DEPS ssi::base ssi::process ssi::proto ssi::fs ssi::supervisor ssi::migration
        PkgConfig::fuse3)
 
@@ -41,6 +41,6 @@ ssi_library(files_home
           home/home_files.cc home/job_directories.cc
           home/write_behind.cc home/file_leases.cc home/map_replies.cc
           home/open_files.cc home/page_giver.cc home/async_writer.cc
-          home/process_names.cc home/takes_bytes.cc
+          home/path_state.cc home/takes_bytes.cc
   DEPS ssi::base ssi::process ssi::proto ssi::fs ssi::supervisor ssi::migration
        ssi::stand_in)

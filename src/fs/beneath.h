@@ -1,6 +1,6 @@
 // Path resolution confined to a directory, using openat2(2) with
 // RESOLVE_BENEATH. The guest supervisor uses it for path calls in shared
-// directories (files/away/name_actions.h), and so does Enclosure.
+// directories (files/away/path_operations.h), and so does Enclosure.
 #ifndef SSI_FS_BENEATH_H_
 #define SSI_FS_BENEATH_H_
 

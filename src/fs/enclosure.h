@@ -1,5 +1,5 @@
 // A detached mount tree (open_tree(2)) that confines path lookups to the shared
-// directories. FastPathNames gives a guest fds into it, so that the fast path
+// directories. FastPathDirectories gives a guest fds into it, so that the fast path
 // can make ordinary *at calls without escaping.
 #ifndef SSI_FS_ENCLOSURE_H_
 #define SSI_FS_ENCLOSURE_H_

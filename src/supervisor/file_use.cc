@@ -28,7 +28,7 @@ FileCall ByKinds(const CallRow& row, const CallArgs& args) {
     }
   }
   call.is_plain = row.files == FileUse::kSeeks ||
-                  (IsOnData(row.files) && row.args[1].kind == ArgKind::kData);
+                  (IsDataCall(row.files) && row.args[1].kind == ArgKind::kData);
   return call;
 }
 
@@ -55,7 +55,7 @@ FileUse UseOfCommand(const CallArgs& args) {
 FileCall CloseOfRange(const CallArgs& args) {
   auto number = [](std::uint64_t argument) {
     return static_cast<int>(std::min(static_cast<std::uint32_t>(argument),
-                                     std::uint32_t{kLastNumber}));
+                                     std::uint32_t{kFdUpperBound}));
   };
   const FileCall call{FileUse::kCloses, number(args[0]), number(args[1])};
   return call.number <= call.other ? call : FileCall();
@@ -153,7 +153,7 @@ std::string_view NameOf(FileUse use) {
       return "receives";
     case FileUse::kLimits:
       return "limits";
-    case FileUse::kSteers:
+    case FileUse::kSetsPathState:
       return "steers";
     case FileUse::kWatches:
       return "watches";

@@ -38,7 +38,7 @@ enum class FileUse : std::uint8_t {
   kPasses,    // may send fds to other processes
   kReceives,  // may receive fds from other processes
   kLimits,    // may limit the file size
-  kSteers,    // affects path calls: working directory, umask, credentials
+  kSetsPathState,    // affects path calls: working directory, umask, credentials
   kWatches,   // watches paths for changes
 
   // Not used in rows; FileCallOf derives these from an fcntl command.
@@ -46,16 +46,16 @@ enum class FileUse : std::uint8_t {
   kLeases,
 };
 
-constexpr bool IsOnData(FileUse use) {
+constexpr bool IsDataCall(FileUse use) {
   return FileUse::kReads <= use && use <= FileUse::kAdvises;
 }
-constexpr bool IsOnNames(FileUse use) {
+constexpr bool IsPathCall(FileUse use) {
   return FileUse::kLooks <= use && use <= FileUse::kResizes;
 }
 std::string_view NameOf(FileUse use);
 
 // Greater than any valid fd.
-inline constexpr int kLastNumber = 1 << 30;
+inline constexpr int kFdUpperBound = 1 << 30;
 
 // The files that one call uses, from its row and arguments. -1 means no fd.
 struct FileCall {

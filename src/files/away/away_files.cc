@@ -41,12 +41,12 @@ AwayFiles::AwayFiles(Loop& loop, GuestProcessInterface& guest,
       fast_path_(guest,
             [this](fast_path::Page& page) {
               table_.ShowIn(page.files);
-              fast_path_names_.OnOpen(page);
+              fast_path_directories_.OnOpen(page);
               deferred_.OnOpen(page);
               ring_.OnOpen(page);
             }),
-      fast_path_names_(loop, guest, directories, names_),
-      deferred_(loop, guest, table_, fast_path_names_,
+      fast_path_directories_(loop, guest, directories, names_),
+      deferred_(loop, guest, table_, fast_path_directories_,
               {[this] { Leave(FileTable::kNone, HostPid{}, nullptr); },
                [this] {
                  OnThreadStill();
@@ -129,7 +129,7 @@ void AwayFiles::BeforeClone(std::uint64_t flags) {
   deferred_.Doubt();
   if ((flags & (CLONE_THREAD | CLONE_FILES)) == CLONE_THREAD) {
     names_.LeaveToHome();  // only some threads would get the fast path's fds
-    fast_path_names_.Follow();
+    fast_path_directories_.Follow();
   }
 }
 
@@ -139,7 +139,7 @@ AwayFiles::Inherited AwayFiles::ForChild(std::uint64_t flags) {
   if ((flags & (CLONE_FS | CLONE_FILES)) != 0) {
     names_.LeaveToHome();
     child.names.LeaveToHome();
-    fast_path_names_.Follow();
+    fast_path_directories_.Follow();
   }
   return child;
 }
@@ -247,18 +247,18 @@ std::optional<SharedFile> AwayFiles::TakeOffer(std::int64_t number) {
 
 void AwayFiles::OnOpenDirectory(const wire::OpenDirectory& directory) {
   names_.Await(directory);
-  RunMaybeBlocking<std::optional<SharedNames::Directory>>(
+  RunMaybeBlocking<std::optional<SharedPaths::Directory>>(
       AnyWaits(directories_), workers_,
       [directories = directories_, directory] {
-        return SharedNames::Open(directories, directory);
+        return SharedPaths::Open(directories, directory);
       },
       [this, directory](auto opened) { names_.Add(directory, std::move(opened)); });
 }
 
 void AwayFiles::OnNames(std::uint64_t question, const wire::Names& names) {
-  RunMaybeBlocking<std::optional<SharedNames::Opened>>(
+  RunMaybeBlocking<std::optional<SharedPaths::Opened>>(
       AnyWaits(directories_), workers_,
-      [directories = directories_, names] { return SharedNames::Open(directories, names); },
+      [directories = directories_, names] { return SharedPaths::Open(directories, names); },
       [this, question](auto opened) {
         names_.Learn(question, std::move(opened));
       });

@@ -16,7 +16,7 @@
 #include "base/loop.h"
 #include "files/away/leased_files.h"
 #include "files/away/file_mapper.h"
-#include "files/away/shared_names.h"
+#include "files/away/shared_paths.h"
 #include "files/away/guest_interfaces.h"
 #include "files/file_table.h"
 #include "files/fast_path/fast_path.h"
@@ -40,11 +40,11 @@ class AwayFiles {
   AwayFiles(Loop& loop, GuestProcessInterface& guest, const SharedDirectories& directories);
 
   [[nodiscard]] FileTable& table() { return table_; }
-  [[nodiscard]] SharedNames& names() { return names_; }
+  [[nodiscard]] SharedPaths& names() { return names_; }
   [[nodiscard]] FileMapper& mapper() { return mapper_; }
   [[nodiscard]] FastPath& fast_path() { return fast_path_; }
   [[nodiscard]] const FastPath& fast_path() const { return fast_path_; }
-  [[nodiscard]] FastPathNames& fast_path_names() { return fast_path_names_; }
+  [[nodiscard]] FastPathDirectories& fast_path_directories() { return fast_path_directories_; }
   [[nodiscard]] DeferredOpens& deferred() { return deferred_; }
   [[nodiscard]] WriteRing& ring() { return ring_; }
   [[nodiscard]] GuestProcessInterface& guest() { return guest_; }
@@ -66,7 +66,7 @@ class AwayFiles {
   // ---- fork ----
   struct Inherited {
     FileTable table;
-    SharedNames names;
+    SharedPaths names;
     FastPath::Inherited fast_path;
   };
   // Returns the files to hand back to home before a clone(2) with these flags.
@@ -123,11 +123,11 @@ class AwayFiles {
   GuestProcessInterface& guest_;
   const SharedDirectories& directories_;
   FileTable table_;
-  SharedNames names_;
+  SharedPaths names_;
   LeasedFiles leased_;
   FileMapper mapper_;
   FastPath fast_path_;
-  FastPathNames fast_path_names_;
+  FastPathDirectories fast_path_directories_;
   DeferredOpens deferred_;
   WriteRing ring_;
   // The image's files; after OnPlaced, only those that stay at home.

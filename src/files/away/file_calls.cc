@@ -49,7 +49,7 @@ bool HasControl(const Notification& call) {
 }  // namespace
 
 FileCalls::~FileCalls() {
-  if (does_.use == FileUse::kSteers) {
+  if (does_.use == FileUse::kSetsPathState) {
     files_.names().EndChange();
   }
 }
@@ -80,7 +80,7 @@ bool FileCalls::OnDeferred() {
   if (made == CallClass::kLocal || made == CallClass::kLocalTold) {
     return false;
   }
-  const bool is_data = supervisor::IsOnData(does_.use);
+  const bool is_data = supervisor::IsDataCall(does_.use);
   if (is_data && files_.deferred().IsFile(does_.number)) {
     MakeHere();
     return true;
@@ -123,9 +123,9 @@ bool FileCalls::Take(const Notification& call) {
 // Finishes the thread's previous call, and drops the cached state that the new
 // call may invalidate.
 void FileCalls::Follow(const Notification& call) {
-  SharedNames& names = files_.names();
+  SharedPaths& names = files_.names();
   table_.EndCloses(call.thread);
-  if (does_.use == FileUse::kSteers) {
+  if (does_.use == FileUse::kSetsPathState) {
     names.EndChange();
   }
   call_ = call;
@@ -141,7 +141,7 @@ void FileCalls::Follow(const Notification& call) {
     names.Forget(first, last);
     files_.deferred().Forget(first, last);
   };
-  if (does_.use == FileUse::kSteers) {
+  if (does_.use == FileUse::kSetsPathState) {
     names.BeginChange();
   } else if (does_.use == FileUse::kWatches) {
     names.LeaveToHome();  // home's kernel only reports changes made there
@@ -153,9 +153,9 @@ void FileCalls::Follow(const Notification& call) {
     table_.ForgetWrites(does_.number, does_.number);
   } else if (does_.use == FileUse::kLimits || does_.use == FileUse::kMaps) {
     // Home is asked again: it allows no write-behind to a mapped file.
-    table_.ForgetWrites(0, supervisor::kLastNumber);
+    table_.ForgetWrites(0, supervisor::kFdUpperBound);
   }
-  files_.fast_path_names().Follow();
+  files_.fast_path_directories().Follow();
 }
 
 // Returns the files to hand back to home before the call is restarted.
@@ -178,10 +178,10 @@ std::optional<FileTable::Some> FileCalls::InTheWay() const {
 }
 
 bool FileCalls::Route() {
-  if (supervisor::IsOnData(does_.use)) {
+  if (supervisor::IsDataCall(does_.use)) {
     return OnData();
   }
-  if (supervisor::IsOnNames(does_.use)) {
+  if (supervisor::IsPathCall(does_.use)) {
     return OnName();
   }
   switch (does_.use) {
@@ -216,7 +216,7 @@ void FileCalls::OnHomeResult(std::int64_t result) {
     return;
   }
   if (does_.use == FileUse::kLooks && result == 0) {
-    files_.fast_path_names().OnLooked(call_);
+    files_.fast_path_directories().OnStatResult(call_);
   }
   if (does_.use == FileUse::kCopies && result >= 0) {
     files_.names().Copy(does_.number, static_cast<int>(result));
@@ -383,7 +383,7 @@ bool FileCalls::OnFlags() {
 // ---- paths ------------------------------------------------------------------
 
 bool FileCalls::AsksForNames() {
-  const auto question = files_.names().WantsToAsk(files_.directories());
+  const auto question = files_.names().BeginQuery(files_.directories());
   if (question) {
     files_.guest().Send(proto::session::kAskNames, *question, {{}});
   }
@@ -392,7 +392,7 @@ bool FileCalls::AsksForNames() {
 
 void FileCalls::BeforeOpen() {
   if (files_.fast_path().page() != nullptr && !AsksForNames()) {
-    files_.fast_path_names().Furnish(thread_, does_.directory);
+    files_.fast_path_directories().InstallDirectories(thread_, does_.directory);
     files_.deferred().BeforeOpen();
   }
 }
@@ -407,15 +407,15 @@ bool FileCalls::OnName() {
   if (AsksForNames()) {
     return false;
   }
-  files_.fast_path_names().Furnish(thread_, does_.directory);
-  auto found = FindNameCall(call_, files_.names(), table_, files_.deferred());
+  files_.fast_path_directories().InstallDirectories(thread_, does_.directory);
+  auto found = DecodePathCall(call_, files_.names(), table_, files_.deferred());
   if (!found) {
     return false;
   }
   if (!found->waits) {
     return TakeMade(found->to, found->make());
   }
-  workers_.Run<std::optional<NameCall::Made>>(
+  workers_.Run<std::optional<PathCall::Made>>(
       [make = found->make] {
         (void)::unshare(CLONE_FS);  // gives this thread its own umask
         return make();
@@ -429,7 +429,7 @@ bool FileCalls::OnName() {
 }
 
 bool FileCalls::TakeMade(RemoteAddr to,
-                         const std::optional<NameCall::Made>& made) {
+                         const std::optional<PathCall::Made>& made) {
   if (!made) {
     return false;
   }
@@ -438,7 +438,7 @@ bool FileCalls::TakeMade(RemoteAddr to,
   const bool written =
       made->bytes.empty() || WriteMemory(call_.thread, to, made->bytes);
   if (written && made->result == 0) {
-    files_.fast_path_names().OnLooked(call_);
+    files_.fast_path_directories().OnStatResult(call_);
   }
   thread_.Answer(written ? made->result : -EFAULT);
   return true;

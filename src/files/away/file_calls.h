@@ -11,7 +11,7 @@
 #include "base/worker_threads.h"
 #include "base/loop.h"
 #include "files/away/away_files.h"
-#include "files/away/name_calls.h"
+#include "files/away/path_calls.h"
 #include "files/away/guest_interfaces.h"
 #include "supervisor/file_use.h"
 
@@ -77,7 +77,7 @@ class FileCalls {
   bool AsksForNames();
   void BeforeOpen();
   bool OnName();
-  bool TakeMade(RemoteAddr to, const std::optional<NameCall::Made>& made);
+  bool TakeMade(RemoteAddr to, const std::optional<PathCall::Made>& made);
 
   AwayFiles& files_;
   FileTable& table_;

@@ -97,7 +97,7 @@ void FileCalls::OnClosed(const std::vector<int>& had, std::int64_t result) {
     return;
   }
   if (does_.other >= supervisor::kFirstOwnNumber) {
-    files_.fast_path_names().OnLost();
+    files_.fast_path_directories().OnLost();
   }
   thread_.ContinueInKernel();
 }

@@ -32,7 +32,7 @@ constexpr std::chrono::milliseconds kLongestDeferral{20};
 bool IsFollowed(const Notification& made, supervisor::FileUse use) {
   const int call = made.number;
   using supervisor::FileUse;
-  return supervisor::IsOnData(use) || supervisor::IsOnNames(use) ||
+  return supervisor::IsDataCall(use) || supervisor::IsPathCall(use) ||
          use == FileUse::kOpens || use == FileUse::kCopies ||
          use == FileUse::kMaps || use == FileUse::kMoves ||
          use == FileUse::kSetsFlags || call == SYS_close ||
@@ -49,7 +49,7 @@ bool IsFollowed(const Notification& made, supervisor::FileUse use) {
 void DeferredOpens::BeforeOpen() {
   if (numbers_ == Numbers::kKnown) {
     Allow();
-  } else if (numbers_ == Numbers::kUnknown && names_.AreInPlace() &&
+  } else if (numbers_ == Numbers::kUnknown && names_.AreInstalled() &&
              guest_.HasOneThread()) {
     numbers_ = Numbers::kAsked;
     guest_.Send(proto::session::kAskNumbers, 0, {{}});

@@ -13,7 +13,7 @@
 
 #include "files/away/guest_interfaces.h"
 #include "files/file_table.h"
-#include "files/fast_path/fast_path_names.h"
+#include "files/fast_path/fast_path_directories.h"
 #include "proto/session.pb.h"
 #include "supervisor/file_use.h"
 
@@ -41,7 +41,7 @@ class DeferredOpens {
     std::function<void()> told;
   };
   DeferredOpens(Loop& loop, GuestProcessInterface& guest, FileTable& table,
-              const FastPathNames& names, Hooks hooks)
+              const FastPathDirectories& names, Hooks hooks)
       : guest_(guest),
         table_(table),
         names_(names),
@@ -101,7 +101,7 @@ class DeferredOpens {
 
   GuestProcessInterface& guest_;
   FileTable& table_;
-  const FastPathNames& names_;
+  const FastPathDirectories& names_;
   Hooks hooks_;
   fast_path::Page* page_ = nullptr;
   Numbers numbers_ = Numbers::kUnknown;

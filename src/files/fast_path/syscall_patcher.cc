@@ -69,7 +69,7 @@ std::optional<std::size_t> FindPadding(std::string_view code, std::size_t at) {
 bool Takes(int number) {
   using supervisor::FileUse;
   const FileUse use = supervisor::FileCallOf(number).use;
-  return supervisor::IsOnData(use) || supervisor::IsOnNames(use) ||
+  return supervisor::IsDataCall(use) || supervisor::IsPathCall(use) ||
          use == FileUse::kOpens || supervisor::AnswerIsKept(number) ||
          number == SYS_close || number == SYS_fcntl || number == SYS_ioctl ||
          number == SYS_getdents64 || number == SYS_getpid;

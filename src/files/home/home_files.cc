@@ -11,7 +11,7 @@
 #include "files/home/directory_watchers.h"
 #include "files/home/map_replies.h"
 #include "files/home/open_files.h"
-#include "files/home/process_names.h"
+#include "files/home/path_state.h"
 #include "fs/same_file.h"
 #include "migration/image_wire.h"
 #include "process/descriptors/file_descriptions.h"
@@ -153,7 +153,7 @@ void HomeFiles::OnDescriptorMade(int call, int number, Node node) {
     }
   } else if (auto directory =
                  node.knows_directories
-                     ? LookAtOpenDirectory(parts_.pid, number, parts_.directories)
+                     ? InspectOpenDirectory(parts_.pid, number, parts_.directories)
                      : std::nullopt) {
     Transmit(session::kOpenDirectory, *directory);
     TellNumbers();
@@ -162,7 +162,7 @@ void HomeFiles::OnDescriptorMade(int call, int number, Node node) {
 
 void HomeFiles::TellNumbers() {
   if (std::exchange(numbers_wanted_, false)) {
-    Transmit(session::kTakenNumbers, DescribeNumbers(parts_.pid));
+    Transmit(session::kTakenNumbers, DescribeUsedFds(parts_.pid));
   }
 }
 
@@ -187,7 +187,7 @@ void HomeFiles::OpenNext(wire::OpenedThere left, wire::OpenedThere failed) {
       SetPosition({parts_.pid, file.number()}, file.position());
     }
     if (const auto directory =
-            opened ? LookAtOpenDirectory(parts_.pid, file.number(), parts_.directories)
+            opened ? InspectOpenDirectory(parts_.pid, file.number(), parts_.directories)
                    : std::nullopt) {
       Transmit(session::kOpenDirectory, *directory);
     }
@@ -285,7 +285,7 @@ void HomeFiles::OnAskNames(std::uint64_t question) {
   workers_.Run<wire::Names>(
       [pid = parts_.pid,
        directories = why_no_dfsa_.empty() ? parts_.directories : SharedDirectories()] {
-        return DescribeNames(pid, directories);
+        return DescribePathState(pid, directories);
       },
       [this, question](const wire::Names& names) {
         Transmit(session::kNames, names, question);

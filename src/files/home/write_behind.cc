@@ -118,7 +118,7 @@ void WriteBehind::Forget(int first, int last, Told told) {
 }
 
 std::string WriteBehind::TakeDeferred() {
-  Forget(0, supervisor::kLastNumber, Told::kNo);
+  Forget(0, supervisor::kFdUpperBound, Told::kNo);
   const std::string what = std::exchange(deferred_, "");
   return what.empty() ? ""
                       : fmt::format("{} does not know that {}", name_, what);

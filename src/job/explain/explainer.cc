@@ -85,7 +85,7 @@ void Explainer::OnCall(const Tracee& tracee) {
     if (supervisor::MovesData(number)) {
       data =
           FateOfData(tracee.pid(), number, static_cast<int>(args[0]), directories_);
-    } else if (supervisor::IsOnNames(supervisor::FileCallOf(number).use)) {
+    } else if (supervisor::IsPathCall(supervisor::FileCallOf(number).use)) {
       data = FateOfName(tracee.pid(), number, args, directories_);
     }
     auto& row = tally_.Add(number, args, process, flags, data);

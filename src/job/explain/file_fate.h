@@ -12,7 +12,7 @@
 
 namespace ssi {
 
-// FateOfName() is for calls on paths (supervisor::IsOnNames), FateOfData() for
+// FateOfName() is for calls on paths (supervisor::IsPathCall), FateOfData() for
 // reads and writes. `directories` are those shared with other nodes.
 supervisor::DataFate FateOfName(HostPid thread, int call,
                                 const supervisor::CallArgs& args,

@@ -73,7 +73,7 @@ inline constexpr CallRow kDescriptorCalls[] = {
     Home(78, "getdents",
          {kFd, BytesOut(2, kMaxBulk, LengthType::kInt), kLength})
         .With(Does::kAtHome),
-    Home(81, "fchdir", {kFd}).With(Does::kSteers),
+    Home(81, "fchdir", {kFd}).With(Does::kSetsPathState),
     Home(91, "fchmod", {kFd, kFlags}).With(Does::kChanges),
     Home(93, "fchown", {kFd, kInt, kInt}).With(Does::kChanges),
     Home(138, "fstatfs", {kFd, Out(kStatfsSize)}).With(Does::kAtHome),

@@ -12,31 +12,31 @@ inline constexpr Special kCreds = Special::kCredentials;
 inline constexpr std::uint32_t kMaxGroups = 65536 * 4;
 
 inline constexpr CallRow kIdentityCalls[] = {
-    Both(95, "umask", {kFlags}, Special::kUmask).With(Does::kSteers),
+    Both(95, "umask", {kFlags}, Special::kUmask).With(Does::kSetsPathState),
     Known(102, "getuid", {}),
     Known(104, "getgid", {}),
-    Both(105, "setuid", {kInt}, kCreds).With(Does::kSteers),
-    Both(106, "setgid", {kInt}, kCreds).With(Does::kSteers),
+    Both(105, "setuid", {kInt}, kCreds).With(Does::kSetsPathState),
+    Both(106, "setgid", {kInt}, kCreds).With(Does::kSetsPathState),
     Known(107, "geteuid", {}),
     Known(108, "getegid", {}),
-    Both(113, "setreuid", {kInt, kInt}, kCreds).With(Does::kSteers),
-    Both(114, "setregid", {kInt, kInt}, kCreds).With(Does::kSteers),
+    Both(113, "setreuid", {kInt, kInt}, kCreds).With(Does::kSetsPathState),
+    Both(114, "setregid", {kInt, kInt}, kCreds).With(Does::kSetsPathState),
     Home(115, "getgroups",
          {kLength, ArrayOut(0, 4, kMaxGroups, LengthType::kInt)}),
     Both(116, "setgroups",
          {kLength, ArrayIn(0, 4, kMaxGroups, LengthType::kInt)}, kCreds)
-        .With(Does::kSteers),
-    Both(117, "setresuid", {kInt, kInt, kInt}, kCreds).With(Does::kSteers),
+        .With(Does::kSetsPathState),
+    Both(117, "setresuid", {kInt, kInt, kInt}, kCreds).With(Does::kSetsPathState),
     Known(118, "getresuid", {Out(4), Out(4), Out(4)}),
-    Both(119, "setresgid", {kInt, kInt, kInt}, kCreds).With(Does::kSteers),
+    Both(119, "setresgid", {kInt, kInt, kInt}, kCreds).With(Does::kSetsPathState),
     Known(120, "getresgid", {Out(4), Out(4), Out(4)}),
-    Both(122, "setfsuid", {kInt}, kCreds).With(Does::kSteers),
-    Both(123, "setfsgid", {kInt}, kCreds).With(Does::kSteers),
+    Both(122, "setfsuid", {kInt}, kCreds).With(Does::kSetsPathState),
+    Both(123, "setfsgid", {kInt}, kCreds).With(Does::kSetsPathState),
     // If the caller's version is unknown, the kernel writes its own into the
     // header and leaves the data untouched.
     Home(125, "capget", {Maybe(8), Maybe(24)}),
     Both(126, "capset", {Maybe(8), Kind(ArgKind::kCapData)}, kCreds)
-        .With(Does::kSteers),
+        .With(Does::kSetsPathState),
     Home(459, "lsm_get_self_attr",
          {kInt,
           Kind(ArgKind::kCounted, Direction::kInOut, OutRule::kChanged, 2,

@@ -98,7 +98,7 @@ inline constexpr CallRow kProcessCalls[] = {
                  Kind(ArgKind::kPrctl), Kind(ArgKind::kPrctl)},
                 "unknown option"))
         .With(kPrctlRules)
-        .With(Does::kSteers),
+        .With(Does::kSetsPathState),
     Local(158, "arch_prctl").With(kArchPrctlRules),
     Both(160, "setrlimit", {kInt, In(16)}, Special::kLimits)
         .With(Does::kLimits),

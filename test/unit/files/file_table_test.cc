@@ -26,7 +26,7 @@ TEST_CASE("the local fds in a range are handed back to home") {
   FileTable table = WithThree();
   CHECK(table.StateOf(5) == State::kLeased);
 
-  table.Leave(4, supervisor::kLastNumber);
+  table.Leave(4, supervisor::kFdUpperBound);
 
   CHECK(table.StateOf(5) == State::kHomes);
   CHECK(table.StateOf(3) == State::kShared);
@@ -35,7 +35,7 @@ TEST_CASE("the local fds in a range are handed back to home") {
   CHECK_FALSE(table.Has(6, 6));
   table.CloseLeft();
   CHECK(table.TakeToClose() == std::vector{5, 7});
-  CHECK_FALSE(table.Has(4, supervisor::kLastNumber));
+  CHECK_FALSE(table.Has(4, supervisor::kFdUpperBound));
 }
 
 TEST_CASE("a child has its own copy of the devices and the filter state") {
@@ -65,7 +65,7 @@ TEST_CASE("fds closed one by one do not get a filter each") {
   }
   CHECK_FALSE(table.MayChange(5, 5));
   CHECK(table.TakeStopped() == std::vector{5, 6, 7});
-  CHECK(table.MayChange(0, supervisor::kLastNumber));
+  CHECK(table.MayChange(0, supervisor::kFdUpperBound));
 }
 
 TEST_CASE("write-behind is used while home allows it and keeps up") {

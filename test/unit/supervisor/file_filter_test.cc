@@ -100,7 +100,7 @@ TEST_CASE("the fast path allows only file calls") {
   const auto data = Passing(Reach::kData, in, 3);
   CHECK(data.size() == 8);
   for (const int number : data) {
-    CHECK(IsOnData(FileCallOf(number).use));
+    CHECK(IsDataCall(FileCallOf(number).use));
   }
   const auto names = Passing(Reach::kNames, in, 3);
   CHECK(names.size() == 28);

@@ -22,7 +22,7 @@ TEST_CASE("each row with a descriptor or a path says what it does with it") {
              arg.kind == ArgKind::kPath;
     });
     CHECK((!has_file || row.files != FileUse::kNone));
-    CHECK((!IsOnData(row.files) || row.args[0].kind == ArgKind::kFd));
+    CHECK((!IsDataCall(row.files) || row.args[0].kind == ArgKind::kFd));
   }
 }
 
@@ -52,7 +52,7 @@ TEST_CASE("a range of descriptors can be all, and none") {
   const FileCall all = FileCallOf(SYS_close_range, {3, ~0U, 0});
   CHECK(all.use == FileUse::kCloses);
   CHECK(all.number == 3);
-  CHECK(all.other == kLastNumber);
+  CHECK(all.other == kFdUpperBound);
   CHECK(FileCallOf(SYS_close_range, {5, 4, 0}).use == FileUse::kNone);
 }
 

@@ -2,8 +2,8 @@
 // directories, the working directory and the program's open directories in the
 // guest (SECCOMP_IOCTL_NOTIF_ADDFD), all within the Enclosure, and describes
 // them in the shared page. Called by FileCalls.
-#ifndef SSI_FILES_FAST_PATH_FAST_PATH_NAMES_H_
-#define SSI_FILES_FAST_PATH_FAST_PATH_NAMES_H_
+#ifndef SSI_FILES_FAST_PATH_FAST_PATH_DIRECTORIES_H_
+#define SSI_FILES_FAST_PATH_FAST_PATH_DIRECTORIES_H_
 
 #include <cstdint>
 #include <map>
@@ -11,22 +11,22 @@
 #include <span>
 
 #include "base/worker_threads.h"
-#include "files/away/shared_names.h"
+#include "files/away/shared_paths.h"
 #include "files/away/guest_interfaces.h"
 #include "files/fast_path/shared_page.h"
 #include "fs/enclosure.h"
 
 namespace ssi {
 
-// The state comes from SharedNames and is installed lazily, during the calls
+// The state comes from SharedPaths and is installed lazily, during the calls
 // that are notified because it is missing.
 //
 // Owner:   the guest's AwayFiles.
 // Threads: event loop thread only.
-class FastPathNames {
+class FastPathDirectories {
  public:
-  FastPathNames(Loop& loop, GuestProcessInterface& guest, const SharedDirectories& directories,
-            const SharedNames& names)
+  FastPathDirectories(Loop& loop, GuestProcessInterface& guest, const SharedDirectories& directories,
+            const SharedPaths& names)
       : guest_(guest), directories_(directories), names_(names), workers_(loop) {}
 
   void OnOpen(fast_path::Page& page) { page_ = &page; }
@@ -34,41 +34,41 @@ class FastPathNames {
   [[nodiscard]] const std::shared_ptr<const Enclosure>& enclosure() const {
     return enclosure_;
   }
-  [[nodiscard]] bool AreInPlace() const {
+  [[nodiscard]] bool AreInstalled() const {
     return state_ == State::kGiven && names_.AreKnown();
   }
 
   // Installs any missing fds. `thread` is waiting in a call whose path may be
   // relative to `directory`.
-  void Furnish(GuestThreadInterface& thread, int directory);
-  // Must be called after every change to SharedNames except SharedNames::Learn.
+  void InstallDirectories(GuestThreadInterface& thread, int directory);
+  // Must be called after every change to SharedPaths except SharedPaths::Learn.
   void Follow();
   // Called when ssi's reserved fds have been closed in the guest.
   void OnLost();
   // Caches the file's owner after a successful stat, before the thread resumes.
-  void OnLooked(const Notification& call);
+  void OnStatResult(const Notification& call);
 
  private:
   enum class State : std::uint8_t { kUnasked, kMaking, kMade, kGiven, kNone };
-  struct Twin {
+  struct ConfinedDirectory {
     std::weak_ptr<const UniqueFd> of;
     std::shared_ptr<const UniqueFd> opened;  // null if pending or failed
   };
-  void Enclose();
-  bool GiveRoots(GuestThreadInterface& thread);
+  void CreateTree();
+  bool InstallRoots(GuestThreadInterface& thread);
   bool Give(GuestThreadInterface& thread, int directory, int at);
 
   GuestProcessInterface& guest_;
   const SharedDirectories& directories_;
-  const SharedNames& names_;
+  const SharedPaths& names_;
   fast_path::Page* page_ = nullptr;
   State state_ = State::kUnasked;
   std::shared_ptr<const Enclosure> enclosure_;
   std::uint32_t roots_ = 0;  // number of roots installed
-  std::map<int, Twin> twins_;
+  std::map<int, ConfinedDirectory> confined_;
   WorkerThreads workers_;
 };
 
 }  // namespace ssi
 
-#endif  // SSI_FILES_FAST_PATH_FAST_PATH_NAMES_H_
+#endif  // SSI_FILES_FAST_PATH_FAST_PATH_DIRECTORIES_H_

@@ -1,4 +1,4 @@
-#include "files/away/name_actions.h"
+#include "files/away/path_operations.h"
 
 #include <fcntl.h>
 #include <limits.h>
@@ -61,7 +61,7 @@ Made In(const Place& place, Change change) {
 
 }  // namespace
 
-Made Look(const Place& place, int how) {
+Made Stat(const Place& place, int how) {
   return With(place, how, [&place](int file) -> Made {
     struct stat info {};
     // A subvolume has a device of its own.
@@ -74,7 +74,7 @@ Made Look(const Place& place, int how) {
   });
 }
 
-Made LookMore(const Place& place, int how, int flags, unsigned mask) {
+Made Statx(const Place& place, int how, int flags, unsigned mask) {
   return With(place, how, [&](int file) -> Made {
     struct statx info {};
     if (::statx(file, "", AT_EMPTY_PATH | flags, mask, &info) != 0 ||
@@ -89,7 +89,7 @@ Made LookMore(const Place& place, int how, int flags, unsigned mask) {
   });
 }
 
-Made MayUse(const Place& place, int how, int mode, int flags) {
+Made CheckAccess(const Place& place, int how, int mode, int flags) {
   return With(place, how, [&](int file) {
     return ResultOf(::syscall(SYS_faccessat2, file, "", mode,
                               AT_EMPTY_PATH | (flags & AT_EACCESS)));

@@ -1,9 +1,9 @@
 // Resolves a guest's paths to locations in the directories that this node
 // shares with home (DFSA). Caches the process's working directory, directory
-// fds and umask, which home reports on request. Used by name_calls.h and
-// FastPathNames to execute path calls locally.
-#ifndef SSI_FILES_AWAY_SHARED_NAMES_H_
-#define SSI_FILES_AWAY_SHARED_NAMES_H_
+// fds and umask, which home reports on request. Used by path_calls.h and
+// FastPathDirectories to execute path calls locally.
+#ifndef SSI_FILES_AWAY_SHARED_PATHS_H_
+#define SSI_FILES_AWAY_SHARED_PATHS_H_
 
 #include <sys/types.h>
 
@@ -23,28 +23,28 @@
 namespace ssi {
 
 // A file system that both nodes see, with its device and mount ids.
-struct SeenFileSystem {
+struct SharedFileSystem {
   dev_t device = 0;
   dev_t home_device = 0;
   std::uint64_t home_mount = 0;
   bool waits = true;  // access may block on a file server
   // Changes become visible late, so only home may make them.
-  bool only_to_look = false;
+  bool lookups_only = false;
   // Nothing in the directory changes, so home can open a file later.
   bool is_static = false;
 };
 
-// The home side is files/home/process_names.h. Lookups are confined to the
+// The home side is files/home/path_state.h. Lookups are confined to the
 // shared directory (fs/beneath.h).
 //
 // Owner:      the guest. A child starts with a copy.
 // Threads:    event loop thread only.
 // Invariants: never resolves a path from state that could be stale.
-class SharedNames {
+class SharedPaths {
  public:
   struct Place {
     Beneath at;
-    SeenFileSystem in;
+    SharedFileSystem in;
   };
   // Resolves a call's directory fd and path. Returns nullopt if home must do
   // so.
@@ -61,7 +61,7 @@ class SharedNames {
 
   // ---- state reported by home ----
   // Returns a request id if the state should be requested from home now.
-  std::optional<std::uint64_t> WantsToAsk(const SharedDirectories& directories);
+  std::optional<std::uint64_t> BeginQuery(const SharedDirectories& directories);
   struct Directory {
     std::shared_ptr<const UniqueFd> opened;
     std::uint64_t mount = 0;  // mount id on this node
@@ -69,7 +69,7 @@ class SharedNames {
   struct Root {
     std::string path;
     Directory directory;
-    SeenFileSystem in;
+    SharedFileSystem in;
     bool has_fixed_path = false;  // if false, home resolves absolute paths
   };
   // Returns the shared directory with exactly this path, or null if it is
@@ -103,7 +103,7 @@ class SharedNames {
   void Forget(int first, int last);
   void Copy(int number, int copy);
   // Returns a copy for a child that does not share this state with its parent.
-  [[nodiscard]] SharedNames ForChild() const;
+  [[nodiscard]] SharedPaths ForChild() const;
   // Disables local resolution permanently, for example because another process
   // can change the state.
   void LeaveToHome() { BeginChange(); }
@@ -129,4 +129,4 @@ class SharedNames {
 
 }  // namespace ssi
 
-#endif  // SSI_FILES_AWAY_SHARED_NAMES_H_
+#endif  // SSI_FILES_AWAY_SHARED_PATHS_H_

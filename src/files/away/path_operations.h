@@ -1,9 +1,9 @@
 // Path operations (stat, chmod, mkdir, rename, ...) that the guest supervisor
 // executes in a shared directory, with the results that home would give.
 // nullopt means that nothing was done and home must execute the call. All may
-// block on a file server. `how` is O_NOFOLLOW or 0. Used by name_calls.cc.
-#ifndef SSI_FILES_AWAY_NAME_ACTIONS_H_
-#define SSI_FILES_AWAY_NAME_ACTIONS_H_
+// block on a file server. `how` is O_NOFOLLOW or 0. Used by path_calls.cc.
+#ifndef SSI_FILES_AWAY_PATH_OPERATIONS_H_
+#define SSI_FILES_AWAY_PATH_OPERATIONS_H_
 
 #include <sys/types.h>
 #include <time.h>
@@ -13,17 +13,17 @@
 #include <optional>
 #include <string>
 
-#include "files/away/name_calls.h"
+#include "files/away/path_calls.h"
 
 namespace ssi::names {
 
-using Made = std::optional<NameCall::Made>;
-using Place = SharedNames::Place;
+using Made = std::optional<PathCall::Made>;
+using Place = SharedPaths::Place;
 using Times = std::optional<std::array<timespec, 2>>;  // nullopt: now
 
-Made Look(const Place& place, int how);
-Made LookMore(const Place& place, int how, int flags, unsigned mask);
-Made MayUse(const Place& place, int how, int mode, int flags);
+Made Stat(const Place& place, int how);
+Made Statx(const Place& place, int how, int flags, unsigned mask);
+Made CheckAccess(const Place& place, int how, int mode, int flags);
 Made ReadLink(const Place& place, std::size_t most);
 Made GetAttribute(const Place& place, int how, const std::string& name,
                   std::size_t size);
@@ -39,4 +39,4 @@ Made Rename(const Place& from, const Place& to, unsigned flags);
 
 }  // namespace ssi::names
 
-#endif  // SSI_FILES_AWAY_NAME_ACTIONS_H_
+#endif  // SSI_FILES_AWAY_PATH_OPERATIONS_H_

@@ -1,8 +1,8 @@
 // Collects a process's path resolution state from /proc at home: working
 // directory, directory fds, umask and fds in use. HomeFiles sends it to a node
-// that shares directories with home (files/away/shared_names.h).
-#ifndef SSI_FILES_HOME_PROCESS_NAMES_H_
-#define SSI_FILES_HOME_PROCESS_NAMES_H_
+// that shares directories with home (files/away/shared_paths.h).
+#ifndef SSI_FILES_HOME_PATH_STATE_H_
+#define SSI_FILES_HOME_PATH_STATE_H_
 
 #include <optional>
 
@@ -15,17 +15,17 @@ namespace ssi {
 // Describes a directory that the process has just opened. Returns nullopt if
 // the fd is not a directory within `directories`. Never blocks on a file
 // server.
-std::optional<wire::OpenDirectory> LookAtOpenDirectory(HostPid pid, int number,
+std::optional<wire::OpenDirectory> InspectOpenDirectory(HostPid pid, int number,
                                                  const SharedDirectories& directories);
 
 // The result has no roots if resolution depends on state that cannot be sent,
 // as when the process has its own root or shares its working directory. May
 // block on a file server.
-wire::Names DescribeNames(HostPid pid, const SharedDirectories& directories);
+wire::Names DescribePathState(HostPid pid, const SharedDirectories& directories);
 
 // Returns the fds in use, or an empty message if opens must not be deferred.
-wire::TakenNumbers DescribeNumbers(HostPid pid);
+wire::TakenNumbers DescribeUsedFds(HostPid pid);
 
 }  // namespace ssi
 
-#endif  // SSI_FILES_HOME_PROCESS_NAMES_H_
+#endif  // SSI_FILES_HOME_PATH_STATE_H_

@@ -1,4 +1,4 @@
-#include "files/away/name_calls.h"
+#include "files/away/path_calls.h"
 
 #include <fcntl.h>
 #include <linux/stat.h>
@@ -10,7 +10,7 @@
 #include <string>
 #include <utility>
 
-#include "files/away/name_actions.h"
+#include "files/away/path_operations.h"
 #include "process/memory/memory.h"
 
 namespace ssi {
@@ -20,21 +20,21 @@ namespace {
 using names::Place;
 using names::Times;
 
-int HowOf(std::uint64_t flags) {
+int FollowFlagOf(std::uint64_t flags) {
   return (flags & AT_SYMLINK_NOFOLLOW) != 0 ? O_NOFOLLOW : 0;
 }
 
 // Decodes the arguments of one call. Returns nullopt if home must execute it.
-class Finder {
+class PathCallDecoder {
  public:
-  Finder(const Notification& call, const SharedNames& names,
+  PathCallDecoder(const Notification& call, const SharedPaths& names,
          const FileTable& files, const DeferredOpens& deferred)
       : call_(call), names_(names), files_(files), deferred_(deferred) {}
 
-  std::optional<NameCall> Find() const;
+  std::optional<PathCall> Find() const;
 
  private:
-  using Found = std::optional<NameCall>;
+  using Found = std::optional<PathCall>;
 
   [[nodiscard]] std::uint64_t Arg(std::size_t at) const {
     return call_.args.at(at);
@@ -44,11 +44,11 @@ class Finder {
   }
   [[nodiscard]] std::optional<Place> Name(int directory, std::size_t path) const;
   // For an *at call, whose directory fd argument precedes the path.
-  [[nodiscard]] std::optional<Place> NameAt(std::size_t directory) const {
+  [[nodiscard]] std::optional<Place> PathAt(std::size_t directory) const {
     return Name(static_cast<int>(Arg(directory)), directory + 1);
   }
   // For a call that also accepts an fd with an empty path (AT_EMPTY_PATH).
-  [[nodiscard]] std::optional<Place> NameOrFile(std::uint64_t flags) const;
+  [[nodiscard]] std::optional<Place> PathOrFd(std::uint64_t flags) const;
   [[nodiscard]] std::optional<Place> File(int number) const;
 
   template <typename Make>
@@ -57,9 +57,9 @@ class Finder {
     if (!place) {
       return std::nullopt;
     }
-    NameCall call;
+    PathCall call;
     call.waits = place->in.waits;
-    call.only_to_look = place->in.only_to_look;
+    call.lookups_only = place->in.lookups_only;
     call.to = RemoteAddr{to};
     call.make = [place = *std::move(place), make = std::move(make)] {
       return make(place);
@@ -69,7 +69,7 @@ class Finder {
   static Found UseStat(std::optional<Place> place, int how, std::uint64_t to) {
     return Use(
         std::move(place),
-        [how](const Place& at) { return names::Look(at, how); }, to);
+        [how](const Place& at) { return names::Stat(at, how); }, to);
   }
   [[nodiscard]] Found FindStatx() const;
   [[nodiscard]] Found FindAccess(std::optional<Place> place, std::uint64_t mode,
@@ -90,17 +90,17 @@ class Finder {
   [[nodiscard]] Found FindTruncate() const;
 
   const Notification& call_;
-  const SharedNames& names_;
+  const SharedPaths& names_;
   const FileTable& files_;
   const DeferredOpens& deferred_;
 };
 
-std::optional<Place> Finder::Name(int directory, std::size_t path) const {
+std::optional<Place> PathCallDecoder::Name(int directory, std::size_t path) const {
   auto text = Text(path);
   return text ? names_.Find(directory, *std::move(text)) : std::nullopt;
 }
 
-std::optional<Place> Finder::File(int number) const {
+std::optional<Place> PathCallDecoder::File(int number) const {
   if (const auto found =
           deferred_.IsFile(number) ? deferred_.Find(number) : std::nullopt) {
     return names_.FindOpen(found->file.path, found->opened);
@@ -114,7 +114,7 @@ std::optional<Place> Finder::File(int number) const {
              : std::nullopt;
 }
 
-std::optional<Place> Finder::NameOrFile(std::uint64_t flags) const {
+std::optional<Place> PathCallDecoder::PathOrFd(std::uint64_t flags) const {
   auto path = Text(1);
   if (path && path->empty() && (flags & AT_EMPTY_PATH) != 0) {
     return File(static_cast<int>(Arg(0)));
@@ -123,7 +123,7 @@ std::optional<Place> Finder::NameOrFile(std::uint64_t flags) const {
               : std::nullopt;
 }
 
-Finder::Found Finder::FindStatx() const {
+PathCallDecoder::Found PathCallDecoder::FindStatx() const {
   constexpr std::uint64_t kKnown = AT_SYMLINK_NOFOLLOW | AT_NO_AUTOMOUNT |
                                    AT_EMPTY_PATH | AT_STATX_SYNC_TYPE;
   const std::uint64_t flags = Arg(2);
@@ -132,28 +132,28 @@ Finder::Found Finder::FindStatx() const {
     return std::nullopt;
   }
   return Use(
-      NameOrFile(flags),
+      PathOrFd(flags),
       [flags, mask](const Place& place) {
-        return names::LookMore(place, HowOf(flags),
+        return names::Statx(place, FollowFlagOf(flags),
                                static_cast<int>(flags & AT_STATX_SYNC_TYPE),
                                mask);
       },
       Arg(4));
 }
 
-Finder::Found Finder::FindAccess(std::optional<Place> place, std::uint64_t mode,
+PathCallDecoder::Found PathCallDecoder::FindAccess(std::optional<Place> place, std::uint64_t mode,
                                  std::uint64_t flags) const {
   if ((mode & ~std::uint64_t{R_OK | W_OK | X_OK}) != 0 ||
       (flags & ~std::uint64_t{AT_SYMLINK_NOFOLLOW | AT_EACCESS}) != 0) {
     return std::nullopt;
   }
   return Use(std::move(place), [mode, flags](const Place& at) {
-    return names::MayUse(at, HowOf(flags), static_cast<int>(mode),
+    return names::CheckAccess(at, FollowFlagOf(flags), static_cast<int>(mode),
                          static_cast<int>(flags));
   });
 }
 
-Finder::Found Finder::FindReadLink(std::optional<Place> place, std::uint64_t to,
+PathCallDecoder::Found PathCallDecoder::FindReadLink(std::optional<Place> place, std::uint64_t to,
                                    std::uint64_t size) {
   const auto most = static_cast<std::int32_t>(size);
   if (most <= 0) {
@@ -167,7 +167,7 @@ Finder::Found Finder::FindReadLink(std::optional<Place> place, std::uint64_t to,
       to);
 }
 
-Finder::Found Finder::FindAttribute(std::optional<Place> place, int how) const {
+PathCallDecoder::Found PathCallDecoder::FindAttribute(std::optional<Place> place, int how) const {
   auto name = Text(1);
   if (!name) {
     return std::nullopt;
@@ -180,13 +180,13 @@ Finder::Found Finder::FindAttribute(std::optional<Place> place, int how) const {
       Arg(2));
 }
 
-Finder::Found Finder::FindMode(std::optional<Place> place, std::uint64_t mode) {
+PathCallDecoder::Found PathCallDecoder::FindMode(std::optional<Place> place, std::uint64_t mode) {
   return Use(std::move(place), [mode](const Place& at) {
     return names::ChangeMode(at, static_cast<mode_t>(mode));
   });
 }
 
-Finder::Found Finder::FindOwner(std::optional<Place> place, std::uint64_t user,
+PathCallDecoder::Found PathCallDecoder::FindOwner(std::optional<Place> place, std::uint64_t user,
                                 std::uint64_t group, int how) {
   return Use(std::move(place), [=](const Place& at) {
     return names::ChangeOwner(at, how, static_cast<uid_t>(user),
@@ -194,7 +194,7 @@ Finder::Found Finder::FindOwner(std::optional<Place> place, std::uint64_t user,
   });
 }
 
-Finder::Found Finder::FindTimes() const {
+PathCallDecoder::Found PathCallDecoder::FindTimes() const {
   const std::uint64_t flags = Arg(3);
   Times times;
   if (Arg(2) != 0) {
@@ -209,20 +209,20 @@ Finder::Found Finder::FindTimes() const {
     return std::nullopt;
   }
   auto place = Arg(1) == 0 && flags == 0 ? File(static_cast<int>(Arg(0)))
-                                         : NameOrFile(flags);
+                                         : PathOrFd(flags);
   return Use(std::move(place), [flags, times](const Place& at) {
-    return names::ChangeTimes(at, HowOf(flags), times);
+    return names::ChangeTimes(at, FollowFlagOf(flags), times);
   });
 }
 
-Finder::Found Finder::FindMkdir(std::optional<Place> place,
+PathCallDecoder::Found PathCallDecoder::FindMkdir(std::optional<Place> place,
                                 std::uint64_t mode) const {
   return Use(std::move(place), [mode, mask = names_.umask()](const Place& at) {
     return names::MakeDirectory(at, static_cast<mode_t>(mode), mask);
   });
 }
 
-Finder::Found Finder::FindUnlink(std::optional<Place> place,
+PathCallDecoder::Found PathCallDecoder::FindUnlink(std::optional<Place> place,
                                  std::uint64_t flags) {
   if ((flags & ~std::uint64_t{AT_REMOVEDIR}) != 0) {
     return std::nullopt;
@@ -232,7 +232,7 @@ Finder::Found Finder::FindUnlink(std::optional<Place> place,
   });
 }
 
-Finder::Found Finder::FindRename(const std::optional<Place>& from,
+PathCallDecoder::Found PathCallDecoder::FindRename(const std::optional<Place>& from,
                                  std::optional<Place> to, std::uint64_t flags) {
   if (!from) {
     return std::nullopt;
@@ -242,7 +242,7 @@ Finder::Found Finder::FindRename(const std::optional<Place>& from,
   });
 }
 
-Finder::Found Finder::FindSymlink(std::optional<Place> place) const {
+PathCallDecoder::Found PathCallDecoder::FindSymlink(std::optional<Place> place) const {
   auto target = Text(0);
   if (!target) {
     return std::nullopt;
@@ -252,7 +252,7 @@ Finder::Found Finder::FindSymlink(std::optional<Place> place) const {
   });
 }
 
-Finder::Found Finder::FindTruncate() const {
+PathCallDecoder::Found PathCallDecoder::FindTruncate() const {
   const int number = static_cast<int>(Arg(0));
   if (!files_.IsHere(number)) {
     return std::nullopt;
@@ -262,8 +262,8 @@ Finder::Found Finder::FindTruncate() const {
   });
 }
 
-std::optional<NameCall> Finder::Find() const {
-  constexpr std::uint64_t kOfStat =
+std::optional<PathCall> PathCallDecoder::Find() const {
+  constexpr std::uint64_t kStatFlags =
       AT_SYMLINK_NOFOLLOW | AT_NO_AUTOMOUNT | AT_EMPTY_PATH;
   switch (call_.number) {
     case SYS_stat:
@@ -273,21 +273,21 @@ std::optional<NameCall> Finder::Find() const {
     case SYS_fstat:
       return UseStat(File(static_cast<int>(Arg(0))), 0, Arg(1));
     case SYS_newfstatat:
-      return (Arg(3) & ~kOfStat) != 0
+      return (Arg(3) & ~kStatFlags) != 0
                  ? std::nullopt
-                 : UseStat(NameOrFile(Arg(3)), HowOf(Arg(3)), Arg(2));
+                 : UseStat(PathOrFd(Arg(3)), FollowFlagOf(Arg(3)), Arg(2));
     case SYS_statx:
       return FindStatx();
     case SYS_access:
       return FindAccess(Name(AT_FDCWD, 0), Arg(1), 0);
     case SYS_faccessat:
-      return FindAccess(NameAt(0), Arg(2), 0);
+      return FindAccess(PathAt(0), Arg(2), 0);
     case SYS_faccessat2:
-      return FindAccess(NameAt(0), Arg(2), Arg(3));
+      return FindAccess(PathAt(0), Arg(2), Arg(3));
     case SYS_readlink:
       return FindReadLink(Name(AT_FDCWD, 0), Arg(1), Arg(2));
     case SYS_readlinkat:
-      return FindReadLink(NameAt(0), Arg(2), Arg(3));
+      return FindReadLink(PathAt(0), Arg(2), Arg(3));
     case SYS_getxattr:
       return FindAttribute(Name(AT_FDCWD, 0), 0);
     case SYS_lgetxattr:
@@ -299,7 +299,7 @@ std::optional<NameCall> Finder::Find() const {
     case SYS_fchmod:
       return FindMode(File(static_cast<int>(Arg(0))), Arg(1));
     case SYS_fchmodat:
-      return FindMode(NameAt(0), Arg(2));
+      return FindMode(PathAt(0), Arg(2));
     case SYS_chown:
       return FindOwner(Name(AT_FDCWD, 0), Arg(1), Arg(2));
     case SYS_lchown:
@@ -309,29 +309,29 @@ std::optional<NameCall> Finder::Find() const {
     case SYS_fchownat:
       return (Arg(4) & ~std::uint64_t{AT_SYMLINK_NOFOLLOW}) != 0
                  ? std::nullopt
-                 : FindOwner(NameAt(0), Arg(2), Arg(3), HowOf(Arg(4)));
+                 : FindOwner(PathAt(0), Arg(2), Arg(3), FollowFlagOf(Arg(4)));
     case SYS_utimensat:
       return FindTimes();
     case SYS_mkdir:
       return FindMkdir(Name(AT_FDCWD, 0), Arg(1));
     case SYS_mkdirat:
-      return FindMkdir(NameAt(0), Arg(2));
+      return FindMkdir(PathAt(0), Arg(2));
     case SYS_rmdir:
       return FindUnlink(Name(AT_FDCWD, 0), AT_REMOVEDIR);
     case SYS_unlink:
       return FindUnlink(Name(AT_FDCWD, 0), 0);
     case SYS_unlinkat:
-      return FindUnlink(NameAt(0), Arg(2));
+      return FindUnlink(PathAt(0), Arg(2));
     case SYS_rename:
       return FindRename(Name(AT_FDCWD, 0), Name(AT_FDCWD, 1), 0);
     case SYS_renameat:
-      return FindRename(NameAt(0), NameAt(2), 0);
+      return FindRename(PathAt(0), PathAt(2), 0);
     case SYS_renameat2:
-      return FindRename(NameAt(0), NameAt(2), Arg(4));
+      return FindRename(PathAt(0), PathAt(2), Arg(4));
     case SYS_symlink:
       return FindSymlink(Name(AT_FDCWD, 1));
     case SYS_symlinkat:
-      return FindSymlink(NameAt(1));
+      return FindSymlink(PathAt(1));
     case SYS_ftruncate:
       return FindTruncate();
     default:
@@ -341,14 +341,14 @@ std::optional<NameCall> Finder::Find() const {
 
 }  // namespace
 
-std::optional<NameCall> FindNameCall(const Notification& call,
-                                     const SharedNames& names,
+std::optional<PathCall> DecodePathCall(const Notification& call,
+                                     const SharedPaths& names,
                                      const FileTable& files,
                                      const DeferredOpens& deferred) {
-  auto found = Finder(call, names, files, deferred).Find();
+  auto found = PathCallDecoder(call, names, files, deferred).Find();
   const bool looks =
       supervisor::FileCallOf(call.number).use == supervisor::FileUse::kLooks;
-  return found && (looks || !found->only_to_look) ? found : std::nullopt;
+  return found && (looks || !found->lookups_only) ? found : std::nullopt;
 }
 
 }  // namespace ssi

@@ -1,4 +1,4 @@
-#include "files/home/process_names.h"
+#include "files/home/path_state.h"
 
 #include <fcntl.h>
 #include <linux/kcmp.h>
@@ -47,7 +47,7 @@ bool HasOwnDirectory(HostPid pid) {
 
 // Home's kernel would send the process no events for its own path calls on
 // another node.
-bool WatchesNames(HostPid pid) {
+bool HasFileWatches(HostPid pid) {
   return std::ranges::any_of(DescriptorsOf(pid), [pid](int number) {
     const auto name = TargetOf(fmt::format("/proc/{}/fd/{}", Raw(pid), number));
     return name == "anon_inode:inotify" || name == "anon_inode:[fanotify]";
@@ -114,7 +114,7 @@ SharedDirectories WithoutMountsBelow(SharedDirectories directories) {
 
 }  // namespace
 
-std::optional<wire::OpenDirectory> LookAtOpenDirectory(HostPid pid, int number,
+std::optional<wire::OpenDirectory> InspectOpenDirectory(HostPid pid, int number,
                                                  const SharedDirectories& directories) {
   const std::string path =
       TargetOf(fmt::format("/proc/{}/fd/{}", Raw(pid), number));
@@ -134,13 +134,13 @@ std::optional<wire::OpenDirectory> LookAtOpenDirectory(HostPid pid, int number,
   return directory;
 }
 
-wire::Names DescribeNames(HostPid pid, const SharedDirectories& directories) {
+wire::Names DescribePathState(HostPid pid, const SharedDirectories& directories) {
   wire::Names names;
   const std::string proc = fmt::format("/proc/{}", Raw(pid));
   const auto status = ReadFile(proc + "/status");
   const auto umask = status ? StatusNumber(*status, "Umask", 8) : std::nullopt;
   if (!umask || !SeesSameFiles(pid) || !HasOwnDirectory(pid) ||
-      WatchesNames(pid)) {
+      HasFileWatches(pid)) {
     return names;
   }
   names.set_umask(static_cast<std::uint32_t>(*umask));
@@ -165,7 +165,7 @@ wire::Names DescribeNames(HostPid pid, const SharedDirectories& directories) {
     names.set_working(working);
   }
   for (int number : DescriptorsOf(pid)) {
-    if (auto directory = LookAtOpenDirectory(pid, number, directories)) {
+    if (auto directory = InspectOpenDirectory(pid, number, directories)) {
       *names.add_directories() = *std::move(directory);
     }
   }
@@ -174,7 +174,7 @@ wire::Names DescribeNames(HostPid pid, const SharedDirectories& directories) {
 
 // Refuses if the process holds locks: closing any fd of a file releases its
 // record locks, and home would not learn of that close.
-wire::TakenNumbers DescribeNumbers(HostPid pid) {
+wire::TakenNumbers DescribeUsedFds(HostPid pid) {
   wire::TakenNumbers numbers;
   const auto threads = ThreadsOf(pid);
   rlimit limit{};

@@ -1,9 +1,9 @@
 // Decodes a guest's path and metadata system calls (stat, access, rename, ...)
 // and checks whether they stay within a shared directory (DFSA). If so, the
-// guest supervisor can execute them locally (name_actions.h). Used by
+// guest supervisor can execute them locally (path_operations.h). Used by
 // FileCalls.
-#ifndef SSI_FILES_AWAY_NAME_CALLS_H_
-#define SSI_FILES_AWAY_NAME_CALLS_H_
+#ifndef SSI_FILES_AWAY_PATH_CALLS_H_
+#define SSI_FILES_AWAY_PATH_CALLS_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "base/ids.h"
-#include "files/away/shared_names.h"
+#include "files/away/shared_paths.h"
 #include "files/file_table.h"
 #include "files/fast_path/deferred_opens.h"
 #include "supervisor/notifications.h"
@@ -21,7 +21,7 @@ namespace ssi {
 
 // A decoded call on a path or open file in a shared directory, ready to be
 // executed on this node as the same user.
-struct NameCall {
+struct PathCall {
   struct Made {
     std::int64_t result = 0;
     std::vector<std::byte> bytes;  // output to copy to the guest
@@ -32,14 +32,14 @@ struct NameCall {
   std::function<std::optional<Made>()> make;
   RemoteAddr to{};  // guest address for the output
   bool waits = true;
-  bool only_to_look = false;  // see SeenFileSystem::only_to_look
+  bool lookups_only = false;  // see SharedFileSystem::lookups_only
 };
 
-std::optional<NameCall> FindNameCall(const Notification& call,
-                                     const SharedNames& names,
+std::optional<PathCall> DecodePathCall(const Notification& call,
+                                     const SharedPaths& names,
                                      const FileTable& files,
                                      const DeferredOpens& deferred);
 
 }  // namespace ssi
 
-#endif  // SSI_FILES_AWAY_NAME_CALLS_H_
+#endif  // SSI_FILES_AWAY_PATH_CALLS_H_

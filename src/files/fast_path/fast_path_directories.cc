@@ -1,4 +1,4 @@
-#include "files/fast_path/fast_path_names.h"
+#include "files/fast_path/fast_path_directories.h"
 
 #include <fcntl.h>
 #include <sys/stat.h>
@@ -47,7 +47,7 @@ std::optional<struct stat> StatOf(const Notification& call) {
 
 }  // namespace
 
-void FastPathNames::Enclose() {
+void FastPathDirectories::CreateTree() {
   using Made = std::shared_ptr<const Enclosure>;
   auto take = [this](const Made& made) {
     guest_.sandbox().enclosure() = enclosure_ = made;
@@ -72,7 +72,7 @@ void FastPathNames::Enclose() {
       take);
 }
 
-bool FastPathNames::GiveRoots(GuestThreadInterface& thread) {
+bool FastPathDirectories::InstallRoots(GuestThreadInterface& thread) {
   roots_ = 0;
   const std::span roots(page_->roots);
   for (const Enclosure::Root& root : enclosure_->roots()) {
@@ -105,15 +105,15 @@ bool FastPathNames::GiveRoots(GuestThreadInterface& thread) {
   return true;
 }
 
-bool FastPathNames::Give(GuestThreadInterface& thread, int directory, int at) {
+bool FastPathDirectories::Give(GuestThreadInterface& thread, int directory, int at) {
   const auto place = names_.FindOpenDirectory(directory);
   if (!place) {
     return false;
   }
   using Opened = std::shared_ptr<const UniqueFd>;
   const Opened outside = place->at.directory;
-  if (twins_[directory].of.lock() != outside) {
-    twins_[directory] = {outside, nullptr};
+  if (confined_[directory].of.lock() != outside) {
+    confined_[directory] = {outside, nullptr};
     RunMaybeBlocking<Opened>(
         place->in.waits, workers_,
         [enclosure = enclosure_, outside]() -> Opened {
@@ -122,27 +122,27 @@ bool FastPathNames::Give(GuestThreadInterface& thread, int directory, int at) {
                         : nullptr;
         },
         [this, directory, outside](Opened opened) {
-          if (twins_[directory].of.lock() == outside) {
-            twins_[directory].opened = std::move(opened);
+          if (confined_[directory].of.lock() == outside) {
+            confined_[directory].opened = std::move(opened);
           }
         });
   }
-  const Opened twin = twins_[directory].opened;
+  const Opened twin = confined_[directory].opened;
   const bool given = twin && thread.AddFd(twin->get(), at);
   if (given) {
-    twins_.erase(directory);
+    confined_.erase(directory);
   }
   return given;
 }
 
-void FastPathNames::Furnish(GuestThreadInterface& thread, int directory) {
+void FastPathDirectories::InstallDirectories(GuestThreadInterface& thread, int directory) {
   if (page_ == nullptr || !names_.AreKnown() || !guest_.AllowsPathCalls()) {
     return;
   }
   if (state_ == State::kUnasked) {
-    Enclose();
+    CreateTree();
   }
-  if (state_ == State::kMade && GiveRoots(thread)) {
+  if (state_ == State::kMade && InstallRoots(thread)) {
     state_ = State::kGiven;
   }
   if (state_ != State::kGiven) {
@@ -162,14 +162,14 @@ void FastPathNames::Furnish(GuestThreadInterface& thread, int directory) {
   std::atomic_ref(page_->root_count).store(roots_);
 }
 
-void FastPathNames::Follow() {
+void FastPathDirectories::Follow() {
   if (page_ != nullptr && !names_.AreKnown()) {
     page_->root_count = 0;
     page_->working = fast_path::Working::kNone;
   }
 }
 
-void FastPathNames::OnLost() {
+void FastPathDirectories::OnLost() {
   if (state_ == State::kGiven) {
     state_ = State::kMade;
     page_->root_count = 0;
@@ -178,8 +178,8 @@ void FastPathNames::OnLost() {
 }
 
 // Skips recently changed files, which could change again with the same ctime.
-void FastPathNames::OnLooked(const Notification& call) {
-  const auto info = AreInPlace() ? StatOf(call) : std::nullopt;
+void FastPathDirectories::OnStatResult(const Notification& call) {
+  const auto info = AreInstalled() ? StatOf(call) : std::nullopt;
   if (!info || info->st_ctim.tv_sec + 1 >= ::time(nullptr)) {
     return;
   }

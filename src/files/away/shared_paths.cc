@@ -1,4 +1,4 @@
-#include "files/away/shared_names.h"
+#include "files/away/shared_paths.h"
 
 #include <fcntl.h>
 #include <sys/stat.h>
@@ -17,7 +17,7 @@ namespace ssi {
 
 namespace {
 
-bool GoesUp(const std::string& path) {
+bool HasDotDot(const std::string& path) {
   return path == ".." || path.starts_with("../") || path.ends_with("/..") ||
          path.find("/../") != std::string::npos;
 }
@@ -31,7 +31,7 @@ std::string NameOf(const UniqueFd& directory) {
 
 // ---- resolution -------------------------------------------------------------
 
-std::optional<SharedNames::Place> SharedNames::FindFromRoot(
+std::optional<SharedPaths::Place> SharedPaths::FindFromRoot(
     const std::string& path) const {
   auto root = std::ranges::find_if(roots_, [&path](const Root& one) {
     return one.has_fixed_path && IsInOrBelow(path, one.path);
@@ -45,7 +45,7 @@ std::optional<SharedNames::Place> SharedNames::FindFromRoot(
                root->in};
 }
 
-std::optional<SharedNames::Place> SharedNames::FindFrom(
+std::optional<SharedPaths::Place> SharedPaths::FindFrom(
     const Directory& directory, std::string path) const {
   auto root = std::ranges::find_if(roots_, [&directory](const Root& one) {
     return one.directory.mount == directory.mount;
@@ -55,7 +55,7 @@ std::optional<SharedNames::Place> SharedNames::FindFrom(
              : std::optional(Place{{directory.opened, std::move(path)}, root->in});
 }
 
-std::optional<SharedNames::Place> SharedNames::Find(int directory,
+std::optional<SharedPaths::Place> SharedPaths::Find(int directory,
                                                     std::string path) const {
   if (!AreKnown() || path.empty()) {
     return std::nullopt;
@@ -66,13 +66,13 @@ std::optional<SharedNames::Place> SharedNames::Find(int directory,
   auto from = directories_.find(directory);
   if (from == directories_.end()) {
     const bool down =
-        directory == AT_FDCWD && working_.starts_with('/') && !GoesUp(path);
+        directory == AT_FDCWD && working_.starts_with('/') && !HasDotDot(path);
     return down ? FindFromRoot((std::filesystem::path(working_) / path)
                                    .lexically_normal()
                                    .native())
                 : std::nullopt;
   }
-  if (!GoesUp(path)) {
+  if (!HasDotDot(path)) {
     return FindFrom(from->second, std::move(path));
   }
   const std::string name = NameOf(*from->second.opened);
@@ -84,7 +84,7 @@ std::optional<SharedNames::Place> SharedNames::Find(int directory,
   return place;
 }
 
-std::optional<SharedNames::Place> SharedNames::FindOpen(
+std::optional<SharedPaths::Place> SharedPaths::FindOpen(
     const std::string& path, std::shared_ptr<const UniqueFd> file) const {
   const auto root = std::ranges::find_if(
       roots_, [&path](const Root& one) { return IsInOrBelow(path, one.path); });
@@ -93,7 +93,7 @@ std::optional<SharedNames::Place> SharedNames::FindOpen(
              : std::optional(Place{{std::move(file), ""}, root->in});
 }
 
-bool SharedNames::IsWorkingDirectoryStatic() const {
+bool SharedPaths::IsWorkingDirectoryStatic() const {
   const auto working = directories_.find(AT_FDCWD);
   return working != directories_.end() &&
          std::ranges::any_of(roots_, [path = NameOf(*working->second.opened)](
@@ -102,12 +102,12 @@ bool SharedNames::IsWorkingDirectoryStatic() const {
          });
 }
 
-const SharedNames::Root* SharedNames::RootAt(const std::string& path) const {
+const SharedPaths::Root* SharedPaths::RootAt(const std::string& path) const {
   const auto root = std::ranges::find(roots_, path, &Root::path);
   return root == roots_.end() ? nullptr : &*root;
 }
 
-std::optional<SharedNames::Place> SharedNames::FindOpenDirectory(
+std::optional<SharedPaths::Place> SharedPaths::FindOpenDirectory(
     int number) const {
   auto directory = directories_.find(number);
   return directory == directories_.end() || !AreKnown() ? std::nullopt
@@ -116,7 +116,7 @@ std::optional<SharedNames::Place> SharedNames::FindOpenDirectory(
 
 // ---- state reported by home -------------------------------------------------
 
-std::optional<std::uint64_t> SharedNames::WantsToAsk(
+std::optional<std::uint64_t> SharedPaths::BeginQuery(
     const SharedDirectories& directories) {
   if (state_ != State::kUnknown || changes_ != 0 || directories.empty()) {
     return std::nullopt;
@@ -126,7 +126,7 @@ std::optional<std::uint64_t> SharedNames::WantsToAsk(
   return ++question_;
 }
 
-std::optional<SharedNames::Directory> SharedNames::Open(
+std::optional<SharedPaths::Directory> SharedPaths::Open(
     const SharedDirectories& directories, const wire::OpenDirectory& directory) {
   if (!MayBeShared(directories, directory.path())) {
     return std::nullopt;
@@ -143,7 +143,7 @@ std::optional<SharedNames::Directory> SharedNames::Open(
                 look->mount};
 }
 
-std::optional<SharedNames::Opened> SharedNames::Open(
+std::optional<SharedPaths::Opened> SharedPaths::Open(
     const SharedDirectories& directories, const wire::Names& names) {
   const auto status = ReadFile("/proc/self/status");
   if (!status || !HasSameFileAccess(*status, names.rights())) {
@@ -179,7 +179,7 @@ std::optional<SharedNames::Opened> SharedNames::Open(
   return opened.roots.empty() ? std::nullopt : std::optional(std::move(opened));
 }
 
-void SharedNames::Learn(std::uint64_t question, std::optional<Opened> opened) {
+void SharedPaths::Learn(std::uint64_t question, std::optional<Opened> opened) {
   if (state_ != State::kAsked || question != question_) {
     return;  // something has changed meanwhile
   }
@@ -202,7 +202,7 @@ void SharedNames::Learn(std::uint64_t question, std::optional<Opened> opened) {
   }
 }
 
-void SharedNames::Add(const wire::OpenDirectory& directory,
+void SharedPaths::Add(const wire::OpenDirectory& directory,
                       std::optional<Directory> opened) {
   auto awaited = awaited_.find(directory.number());
   if (awaited == awaited_.end() || awaited->second != directory.inode()) {
@@ -216,7 +216,7 @@ void SharedNames::Add(const wire::OpenDirectory& directory,
 
 // ---- calls of the guest -----------------------------------------------------
 
-void SharedNames::BeginChange() {
+void SharedPaths::BeginChange() {
   ++changes_;
   if (state_ != State::kOfHome) {
     state_ = State::kUnknown;
@@ -225,23 +225,23 @@ void SharedNames::BeginChange() {
   working_.clear();
 }
 
-void SharedNames::EndChange() {
+void SharedPaths::EndChange() {
   --changes_;
   if (state_ == State::kOfHome) {
     state_ = State::kUnknown;
   }
 }
 
-SharedNames SharedNames::ForChild() const {
+SharedPaths SharedPaths::ForChild() const {
   if (!AreKnown()) {
     return {};
   }
-  SharedNames same = *this;
+  SharedPaths same = *this;
   same.awaited_.clear();
   return same;
 }
 
-void SharedNames::Forget(int first, int last) {
+void SharedPaths::Forget(int first, int last) {
   directories_.erase(directories_.lower_bound(first), directories_.upper_bound(last));
   awaited_.erase(awaited_.lower_bound(first), awaited_.upper_bound(last));
   if (state_ == State::kAsked) {
@@ -249,7 +249,7 @@ void SharedNames::Forget(int first, int last) {
   }
 }
 
-void SharedNames::Copy(int number, int copy) {
+void SharedPaths::Copy(int number, int copy) {
   if (auto directory = directories_.find(number); directory != directories_.end()) {
     const Directory same = directory->second;
     directories_[copy] = same;
