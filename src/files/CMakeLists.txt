@@ -24,7 +24,7 @@ set_source_files_properties(fast_path/handler_blob.S PROPERTIES
 
 ssi_library(files_away
   SOURCES file_table.cc away/away_files.cc away/leased_files.cc
-          away/file_calls.cc away/file_calls_numbers.cc
+          away/file_calls.cc away/file_calls_fds.cc
           away/file_server.cc away/local_files.cc
           away/path_operations.cc away/path_calls.cc away/open_here.cc
           away/page_source.cc away/read_window.cc away/served_file.cc

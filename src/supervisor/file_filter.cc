@@ -9,7 +9,7 @@
 
 #include "base/check.h"
 #include "supervisor/call_table.h"
-#include "supervisor/own_numbers.h"
+#include "supervisor/reserved_fds.h"
 
 namespace ssi::supervisor {
 
@@ -139,7 +139,7 @@ FilterProgram LetFastPathPass(RemoteAddr fast_path, Reach reach,
   }
   program.insert(program.end(), others.begin(), others.end());
   program.push_back(Load(kArgument));
-  program.push_back(IfAbove(kNumberToMap - 1, allow.size()));
+  program.push_back(IfAbove(kMmapFd - 1, allow.size()));
   program.insert(program.end(), allow.begin(), allow.end());
   program.insert(program.end(), rest.begin(), rest.end());
   return program;

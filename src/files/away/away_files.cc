@@ -62,7 +62,7 @@ std::span<const FileTable::Opened> AwayFiles::Arrive(
   opened_ = std::move(opened);
   opened_.resize(arriving_.size());
   for (std::size_t i = 0; i < arriving_.size(); ++i) {
-    if (std::ranges::any_of(arriving_[i].numbers, supervisor::IsOwnNumber)) {
+    if (std::ranges::any_of(arriving_[i].numbers, supervisor::IsReservedFd)) {
       opened_[i] = nullptr;
     } else if (arriving_[i].lease != 0) {
       opened_[i] = OpenLeased(arriving_[i]);

@@ -18,7 +18,7 @@
 #include "process/tracing/tracee.h"
 #include "proto/message.h"
 #include "proto/session_frames.h"
-#include "supervisor/own_numbers.h"
+#include "supervisor/reserved_fds.h"
 
 namespace ssi {
 
@@ -279,7 +279,7 @@ void FileMapper::Map(int fd) {
     return;
   }
   auto status =
-      has_file_ ? Status() : thread_->AddFd(fd, supervisor::kNumberToMap);
+      has_file_ ? Status() : thread_->AddFd(fd, supervisor::kMmapFd);
   if (!status) {
     if (status.error().code == ErrorCode::kGone) {
       Refuse(kRestartNoIntr);  // the file is cached if the call restarts
@@ -324,7 +324,7 @@ void FileMapper::OnThreadTorn(HostPid thread) {
 
 std::int64_t FileMapper::MakeInStop() {
   CallArgs args = call_.args;
-  args[Argument()] = has_file_ ? args[Argument()] : supervisor::kNumberToMap;
+  args[Argument()] = has_file_ ? args[Argument()] : supervisor::kMmapFd;
   const auto result = guest_.Inject(
       call_.thread, static_cast<std::uint64_t>(call_.number), args);
   if (!result) {

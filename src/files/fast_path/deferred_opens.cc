@@ -66,7 +66,7 @@ void DeferredOpens::Learn(const wire::TakenNumbers& numbers) {
     return;
   }
   const std::span known(page_->numbers);
-  std::array<Number, fast_path::kFirstOwnNumber> now{};
+  std::array<Number, fast_path::kFirstReservedFd> now{};
   now.fill(Number::kFreed);
   for (const std::uint32_t number : numbers.taken()) {
     if (number < now.size()) {
@@ -110,7 +110,7 @@ void DeferredOpens::OnTick(std::uint32_t opened) {
 
 void DeferredOpens::Forget(int first, int last) {
   for (int at = std::max(first, 0);
-       page_ != nullptr && at <= last && at < fast_path::kFirstOwnNumber; ++at) {
+       page_ != nullptr && at <= last && at < fast_path::kFirstReservedFd; ++at) {
     Number& number = page_->numbers[at];
     if (number == Number::kDirectory || number == Number::kPlugged) {
       number = Number::kTaken;
@@ -134,7 +134,7 @@ void DeferredOpens::OnMade(const Notification& call,
   const std::int64_t at = call.number == SYS_close ? does.number
                           : gives                  ? result
                                                    : -1;
-  if (0 <= at && at < fast_path::kFirstOwnNumber) {
+  if (0 <= at && at < fast_path::kFirstReservedFd) {
     page_->numbers[at] = gives ? Number::kTaken : Number::kFreed;
   }
 }
@@ -149,7 +149,7 @@ void DeferredOpens::Doubt() {
 // ---- files ------------------------------------------------------------------
 
 bool DeferredOpens::IsFile(int number) const {
-  return MayBeAny() && 0 <= number && number < fast_path::kFirstOwnNumber &&
+  return MayBeAny() && 0 <= number && number < fast_path::kFirstReservedFd &&
          page_->numbers[number] == Number::kDeferredFile;
 }
 
@@ -183,7 +183,7 @@ std::optional<DeferredOpens::Found> DeferredOpens::Find(int number) const {
 }
 
 void DeferredOpens::Tell() {
-  for (int at = 0; MayBeAny() && at < fast_path::kFirstOwnNumber; ++at) {
+  for (int at = 0; MayBeAny() && at < fast_path::kFirstReservedFd; ++at) {
     const Number number = page_->numbers[at];
     if (!fast_path::IsDeferred(number)) {
       continue;

@@ -94,7 +94,7 @@ FastPath::Next FastPath::BeginToMap(GuestThreadInterface& thread) {
   }
   new_page_.reset(static_cast<fast_path::Page*>(at),
                   [](fast_path::Page* page) { ::munmap(page, kSizeOfPage); });
-  if (!thread.AddFd(file->get(), supervisor::kNumberOfPage)) {
+  if (!thread.AddFd(file->get(), supervisor::kSharedPageFd)) {
     return Next::kNothing;
   }
   state_ = State::kToMap;
@@ -121,7 +121,7 @@ Status FastPath::Map(HostPid thread) {
   SSI_TRY(Reserve(thread));
   SSI_TRY(MapAt(thread, {Raw(code_) + SSI_FAST_PATH_CODE_SIZE, kSizeOfPage,
                          PROT_READ | PROT_WRITE, MAP_SHARED | MAP_FIXED,
-                         supervisor::kNumberOfPage}));
+                         supervisor::kSharedPageFd}));
   SSI_ASSIGN(const auto memory, MemoryFile::Open(thread));
   return memory.Write(code_, fast_path::Code());
 }
@@ -129,7 +129,7 @@ Status FastPath::Map(HostPid thread) {
 void FastPath::OnStopped(HostPid thread) {
   if (state_ == State::kToMap && loan_.use_count() <= 1) {
     const Status mapped = Map(thread);
-    (void)guest_.Inject(thread, SYS_close, {supervisor::kNumberOfPage});
+    (void)guest_.Inject(thread, SYS_close, {supervisor::kSharedPageFd});
     state_ = mapped ? State::kOpen : State::kNone;
     if (mapped) {
       page_ = std::move(new_page_);

@@ -83,7 +83,7 @@ bool FastPathDirectories::InstallRoots(GuestThreadInterface& thread) {
       continue;
     }
     if (!thread.AddFd(root.opened.get(),
-                      fast_path::kFirstOwnNumber + static_cast<int>(roots_))) {
+                      fast_path::kFirstReservedFd + static_cast<int>(roots_))) {
       return false;
     }
     fast_path::Root& shown = roots[roots_];
@@ -154,7 +154,7 @@ void FastPathDirectories::InstallDirectories(GuestThreadInterface& thread, int d
     page_->working = names_.IsWorkingDirectoryStatic() ? fast_path::Working::kStatic
                                                     : fast_path::Working::kShared;
   }
-  if (0 <= directory && directory < fast_path::kFirstOwnNumber &&
+  if (0 <= directory && directory < fast_path::kFirstReservedFd &&
       page_->numbers[directory] != fast_path::Number::kDirectory &&
       Give(thread, directory, directory)) {
     page_->numbers[directory] = fast_path::Number::kDirectory;

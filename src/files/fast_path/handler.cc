@@ -83,11 +83,11 @@ class Call {
 
   [[nodiscard]] FileState FileOf(uint64_t fd) const {
     const auto at = static_cast<uint32_t>(fd);
-    return at < kFirstOwnNumber ? page_.files[at] : FileState::kHomes;
+    return at < kFirstReservedFd ? page_.files[at] : FileState::kHomes;
   }
   [[nodiscard]] Number NumberOf(uint64_t fd) const {
     const auto at = static_cast<uint32_t>(fd);
-    return at < kFirstOwnNumber ? page_.numbers[at] : Number::kTaken;
+    return at < kFirstReservedFd ? page_.numbers[at] : Number::kTaken;
   }
   [[nodiscard]] bool IsShared(uint64_t fd) const {
     return FileOf(fd) == FileState::kShared ||
@@ -233,7 +233,7 @@ int64_t Call::NextNumber() const {
     }
     if (number == Number::kTaken) {
       if (page_.files[at] < FileState::kShared &&
-          Look(SYS_dup3, kFirstOwnNumber, at) < 0) {
+          Look(SYS_dup3, kFirstReservedFd, at) < 0) {
         break;
       }
       number = Number::kPlugged;
@@ -290,7 +290,7 @@ int64_t Call::Open(Name name, uint64_t flags) {
 }
 
 bool Call::MayTakeAway() const {
-  for (uint32_t at = 0; page_.opened != 0 && at < kFirstOwnNumber; at += 8) {
+  for (uint32_t at = 0; page_.opened != 0 && at < kFirstReservedFd; at += 8) {
     static_assert(static_cast<int>(Number::kDeferredFile) == 5);
     // Checks eight fds at once: adding 3 sets bit 3 in any byte of 5 or more.
     const uint64_t eight =
@@ -323,7 +323,7 @@ Name Call::FindFromRoot(const char* path) const {
     while (path[at] != 0) {
       ++at;
     }
-    return {kFirstOwnNumber + i, at < PATH_MAX ? AddressOf(rest) : 0,
+    return {kFirstReservedFd + i, at < PATH_MAX ? AddressOf(rest) : 0,
             root.is_static};
   }
   return {};

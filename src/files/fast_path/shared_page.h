@@ -18,14 +18,14 @@
 #include <stdint.h>
 
 #include "files/file_state.h"
-#include "supervisor/own_numbers.h"
+#include "supervisor/reserved_fds.h"
 
 namespace ssi::fast_path {
 
-using supervisor::kFirstOwnNumber;
+using supervisor::kFirstReservedFd;
 constexpr int kMostRoots = 16;
-constexpr int kWorkingDirectory = kFirstOwnNumber + kMostRoots;
-static_assert(kWorkingDirectory < supervisor::kNumberToMap);
+constexpr int kWorkingDirectory = kFirstReservedFd + kMostRoots;
+static_assert(kWorkingDirectory < supervisor::kMmapFd);
 
 // Header at the start of the handler: a flag, then offsets into the code.
 struct CodeHead {
@@ -71,7 +71,7 @@ constexpr bool IsDeferred(Number number) {
   return number == Number::kDeferredFile || number == Number::kDeferredDirectory;
 }
 
-// A shared directory. Its fd is kFirstOwnNumber plus its index.
+// A shared directory. Its fd is kFirstReservedFd plus its index.
 struct Root {
   uint64_t device;
   uint64_t home_device;
@@ -125,8 +125,8 @@ constexpr size_t kCalls = 456;  // above every syscall number handled
 // Zero values make the handler fall back. The supervisor trusts nothing in the
 // page.
 struct Page {
-  FileState files[kFirstOwnNumber];
-  Number numbers[kFirstOwnNumber];
+  FileState files[kFirstReservedFd];
+  Number numbers[kFirstReservedFd];
   uint32_t opens_below;  // a deferred open may return fds below this
   uint32_t opened;       // deferred opens so far
   uint32_t root_count;   // 0 while paths cannot be resolved locally

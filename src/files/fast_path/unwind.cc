@@ -57,7 +57,7 @@ bool Finish(const Frame& frame, Page& page) {
   const bool is_made =
       opens ? frame.made == static_cast<std::int64_t>(frame.marked)
             : frame.made != kNotMade;
-  if (is_made && frame.marked < kFirstOwnNumber) {
+  if (is_made && frame.marked < kFirstReservedFd) {
     page.numbers[frame.marked] = static_cast<Number>(frame.mark);
   }
   return is_made;

@@ -23,7 +23,7 @@
 #include "process/procfs/stat_fields.h"
 #include "process/procfs/status_text.h"
 #include "process/procfs/threads.h"
-#include "supervisor/own_numbers.h"
+#include "supervisor/reserved_fds.h"
 
 namespace ssi {
 
@@ -191,7 +191,7 @@ wire::TakenNumbers DescribeUsedFds(HostPid pid) {
     numbers.add_taken(static_cast<std::uint32_t>(number));
   }
   numbers.set_below(static_cast<std::uint32_t>(
-      std::min<rlim_t>(limit.rlim_cur, supervisor::kFirstOwnNumber)));
+      std::min<rlim_t>(limit.rlim_cur, supervisor::kFirstReservedFd)));
   return numbers;
 }
 

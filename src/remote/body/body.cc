@@ -30,7 +30,7 @@
 #include "remote/missing_feature.h"
 #include "remote/sandbox/sandbox_protocol.h"
 #include "supervisor/killable_wait.h"
-#include "supervisor/own_numbers.h"
+#include "supervisor/reserved_fds.h"
 
 #ifndef SECCOMP_FILTER_FLAG_WAIT_KILLABLE_RECV
 #define SECCOMP_FILTER_FLAG_WAIT_KILLABLE_RECV (1UL << 5)  // NOLINT: 5.19
@@ -385,7 +385,7 @@ Status Body::Finish(Sandbox& sandbox, std::span<const sock_filter> filter) {
     SSI_TRY(DropPrivileges(runner));
     // Grow the fd table now: once there are threads, that takes milliseconds.
     std::array<AgentCall, 1> grow = {
-        {{SYS_dup2, {kFileSocket, supervisor::kNumberOfPage}, 0}}};
+        {{SYS_dup2, {kFileSocket, supervisor::kSharedPageFd}, 0}}};
     SSI_TRY(incoming_.image.threads.size() > 1 ? runner.Run(grow) : Status());
   }
   bool stop_pending = false;

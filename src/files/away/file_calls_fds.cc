@@ -96,7 +96,7 @@ void FileCalls::OnClosed(const std::vector<int>& had, std::int64_t result) {
     thread_.Answer(result);
     return;
   }
-  if (does_.other >= supervisor::kFirstOwnNumber) {
+  if (does_.other >= supervisor::kFirstReservedFd) {
     files_.fast_path_directories().OnLost();
   }
   thread_.ContinueInKernel();
@@ -143,7 +143,7 @@ bool FileCalls::Put(const FileTable::Opened& opened, int number) {
         fmt::format("/proc/{}/fdinfo/{}", Raw(files_.guest().pid()), number);
     return ::access(path.c_str(), F_OK) == 0;
   };
-  return opened && !supervisor::IsOwnNumber(number) &&
+  return opened && !supervisor::IsReservedFd(number) &&
          !(table_.IsBeingClosed(number) && is_open()) &&
          thread_.AddFd(opened->get(), number);
 }
