@@ -35,7 +35,7 @@ RemoteJobLink::RemoteJobLink(Places places, std::string node, std::function<void
                channel_.Send(proto::session::kOwnership, ownership,
                              std::as_bytes(std::span(&word, 1)), bytes);
              }),
-      pages_(std::make_shared<PageGiver>(places_.mapped)),
+      pages_(std::make_shared<FileDataServer>(places_.mapped)),
       pages_timer_(places_.loop),
       empty_timer_(places_.loop) {}
 
@@ -206,7 +206,7 @@ void RemoteJobLink::DropBulk(Memory memory) {
 // ---- file contents ----------------------------------------------------------
 
 void RemoteJobLink::OnNeedBytes(std::uint32_t file) {
-  GivenFile found;
+  ExportedFile found;
   for (const Member* member : members_) {
     found = found.descriptor.expired() ? member->ToGive(file) : found;
   }

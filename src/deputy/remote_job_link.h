@@ -18,7 +18,7 @@
 #include "base/result.h"
 #include "deputy/reconnector.h"
 #include "deputy/shared_memory_owners.h"
-#include "files/home/page_giver.h"
+#include "files/home/file_data_server.h"
 #include "migration/bulk_client.h"
 #include "proto/control.pb.h"
 #include "proto/shared_channel.h"
@@ -71,7 +71,7 @@ class RemoteJobLink : public std::enable_shared_from_this<RemoteJobLink> {
     // The remote job is dead, or will be before it can be reached.
     virtual void OnOver(const Error& error) = 0;
     // See HomeFiles::ToGive.
-    [[nodiscard]] virtual GivenFile ToGive(std::uint32_t file) const = 0;
+    [[nodiscard]] virtual ExportedFile ToGive(std::uint32_t file) const = 0;
   };
 
   // A bulk connection and the id that both ends know it by.
@@ -157,7 +157,7 @@ class RemoteJobLink : public std::enable_shared_from_this<RemoteJobLink> {
   bool supports_leases_ = false;
   std::uint64_t last_bulk_id_ = 0;  // bulk connections opened so far
   std::vector<Memory> idle_;
-  std::shared_ptr<PageGiver> pages_;
+  std::shared_ptr<FileDataServer> pages_;
   std::optional<Memory> page_connection_;
   Timer pages_timer_;
   Timer empty_timer_;

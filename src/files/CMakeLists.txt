@@ -27,8 +27,8 @@ ssi_library(files_away
           away/file_calls.cc away/file_calls_fds.cc
           away/file_server.cc away/local_files.cc
           away/path_operations.cc away/path_calls.cc away/open_here.cc
-          away/page_source.cc away/read_window.cc away/served_file.cc
-          away/home_bytes.cc away/file_mapper.cc
+          away/file_data_client.cc away/readahead_buffer.cc away/served_file.cc
+          away/home_file_fetcher.cc away/file_mapper.cc
           away/shared_paths.cc fast_path/syscall_patcher.cc fast_path/handler_blob.S
           fast_path/fast_path.cc fast_path/fast_path_directories.cc fast_path/deferred_opens.cc fast_path/unwind.cc
           fast_path/write_ring.cc
@@ -40,7 +40,7 @@ ssi_library(files_home
   SOURCES home/change_monitor.cc home/directory_watchers.cc
           home/home_files.cc home/job_directories.cc
           home/write_behind.cc home/file_leases.cc home/map_replies.cc
-          home/open_files.cc home/page_giver.cc home/async_writer.cc
+          home/open_files.cc home/file_data_server.cc home/async_writer.cc
           home/path_state.cc home/takes_bytes.cc
   DEPS ssi::base ssi::process ssi::proto ssi::fs ssi::supervisor ssi::migration
        ssi::stand_in)

@@ -8,7 +8,7 @@
 
 #include <spdlog/spdlog.h>
 
-#include "files/away/home_bytes.h"
+#include "files/away/home_file_fetcher.h"
 #include "files/away/open_here.h"
 #include "migration/image_wire.h"
 #include "remote/admission.h"

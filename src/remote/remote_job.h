@@ -14,7 +14,7 @@
 #include "base/clock.h"
 #include "base/ids.h"
 #include "base/loop.h"
-#include "files/away/home_bytes.h"
+#include "files/away/home_file_fetcher.h"
 #include "proto/control.pb.h"
 #include "proto/key.h"
 #include "proto/shared_channel.h"
@@ -88,7 +88,7 @@ class RemoteJob {
   Hooks hooks_;
   proto::SharedChannel channel_;
   BulkLinkTable bulk_links_;
-  HomeBytes bytes_;
+  HomeFileFetcher bytes_;
   RemoteJobMemory shared_;
   std::map<std::uint64_t, Member> processes_;
   bool over_ = false;

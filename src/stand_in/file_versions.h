@@ -1,7 +1,7 @@
 // Versions of the home files that migrated processes have mapped, which key the
 // copies cached on other nodes. Detects changes by timestamps, inotify(7) or a
 // content hash. MappedFiles acquires versions, ChangeMonitor runs the checks,
-// and PageGiver reads the data.
+// and FileDataServer reads the data.
 #ifndef SSI_STAND_IN_FILE_VERSIONS_H_
 #define SSI_STAND_IN_FILE_VERSIONS_H_
 

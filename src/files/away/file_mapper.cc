@@ -10,7 +10,7 @@
 
 #include <spdlog/spdlog.h>
 
-#include "files/away/home_bytes.h"
+#include "files/away/home_file_fetcher.h"
 #include "files/away/local_files.h"
 #include "migration/image_wire.h"
 #include "process/kernel.h"

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "files/away/home_bytes.h"
+#include "files/away/home_file_fetcher.h"
 #include "files/away/local_files.h"
 
 namespace ssi {

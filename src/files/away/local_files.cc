@@ -7,7 +7,7 @@
 #include <algorithm>
 #include <cerrno>
 
-#include "files/away/home_bytes.h"
+#include "files/away/home_file_fetcher.h"
 
 namespace ssi {
 
@@ -54,7 +54,7 @@ Result<UniqueFd> LocalFiles::OpenIdentical(const MappedFile& file) {
   return fd;
 }
 
-void LocalFiles::UseHome(HomeBytes* home) {
+void LocalFiles::UseHome(HomeFileFetcher* home) {
   home_ = home;
   serves_ = false;
   std::erase_if(entries_, [](const auto& one) {

@@ -22,7 +22,7 @@
 
 namespace ssi {
 
-class HomeBytes;
+class HomeFileFetcher;
 
 // Entries are kept for later hops of the same job, so that data is sent once.
 //
@@ -35,10 +35,10 @@ class LocalFiles {
       : hashes_(hashes), directories_(directories) {}
 
   // Replaces the data source, and drops the files that the old one served.
-  void UseHome(HomeBytes* home);
+  void UseHome(HomeFileFetcher* home);
   // Enables on-demand fetching of large files.
   void ServeLarge() { serves_ = true; }
-  [[nodiscard]] HomeBytes& home() const { return *home_; }
+  [[nodiscard]] HomeFileFetcher& home() const { return *home_; }
 
   // Finds or creates the local file for `file`. `needed` lists the ranges
   // (offset and size) that must be readable. Returns true if they already are.
@@ -102,7 +102,7 @@ class LocalFiles {
 
   Result<UniqueFd> OpenServed(const MappedFile& file);
 
-  HomeBytes* home_ = nullptr;  // set while the remote job exists
+  HomeFileFetcher* home_ = nullptr;  // set while the remote job exists
   bool serves_ = false;
   HashCache& hashes_;
   const SharedDirectories& directories_;

@@ -75,12 +75,12 @@ void ServedFile::Reply(std::uint64_t question, Answer answer) {
   }
   window_.Put(range, std::move(answer.bytes));
   if (answer.error != 0) {
-    FailThose(range, answer.error);
+    FailOverlapping(range, answer.error);
   }
   Serve();
 }
 
-void ServedFile::FailThose(const FileRange& range, int error) {
+void ServedFile::FailOverlapping(const FileRange& range, int error) {
   std::erase_if(waiting_, [&](const Waiting& one) {
     const bool meant =
         one.range.offset < range.end() && range.offset < one.range.end();

@@ -10,7 +10,7 @@
 #include <string_view>
 #include <vector>
 
-#include "files/away/read_window.h"
+#include "files/away/readahead_buffer.h"
 
 namespace ssi {
 
@@ -77,11 +77,11 @@ class ServedFile {
 
   void Ask(Question question, Request by);
   void Serve();
-  void FailThose(const FileRange& range, int error);
+  void FailOverlapping(const FileRange& range, int error);
 
   Callbacks& callbacks_;
   std::uint64_t size_;
-  ReadWindow window_;
+  ReadaheadBuffer window_;
   std::vector<Waiting> waiting_;
   std::map<std::uint64_t, Asked> asked_;
   std::uint64_t questions_ = 0;

@@ -142,11 +142,11 @@ void FileLeases::TellBegin(const SharedFile& file) {
   send_(proto::session::kLeaseBegin, file.lease, std::span(room).first(size));
 }
 
-GivenFile FileLeases::ToGive(std::uint32_t number) const {
+ExportedFile FileLeases::ToGive(std::uint32_t number) const {
   const auto found = files_.find(number);
   return found == files_.end()
-             ? GivenFile()
-             : GivenFile{found->second.descriptor, found->second.identity};
+             ? ExportedFile()
+             : ExportedFile{found->second.descriptor, found->second.identity};
 }
 
 void FileLeases::TellOver() {

@@ -14,7 +14,7 @@
 
 #include "base/ids.h"
 #include "base/unique_fd.h"
-#include "files/home/page_giver.h"
+#include "files/home/file_data_server.h"
 #include "fs/file_watch.h"
 #include "process/image.h"
 #include "proto/frame.h"
@@ -49,7 +49,7 @@ class FileLeases {
   void TellBegin(const SharedFile& file);
   // Resends all revocations, to the node at which the process has arrived.
   void TellOver();
-  [[nodiscard]] GivenFile ToGive(std::uint32_t number) const;
+  [[nodiscard]] ExportedFile ToGive(std::uint32_t number) const;
   // Releases the files that the process has closed.
   void DropClosed(HostPid pid);
   // Drops all leases when the process is back at home.

@@ -222,8 +222,8 @@ bool HomeFiles::TakesLate(proto::FrameType type) {
   return type == session::kWrite;
 }
 
-GivenFile HomeFiles::ToGive(std::uint32_t file) const {
-  return leases_ ? leases_->ToGive(file) : GivenFile();
+ExportedFile HomeFiles::ToGive(std::uint32_t file) const {
+  return leases_ ? leases_->ToGive(file) : ExportedFile();
 }
 
 void HomeFiles::OnMapFile(const wire::MapFileRequest& request) {

@@ -96,8 +96,8 @@ class HomeFiles {
   // Ignores frames that are not about files.
   Status OnFrame(const proto::FrameHeader& header,
                  std::span<const std::byte> payload);
-  // Returns the leased file with this id (WantedBytes::file).
-  [[nodiscard]] GivenFile ToGive(std::uint32_t file) const;
+  // Returns the leased file with this id (FileDataRequest::file).
+  [[nodiscard]] ExportedFile ToGive(std::uint32_t file) const;
   [[nodiscard]] WriteBehind& writes() { return writes_; }
 
  private:

@@ -63,7 +63,7 @@ class AwayCalls final : private GuestThreadInterface {
     std::function<bool(RemoteAddr ip)> is_in_home_vdso;
     // Reports the CPU time to home, ahead of a syscall on CPU-time timers.
     std::function<void()> tell_cpu_time;
-    // See HomeBytes::misses. If the count has grown, memory that was unreadable
+    // See HomeFileFetcher::misses. If the count has grown, memory that was unreadable
     // may become readable later.
     std::function<std::uint64_t()> missed_pages;
     // Returns the local tid of a thread of this process.

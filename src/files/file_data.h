@@ -1,15 +1,15 @@
 // Wire format for fetching the contents of a leased or mapped home file. A
-// thread on the remote node (away/page_source.h) sends requests to a thread at
-// home (home/page_giver.h) on a dedicated connection. Replies arrive in request
+// thread on the remote node (away/file_data_client.h) sends requests to a thread at
+// home (home/file_data_server.h) on a dedicated connection. Replies arrive in request
 // order. Both are sent as raw structs.
-#ifndef SSI_FILES_FILE_BYTES_H_
-#define SSI_FILES_FILE_BYTES_H_
+#ifndef SSI_FILES_FILE_DATA_H_
+#define SSI_FILES_FILE_DATA_H_
 
 #include <cstdint>
 
 namespace ssi {
 
-struct WantedBytes {
+struct FileDataRequest {
   static constexpr std::uint32_t kMost = 1 << 20;
   std::uint32_t file = 0;  // MappedFile::version or SharedFile::lease
   std::uint32_t size = 0;
@@ -19,7 +19,7 @@ struct WantedBytes {
 };
 
 // Reply header. The data follows, and is shorter than requested at end of file.
-struct GivenBytes {
+struct FileDataReply {
   std::int64_t result = 0;  // byte count, file offset, or -errno
   // Nonzero if the file has changed since it was leased.
   std::uint64_t has_changed = 0;
@@ -27,4 +27,4 @@ struct GivenBytes {
 
 }  // namespace ssi
 
-#endif  // SSI_FILES_FILE_BYTES_H_
+#endif  // SSI_FILES_FILE_DATA_H_

@@ -1,8 +1,8 @@
 // Fetches the contents of home files for all guests of a remote job. Connects
-// PageSource, which receives the data, to the FUSE FileServer or to a memfd.
+// FileDataClient, which receives the data, to the FUSE FileServer or to a memfd.
 // Used by LeasedFiles, LocalFiles and FileMapper.
-#ifndef SSI_FILES_AWAY_HOME_BYTES_H_
-#define SSI_FILES_AWAY_HOME_BYTES_H_
+#ifndef SSI_FILES_AWAY_HOME_FILE_FETCHER_H_
+#define SSI_FILES_AWAY_HOME_FILE_FETCHER_H_
 
 #include <atomic>
 #include <cstdint>
@@ -16,7 +16,7 @@
 #include "base/result.h"
 #include "base/unique_fd.h"
 #include "files/away/file_server.h"
-#include "files/away/page_source.h"
+#include "files/away/file_data_client.h"
 #include "files/away/guest_interfaces.h"
 #include "process/image.h"
 
@@ -27,20 +27,20 @@ namespace ssi {
 //
 // Owner:   the remote job. LocalFiles holds the mapped files.
 // Threads: event loop thread only.
-class HomeBytes {
+class HomeFileFetcher {
  public:
-  // Asks home to start serving this file (WantedBytes::file).
+  // Asks home to start serving this file (FileDataRequest::file).
   using Ask = std::function<void(std::uint32_t file)>;
-  HomeBytes(Loop& loop, SandboxInterface& sandbox, Ask ask);
-  ~HomeBytes();
-  HomeBytes(const HomeBytes&) = delete;
-  HomeBytes& operator=(const HomeBytes&) = delete;
-  HomeBytes(HomeBytes&&) = delete;
-  HomeBytes& operator=(HomeBytes&&) = delete;
+  HomeFileFetcher(Loop& loop, SandboxInterface& sandbox, Ask ask);
+  ~HomeFileFetcher();
+  HomeFileFetcher(const HomeFileFetcher&) = delete;
+  HomeFileFetcher& operator=(const HomeFileFetcher&) = delete;
+  HomeFileFetcher(HomeFileFetcher&&) = delete;
+  HomeFileFetcher& operator=(HomeFileFetcher&&) = delete;
 
   // Sets the connection on which home sends the data.
   void Use(std::shared_ptr<migration::BulkLink> link,
-           const PageSource::Failed& failed) {
+           const FileDataClient::Failed& failed) {
     pages_.Use(std::move(link), failed);
   }
   [[nodiscard]] bool Connected() const { return pages_.Connected(); }
@@ -81,9 +81,9 @@ class HomeBytes {
   std::atomic<std::uint64_t> misses_{0};
   std::mutex mutex_;
   std::vector<Mapped> mapped_;  // guarded by mutex_
-  PageSource pages_;            // last: its thread uses the members above
+  FileDataClient pages_;            // last: its thread uses the members above
 };
 
 }  // namespace ssi
 
-#endif  // SSI_FILES_AWAY_HOME_BYTES_H_
+#endif  // SSI_FILES_AWAY_HOME_FILE_FETCHER_H_

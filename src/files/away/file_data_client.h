@@ -1,7 +1,7 @@
-// Client side of the file data protocol (files/file_bytes.h). Fetches ranges of
-// home files over a bulk connection that home establishes. Used by HomeBytes.
-#ifndef SSI_FILES_AWAY_PAGE_SOURCE_H_
-#define SSI_FILES_AWAY_PAGE_SOURCE_H_
+// Client side of the file data protocol (files/file_data.h). Fetches ranges of
+// home files over a bulk connection that home establishes. Used by HomeFileFetcher.
+#ifndef SSI_FILES_AWAY_FILE_DATA_CLIENT_H_
+#define SSI_FILES_AWAY_FILE_DATA_CLIENT_H_
 
 #include <condition_variable>
 #include <cstdint>
@@ -12,7 +12,7 @@
 
 #include "base/result.h"
 #include "files/away/served_file.h"
-#include "files/file_bytes.h"
+#include "files/file_data.h"
 #include "migration/bulk_link.h"
 
 namespace ssi {
@@ -22,22 +22,22 @@ namespace ssi {
 // Runs in its own thread because the guest supervisor's event loop reads guest
 // memory, and so may itself be blocked on a page.
 //
-// Owner:   the remote job's HomeBytes.
+// Owner:   the remote job's HomeFileFetcher.
 // Threads: Ask() and Connected() on any thread, even while the event loop is
 //          blocked on a page; everything else on the event loop thread.
-class PageSource {
+class FileDataClient {
  public:
   // Called on the connection's thread.
   using Take = std::function<void(ServedFile::Answer, bool has_changed)>;
   // `broken` is called on the connection's thread when the connection is lost.
-  explicit PageSource(std::function<void()> broken);
-  ~PageSource();
-  PageSource(const PageSource&) = delete;
-  PageSource& operator=(const PageSource&) = delete;
-  PageSource(PageSource&&) = delete;
-  PageSource& operator=(PageSource&&) = delete;
+  explicit FileDataClient(std::function<void()> broken);
+  ~FileDataClient();
+  FileDataClient(const FileDataClient&) = delete;
+  FileDataClient& operator=(const FileDataClient&) = delete;
+  FileDataClient(FileDataClient&&) = delete;
+  FileDataClient& operator=(FileDataClient&&) = delete;
 
-  void Ask(const WantedBytes& wanted, Take take);
+  void Ask(const FileDataRequest& wanted, Take take);
   [[nodiscard]] bool Connected() const;
   // Replaces the connection. `failed` is called if it cannot be served.
   using Failed = std::function<void(const Error&)>;
@@ -45,12 +45,12 @@ class PageSource {
 
  private:
   struct Asked {
-    WantedBytes wanted;
+    FileDataRequest wanted;
     Take take;
   };
   void Fetch(proto::BulkStream& stream, std::uint64_t turn);
   // Returns false if another connection has taken over.
-  bool TakeAsked(std::uint64_t turn, std::deque<Asked>& out);
+  bool TakeRequests(std::uint64_t turn, std::deque<Asked>& out);
   void Stop();
 
   std::function<void()> broken_;
@@ -59,10 +59,10 @@ class PageSource {
   mutable std::mutex mutex_;
   std::condition_variable changed_;
   std::deque<Asked> asked_;  // guarded by mutex_, as are the members below
-  std::uint64_t turn_ = 0;   // generation of the current connection
+  std::uint64_t generation_ = 0;   // generation of the current connection
   bool connected_ = false;
 };
 
 }  // namespace ssi
 
-#endif  // SSI_FILES_AWAY_PAGE_SOURCE_H_
+#endif  // SSI_FILES_AWAY_FILE_DATA_CLIENT_H_

@@ -1,4 +1,4 @@
-#include "files/away/home_bytes.h"
+#include "files/away/home_file_fetcher.h"
 
 #include <sys/stat.h>
 
@@ -10,27 +10,27 @@
 
 namespace ssi {
 
-HomeBytes::HomeBytes(Loop& loop, SandboxInterface& sandbox, Ask ask)
+HomeFileFetcher::HomeFileFetcher(Loop& loop, SandboxInterface& sandbox, Ask ask)
     : loop_(loop),
       sandbox_(sandbox),
       ask_(std::move(ask)),
       pages_([this] { OnBroken(); }) {}
 
-HomeBytes::~HomeBytes() {
+HomeFileFetcher::~HomeFileFetcher() {
   for (const Mapped& one : mapped_) {
     one.server->Remove(one.name);
   }
 }
 
-void HomeBytes::Fill(std::uint32_t file, const MemoryRun& part,
+void HomeFileFetcher::Fill(std::uint32_t file, const MemoryRun& part,
                      const std::shared_ptr<const UniqueFd>& to,
                      const std::function<void(const Status&)>& done) {
   ask_(file);
   const auto status = std::make_shared<Status>();
   const std::uint64_t end = part.address + part.size;
-  for (std::uint64_t at = part.address; at < end; at += WantedBytes::kMost) {
+  for (std::uint64_t at = part.address; at < end; at += FileDataRequest::kMost) {
     const auto size = static_cast<std::uint32_t>(
-        std::min<std::uint64_t>(WantedBytes::kMost, end - at));
+        std::min<std::uint64_t>(FileDataRequest::kMost, end - at));
     pages_.Ask({file, size, at}, [=, this](const auto& answer, bool) {
       if (*status) {
         *status =
@@ -46,14 +46,14 @@ void HomeBytes::Fill(std::uint32_t file, const MemoryRun& part,
   }
 }
 
-void HomeBytes::WhenReachable(std::uint32_t file,
+void HomeFileFetcher::WhenReachable(std::uint32_t file,
                               const std::function<void()>& done) {
   ask_(file);
   pages_.Ask({file, 1, 0},
              [this, done](const auto&, bool) { loop_.Post(done); });
 }
 
-FileServer::Fetch HomeBytes::FetchOf(std::uint32_t file,
+FileServer::Fetch HomeFileFetcher::FetchOf(std::uint32_t file,
                                      const std::shared_ptr<FileServer>& server,
                                      std::function<void()> changed) {
   return
@@ -80,7 +80,7 @@ FileServer::Fetch HomeBytes::FetchOf(std::uint32_t file,
       };
 }
 
-std::uint64_t HomeBytes::ServeLeased(const std::shared_ptr<FileServer>& server,
+std::uint64_t HomeFileFetcher::ServeLeased(const std::shared_ptr<FileServer>& server,
                                    const SharedFile& file, std::string begin,
                                    std::function<void()> changed,
                                    std::function<void()> closed) {
@@ -90,7 +90,7 @@ std::uint64_t HomeBytes::ServeLeased(const std::shared_ptr<FileServer>& server,
                       .closed = std::move(closed)});
 }
 
-Result<UniqueFd> HomeBytes::ServeMapped(const MappedFile& file) {
+Result<UniqueFd> HomeFileFetcher::ServeMapped(const MappedFile& file) {
   const auto server = sandbox_.Server();
   if (!server) {
     return Fail(ErrorCode::kUnsupported, "this node cannot serve files");
@@ -112,7 +112,7 @@ Result<UniqueFd> HomeBytes::ServeMapped(const MappedFile& file) {
 
 // The event loop may be blocked on a page, and would then never accept the next
 // connection.
-void HomeBytes::OnBroken() {
+void HomeFileFetcher::OnBroken() {
   ++misses_;
   const std::scoped_lock lock(mutex_);
   for (const Mapped& one : mapped_) {

@@ -1,8 +1,8 @@
 // Readahead buffer for one file that is served through FUSE. Tracks the ranges
 // that were requested from home and the data that has arrived but has not been
 // read yet. Used by ServedFile.
-#ifndef SSI_FILES_AWAY_READ_WINDOW_H_
-#define SSI_FILES_AWAY_READ_WINDOW_H_
+#ifndef SSI_FILES_AWAY_READAHEAD_BUFFER_H_
+#define SSI_FILES_AWAY_READAHEAD_BUFFER_H_
 
 #include <cstdint>
 #include <map>
@@ -24,7 +24,7 @@ struct FileRange {
 //
 // Owner:   ServedFile.
 // Threads: one at a time.
-class ReadWindow {
+class ReadaheadBuffer {
  public:
   // Records a new read and adjusts the readahead size.
   void Begin(const FileRange& read);
@@ -53,4 +53,4 @@ class ReadWindow {
 
 }  // namespace ssi
 
-#endif  // SSI_FILES_AWAY_READ_WINDOW_H_
+#endif  // SSI_FILES_AWAY_READAHEAD_BUFFER_H_

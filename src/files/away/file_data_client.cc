@@ -1,4 +1,4 @@
-#include "files/away/page_source.h"
+#include "files/away/file_data_client.h"
 
 #include <cerrno>
 #include <iterator>
@@ -10,14 +10,14 @@ namespace ssi {
 namespace {
 
 Result<ServedFile::Answer> Receive(proto::BulkStream& stream,
-                                   const WantedBytes& wanted,
-                                   GivenBytes& given) {
-  constexpr std::int64_t kMostError = 4095;
+                                   const FileDataRequest& wanted,
+                                   FileDataReply& given) {
+  constexpr std::int64_t kMaxErrno = 4095;
   SSI_TRY(stream.Read(std::as_writable_bytes(std::span(&given, 1))));
   const auto result = static_cast<std::uint64_t>(given.result);
   if (given.result < 0) {
     return ServedFile::Answer{
-        given.result < -kMostError ? EIO : static_cast<int>(-given.result)};
+        given.result < -kMaxErrno ? EIO : static_cast<int>(-given.result)};
   }
   if (wanted.whence != 0) {
     return ServedFile::Answer{0, "", result};
@@ -32,25 +32,25 @@ Result<ServedFile::Answer> Receive(proto::BulkStream& stream,
 
 }  // namespace
 
-PageSource::PageSource(std::function<void()> broken)
+FileDataClient::FileDataClient(std::function<void()> broken)
     : broken_(std::move(broken)) {}
 
-PageSource::~PageSource() {
+FileDataClient::~FileDataClient() {
   Stop();
 }
 
-void PageSource::Ask(const WantedBytes& wanted, Take take) {
+void FileDataClient::Ask(const FileDataRequest& wanted, Take take) {
   const std::scoped_lock lock(mutex_);
   asked_.push_back({wanted, std::move(take)});
   changed_.notify_all();
 }
 
-bool PageSource::Connected() const {
+bool FileDataClient::Connected() const {
   const std::scoped_lock lock(mutex_);
   return connected_;
 }
 
-void PageSource::Use(std::shared_ptr<migration::BulkLink> link,
+void FileDataClient::Use(std::shared_ptr<migration::BulkLink> link,
                      const Failed& failed) {
   Stop();
   link_ = std::move(link);
@@ -58,7 +58,7 @@ void PageSource::Use(std::shared_ptr<migration::BulkLink> link,
     std::uint64_t turn = 0;
     {
       const std::scoped_lock lock(mutex_);
-      turn = turn_;
+      turn = generation_;
       connected_ = true;
     }
     const Status started = link_->RunInThread(
@@ -71,10 +71,10 @@ void PageSource::Use(std::shared_ptr<migration::BulkLink> link,
   });
 }
 
-void PageSource::Stop() {
+void FileDataClient::Stop() {
   {
     const std::scoped_lock lock(mutex_);
-    ++turn_;
+    ++generation_;
     connected_ = false;
     changed_.notify_all();
   }
@@ -86,28 +86,28 @@ void PageSource::Stop() {
 
 // Limits the requests in flight so that they fit in the socket buffer while
 // home is blocked writing replies.
-bool PageSource::TakeAsked(std::uint64_t turn, std::deque<Asked>& out) {
-  constexpr std::size_t kMostOut = 64;
+bool FileDataClient::TakeRequests(std::uint64_t turn, std::deque<Asked>& out) {
+  constexpr std::size_t kMaxInFlight = 64;
   std::unique_lock lock(mutex_);
   changed_.wait(
-      lock, [&] { return turn != turn_ || !asked_.empty() || !out.empty(); });
-  for (; !asked_.empty() && out.size() < kMostOut; asked_.pop_front()) {
+      lock, [&] { return turn != generation_ || !asked_.empty() || !out.empty(); });
+  for (; !asked_.empty() && out.size() < kMaxInFlight; asked_.pop_front()) {
     out.push_back(std::move(asked_.front()));
   }
-  return turn == turn_;
+  return turn == generation_;
 }
 
-void PageSource::Fetch(proto::BulkStream& stream, std::uint64_t turn) {
+void FileDataClient::Fetch(proto::BulkStream& stream, std::uint64_t turn) {
   std::deque<Asked> out;
-  for (std::size_t sent = 0; TakeAsked(turn, out); sent = out.size()) {
-    std::vector<WantedBytes> more;
+  for (std::size_t sent = 0; TakeRequests(turn, out); sent = out.size()) {
+    std::vector<FileDataRequest> more;
     for (; sent < out.size(); ++sent) {
       more.push_back(out[sent].wanted);
     }
     if (!more.empty() && !stream.Write(std::as_bytes(std::span(more)))) {
       break;
     }
-    GivenBytes given;
+    FileDataReply given;
     auto answer = Receive(stream, out.front().wanted, given);
     if (!answer) {
       break;
@@ -119,7 +119,7 @@ void PageSource::Fetch(proto::BulkStream& stream, std::uint64_t turn) {
     const std::scoped_lock lock(mutex_);
     asked_.insert(asked_.begin(), std::make_move_iterator(out.begin()),
                   std::make_move_iterator(out.end()));
-    connected_ = connected_ && turn != turn_;
+    connected_ = connected_ && turn != generation_;
   }
   broken_();
 }

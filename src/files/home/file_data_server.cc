@@ -1,4 +1,4 @@
-#include "files/home/page_giver.h"
+#include "files/home/file_data_server.h"
 
 #include <unistd.h>
 
@@ -28,7 +28,7 @@ std::int64_t ReadAt(int file, std::span<std::byte> into, std::uint64_t offset) {
   return static_cast<std::int64_t>(done);
 }
 
-std::int64_t Seek(int file, const WantedBytes& wanted) {
+std::int64_t Seek(int file, const FileDataRequest& wanted) {
   const off_t at = ::lseek(file, static_cast<off_t>(wanted.offset),
                            wanted.whence == SEEK_HOLE ? SEEK_HOLE : SEEK_DATA);
   return at < 0 ? -errno : at;
@@ -36,7 +36,7 @@ std::int64_t Seek(int file, const WantedBytes& wanted) {
 
 }  // namespace
 
-void PageGiver::Give(std::uint32_t file, GivenFile given) {
+void FileDataServer::Give(std::uint32_t file, ExportedFile given) {
   constexpr std::size_t kMany = 4096;
   const std::scoped_lock lock(mutex_);
   if (files_.size() >= kMany) {
@@ -48,20 +48,20 @@ void PageGiver::Give(std::uint32_t file, GivenFile given) {
 }
 
 // Waits, because a request can arrive before the event loop registers the file.
-GivenFile PageGiver::Find(std::uint32_t file) {
+ExportedFile FileDataServer::Find(std::uint32_t file) {
   constexpr std::chrono::seconds kLimit{2};
   std::unique_lock lock(mutex_);
   given_.wait_for(lock, kLimit, [&] { return files_.contains(file); });
   const auto found = files_.find(file);
-  return found == files_.end() ? GivenFile() : found->second;
+  return found == files_.end() ? ExportedFile() : found->second;
 }
 
 // Checking after the read suffices: a write updates the timestamps before the
 // data.
-GivenBytes PageGiver::Read(const WantedBytes& wanted,
+FileDataReply FileDataServer::Read(const FileDataRequest& wanted,
                            std::span<std::byte> into) {
   const auto mapped = mapped_->FindSource(wanted.file);
-  const GivenFile given = mapped ? GivenFile{mapped->fd} : Find(wanted.file);
+  const ExportedFile given = mapped ? ExportedFile{mapped->fd} : Find(wanted.file);
   const auto file = given.descriptor.lock();
   if (!file) {
     return {-EIO};
@@ -83,13 +83,13 @@ GivenBytes PageGiver::Read(const WantedBytes& wanted,
   return {result, has_changed ? 1U : 0U};
 }
 
-void PageGiver::Serve(proto::BulkStream& stream) {
-  WantedBytes wanted;
+void FileDataServer::Serve(proto::BulkStream& stream) {
+  FileDataRequest wanted;
   std::vector<std::byte> room;
   while (stream.Read(std::as_writable_bytes(std::span(&wanted, 1)))) {
-    const std::size_t most = std::min(wanted.size, WantedBytes::kMost);
+    const std::size_t most = std::min(wanted.size, FileDataRequest::kMost);
     room.resize(std::max(room.size(), most));
-    const GivenBytes given = Read(wanted, std::span(room).first(most));
+    const FileDataReply given = Read(wanted, std::span(room).first(most));
     const std::size_t size = given.result < 0 || wanted.whence != 0
                                  ? 0
                                  : static_cast<std::size_t>(given.result);

@@ -1,8 +1,8 @@
-// Server side of the file data protocol (files/file_bytes.h). Answers a remote
+// Server side of the file data protocol (files/file_data.h). Answers a remote
 // job's requests for ranges of leased and mapped home files with pread(2).
 // RemoteJobLink runs it on the thread of a bulk connection.
-#ifndef SSI_FILES_HOME_PAGE_GIVER_H_
-#define SSI_FILES_HOME_PAGE_GIVER_H_
+#ifndef SSI_FILES_HOME_FILE_DATA_SERVER_H_
+#define SSI_FILES_HOME_FILE_DATA_SERVER_H_
 
 #include <condition_variable>
 #include <cstddef>
@@ -14,14 +14,14 @@
 #include <span>
 
 #include "base/unique_fd.h"
-#include "files/file_bytes.h"
+#include "files/file_data.h"
 #include "fs/file_hash.h"
 #include "proto/bulk_stream.h"
 #include "stand_in/file_versions.h"
 
 namespace ssi {
 
-struct GivenFile {
+struct ExportedFile {
   // Expires when the file is no longer mapped or leased.
   std::weak_ptr<const UniqueFd> descriptor{};
   std::optional<FileIdentity> when_leased{};
@@ -31,25 +31,25 @@ struct GivenFile {
 //
 // Owner:   shared by the RemoteJobLink and the connection's thread.
 // Threads: any.
-class PageGiver {
+class FileDataServer {
  public:
-  explicit PageGiver(std::shared_ptr<const FileVersions> mapped)
+  explicit FileDataServer(std::shared_ptr<const FileVersions> mapped)
       : mapped_(std::move(mapped)) {}
 
-  void Give(std::uint32_t file, GivenFile given);
+  void Give(std::uint32_t file, ExportedFile given);
   // Answers requests until the connection breaks. Blocks on disk I/O.
   void Serve(proto::BulkStream& stream);
 
  private:
-  GivenFile Find(std::uint32_t file);
-  GivenBytes Read(const WantedBytes& wanted, std::span<std::byte> into);
+  ExportedFile Find(std::uint32_t file);
+  FileDataReply Read(const FileDataRequest& wanted, std::span<std::byte> into);
 
   std::shared_ptr<const FileVersions> mapped_;
   std::mutex mutex_;
   std::condition_variable given_;
-  std::map<std::uint32_t, GivenFile> files_;  // guarded by mutex_
+  std::map<std::uint32_t, ExportedFile> files_;  // guarded by mutex_
 };
 
 }  // namespace ssi
 
-#endif  // SSI_FILES_HOME_PAGE_GIVER_H_
+#endif  // SSI_FILES_HOME_FILE_DATA_SERVER_H_

@@ -1,4 +1,4 @@
-#include "files/away/read_window.h"
+#include "files/away/readahead_buffer.h"
 
 #include <algorithm>
 #include <utility>
@@ -7,26 +7,26 @@ namespace ssi {
 
 namespace {
 
-constexpr std::uint64_t kFirstAhead = 256 << 10;
-constexpr std::uint64_t kMostAhead = 512 << 10;
-constexpr std::uint64_t kMostInOne = 128 << 10;
+constexpr std::uint64_t kMinReadahead = 256 << 10;
+constexpr std::uint64_t kMaxReadahead = 512 << 10;
+constexpr std::uint64_t kMaxRequestSize = 128 << 10;
 // Tolerance for sequential access: the kernel issues several reads at a time,
 // not always in order.
-constexpr std::uint64_t kAbout = 512 << 10;
+constexpr std::uint64_t kSequentialSlack = 512 << 10;
 // Limit on data that was fetched but never read.
-constexpr std::uint64_t kMostBytes = 4 << 20;
+constexpr std::uint64_t kMaxBuffered = 4 << 20;
 
 }  // namespace
 
-void ReadWindow::Begin(const FileRange& read) {
+void ReadaheadBuffer::Begin(const FileRange& read) {
   const bool in_order =
-      read.offset <= next_ + kAbout && next_ <= read.end() + kAbout;
-  ahead_ = in_order ? std::clamp(2 * ahead_, kFirstAhead, kMostAhead) : 0;
+      read.offset <= next_ + kSequentialSlack && next_ <= read.end() + kSequentialSlack;
+  ahead_ = in_order ? std::clamp(2 * ahead_, kMinReadahead, kMaxReadahead) : 0;
   next_ = in_order ? std::max(next_, read.end()) : read.end();
 }
 
 // Returns the parts of `range` that are neither buffered nor requested, sorted.
-std::vector<FileRange> ReadWindow::Missing(const FileRange& range) const {
+std::vector<FileRange> ReadaheadBuffer::Missing(const FileRange& range) const {
   std::vector<FileRange> known;
   for (const auto& [offset, piece] : pieces_) {
     known.push_back({offset, piece.size()});
@@ -49,9 +49,9 @@ std::vector<FileRange> ReadWindow::Missing(const FileRange& range) const {
   return missing;
 }
 
-std::vector<FileRange> ReadWindow::Want(const FileRange& read,
+std::vector<FileRange> ReadaheadBuffer::Want(const FileRange& read,
                                         std::uint64_t end) {
-  if (bytes_ > kMostBytes) {
+  if (bytes_ > kMaxBuffered) {
     Clear();
   }
   std::vector<FileRange> wanted = Missing(read);
@@ -69,7 +69,7 @@ std::vector<FileRange> ReadWindow::Want(const FileRange& read,
   std::vector<FileRange> asked;
   for (FileRange one : wanted) {
     while (one.size > 0) {
-      const FileRange part{one.offset, std::min(one.size, kMostInOne)};
+      const FileRange part{one.offset, std::min(one.size, kMaxRequestSize)};
       asked.push_back(part);
       asked_[part.offset] = part.size;
       one = {part.end(), one.size - part.size};
@@ -78,7 +78,7 @@ std::vector<FileRange> ReadWindow::Want(const FileRange& read,
   return asked;
 }
 
-void ReadWindow::Put(const FileRange& asked, std::string bytes) {
+void ReadaheadBuffer::Put(const FileRange& asked, std::string bytes) {
   asked_.erase(asked.offset);
   if (!bytes.empty()) {
     bytes_ += bytes.size();
@@ -86,7 +86,7 @@ void ReadWindow::Put(const FileRange& asked, std::string bytes) {
   }
 }
 
-std::optional<std::vector<std::string_view>> ReadWindow::Find(
+std::optional<std::vector<std::string_view>> ReadaheadBuffer::Find(
     const FileRange& read) const {
   std::vector<std::string_view> found;
   std::uint64_t at = read.offset;
@@ -108,7 +108,7 @@ std::optional<std::vector<std::string_view>> ReadWindow::Find(
   return at < read.end() ? std::nullopt : std::optional(std::move(found));
 }
 
-void ReadWindow::Drop(const FileRange& read) {
+void ReadaheadBuffer::Drop(const FileRange& read) {
   for (auto at = pieces_.begin();
        at != pieces_.end() && at->first < read.end();) {
     const std::uint64_t end = at->first + at->second.size();
@@ -121,7 +121,7 @@ void ReadWindow::Drop(const FileRange& read) {
   }
 }
 
-void ReadWindow::Clear() {
+void ReadaheadBuffer::Clear() {
   pieces_.clear();
   bytes_ = 0;
 }
