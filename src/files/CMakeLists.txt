@@ -23,10 +23,10 @@ set_source_files_properties(fast_path/handler_blob.S PROPERTIES
   OBJECT_DEPENDS ${CMAKE_CURRENT_BINARY_DIR}/fast_path_code.bin)
 
 ssi_library(files_away
-  SOURCES file_table.cc away/away_files.cc away/leased_files.cc
+  SOURCES file_table.cc away/remote_files.cc away/leased_files.cc
           away/file_calls.cc away/file_calls_fds.cc
           away/file_server.cc away/local_files.cc
-          away/path_operations.cc away/path_calls.cc away/open_here.cc
+          away/path_operations.cc away/path_calls.cc away/open_locally.cc
           away/file_data_client.cc away/readahead_buffer.cc away/served_file.cc
           away/home_file_fetcher.cc away/file_mapper.cc
           away/shared_paths.cc fast_path/syscall_patcher.cc fast_path/handler_blob.S

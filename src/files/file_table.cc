@@ -7,7 +7,7 @@ namespace ssi {
 
 // ---- fd states --------------------------------------------------------------
 
-void FileTable::ShowIn(std::span<State> shown) {
+void FileTable::MirrorTo(std::span<State> shown) {
   shown_ = shown;
   for (const auto& [number, entry] : entries_) {
     Set(number, entry.state);
@@ -46,15 +46,15 @@ std::vector<int> FileTable::Between(int first, int last) const {
   return numbers;
 }
 
-std::vector<int> FileTable::NumbersOf(Some some) const {
-  if (some.kind <= Some::Kind::kFile) {
+std::vector<int> FileTable::FdsOf(Selection some) const {
+  if (some.kind <= Selection::Kind::kFile) {
     return IsHere(some.number) ? FileOf(some.number).numbers
                                : std::vector<int>();
   }
   std::vector<int> numbers;
   for (const auto& [number, entry] : entries_) {
     if (entry.here &&
-        (some.kind == Some::Kind::kAll || entry.state != State::kDevice)) {
+        (some.kind == Selection::Kind::kAll || entry.state != State::kDevice)) {
       numbers.push_back(number);
     }
   }
@@ -62,7 +62,7 @@ std::vector<int> FileTable::NumbersOf(Some some) const {
 }
 
 std::vector<int> FileTable::Files() const {
-  auto numbers = NumbersOf(kAll);
+  auto numbers = FdsOf(kAll);
   std::erase_if(numbers, [this](int number) {
     return FileOf(number).numbers[0] != number;
   });
@@ -111,7 +111,7 @@ void FileTable::Leave(int first, int last) {
   }
 }
 
-void FileTable::CloseLeft() {
+void FileTable::CloseHidden() {
   for (auto& [number, entry] : entries_) {
     entry.left = entry.left == Left::kUnseen ? Left::kToClose : entry.left;
   }
@@ -184,17 +184,17 @@ void FileTable::LetThrough(std::span<const int> numbers) {
 // Every additional filter slows every call a little, so after the first few the
 // next filter traps all remaining fds.
 bool FileTable::StopFilter(std::span<const int> numbers) {
-  constexpr std::size_t kMostOneByOne = 4;
+  constexpr std::size_t kMaxSelectiveFilters = 4;
   if (std::ranges::all_of(numbers, [this](int number) {
         return entries_.at(number).filter == Filter::kStops;
       })) {
     return true;
   }
-  const bool all = ++stops_ > kMostOneByOne;
+  const bool all = ++stops_ > kMaxSelectiveFilters;
   for (auto& [number, entry] : entries_) {
     if (entry.filter == Filter::kLetsThrough &&
         (all || std::ranges::find(numbers, number) != numbers.end())) {
-      entry.filter = Filter::kIsToStop;
+      entry.filter = Filter::kStopPending;
     }
   }
   return false;
@@ -204,14 +204,14 @@ bool FileTable::MayChange(int first, int last) {
   return StopFilter(Between(first, last));
 }
 
-bool FileTable::MayChange(Some some) {
-  return StopFilter(NumbersOf(some));
+bool FileTable::MayChange(Selection some) {
+  return StopFilter(FdsOf(some));
 }
 
 std::vector<int> FileTable::TakeStopped() {
   std::vector<int> numbers;
   for (auto& [number, entry] : entries_) {
-    if (entry.filter == Filter::kIsToStop) {
+    if (entry.filter == Filter::kStopPending) {
       entry.filter = Filter::kStops;
       numbers.push_back(number);
     }
@@ -220,8 +220,8 @@ std::vector<int> FileTable::TakeStopped() {
 }
 
 std::uint64_t FileTable::CountNotified(int number) {
-  constexpr std::uint64_t kLookEvery = 1024;
-  if (++entries_.at(number).here->notified % kLookEvery != 0) {
+  constexpr std::uint64_t kReportInterval = 1024;
+  if (++entries_.at(number).here->notified % kReportInterval != 0) {
     return 0;
   }
   std::uint64_t all = 0;
@@ -234,13 +234,13 @@ std::uint64_t FileTable::CountNotified(int number) {
 // ---- writes to home files ---------------------------------------------------
 
 FileTable::Write FileTable::OnWrite(int number, std::uint64_t size) {
-  constexpr std::uint64_t kMostBehind = std::uint64_t{512} << 10;
+  constexpr std::uint64_t kMaxWriteBehindBytes = std::uint64_t{512} << 10;
   const State state = StateOf(number);
-  posted_ += size;
-  if (state == State::kWriteBehind && posted_ <= kMostBehind) {
+  write_behind_bytes_ += size;
+  if (state == State::kWriteBehind && write_behind_bytes_ <= kMaxWriteBehindBytes) {
     return Write::kPost;
   }
-  posted_ = 0;
+  write_behind_bytes_ = 0;
   if (state != State::kHomes) {
     return Write::kWait;
   }
@@ -248,13 +248,13 @@ FileTable::Write FileTable::OnWrite(int number, std::uint64_t size) {
   return Write::kAsk;
 }
 
-void FileTable::OnMayPost(int number) {
+void FileTable::OnWriteBehindAllowed(int number) {
   if (StateOf(number) == State::kWaits) {
     Set(number, State::kWriteBehind);
   }
 }
 
-void FileTable::OnMustWait(int number) {
+void FileTable::OnWriteBehindDenied(int number) {
   if (!IsHere(number)) {
     Set(number, State::kWaits);
   }

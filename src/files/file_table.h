@@ -1,6 +1,6 @@
 // File descriptor table of a remote process, as the guest supervisor sees it.
 // Records for each fd whether its I/O runs on this node or at home, and whether
-// the seccomp filter lets it through. AwayFiles and FileCalls update it.
+// the seccomp filter lets it through. RemoteFiles and FileCalls update it.
 #ifndef SSI_FILES_FILE_TABLE_H_
 #define SSI_FILES_FILE_TABLE_H_
 
@@ -33,7 +33,7 @@ namespace ssi {
 //
 // The class makes no system calls; it only holds files that others opened.
 //
-// Owner:      the guest's AwayFiles.
+// Owner:      the guest's RemoteFiles.
 // Invariants: the filter lets an fd through only while the fd is local or the
 //             filter is about to be tightened.
 class FileTable {
@@ -42,23 +42,23 @@ class FileTable {
   // A duplicate of the guest's fd; null if the file could not be opened.
   using Opened = std::shared_ptr<const UniqueFd>;
   // Selects a subset of the local files.
-  struct Some {
+  struct Selection {
     enum class Kind : std::uint8_t { kNone, kFile, kWithPosition, kAll };
     Kind kind = Kind::kAll;
     int number = -1;  // for kFile: any fd of the file
   };
-  static constexpr Some kWithPosition{Some::Kind::kWithPosition, -1};
-  static constexpr Some kNone{Some::Kind::kNone, -1};
-  static constexpr Some kAll{Some::Kind::kAll, -1};
-  static constexpr Some File(int number) { return {Some::Kind::kFile, number}; }
+  static constexpr Selection kWithPosition{Selection::Kind::kWithPosition, -1};
+  static constexpr Selection kNone{Selection::Kind::kNone, -1};
+  static constexpr Selection kAll{Selection::Kind::kAll, -1};
+  static constexpr Selection File(int number) { return {Selection::Kind::kFile, number}; }
 
   // Mirrors the states of the lowest fds into `shown` from now on.
-  void ShowIn(std::span<State> shown);
+  void MirrorTo(std::span<State> shown);
 
   [[nodiscard]] State StateOf(int number) const;
   [[nodiscard]] bool IsHere(int number) const;
   [[nodiscard]] bool HasPosition(int number) const;
-  [[nodiscard]] std::vector<int> NumbersOf(Some some) const;
+  [[nodiscard]] std::vector<int> FdsOf(Selection some) const;
   // Returns one fd for each local file.
   [[nodiscard]] std::vector<int> Files() const;
   // Returns a local file as it was opened, but with its current fds.
@@ -80,7 +80,7 @@ class FileTable {
   // program, until they are closed or reused.
   void Leave(int first, int last);
   // Marks all hidden fds for closing. TakeToClose returns each of them once.
-  void CloseLeft();
+  void CloseHidden();
   std::vector<int> TakeToClose();
   // Records that the thread `closer` is about to close this range, and returns
   // the fds in it that were open in the guest. If the thread cannot make the
@@ -99,7 +99,7 @@ class FileTable {
   // Announces that these fds may soon refer to other files. Returns false while
   // the filter still lets one of them through; the call must then wait.
   [[nodiscard]] bool MayChange(int first, int last);
-  [[nodiscard]] bool MayChange(Some some);
+  [[nodiscard]] bool MayChange(Selection some);
   // Returns the fds that the filter must start to trap, and marks them trapped.
   std::vector<int> TakeStopped();
   // Counts a notified call on a local file. Periodically returns the total for
@@ -111,16 +111,16 @@ class FileTable {
   // an occasional later write, or home would fall far behind.
   enum class Write : std::uint8_t { kWait, kAsk, kPost };
   Write OnWrite(int number, std::uint64_t size);
-  void CountWriteBehind(std::uint64_t size) { posted_ += size; }
-  void OnMayPost(int number);
-  void OnMustWait(int number);
+  void CountWriteBehind(std::uint64_t size) { write_behind_bytes_ += size; }
+  void OnWriteBehindAllowed(int number);
+  void OnWriteBehindDenied(int number);
   // Resets the write-behind state because the files or their flags may change.
   void ForgetWrites(int first, int last);
 
  private:
   // Whether an fd that was handed back to home is still open in the guest.
   enum class Left : std::uint8_t { kNothing, kUnseen, kToClose };
-  enum class Filter : std::uint8_t { kStops, kLetsThrough, kIsToStop };
+  enum class Filter : std::uint8_t { kStops, kLetsThrough, kStopPending };
   struct Here {
     SharedFile file;
     Opened opened;
@@ -147,7 +147,7 @@ class FileTable {
   std::span<State> shown_;
   std::vector<Closing> closing_;
   std::size_t stops_ = 0;     // number of additional filters
-  std::uint64_t posted_ = 0;  // bytes since the last synchronous write
+  std::uint64_t write_behind_bytes_ = 0;  // bytes since the last synchronous write
 };
 
 }  // namespace ssi

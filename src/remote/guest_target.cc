@@ -9,7 +9,7 @@
 #include <spdlog/spdlog.h>
 
 #include "files/away/home_file_fetcher.h"
-#include "files/away/open_here.h"
+#include "files/away/open_locally.h"
 #include "migration/image_wire.h"
 #include "remote/admission.h"
 
@@ -21,7 +21,7 @@ namespace {
 
 constexpr std::chrono::milliseconds kDirectoriesLimit{1000};
 
-std::vector<HomePid> NumbersOf(const migration::FirstRecord& first) {
+std::vector<HomePid> FdsOf(const migration::FirstRecord& first) {
   if (const auto* pre_copy = std::get_if<migration::PreCopy>(&first)) {
     return {pre_copy->number};
   }
@@ -146,7 +146,7 @@ void GuestTarget::ReadImage(const std::optional<StagingArea>& pre_copy) {
         arrived->first = read(bulk);
         if (arrived->first &&
             std::holds_alternative<CapturedProcess>(*arrived->first)) {
-          arrived->opened = OpenAllHere(
+          arrived->opened = OpenAllLocally(
               directories,
               std::get<CapturedProcess>(*arrived->first).image.shared_files);
         }
@@ -217,7 +217,7 @@ void GuestTarget::OnImage(Arrived arrived) {
       std::make_shared<const migration::FirstRecord>(*std::move(arrived.first));
   // The pids may still be in use if the process left this node a moment ago.
   process_.places.sandbox.WhenFree(
-      NumbersOf(*first_), [this, weak = std::weak_ptr(first_)] {
+      FdsOf(*first_), [this, weak = std::weak_ptr(first_)] {
         if (const auto first = weak.lock()) {
           first_.reset();
           const auto* pre_copy = std::get_if<migration::PreCopy>(&*first);

@@ -140,7 +140,7 @@ Status RemoteProcess::HandleFrame(const proto::FrameHeader& header,
   }
   if (header.type == session::kAskCpu) {
     process_.Transmit(session::kUsage, process_.guest->CpuUsage());
-  } else if (AwayFiles::Takes(header.type)) {
+  } else if (RemoteFiles::Takes(header.type)) {
     return process_.guest->OnFileFrame(header, payload);
   } else if (header.type == session::kStop) {
     process_.guest->OnStop();

@@ -31,9 +31,9 @@ namespace {
 
 // Whether any message of the call has control data, which can carry fds.
 bool HasControl(const Notification& call) {
-  constexpr std::uint64_t kMostMessages = 1024;  // UIO_MAXIOV
+  constexpr std::uint64_t kMaxMessages = 1024;  // UIO_MAXIOV
   const std::uint64_t count =
-      call.number == SYS_sendmmsg ? std::min(call.args[2], kMostMessages) : 1;
+      call.number == SYS_sendmmsg ? std::min(call.args[2], kMaxMessages) : 1;
   const std::size_t step =
       call.number == SYS_sendmmsg ? sizeof(mmsghdr) : sizeof(msghdr);
   for (std::uint64_t i = 0; i < count; ++i) {
@@ -49,7 +49,7 @@ bool HasControl(const Notification& call) {
 }  // namespace
 
 FileCalls::~FileCalls() {
-  if (does_.use == FileUse::kSetsPathState) {
+  if (file_call_.use == FileUse::kSetsPathState) {
     files_.names().EndChange();
   }
 }
@@ -61,13 +61,13 @@ bool FileCalls::WaitsForFastPath(const Notification& call) {
   if (next == FastPath::Next::kStops) {
     thread_.Answer(kRestartNoIntr);
   } else if (next == FastPath::Next::kAllStandStill) {
-    AfterStillness(call.thread);
+    RestartWhenAllStopped(call.thread);
   }
   return next != FastPath::Next::kNothing;
 }
 
 // Restarts the call once all threads have stopped.
-void FileCalls::AfterStillness(HostPid thread) {
+void FileCalls::RestartWhenAllStopped(HostPid thread) {
   files_.Leave(FileTable::kNone, thread,
                [this] { thread_.Answer(kRestartNoIntr); });
 }
@@ -80,23 +80,23 @@ bool FileCalls::OnDeferred() {
   if (made == CallClass::kLocal || made == CallClass::kLocalTold) {
     return false;
   }
-  const bool is_data = supervisor::IsDataCall(does_.use);
-  if (is_data && files_.deferred().IsFile(does_.number)) {
-    MakeHere();
+  const bool is_data = supervisor::IsDataCall(file_call_.use);
+  if (is_data && files_.deferred().IsFile(file_call_.number)) {
+    ExecuteLocally();
     return true;
   }
-  if (is_data && table_.StateOf(does_.number) >= FileTable::State::kWriteBehind) {
+  if (is_data && table_.StateOf(file_call_.number) >= FileTable::State::kWriteBehind) {
     return false;
   }
-  if (does_.use != FileUse::kLooks || !OnName()) {
-    AfterStillness(call_.thread);
+  if (file_call_.use != FileUse::kLooks || !OnPathCall()) {
+    RestartWhenAllStopped(call_.thread);
   }
   return true;
 }
 
 void FileCalls::SendHome() {
   if (files_.deferred().Any()) {
-    AfterStillness(call_.thread);
+    RestartWhenAllStopped(call_.thread);
   } else {
     thread_.SendHome(call_);
   }
@@ -107,13 +107,13 @@ bool FileCalls::Take(const Notification& call) {
   if (files_.deferred().Any() && OnDeferred()) {
     return true;
   }
-  const auto some = InTheWay();
+  const auto some = FilesToReturn();
   if (!some) {
     return Route();
   }
   files_.Leave(*some, call_.thread, [this] {
-    if (does_.use == FileUse::kLeases) {
-      table_.CloseLeft();  // F_SETLEASE would fail if it is open here too
+    if (file_call_.use == FileUse::kLeases) {
+      table_.CloseHidden();  // F_SETLEASE would fail if it is open here too
     }
     thread_.Answer(kRestartNoIntr);
   });
@@ -125,15 +125,15 @@ bool FileCalls::Take(const Notification& call) {
 void FileCalls::Follow(const Notification& call) {
   SharedPaths& names = files_.names();
   table_.EndCloses(call.thread);
-  if (does_.use == FileUse::kSetsPathState) {
+  if (file_call_.use == FileUse::kSetsPathState) {
     names.EndChange();
   }
   call_ = call;
-  does_ = supervisor::FileCallOf(call.number, call.args);
+  file_call_ = supervisor::FileCallOf(call.number, call.args);
   if (call.number == SYS_mlockall && (call.args[0] & MCL_FUTURE) != 0) {
     files_.mapper().OnLockFuture();
   }
-  if (does_.use != FileUse::kMaps) {
+  if (file_call_.use != FileUse::kMaps) {
     files_.mapper().OnOtherCall();
   }
   auto forget = [&](int first, int last) {
@@ -141,17 +141,17 @@ void FileCalls::Follow(const Notification& call) {
     names.Forget(first, last);
     files_.deferred().Forget(first, last);
   };
-  if (does_.use == FileUse::kSetsPathState) {
+  if (file_call_.use == FileUse::kSetsPathState) {
     names.BeginChange();
-  } else if (does_.use == FileUse::kWatches) {
+  } else if (file_call_.use == FileUse::kWatches) {
     names.LeaveToHome();  // home's kernel only reports changes made there
-  } else if (does_.use == FileUse::kCloses && does_.number >= 0) {
-    forget(does_.number, does_.other);
-  } else if (does_.use == FileUse::kCopies && does_.other >= 0) {
-    forget(does_.other, does_.other);
-  } else if (does_.use == FileUse::kSetsFlags) {
-    table_.ForgetWrites(does_.number, does_.number);
-  } else if (does_.use == FileUse::kLimits || does_.use == FileUse::kMaps) {
+  } else if (file_call_.use == FileUse::kCloses && file_call_.number >= 0) {
+    forget(file_call_.number, file_call_.other);
+  } else if (file_call_.use == FileUse::kCopies && file_call_.other >= 0) {
+    forget(file_call_.other, file_call_.other);
+  } else if (file_call_.use == FileUse::kSetsFlags) {
+    table_.ForgetWrites(file_call_.number, file_call_.number);
+  } else if (file_call_.use == FileUse::kLimits || file_call_.use == FileUse::kMaps) {
     // Home is asked again: it allows no write-behind to a mapped file.
     table_.ForgetWrites(0, supervisor::kFdUpperBound);
   }
@@ -159,18 +159,18 @@ void FileCalls::Follow(const Notification& call) {
 }
 
 // Returns the files to hand back to home before the call is restarted.
-std::optional<FileTable::Some> FileCalls::InTheWay() const {
-  if (table_.StateOf(does_.itself) == FileTable::State::kLeased) {
-    return FileTable::File(does_.itself);
+std::optional<FileTable::Selection> FileCalls::FilesToReturn() const {
+  if (table_.StateOf(file_call_.itself) == FileTable::State::kLeased) {
+    return FileTable::File(file_call_.itself);
   }
-  if (does_.use == FileUse::kTakes && table_.HasPosition(does_.number)) {
-    return FileTable::File(does_.number);
+  if (file_call_.use == FileUse::kTakes && table_.HasPosition(file_call_.number)) {
+    return FileTable::File(file_call_.number);
   }
-  if (does_.use == FileUse::kLeases && table_.Has(does_.number, does_.number)) {
+  if (file_call_.use == FileUse::kLeases && table_.Has(file_call_.number, file_call_.number)) {
     return FileTable::kAll;
   }
-  if (does_.use == FileUse::kPasses &&
-      !table_.NumbersOf(FileTable::kWithPosition).empty() &&
+  if (file_call_.use == FileUse::kPasses &&
+      !table_.FdsOf(FileTable::kWithPosition).empty() &&
       HasControl(call_)) {
     return FileTable::kWithPosition;
   }
@@ -178,13 +178,13 @@ std::optional<FileTable::Some> FileCalls::InTheWay() const {
 }
 
 bool FileCalls::Route() {
-  if (supervisor::IsDataCall(does_.use)) {
+  if (supervisor::IsDataCall(file_call_.use)) {
     return OnData();
   }
-  if (supervisor::IsPathCall(does_.use)) {
-    return OnName();
+  if (supervisor::IsPathCall(file_call_.use)) {
+    return OnPathCall();
   }
-  switch (does_.use) {
+  switch (file_call_.use) {
     case FileUse::kMoves:
       return OnMove();
     case FileUse::kSetsFlags:
@@ -194,11 +194,11 @@ bool FileCalls::Route() {
     case FileUse::kCopies:
       return OnCopy();
     case FileUse::kControls:
-      TellPosition(does_.number);
+      SendOffset(file_call_.number);
       return false;
     case FileUse::kOpens:
       BeforeOpen();
-      TellLooker();
+      SendOffsetForFdinfo();
       return false;
     default:
       return false;
@@ -206,25 +206,25 @@ bool FileCalls::Route() {
 }
 
 void FileCalls::OnHomeResult(std::int64_t result) {
-  files_.deferred().OnMade(call_, does_, result);
-  if (does_.use == FileUse::kOpens) {
+  files_.deferred().OnMade(call_, file_call_, result);
+  if (file_call_.use == FileUse::kOpens) {
     OnOpened(result);
     return;
   }
-  if (does_.use == FileUse::kLimits && files_.guest().IsSizeLimited()) {
+  if (file_call_.use == FileUse::kLimits && files_.guest().IsSizeLimited()) {
     Leave(FileTable::kWithPosition, result);
     return;
   }
-  if (does_.use == FileUse::kLooks && result == 0) {
+  if (file_call_.use == FileUse::kLooks && result == 0) {
     files_.fast_path_directories().OnStatResult(call_);
   }
-  if (does_.use == FileUse::kCopies && result >= 0) {
-    files_.names().Copy(does_.number, static_cast<int>(result));
+  if (file_call_.use == FileUse::kCopies && result >= 0) {
+    files_.names().Copy(file_call_.number, static_cast<int>(result));
   }
   thread_.Answer(result);
 }
 
-void FileCalls::MakeHere() {
+void FileCalls::ExecuteLocally() {
   files_.fast_path().CountMissed();
   thread_.Count(call_, GuestThreadInterface::Made::kHere);
   thread_.ContinueInKernel();
@@ -232,7 +232,7 @@ void FileCalls::MakeHere() {
 
 void FileCalls::Ask(Finish finish) {
   auto follow = [this, finish = std::move(finish)](std::int64_t result) {
-    files_.deferred().OnMade(call_, does_, result);
+    files_.deferred().OnMade(call_, file_call_, result);
     finish(result);
   };
   if (!thread_.Ask(call_.number, call_.args, std::move(follow))) {
@@ -241,8 +241,8 @@ void FileCalls::Ask(Finish finish) {
 }
 
 // Hands the files back to home, then answers the thread with `result`.
-void FileCalls::Leave(FileTable::Some some, std::int64_t result) {
-  if (table_.NumbersOf(some).empty()) {
+void FileCalls::Leave(FileTable::Selection some, std::int64_t result) {
+  if (table_.FdsOf(some).empty()) {
     thread_.Answer(result);
   } else {
     files_.Leave(some, call_.thread,
@@ -250,45 +250,45 @@ void FileCalls::Leave(FileTable::Some some, std::int64_t result) {
   }
 }
 
-void FileCalls::TellPosition(int number) {
+void FileCalls::SendOffset(int number) {
   if (table_.HasPosition(number)) {
     thread_.Tell(files_.PositionOf(number));
   }
 }
 
 // Before a close, sends the offsets of files that other processes use later.
-void FileCalls::TellAwaited(int first, int last) {
+void FileCalls::SendAwaitedOffsets(int first, int last) {
   for (int number : table_.Files()) {
     if (first <= number && number <= last && table_.FileOf(number).awaited) {
-      TellPosition(number);
+      SendOffset(number);
     }
   }
 }
 
 // Sends a file's offset to home before the process opens its fdinfo in /proc.
 // Whatever the path to that file, its last component is the fd.
-void FileCalls::TellLooker() {
-  if (table_.NumbersOf(FileTable::kWithPosition).empty()) {
+void FileCalls::SendOffsetForFdinfo() {
+  if (table_.FdsOf(FileTable::kWithPosition).empty()) {
     return;
   }
   const std::string path =
-      ReadPath(call_.thread, RemoteAddr{does_.path}).value_or("");
+      ReadPath(call_.thread, RemoteAddr{file_call_.path}).value_or("");
   if (auto number = ParseNumber<int>(path.substr(path.rfind('/') + 1))) {
-    TellPosition(*number);
+    SendOffset(*number);
   }
 }
 
 // ---- data -------------------------------------------------------------------
 
 bool FileCalls::OnData() {
-  if (!table_.IsHere(does_.number)) {
-    return does_.use == FileUse::kWrites && does_.is_plain && PostWrite();
+  if (!table_.IsHere(file_call_.number)) {
+    return file_call_.use == FileUse::kWrites && file_call_.is_plain && TryWriteBehind();
   }
-  if (files_.LetsThrough() && IsWorthAVisit()) {
+  if (files_.LetsThrough() && IsWorthReturningHome()) {
     thread_.ComeHome(call_,
                      "it uses files natively that are open when it arrives");
   } else {
-    MakeHere();
+    ExecuteLocally();
   }
   return true;
 }
@@ -296,28 +296,28 @@ bool FileCalls::OnData() {
 // A notification costs 15 us; migrating home and back costs about 25 ms plus
 // 1.7 ms per megabyte. A process that has spent the cost of three such trips on
 // notifications is assumed to continue that way.
-bool FileCalls::IsWorthAVisit() const {
-  constexpr std::uint64_t kFew = 5000;
-  constexpr std::uint64_t kForMegabyte = 340;
-  const std::uint64_t calls = table_.CountNotified(does_.number);
-  return calls > kFew &&
-         calls > kFew + kForMegabyte *
+bool FileCalls::IsWorthReturningHome() const {
+  constexpr std::uint64_t kMinCalls = 5000;
+  constexpr std::uint64_t kCallsPerMegabyte = 340;
+  const std::uint64_t calls = table_.CountNotified(file_call_.number);
+  return calls > kMinCalls &&
+         calls > kMinCalls + kCallsPerMegabyte *
                             (PrivateMemoryOf(files_.guest().pid()) >> 20);
 }
 
 // Sends the write in a frame that gets no reply (files/home/write_behind.h).
 // Returns false if the write must be synchronous.
-bool FileCalls::PostWrite() {
+bool FileCalls::TryWriteBehind() {
   const bool positioned = call_.number == SYS_pwrite64;
   const std::uint64_t size = call_.args[2];
   if (size == 0 || size > AsyncWrite::kMaxWriteSize || thread_.IsResumedWrite() ||
       (positioned && static_cast<std::int64_t>(call_.args[3]) < 0)) {
     return false;
   }
-  const auto write = table_.OnWrite(does_.number, size);
+  const auto write = table_.OnWrite(file_call_.number, size);
   if (write == FileTable::Write::kAsk) {
     files_.guest().Send(proto::session::kAskToPost,
-                        static_cast<std::uint64_t>(does_.number), {{}});
+                        static_cast<std::uint64_t>(file_call_.number), {{}});
   }
   if (write != FileTable::Write::kPost) {
     return false;
@@ -327,7 +327,7 @@ bool FileCalls::PostWrite() {
     return false;
   }
   AsyncWrite head;
-  head.number = does_.number;
+  head.number = file_call_.number;
   head.offset = positioned ? call_.args[3] : AsyncWrite::kAtPosition;
   files_.guest().Send(proto::session::kWrite, 0,
                       {std::as_bytes(std::span(&head, 1)), data});
@@ -341,20 +341,20 @@ bool FileCalls::PostWrite() {
 // If either of the two files is at home, home copies the data and then reports
 // the new offset of the local file.
 bool FileCalls::OnMove() {
-  if (table_.IsHere(does_.number) && table_.IsHere(does_.other)) {
-    MakeHere();
+  if (table_.IsHere(file_call_.number) && table_.IsHere(file_call_.other)) {
+    ExecuteLocally();
     return true;
   }
-  const int number = table_.IsHere(does_.number) ? does_.number : does_.other;
+  const int number = table_.IsHere(file_call_.number) ? file_call_.number : file_call_.other;
   if (!table_.HasPosition(number)) {
     return false;
   }
-  TellPosition(number);
-  Ask([this, number](std::int64_t result) { LearnPosition(number, result); });
+  SendOffset(number);
+  Ask([this, number](std::int64_t result) { FetchOffset(number, result); });
   return true;
 }
 
-void FileCalls::LearnPosition(int number, std::int64_t result) {
+void FileCalls::FetchOffset(int number, std::int64_t result) {
   const CallArgs where = {static_cast<std::uint64_t>(number), 0, SEEK_CUR};
   auto learn = [this, number, result](std::int64_t position) {
     if (position >= 0 && table_.IsHere(number)) {
@@ -368,12 +368,12 @@ void FileCalls::LearnPosition(int number, std::int64_t result) {
 }
 
 bool FileCalls::OnFlags() {
-  if (!table_.HasPosition(does_.number)) {
+  if (!table_.HasPosition(file_call_.number)) {
     return false;
   }
   Ask([this](std::int64_t result) {
-    if (result == 0 && table_.IsHere(does_.number)) {
-      ::fcntl(table_.OpenedOf(does_.number)->get(), F_SETFL, call_.args[2]);
+    if (result == 0 && table_.IsHere(file_call_.number)) {
+      ::fcntl(table_.OpenedOf(file_call_.number)->get(), F_SETFL, call_.args[2]);
     }
     thread_.Answer(result);
   });
@@ -382,7 +382,7 @@ bool FileCalls::OnFlags() {
 
 // ---- paths ------------------------------------------------------------------
 
-bool FileCalls::AsksForNames() {
+bool FileCalls::RequestPathState() {
   const auto question = files_.names().BeginQuery(files_.directories());
   if (question) {
     files_.guest().Send(proto::session::kAskNames, *question, {{}});
@@ -391,29 +391,29 @@ bool FileCalls::AsksForNames() {
 }
 
 void FileCalls::BeforeOpen() {
-  if (files_.fast_path().page() != nullptr && !AsksForNames()) {
-    files_.fast_path_directories().InstallDirectories(thread_, does_.directory);
+  if (files_.fast_path().page() != nullptr && !RequestPathState()) {
+    files_.fast_path_directories().InstallDirectories(thread_, file_call_.directory);
     files_.deferred().BeforeOpen();
   }
 }
 
 // Returns false if home must execute the call.
-bool FileCalls::OnName() {
+bool FileCalls::OnPathCall() {
   // NFS keeps a removed file under another name while home has it open.
   if (call_.number == SYS_unlink || call_.number == SYS_unlinkat ||
       call_.number == SYS_rmdir) {
     files_.guest().ReleaseUnmappedData();
   }
-  if (AsksForNames()) {
+  if (RequestPathState()) {
     return false;
   }
-  files_.fast_path_directories().InstallDirectories(thread_, does_.directory);
+  files_.fast_path_directories().InstallDirectories(thread_, file_call_.directory);
   auto found = DecodePathCall(call_, files_.names(), table_, files_.deferred());
   if (!found) {
     return false;
   }
   if (!found->waits) {
-    return TakeMade(found->to, found->make());
+    return DeliverPathResult(found->to, found->make());
   }
   workers_.Run<std::optional<PathCall::Made>>(
       [make = found->make] {
@@ -421,14 +421,14 @@ bool FileCalls::OnName() {
         return make();
       },
       [this, to = found->to](const auto& made) {
-        if (!TakeMade(to, made)) {
+        if (!DeliverPathResult(to, made)) {
           SendHome();
         }
       });
   return true;
 }
 
-bool FileCalls::TakeMade(RemoteAddr to,
+bool FileCalls::DeliverPathResult(RemoteAddr to,
                          const std::optional<PathCall::Made>& made) {
   if (!made) {
     return false;

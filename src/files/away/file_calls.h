@@ -10,7 +10,7 @@
 
 #include "base/worker_threads.h"
 #include "base/loop.h"
-#include "files/away/away_files.h"
+#include "files/away/remote_files.h"
 #include "files/away/path_calls.h"
 #include "files/away/guest_interfaces.h"
 #include "supervisor/file_use.h"
@@ -24,7 +24,7 @@ namespace ssi {
 // Threads: event loop thread only.
 class FileCalls {
  public:
-  FileCalls(Loop& loop, AwayFiles& files, GuestThreadInterface& thread)
+  FileCalls(Loop& loop, RemoteFiles& files, GuestThreadInterface& thread)
       : files_(files), table_(files.table()), thread_(thread), workers_(loop) {}
   ~FileCalls();
   FileCalls(const FileCalls&) = delete;
@@ -46,27 +46,27 @@ class FileCalls {
   using Finish = GuestThreadInterface::Finish;
 
   void Follow(const Notification& call);
-  [[nodiscard]] std::optional<FileTable::Some> InTheWay() const;
+  [[nodiscard]] std::optional<FileTable::Selection> FilesToReturn() const;
   bool Route();
   bool OnDeferred();
-  void AfterStillness(HostPid thread);
+  void RestartWhenAllStopped(HostPid thread);
   void SendHome();
-  void MakeHere();
+  void ExecuteLocally();
   void Ask(Finish finish);
-  void Leave(FileTable::Some some, std::int64_t result);
-  void TellPosition(int number);
-  void TellAwaited(int first, int last);
-  void TellLooker();
+  void Leave(FileTable::Selection some, std::int64_t result);
+  void SendOffset(int number);
+  void SendAwaitedOffsets(int first, int last);
+  void SendOffsetForFdinfo();
 
   bool OnData();
-  [[nodiscard]] bool IsWorthAVisit() const;
-  bool PostWrite();
+  [[nodiscard]] bool IsWorthReturningHome() const;
+  bool TryWriteBehind();
   bool OnMove();
-  void LearnPosition(int number, std::int64_t result);
+  void FetchOffset(int number, std::int64_t result);
   bool OnFlags();
 
   [[nodiscard]] bool WaitsForFilter(int first, int last);
-  [[nodiscard]] bool ClosesWithoutHome() const;
+  [[nodiscard]] bool CanCloseAsync() const;
   bool OnClose();
   void OnClosed(const std::vector<int>& had, std::int64_t result);
   bool OnCopy();
@@ -74,17 +74,17 @@ class FileCalls {
   [[nodiscard]] bool Put(const FileTable::Opened& opened, int number);
   void OnOpened(std::int64_t result);
 
-  bool AsksForNames();
+  bool RequestPathState();
   void BeforeOpen();
-  bool OnName();
-  bool TakeMade(RemoteAddr to, const std::optional<PathCall::Made>& made);
+  bool OnPathCall();
+  bool DeliverPathResult(RemoteAddr to, const std::optional<PathCall::Made>& made);
 
-  AwayFiles& files_;
+  RemoteFiles& files_;
   FileTable& table_;
   GuestThreadInterface& thread_;
   // The current or most recent call.
   Notification call_;
-  supervisor::FileCall does_;
+  supervisor::FileCall file_call_;
   bool has_pending_close_ = false;  // home may not have executed it yet
   WorkerThreads workers_;  // for work that may block on a file server
 };

@@ -7,7 +7,7 @@
 #include <fmt/format.h>
 
 #include "files/away/file_calls.h"
-#include "files/away/open_here.h"
+#include "files/away/open_locally.h"
 #include "process/kernel.h"
 
 namespace ssi {
@@ -25,13 +25,13 @@ bool FileCalls::WaitsForFilter(int first, int last) {
 // Whether home may close the fd after the process has resumed. This is unsafe
 // if another thread could be given the fd first, or if other processes could
 // notice a lingering lock or writer (ETXTBSY).
-bool FileCalls::ClosesWithoutHome() const {
-  return call_.number == SYS_close && table_.IsHere(does_.number) &&
-         table_.StateOf(does_.number) != FileTable::State::kLeased &&
-         (table_.StateOf(does_.number) == FileTable::State::kDevice ||
+bool FileCalls::CanCloseAsync() const {
+  return call_.number == SYS_close && table_.IsHere(file_call_.number) &&
+         table_.StateOf(file_call_.number) != FileTable::State::kLeased &&
+         (table_.StateOf(file_call_.number) == FileTable::State::kDevice ||
           (files_.deferred().HoldsNoLocks() &&
-           (table_.FileOf(does_.number).flags & O_ACCMODE) == O_RDONLY)) &&
-         !table_.FileOf(does_.number).awaited && !thread_.IsTorn() &&
+           (table_.FileOf(file_call_.number).flags & O_ACCMODE) == O_RDONLY)) &&
+         !table_.FileOf(file_call_.number).awaited && !thread_.IsTorn() &&
          files_.guest().HasOneThread();
 }
 
@@ -47,28 +47,28 @@ void FileCalls::Map(const Notification& call) {
     files_.mapper().Begin(thread_, call);
   };
   if (!has_pending_close_ || call.number != SYS_mmap ||
-      table_.IsHere(does_.number) ||
+      table_.IsHere(file_call_.number) ||
       !thread_.Ask(SYS_fcntl, {call.args[4], F_GETFD}, map)) {
     files_.mapper().Begin(thread_, call);
   }
 }
 
 bool FileCalls::OnClose() {
-  if (WaitsForFilter(does_.number, does_.other)) {
+  if (WaitsForFilter(file_call_.number, file_call_.other)) {
     return true;
   }
-  if (!table_.Has(does_.number, does_.other)) {
+  if (!table_.Has(file_call_.number, file_call_.other)) {
     return false;
   }
-  if (ClosesWithoutHome()) {
+  if (CanCloseAsync()) {
     Change change;
     change.kind = Change::Kind::kClose;
-    change.descriptor = does_.number;
+    change.descriptor = file_call_.number;
     thread_.Tell(change);
     has_pending_close_ = true;
-    files_.deferred().OnMade(call_, does_, 0);
-    table_.Close(does_.number, does_.other, call_.thread);
-    MakeHere();
+    files_.deferred().OnMade(call_, file_call_, 0);
+    table_.Close(file_call_.number, file_call_.other, call_.thread);
+    ExecuteLocally();
     return true;
   }
   if (call_.number == SYS_close_range && call_.args[2] != 0 &&
@@ -77,12 +77,12 @@ bool FileCalls::OnClose() {
   }
   // Another thread can be given these fds and use them before the reply
   // arrives, so they count as home fds from now on.
-  for (int number : table_.NumbersOf(FileTable::kWithPosition)) {
-    if (does_.number <= number && number <= does_.other) {
-      TellPosition(number);
+  for (int number : table_.FdsOf(FileTable::kWithPosition)) {
+    if (file_call_.number <= number && number <= file_call_.other) {
+      SendOffset(number);
     }
   }
-  const auto had = table_.Close(does_.number, does_.other, call_.thread);
+  const auto had = table_.Close(file_call_.number, file_call_.other, call_.thread);
   Ask([this, had](std::int64_t result) { OnClosed(had, result); });
   return true;
 }
@@ -96,7 +96,7 @@ void FileCalls::OnClosed(const std::vector<int>& had, std::int64_t result) {
     thread_.Answer(result);
     return;
   }
-  if (does_.other >= supervisor::kFirstReservedFd) {
+  if (file_call_.other >= supervisor::kFirstReservedFd) {
     files_.fast_path_directories().OnLost();
   }
   thread_.ContinueInKernel();
@@ -104,15 +104,15 @@ void FileCalls::OnClosed(const std::vector<int>& had, std::int64_t result) {
 
 // Home allocates the new fd.
 bool FileCalls::OnCopy() {
-  const int copy = does_.other;
+  const int copy = file_call_.other;
   if (WaitsForFilter(copy, copy)) {
     return true;
   }
-  if (copy == does_.number ||
-      (!table_.IsHere(does_.number) && !table_.IsHere(copy))) {
+  if (copy == file_call_.number ||
+      (!table_.IsHere(file_call_.number) && !table_.IsHere(copy))) {
     return false;
   }
-  TellAwaited(copy, copy);
+  SendAwaitedOffsets(copy, copy);
   Ask([this](std::int64_t result) {
     if (result < 0) {
       thread_.Answer(result);
@@ -124,7 +124,7 @@ bool FileCalls::OnCopy() {
 }
 
 void FileCalls::OnCopied(int copy) {
-  const int number = does_.number;
+  const int number = file_call_.number;
   table_.Leave(copy, copy);
   if (table_.IsHere(number) && Put(table_.OpenedOf(number), copy)) {
     table_.Copy(number, copy);
@@ -165,11 +165,11 @@ void FileCalls::OnOpened(std::int64_t result) {
   } else if (file->lease != 0) {
     take(files_.OpenLeased(*file));
   } else if (!is_shared || !AnyWaits(files_.directories())) {
-    take(OpenHere(files_.directories(), *file));
+    take(OpenLocally(files_.directories(), *file));
   } else {
     workers_.Run<FileTable::Opened>(
         [directories = files_.directories(), file] {
-          return OpenAllHere(directories, {&*file, 1})[0];
+          return OpenAllLocally(directories, {&*file, 1})[0];
         },
         take);
   }

@@ -23,7 +23,7 @@
 namespace ssi {
 
 namespace {
-constexpr std::size_t kMostReason = 200;
+constexpr std::size_t kMaxReasonLength = 200;
 
 constexpr std::size_t kLengthArgument = 1;
 constexpr std::size_t kProtArgument = 2;
@@ -104,7 +104,7 @@ bool FileMapper::IsPartOfLast() const {
 
 // Guest must be notified of each new file, and of executable mappings, which it
 // may have to patch.
-bool FileMapper::IsNewsToGuest() const {
+bool FileMapper::MustReportMapping() const {
   return !last_ || (call_.args[kProtArgument] & PROT_EXEC) != 0;
 }
 
@@ -182,7 +182,7 @@ Status FileMapper::OnReply(const wire::MapFileReply& reply) {
     return Fail(ErrorCode::kProtocol, "map reply to no request");
   }
   if (!reply.come_home().empty()) {
-    ComeHome(reply.come_home().substr(0, kMostReason));
+    ComeHome(reply.come_home().substr(0, kMaxReasonLength));
   } else if (reply.error() != 0) {
     Refuse(-std::clamp(reply.error(), 1, 4095));
   } else if (reply.zero()) {
@@ -274,7 +274,7 @@ void FileMapper::ComeHome(std::string_view reason) {
 
 void FileMapper::Map(int fd) {
   has_file_ = table_.IsHere(static_cast<int>(call_.args[Argument()]));
-  if (has_file_ && !IsNewsToGuest()) {
+  if (has_file_ && !MustReportMapping()) {
     ContinueInKernel();  // no need to record this mapping
     return;
   }
@@ -303,7 +303,7 @@ void FileMapper::OnThreadStopped(HostPid thread) {
   }
   if (auto registers = Tracee(thread).GetRegisters()) {
     if (!has_file_) {
-      registers->FinishCall(MakeInStop());
+      registers->FinishCall(InjectMapCall());
       (void)Tracee(thread).SetRegisters(*registers);
     }
     Mapped(registers->result());
@@ -316,13 +316,13 @@ void FileMapper::OnThreadTorn(HostPid thread) {
   if (step_ != Step::kMapping || call_.thread != thread) {
     return;
   }
-  const std::int64_t value = MakeInStop();
+  const std::int64_t value = InjectMapCall();
   Mapped(value);
   Refuse(value);
   BeginNext();
 }
 
-std::int64_t FileMapper::MakeInStop() {
+std::int64_t FileMapper::InjectMapCall() {
   CallArgs args = call_.args;
   args[Argument()] = has_file_ ? args[Argument()] : supervisor::kMmapFd;
   const auto result = guest_.Inject(
@@ -336,7 +336,7 @@ std::int64_t FileMapper::MakeInStop() {
 }
 
 void FileMapper::Mapped(std::int64_t result) {
-  if (result > 0 && file_.id != 0 && IsNewsToGuest()) {
+  if (result > 0 && file_.id != 0 && MustReportMapping()) {
     const auto address = static_cast<std::uint64_t>(result);
     guest_.OnMapped(address, file_);
     last_ = last_ || Shared() ? last_ : Last{call_.args, address};

@@ -21,7 +21,7 @@ namespace ssi {
 // Unless the guest already has the file open, it gets the file for this one
 // call under a reserved fd that the program cannot use.
 //
-// Owner:   the guest's AwayFiles. One mapping at a time; others are queued.
+// Owner:   the guest's RemoteFiles. One mapping at a time; others are queued.
 // Threads: tracer thread only.
 class FileMapper {
  public:
@@ -65,8 +65,8 @@ class FileMapper {
   void Done();
   void MapZero();
   void Map(int fd);
-  [[nodiscard]] bool IsNewsToGuest() const;
-  std::int64_t MakeInStop();
+  [[nodiscard]] bool MustReportMapping() const;
+  std::int64_t InjectMapCall();
   void Mapped(std::int64_t result);
   // Answers the call with `result`.
   void Refuse(std::int64_t result);

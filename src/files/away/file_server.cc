@@ -23,7 +23,7 @@ namespace ssi {
 namespace {
 
 // In seconds.
-constexpr double kForEver = 1e6;
+constexpr double kAttributeTimeout = 1e6;
 
 fuse_req_t RequestOf(ServedFile::Request request) {
   return reinterpret_cast<fuse_req_t>(request);  // NOLINT: it was one
@@ -76,7 +76,7 @@ class FileServer::Session {
       what(*found->second);
     }
   }
-  void ForgetName(fuse_ino_t file);
+  void InvalidateEntry(fuse_ino_t file);
   void Remove(fuse_ino_t file);
   bool RemoveIfClosed(fuse_ino_t file);
 
@@ -120,7 +120,7 @@ class FileServer::Session {
   };
 
   // Runs the `closed` hook on the event loop if the file still exists then.
-  void TellClosed(fuse_ino_t file);
+  void NotifyClosed(fuse_ino_t file);
   void Forget(fuse_ino_t inode, std::uint64_t lookups);
 
   static Session& Of(fuse_req_t request) {
@@ -167,7 +167,7 @@ fuse_lowlevel_ops FileServer::Session::Operations() {
       fuse_entry_param entry{};
       entry.ino = inode;
       entry.attr = StatOf(inode, file.served().size());
-      entry.attr_timeout = kForEver;
+      entry.attr_timeout = kAttributeTimeout;
       ++file.lookups;
       ::fuse_reply_entry(request, &entry);
     });
@@ -183,12 +183,12 @@ fuse_lowlevel_ops FileServer::Session::Operations() {
       struct stat root {};
       root.st_ino = inode;
       root.st_mode = S_IFDIR | S_IXUSR;
-      ::fuse_reply_attr(request, &root, kForEver);
+      ::fuse_reply_attr(request, &root, kAttributeTimeout);
       return;
     }
     Answer(request, inode, [&](File& file) {
       const struct stat info = StatOf(inode, file.served().size());
-      ::fuse_reply_attr(request, &info, kForEver);
+      ::fuse_reply_attr(request, &info, kAttributeTimeout);
     });
   };
   operations.open = [](fuse_req_t request, fuse_ino_t, fuse_file_info*) {
@@ -221,7 +221,7 @@ void FileServer::Session::Forget(fuse_ino_t inode, std::uint64_t lookups) {
   With(inode, [&](File& file) {
     file.lookups -= std::min(file.lookups, lookups);
     if (file.lookups == 0) {
-      TellClosed(inode);
+      NotifyClosed(inode);
     }
   });
 }
@@ -265,7 +265,7 @@ Status FileServer::Session::Start(UniqueFd device) {
   return {};
 }
 
-void FileServer::Session::TellClosed(fuse_ino_t file) {
+void FileServer::Session::NotifyClosed(fuse_ino_t file) {
   loop_.Post([this, alive = std::weak_ptr(alive_), file] {
     std::shared_ptr<const Hooks> hooks;
     if (alive.lock()) {
@@ -288,7 +288,7 @@ std::uint64_t FileServer::Session::Add(std::uint64_t size, std::string begin,
   return last_;
 }
 
-void FileServer::Session::ForgetName(fuse_ino_t file) {
+void FileServer::Session::InvalidateEntry(fuse_ino_t file) {
   const std::string name = std::to_string(file);
   ::fuse_lowlevel_notify_inval_entry(session_, FUSE_ROOT_ID, name.c_str(),
                                      name.size());
@@ -327,7 +327,7 @@ std::uint64_t FileServer::Add(std::uint64_t size, std::string begin,
 }
 
 void FileServer::OnOpened(std::uint64_t file) {
-  session_->ForgetName(file);
+  session_->InvalidateEntry(file);
 }
 
 void FileServer::Reply(std::uint64_t file, std::uint64_t question,

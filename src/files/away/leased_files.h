@@ -1,6 +1,6 @@
 // Remote side of read leases (files/home/file_leases.h). Opens a leased home
 // file on the sandbox's FUSE mount, so that the guest reads it through this
-// node's page cache and only missing data comes from home. Used by AwayFiles.
+// node's page cache and only missing data comes from home. Used by RemoteFiles.
 #ifndef SSI_FILES_AWAY_LEASED_FILES_H_
 #define SSI_FILES_AWAY_LEASED_FILES_H_
 
@@ -19,7 +19,7 @@
 
 namespace ssi {
 
-// Owner:   the guest's AwayFiles.
+// Owner:   the guest's RemoteFiles.
 // Threads: event loop thread only.
 class LeasedFiles {
  public:

@@ -15,7 +15,7 @@ namespace {
 
 // For larger files, the mapped range is fetched instead of reading the whole
 // file to compare hashes.
-constexpr std::uint64_t kMostHashed = std::uint64_t{256} << 20;
+constexpr std::uint64_t kMaxHashedSize = std::uint64_t{256} << 20;
 
 bool Covers(const std::vector<MemoryRun>& filled, const MemoryRun& needed) {
   return std::any_of(filled.begin(), filled.end(), [&](const MemoryRun& run) {
@@ -47,7 +47,7 @@ Result<UniqueFd> LocalFiles::OpenIdentical(const MappedFile& file) {
   if (identity.size != file.size) {
     return Fail(ErrorCode::kUnsupported, "another size");
   }
-  SSI_ASSIGN(std::string hash, hashes_.HashOf(fd.get(), kMostHashed));
+  SSI_ASSIGN(std::string hash, hashes_.HashOf(fd.get(), kMaxHashedSize));
   if (hash != file.sha256) {
     return Fail(ErrorCode::kUnsupported, "other contents");
   }
@@ -65,8 +65,8 @@ void LocalFiles::UseHome(HomeFileFetcher* home) {
 
 Result<UniqueFd> LocalFiles::OpenServed(const MappedFile& file) {
   // A smaller file is fetched whole as quickly as a few of its pages on demand.
-  constexpr std::uint64_t kLeast = std::uint64_t{1} << 20;
-  return serves_ && file.inode != 0 && file.size >= kLeast
+  constexpr std::uint64_t kMinServedSize = std::uint64_t{1} << 20;
+  return serves_ && file.inode != 0 && file.size >= kMinServedSize
              ? home_->ServeMapped(file)
              : Fail(ErrorCode::kUnsupported, "not worth it");
 }
@@ -77,7 +77,7 @@ Result<LocalFiles::Entry> LocalFiles::MakeEntry(const MappedFile& file) {
       !file.path.ends_with(" (deleted)")) {
     auto itself = OpenShared(coherent, file.path, file.inode, O_RDONLY);
     if (itself) {
-      return Entry{Source::kItself, *std::move(itself)};
+      return Entry{Source::kSameFile, *std::move(itself)};
     }
     if (file.check != FileCheck::kTimes) {
       // Home relies on this node mapping the file itself, not a copy.
@@ -93,7 +93,7 @@ Result<LocalFiles::Entry> LocalFiles::MakeEntry(const MappedFile& file) {
                 file.path);
   }
   if (auto twin = OpenIdentical(file)) {
-    return Entry{Source::kTwin, *std::move(twin)};
+    return Entry{Source::kIdenticalCopy, *std::move(twin)};
   }
   if (auto served = OpenServed(file)) {
     return Entry{Source::kServed, *std::move(served)};
@@ -189,7 +189,7 @@ void LocalFiles::Trim() {
     return entry.pin.use_count() == 1 &&
            (is_full || identity.inode == 0 ||
             stale_.contains(identity.version) ||
-            (entry.source <= Source::kTwin &&
+            (entry.source <= Source::kIdenticalCopy &&
              MayBeShared(directories_, identity.path)));
   });
 }
@@ -204,7 +204,7 @@ bool LocalFiles::IsStale(const MappedFile& file) const {
     return false;
   }
   const auto known = entries_.find(IdentityOf(file));
-  return known != entries_.end() && known->second.source != Source::kItself;
+  return known != entries_.end() && known->second.source != Source::kSameFile;
 }
 
 }  // namespace ssi

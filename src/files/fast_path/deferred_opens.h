@@ -1,6 +1,6 @@
 // Tracks files that the fast path has opened locally but that are not yet open
 // at home, and replays those opens there. Inspects the guest's fds with
-// pidfd_getfd(2) and /proc/PID/fdinfo. Driven by AwayFiles and FileCalls.
+// pidfd_getfd(2) and /proc/PID/fdinfo. Driven by RemoteFiles and FileCalls.
 #ifndef SSI_FILES_FAST_PATH_DEFERRED_OPENS_H_
 #define SSI_FILES_FAST_PATH_DEFERRED_OPENS_H_
 
@@ -31,7 +31,7 @@ namespace ssi {
 // Only files in static directories are opened this way. If such a file is
 // removed anyway, its fd fails with EBADF; it never refers to another file.
 //
-// Owner:   the guest's AwayFiles.
+// Owner:   the guest's RemoteFiles.
 // Threads: event loop thread only.
 class DeferredOpens {
  public:

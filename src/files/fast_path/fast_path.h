@@ -33,7 +33,7 @@ namespace ssi {
 // thread is unwound out of the handler at every stop, and the patches are
 // undone before a migration.
 //
-// Owner:      the guest's AwayFiles.
+// Owner:      the guest's RemoteFiles.
 // Threads:    tracer thread only.
 // Invariants: a program that corrupts the page or the code harms only itself.
 class FastPath {

@@ -21,7 +21,7 @@ namespace ssi {
 // The state comes from SharedPaths and is installed lazily, during the calls
 // that are notified because it is missing.
 //
-// Owner:   the guest's AwayFiles.
+// Owner:   the guest's RemoteFiles.
 // Threads: event loop thread only.
 class FastPathDirectories {
  public:

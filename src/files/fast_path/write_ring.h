@@ -20,7 +20,7 @@ namespace ssi {
 // the guest, even if it has been killed. An idle ring is shut and costs
 // nothing.
 //
-// Owner:   the guest's AwayFiles.
+// Owner:   the guest's RemoteFiles.
 // Threads: event loop thread only. Guest threads may write concurrently.
 class WriteRing {
  public:

@@ -1,4 +1,4 @@
-// Home side of a migrated process's file handling; AwayFiles is the remote
+// Home side of a migrated process's file handling; RemoteFiles is the remote
 // side. Decides from /proc/PID/fd which open files the remote node may use
 // directly, and answers its requests about mappings, paths, deferred opens and
 // write-behind. Called by the deputy.

@@ -50,7 +50,7 @@ class AwayCalls final : private GuestThreadInterface {
     GuestRealtime realtime;
     // Set in a sandbox without namespaces: the guest's clock offsets.
     std::optional<ClockOffsets> plain;
-    AwayFiles& files;  // shared by all threads
+    RemoteFiles& files;  // shared by all threads
     const SharedMappings& shared_areas;
   };
   struct Hooks {

@@ -196,7 +196,7 @@ Status Guest::Finish() {
 
 void Guest::MakeParts() {
   signal_state_ = SignalState(tracked_image_.actions);
-  files_.OnPlaced(body_->placed_files());
+  files_.OnInstalled(body_->placed_files());
   body_->SetExtraRuntimeRanges([this] { return files_.fast_path().RuntimeRanges(); });
   if (!calls_) {
     calls_ =
@@ -289,7 +289,7 @@ void Guest::Settle() {
 }
 
 void Guest::CheckFrozen() {
-  files_.OnThreadStill();
+  files_.OnThreadQuiescent();
   if (shared_areas_.AnyInTransit()) {
     places_.memory.OnStill();
   }

@@ -16,7 +16,7 @@
 
 #include "base/clock.h"
 #include "base/loop.h"
-#include "files/away/away_files.h"
+#include "files/away/remote_files.h"
 #include "files/away/local_files.h"
 #include "migration/pre_copy.h"
 #include "process/image.h"
@@ -91,7 +91,7 @@ class Guest final : private GuestProcessInterface, private SharedMemoryUser {
     ClockOffsets shift;
     std::shared_ptr<CallListener> calls;
     bool owner_first = false;
-    AwayFiles::Inherited files;
+    RemoteFiles::Inherited files;
     // For vfork: wakes the parent when the child execs or exits.
     std::function<void()> over;
   };
@@ -282,7 +282,7 @@ class Guest final : private GuestProcessInterface, private SharedMemoryUser {
   std::shared_ptr<CallListener> calls_;
   std::deque<Notification> waiting_calls_;  // for room in the channel
   std::optional<OwnFiles> own_files_;
-  AwayFiles files_;
+  RemoteFiles files_;
   SharedMappings shared_areas_;
   std::map<std::uint32_t, LocalFiles::Pin> pins_;  // by MappedFile::id
   std::optional<std::string> recalled_for_;

@@ -156,7 +156,7 @@ void Guest::BeginNewTask(GuestTask& task, const Registers& registers) {
   const NewTask kind = KindOf(args);
   const auto in_the_way = kind == NewTask::kAtHome
                               ? std::nullopt
-                              : AwayFiles::InTheWayOf(args->flags);
+                              : RemoteFiles::FilesToReturnForClone(args->flags);
   if (in_the_way && !files_.table().MayChange(*in_the_way)) {
     // Back out of the syscall; the thread will reissue it.
     auto status = LeaveSeccompStop(task);
@@ -170,7 +170,7 @@ void Guest::BeginNewTask(GuestTask& task, const Registers& registers) {
     }
     return;
   }
-  if (in_the_way && !files_.table().NumbersOf(*in_the_way).empty()) {
+  if (in_the_way && !files_.table().FdsOf(*in_the_way).empty()) {
     files_.Leave(*in_the_way, task.here(),
                  [this, here = task.here(), registers] {
                    BeginNewTask(*FindTask(here), registers);
@@ -223,7 +223,7 @@ void Guest::BeginExecution(GuestTask& task, const Registers& registers) {
   }
   task.calls.CountStop(supervisor::CallClass::kLife,
                        static_cast<int>(registers.call_number()));
-  files_.TellPositions();
+  files_.SendOffsets();
   wire::LifeRequest request;
   request.set_thread(Raw(task.tid));
   *request.mutable_execute() = *std::move(call);

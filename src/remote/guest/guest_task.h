@@ -52,7 +52,7 @@ struct GuestTask {
     ProcessImage& followed;
     GuestRealtime realtime;
     std::optional<ClockOffsets> plain;
-    AwayFiles& files;
+    RemoteFiles& files;
     const SharedMappings& shared_areas;
   };
   explicit GuestTask(Parts parts);

@@ -33,7 +33,7 @@ TEST_CASE("the local fds in a range are handed back to home") {
   CHECK(table.Files() == std::vector{1, 3});
   CHECK(table.Has(7, 7));
   CHECK_FALSE(table.Has(6, 6));
-  table.CloseLeft();
+  table.CloseHidden();
   CHECK(table.TakeToClose() == std::vector{5, 7});
   CHECK_FALSE(table.Has(4, supervisor::kFdUpperBound));
 }
@@ -50,9 +50,9 @@ TEST_CASE("a child has its own copy of the devices and the filter state") {
   CHECK(child.TakeStopped() == std::vector{1});
   child.Close(1, 1, HostPid{9});
 
-  CHECK(child.NumbersOf(FileTable::kAll) == std::vector{2});
+  CHECK(child.FdsOf(FileTable::kAll) == std::vector{2});
   CHECK(child.Has(3, 3));
-  CHECK(table.NumbersOf(FileTable::File(2)) == std::vector{1, 2});
+  CHECK(table.FdsOf(FileTable::File(2)) == std::vector{1, 2});
   CHECK_FALSE(table.MayChange(1, 1));
 }
 
@@ -70,14 +70,14 @@ TEST_CASE("fds closed one by one do not get a filter each") {
 
 TEST_CASE("write-behind is used while home allows it and keeps up") {
   FileTable table;
-  table.OnMayPost(4);  // of a file that was there before
+  table.OnWriteBehindAllowed(4);  // of a file that was there before
   CHECK(table.OnWrite(4, 10) == Write::kAsk);
   CHECK(table.OnWrite(4, 10) == Write::kWait);
-  table.OnMayPost(4);
+  table.OnWriteBehindAllowed(4);
   CHECK(table.OnWrite(4, 500'000) == Write::kPost);
   CHECK(table.OnWrite(4, 50'000) == Write::kWait);
   CHECK(table.OnWrite(4, 50'000) == Write::kPost);
-  table.OnMustWait(4);
+  table.OnWriteBehindDenied(4);
   CHECK(table.OnWrite(4, 10) == Write::kWait);
   table.ForgetWrites(4, 4);
   CHECK(table.OnWrite(4, 10) == Write::kAsk);

@@ -8,7 +8,7 @@
 
 #include <catch2/catch.hpp>
 
-#include "files/away/open_here.h"
+#include "files/away/open_locally.h"
 #include "fs/look_at_file.h"
 #include "process/kernel.h"
 #include "proto/session_frames.h"
@@ -141,14 +141,14 @@ void FilesRig::Stop() {
 
 void FilesRig::NewGuest() {
   calls_.reset();
-  away_ = std::make_unique<AwayFiles>(loop_, static_cast<GuestProcessInterface&>(*this),
+  away_ = std::make_unique<RemoteFiles>(loop_, static_cast<GuestProcessInterface&>(*this),
                                       directories_);
   calls_ = std::make_unique<FileCalls>(loop_, *away_,
                                        static_cast<GuestThreadInterface&>(*this));
 }
 
 void FilesRig::Arrive(std::vector<SharedFile> files, std::size_t lost) {
-  auto opened = OpenAllHere(directories_, files);
+  auto opened = OpenAllLocally(directories_, files);
   if (lost < opened.size()) {
     opened[lost] = nullptr;
   }
@@ -164,7 +164,7 @@ void FilesRig::Arrive(std::vector<SharedFile> files, std::size_t lost) {
   (void)away_->Arrive(std::move(files), std::move(opened));
   const auto numbers = away_->ToLetThrough();
   let_through_ = {numbers.begin(), numbers.end()};
-  away_->OnPlaced(placed);
+  away_->OnInstalled(placed);
   Stop();
   away_->OnStarted();
 }
@@ -191,7 +191,7 @@ void FilesRig::ComeBack() {
 }
 
 void FilesRig::Fork(bool as_child) {
-  const FileTable::Some some = AwayFiles::InTheWayOf(0).value();
+  const FileTable::Selection some = RemoteFiles::FilesToReturnForClone(0).value();
   if (!away_->table().MayChange(some)) {
     Stop();
   }

@@ -121,7 +121,7 @@ class FilesRig final : private GuestProcessInterface,
   HashCache hashes_;
   LocalFiles local_{hashes_, directories_};
   std::unique_ptr<HomeFiles> home_;
-  std::unique_ptr<AwayFiles> away_;
+  std::unique_ptr<RemoteFiles> away_;
   std::unique_ptr<FileCalls> calls_;
   std::map<int, UniqueFd> guest_;
   std::set<int> let_through_;

@@ -1,4 +1,4 @@
-#include "files/away/open_here.h"
+#include "files/away/open_locally.h"
 
 #include <unistd.h>
 
@@ -16,7 +16,7 @@ FileTable::Opened AtPosition(Result<UniqueFd> opened, const SharedFile& file) {
              : nullptr;
 }
 
-FileTable::Opened OpenHere(const SharedDirectories& directories,
+FileTable::Opened OpenLocally(const SharedDirectories& directories,
                            const SharedFile& file) {
   if (file.lease != 0) {
     return nullptr;
@@ -28,7 +28,7 @@ FileTable::Opened OpenHere(const SharedDirectories& directories,
       file);
 }
 
-std::vector<FileTable::Opened> OpenAllHere(const SharedDirectories& directories,
+std::vector<FileTable::Opened> OpenAllLocally(const SharedDirectories& directories,
                                            std::span<const SharedFile> files) {
   constexpr std::chrono::milliseconds kOpenLimit{1000};
   using All = std::vector<FileTable::Opened>;
@@ -40,7 +40,7 @@ std::vector<FileTable::Opened> OpenAllHere(const SharedDirectories& directories,
     All opened;
     for (const auto& file : files) {
       at.Set(file.path);
-      opened.push_back(OpenHere(directories, file));
+      opened.push_back(OpenLocally(directories, file));
     }
     return opened;
   };

@@ -2,8 +2,8 @@
 // side. Holds the fd table, leases, file mapper and fast path of one guest.
 // Guest calls it on arrival, fork and departure and for frames from home;
 // FileCalls calls it for the threads' system calls.
-#ifndef SSI_FILES_AWAY_AWAY_FILES_H_
-#define SSI_FILES_AWAY_AWAY_FILES_H_
+#ifndef SSI_FILES_AWAY_REMOTE_FILES_H_
+#define SSI_FILES_AWAY_REMOTE_FILES_H_
 
 #include <cstdint>
 #include <functional>
@@ -34,10 +34,10 @@ namespace ssi {
 //
 // Owner:   the guest.
 // Threads: event loop thread only.
-class AwayFiles {
+class RemoteFiles {
  public:
   // `directories` are the directories that this node shares with home.
-  AwayFiles(Loop& loop, GuestProcessInterface& guest, const SharedDirectories& directories);
+  RemoteFiles(Loop& loop, GuestProcessInterface& guest, const SharedDirectories& directories);
 
   [[nodiscard]] FileTable& table() { return table_; }
   [[nodiscard]] SharedPaths& names() { return names_; }
@@ -51,16 +51,16 @@ class AwayFiles {
   [[nodiscard]] const SharedDirectories& directories() const { return directories_; }
 
   // ---- arrival, in this order ----
-  // Takes the image's files and the result of OpenAllHere for them. Returns the
+  // Takes the image's files and the result of OpenAllLocally for them. Returns the
   // files to install in the local process, with null for those to skip.
   std::span<const FileTable::Opened> Arrive(
       std::vector<SharedFile> files, std::vector<FileTable::Opened> opened);
   // Makes all reads and writes go through the fast path or the supervisor.
-  void LetNothingThrough() { most_let_through_ = 0; }
-  [[nodiscard]] bool LetsThrough() const { return most_let_through_ != 0; }
+  void LetNothingThrough() { max_let_through_ = 0; }
+  [[nodiscard]] bool LetsThrough() const { return max_let_through_ != 0; }
   [[nodiscard]] std::vector<int> ToLetThrough() const;
   // Records the fds installed in the local process. Other files stay at home.
-  void OnPlaced(const std::set<int>& placed);
+  void OnInstalled(const std::set<int>& placed);
   void OnStarted();
 
   // ---- fork ----
@@ -70,7 +70,7 @@ class AwayFiles {
     FastPath::Inherited fast_path;
   };
   // Returns the files to hand back to home before a clone(2) with these flags.
-  static std::optional<FileTable::Some> InTheWayOf(std::uint64_t flags);
+  static std::optional<FileTable::Selection> FilesToReturnForClone(std::uint64_t flags);
   // Called just before home executes the clone.
   void BeforeClone(std::uint64_t flags);
   Inherited ForChild(std::uint64_t flags);
@@ -86,7 +86,7 @@ class AwayFiles {
   // Returns the local files with their current offsets.
   [[nodiscard]] std::vector<SharedFile> Describe() const;
   // Sends the file offsets to home, which needs them for an execve.
-  void TellPositions();
+  void SendOffsets();
   // Called when a migration is aborted and the process stays on this node.
   void OnResumed();
 
@@ -105,13 +105,13 @@ class AwayFiles {
   // All threads are stopped first, because a read in progress in another thread
   // advances the offset when it completes. Calls `then` afterwards if the
   // waiting thread `asker` still exists.
-  void Leave(FileTable::Some some, HostPid asker, std::function<void()> then);
+  void Leave(FileTable::Selection some, HostPid asker, std::function<void()> then);
   // Called when a thread has stopped or is waiting in a notified call.
-  void OnThreadStill();
+  void OnThreadQuiescent();
 
  private:
   struct Leaving {
-    FileTable::Some some;
+    FileTable::Selection some;
     HostPid asker{};
     std::function<void()> then;
   };
@@ -130,16 +130,16 @@ class AwayFiles {
   FastPathDirectories fast_path_directories_;
   DeferredOpens deferred_;
   WriteRing ring_;
-  // The image's files; after OnPlaced, only those that stay at home.
+  // The image's files; after OnInstalled, only those that stay at home.
   std::vector<SharedFile> arriving_;
   std::vector<FileTable::Opened> opened_;
-  std::size_t most_let_through_ = supervisor::kMostLetThrough;
+  std::size_t max_let_through_ = supervisor::kMostLetThrough;
   std::optional<SharedFile> offered_;
   std::vector<Leaving> leaving_;
-  std::vector<std::uint32_t> give_back_;  // leases to return if it resumes
+  std::vector<std::uint32_t> revoked_leases_;  // leases to return if it resumes
   WorkerThreads workers_;
 };
 
 }  // namespace ssi
 
-#endif  // SSI_FILES_AWAY_AWAY_FILES_H_
+#endif  // SSI_FILES_AWAY_REMOTE_FILES_H_

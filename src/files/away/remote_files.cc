@@ -1,4 +1,4 @@
-#include "files/away/away_files.h"
+#include "files/away/remote_files.h"
 
 #include <fcntl.h>
 #include <sched.h>
@@ -9,7 +9,7 @@
 #include <fmt/format.h>
 
 #include "base/files.h"
-#include "files/away/open_here.h"
+#include "files/away/open_locally.h"
 #include "migration/image_wire.h"
 #include "process/procfs/status_text.h"
 #include "proto/message.h"
@@ -32,7 +32,7 @@ Change NewPosition(int number, std::int64_t position) {
 
 }  // namespace
 
-AwayFiles::AwayFiles(Loop& loop, GuestProcessInterface& guest,
+RemoteFiles::RemoteFiles(Loop& loop, GuestProcessInterface& guest,
                      const SharedDirectories& directories)
     : guest_(guest),
       directories_(directories),
@@ -40,7 +40,7 @@ AwayFiles::AwayFiles(Loop& loop, GuestProcessInterface& guest,
       mapper_(guest, table_),
       fast_path_(guest,
             [this](fast_path::Page& page) {
-              table_.ShowIn(page.files);
+              table_.MirrorTo(page.files);
               fast_path_directories_.OnOpen(page);
               deferred_.OnOpen(page);
               ring_.OnOpen(page);
@@ -49,14 +49,14 @@ AwayFiles::AwayFiles(Loop& loop, GuestProcessInterface& guest,
       deferred_(loop, guest, table_, fast_path_directories_,
               {[this] { Leave(FileTable::kNone, HostPid{}, nullptr); },
                [this] {
-                 OnThreadStill();
+                 OnThreadQuiescent();
                }}),
       ring_(loop, guest, table_),
       workers_(loop) {}
 
 // ---- arrival ----------------------------------------------------------------
 
-std::span<const FileTable::Opened> AwayFiles::Arrive(
+std::span<const FileTable::Opened> RemoteFiles::Arrive(
     std::vector<SharedFile> files, std::vector<FileTable::Opened> opened) {
   arriving_ = std::move(files);
   opened_ = std::move(opened);
@@ -71,7 +71,7 @@ std::span<const FileTable::Opened> AwayFiles::Arrive(
   return opened_;
 }
 
-std::vector<int> AwayFiles::ToLetThrough() const {
+std::vector<int> RemoteFiles::ToLetThrough() const {
   std::vector<int> numbers;
   for (std::size_t i = 0; i < opened_.size(); ++i) {
     if (opened_[i]) {
@@ -80,11 +80,11 @@ std::vector<int> AwayFiles::ToLetThrough() const {
     }
   }
   std::ranges::sort(numbers);
-  numbers.resize(std::min(numbers.size(), most_let_through_));
+  numbers.resize(std::min(numbers.size(), max_let_through_));
   return numbers;
 }
 
-void AwayFiles::OnPlaced(const std::set<int>& placed) {
+void RemoteFiles::OnInstalled(const std::set<int>& placed) {
   table_.LetThrough(ToLetThrough());
   auto is_placed = [&placed](int number) {
     return placed.contains(number);
@@ -106,7 +106,7 @@ void AwayFiles::OnPlaced(const std::set<int>& placed) {
 }
 
 // Sends home the offsets of the files that could not be installed here.
-void AwayFiles::OnStarted() {
+void RemoteFiles::OnStarted() {
   for (const SharedFile& file : std::exchange(arriving_, {})) {
     guest_.TellHome(NewPosition(file.numbers[0], file.position));
   }
@@ -116,7 +116,7 @@ void AwayFiles::OnStarted() {
 
 // Home keeps the offset of any file that several processes hold. A device can
 // stay local as long as each kernel fd table has its own FileTable.
-std::optional<FileTable::Some> AwayFiles::InTheWayOf(std::uint64_t flags) {
+std::optional<FileTable::Selection> RemoteFiles::FilesToReturnForClone(std::uint64_t flags) {
   const bool is_thread = (flags & CLONE_THREAD) != 0;
   const bool one_table = (flags & CLONE_FILES) != 0;
   if (is_thread && one_table) {
@@ -125,7 +125,7 @@ std::optional<FileTable::Some> AwayFiles::InTheWayOf(std::uint64_t flags) {
   return is_thread || one_table ? FileTable::kAll : FileTable::kWithPosition;
 }
 
-void AwayFiles::BeforeClone(std::uint64_t flags) {
+void RemoteFiles::BeforeClone(std::uint64_t flags) {
   deferred_.Doubt();
   if ((flags & (CLONE_THREAD | CLONE_FILES)) == CLONE_THREAD) {
     names_.LeaveToHome();  // only some threads would get the fast path's fds
@@ -133,7 +133,7 @@ void AwayFiles::BeforeClone(std::uint64_t flags) {
   }
 }
 
-AwayFiles::Inherited AwayFiles::ForChild(std::uint64_t flags) {
+RemoteFiles::Inherited RemoteFiles::ForChild(std::uint64_t flags) {
   Inherited child{table_.ForChild(), names_.ForChild(),
                   fast_path_.ForChild((flags & CLONE_VM) != 0)};
   if ((flags & (CLONE_FS | CLONE_FILES)) != 0) {
@@ -144,19 +144,19 @@ AwayFiles::Inherited AwayFiles::ForChild(std::uint64_t flags) {
   return child;
 }
 
-void AwayFiles::Inherit(Inherited inherited) {
+void RemoteFiles::Inherit(Inherited inherited) {
   table_ = std::move(inherited.table);
   names_ = std::move(inherited.names);
   fast_path_.Inherit(std::move(inherited.fast_path));
 }
 
-void AwayFiles::OnFreezing() {
+void RemoteFiles::OnFreezing() {
   if (deferred_.MayBeAny()) {
     Leave(FileTable::kNone, HostPid{}, nullptr);
   }
 }
 
-std::vector<SharedFile> AwayFiles::Describe() const {
+std::vector<SharedFile> RemoteFiles::Describe() const {
   std::vector<SharedFile> files;
   for (int number : table_.Files()) {
     SharedFile& file = files.emplace_back(table_.FileOf(number));
@@ -169,7 +169,7 @@ std::vector<SharedFile> AwayFiles::Describe() const {
 
 // Reads fdinfo: lseek would block behind another thread's read, which may be
 // waiting for a file server.
-Change AwayFiles::PositionOf(int number) const {
+Change RemoteFiles::PositionOf(int number) const {
   const auto info = ReadFile(
       fmt::format("/proc/self/fdinfo/{}", table_.OpenedOf(number)->get()));
   return NewPosition(number,
@@ -177,7 +177,7 @@ Change AwayFiles::PositionOf(int number) const {
                          info ? StatusNumber(*info, "pos").value_or(0) : 0));
 }
 
-void AwayFiles::TellPositions() {
+void RemoteFiles::SendOffsets() {
   for (int number : table_.Files()) {
     if (table_.HasPosition(number)) {
       guest_.TellHome(PositionOf(number));
@@ -185,15 +185,15 @@ void AwayFiles::TellPositions() {
   }
 }
 
-void AwayFiles::OnResumed() {
-  for (std::uint32_t lease : std::exchange(give_back_, {})) {
+void RemoteFiles::OnResumed() {
+  for (std::uint32_t lease : std::exchange(revoked_leases_, {})) {
     GiveBack(lease);
   }
 }
 
 // ---- frames from home -------------------------------------------------------
 
-bool AwayFiles::Takes(proto::FrameType type) {
+bool RemoteFiles::Takes(proto::FrameType type) {
   return type == session::kSharedFile || type == session::kOpenDirectory ||
          type == session::kNames || type == session::kLeaseBegin ||
          type == session::kLeaseRevoked || type == session::kMapFileReply ||
@@ -201,7 +201,7 @@ bool AwayFiles::Takes(proto::FrameType type) {
          type == session::kTakenNumbers || type == session::kOpenedThere;
 }
 
-Status AwayFiles::OnFrame(const proto::FrameHeader& header,
+Status RemoteFiles::OnFrame(const proto::FrameHeader& header,
                           std::span<const std::byte> payload) {
   if (header.type == session::kSharedFile) {
     wire::SharedFile file;
@@ -233,19 +233,19 @@ Status AwayFiles::OnFrame(const proto::FrameHeader& header,
     GiveBack(static_cast<std::uint32_t>(header.id));
   } else if (header.type == session::kMayPost && !mapper_.Busy()) {
     // During an mmap the grant could be for the very file being mapped.
-    table_.OnMayPost(static_cast<int>(header.id));
+    table_.OnWriteBehindAllowed(static_cast<int>(header.id));
   } else {
-    table_.OnMustWait(static_cast<int>(header.id));
+    table_.OnWriteBehindDenied(static_cast<int>(header.id));
   }
   return {};
 }
 
-std::optional<SharedFile> AwayFiles::TakeOffer(std::int64_t number) {
+std::optional<SharedFile> RemoteFiles::TakeOffer(std::int64_t number) {
   auto offered = std::exchange(offered_, std::nullopt);
   return offered && offered->numbers[0] == number ? offered : std::nullopt;
 }
 
-void AwayFiles::OnOpenDirectory(const wire::OpenDirectory& directory) {
+void RemoteFiles::OnOpenDirectory(const wire::OpenDirectory& directory) {
   names_.Await(directory);
   RunMaybeBlocking<std::optional<SharedPaths::Directory>>(
       AnyWaits(directories_), workers_,
@@ -255,7 +255,7 @@ void AwayFiles::OnOpenDirectory(const wire::OpenDirectory& directory) {
       [this, directory](auto opened) { names_.Add(directory, std::move(opened)); });
 }
 
-void AwayFiles::OnNames(std::uint64_t question, const wire::Names& names) {
+void RemoteFiles::OnNames(std::uint64_t question, const wire::Names& names) {
   RunMaybeBlocking<std::optional<SharedPaths::Opened>>(
       AnyWaits(directories_), workers_,
       [directories = directories_, names] { return SharedPaths::Open(directories, names); },
@@ -264,7 +264,7 @@ void AwayFiles::OnNames(std::uint64_t question, const wire::Names& names) {
       });
 }
 
-FileTable::Opened AwayFiles::OpenLeased(const SharedFile& file) {
+FileTable::Opened RemoteFiles::OpenLeased(const SharedFile& file) {
   return AtPosition(leased_.Open(file), file);
 }
 
@@ -273,9 +273,9 @@ FileTable::Opened AwayFiles::OpenLeased(const SharedFile& file) {
 // Later messages from home may depend on the file's new contents, so no thread
 // resumes until the file has been handed back. A process that is migrating does
 // this at its destination.
-void AwayFiles::GiveBack(std::uint32_t lease) {
+void RemoteFiles::GiveBack(std::uint32_t lease) {
   if (guest_.IsFreezing()) {
-    give_back_.push_back(lease);
+    revoked_leases_.push_back(lease);
     return;
   }
   if (offered_ && offered_->lease == lease) {
@@ -288,14 +288,14 @@ void AwayFiles::GiveBack(std::uint32_t lease) {
   }
 }
 
-void AwayFiles::Leave(FileTable::Some some, HostPid asker,
+void RemoteFiles::Leave(FileTable::Selection some, HostPid asker,
                       std::function<void()> then) {
   guest_.HoldThreads(table_.MayChange(some) ? asker : HostPid{});
   leaving_.push_back({some, asker, std::move(then)});
-  OnThreadStill();
+  OnThreadQuiescent();
 }
 
-void AwayFiles::OnThreadStill() {
+void RemoteFiles::OnThreadQuiescent() {
   if (leaving_.empty() || !guest_.IsStill() || deferred_.IsTelling()) {
     return;
   }
@@ -306,12 +306,12 @@ void AwayFiles::OnThreadStill() {
   fast_path_.PatchWaiting();
   const auto leaving = std::exchange(leaving_, {});
   if (std::ranges::any_of(leaving, [](const Leaving& one) {
-        return one.some.kind != FileTable::Some::Kind::kNone;
+        return one.some.kind != FileTable::Selection::Kind::kNone;
       })) {
-    TellPositions();
+    SendOffsets();
   }
   for (const Leaving& one : leaving) {
-    for (int number : table_.NumbersOf(one.some)) {
+    for (int number : table_.FdsOf(one.some)) {
       table_.Leave(number, number);
     }
   }

@@ -1,8 +1,8 @@
 // Reopens on the remote node the shared files and devices that a process has
 // open at home. Used when the process arrives and after a forwarded open. These
 // functions are thread-safe and may block on a file server.
-#ifndef SSI_FILES_AWAY_OPEN_HERE_H_
-#define SSI_FILES_AWAY_OPEN_HERE_H_
+#ifndef SSI_FILES_AWAY_OPEN_LOCALLY_H_
+#define SSI_FILES_AWAY_OPEN_LOCALLY_H_
 
 #include <span>
 #include <vector>
@@ -14,14 +14,14 @@
 namespace ssi {
 
 // Opens `file` at its offset. Returns null on failure and for leased files.
-FileTable::Opened OpenHere(const SharedDirectories& directories,
+FileTable::Opened OpenLocally(const SharedDirectories& directories,
                            const SharedFile& file);
 // Opens all files. If that takes more than a second, every result is null.
-std::vector<FileTable::Opened> OpenAllHere(const SharedDirectories& directories,
+std::vector<FileTable::Opened> OpenAllLocally(const SharedDirectories& directories,
                                            std::span<const SharedFile> files);
 // Seeks an already opened file to the offset of `file`.
 FileTable::Opened AtPosition(Result<UniqueFd> opened, const SharedFile& file);
 
 }  // namespace ssi
 
-#endif  // SSI_FILES_AWAY_OPEN_HERE_H_
+#endif  // SSI_FILES_AWAY_OPEN_LOCALLY_H_
