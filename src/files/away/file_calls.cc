@@ -60,7 +60,7 @@ bool FileCalls::WaitsForFastPath(const Notification& call) {
   const FastPath::Next next = files_.fast_path().OnNotified(call, thread_);
   if (next == FastPath::Next::kStops) {
     thread_.Answer(kRestartNoIntr);
-  } else if (next == FastPath::Next::kAllStandStill) {
+  } else if (next == FastPath::Next::kStopAllThreads) {
     RestartWhenAllStopped(call.thread);
   }
   return next != FastPath::Next::kNothing;

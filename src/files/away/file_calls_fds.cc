@@ -90,7 +90,7 @@ bool FileCalls::OnClose() {
 void FileCalls::OnClosed(const std::vector<int>& had, std::int64_t result) {
   if (IsRestart(result) || thread_.IsTorn()) {
     table_.CloseInStop(had);  // a stop follows
-    files_.deferred().Doubt();
+    files_.deferred().InvalidateFds();
   }
   if (result != 0 || thread_.IsTorn()) {
     thread_.Answer(result);

@@ -126,7 +126,7 @@ std::optional<FileTable::Selection> RemoteFiles::FilesToReturnForClone(std::uint
 }
 
 void RemoteFiles::BeforeClone(std::uint64_t flags) {
-  deferred_.Doubt();
+  deferred_.InvalidateFds();
   if ((flags & (CLONE_THREAD | CLONE_FILES)) == CLONE_THREAD) {
     names_.LeaveToHome();  // only some threads would get the fast path's fds
     fast_path_directories_.Follow();
@@ -222,7 +222,7 @@ Status RemoteFiles::OnFrame(const proto::FrameHeader& header,
   } else if (header.type == session::kOpenedThere) {
     wire::OpenedThere failed;
     SSI_TRY(proto::DecodeMessage(payload, failed));
-    deferred_.OnTold(failed);
+    deferred_.OnReplayed(failed);
   } else if (header.type == session::kMapFileReply) {
     wire::MapFileReply reply;
     SSI_TRY(proto::DecodeMessage(payload, reply));
@@ -296,11 +296,11 @@ void RemoteFiles::Leave(FileTable::Selection some, HostPid asker,
 }
 
 void RemoteFiles::OnThreadQuiescent() {
-  if (leaving_.empty() || !guest_.IsStill() || deferred_.IsTelling()) {
+  if (leaving_.empty() || !guest_.IsStill() || deferred_.IsReplaying()) {
     return;
   }
   deferred_.Tell();
-  if (deferred_.IsTelling()) {
+  if (deferred_.IsReplaying()) {
     return;
   }
   fast_path_.PatchWaiting();

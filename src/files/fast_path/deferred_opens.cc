@@ -22,7 +22,7 @@
 
 namespace ssi {
 
-using fast_path::Number;
+using fast_path::FdSlot;
 
 namespace {
 
@@ -66,12 +66,12 @@ void DeferredOpens::Learn(const wire::TakenNumbers& numbers) {
     return;
   }
   const std::span known(page_->numbers);
-  std::array<Number, fast_path::kFirstReservedFd> now{};
-  now.fill(Number::kFreed);
+  std::array<FdSlot, fast_path::kFirstReservedFd> now{};
+  now.fill(FdSlot::kFreed);
   for (const std::uint32_t number : numbers.taken()) {
     if (number < now.size()) {
       now.at(number) =
-          known[number] == Number::kDirectory ? Number::kDirectory : Number::kTaken;
+          known[number] == FdSlot::kDirectory ? FdSlot::kDirectory : FdSlot::kTaken;
     }
   }
   std::ranges::copy(now, known.begin());
@@ -101,9 +101,9 @@ void DeferredOpens::OnTick(std::uint32_t opened) {
   }
   // A process that keeps opening files is likely to close them soon.
   const bool is_busy = page_->opened != opened;
-  patience_ = is_busy && Any() ? patience_ + 1 : 0;
-  if (!IsTelling() && Any() && (!is_busy || patience_ > 2)) {
-    patience_ = 0;
+  busy_ticks_ = is_busy && Any() ? busy_ticks_ + 1 : 0;
+  if (!IsReplaying() && Any() && (!is_busy || busy_ticks_ > 2)) {
+    busy_ticks_ = 0;
     hooks_.is_due();
   }
 }
@@ -111,9 +111,9 @@ void DeferredOpens::OnTick(std::uint32_t opened) {
 void DeferredOpens::Forget(int first, int last) {
   for (int at = std::max(first, 0);
        page_ != nullptr && at <= last && at < fast_path::kFirstReservedFd; ++at) {
-    Number& number = page_->numbers[at];
-    if (number == Number::kDirectory || number == Number::kPlugged) {
-      number = Number::kTaken;
+    FdSlot& number = page_->numbers[at];
+    if (number == FdSlot::kDirectory || number == FdSlot::kPlaceholder) {
+      number = FdSlot::kTaken;
     }
   }
 }
@@ -126,7 +126,7 @@ void DeferredOpens::OnMade(const Notification& call,
     return;
   }
   if (!IsFollowed(call, does.use)) {
-    Doubt();
+    InvalidateFds();
     return;
   }
   const bool gives =
@@ -135,11 +135,11 @@ void DeferredOpens::OnMade(const Notification& call,
                           : gives                  ? result
                                                    : -1;
   if (0 <= at && at < fast_path::kFirstReservedFd) {
-    page_->numbers[at] = gives ? Number::kTaken : Number::kFreed;
+    page_->numbers[at] = gives ? FdSlot::kTaken : FdSlot::kFreed;
   }
 }
 
-void DeferredOpens::Doubt() {
+void DeferredOpens::InvalidateFds() {
   if (numbers_ == Numbers::kKnown || numbers_ == Numbers::kRefused) {
     numbers_ = Numbers::kUnknown;
     page_->opens_below = 0;
@@ -150,7 +150,7 @@ void DeferredOpens::Doubt() {
 
 bool DeferredOpens::IsFile(int number) const {
   return MayBeAny() && 0 <= number && number < fast_path::kFirstReservedFd &&
-         page_->numbers[number] == Number::kDeferredFile;
+         page_->numbers[number] == FdSlot::kDeferredFile;
 }
 
 bool DeferredOpens::Any() const {
@@ -184,23 +184,23 @@ std::optional<DeferredOpens::Found> DeferredOpens::Find(int number) const {
 
 void DeferredOpens::Tell() {
   for (int at = 0; MayBeAny() && at < fast_path::kFirstReservedFd; ++at) {
-    const Number number = page_->numbers[at];
+    const FdSlot number = page_->numbers[at];
     if (!fast_path::IsDeferred(number)) {
       continue;
     }
-    page_->numbers[at] = Number::kTaken;
+    page_->numbers[at] = FdSlot::kTaken;
     if (auto found = Find(at)) {
-      telling_[at] = {*std::move(found), number == Number::kDeferredDirectory};
+      replaying_[at] = {*std::move(found), number == FdSlot::kDeferredDirectory};
     }
   }
-  if (IsTelling()) {
+  if (IsReplaying()) {
     Send();
   }
 }
 
 void DeferredOpens::Send() {
   wire::OpenedThere opened;
-  for (const auto& [number, one] : telling_) {
+  for (const auto& [number, one] : replaying_) {
     auto& file = *opened.add_files();
     file.set_number(number);
     if (one.how == Try::kNothing) {
@@ -218,7 +218,7 @@ void DeferredOpens::Send() {
   }
 }
 
-void DeferredOpens::Take(int number, const Telling& told) {
+void DeferredOpens::Take(int number, const PendingOpen& told) {
   SharedFile file = told.found.file;
   file.flags &= ~O_CLOEXEC;
   if (told.how == Try::kNothing) {
@@ -226,17 +226,17 @@ void DeferredOpens::Take(int number, const Telling& told) {
         "guest: descriptor {} is lost: {} has gone before home could open it",
         number, file.path);
   } else if (told.is_directory) {
-    page_->numbers[number] = Number::kDirectory;
+    page_->numbers[number] = FdSlot::kDirectory;
   } else {
     table_.Add(file, told.found.opened);
   }
 }
 
-void DeferredOpens::OnTold(const wire::OpenedThere& failed) {
-  if (!IsTelling()) {
+void DeferredOpens::OnReplayed(const wire::OpenedThere& failed) {
+  if (!IsReplaying()) {
     return;
   }
-  std::erase_if(telling_, [&](const auto& entry) {
+  std::erase_if(replaying_, [&](const auto& entry) {
     const bool has_failed = std::ranges::any_of(
         failed.files(), [&](auto& one) { return one.number() == entry.first; });
     const bool is_over = !has_failed || entry.second.how == Try::kNothing;
@@ -245,7 +245,7 @@ void DeferredOpens::OnTold(const wire::OpenedThere& failed) {
     }
     return is_over;
   });
-  if (IsTelling()) {
+  if (IsReplaying()) {
     TryAgain();
   } else {
     hooks_.told();
@@ -253,11 +253,11 @@ void DeferredOpens::OnTold(const wire::OpenedThere& failed) {
 }
 
 void DeferredOpens::TryAgain() {
-  for (auto& [number, one] : telling_) {
-    auto now = one.how == Try::kByName ? Find(number) : std::nullopt;
+  for (auto& [number, one] : replaying_) {
+    auto now = one.how == Try::kByPath ? Find(number) : std::nullopt;
     const bool is_renamed = now && now->file.path != one.found.file.path &&
                             !now->file.path.ends_with(" (deleted)");
-    one.how = is_renamed ? Try::kByNewName : Try::kNothing;
+    one.how = is_renamed ? Try::kByNewPath : Try::kNothing;
     one.found = is_renamed ? *std::move(now) : one.found;
   }
   Send();

@@ -59,7 +59,7 @@ class DeferredOpens {
   // Called after home has executed `call`.
   void OnMade(const Notification& call, const supervisor::FileCall& does,
               std::int64_t result);
-  void Doubt();
+  void InvalidateFds();
   // True if home reported no file locks, and the process has made no call since
   // that could take one.
   [[nodiscard]] bool HoldsNoLocks() const {
@@ -81,22 +81,22 @@ class DeferredOpens {
   // These two require that no thread is running.
   [[nodiscard]] std::optional<Found> Find(int number) const;
   void Tell();
-  [[nodiscard]] bool IsTelling() const { return !telling_.empty(); }
-  void OnTold(const wire::OpenedThere& failed);
+  [[nodiscard]] bool IsReplaying() const { return !replaying_.empty(); }
+  void OnReplayed(const wire::OpenedThere& failed);
 
  private:
   enum class Numbers : std::uint8_t { kUnknown, kAsked, kRefused, kKnown };
   // How home is asked to open the file. kNothing only occupies the fd.
-  enum class Try : std::uint8_t { kByName, kByNewName, kNothing };
-  struct Telling {
+  enum class Try : std::uint8_t { kByPath, kByNewPath, kNothing };
+  struct PendingOpen {
     Found found;
     bool is_directory = false;
-    Try how = Try::kByName;
+    Try how = Try::kByPath;
   };
   void Allow();
   void OnTick(std::uint32_t opened);
   void Send();
-  void Take(int number, const Telling& told);
+  void Take(int number, const PendingOpen& told);
   void TryAgain();
 
   GuestProcessInterface& guest_;
@@ -106,9 +106,9 @@ class DeferredOpens {
   fast_path::Page* page_ = nullptr;
   Numbers numbers_ = Numbers::kUnknown;
   std::uint32_t below_ = 0;  // the process's fd limit
-  int patience_ = 0;         // consecutive ticks that found deferred opens
+  int busy_ticks_ = 0;         // consecutive ticks that found deferred opens
   bool has_opened_ = false;  // deferred opens were enabled at some point
-  std::map<int, Telling> telling_;
+  std::map<int, PendingOpen> replaying_;
   Timer timer_;
 };
 

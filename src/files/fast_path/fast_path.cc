@@ -22,14 +22,14 @@ namespace ssi {
 namespace {
 
 constexpr std::uint64_t kSizeOfPage = FastPath::kSize - SSI_FAST_PATH_CODE_SIZE;
-constexpr std::size_t kMostPlaces = 1024;
+constexpr std::size_t kMaxCallSites = 1024;
 constexpr int kDone = 1 << 30;  // in seen_: the call site has been handled
 constexpr std::uint64_t kNoFile = ~std::uint64_t{0};
 constexpr std::uint64_t kNewMemory =
     MAP_PRIVATE | MAP_ANONYMOUS | MAP_FIXED_NOREPLACE;
 
 // The cost, in notifications, of setting up or of stopping all threads once.
-int Patience() {
+int ActivationThreshold() {
   static const int kCalls = IsFeatureDisabled("gate_patience") ? 0 : 32;
   return kCalls;
 }
@@ -59,7 +59,7 @@ std::vector<MemoryRun> FastPath::RuntimeRanges() const {
 // ---- mapping the handler ----------------------------------------------------
 
 FastPath::Next FastPath::OnNotified(const Notification& call, GuestThreadInterface& thread) {
-  if (state_ == State::kNone || loan_.use_count() > 1 || guest_.IsFreezing()) {
+  if (state_ == State::kNone || vfork_token_.use_count() > 1 || guest_.IsFreezing()) {
     return Next::kNothing;
   }
   if (state_ == State::kVforked) {
@@ -70,13 +70,13 @@ FastPath::Next FastPath::OnNotified(const Notification& call, GuestThreadInterfa
   if (!fast_path::Takes(call.number)) {
     return Next::kNothing;
   }
-  if (state_ == State::kUnwanted && missed_ >= Patience() && !thread.IsTorn()) {
+  if (state_ == State::kUnwanted && missed_ >= ActivationThreshold() && !thread.IsTorn()) {
     return BeginToMap(thread);
   }
   if (state_ != State::kOpen) {
     return Next::kNothing;
   }
-  return waiting_.empty() ? LookAtPlace(call) : Next::kAllStandStill;
+  return waiting_.empty() ? ConsiderCallSite(call) : Next::kStopAllThreads;
 }
 
 // The memfd is sealed so that the guest cannot truncate it under our mapping.
@@ -127,7 +127,7 @@ Status FastPath::Map(HostPid thread) {
 }
 
 void FastPath::OnStopped(HostPid thread) {
-  if (state_ == State::kToMap && loan_.use_count() <= 1) {
+  if (state_ == State::kToMap && vfork_token_.use_count() <= 1) {
     const Status mapped = Map(thread);
     (void)guest_.Inject(thread, SYS_close, {supervisor::kSharedPageFd});
     state_ = mapped ? State::kOpen : State::kNone;
@@ -176,7 +176,7 @@ void FastPath::SetOpen(bool open) const {
 
 // Queues this call site, and all sites of the same library that guests of the
 // remote job have called from.
-bool FastPath::WantPlace(std::uint64_t call, int number) {
+bool FastPath::QueueCallSite(std::uint64_t call, int number) {
   const auto vma = VmaFinder().At(guest_.pid(), call);
   const MappedFile* file = vma ? guest_.FileOf(*vma) : nullptr;
   if (file == nullptr || vma->kind != Vma::Kind::kFile ||
@@ -184,7 +184,7 @@ bool FastPath::WantPlace(std::uint64_t call, int number) {
     return false;
   }
   auto& known = guest_.sandbox().CallSitesIn({file->path, vma->inode});
-  if (known.size() < kMostPlaces) {
+  if (known.size() < kMaxCallSites) {
     known[call - vma->start + vma->offset] = number;
   }
   for (const auto& [offset, made] : known) {
@@ -198,18 +198,18 @@ bool FastPath::WantPlace(std::uint64_t call, int number) {
   return true;
 }
 
-FastPath::Next FastPath::LookAtPlace(const Notification& call) {
+FastPath::Next FastPath::ConsiderCallSite(const Notification& call) {
   const std::uint64_t at = Raw(call.behind) - 2;
-  if (seen_.size() >= kMostPlaces) {
+  if (seen_.size() >= kMaxCallSites) {
     return Next::kNothing;
   }
   int& seen = seen_[at];
   const bool alone = guest_.HasOneThread();
-  if (seen == kDone || (!alone && ++seen <= Patience())) {
+  if (seen == kDone || (!alone && ++seen <= ActivationThreshold())) {
     return Next::kNothing;
   }
   seen = kDone;
-  if (!WantPlace(at, call.number)) {
+  if (!QueueCallSite(at, call.number)) {
     return Next::kNothing;
   }
   if (!places_.HasPageFor(at)) {
@@ -218,7 +218,7 @@ FastPath::Next FastPath::LookAtPlace(const Notification& call) {
   if (alone) {
     PatchWaiting();
   }
-  return alone ? Next::kNothing : Next::kAllStandStill;
+  return alone ? Next::kNothing : Next::kStopAllThreads;
 }
 
 void FastPath::PatchWaiting() {
@@ -247,7 +247,7 @@ bool FastPath::Leave(const Tracee& thread) {
     const auto out = fast_path::Unwind(thread.pid(), *registers, code_, page());
     return out && thread.SetRegisters(*out);
   }
-  const auto own = places_.OwnSiteOf(registers->ip());
+  const auto own = places_.OriginalIpOf(registers->ip());
   if (!own || *own == registers->ip()) {
     return false;
   }
@@ -268,7 +268,7 @@ void FastPath::Undo() {
 
 // ---- cached results and statistics ------------------------------------------
 
-void FastPath::Know(int number, std::int64_t answer) {
+void FastPath::CacheResult(int number, std::int64_t answer) {
   CountMissed();
   if (page_) {
     std::span(page_->answers)[static_cast<std::size_t>(number)] =
@@ -276,13 +276,13 @@ void FastPath::Know(int number, std::int64_t answer) {
   }
 }
 
-void FastPath::ForgetAnswers() {
+void FastPath::ClearCachedResults() {
   if (page_) {
     std::ranges::fill(page_->answers, 0);
   }
 }
 
-void FastPath::CountMade(
+void FastPath::ReportCallCounts(
     const std::function<void(int number, GuestThreadInterface::Made,
                              std::uint64_t count)>& count) const {
   for (int number = 0; page_ && number < int{fast_path::kCalls}; ++number) {
@@ -303,14 +303,14 @@ void FastPath::CountMade(
 // ---- children ---------------------------------------------------------------
 
 FastPath::Inherited FastPath::ForChild(bool shares_memory) {
-  if (shares_memory && !loan_) {
-    loan_ = std::make_shared<const int>();
+  if (shares_memory && !vfork_token_) {
+    vfork_token_ = std::make_shared<const int>();
   }
   if (shares_memory && state_ == State::kOpen) {
     state_ = State::kVforked;
   }
   return {state_ == State::kNone && mapped_ == 0 ? RemoteAddr{} : code_,
-          mapped_, places_, shares_memory ? loan_ : nullptr};
+          mapped_, places_, shares_memory ? vfork_token_ : nullptr};
 }
 
 // Disables the child's handler, because the page that it maps is its parent's.
@@ -318,8 +318,8 @@ void FastPath::Inherit(Inherited inherited) {
   code_ = inherited.code;
   mapped_ = inherited.mapped;
   places_ = std::move(inherited.places);
-  loan_ = std::move(inherited.loan);
-  state_ = loan_ || code_ == RemoteAddr{} ? State::kNone : State::kUnwanted;
+  vfork_token_ = std::move(inherited.vfork_token);
+  state_ = vfork_token_ || code_ == RemoteAddr{} ? State::kNone : State::kUnwanted;
   if (mapped_ != 0) {
     SetOpen(false);
   }

@@ -58,7 +58,7 @@ class FastPath {
   void CountMissed(int cost = 1) { missed_ += cost; }
   // OnNotified sees each call first. Unless it returns kNothing, the call must
   // be restarted after this thread, or all threads, have stopped.
-  enum class Next : std::uint8_t { kNothing, kStops, kAllStandStill };
+  enum class Next : std::uint8_t { kNothing, kStops, kStopAllThreads };
   Next OnNotified(const Notification& call, GuestThreadInterface& thread);
   // Called at a stop in which calls can be injected.
   void OnStopped(HostPid thread);
@@ -71,16 +71,16 @@ class FastPath {
   void Undo();
 
   // Caches the result of a call without arguments, for all threads.
-  void Know(int number, std::int64_t answer);
-  void ForgetAnswers();
-  void CountMade(const std::function<void(int number, GuestThreadInterface::Made,
+  void CacheResult(int number, std::int64_t answer);
+  void ClearCachedResults();
+  void ReportCallCounts(const std::function<void(int number, GuestThreadInterface::Made,
                                           std::uint64_t count)>& count) const;
 
   struct Inherited {
     RemoteAddr code{};
     std::uint64_t mapped = 0;
     fast_path::SyscallPatcher places;
-    std::shared_ptr<const int> loan;  // held while vfork shares the memory
+    std::shared_ptr<const int> vfork_token;  // held while vfork shares the memory
   };
   Inherited ForChild(bool shares_memory);
   void Inherit(Inherited inherited);
@@ -91,8 +91,8 @@ class FastPath {
   Status Map(HostPid thread);
   Status MapAt(HostPid thread, const CallArgs& args);
   void SetOpen(bool open) const;
-  Next LookAtPlace(const Notification& call);
-  bool WantPlace(std::uint64_t call, int number);
+  Next ConsiderCallSite(const Notification& call);
+  bool QueueCallSite(std::uint64_t call, int number);
   void MapTrampolines(HostPid thread, std::uint64_t call);
 
   GuestProcessInterface& guest_;
@@ -102,7 +102,7 @@ class FastPath {
   std::uint64_t mapped_ = 0;  // bytes mapped at code_
   std::shared_ptr<fast_path::Page> page_;
   std::shared_ptr<fast_path::Page> new_page_;  // only in kToMap
-  std::shared_ptr<const int> loan_;
+  std::shared_ptr<const int> vfork_token_;
   int missed_ = 0;
   fast_path::SyscallPatcher places_;
   std::map<std::uint64_t, int> seen_;     // call site -> notification count

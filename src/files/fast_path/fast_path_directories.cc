@@ -155,9 +155,9 @@ void FastPathDirectories::InstallDirectories(GuestThreadInterface& thread, int d
                                                     : fast_path::Working::kShared;
   }
   if (0 <= directory && directory < fast_path::kFirstReservedFd &&
-      page_->numbers[directory] != fast_path::Number::kDirectory &&
+      page_->numbers[directory] != fast_path::FdSlot::kDirectory &&
       Give(thread, directory, directory)) {
-    page_->numbers[directory] = fast_path::Number::kDirectory;
+    page_->numbers[directory] = fast_path::FdSlot::kDirectory;
   }
   std::atomic_ref(page_->root_count).store(roots_);
 }
@@ -185,7 +185,7 @@ void FastPathDirectories::OnStatResult(const Notification& call) {
   }
   const std::uint64_t key = fast_path::KeyOf(
       info->st_dev, info->st_ino, info->st_ctim.tv_sec, info->st_ctim.tv_nsec);
-  fast_path::Owner& owner = page_->owners[fast_path::PlaceOf(key)];
+  fast_path::Owner& owner = page_->owners[fast_path::OwnerSlotOf(key)];
   std::atomic_ref(owner.key).store(0);
   owner.user = info->st_uid;
   owner.group = info->st_gid;

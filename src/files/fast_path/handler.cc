@@ -30,7 +30,7 @@ namespace ssi::fast_path {
 
 namespace {
 
-constexpr int64_t kAsk = kNotMade;
+constexpr int64_t kFallBack = kNotExecuted;
 // The overflow id, which a user namespace shows for unmapped users and groups.
 constexpr uint32_t kUnknownId = 65534;
 
@@ -43,7 +43,7 @@ uint64_t AddressOf(const volatile void* pointer) {
 }
 
 // A directory fd and path, as the *at calls take them.
-struct Name {
+struct PathArg {
   uint64_t directory = 0;
   uint64_t path = 0;  // 0 if it cannot be resolved locally
   bool is_static = false;
@@ -56,7 +56,7 @@ class Call {
 
  private:
   [[nodiscard]] uint64_t Arg(size_t at) const { return frame_.args[at]; }
-  static int64_t Look(uint64_t number, uint64_t a, uint64_t b = 0,
+  static int64_t Query(uint64_t number, uint64_t a, uint64_t b = 0,
                       uint64_t c = 0, uint64_t d = 0, uint64_t e = 0) {
     int64_t result = 0;
     return FastPathCall(a, b, c, d, e, &result, number);
@@ -69,33 +69,33 @@ class Call {
   int64_t Pass() {
     const int64_t result =
         Effect(frame_.number, Arg(0), Arg(1), Arg(2), Arg(3));
-    return result < 0 ? kAsk : result;
+    return result < 0 ? kFallBack : result;
   }
   // Accepts only results that home would give too. A path that escapes a shared
   // directory fails with EACCES (fs/enclosure.h).
-  static int64_t IfSure(int64_t result) {
+  static int64_t IfConclusive(int64_t result) {
     return result >= 0 || result == -ENOENT || result == -EEXIST ||
                    result == -ENOTDIR || result == -EISDIR ||
                    result == -ENOTEMPTY
                ? result
-               : kAsk;
+               : kFallBack;
   }
 
   [[nodiscard]] FileState FileOf(uint64_t fd) const {
     const auto at = static_cast<uint32_t>(fd);
     return at < kFirstReservedFd ? page_.files[at] : FileState::kHomes;
   }
-  [[nodiscard]] Number NumberOf(uint64_t fd) const {
+  [[nodiscard]] FdSlot SlotOf(uint64_t fd) const {
     const auto at = static_cast<uint32_t>(fd);
-    return at < kFirstReservedFd ? page_.numbers[at] : Number::kTaken;
+    return at < kFirstReservedFd ? page_.numbers[at] : FdSlot::kTaken;
   }
   [[nodiscard]] bool IsShared(uint64_t fd) const {
     return FileOf(fd) == FileState::kShared ||
-           NumberOf(fd) == Number::kDeferredFile;
+           SlotOf(fd) == FdSlot::kDeferredFile;
   }
   [[nodiscard]] bool IsDirectory(uint64_t fd) const {
-    return NumberOf(fd) == Number::kDirectory ||
-           NumberOf(fd) == Number::kDeferredDirectory;
+    return SlotOf(fd) == FdSlot::kDirectory ||
+           SlotOf(fd) == FdSlot::kDeferredDirectory;
   }
   // A process that sees a change must also see all earlier write-behind data.
   [[nodiscard]] bool MayChange() const {
@@ -103,52 +103,52 @@ class Call {
   }
   // False while there are deferred opens, which home must still be able to
   // replay.
-  [[nodiscard]] bool MayTakeAway() const;
+  [[nodiscard]] bool MayRemove() const;
 
   int64_t OnData();
   int64_t Write();
-  int64_t Post();
+  int64_t QueueWrite();
   int64_t Close();
-  [[nodiscard]] int64_t NextNumber() const;
-  int64_t Open(Name name, uint64_t flags);
-  [[nodiscard]] int64_t LookBeforeOpen(Name name, uint64_t flags) const;
+  [[nodiscard]] int64_t NextFd() const;
+  int64_t Open(PathArg name, uint64_t flags);
+  [[nodiscard]] int64_t StatBeforeOpen(PathArg name, uint64_t flags) const;
 
-  [[nodiscard]] Name Find(uint64_t directory, uint64_t path) const;
-  [[nodiscard]] Name FindFromRoot(const char* path) const;
-  [[nodiscard]] Name NameAt(size_t at) const {
+  [[nodiscard]] PathArg Find(uint64_t directory, uint64_t path) const;
+  [[nodiscard]] PathArg FindFromRoot(const char* path) const;
+  [[nodiscard]] PathArg PathAt(size_t at) const {
     return Find(Arg(at), Arg(at + 1));
   }
-  [[nodiscard]] Name Plain(size_t at) const {
+  [[nodiscard]] PathArg CwdPath(size_t at) const {
     return Find(static_cast<uint64_t>(AT_FDCWD), Arg(at));
   }
-  [[nodiscard]] Name File(uint64_t fd) const;
-  [[nodiscard]] Name NameOrFile(uint64_t flags) const;
+  [[nodiscard]] PathArg File(uint64_t fd) const;
+  [[nodiscard]] PathArg PathOrFd(uint64_t flags) const;
   [[nodiscard]] const volatile Root* RootOn(uint64_t device) const;
   bool FindOwner(uint64_t key, uint32_t& user, uint32_t& group) const;
   void SetUmask() const;
 
-  int64_t OnLook();
-  [[nodiscard]] int64_t Stat(Name name, uint64_t to, uint64_t flags) const;
+  int64_t OnLookup();
+  [[nodiscard]] int64_t Stat(PathArg name, uint64_t to, uint64_t flags) const;
   [[nodiscard]] int64_t Statx() const;
-  static int64_t Access(Name name, uint64_t mode, uint64_t flags);
-  static int64_t ReadLink(Name name, uint64_t to, uint64_t size);
+  static int64_t Access(PathArg name, uint64_t mode, uint64_t flags);
+  static int64_t ReadLink(PathArg name, uint64_t to, uint64_t size);
   int64_t OnChange();
   int64_t OnRemoval();
-  int64_t Change(uint64_t number, Name name, uint64_t c = 0, uint64_t d = 0,
+  int64_t Change(uint64_t number, PathArg name, uint64_t c = 0, uint64_t d = 0,
                  uint64_t e = 0) {
     return name.path == 0
-               ? kAsk
-               : IfSure(Effect(number, name.directory, name.path, c, d, e));
+               ? kFallBack
+               : IfConclusive(Effect(number, name.directory, name.path, c, d, e));
   }
-  int64_t Rename(Name from, Name to, uint64_t flags) {
+  int64_t Rename(PathArg from, PathArg to, uint64_t flags) {
     return to.path == 0
-               ? kAsk
+               ? kFallBack
                : Change(SYS_renameat2, from, to.directory, to.path, flags);
   }
-  int64_t Link(Name name) {
+  int64_t Link(PathArg name) {
     return name.path == 0
-               ? kAsk
-               : IfSure(Effect(SYS_symlinkat, Arg(0), name.directory, name.path));
+               ? kFallBack
+               : IfConclusive(Effect(SYS_symlinkat, Arg(0), name.directory, name.path));
   }
 
   Frame& frame_;
@@ -161,35 +161,35 @@ int64_t Call::OnData() {
   const FileState file = FileOf(Arg(0));
   const bool is_here = IsShared(Arg(0)) || file == FileState::kLeased ||
                        file == FileState::kDevice;
-  return is_here || (frame_.number == SYS_lseek && IsDeferred(NumberOf(Arg(0))))
+  return is_here || (frame_.number == SYS_lseek && IsDeferred(SlotOf(Arg(0))))
              ? Pass()
-             : kAsk;
+             : kFallBack;
 }
 
 int64_t Call::Write() {
   const FileState file = FileOf(Arg(0));
   if (file == FileState::kWriteBehind && frame_.number != SYS_writev) {
-    return Post();
+    return QueueWrite();
   }
   return file == FileState::kDevice || (IsShared(Arg(0)) && MayChange())
              ? Pass()
-             : kAsk;
+             : kFallBack;
 }
 
-int64_t Call::Post() {
+int64_t Call::QueueWrite() {
   volatile Ring& ring = page_.ring;
   const bool positioned = frame_.number == SYS_pwrite64;
   const uint64_t size = Arg(2);
   uint64_t idle = Ring::kIdle;
-  if (size == 0 || size > Ring::kMostWrite ||
+  if (size == 0 || size > Ring::kMaxWrite ||
       (positioned && Arg(3) >> 62 != 0) ||
       !__atomic_compare_exchange_n(&ring.holder, &idle, AddressOf(&frame_),
                                    false, __ATOMIC_ACQUIRE, __ATOMIC_RELAXED)) {
-    return kAsk;
+    return kFallBack;
   }
   const uint64_t at = ring.end;
   const uint64_t end = at + sizeof(RingWrite) + size;
-  int64_t result = kAsk;
+  int64_t result = kFallBack;
   if (end <= sizeof ring.bytes) {
     const RingWrite head{static_cast<uint32_t>(Arg(0)),
                          static_cast<uint32_t>(size),
@@ -209,73 +209,73 @@ int64_t Call::Post() {
 
 // Closes a deferred open, which home then never learns of.
 int64_t Call::Close() {
-  if (!IsDeferred(NumberOf(Arg(0)))) {
-    return kAsk;
+  if (!IsDeferred(SlotOf(Arg(0)))) {
+    return kFallBack;
   }
   frame_.marked = static_cast<uint32_t>(Arg(0));
-  frame_.mark = static_cast<uint64_t>(Number::kFree);
+  frame_.mark = static_cast<uint64_t>(FdSlot::kFree);
   const int64_t result = Effect(SYS_close, Arg(0));
-  page_.numbers[frame_.marked] = Number::kFree;
+  page_.numbers[frame_.marked] = FdSlot::kFree;
   return result;
 }
 
 // Returns the fd that home would allocate next, and prepares the local fd table
 // so that this kernel allocates the same one.
-int64_t Call::NextNumber() const {
+int64_t Call::NextFd() const {
   for (uint32_t at = 0; at < page_.opens_below; ++at) {
-    volatile Number& number = page_.numbers[at];
-    if (number == Number::kFreed) {
-      Look(SYS_close, at);
-      number = Number::kFree;
+    volatile FdSlot& number = page_.numbers[at];
+    if (number == FdSlot::kFreed) {
+      Query(SYS_close, at);
+      number = FdSlot::kFree;
     }
-    if (number == Number::kFree) {
+    if (number == FdSlot::kFree) {
       return at;
     }
-    if (number == Number::kTaken) {
+    if (number == FdSlot::kTaken) {
       if (page_.files[at] < FileState::kShared &&
-          Look(SYS_dup3, kFirstReservedFd, at) < 0) {
+          Query(SYS_dup3, kFirstReservedFd, at) < 0) {
         break;
       }
-      number = Number::kPlugged;
+      number = FdSlot::kPlaceholder;
     }
   }
-  return kAsk;
+  return kFallBack;
 }
 
 // Returns the file type. Opening a FIFO or a device would have side effects.
-int64_t Call::LookBeforeOpen(Name name, uint64_t flags) const {
+int64_t Call::StatBeforeOpen(PathArg name, uint64_t flags) const {
   struct stat info;  // NOLINT: the kernel fills it
   const int64_t result =
-      Look(SYS_newfstatat, name.directory, name.path, AddressOf(&info),
+      Query(SYS_newfstatat, name.directory, name.path, AddressOf(&info),
            (flags & O_NOFOLLOW) != 0 ? AT_SYMLINK_NOFOLLOW : 0);
   if (result < 0) {
-    return IfSure(result);
+    return IfConclusive(result);
   }
   const bool is_known = S_ISREG(info.st_mode) || S_ISDIR(info.st_mode);
   return is_known && RootOn(info.st_dev) != nullptr ? info.st_mode & S_IFMT
-                                                    : kAsk;
+                                                    : kFallBack;
 }
 
 // Home replays the open later, when the path may refer to another file or to
 // none. So outside static directories only a failing open is answered here.
-int64_t Call::Open(Name name, uint64_t flags) {
+int64_t Call::Open(PathArg name, uint64_t flags) {
   constexpr uint32_t kLargeFile = 0100000;
   constexpr uint32_t kKnown =
       O_NOCTTY | O_NONBLOCK | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC | kLargeFile;
   const auto how = static_cast<uint32_t>(flags);
   if (name.path == 0 || (how & ~kKnown) != 0) {
-    return kAsk;
+    return kFallBack;
   }
-  const int64_t number = NextNumber();
-  const int64_t kind = number < 0 ? kAsk : LookBeforeOpen(name, how);
+  const int64_t number = NextFd();
+  const int64_t kind = number < 0 ? kFallBack : StatBeforeOpen(name, how);
   if (kind < 0) {
     return kind;
   }
   if (!name.is_static) {
-    return kAsk;
+    return kFallBack;
   }
-  const Number deferred =
-      kind == S_IFDIR ? Number::kDeferredDirectory : Number::kDeferredFile;
+  const FdSlot deferred =
+      kind == S_IFDIR ? FdSlot::kDeferredDirectory : FdSlot::kDeferredFile;
   frame_.marked = static_cast<uint64_t>(number);
   frame_.mark = static_cast<uint64_t>(deferred);
   page_.opened = page_.opened + 1;
@@ -283,15 +283,15 @@ int64_t Call::Open(Name name, uint64_t flags) {
   if (result == number) {
     page_.numbers[number] = deferred;
   } else if (result >= 0) {
-    Look(SYS_close, static_cast<uint64_t>(result));
-    return kAsk;
+    Query(SYS_close, static_cast<uint64_t>(result));
+    return kFallBack;
   }
-  return IfSure(result);
+  return IfConclusive(result);
 }
 
-bool Call::MayTakeAway() const {
+bool Call::MayRemove() const {
   for (uint32_t at = 0; page_.opened != 0 && at < kFirstReservedFd; at += 8) {
-    static_assert(static_cast<int>(Number::kDeferredFile) == 5);
+    static_assert(static_cast<int>(FdSlot::kDeferredFile) == 5);
     // Checks eight fds at once: adding 3 sets bit 3 in any byte of 5 or more.
     const uint64_t eight =
         *At<volatile uint64_t>(AddressOf(page_.numbers + at));
@@ -304,7 +304,7 @@ bool Call::MayTakeAway() const {
 
 // ---- path resolution --------------------------------------------------------
 
-Name Call::FindFromRoot(const char* path) const {
+PathArg Call::FindFromRoot(const char* path) const {
   for (uint32_t i = 0; i < page_.root_count; ++i) {
     const volatile Root& root = page_.roots[i];
     const uint32_t size = root.size;
@@ -329,7 +329,7 @@ Name Call::FindFromRoot(const char* path) const {
   return {};
 }
 
-Name Call::Find(uint64_t directory, uint64_t path) const {
+PathArg Call::Find(uint64_t directory, uint64_t path) const {
   if (page_.root_count == 0 || path == 0 || *At<char>(path) == 0) {
     return {};
   }
@@ -341,18 +341,18 @@ Name Call::Find(uint64_t directory, uint64_t path) const {
             page_.working == Working::kStatic};
   }
   return {directory, IsDirectory(directory) ? path : 0,
-          NumberOf(directory) == Number::kDeferredDirectory};
+          SlotOf(directory) == FdSlot::kDeferredDirectory};
 }
 
-Name Call::File(uint64_t fd) const {
+PathArg Call::File(uint64_t fd) const {
   const bool is_here = page_.root_count != 0 && (IsShared(fd) || IsDirectory(fd));
   return {fd, is_here ? AddressOf("") : 0};
 }
 
-Name Call::NameOrFile(uint64_t flags) const {
+PathArg Call::PathOrFd(uint64_t flags) const {
   return (flags & AT_EMPTY_PATH) != 0 && Arg(1) != 0 && *At<char>(Arg(1)) == 0
              ? File(Arg(0))
-             : NameAt(0);
+             : PathAt(0);
 }
 
 const volatile Root* Call::RootOn(uint64_t device) const {
@@ -368,7 +368,7 @@ void Call::SetUmask() const {
   const uint32_t mask = page_.umask;
   // Without shared directories the filter may send this call home.
   if (page_.root_count != 0 && page_.umask_set != mask + 1) {
-    Look(SYS_umask, mask);
+    Query(SYS_umask, mask);
     page_.umask_set = mask + 1;
   }
 }
@@ -379,42 +379,42 @@ bool Call::FindOwner(uint64_t key, uint32_t& user, uint32_t& group) const {
   if (user != kUnknownId && group != kUnknownId) {
     return true;
   }
-  const volatile Owner& owner = page_.owners[PlaceOf(key)];
+  const volatile Owner& owner = page_.owners[OwnerSlotOf(key)];
   const bool was = owner.key == key;
   user = owner.user;
   group = owner.group;
   return was && owner.key == key;
 }
 
-int64_t Call::Stat(Name name, uint64_t to, uint64_t flags) const {
+int64_t Call::Stat(PathArg name, uint64_t to, uint64_t flags) const {
   const int64_t result =
-      name.path == 0 ? kAsk
-                     : Look(SYS_newfstatat, name.directory, name.path, to, flags);
+      name.path == 0 ? kFallBack
+                     : Query(SYS_newfstatat, name.directory, name.path, to, flags);
   if (result != 0) {
-    return IfSure(result);
+    return IfConclusive(result);
   }
   auto& info = *At<struct stat>(to);
   const volatile Root* root = RootOn(info.st_dev);
   if (root == nullptr) {
-    return kAsk;
+    return kFallBack;
   }
   info.st_dev = root->home_device;
   return FindOwner(KeyOf(info.st_dev, info.st_ino, info.st_ctim.tv_sec,
                          info.st_ctim.tv_nsec),
                    info.st_uid, info.st_gid)
              ? 0
-             : kAsk;
+             : kFallBack;
 }
 
 int64_t Call::Statx() const {
   constexpr uint32_t kKnown = STATX_BASIC_STATS | STATX_BTIME | STATX_MNT_ID;
-  const Name name = NameOrFile(Arg(2));
+  const PathArg name = PathOrFd(Arg(2));
   const int64_t result =
       name.path == 0 || (static_cast<uint32_t>(Arg(3)) & ~kKnown) != 0
-          ? kAsk
-          : Look(SYS_statx, name.directory, name.path, Arg(2), Arg(3), Arg(4));
+          ? kFallBack
+          : Query(SYS_statx, name.directory, name.path, Arg(2), Arg(3), Arg(4));
   if (result != 0) {
-    return IfSure(result);
+    return IfConclusive(result);
   }
   auto& info = *At<struct statx>(Arg(4));
   // Like makedev(3), for the range of device numbers that Linux uses.
@@ -423,7 +423,7 @@ int64_t Call::Statx() const {
              uint64_t{info.stx_dev_minor & ~0xffU} << 12);
   if (root == nullptr || root->home_mount == 0 ||
       (info.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0) {
-    return kAsk;
+    return kFallBack;
   }
   const uint64_t device = root->home_device;
   info.stx_dev_major = device >> 8 & 0xfff;
@@ -433,46 +433,46 @@ int64_t Call::Statx() const {
                          info.stx_ctime.tv_nsec),
                    info.stx_uid, info.stx_gid)
              ? 0
-             : kAsk;
+             : kFallBack;
 }
 
-int64_t Call::Access(Name name, uint64_t mode, uint64_t flags) {
-  return name.path == 0 ? kAsk
-                        : IfSure(Look(SYS_faccessat2, name.directory, name.path,
+int64_t Call::Access(PathArg name, uint64_t mode, uint64_t flags) {
+  return name.path == 0 ? kFallBack
+                        : IfConclusive(Query(SYS_faccessat2, name.directory, name.path,
                                       mode, flags));
 }
 
-int64_t Call::ReadLink(Name name, uint64_t to, uint64_t size) {
+int64_t Call::ReadLink(PathArg name, uint64_t to, uint64_t size) {
   const int64_t result =
-      name.path == 0 ? kAsk
-                     : Look(SYS_readlinkat, name.directory, name.path, to, size);
-  return result == -EINVAL ? result : IfSure(result);
+      name.path == 0 ? kFallBack
+                     : Query(SYS_readlinkat, name.directory, name.path, to, size);
+  return result == -EINVAL ? result : IfConclusive(result);
 }
 
-int64_t Call::OnLook() {
+int64_t Call::OnLookup() {
   switch (frame_.number) {
     case SYS_stat:
-      return Stat(Plain(0), Arg(1), 0);
+      return Stat(CwdPath(0), Arg(1), 0);
     case SYS_lstat:
-      return Stat(Plain(0), Arg(1), AT_SYMLINK_NOFOLLOW);
+      return Stat(CwdPath(0), Arg(1), AT_SYMLINK_NOFOLLOW);
     case SYS_fstat:
       return Stat(File(Arg(0)), Arg(1), AT_EMPTY_PATH);
     case SYS_newfstatat:
-      return Stat(NameOrFile(Arg(3)), Arg(2), Arg(3));
+      return Stat(PathOrFd(Arg(3)), Arg(2), Arg(3));
     case SYS_statx:
       return Statx();
     case SYS_access:
-      return Access(Plain(0), Arg(1), 0);
+      return Access(CwdPath(0), Arg(1), 0);
     case SYS_faccessat:
-      return Access(NameAt(0), Arg(2), 0);
+      return Access(PathAt(0), Arg(2), 0);
     case SYS_faccessat2:
-      return Access(NameAt(0), Arg(2), Arg(3));
+      return Access(PathAt(0), Arg(2), Arg(3));
     case SYS_readlink:
-      return ReadLink(Plain(0), Arg(1), Arg(2));
+      return ReadLink(CwdPath(0), Arg(1), Arg(2));
     case SYS_readlinkat:
-      return ReadLink(NameAt(0), Arg(2), Arg(3));
+      return ReadLink(PathAt(0), Arg(2), Arg(3));
     default:
-      return MayChange() ? OnChange() : kAsk;
+      return MayChange() ? OnChange() : kFallBack;
   }
 }
 
@@ -484,56 +484,56 @@ int64_t Call::OnChange() {
   switch (frame_.number) {
     case SYS_ftruncate:
     case SYS_fchown:
-      return is_file ? Pass() : kAsk;
+      return is_file ? Pass() : kFallBack;
     case SYS_fchmod:
-      return is_file && (Arg(1) & 07600) == 0600 ? Pass() : kAsk;
+      return is_file && (Arg(1) & 07600) == 0600 ? Pass() : kFallBack;
     case SYS_utimensat:
       if (Arg(1) == 0) {
-        return is_file ? Pass() : kAsk;
+        return is_file ? Pass() : kFallBack;
       }
-      return Change(SYS_utimensat, NameAt(0), Arg(2), Arg(3));
+      return Change(SYS_utimensat, PathAt(0), Arg(2), Arg(3));
     case SYS_fchownat:
-      return Change(SYS_fchownat, NameAt(0), Arg(2), Arg(3), Arg(4));
+      return Change(SYS_fchownat, PathAt(0), Arg(2), Arg(3), Arg(4));
     case SYS_mkdir:
       SetUmask();
-      return Change(SYS_mkdirat, Plain(0), Arg(1));
+      return Change(SYS_mkdirat, CwdPath(0), Arg(1));
     case SYS_mkdirat:
       SetUmask();
-      return Change(SYS_mkdirat, NameAt(0), Arg(2));
+      return Change(SYS_mkdirat, PathAt(0), Arg(2));
     case SYS_symlink:
-      return Link(Plain(1));
+      return Link(CwdPath(1));
     case SYS_symlinkat:
-      return Link(NameAt(1));
+      return Link(PathAt(1));
     default:
-      return MayTakeAway() ? OnRemoval() : kAsk;
+      return MayRemove() ? OnRemoval() : kFallBack;
   }
 }
 
 int64_t Call::OnRemoval() {
   switch (frame_.number) {
     case SYS_chmod:
-      return Arg(1) > 0777 ? kAsk : Change(SYS_fchmodat, Plain(0), Arg(1));
+      return Arg(1) > 0777 ? kFallBack : Change(SYS_fchmodat, CwdPath(0), Arg(1));
     case SYS_fchmodat:
-      return Arg(2) > 0777 ? kAsk : Change(SYS_fchmodat, NameAt(0), Arg(2));
+      return Arg(2) > 0777 ? kFallBack : Change(SYS_fchmodat, PathAt(0), Arg(2));
     case SYS_unlink:
-      return Change(SYS_unlinkat, Plain(0));
+      return Change(SYS_unlinkat, CwdPath(0));
     case SYS_rmdir:
-      return Change(SYS_unlinkat, Plain(0), AT_REMOVEDIR);
+      return Change(SYS_unlinkat, CwdPath(0), AT_REMOVEDIR);
     case SYS_unlinkat:
-      return Change(SYS_unlinkat, NameAt(0), Arg(2));
+      return Change(SYS_unlinkat, PathAt(0), Arg(2));
     case SYS_rename:
-      return Rename(Plain(0), Plain(1), 0);
+      return Rename(CwdPath(0), CwdPath(1), 0);
     case SYS_renameat:
-      return Rename(NameAt(0), NameAt(2), 0);
+      return Rename(PathAt(0), PathAt(2), 0);
     case SYS_renameat2:
-      return Rename(NameAt(0), NameAt(2), Arg(4));
+      return Rename(PathAt(0), PathAt(2), Arg(4));
     default:
-      return kAsk;
+      return kFallBack;
   }
 }
 
 int64_t Call::Make() {
-  const bool is_deferred = IsDeferred(NumberOf(Arg(0)));
+  const bool is_deferred = IsDeferred(SlotOf(Arg(0)));
   const auto command = static_cast<uint32_t>(Arg(1));
   switch (frame_.number) {
     case SYS_read:
@@ -547,28 +547,28 @@ int64_t Call::Make() {
     case SYS_writev:
       return Write();
     case SYS_getdents64:
-      return is_deferred ? Pass() : kAsk;
+      return is_deferred ? Pass() : kFallBack;
     case SYS_fcntl:
       return is_deferred && F_GETFD <= command && command <= F_GETFL ? Pass()
-                                                                   : kAsk;
+                                                                   : kFallBack;
     case SYS_ioctl:  // isatty(3)
       return command == TCGETS &&
                      (IsShared(Arg(0)) || FileOf(Arg(0)) == FileState::kLeased)
                  ? -ENOTTY
-                 : kAsk;
+                 : kFallBack;
     case SYS_close:
       return Close();
     case SYS_open:
-      return Open(Plain(0), Arg(1));
+      return Open(CwdPath(0), Arg(1));
     case SYS_openat:
-      return Open(NameAt(0), Arg(2));
+      return Open(PathAt(0), Arg(2));
     default:
       break;
   }
   constexpr size_t kAnswers = sizeof page_.answers / sizeof page_.answers[0];
   const uint64_t known =
       frame_.number < kAnswers ? page_.answers[frame_.number] : 0;
-  return known != 0 ? static_cast<int64_t>(known - 1) : OnLook();
+  return known != 0 ? static_cast<int64_t>(known - 1) : OnLookup();
 }
 
 }  // namespace
@@ -580,7 +580,7 @@ struct Return {
 
 extern "C" Return FastPathMain(Frame* frame, volatile Page* page) {
   const int64_t result = Call(*frame, *page).Make();
-  if (result == kAsk) {
+  if (result == kFallBack) {
     return {frame->number, frame->call};
   }
   page->made[frame->number] = page->made[frame->number] + 1;

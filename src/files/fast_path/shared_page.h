@@ -23,8 +23,8 @@
 namespace ssi::fast_path {
 
 using supervisor::kFirstReservedFd;
-constexpr int kMostRoots = 16;
-constexpr int kWorkingDirectory = kFirstReservedFd + kMostRoots;
+constexpr int kMaxRoots = 16;
+constexpr int kWorkingDirectory = kFirstReservedFd + kMaxRoots;
 static_assert(kWorkingDirectory < supervisor::kMmapFd);
 
 // Header at the start of the handler: a flag, then offsets into the code.
@@ -43,13 +43,13 @@ struct Frame {
   uint64_t args[6];
   uint64_t kept[6];  // rbx, rbp, r12 to r15
   uint64_t call;     // address of the program's own `syscall`
-  int64_t made;      // kNotMade, or the result of the one side effect
+  int64_t made;      // kNotExecuted, or the result of the one side effect
   uint64_t self;     // complement of the frame's address while in use
   // For an open or close: the fd, and its state afterwards.
   uint64_t marked;
   uint64_t mark;
 };
-constexpr int64_t kNotMade = -4096;
+constexpr int64_t kNotExecuted = -4096;
 static_assert(offsetof(Frame, call) == SSI_FRAME_CALL);
 static_assert(offsetof(Frame, made) == SSI_FRAME_MADE);
 static_assert(offsetof(Frame, self) == SSI_FRAME_SELF);
@@ -58,17 +58,17 @@ static_assert(sizeof(Frame) + 128 == SSI_FRAME_BELOW);
 // The state of an fd at home and in the guest's kernel. The kernel allocates
 // the lowest free fd, so lower fds that are used at home get a local
 // placeholder.
-enum class Number : uint8_t {
+enum class FdSlot : uint8_t {
   kTaken,         // in use at home
-  kPlugged,       // in use at home and occupied here
+  kPlaceholder,       // in use at home and occupied here
   kDirectory,        // the same directory is open at home and here
   kFreed,         // free at home; may still be open here
   kFree,          // free on both nodes
   kDeferredFile,    // open here, not yet at home
   kDeferredDirectory,  // likewise
 };
-constexpr bool IsDeferred(Number number) {
-  return number == Number::kDeferredFile || number == Number::kDeferredDirectory;
+constexpr bool IsDeferred(FdSlot number) {
+  return number == FdSlot::kDeferredFile || number == FdSlot::kDeferredDirectory;
 }
 
 // A shared directory. Its fd is kFirstReservedFd plus its index.
@@ -100,7 +100,7 @@ constexpr uint64_t KeyOf(uint64_t home_device, uint64_t inode, int64_t seconds,
       static_cast<uint64_t>(seconds) << 30 | static_cast<uint64_t>(nanos);
   return (((home_device * kMix ^ inode) * kMix) ^ changed) * kMix | 1;
 }
-constexpr size_t PlaceOf(uint64_t key) {
+constexpr size_t OwnerSlotOf(uint64_t key) {
   return (key >> 32) % kOwners;
 }
 
@@ -113,7 +113,7 @@ struct RingWrite {
 struct Ring {
   static constexpr uint64_t kShut = 0;
   static constexpr uint64_t kIdle = 1;
-  static constexpr uint64_t kMostWrite = 16 << 10;
+  static constexpr uint64_t kMaxWrite = 16 << 10;
   uint64_t holder;  // kShut, kIdle, or the address of the writer's Frame
   uint64_t end;     // bytes written by the guest
   uint64_t sent;    // bytes consumed by the supervisor
@@ -126,14 +126,14 @@ constexpr size_t kCalls = 456;  // above every syscall number handled
 // page.
 struct Page {
   FileState files[kFirstReservedFd];
-  Number numbers[kFirstReservedFd];
+  FdSlot numbers[kFirstReservedFd];
   uint32_t opens_below;  // a deferred open may return fds below this
   uint32_t opened;       // deferred opens so far
   uint32_t root_count;   // 0 while paths cannot be resolved locally
   Working working;
   uint32_t umask;
   uint32_t umask_set;  // the umask in the guest's kernel, plus 1
-  Root roots[kMostRoots];
+  Root roots[kMaxRoots];
   uint64_t answers[112];  // results of calls without arguments, plus 1
   uint64_t made[kCalls];  // calls handled, by syscall number
   uint64_t posted[2];     // buffered write and pwrite64 calls

@@ -77,7 +77,7 @@ bool Takes(int number) {
 
 // Matching bytes may be the tail of a longer instruction, such as one with a
 // REX prefix for r8 or one that stores a constant on the stack.
-std::optional<Shape> ShapeOf(std::span<const std::uint8_t> code, std::size_t at,
+std::optional<PatchPattern> MatchPattern(std::span<const std::uint8_t> code, std::size_t at,
                              int number) {
   const std::string_view text(reinterpret_cast<const char*>(code.data()),
                               code.size());
@@ -94,12 +94,12 @@ std::optional<Shape> ShapeOf(std::span<const std::uint8_t> code, std::size_t at,
   if ((std::ranges::equal(code.subspan(at - kJumpSize, kJumpSize), load) &&
        !is_part) ||
       head == "\x48\x8b\x44\x24" || head == "\x4c\x89\x5c\x24") {
-    return Shape{kJumpSize};
+    return PatchPattern{kJumpSize};
   }
   const bool clears = number == SYS_read && before.ends_with("\x31\xc0") &&
                       (code[at - 3] & 0xf0) != 0x40;
   const auto padding = clears ? FindPadding(text, at) : std::nullopt;
-  return padding ? std::optional(Shape{2, padding}) : std::nullopt;
+  return padding ? std::optional(PatchPattern{2, padding}) : std::nullopt;
 }
 
 std::vector<MemoryRun> SyscallPatcher::Pages() const {
@@ -129,7 +129,7 @@ void SyscallPatcher::Patch(const MemoryFile& memory, std::uint64_t call, int num
   const auto shape =
       page && memory.Read(RemoteAddr{from},
                           std::as_writable_bytes(std::span(code)))
-          ? ShapeOf(code, kBefore, number)
+          ? MatchPattern(code, kBefore, number)
           : std::nullopt;
   if (!shape) {
     return;
@@ -177,7 +177,7 @@ void SyscallPatcher::Undo(const MemoryFile& memory) const {
   }
 }
 
-std::optional<RemoteAddr> SyscallPatcher::OwnSiteOf(RemoteAddr ip) const {
+std::optional<RemoteAddr> SyscallPatcher::OriginalIpOf(RemoteAddr ip) const {
   for (const auto& [call, site] : sites_) {
     if (Raw(ip) == site.trampoline || Raw(ip) == site.changes.front().at) {
       return RemoteAddr{site.changes.back().at};

@@ -20,14 +20,14 @@ namespace ssi::fast_path {
 bool Takes(int number);
 
 // The instruction before a `syscall`, if a jump can replace it.
-struct Shape {
+struct PatchPattern {
   std::size_t size = 0;
   // A two-byte instruction becomes a short jump to this padding after a `ret`,
   // which holds the jump to the trampoline.
   std::optional<std::size_t> padding{};
 };
 // `code` has a `syscall` at offset `at` that has just made the call `number`.
-std::optional<Shape> ShapeOf(std::span<const std::uint8_t> code, std::size_t at,
+std::optional<PatchPattern> MatchPattern(std::span<const std::uint8_t> code, std::size_t at,
                              int number);
 
 // The patched call sites of one guest, each with its own trampoline. The
@@ -52,7 +52,7 @@ class SyscallPatcher {
   void Undo(const MemoryFile& memory) const;
   // Maps an ip in a trampoline or patched padding to the ip in the original
   // code.
-  [[nodiscard]] std::optional<RemoteAddr> OwnSiteOf(RemoteAddr ip) const;
+  [[nodiscard]] std::optional<RemoteAddr> OriginalIpOf(RemoteAddr ip) const;
 
  private:
   struct Bytes {

@@ -56,9 +56,9 @@ bool Finish(const Frame& frame, Page& page) {
   }
   const bool is_made =
       opens ? frame.made == static_cast<std::int64_t>(frame.marked)
-            : frame.made != kNotMade;
+            : frame.made != kNotExecuted;
   if (is_made && frame.marked < kFirstReservedFd) {
-    page.numbers[frame.marked] = static_cast<Number>(frame.mark);
+    page.numbers[frame.marked] = static_cast<FdSlot>(frame.mark);
   }
   return is_made;
 }

@@ -72,7 +72,7 @@ void WriteRing::Empty() {
     std::memcpy(&write, left.data(), sizeof write);
     left = left.subspan(sizeof write);
     const auto bytes = left.first(
-        std::min<std::size_t>({write.size, left.size(), Ring::kMostWrite}));
+        std::min<std::size_t>({write.size, left.size(), Ring::kMaxWrite}));
     left = left.subspan(bytes.size());
     const std::uint64_t next = head_.offset == AsyncWrite::kAtPosition
                                    ? head_.offset

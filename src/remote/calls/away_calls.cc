@@ -326,7 +326,7 @@ void AwayCalls::AfterBoth(const Notification& call, Special special,
   switch (special) {
     case Special::kCredentials:
       known_.Forget();
-      parts_.files.fast_path().ForgetAnswers();
+      parts_.files.fast_path().ClearCachedResults();
       break;
     case Special::kUmask:
       break;

@@ -36,7 +36,7 @@ bool AwayCalls::AnsweredHere(const Notification& call,
   auto known = known_.Find(call.number);
   if (known) {
     if (parts_.files.guest().HasOneThread()) {  // credentials are per thread
-      parts_.files.fast_path().Know(call.number, *known);
+      parts_.files.fast_path().CacheResult(call.number, *known);
     }
     ++current_->answered_here;
     parts_.thread.Answer(*known);

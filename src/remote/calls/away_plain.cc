@@ -58,7 +58,7 @@ bool AwayCalls::OnPlain(const Notification& call) {
   current_ = &counts_[{CallClass::kHomeKnown, call.number}];
   *current_ += {1, 1};
   if (call.number == SYS_getpid) {
-    parts_.files.fast_path().Know(call.number, Raw(parts_.followed.pid));
+    parts_.files.fast_path().CacheResult(call.number, Raw(parts_.followed.pid));
   }
   if (call.number != SYS_clock_gettime) {
     parts_.thread.Answer(

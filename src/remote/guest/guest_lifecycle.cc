@@ -131,7 +131,7 @@ void Guest::OnLifecycleCall(GuestTask& task, const Registers& registers) {
 
 // Replays deferred opens first, so that the fork or exec at home has all fds.
 bool Guest::WaitsForDeferred(GuestTask& task, const Registers& registers) {
-  const bool waits = files_.deferred().Any() || files_.deferred().IsTelling();
+  const bool waits = files_.deferred().Any() || files_.deferred().IsReplaying();
   if (waits) {
     files_.Leave(FileTable::kNone, task.here(),
                  [this, here = task.here(), registers] {

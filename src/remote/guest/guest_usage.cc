@@ -69,7 +69,7 @@ wire::Usage Guest::Counted() const {
       counts[key] += counted;
     }
   }
-  files_.fast_path().CountMade(
+  files_.fast_path().ReportCallCounts(
       [&counts](int number, GuestThreadInterface::Made made, std::uint64_t count) {
         const auto* row = supervisor::FindCall(number);
         const bool is_known =

@@ -19,7 +19,7 @@ std::size_t SizeOfShape(std::string_view before, int number,
   const std::size_t at = code.size();
   code.insert(code.end(), {0x0f, 0x05});
   code.insert(code.end(), behind.begin(), behind.end());
-  return ShapeOf(code, at, number).value_or(Shape{}).size;
+  return MatchPattern(code, at, number).value_or(PatchPattern{}).size;
 }
 
 TEST_CASE("the instruction before a call is known by its bytes") {

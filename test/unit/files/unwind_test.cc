@@ -158,15 +158,15 @@ TEST_CASE("a thread leaves the fast path with its open recorded") {
   auto injector = fast_path.child().Inject();
   REQUIRE(injector.Call(SYS_close, {0}));
   REQUIRE(injector.End());
-  Number& first = fast_path.page().numbers[0];
-  first = Number::kFreed;
+  FdSlot& first = fast_path.page().numbers[0];
+  first = FdSlot::kFreed;
   fast_path.page().opens_below = 1;
   fast_path.CheckEachStop(
       SYS_open, {AddressOf("file"), O_RDONLY, 0, 4, 5, 6}, 0, [&] {
         auto closer = fast_path.child().Inject();
         const bool is_made = closer.Call(SYS_close, {0}) == 0;
         REQUIRE(closer.End());
-        REQUIRE(IsDeferred(std::exchange(first, Number::kFreed)) == is_made);
+        REQUIRE(IsDeferred(std::exchange(first, FdSlot::kFreed)) == is_made);
         return is_made;
       });
 }
