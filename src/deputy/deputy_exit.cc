@@ -35,7 +35,7 @@ Status Deputy::OnExit(std::span<const std::byte> payload) {
     ReportLoss(why);
   }
   if (!exit.killed() && exit.code() == 0) {
-    ReportDeferred(process_.open_files->writes().TakeDeferred());
+    ReportDeferred(process_.open_files->writes().TakeUnreportedError());
   }
   MirrorExit(exit);
   return {};

@@ -209,7 +209,7 @@ Status Deputy::OnUsage(std::uint64_t passed,
 
 Status Deputy::OnFileFrame(const proto::FrameHeader& header,
                            std::span<const std::byte> payload) {
-  return process_.Away() || HomeFiles::TakesLate(header.type)
+  return process_.Away() || HomeFiles::AcceptsAfterReturn(header.type)
              ? process_.open_files->OnFrame(header, payload)
              : Status();  // ignore kEnded and late frames
 }

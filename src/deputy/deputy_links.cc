@@ -64,7 +64,7 @@ RemoteLink::Hooks Deputy::HooksOf(const std::string& node,
     }
   };
   hooks.to_give = [this](std::uint32_t file) {
-    return process_.open_files->ToGive(file);
+    return process_.open_files->FindExported(file);
   };
   hooks.lost = [this, node](const Error& error) {
     OnSessionLost(node, error);

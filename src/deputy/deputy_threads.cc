@@ -162,7 +162,7 @@ void Deputy::AddThread(const StandInThread& thread) {
   };
   call_hooks.made_descriptor = [this](int call, int descriptor) {
     if (process_.session) {
-      process_.open_files->OnDescriptorMade(call, descriptor,
+      process_.open_files->OnFdCreated(call, descriptor,
                                             process_.NodeForFiles());
     }
   };

@@ -208,7 +208,7 @@ void RemoteJobLink::DropBulk(Memory memory) {
 void RemoteJobLink::OnNeedBytes(std::uint32_t file) {
   ExportedFile found;
   for (const Member* member : members_) {
-    found = found.descriptor.expired() ? member->ToGive(file) : found;
+    found = found.descriptor.expired() ? member->FindExported(file) : found;
   }
   pages_->Give(file, found);
 }

@@ -70,8 +70,8 @@ class RemoteJobLink : public std::enable_shared_from_this<RemoteJobLink> {
     virtual void OnRefused(const Error& error) = 0;
     // The remote job is dead, or will be before it can be reached.
     virtual void OnOver(const Error& error) = 0;
-    // See HomeFiles::ToGive.
-    [[nodiscard]] virtual ExportedFile ToGive(std::uint32_t file) const = 0;
+    // See HomeFiles::FindExported.
+    [[nodiscard]] virtual ExportedFile FindExported(std::uint32_t file) const = 0;
   };
 
   // A bulk connection and the id that both ends know it by.

@@ -117,7 +117,7 @@ class RemoteLink : private RemoteJobLink::Member {
   void OnBack(Nanos after) override;
   void OnRefused(const Error& error) override;
   void OnOver(const Error& error) override;
-  [[nodiscard]] ExportedFile ToGive(std::uint32_t file) const override {
+  [[nodiscard]] ExportedFile FindExported(std::uint32_t file) const override {
     return hooks_.to_give(file);
   }
 

@@ -26,10 +26,10 @@ struct AsyncWriter::State {
 
   void Work();
   // `lock` must hold `mutex`.
-  void MakeNext(std::unique_lock<std::mutex>& lock);
+  void WriteNext(std::unique_lock<std::mutex>& lock);
   // Returns 0 or an errno. On error, the remaining `left` bytes are lost.
   static int Make(const Job& job, std::size_t& left);
-  void Tell(std::function<void()> what);
+  void PostToLoop(std::function<void()> what);
 
   Loop& loop;
   const Hooks hooks;
@@ -40,7 +40,7 @@ struct AsyncWriter::State {
   std::deque<Job> jobs;  // guarded by mutex; includes the running job
   bool asked = false;    // guarded by mutex; WhenIdle is pending
   bool over = false;     // guarded by mutex
-  unsigned deferred = 0;   // guarded by mutex; failures not yet reported
+  unsigned unreported = 0;   // guarded by mutex; failures not yet reported
   std::map<int, int> failed;  // guarded by mutex; fd -> errno
 };
 
@@ -79,31 +79,31 @@ void AsyncWriter::Write(int number, std::optional<std::uint64_t> offset,
       thread_ = *std::move(thread);
     } else {
       std::unique_lock lock(state_->mutex);
-      state_->MakeNext(lock);
+      state_->WriteNext(lock);
     }
   }
 }
 
-void AsyncWriter::Forgive(int number) {
+void AsyncWriter::ClearError(int number) {
   const std::scoped_lock lock(state_->mutex);
   state_->failed.erase(number);
 }
 
 bool AsyncWriter::Idle() const {
   const std::scoped_lock lock(state_->mutex);
-  return state_->jobs.empty() && state_->deferred == 0;
+  return state_->jobs.empty() && state_->unreported == 0;
 }
 
 void AsyncWriter::WhenIdle() {
   const std::scoped_lock lock(state_->mutex);
   if (state_->jobs.empty()) {
-    state_->Tell(state_->hooks.idle);
+    state_->PostToLoop(state_->hooks.idle);
   } else {
     state_->asked = true;
   }
 }
 
-void AsyncWriter::State::Tell(std::function<void()> what) {
+void AsyncWriter::State::PostToLoop(std::function<void()> what) {
   loop.Post([still = alive, what = std::move(what)] {
     if (*still) {
       what();
@@ -130,7 +130,7 @@ int AsyncWriter::State::Make(const Job& job, std::size_t& left) {
   return 0;
 }
 
-void AsyncWriter::State::MakeNext(std::unique_lock<std::mutex>& lock) {
+void AsyncWriter::State::WriteNext(std::unique_lock<std::mutex>& lock) {
   const Job& job = jobs.front();
   const auto known = failed.find(job.number);
   int error = known == failed.end() ? 0 : known->second;
@@ -142,18 +142,18 @@ void AsyncWriter::State::MakeNext(std::unique_lock<std::mutex>& lock) {
   }
   if (error != 0) {
     failed[job.number] = error;
-    ++deferred;
-    Tell([this, number = job.number, error, left] {
+    ++unreported;
+    PostToLoop([this, number = job.number, error, left] {
       {
         const std::scoped_lock told(mutex);
-        --deferred;
+        --unreported;
       }
       hooks.failed(number, error, left);
     });
   }
   jobs.pop_front();
   if (jobs.empty() && std::exchange(asked, false)) {
-    Tell(hooks.idle);
+    PostToLoop(hooks.idle);
   }
 }
 
@@ -164,7 +164,7 @@ void AsyncWriter::State::Work() {
     if (jobs.empty()) {
       return;
     }
-    MakeNext(lock);
+    WriteNext(lock);
   }
 }
 

@@ -38,11 +38,11 @@ class AsyncWriter {
   AsyncWriter& operator=(AsyncWriter&&) = delete;
 
   // Queues a write to the process's fd `number`. After a failure, writes to
-  // that fd are dropped until Forgive(). Queued writes share one duplicate of
+  // that fd are dropped until ClearError(). Queued writes share one duplicate of
   // the fd.
   void Write(int number, std::optional<std::uint64_t> offset,
              std::span<const std::byte> data);
-  void Forgive(int number);
+  void ClearError(int number);
   // Whether all writes have completed and all failures have been reported.
   [[nodiscard]] bool Idle() const;
   void WhenIdle();

@@ -29,24 +29,24 @@ namespace ssi {
 namespace {
 
 // A lease costs about 0.2 ms, as much as three or four forwarded reads.
-constexpr std::int64_t kLeast = 64 << 10;
+constexpr std::int64_t kMinLeaseSize = 64 << 10;
 // This many bytes are sent along with the lease.
-constexpr std::size_t kBegin = 32 << 10;
+constexpr std::size_t kFirstBytes = 32 << 10;
 // Each lease uses one of the supervisor's fds.
 constexpr std::size_t kMaxLeases = 256;
 // At the limit, scan for closed files only once in this many opens.
-constexpr int kLookEveryReads = 1024;
+constexpr int kScanInterval = 1024;
 
 // Whether no process has the file open for writing. This cannot be tested for
 // other users' files, which must instead have been unchanged for a while.
-bool IsQuiet(const UniqueFd& file) {
+bool HasNoWriters(const UniqueFd& file) {
   if (const auto open = IsOpenToWrite(file)) {
     return !*open;
   }
-  constexpr std::time_t kWhile = 3600;
+  constexpr std::time_t kMinAgeSeconds = 3600;
   struct stat info {};
   return ::fstat(file.get(), &info) == 0 &&
-         std::max(info.st_mtime, info.st_ctime) + kWhile < std::time(nullptr);
+         std::max(info.st_mtime, info.st_ctime) + kMinAgeSeconds < std::time(nullptr);
 }
 
 // Reads as much of the start of the file as is in the page cache.
@@ -66,13 +66,13 @@ std::optional<SharedFile> FileLeases::Find(HostPid pid, int number) {
   struct stat info {};
   struct statfs system {};
   if (::stat(path.c_str(), &info) != 0 || !S_ISREG(info.st_mode) ||
-      info.st_nlink == 0 || info.st_size < kLeast ||
+      info.st_nlink == 0 || info.st_size < kMinLeaseSize ||
       ::statfs(path.c_str(), &system) != 0 || !IsLocal(system)) {
     return std::nullopt;
   }
-  auto open = LookAtOpenFile(pid, number);
+  auto open = InspectOpenFile(pid, number);
   if (!open || (open->file.flags & (O_ACCMODE | O_DIRECT)) != O_RDONLY ||
-      open->file.position + kLeast > info.st_size) {
+      open->file.position + kMinLeaseSize > info.st_size) {
     return std::nullopt;
   }
   return std::move(open->file);
@@ -80,7 +80,7 @@ std::optional<SharedFile> FileLeases::Find(HostPid pid, int number) {
 
 bool FileLeases::Grant(HostPid pid, SharedFile& file) {
   if (files_.size() >= kMaxLeases) {
-    if (refused_++ % kLookEveryReads != 0) {
+    if (refused_++ % kScanInterval != 0) {
       return false;
     }
     const std::size_t before = files_.size();
@@ -108,7 +108,7 @@ bool FileLeases::Grant(HostPid pid, SharedFile& file) {
   auto watched = watch_.Watch(
       *own, [this, number](FileWatch::What what) { OnUse(number, what); });
   // An ELF file is about to be mapped, which needs the real file.
-  if (!watched || !IsQuiet(*own) || IsElf(*own)) {
+  if (!watched || !HasNoWriters(*own) || IsElf(*own)) {
     return false;
   }
   files_[number] = {std::make_shared<const UniqueFd>(*std::move(own)), *now,
@@ -136,20 +136,20 @@ void FileLeases::DropClosed(HostPid pid) {
   });
 }
 
-void FileLeases::TellBegin(const SharedFile& file) {
-  std::array<std::byte, kBegin> room;  // NOLINT: the kernel fills it
+void FileLeases::SendFirstBytes(const SharedFile& file) {
+  std::array<std::byte, kFirstBytes> room;  // NOLINT: the kernel fills it
   const std::size_t size = ReadBegin(*files_.at(file.lease).descriptor, room);
   send_(proto::session::kLeaseBegin, file.lease, std::span(room).first(size));
 }
 
-ExportedFile FileLeases::ToGive(std::uint32_t number) const {
+ExportedFile FileLeases::FindExported(std::uint32_t number) const {
   const auto found = files_.find(number);
   return found == files_.end()
              ? ExportedFile()
              : ExportedFile{found->second.descriptor, found->second.identity};
 }
 
-void FileLeases::TellOver() {
+void FileLeases::ResendRevocations() {
   for (const auto& [number, file] : files_) {
     if (file.over) {
       send_(proto::session::kLeaseRevoked, number, {});
@@ -163,7 +163,7 @@ void FileLeases::OnUse(std::uint32_t number, FileWatch::What what) {
     return;
   }
   if (what == FileWatch::What::kWritten ||
-      !IsQuiet(*found->second.descriptor)) {
+      !HasNoWriters(*found->second.descriptor)) {
     found->second.over = true;
     send_(proto::session::kLeaseRevoked, number, {});
   }

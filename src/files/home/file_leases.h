@@ -46,10 +46,10 @@ class FileLeases {
   // Leases a file that Find() returned. Returns false if that is not possible.
   bool Grant(HostPid pid, SharedFile& file);
   // Sends the first bytes of the file.
-  void TellBegin(const SharedFile& file);
+  void SendFirstBytes(const SharedFile& file);
   // Resends all revocations, to the node at which the process has arrived.
-  void TellOver();
-  [[nodiscard]] ExportedFile ToGive(std::uint32_t number) const;
+  void ResendRevocations();
+  [[nodiscard]] ExportedFile FindExported(std::uint32_t number) const;
   // Releases the files that the process has closed.
   void DropClosed(HostPid pid);
   // Drops all leases when the process is back at home.

@@ -30,7 +30,7 @@ HomeFiles::HomeFiles(Parts parts)
       writes_(parts_.loop, parts_.pid, parts_.name,
               {parts_.made,
                [this](int number) {
-                 SayOfWrites(session::kMustWait, number);
+                 SendWriteMode(session::kMustWait, number);
                }}),
       workers_(parts_.loop) {
   if (parts_.watch != nullptr) {
@@ -49,7 +49,7 @@ void HomeFiles::Transmit(proto::FrameType type,
   }
 }
 
-void HomeFiles::SayOfWrites(proto::FrameType type, int number) const {
+void HomeFiles::SendWriteMode(proto::FrameType type, int number) const {
   parts_.send(type, static_cast<std::uint64_t>(number), {{}});
 }
 
@@ -99,14 +99,14 @@ HomeFiles::Node HomeFiles::Restrict(Node node) const {
           .borrows = node.borrows && CoherentDirectories(parts_.directories).empty()};
 }
 
-std::vector<SharedFile> HomeFiles::ToTakeAlong(Node node) {
+std::vector<SharedFile> HomeFiles::FilesToMigrate(Node node) {
   why_no_dfsa_ = WhyNoDfsa();
   node = Restrict(node);
   const HostPid pid = parts_.pid;
   std::set<int> to_lease;
   auto look = [&](int number) {
     auto file = node.knows_directories
-                    ? LookAtSharedFile(pid, number, parts_.directories)
+                    ? InspectSharedFile(pid, number, parts_.directories)
                     : std::nullopt;
     if (!file && leases_ && node.borrows) {
       file = FileLeases::Find(pid, number);
@@ -115,7 +115,7 @@ std::vector<SharedFile> HomeFiles::ToTakeAlong(Node node) {
     return file;
   };
   std::vector<SharedFile> files = FindDevices(pid);
-  for (auto& file : FindOwnFiles(pid, parts_.front, look)) {
+  for (auto& file : FindExclusiveFiles(pid, parts_.front, look)) {
     if (!to_lease.contains(file.numbers[0]) || leases_->Grant(pid, file)) {
       files.push_back(std::move(file));
     }
@@ -125,7 +125,7 @@ std::vector<SharedFile> HomeFiles::ToTakeAlong(Node node) {
 
 void HomeFiles::OnArrived() {
   if (leases_) {
-    leases_->TellOver();
+    leases_->ResendRevocations();
   }
 }
 
@@ -134,12 +134,12 @@ std::string HomeFiles::OnBack() {
   if (leases_) {
     leases_->TakeBack();
   }
-  return writes_.TakeDeferred();
+  return writes_.TakeUnreportedError();
 }
 
 // ---- while the process is remote --------------------------------------------
 
-void HomeFiles::OnDescriptorMade(int call, int number, Node node) {
+void HomeFiles::OnFdCreated(int call, int number, Node node) {
   if (supervisor::FileCallOf(call).use != supervisor::FileUse::kOpens) {
     return;
   }
@@ -149,19 +149,19 @@ void HomeFiles::OnDescriptorMade(int call, int number, Node node) {
     migration::SharedFileToWire(*file, out);
     Transmit(session::kSharedFile, out);
     if (file->lease == 0 && file->device == Device::kNone) {
-      TellNumbers();
+      SendUsedFds();
     }
   } else if (auto directory =
                  node.knows_directories
                      ? InspectOpenDirectory(parts_.pid, number, parts_.directories)
                      : std::nullopt) {
     Transmit(session::kOpenDirectory, *directory);
-    TellNumbers();
+    SendUsedFds();
   }
 }
 
-void HomeFiles::TellNumbers() {
-  if (std::exchange(numbers_wanted_, false)) {
+void HomeFiles::SendUsedFds() {
+  if (std::exchange(fds_requested_, false)) {
     Transmit(session::kTakenNumbers, DescribeUsedFds(parts_.pid));
   }
 }
@@ -198,17 +198,17 @@ void HomeFiles::OpenNext(wire::OpenedThere left, wire::OpenedThere failed) {
 std::optional<SharedFile> HomeFiles::Offer(int number, Node node) {
   const HostPid pid = parts_.pid;
   if (auto shared = node.knows_directories
-                        ? LookAtSharedFile(pid, number, parts_.directories)
+                        ? InspectSharedFile(pid, number, parts_.directories)
                         : std::nullopt) {
     return shared;
   }
   auto file =
       leases_ && node.borrows ? FileLeases::Find(pid, number) : std::nullopt;
   if (file && leases_->Grant(pid, *file)) {
-    leases_->TellBegin(*file);
+    leases_->SendFirstBytes(*file);
     return file;
   }
-  auto device = LookAtDevice(pid, number);
+  auto device = InspectDevice(pid, number);
   return device && HasPrivateFdTable(pid) ? device : std::nullopt;
 }
 
@@ -218,12 +218,12 @@ void HomeFiles::ReleaseClosed() {
   }
 }
 
-bool HomeFiles::TakesLate(proto::FrameType type) {
+bool HomeFiles::AcceptsAfterReturn(proto::FrameType type) {
   return type == session::kWrite;
 }
 
-ExportedFile HomeFiles::ToGive(std::uint32_t file) const {
-  return leases_ ? leases_->ToGive(file) : ExportedFile();
+ExportedFile HomeFiles::FindExported(std::uint32_t file) const {
+  return leases_ ? leases_->FindExported(file) : ExportedFile();
 }
 
 void HomeFiles::OnMapFile(const wire::MapFileRequest& request) {
@@ -252,11 +252,11 @@ Status HomeFiles::OnFrame(const proto::FrameHeader& header,
     const int number = static_cast<int>(header.id);
     const bool allowed = parts_.write_behind_enabled && !CanOvertakeWrites(number) &&
                          writes_.Allow(number);
-    SayOfWrites(allowed ? session::kMayPost : session::kMustWait, number);
+    SendWriteMode(allowed ? session::kMayPost : session::kMustWait, number);
   } else if (header.type == session::kAskNames) {
-    OnAskNames(header.id);
+    OnPathStateRequest(header.id);
   } else if (header.type == session::kAskNumbers) {
-    numbers_wanted_ = true;
+    fds_requested_ = true;
   } else if (header.type == session::kOpenedThere) {
     wire::OpenedThere opened;
     SSI_TRY(proto::DecodeMessage(payload, opened));
@@ -281,7 +281,7 @@ bool HomeFiles::CanOvertakeWrites(int number) const {
 
 // Sends the state that the node needs to execute path calls in shared
 // directories itself.
-void HomeFiles::OnAskNames(std::uint64_t question) {
+void HomeFiles::OnPathStateRequest(std::uint64_t question) {
   workers_.Run<wire::Names>(
       [pid = parts_.pid,
        directories = why_no_dfsa_.empty() ? parts_.directories : SharedDirectories()] {

@@ -69,7 +69,7 @@ class HomeFiles {
   HomeFiles& operator=(HomeFiles&&) = delete;
 
   // Returns the files that the stopped process can use directly on `node`.
-  std::vector<SharedFile> ToTakeAlong(Node node);
+  std::vector<SharedFile> FilesToMigrate(Node node);
   // The reason why the process accesses the shared directories through home
   // until its next departure; empty if it uses DFSA.
   [[nodiscard]] const std::string& why_no_dfsa() const { return why_no_dfsa_; }
@@ -82,22 +82,22 @@ class HomeFiles {
   // Resends the revocations that the node may have missed during the migration.
   void OnArrived();
   // Called when the process is back at home or has executed a program. Returns
-  // the result of WriteBehind::TakeDeferred.
+  // the result of WriteBehind::TakeUnreportedError.
   std::string OnBack();
 
   // Called when a forwarded call has created an fd. Describes the file to the
   // node ahead of the reply.
-  void OnDescriptorMade(int call, int number, Node node);
+  void OnFdCreated(int call, int number, Node node);
   // Call periodically: a removed file keeps its blocks while it is leased.
   void ReleaseClosed();
   // Whether this frame type is accepted from a process that is no longer
   // remote.
-  static bool TakesLate(proto::FrameType type);
+  static bool AcceptsAfterReturn(proto::FrameType type);
   // Ignores frames that are not about files.
   Status OnFrame(const proto::FrameHeader& header,
                  std::span<const std::byte> payload);
   // Returns the leased file with this id (FileDataRequest::file).
-  [[nodiscard]] ExportedFile ToGive(std::uint32_t file) const;
+  [[nodiscard]] ExportedFile FindExported(std::uint32_t file) const;
   [[nodiscard]] WriteBehind& writes() { return writes_; }
 
  private:
@@ -108,18 +108,18 @@ class HomeFiles {
   [[nodiscard]] std::string WhyNoDfsa() const;
   [[nodiscard]] Node Restrict(Node node) const;
   void OnMapFile(const wire::MapFileRequest& request);
-  void TellNumbers();
+  void SendUsedFds();
   void OpenNext(wire::OpenedThere left, wire::OpenedThere failed);
-  void OnAskNames(std::uint64_t question);
+  void OnPathStateRequest(std::uint64_t question);
   void Transmit(proto::FrameType type,
                 const google::protobuf::MessageLite& message,
                 std::uint64_t id = 0) const;
-  void SayOfWrites(proto::FrameType type, int number) const;
+  void SendWriteMode(proto::FrameType type, int number) const;
 
   Parts parts_;
   std::unique_ptr<FileLeases> leases_;  // null if leases are disabled
   WriteBehind writes_;
-  bool numbers_wanted_ = false;
+  bool fds_requested_ = false;
   std::string why_no_dfsa_;
   WorkerThreads workers_;
 };

@@ -25,7 +25,7 @@ namespace ssi {
 namespace {
 
 // Limit on the files that a process opens remotely. The rest stay at home.
-constexpr std::size_t kMostFiles = 512;
+constexpr std::size_t kMaxRemoteFiles = 512;
 
 using Directory = std::unique_ptr<DIR, int (*)(DIR*)>;
 
@@ -73,7 +73,7 @@ void Add(HostPid pid, SharedFile file, std::vector<SharedFile>& files) {
   });
   if (same != files.end()) {
     same->numbers.push_back(file.numbers[0]);
-  } else if (files.size() < kMostFiles) {
+  } else if (files.size() < kMaxRemoteFiles) {
     files.push_back(std::move(file));
   }
 }
@@ -81,7 +81,7 @@ void Add(HostPid pid, SharedFile file, std::vector<SharedFile>& files) {
 // Whether `other` is an ancestor that only waits for `pid` to exit, such as a
 // shell that opened a file for its command (dash) or a wrapper that inherited
 // the file (timeout).
-bool AwaitsEnd(HostPid other, HostPid pid) {
+bool WaitsForExitOf(HostPid other, HostPid pid) {
   pid_t parent = ParentOf(pid);
   while (parent > 1 && parent != Raw(other)) {
     parent = ParentOf(HostPid{parent});
@@ -97,7 +97,7 @@ bool AwaitsEnd(HostPid other, HostPid pid) {
 
 // Whether fds are queued on a socket of the process; they could refer to any
 // file. ssi's own processes never pass a program's fds.
-bool HasSomeToReceive(int process) {
+bool HasQueuedFds(int process) {
   const HostPid pid{process};
   const Directory descriptors = DirectoryOfDescriptors(pid);
   return std::ranges::any_of(NumbersIn(descriptors), [&](int number) {
@@ -113,7 +113,7 @@ bool HasSomeToReceive(int process) {
 }
 
 // Removes the files that `other` shares and may use.
-void LeaveOut(HostPid pid, HostPid other, bool is_front,
+void ExcludeSharedWith(HostPid pid, HostPid other, bool is_front,
               std::vector<SharedFile>& files) {
   const Directory descriptors = DirectoryOfDescriptors(other);
   auto numbers = NumbersIn(descriptors);
@@ -130,7 +130,7 @@ void LeaveOut(HostPid pid, HostPid other, bool is_front,
     if (same != files.end() &&
         ((same->flags & O_ACCMODE) == O_RDONLY ||
          (same->flags & O_APPEND) != 0) &&
-        AwaitsEnd(other, pid)) {
+        WaitsForExitOf(other, pid)) {
       same->awaited = true;
     } else if (same != files.end()) {
       files.erase(same);
@@ -138,7 +138,7 @@ void LeaveOut(HostPid pid, HostPid other, bool is_front,
   }
 }
 
-std::optional<OpenFile> LookAtOpenFile(HostPid pid, int number,
+std::optional<OpenFile> InspectOpenFile(HostPid pid, int number,
                                        std::string path) {
   auto info = ReadFile(fmt::format("/proc/{}/fdinfo/{}", Raw(pid), number));
   if (!info) {
@@ -172,17 +172,17 @@ std::vector<int> DescriptorsOf(HostPid pid) {
   return NumbersIn(DirectoryOfDescriptors(pid));
 }
 
-std::optional<OpenFile> LookAtOpenFile(HostPid pid, int number) {
-  return LookAtOpenFile(pid, number, PathOf(pid, number));
+std::optional<OpenFile> InspectOpenFile(HostPid pid, int number) {
+  return InspectOpenFile(pid, number, PathOf(pid, number));
 }
 
-std::optional<SharedFile> LookAtSharedFile(HostPid pid, int number,
+std::optional<SharedFile> InspectSharedFile(HostPid pid, int number,
                                            const SharedDirectories& directories) {
   std::string path = PathOf(pid, number);
   if (!MayBeShared(directories, path)) {
     return std::nullopt;
   }
-  auto open = LookAtOpenFile(pid, number, std::move(path));
+  auto open = InspectOpenFile(pid, number, std::move(path));
   const SharedDirectory* directory =
       open ? FindDirectory(directories, open->file.path, open->mount) : nullptr;
   if (directory == nullptr) {
@@ -195,10 +195,10 @@ std::optional<SharedFile> LookAtSharedFile(HostPid pid, int number,
              : std::optional(std::move(open->file));
 }
 
-std::optional<SharedFile> LookAtDevice(HostPid pid, int number) {
+std::optional<SharedFile> InspectDevice(HostPid pid, int number) {
   const Device device = DeviceOf(pid, number);
   auto open =
-      device == Device::kNone ? std::nullopt : LookAtOpenFile(pid, number);
+      device == Device::kNone ? std::nullopt : InspectOpenFile(pid, number);
   if (!open ||
       (device == Device::kNull && (open->file.flags & O_ACCMODE) == O_RDONLY)) {
     return std::nullopt;
@@ -210,14 +210,14 @@ std::optional<SharedFile> LookAtDevice(HostPid pid, int number) {
 std::vector<SharedFile> FindDevices(HostPid pid) {
   std::vector<SharedFile> files;
   for (int number : DescriptorsOf(pid)) {
-    if (auto file = LookAtDevice(pid, number)) {
+    if (auto file = InspectDevice(pid, number)) {
       Add(pid, *std::move(file), files);
     }
   }
   return files.empty() || HasPrivateFdTable(pid) ? files : std::vector<SharedFile>();
 }
 
-std::vector<SharedFile> FindOwnFiles(
+std::vector<SharedFile> FindExclusiveFiles(
     HostPid pid, HostPid front,
     const std::function<std::optional<SharedFile>(int number)>& look) {
   std::vector<SharedFile> files;
@@ -232,15 +232,15 @@ std::vector<SharedFile> FindOwnFiles(
   const auto others =
       files.empty() ? std::vector<int>() : NumbersIn(OpenDirectory("/proc"));
   // Checked before and after: an fd can be received or sent during the scan.
-  if (std::ranges::any_of(others, HasSomeToReceive)) {
+  if (std::ranges::any_of(others, HasQueuedFds)) {
     return {};
   }
   for (int other : others) {
     if (other != Raw(pid)) {
-      LeaveOut(pid, HostPid{other}, other == Raw(front), files);
+      ExcludeSharedWith(pid, HostPid{other}, other == Raw(front), files);
     }
   }
-  if (!files.empty() && std::ranges::any_of(others, HasSomeToReceive)) {
+  if (!files.empty() && std::ranges::any_of(others, HasQueuedFds)) {
     return {};
   }
   return files;

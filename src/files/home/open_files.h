@@ -15,23 +15,23 @@
 
 namespace ssi {
 
-// An open file that path, flags and offset describe completely. LookAtOpenFile
+// An open file that path, flags and offset describe completely. InspectOpenFile
 // returns nullopt for any other fd, and never blocks on a file server.
 struct OpenFile {
   SharedFile file;
   std::uint64_t mount = 0;
 };
-std::optional<OpenFile> LookAtOpenFile(HostPid pid, int number);
+std::optional<OpenFile> InspectOpenFile(HostPid pid, int number);
 
 // Returns the file behind an fd that the process itself has just opened, if it
 // is in a shared directory. Never blocks on a file server.
-std::optional<SharedFile> LookAtSharedFile(HostPid pid, int number,
+std::optional<SharedFile> InspectSharedFile(HostPid pid, int number,
                                            const SharedDirectories& directories);
 
 // Returns the file behind an fd if it is a device that every node has. Skips a
 // read-only /dev/null, the standard input of most jobs, which is at EOF at
 // once.
-std::optional<SharedFile> LookAtDevice(HostPid pid, int number);
+std::optional<SharedFile> InspectDevice(HostPid pid, int number);
 // Returns all such devices of a stopped process.
 std::vector<SharedFile> FindDevices(HostPid pid);
 
@@ -42,7 +42,7 @@ std::vector<int> DescriptorsOf(HostPid pid);
 // file descriptions no other process will use before this one exits. The
 // `front` (ssirun) shares the process's initial fds, but uses only standard
 // error.
-std::vector<SharedFile> FindOwnFiles(
+std::vector<SharedFile> FindExclusiveFiles(
     HostPid pid, HostPid front,
     const std::function<std::optional<SharedFile>(int number)>& look);
 

@@ -9,7 +9,7 @@
 
 #include "base/fd_reserve.h"
 #include "files/home/open_files.h"
-#include "files/home/takes_bytes.h"
+#include "files/home/write_behind_policy.h"
 #include "process/descriptors/async_write.h"
 #include "supervisor/call_payload.h"
 #include "supervisor/file_use.h"
@@ -19,7 +19,7 @@ namespace ssi {
 // ---- the writes -------------------------------------------------------------
 
 bool WriteBehind::Allow(int number) {
-  if (!TakesBytes(pid_, number)) {
+  if (!AllowsWriteBehind(pid_, number)) {
     return false;
   }
   if (!writer_) {
@@ -52,11 +52,11 @@ Status WriteBehind::OnWrite(std::span<const std::byte> payload) {
   const auto data = payload.subspan(sizeof write);
   const bool positioned = write.offset != AsyncWrite::kAtPosition;
   hooks_.made(positioned ? SYS_pwrite64 : SYS_write);
-  constexpr std::uint64_t kLookEvery = std::uint64_t{16} << 20;
-  posted_ += data.size();
-  if (posted_ > kLookEvery) {
-    posted_ = 0;
-    if (!TakesBytes(pid_, write.number)) {
+  constexpr std::uint64_t kCheckInterval = std::uint64_t{16} << 20;
+  bytes_since_check_ += data.size();
+  if (bytes_since_check_ > kCheckInterval) {
+    bytes_since_check_ = 0;
+    if (!AllowsWriteBehind(pid_, write.number)) {
       hooks_.must_wait(write.number);
     }
   }
@@ -68,7 +68,7 @@ Status WriteBehind::OnWrite(std::span<const std::byte> payload) {
 // Records the error for the program's next call on the fd.
 void WriteBehind::OnLost(int number, int error, std::size_t lost) {
   if (!lost_.contains(number)) {
-    auto open = LookAtOpenFile(pid_, number);
+    auto open = InspectOpenFile(pid_, number);
     Lost first{error, fmt::format("what it wrote to {} is lost: {}",
                                   open ? open->file.path
                                        : fmt::format("descriptor {}", number),
@@ -110,16 +110,16 @@ void WriteBehind::GoOn() {
 void WriteBehind::Forget(int first, int last, Told told) {
   for (auto lost = lost_.lower_bound(first);
        lost != lost_.end() && lost->first <= last; lost = lost_.erase(lost)) {
-    if (told == Told::kNo && deferred_.empty()) {
-      deferred_ = lost->second.what;
+    if (told == Told::kNo && unreported_.empty()) {
+      unreported_ = lost->second.what;
     }
-    writer_->Forgive(lost->first);
+    writer_->ClearError(lost->first);
   }
 }
 
-std::string WriteBehind::TakeDeferred() {
+std::string WriteBehind::TakeUnreportedError() {
   Forget(0, supervisor::kFdUpperBound, Told::kNo);
-  const std::string what = std::exchange(deferred_, "");
+  const std::string what = std::exchange(unreported_, "");
   return what.empty() ? ""
                       : fmt::format("{} does not know that {}", name_, what);
 }
@@ -145,7 +145,7 @@ int WriteBehind::ErrorFor(std::uint64_t id, std::span<const std::byte> payload) 
       // Counts as unreported: few programs check the result of close.
       Forget(call.number, call.other, Told::kNo);
       if (request->head.nr == SYS_close) {
-        told_by_close_ = {id, error};
+        close_error_ = {id, error};
       }
       return 0;
     case FileUse::kCopies:
@@ -157,8 +157,8 @@ int WriteBehind::ErrorFor(std::uint64_t id, std::span<const std::byte> payload) 
 }
 
 std::int64_t WriteBehind::Amend(std::uint64_t id, std::int64_t result) {
-  return id == told_by_close_.call && result == 0
-             ? -std::exchange(told_by_close_, {}).error
+  return id == close_error_.call && result == 0
+             ? -std::exchange(close_error_, {}).error
              : result;
 }
 

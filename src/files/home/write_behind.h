@@ -58,14 +58,14 @@ class WriteBehind {
   std::int64_t Amend(std::uint64_t id, std::int64_t result);
   // Returns a message about a write error that the process was not given or is
   // unlikely to have checked; empty if there is none.
-  std::string TakeDeferred();
+  std::string TakeUnreportedError();
 
  private:
   struct Lost {
     int error = 0;
     std::string what;  // message for the user
   };
-  struct ToldByClose {
+  struct CloseError {
     std::uint64_t call = 0;
     int error = 0;
   };
@@ -81,10 +81,10 @@ class WriteBehind {
   Hooks hooks_;
   std::unique_ptr<AsyncWriter> writer_;  // created by Allow()
   std::deque<std::function<void()>> after_;
-  std::uint64_t posted_ = 0;  // bytes since the last free space check
+  std::uint64_t bytes_since_check_ = 0;  // bytes since the last free space check
   std::map<int, Lost> lost_;  // by fd
-  std::string deferred_;        // the first unreported error
-  ToldByClose told_by_close_;
+  std::string unreported_;        // the first unreported error
+  CloseError close_error_;
 };
 
 }  // namespace ssi

@@ -8,7 +8,7 @@
 
 #include "files/home/file_leases.h"
 #include "files/home/open_files.h"
-#include "files/home/takes_bytes.h"
+#include "files/home/write_behind_policy.h"
 #include "fs/look_at_file.h"
 #include "process/memory/memory.h"
 #include "supervisor/call_table.h"
@@ -64,18 +64,18 @@ DataFate FateOfName(HostPid thread, int call, const supervisor::CallArgs& args,
 
 DataFate FateOfData(HostPid process, int call, int descriptor,
                     const std::vector<std::string>& directories) {
-  const auto open = LookAtOpenFile(process, descriptor);
+  const auto open = InspectOpenFile(process, descriptor);
   if (!open) {
     return DataFate::kAsTable;
   }
   if (MayBeShared(Seen(directories), open->file.path) ||
       FileLeases::Find(process, descriptor) ||
-      LookAtDevice(process, descriptor)) {
+      InspectDevice(process, descriptor)) {
     return DataFate::kThere;
   }
   const auto does = supervisor::FileCallOf(call);
   const bool writes = does.use == supervisor::FileUse::kWrites && does.is_plain;
-  return writes && TakesBytes(process, descriptor) ? DataFate::kWriteBehind
+  return writes && AllowsWriteBehind(process, descriptor) ? DataFate::kWriteBehind
                                                    : DataFate::kAsTable;
 }
 

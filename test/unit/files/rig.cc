@@ -75,7 +75,7 @@ std::int64_t FilesRig::AtHome(int number, CallArgs args) {
     result = ::fcntl(low.get(), F_DUPFD, kFirst);
   }
   if (away_) {
-    home_->OnDescriptorMade(number, static_cast<int>(result), kNode);
+    home_->OnFdCreated(number, static_cast<int>(result), kNode);
   }
   return result;
 }
@@ -170,7 +170,7 @@ void FilesRig::Arrive(std::vector<SharedFile> files, std::size_t lost) {
 }
 
 void FilesRig::Leave(std::size_t lost) {
-  auto files = home_->ToTakeAlong(kNode);
+  auto files = home_->FilesToMigrate(kNode);
   std::erase_if(files, [](const auto& one) { return one.numbers[0] < kFirst; });
   Arrive(std::move(files), lost);
 }

@@ -1,4 +1,4 @@
-#include "files/home/takes_bytes.h"
+#include "files/home/write_behind_policy.h"
 
 #include <fcntl.h>
 #include <linux/magic.h>
@@ -21,14 +21,14 @@ namespace {
 
 // With less free space than this, or with a size limit, the next write may
 // fail.
-constexpr std::uint64_t kMuchRoom = std::uint64_t{256} << 20;
+constexpr std::uint64_t kMinFreeSpace = std::uint64_t{256} << 20;
 
 // File systems on which a write just copies the bytes into memory.
-bool TakesBytesAlways(const struct statfs& system) {
+bool BuffersWrites(const struct statfs& system) {
   const bool known = IsLocal(system) || static_cast<std::uint32_t>(
                                             system.f_type) == NFS_SUPER_MAGIC;
   return known && system.f_bavail * static_cast<std::uint64_t>(system.f_bsize) >
-                      kMuchRoom;
+                      kMinFreeSpace;
 }
 
 bool HasNoSizeLimit(HostPid pid) {
@@ -39,11 +39,11 @@ bool HasNoSizeLimit(HostPid pid) {
 
 }  // namespace
 
-bool TakesBytes(HostPid pid, int number) {
+bool AllowsWriteBehind(HostPid pid, int number) {
   const std::string path = fmt::format("/proc/{}/fd/{}", Raw(pid), number);
   struct stat info {};
   struct statfs system {};
-  auto open = LookAtOpenFile(pid, number);
+  auto open = InspectOpenFile(pid, number);
   if (!open || (open->file.flags & O_ACCMODE) == O_RDONLY ||
       (open->file.flags & (O_SYNC | O_DSYNC | O_DIRECT)) != 0 ||
       ::stat(path.c_str(), &info) != 0) {
@@ -51,7 +51,7 @@ bool TakesBytes(HostPid pid, int number) {
   }
   return S_ISREG(info.st_mode) && info.st_nlink > 0 && HasPrivateFdTable(pid) &&
          HasNoSizeLimit(pid) && ::statfs(path.c_str(), &system) == 0 &&
-         TakesBytesAlways(system);
+         BuffersWrites(system);
 }
 
 }  // namespace ssi

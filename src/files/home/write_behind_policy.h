@@ -1,8 +1,8 @@
 // Decides whether an fd qualifies for write-behind, from its flags, file system
 // type, free space and RLIMIT_FSIZE. Used by WriteBehind and by `ssirun
 // --explain`.
-#ifndef SSI_FILES_HOME_TAKES_BYTES_H_
-#define SSI_FILES_HOME_TAKES_BYTES_H_
+#ifndef SSI_FILES_HOME_WRITE_BEHIND_POLICY_H_
+#define SSI_FILES_HOME_WRITE_BEHIND_POLICY_H_
 
 #include "base/ids.h"
 
@@ -10,8 +10,8 @@ namespace ssi {
 
 // Whether a write to this fd of the process is expected to complete in full and
 // without blocking, so that the process need not wait for the result.
-bool TakesBytes(HostPid pid, int number);
+bool AllowsWriteBehind(HostPid pid, int number);
 
 }  // namespace ssi
 
-#endif  // SSI_FILES_HOME_TAKES_BYTES_H_
+#endif  // SSI_FILES_HOME_WRITE_BEHIND_POLICY_H_
