@@ -24,7 +24,7 @@
 #include "batch/batch.h"
 #include "command_line.h"
 #include "execute.h"
-#include "fs/without_links.h"
+#include "fs/canonical_paths.h"
 #include "job/adoption/adopting.h"
 #include "job/explain/explain_report.h"
 #include "job/front/front.h"
@@ -326,9 +326,9 @@ std::optional<int> Settle(CommandLine& line) {
     line.job.near.push_back(node);
   }
   line.job.memory = line.memory.empty() ? 0 : *ssi::ParseSize(line.memory);
-  line.job.shared = ssi::WithoutLinks(std::move(line.job.shared));
+  line.job.shared = ssi::CanonicalPaths(std::move(line.job.shared));
   line.job.static_directories =
-      ssi::WithoutLinks(std::move(line.job.static_directories));
+      ssi::CanonicalPaths(std::move(line.job.static_directories));
   if (line.explain && line.job.best) {
     return Complain("--explain runs CMD here: it does not go with --best");
   }

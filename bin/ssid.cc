@@ -13,7 +13,7 @@
 #include "base/standard_streams.h"
 #include "base/text_lines.h"
 #include "command_line.h"
-#include "fs/without_links.h"
+#include "fs/canonical_paths.h"
 #include "mfs/file_host.h"
 #include "node/daemon.h"
 #include "node/membership/gossip_wire.h"
@@ -202,8 +202,8 @@ void Take(const Resources& resources, ssi::DaemonOptions& options) {
     options.ends_with.push_back(node.name);
     options.ends_with.push_back(node.name.substr(0, node.name.find('.')));
   }
-  options.static_directories = ssi::WithoutLinks(std::move(options.static_directories));
-  options.shared = ssi::WithoutLinks(std::move(options.shared));
+  options.static_directories = ssi::CanonicalPaths(std::move(options.static_directories));
+  options.shared = ssi::CanonicalPaths(std::move(options.shared));
   options.shared.insert(options.shared.end(), options.static_directories.begin(),
                         options.static_directories.end());
 }

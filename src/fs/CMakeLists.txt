@@ -15,16 +15,16 @@ ssi_library(fs
   SOURCES
     answer_question.cc
     beneath.cc
-    enclosure.cc
+    confined_tree.cc
     file_hash.cc
     file_inquiry.cc
     file_watch.cc
     hash_cache.cc
-    look_at_file.cc
-    marks.cc
+    file_stat.cc
+    marker_files.cc
     mounts.cc
     same_file.cc
     shared_directories.cc
-    within.cc
+    with_timeout.cc
   DEPS ssi::base ssi::fs_messages OpenSSL::Crypto PkgConfig::libxxhash
        Threads::Threads)

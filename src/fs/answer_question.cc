@@ -13,10 +13,10 @@
 #include "base/paths.h"
 #include "base/unique_fd.h"
 #include "fs/hash_cache.h"
-#include "fs/look_at_file.h"
+#include "fs/file_stat.h"
 #include "fs/mounts.h"
 #include "fs/same_file.h"
-#include "fs/within.h"
+#include "fs/with_timeout.h"
 
 namespace ssi {
 
@@ -26,21 +26,21 @@ using SteadyTime = std::chrono::steady_clock::time_point;
 
 // NFS caches a directory's state for at least 3 s (nfs(5), acregmin).
 constexpr std::chrono::milliseconds kLateLimit{4000};
-constexpr std::chrono::milliseconds kBetweenLooks{100};
+constexpr std::chrono::milliseconds kPollInterval{100};
 // Hashing this much takes some seconds.
-constexpr std::uint64_t kMostHashed = std::uint64_t{2} << 30;
+constexpr std::uint64_t kMaxHashedSize = std::uint64_t{2} << 30;
 
 // Validates a path received from another node.
 bool IsPath(const std::string& path) {
   return path.starts_with('/') && path.find('\0') == std::string::npos;
 }
 
-std::optional<FileLook> LookAtMark(const AskedMark& asked) {
+std::optional<FileStat> FindMarker(const AskedMark& asked) {
   if (!IsPath(asked.path()) || asked.contents().empty()) {
     return std::nullopt;
   }
   // Check the type first: opening a device can have side effects.
-  auto seen = LookAtFile(asked.path());
+  auto seen = StatFile(asked.path());
   if (!seen || !S_ISREG(seen->mode)) {
     return std::nullopt;
   }
@@ -51,13 +51,13 @@ std::optional<FileLook> LookAtMark(const AskedMark& asked) {
                    asked.contents()) {
     return std::nullopt;
   }
-  auto look = LookAtFile(fd->get());
+  auto look = StatFile(fd->get());
   return look ? std::optional(*look) : std::nullopt;
 }
 
 class Answerer {
  public:
-  Answerer(const FileQuestion& question, Mounts mounts, LookedAt& at)
+  Answerer(const FileQuestion& question, Mounts mounts, CurrentPath& at)
       : question_(question),
         mounts_(std::move(mounts)),
         at_(at),
@@ -72,10 +72,10 @@ class Answerer {
       answer.add_files();
       open.push_back(i);
     }
-    LookAtAll(open, answer);
+    CheckAll(open, answer);
     while (!open.empty() && std::chrono::steady_clock::now() < late) {
-      std::this_thread::sleep_for(kBetweenLooks);
-      LookAtAll(open, answer);
+      std::this_thread::sleep_for(kPollInterval);
+      CheckAll(open, answer);
     }
     Hash(end, answer);
     return answer;
@@ -83,31 +83,31 @@ class Answerer {
 
  private:
   // Keeps in `open` only the files that do not match yet but may later.
-  void LookAtAll(std::vector<int>& open, FileAnswer& answer) {
+  void CheckAll(std::vector<int>& open, FileAnswer& answer) {
     for (int i = 0; i < question_.marks_size(); ++i) {
       auto& mark = marks_[static_cast<std::size_t>(i)];
       if (!mark) {
         at_.Set(question_.marks(i).path());
-        mark = LookAtMark(question_.marks(i));
+        mark = FindMarker(question_.marks(i));
       }
     }
     std::erase_if(open, [&](int i) {
       const AskedFile& file = question_.files(i);
       at_.Set(file.path());
-      const auto state = LookAt(file);
+      const auto state = CheckFile(file);
       answer.mutable_files(i)->set_state(state);
       return state == SeenFile::AS_NEEDED || state == SeenFile::HASHED ||
              state == SeenFile::NO_ACCESS || !MayShowLate(file);
     });
   }
 
-  SeenFile::State LookAt(const AskedFile& file) {
+  SeenFile::State CheckFile(const AskedFile& file) {
     if (!IsPath(file.path()) ||
         file.file_system() >=
             static_cast<unsigned>(question_.file_systems_size())) {
       return SeenFile::MISSING;
     }
-    auto here = LookAtFile(file.path());
+    auto here = StatFile(file.path());
     if (!here) {
       return here.error().code == ErrorCode::kDenied ? SeenFile::NO_ACCESS
                                                      : SeenFile::MISSING;
@@ -128,12 +128,12 @@ class Answerer {
   // consistency, nfs(5)).
   bool MayShowLate(const AskedFile& file) {
     std::string directory = DirectoryOf(file.path());
-    auto look = LookAtFile(directory);
+    auto look = StatFile(directory);
     while (!look && directory != "/") {
       directory = DirectoryOf(directory);
-      look = LookAtFile(directory);
+      look = StatFile(directory);
     }
-    if (!look || !ShowsLate(mounts_[look->mount].type)) {
+    if (!look || !IsWeaklyCoherent(mounts_[look->mount].type)) {
       return false;
     }
     (void)Open(directory, O_RDONLY | O_DIRECTORY);
@@ -151,7 +151,7 @@ class Answerer {
       auto fd =
           Open(question_.files(i).path(), O_RDONLY | O_NONBLOCK | O_NOCTTY);
       auto hash = fd && std::chrono::steady_clock::now() < end
-                      ? hashes.HashOf(fd->get(), kMostHashed)
+                      ? hashes.HashOf(fd->get(), kMaxHashedSize)
                       : Fail(ErrorCode::kRetry, "no time");
       if (hash) {
         seen.set_sha256(*hash);
@@ -163,7 +163,7 @@ class Answerer {
 
   const FileQuestion& question_;
   Mounts mounts_;
-  LookedAt& at_;
+  CurrentPath& at_;
   FoundMarks marks_;
 };
 
@@ -172,8 +172,8 @@ class Answerer {
 Result<FileAnswer> AnswerFileQuestion(const FileQuestion& question,
                                       std::chrono::milliseconds limit) {
   const auto end = std::chrono::steady_clock::now() + limit / 2;
-  return GetWithin<FileAnswer>(
-      limit, [question, end](LookedAt& at) -> Result<FileAnswer> {
+  return GetWithTimeout<FileAnswer>(
+      limit, [question, end](CurrentPath& at) -> Result<FileAnswer> {
         SSI_ASSIGN(Mounts mounts, ReadMounts());
         return Answerer(question, std::move(mounts), at).Answer(end);
       });

@@ -9,7 +9,7 @@
 
 namespace ssi {
 
-bool IsSureThere(int error) {
+bool IsConclusiveError(int error) {
   switch (error) {
     case EBUSY:
     case EDQUOT:
@@ -39,12 +39,12 @@ Result<UniqueFd> OpenBeneath(const Beneath& at, int flags, unsigned mode) {
   if (fd >= 0) {
     return UniqueFd(static_cast<int>(fd));
   }
-  return IsSureThere(errno) && !at.may_be_old
+  return IsConclusiveError(errno) && !at.may_be_stale
              ? FailErrno(errno, "{}", at.path)
              : Fail(ErrorCode::kUnsupported, "{} leads out", at.path);
 }
 
-Result<NameIn> FindNameIn(const Beneath& at) {
+Result<ParentAndName> OpenParent(const Beneath& at) {
   const auto slash = at.path.rfind('/');
   const bool above = slash != std::string::npos;
   std::string name = above ? at.path.substr(slash + 1) : at.path;
@@ -53,9 +53,9 @@ Result<NameIn> FindNameIn(const Beneath& at) {
   }
   SSI_ASSIGN(UniqueFd directory,
              OpenBeneath({at.directory, above ? at.path.substr(0, slash + 1) : ".",
-                          at.may_be_old},
+                          at.may_be_stale},
                          O_PATH | O_DIRECTORY));
-  return NameIn{std::move(directory), std::move(name)};
+  return ParentAndName{std::move(directory), std::move(name)};
 }
 
 }  // namespace ssi

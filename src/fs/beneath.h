@@ -19,23 +19,23 @@ struct Beneath {
   std::string path{};  // if empty: `directory` itself, which may be any file
   // The path starts with a directory's path that may be stale by now, so a
   // failed lookup is inconclusive.
-  bool may_be_old = false;
+  bool may_be_stale = false;
 };
 
 // Whether the same user would get this errno on another node too. False for
 // permission errors, which a user namespace may cause.
-bool IsSureThere(int error);
+bool IsConclusiveError(int error);
 
-// Errors: the system's error if IsSureThere accepts it, else kUnsupported.
+// Errors: the system's error if IsConclusiveError accepts it, else kUnsupported.
 Result<UniqueFd> OpenBeneath(const Beneath& at, int flags, unsigned mode = 0);
 
-// A path's parent directory and last component. FindNameIn fails with
+// A path's parent directory and last component. OpenParent fails with
 // kUnsupported if the path does not end in a name ("..", "/").
-struct NameIn {
+struct ParentAndName {
   UniqueFd directory;
   std::string name;
 };
-Result<NameIn> FindNameIn(const Beneath& at);
+Result<ParentAndName> OpenParent(const Beneath& at);
 
 }  // namespace ssi
 

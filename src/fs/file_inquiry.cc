@@ -13,28 +13,28 @@
 
 #include "base/paths.h"
 #include "fs/hash_cache.h"
-#include "fs/look_at_file.h"
+#include "fs/file_stat.h"
 #include "fs/mounts.h"
 #include "fs/same_file.h"
-#include "fs/within.h"
+#include "fs/with_timeout.h"
 
 namespace ssi {
 
 namespace {
 
 // Further directories get no marker; their files are matched by inode.
-constexpr std::size_t kMostMarks = 32;
+constexpr std::size_t kMaxMarkers = 32;
 
 // The query without its markers, and the candidate directories for them.
 struct Draft {
   FileQuestion question;
   std::vector<dev_t> devices;         // one for each file system
   std::vector<std::uint64_t> mounts;  // one for each file
-  Marks::Places places;
+  MarkerFiles::Places places;
 };
 
 AskedFile Describe(const std::string& path, const FileNeed& need,
-                   const FileLook& look) {
+                   const FileStat& look) {
   AskedFile file;
   file.set_path(path);
   file.set_need(need.need);
@@ -59,9 +59,9 @@ AskedFile Describe(const std::string& path, const FileNeed& need,
 // directory and be confused by a transient file, so a marker goes as high as
 // possible among the user's own directories. Top-level directories are avoided,
 // since the other node may have those on its own disk.
-class PlaceSearch {
+class MarkerDirectorySearch {
  public:
-  explicit PlaceSearch(LookedAt& at) : at_(at) {}
+  explicit MarkerDirectorySearch(CurrentPath& at) : at_(at) {}
 
   // Returns the writable directories at or above `path` on its mount, best
   // first.
@@ -96,21 +96,21 @@ class PlaceSearch {
 
  private:
   struct Directory {
-    FileLook look;
+    FileStat look;
     bool usable = false;
   };
   const Directory& Look(const std::string& path) {
     auto [known, is_new] = known_.try_emplace(path);
     if (is_new) {
       at_.Set(path);
-      known->second.look = LookAtFile(path).value_or(FileLook());
+      known->second.look = StatFile(path).value_or(FileStat());
       known->second.usable = S_ISDIR(known->second.look.mode) &&
                              ::access(path.c_str(), W_OK | X_OK) == 0;
     }
     return known->second;
   }
 
-  LookedAt& at_;
+  CurrentPath& at_;
   std::map<std::string, Directory> known_;
 };
 
@@ -134,12 +134,12 @@ std::vector<std::string> UsualDirectories() {
 
 // A file that is only read gets a marker only if its file system has none yet.
 // Otherwise its inode suffices, and program directories stay untouched.
-void FindPlaces(Draft& draft, LookedAt& at) {
-  PlaceSearch search(at);
+void FindMarkerDirectories(Draft& draft, CurrentPath& at) {
+  MarkerDirectorySearch search(at);
   std::set<std::string> taken;
   std::set<dev_t> marked;
   auto add_places = [&](std::vector<std::string> places) {
-    if (!places.empty() && taken.size() < kMostMarks &&
+    if (!places.empty() && taken.size() < kMaxMarkers &&
         taken.insert(places.front()).second) {
       marked.insert(search.DeviceOf(places.front()));
       draft.places.push_back(std::move(places));
@@ -181,12 +181,12 @@ void FindPlaces(Draft& draft, LookedAt& at) {
   }
 }
 
-Result<Draft> MakeDraft(const FileInquiry::Needs& needs, LookedAt& at) {
+Result<Draft> MakeDraft(const FileInquiry::Needs& needs, CurrentPath& at) {
   SSI_ASSIGN(Mounts mounts, ReadMounts());
   Draft draft;
   for (const auto& [path, need] : needs) {
     at.Set(path);
-    auto look = LookAtFile(path);
+    auto look = StatFile(path);
     if (!look) {
       continue;
     }
@@ -203,12 +203,12 @@ Result<Draft> MakeDraft(const FileInquiry::Needs& needs, LookedAt& at) {
       asked.set_source(mounts[look->mount].source);
     }
   }
-  FindPlaces(draft, at);
+  FindMarkerDirectories(draft, at);
   return draft;
 }
 
 // Adds the markers to the query, and links each file to a marker above it.
-void AddMarks(const Marks& marks, Draft& draft) {
+void AddMarks(const MarkerFiles& marks, Draft& draft) {
   // Path and mount id of each marker's directory.
   std::vector<std::pair<std::string, std::uint64_t>> directories;
   for (const auto& mark : marks.all()) {
@@ -253,10 +253,10 @@ bool HasContents(const AskedFile& file, const std::string& sha256,
 
 Result<FileInquiry> FileInquiry::Begin(const Needs& needs,
                                        std::chrono::milliseconds limit) {
-  SSI_ASSIGN(Draft draft, GetWithin<Draft>(limit, [needs](LookedAt& at) {
+  SSI_ASSIGN(Draft draft, GetWithTimeout<Draft>(limit, [needs](CurrentPath& at) {
                return MakeDraft(needs, at);
              }));
-  SSI_ASSIGN(Marks marks, Marks::Make(draft.places, limit));
+  SSI_ASSIGN(MarkerFiles marks, MarkerFiles::Make(draft.places, limit));
   AddMarks(marks, draft);
   return FileInquiry(std::move(draft.question), std::move(marks));
 }
@@ -274,8 +274,8 @@ Result<std::vector<FileInquiry::Unseen>> FileInquiry::FindUnseen(
       doubtful.emplace_back(question_.files(i), answer.files(i));
     }
   }
-  return GetWithin<std::vector<Unseen>>(
-      limit, [doubtful = std::move(doubtful)](LookedAt& at) {
+  return GetWithTimeout<std::vector<Unseen>>(
+      limit, [doubtful = std::move(doubtful)](CurrentPath& at) {
         HashCache hashes(RuntimeDir() + "/hashes");
         std::vector<Unseen> unseen;
         for (const auto& [file, seen] : doubtful) {

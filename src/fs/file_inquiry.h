@@ -1,5 +1,5 @@
 // Requester side of the check whether another node sees this node's files under
-// the same paths. Identity is proved by marker files (marks.h), and equal
+// the same paths. Identity is proved by marker files (marker_files.h), and equal
 // contents by SHA-256. Used for shared directories and for the files that a
 // whole job needs (checkpoint/files/needed_files.h).
 #ifndef SSI_FS_FILE_INQUIRY_H_
@@ -12,7 +12,7 @@
 
 #include "base/result.h"
 #include "fs/file_question.pb.h"
-#include "fs/marks.h"
+#include "fs/marker_files.h"
 
 namespace ssi {
 
@@ -59,11 +59,11 @@ class FileInquiry {
       const FileAnswer& answer, std::chrono::milliseconds limit) const;
 
  private:
-  FileInquiry(FileQuestion question, Marks marks)
+  FileInquiry(FileQuestion question, MarkerFiles marks)
       : question_(std::move(question)), marks_(std::move(marks)) {}
 
   FileQuestion question_;
-  Marks marks_;
+  MarkerFiles marks_;
 };
 
 }  // namespace ssi

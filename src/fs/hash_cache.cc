@@ -35,7 +35,7 @@ HashCache::HashCache(const std::string& path) {
       (info.st_mode & 077) == 0) {
     file_ = *std::move(file);
     if (::lseek(file_.get(), 0, SEEK_END) >
-        static_cast<off_t>(kMostRecords * sizeof(Record))) {
+        static_cast<off_t>(kMaxRecords * sizeof(Record))) {
       (void)!::ftruncate(file_.get(), 0);
     }
     Load();

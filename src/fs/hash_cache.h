@@ -15,14 +15,14 @@ namespace ssi {
 
 // The file is a sequence of fixed-size records, each appended by a single
 // write: FileIdentity (40 bytes), SHA-256 (32), and an XXH64 of both (8) to
-// detect a torn write. It is truncated once it has grown past kMostRecords.
+// detect a torn write. It is truncated once it has grown past kMaxRecords.
 //
 // Owner:   each supervisor has its own view of the file.
 // Threads: one.
 // Errors:  an unusable file is not an error; hashes are then recomputed.
 class HashCache {
  public:
-  static constexpr std::size_t kMostRecords = 1 << 16;
+  static constexpr std::size_t kMaxRecords = 1 << 16;
 
   // `path` is in the node's runtime directory.
   explicit HashCache(const std::string& path);

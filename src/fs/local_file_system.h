@@ -23,7 +23,7 @@ inline bool IsLocal(const struct statfs& system) {
 
 // Whether shared mappings of a file are coherent across nodes, because either
 // one kernel holds all pages or a page is on one node at a time.
-inline bool IsMappedAlike(const struct statfs& system) {
+inline bool HasCoherentMappings(const struct statfs& system) {
   constexpr std::uint32_t kLustre = 0x0bd00bd0;
   constexpr std::uint32_t kGpfs = 0x47504653;
   const auto type = static_cast<std::uint32_t>(system.f_type);

@@ -24,7 +24,7 @@ std::string Unescape(std::string_view text) {
 }
 
 // File systems that are local, or coherent across nodes.
-constexpr std::array<std::string_view, 22> kShowAtOnce = {
+constexpr std::array<std::string_view, 22> kCoherentTypes = {
     "bcachefs", "btrfs", "ceph",    "devpts", "devtmpfs", "erofs",
     "exfat",    "ext2",  "ext3",    "ext4",   "f2fs",     "gpfs",
     "lustre",   "proc",  "overlay", "ramfs",  "squashfs", "sysfs",
@@ -81,13 +81,13 @@ bool NamesServer(std::string_view source) {
          !source.starts_with("127.") && source != "[::1]" && source != "::1";
 }
 
-bool IsOfManyNodes(std::string_view type) {
+bool IsClusterFileSystem(std::string_view type) {
   return type == "lustre" || type == "ceph" || type == "gpfs";
 }
 
-bool ShowsLate(std::string_view type) {
-  return std::find(kShowAtOnce.begin(), kShowAtOnce.end(), type) ==
-         kShowAtOnce.end();
+bool IsWeaklyCoherent(std::string_view type) {
+  return std::find(kCoherentTypes.begin(), kCoherentTypes.end(), type) ==
+         kCoherentTypes.end();
 }
 
 }  // namespace ssi

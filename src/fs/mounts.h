@@ -29,10 +29,10 @@ Result<Mounts> ReadMounts();
 // equal sources mean the same file system.
 bool NamesServer(std::string_view source);
 // Whether another node's changes may take seconds to become visible.
-bool ShowsLate(std::string_view type);
+bool IsWeaklyCoherent(std::string_view type);
 // Whether this is a cluster file system, on which each node sees the writes of
 // the others immediately.
-bool IsOfManyNodes(std::string_view type);
+bool IsClusterFileSystem(std::string_view type);
 
 }  // namespace ssi
 

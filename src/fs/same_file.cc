@@ -10,7 +10,7 @@ namespace ssi {
 
 namespace {
 
-bool HasFacts(const AskedFile& file, const FileLook& here) {
+bool HasSameMetadata(const AskedFile& file, const FileStat& here) {
   return here.inode == file.inode() && here.size == file.size() &&
          here.modified_at == file.modified_at() &&
          here.changed_at == file.changed_at();
@@ -41,7 +41,7 @@ bool HasMark(const FileQuestion& question, std::uint32_t file_system) {
 }
 
 bool IsSameFile(const FileQuestion& question, const AskedFile& file,
-                const FileLook& here, const FoundMarks& marks,
+                const FileStat& here, const FoundMarks& marks,
                 const MountedFileSystem& mounted) {
   const auto& file_system =
       question.file_systems(static_cast<int>(file.file_system()));
@@ -55,7 +55,7 @@ bool IsSameFile(const FileQuestion& question, const AskedFile& file,
   if (!HasMark(question, file.file_system())) {
     return NamesServer(mounted.source) &&
            mounted.source == file_system.source() &&
-           mounted.type == file_system.type() && HasFacts(file, here);
+           mounted.type == file_system.type() && HasSameMetadata(file, here);
   }
   // From the same directory, the same relative path leads to the same file.
   const std::size_t above = file.below_mark();
@@ -78,7 +78,7 @@ bool IsSameFile(const FileQuestion& question, const AskedFile& file,
   return false;
 }
 
-SeenFile::State Judge(const AskedFile& file, const FileLook& here, bool same,
+SeenFile::State Judge(const AskedFile& file, const FileStat& here, bool same,
                       bool provable) {
   if ((here.mode & S_IFMT) != (file.mode() & S_IFMT)) {
     return SeenFile::OTHER;

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "fs/file_question.pb.h"
-#include "fs/look_at_file.h"
+#include "fs/file_stat.h"
 #include "fs/mounts.h"
 
 namespace ssi {
@@ -24,7 +24,7 @@ std::string DirectoryOf(const std::string& path);
 std::string BootId();
 
 // For each marker of a query, its local metadata if it has the right contents.
-using FoundMarks = std::vector<std::optional<FileLook>>;
+using FoundMarks = std::vector<std::optional<FileStat>>;
 
 bool HasMark(const FileQuestion& question, std::uint32_t file_system);
 
@@ -35,11 +35,11 @@ bool HasMark(const FileQuestion& question, std::uint32_t file_system);
 // machines have them on different disks. They count only for a file system
 // without a marker that both nodes mount from the same server.
 bool IsSameFile(const FileQuestion& question, const AskedFile& file,
-                const FileLook& here, const FoundMarks& marks,
+                const FileStat& here, const FoundMarks& marks,
                 const MountedFileSystem& mounted);
 
 // Classifies a file without reading it. Returns HASHED if its contents decide.
-SeenFile::State Judge(const AskedFile& file, const FileLook& here, bool same,
+SeenFile::State Judge(const AskedFile& file, const FileStat& here, bool same,
                       bool provable);
 
 }  // namespace ssi

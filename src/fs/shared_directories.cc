@@ -13,34 +13,34 @@
 #include "base/disabled_features.h"
 #include "fs/answer_question.h"
 #include "fs/local_file_system.h"
-#include "fs/look_at_file.h"
+#include "fs/file_stat.h"
 #include "fs/same_file.h"
-#include "fs/within.h"
+#include "fs/with_timeout.h"
 
 namespace ssi {
 
 namespace {
 
 // The access mode and status flags, without the creation flags.
-constexpr int kFlagsOfUse =
+constexpr int kReopenFlags =
     O_ACCMODE | O_APPEND | O_NONBLOCK | O_SYNC | O_DSYNC | O_DIRECT | O_NOATIME;
 
 // A file unchanged for this many seconds is the same on all nodes: NFS caches
 // attributes for at most a minute (nfs(5), acregmax).
 constexpr std::int64_t kUnchangedFor = 60;
 
-bool IsOld(const FileLook& file) {
+bool IsOld(const FileStat& file) {
   constexpr std::int64_t kSecond = 1'000'000'000;
   const std::int64_t last = std::max(file.modified_at, file.changed_at);
   return ::time(nullptr) - last / kSecond > kUnchangedFor;
 }
 
 // Uses the canonical path, which is how /proc shows the files inside.
-Result<SharedDirectory> LookAtDirectory(const std::string& name,
+Result<SharedDirectory> InspectDirectory(const std::string& name,
                                   const Mounts& mounts) {
   std::error_code unused;
   const std::string path = std::filesystem::canonical(name, unused).native();
-  SSI_ASSIGN(FileLook look, LookAtFile(path.empty() ? name : path));
+  SSI_ASSIGN(FileStat look, StatFile(path.empty() ? name : path));
   if (!S_ISDIR(look.mode)) {
     return Fail(ErrorCode::kInvalid, "{} is no folder", path);
   }
@@ -50,7 +50,7 @@ Result<SharedDirectory> LookAtDirectory(const std::string& name,
   return SharedDirectory{
       path,
       look.mount,
-      mounted == mounts.end() || ShowsLate(mounted->second.type) ||
+      mounted == mounts.end() || IsWeaklyCoherent(mounted->second.type) ||
           IsFeatureDisabled("coherence"),
       look.file_system,
       !is_local,
@@ -82,7 +82,7 @@ SharedDirectories CoherentDirectories(SharedDirectories directories) {
   return directories;
 }
 
-bool AnyWaits(const SharedDirectories& directories) {
+bool AnyMayBlock(const SharedDirectories& directories) {
   return std::ranges::any_of(directories, &SharedDirectory::waits);
 }
 
@@ -90,7 +90,7 @@ std::vector<std::string> DirectoriesToShare(
     const std::vector<std::string>& declared, const Mounts& mounts) {
   std::vector<std::string> directories = declared;
   for (const auto& [number, mounted] : mounts) {
-    if (IsOfManyNodes(mounted.type)) {
+    if (IsClusterFileSystem(mounted.type)) {
       directories.push_back(mounted.point);
     }
   }
@@ -107,12 +107,12 @@ Result<DirectoryQuestion> AskForDirectories(
     SharedDirectories directories;
     std::vector<std::string> missing;
   };
-  auto look = [paths](LookedAt& at) -> Result<Found> {
+  auto look = [paths](CurrentPath& at) -> Result<Found> {
     Found found;
     SSI_ASSIGN(Mounts mounts, ReadMounts());
     for (const auto& path : paths) {
       at.Set(path);
-      if (auto directory = LookAtDirectory(path, mounts)) {
+      if (auto directory = InspectDirectory(path, mounts)) {
         found.directories.push_back(*std::move(directory));
       } else {
         found.missing.push_back(path);
@@ -120,7 +120,7 @@ Result<DirectoryQuestion> AskForDirectories(
     }
     return found;
   };
-  SSI_ASSIGN(Found found, GetWithin<Found>(limit, std::move(look)));
+  SSI_ASSIGN(Found found, GetWithTimeout<Found>(limit, std::move(look)));
   FileInquiry::Needs needs;
   for (auto& directory : found.directories) {
     directory.is_static = std::ranges::count(static_paths, directory.path) != 0;
@@ -149,14 +149,14 @@ SharedDirectories FindDirectories(const FileQuestion& question,
                           std::chrono::milliseconds limit) {
   auto answer = AnswerFileQuestion(question, limit);
   // Captures by value, because the thread may be abandoned on timeout.
-  auto look = [question, answer](LookedAt& at) -> Result<SharedDirectories> {
+  auto look = [question, answer](CurrentPath& at) -> Result<SharedDirectories> {
     SharedDirectories same;
     SSI_ASSIGN(Mounts mounts, ReadMounts());
     for (int i = 0; answer && i < answer->files_size(); ++i) {
       const std::string& path = question.files(i).path();
       at.Set(path);
       auto directory = answer->files(i).state() == SeenFile::AS_NEEDED
-                        ? LookAtDirectory(path, mounts)
+                        ? InspectDirectory(path, mounts)
                         : Fail(ErrorCode::kUnsupported, "{}", path);
       if (!directory) {
         continue;
@@ -171,24 +171,24 @@ SharedDirectories FindDirectories(const FileQuestion& question,
     }
     return same;
   };
-  return GetWithin<SharedDirectories>(limit, std::move(look))
+  return GetWithTimeout<SharedDirectories>(limit, std::move(look))
       .value_or(SharedDirectories());
 }
 
 Result<UniqueFd> OpenShared(const SharedDirectories& directories,
                             const std::string& path, std::uint64_t inode,
                             int flags) {
-  auto is_same = [&](const FileLook& look) {
+  auto is_same = [&](const FileStat& look) {
     const SharedDirectory* directory = FindDirectory(directories, path, look.mount);
     return directory != nullptr && S_ISREG(look.mode) && look.inode == inode &&
            (!directory->shows_late || IsOld(look));
   };
   // Check by path first: opening a device can have side effects.
-  SSI_ASSIGN(FileLook named, LookAtFile(path));
+  SSI_ASSIGN(FileStat named, StatFile(path));
   if (is_same(named)) {
     SSI_ASSIGN(UniqueFd file,
-               Open(path, (flags & kFlagsOfUse) | O_NOFOLLOW | O_NOCTTY));
-    SSI_ASSIGN(FileLook opened, LookAtFile(file.get()));
+               Open(path, (flags & kReopenFlags) | O_NOFOLLOW | O_NOCTTY));
+    SSI_ASSIGN(FileStat opened, StatFile(file.get()));
     if (is_same(opened)) {
       return file;
     }

@@ -45,7 +45,7 @@ const SharedDirectory* FindDirectory(const SharedDirectories& directories,
 // through home.
 SharedDirectories CoherentDirectories(SharedDirectories directories);
 // Whether access to any of the directories may block on a file server.
-bool AnyWaits(const SharedDirectories& directories);
+bool AnyMayBlock(const SharedDirectories& directories);
 
 // Returns the `declared` directories and the mount points of cluster file
 // systems.

@@ -21,7 +21,7 @@
 #include "base/spawn.h"
 #include "base/unique_fd.h"
 #include "checkpoint/criu/find_criu.h"
-#include "fs/without_links.h"
+#include "fs/canonical_paths.h"
 #include "node/control/control_client.h"
 #include "node/hosting/speed.h"
 #include "node/local_view.h"
@@ -168,7 +168,7 @@ NodePlan PlanOf(unsigned index, const LocalOptions& options,
   if (options.weak_sandbox) {
     plan.arguments.emplace_back("--weak-sandbox");
   }
-  plan.keep = WithoutLinks(options.shared);
+  plan.keep = CanonicalPaths(options.shared);
   for (const auto& directory : plan.keep) {
     plan.arguments.insert(plan.arguments.end(), {"--dfsa", directory});
   }

@@ -13,7 +13,7 @@
 #include "checkpoint/files/open_paths.h"
 #include "checkpoint/files/roll_back.h"
 #include "checkpoint/files/restore_programs.h"
-#include "fs/look_at_file.h"
+#include "fs/file_stat.h"
 #include "fs/same_file.h"
 
 namespace ssi {
@@ -67,7 +67,7 @@ bool IsUnwritable(const Difference& difference) {
                                ? DirectoryOf(difference.path)
                                : difference.path;
   const std::string existing = checkpoint::ExistingPartOf(path);
-  const auto look = LookAtFile(existing);
+  const auto look = StatFile(existing);
   return !checkpoint::CanBeWritten(path) &&
          !(look && look->owner == ::geteuid());
 }

@@ -24,7 +24,7 @@
 #include "checkpoint/criu/kerndat_cache.h"
 #include "checkpoint/store/job_lock.h"
 #include "checkpoint/store/scratch_directory.h"
-#include "fs/look_at_file.h"
+#include "fs/file_stat.h"
 #include "job/whole/directory_metadata.h"
 #include "job/startup/run_supervisor.h"
 #include "job/stats.h"

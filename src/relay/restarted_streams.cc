@@ -13,7 +13,7 @@
 #include "checkpoint/files/compare_files.h"
 #include "checkpoint/files/find_files.h"
 #include "checkpoint/streams/saved_streams.h"
-#include "fs/look_at_file.h"
+#include "fs/file_stat.h"
 #include "relay/file_plan.h"
 
 namespace ssi {
@@ -83,7 +83,7 @@ Result<std::string> ReadTail(const Stream& stream) {
   const std::uint64_t from =
       stream.has_size() ? stream.size() : stream.length();
   SSI_ASSIGN(const UniqueFd file, Open(stream.path(), O_RDONLY | O_NONBLOCK));
-  SSI_ASSIGN(const FileLook look, LookAtFile(file.get()));
+  SSI_ASSIGN(const FileStat look, StatFile(file.get()));
   std::string tail(std::min(kMaxTailBytes, std::max(look.size, from) - from), '\0');
   ::lseek(file.get(), static_cast<off_t>(from), SEEK_SET);
   SSI_TRY(ReadAll(file.get(), tail.data(), tail.size()));
@@ -132,12 +132,12 @@ Result<bool> ResumeStreamFile(const Manifest& manifest, const Stream& stream,
       const bool is_copy =
           stream.fd() == STDIN_FILENO &&
           checkpoint::Streams::IsFile(STDIN_FILENO) &&
-          LookAtFile(STDIN_FILENO).value_or(FileLook()).size == stream.size();
+          StatFile(STDIN_FILENO).value_or(FileStat()).size == stream.size();
       return is_copy ? SeekToSavedOffset(stream, false) : false;
     }
     const std::string directory =
         std::filesystem::path(stream.path()).parent_path();
-    const bool had_directory = LookAtFile(directory).has_value();
+    const bool had_directory = StatFile(directory).has_value();
     auto file = IsOutputToo(manifest, stream) ? Duplicate(STDOUT_FILENO)
                                               : OpenAgain(stream);
     if (!file) {

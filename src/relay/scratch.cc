@@ -10,7 +10,7 @@
 
 #include "base/paths.h"
 #include "checkpoint/files/find_files.h"
-#include "fs/look_at_file.h"
+#include "fs/file_stat.h"
 #include "fs/same_file.h"
 #include "relay/job_directory.h"
 
@@ -56,7 +56,7 @@ Result<std::optional<checkpoint::Graft>> FindScratch(
   graft.path = temporary.parent_path();
   graft.source = JobDirectory::Parent();
   // The old directory may have been private to the job, whereas /tmp is shared.
-  const auto look = LookAtFile(graft.source);
+  const auto look = StatFile(graft.source);
   if (!look || look->owner != ::geteuid() || (look->mode & S_ISVTX) != 0) {
     graft.source += "/scratch-of-" + temporary.filename().native();
     SSI_TRY(MakeMissingDirectories(graft.source));

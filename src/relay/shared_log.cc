@@ -9,7 +9,7 @@
 
 #include "checkpoint/files/other_writers.h"
 #include "checkpoint/streams/streams.h"
-#include "fs/look_at_file.h"
+#include "fs/file_stat.h"
 
 namespace ssi {
 

@@ -16,7 +16,7 @@
 #include <xxhash.h>
 
 #include "base/clock.h"
-#include "fs/look_at_file.h"
+#include "fs/file_stat.h"
 #include "stand_in/file_writers.h"
 
 namespace ssi {
@@ -118,7 +118,7 @@ FileCheck FileVersions::BeginChecks(FileVersion& version,
   // software takes none.
   const bool is_users =
       ::geteuid() != 0 &&
-      LookAtFile(file.get()).value_or(FileLook()).owner == ::geteuid();
+      StatFile(file.get()).value_or(FileStat()).owner == ::geteuid();
   if ((IsSystemPath(path) && !is_users) || (IsElf(file) && !HasWriters(file))) {
     return FileCheck::kTimes;
   }

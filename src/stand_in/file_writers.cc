@@ -11,7 +11,7 @@
 #include <string_view>
 
 #include "fs/local_file_system.h"
-#include "fs/look_at_file.h"
+#include "fs/file_stat.h"
 #include "process/procfs/numeric_entries.h"
 #include "process/memory/vmas.h"
 

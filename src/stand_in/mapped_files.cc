@@ -111,7 +111,7 @@ std::uint32_t MappedFiles::AddAtHome(const Vma& vma) {
   struct statfs system {};
   file.is_mapped_alike = !vma.Deleted() &&
                          ::statfs(vma.name.c_str(), &system) == 0 &&
-                         IsMappedAlike(system);
+                         HasCoherentMappings(system);
   file.shared = !vma.Has(kVmaMayWrite);
   return id;
 }

@@ -17,7 +17,7 @@
 #include "checkpoint/files/rollback_backup.h"
 #include "checkpoint/files/silly_name.h"
 #include "checkpoint/files/sparse_files.h"
-#include "fs/marks.h"
+#include "fs/marker_files.h"
 #include "fs/same_file.h"
 
 namespace ssi::checkpoint {
@@ -90,7 +90,7 @@ bool DirectoryWalk::SkipsPath(const std::string& path) const {
            IsInOrBelow(path, RollbackBackup::RootFor(left_out_)))) ||
          std::string_view(path)
              .substr(path.rfind('/') + 1)
-             .starts_with(kMarkName);
+             .starts_with(kMarkerPrefix);
 }
 
 Status DirectoryWalk::AddDirectory(const std::string& directory, int flags,

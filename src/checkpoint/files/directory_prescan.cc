@@ -41,10 +41,10 @@ Status DirectoryPrescan::Begin() {
   return walk.AddAll(directories_, contents_);
 }
 
-std::vector<FileLook> DirectoryPrescan::StatDirectories() const {
-  std::vector<FileLook> looks;
+std::vector<FileStat> DirectoryPrescan::StatDirectories() const {
+  std::vector<FileStat> looks;
   for (const auto& directory : directories_) {
-    looks.push_back(LookAtFile(directory).value_or(FileLook()));
+    looks.push_back(StatFile(directory).value_or(FileStat()));
   }
   return looks;
 }
@@ -129,7 +129,7 @@ Result<DirectoryContents> DirectoryPrescan::Finish() {
   const auto now = StatDirectories();
   const bool moved =
       !std::equal(now.begin(), now.end(), found_.begin(), found_.end(),
-                  [](const FileLook& one, const FileLook& other) {
+                  [](const FileStat& one, const FileStat& other) {
                     return one.mount == other.mount && one.inode == other.inode;
                   });
   const bool known = inotify_.valid() && !moved && ReadChanges(changed);

@@ -12,7 +12,7 @@
 #include "base/result.h"
 #include "base/unique_fd.h"
 #include "checkpoint/files/directory_contents.h"
-#include "fs/look_at_file.h"
+#include "fs/file_stat.h"
 
 namespace ssi::checkpoint {
 
@@ -41,7 +41,7 @@ class DirectoryPrescan {
  private:
   Status Begin();
   Status Watch(int fd, const std::string& path);
-  [[nodiscard]] std::vector<FileLook> StatDirectories() const;
+  [[nodiscard]] std::vector<FileStat> StatDirectories() const;
   // Returns false if events were lost.
   bool ReadChanges(std::set<std::string>& changed) const;
   Status RescanPaths(const std::set<std::string>& changed);
@@ -51,7 +51,7 @@ class DirectoryPrescan {
 
   std::vector<std::string> directories_;
   std::string left_out_;
-  std::vector<FileLook> found_;  // initial state of directories_
+  std::vector<FileStat> found_;  // initial state of directories_
   UniqueFd inotify_;             // invalid if changes are not tracked
   std::map<int, std::string> watched_;
   DirectoryContents contents_;

@@ -15,7 +15,7 @@
 #include "base/files.h"
 #include "checkpoint/files/find_files.h"
 #include "checkpoint/streams/saved_streams.h"
-#include "fs/look_at_file.h"
+#include "fs/file_stat.h"
 #include "fs/same_file.h"
 #include "process/procfs/status_text.h"
 
@@ -49,7 +49,7 @@ class InputSearch {
       }
     }
     const std::string directory = TargetOf(process + "/cwd");
-    if (const auto look = LookAtFile(directory);
+    if (const auto look = StatFile(directory);
         look && IsOrdinaryPath(directory)) {
       others_[directory] = look->mode;
     }

@@ -15,7 +15,7 @@
 #include "checkpoint/files/kept_programs.h"
 #include "fs/mounts.h"
 #include "fs/same_file.h"
-#include "fs/within.h"
+#include "fs/with_timeout.h"
 #include "process/procfs/status_text.h"
 
 namespace ssi::checkpoint {
@@ -266,7 +266,7 @@ Result<NeededFiles> NeededFiles::Ask(std::span<const HostPid> processes,
                                      const std::vector<std::string>& left_out,
                                      std::chrono::milliseconds limit) {
   const std::vector<HostPid> pids(processes.begin(), processes.end());
-  SSI_ASSIGN(Uses uses, GetWithin<Uses>(limit, [pids, left_out](LookedAt& at) {
+  SSI_ASSIGN(Uses uses, GetWithTimeout<Uses>(limit, [pids, left_out](CurrentPath& at) {
                auto look = [&] {
                  FileSearch search(left_out);
                  for (HostPid pid : pids) {

@@ -7,7 +7,7 @@
 
 #include "base/paths.h"
 #include "checkpoint/files/find_files.h"
-#include "fs/look_at_file.h"
+#include "fs/file_stat.h"
 #include "fs/same_file.h"
 
 namespace ssi::checkpoint {
@@ -19,7 +19,7 @@ std::vector<std::string> UnreachablePaths(
     if (restored.contains(open.path())) {
       continue;
     }
-    const auto now = LookAtFile(open.path());
+    const auto now = StatFile(open.path());
     const char* problem = nullptr;
     if (!now) {
       if (!CanBeWritten(open.path())) {
@@ -47,7 +47,7 @@ std::vector<std::string> UnreachablePaths(
 Result<std::vector<std::string>> RecreateOpenPaths(const Manifest& manifest) {
   std::vector<std::string> made;
   for (const OpenPath& open : manifest.open_paths()) {
-    if (S_ISREG(open.mode()) || LookAtFile(open.path())) {
+    if (S_ISREG(open.mode()) || StatFile(open.path())) {
       continue;
     }
     SSI_TRY(MakeMissingDirectories(DirectoryOf(open.path())));

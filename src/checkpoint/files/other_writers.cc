@@ -13,7 +13,7 @@
 
 #include "base/files.h"
 #include "checkpoint/files/find_files.h"
-#include "fs/look_at_file.h"
+#include "fs/file_stat.h"
 #include "process/procfs/stat_fields.h"
 #include "process/procfs/threads.h"
 #include "process/memory/vmas.h"

@@ -16,7 +16,7 @@
 #include "checkpoint/files/renamed_files.h"
 #include "checkpoint/files/rollback_backup.h"
 #include "checkpoint/store/packing.h"
-#include "fs/look_at_file.h"
+#include "fs/file_stat.h"
 #include "fs/same_file.h"
 
 namespace ssi::checkpoint {
@@ -95,7 +95,7 @@ class FileRollback {
     }
     intact_[IdentityOf(difference)] = difference.path;
     // Only the owner may set the mode and times.
-    const auto now = LookAtFile(difference.path);
+    const auto now = StatFile(difference.path);
     return now && now->owner != ::geteuid() ? Status()
                                             : SetModeAndTime(difference);
   }
@@ -161,7 +161,7 @@ std::map<std::string, mode_t> UnprotectDirectories(
   for (const Difference& difference : differences) {
     for (const std::string& path : {difference.path, difference.renamed_to}) {
       const std::string directory = path.empty() ? "" : DirectoryOf(path);
-      const auto look = LookAtFile(directory);
+      const auto look = StatFile(directory);
       if (look && S_ISDIR(look->mode) && (look->mode & S_IWUSR) == 0 &&
           ::chmod(directory.c_str(), look->mode | S_IWUSR) == 0) {
         modes[directory] = look->mode;

@@ -9,7 +9,7 @@
 #include "checkpoint/files/find_files.h"
 #include "checkpoint/files/directory_contents.h"
 #include "checkpoint/files/job_files.h"
-#include "fs/look_at_file.h"
+#include "fs/file_stat.h"
 
 namespace ssi::checkpoint {
 
@@ -93,7 +93,7 @@ Status SaveFiles(const FilesToSave& what, std::span<const HostPid> processes,
                  const Draft& draft, Manifest& manifest) {
   for (const auto& directory : what.directories) {
     manifest.add_watched_directories(directory);
-    auto look = LookAtFile(directory);
+    auto look = StatFile(directory);
     manifest.add_watched_modes(look ? look->mode : 0);
   }
   SSI_ASSIGN(auto contents, Collect(what, processes, manifest));

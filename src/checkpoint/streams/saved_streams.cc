@@ -9,7 +9,7 @@
 
 #include "base/files.h"
 #include "checkpoint/processes/process_tree.h"
-#include "fs/look_at_file.h"
+#include "fs/file_stat.h"
 #include "fs/mounts.h"
 #include "process/descriptors/file_descriptions.h"
 
@@ -29,7 +29,7 @@ bool AwaitsInput(HostPid root, const std::string& key) {
 // Returns "" for a file that the job opened itself. Such a file is on one of
 // the job's mounts, which this process shares.
 std::string KeyFromOutside(const std::string& name) {
-  auto file = LookAtFile(name);
+  auto file = StatFile(name);
   auto mounts = ReadMounts();
   return file && mounts && !mounts->contains(file->mount) ? KeyOfFile(name)
                                                           : "";

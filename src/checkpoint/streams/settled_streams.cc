@@ -10,7 +10,7 @@
 
 #include "base/files.h"
 #include "base/unique_fd.h"
-#include "fs/look_at_file.h"
+#include "fs/file_stat.h"
 
 namespace ssi::checkpoint {
 
@@ -47,7 +47,7 @@ std::string KeyOfStream(const std::string& name) {
 }
 
 std::string KeyOfFile(const std::string& name) {
-  auto file = LookAtFile(name);
+  auto file = StatFile(name);
   return file && S_ISREG(file->mode)
              ? fmt::format("{}{:x}:{:x}]", kFileKey, file->mount, file->inode)
              : "";

@@ -12,7 +12,7 @@
 
 #include "checkpoint/files/other_writers.h"
 #include "checkpoint/space/setup_report.h"
-#include "fs/look_at_file.h"
+#include "fs/file_stat.h"
 
 namespace ssi::checkpoint {
 
@@ -61,8 +61,8 @@ bool CanBeOpenedAgain(int fd) {
   const unsigned use = file->flags & O_ACCMODE;
   const int access =
       (use != O_WRONLY ? R_OK : 0) | (use != O_RDONLY ? W_OK : 0);
-  auto its = LookAtFile(fd);
-  auto named = LookAtFile(file->path);
+  auto its = StatFile(fd);
+  auto named = StatFile(file->path);
   return its && named && its->inode == named->inode &&
          its->file_system == named->file_system &&
          ::faccessat(AT_FDCWD, file->path.c_str(), access, AT_EACCESS) == 0;

@@ -164,7 +164,7 @@ void FileCalls::OnOpened(std::int64_t result) {
     thread_.Answer(result);
   } else if (file->lease != 0) {
     take(files_.OpenLeased(*file));
-  } else if (!is_shared || !AnyWaits(files_.directories())) {
+  } else if (!is_shared || !AnyMayBlock(files_.directories())) {
     take(OpenLocally(files_.directories(), *file));
   } else {
     workers_.Run<FileTable::Opened>(

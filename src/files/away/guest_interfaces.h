@@ -23,7 +23,7 @@
 
 namespace ssi {
 
-class Enclosure;
+class ConfinedTree;
 class FileServer;
 class LocalFiles;
 struct MappedFile;
@@ -36,7 +36,7 @@ class SandboxInterface {
   virtual std::shared_ptr<FileServer> Server() = 0;
   virtual Result<UniqueFd> OpenServed(std::uint64_t name) = 0;
   // Null until a guest has needed it.
-  std::shared_ptr<const Enclosure>& enclosure() { return enclosure_; }
+  std::shared_ptr<const ConfinedTree>& confined_tree() { return confined_tree_; }
   // Known fast path call sites in a C library: file offset -> syscall number.
   using Library = std::pair<std::string, std::uint64_t>;  // path, local inode
   using CallSites = std::map<std::uint64_t, int>;
@@ -47,7 +47,7 @@ class SandboxInterface {
   ~SandboxInterface() = default;
 
  private:
-  std::shared_ptr<const Enclosure> enclosure_;
+  std::shared_ptr<const ConfinedTree> confined_tree_;
   std::map<Library, CallSites> places_;
 };
 

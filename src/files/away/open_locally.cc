@@ -6,7 +6,7 @@
 #include <memory>
 #include <utility>
 
-#include "fs/within.h"
+#include "fs/with_timeout.h"
 
 namespace ssi {
 
@@ -36,7 +36,7 @@ std::vector<FileTable::Opened> OpenAllLocally(const SharedDirectories& directori
     return {};
   }
   auto open = [directories, files = std::vector(files.begin(), files.end())](
-                  LookedAt& at) -> Result<All> {
+                  CurrentPath& at) -> Result<All> {
     All opened;
     for (const auto& file : files) {
       at.Set(file.path);
@@ -44,7 +44,7 @@ std::vector<FileTable::Opened> OpenAllLocally(const SharedDirectories& directori
     }
     return opened;
   };
-  return GetWithin<All>(kOpenLimit, std::move(open))
+  return GetWithTimeout<All>(kOpenLimit, std::move(open))
       .value_or(All(files.size()));
 }
 

@@ -37,7 +37,7 @@ Made Refused(const Error& error) {
 // Converts the result of a local system call.
 Made ResultOf(long result) {
   return result >= 0          ? Made({result, {}})
-         : IsSureThere(errno) ? Made({-errno, {}})
+         : IsConclusiveError(errno) ? Made({-errno, {}})
                               : std::nullopt;
 }
 
@@ -54,7 +54,7 @@ Made With(const Place& place, int how, Use use) {
 // Calls `change` with the parent directory and the last path component.
 template <typename Change>
 Made In(const Place& place, Change change) {
-  auto name = FindNameIn(place.at);
+  auto name = OpenParent(place.at);
   return name ? ResultOf(change(name->directory.get(), name->name.c_str()))
               : Refused(name.error());
 }
@@ -191,7 +191,7 @@ Made MakeLink(const Place& place, const std::string& target) {
 }
 
 Made Rename(const Place& from, const Place& to, unsigned flags) {
-  auto target = FindNameIn(to.at);
+  auto target = OpenParent(to.at);
   if (!target) {
     // The kernel would report an error in the source path first.
     return std::nullopt;

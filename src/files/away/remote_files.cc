@@ -248,7 +248,7 @@ std::optional<SharedFile> RemoteFiles::TakeOffer(std::int64_t number) {
 void RemoteFiles::OnOpenDirectory(const wire::OpenDirectory& directory) {
   names_.Await(directory);
   RunMaybeBlocking<std::optional<SharedPaths::Directory>>(
-      AnyWaits(directories_), workers_,
+      AnyMayBlock(directories_), workers_,
       [directories = directories_, directory] {
         return SharedPaths::Open(directories, directory);
       },
@@ -257,7 +257,7 @@ void RemoteFiles::OnOpenDirectory(const wire::OpenDirectory& directory) {
 
 void RemoteFiles::OnNames(std::uint64_t question, const wire::Names& names) {
   RunMaybeBlocking<std::optional<SharedPaths::Opened>>(
-      AnyWaits(directories_), workers_,
+      AnyMayBlock(directories_), workers_,
       [directories = directories_, names] { return SharedPaths::Open(directories, names); },
       [this, question](auto opened) {
         names_.Learn(question, std::move(opened));

@@ -9,7 +9,7 @@
 #include <fmt/format.h>
 
 #include "base/files.h"
-#include "fs/look_at_file.h"
+#include "fs/file_stat.h"
 #include "fs/same_file.h"
 #include "process/procfs/file_credentials.h"
 
@@ -79,7 +79,7 @@ std::optional<SharedPaths::Place> SharedPaths::Find(int directory,
   auto place = name.ends_with(" (deleted)") ? std::nullopt
                                             : FindFromRoot(name + "/" + path);
   if (place) {
-    place->at.may_be_old = true;
+    place->at.may_be_stale = true;
   }
   return place;
 }
@@ -132,8 +132,8 @@ std::optional<SharedPaths::Directory> SharedPaths::Open(
     return std::nullopt;
   }
   auto opened = ssi::Open(directory.path(), O_PATH | O_DIRECTORY | O_NOFOLLOW);
-  auto look = opened ? LookAtFile(opened->get())
-                     : Result<FileLook>(std::unexpected(opened.error()));
+  auto look = opened ? StatFile(opened->get())
+                     : Result<FileStat>(std::unexpected(opened.error()));
   const SharedDirectory* in =
       look ? FindDirectory(directories, directory.path(), look->mount) : nullptr;
   if (in == nullptr || look->inode != directory.inode()) {

@@ -14,7 +14,7 @@
 #include <spdlog/spdlog.h>
 
 #include "base/files.h"
-#include "fs/look_at_file.h"
+#include "fs/file_stat.h"
 #include "process/kernel.h"
 #include "process/procfs/status_text.h"
 #include "proto/message.h"
@@ -166,7 +166,7 @@ std::optional<DeferredOpens::Found> DeferredOpens::Find(int number) const {
   if (!file) {
     return std::nullopt;
   }
-  auto named = names_.enclosure()->NameOf(
+  auto named = names_.confined_tree()->NameOf(
       *file, StatusNumber(*info, "mnt_id").value_or(0));
   if (!named) {
     return std::nullopt;

@@ -48,26 +48,26 @@ std::optional<struct stat> StatOf(const Notification& call) {
 }  // namespace
 
 void FastPathDirectories::CreateTree() {
-  using Made = std::shared_ptr<const Enclosure>;
+  using Made = std::shared_ptr<const ConfinedTree>;
   auto take = [this](const Made& made) {
-    guest_.sandbox().enclosure() = enclosure_ = made;
+    guest_.sandbox().confined_tree() = confined_tree_ = made;
     state_ = made ? State::kMade : State::kNone;
   };
-  if (const Made known = guest_.sandbox().enclosure();
+  if (const Made known = guest_.sandbox().confined_tree();
       known && known->directories() == directories_) {
     take(known);
     return;
   }
   state_ = State::kMaking;
   RunMaybeBlocking<Made>(
-      AnyWaits(directories_), workers_,
+      AnyMayBlock(directories_), workers_,
       [directories = directories_]() -> Made {
-        auto made = Enclosure::Make(directories);
+        auto made = ConfinedTree::Make(directories);
         if (!made) {
           spdlog::debug("guest: no names in place: {}", made.error().message);
           return nullptr;
         }
-        return std::make_shared<const Enclosure>(*std::move(made));
+        return std::make_shared<const ConfinedTree>(*std::move(made));
       },
       take);
 }
@@ -75,7 +75,7 @@ void FastPathDirectories::CreateTree() {
 bool FastPathDirectories::InstallRoots(GuestThreadInterface& thread) {
   roots_ = 0;
   const std::span roots(page_->roots);
-  for (const Enclosure::Root& root : enclosure_->roots()) {
+  for (const ConfinedTree::Root& root : confined_tree_->roots()) {
     const std::string& path = root.directory.path;
     const auto* place = names_.RootAt(path);
     if (place == nullptr || path.size() > sizeof roots[0].path || path == "/" ||
@@ -116,8 +116,8 @@ bool FastPathDirectories::Give(GuestThreadInterface& thread, int directory, int 
     confined_[directory] = {outside, nullptr};
     RunMaybeBlocking<Opened>(
         place->in.waits, workers_,
-        [enclosure = enclosure_, outside]() -> Opened {
-          auto opened = enclosure->Open(*outside);
+        [confined_tree = confined_tree_, outside]() -> Opened {
+          auto opened = confined_tree->Open(*outside);
           return opened ? std::make_shared<const UniqueFd>(*std::move(opened))
                         : nullptr;
         },

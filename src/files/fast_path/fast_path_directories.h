@@ -1,6 +1,6 @@
 // Sets up the fast path for path calls. Installs fds for the shared
 // directories, the working directory and the program's open directories in the
-// guest (SECCOMP_IOCTL_NOTIF_ADDFD), all within the Enclosure, and describes
+// guest (SECCOMP_IOCTL_NOTIF_ADDFD), all within the ConfinedTree, and describes
 // them in the shared page. Called by FileCalls.
 #ifndef SSI_FILES_FAST_PATH_FAST_PATH_DIRECTORIES_H_
 #define SSI_FILES_FAST_PATH_FAST_PATH_DIRECTORIES_H_
@@ -14,7 +14,7 @@
 #include "files/away/shared_paths.h"
 #include "files/away/guest_interfaces.h"
 #include "files/fast_path/shared_page.h"
-#include "fs/enclosure.h"
+#include "fs/confined_tree.h"
 
 namespace ssi {
 
@@ -31,8 +31,8 @@ class FastPathDirectories {
 
   void OnOpen(fast_path::Page& page) { page_ = &page; }
   // Null until the fast path has been set up for paths.
-  [[nodiscard]] const std::shared_ptr<const Enclosure>& enclosure() const {
-    return enclosure_;
+  [[nodiscard]] const std::shared_ptr<const ConfinedTree>& confined_tree() const {
+    return confined_tree_;
   }
   [[nodiscard]] bool AreInstalled() const {
     return state_ == State::kGiven && names_.AreKnown();
@@ -63,7 +63,7 @@ class FastPathDirectories {
   const SharedPaths& names_;
   fast_path::Page* page_ = nullptr;
   State state_ = State::kUnasked;
-  std::shared_ptr<const Enclosure> enclosure_;
+  std::shared_ptr<const ConfinedTree> confined_tree_;
   std::uint32_t roots_ = 0;  // number of roots installed
   std::map<int, ConfinedDirectory> confined_;
   WorkerThreads workers_;

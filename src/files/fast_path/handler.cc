@@ -72,7 +72,7 @@ class Call {
     return result < 0 ? kFallBack : result;
   }
   // Accepts only results that home would give too. A path that escapes a shared
-  // directory fails with EACCES (fs/enclosure.h).
+  // directory fails with EACCES (fs/confined_tree.h).
   static int64_t IfConclusive(int64_t result) {
     return result >= 0 || result == -ENOENT || result == -EEXIST ||
                    result == -ENOTDIR || result == -EISDIR ||

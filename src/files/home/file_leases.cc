@@ -20,7 +20,7 @@
 #include "base/fd_reserve.h"
 #include "files/home/open_files.h"
 #include "fs/local_file_system.h"
-#include "fs/look_at_file.h"
+#include "fs/file_stat.h"
 #include "proto/session_frames.h"
 #include "stand_in/file_versions.h"
 

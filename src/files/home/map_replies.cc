@@ -12,7 +12,7 @@
 #include <fmt/format.h>
 
 #include "base/fd_reserve.h"
-#include "fs/look_at_file.h"
+#include "fs/file_stat.h"
 #include "migration/image_wire.h"
 #include "process/kernel.h"
 

@@ -15,7 +15,7 @@
 
 #include "base/files.h"
 #include "files/home/open_files.h"
-#include "fs/look_at_file.h"
+#include "fs/file_stat.h"
 #include "fs/mounts.h"
 #include "fs/same_file.h"
 #include "process/descriptors/file_descriptions.h"
@@ -57,8 +57,8 @@ bool HasFileWatches(HostPid pid) {
 // Whether the process has the supervisor's root and mount namespace.
 bool SeesSameFiles(HostPid pid) {
   const std::string proc = fmt::format("/proc/{}", Raw(pid));
-  const auto its_root = LookAtFile(proc + "/root");
-  const auto root = LookAtFile("/");
+  const auto its_root = StatFile(proc + "/root");
+  const auto root = StatFile("/");
   return its_root && root && its_root->mount == root->mount &&
          its_root->inode == root->inode &&
          TargetOf(proc + "/ns/mnt") == TargetOf("/proc/self/ns/mnt");
@@ -70,10 +70,10 @@ bool SeesSameFiles(HostPid pid) {
 // change.
 bool HasFixedPath(const std::string& directory) {
   // In a user namespace root has a different uid.
-  const uid_t root = LookAtFile("/").value_or(FileLook()).owner;
+  const uid_t root = StatFile("/").value_or(FileStat()).owner;
   for (std::string path = directory; path != "/"; path = DirectoryOf(path)) {
-    const auto self = LookAtFile(path);
-    const auto parent = LookAtFile(DirectoryOf(path));
+    const auto self = StatFile(path);
+    const auto parent = StatFile(DirectoryOf(path));
     if (!self || !parent) {
       return false;
     }
@@ -96,7 +96,7 @@ SharedDirectories WithoutMountsBelow(SharedDirectories directories) {
   }
   std::set<std::uint64_t> affected;
   for (const SharedDirectory& directory : directories) {
-    if (const auto now = LookAtFile(directory.path);
+    if (const auto now = StatFile(directory.path);
         now && now->mount != directory.mount) {
       affected.insert(directory.mount);  // a newer mount hides it
     }
@@ -155,7 +155,7 @@ wire::Names DescribePathState(HostPid pid, const SharedDirectories& directories)
     root->set_has_fixed_path(directory.is_static || HasFixedPath(directory.path));
   }
   const std::string working = TargetOf(proc + "/cwd");
-  if (auto look = MayBeShared(directories, working) ? LookAtFile(proc + "/cwd")
+  if (auto look = MayBeShared(directories, working) ? StatFile(proc + "/cwd")
                                                 : std::unexpected(Error())) {
     auto* directory = names.add_directories();
     directory->set_number(AT_FDCWD);

@@ -9,7 +9,7 @@
 #include "files/home/file_leases.h"
 #include "files/home/open_files.h"
 #include "files/home/write_behind_policy.h"
-#include "fs/look_at_file.h"
+#include "fs/file_stat.h"
 #include "process/memory/memory.h"
 #include "supervisor/call_table.h"
 

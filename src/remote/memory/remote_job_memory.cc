@@ -14,7 +14,7 @@
 #include "base/disabled_features.h"
 #include "files/away/local_files.h"
 #include "fs/local_file_system.h"
-#include "fs/look_at_file.h"
+#include "fs/file_stat.h"
 
 namespace ssi {
 
@@ -47,12 +47,12 @@ std::optional<UniqueFd> RemoteJobMemory::OpenCoherent(const MappedFile& file) co
   }
   auto opened =
       OpenShared(directories_, file.path, file.in_maps.inode, AccessOf(file));
-  const auto look = LookAtFile(opened ? opened->get() : -1);
+  const auto look = StatFile(opened ? opened->get() : -1);
   const SharedDirectory* directory =
       opened && look ? FindDirectory(directories_, file.path, look->mount) : nullptr;
   struct statfs system {};
   if (directory == nullptr || directory->shows_late ||
-      ::fstatfs(opened->get(), &system) != 0 || !IsMappedAlike(system)) {
+      ::fstatfs(opened->get(), &system) != 0 || !HasCoherentMappings(system)) {
     return std::nullopt;
   }
   return *std::move(opened);

@@ -9,7 +9,7 @@
 #include <catch2/catch.hpp>
 
 #include "files/away/open_locally.h"
-#include "fs/look_at_file.h"
+#include "fs/file_stat.h"
 #include "process/kernel.h"
 #include "proto/session_frames.h"
 #include "supervisor/call_table.h"
@@ -39,7 +39,7 @@ std::vector<std::byte> Joined(
 
 FilesRig::FilesRig(Directory directory) : hashes_(directory_.path() + "/hashes") {
   if (directory == Directory::kSeenByBoth) {
-    const auto look = LookAtFile(directory_.path());
+    const auto look = StatFile(directory_.path());
     REQUIRE(look);
     directories_.push_back(
         {.path = directory_.path(), .mount = look->mount, .waits = false});

@@ -48,13 +48,13 @@ TEST_CASE("paths resolve as long as they stay beneath the directory") {
   const auto old = OpenBeneath({from, "a/none", true}, O_PATH);
   CHECK(old.error().code == ErrorCode::kUnsupported);
 
-  const auto name = FindNameIn({from, "down/new"});
+  const auto name = OpenParent({from, "down/new"});
   REQUIRE(name);
   CHECK(name->name == "new");
   CHECK(OpenAt(name->directory.get(), "file", O_RDONLY));
   for (const char* none : {"a/", "a/..", ".", "up/new"}) {
     INFO(none);
-    CHECK_FALSE(FindNameIn({from, none}));
+    CHECK_FALSE(OpenParent({from, none}));
   }
 }
 

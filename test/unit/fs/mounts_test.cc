@@ -35,10 +35,10 @@ TEST_CASE("a source can name a server that is the same for all nodes") {
 }
 
 TEST_CASE("network file systems count as showing changes late") {
-  CHECK(ShowsLate("nfs4"));
-  CHECK(ShowsLate("fuse.sshfs"));
-  CHECK_FALSE(ShowsLate("ext4"));
-  CHECK_FALSE(ShowsLate("lustre"));
+  CHECK(IsWeaklyCoherent("nfs4"));
+  CHECK(IsWeaklyCoherent("fuse.sshfs"));
+  CHECK_FALSE(IsWeaklyCoherent("ext4"));
+  CHECK_FALSE(IsWeaklyCoherent("lustre"));
 }
 
 }  // namespace

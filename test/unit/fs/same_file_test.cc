@@ -12,7 +12,7 @@ struct Case {
   FileQuestion question;
   AskedFileSystem& file_system = *question.add_file_systems();
   AskedFile& file = *question.add_files();
-  FileLook here;
+  FileStat here;
   FoundMarks marks;
   MountedFileSystem mounted{"ext4", "/dev/vda"};
 
@@ -37,7 +37,7 @@ struct Case {
   // Which has the inode 99 on both nodes.
   void SetMark(std::uint64_t mount = 41) {
     question.add_marks()->set_inode(99);
-    FileLook found;
+    FileStat found;
     found.file_system = 7;
     found.mount = mount;
     found.inode = 99;

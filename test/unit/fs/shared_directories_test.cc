@@ -8,7 +8,7 @@
 #include <catch2/catch.hpp>
 
 #include "base/files.h"
-#include "fs/look_at_file.h"
+#include "fs/file_stat.h"
 #include "support/child.h"
 
 namespace ssi {
@@ -54,7 +54,7 @@ TEST_CASE(
 
   const std::string file = path + "/file";
   REQUIRE(WriteFileAtomically(file, "text", 0600));
-  const auto look = LookAtFile(file);
+  const auto look = StatFile(file);
   REQUIRE(look);
   auto opened = OpenShared(found, file, look->inode,
                            O_WRONLY | O_CREAT | O_TRUNC | O_APPEND);
@@ -71,7 +71,7 @@ TEST_CASE(
   CHECK_FALSE(OpenShared({}, file, look->inode, O_RDONLY));
   const std::string fifo = path + "/fifo";
   REQUIRE(::mkfifo(fifo.c_str(), 0600) == 0);
-  const auto look_at_fifo = LookAtFile(fifo);
+  const auto look_at_fifo = StatFile(fifo);
   REQUIRE(look_at_fifo);
   CHECK_FALSE(OpenShared(found, fifo, look_at_fifo->inode, O_RDONLY));
 }

@@ -1,8 +1,8 @@
 // Temporary marker files with random names and contents. Another node that
 // finds a marker has proved that it sees the same directory. Used by
 // FileInquiry.
-#ifndef SSI_FS_MARKS_H_
-#define SSI_FS_MARKS_H_
+#ifndef SSI_FS_MARKER_FILES_H_
+#define SSI_FS_MARKER_FILES_H_
 
 #include <sys/types.h>
 
@@ -19,7 +19,7 @@
 namespace ssi {
 
 // File name prefix of all markers. Such files hold no user data.
-inline constexpr std::string_view kMarkName = ".ssi-mark-";
+inline constexpr std::string_view kMarkerPrefix = ".ssi-mark-";
 
 struct Mark {
   std::string path;
@@ -38,19 +38,19 @@ struct Mark {
 //             least an hour later.
 // Errors:     kRetry if a file system does not respond in time. A marker that
 //             cannot be created is omitted, which is not an error.
-class Marks {
+class MarkerFiles {
  public:
   // The candidate directories for each marker, best first.
   using Places = std::vector<std::vector<std::string>>;
-  static Result<Marks> Make(const Places& places,
+  static Result<MarkerFiles> Make(const Places& places,
                             std::chrono::milliseconds limit);
-  Marks() = default;
+  MarkerFiles() = default;
   // Waits until the files are removed or their file system times out.
-  ~Marks();
-  Marks(Marks&& other) noexcept = default;
-  Marks& operator=(Marks&&) = delete;
-  Marks(const Marks&) = delete;
-  Marks& operator=(const Marks&) = delete;
+  ~MarkerFiles();
+  MarkerFiles(MarkerFiles&& other) noexcept = default;
+  MarkerFiles& operator=(MarkerFiles&&) = delete;
+  MarkerFiles(const MarkerFiles&) = delete;
+  MarkerFiles& operator=(const MarkerFiles&) = delete;
 
   // Returns one entry for each element of `places`.
   [[nodiscard]] const std::vector<std::optional<Mark>>& all() const {
@@ -65,4 +65,4 @@ class Marks {
 
 }  // namespace ssi
 
-#endif  // SSI_FS_MARKS_H_
+#endif  // SSI_FS_MARKER_FILES_H_

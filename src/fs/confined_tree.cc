@@ -1,4 +1,4 @@
-#include "fs/enclosure.h"
+#include "fs/confined_tree.h"
 
 #include <fcntl.h>
 #include <sched.h>
@@ -15,7 +15,7 @@
 
 #include "base/worker_threads.h"
 #include "fs/beneath.h"
-#include "fs/look_at_file.h"
+#include "fs/file_stat.h"
 #include "fs/same_file.h"
 
 namespace ssi {
@@ -24,7 +24,7 @@ namespace {
 
 // State of the helper process, which runs in new namespaces, shares our memory
 // and fds, and may only make system calls.
-struct Building {
+struct MountPlan {
   struct Part {
     const SharedDirectory* directory = nullptr;
     std::string point;
@@ -37,14 +37,14 @@ struct Building {
   int error = 0;
 };
 
-bool Tell(const char* path, std::string_view text) {
+bool WriteProcFile(const char* path, std::string_view text) {
   const UniqueFd file(::open(path, O_WRONLY | O_CLOEXEC));
   return ::write(file.get(), text.data(), text.size()) ==
          static_cast<ssize_t>(text.size());
 }
 
 // The kernel refuses the bind mount if there are mounts below the directory.
-bool Bind(const Building::Part& part) {
+bool Bind(const MountPlan::Part& part) {
   const char* point = part.point.c_str();
   mount_attr limits{};
   limits.attr_set = MOUNT_ATTR_NOSUID | MOUNT_ATTR_NODEV;
@@ -57,14 +57,14 @@ bool Bind(const Building::Part& part) {
 
 // Builds the tree on /proc, a mount point that every machine has.
 int Build(void* argument) {
-  Building& plan = *static_cast<Building*>(argument);
+  MountPlan& plan = *static_cast<MountPlan*>(argument);
   bool good =
-      Tell("/proc/self/setgroups", "deny") &&
-      Tell("/proc/self/gid_map", plan.group_map) &&
-      Tell("/proc/self/uid_map", plan.user_map) &&
+      WriteProcFile("/proc/self/setgroups", "deny") &&
+      WriteProcFile("/proc/self/gid_map", plan.group_map) &&
+      WriteProcFile("/proc/self/uid_map", plan.user_map) &&
       ::mount("none", "/", nullptr, MS_REC | MS_PRIVATE, nullptr) == 0 &&
       ::mount("none", "/proc", "tmpfs", 0, "size=4k,mode=0") == 0;
-  for (Building::Part& part : plan.parts) {
+  for (MountPlan::Part& part : plan.parts) {
     part.opened = good && Bind(part) ? 0 : -1;
   }
   mount_attr fixed{};
@@ -76,17 +76,17 @@ int Build(void* argument) {
                          OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC | AT_RECURSIVE)
            : -1;
   plan.error = errno;
-  for (Building::Part& part : plan.parts) {
-    constexpr std::size_t kOfProc = sizeof "/proc";
+  for (MountPlan::Part& part : plan.parts) {
+    constexpr std::size_t kProcPrefixSize = sizeof "/proc";
     part.opened = part.opened < 0
                       ? -1
-                      : ::openat(plan.tree, part.point.c_str() + kOfProc,
+                      : ::openat(plan.tree, part.point.c_str() + kProcPrefixSize,
                                  O_RDONLY | O_DIRECTORY | O_CLOEXEC);
   }
   return 0;
 }
 
-Status BuildApart(Building& plan) {
+Status BuildInHelper(MountPlan& plan) {
   std::vector<std::byte> stack(std::size_t{64} << 10);
   sigset_t all;
   sigset_t before;
@@ -106,27 +106,27 @@ Status BuildApart(Building& plan) {
                        : Status();
 }
 
-std::string ShownNameOf(const UniqueFd& file) {
+std::string ProcPathOf(const UniqueFd& file) {
   return TargetOf(fmt::format("/proc/self/fd/{}", file.get()));
 }
 
 }  // namespace
 
-Result<Enclosure> Enclosure::Make(const SharedDirectories& directories) {
-  Building plan;
+Result<ConfinedTree> ConfinedTree::Make(const SharedDirectories& directories) {
+  MountPlan plan;
   for (const SharedDirectory& directory : directories) {
     plan.parts.push_back({&directory, fmt::format("/proc/{}", plan.parts.size())});
   }
-  SSI_TRY(BuildApart(plan));
-  Enclosure made;
+  SSI_TRY(BuildInHelper(plan));
+  ConfinedTree made;
   made.directories_ = directories;
   made.tree_ = UniqueFd(plan.tree);
-  for (const Building::Part& part : plan.parts) {
+  for (const MountPlan::Part& part : plan.parts) {
     Root root{*part.directory, UniqueFd(part.opened)};
-    const auto look = LookAtFile(part.opened);
+    const auto look = StatFile(part.opened);
     if (look && look->file_system == part.directory->device) {
       root.mount = look->mount;
-      root.shown = ShownNameOf(root.opened);
+      root.shown = ProcPathOf(root.opened);
       made.roots_.push_back(std::move(root));
     }
   }
@@ -135,9 +135,9 @@ Result<Enclosure> Enclosure::Make(const SharedDirectories& directories) {
   return made;
 }
 
-Result<UniqueFd> Enclosure::Open(const UniqueFd& outside) const {
-  SSI_ASSIGN(const FileLook wanted, LookAtFile(outside.get()));
-  const std::string path = ShownNameOf(outside);
+Result<UniqueFd> ConfinedTree::Open(const UniqueFd& outside) const {
+  SSI_ASSIGN(const FileStat wanted, StatFile(outside.get()));
+  const std::string path = ProcPathOf(outside);
   const auto root = std::ranges::find_if(roots_, [&](const Root& one) {
     return one.directory.mount == wanted.mount &&
            IsInOrBelow(path, one.directory.path);
@@ -149,20 +149,20 @@ Result<UniqueFd> Enclosure::Open(const UniqueFd& outside) const {
   SSI_ASSIGN(UniqueFd opened,
              OpenBeneath({from, "./" + path.substr(root->directory.path.size())},
                          O_RDONLY | O_DIRECTORY));
-  SSI_ASSIGN(const FileLook found, LookAtFile(opened.get()));
+  SSI_ASSIGN(const FileStat found, StatFile(opened.get()));
   if (found.inode != wanted.inode) {
     return Fail(ErrorCode::kUnsupported, "{} is another folder by now", path);
   }
   return opened;
 }
 
-std::optional<Enclosure::Named> Enclosure::NameOf(const UniqueFd& file,
+std::optional<ConfinedTree::Named> ConfinedTree::NameOf(const UniqueFd& file,
                                                   std::uint64_t mount) const {
   const auto root = std::ranges::find(roots_, mount, &Root::mount);
   if (root == roots_.end()) {
     return std::nullopt;
   }
-  const std::string shown = ShownNameOf(file);
+  const std::string shown = ProcPathOf(file);
   return Named{&*root,
                IsInOrBelow(shown, root->shown)
                    ? root->directory.path + shown.substr(root->shown.size())

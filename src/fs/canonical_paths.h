@@ -1,27 +1,27 @@
 // Canonicalizes user-supplied directory paths, with a timeout, so that they
 // match the paths that /proc shows. ssid, ssi-job and the local cluster apply
 // it to their shared directory options.
-#ifndef SSI_FS_WITHOUT_LINKS_H_
-#define SSI_FS_WITHOUT_LINKS_H_
+#ifndef SSI_FS_CANONICAL_PATHS_H_
+#define SSI_FS_CANONICAL_PATHS_H_
 
 #include <chrono>
 #include <filesystem>
 #include <string>
 #include <vector>
 
-#include "fs/within.h"
+#include "fs/with_timeout.h"
 
 namespace ssi {
 
 // A path that does not exist, or whose file server does not respond, is only
 // made absolute.
-inline std::vector<std::string> WithoutLinks(std::vector<std::string> directories) {
+inline std::vector<std::string> CanonicalPaths(std::vector<std::string> directories) {
   constexpr std::chrono::seconds kLimit{1};
   for (auto& directory : directories) {
     std::error_code unused;
     directory = std::filesystem::absolute(directory, unused).native();
-    auto found = GetWithin<std::string>(
-        kLimit, [name = directory](LookedAt& at) -> Result<std::string> {
+    auto found = GetWithTimeout<std::string>(
+        kLimit, [name = directory](CurrentPath& at) -> Result<std::string> {
           at.Set(name);
           std::error_code error;
           auto real = std::filesystem::canonical(name, error);
@@ -34,4 +34,4 @@ inline std::vector<std::string> WithoutLinks(std::vector<std::string> directorie
 
 }  // namespace ssi
 
-#endif  // SSI_FS_WITHOUT_LINKS_H_
+#endif  // SSI_FS_CANONICAL_PATHS_H_

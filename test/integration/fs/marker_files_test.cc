@@ -1,4 +1,4 @@
-#include "fs/marks.h"
+#include "fs/marker_files.h"
 
 #include <fcntl.h>
 #include <signal.h>
@@ -28,7 +28,7 @@ constexpr auto kLimit = 10s;
 TEST_CASE("a marker file is created in the first writable directory and removed") {
   test::TemporaryDirectory directory;
   {
-    auto marks = Marks::Make(
+    auto marks = MarkerFiles::Make(
         {{directory.path() + "/missing", directory.path()}, {"/proc"}, {}}, kLimit);
     REQUIRE(marks);
     REQUIRE(marks->all().size() == 3);
@@ -38,7 +38,7 @@ TEST_CASE("a marker file is created in the first writable directory and removed"
     const Mark& mark = *marks->all()[0];
     CHECK(fs::path(mark.path).parent_path() == directory.path());
     CHECK(test::ReadAllOf(mark.path) == mark.contents);
-    const Marks moved = *std::move(marks);
+    const MarkerFiles moved = *std::move(marks);
     CHECK(fs::exists(mark.path));
   }
   CHECK(fs::is_empty(directory.path()));
@@ -51,7 +51,7 @@ TEST_CASE("the marker file of a killed inquirer is removed") {
   REQUIRE(sockets);
   const pid_t asker = ::fork();
   if (asker == 0) {
-    auto marks = Marks::Make({{directory.path()}}, kLimit);
+    auto marks = MarkerFiles::Make({{directory.path()}}, kLimit);
     char made = marks && marks->all()[0] ? 'y' : 'n';
     (void)WriteAll(sockets->second.get(), &made, 1);
     (void)::pause();
@@ -68,9 +68,9 @@ TEST_CASE("the marker file of a killed inquirer is removed") {
 
 TEST_CASE("stale marker files are removed with the next one") {
   test::TemporaryDirectory directory;
-  const std::string old = directory.path() + "/" + std::string(kMarkName) + "old";
+  const std::string old = directory.path() + "/" + std::string(kMarkerPrefix) + "old";
   const std::string fresh =
-      directory.path() + "/" + std::string(kMarkName) + "new";
+      directory.path() + "/" + std::string(kMarkerPrefix) + "new";
   const std::string data = directory.path() + "/data";
   for (const auto& path : {old, fresh, data}) {
     std::ofstream(path) << "text";
@@ -80,7 +80,7 @@ TEST_CASE("stale marker files are removed with the next one") {
   for (const auto& path : {old, data}) {
     REQUIRE(::utimensat(AT_FDCWD, path.c_str(), times.data(), 0) == 0);
   }
-  REQUIRE(Marks::Make({{directory.path()}}, kLimit));
+  REQUIRE(MarkerFiles::Make({{directory.path()}}, kLimit));
   CHECK_FALSE(fs::exists(old));
   CHECK(fs::exists(fresh));
   CHECK(fs::exists(data));

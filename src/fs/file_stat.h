@@ -1,8 +1,8 @@
 // Small helpers that query a file: metadata (statx(2)), ELF magic, open writers
 // (F_SETLEASE) and link targets. Used throughout the file, stand-in and
 // checkpoint code.
-#ifndef SSI_FS_LOOK_AT_FILE_H_
-#define SSI_FS_LOOK_AT_FILE_H_
+#ifndef SSI_FS_FILE_STAT_H_
+#define SSI_FS_FILE_STAT_H_
 
 #include <sys/types.h>
 
@@ -15,7 +15,7 @@
 
 namespace ssi {
 
-struct FileLook {
+struct FileStat {
   dev_t file_system = 0;    // st_dev
   std::uint64_t mount = 0;  // mount id on this node
   std::uint64_t inode = 0;
@@ -28,8 +28,8 @@ struct FileLook {
 };
 
 // Returns a file's metadata. Follows symbolic links and triggers automounts.
-Result<FileLook> LookAtFile(const std::string& path);
-Result<FileLook> LookAtFile(int fd);
+Result<FileStat> StatFile(const std::string& path);
+Result<FileStat> StatFile(int fd);
 
 // Whether the file is a program or a shared library.
 bool IsElf(const UniqueFd& file);
@@ -43,4 +43,4 @@ std::string TargetOf(const std::string& link);
 
 }  // namespace ssi
 
-#endif  // SSI_FS_LOOK_AT_FILE_H_
+#endif  // SSI_FS_FILE_STAT_H_

@@ -1,4 +1,4 @@
-#include "fs/look_at_file.h"
+#include "fs/file_stat.h"
 
 #include <elf.h>
 #include <fcntl.h>
@@ -20,13 +20,13 @@ std::int64_t InNanoseconds(const statx_timestamp& time) {
   return time.tv_sec * 1'000'000'000 + time.tv_nsec;
 }
 
-Result<FileLook> Look(int directory, const char* path, int flags) {
+Result<FileStat> Look(int directory, const char* path, int flags) {
   struct statx info {};
   if (::statx(directory, path, flags, STATX_BASIC_STATS | STATX_MNT_ID, &info) !=
       0) {
     return FailErrno(errno, "{}", path);
   }
-  FileLook look;
+  FileStat look;
   look.file_system = ::makedev(info.stx_dev_major, info.stx_dev_minor);
   look.mount = info.stx_mnt_id;
   look.inode = info.stx_ino;
@@ -41,8 +41,8 @@ Result<FileLook> Look(int directory, const char* path, int flags) {
 
 }  // namespace
 
-Result<FileLook> LookAtFile(const std::string& path) {
-  SSI_ASSIGN(FileLook look, Look(AT_FDCWD, path.c_str(), 0));
+Result<FileStat> StatFile(const std::string& path) {
+  SSI_ASSIGN(FileStat look, Look(AT_FDCWD, path.c_str(), 0));
   if (!S_ISDIR(look.mode)) {
     return look;
   }
@@ -74,7 +74,7 @@ std::string TargetOf(const std::string& link) {
   return {target.data(), static_cast<std::size_t>(std::max<ssize_t>(size, 0))};
 }
 
-Result<FileLook> LookAtFile(int fd) {
+Result<FileStat> StatFile(int fd) {
   return Look(fd, "", AT_EMPTY_PATH);
 }
 

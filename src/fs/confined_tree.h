@@ -1,8 +1,8 @@
 // A detached mount tree (open_tree(2)) that confines path lookups to the shared
 // directories. FastPathDirectories gives a guest fds into it, so that the fast path
 // can make ordinary *at calls without escaping.
-#ifndef SSI_FS_ENCLOSURE_H_
-#define SSI_FS_ENCLOSURE_H_
+#ifndef SSI_FS_CONFINED_TREE_H_
+#define SSI_FS_CONFINED_TREE_H_
 
 #include <cstdint>
 #include <optional>
@@ -26,7 +26,7 @@ namespace ssi {
 // read-only.
 //
 // Threads: any. Make() and Open() may block on a file server.
-class Enclosure {
+class ConfinedTree {
  public:
   struct Root {
     SharedDirectory directory;
@@ -34,7 +34,7 @@ class Enclosure {
     std::uint64_t mount = 0;
     std::string shown{};  // its path in /proc/self/fd
   };
-  static Result<Enclosure> Make(const SharedDirectories& directories);
+  static Result<ConfinedTree> Make(const SharedDirectories& directories);
 
   // The directories that were passed to Make().
   [[nodiscard]] const SharedDirectories& directories() const { return directories_; }
@@ -52,7 +52,7 @@ class Enclosure {
                                             std::uint64_t mount) const;
 
  private:
-  Enclosure() = default;
+  ConfinedTree() = default;
 
   SharedDirectories directories_;
   UniqueFd tree_;  // without it ".." would stay at each root
@@ -61,4 +61,4 @@ class Enclosure {
 
 }  // namespace ssi
 
-#endif  // SSI_FS_ENCLOSURE_H_
+#endif  // SSI_FS_CONFINED_TREE_H_

@@ -1,4 +1,4 @@
-#include "fs/marks.h"
+#include "fs/marker_files.h"
 
 #include <dirent.h>
 #include <fcntl.h>
@@ -26,9 +26,9 @@ namespace {
 using std::chrono::milliseconds;
 
 constexpr milliseconds kRemoveLimit{2000};
-constexpr time_t kLeftBehind = 3600;  // seconds; longer than any inquiry
+constexpr time_t kStaleSeconds = 3600;  // seconds; longer than any inquiry
 // The scan for stale markers stops after this many directory entries.
-constexpr int kMostEntries = 10'000;
+constexpr int kMaxScannedEntries = 10'000;
 
 // The guard's report for each marker, sent in order.
 struct Made {
@@ -53,7 +53,7 @@ Result<std::string> RandomText(std::size_t size) {
 // removed; all memory is allocated beforehand.
 class Guard {
  public:
-  Guard(const Marks::Places& places, const std::string& name,
+  Guard(const MarkerFiles::Places& places, const std::string& name,
         std::string contents)
       : contents_(std::move(contents)), made_(places.size()) {
     for (const auto& directories : places) {
@@ -92,7 +92,7 @@ class Guard {
     }
     for (std::size_t i = 0; i < paths_.size(); ++i) {
       if (made_[i].directory >= 0) {
-        RemoveLeft(PathOf(i), last.st_mtime - kLeftBehind);
+        RemoveStale(PathOf(i), last.st_mtime - kStaleSeconds);
       }
     }
     ::_exit(0);
@@ -141,16 +141,16 @@ class Guard {
 
   // Removes markers left by killed guards. `before` is in the file system's
   // time.
-  static void RemoveLeft(const std::string& mark, time_t before) {
+  static void RemoveStale(const std::string& mark, time_t before) {
     const std::string directory = mark.substr(0, mark.rfind('/') + 1);
     DIR* entries = ::opendir(directory.c_str());
-    for (int i = 0; entries != nullptr && i < kMostEntries; ++i) {
+    for (int i = 0; entries != nullptr && i < kMaxScannedEntries; ++i) {
       const dirent* entry = ::readdir(entries);
       if (entry == nullptr) {
         break;
       }
       struct stat info {};
-      if (std::string_view(entry->d_name).starts_with(kMarkName) &&
+      if (std::string_view(entry->d_name).starts_with(kMarkerPrefix) &&
           ::fstatat(::dirfd(entries), entry->d_name, &info,
                     AT_SYMLINK_NOFOLLOW) == 0 &&
           S_ISREG(info.st_mode) && info.st_uid == ::geteuid() &&
@@ -181,14 +181,14 @@ bool AwaitUntil(int fd, std::chrono::steady_clock::time_point end) {
 
 }  // namespace
 
-Result<Marks> Marks::Make(const Places& places, milliseconds limit) {
-  Marks marks;
+Result<MarkerFiles> MarkerFiles::Make(const Places& places, milliseconds limit) {
+  MarkerFiles marks;
   if (places.empty()) {
     return marks;
   }
   SSI_ASSIGN(std::string name, RandomText(20));
   SSI_ASSIGN(std::string contents, RandomText(32));
-  Guard guard(places, std::string(kMarkName) + name, std::move(contents));
+  Guard guard(places, std::string(kMarkerPrefix) + name, std::move(contents));
   SSI_ASSIGN(auto sockets, MakeSocketPair(SOCK_SEQPACKET));
   SSI_ASSIGN(UniqueFd asker, PidFdOpen(::getpid()));
   const auto end = std::chrono::steady_clock::now() + limit;
@@ -223,7 +223,7 @@ Result<Marks> Marks::Make(const Places& places, milliseconds limit) {
   return marks;
 }
 
-Marks::~Marks() {
+MarkerFiles::~MarkerFiles() {
   if (!guard_.valid()) {
     return;
   }

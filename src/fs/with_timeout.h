@@ -1,8 +1,8 @@
 // Runs file system operations on a separate thread with a timeout, so that a
 // hung file server cannot block the caller. Used by file inquiries, shared
 // directories and checkpoints.
-#ifndef SSI_FS_WITHIN_H_
-#define SSI_FS_WITHIN_H_
+#ifndef SSI_FS_WITH_TIMEOUT_H_
+#define SSI_FS_WITH_TIMEOUT_H_
 
 #include <chrono>
 #include <functional>
@@ -15,7 +15,7 @@
 namespace ssi {
 
 // The path that the worker thread is accessing, for the timeout message.
-class LookedAt {
+class CurrentPath {
  public:
   void Set(const std::string& path);
   [[nodiscard]] std::string Get() const;
@@ -31,15 +31,15 @@ class LookedAt {
 //          blocked on a file server cannot be cancelled and is detached after
 //          `limit`, so `work` must own everything that it uses.
 // Errors:  kRetry, with the path at which the thread hangs.
-Status DoWithin(std::chrono::milliseconds limit,
-                std::function<void(LookedAt&)> work);
+Status RunWithTimeout(std::chrono::milliseconds limit,
+                std::function<void(CurrentPath&)> work);
 
-// Like DoWithin, for work that returns a result.
+// Like RunWithTimeout, for work that returns a result.
 template <typename T>
-Result<T> GetWithin(std::chrono::milliseconds limit,
-                    std::function<Result<T>(LookedAt&)> work) {
+Result<T> GetWithTimeout(std::chrono::milliseconds limit,
+                    std::function<Result<T>(CurrentPath&)> work) {
   auto result = std::make_shared<Result<T>>(T());
-  SSI_TRY(DoWithin(limit, [result, work = std::move(work)](LookedAt& at) {
+  SSI_TRY(RunWithTimeout(limit, [result, work = std::move(work)](CurrentPath& at) {
     *result = work(at);
   }));
   return std::move(*result);
@@ -47,4 +47,4 @@ Result<T> GetWithin(std::chrono::milliseconds limit,
 
 }  // namespace ssi
 
-#endif  // SSI_FS_WITHIN_H_
+#endif  // SSI_FS_WITH_TIMEOUT_H_

@@ -1,4 +1,4 @@
-#include "fs/within.h"
+#include "fs/with_timeout.h"
 
 #include <condition_variable>
 
@@ -10,7 +10,7 @@ namespace {
 
 // State shared by the worker thread and the waiting caller.
 struct Shared {
-  LookedAt at;
+  CurrentPath at;
   std::mutex mutex;
   std::condition_variable changed;
   bool done = false;  // guarded by mutex
@@ -18,18 +18,18 @@ struct Shared {
 
 }  // namespace
 
-void LookedAt::Set(const std::string& path) {
+void CurrentPath::Set(const std::string& path) {
   std::lock_guard lock(mutex_);
   path_ = path;
 }
 
-std::string LookedAt::Get() const {
+std::string CurrentPath::Get() const {
   std::lock_guard lock(mutex_);
   return path_;
 }
 
-Status DoWithin(std::chrono::milliseconds limit,
-                std::function<void(LookedAt&)> work) {
+Status RunWithTimeout(std::chrono::milliseconds limit,
+                std::function<void(CurrentPath&)> work) {
   auto shared = std::make_shared<Shared>();
   auto look = [shared, work = std::move(work)] {
     work(shared->at);
