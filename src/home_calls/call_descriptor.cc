@@ -29,7 +29,7 @@ std::optional<std::int64_t> RefusedByDescriptor(HostPid process, HostPid caller,
   if (call.nr == SYS_process_madvise) {
     auto target = TargetOfPidFd(caller, DescriptorOf(call));
     if (target && target->process == process) {
-      return supervisor::kMadeAway;  // advice about its own memory
+      return supervisor::kExecuteRemotely;  // advice about its own memory
     }
   }
   if (call.needs_stream && KeepsMessageBoundaries(caller, DescriptorOf(call))) {

@@ -224,7 +224,7 @@ void CallServer::CallJob::Finished(AgentWindow& window) {
     }
     server.own_files_.Learn(call, result);
     server.children_.After(server.process_, call, result, window.data());
-    if (result >= 0 && call.row->Has(supervisor::kMakesFd)) {
+    if (result >= 0 && call.row->Has(supervisor::kCreatesFd)) {
       server.hooks_.made_descriptor(call.nr, static_cast<int>(result));
     }
     supervisor::Collect(call, result, window.data(),

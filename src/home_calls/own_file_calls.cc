@@ -129,7 +129,7 @@ void OwnFileCalls::Learn(const supervisor::LaidOutCall& call,
                          std::int64_t result) {
   const FileUse use = supervisor::FileCallOf(call.row->nr, call.args).use;
   const bool makes =
-      call.row->Has(supervisor::kMakesFd) || use == FileUse::kCopies;
+      call.row->Has(supervisor::kCreatesFd) || use == FileUse::kCopies;
   if (use == FileUse::kReceives) {
     Forget();  // may have received any fd
   } else if (makes && result >= 0 &&

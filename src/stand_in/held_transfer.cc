@@ -33,7 +33,7 @@ bool HeldTransfer::NextPart(const Tracee& tracee) {
   for (const auto& range :
        supervisor::RangesOfTransfer(number, cut_.args, memory)) {
     if (skip < range.length) {
-      part_ = supervisor::GoOnWith(number, cut_.args,
+      part_ = supervisor::ContinuationCall(number, cut_.args,
                                    {range.address + skip, range.length - skip});
       return true;
     }

@@ -6,5 +6,5 @@ ssi_library(supervisor
           notifications.cc option_args.cc
           pieces.cc process_memory.cc request_ipc.cc
           request_parts.cc request_structs.cc
-          table_docs.cc table_words.cc timed_calls.cc transfers.cc
+          table_docs.cc table_labels.cc timed_calls.cc transfers.cc
   DEPS ssi::balancer ssi::base ssi::process PkgConfig::libseccomp)

@@ -61,10 +61,10 @@ enum class ArgKind : std::uint8_t {
 
 enum class Direction : std::uint8_t { kIn = 1, kOut = 2, kInOut = 3 };
 
-constexpr bool GoesIn(Direction d) {
+constexpr bool IsInput(Direction d) {
   return d != Direction::kOut;
 }
-constexpr bool ComesOut(Direction d) {
+constexpr bool IsOutput(Direction d) {
   return d != Direction::kIn;
 }
 
@@ -95,7 +95,7 @@ enum class Overlong : std::uint8_t {
 
 // Variable-length data whose length is a field of a struct. The data follows
 // the struct, or another field points to it.
-struct More {
+struct VariablePart {
   std::uint8_t count_at = 0;  // offset of the unsigned element count
   std::uint8_t count_size = 4;
   std::uint8_t pointer_at = 0;  // offset of the pointer
@@ -114,7 +114,7 @@ struct Arg {
   std::uint8_t ref = 0;     // the argument that holds the length
   std::uint32_t size = 0;   // size of the struct or of one element
   std::uint32_t limit = 0;  // maximum bytes of an array or string
-  const More* more = nullptr;
+  const VariablePart* more = nullptr;
 };
 
 // ---- shorthands for the table's rows ----------------------------------------
@@ -166,19 +166,19 @@ constexpr Arg InOut(std::uint32_t size, OutRule rule = OutRule::kSuccess) {
           .size = size};
 }
 // A struct that the kernel writes only in part, or only sometimes.
-constexpr Arg Maybe(std::uint32_t size) {
+constexpr Arg MaybeOut(std::uint32_t size) {
   return InOut(size, OutRule::kChanged);
 }
 // A struct followed by the data that `more` describes. The kernel may write
 // both.
-constexpr Arg Tailed(std::uint32_t size, const More& more) {
+constexpr Arg Tailed(std::uint32_t size, const VariablePart& more) {
   return {.kind = ArgKind::kTailed,
           .direction = Direction::kInOut,
           .rule = OutRule::kChanged,
           .size = size,
           .more = &more};
 }
-constexpr Arg Pointing(std::uint32_t size, const More& more,
+constexpr Arg Pointing(std::uint32_t size, const VariablePart& more,
                        Direction direction = Direction::kIn,
                        std::uint8_t ref = 0) {
   return {.kind = ArgKind::kPointing,

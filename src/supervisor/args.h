@@ -109,7 +109,7 @@ Result<LaidOutCall> LayOut(const RequestView& request,
 
 // Home's reply to a call that turns out to target the caller's own memory, and
 // so must run on the remote node. No real call has this result.
-inline constexpr std::int64_t kMadeAway = -4096;
+inline constexpr std::int64_t kExecuteRemotely = -4096;
 
 // Builds the reply, with spans into the window. `flags` may include
 // kRegularFile, which matters only if a read filled its whole buffer.

@@ -99,7 +99,7 @@ Result<RequestView> DecodeRequest(std::span<const std::byte> bytes) {
   SSI_TRY(ReadHead(bytes, kRequestHead, view.head));
   std::size_t expected = 0;
   for (const BufferEntry& entry : view.head.Buffers()) {
-    expected += GoesIn(entry.direction) ? entry.length : 0;
+    expected += IsInput(entry.direction) ? entry.length : 0;
   }
   view.data = bytes.subspan(view.head.Wire().size());
   if (view.data.size() != expected) {

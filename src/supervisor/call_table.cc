@@ -13,7 +13,7 @@
 #include "supervisor/calls/identity.h"
 #include "supervisor/calls/ipc.h"
 #include "supervisor/calls/memory.h"
-#include "supervisor/calls/others.h"
+#include "supervisor/calls/other_processes.h"
 #include "supervisor/calls/plain.h"
 #include "supervisor/calls/process.h"
 #include "supervisor/calls/signals.h"

@@ -79,8 +79,8 @@ enum RowFlags : std::uint32_t {
   kNoFlags = 0,
   kPositioned = 1U << 0,     // argument 3 is the file offset
   kConsumes = 1U << 1,       // a read that moves the offset: can be undone
-  kMakesFd = 1U << 2,        // the result is a new descriptor
-  kMakesFdPair = 1U << 3,    // outputs two new descriptors
+  kCreatesFd = 1U << 2,        // the result is a new descriptor
+  kCreatesFdPair = 1U << 3,    // outputs two new descriptors
   kTemporaryMask = 1U << 4,  // sets a signal mask while it waits
   kEintrAtFreeze =
       1U << 5,  // may fail with EINTR after a freeze (signal(7))
@@ -90,7 +90,7 @@ enum RowFlags : std::uint32_t {
   // Accesses another process's memory. A full piece is followed by the next, at
   // the addresses given by the iovecs in argument 3.
   kWholePieces = 1U << 9,
-  kMakesTimer = 1U << 10,  // argument 2 receives the timer id
+  kCreatesTimer = 1U << 10,  // argument 2 receives the timer id
 };
 
 // A rule that selects the class by an argument. The first matching rule wins;
@@ -187,7 +187,7 @@ bool IsForwarded(const Decision& decision);
 // Whether the remote node caches the result of this kHomeKnown call. True for
 // the user and group ids, which only the process itself can change. False for
 // the process group and session, which a parent at home may set.
-constexpr bool AnswerIsKept(int nr) {
+constexpr bool IsResultCached(int nr) {
   constexpr int kGetuid = 102;
   constexpr int kGetgid = 104;
   constexpr int kGeteuid = 107;

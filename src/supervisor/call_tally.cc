@@ -34,51 +34,51 @@ bool SharesWritably(const Decision& decision, const CallArgs& args) {
 
 bool DependsOnCaller(int number) {
   const CallRow* row = FindCall(number);
-  return AnswerIsKept(number) || IsClock(number) ||
+  return IsResultCached(number) || IsClock(number) ||
          (row != nullptr && row->Has(kOwnPid));
 }
 
-bool MovesData(int number) {
+bool TransfersData(int number) {
   const CallRow* row = FindCall(number);
   return row != nullptr && std::ranges::any_of(row->args, [](const Arg& arg) {
            return arg.kind == ArgKind::kData || arg.kind == ArgKind::kVector;
          });
 }
 
-AwayCost CallTally::CostOf(int number, const Decision& decision,
+RemoteCallCost CallTally::CostOf(int number, const Decision& decision,
                            const CallArgs& args, HomePid process) {
   switch (decision.call_class) {
     case CallClass::kLocal:
     case CallClass::kSharedFile:
     case CallClass::kAdapted:
-      return AwayCost::kNotified;
+      return RemoteCallCost::kNotified;
     case CallClass::kLocalTold:
       // A mask change waits for home if it unblocks a signal, which cannot be
       // determined without the previous mask.
       return decision.special == Special::kSignalReturn ||
                      (decision.special == Special::kSignalMask &&
                       args[0] != SIG_BLOCK)
-                 ? AwayCost::kRoundTrip
-                 : AwayCost::kNotified;
+                 ? RemoteCallCost::kRoundTrip
+                 : RemoteCallCost::kNotified;
     case CallClass::kHomeKnown:
-      return AnswerIsKept(number) && !kept_.insert({process, number}).second
-                 ? AwayCost::kNotified
-                 : AwayCost::kRoundTrip;
+      return IsResultCached(number) && !kept_.insert({process, number}).second
+                 ? RemoteCallCost::kNotified
+                 : RemoteCallCost::kRoundTrip;
     case CallClass::kBoth:
     case CallClass::kHome:
     case CallClass::kLife:
-      return AwayCost::kRoundTrip;
+      return RemoteCallCost::kRoundTrip;
     case CallClass::kComeHome:
-      return AwayCost::kHops;
+      return RemoteCallCost::kHops;
   }
-  return AwayCost::kHops;
+  return RemoteCallCost::kHops;
 }
 
 TallyRow& CallTally::Add(int number, const CallArgs& args, HomePid process,
                          std::optional<std::uint64_t> clone_flags,
-                         DataFate data) {
+                         DataRoute data) {
   Decision decision = Decide(number, args, process);
-  if (data == DataFate::kThere) {
+  if (data == DataRoute::kThere) {
     decision.call_class = CallClass::kSharedFile;
   }
   if (SharesWritably(decision, args)) {
@@ -88,7 +88,7 @@ TallyRow& CallTally::Add(int number, const CallArgs& args, HomePid process,
     clone_flags = args[0] & ~std::uint64_t{CSIGNAL};
   }
   if (clone_flags && NewTaskOf(*clone_flags) == NewTask::kAtHome) {
-    ComeHome(decision, kWhyMadeAtHome);
+    ComeHome(decision, kCloneAtHomeReason);
   }
   if (decision.special == Special::kCredentials) {
     std::erase_if(
@@ -103,14 +103,14 @@ TallyRow& CallTally::Add(int number, const CallArgs& args, HomePid process,
   row.reason = decision.note;
   row.unknown_option = unknown;
   ++row.count;
-  if (data != DataFate::kWriteBehind &&
-      CostOf(number, decision, args, process) == AwayCost::kRoundTrip) {
+  if (data != DataRoute::kWriteBehind &&
+      CostOf(number, decision, args, process) == RemoteCallCost::kRoundTrip) {
     ++row.round_trips;
   }
   return row;
 }
 
-void CallTally::AddMoved(TallyRow& row, std::uint64_t bytes) {
+void CallTally::AddTransferred(TallyRow& row, std::uint64_t bytes) {
   row.bytes += bytes;
   // The pieces after the first.
   if (bytes > 0 && row.call_class != CallClass::kSharedFile) {
@@ -118,8 +118,8 @@ void CallTally::AddMoved(TallyRow& row, std::uint64_t bytes) {
   }
 }
 
-AwayEstimate Estimate(const CallTally& tally, const balancer::Costs& costs) {
-  AwayEstimate made;
+RemoteEstimate Estimate(const CallTally& tally, const balancer::Costs& costs) {
+  RemoteEstimate made;
   std::uint64_t in_place = 0;
   for (const auto& [key, row] : tally.rows()) {
     if (row.call_class == CallClass::kComeHome) {

@@ -20,14 +20,14 @@
 namespace ssi::supervisor {
 
 // The overhead that a call would have on a remote node.
-enum class AwayCost : std::uint8_t {
+enum class RemoteCallCost : std::uint8_t {
   kNotified,   // answered on the remote node
   kRoundTrip,  // forwarded to home
   kHops,       // the process comes home for it
 };
 
 // Where a remote process's reads and writes of a file would execute.
-enum class DataFate : std::uint8_t {
+enum class DataRoute : std::uint8_t {
   kAsTable,
   kThere,   // on the remote node
   kWriteBehind,  // at home, asynchronously
@@ -57,9 +57,9 @@ class CallTally {
   // call is assumed to create a thread.
   TallyRow& Add(int number, const CallArgs& args, HomePid process,
                 std::optional<std::uint64_t> clone_flags = std::nullopt,
-                DataFate data = DataFate::kAsTable);
+                DataRoute data = DataRoute::kAsTable);
   // Records that a read or write counted in `row` has transferred `bytes`.
-  static void AddMoved(TallyRow& row, std::uint64_t bytes);
+  static void AddTransferred(TallyRow& row, std::uint64_t bytes);
 
   // By class, then number; rules give one number several rows.
   using Key = std::tuple<CallClass, int, std::string_view,
@@ -67,11 +67,11 @@ class CallTally {
   [[nodiscard]] const std::map<Key, TallyRow>& rows() const { return rows_; }
 
  private:
-  AwayCost CostOf(int number, const Decision& decision, const CallArgs& args,
+  RemoteCallCost CostOf(int number, const Decision& decision, const CallArgs& args,
                   HomePid process);
 
   std::map<Key, TallyRow> rows_;
-  // The results that the remote node would have cached by now (AnswerIsKept).
+  // The results that the remote node would have cached by now (IsResultCached).
   std::set<std::pair<HomePid, int>> kept_;
 };
 
@@ -80,9 +80,9 @@ class CallTally {
 bool DependsOnCaller(int number);
 
 // Whether this is a read or write, whose result is the byte count transferred.
-bool MovesData(int number);
+bool TransfersData(int number);
 
-struct AwayEstimate {
+struct RemoteEstimate {
   std::uint64_t round_trips = 0;
   std::uint64_t notified = 0;  // answered on the remote node
   std::uint64_t bytes = 0;
@@ -95,7 +95,7 @@ struct AwayEstimate {
   }
 };
 // `costs` describes the link between the two nodes.
-AwayEstimate Estimate(const CallTally& tally, const balancer::Costs& costs);
+RemoteEstimate Estimate(const CallTally& tally, const balancer::Costs& costs);
 
 }  // namespace ssi::supervisor
 

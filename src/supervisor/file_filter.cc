@@ -54,7 +54,7 @@ FilterProgram AllowFrom(RemoteAddr page) {
 
 // Runs `ending` for data calls on these fds; other calls fall through.
 FilterProgram Head(std::span<const int> numbers, const FilterProgram& ending) {
-  SSI_CHECK(numbers.size() <= kMostLetThrough);
+  SSI_CHECK(numbers.size() <= kMaxLetThrough);
   constexpr std::size_t kArgument = offsetof(seccomp_data, args);
   FilterProgram head;
   const auto data_calls = PlainDataCalls();

@@ -17,7 +17,7 @@ namespace ssi::supervisor {
 
 // Checking more fds would slow every call by more than it costs to notify the
 // calls on the rarely used ones.
-inline constexpr std::size_t kMostLetThrough = 64;
+inline constexpr std::size_t kMaxLetThrough = 64;
 
 // Returns `rest`, extended to allow reads, writes and seeks on the fds
 // `numbers`.

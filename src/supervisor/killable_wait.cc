@@ -15,7 +15,7 @@ namespace ssi::supervisor {
 
 namespace {
 
-constexpr auto kMendedIn = std::pair(6, 18);
+constexpr auto kFixedIn = std::pair(6, 18);
 
 // Line prefixes in the results file; the build follows.
 constexpr std::string_view kCleared = "sound ";
@@ -60,8 +60,8 @@ KillableWait JudgeKillableWait(const KernelBuild& kernel,
   std::pair<int, int> release;
   int numbers = std::sscanf(kernel.release.c_str(), "%d.%d", &release.first,
                             &release.second);
-  if (numbers == 2 && release >= kMendedIn) {
-    return KillableWait::kMended;
+  if (numbers == 2 && release >= kFixedIn) {
+    return KillableWait::kFixed;
   }
   std::istringstream lines{std::string(tried)};
   for (std::string line; std::getline(lines, line);) {
@@ -72,7 +72,7 @@ KillableWait JudgeKillableWait(const KernelBuild& kernel,
       return KillableWait::kRepeats;
     }
   }
-  return KillableWait::kUntried;
+  return KillableWait::kUntested;
 }
 
 std::string WithTrial(std::string_view tried, const KernelBuild& kernel,
@@ -92,12 +92,12 @@ std::string WithTrial(std::string_view tried, const KernelBuild& kernel,
 KillableWait KillableWaitHere() {
   KernelBuild kernel = KernelBuild::Running();
   auto by_release = JudgeKillableWait(kernel, "");
-  return by_release == KillableWait::kMended
+  return by_release == KillableWait::kFixed
              ? by_release
              : JudgeKillableWait(kernel, ReadTrials());
 }
 
-Status KeepTrial(bool repeats) {
+Status SaveTrial(bool repeats) {
   SSI_ASSIGN(std::string directory, TrialsDirectory());
   SSI_TRY(MakePrivateDir(directory));
   return WriteFileAtomically(

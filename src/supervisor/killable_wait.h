@@ -32,13 +32,13 @@ struct KernelBuild {
 };
 
 enum class KillableWait {
-  kMended,   // fixed, according to the kernel release
+  kFixed,   // fixed, according to the kernel release
   kCleared,  // the long test found no repeated call
   kRepeats,  // the long test found a repeated call
-  kUntried,  // may repeat calls
+  kUntested,  // may repeat calls
 };
 [[nodiscard]] constexpr bool IsSound(KillableWait wait) {
-  return wait == KillableWait::kMended || wait == KillableWait::kCleared;
+  return wait == KillableWait::kFixed || wait == KillableWait::kCleared;
 }
 
 // `tried` holds the stored test results, in WithTrial's format.
@@ -51,7 +51,7 @@ std::string WithTrial(std::string_view tried, const KernelBuild& kernel,
 // Judges the running kernel by this user's stored results.
 KillableWait KillableWaitHere();
 // Stores a test result for this user.
-Status KeepTrial(bool repeats);
+Status SaveTrial(bool repeats);
 
 }  // namespace ssi::supervisor
 

@@ -31,9 +31,9 @@ std::span<const std::byte> Layout::BytesOf(std::size_t entry) const {
   auto entries = request_.head.Buffers();
   std::size_t offset = 0;
   for (const BufferEntry& before : entries.first(entry)) {
-    offset += GoesIn(before.direction) ? before.length : 0;
+    offset += IsInput(before.direction) ? before.length : 0;
   }
-  bool in = GoesIn(entries[entry].direction);
+  bool in = IsInput(entries[entry].direction);
   return request_.data.subspan(offset, in ? entries[entry].length : 0);
 }
 
@@ -114,7 +114,7 @@ Status Layout::CheckCounted(const Arg& arg, const BufferEntry& entry) const {
 // The kernel trusts the count in the struct.
 bool Layout::IsTailed(const Arg& arg, const BufferEntry& entry,
                       std::span<const std::byte> bytes) {
-  const More& more = *arg.more;
+  const VariablePart& more = *arg.more;
   if (entry.length < arg.size || entry.length > more.limit) {
     return false;
   }
@@ -222,7 +222,7 @@ Status Layout::PlaceVector(std::size_t index, const Arg& arg,
   // The kernel keeps the pages passed to vmsplice, so they must hold nothing
   // else.
   bool whole_pages =
-      length >= kDirectLeast || arg.overlong == Overlong::kTruncate;
+      length >= kMinDirectIoSize || arg.overlong == Overlong::kTruncate;
   SSI_ASSIGN(std::uint64_t data,
              Fill(entry, length, whole_pages ? kDataAlign : kAlign, arg));
   Iovec iovec{data, length};
@@ -295,7 +295,7 @@ Status Layout::Place(std::size_t index, const Arg& arg) {
     return PlaceKdf(index, *entry);
   }
   bool large =
-      arg.overlong == Overlong::kPieces && buffer.length >= kDirectLeast;
+      arg.overlong == Overlong::kPieces && buffer.length >= kMinDirectIoSize;
   SSI_ASSIGN(call_.args[index], Fill(*entry, RoomFor(arg, buffer.length),
                                      large ? kDataAlign : kAlign, arg));
   return {};
@@ -390,7 +390,7 @@ void Collect(const LaidOutCall& call, std::int64_t result,
   reply.head.flags = flags;
   for (std::size_t i = 0; i < call.buffer_count; ++i) {
     std::size_t length = BytesBack(call, i, result, window);
-    if (!ComesOut(call.buffers[i].direction) || length == 0) {
+    if (!IsOutput(call.buffers[i].direction) || length == 0) {
       continue;
     }
     SSI_CHECK(call.offsets[i] + length <= window.size(), "another window");

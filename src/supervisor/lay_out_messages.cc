@@ -59,7 +59,7 @@ Result<Layout::SharedPart> Layout::PlacePart(std::size_t index, const Arg& arg,
   }
   const BufferEntry& buffer = request_.head.buffers[*entry];
   bool data = part == kMessageData;
-  bool both = data && ComesOut(arg.direction) &&
+  bool both = data && IsOutput(arg.direction) &&
               buffer.direction == Direction::kInOut;  // MSG_TRUNC
   if (buffer.direction != arg.direction && !both) {
     return Refuse(index);
@@ -169,7 +169,7 @@ class FilledPart {
 void CollectMessages(const LaidOutCall& call, std::int64_t result,
                      std::span<std::byte> window, CallReply& reply) {
   const Arg& arg = call.row->args[1];
-  bool receives = ComesOut(arg.direction);
+  bool receives = IsOutput(arg.direction);
   if (result < 0 || (!IsArray(arg) && !receives)) {
     return;
   }

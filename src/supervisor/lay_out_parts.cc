@@ -33,7 +33,7 @@ Status Layout::PlaceSigsetPair(std::size_t index, std::size_t entry) {
 
 Status Layout::PlacePointing(std::size_t index, const Arg& arg,
                              std::size_t entry) {
-  const More& more = *arg.more;
+  const VariablePart& more = *arg.more;
   auto bytes = BytesOf(entry);
   std::uint64_t pointer = 0;
   std::memcpy(&pointer, bytes.data() + more.pointer_at, sizeof(pointer));

@@ -15,7 +15,7 @@ namespace ssi::supervisor {
 
 inline constexpr std::size_t kAlign = 16;
 inline constexpr std::size_t kDataAlign = 4096;  // for O_DIRECT
-inline constexpr std::size_t kDirectLeast = 512;
+inline constexpr std::size_t kMinDirectIoSize = 512;
 // Minimum room for a struct: a driver may interpret an ioctl number as another
 // request with a larger struct.
 inline constexpr std::size_t kStructRoom = 256;

@@ -59,7 +59,7 @@ void RequestBuilder::Entry(std::size_t index, Direction direction,
   request_.guest[at] = RemoteAddr{Pointer(index)};
   request_.readable[at] = static_cast<std::uint32_t>(readable);
   request_.offset[at] = static_cast<std::uint32_t>(
-      request_.data.size() - (GoesIn(direction) ? length : 0));
+      request_.data.size() - (IsInput(direction) ? length : 0));
   if (part == 0) {
     request_.head.args[index] = kInBuffer;
   }
@@ -251,7 +251,7 @@ void RequestBuilder::AddArray(std::size_t index, const Arg& arg) {
     return Entry(index, Direction::kOut, extent.bytes, 0);
   }
   // select examines at least 64 fds.
-  bool select = arg.kind == ArgKind::kBits && ComesOut(arg.direction);
+  bool select = arg.kind == ArgKind::kBits && IsOutput(arg.direction);
   bool in_part = select || arg.rule == OutRule::kChanged;
   std::uint64_t least =
       in_part ? std::min<std::uint64_t>(extent.bytes, 8) : extent.bytes;
@@ -263,7 +263,7 @@ void RequestBuilder::AddData(std::size_t index, const Arg& arg) {
   std::uint64_t length = request_.args[arg.ref];
   std::uint64_t address = Pointer(index);
   // Socket calls truncate the length before checking the range.
-  std::uint64_t judged = OfSocket() ? std::min(length, kMaxRwCount) : length;
+  std::uint64_t judged = IsSocketCall() ? std::min(length, kMaxRwCount) : length;
   if (!IsUserRange(address, judged)) {
     return Refuse(index);
   }
@@ -361,7 +361,7 @@ void MarshalIn(const CallRow& row, const CallArgs& args, GuestMemory& memory,
   builder.AddAll();
 }
 
-bool RequestBuilder::OfSocket() const {
+bool RequestBuilder::IsSocketCall() const {
   int nr = request_.row->nr;
   return nr == SYS_sendto || nr == SYS_recvfrom || nr == SYS_sendmsg ||
          nr == SYS_recvmsg;
@@ -376,23 +376,23 @@ bool RequestBuilder::AddNext() {
     AddAll();
     return !request_.messages.empty();
   }
-  if (OfSocket()) {
+  if (IsSocketCall()) {
     return AddRest(arg.direction);
   }
   bool added = AddPiece(1, arg);
   if (added && request_.row->Has(kWholePieces)) {
-    AddFarRest(3, request_.row->args[3]);
+    AddRemainingTargetVectors(3, request_.row->args[3]);
   }
   return added;
 }
 
 // Adds a piece after the first of a transfer on a stream socket.
 bool RequestBuilder::AddRest(Direction direction) {
-  auto rest = GoOnWith(request_.row->nr, request_.args, {});
+  auto rest = ContinuationCall(request_.row->nr, request_.args, {});
   request_.head.nr = static_cast<std::uint32_t>(rest.nr);
   request_.head.args = rest.args;
   request_.head.args[1] = kInBuffer;
-  return AddPiece(1, GoesIn(direction) ? DataIn(2) : DataOut(2));
+  return AddPiece(1, IsInput(direction) ? DataIn(2) : DataOut(2));
 }
 
 bool MarshalNext(CallRequest& request, GuestMemory& memory) {

@@ -6,20 +6,20 @@
 #include <cerrno>
 #include <cstring>
 
-#include "supervisor/delivery.h"
+#include "supervisor/reply_writer.h"
 
 namespace ssi::supervisor {
 
-Delivery::Delivery(CallRequest& request, const ReplyView& reply,
+ReplyWriter::ReplyWriter(CallRequest& request, const ReplyView& reply,
                    GuestMemory& memory)
     : request_(request),
       reply_(reply),
       memory_(memory),
-      made_(static_cast<int>(request.head.nr) == request.row->nr
+      executed_(static_cast<int>(request.head.nr) == request.row->nr
                 ? *request.row
                 : *FindCall(static_cast<int>(request.head.nr))) {}
 
-Status Delivery::Check() {
+Status ReplyWriter::Check() {
   std::bitset<kMaxBuffers> used;
   std::size_t offset = 0;
   for (const BufferEntry& entry : reply_.head.Buffers()) {
@@ -29,7 +29,7 @@ Status Delivery::Check() {
            (asked[i].arg != entry.arg || asked[i].part != entry.part)) {
       ++i;
     }
-    if (i == asked.size() || used[i] || !ComesOut(asked[i].direction) ||
+    if (i == asked.size() || used[i] || !IsOutput(asked[i].direction) ||
         entry.length > asked[i].length) {
       return Fail(ErrorCode::kProtocol,
                   "the reply to {} has a buffer for argument {}",
@@ -39,16 +39,16 @@ Status Delivery::Check() {
     matches_[match_count_++] = {i, reply_.data.subspan(offset, entry.length)};
     offset += entry.length;
   }
-  if (made_.args[1].kind == ArgKind::kMessages) {
+  if (executed_.args[1].kind == ArgKind::kMessages) {
     return CheckMessages();
   }
   // A read or write cannot transfer more than was requested, and a read's data
   // must match its result.
-  Arg data = ResolveArg(made_, 1, request_.head.args);
+  Arg data = ResolveArg(executed_, 1, request_.head.args);
   std::int64_t result = reply_.head.result;
   if (data.overlong == Overlong::kPieces && result > 0) {
     auto bytes = static_cast<std::uint64_t>(result);
-    bool brings = !ComesOut(data.direction) || PartOf(0).size() == bytes;
+    bool brings = !IsOutput(data.direction) || PartOf(0).size() == bytes;
     if (bytes > request_.pieces.Next() || !brings) {
       return Fail(ErrorCode::kProtocol, "the reply to {} says {}",
                   request_.row->name, result);
@@ -57,9 +57,9 @@ Status Delivery::Check() {
   return {};
 }
 
-Arg Delivery::ArgOf(const Match& match) const {
+Arg ReplyWriter::ArgOf(const Match& match) const {
   const BufferEntry& entry = request_.head.buffers[match.index];
-  Arg arg = ResolveArg(made_, entry.arg, request_.head.args);
+  Arg arg = ResolveArg(executed_, entry.arg, request_.head.args);
   if (entry.part > 0 && arg.more != nullptr) {
     return {.kind = ArgKind::kArray,
             .direction = arg.more->direction,
@@ -69,14 +69,14 @@ Arg Delivery::ArgOf(const Match& match) const {
   return arg;
 }
 
-Delivery::Written Delivery::WriteData(std::span<const std::byte> bytes) {
+ReplyWriter::Written ReplyWriter::WriteData(std::span<const std::byte> bytes) {
   SliceRanges(request_.ranges, request_.pieces.done(), bytes.size(),
               request_.slice);
   return {memory_.WriteAll(request_.slice, bytes), bytes.size()};
 }
 
 // Does not touch the bytes that home's kernel left unchanged.
-Delivery::Written Delivery::WriteChanged(const Match& match, const Arg& arg) {
+ReplyWriter::Written ReplyWriter::WriteChanged(const Match& match, const Arg& arg) {
   std::size_t end = match.bytes.size();
   if (arg.kind != ArgKind::kTailed) {
     return WriteChanged(match, arg, 0, end);
@@ -95,7 +95,7 @@ Delivery::Written Delivery::WriteChanged(const Match& match, const Arg& arg) {
 }
 
 // Writes only the span from the first to the last changed byte in [from, end).
-Delivery::Written Delivery::WriteChanged(const Match& match, const Arg& arg,
+ReplyWriter::Written ReplyWriter::WriteChanged(const Match& match, const Arg& arg,
                                          std::size_t from, std::size_t end) {
   auto sent = std::as_const(request_.data)
                   .bytes()
@@ -125,7 +125,7 @@ Delivery::Written Delivery::WriteChanged(const Match& match, const Arg& arg,
 }
 
 // Writes the struct except for its pointer, which had another value at home.
-Delivery::Written Delivery::WriteAround(const Match& match,
+ReplyWriter::Written ReplyWriter::WriteAround(const Match& match,
                                         std::size_t pointer_at) {
   RemoteAddr to = request_.guest[match.index];
   std::size_t behind = pointer_at + sizeof(std::uint64_t);
@@ -141,7 +141,7 @@ Delivery::Written Delivery::WriteAround(const Match& match,
 }
 
 // Writes only revents: another thread may have changed the other fields.
-Delivery::Written Delivery::WriteRevents(const Match& match) {
+ReplyWriter::Written ReplyWriter::WriteRevents(const Match& match) {
   constexpr std::size_t kAt = offsetof(pollfd, revents);
   constexpr std::size_t kSize = sizeof(pollfd::revents);
   auto sent = std::as_const(request_.data)
@@ -160,7 +160,7 @@ Delivery::Written Delivery::WriteRevents(const Match& match) {
   return all;
 }
 
-Delivery::Written Delivery::Write(const Match& match, const Arg& arg) {
+ReplyWriter::Written ReplyWriter::Write(const Match& match, const Arg& arg) {
   if (arg.rule == OutRule::kRevents) {
     return WriteRevents(match);
   }
@@ -171,14 +171,14 @@ Delivery::Written Delivery::Write(const Match& match, const Arg& arg) {
     return WriteAround(match, arg.more->pointer_at);
   }
   std::span<const std::byte> bytes = match.bytes;
-  if (GoesIn(request_.head.buffers[match.index].direction)) {
+  if (IsInput(request_.head.buffers[match.index].direction)) {
     bytes = bytes.first(
         std::min<std::size_t>(bytes.size(), request_.readable[match.index]));
   }
   return {memory_.Write(request_.guest[match.index], bytes), bytes.size()};
 }
 
-UndoHint Delivery::UndoOf(std::int64_t lost) const {
+UndoHint ReplyWriter::UndoOf(std::int64_t lost) const {
   const CallRow& row = *request_.row;
   bool own_offset =
       !row.Has(kPositionMinusOne) || request_.args[3] == ~std::uint64_t{0};
@@ -189,15 +189,15 @@ UndoHint Delivery::UndoOf(std::int64_t lost) const {
   if (result < 0) {
     return {};  // nothing was created
   }
-  if (row.Has(kMakesFdPair) && reply_.data.size() == 2 * sizeof(int)) {
+  if (row.Has(kCreatesFdPair) && reply_.data.size() == 2 * sizeof(int)) {
     std::vector<int> fds(2);
     std::memcpy(fds.data(), reply_.data.data(), 2 * sizeof(int));
     return {.close = std::move(fds)};
   }
-  if (row.Has(kMakesFd)) {
+  if (row.Has(kCreatesFd)) {
     return {.close = {static_cast<int>(result)}};
   }
-  if (row.Has(kMakesTimer) && reply_.data.size() == sizeof(int)) {
+  if (row.Has(kCreatesTimer) && reply_.data.size() == sizeof(int)) {
     UndoHint undo;
     std::memcpy(&undo.timer, reply_.data.data(), sizeof(undo.timer));
     return undo;
@@ -206,7 +206,7 @@ UndoHint Delivery::UndoOf(std::int64_t lost) const {
 }
 
 // A read into a partly writable buffer stops at the fault, like copy_to_user.
-CallResult Delivery::DeliverData(std::span<const std::byte> bytes) {
+CallResult ReplyWriter::DeliverData(std::span<const std::byte> bytes) {
   Written written = WriteData(bytes);
   std::int64_t result = reply_.head.result;
   CallResult out;
@@ -215,12 +215,12 @@ CallResult Delivery::DeliverData(std::span<const std::byte> bytes) {
     out.undo = UndoOf(result - kept);
     result = kept > 0 ? kept : -EFAULT;
   }
-  out.more = request_.pieces.Advance(result, ReadsOn());
+  out.more = request_.pieces.Advance(result, ContinuesReading());
   out.value = request_.pieces.Result();
   return out;
 }
 
-CallResult Delivery::Deliver() {
+CallResult ReplyWriter::Deliver() {
   bool failed = false;
   for (const Match& match : std::span(matches_).first(match_count_)) {
     Arg arg = ArgOf(match);
@@ -233,7 +233,7 @@ CallResult Delivery::Deliver() {
   if (failed) {  // overrides other errors: the kernel copies out last
     return {.value = -EFAULT, .undo = UndoOf(0)};
   }
-  if (made_.args[1].kind == ArgKind::kMessages) {
+  if (executed_.args[1].kind == ArgKind::kMessages) {
     return DeliverMessages();
   }
   std::int64_t result = reply_.head.result;
@@ -251,7 +251,7 @@ CallResult Delivery::Deliver() {
 
 Result<CallResult> MarshalOut(CallRequest& request, const ReplyView& reply,
                               GuestMemory& memory) {
-  Delivery delivery(request, reply, memory);
+  ReplyWriter delivery(request, reply, memory);
   SSI_TRY(delivery.Check());
   return delivery.Deliver();
 }

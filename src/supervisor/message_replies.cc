@@ -7,7 +7,7 @@
 #include <cstddef>
 #include <cstring>
 
-#include "supervisor/delivery.h"
+#include "supervisor/reply_writer.h"
 
 namespace ssi::supervisor {
 
@@ -46,7 +46,7 @@ std::vector<int> DescriptorsIn(std::span<const std::byte> control) {
 
 }  // namespace
 
-std::span<const std::byte> Delivery::PartOf(std::uint8_t part) const {
+std::span<const std::byte> ReplyWriter::PartOf(std::uint8_t part) const {
   for (const Match& match : std::span(matches_).first(match_count_)) {
     const BufferEntry& asked = request_.head.buffers[match.index];
     if (asked.arg == 1 && asked.part == part) {
@@ -58,8 +58,8 @@ std::span<const std::byte> Delivery::PartOf(std::uint8_t part) const {
 
 // Checks that no message exceeds its requested size, and that the sizes add up
 // to the data received.
-Status Delivery::CheckMessages() const {
-  const Arg& arg = made_.args[1];
+Status ReplyWriter::CheckMessages() const {
+  const Arg& arg = executed_.args[1];
   std::int64_t result = reply_.head.result;
   auto heads = PartOf(kHeads);
   std::size_t count = heads.size() / sizeof(MessageHead);
@@ -67,7 +67,7 @@ Status Delivery::CheckMessages() const {
   if (IsArray(arg) && result >= 0) {
     made = static_cast<std::uint64_t>(result);
   }
-  bool told = IsArray(arg) || ComesOut(arg.direction);
+  bool told = IsArray(arg) || IsOutput(arg.direction);
   bool right = heads.size() % sizeof(MessageHead) == 0 &&
                count <= request_.messages.size() && count == (told ? made : 0);
   std::size_t names = 0;
@@ -81,23 +81,23 @@ Status Delivery::CheckMessages() const {
     data += got.data_length;
     right = got.data_length <= asked.data_length;
   }
-  if (ComesOut(arg.direction)) {
+  if (IsOutput(arg.direction)) {
     right = right && names == PartOf(kNames).size() &&
             control == PartOf(kControl).size() &&
             data == PartOf(kMessageData).size();
   }
   return right ? Status{}
                : Fail(ErrorCode::kProtocol, "the reply to {} has {} messages",
-                      made_.name, count);
+                      executed_.name, count);
 }
 
-bool Delivery::WriteField(const GuestMessage& message, std::size_t at,
+bool ReplyWriter::WriteField(const GuestMessage& message, std::size_t at,
                           std::span<const std::byte> bytes) {
   return memory_.Write(message.at + at, bytes) == bytes.size();
 }
 
 // Writes in recvmsg's order: data, control data, address, header fields.
-bool Delivery::WriteReceived(const GuestMessage& message,
+bool ReplyWriter::WriteReceived(const GuestMessage& message,
                              const MessageHead& got, const Received& bytes) {
   auto ranges = std::span<const GuestRange>(request_.ranges)
                     .subspan(message.first_range, message.range_count);
@@ -116,8 +116,8 @@ bool Delivery::WriteReceived(const GuestMessage& message,
                     BytesOf(got.control_length));
 }
 
-CallResult Delivery::DeliverMessages() {
-  const Arg& arg = made_.args[1];
+CallResult ReplyWriter::DeliverMessages() {
+  const Arg& arg = executed_.args[1];
   auto heads = PartOf(kHeads);
   Received left{PartOf(kNames), PartOf(kControl), PartOf(kMessageData)};
   std::size_t count = heads.size() / sizeof(MessageHead);
@@ -126,7 +126,7 @@ CallResult Delivery::DeliverMessages() {
   for (bool written = true; done < count; ++done) {
     const GuestMessage& message = request_.messages[done];
     MessageHead got = HeadAt(heads, done);
-    if (ComesOut(arg.direction)) {
+    if (IsOutput(arg.direction)) {
       Received bytes{TakeFirst(left.name, got.NameBytesOf(message.head)),
                      TakeFirst(left.control, got.ControlBytesOf(message.head)),
                      TakeFirst(left.data, got.data_length)};
@@ -152,7 +152,7 @@ CallResult Delivery::DeliverMessages() {
   }
   out.value = result;
   if (request_.pieces.total() > 0) {
-    out.more = request_.pieces.Advance(result, ReadsOn());
+    out.more = request_.pieces.Advance(result, ContinuesReading());
     out.value = request_.pieces.Result();
   }
   return out;
@@ -160,11 +160,11 @@ CallResult Delivery::DeliverMessages() {
 
 // Mirrors the kernel's loops: continues if all messages so far were completed
 // and more remain.
-bool Delivery::MoreMessages(std::span<const std::byte> heads) const {
-  const Arg& arg = made_.args[1];
+bool ReplyWriter::MoreMessages(std::span<const std::byte> heads) const {
+  const Arg& arg = executed_.args[1];
   std::size_t count = heads.size() / sizeof(MessageHead);
   bool all = count == request_.messages.size();
-  if (GoesIn(arg.direction)) {
+  if (IsInput(arg.direction)) {
     const MessageHead& last = request_.messages.back().head;
     return all && request_.more_messages && last.rest_at == 0 &&
            HeadAt(heads, count - 1).data_length == last.data_length;
@@ -179,7 +179,7 @@ bool Delivery::MoreMessages(std::span<const std::byte> heads) const {
 
 // recvmmsg checks its timeout after each message, and has written back the
 // remaining time.
-bool Delivery::TimeIsUp() const {
+bool ReplyWriter::TimeIsUp() const {
   for (const Match& match : std::span(matches_).first(match_count_)) {
     if (request_.head.buffers[match.index].arg == 4) {
       return std::ranges::all_of(match.bytes,

@@ -58,7 +58,7 @@ void RequestBuilder::AddMessages(std::size_t index, const Arg& arg) {
     }
     if (cost > room) {
       message->head.data_length -= cost - room;
-      message->head.rest_at = GoesIn(arg.direction) ? kStreamOnly : 0;
+      message->head.rest_at = IsInput(arg.direction) ? kStreamOnly : 0;
       request_.pieces.LimitNext(message->head.data_length);
       cost = room;
     }
@@ -75,7 +75,7 @@ void RequestBuilder::AddMessages(std::size_t index, const Arg& arg) {
   if (IsArray(arg)) {
     request_.head.args[arg.ref] =
         left > 0 && request_.messages.empty() ? 1 : request_.messages.size();
-    if (ComesOut(arg.direction)) {
+    if (IsOutput(arg.direction)) {
       request_.head.args[FlagsArg(arg)] = FlagsOfNext();
     }
   }
@@ -108,7 +108,7 @@ std::optional<GuestMessage> RequestBuilder::ReadMessage(std::uint64_t at,
   head.control = header->control == 0 ? 0 : kInBuffer;
   head.control_length = header->control_length;
   if (head.control_length > kMaxControl) {
-    if (ComesOut(direction)) {
+    if (IsOutput(direction)) {
       head.control_length = kMaxControl;
     } else {
       head.control = kUnmapped;
@@ -167,7 +167,7 @@ void RequestBuilder::SendMessages(std::size_t index, const Arg& arg) {
   // With MSG_TRUNC some sockets count the bytes without writing the buffer,
   // while others return the message's full length.
   Direction direction = arg.direction;
-  if (ComesOut(direction) && (flags & MSG_TRUNC) != 0) {
+  if (IsOutput(direction) && (flags & MSG_TRUNC) != 0) {
     direction = Direction::kInOut;
     request_.pieces = PieceCursor();
   }
@@ -196,7 +196,7 @@ void RequestBuilder::AddPart(std::size_t index, Direction direction,
 std::size_t RequestBuilder::TakePart(const Arg& arg, RemoteAddr at,
                                      std::size_t length,
                                      std::uint64_t& pointer) {
-  if (length == 0 || !GoesIn(arg.direction)) {
+  if (length == 0 || !IsInput(arg.direction)) {
     return length;
   }
   std::size_t before = request_.data.size();
@@ -215,10 +215,10 @@ void RequestBuilder::TakeMessageData(GuestMessage& message,
                     .subspan(message.first_range, message.range_count);
   SliceRanges(ranges, 0, length, request_.slice);
   std::size_t got = length;
-  if (ComesOut(direction)) {
+  if (IsOutput(direction)) {
     got = memory_.AllWritable(request_.slice);
   }
-  if (GoesIn(direction)) {
+  if (IsInput(direction)) {
     std::size_t before = request_.data.size();
     got = std::min(
         got, memory_.ReadAll(request_.slice, request_.data.Append(length)));

@@ -111,7 +111,7 @@ constexpr bool IsArray(const Arg& messages) {
 // recvmsg and recvmmsg write to the headers, and sendmmsg writes the bytes
 // sent.
 constexpr Direction HeadsDirection(const Arg& messages) {
-  return IsArray(messages) || ComesOut(messages.direction) ? Direction::kInOut
+  return IsArray(messages) || IsOutput(messages.direction) ? Direction::kInOut
                                                            : Direction::kIn;
 }
 // Returns the index of the call's flags argument.

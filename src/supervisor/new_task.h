@@ -31,7 +31,7 @@ inline constexpr std::uint64_t kProcessShares =
     CLONE_FS | CLONE_FILES | CLONE_SYSVSEM | CLONE_IO | CLONE_PIDFD |
     CLONE_CLEAR_SIGHAND;
 // Flags that the remote node's kernel handles.
-inline constexpr std::uint64_t kDoneThere = CLONE_SETTLS | CLONE_PARENT_SETTID |
+inline constexpr std::uint64_t kRemoteCloneFlags = CLONE_SETTLS | CLONE_PARENT_SETTID |
                                             CLONE_CHILD_CLEARTID |
                                             CLONE_CHILD_SETTID;
 
@@ -40,23 +40,23 @@ constexpr NewTask NewTaskOf(std::uint64_t flags) {
   constexpr std::uint64_t kNoEffect = CLONE_DETACHED;
   constexpr std::uint64_t kThread = CLONE_VM | CLONE_SIGHAND | CLONE_THREAD;
   if ((flags & kThread) == kThread) {
-    return (flags & ~(kThreadShares | kDoneThere | kNoEffect)) == 0
+    return (flags & ~(kThreadShares | kRemoteCloneFlags | kNoEffect)) == 0
                ? NewTask::kThread
                : NewTask::kAtHome;
   }
   // These concern the program's own tracer at home, and it has none.
-  constexpr std::uint64_t kOfTracers = CLONE_PTRACE | CLONE_UNTRACED;
-  constexpr std::uint64_t kAny = kProcessShares | kDoneThere | kNoEffect |
-                                 kOfTracers | CLONE_VM | CLONE_VFORK;
+  constexpr std::uint64_t kTracerFlags = CLONE_PTRACE | CLONE_UNTRACED;
+  constexpr std::uint64_t kAny = kProcessShares | kRemoteCloneFlags | kNoEffect |
+                                 kTracerFlags | CLONE_VM | CLONE_VFORK;
   // A child that shares memory permanently could never be on a different node
   // than its parent.
-  const bool shares_for_good =
+  const bool shares_permanently =
       (flags & (CLONE_VM | CLONE_VFORK)) == std::uint64_t{CLONE_VM};
-  return (flags & ~kAny) == 0 && !shares_for_good ? NewTask::kProcess
+  return (flags & ~kAny) == 0 && !shares_permanently ? NewTask::kProcess
                                                   : NewTask::kAtHome;
 }
 
-inline constexpr std::string_view kWhyMadeAtHome =
+inline constexpr std::string_view kCloneAtHomeReason =
     "it makes namespaces, or a process that shares memory or has another "
     "parent";
 

@@ -146,7 +146,7 @@ Arg SysfsArg(std::size_t index, const CallArgs& args) {
     return index == 1 ? kPath : kNoArg;
   }
   if (option == 2) {
-    return index == 1 ? kInt : Maybe(64);  // a file system type name
+    return index == 1 ? kInt : MaybeOut(64);  // a file system type name
   }
   return kNoArg;
 }
@@ -190,8 +190,8 @@ std::int64_t LengthIn(std::uint64_t value, LengthType type) {
     case LengthType::kSize:
       break;
   }
-  constexpr std::uint64_t kMost = std::numeric_limits<std::int64_t>::max();
-  return static_cast<std::int64_t>(std::min(value, kMost));
+  constexpr std::uint64_t kMaxLength = std::numeric_limits<std::int64_t>::max();
+  return static_cast<std::int64_t>(std::min(value, kMaxLength));
 }
 
 Extent ExtentOf(const Arg& arg, const CallArgs& args) {
@@ -220,7 +220,7 @@ Extent ExtentOf(const Arg& arg, const CallArgs& args) {
   return {bytes_of(units), units, false};
 }
 
-std::uint64_t CountIn(const More& more, std::span<const std::byte> bytes) {
+std::uint64_t CountIn(const VariablePart& more, std::span<const std::byte> bytes) {
   std::uint64_t count = 0;
   if (bytes.size() >= std::size_t{more.count_at} + more.count_size) {
     std::memcpy(&count, bytes.data() + more.count_at, more.count_size);

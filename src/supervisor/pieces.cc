@@ -6,7 +6,7 @@ namespace ssi::supervisor {
 
 bool PieceCursor::Advance(std::int64_t result, bool reads_on) {
   std::uint64_t asked = Next();
-  most_ = kMaxCallData;
+  max_piece_ = kMaxCallData;
   last_ = result;
   if (result <= 0) {
     return false;

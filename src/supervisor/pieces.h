@@ -42,10 +42,10 @@ class PieceCursor {
   // Returns the size of the next piece. 0 is valid (an empty write).
   [[nodiscard]] std::uint64_t Next() const {
     std::uint64_t left = total_ - done_;
-    return left < most_ ? left : most_;
+    return left < max_piece_ ? left : max_piece_;
   }
   // Limits the size of the next piece only.
-  void LimitNext(std::uint64_t most) { most_ = most; }
+  void LimitNext(std::uint64_t most) { max_piece_ = most; }
 
   // Resumes after `done` bytes that were transferred earlier.
   void SkipTo(std::uint64_t done) { done_ = done < total_ ? done : total_; }
@@ -61,7 +61,7 @@ class PieceCursor {
   std::uint64_t total_ = 0;
   Direction direction_ = Direction::kIn;
   std::uint64_t done_ = 0;
-  std::uint64_t most_ = kMaxCallData;
+  std::uint64_t max_piece_ = kMaxCallData;
   std::int64_t last_ = 0;
 };
 

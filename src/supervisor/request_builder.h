@@ -30,7 +30,7 @@ class RequestBuilder {
   void AddAll();
   // Adds the next piece of a split call. Returns false if its memory is gone.
   bool AddNext();
-  void AddFarRest(std::size_t index, const Arg& arg);
+  void AddRemainingTargetVectors(std::size_t index, const Arg& arg);
 
  private:
   void Add(std::size_t index, const Arg& arg);
@@ -48,10 +48,10 @@ class RequestBuilder {
   void AddCounted(std::size_t index, const Arg& arg);
   // Returns the element count in the struct at offset `at` of the request data.
   // For output elements the count is reduced to at most `most`.
-  std::uint64_t CountOf(const More& more, std::uint64_t most, std::size_t at);
+  std::uint64_t CountOf(const VariablePart& more, std::uint64_t most, std::size_t at);
   void AddTailed(std::size_t index, const Arg& arg);
   void AddPointing(std::size_t index, const Arg& arg);
-  void AddPointed(std::size_t index, const More& more, std::size_t entry);
+  void AddPointed(std::size_t index, const VariablePart& more, std::size_t entry);
   void AddMemory(std::size_t index, const Arg& arg, std::uint64_t length);
   void AddValue(std::size_t index, const Arg& arg);
 
@@ -59,7 +59,7 @@ class RequestBuilder {
   bool AddPiece(std::size_t index, const Arg& arg);
   bool AddRest(Direction direction);
   // Whether the call is sendto, recvfrom, sendmsg or recvmsg.
-  [[nodiscard]] bool OfSocket() const;
+  [[nodiscard]] bool IsSocketCall() const;
 
   // Adds as many of the remaining messages as fit in one request.
   void AddMessages(std::size_t index, const Arg& arg);

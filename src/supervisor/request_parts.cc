@@ -10,7 +10,7 @@ namespace ssi::supervisor {
 
 // An output count may be reduced to fit one call. The kernel then returns less
 // at a time, as it would for a smaller buffer.
-std::uint64_t RequestBuilder::CountOf(const More& more, std::uint64_t most,
+std::uint64_t RequestBuilder::CountOf(const VariablePart& more, std::uint64_t most,
                                       std::size_t at) {
   auto bytes = request_.data.bytes().subspan(at);
   std::uint64_t count = CountIn(more, bytes);
@@ -22,7 +22,7 @@ std::uint64_t RequestBuilder::CountOf(const More& more, std::uint64_t most,
 }
 
 void RequestBuilder::AddTailed(std::size_t index, const Arg& arg) {
-  const More& more = *arg.more;
+  const VariablePart& more = *arg.more;
   std::size_t before = request_.data.size();
   bool whole = Take(Pointer(index), arg.size, kFiller) == arg.size;
   std::uint64_t most = (more.limit - arg.size) / more.unit;
@@ -31,7 +31,7 @@ void RequestBuilder::AddTailed(std::size_t index, const Arg& arg) {
   std::uint64_t got = whole && count <= most
                           ? Take(Pointer(index) + arg.size, tail, kFiller)
                           : 0;
-  bool missing = GoesIn(more.direction) && got < tail;
+  bool missing = IsInput(more.direction) && got < tail;
   if (!whole || missing || !IsUserRange(Pointer(index), arg.size + tail)) {
     request_.data.Shrink(before);
     return Poison(index);
@@ -53,7 +53,7 @@ void RequestBuilder::AddPointing(std::size_t index, const Arg& arg) {
 
 // Appends the data that the struct of `entry` points to, and sets that pointer
 // to kInBuffer.
-void RequestBuilder::AddPointed(std::size_t index, const More& more,
+void RequestBuilder::AddPointed(std::size_t index, const VariablePart& more,
                                 std::size_t entry) {
   // Appending may reallocate the data, so look up the struct each time.
   auto content = [&] {
@@ -71,7 +71,7 @@ void RequestBuilder::AddPointed(std::size_t index, const More& more,
   std::size_t before = request_.data.size();
   if (count > most || !IsUserRange(pointer, length)) {
     sent = count > most ? kUnmapped : kPoison;
-  } else if (GoesIn(more.direction)) {
+  } else if (IsInput(more.direction)) {
     std::uint64_t got = Take(pointer, length, kFiller);
     if (got < length && (more.direction == Direction::kIn || got == 0)) {
       request_.data.Shrink(before);

@@ -37,7 +37,7 @@ void RequestBuilder::AddHandle(std::size_t index, const Arg& arg) {
   }
   std::uint32_t length = *bytes > kMaxHandle - 8 ? 8 : 8 + *bytes;
   std::uint32_t least =
-      GoesIn(arg.direction) && ComesOut(arg.direction) ? 8 : length;
+      IsInput(arg.direction) && IsOutput(arg.direction) ? 8 : length;
   TakeEntry(index, arg.direction, length, least, kFiller);
 }
 

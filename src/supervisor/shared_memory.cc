@@ -25,11 +25,11 @@ constexpr std::array<std::uint32_t, 10> kOnMemory = {
 
 // Merges the ranges until they are few enough for a filter, and widens any that
 // cross a 4 GiB boundary so that the address halves can be tested separately.
-std::vector<MemoryRun> Coarse(std::span<const MemoryRun> areas) {
-  constexpr std::size_t kMost = 32;
+std::vector<MemoryRun> CoalesceRanges(std::span<const MemoryRun> areas) {
+  constexpr std::size_t kMaxRanges = 32;
   constexpr std::uint64_t kHalf = std::uint64_t{1} << 32;
   std::vector<MemoryRun> runs;
-  for (std::uint64_t gap = 0; gap == 0 || runs.size() > kMost;
+  for (std::uint64_t gap = 0; gap == 0 || runs.size() > kMaxRanges;
        gap = gap * 16 + 4096) {
     runs.clear();
     for (const MemoryRun& area : areas) {
@@ -53,14 +53,14 @@ std::vector<MemoryRun> Coarse(std::span<const MemoryRun> areas) {
 
 }  // namespace
 
-bool IsOnListOfFutexes(int nr) {
+bool TakesFutexList(int nr) {
   const auto number = static_cast<std::uint32_t>(nr);
   return number == kFutexWaitv || number == kFutexRequeue;
 }
 
-bool IsOnMemory(int nr) {
+bool MayUseSharedMemory(int nr) {
   return std::ranges::count(kOnMemory, static_cast<std::uint32_t>(nr)) != 0 ||
-         IsOnListOfFutexes(nr);
+         TakesFutexList(nr);
 }
 
 FilterProgram NotifyOnMemory(std::span<const MemoryRun> areas,
@@ -75,7 +75,7 @@ FilterProgram NotifyOnMemory(std::span<const MemoryRun> areas,
   constexpr std::uint32_t kFirst = offsetof(seccomp_data, args);
   constexpr sock_filter kNotify{BPF_RET | BPF_K, 0, 0, SECCOMP_RET_USER_NOTIF};
   FilterProgram ranges;
-  for (const MemoryRun& run : Coarse(areas)) {
+  for (const MemoryRun& run : CoalesceRanges(areas)) {
     const std::uint64_t last = run.address + run.size - 1;
     ranges.insert(ranges.end(),
                   {{kLoad, 0, 0, kFirst + 4},
@@ -87,7 +87,7 @@ FilterProgram NotifyOnMemory(std::span<const MemoryRun> areas,
                    kNotify});
   }
   // The supervisor waits for the calls that it injects, and so could not answer
-  // them. Their memory may lie in a gap that Coarse has closed.
+  // them. Their memory may lie in a gap that CoalesceRanges has closed.
   constexpr std::uint32_t kIp = offsetof(seccomp_data, instruction_pointer);
   const auto page = static_cast<std::uint32_t>(Raw(own_page));
   ranges.insert(

@@ -17,10 +17,10 @@ inline constexpr int kRemoteAccessNumber = 1 << 29;
 
 // Whether this normally local call is notified when its first argument may
 // point into such memory.
-bool IsOnMemory(int nr);
+bool MayUseSharedMemory(int nr);
 // Whether such a call is always notified, as the filter cannot see its
 // addresses.
-bool IsOnListOfFutexes(int nr);
+bool TakesFutexList(int nr);
 // Returns `rest`, extended to notify such calls. `areas` is sorted by address.
 FilterProgram NotifyOnMemory(std::span<const MemoryRun> areas,
                              RemoteAddr own_page, const FilterProgram& rest);

@@ -7,7 +7,7 @@
 
 #include "supervisor/call_table.h"
 #include "supervisor/option_args.h"
-#include "supervisor/table_words.h"
+#include "supervisor/table_labels.h"
 
 namespace ssi::supervisor {
 
@@ -58,7 +58,7 @@ std::string Difference(const CallRow& row) {
   } else {
     add(RulesText(row));
   }
-  for (const MoreWords& more : AllMoreWords()) {
+  for (const DocSection& more : AllDocSections()) {
     if (std::ranges::find(more.calls, row.name) != more.calls.end()) {
       add(fmt::format("[{}](semantics.md#{})", more.heading, AnchorOf(more.heading)));
     }

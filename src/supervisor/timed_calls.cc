@@ -38,7 +38,7 @@ struct Pair {
 };
 
 std::optional<Nanos> Decode(const Pair& pair, TimeUnit unit) {
-  constexpr std::int64_t kMost =
+  constexpr std::int64_t kMaxWholeSeconds =
       std::numeric_limits<std::int64_t>::max() / 1'000'000'000;
   if (pair.seconds < 0 || pair.fraction < 0) {
     return std::nullopt;
@@ -50,7 +50,7 @@ std::optional<Nanos> Decode(const Pair& pair, TimeUnit unit) {
     return std::nullopt;
   }
   std::int64_t whole = pair.fraction / per_second;
-  if (pair.seconds >= kMost - whole) {
+  if (pair.seconds >= kMaxWholeSeconds - whole) {
     return Nanos::max();
   }
   Nanos rest(pair.fraction % per_second * (1'000'000'000 / per_second));

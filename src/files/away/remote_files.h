@@ -133,7 +133,7 @@ class RemoteFiles {
   // The image's files; after OnInstalled, only those that stay at home.
   std::vector<SharedFile> arriving_;
   std::vector<FileTable::Opened> opened_;
-  std::size_t max_let_through_ = supervisor::kMostLetThrough;
+  std::size_t max_let_through_ = supervisor::kMaxLetThrough;
   std::optional<SharedFile> offered_;
   std::vector<Leaving> leaving_;
   std::vector<std::uint32_t> revoked_leases_;  // leases to return if it resumes

@@ -70,7 +70,7 @@ bool Takes(int number) {
   using supervisor::FileUse;
   const FileUse use = supervisor::FileCallOf(number).use;
   return supervisor::IsDataCall(use) || supervisor::IsPathCall(use) ||
-         use == FileUse::kOpens || supervisor::AnswerIsKept(number) ||
+         use == FileUse::kOpens || supervisor::IsResultCached(number) ||
          number == SYS_close || number == SYS_fcntl || number == SYS_ioctl ||
          number == SYS_getdents64 || number == SYS_getpid;
 }

@@ -81,8 +81,8 @@ void Explainer::OnCall(const Tracee& tracee) {
       auto word = ReadObject<std::uint64_t>(tracee.pid(), RemoteAddr{args[0]});
       flags = word ? std::optional(*word) : std::nullopt;
     }
-    auto data = supervisor::DataFate::kAsTable;
-    if (supervisor::MovesData(number)) {
+    auto data = supervisor::DataRoute::kAsTable;
+    if (supervisor::TransfersData(number)) {
       data =
           FateOfData(tracee.pid(), number, static_cast<int>(args[0]), directories_);
     } else if (supervisor::IsPathCall(supervisor::FileCallOf(number).use)) {
@@ -90,7 +90,7 @@ void Explainer::OnCall(const Tracee& tracee) {
     }
     auto& row = tally_.Add(number, args, process, flags, data);
     transfers_.erase(thread);
-    if (supervisor::MovesData(number)) {
+    if (supervisor::TransfersData(number)) {
       transfers_[thread] = &row;
     }
   }
@@ -107,7 +107,7 @@ void Explainer::OnResult(const Tracee& tracee) {
                                         info->op == PTRACE_SYSCALL_INFO_EXIT &&
                                         !IsRestart(info->exit.rval)) {
     if (info->exit.is_error == 0) {
-      supervisor::CallTally::AddMoved(
+      supervisor::CallTally::AddTransferred(
           *transfer->second, static_cast<std::uint64_t>(info->exit.rval));
     }
     transfers_.erase(transfer);

@@ -15,7 +15,7 @@
 
 namespace ssi {
 
-using supervisor::DataFate;
+using supervisor::DataRoute;
 
 namespace {
 
@@ -54,29 +54,29 @@ std::string NameIn(HostPid thread, int call, const supervisor::CallArgs& args) {
 
 }  // namespace
 
-DataFate FateOfName(HostPid thread, int call, const supervisor::CallArgs& args,
+DataRoute FateOfName(HostPid thread, int call, const supervisor::CallArgs& args,
                     const std::vector<std::string>& directories) {
   return !directories.empty() &&
                  MayBeShared(Seen(directories), NameIn(thread, call, args))
-             ? DataFate::kThere
-             : DataFate::kAsTable;
+             ? DataRoute::kThere
+             : DataRoute::kAsTable;
 }
 
-DataFate FateOfData(HostPid process, int call, int descriptor,
+DataRoute FateOfData(HostPid process, int call, int descriptor,
                     const std::vector<std::string>& directories) {
   const auto open = InspectOpenFile(process, descriptor);
   if (!open) {
-    return DataFate::kAsTable;
+    return DataRoute::kAsTable;
   }
   if (MayBeShared(Seen(directories), open->file.path) ||
       FileLeases::Find(process, descriptor) ||
       InspectDevice(process, descriptor)) {
-    return DataFate::kThere;
+    return DataRoute::kThere;
   }
   const auto does = supervisor::FileCallOf(call);
   const bool writes = does.use == supervisor::FileUse::kWrites && does.is_plain;
-  return writes && AllowsWriteBehind(process, descriptor) ? DataFate::kWriteBehind
-                                                   : DataFate::kAsTable;
+  return writes && AllowsWriteBehind(process, descriptor) ? DataRoute::kWriteBehind
+                                                   : DataRoute::kAsTable;
 }
 
 }  // namespace ssi

@@ -14,10 +14,10 @@ namespace ssi {
 
 // FateOfName() is for calls on paths (supervisor::IsPathCall), FateOfData() for
 // reads and writes. `directories` are those shared with other nodes.
-supervisor::DataFate FateOfName(HostPid thread, int call,
+supervisor::DataRoute FateOfName(HostPid thread, int call,
                                 const supervisor::CallArgs& args,
                                 const std::vector<std::string>& directories);
-supervisor::DataFate FateOfData(HostPid process, int call, int descriptor,
+supervisor::DataRoute FateOfData(HostPid process, int call, int descriptor,
                                 const std::vector<std::string>& directories);
 
 }  // namespace ssi

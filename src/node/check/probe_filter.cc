@@ -156,7 +156,7 @@ Probed JudgeKernel() {
   using supervisor::KillableWait;
   std::string release = supervisor::KernelBuild::Running().release;
   switch (supervisor::KillableWaitHere()) {
-    case KillableWait::kMended:
+    case KillableWait::kFixed:
       return {};
     case KillableWait::kCleared:
       return {fmt::format("tried for long with Linux {}", release)};
@@ -166,7 +166,7 @@ Probed JudgeKernel() {
                       "signals break them",
                       release),
           Probed::Quality::kPoor};
-    case KillableWait::kUntried:
+    case KillableWait::kUntested:
       break;
   }
   return {fmt::format("Linux {} may make a call twice (`ssictl check --long` "
@@ -328,7 +328,7 @@ namespace ssi {
 
 Status RunLongChecks() {
   constexpr auto kLimit = std::chrono::minutes(5);
-  if (supervisor::KillableWaitHere() == supervisor::KillableWait::kMended) {
+  if (supervisor::KillableWaitHere() == supervisor::KillableWait::kFixed) {
     return {};
   }
   auto found = RunBounded(probes::QuickAnswers, kLimit);
@@ -338,7 +338,7 @@ Status RunLongChecks() {
                ? Status()
                : std::unexpected(std::move(found).error());
   }
-  return supervisor::KeepTrial(found->quality == Probed::Quality::kPoor);
+  return supervisor::SaveTrial(found->quality == Probed::Quality::kPoor);
 }
 
 }  // namespace ssi

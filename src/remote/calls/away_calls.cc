@@ -156,7 +156,7 @@ void AwayCalls::Home(const Notification& call, const Decision& decision) {
   bool sent = parts_.forwarder.Forward(
       *decision.row, call.args,
       [this, number](std::int64_t result) {
-        if (result == supervisor::kMadeAway) {
+        if (result == supervisor::kExecuteRemotely) {
           files_.Map(parts_.thread.notification());
           return;
         }

@@ -234,7 +234,7 @@ Status Forwarder::MakeHere(const ReplyView& allowed) {
   auto text = allowed.data.subspan(sizeof asked);
   const auto& buffer = request_.head.buffers[0];
   made_ = {};
-  if (supervisor::ComesOut(buffer.direction)) {
+  if (supervisor::IsOutput(buffer.direction)) {
     made_bytes_.resize(buffer.length);
     made_.head.result = own_files_.Read(
         asked, {reinterpret_cast<const char*>(text.data()), text.size()},

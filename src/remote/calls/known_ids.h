@@ -1,5 +1,5 @@
 // Per-thread cache of syscall results that only the process itself can change,
-// such as its credentials (supervisor::AnswerIsKept). AwayCalls uses it to
+// such as its credentials (supervisor::IsResultCached). AwayCalls uses it to
 // avoid round trips to home.
 #ifndef SSI_REMOTE_CALLS_KNOWN_IDS_H_
 #define SSI_REMOTE_CALLS_KNOWN_IDS_H_
@@ -19,7 +19,7 @@ class KnownIds {
     return known == values_.end() ? std::nullopt : std::optional(known->second);
   }
   void Learn(int number, std::int64_t value) {
-    if (supervisor::AnswerIsKept(number) && value >= 0) {
+    if (supervisor::IsResultCached(number) && value >= 0) {
       values_[number] = value;
     }
   }

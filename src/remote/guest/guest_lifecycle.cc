@@ -178,7 +178,7 @@ void Guest::BeginNewTask(GuestTask& task, const Registers& registers) {
     return;
   }
   if (kind == NewTask::kAtHome || made_at_home_.contains(kind)) {
-    ComeHome(task, number, supervisor::kWhyMadeAtHome);
+    ComeHome(task, number, supervisor::kCloneAtHomeReason);
     return;
   }
   if (kind == NewTask::kProcess && !CheckDescriptorHeadroom()) {
@@ -351,7 +351,7 @@ Result<Guest::Child> Guest::MakeChild(const wire::Born& born) {
   auto args = ArgsOf(task.here(), before);
   clone_args made_here = args.value_or(clone_args{});
   made_here.flags &=
-      supervisor::kDoneThere | CLONE_VM | std::uint64_t{CLONE_CLEAR_SIGHAND};
+      supervisor::kRemoteCloneFlags | CLONE_VM | std::uint64_t{CLONE_CLEAR_SIGHAND};
   made_here.pidfd = 0;
   auto body = body_->CloneProcess(tracee, before, made_here, pid);
   (void)tracee.SetSignalMask(mask);

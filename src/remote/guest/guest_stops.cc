@@ -180,7 +180,7 @@ void Guest::NoteStop(GuestTask& task) {
   auto decision = DecideHere(*registers);
   bool notified = decision.call_class != supervisor::CallClass::kLocal ||
                   supervisor::FindHomeClockCall(number, registers->args()) ||
-                  (supervisor::IsOnMemory(number) &&
+                  (supervisor::MayUseSharedMemory(number) &&
                    shared_areas_.Had(registers->args()[0]));
   // A local blocking syscall can return ERESTARTSYS legitimately.
   if (notified) {

@@ -73,7 +73,7 @@ wire::Usage Guest::Counted() const {
       [&counts](int number, GuestThreadInterface::Made made, std::uint64_t count) {
         const auto* row = supervisor::FindCall(number);
         const bool is_known =
-            supervisor::AnswerIsKept(number) || number == SYS_getpid;
+            supervisor::IsResultCached(number) || number == SYS_getpid;
         using supervisor::CallClass;
         counts[{is_known ? CallClass::kHomeKnown
                 : made == GuestThreadInterface::Made::kHere || row == nullptr

@@ -34,7 +34,7 @@ bool MayPoint(const supervisor::CallRow& row, std::size_t at) {
     case SYS_shmdt:
       return at == 0;
     default:
-      return supervisor::IsOnMemory(row.nr)
+      return supervisor::MayUseSharedMemory(row.nr)
                  ? at == 0
                  : row.args.at(at).kind >= ArgKind::kPath;
   }
@@ -139,7 +139,7 @@ SharedMappings::Use SharedMappings::UseBy(const Notification& call) const {
        call.args[2] != MADV_POPULATE_WRITE)) {
     return {};  // these do not affect the contents
   }
-  if (call.number == SYS_mmap || supervisor::IsOnListOfFutexes(call.number)) {
+  if (call.number == SYS_mmap || supervisor::TakesFutexList(call.number)) {
     return {Bytes::kOnlyHome};
   }
   std::vector<std::uint64_t> pointers;

@@ -10,19 +10,19 @@ namespace ssi::supervisor::rows {
 inline constexpr Arg kXattrName = String(256);  // XATTR_NAME_MAX and its NUL
 // XATTR_SIZE_MAX and XATTR_LIST_MAX. A larger output buffer is truncated to a
 // length that the kernel still treats as the maximum.
-inline constexpr std::uint32_t kXattrMost = 64 << 10;
-inline constexpr Arg kXattrIn = ArrayIn(3, 1, kXattrMost, LengthType::kSize);
+inline constexpr std::uint32_t kMaxXattrSize = 64 << 10;
+inline constexpr Arg kXattrIn = ArrayIn(3, 1, kMaxXattrSize, LengthType::kSize);
 constexpr Arg XattrOut(std::uint8_t ref) {
-  return BytesOut(ref, kXattrMost + 16);
+  return BytesOut(ref, kMaxXattrSize + 16);
 }
 
 // struct xattr_args: u64 value, u32 size, u32 flags.
 inline constexpr std::uint32_t kXattrArgsSize = 16;
-inline constexpr More kValueIn{.count_at = 8, .limit = kXattrMost};
-inline constexpr More kValueOut{.count_at = 8,
+inline constexpr VariablePart kValueIn{.count_at = 8, .limit = kMaxXattrSize};
+inline constexpr VariablePart kValueOut{.count_at = 8,
                                 .direction = Direction::kOut,
                                 .rule = OutRule::kResult,
-                                .limit = kXattrMost + 16};
+                                .limit = kMaxXattrSize + 16};
 
 inline constexpr CallRow kAttributeCalls[] = {
     Home(188, "setxattr", {kPath, kXattrName, kXattrIn, kLength, kFlags})

@@ -56,10 +56,10 @@ inline constexpr CallRow kDescriptorCalls[] = {
     Home(20, "writev", {kFd, VectorIn(2), kLength}, kOneVector)
         .With(kEintrAtFreeze)
         .With(Does::kWrites),
-    Home(22, "pipe", {Out(8)}).With(kMakesFdPair),
+    Home(22, "pipe", {Out(8)}).With(kCreatesFdPair),
     Home(23, "select", {kLength, FdSet(0), FdSet(0), FdSet(0), TimeLimit()}),
-    Home(32, "dup", {kFd}).With(kMakesFd).With(Does::kCopies),
-    Home(33, "dup2", {kFd, kFd}).With(kMakesFd).With(Does::kCopies),
+    Home(32, "dup", {kFd}).With(kCreatesFd).With(Does::kCopies),
+    Home(33, "dup2", {kFd, kFd}).With(kCreatesFd).With(Does::kCopies),
     // The offset is written back whatever the result.
     Home(40, "sendfile", {kFd, kFd, InOut(8, OutRule::kAlways), kInt},
          kMovesSome)
@@ -78,7 +78,7 @@ inline constexpr CallRow kDescriptorCalls[] = {
     Home(93, "fchown", {kFd, kInt, kInt}).With(Does::kChanges),
     Home(138, "fstatfs", {kFd, Out(kStatfsSize)}).With(Does::kAtHome),
     Home(187, "readahead", {kFd, kInt, kInt}).With(Does::kAdvises),
-    Home(213, "epoll_create", {kInt}).With(kMakesFd),
+    Home(213, "epoll_create", {kInt}).With(kCreatesFd),
     Home(217, "getdents64",
          {kFd, BytesOut(2, kMaxBulk, LengthType::kInt), kLength})
         .With(Does::kAtHome),
@@ -113,21 +113,21 @@ inline constexpr CallRow kDescriptorCalls[] = {
         .With(kTemporaryMask)
         .With(Does::kAtHome),
     Home(282, "signalfd", {kFd, Sigset(2), kLength})
-        .With(kMakesFd)
+        .With(kCreatesFd)
         .With(Does::kAtHome),
-    Home(283, "timerfd_create", {kInt, kFlags}).With(kMakesFd),
-    Home(284, "eventfd", {kInt}).With(kMakesFd),
+    Home(283, "timerfd_create", {kInt, kFlags}).With(kCreatesFd),
+    Home(284, "eventfd", {kInt}).With(kCreatesFd),
     Home(285, "fallocate", {kFd, kFlags, kInt, kInt}).With(Does::kAtHome),
     Home(286, "timerfd_settime", {kFd, kFlags, In(32), Out(32)})
         .With(Does::kAtHome),
     Home(287, "timerfd_gettime", {kFd, Out(32)}).With(Does::kAtHome),
     Home(289, "signalfd4", {kFd, Sigset(2), kLength, kFlags})
-        .With(kMakesFd)
+        .With(kCreatesFd)
         .With(Does::kAtHome),
-    Home(290, "eventfd2", {kInt, kFlags}).With(kMakesFd),
-    Home(291, "epoll_create1", {kFlags}).With(kMakesFd),
-    Home(292, "dup3", {kFd, kFd, kFlags}).With(kMakesFd).With(Does::kCopies),
-    Home(293, "pipe2", {Out(8), kFlags}).With(kMakesFdPair),
+    Home(290, "eventfd2", {kInt, kFlags}).With(kCreatesFd),
+    Home(291, "epoll_create1", {kFlags}).With(kCreatesFd),
+    Home(292, "dup3", {kFd, kFd, kFlags}).With(kCreatesFd).With(Does::kCopies),
+    Home(293, "pipe2", {Out(8), kFlags}).With(kCreatesFdPair),
     Home(295, "preadv", {kFd, VectorOut(2), kLength, kInt, kInt}, kOneVector)
         .With(kPositioned)
         .With(Does::kReads),
@@ -137,7 +137,7 @@ inline constexpr CallRow kDescriptorCalls[] = {
     Home(306, "syncfs", {kFd}).With(Does::kAtHome),
     Home(319, "memfd_create", {String(250), kFlags},
          "mapping it shared comes home")
-        .With(kMakesFd),
+        .With(kCreatesFd),
     Home(326, "copy_file_range",
          {kFd, InOut(8, OutRule::kPositive), kFd, InOut(8, OutRule::kPositive),
           kInt, kFlags},
@@ -161,7 +161,7 @@ inline constexpr CallRow kDescriptorCalls[] = {
         .With(kTemporaryMask)
         .With(Does::kAtHome),
     Home(447, "memfd_secret", {kFlags}, "mapping it shared comes home")
-        .With(kMakesFd),
+        .With(kCreatesFd),
     Home(451, "cachestat", {kFd, In(16), Out(40), kFlags}).With(Does::kAtHome),
 };
 

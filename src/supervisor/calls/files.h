@@ -24,7 +24,7 @@ inline constexpr ArgRule kFanotifyRules[] = {
 
 inline constexpr CallRow kFileCalls[] = {
     Home(2, "open", {kPath, kFlags, kFlags}, kProcSelf)
-        .With(kMakesFd)
+        .With(kCreatesFd)
         .With(Does::kOpens),
     Home(4, "stat", {kPath, Out(kStatSize)}).With(Does::kLooks),
     Home(6, "lstat", {kPath, Out(kStatSize)}).With(Does::kLooks),
@@ -35,7 +35,7 @@ inline constexpr CallRow kFileCalls[] = {
     Home(82, "rename", {kPath, kPath}).With(Does::kChanges),
     Home(83, "mkdir", {kPath, kFlags}).With(Does::kChanges),
     Home(84, "rmdir", {kPath}).With(Does::kChanges),
-    Home(85, "creat", {kPath, kFlags}).With(kMakesFd).With(Does::kOpens),
+    Home(85, "creat", {kPath, kFlags}).With(kCreatesFd).With(Does::kOpens),
     Home(86, "link", {kPath, kPath}).With(Does::kAtHome),
     Home(87, "unlink", {kPath}).With(Does::kChanges),
     Home(88, "symlink", {kPath, kPath}).With(Does::kChanges),
@@ -47,7 +47,7 @@ inline constexpr CallRow kFileCalls[] = {
     Home(94, "lchown", {kPath, kInt, kInt}).With(Does::kChanges),
     Home(132, "utime", {kPath, In(16)}).With(Does::kAtHome),
     Home(133, "mknod", {kPath, kFlags, kInt}).With(Does::kAtHome),
-    Nothing(134, "uselib"),
+    Unimplemented(134, "uselib"),
     Home(136, "ustat", {kInt, Out(32)}),
     Home(137, "statfs", {kPath, Out(kStatfsSize)}).With(Does::kAtHome),
     Home(139, "sysfs", {kInt, Kind(ArgKind::kSysfs), Kind(ArgKind::kSysfs)}),
@@ -59,11 +59,11 @@ inline constexpr CallRow kFileCalls[] = {
           Kind(ArgKind::kQuota, Direction::kIn, OutRule::kNone, 0)})
         .With(Does::kAtHome),
     Home(235, "utimes", {kPath, In(32)}).With(Does::kAtHome),
-    Home(253, "inotify_init", {}).With(kMakesFd),
+    Home(253, "inotify_init", {}).With(kCreatesFd),
     Home(254, "inotify_add_watch", {kFd, kPath, kFlags}).With(Does::kWatches),
     Home(255, "inotify_rm_watch", {kFd, kInt}).With(Does::kAtHome),
     Home(257, "openat", {kDirFd, kPath, kFlags, kFlags}, kProcSelf)
-        .With(kMakesFd)
+        .With(kCreatesFd)
         .With(Does::kOpens),
     Home(258, "mkdirat", {kDirFd, kPath, kFlags}).With(Does::kChanges),
     Home(259, "mknodat", {kDirFd, kPath, kFlags, kInt}).With(Does::kAtHome),
@@ -85,9 +85,9 @@ inline constexpr CallRow kFileCalls[] = {
     Home(269, "faccessat", {kDirFd, kPath, kFlags}).With(Does::kLooks),
     Home(280, "utimensat", {kDirFd, kPath, In(32), kFlags})
         .With(Does::kChanges),
-    Home(294, "inotify_init1", {kFlags}).With(kMakesFd),
+    Home(294, "inotify_init1", {kFlags}).With(kCreatesFd),
     Home(300, "fanotify_init", {kFlags, kFlags})
-        .With(kMakesFd)
+        .With(kCreatesFd)
         .With(kFanotifyRules),
     Home(301, "fanotify_mark", {kFd, kFlags, kInt, kDirFd, kPath})
         .With(Does::kWatches),
@@ -95,10 +95,10 @@ inline constexpr CallRow kFileCalls[] = {
     Home(303, "name_to_handle_at",
          {kDirFd, kPath,
           Kind(ArgKind::kHandle, Direction::kInOut, OutRule::kChanged),
-          Maybe(8), kFlags})
+          MaybeOut(8), kFlags})
         .With(Does::kAtHome),
     Home(304, "open_by_handle_at", {kDirFd, Kind(ArgKind::kHandle), kFlags})
-        .With(kMakesFd)
+        .With(kCreatesFd)
         .With(Does::kAtHome),
     Home(316, "renameat2", {kDirFd, kPath, kDirFd, kPath, kFlags})
         .With(Does::kChanges),
@@ -107,7 +107,7 @@ inline constexpr CallRow kFileCalls[] = {
     Home(437, "openat2",
          {kDirFd, kPath, ArrayIn(3, 1, kMaxSized, LengthType::kSize), kLength},
          kProcSelf)
-        .With(kMakesFd)
+        .With(kCreatesFd)
         .With(Does::kOpens),
     Home(439, "faccessat2", {kDirFd, kPath, kFlags, kFlags}).With(Does::kLooks),
     Home(443, "quotactl_fd",

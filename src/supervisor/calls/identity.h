@@ -34,20 +34,20 @@ inline constexpr CallRow kIdentityCalls[] = {
     Both(123, "setfsgid", {kInt}, kCreds).With(Does::kSetsPathState),
     // If the caller's version is unknown, the kernel writes its own into the
     // header and leaves the data untouched.
-    Home(125, "capget", {Maybe(8), Maybe(24)}),
-    Both(126, "capset", {Maybe(8), Kind(ArgKind::kCapData)}, kCreds)
+    Home(125, "capget", {MaybeOut(8), MaybeOut(24)}),
+    Both(126, "capset", {MaybeOut(8), Kind(ArgKind::kCapData)}, kCreds)
         .With(Does::kSetsPathState),
     Home(459, "lsm_get_self_attr",
          {kInt,
           Kind(ArgKind::kCounted, Direction::kInOut, OutRule::kChanged, 2,
                64 << 10),
-          Maybe(4), kFlags}),
+          MaybeOut(4), kFlags}),
     Home(460, "lsm_set_self_attr",
          {kInt, ArrayIn(2, 1, kMaxSized, LengthType::kUint), kLength, kFlags}),
     Home(461, "lsm_list_modules",
          {Kind(ArgKind::kCounted, Direction::kInOut, OutRule::kChanged, 1,
                64 << 10),
-          Maybe(4), kFlags}),
+          MaybeOut(4), kFlags}),
 };
 
 }  // namespace ssi::supervisor::rows

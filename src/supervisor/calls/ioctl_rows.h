@@ -26,20 +26,20 @@ inline constexpr std::uint32_t kAnySizeAndNumber = 0xc000ff00;
 
 // A struct of the size encoded in the request. The kernel may read and write
 // any part of it.
-inline constexpr Arg kOfItsSize = Maybe(0);
+inline constexpr Arg kEncodedSize = MaybeOut(0);
 
 // Maximum window space for a struct's tail or for the data that it points to.
-inline constexpr std::uint32_t kMostOfIoctl = 768 << 10;
-constexpr More Behind(std::uint8_t count_at, std::uint8_t count_size,
+inline constexpr std::uint32_t kMaxIoctlData = 768 << 10;
+constexpr VariablePart Trailing(std::uint8_t count_at, std::uint8_t count_size,
                       std::uint32_t unit,
                       Direction direction = Direction::kOut) {
   return {.count_at = count_at,
           .count_size = count_size,
           .direction = direction,
           .unit = unit,
-          .limit = kMostOfIoctl};
+          .limit = kMaxIoctlData};
 }
-constexpr More PointedTo(std::uint8_t pointer_at, std::uint8_t count_at,
+constexpr VariablePart PointedTo(std::uint8_t pointer_at, std::uint8_t count_at,
                          std::uint8_t count_size,
                          Direction direction = Direction::kInOut) {
   return {
@@ -49,7 +49,7 @@ constexpr More PointedTo(std::uint8_t pointer_at, std::uint8_t count_at,
       .direction = direction,
       .rule = direction == Direction::kIn ? OutRule::kNone : OutRule::kChanged,
       .unit = 1,
-      .limit = kMostOfIoctl};
+      .limit = kMaxIoctlData};
 }
 
 }  // namespace ssi::supervisor::rows

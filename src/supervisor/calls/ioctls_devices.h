@@ -7,9 +7,9 @@
 
 namespace ssi::supervisor::rows {
 
-inline constexpr More kEntropy = Behind(4, 4, 1, Direction::kIn);
-inline constexpr More kInputCodes = PointedTo(8, 4, 4);
-inline constexpr More kInputCodesIn = PointedTo(8, 4, 4, Direction::kIn);
+inline constexpr VariablePart kEntropy = Trailing(4, 4, 1, Direction::kIn);
+inline constexpr VariablePart kInputCodes = PointedTo(8, 4, 4);
+inline constexpr VariablePart kInputCodesIn = PointedTo(8, 4, 4, Direction::kIn);
 
 inline constexpr IoctlRow kDeviceIoctls[] = {
     {0x5204, "RNDZAPENTCNT", kNoArg},
@@ -86,29 +86,29 @@ inline constexpr IoctlRow kDeviceIoctls[] = {
     {0x80287010, "RTC_WKALM_RD", Out(40)},
     {0x80406a32, "JSIOCGAXMAP", Out(64)},
     {0x84006a34, "JSIOCGBTNMAP", Out(1024)},
-    {0x90044802, "HIDIOCGRDESC", Maybe(4100)},
+    {0x90044802, "HIDIOCGRDESC", MaybeOut(4100)},
     {0xc0045706, "WDIOC_SETTIMEOUT", InOut(4)},
     {0xc0045708, "WDIOC_SETPRETIMEOUT", InOut(4)},
 };
 
 // Every read request for an input device encodes its buffer size.
 inline constexpr IoctlRow kIoctlFamilies[] = {
-    {0x80004500, "EVIOCG*", kOfItsSize, kAnySizeAndNumber},
+    {0x80004500, "EVIOCG*", kEncodedSize, kAnySizeAndNumber},
     {0x401845c0, "EVIOCSABS", In(24), 0xffffffc0},
-    {0x80004804, "HIDIOCGRAWNAME", kOfItsSize, kAnySize},
-    {0x80004805, "HIDIOCGRAWPHYS", kOfItsSize, kAnySize},
-    {0x80004808, "HIDIOCGRAWUNIQ", kOfItsSize, kAnySize},
-    {0xc0004806, "HIDIOCSFEATURE", kOfItsSize, kAnySize},
-    {0xc0004807, "HIDIOCGFEATURE", kOfItsSize, kAnySize},
-    {0xc0004809, "HIDIOCSINPUT", kOfItsSize, kAnySize},
-    {0xc000480a, "HIDIOCGINPUT", kOfItsSize, kAnySize},
-    {0xc000480b, "HIDIOCSOUTPUT", kOfItsSize, kAnySize},
-    {0xc000480c, "HIDIOCGOUTPUT", kOfItsSize, kAnySize},
-    {0x80006a13, "JSIOCGNAME", kOfItsSize, kAnySize},
-    {0x8000b70a, "NS_MNT_GET_INFO", kOfItsSize, kAnySize},
-    {0x8000b70b, "NS_MNT_GET_NEXT", kOfItsSize, kAnySize},
-    {0x8000b70c, "NS_MNT_GET_PREV", kOfItsSize, kAnySize},
-    {0xc000ff0b, "PIDFD_GET_INFO", kOfItsSize, kAnySize},
+    {0x80004804, "HIDIOCGRAWNAME", kEncodedSize, kAnySize},
+    {0x80004805, "HIDIOCGRAWPHYS", kEncodedSize, kAnySize},
+    {0x80004808, "HIDIOCGRAWUNIQ", kEncodedSize, kAnySize},
+    {0xc0004806, "HIDIOCSFEATURE", kEncodedSize, kAnySize},
+    {0xc0004807, "HIDIOCGFEATURE", kEncodedSize, kAnySize},
+    {0xc0004809, "HIDIOCSINPUT", kEncodedSize, kAnySize},
+    {0xc000480a, "HIDIOCGINPUT", kEncodedSize, kAnySize},
+    {0xc000480b, "HIDIOCSOUTPUT", kEncodedSize, kAnySize},
+    {0xc000480c, "HIDIOCGOUTPUT", kEncodedSize, kAnySize},
+    {0x80006a13, "JSIOCGNAME", kEncodedSize, kAnySize},
+    {0x8000b70a, "NS_MNT_GET_INFO", kEncodedSize, kAnySize},
+    {0x8000b70b, "NS_MNT_GET_NEXT", kEncodedSize, kAnySize},
+    {0x8000b70c, "NS_MNT_GET_PREV", kEncodedSize, kAnySize},
+    {0xc000ff0b, "PIDFD_GET_INFO", kEncodedSize, kAnySize},
 };
 
 }  // namespace ssi::supervisor::rows

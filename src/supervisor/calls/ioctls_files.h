@@ -7,17 +7,17 @@
 
 namespace ssi::supervisor::rows {
 
-inline constexpr More kDedupes = Behind(16, 2, 32, Direction::kInOut);
-inline constexpr More kExtents = Behind(24, 4, 56);
-inline constexpr More kFsMap = Behind(8, 4, 64);
-inline constexpr More kPolicy = Behind(0, 8, 1);
-inline constexpr More kRawKey = Behind(40, 4, 1, Direction::kIn);
-inline constexpr More kDigest = Behind(2, 2, 1);
-inline constexpr More kVerityData = PointedTo(24, 16, 8);
-inline constexpr More kTreeSearch = Behind(104, 8, 1);
-inline constexpr More kSpaces = Behind(0, 8, 24);
-inline constexpr More kBtrfsPaths = PointedTo(48, 8, 8);
-inline constexpr More kZones = Behind(8, 4, 64);
+inline constexpr VariablePart kDedupes = Trailing(16, 2, 32, Direction::kInOut);
+inline constexpr VariablePart kExtents = Trailing(24, 4, 56);
+inline constexpr VariablePart kFsMap = Trailing(8, 4, 64);
+inline constexpr VariablePart kPolicy = Trailing(0, 8, 1);
+inline constexpr VariablePart kRawKey = Trailing(40, 4, 1, Direction::kIn);
+inline constexpr VariablePart kDigest = Trailing(2, 2, 1);
+inline constexpr VariablePart kVerityData = PointedTo(24, 16, 8);
+inline constexpr VariablePart kTreeSearch = Trailing(104, 8, 1);
+inline constexpr VariablePart kSpaces = Trailing(0, 8, 24);
+inline constexpr VariablePart kBtrfsPaths = PointedTo(48, 8, 8);
+inline constexpr VariablePart kZones = Trailing(8, 4, 64);
 
 inline constexpr IoctlRow kFileIoctls[] = {
     {0x0001, "FIBMAP", InOut(4)},
@@ -34,7 +34,7 @@ inline constexpr IoctlRow kFileIoctls[] = {
     {0x1264, "BLKFRASET", kInt},
     {0x1265, "BLKFRAGET", Out(8)},
     // A short for a disk, an int for a SCSI device (/dev/sg*).
-    {0x1267, "BLKSECTGET", Maybe(4)},
+    {0x1267, "BLKSECTGET", MaybeOut(4)},
     {0x1268, "BLKSSZGET", Out(4)},
     {0x1277, "BLKDISCARD", In(16)},
     {0x1278, "BLKIOMIN", Out(4)},
@@ -109,7 +109,7 @@ inline constexpr IoctlRow kFileIoctls[] = {
     {0x80087601, "FS_IOC_GETVERSION", Out(4)},
     {0x80089418, "BTRFS_IOC_START_SYNC", Out(8)},
     {0x80089419, "BTRFS_IOC_SUBVOL_GETFLAGS", Out(8)},
-    {0x800c6613, "FS_IOC_SET_ENCRYPTION_POLICY", Maybe(24)},
+    {0x800c6613, "FS_IOC_SET_ENCRYPTION_POLICY", MaybeOut(24)},
     {0x8010661b, "FS_IOC_GET_ENCRYPTION_NONCE", Out(16)},
     {0x80111500, "FS_IOC_GETFSUUID", Out(17)},
     {0x80189439, "BTRFS_IOC_GET_FEATURES", Out(24)},

@@ -10,7 +10,7 @@ namespace ssi::supervisor::rows {
 // struct ifreq.
 inline constexpr Arg kAskInterface = InOut(40);
 inline constexpr Arg kSetInterface = In(40);
-inline constexpr More kInterfaces = PointedTo(8, 0, 4);
+inline constexpr VariablePart kInterfaces = PointedTo(8, 0, 4);
 
 inline constexpr IoctlRow kSocketIoctls[] = {
     {0x07b9, "VM_SOCKETS_GET_LOCAL_CID", Out(4)},
@@ -64,7 +64,7 @@ inline constexpr IoctlRow kSocketIoctls[] = {
     {0x8971, "SIOCSIFMAP", kSetInterface},
     {0x89a2, "SIOCBRADDIF", kSetInterface},
     {0x89a3, "SIOCBRDELIF", kSetInterface},
-    {0x8b01, "SIOCGIWNAME", Maybe(32)},
+    {0x8b01, "SIOCGIWNAME", MaybeOut(32)},
     {0x400454ca, "TUNSETIFF", InOut(40)},
     {0x400454cb, "TUNSETPERSIST", kInt32},
     {0x400454cc, "TUNSETOWNER", kInt32},

@@ -57,7 +57,7 @@ inline constexpr IoctlRow kTerminalIoctls[] = {
     {0x5419, "TIOCGSOFTCAR", Out(4)},
     {0x541a, "TIOCSSOFTCAR", In(4)},
     {0x541b, "FIONREAD", Out(4)},
-    {0x541c, "TIOCLINUX", Maybe(64)},
+    {0x541c, "TIOCLINUX", MaybeOut(64)},
     {0x541d, "TIOCCONS", kNoArg},
     {0x541e, "TIOCGSERIAL", Out(72)},
     {0x541f, "TIOCSSERIAL", In(72)},

@@ -46,7 +46,7 @@ inline constexpr CallRow kIpcCalls[] = {
     Home(220, "semtimedop", {kInt, kSemOperations, kLength, In(16)})
         .With(kEintrAtFreeze),
     Home(240, "mq_open", {kPath, kFlags, kFlags, In(64)})
-        .With(kMakesFd)
+        .With(kCreatesFd)
         .With(Does::kAtHome),
     Home(241, "mq_unlink", {kPath}).With(Does::kAtHome),
     Home(242, "mq_timedsend",

@@ -141,7 +141,7 @@ inline constexpr PrctlRow kPrctls[] = {
     NotOnX86(60, "PR_PAC_SET_ENABLED_KEYS"),
     NotOnX86(61, "PR_PAC_GET_ENABLED_KEYS"),
     // PR_SCHED_CORE_GET writes a u64; the other commands require 0 there.
-    PrctlHome(62, "PR_SCHED_CORE", {kInt, kInt, kInt, Maybe(8)}),
+    PrctlHome(62, "PR_SCHED_CORE", {kInt, kInt, kInt, MaybeOut(8)}),
     NotOnX86(63, "PR_SME_SET_VL"),
     NotOnX86(64, "PR_SME_GET_VL"),
     PrctlLocal(65, "PR_SET_MDWE"),

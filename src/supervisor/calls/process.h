@@ -55,7 +55,7 @@ inline constexpr ArgRule kFutexRules[] = {
 inline constexpr ArgRule kRseqRules[] = {
     If(1, 32, CallClass::kLocal, Special::kNone, 0xffffffff, "32 bytes")};
 
-inline constexpr Note kNewOne =
+inline constexpr Note kNewTaskNote =
     "made at home, which numbers it, and where its parent is; one that makes "
     "namespaces, or shares memory for good, comes home";
 inline constexpr Note kNewProgram =
@@ -64,11 +64,11 @@ inline constexpr Note kNewProgram =
 inline constexpr CallRow kProcessCalls[] = {
     Local(24, "sched_yield"),
     Local(39, "getpid"),
-    Life(56, "clone", kNewOne),
-    Life(57, "fork", kNewOne),
-    Life(58, "vfork", kNewOne),
-    Life(59, "execve", kNewProgram),
-    Life(60, "exit", "the thread ends on both sides"),
+    Lifecycle(56, "clone", kNewTaskNote),
+    Lifecycle(57, "fork", kNewTaskNote),
+    Lifecycle(58, "vfork", kNewTaskNote),
+    Lifecycle(59, "execve", kNewProgram),
+    Lifecycle(60, "exit", "the thread ends on both sides"),
     Home(61, "wait4",
          {kInt, Out(4, OutRule::kPositive), kFlags,
           Out(144, OutRule::kPositive)}),
@@ -112,8 +112,8 @@ inline constexpr CallRow kProcessCalls[] = {
          {kInt, kLength, BytesOut(1, kMaxCpuMask, LengthType::kUint)},
          "home's CPUs"),
     Told(218, "set_tid_address", Special::kNone),
-    Life(231, "exit_group", "the stand-in ends with it"),
-    Home(247, "waitid", {kInt, kInt, Maybe(128), kFlags, Maybe(144)}),
+    Lifecycle(231, "exit_group", "the stand-in ends with it"),
+    Home(247, "waitid", {kInt, kInt, MaybeOut(128), kFlags, MaybeOut(144)}),
     Home(251, "ioprio_set", {kInt, kInt, kInt}),
     Home(252, "ioprio_get", {kInt, kInt}),
     Local(273, "set_robust_list"),
@@ -136,7 +136,7 @@ inline constexpr CallRow kProcessCalls[] = {
           ArrayOut(2, 1, kMaxSized, LengthType::kUint, OutRule::kSuccess,
                    Overlong::kRefuse),
           kLength, kFlags}),
-    Life(322, "execveat", kNewProgram),
+    Lifecycle(322, "execveat", kNewProgram),
     Local(324, "membarrier"),
     Row(CallClass::kAdapted, 334, "rseq", {},
         "a kernel that refuses the length gets 32 bytes; the length is kept "
@@ -144,7 +144,7 @@ inline constexpr CallRow kProcessCalls[] = {
         .With(kRseqRules),
     Local(335, "uretprobe", "SIGILL unless the kernel's own page calls it"),
     Local(336, "uprobe", "SIGILL unless the kernel's own page calls it"),
-    Life(435, "clone3", kNewOne),
+    Lifecycle(435, "clone3", kNewTaskNote),
     Local(449, "futex_waitv"),
     Local(454, "futex_wake"),
     Local(455, "futex_wait"),

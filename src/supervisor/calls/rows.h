@@ -45,12 +45,12 @@ constexpr CallRow Known(int nr, std::string_view name, const Args& args,
                         Note note = "") {
   return Row(CallClass::kHomeKnown, nr, name, args, note);
 }
-constexpr CallRow Life(int nr, std::string_view name, Note note) {
+constexpr CallRow Lifecycle(int nr, std::string_view name, Note note) {
   return Row(CallClass::kLife, nr, name, {}, note);
 }
 // A call that has a name but no implementation on x86-64. It is forwarded
 // without arguments, and home's kernel returns ENOSYS.
-constexpr CallRow Nothing(int nr, std::string_view name) {
+constexpr CallRow Unimplemented(int nr, std::string_view name) {
   return Row(CallClass::kHome, nr, name, {}, "not implemented on x86-64")
       .With(kUnimplemented);
 }

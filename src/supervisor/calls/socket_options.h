@@ -20,7 +20,7 @@ struct SocketOption {
 
 // struct sock_fprog: an instruction count and a pointer. The kernel accepts up
 // to BPF_MAXINSNS instructions.
-inline constexpr More kInstructions{
+inline constexpr VariablePart kInstructions{
     .count_size = 2, .pointer_at = 8, .unit = 8, .limit = 8 * 4096};
 inline constexpr std::uint32_t kProgramSize = 16;
 inline constexpr Arg kProgram = Pointing(kProgramSize, kInstructions);

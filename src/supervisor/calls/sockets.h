@@ -30,16 +30,16 @@ inline constexpr ArgRule kSendmsgRules[] = {FromOwnMemory(2)};
 inline constexpr ArgRule kSendmmsgRules[] = {FromOwnMemory(3)};
 
 // A value-result length: the buffer's size on input, the data's size on output.
-inline constexpr Arg kValueLength = Maybe(4);
+inline constexpr Arg kValueLength = MaybeOut(4);
 inline constexpr Arg kName = Value(2, kMaxAddress);
 
 inline constexpr CallRow kSocketCalls[] = {
-    Home(41, "socket", {kInt, kInt, kInt}).With(kMakesFd),
+    Home(41, "socket", {kInt, kInt, kInt}).With(kCreatesFd),
     Home(42, "connect", {kFd, Address(2), kLength})
         .With(kEintrAtFreeze)
         .With(Does::kAtHome),
     Home(43, "accept", {kFd, kName, kValueLength})
-        .With(kMakesFd)
+        .With(kCreatesFd)
         .With(kEintrAtFreeze)
         .With(Does::kAtHome),
     Home(44, "sendto", {kFd, DataIn(2), kLength, kFlags, Address(5), kLength},
@@ -74,7 +74,7 @@ inline constexpr CallRow kSocketCalls[] = {
     Home(52, "getpeername", {kFd, kName, kValueLength}).With(Does::kAtHome),
     // The kernel writes the fds before it checks the address family.
     Home(53, "socketpair", {kInt, kInt, kInt, InOut(8, OutRule::kChanged)})
-        .With(kMakesFdPair),
+        .With(kCreatesFdPair),
     Home(54, "setsockopt",
          {kFd, kInt, kInt, Kind(ArgKind::kSockOption), kLength},
          kOptionsWithPointers)
@@ -85,7 +85,7 @@ inline constexpr CallRow kSocketCalls[] = {
          kOptionsWithPointers)
         .With(Does::kAtHome),
     Home(288, "accept4", {kFd, kName, kValueLength, kFlags})
-        .With(kMakesFd)
+        .With(kCreatesFd)
         .With(kEintrAtFreeze)
         .With(Does::kAtHome),
     Home(299, "recvmmsg",

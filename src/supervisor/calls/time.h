@@ -69,7 +69,7 @@ inline constexpr CallRow kTimeCalls[] = {
     // The kernel writes the timer id before it looks up the clock's process.
     Home(222, "timer_create", {kInt, In(64), InOut(4, OutRule::kChanged)},
          kCpuTimes)
-        .With(kMakesTimer),
+        .With(kCreatesTimer),
     Home(223, "timer_settime", {kInt, kFlags, In(32), Out(32)}, kCpuTimes)
         .With(Special::kTimer),
     Home(224, "timer_gettime", {kInt, Out(32)}, kCpuTimes)
@@ -79,7 +79,7 @@ inline constexpr CallRow kTimeCalls[] = {
     Home(227, "clock_settime", {kInt, In(16)}),
     Home(228, "clock_gettime", {kInt, Out(16)}, kRealtime).With(kGetTimeRules),
     Home(229, "clock_getres", {kInt, Out(16)}).With(kGetResolutionRules),
-    Home(230, "clock_nanosleep", {kInt, kFlags, In(16), Maybe(16)},
+    Home(230, "clock_nanosleep", {kInt, kFlags, In(16), MaybeOut(16)},
          "sleeps by the clock that it reads")
         .With(kSleepRules),
     Home(305, "clock_adjtime", {kInt, InOut(kTimexSize)}),
@@ -104,7 +104,7 @@ inline constexpr CallRow kHomeClockCalls[] = {
     Home(201, "time", {Out(8)}),
     Local(202, "futex").With(kRealtimeFutexRules),
     Home(228, "clock_gettime", {kInt, Out(16)}).With(kGetOtherTimeRules),
-    Home(230, "clock_nanosleep", {kInt, kFlags, In(16), Maybe(16)}),
+    Home(230, "clock_nanosleep", {kInt, kFlags, In(16), MaybeOut(16)}),
 };
 
 }  // namespace ssi::supervisor::rows

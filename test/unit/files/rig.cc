@@ -67,7 +67,7 @@ std::int64_t FilesRig::AtHome(int number, CallArgs args) {
     return 0;  // somebody else has them now
   }
   std::int64_t result = Make(number, args);
-  if (result < 0 || !supervisor::FindCall(number)->Has(supervisor::kMakesFd)) {
+  if (result < 0 || !supervisor::FindCall(number)->Has(supervisor::kCreatesFd)) {
     return result;
   }
   if (result < kFirst) {

@@ -83,7 +83,7 @@ TEST_CASE("most threads and processes are created remotely", "[tally]") {
         CallClass::kLife);
   auto shares = made(SYS_clone3, {kPointer, 88}, CLONE_VM);
   CHECK(shares.call_class == CallClass::kComeHome);
-  CHECK(shares.reason == kWhyMadeAtHome);
+  CHECK(shares.reason == kCloneAtHomeReason);
   CHECK(made(SYS_clone, {kThread}, {}).call_class == CallClass::kLife);
   CHECK(made(SYS_clone, {SIGCHLD}, {}).call_class == CallClass::kLife);
   CHECK(made(SYS_clone, {CLONE_NEWPID | SIGCHLD}, {}).call_class ==
@@ -128,10 +128,10 @@ TEST_CASE("reads and writes are those whose rows carry data", "[tally]") {
   for (int number :
        {SYS_read, SYS_write, SYS_pread64, SYS_pwrite64, SYS_readv, SYS_writev,
         SYS_preadv, SYS_pwritev, SYS_preadv2, SYS_pwritev2}) {
-    CHECK(MovesData(number));
+    CHECK(TransfersData(number));
   }
   for (int number : {SYS_openat, SYS_close, SYS_getdents64, SYS_mmap, -1}) {
-    CHECK_FALSE(MovesData(number));
+    CHECK_FALSE(TransfersData(number));
   }
 }
 
@@ -140,11 +140,11 @@ TEST_CASE("an estimate adds up round trips, data and hops", "[tally]") {
   using std::chrono::microseconds;
   CallTally tally;
   auto& read = tally.Add(SYS_read, {0, kPointer, 4 << 20}, kFirst);
-  CallTally::AddMoved(read, 0);
+  CallTally::AddTransferred(read, 0);
   CHECK(read.round_trips == 1);
-  CallTally::AddMoved(read, kMaxCallData);
+  CallTally::AddTransferred(read, kMaxCallData);
   CHECK(read.round_trips == 1);
-  CallTally::AddMoved(read, 2 * kMaxCallData + 1);  // two pieces more
+  CallTally::AddTransferred(read, 2 * kMaxCallData + 1);  // two pieces more
   CHECK(read.round_trips == 3);
   tally.Add(SYS_nanosleep, {kPointer}, kFirst);
   tally.Add(SYS_getuid, {}, kFirst);

@@ -57,14 +57,14 @@ TEST_CASE("data calls on some descriptors are let through") {
 }
 
 TEST_CASE("a stacked filter intercepts some of those descriptors again") {
-  std::vector<int> numbers(kMostLetThrough);
+  std::vector<int> numbers(kMaxLetThrough);
   std::iota(numbers.begin(), numbers.end(), 3);
   const auto filter = StopAt(numbers, kFastPath);
   const std::uint32_t stops =
       SECCOMP_RET_TRACE | static_cast<std::uint32_t>(TraceReason::kFile);
   CHECK(RunBpf(filter, CallOf(SYS_read, 3)) == stops);
-  CHECK(RunBpf(filter, CallOf(SYS_pwrite64, 3 + kMostLetThrough - 1)) == stops);
-  CHECK(RunBpf(filter, CallOf(SYS_read, 3 + kMostLetThrough)) ==
+  CHECK(RunBpf(filter, CallOf(SYS_pwrite64, 3 + kMaxLetThrough - 1)) == stops);
+  CHECK(RunBpf(filter, CallOf(SYS_read, 3 + kMaxLetThrough)) ==
         SECCOMP_RET_ALLOW);
   CHECK(RunBpf(filter, CallOf(SYS_read, std::uint64_t{1} << 32 | 3)) ==
         SECCOMP_RET_ALLOW);

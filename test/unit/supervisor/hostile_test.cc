@@ -98,7 +98,7 @@ TEST_CASE("buffer lengths must match the table", "[hostile]") {
     head.args.at(arg) = kInBuffer;
     head.buffer_count = 1;
     head.buffers[0] = {arg, 0, direction, 0, length};
-    std::size_t sent = GoesIn(direction) ? length : 0;
+    std::size_t sent = IsInput(direction) ? length : 0;
     return home.Lay(head, std::span(data).first(sent)).has_value();
   };
   constexpr auto kIn = Direction::kIn;
@@ -196,7 +196,7 @@ TEST_CASE("nearly right requests never leave the window", "[hostile]") {
     std::size_t needed = 0;
     bool too_long = false;
     for (const BufferEntry& entry : head.Buffers()) {
-      needed += GoesIn(entry.direction) ? entry.length : 0;
+      needed += IsInput(entry.direction) ? entry.length : 0;
       too_long = too_long || entry.length > kMaxWindow;
     }
     if (too_long || needed > data.size()) {

@@ -14,11 +14,11 @@ TEST_CASE("the kernel release shows whether killable waits are fixed",
     return JudgeKillableWait({release, "#1 SMP"}, "");
   };
   for (const char* mended : {"6.18.0", "6.18.44-fc", "6.19-rc1", "7.0.1"}) {
-    CHECK(judge(mended) == KillableWait::kMended);
+    CHECK(judge(mended) == KillableWait::kFixed);
   }
   for (const char* older : {"5.19.0", "6.1.0-40-amd64", "6.2.0", "6.17.9",
                             "5.14.0-503.el9.x86_64", "", "unknown"}) {
-    CHECK(judge(older) == KillableWait::kUntried);
+    CHECK(judge(older) == KillableWait::kUntested);
   }
 }
 
@@ -28,7 +28,7 @@ TEST_CASE("a trial counts for exactly the build that was tried",
   CHECK(JudgeKillableWait(kDebian, tried) == KillableWait::kCleared);
   KernelBuild updated = kDebian;
   updated.version = "#1 SMP PREEMPT_DYNAMIC Debian 6.1.158-1";
-  CHECK(JudgeKillableWait(updated, tried) == KillableWait::kUntried);
+  CHECK(JudgeKillableWait(updated, tried) == KillableWait::kUntested);
 
   tried = WithTrial(tried, updated, true);
   CHECK(JudgeKillableWait(updated, tried) == KillableWait::kRepeats);

@@ -1,8 +1,8 @@
 // Implementation of MarshalOut, which writes a call's reply into guest memory.
 // Internal to marshal_out.cc (plain buffers and split transfers) and
 // message_replies.cc (socket messages).
-#ifndef SSI_SUPERVISOR_DELIVERY_H_
-#define SSI_SUPERVISOR_DELIVERY_H_
+#ifndef SSI_SUPERVISOR_REPLY_WRITER_H_
+#define SSI_SUPERVISOR_REPLY_WRITER_H_
 
 #include <array>
 #include <cstddef>
@@ -15,9 +15,9 @@
 namespace ssi::supervisor {
 
 // Lives for one call of MarshalOut.
-class Delivery {
+class ReplyWriter {
  public:
-  Delivery(CallRequest& request, const ReplyView& reply, GuestMemory& memory);
+  ReplyWriter(CallRequest& request, const ReplyView& reply, GuestMemory& memory);
 
   Status Check();
   CallResult Deliver();
@@ -47,7 +47,7 @@ class Delivery {
   CallResult DeliverData(std::span<const std::byte> bytes);
 
   // Whether a read that filled its piece continues with the next.
-  [[nodiscard]] bool ReadsOn() const {
+  [[nodiscard]] bool ContinuesReading() const {
     return (reply_.head.flags & (kRegularFile | kReceivingAll)) != 0 ||
            request_.row->Has(kWholePieces);
   }
@@ -83,11 +83,11 @@ class Delivery {
   CallRequest& request_;
   const ReplyView& reply_;
   GuestMemory& memory_;
-  const CallRow& made_;  // the call executed; may differ from the caller's
+  const CallRow& executed_;  // the call executed; may differ from the caller's
   std::array<Match, kMaxBuffers> matches_{};
   std::size_t match_count_ = 0;
 };
 
 }  // namespace ssi::supervisor
 
-#endif  // SSI_SUPERVISOR_DELIVERY_H_
+#endif  // SSI_SUPERVISOR_REPLY_WRITER_H_

@@ -1,4 +1,4 @@
-#include "supervisor/table_words.h"
+#include "supervisor/table_labels.h"
 
 #include <algorithm>
 #include <array>
@@ -52,8 +52,8 @@ std::string_view ConditionOf(const CallRow& row, const ArgRule& rule) {
   return found != std::end(kConditions) ? found->words : "";
 }
 
-std::span<const MoreWords> AllMoreWords() {
-  static const std::vector<MoreWords> kAll = {
+std::span<const DocSection> AllDocSections() {
+  static const std::vector<DocSection> kAll = {
       {"Mapped files", {"mmap", "mremap"}},
       {"Unwritable buffers",
        {"read", "readv", "recvfrom", "recvmsg", "getdents", "getdents64"}},

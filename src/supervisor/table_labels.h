@@ -1,8 +1,8 @@
 // Human-readable labels and cross-references for the call table's rows, which
 // table_docs.cc renders into docs/semantics.md. They do not affect how a call
 // is handled.
-#ifndef SSI_SUPERVISOR_TABLE_WORDS_H_
-#define SSI_SUPERVISOR_TABLE_WORDS_H_
+#ifndef SSI_SUPERVISOR_TABLE_LABELS_H_
+#define SSI_SUPERVISOR_TABLE_LABELS_H_
 
 #include <span>
 #include <string>
@@ -18,15 +18,15 @@ namespace ssi::supervisor {
 std::string_view ConditionOf(const CallRow& row, const ArgRule& rule);
 
 // A section of docs/semantics.md, and the calls that link to it.
-struct MoreWords {
+struct DocSection {
   std::string_view heading;
   std::vector<std::string_view> calls;
 };
-std::span<const MoreWords> AllMoreWords();
+std::span<const DocSection> AllDocSections();
 
 // Returns a heading's Markdown anchor: "Timed waits" gives "timed-waits".
 std::string AnchorOf(std::string_view heading);
 
 }  // namespace ssi::supervisor
 
-#endif  // SSI_SUPERVISOR_TABLE_WORDS_H_
+#endif  // SSI_SUPERVISOR_TABLE_LABELS_H_
