@@ -22,7 +22,7 @@
 #include "base/text_format.h"
 #include "batch/failed_lines.h"
 #include "batch/line_source.h"
-#include "batch/printing.h"
+#include "batch/output_collector.h"
 #include "batch/queue.h"
 #include "batch/running_jobs.h"
 #include "batch/script.h"
@@ -37,15 +37,15 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr int kMostCounted = 100;
-constexpr std::size_t kMostNamed = 20;  // unrecorded lines to print
+constexpr int kMaxFailureCount = 100;
+constexpr std::size_t kMaxLinesListed = 20;  // unrecorded lines to print
 constexpr Nanos kTick = 500ms;
 constexpr Nanos kAnswerLimit = 3s;
 // Time that a job gets to save its state and exit before it is killed.
-constexpr Nanos kPatience = 30s;
+constexpr Nanos kKillTimeout = 30s;
 // Signals within this time count as one request: timeout(1) sends each signal
 // both to its child and to the process group.
-constexpr Nanos kOneRequest = 300ms;
+constexpr Nanos kSignalDebounce = 300ms;
 
 void Complain(const std::string& what) {
   (void)std::fprintf(stderr, "ssirun: %s\n", what.c_str());
@@ -78,12 +78,12 @@ class Batch {
   int Finish();
 
  private:
-  Printing::Hooks PrintingHooks();
+  OutputCollector::Hooks PrintingHooks();
   void OnLine(std::string line);
   void Tick();
   void OnNodes(const Result<wire::Response>& response);
-  void TellDaemon();
-  [[nodiscard]] std::size_t Most() const;
+  void ReportProgress();
+  [[nodiscard]] std::size_t MaxParallel() const;
   void StartMore();
   Result<pid_t> StartOne(const std::string& line, RunningJob& running);
   void OnSignal(const signalfd_siginfo& info);
@@ -95,7 +95,7 @@ class Batch {
   void GiveUp();
   void Suspend();
   void ShowStatus();
-  void EndIfOver();
+  void StopIfFinished();
 
   Loop& loop_;
   const Options& options_;
@@ -110,10 +110,10 @@ class Batch {
   Queue queue_;
   RunningJobs running_;
   StatusLine status_;
-  Printing printing_;
+  OutputCollector printing_;
   proto::ControlLink link_;
   Timer tick_;
-  Timer patience_;
+  Timer kill_timer_;
   bool asked_ = false;      // a request to the daemon is pending
   double began_real_;       // seconds since the epoch
   bool begun_ = false;      // jobs may be started
@@ -138,15 +138,15 @@ Batch::Batch(Loop& loop, const Options& options, const Caller& caller)
       printing_(loop, PrintingHooks()),
       link_(loop, ControlSocketPaths()),
       tick_(loop),
-      patience_(loop),
+      kill_timer_(loop),
       began_real_(InSeconds(clock_.Real())),
       slots_(AllowedCpus().size()) {}
 
-Printing::Hooks Batch::PrintingHooks() {
-  return {[this](bool ends_line) { status_.MakeRoom(ends_line); },
+OutputCollector::Hooks Batch::PrintingHooks() {
+  return {[this](bool ends_line) { status_.EraseLine(ends_line); },
           [this] {
             ShowStatus();
-            EndIfOver();
+            StopIfFinished();
           },
           [this](int error) {
             if (error != EPIPE) {
@@ -193,7 +193,7 @@ Status Batch::Start() {
   source_->Begin({[this](std::string line) { OnLine(std::move(line)); },
                   [this] {
                     queue_.Complete();
-                    EndIfOver();
+                    StopIfFinished();
                   },
                   [this](const Error& error) {
                     failure_ = error.message;
@@ -227,7 +227,7 @@ void Batch::Tick() {
       running.printed->TryAgain();
     }
   });
-  EndIfOver();
+  StopIfFinished();
   if (options_.home) {
     begun_ = true;
   } else if (!asked_) {
@@ -242,7 +242,7 @@ void Batch::Tick() {
 }
 
 // Reports progress for `ssictl jobs`. The reply is ignored.
-void Batch::TellDaemon() {
+void Batch::ReportProgress() {
   const Counts counts = queue_.counts();
   wire::Request request;
   auto& status = *request.mutable_batch();
@@ -260,7 +260,7 @@ void Batch::TellDaemon() {
 void Batch::OnNodes(const Result<wire::Response>& response) {
   asked_ = false;
   if (response) {
-    TellDaemon();
+    ReportProgress();
     slots_ = SlotsOf(response->nodes(), options_.on);
     no_daemon_ = false;
   } else if (!options_.on.empty()) {
@@ -278,7 +278,7 @@ void Batch::OnNodes(const Result<wire::Response>& response) {
   StartMore();
 }
 
-std::size_t Batch::Most() const {
+std::size_t Batch::MaxParallel() const {
   if (options_.most == 0) {
     return slots_;
   }
@@ -287,7 +287,7 @@ std::size_t Batch::Most() const {
 
 void Batch::StartMore() {
   while (begun_ && stopped_by_ == 0) {
-    auto job = queue_.Start(Most(), clock_.Boot());
+    auto job = queue_.Start(MaxParallel(), clock_.Boot());
     if (!job) {
       return;
     }
@@ -345,7 +345,7 @@ void Batch::Reap() {
   ReapEnded();
   StartMore();
   ShowStatus();
-  EndIfOver();
+  StopIfFinished();
 }
 
 void Batch::ReapEnded() {
@@ -360,15 +360,15 @@ void Batch::ReapEnded() {
 // A job that was asked to terminate counts as failed, whatever its exit status.
 void Batch::OnEnded(RunningJob running, int wait_status) {
   const bool well = WIFEXITED(wait_status) && WEXITSTATUS(wait_status) == 0 &&
-                    !running.told_to_end;
+                    !running.terminating;
   std::string line = queue_.End(running.id, well, clock_.Boot());
   std::string message;
   if (!well) {
-    if (!running.told_to_end) {
+    if (!running.terminating) {
       Keep(line);
     }
     message = fmt::format("ssirun: {}: {}",
-                          HowItEnded(wait_status, running.told_to_end),
+                          ExitStatusText(wait_status, running.terminating),
                           Shortened(line));
   }
   if (running.printed) {
@@ -386,7 +386,7 @@ void Batch::Keep(const std::string& line) {
   if (failure_.empty()) {
     failure_ = kept.error().WithContext(failed_.path()).message;
   }
-  if (++not_kept_ <= kMostNamed) {
+  if (++not_kept_ <= kMaxLinesListed) {
     status_.Say(
         fmt::format("ssirun: not in {}: {}", failed_.path(), Shortened(line)));
   }
@@ -397,7 +397,7 @@ void Batch::Keep(const std::string& line) {
 void Batch::Stop(int signal) {
   const Nanos now = clock_.Boot();
   if (stopped_by_ != 0) {
-    if (now - stopped_at_ > kOneRequest) {
+    if (now - stopped_at_ > kSignalDebounce) {
       running_.Signal(SIGKILL);
     }
     return;
@@ -407,18 +407,18 @@ void Batch::Stop(int signal) {
   source_->Stop();
   queue_.Complete();
   ReapEnded();
-  running_.TellToEnd(
+  running_.TerminateAll(
       signal == SIGPIPE ? SIGTERM : signal,
       [this](const RunningJob& job) { Keep(queue_.LineOf(job.id)); });
   GiveUp();
-  patience_.Start(kPatience, [this] { running_.Signal(SIGKILL); });
-  EndIfOver();
+  kill_timer_.Start(kKillTimeout, [this] { running_.Signal(SIGKILL); });
+  StopIfFinished();
 }
 
 void Batch::GiveUp() {
   for (const auto& line : queue_.GiveUp()) {
     Keep(line);
-    if (++not_run_ <= kMostNamed && failed_.path().empty()) {
+    if (++not_run_ <= kMaxLinesListed && failed_.path().empty()) {
       status_.Say("ssirun: not run: " + Shortened(line));
     }
   }
@@ -427,7 +427,7 @@ void Batch::GiveUp() {
 // Handles Ctrl-Z. The jobs are not in the terminal's foreground process group.
 void Batch::Suspend() {
   running_.Signal(SIGSTOP);
-  status_.MakeRoom(true);
+  status_.EraseLine(true);
   sigset_t set;
   sigemptyset(&set);
   sigaddset(&set, SIGTSTP);
@@ -442,25 +442,25 @@ void Batch::ShowStatus() {
     return;
   }
   status_.Show(StatusText(queue_.counts(),
-                          queue_.TimeLeft(Most(), clock_.Boot()),
+                          queue_.TimeLeft(MaxParallel(), clock_.Boot()),
                           status_.width()));
 }
 
-void Batch::EndIfOver() {
-  if (queue_.Over() && !running_.AnyEnds() && printing_.Over()) {
+void Batch::StopIfFinished() {
+  if (queue_.Over() && !running_.AnyGroupAlive() && printing_.Over()) {
     loop_.stop();
   }
 }
 
 int Batch::Finish() {
-  printing_.LetGo();
+  printing_.DetachPipes();
   auto counts = queue_.counts();
   counts.done -= unprinted_;
   counts.failed += unprinted_;
   std::size_t bad = counts.failed + not_run_;
   if ((status_.shown() && begun_) || bad > 0) {
     status_.Say(SummaryText(counts, not_run_, clock_.Boot() - began_) +
-                WhereKept(failed_.path(), bad - not_kept_));
+                FailedFileText(failed_.path(), bad - not_kept_));
   }
   if (!failure_.empty()) {
     Complain(failure_);
@@ -471,7 +471,7 @@ int Batch::Finish() {
     DieBy(stopped_by_);
   }
   return static_cast<int>(
-      std::min<std::size_t>(counts.failed, kMostCounted + 1));
+      std::min<std::size_t>(counts.failed, kMaxFailureCount + 1));
 }
 
 }  // namespace

@@ -21,7 +21,7 @@ bool AreSame(const struct stat& one, const struct stat& other) {
 
 // Opens the file exclusively: two batches with the same input would erase each
 // other's lines.
-Status FailedLines::OpenAlone() {
+Status FailedLines::OpenExclusive() {
   for (;;) {
     SSI_ASSIGN(UniqueFd file,
                ssi::Open(path_, O_WRONLY | O_CREAT | O_APPEND, 0666));
@@ -62,7 +62,7 @@ Result<FailedLines> FailedLines::Open(const std::string& path,
   }
   FailedLines lines;
   lines.path_ = path;
-  SSI_TRY(lines.OpenAlone());
+  SSI_TRY(lines.OpenExclusive());
   return lines;
 }
 

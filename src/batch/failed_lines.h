@@ -38,7 +38,7 @@ class FailedLines {
   [[nodiscard]] bool lacks_lock() const { return lacks_lock_; }
 
  private:
-  Status OpenAlone();
+  Status OpenExclusive();
 
   std::string path_;
   UniqueFd file_;

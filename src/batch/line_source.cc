@@ -23,7 +23,7 @@ Result<std::unique_ptr<LineSource>> LineSource::Open(Loop& loop,
   }
   std::unique_ptr<LineSource> source(
       new LineSource(loop, path, *std::move(fd)));
-  for (bool more = !source->comes_; more;) {
+  for (bool more = !source->is_stream_; more;) {
     SSI_ASSIGN(more, source->ReadSome());
   }
   return source;
@@ -38,13 +38,13 @@ LineSource::LineSource(Loop& loop, std::string path, UniqueFd fd)
   (void)::fstat(fd_.get(), &status);
   is_file_ = S_ISREG(status.st_mode);
   // epoll supports neither regular files nor /dev/null.
-  comes_ = S_ISFIFO(status.st_mode) || S_ISSOCK(status.st_mode) ||
+  is_stream_ = S_ISFIFO(status.st_mode) || S_ISSOCK(status.st_mode) ||
            ::isatty(fd_.get()) == 1;
 }
 
 void LineSource::Begin(Hooks hooks) {
   hooks_ = std::move(hooks);
-  if (comes_) {
+  if (is_stream_) {
     watch_ =
         std::make_unique<ReadWatch>(loop_, fd_.get(), [this] { OnReadable(); });
     return;

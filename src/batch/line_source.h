@@ -47,7 +47,7 @@ class LineSource {
   std::string path_;
   UniqueFd fd_;
   bool is_file_ = false;
-  bool comes_ = false;  // a stream that must be polled
+  bool is_stream_ = false;  // a stream that must be polled
   Hooks hooks_;
   TextLines text_;
   std::vector<std::string> lines_;  // not yet delivered

@@ -11,7 +11,7 @@
 
 namespace ssi::batch {
 
-const Error* Printed::WhyItWaits() const {
+const Error* JobOutput::BlockedReason() const {
   for (const Spool* spool : {out.get(), error.get()}) {
     if (!ended && spool != nullptr && spool->full()) {
       return &*spool->full();
@@ -20,7 +20,7 @@ const Error* Printed::WhyItWaits() const {
   return nullptr;
 }
 
-void Printed::TryAgain() const {
+void JobOutput::TryAgain() const {
   for (Spool* spool : {out.get(), error.get()}) {
     if (spool != nullptr) {
       spool->TryAgain();
@@ -28,7 +28,7 @@ void Printed::TryAgain() const {
   }
 }
 
-void Printed::End(const std::string& message) {
+void JobOutput::End(const std::string& message) {
   ended = true;
   for (Spool* spool : {out.get(), error.get()}) {
     if (spool != nullptr) {
@@ -40,15 +40,15 @@ void Printed::End(const std::string& message) {
   }
 }
 
-bool Printed::GoOn() const {
+bool JobOutput::ResumeReading() const {
   bool any = false;
   for (Spool* spool : {out.get(), error.get()}) {
-    any = (spool != nullptr && spool->GoOn()) || any;
+    any = (spool != nullptr && spool->ResumeReading()) || any;
   }
   return any;
 }
 
-void Printed::Release(std::vector<UniqueFd>& pipes) const {
+void JobOutput::Release(std::vector<UniqueFd>& pipes) const {
   for (Spool* spool : {out.get(), error.get()}) {
     if (spool != nullptr) {
       pipes.push_back(spool->Release());
@@ -74,7 +74,7 @@ Output::Output(Loop& loop, Hooks hooks)
 
 void Output::Add(const Job& job) {
   bool known = std::find(jobs_.begin(), jobs_.end(), job) != jobs_.end();
-  if (!known && (job->ended || job->WhyItWaits() != nullptr)) {
+  if (!known && (job->ended || job->BlockedReason() != nullptr)) {
     jobs_.push_back(job);
   }
   Go();
@@ -82,8 +82,8 @@ void Output::Add(const Job& job) {
 
 void Output::Go() {
   while (state_ == State::kIdle && !jobs_.empty()) {
-    Printed& job = *jobs_.front();
-    if (!begun_ && !job.ended && job.WhyItWaits() == nullptr) {
+    JobOutput& job = *jobs_.front();
+    if (!begun_ && !job.ended && job.BlockedReason() == nullptr) {
       jobs_.pop_front();  // unblocked; added again when it exits
     } else if (Target* target = NextTarget(job)) {
       Await(*target);
@@ -95,12 +95,12 @@ void Output::Go() {
   }
 }
 
-Spool& Output::SpoolOf(Printed& job, const Target& target) const {
+Spool& Output::SpoolOf(JobOutput& job, const Target& target) const {
   return &target == &out_ ? *job.out : *job.error;
 }
 
 // stderr is written after stdout, unless the job is blocked on stderr.
-Output::Target* Output::NextTarget(Printed& job) {
+Output::Target* Output::NextTarget(JobOutput& job) {
   if (job.out && !job.out->Next(1).empty()) {
     return &out_;
   }

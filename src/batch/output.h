@@ -1,6 +1,6 @@
 // Serializes the spooled output of batch jobs onto this process's stdout and
 // stderr, one job at a time, so that it does not interleave. Used by Printing
-// (printing.h).
+// (output_collector.h).
 #ifndef SSI_BATCH_OUTPUT_H_
 #define SSI_BATCH_OUTPUT_H_
 
@@ -19,7 +19,7 @@ namespace ssi::batch {
 
 // The output of one job. A stream that is closed in this process is closed in
 // the job too, and has no spool.
-struct Printed {
+struct JobOutput {
   std::string line;
   std::unique_ptr<Spool> out;
   std::unique_ptr<Spool> error;
@@ -27,14 +27,14 @@ struct Printed {
   bool failed = false;  // its line is recorded as failed
 
   // Returns the reason why the job is blocked on a full spool, or nullptr.
-  [[nodiscard]] const Error* WhyItWaits() const;
+  [[nodiscard]] const Error* BlockedReason() const;
   // Retries the full spools, in case space has become free.
   void TryAgain() const;
   // Marks the job as exited and appends `message` to its stderr.
   void End(const std::string& message);
   // Resumes reading, for background processes that outlive the job. Returns
   // false if there are none.
-  [[nodiscard]] bool GoOn() const;
+  [[nodiscard]] bool ResumeReading() const;
   // Appends the pipes that such processes still hold open to `pipes`.
   void Release(std::vector<UniqueFd>& pipes) const;
 };
@@ -47,7 +47,7 @@ struct Printed {
 // Threads: event loop thread only.
 class Output {
  public:
-  using Job = std::shared_ptr<Printed>;
+  using Job = std::shared_ptr<JobOutput>;
   struct Hooks {
     // Called before each write to a terminal.
     std::function<void(bool ends_line)> before_terminal;
@@ -90,8 +90,8 @@ class Output {
   };
 
   void Go();
-  Target* NextTarget(Printed& job);
-  Spool& SpoolOf(Printed& job, const Target& target) const;
+  Target* NextTarget(JobOutput& job);
+  Spool& SpoolOf(JobOutput& job, const Target& target) const;
   void Await(Target& target);
   void WriteSome(Target& target);
   void EndFirst();

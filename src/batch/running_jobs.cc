@@ -11,7 +11,7 @@ std::optional<RunningJob> RunningJobs::End(pid_t pid) {
   if (!job) {
     return std::nullopt;
   }
-  if (job.mapped().told_to_end) {
+  if (job.mapped().terminating) {
     ending_.insert(pid);
   }
   return std::move(job.mapped());
@@ -35,16 +35,16 @@ void RunningJobs::Signal(int signal) const {
   }
 }
 
-void RunningJobs::TellToEnd(int signal,
+void RunningJobs::TerminateAll(int signal,
                             const std::function<void(RunningJob&)>& function) {
   ForEach([&function](RunningJob& job) {
     function(job);
-    job.told_to_end = true;
+    job.terminating = true;
   });
   Signal(signal);
 }
 
-bool RunningJobs::AnyEnds() {
+bool RunningJobs::AnyGroupAlive() {
   std::erase_if(ending_, [](pid_t group) { return ::kill(-group, 0) != 0; });
   return !ending_.empty();
 }

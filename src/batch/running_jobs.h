@@ -20,7 +20,7 @@ struct RunningJob {
   std::size_t id = 0;   // Queue::Job::id
   UniqueFd long_line;   // see ScriptFor()
   Output::Job printed;  // null unless output is grouped
-  bool told_to_end = false;
+  bool terminating = false;
 };
 
 // Owner: Batch.
@@ -33,16 +33,16 @@ class RunningJobs {
   void ForEach(const std::function<void(RunningJob&)>& function);
 
   void Signal(int signal) const;
-  // Like Signal(), but first calls `function` on each job and sets told_to_end.
-  void TellToEnd(int signal, const std::function<void(RunningJob&)>& function);
+  // Like Signal(), but first calls `function` on each job and sets terminating.
+  void TerminateAll(int signal, const std::function<void(RunningJob&)>& function);
   // Returns whether a terminated job's process group still has members. A
   // shell's children outlive it when it is killed, and may be saving their
   // state.
-  bool AnyEnds();
+  bool AnyGroupAlive();
 
  private:
   std::map<pid_t, RunningJob> jobs_;
-  // Process groups of the jobs that have exited after TellToEnd().
+  // Process groups of the jobs that have exited after TerminateAll().
   std::set<pid_t> ending_;
 };
 

@@ -13,8 +13,8 @@ namespace ssi::batch {
 namespace {
 
 // The environment and our own options need room, too.
-constexpr std::size_t kLongest = std::size_t{64} << 10;
-constexpr std::size_t kMostShown = 1000;
+constexpr std::size_t kMaxInlineLength = std::size_t{64} << 10;
+constexpr std::size_t kMaxShownLength = 1000;
 
 // Whether one of the commands may run in the background.
 bool HasBackground(std::string_view line) {
@@ -59,7 +59,7 @@ std::string ShellForLines() {
 
 Result<std::string> ScriptFor(const std::string& line, UniqueFd& file) {
   std::string text = InForeground(line);
-  if (text.size() <= kLongest) {
+  if (text.size() <= kMaxInlineLength) {
     return text;
   }
   SSI_ASSIGN(file, MakeMemFd("line"));
@@ -69,11 +69,11 @@ Result<std::string> ScriptFor(const std::string& line, UniqueFd& file) {
 }
 
 std::string Shortened(const std::string& line) {
-  if (line.size() <= kMostShown) {
+  if (line.size() <= kMaxShownLength) {
     return line;
   }
   // Do not cut inside a UTF-8 sequence.
-  std::size_t end = kMostShown;
+  std::size_t end = kMaxShownLength;
   while (end > 0 && (static_cast<unsigned char>(line[end]) & 0xC0) == 0x80) {
     --end;
   }

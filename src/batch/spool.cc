@@ -16,7 +16,7 @@ namespace ssi::batch {
 
 namespace {
 
-constexpr std::size_t kAtOnce = std::size_t{64} << 10;
+constexpr std::size_t kReadSize = std::size_t{64} << 10;
 
 // Creates an unnamed file in $TMPDIR.
 Result<UniqueFd> MakeFile() {
@@ -64,7 +64,7 @@ void Spool::Watch() {
 }
 
 void Spool::OnReadable() {
-  std::array<char, kAtOnce> bytes{};
+  std::array<char, kReadSize> bytes{};
   ssize_t n = ::read(read_end_.get(), bytes.data(), bytes.size());
   if (n < 0 && (errno == EAGAIN || errno == EINTR)) {
     return;
@@ -122,7 +122,7 @@ void Spool::EndOfJob() {
   (void)Store();
 }
 
-bool Spool::GoOn() {
+bool Spool::ResumeReading() {
   if (!HasWriters(read_end_)) {
     return false;
   }
@@ -166,7 +166,7 @@ void Spool::Drop(std::size_t size) {
   TryAgain();
 }
 
-void KeepReading(const std::vector<UniqueFd>& pipes) {
+void DrainInBackground(const std::vector<UniqueFd>& pipes) {
   std::vector<pollfd> open;
   for (const auto& pipe : pipes) {
     if (pipe.valid()) {
@@ -192,7 +192,7 @@ void KeepReading(const std::vector<UniqueFd>& pipes) {
     from = kept + 1;
   }
   ::close_range(from, ~0U, 0);
-  std::array<char, kAtOnce> bytes{};
+  std::array<char, kReadSize> bytes{};
   while (!open.empty() &&
          (::poll(open.data(), open.size(), -1) > 0 || errno == EINTR)) {
     std::erase_if(open, [&bytes](const pollfd& pipe) {

@@ -1,6 +1,6 @@
 // Spool for one output stream of a batch job: drains a pipe into an unnamed
 // file in $TMPDIR (O_TMPFILE) until the output can be printed. Created by
-// `Printing` (printing.h) and read by `Output` (output.h).
+// `Printing` (output_collector.h) and read by `Output` (output.h).
 #ifndef SSI_BATCH_SPOOL_H_
 #define SSI_BATCH_SPOOL_H_
 
@@ -42,7 +42,7 @@ class Spool {
   // background processes still write to it.
   void EndOfJob();
   // Resumes reading after EndOfJob(). Returns false if no writer is left.
-  bool GoOn();
+  bool ResumeReading();
   // Returns the read end of the pipe if it still has writers.
   [[nodiscard]] UniqueFd Release();
   // Appends a message from ssirun.
@@ -82,7 +82,7 @@ class Spool {
 
 // Forks a process that drains `pipes` until their last writer is gone, so that
 // the batch's exit does not kill background processes with SIGPIPE.
-void KeepReading(const std::vector<UniqueFd>& pipes);
+void DrainInBackground(const std::vector<UniqueFd>& pipes);
 
 }  // namespace ssi::batch
 

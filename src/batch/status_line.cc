@@ -36,18 +36,18 @@ std::string SummaryText(const Counts& counts, std::size_t not_run, Nanos time) {
                      counts.done, counts.failed, not_run, FormatDuration(time));
 }
 
-std::string WhereKept(const std::string& path, std::size_t lines) {
+std::string FailedFileText(const std::string& path, std::size_t lines) {
   return path.empty() || lines == 0
              ? ""
              : fmt::format("; {} has the {} line{}", path, lines,
                            lines == 1 ? "" : "s");
 }
 
-std::string HowItEnded(int wait_status, bool told_to_end) {
+std::string ExitStatusText(int wait_status, bool terminating) {
   return WIFSIGNALED(wait_status)
              ? fmt::format("signal {}", WTERMSIG(wait_status))
              : fmt::format("exit {}{}", WEXITSTATUS(wait_status),
-                           told_to_end ? " when told to end" : "");
+                           terminating ? " when told to end" : "");
 }
 
 StatusLine::StatusLine(Shown shown)
@@ -76,7 +76,7 @@ void StatusLine::Show(const std::string& text) {
   text_ = text;
 }
 
-void StatusLine::MakeRoom(bool ends_line) {
+void StatusLine::EraseLine(bool ends_line) {
   if (terminal_ && !text_.empty()) {
     WriteError("\r\033[K");
     text_.clear();
@@ -86,7 +86,7 @@ void StatusLine::MakeRoom(bool ends_line) {
 
 void StatusLine::Say(const std::string& text) {
   bool begun = terminal_ && line_begun_;
-  MakeRoom(true);
+  EraseLine(true);
   WriteError((begun ? "\n" : "") + text + "\n");
 }
 

@@ -19,10 +19,10 @@ std::string StatusText(const Counts& counts, std::optional<Nanos> left,
 std::string SummaryText(const Counts& counts, std::size_t not_run, Nanos time);
 
 // "; jobs.failed has the 4 lines"; empty where there are none.
-std::string WhereKept(const std::string& path, std::size_t lines);
+std::string FailedFileText(const std::string& path, std::size_t lines);
 
 // "exit 1", "signal 9", "exit 0 when told to end".
-std::string HowItEnded(int wait_status, bool told_to_end);
+std::string ExitStatusText(int wait_status, bool terminating);
 
 // A status line at the bottom of a terminal, erased before other output.
 class StatusLine {
@@ -38,7 +38,7 @@ class StatusLine {
   void Show(const std::string& text);
   // Erases the status line before other output to the terminal. `ends_line`
   // tells whether that output ends with a newline.
-  void MakeRoom(bool ends_line);
+  void EraseLine(bool ends_line);
   // Prints a permanent line.
   void Say(const std::string& text);
 

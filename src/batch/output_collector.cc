@@ -1,4 +1,4 @@
-#include "batch/printing.h"
+#include "batch/output_collector.h"
 
 #include <utility>
 
@@ -6,7 +6,7 @@
 
 namespace ssi::batch {
 
-Printing::Printing(Loop& loop, Hooks hooks)
+OutputCollector::OutputCollector(Loop& loop, Hooks hooks)
     : loop_(loop),
       hooks_(std::move(hooks)),
       output_(loop, {hooks_.before_terminal,
@@ -15,24 +15,24 @@ Printing::Printing(Loop& loop, Hooks hooks)
                      },
                      hooks_.on_empty, hooks_.on_lost}) {}
 
-void Printing::LetGo() {
+void OutputCollector::DetachPipes() {
   std::vector<UniqueFd> pipes;
   for (const auto& job : left_) {
     job->Release(pipes);
   }
-  KeepReading(pipes);
+  DrainInBackground(pipes);
 }
 
-Result<std::unique_ptr<Spool>> Printing::MakeSpool(const Output::Job& job) {
+Result<std::unique_ptr<Spool>> OutputCollector::MakeSpool(const Output::Job& job) {
   return Spool::Make(loop_, [this, weak = std::weak_ptr(job)] {
     if (auto printing = weak.lock(); printing && !printing->ended) {
-      OnNews(printing);
+      OnSpoolChanged(printing);
     }
   });
 }
 
-Result<Output::Job> Printing::Begin(UniqueFd& out, UniqueFd& error) {
-  auto job = std::make_shared<Printed>();
+Result<Output::Job> OutputCollector::Begin(UniqueFd& out, UniqueFd& error) {
+  auto job = std::make_shared<JobOutput>();
   // A closed stream stays closed for the job, so that its writes fail.
   if (WasStreamOpen(1)) {
     SSI_ASSIGN(job->out, MakeSpool(job));
@@ -45,9 +45,9 @@ Result<Output::Job> Printing::Begin(UniqueFd& out, UniqueFd& error) {
   return job;
 }
 
-void Printing::OnNews(const Output::Job& job) {
-  if (const Error* why = job->WhyItWaits(); why != nullptr && !said_full_) {
-    said_full_ = true;
+void OutputCollector::OnSpoolChanged(const Output::Job& job) {
+  if (const Error* why = job->BlockedReason(); why != nullptr && !warned_full_) {
+    warned_full_ = true;
     hooks_.say(fmt::format(
         "ssirun: {}: jobs wait until what they print can be written",
         why->message));
@@ -55,7 +55,7 @@ void Printing::OnNews(const Output::Job& job) {
   output_.Add(job);
 }
 
-void Printing::End(const Output::Job& job, std::string line,
+void OutputCollector::End(const Output::Job& job, std::string line,
                    const std::string& message) {
   job->line = std::move(line);
   job->failed = !message.empty();
@@ -63,25 +63,25 @@ void Printing::End(const Output::Job& job, std::string line,
   output_.Add(job);
 }
 
-void Printing::OnPrinted(const Output::Job& job, bool whole) {
+void OutputCollector::OnPrinted(const Output::Job& job, bool whole) {
   if (!whole && !std::exchange(job->failed, true)) {
     hooks_.on_unprinted(job->line);
   }
-  if (last_look_ == LastLook::kToCome && job->GoOn()) {
+  if (final_flush_ == FinalFlush::kToCome && job->ResumeReading()) {
     left_.push_back(job);
   }
 }
 
-bool Printing::Over() {
-  if (output_.empty() && last_look_ == LastLook::kToCome) {
-    last_look_ = LastLook::kNow;
+bool OutputCollector::Over() {
+  if (output_.empty() && final_flush_ == FinalFlush::kToCome) {
+    final_flush_ = FinalFlush::kNow;
     for (const auto& job : left_) {
       job->End("");
       output_.Add(job);  // finishes at once if there is no output
     }
-    last_look_ = LastLook::kDone;
+    final_flush_ = FinalFlush::kDone;
   }
-  return output_.empty() && last_look_ == LastLook::kDone;
+  return output_.empty() && final_flush_ == FinalFlush::kDone;
 }
 
 }  // namespace ssi::batch

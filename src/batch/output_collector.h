@@ -1,8 +1,8 @@
 // Output grouping for a batch: creates the spools of each job (spool.h), queues
 // them for writing (output.h), and collects the output of background processes
 // that outlive their job. Used by batch.cc.
-#ifndef SSI_BATCH_PRINTING_H_
-#define SSI_BATCH_PRINTING_H_
+#ifndef SSI_BATCH_OUTPUT_COLLECTOR_H_
+#define SSI_BATCH_OUTPUT_COLLECTOR_H_
 
 #include <functional>
 #include <string>
@@ -16,7 +16,7 @@ namespace ssi::batch {
 
 // Owner:   Batch.
 // Threads: event loop thread only.
-class Printing {
+class OutputCollector {
  public:
   struct Hooks {
     std::function<void(bool ends_line)> before_terminal;
@@ -27,12 +27,12 @@ class Printing {
     std::function<void(const std::string& text)> say;
   };
 
-  Printing(Loop& loop, Hooks hooks);
-  ~Printing() = default;
-  Printing(const Printing&) = delete;
-  Printing& operator=(const Printing&) = delete;
-  Printing(Printing&&) = delete;
-  Printing& operator=(Printing&&) = delete;
+  OutputCollector(Loop& loop, Hooks hooks);
+  ~OutputCollector() = default;
+  OutputCollector(const OutputCollector&) = delete;
+  OutputCollector& operator=(const OutputCollector&) = delete;
+  OutputCollector(OutputCollector&&) = delete;
+  OutputCollector& operator=(OutputCollector&&) = delete;
 
   // Creates the spools for a new job and sets the fds that it writes to.
   Result<Output::Job> Begin(UniqueFd& out, UniqueFd& error);
@@ -46,24 +46,24 @@ class Printing {
   [[nodiscard]] bool empty() const { return output_.empty(); }
   // Call before exiting. Leftover processes can keep writing; their output is
   // discarded.
-  void LetGo();
+  void DetachPipes();
 
  private:
   Result<std::unique_ptr<Spool>> MakeSpool(const Output::Job& job);
-  void OnNews(const Output::Job& job);
+  void OnSpoolChanged(const Output::Job& job);
   void OnPrinted(const Output::Job& job, bool whole);
 
   Loop& loop_;
   Hooks hooks_;
-  bool said_full_ = false;
+  bool warned_full_ = false;
   // Exited jobs whose pipes still have writers.
   std::vector<Output::Job> left_;
   // State of the final flush of left_.
-  enum class LastLook : unsigned char { kToCome, kNow, kDone };
-  LastLook last_look_ = LastLook::kToCome;
+  enum class FinalFlush : unsigned char { kToCome, kNow, kDone };
+  FinalFlush final_flush_ = FinalFlush::kToCome;
   Output output_;
 };
 
 }  // namespace ssi::batch
 
-#endif  // SSI_BATCH_PRINTING_H_
+#endif  // SSI_BATCH_OUTPUT_COLLECTOR_H_
